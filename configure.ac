@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 AC_PREREQ([2.71])
 AC_INIT([Aryavarth], [0.2.0], [], [aryavarth])
-AC_CONFIG_SRCDIR([build-aux/FLOORS])
+AC_CONFIG_SRCDIR([build-aux/LAYERS])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-define -Wall -Wno-portability])
@@ -36,7 +36,8 @@ AC_ARG_ENABLE([tests],
 	[AS_HELP_STRING([--disable-tests], [do without the tests, and without cmocka])],
 	[], [enable_tests=yes])
 AM_CONDITIONAL([ENABLE_TESTS], [test "$enable_tests" != no])
-AM_CONDITIONAL([CROSS_COMPILING], [test "$cross_compiling" = yes])
+AC_ARG_VAR([ARY_EMULATOR], [runs a program for another machine, which then writes its manual page])
+AM_CONDITIONAL([CAN_RUN], [test "$cross_compiling" != yes || test -n "$ARY_EMULATOR"])
 
 m4_pattern_forbid([^PKG_CHECK_MODULES$], [pkg.m4 is missing: install pkg-config])
 PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.75])

@@ -5,6 +5,7 @@ doc_files = \
 	LICENSE \
 	README.md \
 	docs/ARCHITECTURE.md \
+	docs/BENCHMARKS.md \
 	docs/CLUSTER.md \
 	docs/COMMAND-LINE.md \
 	docs/FORMAT.md \
@@ -12,21 +13,30 @@ doc_files = \
 	docs/HTTP.md \
 	docs/HTTPS.md \
 	docs/IMPORT.md \
+	docs/INSTALL.md \
 	docs/MONITORING.md \
 	docs/OPERATIONS.md \
 	docs/OPTIONS.md \
 	docs/PERFORMANCE.md \
+	docs/PLACES.md \
 	docs/PROXY.md \
 	docs/RECIPES.md \
 	docs/STYLE.md \
 	docs/TESTING.md \
 	docs/TOKENS.md \
+	docs/archive.sh \
+	docs/haproxy.cfg \
 	docs/monitoring-dashboard.json \
+	docs/monitoring-fail2ban.conf \
+	docs/monitoring-goaccess.conf \
 	docs/monitoring-rules.yaml \
+	docs/nginx.conf \
 	docs/plots/connections.svg \
 	docs/plots/durable.svg \
 	docs/plots/engine.svg \
 	docs/plots/http.svg \
+	docs/redis-export.lua \
+	docs/worker.sh \
 	openapi/aryavarth.yaml
 plain_files = \
 	.ci/run \
@@ -36,7 +46,7 @@ plain_files = \
 	.editorconfig \
 	.gitignore \
 	Dockerfile \
-	build-aux/FLOORS \
+	build-aux/LAYERS \
 	build-aux/cppcheck.txt \
 	build-aux/describe \
 	build-aux/embed \
@@ -58,9 +68,13 @@ plain_files = \
 	docker/kubernetes.yaml \
 	openapi/aryavarth.json \
 	openapi/docs.html \
+	openapi/pages/aryavarth.d.ts \
+	openapi/pages/aryavarth.js \
 	openapi/pages/browse/body.html \
+	openapi/pages/browse/compare.js \
 	openapi/pages/browse/editor.js \
 	openapi/pages/browse/end.html \
+	openapi/pages/browse/files.js \
 	openapi/pages/browse/head.html \
 	openapi/pages/browse/list.js \
 	openapi/pages/browse/look.css \
@@ -69,13 +83,19 @@ plain_files = \
 	openapi/pages/browse/parts.js \
 	openapi/pages/browse/place.js \
 	openapi/pages/browse/server.js \
+	openapi/pages/browse/stored.js \
+	openapi/pages/browse/text.js \
+	openapi/pages/browse/undo.js \
 	openapi/pages/browse/value.js \
+	openapi/pages/browse/versions.js \
 	openapi/pages/root.html \
 	openapi/pages/root.txt \
 	openapi/pages/style.css \
+	openapi/pages/try.js \
 	script/analyze \
 	script/analyze.d/cmocka.h \
 	script/bench \
+	script/bench.d/by-hand.md \
 	script/bench.d/callgrind.awk \
 	script/bench.d/cluster.sh \
 	script/bench.d/compaction.sh \
@@ -103,6 +123,7 @@ plain_files = \
 	script/bench.d/startup.sh \
 	script/bench.d/watchers.sh \
 	script/bootstrap \
+	script/check-arm64 \
 	script/check-package \
 	script/check-pages \
 	script/cluster \
@@ -110,6 +131,8 @@ plain_files = \
 	script/fuzz \
 	script/lib.sh \
 	script/package \
+	script/reach \
+	script/roots.sh \
 	script/server \
 	script/soak \
 	script/steps.sh \
@@ -120,17 +143,23 @@ test_files = \
 	tests/bench/engine/bench.h \
 	tests/bench/slow_sync.c \
 	tests/bench/watchers.c \
+	tests/bench/wrong_clock.c \
 	tests/cli/backup.sh \
+	tests/cli/by.sh \
 	tests/cli/bytes.sh \
-	tests/cli/checkpoint.sh \
 	tests/cli/cluster.sh \
+	tests/cli/cluster_clocks.sh \
 	tests/cli/cluster_copy.sh \
 	tests/cli/cluster_faults.sh \
 	tests/cli/cluster_full.sh \
+	tests/cli/cluster_history.sh \
 	tests/cli/cluster_join.sh \
 	tests/cli/cluster_lead.sh \
 	tests/cli/cluster_notices.sh \
+	tests/cli/cluster_reader.sh \
 	tests/cli/cluster_slow.sh \
+	tests/cli/cluster_slow_clients.sh \
+	tests/cli/cluster_stop.sh \
 	tests/cli/cluster_upload.sh \
 	tests/cli/compact.sh \
 	tests/cli/completion.sh \
@@ -140,7 +169,10 @@ test_files = \
 	tests/cli/environment.sh \
 	tests/cli/full.sh \
 	tests/cli/heal.sh \
+	tests/cli/heal_unread.sh \
 	tests/cli/help.sh \
+	tests/cli/history.sh \
+	tests/cli/history_full.sh \
 	tests/cli/import_order.sh \
 	tests/cli/large.sh \
 	tests/cli/list.sh \
@@ -148,7 +180,11 @@ test_files = \
 	tests/cli/lock.sh \
 	tests/cli/lost_disk.sh \
 	tests/cli/members.sh \
+	tests/cli/move.sh \
 	tests/cli/output.sh \
+	tests/cli/pass_on.sh \
+	tests/cli/pass_on_large.sh \
+	tests/cli/pass_on_lists.sh \
 	tests/cli/peers.sh \
 	tests/cli/refused_lines.sh \
 	tests/cli/remote.sh \
@@ -158,6 +194,7 @@ test_files = \
 	tests/cli/salvage.sh \
 	tests/cli/script_server.sh \
 	tests/cli/serve.sh \
+	tests/cli/snapshot.sh \
 	tests/cli/strace_faults.sh \
 	tests/cli/strace_order.sh \
 	tests/cli/takeover.sh \
@@ -168,11 +205,15 @@ test_files = \
 	tests/cli/token.sh \
 	tests/cli/transfer.sh \
 	tests/cli/ttl.sh \
+	tests/cli/undo.sh \
 	tests/cli/usage.sh \
 	tests/cli/verify.sh \
 	tests/cli/watch.sh \
+	tests/clients/browse/lib.mjs \
+	tests/clients/browse/module.mjs \
 	tests/clients/browse/package-lock.json \
 	tests/clients/browse/package.json \
+	tests/clients/browse/past.mjs \
 	tests/clients/browse/run \
 	tests/clients/browse/test.mjs \
 	tests/clients/curl.sh \
@@ -181,6 +222,7 @@ test_files = \
 	tests/clients/generated.mjs \
 	tests/clients/habits.sh \
 	tests/clients/live-page \
+	tests/clients/module-types.ts \
 	tests/clients/monitoring \
 	tests/clients/monitoring.yaml \
 	tests/clients/node-fetch.mjs \
@@ -201,6 +243,7 @@ test_files = \
 	tests/cluster/machines.py \
 	tests/cluster/network.py \
 	tests/cluster/run \
+	tests/cluster/states \
 	tests/contract/check_recorded.py \
 	tests/contract/client.py \
 	tests/contract/description.py \
@@ -639,14 +682,19 @@ test_files = \
 	tests/fuzz/text.dict \
 	tests/lib/cluster.sh \
 	tests/lib/mounts.sh \
+	tests/lib/places.sh \
 	tests/lib/python.sh \
+	tests/lib/s3_mock.py \
 	tests/lib/shell.sh \
 	tests/lib/tour.sh \
 	tests/limit_test.sh \
+	tests/model/moves.py \
+	tests/model/moves_test.sh \
+	tests/model/places.py \
+	tests/model/places_test.sh \
+	tests/reach_test.sh \
 	tests/seam_test.sh \
-	tests/table_test.sh \
 	tests/tidy_test.sh \
 	tests/unit/api/list_support.h \
-	tests/unit/index/image_support.h \
 	tests/unit/index/index_model.h \
 	tests/unit/index/index_support.h

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# What build-aux/tidy asks of a C file. Arguments: FLOORS, then the files.
+# What build-aux/tidy asks of a C file. Arguments: LAYERS, then the files.
 #
 # It reads lines, not C: functions are what begins with a brace in the first column and ends with
 # one, which is how this house writes them.
@@ -21,7 +21,7 @@ function columns(text,   width, i, c) {
 }
 
 function plan_row(   i) {
-	if ($1 == "floors")
+	if ($1 == "layers")
 		for (i = 2; i <= NF; i++)
 			height[$i] = i - 2
 	else if ($1 == "door")
@@ -35,6 +35,9 @@ function plan_row(   i) {
 			banned[$i] = 1
 	if ($1 == "door")
 		known[$2] = 1
+	if ($1 == "about")
+		for (i = 3; i <= NF; i++)
+			about["src/" $2, $i] = 1
 }
 
 function file_begin(   part, parts) {
@@ -42,10 +45,10 @@ function file_begin(   part, parts) {
 	path = FILENAME
 	parts = split(path, part, "/")
 	in_src = part[1] == "src"
-	floor = in_src ? part[2] : ""
-	test_floor = part[1] == "tests" && part[2] == "unit" ? part[3] : ""
-	if (in_src && !(floor in height))
-		finding(1, "no such floor: " floor)
+	layer = in_src ? part[2] : ""
+	test_layer = part[1] == "tests" && part[2] == "unit" ? part[3] : ""
+	if (in_src && !(layer in height))
+		finding(1, "no such layer: " layer)
 	is_header = path ~ /\.h$/
 	guard = ""
 	in_comment = in_function = 0
@@ -95,25 +98,27 @@ function look_at_include(   name, of) {
 	name = $0
 	sub(/^[^"]*"/, "", name)
 	sub(/".*/, "", name)
+	if (path == "src/" name)
+		finding(FNR, "it includes itself")
 	of = name
 	sub(/\/.*/, "", of)
 	if (of in height) {
-		if (in_src && height[of] > height[floor])
-			finding(FNR, floor "/ includes " name ", of a higher floor")
-		if (test_floor in height && height[of] > height[test_floor])
-			finding(FNR, "a test of " test_floor "/ includes " name ", higher up")
+		if (in_src && height[of] > height[layer])
+			finding(FNR, layer "/ includes " name ", of a higher layer")
+		if (test_layer in height && height[of] > height[test_layer])
+			finding(FNR, "a test of " test_layer "/ includes " name ", higher up")
 	} else if (in_src)
-		finding(FNR, "include \"" name "\" is not \"floor/file\"")
+		finding(FNR, "include \"" name "\" is not \"layer/file\"")
 }
 
 function look_at_door(name,   folder) {
 	folder = name
 	if (sub(/\/.*/, "/*", folder) && !(name in known))
 		name = folder
-	if ((name, floor) in door || (name, "any") in door)
+	if ((name, layer) in door || (name, "any") in door)
 		return
 	if (name in known)
-		finding(FNR, floor "/ is no door for <" name ">")
+		finding(FNR, layer "/ is no door for <" name ">")
 	else
 		finding(FNR, "no door for <" name ">")
 }
@@ -172,7 +177,7 @@ function look_at_calls(code,   name, before) {
 function look_at_name(name) {
 	if (name in banned)
 		finding(FNR, "banned: " name "()")
-	else if (in_src && name in caller && index("," caller[name] ",", "," floor ",") == 0)
+	else if (in_src && name in caller && index("," caller[name] ",", "," layer ",") == 0)
 		finding(FNR, name "() belongs to " caller[name] "/")
 }
 
@@ -185,8 +190,90 @@ function look_at_function() {
 			finding(function_line, "function of " FNR - function_line + 1 \
 			    " lines, more than 70")
 		in_function = 0
-	} else if ($0 ~ /^[a-z].*\)[ \t]*[{]$/ && !in_function)
+	} else if ($0 ~ /^[A-Za-z].*\)[ \t]*[{]$/ && !in_function)
 		finding(FNR, "the brace of a function stands on its own line")
+}
+
+# The main of all tests is in tests/lib/test.c.
+function look_at_main() {
+	if (path ~ /_test[.]c$/)
+		finding(FNR, "a test file has no main: TEST(name) of lib/test.h registers a test")
+}
+
+# ---- The names of our functions ----
+# `functions` has each one that a header declares, with the place; `users` how many other files
+# name it in their code, and `told` where a comment first names something.
+
+function note_names(text, code,   name) {
+	while (match(text, /[A-Za-z0-9_]*ary_[a-z0-9_]*[*(]?/)) {
+		name = substr(text, RSTART, RLENGTH)
+		text = substr(text, RSTART + RLENGTH)
+		if (name !~ /^ary_.*[a-z0-9][(]?$/)
+			continue
+		sub(/[(]$/, "", name)
+		if (index(code, name) == 0) {
+			if (in_src && !(name in told))
+				told[name] = path ":" FNR
+		} else if (!((name, path) in seen)) {
+			seen[name, path] = 1
+			users[name]++
+		}
+	}
+}
+
+function look_at_declaration(code,   name) {
+	if (code ~ /^(struct|enum) .*ary_[a-z0-9_]+ *[{;]$/) {
+		name = code
+		sub(/ *[{;]$/, "", name)
+		sub(/.*ary_/, "", name)
+		about[path, name] = 1
+	}
+	if (code !~ /^[A-Za-z]/ || code ~ /^typedef/ || !match(code, /ary_[a-z0-9_]+\(/))
+		return
+	name = substr(code, RSTART, RLENGTH - 1)
+	functions[name] = path
+	if (code ~ /^static inline/)
+		users[name]++
+	line_of[name] = FNR
+}
+
+# Whether NAME says what the header PATH is about: a word begins like one of the header's name, or
+# the name begins with a struct that it declares, or with what LAYERS adds.
+function fits(name, path,   i, j, count, parts, word, part, stem) {
+	sub(/^ary_/, "", name)
+	stem = path
+	sub(/.*\//, "", stem)
+	sub(/[.]h$/, "", stem)
+	if (stem ~ /_private$/)
+		return 1
+	count = split(name, word, "_")
+	parts = split(stem, part, "_")
+	for (i = 1; i <= count; i++)
+		for (j = 1; j <= parts; j++)
+			if (substr(word[i], 1, 4) == substr(part[j], 1, 4))
+				return 1
+	for (stem = ""; count > 0; count--) {
+		name = word[1]
+		for (i = 2; i <= count; i++)
+			name = name "_" word[i]
+		if ((path, name) in about || (path, substr(name, 1, length(name) - 1)) in about)
+			return 1
+	}
+	return 0
+}
+
+function look_at_names(   name, place) {
+	for (name in functions) {
+		path = functions[name]
+		if (!fits(name, path))
+			finding(line_of[name], name "() has another name than its header")
+		if (users[name] < 3)
+			finding(line_of[name], "no other file calls " name "()")
+	}
+	for (name in told)
+		if (!(name in users))
+			print told[name] ": there is no " name
+	path = ""
 }
 
 NR == FNR { plan_row(); next }
@@ -197,9 +284,17 @@ FNR == 1 { file_begin() }
 /(^|[^A-Za-z0-9_])(TO[D]O|FIX[M]E|XX[X])([^A-Za-z0-9_]|$)/ { finding(FNR, "leftover: " $0) }
 columns($0) > 100 { finding(FNR, "line of more than 100 columns") }
 is_header { look_at_guard() }
+/^int main\(/ { look_at_main() }
 /^#[ \t]*include/ { look_at_include(); next }
 {
+	code = code_of($0)
 	look_at_function()
-	look_at_calls(code_of($0))
+	look_at_calls(code)
+	note_names($0, code)
+	if (in_src && is_header)
+		look_at_declaration(code)
 }
-END { file_end() }
+END {
+	file_end()
+	look_at_names()
+}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Alerts for Prometheus; docs/MONITORING.md explains them. Each condition compares a figure on the
+# Alerts for Prometheus; docs/MONITORING.md says how to use them. Each condition compares a figure on the
 # left with a number, so that the figure can be looked at by itself.
 groups:
   - name: aryavarth
@@ -70,3 +70,14 @@ groups:
           summary: The leader changes often, as {{ $labels.instance }} sees it
           description: >-
             Look for slow disks and a slow network, or raise --peer-election-ms on all machines.
+      - alert: AryavarthClock
+        expr: abs(aryavarth_cluster_clock_ahead_seconds) >= 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The clocks of {{ $labels.instance }} and {{ $labels.member }} differ
+          description: >-
+            The second one is ahead by {{ $value | humanizeDuration }}. Values expire by the clock of
+            the machine that leads. Set the wrong one, for example with NTP. It is that of the
+            machine that differs from all others.

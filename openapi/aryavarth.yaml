@@ -17,10 +17,11 @@ info:
     requests itself.
 
     **Tokens**: a server that was started with `--tokens` lets callers do only what the file says. Send a token as
-    `Authorization: Bearer TOKEN`, or as the password of Basic. Rights are `stats`, `read`, `write` and `admin`; each
-    includes those before it, and may hold only for keys with a prefix. Without a token the reply is 401, except for
-    probes, help, OPTIONS, and what the file allows anyone. A wrong token is always 401. A right that is missing, or that
-    is for other keys, is 403. Lists, changes and removals by prefix leave out the keys that are not allowed.
+    `Authorization: Bearer TOKEN`, or as the password of Basic. Rights are `stats`, `get`, `read`, `write` and `admin`;
+    each includes those before it, and may hold only for keys with a prefix. `get` is for GET of a key, but not for lists.
+    Without a token the reply is 401, except for probes, help, OPTIONS, and what the file allows anyone. A wrong token is
+    always 401. A right that is missing, or that is for other keys, is 403. Lists, changes and removals by prefix leave out
+    the keys that are not allowed.
 
     **Methods**: every path supports OPTIONS. HEAD gets the same reply as GET without the body, also for errors. If the
     path does not support a method, the reply is 405 with `Allow`. An unknown method, or one in small letters, gets 501.
@@ -190,6 +191,18 @@ x-problems:
   members-unchanged:
     status: 409
     title: Members unchanged
+  place-unchanged:
+    status: 409
+    title: Place unchanged
+  not-copied:
+    status: 409
+    title: Not copied
+  lives-elsewhere:
+    status: 409
+    title: Lives elsewhere
+  past-not-kept:
+    status: 410
+    title: Past not kept
   precondition-failed:
     status: 412
     title: Precondition failed
@@ -253,6 +266,15 @@ x-problems:
   no-leader:
     status: 503
     title: No leader
+  place-moves:
+    status: 503
+    title: Place moves
+  place-unknown:
+    status: 503
+    title: Place unknown
+  place-unreachable:
+    status: 503
+    title: Place unreachable
   overloaded:
     status: 503
     title: Overloaded
@@ -339,7 +361,7 @@ x-undescribed:
         $ref: '#/components/responses/Unavailable'
 x-library-answers:
   description: |
-    Replies that the HTTP library sends itself, before the server sees the request. docs/HTTP.md lists them. `body` is a
+    Replies that the HTTP library sends itself, before the server sees the request. docs/HTTP.md has examples. `body` is a
     regular expression.
   answers:
     - statuses: [400, 413, 414, 431, 505]
@@ -358,8 +380,8 @@ paths:
         `start`, `after` and `end` always refer to ascending byte order. `reverse` changes only the order of the result.
 
         A page has up to `limit` keys and prefixes. It can have fewer, or none, although more pages follow: a page ends
-        when it has 1 MiB, when 4 MiB of the log were read for it, or when 8,192 keys were examined, expired ones
-        included. Only `next` tells whether more follows. It is null on the last page. To get the next page, pass it as
+        when it has 1 MiB, when 4 MiB of the log were read for it, when 8,192 keys were examined, expired ones
+        included, or where the keys of another store begin. Only `next` tells whether more follows. It is null on the last page. To get the next page, pass it as
         the parameter `next` with the same other parameters (only `limit` and `include` may change), or follow `Link`,
         which has all of them. A `Link` longer than about three times `--max-key-bytes` is left out.
 
@@ -392,6 +414,8 @@ paths:
           $ref: '#/components/responses/TokenRequired'
         '403':
           $ref: '#/components/responses/NotAllowed'
+        '409':
+          $ref: '#/components/responses/LivesElsewhere'
         '414':
           $ref: '#/components/responses/TooLong'
         '417':
@@ -431,6 +455,8 @@ paths:
           $ref: '#/components/responses/TokenRequired'
         '403':
           $ref: '#/components/responses/NotAllowed'
+        '409':
+          $ref: '#/components/responses/LivesElsewhere'
         '414':
           $ref: '#/components/responses/TooLong'
         '417':
@@ -533,9 +559,9 @@ paths:
       description: |
         `prefix` is required. An empty prefix means all keys and also needs `confirm`.
 
-        The server removes up to 128 keys at a time. Each step is durable before the next one begins, and other writes
-        continue between them. So readers may see some keys removed and others not. A value that is written during the
-        removal may remain.
+        The server removes up to 1,024 keys at a time. Each step is durable before the next one begins, and other writes
+        continue between them. So readers may see some keys removed and others not. A value that is written after the
+        removal has begun remains.
 
         If the removal fails midway (500, 503, 507), `deleted` in the problem says how many keys were removed. It also
         ends midway if the client disconnects. Send the same request again to remove the rest.
@@ -543,6 +569,7 @@ paths:
         - $ref: '#/components/parameters/PrefixRemoved'
         - $ref: '#/components/parameters/Confirm'
         - $ref: '#/components/parameters/Durability'
+        - $ref: '#/components/parameters/Move'
         - $ref: '#/components/parameters/AryavarthDurability'
       responses:
         '200':
@@ -553,6 +580,8 @@ paths:
           $ref: '#/components/responses/TokenRequired'
         '403':
           $ref: '#/components/responses/NotAllowed'
+        '409':
+          $ref: '#/components/responses/LivesElsewhere'
         '414':
           $ref: '#/components/responses/TooLong'
         '417':
@@ -626,6 +655,9 @@ paths:
 
         A single range of bytes gets 206. Several ranges, other units and malformed ranges are ignored, as the RFC
         allows.
+
+        With `at` the reply has the value that the key had then, and with `history` a list of its changes. Both need the
+        right `write` for the key, because a client that may only read must not find what somebody has taken back.
       parameters:
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -636,6 +668,10 @@ paths:
         - $ref: '#/components/parameters/PreferWait'
         - $ref: '#/components/parameters/WantReprDigest'
         - $ref: '#/components/parameters/WantContentDigest'
+        - $ref: '#/components/parameters/At'
+        - $ref: '#/components/parameters/History'
+        - $ref: '#/components/parameters/HistoryLimit'
+        - $ref: '#/components/parameters/HistoryNext'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -652,6 +688,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '404':
           $ref: '#/components/responses/KeyNotFound'
+        '410':
+          $ref: '#/components/responses/PastNotKept'
         '412':
           $ref: '#/components/responses/PreconditionFailed'
         '414':
@@ -682,6 +720,10 @@ paths:
         - $ref: '#/components/parameters/PreferWait'
         - $ref: '#/components/parameters/WantReprDigest'
         - $ref: '#/components/parameters/WantContentDigest'
+        - $ref: '#/components/parameters/At'
+        - $ref: '#/components/parameters/History'
+        - $ref: '#/components/parameters/HistoryLimit'
+        - $ref: '#/components/parameters/HistoryNext'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -696,6 +738,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '404':
           $ref: '#/components/responses/KeyNotFound'
+        '410':
+          $ref: '#/components/responses/PastNotKept'
         '412':
           $ref: '#/components/responses/PreconditionFailed'
         '414':
@@ -914,6 +958,10 @@ paths:
         - $ref: '#/components/parameters/PreferWait'
         - $ref: '#/components/parameters/WantReprDigest'
         - $ref: '#/components/parameters/WantContentDigest'
+        - $ref: '#/components/parameters/At'
+        - $ref: '#/components/parameters/History'
+        - $ref: '#/components/parameters/HistoryLimit'
+        - $ref: '#/components/parameters/HistoryNext'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -930,6 +978,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '404':
           $ref: '#/components/responses/KeyNotFound'
+        '410':
+          $ref: '#/components/responses/PastNotKept'
         '412':
           $ref: '#/components/responses/PreconditionFailed'
         '414':
@@ -960,6 +1010,10 @@ paths:
         - $ref: '#/components/parameters/PreferWait'
         - $ref: '#/components/parameters/WantReprDigest'
         - $ref: '#/components/parameters/WantContentDigest'
+        - $ref: '#/components/parameters/At'
+        - $ref: '#/components/parameters/History'
+        - $ref: '#/components/parameters/HistoryLimit'
+        - $ref: '#/components/parameters/HistoryNext'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -974,6 +1028,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '404':
           $ref: '#/components/responses/KeyNotFound'
+        '410':
+          $ref: '#/components/responses/PastNotKept'
         '412':
           $ref: '#/components/responses/PreconditionFailed'
         '414':
@@ -1184,6 +1240,11 @@ paths:
 
         With `Prefer: wait=N`, and without `follow`, a reply that would have only a `Mark` waits for the first change.
 
+        **To undo an accident,** get the lines of `undo`, and POST them to `/changes`. There is a line for each key that is
+        not as it was. `if_seq` in it says what the key has now, so a key that somebody writes meanwhile stays as it is.
+        With `at` the reply has a `Set` for each key of that time, which restores them on a new server. Both need the right
+        `write`. `at` takes no other parameter than `prefix` and `consistency`; `undo` also takes `limit` and `next`.
+
         `--watchers-max` limits the number of clients that read changes. Beyond it, and while the server starts or stops,
         the reply is 503. `EventSource` gives up after any error, so it gets an empty stream and tries again.
       parameters:
@@ -1194,6 +1255,10 @@ paths:
         - $ref: '#/components/parameters/LastEventId'
         - $ref: '#/components/parameters/LastEventIdInUrl'
         - $ref: '#/components/parameters/PreferWait'
+        - $ref: '#/components/parameters/Undo'
+        - $ref: '#/components/parameters/UndoLimit'
+        - $ref: '#/components/parameters/UndoNext'
+        - $ref: '#/components/parameters/At'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -1206,6 +1271,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '409':
           $ref: '#/components/responses/StoreNotContinued'
+        '410':
+          $ref: '#/components/responses/PastNotKept'
         '414':
           $ref: '#/components/responses/TooLong'
         '417':
@@ -1214,6 +1281,8 @@ paths:
           $ref: '#/components/responses/HostNotServed'
         '431':
           $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/ReadFailed'
         '501':
           $ref: '#/components/responses/NotImplemented'
         '503':
@@ -1229,6 +1298,10 @@ paths:
         - $ref: '#/components/parameters/ExpectedStore'
         - $ref: '#/components/parameters/LastEventId'
         - $ref: '#/components/parameters/LastEventIdInUrl'
+        - $ref: '#/components/parameters/Undo'
+        - $ref: '#/components/parameters/UndoLimit'
+        - $ref: '#/components/parameters/UndoNext'
+        - $ref: '#/components/parameters/At'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -1241,6 +1314,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '409':
           $ref: '#/components/responses/StoreNotContinued'
+        '410':
+          $ref: '#/components/responses/PastNotKept'
         '414':
           $ref: '#/components/responses/TooLong'
         '417':
@@ -1249,6 +1324,8 @@ paths:
           $ref: '#/components/responses/HostNotServed'
         '431':
           $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/ReadFailed'
         '501':
           $ref: '#/components/responses/NotImplemented'
         '503':
@@ -1271,7 +1348,8 @@ paths:
         it stays, and sending it all again does no harm. Keys that the lines do not mention stay, except after a
         `Reset`: at the next `Mark`, those below its `prefix` that did not come are removed. Some thousand `Reset`s can
         follow one another. If a `Reset` comes after other lines, and would remove keys that are not from them, it is
-        refused. The values get new entity tags.
+        refused. The values get new entity tags. A line can have `if_seq`, too. If it does not hold, the line changes
+        nothing, and counts in `conflicts`.
 
         A line is also refused if a newer change of the same store came before it, because an old value could replace a
         newer one. So send backups in the order in which they were made. After a `Mark`, the changes of another store can
@@ -1280,6 +1358,7 @@ paths:
         `--body-timeout-ms` limits the pause between two lines.
       parameters:
         - $ref: '#/components/parameters/Durability'
+        - $ref: '#/components/parameters/Move'
         - $ref: '#/components/parameters/AryavarthDurability'
       requestBody:
         required: true
@@ -1698,6 +1777,13 @@ paths:
           schema:
             type: string
           example: d.example:7070
+        - name: copy
+          in: query
+          description: |
+            with `add`: the machine only keeps a copy for reading. It never counts for the majority or leads.
+          allowEmptyValue: true
+          schema:
+            type: boolean
         - name: remove
           in: query
           description: the address of a machine that is to leave
@@ -1752,6 +1838,136 @@ paths:
           $ref: '#/components/responses/Unavailable'
     options:
       operationId: clusterOptions
+      tags: [store]
+      summary: List the supported methods; also for CORS preflight requests.
+      responses:
+        '204':
+          $ref: '#/components/responses/Options'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+  /places:
+    get:
+      operationId: getPlaces
+      tags: [store]
+      summary: Get the prefixes whose keys live in other stores, and those that move.
+      description: |
+        A place says where the keys live that begin with a prefix. The longest prefix counts. All other keys live here.
+      responses:
+        '200':
+          $ref: '#/components/responses/Places'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/NotAllowed'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+    head:
+      operationId: headPlaces
+      tags: [store]
+      summary: The same as GET, without the body.
+      responses:
+        '200':
+          $ref: '#/components/responses/Places'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/NotAllowed'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+    put:
+      operationId: putPlace
+      tags: [store]
+      summary: Take a step of a move.
+      description: |
+        The command `aryavarth move` takes all steps in their order. A store refuses a step that is not its turn: 409
+        `place-unchanged`, or `not-copied` if the copy of the prefix lacks a change. The number in the ETag of the reply
+        is that of this change, and of the move if one begins with it.
+
+        If the places are unknown (503 `place-unknown`), the body has all of them.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/Places'
+            examples:
+              away:
+                summary: Give the keys to another store, which has a copy of them
+                value:
+                  photos/:
+                    state: away
+                    at: 'http://b.example:8080'
+                    move: 900
+                    copied: 350233
+      responses:
+        '204':
+          $ref: '#/components/responses/Replaced'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/NotAllowed'
+        '409':
+          $ref: '#/components/responses/PlaceUnchanged'
+        '413':
+          $ref: '#/components/responses/ValueTooLarge'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/WriteFailed'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+        '507':
+          $ref: '#/components/responses/NoSpace'
+    options:
+      operationId: placesOptions
       tags: [store]
       summary: List the supported methods; also for CORS preflight requests.
       responses:
@@ -2010,7 +2226,8 @@ paths:
       summary: Can the server handle requests now?
       description: |
         Checks `replay` (the log has been read), `log` (writes are accepted), `disk` (there is space) and `drain` (the
-        server is not stopping). Failed checks are always listed.
+        server is not stopping). Failed checks are always listed. In a cluster, a line that begins with `[!]`
+        names each machine whose clock differs by a second or more. That does not make the check fail.
       responses:
         '200':
           $ref: '#/components/responses/ProbeOk'
@@ -2085,7 +2302,8 @@ paths:
       summary: The same as /readyz.
       description: |
         Checks `replay` (the log has been read), `log` (writes are accepted), `disk` (there is space) and `drain` (the
-        server is not stopping). Failed checks are always listed.
+        server is not stopping). Failed checks are always listed. In a cluster, a line that begins with `[!]`
+        names each machine whose clock differs by a second or more. That does not make the check fail.
       responses:
         '200':
           $ref: '#/components/responses/ProbeOk'
@@ -2658,6 +2876,90 @@ paths:
           $ref: '#/components/responses/NotImplemented'
         '503':
           $ref: '#/components/responses/Unavailable'
+  /aryavarth.js:
+    get:
+      operationId: getModule
+      tags: [help]
+      summary: Get the JavaScript module with which web pages use the keys.
+      parameters:
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+      responses:
+        '200':
+          $ref: '#/components/responses/Module'
+        '304':
+          $ref: '#/components/responses/ModuleNotModified'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '412':
+          $ref: '#/components/responses/PreconditionFailed'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+    head:
+      operationId: headModule
+      tags: [help]
+      summary: The same as GET, without the body.
+      parameters:
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+      responses:
+        '200':
+          $ref: '#/components/responses/Module'
+        '304':
+          $ref: '#/components/responses/ModuleNotModified'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '412':
+          $ref: '#/components/responses/PreconditionFailed'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+    options:
+      operationId: moduleOptions
+      tags: [help]
+      summary: List the supported methods; also for CORS preflight requests.
+      responses:
+        '204':
+          $ref: '#/components/responses/Options'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
   /problems:
     get:
       operationId: getProblems
@@ -2955,6 +3257,84 @@ components:
       schema:
         type: string
       x-depends-on: the page before
+    At:
+      name: at
+      in: query
+      required: false
+      description: |
+        The state after the last change that was made by then: a time ago (`2h`, `7d`), a time in UTC, or the number of a
+        change, as its ETag has it.
+      schema:
+        type: string
+      examples:
+        ago:
+          value: 2h
+        time:
+          value: '2026-12-15T14:30Z'
+        number:
+          value: '9'
+      x-depends-on: the time, and what is kept of the past
+    Undo:
+      name: undo
+      in: query
+      required: false
+      description: |
+        Send the changes that lead back to the state of that time. The forms are those of `at`.
+      schema:
+        type: string
+      example: 2h
+      x-depends-on: the time, and what is kept of the past
+    UndoLimit:
+      name: limit
+      in: query
+      required: false
+      description: |
+        With `undo`: the maximum number of keys on a page. Without it, the reply has all keys.
+      schema:
+        type: integer
+        minimum: 1
+        maximum: 1000000
+      x-depends-on: whether `undo` is there
+    UndoNext:
+      name: next
+      in: query
+      required: false
+      description: |
+        With `undo`: the value of `next` in the `Mark` of the previous page.
+      schema:
+        type: string
+      x-depends-on: the page before
+    History:
+      name: history
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: |
+        List the changes of the key as JSON, the newest first.
+      schema:
+        type: boolean
+      x-depends-on: whether `at` is there
+    HistoryLimit:
+      name: limit
+      in: query
+      required: false
+      description: |
+        With `history`: the maximum number of changes on a page.
+      schema:
+        type: integer
+        minimum: 1
+        maximum: 1000
+        default: 100
+      x-depends-on: whether `history` is there
+    HistoryNext:
+      name: next
+      in: query
+      required: false
+      description: |
+        With `history`: the value of `next` on the previous page.
+      schema:
+        type: string
+      x-depends-on: the page before
     AfterChange:
       name: after
       in: query
@@ -3053,6 +3433,18 @@ components:
       description: 'Without a token the reply is 401, so that a browser asks for one. A server without `--tokens` ignores this.'
       schema:
         type: boolean
+    Move:
+      name: move
+      in: query
+      required: false
+      x-depends-on: the store has such a move
+      description: |
+        The changes belong to the move with this number (PUT `/places`). If that is over, they are refused with 503
+        `place-moves`.
+      schema:
+        type: integer
+        minimum: 1
+      example: 900
     Run:
       name: run
       in: query
@@ -3290,7 +3682,10 @@ components:
         minimum: 0
       example: 120
     WWWAuthenticate:
-      description: Makes browsers ask for a name and a password. The password is the token; the name does not matter.
+      description: |
+        `Basic` makes browsers ask for a name and a password. The password is the token; the name does not matter. `Bearer` does
+        not. It is for requests with a Bearer token, and for those of scripts and images in web pages (`Sec-Fetch-Mode`), except
+        for `/whoami?required`.
       schema:
         type: string
       example: Basic realm="aryavarth", charset="UTF-8"
@@ -3309,6 +3704,7 @@ components:
     ETag:
       description: The sequence number of the write, in quotes. It is strong and never used twice.
       required: true
+      x-absent-with: history
       schema:
         type: string
         pattern: '^"[1-9][0-9]*"$'
@@ -3370,6 +3766,13 @@ components:
         type: string
         enum: [no-cache, no-store]
       example: no-cache
+    ModuleCaching:
+      description: A browser may use its copy while it asks for a new one, so pages also load while the server is away.
+      required: true
+      schema:
+        type: string
+        const: max-age=60, stale-while-revalidate=31536000
+      example: max-age=60, stale-while-revalidate=31536000
     BodyTypeOptions:
       description: '`nosniff`, if there is a body.'
       schema:
@@ -3388,6 +3791,7 @@ components:
         `sandbox` for values, so that a stored page cannot act on this origin. Films and sounds also have
         `allow-same-origin`, without which browsers do not play them.
       required: true
+      x-absent-with: history
       schema:
         type: string
       example: sandbox
@@ -3425,20 +3829,13 @@ components:
         type: string
         pattern: '^(W/)?"[1-9][0-9]*"$'
       example: '"13456789012"'
-    PagePolicy:
-      required: true
-      description: The page may load the server's style sheet and nothing else.
-      schema:
-        type: string
-        pattern: "^default-src 'none'; style-src 'self'; "
-      example: "default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
-    BrowsePolicy:
+    ScriptPolicy:
       required: true
       description: The page may run the script that it has, and send requests to this server only.
       schema:
         type: string
         pattern: "^default-src 'none'; connect-src 'self'; "
-      example: "default-src 'none'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; style-src 'sha256-...'; script-src 'sha256-...'"
+      example: "default-src 'none'; connect-src 'self'; img-src data: blob:; media-src blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; style-src 'sha256-...'; script-src 'sha256-...'"
     ProblemPolicy:
       description: 'For HTML: the page may load the server''s style sheet and nothing else.'
       schema:
@@ -3520,7 +3917,10 @@ components:
       example: 7200
   responses:
     Value:
-      description: The value.
+      description: |
+        The value. With `history`: an object with `key`, `since`, `versions` and `next`. `versions` has for each change
+        `seq`, `cmd` (`Set`, `Rm` or `Expire`) and `modified`, `by` if a token made it, and for a `Set` its `size`, `type`
+        and other metadata. All changes after `since` are there; null means all that there ever were.
       headers:
         Content-Location:
           $ref: '#/components/headers/ContentLocation'
@@ -4004,11 +4404,17 @@ components:
           schema:
             type: string
           x-item-schema:
-            $ref: '#/components/schemas/Change'
+            anyOf:
+              - $ref: '#/components/schemas/Change'
+              - $ref: '#/components/schemas/ExportedKey'
           examples:
             all:
               value: |
                 {"seq":2,"time":1763796000123,"cmd":"Set","key":"greeting","value":"hello","crc":"ee583458"}
+                {"seq":9,"time":1763796000456,"cmd":"Mark","store":2617428344422096,"crc":"e6be2a0e"}
+            undo:
+              value: |
+                {"cmd":"Set","key":"greeting","if_seq":7,"type":"text/plain","value":"hello"}
                 {"seq":9,"time":1763796000456,"cmd":"Mark","store":2617428344422096,"crc":"e6be2a0e"}
         text/event-stream:
           schema:
@@ -4261,6 +4667,8 @@ components:
                 seq: 4
                 index_bytes: 4096
                 disk_free_bytes: 1000000000
+                history_bytes: 0
+                history_since: null
                 reads: 7
                 sets: 3
                 removes: 0
@@ -4275,6 +4683,41 @@ components:
                 recovery_seconds: 0.001
                 read_only: false
                 disk_full: false
+    Places:
+      description: Each prefix that has a place.
+      headers:
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        Content-Encoding:
+          $ref: '#/components/headers/GzipEncoding'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/json:
+          schema:
+            $ref: '#/components/schemas/Places'
+          examples:
+            one:
+              value:
+                photos/:
+                  state: away
+                  at: 'http://b.example:8080'
+                  move: 900
+                  copied: 350233
     Cluster:
       description: The machines of the cluster.
       headers:
@@ -4314,19 +4757,25 @@ components:
                     connected: true
                     seq: 120
                     lag: 0
+                    disk_full: false
                     version: 0.2.0
+                    clock_ahead_ms: 0
                   - address: 'b.example:7070'
                     role: follower
                     connected: true
                     seq: 120
                     lag: 0
+                    disk_full: false
                     version: 0.2.0
+                    clock_ahead_ms: 0
                   - address: 'c.example:7070'
                     role: follower
                     connected: false
                     seq: 97
                     lag: 23
+                    disk_full: false
                     version: 0.1.0
+                    clock_ahead_ms: null
     Whoami:
       description: The name and the rights.
       headers:
@@ -4359,6 +4808,7 @@ components:
               value:
                 name: web
                 stats: ['public/', 'shop/']
+                get: ['public/', 'shop/']
                 read: ['public/', 'shop/']
                 write: ['shop/']
                 admin: []
@@ -4611,7 +5061,7 @@ components:
                 paths: {}
                 components: {}
     Docs:
-      description: A page with every operation and a curl line for each. It loads a style sheet and no script.
+      description: A page with every operation, a curl line for each, and a form that sends it.
       headers:
         ETag:
           $ref: '#/components/headers/PageTag'
@@ -4620,7 +5070,7 @@ components:
         X-Content-Type-Options:
           $ref: '#/components/headers/ContentTypeOptions'
         Content-Security-Policy:
-          $ref: '#/components/headers/PagePolicy'
+          $ref: '#/components/headers/ScriptPolicy'
         Vary:
           $ref: '#/components/headers/Vary'
         Content-Encoding:
@@ -4656,7 +5106,7 @@ components:
         X-Content-Type-Options:
           $ref: '#/components/headers/ContentTypeOptions'
         Content-Security-Policy:
-          $ref: '#/components/headers/BrowsePolicy'
+          $ref: '#/components/headers/ScriptPolicy'
         Vary:
           $ref: '#/components/headers/Vary'
         Content-Encoding:
@@ -4715,6 +5165,60 @@ components:
             beginning:
               value: |
                 :root { color-scheme: light dark; }
+    Module:
+      description: The module. Pages of every origin may import it.
+      headers:
+        ETag:
+          $ref: '#/components/headers/PageTag'
+        Cache-Control:
+          $ref: '#/components/headers/ModuleCaching'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Content-Encoding:
+          $ref: '#/components/headers/GzipEncoding'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        text/javascript; charset=utf-8:
+          schema:
+            type: string
+          examples:
+            beginning:
+              value: |
+                // SPDX-License-Identifier: MIT
+    ModuleNotModified:
+      description: If-None-Match names the current page.
+      headers:
+        ETag:
+          $ref: '#/components/headers/PageTag'
+        Cache-Control:
+          $ref: '#/components/headers/ModuleCaching'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
     ProblemPage:
       description: |
         The explanation of one error, or of all, in the format that `Accept` selects.
@@ -5405,8 +5909,8 @@ components:
     WriteFailed:
       description: |
         `io-error`: nothing was stored. `outcome-unknown`: the write may or may not have been stored. The server then
-        accepts no further writes, unless it belongs to a cluster that has lost its leader. Also `record-corrupt` and
-        `internal-error`.
+        accepts no further writes, unless it belongs to a cluster that has lost its leader, or has lost the connection
+        to the store where the key lives. Also `record-corrupt` and `internal-error`.
       x-problems:
         - io-error
         - outcome-unknown
@@ -5478,10 +5982,12 @@ components:
                 detail: the compaction was cancelled
     ForeignBackup:
       description: |
-        Only in a cluster: a line has a `seq` that the cluster has not reached, so it comes from another store. Everything
-        before it stays. The problem says what to do.
+        `foreign-backup`, only in a cluster: a line has a `seq` that the cluster has not reached, so it comes from another
+        store. `lives-elsewhere`: the key of a change lives in another store, which `detail` names. The lines before it
+        stay. Of an array, nothing was done.
       x-problems:
         - foreign-backup
+        - lives-elsewhere
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -5556,6 +6062,43 @@ components:
                 title: Changes forgotten
                 status: 409
                 detail: the store has forgotten removals that came after change 9
+    PastNotKept:
+      description: |
+        Something that the reply would need is no longer kept (`--history`). `since` in the problem is the earliest time of
+        which everything is known.
+      x-problems:
+        - past-not-kept
+      headers:
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/Problem'
+          examples:
+            past-not-kept:
+              value:
+                type: /problems/past-not-kept
+                title: Past not kept
+                status: 410
+                detail: not everything is known about that time
+                since: '2026-12-14T08:00:00.000Z'
     MembersUnchanged:
       description: The machines of the cluster stay as they are, for the reason in `detail`.
       x-problems:
@@ -5590,6 +6133,75 @@ components:
                 title: Members unchanged
                 status: 409
                 detail: c.example:7070 is no member
+    PlaceUnchanged:
+      description: The prefix stays where it is, for the reason in `detail`.
+      x-problems:
+        - place-unchanged
+        - not-copied
+      headers:
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/Problem'
+          examples:
+            not-copied:
+              value:
+                type: /problems/not-copied
+                title: Not copied
+                status: 409
+                detail: "'photos/' has changed up to 350240, and the copy has changes up to 350233"
+    LivesElsewhere:
+      description: The keys live in several stores, which `detail` names. Nothing was done.
+      x-problems:
+        - lives-elsewhere
+      headers:
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/Problem'
+          examples:
+            lives-elsewhere:
+              value:
+                type: /problems/lives-elsewhere
+                title: Lives elsewhere
+                status: 409
+                detail: 'photos/ lives at http://b.example:8080'
     CompactionFailed:
       description: |
         The compaction failed (`io-error`, `record-corrupt`, `internal-error`). No data was lost. After
@@ -5666,8 +6278,9 @@ components:
                 detail: 'methods are GET, HEAD, PUT, POST, DELETE, OPTIONS'
     Unavailable:
       description: |
-        The server cannot handle the request now: `starting`, `shutting-down`, `no-leader`, `overloaded`,
-        `too-many-bytes`, `too-many-connections`, `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed.
+        The server cannot handle the request now: `starting`, `shutting-down`, `no-leader`, `place-moves`,
+        `place-unknown`, `place-unreachable`, `overloaded`, `too-many-bytes`, `too-many-connections`,
+        `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed.
         There is one exception: after POST `/compact`, `out-of-memory` can mean that the compaction is finished and only
         its report is missing.
 
@@ -5684,6 +6297,9 @@ components:
         - starting
         - shutting-down
         - no-leader
+        - place-moves
+        - place-unknown
+        - place-unreachable
         - overloaded
         - too-many-bytes
         - too-many-connections
@@ -5809,6 +6425,10 @@ components:
           type: integer
           minimum: 0
           description: The number of the key's current value, which its ETag has in quotes. 0 if the key has no value.
+        since:
+          type: string
+          format: date-time
+          description: The earliest time of which the server knows everything.
     Change:
       type: object
       description: A line of the log. docs/FORMAT.md explains every field.
@@ -5834,6 +6454,10 @@ components:
           description: |
             `Mark`: true if the token may read only some of the keys that were asked for. The others were left out.
             Otherwise absent.
+        next:
+          type: string
+          description: |
+            `Mark` of an undo with `limit`: the parameter `next` of the next page. Absent on the last one.
         durable:
           $ref: '#/components/schemas/Count'
           description: About the log; means nothing to clients.
@@ -5868,6 +6492,10 @@ components:
         prev:
           $ref: '#/components/schemas/Count'
           description: The number of the value that this change has replaced, if it is known.
+        by:
+          type: string
+          description: |
+            `Set`, `Rm`: the name of the token that made the change. Only clients that may write the key get it.
         upload:
           $ref: '#/components/schemas/Count'
           description: 'Part: which value it belongs to.'
@@ -5908,7 +6536,7 @@ components:
           description: CRC-32C of the line up to this field. Missing if the value was left out.
     ExportedKey:
       type: object
-      description: A line of `aryavarth export`.
+      description: A line of `aryavarth export`, or one about the past.
       required: [cmd]
       additionalProperties: false
       properties:
@@ -5920,6 +6548,9 @@ components:
         key_b64:
           type: string
           contentEncoding: base64
+        if_seq:
+          $ref: '#/components/schemas/Count'
+          description: The line changes nothing if the number in the key's ETag is not this. 0 means that it has no value.
         type:
           type: string
         encoding:
@@ -6014,6 +6645,12 @@ components:
           $ref: '#/components/schemas/Count'
         removes:
           $ref: '#/components/schemas/Count'
+        conflicts:
+          type: integer
+          minimum: 0
+          description: |
+            So many of these lines changed nothing, because their key did not have the number in their `if_seq`. Absent if
+            no line had an `if_seq`.
         seq:
           $ref: '#/components/schemas/Count'
         partial:
@@ -6234,13 +6871,15 @@ components:
           minimum: 0
     Whoami:
       type: object
-      required: [name, stats, read, write, admin]
+      required: [name, stats, get, read, write, admin]
       additionalProperties: false
       properties:
         name:
           type: [string, 'null']
           description: The name in the file of tokens.
         stats:
+          $ref: '#/components/schemas/AllowedPrefixes'
+        get:
           $ref: '#/components/schemas/AllowedPrefixes'
         read:
           $ref: '#/components/schemas/AllowedPrefixes'
@@ -6252,6 +6891,34 @@ components:
       type: array
       items:
         type: string
+    Places:
+      type: object
+      description: By prefix.
+      additionalProperties:
+        $ref: '#/components/schemas/Place'
+    Place:
+      type: object
+      required: [state]
+      additionalProperties: false
+      properties:
+        state:
+          type: string
+          enum: [here, copying, away, unknown]
+          description: |
+            `here`: this store owns the keys. `away`: the store `at` owns them. `copying`: the same, and this one gets a
+            copy. `unknown`: the store has lost this record.
+        at:
+          type: string
+          description: The URL of the store that owns the keys.
+        to:
+          type: string
+          description: The URL of the store to which a move has begun.
+        move:
+          $ref: '#/components/schemas/Count'
+          description: The number of the last move.
+        copied:
+          $ref: '#/components/schemas/Count'
+          description: The copy has all changes of the old owner up to this number.
     Cluster:
       type: object
       required: [leader, self, term, members]
@@ -6273,7 +6940,7 @@ components:
             $ref: '#/components/schemas/Member'
     Member:
       type: object
-      required: [address, role, connected, seq, lag, version]
+      required: [address, role, connected, seq, lag, disk_full, version, clock_ahead_ms]
       additionalProperties: false
       properties:
         address:
@@ -6281,8 +6948,10 @@ components:
           description: Where the other machines reach it, as in `--peers`.
         role:
           type: string
-          enum: [leader, follower, joining, removed]
-          description: Only a machine that was removed itself says `removed`, until it is stopped.
+          enum: [leader, follower, joining, copy, removed]
+          description: |
+            A `copy` never counts for the majority. Only a machine that was removed itself says `removed`, until it is
+            stopped.
         connected:
           type: boolean
           description: Whether the machine that has answered has a connection to it.
@@ -6296,9 +6965,17 @@ components:
           type: [integer, 'null']
           minimum: 0
           description: How many records it lacks. `null` if that is not known.
+        disk_full:
+          type: boolean
+          description: Whether its disk has no room for records, as the leader knows it.
         version:
           type: [string, 'null']
           description: The version of its program. `null` if the machine has not said it.
+        clock_ahead_ms:
+          type: [integer, 'null']
+          description: |
+            By how many milliseconds its clock is ahead of that of the machine that has answered. Negative if it is behind,
+            `null` if that is not known.
     Stats:
       type: object
       required:
@@ -6313,6 +6990,8 @@ components:
         - seq
         - index_bytes
         - disk_free_bytes
+        - history_bytes
+        - history_since
         - reads
         - sets
         - removes
@@ -6361,6 +7040,14 @@ components:
         disk_free_bytes:
           $ref: '#/components/schemas/Count'
           description: Free space on the file system of the store.
+        history_bytes:
+          $ref: '#/components/schemas/Count'
+          description: |
+            Size of the folder `history`, which has the earlier values and removals that compactions dropped (`--history`).
+        history_since:
+          type: [string, 'null']
+          format: date-time
+          description: All changes after this time are known. `null` if all are that were ever made.
         reads:
           $ref: '#/components/schemas/Count'
           description: Since the start.

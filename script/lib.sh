@@ -9,7 +9,8 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 jobs=$(nproc 2>/dev/null || echo 2)
 
 # Of the shell tests, those that look at the sources alone: they find the same in each build.
-source_tests='tests/tidy_test.sh tests/table_test.sh tests/contract/generated.sh'
+# shellcheck disable=SC2034 # used by the scripts that begin with this
+source_tests='tests/tidy_test.sh tests/reach_test.sh tests/contract/generated.sh'
 source_tests+=' tests/contract/lint.sh'
 
 say() {
@@ -19,6 +20,17 @@ say() {
 die() {
 	printf '%s: %s\n' "${0##*/}" "$*" >&2
 	exit 1
+}
+
+# check WHAT COMMAND...: one promise. Counts it in $passed or $failed.
+check() {
+	if "${@:2}"; then
+		say "ok: $1"
+		passed=$((passed + 1))
+	else
+		say "NOT OK: $1"
+		failed=$((failed + 1))
+	fi
 }
 
 # set_dir NAME: sets $dir to where script/NAME builds: $BUILD_DIR, or build/NAME.

@@ -39,6 +39,8 @@ env_sources = \
 	%D%/env/env.h \
 	%D%/env/input.c \
 	%D%/env/input.h \
+	%D%/env/latch.c \
+	%D%/env/latch.h \
 	%D%/env/link.c \
 	%D%/env/link.h \
 	%D%/env/net.c \
@@ -67,8 +69,12 @@ env_sources = \
 	%D%/env/usage.c \
 	%D%/env/usage.h
 log_sources = \
-	%D%/log/batch_text.c \
-	%D%/log/batch_text.h \
+	%D%/log/change.h \
+	%D%/log/change_array.c \
+	%D%/log/change_array.h \
+	%D%/log/change_fields.c \
+	%D%/log/change_fields.h \
+	%D%/log/change_line.c \
 	%D%/log/decode.c \
 	%D%/log/encode.c \
 	%D%/log/feed_line.c \
@@ -77,8 +83,10 @@ log_sources = \
 	%D%/log/field_check.h \
 	%D%/log/fields.c \
 	%D%/log/fields.h \
-	%D%/log/foreign.c \
-	%D%/log/foreign.h \
+	%D%/log/line_search.c \
+	%D%/log/line_search.h \
+	%D%/log/lines.c \
+	%D%/log/lines.h \
 	%D%/log/members.c \
 	%D%/log/members.h \
 	%D%/log/meta.c \
@@ -89,6 +97,8 @@ log_sources = \
 	%D%/log/object_scan.h \
 	%D%/log/other_text.c \
 	%D%/log/other_text.h \
+	%D%/log/place.c \
+	%D%/log/place.h \
 	%D%/log/record.h \
 	%D%/log/record_private.h \
 	%D%/log/scan.c \
@@ -103,8 +113,6 @@ index_sources = \
 	%D%/index/arena.c \
 	%D%/index/arena.h \
 	%D%/index/bulk.c \
-	%D%/index/image.c \
-	%D%/index/image.h \
 	%D%/index/index.c \
 	%D%/index/index.h \
 	%D%/index/index_private.h \
@@ -119,10 +127,8 @@ index_sources = \
 store_sources = \
 	%D%/store/append.c \
 	%D%/store/append.h \
-	%D%/store/checkpoint.c \
-	%D%/store/checkpoint.h \
-	%D%/store/checkpoint_file.c \
-	%D%/store/checkpoint_file.h \
+	%D%/store/clock.c \
+	%D%/store/clock.h \
 	%D%/store/commit.c \
 	%D%/store/commit.h \
 	%D%/store/compact.c \
@@ -135,10 +141,16 @@ store_sources = \
 	%D%/store/feed.h \
 	%D%/store/feed_logs.c \
 	%D%/store/feed_logs.h \
-	%D%/store/fold.c \
-	%D%/store/fold.h \
 	%D%/store/group.c \
 	%D%/store/group.h \
+	%D%/store/history.c \
+	%D%/store/history.h \
+	%D%/store/history_keep.c \
+	%D%/store/history_keep.h \
+	%D%/store/history_table.c \
+	%D%/store/history_table.h \
+	%D%/store/history_trim.c \
+	%D%/store/history_trim.h \
 	%D%/store/identity.c \
 	%D%/store/identity.h \
 	%D%/store/intake.c \
@@ -152,6 +164,7 @@ store_sources = \
 	%D%/store/inventory.c \
 	%D%/store/inventory.h \
 	%D%/store/kept.c \
+	%D%/store/kept.h \
 	%D%/store/list.c \
 	%D%/store/loader.c \
 	%D%/store/loader.h \
@@ -168,6 +181,29 @@ store_sources = \
 	%D%/store/pace.h \
 	%D%/store/parts.c \
 	%D%/store/parts.h \
+	%D%/store/past.c \
+	%D%/store/past.h \
+	%D%/store/past_changes.c \
+	%D%/store/past_changes.h \
+	%D%/store/past_files.c \
+	%D%/store/past_files.h \
+	%D%/store/past_keys.c \
+	%D%/store/past_keys.h \
+	%D%/store/past_make.c \
+	%D%/store/past_make.h \
+	%D%/store/past_private.h \
+	%D%/store/past_search.c \
+	%D%/store/past_search.h \
+	%D%/store/past_table.c \
+	%D%/store/past_table.h \
+	%D%/store/past_thread.c \
+	%D%/store/past_thread.h \
+	%D%/store/past_value.c \
+	%D%/store/past_value.h \
+	%D%/store/places.c \
+	%D%/store/places.h \
+	%D%/store/places_private.h \
+	%D%/store/places_steps.c \
 	%D%/store/plan.c \
 	%D%/store/plan.h \
 	%D%/store/read.c \
@@ -183,16 +219,21 @@ store_sources = \
 	%D%/store/rules.h \
 	%D%/store/salvage.c \
 	%D%/store/salvage.h \
+	%D%/store/salvage_copy.c \
+	%D%/store/salvage_copy.h \
 	%D%/store/salvage_losses.c \
 	%D%/store/salvage_losses.h \
 	%D%/store/salvage_output.c \
 	%D%/store/salvage_output.h \
-	%D%/store/salvage_read.c \
-	%D%/store/salvage_read.h \
 	%D%/store/salvage_scan.c \
 	%D%/store/salvage_scan.h \
 	%D%/store/scrub.c \
 	%D%/store/scrub.h \
+	%D%/store/snapshot.c \
+	%D%/store/snapshot.h \
+	%D%/store/snapshot_file.c \
+	%D%/store/snapshot_file.h \
+	%D%/store/snapshot_load.c \
 	%D%/store/store.c \
 	%D%/store/store.h \
 	%D%/store/store_private.h \
@@ -211,6 +252,8 @@ store_sources = \
 	%D%/store/within.c \
 	%D%/store/within.h
 replica_sources = \
+	%D%/replica/clocks.c \
+	%D%/replica/clocks.h \
 	%D%/replica/cluster.c \
 	%D%/replica/cluster.h \
 	%D%/replica/cluster_order.c \
@@ -274,6 +317,7 @@ api_sources = \
 	%D%/api/change_text.h \
 	%D%/api/changes.c \
 	%D%/api/changes.h \
+	%D%/api/changes_past.c \
 	%D%/api/changes_post.c \
 	%D%/api/changes_post.h \
 	%D%/api/cluster.c \
@@ -286,8 +330,6 @@ api_sources = \
 	%D%/api/cors.h \
 	%D%/api/date.c \
 	%D%/api/date.h \
-	%D%/api/dictionary.c \
-	%D%/api/dictionary.h \
 	%D%/api/digest.c \
 	%D%/api/digest.h \
 	%D%/api/encoding.c \
@@ -299,14 +341,15 @@ api_sources = \
 	%D%/api/kv.c \
 	%D%/api/kv_lock.c \
 	%D%/api/kv_lock.h \
+	%D%/api/kv_past.c \
 	%D%/api/kv_upload.c \
 	%D%/api/kv_upload.h \
 	%D%/api/kv_wait.c \
 	%D%/api/list.c \
 	%D%/api/list_add.c \
+	%D%/api/list_count.c \
 	%D%/api/list_query.c \
 	%D%/api/list_query.h \
-	%D%/api/list_remove.c \
 	%D%/api/list_writer.c \
 	%D%/api/list_writer.h \
 	%D%/api/media.c \
@@ -314,8 +357,14 @@ api_sources = \
 	%D%/api/metrics.c \
 	%D%/api/multipart.c \
 	%D%/api/multipart.h \
+	%D%/api/outgoing.h \
 	%D%/api/pages.c \
 	%D%/api/pages.h \
+	%D%/api/pass_on.c \
+	%D%/api/pass_on.h \
+	%D%/api/past.c \
+	%D%/api/past.h \
+	%D%/api/places.c \
 	%D%/api/prefer.c \
 	%D%/api/prefer.h \
 	%D%/api/problem.c \
@@ -335,12 +384,18 @@ api_sources = \
 	%D%/api/traffic.h \
 	%D%/api/value_headers.c \
 	%D%/api/value_headers.h \
+	%D%/api/when.c \
+	%D%/api/when.h \
 	%D%/api/whoami.c
 http_sources = \
 	%D%/http/acceptor.c \
 	%D%/http/acceptor.h \
 	%D%/http/body.c \
 	%D%/http/body.h \
+	%D%/http/courier.c \
+	%D%/http/courier.h \
+	%D%/http/courier_errand.c \
+	%D%/http/courier_private.h \
 	%D%/http/deadline.c \
 	%D%/http/deadline.h \
 	%D%/http/exchange.c \
@@ -385,9 +440,12 @@ app_sources = \
 	%D%/app/cmd_data.c \
 	%D%/app/cmd_export.c \
 	%D%/app/cmd_import.c \
+	%D%/app/cmd_move.c \
+	%D%/app/cmd_places.c \
 	%D%/app/cmd_salvage.c \
 	%D%/app/cmd_serve.c \
 	%D%/app/cmd_token.c \
+	%D%/app/cmd_undo.c \
 	%D%/app/cmd_watch.c \
 	%D%/app/command.c \
 	%D%/app/command.h \
@@ -399,13 +457,15 @@ app_sources = \
 	%D%/app/config.h \
 	%D%/app/console.c \
 	%D%/app/console.h \
+	%D%/app/copy_changes.c \
+	%D%/app/copy_changes.h \
 	%D%/app/export.h \
 	%D%/app/export_changes.c \
 	%D%/app/export_server.c \
 	%D%/app/help.c \
 	%D%/app/help.h \
+	%D%/app/import.h \
 	%D%/app/import_remote.c \
-	%D%/app/import_remote.h \
 	%D%/app/import_source.c \
 	%D%/app/import_source.h \
 	%D%/app/import_text.c \
@@ -417,6 +477,8 @@ app_sources = \
 	%D%/app/on_change.c \
 	%D%/app/on_change.h \
 	%D%/app/option.c \
+	%D%/app/past_lines.c \
+	%D%/app/past_lines.h \
 	%D%/app/peer_list.c \
 	%D%/app/peer_list.h \
 	%D%/app/remote.c \
@@ -429,6 +491,8 @@ app_sources = \
 	%D%/app/server_url.h \
 	%D%/app/signals.c \
 	%D%/app/signals.h \
+	%D%/app/site.c \
+	%D%/app/site.h \
 	%D%/app/suggest.c \
 	%D%/app/suggest.h \
 	%D%/app/token_file.c \

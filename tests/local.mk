@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# The tests. A unit test links its own floor and those below; tests in rest/, cli/ and kill/ drive
+# The tests. A unit test links its own layer and those below; tests in rest/, cli/ and kill/ drive
 # the built program.
 check_LIBRARIES += libtestary.a
 libtestary_a_SOURCES = $(testlib_sources)

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise: no floor but the one that may (build-aux/FLOORS: `call FLOOR NAME...`) calls a function
+# Promise: no layer but the one that may (build-aux/LAYERS: `call LAYER NAME...`) calls a function
 # of the system, also not by a macro, a header or the compiler's help: what was built is looked at,
-# in every floor's archive, under all names that the C library gives such a function (open64,
+# in every layer's archive, under all names that the C library gives such a function (open64,
 # __open_2, __read_chk). And that this check can fail.
 set -euo pipefail
 
@@ -14,19 +14,19 @@ failures=0
 
 command -v nm >/dev/null || { echo "skipped: no nm here"; exit 77; }
 
-# What the archives of the floors in folder $1 need from elsewhere: FLOOR OBJECT SYMBOL.
+# What the archives of the layers in folder $1 need from elsewhere: LAYER OBJECT SYMBOL.
 needed() {
 	(
 		cd "$1"
-		for floor in $(sed -n 's/^floors //p' "$top/build-aux/FLOORS"); do
-			[[ -e libary_$floor.a ]] || continue
-			nm -A -u "libary_$floor.a" 2>/dev/null |
-				sed -n "s/^[^:]*:\\([^:]*\\):.* \\([^ ]*\\)\$/$floor \\1 \\2/p"
+		for layer in $(sed -n 's/^layers //p' "$top/build-aux/LAYERS"); do
+			[[ -e libary_$layer.a ]] || continue
+			nm -A -u "libary_$layer.a" 2>/dev/null |
+				sed -n "s/^[^:]*:\\([^:]*\\):.* \\([^ ]*\\)\$/$layer \\1 \\2/p"
 		done
 	)
 }
 
-# Says which of them, in folder $1, are calls that belong to another floor.
+# Says which of them, in folder $1, are calls that belong to another layer.
 strangers() {
 	needed "$1" >"$work/needed"
 	awk '
@@ -50,13 +50,13 @@ strangers() {
 			if (name in owner && index("," owner[name] ",", "," $1 ",") == 0)
 				print "libary_" $1 ".a: " $2 " calls " $3 ", which belongs to " \
 				    owner[name] "/"
-		}' "$top/build-aux/FLOORS" "$work/needed"
+		}' "$top/build-aux/LAYERS" "$work/needed"
 }
 
 # The archives say what they need: those of the link-time optimizer, for one, would not.
-for floor in $(sed -n 's/^floors //p' "$top/build-aux/FLOORS"); do
-	if [[ ! -e $built/libary_$floor.a ]]; then
-		echo "not ok: there is no libary_$floor.a in $built"
+for layer in $(sed -n 's/^layers //p' "$top/build-aux/LAYERS"); do
+	if [[ ! -e $built/libary_$layer.a ]]; then
+		echo "not ok: there is no libary_$layer.a in $built"
 		failures=$((failures + 1))
 	fi
 done
@@ -75,9 +75,9 @@ else
 	echo "ok: $(wc -l <"$work/needed") needs of the archives, no stranger among them"
 fi
 
-# plant FLOOR NAME...: an object of that floor, in $work/planted, calls each NAME.
+# plant LAYER NAME...: an object of that layer, in $work/planted, calls each NAME.
 plant() {
-	local floor=$1 name count=0 sum=0
+	local layer=$1 name count=0 sum=0
 	shift
 	rm -rf "$work/planted"
 	mkdir "$work/planted"
@@ -91,28 +91,28 @@ plant() {
 		printf '%s\n' 'int planted(void);' 'int planted(void)' '{' "	return $sum;" '}' \
 			>>planted.c
 		${CC:-cc} -c planted.c
-		ar -cr "libary_$floor.a" planted.o
+		ar -cr "libary_$layer.a" planted.o
 	)
 	strangers "$work/planted" >"$work/found"
 }
 
-# FLOOR must not call any of the other arguments.
+# LAYER must not call any of the other arguments.
 must_find() {
-	local floor=$1 name
+	local layer=$1 name
 	plant "$@"
 	shift
 	for name; do
-		if grep -qx "libary_$floor.a: planted.o calls $name, which belongs to .*/" \
+		if grep -qx "libary_$layer.a: planted.o calls $name, which belongs to .*/" \
 			"$work/found"; then
-			echo "ok: $name in $floor/ is found"
+			echo "ok: $name in $layer/ is found"
 		else
-			echo "not ok: $name in $floor/ is not found"
+			echo "not ok: $name in $layer/ is not found"
 			failures=$((failures + 1))
 		fi
 	done
 }
 
-# FLOOR may call all of the other arguments.
+# LAYER may call all of the other arguments.
 must_pass() {
 	plant "$@"
 	if [[ -s $work/found ]]; then

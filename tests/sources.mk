@@ -45,6 +45,8 @@ testlib_sources = \
 	%D%/lib/hold.h \
 	%D%/lib/intake.c \
 	%D%/lib/intake.h \
+	%D%/lib/known.c \
+	%D%/lib/known.h \
 	%D%/lib/large.c \
 	%D%/lib/large.h \
 	%D%/lib/life.c \
@@ -107,6 +109,8 @@ testlib_sources = \
 	%D%/lib/stream.h \
 	%D%/lib/stub.c \
 	%D%/lib/stub.h \
+	%D%/lib/test.c \
+	%D%/lib/test.h \
 	%D%/lib/tmpdir.c \
 	%D%/lib/tmpdir.h \
 	%D%/lib/wire.c \
@@ -115,16 +119,21 @@ testlib_sources = \
 	%D%/lib/write_batch.h
 shell_tests = \
 	%D%/cli/backup.sh \
+	%D%/cli/by.sh \
 	%D%/cli/bytes.sh \
-	%D%/cli/checkpoint.sh \
 	%D%/cli/cluster.sh \
+	%D%/cli/cluster_clocks.sh \
 	%D%/cli/cluster_copy.sh \
 	%D%/cli/cluster_faults.sh \
 	%D%/cli/cluster_full.sh \
+	%D%/cli/cluster_history.sh \
 	%D%/cli/cluster_join.sh \
 	%D%/cli/cluster_lead.sh \
 	%D%/cli/cluster_notices.sh \
+	%D%/cli/cluster_reader.sh \
 	%D%/cli/cluster_slow.sh \
+	%D%/cli/cluster_slow_clients.sh \
+	%D%/cli/cluster_stop.sh \
 	%D%/cli/cluster_upload.sh \
 	%D%/cli/compact.sh \
 	%D%/cli/completion.sh \
@@ -134,7 +143,10 @@ shell_tests = \
 	%D%/cli/environment.sh \
 	%D%/cli/full.sh \
 	%D%/cli/heal.sh \
+	%D%/cli/heal_unread.sh \
 	%D%/cli/help.sh \
+	%D%/cli/history.sh \
+	%D%/cli/history_full.sh \
 	%D%/cli/import_order.sh \
 	%D%/cli/large.sh \
 	%D%/cli/list.sh \
@@ -142,7 +154,11 @@ shell_tests = \
 	%D%/cli/lock.sh \
 	%D%/cli/lost_disk.sh \
 	%D%/cli/members.sh \
+	%D%/cli/move.sh \
 	%D%/cli/output.sh \
+	%D%/cli/pass_on.sh \
+	%D%/cli/pass_on_large.sh \
+	%D%/cli/pass_on_lists.sh \
 	%D%/cli/peers.sh \
 	%D%/cli/refused_lines.sh \
 	%D%/cli/remote.sh \
@@ -152,6 +168,7 @@ shell_tests = \
 	%D%/cli/salvage.sh \
 	%D%/cli/script_server.sh \
 	%D%/cli/serve.sh \
+	%D%/cli/snapshot.sh \
 	%D%/cli/strace_faults.sh \
 	%D%/cli/strace_order.sh \
 	%D%/cli/takeover.sh \
@@ -162,6 +179,7 @@ shell_tests = \
 	%D%/cli/token.sh \
 	%D%/cli/transfer.sh \
 	%D%/cli/ttl.sh \
+	%D%/cli/undo.sh \
 	%D%/cli/usage.sh \
 	%D%/cli/verify.sh \
 	%D%/cli/watch.sh \
@@ -170,8 +188,10 @@ shell_tests = \
 	%D%/contract/properties.sh \
 	%D%/contract/recorded.sh \
 	%D%/limit_test.sh \
+	%D%/model/moves_test.sh \
+	%D%/model/places_test.sh \
+	%D%/reach_test.sh \
 	%D%/seam_test.sh \
-	%D%/table_test.sh \
 	%D%/tidy_test.sh
 
 check_PROGRAMS += %D%/unit/base/alloc_test
@@ -354,10 +374,25 @@ tests_unit_env_tls_identity_test_CPPFLAGS = $(test_cppflags)
 tests_unit_env_tls_identity_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_env_tls_identity_test_LDADD = libtestary.a $(upto_env) $(test_libs)
 
-check_PROGRAMS += %D%/unit/env/watch_test
-tests_unit_env_watch_test_CPPFLAGS = $(test_cppflags)
-tests_unit_env_watch_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_env_watch_test_LDADD = libtestary.a $(upto_env) $(test_libs)
+check_PROGRAMS += %D%/unit/env/wake_test
+tests_unit_env_wake_test_CPPFLAGS = $(test_cppflags)
+tests_unit_env_wake_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_env_wake_test_LDADD = libtestary.a $(upto_env) $(test_libs)
+
+check_PROGRAMS += %D%/unit/log/by_line_test
+tests_unit_log_by_line_test_CPPFLAGS = $(test_cppflags)
+tests_unit_log_by_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_log_by_line_test_LDADD = libtestary.a $(upto_log) $(test_libs)
+
+check_PROGRAMS += %D%/unit/log/change_line_test
+tests_unit_log_change_line_test_CPPFLAGS = $(test_cppflags)
+tests_unit_log_change_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_log_change_line_test_LDADD = libtestary.a $(upto_log) $(test_libs)
+
+check_PROGRAMS += %D%/unit/log/change_refused_test
+tests_unit_log_change_refused_test_CPPFLAGS = $(test_cppflags)
+tests_unit_log_change_refused_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_log_change_refused_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
 check_PROGRAMS += %D%/unit/log/decode_test
 tests_unit_log_decode_test_CPPFLAGS = $(test_cppflags)
@@ -373,16 +408,6 @@ check_PROGRAMS += %D%/unit/log/fault_env_test
 tests_unit_log_fault_env_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_fault_env_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_fault_env_test_LDADD = libtestary.a $(upto_log) $(test_libs)
-
-check_PROGRAMS += %D%/unit/log/foreign_refused_test
-tests_unit_log_foreign_refused_test_CPPFLAGS = $(test_cppflags)
-tests_unit_log_foreign_refused_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_log_foreign_refused_test_LDADD = libtestary.a $(upto_log) $(test_libs)
-
-check_PROGRAMS += %D%/unit/log/foreign_test
-tests_unit_log_foreign_test_CPPFLAGS = $(test_cppflags)
-tests_unit_log_foreign_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_log_foreign_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
 check_PROGRAMS += %D%/unit/log/intact_test
 tests_unit_log_intact_test_CPPFLAGS = $(test_cppflags)
@@ -459,11 +484,6 @@ tests_unit_index_bulk_test_CPPFLAGS = $(test_cppflags)
 tests_unit_index_bulk_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_index_bulk_test_LDADD = libtestary.a $(upto_index) $(test_libs)
 
-check_PROGRAMS += %D%/unit/index/image_test
-tests_unit_index_image_test_CPPFLAGS = $(test_cppflags)
-tests_unit_index_image_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_index_image_test_LDADD = libtestary.a $(upto_index) $(test_libs)
-
 check_PROGRAMS += %D%/unit/index/index_test
 tests_unit_index_index_test_CPPFLAGS = $(test_cppflags)
 tests_unit_index_index_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -484,20 +504,10 @@ tests_unit_index_range_test_CPPFLAGS = $(test_cppflags)
 tests_unit_index_range_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_index_range_test_LDADD = libtestary.a $(upto_index) $(test_libs)
 
-check_PROGRAMS += %D%/unit/store/checkpoint_blocks_test
-tests_unit_store_checkpoint_blocks_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_checkpoint_blocks_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_checkpoint_blocks_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
 check_PROGRAMS += %D%/unit/store/expiry_test
 tests_unit_store_expiry_test_CPPFLAGS = $(test_cppflags)
 tests_unit_store_expiry_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_store_expiry_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/unit/store/fold_test
-tests_unit_store_fold_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_fold_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_fold_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
 check_PROGRAMS += %D%/unit/store/group_test
 tests_unit_store_group_test_CPPFLAGS = $(test_cppflags)
@@ -528,6 +538,11 @@ check_PROGRAMS += %D%/unit/store/plan_test
 tests_unit_store_plan_test_CPPFLAGS = $(test_cppflags)
 tests_unit_store_plan_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_store_plan_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/replica/clocks_test
+tests_unit_replica_clocks_test_CPPFLAGS = $(test_cppflags)
+tests_unit_replica_clocks_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_replica_clocks_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
 
 check_PROGRAMS += %D%/unit/replica/consensus_test
 tests_unit_replica_consensus_test_CPPFLAGS = $(test_cppflags)
@@ -633,11 +648,6 @@ check_PROGRAMS += %D%/unit/api/date_test
 tests_unit_api_date_test_CPPFLAGS = $(test_cppflags)
 tests_unit_api_date_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_api_date_test_LDADD = libtestary.a $(upto_api) $(test_libs)
-
-check_PROGRAMS += %D%/unit/api/dictionary_test
-tests_unit_api_dictionary_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_dictionary_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_dictionary_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
 check_PROGRAMS += %D%/unit/api/digest_test
 tests_unit_api_digest_test_CPPFLAGS = $(test_cppflags)
@@ -784,6 +794,11 @@ tests_unit_api_pages_test_CPPFLAGS = $(test_cppflags)
 tests_unit_api_pages_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_api_pages_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
+check_PROGRAMS += %D%/unit/api/pass_on_test
+tests_unit_api_pass_on_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_pass_on_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_pass_on_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+
 check_PROGRAMS += %D%/unit/api/prefer_test
 tests_unit_api_prefer_test_CPPFLAGS = $(test_cppflags)
 tests_unit_api_prefer_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -834,6 +849,11 @@ tests_unit_api_value_headers_test_CPPFLAGS = $(test_cppflags)
 tests_unit_api_value_headers_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_api_value_headers_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
+check_PROGRAMS += %D%/unit/api/when_test
+tests_unit_api_when_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_when_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_when_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+
 check_PROGRAMS += %D%/unit/http/acceptor_test
 tests_unit_http_acceptor_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_acceptor_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -843,6 +863,11 @@ check_PROGRAMS += %D%/unit/http/body_test
 tests_unit_http_body_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_body_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_http_body_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
+check_PROGRAMS += %D%/unit/http/courier_test
+tests_unit_http_courier_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_courier_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_courier_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
 check_PROGRAMS += %D%/unit/http/deadline_test
 tests_unit_http_deadline_test_CPPFLAGS = $(test_cppflags)
@@ -933,16 +958,6 @@ check_PROGRAMS += %D%/store/batch_test
 tests_store_batch_test_CPPFLAGS = $(test_cppflags)
 tests_store_batch_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_store_batch_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/checkpoint_large_test
-tests_store_checkpoint_large_test_CPPFLAGS = $(test_cppflags)
-tests_store_checkpoint_large_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_checkpoint_large_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/checkpoint_test
-tests_store_checkpoint_test_CPPFLAGS = $(test_cppflags)
-tests_store_checkpoint_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_checkpoint_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
 check_PROGRAMS += %D%/store/clock_test
 tests_store_clock_test_CPPFLAGS = $(test_cppflags)
@@ -1044,6 +1059,16 @@ tests_store_gather_test_CPPFLAGS = $(test_cppflags)
 tests_store_gather_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_store_gather_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
+check_PROGRAMS += %D%/store/history_random_test
+tests_store_history_random_test_CPPFLAGS = $(test_cppflags)
+tests_store_history_random_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_history_random_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/history_test
+tests_store_history_test_CPPFLAGS = $(test_cppflags)
+tests_store_history_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_history_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
 check_PROGRAMS += %D%/store/identity_test
 tests_store_identity_test_CPPFLAGS = $(test_cppflags)
 tests_store_identity_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -1108,6 +1133,26 @@ check_PROGRAMS += %D%/store/parts_test
 tests_store_parts_test_CPPFLAGS = $(test_cppflags)
 tests_store_parts_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_store_parts_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/past_model_test
+tests_store_past_model_test_CPPFLAGS = $(test_cppflags)
+tests_store_past_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_past_model_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/past_table_test
+tests_store_past_table_test_CPPFLAGS = $(test_cppflags)
+tests_store_past_table_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_past_table_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/places_crash_test
+tests_store_places_crash_test_CPPFLAGS = $(test_cppflags)
+tests_store_places_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_places_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/places_test
+tests_store_places_test_CPPFLAGS = $(test_cppflags)
+tests_store_places_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_places_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
 check_PROGRAMS += %D%/store/preallocate_test
 tests_store_preallocate_test_CPPFLAGS = $(test_cppflags)
@@ -1184,6 +1229,26 @@ tests_store_shared_test_CPPFLAGS = $(test_cppflags)
 tests_store_shared_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_store_shared_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
+check_PROGRAMS += %D%/store/snapshot_logs_test
+tests_store_snapshot_logs_test_CPPFLAGS = $(test_cppflags)
+tests_store_snapshot_logs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_snapshot_logs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/snapshot_random_test
+tests_store_snapshot_random_test_CPPFLAGS = $(test_cppflags)
+tests_store_snapshot_random_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_snapshot_random_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/snapshot_shared_test
+tests_store_snapshot_shared_test_CPPFLAGS = $(test_cppflags)
+tests_store_snapshot_shared_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_snapshot_shared_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/snapshot_test
+tests_store_snapshot_test_CPPFLAGS = $(test_cppflags)
+tests_store_snapshot_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_snapshot_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
 check_PROGRAMS += %D%/store/states_test
 tests_store_states_test_CPPFLAGS = $(test_cppflags)
 tests_store_states_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -1233,11 +1298,6 @@ check_PROGRAMS += %D%/rest/changes_test
 tests_rest_changes_test_CPPFLAGS = $(test_cppflags)
 tests_rest_changes_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_changes_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/rest/checkpoint_damage_test
-tests_rest_checkpoint_damage_test_CPPFLAGS = $(test_cppflags)
-tests_rest_checkpoint_damage_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_checkpoint_damage_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
 check_PROGRAMS += %D%/rest/clock_test
 tests_rest_clock_test_CPPFLAGS = $(test_cppflags)
@@ -1298,11 +1358,6 @@ check_PROGRAMS += %D%/rest/header_space_test
 tests_rest_header_space_test_CPPFLAGS = $(test_cppflags)
 tests_rest_header_space_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_header_space_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/rest/health_test
-tests_rest_health_test_CPPFLAGS = $(test_cppflags)
-tests_rest_health_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_health_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
 check_PROGRAMS += %D%/rest/host_test
 tests_rest_host_test_CPPFLAGS = $(test_cppflags)
@@ -1379,11 +1434,6 @@ tests_rest_resource_test_CPPFLAGS = $(test_cppflags)
 tests_rest_resource_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_resource_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
-check_PROGRAMS += %D%/rest/restart_test
-tests_rest_restart_test_CPPFLAGS = $(test_cppflags)
-tests_rest_restart_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_restart_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
 check_PROGRAMS += %D%/rest/shutdown_test
 tests_rest_shutdown_test_CPPFLAGS = $(test_cppflags)
 tests_rest_shutdown_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -1393,6 +1443,11 @@ check_PROGRAMS += %D%/rest/slow_test
 tests_rest_slow_test_CPPFLAGS = $(test_cppflags)
 tests_rest_slow_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_slow_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/snapshot_damage_test
+tests_rest_snapshot_damage_test_CPPFLAGS = $(test_cppflags)
+tests_rest_snapshot_damage_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_snapshot_damage_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
 check_PROGRAMS += %D%/rest/timing_test
 tests_rest_timing_test_CPPFLAGS = $(test_cppflags)
@@ -1408,6 +1463,11 @@ check_PROGRAMS += %D%/rest/transfer_test
 tests_rest_transfer_test_CPPFLAGS = $(test_cppflags)
 tests_rest_transfer_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_transfer_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/undo_test
+tests_rest_undo_test_CPPFLAGS = $(test_cppflags)
+tests_rest_undo_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_undo_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
 check_PROGRAMS += %D%/rest/wait_test
 tests_rest_wait_test_CPPFLAGS = $(test_cppflags)

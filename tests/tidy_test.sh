@@ -16,7 +16,7 @@ make_seed() {
 	mkdir -p "$work/seed/src/base" "$work/seed/src/env" "$work/seed/src/app" \
 		"$work/seed/tests/unit/base" "$work/seed/build-aux"
 	cd "$work/seed"
-	cp "$top/build-aux/FLOORS" build-aux/
+	cp "$top/build-aux/LAYERS" build-aux/
 	printf '%s\n' "$spdx" '#ifndef ARY_BASE_ROOM_H' '#define ARY_BASE_ROOM_H' '' \
 		'#include <stddef.h>' '' 'size_t ary_room_size(void);' '' '#endif' >src/base/room.h
 	printf '%s\n' "$spdx" '#include "base/room.h"' '' \
@@ -27,7 +27,8 @@ make_seed() {
 		>src/env/door.h
 	printf '%s\n' "$spdx" '#include <unistd.h>' '' 'int ary_door_sync(int fd)' '{' \
 		'	return fsync(fd);' '}' >src/env/door.c
-	printf '%s\n' "$spdx" '#include "base/room.h"' >tests/unit/base/room_test.c
+	printf '%s\n' "$spdx" '/* Promise: a room has a size. */' '#include "base/room.h"' '' \
+		'static size_t (*const size)(void) = ary_room_size;' >tests/unit/base/room_test.c
 	"$top/build-aux/sources" "$work/seed" >/dev/null
 }
 
@@ -90,9 +91,9 @@ if ! "$top/build-aux/tidy" "$work/tree" >"$work/out" 2>&1; then
 fi
 
 plant_tree
-sin 'base/ includes env/door.h, of a higher floor' src/base/room.c '#include "env/door.h"'
+sin 'base/ includes env/door.h, of a higher layer' src/base/room.c '#include "env/door.h"'
 sin 'a test of base/ includes env/door.h' tests/unit/base/room_test.c '#include "env/door.h"'
-sin 'is not "floor/file"' src/base/room.c '#include "room.h"'
+sin 'is not "layer/file"' src/base/room.c '#include "room.h"'
 sin 'base/ is no door for <unistd.h>' src/base/room.c '#include <unistd.h>'
 sin 'base/ is no door for <sys/\*>' src/base/room.c '#include <sys/stat.h>'
 sin 'env/ is no door for <jansson.h>' src/env/door.c '#include <jansson.h>'
@@ -103,16 +104,25 @@ sin 'line of more than 100 columns' src/base/room.c "	/* $(printf '%090d' 0) */"
 sin 'white space at the end' src/base/room.c 'int x; '
 sin 'indented by spaces' src/base/room.c 'void f(void)' '{' '        f();' '}'
 sin 'the brace of a function' src/base/room.c 'void f(void) {' '}'
+sin 'the brace of a function' tests/unit/base/room_test.c 'TEST(room) {' '}'
+sin 'a test file has no main' tests/unit/base/main_test.c "$spdx" 'int main(void)' '{' '}'
 sin 'leftover' src/base/room.c "/* TO""DO: later */"
 sin 'leftover' tests/note.sh '# SPDX-License-Identifier: MIT' "# XX""X"
 sin 'the first line is not the SPDX line' src/base/bare.c 'int x;'
 sin 'no SPDX line' tests/bare.sh 'true'
+sin 'does not begin with the promise' tests/unit/base/silent_test.c "$spdx" 'int x;'
 sin 'no header guard' src/base/bare.h "$spdx" 'int x;'
 sin 'header guard ARY_WRONG_H should be ARY_BASE_BAD_H' src/base/bad.h "$spdx" \
 	'#ifndef ARY_WRONG_H' '#define ARY_WRONG_H' '#endif'
 printf '%s\n' "$spdx" '#ifndef ARY_BASE_LEANING_H' '#define ARY_BASE_LEANING_H' \
 	'uint64_t ary_leaning(void);' '#endif' >src/base/leaning.h
 wanted+=('build-aux/tidy a header does not stand alone')
+sin 'ary_cellar_size() has another name than its header' src/base/hall.h "$spdx" \
+	'#ifndef ARY_BASE_HALL_H' '#define ARY_BASE_HALL_H' 'int ary_cellar_size(void);' '#endif'
+wanted+=('src/base/hall.h no other file calls ary_cellar_size()')
+sin 'it includes itself' src/base/mirror.h "$spdx" '#ifndef ARY_BASE_MIRROR_H' \
+	'#define ARY_BASE_MIRROR_H' '#include "base/mirror.h"' '#endif'
+sin 'there is no ary_attic_size' src/base/room.c '/* As ary_attic_size. */'
 for name in strcpy strcat sprintf gets strtok atoi system json_load_file; do
 	sin "banned: $name()" src/env/door.c 'void f(void)' '{' "	$name(x);" '}'
 done

@@ -8,6 +8,7 @@ title_of[cluster]='three machines share a store'
 losses=20                 # how often the leader is killed, and how often it is stopped
 address_of_machine=()     # where the others find it
 all_addresses=            # of the three, with commas
+larger_values=(10000 100000 1000000)
 
 section_cluster() {
 	begin_section cluster reads
@@ -18,6 +19,7 @@ section_cluster() {
 	join_leaders writes
 	run_turns cluster-put 64
 	lose_leaders
+	measure_larger_values
 	stop_section
 	count_of[cluster]='3 machines each'
 }
@@ -107,6 +109,18 @@ join_leaders() {
 		"POST /v3/kv/put $work/put.json"
 }
 
+# Beside one machine that shares its store with nobody.
+measure_larger_values() {
+	local bytes
+	start_ours
+	for bytes in "${larger_values[@]}"; do
+		make_value "$bytes"
+		join_leaders writes
+		join 'aryavarth, one machine' ours '' "PUT /keys/b{n} $work/value"
+		run_turns "cluster-put-$bytes" 16
+	done
+}
+
 # Each that is lost comes back before the next one goes.
 lose_leaders() {
 	local i way
@@ -143,21 +157,25 @@ measure_wait() {
 }
 
 print_cluster() {
-	local killed stopped
+	local killed stopped bytes
 	killed=$(printf '%.0f' "$(median cluster:killed)")
 	stopped=$(printf '%.0f' "$(median cluster:stopped)")
 	cat <<-END
-		All servers run on one machine, and share its processors and its disk. The
-		clients ask the server that leads, and the processor time is that of all three.
-		Most machines have confirmed each answer, also that of a read.
+		All servers run on one machine, and share its processors and its disk. Clients ask
+		the leader. The processor time is that of all three servers. More than half of the
+		servers confirm each reply, also that of a read.
 
-		If the leader is killed (\`kill -9\`), a client of another machine waits $killed ms
-		for its write. If the leader is stopped (SIGTERM), it waits $stopped ms. Both are
-		medians of $losses losses.
+		If the leader is killed (\`kill -9\`), a client of another machine waits $killed
+		ms for its write. If the leader is stopped (SIGTERM), it waits $stopped ms. Both
+		are medians of $losses losses.
 
 	END
 	printf '### GET of 100 bytes\n\n'
 	print_table cluster-get
 	printf '\n### PUT of 100 bytes, on most disks before the answer\n\n'
 	print_table cluster-put
+	for bytes in "${larger_values[@]}"; do
+		printf '\n### PUT of %s bytes, on most disks before the answer\n\n' "$bytes"
+		print_table "cluster-put-$bytes"
+	done
 }

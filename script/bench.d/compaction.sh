@@ -150,14 +150,13 @@ section_compaction() {
 print_compaction() {
 	local what
 	cat <<-END
-		A store of $compact_mib MiB in eight logs, values of 1 KiB, of which every second
-		line is outdated, is compacted with \`POST /compact?full\`: once alone, with
-		nothing of it in the system's cache, and once beside reads, which come at
-		$reads_beside a second by 16 connections to 1,000 keys all over the store, all of
-		it in the cache. Counted are the bytes of the logs read and of the log written,
-		not that the new log is read once more from memory. The disk's own time for the
-		same bytes is that of \`dd\`, which reads the same logs, and copies and syncs the
-		new ones.
+		\`POST /compact?full\` compacts a store of $compact_mib MiB in eight logs, with
+		values of 1 KiB. Every second line is outdated. It runs once alone, with nothing
+		of the store in the system's cache, and once during reads: $reads_beside a second
+		by 16 connections, of 1,000 cached keys all over the store. The bytes are those of
+		the logs that are read and written. The new log is also read back from memory,
+		which does not count. For comparison, \`dd\` reads the same logs, and copies and
+		syncs the new ones.
 
 		| | |
 		|---|---:|

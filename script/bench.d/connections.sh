@@ -39,10 +39,10 @@ note_neighbours() {
 
 print_connections() {
 	cat <<-'END'
-		Each connection sends its next request when it has an answer. The numbers around
-		128 are there because the epoll loop of the HTTP library stands still when a
-		multiple of 128 connections is ready at once; ours has a loop of its own. So has
-		the server `libmicrohttpd`, which is the HTTP library alone.
+		Each connection sends its next request when it has a reply. The epoll loop of the
+		HTTP library stops if a multiple of 128 connections is ready at once, so numbers
+		around 128 are measured. Ours has a loop of its own, and so has `libmicrohttpd`
+		here, which is the HTTP library alone.
 
 	END
 	printf 'Two neighbours are apart by at most %.2f (GET) and %.2f (PUT), with %d errors.\n' \

@@ -63,12 +63,11 @@ note_ratios() {
 print_delay() {
 	local ms
 	cat <<-END
-		Two servers, in turn, each under the same $writes_a_second durable PUTs a second
-		by $write_connections connections, and beside them $reads_a_second GETs a second
-		by 16: one server on the disk as it is, one whose every \`fdatasync\` takes
-		${delays[1]} ms longer (\`tests/bench/slow_sync.c\`). A read that waited for a
-		writer, or for a loop that a sync holds up, would show it. Requests begin at fixed
-		times, whatever became of those before.
+		Two servers are measured in turn. Each gets $writes_a_second durable PUTs a second
+		by $write_connections connections, and $reads_a_second GETs a second by 16. For
+		one of them, each \`fdatasync\` takes ${delays[1]} ms longer
+		(\`tests/bench/slow_sync.c\`). If reads had to wait for writes, their p99 would
+		rise. Requests start on a fixed schedule, even if earlier ones still wait.
 
 		| added to each sync | GET/s | p50 ms | p99 ms | PUT/s | PUT p50 ms |
 		|---:|---:|---:|---:|---:|---:|

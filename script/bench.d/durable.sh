@@ -16,15 +16,13 @@ section_durable() {
 
 print_durable() {
 	cat <<-'END'
-		1,000 keys are written in turn, and no answer leaves before `fdatasync` has
-		returned: ours with `--durability always`, redis with `appendfsync always`.
-		`inline fdatasync` is the HTTP library with the simplest handler that is durable,
-		a write and a sync under one lock: every answer costs a sync. Ours and redis make
-		one sync do for all writes that wait, so more connections mean more writes a sync;
-		with one connection there is nothing to share, everybody waits for the disk, and
-		ours for the hand-over to its commit thread as well. `redis-benchmark` talks to a
-		redis in its own protocol, without HTTP, which is less to read and to write: it
-		tells how far HTTP is from free.
+		The connections write 1,000 keys in turn. Each write is synced before its reply:
+		ours with `--durability always`, redis with `appendfsync always`. `inline
+		fdatasync` is the HTTP library with a write and a sync under one lock, so that
+		each reply costs a sync. Ours and redis let all waiting writes share a sync, so
+		they gain from more connections. A single connection has nothing to share, and
+		ours also has to wake its commit thread. `redis-benchmark` speaks the protocol of
+		redis, without HTTP, which shows how much HTTP costs.
 
 	END
 	print_standing durable 64 gain 'stores fewer a second' 'stores more a second'

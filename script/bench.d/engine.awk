@@ -46,8 +46,8 @@ END {
 			median(rate[row]), median(slower[row]), median(cpu[row]),
 			dearer[row] == "" ? "-" : sprintf("%.2f", median(dearer[row]))
 	}
-	print "\nWhat opening takes; bytes are those a key, beyond its own.\n"
-	print "| engine | ms | grows by MiB | bytes of that | bytes of the index, as it counts |"
+	print "\nWhat opening takes. Bytes are per key, without the key itself.\n"
+	print "| engine | ms | memory, MiB | process, bytes per key | index, bytes per key |"
 	print "|---|---:|---:|---:|---:|"
 	for (i = 1; i <= rows; i++) {
 		split(order[i], part, "\t")

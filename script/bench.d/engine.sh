@@ -14,7 +14,7 @@ key_bytes=16
 engines=()                # of this section, in their turn
 title_of[engine]='1 million records of 16 + 100 bytes, in process'
 title_of[reopen]='opening 10 million records of 16 + 100 bytes'
-replaying='aryavarth, all lines' # as after a crash: without its checkpoint
+replaying='aryavarth, all lines' # as after a crash: without its snapshot
 declare -A engine_program=([aryavarth]=ours [LevelDB]=leveldb [RocksDB]=rocksdb
 	[LMDB]=lmdb [LMDB-1000]=lmdb ["$replaying"]=ours)
 declare -A engine_package=([LevelDB]=libleveldb-dev [RocksDB]=librocksdb-dev [LMDB]=liblmdb-dev
@@ -75,7 +75,7 @@ run_reopen() {
 	find "$data/copy" -type f -exec cat {} + >/dev/null
 	run_engine "$section" reopen "$round" "$engine" "$data/copy" reopen "$keys"
 	if [[ $engine = aryavarth ]] && ((round <= rounds)); then
-		rm "$data/copy/CHECKPOINT"
+		rm -f "$data/copy/logs/SNAPSHOT"
 		run_engine "$section" reopen "$round" "$replaying" "$data/copy" reopen "$keys"
 	fi
 	rm -rf "$data/copy"
@@ -162,12 +162,13 @@ note_key_bytes() {
 
 print_engine() {
 	cat <<-'END'
-		The store in process, without HTTP, with values that nobody compresses, and
-		without a sync but where it says so. The others take one write at a time, which is
-		all that their interfaces offer; ours has many on their way, as under a server.
-		LMDB is given one write a transaction, and (`LMDB-1000`) a thousand. Ours opens by
-		the checkpoint that its close has left, all of which it reads and verifies; `all
-		lines` is without it.
+		The storage engines alone, without HTTP and compression, and without a sync unless
+		the row says so. Keys are written in random order, and read at random by one and
+		by two threads. The others write one value at a time, because their interfaces
+		offer no more. Ours has many writes in progress, as under the server. LMDB has a
+		transaction for each write and each read, and `LMDB-1000` one for 1,000 writes and
+		one for all reads of a thread. Ours opens with its snapshot, which it reads and
+		verifies whole. `all lines` opens without one.
 	END
 	print_plot engine 'Operations per second in process, ours divided by theirs'
 	print_engine_tables engine
@@ -175,10 +176,9 @@ print_engine() {
 
 print_reopen() {
 	cat <<-'END'
-		LevelDB reads its last log, whose size is up to chance, and proves of the rest what
-		is read later. Ours has a checkpoint with the whole index, some 57 bytes a key, and
-		reads and verifies all of it; or (`all lines`), where there is none, it reads every
-		line of all logs.
+		LevelDB reads its last log, whose size varies. It checks the rest when it is read.
+		Ours reads and verifies its snapshot, which has the place of each value in some 40
+		bytes a key. `all lines` has no snapshot, and reads every line of all logs.
 
 	END
 	print_engine_tables reopen

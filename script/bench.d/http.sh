@@ -24,17 +24,14 @@ section_http() {
 
 print_http() {
 	cat <<-'END'
-		One key is read by 64 connections, each of which sends its next request when it
-		has an answer. Ours keeps short answers that it has sent, to send them again: this
-		is what a key costs that is asked for often. The row with `--hot-bytes 0` keeps
-		none: that is what any other key costs, whose line is read from the log, and its
-		checksum proved. `libmicrohttpd` is the HTTP library alone, with an answer that is
-		ours byte for byte: the distance to it is what our code costs, which looks whether
-		the request could be read in two ways, decodes the target, and looks the key up.
-		nginx serves a file whose descriptor it keeps open. webdis is HTTP in front of a
-		redis, to which it hands each request over a socket; the processor time of both
-		counts. etcd is asked through its JSON gateway, which makes a call of another
-		protocol of each request, and through version 2 of its interface.
+		64 connections read one key. Each sends its next request when it has a reply. The
+		server caches short replies, so this is the cost of a key that is read often.
+		`--hot-bytes 0` turns the cache off. That is the cost of any other key, whose line
+		is read from the log and verified. `libmicrohttpd` is the HTTP library alone,
+		which sends the same bytes: the difference to it is the cost of our code. nginx
+		serves a file that it keeps open. The processor time of webdis includes that of
+		its redis. etcd is asked through its JSON gateway, and through version 2 of its
+		API.
 
 	END
 	print_standing http 64 cost 'takes less processor time per request' \

@@ -89,11 +89,10 @@ print_instructions() {
 	local method place
 	has valgrind || { echo 'Not measured: valgrind is not installed.'; return; }
 	cat <<-END
-		Counted by \`valgrind --tool=callgrind\` over $counted_requests requests of one
-		connection, with one HTTP thread, in the process only: what the kernel does for it
-		is not in it. Two runs differ by some thousandths, whatever else the machine does.
-		The instruction that fills memory counts once for each byte, so the row of
-		\`memset\` says how much is filled, not what that costs.
+		\`valgrind --tool=callgrind\` counts $counted_requests requests of one connection,
+		with one HTTP thread, and without the kernel. Two runs differ by some thousandths.
+		The instruction that fills memory counts once for each byte. So \`memset\` shows
+		how much is filled, and not what that costs.
 
 		| | GET, ours | libmicrohttpd alone | PUT, ours | libmicrohttpd alone |
 		|---|---:|---:|---:|---:|

@@ -158,14 +158,13 @@ last_note() {
 print_large() {
 	local kind what
 	cat <<-END
-		One value of $large_mib MiB, first text, then bytes that are no text, is stored by
-		\`curl -T\`, read back, and compared. Memory is how much the most that the process
-		ever held (VmHWM, mapped files counted) has grown by. The last byte of the value is
-		asked for, and for comparison that of one of 2 MiB, by one connection. Small PUTs
-		are of 100 bytes, $large_beside a second by 16 connections, first alone and then
-		beside such uploads, one after the other. At last, on a fresh server, $large_many
-		values of $((large_mib / 16)) MiB come at once. Everything is on the disk before
-		its answer.
+		\`curl -T\` stores a value of $large_mib MiB, first text and then binary. It is
+		read back and compared. Memory is the growth of the most that the process has had
+		(VmHWM, with mapped files). One connection reads the last byte of the value, and
+		that of one of 2 MiB. Small PUTs have 100 bytes and come $large_beside a second by
+		16 connections, first alone and then during such uploads. At last, a new server
+		gets $large_many values of $((large_mib / 16)) MiB at once. Everything is synced
+		before its reply.
 
 		| | |
 		|---|---:|

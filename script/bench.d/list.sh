@@ -88,8 +88,8 @@ note_median() {
 
 print_list() {
 	cat <<-END
-		$list_pages pages of 1,000 keys of 16 bytes with values of 100, from keys by
-		chance, by one connection; the lines are read from the system's cache. The large
+		One connection reads $list_pages pages of 1,000 keys, from random keys on. Keys
+		have 16 bytes and values 100, and the lines are in the system's cache. The large
 		store has $list_millions million keys, the small one $list_small_keys.
 
 		| | |

@@ -1,12 +1,12 @@
 -- SPDX-License-Identifier: MIT
 -- What wrk sends, and how it tells what came of it:
 --   wrk ... -s load.lua URL -- METHOD TARGET [BODY-FILE [CONTENT-TYPE]]
--- {n} in target and body becomes 0000, 0001, ... 0999, in turn. Requests are made beforehand, so
--- that the client costs as little as it can. With LOAD_RATE in the environment, so many requests
--- a second begin, each at its own time, whatever became of those before; without, each
--- connection sends the next one as soon as it has an answer.
+-- {n} in target and body becomes 0000, 0001, ... 0999, in turn, or fewer with a large body.
+-- Requests are made beforehand, so that the client costs as little as it can. With LOAD_RATE in
+-- the environment, so many requests a second begin, each at its own time, whatever became of those
+-- before; without, each connection sends the next one as soon as it has an answer.
 
-local keys = 1000
+local keys_max, bytes_max = 1000, 64 * 1024 * 1024
 
 local function read_file(path)
 	local file = assert(io.open(path, "rb"))
@@ -23,6 +23,7 @@ end
 function init(args)
 	local method, target, body = args[1], args[2], args[3] and read_file(args[3])
 	local made, next_one = {}, 0
+	local keys = math.min(keys_max, math.ceil(bytes_max / math.max(1, #(body or ""))))
 
 	wrk.headers["Content-Type"] = args[4]
 	for n = 0, keys - 1 do

@@ -95,7 +95,7 @@ print_results() {
 		printf '\n**FAILED: %s errors; these figures mean nothing.**\n' "$errors"
 }
 
-# The samples as they were taken, for who wants to reckon otherwise.
+# The samples as they were taken, for other calculations.
 keep_samples() {
 	mkdir -p "$root_of_build/raw"
 	cp "$work/figures" "$work/notes" "$work/medians" "$work/about" "$root_of_build/raw/"
@@ -115,8 +115,14 @@ make_report() {
 	print_results >"$root_of_build/results.md"
 }
 
-# The goals that README.md shows.
-headlines='libmicrohttpd alone|by 64 connections, Aryavarth / webdis|memory per key'
+# The figures that README.md shows.
+print_headlines() {
+	printf '| 64 connections, values of 100 bytes | a second |\n|---|---:|\n'
+	row GET '%.0f' http:64:aryavarth:rps
+	row 'PUT, on disk before the reply' '%.0f' durable:64:aryavarth:rps
+	row 'PUT, on the disks of two of three machines before the reply' '%.0f' \
+		cluster-put:64:aryavarth:rps
+}
 
 # put_between MARK FILE: standard input takes the place of what FILE has between its two lines
 # "<!-- MARK: begin -->" and "<!-- MARK: end -->".
@@ -133,12 +139,58 @@ put_between() {
 	cat "$work/page" >"$2"
 }
 
+print_title() {
+	cat <<-'END'
+		# Benchmarks
+
+		`script/bench --report` writes this page. Compare only figures within one table,
+		because rates of different runs or machines differ.
+
+	END
+}
+
+print_method() {
+	cat <<-'END'
+		## How it measures
+
+		- **Servers** of a section all run, on 127.0.0.1, and are measured in turn with the
+		  same client (`wrk -t1` with prepared requests). Every other round is in reverse
+		  order, because leftover work of one server slows the next one. An error is any
+		  status of 400 or more, a broken connection or a timeout.
+		- **Settings** are the defaults of each program. Only redis differs: it does not
+		  rewrite its log. `libmicrohttpd` is the HTTP library alone. It sends our server's
+		  reply byte for byte, except for the date, with the same number of threads
+		  (`tests/bench/bare_http.c`).
+		- **Engines** (`tests/bench/engine`) run in a process each, with the same keys in
+		  the same order, and without compression. Ours has up to 2,048 writes in progress.
+		  The others write one at a time, or with 64 threads if the table says 64. Every
+		  value is copied and checked. The time to open ends with the first value that was
+		  read. All files are in the page cache.
+		- **`/ Aryavarth`** is the figure of the other program divided by ours. It is the
+		  median of the ratios of all rounds, so other load on the machine affects both
+		  sides.
+		- **Processor time** per request includes all processes and threads of a server, and
+		  varies least. The client shares the processors, so the rate also depends on how
+		  much time it gets.
+		- **A sync** takes a tenth of a millisecond on some virtual disks and ten on some
+		  real ones. The longer it takes, the more it matters how many writes share it.
+
+	END
+}
+
 publish_report() {
-	put_between report "$root/docs/PERFORMANCE.md" <"$root_of_build/results.md"
+	{
+		print_title
+		print_headlines
+		echo
+		print_method
+		cat "$root_of_build/results.md"
+		echo
+		cat "$here/by-hand.md"
+	} >"$root/docs/BENCHMARKS.md"
 	mkdir -p "$root/docs/plots"
 	rm -f "$root"/docs/plots/*.svg
 	cp "$root_of_build"/plots/*.svg "$root/docs/plots/"
-	print_goals | grep -E "^\| measurement|^\|---|$headlines" |
-		put_between figures "$root/README.md"
+	print_headlines | put_between figures "$root/README.md"
 	"$root/build-aux/sources"
 }

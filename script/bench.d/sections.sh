@@ -14,7 +14,13 @@ begin_section() {
 	labels=()
 	rm -rf "$data"
 	mkdir "$data"
-	printf '%0100d' 7 >"$work/value"
+	make_value 100
+}
+
+# make_value BYTES: what is written from here on, in the forms that the servers take.
+make_value() {
+	local encoded
+	printf "%0$1d" 7 >"$work/value"
 	encoded=$(base64 -w 0 "$work/value")
 	printf '{"key":"a2V50000"}' >"$work/range.json"
 	printf '{"key":"a2V5{n}","value":"%s"}' "$encoded" >"$work/put.json"

@@ -76,11 +76,9 @@ section_startup() {
 
 print_startup() {
 	cat <<-'END'
-		One million keys of 16 bytes with values of 100, read from the system's cache.
-		Counted from the start of the process until it says that it serves, with its
-		threads, its port and its index; what the engine alone takes is in `engine`.
-		Memory is what the whole process holds (VmRSS), and of that the difference to one
-		without keys.
+		One million keys of 16 bytes with values of 100, read from the system's cache. The
+		time is from the start of the process until it serves. `engine` has that of the
+		engine alone. Memory is that of the whole process (VmRSS).
 
 		| | |
 		|---|---:|

@@ -70,10 +70,10 @@ print_watchers() {
 	reach=$(printf '%.1f' "$(median watchers:reach)")
 	cat <<-END
 		$watcher_count clients follow the changes of a prefix each, below which nothing
-		changes. Each takes $bytes bytes of the server's memory. All together
-		take $cpu % of a processor, for the signs of life that keep their connections open.
-		A change reaches $reached_count clients of one prefix in $reach ms (median over all
-		clients, from sending the PUT).
+		changes. Each takes $bytes bytes of the server's memory. All together take $cpu %
+		of a processor, for the lines that keep their connections open. A change reaches
+		$reached_count clients of one prefix in $reach ms (median over all clients, from
+		sending the PUT).
 
 	END
 	printf '### GET of 100 bytes\n\n'

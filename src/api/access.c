@@ -120,6 +120,26 @@ enum ary_step ary_access_identify(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_GO_ON;
 }
 
+/* Browsers open a box for a name and a password when they see this. */
+#define PASSWORD_CHALLENGE "Basic realm=\"aryavarth\", charset=\"UTF-8\""
+
+const char *ary_access_challenge(const struct ary_call *call)
+{
+	const struct ary_bytes *given = ary_call_field(call, ARY_FIELD_AUTHORIZATION);
+	const struct ary_bytes *mode = ary_call_field(call, ARY_FIELD_SEC_FETCH_MODE);
+	struct ary_bytes scheme = {NULL, 0}, rest;
+
+	if (given != NULL)
+		scheme = ary_bytes_cut(ary_bytes_trim(*given), ' ', &rest);
+	if (ary_whoami_signs_in(call))
+		return PASSWORD_CHALLENGE;
+	if (ary_bytes_are_caseless(scheme, "Bearer"))
+		return "Bearer error=\"invalid_token\"";
+	if (mode != NULL && !ary_bytes_equal(*mode, ary_bytes_of("navigate")))
+		return "Bearer";
+	return PASSWORD_CHALLENGE;
+}
+
 /* ---- The check of a request ---- */
 
 static enum ary_step refuse(struct ary_call *call, const struct ary_need *need,
@@ -177,6 +197,15 @@ enum ary_step ary_access_renew(struct ary_api *api, struct ary_call *call)
 		return ARY_STEP_GO_ON;
 	step = ary_access_identify(api, call);
 	return step == ARY_STEP_GO_ON ? ary_access_check(call) : step;
+}
+
+void ary_access_propose(struct ary_api *api, const struct ary_call *call, struct ary_write *write)
+{
+	struct ary_bytes who = ary_permit_who(call->permit);
+
+	for (struct ary_write *each = write; each != NULL; each = each->batch_next)
+		each->by = who;
+	ary_replica_propose(atomic_load(&api->replica), write);
 }
 
 /* ---- The table ---- */

@@ -39,6 +39,10 @@ enum ary_access ary_access_decide(const struct ary_permit *permit, const struct 
 /* Finds out who sends CALL. RESPOND: the token is unknown (401). */
 enum ary_step ary_access_identify(struct ary_api *api, struct ary_call *call);
 
+/* The WWW-Authenticate of a 401 to CALL. It asks for a password only if a person has typed the
+ * address, or if the client is a program. The browser would open its box over a page. */
+const char *ary_access_challenge(const struct ary_call *call);
+
 /* Decides CALL, whose action is known. RESPOND: it is refused (401, 403). */
 enum ary_step ary_access_check(struct ary_call *call);
 
@@ -56,6 +60,10 @@ static inline const struct ary_prefixes *ary_access_keys(const struct ary_call *
 {
 	return call->permit != NULL ? &call->permit->keys[right] : NULL;
 }
+
+/* Proposes WRITE, and all of its batch, as ary_replica_propose does. Their records get the name of
+ * the caller's token, which is borrowed until the write is done. */
+void ary_access_propose(struct ary_api *api, const struct ary_call *call, struct ary_write *write);
 
 /* Whether the caller has RIGHT for KEY, and so also for all keys that begin with KEY. A request for
  * a prefix for which this is false may leave out keys. */

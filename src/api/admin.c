@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Operating a store: compaction, figures and probes. */
+#include <stdlib.h>
+
 #include "api/answer.h"
 #include "api/api_private.h"
 #include "api/host.h"
@@ -215,6 +217,27 @@ static bool check_cluster(struct ary_api *api, struct report *report)
 	return is_ready;
 }
 
+/* Names the machines whose clocks differ. This one is ready all the same. */
+static void add_clocks(struct ary_api *api, struct report *report)
+{
+	struct ary_cluster_state state;
+
+	if (api->cluster == NULL)
+		return;
+	ary_cluster_describe(api->cluster, &state);
+	for (size_t place = 0; place < state.count; place++) {
+		const struct ary_cluster_member *member = &state.members[place];
+
+		if (!ary_answer_clock_is_off(member))
+			continue;
+		if (!ary_buf_printf(&report->text, "[!]clock of %s is %.3f s %s that of this "
+				    "machine\n", member->address,
+				    (double)llabs(member->ahead_ms) / 1000,
+				    member->ahead_ms > 0 ? "ahead of" : "behind"))
+			report->incomplete = true;
+	}
+}
+
 enum ary_step ary_health_ready(struct ary_api *api, struct ary_call *call)
 {
 	bool draining = ary_api_phase(api) == ARY_PHASE_DRAINING;
@@ -224,6 +247,7 @@ enum ary_step ary_health_ready(struct ary_api *api, struct ary_call *call)
 		check_store(api, &report);
 	if (check_cluster(api, &report) && !has_store)
 		check_replay(api, &report);
+	add_clocks(api, &report);
 	add_check(&report, "drain", draining ? "the server is stopping" : NULL);
 	return respond(call, &report);
 }

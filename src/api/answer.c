@@ -4,8 +4,11 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "api/date.h"
 #include "api/problem.h"
 #include "base/base64.h"
+#include "base/number.h"
+#include "log/fields.h"
 
 #define PROBLEMS_PATH "/problems/"
 
@@ -30,6 +33,7 @@ static const struct figure stats_figures[] = {
 	FIGURE(ary_stats, seq),
 	FIGURE(ary_stats, index_bytes),
 	FIGURE(ary_stats, disk_free_bytes),
+	FIGURE(ary_stats, history_bytes),
 	FIGURE(ary_stats, reads),
 	FIGURE(ary_stats, sets),
 	FIGURE(ary_stats, removes),
@@ -74,6 +78,16 @@ static void add_seconds(json_t **root, const char *name, uint64_t ms)
 	ary_json_set(root, name, json_real((double)ms / 1000.0));
 }
 
+/* Adds the time since which all changes are known. Null: since the store began. */
+static void add_history_since(json_t **root, const struct ary_stats *stats)
+{
+	char text[ARY_DATE_INTERNET_BYTES];
+
+	ary_date_format_internet(ary_min_u64(stats->history_since_ms, ARY_DATE_MS_MAX), text);
+	ary_json_set(root, "history_since",
+		     stats->history_since > 0 ? json_string(text) : json_null());
+}
+
 void ary_answer_with_stats(struct ary_response *response, const char *version,
 			   const struct ary_stats *stats, const uint64_t *flight_bytes)
 {
@@ -82,6 +96,7 @@ void ary_answer_with_stats(struct ary_response *response, const char *version,
 	ary_json_set(&root, "version", json_string(version));
 	ary_json_set(&root, "durability", json_string(ary_durability_name(stats->durability)));
 	add_figures(&root, stats_figures, stats);
+	add_history_since(&root, stats);
 	add_seconds(&root, "recovery_seconds", stats->recovery_ms);
 	if (flight_bytes != NULL)
 		ary_json_number(&root, "flight_bytes", *flight_bytes);
@@ -131,7 +146,7 @@ void ary_answer_with_compaction(struct ary_response *response, unsigned status,
 
 static json_t *load(struct ary_bytes body)
 {
-	json_t *root = json_loadb((const char *)body.data, body.size, JSON_REJECT_DUPLICATES, NULL);
+	json_t *root = ary_fields_load(body, JSON_REJECT_DUPLICATES, NULL);
 
 	if (json_is_object(root))
 		return root;
@@ -224,13 +239,14 @@ uint64_t ary_answer_line(struct ary_bytes body)
 	return line;
 }
 
-bool ary_answer_is_import(struct ary_bytes body)
+bool ary_answer_is_import(struct ary_bytes body, uint64_t *conflicts_out)
 {
 	json_t *root = load(body);
 	bool is_import = json_is_integer(json_object_get(root, "sets")) &&
 			 json_is_integer(json_object_get(root, "removes")) &&
 			 json_is_integer(json_object_get(root, "seq"));
 
+	*conflicts_out = number_of(root, "conflicts");
 	json_decref(root);
 	return is_import;
 }
@@ -361,4 +377,35 @@ enum ary_status ary_answer_page(struct ary_bytes body, ary_store_visit visit, vo
 	if (status != ARY_OK || !ended || body.size > 0)
 		return ary_fail(err, ARY_CORRUPT, "the answer is not a whole page of keys");
 	return ARY_OK;
+}
+
+static bool append_json(struct ary_buf *out, const json_t *value)
+{
+	char *text = json_dumps(value, JSON_COMPACT);
+	bool fits = text != NULL && ary_buf_append(out, ary_bytes_of(text)) &&
+		    ary_buf_append(out, ary_bytes_of("\n"));
+
+	free(text);
+	return fits;
+}
+
+enum ary_status ary_answer_versions(struct ary_bytes body, struct ary_buf *out,
+				    struct ary_buf *next_out, struct ary_error *err)
+{
+	json_t *page = load(body);
+	const json_t *versions = json_object_get(page, "versions");
+	const json_t *next = json_object_get(page, "next");
+	bool is_page = json_is_array(versions) && (json_is_null(next) || json_is_string(next));
+	bool fits = true;
+
+	next_out->size = 0;
+	for (size_t i = 0; is_page && fits && i < json_array_size(versions); i++)
+		fits = append_json(out, json_array_get(versions, i));
+	if (fits && is_page && json_is_string(next))
+		fits = ary_buf_append(next_out, bytes_of(next));
+	json_decref(page);
+	if (!fits)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the versions of a key");
+	return is_page ? ARY_OK
+		       : ary_fail(err, ARY_CORRUPT, "the answer is not a page of versions");
 }

@@ -24,11 +24,15 @@ void ary_answer_with_stats(struct ary_response *response, const char *version,
 void ary_answer_with_compaction(struct ary_response *response, unsigned status,
 				const struct ary_compaction_report *report);
 
-/* The role of the member at PLACE: leader, follower, or joining while it catches up. */
-const char *ary_cluster_role(const struct ary_cluster_state *state, size_t place);
+/* The role of the member at PLACE: leader, follower, or copy, or joining while it catches
+ * up. */
+const char *ary_answer_role(const struct ary_cluster_state *state, size_t place);
 
 /* How many records the machine at PLACE lacks; -1: that is not known. */
-int64_t ary_cluster_lag(const struct ary_cluster_state *state, size_t place);
+int64_t ary_answer_lag(const struct ary_cluster_state *state, size_t place);
+
+/* Whether MEMBER is there, and its clock differs so much that somebody should know it. */
+bool ary_answer_clock_is_off(const struct ary_cluster_member *member);
 
 /* Makes STATE the body of RESPONSE. */
 void ary_answer_with_cluster(struct ary_response *response, const struct ary_cluster_state *state);
@@ -46,8 +50,9 @@ enum ary_status ary_answer_failure(unsigned http_status, struct ary_bytes body, 
 /* The line that BODY, a problem, is about; 0: none. */
 uint64_t ary_answer_line(struct ary_bytes body);
 
-/* Whether BODY says what became of lines that were sent to POST /changes. */
-bool ary_answer_is_import(struct ary_bytes body);
+/* Whether BODY says what became of lines that were sent to POST /changes. *CONFLICTS_OUT: how many
+ * of them changed nothing, because of their `if_seq`. */
+bool ary_answer_is_import(struct ary_bytes body, uint64_t *conflicts_out);
 
 /* Reads the report in a response to POST or GET /compact. CORRUPT: BODY is not a JSON object, or
  * has no state. */
@@ -72,5 +77,11 @@ ARY_MUST_CHECK enum ary_status ary_answer_cluster(struct ary_bytes body,
 ARY_MUST_CHECK enum ary_status ary_answer_page(struct ary_bytes body, ary_store_visit visit,
 					       void *context, struct ary_buf *next_out,
 					       struct ary_error *err);
+
+/* Reads BODY, a page of GET /keys/KEY?history, and appends a line to OUT for each version.
+ * *NEXT_OUT is as for ary_answer_page. CORRUPT: BODY is no such page. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_answer_versions(struct ary_bytes body, struct ary_buf *out,
+						   struct ary_buf *next_out,
+						   struct ary_error *err);
 
 #endif

@@ -69,6 +69,12 @@ void ary_api_set_serving(struct ary_api *api, struct ary_replica *replica);
  * any requests. */
 void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster);
 
+struct ary_courier;
+
+/* Requests for keys that live in other stores go there with COURIER (borrowed). Call this before
+ * there are any requests. */
+void ary_api_set_courier(struct ary_api *api, struct ary_courier *courier);
+
 struct ary_tokens;
 
 /* From now on, callers may do only what TOKENS (taken) say. If a caller may do something else now,

@@ -8,6 +8,7 @@
 #include "api/access.h"
 #include "api/api_private.h"
 #include "api/condition.h"
+#include "api/pass_on.h"
 #include "api/problem.h"
 #include "api/respond.h"
 #include "api/target.h"
@@ -16,7 +17,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/number.h"
-#include "log/batch_text.h"
+#include "log/change_array.h"
 
 enum {
 	/* So much of the array is read at a time. Then the loop serves other requests. */
@@ -40,10 +41,11 @@ struct piece {
 
 /* What the call keeps from step to step. */
 struct batch {
+	struct ary_api *api;
 	uint64_t key_bytes_max;
 	struct ary_budget *budget; /* of the server, borrowed */
 	uint64_t taken_bytes;      /* from it */
-	struct ary_batch_text text;
+	struct ary_change_array text;
 	struct ary_buf scratch;    /* has the decoded texts of all changes */
 	struct piece *pieces;      /* owned, the latest one first */
 	struct ary_write *first;
@@ -147,12 +149,10 @@ static const char *find_fault(const struct ary_change *change)
 {
 	uint8_t sha256[ARY_SHA256_BYTES];
 
-	if (change->ttl_s > ARY_TTL_SECONDS_MAX)
-		return "ttl is longer than 100 years";
-	if (change->sha256.size == 0)
+	if (change->about.sha256.size == 0)
 		return NULL;
 	ary_sha256(change->value, sha256);
-	return memcmp(sha256, change->sha256.data, sizeof(sha256)) == 0
+	return memcmp(sha256, change->about.sha256.data, sizeof(sha256)) == 0
 		       ? NULL
 		       : "the value does not match its sha256";
 }
@@ -168,27 +168,12 @@ static bool is_allowed(const struct ary_call *call, const struct ary_change *cha
 /* Fills MEMBER from CHANGE, and adds it to the chain. */
 static void add_write(struct batch *batch, struct member *member, const struct ary_change *change)
 {
-	static const enum ary_write_op ops[] = {
-		[ARY_CHANGE_SET] = ARY_WRITE_SET,
-		[ARY_CHANGE_RM] = ARY_WRITE_REMOVE,
-		[ARY_CHANGE_CHECK] = ARY_WRITE_CHECK,
-	};
 	struct ary_write *write = &member->write;
 
-	write->op = ops[change->op];
-	write->key = change->key;
-	write->value = change->value;
-	write->type = change->type;
-	write->encoding = change->encoding;
-	write->meta = change->meta;
-	write->sha256 = change->sha256;
-	write->expires_ms = change->expires_ms;
-	write->ttl_ms = change->ttl_s * 1000;
+	*write = ary_write_of(change);
 	member->if_seq = change->if_seq;
-	if (change->has_if_seq && change->if_seq == 0)
-		write->if_none_match.kind = ARY_MATCH_ANY;
-	else if (change->has_if_seq)
-		write->if_match = (struct ary_match_set){ARY_MATCH_LIST, &member->if_seq, 1};
+	if (write->if_match.kind == ARY_MATCH_LIST)
+		write->if_match.seqs = &member->if_seq;
 	if (batch->last != NULL)
 		batch->last->batch_next = write;
 	else
@@ -203,9 +188,9 @@ static enum ary_step read_change(struct ary_call *call)
 	size_t index = batch->count;
 	struct ary_change change;
 	struct member *member = NULL;
-	struct ary_error err;
+	struct ary_error err = {0};
 	enum ary_status status =
-		ary_batch_text_next(&batch->text, &change, &batch->is_read, &err);
+		ary_change_array_next(&batch->text, &change, &batch->is_read, &err);
 	const char *fault;
 	enum ary_step step;
 
@@ -222,6 +207,8 @@ static enum ary_step read_change(struct ary_call *call)
 	if (!is_allowed(call, &change))
 		return refuse(call, ary_access_problem(call), index, change.key,
 			      "the caller has no right to this key");
+	if (!ary_pass_on_is_own(batch->api, call, change.key, &err))
+		return refuse(call, ARY_PROBLEM_LIVES_ELSEWHERE, index, change.key, err.text);
 	step = add_member(call, &member);
 	if (member != NULL)
 		add_write(batch, member, &change);
@@ -314,6 +301,7 @@ enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call)
 
 	if (batch == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	batch->api = api;
 	batch->key_bytes_max = api->options.key_bytes_max;
 	batch->budget = ary_api_flight_bytes(api);
 	batch->text.rest = ary_bytes_skip_mark(ary_buf_view(&call->body));
@@ -335,7 +323,7 @@ void ary_batch_launch(struct ary_api *api, struct ary_call *call)
 	struct batch *batch = call->work;
 
 	if (batch->is_read)
-		ary_replica_propose(atomic_load(&api->replica), batch->first);
+		ary_access_propose(api, call, batch->first);
 	else
 		call->wake(call);
 }

@@ -59,8 +59,8 @@ static bool put_short_event(uint64_t id, const struct ary_record *record, struct
 	return fits;
 }
 
-bool ary_change_text_line(bool as_event, struct ary_bytes line, const struct ary_record *record,
-			  struct ary_buf *out)
+static bool put_line(bool as_event, struct ary_bytes line, const struct ary_record *record,
+		     struct ary_buf *out)
 {
 	uint64_t id = record->batch == 0 || record->batch == record->seq ? record->seq : 0;
 	bool is_long = false;
@@ -72,6 +72,31 @@ bool ary_change_text_line(bool as_event, struct ary_bytes line, const struct ary
 	if (record->op == ARY_OP_SET && !measure(line, record, &is_long))
 		return false;
 	return is_long ? put_short_event(id, record, out) : put_event(out, id, line);
+}
+
+/* As put_line, but writes LINE anew, without the name of who wrote it. */
+static bool put_anonymous(bool as_event, struct ary_bytes line, struct ary_buf *out)
+{
+	struct ary_buf scratch = { 0 }, anonymous = { 0 };
+	struct ary_record record;
+	bool fits = ary_record_decode(line, &scratch, &record, NULL) == ARY_OK;
+
+	if (fits) {
+		record.by = (struct ary_bytes){ NULL, 0 };
+		fits = ary_record_encode(&record, &anonymous) == ARY_OK &&
+		       put_line(as_event, ary_buf_view(&anonymous), &record, out);
+	}
+	ary_buf_release(&scratch);
+	ary_buf_release(&anonymous);
+	return fits;
+}
+
+bool ary_change_text_line(bool as_event, bool shows_by, struct ary_bytes line,
+			  const struct ary_record *record, struct ary_buf *out)
+{
+	if (!shows_by && record->by.size > 0)
+		return put_anonymous(as_event, line, out);
+	return put_line(as_event, line, record, out);
 }
 
 /* ---- Lines of the stream ---- */

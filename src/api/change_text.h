@@ -18,9 +18,9 @@
 /* Events leave out longer values: the client asks for the key. */
 enum { ARY_CHANGE_EVENT_VALUE_BYTES_MAX = 64 * 1024 };
 
-/* Appends LINE of the log, which says what RECORD does (without its value). Events leave out
- * Parts. */
-ARY_MUST_CHECK bool ary_change_text_line(bool as_event, struct ary_bytes line,
+/* Appends LINE of the log, which says what RECORD does (without its value). Events leave out Parts.
+ * SHOWS_BY: the client may learn who wrote it. */
+ARY_MUST_CHECK bool ary_change_text_line(bool as_event, bool shows_by, struct ary_bytes line,
 					 const struct ary_record *record, struct ary_buf *out);
 
 /* Appends MARK. */

@@ -2,6 +2,7 @@
 #include "api/changes.h"
 
 #include "api/api_private.h"
+#include "api/pass_on.h"
 #include "api/prefer.h"
 #include "api/problem.h"
 #include "api/respond.h"
@@ -98,7 +99,8 @@ enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call)
 	changes->wants_all = changes->after == 0 || changes->after == ARY_SEQ_MAX;
 	changes->are_events = asks_events(call);
 	changes->follows = changes->follows || changes->are_events;
-	return ARY_STEP_GO_ON;
+	return changes->prefix.size > 0 ? ary_pass_on_prefix(api, call, changes->prefix)
+					: ARY_STEP_GO_ON;
 }
 
 static void compose_head(struct ary_call *call)

@@ -2,7 +2,7 @@
 /* GET /changes: the changes of the store as a stream, or as a reply that ends when it is up to
  * date.
  *
- * This floor reads the request and composes the head of the response. http hands the connection
+ * This layer reads the request and composes the head of the response. http hands the connection
  * over to a thread of its own, which sends the changes (http/watchers.h).
  *
  * EventSource, the browser's client, gives up for good if it gets any status but 200. So where

@@ -2,12 +2,14 @@
 /* GET /cluster: the machines that share the store, who leads, and how far each of them is. It also
  * answers while the cluster is being formed, because then somebody wants to know who is missing. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "api/answer.h"
 #include "api/api_private.h"
 #include "api/problem.h"
 #include "api/respond.h"
+#include "log/fields.h"
 
 void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster)
 {
@@ -21,7 +23,7 @@ static json_t *address_of(const struct ary_cluster_state *state, size_t place)
 	return place < state->count ? json_string(state->members[place].address) : json_null();
 }
 
-int64_t ary_cluster_lag(const struct ary_cluster_state *state, size_t place)
+int64_t ary_answer_lag(const struct ary_cluster_state *state, size_t place)
 {
 	uint64_t most = state->leader < state->count ? state->members[state->leader].seq : 0;
 	uint64_t seq = state->members[place].seq;
@@ -31,29 +33,40 @@ int64_t ary_cluster_lag(const struct ary_cluster_state *state, size_t place)
 	return most > seq ? (int64_t)(most - seq) : 0;
 }
 
-const char *ary_cluster_role(const struct ary_cluster_state *state, size_t place)
+bool ary_answer_clock_is_off(const struct ary_cluster_member *member)
+{
+	return member->is_connected && member->has_clock &&
+	       llabs(member->ahead_ms) >= ARY_CLOCK_OFF_MS;
+}
+
+const char *ary_answer_role(const struct ary_cluster_state *state, size_t place)
 {
 	if (place == state->self && state->is_removed)
 		return "removed";
 	if (place == state->leader)
 		return "leader";
+	if (state->members[place].is_copy)
+		return "copy";
 	return state->members[place].is_voter || state->is_forming ? "follower" : "joining";
 }
 
 static json_t *describe(const struct ary_cluster_state *state, size_t place)
 {
 	const struct ary_cluster_member *member = &state->members[place];
-	int64_t lag = ary_cluster_lag(state, place);
+	int64_t lag = ary_answer_lag(state, place);
 	json_t *root = json_object();
 
 	ary_json_set(&root, "address", json_string(member->address));
-	ary_json_set(&root, "role", json_string(ary_cluster_role(state, place)));
+	ary_json_set(&root, "role", json_string(ary_answer_role(state, place)));
 	ary_json_set(&root, "connected", json_boolean(member->is_connected));
 	ary_json_set(&root, "seq",
 		     member->seq > 0 ? json_integer((json_int_t)member->seq) : json_null());
 	ary_json_set(&root, "lag", lag >= 0 ? json_integer(lag) : json_null());
+	ary_json_set(&root, "disk_full", json_boolean(member->is_full));
 	ary_json_set(&root, "version",
 		     *member->version != '\0' ? json_string(member->version) : json_null());
+	ary_json_set(&root, "clock_ahead_ms",
+		     member->has_clock ? json_integer(member->ahead_ms) : json_null());
 	return root;
 }
 
@@ -95,48 +108,46 @@ enum ary_step ary_cluster_get(struct ary_api *api, struct ary_call *call)
  * and then fail. */
 enum { LATE_MS_MAX = 2000 };
 
-/* Fails with TEXT, and names the machines that are not there. */
-static enum ary_status tell_missing(const struct ary_cluster_state *state, const char *text,
-				    struct ary_error *err)
+/* Fails with TEXT, and names the machines that are not there. FULL: those whose disks are full. */
+static enum ary_status fail_naming(const struct ary_cluster_state *state, const char *text,
+				   bool full, struct ary_error *err)
 {
+	const char *label = full ? "; full disks:" : "; missing:";
 	char names[ARY_ERROR_TEXT_BYTES / 2] = "";
 	size_t size = 0;
 
 	for (size_t place = 0; place < state->count && size < sizeof(names); place++) {
-		if (!state->members[place].is_connected)
+		const struct ary_cluster_member *member = &state->members[place];
+
+		if (full ? member->is_full : !member->is_connected)
 			size += (size_t)snprintf(names + size, sizeof(names) - size, " %s",
-						 state->members[place].address);
+						 member->address);
 	}
-	return ary_fail(err, ARY_BUSY, "%s%s%s", text, size > 0 ? "; missing:" : "", names);
+	return ary_fail(err, ARY_BUSY, "%s%s%s", text, size > 0 ? label : "", names);
 }
 
-static bool has_full_disk(struct ary_api *api)
+static bool has_full_disk(const struct ary_cluster_state *state)
 {
-	struct ary_stats stats;
-
-	ary_store_stats(ary_api_store(api), &stats);
-	return stats.disk_full;
+	return state->self < state->count && state->members[state->self].is_full;
 }
 
 /* Says why this machine cannot take a write now, or answer a read in time. */
-static enum ary_status check_work(struct ary_api *api, const struct ary_cluster_state *state,
-				  struct ary_error *err)
+static enum ary_status check_work(const struct ary_cluster_state *state, struct ary_error *err)
 {
 	/* The leader itself reports a full disk as its own. */
 	if (state->obstacle == ARY_OBSTACLE_LEADER_FULL && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY, "the disk of the leader, %s, is full; deletes are "
 				"still taken", state->members[state->leader].address);
-	bool is_late = state->late_ms > LATE_MS_MAX;
-	if (state->obstacle != ARY_OBSTACLE_UNCONFIRMED && !is_late)
-		return ARY_OK;
-	if (has_full_disk(api))
+	/* After the next write, reads here would wait for it in vain. */
+	if (has_full_disk(state) && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY, "the disk of this machine is full, so it gets no "
 				"more writes");
-	if (is_late)
+	if (state->late_ms > LATE_MS_MAX)
 		return ary_fail(err, ARY_BUSY, "this machine lacks writes of %llu seconds ago",
 				(unsigned long long)state->late_ms / 1000);
-	return ary_fail(err, ARY_BUSY, "most machines do not confirm writes; see whether their "
-			"disks are full");
+	return state->obstacle == ARY_OBSTACLE_UNCONFIRMED
+		       ? fail_naming(state, "most machines do not confirm writes", true, err)
+		       : ARY_OK;
 }
 
 enum ary_status ary_cluster_ready(struct ary_api *api, struct ary_error *err)
@@ -147,8 +158,8 @@ enum ary_status ary_cluster_ready(struct ary_api *api, struct ary_error *err)
 		return ARY_OK;
 	ary_cluster_describe(api->cluster, &state);
 	if (state.is_forming)
-		return tell_missing(&state, "a new cluster begins when all machines are there",
-				    err);
+		return fail_naming(&state, "a new cluster begins when all machines are there",
+				   false, err);
 	if (state.is_copying)
 		return ary_fail(err, ARY_BUSY, "the store is being copied from another machine");
 	if (state.is_removed)
@@ -157,11 +168,11 @@ enum ary_status ary_cluster_ready(struct ary_api *api, struct ary_error *err)
 	if (atomic_load(&api->replica) == NULL)
 		return ARY_OK;
 	if (state.leader == SIZE_MAX)
-		return tell_missing(&state, has_full_disk(api)
-				    ? "no machine leads, and this one cannot vote, because its "
-				      "disk is full"
-				    : "no machine leads", err);
-	return check_work(api, &state, err);
+		return fail_naming(&state, has_full_disk(&state)
+				   ? "no machine leads, and this one cannot vote, because its disk "
+				     "is full"
+				   : "no machine leads", false, err);
+	return check_work(&state, err);
 }
 
 /* ---- Reading ---- */
@@ -190,11 +201,15 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 	*member = (struct ary_cluster_member){
 		.seq = number_of(object, "seq"),
 		.is_connected = json_is_true(json_object_get(object, "connected")),
+		.has_clock = json_is_integer(json_object_get(object, "clock_ahead_ms")),
+		.ahead_ms = json_integer_value(json_object_get(object, "clock_ahead_ms")),
+		.is_full = json_is_true(json_object_get(object, "disk_full")),
 	};
 	const char *version = json_string_value(json_object_get(object, "version"));
 	if (version != NULL && strlen(version) < sizeof(member->version))
 		memcpy(member->version, version, strlen(version) + 1);
-	member->is_voter = strcmp(role_of(object), "joining") != 0;
+	member->is_copy = strcmp(role_of(object), "copy") == 0;
+	member->is_voter = !member->is_copy && strcmp(role_of(object), "joining") != 0;
 	memcpy(member->address, address, strlen(address) + 1);
 	return true;
 }
@@ -214,7 +229,7 @@ static size_t place_of(const json_t *root, const char *name, const struct ary_cl
 enum ary_status ary_answer_cluster(struct ary_bytes body, struct ary_cluster_state *out,
 				   struct ary_error *err)
 {
-	json_t *root = json_loadb((const char *)body.data, body.size, JSON_REJECT_DUPLICATES, NULL);
+	json_t *root = ary_fields_load(body, JSON_REJECT_DUPLICATES, NULL);
 	const json_t *members = json_object_get(root, "members");
 	struct ary_cluster_state state = {.count = json_array_size(members)};
 	bool is_good = state.count > 0 && state.count <= ARY_MEMBERS_MAX;

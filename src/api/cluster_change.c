@@ -13,11 +13,12 @@
 
 /* The parameters of the request. */
 struct change {
+	struct ary_member_wish wish;
 	struct ary_buf address;
 	struct ary_buf successor;
 };
 
-static const char *const names[ARY_MEMBER_CHANGES] = {
+static const char *const names[ARY_MEMBER_ADD_COPY] = {
 	[ARY_MEMBER_ADD] = "add", [ARY_MEMBER_REMOVE] = "remove", [ARY_MEMBER_REPLACE] = "replace",
 	[ARY_MEMBER_LEAD] = "lead",
 };
@@ -37,13 +38,14 @@ static enum ary_member_change find_kind(struct ary_call *call)
 	enum ary_member_change found = ARY_MEMBER_CHANGES;
 	unsigned count = 0;
 
-	for (unsigned kind = 0; kind < ARY_MEMBER_CHANGES; kind++) {
+	for (unsigned kind = 0; kind < ARY_MEMBER_ADD_COPY; kind++) {
 		if (!ary_query_has(call, names[kind]))
 			continue;
 		found = (enum ary_member_change)kind;
 		count++;
 	}
-	return count == 1 && ary_query_has(call, "by") == (found == ARY_MEMBER_REPLACE) ?
+	return count == 1 && ary_query_has(call, "by") == (found == ARY_MEMBER_REPLACE) &&
+	       (found == ARY_MEMBER_ADD || !ary_query_has(call, "copy")) ?
 		       found : ARY_MEMBER_CHANGES;
 }
 
@@ -58,6 +60,7 @@ enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_member_change kind = find_kind(call);
 	struct ary_write *write = &call->write;
+	bool is_copy;
 
 	if (api->cluster == NULL)
 		return ary_cluster_get(api, call);
@@ -66,19 +69,24 @@ enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call)
 					   "this machine does not belong to a cluster yet");
 	if (kind == ARY_MEMBER_CHANGES)
 		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-					   "the request needs one of ?add=HOST:PORT, "
+					   "the request needs one of ?add=HOST:PORT[&copy], "
 					   "?remove=HOST:PORT, ?replace=HOST:PORT&by=HOST:PORT "
 					   "and ?lead=HOST:PORT");
+	enum ary_step step = ary_query_flag(call, "copy", &is_copy);
+	if (step != ARY_STEP_GO_ON)
+		return step;
 	struct change *change = ary_try_alloc_zeroed(sizeof(*change));
 	if (change == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = change;
 	call->end_work = end_change;
-	*write = (struct ary_write){.op = ARY_WRITE_MEMBERS, .done = wake, .context = call};
-	enum ary_step step = ary_query_text(call, names[kind], &change->address, &write->key);
+	change->wish.change = is_copy ? ARY_MEMBER_ADD_COPY : kind;
+	*write = (struct ary_write){
+		.op = ARY_WRITE_MEMBERS, .wish = &change->wish, .done = wake, .context = call,
+	};
+	step = ary_query_text(call, names[kind], &change->address, &change->wish.address);
 	if (step == ARY_STEP_GO_ON && kind == ARY_MEMBER_REPLACE)
-		step = ary_query_text(call, "by", &change->successor, &write->value);
-	write->part = kind;
+		step = ary_query_text(call, "by", &change->successor, &change->wish.successor);
 	return step == ARY_STEP_GO_ON ? ARY_STEP_PARK : step;
 }
 

@@ -167,17 +167,31 @@ static bool take_month(struct ary_bytes *text, struct date *date)
 	return take_name(text, months, 12, &date->month);
 }
 
-/* A leap second counts as the first second of the next minute. */
-static bool take_time(struct ary_bytes *text, struct date *date)
+static bool take_minute(struct ary_bytes *text, struct date *date)
 {
-	unsigned hour, minute, second;
+	unsigned hour, minute;
 
 	if (!take_number(text, 2, &hour) || !take_text(text, ":") ||
-	    !take_number(text, 2, &minute) || !take_text(text, ":") ||
-	    !take_number(text, 2, &second) || hour > 23 || minute > 59 || second > 60)
+	    !take_number(text, 2, &minute) || hour > 23 || minute > 59)
 		return false;
-	date->second = hour * 3600 + minute * 60 + second;
+	date->second = hour * 3600 + minute * 60;
 	return true;
+}
+
+/* A leap second counts as the first second of the next minute. */
+static bool take_second(struct ary_bytes *text, struct date *date)
+{
+	unsigned second;
+
+	if (!take_text(text, ":") || !take_number(text, 2, &second) || second > 60)
+		return false;
+	date->second += second;
+	return true;
+}
+
+static bool take_time(struct ary_bytes *text, struct date *date)
+{
+	return take_minute(text, date) && take_second(text, date);
 }
 
 /* "06 Nov 1994 08:49:37 GMT" */
@@ -258,5 +272,34 @@ bool ary_date_parse(struct ary_bytes text, uint64_t now_ms, uint64_t *time_ms_ou
 	*time_ms_out = 0;
 	if (date.year >= 1970)
 		*time_ms_out = (days_since_1970(&date) * UINT64_C(86400) + date.second) * 1000;
+	return true;
+}
+
+/* Takes what follows the day, up to the Z. */
+static bool take_internet_time(struct ary_bytes *text, struct date *date, unsigned *ms)
+{
+	if (!take_minute(text, date))
+		return false;
+	if (!take_text(text, "Z")) {
+		if (!take_second(text, date) ||
+		    (take_text(text, ".") && !take_number(text, 3, ms)))
+			return false;
+		return take_text(text, "Z");
+	}
+	return true;
+}
+
+bool ary_date_parse_internet(struct ary_bytes text, uint64_t *time_ms_out)
+{
+	struct date date = {.second = 0};
+	unsigned ms = 0;
+
+	if (!take_number(&text, 4, &date.year) || !take_text(&text, "-") ||
+	    !take_number(&text, 2, &date.month) || !take_text(&text, "-") ||
+	    !take_number(&text, 2, &date.day) || date.month < 1 || date.month-- > 12 ||
+	    date.year < 1970 || !is_day(&date) ||
+	    (take_text(&text, "T") && !take_internet_time(&text, &date, &ms)) || text.size > 0)
+		return false;
+	*time_ms_out = (days_since_1970(&date) * UINT64_C(86400) + date.second) * 1000 + ms;
 	return true;
 }

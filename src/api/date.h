@@ -27,6 +27,11 @@ ARY_MUST_CHECK bool ary_date_parse(struct ary_bytes text, uint64_t now_ms, uint6
 /* As ary_date_format, in the form "1994-11-06T08:49:37.123Z". */
 void ary_date_format_internet(uint64_t time_ms, char out[ARY_DATE_INTERNET_BYTES]);
 
+/* Reads TEXT in the form "1994-11-06T08:49:37.123Z", from which the end may be missing: the
+ * milliseconds, the seconds, or the time of the day, which is then midnight. False: TEXT is no such
+ * date since 1970. */
+ARY_MUST_CHECK bool ary_date_parse_internet(struct ary_bytes text, uint64_t *time_ms_out);
+
 /* The Last-Modified of a value that was written at TIME_MS: the end of that second. 0: the time is
  * not known. With its beginning, a client that read the key before the write, in the same second,
  * would have a date that is not earlier, and would take its old value for this one. */

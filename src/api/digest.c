@@ -3,11 +3,12 @@
 
 #include <string.h>
 
-#include "api/dictionary.h"
 #include "api/kv_upload.h"
+#include "api/prefer.h"
 #include "api/problem.h"
 #include "api/respond.h"
 #include "base/base64.h"
+#include "base/characters.h"
 #include "base/number.h"
 #include "store/upload.h"
 
@@ -38,6 +39,37 @@ static const struct algorithm *find_algorithm(struct ary_bytes name)
 	return NULL;
 }
 
+/* ---- Dictionaries of structured fields (RFC 8941 section 3.2) ---- */
+
+struct member {
+	struct ary_bytes name;
+	struct ary_bytes value; /* without its parameters */
+};
+
+static bool is_key(struct ary_bytes name)
+{
+	for (size_t i = 0; i < name.size; i++) {
+		uint8_t byte = name.data[i];
+
+		if (!(byte >= 'a' && byte <= 'z') && !ary_byte_is_digit(byte) &&
+		    memchr("_-.*", byte, 4) == NULL)
+			return false;
+	}
+	return name.size > 0;
+}
+
+/* Takes the first member off *TEXT, which is not empty. False: TEXT is not a dictionary. Values are
+ * not checked, except by those who use them. */
+static bool take_member(struct ary_bytes *text, struct member *out)
+{
+	bool has_no_end = text->data[text->size - 1] == ',';
+	struct ary_bytes member = ary_parameter_take(text, ',');
+
+	member = ary_parameter_take(&member, ';');
+	out->name = ary_bytes_cut(member, '=', &out->value);
+	return !has_no_end && is_key(out->name);
+}
+
 /* ---- What a PUT says ---- */
 
 /* What to do with each known digest of a request. */
@@ -57,9 +89,9 @@ static enum ary_step refuse(struct ary_call *call, const char *field)
 				   field);
 }
 
-/* Decodes MEMBER, a digest by ALGORITHM, to OUT. Some or all of the padding may be missing (RFC
+/* Decodes VALUE, a digest by ALGORITHM, to OUT. Some or all of the padding may be missing (RFC
  * 8941 section 4.2.7). */
-static enum ary_status decode(const struct ary_member *member, const struct algorithm *algorithm,
+static enum ary_status decode(struct ary_bytes value, const struct algorithm *algorithm,
 			      uint8_t out[DIGEST_BYTES_MAX])
 {
 	uint8_t text[DIGEST_TEXT_MAX];
@@ -67,10 +99,11 @@ static enum ary_status decode(const struct ary_member *member, const struct algo
 	struct ary_buf decoded = {0};
 	enum ary_status status;
 
-	if (member->kind != ARY_MEMBER_BYTES || member->value.size > size)
+	if (value.size < 2 || value.data[0] != ':' || value.data[value.size - 1] != ':' ||
+	    value.size - 2 > size)
 		return ARY_INVALID;
 	memset(text, '=', size);
-	memcpy(text, member->value.data, member->value.size);
+	memcpy(text, value.data + 1, value.size - 2);
 	status = ary_base64_decode((struct ary_bytes){text, size}, &decoded);
 	if (status == ARY_OK && decoded.size != algorithm->bytes)
 		status = ARY_INVALID;
@@ -80,7 +113,7 @@ static enum ary_status decode(const struct ary_member *member, const struct algo
 	return status;
 }
 
-static enum ary_step visit_member(struct visit *visit, const struct ary_member *member)
+static enum ary_step visit_member(struct visit *visit, const struct member *member)
 {
 	const struct algorithm *algorithm = find_algorithm(member->name);
 	uint8_t digest[DIGEST_BYTES_MAX];
@@ -88,7 +121,7 @@ static enum ary_step visit_member(struct visit *visit, const struct ary_member *
 
 	if (algorithm == NULL)
 		return ARY_STEP_GO_ON;
-	status = decode(member, algorithm, digest);
+	status = decode(member->value, algorithm, digest);
 	if (status == ARY_INVALID)
 		return refuse(visit->call, visit->field);
 	if (status != ARY_OK)
@@ -98,18 +131,14 @@ static enum ary_step visit_member(struct visit *visit, const struct ary_member *
 
 static enum ary_step visit_field(struct visit *visit, const char *field, struct ary_bytes text)
 {
-	struct ary_member member;
-	enum ary_take taken;
+	struct member member;
 	enum ary_step step = ARY_STEP_GO_ON;
 
 	visit->field = field;
-	while (step == ARY_STEP_GO_ON) {
-		taken = ary_dictionary_take(&text, &member);
-		if (taken == ARY_TAKE_END)
-			break;
-		step = taken == ARY_TAKE_BAD ? refuse(visit->call, field) :
-					       visit_member(visit, &member);
-	}
+	text = ary_bytes_trim(text);
+	while (step == ARY_STEP_GO_ON && text.size > 0)
+		step = take_member(&text, &member) ? visit_member(visit, &member)
+						   : refuse(visit->call, field);
 	return step;
 }
 
@@ -189,7 +218,7 @@ void ary_digests_add(struct ary_digests *digests, struct ary_bytes bytes)
 static void store(struct ary_call *call, const uint8_t sha256[ARY_SHA256_BYTES])
 {
 	memcpy(call->sha256, sha256, ARY_SHA256_BYTES);
-	call->write.sha256 = (struct ary_bytes){call->sha256, ARY_SHA256_BYTES};
+	call->write.about.sha256 = (struct ary_bytes){call->sha256, ARY_SHA256_BYTES};
 }
 
 static enum ary_step compare(struct visit *visit, const struct algorithm *algorithm,
@@ -221,31 +250,31 @@ enum ary_step ary_digest_compare(struct ary_call *call, const struct ary_digests
 /* ---- What a read wants ---- */
 
 /* Reads a weight from 0 (not wanted) to 10. False: it is not valid. */
-static bool parse_weight(const struct ary_member *member, uint64_t *out)
+static bool parse_weight(struct ary_bytes value, uint64_t *out)
 {
-	return member->kind == ARY_MEMBER_INTEGER && ary_parse_u64(member->value, out) &&
-	       *out <= WEIGHT_MAX;
+	return ary_parse_u64(value, out) && *out <= WEIGHT_MAX;
 }
 
 /* Sets *BEST to the algorithm in TEXT with the highest weight, if that is above *BEST_WEIGHT.
  * False: TEXT is not valid. */
 static bool read_wish(struct ary_bytes text, const struct algorithm **best, uint64_t *best_weight)
 {
-	struct ary_member member;
-	enum ary_take taken;
+	struct member member;
 
-	while ((taken = ary_dictionary_take(&text, &member)) == ARY_TAKE_ONE) {
-		const struct algorithm *algorithm = find_algorithm(member.name);
+	text = ary_bytes_trim(text);
+	while (text.size > 0) {
+		const struct algorithm *algorithm;
 		uint64_t weight;
 
-		if (!parse_weight(&member, &weight))
+		if (!take_member(&text, &member) || !parse_weight(member.value, &weight))
 			return false;
+		algorithm = find_algorithm(member.name);
 		if (algorithm == NULL || weight <= *best_weight)
 			continue;
 		*best = algorithm;
 		*best_weight = weight;
 	}
-	return taken == ARY_TAKE_END;
+	return true;
 }
 
 /* The algorithm that field ID of CALL wants most; of equal ones the first. NULL: none. */
@@ -293,8 +322,8 @@ void ary_digest_add(struct ary_call *call, const struct ary_value *value)
 		of_whole = wanted(call, ARY_FIELD_WANT_REPR_DIGEST);
 		of_content = wanted(call, ARY_FIELD_WANT_CONTENT_DIGEST);
 	}
-	if (value->sha256.size > 0 && (of_whole == NULL || of_whole == &algorithms[0]))
-		add(response, "Repr-Digest", &algorithms[0], value->sha256.data);
+	if (value->about.sha256.size > 0 && (of_whole == NULL || of_whole == &algorithms[0]))
+		add(response, "Repr-Digest", &algorithms[0], value->about.sha256.data);
 	else if (of_whole != NULL)
 		add_of(response, "Repr-Digest", of_whole, value->value);
 	if (of_content != NULL)

@@ -27,7 +27,8 @@
 	(ARY_FIELD_BIT(ARY_FIELD_WANT_CONTENT_DIGEST) | ARY_FIELD_BIT(ARY_FIELD_WANT_REPR_DIGEST))
 
 /* Checks Content-Digest and Repr-Digest of CALL, an admitted PUT. RESPOND: with bad-digest if a
- * field is not a dictionary, or if its sha-256 or sha-512 is malformed; or with out-of-memory. */
+ * field is not a dictionary (RFC 8941), or if its sha-256 or sha-512 is malformed; or with
+ * out-of-memory. */
 enum ary_step ary_digest_check(struct ary_call *call);
 
 /* The digests of a body that comes in pieces, up to the last piece that arrived. NULL: the request

@@ -27,7 +27,7 @@ static bool is_composed(const struct ary_encoding *encoding, const struct ary_ca
 {
 	const struct ary_response *response = &call->response;
 
-	if (encoding->bytes_min == 0 || response->has_value ||
+	if (encoding->bytes_min == 0 || response->has_value || call->is_passed_on ||
 	    response->body.size == ARY_BODY_SIZE_UNKNOWN)
 		return false;
 	return (response->status == 200 || response->status == 304) &&

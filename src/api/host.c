@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/problem.h"
 #include "api/target.h"
 #include "base/characters.h"
 
@@ -155,6 +156,30 @@ bool ary_host_is_served(const char *names, struct ary_bytes host)
 	host = bare(host);
 	return names == NULL || host.size == 0 || is_ipv4(host) || is_ipv6(host) ||
 	       is_in(host, ary_bytes_of(".localhost")) || is_listed(ary_bytes_of(names), host);
+}
+
+/* The host that CALL asks for. If the target names one, the Host field does not count (RFC 9112
+ * section 3.2.2). */
+static struct ary_bytes find_authority(const struct ary_call *call)
+{
+	const struct ary_bytes *host = ary_call_field(call, ARY_FIELD_HOST);
+	struct ary_bytes raw = call->request.target;
+	struct ary_target target;
+
+	if (raw.size > 0 && raw.data[0] != '/' && ary_target_split(raw, &target) == ARY_OK &&
+	    target.authority.size > 0)
+		return target.authority;
+	return host != NULL ? *host : (struct ary_bytes){NULL, 0};
+}
+
+enum ary_step ary_host_check(const char *names, struct ary_call *call)
+{
+	call->authority = find_authority(call);
+	if (ary_host_is_served(names, call->authority))
+		return ARY_STEP_GO_ON;
+	return ary_problem_respond(call, ARY_PROBLEM_HOST_NOT_SERVED,
+				   "--host-names does not include %.*s", (int)call->authority.size,
+				   (const char *)call->authority.data);
 }
 
 /* ---- Behind a proxy ---- */

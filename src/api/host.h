@@ -15,6 +15,7 @@
 
 #include <stdbool.h>
 
+#include "api/api.h"
 #include "api/call.h"
 #include "base/bytes.h"
 
@@ -36,6 +37,9 @@ bool ary_host_are_names(const char *text);
  * In NAMES, a star stands for any characters, including dots. `.example.com` stands for example.com
  * and all names below it. */
 bool ary_host_is_served(const char *names, struct ary_bytes host);
+
+/* Notes which host CALL asks for. GO_ON: the server serves it. RESPOND: 421. */
+enum ary_step ary_host_check(const char *names, struct ary_call *call);
 
 /* A longer prefix is ignored. The head of every response has room for one of this length. */
 enum { ARY_FORWARDED_PREFIX_BYTES_MAX = 128 };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* GET, PUT and DELETE of one key. A GET is answered at once. A write is parked until its commit is
  * done. */
+#include "api/access.h"
 #include "api/api_private.h"
 #include "api/condition.h"
 #include "api/consistency.h"
@@ -16,6 +17,7 @@
 #include "api/target.h"
 #include "api/value_headers.h"
 #include "log/text.h"
+#include "store/places.h"
 #include "store/upload.h"
 
 /* ---- Every request for a key ---- */
@@ -104,12 +106,15 @@ void ary_durability_tell(struct ary_call *call)
  * except that there is no Last-Modified at first. */
 static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 {
+	/* A store that passes the request on answers with the id itself. */
+	bool has_id = ary_call_has(call, ARY_FIELD_X_REQUEST_ID) &&
+		      !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES);
 	const uint64_t variants = ARY_CONDITION_BITS | ARY_FIELD_BIT(ARY_FIELD_ORIGIN) |
 				  ARY_FIELD_BIT(ARY_FIELD_PREFER) |
-				  ARY_FIELD_BIT(ARY_FIELD_RANGE) |
-				  ARY_FIELD_BIT(ARY_FIELD_X_REQUEST_ID) | ARY_DIGEST_WANT_BITS;
+				  ARY_FIELD_BIT(ARY_FIELD_RANGE) | ARY_DIGEST_WANT_BITS;
 
-	return call->method == ARY_GET && call->is_canonical && !ary_call_has_any(call, variants) &&
+	return call->method == ARY_GET && call->is_canonical && !has_id &&
+	       !ary_call_has_any(call, variants) &&
 	       !call->is_surplus && ary_api_phase(api) == ARY_PHASE_SERVING;
 }
 
@@ -118,7 +123,7 @@ static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 static bool is_to_keep(struct ary_api *api, const struct ary_call *call,
 		       const struct ary_value *value)
 {
-	return is_plain_get(api, call) && value->expires_ms == 0;
+	return is_plain_get(api, call) && value->about.expires_ms == 0;
 }
 
 /* Names the canonical path if the client used another one (RFC 9110 section 8.7), so that caches
@@ -141,7 +146,7 @@ static void hold_value(struct ary_response *response, const struct ary_value *va
  * origin. */
 void ary_kv_set_body(struct ary_response *response, const struct ary_value *value)
 {
-	struct ary_bytes type = value->type;
+	struct ary_bytes type = value->about.type;
 
 	if (type.size == 0 || !ary_bytes_printable(type))
 		type = ary_bytes_of(ARY_TYPE_BYTES);
@@ -225,7 +230,7 @@ static void respond_not_modified(struct ary_api *api, struct ary_call *call,
 	ary_response_add_last_modified(api, response, value->time_ms);
 	ary_response_constant(response, "Cache-Control", "no-cache");
 	add_own_path(call);
-	ary_value_headers_add_expires(response, value->expires_ms);
+	ary_value_headers_add_expires(response, value->about.expires_ms);
 	hold_value(response, value);
 }
 
@@ -271,6 +276,22 @@ static enum ary_status read_value(struct ary_api *api, struct ary_call *call,
 	return status;
 }
 
+void ary_kv_respond(struct ary_api *api, struct ary_call *call, struct ary_value *value)
+{
+	switch (judge(api, call, value)) {
+	case ARY_VERDICT_FAILED:
+		(void)ary_conditions_fail(call, value->seq);
+		ary_value_release(value);
+		break;
+	case ARY_VERDICT_UNCHANGED:
+		respond_not_modified(api, call, value);
+		break;
+	case ARY_VERDICT_GO_ON:
+		respond_found(api, call, value);
+		break;
+	}
+}
+
 /* Conditions are only checked if the key exists (RFC 9110 section 13.2.1). */
 enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
 {
@@ -279,24 +300,18 @@ enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
 	enum ary_status status;
 
 	status = read_value(api, call, &value, &err);
+	if (ary_places_exist(ary_api_store(api)) && ary_places_has_left(api, call)) {
+		if (status == ARY_OK)
+			ary_value_release(&value);
+		return ARY_STEP_RESPOND;
+	}
 	if (status == ARY_OK && call->response.is_kept)
 		return ARY_STEP_RESPOND;
 	if (status == ARY_NOT_FOUND)
 		return ary_problem_respond_status(call, status, NULL);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	switch (judge(api, call, &value)) {
-	case ARY_VERDICT_FAILED:
-		(void)ary_conditions_fail(call, value.seq);
-		ary_value_release(&value);
-		break;
-	case ARY_VERDICT_UNCHANGED:
-		respond_not_modified(api, call, &value);
-		break;
-	case ARY_VERDICT_GO_ON:
-		respond_found(api, call, &value);
-		break;
-	}
+	ary_kv_respond(api, call, &value);
 	return ARY_STEP_RESPOND;
 }
 
@@ -318,7 +333,7 @@ static enum ary_step check_pieces(struct ary_api *api, struct ary_call *call)
 	struct ary_error err;
 	enum ary_status status;
 
-	call->piece_bytes = ARY_PIECE_PARTS * ary_store_part_bytes(store);
+	call->piece_bytes = ARY_PIECE_PARTS * ary_upload_part_bytes(store);
 	if (!call->request.has_length || call->request.length <= call->piece_bytes)
 		return ARY_STEP_GO_ON;
 	status = ary_store_ready(store, &err);
@@ -465,12 +480,10 @@ enum ary_step ary_kv_delete(struct ary_api *api, struct ary_call *call)
 
 void ary_kv_launch(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_replica *replica = atomic_load(&api->replica);
-
 	if (call->work != NULL && ary_kv_is_passing(call))
-		ary_kv_propose_parts(replica, call);
+		ary_kv_propose_parts(atomic_load(&api->replica), call);
 	else
-		ary_replica_propose(replica, &call->write);
+		ary_access_propose(api, call, &call->write);
 }
 
 /* Composes the response if the write has failed. False: it was successful. */
@@ -494,8 +507,7 @@ static bool describe(const struct ary_call *call, struct ary_buf *out)
 {
 	const struct ary_write *write = &call->write;
 	struct ary_value value = {
-		.type = write->type, .encoding = write->encoding, .meta = write->meta,
-		.expires_ms = write->expires_ms, .time_ms = write->time_ms,
+		.about = write->about, .time_ms = write->time_ms,
 	};
 
 	return ary_buf_append(out, ary_bytes_of("{")) &&
@@ -551,7 +563,7 @@ void ary_kv_finish_put(struct ary_api *api, struct ary_call *call)
 	ary_response_add_etag(&call->response, call->write.seq);
 	if (call->response.status == 201)
 		ary_response_add_path(call, "Location", true);
-	ary_value_headers_add_expires(&call->response, call->write.expires_ms);
+	ary_value_headers_add_expires(&call->response, call->write.about.expires_ms);
 	add_description(call);
 	ary_durability_tell(call);
 }

@@ -11,6 +11,7 @@
 #include "api/respond.h"
 #include "api/route.h"
 #include "api/target.h"
+#include "log/fields.h"
 
 enum {
 	/* How often a lock is tried again that others take and give back meanwhile. */
@@ -97,8 +98,8 @@ static enum ary_step check_release(struct ary_api *api, struct ary_call *call)
 /* Whether both texts are JSON objects with the same ID, as Terraform writes them. */
 static bool has_same_id(struct ary_bytes a, struct ary_bytes b)
 {
-	json_t *first = json_loadb((const char *)a.data, a.size, 0, NULL);
-	json_t *second = json_loadb((const char *)b.data, b.size, 0, NULL);
+	json_t *first = ary_fields_load(a, 0, NULL);
+	json_t *second = ary_fields_load(b, 0, NULL);
 	const json_t *id = json_object_get(first, "ID");
 	bool is_same = json_is_string(id) && json_equal(id, json_object_get(second, "ID"));
 
@@ -176,7 +177,7 @@ static void finish_release(struct ary_api *api, struct ary_call *call)
 
 /* ---- The actions ---- */
 
-static const char *const take_parameters[] = {"lock", "ttl", "durability", NULL};
+static const char *const take_parameters[] = {"lock", "ttl", "durability", "ID", NULL};
 static const char *const release_parameters[] = {"lock", "durability", NULL};
 
 static const struct ary_action take_action = {

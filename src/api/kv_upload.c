@@ -17,9 +17,7 @@
 struct pieces {
 	struct ary_upload *upload;  /* owned */
 	struct ary_digests digests; /* of the pieces that were passed on */
-	uint64_t part_bytes;
 	uint64_t passed_bytes;      /* in the pieces before this one */
-	uint64_t passed_parts;
 	struct ary_write parts[ARY_PIECE_PARTS]; /* of this piece */
 	unsigned part_count;        /* 0: this piece of a form has nothing to store yet */
 	bool is_passing;            /* the result of the piece was not read yet */
@@ -49,7 +47,6 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	if (pieces == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	memset(pieces, 0, sizeof(*pieces));
-	pieces->part_bytes = ary_store_part_bytes(ary_api_store(api));
 	call->work = pieces;
 	call->end_work = end_pieces;
 	status = ary_upload_begin(ary_api_store(api), &pieces->upload, &err);
@@ -76,19 +73,12 @@ static enum ary_step pass(struct ary_call *call)
 	struct ary_bytes rest = ary_buf_view(&call->body);
 
 	while (rest.size > 0) {
-		size_t size = rest.size < pieces->part_bytes ? rest.size
-							     : (size_t)pieces->part_bytes;
+		struct ary_write *part = &pieces->parts[pieces->part_count++];
 
-		ARY_CHECK(pieces->part_count < ARY_PIECE_PARTS);
-		pieces->parts[pieces->part_count++] = (struct ary_write){
-			.op = ARY_WRITE_PART,
-			.value = {rest.data, size},
-			.upload = pieces->upload,
-			.part = pieces->passed_parts++,
-			.done = part_done,
-			.context = call,
-		};
-		rest = (struct ary_bytes){rest.data + size, rest.size - size};
+		ARY_CHECK(pieces->part_count <= ARY_PIECE_PARTS);
+		*part = ary_upload_next(pieces->upload, &rest);
+		part->done = part_done;
+		part->context = call;
 	}
 	pieces->is_passing = true;
 	atomic_store(&pieces->pending, pieces->part_count);
@@ -98,7 +88,7 @@ static enum ary_step pass(struct ary_call *call)
 enum ary_step ary_kv_pass(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step =
-		ary_form_take(api, call, ary_store_part_bytes(ary_api_store(api)));
+		ary_form_take(api, call, ary_upload_part_bytes(ary_api_store(api)));
 
 	if (step == ARY_STEP_GO_ON && call->work == NULL)
 		step = begin(api, call);
@@ -140,7 +130,7 @@ enum ary_step ary_kv_passed(struct ary_call *call)
 			return refuse(call, &pieces->parts[i]);
 	}
 	pieces->passed_bytes += call->body.size;
-	if (pieces->passed_parts > 0)
+	if (pieces->passed_bytes > 0)
 		call->write.upload = pieces->upload;
 	ary_form_go_on(call);
 	return ARY_STEP_GO_ON;

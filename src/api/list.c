@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /keys: a page of a listing, all keys as text, or the number of keys.
+/* GET /keys: a page of a listing, or all keys as text.
  *
  * A page is made in steps. A step copies some keys from the index, and then reads the line of each,
  * as a GET does. So a page does not show one moment's state, and no writer waits longer than one
@@ -9,9 +9,8 @@
  * a limit. The first page is sent with its size. If there are more, http asks for one page after
  * the other while it sends the body.
  *
- * A count is made in steps, too, because a loop that counted ten million keys at once would keep
- * its other requests waiting. After each step the call is parked and woken at once, so that the
- * loop can serve them. */
+ * A page ends where the keys of another store begin, and its `next` goes on there. A text goes on
+ * with the pages of the other stores. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,9 +20,11 @@
 #include "api/host.h"
 #include "api/list_query.h"
 #include "api/list_writer.h"
+#include "api/pass_on.h"
 #include "api/prefer.h"
 #include "api/problem.h"
 #include "api/respond.h"
+#include "api/route.h"
 #include "api/target.h"
 #include "api/tokens.h"
 #include "api/value_headers.h"
@@ -32,69 +33,6 @@
 #include "log/text.h"
 #include "store/upload.h"
 #include "store/within.h"
-
-/* ---- Counting ---- */
-
-/* A count that is in progress. */
-struct counting {
-	struct ary_list_query query;
-	struct ary_counted_within counted;
-};
-
-static void end_counting(void *work)
-{
-	struct counting *counting = work;
-
-	ary_list_query_release(&counting->query);
-	ary_buf_release(&counting->counted.part.from);
-	free(counting);
-}
-
-static void respond_counted(struct ary_call *call)
-{
-	const struct counting *counting = call->work;
-	struct ary_list_writer writer = { .form = ary_list_form_of(call) };
-
-	ary_list_writer_count(&writer, counting->counted.keys);
-	ary_list_writer_respond(call, &writer);
-	ary_list_writer_release(&writer);
-}
-
-/* Does the next step. The last one composes the response. */
-void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
-{
-	struct counting *counting = call->work;
-	enum ary_status status =
-		ary_store_count_within(ary_api_store(api), ary_access_keys(call, ARY_RIGHT_READ),
-				       &counting->query.range, &counting->counted);
-
-	if (status != ARY_OK)
-		(void)ary_problem_respond_status(call, status, NULL);
-	else if (counting->counted.is_done)
-		respond_counted(call);
-}
-
-void ary_list_launch_count(struct ary_api *api, struct ary_call *call)
-{
-	(void)api;
-	call->wake(call);
-}
-
-/* Counts the keys that QUERY (taken) selects. PARK: there are more than one step counts. */
-static enum ary_step count(struct ary_api *api, struct ary_call *call, struct ary_list_query *query)
-{
-	struct counting *counting = ary_try_alloc(sizeof(*counting));
-
-	if (counting == NULL) {
-		ary_list_query_release(query);
-		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	}
-	*counting = (struct counting){ .query = *query };
-	call->work = counting;
-	call->end_work = end_counting;
-	ary_list_finish_count(api, call);
-	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
-}
 
 /* ---- Pages ---- */
 
@@ -271,17 +209,22 @@ static bool is_over(const struct page *page)
 	return is_full(page) || page->keys_seen >= PAGE_KEYS;
 }
 
-/* Ends the page. *NEXT_OUT gets the token of the next page, or stays empty if there is none. */
+/* Ends the page. *NEXT_OUT gets the token of the next page, or stays empty if there is none.
+ * MOVING: some of the keys may have moved away while the page was made. */
 static enum ary_status end_page(struct page *page, struct ary_buf *next_out)
 {
 	/* Otherwise the page ended because there are no more keys. */
 	enum ary_status status = is_over(page) ? take_step(page, 1) : ARY_OK;
+	bool fits;
 
+	if (status == ARY_OK && !ary_list_query_is_current(page->query, page->store))
+		status = ARY_MOVING;
 	if (status != ARY_OK)
 		return status;
-	if (has_more(page) &&
-	    !ary_list_query_token(page->query, ary_buf_view(&page->last), page->last_is_prefix,
-				  next_out))
+	fits = has_more(page) ? ary_list_query_token(page->query, ary_buf_view(&page->last),
+						     page->last_is_prefix, next_out)
+			      : ary_list_query_edge_token(page->query, next_out);
+	if (!fits)
 		return ARY_NO_MEMORY;
 	ary_list_writer_end(&page->writer, ary_buf_view(next_out));
 	return page->writer.failed ? ARY_NO_MEMORY : ARY_OK;
@@ -403,48 +346,167 @@ static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 /* A text with all keys, of which http has a part. */
 struct whole {
 	struct ary_list_query query;
-	struct ary_permit *permit; /* held; NULL: the client may read all keys */
+	struct ary_permit *permit;  /* held; NULL: the client may read all keys */
 	struct page page;
+	/* The rest is for a store with places. */
+	struct ary_courier *courier; /* NULL: it had none */
+	struct ary_buf target;      /* of the requests to other stores, up to the token */
+	struct ary_buf fields;      /* of these requests */
+	struct ary_buf token;       /* of the page that comes next */
+	struct ary_outgoing *outgoing; /* brings that page; NULL: this store has it */
+	bool is_end;
 };
 
 static void end_whole(void *context)
 {
 	struct whole *whole = context;
 
+	if (whole->outgoing != NULL)
+		whole->courier->destroy(whole->outgoing);
+	ary_buf_release(&whole->target);
+	ary_buf_release(&whole->fields);
+	ary_buf_release(&whole->token);
 	release_page(&whole->page);
 	ary_list_query_release(&whole->query);
 	ary_permit_leave(whole->permit);
 	free(whole);
 }
 
-/* Writes the next page to OUT. Breaks off if the client may not read the same keys any more. */
-static bool next_page(void *context, struct ary_buf *out, bool *is_end_out)
+/* Goes on with the page that begins at the token, in the store that has it. */
+static enum ary_status turn_page(struct whole *whole, struct ary_error *err)
+{
+	enum ary_status status =
+		ary_list_query_resume(&whole->query, ary_buf_view(&whole->token));
+	const struct ary_place *place;
+	size_t size = whole->target.size;
+	struct ary_outgoing *outgoing;
+	bool fits;
+
+	if (status != ARY_OK)
+		return ary_fail(err, status, "the next page cannot be found");
+	place = ary_list_query_enter(&whole->query, whole->page.store);
+	if (place->state == ARY_PLACE_HERE)
+		return ARY_OK;
+	outgoing = whole->outgoing = whole->courier->create(whole->courier);
+	fits = outgoing != NULL &&
+	       ary_buf_append(&whole->target, ary_buf_view(&whole->token)) &&
+	       ary_pass_on_address(outgoing, place, ary_buf_view(&whole->target)) &&
+	       ary_buf_append(&outgoing->fields, ary_buf_view(&whole->fields));
+	whole->target.size = size;
+	return fits ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for a listing");
+}
+
+/* Lets the courier bring more of the page of another store. */
+static void prepare_page(void *context, void (*wake)(void *wake_context), void *wake_context)
 {
 	struct whole *whole = context;
+
+	if (whole->outgoing == NULL) {
+		wake(wake_context);
+		return;
+	}
+	whole->outgoing->body.size = 0;
+	whole->outgoing->wake = wake;
+	whole->outgoing->wake_context = wake_context;
+	whole->courier->carry(whole->outgoing);
+}
+
+/* Takes what the courier has brought. The last part of a page says where the next one begins. */
+static enum ary_status take_page(struct whole *whole, struct ary_buf *out, struct ary_error *err)
+{
+	struct ary_outgoing *outgoing = whole->outgoing;
+	struct ary_buf before = *out;
+	struct ary_bytes link, rest;
+
+	if (outgoing->error.status == ARY_OK && outgoing->status != 200)
+		return ary_fail(err, ARY_IO, "the next store answers with %u", outgoing->status);
+	*err = outgoing->error;
+	if (err->status != ARY_OK)
+		return err->status;
+	*out = outgoing->body;
+	outgoing->body = before;
+	if (!outgoing->is_over)
+		return ARY_OK;
+	whole->token.size = 0;
+	link = ary_pass_on_field(outgoing, "Link");
+	while (link.size > 0 && !ary_bytes_start_with(link, ary_bytes_of("next=")))
+		link = ary_bytes_skip(link, 1);
+	(void)ary_bytes_cut(link, '=', &link);
+	if (!ary_buf_append(&whole->token, ary_bytes_cut(link, '>', &rest)))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a listing");
+	whole->courier->destroy(outgoing);
+	whole->outgoing = NULL;
+	return ARY_OK;
+}
+
+/* Writes a page of this store to OUT. If some of its keys have moved away meanwhile, forgets the
+ * page, so that it is made again. */
+static enum ary_status make_text(struct whole *whole, struct ary_buf *out, struct ary_error *err)
+{
 	struct page *page = &whole->page;
-	struct ary_error err = { .status = ARY_NO_MEMORY, .text = "no memory for a listing" };
+	struct ary_buf next = { 0 };
 	struct ary_bytes key;
+	enum ary_status status;
+
+	page->writer.text = *out;
+	page->writer.text.size = 0;
+	page->keys_seen = 0;
+	status = fill_page(page, &key, err);
+	if (status == ARY_OK)
+		status = end_page(page, &next);
+	*out = page->writer.text;
+	page->writer.text = (struct ary_buf){ 0 };
+	if (status == ARY_MOVING && whole->token.size > 0) {
+		out->size = 0;
+		return ARY_OK;
+	}
+	ary_buf_release(&whole->token);
+	whole->token = next;
+	return status;
+}
+
+/* Writes the next part of the text to OUT. Breaks off if the client may not read the same keys any
+ * more. */
+static bool next_part(void *context, struct ary_buf *out, bool *is_end_out)
+{
+	struct whole *whole = context;
+	struct ary_error err = { .status = ARY_NO_MEMORY, .text = "no memory for a listing" };
 	enum ary_status status;
 
 	if (ary_permit_is_over(whole->permit))
 		return false;
-	page->writer.text = *out;
-	page->writer.text.size = 0;
-	page->keys_seen = 0;
-	status = fill_page(page, &key, &err);
-	*out = page->writer.text;
-	page->writer.text = (struct ary_buf){ 0 };
-	*is_end_out = !has_more(page);
+	*is_end_out = whole->is_end;
+	if (whole->is_end) {
+		out->size = 0;
+		return true;
+	}
+	status = whole->outgoing != NULL ? take_page(whole, out, &err)
+					 : make_text(whole, out, &err);
+	whole->is_end = whole->outgoing == NULL && whole->token.size == 0;
+	*is_end_out = whole->is_end;
+	if (status == ARY_OK && whole->courier != NULL && whole->outgoing == NULL && !whole->is_end)
+		status = turn_page(whole, &err);
 	if (status != ARY_OK)
 		ary_diag_failure(ARY_DIAG_ERROR, "list_cut_off", &err);
 	return status == ARY_OK;
+}
+
+/* Prepares WHOLE, the response to CALL, for the pages of other stores. False: out of memory. */
+static bool prepare_requests(struct ary_api *api, struct ary_call *call, struct whole *whole)
+{
+	if (whole->query.places == NULL)
+		return true;
+	whole->courier = api->courier;
+	return ary_buf_append(&whole->target, ary_bytes_of("/keys?limit=1000&")) &&
+	       append_parameters(call, (struct ary_bytes){ NULL, 0 }, &whole->target) &&
+	       ary_pass_on_fields(call, ARY_FIELD_BIT(ARY_FIELD_ACCEPT_ENCODING), &whole->fields);
 }
 
 /* Responds with all keys that QUERY (taken) selects, as text. */
 static enum ary_step respond_whole(struct ary_api *api, struct ary_call *call,
 				   struct ary_list_query *query)
 {
-	struct whole *whole = ary_try_alloc(sizeof(*whole));
+	struct whole *whole = ary_try_alloc_zeroed(sizeof(*whole));
 	struct ary_list_writer writer = { .form = ARY_LIST_PLAIN };
 	bool is_end = false;
 
@@ -452,22 +514,40 @@ static enum ary_step respond_whole(struct ary_api *api, struct ary_call *call,
 		ary_list_query_release(query);
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	}
-	*whole = (struct whole){ .query = *query };
+	whole->query = *query;
 	whole->page = make_page(api, call, &whole->query);
 	whole->page.items_left = UINT64_MAX;
 	if (call->permit != NULL)
 		whole->permit = ary_permit_hold(call->permit);
-	writer.failed = !next_page(whole, &writer.text, &is_end);
+	writer.failed = !prepare_requests(api, call, whole) ||
+			!next_part(whole, &writer.text, &is_end);
 	ary_list_writer_respond(call, &writer);
 	if (is_end || writer.failed) {
 		end_whole(whole);
 		return ARY_STEP_RESPOND;
 	}
-	call->response.source = (struct ary_body_source){ next_page, end_whole, whole };
+	call->response.source = (struct ary_body_source){
+		.next = next_part, .end = end_whole, .context = whole,
+		.prepare = whole->courier != NULL ? prepare_page : NULL };
 	call->response.body.size = ARY_BODY_SIZE_UNKNOWN;
 	/* The HTTP library sends the last chunk of a body that HEAD has not. */
 	call->response.close = call->method == ARY_HEAD;
 	return ARY_STEP_RESPOND;
+}
+
+/* Begins with the keys of one store. PARK: that is another one, and CALL is passed on. */
+static enum ary_step enter(struct ary_api *api, struct ary_call *call, struct ary_list_query *query)
+{
+	const struct ary_place *place;
+	enum ary_step step;
+
+	if (!ary_places_exist(ary_api_store(api)))
+		return ARY_STEP_GO_ON;
+	place = ary_list_query_enter(query, ary_api_store(api));
+	if (query->count && query->edge.size > 0)
+		return ary_pass_on_refuse(call, query->places, query->texts[ARY_LIST_PREFIX]);
+	step = ary_pass_on_to(api, call, place);
+	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
 }
 
 enum ary_step ary_list_get(struct ary_api *api, struct ary_call *call)
@@ -475,8 +555,10 @@ enum ary_step ary_list_get(struct ary_api *api, struct ary_call *call)
 	struct ary_list_query query;
 	enum ary_step step = ary_list_query_parse(call, api->options.key_bytes_max, &query);
 
+	if (step == ARY_STEP_GO_ON)
+		step = enter(api, call, &query);
 	if (step == ARY_STEP_GO_ON && query.count)
-		return count(api, call, &query);
+		return ary_list_count(api, call, &query);
 	if (step == ARY_STEP_GO_ON && ary_list_form_of(call) == ARY_LIST_PLAIN &&
 	    !ary_query_has(call, "limit"))
 		return respond_whole(api, call, &query);

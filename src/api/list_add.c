@@ -6,6 +6,7 @@
 #include "api/api_private.h"
 
 #include "api/condition.h"
+#include "api/pass_on.h"
 #include "api/problem.h"
 #include "api/target.h"
 
@@ -92,6 +93,8 @@ enum ary_step ary_list_check_add(struct ary_api *api, struct ary_call *call)
 	if (step == ARY_STEP_GO_ON)
 		step = choose_key(api, call);
 	if (step == ARY_STEP_GO_ON)
+		step = ary_pass_on_key(api, call);
+	if (step == ARY_STEP_GO_ON && !ary_pass_on_has(call))
 		step = ary_kv_check_put(api, call);
 	return step;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* The parameters of GET /keys.
  *
- * A token is a checksum (4 bytes, the lowest first), a letter ('k' or 'p'), and the key or prefix
- * that was passed last, all of it in base64. The checksum covers these, and the parameters that
+ * A token is a checksum (4 bytes, the lowest first), a letter, and a key, all of it in base64. The
+ * letter is 'k' if the key was passed last, 'p' if it is a prefix that was passed, and 's' if the
+ * listing begins with it. The checksum covers these, and the parameters that
  * select and order the keys. It does not prevent anyone from making a token, which would do no
  * harm. But it refuses the token of another listing, with which keys would be missing without
  * notice. */
@@ -141,28 +142,51 @@ static bool make_range(struct ary_list_query *query)
 	if (range->to.size == 0 ||
 	    (behind.size > 0 && ary_bytes_compare(behind, range->to) < 0))
 		range->to = behind;
+	query->whole = *range;
 	return true;
+}
+
+const struct ary_place *ary_list_query_enter(struct ary_list_query *query, struct ary_store *store)
+{
+	struct ary_key_range *range = &query->range;
+	struct ary_place_range reach;
+
+	ary_places_release(query->places);
+	query->places = ary_places_hold(store);
+	query->edge = (struct ary_bytes){NULL, 0};
+	ary_places_range(query->places, query->reverse ? range->to : range->from, query->reverse,
+			 &reach);
+	if (query->is_at_end) {
+		return reach.place;
+	} else if (query->reverse && ary_bytes_compare(reach.first, range->from) > 0) {
+		query->edge = range->from = reach.first;
+		range->after = false;
+	} else if (!query->reverse && reach.end.size > 0 &&
+		   (range->to.size == 0 || ary_bytes_compare(reach.end, range->to) < 0)) {
+		query->edge = range->to = reach.end;
+	}
+	return reach.place;
 }
 
 bool ary_list_query_pass(struct ary_list_query *query, struct ary_bytes key, bool is_prefix)
 {
 	struct ary_key_range *range = &query->range;
-	struct ary_buf *edge = &query->edge;
+	struct ary_buf *position = &query->position;
 	bool fits;
 
-	edge->size = 0;
+	position->size = 0;
 	if (is_prefix && !query->reverse)
-		fits = ary_bytes_behind_prefix(key, edge);
+		fits = ary_bytes_behind_prefix(key, position);
 	else
-		fits = ary_buf_append(edge, key);
+		fits = ary_buf_append(position, key);
 	if (!fits)
 		return false;
-	if (edge->size == 0)
+	if (position->size == 0)
 		query->is_at_end = true;
 	else if (query->reverse)
-		range->to = ary_buf_view(edge);
+		range->to = ary_buf_view(position);
 	else
-		range->from = ary_buf_view(edge);
+		range->from = ary_buf_view(position);
 	if (!query->reverse)
 		range->after = !is_prefix;
 	return true;
@@ -194,19 +218,48 @@ static void put_head(const struct ary_list_query *query, char kind, struct ary_b
 	out[CHECKSUM_BYTES] = (uint8_t)kind;
 }
 
-bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes key,
-			  bool is_prefix, struct ary_buf *out)
+bool ary_list_query_is_current(const struct ary_list_query *query, struct ary_store *store)
+{
+	struct ary_places *places = ary_places_hold(store);
+	bool is_current = places == query->places;
+
+	ary_places_release(places);
+	return is_current;
+}
+
+static bool append_token(const struct ary_list_query *query, struct ary_bytes key, char kind,
+			 struct ary_buf *out)
 {
 	uint8_t head[TOKEN_HEAD_BYTES];
 	struct ary_buf plain = { 0 };
 	bool fits;
 
-	put_head(query, is_prefix ? 'p' : 'k', key, head);
+	put_head(query, kind, key, head);
 	fits = ary_buf_append(&plain, (struct ary_bytes){ head, sizeof(head) }) &&
 	       ary_buf_append(&plain, key) &&
 	       ary_base64url_encode(ary_buf_view(&plain), out);
 	ary_buf_release(&plain);
 	return fits;
+}
+
+bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes key,
+			  bool is_prefix, struct ary_buf *out)
+{
+	return append_token(query, key, is_prefix ? 'p' : 'k', out);
+}
+
+/* A prefix that was listed last may have more keys behind the edge. */
+bool ary_list_query_edge_token(const struct ary_list_query *query, struct ary_buf *out)
+{
+	struct ary_bytes from = query->range.from, to = query->range.to;
+
+	if (query->edge.size == 0 || query->is_at_end)
+		return true;
+	if (query->reverse)
+		return append_token(query, to.size > 0 && ary_bytes_compare(to, query->edge) < 0
+						   ? to : query->edge, 'k', out);
+	return append_token(query, ary_bytes_compare(from, query->edge) > 0 ? from : query->edge,
+			    's', out);
 }
 
 /* Whether ary_list_query_token has made PLAIN for a listing like QUERY. */
@@ -222,7 +275,7 @@ static bool is_own(const struct ary_list_query *query, struct ary_bytes plain)
 		return false;
 	put_head(query, (char)plain.data[CHECKSUM_BYTES], key, head);
 	return memcmp(plain.data, head, sizeof(head)) == 0 &&
-	       (head[CHECKSUM_BYTES] == 'k' || head[CHECKSUM_BYTES] == 'p');
+	       memchr("kps", head[CHECKSUM_BYTES], 3) != NULL;
 }
 
 /* Whether the last key of an earlier page is within the bounds. Only a forged token can have
@@ -234,35 +287,40 @@ static bool is_between(const struct ary_key_range *before, const struct ary_key_
 	return ary_bytes_compare(range->from, before->from) >= 0;
 }
 
-static enum ary_step go_on(struct ary_call *call, struct ary_list_query *query)
+enum ary_status ary_list_query_resume(struct ary_list_query *query, struct ary_bytes token)
 {
-	struct ary_bytes token = query->texts[ARY_LIST_NEXT];
-	struct ary_key_range before = query->range;
 	struct ary_buf plain = { 0 };
-	enum ary_step step = ARY_STEP_GO_ON;
-	enum ary_status status;
+	enum ary_status status = ary_base64url_decode(token, &plain);
 
-	if (token.size == 0)
-		return ARY_STEP_GO_ON;
-	status = ary_base64url_decode(token, &plain);
+	query->range = query->whole;
+	query->is_at_end = false;
 	if (status == ARY_OK && is_own(query, ary_buf_view(&plain))) {
 		struct ary_bytes key = { plain.data + TOKEN_HEAD_BYTES,
 					 plain.size - TOKEN_HEAD_BYTES };
 
 		if (!ary_list_query_pass(query, key, plain.data[CHECKSUM_BYTES] == 'p'))
 			status = ARY_NO_MEMORY;
-		else if (!is_between(&before, &query->range))
+		else if (!is_between(&query->whole, &query->range))
 			status = ARY_INVALID;
+		if (plain.data[CHECKSUM_BYTES] == 's')
+			query->range.after = false;
 	} else if (status == ARY_OK) {
 		status = ARY_INVALID;
 	}
-	if (status == ARY_NO_MEMORY)
-		step = out_of_memory(call);
-	else if (status != ARY_OK)
-		step = refuse(call, "next must be what the previous page gave as its next, with "
-				    "the same parameters");
 	ary_buf_release(&plain);
-	return step;
+	return status;
+}
+
+static enum ary_step go_on(struct ary_call *call, struct ary_list_query *query)
+{
+	struct ary_bytes token = query->texts[ARY_LIST_NEXT];
+	enum ary_status status = token.size > 0 ? ary_list_query_resume(query, token) : ARY_OK;
+
+	if (status == ARY_NO_MEMORY)
+		return out_of_memory(call);
+	return status == ARY_OK ? ARY_STEP_GO_ON
+				: refuse(call, "next must be what the previous page gave as its "
+					       "next, with the same parameters");
 }
 
 enum ary_step ary_list_query_parse(struct ary_call *call, uint64_t key_bytes_max,
@@ -288,5 +346,6 @@ void ary_list_query_release(struct ary_list_query *query)
 	for (unsigned i = 0; i < ARY_LIST_TEXT_COUNT; i++)
 		ary_buf_release(&query->storage[i]);
 	ary_buf_release(&query->behind_prefix);
-	ary_buf_release(&query->edge);
+	ary_buf_release(&query->position);
+	ary_places_release(query->places);
 }

@@ -71,6 +71,8 @@ static const struct {
 	  offsetof(struct ary_stats, stale_bytes) },
 	{ "aryavarth_disk_free_bytes", "gauge", "Space that is left for the logs.",
 	  offsetof(struct ary_stats, disk_free_bytes) },
+	{ "aryavarth_history_bytes", "gauge", "Size of earlier values and removals that are kept.",
+	  offsetof(struct ary_stats, history_bytes) },
 	{ "aryavarth_syncs_total", "counter", "Syncs of logs.",
 	  offsetof(struct ary_stats, syncs) },
 };
@@ -88,6 +90,9 @@ static void add_store(struct report *report, struct ary_store *store)
 	}
 	add(report, "aryavarth_read_only", "gauge",
 	    "1: the store takes no more writes until it is started again.", stats.read_only);
+	add(report, "aryavarth_history_since_timestamp_seconds", "gauge",
+	    "Since then all changes are known. 0: since the store began.",
+	    stats.history_since_ms / 1000);
 	begin(report, "aryavarth_writes_total", "counter", "Writes that changed a key.");
 	PUT(report, "aryavarth_writes_total{op=\"set\"} %" PRIu64 "\n", stats.sets);
 	PUT(report, "aryavarth_writes_total{op=\"remove\"} %" PRIu64 "\n", stats.removes);
@@ -111,11 +116,24 @@ static void add_lags(struct report *report, const struct ary_cluster_state *stat
 	begin(report, "aryavarth_cluster_lag_records", "gauge",
 	      "Records that a member lacks. Only the leader has this figure.");
 	for (size_t place = 0; place < state->count; place++) {
-		int64_t lag = ary_cluster_lag(state, place);
+		int64_t lag = ary_answer_lag(state, place);
 
 		if (lag >= 0 && place != state->self)
 			PUT(report, "aryavarth_cluster_lag_records{member=\"%s\"} %" PRId64 "\n",
 			    state->members[place].address, lag);
+	}
+}
+
+static void add_clocks(struct report *report, const struct ary_cluster_state *state)
+{
+	begin(report, "aryavarth_cluster_clock_ahead_seconds", "gauge",
+	      "By how much the clock of a member is ahead of this machine's.");
+	for (size_t place = 0; place < state->count; place++) {
+		const struct ary_cluster_member *member = &state->members[place];
+
+		if (member->has_clock && member->is_connected && place != state->self)
+			PUT(report, "aryavarth_cluster_clock_ahead_seconds{member=\"%s\"} %.3f\n",
+			    member->address, (double)member->ahead_ms / 1000);
 	}
 }
 
@@ -140,9 +158,10 @@ static void add_cluster(struct report *report, struct ary_cluster *cluster)
 	add(report, "aryavarth_cluster_forwarded_writes_total", "counter",
 	    "Writes that this machine has sent to the leader.", state.forwarded);
 	begin(report, "aryavarth_cluster_lag_seconds", "gauge",
-	      "For how long this machine has lacked writes that the leader has.");
+	      "How long this machine has been behind the leader.");
 	PUT(report, "aryavarth_cluster_lag_seconds %" PRIu64 ".%03" PRIu64 "\n",
 	    state.late_ms / 1000, state.late_ms % 1000);
+	add_clocks(report, &state);
 	if (state.leader == state.self)
 		add_lags(report, &state);
 }

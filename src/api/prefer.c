@@ -7,9 +7,7 @@
 
 enum { WAIT_SECONDS_MAX = 50 };
 
-/* Takes the text before the first SEPARATOR outside of quotes from *TEXT, and removes the
- * separator. */
-static struct ary_bytes take(struct ary_bytes *text, char separator)
+struct ary_bytes ary_parameter_take(struct ary_bytes *text, char separator)
 {
 	bool quoted = false;
 	struct ary_bytes part;
@@ -40,9 +38,9 @@ static struct ary_bytes unquote(struct ary_bytes value)
 bool ary_parameter_find(struct ary_bytes text, const char *name, struct ary_bytes *value_out)
 {
 	while (text.size > 0) {
-		struct ary_bytes value = take(&text, ';');
+		struct ary_bytes value = ary_parameter_take(&text, ';');
 
-		if (!ary_bytes_are_caseless(take(&value, '='), name))
+		if (!ary_bytes_are_caseless(ary_parameter_take(&value, '='), name))
 			continue;
 		*value_out = unquote(ary_bytes_trim(value));
 		return true;
@@ -54,15 +52,15 @@ bool ary_parameter_find(struct ary_bytes text, const char *name, struct ary_byte
 static bool list_has(struct ary_bytes list, const char *token, struct ary_bytes *value_out)
 {
 	while (list.size > 0) {
-		struct ary_bytes element = take(&list, ',');
+		struct ary_bytes element = ary_parameter_take(&list, ',');
 		struct ary_bytes name;
 
 		if (element.size == 0)
 			continue;
-		element = take(&element, ';');
+		element = ary_parameter_take(&element, ';');
 		if (element.size == 0)
 			continue;
-		name = take(&element, '=');
+		name = ary_parameter_take(&element, '=');
 		if (!ary_bytes_are_caseless(name, token))
 			continue;
 		*value_out = unquote(ary_bytes_trim(element));
@@ -127,12 +125,12 @@ static unsigned parse_quality(struct ary_bytes text)
 static unsigned range_quality(struct ary_bytes parameters)
 {
 	while (parameters.size > 0) {
-		struct ary_bytes parameter = take(&parameters, ';');
+		struct ary_bytes parameter = ary_parameter_take(&parameters, ';');
 		struct ary_bytes name;
 
 		if (parameter.size == 0)
 			continue;
-		name = take(&parameter, '=');
+		name = ary_parameter_take(&parameter, '=');
 		if (ary_bytes_are_caseless(name, "q"))
 			return parse_quality(parameter);
 	}
@@ -169,10 +167,10 @@ static unsigned quality_of(const struct ary_call *call, const char *type)
 		if (call->request.fields[i].id != ARY_FIELD_ACCEPT)
 			continue;
 		while (list.size > 0) {
-			struct ary_bytes element = take(&list, ',');
-			unsigned match;
+			struct ary_bytes element = ary_parameter_take(&list, ',');
+			struct ary_bytes range = ary_parameter_take(&element, ';');
+			unsigned match = range.size > 0 ? range_match(range, type) : 0;
 
-			match = element.size > 0 ? range_match(take(&element, ';'), type) : 0;
 			if (match > best) {
 				best = match;
 				quality = range_quality(element);
@@ -212,7 +210,7 @@ struct coding {
 static void take_coding(struct ary_bytes element, struct coding *gzip, struct coding *identity,
 			struct coding *others)
 {
-	struct ary_bytes name = take(&element, ';');
+	struct ary_bytes name = ary_parameter_take(&element, ';');
 	struct coding *coding = NULL;
 
 	if (ary_bytes_are_caseless(name, "gzip") || ary_bytes_are_caseless(name, "x-gzip"))
@@ -235,7 +233,7 @@ bool ary_accept_gzip(const struct ary_call *call)
 		if (call->request.fields[i].id != ARY_FIELD_ACCEPT_ENCODING)
 			continue;
 		while (list.size > 0)
-			take_coding(take(&list, ','), &gzip, &identity, &others);
+			take_coding(ary_parameter_take(&list, ','), &gzip, &identity, &others);
 	}
 	if (!gzip.is_named)
 		gzip = others;

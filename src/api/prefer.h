@@ -6,6 +6,10 @@
 
 #include "api/call.h"
 
+/* Takes the text before the first SEPARATOR outside of quotes from *TEXT, and the separator.
+ * Returns that text without blanks at its ends. */
+struct ary_bytes ary_parameter_take(struct ary_bytes *text, char separator);
+
 /* Finds `NAME=value` in TEXT, a list with semicolons, as after a Content-Type. *VALUE_OUT is its
  * value without quotes, and borrows from TEXT. False: there is none. */
 ARY_MUST_CHECK bool ary_parameter_find(struct ary_bytes text, const char *name,

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/date.h"
 #include "api/respond.h"
 #include "api/route.h"
 #include "api/trace.h"
@@ -15,6 +16,7 @@
 #include "base/characters.h"
 #include "base/check.h"
 #include "base/diag.h"
+#include "base/number.h"
 
 #define RETRY "Send the request again after the time in Retry-After."
 
@@ -171,6 +173,26 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"members-unchanged", 409, 0, "Members unchanged",
 		"The machines of the cluster stay as they are. The detail says why.",
 		"See GET /cluster for the machines that belong to it."},
+	[ARY_PROBLEM_PLACE_UNCHANGED] = {
+		"place-unchanged", 409, 0, "Place unchanged",
+		"The prefix stays where it is, for the reason in the detail.",
+		"See GET /places. 'aryavarth move' takes all steps of a move in their order."},
+	[ARY_PROBLEM_NOT_COPIED] = {
+		"not-copied", 409, 0, "Not copied",
+		"A key below the prefix has changed after the copy was made, so the prefix stays "
+		"here. Writes below it are refused for two seconds.",
+		"Copy the changes since then, and send the request again."},
+	[ARY_PROBLEM_LIVES_ELSEWHERE] = {
+		"lives-elsewhere", 409, 0, "Lives elsewhere",
+		"The request is about keys that live in several stores, and can be carried out "
+		"in one only. In a body of lines, those before the one that it names were stored.",
+		"Send a request for each prefix, or to the store that the detail names."},
+	[ARY_PROBLEM_PAST_NOT_KEPT] = {
+		"past-not-kept", 410, 0, "Past not kept",
+		"The request is about a time of which the server does not know everything any "
+		"more. `since` is the earliest time that it knows completely.",
+		"Ask for a later time, or take the value from a backup. To keep more from now on, "
+		"start the server with a longer --history."},
 	[ARY_PROBLEM_PRECONDITION_FAILED] = {
 		"precondition-failed", 412, 0, "Precondition failed",
 		"The current value does not meet a condition of the request (If-Match, "
@@ -229,8 +251,9 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Send fewer or shorter ones, or put the data into the value."},
 	[ARY_PROBLEM_OUTCOME_UNKNOWN] = {
 		"outcome-unknown", 500, 0, "Outcome unknown",
-		"The server does not know whether the write was stored. Either the disk reported "
-		"an error, or the cluster did not confirm the write in time.",
+		"The server does not know whether the write was stored. The disk reported an "
+		"error, or the cluster or the store where the key lives did not confirm the write "
+		"in time.",
 		"GET the key to see which value it has. If /readyz says that the log failed, check "
 		"the disk and restart the server first."},
 	[ARY_PROBLEM_RECORD_CORRUPT] = {
@@ -267,6 +290,21 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"they are electing one. This request was not carried out.",
 		RETRY " If it goes on, GET /cluster shows which machines are missing. Reads with "
 		"?consistency=stale need no leader."},
+	[ARY_PROBLEM_PLACE_MOVES] = {
+		"place-moves", 503, 1, "Place moves",
+		"The key is moving to another store. This request was not carried out.",
+		RETRY},
+	[ARY_PROBLEM_PLACE_UNKNOWN] = {
+		"place-unknown", 503, 60, "Place unknown",
+		"Some keys of this store live in other stores, and it does not know which. It was "
+		"restored or salvaged, and has lost this record.",
+		"The operator must find out which prefixes live where, and store that with PUT "
+		"/places."},
+	[ARY_PROBLEM_PLACE_UNREACHABLE] = {
+		"place-unreachable", 503, 1, "Place unreachable",
+		"The key lives in another store, which cannot be reached or does not answer. "
+		"Nothing was stored.",
+		RETRY " If it goes on, check the store that the detail names."},
 	[ARY_PROBLEM_OVERLOADED] = {
 		"overloaded", 503, 1, "Overloaded",
 		"Too many writes are waiting. This request was not carried out.",
@@ -337,6 +375,9 @@ enum ary_problem_kind ary_problem_of(enum ary_status status)
 	case ARY_CANCELLED: return ARY_PROBLEM_COMPACTION_CANCELLED;
 	case ARY_SHUTDOWN: return ARY_PROBLEM_SHUTTING_DOWN;
 	case ARY_DENIED: return ARY_PROBLEM_NOT_ALLOWED;
+	case ARY_FORGOTTEN: return ARY_PROBLEM_PAST_NOT_KEPT;
+	case ARY_MOVING: return ARY_PROBLEM_PLACE_MOVES;
+	case ARY_UNPLACED: return ARY_PROBLEM_PLACE_UNKNOWN;
 	case ARY_OK:
 	case ARY_EXISTS:
 	case ARY_LOCKED:
@@ -355,6 +396,8 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_OTHER_STORE:
 	case ARY_PROBLEM_CHANGES_FORGOTTEN:
 	case ARY_PROBLEM_MEMBERS_UNCHANGED:
+	case ARY_PROBLEM_PLACE_UNCHANGED:
+	case ARY_PROBLEM_LIVES_ELSEWHERE:
 	case ARY_PROBLEM_PRECONDITION_FAILED: return ARY_CONFLICT;
 	case ARY_PROBLEM_VALUE_TOO_LARGE:
 	case ARY_PROBLEM_BATCH_TOO_LARGE:
@@ -382,6 +425,11 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_NO_LEADER: return ARY_NOT_LEADER;
 	case ARY_PROBLEM_COMPACTION_CANCELLED: return ARY_CANCELLED;
 	case ARY_PROBLEM_SHUTTING_DOWN: return ARY_SHUTDOWN;
+	case ARY_PROBLEM_PAST_NOT_KEPT: return ARY_FORGOTTEN;
+	case ARY_PROBLEM_PLACE_UNREACHABLE: return ARY_BUSY;
+	case ARY_PROBLEM_NOT_COPIED:
+	case ARY_PROBLEM_PLACE_MOVES: return ARY_MOVING;
+	case ARY_PROBLEM_PLACE_UNKNOWN: return ARY_UNPLACED;
 	case ARY_PROBLEM_READ_ONLY: return ARY_READ_ONLY;
 	case ARY_PROBLEM_OUT_OF_MEMORY: return ARY_NO_MEMORY;
 	case ARY_PROBLEM_NO_SPACE: return ARY_NO_SPACE;
@@ -499,6 +547,21 @@ enum ary_step ary_problem_respond_about(struct ary_call *call, enum ary_status s
 {
 	respond_about(call, ary_problem(ary_problem_of(status)), key,
 		      err != NULL ? err->text : "");
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_problem_respond_past(struct ary_call *call, uint64_t since_ms, const char *detail)
+{
+	const struct ary_problem *problem = ary_problem(ARY_PROBLEM_PAST_NOT_KEPT);
+	json_t *root = make(call, problem, detail);
+	struct ary_bytes key = key_of(call, problem);
+	char date[ARY_DATE_INTERNET_BYTES];
+
+	if (key.size > 0)
+		add_key(&root, key);
+	ary_date_format_internet(ary_min_u64(since_ms, ARY_DATE_MS_MAX), date);
+	ary_json_text(&root, "since", date);
+	respond(call, problem, root);
 	return ARY_STEP_RESPOND;
 }
 

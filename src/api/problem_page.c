@@ -155,7 +155,7 @@ static void respond(struct ary_call *call, const struct ary_problem *problem)
 		ary_respond_owned(response, 200, ARY_TYPE_TEXT, &body);
 		response->incomplete = response->incomplete || !written;
 	}
-	ary_page_fields(response, form == HTML);
+	ary_page_fields(response, ARY_ASK_EACH_TIME, form == HTML);
 	ary_response_constant(response, "Vary", "Accept");
 }
 

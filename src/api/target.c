@@ -70,17 +70,6 @@ enum ary_status ary_target_split(struct ary_bytes raw, struct ary_target *out)
 	return ARY_OK;
 }
 
-/* The value of a hexadecimal digit, or -1. */
-static int digit(uint8_t byte)
-{
-	if (byte >= '0' && byte <= '9')
-		return byte - '0';
-	byte |= 0x20;
-	if (byte >= 'a' && byte <= 'f')
-		return byte - 'a' + 10;
-	return -1;
-}
-
 /* Decodes TEXT to OUT. The result is never longer than TEXT. A plus becomes PLUS. */
 static enum ary_status decode_into(struct ary_bytes text, char plus, uint8_t *out, size_t *size_out)
 {
@@ -92,8 +81,8 @@ static enum ary_status decode_into(struct ary_bytes text, char plus, uint8_t *ou
 		if (byte == '+') {
 			byte = (uint8_t)plus;
 		} else if (byte == '%') {
-			int high = i + 2 < text.size ? digit(text.data[i + 1]) : -1;
-			int low = i + 2 < text.size ? digit(text.data[i + 2]) : -1;
+			int high = i + 2 < text.size ? ary_byte_hex_value(text.data[i + 1]) : -1;
+			int low = i + 2 < text.size ? ary_byte_hex_value(text.data[i + 2]) : -1;
 
 			if (high < 0 || low < 0)
 				return ARY_INVALID;

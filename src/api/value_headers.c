@@ -226,12 +226,12 @@ bool ary_value_headers_fill(struct ary_call *call)
 	kept->size = 0;
 	if (!ary_buf_append(kept, call->type) || !ary_buf_append(kept, call->encoding))
 		return false;
-	write->type = (struct ary_bytes){kept->data, call->type.size};
-	write->encoding = (struct ary_bytes){NULL, 0};
+	write->about.type = (struct ary_bytes){kept->data, call->type.size};
+	write->about.encoding = (struct ary_bytes){NULL, 0};
 	if (call->encoding.size > 0)
-		write->encoding = (struct ary_bytes){kept->data + call->type.size,
+		write->about.encoding = (struct ary_bytes){kept->data + call->type.size,
 						     call->encoding.size};
-	write->meta = ary_buf_view(&call->meta);
+	write->about.meta = ary_buf_view(&call->meta);
 	return true;
 }
 
@@ -249,11 +249,11 @@ static void add_metadata_of(struct ary_response *response, struct ary_bytes meta
 
 void ary_value_headers_add(struct ary_response *response, const struct ary_value *value)
 {
-	if (value->encoding.size > 0)
-		ary_response_plain(response, "Content-Encoding", value->encoding);
-	ary_value_headers_add_expires(response, value->expires_ms);
-	if (value->meta.size > 0)
-		add_metadata_of(response, value->meta);
+	if (value->about.encoding.size > 0)
+		ary_response_plain(response, "Content-Encoding", value->about.encoding);
+	ary_value_headers_add_expires(response, value->about.expires_ms);
+	if (value->about.meta.size > 0)
+		add_metadata_of(response, value->about.meta);
 }
 
 void ary_value_headers_add_expires(struct ary_response *response, uint64_t expires_ms)
@@ -286,12 +286,12 @@ static bool append_date(struct ary_buf *out, const char *name, uint64_t time_ms)
 
 bool ary_value_headers_append(struct ary_buf *out, const struct ary_value *value)
 {
-	if (!append_text(out, "type", value->type) ||
+	if (!append_text(out, "type", value->about.type) ||
 	    !append_date(out, "modified", value->time_ms) ||
-	    !append_text(out, "encoding", value->encoding) ||
-	    !append_date(out, "expires", value->expires_ms))
+	    !append_text(out, "encoding", value->about.encoding) ||
+	    !append_date(out, "expires", value->about.expires_ms))
 		return false;
 	/* Metadata is stored as JSON. */
-	return value->meta.size == 0 || (ary_buf_append(out, ary_bytes_of(",\"meta\":")) &&
-					 ary_buf_append(out, value->meta));
+	return value->about.meta.size == 0 || (ary_buf_append(out, ary_bytes_of(",\"meta\":")) &&
+					 ary_buf_append(out, value->about.meta));
 }

@@ -11,9 +11,6 @@
 
 #include "api/api.h"
 
-/* The longest time to live that a value can have: a hundred years. */
-#define ARY_TTL_SECONDS_MAX UINT64_C(3155760000)
-
 /* Checks Content-Type, Content-Encoding, the Aryavarth-Meta- fields and the time to live (parameter
  * ttl, or Aryavarth-TTL) of CALL, an admitted PUT, and notes them in CALL. RESPOND: one of them
  * cannot be stored (bad-content-type, bad-content-encoding, bad-metadata, metadata-too-large,

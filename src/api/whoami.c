@@ -5,6 +5,7 @@
 #include "api/api_private.h"
 #include "api/problem.h"
 #include "api/respond.h"
+#include "api/route.h"
 #include "api/target.h"
 
 /* Takes STRING. If memory runs out, *ARRAY is freed and stays NULL. */
@@ -53,6 +54,12 @@ static void respond(struct ary_call *call, struct ary_bytes who)
 			     describe(ary_access_keys(call, (enum ary_right)right)));
 	ary_respond_json(&call->response, 200, ARY_TYPE_JSON, root);
 	ary_response_constant(&call->response, "Cache-Control", "no-store");
+}
+
+bool ary_whoami_signs_in(const struct ary_call *call)
+{
+	return call->route != NULL && call->route->actions[ARY_GET].begin == ary_whoami_get &&
+	       ary_query_is_set(call, "required");
 }
 
 enum ary_step ary_whoami_get(struct ary_api *api, struct ary_call *call)

@@ -6,6 +6,7 @@
 
 #include "api/target.h"
 #include "app/console.h"
+#include "app/local.h"
 #include "log/record.h"
 
 enum ary_status ary_change_stream_open(const struct ary_config *config, const char *url,
@@ -24,20 +25,16 @@ void ary_change_stream_close(struct ary_change_stream *changes)
 	ary_endpoint_close(&changes->server);
 }
 
-void ary_change_stream_warn(const struct ary_change_stream *changes)
-{
-	if (changes->is_partial)
-		(void)ary_complain(ARY_EXIT_OK, "this is not everything: the token may not read "
-				   "all of these keys");
-}
-
 static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 {
 	static const uint8_t terminator;
 	bool made;
 
 	out->size = 0;
-	if (query->after == ARY_CHANGE_NOW)
+	if (query->past != NULL)
+		made = ary_buf_printf(out, "/changes?%s=", query->past) &&
+		       ary_percent_encode(query->when, out);
+	else if (query->after == ARY_CHANGE_NOW)
 		made = ary_buf_append(out, ary_bytes_of("/changes?after=now"));
 	else
 		made = ary_buf_printf(out, "/changes?after=%" PRIu64, query->after);
@@ -65,8 +62,9 @@ static bool take_line(struct ary_change_stream *changes, struct ary_bytes line)
 	if (line.size == 1)
 		return true;
 	/* Every line of a log has a checksum at its end. So has every one of this reply, and hardly
-	 * any of other servers. */
-	if (changes->lines == 0 && !ary_record_intact(line)) {
+	 * any of other servers. Of a reply about the past, only the Mark has one. */
+	if (changes->lines == 0 && !ary_record_intact(line) &&
+	    !(changes->is_past && ary_bytes_start_with(line, ary_bytes_of("{\"cmd\":")))) {
 		changes->stopped = ARY_CORRUPT;
 		return false;
 	}
@@ -162,6 +160,7 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 	changes->visit = visit;
 	changes->context = context;
 	changes->is_over = query->is_over;
+	changes->is_past = query->past != NULL;
 	status = ary_transfer_run(&changes->transfer, &changes->server, &request, err);
 	if (changes->stopped != ARY_OK)
 		return explain(changes, err);
@@ -176,4 +175,25 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 		return ary_fail(err, changes->lines > 0 ? ARY_IO : ARY_CORRUPT,
 				"%.100s: the reply broke off", changes->server.url.base);
 	return status;
+}
+
+enum ary_exit ary_change_stream_read(const struct ary_config *config,
+				     const struct ary_change_query *query, ary_change_visit visit,
+				     void *context)
+{
+	struct ary_change_stream changes;
+	struct ary_error err;
+	enum ary_status status =
+		ary_change_stream_open(config, config->server, config->timeout_ms, &changes, &err);
+
+	if (status != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	status = ary_change_stream_get(&changes, query, visit, context, &err);
+	if (status == ARY_OK && changes.is_partial)
+		(void)ary_complain(ARY_EXIT_OK, "this is not everything: the token may not read "
+				   "all of these keys");
+	ary_change_stream_close(&changes);
+	if (status == ARY_CANCELLED)
+		return ARY_EXIT_STORE;
+	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err);
 }

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "app/command.h"
 #include "app/transfer.h"
 #include "base/bytes.h"
 #include "base/status.h"
@@ -26,6 +27,9 @@ struct ary_change_query {
 	bool follow;             /* the reply has no end */
 	bool (*is_over)(void);   /* called about once a second: whether no more are wanted; may be
 				  * NULL */
+	const char *past;        /* `undo` or `at`: asks for lines about the moment `when` instead;
+				  * only `prefix` counts then. NULL: for changes */
+	struct ary_bytes when;   /* borrowed */
 };
 
 /* A server and a connection to it. The caller allocates this and does not move it. */
@@ -38,6 +42,7 @@ struct ary_change_stream {
 	ary_change_visit visit;
 	void *context;
 	bool (*is_over)(void);
+	bool is_past;        /* the query is about the past */
 	uint64_t lines;      /* of this reply */
 	bool complete;       /* the last line was a Mark */
 	bool is_partial;     /* it said that some keys are missing */
@@ -59,9 +64,12 @@ ARY_MUST_CHECK enum ary_status ary_change_stream_get(struct ary_change_stream *c
 						     ary_change_visit visit, void *context,
 						     struct ary_error *err);
 
-/* After the reply has ended: warns if it left out keys that the token may not read. */
-void ary_change_stream_warn(const struct ary_change_stream *changes);
-
 void ary_change_stream_close(struct ary_change_stream *changes);
+
+/* Does all of that for one request to CONFIG's server. Prints errors, except one that made VISIT
+ * return false, and warns if the reply left out keys that the token may not read. */
+enum ary_exit ary_change_stream_read(const struct ary_config *config,
+				     const struct ary_change_query *query, ary_change_visit visit,
+				     void *context);
 
 #endif

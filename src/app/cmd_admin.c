@@ -30,6 +30,7 @@ static void print_stats(const struct ary_stats *stats)
 	print_number("seq", stats->seq);
 	print_number("index_bytes", stats->index_bytes);
 	print_number("disk_free_bytes", stats->disk_free_bytes);
+	print_number("history_bytes", stats->history_bytes);
 	print_number("recovered_records", stats->recovered_records);
 	print_number("recovered_torn_bytes", stats->recovered_torn_bytes);
 	print_number("recovery_ms", stats->recovery_ms);
@@ -167,6 +168,8 @@ static void print_totals(const struct ary_verify_report *report)
 	print_number("torn_bytes", report->torn_bytes);
 	print_number("leftover_files", report->leftover_files);
 	print_number("foreign_files", report->foreign_files);
+	print_number("history_files", report->history_files);
+	print_number("bad_history_files", report->bad_history_files);
 	print_number("bad_logs", report->bad_logs);
 	printf("verdict %s\n", report->bad_logs == 0 ? "ok" : "damaged");
 }

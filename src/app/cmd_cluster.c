@@ -48,30 +48,73 @@ static bool has_versions(const struct ary_cluster_state *state)
 	return false;
 }
 
+static bool has_clocks_off(const struct ary_cluster_state *state)
+{
+	size_t place = 0;
+
+	while (place < state->count && !ary_answer_clock_is_off(&state->members[place]))
+		place++;
+	return place < state->count;
+}
+
+/* Writes the last columns, which are there only if they say something. */
+static void print_rest(const struct ary_cluster_state *state, size_t place, bool has_clocks,
+		       bool has_mixed_versions)
+{
+	const struct ary_cluster_member *member = &state->members[place];
+
+	printf("  %-*s", has_clocks || has_mixed_versions ? 9 : 0, connection_of(state, place));
+	if (has_clocks && member->has_clock)
+		printf("  %+12.3f", (double)member->ahead_ms / 1000);
+	else if (has_clocks)
+		printf("  %12s", "-");
+	if (has_mixed_versions)
+		printf("  %s", *member->version != '\0' ? member->version : "-");
+	putchar('\n');
+}
+
 static void print_table(const struct ary_cluster_state *state)
 {
 	int width = (int)strlen("address");
 	bool is_mixed = has_versions(state);
+	bool has_clocks = has_clocks_off(state);
 
 	for (size_t place = 0; place < state->count; place++) {
 		int size = (int)strlen(state->members[place].address);
 
 		width = size > width ? size : width;
 	}
-	printf("%-*s  %-8s  %12s  %8s  connected%s\n", width, "address", "role", "seq", "lag",
-	       is_mixed ? "  version" : "");
+	printf("%-*s  %-8s  %12s  %8s  connected%s%s\n", width, "address", "role", "seq", "lag",
+	       has_clocks ? "   clock ahead" : "", is_mixed ? "  version" : "");
 	for (size_t place = 0; place < state->count; place++) {
 		const struct ary_cluster_member *member = &state->members[place];
 
-		printf("%-*s  %-8s", width, member->address, ary_cluster_role(state, place));
+		printf("%-*s  %-8s", width, member->address, ary_answer_role(state, place));
 		print_number(12, member->seq > 0 ? (int64_t)member->seq : -1);
-		print_number(8, ary_cluster_lag(state, place));
-		if (is_mixed)
-			printf("  %-9s  %s\n", connection_of(state, place),
-			       *member->version != '\0' ? member->version : "-");
-		else
-			printf("  %s\n", connection_of(state, place));
+		print_number(8, ary_answer_lag(state, place));
+		print_rest(state, place, has_clocks, is_mixed);
 	}
+}
+
+/* Says whose disks are full, and what follows from that. */
+static void tell_full_disks(const struct ary_cluster_state *state)
+{
+	size_t voters = 0;
+	size_t full = 0;
+
+	for (size_t place = 0; place < state->count; place++) {
+		const struct ary_cluster_member *member = &state->members[place];
+
+		voters += member->is_voter;
+		full += member->is_voter && member->is_full;
+		if (member->is_full)
+			ary_complain(ARY_EXIT_OK, "the disk of %s is full%s", member->address,
+				     place != state->leader
+					     ? ""
+					     : "; it leads, so only deletes are taken");
+	}
+	if (full > 0 && 2 * full >= voters)
+		ary_complain(ARY_EXIT_OK, "too few disks have room, so nothing can be written");
 }
 
 static enum ary_exit show(const struct ary_config *config, struct ary_bytes body)
@@ -91,6 +134,7 @@ static enum ary_exit show(const struct ary_config *config, struct ary_bytes body
 				    "machine", state.members[state.self].address);
 	if (state.leader == SIZE_MAX)
 		return ary_complain(ARY_EXIT_OK, "no machine leads, so nothing can be written");
+	tell_full_disks(&state);
 	return ARY_EXIT_OK;
 }
 
@@ -139,6 +183,7 @@ static enum ary_exit change(const struct ary_config *config)
 				    : "cluster %s needs one address: HOST:PORT", words[0]);
 	if (ary_buf_printf(&path, "/cluster?") && add_parameter(&path, words[0], words[1]) &&
 	    (!replaces || (ary_buf_printf(&path, "&") && add_parameter(&path, "by", words[2]))) &&
+	    (!config->cluster_copy || ary_buf_printf(&path, "&copy")) &&
 	    ary_buf_printf(&path, "%c", '\0'))
 		code = ask(config, ARY_POST, (const char *)path.data);
 	else
@@ -177,6 +222,8 @@ enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 	static const char *const changes[] = {"add", "remove", "replace", "lead"};
 	const char *word = config->argument_count > 0 ? config->arguments[0] : NULL;
 
+	if (config->cluster_copy && (word == NULL || strcmp(word, "add") != 0))
+		return ary_complain(ARY_EXIT_USAGE, "--copy belongs to 'cluster add ADDRESS'");
 	if (word == NULL)
 		return ask(config, ARY_GET, "/cluster");
 	if (strcmp(word, "recover") == 0)

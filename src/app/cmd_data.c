@@ -4,14 +4,23 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/past.h"
+#include "api/when.h"
 #include "app/command.h"
 #include "app/console.h"
 #include "app/local.h"
+#include "app/past_lines.h"
 #include "app/remote.h"
-#include "log/record.h"
+#include "log/change.h"
 #include "log/text.h"
+#include "store/intake.h"
+#include "store/places.h"
+#include "store/upload.h"
 
 enum { LIST_PAGE_KEYS = 1000 };
+
+/* Values that are longer than this are read and stored in parts. */
+enum { LARGE_BYTES_MIN = 1024 * 1024 };
 
 static enum ary_exit check_key(const struct ary_config *config, struct ary_bytes key)
 {
@@ -31,47 +40,74 @@ static enum ary_status fail_size(const struct ary_config *config, struct ary_err
 			config->max_value_bytes);
 }
 
-/* Adds the rest of standard input to LARGE. BUF holds one piece at a time. */
-static enum ary_status add_input(const struct ary_config *config, struct ary_large *large,
-				 struct ary_buf *buf, struct ary_error *err)
+/* Gives INTAKE the value of SET, whose beginning BUF has, as parts of the same size. The rest comes
+ * from standard input. */
+static enum ary_status add_input(const struct ary_config *config, struct ary_intake *intake,
+				 struct ary_buf *buf, struct ary_change *set, struct ary_error *err)
 {
-	enum ary_status status;
+	enum ary_intake_state state = ARY_INTAKE_TAKEN;
+	enum ary_status status = ARY_OK;
+	size_t part_bytes = buf->size;
 
-	do {
-		status = ary_console_read_some(ARY_LARGE_BYTES_MIN, buf, err);
-		if (status == ARY_OK && large->size + buf->size > config->max_value_bytes)
-			status = fail_size(config, err);
-		if (status == ARY_OK)
-			status = ary_large_add(large, ary_buf_view(buf), err);
-	} while (status == ARY_OK && buf->size > 0);
+	set->large.upload = 1;
+	while (status == ARY_OK && state == ARY_INTAKE_TAKEN && buf->size > 0) {
+		const struct ary_change part = {
+			.op = ARY_CHANGE_PART,
+			.upload = set->large.upload,
+			.part = set->large.count++,
+			.value = ary_buf_view(buf),
+		};
+
+		set->large.size += buf->size;
+		if (set->large.size > config->max_value_bytes)
+			return fail_size(config, err);
+		while ((state = ary_intake_add(intake, &part)) == ARY_INTAKE_FULL)
+			ary_intake_wait(intake);
+		status = ary_console_read_some(part_bytes, buf, err);
+	}
 	return status;
 }
 
-/* Writes WRITE, whose value continues in standard input. */
+/* Carries out WRITE, a Set whose value begins in BUF and continues in standard input. */
 static enum ary_status write_input(const struct ary_config *config, struct ary_store *store,
-				   struct ary_write *write)
+				   struct ary_write *write, struct ary_buf *buf)
 {
-	struct ary_bytes first = write->value;
-	struct ary_buf buf = { .size = 0 };
-	struct ary_large large;
+	const struct ary_intake_options options = {
+		.store = store,
+		.key_bytes_max = config->max_key_bytes,
+		.value_bytes_max = config->max_value_bytes,
+	};
+	struct ary_change set = {
+		.op = ARY_CHANGE_SET,
+		.key = write->key,
+		.about = write->about,
+		.ttl_s = write->ttl_ms / 1000,
+		.has_if_seq = write->if_none_match.kind == ARY_MATCH_ANY,
+	};
+	struct ary_intake_report report;
+	struct ary_intake *intake;
+	enum ary_intake_state state = ARY_INTAKE_TAKEN;
+	enum ary_status status = ary_intake_open(&options, &intake, &write->error);
 
-	write->value = (struct ary_bytes){ NULL, 0 };
-	write->status = ary_large_begin(store, &large, &write->error);
-	if (write->status != ARY_OK)
-		return write->status;
-	write->status = ary_large_add(&large, first, &write->error);
-	if (write->status == ARY_OK)
-		write->status = add_input(config, &large, &buf, &write->error);
-	if (write->status == ARY_OK)
-		write->status = ary_large_finish(&large, write);
-	ary_large_end(&large);
-	ary_buf_release(&buf);
-	return write->status;
+	if (status != ARY_OK)
+		return status;
+	status = add_input(config, intake, buf, &set, &write->error);
+	while (status == ARY_OK && (state = ary_intake_add(intake, &set)) == ARY_INTAKE_FULL)
+		ary_intake_wait(intake);
+	while (state != ARY_INTAKE_FAILED && (state = ary_intake_end(intake)) == ARY_INTAKE_FULL)
+		ary_intake_wait(intake);
+	ary_intake_report(intake, &report);
+	ary_intake_close(intake);
+	if (status == ARY_OK && state == ARY_INTAKE_FAILED) {
+		write->error = report.error;
+		status = report.error.status;
+	}
+	return status == ARY_OK && report.conflicts > 0 ? ARY_CONFLICT : status;
 }
 
-/* IS_LONGER: standard input has the rest of the value. */
+/* LONGER: has the beginning of the value, and standard input the rest; or NULL. */
 static enum ary_exit write_locally(const struct ary_config *config, struct ary_write *write,
-				   bool is_longer)
+				   struct ary_buf *longer)
 {
 	enum ary_local_use use = write->op == ARY_WRITE_SET ? ARY_LOCAL_CREATE : ARY_LOCAL_WRITE;
 	struct ary_store *store;
@@ -79,7 +115,8 @@ static enum ary_exit write_locally(const struct ary_config *config, struct ary_w
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	switch (is_longer ? write_input(config, store, write) : ary_store_write(store, write)) {
+	switch (longer != NULL ? write_input(config, store, write, longer)
+			       : ary_store_write(store, write)) {
 	case ARY_OK:
 		ary_local_settle(store, config);
 		break;
@@ -96,17 +133,17 @@ static enum ary_exit write_locally(const struct ary_config *config, struct ary_w
 }
 
 static enum ary_exit write_one(const struct ary_config *config, struct ary_write *write,
-			       bool is_longer)
+			       struct ary_buf *longer)
 {
-	return config->on_server ? ary_remote_write(config, write, is_longer) :
-				   write_locally(config, write, is_longer);
+	return config->on_server ? ary_remote_write(config, write, longer != NULL) :
+				   write_locally(config, write, longer);
 }
 
 /* Reads from standard input into BUF: as much as is written in one piece, and one byte more. */
 static enum ary_status read_input(const struct ary_config *config, struct ary_buf *buf,
 				  struct ary_error *err)
 {
-	size_t size = ARY_LARGE_BYTES_MIN;
+	size_t size = LARGE_BYTES_MIN;
 	enum ary_status status;
 
 	if (!config->on_server && config->max_value_bytes < size)
@@ -132,7 +169,7 @@ static enum ary_exit take_value(const struct ary_config *config, struct ary_buf 
 		if (read_input(config, buf, &err) != ARY_OK)
 			return ary_local_refused(&err);
 		*out = ary_buf_view(buf);
-		*longer_out = buf->size > ARY_LARGE_BYTES_MIN;
+		*longer_out = buf->size > LARGE_BYTES_MIN;
 	}
 	if (!config->on_server && out->size > config->max_value_bytes)
 		return ary_complain(ARY_EXIT_USAGE,
@@ -146,7 +183,7 @@ enum ary_exit ary_cmd_set(const struct ary_config *config)
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of(config->arguments[0]),
-		.type = ary_bytes_trim(ary_bytes_of(config->type)),
+		.about.type = ary_bytes_trim(ary_bytes_of(config->type)),
 		.ttl_ms = config->ttl_seconds * 1000,
 		.if_none_match.kind = config->if_absent ? ARY_MATCH_ANY : ARY_MATCH_NONE,
 	};
@@ -154,13 +191,13 @@ enum ary_exit ary_cmd_set(const struct ary_config *config)
 	enum ary_exit code = check_key(config, write.key);
 	bool is_longer = false;
 
-	if (code == ARY_EXIT_OK && write.type.size > ARY_RECORD_TYPE_BYTES_MAX)
+	if (code == ARY_EXIT_OK && write.about.type.size > ARY_RECORD_TYPE_BYTES_MAX)
 		code = ary_complain(ARY_EXIT_USAGE, "--type takes at most %d bytes",
 				    ARY_RECORD_TYPE_BYTES_MAX);
 	if (code == ARY_EXIT_OK)
 		code = take_value(config, &buf, &write.value, &is_longer);
 	if (code == ARY_EXIT_OK)
-		code = write_one(config, &write, is_longer);
+		code = write_one(config, &write, is_longer ? &buf : NULL);
 	ary_buf_release(&buf);
 	return code;
 }
@@ -173,7 +210,7 @@ enum ary_exit ary_cmd_rm(const struct ary_config *config)
 	};
 	enum ary_exit code = check_key(config, write.key);
 
-	return code == ARY_EXIT_OK ? write_one(config, &write, false) : code;
+	return code == ARY_EXIT_OK ? write_one(config, &write, NULL) : code;
 }
 
 static enum ary_exit print_value(struct ary_value *value)
@@ -190,6 +227,43 @@ static enum ary_exit print_value(struct ary_value *value)
 	return ARY_EXIT_OK;
 }
 
+/* Reads the value that KEY has, or had `at` CONFIG's moment. */
+static enum ary_status read_value(const struct ary_config *config, struct ary_store *store,
+				  struct ary_bytes key, struct ary_value *out,
+				  struct ary_error *err)
+{
+	struct ary_past_moment at;
+	struct ary_past *past = NULL;
+	struct ary_when when;
+	enum ary_status status;
+
+	if (*config->at == '\0')
+		return ary_store_get(store, key, out, err);
+	status = ary_when_parse(ary_bytes_of(config->at), ary_wall_ms(ary_env_posix()), &when, err);
+	if (status == ARY_OK)
+		status = ary_past_open(store, NULL, &past, err);
+	if (status == ARY_OK)
+		status = ary_past_find(past, &when, &at, err);
+	if (status == ARY_OK)
+		status = ary_past_get(past, key, &at, out, err);
+	ary_past_close(past);
+	return status;
+}
+
+/* Says that KEY lives in another store, if so. What is left of it here may be old. */
+static enum ary_exit refuse_moved(struct ary_store *store, struct ary_bytes key)
+{
+	struct ary_places *places = ary_places_hold(store);
+	const struct ary_place *place = ary_places_find(places, key);
+	enum ary_exit code = ARY_EXIT_OK;
+
+	if (place->at.size > 0)
+		code = ary_complain(ARY_EXIT_STORE, "the key lives at %s; use --server",
+				    (const char *)place->at.data);
+	ary_places_release(places);
+	return code;
+}
+
 static enum ary_exit local_get(const struct ary_config *config, struct ary_bytes key)
 {
 	struct ary_store *store;
@@ -197,9 +271,14 @@ static enum ary_exit local_get(const struct ary_config *config, struct ary_bytes
 	struct ary_error err;
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
 
+	if (code == ARY_EXIT_OK && *config->at == '\0') {
+		code = refuse_moved(store, key);
+		if (code != ARY_EXIT_OK)
+			return ary_local_close(store, code);
+	}
 	if (code != ARY_EXIT_OK)
 		return code;
-	switch (ary_store_get(store, key, &value, &err)) {
+	switch (read_value(config, store, key, &value, &err)) {
 	case ARY_OK:
 		code = print_value(&value);
 		ary_value_release(&value);
@@ -213,10 +292,59 @@ static enum ary_exit local_get(const struct ary_config *config, struct ary_bytes
 	return ary_local_close(store, code);
 }
 
+/* The changes of a key that were printed last. */
+struct printed {
+	struct ary_buf line;
+	uint64_t last; /* seq of the last one */
+};
+
+static bool print_version(void *context, const struct ary_record *record)
+{
+	struct printed *printed = context;
+
+	printed->last = record->seq;
+	printed->line.size = 0;
+	if (!ary_past_version_append(&printed->line, record) ||
+	    !ary_buf_append(&printed->line, ary_bytes_of("\n")))
+		return false;
+	ary_console_write(ary_buf_view(&printed->line));
+	return true;
+}
+
+static enum ary_exit local_versions(const struct ary_config *config, struct ary_bytes key)
+{
+	struct ary_past_page page = { .before = UINT64_MAX, .limit = LIST_PAGE_KEYS };
+	struct printed printed = { .last = UINT64_MAX };
+	struct ary_past *past = NULL;
+	struct ary_store *store;
+	struct ary_error err;
+	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	enum ary_status status = ary_past_open(store, NULL, &past, &err);
+	do {
+		page.before = printed.last;
+		if (status == ARY_OK)
+			status = ary_past_versions(past, key, &page, print_version, &printed, &err);
+	} while (status == ARY_OK && page.has_more && ary_console_good());
+	ary_past_close(past);
+	ary_buf_release(&printed.line);
+	return ary_local_close(store, status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err));
+}
+
 enum ary_exit ary_cmd_get(const struct ary_config *config)
 {
 	struct ary_bytes key = ary_bytes_of(config->arguments[0]);
+	struct ary_when when;
 
+	if (*config->at != '\0' && config->versions)
+		return ary_complain(ARY_EXIT_USAGE, "--at and --versions exclude each other");
+	if (*config->at != '\0' && ary_past_read_at(config, &when) != ARY_EXIT_OK)
+		return ARY_EXIT_USAGE;
+	if (config->versions)
+		return config->on_server ? ary_remote_versions(config, key) :
+					   local_versions(config, key);
 	return config->on_server ? ary_remote_get(config, key) : local_get(config, key);
 }
 

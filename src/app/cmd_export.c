@@ -9,7 +9,7 @@
 #include "app/export.h"
 #include "app/local.h"
 #include "env/input.h"
-#include "log/foreign.h"
+#include "log/change.h"
 #include "store/upload.h"
 
 enum { PAGE_KEYS = 1000 };
@@ -60,11 +60,11 @@ static enum ary_status next_page(struct export *export, struct ary_error *err)
 	return ARY_OK;
 }
 
-static enum ary_status print_line(struct export *export, const struct ary_foreign *foreign,
+static enum ary_status print_line(struct export *export, const struct ary_change *change,
 				  struct ary_error *err)
 {
 	export->line.size = 0;
-	if (!ary_foreign_encode(foreign, &export->line))
+	if (!ary_change_encode(change, &export->line))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
 	ary_console_write(ary_buf_view(&export->line));
 	return ARY_OK;
@@ -74,14 +74,14 @@ static enum ary_status print_line(struct export *export, const struct ary_foreig
 static enum ary_status print_parts(struct export *export, struct ary_value *value,
 				   struct ary_error *err)
 {
-	struct ary_foreign foreign = { .op = ARY_FOREIGN_PART, .upload = value->large.upload };
+	struct ary_change change = { .op = ARY_CHANGE_PART, .upload = value->large.upload };
 	enum ary_status status = ARY_OK;
 
-	for (uint64_t at = 0; status == ARY_OK && at < value->size; at += foreign.value.size) {
-		status = ary_value_read(value, at, &foreign.value, err);
+	for (uint64_t at = 0; status == ARY_OK && at < value->size; at += change.value.size) {
+		status = ary_value_read(value, at, &change.value, err);
 		if (status == ARY_OK)
-			status = print_line(export, &foreign, err);
-		foreign.part++;
+			status = print_line(export, &change, err);
+		change.part++;
 		export->done_bytes += export->line.size;
 	}
 	return status;
@@ -98,22 +98,18 @@ static enum ary_status print_key(struct export *export, struct ary_bytes key,
 		return ARY_OK;
 	if (status != ARY_OK)
 		return status;
-	const struct ary_foreign foreign = {
-		.op = ARY_FOREIGN_SET,
+	const struct ary_change change = {
+		.op = ARY_CHANGE_SET,
 		.key = key,
 		.value = value.value,
-		.type = value.type,
-		.encoding = value.encoding,
-		.expires_ms = value.expires_ms,
-		.meta = value.meta,
-		.sha256 = value.sha256,
+		.about = value.about,
 		.large = value.large,
 	};
 	export->done_bytes += value.line.size;
 	if (ary_value_is_large(&value))
 		status = print_parts(export, &value, err);
 	if (status == ARY_OK)
-		status = print_line(export, &foreign, err);
+		status = print_line(export, &change, err);
 	ary_value_release(&value);
 	return status;
 }
@@ -172,11 +168,14 @@ static enum ary_exit export_directory(const struct ary_config *config)
 
 enum ary_exit ary_cmd_export(const struct ary_config *config)
 {
+	if (config->changes && *config->at != '\0')
+		return ary_complain(ARY_EXIT_USAGE, "--at and --changes exclude each other");
 	if (config->changes)
 		return ary_export_changes(config);
 	if (config->after != 0)
 		return ary_complain(ARY_EXIT_USAGE, "--after needs --changes");
 	if (config->store_id != 0)
 		return ary_complain(ARY_EXIT_USAGE, "--store needs --changes");
-	return config->on_server ? ary_export_server(config) : export_directory(config);
+	return config->on_server || *config->at != '\0' ? ary_export_sorted(config)
+							: export_directory(config);
 }

@@ -7,7 +7,7 @@
 
 #include "app/command.h"
 #include "app/console.h"
-#include "app/import_remote.h"
+#include "app/import.h"
 #include "app/import_source.h"
 #include "app/local.h"
 #include "index/index.h"
@@ -141,14 +141,16 @@ static enum ary_exit check_files(const struct ary_config *config)
 	return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err.text);
 }
 
-static enum ary_exit apply(const struct ary_config *config, struct ary_store *store,
-			   struct ary_intake_report *report)
+enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store *store,
+			       struct ary_scratch *lines, struct ary_intake_report *report)
 {
 	struct ary_intake_options options = options_of(config);
-	struct ary_import_source source = { .config = config };
+	struct ary_import_source source = { .config = config, .lines = lines };
 	struct ary_error err = { .status = ARY_OK };
 	struct ary_intake *intake;
 
+	if (store == NULL)
+		return ary_import_remote(config, lines, report);
 	options.store = store;
 	if (ary_intake_open(&options, &intake, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
@@ -162,24 +164,21 @@ static enum ary_exit apply(const struct ary_config *config, struct ary_store *st
 	}
 	ary_intake_close(intake);
 	ary_import_source_close(&source);
-	if (err.status == ARY_OK)
-		return ARY_EXIT_OK;
-	return ary_complain(ARY_EXIT_STORE, "%s; %" PRIu64 " lines were applied", err.text,
-			    report->applied);
+	if (err.status != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s; %" PRIu64 " lines were applied", err.text,
+				    report->applied);
+	ary_local_settle(store, config);
+	return ARY_EXIT_OK;
 }
 
-static enum ary_exit import_into_directory(const struct ary_config *config,
-					   struct ary_intake_report *report)
+static enum ary_exit import(const struct ary_config *config, struct ary_intake_report *report)
 {
 	struct ary_store *store;
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_CREATE, &store);
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	code = apply(config, store, report);
-	if (code == ARY_EXIT_OK)
-		ary_local_settle(store, config);
-	return ary_local_close(store, code);
+	return ary_local_close(store, ary_import_lines(config, store, NULL, report));
 }
 
 enum ary_exit ary_cmd_import(const struct ary_config *config)
@@ -190,8 +189,7 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 	if (code == ARY_EXIT_OK)
 		code = check_files(config);
 	if (code == ARY_EXIT_OK)
-		code = config->on_server ? ary_import_remote(config, &report) :
-					   import_into_directory(config, &report);
+		code = import(config, &report);
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (report.is_partial)
@@ -205,5 +203,7 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 	printf("sets %" PRIu64 "\n", report.sets);
 	printf("removes %" PRIu64 "\n", report.removes);
 	printf("skipped %" PRIu64 "\n", report.skipped);
+	if (report.conflicts > 0)
+		printf("conflicts %" PRIu64 "\n", report.conflicts);
 	return ARY_EXIT_OK;
 }

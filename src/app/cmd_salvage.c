@@ -104,10 +104,10 @@ static void print_loss(void *context, const struct ary_loss *loss)
 	case ARY_LOSS_VALUE:
 		print_value(loss);
 		break;
-	case ARY_LOSS_TWICE:
-		printf("%" PRIu64 ".log: the line at byte %" PRIu64 " was not copied, because "
-		       "another one has the same seq %" PRIu64 "\n", loss->log, loss->offset,
-		       loss->seq);
+	case ARY_LOSS_STRANGE:
+		printf("%" PRIu64 ".log: the lines from byte %" PRIu64 " to %" PRIu64 " do not "
+		       "belong there, and were not copied\n", loss->log, loss->offset,
+		       loss->offset + loss->size - 1);
 		break;
 	case ARY_LOSS_MIXED:
 		printf("%" PRIu64 ".log and the other logs are of different times: keys that were "

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The command serve. It starts the floors in order, and stops them in reverse.
+/* The command serve. It starts the layers in order, and stops them in reverse.
  *
  * The port listens before the store is open, so that probes are answered while a long log is read.
  * At the end, no new connection is accepted, and the requests that are still arriving are answered.
@@ -90,7 +90,7 @@ static enum ary_exit fail(const char *event, const struct ary_error *err)
  * clients on the same machine. */
 static unsigned thread_count(const struct ary_config *config)
 {
-	unsigned others = ary_cpu_count() - 1;
+	unsigned others = ary_thread_cpu_count() - 1;
 
 	if (config->threads > 0)
 		return (unsigned)config->threads;
@@ -173,6 +173,7 @@ static enum ary_status start_server(struct serve *serve, const struct ary_limits
 		.header_fields_max = config->max_header_fields,
 		.has_access_log = config->access_log,
 		.identity = serve->certificate.identity,
+		.tls_ca = *config->tls_ca != '\0' ? config->tls_ca : NULL,
 		.handshakes_max = limits->handshakes,
 		.tls_connections_max = (unsigned)(limits->connections + limits->watchers) +
 				       limits->surplus,

@@ -10,7 +10,7 @@
 #include "app/on_change.h"
 #include "env/input.h"
 #include "env/thread.h"
-#include "log/foreign.h"
+#include "log/change.h"
 
 enum {
 	/* The server sends something every 15 seconds. */
@@ -34,13 +34,13 @@ struct watch {
 	struct ary_error err;
 };
 
-static bool is_change(const struct ary_foreign *line)
+static bool is_change(const struct ary_change *line)
 {
-	return line->op == ARY_FOREIGN_SET || line->op == ARY_FOREIGN_RM ||
-	       line->op == ARY_FOREIGN_RESET;
+	return line->op == ARY_CHANGE_SET || line->op == ARY_CHANGE_RM ||
+	       line->op == ARY_CHANGE_RESET;
 }
 
-static enum ary_status print(struct watch *watch, const struct ary_foreign *change,
+static enum ary_status print(struct watch *watch, const struct ary_change *change,
 			     struct ary_bytes line)
 {
 	struct ary_buf *text = &watch->text;
@@ -58,11 +58,11 @@ static enum ary_status print(struct watch *watch, const struct ary_foreign *chan
 	return ary_console_flush() ? ARY_OK : ARY_CANCELLED;
 }
 
-static enum ary_status run_command(struct watch *watch, const struct ary_foreign *change)
+static enum ary_status run_command(struct watch *watch, const struct ary_change *change)
 {
 	enum ary_status status = ARY_OK;
 
-	if (change->op == ARY_FOREIGN_PART)
+	if (change->op == ARY_CHANGE_PART)
 		return ary_on_change_keep(&watch->on_change, change, &watch->err);
 	if (is_change(change))
 		status = ary_on_change_run(&watch->on_change, change, &watch->err);
@@ -73,11 +73,11 @@ static enum ary_status run_command(struct watch *watch, const struct ary_foreign
 }
 
 /* Whether the next request can go on after CHANGE. */
-static bool is_place(const struct watch *watch, const struct ary_foreign *change)
+static bool is_place(const struct watch *watch, const struct ary_change *change)
 {
 	/* A Part has a lower number than the changes that came before it. The number is 0 in the
 	 * Mark of an empty store, and in a Reset, behind which everything follows. */
-	if (change->op == ARY_FOREIGN_PART || change->op == ARY_FOREIGN_NONE)
+	if (change->op == ARY_CHANGE_PART || change->op == ARY_CHANGE_NONE)
 		return false;
 	/* A server that was asked for everything, with a Reset, may have forgotten removals that
 	 * came after the first of the changes. With --store, it would refuse to go on there. */
@@ -88,17 +88,17 @@ static bool is_place(const struct watch *watch, const struct ary_foreign *change
 static bool take_line(void *context, struct ary_bytes line)
 {
 	struct watch *watch = context;
-	struct ary_foreign change;
+	struct ary_change change;
 
 	watch->connected = true;
 	watch->found = true;
-	watch->status = ary_foreign_decode(line, &watch->scratch, &change, &watch->err);
+	watch->status = ary_change_decode(line, &watch->scratch, &change, &watch->err);
 	if (watch->status == ARY_OK)
 		watch->status = *watch->config->exec ? run_command(watch, &change) :
 						       print(watch, &change, line);
 	if (watch->status != ARY_OK)
 		return false;
-	watch->has_mark = watch->has_mark || change.op == ARY_FOREIGN_MARK;
+	watch->has_mark = watch->has_mark || change.op == ARY_CHANGE_MARK;
 	if (is_place(watch, &change))
 		watch->after = change.seq;
 	if (is_change(&change))

@@ -38,6 +38,8 @@ static const struct ary_command commands[] = {
 	    "On a terminal it adds a newline.",
 	  .examples = "aryavarth get greeting\n"
 		      "aryavarth get picture >picture.png\n"
+		      "aryavarth get --at 2h greeting\n"
+		      "aryavarth get --versions greeting\n"
 		      "aryavarth get --server 127.0.0.1:8080 greeting\n",
 	  .if_missing = "'aryavarth list' prints the keys that there are",
 	  .if_too_many = "get prints one value. A key with spaces needs quotes: "
@@ -90,6 +92,7 @@ static const struct ary_command commands[] = {
 	    "the command keeps the values in a temporary file in TMPDIR until all have arrived. "
 	    "With --changes it needs no such file.",
 	  .examples = "aryavarth export --prefix user/ >users.jsonl\n"
+		      "aryavarth export --at 2026-12-15 >then.jsonl\n"
 		      "aryavarth export --server 127.0.0.1:8080 --changes >backup.jsonl\n",
 	  .if_too_many = "To write to a file: aryavarth export >FILE" },
 	{ .name = "import", .bit = ARY_FOR_IMPORT, .arguments = "FILE...", .run = ary_cmd_import,
@@ -106,6 +109,17 @@ static const struct ary_command commands[] = {
 	  .examples = "aryavarth import users.jsonl\n"
 		      "aryavarth import --server 127.0.0.1:8080 users.jsonl\n",
 	  .if_missing = "To read standard input, type - as the file: aryavarth import -" },
+	{ .name = "undo", .bit = ARY_FOR_UNDO, .arguments = "", .run = ary_cmd_undo,
+	  .help = "make keys as they were at an earlier time",
+	  .more = "Gives each key below --prefix the value that it had at the time --at, and "
+	    "removes those that did not exist. Keys that are as they were stay untouched. If "
+	    "somebody writes a key while the command runs, that write stays, and counts in "
+	    "'conflicts'. These are new changes, so you can undo them, too. Prints a summary, "
+	    "with one name and its number per line. This can go back as far as --history says.",
+	  .examples = "aryavarth undo --at 2h --prefix notes/ --dry-run\n"
+		      "aryavarth undo --at 2h --prefix notes/\n",
+	  .if_too_many = "Type --prefix before the beginning of the keys: aryavarth undo --at 2h "
+			 "--prefix PREFIX" },
 	{ .name = "watch", .bit = ARY_FOR_WATCH, .arguments = "[PREFIX]", .run = ary_cmd_watch,
 	  .arguments_max = 1,
 	  .help = "print the changes of a server as they happen",
@@ -139,9 +153,10 @@ static const struct ary_command commands[] = {
 	  .more = "Any of the machines can be asked. seq is the number of the last record that a "
 	    "machine has, and lag how many it lacks. 'self' is the machine that has answered. "
 	    "To add a machine, start it with an empty directory, the same --peer-key, and the "
-	    "cluster's addresses and its own in --peers. Then run 'add ADDRESS'. 'remove "
-	    "ADDRESS' removes a machine. 'replace ADDRESS NEW-ADDRESS' adds the new one, and "
-	    "then removes the old one. If a machine has lost its disk, give its address twice. "
+	    "cluster's addresses and its own in --peers. Then run 'add ADDRESS', with --copy "
+	    "if it is for reading only. 'remove ADDRESS' removes a machine. 'replace ADDRESS "
+	    "NEW-ADDRESS' adds the new one, and then removes the old one. If a machine has lost "
+	    "its disk, give its address twice. "
 	    "'lead ADDRESS' lets that machine lead, for example before maintenance of another. "
 	    "If most machines are lost for good, 'recover DIR' prepares the directory of a "
 	    "remaining one to start a new cluster.",
@@ -155,14 +170,33 @@ static const struct ary_command commands[] = {
 	    "else may read it.",
 	  .examples = "(umask 077; aryavarth cluster-key >peer.key)\n",
 	  .if_too_many = "Type > before the name of a file: aryavarth cluster-key >FILE" },
+	{ .name = "move", .bit = ARY_FOR_MOVE, .arguments = "PREFIX", .run = ary_cmd_move,
+	  .arguments_min = 1, .arguments_max = 1,
+	  .help = "move the keys that begin with PREFIX to another server",
+	  .more = "Both servers go on serving meanwhile, and each passes requests on to the one "
+	    "that has the key. Run the command on the new machine, because it copies the values. "
+	    "If anything interrupts it, run it again. A server must be empty when it gets its "
+	    "first prefix.",
+	  .examples = "aryavarth move photos/ --server http://a.example:8080 "
+		      "--to http://b.example:8080\n",
+	  .if_missing = "Give the beginning of the keys: aryavarth move PREFIX --to URL",
+	  .if_too_many = "move takes one prefix. One with spaces needs quotes: "
+			 "aryavarth move 'two words' --to URL" },
+	{ .name = "places", .bit = ARY_FOR_PLACES, .arguments = "", .run = ary_cmd_places,
+	  .help = "print which server has which keys",
+	  .more = "Asks every server that another one names. Exits with 1 if two of them own the "
+	    "same prefix, if none does, or if one does not reply. Run it after you have restored "
+	    "a backup.",
+	  .examples = "aryavarth places --server http://a.example:8080\n",
+	  .if_too_many = "Type --server before the address of a server" },
 	{ .name = "token", .bit = ARY_FOR_TOKEN, .arguments = "NAME RIGHT [PREFIX]",
 	  .run = ary_cmd_token, .arguments_min = 2, .arguments_max = 3,
 	  .help = "make a token for clients of a server",
 	  .more = "Prints a line for the file of 'serve --tokens' to standard output, and the "
 	    "token to standard error. The line has only a digest, from which nobody can find "
-	    "out the token. RIGHT is stats, read, write or admin; each includes those before "
-	    "it. With a PREFIX, it is only for keys that begin with PREFIX. The NAME 'anyone' "
-	    "makes a line for all clients, also without a token.",
+	    "out the token. RIGHT is stats, get, read, write or admin; each includes those "
+	    "before it. With a PREFIX, it is only for keys that begin with PREFIX. The NAME "
+	    "'anyone' makes a line for all clients, also without a token.",
 	  .examples = "aryavarth token web write shop/ >>tokens 2>web.token\n"
 		      "aryavarth token anyone read public/ >>tokens\n",
 	  .if_missing = "Give the token a name and a right, such as: aryavarth token web write",

@@ -40,21 +40,24 @@ enum {
 	ARY_FOR_SALVAGE = 1 << 15,
 	ARY_FOR_CLUSTER = 1 << 16,
 	ARY_FOR_CLUSTER_KEY = 1 << 17,
-	ARY_FOR_WRITE = ARY_FOR_SERVE | ARY_FOR_SET | ARY_FOR_RM | ARY_FOR_IMPORT,
+	ARY_FOR_UNDO = 1 << 18,
+	ARY_FOR_MOVE = 1 << 19,
+	ARY_FOR_PLACES = 1 << 20,
+	ARY_FOR_WRITE = ARY_FOR_SERVE | ARY_FOR_SET | ARY_FOR_RM | ARY_FOR_IMPORT | ARY_FOR_UNDO,
 	ARY_FOR_STORE = ARY_FOR_WRITE | ARY_FOR_GET | ARY_FOR_LIST | ARY_FOR_COMPACT |
 			ARY_FOR_STATS | ARY_FOR_EXPORT,
 	/* These commands work on a directory or on a server. */
 	ARY_FOR_DATA = ARY_FOR_SET | ARY_FOR_GET | ARY_FOR_RM | ARY_FOR_COMPACT | ARY_FOR_IMPORT |
-		       ARY_FOR_STATS | ARY_FOR_LIST | ARY_FOR_EXPORT,
+		       ARY_FOR_STATS | ARY_FOR_LIST | ARY_FOR_EXPORT | ARY_FOR_UNDO,
 	/* The option belongs to a single command line, not to a set-up, so it has no
 	 * environment variable. */
-	ARY_FOR_FLAG_ONLY = 1 << 18,
+	ARY_FOR_FLAG_ONLY = 1 << 21,
 	/* The option is only for a directory. A server got such options when it was started. */
-	ARY_FOR_DIRECTORY = 1 << 19,
+	ARY_FOR_DIRECTORY = 1 << 22,
 	/* The option is only for a server. */
-	ARY_FOR_SERVER = 1 << 20,
+	ARY_FOR_SERVER = 1 << 23,
 	/* Most people never need the option; the help shows it after the others. */
-	ARY_FOR_TUNING = 1 << 21,
+	ARY_FOR_TUNING = 1 << 24,
 	/* Every command. */
 	ARY_FOR_ANY = ARY_FOR_FLAG_ONLY - 1,
 };

@@ -9,8 +9,9 @@
 #include "app/config.h"
 
 /* Prints every key of CONFIG's server and its value, in the order of their bytes, as an export of
- * its directory would. Prints nothing if the server does not send all of them. */
-enum ary_exit ary_export_server(const struct ary_config *config);
+ * its directory would; or what the keys of its server or directory had `at` its moment. Prints
+ * nothing if not all of them come. */
+enum ary_exit ary_export_sorted(const struct ary_config *config);
 
 /* Prints the changes of CONFIG's server or directory, as GET /changes sends them. */
 enum ary_exit ary_export_changes(const struct ary_config *config);

@@ -24,21 +24,9 @@ static enum ary_exit print_server(const struct ary_config *config)
 		.after = config->after,
 		.store = config->store_id,
 	};
-	struct ary_change_stream changes;
-	struct ary_error err;
-	enum ary_status status = ary_change_stream_open(config, config->server,
-							config->timeout_ms, &changes, &err);
 
-	if (status != ARY_OK)
-		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	status = ary_change_stream_get(&changes, &query, print_line, NULL, &err);
-	if (status == ARY_OK)
-		ary_change_stream_warn(&changes);
-	ary_change_stream_close(&changes);
-	/* If the output failed, ary_console_finish prints the reason. */
-	if (status == ARY_CANCELLED)
-		return ARY_EXIT_STORE;
-	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err);
+	/* If the output fails, ary_console_finish prints the reason. */
+	return ary_change_stream_read(config, &query, print_line, NULL);
 }
 
 /* ---- Of a directory ---- */
@@ -53,7 +41,7 @@ static bool write_item(const struct ary_config *config, struct ary_store *store,
 
 	switch (item->kind) {
 	case ARY_FEED_LINE:
-		return ary_change_text_line(false, item->line, item->record, out);
+		return ary_change_text_line(false, true, item->line, item->record, out);
 	case ARY_FEED_RESET:
 		return ary_change_text_reset(false, ary_bytes_of(config->prefix), time_ms, out);
 	case ARY_FEED_MARK:

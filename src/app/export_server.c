@@ -8,9 +8,10 @@
 #include "app/change_stream.h"
 #include "app/console.h"
 #include "app/local.h"
+#include "app/past_lines.h"
 #include "app/scratch.h"
 #include "env/input.h"
-#include "log/foreign.h"
+#include "log/change.h"
 
 enum { PIECE_BYTES = 1024 * 1024 };
 
@@ -49,17 +50,17 @@ static enum ary_status reset(struct gathering *gathering)
 	return ary_scratch_empty(&gathering->lines, &gathering->err);
 }
 
-static enum ary_status add_line(struct gathering *gathering, const struct ary_foreign *change)
+static enum ary_status add_line(struct gathering *gathering, const struct ary_change *change)
 {
 	gathering->line.size = 0;
-	if (!ary_foreign_encode(change, &gathering->line))
+	if (!ary_change_encode(change, &gathering->line))
 		return ary_fail(&gathering->err, ARY_NO_MEMORY, "no memory for a line");
 	return ary_scratch_add(&gathering->lines, ary_buf_view(&gathering->line),
 			       &gathering->err);
 }
 
 /* The parts of a value come directly before the Set that names them. */
-static enum ary_status add_part(struct gathering *gathering, const struct ary_foreign *part)
+static enum ary_status add_part(struct gathering *gathering, const struct ary_change *part)
 {
 	if (!gathering->has_parts)
 		gathering->parts_at = gathering->lines.size;
@@ -67,22 +68,22 @@ static enum ary_status add_part(struct gathering *gathering, const struct ary_fo
 	return add_line(gathering, part);
 }
 
-static enum ary_status add_place(struct gathering *gathering, const struct ary_foreign *change)
+static enum ary_status add_place(struct gathering *gathering, const struct ary_change *change)
 {
 	struct place place = {
 		.at = gathering->has_parts ? gathering->parts_at : gathering->lines.size,
 		.key_at = gathering->keys.size,
 		.key_size = change->key.size,
-		.expires_ms = change->expires_ms,
+		.expires_ms = change->about.expires_ms,
 	};
 	const struct ary_bytes bytes = { (const uint8_t *)&place, sizeof(place) };
 	enum ary_status status = ARY_OK;
 
-	if (change->op == ARY_FOREIGN_SET)
+	if (change->op == ARY_CHANGE_SET)
 		status = add_line(gathering, change);
 	if (status != ARY_OK)
 		return status;
-	if (change->op == ARY_FOREIGN_SET)
+	if (change->op == ARY_CHANGE_SET)
 		place.size = gathering->lines.size - place.at;
 	gathering->has_parts = false;
 	if (!ary_buf_append(&gathering->places, bytes) ||
@@ -91,17 +92,17 @@ static enum ary_status add_place(struct gathering *gathering, const struct ary_f
 	return ARY_OK;
 }
 
-static enum ary_status take(struct gathering *gathering, const struct ary_foreign *change)
+static enum ary_status take(struct gathering *gathering, const struct ary_change *change)
 {
 	switch (change->op) {
-	case ARY_FOREIGN_RESET:
+	case ARY_CHANGE_RESET:
 		return reset(gathering);
-	case ARY_FOREIGN_PART:
+	case ARY_CHANGE_PART:
 		return add_part(gathering, change);
-	case ARY_FOREIGN_SET:
-	case ARY_FOREIGN_RM:
+	case ARY_CHANGE_SET:
+	case ARY_CHANGE_RM:
 		return add_place(gathering, change);
-	case ARY_FOREIGN_MARK:
+	case ARY_CHANGE_MARK:
 		gathering->mark_ms = change->time_ms;
 		return ARY_OK;
 	default:
@@ -112,9 +113,9 @@ static enum ary_status take(struct gathering *gathering, const struct ary_foreig
 static bool take_line(void *context, struct ary_bytes line)
 {
 	struct gathering *gathering = context;
-	struct ary_foreign change;
+	struct ary_change change;
 
-	gathering->status = ary_foreign_decode(line, &gathering->scratch, &change,
+	gathering->status = ary_change_decode(line, &gathering->scratch, &change,
 					       &gathering->err);
 	if (gathering->status == ARY_OK)
 		gathering->status = take(gathering, &change);
@@ -191,22 +192,17 @@ static enum ary_status print_all(struct gathering *gathering)
 	return status;
 }
 
-/* ---- Both ---- */
+/* ---- All of it ---- */
 
-static enum ary_exit gather_and_print(struct gathering *gathering,
-				      struct ary_change_stream *changes)
+/* Gets the lines of all keys that are wanted. */
+static enum ary_exit gather(struct gathering *gathering, struct ary_store *store)
 {
-	const struct ary_change_query query = {
-		.prefix = ary_bytes_of(gathering->config->prefix),
-	};
-	enum ary_status status = ary_change_stream_get(changes, &query, take_line, gathering,
-						 &gathering->err);
+	const struct ary_config *config = gathering->config;
+	const struct ary_change_query query = { .prefix = ary_bytes_of(config->prefix) };
 
-	if (status == ARY_CANCELLED)
-		status = gathering->status;
-	if (status == ARY_OK)
-		status = print_all(gathering);
-	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&gathering->err);
+	if (*config->at != '\0')
+		return ary_past_lines(config, store, false, take_line, gathering);
+	return ary_change_stream_read(config, &query, take_line, gathering);
 }
 
 static void release(struct gathering *gathering)
@@ -218,24 +214,22 @@ static void release(struct gathering *gathering)
 	ary_buf_release(&gathering->line);
 }
 
-enum ary_exit ary_export_server(const struct ary_config *config)
+enum ary_exit ary_export_sorted(const struct ary_config *config)
 {
 	struct gathering gathering = { .config = config };
-	struct ary_change_stream changes;
+	struct ary_store *store;
 	struct ary_error err;
 	enum ary_exit code;
 
 	if (ary_scratch_open(&gathering.lines, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	if (ary_change_stream_open(config, config->server, config->timeout_ms, &changes, &err) ==
-	    ARY_OK) {
-		code = gather_and_print(&gathering, &changes);
-		if (code == ARY_EXIT_OK)
-			ary_change_stream_warn(&changes);
-		ary_change_stream_close(&changes);
-	} else {
-		code = ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	}
+	code = ary_local_open(config, ARY_LOCAL_READ, &store);
+	if (code == ARY_EXIT_OK)
+		code = gather(&gathering, store);
+	if (code == ARY_EXIT_OK)
+		gathering.status = print_all(&gathering);
+	if (gathering.status != ARY_OK)
+		code = ary_local_refused(&gathering.err);
 	release(&gathering);
-	return code;
+	return ary_local_close(store, code);
 }

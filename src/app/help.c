@@ -85,7 +85,7 @@ void ary_help_overview(FILE *out)
 
 		fprintf(out, "%*s%s\n", width < 20 ? 20 - width : 1, "", rows[i].help);
 	}
-	fputs("\nset, get, rm, list, compact, export, import and stats work on a directory\n"
+	fputs("\nset, get, rm, list, compact, export, import, undo and stats work on a directory\n"
 	      "(--dir DIR) or on a server (--server URL). Without either option they use the\n"
 	      "server that ARYAVARTH_SERVER names, or else the directory ./data.\n",
 	      out);
@@ -275,9 +275,9 @@ static void man_tail(FILE *out)
 	fputs(".TP\n.I DIR/WATERMARK\n", out);
 	roff_line(out, "how much of the log was known to be on disk, which helps to detect damage. "
 		       "It may be missing. Remove it if you replace the logs by an older copy");
-	fputs(".TP\n.I DIR/CHECKPOINT\n", out);
-	roff_line(out, "the index as it was at the last stop: a cache, which spares a start the "
-		       "reading of all logs. It may be removed");
+	fputs(".TP\n.I DIR/logs/SNAPSHOT\n", out);
+	roff_line(out, "where the values are: a cache, which spares a start the reading of all "
+		       "logs. It may be removed");
 	fputs(".SH EXAMPLES\n.nf\n", out);
 	roff_line(out, "aryavarth set --dir /srv/store greeting hello");
 	roff_line(out, "aryavarth get --dir /srv/store greeting");

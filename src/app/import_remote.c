@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/import_remote.h"
+#include "app/import.h"
 
 #include <inttypes.h>
 
@@ -51,11 +51,15 @@ static bool give(void *context, void *out, size_t size, size_t *size_out)
 	return true;
 }
 
-/* Whether all inputs can be read more than once. */
-static bool can_repeat(const struct ary_config *config)
+/* Whether all inputs can be sent more than once. The lines of an undo have conditions, which do not
+ * hold any more once they are applied. */
+static bool can_repeat(const struct ary_import_source *source)
 {
+	const struct ary_config *config = source->config;
 	uint64_t bytes;
 
+	if (source->lines != NULL)
+		return false;
 	for (size_t i = 0; i < config->argument_count; i++) {
 		if (!ary_input_repeatable(config->arguments[i], &bytes))
 			return false;
@@ -107,7 +111,7 @@ static bool goes_again(struct sending *sending, const struct ary_transfer *trans
 	if (is_away)
 		sending->waited_ms += ary_monotonic_ms(ary_env_posix()) - sending->begun_ms;
 	if ((transfer->status != 503 && !is_away) ||
-	    (sending->source.bytes > 0 && !can_repeat(sending->source.config)) ||
+	    (sending->source.bytes > 0 && !can_repeat(&sending->source)) ||
 	    sending->waited_ms + pause_ms > (limit_ms < RETRY_MS_MAX ? limit_ms : RETRY_MS_MAX))
 		return false;
 	sending->was_busy = true;
@@ -144,29 +148,33 @@ static enum ary_exit complain(const struct sending *sending, const struct ary_tr
 	if (sending->source.bytes == 0 && !sending->was_taken)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err->text);
 	return ary_complain(ARY_EXIT_STORE, "%s; some lines may have been applied, and it does no "
-			    "harm to import all of them again", err->text);
+			    "harm to run the command again", err->text);
 }
 
-enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_intake_report *report)
+enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_scratch *lines,
+				struct ary_intake_report *report)
 {
-	struct sending sending = { .source = { .config = config } };
+	struct sending sending = { .source = { .config = config, .lines = lines } };
 	struct ary_transfer transfer = { .curl = NULL };
 	struct ary_endpoint server;
 	struct ary_error err;
 	enum ary_exit code = ARY_EXIT_OK;
 	enum ary_status status;
+	uint64_t conflicts;
 
 	if (ary_endpoint_open(config, config->server, config->timeout_ms, &server, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	do
 		status = send_all(&sending, &server, &transfer, &err);
 	while (status != ARY_OK && goes_again(&sending, &transfer));
-	if (status != ARY_OK)
+	if (status != ARY_OK) {
 		code = complain(&sending, &transfer, &err);
-	else if (!ary_answer_is_import(ary_buf_view(&transfer.body)))
+	} else if (!ary_answer_is_import(ary_buf_view(&transfer.body), &conflicts)) {
 		code = ary_complain(ARY_EXIT_STORE, "%.100s: " ARY_OTHER_SERVER, server.url.base);
-	else
+	} else {
 		ary_intake_report(sending.tally, report);
+		report->conflicts = conflicts;
+	}
 	ary_intake_close(sending.tally);
 	ary_import_source_close(&sending.source);
 	ary_transfer_release(&transfer);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/number.h"
 
 enum { PIECES_KEPT = 1000 };
 
@@ -90,11 +91,29 @@ static enum ary_status read_next(struct ary_import_source *source, void *out, si
 	return ARY_OK;
 }
 
+/* As read_next, from `lines`. */
+static enum ary_status read_lines(struct ary_import_source *source, void *out, size_t size,
+				  size_t *got_out, struct ary_error *err)
+{
+	struct ary_buf piece = {.size = 0};
+	enum ary_status status = ARY_OK;
+
+	size = (size_t)ary_min_u64(source->lines->size - source->bytes, size);
+	if (size > 0)
+		status = ary_scratch_read(source->lines, source->bytes, size, &piece, err);
+	if (piece.size > 0)
+		memcpy(out, piece.data, piece.size);
+	*got_out = piece.size;
+	ary_buf_release(&piece);
+	return status;
+}
+
 enum ary_status ary_import_source_read(struct ary_import_source *source, void *out, size_t size,
 				       size_t *got_out, struct ary_error *err)
 {
 	size_t got = 0;
-	enum ary_status status = read_next(source, out, size, &got, err);
+	enum ary_status status = source->lines != NULL ? read_lines(source, out, size, &got, err)
+						       : read_next(source, out, size, &got, err);
 
 	if (status != ARY_OK)
 		return status;
@@ -122,6 +141,8 @@ enum ary_status ary_import_source_read_live(struct ary_import_source *source, vo
 	enum ary_status status = ARY_OK;
 
 	*got_out = 0;
+	if (source->lines != NULL)
+		return ary_import_source_read(source, out, size, got_out, err);
 	if (source->input == NULL)
 		status = open_next(source, err);
 	if (status != ARY_OK || source->input == NULL)
@@ -156,6 +177,7 @@ void ary_import_source_close(struct ary_import_source *source)
 	close_input(source);
 	free(source->pieces);
 	*source = (struct ary_import_source){
-		.config = source->config, .is_for_check = source->is_for_check,
+		.config = source->config, .lines = source->lines,
+		.is_for_check = source->is_for_check,
 	};
 }

@@ -13,6 +13,7 @@
 
 #include "app/config.h"
 #include "app/import_text.h"
+#include "app/scratch.h"
 #include "base/bytes.h"
 #include "base/status.h"
 #include "env/input.h"
@@ -24,9 +25,10 @@ struct ary_import_piece {
 	uint64_t line;        /* its number in the input */
 };
 
-/* All zero at the start, except the first two. */
+/* All zero at the start, except the first three. */
 struct ary_import_source {
 	const struct ary_config *config;
+	struct ary_scratch *lines; /* read instead of the inputs that CONFIG names; may be NULL */
 	bool is_for_check;    /* leave out inputs that can be read only once */
 	uint64_t bytes;       /* read so far */
 	/* Private. */

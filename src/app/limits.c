@@ -24,7 +24,7 @@ enum {
 struct ary_limits ary_limits_find(const struct ary_config *config)
 {
 	bool has_tls = *config->tls_cert != '\0';
-	uint64_t files = ary_fd_limit_raise();
+	uint64_t files = ary_net_raise_fd_limit();
 	uint64_t handshakes = has_tls ? ary_min_u64(HANDSHAKES_MAX, files / 8) : 0;
 	uint64_t probes = *config->probe_listen.host != '\0' ? ARY_PROBE_CONNECTIONS_MAX : 0;
 	uint64_t others = FILES_RESERVED + handshakes + probes;

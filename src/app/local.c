@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/local.h"
 
+#include <inttypes.h>
+
 #include "app/console.h"
-#include "base/check.h"
 #include "base/diag.h"
-#include "env/thread.h"
+#include "env/latch.h"
 
 enum { PROGRESS_MS = 200 };
 
@@ -24,6 +25,8 @@ void ary_local_options(const struct ary_config *config, struct ary_store_options
 	out->compact_bytes_per_second = config->compact_bytes_per_second;
 	out->tombstone_ms = config->tombstone_seconds * 1000;
 	out->merge_bytes_max = config->merge_bytes_max;
+	out->history_ms = config->history_seconds * 1000;
+	out->history_bytes_max = config->history_bytes_max;
 	out->batch_bytes_max = config->batch_bytes_max;
 	out->gather_us_max = config->gather_us_max;
 	out->preallocate_bytes = config->preallocate_bytes;
@@ -37,12 +40,27 @@ static void show_replay(void *context, uint64_t done_bytes, uint64_t total_bytes
 	ary_console_progress("reading the log", done_bytes, total_bytes);
 }
 
+/* The last writes in the directory of a cluster's machine may be on that machine only. */
+static void tell_uncommitted(const struct ary_config *config, struct ary_store *store)
+{
+	struct ary_stats stats;
+
+	ary_store_stats(store, &stats);
+	if (stats.recovered_uncommitted > 0)
+		ary_complain(ARY_EXIT_OK, "the last writes in %s are left out (%" PRIu64 "): this "
+			     "machine does not know whether its cluster has stored them; start the "
+			     "cluster, and use --server", config->dir, stats.recovered_uncommitted);
+}
+
 enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use use,
 			     struct ary_store **out)
 {
 	struct ary_store_options options;
 	struct ary_error err;
 
+	*out = NULL;
+	if (config->on_server)
+		return ARY_EXIT_OK;
 	ary_local_options(config, &options);
 	options.create = use == ARY_LOCAL_CREATE;
 	options.progress = show_replay;
@@ -54,6 +72,7 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 		options.compact_stale_bytes = 0;
 	switch (ary_store_open(&options, out, &err)) {
 	case ARY_OK:
+		tell_uncommitted(config, *out);
 		return ARY_EXIT_OK;
 	case ARY_NOT_FOUND:
 		/* If the command may create the store, the folder around it is missing. */
@@ -75,7 +94,7 @@ enum ary_exit ary_local_close(struct ary_store *store, enum ary_exit code)
 {
 	struct ary_error err;
 
-	if (ary_store_close(store, &err) == ARY_OK)
+	if (store == NULL || ary_store_close(store, &err) == ARY_OK)
 		return code;
 	return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 }
@@ -87,21 +106,9 @@ enum ary_exit ary_local_refused(const struct ary_error *err)
 	return ary_complain(asked_wrongly ? ARY_EXIT_USAGE : ARY_EXIT_STORE, "%s", err->text);
 }
 
-/* Waits for the end of a compaction. */
-struct latch {
-	struct ary_mutex mutex;
-	struct ary_cond cond;
-	bool open;
-};
-
 static void compaction_done(struct ary_compaction_request *request)
 {
-	struct latch *latch = request->context;
-
-	ary_mutex_lock(&latch->mutex);
-	latch->open = true;
-	ary_cond_signal(&latch->cond);
-	ary_mutex_unlock(&latch->mutex);
+	ary_latch_open(request->context);
 }
 
 static void show_compaction(struct ary_store *store)
@@ -116,25 +123,15 @@ static void show_compaction(struct ary_store *store)
 enum ary_status ary_local_compact(struct ary_store *store, bool full,
 				  struct ary_compaction_report *out)
 {
-	struct latch latch = { .open = false };
+	struct ary_latch latch;
 	struct ary_compaction_request request = { .full = full, .done = compaction_done,
 						  .context = &latch };
 
-	ary_mutex_init(&latch.mutex);
-	ary_cond_init(&latch.cond);
+	ary_latch_init(&latch);
 	ary_store_compact(store, &request);
-	ary_mutex_lock(&latch.mutex);
-	while (!latch.open) {
-		if (ary_cond_wait_ms(&latch.cond, &latch.mutex, PROGRESS_MS))
-			continue;
-		/* The store takes locks of its own, so this one must not be held. */
-		ary_mutex_unlock(&latch.mutex);
+	while (!ary_latch_wait_ms(&latch, PROGRESS_MS))
 		show_compaction(store);
-		ary_mutex_lock(&latch.mutex);
-	}
-	ary_mutex_unlock(&latch.mutex);
-	ary_cond_release(&latch.cond);
-	ary_mutex_release(&latch.mutex);
+	ary_latch_pass(&latch);
 	ary_console_progress("compacting", request.report.selected_bytes,
 			     request.report.selected_bytes);
 	*out = request.report;
@@ -153,100 +150,4 @@ void ary_local_settle(struct ary_store *store, const struct ary_config *config)
 		return;
 	if (ary_local_compact(store, false, &report) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "compaction_failed", &report.error);
-}
-
-/* ---- Values in parts ---- */
-
-enum ary_status ary_large_begin(struct ary_store *store, struct ary_large *out,
-				struct ary_error *err)
-{
-	struct ary_upload *upload;
-	enum ary_status status = ary_upload_begin(store, &upload, err);
-
-	if (status == ARY_OK)
-		*out = (struct ary_large){ .store = store, .upload = upload };
-	return status;
-}
-
-static enum ary_status write_part(struct ary_large *large, struct ary_bytes bytes,
-				  struct ary_error *err)
-{
-	struct ary_write write = {
-		.op = ARY_WRITE_PART,
-		.value = bytes,
-		.upload = large->upload,
-		.part = large->parts++,
-	};
-	enum ary_status status = ary_store_write(large->store, &write);
-
-	if (status != ARY_OK)
-		*err = write.error;
-	return status;
-}
-
-/* Writes the bytes in memory as a part. If it is shorter than the others, it ends the value. */
-static enum ary_status flush(struct ary_large *large, struct ary_error *err)
-{
-	enum ary_status status = write_part(large, ary_buf_view(&large->rest), err);
-
-	/* An import may have many unfinished values, which must not hold a part each. */
-	ary_buf_release(&large->rest);
-	return status;
-}
-
-enum ary_status ary_large_add(struct ary_large *large, struct ary_bytes bytes,
-			      struct ary_error *err)
-{
-	size_t part_bytes = (size_t)ary_store_part_bytes(large->store);
-	enum ary_status status = ARY_OK;
-
-	large->size += bytes.size;
-	while (status == ARY_OK && bytes.size > 0) {
-		size_t room = part_bytes - large->rest.size;
-		struct ary_bytes piece = { bytes.data, bytes.size < room ? bytes.size : room };
-
-		bytes = ary_bytes_skip(bytes, piece.size);
-		if (piece.size == part_bytes)
-			status = write_part(large, piece, err);
-		else if (!ary_buf_append(&large->rest, piece))
-			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a part of a value");
-		if (status == ARY_OK && large->rest.size == part_bytes)
-			status = flush(large, err);
-	}
-	return status;
-}
-
-enum ary_status ary_large_finish(struct ary_large *large, struct ary_write *write)
-{
-	ARY_CHECK(write->op == ARY_WRITE_SET);
-	write->upload = large->upload;
-	if (large->rest.size > 0)
-		write->status = flush(large, &write->error);
-	else
-		write->status = ARY_OK;
-	return write->status == ARY_OK ? ary_store_write(large->store, write) : write->status;
-}
-
-void ary_large_end(struct ary_large *large)
-{
-	ary_upload_close(large->upload);
-	ary_buf_release(&large->rest);
-}
-
-enum ary_status ary_large_write(struct ary_store *store, struct ary_write *write)
-{
-	struct ary_bytes value = write->value;
-	struct ary_large large;
-
-	if (write->op != ARY_WRITE_SET || value.size <= ARY_LARGE_BYTES_MIN)
-		return ary_store_write(store, write);
-	write->value = (struct ary_bytes){ NULL, 0 };
-	write->status = ary_large_begin(store, &large, &write->error);
-	if (write->status != ARY_OK)
-		return write->status;
-	write->status = ary_large_add(&large, value, &write->error);
-	if (write->status == ARY_OK)
-		write->status = ary_large_finish(&large, write);
-	ary_large_end(&large);
-	return write->status;
 }

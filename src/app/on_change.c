@@ -10,11 +10,11 @@
 
 enum { VARIABLES = 12, PIECE_BYTES = 256 * 1024 };
 
-const char *ary_change_name(const struct ary_foreign *change)
+const char *ary_change_name(const struct ary_change *change)
 {
-	if (change->op == ARY_FOREIGN_RESET)
+	if (change->op == ARY_CHANGE_RESET)
 		return "reset";
-	if (change->op == ARY_FOREIGN_SET)
+	if (change->op == ARY_CHANGE_SET)
 		return "set";
 	return change->expired ? "expire" : "rm";
 }
@@ -51,15 +51,16 @@ static bool put_key(struct ary_buf *text, struct ary_bytes key)
 }
 
 /* Writes the VARIABLES for CHANGE to TEXT. */
-static bool describe(const struct ary_config *config, const struct ary_foreign *change,
+static bool describe(const struct ary_config *config, const struct ary_change *change,
 		     struct ary_buf *text)
 {
 	text->size = 0;
 	return put(text, "CHANGE", ary_bytes_of(ary_change_name(change))) &&
 	       put_key(text, change->key) && put_number(text, "SEQ", change->seq) &&
-	       put(text, "TYPE", change->type) && put(text, "ENCODING", change->encoding) &&
-	       put_number(text, "EXPIRES", change->expires_ms) &&
-	       put(text, "META", change->meta) &&
+	       put(text, "TYPE", change->about.type) &&
+	       put(text, "ENCODING", change->about.encoding) &&
+	       put_number(text, "EXPIRES", change->about.expires_ms) &&
+	       put(text, "META", change->about.meta) &&
 	       put(text, "SERVER", ary_bytes_of(config->running_server)) &&
 	       put(text, "TLS_CA", ary_bytes_of(config->tls_ca)) &&
 	       put(text, "CLIENT_CERT", ary_bytes_of(config->client_cert)) &&
@@ -68,7 +69,7 @@ static bool describe(const struct ary_config *config, const struct ary_foreign *
 
 /* ---- The value ---- */
 
-enum ary_status ary_on_change_keep(struct ary_on_change *on_change, const struct ary_foreign *part,
+enum ary_status ary_on_change_keep(struct ary_on_change *on_change, const struct ary_change *part,
 				   struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
@@ -84,7 +85,7 @@ enum ary_status ary_on_change_keep(struct ary_on_change *on_change, const struct
 
 /* Gives the value of CHANGE, whose parts were kept, to PROCESS. */
 static enum ary_status give_parts(struct ary_on_change *on_change, struct ary_process *process,
-				  const struct ary_foreign *change, struct ary_error *err)
+				  const struct ary_change *change, struct ary_error *err)
 {
 	struct ary_buf piece = { .size = 0 };
 	enum ary_status status = ARY_OK;
@@ -105,7 +106,7 @@ static enum ary_status give_parts(struct ary_on_change *on_change, struct ary_pr
 	return status;
 }
 
-enum ary_status ary_on_change_run(struct ary_on_change *on_change, const struct ary_foreign *change,
+enum ary_status ary_on_change_run(struct ary_on_change *on_change, const struct ary_change *change,
 				  struct ary_error *err)
 {
 	const char *variables[VARIABLES];

@@ -21,7 +21,7 @@
 #include "app/scratch.h"
 #include "base/bytes.h"
 #include "base/status.h"
-#include "log/foreign.h"
+#include "log/change.h"
 
 struct ary_on_change {
 	const struct ary_config *config; /* borrowed; has the command, and what it needs */
@@ -32,17 +32,17 @@ struct ary_on_change {
 };
 
 /* The word for CHANGE, a Set, Rm or Reset: set, rm, expire or reset. */
-const char *ary_change_name(const struct ary_foreign *change);
+const char *ary_change_name(const struct ary_change *change);
 
 /* Keeps PART, a piece of the next value. Errors as ary_scratch_open and ary_scratch_add. */
 ARY_MUST_CHECK enum ary_status ary_on_change_keep(struct ary_on_change *on_change,
-						  const struct ary_foreign *part,
+						  const struct ary_change *part,
 						  struct ary_error *err);
 
 /* Runs the command for CHANGE and waits for its end. CANCELLED: it failed; the text has its exit
  * status. NO_MEMORY, IO. */
 ARY_MUST_CHECK enum ary_status ary_on_change_run(struct ary_on_change *on_change,
-						 const struct ary_foreign *change,
+						 const struct ary_change *change,
 						 struct ary_error *err);
 
 void ary_on_change_release(struct ary_on_change *on_change);

@@ -27,6 +27,7 @@ struct remote {
 	struct ary_endpoint server;
 	struct ary_transfer transfer;
 	struct ary_buf path;
+	struct ary_buf query; /* follows the path of a key; may be empty */
 };
 
 static enum ary_exit connect_to(const struct ary_config *config, struct remote *out)
@@ -44,12 +45,14 @@ static void disconnect(struct remote *remote)
 {
 	ary_transfer_release(&remote->transfer);
 	ary_buf_release(&remote->path);
+	ary_buf_release(&remote->query);
 	ary_endpoint_close(&remote->server);
 }
 
 static enum ary_status ask_for_key(struct remote *remote, struct ary_bytes key,
 				   struct ary_transfer_request *request, struct ary_error *err)
 {
+	static const uint8_t terminator;
 	enum ary_status status;
 
 	/* The path of an empty key would be that of the whole collection. */
@@ -58,6 +61,10 @@ static enum ary_status ask_for_key(struct remote *remote, struct ary_bytes key,
 	status = ary_server_url_key_path(key, &remote->path, err);
 	if (status != ARY_OK)
 		return status;
+	remote->path.size--;
+	if (!ary_buf_append(&remote->path, ary_buf_view(&remote->query)) ||
+	    !ary_buf_append(&remote->path, (struct ary_bytes){ &terminator, 1 }))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the path of a key");
 	request->path = (const char *)remote->path.data;
 	return ary_transfer_run(&remote->transfer, &remote->server, request, err);
 }
@@ -110,6 +117,12 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 	if (code != ARY_EXIT_OK)
 		return code;
 	request.sink_context = &remote.transfer;
+	if (*config->at != '\0' &&
+	    (!ary_buf_append(&remote.query, ary_bytes_of("?at=")) ||
+	     !ary_percent_encode(ary_bytes_of(config->at), &remote.query))) {
+		disconnect(&remote);
+		return ary_complain(ARY_EXIT_STORE, "out of memory");
+	}
 	status = ask_for_key(&remote, key, &request, &err);
 	is_other = remote.transfer.status == 200 && !ary_transfer_is_ours(&remote.transfer);
 	if (status == ARY_OK && !is_other)
@@ -170,7 +183,7 @@ enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary
 	struct ary_transfer_request request = {
 		.method = write->op == ARY_WRITE_SET ? ARY_PUT : ARY_DELETE,
 		.body = write->value,
-		.type = write->type,
+		.type = write->about.type,
 	};
 	struct ary_error err = { .status = ARY_OK };
 	char field[TTL_FIELD_BYTES];
@@ -361,6 +374,51 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 	} while (status == ARY_OK && end_page(context) && listing.next.size > 0 && left > 0);
 	if (status != ARY_OK && status != ARY_CANCELLED)
 		code = refuse(&remote, &err);
+	ary_buf_release(&listing.body);
+	ary_buf_release(&listing.next);
+	disconnect(&remote);
+	return code;
+}
+
+/* Asks for the versions of KEY before those of the last page, and prints them. */
+static enum ary_status print_versions(struct listing *listing, struct ary_bytes key,
+				      struct ary_error *err)
+{
+	struct remote *remote = listing->remote;
+	struct ary_transfer_request request = {
+		.method = ARY_GET, .sink = keep_piece, .sink_context = listing };
+	struct ary_buf lines = { .size = 0 };
+	enum ary_status status;
+
+	listing->body.size = 0;
+	remote->query.size = 0;
+	if (!ary_buf_printf(&remote->query, "?history&limit=%d&next=", PAGE_KEYS) ||
+	    !ary_buf_append(&remote->query, ary_buf_view(&listing->next)))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for an HTTP request");
+	status = ask_for_key(remote, key, &request, err);
+	if (status == ARY_OK)
+		status = ary_answer_versions(ary_buf_view(&listing->body), &lines, &listing->next,
+					     err);
+	if (status == ARY_OK)
+		ary_console_write(ary_buf_view(&lines));
+	ary_buf_release(&lines);
+	return status;
+}
+
+enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_bytes key)
+{
+	struct ary_error err = { .status = ARY_OK };
+	struct remote remote;
+	struct listing listing = { .remote = &remote };
+	enum ary_exit code = connect_to(config, &remote);
+	enum ary_status status;
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	do
+		status = print_versions(&listing, key, &err);
+	while (status == ARY_OK && listing.next.size > 0 && ary_console_good());
+	code = tell(&remote, key, status, &err);
 	ary_buf_release(&listing.body);
 	ary_buf_release(&listing.next);
 	disconnect(&remote);

@@ -9,9 +9,13 @@
 #include "app/config.h"
 #include "store/store.h"
 
-/* Writes the value of KEY to standard output as it arrives. Adds nothing, except a newline if
+/* Writes the value of KEY, or the one that it had `at` CONFIG's moment, to standard output as it
+ * arrives. Adds nothing, except a newline if
  * standard output is a terminal. */
 enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes key);
+
+/* Writes a line to standard output for each change of KEY, the newest first. */
+enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_bytes key);
 
 /* Carries out WRITE on the server. Uses its op, key, value, type, `ttl_ms`, and `if_none_match`
  * if that is ARY_MATCH_ANY. IS_LONGER: standard input has the rest of the value, which is sent

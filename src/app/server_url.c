@@ -132,6 +132,14 @@ void ary_server_url_release(struct ary_server_url *url)
 	*url = (struct ary_server_url){ .base = NULL };
 }
 
+void ary_server_url_lend(const struct ary_server_url *from, struct ary_server_url *to)
+{
+	if (to->user != NULL || to->password != NULL)
+		return;
+	to->user = from->user != NULL ? ary_strdup(from->user) : NULL;
+	to->password = from->password != NULL ? ary_strdup(from->password) : NULL;
+}
+
 enum ary_status ary_server_url_key_path(struct ary_bytes key, struct ary_buf *out,
 					struct ary_error *err)
 {

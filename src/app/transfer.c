@@ -2,6 +2,7 @@
 #include "app/transfer.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "api/answer.h"
@@ -302,9 +303,8 @@ static void forget(struct ary_transfer *transfer)
 	transfer->reason[0] = '\0';
 }
 
-enum ary_status ary_transfer_begin(struct ary_transfer *transfer, const struct ary_endpoint *server,
-				   const struct ary_transfer_request *request,
-				   struct ary_error *err)
+static enum ary_status begin(struct ary_transfer *transfer, const struct ary_endpoint *server,
+			     const struct ary_transfer_request *request, struct ary_error *err)
 {
 	forget(transfer);
 	if (!transfer->curl)
@@ -371,8 +371,8 @@ static enum ary_status explain(const struct ary_transfer *transfer, CURLcode cod
 	return ary_fail(err, may_be_done ? ARY_UNCERTAIN : ARY_IO, "%s", reason);
 }
 
-enum ary_status ary_transfer_end(struct ary_transfer *transfer, CURLcode code,
-				 struct ary_error *err)
+/* Evaluates the result, which libcurl returned as CODE. */
+static enum ary_status end(struct ary_transfer *transfer, CURLcode code, struct ary_error *err)
 {
 	enum ary_status status;
 	curl_off_t retry_after = 0;
@@ -395,11 +395,11 @@ enum ary_status ary_transfer_end(struct ary_transfer *transfer, CURLcode code,
 enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary_endpoint *server,
 				 const struct ary_transfer_request *request, struct ary_error *err)
 {
-	enum ary_status status = ary_transfer_begin(transfer, server, request, err);
+	enum ary_status status = begin(transfer, server, request, err);
 
 	if (status != ARY_OK)
 		return status;
-	return ary_transfer_end(transfer, curl_easy_perform(transfer->curl), err);
+	return end(transfer, curl_easy_perform(transfer->curl), err);
 }
 
 /* The header NAME of the reply, or "". */
@@ -412,9 +412,9 @@ static const char *header_of(const struct ary_transfer *transfer, const char *na
 	return header->value;
 }
 
-bool ary_transfer_is_ours(const struct ary_transfer *transfer)
+/* Whether the entity tag of the reply is one of ours. *NUMBER_OUT is the number in it, or 0. */
+static bool read_tag(const struct ary_transfer *transfer, uint64_t *number_out)
 {
-	static const char problem[] = "\"/problems/";
 	const char *tag = header_of(transfer, "ETag");
 	size_t digits;
 
@@ -422,13 +422,30 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 	if (strncmp(tag, "W/", 2) == 0)
 		tag += 2;
 	digits = *tag == '"' ? strspn(tag + 1, "0123456789") : 0;
-	if (digits > 0 && strcmp(tag + 1 + digits, "\"") == 0)
+	*number_out = digits > 0 ? strtoull(tag + 1, NULL, 10) : 0;
+	return digits > 0 && strcmp(tag + 1 + digits, "\"") == 0;
+}
+
+bool ary_transfer_is_ours(const struct ary_transfer *transfer)
+{
+	static const char problem[] = "\"/problems/";
+	uint64_t number;
+
+	if (read_tag(transfer, &number))
 		return true;
 	/* A proxy that removes the tag keeps this header. */
 	if (strcmp(header_of(transfer, "Content-Security-Policy"), "sandbox") == 0)
 		return true;
 	return transfer->body.size > 0 && memmem(transfer->body.data, transfer->body.size, problem,
 						 strlen(problem)) != NULL;
+}
+
+uint64_t ary_transfer_tag(const struct ary_transfer *transfer)
+{
+	uint64_t number;
+
+	(void)read_tag(transfer, &number);
+	return number;
 }
 
 bool ary_transfer_blame(const struct ary_transfer *transfer, struct ary_error *err)

@@ -94,20 +94,13 @@ ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 						const struct ary_transfer_request *request,
 						struct ary_error *err);
 
-/* ary_transfer_run in two steps, for callers that run many transfers at once. ary_transfer_begin
- * prepares the handle, then the caller lets libcurl perform it. ary_transfer_end evaluates the
- * result, which libcurl returned as CODE. */
-ARY_MUST_CHECK enum ary_status ary_transfer_begin(struct ary_transfer *transfer,
-						  const struct ary_endpoint *server,
-						  const struct ary_transfer_request *request,
-						  struct ary_error *err);
-ARY_MUST_CHECK enum ary_status ary_transfer_end(struct ary_transfer *transfer, CURLcode code,
-						struct ary_error *err);
-
 /* Whether the reply has something that only Aryavarth sends. With a value, that is an entity tag
  * that is a number, or a policy; with an error, the problem type. For a GET this is already known
  * when the sink gets the first byte. */
 bool ary_transfer_is_ours(const struct ary_transfer *transfer);
+
+/* Returns the number in the entity tag of the reply; 0: it has none. */
+uint64_t ary_transfer_tag(const struct ary_transfer *transfer);
 
 #define ARY_OTHER_SERVER "another web server answers at this address, not Aryavarth"
 

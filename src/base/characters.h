@@ -35,6 +35,15 @@ static inline bool ary_byte_is_blank(uint8_t byte)
 	return byte == ' ' || byte == '\t';
 }
 
+/* The value of a hexadecimal digit, or -1. */
+static inline int ary_byte_hex_value(uint8_t byte)
+{
+	if (ary_byte_is_digit(byte))
+		return byte - '0';
+	byte |= 0x20; /* lower case */
+	return byte >= 'a' && byte <= 'f' ? byte - 'a' + 10 : -1;
+}
+
 /* Whether all BYTES are of CLASS. */
 bool ary_bytes_are_all(struct ary_bytes bytes, unsigned class);
 

@@ -29,7 +29,10 @@
 	row(SHUTDOWN, "shutting down") \
 	row(UNSUPPORTED, "unsupported") \
 	row(DENIED, "not allowed") \
-	row(NOT_LEADER, "another machine decides on writes")
+	row(NOT_LEADER, "another machine decides on writes") \
+	row(FORGOTTEN, "not kept any more") \
+	row(MOVING, "the key is moving to another store") \
+	row(UNPLACED, "it is unknown where the keys of this store live")
 
 enum ary_status {
 #define ARY_STATUS_ROW(name, text) ARY_##name,

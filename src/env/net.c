@@ -407,7 +407,7 @@ enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *err)
 
 /* ---- Limits ---- */
 
-uint64_t ary_fd_limit_raise(void)
+uint64_t ary_net_raise_fd_limit(void)
 {
 	struct rlimit limit;
 

@@ -90,6 +90,6 @@ bool ary_net_is_at_end(int fd);
 
 /* Raises the limit of file descriptors of this process to the hard limit, and returns the limit
  * that it then has. */
-uint64_t ary_fd_limit_raise(void);
+uint64_t ary_net_raise_fd_limit(void);
 
 #endif

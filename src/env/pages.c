@@ -51,13 +51,3 @@ void ary_pages_give(void *pages, size_t bytes)
 {
 	give_back(pages, bytes);
 }
-
-void ary_pages_drop(void *from, size_t bytes)
-{
-	size_t page = (size_t)sysconf(_SC_PAGESIZE);
-	size_t before = (page - (uintptr_t)from % page) % page;
-
-	if (bytes >= before + page)
-		(void)madvise((uint8_t *)from + before, (bytes - before) / page * page,
-			      MADV_DONTNEED);
-}

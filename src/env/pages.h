@@ -25,9 +25,4 @@ void ary_pages_prefer_large(void *pages, size_t bytes);
 /* Takes the BYTES at PAGES, and gives their memory back to the system. */
 void ary_pages_give(void *pages, size_t bytes);
 
-/* Gives the memory of all small pages that are wholly within the BYTES at FROM back to the system.
- * FROM may be anywhere in pages that were taken here. The addresses stay with their owner; the
- * contents of these small pages are lost. */
-void ary_pages_drop(void *from, size_t bytes);
-
 #endif

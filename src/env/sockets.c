@@ -11,7 +11,7 @@
 #include "env/net.h"
 
 /* How many events one wait reports at most. The next wait reports the others. */
-enum { EVENTS_MAX = 256 };
+enum { EVENTS_MAX = 256, FEW_MAX = 4 };
 
 enum ary_status ary_sockets_init(struct ary_sockets *sockets, struct ary_error *err)
 {
@@ -52,12 +52,18 @@ void ary_sockets_remove(struct ary_sockets *sockets, int fd)
 	ARY_CHECK(epoll_ctl(sockets->fd, EPOLL_CTL_DEL, fd, NULL) == 0);
 }
 
+void ary_sockets_forget(struct ary_sockets *sockets, int fd)
+{
+	(void)epoll_ctl(sockets->fd, EPOLL_CTL_DEL, fd, NULL);
+}
+
 bool ary_sockets_want(struct ary_sockets *sockets, int fd, void *context, unsigned wants,
 		      bool is_known)
 {
 	struct epoll_event event = {
 		.events = (wants & ARY_WANT_BYTES ? EPOLLIN : 0U) |
-			  (wants & ARY_WANT_ROOM ? EPOLLOUT : 0U),
+			  (wants & ARY_WANT_ROOM ? EPOLLOUT : 0U) |
+			  (wants & ARY_WANT_ONE ? EPOLLEXCLUSIVE : 0U),
 		.data.ptr = context,
 	};
 
@@ -98,4 +104,15 @@ size_t ary_sockets_wait(struct ary_sockets *sockets, int timeout_ms, struct ary_
 		};
 	}
 	return found;
+}
+
+bool ary_sockets_wait_for(struct ary_sockets *sockets, int timeout_ms, const void *context)
+{
+	struct ary_socket_event events[FEW_MAX];
+	size_t count = ary_sockets_wait(sockets, timeout_ms, events, FEW_MAX);
+	bool is_found = false;
+
+	for (size_t i = 0; i < count; i++)
+		is_found = is_found || events[i].context == context;
+	return is_found;
 }

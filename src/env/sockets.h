@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Lets one thread wait for thousands of sockets that mostly do nothing.
+/* Lets one thread wait for thousands of sockets that mostly do nothing, for a wake-up from any
+ * thread, and for a timeout.
  *
  * ary_sockets_add is for sockets that are only written to. An event is reported once, when it
  * happens (epoll's edge-triggered mode). So a socket that cannot take more, or whose peer has
@@ -39,10 +40,15 @@ void ary_sockets_release(struct ary_sockets *sockets);
 ARY_MUST_CHECK bool ary_sockets_add(struct ary_sockets *sockets, int fd, void *context);
 void ary_sockets_remove(struct ary_sockets *sockets, int fd);
 
+/* As ary_sockets_remove, for a socket that may be closed already. */
+void ary_sockets_forget(struct ary_sockets *sockets, int fd);
+
 /* What ary_sockets_want waits for, as bits. 0: only until the socket is gone. */
 enum {
 	ARY_WANT_BYTES = 1 << 0,
 	ARY_WANT_ROOM = 1 << 1,
+	ARY_WANT_ONE = 1 << 2, /* several threads wait for the socket, and one of them is enough;
+				* only for a socket that is not known yet */
 };
 
 /* Waits for WANTS of socket FD. IS_KNOWN: FD is among SOCKETS, and WANTS replaces what was waited
@@ -54,5 +60,8 @@ ARY_MUST_CHECK bool ary_sockets_want(struct ary_sockets *sockets, int fd, void *
  * Takes the wake-ups given so far. Writes at most MAX events to OUT, and returns their number. */
 size_t ary_sockets_wait(struct ary_sockets *sockets, int timeout_ms, struct ary_socket_event *out,
 			size_t max);
+
+/* As ary_sockets_wait, for a few sockets. Returns whether the one with CONTEXT has an event. */
+bool ary_sockets_wait_for(struct ary_sockets *sockets, int timeout_ms, const void *context);
 
 #endif

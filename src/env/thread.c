@@ -5,19 +5,12 @@
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/epoll.h>
-#include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/check.h"
-#include "env/net.h"
 
-enum {
-	THREAD_NAME_BYTES = 16, /* the kernel's limit, with the terminator */
-	/* How many descriptors one wait reports at most. The next wait reports the others. */
-	EVENTS_MAX = 4,
-};
+enum { THREAD_NAME_BYTES = 16 }; /* the kernel's limit, with the terminator */
 
 /* See struct ary_flight. */
 static const size_t WATCHED = ~(SIZE_MAX >> 1);
@@ -282,7 +275,7 @@ void ary_thread_pause(uint64_t timeout_ms)
 	ARY_CHECK(result == 0);
 }
 
-unsigned ary_cpu_count(void)
+unsigned ary_thread_cpu_count(void)
 {
 	cpu_set_t set;
 
@@ -302,65 +295,4 @@ void ary_wake_give(struct ary_wake *wake)
 	/* EAGAIN: the counter is full, so the waiter wakes anyway. */
 	ARY_CHECK(put == (ssize_t)sizeof(one) || errno == EAGAIN);
 	errno = errno_before;
-}
-
-/* Takes all wake-ups given so far: an eventfd counts them, and one read resets it. */
-static void take_wakes(struct ary_wake *wake)
-{
-	uint64_t given;
-	ssize_t got = read(wake->fd, &given, sizeof(given));
-
-	ARY_CHECK(got == (ssize_t)sizeof(given));
-}
-
-enum ary_status ary_watch_init(struct ary_watch *watch, struct ary_error *err)
-{
-	enum ary_status status;
-
-	watch->wake.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	watch->fd = watch->wake.fd < 0 ? -1 : epoll_create1(EPOLL_CLOEXEC);
-	if (watch->fd >= 0 && ary_watch_add(watch, watch->wake.fd, false))
-		return ARY_OK;
-	status = ary_fail_errno(err, errno, "cannot make a list of what to wait for");
-	ary_watch_release(watch);
-	return status;
-}
-
-void ary_watch_release(struct ary_watch *watch)
-{
-	ary_net_close(watch->fd);
-	ary_net_close(watch->wake.fd);
-	watch->fd = -1;
-	watch->wake.fd = -1;
-}
-
-bool ary_watch_add(struct ary_watch *watch, int fd, bool exclusively)
-{
-	struct epoll_event event = {
-		.events = EPOLLIN | (exclusively ? EPOLLEXCLUSIVE : 0U),
-		.data.fd = fd,
-	};
-
-	return epoll_ctl(watch->fd, EPOLL_CTL_ADD, fd, &event) == 0;
-}
-
-void ary_watch_remove(struct ary_watch *watch, int fd)
-{
-	ARY_CHECK(epoll_ctl(watch->fd, EPOLL_CTL_DEL, fd, NULL) == 0);
-}
-
-bool ary_watch_wait(struct ary_watch *watch, int timeout_ms, int fd)
-{
-	struct epoll_event events[EVENTS_MAX];
-	/* A wait that a signal interrupts returns early: the caller checks and waits again. */
-	int count = epoll_wait(watch->fd, events, EVENTS_MAX, timeout_ms);
-	bool is_readable = false;
-
-	for (int i = 0; i < count; i++) {
-		if (events[i].data.fd == watch->wake.fd)
-			take_wakes(&watch->wake);
-		else if (events[i].data.fd == fd)
-			is_readable = true;
-	}
-	return is_readable;
 }

@@ -94,37 +94,14 @@ void ary_thread_join(struct ary_thread *thread);
 void ary_thread_pause(uint64_t timeout_ms);
 
 /* How many processors this process may use; at least 1. */
-unsigned ary_cpu_count(void);
+unsigned ary_thread_cpu_count(void);
 
-/* Ends the wait of an ary_watch. */
+/* Ends the wait of an ary_sockets. An eventfd, which counts what is given. */
 struct ary_wake {
 	int fd;
 };
 
 /* Wakes the thread that waits. Threads: any, and signal handlers, too. */
 void ary_wake_give(struct ary_wake *wake);
-
-/* Lets one thread wait for several things at once: descriptors that become readable, a wake-up from
- * any thread, and a timeout. The system keeps the list of descriptors between the waits. Only that
- * thread may change the list. */
-struct ary_watch {
-	int fd;               /* private */
-	struct ary_wake wake; /* ends the current wait, or else the next one */
-};
-
-/* Prepares WATCH, which at first waits only for its wake-up. BUSY: no more descriptors. */
-ARY_MUST_CHECK enum ary_status ary_watch_init(struct ary_watch *watch, struct ary_error *err);
-void ary_watch_release(struct ary_watch *watch);
-
-/* Adds FD to what WATCH waits for, and borrows it until it is removed. EXCLUSIVELY: if several
- * watches wait for FD, the system need not wake all of them. False: the system has no room for
- * it. */
-ARY_MUST_CHECK bool ary_watch_add(struct ary_watch *watch, int fd, bool exclusively);
-void ary_watch_remove(struct ary_watch *watch, int fd);
-
-/* Waits until a descriptor is readable, a wake-up was given, or TIMEOUT_MS have passed (negative:
- * no timeout). Takes the wake-ups given so far. A wait that a signal interrupts returns early.
- * Returns whether FD is readable; false if FD was not added. */
-bool ary_watch_wait(struct ary_watch *watch, int timeout_ms, int fd);
 
 #endif

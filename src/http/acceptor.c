@@ -62,7 +62,7 @@ void ary_acceptor_destroy(struct ary_acceptor *acceptor)
 	free(acceptor);
 }
 
-int ary_acceptor_fd(const struct ary_acceptor *acceptor)
+static int fd_of(const struct ary_acceptor *acceptor)
 {
 	return acceptor->listen_fd;
 }
@@ -188,11 +188,11 @@ void ary_acceptor_leave(struct ary_acceptor *acceptor, unsigned loop, unsigned c
 enum { PAUSE_MS = 100 };
 
 void ary_listener_init(struct ary_listener *listener, struct ary_acceptor *acceptor, unsigned loop,
-		       struct ary_watch *watch)
+		       struct ary_sockets *sockets)
 {
-	*listener = (struct ary_listener){.acceptor = acceptor, .loop = loop, .watch = watch};
+	*listener = (struct ary_listener){.acceptor = acceptor, .loop = loop, .sockets = sockets};
 	if (acceptor)
-		ary_acceptor_set_wake(acceptor, loop, &watch->wake);
+		ary_acceptor_set_wake(acceptor, loop, &sockets->wake);
 }
 
 void ary_listener_release(struct ary_listener *listener)
@@ -204,7 +204,7 @@ void ary_listener_release(struct ary_listener *listener)
 static void stop_listening(struct ary_listener *listener)
 {
 	if (listener->is_listening)
-		ary_watch_remove(listener->watch, ary_acceptor_fd(listener->acceptor));
+		ary_sockets_remove(listener->sockets, fd_of(listener->acceptor));
 	listener->is_listening = false;
 }
 
@@ -224,7 +224,7 @@ static void pause_listening(struct ary_listener *listener, uint64_t now_ms)
  * once. */
 static void listen_or_not(struct ary_listener *listener, uint64_t now_ms)
 {
-	if (!listener->acceptor || ary_acceptor_fd(listener->acceptor) < 0)
+	if (!listener->acceptor || fd_of(listener->acceptor) < 0)
 		return;
 	if (!ary_acceptor_has_room(listener->acceptor)) {
 		stop_listening(listener);
@@ -233,7 +233,8 @@ static void listen_or_not(struct ary_listener *listener, uint64_t now_ms)
 	if (listener->is_listening || listener->is_closed || now_ms < listener->listens_from_ms)
 		return;
 	listener->is_listening =
-		ary_watch_add(listener->watch, ary_acceptor_fd(listener->acceptor), true);
+		ary_sockets_want(listener->sockets, fd_of(listener->acceptor), listener,
+				 ARY_WANT_BYTES | ARY_WANT_ONE, false);
 	if (!listener->is_listening)
 		pause_listening(listener, now_ms);
 }
@@ -246,14 +247,11 @@ int64_t ary_listener_wait_ms(const struct ary_listener *listener, uint64_t now_m
 
 void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t now_ms)
 {
-	int fd;
-
 	listen_or_not(listener, now_ms);
 	if (timeout_ms == 0 && (!listener->is_listening || listener->looked_ms == now_ms))
 		return;
 	listener->looked_ms = now_ms;
-	fd = listener->is_listening ? ary_acceptor_fd(listener->acceptor) : -1;
-	if (ary_watch_wait(listener->watch, timeout_ms, fd) &&
+	if (ary_sockets_wait_for(listener->sockets, timeout_ms, listener) &&
 	    ary_acceptor_accept(listener->acceptor, listener->loop) == ARY_BUSY)
 		pause_listening(listener, now_ms);
 }

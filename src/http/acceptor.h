@@ -15,7 +15,7 @@
 
 #include "base/attr.h"
 #include "base/status.h"
-#include "env/thread.h"
+#include "env/sockets.h"
 
 struct ary_acceptor;
 
@@ -26,8 +26,6 @@ struct ary_acceptor *ary_acceptor_create(int listen_fd, unsigned loops, unsigned
 
 /* Takes ACCEPTOR (NULL is fine), and closes the connections that no loop has taken. */
 void ary_acceptor_destroy(struct ary_acceptor *acceptor);
-
-int ary_acceptor_fd(const struct ary_acceptor *acceptor);
 
 /* Sets LOOP's wake-up to WAKE (borrowed until the next call for LOOP; NULL: none). It is given when
  * another loop has accepted a connection for LOOP, and at once if such a connection is there
@@ -57,7 +55,7 @@ void ary_acceptor_leave(struct ary_acceptor *acceptor, unsigned loop, unsigned c
 struct ary_listener {
 	struct ary_acceptor *acceptor; /* NULL: the loop does not listen, and gets no connections */
 	unsigned loop;                 /* its number in the acceptor */
-	struct ary_watch *watch;
+	struct ary_sockets *sockets;
 	unsigned connections;          /* taken, and not known to have ended */
 	bool is_closed;
 	bool is_listening;
@@ -68,7 +66,7 @@ struct ary_listener {
 /* Initializes LISTENER, which listens through WATCH from its first wait on. Borrows ACCEPTOR and
  * WATCH. */
 void ary_listener_init(struct ary_listener *listener, struct ary_acceptor *acceptor, unsigned loop,
-		       struct ary_watch *watch);
+		       struct ary_sockets *sockets);
 
 /* Ends the wake-ups for connections that other loops accept for this one. LISTENER must have been
  * closed, or never have waited. */

@@ -146,10 +146,31 @@ static void enter_flight(struct exchange *exchange)
 	ary_flight_enter(exchange->shared->flight);
 }
 
-/* Each part of a large value may take as long as a whole reply. */
+/* Each part of a body may take as long as a whole reply. */
 static void give_time(void *context)
 {
-	set_deadline(context, ARY_DEADLINE_REPLY);
+	struct exchange *exchange = context;
+
+	/* The connection may have waited for this part. */
+	ARY_CHECK(ary_waiting_leave(&exchange->shared->waiting, &exchange->spot));
+	set_deadline(exchange, ARY_DEADLINE_REPLY);
+}
+
+/* Lets the connection wait for the next part of its reply. */
+static void wait_for_part(void *context)
+{
+	struct exchange *exchange = context;
+
+	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
+	ary_waiting_take(&exchange->shared->waiting, &exchange->spot, exchange->connection, false);
+}
+
+/* Called on any thread. The exchange must not be touched afterwards. */
+static void end_wait(void *context)
+{
+	struct exchange *exchange = context;
+
+	ary_waiting_wake(&exchange->shared->waiting, &exchange->spot);
 }
 
 static void go_on(void *context)
@@ -179,7 +200,8 @@ static enum MHD_Result reply(struct exchange *exchange)
 					    exchange->request->kept);
 	return ary_reply_queue(exchange->connection, &call->response, flight_bytes,
 			       exchange->shared->replies,
-			       (struct ary_reply_progress){ give_time, go_on, exchange });
+			       (struct ary_reply_progress){ give_time, go_on, exchange,
+							    wait_for_part, end_wait });
 }
 
 /* Replies without reading the body. This ends the connection, because the body would be taken for
@@ -190,13 +212,10 @@ static enum MHD_Result reply_early(struct exchange *exchange)
 	return reply(exchange);
 }
 
-/* api calls this, on any thread, when the reply to a parked call is ready. The exchange must not be
- * touched afterwards. */
+/* api calls this when the reply to a parked call is ready. */
 static void wake(struct ary_call *call)
 {
-	struct exchange *exchange = call->host;
-
-	ary_waiting_wake(&exchange->shared->waiting, &exchange->spot);
+	end_wait(call->host);
 }
 
 /* As wake: api calls this when a parked call waits for a key. */
@@ -224,19 +243,6 @@ static enum MHD_Result park(struct exchange *exchange, enum state state)
 			 briefly);
 	ary_api_launch(exchange->shared->api, call);
 	return MHD_YES;
-}
-
-/* Trailers are accepted if they leave enough room for the head of the reply. */
-static bool are_trailers_short(struct exchange *exchange)
-{
-	const struct ary_request *request = &exchange->request->call.request;
-
-	if (!request->has_body || request->has_length)
-		return true;
-	exchange->request->room_bytes = ary_header_space_after_trailers(
-		exchange->connection, exchange->shared->library.is_tested,
-		exchange->request->room_bytes);
-	return ary_header_space_fits_write(&exchange->request->call, exchange->request->room_bytes);
 }
 
 /* Lets another thread send the reply, or refuses the request if that is not possible. */
@@ -267,22 +273,17 @@ static enum MHD_Result hand_over(struct exchange *exchange)
 
 static enum MHD_Result take_step(struct exchange *exchange, enum ary_step step)
 {
-	switch (step) {
-	case ARY_STEP_PARK:
+	if (step == ARY_STEP_PARK)
 		return park(exchange, STATE_PARKED);
-	case ARY_STEP_HAND_OVER:
+	if (step == ARY_STEP_HAND_OVER)
 		return hand_over(exchange);
-	case ARY_STEP_RESPOND:
-	case ARY_STEP_GO_ON:
-		break;
-	}
 	return reply(exchange);
 }
 
 static enum MHD_Result begin(struct exchange *exchange)
 {
 	enter_flight(exchange);
-	if (!are_trailers_short(exchange)) {
+	if (!ary_settle_trailers(exchange->shared, exchange->request, exchange->connection)) {
 		ary_settle_refuse_head(exchange->shared, exchange->request);
 		return reply(exchange);
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Takes each request of a connection from the library to the api floor, and its reply back.
+/* Takes each request of a connection from the library to the api layer, and its reply back.
  *
  * The states of a request:
  *   IDLE -> BODY -> PARKED -> REPLY -> IDLE  waits in PARKED, unless its reply is ready at once
@@ -27,7 +27,6 @@
 #include "base/budget.h"
 #include "http/body.h"
 #include "http/deadline.h"
-#include "http/exchange.h"
 #include "http/reply.h"
 #include "http/request.h"
 #include "http/waiting.h"
@@ -35,14 +34,14 @@
 
 /* What to expect of the HTTP library in use, which can be newer than the one at build time.
  *
- * The http floor relies on three things that the library does but its manual does not promise: a
+ * The http layer relies on three things that the library does but its manual does not promise: a
  * request can be held without a response (http/waiting.h), and a connection needs no more memory
  * than its heads take (http/header_space.h). It also relies on a suspended connection's socket
- * being in no list of events (http/hand_over.h). The floor relies on all this only with versions
+ * being in no list of events (http/hand_over.h). The layer relies on all this only with versions
  * that were tested. With any other version, requests are suspended, connections have twice the
  * memory, and no socket is taken away from the library. */
 struct ary_library {
-	bool is_tested; /* it was tested, and works in detail as this floor expects */
+	bool is_tested; /* it was tested, and works in detail as this layer expects */
 	/* The library can refuse by itself what two programs could understand in two ways, and does
 	 * so in its strict mode. Other versions need ary_request_check_layout. */
 	bool is_strict;

@@ -22,7 +22,7 @@ struct ary_loop {
 	struct ary_exchanges exchanges;
 	struct ary_reply_cache replies;
 	struct MHD_Daemon *daemon;
-	struct ary_watch watch;
+	struct ary_sockets sockets;
 	struct ary_thread thread;
 	bool has_thread;
 	struct ary_listener listener;
@@ -36,7 +36,7 @@ struct ary_loop {
 
 /* ---- The library ---- */
 
-/* The library would end the target at a %00, so that two keys would become one. The api floor
+/* The library would end the target at a %00, so that two keys would become one. The api layer
  * decodes the target as it was received. */
 static size_t leave_escaped(void *context, struct MHD_Connection *connection, char *text)
 {
@@ -91,7 +91,7 @@ static enum ary_status start_daemon(struct ary_loop *loop, const struct ary_loop
 		return ary_fail(err, ARY_IO, "cannot start the HTTP library");
 	info = MHD_get_daemon_info(loop->daemon, MHD_DAEMON_INFO_EPOLL_FD);
 	ARY_CHECK(info);
-	if (ary_watch_add(&loop->watch, info->epoll_fd, false))
+	if (ary_sockets_want(&loop->sockets, info->epoll_fd, loop, ARY_WANT_BYTES, false))
 		return ARY_OK;
 	MHD_stop_daemon(loop->daemon);
 	return ary_fail(err, ARY_NO_MEMORY, "cannot wait for the HTTP library");
@@ -212,7 +212,7 @@ static void release(struct ary_loop *loop)
 	ary_mutex_release(&loop->mutex);
 	ary_waiting_release(&loop->exchanges.waiting);
 	ary_flight_release(&loop->exchanges.arrivals.bodies);
-	ary_watch_release(&loop->watch);
+	ary_sockets_release(&loop->sockets);
 	ary_reply_cache_release(&loop->replies);
 	ary_http_requests_release(&loop->exchanges.requests);
 	ary_net_close(loop->exchanges.dead_fd);
@@ -224,7 +224,7 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 				struct ary_error *err)
 {
 	struct ary_loop *loop = ARY_NEW(struct ary_loop);
-	enum ary_status status = ary_watch_init(&loop->watch, err);
+	enum ary_status status = ary_sockets_init(&loop->sockets, err);
 
 	if (status != ARY_OK) {
 		free(loop);
@@ -236,7 +236,7 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 	loop->exchanges.places = options->places;
 	loop->exchanges.replies = &loop->replies;
 	loop->exchanges.is_for_probes = options->is_for_probes;
-	loop->exchanges.library = ary_library_of(options->library_version);
+	loop->exchanges.library = ary_loop_library_of(options->library_version);
 	loop->exchanges.room_bytes = ary_header_space_total(options->server);
 	ary_reply_cache_init(&loop->replies, options->server->hot_bytes_max);
 	loop->exchanges.now_ns = ary_monotonic_ns(ary_env_posix());
@@ -246,7 +246,7 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 		loop->exchanges.access_log = ARY_NEW(struct ary_access_log);
 	ary_deadlines_init(&loop->exchanges.deadlines, options->server);
 	ary_flight_init(&loop->exchanges.arrivals.bodies);
-	ary_waiting_init(&loop->exchanges.waiting, &loop->watch.wake, ary_exchange_on_orphan);
+	ary_waiting_init(&loop->exchanges.waiting, &loop->sockets.wake, ary_exchange_on_orphan);
 	ary_mutex_init(&loop->mutex);
 	ary_cond_init(&loop->changed);
 	loop->exchanges.watchers = options->watchers;
@@ -257,7 +257,7 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 		release(loop);
 		return status;
 	}
-	ary_listener_init(&loop->listener, options->acceptor, options->index, &loop->watch);
+	ary_listener_init(&loop->listener, options->acceptor, options->index, &loop->sockets);
 	*out = loop;
 	return ARY_OK;
 }
@@ -289,7 +289,7 @@ void ary_loop_quiesce(struct ary_loop *loop)
 	ary_mutex_lock(&loop->mutex);
 	loop->wants_quiesce = true;
 	ary_mutex_unlock(&loop->mutex);
-	ary_wake_give(&loop->watch.wake);
+	ary_wake_give(&loop->sockets.wake);
 }
 
 void ary_loop_quiesced(struct ary_loop *loop)
@@ -320,7 +320,7 @@ void ary_loop_stop(struct ary_loop *loop)
 	ary_mutex_lock(&loop->mutex);
 	loop->wants_stop = true;
 	ary_mutex_unlock(&loop->mutex);
-	ary_wake_give(&loop->watch.wake);
+	ary_wake_give(&loop->sockets.wake);
 	if (loop->has_thread)
 		ary_thread_join(&loop->thread);
 	ary_listener_release(&loop->listener);
@@ -328,7 +328,7 @@ void ary_loop_stop(struct ary_loop *loop)
 	release(loop);
 }
 
-struct ary_library ary_library_of(const char *version)
+struct ary_library ary_loop_library_of(const char *version)
 {
 	return (struct ary_library){
 		.is_tested = strcmp(version, "0.9.75") == 0 || strcmp(version, "1.0.1") == 0,

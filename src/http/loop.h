@@ -29,7 +29,7 @@ struct ary_loop_options {
 };
 
 /* What to expect of the library's VERSION, as in "0.9.75". */
-struct ary_library ary_library_of(const char *version);
+struct ary_library ary_loop_library_of(const char *version);
 
 /* Creates a loop, which gets its connections from the acceptor. Returns owned. BUSY, IO,
  * NO_MEMORY. */

@@ -112,6 +112,7 @@ struct held {
 	uint64_t body_offset;
 	struct ary_bytes part;
 	uint64_t part_offset;
+	bool is_preparing; /* another thread prepares the next part, or has done so */
 	struct ary_reply_progress progress;
 };
 
@@ -179,6 +180,11 @@ bool ary_reply_charge(const struct ary_response *response, bool is_read,
 	return true;
 }
 
+static uint64_t library_size(size_t size)
+{
+	return size == ARY_BODY_SIZE_UNKNOWN ? MHD_SIZE_UNKNOWN : size;
+}
+
 /* The library never reads a body that it does not send. */
 static ssize_t refuse_to_read(void *context, uint64_t position, char *data, size_t size)
 {
@@ -198,10 +204,8 @@ static struct MHD_Response *make_plain_body(const struct ary_response *response)
 	} body = { .constant = response->body.data };
 
 	if (!body.data && response->body.size > 0)
-		return MHD_create_response_from_callback(
-			response->body.size == ARY_BODY_SIZE_UNKNOWN ? MHD_SIZE_UNKNOWN
-								     : response->body.size,
-			1, refuse_to_read, NULL, NULL);
+		return MHD_create_response_from_callback(library_size(response->body.size), 1,
+							 refuse_to_read, NULL, NULL);
 	return MHD_create_response_from_buffer_with_free_callback_cls(response->body.size,
 								      body.data, keep, NULL);
 }
@@ -242,13 +246,31 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 	return (ssize_t)size;
 }
 
-/* Gives the library the next bytes of a body whose size is not known. */
+/* Whether another thread must prepare the next part of HELD's body first. Then the connection waits
+ * for it. */
+static bool must_prepare(struct held *held)
+{
+	const struct ary_reply_progress *progress = &held->progress;
+
+	if (!held->source.prepare)
+		return false;
+	held->is_preparing = !held->is_preparing;
+	if (held->is_preparing) {
+		progress->wait(progress->context);
+		held->source.prepare(held->source.context, progress->wake, progress->context);
+	}
+	return held->is_preparing;
+}
+
+/* Gives the library the next bytes of a body that is made while it is sent. */
 static ssize_t read_source(void *context, uint64_t position, char *data, size_t size)
 {
 	struct held *held = context;
 	bool is_end = false;
 
 	(void)position;
+	if (held->part.size == 0 && must_prepare(held))
+		return 0;
 	if (held->part.size == 0) {
 		held->progress.next_part(held->progress.context);
 		if (!held->source.next(held->source.context, &held->owned, &is_end))
@@ -276,8 +298,8 @@ static struct MHD_Response *make_held_body(struct held *held, struct ary_bytes b
 
 	if (held->source.next) {
 		held->part = ary_buf_view(&held->owned);
-		return MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES, read_source,
-							 held, let_go);
+		return MHD_create_response_from_callback(library_size(body.size), BLOCK_BYTES,
+							 read_source, held, let_go);
 	}
 	if (held->has_value && ary_value_is_large(&held->value))
 		return MHD_create_response_from_callback(body.size, BLOCK_BYTES, read_large, held,

@@ -20,7 +20,6 @@
 
 #include "api/call.h"
 #include "base/budget.h"
-#include "http/reply.h"
 
 /* The most memory that a cached reply may take, including its head and the record that holds its
  * body. Larger replies are not kept. */
@@ -80,12 +79,16 @@ void ary_reply_drop_body(struct ary_response *response);
 ARY_MUST_CHECK bool ary_reply_charge(const struct ary_response *response, bool is_read,
 				     struct ary_budget *flight_bytes);
 
-/* Called on the loop's thread while a large value is sent. The value is read in parts: each one
- * when the client has taken the one before. */
+/* Called on the loop's thread while a large value is sent, or a body whose size is not known. It is
+ * read in parts: each one when the client has taken the one before. */
 struct ary_reply_progress {
 	void (*next_part)(void *context);  /* before the next part is read */
 	void (*next_block)(void *context); /* before the library gets more of a part */
 	void *context; /* borrowed until the connection ends */
+	/* Makes the connection wait until `wake` is called. Needed for a body that another thread
+	 * prepares. */
+	void (*wait)(void *context);
+	void (*wake)(void *context); /* any thread may call this */
 };
 
 /* Queues RESPONSE, which was charged to FLIGHT_BYTES, on CONNECTION. Takes the memory of RESPONSE,

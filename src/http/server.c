@@ -10,6 +10,7 @@
 #include "env/env.h"
 #include "env/tls_front.h"
 #include "http/acceptor.h"
+#include "http/courier.h"
 #include "http/loop.h"
 #include "http/watchers.h"
 
@@ -18,6 +19,7 @@ struct ary_server {
 	struct ary_budget places; /* for the connections that are served */
 	int listen_fd; /* -1 after it was closed */
 	struct ary_watchers *watchers;
+	struct ary_courier *courier;
 	struct ary_acceptor *acceptor;
 	struct ary_tls_front *front; /* NULL: no TLS */
 	uint64_t drained_ms;         /* until when ary_server_drain could wait; 0: not called */
@@ -125,7 +127,10 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	loop_options.acceptor = server->acceptor;
 	loop_options.connections_max = connections_max;
 	loop_options.library_version = MHD_get_version();
-	status = start_loops(server, &loop_options, err);
+	status = ary_courier_start(options->tls_ca, &server->courier, err);
+	ary_api_set_courier(api, server->courier);
+	if (status == ARY_OK)
+		status = start_loops(server, &loop_options, err);
 	if (status == ARY_OK)
 		status = start_front(server, options, err);
 	if (status != ARY_OK) {
@@ -166,6 +171,7 @@ void ary_server_review(struct ary_server *server)
 enum ary_status ary_server_drain(struct ary_server *server, uint64_t timeout_ms)
 {
 	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + timeout_ms;
+	ary_courier_end(server->courier, false);
 	bool is_orderly = ary_watchers_end(server->watchers, timeout_ms);
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
 
@@ -180,11 +186,14 @@ void ary_server_stop(struct ary_server *server)
 	if (!server)
 		return;
 	ary_server_quiesce(server);
+	if (server->courier)
+		ary_courier_end(server->courier, true);
 	if (server->watchers)
 		(void)ary_watchers_end(server->watchers, 0);
 	for (unsigned i = 0; i < server->loop_count; i++)
 		ary_loop_stop(server->loops[i]);
 	ary_watchers_stop(server->watchers);
+	ary_courier_stop(server->courier);
 	ary_acceptor_destroy(server->acceptor);
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
 	ary_tls_front_stop(server->front,

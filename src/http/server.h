@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The HTTP server: sockets in front of the api floor. Door of <microhttpd.h>.
+/* The HTTP server: sockets in front of the api layer. Door of <microhttpd.h>.
  *
  * The server has N loops with about the same number of connections each. A loop is a thread that
  * drives an event loop of the library itself, because the library's own epoll thread stalls when
@@ -42,7 +42,7 @@ struct ary_server_options {
 	uint64_t body_timeout_ms;     /* for a body, or each piece of a long one, to arrive */
 	uint64_t reply_timeout_ms;    /* for the client to take a reply, or a part of a large one */
 	uint64_t idle_timeout_ms;     /* between requests of one connection */
-	/* A head within these limits reaches the api floor, and so does one slightly over them. */
+	/* A head within these limits reaches the api layer, and so does one slightly over them. */
 	uint64_t target_bytes_max;
 	uint64_t header_bytes_max;
 	uint64_t header_fields_max;
@@ -50,6 +50,7 @@ struct ary_server_options {
 	bool has_access_log;          /* each request gets a line on standard error */
 	/* Borrowed until the start returns. NULL: HTTP without TLS. */
 	struct ary_tls_identity *identity;
+	const char *tls_ca;           /* see http/courier.h; borrowed until the stop */
 	unsigned handshakes_max;      /* with `identity`: clients in a handshake at once */
 	unsigned tls_connections_max; /* with `identity`: clients after it, with those who follow
 				       * changes */

@@ -72,6 +72,18 @@ void ary_settle_refuse_head(struct ary_exchanges *shared, struct ary_http_reques
 		       "the head leaves no room for the head of the reply; a cookie counts twice");
 }
 
+bool ary_settle_trailers(const struct ary_exchanges *shared, struct ary_http_request *request,
+			 struct MHD_Connection *connection)
+{
+	const struct ary_request *head = &request->call.request;
+
+	if (!head->has_body || head->has_length)
+		return true;
+	request->room_bytes = ary_header_space_after_trailers(
+		connection, shared->library.is_tested, request->room_bytes);
+	return ary_header_space_fits_write(&request->call, request->room_bytes);
+}
+
 static bool is_read(const struct ary_call *call)
 {
 	return call->method == ARY_GET || call->method == ARY_HEAD;

@@ -12,6 +12,12 @@
 void ary_settle_note_client(const struct ary_exchanges *shared, struct ary_http_request *request,
 			    int fd);
 
+/* The body of REQUEST has ended, perhaps with trailers. They are accepted if they leave enough room
+ * for the head of the reply. */
+ARY_MUST_CHECK bool ary_settle_trailers(const struct ary_exchanges *shared,
+					struct ary_http_request *request,
+					struct MHD_Connection *connection);
+
 /* Refuses REQUEST, whose head leaves no room for the head of the reply. */
 void ary_settle_refuse_head(struct ary_exchanges *shared, struct ary_http_request *request);
 

@@ -2,11 +2,11 @@
 /* The requests of a loop that wait while other threads prepare their replies.
  *
  * A waiting request is usually suspended: the library ignores its connection until it is resumed.
- * This costs two system calls and an empty read. A request whose reply will be ready soon is held
- * instead: its connection stays active, and the library asks for the reply at each run. This costs
- * less if there are only a few runs until the reply is ready. So a request that was held for
- * TURNS_MAX turns of the loop is suspended after all. It then costs at most about twice what a
- * suspension at once would have cost.
+ * This costs two system calls and an empty read, which is a fifth of the time of a PUT. A request
+ * whose reply will be ready soon is held instead: its connection stays active, and the library asks
+ * for the reply at each run. This costs less if there are only a few runs until the reply is ready.
+ * So a request that was held for TURNS_MAX turns of the loop is suspended after all. It then costs
+ * at most about twice what a suspension at once would have cost.
  *
  * While a request is held, the library always wants to run again at once, because it cannot know
  * that the reply is not ready yet. Code that gives the library something to do calls

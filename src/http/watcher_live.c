@@ -164,7 +164,9 @@ static void add_change(void *context, struct ary_topic *topic)
 	before = topic->text.size;
 	if ((item->record->large.count > 0 && !topic->kind.are_events) ||
 	    before > TEXT_BYTES_MAX || watchers->text_bytes + item->line.size > TEXTS_BYTES_MAX ||
-	    !ary_change_text_line(topic->kind.are_events, item->line, item->record, &topic->text))
+	    !ary_change_text_line(topic->kind.are_events,
+				  ary_topic_shows_by(topic, item->record->key), item->line,
+				  item->record, &topic->text))
 		drop_text(topic);
 	else
 		watchers->text_bytes += topic->text.size - before;

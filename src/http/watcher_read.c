@@ -273,7 +273,9 @@ static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
 	}
 	if (item->record->op != ARY_OP_PART)
 		watcher->seq = item->seq;
-	return ary_change_text_line(as_event, item->line, item->record, &watchers->text);
+	return ary_change_text_line(as_event,
+				    ary_topic_shows_by(watcher->topic, item->record->key),
+				    item->line, item->record, &watchers->text);
 }
 
 static enum piece fill_piece(struct ary_watchers *watchers, struct ary_watcher *watcher,

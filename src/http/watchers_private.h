@@ -190,6 +190,13 @@ static inline const struct ary_prefixes *ary_topic_keys(const struct ary_topic *
 	return topic->kind.permit ? &topic->kind.permit->keys[ARY_RIGHT_READ] : NULL;
 }
 
+/* Whether the clients of TOPIC may learn who wrote KEY. */
+static inline bool ary_topic_shows_by(const struct ary_topic *topic, struct ary_bytes key)
+{
+	return !topic->kind.permit ||
+	       ary_prefixes_contain(&topic->kind.permit->keys[ARY_RIGHT_WRITE], key);
+}
+
 /* ---- watcher_live.c ---- */
 
 /* Lets all members of TOPIC read the log from FROM on, each by itself. */

@@ -59,7 +59,7 @@ static void give_chunk(uint32_t number, void *chunk)
 
 void ary_arena_release(struct ary_arena *arena)
 {
-	for (uint32_t i = arena->adopted; i < arena->chunk_count; i++)
+	for (uint32_t i = 0; i < arena->chunk_count; i++)
 		give_chunk(i, arena->chunks[i]);
 	free(arena->chunks);
 	*arena = (struct ary_arena){ 0 };
@@ -211,23 +211,13 @@ void ary_arena_trim(struct ary_arena *arena)
 		trim_to(arena, arena->chunk_used + 1);
 }
 
-/* Clears the UNITS at HANDLE, which are used from now on. Images contain all used memory, and must
- * not have remains of other data in them. Only the first chunk is not zeroed yet. */
-static void clear(struct ary_arena *arena, uint32_t handle, uint32_t units)
-{
-	if (handle < ARY_ARENA_CHUNK_UNITS)
-		memset(ary_arena_at(arena, handle), 0, (size_t)units * ARY_ARENA_UNIT_BYTES);
-}
-
 static void begin_chunk(struct ary_arena *arena)
 {
-	clear(arena, arena->next_unit, arena->units_left);
 	push_span(arena, arena->next_unit, arena->units_left);
 	arena->next_unit = arena->chunk_used << ARY_ARENA_CHUNK_SHIFT;
 	arena->units_left = ARY_ARENA_CHUNK_UNITS;
 	if (arena->chunk_used == 0) {
 		/* Handle 0 is no block. */
-		clear(arena, 0, 1);
 		arena->next_unit++;
 		arena->units_left--;
 	}
@@ -249,7 +239,6 @@ uint32_t ary_arena_take(struct ary_arena *arena, size_t size)
 		begin_chunk(arena);
 	}
 	handle = arena->next_unit;
-	clear(arena, handle, units);
 	arena->next_unit += units;
 	arena->units_left -= units;
 	return handle;
@@ -258,16 +247,6 @@ uint32_t ary_arena_take(struct ary_arena *arena, size_t size)
 void ary_arena_give(struct ary_arena *arena, uint32_t handle, size_t size)
 {
 	push(arena, class_of_size(arena, size), handle);
-}
-
-void ary_arena_adopt(struct ary_arena *arena, uint8_t *chunks, uint32_t count)
-{
-	ARY_CHECK(arena->chunk_count == 0 && count <= ARY_ARENA_CHUNKS_MAX);
-	for (uint32_t i = 0; i < count; i++)
-		arena->chunks[i] = (uint64_t *)(void *)(chunks + (size_t)i * ARY_ARENA_CHUNK_BYTES);
-	arena->adopted = count;
-	arena->chunk_used = count;
-	atomic_store_explicit(&arena->chunk_count, count, memory_order_relaxed);
 }
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena)

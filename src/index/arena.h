@@ -36,7 +36,6 @@ struct ary_arena {
 	uint64_t **chunks;            /* ARY_ARENA_CHUNKS_MAX of them, NULL where there is none */
 	_Atomic uint32_t chunk_count; /* chunks held; those from chunk_used on are untouched */
 	uint32_t chunk_used;
-	uint32_t adopted;    /* how many chunks, counted from the first, are borrowed */
 	uint32_t next_unit;  /* the first unit never used, in the last used chunk */
 	uint32_t units_left; /* from there to that chunk's end */
 	uint32_t class_count;
@@ -66,10 +65,6 @@ uint32_t ary_arena_take(struct ary_arena *arena, size_t size);
 void ary_arena_give(struct ary_arena *arena, uint32_t handle, size_t size);
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena);
-
-/* Gives ARENA, which must have no chunks, COUNT used chunks that lie side by side at CHUNKS,
- * aligned to 8. Borrows them until ary_arena_release, and changes them. */
-void ary_arena_adopt(struct ary_arena *arena, uint8_t *chunks, uint32_t count);
 
 /* The block HANDLE; returns borrowed until it is given back. */
 static inline void *ary_arena_at(const struct ary_arena *arena, uint32_t handle)

@@ -18,8 +18,6 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "env/pages.h"
-#include "index/image.h"
 #include "index/index_private.h"
 
 enum { CAPACITY_MIN = 16, PREFETCH_SLOTS = 16 };
@@ -45,11 +43,9 @@ void ary_index_destroy(struct ary_index *index)
 	ary_gather_drop(&index->gather);
 	for (unsigned i = 0; i < ARY_INDEX_SHARDS; i++) {
 		ary_rwlock_release(&index->shards[i].lock);
-		if (!index->shards[i].adopted)
-			free(index->shards[i].handles);
+		free(index->shards[i].handles);
 	}
 	ary_arena_release(&index->arena);
-	ary_image_give_room(index->room, index->room_data_bytes);
 	free(index);
 }
 
@@ -217,23 +213,17 @@ bool ary_index_resize(struct ary_index *index, struct ary_shard *shard, uint32_t
 
 	uint32_t *old = shard->handles;
 	uint64_t old_bytes = (uint64_t)shard->capacity * ARY_SHARD_SLOT_BYTES;
-	bool old_adopted = shard->adopted;
 
 	ary_rwlock_write(&shard->lock);
 	shard->handles = other.handles;
 	shard->tags = other.tags;
 	shard->capacity = capacity;
-	shard->adopted = false;
 	ary_rwlock_unlock(&shard->lock);
 	/* The difference may be negative; unsigned numbers wrap, and so does the sum. */
 	atomic_fetch_add_explicit(&index->shard_bytes,
 				  (uint64_t)capacity * ARY_SHARD_SLOT_BYTES - old_bytes,
 				  memory_order_relaxed);
-	/* The memory around adopted slots is still in use, so only whole pages can be returned. */
-	if (old_adopted)
-		ary_pages_drop(old, old_bytes);
-	else
-		free(old);
+	free(old);
 	return true;
 }
 

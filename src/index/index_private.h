@@ -31,7 +31,6 @@ struct ary_shard {
 	uint32_t capacity;
 	uint32_t count;
 	uint32_t reserved; /* slots reserved in addition to `count` */
-	bool adopted;      /* the allocation is part of `room` */
 };
 
 /* The keys that were put while the index is filled in bulk, ready to be sorted. Each key is noted
@@ -52,10 +51,6 @@ struct ary_index {
 	struct ary_rwlock tree_lock;
 	struct ary_tree tree;
 	_Atomic uint64_t count;
-	/* Owned: the image that the index was opened from, which contains parts of shards and
-	 * arena. NULL: it was not opened from an image. */
-	uint8_t *room;
-	uint64_t room_data_bytes;
 	/* Used only by the writer. */
 	uint64_t reserved_keys;
 	uint64_t reserved_units; /* for the entries of these keys */

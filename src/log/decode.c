@@ -34,12 +34,13 @@ struct text {
 	enum kind kind;
 };
 
+#define TEXT_MEMBER(name, bytes_max) struct text name;
+
 /* A line whose strings are not decoded yet. */
 struct parts {
 	struct ary_record record;
 	struct text key;
-	struct text type;
-	struct text encoding;
+	ARY_ABOUT_WORDS(TEXT_MEMBER)
 	struct text sha256;
 	struct text value;
 	struct text durability;
@@ -153,19 +154,21 @@ static bool take_meta(struct cursor *cursor, struct parts *out)
 	if (!TAKE(cursor, ",\"meta\":"))
 		return true;
 	const struct ary_bytes rest = {cursor->at, (size_t)(cursor->end - cursor->at)};
-	out->record.meta = (struct ary_bytes){cursor->at, ary_meta_span(rest)};
-	return out->record.meta.size > 0 && skip(cursor, out->record.meta.size);
+	out->record.about.meta = (struct ary_bytes){cursor->at, ary_meta_span(rest)};
+	return out->record.about.meta.size > 0 && skip(cursor, out->record.about.meta.size);
 }
+
+#define TAKE_WORD(name, bytes_max) \
+	if (TAKE(cursor, ",\"" #name "\":\"") && !take_string(cursor, &out->name)) \
+		return false;
 
 /* Reads what a Set says about its value. */
 static bool take_about(struct cursor *cursor, struct parts *out)
 {
-	if (TAKE(cursor, ",\"type\":\"") && !take_string(cursor, &out->type))
-		return false;
-	if (TAKE(cursor, ",\"encoding\":\"") && !take_string(cursor, &out->encoding))
-		return false;
+	ARY_ABOUT_WORDS(TAKE_WORD)
 	if (TAKE(cursor, ",\"expires\":") &&
-	    (!take_number(cursor, &out->record.expires_ms) || out->record.expires_ms == 0))
+	    (!take_number(cursor, &out->record.about.expires_ms) ||
+	     out->record.about.expires_ms == 0))
 		return false;
 	if (!take_meta(cursor, out))
 		return false;
@@ -180,6 +183,19 @@ static bool take_prev(struct cursor *cursor, struct parts *out)
 	if (!TAKE(cursor, ",\"prev\":"))
 		return true;
 	return take_number(cursor, &out->record.prev) && out->record.prev > 0;
+}
+
+/* The name of a token has no character that needs an escape. */
+static bool take_by(struct cursor *cursor, struct parts *out)
+{
+	struct text by = {.kind = PLAIN};
+
+	if (!TAKE(cursor, ",\"by\":\""))
+		return true;
+	if (!take_string(cursor, &by) || by.kind != PLAIN)
+		return false;
+	out->record.by = by.raw;
+	return true;
 }
 
 /* Whether the string that begins at FIRST ends with the quote before END, where the trailer begins.
@@ -245,7 +261,8 @@ static bool take_set(struct cursor *cursor, bool with_value, struct parts *out)
 	/* Most lines say nothing about their value: then one comparison does the work of six. */
 	if (FOLLOWS(cursor, ",\"value"))
 		return take_value(cursor, with_value, out);
-	if (!take_about(cursor, out) || !take_prev(cursor, out) || !take_batch(cursor, out))
+	if (!take_about(cursor, out) || !take_prev(cursor, out) || !take_by(cursor, out) ||
+	    !take_batch(cursor, out))
 		return false;
 	if (TAKE(cursor, ",\"parts\":{\"upload\":"))
 		return take_large(cursor, out);
@@ -255,7 +272,8 @@ static bool take_set(struct cursor *cursor, bool with_value, struct parts *out)
 static bool take_rm(struct cursor *cursor, struct parts *out)
 {
 	out->record.op = ARY_OP_RM;
-	return take_key(cursor, out) && take_prev(cursor, out) && take_batch(cursor, out);
+	return take_key(cursor, out) && take_prev(cursor, out) && take_by(cursor, out) &&
+	       take_batch(cursor, out);
 }
 
 static bool take_expire(struct cursor *cursor, struct parts *out)
@@ -421,47 +439,53 @@ static enum ary_status resolve(const struct text *text, struct ary_buf *scratch,
 	return ARY_OK;
 }
 
+#define IS_EMPTY(name, bytes_max) &&record->about.name.size == 0
+#define IS_VALID(name, bytes_max) ary_record_word_valid(record->about.name, bytes_max) &&
+
 static enum ary_status check_sizes(const struct ary_record *record)
 {
 	/* This is so in most lines. */
-	if (record->op == ARY_OP_SET && record->type.size == 0 && record->encoding.size == 0)
+	if (record->op == ARY_OP_SET ARY_ABOUT_WORDS(IS_EMPTY))
 		return ARY_OK;
-	bool fits = ary_record_type_valid(record->type) &&
-		    ary_record_type_valid(record->encoding) &&
-		    ary_record_type_valid(record->durability) &&
+	bool fits = ARY_ABOUT_WORDS(IS_VALID) ary_record_type_valid(record->durability) &&
 		    (record->op != ARY_OP_PART ||
 		     record->value.size <= ARY_RECORD_PART_BYTES_MAX);
 	return fits ? ARY_OK : ARY_INVALID;
 }
 
+#define OR_KIND(name, bytes_max) | parts->name.kind
+
 static bool are_plain(const struct parts *parts)
 {
-	return (parts->key.kind | parts->type.kind | parts->encoding.kind | parts->sha256.kind |
-		parts->value.kind | parts->durability.kind) == PLAIN;
+	return (parts->key.kind | parts->sha256.kind | parts->value.kind |
+		parts->durability.kind ARY_ABOUT_WORDS(OR_KIND)) == PLAIN;
 }
+
+#define KEEP_RAW(name, bytes_max) parts->record.about.name = parts->name.raw;
 
 /* As resolve_parts, if all strings are plain, as in most lines. */
 static enum ary_status resolve_plain(struct parts *parts)
 {
 	parts->record.key = parts->key.raw;
-	parts->record.type = parts->type.raw;
-	parts->record.encoding = parts->encoding.raw;
+	ARY_ABOUT_WORDS(KEEP_RAW)
 	parts->record.durability = parts->durability.raw;
 	parts->record.value = parts->value.raw;
 	return check_sizes(&parts->record);
 }
 
+#define TEXT_OF(name, bytes_max) &parts->name,
+#define VIEW_OF(name, bytes_max) &record->about.name,
+
 /* Decodes the strings of PARTS into its record. All memory is reserved first, because SCRATCH must
  * not move while views borrow from it. */
 static enum ary_status resolve_parts(struct parts *parts, struct ary_buf *scratch)
 {
-	enum { TEXT_COUNT = 6 };
-	const struct text *texts[TEXT_COUNT] = {&parts->key,    &parts->type,  &parts->encoding,
-						&parts->sha256, &parts->value, &parts->durability};
 	struct ary_record *record = &parts->record;
-	struct ary_bytes *views[TEXT_COUNT] = {&record->key,    &record->type,  &record->encoding,
-					       &record->sha256, &record->value,
-					       &record->durability};
+	const struct text *texts[] = {ARY_ABOUT_WORDS(TEXT_OF) &parts->key, &parts->sha256,
+				      &parts->value, &parts->durability};
+	struct ary_bytes *views[] = {ARY_ABOUT_WORDS(VIEW_OF) &record->key, &record->about.sha256,
+				     &record->value, &record->durability};
+	enum { TEXT_COUNT = sizeof(texts) / sizeof(texts[0]) };
 	size_t room = 0;
 
 	if (are_plain(parts))

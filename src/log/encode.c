@@ -10,11 +10,15 @@
 #include "base/hash.h"
 #include "base/number.h"
 #include "log/meta.h"
+#include "log/name.h"
 #include "log/record_private.h"
 #include "log/text.h"
 
 /* More than all names, numbers, quotes and the trailer of any line. */
 enum { FRAME_BYTES = 512 };
+
+/* More than the names, numbers and quotes of what a Set says about its value, with its digest. */
+enum { ABOUT_FRAME_BYTES = 192 };
 
 /* The text of the field `cmd`. */
 static const char *const cmds[ARY_OP_UNKNOWN] = {
@@ -33,9 +37,14 @@ enum ary_op ary_record_op_of(struct ary_bytes cmd)
 	return ARY_OP_UNKNOWN;
 }
 
+bool ary_record_word_valid(struct ary_bytes word, size_t bytes_max)
+{
+	return word.size <= bytes_max && ary_bytes_printable(word);
+}
+
 bool ary_record_type_valid(struct ary_bytes type)
 {
-	return type.size <= ARY_RECORD_TYPE_BYTES_MAX && ary_bytes_printable(type);
+	return ary_record_word_valid(type, ARY_RECORD_TYPE_BYTES_MAX);
 }
 
 bool ary_record_large_valid(const struct ary_record_large *large, uint64_t seq)
@@ -97,6 +106,12 @@ static uint8_t *put_number_field(uint8_t *out, const char *name, uint64_t number
 	return put_number(put_text(out, name), number);
 }
 
+/* The machine's clock may be wrong, but the line must stay readable. */
+static uint8_t *put_time_field(uint8_t *out, const char *name, uint64_t time_ms)
+{
+	return put_number_field(out, name, time_ms < ARY_SEQ_MAX ? time_ms : ARY_SEQ_MAX);
+}
+
 static uint8_t *put_text_field(uint8_t *out, const char *name, struct ary_bytes text)
 {
 	out = ary_text_escape(text, put_text(out, name));
@@ -128,7 +143,8 @@ static uint8_t *put_value(uint8_t *out, struct ary_bytes value)
 	return put_base64_field(out, ",\"value_b64\":\"", value);
 }
 
-void ary_record_put_sha256(const uint8_t *sha256, uint8_t *out)
+/* Writes the 32 bytes of SHA256 as 64 lower-case hexadecimal digits to OUT. */
+static void put_sha256(const uint8_t *sha256, uint8_t *out)
 {
 	for (size_t i = 0; i < ARY_RECORD_SHA256_BYTES; i += ARY_HEX32_DIGITS / 2) {
 		const uint8_t *four = sha256 + i;
@@ -138,26 +154,73 @@ void ary_record_put_sha256(const uint8_t *sha256, uint8_t *out)
 	}
 }
 
-/* Writes what a Set says about its value. Most values have none of these fields. */
-static uint8_t *put_about(uint8_t *out, const struct ary_record *record)
+#define POINT_TO(name, bytes_max) texts[ARY_ABOUT_TEXT_##name] = &about->name;
+
+void ary_about_texts(struct ary_about *about, struct ary_bytes *texts[ARY_ABOUT_TEXTS])
 {
-	if (record->type.size > 0)
-		out = put_text_field(out, ",\"type\":\"", record->type);
-	if (record->encoding.size > 0)
-		out = put_text_field(out, ",\"encoding\":\"", record->encoding);
-	if (record->expires_ms > 0)
-		out = put_number_field(out, ",\"expires\":", record->expires_ms);
-	if (record->meta.size > 0) {
+	ARY_ABOUT_WORDS(POINT_TO)
+	texts[ARY_ABOUT_TEXT_meta] = &about->meta;
+	texts[ARY_ABOUT_TEXT_sha256] = &about->sha256;
+}
+
+#define ADD_SIZE(name, bytes_max) size += about->name.size;
+
+size_t ary_about_size(const struct ary_about *about)
+{
+	size_t size = about->meta.size + about->sha256.size;
+
+	ARY_ABOUT_WORDS(ADD_SIZE)
+	return size;
+}
+
+#define CHECK_WORD(name, bytes_max) \
+	if (!ary_record_word_valid(about->name, bytes_max)) \
+		return ary_fail(err, ARY_INVALID, "the %s of a value is not at most %d printable " \
+				"ASCII characters", #name, bytes_max);
+
+enum ary_status ary_about_check(const struct ary_about *about, struct ary_error *err)
+{
+	ARY_ABOUT_WORDS(CHECK_WORD)
+	if (about->meta.size > ARY_META_BYTES_MAX)
+		return ary_fail(err, ARY_TOO_LARGE, "the metadata has %zu bytes, more than %d",
+				about->meta.size, ARY_META_BYTES_MAX);
+	if (about->meta.size > 0 && !ary_meta_valid(about->meta))
+		return ary_fail(err, ARY_INVALID, "the metadata is not in its canonical form");
+	if (about->sha256.size != 0 && about->sha256.size != ARY_RECORD_SHA256_BYTES)
+		return ary_fail(err, ARY_INVALID, "a SHA-256 has %d bytes, not %zu",
+				ARY_RECORD_SHA256_BYTES, about->sha256.size);
+	return ARY_OK;
+}
+
+#define PUT_WORD(name, bytes_max) \
+	if (about->name.size > 0) \
+		out = put_text_field(out, ",\"" #name "\":\"", about->name);
+
+/* Most values have none of these fields. */
+uint8_t *ary_about_put(uint8_t *out, const struct ary_about *about)
+{
+	ARY_ABOUT_WORDS(PUT_WORD)
+	if (about->expires_ms > 0)
+		out = put_number_field(out, ",\"expires\":", about->expires_ms);
+	if (about->meta.size > 0) {
 		out = put_text(out, ",\"meta\":");
-		memcpy(out, record->meta.data, record->meta.size);
-		out += record->meta.size;
+		memcpy(out, about->meta.data, about->meta.size);
+		out += about->meta.size;
 	}
-	if (record->sha256.size > 0) {
+	if (about->sha256.size > 0) {
 		out = put_text(out, ",\"sha256\":\"");
-		ary_record_put_sha256(record->sha256.data, out);
+		put_sha256(about->sha256.data, out);
 		out = put_text(out + ARY_RECORD_SHA256_DIGITS, "\"");
 	}
 	return out;
+}
+
+uint64_t ary_about_bytes_max(const struct ary_about *about)
+{
+	uint64_t size = 0; /* of the words */
+
+	ARY_ABOUT_WORDS(ADD_SIZE)
+	return ABOUT_FRAME_BYTES + about->meta.size + size * ARY_TEXT_ESCAPE_BYTES_MAX;
 }
 
 /* Writes what a Set has instead of a value that is stored in parts. */
@@ -174,9 +237,11 @@ static uint8_t *put_command(uint8_t *out, const struct ary_record *record)
 {
 	out = put_key(out, record->key);
 	if (record->op == ARY_OP_SET)
-		out = put_about(out, record);
+		out = ary_about_put(out, &record->about);
 	if (record->prev > 0)
 		out = put_number_field(out, ",\"prev\":", record->prev);
+	if (record->by.size > 0)
+		out = put_text_field(out, ",\"by\":\"", record->by);
 	if (record->batch > 0)
 		out = put_number_field(out, ",\"batch\":", record->batch);
 	if (record->op != ARY_OP_SET)
@@ -233,6 +298,24 @@ static uint8_t *put_mark(uint8_t *out, const struct ary_record *record)
 	return out;
 }
 
+/* Writes where the lines are that merges have dropped. */
+static uint8_t *put_past(uint8_t *out, const struct ary_record_past *past)
+{
+	char name[ARY_NAME_BYTES];
+
+	if (past->has_since) {
+		out = put_number_field(out, ",\"since\":", past->since);
+		out = put_time_field(out, ",\"since_time\":", past->since_ms);
+	}
+	if (past->log_bytes > 0)
+		out = put_number_field(out, ",\"log_bytes\":", past->log_bytes);
+	if (past->newest.seq == 0)
+		return out;
+	ary_name_history(past->newest.seq, past->newest.id, name);
+	out = put_text_field(out, ",\"history\":\"", ary_bytes_of(name));
+	return put_time_field(out, ",\"history_time\":", past->newest.time_ms);
+}
+
 static uint8_t *put_seal(uint8_t *out, const struct ary_record *record)
 {
 	out = put_number_field(out, ",\"lines\":", record->lines);
@@ -240,7 +323,7 @@ static uint8_t *put_seal(uint8_t *out, const struct ary_record *record)
 		out = put_number_field(out, ",\"forgotten\":", record->forgotten);
 	if (record->needs > 0)
 		out = put_number_field(out, ",\"needs\":", record->needs);
-	return out;
+	return record->past != NULL ? put_past(out, record->past) : out;
 }
 
 /* Writes the fields that belong to the op. */
@@ -273,7 +356,7 @@ static uint8_t *put_own(uint8_t *out, const struct ary_record *record)
 	ary_check_failed("a line of a known op", __FILE__, __LINE__);
 }
 
-static uint8_t *put_trailer(uint8_t *out, const uint8_t *line)
+uint8_t *ary_record_put_trailer(uint8_t *out, const uint8_t *line)
 {
 	uint32_t crc = ary_crc32c(line, (size_t)(out - line));
 
@@ -284,15 +367,12 @@ static uint8_t *put_trailer(uint8_t *out, const uint8_t *line)
 
 static uint8_t *put_line(uint8_t *line, const struct ary_record *record)
 {
-	/* The machine's clock may be wrong, but the line must stay readable. */
-	uint64_t time_ms = record->time_ms < ARY_SEQ_MAX ? record->time_ms : ARY_SEQ_MAX;
-
 	uint8_t *out = put_number_field(line, "{\"seq\":", record->seq);
-	out = put_number_field(out, ",\"time\":", time_ms);
+	out = put_time_field(out, ",\"time\":", record->time_ms);
 	out = put_text_field(out, ",\"cmd\":\"", ary_bytes_of(cmds[record->op]));
 	if (record->has_durable)
 		out = put_number_field(out, ",\"durable\":", record->durable_bytes);
-	return put_trailer(put_own(out, record), line);
+	return ary_record_put_trailer(put_own(out, record), line);
 }
 
 static uint64_t value_bytes_max(uint64_t size)
@@ -305,20 +385,11 @@ static uint64_t value_bytes_max(uint64_t size)
 
 uint64_t ary_record_line_bytes_max(const struct ary_record *record)
 {
-	uint64_t texts = (uint64_t)record->key.size + record->type.size + record->encoding.size +
-			 record->durability.size;
+	uint64_t texts = (uint64_t)record->key.size + record->durability.size + record->by.size;
 
-	return FRAME_BYTES + texts * ARY_TEXT_ESCAPE_BYTES_MAX + record->meta.size +
-	       record->members.size +
+	return FRAME_BYTES + texts * ARY_TEXT_ESCAPE_BYTES_MAX +
+	       ary_about_bytes_max(&record->about) + record->members.size +
 	       value_bytes_max(record->value.size);
-}
-
-static void check_about(const struct ary_record *record)
-{
-	ARY_CHECK(ary_record_type_valid(record->type) && ary_record_type_valid(record->encoding));
-	ARY_CHECK(record->expires_ms <= ARY_SEQ_MAX);
-	ARY_CHECK(record->meta.size == 0 || ary_meta_valid(record->meta));
-	ARY_CHECK(record->sha256.size == 0 || record->sha256.size == ARY_RECORD_SHA256_BYTES);
 }
 
 /* Without these checks, a bug in a caller would write a line that recovery takes for damage. */
@@ -331,6 +402,8 @@ static void check_record(const struct ary_record *record)
 	ARY_CHECK(record->cleaned <= ARY_SEQ_MAX && record->forgotten <= ARY_SEQ_MAX);
 	ARY_CHECK(record->merges <= ARY_SEQ_MAX && record->others <= ARY_SEQ_MAX);
 	ARY_CHECK(record->needs <= ARY_SEQ_MAX);
+	ARY_CHECK(record->past == NULL || (record->past->since <= ARY_SEQ_MAX &&
+					   record->past->newest.seq <= ARY_SEQ_MAX));
 	ARY_CHECK(record->batch == 0 ||
 		  (record->batch >= record->seq && record->batch <= ARY_SEQ_MAX));
 	ARY_CHECK(record->version <= ARY_SEQ_MAX && record->lines <= ARY_SEQ_MAX);
@@ -341,7 +414,8 @@ static void check_record(const struct ary_record *record)
 					record->version != ARY_FORMAT_VERSION_SHARED)));
 	ARY_CHECK(record->upload > 0 || record->op != ARY_OP_DROP);
 	ARY_CHECK(ary_record_type_valid(record->durability));
-	check_about(record);
+	ARY_CHECK(ary_about_check(&record->about, NULL) == ARY_OK);
+	ARY_CHECK(record->about.expires_ms <= ARY_SEQ_MAX);
 	ARY_CHECK(record->key.size > 0 || record->op > ARY_OP_EXPIRE);
 	ARY_CHECK(record->prev > 0 || record->op != ARY_OP_EXPIRE);
 	ARY_CHECK(record->durability.size > 0 || record->op != ARY_OP_LOG);

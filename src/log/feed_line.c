@@ -31,7 +31,10 @@ bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out)
 			   (mark->store == 0 ||
 			    ary_buf_printf(out, ",\"store\":%" PRIu64, mark->store)) &&
 			   (!mark->is_partial ||
-			    ary_buf_append(out, ary_bytes_of(",\"partial\":true"))));
+			    ary_buf_append(out, ary_bytes_of(",\"partial\":true"))) &&
+			   (mark->next.size == 0 ||
+			    ary_buf_printf(out, ",\"next\":\"%.*s\"", (int)mark->next.size,
+					   (const char *)mark->next.data)));
 }
 
 bool ary_feed_line_reset(struct ary_bytes prefix, uint64_t time_ms, struct ary_buf *out)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes the lines that a feed has and no log: its Mark and its Reset. log/foreign.h reads them.
+/* Writes the lines that a feed has and no log: its Mark and its Reset. log/change.h reads them.
  * Pure functions.
  *
  * Threads: any. */
@@ -18,6 +18,8 @@ struct ary_feed_mark {
 	uint64_t time_ms;
 	uint64_t store;   /* see ary_store_id; 0: the Mark does not say it */
 	bool is_partial;  /* without the keys that the reader may not read */
+	struct ary_bytes next; /* of a page of an undo: what gets the next one, without characters
+				* that need an escape. Empty: there is none */
 };
 
 /* Appends the line of MARK to OUT, newline included. False: out of memory, and OUT is unchanged. */

@@ -9,6 +9,8 @@
 #define EXPIRES_US_MIN UINT64_C(1000000000000000)
 #define EXPIRES_US_MAX UINT64_C(4102444800000000) /* the year 2100 */
 
+#define ITSELF(name, bytes_max) {#name, #name},
+
 /* Other spellings of a field, in any case and without `_` and `-`. */
 static const struct {
 	const char *spelling;
@@ -20,9 +22,8 @@ static const struct {
 	{"expiry", "expires"}, {"expiration", "expires"}, {"expiresat", "expires"},
 	{"expireat", "expires"}, {"expiresms", "expires"}, {"keyb64", "key_b64"},
 	{"keybase64", "key_b64"}, {"valueb64", "value_b64"}, {"valuebase64", "value_b64"},
-	{"type", "type"}, {"contenttype", "type"}, {"encoding", "encoding"},
-	{"contentencoding", "encoding"}, {"meta", "meta"}, {"metadata", "meta"},
-	{"sha256", "sha256"},
+	{"contenttype", "type"}, {"contentencoding", "encoding"}, {"meta", "meta"},
+	{"metadata", "meta"}, {"sha256", "sha256"}, ARY_ABOUT_WORDS(ITSELF)
 };
 
 enum { SPELLING_COUNT = sizeof(spellings) / sizeof(spellings[0]), NAME_BYTES_MAX = 32 };
@@ -62,18 +63,12 @@ static enum ary_status check_name(const struct ary_fields *fields, const char *n
 
 	if (field == NULL)
 		return ARY_OK;
-	if (strcmp(field, "if_seq") == 0)
-		return ary_fields_refuse(fields, name, "is a condition, which only a batch can "
-					 "have: put [ ] around the changes, as in [{\"cmd\":...}]");
-	if (strcmp(field, "ttl") == 0)
-		return ary_fields_refuse(fields, name, "works only in a batch: put [ ] around the "
-					 "changes, or give expires, in milliseconds since 1970");
 	if (strcmp(field, name) != 0) {
 		(void)ary_fail(fields->err, ARY_CORRUPT, "field \"%s\" is unknown; \"%s\" may be "
 			       "meant", name, field);
 		return ARY_CORRUPT;
 	}
-	if (!is_set && strcmp(field, "expires") == 0)
+	if (!is_set && (strcmp(field, "expires") == 0 || strcmp(field, "ttl") == 0))
 		return ary_fields_refuse(fields, name, "belongs to a Set only");
 	return ARY_OK;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Refuses fields that would be misunderstood: people write `expires` in seconds, or a condition
- * that only a batch can have. Lines of our own log are not checked. Private to src/log.
+/* Refuses fields that would be misunderstood: people write `expires` in seconds, or `if-match`.
+ * Lines of our own log are not checked. Private to src/log.
  *
  * Threads: as fields.h. */
 #ifndef ARY_LOG_FIELD_CHECK_H
@@ -13,8 +13,8 @@
 ARY_MUST_CHECK enum ary_status ary_field_check_expires(const struct ary_fields *fields,
 						       uint64_t expires_ms);
 
-/* Checks the names of the fields of a Set or a removal in a line. CORRUPT: one of them asks for
- * something that a line cannot have, or is another spelling of a field that has a meaning. */
+/* Checks the names of the fields of a Set or a removal in a line. CORRUPT: one of them has no
+ * meaning there, or is another spelling of a field that has one. */
 ARY_MUST_CHECK enum ary_status ary_field_check_line(const struct ary_fields *fields, bool is_set);
 
 #endif

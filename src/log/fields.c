@@ -9,16 +9,18 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "log/meta.h"
+#include "log/name.h"
 #include "log/record.h"
 #include "log/record_private.h"
 
 /* Whether the JSON library has failed to get memory on this thread. The library reports that as an
  * "invalid token" of a string, and a good line would be taken for a damaged one. */
 static _Thread_local bool memory_ran_out;
+static _Thread_local bool is_loading;
 
 static void *alloc_for_json(size_t size)
 {
-	void *pointer = ary_try_alloc(size);
+	void *pointer = is_loading && memory_ran_out ? NULL : ary_try_alloc(size);
 
 	memory_ran_out = memory_ran_out || pointer == NULL;
 	return pointer;
@@ -30,16 +32,24 @@ __attribute__((constructor)) static void lend_memory(void)
 	json_set_alloc_funcs(alloc_for_json, free);
 }
 
+json_t *ary_fields_load(struct ary_bytes text, size_t flags, json_error_t *error)
+{
+	memory_ran_out = false;
+	is_loading = true;
+	json_t *root = json_loadb((const char *)text.data, text.size, flags, error);
+	is_loading = false;
+	return root;
+}
+
 /* The library refuses a line that has an integer of more than 63 bits, even in a field that is
  * ignored. Then all integers are read as reals, which are exact up to ARY_SEQ_MAX. */
 static json_t *load(struct ary_bytes line, size_t flags, json_error_t *error)
 {
 	flags |= JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL;
-	json_t *root = json_loadb((const char *)line.data, line.size, flags, error);
+	json_t *root = ary_fields_load(line, flags, error);
 
-	if (!root && json_error_code(error) == json_error_numeric_overflow)
-		root = json_loadb((const char *)line.data, line.size,
-				  flags | JSON_DECODE_INT_AS_REAL, error);
+	if (!root && !memory_ran_out && json_error_code(error) == json_error_numeric_overflow)
+		root = ary_fields_load(line, flags | JSON_DECODE_INT_AS_REAL, error);
 	return root;
 }
 
@@ -47,7 +57,6 @@ static json_t *load(struct ary_bytes line, size_t flags, json_error_t *error)
 static enum ary_status parse(struct ary_bytes text, size_t flags, struct ary_fields *fields,
 			     json_t **out, json_error_t *error)
 {
-	memory_ran_out = false;
 	json_t *root = load(text, flags, error);
 	if (!root && memory_ran_out)
 		return ary_fail(fields->err, ARY_NO_MEMORY, "no memory to decode a line");
@@ -133,17 +142,29 @@ static struct ary_bytes keep(const struct ary_fields *fields, struct ary_bytes t
 	return (struct ary_bytes){start, text.size};
 }
 
-/* Reads the string NAME, a content type, content coding or durability, and copies it to
- * `scratch`. */
+/* Reads the name of who wrote the record. */
+static enum ary_status read_by(const struct ary_fields *fields, struct ary_bytes *out)
+{
+	struct ary_bytes text;
+
+	if (!ary_fields_has(fields, "by"))
+		return ARY_OK;
+	enum ary_status status = ary_fields_string(fields, "by", &text);
+	if (status == ARY_OK)
+		*out = keep(fields, text);
+	return status;
+}
+
+/* Reads the string NAME, printable ASCII of at most BYTES_MAX, and copies it to `scratch`. */
 static enum ary_status read_word(const struct ary_fields *fields, const char *name,
-				 struct ary_bytes *out)
+				 size_t bytes_max, struct ary_bytes *out)
 {
 	struct ary_bytes text;
 
 	enum ary_status status = ary_fields_string(fields, name, &text);
 	if (status != ARY_OK)
 		return status;
-	if (!ary_record_type_valid(text))
+	if (!ary_record_word_valid(text, bytes_max))
 		return ary_fields_refuse(fields, name, "is not printable ASCII or too long");
 	*out = keep(fields, text);
 	return ARY_OK;
@@ -188,13 +209,6 @@ enum ary_status ary_fields_bytes(const struct ary_fields *fields, struct ary_fie
 		return ary_fields_refuse(fields, names.text, "has a U+0000");
 	*out = keep(fields, text);
 	return ARY_OK;
-}
-
-/* As read_word, for a field that may be missing. */
-static enum ary_status read_optional_word(const struct ary_fields *fields, const char *name,
-					  struct ary_bytes *out)
-{
-	return ary_fields_has(fields, name) ? read_word(fields, name, out) : ARY_OK;
 }
 
 /* Adds one member of `meta` to the object that begins at START. */
@@ -298,19 +312,22 @@ static enum ary_status read_large(const struct ary_fields *fields, struct ary_re
 	return status;
 }
 
+#define READ_WORD(name, bytes_max) \
+	if (status == ARY_OK && ary_fields_has(fields, #name)) \
+		status = read_word(fields, #name, bytes_max, &out->about.name);
+
 enum ary_status ary_fields_content(const struct ary_fields *fields, bool with_value,
 				   struct ary_record *out)
 {
-	enum ary_status status = read_optional_word(fields, "type", &out->type);
+	enum ary_status status = ARY_OK;
 
-	if (status == ARY_OK)
-		status = read_optional_word(fields, "encoding", &out->encoding);
+	ARY_ABOUT_WORDS(READ_WORD)
 	if (status == ARY_OK && ary_fields_has(fields, "expires"))
-		status = ary_fields_number(fields, "expires", 1, &out->expires_ms);
+		status = ary_fields_number(fields, "expires", 1, &out->about.expires_ms);
 	if (status == ARY_OK)
-		status = read_meta(fields, &out->meta);
+		status = read_meta(fields, &out->about.meta);
 	if (status == ARY_OK)
-		status = read_sha256(fields, &out->sha256);
+		status = read_sha256(fields, &out->about.sha256);
 	if (status != ARY_OK)
 		return status;
 	if (ary_fields_has(fields, "parts"))
@@ -321,7 +338,8 @@ enum ary_status ary_fields_content(const struct ary_fields *fields, bool with_va
 /* Reads the durability, which must not be empty. */
 static enum ary_status read_durability(const struct ary_fields *fields, struct ary_record *record)
 {
-	enum ary_status status = read_word(fields, "durability", &record->durability);
+	enum ary_status status = read_word(fields, "durability", ARY_RECORD_TYPE_BYTES_MAX,
+					   &record->durability);
 
 	if (status == ARY_OK && record->durability.size == 0)
 		return ary_fields_refuse(fields, "durability", "is empty");
@@ -339,7 +357,11 @@ static enum ary_status read_key(const struct ary_fields *fields, struct ary_reco
 	/* Only an Expire must have this field. */
 	if (ary_fields_has(fields, "prev") || record->op == ARY_OP_EXPIRE)
 		status = ary_fields_number(fields, "prev", 1, &record->prev);
-	if (status != ARY_OK || record->op == ARY_OP_EXPIRE || !ary_fields_has(fields, "batch"))
+	if (record->op == ARY_OP_EXPIRE)
+		return status;
+	if (status == ARY_OK)
+		status = read_by(fields, &record->by);
+	if (status != ARY_OK || !ary_fields_has(fields, "batch"))
 		return status;
 	return ary_fields_number(fields, "batch", record->seq, &record->batch);
 }
@@ -422,6 +444,49 @@ static enum ary_status read_first_line(const struct ary_fields *fields, struct a
 	return status;
 }
 
+/* Reads the name of a file in `history`, and its time. */
+static enum ary_status read_past_file(const struct ary_fields *fields, struct ary_history_ref *out)
+{
+	struct ary_bytes name;
+
+	if (!ary_fields_has(fields, "history"))
+		return ARY_OK;
+	enum ary_status status = ary_fields_string(fields, "history", &name);
+	/* The JSON library ends each string with a zero. */
+	if (status == ARY_OK &&
+	    !ary_name_parse_history((const char *)name.data, &out->seq, &out->id))
+		return ary_fields_refuse(fields, "history", "is not the name of a file there");
+	return status == ARY_OK ? ary_fields_number(fields, "history_time", 0, &out->time_ms)
+				: status;
+}
+
+/* Reads what a Seal says about `history`. No view borrows from the scratch buffer yet, because a
+ * Seal has no texts, so the struct can be at its beginning. */
+static enum ary_status read_past(const struct ary_fields *fields, struct ary_record *record)
+{
+	struct ary_record_past past = {.has_since = ary_fields_has(fields, "since")};
+	enum ary_status status = ARY_OK;
+
+	if (!past.has_since && !ary_fields_has(fields, "history") &&
+	    !ary_fields_has(fields, "log_bytes"))
+		return ARY_OK;
+	if (past.has_since)
+		status = ary_fields_number(fields, "since", 0, &past.since);
+	if (status == ARY_OK && past.has_since)
+		status = ary_fields_number(fields, "since_time", 0, &past.since_ms);
+	if (status == ARY_OK && ary_fields_has(fields, "log_bytes"))
+		status = ary_fields_number(fields, "log_bytes", 1, &past.log_bytes);
+	if (status == ARY_OK)
+		status = read_past_file(fields, &past.newest);
+	if (status != ARY_OK)
+		return status;
+	fields->scratch->size = 0;
+	if (!ary_buf_append(fields->scratch, (struct ary_bytes){(uint8_t *)&past, sizeof(past)}))
+		return ary_fail(fields->err, ARY_NO_MEMORY, "no memory to decode a line");
+	record->past = (const void *)fields->scratch->data;
+	return ARY_OK;
+}
+
 static enum ary_status read_seal(const struct ary_fields *fields, struct ary_record *record)
 {
 	enum ary_status status = ary_fields_number(fields, "lines", 0, &record->lines);
@@ -431,7 +496,7 @@ static enum ary_status read_seal(const struct ary_fields *fields, struct ary_rec
 		status = ary_fields_number(fields, "forgotten", 0, &record->forgotten);
 	if (status == ARY_OK && ary_fields_has(fields, "needs"))
 		status = ary_fields_number(fields, "needs", 1, &record->needs);
-	return status;
+	return status == ARY_OK ? read_past(fields, record) : status;
 }
 
 static enum ary_status read_mark(const struct ary_fields *fields, struct ary_record *record)

@@ -35,6 +35,11 @@ struct ary_field_names {
 extern const struct ary_field_names ary_field_key;
 extern const struct ary_field_names ary_field_value;
 
+/* Parses TEXT as the JSON library's json_loadb does. Returns owned, or NULL. Use this instead:
+ * if the library gets no memory for a part of a string, but some after that, it reads beyond what
+ * it has. */
+json_t *ary_fields_load(struct ary_bytes text, size_t flags, json_error_t *error);
+
 /* Parses LINE and makes it the object of FIELDS. *OUT is the same object; returns owned
  * (json_decref). CORRUPT: not JSON, a newline inside the line, or the same field twice.
  * NO_MEMORY. */

@@ -3,6 +3,8 @@
  *
  *     [{"id":17,"address":"a.example:7070","role":"voter"}]
  *
+ * A copy has the role "standby", and after that "copy":1.
+ *
  * Threads: any. Limits: ARY_MEMBERS_MAX. */
 #ifndef ARY_LOG_MEMBERS_H
 #define ARY_LOG_MEMBERS_H
@@ -20,6 +22,7 @@ enum ary_member_role {
 	ARY_MEMBER_VOTER,   /* counts for the majority */
 	ARY_MEMBER_STANDBY, /* gets all records, and does not count */
 	ARY_MEMBER_SPARE,   /* gets no records yet */
+	ARY_MEMBER_COPY,    /* a standby for good; earlier versions take it for another one */
 };
 
 struct ary_member {

@@ -15,7 +15,10 @@
 
 enum {
 	ARY_FORMAT_VERSION = 1,        /* of a store on one machine */
-	ARY_FORMAT_VERSION_SHARED = 2, /* of a store on several; the highest that is read */
+	ARY_FORMAT_VERSION_SHARED = 2, /* of a store on several */
+	ARY_FORMAT_VERSION_PLACES = 3, /* of a store on one machine, some keys of which live
+					* elsewhere */
+	ARY_FORMAT_VERSION_MAX = ARY_FORMAT_VERSION_PLACES, /* the highest that is read */
 	ARY_RECORD_TRAILER_BYTES = 19,
 	/* Longer lines are neither written nor read: the search for a newline needs a limit. */
 	ARY_RECORD_LINE_BYTES_MAX = 8 * 1024 * 1024,
@@ -57,6 +60,64 @@ struct ary_record_large {
 	uint64_t size;       /* of the value */
 };
 
+/* The longest time to live that a value can have: a hundred years. */
+#define ARY_TTL_SECONDS_MAX UINT64_C(3155760000)
+
+/* The words that a Set may say about its value: the Content-Type and the Content-Encoding. WORD
+ * gets the name of the field and how many bytes of printable ASCII it may have. Lines have the
+ * words in this order. Everything that stores, reads or checks a word is made from this list. */
+#define ARY_ABOUT_WORDS(WORD) \
+	WORD(type, ARY_RECORD_TYPE_BYTES_MAX) \
+	WORD(encoding, ARY_RECORD_TYPE_BYTES_MAX)
+
+#define ARY_ABOUT_MEMBER(name, bytes_max) struct ary_bytes name;
+#define ARY_ABOUT_NUMBER(name, bytes_max) ARY_ABOUT_TEXT_##name,
+
+/* What a Set says about its value, besides where it is. All of it may be missing. Every form of a
+ * change has this struct: a record, a write, a line of an import, a value that was read. */
+struct ary_about {
+	ARY_ABOUT_WORDS(ARY_ABOUT_MEMBER)
+	uint64_t expires_ms;       /* from this time on the value has expired; 0: never */
+	struct ary_bytes meta;     /* an object of meta.h */
+	struct ary_bytes sha256;   /* 32 bytes */
+};
+
+/* The numbers of its texts, and how many there are. */
+enum {
+	ARY_ABOUT_WORDS(ARY_ABOUT_NUMBER)
+	ARY_ABOUT_TEXT_meta,
+	ARY_ABOUT_TEXT_sha256,
+	ARY_ABOUT_TEXTS,
+};
+
+/* Fills TEXTS with the texts in ABOUT, borrowed, for those who copy or send all of them. */
+void ary_about_texts(struct ary_about *about, struct ary_bytes *texts[ARY_ABOUT_TEXTS]);
+
+/* How many bytes these texts have together. */
+size_t ary_about_size(const struct ary_about *about);
+
+/* Whether a line can have ABOUT. INVALID, TOO_LARGE. */
+ARY_MUST_CHECK enum ary_status ary_about_check(const struct ary_about *about,
+					       struct ary_error *err);
+
+/* A file in the folder `history` (store/history_table.h). All zero: none. */
+struct ary_history_ref {
+	uint64_t seq;     /* the two numbers in its name */
+	uint32_t id;
+	uint64_t time_ms; /* of the record with `seq` */
+};
+
+/* What a Seal says about that folder. */
+struct ary_record_past {
+	bool has_since;      /* Seal of a merge: whether it states the next two fields */
+	uint64_t since;
+	uint64_t since_ms;
+	struct ary_history_ref newest; /* Seal of a merge: the newest file; of such a file: the one
+				      * before it */
+	uint64_t log_bytes;  /* Seal of such a file: the size of all logs before the merge; 0: it is
+			      * not stated */
+};
+
 /* The contents of one line. Views borrow from the caller when encoding, and from the decode buffers
  * after decoding. Fields that do not belong to `op` are zero. */
 struct ary_record {
@@ -68,20 +129,16 @@ struct ary_record {
 	struct ary_record_large large; /* Set: instead of a value */
 	uint64_t upload;        /* Part, Drop: the seq of the first part; in that part, its own */
 	uint64_t part;          /* Part: its number, from 0 on */
-	struct ary_bytes type;  /* Set: Content-Type, printable ASCII, or empty */
-	struct ary_bytes encoding; /* Set: Content-Encoding, printable ASCII, or empty */
-	uint64_t expires_ms;    /* Set: from this time on the value has expired; 0: never */
-	struct ary_bytes meta;  /* Set: an object of meta.h, or empty */
-	struct ary_bytes sha256; /* Set: of the value, 32 bytes, or empty */
+	struct ary_about about; /* Set */
 	uint64_t prev;          /* Set, Rm: seq of what it replaced; 0: nothing, or not stated.
 				 * Expire: seq of the Set whose value expired */
+	struct ary_bytes by;    /* Set, Rm: the name of the token that wrote it, or empty */
 	uint64_t batch;         /* Set, Rm: the seq of the last line of its batch, which may be its
 				 * own; 0: it belongs to none */
 	bool has_durable;
 	uint64_t durable_bytes; /* bytes of this file known to be durable when the line was made */
 	uint64_t log;           /* Log, Base, Merge: the number in the file's name */
-	uint64_t version;       /* Log, Base, Merge: ARY_FORMAT_VERSION, or the one for several
-				 * machines */
+	uint64_t version;       /* Log, Base, Merge: one of ARY_FORMAT_VERSION... */
 	uint64_t term;          /* Term; Log for several machines: of the record before it */
 	struct ary_bytes members; /* Members: an array of members.h */
 	uint64_t base;          /* Base, Merge: the lowest log merged */
@@ -97,6 +154,7 @@ struct ary_record {
 				 * dropped although a follower may need it; 0: none */
 	uint64_t needs;         /* Seal of a merge: it may lack lines because of later ones up to
 				 * this seq; 0: not stated */
+	const struct ary_record_past *past; /* Seal: borrowed; NULL: it says nothing of that */
 	bool clean;             /* Mark: everything before it was synced and the store was closed */
 	bool has_committed;     /* Mark: whether it states the next field */
 	uint64_t committed;     /* Mark, on several machines: all records up to this seq are on
@@ -106,9 +164,8 @@ struct ary_record {
 };
 
 /* Appends the line of RECORD to OUT. Keys and values may be any bytes. The caller has checked the
- * sizes, that type and encoding are printable ASCII, that meta is ary_meta_valid, that numbers are
- * at most ARY_SEQ_MAX, and ary_record_large_valid. Only `time_ms` may be larger; it is then written
- * as ARY_SEQ_MAX.
+ * sizes, ary_about_check, that numbers are at most ARY_SEQ_MAX, and ary_record_large_valid. Only
+ * `time_ms` may be larger; it is then written as ARY_SEQ_MAX.
  * TOO_LARGE: longer than ARY_RECORD_LINE_BYTES_MAX. NO_MEMORY. On failure OUT is unchanged. */
 ARY_MUST_CHECK enum ary_status ary_record_encode(const struct ary_record *record,
 						 struct ary_buf *out);
@@ -117,8 +174,10 @@ ARY_MUST_CHECK enum ary_status ary_record_encode(const struct ary_record *record
  * sizes of the views. */
 uint64_t ary_record_line_bytes_max(const struct ary_record *record);
 
-/* Whether TYPE is valid as a content type, a content coding or a durability: printable ASCII, and
- * not too long. */
+/* Whether WORD is printable ASCII of at most BYTES_MAX. */
+bool ary_record_word_valid(struct ary_bytes word, size_t bytes_max);
+
+/* The same for a content type, a content coding or a durability. */
 bool ary_record_type_valid(struct ary_bytes type);
 
 /* Whether LARGE is valid in a Set with SEQ: its numbers fit together and are within the limits, and
@@ -134,6 +193,10 @@ uint64_t ary_record_digits(struct ary_bytes line);
 
 /* The number of bytes in part NUMBER of LARGE. */
 uint64_t ary_record_part_bytes(const struct ary_record_large *large, uint64_t number);
+
+/* Ends LINE, an object up to OUT that lacks its last brace, with its checksum and a newline.
+ * Returns the end, which is ARY_RECORD_TRAILER_BYTES behind OUT. */
+uint8_t *ary_record_put_trailer(uint8_t *out, const uint8_t *line);
 
 /* Whether LINE (newline included) ends in a well-formed trailer with the right checksum. */
 bool ary_record_intact(struct ary_bytes line);

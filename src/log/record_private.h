@@ -16,9 +16,6 @@ enum { ARY_RECORD_SHA256_DIGITS = 2 * ARY_RECORD_SHA256_BYTES };
 /* The op for CMD, the text of the field `cmd`. ARY_OP_UNKNOWN: only a later version knows it. */
 enum ary_op ary_record_op_of(struct ary_bytes cmd);
 
-/* Writes the 32 bytes of SHA256 as 64 lower-case hexadecimal digits to OUT. */
-void ary_record_put_sha256(const uint8_t *sha256, uint8_t *out);
-
 /* Decodes DIGITS, 64 lower-case hexadecimal digits, to the 32 bytes at OUT. False: DIGITS has
  * another form. */
 bool ary_record_take_sha256(struct ary_bytes digits, uint8_t *out);
@@ -33,5 +30,10 @@ ARY_MUST_CHECK enum ary_status ary_record_decode_json(struct ary_bytes line, boo
 						      struct ary_buf *scratch,
 						      struct ary_record *out,
 						      struct ary_error *err);
+
+/* Writes the fields of a Set that ABOUT has, each after a comma, and returns their end. They take
+ * at most ary_about_bytes_max. */
+uint8_t *ary_about_put(uint8_t *out, const struct ary_about *about);
+uint64_t ary_about_bytes_max(const struct ary_about *about);
 
 #endif

@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "log/name.h"
+#include "log/record.h"
 
 enum { REPAIR_CHUNK_BYTES = 1024 * 1024 };
 
@@ -136,6 +137,17 @@ uint64_t ary_segment_bytes(const struct ary_segment *segment)
 uint64_t ary_segment_durable_bytes(const struct ary_segment *segment)
 {
 	return atomic_load(&segment->durable_bytes);
+}
+
+struct ary_record ary_segment_seal(const struct ary_segment *merge, uint64_t lines,
+				   uint64_t forgotten)
+{
+	struct ary_record seal = {.op = ARY_OP_SEAL, .lines = lines, .forgotten = forgotten};
+
+	seal.has_durable = seal.has_forgotten = merge != NULL;
+	if (seal.has_durable)
+		seal.durable_bytes = ary_segment_durable_bytes(merge);
+	return seal;
 }
 
 struct ary_file *ary_segment_file(struct ary_segment *segment)

@@ -14,6 +14,7 @@
 #include "base/status.h"
 #include "env/env.h"
 
+struct ary_record;
 struct ary_segment;
 
 /* Creates the file of log LOG, under its temporary name if TEMPORARY. Does not make the name
@@ -51,6 +52,13 @@ uint32_t ary_segment_slot(const struct ary_segment *segment);
  * them are known to be durable. */
 uint64_t ary_segment_bytes(const struct ary_segment *segment);
 uint64_t ary_segment_durable_bytes(const struct ary_segment *segment);
+
+/* Returns the Seal that ends a log with LINES lines; the caller adds its seq and time. MERGE: the
+ * log, if it lacks lines of others. Its Seal states that everything before it is durable, so that
+ * no damage can look like a torn tail, and that removals up to FORGOTTEN are forgotten. NULL: the
+ * log has all lines. */
+struct ary_record ary_segment_seal(const struct ary_segment *merge, uint64_t lines,
+				   uint64_t forgotten);
 
 /* Returns borrowed until the last unref, or until ary_segment_make_writable. */
 struct ary_file *ary_segment_file(struct ary_segment *segment);

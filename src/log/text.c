@@ -129,17 +129,6 @@ struct reader {
 	uint8_t *out;
 };
 
-static int hex_digit(uint8_t byte)
-{
-	if (byte >= '0' && byte <= '9')
-		return byte - '0';
-	if (byte >= 'a' && byte <= 'f')
-		return byte - 'a' + 10;
-	if (byte >= 'A' && byte <= 'F')
-		return byte - 'A' + 10;
-	return -1;
-}
-
 /* Reads four hexadecimal digits. */
 static bool read_unit(struct reader *reader, uint32_t *out)
 {
@@ -148,7 +137,7 @@ static bool read_unit(struct reader *reader, uint32_t *out)
 	if (reader->end - reader->at < 4)
 		return false;
 	for (int i = 0; i < 4; i++) {
-		int digit = hex_digit(reader->at[i]);
+		int digit = ary_byte_hex_value(reader->at[i]);
 		if (digit < 0)
 			return false;
 		unit = unit << 4 | (uint32_t)digit;

@@ -6,8 +6,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
-#include "base/number.h"
 #include "log/fields.h"
 #include "log/record.h"
 
@@ -16,23 +14,20 @@ static const char watermark_cmd[] = "Watermark";
 
 void ary_watermark_encode(const struct ary_watermark *mark, uint8_t out[ARY_WATERMARK_BYTES])
 {
-	char body[ARY_WATERMARK_BYTES - ARY_RECORD_TRAILER_BYTES];
+	uint8_t line[ARY_WATERMARK_BYTES];
+	const size_t room = sizeof(line) - ARY_RECORD_TRAILER_BYTES;
 	/* The machine's clock may be wrong, but the line must stay readable. */
 	uint64_t time_ms = mark->time_ms < ARY_SEQ_MAX ? mark->time_ms : ARY_SEQ_MAX;
 
-	int printed = snprintf(body, sizeof(body),
+	int printed = snprintf((char *)line, room,
 			       "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64 ",\"cmd\":\"%s\","
 			       "\"log\":%" PRIu64 ",\"durable\":%" PRIu64,
 			       mark->seq, time_ms, watermark_cmd, mark->log, mark->durable_bytes);
-	ARY_CHECK(printed > 0 && (size_t)printed < sizeof(body));
-	size_t size = (size_t)printed;
+	ARY_CHECK(printed > 0 && (size_t)printed < room);
 	/* Spaces overwrite the rest of a longer line. */
 	memset(out, ' ', ARY_WATERMARK_BYTES);
 	out[ARY_WATERMARK_BYTES - 1] = '\n';
-	memcpy(out, body, size);
-	memcpy(out + size, ",\"crc\":\"", 8);
-	ary_format_hex32(ary_crc32c(body, size), out + size + 8);
-	memcpy(out + size + 16, "\"}\n", 3);
+	memcpy(out, line, (size_t)(ary_record_put_trailer(line + printed, line) - line));
 }
 
 static enum ary_status read_fields(const struct ary_fields *fields, struct ary_watermark *out)

@@ -192,6 +192,10 @@ static bool take_frame(void *context, size_t from, enum ary_frame_kind kind, str
 		return ary_cluster_take_progress(cluster, from, body);
 	case ARY_FRAME_UPLOAD_END:
 		return ary_forwards_take_end(&cluster->forwards, from, body);
+	case ARY_FRAME_CLOCK:
+		return ary_clocks_take_question(cluster, from, body);
+	case ARY_FRAME_CLOCK_DONE:
+		return ary_clocks_take_reply(cluster, from, body);
 	case ARY_FRAME_LOST:
 		ary_forwards_lose(&cluster->forwards, from);
 		return true;
@@ -238,9 +242,9 @@ static enum ary_status become_somebody(struct ary_cluster *cluster, struct ary_e
 	if (node->cluster != 0 || node->is_copying || (node->store != 0 && !was_alone))
 		return ARY_OK;
 	if (node->store == 0 || !cluster->has_data)
-		status = ary_id_draw(cluster->options.env, &node->store, err);
+		status = ary_node_draw_id(cluster->options.env, &node->store, err);
 	if (status == ARY_OK && was_alone)
-		status = ary_id_draw(cluster->options.env, &node->id, err);
+		status = ary_node_draw_id(cluster->options.env, &node->id, err);
 	return status == ARY_OK ? ary_node_write(cluster->root, node, err) : status;
 }
 
@@ -325,6 +329,18 @@ void ary_cluster_prepare(struct ary_cluster *cluster, struct ary_store_options *
 	options->members = cluster->members.count > 0 ? &cluster->members : NULL;
 }
 
+/* If no other machine has been there for so long, none will lead. It takes a moment to renew a
+ * connection. */
+enum { ALONE_MS = 500 };
+
+/* Returns until when this machine waits for another one to lead, at most until END_MS. */
+static uint64_t hand_over_end_ms(const struct ary_cluster *cluster, uint64_t end_ms)
+{
+	uint64_t alone_ms = atomic_load(&cluster->alone_ms);
+
+	return alone_ms != 0 ? ary_min_u64(end_ms, alone_ms + ALONE_MS) : end_ms;
+}
+
 void ary_cluster_hand_over(struct ary_cluster *cluster, uint64_t timeout_ms)
 {
 	uint64_t end_ms = ary_monotonic_ms(cluster->options.env) + timeout_ms;
@@ -333,6 +349,7 @@ void ary_cluster_hand_over(struct ary_cluster *cluster, uint64_t timeout_ms)
 
 	if (store == NULL)
 		return;
+	atomic_store(&cluster->alone_ms, 0);
 	ary_mutex_lock(&cluster->lock);
 	bool leads = cluster->view.leads;
 	cluster->is_handing_over = leads;
@@ -340,10 +357,80 @@ void ary_cluster_hand_over(struct ary_cluster *cluster, uint64_t timeout_ms)
 	ary_order_wake(store);
 	ary_mutex_lock(&cluster->lock);
 	/* The other machine leads as soon as this one has heard of it. */
-	while (leads && (cluster->view.leads || cluster->view.leader == 0) && now_ms < end_ms) {
-		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, end_ms - now_ms);
+	uint64_t due_ms = end_ms;
+	while (leads && (cluster->view.leads || cluster->view.leader == 0) && now_ms < due_ms) {
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, due_ms - now_ms);
+		due_ms = hand_over_end_ms(cluster, end_ms);
 		now_ms = ary_monotonic_ms(cluster->options.env);
 	}
 	ary_mutex_unlock(&cluster->lock);
 	ary_cluster_leave(cluster);
+}
+
+/* ---- The end ---- */
+
+enum {
+	/* A leader that is there answers at once, unless its disk or the network is slow. */
+	CATCH_UP_MS = 1000,
+	CATCH_UP_LOOK_MS = 50,
+};
+
+/* The last read of this machine. It is its own, and no client's. */
+struct last_read {
+	struct ary_read read;
+	struct ary_cluster *cluster;
+	bool is_done; /* guarded by the lock of the cluster */
+};
+
+static void end_last_read(struct ary_read *read)
+{
+	struct last_read *last = read->context;
+	struct ary_cluster *cluster = last->cluster;
+
+	ary_mutex_lock(&cluster->lock);
+	last->is_done = true;
+	ary_cond_broadcast(&cluster->changed);
+	ary_mutex_unlock(&cluster->lock);
+}
+
+/* Waits a moment for LAST, and returns whether it is done. */
+static bool await_last_read(struct last_read *last)
+{
+	struct ary_cluster *cluster = last->cluster;
+
+	ary_mutex_lock(&cluster->lock);
+	if (!last->is_done)
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, CATCH_UP_LOOK_MS);
+	bool is_done = last->is_done;
+	ary_mutex_unlock(&cluster->lock);
+	return is_done;
+}
+
+/* Whether another machine leads, and this one takes records from it. */
+static bool is_led(struct ary_cluster *cluster)
+{
+	ary_mutex_lock(&cluster->lock);
+	uint64_t leader = cluster->view.leads || cluster->node.is_copying ? 0
+									  : cluster->view.leader;
+	ary_mutex_unlock(&cluster->lock);
+	return ary_cluster_is_there(cluster, ary_cluster_place_of(cluster, leader));
+}
+
+void ary_cluster_catch_up(struct ary_cluster *cluster)
+{
+	struct last_read last = {.read.done = end_last_read, .cluster = cluster};
+	uint64_t end_ms = ary_monotonic_ms(cluster->options.env) + CATCH_UP_MS;
+	bool is_done = false;
+
+	if (!is_led(cluster))
+		return;
+	last.read.context = &last;
+	ary_reads_begin(&cluster->reads, &last.read);
+	while (!is_done && is_led(cluster) && ary_monotonic_ms(cluster->options.env) < end_ms)
+		is_done = await_last_read(&last);
+	/* No client waits for a read any more. */
+	if (!is_done)
+		ary_reads_end(&cluster->reads);
+	while (!is_done)
+		is_done = await_last_read(&last);
 }

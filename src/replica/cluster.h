@@ -6,7 +6,7 @@
  * 1. ary_cluster_start. The machine now talks to the others.
  * 2. ary_cluster_join waits until it belongs to a cluster, and copies the store if it has to.
  * 3. ary_cluster_prepare fills in the options with which the store is opened.
- * 4. ary_replica_of_cluster (replica.h).
+ * 4. ary_replica_shared (replica.h).
  * 5. After the store is closed: ary_cluster_stop.
  *
  * Threads: the agreement runs on the commit thread. */
@@ -69,14 +69,22 @@ void ary_cluster_prepare(struct ary_cluster *cluster, struct ary_store_options *
 
 /* ---- What others may know ---- */
 
-enum { ARY_VERSION_BYTES = 32 };
+enum {
+	ARY_VERSION_BYTES = 32,
+	/* Clocks that differ by so many milliseconds are reported. */
+	ARY_CLOCK_OFF_MS = 1000,
+};
 
 struct ary_cluster_member {
 	char address[ARY_MEMBER_ADDRESS_BYTES];
 	uint64_t seq;     /* the last record that it has, as the leader knows it; 0: unknown */
-	bool is_voter;    /* false: it has joined, and is still catching up */
+	bool is_voter;    /* false: it has joined, and is still catching up, or it is a copy */
+	bool is_copy;     /* it never votes */
 	bool is_connected;
+	bool is_full;     /* its disk takes no records */
 	char version[ARY_VERSION_BYTES]; /* of its program; empty: unknown */
+	bool has_clock;   /* the next one is known */
+	int64_t ahead_ms; /* by how much its clock is ahead of that of the machine that says so */
 };
 
 /* Why writes fail although a machine leads. */

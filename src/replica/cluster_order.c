@@ -18,6 +18,8 @@ enum {
 	 * Machines whose disks are full answer, but do not take it. */
 	GROUP_MS_MAX = 10000,
 	GROUP_BYTES_PER_MS = 100,
+	/* So long after this machine has tried to let another one lead, it tries again. */
+	YIELD_MS = 10000,
 };
 
 static struct ary_store *store_of(const struct ary_cluster *cluster)
@@ -159,7 +161,7 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_arrival *
 			return ARY_OK;
 		/* It may also have other records there, which were never committed. */
 		bool has_others = message->seq > log.committed &&
-				  ary_term_of(log.terms, log.term_count, message->seq) !=
+				  ary_order_term_of(log.terms, log.term_count, message->seq) !=
 					  message->seq_term;
 		if (log.last < message->seq || has_others)
 			return begin_copy(cluster, message->term, err);
@@ -172,7 +174,7 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_arrival *
 	 * lower and lower ones. */
 	if (message->kind == ARY_MESSAGE_APPEND && message->seq < log.base) {
 		message->seq = log.base;
-		message->seq_term = ary_term_of(log.terms, log.term_count, log.base);
+		message->seq_term = ary_order_term_of(log.terms, log.term_count, log.base);
 		message->count = 0;
 	}
 	/* The records may still be on their way, and the leader would send them again. */
@@ -190,8 +192,8 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_arrival *
 	if (message->kind == ARY_MESSAGE_APPEND && message->term >= cluster->vote.term)
 		ary_tail_follow(store, message->time_ms);
 	cluster->arrival = arrival;
-	if (message->kind == ARY_MESSAGE_APPEND_RESULT && message->rejected > 0)
-		ary_cluster_note_refusal(cluster, message);
+	if (message->kind == ARY_MESSAGE_APPEND_RESULT)
+		ary_cluster_note_result(cluster, message);
 	enum ary_status status =
 		ary_consensus_receive(cluster->consensus, now_ms(cluster), message, err);
 	if (status == ARY_OK && message->kind == ARY_MESSAGE_APPEND_RESULT)
@@ -199,20 +201,21 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_arrival *
 	return status;
 }
 
-/* Takes all messages. IN_GROUP: leaves those of another leader, because they may have records in
- * the place of the group. *IS_REPLACED_OUT: there is such a message. */
-static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group,
-				   bool *is_replaced_out, struct ary_error *err)
+/* Takes the messages that are there before END_MS. IN_GROUP: leaves those of another leader,
+ * because they may have records in the place of the group. *HAS_LEFT_OUT: there are more. */
+static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group, uint64_t end_ms,
+				   bool *has_left_out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 	struct ary_arrival *arrival;
 
-	*is_replaced_out = false;
+	*has_left_out = false;
 	while (status == ARY_OK && (arrival = ary_inbox_take(&cluster->inbox)) != NULL) {
-		if (in_group && arrival->message.kind == ARY_MESSAGE_APPEND &&
-		    arrival->message.term > cluster->group_term) {
+		bool is_replaced = in_group && arrival->message.kind == ARY_MESSAGE_APPEND &&
+				   arrival->message.term > cluster->group_term;
+		if (is_replaced || now_ms(cluster) >= end_ms) {
 			ary_inbox_put_back(&cluster->inbox, arrival);
-			*is_replaced_out = true;
+			*has_left_out = true;
 			return ARY_OK;
 		}
 		status = receive(cluster, arrival, err);
@@ -264,7 +267,7 @@ static enum ary_status start_consensus(struct ary_cluster *cluster, struct ary_e
 	if (status != ARY_OK)
 		return status;
 	/* A machine that has copied the store has no vote yet. */
-	uint64_t term = ary_term_of(log.terms, log.term_count, log.last);
+	uint64_t term = ary_order_term_of(log.terms, log.term_count, log.last);
 	if (cluster->vote.term < term)
 		cluster->vote = (struct ary_vote){.term = term};
 	atomic_store(&cluster->stored_term, cluster->vote.term);
@@ -288,31 +291,75 @@ static void start(void *context, struct ary_store *store)
 		fail(cluster, &err);
 }
 
-enum ary_status ary_cluster_let_lead(struct ary_cluster *cluster, struct ary_error *err)
+/* Returns the place of the voter that has most of the log, apart from this machine and those of
+ * EXCEPT, a bit for each place. SIZE_MAX: there is none. */
+static size_t find_successor(struct ary_cluster *cluster, uint32_t except)
 {
 	const struct ary_view *view = &cluster->view;
+	uint32_t voters = view->voters & ~except;
 	size_t best = SIZE_MAX;
 
 	for (size_t place = 0; place < ary_peers_count(cluster->peers); place++) {
-		if ((view->voters >> place & 1) == 0 || place == cluster->options.peers.self ||
+		if ((voters >> place & 1) == 0 || place == cluster->options.peers.self ||
 		    !ary_cluster_can_decide(cluster, place))
 			continue;
 		if (best == SIZE_MAX || view->progress[place] > view->progress[best])
 			best = place;
 	}
-	return best != SIZE_MAX ? ary_consensus_hand_over(cluster->consensus, now_ms(cluster),
-							  view->ids[best], err)
-				: ARY_OK;
+	return best;
 }
 
-static enum ary_status look_around(struct ary_cluster *cluster, struct ary_error *err)
+enum ary_status ary_cluster_let_lead(struct ary_cluster *cluster, struct ary_error *err)
+{
+	const struct ary_view *view = &cluster->view;
+	size_t best = find_successor(cluster, cluster->clocks.wrong);
+
+	if (best == SIZE_MAX)
+		best = find_successor(cluster, 0);
+	if (best == SIZE_MAX && atomic_load(&cluster->alone_ms) == 0)
+		atomic_store(&cluster->alone_ms, now_ms(cluster));
+	if (best == SIZE_MAX)
+		return ARY_OK;
+	atomic_store(&cluster->alone_ms, 0);
+	return ary_consensus_hand_over(cluster->consensus, now_ms(cluster), view->ids[best], err);
+}
+
+/* If the clock of this machine is wrong, and another one can lead whose clock is right, lets that
+ * one lead, now or after the next election. */
+static enum ary_status yield_to_right_clock(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_consensus *consensus = cluster->consensus;
-	bool is_replaced;
-	enum ary_status status = receive_all(cluster, false, &is_replaced, err);
+	uint32_t wrong = cluster->clocks.wrong;
+	bool is_wrong = (wrong >> cluster->options.peers.self & 1) != 0;
+	size_t best = is_wrong ? find_successor(cluster, wrong) : SIZE_MAX;
 
-	if (status == ARY_OK)
-		status = ary_consensus_tick(consensus, now_ms(cluster), err);
+	ary_consensus_defer(consensus, best != SIZE_MAX);
+	if (best == SIZE_MAX || now_ms(cluster) < cluster->clocks.yield_ms ||
+	    !ary_consensus_may_write(consensus))
+		return ARY_OK;
+	enum ary_status status = ary_consensus_hand_over(consensus, now_ms(cluster),
+							 cluster->view.ids[best], err);
+	/* Writes wait from here on. If the other one does not begin to lead, they go on for a while
+	 * before the next attempt. */
+	if (!ary_consensus_may_write(consensus))
+		cluster->clocks.yield_ms = now_ms(cluster) + YIELD_MS;
+	return status;
+}
+
+/* Hears the other machines, and does what is due. A slow disk may take records more slowly than
+ * they come. So this ends after a while, because clients wait, too. But no time passes for the
+ * agreement before it has heard all: the leader's sign of life may be among the rest.
+ * *HAS_LEFT_OUT: there are more messages. */
+static enum ary_status look_around(struct ary_cluster *cluster, bool *has_left_out,
+				   struct ary_error *err)
+{
+	struct ary_consensus *consensus = cluster->consensus;
+	uint64_t end_ms = now_ms(cluster) + cluster->options.heartbeat_ms;
+	enum ary_status status = receive_all(cluster, false, end_ms, has_left_out, err);
+
+	if (status != ARY_OK || *has_left_out)
+		return status;
+	status = ary_consensus_tick(consensus, now_ms(cluster), err);
 	if (status == ARY_OK && cluster->forget_seq > 0)
 		status = ary_consensus_forget(consensus, now_ms(cluster), cluster->forget_seq, err);
 	cluster->forget_seq = 0;
@@ -321,16 +368,19 @@ static enum ary_status look_around(struct ary_cluster *cluster, struct ary_error
 	ary_mutex_unlock(&cluster->lock);
 	if (status == ARY_OK)
 		status = ary_membership_run(&cluster->membership, now_ms(cluster), err);
+	if (status == ARY_OK)
+		status = yield_to_right_clock(cluster, err);
 	return status == ARY_OK && is_handing_over ? ary_cluster_let_lead(cluster, err) : status;
 }
 
 static uint64_t run(void *context)
 {
 	struct ary_cluster *cluster = context;
+	bool has_left = false;
 	struct ary_error err;
 
 	if (ary_store_ready(store_of(cluster), &err) == ARY_READ_ONLY ||
-	    look_around(cluster, &err) != ARY_OK) {
+	    look_around(cluster, &has_left, &err) != ARY_OK) {
 		fail(cluster, &err);
 		return UINT32_MAX;
 	}
@@ -343,8 +393,10 @@ static uint64_t run(void *context)
 	ary_reads_tick(&cluster->reads, now);
 	ary_cluster_tell_progress(cluster, now);
 	ary_notices_tell(cluster, now);
-	uint64_t due = ary_consensus_due_ms(cluster->consensus);
-	return due > now ? due - now : 0;
+	ary_clocks_run(cluster, now);
+	uint64_t due = ary_min_u64(ary_consensus_due_ms(cluster->consensus),
+				   cluster->clocks.due_ms);
+	return due > now && !has_left ? due - now : 0;
 }
 
 static bool may_write(void *context)
@@ -400,7 +452,7 @@ static enum ary_status await_group(struct ary_cluster *cluster, struct ary_error
 
 		ary_order_wait(store_of(cluster), due > now ? due - now : 0);
 		ary_cluster_tell_progress(cluster, now);
-		status = receive_all(cluster, true, &is_replaced, err);
+		status = receive_all(cluster, true, UINT64_MAX, &is_replaced, err);
 		if (status == ARY_OK)
 			status = ary_consensus_tick(consensus, now_ms(cluster), err);
 	}
@@ -448,6 +500,8 @@ static void stop(void *context)
 {
 	struct ary_cluster *cluster = context;
 
+	if (cluster->consensus != NULL && !atomic_load(&cluster->is_broken))
+		ary_cluster_tell_committed(cluster);
 	atomic_store(&cluster->store, NULL);
 	ary_notices_end(cluster);
 	ary_reads_end(&cluster->reads);

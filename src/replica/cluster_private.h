@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "env/thread.h"
+#include "replica/clocks.h"
 #include "replica/cluster.h"
 #include "replica/membership.h"
 #include "replica/consensus.h"
@@ -13,8 +14,8 @@
 #include "replica/inbox.h"
 #include "replica/notices.h"
 #include "replica/reads.h"
+#include "store/kept.h"
 #include "store/node_file.h"
-#include "store/remains.h"
 #include "store/tail_read.h"
 
 /* What a machine has said with HELLO. */
@@ -40,7 +41,12 @@ struct ary_view {
 	uint64_t progress[ARY_PLACES_MAX]; /* the last seq that it has, as far as known */
 	uint64_t committed;                /* this machine knows them as of this seq, or later */
 	uint32_t voters;                   /* a bit for each place */
+	uint32_t copies;                   /* the same */
 	int voter_count;                   /* with those that have no place */
+	uint32_t full;                     /* whose disks take no records; a machine that follows
+					    * only knows it of itself */
+	int able_count;                    /* voters that could store a record now, if this machine
+					    * leads */
 };
 
 /* What the leader has said last about all machines, and how long this one has been behind. */
@@ -48,6 +54,7 @@ struct ary_progress {
 	uint64_t told_ms;               /* the commit thread's own: when this machine said it */
 	uint64_t ids[ARY_MEMBERS_MAX];  /* of the members */
 	uint64_t seqs[ARY_MEMBERS_MAX]; /* of each; 0: unknown */
+	bool are_full[ARY_MEMBERS_MAX]; /* their disks */
 	enum ary_obstacle obstacle;
 	uint64_t goal_seq;              /* the leader had so much at `goal_ms` */
 	uint64_t goal_ms;
@@ -75,6 +82,12 @@ struct ary_sending {
 	uint64_t bytes;            /* of all */
 };
 
+/* What a machine has said last to this one as its leader. */
+struct ary_answer {
+	uint64_t heard_ms;
+	bool is_full;              /* its disk takes no records */
+};
+
 struct ary_cluster {
 	struct ary_cluster_options options;
 	struct ary_dir *root;
@@ -88,6 +101,7 @@ struct ary_cluster {
 	struct ary_members members;  /* of the cluster that this machine founds */
 	struct ary_view view;
 	struct ary_progress progress;
+	struct ary_clocks clocks;    /* in part */
 	uint64_t elections;          /* how often another machine began to lead */
 	bool is_removed;             /* the others have removed this machine */
 	bool is_cancelled;
@@ -105,6 +119,8 @@ struct ary_cluster {
 	_Atomic uint64_t stored_term;
 	_Atomic(struct ary_store *) store; /* NULL: not open */
 	_Atomic uint64_t unconfirmed_ms;   /* a write waits since then; 0: none does */
+	_Atomic uint64_t alone_ms;         /* since then no other machine was there that could lead
+					    * instead; 0: one was */
 	struct ary_order order;            /* what the store calls */
 	struct ary_flight guests;          /* threads that serve other machines */
 	_Atomic bool is_closed;            /* to them */
@@ -121,6 +137,7 @@ struct ary_cluster {
 	struct ary_notices notices;
 	struct ary_tail_reader readers[ARY_PLACES_MAX];
 	struct ary_sending sending[ARY_PLACES_MAX];      /* also by place */
+	struct ary_answer answers[ARY_PLACES_MAX];       /* too */
 	struct ary_order_group group; /* in progress; `last` 0: none */
 	uint64_t group_first;
 	uint64_t group_term;
@@ -153,6 +170,10 @@ void ary_cluster_leave(struct ary_cluster *cluster);
 /* Lets no such thread in any more, and waits for those that are there. */
 void ary_cluster_close_gate(struct ary_cluster *cluster);
 
+/* If another machine leads, waits until this one has every write that was acknowledged before, and
+ * knows that it is committed. Gives up after a moment. */
+void ary_cluster_catch_up(struct ary_cluster *cluster);
+
 /* Copies the published view. */
 void ary_cluster_view(struct ary_cluster *cluster, struct ary_view *out);
 
@@ -175,9 +196,13 @@ void ary_cluster_push(struct ary_cluster *cluster, struct ary_arrival *arrival);
 /* Sends MESSAGE; see struct ary_consensus_owner. Threads: the commit thread, as the next two. */
 void ary_cluster_send(void *context, const struct ary_message *message);
 
-/* A machine answers records with RESULT. Call the first one before the agreement takes it, and the
- * second one afterwards: it sends what had to wait. */
-void ary_cluster_note_refusal(struct ary_cluster *cluster, const struct ary_message *result);
+/* If this machine leads, tells the others at once what is committed. They would hear it only with
+ * the next message, which may never come. Threads: commit. */
+void ary_cluster_tell_committed(struct ary_cluster *cluster);
+
+/* A machine answers records, or a sign of this one, with RESULT. Call the first one before the
+ * agreement takes it, and the second one afterwards: it sends what had to wait. */
+void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_message *result);
 void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_message *result);
 
 uint64_t ary_cluster_hash_list(const struct ary_peers_options *peers);
@@ -194,7 +219,8 @@ bool ary_cluster_take_greeting(struct ary_cluster *cluster, size_t from, struct 
 /* Publishes who leads. If that has changed, requests that wait for a leader go on. */
 void ary_cluster_publish(struct ary_cluster *cluster);
 
-/* Lets the machine lead that has most of the log. Threads: the commit thread. */
+/* Lets the machine lead that has most of the log, if its clock is not wrong. Threads: the commit
+ * thread. */
 ARY_MUST_CHECK enum ary_status ary_cluster_let_lead(struct ary_cluster *cluster,
 						    struct ary_error *err);
 

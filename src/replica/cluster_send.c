@@ -142,7 +142,7 @@ static struct ary_parcel *pack_records(struct ary_cluster *cluster, size_t to,
 		return NULL;
 	ary_tail_describe(store_of(cluster), &log);
 	message->seq += chunk.count;
-	message->seq_term = ary_term_of(log.terms, log.term_count, message->seq);
+	message->seq_term = ary_order_term_of(log.terms, log.term_count, message->seq);
 	return ary_parcel_create(&frame);
 }
 
@@ -226,9 +226,8 @@ static void append(struct ary_cluster *cluster, size_t to, struct ary_message *m
 	send_alone(cluster, to, message);
 }
 
-void ary_cluster_send(void *context, const struct ary_message *message)
+static void send_message(struct ary_cluster *cluster, const struct ary_message *message)
 {
-	struct ary_cluster *cluster = context;
 	size_t to = ary_cluster_place_of(cluster, message->peer);
 	uint64_t connection = to != SIZE_MAX ? ary_peers_connection(cluster->peers, to) : 0;
 	struct ary_message copy = *message;
@@ -236,6 +235,8 @@ void ary_cluster_send(void *context, const struct ary_message *message)
 	if (connection == 0)
 		return;
 	copy.time_ms = ary_tail_now_ms(store_of(cluster));
+	copy.is_full = message->kind == ARY_MESSAGE_APPEND_RESULT &&
+		       !ary_tail_can_write(store_of(cluster));
 	if (message->kind == ARY_MESSAGE_APPEND) {
 		append(cluster, to, &copy, connection);
 		return;
@@ -244,6 +245,41 @@ void ary_cluster_send(void *context, const struct ary_message *message)
 	if (message->kind == ARY_MESSAGE_TOO_FAR)
 		cluster->sending[to].connection = 0;
 	send_alone(cluster, to, &copy);
+}
+
+void ary_cluster_tell_committed(struct ary_cluster *cluster)
+{
+	struct ary_consensus_view view;
+	struct ary_ordered_log log;
+
+	ary_consensus_view(cluster->consensus, &view);
+	if (!view.is_settled)
+		return;
+	ary_tail_describe(store_of(cluster), &log);
+	for (size_t place = 0; place < ARY_PLACES_MAX; place++) {
+		uint64_t id = cluster->view.ids[place];
+		uint64_t seq = id != cluster->node.id
+				       ? ary_consensus_progress(cluster->consensus, id)
+				       : 0;
+		const struct ary_message message = {
+			.kind = ARY_MESSAGE_APPEND, .peer = id, .term = view.term, .seq = seq,
+			.seq_term = ary_order_term_of(log.terms, log.term_count, seq),
+			.committed = log.committed,
+		};
+
+		if (seq > 0)
+			send_message(cluster, &message);
+	}
+}
+
+void ary_cluster_send(void *context, const struct ary_message *message)
+{
+	struct ary_cluster *cluster = context;
+
+	/* The machine that is to lead may be about to end, too. */
+	if (message->kind == ARY_MESSAGE_TAKE_OVER)
+		ary_cluster_tell_committed(cluster);
+	send_message(cluster, message);
 }
 
 /* Returns what was sent to the machine that answers with RESULT. NULL: that is over. */
@@ -257,12 +293,16 @@ static struct ary_sending *sending_of(struct ary_cluster *cluster, const struct 
 		       : NULL;
 }
 
-void ary_cluster_note_refusal(struct ary_cluster *cluster, const struct ary_message *result)
+void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_message *result)
 {
 	size_t to;
 	struct ary_sending *sending = sending_of(cluster, result, &to);
 
-	if (sending != NULL)
+	if (to != SIZE_MAX)
+		cluster->answers[to] = (struct ary_answer){
+			.heard_ms = ary_monotonic_ms(cluster->options.env),
+			.is_full = result->is_full};
+	if (sending != NULL && result->rejected > 0)
 		sending->is_refused = true;
 }
 

@@ -19,11 +19,33 @@ static enum ary_obstacle find_obstacle(struct ary_cluster *cluster, struct ary_s
 				       uint64_t now_ms)
 {
 	uint64_t since_ms = atomic_load(&cluster->unconfirmed_ms);
+	struct ary_view view;
 
+	ary_cluster_view(cluster, &view);
 	if (ary_store_ready(store, NULL) == ARY_NO_SPACE)
 		return ARY_OBSTACLE_LEADER_FULL;
-	return since_ms != 0 && now_ms >= since_ms + CONFIRM_MS_MAX ? ARY_OBSTACLE_UNCONFIRMED
-								    : ARY_OBSTACLE_NONE;
+	bool is_waiting = since_ms != 0 && now_ms >= since_ms + CONFIRM_MS_MAX;
+	return is_waiting || 2 * view.able_count <= view.voter_count ? ARY_OBSTACLE_UNCONFIRMED
+								     : ARY_OBSTACLE_NONE;
+}
+
+/* Appends what is in the way of writes, and then whose disks are full. Older programs take that for
+ * another progress of these machines, and ignore it. */
+static bool put_obstacle(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
+			 struct ary_buf *frame)
+{
+	struct ary_store *store = atomic_load(&cluster->store);
+	/* No member has the id 0. */
+	bool fits = ary_wire_put_number(frame, 0) &&
+		    ary_wire_put_number(frame, find_obstacle(cluster, store, now_ms));
+
+	for (size_t place = 0; fits && place < ARY_PLACES_MAX; place++) {
+		/* The obstacle says it of this machine. */
+		if ((view->full >> place & 1) != 0 && place != cluster->options.peers.self)
+			fits = ary_wire_put_number(frame, view->ids[place]) &&
+			       ary_wire_put_number(frame, 0);
+	}
+	return fits;
 }
 
 void ary_cluster_tell_progress(struct ary_cluster *cluster, uint64_t now_ms)
@@ -46,11 +68,7 @@ void ary_cluster_tell_progress(struct ary_cluster *cluster, uint64_t now_ms)
 			fits = ary_wire_put_number(&frame, view.ids[place]) &&
 			       ary_wire_put_number(&frame, view.progress[place]);
 	}
-	/* No member has the id 0. */
-	fits = fits && ary_wire_put_number(&frame, 0) &&
-	       ary_wire_put_number(&frame, find_obstacle(cluster, atomic_load(&cluster->store),
-							 now_ms));
-	if (fits) {
+	if (fits && put_obstacle(cluster, &view, now_ms, &frame)) {
 		ary_frame_end(&frame, start);
 		/* What is lost comes again. */
 		for (size_t place = 0; place < ARY_PLACES_MAX; place++) {
@@ -61,36 +79,59 @@ void ary_cluster_tell_progress(struct ary_cluster *cluster, uint64_t now_ms)
 	ary_buf_release(&frame);
 }
 
+/* Returns where PROGRESS has member ID; ARY_MEMBERS_MAX: nowhere. */
+static size_t find_member(const struct ary_progress *progress, uint64_t id)
+{
+	size_t i = 0;
+
+	while (i < ARY_MEMBERS_MAX && (progress->ids[i] != id || id == 0))
+		i++;
+	return i;
+}
+
+/* Reads what ary_cluster_tell_progress has written. False: it has another form. */
+static bool read_progress(struct ary_bytes body, struct ary_progress *out)
+{
+	struct ary_wire wire = {.rest = body};
+	bool has_obstacle = false;
+	size_t count = 0;
+
+	while (wire.rest.size > 0 && !wire.is_bad) {
+		uint64_t id = ary_wire_number(&wire);
+		uint64_t number = ary_wire_number(&wire);
+		size_t known = find_member(out, id);
+
+		if (id == 0) {
+			out->obstacle = (enum ary_obstacle)number;
+			has_obstacle = true;
+		} else if (has_obstacle && known < ARY_MEMBERS_MAX) {
+			out->are_full[known] = true;
+		} else if (!has_obstacle && count < ARY_MEMBERS_MAX) {
+			out->ids[count] = id;
+			out->seqs[count++] = number;
+		}
+	}
+	return !wire.is_bad;
+}
+
 bool ary_cluster_take_progress(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
 {
 	struct ary_progress told = {.told_ms = 0};
-	struct ary_wire wire = {.rest = body};
 	uint64_t leader = ary_cluster_id_at(cluster, from);
 	struct ary_store *store = ary_cluster_enter(cluster);
 	uint64_t seq = store != NULL ? ary_feed_last_seq(store) : 0;
-	uint64_t goal = 0;
 
 	if (store != NULL)
 		ary_cluster_leave(cluster);
-	for (size_t i = 0; i <= ARY_MEMBERS_MAX && wire.rest.size > 0; i++) {
-		uint64_t id = ary_wire_number(&wire);
-		uint64_t number = ary_wire_number(&wire);
-
-		if (id == 0) {
-			told.obstacle = (enum ary_obstacle)number;
-		} else if (i < ARY_MEMBERS_MAX) {
-			told.ids[i] = id;
-			told.seqs[i] = number;
-		}
-		if (id == leader)
-			goal = number;
-	}
-	if (wire.is_bad)
+	if (!read_progress(body, &told))
 		return false;
+	size_t place = find_member(&told, leader);
+	uint64_t goal = place < ARY_MEMBERS_MAX ? told.seqs[place] : 0;
 	ary_mutex_lock(&cluster->lock);
 	struct ary_progress *progress = &cluster->progress;
 	memcpy(progress->ids, told.ids, sizeof(told.ids));
 	memcpy(progress->seqs, told.seqs, sizeof(told.seqs));
+	memcpy(progress->are_full, told.are_full, sizeof(told.are_full));
 	progress->obstacle = told.obstacle;
 	/* Until it has reached the goal, this machine keeps it, so that the time counts. */
 	if (seq >= progress->goal_seq) {
@@ -101,19 +142,25 @@ bool ary_cluster_take_progress(struct ary_cluster *cluster, size_t from, struct 
 	return true;
 }
 
-/* Returns how far member ID is, as far as this machine knows. */
-static uint64_t progress_of_locked(const struct ary_cluster *cluster, uint64_t id, size_t place)
-	ARY_REQUIRES(&cluster->lock)
+/* Notes in OUT how far the member at PLACE is, and whether its disk is full, as far as this machine
+ * knows. */
+static void add_progress_locked(const struct ary_cluster *cluster, size_t place,
+				struct ary_cluster_member *out) ARY_REQUIRES(&cluster->lock)
 {
 	const struct ary_progress *progress = &cluster->progress;
+	const struct ary_view *view = &cluster->view;
+	size_t told = find_member(progress, view->ids[place]);
 
-	if (cluster->view.leads)
-		return cluster->view.progress[place];
-	for (size_t i = 0; i < ARY_MEMBERS_MAX; i++) {
-		if (progress->ids[i] == id && id != 0)
-			return progress->seqs[i];
+	out->is_full = (view->full >> place & 1) != 0;
+	if (view->leads) {
+		out->seq = view->progress[place];
+	} else if (told < ARY_MEMBERS_MAX) {
+		out->seq = progress->seqs[told];
+		if (place != cluster->options.peers.self)
+			out->is_full = progress->are_full[told] ||
+				       (view->ids[place] == view->leader &&
+					progress->obstacle == ARY_OBSTACLE_LEADER_FULL);
 	}
-	return 0;
 }
 
 /* Adds the machine at PLACE to OUT. */
@@ -125,10 +172,13 @@ static void add_member_locked(struct ary_cluster *cluster, size_t place,
 	uint64_t id = view->ids[place];
 
 	member->is_voter = (view->voters >> place & 1) != 0;
-	member->seq = progress_of_locked(cluster, id, place);
+	member->is_copy = (view->copies >> place & 1) != 0;
+	add_progress_locked(cluster, place, member);
 	snprintf(member->version, sizeof(member->version), "%s",
 		 place == cluster->options.peers.self ? cluster->options.version
 						      : cluster->greetings[place].version);
+	member->has_clock = (cluster->clocks.known >> place & 1) != 0;
+	member->ahead_ms = ary_clocks_ahead_ms(cluster, place);
 	if (place == cluster->options.peers.self) {
 		out->self = out->count;
 		if (member->seq < out->seq)

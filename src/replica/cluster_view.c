@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/diag.h"
+#include "base/number.h"
 #include "replica/cluster_private.h"
 #include "store/tail.h"
 
@@ -17,6 +18,29 @@ static void tell_leader(const struct ary_cluster *cluster, const struct ary_view
 	else
 		ary_diag(ARY_DIAG_INFO, "leader", "address=%s term=%" PRIu64 " this=%s",
 			 leader->address, view->term, view->leads ? "true" : "false");
+}
+
+enum {
+	/* A machine that has been silent for longer may be paused. This is more than one election,
+	 * so that a leader is ready as long as most machines answer it. */
+	SILENT_ELECTIONS = 2,
+	SILENT_MS_MIN = 2000,
+};
+
+/* Notes whether the disk of the member at PLACE has room, and whether it could store a record. */
+static void look_at_disk(struct ary_cluster *cluster, size_t place, struct ary_view *view)
+{
+	const struct ary_answer *answer = &cluster->answers[place];
+	uint64_t silent_ms = ary_max_u64(SILENT_ELECTIONS * cluster->options.election_ms,
+					 SILENT_MS_MIN);
+	bool is_self = place == cluster->options.peers.self;
+	bool is_full = is_self ? !ary_tail_can_write(atomic_load(&cluster->store))
+			       : view->leads && answer->is_full;
+	bool is_there = is_self || answer->heard_ms + silent_ms >
+					   ary_monotonic_ms(cluster->options.env);
+
+	view->full |= (uint32_t)is_full << place;
+	view->able_count += (view->voters >> place & 1) != 0 && is_there && !is_full;
 }
 
 /* Says who the members are, where, and how far. */
@@ -46,6 +70,8 @@ static void fill_members(struct ary_cluster *cluster, struct ary_view *view)
 		view->progress[place] = ary_consensus_progress(cluster->consensus, member->id);
 		if (member->role == ARY_MEMBER_VOTER)
 			view->voters |= UINT32_C(1) << place;
+		view->copies |= (uint32_t)(member->role == ARY_MEMBER_COPY) << place;
+		look_at_disk(cluster, place, view);
 	}
 }
 
@@ -96,8 +122,9 @@ void ary_cluster_publish(struct ary_cluster *cluster)
 
 	ary_consensus_view(cluster->consensus, &now);
 	struct ary_view view = {.term = now.term, .leader = now.leader, .leads = now.is_settled};
-	/* A leader that cannot know yet what was committed does not count. */
-	if (view.leader == cluster->node.id && !view.leads)
+	/* A leader that cannot know yet what was committed does not count. A removed machine has
+	 * none, although it may still remember one. */
+	if ((view.leader == cluster->node.id && !view.leads) || cluster->is_removed)
 		view.leader = 0;
 	fill_members(cluster, &view);
 	ary_mutex_lock(&cluster->lock);
@@ -113,7 +140,7 @@ void ary_cluster_publish(struct ary_cluster *cluster)
 		ary_tail_follow(store, ary_tail_now_ms(store));
 	if (view.leader == before.leader && view.term == before.term)
 		return;
-	if (view.leader != before.leader)
+	if (view.leader != before.leader && !cluster->is_removed)
 		tell_leader(cluster, &view);
 	ary_forwards_renew(&cluster->forwards);
 	ary_reads_renew(&cluster->reads);

@@ -26,6 +26,9 @@
 /* So many records may be on their way to a member. A batch is never divided, and has fewer. */
 enum { FLIGHT_RECORDS_MAX = 1 << 15 };
 
+/* A member that defers to others waits for so many more election timeouts than they do. */
+enum { DEFERRED_ELECTIONS = 4 };
+
 struct ary_consensus {
 	struct raft raft;
 	const struct ary_consensus_owner *owner; /* a copy, owned */
@@ -42,6 +45,7 @@ struct ary_consensus {
 	uint64_t begun_seq;  /* ... and its first record has this seq */
 	bool has_group;      /* the owner has added records, and waits for them */
 	uint64_t group_term;
+	bool defers;         /* the other members are to try first to lead */
 };
 
 /* What a call of raft_step is about. */
@@ -250,7 +254,7 @@ static enum ary_status fill_start(const struct ary_ordered_log *log,
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to start");
 	}
 	metadata->index = log->base;
-	metadata->term = ary_term_of(log->terms, log->term_count, log->base);
+	metadata->term = ary_order_term_of(log->terms, log->term_count, log->base);
 	metadata->configuration_index = log->base;
 	size_t run = 0;
 	for (size_t i = 0; i < count; i++) {
@@ -356,7 +360,12 @@ void ary_consensus_stop(struct ary_consensus *consensus)
 
 uint64_t ary_consensus_due_ms(const struct ary_consensus *consensus)
 {
-	return raft_timeout(&consensus->raft);
+	uint64_t due_ms = raft_timeout(&consensus->raft);
+
+	/* The others only wait for the time at which they try to lead. */
+	return consensus->defers && !is_leader(consensus)
+		       ? due_ms + (uint64_t)DEFERRED_ELECTIONS * consensus->raft.election_timeout
+		       : due_ms;
 }
 
 enum ary_status ary_consensus_tick(struct ary_consensus *consensus, uint64_t now_ms,
@@ -531,6 +540,11 @@ enum ary_status ary_consensus_hand_over(struct ary_consensus *consensus, uint64_
 		return ARY_OK;
 	step.event.transfer.server_id = to;
 	return take_step(consensus, &step, err);
+}
+
+void ary_consensus_defer(struct ary_consensus *consensus, bool defers)
+{
+	consensus->defers = defers;
 }
 
 enum ary_status ary_consensus_forget(struct ary_consensus *consensus, uint64_t now_ms, uint64_t seq,

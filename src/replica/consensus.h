@@ -49,6 +49,8 @@ struct ary_message {
 	bool is_granted;     /* VOTE_RESULT */
 	bool is_trial;       /* VOTE and its result: the vote would not count yet */
 	bool is_planned;     /* VOTE: the leader wants to be replaced */
+	bool is_full;        /* APPEND_RESULT: the disk of the sender takes no records; this module
+			      * does not look at it */
 	const uint64_t *terms; /* received APPEND: the term of each record; borrowed */
 	/* Received APPEND: the members that its only record names; borrowed. NULL: it names none.
 	 * libraft would note a change at a wrong place if other records came with it. */
@@ -164,6 +166,9 @@ ARY_MUST_CHECK enum ary_status ary_consensus_change(struct ary_consensus *consen
 ARY_MUST_CHECK enum ary_status ary_consensus_hand_over(struct ary_consensus *consensus,
 						       uint64_t now_ms, uint64_t to,
 						       struct ary_error *err);
+
+/* DEFERS: if the leader is lost, this member lets the others try to lead first. */
+void ary_consensus_defer(struct ary_consensus *consensus, bool defers);
 
 /* The records up to SEQ cannot be sent any more, because the log does not have them line by line.
  * A member that needs them gets TOO_FAR. */

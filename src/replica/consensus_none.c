@@ -103,6 +103,13 @@ enum ary_status ary_consensus_hand_over(struct ary_consensus *consensus, uint64_
 	refuse();
 }
 
+void ary_consensus_defer(struct ary_consensus *consensus, bool defers)
+{
+	(void)consensus;
+	(void)defers;
+	refuse();
+}
+
 enum ary_status ary_consensus_forget(struct ary_consensus *consensus, uint64_t now_ms, uint64_t seq,
 				     struct ary_error *err)
 {

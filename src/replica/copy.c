@@ -11,6 +11,7 @@
 #include "replica/cluster_private.h"
 #include "store/feed.h"
 #include "store/feed_logs.h"
+#include "store/history_trim.h"
 #include "store/inventory.h"
 #include "store/order.h"
 #include "store/replace.h"
@@ -304,6 +305,10 @@ static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 		head = next->first;
 		status = receive_numbers(copy, next);
 	}
+	if (status != ARY_OK)
+		return status;
+	/* The logs that come do not lead to these files, and may need the space. */
+	status = ary_history_remove(cluster->options.env, cluster->options.path, copy->err);
 	if (status != ARY_OK)
 		return status;
 	status = ary_replace_begin(cluster->root, copy->logs, head, &node, &cluster->remains,

@@ -80,7 +80,7 @@ static enum ary_status begin_anew(struct ary_cluster *cluster, struct ary_error 
 	/* An earlier attempt may have kept records, and they are the old member's. */
 	enum ary_status status = ary_kept_remove(cluster->root, err);
 	if (status == ARY_OK)
-		status = ary_id_draw(cluster->options.env, &node.id, err);
+		status = ary_node_draw_id(cluster->options.env, &node.id, err);
 	if (status == ARY_OK)
 		status = ary_cluster_set_node(cluster, &node, err);
 	if (status != ARY_OK)

@@ -51,7 +51,7 @@ bool ary_inbox_put(struct ary_inbox *inbox, struct ary_arrival *arrival)
 }
 
 /* Both are from one leader in one term, so what MESSAGE says still holds when NEXT comes. */
-bool ary_message_join(struct ary_message *message, const struct ary_message *next)
+bool ary_inbox_join(struct ary_message *message, const struct ary_message *next)
 {
 	uint64_t last = message->seq + message->count;
 	uint64_t committed = ary_max_u64(message->committed, next->committed);
@@ -81,7 +81,7 @@ static bool join(struct ary_arrival *arrival, struct ary_arrival *next)
 	if (next->is_hint)
 		last.seq = ary_min_u64(last.seq, message.seq + message.count);
 	if (arrival->lines.size + next->lines.size > JOINED_BYTES_MAX ||
-	    !ary_message_join(&message, &last) ||
+	    !ary_inbox_join(&message, &last) ||
 	    !ary_buf_reserve(&arrival->lines, next->lines.size) ||
 	    !ary_buf_reserve(&arrival->terms, next->terms.size))
 		return false;

@@ -44,6 +44,6 @@ void ary_arrival_free(struct ary_arrival *arrival);
 
 /* NEXT has come after MESSAGE. If both can be handled as one APPEND, makes MESSAGE that one. The
  * records of NEXT then follow those of MESSAGE. */
-bool ary_message_join(struct ary_message *message, const struct ary_message *next);
+bool ary_inbox_join(struct ary_message *message, const struct ary_message *next);
 
 #endif

@@ -439,7 +439,7 @@ enum ary_status ary_cluster_found(struct ary_cluster *cluster, struct ary_store 
 	node.cluster = ary_store_id(store, NULL);
 	node.store = 0;
 	if (node.cluster == 0)
-		status = ary_id_draw(cluster->options.env, &node.cluster, err);
+		status = ary_node_draw_id(cluster->options.env, &node.cluster, err);
 	if (status == ARY_OK)
 		status = ary_cluster_set_node(cluster, &node, err);
 	if (status == ARY_OK)

@@ -67,12 +67,13 @@ void ary_membership_begin(struct ary_membership *membership, struct ary_write *w
 {
 	struct ary_member_request *request = ARY_NEW(struct ary_member_request);
 	struct ary_member_request **at = &membership->first;
+	const struct ary_member_wish *wish = write->wish;
 
 	request->write = write;
-	request->kind = (enum ary_member_change)write->part;
+	request->kind = wish->change;
 	request->deadline_ms = ary_monotonic_ms(membership->cluster->options.env) + ANSWER_MS;
-	if (write->part >= ARY_MEMBER_CHANGES || !copy_address(write->key, request->address) ||
-	    !copy_address(write->value, request->successor)) {
+	if (wish->change == ARY_MEMBER_CHANGES || !copy_address(wish->address, request->address) ||
+	    !copy_address(wish->successor, request->successor)) {
 		free(request);
 		finish(write, ary_fail(&write->error, ARY_INVALID, "an address is too long"));
 		return;
@@ -186,6 +187,14 @@ static bool can_decide(const struct ary_membership *membership, const struct ary
 	       ary_cluster_can_decide(cluster, ary_cluster_place_of(cluster, member->id));
 }
 
+static bool has_wrong_clock(const struct ary_membership *membership,
+			    const struct ary_member *member)
+{
+	size_t place = ary_cluster_place_of(membership->cluster, member->id);
+
+	return place != SIZE_MAX && (membership->cluster->clocks.wrong >> place & 1) != 0;
+}
+
 /* Whether MEMBERS can decide with those that are there. */
 static bool has_majority(const struct ary_membership *membership, const struct ary_members *members)
 {
@@ -275,8 +284,9 @@ static enum ary_status meet(struct attempt *attempt, const char *address, struct
 	return ARY_OK;
 }
 
-/* Lets the machine at ADDRESS in, as soon as it says who it is. */
-static enum ary_status add(struct attempt *attempt, const char *address, uint64_t replaces)
+/* Lets the machine at ADDRESS in, as soon as it says who it is. ROLE: standby or copy. */
+static enum ary_status add(struct attempt *attempt, const char *address, enum ary_member_role role,
+			   uint64_t replaces)
 {
 	struct ary_error *err = &attempt->request->write->error;
 	struct ary_members *members = &attempt->members;
@@ -295,8 +305,7 @@ static enum ary_status add(struct attempt *attempt, const char *address, uint64_
 		return ary_fail(err, ARY_CONFLICT, "%s has a copy of the directory of %s; empty it",
 				address, same->address);
 	struct ary_member *member = &members->all[members->count++];
-	*member = (struct ary_member){.id = greeting.id, .role = ARY_MEMBER_STANDBY,
-				      .replaces = replaces};
+	*member = (struct ary_member){.id = greeting.id, .role = role, .replaces = replaces};
 	memcpy(member->address, address, strlen(address) + 1);
 	return write_change(attempt);
 }
@@ -336,11 +345,13 @@ static enum ary_status replace(struct attempt *attempt)
 	struct ary_greeting greeting = {.is_known = false};
 
 	if (member == NULL && has_same_address)
-		return add(attempt, request->successor, 0);
+		return add(attempt, request->successor, ARY_MEMBER_STANDBY, 0);
 	if (member == NULL)
 		return ary_fail(err, ARY_NOT_FOUND, "%s is no member", request->address);
+	bool is_copy = member->role == ARY_MEMBER_COPY;
 	if (!has_same_address)
-		return add(attempt, request->successor, member->id);
+		return add(attempt, request->successor,
+			   is_copy ? ARY_MEMBER_COPY : ARY_MEMBER_STANDBY, member->id);
 	bool is_back = is_present(attempt->membership, member);
 	enum ary_status status = is_back ? ARY_OK : meet(attempt, request->address, &greeting);
 	if (!is_back && (status != ARY_OK || !greeting.is_known))
@@ -352,7 +363,7 @@ static enum ary_status replace(struct attempt *attempt)
 	 * libraft keeps the progress of members by their places in the list. */
 	status = remove_at(attempt, request->address);
 	if (request->seq != 0) {
-		request->kind = ARY_MEMBER_ADD;
+		request->kind = is_copy ? ARY_MEMBER_ADD_COPY : ARY_MEMBER_ADD;
 		request->seq = 0;
 	}
 	return status;
@@ -375,8 +386,12 @@ static enum ary_status let_lead(struct attempt *attempt, const char *address)
 		return ARY_OK;
 	}
 	if (member->role != ARY_MEMBER_VOTER)
-		return ary_fail(err, ARY_CONFLICT, "%s is still joining, and cannot lead yet",
-				address);
+		return ary_fail(err, ARY_CONFLICT, member->role == ARY_MEMBER_COPY
+				? "%s is a copy, which never leads"
+				: "%s is still joining, and cannot lead yet", address);
+	if (has_wrong_clock(membership, member))
+		return ary_fail(err, ARY_CONFLICT, "the clock of %s differs by more than a minute "
+				"from those of most others; set it first", address);
 	if (can_decide(membership, member))
 		attempt->broken = ary_consensus_hand_over(consensus, attempt->now_ms, member->id,
 							  attempt->err);
@@ -390,7 +405,9 @@ static enum ary_status try_request(struct attempt *attempt)
 {
 	switch (attempt->request->kind) {
 	case ARY_MEMBER_ADD:
-		return add(attempt, attempt->request->address, 0);
+		return add(attempt, attempt->request->address, ARY_MEMBER_STANDBY, 0);
+	case ARY_MEMBER_ADD_COPY:
+		return add(attempt, attempt->request->address, ARY_MEMBER_COPY, 0);
 	case ARY_MEMBER_REMOVE:
 		return remove_at(attempt, attempt->request->address);
 	case ARY_MEMBER_REPLACE:
@@ -405,7 +422,7 @@ static enum ary_status try_request(struct attempt *attempt)
 
 /* ---- What follows from earlier requests ---- */
 
-/* Gives a vote to a member that has caught up, or removes one whose successor has a vote.
+/* Gives a vote to a member that has caught up, or removes one whose successor has caught up.
  * *DONE_OUT: a change was written. */
 static enum ary_status tend(struct ary_membership *membership, uint64_t now_ms,
 			    struct ary_error *err)
@@ -420,10 +437,10 @@ static enum ary_status tend(struct ary_membership *membership, uint64_t now_ms,
 		struct ary_member *member = &members.all[i];
 		uint64_t progress = ary_consensus_progress(cluster->consensus, member->id);
 		const struct ary_member *old = ary_members_find(&members, member->replaces);
+		bool is_late = progress == 0 || progress + VOTER_LAG_MAX < view.last ||
+			       !is_present(membership, member);
 
 		if (member->role == ARY_MEMBER_STANDBY) {
-			bool is_late = progress == 0 || progress + VOTER_LAG_MAX < view.last ||
-				       !is_present(membership, member);
 			member->role = ARY_MEMBER_VOTER;
 			if (is_late || !has_majority(membership, &members)) {
 				member->role = ARY_MEMBER_STANDBY;
@@ -432,7 +449,7 @@ static enum ary_status tend(struct ary_membership *membership, uint64_t now_ms,
 			ary_diag(ARY_DIAG_INFO, "member_votes", "address=%s", member->address);
 			return put(membership, &members, now_ms, &seq, err);
 		}
-		if (member->role != ARY_MEMBER_VOTER || old == NULL)
+		if (old == NULL || (member->role == ARY_MEMBER_COPY && is_late))
 			continue;
 		if (old->id == cluster->node.id)
 			return ary_cluster_let_lead(cluster, err);
@@ -471,9 +488,10 @@ static void replace_lost(struct ary_membership *membership, uint64_t now_ms)
 	if (member == NULL)
 		return;
 	struct ary_write *write = ARY_NEW(struct ary_write);
+	const struct ary_bytes address = ary_bytes_of(member->address);
+	const struct ary_member_wish wish = {ARY_MEMBER_REPLACE, address, address};
 	write->op = ARY_WRITE_MEMBERS;
-	write->part = ARY_MEMBER_REPLACE;
-	write->key = write->value = ary_bytes_of(member->address);
+	write->wish = &wish;
 	write->done = end_own;
 	ary_membership_begin(membership, write);
 }

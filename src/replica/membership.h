@@ -4,11 +4,11 @@
  * it.
  *
  * A machine that is added first copies the store, then follows, and gets a vote when it has caught
- * up. The members in the log say how far that is, so another leader goes on with it.
+ * up. The members in the log say how far that is, so another leader goes on with it. One that is
+ * added as a copy never votes, so nobody waits for it.
  *
  * A request is an ary_write with the op ARY_WRITE_MEMBERS, because it must find the leader like any
- * write (forward.h). `part` is an enum ary_member_change, `key` the address of a machine, and
- * `value` that of its successor.
+ * write (forward.h). It has only a wish.
  *
  * A member that has lost records which it had confirmed comes back with another id, and names the
  * old one. The leader replaces that member without a request.
@@ -31,7 +31,15 @@ enum ary_member_change {
 	ARY_MEMBER_REMOVE,
 	ARY_MEMBER_REPLACE,
 	ARY_MEMBER_LEAD,
+	ARY_MEMBER_ADD_COPY,
 	ARY_MEMBER_CHANGES,
+};
+
+/* What is to be changed. */
+struct ary_member_wish {
+	enum ary_member_change change;
+	struct ary_bytes address;   /* of a member; ADD: of the new machine */
+	struct ary_bytes successor; /* REPLACE */
 };
 
 struct ary_membership {

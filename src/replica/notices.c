@@ -83,8 +83,10 @@ static bool is_removed(struct ary_cluster *cluster)
 	bool is_new = is_removed && !cluster->is_removed;
 	cluster->is_removed = is_removed;
 	ary_mutex_unlock(&cluster->lock);
-	if (is_new)
+	if (is_new) {
+		ary_cluster_publish(cluster);
 		tell_removed();
+	}
 	return is_removed;
 }
 

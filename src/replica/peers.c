@@ -8,7 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
-#include "env/thread.h"
+#include "env/sockets.h"
 #include "replica/peer_out.h"
 
 enum {
@@ -42,7 +42,7 @@ struct ary_peers {
 	struct ary_peer_out outgoing[ARY_PLACES_MAX];
 	_Atomic size_t count;    /* of places; what belongs to one does not change any more */
 	int listen_fd;
-	struct ary_watch watch;
+	struct ary_sockets sockets;
 	struct ary_thread acceptor;
 	struct ary_mutex hello_lock; /* a HELLO is being handled; so the last one counts */
 	struct ary_mutex lock;   /* guards the rest */
@@ -275,17 +275,18 @@ static void run_acceptor(void *context)
 		enum ary_status status;
 		int fd;
 
-		(void)ary_watch_wait(&peers->watch, -1, peers->listen_fd);
+		(void)ary_sockets_wait_for(&peers->sockets, -1, peers);
 		while ((status = ary_net_accept(peers->listen_fd, &fd)) == ARY_OK)
 			start_receiver(peers, fd);
 		reap(peers, false);
 		/* Descriptors are used up. The connection that waits would wake this thread again
 		 * at once. */
 		if (status == ARY_BUSY) {
-			ary_watch_remove(&peers->watch, peers->listen_fd);
+			ary_sockets_remove(&peers->sockets, peers->listen_fd);
 			do
-				(void)ary_watch_wait(&peers->watch, BUSY_PAUSE_MS, -1);
-			while (!ary_watch_add(&peers->watch, peers->listen_fd, false));
+				(void)ary_sockets_wait_for(&peers->sockets, BUSY_PAUSE_MS, peers);
+			while (!ary_sockets_want(&peers->sockets, peers->listen_fd, peers,
+						 ARY_WANT_BYTES, false));
 		}
 		ary_mutex_lock(&peers->lock);
 		goes_on = !peers->stopping;
@@ -419,11 +420,12 @@ enum ary_status ary_peers_start(const struct ary_peers_options *options, struct 
 	enum ary_status status = listen_to_all(peers, err);
 	if (status != ARY_OK) {
 		peers->listen_fd = -1;
-		peers->watch.fd = -1;
+		peers->sockets.fd = -1;
 	} else {
-		status = ary_watch_init(&peers->watch, err);
+		status = ary_sockets_init(&peers->sockets, err);
 	}
-	if (status == ARY_OK && !ary_watch_add(&peers->watch, peers->listen_fd, false))
+	if (status == ARY_OK && !ary_sockets_want(&peers->sockets, peers->listen_fd,
+							peers, ARY_WANT_BYTES, false))
 		status = ary_fail(err, ARY_BUSY, "no room to wait for other machines");
 	/* The threads may need it at once. */
 	*out = peers;
@@ -474,14 +476,14 @@ void ary_peers_stop(struct ary_peers *peers)
 	}
 	ary_mutex_unlock(&peers->lock);
 	if (peers->acceptor.running)
-		ary_wake_give(&peers->watch.wake);
+		ary_wake_give(&peers->sockets.wake);
 	ary_thread_join(&peers->acceptor);
 	/* These threads send replies, so the others end after them. */
 	reap(peers, true);
 	for (size_t i = 0; i < ary_peers_count(peers); i++)
 		ary_peer_out_stop(&peers->outgoing[i]);
-	if (peers->watch.fd >= 0)
-		ary_watch_release(&peers->watch);
+	if (peers->sockets.fd >= 0)
+		ary_sockets_release(&peers->sockets);
 	ary_net_close(peers->listen_fd);
 	ary_mutex_release(&peers->hello_lock);
 	ary_mutex_release(&peers->lock);

@@ -11,6 +11,7 @@ static int role_of(enum ary_member_role role)
 	case ARY_MEMBER_VOTER:
 		return RAFT_VOTER;
 	case ARY_MEMBER_STANDBY:
+	case ARY_MEMBER_COPY:
 		return RAFT_STANDBY;
 	case ARY_MEMBER_SPARE:
 		break;

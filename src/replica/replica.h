@@ -51,7 +51,8 @@ struct ary_store *ary_replica_store(struct ary_replica *replica);
 void ary_replica_close_gate(struct ary_replica *replica);
 
 /* Hears no other machine any more, and gives none anything from the store. Until then, reads and
- * writes in progress need their answers. Call this before the store is closed. */
+ * writes in progress need their answers. Before that, this machine hears what is committed, so that
+ * its directory has every acknowledged write. Call this before the store is closed. */
 void ary_replica_leave_cluster(struct ary_replica *replica);
 
 /* Waits until no write is in flight, for at most TIMEOUT_MS. OK. BUSY: the time was up. The gate

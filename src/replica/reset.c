@@ -19,7 +19,7 @@ static enum ary_status forget_cluster(struct ary_env *env, const char *path, str
 	status = ary_node_read(root, &node, err);
 	node = (struct ary_node){.id = 0};
 	if (status == ARY_OK)
-		status = ary_id_draw(env, &node.id, err);
+		status = ary_node_draw_id(env, &node.id, err);
 	if (status == ARY_OK)
 		status = ary_node_write(root, &node, err);
 	ary_dir_close(root);

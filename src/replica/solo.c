@@ -9,6 +9,7 @@
 #include "env/thread.h"
 #include "replica/cluster_private.h"
 #include "replica/replica.h"
+#include "store/past_thread.h"
 
 struct ary_replica {
 	struct ary_store *store;
@@ -112,20 +113,23 @@ void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_requ
 		refuse_compaction(request);
 }
 
-/* A compaction may take long, so its waiting requests are answered here. Closing the store cancels
- * the compaction itself. */
+/* A compaction may take long, and so may a question about the past. So the requests that wait for
+ * them are answered here. Closing the store cancels the compaction itself. */
 void ary_replica_close_gate(struct ary_replica *replica)
 {
 	ary_mutex_lock(&replica->lock);
 	replica->closed = true;
 	ary_mutex_unlock(&replica->lock);
 	ary_store_compact_refuse(replica->store);
+	ary_past_refuse(replica->store);
 }
 
 void ary_replica_leave_cluster(struct ary_replica *replica)
 {
-	if (replica->cluster != NULL)
-		ary_cluster_close_gate(replica->cluster);
+	if (replica->cluster == NULL)
+		return;
+	ary_cluster_catch_up(replica->cluster);
+	ary_cluster_close_gate(replica->cluster);
 }
 
 enum ary_status ary_replica_drain(struct ary_replica *replica, uint64_t timeout_ms)

@@ -95,7 +95,7 @@ struct ary_bytes ary_wire_text(struct ary_wire *wire)
 
 /* ---- Messages ---- */
 
-enum { FLAG_GRANTED = 1, FLAG_TRIAL = 2, FLAG_PLANNED = 4 };
+enum { FLAG_GRANTED = 1, FLAG_TRIAL = 2, FLAG_PLANNED = 4, FLAG_FULL = 8 };
 
 /* The numbers of a message, in their order on the wire. */
 enum { NUMBERS = 12 };
@@ -104,7 +104,8 @@ static void list_numbers(const struct ary_message *message, uint64_t out[NUMBERS
 {
 	const uint64_t flags = (message->is_granted ? FLAG_GRANTED : 0) |
 			       (message->is_trial ? FLAG_TRIAL : 0) |
-			       (message->is_planned ? FLAG_PLANNED : 0);
+			       (message->is_planned ? FLAG_PLANNED : 0) |
+			       (message->is_full ? FLAG_FULL : 0);
 	const uint64_t numbers[NUMBERS] = {
 		(uint64_t)message->kind, message->term, message->seq, message->seq_term,
 		message->committed, message->count, message->rejected, message->features,
@@ -156,6 +157,7 @@ bool ary_wire_read_message(struct ary_bytes body, struct ary_message *out,
 		.is_granted = (numbers[10] & FLAG_GRANTED) != 0,
 		.is_trial = (numbers[10] & FLAG_TRIAL) != 0,
 		.is_planned = (numbers[10] & FLAG_PLANNED) != 0,
+		.is_full = (numbers[10] & FLAG_FULL) != 0,
 		.time_ms = numbers[11],
 	};
 	*lines_out = wire.rest;

@@ -35,6 +35,8 @@ enum ary_frame_kind {
 	ARY_FRAME_UPLOAD_END, /* the client has all it needs, or has gone */
 	ARY_FRAME_COPY_HEAD,  /* before the first file: up to which seq all is committed */
 	ARY_FRAME_LOST,       /* after HELLO: replies that were to come before may be lost */
+	ARY_FRAME_CLOCK,      /* what time is it? */
+	ARY_FRAME_CLOCK_DONE,
 };
 
 enum {

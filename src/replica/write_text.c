@@ -6,8 +6,6 @@
 
 #include "base/alloc.h"
 
-/* ---- Writes ---- */
-
 static bool put_set(struct ary_buf *out, const struct ary_match_set *set)
 {
 	bool done = ary_wire_put_number(out, (uint64_t)set->kind) &&
@@ -20,16 +18,18 @@ static bool put_set(struct ary_buf *out, const struct ary_match_set *set)
 
 static bool put_one(struct ary_buf *out, const struct ary_write *write)
 {
-	const uint64_t numbers[] = {(uint64_t)write->op, write->expires_ms, write->ttl_ms,
+	const uint64_t numbers[] = {(uint64_t)write->op, write->about.expires_ms, write->ttl_ms,
 				    write->part, write->source_seq};
-	const struct ary_bytes texts[] = {write->key, write->value, write->type, write->encoding,
-					  write->meta, write->sha256};
+	struct ary_about about = write->about;
+	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
 	bool done = true;
 
 	for (size_t i = 0; done && i < sizeof(numbers) / sizeof(numbers[0]); i++)
 		done = ary_wire_put_number(out, numbers[i]);
-	for (size_t i = 0; done && i < sizeof(texts) / sizeof(texts[0]); i++)
-		done = ary_wire_put_text(out, texts[i]);
+	done = done && ary_wire_put_text(out, write->key) && ary_wire_put_text(out, write->value);
+	ary_about_texts(&about, texts);
+	for (size_t i = 0; done && i < ARY_ABOUT_TEXTS; i++)
+		done = ary_wire_put_text(out, *texts[i]);
 	return done && put_set(out, &write->if_match) && put_set(out, &write->if_none_match);
 }
 
@@ -47,8 +47,42 @@ static uint64_t count_of(const struct ary_write *first)
 	return count;
 }
 
+/* ---- Wishes ----
+ * On the wire a wish is the number of a part, a key and a value. */
+
+static struct ary_write flatten(const struct ary_write *write)
+{
+	struct ary_write flat = *write;
+
+	flat.part = write->wish->change;
+	flat.key = write->wish->address;
+	flat.value = write->wish->successor;
+	return flat;
+}
+
+static void find_wish(struct ary_read_write *read)
+{
+	struct ary_write *write = &read->writes[0];
+
+	read->wish = (struct ary_member_wish){
+		.change = write->part < ARY_MEMBER_CHANGES ? (enum ary_member_change)write->part
+							   : ARY_MEMBER_CHANGES,
+		.address = write->key,
+		.successor = write->value,
+	};
+	write->wish = &read->wish;
+}
+
+/* ---- Writes ---- */
+
 bool ary_write_put(struct ary_buf *out, const struct ary_write *first, uint64_t upload)
 {
+	struct ary_write flat;
+
+	if (first->op == ARY_WRITE_MEMBERS) {
+		flat = flatten(first);
+		first = &flat;
+	}
 	bool done = ary_wire_put_number(out, first->is_batch ? 1 : 0) &&
 		    ary_wire_put_number(out, count_of(first)) &&
 		    ary_wire_put_number(out, upload) &&
@@ -57,7 +91,7 @@ bool ary_write_put(struct ary_buf *out, const struct ary_write *first, uint64_t 
 	for (const struct ary_write *write = first; done && write != NULL;
 	     write = next_of(first, write))
 		done = put_one(out, write);
-	return done;
+	return done && ary_wire_put_text(out, first->by);
 }
 
 /* Reads a set, whose seqs go to *SEQS, which moves on. There is room for them: each took 8 bytes of
@@ -79,22 +113,33 @@ static void read_set(struct ary_wire *wire, uint64_t **seqs, struct ary_match_se
 static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_write *out)
 {
 	uint64_t op = ary_wire_number(wire);
+	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
 
 	wire->is_bad = wire->is_bad || op > ARY_WRITE_MEMBERS;
 	out->op = wire->is_bad ? ARY_WRITE_SET : (enum ary_write_op)op;
-	out->expires_ms = ary_wire_number(wire);
+	out->about.expires_ms = ary_wire_number(wire);
 	out->ttl_ms = ary_wire_number(wire);
 	out->part = ary_wire_number(wire);
 	out->source_seq = ary_wire_number(wire);
 	out->key = ary_wire_text(wire);
 	out->value = ary_wire_text(wire);
-	out->type = ary_wire_text(wire);
-	out->encoding = ary_wire_text(wire);
-	out->meta = ary_wire_text(wire);
-	out->sha256 = ary_wire_text(wire);
+	ary_about_texts(&out->about, texts);
+	for (size_t i = 0; i < ARY_ABOUT_TEXTS; i++)
+		*texts[i] = ary_wire_text(wire);
 	out->durability = ARY_DURABILITY_ALWAYS;
 	read_set(wire, seqs, &out->if_match);
 	read_set(wire, seqs, &out->if_none_match);
+}
+
+/* Reads who wrote all of WRITE. That comes last, because earlier versions neither send nor expect
+ * it, and ignore what follows the writes. */
+static void read_by(struct ary_wire *wire, struct ary_read_write *write)
+{
+	if (wire->is_bad || wire->rest.size == 0)
+		return;
+	struct ary_bytes by = ary_wire_text(wire);
+	for (size_t i = 0; i < write->count; i++)
+		write->writes[i].by = by;
 }
 
 enum ary_status ary_write_read(struct ary_wire *wire, struct ary_read_write *out)
@@ -124,6 +169,9 @@ enum ary_status ary_write_read(struct ary_wire *wire, struct ary_read_write *out
 			out->writes[i].batch_next = &out->writes[i + 1];
 	}
 	out->writes[0].is_batch = is_batch;
+	read_by(wire, out);
+	if (out->writes[0].op == ARY_WRITE_MEMBERS)
+		find_wish(out);
 	if (!wire->is_bad)
 		return ARY_OK;
 	ary_write_release(out);
@@ -174,7 +222,7 @@ bool ary_result_put(struct ary_buf *out, const struct ary_write *first)
 	     write = next_of(first, write))
 		done = ary_wire_put_number(out, write->seq) &&
 		       ary_wire_put_number(out, write->time_ms) &&
-		       ary_wire_put_number(out, write->expires_ms) &&
+		       ary_wire_put_number(out, write->about.expires_ms) &&
 		       ary_wire_put_number(out, write->replaced ? 1 : 0);
 	return done;
 }
@@ -214,7 +262,7 @@ bool ary_result_read(struct ary_wire *wire, struct ary_write *first)
 		write->time_ms = time_ms;
 		/* A write that failed may be tried again, and must keep what it asks for. */
 		if (first->status == ARY_OK)
-			write->expires_ms = expires_ms;
+			write->about.expires_ms = expires_ms;
 		if (number++ == failed)
 			first->batch_failed = write;
 	}

@@ -5,6 +5,7 @@
 #ifndef ARY_REPLICA_WRITE_TEXT_H
 #define ARY_REPLICA_WRITE_TEXT_H
 
+#include "replica/membership.h"
 #include "replica/wire.h"
 #include "store/store.h"
 
@@ -19,11 +20,12 @@ struct ary_read_write {
 	uint64_t count;
 	uint64_t *seqs;           /* of the conditions */
 	uint64_t upload;          /* the number for it; 0: it has none */
+	struct ary_member_wish wish; /* that the first write has, if it has one */
 	bool is_timed;            /* the client wants to know where the time goes */
 };
 
 /* Reads a write from WIRE. Its views borrow from there. INVALID: it has another form. NO_MEMORY.
- * After a failure there is nothing to release. */
+ * After a failure there is nothing to release. OUT must not move before its release. */
 ARY_MUST_CHECK enum ary_status ary_write_read(struct ary_wire *wire, struct ary_read_write *out);
 void ary_write_release(struct ary_read_write *write);
 

@@ -5,6 +5,7 @@
 
 #include "base/diag.h"
 #include "base/number.h"
+#include "store/compact.h"
 #include "store/expiry.h"
 #include "store/tail.h"
 #include "store/watermark_file.h"
@@ -75,7 +76,7 @@ static bool is_space_low(const struct ary_store *store, uint64_t more)
 enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
 				       struct ary_error *err)
 {
-	if (!is_space_low(store, store->committer.batch.size + more))
+	if (!is_space_low(store, store->committer.lines.size + more))
 		return ARY_OK;
 	ary_append_note_full(store);
 	return ary_fail(err, ARY_NO_SPACE,
@@ -90,7 +91,10 @@ void ary_append_note_full(struct ary_store *store)
 	 * a while. */
 	committer->space_probe_ns =
 		ary_monotonic_ns(store->options.env) + ARY_SPACE_PROBE_MS * UINT64_C(1000000);
-	atomic_store(&store->disk_full, true);
+	/* The folder `history` goes, also if the disk is full again before it was said to have
+	 * room. */
+	if (!atomic_exchange(&store->disk_full, true))
+		ary_compact_wake(store);
 	if (committer->full_told)
 		return;
 	committer->full_told = true;
@@ -100,6 +104,15 @@ void ary_append_note_full(struct ary_store *store)
 		 " hint=\"writes are refused, deletes are accepted; free some space, or delete "
 		 "keys and compact\"", committer->space_free_bytes,
 		 store->options.disk_reserve_bytes);
+}
+
+bool ary_append_has_room(struct ary_store *store)
+{
+	static const uint64_t SHORT_BYTES = 4096;
+	ary_append_look_at_space(store, ary_monotonic_ns(store->options.env));
+	if (is_space_low(store, SHORT_BYTES))
+		ary_append_note_full(store);
+	return !atomic_load(&store->disk_full);
 }
 
 /* A nearly full disk takes short values and refuses long ones. The messages treat this as one
@@ -122,7 +135,7 @@ void ary_append_probe_space(struct ary_store *store)
 
 /* ---- The next log ----
  * Its file is created, and its name synced, before the active log is sealed. So if the next log
- * cannot be created, writing continues in the active one. See docs/FORMAT.md, "Rotation". */
+ * cannot be created, writing continues in the active one. */
 
 /* A log takes at most this part of the free space of the disk, because a compaction needs room for
  * a copy of it, on a full disk too. But no log is sealed for that below LOG_BYTES_MIN. */
@@ -183,10 +196,7 @@ static enum ary_status prepare_next(struct ary_store *store, struct ary_error *e
 
 static enum ary_status put_seal(struct ary_store *store, struct ary_append *append)
 {
-	struct ary_record record = {
-		.op = ARY_OP_SEAL,
-		.lines = append->log->lines + append->lines,
-	};
+	struct ary_record record = ary_segment_seal(NULL, append->log->lines + append->lines, 0);
 	enum ary_status status = ary_append_line(store, append, &record);
 	if (status == ARY_OK)
 		append->sync = append->is_last = append->has_seal = true;
@@ -266,7 +276,7 @@ static enum ary_status put_mode(struct ary_store *store, struct ary_append *appe
 	append->sync = true;
 	if (op != ARY_OP_LOG)
 		return ary_append_line(store, append, &record);
-	record.version = store->is_shared ? ARY_FORMAT_VERSION_SHARED : ARY_FORMAT_VERSION;
+	record.version = ary_store_version(store);
 	record.log = ary_segment_log(append->log->segment);
 	return store->is_shared ? ary_tail_put_first_line(store, append, &record)
 				: ary_append_line(store, append, &record);
@@ -327,7 +337,7 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 		.seq_last = ary_max_u64(committer->seq_stored, atomic_load(&store->news.seq)),
 		.durability = store->options.durability,
 	};
-	committer->batch.size = 0;
+	committer->lines.size = 0;
 	if (append->offset == 0)
 		status = put_mode(store, append, ARY_OP_LOG);
 	if (status == ARY_OK && committer->mark_due)
@@ -371,12 +381,12 @@ enum ary_status ary_append_line(struct ary_store *store, struct ary_append *appe
 	/* A Mark also says which records no other machine can cut off. */
 	record->has_committed = store->is_shared && record->op == ARY_OP_MARK;
 	record->committed = record->has_committed ? committer->seq_stored : 0;
-	size_t before = committer->batch.size;
-	enum ary_status status = ary_record_encode(record, &committer->batch);
+	size_t before = committer->lines.size;
+	enum ary_status status = ary_record_encode(record, &committer->lines);
 	if (status != ARY_OK)
 		return status;
-	count_line(append, record->op, committer->batch.size - before);
-	append->data_bytes += is_own ? 0 : committer->batch.size - before;
+	count_line(append, record->op, committer->lines.size - before);
+	append->data_bytes += is_own ? 0 : committer->lines.size - before;
 	committer->seq = record->seq;
 	if (record->seq - append->seq_last >= ARY_SEQ_JUMP_MIN)
 		append->seq_jumped = record->seq;
@@ -388,16 +398,19 @@ enum ary_status ary_append_line(struct ary_store *store, struct ary_append *appe
 void ary_append_forget(struct ary_store *store, const struct ary_append *append)
 {
 	store->committer.seq = append->seq_before;
-	store->committer.batch.size = 0;
+	store->committer.lines.size = 0;
 }
 
 void ary_append_account(struct ary_store *store, const struct ary_append *append)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_log *log = append->log;
-	uint64_t size = committer->batch.size;
-	if (log->lines == 0)
+	uint64_t size = committer->lines.size;
+	if (log->lines == 0) {
 		log->seq_first = append->seq_before + 1;
+		/* The log before it is sealed. */
+		ary_compact_wake(store);
+	}
 	log->is_shared = store->is_shared;
 	log->lines += append->lines;
 	/* This comes first, so that no other thread takes dead bytes for something else. */
@@ -453,6 +466,21 @@ enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err)
 	return ARY_OK;
 }
 
+enum ary_status ary_append_secure(struct ary_store *store, struct ary_error *err)
+{
+	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, err)
+								: ARY_OK;
+	if (status == ARY_OK && store->committer.dirty)
+		status = ary_append_sync(store, err);
+	if (status == ARY_OK && store->is_shared)
+		status = ary_tail_state_committed(store, err);
+	/* WATERMARK states these records then, so that damage to them cannot look like a torn
+	 * tail. */
+	if (status == ARY_OK)
+		ary_watermark_file_settle(store);
+	return status;
+}
+
 /* For groups of up to this size it costs less to write their bytes twice than to sync a changed
  * file size. */
 enum { PREALLOCATE_GROUP_BYTES_MAX = 64 * 1024 };
@@ -467,7 +495,7 @@ static uint64_t bytes_to_preallocate(const struct ary_store *store)
 	const struct ary_committer *committer = &store->committer;
 	const struct ary_store_options *options = &store->options;
 	uint64_t bytes = ary_segment_bytes(committer->active->segment);
-	if (committer->batch.size > PREALLOCATE_GROUP_BYTES_MAX || bytes >= options->rotate_bytes ||
+	if (committer->lines.size > PREALLOCATE_GROUP_BYTES_MAX || bytes >= options->rotate_bytes ||
 	    usable(store, committer->space_free_bytes) / PREALLOCATE_FREE_PARTS <
 		    options->preallocate_bytes)
 		return 0;
@@ -491,7 +519,7 @@ enum ary_status ary_append_write(struct ary_store *store, const struct ary_appen
 {
 	struct ary_committer *committer = &store->committer;
 	enum ary_status status =
-		ary_segment_append(append->log->segment, ary_buf_view(&committer->batch), err);
+		ary_segment_append(append->log->segment, ary_buf_view(&committer->lines), err);
 	if (status != ARY_OK) {
 		/* A full disk may have room again later. Any other error may mean a failing
 		 * disk. */
@@ -512,7 +540,7 @@ enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *ap
 	if (store->is_shared)
 		return ary_tail_commit_group(store, append, err);
 	/* If the next log cannot be created, or if there is no memory, the log grows further. */
-	if (!append->is_last && is_full(store, append->offset + committer->batch.size) &&
+	if (!append->is_last && is_full(store, append->offset + committer->lines.size) &&
 	    prepare_next(store, &own) == ARY_OK)
 		(void)put_seal(store, append);
 	enum ary_status status = ary_append_write(store, append, err);
@@ -555,7 +583,7 @@ enum ary_status ary_append_close(struct ary_store *store, bool *marked_out, stru
 	append.is_last = true;
 	status = ary_append_commit(store, &append, err);
 	if (status == ARY_OK) {
-		/* CHECKPOINT states a jump that was in the group. */
+		/* SNAPSHOT states a jump that was in the group. */
 		ary_feed_publish(store);
 		*marked_out = true;
 	}

@@ -2,6 +2,10 @@
 /* Stores a group of records in the active log: one write, and one sync if the durability mode asks
  * for it. Also moves on to the next log, and watches the free space of the disk.
  *
+ * When the active log has reached its size, the next one is created, and its name synced. The
+ * group that fills the log gets a Seal after it, and the log is synced. Only then the next log
+ * gets its first line.
+ *
  * Use: ary_append_begin, ary_append_line (any number), ary_append_commit. Until the commit nothing
  * is on disk, and another begin discards the group.
  * Threads: the commit thread's; also open before that thread runs, and close after it. */
@@ -11,8 +15,18 @@
 #include "log/record.h"
 #include "store/store_private.h"
 
-/* How far the store's seq jumps when others may know higher seqs than its logs have: after a crash
- * that may have taken back records, and when a value of another store is restored. */
+/* How far the store's seq jumps when others may know higher seqs than its logs have:
+ *
+ * - After a crash. With `interval` and `never`, a power failure may take back lines whose seqs
+ *   somebody has already seen. So if the last run had one of these modes and was not closed in
+ *   order, the next seq is this much above the highest one found. If a new log begins with this
+ *   run, its Log line comes before the Mark and has that seq. After a merge there is no jump,
+ *   because everything before it was synced. With `always`, no seq leaves the program before its
+ *   line is on disk.
+ * - When a value of another store is restored. That store may have written more after the backup.
+ *   So before a line that had the seq S there, the seq jumps to S plus this plus a random number
+ *   below it, unless it already is more than ARY_SEQ_JUMP_MIN above S. Then two stores restored
+ *   from the same backup do not use the same seqs. */
 #define ARY_SEQ_JUMP (UINT64_C(1) << 32)
 
 /* A record that is this far above the one before it follows a jump. A store restored from another
@@ -91,6 +105,10 @@ void ary_append_forget(struct ary_store *store, const struct ary_append *append)
 /* Makes everything appended so far durable. UNCERTAIN: it failed, and the store is read-only. */
 ARY_MUST_CHECK enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err);
 
+/* Makes everything durable that is in the index, so that the next start finds it: before a file is
+ * committed that lacks older records because of it. Fails as ary_append_sync; READ_ONLY. */
+ARY_MUST_CHECK enum ary_status ary_append_secure(struct ary_store *store, struct ary_error *err);
+
 /* Seals the active log now, for a compaction. OK also if there is nothing to seal.
  * Fails as ary_append_begin and ary_append_commit. ERR must not be NULL. */
 ARY_MUST_CHECK enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err);
@@ -116,7 +134,11 @@ void ary_append_look_at_space(struct ary_store *store, uint64_t now_ns);
 ARY_MUST_CHECK enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
 						      struct ary_error *err);
 
-/* The disk counts as full from now on, because a write was refused for lack of space. */
+/* Whether a short value could be written now. If not, the disk counts as full. */
+bool ary_append_has_room(struct ary_store *store);
+
+/* The disk counts as full from now on, because a write was refused for lack of space, or would
+ * be. */
 void ary_append_note_full(struct ary_store *store);
 
 /* After a full disk: checks whether there is space again. */

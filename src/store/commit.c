@@ -49,17 +49,19 @@
 
 #include "base/diag.h"
 #include "base/number.h"
+#include "env/latch.h"
 #include "store/append.h"
 #include "store/compact.h"
 #include "store/decide.h"
 #include "store/expiry.h"
 #include "store/group.h"
+#include "store/snapshot.h"
 #include "store/upload.h"
 #include "store/watermark_file.h"
 
 /* ---- Submitting a write ---- */
 
-uint64_t ary_store_part_bytes(const struct ary_store *store)
+uint64_t ary_upload_part_bytes(const struct ary_store *store)
 {
 	return store->options.part_bytes;
 }
@@ -154,37 +156,20 @@ void ary_store_submit(struct ary_store *store, struct ary_write *write)
 	}
 }
 
-/* Where a thread waits for its own write. */
-struct waiter {
-	struct ary_mutex lock;
-	struct ary_cond done;
-	bool is_done;
-};
-
-static void wake_waiter(struct ary_write *write)
+static void open_latch(struct ary_write *write)
 {
-	struct waiter *waiter = write->context;
-	ary_mutex_lock(&waiter->lock);
-	waiter->is_done = true;
-	ary_cond_signal(&waiter->done);
-	ary_mutex_unlock(&waiter->lock);
+	ary_latch_open(write->context);
 }
 
 enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write)
 {
-	struct waiter waiter = {.is_done = false};
-	ary_mutex_init(&waiter.lock);
-	ary_cond_init(&waiter.done);
-	write->done = wake_waiter;
-	/* cppcheck-suppress autoVariables ; nobody looks at it after wake_waiter, awaited below */
-	write->context = &waiter;
+	struct ary_latch latch;
+	ary_latch_init(&latch);
+	write->done = open_latch;
+	/* cppcheck-suppress autoVariables ; nobody looks at it after open_latch, awaited below */
+	write->context = &latch;
 	ary_store_submit(store, write);
-	ary_mutex_lock(&waiter.lock);
-	while (!waiter.is_done)
-		ary_cond_wait(&waiter.done, &waiter.lock);
-	ary_mutex_unlock(&waiter.lock);
-	ary_cond_release(&waiter.done);
-	ary_mutex_release(&waiter.lock);
+	ary_latch_pass(&latch);
 	return write->status;
 }
 
@@ -422,7 +407,8 @@ static void end_told(struct ary_store *store)
 {
 	static const struct taken none;
 	store->committer.expire_due_ns = 1;
-	while (ary_expiry_next_ms(&store->expiry) == 0 && ary_expiry_wait_ms(store) == 0)
+	while (ary_expiry_next(&store->expiry).ms[ARY_CLOCK_STORE] == 0 &&
+	       ary_expiry_wait_ms(store) == 0)
 		commit_group(store, &none);
 }
 
@@ -442,11 +428,12 @@ void ary_order_wake(struct ary_store *store)
 	ary_mutex_unlock(&store->queue.lock);
 }
 
-void ary_order_tell_damage(const struct ary_store *store, const struct ary_error *err)
+void ary_order_tell_damage(struct ary_store *store, const struct ary_error *err)
 {
 	static const struct ary_error unknown = {
 		.status = ARY_CORRUPT, .text = "a line that was read is damaged"};
 	const struct ary_order *order = store->options.order;
+	ary_snapshot_give_up(store);
 	if (order != NULL && order->damaged != NULL)
 		order->damaged(order->context, err != NULL ? err : &unknown);
 }

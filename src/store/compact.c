@@ -7,8 +7,11 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "store/commit.h"
+#include "store/history_trim.h"
 #include "store/pace.h"
+#include "store/past_make.h"
 #include "store/round.h"
+#include "store/snapshot.h"
 
 /* If half of all bytes are stale, a compaction pays, but only if they are at least this many. */
 static const uint64_t HALF_STALE_BYTES_MIN = 4 << 20;
@@ -19,6 +22,9 @@ static const uint64_t RETRY_NS = UINT64_C(30000000000);
 /* If no log was worth a compaction, the next check waits until the stale bytes have grown by this
  * part. */
 enum { QUIET_PART = 8 };
+/* The machine's clock may be set, so the folder `history` is looked at after this time at the
+ * latest. */
+static const uint64_t HISTORY_LOOK_MS = 3600000;
 /* This many requests may wait for a compaction at the same time. */
 enum { WAITING_MAX = 64 };
 
@@ -130,10 +136,24 @@ static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
 	return quiet_bytes > 0 && stale_bytes <= quiet_bytes + more;
 }
 
+/* Lets the compaction thread make a table for each block of the active log that is complete. */
+static void note_blocks(struct ary_store *store)
+{
+	const struct ary_log *active = store->committer.active;
+	if (active == NULL)
+		return;
+	uint64_t block = ary_segment_log(active->segment) << 32 |
+			 atomic_load(&active->bytes) / store->options.past_block_bytes;
+	if (block != store->compactor.active_block && ary_past_make_pays(store))
+		ary_compact_wake(store);
+	store->compactor.active_block = block;
+}
+
 void ary_compact_consider(struct ary_store *store)
 {
 	struct ary_compactor *compactor = &store->compactor;
 	uint64_t stale_bytes;
+	note_blocks(store);
 	if (atomic_load(&store->read_only) || !is_due(store, &stale_bytes) ||
 	    is_quiet(store, stale_bytes))
 		return;
@@ -387,15 +407,45 @@ static void end_report(struct ary_store *store, const struct ary_error *err)
 	tell_answered(answered, effort, &copy);
 }
 
-/* Waits for a run to begin. False: the thread must end. */
-static bool wait_for_run(struct ary_compactor *compactor)
+/* A long-running process removes files of the folder `history` in time, also if nobody writes. */
+static uint64_t history_wait_ms(struct ary_store *store)
 {
+	if (!store->options.prove_logs || atomic_load(&store->read_only))
+		return UINT64_MAX;
+	uint64_t wait_ms = ary_history_wait_ms(store);
+	return wait_ms == UINT64_MAX ? wait_ms : ary_min_u64(wait_ms + 1, HISTORY_LOOK_MS);
+}
+
+/* Waits until a run begins, a log is sealed, or a file of the folder `history` is too old. False:
+ * the thread must end. */
+static bool wait_for_work(struct ary_store *store, bool *is_run_out)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	uint64_t wait_ms = history_wait_ms(store);
+	bool is_late = false;
 	ary_mutex_lock(&compactor->lock);
-	while (compactor->report.state != ARY_COMPACTION_RUNNING && !compactor->stopping)
-		ary_cond_wait(&compactor->work, &compactor->lock);
+	while (compactor->report.state != ARY_COMPACTION_RUNNING && !compactor->stopping &&
+	       !atomic_load(&store->snapshot_due) && !is_late) {
+		if (wait_ms == UINT64_MAX)
+			ary_cond_wait(&compactor->work, &compactor->lock);
+		else
+			is_late = !ary_cond_wait_ms(&compactor->work, &compactor->lock, wait_ms);
+	}
 	bool goes_on = !compactor->stopping;
+	*is_run_out = compactor->report.state == ARY_COMPACTION_RUNNING;
+	/* A run begins with a pacer that is not stopped, and SNAPSHOT needs one, too. */
+	if (goes_on && !*is_run_out)
+		ary_pacer_start(&compactor->pacer);
 	ary_mutex_unlock(&compactor->lock);
 	return goes_on;
+}
+
+void ary_compact_wake(struct ary_store *store)
+{
+	ary_mutex_lock(&store->compactor.lock);
+	atomic_store(&store->snapshot_due, true);
+	ary_cond_signal(&store->compactor.work);
+	ary_mutex_unlock(&store->compactor.lock);
 }
 
 /* Job: checks the bytes that became stale during the run. If the run found no log worth a merge,
@@ -413,17 +463,63 @@ static void consider_again(struct ary_store *store, struct ary_job *job)
 	ary_compact_consider(store);
 }
 
+/* Before a run: a full one gets rid of all that is not present. Others need the space of files that
+ * are too old, and on a full disk that of all. */
+static enum ary_status free_history(struct ary_store *store, struct ary_error *err)
+{
+	if (atomic_load(&store->read_only))
+		return ARY_OK;
+	if (store->compactor.effort == ARY_EFFORT_FULL)
+		return ary_history_clear(store, err);
+	(void)ary_history_trim(store, 0, 0);
+	return ARY_OK;
+}
+
+static void run_compaction(struct ary_store *store)
+{
+	struct ary_error err = {.status = ARY_OK};
+	bool selected = false;
+	err.status = free_history(store, &err);
+	if (err.status == ARY_OK)
+		err.status = ary_round_run(store, store->compactor.effort, &selected, &err);
+	if (!atomic_load(&store->read_only))
+		(void)ary_history_trim(store, 0, 0);
+	/* SNAPSHOT has the names of keys that were removed since. */
+	if (err.status == ARY_OK && store->compactor.effort == ARY_EFFORT_FULL)
+		err.status = ary_snapshot_drop(store, &err);
+	end_report(store, &err);
+	struct ary_job job = {.run = consider_again, .context = &selected};
+	ary_commit_run_job(store, &job);
+}
+
+/* Makes tables for readers of the past, until there is something else to do. */
+static void make_tables(struct ary_store *store)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	bool goes_on = true;
+	while (goes_on && ary_past_make_table(store)) {
+		ary_mutex_lock(&compactor->lock);
+		goes_on = compactor->report.state != ARY_COMPACTION_RUNNING &&
+			  !compactor->stopping && !atomic_load(&store->snapshot_due);
+		ary_mutex_unlock(&compactor->lock);
+	}
+}
+
 static void run(void *context)
 {
 	struct ary_store *store = context;
-	struct ary_compactor *compactor = &store->compactor;
-	while (wait_for_run(compactor)) {
-		struct ary_error err = {.status = ARY_OK};
-		bool selected = false;
-		err.status = ary_round_run(store, compactor->effort, &selected, &err);
-		end_report(store, &err);
-		struct ary_job job = {.run = consider_again, .context = &selected};
-		ary_commit_run_job(store, &job);
+	bool is_run;
+	make_tables(store);
+	while (wait_for_work(store, &is_run)) {
+		if (is_run)
+			run_compaction(store);
+		atomic_store(&store->snapshot_due, false);
+		/* Also after a run, because the disk may have become full at its end. */
+		if (history_wait_ms(store) != UINT64_MAX)
+			(void)ary_history_trim(store, 0, 0);
+		if (!atomic_load(&store->disk_full))
+			ary_snapshot_consider(store);
+		make_tables(store);
 	}
 	ary_store_compact_refuse(store);
 }

@@ -22,4 +22,8 @@ void ary_compact_consider(struct ary_store *store);
  * it keeps none. Threads: any. */
 uint64_t ary_compact_kept_ms(struct ary_store *store, enum ary_compaction_effort effort);
 
+/* A log was sealed, or has another block for readers of the past: lets the compaction thread
+ * consider a new SNAPSHOT, and make their tables. */
+void ary_compact_wake(struct ary_store *store);
+
 #endif

@@ -6,8 +6,8 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
-#include "log/meta.h"
 #include "store/expiry.h"
+#include "store/places_private.h"
 
 /* The commit thread decides one write while the memory that it needs for the next ones is on its
  * way. This is how many writes ahead it asks for it. */
@@ -23,23 +23,12 @@ uint64_t ary_store_batch_bytes_max(const struct ary_store *store)
 /* Checks what WRITE says about its value. */
 static enum ary_status check_about(const struct ary_write *write, struct ary_error *err)
 {
-	if (!ary_record_type_valid(write->type))
-		return ary_fail(err, ARY_INVALID, "the content type is not at most %d printable "
-				"ASCII characters", ARY_RECORD_TYPE_BYTES_MAX);
-	if (!ary_record_type_valid(write->encoding))
-		return ary_fail(err, ARY_INVALID, "the content coding is not at most %d printable "
-				"ASCII characters", ARY_RECORD_TYPE_BYTES_MAX);
-	if (write->meta.size > ARY_META_BYTES_MAX)
-		return ary_fail(err, ARY_TOO_LARGE, "the metadata has %zu bytes, more than %d",
-				write->meta.size, ARY_META_BYTES_MAX);
-	if (write->meta.size > 0 && !ary_meta_valid(write->meta))
-		return ary_fail(err, ARY_INVALID, "the metadata is not in its canonical form");
-	if (write->sha256.size != 0 && write->sha256.size != ARY_RECORD_SHA256_BYTES)
-		return ary_fail(err, ARY_INVALID, "a SHA-256 has %d bytes, not %zu",
-				ARY_RECORD_SHA256_BYTES, write->sha256.size);
-	if (write->expires_ms > 0 && write->ttl_ms > 0)
+	enum ary_status status = ary_about_check(&write->about, err);
+	if (status != ARY_OK)
+		return status;
+	if (write->about.expires_ms > 0 && write->ttl_ms > 0)
 		return ary_fail(err, ARY_INVALID, "a value has an end or a lifetime, not both");
-	if (write->expires_ms > ARY_SEQ_MAX || write->ttl_ms > ARY_SEQ_MAX)
+	if (write->about.expires_ms > ARY_SEQ_MAX || write->ttl_ms > ARY_SEQ_MAX)
 		return ary_fail(err, ARY_INVALID, "the end of a value is out of range");
 	return ARY_OK;
 }
@@ -71,8 +60,7 @@ static enum ary_status check_form(const struct ary_store_options *options,
 
 static uint64_t bytes_of(const struct ary_write *write)
 {
-	return write->key.size + write->value.size + write->type.size + write->encoding.size +
-	       write->meta.size;
+	return write->key.size + write->value.size + ary_about_size(&write->about);
 }
 
 /* Returns the first write of the batch FIRST that has the key of an earlier one, or NULL. HEADS has
@@ -150,6 +138,8 @@ enum ary_status ary_decide_form(struct ary_store *store, struct ary_write *write
 		status = ary_fail(&write->error, ARY_INVALID, "only a batch has such a write");
 	if (status != ARY_OK)
 		return status;
+	if (write->step != NULL && !atomic_load(&store->has_places))
+		atomic_store(&store->places.are_wanted, true);
 	write->batch_count = 1;
 	write->queue_bytes = bytes_of(write) + ARY_QUEUE_OVERHEAD_BYTES;
 	if (write->op != ARY_WRITE_PART)
@@ -170,9 +160,11 @@ struct ary_present ary_decide_present(struct ary_store *store, const struct ary_
 		return (struct ary_present){.exists = exists, .seq = exists ? pending->seq : 0};
 	}
 	struct ary_entry entry;
-	if (!ary_index_get_own(store->index, write->key, write->key_hash, &entry) ||
-	    (entry.ends &&
-	     ary_expiry_judge(&store->expiry, entry.seq, now_ms) == ARY_END_EXPIRED))
+	if (!ary_index_get_own(store->index, write->key, write->key_hash, &entry))
+		return (struct ary_present){.exists = false};
+	const struct ary_moment now = {
+		{now_ms, entry.ends ? ary_monotonic_ms(store->options.env) : 0}};
+	if (entry.ends && ary_expiry_judge(&store->expiry, entry.seq, now) == ARY_END_EXPIRED)
 		return (struct ary_present){.exists = false};
 	return (struct ary_present){.exists = true, .seq = entry.seq};
 }
@@ -210,7 +202,7 @@ enum ary_status ary_decide_check(const struct ary_write *write, struct ary_prese
 static uint64_t expires_ms(const struct ary_write *write, uint64_t time_ms)
 {
 	if (write->ttl_ms == 0)
-		return write->expires_ms;
+		return write->about.expires_ms;
 	return time_ms < ARY_SEQ_MAX - write->ttl_ms ? time_ms + write->ttl_ms : ARY_SEQ_MAX;
 }
 
@@ -218,19 +210,18 @@ static uint64_t expires_ms(const struct ary_write *write, uint64_t time_ms)
 static struct ary_record record_of(const struct ary_append *append, const struct ary_write *write)
 {
 	if (write->op == ARY_WRITE_REMOVE)
-		return (struct ary_record){.op = ARY_OP_RM, .key = write->key};
+		return (struct ary_record){.op = ARY_OP_RM, .key = write->key, .by = write->by};
 	if (write->op == ARY_WRITE_PART)
 		return (struct ary_record){.op = ARY_OP_PART, .value = write->value};
-	return (struct ary_record){
+	struct ary_record record = {
 		.op = ARY_OP_SET,
 		.key = write->key,
 		.value = write->value,
-		.type = write->type,
-		.encoding = write->encoding,
-		.expires_ms = expires_ms(write, append->time_ms),
-		.meta = write->meta,
-		.sha256 = write->sha256,
+		.about = write->about,
+		.by = write->by,
 	};
+	record.about.expires_ms = expires_ms(write, append->time_ms);
+	return record;
 }
 
 static enum ary_status append_record(struct ary_store *store, struct ary_append *append,
@@ -258,8 +249,10 @@ static enum ary_status reserve_and_append(struct ary_store *store, struct ary_ap
 	if (record->op == ARY_OP_SET &&
 	    ary_index_reserve(store->index, write->key, write->key_hash) != ARY_OK)
 		return ARY_NO_MEMORY;
-	if (record->expires_ms != 0) {
-		ending = ary_expiry_make(&store->expiry, record->key, record->expires_ms);
+	if (record->about.expires_ms != 0) {
+		ending = ary_expiry_make(
+			&store->expiry, record->key,
+			ary_clock_end(store, record->about.expires_ms, append->time_ms));
 		if (ending == NULL)
 			return ARY_NO_MEMORY;
 	}
@@ -292,7 +285,7 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 	struct ary_committer *committer = &store->committer;
 	struct ary_record record = record_of(append, write);
 	record.batch = batch;
-	size_t before = committer->batch.size;
+	size_t before = committer->lines.size;
 	struct ary_ending *ending = NULL;
 	enum ary_status status = reserve_and_append(store, append, write, &record, &ending);
 	if (status != ARY_OK)
@@ -304,15 +297,17 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 		.location = {
 			.offset = append->offset + before,
 			/* cppcheck-suppress duplicateExpression ; the batch has grown since */
-			.size = (uint32_t)(committer->batch.size - before),
+			.size = (uint32_t)(committer->lines.size - before),
 			.slot = ary_segment_slot(append->log->segment),
 		},
-		.expires_ms = record.expires_ms,
+		.expires_ms = record.about.expires_ms,
 		.ending = ending,
 		.replaced = write->replaced,
 	};
 	ary_group_add(&committer->group, &pending);
 	write->time_ms = append->time_ms;
+	if (ary_places_matter(store, write))
+		ary_places_note(store, write);
 	return ARY_OK;
 }
 
@@ -363,6 +358,10 @@ static enum ary_status take_write(struct ary_store *store, struct ary_append *ap
 	struct ary_error *err = &write->error;
 	enum ary_status status = ARY_OK;
 	write->replaced = false;
+	if (ary_places_matter(store, write))
+		status = ary_places_allow(store, write, err);
+	if (status != ARY_OK)
+		return status;
 	if (write->op != ARY_WRITE_PART)
 		status = check_key(store, append, write, err);
 	if (status == ARY_NOT_FOUND) {
@@ -375,6 +374,8 @@ static enum ary_status take_write(struct ary_store *store, struct ary_append *ap
 		status = ary_append_check_space(store, space_of(append, write), err);
 	if (status == ARY_OK)
 		status = pass_source(store, append, write, err);
+	if (status == ARY_OK && write->step != NULL)
+		status = ary_places_fill(store, write, err);
 	if (status == ARY_OK)
 		status = put_write(store, append, write, 0, err);
 	if (status == ARY_OK)
@@ -390,6 +391,36 @@ void ary_decide_note_failure(_Atomic uint64_t *failed_place, uint64_t place)
 		continue;
 }
 
+struct ary_write ary_write_of(const struct ary_change *change)
+{
+	static const enum ary_write_op ops[] = {
+		[ARY_CHANGE_SET] = ARY_WRITE_SET,
+		[ARY_CHANGE_RM] = ARY_WRITE_REMOVE,
+		[ARY_CHANGE_CHECK] = ARY_WRITE_CHECK,
+	};
+	struct ary_write write = {
+		.op = ops[change->op],
+		.key = change->key,
+		.value = change->value,
+		.about = change->about,
+		.ttl_ms = change->ttl_s * 1000,
+		.source_seq = change->seq,
+	};
+	write.about.type = ary_bytes_trim(write.about.type);
+	if (change->has_if_seq && change->if_seq == 0)
+		write.if_none_match.kind = ARY_MATCH_ANY;
+	else if (change->has_if_seq)
+		write.if_match = (struct ary_match_set){ARY_MATCH_LIST, &change->if_seq, 1};
+	return write;
+}
+
+bool ary_decide_is_skip(const struct ary_write *write, enum ary_status status)
+{
+	bool has_condition = write->if_match.kind != ARY_MATCH_NONE ||
+			     write->if_none_match.kind != ARY_MATCH_NONE;
+	return status == ARY_CONFLICT && has_condition;
+}
+
 /* As take_write, unless a write before WRITE has failed on which it depends. */
 static enum ary_status take_next(struct ary_store *store, struct ary_append *append,
 				 struct ary_write *write)
@@ -400,7 +431,7 @@ static enum ary_status take_next(struct ary_store *store, struct ary_append *app
 	if (failed > 0 && failed < write->place)
 		return ary_fail(&write->error, ARY_CANCELLED, "a change before it has failed");
 	enum ary_status status = take_write(store, append, write);
-	if (status != ARY_OK && status != ARY_NOT_FOUND)
+	if (status != ARY_OK && status != ARY_NOT_FOUND && !ary_decide_is_skip(write, status))
 		ary_decide_note_failure(write->failed_place, write->place);
 	else if (failed == write->place)
 		/* On a full disk, a group is decided twice. */
@@ -437,9 +468,14 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 	for (struct ary_write *write = first; write != NULL; write = write->batch_next) {
 		prefetch(store, ahead);
 		ahead = ahead != NULL ? ahead->batch_next : NULL;
-		if (check_key(store, append, write, &first->error) == ARY_CONFLICT) {
+		enum ary_status status = ARY_OK;
+		if (ary_places_matter(store, write))
+			status = ary_places_allow(store, write, &first->error);
+		if (status == ARY_OK)
+			status = check_key(store, append, write, &first->error);
+		if (status != ARY_OK && status != ARY_NOT_FOUND) {
 			first->batch_failed = write;
-			return ARY_CONFLICT;
+			return status;
 		}
 		write->seq = 0;
 		*records_out += has_record(write);
@@ -459,7 +495,7 @@ static void undo(struct ary_store *store, struct ary_append *append,
 		ary_expiry_forget(&store->expiry, group->pending[i].ending);
 	ary_group_cut(&committer->group, count);
 	committer->seq -= append->lines - before->lines;
-	committer->batch.size = bytes;
+	committer->lines.size = bytes;
 	*append = *before;
 }
 
@@ -469,7 +505,7 @@ static enum ary_status take_batch(struct ary_store *store, struct ary_append *ap
 {
 	struct ary_committer *committer = &store->committer;
 	const struct ary_append before = *append;
-	size_t bytes = committer->batch.size;
+	size_t bytes = committer->lines.size;
 	size_t count = committer->group.count;
 	uint64_t records;
 	enum ary_status status = check_batch(store, append, first, &records);

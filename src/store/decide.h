@@ -25,6 +25,9 @@ void ary_decide_writes(struct ary_store *store, struct ary_append *append,
 /* The write at PLACE has failed. FAILED_PLACE is that of struct ary_write. Threads: any. */
 void ary_decide_note_failure(_Atomic uint64_t *failed_place, uint64_t place);
 
+/* Whether STATUS of WRITE only says that its condition does not hold. Threads: any. */
+bool ary_decide_is_skip(const struct ary_write *write, enum ary_status status);
+
 /* ---- The steps of a decision, for tests ----
  * They use no clock and no I/O. So the same writes in the same order are always decided the
  * same. */

@@ -1,26 +1,24 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/expiry.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/diag.h"
 #include "base/number.h"
 #include "store/append.h"
 #include "store/group.h"
 
-/* The place of an entry that is not in the heap. */
-#define NO_PLACE SIZE_MAX
+/* The place of an entry that is not in the heaps. */
+#define NO_PLACE UINT32_MAX
 
 /* About what malloc adds to an entry. */
 enum { ENTRY_OVERHEAD_BYTES = 8 };
 
-static struct ary_ending **heap_of(const struct ary_expiry *expiry)
+static struct ary_ending **heap_of(const struct ary_expiry *expiry, enum ary_clock clock)
 {
-	return (struct ary_ending **)(void *)expiry->heap.data;
+	return (struct ary_ending **)(void *)expiry->heaps[clock].data;
 }
 
 static struct ary_ending **table_of(const struct ary_expiry *expiry)
@@ -35,7 +33,7 @@ static size_t chain_count(const struct ary_expiry *expiry)
 
 static size_t heap_count(const struct ary_expiry *expiry)
 {
-	return expiry->heap.size / sizeof(struct ary_ending *);
+	return expiry->heaps[ARY_CLOCK_STORE].size / sizeof(struct ary_ending *);
 }
 
 void ary_expiry_init(struct ary_expiry *expiry)
@@ -54,7 +52,8 @@ void ary_expiry_release(struct ary_expiry *expiry)
 			ending = next;
 		}
 	}
-	ary_buf_release(&expiry->heap);
+	for (enum ary_clock clock = 0; clock < ARY_CLOCKS; clock++)
+		ary_buf_release(&expiry->heaps[clock]);
 	ary_buf_release(&expiry->table);
 	ary_mutex_release(&expiry->lock);
 }
@@ -110,63 +109,81 @@ static struct ary_ending **find(const struct ary_expiry *expiry, uint64_t seq)
 	return at;
 }
 
-/* ---- The heap ---- */
+/* ---- The heaps: both have the same entries ---- */
 
-static void put_at(struct ary_expiry *expiry, size_t place, struct ary_ending *ending)
+/* Returns the time of the entry at PLACE, by the clock of the heap. */
+static uint64_t time_at(const struct ary_expiry *expiry, enum ary_clock clock, size_t place)
 {
-	heap_of(expiry)[place] = ending;
-	ending->place = place;
+	return heap_of(expiry, clock)[place]->end.ms[clock];
+}
+
+static void put_at(struct ary_expiry *expiry, enum ary_clock clock, size_t place,
+		   struct ary_ending *ending)
+{
+	heap_of(expiry, clock)[place] = ending;
+	ending->places[clock] = (uint32_t)place;
 }
 
 /* Puts ENDING at PLACE, which is free, or nearer to the top. */
-static void rise(struct ary_expiry *expiry, size_t place, struct ary_ending *ending)
+static void rise(struct ary_expiry *expiry, enum ary_clock clock, size_t place,
+		 struct ary_ending *ending)
 {
-	while (place > 0) {
-		struct ary_ending *above = heap_of(expiry)[(place - 1) / 2];
-		if (above->expires_ms <= ending->expires_ms)
-			break;
-		put_at(expiry, place, above);
+	while (place > 0 && time_at(expiry, clock, (place - 1) / 2) > ending->end.ms[clock]) {
+		put_at(expiry, clock, place, heap_of(expiry, clock)[(place - 1) / 2]);
 		place = (place - 1) / 2;
 	}
-	put_at(expiry, place, ending);
+	put_at(expiry, clock, place, ending);
 }
 
 /* Puts ENDING at PLACE, which is free, or further down. */
-static void sink(struct ary_expiry *expiry, size_t place, struct ary_ending *ending)
+static void sink(struct ary_expiry *expiry, enum ary_clock clock, size_t place,
+		 struct ary_ending *ending)
 {
 	size_t count = heap_count(expiry);
-	struct ary_ending **heap = heap_of(expiry);
 	for (;;) {
 		size_t below = 2 * place + 1;
-		if (below + 1 < count && heap[below + 1]->expires_ms < heap[below]->expires_ms)
+		if (below + 1 < count &&
+		    time_at(expiry, clock, below + 1) < time_at(expiry, clock, below))
 			below++;
-		if (below >= count || heap[below]->expires_ms >= ending->expires_ms)
+		if (below >= count || time_at(expiry, clock, below) >= ending->end.ms[clock])
 			break;
-		put_at(expiry, place, heap[below]);
+		put_at(expiry, clock, place, heap_of(expiry, clock)[below]);
 		place = below;
 	}
-	put_at(expiry, place, ending);
+	put_at(expiry, clock, place, ending);
 }
 
-static void add_to_heap(struct ary_expiry *expiry, struct ary_ending *ending)
+static void add_to_heaps(struct ary_expiry *expiry, struct ary_ending *ending)
 {
-	expiry->heap.size += sizeof(ending);
-	rise(expiry, heap_count(expiry) - 1, ending);
+	size_t count = heap_count(expiry);
+	for (enum ary_clock clock = 0; clock < ARY_CLOCKS; clock++) {
+		expiry->heaps[clock].size += sizeof(ending);
+		rise(expiry, clock, count, ending);
+	}
 }
 
-static void take_from_heap(struct ary_expiry *expiry, struct ary_ending *ending)
+static void take_from_heaps(struct ary_expiry *expiry, struct ary_ending *ending)
 {
-	size_t place = ending->place;
-	expiry->heap.size -= sizeof(ending);
-	struct ary_ending *last = heap_of(expiry)[heap_count(expiry)];
-	ending->place = NO_PLACE;
-	if (last == ending)
-		return;
-	/* The last entry fills the gap. It may belong further up or further down. */
-	if (place > 0 && heap_of(expiry)[(place - 1) / 2]->expires_ms > last->expires_ms)
-		rise(expiry, place, last);
-	else
-		sink(expiry, place, last);
+	for (enum ary_clock clock = 0; clock < ARY_CLOCKS; clock++)
+		expiry->heaps[clock].size -= sizeof(ending);
+	for (enum ary_clock clock = 0; clock < ARY_CLOCKS; clock++) {
+		size_t place = ending->places[clock];
+		struct ary_ending *last = heap_of(expiry, clock)[heap_count(expiry)];
+		ending->places[clock] = NO_PLACE;
+		if (last == ending)
+			continue;
+		/* The last entry fills the gap. It may belong further up or further down. */
+		if (place > 0 &&
+		    time_at(expiry, clock, (place - 1) / 2) > last->end.ms[clock])
+			rise(expiry, clock, place, last);
+		else
+			sink(expiry, clock, place, last);
+	}
+}
+
+static bool is_in_heaps(const struct ary_ending *ending)
+{
+	return ending->places[ARY_CLOCK_STORE] != NO_PLACE;
 }
 
 /* ---- Entries ---- */
@@ -175,19 +192,23 @@ static void take_from_heap(struct ary_expiry *expiry, struct ary_ending *ending)
 static bool reserve_locked(struct ary_expiry *expiry) ARY_REQUIRES(&expiry->lock)
 {
 	size_t all = (expiry->count + expiry->made + 1) * sizeof(struct ary_ending *);
-	return ary_buf_reserve(&expiry->heap, all - expiry->heap.size) &&
+	for (enum ary_clock clock = 0; clock < ARY_CLOCKS; clock++) {
+		if (!ary_buf_reserve(&expiry->heaps[clock], all - expiry->heaps[clock].size))
+			return false;
+	}
+	return expiry->count + expiry->made < NO_PLACE &&
 	       (all <= expiry->table.size ||
 		ary_buf_reserve(&expiry->table, all - expiry->table.size));
 }
 
 struct ary_ending *ary_expiry_make(struct ary_expiry *expiry, struct ary_bytes key,
-				   uint64_t expires_ms)
+				   struct ary_moment end)
 {
 	struct ary_ending *ending = ary_try_alloc(sizeof(*ending) + key.size);
 	if (ending == NULL)
 		return NULL;
 	*ending = (struct ary_ending){
-		.expires_ms = expires_ms, .place = NO_PLACE, .key_size = key.size};
+		.end = end, .places = {NO_PLACE, NO_PLACE}, .key_size = (uint32_t)key.size};
 	memcpy(ending->key, key.data, key.size);
 	ary_mutex_lock(&expiry->lock);
 	bool reserved = reserve_locked(expiry);
@@ -222,7 +243,7 @@ void ary_expiry_add(struct ary_expiry *expiry, struct ary_ending *ending, uint64
 	ARY_CHECK(*at == NULL);
 	ending->next = NULL;
 	*at = ending;
-	add_to_heap(expiry, ending);
+	add_to_heaps(expiry, ending);
 	ary_mutex_unlock(&expiry->lock);
 }
 
@@ -234,30 +255,37 @@ void ary_expiry_remove(struct ary_expiry *expiry, uint64_t seq)
 	struct ary_ending *ending = *at;
 	ARY_CHECK(ending != NULL);
 	*at = ending->next;
-	if (ending->place != NO_PLACE)
-		take_from_heap(expiry, ending);
+	if (is_in_heaps(ending))
+		take_from_heaps(expiry, ending);
 	expiry->count--;
 	expiry->key_bytes -= ending->key_size;
 	ary_mutex_unlock(&expiry->lock);
 	free(ending);
 }
 
-/* ENDING has expired. From now on it has, whatever the clock says. */
-static void settle(struct ary_expiry *expiry, struct ary_ending *ending)
+/* Whether MOMENT has come, by any clock. */
+static bool has_come(struct ary_moment moment, struct ary_moment now)
 {
-	ending->expires_ms = 0;
-	if (ending->place != NO_PLACE)
-		rise(expiry, ending->place, ending);
+	return moment.ms[ARY_CLOCK_STORE] <= now.ms[ARY_CLOCK_STORE] ||
+	       moment.ms[ARY_CLOCK_STEADY] <= now.ms[ARY_CLOCK_STEADY];
 }
 
-enum ary_end ary_expiry_judge(struct ary_expiry *expiry, uint64_t seq, uint64_t now_ms)
+/* ENDING has expired. From now on it has, whatever the clocks say. */
+static void settle(struct ary_expiry *expiry, struct ary_ending *ending)
+{
+	ending->end.ms[ARY_CLOCK_STORE] = 0;
+	if (is_in_heaps(ending))
+		rise(expiry, ARY_CLOCK_STORE, ending->places[ARY_CLOCK_STORE], ending);
+}
+
+enum ary_end ary_expiry_judge(struct ary_expiry *expiry, uint64_t seq, struct ary_moment now)
 {
 	enum ary_end end = ARY_END_AHEAD;
 	ary_mutex_lock(&expiry->lock);
 	struct ary_ending *ending = expiry->count > 0 ? *find(expiry, seq) : NULL;
 	if (ending == NULL) {
 		end = ARY_END_GONE;
-	} else if (ending->expires_ms <= now_ms) {
+	} else if (has_come(ending->end, now)) {
 		end = ARY_END_EXPIRED;
 		settle(expiry, ending);
 	}
@@ -265,22 +293,44 @@ enum ary_end ary_expiry_judge(struct ary_expiry *expiry, uint64_t seq, uint64_t 
 	return end;
 }
 
-uint64_t ary_expiry_next_ms(struct ary_expiry *expiry)
+uint64_t ary_expiry_when_ms(struct ary_expiry *expiry, uint64_t seq)
 {
 	ary_mutex_lock(&expiry->lock);
-	uint64_t next_ms = heap_count(expiry) > 0 ? heap_of(expiry)[0]->expires_ms : UINT64_MAX;
+	const struct ary_ending *ending = expiry->count > 0 ? *find(expiry, seq) : NULL;
+	/* One that has settled has expired at any time. */
+	uint64_t when_ms = ending != NULL ? ary_max_u64(ending->end.ms[ARY_CLOCK_STORE], 1) : 0;
 	ary_mutex_unlock(&expiry->lock);
-	return next_ms;
+	return when_ms;
 }
 
-struct ary_ending *ary_expiry_take(struct ary_expiry *expiry, uint64_t now_ms)
+static struct ary_moment next_locked(const struct ary_expiry *expiry)
+	ARY_REQUIRES(&expiry->lock)
+{
+	struct ary_moment next = {{UINT64_MAX, UINT64_MAX}};
+	for (enum ary_clock clock = 0; heap_count(expiry) > 0 && clock < ARY_CLOCKS; clock++)
+		next.ms[clock] = time_at(expiry, clock, 0);
+	return next;
+}
+
+struct ary_moment ary_expiry_next(struct ary_expiry *expiry)
+{
+	ary_mutex_lock(&expiry->lock);
+	struct ary_moment next = next_locked(expiry);
+	ary_mutex_unlock(&expiry->lock);
+	return next;
+}
+
+struct ary_ending *ary_expiry_take(struct ary_expiry *expiry, struct ary_moment now)
 {
 	struct ary_ending *ending = NULL;
 	ary_mutex_lock(&expiry->lock);
-	if (heap_count(expiry) > 0 && heap_of(expiry)[0]->expires_ms <= now_ms) {
-		ending = heap_of(expiry)[0];
-		take_from_heap(expiry, ending);
+	struct ary_moment next = next_locked(expiry);
+	for (enum ary_clock clock = 0; ending == NULL && clock < ARY_CLOCKS; clock++) {
+		if (heap_count(expiry) > 0 && next.ms[clock] <= now.ms[clock])
+			ending = heap_of(expiry, clock)[0];
 	}
+	if (ending != NULL)
+		take_from_heaps(expiry, ending);
 	ary_mutex_unlock(&expiry->lock);
 	return ending;
 }
@@ -288,21 +338,8 @@ struct ary_ending *ary_expiry_take(struct ary_expiry *expiry, uint64_t now_ms)
 void ary_expiry_put_back(struct ary_expiry *expiry, struct ary_ending *ending)
 {
 	ary_mutex_lock(&expiry->lock);
-	add_to_heap(expiry, ending);
+	add_to_heaps(expiry, ending);
 	ary_mutex_unlock(&expiry->lock);
-}
-
-bool ary_expiry_visit(struct ary_expiry *expiry, ary_expiry_visitor visit, void *context)
-{
-	bool going_on = true;
-	ary_mutex_lock(&expiry->lock);
-	for (size_t i = 0; going_on && i < chain_count(expiry); i++) {
-		for (const struct ary_ending *ending = table_of(expiry)[i];
-		     going_on && ending != NULL; ending = ending->next)
-			going_on = visit(context, ending);
-	}
-	ary_mutex_unlock(&expiry->lock);
-	return going_on;
 }
 
 struct ary_bytes ary_ending_key(const struct ary_ending *ending)
@@ -324,12 +361,10 @@ static size_t count_taken(const struct ary_expiry *expiry)
 	return expiry->count - heap_count(expiry);
 }
 
-bool ary_expiry_has_expired(struct ary_expiry *expiry, uint64_t now_ms)
+bool ary_expiry_has_expired(struct ary_expiry *expiry, struct ary_moment now)
 {
 	ary_mutex_lock(&expiry->lock);
-	bool has_expired =
-		count_taken(expiry) > 0 ||
-		(heap_count(expiry) > 0 && heap_of(expiry)[0]->expires_ms <= now_ms);
+	bool has_expired = count_taken(expiry) > 0 || has_come(next_locked(expiry), now);
 	ary_mutex_unlock(&expiry->lock);
 	return has_expired;
 }
@@ -343,18 +378,29 @@ static size_t place_beside(size_t place)
 	return place == 0 ? 0 : place + 1;
 }
 
-uint64_t ary_expiry_count_expired(struct ary_expiry *expiry, uint64_t now_ms)
+/* Returns how many entries have expired by CLOCK, and by none before it. */
+static uint64_t count_expired_by(const struct ary_expiry *expiry, enum ary_clock clock,
+				 struct ary_moment now)
 {
+	uint64_t count = 0;
 	size_t place = 0;
-	ary_mutex_lock(&expiry->lock);
-	uint64_t count = count_taken(expiry);
 	do {
 		/* What is below an entry expires later. */
 		bool has_expired = place < heap_count(expiry) &&
-				   heap_of(expiry)[place]->expires_ms <= now_ms;
-		count += has_expired;
+				   time_at(expiry, clock, place) <= now.ms[clock];
+		count += has_expired && (clock == ARY_CLOCK_STORE ||
+					 heap_of(expiry, clock)[place]->end.ms[ARY_CLOCK_STORE] >
+						 now.ms[ARY_CLOCK_STORE]);
 		place = has_expired ? 2 * place + 1 : place_beside(place);
 	} while (place > 0);
+	return count;
+}
+
+uint64_t ary_expiry_count_expired(struct ary_expiry *expiry, struct ary_moment now)
+{
+	ary_mutex_lock(&expiry->lock);
+	uint64_t count = count_taken(expiry) + count_expired_by(expiry, ARY_CLOCK_STORE, now) +
+			 count_expired_by(expiry, ARY_CLOCK_STEADY, now);
 	ary_mutex_unlock(&expiry->lock);
 	return count;
 }
@@ -362,80 +408,20 @@ uint64_t ary_expiry_count_expired(struct ary_expiry *expiry, uint64_t now_ms)
 uint64_t ary_expiry_memory_bytes(struct ary_expiry *expiry)
 {
 	ary_mutex_lock(&expiry->lock);
-	uint64_t bytes = expiry->heap.capacity + expiry->table.capacity + expiry->key_bytes +
+	uint64_t bytes = expiry->heaps[ARY_CLOCK_STORE].capacity +
+			 expiry->heaps[ARY_CLOCK_STEADY].capacity + expiry->table.capacity +
+			 expiry->key_bytes +
 			 expiry->count * (sizeof(struct ary_ending) + ENTRY_OVERHEAD_BYTES);
 	ary_mutex_unlock(&expiry->lock);
 	return bytes;
 }
 
-/* ---- The store's time ---- */
-
-/* If another machine leads, its clock decides. */
-static uint64_t clock_ms(struct ary_store *store)
-{
-	return atomic_load(&store->follows) ? atomic_load(&store->told_ms)
-					    : ary_wall_ms(store->options.env);
-}
-
-uint64_t ary_clock_now_ms(struct ary_store *store)
-{
-	return ary_max_u64(clock_ms(store), atomic_load(&store->last_ms));
-}
-
-enum ary_end ary_clock_judge(struct ary_store *store, const struct ary_entry *entry)
+enum ary_end ary_expiry_judge_entry(struct ary_store *store, const struct ary_entry *entry)
 {
 	/* The caller found ENTRY before this reads the time. The other way round the time could be
 	 * that of an earlier record, and say nothing about a value that was written since. */
-	return entry->ends ? ary_expiry_judge(&store->expiry, entry->seq, ary_clock_now_ms(store))
+	return entry->ends ? ary_expiry_judge(&store->expiry, entry->seq, ary_clock_now(store))
 			   : ARY_END_AHEAD;
-}
-
-bool ary_clock_is_held(struct ary_store *store)
-{
-	uint64_t last_ms = atomic_load(&store->last_ms);
-	return ary_wall_ms(store->options.env) < last_ms &&
-	       ary_expiry_next_ms(&store->expiry) <= last_ms;
-}
-
-uint64_t ary_clock_take_ms(struct ary_store *store)
-{
-	uint64_t wall_ms = ary_wall_ms(store->options.env);
-	uint64_t last_ms = atomic_load(&store->last_ms);
-	if (atomic_load(&store->follows))
-		return last_ms;
-	if (wall_ms >= last_ms)
-		return wall_ms;
-	if (ary_expiry_next_ms(&store->expiry) <= last_ms)
-		return last_ms;
-	ary_diag(ARY_DIAG_WARN, "clock_set_back", "by_ms=%" PRIu64, last_ms - wall_ms);
-	atomic_store(&store->last_ms, wall_ms);
-	return wall_ms;
-}
-
-static void keep_latest(_Atomic uint64_t *latest_ms, uint64_t time_ms)
-{
-	uint64_t before_ms = atomic_load(latest_ms);
-	while (time_ms > before_ms &&
-	       !atomic_compare_exchange_weak(latest_ms, &before_ms, time_ms))
-		;
-}
-
-void ary_clock_note_last(struct ary_store *store, uint64_t time_ms)
-{
-	atomic_store(&store->last_ms, time_ms);
-	ary_clock_note_stated(store, time_ms);
-}
-
-void ary_clock_note_stated(struct ary_store *store, uint64_t time_ms)
-{
-	keep_latest(&store->latest_ms, time_ms);
-	store->committer.stated_ms = ary_max_u64(store->committer.stated_ms, time_ms);
-}
-
-uint64_t ary_store_latest_ms(struct ary_store *store, uint64_t at_least_ms)
-{
-	keep_latest(&store->latest_ms, at_least_ms);
-	return atomic_load(&store->latest_ms);
 }
 
 /* ---- Expire records ---- */
@@ -468,14 +454,17 @@ void ary_expiry_append(struct ary_store *store, struct ary_append *append)
 	if (store->options.leave_ended)
 		return;
 	/* This comes first: if no value expires, the clock need not be read. */
-	if (ary_expiry_next_ms(&store->expiry) > append->time_ms) {
+	if (ary_expiry_count(&store->expiry) == 0) {
 		committer->expire_due_ns = 0;
 		return;
 	}
-	if (ary_monotonic_ns(store->options.env) < committer->expire_retry_ns)
+	uint64_t steady_ns = ary_monotonic_ns(store->options.env);
+	const struct ary_moment now = {{append->time_ms, steady_ns / 1000000}};
+	if (steady_ns < committer->expire_retry_ns &&
+	    ary_expiry_has_expired(&store->expiry, now))
 		return;
 	while (committer->ended_count < ARY_GROUP_ENDED_MAX) {
-		struct ary_ending *ending = ary_expiry_take(&store->expiry, append->time_ms);
+		struct ary_ending *ending = ary_expiry_take(&store->expiry, now);
 		if (ending == NULL) {
 			/* None is left. The next value to expire waits for others again. */
 			committer->expire_due_ns = 0;
@@ -517,7 +506,7 @@ bool ary_expiry_failed(struct ary_store *store)
 
 void ary_expiry_rest(struct ary_store *store)
 {
-	if (ary_expiry_next_ms(&store->expiry) <= ary_clock_now_ms(store))
+	if (ary_expiry_has_expired(&store->expiry, ary_clock_now(store)))
 		set_retry(store);
 }
 
@@ -535,17 +524,23 @@ static uint64_t gather_ms(struct ary_store *store)
 
 uint64_t ary_expiry_wait_ms(struct ary_store *store)
 {
-	uint64_t next_ms = ary_expiry_next_ms(&store->expiry);
+	struct ary_moment next = ary_expiry_next(&store->expiry);
 	if (store->options.leave_ended || atomic_load(&store->read_only) ||
 	    !ary_order_may_write(store))
 		return UINT64_MAX;
-	if (next_ms != UINT64_MAX && next_ms <= ary_clock_now_ms(store))
+	if (next.ms[ARY_CLOCK_STORE] == UINT64_MAX) {
+		store->committer.expire_due_ns = 0;
+		return UINT64_MAX;
+	}
+	struct ary_moment now = ary_clock_now(store);
+	if (has_come(next, now))
 		return gather_ms(store);
 	store->committer.expire_due_ns = 0;
-	if (next_ms == UINT64_MAX)
-		return UINT64_MAX;
-	/* The machine's clock may be far behind the store's time, or may have just passed
-	 * NEXT_MS. */
-	uint64_t wall_ms = ary_wall_ms(store->options.env);
-	return ary_min_u64(next_ms > wall_ms ? next_ms - wall_ms : 0, LOOK_MS);
+	/* The machine's clock may be far behind the store's time, or may have just passed the
+	 * end. */
+	uint64_t own_ms = ary_clock_own_ms(store);
+	uint64_t wait_ms = next.ms[ARY_CLOCK_STEADY] - now.ms[ARY_CLOCK_STEADY];
+	if (next.ms[ARY_CLOCK_STORE] <= own_ms)
+		return 0;
+	return ary_min_u64(ary_min_u64(next.ms[ARY_CLOCK_STORE] - own_ms, wait_ms), LOOK_MS);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "log/line_search.h"
 #include "store/store_private.h"
 
 /* ---- Holding logs ---- */
@@ -91,64 +92,6 @@ enum ary_status ary_feed_logs_take(struct ary_store *store, uint64_t seq,
 	}
 }
 
-/* ---- Finding a line ---- */
-
-/* Reads the first intact line of LOG that begins after OFFSET. *SEQ_OUT 0: there is none. */
-static enum ary_status probe(struct ary_feed_logs *logs, const struct ary_feed_log *log,
-			     uint64_t offset, uint64_t *offset_out, uint64_t *seq_out,
-			     struct ary_error *err)
-{
-	struct ary_lines lines;
-	struct ary_line line;
-	struct ary_error why;
-	*seq_out = 0;
-	enum ary_status status = ary_lines_open(&lines, ary_segment_file(log->segment), logs->name,
-						offset, log->bytes, err);
-	if (status != ARY_OK)
-		return status;
-	/* Most likely OFFSET is in the middle of a line. */
-	status = ary_lines_next(&lines, &line, err);
-	while (status == ARY_OK && line.kind != ARY_LINE_NONE && *seq_out == 0) {
-		status = ary_lines_next(&lines, &line, err);
-		if (status != ARY_OK || line.kind != ARY_LINE_WHOLE)
-			continue;
-		enum ary_status decoded =
-			ary_record_decode_head(line.bytes, &logs->scratch, &logs->record, &why);
-		if (decoded == ARY_NO_MEMORY)
-			status = ary_fail(err, ARY_NO_MEMORY, "%s: %s", logs->name, why.text);
-		if (decoded != ARY_OK)
-			continue;
-		*seq_out = logs->record.seq;
-		*offset_out = line.offset;
-	}
-	ary_lines_close(&lines);
-	return status;
-}
-
-/* Finds the beginning of a line in LOG, shortly before the first line with a seq above SEQ. Seqs
- * rise within a log. */
-static enum ary_status find_line(struct ary_feed_logs *logs, const struct ary_feed_log *log,
-				 uint64_t seq, uint64_t *out, struct ary_error *err)
-{
-	enum { NEAR_BYTES = 64 * 1024 };
-	uint64_t low = 0; /* a line begins here, and no line before it is above SEQ */
-	uint64_t high = log->seq_first > seq ? 0 : log->bytes;
-	while (high - low > NEAR_BYTES) {
-		uint64_t middle = low + (high - low) / 2;
-		uint64_t found;
-		uint64_t found_seq;
-		enum ary_status status = probe(logs, log, middle, &found, &found_seq, err);
-		if (status != ARY_OK)
-			return status;
-		if (found_seq == 0 || found_seq > seq || found >= high)
-			high = middle;
-		else
-			low = found;
-	}
-	*out = low;
-	return ARY_OK;
-}
-
 /* ---- Reading lines ---- */
 
 static enum ary_status begin_log(struct ary_feed_logs *logs, uint64_t seq, struct ary_error *err)
@@ -157,8 +100,13 @@ static enum ary_status begin_log(struct ary_feed_logs *logs, uint64_t seq, struc
 	uint32_t slot = ary_segment_slot(log->segment);
 	enum ary_status status = ARY_OK;
 	ary_name_log(ary_segment_log(log->segment), logs->name);
-	if (!logs->has_place || logs->place_slot != slot)
-		status = find_line(logs, log, seq, &logs->place_offset, err);
+	if (!logs->has_place || logs->place_slot != slot) {
+		const struct ary_line_file file = {ary_segment_file(log->segment), logs->name,
+						   log->bytes};
+		logs->place_offset = 0;
+		if (log->seq_first <= seq)
+			status = ary_line_search(&file, seq, &logs->place_offset, err);
+	}
 	if (status != ARY_OK)
 		return status;
 	logs->has_place = true;

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/status.h"
+#include "log/lines.h"
 #include "log/name.h"
 #include "log/record.h"
 #include "log/scan.h"

@@ -9,6 +9,7 @@
 #include "store/append.h"
 #include "store/decide.h"
 #include "store/expiry.h"
+#include "store/places_private.h"
 #include "store/tail.h"
 
 /* ---- The writes of the group ---- */
@@ -181,7 +182,7 @@ static void apply_write(struct ary_store *store, struct ary_log *log, struct set
 	bool is_set = write->op == ARY_WRITE_SET;
 	write->seq = pending->seq;
 	write->replaced = pending->replaced;
-	write->expires_ms = pending->expires_ms;
+	write->about.expires_ms = pending->expires_ms;
 	if (!is_set || sets->count == ARY_INDEX_PUTS_MAX)
 		flush(store, log, sets);
 	if (write->op == ARY_WRITE_PART)
@@ -238,6 +239,7 @@ static void apply(struct ary_store *store, struct ary_log *log)
 {
 	bool has_batch = store->committer.group.has_batch;
 	ary_expiry_stored(store);
+	ary_places_apply(store);
 	if (has_batch)
 		ary_group_begin_batch(store);
 	bool has_value = apply_writes(store, log);
@@ -296,6 +298,7 @@ static enum ary_status try_group(struct ary_store *store, struct ary_write *writ
 	if (writes == NULL && ary_clock_is_held(store))
 		append.durability = ARY_DURABILITY_NEVER;
 	ary_group_clear(&committer->group);
+	ary_places_begin_group(store);
 	if (store->is_shared)
 		ary_tail_put_drops(store, &append);
 	ary_expiry_append(store, &append);
@@ -343,6 +346,52 @@ static enum ary_status release_clock(struct ary_store *store, struct ary_error *
 	return status == ARY_NO_SPACE ? ARY_OK : status;
 }
 
+/* Makes STORE one that can have places. First the value says that there are none, and then a log
+ * with the new format version begins. */
+static enum ary_status found_places(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_write first = {
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.value = ary_bytes_of("{}"),
+		.about = {.type = ary_bytes_of("application/json")},
+		.durability = ARY_DURABILITY_ALWAYS,
+	};
+	struct ary_places *places;
+	bool ended;
+	enum ary_status status = ary_decide_form(store, &first);
+	if (status == ARY_OK)
+		status = try_group(store, &first, &ended, err);
+	if (status != ARY_OK)
+		return status;
+	if (first.status != ARY_OK) {
+		*err = first.error;
+		return first.status;
+	}
+	status = ary_places_make(first.value, &places, err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_append_seal(store, err);
+	if (status != ARY_OK) {
+		ary_places_release(places);
+		return status;
+	}
+	atomic_store(&store->has_places, true);
+	atomic_store(&store->places.are_wanted, false);
+	ary_places_set(store, places);
+	return ARY_OK;
+}
+
+/* As found_places, if the first step among WRITES, of which there may be none, allows that. */
+static void found_places_for(struct ary_store *store, const struct ary_write *writes)
+{
+	struct ary_error *err = &store->places.error;
+	while (writes != NULL && writes->step == NULL)
+		writes = writes->next;
+	if (writes != NULL && ary_places_may_found(store, &writes->step->place, err))
+		err->status = found_places(store, err);
+}
+
 /* The group is not stored, or nobody knows. This also replaces the results of writes that were
  * refused, because another write of the group may have been the reason. */
 static void fail_all(struct ary_write *writes, const struct ary_error *err)
@@ -365,6 +414,8 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 		status = ary_fail(&err, ARY_NOT_LEADER, "%s", ary_status_text(ARY_NOT_LEADER));
 	if (status == ARY_OK && writes != NULL)
 		status = release_clock(store, &err);
+	if (status == ARY_OK && atomic_load(&store->places.are_wanted))
+		found_places_for(store, writes);
 	if (status == ARY_OK)
 		status = try_group(store, writes, &ended, &err);
 	/* On a full disk the writes may fit without the Expire records. */

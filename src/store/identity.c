@@ -64,7 +64,7 @@ enum ary_status ary_identity_read(struct ary_store *store, struct ary_node *out,
 /* Draws the number of a store that was never in a cluster. */
 static enum ary_status draw(struct ary_store *store, struct ary_node *node, struct ary_error *err)
 {
-	enum ary_status status = ary_id_draw(store->options.env, &node->store, err);
+	enum ary_status status = ary_node_draw_id(store->options.env, &node->store, err);
 	/* Earlier versions do not accept a NODE without the number of a machine. */
 	if (node->id == 0)
 		node->id = node->store;

@@ -10,6 +10,8 @@
 #include "base/alloc.h"
 #include "store/feed.h"
 #include "store/intake_private.h"
+#include "store/places.h"
+#include "store/store_private.h"
 #include "store/within.h"
 
 enum {
@@ -45,8 +47,14 @@ enum ary_status ary_intake_open(const struct ary_intake_options *options, struct
 	if (intake == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
 	intake->options = *options;
-	enum ary_status status = ary_intake_charge(intake, ARY_INTAKE_OWN_BYTES, err);
+	enum ary_status status = ARY_OK;
+	if (!ary_buf_append(&intake->by, options->by))
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
+	intake->options.by = ary_buf_view(&intake->by);
+	if (status == ARY_OK)
+		status = ary_intake_charge(intake, ARY_INTAKE_OWN_BYTES, err);
 	if (status != ARY_OK) {
+		ary_buf_release(&intake->by);
 		free(intake);
 		return status;
 	}
@@ -72,6 +80,7 @@ void ary_intake_free(struct ary_intake *intake)
 	free_slots(intake->free);
 	free_slots(intake->answers.free);
 	ary_recode_release(&intake->recode);
+	ary_buf_release(&intake->by);
 	ary_buf_release(&intake->line);
 	ary_buf_release(&intake->scratch);
 	ary_prefixes_release(&intake->resets);
@@ -90,6 +99,7 @@ void ary_intake_report(struct ary_intake *intake, struct ary_intake_report *out)
 	ary_mutex_lock(&answers->lock);
 	*out = intake->report;
 	out->applied = answers->applied;
+	out->conflicts += answers->conflicts;
 	out->swept = answers->swept;
 	out->seq = answers->seq;
 	out->durability = answers->durability;
@@ -112,7 +122,7 @@ void ary_intake_fail(struct ary_intake *intake, uint64_t line, enum ary_status s
 	intake->pending = ARY_INTAKE_FAIL;
 }
 
-static enum ary_status check_sizes(const struct ary_intake *intake, const struct ary_foreign *line,
+static enum ary_status check_sizes(const struct ary_intake *intake, const struct ary_change *line,
 				   struct ary_error *err)
 {
 	const struct ary_intake_options *options = &intake->options;
@@ -130,27 +140,13 @@ static enum ary_status check_sizes(const struct ary_intake *intake, const struct
 
 /* Servers send the stored digest with the value, so a wrong one must not be stored. People who edit
  * a line often forget to change it. */
-static enum ary_status check_value(const struct ary_foreign *set, struct ary_error *err)
+static enum ary_status check_value(const struct ary_change *set, struct ary_error *err)
 {
 	uint8_t digest[ARY_SHA256_BYTES];
-	if (set->sha256.size == 0)
+	if (set->about.sha256.size == 0)
 		return ARY_OK;
 	ary_sha256(set->value, digest);
 	return ary_intake_check_sha256(set, digest, err);
-}
-
-struct ary_write ary_intake_write_of(const struct ary_foreign *foreign)
-{
-	return (struct ary_write){
-		.op = foreign->op == ARY_FOREIGN_SET ? ARY_WRITE_SET : ARY_WRITE_REMOVE,
-		.key = foreign->key,
-		.type = ary_bytes_trim(foreign->type),
-		.encoding = foreign->encoding,
-		.meta = foreign->meta,
-		.sha256 = foreign->sha256,
-		.expires_ms = foreign->expires_ms,
-		.source_seq = foreign->seq,
-	};
 }
 
 static enum ary_status submit(struct ary_intake *intake, const struct ary_write *write,
@@ -165,10 +161,14 @@ static enum ary_status submit(struct ary_intake *intake, const struct ary_write 
 	return ARY_OK;
 }
 
-static enum ary_status take_large(struct ary_intake *intake, const struct ary_foreign *line,
+static enum ary_status take_large(struct ary_intake *intake, const struct ary_change *line,
 				  struct ary_error *err)
 {
 	enum ary_status status = ary_intake_take_large(intake, line, &intake->named, err);
+	if (status == ARY_NOT_FOUND && line->has_if_seq) {
+		intake->report.conflicts++;
+		return ARY_OK;
+	}
 	if (status == ARY_NOT_FOUND)
 		return ary_intake_lack_add(intake, line->key, intake->report.lines, err);
 	if (intake->named != NULL)
@@ -185,24 +185,61 @@ static enum ary_status check_right(const struct ary_intake *intake, struct ary_b
 	return ary_fail(err, ARY_DENIED, "the caller has no right to change this key");
 }
 
+bool ary_intake_keeps(const struct ary_intake *intake, struct ary_bytes key)
+{
+	const struct ary_store *store = intake->options.store;
+	return store != NULL && store->has_places &&
+	       ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY));
+}
+
+/* Whether LINE is from a store some of whose keys live elsewhere, and says so. */
+static bool tells_places(const struct ary_change *line)
+{
+	struct ary_place_list list = {.count = 0};
+	bool is_told = line->op == ARY_CHANGE_SET && line->seq > 0 &&
+		       ary_bytes_equal(line->key, ary_bytes_of(ARY_PLACES_KEY)) &&
+		       ary_place_list_read(line->value, &list, NULL) == ARY_OK && list.count > 0;
+	ary_place_list_free(&list);
+	return is_told;
+}
+
+/* Carries out LINE, which says where the keys of another store live. That may have changed since
+ * the backup, so from now on nobody knows it, until an operator finds out. */
+static enum ary_status take_places(struct ary_intake *intake, const struct ary_change *line,
+				   struct ary_error *err)
+{
+	static const struct ary_place_step unknown = {
+		.place = {.state = ARY_PLACE_UNKNOWN}, .count = 1};
+	struct ary_write write = ary_write_of(line);
+	if (intake->options.store != NULL && intake->options.store->is_shared)
+		return ary_fail(err, ARY_CONFLICT, "some keys of the store that this is from live "
+				"elsewhere, and a cluster has no places");
+	write.value.size = 0;
+	write.step = &unknown;
+	return submit(intake, &write, err);
+}
+
 /* Carries out a Set, a removal or a Part. */
-static enum ary_status take_write(struct ary_intake *intake, const struct ary_foreign *line,
+static enum ary_status take_write(struct ary_intake *intake, const struct ary_change *line,
 				  struct ary_error *err)
 {
 	enum ary_status status = check_sizes(intake, line, err);
-	if (status == ARY_OK && line->op != ARY_FOREIGN_PART)
+	if (status == ARY_OK && line->op != ARY_CHANGE_PART)
 		status = check_right(intake, line->key, err);
 	if (status != ARY_OK)
 		return status;
-	if (line->op != ARY_FOREIGN_PART)
+	if (line->op != ARY_CHANGE_PART && ary_intake_keeps(intake, line->key))
+		return ARY_OK;
+	if (tells_places(line))
+		return take_places(intake, line, err);
+	if (line->op != ARY_CHANGE_PART)
 		ary_intake_lack_clear(intake, line->key);
 	if (ary_intake_is_large(line))
 		return take_large(intake, line, err);
 	status = check_value(line, err);
 	if (status != ARY_OK)
 		return status;
-	struct ary_write write = ary_intake_write_of(line);
-	write.value = line->value;
+	struct ary_write write = ary_write_of(line);
 	return submit(intake, &write, err);
 }
 
@@ -221,7 +258,7 @@ static void begin_row(struct ary_intake *intake)
 	intake->pending = ARY_INTAKE_RESET;
 }
 
-static enum ary_status take_reset(struct ary_intake *intake, const struct ary_foreign *line,
+static enum ary_status take_reset(struct ary_intake *intake, const struct ary_change *line,
 				  struct ary_error *err)
 {
 	enum ary_status status = check_sizes(intake, line, err);
@@ -246,36 +283,38 @@ static enum ary_status take_reset(struct ary_intake *intake, const struct ary_fo
 	return ARY_OK;
 }
 
-static enum ary_status apply(struct ary_intake *intake, const struct ary_foreign *line,
+static enum ary_status apply(struct ary_intake *intake, const struct ary_change *line,
 			     struct ary_error *err)
 {
 	struct ary_intake_report *report = &intake->report;
 	report->is_partial = report->is_partial || line->partial;
-	report->sets += line->op == ARY_FOREIGN_SET;
-	report->removes += line->op == ARY_FOREIGN_RM;
+	report->sets += line->op == ARY_CHANGE_SET;
+	report->removes += line->op == ARY_CHANGE_RM;
+	report->conditions += line->has_if_seq;
 	intake->has_begun = intake->has_begun ||
-			    (line->op != ARY_FOREIGN_RESET && line->op != ARY_FOREIGN_NONE);
+			    (line->op != ARY_CHANGE_RESET && line->op != ARY_CHANGE_NONE);
 	switch (line->op) {
-	case ARY_FOREIGN_SET:
-	case ARY_FOREIGN_RM:
-	case ARY_FOREIGN_PART:
+	case ARY_CHANGE_SET:
+	case ARY_CHANGE_RM:
+	case ARY_CHANGE_PART:
 		return take_write(intake, line, err);
-	case ARY_FOREIGN_RESET:
+	case ARY_CHANGE_RESET:
 		report->skipped++;
 		return take_reset(intake, line, err);
-	case ARY_FOREIGN_MARK:
+	case ARY_CHANGE_MARK:
 		report->skipped++;
 		if (intake->reset_line > 0)
 			intake->pending = ARY_INTAKE_SWEEP;
 		return ARY_OK;
-	case ARY_FOREIGN_NONE:
+	case ARY_CHANGE_CHECK:
+	case ARY_CHANGE_NONE:
 		break;
 	}
 	report->skipped++;
 	return ARY_OK;
 }
 
-void ary_intake_carry_out(struct ary_intake *intake, const struct ary_foreign *line,
+void ary_intake_carry_out(struct ary_intake *intake, const struct ary_change *line,
 			  uint64_t number)
 {
 	struct ary_error err;
@@ -285,8 +324,8 @@ void ary_intake_carry_out(struct ary_intake *intake, const struct ary_foreign *l
 	enum ary_status status = apply(intake, line, &err);
 	if (status != ARY_OK)
 		ary_intake_fail(intake, number, status, &err);
-	if (line->op != ARY_FOREIGN_NONE)
-		intake->is_after_reset = line->op == ARY_FOREIGN_RESET;
+	if (line->op != ARY_CHANGE_NONE)
+		intake->is_after_reset = line->op == ARY_CHANGE_RESET;
 }
 
 /* ---- What waits for earlier writes ---- */
@@ -315,6 +354,7 @@ struct stale_key {
 
 /* The keys of one step. */
 struct stale_keys {
+	const struct ary_intake *intake;
 	uint64_t seq_max;
 	struct ary_buf keys;
 	bool has_failed;
@@ -324,7 +364,7 @@ static bool note_stale_key(void *context, struct ary_bytes key, uint64_t seq)
 {
 	struct stale_keys *stale = context;
 	const struct stale_key head = {.seq = seq, .size = key.size};
-	if (seq > stale->seq_max)
+	if (seq > stale->seq_max || ary_intake_keeps(stale->intake, key))
 		return true;
 	stale->has_failed =
 		!ary_buf_append(&stale->keys, (struct ary_bytes){(const uint8_t *)&head,
@@ -341,12 +381,14 @@ static enum ary_status remove_stale_keys(struct ary_intake *intake, struct ary_b
 		memcpy(&head, keys.data, sizeof(head));
 		keys = ary_bytes_skip(keys, sizeof(head));
 		const struct ary_write write = {
-			.op = ARY_WRITE_REMOVE, .key = {keys.data, head.size},
+			.op = ARY_WRITE_REMOVE,
+			.key = {keys.data, head.size},
+			.if_match = {ARY_MATCH_LIST, &head.seq, 1},
 		};
 		struct ary_intake_slot *slot = ary_intake_hold(intake, &write);
 		if (slot == NULL)
 			return ARY_NO_MEMORY;
-		slot->swept_seq = head.seq;
+		slot->is_swept = true;
 		ary_intake_submit(intake, slot);
 		keys = ary_bytes_skip(keys, head.size);
 	}
@@ -357,7 +399,7 @@ static enum ary_status remove_stale_keys(struct ary_intake *intake, struct ary_b
  * begins, so that other clients take turns with it. */
 static enum ary_status sweep(struct ary_intake *intake)
 {
-	struct stale_keys stale = {.seq_max = intake->reset_seq};
+	struct stale_keys stale = {.intake = intake, .seq_max = intake->reset_seq};
 	enum ary_status status = ary_intake_scan(intake, &intake->resets, note_stale_key, &stale);
 	if (status == ARY_OK && stale.has_failed)
 		status = ARY_NO_MEMORY;

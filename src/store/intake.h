@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Takes changes as lines and carries them out, many at a time. Restores, followers and imports
- * stand on it. log/foreign.h says which lines there are.
+ * stand on it. log/change.h says which lines there are.
  *
  * The lines come as bytes, cut anywhere. They are carried out in their order, each one by itself. A
  * line that is wrong ends the intake; the lines before it stay, and those behind it do not happen.
@@ -21,7 +21,8 @@
  * another input begins, which may repeat what came before (intake_order.c).
  *
  * Logs can be taken in as well. A compaction may have dropped some parts of a value that was
- * replaced. Its Set then changes nothing, and a later line must set or remove the key.
+ * replaced. Its Set then changes nothing, and a later line must set or remove the key. If the Set
+ * has an `if_seq`, it counts as a conflict instead.
  *
  * Threads: one at a time for each intake. It never waits, except in ary_intake_wait.
  * Limits: an intake has up to 2048 writes and 2 MiB in progress, or one line that is longer. */
@@ -33,7 +34,7 @@
 #include "base/budget.h"
 #include "base/bytes.h"
 #include "base/status.h"
-#include "log/foreign.h"
+#include "log/change.h"
 #include "store/store.h"
 
 /* What an intake always takes of its budget: for its writes in progress, and for short lines. */
@@ -56,6 +57,8 @@ struct ary_intake_options {
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
 	enum ary_durability durability; /* as in struct ary_write */
+	struct ary_bytes by;            /* the same, whatever the lines say; copied */
+	uint64_t move;                  /* the same */
 };
 
 enum ary_intake_state {
@@ -73,6 +76,8 @@ struct ary_intake_report {
 	uint64_t swept;    /* keys that were removed at a Mark, because of a Reset */
 	bool is_partial;   /* a Mark said that its feed lacks keys that the reader could not see */
 	uint64_t applied;  /* Sets and removals that are done */
+	uint64_t conditions; /* lines with an `if_seq` */
+	uint64_t conflicts; /* of these: they changed nothing, because the key did not have it */
 	uint64_t seq;      /* the highest seq of these writes; 0: there was none */
 	enum ary_durability durability; /* that all of them got, if there was one */
 	/* FAILED: why, and the number of the line, from 1 on. INVALID, TOO_LARGE, CORRUPT,
@@ -93,6 +98,11 @@ void ary_intake_close(struct ary_intake *intake);
  * must begin with it. */
 ARY_MUST_CHECK enum ary_intake_state ary_intake_take(struct ary_intake *intake,
 						     struct ary_bytes *data);
+
+/* Takes CHANGE as if it were a line. Use it instead of ary_intake_take, not beside it. FULL: CHANGE
+ * was not taken. TAKEN: if CHANGE is wrong, the next call says so. */
+ARY_MUST_CHECK enum ary_intake_state ary_intake_add(struct ary_intake *intake,
+						    const struct ary_change *change);
 
 /* Says that no more bytes follow; the last line may lack its newline. TAKEN: all changes are done.
  * FULL: wait and call this again. FAILED also if a Reset has no Mark behind it, or if parts of a

@@ -13,7 +13,7 @@ enum { VALUE_BYTES = 1024 };
 static uint64_t value_bytes(const struct ary_intake *intake)
 {
 	const struct ary_store *store = intake->options.store;
-	return VALUE_BYTES + (store != NULL ? ary_store_part_bytes(store) : 0);
+	return VALUE_BYTES + (store != NULL ? ary_upload_part_bytes(store) : 0);
 }
 
 static struct ary_intake_value *find(struct ary_intake *intake, uint64_t number)
@@ -103,13 +103,11 @@ void ary_intake_release_values(struct ary_intake *intake)
 static enum ary_status store_part(struct ary_intake *intake, struct ary_intake_value *value,
 				  struct ary_error *err)
 {
-	const struct ary_write write = {
-		.op = ARY_WRITE_PART, .upload = value->upload, .part = value->stored_parts,
-	};
+	struct ary_bytes bytes = ary_buf_view(&value->rest);
+	const struct ary_write write = ary_upload_next(value->upload, &bytes);
 	struct ary_intake_slot *slot = ary_intake_hold_value(intake, &write, &value->rest);
 	if (slot == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a part of a value");
-	value->stored_parts++;
 	ary_intake_submit(intake, slot);
 	return ARY_OK;
 }
@@ -123,7 +121,7 @@ static enum ary_status add(struct ary_intake *intake, struct ary_intake_value *v
 	value->size += bytes.size;
 	if (intake->options.store == NULL)
 		return ARY_OK;
-	size_t part_bytes = (size_t)ary_store_part_bytes(intake->options.store);
+	size_t part_bytes = (size_t)ary_upload_part_bytes(intake->options.store);
 	while (status == ARY_OK && bytes.size > 0) {
 		size_t size = (size_t)ary_min_u64(part_bytes - value->rest.size, bytes.size);
 		if (!ary_buf_append(&value->rest, (struct ary_bytes){bytes.data, size}))
@@ -137,11 +135,11 @@ static enum ary_status add(struct ary_intake *intake, struct ary_intake_value *v
 
 /* All of VALUE has come: checks it against SET, and prepares the write that names its parts. */
 static enum ary_status finish(struct ary_intake *intake, struct ary_intake_value *value,
-			      const struct ary_foreign *set, struct ary_intake_slot **set_out,
+			      const struct ary_change *set, struct ary_intake_slot **set_out,
 			      struct ary_error *err)
 {
 	uint8_t digest[ARY_SHA256_BYTES];
-	struct ary_write write = ary_intake_write_of(set);
+	struct ary_write write = ary_write_of(set);
 	ary_sha2_digest(value->sha2, digest);
 	enum ary_status status = ary_intake_check_sha256(set, digest, err);
 	if (status != ARY_OK || intake->options.store == NULL)
@@ -150,6 +148,7 @@ static enum ary_status finish(struct ary_intake *intake, struct ary_intake_value
 		status = store_part(intake, value, err);
 	if (status != ARY_OK)
 		return status;
+	write.value = (struct ary_bytes){NULL, 0};
 	write.upload = value->upload;
 	struct ary_intake_slot *slot = ary_intake_hold(intake, &write);
 	if (slot == NULL)
@@ -162,7 +161,7 @@ static enum ary_status finish(struct ary_intake *intake, struct ary_intake_value
 
 /* ---- Lines ---- */
 
-static bool follows(const struct ary_intake_value *value, const struct ary_foreign *part)
+static bool follows(const struct ary_intake_value *value, const struct ary_change *part)
 {
 	return part->part == value->parts && !value->is_ended &&
 	       part->value.size <= value->part_bytes;
@@ -170,7 +169,7 @@ static bool follows(const struct ary_intake_value *value, const struct ary_forei
 
 /* Takes a Part. If it does not continue its upload, it belongs to a value that was replaced.
  * Otherwise the Set that names it will be refused. */
-static enum ary_status take_part(struct ary_intake *intake, const struct ary_foreign *part,
+static enum ary_status take_part(struct ary_intake *intake, const struct ary_change *part,
 				 struct ary_error *err)
 {
 	struct ary_intake_value *value = find(intake, part->upload);
@@ -192,7 +191,7 @@ static enum ary_status take_part(struct ary_intake *intake, const struct ary_for
 }
 
 /* Takes a Set that names parts. */
-static enum ary_status name_parts(struct ary_intake *intake, const struct ary_foreign *set,
+static enum ary_status name_parts(struct ary_intake *intake, const struct ary_change *set,
 				  struct ary_intake_slot **set_out, struct ary_error *err)
 {
 	struct ary_intake_value *value = find(intake, set->large.upload);
@@ -204,7 +203,7 @@ static enum ary_status name_parts(struct ary_intake *intake, const struct ary_fo
 }
 
 /* Takes a Set whose line has a long value. */
-static enum ary_status take_long(struct ary_intake *intake, const struct ary_foreign *set,
+static enum ary_status take_long(struct ary_intake *intake, const struct ary_change *set,
 				 struct ary_intake_slot **set_out, struct ary_error *err)
 {
 	/* No line has this number. */
@@ -218,28 +217,28 @@ static enum ary_status take_long(struct ary_intake *intake, const struct ary_for
 	return status;
 }
 
-bool ary_intake_is_large(const struct ary_foreign *line)
+bool ary_intake_is_large(const struct ary_change *line)
 {
-	return line->op == ARY_FOREIGN_PART || line->large.count > 0 ||
+	return line->op == ARY_CHANGE_PART || line->large.count > 0 ||
 	       line->value.size > ARY_INTAKE_PLAIN_BYTES_MAX;
 }
 
-enum ary_status ary_intake_take_large(struct ary_intake *intake, const struct ary_foreign *line,
+enum ary_status ary_intake_take_large(struct ary_intake *intake, const struct ary_change *line,
 				      struct ary_intake_slot **set_out, struct ary_error *err)
 {
 	*set_out = NULL;
-	if (line->op == ARY_FOREIGN_PART)
+	if (line->op == ARY_CHANGE_PART)
 		return take_part(intake, line, err);
 	return line->large.count > 0 ? name_parts(intake, line, set_out, err) :
 				       take_long(intake, line, set_out, err);
 }
 
-enum ary_status ary_intake_check_sha256(const struct ary_foreign *set,
+enum ary_status ary_intake_check_sha256(const struct ary_change *set,
 					const uint8_t digest[ARY_SHA256_BYTES],
 					struct ary_error *err)
 {
-	if (set->sha256.size == 0 ||
-	    ary_bytes_equal(set->sha256, (struct ary_bytes){digest, ARY_SHA256_BYTES}))
+	if (set->about.sha256.size == 0 ||
+	    ary_bytes_equal(set->about.sha256, (struct ary_bytes){digest, ARY_SHA256_BYTES}))
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT, "field \"sha256\" is not that of the value");
 }

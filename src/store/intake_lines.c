@@ -27,9 +27,9 @@ static enum ary_status reserve_line(struct ary_intake *intake, size_t more, stru
 {
 	struct ary_buf *line = &intake->line;
 	size_t needed = line->size + more;
-	if (needed > ARY_FOREIGN_LINE_BYTES_MAX)
+	if (needed > ARY_CHANGE_LINE_BYTES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the line is longer than %d bytes",
-				ARY_FOREIGN_LINE_BYTES_MAX);
+				ARY_CHANGE_LINE_BYTES_MAX);
 	if (needed <= line->capacity)
 		return ARY_OK;
 	size_t capacity = needed > 2 * line->capacity ? needed : 2 * line->capacity;
@@ -92,14 +92,14 @@ static void take_object(struct ary_intake *intake)
 {
 	const uint64_t number = next_line(intake);
 	const bool is_line_end = intake->line.data[intake->line.size - 1] == '\n';
-	struct ary_foreign foreign;
+	struct ary_change change;
 	struct ary_error err;
 	if (!is_line_end && !keep(intake, ary_bytes_of("\n")))
 		return;
 	enum ary_status status =
-		ary_foreign_decode(tidy_line(intake), &intake->scratch, &foreign, &err);
+		ary_change_decode(tidy_line(intake), &intake->scratch, &change, &err);
 	if (status == ARY_OK)
-		ary_intake_carry_out(intake, &foreign, number);
+		ary_intake_carry_out(intake, &change, number);
 	else
 		ary_intake_fail(intake, number, status, &err);
 	if (intake->pending != ARY_INTAKE_FAIL)
@@ -113,13 +113,13 @@ static void take_object(struct ary_intake *intake)
 static bool take_whole_line(struct ary_intake *intake, struct ary_bytes *text)
 {
 	const uint8_t *newline = memchr(text->data, '\n', text->size);
-	struct ary_foreign foreign;
+	struct ary_change change;
 	if (newline == NULL || (newline > text->data && newline[-1] != '}'))
 		return false;
 	const struct ary_bytes line = {text->data, (size_t)(newline - text->data) + 1};
-	if (ary_foreign_decode(line, &intake->scratch, &foreign, NULL) != ARY_OK)
+	if (ary_change_decode(line, &intake->scratch, &change, NULL) != ARY_OK)
 		return false;
-	ary_intake_carry_out(intake, &foreign, intake->report.lines + 1);
+	ary_intake_carry_out(intake, &change, intake->report.lines + 1);
 	forget_line(intake);
 	*text = ary_bytes_skip(*text, line.size);
 	return true;
@@ -185,6 +185,14 @@ enum ary_intake_state ary_intake_take(struct ary_intake *intake, struct ary_byte
 		}
 	}
 	return ARY_INTAKE_TAKEN;
+}
+
+enum ary_intake_state ary_intake_add(struct ary_intake *intake, const struct ary_change *change)
+{
+	enum ary_intake_state state = ary_intake_go_on(intake);
+	if (state == ARY_INTAKE_TAKEN)
+		ary_intake_carry_out(intake, change, intake->report.lines + 1);
+	return state;
 }
 
 /* The bytes have ended. Takes the last object, which may have no newline behind it. */

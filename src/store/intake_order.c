@@ -42,7 +42,7 @@ static bool take_change(struct ary_intake *intake, uint64_t seq, uint64_t number
 	return true;
 }
 
-static bool take_mark(struct ary_intake *intake, const struct ary_foreign *mark, uint64_t number)
+static bool take_mark(struct ary_intake *intake, const struct ary_change *mark, uint64_t number)
 {
 	struct ary_intake_order *order = &intake->order;
 	struct ary_intake_store *store = order->stores;
@@ -74,21 +74,21 @@ bool ary_intake_order_end(struct ary_intake *intake)
 	return true;
 }
 
-bool ary_intake_order_take(struct ary_intake *intake, const struct ary_foreign *line)
+bool ary_intake_order_take(struct ary_intake *intake, const struct ary_change *line)
 {
 	struct ary_intake_order *order = &intake->order;
 	uint64_t number = intake->report.lines;
 	/* Parts come right before their Set, and may be older than the lines before them. */
-	if (line->op == ARY_FOREIGN_PART)
+	if (line->op == ARY_CHANGE_PART)
 		return true;
 	/* What people write has no seq. */
-	if (line->op == ARY_FOREIGN_SET || line->op == ARY_FOREIGN_RM)
+	if (line->op == ARY_CHANGE_SET || line->op == ARY_CHANGE_RM)
 		return line->seq == 0 || take_change(intake, line->seq, number);
 	order->seq = order->mark = order->unmarked = 0;
 	/* What follows a Reset is complete, and replaces what came before. */
-	if (line->op == ARY_FOREIGN_RESET)
+	if (line->op == ARY_CHANGE_RESET)
 		*order = (struct ary_intake_order){.seq = 0};
-	if (line->op == ARY_FOREIGN_MARK)
+	if (line->op == ARY_CHANGE_MARK)
 		return line->store == 0 || take_mark(intake, line, number);
 	return ary_intake_order_end(intake);
 }

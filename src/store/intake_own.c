@@ -37,7 +37,7 @@ static bool look_at(void *context, struct ary_bytes key, uint64_t seq)
 	const struct ary_intake_own *own = search->own;
 	const struct ary_intake *intake = search->intake;
 	/* What is written from now on stays. */
-	search->has_found = seq <= intake->reset_seq &&
+	search->has_found = seq <= intake->reset_seq && !ary_intake_keeps(intake, key) &&
 			    !ary_prefixes_contain(&intake->copied, key) &&
 			    bsearch(&seq, own->runs, own->count, sizeof(*own->runs),
 				    compare) == NULL;

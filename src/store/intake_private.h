@@ -11,7 +11,7 @@
 #include "base/recode.h"
 #include "env/thread.h"
 #include "index/index.h"
-#include "log/foreign.h"
+#include "log/change.h"
 #include "log/object_scan.h"
 #include "store/intake.h"
 #include "store/upload.h"
@@ -30,7 +30,8 @@ struct ary_intake_slot {
 	struct ary_buf bytes;      /* what the views of the write borrow */
 	struct ary_upload *upload; /* owned; closed when the write is done. NULL: none */
 	uint64_t line;             /* where it comes from */
-	uint64_t swept_seq;        /* not 0: it removes, at a Mark, a key that still has this seq */
+	uint64_t if_seq;           /* of the condition of the write, if it has one */
+	bool is_swept;             /* it removes, at a Mark, a key that still has this seq */
 	struct ary_intake_slot *next; /* in a list of free slots */
 };
 
@@ -77,6 +78,7 @@ struct ary_intake_answers {
 	uint64_t count;            /* of writes that are done */
 	uint64_t bytes;            /* of these */
 	uint64_t applied;
+	uint64_t conflicts;
 	uint64_t swept;
 	uint64_t seq;
 	enum ary_durability durability;
@@ -102,7 +104,6 @@ struct ary_intake_value {
 	struct ary_sha2 *sha2;     /* owned; of all parts, because their Set may state a SHA-256 */
 	/* Only if there is a store. Its parts may have another size. */
 	struct ary_upload *upload; /* owned */
-	uint64_t stored_parts;
 	struct ary_buf rest;       /* bytes that do not fill a part yet */
 };
 
@@ -117,6 +118,7 @@ enum ary_intake_pending {
 
 struct ary_intake {
 	struct ary_intake_options options;
+	struct ary_buf by;                /* what `by` of the options borrows */
 	struct ary_intake_report report;  /* without what `answers` has */
 	struct ary_buf scratch;
 	uint64_t charged_bytes;           /* taken from the budget, in all */
@@ -162,6 +164,10 @@ struct ary_intake {
 	struct ary_intake_answers answers;
 };
 
+/* Whether KEY has the value that says where the keys of the store live. Lines and Resets leave that
+ * as it is. */
+bool ary_intake_keeps(const struct ary_intake *intake, struct ary_bytes key);
+
 /* Frees INTAKE, of which no write is in progress. Threads: also the commit thread. */
 void ary_intake_free(struct ary_intake *intake);
 
@@ -184,7 +190,7 @@ ARY_MUST_CHECK enum ary_status ary_intake_scan(struct ary_intake *intake,
 					       ary_store_visit visit, void *context);
 
 /* Carries out LINE, which began in the line NUMBER. */
-void ary_intake_carry_out(struct ary_intake *intake, const struct ary_foreign *line,
+void ary_intake_carry_out(struct ary_intake *intake, const struct ary_change *line,
 			  uint64_t number);
 
 /* Fails if something was announced that has not come. All lines were carried out. */
@@ -216,7 +222,7 @@ void ary_intake_submit(struct ary_intake *intake, struct ary_intake_slot *slot);
 /* ---- intake_order.c ---- */
 
 /* Notes that LINE comes next. False: it comes too late, and the intake has failed. */
-bool ary_intake_order_take(struct ary_intake *intake, const struct ary_foreign *line);
+bool ary_intake_order_take(struct ary_intake *intake, const struct ary_change *line);
 
 /* Notes that an input ends. False: all of it came too late, and the intake has failed. */
 bool ary_intake_order_end(struct ary_intake *intake);
@@ -235,7 +241,7 @@ ARY_MUST_CHECK enum ary_status ary_intake_check_reset(struct ary_intake *intake,
 
 /* Whether LINE is for ary_intake_take_large: a Part, a Set that names parts, or a Set with a long
  * value. */
-bool ary_intake_is_large(const struct ary_foreign *line);
+bool ary_intake_is_large(const struct ary_change *line);
 
 /* Carries out LINE, for which ary_intake_is_large is true, or prepares that. *SET_OUT is the write
  * of a Set, which must be submitted when its parts are done. It is NULL for a Part, and if lines
@@ -243,17 +249,14 @@ bool ary_intake_is_large(const struct ary_foreign *line);
  * was done. CORRUPT: a Part has no bytes, or the parts have another SHA-256 than their Set states.
  * BUSY, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_intake_take_large(struct ary_intake *intake,
-						     const struct ary_foreign *line,
+						     const struct ary_change *line,
 						     struct ary_intake_slot **set_out,
 						     struct ary_error *err);
 
 /* Compares the SHA-256 that SET states, if any, with DIGEST, the real one. CORRUPT: they differ. */
-ARY_MUST_CHECK enum ary_status ary_intake_check_sha256(const struct ary_foreign *set,
+ARY_MUST_CHECK enum ary_status ary_intake_check_sha256(const struct ary_change *set,
 						       const uint8_t digest[ARY_SHA256_BYTES],
 						       struct ary_error *err);
-
-/* The write of the Set or removal FOREIGN, without its value. */
-struct ary_write ary_intake_write_of(const struct ary_foreign *foreign);
 
 /* Closes the uploads of values that were forgotten. No write may be in progress. */
 void ary_intake_tidy_values(struct ary_intake *intake);

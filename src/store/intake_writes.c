@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "env/latch.h"
 #include "store/decide.h"
 #include "store/intake_private.h"
 
@@ -84,24 +85,27 @@ static struct ary_intake_slot *hold(struct ary_intake *intake, const struct ary_
 	slot->intake = intake;
 	slot->upload = NULL;
 	slot->line = intake->report.lines;
-	slot->swept_seq = 0;
+	slot->is_swept = false;
 	slot->write = *write;
+	if (write->if_match.kind == ARY_MATCH_LIST) {
+		slot->if_seq = write->if_match.seqs[0];
+		slot->write.if_match.seqs = &slot->if_seq;
+	}
 	return slot;
 }
 
 struct ary_intake_slot *ary_intake_hold(struct ary_intake *intake, const struct ary_write *write)
 {
-	struct ary_intake_slot *slot =
-		hold(intake, write, write->key.size + write->value.size + write->type.size +
-				    write->encoding.size + write->meta.size + write->sha256.size);
+	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
+	size_t bytes = write->key.size + write->value.size + ary_about_size(&write->about);
+	struct ary_intake_slot *slot = hold(intake, write, bytes);
 	if (slot == NULL)
 		return NULL;
 	copy_view(&slot->bytes, &slot->write.key);
 	copy_view(&slot->bytes, &slot->write.value);
-	copy_view(&slot->bytes, &slot->write.type);
-	copy_view(&slot->bytes, &slot->write.encoding);
-	copy_view(&slot->bytes, &slot->write.meta);
-	copy_view(&slot->bytes, &slot->write.sha256);
+	ary_about_texts(&slot->write.about, texts);
+	for (size_t i = 0; i < ARY_ABOUT_TEXTS; i++)
+		copy_view(&slot->bytes, texts[i]);
 	return slot;
 }
 
@@ -133,11 +137,8 @@ void ary_intake_drop(struct ary_intake_slot *slot)
 static bool is_done(const struct ary_intake_slot *slot)
 {
 	enum ary_status status = slot->write.status;
-	if (status == ARY_OK)
+	if (status == ARY_OK || ary_decide_is_skip(&slot->write, status))
 		return true;
-	/* The key is gone, or another client has set it since. */
-	if (slot->swept_seq > 0)
-		return status == ARY_NOT_FOUND || status == ARY_CONFLICT;
 	return status == ARY_NOT_FOUND && slot->write.op == ARY_WRITE_REMOVE;
 }
 
@@ -158,8 +159,10 @@ static void note_answer_locked(struct ary_intake_answers *answers,
 		ary_intake_own_add(&answers->own, write->seq);
 		answers->durability = write->durability;
 	}
-	if (slot->swept_seq > 0)
+	if (slot->is_swept)
 		answers->swept += write->status == ARY_OK;
+	else if (write->status == ARY_CONFLICT)
+		answers->conflicts++;
 	else
 		answers->applied += write->op != ARY_WRITE_PART;
 }
@@ -205,15 +208,11 @@ void ary_intake_submit(struct ary_intake *intake, struct ary_intake_slot *slot)
 	intake->sent_bytes += slot->bytes.size;
 	slot->write.is_bounded = true;
 	slot->write.durability = intake->options.durability;
+	slot->write.by = intake->options.by;
+	slot->write.move = intake->options.move;
 	slot->write.done = take_answer;
 	slot->write.context = slot;
-	/* Another client may have written a key that a Mark should remove. That is no failure. */
-	if (slot->swept_seq == 0)
-		slot->write.failed_place = &intake->failed_place;
-	else
-		slot->write.if_match = (struct ary_match_set){
-			.kind = ARY_MATCH_LIST, .seqs = &slot->swept_seq, .count = 1,
-		};
+	slot->write.failed_place = &intake->failed_place;
 	if (intake->options.submit != NULL)
 		intake->options.submit(intake->options.submit_context, &slot->write);
 	else
@@ -242,34 +241,17 @@ void ary_intake_await(struct ary_intake *intake, void (*wake)(void *context), vo
 		wake(context);
 }
 
-/* Where a thread waits. */
-struct waiter {
-	struct ary_mutex lock;
-	struct ary_cond woken;
-	bool is_woken;
-};
-
-static void wake_waiter(void *context)
+static void open_latch(void *latch)
 {
-	struct waiter *waiter = context;
-	ary_mutex_lock(&waiter->lock);
-	waiter->is_woken = true;
-	ary_cond_signal(&waiter->woken);
-	ary_mutex_unlock(&waiter->lock);
+	ary_latch_open(latch);
 }
 
 void ary_intake_wait(struct ary_intake *intake)
 {
-	struct waiter waiter = {.is_woken = false};
-	ary_mutex_init(&waiter.lock);
-	ary_cond_init(&waiter.woken);
-	ary_intake_await(intake, wake_waiter, &waiter);
-	ary_mutex_lock(&waiter.lock);
-	while (!waiter.is_woken)
-		ary_cond_wait(&waiter.woken, &waiter.lock);
-	ary_mutex_unlock(&waiter.lock);
-	ary_cond_release(&waiter.woken);
-	ary_mutex_release(&waiter.lock);
+	struct ary_latch latch;
+	ary_latch_init(&latch);
+	ary_intake_await(intake, open_latch, &latch);
+	ary_latch_pass(&latch);
 }
 
 void ary_intake_close(struct ary_intake *intake)

@@ -28,6 +28,8 @@ static bool note_name(void *context, const char *name)
 	uint64_t number;
 	enum ary_name_kind kind = ary_name_parse(name, &number);
 	const struct ary_bytes bytes = {(const uint8_t *)&number, sizeof(number)};
+	if (kind == ARY_NAME_CACHE)
+		return true;
 	if (kind == ARY_NAME_FOREIGN)
 		listing->foreign_count++;
 	else if (!ary_buf_append(kind == ARY_NAME_LOG ? &listing->logs : &listing->temporary,
@@ -46,7 +48,7 @@ static int compare_numbers(const void *a, const void *b)
 /* What the first line of a log says. */
 struct first_line {
 	bool is_base;
-	bool is_shared; /* its format is the one for several machines */
+	uint64_t version; /* of its format */
 	bool is_damaged;
 	uint64_t base; /* the lowest number that the log replaces; its own if it is not merged */
 	struct ary_inventory_merge merge;
@@ -63,7 +65,7 @@ static enum ary_status read_first_line(uint64_t number, struct ary_bytes line,
 	*out = (struct first_line){.base = number, .is_damaged = true};
 	if (status == ARY_OK && record.log == number && record.base <= number) {
 		out->is_damaged = false;
-		out->is_shared = record.version == ARY_FORMAT_VERSION_SHARED;
+		out->version = record.version;
 		out->is_base = record.op == ARY_OP_BASE;
 		if (out->is_base || record.op == ARY_OP_MERGE) {
 			out->base = record.base;
@@ -131,7 +133,10 @@ static enum ary_status walk_down(struct ary_dir *dir, const struct listing *list
 		out->bytes += bytes;
 		out->last_empty = out->last_empty || (i == count && i > 1 && bytes == 0);
 		out->based = first.is_base;
-		out->is_shared = out->is_shared || first.is_shared;
+		out->is_shared =
+			out->is_shared || first.version == ARY_FORMAT_VERSION_SHARED;
+		out->has_places =
+			out->has_places || first.version == ARY_FORMAT_VERSION_PLACES;
 		bound = first.base;
 	}
 	return ARY_OK;
@@ -245,11 +250,21 @@ size_t ary_inventory_last_merge(const struct ary_inventory *inventory)
 	return last;
 }
 
+uint32_t ary_inventory_sum_others(const struct ary_inventory *inventory, size_t i)
+{
+	uint32_t sum = 0;
+	for (size_t j = 0; j < inventory->log_count; j++) {
+		uint64_t digits = inventory->merges[j].digits;
+		if (digits != 0 && j != i)
+			sum = ary_crc32c_more(sum, &digits, sizeof(digits));
+	}
+	return sum;
+}
+
 enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory, size_t i,
 					   struct ary_error *err)
 {
 	const struct ary_inventory_merge *last = &inventory->merges[i];
-	uint32_t sum = 0;
 	bool is_known = !inventory->has_damaged;
 	for (size_t j = 0; j < inventory->log_count; j++) {
 		const struct ary_inventory_merge *merge = &inventory->merges[j];
@@ -257,12 +272,11 @@ enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory
 		is_known = is_known && ary_inventory_check(inventory, j, NULL) == ARY_OK;
 		if (merge->digits == 0 || j == i)
 			continue;
-		sum = ary_crc32c_more(sum, &merge->digits, sizeof(merge->digits));
 		/* An earlier version of the program may have made this one later. */
 		if (merge->merges == 0 && (merge->cleaned == 0 || merge->cleaned >= last->cleaned))
 			is_known = false;
 	}
-	if (!is_known || sum == last->others)
+	if (!is_known || ary_inventory_sum_others(inventory, i) == last->others)
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT, "%" PRIu64 ".log: the other logs are older or newer, as "
 			"if a server had compacted them during a copy, so removed keys could be "

@@ -32,6 +32,7 @@ struct ary_inventory {
 	uint64_t *temporary;  /* numbers of N.log.tmp; owned */
 	size_t temporary_count;
 	bool is_shared;         /* several machines have the store: a log has format version 2 */
+	bool has_places;      /* some keys live in another store: a log has version 3 */
 	size_t foreign_count; /* files with other names, which are left alone */
 	uint64_t bytes;       /* of the logs in use */
 	bool based;           /* the first of them begins with a Base record */
@@ -61,9 +62,15 @@ ARY_MUST_CHECK enum ary_status ary_inventory_check(const struct ary_inventory *i
 /* Returns the place of the last merge that was made, in `merges`. `log_count`: it is unknown. */
 size_t ary_inventory_last_merge(const struct ary_inventory *inventory);
 
+/* Returns the checksum over all merges except the I-th. That one states the same in `others`,
+ * unless an earlier version of the program has made a merge since. */
+uint32_t ary_inventory_sum_others(const struct ary_inventory *inventory, size_t i);
+
 /* CORRUPT: the logs are not of one moment, as if they were copied one by one during compactions. A
  * merge may have dropped removals because lower logs no longer had the values. If these have them
- * again, the values are back. The I-th log is the last merge. */
+ * again, the values are back. The I-th log is the last merge. Nothing is checked if another merge
+ * does not state `merges`, and its `cleaned` is not lower than that of the last one, or missing: a
+ * version that does not know the field may have compacted the store since. */
 ARY_MUST_CHECK enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory,
 							  size_t i, struct ary_error *err);
 

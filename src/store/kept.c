@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* The file KEPT, once it is there; see store/remains.h. */
+#include "store/kept.h"
+
 #include <inttypes.h>
 
 #include "base/diag.h"
 #include "base/number.h"
+#include "log/lines.h"
 #include "log/name.h"
 #include "log/scan.h"
 #include "log/segment.h"
 #include "store/inventory.h"
 #include "store/order.h"
-#include "store/remains.h"
 #include "store/store.h"
 
 enum { BUFFER_BYTES = 1 << 20 };
@@ -339,4 +340,13 @@ enum ary_status ary_kept_add(struct ary_dir *root, struct ary_dir *logs, struct 
 		status = complete(logs, &reader, &end, err);
 	close_kept(&reader);
 	return status;
+}
+
+enum ary_status ary_kept_remove(struct ary_dir *root, struct ary_error *err)
+{
+	enum ary_status status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT_TEMPORARY, err);
+	if (status == ARY_OK)
+		status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT, err);
+	/* A process that was killed may have removed it, but not durably. */
+	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
 }

@@ -9,7 +9,7 @@
 /* Progress is reported once per this many bytes. */
 enum { PROGRESS_BYTES = 1 << 20 };
 
-static void tell_progress(struct ary_log_reader *reader, size_t bytes)
+void ary_log_reader_tell_progress(struct ary_log_reader *reader, size_t bytes)
 {
 	reader->done_bytes += bytes;
 	if (reader->progress == NULL || reader->done_bytes - reader->told_bytes < PROGRESS_BYTES)
@@ -49,7 +49,7 @@ static enum ary_status take_line(void *context, const struct ary_scan_line *line
 		return status;
 	reader->log.sets += op == ARY_OP_SET;
 	reader->log.removes += op == ARY_OP_RM || op == ARY_OP_EXPIRE;
-	tell_progress(reader, line->line.size);
+	ary_log_reader_tell_progress(reader, line->line.size);
 	return ARY_OK;
 }
 
@@ -66,14 +66,13 @@ static enum ary_status check_end(const struct ary_log_reader *reader,
 					    scan->seq_last, err);
 }
 
-/* Reads log NUMBER from OFFSET on. */
-static enum ary_status read_log(struct ary_log_reader *reader, uint64_t number, uint64_t offset,
-				bool may_tear, struct ary_error *err)
+static enum ary_status read_log(struct ary_log_reader *reader, uint64_t number, bool may_tear,
+				struct ary_error *err)
 {
 	struct ary_log_report *log = &reader->log;
 	struct ary_segment *segment;
 	struct ary_scan_report scan = {.lines = 0};
-	const struct ary_scan_start start = {.offset = offset, .seq = reader->seq};
+	const struct ary_scan_start start = {.seq = reader->seq};
 	enum ary_status status = reader->open(reader->context, number, &segment, err);
 	if (status != ARY_OK)
 		return status;
@@ -135,12 +134,10 @@ static enum ary_status check_gap(struct ary_log_reader *reader, size_t i, struct
 static enum ary_status check_log(struct ary_log_reader *reader, size_t i, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
-	const struct ary_log_start *start = &reader->start;
 	struct ary_log_report *log = &reader->log;
 	struct ary_error *why = begin_report(reader);
 	uint64_t number = inventory->logs[i];
 	size_t after = inventory->log_count - i - 1;
-	bool goes_on = i == start->log && start->offset > 0;
 	ary_name_log(number, log->name);
 	if (after == 0 && inventory->last_empty && !reader->rules.sealed) {
 		log->unused = true;
@@ -148,11 +145,20 @@ static enum ary_status check_log(struct ary_log_reader *reader, size_t i, struct
 							   reader->seq, why);
 		return tell(reader, err);
 	}
-	if (!goes_on)
-		ary_rules_begin(&reader->rules, number);
-	log->status = read_log(reader, number, goes_on ? start->offset : 0,
+	ary_rules_begin(&reader->rules, number);
+	log->status = read_log(reader, number,
 			       after == 0 || (after == 1 && inventory->last_empty), why);
 	return tell(reader, err);
+}
+
+/* Goes on after the I-th log without reading it. */
+static void pass_log(struct ary_log_reader *reader, size_t i)
+{
+	ary_rules_begin(&reader->rules, reader->inventory->logs[i]);
+	reader->rules.sealed = true;
+	reader->rules.clean = false;
+	reader->rules.seq_last = reader->known_seqs[i];
+	reader->seq = reader->known_seqs[i];
 }
 
 /* Reports a log that WATERMARK knows, and that is missing after the last one. */
@@ -206,18 +212,17 @@ static enum ary_status check_all(struct ary_log_reader *reader, struct ary_error
 
 enum ary_status ary_log_reader_read_all(struct ary_log_reader *reader, struct ary_error *err)
 {
-	reader->rules = reader->start.offset > 0 ? reader->start.rules
-						 : (struct ary_rules){.strict = true};
-	reader->seq = reader->start.seq;
+	reader->rules = (struct ary_rules){.strict = true};
 	reader->parts.with_values = reader->with_values;
 	enum ary_status status = ary_random(reader->env, reader->parts.secret.bytes,
 					    sizeof(reader->parts.secret.bytes), err);
 	if (status == ARY_OK)
 		status = ary_watermark_file_read(reader->root, &reader->watermark, err);
-	for (size_t i = reader->start.log; status == ARY_OK && i < reader->inventory->log_count;
-	     i++) {
+	for (size_t i = 0; status == ARY_OK && i < reader->inventory->log_count; i++) {
 		status = check_gap(reader, i, err);
-		if (status == ARY_OK)
+		if (status == ARY_OK && reader->known_seqs != NULL && reader->known_seqs[i] > 0)
+			pass_log(reader, i);
+		else if (status == ARY_OK)
 			status = check_log(reader, i, err);
 	}
 	if (status == ARY_OK)

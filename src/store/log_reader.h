@@ -11,9 +11,9 @@
  * Damage of any kind comes in one form, struct ary_log_report: which log, how far it is good, and
  * a text with offset and seq. The caller decides whether to read on after it.
  *
- * An open reads all logs, or those records that CHECKPOINT does not cover (recover.c). `aryavarth
- * verify` reads all of them, with their values (verify.c). The background verification, a merge and
- * its read-back read one log at a time (scrub.c, merge.c).
+ * An open reads all logs, or those that SNAPSHOT does not list (recover.c). `aryavarth verify`
+ * reads all of them, with their values (verify.c). The background verification, a merge and its
+ * read-back read one log at a time (scrub.c, merge.c).
  *
  * Threads: each reader belongs to one thread.
  * Memory: that of one scan, of one record if values are read, and for the parts (rules.h). */
@@ -45,20 +45,13 @@ struct ary_log_report {
 	struct ary_error error; /* why it is not OK */
 };
 
-/* Where reading begins. All zero: at the first record of the first log. */
-struct ary_log_start {
-	size_t log;             /* its place in the inventory */
-	uint64_t offset;        /* of the first record to read in that log */
-	uint64_t seq;           /* of the record before it */
-	struct ary_rules rules; /* the state after that record */
-};
-
 struct ary_log_reader {
 	/* Set by the caller; all else is zero. */
 	struct ary_env *env;
 	struct ary_dir *root;                   /* has WATERMARK */
 	const struct ary_inventory *inventory;
-	struct ary_log_start start;
+	const uint64_t *known_seqs;             /* NULL, or by place in the inventory: the last seq
+						 * of a log that need not be read; 0: read it */
 	bool with_values;                       /* decode and verify them, too */
 	/* Opens log NUMBER. Returns owned. */
 	enum ary_status (*open)(void *context, uint64_t number, struct ary_segment **out,
@@ -87,10 +80,13 @@ struct ary_log_reader {
 	uint64_t told_bytes;                    /* `done_bytes` when progress was last reported */
 };
 
-/* Reads all logs from the start on. Its status is that of the first `found` that was not OK, or
+/* Reads all logs. Its status is that of the first `found` that was not OK, or
  * IO, NO_MEMORY: WATERMARK cannot be read. Call release afterwards in any case. */
 ARY_MUST_CHECK enum ary_status ary_log_reader_read_all(struct ary_log_reader *reader,
 						  struct ary_error *err);
+
+/* Reports progress by BYTES that the caller has read itself. */
+void ary_log_reader_tell_progress(struct ary_log_reader *reader, size_t bytes);
 
 void ary_log_reader_release(struct ary_log_reader *reader);
 

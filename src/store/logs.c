@@ -35,12 +35,6 @@ uint32_t ary_logs_slot(struct ary_logs *logs)
 	return atomic_fetch_add(&logs->slot_next, 1);
 }
 
-void ary_logs_use_slot(struct ary_logs *logs, uint32_t slot)
-{
-	if (slot >= atomic_load(&logs->slot_next))
-		atomic_store(&logs->slot_next, slot + 1);
-}
-
 /* Makes room for COUNT pointers in *ARRAY. The program itself decides how many logs there are, so
  * this aborts if memory is out. */
 static void grow(struct ary_log ***array, size_t *capacity, size_t count)

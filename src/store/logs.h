@@ -29,6 +29,7 @@ struct ary_log {
 	bool sealed;
 	bool merged;                 /* made by a compaction: begins with a Base or Merge record */
 	bool is_shared;              /* of format version 2, for several machines */
+	bool is_listed;              /* SNAPSHOT has its keys, so a start need not read it */
 	_Atomic uint64_t seq_first;  /* of its first record; 0 while it has none */
 	uint64_t base;               /* the lowest number it replaces; its own if not merged */
 	uint64_t cleaned;            /* as stated by the first record, if it is merged */
@@ -71,10 +72,6 @@ void ary_logs_release(struct ary_logs *logs);
 /* Returns a slot that no segment has had. Threads: any. */
 uint32_t ary_logs_slot(struct ary_logs *logs);
 
-/* Reserves SLOT, which a segment has from an earlier run, so that ary_logs_slot never returns it.
- * Only for opening the store. */
-void ary_logs_use_slot(struct ary_logs *logs, uint32_t slot);
-
 /* Adds SEGMENT (takes the reference) after the others. Returns borrowed until it is replaced. */
 struct ary_log *ary_logs_append(struct ary_logs *logs, struct ary_segment *segment);
 
@@ -112,7 +109,7 @@ uint64_t ary_log_stale_bytes(const struct ary_log *log, uint64_t kept_ms);
 uint64_t ary_log_kept_bytes(const struct ary_log *log, uint64_t kept_ms);
 
 /* Bytes of Set records whose key has another value or none, and of parts that are not live. If it
- * is 0, the log is clean (docs/FORMAT.md, "Compaction"). */
+ * is 0, the log is clean (plan.h). */
 uint64_t ary_log_dead_bytes(const struct ary_log *log);
 
 #endif

@@ -10,10 +10,9 @@
 #include "log/name.h"
 #include "log/record.h"
 #include "store/append.h"
-#include "store/checkpoint.h"
 #include "store/commit.h"
 #include "store/feed.h"
-#include "store/fold.h"
+#include "store/history_keep.h"
 #include "store/log_reader.h"
 #include "store/pace.h"
 #include "store/tail.h"
@@ -23,7 +22,7 @@ enum { COPY_BUFFER_BYTES = 1 << 20 };
 
 /* The index is moved by so many records at a time, and the commit thread does nothing else
  * meanwhile. */
-enum { BATCH_LINES = 512 };
+enum { MOVE_LINES = 512 };
 
 /* A merge under way. */
 struct work {
@@ -31,7 +30,6 @@ struct work {
 	const struct ary_merge *merge;
 	struct ary_segment *output;
 	struct ary_buf buffer;         /* lines that are not yet in the output */
-	struct ary_fold *fold;         /* removals in the buffer; owned */
 	uint64_t lines;                /* in the output and the buffer */
 	uint64_t tombstone_bytes;      /* of them */
 	uint64_t removed_ms;           /* the latest time of these tombstones */
@@ -40,6 +38,8 @@ struct work {
 	uint64_t overhead_bytes;       /* of the first line and the Seal */
 	uint64_t seal_seq;             /* of the last line read; at the end, the last Seal */
 	uint64_t needed_seq;           /* lines may have been dropped because of those up to it */
+	uint64_t needed_ms;            /* the time of that line */
+	struct ary_history_keep history; /* the lines that are dropped */
 	uint64_t digits;               /* of the first line */
 	bool write_failed;             /* of the output */
 	struct ary_log *unreadable;    /* the log that made the merge fail */
@@ -60,7 +60,6 @@ static enum ary_status output_failure(enum ary_status status)
 
 static enum ary_status flush(struct work *work, struct ary_error *err)
 {
-	ary_fold_finish(work->fold, &work->buffer);
 	uint64_t bytes = work->buffer.size;
 	enum ary_status status =
 		ary_segment_append(work->output, ary_buf_view(&work->buffer), err);
@@ -113,7 +112,7 @@ static enum ary_status put_first_line(struct work *work, struct ary_error *err)
 		.seq = is_shared ? ary_max_u64(first - 1, 1) : first,
 		.time_ms = atomic_load(&work->store->latest_ms),
 		.op = work->merge->lowest ? ARY_OP_BASE : ARY_OP_MERGE,
-		.version = is_shared ? ARY_FORMAT_VERSION_SHARED : ARY_FORMAT_VERSION,
+		.version = ary_store_version(work->store),
 		.log = newest_number(work),
 		.base = work->merge->logs[0]->base,
 		.cleaned = work->merge->seq,
@@ -131,18 +130,18 @@ static enum ary_status put_first_line(struct work *work, struct ary_error *err)
  * those that this merge drops. */
 static enum ary_status put_seal_line(struct work *work, struct ary_error *err)
 {
-	const struct ary_record record = {
-		.seq = work->seal_seq,
-		.time_ms = atomic_load(&work->store->last_ms),
-		.op = ARY_OP_SEAL,
-		.has_durable = true,
-		.durable_bytes = ary_segment_durable_bytes(work->output),
-		.lines = work->lines,
-		.has_forgotten = true,
-		.forgotten = ary_max_u64(work->forgotten, atomic_load(&work->store->forgotten)),
-		.needs = work->needed_seq,
-	};
-	return put_control_line(work, &record, err);
+	struct ary_record_past past;
+	enum ary_status status = ary_history_keep_seal(&work->history, work->needed_seq,
+						       work->needed_ms, &past, err);
+	if (status != ARY_OK)
+		return status;
+	uint64_t forgotten = ary_max_u64(work->forgotten, atomic_load(&work->store->forgotten));
+	struct ary_record seal = ary_segment_seal(work->output, work->lines, forgotten);
+	seal.seq = work->seal_seq;
+	seal.time_ms = atomic_load(&work->store->last_ms);
+	seal.needs = work->needed_seq;
+	seal.past = &past;
+	return put_control_line(work, &seal, err);
 }
 
 /* Whether RECORD hides values of its key in lower logs. */
@@ -183,22 +182,6 @@ static bool is_needed(struct work *work, const struct ary_record *record)
 	       entry.seq == record->seq;
 }
 
-/* LINE, a tombstone, is the last one in the buffer. It may make an earlier one superfluous. */
-static void note_tombstone(struct work *work, const struct ary_scan_line *line)
-{
-	struct ary_store *store = work->store;
-	const struct ary_record *record = line->record;
-	size_t gone = ary_fold_add(work->fold, &work->buffer, work->buffer.size - line->line.size,
-				   record->key, ary_index_hash(store->index, record->key));
-	work->tombstone_bytes += line->line.size - gone;
-	work->removed_ms = ary_max_u64(work->removed_ms, record->time_ms);
-	if (gone == 0)
-		return;
-	work->lines--;
-	atomic_fetch_sub_explicit(&store->compactor.records_kept, 1, memory_order_relaxed);
-	atomic_fetch_add_explicit(&store->compactor.records_dropped, 1, memory_order_relaxed);
-}
-
 static enum ary_status copy_line(void *context, const struct ary_scan_line *line,
 				 struct ary_error *err)
 {
@@ -212,14 +195,16 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 	work->seal_seq = line->record->seq;
 	if (!is_needed(work, line->record)) {
 		atomic_fetch_add_explicit(&compactor->records_dropped, 1, memory_order_relaxed);
-		return ARY_OK;
+		return ary_history_keep_add(&work->history, line, err);
 	}
 	atomic_fetch_add_explicit(&compactor->records_kept, 1, memory_order_relaxed);
 	if (!ary_buf_append(&work->buffer, line->line))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
 	work->lines++;
-	if (is_tombstone(line->record))
-		note_tombstone(work, line);
+	if (is_tombstone(line->record)) {
+		work->tombstone_bytes += line->line.size;
+		work->removed_ms = ary_max_u64(work->removed_ms, line->record->time_ms);
+	}
 	/* Each store keeps the last ones. If they counted as stale, compactions would never end. */
 	if (line->record->op == ARY_OP_TERM || line->record->op == ARY_OP_MEMBERS)
 		work->overhead_bytes += line->line.size;
@@ -268,16 +253,8 @@ static void secure(struct ary_store *store, struct ary_job *job)
 {
 	struct work *work = job->context;
 	work->needed_seq = store->committer.seq_stored;
-	work->status = atomic_load(&store->read_only) ? ary_store_ready(store, work->err)
-						       : ARY_OK;
-	if (work->status == ARY_OK && store->committer.dirty)
-		work->status = ary_append_sync(store, work->err);
-	if (work->status == ARY_OK && store->is_shared)
-		work->status = ary_tail_state_committed(store, work->err);
-	/* WATERMARK states these writes then, so that damage to them cannot look like a torn
-	 * tail. */
-	if (work->status == ARY_OK)
-		ary_watermark_file_settle(store);
+	work->needed_ms = atomic_load(&store->last_ms);
+	work->status = ary_append_secure(store, work->err);
 }
 
 static void drop_output(struct work *work)
@@ -298,7 +275,6 @@ static enum ary_status commit_output(struct work *work, struct ary_error *err)
 	ary_name_temporary(newest_number(work), from);
 	ary_name_log(newest_number(work), to);
 	struct ary_dir *dir = work->store->dir;
-	ary_checkpoint_drop(work->store);
 	enum ary_status status = ary_dir_rename(dir, from, to, err);
 	/* For these reasons a system refuses before it changes anything. A full disk needs deletes
 	 * and compactions, so the store must go on. */
@@ -333,7 +309,7 @@ static void remove_files(struct ary_store *store, struct ary_segment *const *mer
 
 /* ---- Moving the index to the new log ---- */
 
-/* The new place of one record. Its key, if it has one, is in the batch's `keys`. */
+/* The new place of one record. Its key, if it has one, is in `keys` below. */
 struct moved {
 	uint64_t seq;
 	uint64_t upload; /* of a part; 0: it is a Set */
@@ -344,10 +320,10 @@ struct moved {
 };
 
 /* The records that one job moves. */
-struct batch {
+struct move {
 	struct work *work;
 	struct ary_log *log; /* the new one */
-	struct moved moved[BATCH_LINES];
+	struct moved moved[MOVE_LINES];
 	size_t count;
 	struct ary_buf keys;
 };
@@ -376,18 +352,19 @@ static struct ary_log *make_log(const struct work *work)
  * lacks. */
 static void announce(struct ary_store *store, struct ary_job *job)
 {
-	const struct batch *batch = job->context;
-	ary_feed_forget(store, batch->work->forgotten);
-	ary_logs_announce(&store->logs, batch->log);
+	const struct move *move = job->context;
+	ary_feed_forget(store, move->work->forgotten);
+	ary_logs_announce(&store->logs, move->log);
 }
 
-/* Job: moves the records of the batch, except those that were replaced or dropped meanwhile. */
+/* Job: moves the records that were collected, except those that were replaced or dropped
+ * meanwhile. */
 static void relocate(struct ary_store *store, struct ary_job *job)
 {
-	struct batch *batch = job->context;
-	for (size_t i = 0; i < batch->count; i++) {
-		const struct moved *moved = &batch->moved[i];
-		const struct ary_bytes key = {batch->keys.data + moved->key_offset,
+	struct move *move = job->context;
+	for (size_t i = 0; i < move->count; i++) {
+		const struct moved *moved = &move->moved[i];
+		const struct ary_bytes key = {move->keys.data + moved->key_offset,
 					      moved->key_size};
 		bool is_live = moved->upload > 0
 				       ? ary_parts_relocate(&store->parts, moved->upload,
@@ -395,49 +372,49 @@ static void relocate(struct ary_store *store, struct ary_job *job)
 				       : ary_index_relocate(store->index, key, moved->seq,
 							    &moved->location);
 		if (is_live)
-			atomic_fetch_add(&batch->log->live_bytes, moved->location.size);
+			atomic_fetch_add(&move->log->live_bytes, moved->location.size);
 	}
-	batch->count = 0;
-	batch->keys.size = 0;
+	move->count = 0;
+	move->keys.size = 0;
 }
 
 /* Job: puts the new log in the place of the merged ones. The index no longer points to those. */
 static void replace(struct ary_store *store, struct ary_job *job)
 {
-	const struct batch *batch = job->context;
-	const struct ary_merge *merge = batch->work->merge;
-	ary_logs_replace(&store->logs, merge->logs[0], merge->count, batch->log);
+	const struct move *move = job->context;
+	const struct ary_merge *merge = move->work->merge;
+	ary_logs_replace(&store->logs, merge->logs[0], merge->count, move->log);
 }
 
-static void run_job(struct batch *batch, void (*run)(struct ary_store *, struct ary_job *))
+static void run_job(struct move *move, void (*run)(struct ary_store *, struct ary_job *))
 {
-	struct ary_job job = {.run = run, .context = batch};
-	ary_commit_run_job(batch->work->store, &job);
+	struct ary_job job = {.run = run, .context = move};
+	ary_commit_run_job(move->work->store, &job);
 }
 
 static enum ary_status move_line(void *context, const struct ary_scan_line *line,
 				 struct ary_error *err)
 {
-	struct batch *batch = context;
-	struct ary_store *store = batch->work->store;
+	struct move *move = context;
+	struct ary_store *store = move->work->store;
 	const struct ary_record *record = line->record;
 	ary_pace(store, &store->compactor.pacer, line->line.size);
 	if (record->op != ARY_OP_SET && record->op != ARY_OP_PART)
 		return ARY_OK;
-	batch->moved[batch->count] = (struct moved){
+	move->moved[move->count] = (struct moved){
 		.seq = record->seq,
 		.upload = record->upload,
 		.part = record->part,
-		.key_offset = batch->keys.size,
+		.key_offset = move->keys.size,
 		.key_size = record->key.size,
 		.location = {.offset = line->offset,
 			     .size = (uint32_t)line->line.size,
-			     .slot = ary_segment_slot(batch->log->segment)},
+			     .slot = ary_segment_slot(move->log->segment)},
 	};
-	if (!ary_buf_append(&batch->keys, record->key))
+	if (!ary_buf_append(&move->keys, record->key))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to take a compaction over");
-	if (++batch->count == BATCH_LINES)
-		run_job(batch, relocate);
+	if (++move->count == MOVE_LINES)
+		run_job(move, relocate);
 	return ARY_OK;
 }
 
@@ -446,16 +423,16 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
  * both have the right records. */
 static enum ary_status move_index(struct work *work, struct ary_error *err)
 {
-	struct batch batch = {.work = work, .log = make_log(work)};
-	const struct ary_scan_start all = {.seq = batch.log->seq_first - 1};
-	run_job(&batch, announce);
+	struct move move = {.work = work, .log = make_log(work)};
+	const struct ary_scan_start all = {.seq = move.log->seq_first - 1};
+	run_job(&move, announce);
 	enum ary_status status = ary_log_reader_read_log(work->output, all, work->lines, move_line,
-						       &batch, err);
+						       &move, err);
 	if (status == ARY_OK) {
-		run_job(&batch, relocate);
-		run_job(&batch, replace);
+		run_job(&move, relocate);
+		run_job(&move, replace);
 	}
-	ary_buf_release(&batch.keys);
+	ary_buf_release(&move.keys);
 	return status;
 }
 
@@ -517,6 +494,9 @@ static enum ary_status merge_logs(struct work *work, struct ary_error *err)
 		return status;
 	}
 	status = commit_output(work, err);
+	/* Whoever finds the new log must also find what it lacks. READ_ONLY: it may be durable. */
+	if (status == ARY_OK || status == ARY_READ_ONLY)
+		ary_history_keep_commit(&work->history);
 	if (status != ARY_OK)
 		return status;
 	work->store->compactor.merges++;
@@ -526,18 +506,13 @@ static enum ary_status merge_logs(struct work *work, struct ary_error *err)
 enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *wanted,
 			      struct ary_log **unreadable_out, struct ary_error *err)
 {
-	struct work work = {
-		.store = store,
-		.merge = wanted,
-		.fold = ARY_NEW(struct ary_fold),
-		.err = err,
-	};
+	struct work work = {.store = store, .merge = wanted, .err = err};
+	ary_history_keep_begin(&work.history, store, wanted->keeps_history);
 	enum ary_status status = merge_logs(&work, err);
 	if (work.unreadable != NULL)
 		*unreadable_out = work.unreadable;
+	ary_history_keep_release(&work.history);
 	ary_segment_unref(work.output);
 	ary_buf_release(&work.buffer);
-	ary_buf_release(&work.fold->scratch);
-	free(work.fold);
 	return status;
 }

@@ -1,6 +1,27 @@
 /* SPDX-License-Identifier: MIT */
-/* One merge: replaces neighbouring sealed logs by one log, while the store is in use. A crash is
- * safe at every point. docs/FORMAT.md, "Compaction", describes the protocol.
+/* One merge: replaces neighbouring sealed logs, `a` to `k`, by one log, while the store is in use.
+ * Often it is only one log. It writes `k.log.tmp`:
+ *
+ * 1. The first line: Base if `a` is the lowest log, otherwise Merge. Its `cleaned` is the seq of
+ *    the last line in any log when the merge began. It is never a number that no line has yet,
+ *    because after a crash later writes could get lower numbers.
+ * 2. Byte for byte, every Set that is the current value of its key, every live Part, and the
+ *    tombstones that may still be needed (plan.h).
+ * 3. Sync the file. Sync the active log too, because a line may have been dropped on account of a
+ *    later one there.
+ * 4. The Seal, with the seq of the Seal of `k`. Everything before it is on disk, and it says so.
+ *    So a merge can be damaged but never torn. Sync the file.
+ *    Before that, the file with the lines that the merge has dropped is made durable
+ *    (history_keep.h).
+ * 5. Rename the file to `k.log`. This is the commit. Sync the directory.
+ * 6. Remove the logs `a` to `k - 1`, and sync the directory.
+ *
+ * A crash is safe at every point: inventory.h finds out which logs are in use.
+ *
+ * Followers would keep a removed key for ever if its tombstone went before they have read it. So a
+ * merge also keeps each tombstone for `--tombstone-seconds`, unless its key has a later value.
+ * Only a full compaction, and any on a full disk, does not. `forgotten` in the Seal is the highest
+ * seq that any merge has forgotten in this way. A follower that has reached less must begin anew.
  *
  * Memory does not grow with the data: records are copied through one buffer. To move the index to
  * the new file, the merge reads that file again, in batches. Readers keep the old files open until
@@ -19,6 +40,7 @@ struct ary_merge {
 	uint64_t seq;                /* the index has all writes up to this seq */
 	uint64_t kept_ms;            /* removals since this time are kept for followers; UINT64_MAX:
 				      * none are */
+	bool keeps_history;          /* dropped lines go to the folder `history` */
 };
 
 /* Merges the logs of WANTED. Afterwards one log is in their place.

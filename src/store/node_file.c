@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/number.h"
 #include "log/name.h"
 #include "log/record.h"
@@ -15,27 +14,19 @@ enum { FILE_BYTES_MAX = 512 };
 
 /* ---- Files of one line ---- */
 
-/* Adds the checksum to BODY, an object without its last brace. */
-static size_t seal(char body[FILE_BYTES_MAX], int printed)
+/* Replaces file NAME by one with LINE, of which PRINTED bytes are an object without its last
+ * brace. */
+static enum ary_status replace(struct ary_dir *root, const char *name, char line[FILE_BYTES_MAX],
+			       int printed, struct ary_error *err)
 {
-	size_t size = (size_t)printed;
-
-	ARY_CHECK(printed > 0 && size + ARY_RECORD_TRAILER_BYTES < FILE_BYTES_MAX);
-	uint32_t crc = ary_crc32c(body, size);
-	memcpy(body + size, ",\"crc\":\"", 8);
-	ary_format_hex32(crc, (uint8_t *)body + size + 8);
-	memcpy(body + size + 16, "\"}\n", 3);
-	return size + ARY_RECORD_TRAILER_BYTES;
-}
-
-/* Replaces file NAME by one with the SIZE bytes at LINE. */
-static enum ary_status replace(struct ary_dir *root, const char *name, const char *line,
-			       size_t size, struct ary_error *err)
-{
+	uint8_t *end = (uint8_t *)line + printed;
+	size_t size = (size_t)printed + ARY_RECORD_TRAILER_BYTES;
 	char temporary[ARY_NAME_BYTES];
 	struct ary_file *file;
 	size_t written;
 
+	ARY_CHECK(printed > 0 && size < FILE_BYTES_MAX);
+	(void)ary_record_put_trailer(end, (uint8_t *)line);
 	snprintf(temporary, sizeof(temporary), "%s.tmp", name);
 	/* A process that was killed may have left one. */
 	enum ary_status status = ary_dir_unlink(root, temporary, err);
@@ -135,7 +126,7 @@ enum ary_status ary_node_write(struct ary_dir *root, const struct ary_node *node
 			       node->id, node->cluster, node->is_copying ? "true" : "false",
 			       node->has_own ? "true" : "false", node->lost, node->store);
 
-	return replace(root, ARY_NAME_NODE, line, seal(line, printed), err);
+	return replace(root, ARY_NAME_NODE, line, printed, err);
 }
 
 static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, struct ary_error *err)
@@ -171,7 +162,7 @@ enum ary_status ary_node_read(struct ary_dir *root, struct ary_node *out, struct
 	return explain(status, ARY_NAME_NODE, err);
 }
 
-enum ary_status ary_id_draw(struct ary_env *env, uint64_t *out, struct ary_error *err)
+enum ary_status ary_node_draw_id(struct ary_env *env, uint64_t *out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
@@ -192,7 +183,7 @@ enum ary_status ary_vote_write(struct ary_dir *root, const struct ary_vote *vote
 	int printed = snprintf(line, sizeof(line), "{\"term\":%" PRIu64 ",\"vote\":%" PRIu64,
 			       vote->term, vote->member);
 
-	return replace(root, ARY_NAME_TERM, line, seal(line, printed), err);
+	return replace(root, ARY_NAME_TERM, line, printed, err);
 }
 
 static enum ary_status read_vote(struct ary_bytes line, struct ary_vote *out, struct ary_error *err)

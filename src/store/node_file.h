@@ -44,8 +44,8 @@ ARY_MUST_CHECK enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vo
 					     struct ary_error *err);
 
 /* Draws an id for a machine or a cluster, at random. IO. */
-ARY_MUST_CHECK enum ary_status ary_id_draw(struct ary_env *env, uint64_t *out,
-					   struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_node_draw_id(struct ary_env *env, uint64_t *out,
+						struct ary_error *err);
 
 /* After a failure, it is unknown what the file says. */
 ARY_MUST_CHECK enum ary_status ary_node_write(struct ary_dir *root, const struct ary_node *node,

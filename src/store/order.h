@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Lets the floor above decide which records of the log are committed, for a store that several
+/* Lets the layer above decide which records of the log are committed, for a store that several
  * machines share. A store on one machine has no such owner: there a record is committed as soon as
  * it is as durable as promised.
  *
@@ -48,7 +48,7 @@ struct ary_ordered_log {
 };
 
 /* Returns the term of the record with SEQ; 0: not known. */
-uint64_t ary_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq);
+uint64_t ary_order_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq);
 
 /* Records that this machine adds as the leader. */
 struct ary_order_group {
@@ -89,9 +89,10 @@ bool ary_order_may_write(const struct ary_store *store);
 /* Makes the commit thread call `run` soon. Threads: any. */
 void ary_order_wake(struct ary_store *store);
 
-/* A line was read that is damaged, as ERR (may be NULL) says. Another machine may have it.
+/* A line was read that is damaged, as ERR (may be NULL) says. Another machine may have it. The next
+ * open will find the damage, too.
  * Threads: any. */
-void ary_order_tell_damage(const struct ary_store *store, const struct ary_error *err);
+void ary_order_tell_damage(struct ary_store *store, const struct ary_error *err);
 
 /* Makes the store read-only because of ERR, so that this machine takes no part any more. */
 void ary_order_fail(struct ary_store *store, const struct ary_error *err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/parts.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -360,7 +361,8 @@ struct ary_upload *ary_parts_hold(struct ary_parts *parts, uint64_t seq)
 	return upload;
 }
 
-bool ary_parts_place(struct ary_upload *upload, uint64_t number, struct ary_location *out)
+/* Copies the location of part NUMBER of UPLOAD. False: no such part. */
+static bool find_place(struct ary_upload *upload, uint64_t number, struct ary_location *out)
 {
 	struct ary_parts *parts = &upload->store->parts;
 	ary_mutex_lock(&parts->lock);
@@ -378,10 +380,75 @@ bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_locat
 	/* If the segment is gone, a compaction has merged it. The part got its new place before
 	 * that, so looking again finds it. */
 	do {
-		if (!ary_parts_place(upload, number, place_out))
+		if (!find_place(upload, number, place_out))
 			return false;
 		segment = ary_logs_ref(&upload->store->logs, place_out->slot);
 	} while (segment == NULL);
 	*segment_out = segment;
 	return true;
+}
+
+/* ---- For opening a store ---- */
+
+struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload **held,
+				      uint64_t seq)
+{
+	struct ary_upload *upload = ary_parts_find(&store->parts, seq);
+	if (upload != NULL)
+		return upload;
+	upload = ary_parts_new(store, seq);
+	if (upload == NULL)
+		return NULL;
+	upload->due_next = *held;
+	*held = upload;
+	return upload;
+}
+
+void ary_parts_end_held(struct ary_upload **held, uint64_t first, uint64_t last)
+{
+	struct ary_upload **at = held;
+	while (*at != NULL) {
+		struct ary_upload *upload = *at;
+		uint64_t seq = upload->by_upload.number;
+		if (seq < first || seq > last) {
+			at = &upload->due_next;
+			continue;
+		}
+		*at = upload->due_next;
+		upload->due_next = NULL;
+		ary_parts_let_go(upload);
+	}
+}
+
+/* Checks a value that SNAPSHOT may have named before all its parts were found. */
+static enum ary_status check_whole(const struct ary_upload *upload, struct ary_error *err)
+{
+	uint64_t part = 0;
+	while (part < upload->large.count && part < upload->place_count &&
+	       upload->places[part].size > 0)
+		part++;
+	if (!upload->present || part == upload->large.count)
+		return ARY_OK;
+	return ary_fail(err, ARY_CORRUPT, "the value with seq %" PRIu64 " lacks part %" PRIu64,
+			upload->by_set.number, part);
+}
+
+enum ary_status ary_parts_settle_held(struct ary_store *store, struct ary_upload **held,
+				      struct ary_error *err)
+{
+	while (*held != NULL) {
+		struct ary_upload *upload = *held;
+		enum ary_status status = check_whole(upload, err);
+		if (status != ARY_OK)
+			return status;
+		*held = upload->due_next;
+		upload->due_next = NULL;
+		if (store->is_shared && upload->large.count == 0) {
+			upload->due_next = store->committer.tail.uploads;
+			store->committer.tail.uploads = upload;
+		} else {
+			ary_parts_let_go(upload);
+		}
+	}
+	return ARY_OK;
 }

@@ -57,7 +57,9 @@ struct ary_upload {
 	struct ary_record_large large; /* as stated by the Set */
 	struct ary_upload_state stored;
 	struct ary_upload_state decided; /* including the current group */
-	uint64_t tag;                  /* the caller's own */
+	/* Only for the caller who uploads it. */
+	uint64_t tag;
+	uint64_t cut_count;            /* how many parts ary_upload_next has made */
 };
 
 struct ary_parts {
@@ -114,8 +116,8 @@ struct ary_upload *ary_parts_find(struct ary_parts *parts, uint64_t seq);
 /* Called for an upload. Returning false ends the visits. */
 typedef bool (*ary_parts_visitor)(void *context, const struct ary_upload *upload);
 
-/* Visits all uploads that have a part. No other thread may use them meanwhile. Returns false if
- * VISIT ended the visits. */
+/* Visits all uploads that have a part. VISIT must not call functions of this file. Returns false if
+ * it ended the visits. */
 bool ary_parts_visit(struct ary_parts *parts, ary_parts_visitor visit, void *context);
 
 /* ---- For any thread ---- */
@@ -127,9 +129,6 @@ bool ary_parts_counts(struct ary_parts *parts, uint64_t seq, uint64_t number);
  * no longer its key's value. */
 struct ary_upload *ary_parts_hold(struct ary_parts *parts, uint64_t seq);
 
-/* Copies the location of part NUMBER of UPLOAD, which the caller holds. False: no such part. */
-bool ary_parts_place(struct ary_upload *upload, uint64_t number, struct ary_location *out);
-
 /* Finds part NUMBER of UPLOAD, which the caller holds: its place, and the segment (owned) that has
  * it. False: no such part. */
 bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_location *place_out,
@@ -137,6 +136,24 @@ bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_locat
 
 /* Releases UPLOAD. If that was the last holder, the commit thread drops it. */
 void ary_parts_unhold(struct ary_upload *upload);
+
+/* ---- For opening a store ----
+ * The open holds all uploads that it finds until it has read all logs. They are a list, linked by
+ * `due_next`. */
+
+/* Returns the upload with SEQ, which is in the list HELD from now on. NULL: no memory. */
+struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload **held,
+				      uint64_t seq);
+
+/* Lets go of the uploads with seqs from FIRST to LAST, which will never be named. */
+void ary_parts_end_held(struct ary_upload **held, uint64_t first, uint64_t last);
+
+/* Lets go of all, so that the parts that a present value names are left. If several machines share
+ * the store, the others may go on with those that have no value yet. CORRUPT: a present value lacks
+ * a part. */
+ARY_MUST_CHECK enum ary_status ary_parts_settle_held(struct ary_store *store,
+						     struct ary_upload **held,
+						     struct ary_error *err);
 
 /* ---- The writes of an upload in a group; see upload.c ----
  * Threads: the commit thread's. */

@@ -5,8 +5,14 @@
  * into one log. A neighbour that is not worth it is included if copying it costs little compared
  * with the space won. Otherwise logs would shrink and never become fewer.
  *
- * A tombstone can be dropped only if no lower log holds a value that it hides (docs/FORMAT.md,
- * "Compaction"). So a log is also worth a merge if the tombstones that it keeps from being dropped
+ * A tombstone (Rm or Expire) can be dropped only if no lower log holds a value that it hides. That
+ * is so in a merge that begins with Base, and if the key has a later value, whose line hides the
+ * older ones. It is also so if every lower log is clean up to the seq of the tombstone: no line up
+ * to that seq has replaced or removed one of its values. A merge is clean up to its `cleaned`, any
+ * other log if all of its Sets are current values. A merge may also drop a tombstone if it keeps a
+ * later one of the same key.
+ *
+ * So a log is also worth a merge if the tombstones that it keeps from being dropped
  * have more bytes than it has itself. Tombstones that are kept for followers count as live.
  * Otherwise a log full of them would be rewritten again and again.
  *

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "log/record.h"
 #include "store/order.h"
+#include "store/past_value.h"
 #include "store/store.h"
 #include "store/store_private.h"
 #include "store/upload.h"
@@ -26,17 +27,12 @@ static bool take_segment(struct ary_store *store, struct ary_bytes key, struct a
 	}
 }
 
-/* Copies the fields of RECORD, which borrow from buffers of VALUE. */
-static void take_record(struct ary_value *value, const struct ary_record *record)
+void ary_value_take_record(struct ary_value *value, const struct ary_record *record)
 {
 	value->value = record->value;
 	value->large = record->large;
 	value->size = record->large.count > 0 ? record->large.size : record->value.size;
-	value->type = record->type;
-	value->encoding = record->encoding;
-	value->meta = record->meta;
-	value->sha256 = record->sha256;
-	value->expires_ms = record->expires_ms;
+	value->about = record->about;
 	value->seq = record->seq;
 	value->time_ms = record->time_ms;
 }
@@ -59,7 +55,7 @@ static enum ary_status read_value(struct ary_segment *segment, struct ary_bytes 
 		return ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64 ", seq %"
 				      PRIu64, ary_segment_log(segment), entry->location.offset,
 				      entry->seq);
-	take_record(value, &record);
+	ary_value_take_record(value, &record);
 	return ARY_OK;
 }
 
@@ -112,7 +108,7 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 	ary_block_clear(&value, sizeof(value));
 	enum ary_status status = read_value(segment, key, &entry, &value, err);
 	ary_segment_unref(segment);
-	enum ary_end end = status == ARY_OK ? ary_clock_judge(store, &entry) : ARY_END_AHEAD;
+	enum ary_end end = status == ARY_OK ? ary_expiry_judge_entry(store, &entry) : ARY_END_AHEAD;
 	if (end == ARY_END_EXPIRED)
 		status = ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	if (status == ARY_OK && value.large.count > 0)
@@ -147,13 +143,13 @@ enum ary_status ary_store_get_unless(struct ary_store *store, struct ary_bytes k
 
 bool ary_value_is_large(const struct ary_value *value)
 {
-	return value->upload != NULL;
+	return value->upload != NULL || value->past != NULL;
 }
 
 uint64_t ary_value_memory_bytes(const struct ary_value *value)
 {
 	uint64_t bytes = value->line.capacity + value->scratch.capacity;
-	if (value->upload == NULL)
+	if (!ary_value_is_large(value))
 		return bytes;
 	const struct ary_record part = {
 		.op = ARY_OP_PART,
@@ -171,24 +167,39 @@ static bool is_part(const struct ary_value *value, const struct ary_record *reco
 	       record->value.size == ary_record_part_bytes(&value->large, number);
 }
 
-/* Reads part NUMBER of VALUE, which is at PLACE in SEGMENT, and verifies that it is that part. */
-static enum ary_status read_part(struct ary_segment *segment, const struct ary_location *place,
-				 uint64_t number, struct ary_value *value, struct ary_bytes *out,
+/* Reads part NUMBER of VALUE, which its key still has. */
+static enum ary_status read_present_part(struct ary_value *value, uint64_t number,
+					 struct ary_record *out, struct ary_error *err)
+{
+	struct ary_location place;
+	struct ary_segment *segment;
+	/* The open has checked that all parts exist, and they stay as long as VALUE is held. */
+	ARY_CHECK(ary_parts_open(value->upload, number, &place, &segment));
+	enum ary_status status = ary_segment_read_line(segment, place.offset, place.size,
+						       &value->part_line, err);
+	if (status == ARY_OK)
+		status = ary_record_decode(ary_buf_view(&value->part_line), &value->part_scratch,
+					   out, err);
+	if (status != ARY_OK)
+		status = ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64,
+					ary_segment_log(segment), place.offset);
+	ary_segment_unref(segment);
+	return status;
+}
+
+/* Reads part NUMBER of VALUE, and verifies that it is that part. */
+static enum ary_status read_part(struct ary_value *value, uint64_t number, struct ary_bytes *out,
 				 struct ary_error *err)
 {
-	enum ary_status status = ary_segment_read_line(segment, place->offset, place->size,
-						       &value->part_line, err);
-	if (status != ARY_OK)
-		return status;
 	struct ary_record record;
-	status = ary_record_decode(ary_buf_view(&value->part_line), &value->part_scratch, &record,
-				   err);
+	enum ary_status status = value->past != NULL
+					 ? ary_past_parts_read(value, number, &record, err)
+					 : read_present_part(value, number, &record, err);
 	if (status == ARY_OK && !is_part(value, &record, number))
 		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
 	if (status != ARY_OK)
-		return ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64 ", part %"
-				      PRIu64 " of seq %" PRIu64, ary_segment_log(segment),
-				      place->offset, number, value->seq);
+		return ary_error_wrap(err, status, "part %" PRIu64 " of seq %" PRIu64, number,
+				      value->seq);
 	*out = record.value;
 	return ARY_OK;
 }
@@ -197,23 +208,16 @@ enum ary_status ary_value_read(struct ary_value *value, uint64_t offset, struct 
 			       struct ary_error *err)
 {
 	ARY_CHECK(offset < value->size);
-	if (value->upload == NULL) {
+	if (!ary_value_is_large(value)) {
 		*out = (struct ary_bytes){value->value.data + offset, value->size - offset};
 		return ARY_OK;
 	}
-	uint64_t number = offset / value->large.part_bytes;
-	uint64_t skipped = offset % value->large.part_bytes;
-	struct ary_location place;
-	struct ary_segment *segment;
-	/* The open has checked that all parts exist, and they stay as long as VALUE is held. */
-	ARY_CHECK(ary_parts_open(value->upload, number, &place, &segment));
 	struct ary_bytes part = {0};
-	enum ary_status status = read_part(segment, &place, number, value, &part, err);
-	ary_segment_unref(segment);
-	if (status == ARY_CORRUPT)
+	enum ary_status status = read_part(value, offset / value->large.part_bytes, &part, err);
+	if (status == ARY_CORRUPT && value->upload != NULL)
 		ary_order_tell_damage(value->upload->store, err);
 	if (status == ARY_OK)
-		*out = ary_bytes_skip(part, skipped);
+		*out = ary_bytes_skip(part, offset % value->large.part_bytes);
 	return status;
 }
 
@@ -221,6 +225,7 @@ void ary_value_release(struct ary_value *value)
 {
 	if (value->upload != NULL)
 		ary_parts_unhold(value->upload);
+	ary_past_parts_release(value->past);
 	ary_buf_release(&value->line);
 	ary_buf_release(&value->scratch);
 	ary_buf_release(&value->part_line);

@@ -5,11 +5,13 @@
 
 #include "base/diag.h"
 #include "base/number.h"
+#include "log/name.h"
 #include "store/append.h"
-#include "store/checkpoint.h"
 #include "store/feed.h"
+#include "store/history_table.h"
 #include "store/loader.h"
 #include "store/log_reader.h"
+#include "store/snapshot.h"
 #include "store/tail.h"
 #include "store/watermark_file.h"
 
@@ -24,6 +26,7 @@ struct recovery {
 	struct ary_store *store;
 	struct ary_inventory inventory;
 	struct ary_log_reader reader;
+	struct ary_snapshot snapshot;
 	struct ary_loader loader;       /* applies Set, Rm and Expire records to the index */
 	struct ary_upload *uploads;     /* held until the end; linked by due_next */
 	bool unused;                    /* the last log is for a rotation that did not happen, and
@@ -58,23 +61,36 @@ static enum ary_status find_tail(struct recovery *recovery, struct ary_segment *
 				 struct ary_error *err)
 {
 	enum ary_status status = ary_tail_find_committed(segment, &recovery->committed, err);
-	/* What a merge has taken into account was committed. WATERMARK knows what Marks said that
-	 * were cut off. */
+	/* What a merge or SNAPSHOT has taken into account was committed. WATERMARK knows what Marks
+	 * said that were cut off. */
 	recovery->committed = ary_max_u64(recovery->committed, recovery->reader.rules.heeded);
+	recovery->committed = ary_max_u64(recovery->committed, recovery->snapshot.head.seq);
 	recovery->committed = ary_max_u64(recovery->committed, recovery->reader.watermark.seq);
 	if (status != ARY_OK)
 		ary_segment_unref(segment);
 	return status;
 }
 
-/* Opens log NUMBER, and adds it to the table. CHECKPOINT may have done that. */
+/* Returns log NUMBER, which is in the table already thanks to SNAPSHOT, or NULL. */
+static struct ary_log *find_log(const struct ary_logs *logs, uint64_t number)
+{
+	size_t i = logs->count;
+	while (i > 0 && ary_segment_log(logs->ordered[i - 1]->segment) > number)
+		i--;
+	bool is_there = i > 0 && ary_segment_log(logs->ordered[i - 1]->segment) == number;
+	return is_there ? logs->ordered[i - 1] : NULL;
+}
+
+/* Opens log NUMBER, and adds it to the table. */
 static enum ary_status open_log(void *context, uint64_t number, struct ary_segment **out,
 				struct ary_error *err)
 {
 	struct recovery *recovery = context;
 	struct ary_store *store = recovery->store;
-	recovery->log = ary_logs_last(&store->logs);
-	if (recovery->log == NULL || ary_segment_log(recovery->log->segment) != number) {
+	/* There may have been logs before this one that are not read. */
+	recovery->seq_last = ary_max_u64(recovery->seq_last, recovery->reader.rules.seq_last);
+	recovery->log = find_log(&store->logs, number);
+	if (recovery->log == NULL) {
 		enum ary_status status = ary_segment_open(store->dir, number,
 							  ary_logs_slot(&store->logs), out, err);
 		if (status != ARY_OK)
@@ -108,7 +124,7 @@ static enum ary_status load_change(struct recovery *recovery, const struct ary_s
 	const struct ary_entry entry = {
 		.seq = record->seq,
 		.location = place_of(recovery, line),
-		.ends = record->expires_ms != 0,
+		.ends = record->about.expires_ms != 0,
 	};
 	if (is_set) {
 		recovery->live_bytes += line->line.size;
@@ -117,28 +133,13 @@ static enum ary_status load_change(struct recovery *recovery, const struct ary_s
 		recovery->removed_ms = ary_max_u64(recovery->removed_ms, record->time_ms);
 	}
 	if (ary_loader_add(&recovery->loader, record->key, is_set ? &entry : NULL,
-			   record->expires_ms) != ARY_OK)
+			   record->about.expires_ms) != ARY_OK)
 		return fail_memory(err);
 	return ARY_OK;
 }
 
-/* Returns the upload with SEQ, held until the end of the recovery. NULL: no memory. */
-static struct ary_upload *upload_of(struct recovery *recovery, uint64_t seq)
-{
-	struct ary_upload *upload = ary_parts_find(&recovery->store->parts, seq);
-	if (upload != NULL)
-		return upload;
-	upload = ary_parts_new(recovery->store, seq);
-	if (upload == NULL)
-		return NULL;
-	upload->due_next = recovery->uploads;
-	recovery->uploads = upload;
-	return upload;
-}
-
 /* Adds the part in LINE, or the Set in LINE that names parts. The loader must get the Set after
- * this, because it may retire it at once. The reader of logs has checked both against the records
- * that it read, so an upload that has a Set here is one of the checkpoint. */
+ * this, because it may retire it at once. The reader of logs has checked both. */
 static enum ary_status load_parts(struct recovery *recovery, const struct ary_scan_line *line,
 				  struct ary_error *err)
 {
@@ -146,11 +147,12 @@ static enum ary_status load_parts(struct recovery *recovery, const struct ary_sc
 	const struct ary_location place = place_of(recovery, line);
 	bool is_part = record->op == ARY_OP_PART;
 	struct ary_upload *upload =
-		upload_of(recovery, is_part ? record->upload : record->large.upload);
-	if (upload != NULL && upload->large.count > 0)
-		return ary_rules_fail(&recovery->reader.rules, line, is_part
-				      ? "a part behind the Set that names it"
-				      : "its parts are another value's", err);
+		ary_parts_hold_new(recovery->store, &recovery->uploads,
+				   is_part ? record->upload : record->large.upload);
+	/* One of SNAPSHOT, which the reader does not know. */
+	if (upload != NULL && !is_part && upload->large.count > 0)
+		return ary_rules_fail(&recovery->reader.rules, line,
+				      "its parts are another value's", err);
 	if (upload == NULL || (is_part && ary_parts_reserve(upload, record->part) != ARY_OK))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of a value");
 	if (is_part) {
@@ -172,8 +174,11 @@ static void note_time(struct recovery *recovery, const struct ary_record *record
 		recovery->latest_ms = record->time_ms;
 }
 
-/* Finds out below which seq followers cannot rely on the removals in the logs: docs/FORMAT.md,
- * "Forgotten removals". */
+/* Finds out below which seq followers cannot rely on the removals in the logs. It is the highest
+ * of these:
+ * - `forgotten` of every merge. A merge without the field is by a version that keeps no tombstones
+ *   for followers, so the seq of its Seal counts.
+ * - The seq of every line after a jump. Inside a merge, its Seal covers them. */
 static void note_forgotten(struct recovery *recovery, const struct ary_record *record)
 {
 	const struct ary_rules *rules = &recovery->reader.rules;
@@ -186,24 +191,14 @@ static void note_forgotten(struct recovery *recovery, const struct ary_record *r
 		ary_feed_forget(recovery->store, record->seq);
 }
 
-/* Lets go of the upload with SEQ, which will never be named. SEQ 0: of all, because another machine
- * leads, or leads again. */
-static enum ary_status end_uploads(struct recovery *recovery, uint64_t seq, struct ary_error *err)
+/* Ends uploads as ary_parts_end_held does. */
+static enum ary_status end_uploads(struct recovery *recovery, uint64_t first, uint64_t last,
+				   struct ary_error *err)
 {
-	struct ary_upload **at = &recovery->uploads;
 	/* The loader may be counting stale bytes, too. */
 	if (ary_loader_drain(&recovery->loader) != ARY_OK)
 		return fail_memory(err);
-	while (*at != NULL) {
-		struct ary_upload *upload = *at;
-		if (seq != 0 && upload->by_upload.number != seq) {
-			at = &upload->due_next;
-			continue;
-		}
-		*at = upload->due_next;
-		upload->due_next = NULL;
-		ary_parts_let_go(upload);
-	}
+	ary_parts_end_held(&recovery->uploads, first, last);
 	return ARY_OK;
 }
 
@@ -222,9 +217,12 @@ static enum ary_status load_shared(struct recovery *recovery, const struct ary_r
 		if (recovery->in_tail)
 			return ARY_OK;
 		atomic_store(&store->term_seq, record->seq);
-		return end_uploads(recovery, 0, err);
+		/* Another machine leads, or leads again. SNAPSHOT may have later uploads. */
+		return end_uploads(recovery, 0, record->seq, err);
 	case ARY_OP_DROP:
-		return recovery->in_tail ? ARY_OK : end_uploads(recovery, record->upload, err);
+		if (recovery->in_tail)
+			return ARY_OK;
+		return end_uploads(recovery, record->upload, record->upload, err);
 	case ARY_OP_MEMBERS:
 		/* The first machine may merge its logs before anybody has led. */
 		if (store->committer.tail.terms.size == 0)
@@ -262,6 +260,8 @@ static enum ary_status load_line(void *context, const struct ary_scan_line *line
 	struct recovery *recovery = context;
 	enum ary_status status = ARY_OK;
 	bool is_held_back = is_in_tail(recovery, line);
+	if (is_held_back && (line->record->op == ARY_OP_SET || line->record->op == ARY_OP_RM))
+		recovery->store->recovered_uncommitted++;
 	if (recovery->store->is_shared)
 		status = load_shared(recovery, line->record, err);
 	if (status != ARY_OK || is_held_back)
@@ -331,7 +331,7 @@ static enum ary_status end_log(void *context, const struct ary_log_report *repor
 	log->base = rules->base;
 	log->cleaned = rules->cleaned;
 	log->sealed = rules->sealed;
-	log->is_shared = rules->version >= ARY_FORMAT_VERSION_SHARED;
+	log->is_shared = rules->version == ARY_FORMAT_VERSION_SHARED;
 	log->seq_first = rules->seq_first;
 	log->lines = recovery->in_tail ? recovery->tail_lines : rules->lines;
 	atomic_store(&log->bytes, recovery->in_tail ? recovery->tail_offset : report->end);
@@ -347,45 +347,28 @@ static enum ary_status end_log(void *context, const struct ary_log_report *repor
 	return ARY_OK;
 }
 
-/* Lets go of the uploads, so that the parts that a present value names are left. If several
- * machines share the store, the others may go on with those that have no value yet. */
-static enum ary_status keep_uploads(struct recovery *recovery)
-{
-	struct ary_store *store = recovery->store;
-	while (recovery->uploads != NULL) {
-		struct ary_upload *upload = recovery->uploads;
-		recovery->uploads = upload->due_next;
-		upload->due_next = NULL;
-		if (store->is_shared && upload->large.count == 0) {
-			upload->due_next = store->committer.tail.uploads;
-			store->committer.tail.uploads = upload;
-		} else {
-			ary_parts_let_go(upload);
-		}
-	}
-	return ARY_OK;
-}
-
-/* Reads all records that CHECKPOINT does not cover. */
+/* Fills the index from SNAPSHOT, if it can be used, and from the logs that it does not list. */
 static enum ary_status read_logs(struct recovery *recovery, struct ary_error *err)
 {
 	struct ary_store *store = recovery->store;
 	struct ary_log_reader *reader = &recovery->reader;
-	uint64_t keys = reader->total_bytes / LINE_BYTES_EXPECTED;
-	/* An index from a checkpoint is in order already. */
-	bool bulk = store->checkpoint.log_count == 0;
-	recovery->last_ms = atomic_load(&store->last_ms);
-	recovery->seq_last = reader->start.seq;
-	if (bulk)
-		ary_index_bulk_begin(store->index,
-				     keys < KEYS_EXPECTED_MAX ? keys : KEYS_EXPECTED_MAX);
+	struct ary_snapshot *snapshot = &recovery->snapshot;
+	uint64_t keys = snapshot->head.keys +
+			(recovery->inventory.bytes - snapshot->bytes) / LINE_BYTES_EXPECTED;
+	enum ary_status status = ARY_OK;
+	ary_index_bulk_begin(store->index, ary_min_u64(keys, KEYS_EXPECTED_MAX));
 	ary_loader_start(&recovery->loader, store, reader->total_bytes >= THREAD_BYTES_MIN);
-	enum ary_status status = ary_log_reader_read_all(reader, err);
+	if (snapshot->file != NULL)
+		status = ary_snapshot_load(store, snapshot, reader, &recovery->loader,
+					   &recovery->uploads, err);
+	recovery->last_ms = atomic_load(&store->last_ms);
+	if (status == ARY_OK)
+		status = ary_log_reader_read_all(reader, err);
 	ary_loader_stop(&recovery->loader);
 	ary_log_reader_release(reader);
-	if (status == ARY_OK && bulk && ary_index_bulk_end(store->index) != ARY_OK)
+	if (status == ARY_OK && ary_index_bulk_end(store->index) != ARY_OK)
 		return fail_memory(err);
-	return status == ARY_OK ? keep_uploads(recovery) : status;
+	return status == ARY_OK ? ary_parts_settle_held(store, &recovery->uploads, err) : status;
 }
 
 /* ---- What follows from it ---- */
@@ -512,9 +495,14 @@ static enum ary_status remove_files(struct recovery *recovery, struct ary_error 
 	struct ary_store *store = recovery->store;
 	struct ary_inventory *inventory = &recovery->inventory;
 	enum ary_status status = ARY_OK;
+	/* If SNAPSHOT does not belong to these logs, they must not grow past its end. */
+	if (recovery->snapshot.file == NULL)
+		status = ary_snapshot_drop(store, err);
+	(void)ary_dir_unlink_if_there(store->dir, ARY_NAME_SNAPSHOT_TEMPORARY, NULL);
+	(void)ary_dir_unlink_if_there(store->root, ARY_NAME_CHECKPOINT, NULL);
 	/* A process that was killed may have left a name in the system's memory only. Until it is
 	 * on disk, no new log may be written to, and no log that a merge replaced be removed. */
-	if (inventory->log_count > 0)
+	if (status == ARY_OK && inventory->log_count > 0)
 		status = ary_store_sync_names(store, store->dir, err);
 	if (recovery->unused)
 		inventory->obsolete[inventory->obsolete_count++] =
@@ -531,10 +519,11 @@ static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
 	struct ary_store *store = recovery->store;
 	struct ary_log_reader *reader = &recovery->reader;
 	const struct ary_inventory *inventory = &recovery->inventory;
-	enum ary_status status = ary_checkpoint_load(store, inventory, &reader->start, err);
-	reader->total_bytes = inventory->bytes - store->checkpoint.bytes;
-	if (status == ARY_OK)
-		status = read_logs(recovery, err);
+	ary_snapshot_open(store, inventory, &recovery->snapshot);
+	reader->known_seqs = recovery->snapshot.seqs;
+	reader->total_bytes = inventory->bytes - recovery->snapshot.bytes +
+			      recovery->snapshot.head.keys_bytes;
+	enum ary_status status = read_logs(recovery, err);
 	if (status != ARY_OK)
 		return status;
 	note_merges(recovery);
@@ -551,6 +540,7 @@ static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
 	if (status != ARY_OK)
 		return status;
 	settle_seq(recovery);
+	ary_history_table_note(store, inventory);
 	if (inventory->foreign_count > 0)
 		ary_diag(ARY_DIAG_WARN, "foreign_files", "count=%zu hint=\"files that do not "
 			 "belong to the store are ignored\"", inventory->foreign_count);
@@ -562,8 +552,6 @@ static enum ary_status check_shared(struct ary_store *store, struct ary_error *e
 {
 	if (!store->is_shared)
 		return ARY_OK;
-	/* A checkpoint does not know the terms of the records. */
-	store->options.checkpoint_bytes_min = 0;
 	if (store->options.order != NULL || store->only_reads)
 		return ARY_OK;
 	return ary_fail(err, ARY_READ_ONLY,
@@ -589,9 +577,11 @@ enum ary_status ary_recover(struct ary_store *store, struct ary_error *err)
 		.progress_context = store->options.progress_context,
 	};
 	store->is_shared = recovery.inventory.is_shared;
+	store->has_places = recovery.inventory.has_places;
 	status = check_shared(store, err);
 	if (status == ARY_OK)
 		status = recover(&recovery, err);
+	ary_snapshot_close(&recovery.snapshot);
 	ary_inventory_release(&recovery.inventory);
 	return status;
 }

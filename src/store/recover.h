@@ -2,7 +2,12 @@
 /* Recovery: finds the logs in use, loads their records into the index, cuts off a torn tail, and
  * refuses damaged data. See docs/FORMAT.md, "Torn tail or damage".
  *
- * It changes no log before it has read and verified all records that CHECKPOINT does not cover.
+ * Before the first read is answered, it syncs the directory, because a killed process may have
+ * left the name of a log only in the memory of the system. It also writes everything after the
+ * last watermark back over itself and syncs it. After a failed sync the system may treat pages as
+ * stored that it never stored, and a cut that was made just before a crash may not be on disk yet.
+ *
+ * It changes no log before it has read and verified all records that SNAPSHOT does not list.
  * Threads: open's, before any other thread runs. */
 #ifndef ARY_STORE_RECOVER_H
 #define ARY_STORE_RECOVER_H

@@ -6,6 +6,7 @@
 #include "base/number.h"
 #include "log/name.h"
 #include "log/record.h"
+#include "log/segment.h"
 #include "store/inventory.h"
 #include "store/salvage_scan.h"
 #include "store/watermark_file.h"
@@ -18,19 +19,11 @@ enum { BUFFER_BYTES = 1 << 20 };
 typedef enum ary_status (*line_visit)(void *context, uint64_t log,
 				      const struct ary_salvage_line *line, struct ary_error *err);
 
-/* An ary_salvage_piece. What was lost shows in the seqs around it. */
-static bool pass_over(void *context, uint64_t offset, struct ary_bytes bytes)
-{
-	(void)context;
-	(void)offset;
-	(void)bytes;
-	return true;
-}
-
 static enum ary_status read_log(struct ary_dir *logs, uint64_t log, line_visit visit, void *context,
 				struct ary_error *err)
 {
-	struct ary_salvage_scan scan = {.piece = pass_over};
+	/* What was lost shows in the seqs around it. */
+	struct ary_salvage_scan scan = {.piece = NULL};
 	enum ary_status status = ary_segment_open(logs, log, 0, &scan.segment, err);
 	bool found = true;
 	if (status != ARY_OK)
@@ -186,15 +179,12 @@ static enum ary_status keep_line(void *context, uint64_t log, const struct ary_s
 /* Without this line, a file that was cut off would look whole. */
 static enum ary_status add_seal(struct keeper *keeper, struct ary_error *err)
 {
-	const struct ary_record seal = {
-		.op = ARY_OP_SEAL,
-		.seq = keeper->last,
-		.lines = keeper->last - keeper->first + 1,
-	};
+	struct ary_record seal = ary_segment_seal(NULL, keeper->last - keeper->first + 1, 0);
 	/* A disk that is failing may have lost more since the logs were read for the first time. */
 	if (keeper->next != keeper->last + 1)
 		return ary_fail(err, ARY_IO, "the record with seq %" PRIu64 " cannot be read any "
 				"more", keeper->next);
+	seal.seq = keeper->last;
 	if (ary_record_encode(&seal, &keeper->buffer) != ARY_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to keep the last records");
 	return flush(keeper, err);
@@ -233,13 +223,4 @@ enum ary_status ary_remains_keep(struct ary_dir *root, struct ary_dir *logs,
 	if (status == ARY_OK)
 		*first_out = keeper.first;
 	return status;
-}
-
-enum ary_status ary_kept_remove(struct ary_dir *root, struct ary_error *err)
-{
-	enum ary_status status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT_TEMPORARY, err);
-	if (status == ARY_OK)
-		status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT, err);
-	/* A process that was killed may have removed it, but not durably. */
-	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
 }

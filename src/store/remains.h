@@ -2,7 +2,23 @@
 /* What the damaged logs of a machine in a cluster still have. The other machines have the rest, but
  * they may lack its last records, and perhaps this machine has helped to commit these. So it keeps
  * them in the file KEPT while it copies another machine's store, and adds them to the copy.
- * docs/FORMAT.md, "Several machines", describes that file.
+ *
+ * KEPT has the lines of data that follow the copy, and all that are not known to be committed,
+ * without gaps. A Seal ends it. Its seq says how far any copy must go, because an interrupted one
+ * is made anew. If the disk has no room for the file, the machine copies the logs of the leader
+ * only.
+ *
+ * When the copy is complete, a Mark says that all of it is committed. Then come the lines of KEPT
+ * that the copy lacks. They are not committed: if the leader has others, it lets the machine cut
+ * them off. Only Term lines say to which term the lines after them belong. So nothing is added if
+ * another machine has led in the meantime, and the cluster has committed other lines in the place
+ * of those in KEPT. This shows in the Terms that both have.
+ *
+ * In two cases the machine cannot know whether it still has all lines that it has confirmed. Then
+ * it gets a new number, and the leader replaces the old member by it:
+ * - There is a sign that more lines came after the last intact one: a higher seq in any other line
+ *   or in WATERMARK, or a WATERMARK that confirms more bytes.
+ * - A line is missing after the last one that is known to be committed.
  *
  * Threads: one at a time. The caller has locked the store. Memory: 18 MiB. */
 #ifndef ARY_STORE_REMAINS_H
@@ -37,21 +53,5 @@ ARY_MUST_CHECK enum ary_status ary_remains_find(struct ary_dir *root, struct ary
 ARY_MUST_CHECK enum ary_status ary_remains_keep(struct ary_dir *root, struct ary_dir *logs,
 						const struct ary_remains *remains, uint64_t head,
 						uint64_t *first_out, struct ary_error *err);
-
-/* Describes KEPT: only `first`, which is after `last` if no record is there, and `last`. They are 0
- * if there is no such file. CORRUPT: it is damaged. IO, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_kept_find(struct ary_dir *root, struct ary_remains *out,
-					     struct ary_error *err);
-
-/* Completes LOGS, a copy of another machine's logs, durably: says in them that all of their records
- * are committed, and adds those of KEPT that they lack. These are not known as committed. If the
- * others have agreed on other records, the leader lets this machine cut them off. If the copy shows
- * that they already have, nothing is added.
- * CONFLICT: the copy ends too early. CORRUPT, IO, NO_SPACE, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_kept_add(struct ary_dir *root, struct ary_dir *logs,
-					    struct ary_error *err);
-
-/* Removes KEPT, if there is one, durably. */
-ARY_MUST_CHECK enum ary_status ary_kept_remove(struct ary_dir *root, struct ary_error *err);
 
 #endif

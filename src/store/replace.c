@@ -3,6 +3,7 @@
 
 #include "base/diag.h"
 #include "log/name.h"
+#include "store/kept.h"
 
 struct sweep {
 	struct ary_dir *dir;

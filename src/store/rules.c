@@ -6,12 +6,13 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/number.h"
 #include "log/members.h"
 #include "store/store.h"
 
-uint64_t ary_log_seq_first(const struct ary_record *record)
+uint64_t ary_rules_seq_first(const struct ary_record *record)
 {
-	return record->version < ARY_FORMAT_VERSION_SHARED ? record->seq : record->seq + 1;
+	return record->version != ARY_FORMAT_VERSION_SHARED ? record->seq : record->seq + 1;
 }
 
 void ary_rules_begin(struct ary_rules *rules, uint64_t number)
@@ -68,14 +69,17 @@ static enum ary_status begin_log(struct ary_rules *rules, const struct ary_scan_
 	bool merged = record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE;
 	if (record->op != ARY_OP_LOG && !merged)
 		return ary_rules_fail(rules, line, "not the first line of a log", err);
-	if (record->version > ARY_FORMAT_VERSION_SHARED)
+	if (record->version > ARY_FORMAT_VERSION_MAX)
 		return ary_fail(err, ARY_UNSUPPORTED, "%" PRIu64 ".log: format version %" PRIu64
 				" is later than this program's, %d", rules->number,
-				record->version, ARY_FORMAT_VERSION_SHARED);
+				record->version, ARY_FORMAT_VERSION_MAX);
 	if (record->log != rules->number)
 		return ary_rules_fail(rules, line, "this is another log's first line", err);
 	if (record->op == ARY_OP_LOG)
 		note_mode(rules, record->durability);
+	else
+		/* All lines were on disk before the merge got its name, whatever the mode. */
+		rules->strict = true;
 	if (merged && record->base > record->log)
 		return ary_rules_fail(rules, line, "a merge of logs that come after it", err);
 	rules->merged = merged;
@@ -83,7 +87,7 @@ static enum ary_status begin_log(struct ary_rules *rules, const struct ary_scan_
 	rules->cleaned = record->cleaned;
 	heed(rules, record->cleaned);
 	rules->version = record->version;
-	rules->seq_first = ary_log_seq_first(record);
+	rules->seq_first = ary_rules_seq_first(record);
 	return ARY_OK;
 }
 
@@ -101,7 +105,7 @@ static enum ary_status check_shared(const struct ary_rules *rules, const struct 
 {
 	struct ary_members members;
 
-	if (rules->version < ARY_FORMAT_VERSION_SHARED)
+	if (rules->version != ARY_FORMAT_VERSION_SHARED)
 		return ary_rules_fail(rules, line, "only a cluster has such a line", err);
 	if (line->record->op != ARY_OP_MEMBERS)
 		return ARY_OK;
@@ -322,6 +326,15 @@ static enum ary_status suspect(struct ary_rules_parts *parts, const struct ary_r
 	return ARY_OK;
 }
 
+/* A Set names UPLOAD, so it gets no more parts. */
+static void end_upload(struct ary_read_upload *upload)
+{
+	upload->named = true;
+	free(upload->sizes);
+	upload->sizes = NULL;
+	upload->capacity = 0;
+}
+
 static enum ary_status note_large(struct ary_rules_parts *parts, const struct ary_rules *log,
 				  const struct ary_scan_line *line, struct ary_error *err)
 {
@@ -333,11 +346,8 @@ static enum ary_status note_large(struct ary_rules_parts *parts, const struct ar
 		return ary_rules_fail(log, line, "its parts are another value's", err);
 	if (upload->count > large->count)
 		return ary_rules_fail(log, line, "there are more parts than it names", err);
-	upload->named = true;
 	uint64_t part = missing(parts, upload, large);
-	free(upload->sizes);
-	upload->sizes = NULL;
-	upload->capacity = 0;
+	end_upload(upload);
 	return part == large->count ? ARY_OK : suspect(parts, log, line, part, err);
 }
 
@@ -360,6 +370,22 @@ enum ary_status ary_rules_parts_line(struct ary_rules_parts *parts, const struct
 	if (record->key.size > 0 && parts->cleared_count < parts->suspect_count)
 		clear(parts, record->key);
 	return record->large.count > 0 ? note_large(parts, log, line, err) : ARY_OK;
+}
+
+enum ary_status ary_rules_parts_know(struct ary_rules_parts *parts, uint64_t upload,
+				     uint64_t number, struct ary_error *err)
+{
+	struct ary_read_upload *own = upload_of(parts, upload);
+	if (own == NULL || !reserve(own, number))
+		return fail_memory(err);
+	own->sizes[number] = 1;
+	own->count = ary_max_u64(own->count, number + 1);
+	return ARY_OK;
+}
+
+void ary_rules_parts_end_upload(struct ary_rules_parts *parts, uint64_t upload)
+{
+	end_upload(&parts->uploads[place_of(parts, upload)]);
 }
 
 enum ary_status ary_rules_parts_end(const struct ary_rules_parts *parts, size_t number,

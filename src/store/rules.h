@@ -19,14 +19,15 @@ struct ary_rules {
 	uint64_t number;    /* of the log */
 	uint64_t lines;
 	uint64_t version;   /* of its format, as its first record says */
-	uint64_t seq_first; /* see ary_log_seq_first; 0 while it has no record */
+	uint64_t seq_first; /* see ary_rules_seq_first; 0 while it has no record */
 	bool sealed;
 	bool merged;        /* begins with a Base or Merge record */
 	uint64_t base;      /* the lowest number it replaces; its own if not merged */
 	uint64_t cleaned;   /* as stated by the first record; 0: not stated */
 	/* From the records of all logs so far. */
 	bool clean;         /* the very last one is a clean Mark */
-	bool strict;        /* the last run was in mode `always` */
+	bool strict;        /* the last run was in mode `always`, or the last log is a merge: a
+			     * crash has taken back no line that somebody has seen */
 	uint64_t seq_last;  /* of the last record */
 	uint64_t heeded;    /* the highest `cleaned` or `needs` of any merged log: its merge took
 			     * writes up to this seq into account */
@@ -35,7 +36,7 @@ struct ary_rules {
 
 /* Returns the lowest seq that data can have in the log that begins with RECORD. On one machine that
  * is the seq of RECORD itself. On several, RECORD repeats the seq before it. */
-uint64_t ary_log_seq_first(const struct ary_record *record);
+uint64_t ary_rules_seq_first(const struct ary_record *record);
 
 /* Begins log NUMBER. The next records are its. */
 void ary_rules_begin(struct ary_rules *rules, uint64_t number);
@@ -110,6 +111,13 @@ ARY_MUST_CHECK enum ary_status ary_rules_parts_line(struct ary_rules_parts *part
 						    const struct ary_rules *log,
 						    const struct ary_scan_line *line,
 						    struct ary_error *err);
+
+/* Notes part NUMBER of UPLOAD, which is in a log that is not read. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_rules_parts_know(struct ary_rules_parts *parts, uint64_t upload,
+						    uint64_t number, struct ary_error *err);
+
+/* UPLOAD has all its parts, and a Set names it that is not read. */
+void ary_rules_parts_end_upload(struct ary_rules_parts *parts, uint64_t upload);
 
 /* Whether suspect NUMBER is damage. Call this when all logs are read. CORRUPT: it is, and ERR says
  * what is missing. OK: it was cleared. */

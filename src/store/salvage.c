@@ -1,99 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/salvage.h"
 
-#include <inttypes.h>
-
-#include "store/append.h"
-#include "store/salvage_output.h"
-#include "store/salvage_read.h"
+#include "store/salvage_copy.h"
 #include "store/store_private.h"
-#include "store/verify.h"
 #include "store/watermark_file.h"
 
 /* Of the two stores only the folders are opened and locked. */
 struct salvage {
 	struct ary_store from; /* damaged; its lock is shared */
 	struct ary_store to;
-	struct ary_salvage_read read;
+	struct ary_salvage_copy copy;
 };
-
-/* ---- Copying ---- */
-
-/* Reads the line at PLACE into LINE, with a newline even if the file has none there. */
-static enum ary_status read_line(struct ary_segment *log, const struct ary_salvage_place *place,
-				 struct ary_buf *line, struct ary_error *err)
-{
-	enum ary_status status =
-		ary_segment_read_line(log, place->offset, place->size - 1, line, err);
-	if (status == ARY_OK && !ary_buf_append(line, ary_bytes_of("\n")))
-		status = ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
-	if (status == ARY_OK && !ary_record_intact(ary_buf_view(line)))
-		status = ary_fail(err, ARY_IO, "%" PRIu64 ".log: the line at offset %" PRIu64
-				  " has changed since it was read; check the disk",
-				  ary_segment_log(log), place->offset);
-	return status;
-}
-
-static enum ary_status copy_lines(struct salvage *salvage, struct ary_salvage_output *output,
-				  struct ary_error *err)
-{
-	const struct ary_salvage_place *places = (const void *)salvage->read.places.data;
-	size_t count = salvage->read.places.size / sizeof(*places);
-	struct ary_segment *log = NULL;
-	struct ary_buf line = {0};
-	enum ary_status status = ARY_OK;
-	for (size_t i = 0; status == ARY_OK && i < count; i++) {
-		uint64_t number = salvage->read.inventory.logs[places[i].log];
-		if (log == NULL || ary_segment_log(log) != number) {
-			ary_segment_unref(log);
-			log = NULL;
-			status = ary_segment_open(salvage->from.dir, number, 0, &log, err);
-			if (status == ARY_OK)
-				ary_segment_map(log, ary_segment_bytes(log));
-		}
-		if (status == ARY_OK)
-			status = read_line(log, &places[i], &line, err);
-		if (status == ARY_OK)
-			status = ary_salvage_output_add(output, ary_buf_view(&line),
-							places[i].seq, err);
-	}
-	ary_segment_unref(log);
-	ary_buf_release(&line);
-	return status;
-}
-
-/* Others may know seqs that are lost, and the damaged store may be used again. So the new one goes
- * on with a seq that neither has, as after a restore. */
-static enum ary_status choose_end(struct salvage *salvage, uint64_t *out, struct ary_error *err)
-{
-	uint32_t more;
-	enum ary_status status = ary_random(salvage->read.options->env, &more, sizeof(more), err);
-	if (status == ARY_OK)
-		*out = salvage->read.seq_seen + ARY_SEQ_JUMP + more;
-	return status;
-}
-
-static enum ary_status write_logs(struct salvage *salvage, struct ary_error *err)
-{
-	struct ary_salvage_output output = {
-		.dir = salvage->to.dir,
-		.rotate_bytes = salvage->read.options->rotate_bytes,
-		.latest_ms = salvage->read.latest_ms,
-		.last_ms = salvage->read.last_ms,
-		.seq_seen = salvage->read.seq_seen,
-	};
-	enum ary_status status = choose_end(salvage, &output.seq_end, err);
-	if (status == ARY_OK)
-		status = copy_lines(salvage, &output, err);
-	if (status == ARY_OK)
-		status = ary_salvage_output_finish(&output, err);
-	ary_salvage_output_release(&output);
-	if (status == ARY_OK)
-		status = ary_store_sync_names(&salvage->to, salvage->to.dir, err);
-	if (status == ARY_OK)
-		status = ary_store_sync_names(&salvage->to, salvage->to.root, err);
-	return status;
-}
 
 /* ---- The two directories ---- */
 
@@ -130,8 +47,8 @@ static enum ary_status check_new(const struct ary_salvage_options *options,
 static enum ary_status open_new(struct salvage *salvage, struct ary_error *err)
 {
 	salvage->to.options = (struct ary_store_options){
-		.env = salvage->read.options->env,
-		.path = salvage->read.options->new_path,
+		.env = salvage->copy.options->env,
+		.path = salvage->copy.options->new_path,
 		.create = true,
 	};
 	return ary_store_open_dirs(&salvage->to, err);
@@ -139,19 +56,19 @@ static enum ary_status open_new(struct salvage *salvage, struct ary_error *err)
 
 static enum ary_status open_old(struct salvage *salvage, struct ary_error *err)
 {
-	struct ary_salvage_read *read = &salvage->read;
+	struct ary_salvage_copy *copy = &salvage->copy;
 	salvage->from.options = (struct ary_store_options){
-		.env = salvage->read.options->env, .path = salvage->read.options->path,
+		.env = copy->options->env, .path = copy->options->path,
 	};
 	salvage->from.only_reads = true;
 	enum ary_status status = ary_store_open_dirs(&salvage->from, err);
 	if (status != ARY_OK)
 		return status;
-	read->dir = salvage->from.dir;
-	status = ary_watermark_file_read(salvage->from.root, &read->watermark, err);
+	copy->dir = salvage->from.dir;
+	status = ary_watermark_file_read(salvage->from.root, &copy->watermark, err);
 	/* It only helps to know what is missing. */
 	if (status == ARY_OK || status == ARY_IO)
-		status = ary_inventory_salvage(salvage->from.dir, &read->inventory, err);
+		status = ary_inventory_salvage(salvage->from.dir, &copy->inventory, err);
 	return status;
 }
 
@@ -162,50 +79,68 @@ static void close_dirs(struct ary_store *store)
 	ary_dir_close(store->root);
 }
 
-static enum ary_status run(struct salvage *salvage, struct ary_salvage_report *out,
-			   struct ary_error *err)
+/* ---- All of it ---- */
+
+static enum ary_status copy_store(struct salvage *salvage, bool *is_begun_out,
+				  struct ary_error *err)
 {
-	const struct ary_salvage_options *options = salvage->read.options;
-	struct ary_salvage_read *read = &salvage->read;
+	struct ary_salvage_output *output = &salvage->copy.output;
+	struct ary_store *to = &salvage->to;
 	enum ary_status status = open_old(salvage, err);
 	if (status == ARY_OK)
-		status = check_new(options, err);
-	if (status == ARY_OK)
-		status = ary_salvage_read_logs(read, err);
+		status = check_new(salvage->copy.options, err);
 	if (status != ARY_OK)
 		return status;
-	out->lines = read->lines;
-	out->keys = read->values;
-	out->losses = ary_losses_tell(&read->losses, read->keys, options->lost, options->context);
-	out->is_begun = true;
+	*is_begun_out = true;
 	status = open_new(salvage, err);
-	return status == ARY_OK ? write_logs(salvage, err) : status;
+	output->dir = to->dir;
+	output->rotate_bytes = salvage->copy.options->rotate_bytes;
+	if (status == ARY_OK)
+		status = ary_salvage_copy_logs(&salvage->copy, err);
+	if (status == ARY_OK)
+		status = ary_store_sync_names(to, to->dir, err);
+	return status == ARY_OK ? ary_store_sync_names(to, to->root, err) : status;
 }
 
-/* Reads the new store as `aryavarth verify` does. */
-static enum ary_status verify(const struct ary_salvage_options *options, struct ary_error *err)
+/* Opens the new store as any other. This reads all of it, and finds out which values the keys have.
+ * Then tells what was lost. */
+static enum ary_status look_at_new(const struct ary_salvage_copy *copy,
+				   struct ary_salvage_report *out, struct ary_error *err)
 {
-	const struct ary_verify_options wanted = {.env = options->env, .path = options->new_path};
-	struct ary_verify_report report;
-	enum ary_status status = ary_store_verify(&wanted, &report, err);
-	if (status == ARY_OK && report.bad_logs > 0)
-		status = ary_fail(err, ARY_IO, "the new store cannot be read back: %s",
-				  report.first.text);
-	return status;
+	const struct ary_salvage_options *wanted = copy->options;
+	struct ary_store_options options;
+	struct ary_store *store;
+	struct ary_stats stats;
+	struct ary_error why = {.status = ARY_OK};
+	ary_store_options_default(&options);
+	options.env = wanted->env;
+	options.path = wanted->new_path;
+	options.leave_ended = true;
+	options.prove_logs = false;
+	options.compact_stale_bytes = 0;
+	options.checkpoint_bytes_min = 0;
+	enum ary_status status = ary_store_open(&options, &store, &why);
+	if (status != ARY_OK)
+		return ary_fail(err, status == ARY_CORRUPT ? ARY_IO : status,
+				"the new store cannot be read back: %s", why.text);
+	ary_store_stats(store, &stats);
+	out->lines = copy->lines;
+	out->keys = stats.keys;
+	out->losses = ary_losses_tell(&copy->losses, store, wanted->lost, wanted->context);
+	return ary_store_close(store, err);
 }
 
 enum ary_status ary_store_salvage(const struct ary_salvage_options *options,
 				  struct ary_salvage_report *out, struct ary_error *err)
 {
-	struct salvage salvage = {.read = {.options = options}};
-	struct ary_salvage_report report = {.is_begun = false};
-	enum ary_status status = run(&salvage, &report, err);
-	ary_salvage_read_release(&salvage.read);
+	struct salvage salvage = {.copy = {.options = options}};
+	*out = (struct ary_salvage_report){.is_begun = false};
+	enum ary_status status = copy_store(&salvage, &out->is_begun, err);
 	close_dirs(&salvage.from);
 	close_dirs(&salvage.to);
 	if (status == ARY_OK)
-		status = verify(options, err);
-	*out = report;
+		status = look_at_new(&salvage.copy, out, err);
+	ary_salvage_copy_release(&salvage.copy);
 	/* What is in the new store is unknown then, but the old one is as it was. */
 	if (status == ARY_UNCERTAIN)
 		return ary_fail(err, ARY_IO, "%s", err->text);

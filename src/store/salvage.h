@@ -1,16 +1,24 @@
 /* SPDX-License-Identifier: MIT */
 /* `aryavarth salvage`: copies what is intact in a damaged store to a new one, and says what is
- * lost. The damaged store is only read. See docs/FORMAT.md, "Salvage".
+ * lost. The damaged store is only read.
  *
  * The new store is on one machine, also if the damaged one belonged to a cluster. Records whose
  * fate was open there are kept, because one of them may have been acknowledged.
  *
- * Of each key the new store gets the newest value whose lines are intact, byte for byte, so that it
- * keeps its seq.
+ * All logs in use are read once, to their ends, whatever is damaged in them. A line is intact if
+ * its checksum is right, also if only its newline is damaged or the one before it. The new store
+ * gets every intact Set, Part, Rm and Expire, byte for byte, with two exceptions:
+ * - A Set is left out if a part of its value is missing. Its key then has the value that it had
+ *   before.
+ * - A line is left out if its seq does not fit to those around it, because the disk has written it
+ *   to a wrong place or it comes from another store.
  *
- * Threads: one for each call.
- * Memory: that of a server with the same keys, 48 bytes more for each value and each part of one,
- * and 16 MiB. */
+ * So a start finds the newest intact value of each key as in any other store, and the values keep
+ * their seqs. Sets may still have the `batch` of a batch of which other lines are lost. If the
+ * intact lines around a damaged place have neighbouring seqs, nothing was between them.
+ *
+ * Threads: one for each call, and those of the new store while that is read back.
+ * Memory: 16 MiB, and then that of a server with the same keys. */
 #ifndef ARY_STORE_SALVAGE_H
 #define ARY_STORE_SALVAGE_H
 
@@ -31,7 +39,9 @@ enum ary_loss_kind {
 	ARY_LOSS_LINE,
 	ARY_LOSS_BATCH, /* some lines of the batch that ends with `seq` may be missing */
 	ARY_LOSS_VALUE, /* the large value that `seq` gave to `key` lacks its part `part` */
-	ARY_LOSS_TWICE, /* another intact line has the same `seq`, and was copied instead */
+	/* `size` bytes of log `log` from `offset` on are intact lines that cannot belong there, and
+	 * were not copied. */
+	ARY_LOSS_STRANGE,
 	/* Log `log` and the others are not of one moment, so removed keys may be back. */
 	ARY_LOSS_MIXED,
 };
@@ -70,12 +80,12 @@ struct ary_salvage_options {
 
 struct ary_salvage_report {
 	uint64_t lines;  /* that are intact */
-	uint64_t keys;   /* in the new store */
+	uint64_t keys;   /* of the new store; expired ones do not count */
 	uint64_t losses; /* calls of `lost`, without those for LINE and BATCH */
 	bool is_begun;   /* set in any case: there may be files in the new directory */
 };
 
-/* Salvages the store. OK: the new store is complete and was verified.
+/* Salvages the store. OK: the new store is complete and was read back.
  * NOT_FOUND: there is no store. LOCKED: a process has it open.
  * EXISTS: there is something in the new directory; nothing was changed there.
  * UNSUPPORTED: a later version wrote the store.

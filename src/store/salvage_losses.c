@@ -25,11 +25,25 @@ static size_t count_of(const struct ary_losses *losses)
 	return losses->entries.size / sizeof(struct entry);
 }
 
+/* Finds out from now on whether KEY is written again. False: no memory. */
+static bool watch(struct ary_losses *losses, struct ary_bytes key)
+{
+	const struct ary_entry entry = {.seq = 0};
+	struct ary_entry old;
+	bool had;
+	if (key.size == 0 || key.size > ARY_INDEX_KEY_BYTES_MAX)
+		return true;
+	if (losses->later == NULL)
+		losses->later = ary_index_create(&losses->secret);
+	return ary_index_get(losses->later, key, &old) ||
+	       ary_index_put(losses->later, key, &entry, &had, &old) == ARY_OK;
+}
+
 static struct entry *add(struct ary_losses *losses, const struct ary_loss *loss)
 {
 	struct entry entry = {.loss = *loss, .key_offset = losses->keys.size};
 	entry.loss.key.data = NULL;
-	if (!ary_buf_append(&losses->keys, loss->key) ||
+	if (!watch(losses, loss->key) || !ary_buf_append(&losses->keys, loss->key) ||
 	    !ary_buf_append(&losses->entries,
 			    (struct ary_bytes){(const uint8_t *)&entry, sizeof(entry)})) {
 		losses->lacks_memory = true;
@@ -41,6 +55,34 @@ static struct entry *add(struct ary_losses *losses, const struct ary_loss *loss)
 void ary_losses_add(struct ary_losses *losses, const struct ary_loss *loss)
 {
 	(void)add(losses, loss);
+	losses->open = count_of(losses);
+}
+
+void ary_losses_add_strange(struct ary_losses *losses, const struct ary_salvage_line *line)
+{
+	size_t count = count_of(losses);
+	struct ary_loss *last = count > 0 ? &entries_of(losses)[count - 1].loss : NULL;
+	if (last != NULL && last->kind == ARY_LOSS_STRANGE && last->log == losses->log &&
+	    last->offset + last->size == line->offset) {
+		last->size += line->size;
+		return;
+	}
+	ary_losses_add(losses, &(struct ary_loss){
+		.kind = ARY_LOSS_STRANGE, .log = losses->log, .offset = line->offset,
+		.size = line->size,
+	});
+}
+
+void ary_losses_note_copied(struct ary_losses *losses, const struct ary_record *record)
+{
+	const struct ary_entry entry = {.seq = record->seq};
+	struct ary_entry old;
+	bool had;
+	if (losses->later == NULL || record->key.size == 0 ||
+	    !ary_index_get(losses->later, record->key, &old))
+		return;
+	if (ary_index_put(losses->later, record->key, &entry, &had, &old) != ARY_OK)
+		losses->lacks_memory = true;
 }
 
 void ary_losses_begin_log(struct ary_losses *losses, uint64_t log)
@@ -217,10 +259,9 @@ static void add_batch(struct ary_losses *losses, uint64_t seq)
 	if (losses->batch_told == seq)
 		return;
 	losses->batch_told = seq;
-	(void)add(losses, &(struct ary_loss){
+	ary_losses_add(losses, &(struct ary_loss){
 		.kind = ARY_LOSS_BATCH, .log = losses->log, .seq = seq,
 	});
-	losses->open = count_of(losses);
 }
 
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_line *line)
@@ -255,16 +296,16 @@ void ary_losses_finish(struct ary_losses *losses, uint64_t seq)
 
 /* ---- The list ---- */
 
-static void look_up(struct ary_loss *loss, struct ary_index *keys)
+static void look_up(const struct ary_losses *losses, struct ary_store *store, struct ary_loss *loss)
 {
-	struct ary_entry entry;
-	if (loss->key.size == 0 || !ary_index_get(keys, loss->key, &entry))
+	struct ary_entry later;
+	if (losses->later == NULL || !ary_index_get(losses->later, loss->key, &later))
 		return;
-	loss->seq_now = entry.location.size > 0 ? entry.seq : 0;
-	loss->has_later = loss->seq > 0 && entry.seq > loss->seq;
+	loss->seq_now = ary_store_seq_of(store, loss->key);
+	loss->has_later = loss->seq > 0 && later.seq > loss->seq;
 }
 
-uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_index *keys,
+uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_store *store,
 			 ary_salvage_lost lost, void *context)
 {
 	uint64_t told = 0;
@@ -275,7 +316,7 @@ uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_index *keys
 		if (loss.kind != ARY_LOSS_LINE)
 			is_left_out = entry->is_harmless;
 		loss.key.data = losses->keys.data + entry->key_offset;
-		look_up(&loss, keys);
+		look_up(losses, store, &loss);
 		/* Compactions drop the parts of values that were replaced. */
 		if (is_left_out || (loss.kind == ARY_LOSS_VALUE && loss.has_later))
 			continue;
@@ -287,6 +328,7 @@ uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_index *keys
 
 void ary_losses_release(struct ary_losses *losses)
 {
+	ary_index_destroy(losses->later);
 	ary_buf_release(&losses->entries);
 	ary_buf_release(&losses->keys);
 }

@@ -3,19 +3,23 @@
  *
  * Bytes that are no intact lines need not be a loss: sequence numbers rise, so if the lines around
  * have neighbouring ones, there was nothing in between.
- * Threads: one for each struct. Memory: 200 bytes for each damaged line that can still be read in
- * part, and its key. */
+ * Threads: one for each struct. Memory: 250 bytes for each damaged line that can still be read in
+ * part, and its key twice. */
 #ifndef ARY_STORE_SALVAGE_LOSSES_H
 #define ARY_STORE_SALVAGE_LOSSES_H
 
+#include "base/hash.h"
 #include "index/index.h"
 #include "store/salvage.h"
 #include "store/salvage_scan.h"
 
-/* All zero at the start. */
+/* All zero at the start, except the first field, which the caller sets. */
 struct ary_losses {
+	struct ary_hash_secret secret;
 	struct ary_buf entries;  /* the losses, oldest first */
 	struct ary_buf keys;     /* their keys */
+	struct ary_index *later; /* the same keys; `seq` is that of the last line which was copied
+				  * since the first loss, or 0. NULL while there are none */
 	size_t open;             /* the number of the first place whose `seq_before` is unknown */
 	uint64_t log;            /* the log that is being read */
 	bool is_merged;          /* it is a merge, in which batches need not be complete */
@@ -47,12 +51,18 @@ void ary_losses_add_end(struct ary_losses *losses, uint64_t end);
 /* All logs are read. There were lines up to SEQ at least. */
 void ary_losses_finish(struct ary_losses *losses, uint64_t seq);
 
-/* Adds LOSS, whose key is copied. */
+/* Adds LOSS, whose key is copied. Not before the line after it is noted. */
 void ary_losses_add(struct ary_losses *losses, const struct ary_loss *loss);
 
-/* Calls LOST for each loss. KEYS has the newest intact line of each key; one without a value has
- * the size 0. Returns how many there were, without those that explain the one before. */
-uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_index *keys,
+/* Adds LINE, which is intact but cannot belong there, and so was not copied. */
+void ary_losses_add_strange(struct ary_losses *losses, const struct ary_salvage_line *line);
+
+/* Notes that the new store has RECORD. */
+void ary_losses_note_copied(struct ary_losses *losses, const struct ary_record *record);
+
+/* Calls LOST for each loss. STORE is the new store. Returns how many there were, without those that
+ * explain the one before. */
+uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_store *store,
 			 ary_salvage_lost lost, void *context);
 
 void ary_losses_release(struct ary_losses *losses);

@@ -23,7 +23,8 @@ static enum ary_status put_record(struct ary_salvage_output *output,
 	return ARY_OK;
 }
 
-/* Begins log NUMBER with a line that has SEQ. */
+/* Begins log NUMBER with a line that has SEQ. It does not say that it is clean: it may have removed
+ * values. */
 static enum ary_status begin_log(struct ary_salvage_output *output, uint64_t number, uint64_t seq,
 				 struct ary_error *err)
 {
@@ -31,10 +32,9 @@ static enum ary_status begin_log(struct ary_salvage_output *output, uint64_t num
 		.seq = seq,
 		.time_ms = output->latest_ms,
 		.op = number == 0 ? ARY_OP_BASE : ARY_OP_MERGE,
-		.version = ARY_FORMAT_VERSION,
+		.version = output->version,
 		.log = number,
 		.base = number,
-		.cleaned = output->seq_seen,
 	};
 	enum ary_status status =
 		ary_segment_create(output->dir, number, false, 0, &output->log, err);
@@ -42,8 +42,9 @@ static enum ary_status begin_log(struct ary_salvage_output *output, uint64_t num
 	return status == ARY_OK ? put_record(output, &record, err) : status;
 }
 
-/* Ends the log with a Seal that has SEQ, and makes it durable. */
-static enum ary_status seal_log(struct ary_salvage_output *output, uint64_t seq,
+/* Ends the log with a Seal that has SEQ, and makes it durable. Removals up to FORGOTTEN are
+ * forgotten. */
+static enum ary_status seal_log(struct ary_salvage_output *output, uint64_t seq, uint64_t forgotten,
 				struct ary_error *err)
 {
 	enum ary_status status = flush(output, err);
@@ -51,18 +52,10 @@ static enum ary_status seal_log(struct ary_salvage_output *output, uint64_t seq,
 		status = ary_segment_sync(output->log, err);
 	if (status != ARY_OK)
 		return status;
-	const struct ary_record record = {
-		.seq = seq,
-		.time_ms = output->last_ms,
-		.op = ARY_OP_SEAL,
-		.has_durable = true,
-		.durable_bytes = ary_segment_durable_bytes(output->log),
-		.lines = output->lines,
-		/* Followers of the damaged store may have changes that are lost. */
-		.has_forgotten = true,
-		.forgotten = output->seq_end,
-	};
-	status = put_record(output, &record, err);
+	struct ary_record seal = ary_segment_seal(output->log, output->lines, forgotten);
+	seal.seq = seq;
+	seal.time_ms = output->last_ms;
+	status = put_record(output, &seal, err);
 	if (status == ARY_OK)
 		status = flush(output, err);
 	return status == ARY_OK ? ary_segment_sync(output->log, err) : status;
@@ -76,7 +69,7 @@ static enum ary_status rotate(struct ary_salvage_output *output, struct ary_erro
 	uint64_t seq = output->seq;
 	enum ary_status status;
 	if (number > 1) {
-		status = seal_log(output, seq + 1, err);
+		status = seal_log(output, seq + 1, 0, err);
 		ary_segment_unref(output->log);
 	} else {
 		status = flush(output, err);
@@ -88,14 +81,19 @@ static enum ary_status rotate(struct ary_salvage_output *output, struct ary_erro
 	return status == ARY_OK ? begin_log(output, number, seq + 2, err) : status;
 }
 
+enum ary_status ary_salvage_output_begin(struct ary_salvage_output *output, struct ary_error *err)
+{
+	enum ary_status status = begin_log(output, 0, 1, err);
+	/* An empty file would look like a new store. */
+	return status == ARY_OK ? flush(output, err) : status;
+}
+
 enum ary_status ary_salvage_output_add(struct ary_salvage_output *output, struct ary_bytes line,
 				       uint64_t seq, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
-	if (output->log == NULL)
-		status = begin_log(output, 0, 1, err);
-	else if (ary_segment_bytes(output->log) + output->buffer.size >= output->rotate_bytes &&
-		 seq > output->seq + 2)
+	if (ary_segment_bytes(output->log) + output->buffer.size >= output->rotate_bytes &&
+	    seq > output->seq + 2)
 		status = rotate(output, err);
 	if (status != ARY_OK)
 		return status;
@@ -106,20 +104,24 @@ enum ary_status ary_salvage_output_add(struct ary_salvage_output *output, struct
 	return output->buffer.size >= BUFFER_BYTES ? flush(output, err) : ARY_OK;
 }
 
-enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, struct ary_error *err)
+enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uint64_t seq,
+					  struct ary_error *err)
 {
-	enum ary_status status = ARY_OK;
-	if (output->log == NULL)
-		status = begin_log(output, 0, 1, err);
+	/* The line that had the latest time may not have been copied. */
+	const struct ary_record mark = {
+		.seq = seq - 1, .time_ms = output->latest_ms, .op = ARY_OP_MARK,
+	};
+	enum ary_status status = put_record(output, &mark, err);
+	/* Followers of the damaged store may have changes that are lost. */
 	if (status == ARY_OK)
-		status = seal_log(output, output->seq_end, err);
+		status = seal_log(output, seq, seq, err);
 	if (status != ARY_OK || output->first == NULL)
 		return status;
 	ary_segment_unref(output->log);
 	output->log = output->first;
 	output->first = NULL;
 	output->lines = output->first_lines;
-	return seal_log(output, output->first_seq + 1, err);
+	return seal_log(output, output->first_seq + 1, 0, err);
 }
 
 void ary_salvage_output_release(struct ary_salvage_output *output)

@@ -24,6 +24,11 @@ enum {
 	TRAILERS_MAX = 4,
 };
 
+static uint64_t end_of(const struct ary_salvage_scan *scan)
+{
+	return scan->end > 0 ? scan->end : ary_segment_bytes(scan->segment);
+}
+
 /* What is left of the window, from `at` on. */
 static struct ary_bytes rest_of(const struct ary_salvage_scan *scan)
 {
@@ -57,7 +62,7 @@ static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_
 /* Makes sure that the window holds the longest line from `at` on, or all of the file. */
 static enum ary_status fill(struct ary_salvage_scan *scan, struct ary_error *err)
 {
-	uint64_t file_bytes = ary_segment_bytes(scan->segment);
+	uint64_t file_bytes = end_of(scan);
 	if (scan->data == NULL)
 		scan->data = ary_try_alloc(WINDOW_BYTES);
 	if (scan->data == NULL)
@@ -163,7 +168,7 @@ static size_t piece_size(struct ary_bytes rest, bool is_all)
 enum ary_status ary_salvage_next(struct ary_salvage_scan *scan, bool *found_out,
 				 struct ary_salvage_line *out, struct ary_error *err)
 {
-	uint64_t file_bytes = ary_segment_bytes(scan->segment);
+	uint64_t file_bytes = end_of(scan);
 	*found_out = false;
 	while (scan->at < file_bytes) {
 		enum ary_status status = fill(scan, err);
@@ -176,16 +181,32 @@ enum ary_status ary_salvage_next(struct ary_salvage_scan *scan, bool *found_out,
 		if (status == ARY_OK)
 			return ARY_OK;
 		rest.size = piece_size(rest, scan->at + rest.size == file_bytes);
-		if (status != ARY_CORRUPT || !scan->piece(scan->context, scan->at, rest))
+		bool goes_on = status == ARY_CORRUPT &&
+			       (scan->piece == NULL || scan->piece(scan->context, scan->at, rest));
+		if (!goes_on)
 			return ary_fail(err, ARY_NO_MEMORY, "no memory to read a log");
 		scan->at += rest.size;
 	}
 	return ARY_OK;
 }
 
+void ary_salvage_scan_ahead(const struct ary_salvage_scan *scan, struct ary_salvage_scan *out)
+{
+	*out = (struct ary_salvage_scan){
+		.segment = scan->segment,
+		.at = scan->at,
+		.end = scan->data_offset + scan->size,
+		.data_offset = scan->data_offset,
+		.data = scan->data,
+		.size = scan->size,
+	};
+}
+
 void ary_salvage_scan_release(struct ary_salvage_scan *scan)
 {
-	free(scan->data);
+	/* Only a scan of the memory of another one has an end. */
+	if (scan->end == 0)
+		free(scan->data);
 	ary_buf_release(&scan->line);
 	ary_buf_release(&scan->scratch);
 }

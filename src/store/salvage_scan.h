@@ -29,10 +29,11 @@ struct ary_salvage_line {
 struct ary_salvage_scan {
 	/* Set by the caller; all else is zero. */
 	struct ary_segment *segment;
-	ary_salvage_piece piece;
+	ary_salvage_piece piece;  /* may be NULL */
 	void *context;
 	/* The state. */
 	uint64_t at;              /* of the file: everything before it has been returned */
+	uint64_t end;             /* the scan ends here; 0: at the end of the file */
 	uint64_t data_offset;     /* of `data` in the file */
 	uint8_t *data;
 	size_t size;
@@ -45,6 +46,10 @@ struct ary_salvage_scan {
 ARY_MUST_CHECK enum ary_status ary_salvage_next(struct ary_salvage_scan *scan, bool *found_out,
 						struct ary_salvage_line *out,
 						struct ary_error *err);
+
+/* Begins OUT, a scan of the bytes after the last line of SCAN that are in memory: nearly as many as
+ * the longest line may have, or more. SCAN must not go on before OUT is released. */
+void ary_salvage_scan_ahead(const struct ary_salvage_scan *scan, struct ary_salvage_scan *out);
 
 void ary_salvage_scan_release(struct ary_salvage_scan *scan);
 

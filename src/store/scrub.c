@@ -6,9 +6,9 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
-#include "store/checkpoint.h"
 #include "store/log_reader.h"
 #include "store/pace.h"
+#include "store/snapshot.h"
 
 /* The reader has already verified LINE. */
 static enum ary_status pass_line(void *context, const struct ary_scan_line *line,
@@ -29,8 +29,10 @@ static void tell_failure(struct ary_store *store, const struct ary_error *err)
 	ary_diag_failure(ARY_DIAG_ERROR, is_damage ? "damage_found" : "proof_failed", err);
 	if (!is_damage)
 		return;
-	ary_store_latch(store, err);
-	ary_checkpoint_drop(store);
+	ary_order_tell_damage(store, err);
+	/* A cluster's store goes on until it is opened anew, and heals then. */
+	if (store->options.order == NULL)
+		ary_store_latch(store, err);
 }
 
 /* CORRUPT: the log is damaged. CANCELLED: the thread is to end. Others: the log cannot be read. If
@@ -71,23 +73,23 @@ static void run(void *context)
 void ary_scrub_start(struct ary_store *store)
 {
 	struct ary_scrubber *scrubber = &store->scrubber;
-	const struct ary_checkpoint *checkpoint = &store->checkpoint;
 	struct ary_error err;
-	if (checkpoint->log_count == 0 || !store->options.prove_logs)
+	if (store->logs.count == 0 || !store->options.prove_logs)
 		return;
-	scrubber->log_count = checkpoint->log_count;
-	scrubber->logs = ary_alloc(scrubber->log_count * sizeof(*scrubber->logs));
-	for (size_t i = 0; i < scrubber->log_count; i++) {
+	scrubber->logs = ary_alloc(store->logs.count * sizeof(*scrubber->logs));
+	for (size_t i = 0; i < store->logs.count; i++) {
 		const struct ary_log *log = store->logs.ordered[i];
-		bool is_last = i + 1 == scrubber->log_count;
-		scrubber->logs[i] = (struct ary_unread_log){
+		if (!log->is_listed)
+			continue;
+		scrubber->logs[scrubber->log_count++] = (struct ary_unread_log){
 			.slot = ary_segment_slot(log->segment),
 			.seq_first = log->seq_first,
-			.bytes = is_last ? checkpoint->last_bytes : atomic_load(&log->bytes),
-			.lines = is_last ? checkpoint->last_lines : log->lines,
+			.bytes = atomic_load(&log->bytes),
+			.lines = log->lines,
 		};
 	}
-	if (ary_thread_start(&scrubber->thread, "scrub", run, store, &err) != ARY_OK)
+	if (scrubber->log_count > 0 &&
+	    ary_thread_start(&scrubber->thread, "scrub", run, store, &err) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "proof_failed", &err);
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The background scrub: verifies the records that an open with a checkpoint did not read. If they
- * are damaged, that is logged, the store accepts no further writes, and the checkpoint is removed.
- * The next open then reads all records, and refuses the damaged ones.
+/* The background scrub: verifies the logs that an open did not read, thanks to SNAPSHOT. If they
+ * are damaged, that is logged, the store accepts no further writes, and SNAPSHOT is removed. The
+ * next open then reads all records, and refuses the damaged ones. The store of a cluster is opened
+ * anew at once, and heals.
  *
  * It verifies that the records are intact, that their seqs rise, and that none is missing. It does
  * not verify the other rules between records (rules.h).

@@ -10,12 +10,15 @@
 #include "base/number.h"
 #include "log/name.h"
 #include "store/append.h"
-#include "store/checkpoint.h"
 #include "store/commit.h"
 #include "store/compact.h"
+#include "store/history.h"
+#include "store/history_table.h"
 #include "store/identity.h"
 #include "store/pace.h"
+#include "store/places_private.h"
 #include "store/scrub.h"
+#include "store/snapshot.h"
 #include "store/recover.h"
 #include "store/tail.h"
 #include "store/store_private.h"
@@ -51,13 +54,24 @@ void ary_store_options_default(struct ary_store_options *out)
 		.compact_percent = 25,
 		.tombstone_ms = UINT64_C(86400000),
 		.merge_bytes_max = UINT64_C(1) << 30,
+		.history_ms = UINT64_C(7) * 86400000,
+		.history_bytes_min = UINT64_C(256) << 20,
+		.past_block_bytes = UINT64_C(16) << 20,
 		.batch_bytes_max = UINT64_C(4) << 20,
 		.gather_us_max = 1000,
 		.preallocate_bytes = UINT64_C(256) << 10,
 		.map_bytes_max = UINT64_C(64) << 30,
 		.checkpoint_bytes_min = UINT64_C(64) << 20,
+		.snapshot_ratio = 8,
 		.watermark_interval_ms = 10,
 	};
+}
+
+uint64_t ary_store_version(const struct ary_store *store)
+{
+	if (store->is_shared)
+		return ARY_FORMAT_VERSION_SHARED;
+	return store->has_places ? ARY_FORMAT_VERSION_PLACES : ARY_FORMAT_VERSION;
 }
 
 /* Maps as much as a log may grow to. Only a log with a single long value may grow beyond that, so
@@ -188,23 +202,28 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	ary_mutex_init(&store->compactor.lock);
 	ary_cond_init(&store->compactor.work);
 	ary_pacer_init(&store->compactor.pacer);
+	ary_mutex_init(&store->history.lock);
 	/* Until its thread runs, none may begin. */
 	store->compactor.stopping = true;
 	ary_pacer_init(&store->scrubber.pacer);
+	ary_past_thread_init(&store->past);
 	ary_mutex_init(&store->fault_lock);
 	ary_mutex_init(&store->news.lock);
+	ary_mutex_init(&store->places.lock);
 	return store;
 }
 
 /* Frees everything that open created. The threads must have ended. */
 static void free_store(struct ary_store *store)
 {
+	ary_past_thread_release(&store->past);
+	ary_places_close(store);
 	ary_index_destroy(store->index);
 	ary_expiry_release(&store->expiry);
 	ary_rwlock_release(&store->batch_lock);
 	ary_group_release(&store->committer.group);
 	ary_segment_unref(store->committer.next);
-	ary_buf_release(&store->committer.batch);
+	ary_buf_release(&store->committer.lines);
 	ary_buf_release(&store->committer.tail.terms);
 	ary_buf_release(&store->committer.tail.dropped);
 	ary_logs_release(&store->logs);
@@ -220,6 +239,7 @@ static void free_store(struct ary_store *store)
 	ary_mutex_release(&store->compactor.lock);
 	ary_cond_release(&store->compactor.work);
 	ary_pacer_release(&store->compactor.pacer);
+	ary_history_table_release(&store->history);
 	ary_pacer_release(&store->scrubber.pacer);
 	ary_mutex_release(&store->fault_lock);
 	ary_mutex_release(&store->news.lock);
@@ -249,6 +269,9 @@ static enum ary_status join_order(struct ary_store *store, struct ary_error *err
 	const struct ary_members *members = &store->committer.tail.members;
 	if (members->count == 0 && store->options.members == NULL)
 		return ary_fail(err, ARY_INVALID, "%s belongs to no cluster", store->options.path);
+	if (atomic_load(&store->has_places))
+		return ary_fail(err, ARY_INVALID, "%s has places, and a cluster has none; start it "
+				"without --peers", store->options.path);
 	if (store->options.members != NULL && !is_same(store->options.members, members))
 		status = ary_tail_found(store, store->options.members, err);
 	ary_tail_follow(store, atomic_load(&store->last_ms));
@@ -271,6 +294,8 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 		status = init_index(store, err);
 	if (status == ARY_OK)
 		status = ary_recover(store, err);
+	if (status == ARY_OK)
+		status = ary_places_open(store, err);
 	if (status == ARY_OK)
 		ary_identity_settle(store, &node);
 	if (status == ARY_OK && options->order != NULL)
@@ -318,6 +343,7 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 	if (store == NULL)
 		return ARY_OK;
 	struct ary_error own;
+	ary_past_refuse(store);
 	ary_scrub_stop(store);
 	ary_compact_stop(store);
 	ary_commit_stop(store);
@@ -325,6 +351,7 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 		free_store(store);
 		return ARY_OK;
 	}
+	ary_snapshot_seal(store);
 	/* If this run has written nothing, the log still ends as the last run left it. */
 	bool marked = !store->committer.wrote && store->recovered_clean;
 	/* A failure also becomes the store's fault, so there must be a text. */
@@ -332,7 +359,7 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 	if (status == ARY_OK)
 		ary_watermark_file_settle(store);
 	if (status == ARY_OK && marked)
-		ary_checkpoint_leave(store);
+		ary_snapshot_leave(store);
 	free_store(store);
 	return status;
 }
@@ -350,7 +377,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 	uint64_t keys_with_expiry = ary_expiry_count(&store->expiry);
 	/* Values may expire, and get their records, between these calls. */
 	uint64_t expired = ary_min_u64(keys_with_expiry,
-		ary_expiry_count_expired(&store->expiry, ary_clock_now_ms(store)));
+		ary_expiry_count_expired(&store->expiry, ary_clock_now(store)));
 	*out = (struct ary_stats){
 		.keys = keys - ary_min_u64(expired, keys),
 		.logs = sum.logs,
@@ -375,11 +402,13 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.disk_free_bytes = free_bytes,
 		.recovered_records = store->recovered_records,
 		.recovered_torn_bytes = store->recovered_torn_bytes,
+		.recovered_uncommitted = store->recovered_uncommitted,
 		.recovery_ms = store->recovery_ms,
 		.durability = store->options.durability,
 		.read_only = atomic_load(&store->read_only),
 		.disk_full = atomic_load(&store->disk_full),
 	};
+	ary_history_stats(store, out);
 	ary_mutex_lock(&store->fault_lock);
 	out->fault = store->fault;
 	ary_mutex_unlock(&store->fault_lock);

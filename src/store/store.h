@@ -22,10 +22,14 @@
 #include "base/status.h"
 #include "env/env.h"
 #include "index/key_range.h"
+#include "log/change.h"
 #include "log/record.h"
 
+struct ary_member_wish;
 struct ary_members;
 struct ary_order;
+struct ary_past_parts;
+struct ary_place_step;
 struct ary_store;
 struct ary_upload;
 
@@ -48,8 +52,8 @@ struct ary_store_options {
 	struct ary_env *env;
 	const char *path;               /* the store's directory */
 	bool create;                    /* create the directory if it is missing */
-	bool prove_logs;                /* verify in the background the records that the open did
-					 * not read, thanks to CHECKPOINT; set by long-running
+	bool prove_logs;                /* verify in the background the logs that the open did not
+					 * read, thanks to SNAPSHOT; set by long-running
 					 * processes */
 	bool leave_ended;               /* write no Expire records; set by read-only commands.
 					 * Expired values are hidden all the same. With this, a
@@ -89,6 +93,15 @@ struct ary_store_options {
 					 * keeps none for them. On a full disk, and for a full
 					 * request, it drops them at once */
 	uint64_t merge_bytes_max;       /* of the log that results if several are merged */
+	uint64_t history_ms;            /* the folder `history` keeps lines for this long after a
+					 * compaction has dropped them (store/history.h); 0: it
+					 * keeps none */
+	uint64_t history_bytes_max;     /* of that folder, which also never takes more than half of
+					 * the free disk space. 0: as many as the logs had when they
+					 * were largest in this time, and at least the next one */
+	uint64_t history_bytes_min;
+	uint64_t past_block_bytes;      /* of a log, or of a file in that folder, share a table of
+					 * their keys (store/past_table.h); at most 16 MiB */
 	uint64_t batch_bytes_max;       /* of one group; parts of large values and other writes are
 					 * counted separately */
 	uint64_t gather_us_max;         /* how long the commit thread may wait for a group to have
@@ -100,9 +113,10 @@ struct ary_store_options {
 					 * the next syncs need not store a new file size; 0: none */
 	uint64_t map_bytes_max;         /* of each log file are mapped into memory, so that reading
 					 * a short value takes no system call; 0: none */
-	uint64_t checkpoint_bytes_min;  /* CHECKPOINT is used and written only if an open would have
-					 * to read at least this much of the logs without it.
-					 * 0: never */
+	uint64_t checkpoint_bytes_min;  /* SNAPSHOT is written only if an open would have to read at
+					 * least this much of the logs without it. 0: never, and it
+					 * is not used either */
+	uint64_t snapshot_ratio;        /* and at least this many times the memory of the index */
 	uint64_t watermark_interval_ms; /* the least time between two writes of WATERMARK while the
 					 * store is running */
 	/* Called during recovery. May be NULL. */
@@ -134,18 +148,14 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err);
 struct ary_value {
 	struct ary_bytes value; /* empty if the value is large: store/upload.h reads it then */
 	uint64_t size;         /* of the value, large or not */
-	/* As given by the write; empty or 0 if it gave none. */
-	struct ary_bytes type;
-	struct ary_bytes encoding;
-	struct ary_bytes meta;
-	struct ary_bytes sha256;
-	uint64_t expires_ms;
+	struct ary_about about; /* as given by the write */
 	uint64_t seq;
 	uint64_t time_ms;
 	struct ary_buf line;    /* private: the line as read */
 	struct ary_buf scratch; /* private: unescaped fields */
 	struct ary_record_large large; /* private: of a large value */
-	struct ary_upload *upload;     /* private: NULL if the value is not large */
+	struct ary_upload *upload;     /* private: of a large value that is its key's */
+	struct ary_past_parts *past;   /* private: of a large value that its key had earlier */
 	struct ary_buf part_line;      /* private: as `line` and `scratch`, of the part read last */
 	struct ary_buf part_scratch;
 };
@@ -243,7 +253,7 @@ enum ary_write_op {
 	ARY_WRITE_REMOVE,
 	ARY_WRITE_PART, /* `value` is the next part of `upload`; no key and no conditions */
 	ARY_WRITE_CHECK, /* in a batch only: changes nothing, but its conditions must hold */
-	ARY_WRITE_MEMBERS, /* never reaches the store: see replica/membership.h */
+	ARY_WRITE_MEMBERS, /* has only a `wish`; never reaches the store */
 };
 
 /* The highest `source_seq` of a write. No store gets as far by itself, and one that starts there
@@ -267,18 +277,21 @@ struct ary_write {
 	enum ary_write_op op;
 	struct ary_bytes key;
 	struct ary_bytes value;
-	struct ary_bytes type;     /* Content-Type, printable ASCII, or empty */
-	struct ary_bytes encoding; /* Content-Encoding, printable ASCII, or empty */
-	struct ary_bytes meta;	   /* made by log/meta.h, or empty */
-	struct ary_bytes sha256;   /* 32 bytes, stored without a check of the value, or empty */
-	/* When the value expires: at a time since 1970, or this long after the commit. At most one
-	 * of the two may be set. Both 0: it never expires. */
-	uint64_t expires_ms;
-	uint64_t ttl_ms;
+	struct ary_about about;    /* stored without a check; `sha256` need not be that of the
+				    * value */
+	struct ary_bytes by;       /* Set, removal: the name of the token that its client has, or
+				    * empty */
+	uint64_t ttl_ms;           /* not 0: the value expires so long after the commit, and
+				    * `about.expires_ms` must be 0 */
 	/* Part: the upload that it belongs to. Set: NULL, or the upload whose parts become the
 	 * value; `value` is empty then. See store/upload.h. */
 	struct ary_upload *upload;
 	uint64_t part;             /* Part: its number, from 0 on */
+	const struct ary_member_wish *wish; /* see replica/membership.h */
+	/* Set of ARY_PLACES_KEY: the step of a move that the write is, and the store makes its
+	 * `value`. Otherwise NULL. */
+	const struct ary_place_step *step;
+	uint64_t move;             /* the write belongs to this move of a prefix; 0: to none */
 	/* Preconditions, decided at the commit (RFC 9110 section 13.1): the key's present seq must
 	 * be in `if_match` (NONE: no condition) and must not be in `if_none_match`. */
 	struct ary_match_set if_match;
@@ -292,8 +305,9 @@ struct ary_write {
 	 * because the queue is full. */
 	bool is_bounded;
 	/* Writes that share this number must happen in the order of their `place`, from 1 on. It is
-	 * the lowest place of a write that has failed, except with NOT_FOUND, or 0. All behind that
-	 * one get CANCELLED. Borrowed until `done`. NULL: the write depends on no other one. */
+	 * the lowest place of a write that has failed, or 0. All behind that one get CANCELLED. A
+	 * removal of a missing key and a condition that does not hold are no failures. Borrowed
+	 * until `done`. NULL: the write depends on no other one. */
 	_Atomic uint64_t *failed_place;
 	uint64_t place;
 	/* The least durability that the write needs. The store's own applies if it is stronger. */
@@ -322,6 +336,7 @@ struct ary_write {
 	 * READ_ONLY: the store accepts no writes, for example because a sync failed earlier.
 	 * UNCERTAIN: the write may or may not have been stored.
 	 * SHUTDOWN. CANCELLED: see `failed_place`.
+	 * MOVING, UNPLACED, DENIED: because of where the key lives; see store/places.h.
 	 * The first write of a batch has the status of the whole batch; others have none. */
 	enum ary_status status;
 	struct ary_error error;
@@ -333,10 +348,10 @@ struct ary_write {
 			   * write, at which the key was missing */
 	uint64_t time_ms; /* OK, of a set: when it was written, as in the value's `time_ms` */
 	bool replaced;    /* OK: the key had a value before */
-	/* OK, of a set: `expires_ms` is when the value expires, or 0. */
+	/* OK, of a set: `about.expires_ms` is when the value expires, or 0. */
 	/* OK: `durability` is the one that was applied. */
 
-	/* Private to the floors that carry it. */
+	/* Private to the layers that carry it. */
 	uint64_t key_hash; /* the index's, of `key` */
 	uint64_t queue_bytes; /* of the whole batch, as the queue counts them */
 	uint32_t batch_count; /* writes in the batch; 1: there is none */
@@ -344,6 +359,10 @@ struct ary_write {
 	void (*replica_done)(struct ary_write *write);
 	void *replica_context;
 };
+
+/* Returns the write that CHANGE asks for, a Set, Rm or Check. Its views borrow what those of CHANGE
+ * do, and its conditions borrow from CHANGE itself. */
+struct ary_write ary_write_of(const struct ary_change *change);
 
 /* Returns how many bytes the texts of a batch may have together. */
 uint64_t ary_store_batch_bytes_max(const struct ary_store *store);
@@ -398,7 +417,7 @@ struct ary_compaction_request {
 	 * CANCELLED: by ary_store_compact_cancel.
 	 * READ_ONLY. UNCERTAIN: sealing the log failed. SHUTDOWN. */
 	struct ary_compaction_report report;
-	struct ary_compaction_request *next; /* private to the floors that carry it */
+	struct ary_compaction_request *next; /* private to the layers that carry it */
 };
 
 /* Starts a compaction of the logs that are worth it: a quarter of `compact_percent` must be stale.
@@ -456,10 +475,16 @@ struct ary_stats {
 	uint64_t compactions_done;
 	uint64_t compactions_failed;
 	uint64_t compactions_cancelled;
+	uint64_t history_bytes;        /* of the folder `history` */
+	uint64_t history_since;        /* all changes after this seq are known */
+	uint64_t history_since_ms;     /* the time of that change, or a later one; 0: all are */
 	uint64_t queue_bytes;
 	uint64_t disk_free_bytes;
 	uint64_t recovered_records;
 	uint64_t recovered_torn_bytes; /* cut off the end of the log when the store was opened */
+	uint64_t recovered_uncommitted; /* writes at the end of a log that several machines share,
+					 * which the open left out: perhaps only this one has
+					 * them */
 	uint64_t recovery_ms;
 	enum ary_durability durability;
 	bool read_only;               /* no writes are accepted, for example after a failed sync */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What the files of this floor share: the store's parts, grouped by the threads that use them. */
+/* What the files of this layer share: the store's parts, grouped by the threads that use them. */
 #ifndef ARY_STORE_STORE_PRIVATE_H
 #define ARY_STORE_STORE_PRIVATE_H
 
@@ -18,6 +18,7 @@
 #include "store/logs.h"
 #include "store/order.h"
 #include "store/parts.h"
+#include "store/past_thread.h"
 #include "store/store.h"
 
 /* Work that only the commit thread may do. Another thread requests it and waits for it. */
@@ -131,26 +132,16 @@ struct ary_committer {
 	size_t group_parts;           /* parts in the last group */
 	uint64_t writes_ns;           /* when the last group with `group_writes` began; 0: never */
 	uint64_t plain_sync_ns;       /* an estimate of how long a group without parts syncs */
-	struct ary_buf batch;         /* the encoded records of one group */
+	struct ary_buf lines;         /* the encoded records of one group */
 	struct ary_group group;       /* the writes decided so far */
 };
 
-/* What is known of the file CHECKPOINT. */
-struct ary_checkpoint {
-	_Atomic bool kept;         /* the file may exist, and is removed if the logs change */
-	_Atomic bool stands;       /* it matches the logs, except for records appended since */
-	uint64_t bytes;            /* of the log records that it covers */
-	size_t log_count;          /* of the logs that it covers; 0: the open did not use it */
-	uint64_t last_bytes;       /* of the last of these logs: the size that it covers */
-	uint64_t last_lines;       /* and the number of records */
-};
-
-/* A log with records that the open did not read, and that are still to be verified. */
+/* A log that the open did not read, and that is still to be verified. */
 struct ary_unread_log {
 	uint32_t slot;
 	uint64_t seq_first;
-	uint64_t bytes; /* of these records */
-	uint64_t lines; /* how many they are */
+	uint64_t bytes;
+	uint64_t lines;
 };
 
 /* Limits the speed of one thread's background work, and tells it to stop; see store/pace.h. */
@@ -193,6 +184,8 @@ struct ary_compactor {
 	uint64_t merges;           /* the thread's own: how many this store has made */
 	uint64_t quiet_stale_bytes; /* the commit thread's own: there were this many stale bytes
 				     * when no log was worth a compaction; 0: unknown */
+	uint64_t active_block;     /* the commit thread's own: the number of the active log, and how
+				    * many blocks it has for readers of the past */
 	struct ary_mutex lock;     /* guards all that follows, except the atomic counters */
 	struct ary_cond work;      /* signalled when a run begins, and to end the thread */
 	struct ary_compaction_request *waiting; /* for the current run, or for the next one */
@@ -214,6 +207,36 @@ struct ary_compactor {
 	_Atomic uint64_t records_dropped;
 };
 
+/* A file in the folder `history` to which a Seal leads. */
+struct ary_history_entry {
+	struct ary_history_ref past;
+	uint64_t made_ms; /* when it was made, by the machine's clock */
+	uint64_t end;     /* of its lines; its Seal follows */
+	uint64_t bytes;
+	uint64_t log_bytes; /* the size of all logs before that merge */
+};
+
+/* Where the lines are that compactions have dropped; see store/history_table.h. */
+struct ary_history_table {
+	/* Constant after open: */
+	bool is_whole;             /* no compaction has dropped anything */
+	bool has_seal;             /* the log with `seal_slot` is the last merge, and its Seal knows
+				    * all others. Otherwise an earlier version may have dropped
+				    * anything up to `opened_seq` */
+	uint32_t seal_slot;
+	uint64_t opened_seq;
+	uint64_t opened_ms;
+	struct ary_mutex lock;     /* guards all that follows */
+	bool is_loaded;
+	bool has_leftovers;        /* the folder may have files that no entry is about */
+	struct ary_dir *dir;       /* NULL: there is no folder, or it was not needed yet */
+	struct ary_history_entry *entries; /* the oldest first; owned */
+	size_t count;
+	size_t capacity;
+	uint64_t since;            /* no entry has a seq that is not above it */
+	uint64_t since_ms;
+};
+
 /* How far readers can see, and who is told of it; see store/feed.h. */
 struct ary_news {
 	_Atomic uint64_t seq;        /* of the last record whose change is in the index */
@@ -222,6 +245,19 @@ struct ary_news {
 	_Atomic bool is_awaited;     /* the listener is to be called */
 	struct ary_mutex lock;       /* guards `listener`, also while it is called */
 	struct ary_feed_listener listener;
+};
+
+/* Where keys live; see store/places_private.h. */
+struct ary_places_state {
+	_Atomic bool exist;        /* there is a place */
+	_Atomic bool are_wanted;   /* a step was submitted, and the store has no table */
+	struct ary_mutex lock;     /* held while `table` is changed, and while others read it */
+	struct ary_places *table;  /* held; NULL: the store never had places */
+	/* The commit thread's own: */
+	struct ary_places *next;   /* after the steps in the group; held. NULL: it has none */
+	struct ary_places *made;   /* for the step that is being decided; held */
+	struct ary_buf text;       /* the value of that step */
+	struct ary_error error;    /* why the store still has no table */
 };
 
 struct ary_counters {
@@ -248,6 +284,7 @@ struct ary_store {
 	bool only_reads;            /* the files cannot be written, and the store does not try to */
 	uint64_t recovered_records;
 	uint64_t recovered_torn_bytes;
+	uint64_t recovered_uncommitted;
 	uint64_t recovery_ms;
 	bool recovered_clean;       /* the last record that the open found is a clean Mark */
 	bool recovered_strict;      /* the last run was in mode `always` */
@@ -264,8 +301,10 @@ struct ary_store {
 	struct ary_parts parts;
 	struct ary_queue queue;
 	struct ary_compactor compactor;
-	struct ary_checkpoint checkpoint; /* used by open and close, except the atomic fields */
+	struct ary_history_table history;
 	struct ary_scrubber scrubber;
+	struct ary_past_thread past;
+	struct ary_places_state places;
 
 	struct ary_committer committer;
 
@@ -280,9 +319,15 @@ struct ary_store {
 	/* Of a store that is shared: */
 	_Atomic bool follows;       /* another machine leads, or none */
 	_Atomic uint64_t told_ms;   /* the leader's time; values expire by it */
+	_Atomic uint64_t offset_ms; /* see ary_tail_set_clock; 0: not set */
 	_Atomic uint64_t term_seq;  /* of the last Term record; merges keep it */
 	_Atomic uint64_t members_seq; /* of the last Members record; merges keep it */
 
+	_Atomic bool has_places;    /* it has format version 3, because it had a place */
+	_Atomic bool has_snapshot;  /* SNAPSHOT may exist */
+	_Atomic bool is_damaged;    /* a damaged line was read, so there must be no SNAPSHOT */
+	_Atomic bool snapshot_due;  /* a log was sealed since the compaction thread last considered
+				     * to write SNAPSHOT */
 	_Atomic bool names_unsynced; /* the file system does not sync directories; that was
 				      * logged */
 	_Atomic bool disk_full;
@@ -304,6 +349,13 @@ void ary_store_map(struct ary_store *store, struct ary_segment *segment);
  * logs a warning once and returns OK. Threads: any. */
 ARY_MUST_CHECK enum ary_status ary_store_sync_names(struct ary_store *store, struct ary_dir *dir,
 						    struct ary_error *err);
+
+/* Returns the format version of the logs that STORE begins now. Threads: any. */
+uint64_t ary_store_version(const struct ary_store *store);
+
+/* Fills VALUE with what RECORD says. The fields borrow from the buffers of VALUE, from which RECORD
+ * was decoded. */
+void ary_value_take_record(struct ary_value *value, const struct ary_record *record);
 
 /* Makes the store read-only for the reason in ERR. If it already is, the first reason stays.
  * Threads: any. */

@@ -16,7 +16,7 @@
 
 /* ---- Terms ---- */
 
-uint64_t ary_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq)
+uint64_t ary_order_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq)
 {
 	size_t low = 0;
 	while (count > 0) {
@@ -112,8 +112,8 @@ void ary_tail_describe(const struct ary_store *store, struct ary_ordered_log *ou
 enum ary_status ary_tail_put_first_line(struct ary_store *store, struct ary_append *append,
 					struct ary_record *record)
 {
-	record->term = ary_term_of(terms_of(store), term_count(store),
-				   ary_max_u64(store->committer.seq, 1));
+	record->term = ary_order_term_of(terms_of(store), term_count(store),
+					 ary_max_u64(store->committer.seq, 1));
 	return ary_append_line(store, append, record);
 }
 
@@ -152,7 +152,7 @@ enum ary_status ary_tail_take(struct ary_store *store, struct ary_bytes lines, u
 	status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	if (!ary_buf_append(&store->committer.batch, lines)) {
+	if (!ary_buf_append(&store->committer.lines, lines)) {
 		ary_append_forget(store, &append);
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the records of another machine");
 	}
@@ -211,10 +211,10 @@ static enum ary_status settle(struct ary_store *store, const struct ary_append *
 			      struct ary_error *err)
 {
 	const struct ary_order *order = store->options.order;
-	const struct ary_buf *batch = &store->committer.batch;
+	const struct ary_buf *lines = &store->committer.lines;
 	const struct ary_order_group group = {
 		.last = store->committer.seq,
-		.lines = {batch->data + batch->size - append->data_bytes, append->data_bytes},
+		.lines = {lines->data + lines->size - append->data_bytes, append->data_bytes},
 		.has_batch = store->committer.group.has_batch,
 	};
 	struct ary_error own;
@@ -410,6 +410,11 @@ uint64_t ary_tail_now_ms(struct ary_store *store)
 	return ary_clock_now_ms(store);
 }
 
+void ary_tail_set_clock(struct ary_store *store, uint64_t offset_ms)
+{
+	atomic_store(&store->offset_ms, offset_ms);
+}
+
 bool ary_tail_has_room(struct ary_store *store, uint64_t bytes)
 {
 	/* A log needs a little more than the records, and a new one may have to be begun. */
@@ -420,6 +425,12 @@ bool ary_tail_has_room(struct ary_store *store, uint64_t bytes)
 		return true;
 	ary_append_note_full(store);
 	return false;
+}
+
+bool ary_tail_can_write(struct ary_store *store)
+{
+	return atomic_load(&store->follows) ? ary_tail_has_room(store, 0)
+					    : ary_append_has_room(store);
 }
 
 void ary_tail_lead(struct ary_store *store)

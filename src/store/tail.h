@@ -71,6 +71,14 @@ uint64_t ary_tail_now_ms(struct ary_store *store);
  * this does not look at the reserve. */
 bool ary_tail_has_room(struct ary_store *store, uint64_t bytes);
 
+/* While this machine leads, its time is that of the monotonic clock plus OFFSET_MS. So nothing
+ * expires if somebody sets its wall clock wrong. Threads: any. */
+void ary_tail_set_clock(struct ary_store *store, uint64_t offset_ms);
+
+/* Whether the disk has room for a short record. Nothing needs to be written for this machine to
+ * notice that its disk is full. */
+bool ary_tail_can_write(struct ary_store *store);
+
 /* This machine leads. Values expire by its own clock from now on, but not earlier than they already
  * have. */
 void ary_tail_lead(struct ary_store *store);

@@ -39,7 +39,7 @@ static enum ary_status measure_line(void *context, const struct ary_scan_line *l
 	if (record->seq > extent->seq || record->batch > extent->seq)
 		return ary_fail(err, ARY_CANCELLED, "not committed yet");
 	if (record->op == ARY_OP_LOG)
-		extent->seq_first = ary_log_seq_first(record);
+		extent->seq_first = ary_rules_seq_first(record);
 	if (record->op == ARY_OP_MARK)
 		extent->mark_bytes += size;
 	else if (ary_record_is_own(record->op))
@@ -80,8 +80,11 @@ static void account(struct ary_store *store, const struct extent *extent)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_log *log = committer->active;
-	if (extent->seq_first > 0)
+	if (extent->seq_first > 0) {
 		log->seq_first = extent->seq_first;
+		/* The log before it is sealed. */
+		ary_compact_wake(store);
+	}
 	log->is_shared = true;
 	log->lines += extent->lines;
 	atomic_fetch_add(&log->bytes, extent->end - committer->tail.offset);
@@ -176,10 +179,13 @@ static enum ary_status apply_set(struct ary_store *store, const struct ary_recor
 	struct ary_index_put put = {
 		.key = record->key,
 		.hash = ary_index_hash(store->index, record->key),
-		.entry = {.seq = record->seq, .location = *place, .ends = record->expires_ms != 0},
+		.entry = {.seq = record->seq, .location = *place,
+			  .ends = record->about.expires_ms != 0},
 	};
-	if (record->expires_ms != 0) {
-		ending = ary_expiry_make(&store->expiry, record->key, record->expires_ms);
+	if (record->about.expires_ms != 0) {
+		ending = ary_expiry_make(
+			&store->expiry, record->key,
+			ary_clock_end(store, record->about.expires_ms, record->time_ms));
 		if (ending == NULL)
 			return ARY_NO_MEMORY;
 	}

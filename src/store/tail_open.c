@@ -3,8 +3,8 @@
 #include <inttypes.h>
 
 #include "base/number.h"
+#include "log/lines.h"
 #include "log/name.h"
-#include "log/scan.h"
 #include "store/tail.h"
 #include "store/watermark_file.h"
 
@@ -30,7 +30,7 @@ static void note_line(struct end *end, const struct ary_record *record)
 	/* Nothing before the first line of a log is part of a tail. Logs from the time before the
 	 * machines shared the store have none at all. */
 	if (record->op == ARY_OP_LOG)
-		end->committed = record->version < ARY_FORMAT_VERSION_SHARED ? UINT64_MAX
+		end->committed = record->version != ARY_FORMAT_VERSION_SHARED ? UINT64_MAX
 									      : record->seq;
 }
 
@@ -118,7 +118,6 @@ static enum ary_status begin_founding(struct ary_store *store, struct ary_error 
 	if (status != ARY_OK)
 		return status;
 	store->is_shared = true;
-	store->options.checkpoint_bytes_min = 0;
 	committer->tail.offset = 0;
 	return ARY_OK;
 }

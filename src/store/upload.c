@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/check.h"
+#include "base/number.h"
 #include "store/store_private.h"
 
 enum ary_status ary_upload_begin(struct ary_store *store, struct ary_upload **out,
@@ -24,6 +25,19 @@ void ary_upload_set_tag(struct ary_upload *upload, uint64_t tag)
 uint64_t ary_upload_tag(const struct ary_upload *upload)
 {
 	return upload->tag;
+}
+
+struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *bytes)
+{
+	const uint64_t part_bytes = ary_upload_part_bytes(upload->store);
+	const struct ary_write part = {
+		.op = ARY_WRITE_PART,
+		.value = {bytes->data, (size_t)ary_min_u64(part_bytes, bytes->size)},
+		.upload = upload,
+		.part = upload->cut_count++,
+	};
+	*bytes = ary_bytes_skip(*bytes, part.value.size);
+	return part;
 }
 
 void ary_upload_close(struct ary_upload *upload)

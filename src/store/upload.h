@@ -3,7 +3,8 @@
  *
  * Use:
  * 1. ary_upload_begin.
- * 2. Any number of ARY_WRITE_PART with `upload`, in the order of their numbers.
+ * 2. Any number of ARY_WRITE_PART with `upload`, in the order of their numbers, as ary_upload_next
+ *    makes them.
  * 3. When they are done, ARY_WRITE_SET with `upload`: all parts together become the key's value.
  * 4. ary_upload_close.
  *
@@ -16,7 +17,7 @@
  * accounts for their memory. Other writes do not wait for the parts in that list. The writes of an
  * upload never get BUSY because the queue is full.
  *
- * Every part except the last has exactly ary_store_part_bytes bytes.
+ * Every part except the last has exactly ary_upload_part_bytes bytes.
  *
  * Threads: any, but only one at a time for the same upload or the same value. */
 #ifndef ARY_STORE_UPLOAD_H
@@ -25,7 +26,7 @@
 #include "store/store.h"
 
 /* Returns how many bytes each part has. The last part may have fewer, but at least 1. */
-uint64_t ary_store_part_bytes(const struct ary_store *store);
+uint64_t ary_upload_part_bytes(const struct ary_store *store);
 
 /* Begins an upload, which at first takes only memory. Returns owned; close it before the store.
  * NO_MEMORY. */
@@ -35,6 +36,10 @@ ARY_MUST_CHECK enum ary_status ary_upload_begin(struct ary_store *store, struct 
 /* A number that the caller can keep with UPLOAD; 0 at first. */
 void ary_upload_set_tag(struct ary_upload *upload, uint64_t tag);
 uint64_t ary_upload_tag(const struct ary_upload *upload);
+
+/* Cuts the next part of UPLOAD from the front of BYTES, which have one: all of them, if they do not
+ * fill a part. Returns its write, which borrows from BYTES, for the caller to submit. */
+struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *bytes);
 
 /* Takes UPLOAD (NULL is fine). None of its writes may be unfinished. */
 void ary_upload_close(struct ary_upload *upload);

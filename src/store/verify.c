@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/verify.h"
 
+#include <inttypes.h>
+
+#include "log/lines.h"
 #include "log/name.h"
+#include "store/history_table.h"
 #include "store/store_private.h"
 
 struct verify {
@@ -65,6 +69,88 @@ static enum ary_status read_logs(struct verify *verify, struct ary_error *err)
 	return status;
 }
 
+/* ---- The folder `history` ---- */
+
+/* Reads the lines of FILE, whose names and figures go into LOG. All of them must be intact, and the
+ * last one a Seal that counts the others. */
+static enum ary_status read_lines(struct ary_file *file, struct ary_log_report *log,
+				  struct ary_error *err)
+{
+	struct ary_lines lines;
+	struct ary_line line = {.kind = ARY_LINE_WHOLE};
+	struct ary_record record = {.op = ARY_OP_UNKNOWN};
+	struct ary_buf scratch = {0};
+	enum ary_status status = ary_lines_open(&lines, file, log->name, 0, 0, err);
+	if (status != ARY_OK)
+		return status;
+	while (status == ARY_OK) {
+		status = ary_lines_next(&lines, &line, err);
+		if (status != ARY_OK || line.kind != ARY_LINE_WHOLE)
+			break;
+		status = ary_record_decode(line.bytes, &scratch, &record, err);
+		if (status == ARY_OK && record.seq <= log->seq_last && record.op != ARY_OP_SEAL)
+			status = ary_fail(err, ARY_CORRUPT, "the seqs do not rise");
+		if (status != ARY_OK)
+			break;
+		log->seq_last = record.seq;
+		log->end = line.offset + line.bytes.size;
+		log->lines++;
+		log->sets += record.op == ARY_OP_SET;
+		log->removes += record.op == ARY_OP_RM || record.op == ARY_OP_EXPIRE;
+	}
+	if (status == ARY_OK && (line.kind != ARY_LINE_NONE || record.op != ARY_OP_SEAL ||
+				 record.lines + 1 != log->lines))
+		status = ary_fail(err, ARY_CORRUPT, "lines are missing");
+	if (status == ARY_CORRUPT)
+		status = ary_fail(err, status, "%s: damaged at offset %" PRIu64, log->name,
+				  log->end);
+	ary_lines_close(&lines);
+	ary_buf_release(&scratch);
+	return status;
+}
+
+struct folder {
+	struct verify *verify;
+	struct ary_dir *dir;
+};
+
+static bool read_history_file(void *context, const char *name)
+{
+	const struct folder *folder = context;
+	struct verify *verify = folder->verify;
+	struct ary_log_report log = {.status = ARY_OK};
+	struct ary_file *file = NULL;
+	uint64_t seq;
+	uint32_t id;
+	if (!ary_name_parse_history(name, &seq, &id) || ary_name_is_keys(name))
+		return true;
+	ary_name_history(seq, id, log.name);
+	log.status = ary_file_open(folder->dir, name, ARY_OPEN_READ, &file, &log.error);
+	if (log.status == ARY_OK)
+		log.status = ary_file_size(file, &log.bytes, &log.error);
+	if (log.status == ARY_OK)
+		log.status = read_lines(file, &log, &log.error);
+	(void)ary_file_close(file, NULL);
+	verify->report.history_files++;
+	verify->report.bad_history_files += log.status != ARY_OK;
+	if (verify->options->found != NULL)
+		verify->options->found(verify->options->context, &log);
+	return true;
+}
+
+/* The store also opens if these files are damaged. */
+static enum ary_status read_history(struct verify *verify, struct ary_error *err)
+{
+	struct folder folder = {.verify = verify};
+	enum ary_status status = ary_history_dir_open(verify->options->env, verify->options->path,
+						      false, &folder.dir, err);
+	if (status != ARY_OK)
+		return status == ARY_NOT_FOUND ? ARY_OK : status;
+	status = ary_dir_list(folder.dir, read_history_file, &folder, err);
+	ary_dir_close(folder.dir);
+	return status;
+}
+
 /* If there was no lock to take, a process that has opened the store since has created one. */
 static enum ary_status check_alone(struct verify *verify, struct ary_error *err)
 {
@@ -93,6 +179,8 @@ enum ary_status ary_store_verify(const struct ary_verify_options *options,
 	enum ary_status status = ary_store_open_dirs(&verify.store, err);
 	if (status == ARY_OK)
 		status = read_logs(&verify, err);
+	if (status == ARY_OK)
+		status = read_history(&verify, err);
 	if (status == ARY_OK)
 		status = check_alone(&verify, err);
 	if (status == ARY_OK)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* `aryavarth verify`: reads every record of the logs in use, with its value, as the reader of logs
- * does (log_reader.h), and reports what it found. After damage it goes on with the next log.
- * Changes nothing on disk, and creates no file.
+ * does (log_reader.h), and then those of the folder `history`. It reports what it found. After
+ * damage it goes on with the next file. Changes nothing on disk, and creates no file.
  *
  * Threads: one for each verification; several may read the same directory. */
 #ifndef ARY_STORE_VERIFY_H
@@ -27,11 +27,14 @@ struct ary_verify_report {
 				 * store does not open */
 	uint64_t leftover_files; /* of a compaction; an open removes them */
 	uint64_t foreign_files; /* in the logs' folder, and not the store's */
+	uint64_t history_files; /* in the folder `history`; the figures above are without them */
+	uint64_t bad_history_files; /* the store opens, but cannot read all of its past */
 	struct ary_error first; /* of the first log that is not OK, if there is one */
 };
 
 /* Called for each log, in order, and for each missing one in its place. Damage that is found only
- * after all logs are read gets further calls, with the name of the log concerned. */
+ * after all logs are read gets further calls, with the name of the log concerned. Then come the
+ * files of the folder `history`. */
 typedef void (*ary_verify_found)(void *context, const struct ary_log_report *log);
 
 struct ary_verify_options {

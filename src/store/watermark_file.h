@@ -1,11 +1,22 @@
 /* SPDX-License-Identifier: MIT */
-/* The file WATERMARK: states how far the log was durable. See docs/FORMAT.md, "The file WATERMARK".
- * With it, an open can refuse damage that would otherwise look like a torn tail. It never adds or
- * changes data, and may be missing.
+/* The file WATERMARK: states how far the log was durable (docs/FORMAT.md). With it, an open can
+ * refuse damage that would otherwise look like a torn tail. It never adds or changes data, and may
+ * be missing.
  *
- * The file is written after the sync of what it states, never before, and is itself seldom synced.
+ * The file is written only after the sync of the bytes that it confirms:
+ * - at a close, after the closing Mark, and before the rename of a compaction, after the sync of
+ *   the active log. Then the file is synced too, and its name if it is new.
+ * - while the store runs, within 10 ms of a group's sync. Then it is not synced.
+ *
  * So whatever a crash leaves of the file and the log, the file never states more than the log has
- * on disk.
+ * on disk. What it states stays true:
+ * - The name of a log is synced before its first line, and a log goes away only after a higher one
+ *   has replaced it.
+ * - What a refused write or a recovery cuts off comes after everything that was synced.
+ * - The number of a log that had a durable line is not used again.
+ *
+ * If the file cannot be written, that is reported, and no write fails because of it.
+ *
  * Threads: open and verify call read and the checks. The commit thread calls the others, and so do
  * open before that thread runs and close after it. */
 #ifndef ARY_STORE_WATERMARK_FILE_H

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: however the changes of a server break off, `watch` misses none, and `export` prints all
  * or nothing; and both say what is wrong. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/script.h"
+#include "lib/test.h"
 
 #define SET_B "{\"seq\":5,\"time\":1,\"cmd\":\"Set\",\"key\":\"b\",\"type\":\"text/plain\"," \
 	      "\"value\":\"one\",\"crc\":\"164589a5\"}\n"
@@ -81,12 +76,11 @@ static void expect_output(struct program *program, const char *out)
 	program_release(program);
 }
 
-static void test_a_lost_connection_costs_no_change(void **state)
+TEST(a_lost_connection_costs_no_change)
 {
 	struct program program;
 	struct play play;
 
-	(void)state;
 	/* Breaks off in the middle of a line; then between two; then the server is busy. */
 	START(&play, SET_B "{\"seq\":6,\"time\":1,\"cm", RM_C, "503", EXPIRE_D MARK_7, "\n" SET_A,
 	      RM_B);
@@ -103,12 +97,11 @@ static void test_a_lost_connection_costs_no_change(void **state)
 	script_end(&play.script);
 }
 
-static void test_a_new_store_and_a_reset_begin_at_0(void **state)
+TEST(a_new_store_and_a_reset_begin_at_0)
 {
 	struct program program;
 	struct play play;
 
-	(void)state;
 	/* What is written while the connection is lost comes with the next one. */
 	START(&play, MARK_0, SET_B RESET_P, SET_A);
 	RUN(&play.script, &program, NULL, "watch", "--limit=3", play.script.url);
@@ -120,12 +113,11 @@ static void test_a_new_store_and_a_reset_begin_at_0(void **state)
 	script_end(&play.script);
 }
 
-static void test_json_has_every_line_as_it_came(void **state)
+TEST(json_has_every_line_as_it_came)
 {
 	struct program program;
 	struct play play;
 
-	(void)state;
 	START(&play, RESET_P SET_A MARK_9 RM_B);
 	RUN(&play.script, &program, NULL, "watch", "--json", "--after=0", "--limit=3",
 	    play.script.url);
@@ -133,7 +125,7 @@ static void test_json_has_every_line_as_it_came(void **state)
 	script_end(&play.script);
 }
 
-static void test_a_command_gets_the_change(void **state)
+TEST(a_command_gets_the_change)
 {
 	static const char command[] =
 		"echo \"$ARYAVARTH_CHANGE $ARYAVARTH_KEY $ARYAVARTH_KEY_B64 $ARYAVARTH_SEQ"
@@ -141,7 +133,6 @@ static void test_a_command_gets_the_change(void **state)
 	struct program program;
 	struct play play;
 
-	(void)state;
 	START(&play, RESET_P SET_B SET_A EXPIRE_D MARK_9);
 	RUN(&play.script, &program, NULL, "watch", "--exec", command, "--limit=4",
 	    play.script.url);
@@ -152,12 +143,11 @@ static void test_a_command_gets_the_change(void **state)
 	script_end(&play.script);
 }
 
-static void test_a_command_that_fails_ends_the_watch(void **state)
+TEST(a_command_that_fails_ends_the_watch)
 {
 	struct program program;
 	struct play play;
 
-	(void)state;
 	START(&play, SET_B RM_C MARK_7);
 	RUN(&play.script, &program, NULL, "watch", "--exec", "test $ARYAVARTH_CHANGE = set",
 	    play.script.url);
@@ -168,12 +158,11 @@ static void test_a_command_that_fails_ends_the_watch(void **state)
 	script_end(&play.script);
 }
 
-static void test_an_export_has_what_exists(void **state)
+TEST(an_export_has_what_exists)
 {
 	struct program program;
 	struct play play;
 
-	(void)state;
 	/* What came before a Reset is forgotten, and what was removed meanwhile is missing. */
 	START(&play, SET_B RESET_P SET_A MARK_9, SET_B SET_A RM_B MARK_9);
 	for (int i = 0; i < 2; i++) {
@@ -188,12 +177,11 @@ static void test_an_export_has_what_exists(void **state)
 }
 
 /* The clock of the server counts: its time at the Mark is 1. */
-static void test_an_export_leaves_out_what_has_expired(void **state)
+TEST(an_export_leaves_out_what_has_expired)
 {
 	struct program program;
 	struct play play;
 
-	(void)state;
 	START(&play, SET_E SET_F MARK_7);
 	RUN(&play.script, &program, NULL, "export", play.script.url);
 	expect_output(&program, "{\"cmd\":\"Set\",\"key\":\"f\",\"type\":\"text/plain\","
@@ -201,12 +189,11 @@ static void test_an_export_leaves_out_what_has_expired(void **state)
 	script_end(&play.script);
 }
 
-static void test_half_an_export_is_an_error(void **state)
+TEST(half_an_export_is_an_error)
 {
 	struct program program;
 	struct play play;
 
-	(void)state;
 	START(&play, SET_A SET_B);
 	RUN(&play.script, &program, NULL, "export", play.script.url);
 	script_expect(&program, 3, "", "the reply broke off");
@@ -218,7 +205,7 @@ static void test_half_an_export_is_an_error(void **state)
 	script_end(&play.script);
 }
 
-static void test_a_server_that_shows_signs_of_life_is_waited_for(void **state)
+TEST(a_server_that_shows_signs_of_life_is_waited_for)
 {
 	struct script script = {
 		.reply = {
@@ -231,14 +218,13 @@ static void test_a_server_that_shows_signs_of_life_is_waited_for(void **state)
 	};
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "export", "--changes", "--timeout-ms=4000", script.url);
 	expect_output(&program, SET_B MARK_7);
 	script_end(&script);
 }
 
-static void test_who_has_no_changes_is_told(void **state)
+TEST(who_has_no_changes_is_told)
 {
 	static const char *const commands[] = { "watch", "export" };
 	static const char old[] = "{\"type\":\"/problems/no-such-resource\",\"title\":"
@@ -246,7 +232,6 @@ static void test_who_has_no_changes_is_told(void **state)
 	struct script script = { .status = "200 OK" };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
 		script.status = "200 OK";
@@ -268,22 +253,4 @@ static void test_who_has_no_changes_is_told(void **state)
 		RUN(&script, &program, NULL, commands[i], script.url);
 		script_expect(&program, 3, "", "Failed to connect");
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_lost_connection_costs_no_change),
-		cmocka_unit_test(test_a_new_store_and_a_reset_begin_at_0),
-		cmocka_unit_test(test_json_has_every_line_as_it_came),
-		cmocka_unit_test(test_a_command_gets_the_change),
-		cmocka_unit_test(test_a_command_that_fails_ends_the_watch),
-		cmocka_unit_test(test_an_export_has_what_exists),
-		cmocka_unit_test(test_an_export_leaves_out_what_has_expired),
-		cmocka_unit_test(test_half_an_export_is_an_error),
-		cmocka_unit_test(test_a_server_that_shows_signs_of_life_is_waited_for),
-		cmocka_unit_test(test_who_has_no_changes_is_told),
-	};
-
-	return cmocka_run_group_tests_name("changes", tests, NULL, NULL);
 }

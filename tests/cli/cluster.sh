@@ -7,7 +7,10 @@
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
 
-start_all
+# One token has a name. Everybody else may do everything, too.
+"$aryavarth" token alice write >"$work/tokens" 2>"$work/alice"
+echo 'anyone admin -' >>"$work/tokens"
+start_all --tokens "$work/tokens"
 know_roles
 
 # same_everywhere KEY FILE
@@ -16,6 +19,14 @@ same_everywhere() {
 		ask 200 "$url/keys/$1" && cmp "$work/body" "$2" || return 1
 	done
 }
+
+# All machines know who wrote, whichever of them was asked.
+check "a write with a token" ask 201 -H "Authorization: Bearer $(cat "$work/alice")" \
+	-X PUT -d x "$follow_url/keys/named"
+names_alice() {
+	[ "$(cat "$work"/store?/logs/*.log | grep -c '"key":"named".*"by":"alice"')" -eq 3 ]
+}
+check "all lines have its name" wait_for names_alice
 
 # Large values.
 head -c 5000000 /dev/urandom >"$work/large"

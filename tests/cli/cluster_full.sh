@@ -26,14 +26,19 @@ check "a write" ask 201 -X PUT --data-binary 1 "$lead_url/keys/one"
 for number in $follower $other; do
 	head -c 100000000 /dev/zero >"$work/store$number/filler" 2>/dev/null
 done
-check "a write gets an answer" ask 500 -m 30 -X PUT --data-binary 2 "$lead_url/keys/two"
-check "it says that the outcome is unknown" grep -q outcome-unknown "$work/body"
-check "a machine says that its disk is full" grep -q event=disk_full "$work/log$follower"
 # not_ready URL REASON: that machine says it to probes.
 not_ready() {
 	[ "$(curl -s -o "$work/body" -w '%{http_code}' "$1/readyz")" -eq 503 ] &&
 		grep -q "$2" "$work/body"
 }
+check "none is ready, although nobody has written yet" \
+	wait_for not_ready "$lead_url" "do not confirm writes; full disks: .*707$follower"
+expect 0 cluster --server "$lead_url"
+complained "the disk of .*707$follower is full"
+complained 'nothing can be written'
+check "a write gets an answer" ask 500 -m 30 -X PUT --data-binary 2 "$lead_url/keys/two"
+check "it says that the outcome is unknown" grep -q outcome-unknown "$work/body"
+check "a machine says that its disk is full" grep -q event=disk_full "$work/log$follower"
 check "it is not ready" wait_for not_ready "$lead_url" 'do not confirm writes'
 check "nor is one with a full disk" wait_for not_ready "$follow_url" 'disk of this machine is full'
 curl -s -m 30 -o "$work/body" -X PUT --data-binary 3 "$follow_url/keys/two"
@@ -54,8 +59,9 @@ check "so is the other" wait_for "$aryavarth" health --server "$follow_url"
 
 # Only the leader's disk is full.
 head -c 100000000 /dev/zero >"$work/store$leader/filler" 2>/dev/null
-check "no write" ask 507 -X PUT --data-binary 4 "$follow_url/keys/four"
+# A machine looks at its space some times a second, and until then a short value may find room.
 check "the leader says why" wait_for not_ready "$lead_url" 'disk is full'
+check "no write" ask 507 -X PUT --data-binary 4 "$follow_url/keys/four"
 check "so does another" wait_for not_ready "$follow_url" "disk of the leader, .*707$leader, is full"
 rm "$work/store$leader/filler"
 check "a write after that" wait_for ask 201 -X PUT --data-binary 4 "$follow_url/keys/four"

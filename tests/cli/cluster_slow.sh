@@ -8,15 +8,7 @@
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
 
-# slow ARGUMENT...: runs the program; each sync of its takes 100 ms longer.
-cat >"$work/slow" <<END
-#!/bin/sh
-exec strace -D -f -qq -o /dev/null -e trace=fdatasync -e inject=fdatasync:delay_enter=100000 \\
-	"$aryavarth" "\$@"
-END
-chmod +x "$work/slow"
-"$work/slow" --version >/dev/null 2>&1 || { echo "skipped: strace cannot delay syncs"; exit 77; }
-
+make_slow 100
 # No other machine is to lead, however busy the processors are.
 patient="--peer-election-ms 5000"
 # shellcheck disable=SC2086 # two words

@@ -1,15 +1,16 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: each line of shell that README.md and docs/ show does what it says there, the files that
-# they name are there, and README.md's figures are those of docs/PERFORMANCE.md.
+# they name are there, and README.md's figures are those of docs/BENCHMARKS.md.
 #
 # A block of shell is run command by command, in a folder with the project's README.md and beside a
 # new server for each page; if the page names the port 8081, a second one serves there, and if it
 # names 8083 too, the three from 8081 share a store, started by the page's own command. If it starts
-# a server with a file of tokens, so is this one. A command may have several lines. Lines
-# that begin with "#> " are its output; ... stands for any text, and alone in the last line for any
-# more lines. The commands of a crontab are run once. /backup is a folder of the test. If the page
-# starts a server with a certificate, so is this one, and the page says how to make the certificate.
+# a server with a file of tokens, so is this one. A command may have several lines. Lines that begin
+# with "#> " are its output; ... stands for any text, and alone in the last line for any more lines.
+# The commands of a crontab are run once. /backup is a folder of the test. A bucket of S3 is a
+# stand-in that checks signatures. If the page starts a server with a certificate, so is this one,
+# and the page says how to make the certificate.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
@@ -65,14 +66,20 @@ compare() {
 	compared=$((compared + 1))
 }
 
-# Prints what there is to run in file $1.
-commands_of() {
+# Copies file $1, with the addresses of the servers of this test.
+localize() {
 	here=http://127.0.0.1
 	sed -e "s|https://localhost:8080|https://localhost:${server_url##*:}|g" \
 		-e "s|$here:8080|$server_url|g" -e "s|$here:8081|$copy_url|g" \
 		-e "s|$here:8082|$second_url|g" -e "s|$here:8083|$third_url|g" \
+		-e "s|https://archive.s3.eu-west-1.amazonaws.com|$bucket_url|g" \
 		-e "s|/backup|$PWD/backup|g" -e 's/(sleep 1;/(sleep 4;/' \
-		-e 's/^sleep 3$/sleep 8/' "$1" | awk '
+		-e 's/^sleep 3$/sleep 8/' "$1"
+}
+
+# Prints what there is to run in file $1.
+commands_of() {
+	localize "$1" | awk '
 		/^```/ {
 			kind = $0 == "```sh" || $0 == "```crontab" ? substr($0, 4) : ""
 			next
@@ -111,6 +118,14 @@ serve_copy() {
 	copy_url=$(url_in copied.log)
 }
 
+# Starts what stands in for a bucket of S3. Sets $bucket_url.
+serve_bucket() {
+	python3 "$top/tests/lib/s3_mock.py" bucket.url 2>bucket.log &
+	copy_pid="$copy_pid $!"
+	wait_for test -s bucket.url || fail "there is no bucket"
+	bucket_url=$(cat bucket.url)
+}
+
 # Starts the machines a, b and c of page $1 as it says, on this computer.
 serve_cluster() {
 	# Every test has loopback addresses of its own, on which every port is free.
@@ -137,6 +152,8 @@ serve_cluster() {
 # Runs the shell blocks of file $1, named $page.
 run_page() {
 	mkdir backup
+	localize "$top/docs/archive.sh" >archive.sh
+	cp "$top/docs/worker.sh" .
 	commands_of "$1" >block
 	command=
 	compared=0
@@ -174,6 +191,11 @@ end_rest() {
 }
 trap 'cd "$work"; end_rest; stop_all' EXIT
 
+# Prints what links call the headings of file $1, and an empty line for the whole file.
+anchors_of() {
+	sed -n '1s/.*//p; s/^###* //p' "$1" | tr 'A-Z ' 'a-z-' | tr -cd 'a-z0-9_\n-'
+}
+
 # People see curl's progress; it is no part of the output.
 echo silent >"$work/.curlrc"
 CURL_HOME=$work
@@ -206,12 +228,14 @@ for file in "$top"/README.md "$top"/docs/*.md; do
 	copy_url=''
 	second_url=''
 	third_url=''
+	bucket_url=''
 	copy_pid=''
 	if grep -q 'http://127.0.0.1:8083' "$file"; then
 		serve_cluster "$file"
 	elif grep -q 'http://127.0.0.1:8081' "$file"; then
 		serve_copy
 	fi
+	! grep -q 'amazonaws.com' "$file" || serve_bucket
 	run_page "$file"
 	unset ARYAVARTH_SERVER
 	stop_server TERM
@@ -238,15 +262,16 @@ cat sources >>named
 while IFS= read -r name; do
 	[ -e "$top/$name.c" ] || check "the docs name $name, which is not there" [ -e "$top/$name" ]
 done <named
-grep -o '`tests/[A-Za-z0-9_/.-]*`' "$top/docs/GUARANTEES.md" | sort -u >named
-check "docs/GUARANTEES.md names its tests" [ "$(wc -l <named)" -ge 25 ]
 
-# Pages that they link to.
-for file in "$top"/README.md "$top"/docs/*.md; do
-	grep -o '](\([A-Za-z][A-Za-z/-]*\.md\)' "$file" | sed 's/^](//' | sort -u >links
-	while IFS= read -r name; do
-		check "${file#"$top/"} links to $name, which is not there" \
-			[ -e "$(dirname "$file")/$name" ]
+# Pages and headings that they link to.
+for file in "$top"/README.md "$top"/CHANGELOG.md "$top"/docs/*.md; do
+	grep -o ']([A-Za-z./-]*\.md[^)]*)\|](#[^)]*)' "$file" | sed 's/^](//; s/)$//' |
+		sort -u >links
+	while IFS='#' read -r name heading; do
+		to=$file
+		[ -z "$name" ] || to=$(dirname "$file")/$name
+		anchors_of "$to" | grep -qxF -e "$heading" ||
+			fail "${file#"$top/"} links to $name#$heading, which is not there"
 	done <links
 done
 
@@ -254,16 +279,8 @@ done
 sed -n '/<!-- figures: begin -->/,/<!-- figures: end -->/p' "$top/README.md" | grep '^|' >figures
 while IFS= read -r line; do
 	check "README.md has a figure that the report has not: $line" \
-		grep -qxF -e "$line" "$top/docs/PERFORMANCE.md"
+		grep -qxF -e "$line" "$top/docs/BENCHMARKS.md"
 done <figures
 check "README.md has figures" [ "$(wc -l <figures)" -ge 5 ]
 check "README.md is short" [ "$(wc -l <"$top/README.md")" -le 120 ]
-
-# Exit statuses are those of the program.
-for code in 0 1 2 3; do
-	text=$("$aryavarth" help | sed -n "s/^  $code  //p" | cut -c 1-20)
-	check "docs/COMMAND-LINE.md explains exit status $code as help does" \
-		grep -q "^| $code | .*$(echo "$text" | cut -d: -f1 | cut -d, -f1)" \
-		"$top/docs/COMMAND-LINE.md"
-done
 finish

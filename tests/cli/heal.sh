@@ -13,14 +13,6 @@ fill() {
 	check "keys $1 to $2" wait_for "$aryavarth" import --server "$url1" "$work/lines"
 }
 
-# flip N PATTERN: changes a letter of the last line with PATTERN in the logs of machine N.
-flip() {
-	place=$(grep -a -b -o -H -- "$2" "$work/store$1"/logs/*.log | tail -n 1)
-	flipped=${place%%:*}
-	place=${place#*:}
-	printf '~' | dd of="$flipped" bs=1 seek="$((${place%%:*} + 2))" conv=notrunc 2>/dev/null
-}
-
 # has_all N COUNT: machine N has that many keys, with their values. It may have begun anew, and
 # listen somewhere else.
 has_all() {

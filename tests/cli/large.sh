@@ -142,16 +142,19 @@ check "a pipe that ends too soon is told" [ $status -eq 3 ]
 complained '^aryavarth: -, line 3: the parts'
 expect 0 get big --dir replaced
 printed before
-rotate="--dir rotated --durability never --rotate-bytes 4MiB"
+# The server writes each part by itself, so the first log ends before the last part of `big`.
+serve --dir rotated --durability never --rotate-bytes 4MiB --batch-bytes-max 64KiB
 for value in big keep1 keep2 keep3; do
-	# shellcheck disable=SC2086 # several words
-	head -c 3300000 /dev/zero | "$aryavarth" set $rotate $value -
+	check "$value is stored" [ "$(head -c 3300000 /dev/zero | curl -s -o /dev/null -T - \
+		-w '%{http_code}' "$server_url/keys/$value")" = 201 ]
 done
-# shellcheck disable=SC2086
-expect 0 set $rotate big small
+stop_server TERM
+upload=$(grep -a -o '"upload":[0-9]*,"part":0,' rotated/logs/0.log | head -n 1)
+upload=${upload%0,}
+expect 0 set --dir rotated big small
 expect 0 compact --dir rotated --merge-bytes-max 8MiB
-check "a compaction has left the last part" grep -q '"upload":2,"part":12' rotated/logs/1.log
-check "and dropped the first" [ "$(cat rotated/logs/*.log | grep -c '"upload":2,"part":0')" = 0 ]
+check "a compaction has left the last part" grep -q "$upload"12 rotated/logs/1.log
+check "and dropped the first" [ "$(cat rotated/logs/*.log | grep -c "${upload}0,")" = 0 ]
 # shellcheck disable=SC2046 # names without spaces
 expect 0 import --dir compacted $(ls -v rotated/logs/*.log)
 expect 0 get big --dir compacted

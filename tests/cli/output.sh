@@ -54,7 +54,7 @@ if command -v script >/dev/null; then
 	head -c 60000000 /dev/zero | "$aryavarth" set --dir long --rotate-bytes 32MiB zeros - ||
 		fail "set zeros"
 	on_terminal verify --dir long
-	rm -f long/CHECKPOINT
+	rm -f long/logs/SNAPSHOT
 	printf X | dd of=long/logs/1.log bs=1 seek=20000000 conv=notrunc 2>err
 	on_terminal get --dir long zeros
 	rm -r long

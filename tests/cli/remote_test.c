@@ -2,19 +2,14 @@
 /* Promise: whatever a server does, the data commands end, say in one line what is known, never say
  * that a write was done when it may not be, and never send a write twice. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "lib/script.h"
+#include "lib/test.h"
 
 /* What an answer about a key has if it comes from Aryavarth. */
 #define TAG "ETag: \"7\"\r\n"
@@ -23,13 +18,12 @@ enum { MIB = 1024 * 1024 };
 
 /* ---- What is sent ---- */
 
-static void test_a_path_before_the_keys_and_credentials_are_sent_and_not_shown(void **state)
+TEST(a_path_before_the_keys_and_credentials_are_sent_and_not_shown)
 {
 	struct script script = { .status = "404 Not Found", .fields = "" };
 	struct program program;
 	char url[SCRIPT_URL_BYTES];
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	snprintf(url, sizeof(url), "http://me:s%%40crEt@127.0.0.1:%d/a%%20b//",
 		 stub_port(script.stub));
@@ -43,13 +37,12 @@ static void test_a_path_before_the_keys_and_credentials_are_sent_and_not_shown(v
 	script_end(&script);
 }
 
-static void test_bodies_are_no_forms_and_large_ones_wait_to_be_wanted(void **state)
+TEST(bodies_are_no_forms_and_large_ones_wait_to_be_wanted)
 {
 	struct script script = { .status = "204 No Content", .fields = TAG };
 	struct program program;
 	char large[20001];
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, "x", "set", "k", "-", script.url);
 	script_expect(&program, 0, "", NULL);
@@ -64,12 +57,11 @@ static void test_bodies_are_no_forms_and_large_ones_wait_to_be_wanted(void **sta
 	script_end(&script);
 }
 
-static void test_health_asks_no_proxy_and_the_others_do(void **state)
+TEST(health_asks_no_proxy_and_the_others_do)
 {
 	struct script script = { .status = "200 OK", .body = "ok" };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	setenv("http_proxy", "http://127.0.0.1:1", 1);
 	RUN(&script, &program, NULL, "health", script.url);
@@ -82,7 +74,7 @@ static void test_health_asks_no_proxy_and_the_others_do(void **state)
 
 /* Standard input is this process's memory, at a mapping that goes on behind the end of its file:
  * the first half can be read, and then there is an error. */
-static void test_input_that_cannot_be_read_is_not_the_servers_fault(void **state)
+TEST(input_that_cannot_be_read_is_not_the_servers_fault)
 {
 	struct script script = { .status = "204 No Content" };
 	const char *const words[] = { "set", "k", "-", script.url, NULL };
@@ -92,7 +84,6 @@ static void test_input_that_cannot_be_read_is_not_the_servers_fault(void **state
 	int fd = open("/proc/self/mem", O_RDONLY | O_CLOEXEC);
 	void *memory;
 
-	(void)state;
 	assert_true(fd >= 0);
 	assert_int_equal(ftruncate(file, (off_t)size), 0);
 	memory = mmap(NULL, 2 * size, PROT_READ, MAP_SHARED, file, 0);
@@ -109,12 +100,11 @@ static void test_input_that_cannot_be_read_is_not_the_servers_fault(void **state
 
 /* ---- What comes back ---- */
 
-static void test_a_value_that_breaks_off_is_told(void **state)
+TEST(a_value_that_breaks_off_is_told)
 {
 	struct script script = { .reply = { .closes = true } };
 	struct program program;
 
-	(void)state;
 	snprintf(script.reply.text, sizeof(script.reply.text),
 		 "HTTP/1.1 200 OK\r\n" TAG "Content-Length: 10\r\n\r\nhalf");
 	script_start(&script, script_answer_alike);
@@ -123,7 +113,7 @@ static void test_a_value_that_breaks_off_is_told(void **state)
 	script_end(&script);
 }
 
-static void test_nothing_but_a_200_is_printed(void **state)
+TEST(nothing_but_a_200_is_printed)
 {
 	static const char *const statuses[] = {
 		"201 Created", "204 No Content", "206 Partial Content", "301 Moved Permanently",
@@ -132,7 +122,6 @@ static void test_nothing_but_a_200_is_printed(void **state)
 	struct script script = { .body = "" };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	for (size_t i = 0; i < sizeof(statuses) / sizeof(statuses[0]); i++) {
 		script.status = statuses[i];
@@ -143,12 +132,11 @@ static void test_nothing_but_a_200_is_printed(void **state)
 	script_end(&script);
 }
 
-static void test_a_404_of_others_is_no_missing_key(void **state)
+TEST(a_404_of_others_is_no_missing_key)
 {
 	struct script script = { .status = "404 Not Found", .body = "nginx" };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "rm", "k", script.url);
 	script_expect(&program, 3, "", "404");
@@ -158,7 +146,7 @@ static void test_a_404_of_others_is_no_missing_key(void **state)
 	script_end(&script);
 }
 
-static void test_another_web_server_is_called_that(void **state)
+TEST(another_web_server_is_called_that)
 {
 	static const char *const words[][3] = {
 		{ "get", "k" }, { "set", "k", "v" }, { "list" }, { "stats" }, { "compact" },
@@ -167,7 +155,6 @@ static void test_another_web_server_is_called_that(void **state)
 	struct script script = { .status = "200 OK", .fields = "ETag: \"5f-61\"\r\n" };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		script.body = bodies[i];
@@ -212,7 +199,7 @@ static void answer_without_tags(void *context, const struct stub_request *reques
 		stub_respond(reply, "200 OK", script->fields, "value");
 }
 
-static void test_a_proxy_may_drop_or_weaken_the_tag(void **state)
+TEST(a_proxy_may_drop_or_weaken_the_tag)
 {
 	static const char *const fields[] = {
 		"ETag: W/\"12\"\r\n", "Content-Security-Policy: sandbox\r\n",
@@ -220,7 +207,6 @@ static void test_a_proxy_may_drop_or_weaken_the_tag(void **state)
 	struct script script = { .stub = NULL };
 	struct program program;
 
-	(void)state;
 	script_start(&script, answer_without_tags);
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
 		script.fields = fields[i];
@@ -232,12 +218,11 @@ static void test_a_proxy_may_drop_or_weaken_the_tag(void **state)
 	script_end(&script);
 }
 
-static void test_a_condition_is_sent_and_its_refusal_told(void **state)
+TEST(a_condition_is_sent_and_its_refusal_told)
 {
 	struct script script = { .status = "201 Created", .fields = TAG };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "set", "--if-absent", "--ttl=1h", "k", "v", script.url);
 	script_expect(&program, 0, "", NULL);
@@ -250,7 +235,7 @@ static void test_a_condition_is_sent_and_its_refusal_told(void **state)
 	script_end(&script);
 }
 
-static void test_a_problem_is_one_harmless_line(void **state)
+TEST(a_problem_is_one_harmless_line)
 {
 	struct script script = {
 		.status = "507 Insufficient Storage",
@@ -259,7 +244,6 @@ static void test_a_problem_is_one_harmless_line(void **state)
 	};
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "set", "k", "v", script.url);
 	assert_null(strchr(program.err, '\033'));
@@ -268,12 +252,11 @@ static void test_a_problem_is_one_harmless_line(void **state)
 	script_end(&script);
 }
 
-static void test_an_endless_refusal_is_not_read_to_its_end(void **state)
+TEST(an_endless_refusal_is_not_read_to_its_end)
 {
 	struct script script = { .reply = { .filler_bytes = 1024 * (size_t)MIB } };
 	struct program program;
 
-	(void)state;
 	snprintf(script.reply.text, sizeof(script.reply.text),
 		 "HTTP/1.1 500 Oh\r\nContent-Length: 1073741824\r\n\r\n");
 	script_start(&script, script_answer_alike);
@@ -287,13 +270,12 @@ static void test_an_endless_refusal_is_not_read_to_its_end(void **state)
 	script_end(&script);
 }
 
-static void test_a_large_value_needs_little_memory(void **state)
+TEST(a_large_value_needs_little_memory)
 {
 	struct script script = { .reply = { .filler_bytes = 512 * (size_t)MIB } };
 	const char *const words[] = { "get", "k", script.url, NULL };
 	struct program program;
 
-	(void)state;
 	snprintf(script.reply.text, sizeof(script.reply.text),
 		 "HTTP/1.1 200 OK\r\n" TAG "Content-Length: 536870912\r\n\r\n");
 	script_start(&script, script_answer_alike);
@@ -307,12 +289,11 @@ static void test_a_large_value_needs_little_memory(void **state)
 
 /* ---- When nothing comes back ---- */
 
-static void test_no_answer_leaves_a_write_open_and_a_read_failed(void **state)
+TEST(no_answer_leaves_a_write_open_and_a_read_failed)
 {
 	struct script script = { .reply = { .closes = true } };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "set", "k", "v", script.url);
 	script_expect(&program, 3, "", "it is unknown whether this was done: http://127.0.0.1:");
@@ -329,12 +310,11 @@ static void test_no_answer_leaves_a_write_open_and_a_read_failed(void **state)
 	script_end(&script);
 }
 
-static void test_silence_ends_after_the_time_that_was_given(void **state)
+TEST(silence_ends_after_the_time_that_was_given)
 {
 	struct script script = { .reply = { .hangs = true } };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "get", "k", script.url, "--timeout-ms=1500");
 	script_expect(&program, 3, "", "timed out");
@@ -346,12 +326,11 @@ static void test_silence_ends_after_the_time_that_was_given(void **state)
 	script_end(&script);
 }
 
-static void test_what_was_not_sent_was_not_done(void **state)
+TEST(what_was_not_sent_was_not_done)
 {
 	struct script script = { .status = "200 OK" };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	script_end(&script);
 	RUN(&script, &program, NULL, "set", "k", "v", script.url);
@@ -362,12 +341,11 @@ static void test_what_was_not_sent_was_not_done(void **state)
 	script_expect(&program, 3, "", "; nothing was applied");
 }
 
-static void test_an_answer_that_no_write_has_leaves_it_open(void **state)
+TEST(an_answer_that_no_write_has_leaves_it_open)
 {
 	struct script script = { .status = "200 OK", .body = "Welcome to the hotel" };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "set", "k", "v", script.url);
 	script_expect(&program, 3, "", "it is unknown whether this was done");
@@ -381,12 +359,11 @@ static void test_an_answer_that_no_write_has_leaves_it_open(void **state)
 	script_end(&script);
 }
 
-static void test_no_write_is_sent_again_when_its_connection_dies(void **state)
+TEST(no_write_is_sent_again_when_its_connection_dies)
 {
 	struct script script = { .reply = { .closes = true } };
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "rm", "k", script.url);
 	script_expect(&program, 3, "", "it is unknown whether this was done");
@@ -395,31 +372,4 @@ static void test_no_write_is_sent_again_when_its_connection_dies(void **state)
 	script_expect(&program, 3, "", "some lines may have been applied");
 	assert_int_equal(stub_requests(script.stub), 2);
 	script_end(&script);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(
-			test_a_path_before_the_keys_and_credentials_are_sent_and_not_shown),
-		cmocka_unit_test(test_bodies_are_no_forms_and_large_ones_wait_to_be_wanted),
-		cmocka_unit_test(test_health_asks_no_proxy_and_the_others_do),
-		cmocka_unit_test(test_input_that_cannot_be_read_is_not_the_servers_fault),
-		cmocka_unit_test(test_a_value_that_breaks_off_is_told),
-		cmocka_unit_test(test_nothing_but_a_200_is_printed),
-		cmocka_unit_test(test_a_404_of_others_is_no_missing_key),
-		cmocka_unit_test(test_another_web_server_is_called_that),
-		cmocka_unit_test(test_a_proxy_may_drop_or_weaken_the_tag),
-		cmocka_unit_test(test_a_condition_is_sent_and_its_refusal_told),
-		cmocka_unit_test(test_a_problem_is_one_harmless_line),
-		cmocka_unit_test(test_an_endless_refusal_is_not_read_to_its_end),
-		cmocka_unit_test(test_a_large_value_needs_little_memory),
-		cmocka_unit_test(test_no_answer_leaves_a_write_open_and_a_read_failed),
-		cmocka_unit_test(test_silence_ends_after_the_time_that_was_given),
-		cmocka_unit_test(test_what_was_not_sent_was_not_done),
-		cmocka_unit_test(test_an_answer_that_no_write_has_leaves_it_open),
-		cmocka_unit_test(test_no_write_is_sent_again_when_its_connection_dies),
-	};
-
-	return cmocka_run_group_tests_name("cli/remote", tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: compactions and imports on a server end with what came of them, whatever it answers
  * meanwhile. An import of files is sent again if the server was too busy. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/script.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 
 /* ---- Compaction ---- */
@@ -51,13 +46,12 @@ static void compact(struct script *script, const char *body, struct program *pro
 	script_end(script);
 }
 
-static void test_a_full_compaction_is_waited_for(void **state)
+TEST(a_full_compaction_is_waited_for)
 {
 	struct script script = { .status = "200 OK", .body =
 		"{\"state\":\"idle\",\"run\":6,\"full\":true,\"result\":\"ok\"," ENDED "}" };
 	struct program program;
 
-	(void)state;
 	script_start(&script, answer_compaction);
 	RUN(&script, &program, NULL, "compact", "--full", script.url);
 	script_end(&script);
@@ -74,12 +68,11 @@ static void test_a_full_compaction_is_waited_for(void **state)
 	script_expect(&program, 3, "", "the compaction was cancelled");
 }
 
-static void test_a_compaction_is_started_and_asked_after(void **state)
+TEST(a_compaction_is_started_and_asked_after)
 {
 	struct script script;
 	struct program program;
 
-	(void)state;
 	compact(&script, "{\"state\":\"idle\",\"runs\":6,\"result\":\"ok\"," ENDED "}", &program);
 	script_expect(&program, 0, "logs_before 3\nlogs_after 1\nbytes_before 100\nbytes_after 40\n"
 			    "rewritten_logs 2\nrewritten_bytes 90\nwritten_bytes 30\n"
@@ -89,12 +82,11 @@ static void test_a_compaction_is_started_and_asked_after(void **state)
 	assert_non_null(strstr(script.head, "Content-Length: 0\r\n"));
 }
 
-static void test_a_compaction_that_fails_or_gets_lost_is_told(void **state)
+TEST(a_compaction_that_fails_or_gets_lost_is_told)
 {
 	struct script script;
 	struct program program;
 
-	(void)state;
 	compact(&script, "{\"state\":\"idle\",\"runs\":6,\"result\":\"no-space\","
 			 "\"error\":\"1 byte is free\"}", &program);
 	script_expect(&program, 3, "", "1 byte is free");
@@ -149,14 +141,13 @@ static void answer_when_rested(void *context, const struct stub_request *request
 		stub_respond(reply, "200 OK", "", "{\"sets\":0,\"removes\":2,\"seq\":7}");
 }
 
-static void test_an_import_of_files_comes_again_when_the_server_was_busy(void **state)
+TEST(an_import_of_files_comes_again_when_the_server_was_busy)
 {
 	struct script script = { .stub = NULL };
 	struct program program;
 	struct tmpdir tmpdir;
 	char path[TMPDIR_PATH_BYTES + 16];
 
-	(void)state;
 	tmpdir_create(&tmpdir);
 	write_lines(&tmpdir, path);
 	script_start(&script, answer_when_rested);
@@ -199,14 +190,13 @@ static void answer_and_end(void *context, const struct stub_request *request,
 	stub_restart(script->stub, 0);
 }
 
-static void test_an_import_of_files_outlasts_a_restart(void **state)
+TEST(an_import_of_files_outlasts_a_restart)
 {
 	struct script script = { .stub = NULL };
 	struct program program;
 	struct tmpdir tmpdir;
 	char path[TMPDIR_PATH_BYTES + 16];
 
-	(void)state;
 	tmpdir_create(&tmpdir);
 	write_lines(&tmpdir, path);
 	script_start(&script, answer_and_restart);
@@ -222,7 +212,7 @@ static void test_an_import_of_files_outlasts_a_restart(void **state)
 	tmpdir_remove(&tmpdir);
 }
 
-static void test_an_import_does_not_wait_for_what_takes_too_long(void **state)
+TEST(an_import_does_not_wait_for_what_takes_too_long)
 {
 	struct script script = {
 		.status = "503 Service Unavailable",
@@ -232,7 +222,6 @@ static void test_an_import_does_not_wait_for_what_takes_too_long(void **state)
 	};
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, LINES, "import", "/dev/stdin", script.url);
 	script_expect(&program, 3, "", "Read-only: disk; the lines before it were applied");
@@ -246,7 +235,7 @@ static void test_an_import_does_not_wait_for_what_takes_too_long(void **state)
 	script_end(&script);
 }
 
-static void test_an_import_tells_the_line_that_failed(void **state)
+TEST(an_import_tells_the_line_that_failed)
 {
 	struct script script = {
 		.status = "507 Insufficient Storage",
@@ -254,27 +243,10 @@ static void test_an_import_tells_the_line_that_failed(void **state)
 	};
 	struct program program;
 
-	(void)state;
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, LINES, "import", "-", script.url);
 	assert_non_null(strstr(program.err, "No space left; the lines before it were applied, "
 					    "and perhaps some after the bad line\n"));
 	script_expect(&program, 3, "", "aryavarth: -, line 2: http://127.0.0.1:");
 	script_end(&script);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_compaction_is_started_and_asked_after),
-		cmocka_unit_test(test_a_full_compaction_is_waited_for),
-		cmocka_unit_test(test_a_compaction_that_fails_or_gets_lost_is_told),
-		cmocka_unit_test(
-			test_an_import_of_files_comes_again_when_the_server_was_busy),
-		cmocka_unit_test(test_an_import_of_files_outlasts_a_restart),
-		cmocka_unit_test(test_an_import_does_not_wait_for_what_takes_too_long),
-		cmocka_unit_test(test_an_import_tells_the_line_that_failed),
-	};
-
-	return cmocka_run_group_tests_name("cli/remote_work", tests, NULL, NULL);
 }

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# The promise: with `always`, the acknowledgement of a write leaves the server after the fdatasync
-# that made it durable, and all parts of a large value, whichever logs they are in; and after an
-# fdatasync that failed there is no acknowledgement, then or later.
+# Promise: with `always`, the reply to a write leaves the server after the fdatasync that made it
+# durable, with all parts of a large value, in whichever logs they are. After a failed fdatasync
+# the write is never acknowledged.
 # Watched from outside, at the system calls. Skipped (77) where processes cannot be traced.
 set -u
 : "${ARYAVARTH:?the program under test}"

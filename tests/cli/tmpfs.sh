@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Promise, on a real disk of 64 MB that is really full: writes are answered 507; everything that was
-# acknowledged can be read, byte by byte; deletes are taken from the reserve, and a compaction works
-# there and makes space, although one log of the size that is asked for would fill the disk; then
-# writes go on by themselves. Also where something else has taken the last byte, and after kill -9
-# there: no answer is a lie.
+# Promise: on a real disk of 64 MB that is full, writes get 507, and everything that was
+# acknowledged can be read. Deletes use the reserve. A compaction works there and makes space,
+# although one log of the wanted size would fill the disk. Then writes go on by themselves. The
+# same holds if another program has taken the last byte, and after kill -9.
 # Skipped (77) where nothing can be mounted.
 set -u
 
@@ -138,6 +137,13 @@ done
 cat /dev/zero >"$disk/foreign" 2>/dev/null
 check "nothing is free" [ "$(df --output=avail "$disk" | tail -n 1)" -eq 0 ]
 check "PUT without a byte free" is_refused refused
+# The folder `history` makes room then. This is taken, too.
+has_no_history() {
+	[ -z "$(ls "$disk/data/history")" ]
+}
+check "earlier values go" wait_for has_no_history
+cat /dev/zero >>"$disk/foreign" 2>/dev/null
+check "nothing is free again" [ "$(df --output=avail "$disk" | tail -n 1)" -eq 0 ]
 refused=0
 for path in "$have"/tiny*; do
 	remove "${path##*/}"

@@ -21,7 +21,7 @@ check "no token belongs to anyone" [ ! -s err ]
 cat out >>tokens
 expect 2 token web
 expect 2 token web delete
-complained 'stats, read, write or admin'
+complained 'stats, get, read, write or admin'
 expect 2 token 'two words' read
 expect 2 token '#web' read
 expect 2 token prom stats shop/

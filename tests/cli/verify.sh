@@ -117,6 +117,16 @@ expect 0 compact --tombstone-seconds 0
 verify 0
 said '^sets 11$'
 said '^removes 0$'
+said '^[0-9]*-[0-9a-f]*\.log bytes [0-9]* lines 3 sets 1 removes 1 ok$'
+said '^history_files 1$'
+
+# The store opens, but does not know all of its past.
+offset=$(grep -bo 'fill a log soon: 1"' data/history/*.log | cut -d: -f1)
+printf 'X' | dd of="$(echo data/history/*.log)" bs=1 seek="$offset" conv=notrunc 2>/dev/null
+verify 0
+said '^[0-9]*-[0-9a-f]*\.log .* damaged at offset 0$'
+said '^bad_history_files 1$'
+said '^verdict ok$'
 
 # A store that only may be read.
 if [ "$(id -u)" -ne 0 ]; then

@@ -23,6 +23,8 @@ tests:
       - {series: 'aryavarth_cluster_has_leader{instance="well"}', values: '1x60'}
       - {series: 'aryavarth_cluster_leader_changes_total{instance="shaky"}', values: '0+1x60'}
       - {series: 'aryavarth_cluster_leader_changes_total{instance="well"}', values: '1x60'}
+      - {series: 'aryavarth_cluster_clock_ahead_seconds{instance="late", member="a"}', values: '-18000x60'}
+      - {series: 'aryavarth_cluster_clock_ahead_seconds{instance="well", member="a"}', values: '0.5x60'}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 50m
@@ -33,6 +35,7 @@ tests:
           - {labels: '{alertname="AryavarthSlowSyncs", instance="slow"}', value: 1}
           - {labels: '{alertname="AryavarthNoLeader", instance="alone"}', value: 1}
           - {labels: '{alertname="AryavarthElections", instance="shaky"}', value: 1}
+          - {labels: '{alertname="AryavarthClock", instance="late"}', value: 1}
 
   # An import takes half of 600 GB in two hours, and the disk is not full.
   - interval: 1m

@@ -4,6 +4,8 @@
 #   wget.sh URL
 set -u
 url=$1
+# Without UTF-8, wget decodes %25 before it sends a path.
+export LC_ALL=C.UTF-8
 # shellcheck source=tests/lib/tour.sh
 . "$(dirname "$0")/../lib/tour.sh"
 

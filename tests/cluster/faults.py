@@ -16,8 +16,10 @@ class Faults:
         self.done = []      # their names, in order
         self.problems = []
         self.running = []   # when it ends, what it is about, how to end it
+        self.damaged = None  # the machine that was damaged last
         self.kinds = [(self.kill, 5), (self.stop, 2), (self.pause, 4), (self.cut, 4),
                       (self.isolate, 2), (self.delay, 3), (self.restart_all, 1),
+                      (self.slow_disk, 2), (self.wrong_clock, 2),
                       (self.damage, 2)]
         if any(one.program != program for one in machines):
             # An older program does not heal.
@@ -72,6 +74,12 @@ class Faults:
         paths = [(i, j) for i in places for j in places if i != j and self.is_free((i, j))]
         return self.chance.choice(paths) if paths else None
 
+    def free_part(self, name):
+        """That part of a machine, which may have other faults meanwhile."""
+        parts = [(name, place) for place in range(len(self.machines))
+                 if self.is_free((name, place))]
+        return self.chance.choice(parts) if parts else None
+
     def end_machine(self, how, name):
         machine = self.free_machine()
         if machine:
@@ -99,11 +107,15 @@ class Faults:
                        machine.resume)
 
     def damage(self):
-        """A machine finds a changed letter in its logs, and gets the line from the others."""
+        """A machine finds a changed letter in its logs, and gets the line from the others. They
+        must have it, so no other machine is damaged until this one is ready again."""
         machine = self.free_machine()
         if machine:
+            is_mended = self.damaged in (None, machine) or self.damaged.is_ready()
             self.note(machine.end(signal.SIGKILL))
-            name = "damage" if machine.damage(self.chance) else "kill"
+            name = "kill"
+            if is_mended and machine.damage(self.chance):
+                name, self.damaged = "damage", machine
             self.begin(f"{name} {machine.number}", machine, self.chance.uniform(0, 2),
                        machine.start)
 
@@ -144,6 +156,24 @@ class Faults:
             self.network.delay(*path, self.chance.choice([0.01, 0.05, 0.2]))
             self.begin("delay {}>{}".format(*path), path, self.chance.uniform(1, 6),
                        lambda: self.network.hurry(*path))
+
+    def slow_disk(self):
+        """Syncs of one machine take longer."""
+        disk = self.free_part("disk")
+        if disk:
+            machine = self.machines[disk[1]]
+            machine.set_sync_delay(self.chance.choice([20, 100, 400]))
+            self.begin(f"slow disk {machine.number}", disk, self.chance.uniform(1, 6),
+                       lambda: machine.set_sync_delay(0))
+
+    def wrong_clock(self):
+        """Another machine is to lead."""
+        clock = self.free_part("clock")
+        if clock:
+            machine = self.machines[clock[1]]
+            machine.set_clock(self.chance.choice([-18000, -90, 2, 90, 18000]))
+            self.begin(f"wrong clock {machine.number}", clock, self.chance.uniform(1, 8),
+                       lambda: machine.set_clock(0))
 
     def restart_all(self):
         """As when the power fails, or by somebody's command."""

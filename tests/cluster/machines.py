@@ -16,10 +16,22 @@ PEER_PORT = 7070
 END_BYTES = 256 * 1024
 
 
+
+def build_faults(folder):
+    """The libraries with which a server has a slow disk or a wrong clock; see their sources."""
+    libraries = []
+    for name in ("slow_sync", "wrong_clock"):
+        libraries.append(os.path.join(folder, name + ".so"))
+        source = os.path.join(os.path.dirname(__file__), f"../bench/{name}.c")
+        subprocess.run([os.environ.get("CC", "cc"), "-O2", "-shared", "-fPIC", "-o", libraries[-1],
+                        source], check=True)
+    return libraries
+
+
 class Machine:
     """One server, with its directory DIR/NUMBER. What it says goes to DIR/NUMBER.log."""
 
-    def __init__(self, program, folder, network, number, options):
+    def __init__(self, program, folder, network, number, options, libraries):
         self.number = number
         self.namespace = network.machines[number]
         self.dir = os.path.join(folder, str(number))
@@ -32,12 +44,31 @@ class Machine:
             "--peer-key", os.path.join(folder, "key"), *options]
         self.process = None
         self.ends_by = None  # the signal
+        self.set_clock(0)
+        self.set_sync_delay(0)
+        self.environment = {
+            **os.environ, "LD_PRELOAD": " ".join(libraries),
+            "SLOW_SYNC_FILE": self.dir + ".sync", "WRONG_CLOCK_FILE": self.dir + ".clock"}
+
+    def write_setting(self, name, text):
+        """The server may read it at any time."""
+        path = f"{self.dir}.{name}"
+        with open(path + ".new", "w", encoding="ascii") as file:
+            file.write(text)
+        os.rename(path + ".new", path)
+
+    def set_clock(self, ahead_seconds):
+        self.write_setting("clock", f"{ahead_seconds:+d}\n")
+
+    def set_sync_delay(self, milliseconds):
+        self.write_setting("sync", f"{milliseconds}\n")
 
     def start(self):
         command = command_in(self.namespace, self.program, *self.words)
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(command, pass_fds=[self.namespace], stderr=log,
-                                            stdout=log, stdin=subprocess.DEVNULL)
+                                            stdout=log, stdin=subprocess.DEVNULL,
+                                            env=self.environment)
 
     def damage(self, chance):
         """Changes a letter in the logs, but not at their end: what was written in the last moment

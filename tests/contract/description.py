@@ -17,6 +17,7 @@ x-also                of a path: other paths that are the same
 x-endless             of a parameter: with it, the answer goes on until the client ends it
 x-generated           of a parameter: what generated requests send instead of its examples
 x-list                of a header: a list, that may come as several fields
+x-absent-with         of a header that is required: the parameter without which it is
 """
 import gzip
 import json
@@ -184,8 +185,11 @@ class Description:
                 findings.append(f"header {name} is not described")
                 continue
             findings += self._check_field(name, described[low][1], value)
+        query = urllib.parse.unquote(exchange.target.partition("?")[2], errors="replace")
+        parameters = {part.partition("=")[0] for part in query.split("&")}
         for low, (name, header) in described.items():
-            if header.get("required") and low not in seen:
+            if (header.get("required") and low not in seen
+                    and header.get("x-absent-with") not in parameters):
                 findings.append(f"header {name} is missing")
         return findings
 

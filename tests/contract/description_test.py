@@ -69,6 +69,10 @@ class Right(unittest.TestCase):
         many = DESCRIPTION.check(value_of(change=[("Aryavarth-Met", "1")]))
         self.assertIn("is not described", many[0])
 
+    def test_a_header_may_be_missing_with_a_parameter(self):
+        history = value_of(drop="ETag", target="/keys/a?limit=1&history")
+        self.assertEqual(DESCRIPTION.check(history), [])
+
     def test_a_path_may_have_two_forms(self):
         for target in ("/keys", "/keys/", "/%6beys/?limit=1"):
             self.assertEqual(DESCRIPTION.place("GET", target).name, "GET /keys")
@@ -109,6 +113,7 @@ class Wrong(unittest.TestCase):
 
     def test_header_that_is_missing(self):
         self.expect(value_of(drop="ETag"), "header ETag is missing")
+        self.expect(value_of(drop="ETag", target="/keys/a?at=history"), "header ETag is missing")
         self.expect(problem({"type": "/problems/method-not-allowed", "status": 405,
                              "title": "Method not allowed"}, 405, "/livez", "DELETE"),
                     "header Allow is missing")
@@ -156,7 +161,7 @@ class Wrong(unittest.TestCase):
         self.expect(problem({"status": "404"}), "is not of type 'integer'")
 
     def test_streams(self):
-        self.expect(changes_of('{"seq":9,"cmd":"Mark"}\n'), "'time' is a required property")
+        self.expect(changes_of('{"seq":9,"cmd":"Mark"}\n'), "is not valid under any")
         self.expect(changes_of("data: {}\n\n", "text/event-stream"), "'seq' is a required property")
         self.expect(changes_of("retry: 1\n\n", "text/event-stream"), "an event without data")
         self.expect(changes_of("date: {}\n\n", "text/event-stream"), "this is no line of an event")

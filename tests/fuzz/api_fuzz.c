@@ -154,13 +154,13 @@ static void fold_value(struct digest *digest, struct ary_store *store, const str
 	if (status == ARY_NOT_FOUND)
 		return;
 	ARY_CHECK(status == ARY_OK && value.seq == next->seq);
-	if (value.expires_ms == 0) {
+	if (value.about.expires_ms == 0) {
 		fold(digest, ary_buf_view(&next->key));
 		fold(digest, value.value);
-		fold(digest, value.type);
-		fold(digest, value.encoding);
-		fold(digest, value.meta);
-		fold(digest, value.sha256);
+		fold(digest, value.about.type);
+		fold(digest, value.about.encoding);
+		fold(digest, value.about.meta);
+		fold(digest, value.about.sha256);
 		digest->number += next->seq;
 	}
 	ary_value_release(&value);

@@ -28,9 +28,11 @@ static bool same_bytes(struct ary_bytes a, struct ary_bytes b)
 static void check_same_head(const struct ary_record *a, const struct ary_record *b)
 {
 	ARY_CHECK(a->seq == b->seq && a->time_ms == b->time_ms && a->op == b->op);
-	ARY_CHECK(same_bytes(a->key, b->key) && same_bytes(a->type, b->type));
-	ARY_CHECK(same_bytes(a->encoding, b->encoding) && same_bytes(a->meta, b->meta));
-	ARY_CHECK(same_bytes(a->sha256, b->sha256) && a->expires_ms == b->expires_ms);
+	ARY_CHECK(same_bytes(a->key, b->key) && same_bytes(a->about.type, b->about.type));
+	ARY_CHECK(same_bytes(a->about.encoding, b->about.encoding));
+	ARY_CHECK(same_bytes(a->about.meta, b->about.meta));
+	ARY_CHECK(same_bytes(a->about.sha256, b->about.sha256));
+	ARY_CHECK(a->about.expires_ms == b->about.expires_ms);
 	ARY_CHECK(a->prev == b->prev && a->has_durable == b->has_durable);
 	ARY_CHECK(a->durable_bytes == b->durable_bytes && a->log == b->log);
 	ARY_CHECK(a->version == b->version && a->base == b->base && a->lines == b->lines);
@@ -76,8 +78,8 @@ static void check_limits(const struct ary_record *record)
 	ARY_CHECK(record->durable_bytes <= ARY_SEQ_MAX && record->lines <= ARY_SEQ_MAX);
 	ARY_CHECK(has_key == (record->key.size > 0));
 	ARY_CHECK(record->op == ARY_OP_SET ||
-		  record->type.size + record->encoding.size + record->meta.size +
-			  record->sha256.size + record->expires_ms == 0);
+		  record->about.type.size + record->about.encoding.size + record->about.meta.size +
+			  record->about.sha256.size + record->about.expires_ms == 0);
 	ARY_CHECK(record->op == ARY_OP_SET || record->op == ARY_OP_PART || record->value.size == 0);
 	ARY_CHECK(record->op == ARY_OP_SET || record->large.count == 0);
 	ARY_CHECK(record->large.count == 0 || record->value.size == 0);
@@ -87,10 +89,11 @@ static void check_limits(const struct ary_record *record)
 	ARY_CHECK(record->op != ARY_OP_TERM || record->term > 0);
 	ARY_CHECK((record->op == ARY_OP_MEMBERS) == (record->members.size > 0));
 	ARY_CHECK(record->term <= ARY_SEQ_MAX && record->committed <= ARY_SEQ_MAX);
-	ARY_CHECK(record->type.size <= ARY_RECORD_TYPE_BYTES_MAX);
-	ARY_CHECK(record->encoding.size <= ARY_RECORD_TYPE_BYTES_MAX);
-	ARY_CHECK(record->expires_ms <= ARY_SEQ_MAX && ary_meta_valid(record->meta));
-	ARY_CHECK(record->sha256.size == 0 || record->sha256.size == ARY_RECORD_SHA256_BYTES);
+	ARY_CHECK(record->about.type.size <= ARY_RECORD_TYPE_BYTES_MAX);
+	ARY_CHECK(record->about.encoding.size <= ARY_RECORD_TYPE_BYTES_MAX);
+	ARY_CHECK(record->about.expires_ms <= ARY_SEQ_MAX && ary_meta_valid(record->about.meta));
+	ARY_CHECK(record->about.sha256.size == 0 ||
+		  record->about.sha256.size == ARY_RECORD_SHA256_BYTES);
 	ARY_CHECK(record->op != ARY_OP_EXPIRE || record->prev > 0);
 }
 
@@ -207,14 +210,15 @@ static void take_meta(struct ary_bytes *input, struct ary_buf *buf)
 
 static void fill_set(struct ary_bytes *input, struct ary_record *record, struct room *room)
 {
-	record->type = take_word(input, room->word);
-	record->encoding = take_word(input, room->other_word);
-	record->expires_ms = take_number(input);
+	record->about.type = take_word(input, room->word);
+	record->about.encoding = take_word(input, room->other_word);
+	record->about.expires_ms = take_number(input);
 	take_meta(input, &room->meta);
-	record->meta = ary_buf_view(&room->meta);
-	record->sha256 = fuzz_take(input, ARY_RECORD_SHA256_BYTES);
-	if (record->sha256.size != ARY_RECORD_SHA256_BYTES || record->sha256.data[0] % 2 == 0)
-		record->sha256.size = 0;
+	record->about.meta = ary_buf_view(&room->meta);
+	record->about.sha256 = fuzz_take(input, ARY_RECORD_SHA256_BYTES);
+	if (record->about.sha256.size != ARY_RECORD_SHA256_BYTES ||
+	    record->about.sha256.data[0] % 2 == 0)
+		record->about.sha256.size = 0;
 	record->large = take_large(input, record->seq);
 	if (record->large.count == 0)
 		record->value = *input;

@@ -7,7 +7,7 @@
 
 #include "base/recode.h"
 #include "fuzz/fuzz.h"
-#include "log/foreign.h"
+#include "log/change.h"
 #include "log/object_scan.h"
 
 const char fuzz_name[] = "text";
@@ -58,11 +58,11 @@ static size_t scan(struct ary_bytes text, size_t piece, struct ary_object_scan *
 static void decode(struct ary_bytes text, struct ary_buf *line, struct ary_buf *scratch)
 {
 	struct ary_error err = {.text = ""};
-	struct ary_foreign foreign;
+	struct ary_change foreign;
 
 	line->size = 0;
 	ARY_CHECK(ary_buf_append(line, text) && ary_buf_append(line, ary_bytes_of("\n")));
-	enum ary_status status = ary_foreign_decode(ary_buf_view(line), scratch, &foreign, &err);
+	enum ary_status status = ary_change_decode(ary_buf_view(line), scratch, &foreign, &err);
 	ARY_CHECK(status == ARY_OK || err.text[0] != '\0');
 }
 

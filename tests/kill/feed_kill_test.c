@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* The promise: whoever reads GET /changes, stops at any line and goes on from it later, has the
- * state of the store at each Mark, however often the server is killed meanwhile.
+/* Promise: whoever reads GET /changes, stops at any line and goes on from it later, has the state
+ * of the store at each Mark, however often the server is killed in the meantime.
  *
  * Readers come and go all the time. One writer notes what it changed; others keep the server busy,
  * so that each kill comes in the middle of writes. Logs rotate, compactions run nearly always, and
  * removals are forgotten after a second.
  * ARYAVARTH_RESUMPTIONS sets how often readers go on (400), ARYAVARTH_KILLS the number of kills
  * (8), and ARYAVARTH_SEED the random choices. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -25,6 +20,7 @@
 #include "lib/settings.h"
 #include "lib/sim_crash.h"
 #include "lib/stream.h"
+#include "lib/test.h"
 
 enum {
 	READERS = 4,
@@ -269,7 +265,7 @@ static void write_until(struct node *node, struct sim_random *random, unsigned l
 	client_destroy(client);
 }
 
-static void test_readers_survive_kills(void **state)
+TEST(readers_survive_kills)
 {
 	static const char *const options[] = {"--rotate-bytes", "20000", "--compact-stale-bytes",
 					      "60000", "--tombstone-seconds", "1", NULL};
@@ -280,7 +276,6 @@ static void test_readers_survive_kills(void **state)
 	struct load *load = load_create(WRITERS, 1000, (unsigned)seed);
 	struct sim_random random = {seed};
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	history_init(&history);
 	ary_mutex_init(&requests.lock);
@@ -306,13 +301,4 @@ static void test_readers_survive_kills(void **state)
 	history_release(&history);
 	ary_cond_release(&requests.finished);
 	ary_mutex_release(&requests.lock);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_readers_survive_kills),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

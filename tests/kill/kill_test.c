@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The promise: what was acknowledged is there after kill -9, what was deleted stays deleted, and no
- * sequence number is handed out twice. Logs rotate, and a compaction runs nearly always.
+/* Promise: after kill -9, every acknowledged write is there, deleted values stay deleted, and no
+ * sequence number is used twice. Logs rotate, and a compaction runs nearly always.
  *
  * ARYAVARTH_KILLS sets the number of kills (8), and ARYAVARTH_SEED the random choices. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <cmocka.h>
 #include <dirent.h>
 #include <limits.h>
 #include <stdio.h>
@@ -16,6 +11,7 @@
 #include "lib/node.h"
 #include "lib/settings.h"
 #include "lib/sim_crash.h"
+#include "lib/test.h"
 
 enum {
 	WRITERS = 8,
@@ -46,7 +42,7 @@ static void log_range(const struct node *node, unsigned long *low, unsigned long
 	closedir(dir);
 }
 
-static void test_kill_9_loses_no_acknowledged_write(void **state)
+TEST(kill_9_loses_no_acknowledged_write)
 {
 	static const char *const options[] = {"--rotate-bytes", "50000", "--compact-stale-bytes",
 					      "100000", NULL};
@@ -57,7 +53,6 @@ static void test_kill_9_loses_no_acknowledged_write(void **state)
 	unsigned long low = 0;
 	unsigned long high = 0;
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%u ARYAVARTH_KILLS=%u\n", seed, kills);
 	struct node *node = node_start(options);
 	/* On a slow machine it takes more rounds until a compaction has ended. */
@@ -81,13 +76,4 @@ static void test_kill_9_loses_no_acknowledged_write(void **state)
 	assert_int_equal(node_stop(node), 0);
 	node_destroy(node);
 	load_destroy(load);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_kill_9_loses_no_acknowledged_write),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

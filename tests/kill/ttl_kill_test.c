@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The promise, over HTTP and across kill -9: no value is answered after the end that the server
- * itself has told, none is gone before it, and one that was gone by its end does not come back;
- * with logs rotating, and a compaction nearly always running.
+/* Promise: over HTTP and across kill -9, no value is read after the end that the server has
+ * announced, none is gone before it, and an expired one does not come back. Logs rotate, and a
+ * compaction runs nearly always.
  *
  * Clients put values that end soon, late, or never, replace and delete them, and hold each answer
  * against what they were told, by the time at which they asked and were answered: so it does not
  * matter how fast anything is. A request without an answer may have happened or not.
  * ARYAVARTH_KILLS sets the number of kills (6), and ARYAVARTH_SEED the random choices. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <cmocka.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +16,7 @@
 #include "lib/life.h"
 #include "lib/node.h"
 #include "lib/settings.h"
+#include "lib/test.h"
 
 enum {
 	WORKERS = 6,
@@ -309,7 +305,7 @@ static void check_to_the_end(struct node *node, struct worker *workers)
 	look_at_all(node, workers);
 }
 
-static void test_kill_9_neither_prolongs_nor_shortens_a_value(void **state)
+TEST(kill_9_neither_prolongs_nor_shortens_a_value)
 {
 	static const char *const options[] = {"--rotate-bytes", "20000", "--compact-stale-bytes",
 					      "40000", NULL};
@@ -320,7 +316,6 @@ static void test_kill_9_neither_prolongs_nor_shortens_a_value(void **state)
 	unsigned long seen = 0;
 	unsigned long ended = 0;
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%u ARYAVARTH_KILLS=%u\n", random, kills);
 	for (unsigned i = 0; i < WORKERS; i++) {
 		workers[i].number = i;
@@ -341,13 +336,4 @@ static void test_kill_9_neither_prolongs_nor_shortens_a_value(void **state)
 	assert_true(seen > 0 && ended > 0);
 	assert_int_equal(node_stop(node), 0);
 	node_destroy(node);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_kill_9_neither_prolongs_nor_shortens_a_value),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

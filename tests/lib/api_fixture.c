@@ -102,6 +102,17 @@ int api_fixture_setup(void **state)
 	return 0;
 }
 
+int api_fixture_setup_without_syncs(void **state)
+{
+	struct api_fixture *fixture = ARY_NEW(struct api_fixture);
+
+	api_fixture_create(fixture, NULL);
+	fault_env_skip_syncs(fixture->faults);
+	api_fixture_serve(fixture);
+	*state = fixture;
+	return 0;
+}
+
 int api_fixture_teardown(void **state)
 {
 	api_fixture_destroy(*state);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The api floor without sockets: a service over a real store in a directory of its own, and
+/* The api layer without sockets: a service over a real store in a directory of its own, and
  * requests that are carried out as http does it, one after the other.
  *
  * Whatever cannot be set up ends the test. Threads: one. */
@@ -44,6 +44,7 @@ void api_fixture_destroy(struct api_fixture *fixture);
 
 /* For cmocka: a service in *STATE, without origins and serving; and the end of any in *STATE. */
 int api_fixture_setup(void **state);
+int api_fixture_setup_without_syncs(void **state); /* for tests that write very often */
 int api_fixture_teardown(void **state);
 
 /* A request and, once sent, its response. */

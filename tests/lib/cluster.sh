@@ -40,6 +40,18 @@ find_url() {
 		"$work/log$1" | tail -n 1)"
 }
 
+# make_slow MS: makes $work/slow, which runs the program. Each sync of its takes so much longer.
+make_slow() {
+	cat >"$work/slow" <<-END
+		#!/bin/sh
+		exec strace -D -f -qq -o /dev/null -e trace=fdatasync \
+			-e inject=fdatasync:delay_enter=${1}000 "$aryavarth" "\$@"
+	END
+	chmod +x "$work/slow"
+	"$work/slow" --version >/dev/null 2>&1 ||
+		{ echo "skipped: strace cannot delay syncs"; exit 77; }
+}
+
 start_all() {
 	start 1 "$@"
 	start 2 "$@"
@@ -62,6 +74,14 @@ await_end() {
 # How often a machine has heard of a new leader, or has lost one.
 elections() {
 	cat "$work"/log? | grep -c -e event=leader -e event=no_leader
+}
+
+# flip N PATTERN: changes the third letter of the last text like PATTERN in the logs of machine N.
+flip() {
+	place=$(grep -a -b -o -H -- "$2" "$work/store$1"/logs/*.log | tail -n 1)
+	flipped=${place%%:*}
+	place=${place#*:}
+	printf '~' | dd of="$flipped" bs=1 seek="$((${place%%:*} + 2))" conv=notrunc 2>/dev/null
 }
 
 url_of() {

@@ -69,6 +69,17 @@ static enum sim_verdict merge_not_synced(struct sim_call *call)
 	return skip_if(call->op == SIM_OP_SYNC && is_merge(call));
 }
 
+static enum sim_verdict history_not_synced(struct sim_call *call)
+{
+	return skip_if(call->op == SIM_OP_SYNC &&
+		       ends_with(call->name, ARY_NAME_HISTORY_TEMPORARY));
+}
+
+static enum sim_verdict history_not_named(struct sim_call *call)
+{
+	return skip_if(call->op == SIM_OP_DIR_SYNC && strcmp(call->name, SIM_HISTORY) == 0);
+}
+
 static enum sim_verdict unlink_before_dir_sync(struct sim_call *call)
 {
 	return skip_if(call->op == SIM_OP_DIR_SYNC && has_change(call, SIM_RENAME) &&
@@ -91,6 +102,13 @@ static enum sim_verdict merge_before_active(struct sim_call *call)
 	return skip_if(merged);
 }
 
+/* What SNAPSHOT rests on, in the active log, is not made durable before SNAPSHOT counts. */
+static enum sim_verdict snapshot_before_active(struct sim_call *call)
+{
+	return skip_if(call->op == SIM_OP_SYNC && ends_with(call->name, ".log") &&
+		       sim_names_find(&call->disk->cache, ARY_NAME_SNAPSHOT_TEMPORARY) >= 0);
+}
+
 /* In the place of the rename, the old file is written over. */
 static enum sim_verdict merge_in_place(struct sim_call *call)
 {
@@ -110,7 +128,7 @@ static enum sim_verdict unlink_before_rename(struct sim_call *call)
 {
 	if (is_commit(call)) {
 		sim_disk_unlink(call->disk, call->to);
-		sim_disk_sync_dir(call->disk, false);
+		sim_disk_sync_dir(call->disk, "");
 	}
 	return SIM_DO;
 }
@@ -468,6 +486,8 @@ const struct crash_bug_row *crash_bugs(size_t *count_out)
 		{"acknowledged before the sync", ack_before_sync},
 		{"a new log's name not synced", no_dir_sync_on_rotation},
 		{"a merge not synced before its rename", merge_not_synced},
+		{"dropped lines not synced before their merge counts", history_not_synced},
+		{"the file of dropped lines without a durable name", history_not_named},
 		{"lower logs removed before the rename is durable", unlink_before_dir_sync},
 		{"a merge that does not say it is one", merge_without_base},
 		{"a merge in the middle without its tombstones", merge_without_tombstones},
@@ -475,6 +495,7 @@ const struct crash_bug_row *crash_bugs(size_t *count_out)
 		{"a merge in the middle without its Expire lines", merge_without_expire_lines},
 		{"a replay that forgets the ends of values", ends_forgotten},
 		{"a merge counts before what it rests on is durable", merge_before_active},
+		{"SNAPSHOT counts before what it rests on is durable", snapshot_before_active},
 		{"a log merged in place", merge_in_place},
 		{"a log removed before its merge has its name", unlink_before_rename},
 		{"a torn tail not cut", tail_not_cut},

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "lib/compaction.h"
 #include "store/identity.h"
+#include "store/store_private.h"
 
 enum {
 	EXHAUSTIVE_MAX = 200,
@@ -119,7 +120,7 @@ bool crash_check_open(struct crash_check *check, struct sim_env *sim,
 	struct ary_stats stats;
 
 	ary_store_stats(*out, &stats);
-	check->figures->by_checkpoint += stats.keys > 0 && stats.recovered_records == 0;
+	check->figures->by_snapshot += stats.keys > 0 && (*out)->has_snapshot;
 	uint64_t id = ary_store_id(*out, &err);
 	if (id == 0 || (check->id != 0 && id != check->id))
 		crash_check_fail(check, "backups refuse the store: %s",
@@ -154,6 +155,8 @@ static struct ary_store *open_and_read(struct crash_check *check, struct sim_env
 				 oracle->issued,
 				 oracle_find(oracle, 0, low, out, &found) ? "some are lost"
 									  : "there never was such");
+	else if (!oracle_knows(oracle, found, store, why))
+		crash_check_fail(check, "%s", why);
 	return store;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "lib/known.h"
 #include "lib/sim_crash.h"
 
 struct ary_bytes oracle_key(unsigned number, char out[ORACLE_KEY_BYTES])
@@ -68,6 +69,7 @@ void oracle_issue_as(struct oracle *oracle, unsigned number, uint32_t serial)
 	memcpy(oracle->ends_ms[oracle->issued + 1], oracle->ends_ms[oracle->issued],
 	       sizeof(oracle->ends_ms[0]));
 	oracle->ends_ms[oracle->issued + 1][number] = 0;
+	memset(oracle->seqs[oracle->issued + 1], 0, sizeof(oracle->seqs[0]));
 	oracle->issued++;
 }
 
@@ -222,4 +224,60 @@ bool oracle_find(const struct oracle *oracle, size_t low, size_t high,
 		}
 	}
 	return false;
+}
+
+/* Whether LINE does to key NUMBER what write I did. */
+static bool is_write(const struct oracle *oracle, size_t i, unsigned number,
+		     const struct known *known, const struct known_line *line)
+{
+	uint8_t expected[ORACLE_VALUE_BYTES_MAX];
+	uint32_t serial = oracle->states[i].serials[number];
+	struct ary_buf value = {.size = 0};
+	char key[ORACLE_KEY_BYTES];
+
+	if (line == NULL || !ary_bytes_equal(line->record.key, oracle_key(number, key)))
+		return false;
+	if (serial == 0 || line->record.op != ARY_OP_SET)
+		return serial == 0 && line->record.op == ARY_OP_RM;
+	bool is_same = known_value(known, line, &value) &&
+		       ary_bytes_equal(ary_buf_view(&value),
+				       oracle_value(oracle, serial, expected));
+	ary_buf_release(&value);
+	return is_same;
+}
+
+/* Whether KNOWN has write I with all of its changes. */
+static bool has_write(const struct oracle *oracle, size_t i, const struct known *known)
+{
+	for (unsigned number = 0; number < ORACLE_KEYS; number++) {
+		uint64_t seq = oracle->seqs[i][number];
+		if (seq > known->since &&
+		    !is_write(oracle, i, number, known, known_find(known, seq)))
+			return false;
+	}
+	return true;
+}
+
+bool oracle_knows(const struct oracle *oracle, size_t count, struct ary_store *store,
+		  char why[ORACLE_WHY_BYTES])
+{
+	struct ary_error err = {.status = ARY_OK};
+	struct known known;
+	size_t i = 1;
+	bool knows = known_read(store, &known, &err) == ARY_OK;
+
+	if (!knows)
+		snprintf(why, ORACLE_WHY_BYTES, "the past cannot be read: %s", err.text);
+	while (knows && i <= count && has_write(oracle, i, &known))
+		i++;
+	if (knows && i <= count)
+		snprintf(why, ORACLE_WHY_BYTES, "write %zu is neither in the logs nor in the "
+			 "history, which is known since seq %llu", i,
+			 (unsigned long long)known.since);
+	else if (knows && known.since > oracle->since_max)
+		snprintf(why, ORACLE_WHY_BYTES, "the past is known since seq %llu, and not %llu",
+			 (unsigned long long)known.since, (unsigned long long)oracle->since_max);
+	knows = knows && i > count && known.since <= oracle->since_max;
+	known_release(&known);
+	return knows;
 }

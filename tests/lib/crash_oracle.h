@@ -28,6 +28,9 @@ struct oracle {
 	uint64_t seed;                                  /* of the values */
 	struct oracle_state states[ORACLE_WRITES_MAX + 1]; /* after so many writes */
 	uint64_t ends_ms[ORACLE_WRITES_MAX + 1][ORACLE_KEYS + 1]; /* of these values; 0: never */
+	/* Of the write that gave or took the value then; 0: it was another one, or not answered. */
+	uint64_t seqs[ORACLE_WRITES_MAX + 1][ORACLE_KEYS + 1];
+	uint64_t since_max;   /* the store must know everything after this seq */
 	uint64_t now_ms;                                /* goes back by oracle_set_back only */
 	size_t issued;
 	size_t acked;
@@ -58,6 +61,11 @@ void oracle_set_back(struct oracle *oracle, uint64_t ms);
 void oracle_join(struct oracle *oracle);
 /* All writes but the first COUNT never were. */
 void oracle_forget(struct oracle *oracle, size_t count);
+
+/* Whether STORE, which holds the state after COUNT writes, still knows all of them that came after
+ * its `since`. WHY says what is missing. */
+bool oracle_knows(const struct oracle *oracle, size_t count, struct ary_store *store,
+		  char why[ORACLE_WHY_BYTES]);
 
 /* Reads VALUE, large or not, to its end. Answers its size; 0: it could not be read, says ERR. */
 size_t oracle_read_value(struct ary_value *value, uint8_t out[ORACLE_VALUE_BYTES_MAX],

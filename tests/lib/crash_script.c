@@ -11,7 +11,11 @@
 #include "lib/crash_writes.h"
 #include "store/commit.h"
 #include "store/identity.h"
+#include "store/snapshot.h"
 #include "store/store_private.h"
+
+/* As `snapshot_ratio`: SNAPSHOT is written only when the script wants it. */
+static const uint64_t SNAPSHOT_NEVER = UINT32_MAX;
 
 enum {
 	SYNC_INTERVAL_MS = 2000,
@@ -56,7 +60,7 @@ static bool is_settled(struct script *script)
 {
 	struct ary_store *store = script->store;
 
-	return !ary_expiry_has_expired(&store->expiry, ary_clock_now_ms(store));
+	return !ary_expiry_has_expired(&store->expiry, ary_clock_now(store));
 }
 
 /* Lets the store end what is over. If that was refused, it tries again after a while, which must
@@ -144,10 +148,17 @@ static void cut_here(struct script *script, const struct sim_call *call)
 }
 
 /* Before every call that changes something. */
+static bool is_snapshot(const struct sim_call *call)
+{
+	return call->name != NULL && strcmp(call->name, ARY_NAME_SNAPSHOT_TEMPORARY) == 0;
+}
+
 static enum sim_verdict hook(void *context, struct sim_call *call)
 {
 	struct script *script = context;
 
+	if (is_snapshot(call) && script->store != NULL)
+		script->store->options.snapshot_ratio = SNAPSHOT_NEVER;
 	if (script->sync_under_way)
 		crash_writes_note_durable(script, script->sync_covers);
 	script->sync_under_way = false;
@@ -221,7 +232,8 @@ static void draw_options(struct script *script)
 	bool witnessed = sim_draw(&script->random, 8) == 0;
 	script->options.watermark_interval_ms = witnessed ? WATERMARK_INTERVAL_MS : UINT32_MAX;
 	/* Compactions keep removals for followers, some of them, or none. */
-	script->options.tombstone_ms = sim_draw(&script->random, 3) * LIFETIME_MS_MAX;
+	script->options.tombstone_ms =
+		sim_draw(&script->random, 3) * LIFETIMES_MAX * LIFETIME_UNIT_MS;
 }
 
 /* What the power failure that happens now leaves is the disk from here on. */
@@ -256,6 +268,7 @@ static bool close_and_open(struct script *script)
 	struct ary_error err = {.status = ARY_OK};
 
 	crash_writes_close_upload(script);
+	script->store->options.snapshot_ratio = 0;
 	enum ary_status status = ary_store_close(script->store, &err);
 
 	script->store = NULL;
@@ -314,7 +327,14 @@ static void compact(struct script *script)
 	bool full = sim_draw(&script->random, 3) == 0;
 	struct reader *reader = ARY_NEW(struct reader);
 	begin_reading(script, reader);
+	/* Only these may forget the past: a full compaction, any on a full disk, and one that a
+	 * fault has hit. */
+	bool may_forget = full || may_fail || atomic_load(&script->store->disk_full);
+	if (may_forget)
+		script->oracle.since_max = UINT64_MAX;
 	struct ary_compaction_report report = compaction_run(script->store, full);
+	if (may_forget)
+		script->oracle.since_max = atomic_load(&script->store->counters.seq);
 	script->compacting = false;
 	end_reading(script, reader);
 	free(reader);
@@ -322,17 +342,29 @@ static void compact(struct script *script)
 		crash_check_fail(&script->check, "a compaction: %s", report.error.text);
 }
 
+/* Writes SNAPSHOT now. The thread that does so in a running store would do it beside other calls,
+ * and the states of a disk that changes meanwhile cannot be enumerated. So that thread must not
+ * find that another one pays. */
+static void write_snapshot(struct script *script)
+{
+	atomic_store(&script->store->snapshot_due, false);
+	script->store->options.snapshot_ratio = 0;
+	ary_snapshot_consider(script->store);
+	script->store->options.snapshot_ratio = SNAPSHOT_NEVER;
+}
+
 /* Time passes, and some values end. Where all of them have lines that are durable, the clock may be
  * set back afterwards. */
 static void pass_time(struct script *script)
 {
-	script->oracle.now_ms += sim_draw(&script->random, LIFETIME_MS_MAX);
+	script->oracle.now_ms += sim_draw(&script->random, LIFETIMES_MAX) * LIFETIME_UNIT_MS;
 	atomic_store(&script->sim.wall_ms, script->oracle.now_ms);
 	settle(script);
 	if (sim_draw(&script->random, 4) != 0 ||
 	    script->options.durability != ARY_DURABILITY_ALWAYS || !is_settled(script))
 		return;
-	oracle_set_back(&script->oracle, sim_draw(&script->random, 2 * LIFETIME_MS_MAX));
+	oracle_set_back(&script->oracle, sim_draw(&script->random, 2 * LIFETIMES_MAX) *
+						   LIFETIME_UNIT_MS);
 	atomic_store(&script->sim.wall_ms, script->oracle.now_ms);
 }
 
@@ -354,6 +386,8 @@ static bool do_step(struct script *script)
 		return kill_and_open(script);
 	if (kind >= 82 || kind < 3)
 		compact(script);
+	else if (kind >= 78)
+		write_snapshot(script);
 	else
 		write_some(script, kind >= 66 ? 2 + sim_draw(&script->random, BATCH_MAX - 1) : 1);
 	script->fail_sync = 0;
@@ -389,8 +423,11 @@ static void begin(struct script *script, uint64_t seed, crash_bug bug,
 	script->options.sync_interval_ms = SYNC_INTERVAL_MS;
 	script->options.compact_stale_bytes = 0;
 	script->options.prove_logs = false;
-	/* It is large beside the logs, and its states many: not in every script. */
-	script->options.checkpoint_bytes_min = seed % 4 == 0 ? 1 : 0;
+	/* Time passes in large steps. */
+	script->options.history_ms = UINT64_MAX / 2;
+	/* SNAPSHOT is large beside the logs, and its states many: not in every script. */
+	script->options.checkpoint_bytes_min = seed % 4 == 0 ? 300 : 0;
+	script->options.snapshot_ratio = SNAPSHOT_NEVER;
 	/* A log that grows with each group, by a few sectors, or up to its size. */
 	script->options.preallocate_bytes = seed % 3 * 1024;
 	draw_options(script);

@@ -12,8 +12,8 @@ void crash_writes_note_durable(struct script *script, size_t count)
 		script->oracle.durable = count;
 }
 
-/* Checks the seqs that WRITE, or each write of its batch, was given. */
-static void note_seqs(struct script *script, const struct ary_write *write)
+/* Checks and notes the seqs that WRITE, or each write of its batch, was given. */
+static void note_seqs(struct script *script, const struct ary_write *write, size_t number)
 {
 	struct oracle *oracle = &script->oracle;
 
@@ -25,6 +25,7 @@ static void note_seqs(struct script *script, const struct ary_write *write)
 			crash_check_fail(&script->check, "seq %llu was given twice",
 					 (unsigned long long)write->seq);
 		oracle->seq_max = write->seq;
+		oracle->seqs[number][write->key.data[1] - '0'] = write->seq;
 	}
 }
 
@@ -39,7 +40,7 @@ static void note_done(struct ary_write *write)
 	switch (write->status) {
 	case ARY_OK:
 		oracle->acked = own->number;
-		note_seqs(script, write);
+		note_seqs(script, write, own->number);
 		if (own->is_always)
 			crash_writes_note_durable(script, own->number);
 		break;
@@ -182,13 +183,13 @@ static void go_on_with_upload(struct script *script, struct step_write *own)
 static void draw_end(struct script *script, unsigned number, struct ary_write *write)
 {
 	struct oracle *oracle = &script->oracle;
-	uint64_t lifetime_ms = 1 + sim_draw(&script->random, LIFETIME_MS_MAX);
+	uint64_t lifetime_ms = (1 + sim_draw(&script->random, LIFETIMES_MAX)) * LIFETIME_UNIT_MS;
 	uint64_t kind = sim_draw(&script->random, 6);
 
 	if (kind == 0)
 		write->ttl_ms = lifetime_ms;
 	else if (kind == 1)
-		write->expires_ms = oracle->now_ms + lifetime_ms;
+		write->about.expires_ms = oracle->now_ms + lifetime_ms;
 	if (kind < 2)
 		oracle_end(oracle, number, oracle->now_ms + lifetime_ms);
 }

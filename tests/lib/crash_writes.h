@@ -11,7 +11,9 @@
 enum {
 	BATCH_MAX = 6,
 	CHANGES_MAX = 4, /* of one batch, besides its first write and a condition */
-	LIFETIME_MS_MAX = 1000, /* of values that end; nor does more time pass at once */
+	LIFETIMES_MAX = 1000, /* of values that end, in units; nor does more time pass at once */
+	/* So long that the monotonic clock, which moves by seconds, reaches no end. */
+	LIFETIME_UNIT_MS = 1000000,
 };
 
 /* When a compaction, seen from its calls, has other writes beside it. */

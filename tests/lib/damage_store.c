@@ -54,7 +54,7 @@ static void submit(struct damage_store *self, struct group_write *own)
 	own->number = oracle->issued;
 	own->write = (struct ary_write){
 		.op = remove && !over ? ARY_WRITE_REMOVE : ARY_WRITE_SET,
-		.expires_ms = over ? 1 : 0,
+		.about.expires_ms = over ? 1 : 0,
 		.key = oracle_key(number, own->key),
 		.done = note_done,
 		.context = own,
@@ -209,6 +209,8 @@ void damage_store_begin(struct damage_store *self, uint64_t seed, enum damage_en
 	self->options.path = "store";
 	self->options.create = true;
 	self->options.compact_stale_bytes = 0;
+	/* Only the logs are damaged, and copied to other places. */
+	self->options.history_ms = 0;
 	self->options.part_bytes = 20 + sim_draw(&self->random, 400);
 	self->options.rotate_bytes = sim_draw(&self->random, 4) == 0
 					     ? UINT64_C(1) << 30

@@ -185,7 +185,7 @@ static void take_set(struct follower *follower, const struct ary_record *record)
 		fail_msg("nobody made change %llu", (unsigned long long)record->seq);
 	assert_int_equal(change.key, key);
 	assert_int_not_equal(change.id, 0);
-	assert_int_equal(change.expires_ms, record->expires_ms);
+	assert_int_equal(change.expires_ms, record->about.expires_ms);
 	const struct ary_bytes expected = {bytes, follower_value(change.id, is_large, bytes)};
 	assert_int_equal(follower->part_count, record->large.count);
 	assert_int_equal(follower->upload, record->large.upload);

@@ -5,6 +5,7 @@
 #include "log/segment.h"
 #include "store/feed.h"
 #include "store/feed_logs.h"
+#include "store/kept.h"
 
 /* ---- The other machine ---- */
 

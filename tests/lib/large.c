@@ -45,7 +45,7 @@ enum ary_status large_part(struct ary_store *store, struct ary_upload *upload, u
 
 	for (size_t i = 0; i < size; i++)
 		bytes[i] = large_byte(seed, from + i);
-	enum ary_status status = write_part(store, upload, from / ary_store_part_bytes(store),
+	enum ary_status status = write_part(store, upload, from / ary_upload_part_bytes(store),
 					    (struct ary_bytes){bytes, size});
 	free(bytes);
 	return status;
@@ -54,7 +54,7 @@ enum ary_status large_part(struct ary_store *store, struct ary_upload *upload, u
 enum ary_status large_cut(struct ary_store *store, struct ary_upload *upload,
 			  struct ary_bytes bytes)
 {
-	size_t part_bytes = (size_t)ary_store_part_bytes(store);
+	size_t part_bytes = (size_t)ary_upload_part_bytes(store);
 	enum ary_status status = ARY_OK;
 
 	for (size_t at = 0; status == ARY_OK && at < bytes.size; at += part_bytes) {
@@ -69,7 +69,7 @@ enum ary_status large_cut(struct ary_store *store, struct ary_upload *upload,
 enum ary_status large_parts(struct ary_store *store, struct ary_upload *upload, uint32_t seed,
 			    uint64_t size)
 {
-	uint64_t part_bytes = ary_store_part_bytes(store);
+	uint64_t part_bytes = ary_upload_part_bytes(store);
 	enum ary_status status = ARY_OK;
 
 	for (uint64_t from = 0; status == ARY_OK && from < size; from += part_bytes) {
@@ -84,7 +84,7 @@ enum ary_status large_name(struct ary_store *store, struct ary_upload *upload, c
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of(key),
-		.type = ary_bytes_of("large/seed"),
+		.about.type = ary_bytes_of("large/seed"),
 		.upload = upload,
 	};
 
@@ -97,7 +97,7 @@ uint64_t large_set(struct ary_store *store, const char *key, uint32_t seed, uint
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of(key),
-		.type = ary_bytes_of("large/seed"),
+		.about.type = ary_bytes_of("large/seed"),
 		.upload = upload,
 	};
 
@@ -140,6 +140,6 @@ void large_expect(struct ary_store *store, const char *key, uint32_t seed, uint6
 	const char *wrong = large_check(&value, seed, size, 0);
 	if (wrong)
 		fail_msg("%s: %s", key, wrong);
-	assert_true(ary_bytes_equal(value.type, ary_bytes_of("large/seed")));
+	assert_true(ary_bytes_equal(value.about.type, ary_bytes_of("large/seed")));
 	ary_value_release(&value);
 }

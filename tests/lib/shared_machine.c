@@ -155,6 +155,8 @@ void shared_machine_init(struct shared_machine *machine, uint64_t seed)
 	options->disk_reserve_bytes = 0;
 	options->compact_stale_bytes = 0;
 	options->prove_logs = false;
+	options->checkpoint_bytes_min = sim_draw(&machine->random, 2) * 300;
+	options->snapshot_ratio = UINT32_MAX;
 	options->preallocate_bytes = seed % 3 * 1024;
 	options->rotate_bytes = 700 + sim_draw(&machine->random, 4000);
 	options->part_bytes = 20 + sim_draw(&machine->random, 200);

@@ -100,7 +100,7 @@ static void add_record(struct model *model, const struct ary_record *record, str
 		.upload = record->upload,
 		.part = record->part,
 		.large = record->large,
-		.ends = record->expires_ms != 0,
+		.ends = record->about.expires_ms != 0,
 		.offset = model->lines.size,
 		.size = line.size,
 	};
@@ -245,7 +245,7 @@ static bool check_lines(const struct model *model, const struct ary_ordered_log 
 			return differ(why, *seq, "is there, and was cut or never written");
 		if (!ary_bytes_equal(line, model_line(model, record)))
 			return differ(why, *seq, "has other contents");
-		if (ary_term_of(log->terms, log->term_count, *seq) != record->term)
+		if (ary_order_term_of(log->terms, log->term_count, *seq) != record->term)
 			return differ(why, *seq, "has another term");
 	}
 	return true;

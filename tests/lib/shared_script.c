@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/number.h"
 #include "lib/compaction.h"
+#include "store/snapshot.h"
 #include "lib/shared_writes.h"
 #include "log/name.h"
 
@@ -165,12 +166,14 @@ static bool write_as_leader(struct shared_machine *machine)
 	return is_right;
 }
 
-/* Whether CALL is for a log that a compaction writes. */
-static bool is_merge(const struct sim_call *call)
+/* Whether CALL is for a file that a compaction writes, or for SNAPSHOT. */
+static bool is_beside(const struct sim_call *call)
 {
 	uint64_t log;
+	enum ary_name_kind kind =
+		call->name != NULL ? ary_name_parse(call->name, &log) : ARY_NAME_FOREIGN;
 
-	return call->name != NULL && ary_name_parse(call->name, &log) == ARY_NAME_TEMPORARY;
+	return kind == ARY_NAME_TEMPORARY || kind == ARY_NAME_CACHE;
 }
 
 /* Something that happens during a compaction. */
@@ -188,9 +191,11 @@ static enum sim_verdict hook(void *context, struct sim_call *call)
 	struct script *script = context;
 	struct shared_machine *machine = &script->machine;
 
+	if (is_beside(call) && machine->store != NULL)
+		machine->store->options.snapshot_ratio = UINT32_MAX;
 	/* After a compaction's job, the commit thread may still be sealing a log. The disk must not
 	 * change while its states are looked at. */
-	if (!machine->failed && is_merge(call) && call->op != SIM_OP_UNLINK)
+	if (!machine->failed && is_beside(call) && call->op != SIM_OP_UNLINK)
 		shared_machine_rest(machine);
 	if (!machine->failed && call->op != SIM_OP_OPEN && script->figures != NULL)
 		cut_power(script, call->disk);
@@ -198,7 +203,7 @@ static enum sim_verdict hook(void *context, struct sim_call *call)
 		machine->sim.frozen = true;
 	if (machine->sim.frozen)
 		return SIM_SKIP;
-	if (script->is_compacting && call->op == script->beside && is_merge(call)) {
+	if (script->is_compacting && call->op == script->beside && is_beside(call)) {
 		script->is_compacting = false;
 		shared_machine_rest(machine);
 		(void)go_on_beside(machine);
@@ -225,6 +230,16 @@ static bool meet_fault(struct shared_machine *machine)
 	return shared_machine_open(machine);
 }
 
+/* As crash_script.c does it, and for the same reason. */
+static bool write_snapshot(struct shared_machine *machine)
+{
+	atomic_store(&machine->store->snapshot_due, false);
+	machine->store->options.snapshot_ratio = 0;
+	ary_snapshot_consider(machine->store);
+	machine->store->options.snapshot_ratio = UINT32_MAX;
+	return !machine->failed;
+}
+
 static bool do_step(struct script *script)
 {
 	struct shared_machine *machine = &script->machine;
@@ -241,7 +256,9 @@ static bool do_step(struct script *script)
 		return restart(machine);
 	if (kind < 12)
 		return compact(script);
-	if (kind < 15)
+	if (kind < 14)
+		return write_snapshot(machine);
+	if (kind < 17)
 		return shared_machine_note_node(machine, sim_draw(&machine->random, 3));
 	if (kind < 22)
 		return shared_machine_lead(machine);

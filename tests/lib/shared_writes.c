@@ -6,6 +6,9 @@
 #include "base/check.h"
 #include "store/upload.h"
 
+/* Longer than any script takes, by any clock. */
+enum { LIFETIME_MS = 1000000000 };
+
 /* ---- Records of another leader ---- */
 
 struct maker {
@@ -40,11 +43,11 @@ static void put(struct maker *maker, struct ary_record *record)
 	ARY_CHECK(ary_record_encode(record, maker->out) == ARY_OK);
 }
 
-/* A time at which a value expires. The clock of this machine stands still, so only another leader
- * writes Expire records. */
+/* A time at which a value expires. The clocks of this machine do not reach it, so only another
+ * leader writes Expire records. */
 static uint64_t draw_end(struct shared_machine *machine)
 {
-	return atomic_load(&machine->sim.wall_ms) + 1 + draw(machine, 2000);
+	return atomic_load(&machine->sim.wall_ms) + LIFETIME_MS + draw(machine, 2000);
 }
 
 /* Adds a change of key NUMBER, which is part of the batch that ends with seq BATCH, or of none. */
@@ -60,11 +63,11 @@ static void put_change(struct maker *maker, int number, uint64_t batch)
 		record.op = ARY_OP_RM;
 	} else {
 		record.value = draw_value(machine, maker->bytes, draw(machine, 300));
-		record.expires_ms = draw(machine, 3) == 0 ? draw_end(machine) : 0;
+		record.about.expires_ms = draw(machine, 3) == 0 ? draw_end(machine) : 0;
 	}
 	put(maker, &record);
 	maker->has[number] = record.op == ARY_OP_SET ? record.seq : 0;
-	maker->ends[number] = record.expires_ms != 0 ? record.seq : 0;
+	maker->ends[number] = record.about.expires_ms != 0 ? record.seq : 0;
 }
 
 static void put_batch(struct maker *maker)
@@ -163,6 +166,13 @@ struct client_write {
 	bool is_done;
 };
 
+static bool changes_nothing(const struct ary_write *write)
+{
+	while (write != NULL && write->seq == 0)
+		write = write->batch_next;
+	return write == NULL;
+}
+
 /* Whether the answer to a write fits what became of its group. */
 static void check_answer(struct shared_machine *machine, const struct ary_write *write)
 {
@@ -179,6 +189,9 @@ static void check_answer(struct shared_machine *machine, const struct ary_write 
 		model_cut_void(model);
 	if (write->status == ARY_NOT_LEADER || write->status == ARY_NOT_FOUND ||
 	    write->status == ARY_NO_SPACE || ary_store_ready(machine->store, NULL) != ARY_OK)
+		return;
+	/* A batch that removes only missing keys has no records that others could refuse. */
+	if (write->status == ARY_OK && changes_nothing(write))
 		return;
 	if (write->status != fates[machine->fate])
 		shared_machine_fail(machine, "a write is answered: %s", write->error.text);
@@ -210,7 +223,7 @@ static void draw_change(struct client_write *own, size_t i, int number)
 	if (removes)
 		return;
 	own->changes[i].value = draw_value(machine, own->values[i], draw(machine, 300));
-	own->changes[i].ttl_ms = draw(machine, 3) == 0 ? 1 + draw(machine, 2000) : 0;
+	own->changes[i].ttl_ms = draw(machine, 3) == 0 ? LIFETIME_MS + draw(machine, 2000) : 0;
 }
 
 static void submit_change(struct client_write *own)

@@ -123,12 +123,14 @@ stop_server() {
 }
 
 # As curl; what is asked and answered is kept for tests/contract, see tests/lib/exchange.h. Of what
-# is sent and received only the beginning is.
+# is sent and received only the beginning is. Signed requests are not for our server.
 curl() {
-	if [ -z "${EXCHANGES-}" ]; then
+	case "${EXCHANGES-} $*" in
+	" "* | *--aws-sigv4*)
 		command curl "$@"
 		return
-	fi
+		;;
+	esac
 	# A subshell has the same variables, but another process id than $$ says.
 	read -r curl_pid _ </proc/self/stat
 	curl_count=$((${curl_count-0} + 1))

@@ -116,6 +116,13 @@ bool sim_name_outer(const char *name)
 	return strncmp(name, SIM_OUTER, sizeof(SIM_OUTER) - 1) == 0;
 }
 
+size_t sim_name_folder_bytes(const char *name)
+{
+	const char *slash = strrchr(name, '/');
+
+	return slash != NULL ? (size_t)(slash - name) + 1 : 0;
+}
+
 int sim_names_find(const struct sim_names *names, const char *name)
 {
 	for (size_t i = 0; i < names->count; i++) {
@@ -276,13 +283,13 @@ void sim_disk_unlink(struct sim_disk *disk, const char *name)
 	change_dir(disk, &change);
 }
 
-void sim_disk_sync_dir(struct sim_disk *disk, bool outer)
+void sim_disk_sync_dir(struct sim_disk *disk, const char *folder)
 {
 	size_t left = 0;
 
 	for (size_t i = 0; i < disk->change_count; i++) {
 		const struct sim_dir_change *change = &disk->changes[i];
-		if (sim_name_outer(change->name) == outer)
+		if (sim_name_folder_bytes(change->name) == strlen(folder))
 			sim_names_change(&disk->durable, change);
 		else
 			disk->changes[left++] = *change;

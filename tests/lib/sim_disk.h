@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A disk in memory with the folder of a store's logs and the one around it. Names in the outer
- * folder begin with SIM_OUTER.
+/* A disk in memory with the folder of a store's logs, the one around it, and `history` in that one.
+ * Names in the outer folder begin with SIM_OUTER, and those in `history` with SIM_HISTORY.
  *
  * The disk knows what a power failure can leave of it: it keeps what is in the cache, what is
  * durable, and every version between the two. After a power failure
@@ -28,8 +28,9 @@
 #include "base/bytes.h"
 
 #define SIM_OUTER "../"
+#define SIM_HISTORY SIM_OUTER "history/"
 
-enum { SIM_SECTOR_BYTES = 512, SIM_INODES_MAX = 256, SIM_NAMES_MAX = 160, SIM_NAME_BYTES = 40 };
+enum { SIM_SECTOR_BYTES = 512, SIM_INODES_MAX = 512, SIM_NAMES_MAX = 160, SIM_NAME_BYTES = 48 };
 
 /* What a write left of one sector. */
 struct sim_version {
@@ -87,8 +88,10 @@ void sim_disk_release(struct sim_disk *disk);
 /* Makes OUT (all zero) the same as DISK, all that is not durable included. */
 void sim_disk_copy(const struct sim_disk *disk, struct sim_disk *out);
 
-/* Whether NAME is one in the outer folder. */
+/* Whether NAME is not one of the folder of logs. */
 bool sim_name_outer(const char *name);
+/* How many bytes of NAME say its folder. */
+size_t sim_name_folder_bytes(const char *name);
 /* The file called NAME, or -1. */
 int sim_names_find(const struct sim_names *names, const char *name);
 /* Carries CHANGE out on NAMES. */
@@ -115,8 +118,8 @@ int sim_disk_create(struct sim_disk *disk, const char *name);
 void sim_disk_put(struct sim_disk *disk, const char *name, struct ary_bytes bytes);
 void sim_disk_rename(struct sim_disk *disk, const char *from, const char *to);
 void sim_disk_unlink(struct sim_disk *disk, const char *name);
-/* Makes the changes of one of the folders durable. */
-void sim_disk_sync_dir(struct sim_disk *disk, bool outer);
+/* Makes the changes of FOLDER durable: "", SIM_OUTER or SIM_HISTORY. */
+void sim_disk_sync_dir(struct sim_disk *disk, const char *folder);
 
 void sim_inode_write(struct sim_inode *inode, uint64_t offset, const void *data, size_t size);
 void sim_inode_truncate(struct sim_inode *inode, uint64_t size);

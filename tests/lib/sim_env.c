@@ -11,7 +11,7 @@
 
 struct sim_dir {
 	struct ary_dir dir;
-	bool outer;
+	const char *folder; /* what its names begin with on the disk */
 };
 
 struct sim_file {
@@ -31,15 +31,15 @@ static struct sim_file *file_of(struct ary_file *file)
 	return (struct sim_file *)file;
 }
 
-static bool is_outer(const struct ary_dir *dir)
+static const char *folder_of(const struct ary_dir *dir)
 {
-	return ((const struct sim_dir *)dir)->outer;
+	return ((const struct sim_dir *)dir)->folder;
 }
 
 /* What NAME in DIR is called on the disk. */
 static const char *disk_name(const struct ary_dir *dir, const char *name, char out[SIM_NAME_BYTES])
 {
-	snprintf(out, SIM_NAME_BYTES, "%s%s", is_outer(dir) ? SIM_OUTER : "", name);
+	snprintf(out, SIM_NAME_BYTES, "%s%s", folder_of(dir), name);
 	return out;
 }
 
@@ -79,15 +79,17 @@ static enum ary_status answer(enum sim_verdict verdict, const char *name, struct
 static enum ary_status dir_open(struct ary_env *env, const char *path, bool create,
 				struct ary_dir **out, struct ary_error *err)
 {
-	static const char logs[] = "/logs";
-	size_t size = strlen(path);
-	size_t end = sizeof(logs) - 1;
+	const char *name = strrchr(path, '/');
 
 	(void)create;
 	(void)err;
 	struct sim_dir *dir = ARY_NEW(struct sim_dir);
 	dir->dir.env = env;
-	dir->outer = size < end || strcmp(path + size - end, logs) != 0;
+	dir->folder = SIM_OUTER;
+	if (name != NULL && strcmp(name, "/logs") == 0)
+		dir->folder = "";
+	else if (name != NULL && strcmp(name, "/history") == 0)
+		dir->folder = SIM_HISTORY;
 	*out = &dir->dir;
 	return ARY_OK;
 }
@@ -108,9 +110,10 @@ static enum ary_status dir_list(struct ary_dir *dir, ary_name_visit visit, void 
 	ary_mutex_unlock(&sim->lock);
 	for (size_t i = 0; i < names.count; i++) {
 		const char *name = names.names[i].name;
-		if (sim_name_outer(name) != is_outer(dir))
+		size_t folder_bytes = sim_name_folder_bytes(name);
+		if (folder_bytes != strlen(folder_of(dir)))
 			continue;
-		if (!visit(context, is_outer(dir) ? name + sizeof(SIM_OUTER) - 1 : name))
+		if (!visit(context, name + folder_bytes))
 			break;
 	}
 	return ARY_OK;
@@ -119,13 +122,13 @@ static enum ary_status dir_list(struct ary_dir *dir, ary_name_visit visit, void 
 static enum ary_status dir_sync(struct ary_dir *dir, struct ary_error *err)
 {
 	struct sim_env *sim = env_of(dir->env);
-	struct sim_call call = {.op = SIM_OP_DIR_SYNC, .name = is_outer(dir) ? SIM_OUTER : ""};
+	struct sim_call call = {.op = SIM_OP_DIR_SYNC, .name = folder_of(dir)};
 
 	enum sim_verdict verdict = judge(sim, &call);
 	if (verdict != SIM_DO)
 		return answer(verdict, NULL, err);
 	ary_mutex_lock(&sim->lock);
-	sim_disk_sync_dir(&sim->disk, is_outer(dir));
+	sim_disk_sync_dir(&sim->disk, folder_of(dir));
 	ary_mutex_unlock(&sim->lock);
 	return ARY_OK;
 }

@@ -48,7 +48,7 @@ static bool has_members(const struct sim_message *message)
 static bool join_heads(struct ary_message *head, const struct ary_message *next, bool compares)
 {
 	if (compares || next->count == 0)
-		return ary_message_join(head, next);
+		return ary_inbox_join(head, next);
 	head->count += next->count;
 	return head->kind == ARY_MESSAGE_APPEND;
 }

@@ -52,8 +52,20 @@ void ary_thread_join(struct ary_thread *thread)
 	sim_thread_join(thread);
 }
 
+void ary_thread_pause(uint64_t timeout_ms)
+{
+	struct ary_mutex mutex;
+	struct ary_cond cond;
+
+	ary_mutex_init(&mutex);
+	ary_cond_init(&cond);
+	ary_mutex_lock(&mutex);
+	(void)ary_cond_wait_ms(&cond, &mutex, timeout_ms);
+	ary_mutex_unlock(&mutex);
+}
+
 /* More than one, so that the program starts the threads that it starts on most machines. */
-unsigned ary_cpu_count(void)
+unsigned ary_thread_cpu_count(void)
 {
 	return 2;
 }

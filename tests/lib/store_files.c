@@ -19,6 +19,8 @@
 #include "base/hash.h"
 #include "lib/tmpdir.h"
 
+#define HISTORY "../history/"
+
 static void give_up(const char *what, const char *path)
 {
 	fail_msg("cannot %s %s: %s", what, path, strerror(errno));
@@ -76,26 +78,37 @@ static int compare_names(const struct dirent **a, const struct dirent **b)
 	return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-/* Visits the logs folder's files in the order of their names. */
-static int visit_names(const char *path, name_visit visit, void *context)
+static int is_file(const struct dirent *entry)
 {
-	char logs[TMPDIR_PATH_BYTES];
-	struct dirent **names;
-	int visited = 0;
+	return entry->d_type != DT_DIR;
+}
 
-	int count = scandir(log_path(path, "", logs), &names, NULL, compare_names);
+/* Visits the files of FOLDER in the order of their names: "" has the logs, and a folder beside that
+ * one begins with "../" and ends with "/". One that is missing has no files. */
+static int visit_folder(const char *path, const char *folder, name_visit visit, void *context)
+{
+	char full[TMPDIR_PATH_BYTES];
+	char name[TMPDIR_PATH_BYTES];
+	struct dirent **names;
+
+	int count = scandir(log_path(path, folder, full), &names, is_file, compare_names);
+	if (count < 0 && errno == ENOENT && folder[0] != '\0')
+		return 0;
 	if (count < 0)
-		give_up("list", logs);
+		give_up("list", full);
 	for (int i = 0; i < count; i++) {
-		if (strcmp(names[i]->d_name, ".") != 0 && strcmp(names[i]->d_name, "..") != 0) {
-			visited++;
-			if (visit)
-				visit(context, path, names[i]->d_name);
-		}
+		snprintf(name, sizeof(name), "%s%s", folder, names[i]->d_name);
+		if (visit)
+			visit(context, path, name);
 		free(names[i]);
 	}
 	free(names);
-	return visited;
+	return count;
+}
+
+static int visit_names(const char *path, name_visit visit, void *context)
+{
+	return visit_folder(path, "", visit, context);
 }
 
 static void copy_one(void *context, const char *path, const char *name)
@@ -116,7 +129,37 @@ void store_copy(const char *from, const char *to)
 	make_dir(to);
 	make_dir(log_path(to, "", logs));
 	visit_names(from, copy_one, target);
+	if (access(log_path(from, HISTORY, logs), F_OK) == 0) {
+		make_dir(log_path(to, HISTORY, logs));
+		visit_folder(from, HISTORY, copy_one, target);
+	}
 	free(target);
+}
+
+struct text_search {
+	const char *text;
+	bool is_found;
+};
+
+static void look_for_text(void *context, const char *path, const char *name)
+{
+	struct text_search *search = context;
+	struct ary_buf bytes = file_read(path, name);
+
+	search->is_found = search->is_found ||
+			   (bytes.size > 0 && memmem(bytes.data, bytes.size, search->text,
+						     strlen(search->text)) != NULL);
+	ary_buf_release(&bytes);
+}
+
+bool store_has_text(const char *path, const char *text)
+{
+	struct text_search search = {.text = text};
+
+	visit_names(path, look_for_text, &search);
+	visit_folder(path, "../", look_for_text, &search);
+	visit_folder(path, HISTORY, look_for_text, &search);
+	return search.is_found;
 }
 
 void store_erase(const char *path)

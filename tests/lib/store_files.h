@@ -12,9 +12,11 @@
 
 #include "base/bytes.h"
 
-/* Copies the logs of the store at FROM to TO, which is not there yet; what vanishes meanwhile is
- * left out. */
+/* Copies the logs of the store at FROM and its folder `history` to TO, which is not there yet; what
+ * vanishes meanwhile is left out. */
 void store_copy(const char *from, const char *to);
+/* Whether any file in the directory of the store has TEXT. */
+bool store_has_text(const char *path, const char *text);
 /* Removes the directory PATH and all in it. */
 void store_erase(const char *path);
 

@@ -26,6 +26,7 @@ void store_test_begin(struct store_test *test)
 	test->options.preallocate_bytes = 0;
 	test->options.compact_stale_bytes = 0;
 	test->options.watermark_interval_ms = UINT32_MAX;
+	test->options.snapshot_ratio = 0;
 }
 
 void store_test_end(struct store_test *test)
@@ -183,7 +184,7 @@ uint64_t store_test_set_until(struct store_test *test, const char *key, uint64_t
 	struct ary_write write = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of(key),
 				  .value = ary_bytes_of(key),
-				  .expires_ms = expires_ms};
+				  .about.expires_ms = expires_ms};
 
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 	return write.seq;
@@ -306,7 +307,7 @@ static size_t draw_value(struct portrait *portrait, struct ary_buf *values, size
 				       &value, NULL), ARY_OK);
 	assert_true(ary_buf_append(values, value.value));
 	assert_true(ary_buf_printf(values, " %llu %llu\n", (unsigned long long)value.size,
-				   (unsigned long long)value.expires_ms));
+				   (unsigned long long)value.about.expires_ms));
 	ary_value_release(&value);
 	return at + (size_t)(strchr(line, '\n') - line) + 1;
 }

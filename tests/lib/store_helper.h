@@ -13,6 +13,10 @@
 #include "lib/tmpdir.h"
 #include "store/verify.h"
 
+/* For `checkpoint_bytes_min`: a close lists a log that is longer than the few lines which the close
+ * before it has begun. */
+enum { LISTED_BYTES_MIN = 400 };
+
 struct store_test {
 	struct tmpdir tmpdir;
 	char path[TMPDIR_PATH_BYTES]; /* of the store's directory, in the temporary one */
@@ -22,7 +26,8 @@ struct store_test {
 };
 
 /* Makes the temporary directory and fills the options: durability always, no reserve, nothing
- * preallocated, compaction only when asked, WATERMARK written at a close only. Opens nothing. */
+ * preallocated, compaction only when asked, WATERMARK written at a close only, and SNAPSHOT as soon
+ * as `checkpoint_bytes_min` allows it. Opens nothing. */
 void store_test_begin(struct store_test *test);
 /* Closes what is open, whatever the answer, and removes everything. */
 void store_test_end(struct store_test *test);

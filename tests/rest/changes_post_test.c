@@ -3,19 +3,14 @@
  * coming. Whatever ends them, the lines before that stay, and nothing is held in memory. */
 #include <errno.h>
 #include <poll.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 #define HEAD "POST /changes HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
@@ -29,6 +24,8 @@ static int setup(void **state)
 	*state = rest_start(options);
 	return 0;
 }
+
+EACH(setup, rest_teardown);
 
 static int setup_brief(void **state)
 {
@@ -88,7 +85,7 @@ static void expect_soon(struct rest *rest, const char *target, long status)
 	rest_expect(rest, "GET", target, status);
 }
 
-static void test_each_line_counts_as_it_arrives(void **state)
+TEST_WITH(each_line_counts_as_it_arrives, setup_brief, rest_teardown)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -107,7 +104,7 @@ static void test_each_line_counts_as_it_arrives(void **state)
 }
 
 /* Also if blanks come first, and by themselves. */
-static void test_an_array_is_no_line(void **state)
+TEST(an_array_is_no_line)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -130,7 +127,7 @@ static void test_an_array_is_no_line(void **state)
 }
 
 /* Lines may be as many as they like. The blanks among them count once an array follows. */
-static void test_an_array_behind_too_many_blanks_is_refused(void **state)
+TEST(an_array_behind_too_many_blanks_is_refused)
 {
 	enum { BYTES = 70000, BEFORE = 2, BEHIND = 3 };
 	static char blanks[BYTES + 1];
@@ -150,7 +147,7 @@ static void test_an_array_behind_too_many_blanks_is_refused(void **state)
 	rest_expect_flight(rest, 0);
 }
 
-static void test_a_connection_that_breaks_off_undoes_nothing(void **state)
+TEST(a_connection_that_breaks_off_undoes_nothing)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -163,7 +160,7 @@ static void test_a_connection_that_breaks_off_undoes_nothing(void **state)
 }
 
 /* The answer comes although the body has not ended. */
-static void test_a_wrong_line_is_answered_at_once(void **state)
+TEST(a_wrong_line_is_answered_at_once)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -176,7 +173,7 @@ static void test_a_wrong_line_is_answered_at_once(void **state)
 	rest_expect_flight(rest, 0);
 }
 
-static void test_silence_ends_it(void **state)
+TEST_WITH(silence_ends_it, setup_brief, rest_teardown)
 {
 	struct rest *rest = *state;
 	int fd = begin(rest);
@@ -209,7 +206,7 @@ static bool send_on(int fd, const char *bytes, size_t size)
 }
 
 /* The replies are long, and the client reads none of them. */
-static void test_a_client_that_takes_no_replies_is_cut_off(void **state)
+TEST_WITH(a_client_that_takes_no_replies_is_cut_off, NULL, NULL)
 {
 	enum { CHANGES = 10000, CHANGE_BYTES = 39, REQUESTS_MAX = 500, HEAD_BYTES_MAX = 99 };
 	static const char change[] = "{\"cmd\":\"Set\",\"key\":\"%05d\",\"value\":\"\"},";
@@ -221,7 +218,6 @@ static void test_a_client_that_takes_no_replies_is_cut_off(void **state)
 	int fd = wire_open(rest->node->port);
 	int count = 0;
 
-	(void)state;
 	assert_true(fd >= 0 && request != NULL);
 	size_t end = (size_t)snprintf(request, HEAD_BYTES_MAX, "POST /changes HTTP/1.1\r\n"
 				      "Host: h\r\nContent-Length: %zu\r\n\r\n[", size);
@@ -237,7 +233,7 @@ static void test_a_client_that_takes_no_replies_is_cut_off(void **state)
 	rest_end(rest);
 }
 
-static void test_a_stop_is_told_and_keeps_what_came(void **state)
+TEST(a_stop_is_told_and_keeps_what_came)
 {
 	struct rest *rest = *state;
 	int fds[2];
@@ -258,7 +254,7 @@ static void test_a_stop_is_told_and_keeps_what_came(void **state)
 }
 
 /* Each removes what was there before it, and neither what the other one has written. */
-static void test_two_restores_at_once_leave_both_contents(void **state)
+TEST(two_restores_at_once_leave_both_contents)
 {
 	struct rest *rest = *state;
 	int fds[2];
@@ -286,23 +282,4 @@ static void test_two_restores_at_once_leave_both_contents(void **state)
 		snprintf(key, sizeof(key), "/keys/r/%d", i);
 		rest_expect(rest, "GET", key, 200);
 	}
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rest_teardown)
-#define BRIEF_TEST(name) cmocka_unit_test_setup_teardown(name, setup_brief, rest_teardown)
-	const struct CMUnitTest tests[] = {
-		BRIEF_TEST(test_each_line_counts_as_it_arrives),
-		TEST(test_an_array_is_no_line),
-		TEST(test_an_array_behind_too_many_blanks_is_refused),
-		TEST(test_a_connection_that_breaks_off_undoes_nothing),
-		TEST(test_a_wrong_line_is_answered_at_once),
-		BRIEF_TEST(test_silence_ends_it),
-		cmocka_unit_test(test_a_client_that_takes_no_replies_is_cut_off),
-		TEST(test_a_stop_is_told_and_keeps_what_came),
-		TEST(test_two_restores_at_once_leave_both_contents),
-	};
-#undef TEST
-	return cmocka_run_group_tests_name("rest/changes_post", tests, NULL, NULL);
 }

@@ -1,25 +1,21 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET /changes gives each change once and in order, as lines or as events, from the place
  * that the client names; every complete reply says up to where it goes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/changes.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
-static void test_reply_has_all_changes_and_ends_with_a_mark(void **state)
+GROUP(rest_setup, rest_teardown);
+
+TEST(reply_has_all_changes_and_ends_with_a_mark)
 {
 	struct rest *rest = rest_start(NULL);
 	struct stream stream;
 	unsigned long long seq;
 
-	(void)state;
 	changes_open(rest, "/changes", &stream);
 	assert_int_equal(changes_expect(&stream, "Mark", NULL), 0);
 	changes_expect_end(&stream);
@@ -35,7 +31,7 @@ static void test_reply_has_all_changes_and_ends_with_a_mark(void **state)
 	rest_end(rest);
 }
 
-static void test_client_goes_on_from_where_it_was(void **state)
+TEST(client_goes_on_from_where_it_was)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -62,7 +58,7 @@ static void test_client_goes_on_from_where_it_was(void **state)
 }
 
 /* Such a place is from another store, or was lost with the power. */
-static void test_unknown_place_begins_anew(void **state)
+TEST(unknown_place_begins_anew)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -76,7 +72,7 @@ static void test_unknown_place_begins_anew(void **state)
 }
 
 /* nginx asks that way if nobody tells it otherwise. */
-static void test_http_1_0_gets_no_chunks(void **state)
+TEST(http_1_0_gets_no_chunks)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -93,7 +89,7 @@ static void test_http_1_0_gets_no_chunks(void **state)
 
 /* The connection ends after the reply, so the second request gets none. It must not break the
  * first. */
-static void test_second_request_does_not_break_the_reply(void **state)
+TEST(second_request_does_not_break_the_reply)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -110,7 +106,7 @@ static void test_second_request_does_not_break_the_reply(void **state)
 	stream_close(&stream);
 }
 
-static void test_client_that_sends_no_more_still_gets_its_reply(void **state)
+TEST(client_that_sends_no_more_still_gets_its_reply)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -123,7 +119,7 @@ static void test_client_that_sends_no_more_still_gets_its_reply(void **state)
 	changes_expect_end(&stream);
 }
 
-static void test_wrong_parameters_are_refused(void **state)
+TEST(wrong_parameters_are_refused)
 {
 	struct rest *rest = *state;
 
@@ -133,19 +129,4 @@ static void test_wrong_parameters_are_refused(void **state)
 	rest_expect(rest, "GET", "/changes?since=1", 400);
 	rest_expect(rest, "HEAD", "/changes", 200);
 	rest_expect(rest, "GET", "/changes", 200);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_reply_has_all_changes_and_ends_with_a_mark),
-		cmocka_unit_test(test_client_goes_on_from_where_it_was),
-		cmocka_unit_test(test_unknown_place_begins_anew),
-		cmocka_unit_test(test_http_1_0_gets_no_chunks),
-		cmocka_unit_test(test_second_request_does_not_break_the_reply),
-		cmocka_unit_test(test_client_that_sends_no_more_still_gets_its_reply),
-		cmocka_unit_test(test_wrong_parameters_are_refused),
-	};
-
-	return cmocka_run_group_tests_name("rest/changes", tests, rest_setup, rest_teardown);
 }

@@ -6,12 +6,6 @@
  * The server's clock is set by libfaketime. Without that it is skipped; so it is under a sanitizer,
  * which must be the first library of a process, as libfaketime must. ARYAVARTH_SEED sets the random
  * choices. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <glob.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -23,9 +17,9 @@
 #include "lib/rest.h"
 #include "lib/sanitizer.h"
 #include "lib/settings.h"
+#include "lib/test.h"
 
 enum {
-	SKIPPED = 77,
 	KEYS = 12,
 	STEPS = 60,
 	TRIES = 6000,
@@ -115,7 +109,7 @@ static void restart(struct rest *rest, bool kill)
 	rest_reconnect(rest);
 }
 
-static void test_a_clock_that_is_set_reaches_the_server(void **state)
+TEST(a_clock_that_is_set_reaches_the_server)
 {
 	struct rest *rest = *state;
 	unsigned long long before_ms = server_now_ms();
@@ -129,7 +123,7 @@ static void test_a_clock_that_is_set_reaches_the_server(void **state)
 }
 
 /* No line says yet that the value is over when the clock is set back. */
-static void test_what_was_gone_once_stays_gone(void **state)
+TEST(what_was_gone_once_stays_gone)
 {
 	struct rest *rest = *state;
 
@@ -182,7 +176,7 @@ static void expect_life(struct rest *rest, long clock_s)
 
 /* The clock was ahead once: what is written afterwards has its time and its end by the right one,
  * and what had expired by the wrong one stays expired. */
-static void test_a_clock_that_was_ahead_does_not_stop_time(void **state)
+TEST(a_clock_that_was_ahead_does_not_stop_time)
 {
 	struct rest *rest = *state;
 
@@ -199,7 +193,7 @@ static void test_a_clock_that_was_ahead_does_not_stop_time(void **state)
 }
 
 /* Deadlines are not by that clock. */
-static void test_connections_outlive_a_clock_that_is_set(void **state)
+TEST(connections_outlive_a_clock_that_is_set)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -231,7 +225,7 @@ static void add_behind(struct rest *rest, char last[CLIENT_HEADER_BYTES])
 }
 
 /* Who reads a queue goes on behind its last key. */
-static void test_new_keys_are_behind_the_old_ones_after_a_restart(void **state)
+TEST(new_keys_are_behind_the_old_ones_after_a_restart)
 {
 	char last[CLIENT_HEADER_BYTES] = "";
 	struct rest *rest = *state;
@@ -350,7 +344,7 @@ static void step(struct rest *rest, struct model *model)
 	check_all(rest, model);
 }
 
-static void test_any_settings_of_the_clock(void **state)
+TEST(any_settings_of_the_clock)
 {
 	struct rest *rest = *state;
 	struct model model = {.noted_ms = 0};
@@ -372,15 +366,20 @@ static int setup(void **state)
 	return 0;
 }
 
-/* Whether this machine has libfaketime; then all that is started from here on has its clock. */
-static bool prepare(void)
+EACH(setup, rest_teardown);
+
+/* Everything that is started from here on has the clock of libfaketime. */
+static int use_faketime(void **state)
 {
 	static const char pattern[] = "/usr/{lib,lib/*,local/lib}/faketime/libfaketimeMT.so.1";
 	const char *base = getenv("TMPDIR");
 	glob_t found;
 
+	(void)state;
+	if (SANITIZED)
+		test_skip("a sanitizer and libfaketime do not go together");
 	if (glob(pattern, GLOB_BRACE, NULL, &found) != 0)
-		return false;
+		test_skip("no libfaketime here: script/bootstrap installs it");
 	(void)snprintf(offset_path, sizeof(offset_path), "%s/aryavarth-clock.%ld",
 		       base != NULL && *base != '\0' ? base : "/tmp", (long)getpid());
 	/* Timed waits and the times of files stay real. */
@@ -391,31 +390,14 @@ static bool prepare(void)
 	setenv("NO_FAKE_STAT", "1", 1);
 	setenv("LD_PRELOAD", found.gl_pathv[0], 1);
 	globfree(&found);
-	return true;
+	return 0;
 }
 
-int main(void)
+static int remove_offset(void **state)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rest_teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_a_clock_that_is_set_reaches_the_server),
-		TEST(test_what_was_gone_once_stays_gone),
-		TEST(test_a_clock_that_was_ahead_does_not_stop_time),
-		TEST(test_connections_outlive_a_clock_that_is_set),
-		TEST(test_new_keys_are_behind_the_old_ones_after_a_restart),
-		TEST(test_any_settings_of_the_clock),
-	};
-
-	if (SANITIZED) {
-		puts("skipped: a sanitizer and libfaketime do not go together");
-		return SKIPPED;
-	}
-	if (!prepare()) {
-		puts("skipped: no libfaketime here: script/bootstrap installs it");
-		return SKIPPED;
-	}
-	int failed = cmocka_run_group_tests_name("rest/clock", tests, NULL, NULL);
-
+	(void)state;
 	(void)remove(offset_path);
-	return failed;
+	return 0;
 }
+
+GROUP(use_faketime, remove_offset);

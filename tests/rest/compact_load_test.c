@@ -3,24 +3,20 @@
  * memory of the server does not grow with the data; where little is garbage, and in one log, the
  * others are not rewritten.
  *
- * ARYAVARTH_LOAD_MIB sets the size of the store (48; docs/TESTING.md quotes figures of 2048). */
+ * ARYAVARTH_LOAD_MIB sets the size of the store (48). With 2048 it took 3 minutes on two processors
+ * and a virtual disk. VmRSS was 9.8 MB before the compaction, and at most 13.0 MB during it. */
+#include <jansson.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
-#include <jansson.h>
 
 #include "lib/load.h"
 #include "lib/rest.h"
 #include "lib/sanitizer.h"
 #include "lib/settings.h"
+#include "lib/test.h"
 
 enum {
 	VALUE_BYTES = 60000,
@@ -136,14 +132,13 @@ static long long number(json_t *object, const char *name)
 	return json_integer_value(member);
 }
 
-static void test_half_garbage_under_load(void **state)
+TEST(half_garbage_under_load)
 {
 	size_t keys = size_mib() * 1024 * 1024 / VALUE_BYTES / 2;
 	char rotate[64];
 	const char *options[] = {rotate, "--compact-stale-bytes=0", NULL};
 	size_t growth_max = size_mib() * 1024 / 3;
 
-	(void)state;
 	snprintf(rotate, sizeof(rotate), "--rotate-bytes=%zuKiB", size_mib() * 1024 / LOGS);
 	struct rest *rest = rest_start(options);
 	/* Behind each value that is kept comes one that is not. */
@@ -187,14 +182,13 @@ static void test_half_garbage_under_load(void **state)
 
 /* A hundredth of the store is garbage, all of it in one log, which is left alone or rewritten; the
  * others are left alone. */
-static void test_little_garbage_is_not_worth_the_whole_store(void **state)
+TEST(little_garbage_is_not_worth_the_whole_store)
 {
 	size_t keys = size_mib() * 1024 * 1024 / VALUE_BYTES / 2;
 	char rotate[64];
 	const char *options[] = {rotate, "--compact-stale-bytes=0", "--compact-percent=25",
 				 "--merge-bytes-max=1MiB", NULL};
 
-	(void)state;
 	snprintf(rotate, sizeof(rotate), "--rotate-bytes=%zuKiB", size_mib() * 512 / LOGS);
 	struct rest *rest = rest_start(options);
 	for (size_t i = 0; i < keys; i++)
@@ -214,14 +208,4 @@ static void test_little_garbage_is_not_worth_the_whole_store(void **state)
 		expect(rest, "kept", i, anew ? 2 : 1);
 	}
 	rest_end(rest);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_half_garbage_under_load),
-		cmocka_unit_test(test_little_garbage_is_not_worth_the_whole_store),
-	};
-
-	return cmocka_run_group_tests_name("rest/compact_load", tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a compaction can be asked for, joined and watched over HTTP; it gives back space, and
  * nothing that is kept changes. */
+#include <jansson.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-#include <jansson.h>
-
 #include "lib/load.h"
 #include "lib/rest.h"
+#include "lib/test.h"
 
 enum { KEYS = 50, ROUNDS = 20, JOINERS = 6, ENOUGH_WRITES = 300 };
 
@@ -25,6 +20,8 @@ static int setup(void **state)
 	*state = rest_start(options);
 	return 0;
 }
+
+GROUP(setup, rest_teardown);
 
 static json_t *parse(const struct client_reply *reply)
 {
@@ -69,7 +66,7 @@ static void expect_last_round(struct rest *rest)
 	}
 }
 
-static void test_compaction_reports_what_it_gave_back(void **state)
+TEST(compaction_reports_what_it_gave_back)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -103,7 +100,7 @@ static void *compact(void *context)
 	return NULL;
 }
 
-static void test_compaction_can_be_started_and_watched(void **state)
+TEST(compaction_can_be_started_and_watched)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -121,14 +118,13 @@ static void test_compaction_can_be_started_and_watched(void **state)
 }
 
 /* The server of this test paces compactions so that one takes hours. */
-static void test_compaction_can_be_cancelled(void **state)
+TEST(compaction_can_be_cancelled)
 {
 	static const char *const options[] = {"--compact-bytes-per-second=1", NULL};
 	struct rest *rest = rest_start(options);
 	struct joiner joiner;
 	long status;
 
-	(void)state;
 	rest_expect(rest, "DELETE", "/compact", 200);
 	overwrite(rest);
 	joiner.client = client_create(rest->node->port);
@@ -145,7 +141,7 @@ static void test_compaction_can_be_cancelled(void **state)
 	rest_end(rest);
 }
 
-static void test_those_who_come_together_join(void **state)
+TEST(those_who_come_together_join)
 {
 	struct rest *rest = *state;
 	struct joiner joiners[JOINERS];
@@ -164,7 +160,7 @@ static void test_those_who_come_together_join(void **state)
 	expect_last_round(rest);
 }
 
-static void test_traffic_goes_on_beside_compaction(void **state)
+TEST(traffic_goes_on_beside_compaction)
 {
 	struct rest *rest = *state;
 	struct load *load = load_start(rest->node->port, 4);
@@ -174,17 +170,4 @@ static void test_traffic_goes_on_beside_compaction(void **state)
 	load_stop(load);
 	load_check(load, rest->node->port);
 	load_destroy(load);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_compaction_reports_what_it_gave_back),
-		cmocka_unit_test(test_compaction_can_be_started_and_watched),
-		cmocka_unit_test(test_those_who_come_together_join),
-		cmocka_unit_test(test_compaction_can_be_cancelled),
-		cmocka_unit_test(test_traffic_goes_on_beside_compaction),
-	};
-
-	return cmocka_run_group_tests_name("rest/compact", tests, setup, rest_teardown);
 }

@@ -2,16 +2,11 @@
 /* Promise: a page of a configured origin can do all that curl can: the browser may send what it
  * asked for, and hands every answer to the page, whoever refused it and however early; pages of
  * other origins get none. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 #define APP "https://app.example"
@@ -27,6 +22,8 @@ static int setup(void **state)
 	return 0;
 }
 
+GROUP(setup, rest_teardown);
+
 static void expect_header(const struct client_reply *reply, const char *name, const char *value)
 {
 	char found[CLIENT_HEADER_BYTES];
@@ -36,7 +33,7 @@ static void expect_header(const struct client_reply *reply, const char *name, co
 }
 
 /* As a browser asks before a PUT with a condition and metadata. */
-static void test_a_browser_is_told_what_it_may_send(void **state)
+TEST(a_browser_is_told_what_it_may_send)
 {
 	static const char *const headers[] = {
 		"Origin: " APP,
@@ -84,7 +81,7 @@ static void exchange(struct rest *rest, const char *line, const char *rest_of_it
 	wire_close(fd);
 }
 
-static void test_a_page_reads_every_answer(void **state)
+TEST(a_page_reads_every_answer)
 {
 	static const struct {
 		const char *line;
@@ -113,22 +110,11 @@ static void test_a_page_reads_every_answer(void **state)
 				 rows[row].status, i == 0);
 }
 
-static void test_only_its_pages_have_a_post_sent(void **state)
+TEST(only_its_pages_have_a_post_sent)
 {
 	static const char line[] = "POST /keys HTTP/1.1";
 	static const char body[] = "Host: h\r\nContent-Length: 3\r\n\r\none";
 
 	exchange(*state, line, body, APP, 201, true);
 	exchange(*state, line, body, OTHER, 403, false);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_browser_is_told_what_it_may_send),
-		cmocka_unit_test(test_a_page_reads_every_answer),
-		cmocka_unit_test(test_only_its_pages_have_a_post_sent),
-	};
-
-	return cmocka_run_group_tests_name("rest/cors", tests, setup, rest_teardown);
 }

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: counters that 64 connections count up with If-Match, all at once, are exact: no
  * increment is lost or counted twice, before a kill -9 and after it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -15,6 +9,9 @@
 #include <string.h>
 
 #include "lib/rest.h"
+#include "lib/test.h"
+
+GROUP(rest_setup, rest_teardown);
 
 enum {
 	CONNECTIONS = 64,
@@ -196,7 +193,7 @@ static long count_and_kill(struct rest *rest, long before)
 	return after;
 }
 
-static void test_counters_are_exact(void **state)
+TEST(counters_are_exact)
 {
 	struct rest *rest = *state;
 	long middle;
@@ -210,13 +207,4 @@ static void test_counters_are_exact(void **state)
 	assert_int_equal(sum(rest), middle + INCREMENTS - FIRST_INCREMENTS);
 	kill_and_restart(rest);
 	assert_int_equal(sum(rest), middle + INCREMENTS - FIRST_INCREMENTS);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_counters_are_exact),
-	};
-
-	return cmocka_run_group_tests_name("rest/counter", tests, rest_setup, rest_teardown);
 }

@@ -2,16 +2,11 @@
 /* Promise: when --connections-max are open, a further one is told so at once and closed, on
  * whatever loop it lands, and probes are answered on it; a place that becomes free is taken
  * again. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum { PLACES = 8, WAITING = 30, SURPLUS = 64, PATIENCE_MS = 20000 };
@@ -121,13 +116,12 @@ static void expect_served_soon(int port)
 	}
 }
 
-static void test_one_too_many_is_turned_away(void **state)
+TEST(one_too_many_is_turned_away)
 {
 	static const char *const probes[] = { "/livez", "/readyz", "/healthz", "/readyz?verbose" };
 	struct crowd crowd;
 	int port;
 
-	(void)state;
 	begin(&crowd);
 	port = crowd.node->port;
 	for (int i = 0; i < 3; i++) {
@@ -151,7 +145,7 @@ static void test_one_too_many_is_turned_away(void **state)
 }
 
 /* None of them keeps its connection for as long as it would take to read its body away. */
-static void test_uploads_that_are_too_many_leave_room_for_probes(void **state)
+TEST(uploads_that_are_too_many_leave_room_for_probes)
 {
 	enum { UPLOADS = 80 };
 	static const char *const heads[] = {
@@ -161,7 +155,6 @@ static void test_uploads_that_are_too_many_leave_room_for_probes(void **state)
 	struct crowd crowd;
 	int fds[UPLOADS];
 
-	(void)state;
 	begin(&crowd);
 	for (int i = 0; i < UPLOADS; i++) {
 		fds[i] = wire_open(crowd.node->port);
@@ -175,12 +168,11 @@ static void test_uploads_that_are_too_many_leave_room_for_probes(void **state)
 	end(&crowd);
 }
 
-static void test_free_place_is_taken(void **state)
+TEST(free_place_is_taken)
 {
 	struct crowd crowd;
 	struct wire_reply reply;
 
-	(void)state;
 	begin(&crowd);
 	expect_turned_away(crowd.node->port, get);
 	wire_close(crowd.fds[3]);
@@ -192,14 +184,13 @@ static void test_free_place_is_taken(void **state)
 }
 
 /* What was surplus when it came is like any other once there is a place, and stays open. */
-static void test_surplus_connection_moves_up(void **state)
+TEST(surplus_connection_moves_up)
 {
 	struct crowd crowd;
 	struct wire_reply reply;
 	int waiting[WAITING];
 	int first = 0;
 
-	(void)state;
 	begin(&crowd);
 	for (int i = 0; i < WAITING; i++)
 		waiting[i] = wire_open(crowd.node->port);
@@ -223,12 +214,11 @@ static void test_surplus_connection_moves_up(void **state)
 }
 
 /* Beyond the surplus they wait, and are served when it is their turn. */
-static void test_what_is_beyond_the_surplus_waits(void **state)
+TEST(what_is_beyond_the_surplus_waits)
 {
 	struct crowd crowd;
 	int silent[SURPLUS + PLACES];
 
-	(void)state;
 	begin(&crowd);
 	for (size_t i = 0; i < sizeof(silent) / sizeof(silent[0]); i++) {
 		silent[i] = wire_open(crowd.node->port);
@@ -241,17 +231,4 @@ static void test_what_is_beyond_the_surplus_waits(void **state)
 	crowd.fds[1] = -1;
 	expect_served_soon(crowd.node->port);
 	end(&crowd);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_one_too_many_is_turned_away),
-		cmocka_unit_test(test_uploads_that_are_too_many_leave_room_for_probes),
-		cmocka_unit_test(test_free_place_is_taken),
-		cmocka_unit_test(test_surplus_connection_moves_up),
-		cmocka_unit_test(test_what_is_beyond_the_surplus_waits),
-	};
-
-	return cmocka_run_group_tests_name("rest/crowd", tests, NULL, NULL);
 }

@@ -2,19 +2,14 @@
 /* Promise: the time for a reply is for each part of a large value: who takes one slowly, but goes
  * on taking it, gets all of it, however long that takes; who stops in the middle is cut off,
  * and nothing is held for him. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include <cmocka.h>
-
 #include "lib/program.h"
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 /* More parts than the system takes off the server's hands, each taken in far less than the time for
@@ -108,7 +103,7 @@ static bool take(struct taken *taken, int fd, size_t size)
 	return true;
 }
 
-static void test_who_goes_on_is_served_and_who_stops_is_not(void **state)
+TEST(who_goes_on_is_served_and_who_stops_is_not)
 {
 	static struct taken slow;
 	static struct taken stopped;
@@ -147,12 +142,4 @@ static int setup(void **state)
 	return 0;
 }
 
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_who_goes_on_is_served_and_who_stops_is_not,
-						setup, rest_teardown),
-	};
-
-	return cmocka_run_group_tests_name("rest/download", tests, NULL, NULL);
-}
+EACH(setup, rest_teardown);

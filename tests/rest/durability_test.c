@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: over HTTP, on a server that leaves it to the system when a write reaches the disk, a
  * write that asks for more is synced before it is answered, and told so. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 
 static int setup(void **state)
 {
@@ -19,6 +14,8 @@ static int setup(void **state)
 	*state = rest_start(options);
 	return 0;
 }
+
+GROUP(setup, rest_teardown);
 
 static unsigned long long syncs(struct rest *rest)
 {
@@ -49,7 +46,7 @@ static void expect(struct rest *rest, const char *method, const char *target, co
 	client_reply_release(&reply);
 }
 
-static void test_a_write_that_asks_is_synced(void **state)
+TEST(a_write_that_asks_is_synced)
 {
 	struct rest *rest = *state;
 
@@ -83,7 +80,7 @@ static void expect_changes(struct rest *rest, const char *target, const char *bo
 }
 
 /* Without a write there is nothing to be durable. */
-static void test_changes_that_ask_are_synced(void **state)
+TEST(changes_that_ask_are_synced)
 {
 	static const char *const bodies[] = {
 		"{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"1\"}\n",
@@ -102,14 +99,4 @@ static void test_changes_that_ask_are_synced(void **state)
 		expect_changes(strict, "/changes?durability=never", bodies[i], "always");
 	}
 	rest_end(strict);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_write_that_asks_is_synced),
-		cmocka_unit_test(test_changes_that_ask_are_synced),
-	};
-
-	return cmocka_run_group_tests_name("rest/durability", tests, setup, rest_teardown);
 }

@@ -2,18 +2,13 @@
 /* Promise: bodies being received and values being sent hold no more than --flight-bytes-max, to the
  * byte; what does not fit is told to come later, everything else goes on; and the room comes back
  * whatever becomes of a request. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum { MIB = 1024 * 1024, PIECE = MIB, PIECES = 8, FLIGHT_MAX = PIECES * PIECE };
@@ -29,6 +24,8 @@ static int setup(void **state)
 	*state = rest_start(options);
 	return 0;
 }
+
+GROUP(setup, rest_teardown);
 
 /* Announces SIZE bytes of KEY and sends SENT of them. */
 static int upload(struct rest *rest, const char *key, size_t size, size_t sent)
@@ -141,7 +138,7 @@ static void finish_all(const int fds[PIECES])
 		finish(fds[i]);
 }
 
-static void test_bound_holds_to_the_byte(void **state)
+TEST(bound_holds_to_the_byte)
 {
 	struct rest *rest = *state;
 	int fds[PIECES];
@@ -161,7 +158,7 @@ static void test_bound_holds_to_the_byte(void **state)
 }
 
 /* A body that was let in, and finds the room taken as it grows. */
-static void test_body_is_refused_as_it_grows(void **state)
+TEST(body_is_refused_as_it_grows)
 {
 	static char more[PIECE];
 	struct rest *rest = *state;
@@ -184,7 +181,7 @@ static void test_body_is_refused_as_it_grows(void **state)
 }
 
 /* Announcing alone takes nothing, but for what is longer than a piece. */
-static void test_announcing_takes_no_room(void **state)
+TEST(announcing_takes_no_room)
 {
 	struct rest *rest = *state;
 	int fds[64];
@@ -199,7 +196,7 @@ static void test_announcing_takes_no_room(void **state)
 
 /* Room for a piece of each long body is set aside, in half of the room: what comes after is refused
  * before it is sent, and what is short still has the other half. */
-static void test_long_bodies_have_half_of_the_room(void **state)
+TEST(long_bodies_have_half_of_the_room)
 {
 	static const char one_more[] = "PUT /keys/two HTTP/1.1\r\nHost: h\r\n"
 				       "Content-Length: 60000000\r\n\r\n";
@@ -220,7 +217,7 @@ static void test_long_bodies_have_half_of_the_room(void **state)
 	rest_expect_flight(rest, 0);
 }
 
-static void test_room_comes_back_when_a_client_leaves(void **state)
+TEST(room_comes_back_when_a_client_leaves)
 {
 	struct rest *rest = *state;
 	int fds[PIECES];
@@ -237,7 +234,7 @@ static void test_room_comes_back_when_a_client_leaves(void **state)
 }
 
 /* The end comes with the last bytes, which hides it from the library. */
-static void test_room_comes_back_when_bytes_and_end_come_together(void **state)
+TEST(room_comes_back_when_bytes_and_end_come_together)
 {
 	struct rest *rest = *state;
 	long long begin = node_now_ms();
@@ -252,7 +249,7 @@ static void test_room_comes_back_when_bytes_and_end_come_together(void **state)
 }
 
 /* A client that has sent everything and ended its side is answered, and not waited for after. */
-static void test_client_that_ended_its_side_is_answered(void **state)
+TEST(client_that_ended_its_side_is_answered)
 {
 	static const char ask[] = "GET /livez HTTP/1.1\r\nHost: h\r\n\r\n";
 	struct rest *rest = *state;
@@ -271,7 +268,7 @@ static void test_client_that_ended_its_side_is_answered(void **state)
 	}
 }
 
-static void test_room_comes_back_after_a_timeout(void **state)
+TEST(room_comes_back_after_a_timeout)
 {
 	static const char *const options[] = { "--flight-bytes-max", "8MiB",
 					       "--body-timeout-ms", "3000", "--threads", "1",
@@ -279,7 +276,6 @@ static void test_room_comes_back_after_a_timeout(void **state)
 	struct rest *rest = rest_start(options);
 	int fds[PIECES];
 
-	(void)state;
 	upload_all(rest, fds, 0);
 	rest_expect_flight(rest, 0);
 	for (size_t i = 0; i < PIECES; i++) {
@@ -330,7 +326,7 @@ static void fill_with_replies(struct rest *rest, int fds[3])
 	rest_expect(rest, "GET", "/keys/big", 503);
 }
 
-static void test_room_comes_back_after_a_reply_is_read(void **state)
+TEST(room_comes_back_after_a_reply_is_read)
 {
 	struct rest *rest = *state;
 	size_t size = MIB - 1000;
@@ -378,7 +374,7 @@ static void disturb(struct rest *rest, int round)
 	reset(fd);
 }
 
-static void test_nothing_is_left_after_mixed_load(void **state)
+TEST(nothing_is_left_after_mixed_load)
 {
 	static const char *const options[] = { "--flight-bytes-max", "8MiB", "--threads", "4",
 					       NULL };
@@ -386,7 +382,6 @@ static void test_nothing_is_left_after_mixed_load(void **state)
 	char *value = calloc(1, 200000);
 	int stored = 0;
 
-	(void)state;
 	assert_non_null(value);
 	memset(value, 'v', 199999);
 	for (int round = 0; round < 200; round++) {
@@ -403,22 +398,4 @@ static void test_nothing_is_left_after_mixed_load(void **state)
 	free(value);
 	rest_expect_put(rest, "/keys/after", "after", 5, 201);
 	rest_end(rest);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_bound_holds_to_the_byte),
-		cmocka_unit_test(test_body_is_refused_as_it_grows),
-		cmocka_unit_test(test_announcing_takes_no_room),
-		cmocka_unit_test(test_long_bodies_have_half_of_the_room),
-		cmocka_unit_test(test_room_comes_back_when_a_client_leaves),
-		cmocka_unit_test(test_room_comes_back_when_bytes_and_end_come_together),
-		cmocka_unit_test(test_client_that_ended_its_side_is_answered),
-		cmocka_unit_test(test_room_comes_back_after_a_timeout),
-		cmocka_unit_test(test_room_comes_back_after_a_reply_is_read),
-		cmocka_unit_test(test_nothing_is_left_after_mixed_load),
-	};
-
-	return cmocka_run_group_tests_name("rest/flight", tests, setup, rest_teardown);
 }

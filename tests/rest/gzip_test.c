@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: over HTTP, a HEAD and a 304 state the size that a GET with the same headers has, packed
  * or not, and what was packed is forgotten once it was sent. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/gunzip.h"
 #include "lib/rest.h"
+#include "lib/test.h"
 
 enum { KEYS = 100 };
 
@@ -29,6 +24,8 @@ static int setup(void **state)
 	*state = rest;
 	return 0;
 }
+
+GROUP(setup, rest_teardown);
 
 /* Asks; the answer's Content-Length must be that of its body, or of WANTED's where it has none. */
 static void ask(struct rest *rest, const char *method, const char *target, const char *header,
@@ -61,7 +58,7 @@ static void expect_packed(struct rest *rest, const char *target)
 	client_reply_release(&head);
 }
 
-static void test_sizes_are_exact(void **state)
+TEST(sizes_are_exact)
 {
 	struct rest *rest = *state;
 
@@ -73,7 +70,7 @@ static void test_sizes_are_exact(void **state)
 }
 
 /* RFC 9110 section 8.6: the Content-Length of a 304 is absent, or that of the 200. */
-static void test_size_of_what_is_unchanged_is_exact(void **state)
+TEST(size_of_what_is_unchanged_is_exact)
 {
 	static const char *const codings[] = { "Accept-Encoding: gzip", "Accept-Encoding: br" };
 	struct rest *rest = *state;
@@ -99,14 +96,4 @@ static void test_size_of_what_is_unchanged_is_exact(void **state)
 		assert_null(client_header(&reply, "Content-Encoding", text));
 		client_reply_release(&reply);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_sizes_are_exact),
-		cmocka_unit_test(test_size_of_what_is_unchanged_is_exact),
-	};
-
-	return cmocka_run_group_tests_name("rest/gzip", tests, setup, rest_teardown);
 }

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write that was carried out is answered, however much of a connection's memory its head
  * takes, in any way that heads can be long; else it is refused, and nothing was changed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum {
@@ -34,6 +29,8 @@ static int setup(void **state)
 	*state = rest_start(options);
 	return 0;
 }
+
+GROUP(setup, rest_teardown);
 
 /* A request to a key of zero bytes, which triple in a Location, but for its first eight. */
 struct shape {
@@ -218,7 +215,7 @@ static void grow(struct rest *rest, struct shape *shape, size_t *length, int ref
 	assert_true(status != 201);
 }
 
-static void test_all_that_is_at_its_limit_is_taken(void **state)
+TEST(all_that_is_at_its_limit_is_taken)
 {
 	const struct shape shapes[] = {
 		{ .method = "PUT", .key_bytes = KEY_MAX, .header_bytes = HEADER_MAX, .fields = 5 },
@@ -237,7 +234,7 @@ static void test_all_that_is_at_its_limit_is_taken(void **state)
 }
 
 /* A target of any form and length up to the limit, beside all else at its limit. */
-static void test_long_authority_is_answered_or_refused(void **state)
+TEST(long_authority_is_answered_or_refused)
 {
 	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true,
 			       .header_bytes = HEADER_MAX, .fields = FIELDS_MAX };
@@ -248,14 +245,14 @@ static void test_long_authority_is_answered_or_refused(void **state)
 	grow(*state, &shape, &shape.authority, 414);
 }
 
-static void test_empty_parameters_are_answered_or_refused(void **state)
+TEST(empty_parameters_are_answered_or_refused)
 {
 	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX };
 
 	grow(*state, &shape, &shape.ampersands, 431);
 }
 
-static void test_white_space_is_answered_or_refused(void **state)
+TEST(white_space_is_answered_or_refused)
 {
 	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX };
 
@@ -266,7 +263,7 @@ static void test_white_space_is_answered_or_refused(void **state)
 	grow(*state, &shape, &shape.spaces, 431);
 }
 
-static void test_cookies_are_answered_or_refused(void **state)
+TEST(cookies_are_answered_or_refused)
 {
 	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true };
 
@@ -275,7 +272,7 @@ static void test_cookies_are_answered_or_refused(void **state)
 	grow(*state, &shape, &shape.cookie_bytes, 431);
 }
 
-static void test_trailers_are_answered_or_refused(void **state)
+TEST(trailers_are_answered_or_refused)
 {
 	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX };
 
@@ -285,7 +282,7 @@ static void test_trailers_are_answered_or_refused(void **state)
 }
 
 /* What is there of the next request lies in the same memory. */
-static void test_next_request_leaves_room(void **state)
+TEST(next_request_leaves_room)
 {
 	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true,
 			       .fields = FIELDS_MAX, .next_bytes = MEMORY };
@@ -297,7 +294,7 @@ static void test_next_request_leaves_room(void **state)
 }
 
 /* A kept answer and one that is made anew: a value is given, or it is said that it cannot be. */
-static void test_reads_are_answered_or_refused(void **state)
+TEST(reads_are_answered_or_refused)
 {
 	const struct shape made = { .method = "PUT", .key_bytes = 8 };
 	struct shape shape = { .method = "GET", .key_bytes = 8 };
@@ -314,20 +311,4 @@ static void test_reads_are_answered_or_refused(void **state)
 	}
 	assert_int_equal(status, 431);
 	assert_in_range(shape.spaces, MEMORY - 2048, MEMORY);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_all_that_is_at_its_limit_is_taken),
-		cmocka_unit_test(test_long_authority_is_answered_or_refused),
-		cmocka_unit_test(test_empty_parameters_are_answered_or_refused),
-		cmocka_unit_test(test_white_space_is_answered_or_refused),
-		cmocka_unit_test(test_cookies_are_answered_or_refused),
-		cmocka_unit_test(test_trailers_are_answered_or_refused),
-		cmocka_unit_test(test_next_request_leaves_room),
-		cmocka_unit_test(test_reads_are_answered_or_refused),
-	};
-
-	return cmocka_run_group_tests_name("rest/room", tests, setup, rest_teardown);
 }

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a web page whose name was made to lead to this machine reads and changes nothing: what
  * calls the server by a name that is not its own is 421, whatever it asks for. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 #define EVIL "evil.example"
@@ -52,7 +47,7 @@ static struct rest *start(const char *names, const char *address)
 	return rest;
 }
 
-static void test_a_page_that_was_led_here_gets_nothing(void **state)
+TEST(a_page_that_was_led_here_gets_nothing)
 {
 	static const struct {
 		const char *method;
@@ -67,7 +62,6 @@ static void test_a_page_that_was_led_here_gets_nothing(void **state)
 	};
 	struct rest *rest = start("", "127.0.0.1:0");
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		expect(rest, EVIL, rows[i].method, rows[i].target, 421);
 	rest_expect_value(rest, "/keys/k", "mine", 4);
@@ -76,22 +70,20 @@ static void test_a_page_that_was_led_here_gets_nothing(void **state)
 	rest_end(rest);
 }
 
-static void test_a_name_that_was_given_is_served(void **state)
+TEST(a_name_that_was_given_is_served)
 {
 	struct rest *rest = start(OWN, "127.0.0.1:0");
 
-	(void)state;
 	expect(rest, OWN, "PUT", "/keys/k", 204);
 	expect(rest, EVIL, "GET", "/keys/k", 421);
 	rest_end(rest);
 }
 
 /* In a network of containers the server cannot know what it is called. */
-static void test_beyond_loopback_names_count_once_there_are_some(void **state)
+TEST(beyond_loopback_names_count_once_there_are_some)
 {
 	struct rest *rest = start("", "0.0.0.0:0");
 
-	(void)state;
 	expect(rest, OWN, "GET", "/keys/k", 200);
 	rest_end(rest);
 	rest = start(OWN, "0.0.0.0:0");
@@ -101,25 +93,12 @@ static void test_beyond_loopback_names_count_once_there_are_some(void **state)
 }
 
 /* RFC 9112 section 3.2.2. */
-static void test_a_host_in_the_target_takes_the_place_of_the_field(void **state)
+TEST(a_host_in_the_target_takes_the_place_of_the_field)
 {
 	struct rest *rest = start("*.example, .corp", "127.0.0.1:0");
 
-	(void)state;
 	expect(rest, "elsewhere", "GET", "http://" OWN "/keys/k", 200);
 	expect(rest, OWN, "GET", "http://elsewhere/keys/k", 421);
 	expect(rest, OWN, "GET", "http://elsewhere.corp:80/keys/k", 200);
 	rest_end(rest);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_page_that_was_led_here_gets_nothing),
-		cmocka_unit_test(test_a_name_that_was_given_is_served),
-		cmocka_unit_test(test_a_host_in_the_target_takes_the_place_of_the_field),
-		cmocka_unit_test(test_beyond_loopback_names_count_once_there_are_some),
-	};
-
-	return cmocka_run_group_tests_name("rest/host", tests, NULL, NULL);
 }

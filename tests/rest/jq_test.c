@@ -3,20 +3,15 @@
  * every complete line of every log is one JSON object that any JSON reader takes. */
 #include <dirent.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-#include <jansson.h>
-
 #include "lib/load.h"
 #include "lib/rest.h"
+#include "lib/test.h"
 
 enum { WRITERS = 8, ENOUGH_WRITES = 1500, GIVE_UP_MS = 60000 };
 
@@ -105,7 +100,7 @@ static size_t check_logs(const struct node *node)
 	return lines;
 }
 
-static void test_every_complete_line_is_json(void **state)
+TEST(every_complete_line_is_json)
 {
 	struct rest *rest = *state;
 	struct load *load = load_start(rest->node->port, WRITERS);
@@ -137,11 +132,4 @@ static int setup(void **state)
 	return 0;
 }
 
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_complete_line_is_json),
-	};
-
-	return cmocka_run_group_tests_name("rest/jq", tests, setup, rest_teardown);
-}
+GROUP(setup, rest_teardown);

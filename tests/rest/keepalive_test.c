@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a connection serves one request after another, also after answers that are errors, and
  * behind bodies that are empty or not wanted. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
-static void test_connection_is_used_again(void **state)
+GROUP(rest_setup, rest_teardown);
+
+TEST(connection_is_used_again)
 {
 	static const struct {
 		const char *method;
@@ -46,7 +43,7 @@ static void test_connection_is_used_again(void **state)
 	}
 }
 
-static void test_pipelined_requests_are_answered_in_order(void **state)
+TEST(pipelined_requests_are_answered_in_order)
 {
 	static const char bytes[] =
 		"PUT /keys/p HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\n\r\none"
@@ -71,7 +68,7 @@ static void test_pipelined_requests_are_answered_in_order(void **state)
 
 /* Gateways send requests without a body as chunked ones (from HTTP/2, they do not know that none
  * will follow). Each is followed by the next on the same connection. */
-static void test_an_empty_chunked_body_is_none(void **state)
+TEST(an_empty_chunked_body_is_none)
 {
 #define CHUNKED " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
 	static const struct {
@@ -108,15 +105,4 @@ static void test_an_empty_chunked_body_is_none(void **state)
 		wire_reply_release(&reply);
 	}
 	wire_close(fd);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_connection_is_used_again),
-		cmocka_unit_test(test_pipelined_requests_are_answered_in_order),
-		cmocka_unit_test(test_an_empty_chunked_body_is_none),
-	};
-
-	return cmocka_run_group_tests_name("rest/keepalive", tests, rest_setup, rest_teardown);
 }

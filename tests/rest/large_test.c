@@ -4,20 +4,15 @@
  * the middle leaves nothing behind.
  *
  * $LARGE_TEST_MIB is the size of the largest value, 96 MiB where it is not set. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
 #include "lib/sanitizer.h"
 #include "lib/settings.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum { MIB = 1024 * 1024, PIECE = MIB, PATIENCE_MS = 60000 };
@@ -30,6 +25,8 @@ static int setup(void **state)
 	*state = rest_start(options);
 	return 0;
 }
+
+GROUP(setup, rest_teardown);
 
 static size_t largest_bytes(void)
 {
@@ -163,7 +160,7 @@ static long memory_kib(const struct node *node)
 }
 
 /* Mapped pages count; a sanitizer's own memory is not ours to bound. */
-static void test_largest_value_takes_the_memory_of_a_few_pieces(void **state)
+TEST(largest_value_takes_the_memory_of_a_few_pieces)
 {
 	struct rest *rest = *state;
 	size_t size = largest_bytes();
@@ -201,7 +198,7 @@ static long put(struct rest *rest, const char *target, size_t size, bool is_chun
 	return status;
 }
 
-static void test_every_size_comes_back(void **state)
+TEST(every_size_comes_back)
 {
 	static const size_t sizes[] = { PIECE - 1, PIECE, PIECE + 1, 2 * PIECE - 1, 2 * PIECE,
 					2 * PIECE + 1, 5 * PIECE + 100 };
@@ -224,7 +221,7 @@ static void test_every_size_comes_back(void **state)
 }
 
 /* A large value is a resource as others are. */
-static void test_large_value_is_a_resource(void **state)
+TEST(large_value_is_a_resource)
 {
 	enum { SIZE = 3 * PIECE + 5 };
 	struct rest *rest = *state;
@@ -254,7 +251,7 @@ static void test_large_value_is_a_resource(void **state)
 	rest_expect(rest, "GET", "/keys/is", 404);
 }
 
-static void test_large_value_gets_a_key_of_the_servers(void **state)
+TEST(large_value_gets_a_key_of_the_servers)
 {
 	struct rest *rest = *state;
 	unsigned char *body = make_value(2 * PIECE + 3, false);
@@ -280,11 +277,10 @@ static struct rest *start_with_limit(void)
 	return rest_start(options);
 }
 
-static void test_limit_holds_at_its_edge(void **state)
+TEST(limit_holds_at_its_edge)
 {
 	struct rest *rest = start_with_limit();
 
-	(void)state;
 	for (int is_chunked = 0; is_chunked < 2; is_chunked++) {
 		assert_int_equal(put(rest, "/keys/edge", 3 * MIB, is_chunked, NULL),
 				 is_chunked ? 204 : 201);
@@ -294,12 +290,11 @@ static void test_limit_holds_at_its_edge(void **state)
 	rest_end(rest);
 }
 
-static void test_announced_length_past_the_limit_ends_before_the_body(void **state)
+TEST(announced_length_past_the_limit_ends_before_the_body)
 {
 	struct rest *rest = start_with_limit();
 	int fd = begin_sized(rest, "over", 1000 * (size_t)MIB);
 
-	(void)state;
 	expect_answer(fd, 413);
 	assert_true(wire_is_closed_within(fd, PATIENCE_MS));
 	wire_close(fd);
@@ -308,7 +303,7 @@ static void test_announced_length_past_the_limit_ends_before_the_body(void **sta
 }
 
 /* Many clients look for an answer only when all is sent. */
-static void test_refused_body_may_be_sent_to_its_end(void **state)
+TEST(refused_body_may_be_sent_to_its_end)
 {
 	static const struct {
 		const char *key;
@@ -316,7 +311,6 @@ static void test_refused_body_may_be_sent_to_its_end(void **state)
 	} cases[] = { { "over", 413 }, { "over?colour=red", 400 } };
 	struct rest *rest = start_with_limit();
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		int fd = begin_sized(rest, cases[i].key, 20 * (size_t)MIB);
 
@@ -330,13 +324,12 @@ static void test_refused_body_may_be_sent_to_its_end(void **state)
 
 /* Each MiB may take as long as a body may. All of them take longer, but each one takes so little
  * time that the test also passes on a busy machine. */
-static void test_refused_body_may_be_sent_slowly(void **state)
+TEST(refused_body_may_be_sent_slowly)
 {
 	static const char *const options[] = { "--body-timeout-ms", "4000", NULL };
 	struct rest *rest = rest_start(options);
 	int fd = begin_sized(rest, "slow?colour=red", 30 * (size_t)MIB);
 
-	(void)state;
 	for (size_t i = 0; i < 30; i++) {
 		assert_true(send_bytes(fd, i * MIB, (i + 1) * MIB, false));
 		node_sleep_ms(150);
@@ -362,14 +355,13 @@ static bool send_chunks(int fd, size_t count, bool (*send)(int fd, const void *d
 
 /* The client waits for nothing: it is told although it goes on sending, and is cut off in the
  * end. */
-static void test_chunked_body_past_the_limit_is_told_at_once(void **state)
+TEST(chunked_body_past_the_limit_is_told_at_once)
 {
 	struct rest *rest = start_with_limit();
 	struct wire_reply reply;
 	char text[64];
 	int fd = begin_put(rest, "over", "Transfer-Encoding: chunked\r\n");
 
-	(void)state;
 	assert_true(send_chunks(fd, 3 * 16 + 1, wire_send));
 	assert_int_equal(wire_receive(fd, true, PATIENCE_MS, &reply), 413);
 	assert_string_equal(wire_header(&reply, "Connection", text, sizeof(text)), "close");
@@ -384,7 +376,7 @@ static void test_chunked_body_past_the_limit_is_told_at_once(void **state)
 }
 
 /* What is wrong with its head is told however long the body gets, whose length nobody knows. */
-static void test_chunked_body_that_is_refused_by_its_head_is_answered(void **state)
+TEST(chunked_body_that_is_refused_by_its_head_is_answered)
 {
 	struct rest *rest = *state;
 	struct wire_reply reply;
@@ -426,8 +418,9 @@ static unsigned long long figure(struct rest *rest, const char *name)
 }
 
 /* At each place of an upload: before its body, in a piece, at the end of one, between two, before
- * its last byte. Nothing is seen of it, its memory comes back, and a compaction drops its parts. */
-static void test_client_that_leaves_leaves_nothing(void **state)
+ * its last byte. Nothing is seen of it, its memory comes back, and a compaction drops its parts.
+ * This needs a server without other values. */
+TEST_WITH(client_that_leaves_leaves_nothing, setup, rest_teardown)
 {
 	static const size_t places[] = { 0, 1, PIECE - 1, PIECE, PIECE + 1, 2 * PIECE,
 					 3 * PIECE + 9, 5 * PIECE - 1 };
@@ -454,14 +447,13 @@ static void test_client_that_leaves_leaves_nothing(void **state)
 	assert_int_equal(put(rest, "/keys/left", 5 * PIECE, false, NULL), 201);
 }
 
-static void test_upload_that_trickles_is_cut_off(void **state)
+TEST(upload_that_trickles_is_cut_off)
 {
 	static const char *const options[] = { "--body-timeout-ms", "2000", NULL };
 	struct rest *rest = rest_start(options);
 	int fd = begin_sized(rest, "slow", 5 * PIECE);
 	bool is_closed = false;
 
-	(void)state;
 	assert_true(send_bytes(fd, 0, 2 * PIECE + 10, false));
 	for (int i = 0; i < 1000 && !is_closed; i++) {
 		(void)wire_send(fd, "x", 1);
@@ -474,13 +466,12 @@ static void test_upload_that_trickles_is_cut_off(void **state)
 }
 
 /* Each piece may take as long as a body may. */
-static void test_upload_that_gets_on_is_not_cut_off(void **state)
+TEST(upload_that_gets_on_is_not_cut_off)
 {
 	static const char *const options[] = { "--body-timeout-ms", "6000", NULL };
 	struct rest *rest = rest_start(options);
 	int fd = begin_sized(rest, "steady", 6 * PIECE);
 
-	(void)state;
 	for (size_t i = 0; i < 6; i++) {
 		assert_true(send_bytes(fd, i * PIECE, (i + 1) * PIECE, false));
 		node_sleep_ms(1400);
@@ -490,13 +481,12 @@ static void test_upload_that_gets_on_is_not_cut_off(void **state)
 	rest_end(rest);
 }
 
-static void test_server_ends_in_the_middle_of_uploads(void **state)
+TEST(server_ends_in_the_middle_of_uploads)
 {
 	static const char *const options[] = { "--max-value-bytes", "1GiB", NULL };
 	struct rest *rest = rest_start(options);
 	int fds[8];
 
-	(void)state;
 	for (size_t i = 0; i < 8; i++) {
 		fds[i] = begin_sized(rest, "cut", 100 * (size_t)MIB);
 		assert_true(send_bytes(fds[i], 0, i * PIECE / 2, false));
@@ -519,7 +509,7 @@ enum { UPLOADS = 64, UPLOAD_BYTES = 3 * PIECE + 1 };
 
 /* More than there is room for: those let in go on to their end, the others are told to come later
  * before they send a thing, and small writes go on beside them. */
-static void test_many_uploads_stay_within_the_room(void **state)
+TEST(many_uploads_stay_within_the_room)
 {
 	static const char *const options[] = { "--flight-bytes-max", "32MiB", NULL };
 	static const char *const held = "16777216 of 16777216 bytes for long bodies are in use";
@@ -528,7 +518,6 @@ static void test_many_uploads_stay_within_the_room(void **state)
 	int taken = 0, later = 0;
 	char key[32];
 
-	(void)state;
 	for (int i = 0; i < UPLOADS; i++) {
 		struct wire_reply reply;
 		char head[256];
@@ -572,27 +561,4 @@ static void test_many_uploads_stay_within_the_room(void **state)
 	assert_int_equal(taken + later, UPLOADS);
 	rest_expect_flight(rest, 0);
 	rest_end(rest);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_client_that_leaves_leaves_nothing),
-		cmocka_unit_test(test_largest_value_takes_the_memory_of_a_few_pieces),
-		cmocka_unit_test(test_every_size_comes_back),
-		cmocka_unit_test(test_large_value_is_a_resource),
-		cmocka_unit_test(test_large_value_gets_a_key_of_the_servers),
-		cmocka_unit_test(test_limit_holds_at_its_edge),
-		cmocka_unit_test(test_announced_length_past_the_limit_ends_before_the_body),
-		cmocka_unit_test(test_refused_body_may_be_sent_to_its_end),
-		cmocka_unit_test(test_refused_body_may_be_sent_slowly),
-		cmocka_unit_test(test_chunked_body_past_the_limit_is_told_at_once),
-		cmocka_unit_test(test_chunked_body_that_is_refused_by_its_head_is_answered),
-		cmocka_unit_test(test_upload_that_trickles_is_cut_off),
-		cmocka_unit_test(test_upload_that_gets_on_is_not_cut_off),
-		cmocka_unit_test(test_server_ends_in_the_middle_of_uploads),
-		cmocka_unit_test(test_many_uploads_stay_within_the_room),
-	};
-
-	return cmocka_run_group_tests_name("rest/large", tests, setup, rest_teardown);
 }

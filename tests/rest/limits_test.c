@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each limit holds exactly at its edge, with the status that names it, and a body that is
  * too large is refused before the client was asked to send it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
 #include "lib/settings.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum { VALUE_MAX = 100000, TARGET_MAX = 1000, HEADER_MAX = 4096, KEY_MAX = 64 };
@@ -27,6 +22,8 @@ static int setup(void **state)
 	*state = rest_start(options);
 	return 0;
 }
+
+GROUP(setup, rest_teardown);
 
 static char *make_text(size_t size)
 {
@@ -52,7 +49,7 @@ static long put(struct rest *rest, size_t size, bool is_chunked)
 	return status;
 }
 
-static void test_value_at_the_limit_is_taken(void **state)
+TEST(value_at_the_limit_is_taken)
 {
 	struct rest *rest = *state;
 
@@ -62,7 +59,7 @@ static void test_value_at_the_limit_is_taken(void **state)
 	rest_expect_value(rest, "/keys/sized", "", 0);
 }
 
-static void test_value_past_the_limit_is_413(void **state)
+TEST(value_past_the_limit_is_413)
 {
 	struct rest *rest = *state;
 
@@ -75,7 +72,7 @@ static void test_value_past_the_limit_is_413(void **state)
 
 enum { PIECE_BYTES = 65536, PIECES_MAX = 32768 };
 
-static void test_endless_chunked_body_is_cut_off(void **state)
+TEST(endless_chunked_body_is_cut_off)
 {
 	struct rest *rest = *state;
 	static const char head[] = "PUT /keys/endless HTTP/1.1\r\nHost: h\r\n"
@@ -116,7 +113,7 @@ static int ask_to_continue(struct rest *rest, const char *length, struct wire_re
 	return wire_receive(*fd_out, true, WIRE_TIMEOUT_MS, reply);
 }
 
-static void test_body_is_asked_for_when_it_fits(void **state)
+TEST(body_is_asked_for_when_it_fits)
 {
 	struct rest *rest = *state;
 	struct wire_reply reply;
@@ -131,7 +128,7 @@ static void test_body_is_asked_for_when_it_fits(void **state)
 	rest_expect_value(rest, "/keys/asked", "12345", 5);
 }
 
-static void test_too_large_body_is_refused_before_it_is_sent(void **state)
+TEST(too_large_body_is_refused_before_it_is_sent)
 {
 	static const char *const lengths[] = { "100001", "9999999999", "18446744073709551615" };
 	struct rest *rest = *state;
@@ -160,7 +157,7 @@ static long get_target_of(struct rest *rest, size_t size)
 	return status;
 }
 
-static void test_target_past_the_limit_is_414(void **state)
+TEST(target_past_the_limit_is_414)
 {
 	struct rest *rest = *state;
 
@@ -192,7 +189,7 @@ static int get_with_header_bytes(struct rest *rest, size_t bytes)
 	return status;
 }
 
-static void test_headers_past_the_limit_are_431(void **state)
+TEST(headers_past_the_limit_are_431)
 {
 	struct rest *rest = *state;
 
@@ -260,7 +257,7 @@ static void expect_answers(const char *const *options, size_t key_bytes, unsigne
 	rest_end(rest);
 }
 
-static void test_heads_at_all_limits_are_answered(void **state)
+TEST(heads_at_all_limits_are_answered)
 {
 	static const char *const long_keys[] = { "--max-key-bytes", "4KiB", NULL };
 	static const char *const all[] = { "--max-key-bytes", "4KiB", "--max-target-bytes", "16KiB",
@@ -270,14 +267,13 @@ static void test_heads_at_all_limits_are_answered(void **state)
 					   "--max-header-bytes", "1KiB", "--max-header-fields",
 					   "20", NULL };
 
-	(void)state;
 	expect_answers(NULL, 1024, 80, 16384);
 	expect_answers(long_keys, 4096, 80, 16384);
 	expect_answers(all, 4096, 500, 65536);
 	expect_answers(few, 100, 20, 1024);
 }
 
-static void test_key_past_the_limit_is_414(void **state)
+TEST(key_past_the_limit_is_414)
 {
 	struct rest *rest = *state;
 	char target[6 + KEY_MAX + 2] = "/keys/";
@@ -287,21 +283,4 @@ static void test_key_past_the_limit_is_414(void **state)
 	target[6 + KEY_MAX] = 'k';
 	rest_expect_put(rest, target, "x", 1, 414);
 	rest_expect(rest, "GET", target, 414);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_value_at_the_limit_is_taken),
-		cmocka_unit_test(test_value_past_the_limit_is_413),
-		cmocka_unit_test(test_endless_chunked_body_is_cut_off),
-		cmocka_unit_test(test_body_is_asked_for_when_it_fits),
-		cmocka_unit_test(test_too_large_body_is_refused_before_it_is_sent),
-		cmocka_unit_test(test_target_past_the_limit_is_414),
-		cmocka_unit_test(test_headers_past_the_limit_are_431),
-		cmocka_unit_test(test_heads_at_all_limits_are_answered),
-		cmocka_unit_test(test_key_past_the_limit_is_414),
-	};
-
-	return cmocka_run_group_tests_name("rest/limits", tests, setup, rest_teardown);
 }

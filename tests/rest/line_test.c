@@ -1,19 +1,37 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a request line or a header field that breaks the rules is refused, and nothing of it
- * carried out; one that is only odd is taken for what it says; one that is too long is refused,
- * however long. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+ * is carried out. One that is only odd is accepted. One that is too long is refused, however
+ * long.
+ *
+ * libmicrohttpd refuses some requests before our code sees them. Its replies are HTML, and it
+ * closes the connection. This is what 0.9.75 (Debian 12) does with the default limits:
+ * - 400: a Content-Length that is no number, or has anything after it; a NUL in the name of a
+ *   field or before the request line; a chunk whose size has a sign, `0x` or blanks, or whose
+ *   data has no line end. 413: a Content-Length of more than 64 bits. Replies about this field
+ *   have two heads.
+ * - 414: a target of more than about 35 KiB. 431: a header or a trailer of that size, or more
+ *   than about 500 fields. 400 or 505: another version of HTTP.
+ * - No reply: a TLS handshake, bytes that are not HTTP, a blank before the request line, tabs in
+ *   it, a head that leaves no space for the reply, and, at the body's deadline, a line of more
+ *   than 31.5 KiB with the size of a chunk.
+ * - It misreads fields without a name, folded fields, NULs in values and in the request line, and
+ *   two blanks there. So http/request_check.c refuses them.
+ * - It accepts lines that end in LF only, and empty lines before the request line, and ignores
+ *   trailers.
+ *
+ * 1.0.1 (Debian 13) refuses most of these itself, and also chunk extensions, lines that end in LF
+ * only, and a second empty line before the request line. If a chunk extension has an open quote,
+ * it waits until the body's deadline. If the target of an OPTIONS request has a blank, it closes
+ * the connection without a reply. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/probe.h"
+#include "lib/test.h"
 #include "lib/wire.h"
+
+GROUP(rest_setup, rest_teardown);
 
 static const struct probe lines[] = {
 	CLEAR("another target than a path", 400, "PUT h:80 HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
@@ -229,7 +247,7 @@ static const struct oddity oddities[] = {
 };
 
 /* What one version of the library takes, as RFC 9112 lets it, another refuses. */
-static void test_what_versions_differ_in_is_taken_or_refused(void **state)
+TEST(what_versions_differ_in_is_taken_or_refused)
 {
 	static const struct probe probes[] = {
 		CLEAR("a chunk extension", 201, PROBE_PUT
@@ -244,19 +262,19 @@ static void test_what_versions_differ_in_is_taken_or_refused(void **state)
 		probe_settled(*state, &probes[i], "/keys/probe", "a");
 }
 
-static void test_bad_lines_are_refused(void **state)
+TEST(bad_lines_are_refused)
 {
 	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
 		probe_refused(*state, &lines[i]);
 }
 
-static void test_bad_fields_are_refused(void **state)
+TEST(bad_fields_are_refused)
 {
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
 		probe_refused(*state, &fields[i]);
 }
 
-static void test_odd_requests_are_taken_for_what_they_say(void **state)
+TEST(odd_requests_are_taken_for_what_they_say)
 {
 	for (size_t i = 0; i < sizeof(oddities) / sizeof(oddities[0]); i++)
 		probe_taken(*state, &oddities[i].probe, oddities[i].target, oddities[i].value);
@@ -282,7 +300,7 @@ static void expect_refused(struct rest *rest, int status, const char *start, con
 }
 
 /* Longer than what the library can hold, so that it is it that answers. */
-static void test_endless_parts_are_refused(void **state)
+TEST(endless_parts_are_refused)
 {
 	struct rest *rest = *state;
 
@@ -323,7 +341,7 @@ static int send_in_pieces(struct rest *rest, size_t size, size_t piece)
 }
 
 /* What lies where must not depend on how it came in. */
-static void test_head_may_come_in_pieces(void **state)
+TEST(head_may_come_in_pieces)
 {
 	static const size_t pieces[] = { 1, 2, 3, 7, 100, 1000, 4096 };
 
@@ -332,18 +350,4 @@ static void test_head_may_come_in_pieces(void **state)
 		assert_int_equal(send_in_pieces(*state, 9000, pieces[i]), 200);
 		assert_int_equal(send_in_pieces(*state, 28000, pieces[i] * 8), 431);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_what_versions_differ_in_is_taken_or_refused),
-		cmocka_unit_test(test_bad_lines_are_refused),
-		cmocka_unit_test(test_bad_fields_are_refused),
-		cmocka_unit_test(test_odd_requests_are_taken_for_what_they_say),
-		cmocka_unit_test(test_endless_parts_are_refused),
-		cmocka_unit_test(test_head_may_come_in_pieces),
-	};
-
-	return cmocka_run_group_tests_name("rest/line", tests, rest_setup, rest_teardown);
 }

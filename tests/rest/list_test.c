@@ -3,18 +3,15 @@
  * after a compaction and after the server was started again; a page that has no room beside the
  * bytes in flight is refused, as a value is; and new keys are in the order in which their values
  * had come. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
+
+EACH(rest_setup, rest_teardown);
 
 enum { KEY_BYTES_MAX = 1024, PATIENCE_MS = 20000 };
 
@@ -76,14 +73,13 @@ static void expect_odd_keys(struct rest *rest, const char *longest)
 	free(lines);
 }
 
-static void test_odd_keys_are_listed_as_they_were_put(void **state)
+TEST_WITH(odd_keys_are_listed_as_they_were_put, NULL, NULL)
 {
 	static const char *const options[] = {"--rotate-bytes", "4096", NULL};
 	struct rest *rest = rest_start(options);
 	char longest[KEY_BYTES_MAX + 1];
 	char target[KEY_BYTES_MAX + 16];
 
-	(void)state;
 	memset(longest, 'm', KEY_BYTES_MAX);
 	longest[KEY_BYTES_MAX] = '\0';
 	(void)snprintf(target, sizeof(target), "/keys/%s", longest);
@@ -108,7 +104,7 @@ static void test_odd_keys_are_listed_as_they_were_put(void **state)
 	rest_end(rest);
 }
 
-static void test_head_tells_the_length_of_the_page(void **state)
+TEST(head_tells_the_length_of_the_page)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -158,14 +154,13 @@ static void expect_soon(struct rest *rest, const char *target, long status)
 }
 
 /* Only a short page is sent whatever else is held. */
-static void test_a_long_page_needs_room_as_a_value_does(void **state)
+TEST_WITH(a_long_page_needs_room_as_a_value_does, NULL, NULL)
 {
 	static const char *const options[] = {"--flight-bytes-max", "8MiB", NULL};
 	struct rest *rest = rest_start(options);
 	char value[20000];
 	int held[8];
 
-	(void)state;
 	memset(value, 'v', sizeof(value));
 	for (unsigned i = 0; i < 20; i++) {
 		char target[32];
@@ -191,7 +186,7 @@ static void test_a_long_page_needs_room_as_a_value_does(void **state)
 
 /* Some thousand keys go, beside others that are put; what stays, and what was put, is there after a
  * kill. */
-static void test_many_keys_are_removed_for_good(void **state)
+TEST(many_keys_are_removed_for_good)
 {
 	enum { MANY = 1000 };
 	struct rest *rest = *state;
@@ -238,7 +233,7 @@ static void expect_location(int fd, char out[CLIENT_HEADER_BYTES])
 }
 
 /* Who reads a queue has gone on behind the one that was faster. */
-static void test_a_value_that_takes_long_to_come_gets_a_later_key(void **state)
+TEST(a_value_that_takes_long_to_come_gets_a_later_key)
 {
 	static const char slow_head[] = "POST /keys HTTP/1.1\r\nHost: h\r\nContent-Length: 4\r\n"
 					"Expect: 100-continue\r\n\r\n";
@@ -258,21 +253,4 @@ static void test_a_value_that_takes_long_to_come_gets_a_later_key(void **state)
 	assert_true(wire_send(slow_fd, "slow", 4));
 	expect_location(slow_fd, slow_location);
 	assert_true(strcmp(fast_location, slow_location) < 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_odd_keys_are_listed_as_they_were_put),
-		cmocka_unit_test_setup_teardown(test_head_tells_the_length_of_the_page, rest_setup,
-						rest_teardown),
-		cmocka_unit_test_setup_teardown(test_many_keys_are_removed_for_good, rest_setup,
-						rest_teardown),
-		cmocka_unit_test(test_a_long_page_needs_room_as_a_value_does),
-		cmocka_unit_test_setup_teardown(
-			test_a_value_that_takes_long_to_come_gets_a_later_key, rest_setup,
-			rest_teardown),
-	};
-
-	return cmocka_run_group_tests_name("rest/list", tests, NULL, NULL);
 }

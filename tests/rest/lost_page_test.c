@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a log that loses its pages under a server costs the values in them and nothing else: who
  * asks for one is told, the server goes on. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
 #include "lib/store_files.h"
+#include "lib/test.h"
+
+EACH(rest_setup, rest_teardown);
 
 enum {
 	KEYS = 20,
@@ -25,7 +22,7 @@ static void name_key(int n, char target[32])
 	snprintf(target, 32, "/keys/k%02d", n);
 }
 
-static void test_lost_pages_cost_their_values_only(void **state)
+TEST(lost_pages_cost_their_values_only)
 {
 	struct rest *rest = *state;
 	char value[VALUE_BYTES];
@@ -48,14 +45,4 @@ static void test_lost_pages_cost_their_values_only(void **state)
 		}
 	}
 	rest_expect(rest, "GET", "/readyz", 200);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_lost_pages_cost_their_values_only, rest_setup,
-						rest_teardown),
-	};
-
-	return cmocka_run_group_tests_name("rest/lost_page", tests, NULL, NULL);
 }

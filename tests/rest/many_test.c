@@ -3,22 +3,31 @@
  * library's own event loop stalls), reads and writes mixed. */
 #include <errno.h>
 #include <poll.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum { REQUESTS = 6, CONNECTIONS_MAX = 512, STALLED_AFTER_MS = 60000 };
+
+/* This process and the server may have as many connections as the machine allows. */
+static int setup(void **state)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
+		files.rlim_cur = files.rlim_max;
+		setrlimit(RLIMIT_NOFILE, &files);
+	}
+	return rest_setup(state);
+}
+
+GROUP(setup, rest_teardown);
 
 struct talker {
 	int number;
@@ -135,7 +144,7 @@ static void serve_all(struct rest *rest, int count)
 	free(waits);
 }
 
-static void test_every_busy_connection_is_served(void **state)
+TEST(every_busy_connection_is_served)
 {
 	static const int counts[] = { 64, 127, 128, 129, 256, CONNECTIONS_MAX };
 
@@ -144,19 +153,18 @@ static void test_every_busy_connection_is_served(void **state)
 }
 
 /* One loop gets them all, so that the ready connections of one epoll are exactly these. */
-static void test_one_loop_serves_every_busy_connection(void **state)
+TEST(one_loop_serves_every_busy_connection)
 {
 	static const char *const options[] = { "--threads", "1", NULL };
 	struct rest *rest = rest_start(options);
 
-	(void)state;
 	serve_all(rest, 128);
 	serve_all(rest, 256);
 	rest_end(rest);
 }
 
 /* Their writes are waiting for the disk when they go. */
-static void test_clients_that_leave_do_no_harm(void **state)
+TEST(clients_that_leave_do_no_harm)
 {
 	static const char head[] =
 		"PUT /keys/left HTTP/1.1\r\nHost: h\r\nContent-Length: 4\r\n\r\n";
@@ -177,20 +185,4 @@ static void test_clients_that_leave_do_no_harm(void **state)
 	serve_all(rest, 64);
 	rest_expect_put(rest, "/keys/left", "here", 4, 204);
 	rest_expect_value(rest, "/keys/left", "here", 4);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_busy_connection_is_served),
-		cmocka_unit_test(test_one_loop_serves_every_busy_connection),
-		cmocka_unit_test(test_clients_that_leave_do_no_harm),
-	};
-	struct rlimit files;
-
-	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
-		files.rlim_cur = files.rlim_max;
-		setrlimit(RLIMIT_NOFILE, &files);
-	}
-	return cmocka_run_group_tests_name("rest/many", tests, rest_setup, rest_teardown);
 }

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a running server counts each request once, however it ends, and with --access-log it
  * writes a line for it, which has a time and no secrets. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 static int setup(void **state)
@@ -23,6 +18,8 @@ static int setup(void **state)
 	*state = rest_start(options);
 	return 0;
 }
+
+EACH(setup, rest_teardown);
 
 /* What the server has said; owned. */
 /* How often the server has written TEXT, waiting for TIMES of them: a line may come a moment after
@@ -66,7 +63,7 @@ static unsigned long long metric(struct rest *rest, const char *name)
 
 #define MEASURED "\naryavarth_http_request_duration_seconds_count "
 
-static void test_each_request_is_counted_and_written_once(void **state)
+TEST(each_request_is_counted_and_written_once)
 {
 	struct rest *rest = *state;
 	char *messages;
@@ -105,7 +102,7 @@ static int ask(const struct rest *rest, const char *text)
 	return status;
 }
 
-static void test_refused_requests_and_streams_count_too(void **state)
+TEST(refused_requests_and_streams_count_too)
 {
 	struct rest *rest = *state;
 
@@ -124,7 +121,7 @@ static void test_refused_requests_and_streams_count_too(void **state)
 }
 
 /* Its client goes while the request waits for a key. */
-static void test_client_that_goes_early_is_499(void **state)
+TEST(client_that_goes_early_is_499)
 {
 	static const char text[] = "GET /keys/none HTTP/1.1\r\nHost: h\r\nPrefer: wait=1\r\n"
 				   "X-Request-Id: early\r\n\r\n";
@@ -140,7 +137,7 @@ static void test_client_that_goes_early_is_499(void **state)
 }
 
 /* The server answers after the library has given the request up. */
-static void test_body_that_stops_counts_with_its_answer(void **state)
+TEST(body_that_stops_counts_with_its_answer)
 {
 	static const char text[] = "POST /changes HTTP/1.1\r\nHost: h\r\n"
 				   "Transfer-Encoding: chunked\r\n\r\n5\r\n{\"seq\r\n";
@@ -159,7 +156,7 @@ static void test_body_that_stops_counts_with_its_answer(void **state)
 	assert_int_equal(metric(rest, MEASURED), measured + 2);
 }
 
-static void test_only_requests_that_wait_are_not_measured(void **state)
+TEST(only_requests_that_wait_are_not_measured)
 {
 	struct rest *rest = *state;
 	unsigned long long measured = metric(rest, MEASURED);
@@ -170,18 +167,4 @@ static void test_only_requests_that_wait_are_not_measured(void **state)
 	assert_int_equal(ask(rest, "GET /keys/none HTTP/1.1\r\nHost: h\r\n"
 				   "Prefer: server-timing\r\n\r\n"), 404);
 	assert_int_equal(metric(rest, MEASURED), measured + 3);
-}
-
-int main(void)
-{
-#define WITH_SERVER(test) cmocka_unit_test_setup_teardown(test, setup, rest_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_SERVER(test_each_request_is_counted_and_written_once),
-		WITH_SERVER(test_refused_requests_and_streams_count_too),
-		WITH_SERVER(test_body_that_stops_counts_with_its_answer),
-		WITH_SERVER(test_client_that_goes_early_is_499),
-		WITH_SERVER(test_only_requests_that_wait_are_not_measured),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,17 +2,12 @@
 /* Promise: an answer that is sent again is the one that would be made anew: a GET sees the last
  * acknowledged write whatever was asked for before, conditions and HEAD and CORS too, and all
  * fields are those of the first time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum { KEYS = 40, STEPS = 4000 };
@@ -38,6 +33,8 @@ static int setup_large(void **state)
 	*state = start("4MiB");
 	return 0;
 }
+
+EACH(setup_large, rest_teardown);
 
 static int setup_none(void **state)
 {
@@ -124,7 +121,7 @@ static void get(struct rest *rest, struct model *model, unsigned key, const char
 	client_reply_release(&reply);
 }
 
-static void test_every_get_sees_the_last_write(void **state)
+static void read_and_write(struct rest *rest)
 {
 	struct model *model = calloc(1, sizeof(*model));
 
@@ -137,13 +134,28 @@ static void test_every_get_sees_the_last_write(void **state)
 
 		snprintf(target, sizeof(target), "/keys/k%u", key);
 		if (what == 0)
-			put(*state, model, key, target);
+			put(rest, model, key, target);
 		else if (what == 1 && step % 3 == 0)
-			remove_key(*state, model, key, target);
+			remove_key(rest, model, key, target);
 		else
-			get(*state, model, key, target);
+			get(rest, model, key, target);
 	}
 	free(model);
+}
+
+TEST_WITH(every_get_sees_the_last_write_with_little_room, setup_small, rest_teardown)
+{
+	read_and_write(*state);
+}
+
+TEST(every_get_sees_the_last_write_with_room_for_all)
+{
+	read_and_write(*state);
+}
+
+TEST_WITH(every_get_sees_the_last_write_without_room, setup_none, rest_teardown)
+{
+	read_and_write(*state);
 }
 
 /* The head without its Date. */
@@ -160,7 +172,7 @@ static void take_head(struct rest *rest, char *out, size_t size)
 	client_reply_release(&reply);
 }
 
-static void test_heads_are_the_same_every_time(void **state)
+TEST_WITH(heads_are_the_same_every_time, rest_setup, rest_teardown)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -192,7 +204,7 @@ static int second_of(const struct client_reply *reply, const char *name)
 
 /* The two come of different clocks, and one of them is late when a second begins. That is when a
  * value gets its Last-Modified, also if the reply without it was kept. */
-static void test_last_modified_is_never_later_than_date(void **state)
+TEST(last_modified_is_never_later_than_date)
 {
 	enum { VALUES = 3, DAY_SECONDS = 86400 };
 	struct rest *rest = *state;
@@ -232,7 +244,7 @@ static void damage_log(const struct rest *rest, const char *value)
 
 /* Whether answers are kept at all: what was read before does not need the file any more, and what
  * was not does. */
-static void test_what_was_sent_is_not_read_again(void **state)
+TEST(what_was_sent_is_not_read_again)
 {
 	struct rest *rest = *state;
 
@@ -246,7 +258,7 @@ static void test_what_was_sent_is_not_read_again(void **state)
 	rest_expect(rest, "HEAD", "/keys/read", 500);
 }
 
-static void test_without_room_all_is_read_again(void **state)
+TEST_WITH(without_room_all_is_read_again, setup_none, rest_teardown)
 {
 	struct rest *rest = *state;
 
@@ -257,7 +269,7 @@ static void test_without_room_all_is_read_again(void **state)
 }
 
 /* Neither those that stay nor those that went count as being sent. */
-static void test_kept_answers_are_not_in_flight(void **state)
+TEST_WITH(kept_answers_are_not_in_flight, setup_small, rest_teardown)
 {
 	struct rest *rest = *state;
 	unsigned long long before;
@@ -279,7 +291,7 @@ static void test_kept_answers_are_not_in_flight(void **state)
 }
 
 /* Sent at once, on one connection. */
-static void test_requests_in_a_row_each_get_their_own(void **state)
+TEST_WITH(requests_in_a_row_each_get_their_own, rest_setup, rest_teardown)
 {
 	static const char both[] = "GET /keys/one HTTP/1.1\r\nHost: h\r\n\r\n"
 				   "GET /keys/two HTTP/1.1\r\nHost: h\r\n\r\n"
@@ -302,30 +314,4 @@ static void test_requests_in_a_row_each_get_their_own(void **state)
 		}
 		wire_close(fd);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_every_get_sees_the_last_write, setup_small,
-						rest_teardown),
-		cmocka_unit_test_setup_teardown(test_every_get_sees_the_last_write, setup_large,
-						rest_teardown),
-		cmocka_unit_test_setup_teardown(test_every_get_sees_the_last_write, setup_none,
-						rest_teardown),
-		cmocka_unit_test_setup_teardown(test_heads_are_the_same_every_time, rest_setup,
-						rest_teardown),
-		cmocka_unit_test_setup_teardown(test_last_modified_is_never_later_than_date,
-						setup_large, rest_teardown),
-		cmocka_unit_test_setup_teardown(test_what_was_sent_is_not_read_again, setup_large,
-						rest_teardown),
-		cmocka_unit_test_setup_teardown(test_without_room_all_is_read_again, setup_none,
-						rest_teardown),
-		cmocka_unit_test_setup_teardown(test_kept_answers_are_not_in_flight, setup_small,
-						rest_teardown),
-		cmocka_unit_test_setup_teardown(test_requests_in_a_row_each_get_their_own,
-						rest_setup, rest_teardown),
-	};
-
-	return cmocka_run_group_tests_name("rest/hot", tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a request whose end two programs on the way could see in two places is refused, or its
  * connection is closed; nothing of it is carried out, and the server serves on. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/probe.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 static const struct probe probes[] = {
@@ -98,7 +93,7 @@ static const struct probe probes[] = {
 	      PROBE_PUT "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nXY\r\n\r\n"),
 };
 
-static void test_ambiguous_requests_are_refused(void **state)
+TEST(ambiguous_requests_are_refused)
 {
 	struct rest *rest = *state;
 
@@ -107,7 +102,7 @@ static void test_ambiguous_requests_are_refused(void **state)
 }
 
 /* A folded line could be the end of the field before it, or a field of its own. */
-static void test_folded_line_changes_nothing(void **state)
+TEST(folded_line_changes_nothing)
 {
 	static const char bytes[] = PROBE_PUT "X-Folded: a\r\n b\r\nContent-Length: 1\r\n\r\na";
 	struct rest *rest = *state;
@@ -122,7 +117,7 @@ static void test_folded_line_changes_nothing(void **state)
 }
 
 /* Neither a length nor a coding may be lost in a fold: the body would be the next request. */
-static void test_folded_framing_smuggles_nothing(void **state)
+TEST(folded_framing_smuggles_nothing)
 {
 	static const char *const fields[] = { "Content-Length:\r\n 57", "Content-Length: 5\r\n 7",
 					      "Transfer-Encoding:\r\n chunked" };
@@ -147,7 +142,7 @@ static void test_folded_framing_smuggles_nothing(void **state)
 	}
 }
 
-static void test_smuggled_request_is_not_served(void **state)
+TEST(smuggled_request_is_not_served)
 {
 	static const char bytes[] =
 		"PUT /keys/outer HTTP/1.1\r\nHost: h\r\nContent-Length: 60\r\n"
@@ -165,7 +160,7 @@ static void test_smuggled_request_is_not_served(void **state)
 }
 
 /* Where an empty value lies must not make it look folded. */
-static void test_empty_values_are_fine(void **state)
+TEST(empty_values_are_fine)
 {
 	static const char bytes[] = "GET /livez HTTP/1.1\r\nX-One:\r\nX-Two: \t\r\nHost: h\r\n"
 				    "X-Three:\r\n\r\n";
@@ -176,7 +171,7 @@ static void test_empty_values_are_fine(void **state)
 	wire_reply_release(&reply);
 }
 
-static void test_old_version_needs_no_host(void **state)
+TEST(old_version_needs_no_host)
 {
 	static const char bytes[] = "GET /livez HTTP/1.0\r\n\r\n";
 	struct rest *rest = *state;
@@ -195,16 +190,4 @@ static int setup(void **state)
 	return 0;
 }
 
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_ambiguous_requests_are_refused),
-		cmocka_unit_test(test_smuggled_request_is_not_served),
-		cmocka_unit_test(test_old_version_needs_no_host),
-		cmocka_unit_test(test_empty_values_are_fine),
-		cmocka_unit_test(test_folded_line_changes_nothing),
-		cmocka_unit_test(test_folded_framing_smuggles_nothing),
-	};
-
-	return cmocka_run_group_tests_name("rest/guard", tests, setup, rest_teardown);
-}
+GROUP(setup, rest_teardown);

@@ -2,16 +2,13 @@
 /* Promise: an id goes with the one request that it came with: not with the next one on the
  * connection, not with an answer that is sent again; what is refused before it is understood has
  * one too. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
+
+EACH(rest_setup, rest_teardown);
 
 /* Fails unless METHOD of TARGET, with HEADER or NULL, answers STATUS and the id WANTED; NULL: any
  * id, "": none. */
@@ -31,7 +28,7 @@ static void expect_id(struct rest *rest, const char *method, const char *target,
 	client_reply_release(&reply);
 }
 
-static void test_an_id_is_of_one_request_only(void **state)
+TEST(an_id_is_of_one_request_only)
 {
 	struct rest *rest = *state;
 
@@ -49,7 +46,7 @@ static void test_an_id_is_of_one_request_only(void **state)
 	}
 }
 
-static void test_what_is_refused_early_has_an_id(void **state)
+TEST(what_is_refused_early_has_an_id)
 {
 	static const struct {
 		const char *bytes;
@@ -77,16 +74,4 @@ static void test_what_is_refused_early_has_an_id(void **state)
 			assert_string_equal(id, rows[i].id);
 		wire_reply_release(&reply);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_an_id_is_of_one_request_only, rest_setup,
-						rest_teardown),
-		cmocka_unit_test_setup_teardown(test_what_is_refused_early_has_an_id, rest_setup,
-						rest_teardown),
-	};
-
-	return cmocka_run_group_tests_name("rest/request_id", tests, NULL, NULL);
 }

@@ -1,51 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: on the wire, a key is the complete resource that HTTP describes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: on the wire, each range of a value has its own bytes and length, and as much metadata as
+ * there can be comes back. tests/unit/api has the rest of what HTTP describes. */
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 
-static long ask(struct rest *rest, const char *method, const char *target, const char *header)
-{
-	struct client_reply reply;
-	long status = client_ask(rest->client, method, target, header, &reply);
-
-	client_reply_release(&reply);
-	return status;
-}
-
-static void test_the_date_of_a_value_is_a_condition(void **state)
-{
-	struct rest *rest = *state;
-	struct client_reply reply;
-	char text[CLIENT_HEADER_BYTES];
-	char since[CLIENT_HEADER_BYTES + 32];
-
-	rest_expect_put(rest, "/keys/dated", "12345", 5, 201);
-	rest_await_modified(rest, "/keys/dated", &reply);
-	assert_non_null(client_header(&reply, "Last-Modified", text));
-	client_reply_release(&reply);
-	snprintf(since, sizeof(since), "If-Modified-Since: %s", text);
-	assert_int_equal(client_ask(rest->client, "GET", "/keys/dated", since, &reply), 304);
-	assert_int_equal(reply.body_size, 0);
-	client_reply_release(&reply);
-	snprintf(since, sizeof(since), "If-Unmodified-Since: %s", text);
-	assert_int_equal(ask(rest, "GET", "/keys/dated", since), 200);
-	assert_int_equal(client_put(rest->client, "/keys/dated", "6", 1,
-				    "If-Unmodified-Since: Sun, 06 Nov 1994 08:49:37 GMT", &reply),
-			 412);
-	client_reply_release(&reply);
-	assert_int_equal(ask(rest, "DELETE", "/keys/dated", since), 204);
-}
+GROUP(rest_setup, rest_teardown);
 
 /* Large enough to come in many pieces; each range must be those bytes and no others. */
-static void test_parts_make_the_whole(void **state)
+TEST(parts_make_the_whole)
 {
 	enum { VALUE_BYTES = 300001, PART_BYTES = 65537 };
 	static unsigned char value[VALUE_BYTES];
@@ -75,7 +40,7 @@ static void test_parts_make_the_whole(void **state)
 	}
 }
 
-static void test_what_a_range_cannot_have_is_told(void **state)
+TEST(what_a_range_cannot_have_is_told)
 {
 	struct rest *rest = *state;
 	struct client_reply reply;
@@ -99,26 +64,6 @@ static void test_what_a_range_cannot_have_is_told(void **state)
 	assert_memory_equal(reply.body, "789", 3);
 	client_reply_release(&reply);
 	rest_expect_value(rest, "/keys/short", "0123456789", 10);
-}
-
-static void test_a_digest_is_checked_and_told(void **state)
-{
-	static const char right[] =
-		"Content-Digest: sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:";
-	struct rest *rest = *state;
-	struct client_reply reply;
-	char text[CLIENT_HEADER_BYTES];
-
-	assert_int_equal(client_put(rest->client, "/keys/sure", "jello", 5, right, &reply), 400);
-	client_reply_release(&reply);
-	rest_expect(rest, "GET", "/keys/sure", 404);
-	assert_int_equal(client_put(rest->client, "/keys/sure", "hello", 5, right, &reply), 201);
-	client_reply_release(&reply);
-	client_ask(rest->client, "HEAD", "/keys/sure", "Want-Repr-Digest: sha-256=1", &reply);
-	assert_int_equal(reply.status, 200);
-	assert_string_equal(client_header(&reply, "Repr-Digest", text),
-			    strchr(right, ' ') + 1);
-	client_reply_release(&reply);
 }
 
 /* As many names as there can be, and as many bytes: `"n000":"",` beside each value, and a brace. */
@@ -149,7 +94,7 @@ static void expect_names(const struct client_reply *reply, char fields[NAMES][16
 }
 
 /* The head of the answer is longer than most; the connection serves what comes after it, too. */
-static void test_as_much_metadata_as_can_be_comes_back(void **state)
+TEST(as_much_metadata_as_can_be_comes_back)
 {
 	struct rest *rest = *state;
 	const char *headers[NAMES + 1];
@@ -184,60 +129,4 @@ static void test_as_much_metadata_as_can_be_comes_back(void **state)
 	assert_int_equal(client_ask(rest->client, "GET", "/keys/said", NULL, &reply), 200);
 	expect_names(&reply, fields);
 	client_reply_release(&reply);
-}
-
-static void test_an_encoded_value_stays_encoded(void **state)
-{
-	static const char gzipped[] = "\x1f\x8b not really";
-	struct rest *rest = *state;
-	struct client_reply reply;
-	char text[CLIENT_HEADER_BYTES];
-
-	assert_int_equal(client_put(rest->client, "/keys/coded", gzipped, sizeof(gzipped),
-				    "Content-Encoding: gzip", &reply), 201);
-	client_reply_release(&reply);
-	assert_int_equal(client_ask(rest->client, "GET", "/keys/coded", NULL, &reply), 200);
-	assert_string_equal(client_header(&reply, "Content-Encoding", text), "gzip");
-	assert_int_equal(reply.body_size, sizeof(gzipped));
-	assert_memory_equal(reply.body, gzipped, sizeof(gzipped));
-	client_reply_release(&reply);
-}
-
-static void test_a_put_says_how_long_and_is_told_until_when(void **state)
-{
-	struct rest *rest = *state;
-	struct client_reply reply;
-	char put[CLIENT_HEADER_BYTES], got[CLIENT_HEADER_BYTES];
-
-	client_put(rest->client, "/keys/turn?ttl=3600", "me", 2, "Prefer: return=representation",
-		   &reply);
-	assert_int_equal(reply.status, 201);
-	assert_non_null(client_header(&reply, "Aryavarth-Expires", put));
-	assert_non_null(strstr((const char *)reply.body, put));
-	client_reply_release(&reply);
-	for (int i = 0; i < 3; i++) {
-		client_ask(rest->client, i == 1 ? "HEAD" : "GET", "/keys/turn", NULL, &reply);
-		assert_int_equal(reply.status, 200);
-		assert_string_equal(client_header(&reply, "Aryavarth-Expires", got), put);
-		client_reply_release(&reply);
-	}
-	rest_expect_put(rest, "/keys/turn", "me", 2, 204);
-	client_ask(rest->client, "GET", "/keys/turn", NULL, &reply);
-	assert_null(client_header(&reply, "Aryavarth-Expires", got));
-	client_reply_release(&reply);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_the_date_of_a_value_is_a_condition),
-		cmocka_unit_test(test_parts_make_the_whole),
-		cmocka_unit_test(test_what_a_range_cannot_have_is_told),
-		cmocka_unit_test(test_a_digest_is_checked_and_told),
-		cmocka_unit_test(test_as_much_metadata_as_can_be_comes_back),
-		cmocka_unit_test(test_an_encoded_value_stays_encoded),
-		cmocka_unit_test(test_a_put_says_how_long_and_is_told_until_when),
-	};
-
-	return cmocka_run_group_tests_name("rest/resource", tests, rest_setup, rest_teardown);
 }

@@ -2,28 +2,22 @@
 /* Promise: SIGTERM under load ends the server with exit code 0 and in order, and every write that
  * it acknowledged is there when it is started again; from the signal on it is not ready. Uploads
  * that are arriving then are finished. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "lib/load.h"
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum { ROUNDS = 4, WRITERS = 16, ENOUGH_WRITES = 200, GIVE_UP_MS = 60000 };
 
-static void test_orderly_end_under_load_loses_nothing(void **state)
+TEST(orderly_end_under_load_loses_nothing)
 {
 	static const char *const options[] = { "--rotate-bytes", "65536",
 					       "--compact-stale-bytes", "65536", NULL };
 
-	(void)state;
 	for (int round = 0; round < ROUNDS; round++) {
 		struct rest *rest = rest_start(options);
 		struct load *load = load_start(rest->node->port, WRITERS);
@@ -39,7 +33,7 @@ static void test_orderly_end_under_load_loses_nothing(void **state)
 	}
 }
 
-static void test_readiness_fails_before_the_end(void **state)
+TEST(readiness_fails_before_the_end)
 {
 	static const char *const options[] = { "--shutdown-delay-ms", "1500", NULL };
 	static const char ask[] = "GET /readyz HTTP/1.1\r\nHost: h\r\n\r\n";
@@ -47,7 +41,6 @@ static void test_readiness_fails_before_the_end(void **state)
 	long long end = node_now_ms() + GIVE_UP_MS;
 	int status;
 
-	(void)state;
 	node_terminate(rest->node);
 	do {
 		struct wire_reply reply;
@@ -62,13 +55,12 @@ static void test_readiness_fails_before_the_end(void **state)
 	rest_end(rest);
 }
 
-static void test_open_connections_do_not_hold_it_up(void **state)
+TEST(open_connections_do_not_hold_it_up)
 {
 	struct rest *rest = rest_start(NULL);
 	int idle = wire_open(rest->node->port);
 	int half = wire_open(rest->node->port);
 
-	(void)state;
 	assert_true(idle >= 0 && half >= 0);
 	assert_true(wire_send(half, "PUT /keys/ha", 12));
 	rest_expect(rest, "GET", "/livez", 200);
@@ -81,14 +73,13 @@ static void test_open_connections_do_not_hold_it_up(void **state)
 }
 
 /* They leave with their bodies half sent; the time for requests under way is not for those. */
-static void test_unfinished_bodies_do_not_hold_it_up(void **state)
+TEST(unfinished_bodies_do_not_hold_it_up)
 {
 	static const char *const options[] = { "--shutdown-timeout-ms", "600000", NULL };
 	static const char head[] =
 		"PUT /keys/left HTTP/1.1\r\nHost: h\r\nContent-Length: 4\r\n\r\nle";
 	struct rest *rest = rest_start(options);
 
-	(void)state;
 	for (int i = 0; i < 50; i++) {
 		int fd = wire_open(rest->node->port);
 
@@ -143,14 +134,13 @@ static void expect_reply(int fd, int status)
 }
 
 /* They arrive piece by piece: a short value, a long one, one of unknown length, and lines. */
-static void test_uploads_that_are_arriving_are_stored(void **state)
+TEST(uploads_that_are_arriving_are_stored)
 {
 	static char piece[PIECE_BYTES];
 	static const char line[] = "{\"cmd\":\"Set\",\"key\":\"line\",\"value\":\"v\"}\n";
 	struct rest *rest = rest_start(NULL);
 	char text[100];
 
-	(void)state;
 	memset(piece, 'v', sizeof(piece));
 	int small = begin_upload(rest, "PUT /keys/small", "Content-Length: 8");
 	snprintf(text, sizeof(text), "Content-Length: %d", PIECES * PIECE_BYTES);
@@ -183,13 +173,12 @@ static void test_uploads_that_are_arriving_are_stored(void **state)
 }
 
 /* It is told so, and nothing of it is stored. */
-static void test_upload_that_takes_too_long_is_refused(void **state)
+TEST(upload_that_takes_too_long_is_refused)
 {
 	static const char *const options[] = { "--shutdown-timeout-ms", "300", NULL };
 	struct rest *rest = rest_start(options);
 	int fd = begin_upload(rest, "PUT /keys/late", "Content-Length: 8");
 
-	(void)state;
 	assert_true(wire_send(fd, "v", 1));
 	node_terminate(rest->node);
 	expect_reply(fd, 503);
@@ -202,14 +191,13 @@ static void test_upload_that_takes_too_long_is_refused(void **state)
 }
 
 /* Each loop has some. They are given up together, not one loop after the other. */
-static void test_uploads_that_stand_still_do_not_hold_it_up(void **state)
+TEST(uploads_that_stand_still_do_not_hold_it_up)
 {
 	static const char *const options[] = { "--threads", "64", "--shutdown-timeout-ms",
 					       "600000", NULL };
 	struct rest *rest = rest_start(options);
 	int fds[64];
 
-	(void)state;
 	for (size_t i = 0; i < 64; i++)
 		fds[i] = begin_upload(rest, "PUT /keys/still", "Content-Length: 8");
 	node_terminate(rest->node);
@@ -217,19 +205,4 @@ static void test_uploads_that_stand_still_do_not_hold_it_up(void **state)
 		expect_reply(fds[i], 503);
 	assert_int_equal(node_wait(rest->node), 0);
 	rest_end(rest);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_orderly_end_under_load_loses_nothing),
-		cmocka_unit_test(test_readiness_fails_before_the_end),
-		cmocka_unit_test(test_open_connections_do_not_hold_it_up),
-		cmocka_unit_test(test_unfinished_bodies_do_not_hold_it_up),
-		cmocka_unit_test(test_uploads_that_are_arriving_are_stored),
-		cmocka_unit_test(test_upload_that_takes_too_long_is_refused),
-		cmocka_unit_test(test_uploads_that_stand_still_do_not_hold_it_up),
-	};
-
-	return cmocka_run_group_tests_name("rest/shutdown", tests, NULL, NULL);
 }

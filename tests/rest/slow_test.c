@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: who sends or takes a request byte by byte, or nothing at all, is cut off at the
  * deadline of what it is at, however steadily it drips; others are served meanwhile. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 /* Deadlines are 300 ms; this is far beyond, for machines under load. On such a machine this client
@@ -31,6 +26,8 @@ static int setup(void **state)
 	*state = rest_start(options);
 	return 0;
 }
+
+GROUP(setup, rest_teardown);
 
 static int open_with(struct rest *rest, const char *text)
 {
@@ -65,7 +62,7 @@ static void expect_cut_off(int fd, const char *drip)
 	wire_close(fd);
 }
 
-static void test_silent_connection_is_closed(void **state)
+TEST(silent_connection_is_closed)
 {
 	struct rest *rest = *state;
 
@@ -73,7 +70,7 @@ static void test_silent_connection_is_closed(void **state)
 	expect_cut_off(open_with(rest, "GET /li"), NULL);
 }
 
-static void test_dripping_head_is_cut_off(void **state)
+TEST(dripping_head_is_cut_off)
 {
 	struct rest *rest = *state;
 
@@ -81,7 +78,7 @@ static void test_dripping_head_is_cut_off(void **state)
 	expect_status(rest, "/livez", 200);
 }
 
-static void test_dripping_body_is_cut_off(void **state)
+TEST(dripping_body_is_cut_off)
 {
 	struct rest *rest = *state;
 
@@ -118,7 +115,7 @@ static int send_long_array(struct rest *rest)
 }
 
 /* Each MiB of a long array has the time of a body. */
-static void test_long_array_has_more_time(void **state)
+TEST(long_array_has_more_time)
 {
 	int status = 0;
 
@@ -128,7 +125,7 @@ static void test_long_array_has_more_time(void **state)
 }
 
 /* However fast it comes, it does not end. */
-static void test_endless_head_and_chunk_line_are_cut_off(void **state)
+TEST(endless_head_and_chunk_line_are_cut_off)
 {
 	struct rest *rest = *state;
 
@@ -144,7 +141,7 @@ static void test_endless_head_and_chunk_line_are_cut_off(void **state)
 	expect_status(rest, "/keys/slow", 404);
 }
 
-static void test_idle_connection_is_closed(void **state)
+TEST(idle_connection_is_closed)
 {
 	struct rest *rest = *state;
 	struct wire_reply reply;
@@ -163,7 +160,7 @@ static void test_idle_connection_is_closed(void **state)
 }
 
 /* The server can only notice while its own buffers are full, so more is asked for than fits. */
-static void test_reply_that_is_not_taken_is_given_up(void **state)
+TEST(reply_that_is_not_taken_is_given_up)
 {
 	static const char *const options[] = { "--reply-timeout-ms", "3000", "--max-value-bytes",
 					       "4MiB", NULL };
@@ -176,7 +173,6 @@ static void test_reply_that_is_not_taken_is_given_up(void **state)
 	char *dropped;
 	int fd;
 
-	(void)state;
 	assert_non_null(value);
 	dropped = value;
 	rest_expect_put(rest, "/keys/big", value, size, 201);
@@ -199,14 +195,13 @@ static void test_reply_that_is_not_taken_is_given_up(void **state)
 
 /* All places, and those beyond them that are kept for probes, are taken by connections that never
  * send a thing. */
-static void test_full_house_is_cleared(void **state)
+TEST(full_house_is_cleared)
 {
 	static const char *const options[] = { "--connections-max", "4", "--header-timeout-ms",
 					       "300", NULL };
 	struct rest *rest = rest_start(options);
 	int idle[128];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(idle) / sizeof(idle[0]); i++) {
 		idle[i] = wire_open(rest->node->port);
 		assert_true(idle[i] >= 0);
@@ -215,20 +210,4 @@ static void test_full_house_is_cleared(void **state)
 	for (size_t i = 0; i < sizeof(idle) / sizeof(idle[0]); i++)
 		wire_close(idle[i]);
 	rest_end(rest);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_silent_connection_is_closed),
-		cmocka_unit_test(test_dripping_head_is_cut_off),
-		cmocka_unit_test(test_dripping_body_is_cut_off),
-		cmocka_unit_test(test_long_array_has_more_time),
-		cmocka_unit_test(test_endless_head_and_chunk_line_are_cut_off),
-		cmocka_unit_test(test_idle_connection_is_closed),
-		cmocka_unit_test(test_reply_that_is_not_taken_is_given_up),
-		cmocka_unit_test(test_full_house_is_cleared),
-	};
-
-	return cmocka_run_group_tests_name("rest/slow", tests, setup, rest_teardown);
 }

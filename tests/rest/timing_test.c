@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: times are of the one request that asked for them: no answer that is sent again has any,
  * and none is kept that does. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/rest.h"
+#include "lib/test.h"
+
+GROUP(rest_setup, rest_teardown);
 
 static void expect(struct rest *rest, const char *method, const char *header, long status,
 		   const char *begins)
@@ -30,7 +27,7 @@ static void expect(struct rest *rest, const char *method, const char *header, lo
 	client_reply_release(&reply);
 }
 
-static void test_times_are_of_one_request(void **state)
+TEST(times_are_of_one_request)
 {
 	static const char wish[] = "Prefer: server-timing";
 	struct rest *rest = *state;
@@ -43,13 +40,4 @@ static void test_times_are_of_one_request(void **state)
 		expect(rest, "PUT", NULL, 204, NULL);
 		expect(rest, "PUT", wish, 204, "queue;dur=");
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_times_are_of_one_request),
-	};
-
-	return cmocka_run_group_tests_name("rest/timing", tests, rest_setup, rest_teardown);
 }

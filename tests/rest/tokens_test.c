@@ -2,19 +2,14 @@
 /* Promise: with --tokens, each request that the description of the API has is open to exactly
  * those callers that the table below names. Whatever they ask, callers learn no key and no value
  * that they may not read, and no reply has a token. When a token is removed, its streams end. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-#include <jansson.h>
-
 #include "api/tokens.h"
 #include "lib/changes.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 #include "lib/wire.h"
 
@@ -30,6 +25,7 @@ static const struct caller {
 	{ '-', NULL, NULL, "" },
 	{ '?', "token-that-nobody-knows", NULL, "" },
 	{ 's', "token-for-stats", "stats", "" },
+	{ 'g', "token-to-get-in", "get", "in/" },
 	{ 'r', "token-to-read-in", "read", "in/" },
 	{ 'w', "token-to-write-in", "write", "in/" },
 	{ 'a', "token-of-admin-in", "admin", "in/" },
@@ -41,7 +37,7 @@ static const struct caller {
 
 enum { CALLERS = sizeof(callers) / sizeof(callers[0]) };
 
-#define ALL_KNOWN "-srwaoRWA"
+#define ALL_KNOWN "-sgrwaoRWA"
 
 /* Changes, as POST /changes takes them. */
 #define CHECK(key) "{\"cmd\":\"Check\",\"key\":\"" key "\",\"if_seq\":0}"
@@ -56,10 +52,10 @@ static const struct row {
 	{ "get /keys", "/keys?prefix=in/", "rwaRWA" },
 	{ "post /keys", "/keys?prefix=in/", "waWA" },
 	{ "delete /keys", "/keys?prefix=in/gone/", "waWA" },
-	{ "get /keys/{key}", "/keys/in/key", "rwaRWA" },
+	{ "get /keys/{key}", "/keys/in/key", "grwaRWA" },
 	{ "put /keys/{key}", "/keys/in/key", "waWA" },
 	{ "delete /keys/{key}", "/keys/in/gone", "waWA" },
-	{ "get /keys-b64/{key64}", "/keys-b64/aW4va2V5", "rwaRWA" },
+	{ "get /keys-b64/{key64}", "/keys-b64/aW4va2V5", "grwaRWA" },
 	{ "put /keys-b64/{key64}", "/keys-b64/aW4va2V5", "waWA" },
 	{ "delete /keys-b64/{key64}", "/keys-b64/aW4vZ29uZQ", "waWA" },
 	{ "get /changes", "/changes?prefix=in/", "rwaRWA" },
@@ -68,6 +64,8 @@ static const struct row {
 	{ "get /metrics", "/metrics", "sRWA" },
 	{ "get /cluster", "/cluster", "sRWA" },
 	{ "post /cluster", "/cluster?remove=a:1", "A" },
+	{ "get /places", "/places", "sRWA" },
+	{ "put /places", "/places", "A" },
 	{ "get /compact", "/compact", "A" },
 	{ "post /compact", "/compact", "A" },
 	{ "delete /compact", "/compact", "A" },
@@ -81,6 +79,7 @@ static const struct row {
 	{ "get /browse", "/browse", ALL_KNOWN },
 	{ "get /whoami", "/whoami", ALL_KNOWN },
 	{ "get /style.css", "/style.css", ALL_KNOWN },
+	{ "get /aryavarth.js", "/aryavarth.js", ALL_KNOWN },
 	{ "get /problems", "/problems", ALL_KNOWN },
 	{ "get /problems/{slug}", "/problems/starting", ALL_KNOWN },
 };
@@ -226,6 +225,8 @@ static int teardown(void **state)
 	return 0;
 }
 
+EACH(setup, teardown);
+
 /* ---- Every request of the description ---- */
 
 static const struct row *row_of(const char *method, const char *path)
@@ -244,6 +245,8 @@ static const struct row *row_of(const char *method, const char *path)
 
 static const char *body_of(const char *method, const char *path)
 {
+	if (strcmp(path, "/places") == 0 && strcmp(method, "put") == 0)
+		return "{\"moves/\":{\"state\":\"here\",\"to\":\"http://b.example\"}}";
 	if (strcmp(method, "put") == 0)
 		return "seen";
 	if (strcmp(method, "post") != 0 || strcmp(path, "/compact") == 0 ||
@@ -274,7 +277,7 @@ static void try_operation(const struct guarded *guarded, const char *method, con
 	printf("\n");
 }
 
-static void test_table_of_all_requests(void **state)
+TEST(table_of_all_requests)
 {
 	const struct guarded *guarded = *state;
 	struct client_reply reply;
@@ -301,7 +304,7 @@ static void test_table_of_all_requests(void **state)
 /* ---- What is hidden ---- */
 
 /* `ask` fails the test if any reply tells of what is hidden. */
-static void test_no_reply_tells_of_hidden_keys(void **state)
+TEST(no_reply_tells_of_hidden_keys)
 {
 	static const struct {
 		const char *method;
@@ -358,7 +361,7 @@ static bool is_partial(const struct guarded *guarded, const char *method, const 
 }
 
 /* Otherwise a backup with a weak token, or with none, would look like a complete one. */
-static void test_replies_that_leave_out_keys_say_so(void **state)
+TEST(replies_that_leave_out_keys_say_so)
 {
 	const struct guarded *guarded = *state;
 
@@ -371,7 +374,7 @@ static void test_replies_that_leave_out_keys_say_so(void **state)
 }
 
 /* A reader who needs a removal that is gone is told to forget its own keys, and no others. */
-static void test_reset_is_for_own_keys(void **state)
+TEST(reset_is_for_own_keys)
 {
 	const struct guarded *guarded = *state;
 	struct stream stream;
@@ -401,7 +404,7 @@ static void expect_cut_off(struct stream *stream)
 	stream_close(stream);
 }
 
-static void test_streams_of_a_removed_token_end(void **state)
+TEST(streams_of_a_removed_token_end)
 {
 	static const char field[] = "Authorization: Bearer token-to-read-in\r\n";
 	static const char event_field[] = "Authorization: Basic eDp0b2tlbi10by1yZWFkLWlu\r\n"
@@ -433,7 +436,7 @@ static void test_streams_of_a_removed_token_end(void **state)
 }
 
 /* A file that is wrong or gone changes nothing. */
-static void test_bad_file_is_reported_and_ignored(void **state)
+TEST(bad_file_is_reported_and_ignored)
 {
 	const struct guarded *guarded = *state;
 	char *text = node_read_messages(guarded->rest->node);
@@ -453,20 +456,4 @@ static void test_bad_file_is_reported_and_ignored(void **state)
 	node_sleep_ms(1500);
 	expect(guarded, 'r', "GET", "/keys/in/key", NULL, 200);
 	expect(guarded, '-', "GET", "/keys/in/key", NULL, 401);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_table_of_all_requests),
-		TEST(test_no_reply_tells_of_hidden_keys),
-		TEST(test_replies_that_leave_out_keys_say_so),
-		TEST(test_reset_is_for_own_keys),
-		TEST(test_streams_of_a_removed_token_end),
-		TEST(test_bad_file_is_reported_and_ignored),
-	};
-#undef TEST
-
-	return cmocka_run_group_tests_name("rest/tokens", tests, NULL, NULL);
 }

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: 32 clients transfer between the same accounts, 1,000 times, and the sum stays. Whoever
  * reads all changes meanwhile finds that sum at each Mark, and so does a server that was killed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -15,6 +9,9 @@
 #include <string.h>
 
 #include "lib/rest.h"
+#include "lib/test.h"
+
+EACH(rest_setup, rest_teardown);
 
 enum {
 	CLIENTS = 32,
@@ -190,7 +187,7 @@ static void expect_sum(struct client *client)
 	client_reply_release(&reply);
 }
 
-static void test_transfers_keep_the_sum(void **state)
+TEST(transfers_keep_the_sum)
 {
 	struct rest *rest = *state;
 	struct transfer_client clients[CLIENTS + 1];
@@ -220,14 +217,4 @@ static void test_transfers_keep_the_sum(void **state)
 	node_restart(rest->node);
 	rest_reconnect(rest);
 	expect_sum(rest->client);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_transfers_keep_the_sum, rest_setup,
-						rest_teardown),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

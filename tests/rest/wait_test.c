@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: with `Prefer: wait`, a reply that would say "nothing new" comes when there is something
  * new, or when the time is over. Any other reply comes at once. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "env/thread.h"
 #include "lib/changes.h"
+#include "lib/test.h"
 #include "lib/wire.h"
+
+GROUP(rest_setup, rest_teardown);
 
 /* Sends a GET of TARGET that wants to wait for SECONDS. */
 static int ask(struct rest *rest, const char *target, int seconds, const char *headers)
@@ -71,7 +68,7 @@ static void if_none_match(struct rest *rest, const char *key, char out[64])
 	take_tag(rest, "GET", target, 200, out);
 }
 
-static void test_missing_key_is_waited_for(void **state)
+TEST(missing_key_is_waited_for)
 {
 	struct rest *rest = *state;
 	int fd = ask(rest, "/keys/result", 50, "");
@@ -84,7 +81,7 @@ static void test_missing_key_is_waited_for(void **state)
 	expect_reply(ask(rest, "/keys/result", 50, ""), 200, "42");
 }
 
-static void test_known_value_is_waited_out(void **state)
+TEST(known_value_is_waited_out)
 {
 	struct rest *rest = *state;
 	char known[64];
@@ -106,7 +103,7 @@ static void test_known_value_is_waited_out(void **state)
 }
 
 /* A proxy that compresses the reply changes its tag. */
-static void test_a_tag_changed_by_a_proxy_is_waited_out(void **state)
+TEST(a_tag_changed_by_a_proxy_is_waited_out)
 {
 	struct rest *rest = *state;
 	char known[64], changed[80];
@@ -121,7 +118,7 @@ static void test_a_tag_changed_by_a_proxy_is_waited_out(void **state)
 	expect_reply(fd, 200, "2");
 }
 
-static void test_time_passes(void **state)
+TEST(time_passes)
 {
 	struct rest *rest = *state;
 	char known[64];
@@ -134,7 +131,7 @@ static void test_time_passes(void **state)
 }
 
 /* An expired value is gone although its record is still in the log. */
-static void test_expiry_ends_the_wait(void **state)
+TEST(expiry_ends_the_wait)
 {
 	struct rest *rest = *state;
 	char known[64];
@@ -143,7 +140,7 @@ static void test_expiry_ends_the_wait(void **state)
 	expect_reply(ask(rest, "/keys/brief", 50, known), 404, NULL);
 }
 
-static void test_changes_are_waited_for(void **state)
+TEST(changes_are_waited_for)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -191,7 +188,7 @@ static void write_on(void *context)
 	wire_close(fd);
 }
 
-static void test_other_keys_do_not_end_the_wait(void **state)
+TEST(other_keys_do_not_end_the_wait)
 {
 	struct rest *rest = *state;
 	struct writer writer = {.port = rest->node->port};
@@ -213,29 +210,12 @@ static void test_other_keys_do_not_end_the_wait(void **state)
 	assert_true(writer.writes > 10);
 }
 
-static void test_stop_ends_the_wait(void **state)
+TEST(stop_ends_the_wait)
 {
 	struct rest *rest = rest_start(NULL);
 	int fd = ask(rest, "/keys/none", 50, "");
 
-	(void)state;
 	expect_silence(fd);
 	rest_end(rest);
 	expect_reply(fd, 404, NULL);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_missing_key_is_waited_for),
-		cmocka_unit_test(test_known_value_is_waited_out),
-		cmocka_unit_test(test_a_tag_changed_by_a_proxy_is_waited_out),
-		cmocka_unit_test(test_time_passes),
-		cmocka_unit_test(test_expiry_ends_the_wait),
-		cmocka_unit_test(test_changes_are_waited_for),
-		cmocka_unit_test(test_other_keys_do_not_end_the_wait),
-		cmocka_unit_test(test_stop_ends_the_wait),
-	};
-
-	return cmocka_run_group_tests_name("rest/wait", tests, rest_setup, rest_teardown);
 }

@@ -2,18 +2,15 @@
 /* Promise: a client that follows GET /changes gets each change soon and from where it was, as lines
  * or as events for a browser. A client that reads nothing, a full table and a stop end its stream
  * as documented, and nothing is kept for it afterwards. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/changes.h"
+#include "lib/test.h"
 #include "lib/wire.h"
+
+GROUP(rest_setup, rest_teardown);
 
 #define AS_BROWSER "Accept: text/event-stream\r\n"
 
@@ -28,7 +25,7 @@ static void open_events(struct rest *rest, const char *target, const char *heade
 	assert_memory_equal(stream_next(stream, WIRE_TIMEOUT_MS), "retry: ", 7);
 }
 
-static void test_follower_gets_the_changes_of_its_prefix(void **state)
+TEST(follower_gets_the_changes_of_its_prefix)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -49,7 +46,7 @@ static void test_follower_gets_the_changes_of_its_prefix(void **state)
 	stream_close(&stream);
 }
 
-static void test_expired_value_is_a_change(void **state)
+TEST(expired_value_is_a_change)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -69,7 +66,7 @@ static void test_expired_value_is_a_change(void **state)
 	stream_close(&stream);
 }
 
-static void test_browser_goes_on_from_its_last_event(void **state)
+TEST(browser_goes_on_from_its_last_event)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -97,7 +94,7 @@ static void test_browser_goes_on_from_its_last_event(void **state)
 }
 
 /* A browser gets long values by another request. Lines have them whole, in parts if the log has. */
-static void test_long_value_is_left_out_of_events_only(void **state)
+TEST(long_value_is_left_out_of_events_only)
 {
 	enum { LONG = 65537, LARGE = 3 << 20 };
 	struct rest *rest = *state;
@@ -145,13 +142,12 @@ static void wait_for_place(struct rest *rest)
 }
 
 /* EventSource gives up for good if it gets any other status than 200. */
-static void test_full_table_sends_clients_away(void **state)
+TEST(full_table_sends_clients_away)
 {
 	static const char *const options[] = { "--watchers-max", "1", NULL };
 	struct rest *rest = rest_start(options);
 	struct stream first, second;
 
-	(void)state;
 	changes_open(rest, "/changes?follow", &first);
 	changes_expect(&first, "Mark", NULL);
 	stream_open(&second, rest->node->port, "/changes", "");
@@ -167,12 +163,11 @@ static void test_full_table_sends_clients_away(void **state)
 	rest_end(rest);
 }
 
-static void test_stop_completes_the_streams(void **state)
+TEST(stop_completes_the_streams)
 {
 	struct rest *rest = rest_start(NULL);
 	struct stream lines, events;
 
-	(void)state;
 	changes_open(rest, "/changes?follow", &lines);
 	changes_expect(&lines, "Mark", NULL);
 	open_events(rest, "/changes", AS_BROWSER, &events);
@@ -193,7 +188,7 @@ static void test_stop_completes_the_streams(void **state)
 
 /* What the client does not take stays in the system's buffers, and at most a piece in the
  * server. */
-static void test_client_that_reads_nothing_is_cut_off(void **state)
+TEST(client_that_reads_nothing_is_cut_off)
 {
 	enum { SIZE = 256 * 1024, VALUES = 64 };
 	static const char *const options[] = { "--reply-timeout-ms", "3000", "--durability",
@@ -202,7 +197,6 @@ static void test_client_that_reads_nothing_is_cut_off(void **state)
 	struct stream stream;
 	char *value = malloc(SIZE);
 
-	(void)state;
 	assert_non_null(value);
 	memset(value, 'x', SIZE);
 	changes_open(rest, "/changes?follow", &stream);
@@ -222,19 +216,4 @@ static void test_client_that_reads_nothing_is_cut_off(void **state)
 	stream_close(&stream);
 	free(value);
 	rest_end(rest);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_follower_gets_the_changes_of_its_prefix),
-		cmocka_unit_test(test_expired_value_is_a_change),
-		cmocka_unit_test(test_browser_goes_on_from_its_last_event),
-		cmocka_unit_test(test_long_value_is_left_out_of_events_only),
-		cmocka_unit_test(test_full_table_sends_clients_away),
-		cmocka_unit_test(test_stop_completes_the_streams),
-		cmocka_unit_test(test_client_that_reads_nothing_is_cut_off),
-	};
-
-	return cmocka_run_group_tests_name("rest/watch", tests, rest_setup, rest_teardown);
 }

@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* All writes of a batch happen, or none; others in its group go on. Conditions see the writes
- * before the batch, and nobody ever reads half of one. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: all writes of a batch happen, or none, and others in its group go on. Conditions see the
+ * writes before the batch. Nobody reads half of one. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "lib/recorder.h"
 #include "lib/sanitizer.h"
 #include "lib/store_files.h"
+#include "lib/test.h"
 
 static struct recorder recorder;
 static struct store_test store;
@@ -35,6 +30,8 @@ static int teardown(void **state)
 	return 0;
 }
 
+EACH(setup, teardown);
+
 static const struct ary_match_set any = {.kind = ARY_MATCH_ANY};
 
 /* Links the writes from number FROM on to one batch. Returns its first. */
@@ -51,9 +48,8 @@ static enum ary_status write_from(size_t from)
 	return ary_store_write(store.store, link_from(from));
 }
 
-static void test_all_of_it_happens(void **state)
+TEST(all_of_it_happens)
 {
-	(void)state;
 	uint64_t seq = store_test_set(&store, "old", "1");
 	struct ary_write *set = write_batch_add(writes, "new", "2");
 	struct ary_write *missing = write_batch_add(writes, "missing", NULL);
@@ -77,9 +73,8 @@ static void test_all_of_it_happens(void **state)
 	}
 }
 
-static void test_one_condition_that_fails_stops_all(void **state)
+TEST(one_condition_that_fails_stops_all)
 {
-	(void)state;
 	uint64_t seq = store_test_set(&store, "lock", "1");
 	struct ary_write *first = write_batch_add(writes, "a", "1");
 	struct ary_write *locked = write_batch_add(writes, "lock", "2");
@@ -94,9 +89,8 @@ static void test_one_condition_that_fails_stops_all(void **state)
 }
 
 /* Submits one write, and behind it, as one group, two batches and two writes. */
-static void test_batches_share_a_group(void **state)
+TEST(batches_share_a_group)
 {
-	(void)state;
 	write_batch_add(writes, "held", "1");
 	write_batch_add(writes, "x", "1");
 	struct ary_write *good = write_batch_add(writes, "x", "2");
@@ -132,11 +126,10 @@ static void test_batches_share_a_group(void **state)
 	store_test_expect(&store, "z", NULL);
 }
 
-static void test_batch_may_have_one_write(void **state)
+TEST(batch_may_have_one_write)
 {
 	struct ary_write *missing = write_batch_add(writes, "a", NULL);
 
-	(void)state;
 	assert_int_equal(write_from(0), ARY_OK);
 	assert_int_equal(missing->seq, 0);
 	missing->if_match = any;
@@ -144,11 +137,10 @@ static void test_batch_may_have_one_write(void **state)
 	assert_ptr_equal(missing->batch_failed, missing);
 }
 
-static void test_impossible_batches_are_refused(void **state)
+TEST(impossible_batches_are_refused)
 {
 	struct ary_write *first = write_batch_add(writes, "a", "1");
 
-	(void)state;
 	write_batch_add(writes, "b", "1");
 	struct ary_write *twice = write_batch_add(writes, "a", NULL);
 	assert_int_equal(write_from(0), ARY_INVALID);
@@ -177,12 +169,11 @@ static struct ary_write *make_large(size_t count, char (*keys)[8])
 	return large;
 }
 
-static void test_large_batch_is_one_group(void **state)
+TEST(large_batch_is_one_group)
 {
 	static char keys[ARY_BATCH_WRITES_MAX + 1][8];
 	struct ary_write *large = make_large(ARY_BATCH_WRITES_MAX + 1, keys);
 
-	(void)state;
 	assert_int_equal(ary_store_write(store.store, large), ARY_TOO_LARGE);
 	assert_ptr_equal(large->batch_failed, &large[ARY_BATCH_WRITES_MAX]);
 	large[ARY_BATCH_WRITES_MAX - 1].batch_next = NULL;
@@ -200,9 +191,8 @@ static void test_large_batch_is_one_group(void **state)
 	free(large);
 }
 
-static void test_log_cut_anywhere_has_all_or_nothing(void **state)
+TEST(log_cut_anywhere_has_all_or_nothing)
 {
-	(void)state;
 	store_test_set(&store, "a", "0");
 	store_test_kill(&store);
 	uint64_t before = file_bytes(store.path, "0.log");
@@ -227,12 +217,11 @@ static void test_log_cut_anywhere_has_all_or_nothing(void **state)
 }
 
 /* Values that expire have memory of their own, which goes too. */
-static void test_lack_of_memory_leaves_nothing_of_it(void **state)
+TEST(lack_of_memory_leaves_nothing_of_it)
 {
 	unsigned long nth = 0;
 	bool ran_out = true;
 
-	(void)state;
 	store_test_set(&store, "k1", "old");
 	while (ran_out) {
 		writes->count = 0;
@@ -297,12 +286,11 @@ static void read_on(void *context)
 	}
 }
 
-static void test_readers_never_see_half(void **state)
+TEST(readers_never_see_half)
 {
 	struct ary_thread reader;
 	unsigned halves = 0;
 
-	(void)state;
 	fault_env_skip_syncs(store.faults);
 	atomic_store(&is_written, false);
 	assert_int_equal(ary_thread_start(&reader, "reader", read_on, &halves, NULL), ARY_OK);
@@ -319,22 +307,4 @@ static void test_readers_never_see_half(void **state)
 	atomic_store(&is_written, true);
 	ary_thread_join(&reader);
 	assert_int_equal(halves, 0);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_all_of_it_happens),
-		TEST(test_one_condition_that_fails_stops_all),
-		TEST(test_batches_share_a_group),
-		TEST(test_batch_may_have_one_write),
-		TEST(test_impossible_batches_are_refused),
-		TEST(test_large_batch_is_one_group),
-		TEST(test_log_cut_anywhere_has_all_or_nothing),
-		TEST(test_lack_of_memory_leaves_nothing_of_it),
-		TEST(test_readers_never_see_half),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

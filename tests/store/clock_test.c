@@ -1,32 +1,32 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: when the clock is set back, what had expired stays expired, whatever is lost or cannot
  * be written; and then time goes on by the clock as it is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
+#include "env/thread.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/feed.h"
 #include "store/store_private.h"
 
+EACH(store_test_setup, store_test_teardown);
+
 static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+/* When values are written. The monotonic clock does not reach their ends during a test. */
+static const uint64_t BEFORE_MS = 3999990000000;
 static const uint64_t AHEAD_MS = 4000100000000;
 
-enum { MANY = 1000 };
+enum { MANY = 1000, WAIT_TRIES = 12000, WAIT_MS = 5 };
 
 /* Nothing can be written, and so no line says that they are over: who was told once is not told
  * otherwise, nor is anybody else, when the clock is set back. */
-static void test_clock_set_back_brings_nothing_back(void **state)
+TEST(clock_set_back_brings_nothing_back)
 {
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set_until(test, "k", NOW_MS + 10);
 	store_test_set_until(test, "l", NOW_MS + 20);
 	store_test_set_until(test, "m", NOW_MS + 30);
@@ -50,12 +50,12 @@ static void test_clock_set_back_brings_nothing_back(void **state)
 }
 
 /* Nobody but the one who was told knows that it has expired, as there is no line yet. */
-static void test_a_close_keeps_what_was_told(void **state)
+TEST(a_close_keeps_what_was_told)
 {
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set_until(test, "k", NOW_MS + 10);
 	store_test_set_until(test, "l", NOW_MS + 10);
 	fault_env_hold_clock(test->faults, true);
@@ -75,7 +75,7 @@ static void make_ahead(struct store_test *test)
 	char key[16];
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	for (int i = 0; i < MANY; i++) {
 		snprintf(key, sizeof(key), "k%d", i);
 		store_test_set_until(test, key, NOW_MS + 1000 + (uint64_t)i);
@@ -92,17 +92,17 @@ static void make_ahead(struct store_test *test)
 }
 
 /* What had expired gets its lines, all of them before the first one with an earlier time. */
-static void test_time_goes_on_after_a_clock_that_was_ahead(void **state)
+TEST(time_goes_on_after_a_clock_that_was_ahead)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("new"), .ttl_ms = 500};
+		.op = ARY_WRITE_SET, .key = ary_bytes_of("new"), .ttl_ms = 500000};
 
 	make_ahead(test);
 	store_test_open(test);
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 	assert_int_equal(write.time_ms, NOW_MS);
-	assert_int_equal(write.expires_ms, NOW_MS + 500);
+	assert_int_equal(write.about.expires_ms, NOW_MS + 500000);
 	assert_int_equal(store_test_stats(test).expired, MANY);
 	assert_int_equal(store_test_count(test, UINT64_MAX), 3);
 	for (int i = 0; i < 3; i++) {
@@ -111,13 +111,13 @@ static void test_time_goes_on_after_a_clock_that_was_ahead(void **state)
 		assert_int_equal(store_test_count(test, UINT64_MAX), 3);
 		assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	}
-	fault_env_set_wall_ms(test->faults, NOW_MS + 500);
+	fault_env_set_wall_ms(test->faults, NOW_MS + 500000);
 	store_test_expect(test, "new", NULL);
 	store_test_expect(test, "later", "later");
 }
 
 /* The lines are synced together with the result of a write that changes nothing. */
-static void test_followers_hear_what_had_expired(void **state)
+TEST(followers_hear_what_had_expired)
 {
 	struct store_test *test = *state;
 
@@ -130,7 +130,7 @@ static void test_followers_hear_what_had_expired(void **state)
 
 /* Whichever of those lines a crash leaves, nothing that had expired is there. Nor is it for a
  * process that only reads. */
-static void test_a_crash_between_the_lines_brings_nothing_back(void **state)
+TEST(a_crash_between_the_lines_brings_nothing_back)
 {
 	struct store_test *test = *state;
 
@@ -159,7 +159,7 @@ static void test_a_crash_between_the_lines_brings_nothing_back(void **state)
 }
 
 /* Until the lines can be stored, the store's time stands still. */
-static void test_full_disk_holds_the_clock(void **state)
+TEST(full_disk_holds_the_clock)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("new")};
@@ -182,17 +182,37 @@ static void test_full_disk_holds_the_clock(void **state)
 	assert_int_equal(write.time_ms, NOW_MS);
 }
 
-int main(void)
+/* Values that end an hour after NOW_MS, when a clock that was right is set back by five hours. */
+TEST(a_clock_set_back_keeps_nothing_alive)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_clock_set_back_brings_nothing_back),
-		TEST(test_a_close_keeps_what_was_told),
-		TEST(test_time_goes_on_after_a_clock_that_was_ahead),
-		TEST(test_followers_hear_what_had_expired),
-		TEST(test_a_crash_between_the_lines_brings_nothing_back),
-		TEST(test_full_disk_holds_the_clock),
-	};
+	static const uint64_t HOUR_MS = 3600000;
+	struct store_test *test = *state;
+	struct ary_write again = {.op = ARY_WRITE_SET, .key = ary_bytes_of("again")};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	store_test_open(test);
+	fault_env_set_wall_ms(test->faults, NOW_MS);
+	store_test_set_until(test, "read", NOW_MS + HOUR_MS);
+	store_test_set_until(test, "loaded", NOW_MS + HOUR_MS);
+	store_test_set_until(test, "later", NOW_MS + 2 * HOUR_MS);
+	store_test_reopen(test);
+	store_test_set_until(test, "left alone", NOW_MS + HOUR_MS);
+	fault_env_set_wall_ms(test->faults, NOW_MS - 5 * HOUR_MS);
+	again.ttl_ms = 2 * HOUR_MS;
+	assert_int_equal(ary_store_write(test->store, &again), ARY_OK);
+	assert_int_equal(again.about.expires_ms, NOW_MS - 3 * HOUR_MS);
+	fault_env_pass_time(test->faults, HOUR_MS / 2 * 1000000);
+	assert_int_equal(store_test_count(test, UINT64_MAX), 5);
+	store_test_expect(test, "read", "read");
+	fault_env_pass_time(test->faults, (HOUR_MS / 2 + 10) * 1000000);
+	store_test_expect(test, "read", NULL);
+	assert_int_equal(store_test_count(test, UINT64_MAX), 2);
+	assert_int_equal(store_test_stats(test).keys, 2);
+	store_test_set(test, "other", "x");
+	for (int i = 0; i < WAIT_TRIES && store_test_stats(test).expired < 3; i++)
+		ary_thread_pause(WAIT_MS);
+	assert_int_equal(store_test_stats(test).expired, 3);
+	/* The clock is right again. Nothing ends too early because it was not. */
+	fault_env_set_wall_ms(test->faults, NOW_MS + HOUR_MS + 10);
+	store_test_expect(test, "later", "later");
+	store_test_expect(test, "again", NULL);
 }

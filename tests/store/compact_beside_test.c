@@ -1,22 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* A compaction runs beside traffic: readers never see a wrong or missing value, writers are not
- * lost, who asks meanwhile joins, and a close ends it. */
-#include <setjmp.h>
-#include <stdarg.h>
+/* Promise: during a compaction, readers never see a wrong or missing value, and no write is lost. A
+ * second request joins it, and a close ends it. */
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
 #include <time.h>
-
-#include <cmocka.h>
 
 #include "env/thread.h"
 #include "lib/hold.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 
 enum { KEYS = 40, READERS = 2, ROUNDS = 12 };
 
@@ -72,6 +66,8 @@ static int teardown(void **state)
 	return 0;
 }
 
+EACH(setup, teardown);
+
 /* Starts a compaction, whose merge is then held. */
 static void start_compaction(struct ary_compaction_request *request)
 {
@@ -82,11 +78,10 @@ static void start_compaction(struct ary_compaction_request *request)
 	hold_await(&merge);
 }
 
-static void test_writes_during_a_merge_are_kept(void **state)
+TEST(writes_during_a_merge_are_kept)
 {
 	struct ary_compaction_request request;
 
-	(void)state;
 	store.options.rotate_bytes = 700;
 	store_test_open(&store);
 	store_test_fill(&store, 20);
@@ -114,12 +109,11 @@ static void test_writes_during_a_merge_are_kept(void **state)
 	}
 }
 
-static void test_running_compaction_can_be_watched(void **state)
+TEST(running_compaction_can_be_watched)
 {
 	struct ary_compaction_request request;
 	struct ary_compaction_report report;
 
-	(void)state;
 	store_test_open(&store);
 	store_test_fill(&store, 20);
 	store_test_fill(&store, 20);
@@ -135,11 +129,10 @@ static void test_running_compaction_can_be_watched(void **state)
 	assert_true(report.bytes_after < report.bytes_before);
 }
 
-static void test_second_caller_joins(void **state)
+TEST(second_caller_joins)
 {
 	struct ary_compaction_request requests[3];
 
-	(void)state;
 	store_test_open(&store);
 	store_test_fill(&store, 20);
 	store_test_fill(&store, 20);
@@ -182,13 +175,12 @@ static int ask_until_refused(struct ary_compaction_request *requests, int count)
 	return 0;
 }
 
-static void test_close_ends_a_compaction(void **state)
+TEST(close_ends_a_compaction)
 {
 	static struct ary_compaction_request requests[2000];
 	struct ary_thread closer = {.running = false};
 	enum ary_status status = ARY_IO;
 
-	(void)state;
 	store.options.rotate_bytes = 100000;
 	store_test_open(&store);
 	for (int i = 0; i < 5; i++)
@@ -252,12 +244,11 @@ static void write_round(int round)
 	}
 }
 
-static void test_readers_see_no_wrong_value(void **state)
+TEST(readers_see_no_wrong_value)
 {
 	struct traffic readers[READERS];
 	_Atomic bool stop = false;
 
-	(void)state;
 	store.options.rotate_bytes = 2000;
 	store.options.compact_stale_bytes = 3000;
 	store.options.durability = ARY_DURABILITY_NEVER;
@@ -284,19 +275,4 @@ static void test_readers_see_no_wrong_value(void **state)
 	store_test_expect(&store, "k7", value);
 	store_test_expect(&store, "gone7", NULL);
 	assert_int_equal(store_test_stats(&store).keys, KEYS);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_writes_during_a_merge_are_kept),
-		TEST(test_running_compaction_can_be_watched),
-		TEST(test_second_caller_joins),
-		TEST(test_close_ends_a_compaction),
-		TEST(test_readers_see_no_wrong_value),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

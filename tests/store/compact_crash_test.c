@@ -1,20 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* A compaction, or a recovery, can be cut off before any of its calls, by a crash or by a power
- * failure, and the store opens with the same contents: nothing lost, nothing come back. It also
- * knows which removals it has forgotten. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: a crash or a power failure before any call of a compaction or a recovery changes
+ * nothing: the store opens with the same contents, and knows which removals it has forgotten. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "env/thread.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "log/name.h"
 #include "store/store_private.h"
 
@@ -141,6 +135,8 @@ static int teardown(void **state)
 	return 0;
 }
 
+EACH(setup, teardown);
+
 /* Opens each snapshot twice and holds it against CHECK, the second time after a write. */
 static void check_snapshots(void (*check)(struct store_test *test))
 {
@@ -210,9 +206,8 @@ static void compact_before_the_camera(void)
 	check_history(&store);
 }
 
-static void test_crash_before_any_call_of_a_compaction_changes_nothing(void **state)
+TEST(crash_before_any_call_of_a_compaction_changes_nothing)
 {
-	(void)state;
 	write_history();
 	compact_before_the_camera();
 	assert_int_equal(store.store->forgotten, 0);
@@ -220,9 +215,8 @@ static void test_crash_before_any_call_of_a_compaction_changes_nothing(void **st
 	check_snapshots(check_history);
 }
 
-static void test_crash_in_a_compaction_that_forgets_removals_changes_nothing(void **state)
+TEST(crash_in_a_compaction_that_forgets_removals_changes_nothing)
 {
-	(void)state;
 	store.options.tombstone_ms = 0;
 	write_history();
 	compact_before_the_camera();
@@ -232,9 +226,8 @@ static void test_crash_in_a_compaction_that_forgets_removals_changes_nothing(voi
 }
 
 /* Everything that was acknowledged before was synced, by `always`. */
-static void test_power_failure_before_any_call_of_a_compaction_changes_nothing(void **state)
+TEST(power_failure_before_any_call_of_a_compaction_changes_nothing)
 {
-	(void)state;
 	write_history();
 	char name[NAME_BYTES];
 	for (int i = 0; i < FILES_MAX; i++) {
@@ -248,9 +241,8 @@ static void test_power_failure_before_any_call_of_a_compaction_changes_nothing(v
 	check_snapshots(check_history);
 }
 
-static void test_crash_in_a_second_compaction_changes_nothing(void **state)
+TEST(crash_in_a_second_compaction_changes_nothing)
 {
-	(void)state;
 	write_history();
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	for (int i = 0; i < 12; i++)
@@ -314,15 +306,13 @@ static void lose_power_while_merging(enum ary_durability mode)
 	check_snapshots(check_prefix);
 }
 
-static void test_power_failure_under_never_shows_no_state_that_never_was(void **state)
+TEST(power_failure_under_never_shows_no_state_that_never_was)
 {
-	(void)state;
 	lose_power_while_merging(ARY_DURABILITY_NEVER);
 }
 
-static void test_power_failure_under_interval_shows_no_state_that_never_was(void **state)
+TEST(power_failure_under_interval_shows_no_state_that_never_was)
 {
-	(void)state;
 	lose_power_while_merging(ARY_DURABILITY_INTERVAL);
 }
 
@@ -336,9 +326,8 @@ static void fail_active_sync(struct store_test *test)
 }
 
 /* What the merge drops for the sake of later writes must be on disk first. */
-static void test_merge_does_not_count_when_what_it_rests_on_cannot_be_synced(void **state)
+TEST(merge_does_not_count_when_what_it_rests_on_cannot_be_synced)
 {
-	(void)state;
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_test_open(&store);
 	store_test_set(&store, "overwritten", "0");
@@ -357,9 +346,8 @@ static void test_merge_does_not_count_when_what_it_rests_on_cannot_be_synced(voi
 }
 
 /* All that a crash can leave at once: old logs below a merge, a temporary file, a torn end. */
-static void test_crash_before_any_call_of_a_recovery_changes_nothing(void **state)
+TEST(crash_before_any_call_of_a_recovery_changes_nothing)
 {
-	(void)state;
 	write_history();
 	struct ary_buf old = file_read(store.path, "0.log");
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
@@ -385,22 +373,4 @@ static void test_crash_before_any_call_of_a_recovery_changes_nothing(void **stat
 	store_test_expect(&store, "last", "whole");
 	store_test_close(&store);
 	check_snapshots(check_history);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_crash_before_any_call_of_a_compaction_changes_nothing),
-		TEST(test_crash_in_a_compaction_that_forgets_removals_changes_nothing),
-		TEST(test_power_failure_before_any_call_of_a_compaction_changes_nothing),
-		TEST(test_crash_in_a_second_compaction_changes_nothing),
-		TEST(test_power_failure_under_never_shows_no_state_that_never_was),
-		TEST(test_power_failure_under_interval_shows_no_state_that_never_was),
-		TEST(test_crash_before_any_call_of_a_recovery_changes_nothing),
-		TEST(test_merge_does_not_count_when_what_it_rests_on_cannot_be_synced),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

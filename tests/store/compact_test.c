@@ -1,20 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* A compaction gives back what is stale and nothing else, beside traffic; when it fails, everything
- * is as it was and a later one can succeed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: a compaction frees what is stale and nothing else, during other requests. If it fails,
+ * everything is as it was, and a later one can succeed. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <errno.h>
-
-#include <cmocka.h>
 
 #include "env/thread.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 
 enum { WAITS_MAX = 1000 };
 
@@ -22,18 +16,13 @@ static struct store_test store;
 
 static int setup(void **state)
 {
-	(void)state;
 	store_test_begin(&store);
 	store.options.tombstone_ms = 0;
+	*state = &store;
 	return 0;
 }
 
-static int teardown(void **state)
-{
-	(void)state;
-	store_test_end(&store);
-	return 0;
-}
+EACH(setup, store_test_teardown);
 
 /* Several logs, mostly stale: k0 to k9 hold their names, k3 is removed. */
 static void write_history(void)
@@ -56,9 +45,8 @@ static void check_history(void)
 	}
 }
 
-static void test_merge_keeps_present_values_only(void **state)
+TEST(merge_keeps_present_values_only)
 {
-	(void)state;
 	write_history();
 	struct ary_stats before = store_test_stats(&store);
 	struct ary_compaction_report report = store_test_compact(&store);
@@ -82,11 +70,10 @@ static void test_merge_keeps_present_values_only(void **state)
 	assert_int_equal(store_test_stats(&store).live_bytes, before.live_bytes);
 }
 
-static void test_merge_keeps_seqs(void **state)
+TEST(merge_keeps_seqs)
 {
 	uint64_t seqs[3];
 
-	(void)state;
 	write_history();
 	for (int i = 0; i < 3; i++)
 		seqs[i] = store_test_seq(&store, i == 0 ? "k0" : i == 1 ? "k5" : "k9");
@@ -101,11 +88,10 @@ static void test_merge_keeps_seqs(void **state)
 	assert_true(store_test_set(&store, "next", "1") > last);
 }
 
-static void test_merged_file_has_the_documented_form(void **state)
+TEST(merged_file_has_the_documented_form)
 {
 	char text[64];
 
-	(void)state;
 	write_history();
 	store_test_compact(&store);
 	store_test_close(&store);
@@ -127,11 +113,10 @@ static void test_merged_file_has_the_documented_form(void **state)
 	ary_buf_release(&log);
 }
 
-static void test_removed_keys_do_not_return_after_many_rounds(void **state)
+TEST(removed_keys_do_not_return_after_many_rounds)
 {
 	char key[16];
 
-	(void)state;
 	store.options.rotate_bytes = 600;
 	store_test_open(&store);
 	for (int round = 0; round < 6; round++) {
@@ -151,9 +136,8 @@ static void test_removed_keys_do_not_return_after_many_rounds(void **state)
 	}
 }
 
-static void test_nothing_stale_changes_nothing(void **state)
+TEST(nothing_stale_changes_nothing)
 {
-	(void)state;
 	store.options.rotate_bytes = 600;
 	store_test_open(&store);
 	store_test_fill(&store, 30);
@@ -164,9 +148,8 @@ static void test_nothing_stale_changes_nothing(void **state)
 	assert_int_equal(store_sum(store.path), sum);
 }
 
-static void test_empty_store_compacts(void **state)
+TEST(empty_store_compacts)
 {
-	(void)state;
 	store_test_open(&store);
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	store_test_set(&store, "a", "1");
@@ -213,59 +196,52 @@ static void fail_merge_file(enum fault_kind kind, int os_errno, unsigned long nt
 		.short_bytes = 100});
 }
 
-static void test_full_disk_during_a_merge_changes_nothing(void **state)
+TEST(full_disk_during_a_merge_changes_nothing)
 {
-	(void)state;
 	write_history();
 	fail_merge_file(FAULT_FILE_WRITE, ENOSPC, 1);
 	expect_harmless(ARY_NO_SPACE);
 }
 
-static void test_failed_write_of_a_merge_changes_nothing(void **state)
+TEST(failed_write_of_a_merge_changes_nothing)
 {
-	(void)state;
 	write_history();
 	fail_merge_file(FAULT_FILE_WRITE, EIO, 2);
 	expect_harmless(ARY_IO);
 }
 
-static void test_failed_sync_of_a_merge_changes_nothing(void **state)
+TEST(failed_sync_of_a_merge_changes_nothing)
 {
-	(void)state;
 	write_history();
 	fail_merge_file(FAULT_FILE_SYNC, EIO, 1);
 	expect_harmless(ARY_IO);
 }
 
-static void test_merge_that_cannot_be_cut_changes_nothing(void **state)
+TEST(merge_that_cannot_be_cut_changes_nothing)
 {
-	(void)state;
 	write_history();
 	fail_merge_file(FAULT_FILE_WRITE, ENOSPC, 1);
 	fail_merge_file(FAULT_FILE_TRUNCATE, EIO, 1);
 	expect_harmless(ARY_IO);
 }
 
-static void test_merge_file_that_cannot_be_created_changes_nothing(void **state)
+TEST(merge_file_that_cannot_be_created_changes_nothing)
 {
-	(void)state;
 	write_history();
 	fail_merge_file(FAULT_FILE_CREATE, EMFILE, 1);
 	expect_harmless(ARY_BUSY);
 }
 
-static void test_temporary_file_that_stays_is_overwritten_later(void **state)
+TEST(temporary_file_that_stays_is_overwritten_later)
 {
-	(void)state;
 	write_history();
 	fail_merge_file(FAULT_FILE_WRITE, ENOSPC, 1);
 	fail_merge_file(FAULT_DIR_UNLINK, EIO, 1);
 	expect_harmless(ARY_NO_SPACE);
 }
 
-static void test_files_that_cannot_be_removed_are_harmless(void **state)
+TEST(files_that_cannot_be_removed_are_harmless)
 {
-	(void)state;
 	write_history();
 	fault_env_fail(store.faults, (struct fault){
 		.kind = FAULT_DIR_UNLINK, .nth = 2, .forever = true});
@@ -286,6 +262,8 @@ static void fail_after_the_merge(enum fault_kind kind, bool after)
 {
 	struct ary_error err;
 
+	/* Its folder has names, too. */
+	store.options.history_ms = 0;
 	write_history();
 	/* The second merge is of a merge alone, and its name the first thing it changes. */
 	store_test_compact(&store);
@@ -306,27 +284,23 @@ static void fail_after_the_merge(enum fault_kind kind, bool after)
 	check_history();
 }
 
-static void test_failed_rename_is_not_built_upon(void **state)
+TEST(failed_rename_is_not_built_upon)
 {
-	(void)state;
 	fail_after_the_merge(FAULT_DIR_RENAME, false);
 }
 
-static void test_rename_whose_answer_is_lost_is_not_built_upon(void **state)
+TEST(rename_whose_answer_is_lost_is_not_built_upon)
 {
-	(void)state;
 	fail_after_the_merge(FAULT_DIR_RENAME, true);
 }
 
-static void test_name_that_cannot_be_synced_is_not_built_upon(void **state)
+TEST(name_that_cannot_be_synced_is_not_built_upon)
 {
-	(void)state;
 	fail_after_the_merge(FAULT_DIR_SYNC, false);
 }
 
-static void test_damaged_line_stops_a_merge(void **state)
+TEST(damaged_line_stops_a_merge)
 {
-	(void)state;
 	write_history();
 	struct ary_buf log = file_read(store.path, "1.log");
 	uint64_t at = line_start(ary_buf_view(&log), 2) + 12;
@@ -345,9 +319,8 @@ static void test_damaged_line_stops_a_merge(void **state)
 }
 
 /* Not one line of it is damaged; there are too few. */
-static void test_log_that_became_shorter_stops_a_merge(void **state)
+TEST(log_that_became_shorter_stops_a_merge)
 {
-	(void)state;
 	write_history();
 	struct ary_buf log = file_read(store.path, "1.log");
 	uint64_t cut = line_start(ary_buf_view(&log), 2);
@@ -360,9 +333,8 @@ static void test_log_that_became_shorter_stops_a_merge(void **state)
 	check_history();
 }
 
-static void test_compaction_starts_by_itself_at_the_threshold(void **state)
+TEST(compaction_starts_by_itself_at_the_threshold)
 {
-	(void)state;
 	store.options.compact_stale_bytes = 2000;
 	store.options.rotate_bytes = 1000;
 	store_test_open(&store);
@@ -388,12 +360,11 @@ static void test_compaction_starts_by_itself_at_the_threshold(void **state)
 	store_test_expect(&store, "k1", NULL);
 }
 
-static void test_compaction_starts_by_itself_when_half_is_stale(void **state)
+TEST(compaction_starts_by_itself_when_half_is_stale)
 {
 	static char value[500001];
 	struct ary_compaction_report report;
 
-	(void)state;
 	memset(value, 'v', sizeof(value) - 1);
 	store.options.compact_stale_bytes = UINT64_C(1) << 40;
 	store_test_open(&store);
@@ -411,34 +382,4 @@ static void test_compaction_starts_by_itself_when_half_is_stale(void **state)
 	assert_int_equal(report.runs, 1);
 	assert_int_equal(report.status, ARY_OK);
 	store_test_expect(&store, "a", value);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_merge_keeps_present_values_only),
-		TEST(test_merge_keeps_seqs),
-		TEST(test_merged_file_has_the_documented_form),
-		TEST(test_removed_keys_do_not_return_after_many_rounds),
-		TEST(test_nothing_stale_changes_nothing),
-		TEST(test_empty_store_compacts),
-		TEST(test_full_disk_during_a_merge_changes_nothing),
-		TEST(test_failed_write_of_a_merge_changes_nothing),
-		TEST(test_failed_sync_of_a_merge_changes_nothing),
-		TEST(test_merge_that_cannot_be_cut_changes_nothing),
-		TEST(test_merge_file_that_cannot_be_created_changes_nothing),
-		TEST(test_temporary_file_that_stays_is_overwritten_later),
-		TEST(test_files_that_cannot_be_removed_are_harmless),
-		TEST(test_failed_rename_is_not_built_upon),
-		TEST(test_rename_whose_answer_is_lost_is_not_built_upon),
-		TEST(test_name_that_cannot_be_synced_is_not_built_upon),
-		TEST(test_damaged_line_stops_a_merge),
-		TEST(test_log_that_became_shorter_stops_a_merge),
-		TEST(test_compaction_starts_by_itself_at_the_threshold),
-		TEST(test_compaction_starts_by_itself_when_half_is_stale),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

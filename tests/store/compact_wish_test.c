@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* A compaction that was asked for comes and ends, whoever cancels, joins or wants more meanwhile,
- * and whatever the disk has room for; it rests where there is nothing to do. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <string.h>
-
+/* Promise: a requested compaction starts and ends, whoever cancels it, joins it or asks for more
+ * in the meantime, and however little space the disk has. It does nothing if there is nothing to
+ * do. */
 #include <errno.h>
-
-#include <cmocka.h>
+#include <string.h>
 
 #include "env/thread.h"
 #include "lib/compaction.h"
@@ -17,23 +11,19 @@
 #include "lib/log_keys.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 
 static struct store_test store;
 
 static int setup(void **state)
 {
-	(void)state;
 	store_test_begin(&store);
 	logs_begin(&store);
+	*state = &store;
 	return 0;
 }
 
-static int teardown(void **state)
-{
-	(void)state;
-	store_test_end(&store);
-	return 0;
-}
+EACH(setup, store_test_teardown);
 
 static void start(struct compaction *compaction, bool full)
 {
@@ -59,11 +49,10 @@ static void await_running(void)
 }
 
 /* At a byte a second it would take a quarter of an hour. */
-static void test_slow_compaction_can_be_cancelled(void **state)
+TEST(slow_compaction_can_be_cancelled)
 {
 	struct compaction compaction;
 
-	(void)state;
 	store_test_close(&store);
 	store.options.compact_bytes_per_second = 1;
 	store_test_open(&store);
@@ -84,12 +73,11 @@ static void test_slow_compaction_can_be_cancelled(void **state)
 }
 
 /* Who wants all of it is not content with a compaction that leaves some. */
-static void test_full_request_waits_for_a_full_compaction(void **state)
+TEST(full_request_waits_for_a_full_compaction)
 {
 	struct compaction partial;
 	struct compaction full;
 
-	(void)state;
 	store_test_close(&store);
 	store.options.compact_bytes_per_second = 100000;
 	store_test_open(&store);
@@ -124,14 +112,13 @@ static void prepare_failing_merge(struct hold *merge)
 }
 
 /* Who wants more than the one that runs gets his own, however that ends. */
-static void test_full_compaction_follows_one_that_fails(void **state)
+TEST(full_compaction_follows_one_that_fails)
 {
 	struct ary_compaction_report report;
 	struct hold merge;
 	struct compaction partial;
 	struct compaction full;
 
-	(void)state;
 	prepare_failing_merge(&merge);
 	start(&partial, false);
 	start(&full, true);
@@ -149,12 +136,11 @@ static void test_full_compaction_follows_one_that_fails(void **state)
 }
 
 /* Nobody waits for the second one, and it comes all the same. */
-static void test_compaction_that_was_only_started_follows_one_that_fails(void **state)
+TEST(compaction_that_was_only_started_follows_one_that_fails)
 {
 	struct ary_compaction_report report;
 	struct hold merge;
 
-	(void)state;
 	prepare_failing_merge(&merge);
 	assert_int_equal(ary_store_compact_start(store.store, false), 1);
 	assert_int_equal(ary_store_compact_start(store.store, true), 2);
@@ -176,11 +162,10 @@ static void await_idle(struct ary_compaction_report *report)
 }
 
 /* Whether the thread has seen the one that was begun or not, it ends, and the next can begin. */
-static void test_compaction_that_is_cancelled_at_once_ends(void **state)
+TEST(compaction_that_is_cancelled_at_once_ends)
 {
 	struct ary_compaction_report report;
 
-	(void)state;
 	for (int round = 0; round < 300; round++) {
 		store_test_set(&store, "k", logs_value);
 		ary_store_compact_start(store.store, round % 2 == 0);
@@ -191,11 +176,10 @@ static void test_compaction_that_is_cancelled_at_once_ends(void **state)
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 }
 
-static void test_full_compaction_is_not_lost_beside_another(void **state)
+TEST(full_compaction_is_not_lost_beside_another)
 {
 	struct ary_compaction_report report;
 
-	(void)state;
 	for (int round = 0; round < 300; round++) {
 		store_test_set(&store, "k", logs_value);
 		ary_store_compact_start(store.store, false);
@@ -206,12 +190,11 @@ static void test_full_compaction_is_not_lost_beside_another(void **state)
 	}
 }
 
-static void test_compaction_can_be_asked_about_when_others_followed_it(void **state)
+TEST(compaction_can_be_asked_about_when_others_followed_it)
 {
 	struct ary_compaction_report report;
 	uint64_t first;
 
-	(void)state;
 	assert_false(ary_store_compaction_find(store.store, 1, &report));
 	store_test_set(&store, "k", logs_value);
 	first = ary_store_compact_start(store.store, true);
@@ -230,12 +213,11 @@ static void test_compaction_can_be_asked_about_when_others_followed_it(void **st
 }
 
 /* At a byte a second the first one runs until it is cancelled. */
-static void test_compaction_that_is_to_follow_can_be_asked_about(void **state)
+TEST(compaction_that_is_to_follow_can_be_asked_about)
 {
 	struct ary_compaction_report report;
 	uint64_t first;
 
-	(void)state;
 	store_test_close(&store);
 	store.options.compact_bytes_per_second = 1;
 	store_test_open(&store);
@@ -255,11 +237,10 @@ static void test_compaction_that_is_to_follow_can_be_asked_about(void **state)
 }
 
 /* What the plan hopes for and the disk does not allow is not tried again and again. */
-static void test_compaction_that_finds_nothing_to_do_rests(void **state)
+TEST(compaction_that_finds_nothing_to_do_rests)
 {
 	struct ary_compaction_report report;
 
-	(void)state;
 	store_test_close(&store);
 	store.options.merge_bytes_max = UINT64_C(1) << 30;
 	store.options.compact_stale_bytes = 500;
@@ -290,13 +271,12 @@ static void write_many(char first, int count, const char *value)
 }
 
 /* Where much is stale that does not pay, a little more that does is worth it. */
-static void test_full_disk_waits_for_every_log_that_pays(void **state)
+TEST(full_disk_waits_for_every_log_that_pays)
 {
 	enum { VALUE_BYTES = 60000, LIVE = 25, STALE = 190, REMOVED = 19 };
 	static char value[VALUE_BYTES + 1];
 	struct ary_compaction_report report;
 
-	(void)state;
 	store_test_close(&store);
 	store.options.compact_stale_bytes = 1 << 30;
 	store.options.compact_percent = 90;
@@ -322,9 +302,8 @@ static void test_full_disk_waits_for_every_log_that_pays(void **state)
 }
 
 /* Where the system does not tell how much is free, the disk does, log by log. */
-static void test_log_that_does_not_fit_keeps_no_other_from_it(void **state)
+TEST(log_that_does_not_fit_keeps_no_other_from_it)
 {
-	(void)state;
 	int a = logs_fill(&store, 'a');
 	logs_fill(&store, 'b');
 	int c = logs_fill(&store, 'c');
@@ -347,9 +326,8 @@ static void test_log_that_does_not_fit_keeps_no_other_from_it(void **state)
 	}
 }
 
-static void test_merge_that_does_not_fit_is_not_begun(void **state)
+TEST(merge_that_does_not_fit_is_not_begun)
 {
-	(void)state;
 	int a = logs_fill(&store, 'a');
 	logs_fill(&store, 'b');
 	int c = logs_fill(&store, 'c');
@@ -372,26 +350,4 @@ static void test_merge_that_does_not_fit_is_not_begun(void **state)
 	store_test_reopen(&store);
 	logs_expect(&store, 'a', 0, a, logs_value);
 	logs_expect(&store, 'c', 0, c, logs_value);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_slow_compaction_can_be_cancelled),
-		TEST(test_full_request_waits_for_a_full_compaction),
-		TEST(test_full_compaction_follows_one_that_fails),
-		TEST(test_compaction_that_was_only_started_follows_one_that_fails),
-		TEST(test_compaction_that_is_cancelled_at_once_ends),
-		TEST(test_full_compaction_is_not_lost_beside_another),
-		TEST(test_compaction_can_be_asked_about_when_others_followed_it),
-		TEST(test_compaction_that_is_to_follow_can_be_asked_about),
-		TEST(test_compaction_that_finds_nothing_to_do_rests),
-		TEST(test_full_disk_waits_for_every_log_that_pays),
-		TEST(test_log_that_does_not_fit_keeps_no_other_from_it),
-		TEST(test_merge_that_does_not_fit_is_not_begun),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

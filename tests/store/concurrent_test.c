@@ -1,21 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Many threads may use one store: each sees its own writes, conditions are decided one after the
- * other, and a queue that is full says so. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: many threads can use one store. Each sees its own writes, conditions are decided one
+ * after the other, and a full queue is reported. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/number.h"
 #include "env/thread.h"
 #include "lib/hold.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "lib/write_batch.h"
 
 enum { THREADS = 8, ROUNDS = 60, KEYS = 5, RACES = 40 };
@@ -32,20 +27,15 @@ static struct worker workers[THREADS];
 
 static int setup(void **state)
 {
-	(void)state;
 	store_test_begin(&store);
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store.options.rotate_bytes = 8000;
 	store.options.compact_stale_bytes = 20000;
+	*state = &store;
 	return 0;
 }
 
-static int teardown(void **state)
-{
-	(void)state;
-	store_test_end(&store);
-	return 0;
-}
+EACH(setup, store_test_teardown);
 
 static void run_workers(void (*function)(void *context))
 {
@@ -94,12 +84,11 @@ static void use_own_keys(void *context)
 	}
 }
 
-static void test_threads_see_their_own_writes(void **state)
+TEST(threads_see_their_own_writes)
 {
 	char key[32];
 	char value[32];
 
-	(void)state;
 	store_test_open(&store);
 	run_workers(use_own_keys);
 	for (int reopened = 0; reopened < 2; reopened++) {
@@ -135,11 +124,10 @@ static void race_to_create(void *context)
 	}
 }
 
-static void test_create_only_has_one_winner(void **state)
+TEST(create_only_has_one_winner)
 {
 	int won = 0;
 
-	(void)state;
 	store_test_open(&store);
 	run_workers(race_to_create);
 	for (int i = 0; i < THREADS; i++)
@@ -184,11 +172,10 @@ static void count_up(void *context)
 		worker->failed += !increment();
 }
 
-static void test_conditional_increments_sum_up(void **state)
+TEST(conditional_increments_sum_up)
 {
 	char sum[32];
 
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "counter", "0");
 	run_workers(count_up);
@@ -221,21 +208,19 @@ static void list_and_write(void *context)
 	}
 }
 
-static void test_lists_figures_and_compactions_run_beside_writes(void **state)
+TEST(lists_figures_and_compactions_run_beside_writes)
 {
-	(void)state;
 	store_test_open(&store);
 	run_workers(list_and_write);
 	assert_int_equal(store_test_stats(&store).keys, THREADS * ROUNDS);
 }
 
-static void test_full_queue_is_busy_and_empties(void **state)
+TEST(full_queue_is_busy_and_empties)
 {
 	struct write_batch *batch = write_batch_create();
 	size_t counts[2] = {0, 0};
 	struct hold sync;
 
-	(void)state;
 	hold_init(&sync, FAULT_FILE_SYNC, ".log");
 	hold_set(&sync, true);
 	store.options.durability = ARY_DURABILITY_ALWAYS;
@@ -265,12 +250,11 @@ static void test_full_queue_is_busy_and_empties(void **state)
 }
 
 /* More than one group can hold, answered in order and none forgotten. */
-static void test_long_queue_is_answered_in_order(void **state)
+TEST(long_queue_is_answered_in_order)
 {
 	struct write_batch *batch = write_batch_create();
 	char text[16];
 
-	(void)state;
 	store_test_open(&store);
 	for (int i = 0; i < WRITE_BATCH_MAX; i++) {
 		snprintf(text, sizeof(text), "%d", i);
@@ -288,20 +272,4 @@ static void test_long_queue_is_answered_in_order(void **state)
 	store_test_expect(&store, "even", "2998");
 	assert_true(store_test_stats(&store).groups >= 3);
 	write_batch_destroy(batch);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_threads_see_their_own_writes),
-		TEST(test_create_only_has_one_winner),
-		TEST(test_conditional_increments_sum_up),
-		TEST(test_lists_figures_and_compactions_run_beside_writes),
-		TEST(test_full_queue_is_busy_and_empties),
-		TEST(test_long_queue_is_answered_in_order),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

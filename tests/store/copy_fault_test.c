@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: if memory runs out, or a call fails, while a damaged store is salvaged or changes come
  * in, the error says so. The damaged store stays as it is, and the same can be done again. If
- * CHECKPOINT cannot be written or used for such a reason, nothing is lost. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+ * SNAPSHOT cannot be written or used for such a reason, nothing is lost. */
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -16,8 +10,12 @@
 #include "lib/settings.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/intake.h"
 #include "store/salvage.h"
+
+GROUP(test_print_errors_only, NULL);
+EACH(store_test_setup, store_test_teardown);
 
 enum { KEYS = 12, PART_BYTES = 300, TRIES_MIN = 20, TRIES_MAX = 20000 };
 
@@ -103,12 +101,12 @@ static void salvage_with(struct store_test *test, bool by_memory, enum ary_statu
 	assert_true(tries * step > TRIES_MIN);
 }
 
-static void test_salvage_without_memory(void **state)
+TEST(salvage_without_memory)
 {
 	salvage_with(*state, true, ARY_NO_MEMORY);
 }
 
-static void test_salvage_on_a_failing_disk(void **state)
+TEST(salvage_on_a_failing_disk)
 {
 	salvage_with(*state, false, ARY_IO);
 }
@@ -161,7 +159,7 @@ static void expect_lines(struct store_test *test)
 	ary_value_release(&value);
 }
 
-static void test_changes_come_in_without_memory(void **state)
+TEST(changes_come_in_without_memory)
 {
 	struct store_test *test = *state;
 	unsigned long nth = 0;
@@ -183,7 +181,7 @@ static void test_changes_come_in_without_memory(void **state)
 	assert_true(nth > TRIES_MIN);
 }
 
-/* ---- CHECKPOINT ---- */
+/* ---- SNAPSHOT ---- */
 
 static void expect_all(struct store_test *test)
 {
@@ -192,13 +190,13 @@ static void expect_all(struct store_test *test)
 	large_expect(test->store, "large", 1, 3 * PART_BYTES + 1);
 }
 
-static void test_checkpoint_without_memory(void **state)
+TEST(snapshot_without_memory)
 {
 	struct store_test *test = *state;
 	unsigned long nth = 0;
 	bool has_failed;
 
-	test->options.checkpoint_bytes_min = 1;
+	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	test->options.rotate_bytes = 1000;
 	test->options.part_bytes = PART_BYTES;
 	store_test_open(test);
@@ -220,19 +218,4 @@ static void test_checkpoint_without_memory(void **state)
 		expect_all(test);
 	} while (has_failed);
 	assert_true(nth > TRIES_MIN);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_salvage_without_memory),
-		TEST(test_salvage_on_a_failing_disk),
-		TEST(test_changes_come_in_without_memory),
-		TEST(test_checkpoint_without_memory),
-	};
-#undef TEST
-
-	ary_diag_set_level(ARY_DIAG_ERROR);
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

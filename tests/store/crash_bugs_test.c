@@ -1,22 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* The crash test can fail: each of the bugs that a store like this has had, or could have, makes it
- * fail within a bounded number of scripts.
+/* Promise: the crash test can fail. Each bug that a store like this has had, or could have, makes
+ * it fail within a bounded number of scripts.
  *
  * ARYAVARTH_SEED repeats a run. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <time.h>
-
-#include <cmocka.h>
 
 #include "base/diag.h"
 #include "lib/crash_bugs.h"
 #include "lib/crash_script.h"
 #include "lib/settings.h"
 #include "lib/sim_thread_use.h"
+#include "lib/test.h"
+
+GROUP(test_print_errors_only, NULL);
 
 enum { SCRIPTS_MAX = 1000 };
 
@@ -31,14 +28,13 @@ static uint64_t find(crash_bug bug, uint64_t seed, struct crash_figures *figures
 	return 0;
 }
 
-static void test_each_bug_is_found(void **state)
+TEST(each_bug_is_found)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	size_t count;
 	const struct crash_bug_row *rows = crash_bugs(&count);
 	size_t missed = 0;
 
-	(void)state;
 	/* It would take long, and the calls are those of crash_test. */
 	if (SANITIZED || one_in() > 1)
 		skip();
@@ -56,14 +52,4 @@ static void test_each_bug_is_found(void **state)
 		crash_set_release(&figures.checks);
 	}
 	assert_int_equal(missed, 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_each_bug_is_found),
-	};
-
-	ary_diag_set_level(ARY_DIAG_ERROR);
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

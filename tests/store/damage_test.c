@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Damage inside what was confirmed is refused: the store does not open, the text names file, offset
- * and seqs, and not a byte is changed. So is what a later version wrote. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: damage to confirmed data is refused. The store does not open, the message names file,
+ * offset and sequence numbers, and no byte is changed. So is data of a later version. */
 #include <stdio.h>
 #include <string.h>
-
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 #include "lib/lines.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
+#include "log/record.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 static void expect_corrupt(struct store_test *test, const char *a, const char *b)
 {
@@ -33,7 +30,7 @@ static const char *offset_text(uint64_t offset)
 }
 
 /* Every line but the last group of the log is confirmed by a later one. */
-static void test_damage_before_a_watermark_is_refused(void **state)
+TEST(damage_before_a_watermark_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -59,7 +56,7 @@ static void test_damage_before_a_watermark_is_refused(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_damage_names_the_seqs_around_it(void **state)
+TEST(damage_names_the_seqs_around_it)
 {
 	struct store_test *test = *state;
 
@@ -73,7 +70,7 @@ static void test_damage_names_the_seqs_around_it(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_damage_in_a_closed_store_is_refused(void **state)
+TEST(damage_in_a_closed_store_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -88,7 +85,7 @@ static void test_damage_in_a_closed_store_is_refused(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_flip_in_a_sealed_log_is_refused(void **state)
+TEST(flip_in_a_sealed_log_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -106,7 +103,7 @@ static void test_flip_in_a_sealed_log_is_refused(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_sealed_log_cut_at_a_line_is_refused(void **state)
+TEST(sealed_log_cut_at_a_line_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -121,7 +118,7 @@ static void test_sealed_log_cut_at_a_line_is_refused(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_line_missing_before_a_seal_is_refused(void **state)
+TEST(line_missing_before_a_seal_is_refused)
 {
 	struct store_test *test = *state;
 	struct ary_buf less = {0};
@@ -138,7 +135,7 @@ static void test_line_missing_before_a_seal_is_refused(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_bytes_after_a_seal_are_refused(void **state)
+TEST(bytes_after_a_seal_are_refused)
 {
 	struct store_test *test = *state;
 
@@ -148,7 +145,7 @@ static void test_bytes_after_a_seal_are_refused(void **state)
 	expect_corrupt(test, "1.log", offset_text(end));
 }
 
-static void test_missing_log_is_refused(void **state)
+TEST(missing_log_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -157,7 +154,7 @@ static void test_missing_log_is_refused(void **state)
 	expect_corrupt(test, "1.log", "missing");
 }
 
-static void test_missing_first_log_is_refused(void **state)
+TEST(missing_first_log_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -166,7 +163,7 @@ static void test_missing_first_log_is_refused(void **state)
 	expect_corrupt(test, "0.log", "missing");
 }
 
-static void test_log_under_another_name_is_refused(void **state)
+TEST(log_under_another_name_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -177,7 +174,7 @@ static void test_log_under_another_name_is_refused(void **state)
 	ary_buf_release(&other);
 }
 
-static void test_logs_of_one_number_twice_are_refused(void **state)
+TEST(logs_of_one_number_twice_are_refused)
 {
 	struct store_test *test = *state;
 
@@ -201,7 +198,7 @@ static void expect_unsupported(struct store_test *test, struct ary_buf *contents
 	contents->size = 0;
 }
 
-static void test_what_a_later_version_wrote_is_refused(void **state)
+TEST(what_a_later_version_wrote_is_refused)
 {
 	static const char *log =
 		"{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":%d,\"log\":0,"
@@ -209,7 +206,7 @@ static void test_what_a_later_version_wrote_is_refused(void **state)
 	struct store_test *test = *state;
 	struct ary_buf lines = {0};
 
-	lines_sealf(&lines, log, 3);
+	lines_sealf(&lines, log, ARY_FORMAT_VERSION_MAX + 1);
 	expect_unsupported(test, &lines);
 	lines_sealf(&lines, log, 1);
 	lines_sealf(&lines, "{\"seq\":2,\"time\":1,\"cmd\":\"Batch\",\"ops\":[]");
@@ -231,7 +228,7 @@ static void make_base(struct store_test *test)
 	assert_int_equal(file_bytes(test->path, "1.log"), 0);
 }
 
-static void test_damage_in_a_merge_before_an_empty_log_is_refused(void **state)
+TEST(damage_in_a_merge_before_an_empty_log_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -250,7 +247,7 @@ static void test_damage_in_a_merge_before_an_empty_log_is_refused(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_merge_cut_short_before_an_empty_log_is_refused(void **state)
+TEST(merge_cut_short_before_an_empty_log_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -265,28 +262,4 @@ static void test_merge_cut_short_before_an_empty_log_is_refused(void **state)
 		expect_corrupt(test, "0.log", NULL);
 	}
 	ary_buf_release(&whole);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_damage_before_a_watermark_is_refused),
-		TEST(test_damage_names_the_seqs_around_it),
-		TEST(test_damage_in_a_closed_store_is_refused),
-		TEST(test_flip_in_a_sealed_log_is_refused),
-		TEST(test_sealed_log_cut_at_a_line_is_refused),
-		TEST(test_line_missing_before_a_seal_is_refused),
-		TEST(test_bytes_after_a_seal_are_refused),
-		TEST(test_missing_log_is_refused),
-		TEST(test_missing_first_log_is_refused),
-		TEST(test_log_under_another_name_is_refused),
-		TEST(test_logs_of_one_number_twice_are_refused),
-		TEST(test_what_a_later_version_wrote_is_refused),
-		TEST(test_damage_in_a_merge_before_an_empty_log_is_refused),
-		TEST(test_merge_cut_short_before_an_empty_log_is_refused),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

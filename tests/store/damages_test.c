@@ -1,28 +1,26 @@
 /* SPDX-License-Identifier: MIT */
-/* Whatever one damage does to a store's files, no value is read that was not written, and no
- * confirmed write is lost in silence: the store is refused with nothing changed, or all of it is
- * there. Where nothing but the lines themselves is left to bear witness, exactly that is cut off
- * which they cannot prove, as docs/FORMAT.md has it; it is counted.
+/* Promise: whatever one damage does to the files of a store, no value is read that was never
+ * written, and no confirmed write is lost silently. The store is refused without a change, or
+ * everything is there. There is one exception, which is counted: without a current WATERMARK, some
+ * lines at the end of the log cannot be told from a torn end (docs/FORMAT.md).
  *
  * ARYAVARTH_DAMAGES sets how many damages are done; a failure prints its seed and number, and
  * ARYAVARTH_SEED repeats it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-#include <cmocka.h>
 
 #include "base/diag.h"
 #include "lib/damage.h"
 #include "lib/damage_store.h"
 #include "lib/settings.h"
 #include "lib/sim_thread_use.h"
+#include "lib/test.h"
 #include "log/name.h"
 #include "store/verify.h"
+
+/* What is cut, refused or ignored is what this looks for. */
+GROUP(test_print_errors_only, NULL);
 
 /* Under a sanitizer everything takes a hundred times as long. */
 enum { DAMAGES = SANITIZED ? 4000 : 40000 };
@@ -226,13 +224,12 @@ static unsigned long sum_of(const struct tally *tally, enum witness witness, enu
 	return sum;
 }
 
-static void test_damage_is_refused_or_does_no_harm(void **state)
+TEST(damage_is_refused_or_does_no_harm)
 {
 	uint64_t damages = number_from("ARYAVARTH_DAMAGES", DAMAGES / one_in());
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	static struct tally tally;
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (uint64_t left = damages; left > 0; seed++) {
 		unsigned long count = left < DAMAGES_PER_STORE ? left : DAMAGES_PER_STORE;
@@ -333,14 +330,13 @@ static unsigned long try_running(struct damage_case *c, struct sim_env *env,
 	return found;
 }
 
-static void test_damage_under_a_running_store_is_found_by_reading(void **state)
+TEST(damage_under_a_running_store_is_found_by_reading)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	static struct damage_store store;
 	static struct sim_disk whole;
 	unsigned long found = 0;
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (uint64_t last = seed + STORES_RUNNING; seed < last; seed++) {
 		struct damage_case c = {.seed = seed, .witness = WITNESS_OLD,
@@ -358,16 +354,4 @@ static void test_damage_under_a_running_store_is_found_by_reading(void **state)
 	}
 	print_message("%lu reads of a damaged line\n", found);
 	assert_true(found > 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_damage_is_refused_or_does_no_harm),
-		cmocka_unit_test(test_damage_under_a_running_store_is_found_by_reading),
-	};
-
-	/* What is cut, refused or ignored is what this looks for. */
-	ary_diag_set_level(ARY_DIAG_ERROR);
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,20 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* An acknowledged write is as durable as its mode promises; what could not be made durable is never
- * acknowledged, never shown, and never tried again. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: an acknowledged write is as durable as its mode promises. A write whose sync failed is
+ * never acknowledged, shown or tried again. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <errno.h>
-
-#include <cmocka.h>
 
 #include "env/thread.h"
 #include "lib/recorder.h"
 #include "lib/store_files.h"
+#include "lib/test.h"
 #include "store/store_private.h"
 
 enum { WAITS_MAX = 1000 };
@@ -36,6 +30,8 @@ static int teardown(void **state)
 	recorder_end(&recorder, &store, batch);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 static void fail_calls(enum fault_kind kind, int os_errno, bool forever)
 {
@@ -66,11 +62,10 @@ static void expect_read_only(const char *key, const char *value)
 	store_test_expect(&store, key, value);
 }
 
-static void test_always_answers_after_a_sync_of_what_was_written(void **state)
+TEST(always_answers_after_a_sync_of_what_was_written)
 {
 	char key[16];
 
-	(void)state;
 	store.options.rotate_bytes = 3000;
 	store_test_open(&store);
 	for (int i = 0; i < 300; i++) {
@@ -90,9 +85,8 @@ static void test_always_answers_after_a_sync_of_what_was_written(void **state)
 	assert_int_equal(recorder_count(&recorder, 'w'), recorder_count(&recorder, 's'));
 }
 
-static void test_always_syncs_once_for_a_group(void **state)
+TEST(always_syncs_once_for_a_group)
 {
-	(void)state;
 	store_test_open(&store);
 	for (int i = 0; i < 101; i++)
 		write_batch_add(batch, "k", "value");
@@ -106,9 +100,8 @@ static void test_always_syncs_once_for_a_group(void **state)
 	assert_int_equal(recorder_count(&recorder, 's'), 2);
 }
 
-static void test_never_syncs_the_first_group_of_a_run_and_of_a_log_only(void **state)
+TEST(never_syncs_the_first_group_of_a_run_and_of_a_log_only)
 {
-	(void)state;
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_test_open(&store);
 	for (int i = 0; i < 20; i++)
@@ -134,9 +127,8 @@ static void test_never_syncs_the_first_group_of_a_run_and_of_a_log_only(void **s
 }
 
 /* Before the next log gets its first byte, the sealed one is on disk. */
-static void test_never_syncs_a_log_that_is_sealed(void **state)
+TEST(never_syncs_a_log_that_is_sealed)
 {
-	(void)state;
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store.options.rotate_bytes = 600;
 	store_test_open(&store);
@@ -148,9 +140,8 @@ static void test_never_syncs_a_log_that_is_sealed(void **state)
 	assert_int_equal(recorder.events[recorder.count - 1], 's');
 }
 
-static void test_interval_syncs_in_time(void **state)
+TEST(interval_syncs_in_time)
 {
-	(void)state;
 	store.options.durability = ARY_DURABILITY_INTERVAL;
 	store.options.sync_interval_ms = 30;
 	store_test_open(&store);
@@ -166,9 +157,8 @@ static void test_interval_syncs_in_time(void **state)
 	assert_int_equal(store_test_stats(&store).syncs, before + 1);
 }
 
-static void test_interval_latches_when_its_sync_fails(void **state)
+TEST(interval_latches_when_its_sync_fails)
 {
-	(void)state;
 	store.options.durability = ARY_DURABILITY_INTERVAL;
 	store.options.sync_interval_ms = 30;
 	store_test_open(&store);
@@ -221,24 +211,21 @@ static void expect_no_more_syncs(void)
 	store_test_expect(&store, "k", "newest");
 }
 
-static void test_failed_sync_leaves_its_group_uncertain_and_is_not_retried(void **state)
+TEST(failed_sync_leaves_its_group_uncertain_and_is_not_retried)
 {
-	(void)state;
 	fail_sync_of_a_group(EIO);
 	expect_no_more_syncs();
 }
 
 /* Delayed allocation: space may run out as late as that, and the data is lost all the same. */
-static void test_sync_without_space_is_a_failed_sync(void **state)
+TEST(sync_without_space_is_a_failed_sync)
 {
-	(void)state;
 	fail_sync_of_a_group(ENOSPC);
 	expect_no_more_syncs();
 }
 
-static void test_store_is_read_only_after_a_failed_sync(void **state)
+TEST(store_is_read_only_after_a_failed_sync)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
 	fail_calls(FAULT_FILE_SYNC, EIO, false);
@@ -247,9 +234,8 @@ static void test_store_is_read_only_after_a_failed_sync(void **state)
 	expect_read_only("k", "old");
 }
 
-static void test_failed_write_is_taken_back_and_latches(void **state)
+TEST(failed_write_is_taken_back_and_latches)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
 	uint64_t bytes = file_bytes(store.path, "0.log");
@@ -260,9 +246,8 @@ static void test_failed_write_is_taken_back_and_latches(void **state)
 	expect_read_only("k", "old");
 }
 
-static void test_full_disk_refuses_and_goes_on_when_there_is_space(void **state)
+TEST(full_disk_refuses_and_goes_on_when_there_is_space)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
 	uint64_t bytes = file_bytes(store.path, "0.log");
@@ -284,9 +269,8 @@ static void test_full_disk_refuses_and_goes_on_when_there_is_space(void **state)
 }
 
 /* The cut itself must be durable before "not stored" is answered. */
-static void test_refused_write_is_cut_durably_before_the_answer(void **state)
+TEST(refused_write_is_cut_durably_before_the_answer)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
 	unsigned long syncs = fault_env_calls(store.faults, FAULT_FILE_SYNC);
@@ -306,21 +290,18 @@ static void fail_to_cut(enum fault_kind kind)
 	expect_read_only("k", "old");
 }
 
-static void test_refused_write_that_cannot_be_cut_is_uncertain(void **state)
+TEST(refused_write_that_cannot_be_cut_is_uncertain)
 {
-	(void)state;
 	fail_to_cut(FAULT_FILE_TRUNCATE);
 }
 
-static void test_refused_write_whose_cut_cannot_be_synced_is_uncertain(void **state)
+TEST(refused_write_whose_cut_cannot_be_synced_is_uncertain)
 {
-	(void)state;
 	fail_to_cut(FAULT_FILE_SYNC);
 }
 
-static void test_reserve_is_kept_for_removals(void **state)
+TEST(reserve_is_kept_for_removals)
 {
-	(void)state;
 	store.options.disk_reserve_bytes = 1 << 20;
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
@@ -344,11 +325,10 @@ static void test_reserve_is_kept_for_removals(void **state)
 }
 
 /* So that there is room to rewrite them when the disk is full. */
-static void test_logs_are_smaller_where_the_disk_is_nearly_full(void **state)
+TEST(logs_are_smaller_where_the_disk_is_nearly_full)
 {
 	static char value[300001];
 
-	(void)state;
 	memset(value, 'v', sizeof(value) - 1);
 	store_test_open(&store);
 	fault_env_set_space(store.faults, 8 << 20, UINT64_C(1) << 30);
@@ -366,9 +346,8 @@ static void test_logs_are_smaller_where_the_disk_is_nearly_full(void **state)
 	assert_in_range(store_test_stats(&store).logs, logs, logs + 1);
 }
 
-static void test_log_goes_on_when_the_next_one_cannot_be_created(void **state)
+TEST(log_goes_on_when_the_next_one_cannot_be_created)
 {
-	(void)state;
 	store.options.rotate_bytes = 500;
 	store_test_open(&store);
 	store_test_set(&store, "k", "v");
@@ -387,9 +366,8 @@ static void test_log_goes_on_when_the_next_one_cannot_be_created(void **state)
 	store_test_expect(&store, "k", "w");
 }
 
-static void test_first_log_that_cannot_be_created_is_tried_again(void **state)
+TEST(first_log_that_cannot_be_created_is_tried_again)
 {
-	(void)state;
 	store_test_open(&store);
 	fail_calls(FAULT_FILE_CREATE, EMFILE, false);
 	assert_int_equal(store_test_write(&store, "k", "v"), ARY_BUSY);
@@ -398,9 +376,8 @@ static void test_first_log_that_cannot_be_created_is_tried_again(void **state)
 	store_test_expect(&store, "k", "v");
 }
 
-static void test_name_of_the_next_log_that_cannot_be_synced_latches(void **state)
+TEST(name_of_the_next_log_that_cannot_be_synced_latches)
 {
-	(void)state;
 	store.options.rotate_bytes = 500;
 	store_test_open(&store);
 	store_test_set(&store, "k", "v");
@@ -426,20 +403,18 @@ static void set_the_last_value(enum ary_durability durability)
 	assert_true(store_test_stats(&store).read_only);
 }
 
-static void test_interval_syncs_in_time_what_a_store_took_before_it_was_read_only(void **state)
+TEST(interval_syncs_in_time_what_a_store_took_before_it_was_read_only)
 {
-	(void)state;
 	set_the_last_value(ARY_DURABILITY_INTERVAL);
 	for (int i = 0; i < WAITS_MAX && store_test_stats(&store).syncs == 1; i++)
 		ary_thread_pause(10);
 	assert_int_equal(store_test_stats(&store).syncs, 2);
 }
 
-static void test_close_syncs_what_a_store_took_before_it_was_read_only(void **state)
+TEST(close_syncs_what_a_store_took_before_it_was_read_only)
 {
 	struct ary_error err;
 
-	(void)state;
 	set_the_last_value(ARY_DURABILITY_NEVER);
 	unsigned long syncs = fault_env_calls(store.faults, FAULT_FILE_SYNC);
 	assert_int_equal(ary_store_close(store.store, &err), ARY_READ_ONLY);
@@ -447,11 +422,10 @@ static void test_close_syncs_what_a_store_took_before_it_was_read_only(void **st
 	assert_int_equal(fault_env_calls(store.faults, FAULT_FILE_SYNC), syncs + 1);
 }
 
-static void test_close_tells_that_its_sync_failed(void **state)
+TEST(close_tells_that_its_sync_failed)
 {
 	struct ary_error err;
 
-	(void)state;
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_test_open(&store);
 	store_test_set(&store, "first", "of the run");
@@ -465,11 +439,10 @@ static void test_close_tells_that_its_sync_failed(void **state)
 }
 
 /* That it is read-only, and why, was told before; what it took before may be lost now. */
-static void test_close_of_a_read_only_store_tells_that_its_sync_failed(void **state)
+TEST(close_of_a_read_only_store_tells_that_its_sync_failed)
 {
 	struct ary_error err;
 
-	(void)state;
 	set_the_last_value(ARY_DURABILITY_NEVER);
 	fail_calls(FAULT_FILE_SYNC, EIO, true);
 	enum ary_status status = ary_store_close(store.store, &err);
@@ -477,9 +450,8 @@ static void test_close_of_a_read_only_store_tells_that_its_sync_failed(void **st
 	assert_int_equal(status, ARY_UNCERTAIN);
 }
 
-static void test_close_with_a_full_disk_loses_nothing(void **state)
+TEST(close_with_a_full_disk_loses_nothing)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "k", "v");
 	fail_calls(FAULT_FILE_WRITE, ENOSPC, true);
@@ -487,38 +459,4 @@ static void test_close_with_a_full_disk_loses_nothing(void **state)
 	fault_env_reset(store.faults);
 	store_test_open(&store);
 	store_test_expect(&store, "k", "v");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_always_answers_after_a_sync_of_what_was_written),
-		TEST(test_always_syncs_once_for_a_group),
-		TEST(test_never_syncs_the_first_group_of_a_run_and_of_a_log_only),
-		TEST(test_never_syncs_a_log_that_is_sealed),
-		TEST(test_interval_syncs_in_time),
-		TEST(test_interval_latches_when_its_sync_fails),
-		TEST(test_failed_sync_leaves_its_group_uncertain_and_is_not_retried),
-		TEST(test_sync_without_space_is_a_failed_sync),
-		TEST(test_store_is_read_only_after_a_failed_sync),
-		TEST(test_failed_write_is_taken_back_and_latches),
-		TEST(test_full_disk_refuses_and_goes_on_when_there_is_space),
-		TEST(test_refused_write_is_cut_durably_before_the_answer),
-		TEST(test_refused_write_that_cannot_be_cut_is_uncertain),
-		TEST(test_refused_write_whose_cut_cannot_be_synced_is_uncertain),
-		TEST(test_reserve_is_kept_for_removals),
-		TEST(test_logs_are_smaller_where_the_disk_is_nearly_full),
-		TEST(test_log_goes_on_when_the_next_one_cannot_be_created),
-		TEST(test_first_log_that_cannot_be_created_is_tried_again),
-		TEST(test_name_of_the_next_log_that_cannot_be_synced_latches),
-		TEST(test_interval_syncs_in_time_what_a_store_took_before_it_was_read_only),
-		TEST(test_close_syncs_what_a_store_took_before_it_was_read_only),
-		TEST(test_close_tells_that_its_sync_failed),
-		TEST(test_close_of_a_read_only_store_tells_that_its_sync_failed),
-		TEST(test_close_with_a_full_disk_loses_nothing),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

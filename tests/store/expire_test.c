@@ -2,21 +2,22 @@
 /* Promise: a value whose time is over is ended by a line of the log, by itself or in the next group
  * of writes, and from its millisecond on counts as gone in every way: for reads, lists and
  * conditions, before that line is there, when it cannot be written, and after a restart. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "env/thread.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+/* When values are written. The monotonic clock does not reach their ends during a test. */
+static const uint64_t BEFORE_MS = 3999990000000;
+/* Much later than the test runs: after an open, values end by the real time, too. */
+static const uint64_t LATER_MS = 4000000100000;
 
 enum { WAIT_TRIES = 12000, WAIT_MS = 5, MANY = 1000 };
 
@@ -25,7 +26,7 @@ static struct ary_write set_until(const char *key, uint64_t expires_ms)
 	return (struct ary_write){.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of(key),
 				  .value = ary_bytes_of(key),
-				  .expires_ms = expires_ms};
+				  .about.expires_ms = expires_ms};
 }
 
 /* Waits until COUNT values were ended since the store was opened. */
@@ -39,7 +40,7 @@ static void await_expired(struct store_test *test, uint64_t count)
 	assert_int_equal(store_test_stats(test).expired, count);
 }
 
-static void test_value_ends_without_any_write(void **state)
+TEST(value_ends_without_any_write)
 {
 	struct store_test *test = *state;
 	struct ary_write write = set_until("k", 0);
@@ -69,13 +70,13 @@ static void test_value_ends_without_any_write(void **state)
 }
 
 /* More than one group ends, so that some have no line yet when they are asked for. */
-static void test_what_is_over_is_gone_before_its_line(void **state)
+TEST(what_is_over_is_gone_before_its_line)
 {
 	struct store_test *test = *state;
 	char key[16];
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set(test, "stays", "here");
 	for (int i = 0; i < MANY; i++) {
 		snprintf(key, sizeof(key), "k%d", i);
@@ -95,17 +96,17 @@ static void test_what_is_over_is_gone_before_its_line(void **state)
 	assert_int_equal(store_test_stats(test).keys_with_expiry, 1);
 }
 
-static void test_conditions_find_no_value(void **state)
+TEST(conditions_find_no_value)
 {
 	struct store_test *test = *state;
 	struct ary_write first = set_until("k", NOW_MS + 10);
 	struct ary_write match = set_until("k", 0);
 	struct ary_write remove = {.op = ARY_WRITE_REMOVE, .key = ary_bytes_of("k")};
-	struct ary_write create = set_until("k", NOW_MS + 20);
+	struct ary_write create = set_until("k", NOW_MS + 90000);
 	struct ary_write again = set_until("k", 0);
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	assert_int_equal(ary_store_write(test->store, &first), ARY_OK);
 	match.if_match = (struct ary_match_set){
 		.kind = ARY_MATCH_LIST, .seqs = &first.seq, .count = 1};
@@ -121,7 +122,7 @@ static void test_conditions_find_no_value(void **state)
 	store_test_expect(test, "k", "k");
 	assert_int_equal(ary_store_write(test->store, &again), ARY_CONFLICT);
 	/* What was written in its place does not end with it, nor is it ended twice. */
-	fault_env_set_wall_ms(test->faults, NOW_MS + 20);
+	fault_env_set_wall_ms(test->faults, NOW_MS + 90000);
 	assert_int_equal(ary_store_write(test->store, &again), ARY_OK);
 	assert_false(again.replaced);
 	fault_env_set_wall_ms(test->faults, NOW_MS + 100000);
@@ -132,7 +133,7 @@ static void test_conditions_find_no_value(void **state)
 }
 
 /* A value that is over when it is written is as good as a removal. */
-static void test_value_of_the_past_was_never_there(void **state)
+TEST(value_of_the_past_was_never_there)
 {
 	struct store_test *test = *state;
 	struct ary_write late = set_until("k", 1);
@@ -148,14 +149,14 @@ static void test_value_of_the_past_was_never_there(void **state)
 	store_test_expect(test, "k", NULL);
 }
 
-static void test_what_ended_while_closed_is_gone_at_once(void **state)
+TEST(what_ended_while_closed_is_gone_at_once)
 {
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set_until(test, "k", NOW_MS + 10);
-	store_test_set_until(test, "l", NOW_MS + 20);
+	store_test_set_until(test, "l", LATER_MS);
 	store_test_set_until(test, "replaced", NOW_MS + 10);
 	store_test_set(test, "replaced", "stays");
 	store_test_set_until(test, "removed", NOW_MS + 10);
@@ -176,7 +177,7 @@ static void test_what_ended_while_closed_is_gone_at_once(void **state)
 }
 
 /* The line that ends a value hides what lies below it, in whichever log that is. */
-static void test_nothing_comes_back_by_a_compaction(void **state)
+TEST(nothing_comes_back_by_a_compaction)
 {
 	struct store_test *test = *state;
 
@@ -185,7 +186,7 @@ static void test_nothing_comes_back_by_a_compaction(void **state)
 	store_test_open(test);
 	store_test_set(test, "k", "old, and without an end");
 	store_test_fill(test, 20);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set_until(test, "k", NOW_MS + 10);
 	store_test_fill(test, 3);
 	fault_env_set_wall_ms(test->faults, NOW_MS + 10);
@@ -203,13 +204,13 @@ static void test_nothing_comes_back_by_a_compaction(void **state)
 	store_test_expect_filled(test, 20);
 }
 
-static void test_read_only_store_ends_nothing_and_rests(void **state)
+TEST(read_only_store_ends_nothing_and_rests)
 {
 	struct store_test *test = *state;
 	struct ary_write failed = set_until("other", 0);
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set_until(test, "k", NOW_MS + 10);
 	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1});
 	assert_int_equal(ary_store_write(test->store, &failed), ARY_UNCERTAIN);
@@ -242,13 +243,13 @@ static void await_look(struct store_test *test)
 
 /* Values that end one after the other, while the clock by which the store waits stands still: they
  * share one group, and one sync, once it goes on. */
-static void test_ends_share_a_group(void **state)
+TEST(ends_share_a_group)
 {
 	struct store_test *test = *state;
 	char key[16];
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	for (int i = 0; i < 10; i++) {
 		snprintf(key, sizeof(key), "k%d", i);
 		store_test_set_until(test, key, NOW_MS + 10 + (uint64_t)i);
@@ -285,12 +286,12 @@ static void end_another(void *context, enum fault_kind kind, const char *name)
 }
 
 /* What ends during the sync of the group before waits for others as that did. */
-static void test_what_ends_during_a_sync_waits_too(void **state)
+TEST(what_ends_during_a_sync_waits_too)
 {
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set_until(test, "k0", NOW_MS + 10);
 	store_test_set_until(test, "k1", NOW_MS + 20);
 	fault_env_set_hook(test->faults, end_another, test);
@@ -304,12 +305,12 @@ static void test_what_ends_during_a_sync_waits_too(void **state)
 
 /* A group that comes anyway takes along what is over, and what is over when the store is opened
  * waits for nothing. */
-static void test_ends_wait_for_no_group_that_comes_anyway(void **state)
+TEST(ends_wait_for_no_group_that_comes_anyway)
 {
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set_until(test, "k", NOW_MS + 10);
 	store_test_set_until(test, "l", NOW_MS + 20);
 	fault_env_hold_clock(test->faults, true);
@@ -327,14 +328,14 @@ static void test_ends_wait_for_no_group_that_comes_anyway(void **state)
 }
 
 /* Who only reads leaves the log alone, and is answered as anybody else. */
-static void test_who_reads_only_ends_nothing(void **state)
+TEST(who_reads_only_ends_nothing)
 {
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set_until(test, "k", NOW_MS + 10);
-	store_test_set_until(test, "l", NOW_MS + 20);
+	store_test_set_until(test, "l", LATER_MS);
 	store_test_close(test);
 	struct ary_buf before = file_read(test->path, "0.log");
 	fault_env_set_wall_ms(test->faults, NOW_MS + 10);
@@ -360,13 +361,13 @@ static void test_who_reads_only_ends_nothing(void **state)
 }
 
 /* Where the lines do not fit, a removal may; they are tried again later. */
-static void test_full_disk_takes_removals_first(void **state)
+TEST(full_disk_takes_removals_first)
 {
 	struct store_test *test = *state;
 	char key[16];
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_set(test, "a", "1");
 	for (int i = 0; i < 10; i++) {
 		snprintf(key, sizeof(key), "k%d", i);
@@ -385,14 +386,14 @@ static void test_full_disk_takes_removals_first(void **state)
 }
 
 /* Each try for memory fails in turn: the write is refused as a whole, or stored with its end. */
-static void test_memory_that_is_out_leaves_no_half(void **state)
+TEST(memory_that_is_out_leaves_no_half)
 {
 	struct store_test *test = *state;
 	enum ary_status status = ARY_NO_MEMORY;
 	unsigned long nth = 0;
 
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	while (status == ARY_NO_MEMORY) {
 		struct ary_write write = set_until("k", NOW_MS + 10);
 		ary_alloc_fail_at(++nth, 0);
@@ -407,26 +408,4 @@ static void test_memory_that_is_out_leaves_no_half(void **state)
 	store_test_expect(test, "k", NULL);
 	store_test_set(test, "other", "x");
 	assert_int_equal(store_test_stats(test).keys_with_expiry, 0);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_value_ends_without_any_write),
-		TEST(test_what_is_over_is_gone_before_its_line),
-		TEST(test_conditions_find_no_value),
-		TEST(test_value_of_the_past_was_never_there),
-		TEST(test_what_ended_while_closed_is_gone_at_once),
-		TEST(test_nothing_comes_back_by_a_compaction),
-		TEST(test_read_only_store_ends_nothing_and_rests),
-		TEST(test_ends_share_a_group),
-		TEST(test_what_ends_during_a_sync_waits_too),
-		TEST(test_ends_wait_for_no_group_that_comes_anyway),
-		TEST(test_who_reads_only_ends_nothing),
-		TEST(test_full_disk_takes_removals_first),
-		TEST(test_memory_that_is_out_leaves_no_half),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,23 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Whatever call fails, whenever, once or for ever: no crash and no hang; what was acknowledged is
- * there after the next open, what was refused is not, and what was uncertain is the one or the
- * other. Each call of the store is answered with a status that lib/fault_rows.c foresees for the
- * operation that failed, and with no other.
+/* Promise: whichever call fails, once or always, there is no crash and no hang. After the next
+ * open, acknowledged writes are there, refused ones are not, and uncertain ones are either. Each
+ * call of the store returns a status that lib/fault_rows.c lists for the operation that failed.
  *
  * One fixed script runs again and again, each time with another call failing: every operation of
  * the seam, each of its calls, as a broken disk (EIO), as a full one (ENOSPC), as a sync or a call
  * that a signal cut short (EINTR; the seam lets no other through, but one that did must do no
  * harm), and by halves. It begins with an empty folder, or with a store that a crash left: old
  * logs that a merge has replaced, a merge that never counted, a torn tail. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
-#include <errno.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -28,11 +21,13 @@
 #include "lib/settings.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
+#include "log/name.h"
 #include "store/upload.h"
 #include "store/verify.h"
 
 /* Values that are longer than a part are written in parts. */
-enum { KEYS = 4, PART_BYTES = 4, TEXT_BYTES = 32, ALLOCS_MAX = 400, SECONDS_MAX = 1000 };
+enum { KEYS = 4, PART_BYTES = 4, TEXT_BYTES = 32, ALLOCS_MAX = 1000, SECONDS_MAX = 1000 };
 
 /* What fails in this run; NULL: nothing. */
 static const struct fault_row *failing;
@@ -280,7 +275,8 @@ static void begin_run(void)
 	fault_env_skip_syncs(store.faults);
 	store.options.rotate_bytes = 350;
 	store.options.part_bytes = PART_BYTES;
-	store.options.checkpoint_bytes_min = 1;
+	/* It is used, but the thread that writes another one would do so at any time. */
+	store.options.checkpoint_bytes_min = UINT64_MAX;
 	store.options.prove_logs = false;
 	if (start == EMPTY)
 		return;
@@ -374,12 +370,11 @@ static void fail_all(struct fault fault)
 	}
 }
 
-static void test_script_makes_every_call_of_the_seam(void **state)
+TEST(script_makes_every_call_of_the_seam)
 {
 	bool seen[FAULT_OPERATIONS] = {false};
 	unsigned long calls[FAULT_COUNTS];
 
-	(void)state;
 	start = CRASHED;
 	begin_run();
 	run_script();
@@ -396,30 +391,26 @@ static void test_script_makes_every_call_of_the_seam(void **state)
 		assert_true(seen[i] != (i == FAULT_OPERATION_HINT));
 }
 
-static void test_broken_disk_loses_nothing(void **state)
+TEST(broken_disk_loses_nothing)
 {
-	(void)state;
 	fail_all((struct fault){.os_errno = EIO});
 }
 
-static void test_full_disk_loses_nothing(void **state)
+TEST(full_disk_loses_nothing)
 {
-	(void)state;
 	fail_all((struct fault){.os_errno = ENOSPC});
 }
 
-static void test_interrupted_call_loses_nothing(void **state)
+TEST(interrupted_call_loses_nothing)
 {
-	(void)state;
 	fail_all((struct fault){.os_errno = EINTR});
 }
 
 /* By halves: a read hands out less than there is, a write takes less than it was given. */
-static void test_short_call_loses_nothing(void **state)
+TEST(short_call_loses_nothing)
 {
 	static const size_t sizes[] = {1, 40};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
 		for (size_t row = 0; row < fault_row_count; row++) {
 			struct fault fault = {.short_bytes = sizes[i], .forever = i == 1};
@@ -435,13 +426,12 @@ static void test_short_call_loses_nothing(void **state)
 }
 
 /* The call is made, and its success is not told. */
-static void test_change_whose_answer_is_lost_loses_nothing(void **state)
+TEST(change_whose_answer_is_lost_loses_nothing)
 {
 	static const enum fault_kind changes[] = {FAULT_DIR_SYNC, FAULT_DIR_RENAME,
 						  FAULT_DIR_UNLINK, FAULT_FILE_CREATE,
 						  FAULT_FILE_TRUNCATE, FAULT_FILE_SYNC};
 
-	(void)state;
 	failing_status = ARY_IO;
 	start = CRASHED;
 	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
@@ -455,9 +445,8 @@ static void test_change_whose_answer_is_lost_loses_nothing(void **state)
 }
 
 /* The write is cut back, and the cut fails. */
-static void test_failed_cut_loses_nothing(void **state)
+TEST(failed_cut_loses_nothing)
 {
-	(void)state;
 	start = EMPTY;
 	failing_status = ARY_NO_SPACE;
 	unsigned long calls = count_calls(FAULT_FILE_WRITE);
@@ -489,9 +478,8 @@ static bool memory_ran_out(unsigned long nth, bool forever)
 	return ran_out;
 }
 
-static void test_memory_running_out_loses_nothing(void **state)
+TEST(memory_running_out_loses_nothing)
 {
-	(void)state;
 	failing_status = ARY_NO_MEMORY;
 	for (start = EMPTY; start < STARTS; start++) {
 		for (int forever = 0; forever < 2; forever++) {
@@ -515,6 +503,7 @@ static int setup_all(void **state)
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	store_test_begin(&store);
 	store.options.rotate_bytes = 350;
+	store.options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	store_test_open(&store);
 	for (int i = 0; i < 5; i++)
 		store_test_set(&store, "a", "old");
@@ -525,6 +514,7 @@ static int setup_all(void **state)
 	store_test_set(&store, "b", "b0");
 	store_test_remove(&store, "b");
 	store_test_set(&store, "d", "d0");
+	store_test_write_until(&store, ARY_NAME_SNAPSHOT, "d", "d0");
 	store_test_kill(&store);
 	file_write(store.path, "0.log", ary_buf_view(&old));
 	file_write(store.path, "9.log.tmp", ary_bytes_of("a merge that never counted\n"));
@@ -543,18 +533,4 @@ static int teardown_all(void **state)
 	return 0;
 }
 
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_script_makes_every_call_of_the_seam),
-		cmocka_unit_test(test_broken_disk_loses_nothing),
-		cmocka_unit_test(test_full_disk_loses_nothing),
-		cmocka_unit_test(test_interrupted_call_loses_nothing),
-		cmocka_unit_test(test_short_call_loses_nothing),
-		cmocka_unit_test(test_change_whose_answer_is_lost_loses_nothing),
-		cmocka_unit_test(test_failed_cut_loses_nothing),
-		cmocka_unit_test(test_memory_running_out_loses_nothing),
-	};
-
-	return cmocka_run_group_tests(tests, setup_all, teardown_all);
-}
+GROUP(setup_all, teardown_all);

@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Readers of changes have the state of the store at each MARK, while other threads write and
- * compact at full speed.
+/* Promise: readers of changes have the state of the store at each Mark, while other threads write
+ * and compact at full speed.
  *
  * The writes are drawn at random; ARYAVARTH_SEED repeats them, but not the order of the threads. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <time.h>
-
-#include <cmocka.h>
 
 #include "base/diag.h"
 #include "env/thread.h"
@@ -18,6 +12,7 @@
 #include "lib/sanitizer.h"
 #include "lib/settings.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/feed.h"
 
 enum { READERS = 3, ROUNDS = SANITIZED ? 1500 : 10000, ROUNDS_A_COMPACTION = 30 };
@@ -95,14 +90,13 @@ static void read_all_the_time(void *context)
 		reader->resumptions++;
 }
 
-static void test_readers_follow_writes_and_compactions(void **state)
+TEST(readers_follow_writes_and_compactions)
 {
 	static struct reader readers[READERS];
 	static struct change_writer writer;
 	struct sim_random random = {number_from("ARYAVARTH_SEED", (uint64_t)time(NULL))};
 	uint64_t last_id = 0;
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)random.state);
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	store_test_begin(&store);
@@ -145,13 +139,4 @@ static void test_readers_follow_writes_and_compactions(void **state)
 	history_release(&history);
 	ary_cond_release(&complete.changed);
 	ary_mutex_release(&complete.lock);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_readers_follow_writes_and_compactions),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* Readers of changes who stop at any line and go on later have the state of the store at each MARK,
- * whatever the store does meanwhile: writes, values that expire, compactions, restarts and crashes.
+/* Promise: readers of changes who stop at any line and go on later have the state of the store at
+ * each Mark, whatever happens in the meantime: writes, expired values, compactions, restarts and
+ * crashes.
  *
  * The store runs on a machine in memory. Its calls are where the readers read on, and where writes
  * come beside a compaction. A failure prints the seed, and ARYAVARTH_SEED repeats it. Under a
  * sanitizer the store has real threads, and the readers read between the writes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-
-#include <cmocka.h>
 
 #include "base/diag.h"
 #include "lib/change_writer.h"
@@ -24,7 +19,10 @@
 #include "lib/sim_crash.h"
 #include "lib/sim_env.h"
 #include "lib/sim_thread_use.h"
+#include "lib/test.h"
+#include "store/commit.h"
 #include "store/feed.h"
+#include "store/store_private.h"
 #include "store/verify.h"
 
 enum { READERS = 4, ITEMS_MAX = 40 };
@@ -182,7 +180,9 @@ static void open_store(void)
 	options.compact_stale_bytes = draw(2) == 0 ? 0 : 1000 + draw(10000);
 	options.compact_percent = 10 + draw(60);
 	options.merge_bytes_max = draw(3) == 0 ? UINT64_C(1) << 30 : 1000 + draw(10000);
-	options.checkpoint_bytes_min = draw(2);
+	options.checkpoint_bytes_min = draw(2) * 300;
+	/* Only a close writes it: no other thread may change the disk while the model looks. */
+	options.snapshot_ratio = UINT32_MAX;
 	options.part_bytes = 20 + draw(300);
 	options.tombstone_ms = draw(2) == 0 ? 0 : draw(5000);
 	is_quiet = true;
@@ -218,8 +218,15 @@ static void cut_power(void)
 	history_cut(&history, last_seq);
 }
 
+static void let_close_write_snapshot(struct ary_store *running, struct ary_job *job)
+{
+	(void)job;
+	running->options.snapshot_ratio = 0;
+}
+
 static void reopen(bool kills)
 {
+	struct ary_job job = {.run = let_close_write_snapshot}; /* the commit thread reads it */
 	struct ary_error err;
 
 	for (int i = 0; i < READERS; i++)
@@ -227,6 +234,7 @@ static void reopen(bool kills)
 	is_quiet = true;
 	machine.frozen = machine.frozen || kills;
 	bool is_killed = machine.frozen;
+	ary_commit_run_job(store, &job);
 	enum ary_status status = ary_store_close(store, &err);
 	if (status != ARY_OK && !is_killed)
 		fail_msg("%s", err.text);
@@ -327,36 +335,26 @@ static int setup(void **state)
 	return 0;
 }
 
+EACH(setup, NULL);
+
 static uint64_t wanted_resumptions(void)
 {
 	return number_from("ARYAVARTH_RESUMPTIONS", SANITIZED ? 1000 : 20000);
 }
 
-static void test_state_is_exact_at_each_mark(void **state)
+TEST(state_is_exact_at_each_mark)
 {
-	(void)state;
 	cuts_power = false;
 	sim_env_init_durable(&machine);
 	run(wanted_resumptions());
 }
 
 /* Some of what readers have seen may be lost. They begin again then. */
-static void test_state_is_exact_after_power_failures(void **state)
+TEST(state_is_exact_after_power_failures)
 {
-	(void)state;
 	cuts_power = true;
 	for (int i = 0; i < 10; i++) {
 		sim_env_init(&machine);
 		run(wanted_resumptions() / 100);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_state_is_exact_at_each_mark, setup),
-		cmocka_unit_test_setup(test_state_is_exact_after_power_failures, setup),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* A feed hands out the changes of a store in the order of their seqs: what a reader needs who has
- * nothing, or all up to some seq, and a MARK behind it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: a feed gives the changes of a store in the order of their seqs, from the beginning or
+ * after any seq, and a Mark after them. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
 #include "lib/large.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/feed.h"
 
 enum { TEXT_BYTES = 4096 };
@@ -22,18 +17,13 @@ static struct store_test store;
 
 static int setup(void **state)
 {
-	(void)state;
 	store_test_begin(&store);
 	store_test_open(&store);
+	*state = &store;
 	return 0;
 }
 
-static int teardown(void **state)
-{
-	(void)state;
-	store_test_end(&store);
-	return 0;
-}
+EACH(setup, store_test_teardown);
 
 static struct ary_feed *open_feed(uint64_t after, const char *prefix)
 {
@@ -107,15 +97,13 @@ static void expect(uint64_t after, const char *prefix, const char *expected)
 	ary_feed_close(feed);
 }
 
-static void test_empty_store_has_a_mark(void **state)
+TEST(empty_store_has_a_mark)
 {
-	(void)state;
 	expect(0, "", "mark ");
 }
 
-static void test_new_reader_gets_what_exists(void **state)
+TEST(new_reader_gets_what_exists)
 {
-	(void)state;
 	store_test_set(&store, "a", "1");
 	store_test_set(&store, "b", "1");
 	store_test_set(&store, "a", "2");
@@ -128,9 +116,8 @@ static void test_new_reader_gets_what_exists(void **state)
 	expect(0, "", "+a=2 +ab=3 mark ");
 }
 
-static void test_reader_goes_on_where_it_was(void **state)
+TEST(reader_goes_on_where_it_was)
 {
-	(void)state;
 	store_test_set(&store, "a", "1");
 	uint64_t after = store_test_set(&store, "b", "1");
 	struct ary_feed *feed = open_feed(after, "");
@@ -148,16 +135,14 @@ static void test_reader_goes_on_where_it_was(void **state)
 	expect(after, "", "+c=1 -a mark ");
 }
 
-static void test_unknown_seq_begins_again(void **state)
+TEST(unknown_seq_begins_again)
 {
-	(void)state;
 	uint64_t last = store_test_set(&store, "a", "1");
 	expect(last + 1, "", "reset +a=1 mark ");
 }
 
-static void test_parts_come_before_their_set(void **state)
+TEST(parts_come_before_their_set)
 {
-	(void)state;
 	store_test_close(&store);
 	store.options.part_bytes = 100;
 	store_test_open(&store);
@@ -170,9 +155,8 @@ static void test_parts_come_before_their_set(void **state)
 	expect(after, "z", "+z=1 mark ");
 }
 
-static void test_feed_ends_at_its_limit(void **state)
+TEST(feed_ends_at_its_limit)
 {
-	(void)state;
 	store_test_set(&store, "a", "1");
 	uint64_t limit = store_test_set(&store, "b", "1");
 	struct ary_feed *feed = open_feed(0, "");
@@ -189,14 +173,13 @@ static void test_feed_ends_at_its_limit(void **state)
 
 /* The reader has to search for its place in the log. Some lines are longer than what it reads at
  * once. */
-static void test_any_seq_is_found_in_a_long_log(void **state)
+TEST(any_seq_is_found_in_a_long_log)
 {
 	enum { COUNT = 6000, LONG_EVERY = 1000, LONG_BYTES = 300 * 1024 };
 	static uint64_t seqs[COUNT];
 	char *value = ary_alloc(LONG_BYTES + 1);
 	char key[16];
 
-	(void)state;
 	store_test_close(&store);
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_test_open(&store);
@@ -292,15 +275,13 @@ static void fail_read(unsigned long nth)
 	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_READ, .nth = nth});
 }
 
-static void test_reader_goes_on_after_a_lack_of_memory(void **state)
+TEST(reader_goes_on_after_a_lack_of_memory)
 {
-	(void)state;
 	try_failures(fail_memory);
 }
 
-static void test_reader_goes_on_after_a_failed_read(void **state)
+TEST(reader_goes_on_after_a_failed_read)
 {
-	(void)state;
 	store.options.map_bytes_max = 0;
 	try_failures(fail_read);
 }
@@ -324,9 +305,8 @@ static void remove_moved_key(void *context, enum fault_kind kind, const char *na
 	ary_feed_close(feed);
 }
 
-static void test_key_removed_during_a_merge_is_gone(void **state)
+TEST(key_removed_during_a_merge_is_gone)
 {
-	(void)state;
 	store_test_close(&store);
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store.options.rotate_bytes = 400 * 1024;
@@ -342,24 +322,4 @@ static void test_key_removed_during_a_merge_is_gone(void **state)
 	fault_env_reset(store.faults);
 	assert_true(merged_reads >= 3);
 	assert_true(was_gone);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_empty_store_has_a_mark),
-		TEST(test_new_reader_gets_what_exists),
-		TEST(test_reader_goes_on_where_it_was),
-		TEST(test_unknown_seq_begins_again),
-		TEST(test_parts_come_before_their_set),
-		TEST(test_feed_ends_at_its_limit),
-		TEST(test_any_seq_is_found_in_a_long_log),
-		TEST(test_reader_goes_on_after_a_lack_of_memory),
-		TEST(test_reader_goes_on_after_a_failed_read),
-		TEST(test_key_removed_during_a_merge_is_gone),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

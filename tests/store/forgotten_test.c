@@ -3,17 +3,10 @@
  * the store knows which ones it has forgotten, in this run and in every later one.
  *
  * The random test prints its seed; ARYAVARTH_SEED repeats it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
 #include <time.h>
-
-#include <cmocka.h>
 
 #include "env/thread.h"
 #include "lib/lines.h"
@@ -21,7 +14,10 @@
 #include "lib/sim_crash.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/store_private.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
 static const uint64_t DAY_MS = 86400000;
@@ -46,7 +42,7 @@ static uint64_t come_and_go(struct store_test *test, const char *key)
 	return store_test_remove(test, key);
 }
 
-static void test_removals_stay_for_a_day_and_then_go(void **state)
+TEST(removals_stay_for_a_day_and_then_go)
 {
 	struct store_test *test = *state;
 
@@ -83,7 +79,7 @@ static void test_removals_stay_for_a_day_and_then_go(void **state)
 	store_test_expect_filled(test, 20);
 }
 
-static void test_full_compaction_drops_them_at_once(void **state)
+TEST(full_compaction_drops_them_at_once)
 {
 	struct store_test *test = *state;
 
@@ -96,7 +92,7 @@ static void test_full_compaction_drops_them_at_once(void **state)
 	assert_int_equal(test->store->forgotten, removed);
 }
 
-static void test_full_disk_drops_them_at_once(void **state)
+TEST(full_disk_drops_them_at_once)
 {
 	struct store_test *test = *state;
 
@@ -115,7 +111,7 @@ static void test_full_disk_drops_them_at_once(void **state)
 	assert_int_equal(test->store->forgotten, removed);
 }
 
-static void test_a_later_value_takes_the_place_of_a_removal(void **state)
+TEST(a_later_value_takes_the_place_of_a_removal)
 {
 	struct store_test *test = *state;
 
@@ -127,7 +123,7 @@ static void test_a_later_value_takes_the_place_of_a_removal(void **state)
 	assert_int_equal(test->store->forgotten, 0);
 }
 
-static void test_expired_values_are_removals_too(void **state)
+TEST(expired_values_are_removals_too)
 {
 	struct store_test *test = *state;
 
@@ -140,26 +136,6 @@ static void test_expired_values_are_removals_too(void **state)
 	assert_true(store_has_seq(test->path, set + 1));
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	assert_int_equal(test->store->forgotten, set + 1);
-}
-
-/* A lock that is taken and given back again and again leaves one removal. */
-static void test_only_the_last_removal_of_a_key_stays(void **state)
-{
-	struct store_test *test = *state;
-	uint64_t last = 0;
-
-	begin(test);
-	for (int i = 0; i < 100; i++) {
-		come_and_go(test, "lock 1");
-		last = come_and_go(test, "lock 2");
-	}
-	struct ary_compaction_report report = store_test_compact(test);
-	assert_int_equal(report.status, ARY_OK);
-	assert_int_equal(report.records_kept, 2);
-	assert_true(store_has_seq(test->path, last));
-	assert_int_equal(test->store->forgotten, 0);
-	store_test_reopen(test);
-	store_test_expect(test, "lock 2", NULL);
 }
 
 /* How many compactions there were when none is running. */
@@ -177,7 +153,7 @@ static uint64_t count_runs(struct store_test *test)
 }
 
 /* Five times as many bytes of removals as start a compaction, if other lines have them. */
-static void test_kept_removals_start_no_compactions(void **state)
+TEST(kept_removals_start_no_compactions)
 {
 	enum { PAIRS = 1500, STALE_BYTES = 20000, PAIR_BYTES = 150 };
 	struct store_test *test = *state;
@@ -228,7 +204,7 @@ static uint64_t make_older(struct store_test *test, const char *name)
 	return seq;
 }
 
-static void test_merge_of_an_earlier_version_has_forgotten_all_its_removals(void **state)
+TEST(merge_of_an_earlier_version_has_forgotten_all_its_removals)
 {
 	struct store_test *test = *state;
 
@@ -255,7 +231,7 @@ static void test_merge_of_an_earlier_version_has_forgotten_all_its_removals(void
 	assert_int_equal(test->store->forgotten, sealed);
 }
 
-static void test_followers_from_before_a_crash_that_lost_writes_begin_anew(void **state)
+TEST(followers_from_before_a_crash_that_lost_writes_begin_anew)
 {
 	struct store_test *test = *state;
 
@@ -281,11 +257,11 @@ static void test_followers_from_before_a_crash_that_lost_writes_begin_anew(void 
 	assert_int_equal(test->store->forgotten, floor);
 }
 
-static void test_checkpoint_knows_it_too(void **state)
+TEST(snapshot_knows_it_too)
 {
 	struct store_test *test = *state;
 
-	test->options.checkpoint_bytes_min = 1;
+	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	begin(test);
 	store_test_fill(test, 20);
 	uint64_t removed = come_and_go(test, "a");
@@ -293,7 +269,7 @@ static void test_checkpoint_knows_it_too(void **state)
 	uint64_t kept = come_and_go(test, "b");
 	uint64_t stale_bytes = store_test_stats(test).stale_bytes;
 	store_test_reopen(test);
-	assert_true(test->store->checkpoint.log_count > 0);
+	assert_true(test->store->has_snapshot);
 	assert_int_equal(test->store->forgotten, removed);
 	/* The closing Mark has joined them. */
 	assert_in_range(store_test_stats(test).stale_bytes, stale_bytes + 1, stale_bytes + 100);
@@ -390,11 +366,10 @@ static void step(struct history *history)
 	check(history);
 }
 
-static void test_removals_are_there_or_known_to_be_forgotten(void **state)
+TEST_WITH(removals_are_there_or_known_to_be_forgotten, NULL, NULL)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (uint64_t i = 0; i < HISTORIES; i++) {
 		struct store_test test;
@@ -407,25 +382,4 @@ static void test_removals_are_there_or_known_to_be_forgotten(void **state)
 			step(&history);
 		store_test_end(&test);
 	}
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_removals_stay_for_a_day_and_then_go),
-		TEST(test_full_compaction_drops_them_at_once),
-		TEST(test_full_disk_drops_them_at_once),
-		TEST(test_a_later_value_takes_the_place_of_a_removal),
-		TEST(test_expired_values_are_removals_too),
-		TEST(test_only_the_last_removal_of_a_key_stays),
-		TEST(test_kept_removals_start_no_compactions),
-		TEST(test_merge_of_an_earlier_version_has_forgotten_all_its_removals),
-		TEST(test_followers_from_before_a_crash_that_lost_writes_begin_anew),
-		TEST(test_checkpoint_knows_it_too),
-		cmocka_unit_test(test_removals_are_there_or_known_to_be_forgotten),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

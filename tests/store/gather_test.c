@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* A group waits for as many writes as the last one had, where a sync takes so long that it pays;
- * never for longer than it may, nor when there is something else to do. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: if a sync is slow enough that it pays, a group waits for as many writes as the last one
+ * had. It never waits longer than allowed, or while there is other work. */
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "env/thread.h"
 #include "lib/large.h"
 #include "lib/recorder.h"
+#include "lib/test.h"
 
 enum { PEERS = 4, CROWD = 16, LONG_BYTES = 5000, AT_ONCE_MS = 30000 };
 
@@ -46,6 +41,8 @@ static int teardown(void **state)
 	recorder_end(&recorder, &store, batch);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 /* Opens the store and stores two groups: one write, and COUNT that waited for its sync. */
 static void store_behind_one(int count)
@@ -82,9 +79,8 @@ static void expect_no_wait(const char *value)
 	store_test_expect(&store, "alone", value);
 }
 
-static void test_as_many_as_before_are_waited_for(void **state)
+TEST(as_many_as_before_are_waited_for)
 {
-	(void)state;
 	store_peers();
 	for (int i = 0; i < PEERS; i++) {
 		ary_thread_pause(20);
@@ -96,18 +92,16 @@ static void test_as_many_as_before_are_waited_for(void **state)
 	assert_int_equal(store_test_stats(&store).sets, 1 + 2 * PEERS);
 }
 
-static void test_a_few_are_waited_for_as_long_as_a_sync_takes(void **state)
+TEST(a_few_are_waited_for_as_long_as_a_sync_takes)
 {
-	(void)state;
 	store_peers();
 	fault_env_pass_time(store.faults, SYNC_NS);
 	expect_no_wait("alone");
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-static void test_a_crowd_is_waited_for_five_times_as_long(void **state)
+TEST(a_crowd_is_waited_for_five_times_as_long)
 {
-	(void)state;
 	store_behind_one(CROWD);
 	fault_env_pass_time(store.faults, 4 * SYNC_NS);
 	(void)submit_one();
@@ -119,38 +113,34 @@ static void test_a_crowd_is_waited_for_five_times_as_long(void **state)
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-static void test_nor_is_a_crowd_waited_for_longer(void **state)
+TEST(nor_is_a_crowd_waited_for_longer)
 {
-	(void)state;
 	store_behind_one(CROWD);
 	fault_env_pass_time(store.faults, 5 * SYNC_NS);
 	expect_no_wait("alone");
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-static void test_a_lone_writer_never_waits(void **state)
+TEST(a_lone_writer_never_waits)
 {
-	(void)state;
 	store_test_open(&store);
 	for (int i = 0; i < 3; i++)
 		expect_no_wait("value");
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-static void test_a_wait_in_vain_ends(void **state)
+TEST(a_wait_in_vain_ends)
 {
-	(void)state;
 	store.options.gather_us_max = 1000;
 	store_peers();
 	expect_no_wait("alone");
 	assert_int_equal(store_test_stats(&store).groups, 3);
 }
 
-static void test_no_more_is_waited_for_than_a_group_takes(void **state)
+TEST(no_more_is_waited_for_than_a_group_takes)
 {
 	char value[LONG_BYTES + 1];
 
-	(void)state;
 	store.options.batch_bytes_max = LONG_BYTES;
 	store_peers();
 	memset(value, 'v', LONG_BYTES);
@@ -158,9 +148,8 @@ static void test_no_more_is_waited_for_than_a_group_takes(void **state)
 	expect_no_wait(value);
 }
 
-static void test_a_job_ends_the_wait(void **state)
+TEST(a_job_ends_the_wait)
 {
-	(void)state;
 	store_peers();
 	const struct ary_write *write = submit_one();
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
@@ -168,9 +157,8 @@ static void test_a_job_ends_the_wait(void **state)
 	assert_int_equal(write->status, ARY_OK);
 }
 
-static void test_a_close_ends_the_wait(void **state)
+TEST(a_close_ends_the_wait)
 {
-	(void)state;
 	store_peers();
 	const struct ary_write *write = submit_one();
 	store_test_close(&store);
@@ -181,11 +169,10 @@ static void test_a_close_ends_the_wait(void **state)
 }
 
 /* They would not be in its group. */
-static void test_no_write_waits_for_parts(void **state)
+TEST(no_write_waits_for_parts)
 {
 	static const uint8_t part[4] = "part";
 
-	(void)state;
 	store.options.part_bytes = sizeof(part);
 	store_test_open(&store);
 	struct ary_upload *upload = large_begin(store.store);
@@ -199,40 +186,16 @@ static void test_no_write_waits_for_parts(void **state)
 	assert_int_equal(store_test_stats(&store).groups, 4);
 }
 
-static void test_what_is_not_synced_is_not_waited_with(void **state)
+TEST(what_is_not_synced_is_not_waited_with)
 {
-	(void)state;
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_peers();
 	expect_no_wait("alone");
 }
 
-static void test_nothing_is_waited_for_where_that_is_off(void **state)
+TEST(nothing_is_waited_for_where_that_is_off)
 {
-	(void)state;
 	store.options.gather_us_max = 0;
 	store_peers();
 	expect_no_wait("alone");
-}
-
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_as_many_as_before_are_waited_for),
-		TEST(test_a_few_are_waited_for_as_long_as_a_sync_takes),
-		TEST(test_a_crowd_is_waited_for_five_times_as_long),
-		TEST(test_nor_is_a_crowd_waited_for_longer),
-		TEST(test_a_lone_writer_never_waits),
-		TEST(test_a_wait_in_vain_ends),
-		TEST(test_no_more_is_waited_for_than_a_group_takes),
-		TEST(test_a_job_ends_the_wait),
-		TEST(test_a_close_ends_the_wait),
-		TEST(test_no_write_waits_for_parts),
-		TEST(test_what_is_not_synced_is_not_waited_with),
-		TEST(test_nothing_is_waited_for_where_that_is_off),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

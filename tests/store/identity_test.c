@@ -2,19 +2,16 @@
 /* Promise: a store has the same number as long as its files are there, and another one if it is a
  * new store. So a backup or a copy never goes on with an emptied store. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "lib/crash_check.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/feed.h"
 #include "store/identity.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 static void expect(struct store_test *test, uint64_t id, uint64_t after, enum ary_status status,
 		   const char *words)
@@ -26,7 +23,7 @@ static void expect(struct store_test *test, uint64_t id, uint64_t after, enum ar
 		fail_msg("no \"%s\" in: %s", words, err.text);
 }
 
-static void test_number_stays_with_the_files(void **state)
+TEST(number_stays_with_the_files)
 {
 	struct store_test *test = *state;
 
@@ -50,7 +47,7 @@ static void test_number_stays_with_the_files(void **state)
 }
 
 /* They may lack changes that a backup has. */
-static void test_logs_without_node_get_another_number(void **state)
+TEST(logs_without_node_get_another_number)
 {
 	struct store_test *test = *state;
 
@@ -64,7 +61,7 @@ static void test_logs_without_node_get_another_number(void **state)
 }
 
 /* An older version leaves no NODE. A damaged one is replaced, and followers notice. */
-static void test_missing_or_damaged_number_is_drawn(void **state)
+TEST(missing_or_damaged_number_is_drawn)
 {
 	struct store_test *test = *state;
 
@@ -90,7 +87,7 @@ static void test_missing_or_damaged_number_is_drawn(void **state)
 }
 
 /* Whatever fails, the store opens and takes writes. */
-static void test_store_opens_without_a_number(void **state)
+TEST(store_opens_without_a_number)
 {
 	static const enum fault_kind kinds[] = {
 		FAULT_FILE_CREATE, FAULT_FILE_WRITE, FAULT_FILE_SYNC, FAULT_DIR_RENAME,
@@ -123,7 +120,7 @@ static enum sim_verdict skip_names(void *context, struct sim_call *call)
 }
 
 /* A process is killed before the name of NODE is stored. The next one tells others the number. */
-static void test_number_that_was_read_is_durable(void **state)
+TEST(number_that_was_read_is_durable)
 {
 	struct store_test *test = *state;
 	struct sim_env sim;
@@ -144,7 +141,7 @@ static void test_number_that_was_read_is_durable(void **state)
 	sim_env_release(&sim);
 }
 
-static void test_changes_that_are_missing_are_told(void **state)
+TEST(changes_that_are_missing_are_told)
 {
 	struct store_test *test = *state;
 
@@ -162,20 +159,4 @@ static void test_changes_that_are_missing_are_told(void **state)
 	/* With these, a reader asks for everything. */
 	expect(test, id, 0, ARY_OK, "");
 	expect(test, id, ARY_SEQ_MAX, ARY_OK, "");
-}
-
-int main(void)
-{
-#define STORE_TEST(name) \
-	cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-	const struct CMUnitTest tests[] = {
-		STORE_TEST(test_number_stays_with_the_files),
-		STORE_TEST(test_logs_without_node_get_another_number),
-		STORE_TEST(test_missing_or_damaged_number_is_drawn),
-		STORE_TEST(test_store_opens_without_a_number),
-		STORE_TEST(test_number_that_was_read_is_durable),
-		STORE_TEST(test_changes_that_are_missing_are_told),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

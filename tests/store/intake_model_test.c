@@ -3,19 +3,16 @@
  * has afterwards what the accepted ones say, and nothing else has changed. ARYAVARTH_SEED repeats a
  * run. */
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
-
 #include "lib/intake.h"
 #include "lib/lines.h"
+#include "lib/test.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 enum { KEYS = 12, LINES_MAX = 24, ROUNDS = 1500 };
 
@@ -232,7 +229,7 @@ static void expect_values(struct store_test *test, const struct model *model)
 	}
 }
 
-static void test_the_store_has_what_the_accepted_lines_say(void **state)
+TEST(the_store_has_what_the_accepted_lines_say)
 {
 	const char *given = getenv("ARYAVARTH_SEED");
 	struct store_test *test = *state;
@@ -265,14 +262,4 @@ static void test_the_store_has_what_the_accepted_lines_say(void **state)
 	}
 	print_message("%u of %d inputs were refused\n", refused, ROUNDS);
 	assert_in_range(refused, ROUNDS / 10, ROUNDS - ROUNDS / 10);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_the_store_has_what_the_accepted_lines_say,
-						store_test_setup, store_test_teardown),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

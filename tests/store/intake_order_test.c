@@ -4,16 +4,13 @@
  * happen, and none after it. */
 #include <errno.h>
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "lib/intake.h"
 #include "lib/lines.h"
+#include "lib/test.h"
 #include "store/commit.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 /* Appends a Set of KEY to the seq as its value, and a Mark of STORE (0: not stated). A seq is also
  * its time. */
@@ -50,7 +47,7 @@ static void add(struct ary_buf *out, const char *line)
 	assert_true(ary_buf_append(out, ary_bytes_of(line)));
 }
 
-static void test_no_change_of_a_feed_is_older_than_the_one_before_it(void **state)
+TEST(no_change_of_a_feed_is_older_than_the_one_before_it)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -71,7 +68,7 @@ static void test_no_change_of_a_feed_is_older_than_the_one_before_it(void **stat
 	ary_buf_release(&text);
 }
 
-static void test_the_numbers_may_begin_again(void **state)
+TEST(the_numbers_may_begin_again)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -92,7 +89,7 @@ static void test_the_numbers_may_begin_again(void **state)
 	ary_buf_release(&text);
 }
 
-static void test_an_older_feed_of_the_same_store_is_refused(void **state)
+TEST(an_older_feed_of_the_same_store_is_refused)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -117,7 +114,7 @@ static void test_an_older_feed_of_the_same_store_is_refused(void **state)
 	ary_buf_release(&text);
 }
 
-static void test_feeds_of_other_stores_do_not_matter(void **state)
+TEST(feeds_of_other_stores_do_not_matter)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -143,7 +140,7 @@ static void test_feeds_of_other_stores_do_not_matter(void **state)
 }
 
 /* A Mark is the last line of a backup, unless somebody has sorted it. */
-static void test_a_mark_comes_after_its_changes(void **state)
+TEST(a_mark_comes_after_its_changes)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -157,7 +154,7 @@ static void test_a_mark_comes_after_its_changes(void **state)
 }
 
 /* A live copy has many Marks, and empty lines while nothing happens. */
-static void test_a_feed_may_be_long(void **state)
+TEST(a_feed_may_be_long)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -175,7 +172,7 @@ static void test_a_feed_may_be_long(void **state)
 }
 
 /* A value may have got another name, and the disk has no space for it there. */
-static void test_no_change_happens_after_one_that_failed(void **state)
+TEST(no_change_happens_after_one_that_failed)
 {
 	struct store_test *test = *state;
 
@@ -235,7 +232,7 @@ static void submit(void *context, struct ary_write *write)
 	write->done(write);
 }
 
-static void test_changes_before_one_that_is_refused_at_once_happen(void **state)
+TEST(changes_before_one_that_is_refused_at_once_happen)
 {
 	struct store_test *test = *state;
 	struct ary_intake *intake;
@@ -255,12 +252,12 @@ static void test_changes_before_one_that_is_refused_at_once_happen(void **state)
 }
 
 /* On a full disk, the store tries a group again without its Expire records. */
-static void test_the_same_change_fails_when_a_group_is_tried_again(void **state)
+TEST(the_same_change_fails_when_a_group_is_tried_again)
 {
-	enum { NOW_MS = 1000000 };
+	enum { NOW_MS = 10000000, BEFORE_MS = 1000000 };
 	struct store_test *test = *state;
 
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	store_test_open(test);
 	store_test_set(test, "a", "1");
 	store_test_set(test, "b", "2");
@@ -269,8 +266,9 @@ static void test_the_same_change_fails_when_a_group_is_tried_again(void **state)
 	store_test_close(test);
 	test->options.disk_reserve_bytes = UINT64_MAX / 2;
 	store_test_open(test);
-	/* After the first group, Expire records wait for writes. */
+	/* After the first group, Expire records wait for writes, but only for a moment. */
 	store_test_remove(test, "c");
+	fault_env_hold_clock(test->faults, true);
 	fault_env_set_wall_ms(test->faults, NOW_MS + 10);
 	fault_env_fail(test->faults, (struct fault){
 		.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
@@ -281,22 +279,4 @@ static void test_the_same_change_fails_when_a_group_is_tried_again(void **state)
 	assert_int_equal(fault_env_fired(test->faults), 1);
 	store_test_expect(test, "a", NULL);
 	store_test_expect(test, "b", "2");
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_no_change_of_a_feed_is_older_than_the_one_before_it),
-		TEST(test_the_numbers_may_begin_again),
-		TEST(test_an_older_feed_of_the_same_store_is_refused),
-		TEST(test_feeds_of_other_stores_do_not_matter),
-		TEST(test_a_mark_comes_after_its_changes),
-		TEST(test_a_feed_may_be_long),
-		TEST(test_no_change_happens_after_one_that_failed),
-		TEST(test_changes_before_one_that_is_refused_at_once_happen),
-		TEST(test_the_same_change_fails_when_a_group_is_tried_again),
-	};
-#undef TEST
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

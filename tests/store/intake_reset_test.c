@@ -1,22 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a Reset removes only what it should. If lines begin with one, they make a copy. One that
  * comes later removes nothing that the lines before it did not write. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "lib/intake.h"
+#include "lib/test.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 #define SET(key, value) "{\"cmd\":\"Set\",\"key\":\"" key "\",\"value\":\"" value "\"}\n"
 #define RM(key) "{\"cmd\":\"Rm\",\"key\":\"" key "\"}\n"
 #define RESET(prefix) "{\"cmd\":\"Reset\",\"prefix\":\"" prefix "\"}\n"
 #define MARK "{\"cmd\":\"Mark\"}\n"
 
-static void test_a_later_reset_removes_only_what_the_lines_wrote(void **state)
+TEST(a_later_reset_removes_only_what_the_lines_wrote)
 {
 	static const char text[] = SET("k/1", "1") MARK RESET("k/") SET("k/2", "1") MARK;
 	struct store_test *test = *state;
@@ -38,7 +35,7 @@ static void test_a_later_reset_removes_only_what_the_lines_wrote(void **state)
 	intake_refuse(test, MARK RESET(""), ARY_INVALID, 2, "keys");
 }
 
-static void test_another_change_ends_a_row_of_resets(void **state)
+TEST(another_change_ends_a_row_of_resets)
 {
 	struct store_test *test = *state;
 
@@ -49,7 +46,7 @@ static void test_another_change_ends_a_row_of_resets(void **state)
 	store_test_expect(test, "d", "1");
 }
 
-static void test_what_others_write_before_a_later_reset_stays(void **state)
+TEST(what_others_write_before_a_later_reset_stays)
 {
 	struct store_test *test = *state;
 
@@ -64,7 +61,7 @@ static void test_what_others_write_before_a_later_reset_stays(void **state)
 }
 
 /* A follower gets a Reset at any time. */
-static void test_a_copy_goes_on_at_a_later_reset(void **state)
+TEST(a_copy_goes_on_at_a_later_reset)
 {
 	struct store_test *test = *state;
 
@@ -82,18 +79,4 @@ static void test_a_copy_goes_on_at_a_later_reset(void **state)
 	store_test_expect(test, "c/1", NULL);
 	store_test_expect(test, "c/stray", NULL);
 	store_test_expect(test, "c/2", "1");
-}
-
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_a_later_reset_removes_only_what_the_lines_wrote),
-		TEST(test_another_change_ends_a_row_of_resets),
-		TEST(test_what_others_write_before_a_later_reset_stays),
-		TEST(test_a_copy_goes_on_at_a_later_reset),
-	};
-#undef TEST
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

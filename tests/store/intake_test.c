@@ -1,23 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-/* Changes that come as lines, cut anywhere, leave a store as their lines say. A wrong line ends
- * them and undoes nothing. After a Reset, the next Mark removes what was not written again, and
- * nothing else. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: changes that come as lines, in any pieces, leave the store as they say. A wrong line
+ * ends them and undoes nothing. After a Reset, the next Mark removes what was not written again,
+ * and nothing else. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/prefixes.h"
 #include "lib/intake.h"
 #include "lib/lines.h"
 #include "lib/store_files.h"
-#include "log/foreign.h"
+#include "lib/test.h"
+#include "log/change.h"
 #include "store/upload.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 static unsigned random_state;
 
@@ -30,7 +27,7 @@ static struct ary_intake_report take(struct store_test *test, struct ary_bytes t
 	return report;
 }
 
-static void test_lines_may_be_cut_anywhere(void **state)
+TEST(lines_may_be_cut_anywhere)
 {
 	static const char text[] =
 		"\xef\xbb\xbf{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\r\n"
@@ -61,7 +58,7 @@ static void test_lines_may_be_cut_anywhere(void **state)
 	assert_int_equal(report.seq, 0);
 }
 
-static void test_a_line_of_a_log_keeps_its_checksum_on_windows(void **state)
+TEST(a_line_of_a_log_keeps_its_checksum_on_windows)
 {
 	struct store_test *test = *state;
 	struct ary_buf line = {0};
@@ -78,7 +75,7 @@ static void test_a_line_of_a_log_keeps_its_checksum_on_windows(void **state)
 	ary_buf_release(&line);
 }
 
-static void test_a_wrong_line_undoes_nothing(void **state)
+TEST(a_wrong_line_undoes_nothing)
 {
 	struct store_test *test = *state;
 	struct ary_buf line = {0};
@@ -96,14 +93,40 @@ static void test_a_wrong_line_undoes_nothing(void **state)
 			    "678901234567890\"}",
 		      ARY_TOO_LARGE, 1, "--max-key-bytes");
 	assert_true(ary_buf_append(&line, ary_bytes_of("\n")));
-	lines_fill(&line, 'x', ARY_FOREIGN_LINE_BYTES_MAX + 1);
+	lines_fill(&line, 'x', ARY_CHANGE_LINE_BYTES_MAX + 1);
 	assert_true(ary_buf_append(&line, (struct ary_bytes){(const uint8_t *)"", 1}));
 	intake_refuse(test, (const char *)line.data, ARY_TOO_LARGE, 2, "longer than");
 	ary_buf_release(&line);
 }
 
+/* A line has the same conditions and lifetimes as a change of a batch. One whose condition does not
+ * hold changes nothing, and the others happen. */
+TEST(a_line_has_conditions)
+{
+	struct store_test *test = *state;
+	char text[1000];
+
+	store_test_open(test);
+	unsigned long long seq = store_test_set(test, "a", "old");
+	store_test_set(test, "b", "old");
+	snprintf(text, sizeof(text),
+		 "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"new\",\"if_seq\":%llu}\n"
+		 "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"new\",\"if_seq\":0}\n"
+		 "{\"cmd\":\"Rm\",\"key\":\"b\",\"if_seq\":%llu}\n"
+		 "{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"new\",\"if_seq\":0,\"ttl\":\"1h\"}\n",
+		 seq, seq);
+	struct ary_intake_report report = intake_take(test, text);
+
+	assert_int_equal(report.conflicts, 2);
+	assert_int_equal(report.applied, 2);
+	store_test_expect(test, "a", "new");
+	store_test_expect(test, "b", "old");
+	store_test_expect(test, "c", "new");
+	assert_int_equal(store_test_stats(test).keys_with_expiry, 1);
+}
+
 /* What a failed write says is told as of its line, and later lines do no harm. */
-static void test_a_write_that_fails_ends_it(void **state)
+TEST(a_write_that_fails_ends_it)
 {
 	struct store_test *test = *state;
 
@@ -117,7 +140,7 @@ static void test_a_write_that_fails_ends_it(void **state)
 	store_test_expect(test, "k", NULL);
 }
 
-static void test_a_mark_removes_what_was_not_written_since_the_reset(void **state)
+TEST(a_mark_removes_what_was_not_written_since_the_reset)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -143,7 +166,7 @@ static void test_a_mark_removes_what_was_not_written_since_the_reset(void **stat
 	store_test_expect(test, "new", "1");
 }
 
-static void test_resets_in_a_row_add_up(void **state)
+TEST(resets_in_a_row_add_up)
 {
 	struct store_test *test = *state;
 
@@ -173,7 +196,7 @@ static void add_resets(struct ary_buf *out, int count, int group)
 	assert_true(ary_buf_append(out, ary_bytes_of("{\"cmd\":\"Mark\"}\n")));
 }
 
-static void test_resets_in_a_row_are_limited(void **state)
+TEST(resets_in_a_row_are_limited)
 {
 	enum { MANY = 20000, ROW_BYTES = 256 * 1024 };
 	const size_t each = sizeof(struct ary_prefix) + 2 * strlen("00001");
@@ -200,7 +223,7 @@ static bool allows_below_k(void *context, struct ary_bytes key)
 	return ary_bytes_start_with(key, ary_bytes_of("k/"));
 }
 
-static void test_other_keys_are_denied(void **state)
+TEST(other_keys_are_denied)
 {
 	static const char *const texts[] = {
 		("{\"cmd\":\"Set\",\"key\":\"k/a\",\"value\":\"1\"}\n"
@@ -237,7 +260,7 @@ static bool allows_all(void *context, struct ary_bytes key)
 	return *is_allowed;
 }
 
-static void test_a_mark_needs_the_right_as_well(void **state)
+TEST(a_mark_needs_the_right_as_well)
 {
 	struct store_test *test = *state;
 	bool is_allowed = true;
@@ -264,7 +287,7 @@ static void test_a_mark_needs_the_right_as_well(void **state)
 	store_test_expect(test, "a", "1");
 }
 
-static void test_what_others_write_meanwhile_stays(void **state)
+TEST(what_others_write_meanwhile_stays)
 {
 	struct store_test *test = *state;
 
@@ -287,7 +310,7 @@ static void test_what_others_write_meanwhile_stays(void **state)
 	ary_intake_close(intake);
 }
 
-static void test_what_others_write_between_two_resets_stays(void **state)
+TEST(what_others_write_between_two_resets_stays)
 {
 	struct store_test *test = *state;
 
@@ -309,7 +332,7 @@ static void test_what_others_write_between_two_resets_stays(void **state)
 	store_test_expect(test, "a2", "1");
 }
 
-static void test_a_reset_without_a_mark_removes_nothing(void **state)
+TEST(a_reset_without_a_mark_removes_nothing)
 {
 	struct store_test *test = *state;
 
@@ -326,14 +349,14 @@ static void add_long(struct ary_buf *out, const char *key, size_t size)
 {
 	struct ary_buf value = {0};
 	lines_fill(&value, 0xff, size);
-	const struct ary_foreign set = {
-		.op = ARY_FOREIGN_SET, .key = ary_bytes_of(key), .value = ary_buf_view(&value),
+	const struct ary_change set = {
+		.op = ARY_CHANGE_SET, .key = ary_bytes_of(key), .value = ary_buf_view(&value),
 	};
-	assert_true(ary_foreign_encode(&set, out));
+	assert_true(ary_change_encode(&set, out));
 	ary_buf_release(&value);
 }
 
-static void test_large_values_are_stored_in_parts(void **state)
+TEST(large_values_are_stored_in_parts)
 {
 	struct store_test *test = *state;
 	struct ary_buf text = {0};
@@ -368,7 +391,7 @@ static void test_large_values_are_stored_in_parts(void **state)
 	ary_buf_release(&text);
 }
 
-static void test_a_set_without_its_parts_needs_a_later_line(void **state)
+TEST(a_set_without_its_parts_needs_a_later_line)
 {
 	static const char lacking[] =
 		"{\"cmd\":\"Part\",\"upload\":7,\"part\":2,\"value\":\"c\"}\n"
@@ -393,7 +416,7 @@ static void test_a_set_without_its_parts_needs_a_later_line(void **state)
 }
 
 /* The whole log of a store with odd contents is taken in: the result is the same. */
-static void test_a_log_makes_the_same_store(void **state)
+TEST(a_log_makes_the_same_store)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -432,7 +455,7 @@ static void test_a_log_makes_the_same_store(void **state)
 }
 
 /* An intake that is closed early still does what it has begun, and gives all memory back. */
-static void test_writes_in_progress_outlive_the_intake(void **state)
+TEST(writes_in_progress_outlive_the_intake)
 {
 	struct store_test *test = *state;
 	struct ary_budget budget;
@@ -474,11 +497,10 @@ static void test_writes_in_progress_outlive_the_intake(void **state)
 	ary_buf_release(&text);
 }
 
-static void test_lines_can_be_checked_without_a_store(void **state)
+TEST_WITH(lines_can_be_checked_without_a_store, NULL, NULL)
 {
 	struct store_test test = {.options = {.value_bytes_max = 2}};
 
-	(void)state;
 	struct ary_intake_report report = take(&test, ary_bytes_of(
 		"{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"
 		"{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"ab\"}\n"
@@ -490,30 +512,4 @@ static void test_lines_can_be_checked_without_a_store(void **state)
 	intake_refuse(&test, "{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"abc\"}\n",
 		      ARY_TOO_LARGE, 1, "--max-value-bytes");
 	intake_refuse(&test, "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n", ARY_CORRUPT, 1, "Mark");
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_lines_may_be_cut_anywhere),
-		TEST(test_a_line_of_a_log_keeps_its_checksum_on_windows),
-		TEST(test_a_wrong_line_undoes_nothing),
-		TEST(test_a_write_that_fails_ends_it),
-		TEST(test_a_mark_removes_what_was_not_written_since_the_reset),
-		TEST(test_resets_in_a_row_add_up),
-		TEST(test_resets_in_a_row_are_limited),
-		TEST(test_other_keys_are_denied),
-		TEST(test_a_mark_needs_the_right_as_well),
-		TEST(test_what_others_write_meanwhile_stays),
-		TEST(test_what_others_write_between_two_resets_stays),
-		TEST(test_a_reset_without_a_mark_removes_nothing),
-		TEST(test_large_values_are_stored_in_parts),
-		TEST(test_a_set_without_its_parts_needs_a_later_line),
-		TEST(test_a_log_makes_the_same_store),
-		TEST(test_writes_in_progress_outlive_the_intake),
-		cmocka_unit_test(test_lines_can_be_checked_without_a_store),
-	};
-#undef TEST
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

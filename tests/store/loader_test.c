@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store that is large enough to be loaded by two threads is opened as any other: every
  * change in its order, all counted; and memory that runs out meanwhile is told as that. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "lib/settings.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 /* Some 12 MiB in logs of 3 MiB: more than what one thread loads by itself. */
 enum { KEYS = 5000, WRITES = 12000, VALUE_BYTES = 1000, ROTATE_BYTES = 3 << 20, TRIES_MIN = 60 };
@@ -65,7 +62,7 @@ static void expect_all(struct store_test *test)
 				  is_removal(i) ? NULL : value_of(i, value));
 }
 
-static void test_a_large_store_is_opened_as_it_was(void **state)
+TEST(a_large_store_is_opened_as_it_was)
 {
 	struct store_test *test = *state;
 
@@ -83,7 +80,7 @@ static void test_a_large_store_is_opened_as_it_was(void **state)
 	expect_all(test);
 }
 
-static void test_memory_that_runs_out_is_told_as_that(void **state)
+TEST(memory_that_runs_out_is_told_as_that)
 {
 	struct store_test *test = *state;
 	enum ary_status status = ARY_NO_MEMORY;
@@ -101,16 +98,4 @@ static void test_memory_that_runs_out_is_told_as_that(void **state)
 	}
 	assert_true(n > TRIES_MIN);
 	expect_all(test);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_a_large_store_is_opened_as_it_was,
-						store_test_setup, store_test_teardown),
-		cmocka_unit_test_setup_teardown(test_memory_that_runs_out_is_told_as_that,
-						store_test_setup, store_test_teardown),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,9 @@
  * A store with several logs, a line longer than what is read at once, lines that only the JSON
  * library can read, and a torn tail, is opened, verified, read, written to, compacted and closed,
  * each time with another try to allocate failing, the JSON library's own among them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/diag.h"
@@ -20,6 +14,7 @@
 #include "lib/settings.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/verify.h"
 
 enum { LARGE_BYTES = 550000, PART_BYTES = 300, TRIES_MIN = 30, TRIES_MAX = 3000 };
@@ -77,6 +72,8 @@ static int remove_store(void **state)
 	free(large);
 	return 0;
 }
+
+GROUP(make_store, remove_store);
 
 static void expect_made(struct store_test *test)
 {
@@ -226,25 +223,13 @@ static void run_out_everywhere(bool forever, unsigned long step)
 	assert_in_range(nth, TRIES_MIN, TRIES_MAX);
 }
 
-static void test_memory_that_runs_out_once_costs_no_data(void **state)
+TEST(memory_that_runs_out_once_costs_no_data)
 {
-	(void)state;
 	run_out_everywhere(false, one_in());
 }
 
-static void test_memory_that_is_out_for_ever_costs_no_data(void **state)
+TEST(memory_that_is_out_for_ever_costs_no_data)
 {
-	(void)state;
 	/* Most of what follows fails at once, and in the same way. */
 	run_out_everywhere(true, 7UL * one_in());
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_memory_that_runs_out_once_costs_no_data),
-		cmocka_unit_test(test_memory_that_is_out_for_ever_costs_no_data),
-	};
-
-	return cmocka_run_group_tests(tests, make_store, remove_store);
 }

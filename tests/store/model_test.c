@@ -1,25 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* Whatever is asked of it in whatever order, the store answers as the obvious map would; values
- * that end are in it up to their last millisecond, and never after, however the clock is set.
+/* Promise: whatever the operations and their order, the store answers like a simple map. Values
+ * that expire are there until their last millisecond, and never after it, however the clock is set.
  *
  * The commands are drawn at random; a failure prints the seed, and ARYAVARTH_SEED repeats it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
 #include <time.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
 #include "lib/settings.h"
 #include "lib/sim_crash.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 
 enum { STEPS = 4000, KEYS = 60, KEY_BYTES_MAX = 40, VALUE_BYTES_MAX = 200 * 1024 };
 
@@ -147,6 +141,9 @@ static struct sim_random generator;
 static uint64_t seed;
 static uint64_t seq_last;
 static uint64_t wall_ms = 4000000000000; /* after the machine's own clock */
+/* All lifetimes, and all that the clock is set by, are multiples of this. So the monotonic clock
+ * reaches no end during a test. */
+static const uint64_t UNIT_MS = 1000000;
 static uint64_t noted_ms;                /* the time of the last write */
 static uint8_t value_bytes[VALUE_BYTES_MAX];
 
@@ -252,12 +249,12 @@ static void step_write(enum ary_write_op op)
 	if (op == ARY_WRITE_SET)
 		write.value = make_value();
 	if (op == ARY_WRITE_SET && draw(3) == 0)
-		write.type = ary_bytes_of("text/plain; charset=utf-8");
+		write.about.type = ary_bytes_of("text/plain; charset=utf-8");
 	if (op == ARY_WRITE_SET && draw(3) == 0)
-		write.ttl_ms = 1 + draw(2000);
+		write.ttl_ms = (1 + draw(2000)) * UNIT_MS;
 	else if (op == ARY_WRITE_SET && draw(6) == 0)
-		write.expires_ms = wall_ms - 100 + draw(1000);
-	uint64_t expires_ms = write.ttl_ms > 0 ? wall_ms + write.ttl_ms : write.expires_ms;
+		write.about.expires_ms = wall_ms - 100 * UNIT_MS + draw(1000) * UNIT_MS;
+	uint64_t expires_ms = write.ttl_ms > 0 ? wall_ms + write.ttl_ms : write.about.expires_ms;
 	const struct model_entry *there = model_find(&model, write.key);
 	bool exists = there != NULL;
 	uint64_t present = there ? there->seq : 0;
@@ -271,7 +268,7 @@ static void step_write(enum ary_write_op op)
 		return;
 	assert_true(write.seq > seq_last);
 	assert_int_equal(write.replaced, exists);
-	assert_int_equal(write.expires_ms, expires_ms);
+	assert_int_equal(write.about.expires_ms, expires_ms);
 	seq_last = write.seq;
 	noted_ms = wall_ms;
 	if (op == ARY_WRITE_SET)
@@ -383,11 +380,11 @@ static void step_clock(void)
 	uint64_t kind = draw(10);
 
 	if (kind < 7)
-		set_wall(wall_ms + draw(300));
+		set_wall(wall_ms + draw(300) * UNIT_MS);
 	else if (kind < 9)
-		set_wall(wall_ms - draw(5000));
+		set_wall(wall_ms - draw(5000) * UNIT_MS);
 	else
-		set_wall(wall_ms + draw(5000));
+		set_wall(wall_ms + draw(5000) * UNIT_MS);
 	write_aside();
 }
 
@@ -434,7 +431,7 @@ static void step_reopen(bool kill)
 		store_test_close(&store);
 	store.options.durability = (enum ary_durability)draw(3);
 	/* The clock may have been set meanwhile, and a kill has forgotten it. */
-	set_wall(draw(2) == 0 ? wall_ms : wall_ms + draw(3000) - 1500);
+	set_wall(draw(2) == 0 ? wall_ms : wall_ms + draw(3000) * UNIT_MS - 1500 * UNIT_MS);
 	store_test_open(&store);
 	if (settled && count_that_end() == ending)
 		assert_int_equal(store_test_stats(&store).live_bytes, live_bytes);
@@ -465,9 +462,8 @@ static void step(void)
 		step_reopen(choice < 995);
 }
 
-static void test_store_answers_as_a_map_would(void **state)
+TEST(store_answers_as_a_map_would)
 {
-	(void)state;
 	read_seed();
 	store_test_begin(&store);
 	fault_env_skip_syncs(store.faults);
@@ -482,13 +478,4 @@ static void test_store_answers_as_a_map_would(void **state)
 	step_reopen(false);
 	store_test_end(&store);
 	model_release(&model);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_store_answers_as_a_map_would),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,23 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-/* A store works wherever a person may put it: on a file system that does not sync directories, on
- * one that counts its free space late, and for readers where nothing can be written; a log that is
- * only read is never opened for writing, which some file systems answer with a copy. */
+/* Promise: a store works on a file system that does not sync directories, on one that updates its
+ * free space late, and for readers without write permission. A log that is only read is never
+ * opened for writing, because some file systems would then copy it. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "env/thread.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 enum { KEYS = 60 };
 
@@ -28,7 +25,7 @@ static void fail_for_ever(struct store_test *test, enum fault_kind kind, unsigne
 						    .os_errno = os_errno});
 }
 
-static void test_directories_need_no_sync_where_there_is_none(void **state)
+TEST(directories_need_no_sync_where_there_is_none)
 {
 	struct store_test *test = *state;
 
@@ -78,7 +75,7 @@ static void read_where_denied(struct store_test *test, enum fault_kind kind, uns
 	expect_untouched(test, sum);
 }
 
-static void test_readers_need_nothing_to_be_writable(void **state)
+TEST(readers_need_nothing_to_be_writable)
 {
 	static const int denials[] = {EROFS, EACCES, EPERM};
 	struct store_test *test = *state;
@@ -95,23 +92,23 @@ static void test_readers_need_nothing_to_be_writable(void **state)
 	assert_false(file_exists(test->path, "../LOCK"));
 }
 
-static void test_readers_leave_the_files_of_a_checkpoint(void **state)
+TEST(readers_leave_a_snapshot)
 {
 	struct store_test *test = *state;
 
-	test->options.checkpoint_bytes_min = 1;
+	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	store_test_open(test);
 	store_test_fill(test, KEYS);
 	store_test_close(test);
-	assert_true(file_exists(test->path, "../CHECKPOINT"));
-	file_write(test->path, "../CHECKPOINT.tmp", ary_bytes_of("left over"));
+	assert_true(file_exists(test->path, "SNAPSHOT"));
+	file_write(test->path, "SNAPSHOT.tmp", ary_bytes_of("left over"));
 	read_where_denied(test, FAULT_DIR_LOCK, 1, EROFS);
 	assert_int_equal(fault_env_calls(test->faults, FAULT_DIR_UNLINK), 0);
-	assert_true(file_exists(test->path, "../CHECKPOINT"));
-	assert_true(file_exists(test->path, "../CHECKPOINT.tmp"));
+	assert_true(file_exists(test->path, "SNAPSHOT"));
+	assert_true(file_exists(test->path, "SNAPSHOT.tmp"));
 }
 
-static void test_reader_that_may_not_write_is_kept_out_by_who_may(void **state)
+TEST(reader_that_may_not_write_is_kept_out_by_who_may)
 {
 	struct store_test *test = *state;
 	struct ary_store *second = NULL;
@@ -126,7 +123,7 @@ static void test_reader_that_may_not_write_is_kept_out_by_who_may(void **state)
 }
 
 /* A lease for reading ends when somebody opens the file for writing. */
-static void test_sealed_logs_are_opened_for_reading(void **state)
+TEST(sealed_logs_are_opened_for_reading)
 {
 	struct store_test *test = *state;
 	char path[TMPDIR_PATH_BYTES + 16];
@@ -148,7 +145,7 @@ static void test_sealed_logs_are_opened_for_reading(void **state)
 	close(fd);
 }
 
-static void test_space_that_is_counted_late_is_not_relied_on(void **state)
+TEST(space_that_is_counted_late_is_not_relied_on)
 {
 	static char value[100001];
 	struct store_test *test = *state;
@@ -172,7 +169,7 @@ static void test_space_that_is_counted_late_is_not_relied_on(void **state)
 }
 
 /* The last exact count was taken when the disk was nearly full. */
-static void test_space_that_was_freed_is_used(void **state)
+TEST(space_that_was_freed_is_used)
 {
 	static char value[400001];
 	struct store_test *test = *state;
@@ -187,21 +184,4 @@ static void test_space_that_was_freed_is_used(void **state)
 	fault_env_set_space(test->faults, 18 << 20, UINT64_C(1) << 30);
 	fault_env_pass_time(test->faults, 1000000000);
 	assert_int_equal(store_test_write(test, "k", value), ARY_OK);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_directories_need_no_sync_where_there_is_none),
-		TEST(test_readers_need_nothing_to_be_writable),
-		TEST(test_readers_leave_the_files_of_a_checkpoint),
-		TEST(test_reader_that_may_not_write_is_kept_out_by_who_may),
-		TEST(test_sealed_logs_are_opened_for_reading),
-		TEST(test_space_that_is_counted_late_is_not_relied_on),
-		TEST(test_space_that_was_freed_is_used),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

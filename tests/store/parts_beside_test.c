@@ -3,22 +3,17 @@
  * large value reads one that was written, whole, and at the end nothing stale is left behind.
  * Parts that wait neither hold small writes up nor take their room, and none is turned away. Of
  * parts that wait at a time none is stored without the one before it. */
-#include <setjmp.h>
-#include <stdarg.h>
+#include <errno.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
-#include <errno.h>
 
 #include "env/thread.h"
 #include "lib/hold.h"
 #include "lib/large.h"
 #include "lib/settings.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "lib/write_batch.h"
 
 enum { WRITERS = 4, READERS = 2, ROUNDS = 40, KEYS = 3, PART = 500, PARTS_MAX = 12 };
@@ -54,6 +49,8 @@ static int teardown(void **state)
 	hold_release(&sync);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 /* Each seed has a size of its own, so that a reader knows the value by it. */
 static uint64_t size_of(uint32_t seed)
@@ -162,14 +159,13 @@ static void join(struct worker *worker)
 		fail_msg("worker %u: %s", worker->number, worker->failure);
 }
 
-static void test_all_go_on_beside_each_other(void **state)
+TEST(all_go_on_beside_each_other)
 {
 	static struct worker writers[WRITERS];
 	static struct worker readers[READERS];
 	static struct worker compactor;
 	char key[16];
 
-	(void)state;
 	for (uint32_t i = 0; i < READERS; i++)
 		start(&readers[i], i, read_all);
 	start(&compactor, 0, compact_all);
@@ -229,13 +225,12 @@ static void add_parts(struct write_batch *batch, struct ary_upload *uploads[UPLO
 	}
 }
 
-static void test_parts_that_wait_leave_small_writes_alone(void **state)
+TEST(parts_that_wait_leave_small_writes_alone)
 {
 	struct write_batch *batch = write_batch_create();
 	struct ary_upload *uploads[UPLOADS];
 	struct ary_upload *named = NULL;
 
-	(void)state;
 	store_test_close(&store);
 	store.options.durability = ARY_DURABILITY_ALWAYS;
 	store.options.queue_bytes_max = QUEUE_BYTES;
@@ -256,7 +251,7 @@ static void test_parts_that_wait_leave_small_writes_alone(void **state)
 	size_t small = batch->count;
 	for (int i = 0; i < 100; i++)
 		write_batch_add(batch, "more", "value");
-	add_to(batch, named)->type = ary_bytes_of("large/seed");
+	add_to(batch, named)->about.type = ary_bytes_of("large/seed");
 	write_batch_submit(batch, store.store, small);
 	hold_set(&sync, false);
 	write_batch_wait(batch);
@@ -285,11 +280,10 @@ enum { PARTS = 5 };
 
 /* Parts need not wait for each other; those behind one that failed are refused, and may come again
  * as that one may. */
-static void test_parts_behind_one_that_failed_are_refused(void **state)
+TEST(parts_behind_one_that_failed_are_refused)
 {
 	struct write_batch *batch = write_batch_create();
 
-	(void)state;
 	store_test_close(&store);
 	store.options.durability = ARY_DURABILITY_ALWAYS;
 	store.options.batch_bytes_max = 1;
@@ -324,17 +318,4 @@ static void test_parts_behind_one_that_failed_are_refused(void **state)
 	assert_int_equal(value.size, PARTS * PART);
 	ary_value_release(&value);
 	store_test_close(&store);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_parts_behind_one_that_failed_are_refused,
-						setup, teardown),
-		cmocka_unit_test_setup_teardown(test_parts_that_wait_leave_small_writes_alone,
-						setup, teardown),
-		cmocka_unit_test_setup_teardown(test_all_go_on_beside_each_other, setup, teardown),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: parts that wait share a sync where nobody else writes; where somebody does, or did a
  * moment ago, few of them go at a time: the more the slower the disk is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "lib/large.h"
 #include "lib/recorder.h"
+#include "lib/test.h"
 
 enum { PART = 100, PARTS = 8, LEARN = 100 };
 
@@ -53,6 +48,8 @@ static int teardown(void **state)
 	return 0;
 }
 
+EACH(setup, teardown);
+
 static void add_parts(uint64_t first, uint64_t count)
 {
 	static const uint8_t bytes[PART];
@@ -75,11 +72,10 @@ static uint64_t groups_of(size_t from)
 }
 
 /* The Set that names an upload is no small write that others may follow. */
-static void test_parts_behind_another_upload_share_a_sync(void **state)
+TEST(parts_behind_another_upload_share_a_sync)
 {
 	struct ary_upload *named = large_begin(store.store);
 
-	(void)state;
 	assert_int_equal(large_parts(store.store, named, 1, PART), ARY_OK);
 	write_batch_add(batch, "named", "")->upload = named;
 	add_parts(0, PARTS);
@@ -87,9 +83,8 @@ static void test_parts_behind_another_upload_share_a_sync(void **state)
 	ary_upload_close(named);
 }
 
-static void test_parts_behind_small_writes_go_one_at_a_time(void **state)
+TEST(parts_behind_small_writes_go_one_at_a_time)
 {
-	(void)state;
 	write_batch_add(batch, "small", "value");
 	add_parts(0, PARTS);
 	assert_int_equal(groups_of(0), 1 + PARTS);
@@ -99,9 +94,8 @@ static void test_parts_behind_small_writes_go_one_at_a_time(void **state)
 	assert_int_equal(groups_of(batch->count - 1 - PARTS), 2);
 }
 
-static void test_more_go_where_a_sync_takes_long(void **state)
+TEST(more_go_where_a_sync_takes_long)
 {
-	(void)state;
 	sync_ns = SLOW_NS;
 	for (int i = 0; i < LEARN; i++)
 		store_test_set(&store, "small", "value");
@@ -111,17 +105,4 @@ static void test_more_go_where_a_sync_takes_long(void **state)
 	add_parts(0, PARTS);
 	write_batch_add(batch, "small", "value");
 	assert_int_equal(groups_of(0), 2);
-}
-
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_parts_behind_another_upload_share_a_sync),
-		TEST(test_parts_behind_small_writes_go_one_at_a_time),
-		TEST(test_more_go_where_a_sync_takes_long),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

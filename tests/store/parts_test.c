@@ -3,21 +3,16 @@
  * nothing of it is seen before its Set; what no present Set names is stale, and goes. Who reads a
  * value reads that one to its end, whatever becomes of its key. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "lib/large.h"
 #include "lib/lines.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 
 enum { PART = 100 };
 
@@ -30,6 +25,8 @@ static int setup(void **state)
 	store_test_open(test);
 	return 0;
 }
+
+EACH(setup, store_test_teardown);
 
 static uint64_t stale_bytes(struct store_test *test)
 {
@@ -63,7 +60,7 @@ static unsigned count_in_logs(struct store_test *test, const char *word)
 	return count;
 }
 
-static void test_every_size_comes_back_however_the_store_ended(void **state)
+TEST(every_size_comes_back_however_the_store_ended)
 {
 	static const uint64_t sizes[] = {1, PART - 1, PART, PART + 1, 3 * PART, 3 * PART + 7, 5000};
 	enum { SIZES = sizeof(sizes) / sizeof(sizes[0]) };
@@ -108,8 +105,8 @@ static unsigned long first_upload(struct store_test *test)
 	return upload;
 }
 
-/* The open takes the value from the checkpoint, and reads only the line after it. */
-static void test_a_line_for_parts_of_the_checkpoint_is_refused(void **state)
+/* The open takes the value from SNAPSHOT, and reads only the last log. */
+TEST(a_line_for_parts_of_a_listed_value_is_refused)
 {
 	static const struct {
 		const char *begin;
@@ -117,35 +114,35 @@ static void test_a_line_for_parts_of_the_checkpoint_is_refused(void **state)
 		const char *words[3];
 	} rows[] = {
 		{"\"Part\",", ",\"part\":1,\"value_b64\":\"dg==\"",
-		 {"0.log", "seq 99: a part behind the Set that names it", NULL}},
+		 {"1.log", "seq 99: a part behind the Set that names it", NULL}},
 		{"\"Set\",\"key\":\"b\",\"parts\":{",
 		 ",\"count\":5,\"part_bytes\":100,\"size\":500}",
-		 {"0.log", "seq 99: its parts are another value's", NULL}},
+		 {"1.log", "seq 99: its parts are another value's", NULL}},
 	};
 	struct store_test *test = *state;
 
-	test->options.checkpoint_bytes_min = 1;
+	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	store_test_reopen(test);
 	large_set(test->store, "a", 1, 500);
 	store_test_reopen(test);
-	assert_int_equal(store_test_stats(test).recovered_records, 0);
+	assert_int_equal(store_test_stats(test).recovered_records, 2);
 	store_test_close(test);
-	uint64_t bytes = file_bytes(test->path, "0.log");
+	uint64_t bytes = file_bytes(test->path, "1.log");
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_buf line = {0};
 
 		lines_sealf(&line, "{\"seq\":99,\"time\":1,\"cmd\":%s\"upload\":%lu%s",
 			    rows[i].begin, first_upload(test), rows[i].end);
-		file_append(test->path, "0.log", ary_buf_view(&line));
+		file_append(test->path, "1.log", ary_buf_view(&line));
 		store_test_expect_refusal(test, ARY_CORRUPT, rows[i].words);
-		file_truncate(test->path, "0.log", bytes);
+		file_truncate(test->path, "1.log", bytes);
 		ary_buf_release(&line);
 	}
 	store_test_open(test);
 	large_expect(test->store, "a", 1, 500);
 }
 
-static void test_a_range_reads_its_parts_only(void **state)
+TEST(a_range_reads_its_parts_only)
 {
 	struct store_test *test = *state;
 	struct ary_value value;
@@ -165,7 +162,7 @@ static void test_a_range_reads_its_parts_only(void **state)
 }
 
 /* A short value is read by the same call. */
-static void test_a_value_of_one_line_is_read_in_ranges_too(void **state)
+TEST(a_value_of_one_line_is_read_in_ranges_too)
 {
 	struct store_test *test = *state;
 	struct ary_value value;
@@ -180,7 +177,7 @@ static void test_a_value_of_one_line_is_read_in_ranges_too(void **state)
 	ary_value_release(&value);
 }
 
-static void test_nothing_is_seen_before_the_set(void **state)
+TEST(nothing_is_seen_before_the_set)
 {
 	struct store_test *test = *state;
 
@@ -198,7 +195,7 @@ static void test_nothing_is_seen_before_the_set(void **state)
 }
 
 /* A precondition that does not hold leaves the upload as it was, so that it may be tried again. */
-static void test_conditions_are_decided_at_the_set(void **state)
+TEST(conditions_are_decided_at_the_set)
 {
 	struct store_test *test = *state;
 	struct ary_upload *upload = large_begin(test->store);
@@ -208,7 +205,7 @@ static void test_conditions_are_decided_at_the_set(void **state)
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of("k"),
-		.type = ary_bytes_of("large/seed"),
+		.about.type = ary_bytes_of("large/seed"),
 		.upload = upload,
 		.if_none_match = {.kind = ARY_MATCH_ANY},
 	};
@@ -222,7 +219,7 @@ static void test_conditions_are_decided_at_the_set(void **state)
 	large_expect(test->store, "k", 1, 250);
 }
 
-static void test_what_is_not_in_order_is_refused(void **state)
+TEST(what_is_not_in_order_is_refused)
 {
 	struct store_test *test = *state;
 	struct ary_upload *upload = large_begin(test->store);
@@ -278,7 +275,7 @@ static void end_upload(struct store_test *test, struct ary_upload *upload, enum 
 	ary_upload_close(upload);
 }
 
-static void test_parts_without_a_value_are_stale(void **state)
+TEST(parts_without_a_value_are_stale)
 {
 	static const enum way ways[] = {NEVER_NAMED, REMOVED, REPLACED, REMOVED_UNDER_ITS_UPLOAD};
 	struct store_test *test = *state;
@@ -296,7 +293,7 @@ static void test_parts_without_a_value_are_stale(void **state)
 	store_test_expect(test, "other", "stays");
 }
 
-static void test_a_large_value_replaces_a_large_one(void **state)
+TEST(a_large_value_replaces_a_large_one)
 {
 	struct store_test *test = *state;
 
@@ -314,7 +311,7 @@ static void test_a_large_value_replaces_a_large_one(void **state)
 }
 
 /* However far an upload was when the process ended, nothing of it is left but stale bytes. */
-static void test_an_upload_ends_with_its_process(void **state)
+TEST(an_upload_ends_with_its_process)
 {
 	struct store_test *test = *state;
 
@@ -331,7 +328,7 @@ static void test_an_upload_ends_with_its_process(void **state)
 	}
 }
 
-static void test_an_upload_goes_on_over_compactions(void **state)
+TEST(an_upload_goes_on_over_compactions)
 {
 	struct store_test *test = *state;
 
@@ -354,7 +351,7 @@ static void test_an_upload_goes_on_over_compactions(void **state)
 	large_expect(test->store, "k", 7, 10 * PART);
 }
 
-static void test_a_reader_keeps_its_value(void **state)
+TEST(a_reader_keeps_its_value)
 {
 	struct store_test *test = *state;
 	struct ary_value value;
@@ -379,7 +376,7 @@ static void test_a_reader_keeps_its_value(void **state)
 }
 
 /* A full disk in the middle: the part is not stored, may come again, and the value is right. */
-static void test_a_part_that_finds_no_space_can_come_again(void **state)
+TEST(a_part_that_finds_no_space_can_come_again)
 {
 	struct store_test *test = *state;
 	struct ary_upload *upload = large_begin(test->store);
@@ -436,7 +433,7 @@ static uint32_t work_on(struct store_test *test, bool *unsure_out)
 }
 
 /* Whichever call fails, once or for ever: the value is one of those that were set, and whole. */
-static void test_a_call_that_fails_leaves_a_whole_value(void **state)
+TEST(a_call_that_fails_leaves_a_whole_value)
 {
 	static const enum fault_kind kinds[] = {FAULT_FILE_WRITE, FAULT_FILE_SYNC, FAULT_DIR_SYNC,
 						FAULT_FILE_CREATE, FAULT_DIR_RENAME,
@@ -475,7 +472,7 @@ static void test_a_call_that_fails_leaves_a_whole_value(void **state)
 	assert_true(fired > 100);
 }
 
-static void test_memory_that_is_out_costs_no_part(void **state)
+TEST(memory_that_is_out_costs_no_part)
 {
 	struct store_test *test = *state;
 	unsigned refused = 0;
@@ -502,7 +499,7 @@ static void test_memory_that_is_out_costs_no_part(void **state)
 }
 
 /* A part that the disk has damaged is never given out, and verifying finds it. */
-static void test_a_damaged_part_is_told(void **state)
+TEST(a_damaged_part_is_told)
 {
 	struct store_test *test = *state;
 	struct ary_value value;
@@ -526,29 +523,4 @@ static void test_a_damaged_part_is_told(void **state)
 	store_test_expect_refusal(test, ARY_CORRUPT, words);
 	file_flip(test->path, "0.log", middle, 1);
 	store_test_open(test);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, store_test_teardown)
-		TEST(test_every_size_comes_back_however_the_store_ended),
-		TEST(test_a_line_for_parts_of_the_checkpoint_is_refused),
-		TEST(test_a_range_reads_its_parts_only),
-		TEST(test_a_value_of_one_line_is_read_in_ranges_too),
-		TEST(test_nothing_is_seen_before_the_set),
-		TEST(test_conditions_are_decided_at_the_set),
-		TEST(test_what_is_not_in_order_is_refused),
-		TEST(test_parts_without_a_value_are_stale),
-		TEST(test_a_large_value_replaces_a_large_one),
-		TEST(test_an_upload_ends_with_its_process),
-		TEST(test_an_upload_goes_on_over_compactions),
-		TEST(test_a_reader_keeps_its_value),
-		TEST(test_a_part_that_finds_no_space_can_come_again),
-		TEST(test_a_call_that_fails_leaves_a_whole_value),
-		TEST(test_memory_that_is_out_costs_no_part),
-		TEST(test_a_damaged_part_is_told),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

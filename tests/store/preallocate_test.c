@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the log of a store that runs is longer than its lines, so that a sync has no size to
  * store; nobody sees that: not who opens it after a kill, nor who reads a log that is finished. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 
 enum { AHEAD_BYTES = 4096, LONG_BYTES = 65 * 1024 };
 
@@ -19,18 +14,13 @@ static struct store_test store;
 
 static int setup(void **state)
 {
-	(void)state;
 	store_test_begin(&store);
 	store.options.preallocate_bytes = AHEAD_BYTES;
+	*state = &store;
 	return 0;
 }
 
-static int teardown(void **state)
-{
-	(void)state;
-	store_test_end(&store);
-	return 0;
-}
+EACH(setup, store_test_teardown);
 
 /* Where the last line of log NAME ends; *FILE_BYTES_OUT is where the file does. */
 static uint64_t end_of_lines(const char *name, uint64_t *size_out)
@@ -54,12 +44,11 @@ static void assert_none_ahead(const char *name)
 }
 
 /* The first group of a run may be the only one. */
-static void test_the_second_group_makes_the_log_longer(void **state)
+TEST(the_second_group_makes_the_log_longer)
 {
 	uint64_t before;
 	uint64_t after;
 
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
 	assert_none_ahead("0.log");
@@ -72,11 +61,10 @@ static void test_the_second_group_makes_the_log_longer(void **state)
 	assert_int_equal(store_test_stats(&store).log_bytes, end_of_lines("0.log", &after));
 }
 
-static void test_it_grows_again_once_that_is_full(void **state)
+TEST(it_grows_again_once_that_is_full)
 {
 	uint64_t size;
 
-	(void)state;
 	store.options.preallocate_bytes = 100;
 	store_test_open(&store);
 	for (int i = 0; i < 20; i++) {
@@ -89,9 +77,8 @@ static void test_it_grows_again_once_that_is_full(void **state)
 	store_test_expect(&store, "k", "some value");
 }
 
-static void test_a_kill_leaves_nothing_to_cut(void **state)
+TEST(a_kill_leaves_nothing_to_cut)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_fill(&store, 5);
 	store_test_kill(&store);
@@ -101,9 +88,8 @@ static void test_a_kill_leaves_nothing_to_cut(void **state)
 	store_test_expect_filled(&store, 5);
 }
 
-static void test_a_close_and_a_seal_cut_it_off(void **state)
+TEST(a_close_and_a_seal_cut_it_off)
 {
-	(void)state;
 	store.options.rotate_bytes = 600;
 	store_test_open(&store);
 	store_test_fill(&store, 12);
@@ -123,11 +109,10 @@ static void test_a_close_and_a_seal_cut_it_off(void **state)
 }
 
 /* Beyond its size a log does not grow for that. */
-static void test_no_log_is_longer_than_it_may_be(void **state)
+TEST(no_log_is_longer_than_it_may_be)
 {
 	uint64_t size;
 
-	(void)state;
 	store.options.rotate_bytes = 1000;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
@@ -136,11 +121,10 @@ static void test_no_log_is_longer_than_it_may_be(void **state)
 	assert_int_equal(size, 1000);
 }
 
-static void test_a_long_group_makes_it_no_longer(void **state)
+TEST(a_long_group_makes_it_no_longer)
 {
 	static char value[LONG_BYTES + 1];
 
-	(void)state;
 	memset(value, 'v', LONG_BYTES);
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
@@ -148,9 +132,8 @@ static void test_a_long_group_makes_it_no_longer(void **state)
 	assert_none_ahead("0.log");
 }
 
-static void test_a_disk_that_is_nearly_full_is_left_alone(void **state)
+TEST(a_disk_that_is_nearly_full_is_left_alone)
 {
-	(void)state;
 	store_test_open(&store);
 	fault_env_set_space(store.faults, 16 * AHEAD_BYTES - 1, 1 << 30);
 	store_test_set(&store, "a", "1");
@@ -158,30 +141,11 @@ static void test_a_disk_that_is_nearly_full_is_left_alone(void **state)
 	assert_none_ahead("0.log");
 }
 
-static void test_what_is_not_synced_needs_none(void **state)
+TEST(what_is_not_synced_needs_none)
 {
-	(void)state;
 	store.options.durability = ARY_DURABILITY_NEVER;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
 	store_test_set(&store, "b", "2");
 	assert_none_ahead("0.log");
-}
-
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_the_second_group_makes_the_log_longer),
-		TEST(test_it_grows_again_once_that_is_full),
-		TEST(test_a_kill_leaves_nothing_to_cut),
-		TEST(test_a_close_and_a_seal_cut_it_off),
-		TEST(test_no_log_is_longer_than_it_may_be),
-		TEST(test_a_long_group_makes_it_no_longer),
-		TEST(test_a_disk_that_is_nearly_full_is_left_alone),
-		TEST(test_what_is_not_synced_needs_none),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,22 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* A store opens with every write that was confirmed. What a crash left unfinished at the end is
- * cut, in whole; what it left lying about is removed; what is not ours is left alone. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: a store opens with every confirmed write. An unfinished end of the log is cut off whole,
+ * and files left by a crash are removed. Files of others are left alone. */
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
-
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <cmocka.h>
-#include <jansson.h>
 
 #include "lib/lines.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 /* Opens the store; if there is one, verifying has foretold what that finds. */
 static void open_as_verified(struct store_test *test)
@@ -44,7 +40,7 @@ static void fill_first_log(struct store_test *test)
 	store_test_write_until(test, "1.log", "a", "1");
 }
 
-static void test_torn_tail_is_cut_at_every_length(void **state)
+TEST(torn_tail_is_cut_at_every_length)
 {
 	struct store_test *test = *state;
 
@@ -74,7 +70,7 @@ static void test_torn_tail_is_cut_at_every_length(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_garbage_after_the_end_is_cut(void **state)
+TEST(garbage_after_the_end_is_cut)
 {
 	struct store_test *test = *state;
 	static const uint8_t zeros[70000];
@@ -98,7 +94,7 @@ static void test_garbage_after_the_end_is_cut(void **state)
 	}
 }
 
-static void test_intact_lines_behind_a_hole_are_cut_with_it(void **state)
+TEST(intact_lines_behind_a_hole_are_cut_with_it)
 {
 	struct store_test *test = *state;
 	struct ary_buf tail = {0};
@@ -121,7 +117,7 @@ static void test_intact_lines_behind_a_hole_are_cut_with_it(void **state)
 	ary_buf_release(&tail);
 }
 
-static void test_line_whose_seq_does_not_rise_is_cut(void **state)
+TEST(line_whose_seq_does_not_rise_is_cut)
 {
 	struct store_test *test = *state;
 	struct ary_buf tail = {0};
@@ -138,7 +134,7 @@ static void test_line_whose_seq_does_not_rise_is_cut(void **state)
 	ary_buf_release(&tail);
 }
 
-static void test_empty_last_log_of_a_rotation_that_did_not_happen_is_removed(void **state)
+TEST(empty_last_log_of_a_rotation_that_did_not_happen_is_removed)
 {
 	struct store_test *test = *state;
 
@@ -156,7 +152,7 @@ static void test_empty_last_log_of_a_rotation_that_did_not_happen_is_removed(voi
 }
 
 /* The predecessor's group with its Seal line never was confirmed. */
-static void test_torn_seal_before_an_empty_log_is_cut(void **state)
+TEST(torn_seal_before_an_empty_log_is_cut)
 {
 	struct store_test *test = *state;
 
@@ -174,7 +170,7 @@ static void test_torn_seal_before_an_empty_log_is_cut(void **state)
 	store_test_expect(test, "b", "2");
 }
 
-static void test_empty_last_log_after_a_sealed_one_is_used(void **state)
+TEST(empty_last_log_after_a_sealed_one_is_used)
 {
 	struct store_test *test = *state;
 
@@ -191,7 +187,7 @@ static void test_empty_last_log_after_a_sealed_one_is_used(void **state)
 	store_test_expect(test, "b", "2");
 }
 
-static void test_sealed_log_without_a_successor_gets_one(void **state)
+TEST(sealed_log_without_a_successor_gets_one)
 {
 	struct store_test *test = *state;
 
@@ -205,7 +201,7 @@ static void test_sealed_log_without_a_successor_gets_one(void **state)
 	store_test_expect(test, "b", "2");
 }
 
-static void test_torn_first_line_of_the_last_log_is_cut(void **state)
+TEST(torn_first_line_of_the_last_log_is_cut)
 {
 	struct store_test *test = *state;
 
@@ -226,7 +222,7 @@ static void test_torn_first_line_of_the_last_log_is_cut(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_torn_first_line_of_the_first_log_is_an_empty_store(void **state)
+TEST(torn_first_line_of_the_first_log_is_an_empty_store)
 {
 	struct store_test *test = *state;
 
@@ -242,7 +238,7 @@ static void test_torn_first_line_of_the_first_log_is_an_empty_store(void **state
 	assert_int_equal(store_count(test->path), 1);
 }
 
-static void test_temporary_files_are_removed(void **state)
+TEST(temporary_files_are_removed)
 {
 	struct store_test *test = *state;
 
@@ -256,7 +252,7 @@ static void test_temporary_files_are_removed(void **state)
 	store_test_expect_filled(test, 3);
 }
 
-static void test_foreign_names_are_left_alone(void **state)
+TEST(foreign_names_are_left_alone)
 {
 	static const char *const names[] = {"7", "07.log", "3.log.log", "1.log~", "notes.txt",
 					    "-1.log", ".hidden", "1.LOG", "x.log.tmp"};
@@ -278,7 +274,7 @@ static void test_foreign_names_are_left_alone(void **state)
 		assert_int_equal(file_bytes(test->path, names[i]), 5);
 }
 
-static void test_logs_below_a_base_are_removed(void **state)
+TEST(logs_below_a_base_are_removed)
 {
 	struct store_test *test = *state;
 
@@ -297,7 +293,7 @@ static void test_logs_below_a_base_are_removed(void **state)
 	ary_buf_release(&old);
 }
 
-static void test_unknown_fields_and_another_order_are_read(void **state)
+TEST(unknown_fields_and_another_order_are_read)
 {
 	struct store_test *test = *state;
 	struct ary_buf tail = {0};
@@ -324,7 +320,7 @@ static void test_unknown_fields_and_another_order_are_read(void **state)
 	ary_buf_release(&tail);
 }
 
-static void test_directory_is_locked_while_open(void **state)
+TEST(directory_is_locked_while_open)
 {
 	struct store_test *test = *state;
 	struct ary_store *second;
@@ -340,7 +336,7 @@ static void test_directory_is_locked_while_open(void **state)
 	store_test_expect(test, "a", "1");
 }
 
-static void test_missing_directory_is_not_found(void **state)
+TEST(missing_directory_is_not_found)
 {
 	struct store_test *test = *state;
 	struct ary_error err;
@@ -350,7 +346,7 @@ static void test_missing_directory_is_not_found(void **state)
 	assert_int_equal(access(test->path, F_OK), -1);
 }
 
-static void test_directory_that_is_no_store_is_left_alone(void **state)
+TEST(directory_that_is_no_store_is_left_alone)
 {
 	struct store_test *test = *state;
 	struct ary_error err;
@@ -382,7 +378,7 @@ static void expect_jq_lines(struct ary_bytes bytes)
 	}
 }
 
-static void test_every_line_of_a_closed_store_is_json(void **state)
+TEST(every_line_of_a_closed_store_is_json)
 {
 	struct store_test *test = *state;
 
@@ -415,7 +411,7 @@ static const char *offset_text(uint64_t offset)
 	return text;
 }
 
-static void test_closed_store_ends_with_a_clean_mark(void **state)
+TEST(closed_store_ends_with_a_clean_mark)
 {
 	struct store_test *test = *state;
 
@@ -436,7 +432,7 @@ static void test_closed_store_ends_with_a_clean_mark(void **state)
 }
 
 /* A write may have been undone after the Mark, and the cut not be on disk. */
-static void test_closed_store_is_synced_before_it_is_served(void **state)
+TEST(closed_store_is_synced_before_it_is_served)
 {
 	struct store_test *test = *state;
 	struct ary_error err;
@@ -463,7 +459,7 @@ static void tell(void *context, uint64_t done_bytes, uint64_t total_bytes)
 	*last = done_bytes;
 }
 
-static void test_progress_is_told(void **state)
+TEST(progress_is_told)
 {
 	struct store_test *test = *state;
 	uint64_t last = 0;
@@ -479,35 +475,4 @@ static void test_progress_is_told(void **state)
 	open_as_verified(test);
 	/* cppcheck-suppress knownConditionTrueFalse ; tell has set it */
 	assert_true(last > 1000000);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_torn_tail_is_cut_at_every_length),
-		TEST(test_garbage_after_the_end_is_cut),
-		TEST(test_intact_lines_behind_a_hole_are_cut_with_it),
-		TEST(test_line_whose_seq_does_not_rise_is_cut),
-		TEST(test_empty_last_log_of_a_rotation_that_did_not_happen_is_removed),
-		TEST(test_torn_seal_before_an_empty_log_is_cut),
-		TEST(test_empty_last_log_after_a_sealed_one_is_used),
-		TEST(test_sealed_log_without_a_successor_gets_one),
-		TEST(test_torn_first_line_of_the_last_log_is_cut),
-		TEST(test_torn_first_line_of_the_first_log_is_an_empty_store),
-		TEST(test_temporary_files_are_removed),
-		TEST(test_foreign_names_are_left_alone),
-		TEST(test_logs_below_a_base_are_removed),
-		TEST(test_unknown_fields_and_another_order_are_read),
-		TEST(test_directory_is_locked_while_open),
-		TEST(test_missing_directory_is_not_found),
-		TEST(test_directory_that_is_no_store_is_left_alone),
-		TEST(test_every_line_of_a_closed_store_is_json),
-		TEST(test_closed_store_ends_with_a_clean_mark),
-		TEST(test_closed_store_is_synced_before_it_is_served),
-		TEST(test_progress_is_told),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,16 +7,10 @@
  * ARYAVARTH_SEED repeats it. */
 #include <errno.h>
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
@@ -29,8 +23,11 @@
 #include "lib/shared_script.h"
 #include "lib/shared_writes.h"
 #include "lib/sim_thread_use.h"
+#include "lib/test.h"
 #include "log/name.h"
 #include "log/watermark.h"
+
+GROUP(test_print_errors_only, NULL);
 
 enum {
 	HEALINGS = SANITIZED ? 200 : 15000,
@@ -551,13 +548,12 @@ static void tell_story(uint64_t seed, struct figures *figures)
 	model_release(&story.model);
 }
 
-static void test_damaged_machine_keeps_what_it_has_confirmed(void **state)
+TEST(damaged_machine_keeps_what_it_has_confirmed)
 {
 	uint64_t stores = number_from("ARYAVARTH_HEALINGS", HEALINGS / one_in());
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	struct figures figures = {.stores = 0};
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%" PRIu64 "\n", seed);
 	while (figures.stores < stores)
 		tell_story(seed++, &figures);
@@ -566,14 +562,4 @@ static void test_damaged_machine_keeps_what_it_has_confirmed(void **state)
 		      " without a copy; %" PRIu64 " interruptions\n",
 		      figures.stores, figures.healed, figures.added, figures.replaced,
 		      figures.given_up, figures.too_early, figures.breaks);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_damaged_machine_keeps_what_it_has_confirmed),
-	};
-
-	ary_diag_set_level(ARY_DIAG_ERROR);
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

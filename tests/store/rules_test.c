@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a line whose checksum is right is refused all the same where no log has such a line, in
  * words that say what is wrong; and a write that no line could hold is refused before it is one. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "index/index.h"
 #include "lib/lines.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/upload.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 #define FIRST \
 	"{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,\"durability\":\"always\""
@@ -118,13 +115,13 @@ static void expect_damage(struct store_test *test, const struct row *row)
 	store_erase(test->path);
 }
 
-static void test_lines_out_of_place_are_refused(void **state)
+TEST(lines_out_of_place_are_refused)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		expect_damage(*state, &rows[i]);
 }
 
-static void test_lines_that_no_cluster_writes_are_refused(void **state)
+TEST(lines_that_no_cluster_writes_are_refused)
 {
 	struct store_test *test = *state;
 
@@ -134,7 +131,7 @@ static void test_lines_that_no_cluster_writes_are_refused(void **state)
 		expect_damage(test, &shared_rows[i]);
 }
 
-static void test_a_value_that_was_replaced_may_lack_parts(void **state)
+TEST(a_value_that_was_replaced_may_lack_parts)
 {
 	struct store_test *test = *state;
 
@@ -187,7 +184,7 @@ static void note_bad_log(void *context, const struct ary_log_report *log)
 }
 
 /* Of several Sets that lack parts, those are told that are still their key's value, in order. */
-static void test_each_value_that_lacks_parts_is_told(void **state)
+TEST(each_value_that_lacks_parts_is_told)
 {
 	struct store_test *test = *state;
 	struct ary_buf lines = {0};
@@ -208,7 +205,7 @@ static void test_each_value_that_lacks_parts_is_told(void **state)
 }
 
 /* The numbers add up, and a part is shorter: an open does not look, verifying and reading do. */
-static void test_a_part_of_another_size_is_told(void **state)
+TEST(a_part_of_another_size_is_told)
 {
 	struct store_test *test = *state;
 	struct ary_buf lines = {0};
@@ -249,7 +246,7 @@ static void make_log_of_key(struct store_test *test, const char *key, size_t siz
 }
 
 /* The longest key that the index holds is read, one byte more is refused. */
-static void test_key_beyond_the_index_is_refused(void **state)
+TEST(key_beyond_the_index_is_refused)
 {
 	static char key[ARY_INDEX_KEY_BYTES_MAX + 2];
 	const char *words[3] = {"0.log", "seq 2: the key is too long", NULL};
@@ -278,7 +275,7 @@ static void expect_refused(struct store_test *test, struct ary_write *write,
 	assert_int_equal(file_bytes(test->path, "0.log"), bytes);
 }
 
-static void test_writes_beyond_the_limits_are_refused(void **state)
+TEST(writes_beyond_the_limits_are_refused)
 {
 	static const uint8_t text[300] = {'x'};
 	struct store_test *test = *state;
@@ -293,29 +290,12 @@ static void test_writes_beyond_the_limits_are_refused(void **state)
 		       "the key has 11 bytes, more than 10");
 	expect_refused(test, &(struct ary_write){.key = key, .value = {text, 21}}, ARY_TOO_LARGE,
 		       "the value has 21 bytes, more than 20");
-	expect_refused(test, &(struct ary_write){.key = key, .type = ary_bytes_of("a\nb")},
-		       ARY_INVALID, "the content type");
-	expect_refused(test, &(struct ary_write){.key = key, .type = {text, sizeof(text)}},
-		       ARY_INVALID, "the content type");
+	expect_refused(test, &(struct ary_write){.key = key, .about.type = ary_bytes_of("a\nb")},
+		       ARY_INVALID, "the type of a value");
+	expect_refused(test, &(struct ary_write){.key = key, .about.type = {text, sizeof(text)}},
+		       ARY_INVALID, "the type of a value");
 	store_test_expect(test, "k", "value");
 	store_test_set(test, "0123456789", "01234567890123456789");
 	store_test_reopen(test);
 	store_test_expect(test, "0123456789", "01234567890123456789");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_lines_out_of_place_are_refused),
-		TEST(test_lines_that_no_cluster_writes_are_refused),
-		TEST(test_a_value_that_was_replaced_may_lack_parts),
-		TEST(test_each_value_that_lacks_parts_is_told),
-		TEST(test_a_part_of_another_size_is_told),
-		TEST(test_key_beyond_the_index_is_refused),
-		TEST(test_writes_beyond_the_limits_are_refused),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

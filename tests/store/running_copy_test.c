@@ -1,26 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-/* Whoever copies the files of a running store, one after the other and in any order, gets the store
- * as it was at one moment during the copy, or a copy that is refused. Nothing removed comes back.
+/* Promise: whoever copies the files of a running store, one after the other and in any order, gets
+ * the store as it was at one moment during the copy, or a copy that is refused. No removed value
+ * comes back.
  *
  * A copier reads a piece of a file now and then, also in the middle of compactions, while keys are
  * written and removed and the store is closed and opened. What happens is drawn at random. The test
  * prints the seed, and ARYAVARTH_SEED repeats the choices. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "env/thread.h"
 #include "lib/log_keys.h"
@@ -28,6 +22,7 @@
 #include "lib/sim_crash.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/salvage.h"
 
 enum { ROUNDS = 200, STEPS = 150, MEANWHILE = 8, KEYS = 24, FILES_MAX = 64, NAME_BYTES = 32 };
@@ -87,8 +82,7 @@ static void write_one(struct sim_random *random)
 
 static void list_files(const char *path)
 {
-	char logs[TMPDIR_PATH_BYTES];
-	static const char *const others[] = {"../WATERMARK", "../CHECKPOINT"};
+	char logs[TMPDIR_PATH_BYTES + 8];
 
 	copier.count = 0;
 	copier.next = 0;
@@ -101,8 +95,7 @@ static void list_files(const char *path)
 		assert_true(copier.count < FILES_MAX - 2);
 	}
 	closedir(dir);
-	for (int i = 0; i < 2; i++)
-		snprintf(copier.names[copier.count++], NAME_BYTES, "%s", others[i]);
+	snprintf(copier.names[copier.count++], NAME_BYTES, "../WATERMARK");
 	for (int i = copier.count; i > 1; i--) {
 		char name[NAME_BYTES];
 		int other = (int)sim_draw(&copier.random, (uint64_t)i);
@@ -263,13 +256,12 @@ static bool check_copy(void)
 	return true;
 }
 
-static void test_copy_of_a_running_store_is_the_store_at_one_moment_or_refused(void **state)
+TEST(copy_of_a_running_store_is_the_store_at_one_moment_or_refused)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	unsigned rounds = ROUNDS / one_in();
 	unsigned opened = 0;
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (unsigned i = 0; i < rounds; i++) {
 		struct sim_random random = {seed + i};
@@ -277,7 +269,7 @@ static void test_copy_of_a_running_store_is_the_store_at_one_moment_or_refused(v
 		copier.random = (struct sim_random){~random.state};
 		store.options.rotate_bytes = 300 + sim_draw(&random, 3000);
 		store.options.merge_bytes_max = 300 + sim_draw(&random, 6000);
-		store.options.checkpoint_bytes_min = sim_draw(&random, 2);
+		store.options.checkpoint_bytes_min = sim_draw(&random, 2) * LISTED_BYTES_MIN;
 		begin_copy();
 		run_store(&random);
 		opened += check_copy();
@@ -339,11 +331,10 @@ static bool salvage_finds_mixture(void)
 	return is_mixed;
 }
 
-static void test_old_low_log_below_new_merges_is_refused(void **state)
+TEST(old_low_log_below_new_merges_is_refused)
 {
 	char before[TMPDIR_PATH_BYTES];
 
-	(void)state;
 	logs_begin(&store);
 	int a = logs_fill(&store, 'a');
 	int b = logs_fill(&store, 'b');
@@ -357,11 +348,10 @@ static void test_old_low_log_below_new_merges_is_refused(void **state)
 	assert_true(salvage_finds_mixture());
 }
 
-static void test_a_missing_log_is_no_mixture(void **state)
+TEST(a_missing_log_is_no_mixture)
 {
 	char after[TMPDIR_PATH_BYTES];
 
-	(void)state;
 	logs_begin(&store);
 	int a = logs_fill(&store, 'a');
 	logs_fill(&store, 'b');
@@ -398,9 +388,8 @@ static void write_meanwhile(void *context, enum fault_kind kind, const char *nam
 }
 
 /* The merge drops values that were replaced after it had begun. */
-static void test_last_log_from_before_the_end_of_a_merge_is_refused(void **state)
+TEST(last_log_from_before_the_end_of_a_merge_is_refused)
 {
-	(void)state;
 	logs_begin(&store);
 	int a = logs_fill(&store, 'a');
 	store_test_set(&store, "last", "");
@@ -435,16 +424,4 @@ static int teardown(void **state)
 	return 0;
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_old_low_log_below_new_merges_is_refused),
-		TEST(test_a_missing_log_is_no_mixture),
-		TEST(test_last_log_from_before_the_end_of_a_merge_is_refused),
-		TEST(test_copy_of_a_running_store_is_the_store_at_one_moment_or_refused),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
-}
+EACH(setup, teardown);

@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the list of a salvage says what a person needs to know: which batch is incomplete, which
  * logs are missing, and nothing of places where no data can have been. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/diag.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "log/name.h"
 #include "store/salvage.h"
+#include "store/store_private.h"
+
+GROUP(test_print_errors_only, NULL);
+EACH(store_test_setup, store_test_teardown);
 
 enum { LOSSES_MAX = 100 };
 
@@ -51,7 +50,7 @@ static void salvage(struct store_test *test)
 	struct ary_error err;
 
 	tmpdir_join(&test->tmpdir, "new", path);
-	if (try_salvage(test, path, UINT64_C(1) << 30, &err) != ARY_OK)
+	if (try_salvage(test, path, test->options.rotate_bytes, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	memcpy(test->path, path, sizeof(path));
 	store_test_open(test);
@@ -92,7 +91,7 @@ static void write_triple(struct store_test *test)
 	assert_int_equal(ary_store_write(test->store, writes), ARY_OK);
 }
 
-static void test_an_incomplete_batch_is_listed(void **state)
+TEST(an_incomplete_batch_is_listed)
 {
 	static const char *const lines[] = {
 		"\"key\":\"a\",\"batch\"", "\"key\":\"b\",\"batch\"", "\"key\":\"c\",\"batch\"",
@@ -121,7 +120,53 @@ static void test_an_incomplete_batch_is_listed(void **state)
 	store_test_begin(test);
 }
 
-static void test_a_damaged_newline_is_no_loss(void **state)
+/* What was lost of a key does it no harm if the key was written or removed later. */
+TEST(a_later_write_or_removal_is_listed)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	store_test_set(test, "written", "lost");
+	store_test_set(test, "between", "1");
+	store_test_set(test, "removed", "gone");
+	uint64_t seq = store_test_set(test, "written", "2");
+	store_test_remove(test, "removed");
+	store_test_close(test);
+	damage(test, "0.log", "\"lost\"");
+	damage(test, "0.log", "\"gone\"");
+	salvage(test);
+	assert_int_equal(loss_count, 4);
+	for (size_t i = 1; i < loss_count; i += 2) {
+		assert_int_equal(losses[i].kind, ARY_LOSS_LINE);
+		assert_true(losses[i].has_later);
+		assert_int_equal(losses[i].seq_now, i == 1 ? seq : 0);
+	}
+	store_test_expect(test, "removed", NULL);
+}
+
+/* A time that only a Mark states is not the time of the new store. */
+TEST(a_time_ahead_ends_nothing)
+{
+	struct store_test *test = *state;
+	uint64_t now_ms = ary_wall_ms(test->options.env);
+	const uint64_t day_ms = 86400000;
+	struct ary_buf line = {0};
+
+	store_test_open(test);
+	uint64_t seq = store_test_set_until(test, "ends", now_ms + day_ms);
+	store_test_close(test);
+	const struct ary_record mark = {
+		.seq = seq + 100, .time_ms = now_ms + 2 * day_ms, .op = ARY_OP_MARK,
+	};
+	assert_int_equal(ary_record_encode(&mark, &line), ARY_OK);
+	file_append(test->path, "0.log", ary_buf_view(&line));
+	ary_buf_release(&line);
+	salvage(test);
+	store_test_expect(test, "ends", "ends");
+	assert_true(atomic_load(&test->store->latest_ms) >= now_ms + 2 * day_ms);
+}
+
+TEST(a_damaged_newline_is_no_loss)
 {
 	struct store_test *test = *state;
 
@@ -138,7 +183,7 @@ static void test_a_damaged_newline_is_no_loss(void **state)
 	store_test_expect_filled(test, 5);
 }
 
-static void test_lines_without_data_are_no_loss(void **state)
+TEST(lines_without_data_are_no_loss)
 {
 	struct store_test *test = *state;
 
@@ -150,7 +195,7 @@ static void test_lines_without_data_are_no_loss(void **state)
 	store_test_expect_filled(test, 60);
 }
 
-static void test_a_merge_may_have_replaced_a_missing_log(void **state)
+TEST(a_merge_may_have_replaced_a_missing_log)
 {
 	struct store_test *test = *state;
 
@@ -173,7 +218,7 @@ static void test_a_merge_may_have_replaced_a_missing_log(void **state)
 }
 
 /* Zeros may hide where lines begin, and take more room than any line. */
-static void test_lines_behind_a_large_hole_are_found(void **state)
+TEST(lines_behind_a_large_hole_are_found)
 {
 	enum { HOLE_BYTES = 20 * 1024 * 1024 };
 	struct store_test *test = *state;
@@ -198,8 +243,8 @@ static void test_lines_behind_a_large_hole_are_found(void **state)
 	store_test_expect_filled(test, 3);
 }
 
-/* A log of another store is among the logs: of two lines with the same number one is copied. */
-static void test_a_log_of_another_store_is_listed(void **state)
+/* A log of another store is among the logs. Its lines have numbers that were used before. */
+TEST(a_log_of_another_store_is_listed)
 {
 	struct store_test *test = *state;
 
@@ -214,12 +259,12 @@ static void test_a_log_of_another_store_is_listed(void **state)
 	file_write(test->path, "1.log", ary_buf_view(&other));
 	ary_buf_release(&other);
 	salvage(test);
-	assert_non_null(find(ARY_LOSS_TWICE));
+	assert_non_null(find(ARY_LOSS_STRANGE));
 	assert_int_equal(store_test_count(test, 10), 1);
 }
 
 /* The blocks around those that the disk cannot read are read. */
-static void test_an_unreadable_block_is_damage(void **state)
+TEST(an_unreadable_block_is_damage)
 {
 	enum { KEYS = 300, BLOCK_BYTES = 4096 };
 	struct store_test *test = *state;
@@ -244,7 +289,7 @@ static void test_an_unreadable_block_is_damage(void **state)
 			 KEYS - (loss->seq_before - loss->seq_after - 1));
 }
 
-static void test_the_new_store_goes_on_above_all_numbers(void **state)
+TEST(the_new_store_goes_on_above_all_numbers)
 {
 	struct store_test *test = *state;
 
@@ -257,6 +302,34 @@ static void test_the_new_store_goes_on_above_all_numbers(void **state)
 	(void)store_test_compact_full(test);
 	store_test_reopen(test);
 	store_test_expect(test, "key", "2");
+}
+
+/* The new store still has values that were removed. A compaction that does not reach their log must
+ * keep the removals. */
+TEST(compactions_bring_nothing_back)
+{
+	struct store_test *test = *state;
+
+	test->options.rotate_bytes = 4000;
+	test->options.tombstone_ms = 0;
+	test->options.merge_bytes_max = 4000;
+	test->options.compact_percent = 200;
+	store_test_open(test);
+	store_test_set(test, "gone", "value");
+	store_test_fill(test, 30);
+	store_test_write_until(test, "1.log", "last", "value");
+	store_test_remove(test, "gone");
+	store_test_write_until(test, "2.log", "last", "value");
+	store_test_close(test);
+	test->options.rotate_bytes = 1000;
+	salvage(test);
+	assert_true(file_exists(test->path, "1.log"));
+	struct ary_compaction_report report = store_test_compact(test);
+	assert_int_equal(report.status, ARY_OK);
+	assert_true(report.selected_logs > 0 && report.selected_logs < report.logs_before);
+	store_test_reopen(test);
+	store_test_expect(test, "gone", NULL);
+	store_test_expect_filled(test, 30);
 }
 
 /* Opens the store at PATH after a salvage that failed. It is refused, has no log yet, or has all
@@ -276,7 +349,7 @@ static void expect_no_part(struct store_test *test, const char *path, uint64_t k
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 }
 
-static void test_a_part_is_never_taken_for_the_whole(void **state)
+TEST(a_part_is_never_taken_for_the_whole)
 {
 	static const enum fault_kind kinds[] = {
 		FAULT_FILE_CREATE, FAULT_FILE_WRITE, FAULT_FILE_SYNC, FAULT_DIR_SYNC,
@@ -302,24 +375,4 @@ static void test_a_part_is_never_taken_for_the_whole(void **state)
 		}
 	}
 	assert_true(failed > 20);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_an_incomplete_batch_is_listed),
-		TEST(test_a_damaged_newline_is_no_loss),
-		TEST(test_lines_without_data_are_no_loss),
-		TEST(test_a_merge_may_have_replaced_a_missing_log),
-		TEST(test_lines_behind_a_large_hole_are_found),
-		TEST(test_a_log_of_another_store_is_listed),
-		TEST(test_an_unreadable_block_is_damage),
-		TEST(test_a_part_is_never_taken_for_the_whole),
-		TEST(test_the_new_store_goes_on_above_all_numbers),
-	};
-
-	ary_diag_set_level(ARY_DIAG_ERROR);
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,29 +1,28 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever damages a store has, salvaging it finds every intact line. Of each key the new
- * store has the newest one, byte for byte, and nothing else; it opens; and each lost line is in the
- * list.
+/* Promise: whatever damages a store has, salvaging it finds every intact line. The new store has
+ * those with data, byte for byte, except values that lack parts. It opens, and each key has its
+ * newest intact value, also after a compaction. Each lost line is in the list.
  *
  * ARYAVARTH_SALVAGES sets how many stores are damaged. A failure prints its seed, and
  * ARYAVARTH_SEED repeats it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
-
 #include "base/diag.h"
+#include "lib/compaction.h"
 #include "lib/damage.h"
 #include "lib/damage_store.h"
+#include "lib/fault_env.h"
 #include "lib/settings.h"
 #include "lib/sim_thread_use.h"
 #include "lib/store_files.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 #include "log/name.h"
 #include "store/salvage.h"
+
+GROUP(test_print_errors_only, NULL);
 
 enum { SALVAGES = SANITIZED ? 50 : 1000, DAMAGES_MAX = 4, LINES_MAX = 4000, LOSSES_MAX = 500 };
 
@@ -34,7 +33,7 @@ struct line {
 	struct ary_bytes bytes;
 	struct ary_record record; /* its key borrows from the line */
 	bool is_intact;
-	bool is_wanted;  /* in the new store */
+	bool is_wanted; /* in the new store */
 };
 
 struct salvage_case {
@@ -47,6 +46,7 @@ struct salvage_case {
 	struct ary_loss losses[LOSSES_MAX];
 	size_t loss_count;
 	uint64_t logs_max; /* the most logs that a new store had */
+	struct fault_env *faults; /* only skips syncs */
 	struct tmpdir tmpdir;
 	char path[TMPDIR_PATH_BYTES];
 	char new_path[TMPDIR_PATH_BYTES];
@@ -103,49 +103,21 @@ static bool has_data(const struct ary_record *record)
 	return is_change(record) || record->op == ARY_OP_PART;
 }
 
-/* Marks the intact parts of LARGE as wanted if IS_WANTED. Returns how many there are. */
-static uint64_t mark_parts(struct salvage_case *c, const struct ary_record_large *large,
-			   bool is_wanted)
+/* How many parts of LARGE are intact. */
+static uint64_t count_parts(const struct salvage_case *c, const struct ary_record_large *large)
 {
 	uint64_t count = 0;
 
 	for (size_t i = 0; i < c->line_count; i++) {
-		struct line *line = &c->lines[i];
-		if (!line->is_intact || line->record.op != ARY_OP_PART ||
-		    line->record.upload != large->upload)
-			continue;
-		line->is_wanted = line->is_wanted || is_wanted;
-		count++;
+		const struct line *line = &c->lines[i];
+		count += line->is_intact && line->record.op == ARY_OP_PART &&
+			 line->record.upload == large->upload;
 	}
 	return count;
 }
 
-/* Marks the line that the key of line FROM keeps: the newest one that is intact, with all of its
- * parts. */
-static void mark_wanted(struct salvage_case *c, struct ary_bytes key)
-{
-	struct line *newest = NULL;
-
-	for (size_t i = 0; i < c->line_count; i++) {
-		struct line *line = &c->lines[i];
-		const struct ary_record_large *large = &line->record.large;
-		if (!line->is_intact || !is_change(&line->record) ||
-		    !ary_bytes_equal(line->record.key, key) ||
-		    (newest != NULL && newest->record.seq > line->record.seq))
-			continue;
-		if (large->count == 0 || mark_parts(c, large, false) == large->count)
-			newest = line;
-	}
-	if (newest == NULL || newest->record.op != ARY_OP_SET)
-		return;
-	newest->is_wanted = true;
-	if (newest->record.large.count > 0)
-		(void)mark_parts(c, &newest->record.large, true);
-}
-
 static void find_lines(struct salvage_case *c)
 {
-	char name[ORACLE_KEY_BYTES];
 	uint64_t number;
 
 	c->line_count = 0;
@@ -155,8 +127,30 @@ static void find_lines(struct salvage_case *c)
 		    ary_name_parse(file.name, &number) == ARY_NAME_LOG)
 			add_lines(c, file);
 	}
-	for (unsigned key = 0; key < ORACLE_KEYS; key++)
-		mark_wanted(c, oracle_key(key, name));
+	for (size_t i = 0; i < c->line_count; i++) {
+		struct line *line = &c->lines[i];
+		const struct ary_record_large *large = &line->record.large;
+		line->is_wanted = line->is_intact && has_data(&line->record) &&
+				  (large->count == 0 || count_parts(c, large) == large->count);
+	}
+}
+
+/* Returns the seq of the value that KEY keeps: that of its newest wanted line. 0: it has none. */
+static uint64_t seq_kept(const struct salvage_case *c, struct ary_bytes key)
+{
+	const struct ary_record *newest = NULL;
+
+	for (size_t i = 0; i < c->line_count; i++) {
+		const struct ary_record *record = &c->lines[i].record;
+		if (c->lines[i].is_wanted && is_change(record) &&
+		    ary_bytes_equal(record->key, key) &&
+		    (newest == NULL || newest->seq < record->seq))
+			newest = record;
+	}
+	/* The oracle's values have expired at once, or never do. */
+	bool is_there = newest != NULL && newest->op == ARY_OP_SET && newest->about.expires_ms == 0;
+
+	return is_there ? newest->seq : 0;
 }
 
 /* ---- The new store ---- */
@@ -200,15 +194,36 @@ static void check_lines(struct salvage_case *c)
 	}
 	if (logs > c->logs_max)
 		c->logs_max = logs;
-	/* The first line of a log and its Seal are its own. */
-	wanted += 2 * logs;
+	/* The first line of a log and its Seal are its own, and a Mark states the latest time. */
+	wanted += 2 * logs + 1;
 	if (lines != wanted)
 		GIVE_UP(c, "the new store has %llu lines instead of %zu",
 			(unsigned long long)lines, wanted);
 	ary_buf_release(&log);
 }
 
-/* It opens, and its values have their seqs. */
+/* Each key has its value, or none. */
+static void check_keys(struct salvage_case *c, struct ary_store *store)
+{
+	char name[ORACLE_KEY_BYTES];
+
+	for (unsigned number = 0; number < ORACLE_KEYS; number++) {
+		struct ary_bytes key = oracle_key(number, name);
+		uint64_t wanted = seq_kept(c, key);
+		struct ary_value value;
+		struct ary_error err;
+		enum ary_status status = ary_store_get(store, key, &value, &err);
+		if (status != (wanted > 0 ? ARY_OK : ARY_NOT_FOUND))
+			GIVE_UP(c, "%s has status %d, and seq %llu is wanted", name, (int)status,
+				(unsigned long long)wanted);
+		if (status != ARY_OK)
+			continue;
+		assert_int_equal(value.seq, wanted);
+		ary_value_release(&value);
+	}
+}
+
+/* It opens, and its values have their seqs. Compactions bring nothing back. */
 static void check_values(struct salvage_case *c)
 {
 	struct ary_store_options options;
@@ -216,22 +231,19 @@ static void check_values(struct salvage_case *c)
 	struct ary_error err;
 
 	ary_store_options_default(&options);
-	options.env = ary_env_posix();
+	options.env = fault_env_env(c->faults);
 	options.path = c->new_path;
 	options.compact_stale_bytes = 0;
-	if (ary_store_open(&options, &store, &err) != ARY_OK)
-		GIVE_UP(c, "the new store does not open: %s", err.text);
-	for (size_t i = 0; i < c->line_count; i++) {
-		const struct ary_record *record = &c->lines[i].record;
-		struct ary_value value;
-		if (!c->lines[i].is_wanted || record->op != ARY_OP_SET || record->expires_ms > 0)
-			continue;
-		if (ary_store_get(store, record->key, &value, &err) != ARY_OK)
-			GIVE_UP(c, "a value cannot be read: %s", err.text);
-		assert_int_equal(value.seq, record->seq);
-		ary_value_release(&value);
+	options.tombstone_ms = 0;
+	/* So that some logs are merged, and others stay as they are. */
+	options.merge_bytes_max = 1000;
+	for (int round = 0; round < 2; round++) {
+		if (ary_store_open(&options, &store, &err) != ARY_OK)
+			GIVE_UP(c, "the new store does not open: %s", err.text);
+		check_keys(c, store);
+		assert_int_equal(compaction_run(store, c->seed % 3 == 0).status, ARY_OK);
+		assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 	}
-	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 }
 
 /* ---- The list ---- */
@@ -244,13 +256,17 @@ static void note_loss(void *context, const struct ary_loss *loss)
 	c->losses[c->loss_count++] = *loss;
 }
 
-/* Whether the list says that a line with SEQ may be lost. */
+/* Whether the list says that a line with SEQ may be lost. If the lines around a place are not where
+ * they belong, it says that it is unknown which lines were there. */
 static bool is_listed(const struct salvage_case *c, uint64_t seq)
 {
 	for (size_t i = 0; i < c->loss_count; i++) {
 		const struct ary_loss *loss = &c->losses[i];
+		bool is_unknown = loss->seq_before > 0 && loss->seq_before <= loss->seq_after;
+		bool is_around = loss->seq_after < seq &&
+				 (loss->seq_before == 0 || loss->seq_before > seq);
 		if ((loss->kind == ARY_LOSS_BYTES || loss->kind == ARY_LOSS_LOGS) &&
-		    loss->seq_after < seq && (loss->seq_before == 0 || loss->seq_before > seq))
+		    (is_unknown || is_around))
 			return true;
 	}
 	return false;
@@ -321,7 +337,7 @@ static void write_files(struct salvage_case *c)
 static void salvage(struct salvage_case *c)
 {
 	const struct ary_salvage_options options = {
-		.env = ary_env_posix(), .path = c->path, .new_path = c->new_path,
+		.env = fault_env_env(c->faults), .path = c->path, .new_path = c->new_path,
 		.rotate_bytes = c->seed % 2 == 0 ? 1000 : UINT64_C(1) << 30,
 		.lost = note_loss, .context = c,
 	};
@@ -364,25 +380,53 @@ static void wipe_line_end(struct sim_disk *disk, struct sim_random *random)
 	memset(start, filling, newline == NULL ? left : (size_t)(newline - start) + 1);
 }
 
-/* Damages the store of SEED in one to DAMAGES_MAX places, and salvages it. Returns whether a line
- * was lost. */
-static bool try_store(struct salvage_case *c, uint64_t seed)
+static void damage_some(struct sim_disk *disk, struct sim_random *random)
+{
+	uint64_t damages = 1 + sim_draw(random, DAMAGES_MAX);
+	struct damage damage;
+
+	for (uint64_t i = 0; i < damages && has_bytes(disk); i++) {
+		if (sim_draw(random, 4) == 0)
+			wipe_line_end(disk, random);
+		else
+			damage_do(disk, DAMAGE_KINDS, random, &damage);
+	}
+}
+
+/* Returns a whole sector of a log, or NULL if no log was found that has one. */
+static uint8_t *draw_sector(struct sim_disk *disk, struct sim_random *random)
+{
+	for (int i = 0; i < 100; i++) {
+		struct sim_entry file = sim_disk_entry(disk, sim_draw(random, disk->cache.count));
+		size_t sectors = file.bytes->size / DAMAGE_SECTOR_BYTES;
+		if (sectors > 0 && !sim_name_outer(file.name))
+			return file.bytes->data + sim_draw(random, sectors) * DAMAGE_SECTOR_BYTES;
+	}
+	return NULL;
+}
+
+/* Writes a sector of a log to a wrong place. */
+static void misplace(struct sim_disk *disk, struct sim_random *random)
+{
+	const uint8_t *from = draw_sector(disk, random);
+	uint8_t *to = draw_sector(disk, random);
+
+	if (from != NULL && to != NULL)
+		memmove(to, from, DAMAGE_SECTOR_BYTES);
+}
+
+/* Damages the store of SEED by DO_DAMAGE, and salvages it. Returns whether a line was lost. */
+static bool try_store(struct salvage_case *c, uint64_t seed,
+		      void (*do_damage)(struct sim_disk *, struct sim_random *))
 {
 	struct sim_random random = {seed};
 	enum damage_ending ending = (enum damage_ending)sim_draw(&random, DAMAGE_KILLED);
-	uint64_t damages = 1 + sim_draw(&random, DAMAGES_MAX);
-	struct damage damage;
 
 	c->seed = seed;
 	damage_store_begin(&c->store, sim_draw(&random, UINT64_MAX), ending);
 	damage_store_end(&c->store, ending, &c->whole);
 	sim_disk_copy(&c->whole, &c->damaged);
-	for (uint64_t i = 0; i < damages && has_bytes(&c->damaged); i++) {
-		if (sim_draw(&random, 4) == 0)
-			wipe_line_end(&c->damaged, &random);
-		else
-			damage_do(&c->damaged, DAMAGE_KINDS, &random, &damage);
-	}
+	do_damage(&c->damaged, &random);
 	find_lines(c);
 	salvage(c);
 	sim_disk_release(&c->whole);
@@ -390,32 +434,34 @@ static bool try_store(struct salvage_case *c, uint64_t seed)
 	return c->loss_count > 0;
 }
 
-static void test_salvage_finds_every_intact_line(void **state)
+/* Tries STORES of them. */
+static void try_stores(uint64_t stores, void (*do_damage)(struct sim_disk *, struct sim_random *))
 {
-	uint64_t stores = number_from("ARYAVARTH_SALVAGES", SALVAGES / one_in());
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	static struct salvage_case c;
 	uint64_t lossy = 0;
 
-	(void)state;
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
+	c.faults = fault_env_create(ary_env_posix());
+	fault_env_skip_syncs(c.faults);
 	tmpdir_create(&c.tmpdir);
 	tmpdir_join(&c.tmpdir, "old", c.path);
 	tmpdir_join(&c.tmpdir, "new", c.new_path);
 	for (uint64_t i = 0; i < stores; i++)
-		lossy += try_store(&c, seed + i);
+		lossy += try_store(&c, seed + i, do_damage);
 	tmpdir_remove(&c.tmpdir);
+	fault_env_destroy(c.faults);
 	print_message("%llu stores, %llu of them with losses\n", (unsigned long long)stores,
 		      (unsigned long long)lossy);
 	assert_true(stores < 50 || (lossy > stores / 2 && c.logs_max > 1));
 }
 
-int main(void)
+TEST(salvage_finds_every_intact_line)
 {
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_salvage_finds_every_intact_line),
-	};
+	try_stores(number_from("ARYAVARTH_SALVAGES", SALVAGES / one_in()), damage_some);
+}
 
-	ary_diag_set_level(ARY_DIAG_ERROR);
-	return cmocka_run_group_tests(tests, NULL, NULL);
+TEST(a_sector_at_a_wrong_place_hides_no_line)
+{
+	try_stores(number_from("ARYAVARTH_SALVAGES", SALVAGES / one_in()) / 4, misplace);
 }

@@ -1,22 +1,21 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a scan looks at a bounded number of keys, whether or not they are there for who asks,
  * tells where it stopped, and goes on from there to the end, in either direction. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/within.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 enum { KEYS = 3 * ARY_SCAN_KEYS_MAX, ALL_VISITED = 3, LIVE_EVERY = 1500 };
 
 static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+/* When values are written. The monotonic clock does not reach their ends during a test. */
+static const uint64_t BEFORE_MS = 3999990000000;
 
 /* KEYS keys k00000 and so on, of which few are there, and no line will say of the others that they
  * are over: the store takes no more. */
@@ -26,11 +25,12 @@ static void make_store(struct store_test *test)
 
 	fault_env_skip_syncs(test->faults);
 	store_test_open(test);
-	fault_env_set_wall_ms(test->faults, NOW_MS);
+	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	for (uint64_t i = 0; i < KEYS; i++) {
 		snprintf(key, sizeof(key), "k%05llu", (unsigned long long)i);
-		struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of(key),
-					  .expires_ms = i % LIVE_EVERY == 0 ? 0 : NOW_MS + 10};
+		struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of(key)};
+
+		write.about.expires_ms = i % LIVE_EVERY == 0 ? 0 : NOW_MS + 10;
 		assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 	}
 	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1});
@@ -66,7 +66,7 @@ static void expect_last(const struct ary_scanned *scanned, const char *key)
 	assert_true(ary_bytes_equal(ary_buf_view(&scanned->last), ary_bytes_of(key)));
 }
 
-static void test_a_scan_stops_and_goes_on(void **state)
+TEST(a_scan_stops_and_goes_on)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = SIZE_MAX};
@@ -98,7 +98,7 @@ static void test_a_scan_stops_and_goes_on(void **state)
 	ary_buf_release(&scanned.last);
 }
 
-static void test_a_scan_backwards_stops_too(void **state)
+TEST(a_scan_backwards_stops_too)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = SIZE_MAX};
@@ -114,7 +114,7 @@ static void test_a_scan_backwards_stops_too(void **state)
 	ary_buf_release(&scanned.last);
 }
 
-static void test_who_has_enough_ends_it_before(void **state)
+TEST(who_has_enough_ends_it_before)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = 1};
@@ -136,7 +136,7 @@ static void test_who_has_enough_ends_it_before(void **state)
 }
 
 /* Prefixes without keys take time, too. */
-static void test_many_prefixes_are_scanned_in_steps(void **state)
+TEST(many_prefixes_are_scanned_in_steps)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = SIZE_MAX};
@@ -176,7 +176,7 @@ static void test_many_prefixes_are_scanned_in_steps(void **state)
 	ary_prefixes_release(&only);
 }
 
-static void test_memory_that_is_out_is_told(void **state)
+TEST(memory_that_is_out_is_told)
 {
 	struct store_test *test = *state;
 	struct visited visited = {.end_after = SIZE_MAX};
@@ -190,18 +190,4 @@ static void test_memory_that_is_out_is_told(void **state)
 	assert_int_equal(status, ARY_NO_MEMORY);
 	assert_int_equal(visited.count, 1);
 	ary_buf_release(&scanned.last);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_a_scan_stops_and_goes_on),
-		TEST(test_a_scan_backwards_stops_too),
-		TEST(test_who_has_enough_ends_it_before),
-		TEST(test_many_prefixes_are_scanned_in_steps),
-		TEST(test_memory_that_is_out_is_told),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

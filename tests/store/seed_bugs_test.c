@@ -1,38 +1,27 @@
 /* SPDX-License-Identifier: MIT */
-/* None of the bugs of the system that this one was made after is in it: one test for each that
- * lost or corrupted data (a01 to a18), and for those whose account of stale bytes was wrong (b07 to
+/* Promise: none of the bugs of the article that this project began with is here. There is one test
+ * for each bug that lost or corrupted data (a01 to a18) or counted stale bytes wrongly (b07 to
  * b10). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <errno.h>
-
-#include <cmocka.h>
-
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "log/segment.h"
 
 static struct store_test store;
 
 static int setup(void **state)
 {
-	(void)state;
 	store_test_begin(&store);
 	store.options.rotate_bytes = 400;
+	*state = &store;
 	return 0;
 }
 
-static int teardown(void **state)
-{
-	(void)state;
-	store_test_end(&store);
-	return 0;
-}
+EACH(setup, store_test_teardown);
 
 static bool log_has(const char *name, const char *text)
 {
@@ -43,9 +32,8 @@ static bool log_has(const char *name, const char *text)
 	return found;
 }
 
-static void test_a01_tombstone_goes_to_the_active_log(void **state)
+TEST(a01_tombstone_goes_to_the_active_log)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "key", "value");
 	store_test_write_until(&store, "2.log", "other", "x");
@@ -59,9 +47,8 @@ static void test_a01_tombstone_goes_to_the_active_log(void **state)
 }
 
 /* The old value's log holds nothing that counts, and goes with the tombstone. */
-static void test_a02_removed_key_stays_removed_after_compaction(void **state)
+TEST(a02_removed_key_stays_removed_after_compaction)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "A", "old");
 	store_test_write_until(&store, "1.log", "A", "old");
@@ -96,9 +83,10 @@ static void note_call(void *context, enum fault_kind kind, const char *name)
 		calls[count] = 'u';
 }
 
-static void test_a03_merge_is_durable_before_originals_go(void **state)
+TEST(a03_merge_is_durable_before_originals_go)
 {
-	(void)state;
+	/* Its file would come before the merge. */
+	store.options.history_ms = 0;
 	store_test_open(&store);
 	store_test_write_until(&store, "3.log", "key", "value");
 	memset(calls, 0, sizeof(calls));
@@ -126,9 +114,8 @@ static void fill_disk(void *context, enum fault_kind kind, const char *name)
 }
 
 /* A merge writes its lines, and then its Seal. */
-static void test_a04_compaction_can_be_tried_again_after_a_full_disk(void **state)
+TEST(a04_compaction_can_be_tried_again_after_a_full_disk)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_fill(&store, 12);
 	store_test_fill(&store, 12);
@@ -147,9 +134,8 @@ static void test_a04_compaction_can_be_tried_again_after_a_full_disk(void **stat
 	store_test_expect_filled(&store, 12);
 }
 
-static void test_a05_failed_removal_loses_no_later_write(void **state)
+TEST(a05_failed_removal_loses_no_later_write)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_fill(&store, 12);
 	store_test_fill(&store, 12);
@@ -164,12 +150,11 @@ static void test_a05_failed_removal_loses_no_later_write(void **state)
 }
 
 /* Whatever subset of the old logs a crash kept. */
-static void test_a06_any_subset_of_old_logs_is_harmless(void **state)
+TEST(a06_any_subset_of_old_logs_is_harmless)
 {
 	char name[16];
 	struct ary_buf old[3];
 
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "A", "old");
 	store_test_write_until(&store, "1.log", "x", "1");
@@ -197,9 +182,8 @@ static void test_a06_any_subset_of_old_logs_is_harmless(void **state)
 		ary_buf_release(&old[i]);
 }
 
-static void test_a07_acknowledged_write_was_synced(void **state)
+TEST(a07_acknowledged_write_was_synced)
 {
-	(void)state;
 	store_test_open(&store);
 	for (int i = 0; i < 5; i++) {
 		unsigned long syncs = fault_env_calls(store.faults, FAULT_FILE_SYNC);
@@ -208,9 +192,8 @@ static void test_a07_acknowledged_write_was_synced(void **state)
 	}
 }
 
-static void test_a08_write_after_a_torn_one_is_whole(void **state)
+TEST(a08_write_after_a_torn_one_is_whole)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
 	fault_env_fail(store.faults, (struct fault){
@@ -224,9 +207,8 @@ static void test_a08_write_after_a_torn_one_is_whole(void **state)
 	store_test_expect(&store, "c", "3");
 }
 
-static void test_a09_line_without_its_newline_is_no_line(void **state)
+TEST(a09_line_without_its_newline_is_no_line)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
 	store_test_set(&store, "b", "2");
@@ -243,7 +225,7 @@ static void test_a09_line_without_its_newline_is_no_line(void **state)
 }
 
 /* Beyond 4 GiB, in a file that is mostly a hole. */
-static void test_a10_offsets_have_64_bits(void **state)
+TEST(a10_offsets_have_64_bits)
 {
 	static const uint64_t hole = (UINT64_C(4) << 30) + 7;
 	struct ary_segment *segment;
@@ -252,7 +234,6 @@ static void test_a10_offsets_have_64_bits(void **state)
 	struct ary_buf line = {0};
 	char path[TMPDIR_PATH_BYTES + 8];
 
-	(void)state;
 	store_test_open(&store);
 	store_test_close(&store);
 	snprintf(path, sizeof(path), "%s/logs", store.path);
@@ -275,9 +256,8 @@ static void test_a10_offsets_have_64_bits(void **state)
 	ary_dir_close(dir);
 }
 
-static void test_a11_failed_write_does_not_appear_later(void **state)
+TEST(a11_failed_write_does_not_appear_later)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
 	fault_env_fail(store.faults, (struct fault){
@@ -301,9 +281,8 @@ static void expect_open_fails(enum fault_kind kind, const char *name)
 	fault_env_reset(store.faults);
 }
 
-static void test_a12_unreadable_directory_is_no_empty_store(void **state)
+TEST(a12_unreadable_directory_is_no_empty_store)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
 	store_test_close(&store);
@@ -318,23 +297,21 @@ static void test_a12_unreadable_directory_is_no_empty_store(void **state)
 	store_test_expect(&store, "a", "1");
 }
 
-static void test_a13_second_opening_is_refused(void **state)
+TEST(a13_second_opening_is_refused)
 {
 	struct ary_store *second;
 	struct ary_error err;
 
-	(void)state;
 	store_test_open(&store);
 	assert_int_equal(ary_store_open(&store.options, &second, &err), ARY_LOCKED);
 }
 
 /* A line that changed under a running store is not served. */
-static void test_a14_wrong_bytes_are_never_a_value(void **state)
+TEST(a14_wrong_bytes_are_never_a_value)
 {
 	struct ary_value got;
 	struct ary_error err;
 
-	(void)state;
 	store.options.rotate_bytes = 1 << 20;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1111");
@@ -357,9 +334,8 @@ static void test_a14_wrong_bytes_are_never_a_value(void **state)
 	store_test_expect(&store, "b", "2222");
 }
 
-static void test_a15_stray_names_are_no_logs(void **state)
+TEST(a15_stray_names_are_no_logs)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
 	store_test_close(&store);
@@ -374,9 +350,8 @@ static void test_a15_stray_names_are_no_logs(void **state)
 	assert_int_equal(store_count(store.path), 3);
 }
 
-static void test_a16_removal_that_was_not_written_is_not_ok(void **state)
+TEST(a16_removal_that_was_not_written_is_not_ok)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
 	fault_env_fail(store.faults, (struct fault){
@@ -387,9 +362,8 @@ static void test_a16_removal_that_was_not_written_is_not_ok(void **state)
 	store_test_expect(&store, "a", "1");
 }
 
-static void test_a17_damaged_line_is_not_copied(void **state)
+TEST(a17_damaged_line_is_not_copied)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "a", "1111");
 	uint64_t place = file_bytes(store.path, "0.log") - 25;
@@ -401,9 +375,8 @@ static void test_a17_damaged_line_is_not_copied(void **state)
 	store_test_expect(&store, "a", "1111");
 }
 
-static void test_a18_leftover_temporary_is_not_replayed(void **state)
+TEST(a18_leftover_temporary_is_not_replayed)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "a", "old");
 	store_test_write_until(&store, "1.log", "b", "1");
@@ -426,9 +399,8 @@ static void test_a18_leftover_temporary_is_not_replayed(void **state)
 	ary_buf_release(&old);
 }
 
-static void test_b07_live_bytes_are_not_stale_after_an_open(void **state)
+TEST(b07_live_bytes_are_not_stale_after_an_open)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_fill(&store, 20);
 	assert_int_equal(store_test_stats(&store).stale_bytes, 0);
@@ -438,11 +410,10 @@ static void test_b07_live_bytes_are_not_stale_after_an_open(void **state)
 	assert_true(store_test_stats(&store).live_bytes > 0);
 }
 
-static void test_b08_new_keys_are_not_counted_as_stale(void **state)
+TEST(b08_new_keys_are_not_counted_as_stale)
 {
 	char key[16];
 
-	(void)state;
 	store_test_open(&store);
 	for (int i = 0; i < 100; i++) {
 		snprintf(key, sizeof(key), "key%d", i);
@@ -451,9 +422,8 @@ static void test_b08_new_keys_are_not_counted_as_stale(void **state)
 	}
 }
 
-static void test_b09_overwritten_values_are_stale(void **state)
+TEST(b09_overwritten_values_are_stale)
 {
-	(void)state;
 	store.options.rotate_bytes = 1 << 20;
 	store_test_open(&store);
 	store_test_set(&store, "key", "value");
@@ -469,9 +439,8 @@ static void test_b09_overwritten_values_are_stale(void **state)
 	assert_int_equal(store_test_stats(&store).stale_bytes, stale_bytes);
 }
 
-static void test_b10_removal_makes_both_its_lines_stale(void **state)
+TEST(b10_removal_makes_both_its_lines_stale)
 {
-	(void)state;
 	store.options.rotate_bytes = 1 << 20;
 	store.options.tombstone_ms = 0; /* else followers need the second one */
 	store_test_open(&store);
@@ -485,36 +454,4 @@ static void test_b10_removal_makes_both_its_lines_stale(void **state)
 	store_test_kill(&store);
 	store_test_open(&store);
 	assert_int_equal(store_test_stats(&store).stale_bytes, set + rm);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_a01_tombstone_goes_to_the_active_log),
-		TEST(test_a02_removed_key_stays_removed_after_compaction),
-		TEST(test_a03_merge_is_durable_before_originals_go),
-		TEST(test_a04_compaction_can_be_tried_again_after_a_full_disk),
-		TEST(test_a05_failed_removal_loses_no_later_write),
-		TEST(test_a06_any_subset_of_old_logs_is_harmless),
-		TEST(test_a07_acknowledged_write_was_synced),
-		TEST(test_a08_write_after_a_torn_one_is_whole),
-		TEST(test_a09_line_without_its_newline_is_no_line),
-		TEST(test_a10_offsets_have_64_bits),
-		TEST(test_a11_failed_write_does_not_appear_later),
-		TEST(test_a12_unreadable_directory_is_no_empty_store),
-		TEST(test_a13_second_opening_is_refused),
-		TEST(test_a14_wrong_bytes_are_never_a_value),
-		TEST(test_a15_stray_names_are_no_logs),
-		TEST(test_a16_removal_that_was_not_written_is_not_ok),
-		TEST(test_a17_damaged_line_is_not_copied),
-		TEST(test_a18_leftover_temporary_is_not_replayed),
-		TEST(test_b07_live_bytes_are_not_stale_after_an_open),
-		TEST(test_b08_new_keys_are_not_counted_as_stale),
-		TEST(test_b09_overwritten_values_are_stale),
-		TEST(test_b10_removal_makes_both_its_lines_stale),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

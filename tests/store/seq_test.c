@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* No seq is used twice, whatever a crash took back; none is wasted where nothing can be lost. */
+/* Promise: no seq is used twice, whatever a crash took back, and none is skipped if nothing can be
+ * lost. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "lib/lines.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/feed.h"
 #include "store/store_private.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 static const uint64_t SEQ_JUMP = UINT64_C(1) << 32;
 
@@ -52,12 +50,12 @@ static void run_seq_after(struct store_test *test, enum ary_durability mode, boo
 	ary_buf_release(&log);
 }
 
-static void test_seq_jumps_after_an_unclean_run_that_did_not_sync(void **state)
+TEST(seq_jumps_after_an_unclean_run_that_did_not_sync)
 {
 	run_seq_after(*state, ARY_DURABILITY_NEVER, false);
 }
 
-static void test_seq_jumps_after_an_unclean_run_that_synced_late(void **state)
+TEST(seq_jumps_after_an_unclean_run_that_synced_late)
 {
 	struct store_test *test = *state;
 
@@ -65,18 +63,18 @@ static void test_seq_jumps_after_an_unclean_run_that_synced_late(void **state)
 	run_seq_after(test, ARY_DURABILITY_INTERVAL, false);
 }
 
-static void test_seq_goes_on_after_a_clean_run(void **state)
+TEST(seq_goes_on_after_a_clean_run)
 {
 	run_seq_after(*state, ARY_DURABILITY_NEVER, true);
 }
 
-static void test_seq_goes_on_after_an_unclean_run_that_synced_always(void **state)
+TEST(seq_goes_on_after_an_unclean_run_that_synced_always)
 {
 	run_seq_after(*state, ARY_DURABILITY_ALWAYS, false);
 }
 
 /* What a power failure takes back under `never` may have been handed out. */
-static void test_seq_lost_with_the_tail_is_never_used_again(void **state)
+TEST(seq_lost_with_the_tail_is_never_used_again)
 {
 	struct store_test *test = *state;
 
@@ -99,7 +97,7 @@ static void test_seq_lost_with_the_tail_is_never_used_again(void **state)
 
 /* Lines behind a damaged one are cut off with it. Whoever has read up to the place of a start must
  * hear of everything that comes after it. */
-static void test_each_start_jumps_as_far_until_something_is_written(void **state)
+TEST(each_start_jumps_as_far_until_something_is_written)
 {
 	struct store_test *test = *state;
 
@@ -132,7 +130,7 @@ static void test_each_start_jumps_as_far_until_something_is_written(void **state
 }
 
 /* If not, a follower would wait for a number that no line has. */
-static void test_a_jump_that_only_a_merge_has_stated_is_made_again(void **state)
+TEST(a_jump_that_only_a_merge_has_stated_is_made_again)
 {
 	struct store_test *test = *state;
 
@@ -155,7 +153,7 @@ static void test_a_jump_that_only_a_merge_has_stated_is_made_again(void **state)
 	assert_true(store_test_set(test, "new", "1") > forgotten);
 }
 
-static void test_mode_of_a_lost_run_is_known_even_if_only_its_first_group_stayed(void **state)
+TEST(mode_of_a_lost_run_is_known_even_if_only_its_first_group_stayed)
 {
 	struct store_test *test = *state;
 
@@ -190,7 +188,7 @@ static uint64_t restore(struct store_test *test, const char *key, uint64_t sourc
 	return write.seq;
 }
 
-static void test_seq_jumps_far_beyond_that_of_a_restored_write(void **state)
+TEST(seq_jumps_far_beyond_that_of_a_restored_write)
 {
 	struct store_test *test = *state;
 	const uint64_t source = 1000;
@@ -217,7 +215,7 @@ static void test_seq_jumps_far_beyond_that_of_a_restored_write(void **state)
 	store_test_expect(test, "e", "restored");
 }
 
-static void test_a_restore_that_had_no_space_jumps_when_it_is_repeated(void **state)
+TEST(a_restore_that_had_no_space_jumps_when_it_is_repeated)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {
@@ -233,7 +231,7 @@ static void test_a_restore_that_had_no_space_jumps_when_it_is_repeated(void **st
 }
 
 /* A power failure took the Mark of the jump, and left the line behind it. */
-static void test_a_restore_that_was_cut_off_jumps_when_it_is_repeated(void **state)
+TEST(a_restore_that_was_cut_off_jumps_when_it_is_repeated)
 {
 	struct store_test *test = *state;
 
@@ -251,7 +249,7 @@ static void test_a_restore_that_was_cut_off_jumps_when_it_is_repeated(void **sta
 	assert_int_equal(test->store->forgotten, first);
 }
 
-static void test_seq_out_of_range_is_refused_and_uses_no_number(void **state)
+TEST(seq_out_of_range_is_refused_and_uses_no_number)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {
@@ -270,7 +268,7 @@ static void test_seq_out_of_range_is_refused_and_uses_no_number(void **state)
 }
 
 /* A refused write has no effect, on the numbers neither. */
-static void test_seq_stays_if_a_condition_refuses_the_restored_write(void **state)
+TEST(seq_stays_if_a_condition_refuses_the_restored_write)
 {
 	struct store_test *test = *state;
 	struct ary_write write = {
@@ -285,27 +283,4 @@ static void test_seq_stays_if_a_condition_refuses_the_restored_write(void **stat
 	assert_int_equal(ary_store_write(test->store, &write), ARY_CONFLICT);
 	assert_int_equal(store_test_set(test, "a", "2"), before + 1);
 	assert_int_equal(test->store->forgotten, 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_seq_jumps_after_an_unclean_run_that_did_not_sync),
-		TEST(test_seq_jumps_after_an_unclean_run_that_synced_late),
-		TEST(test_seq_goes_on_after_a_clean_run),
-		TEST(test_seq_goes_on_after_an_unclean_run_that_synced_always),
-		TEST(test_seq_lost_with_the_tail_is_never_used_again),
-		TEST(test_each_start_jumps_as_far_until_something_is_written),
-		TEST(test_a_jump_that_only_a_merge_has_stated_is_made_again),
-		TEST(test_mode_of_a_lost_run_is_known_even_if_only_its_first_group_stayed),
-		TEST(test_seq_jumps_far_beyond_that_of_a_restored_write),
-		TEST(test_a_restore_that_had_no_space_jumps_when_it_is_repeated),
-		TEST(test_a_restore_that_was_cut_off_jumps_when_it_is_repeated),
-		TEST(test_seq_out_of_range_is_refused_and_uses_no_number),
-		TEST(test_seq_stays_if_a_condition_refuses_the_restored_write),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The crash test of a machine in a cluster can fail: each of these bugs makes it fail within a
- * bounded number of scripts.
+/* Promise: the crash test of a machine in a cluster can fail. Each of these bugs makes it fail
+ * within a bounded number of scripts.
  *
  * ARYAVARTH_SEED repeats a run. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-#include <cmocka.h>
 
 #include "base/check.h"
 #include "base/diag.h"
@@ -20,6 +14,9 @@
 #include "lib/settings.h"
 #include "lib/shared_script.h"
 #include "lib/sim_thread_use.h"
+#include "lib/test.h"
+
+GROUP(test_print_errors_only, NULL);
 
 enum { SCRIPTS_MAX = 1000 };
 
@@ -126,12 +123,11 @@ static const struct {
 	{"a start shows records that are not committed", tail_shown},
 };
 
-static void test_each_bug_is_found(void **state)
+TEST(each_bug_is_found)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	size_t missed = 0;
 
-	(void)state;
 	/* It would take long, and the calls are those of shared_crash_test. */
 	if (SANITIZED || one_in() > 1)
 		skip();
@@ -152,14 +148,4 @@ static void test_each_bug_is_found(void **state)
 		crash_set_release(&figures.checks);
 	}
 	assert_int_equal(missed, 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_each_bug_is_found),
-	};
-
-	ary_diag_set_level(ARY_DIAG_ERROR);
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,12 +4,6 @@
  * time with another call failing. Then it must still have every record that it has confirmed. If
  * it had no room for records, it can take them again. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/diag.h"
@@ -17,6 +11,7 @@
 #include "lib/machine.h"
 #include "lib/settings.h"
 #include "lib/store_files.h"
+#include "lib/test.h"
 
 enum { KEYS = 8, PART_BYTES = 300, LARGE_BYTES = 2 * PART_BYTES + 1 };
 enum { TRIES_MIN = 10, TRIES_MAX = 5000 };
@@ -93,6 +88,8 @@ static int release_records(void **state)
 	tmpdir_remove(&made_dir);
 	return 0;
 }
+
+GROUP(make_records, release_records);
 
 /* What the machine has done. */
 struct done {
@@ -227,32 +224,18 @@ static void fail_everywhere(const struct fault *fault)
 	assert_in_range(nth, TRIES_MIN, TRIES_MAX);
 }
 
-static void test_memory_that_runs_out_costs_no_data(void **state)
+TEST(memory_that_runs_out_costs_no_data)
 {
-	(void)state;
 	fail_everywhere(NULL);
 }
 
-static void test_a_failing_disk_costs_no_data(void **state)
+TEST(a_failing_disk_costs_no_data)
 {
-	(void)state;
 	fail_everywhere(&(struct fault){.kind = FAULT_KINDS});
 }
 
-static void test_a_full_disk_costs_no_data(void **state)
+TEST(a_full_disk_costs_no_data)
 {
-	(void)state;
 	fail_everywhere(&(struct fault){.kind = FAULT_FILE_WRITE, .os_errno = ENOSPC,
 					.short_bytes = 100});
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_memory_that_runs_out_costs_no_data),
-		cmocka_unit_test(test_a_failing_disk_costs_no_data),
-		cmocka_unit_test(test_a_full_disk_costs_no_data),
-	};
-
-	return cmocka_run_group_tests(tests, make_records, release_records);
 }

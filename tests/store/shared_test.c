@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* Several machines have the same store: what the leader writes is the same on the others, nobody
- * sees what is not committed, and what another leader does not have is cut off. */
+/* Promise: several machines have the same store. The others have what the leader writes, nobody
+ * sees what is not committed, and records that another leader does not have are cut off. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "lib/large.h"
 #include "lib/machine.h"
 #include "lib/store_files.h"
+#include "lib/test.h"
 #include "store/tail.h"
 #include "store/upload.h"
 
@@ -35,6 +30,8 @@ static int teardown(void **state)
 	machine_end(&other);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 /* LEADER leads, with some keys from the time before, and OTHER has a copy. */
 static void found(void)
@@ -64,11 +61,10 @@ static void expect_same(void)
 	ary_buf_release(&theirs);
 }
 
-static void test_a_store_is_shared_with_all_it_holds(void **state)
+TEST(a_store_is_shared_with_all_it_holds)
 {
 	struct ary_ordered_log log;
 
-	(void)state;
 	found();
 	store_test_expect_filled(&leader.test, 10);
 	store_test_expect_filled(&other.test, 10);
@@ -78,9 +74,8 @@ static void test_a_store_is_shared_with_all_it_holds(void **state)
 	assert_int_equal(log.committed, log.last);
 }
 
-static void test_others_see_what_is_committed(void **state)
+TEST(others_see_what_is_committed)
 {
-	(void)state;
 	found();
 	uint64_t seq = store_test_set(&leader.test, "new", "1");
 	store_test_remove(&leader.test, "k3");
@@ -97,11 +92,11 @@ static void test_others_see_what_is_committed(void **state)
 	expect_same();
 }
 
-static void test_a_start_shows_nothing_that_may_be_cut(void **state)
+TEST(a_start_shows_nothing_that_may_be_cut)
 {
 	struct ary_ordered_log log;
+	struct ary_stats stats;
 
-	(void)state;
 	found();
 	uint64_t first = store_test_set(&leader.test, "a", "1");
 	machine_deliver(&leader, &other);
@@ -112,6 +107,8 @@ static void test_a_start_shows_nothing_that_may_be_cut(void **state)
 	machine_reopen(&other);
 	store_test_expect(&other.test, "a", "1");
 	store_test_expect(&other.test, "b", NULL);
+	ary_store_stats(other.test.store, &stats);
+	assert_int_equal(stats.recovered_uncommitted, 2);
 	machine_describe(&other, &log);
 	assert_int_equal(log.committed, first);
 	assert_int_equal(log.last, second + 1);
@@ -127,9 +124,8 @@ static void test_a_start_shows_nothing_that_may_be_cut(void **state)
 	store_test_expect(&other.test, "b", "3");
 }
 
-static void test_a_leader_that_was_replaced_goes_on_with_its_tail(void **state)
+TEST(a_leader_that_was_replaced_goes_on_with_its_tail)
 {
-	(void)state;
 	found();
 	leader.loses = true;
 	assert_int_equal(store_test_write(&leader.test, "x", "1"), ARY_UNCERTAIN);
@@ -143,11 +139,10 @@ static void test_a_leader_that_was_replaced_goes_on_with_its_tail(void **state)
 	expect_same();
 }
 
-static void test_logs_are_sealed_and_merged_on_each_machine(void **state)
+TEST(logs_are_sealed_and_merged_on_each_machine)
 {
 	char value[200];
 
-	(void)state;
 	leader.test.options.rotate_bytes = 4096;
 	other.test.options.rotate_bytes = 3000;
 	found();
@@ -179,11 +174,10 @@ static void test_logs_are_sealed_and_merged_on_each_machine(void **state)
 }
 
 /* Most machines are gone. The one that is left begins a new cluster with all that it has. */
-static void test_a_machine_that_is_left_founds_a_new_cluster(void **state)
+TEST(a_machine_that_is_left_founds_a_new_cluster)
 {
 	struct ary_ordered_log log;
 
-	(void)state;
 	found();
 	store_test_set(&leader.test, "committed", "1");
 	machine_deliver(&leader, &other);
@@ -207,11 +201,10 @@ static void test_a_machine_that_is_left_founds_a_new_cluster(void **state)
 	store_test_expect(&other.test, "open", "1");
 }
 
-static void test_logs_are_sealed_while_records_arrive_all_the_time(void **state)
+TEST(logs_are_sealed_while_records_arrive_all_the_time)
 {
 	struct ary_stats stats;
 
-	(void)state;
 	other.test.options.rotate_bytes = 3000;
 	found();
 	for (int i = 0; i < 100; i++) {
@@ -234,11 +227,10 @@ static struct ary_upload *upload_part(struct ary_bytes bytes)
 	return write.upload;
 }
 
-static void test_a_follower_goes_back_with_the_clock_of_its_leader(void **state)
+TEST(a_follower_goes_back_with_the_clock_of_its_leader)
 {
 	const uint64_t now_ms = ary_wall_ms(other.test.options.env);
 
-	(void)state;
 	found();
 	ary_tail_follow(other.test.store, now_ms + 3600000);
 	/* This message was sent before. */
@@ -254,9 +246,8 @@ static void test_a_follower_goes_back_with_the_clock_of_its_leader(void **state)
 	store_test_expect(&other.test, "ends", "ends");
 }
 
-static void test_a_new_term_ends_uploads(void **state)
+TEST(a_new_term_ends_uploads)
 {
-	(void)state;
 	found();
 	struct ary_upload *upload = upload_part(ary_bytes_of("all of it"));
 	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("large"),
@@ -269,11 +260,10 @@ static void test_a_new_term_ends_uploads(void **state)
 	store_test_expect(&leader.test, "large", NULL);
 }
 
-static void test_an_upload_in_a_group_that_took_too_long_is_dropped(void **state)
+TEST(an_upload_in_a_group_that_took_too_long_is_dropped)
 {
 	static const char drop[] = "\"cmd\":\"Drop\"";
 
-	(void)state;
 	leader.test.options.part_bytes = 5;
 	found();
 	struct ary_upload *upload = upload_part(ary_bytes_of("first"));
@@ -293,11 +283,10 @@ static void test_an_upload_in_a_group_that_took_too_long_is_dropped(void **state
 	expect_same();
 }
 
-static void test_a_drop_that_had_no_space_comes_later(void **state)
+TEST(a_drop_that_had_no_space_comes_later)
 {
 	static const char drop[] = "\"cmd\":\"Drop\"";
 
-	(void)state;
 	found();
 	struct ary_upload *upload = upload_part(ary_bytes_of("first"));
 	fault_env_fail(leader.test.faults, (struct fault){
@@ -312,12 +301,11 @@ static void test_a_drop_that_had_no_space_comes_later(void **state)
 	expect_same();
 }
 
-static void test_a_large_value_outlives_the_lead_of_its_machine(void **state)
+TEST(a_large_value_outlives_the_lead_of_its_machine)
 {
 	struct ary_value value;
 	struct ary_bytes bytes;
 
-	(void)state;
 	found();
 	struct ary_upload *upload = upload_part(ary_bytes_of("all of it"));
 	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("large"),
@@ -334,9 +322,8 @@ static void test_a_large_value_outlives_the_lead_of_its_machine(void **state)
 	ary_value_release(&value);
 }
 
-static void test_the_first_machine_may_compact_before_it_leads(void **state)
+TEST(the_first_machine_may_compact_before_it_leads)
 {
-	(void)state;
 	store_test_open(&leader.test);
 	store_test_fill(&leader.test, 10);
 	store_test_close(&leader.test);
@@ -350,11 +337,10 @@ static void test_the_first_machine_may_compact_before_it_leads(void **state)
 	store_test_expect(&leader.test, "k1", "new");
 }
 
-static void test_only_the_cluster_may_write(void **state)
+TEST(only_the_cluster_may_write)
 {
 	struct ary_error err;
 
-	(void)state;
 	found();
 	store_test_close(&leader.test);
 	leader.test.options.order = NULL;
@@ -364,26 +350,4 @@ static void test_only_the_cluster_may_write(void **state)
 	store_test_open(&leader.test);
 	store_test_expect_filled(&leader.test, 10);
 	assert_int_equal(store_test_write(&leader.test, "x", "1"), ARY_READ_ONLY);
-}
-
-int main(void)
-{
-#define SHARED_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-	const struct CMUnitTest tests[] = {
-		SHARED_TEST(test_a_store_is_shared_with_all_it_holds),
-		SHARED_TEST(test_others_see_what_is_committed),
-		SHARED_TEST(test_a_start_shows_nothing_that_may_be_cut),
-		SHARED_TEST(test_a_leader_that_was_replaced_goes_on_with_its_tail),
-		SHARED_TEST(test_logs_are_sealed_and_merged_on_each_machine),
-		SHARED_TEST(test_a_machine_that_is_left_founds_a_new_cluster),
-		SHARED_TEST(test_logs_are_sealed_while_records_arrive_all_the_time),
-		SHARED_TEST(test_a_follower_goes_back_with_the_clock_of_its_leader),
-		SHARED_TEST(test_a_new_term_ends_uploads),
-		SHARED_TEST(test_a_large_value_outlives_the_lead_of_its_machine),
-		SHARED_TEST(test_an_upload_in_a_group_that_took_too_long_is_dropped),
-		SHARED_TEST(test_a_drop_that_had_no_space_comes_later),
-		SHARED_TEST(test_the_first_machine_may_compact_before_it_leads),
-		SHARED_TEST(test_only_the_cluster_may_write),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

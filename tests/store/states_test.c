@@ -1,21 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* When a store begins to refuse writes, it says so in one line, with what to do, however many it
- * refuses then; and in one more when it takes them again. */
+/* Promise: a store that begins to refuse writes reports that once, with what to do, and reports
+ * once that it accepts them again. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "env/thread.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 
 enum { WAITS_MAX = 2000 };
 
@@ -46,6 +41,8 @@ static int teardown(void **state)
 	store_test_end(&store);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 /* All that was said, as a text. */
 static struct ary_buf read_said(void)
@@ -79,9 +76,8 @@ static void wait_for(const char *event, int times)
 	assert_int_equal(times_told(event), times);
 }
 
-static void test_full_disk_is_told_once_and_its_end_once(void **state)
+TEST(full_disk_is_told_once_and_its_end_once)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "k", "v");
 	for (int round = 1; round <= 2; round++) {
@@ -102,9 +98,8 @@ static void test_full_disk_is_told_once_and_its_end_once(void **state)
 	assert_int_equal(times_told("event=disk_full "), 2);
 }
 
-static void test_store_that_became_read_only_says_so_once(void **state)
+TEST(store_that_became_read_only_says_so_once)
 {
-	(void)state;
 	store_test_open(&store);
 	store_test_set(&store, "k", "v");
 	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1});
@@ -115,10 +110,9 @@ static void test_store_that_became_read_only_says_so_once(void **state)
 }
 
 /* A restart would only end the reads, too. */
-static void test_damage_is_told_with_a_way_out(void **state)
+TEST(damage_is_told_with_a_way_out)
 {
-	(void)state;
-	store.options.checkpoint_bytes_min = 1;
+	store.options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	store_test_open(&store);
 	store_test_fill(&store, 300);
 	store_test_close(&store);
@@ -130,17 +124,4 @@ static void test_damage_is_told_with_a_way_out(void **state)
 	assert_non_null(strstr((const char *)said.data, "'aryavarth help salvage'"));
 	assert_null(strstr((const char *)said.data, "restart"));
 	ary_buf_release(&said);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_full_disk_is_told_once_and_its_end_once),
-		TEST(test_store_that_became_read_only_says_so_once),
-		TEST(test_damage_is_told_with_a_way_out),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

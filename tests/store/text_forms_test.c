@@ -2,22 +2,19 @@
 /* Promise: the same changes are made whether a text is plain, compressed, or UTF-16, with an object
  * in each line, in several lines, or without newlines, and however it is cut. What is wrong in it
  * is reported with its line. Texts that unpack to very much take no memory. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-#include <jansson.h>
-
 #include "base/gzip.h"
 #include "lib/settings.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "log/record.h"
 #include "store/intake.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 enum { CHANGES = 12, VALUE_BYTES_MAX = 60, RUNS = 150, BOMB_MIB = 64 };
 
@@ -173,7 +170,7 @@ static void draw_value(char value[VALUE_BYTES_MAX])
 	value[size] = '\0';
 }
 
-static void test_all_forms_make_the_same_changes(void **state)
+TEST(all_forms_make_the_same_changes)
 {
 	struct store_test *test = *state;
 	char values[CHANGES][VALUE_BYTES_MAX];
@@ -214,7 +211,7 @@ static void test_all_forms_make_the_same_changes(void **state)
 	}
 }
 
-static void test_the_line_of_an_error_is_the_one_in_the_text(void **state)
+TEST(the_line_of_an_error_is_the_one_in_the_text)
 {
 	static const struct {
 		const char *text;
@@ -242,7 +239,7 @@ static void test_the_line_of_an_error_is_the_one_in_the_text(void **state)
 	}
 }
 
-static void test_a_text_that_is_cut_off_is_refused(void **state)
+TEST(a_text_that_is_cut_off_is_refused)
 {
 	static const char line[] = "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}";
 	struct store_test *test = *state;
@@ -259,7 +256,7 @@ static void test_a_text_that_is_cut_off_is_refused(void **state)
 }
 
 /* A few KiB that unpack to blank lines, and then to a line without an end. */
-static void test_limits_hold_behind_gzip(void **state)
+TEST(limits_hold_behind_gzip)
 {
 	struct store_test *test = *state;
 	struct ary_buf mib = {0};
@@ -291,17 +288,4 @@ static void test_limits_hold_behind_gzip(void **state)
 	ary_buf_release(&mib);
 	ary_buf_release(&text);
 	ary_buf_release(&bomb);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_all_forms_make_the_same_changes),
-		TEST(test_the_line_of_an_error_is_the_one_in_the_text),
-		TEST(test_a_text_that_is_cut_off_is_refused),
-		TEST(test_limits_hold_behind_gzip),
-	};
-#undef TEST
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

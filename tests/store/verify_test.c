@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Verifying reads what recovery does not, goes on where recovery stops, leaves no trace, and never
- * calls a store fine that a process changed meanwhile. That it agrees with recovery on what is
- * damage is for damage_test.c. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: verifying reads all logs, also those that a start skips, and goes on after damage. It
+ * changes nothing, and never calls a store intact that a process changed in the meantime.
+ * damage_test.c checks that it agrees with a start on what is damaged. */
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "lib/lines.h"
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "store/verify.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 enum { LOGS_MAX = 64 };
 
@@ -74,7 +71,7 @@ static void make_log_with(struct store_test *test, const char *body)
 	ary_buf_release(&lines);
 }
 
-static void test_value_that_cannot_be_read_is_found(void **state)
+TEST(value_that_cannot_be_read_is_found)
 {
 	static const char *const bodies[] = {
 		"{\"seq\":2,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"\\ud800\"",
@@ -102,7 +99,7 @@ static void test_value_that_cannot_be_read_is_found(void **state)
 	assert_int_equal(report.sets, 2);
 }
 
-static void test_later_version_is_no_damage_and_not_fine(void **state)
+TEST(later_version_is_no_damage_and_not_fine)
 {
 	struct store_test *test = *state;
 	struct told told;
@@ -114,7 +111,7 @@ static void test_later_version_is_no_damage_and_not_fine(void **state)
 }
 
 /* Each log in turn is the one that cannot be read; the others are, with the same counts. */
-static void test_log_that_cannot_be_read_does_not_stop_it(void **state)
+TEST(log_that_cannot_be_read_does_not_stop_it)
 {
 	struct store_test *test = *state;
 	struct told whole;
@@ -149,7 +146,7 @@ static void test_log_that_cannot_be_read_does_not_stop_it(void **state)
 }
 
 /* Nothing is created, written, cut or removed: not one such call is made. */
-static void test_verifying_only_reads(void **state)
+TEST(verifying_only_reads)
 {
 	static const enum fault_kind kinds[] = {
 		FAULT_DIR_SYNC, FAULT_DIR_RENAME, FAULT_DIR_UNLINK, FAULT_FILE_CREATE,
@@ -172,7 +169,7 @@ static void test_verifying_only_reads(void **state)
 		assert_int_equal(fault_env_calls(test->faults, kinds[i]), 0);
 }
 
-static void test_open_store_is_refused(void **state)
+TEST(open_store_is_refused)
 {
 	struct store_test *test = *state;
 	struct ary_verify_report report;
@@ -201,7 +198,7 @@ static void open_meanwhile(void *context, enum fault_kind kind, const char *name
 	file_write(test->path, "../LOCK", ary_bytes_of("1\n"));
 }
 
-static void test_store_opened_meanwhile_is_not_called_fine(void **state)
+TEST(store_opened_meanwhile_is_not_called_fine)
 {
 	struct store_test *test = *state;
 	struct ary_verify_report report;
@@ -219,7 +216,7 @@ static void test_store_opened_meanwhile_is_not_called_fine(void **state)
 	assert_int_equal(verify(test, &told, &report, &err), ARY_OK);
 }
 
-static void test_what_is_no_store_is_not_found(void **state)
+TEST(what_is_no_store_is_not_found)
 {
 	struct store_test *test = *state;
 	struct ary_verify_report report;
@@ -233,21 +230,4 @@ static void test_what_is_no_store_is_not_found(void **state)
 	assert_int_equal(verify(test, &told, &report, &err), ARY_OK);
 	assert_int_equal(report.bad_logs, 0);
 	assert_int_equal(told.count, 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_value_that_cannot_be_read_is_found),
-		TEST(test_later_version_is_no_damage_and_not_fine),
-		TEST(test_log_that_cannot_be_read_does_not_stop_it),
-		TEST(test_verifying_only_reads),
-		TEST(test_open_store_is_refused),
-		TEST(test_store_opened_meanwhile_is_not_called_fine),
-		TEST(test_what_is_no_store_is_not_found),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,23 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* Damage at the end of what was confirmed does not pass for a torn tail, as long as WATERMARK bears
- * witness; and WATERMARK is a witness only: what it says never stands against a log that is whole,
- * without it the store is the same, and whatever becomes of it is nobody's error. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: with a current WATERMARK, damage at the end of confirmed data is not taken for a torn
+ * end. The file never overrules intact logs. Without it the store is the same, and no operation
+ * fails because of it. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <errno.h>
-
-#include <cmocka.h>
-
 #include "lib/store_files.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "log/name.h"
 #include "log/watermark.h"
 #include "store/commit.h"
+
+EACH(store_test_setup, store_test_teardown);
 
 #define WITNESS "../" ARY_NAME_WATERMARK
 
@@ -80,7 +76,7 @@ static void kill_with_witness(struct store_test *test)
 	ary_buf_release(&bytes);
 }
 
-static void test_closed_store_cut_at_any_length_is_refused(void **state)
+TEST(closed_store_cut_at_any_length_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -101,7 +97,7 @@ static void test_closed_store_cut_at_any_length_is_refused(void **state)
 }
 
 /* One sector takes the last group, and those before it, which only it confirms. */
-static void test_sector_with_all_confirmations_in_it_is_missed(void **state)
+TEST(sector_with_all_confirmations_in_it_is_missed)
 {
 	struct store_test *test = *state;
 	static const uint8_t zeros[512];
@@ -124,7 +120,7 @@ static void test_sector_with_all_confirmations_in_it_is_missed(void **state)
 	ary_buf_release(&whole);
 }
 
-static void test_last_log_that_is_missing_is_refused(void **state)
+TEST(last_log_that_is_missing_is_refused)
 {
 	struct store_test *test = *state;
 	char name[ARY_NAME_BYTES];
@@ -140,7 +136,7 @@ static void test_last_log_that_is_missing_is_refused(void **state)
 	expect_corrupt(test, name, "is missing");
 }
 
-static void test_only_log_that_is_missing_is_refused(void **state)
+TEST(only_log_that_is_missing_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -152,7 +148,7 @@ static void test_only_log_that_is_missing_is_refused(void **state)
 }
 
 /* The log that was sealed last has no successor with a line to confirm it. */
-static void test_sealed_log_before_an_empty_one_has_a_witness(void **state)
+TEST(sealed_log_before_an_empty_one_has_a_witness)
 {
 	struct store_test *test = *state;
 
@@ -177,7 +173,7 @@ static void test_sealed_log_before_an_empty_one_has_a_witness(void **state)
 }
 
 /* Empty, it would pass for one that a rotation never used. */
-static void test_last_log_without_its_bytes_is_refused(void **state)
+TEST(last_log_without_its_bytes_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -193,7 +189,7 @@ static void test_last_log_without_its_bytes_is_refused(void **state)
 	assert_false(file_exists(test->path, "1.log"));
 }
 
-static void test_tail_behind_the_watermark_is_cut(void **state)
+TEST(tail_behind_the_watermark_is_cut)
 {
 	struct store_test *test = *state;
 
@@ -219,7 +215,7 @@ static void test_tail_behind_the_watermark_is_cut(void **state)
 }
 
 /* A merge has fewer bytes than the log whose number it takes, and lower logs go away. */
-static void test_merge_does_not_stand_against_it(void **state)
+TEST(merge_does_not_stand_against_it)
 {
 	struct store_test *test = *state;
 
@@ -248,7 +244,7 @@ static void test_merge_does_not_stand_against_it(void **state)
 	store_test_expect(test, "a", "1");
 }
 
-static void test_older_copy_of_the_logs_is_refused(void **state)
+TEST(older_copy_of_the_logs_is_refused)
 {
 	struct store_test *test = *state;
 
@@ -268,7 +264,7 @@ static void test_older_copy_of_the_logs_is_refused(void **state)
 	ary_buf_release(&old);
 }
 
-static void test_what_is_no_watermark_is_ignored(void **state)
+TEST(what_is_no_watermark_is_ignored)
 {
 	struct store_test *test = *state;
 	static const char *const contents[] = {"", "\n", "{}\n", "no line at all"};
@@ -286,7 +282,7 @@ static void test_what_is_no_watermark_is_ignored(void **state)
 	}
 }
 
-static void test_run_that_changes_nothing_leaves_it_alone(void **state)
+TEST(run_that_changes_nothing_leaves_it_alone)
 {
 	struct store_test *test = *state;
 
@@ -310,7 +306,7 @@ static void test_run_that_changes_nothing_leaves_it_alone(void **state)
 }
 
 /* Under `never` and `interval`, what was not synced is not stated. */
-static void test_it_states_what_was_synced_only(void **state)
+TEST(it_states_what_was_synced_only)
 {
 	static const enum ary_durability modes[] = {ARY_DURABILITY_NEVER, ARY_DURABILITY_INTERVAL};
 	struct store_test *test = *state;
@@ -335,7 +331,7 @@ static void test_it_states_what_was_synced_only(void **state)
 }
 
 /* While the interval lasts, no group pays for it. */
-static void test_it_is_not_written_before_it_is_due(void **state)
+TEST(it_is_not_written_before_it_is_due)
 {
 	struct store_test *test = *state;
 
@@ -369,7 +365,7 @@ static void note_call(void *context, enum fault_kind kind, const char *name)
 		order->calls[order->count++] = call;
 }
 
-static void test_close_writes_it_after_the_mark_and_syncs_it(void **state)
+TEST(close_writes_it_after_the_mark_and_syncs_it)
 {
 	struct store_test *test = *state;
 	struct order first = {.count = 0};
@@ -389,7 +385,7 @@ static void test_close_writes_it_after_the_mark_and_syncs_it(void **state)
 	assert_string_equal(second.calls, "sWS");
 }
 
-static void test_failure_to_write_it_is_nobodys_error(void **state)
+TEST(failure_to_write_it_is_nobodys_error)
 {
 	static const struct fault faults[] = {
 		{.kind = FAULT_FILE_WRITE, .name = ARY_NAME_WATERMARK, .os_errno = ENOSPC,
@@ -422,7 +418,7 @@ static void test_failure_to_write_it_is_nobodys_error(void **state)
 }
 
 /* It may speak, and cannot be heard: nothing is cut meanwhile. */
-static void test_witness_that_cannot_be_read_stops_an_open(void **state)
+TEST(witness_that_cannot_be_read_stops_an_open)
 {
 	static const enum fault_kind kinds[] = {FAULT_FILE_OPEN, FAULT_FILE_READ};
 	struct store_test *test = *state;
@@ -443,30 +439,4 @@ static void test_witness_that_cannot_be_read_stops_an_open(void **state)
 	}
 	store_test_open(test);
 	store_test_expect_filled(test, 3);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_test_setup, store_test_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_closed_store_cut_at_any_length_is_refused),
-		TEST(test_sector_with_all_confirmations_in_it_is_missed),
-		TEST(test_last_log_that_is_missing_is_refused),
-		TEST(test_only_log_that_is_missing_is_refused),
-		TEST(test_sealed_log_before_an_empty_one_has_a_witness),
-		TEST(test_last_log_without_its_bytes_is_refused),
-		TEST(test_tail_behind_the_watermark_is_cut),
-		TEST(test_merge_does_not_stand_against_it),
-		TEST(test_older_copy_of_the_logs_is_refused),
-		TEST(test_what_is_no_watermark_is_ignored),
-		TEST(test_run_that_changes_nothing_leaves_it_alone),
-		TEST(test_it_states_what_was_synced_only),
-		TEST(test_it_is_not_written_before_it_is_due),
-		TEST(test_close_writes_it_after_the_mark_and_syncs_it),
-		TEST(test_failure_to_write_it_is_nobodys_error),
-		TEST(test_witness_that_cannot_be_read_stops_an_open),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write is as durable as it asks for when that is more than its store gives, and no less
  * than that ever; what it asks for costs its group one sync, and others nothing. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "env/thread.h"
 #include "lib/recorder.h"
+#include "lib/test.h"
 
 enum { WAITS_MAX = 1000 };
 
@@ -30,6 +24,8 @@ static int teardown(void **state)
 	recorder_end(&recorder, &store, batch);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 /* Writes K with the wish for DURABILITY; answers what it got. */
 static enum ary_durability write_with(enum ary_durability durability)
@@ -54,9 +50,8 @@ static void open_in(enum ary_durability mode)
 	recorder_forget(&recorder);
 }
 
-static void test_a_write_may_ask_for_more(void **state)
+TEST(a_write_may_ask_for_more)
 {
-	(void)state;
 	open_in(ARY_DURABILITY_NEVER);
 	assert_int_equal(write_with(ARY_DURABILITY_NEVER), ARY_DURABILITY_NEVER);
 	assert_int_equal(recorder_count(&recorder, 's'), 0);
@@ -66,9 +61,8 @@ static void test_a_write_may_ask_for_more(void **state)
 	assert_int_equal(recorder_count(&recorder, 's'), 1);
 }
 
-static void test_a_write_gets_no_less_than_its_store_gives(void **state)
+TEST(a_write_gets_no_less_than_its_store_gives)
 {
-	(void)state;
 	open_in(ARY_DURABILITY_ALWAYS);
 	assert_int_equal(write_with(ARY_DURABILITY_NEVER), ARY_DURABILITY_ALWAYS);
 	assert_int_equal(write_with(ARY_DURABILITY_INTERVAL), ARY_DURABILITY_ALWAYS);
@@ -76,9 +70,8 @@ static void test_a_write_gets_no_less_than_its_store_gives(void **state)
 }
 
 /* While the sync of the first is held, the others become one group. */
-static void test_a_write_that_asks_for_more_shares_the_sync_with_its_group(void **state)
+TEST(a_write_that_asks_for_more_shares_the_sync_with_its_group)
 {
-	(void)state;
 	open_in(ARY_DURABILITY_NEVER);
 	for (int i = 0; i < 5; i++)
 		write_batch_add(batch, "k", "v");
@@ -92,7 +85,7 @@ static void test_a_write_that_asks_for_more_shares_the_sync_with_its_group(void 
 	assert_int_equal(batch->writes[4].durability, ARY_DURABILITY_INTERVAL);
 }
 
-static void test_what_is_refused_asks_for_no_sync(void **state)
+TEST(what_is_refused_asks_for_no_sync)
 {
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
@@ -101,7 +94,6 @@ static void test_what_is_refused_asks_for_no_sync(void **state)
 		.durability = ARY_DURABILITY_ALWAYS,
 	};
 
-	(void)state;
 	open_in(ARY_DURABILITY_NEVER);
 	assert_int_equal(ary_store_write(store.store, &write), ARY_CONFLICT);
 	write.op = ARY_WRITE_REMOVE;
@@ -111,11 +103,10 @@ static void test_what_is_refused_asks_for_no_sync(void **state)
 }
 
 /* A key is gone because of a write that was not synced. After a power failure it would be back. */
-static void test_a_batch_that_changes_nothing_makes_what_it_found_durable(void **state)
+TEST(a_batch_that_changes_nothing_makes_what_it_found_durable)
 {
 	struct ary_write write = {.op = ARY_WRITE_REMOVE, .key = ary_bytes_of("first")};
 
-	(void)state;
 	open_in(ARY_DURABILITY_NEVER);
 	assert_int_equal(ary_store_write(store.store, &write), ARY_OK);
 	assert_string_equal(recorder.events, "w");
@@ -129,9 +120,8 @@ static void test_a_batch_that_changes_nothing_makes_what_it_found_durable(void *
 	assert_string_equal(recorder.events, "ws");
 }
 
-static void test_a_write_may_ask_to_be_synced_in_time(void **state)
+TEST(a_write_may_ask_to_be_synced_in_time)
 {
-	(void)state;
 	store.options.sync_interval_ms = 30;
 	open_in(ARY_DURABILITY_NEVER);
 	assert_int_equal(write_with(ARY_DURABILITY_NEVER), ARY_DURABILITY_NEVER);
@@ -147,19 +137,4 @@ static void test_a_write_may_ask_to_be_synced_in_time(void **state)
 	for (int i = 0; i < 10; i++)
 		ary_thread_pause(10);
 	assert_int_equal(recorder_count(&recorder, 's'), 1);
-}
-
-int main(void)
-{
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_a_write_may_ask_for_more),
-		TEST(test_a_write_gets_no_less_than_its_store_gives),
-		TEST(test_a_write_that_asks_for_more_shares_the_sync_with_its_group),
-		TEST(test_what_is_refused_asks_for_no_sync),
-		TEST(test_a_batch_that_changes_nothing_makes_what_it_found_durable),
-		TEST(test_a_write_may_ask_to_be_synced_in_time),
-	};
-
-	return cmocka_run_group_tests_name("store/wish", tests, NULL, NULL);
 }

@@ -2,209 +2,185 @@
 // The form that creates and changes values.
 
 // What was typed and not saved, by key; '' is a new one. It stays while the user looks at other
-// keys. `base` is the value that the user has seen, and null if there was none: the server saves
-// only if that is still so.
+// keys. `base` is what the user has seen on the server: {seq, value}, or {} if there was nothing.
 const drafts = new Map()
+let edited = null // the draft in the form
 
-const linesOf = (meta = {}) =>
-  Object.entries(meta)
-    .map(([name, value]) => `${name}: ${value}`)
-    .join('\n')
+const linesOfMeta = (meta = {}) => Object.entries(meta).map(([name, value]) => `${name}: ${value}`)
 
-const secondsLeft = expires => Math.max(1, Math.ceil((Date.parse(expires) - serverNow()) / 1000))
-
-function draftOf(name, value) {
-  const {entry = null, text = ''} = value ?? {}
+function draftOf(name, base, value = base.value) {
+  const {text = '', type = '', meta, expires} = value ?? {}
+  const isOneLine = isFlat(type, text)
   const fields = {
-    key: decode(bytesOf(place.prefix)) ?? '',
-    text: text.replaceAll('\r\n', '\n'),
-    type: entry ? (entry.type ?? '') : 'text/plain; charset=utf-8',
-    ttl: entry?.expires ? String(secondsLeft(entry.expires)) : '',
-    meta: linesOf(entry?.meta)
+    key: textOf(place.prefix) ?? '',
+    text: (isOneLine ? indent(text) : text).replaceAll('\r\n', '\n'),
+    type,
+    ttl: expires ? String(secondsLeft(expires)) : '',
+    meta: linesOfMeta(meta).join('\n')
   }
-  return {
-    name,
-    fields,
-    initial: {...fields},
-    base: entry,
-    expires: entry?.expires,
-    theirs: null,
-    lineEnd: text.includes('\r\n') ? '\r\n' : '\n'
-  }
+  const lineEnd = text.includes('\r\n') ? '\r\n' : '\n'
+  return {name, fields, initial: {...fields}, base, expires, isOneLine, lineEnd}
 }
+
+const nameOf = draft => draft.name || nameOfText(draft.fields.key)
 
 const isChanged = ({fields, initial}) =>
   Object.keys(fields).some(field => fields[field] !== initial[field])
 
-// A header has bytes, of which the browser wants each as a letter.
-const headerText = text => String.fromCharCode(...utf8.encode(text.trim()))
+// ---- What is saved ----
 
-function headersOf({fields, base}) {
-  const headers = new Headers(base ? {'If-Match': `"${base.seq}"`} : {'If-None-Match': '*'})
-  if (fields.type.trim()) headers.set('Content-Type', headerText(fields.type))
-  for (const line of fields.meta.split('\n').filter(text => text.trim())) {
-    const [, name, value] = line.match(/^([^:]+):(.+)$/) ?? []
-    try {
-      headers.append('Aryavarth-Meta-' + name.trim(), headerText(value))
-    } catch {
-      throw new Refusal(
-        0,
-        `The metadata "${line}" cannot be stored.`,
-        'Write lines like author: John.'
-      )
-    }
-  }
-  return headers
+// A text that looks like JSON is stored as JSON, unless the user has chosen a type.
+const typeOf = ({type, text}) =>
+  headerOf(type) || (looksLikeJson(text) && !faultOf(text) ? 'application/json' : TEXT_TYPE)
+
+function headerOf(text) {
+  if (/^[ -~]*$/.test(text)) return text.trim()
+  throw new Refusal(0, `"${text}" cannot be stored.`, 'Types and metadata have only ASCII.')
+}
+
+function metaOf(text) {
+  const lines = text.split('\n').filter(line => line.trim())
+  const rows = lines.map(line => {
+    const [, name, value] = headerOf(line).match(/^([\w!#$%&'*+.^`|~-]+)\s*:\s*(.+)$/) ?? []
+    if (name) return [name.toLowerCase(), value]
+    throw new Refusal(0, `"${line}" cannot be stored.`, 'Write metadata like author: John.')
+  })
+  return Object.fromEntries(rows.sort())
 }
 
 // If the user did not change the lifetime, the value expires when it did. If that time has come, it
-// gets the lifetime in the form. The page knows the server's clock only to the second.
-const lifetimeOf = ({fields, initial, expires}) =>
-  fields.ttl === initial.ttl && Date.parse(expires) > serverNow() + 1000
-    ? secondsLeft(expires)
-    : fields.ttl
+// gets the lifetime in the form.
+function expiryOfDraft({fields: {ttl}, initial, expires}) {
+  const isKept = ttl === initial.ttl && Date.parse(expires) > serverNow() + 1000
+  if (isKept || !ttl) return ttl ? expires : undefined
+  return new Date(serverNow() + 1000 * ttl).toISOString()
+}
 
-// Whether the server has all that DRAFT has, with TEXT as its value.
-const isStored = ({name, fields, theirs}, text) =>
-  theirs?.text === text &&
-  JSON.stringify([...headersOf({fields, base: theirs.entry})]) ===
-    JSON.stringify([...headersOf(draftOf(name, theirs))])
+function valueOfDraft(draft) {
+  const {fields, isOneLine, lineEnd} = draft
+  const type = typeOf(fields)
+  const fault = isJsonType(type) && faultOf(fields.text)
+  if (fault) throw new Refusal(0, `The value is not saved, because it is no JSON: ${fault}.`)
+  const text = isOneLine ? squeeze(fields.text) : fields.text.replaceAll('\n', lineEnd)
+  return {text, type, meta: metaOf(fields.meta), expires: expiryOfDraft(draft)}
+}
 
+// The module keeps the value until the server has it. It also compares, if the server cannot be
+// asked now.
 async function save(draft) {
-  const asked = place
-  const name = draft.name || nameOfText(draft.fields.key)
-  const ttl = lifetimeOf(draft)
-  const text = draft.fields.text.replaceAll('\n', draft.lineEnd)
-  try {
-    await ask(pathOf(name) + (ttl && `?ttl=${ttl}`), {
-      method: 'PUT',
-      headers: headersOf(draft),
-      body: new Blob([text])
-    })
-  } catch (error) {
-    if (error.status !== 412) throw error
-    draft.theirs = await read(name)
-    draft.base = draft.theirs?.entry ?? null
-    // An earlier attempt has arrived, although its reply got lost.
-    if (!isStored(draft, text)) return place === asked && showConflict(draft)
-  }
+  const name = nameOf(draft)
+  const value = valueOfDraft(draft)
+  const isAway = error => error.status === 0 || error.status === 503 || Promise.reject(error)
+  const isCurrent = await Promise.race([compare(draft).catch(isAway), pause(3000).then(() => true)])
+  if (!isCurrent) return part('theirs').firstChild.focus()
+  if (waitingOf(name)?.refused) await store.undo(name)
+  await store.set({key: name, ...draft.base}, value)
+  saving.add(name)
   drafts.delete(draft.name)
-  if (place === asked)
+  if (place.edit && place.key === draft.name)
     await replacePlace(name.startsWith(place.prefix) ? linkToKey(name) : linkTo({key: name}))
-  notify(`${show(name)} is saved.`)
+}
+
+async function cancel({name, ...draft}) {
+  if (isChanged(draft) && !(await confirmThat('Discard what you have typed?', 'Discard'))) return
+  drafts.delete(name)
+  await replacePlace(linkToKey(name))
+}
+
+// ---- What others have changed meanwhile ----
+
+// Whether the server still has what the user has seen. If not, shows what it has now.
+async function compare(draft) {
+  const {base} = draft
+  const isSeen = entry => (entry?.seq ?? 0) === (base.seq ?? 0)
+  if (isSeen(await inform(nameOf(draft)))) return true
+  const theirs = await load(nameOf(draft))
+  const value = storedOf(theirs)
+  await released()
+  draft.base = value ? {seq: theirs.entry.seq, value} : {}
+  if (isSeen(theirs?.entry) || isSameStored(value, base.value)) return true
+  draft.other = {theirs, isChange: !!base.seq}
+  if (edited === draft) showOther(draft.other)
+  return false
 }
 
 // Both versions: that of the user stays in the form, and can replace the other one now.
-function showConflict({theirs}) {
-  const box = part('theirs')
+function showOther({theirs, isChange}) {
+  const title = isChange ? 'Somebody else has changed it' : 'This key exists already'
+  const heading = make('h3', {tabIndex: -1}, theirs ? title : 'It was deleted')
+  const content = theirs ? [...contentOf(theirs), figuresOf(theirs.entry)] : []
   part('save').textContent = theirs ? 'Replace it with mine' : 'Create it again'
-  box.hidden = false
-  box.replaceChildren(
-    make('h3', {tabIndex: -1}, theirs ? 'On the server now' : 'It was deleted'),
-    make(
-      'p',
-      {},
-      theirs
-        ? 'Somebody else has written this value since you began. Yours is not saved yet. ' +
-            'Take over what you need, or replace it.'
-        : 'The key is gone since you began. Yours is not saved yet.'
-    ),
-    ...(theirs ? [contentOf(theirs.entry, theirs.text), figuresOf(theirs.entry)] : [])
-  )
-  box.firstChild.focus()
+  part('theirs').hidden = false
+  part('theirs').replaceChildren(heading, note('Yours is not saved yet.'), ...content)
 }
 
-async function cancel(draft) {
-  if (isChanged(draft) && !(await confirmThat('Discard what you have typed?', 'Discard'))) return
-  drafts.delete(draft.name)
-  await replacePlace(linkToKey(draft.name))
+function hideOther(draft) {
+  draft.other = null
+  part('save').textContent = 'Save'
+  part('theirs').hidden = true
 }
 
-// A field of the form, which keeps what is typed in the draft.
-function fieldOf(draft, field, label, control, hint = '') {
-  control.id = 'field-' + field
-  control.value = draft.fields[field]
-  control.oninput = () => {
-    draft.fields[field] = control.value
-  }
-  return make(
-    'p',
-    {className: 'field'},
-    make('label', {htmlFor: control.id}, label),
-    control,
-    make('small', {className: 'faint'}, hint)
-  )
+// ---- The form ----
+
+// What the page thinks of the text while it is typed.
+function showHint({text, type}) {
+  const isJson = type.trim() ? isJsonType(type) : looksLikeJson(text)
+  const fault = isJson && faultOf(text)
+  const turns = text.search(TURNING) >= 0 ? 'Some characters turn the text after them.' : ''
+  part('hint').textContent = fault ? `This is no JSON: ${fault}.` : turns
 }
 
-function formOf(draft) {
-  const key = make('input', {
-    required: true,
-    autocapitalize: 'off',
-    spellcheck: false,
-    autocomplete: 'off'
-  })
-  // A conflict was about the key that the field had before.
-  key.addEventListener('input', () => {
-    draft.base = draft.theirs = null
-    part('theirs').hidden = true
-    part('save').textContent = 'Save'
-  })
-  const text = make('textarea', {rows: 12, spellcheck: false})
-  const lifetime = make('input', {type: 'number', min: 1, step: 1})
-  const form = make(
-    'form',
-    {},
-    ...(draft.name ? [] : [fieldOf(draft, 'key', 'Key', key)]),
-    make(
-      'div',
-      {className: 'versions'},
-      fieldOf(draft, 'text', 'Value', text),
-      make('div', {id: 'theirs', hidden: true})
-    ),
-    make(
-      'div',
-      {className: 'versions'},
-      fieldOf(draft, 'type', 'Type', make('input', {spellcheck: false})),
-      fieldOf(draft, 'ttl', 'Expires after seconds', lifetime, 'Empty: never.')
-    ),
-    fieldOf(
-      draft,
-      'meta',
-      'Metadata',
-      make('textarea', {rows: 2, spellcheck: false}),
-      'Lines like author: John.'
-    ),
-    make(
-      'p',
-      {className: 'buttons'},
-      make('button', {id: 'save', className: 'main'}, 'Save'),
-      make('button', {type: 'button', onclick: () => cancel(draft)}, 'Cancel')
-    )
-  )
-  form.onsubmit = event => {
-    event.preventDefault()
-    attempt(() => save(draft))
-  }
-  form.onkeydown = event => {
-    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) form.requestSubmit()
-  }
-  return form
+// What the user begins with: what waits in this browser, or what the server has. Null: the page
+// cannot edit it.
+async function begin(key) {
+  const waiting = key && waitingOf(key)
+  const seen = waiting && {seq: waiting.seq, value: waiting.refused ? undefined : waiting.value}
+  if (waiting) return draftOf(key, seen, waiting.value)
+  const found = key ? await load(key) : null
+  if (!found) return draftOf(key, {})
+  return canEdit(found) ? draftOf(key, {seq: found.entry.seq, value: storedOf(found)}) : null
 }
 
+function showForm(draft) {
+  const {name, fields} = draft
+  showValue(name ? show(name) : 'New key')
+  edited = draft
+  for (const field in fields) form.elements[field].value = fields[field]
+  part('key').hidden = form.elements.key.disabled = !!name
+  part('more').open = !!(fields.ttl || fields.meta)
+  draft.other ? showOther(draft.other) : hideOther(draft)
+  showHint(fields)
+  form.hidden = false
+  form.elements[name ? 'text' : 'key'].focus()
+}
+
+// Draws the form once. After that only looks whether the value has changed.
 async function renderEditor() {
   const asked = place
   const {key} = asked
-  if (key ? !may('write', key) : !mayBelow('write', asked.prefix))
-    return replacePlace(linkToKey(key))
-  if (!drafts.has(key)) {
-    const value = key ? await read(key) : null
-    if (place !== asked) return
-    if (value && !canEdit(value.entry, value.text)) return replacePlace(linkToKey(key))
-    drafts.set(key, draftOf(key, value))
-  }
-  const draft = drafts.get(key)
-  shown = null
-  part('value').replaceChildren(...headingOf(key ? show(key) : 'New key'), formOf(draft))
-  if (draft.theirs) showConflict(draft)
-  else part(key ? 'field-text' : 'field-key').focus()
+  const isAllowed = key ? may('write', key) : mayBelow('write', asked.prefix)
+  const begun = isAllowed && !drafts.has(key) ? await begin(key) : null
+  if (place !== asked) return
+  const draft = drafts.get(key) ?? begun
+  if (!draft) return replacePlace(linkToKey(key))
+  drafts.set(key, draft)
+  if (edited !== draft) showForm(draft)
+  if (key) await compare(draft)
 }
+
+const form = part('editor')
+form.oninput = ({target}) => {
+  edited.fields[target.name] = target.value
+  showHint(edited.fields)
+  if (target.name !== 'key') return
+  edited.base = {} // A conflict was about the key that the field had before.
+  hideOther(edited)
+}
+form.onsubmit = event => {
+  event.preventDefault()
+  attempt(() => save(edited))
+}
+form.onkeydown = event => {
+  if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) form.requestSubmit()
+}
+part('cancel').onclick = () => attempt(() => cancel(edited))

@@ -2,7 +2,8 @@
 // The list of keys and folders.
 
 const PAGE_KEYS = 100
-let listed = {place: '', seqs: new Map()} // what the list shows now
+let listed = {where: null, found: '', seqs: new Map()} // what the list shows now
+const counts = new Map() // how many keys each folder had when the page last asked
 
 // A page of the list. The server may stop early and find nothing, although more follows.
 async function readList({prefix, page}) {
@@ -10,7 +11,7 @@ async function readList({prefix, page}) {
   let next = page
   do {
     const query = `prefix=${prefix}&delimiter=/&limit=${PAGE_KEYS}` + (next && `&next=${next}`)
-    const reply = await (await ask('keys?' + query)).json()
+    const reply = await read('keys?' + query)
     found.push(
       ...reply.prefixes.map(entry => ({name: nameOfListed(entry), seq: 0})),
       ...reply.keys.map(entry => ({name: nameOfListed(entry), ...entry}))
@@ -26,19 +27,30 @@ function itemOf({name, seq, size}, prefix, isNews) {
     'a',
     {href: isFolder ? linkTo({prefix: name}) : linkToKey(name)},
     make('span', {className: 'name'}, show(name.slice(prefix.length)) || show(name)),
-    make('span', {className: 'faint'}, isFolder ? 'folder' : sizeText(size))
+    make('span', {className: 'faint'}, isFolder ? (counts.get(name) ?? '') : sizeText(size))
   )
+  if (isFolder) link.dataset.folder = name
   if (!isFolder && name === place.key) link.setAttribute('aria-current', 'true')
   return make('li', {className: isNews ? 'news' : ''}, link)
 }
 
+// Asks for one folder after the other, so that other requests need not wait.
+async function countKeys() {
+  const {prefix} = place
+  for (const link of part('list').querySelectorAll('[data-folder]')) {
+    const {folder} = link.dataset
+    const {count} = await read(`keys?count&prefix=${folder}`)
+    if (place.prefix !== prefix) return
+    counts.set(folder, countText(count, 'key'))
+    link.lastChild.textContent = counts.get(folder)
+  }
+}
+
 function showTrail(prefix) {
   const steps = [make('a', {href: '#'}, 'All keys')]
-  for (let end = prefix.indexOf('/') + 1; end > 0; end = prefix.indexOf('/', end) + 1) {
-    const start = prefix.lastIndexOf('/', end - 2) + 1
-    steps.push(
-      make('a', {href: linkTo({prefix: prefix.slice(0, end)})}, show(prefix.slice(start, end)))
-    )
+  for (const {0: folder, index} of prefix.matchAll(/[^/]*\//g)) {
+    const href = linkTo({prefix: prefix.slice(0, index) + folder})
+    steps.push(make('a', {href}, show(folder)))
   }
   steps.at(-1).setAttribute('aria-current', 'page')
   part('trail').replaceChildren(...steps)
@@ -51,53 +63,58 @@ function showPages({prefix, page}, next) {
   part('pages').replaceChildren(...links)
 }
 
-function showNone(...content) {
-  part('none').hidden = content.length === 0
-  part('none').replaceChildren(...content)
-}
-
-// Draws the list anew, and keeps the focus. Keys that have changed since the last time are marked.
-function showItems(found, prefix) {
-  const where = prefix + '&' + place.page
-  const isSame = listed.place === where
+// Draws the list anew if it has changed, and keeps the focus. Keys that have changed since the last
+// time are marked.
+function showItems(found, where, prefix) {
+  const text = JSON.stringify([found, place.key])
+  const isSame = listed.where === where
+  if (isSame && listed.found === text) return
+  const isNews = ({name, seq}) => isSame && listed.seqs.get(name) !== seq
   const focused = part('list').contains(document.activeElement) && document.activeElement.hash
-  part('list').replaceChildren(
-    ...found.map(entry =>
-      itemOf(entry, prefix, isSame && listed.seqs.get(entry.name) !== entry.seq)
-    )
-  )
+  part('list').replaceChildren(...found.map(entry => itemOf(entry, prefix, isNews(entry))))
   if (focused) [...part('list').querySelectorAll('a')].find(link => link.hash === focused)?.focus()
-  if (!isSame) part('find').scrollIntoView({block: 'nearest'})
-  listed = {place: where, seqs: new Map(found.map(({name, seq}) => [name, seq]))}
+  listed = {where, found: text, seqs: new Map(found.map(({name, seq}) => [name, seq]))}
 }
 
-// Says why keys are missing that others see.
-function showLimits(prefix) {
-  const isLimited = mayBelow('read', prefix) && !may('read', prefix)
-  part('limits').hidden = !isLimited
-  part('limits').textContent = isLimited
-    ? `You see only keys that begin with ${me.read.map(show).join(' or ')}.`
-    : ''
+// Why there are no keys, or why some are missing that others see.
+function limitsOf(prefix) {
+  const own = me.read.map(name =>
+    make('li', {}, make('a', {href: linkTo({prefix: name})}, show(name)))
+  )
+  if (me.read.length === 0) return [note(`${me.name ?? 'Without a token you'} may not list keys.`)]
+  if (may('read', prefix)) return []
+  return [note('You see only keys that begin with:'), make('ul', {}, ...own)]
+}
+
+// What depends only on the place.
+function showPlace({prefix}) {
+  showTrail(prefix)
+  part('limits').replaceChildren(...limitsOf(prefix))
+  for (const id of ['new', 'upload', 'past']) part(id).hidden = !mayBelow('write', prefix)
+  part('new').href = linkTo({prefix, edit: true})
+  part('past').href = linkTo({prefix, past: ''})
+  part('empty').hidden = !prefix.endsWith('/') || !may('write', prefix)
+  part('empty').onclick = () => attempt(() => removeFolder(prefix))
 }
 
 async function renderList() {
   const asked = place
-  showTrail(asked.prefix)
-  showLimits(asked.prefix)
-  part('new').hidden = !mayBelow('write', asked.prefix)
-  part('new').href = linkTo({prefix: asked.prefix, edit: true})
-  if (!mayBelow('read', asked.prefix)) {
-    showItems([], asked.prefix)
-    showPages(asked, '')
-    showNone(...refuseReading(asked.prefix))
-    return
+  const {prefix, page} = asked
+  const where = `${prefix}&${page}`
+  if (listed.where !== where) {
+    part('list').replaceChildren()
+    part('pages').replaceChildren()
+    part('none').textContent = 'Loading...'
   }
-  const {found, next} = await readList(asked)
+  const isReadable = mayBelow('read', prefix)
+  const {found, next} = isReadable ? await readList(asked) : {found: []}
+  await released()
   if (place !== asked) return
-  showItems(found, asked.prefix)
+  showItems(found, where, prefix)
   showPages(asked, next)
-  if (found.length > 0) showNone()
-  else showNone(asked.prefix ? 'No key begins with this.' : 'There are no keys yet.')
+  const nothing = prefix ? 'No key begins with this.' : 'There are no keys yet.'
+  const reason = may('read', prefix) ? nothing : 'There are none yet.'
+  part('none').textContent = found.length > 0 || !isReadable ? '' : reason
 }
 
 // The arrow keys go from key to key.

@@ -1,92 +1,92 @@
 // SPDX-License-Identifier: MIT
 // Draws the page, and keeps it up to date.
 
-// Brings up to date what the page shows. The form of the editor stays.
-const refresh = () => Promise.all([renderList(), place.edit || renderValue()])
+const saving = new Set() // the keys of which the page has not yet said that they are saved
 
-// Draws the place that the address shows.
-async function render() {
-  place = readPlace()
-  hush()
-  document.body.className = place.key || place.edit ? 'has-value' : ''
-  document.title = `${show(place.key || place.prefix) || 'Keys'} - Aryavarth`
-  if (nameOfText(part('prefix').value) !== place.prefix) part('prefix').value = show(place.prefix)
-  showUser()
-  follow(place.prefix)
-  await attempt(async () => {
-    if (place.edit) await renderEditor()
-    await refresh()
-    if (document.activeElement === document.body) part('value').querySelector('h2')?.focus()
-  })
+// Brings up to date what the page shows.
+async function refresh() {
+  const renderDetails = place.edit ? renderEditor : place.past === null ? renderValue : renderPast
+  await Promise.all([renderList(), renderDetails()])
+  if (isCutOff || !store.isOnline) await explain()
+  if (!isCutOff && store.isOnline && part('notice').className === 'away') hush()
 }
 
-function showUser() {
-  const isLimited = !me.admin.includes('')
-  part('who').replaceChildren(
-    ...(me.name
-      ? [me.name]
-      : isLimited
-        ? [make('button', {onclick: () => attempt(signIn)}, 'Sign in')]
-        : [])
-  )
+// The server answers, but not with all that it should. Perhaps its cluster has no leader.
+async function explain() {
+  const reply = await store.fetch('readyz').catch(() => null)
+  isCutOff = reply?.status === 503
+  const [, reason] = (isCutOff && (await reply.text()).match(/^\[-\](.*)/m)) || []
+  if (reason)
+    notify(`Not ready: ${reason}.`, 'You see what this machine has. It may be old.', 'away')
+}
+
+const refreshOrSay = isAgain =>
+  refresh().catch(error => {
+    if (!(error instanceof Refusal)) throw error
+    if (error.status !== 503 || isAgain) return notify(error.message, error.remedy, 'away')
+    isCutOff = true
+    return refreshOrSay(true)
+  })
+
+// Draws the place that the address shows. If the focus got lost on the way there, it goes on.
+async function render(event) {
+  place = readPlace()
+  if (part('notice').className !== 'away') hush()
+  document.body.className = place.key || place.edit || place.past !== null ? 'has-value' : ''
+  document.title = `${show(place.key || place.prefix) || 'Keys'} - Aryavarth`
+  if (nameOfText(part('prefix').value) !== place.prefix) part('prefix').value = show(place.prefix)
+  showPlace(place)
+  look()
+  await refreshOrSay()
+  const next = document.querySelector(document.body.className ? '#title' : '#list a')
+  if (event && document.activeElement === document.body) next?.focus()
+  countKeys().catch(() => {})
 }
 
 // ---- Live changes ----
 
-let changes = null // an EventSource
-let followed = null // the prefix whose changes it brings
-let refreshing = null // a timer
+let isRefreshing = false
+let isLate = false // something has changed since the page asked
 
-// Whatever has changed, the page asks for what it shows, but not for each of many changes.
-function refreshSoon() {
-  refreshing ??= setTimeout(async () => {
-    try {
-      await attempt(refresh)
-    } finally {
-      refreshing = null
+// Whatever has changed, the page asks for what it shows. If that takes long, it does so less often.
+async function refreshSoon() {
+  isLate = true
+  if (isRefreshing) return
+  isRefreshing = true
+  try {
+    while (isLate && !document.hidden) {
+      isLate = false
+      const start = Date.now()
+      await refreshOrSay()
+      await countKeys().catch(() => {})
+      await pause(300 + 4 * (Date.now() - start))
     }
-  }, 300)
-}
-
-function showLive(text) {
-  part('live').textContent = text
-  part('live').className = text === 'Live' ? 'good' : ''
-}
-
-function unfollow() {
-  changes?.close()
-  changes = followed = null
-}
-
-// The browser gives up after a refusal. The rights of the user may have changed.
-async function reconnect(stream) {
-  await identify().catch(() => {})
-  if (changes !== stream) return
-  unfollow()
-  follow(place.prefix)
-  refreshSoon()
-}
-
-// One stream for the whole page, because browsers open only a few connections to a server.
-function follow(prefix) {
-  if (followed === prefix || document.hidden) return
-  unfollow()
-  if (!mayBelow('read', prefix)) return showLive('')
-  const stream = new EventSource(`changes?after=now&prefix=${prefix}`)
-  let isNew = true
-  changes = stream
-  followed = prefix
-  stream.onmessage = ({data}) => {
-    // The first Mark says that no change from here on is missed. Others come when nothing happens.
-    if (isNew || !data.includes('"cmd":"Mark"')) refreshSoon()
-    if (isNew && part('notice').className === 'error') hush()
-    isNew = false
-    showLive('Live')
+  } finally {
+    isRefreshing = false
   }
-  stream.onerror = () => {
-    isNew = true
-    showLive('Connecting...')
-    if (stream.readyState === EventSource.CLOSED) setTimeout(() => reconnect(stream), 2000)
+}
+
+// The module tells of changes below the folder, while somebody looks at it.
+function look() {
+  const prefix = mayBelow('read', place.prefix) ? place.prefix : ''
+  store.look(document.hidden ? undefined : prefix)
+}
+
+function showState() {
+  const refused = store.list().find(item => item.refused)
+  const link = refused && linkTo({key: refused.key, edit: true})
+  part('live').replaceChildren(refused ? make('a', {href: link}, store.status) : store.status)
+  part('live').className = refused ? 'bad' : store.isOnline ? 'good' : ''
+}
+
+// What the page has saved is on the server now, or was refused.
+function tellSaved() {
+  for (const name of saving) {
+    const item = waitingOf(name)
+    if (item && !item.refused) continue
+    saving.delete(name)
+    if (!item) notify(`${show(name)} is saved.`)
+    else if (place.key === name && !place.edit) replacePlace(linkToKey(name, true))
   }
 }
 
@@ -100,18 +100,40 @@ part('prefix').oninput = () => {
 }
 part('find').onsubmit = event => event.preventDefault()
 part('list').onkeydown = moveFocus
-addEventListener('hashchange', render)
+addEventListener('keydown', event => {
+  const isTyping = event.target.closest('input, textarea, dialog')
+  if (event.key === 'Escape' && !isTyping && document.body.className) location.hash = linkToKey('')
+  if (event.key !== '/' || isTyping) return
+  event.preventDefault()
+  part('prefix').focus()
+})
 addEventListener('beforeunload', event => {
   if ([...drafts.values()].some(isChanged)) event.preventDefault()
 })
-document.addEventListener('visibilitychange', () => {
-  if (document.hidden) unfollow()
-  else if (me) follow(place.prefix)
-})
 
 async function start() {
-  await attempt(identify)
-  if (me) await render()
-  else setTimeout(start, 2000)
+  // For the module, a key is its name here. So it need not be text.
+  const coding = {encodeKey: name => name, encode: encodeStored, decode: decodeStored}
+  try {
+    store ??= await open({url: '.', copy: false, ...coding, conflict: resolveConflict})
+    await identify()
+  } catch (error) {
+    notify(error.message, error.remedy ?? 'The page tries again by itself.', 'away')
+    return setTimeout(start, 2000)
+  }
+  showUser()
+  acceptFiles()
+  for (const {key} of store.list()) saving.add(key)
+  addEventListener('hashchange', render)
+  document.addEventListener('visibilitychange', () => {
+    look()
+    refreshSoon()
+  })
+  await render()
+  store.live(() => {
+    showState()
+    tellSaved()
+    refreshSoon()
+  })
 }
 start()

@@ -23,21 +23,11 @@ function bytesOf(name) {
   )
 }
 
-const base64 = text => Uint8Array.from(atob(text), letter => letter.charCodeAt(0))
-
 // The name of a key or prefix in a reply of the server.
 function nameOfListed(entry) {
-  if (typeof entry === 'string') return nameOfText(entry)
-  return entry.key_b64 === undefined ? nameOfText(entry.key) : nameOfBytes(base64(entry.key_b64))
+  if (entry.key_b64 === undefined) return nameOfText(entry.key ?? entry)
+  return nameOfBytes(Uint8Array.from(atob(entry.key_b64), letter => letter.charCodeAt(0)))
 }
-
-// A path that no browser and no proxy changes, whatever bytes the key has.
-const pathOf = name =>
-  'keys-b64/' +
-  btoa(String.fromCharCode(...bytesOf(name)))
-    .replaceAll('+', '-')
-    .replaceAll('/', '_')
-    .replaceAll('=', '')
 
 // Sorts names as the server sorts keys: by their bytes.
 const byBytes = (a, b) =>
@@ -48,26 +38,24 @@ const folderOf = name => name.slice(0, name.lastIndexOf('/', name.length - 2) + 
 
 // UTF-8 as a text, or null.
 function decode(bytes, isWhole = true) {
+  const decoder = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true})
   try {
-    return new TextDecoder('utf-8', {fatal: true, ignoreBOM: true}).decode(bytes, {
-      stream: !isWhole
-    })
+    return decoder.decode(bytes, {stream: !isWhole})
   } catch {
     return null
   }
 }
 
-// NAME for people. Bytes that are no text, and characters that nobody can see or that turn the
-// direction of the text, are shown as codes.
-function show(name) {
-  const bytes = bytesOf(name)
-  const text = decode(bytes)
-  const code = number => '\\x' + number.toString(16).toUpperCase().padStart(2, '0')
-  if (text === null)
-    return Array.from(bytes, byte =>
-      byte > 0x1f && byte < 0x7f ? String.fromCharCode(byte) : code(byte)
-    ).join('')
-  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu, letter =>
-    code(letter.codePointAt(0))
-  )
-}
+// The key as a text, or null.
+const textOf = name => decode(bytesOf(name))
+
+const showCodes = (text, letters) =>
+  text.replace(letters, letter => '\\x' + letter.codePointAt(0).toString(16).toUpperCase())
+
+// Characters that turn the text after them, so that it reads as something else.
+const TURNING = /[\u202a-\u202e\u2066-\u2069]/gu
+
+// NAME for people. Characters that nobody can see or that turn the direction of the text are shown as
+// codes. Bytes that are no text stay percent-encoded.
+const show = name =>
+  showCodes(textOf(name) ?? name, /[\p{Cc}\p{Zl}\p{Zp}\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu)

@@ -3,24 +3,22 @@
 
 const part = id => document.getElementById(id)
 
-// An element. Texts become text nodes, so markup in a key or a value is never read as markup.
-function make(tag, properties, ...children) {
-  const element = document.createElement(tag)
-  for (const [name, value] of Object.entries(properties))
-    if (name in element) element[name] = value
-    else element.setAttribute(name, value)
-  element.append(...children)
-  return element
+const note = (...children) => make('p', {className: 'faint'}, ...children)
+const button = (text, onclick, properties) =>
+  make('button', {type: 'button', onclick: () => attempt(onclick), ...properties}, text)
+
+// KIND is error, or away if it only holds until the server answers. The same message again stays as
+// it is, so that screen readers say it once.
+function notify(message, remedy = '', kind = '', ...buttons) {
+  const text = `${message} ${remedy}`
+  const isSame = !part('notice').hidden && part('notice').firstChild?.textContent === text
+  part('notice').className = kind
+  part('notice').hidden = false
+  if (isSame && buttons.length === 0) return
+  part('notice').replaceChildren(make('span', {}, text), ...buttons, button('Close', hush))
 }
 
-function notify(message, remedy = '', isError = false) {
-  part('notice').hidden = false
-  part('notice').className = isError ? 'error' : ''
-  part('notice').replaceChildren(
-    make('span', {}, message, ' ', remedy),
-    make('button', {onclick: hush}, 'Close')
-  )
-}
+const offerUndo = (message, undo) => notify(message, '', '', button('Undo', undo))
 
 function hush() {
   part('notice').hidden = true
@@ -32,7 +30,7 @@ async function attempt(work) {
     return await work()
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
-    notify(error.message, error.remedy, true)
+    notify(error.message, error.remedy, 'error')
   }
 }
 
@@ -41,22 +39,32 @@ function confirmThat(question, verb) {
   const dialog = part('question')
   part('question-text').textContent = question
   part('yes').textContent = verb
-  part('yes').onclick = () => dialog.close('yes')
-  part('no').onclick = () => dialog.close('no')
-  dialog.returnValue = 'no'
+  dialog.returnValue = ''
   dialog.showModal()
-  part('no').focus()
   return new Promise(resolve => {
     dialog.onclose = () => resolve(dialog.returnValue === 'yes')
   })
 }
 
+// Resolves when no button of the mouse is down. If an element is replaced while it is, the click
+// gets lost.
+let isPressed = false
+async function released() {
+  while (isPressed) await pause(50)
+}
+addEventListener('pointerdown', () => (isPressed = true), true)
+for (const name of ['pointerup', 'pointercancel', 'blur'])
+  addEventListener(name, () => setTimeout(() => (isPressed = false)))
+
+const countText = (count, thing) =>
+  `${count.toLocaleString('en')} ${thing}${count === 1 ? '' : 's'}`
+
 function sizeText(bytes) {
-  if (bytes === 1) return '1 byte'
+  if (bytes < 1024) return countText(bytes, 'byte')
   const units = ['bytes', 'KiB', 'MiB', 'GiB']
   let unit = 0
   for (; bytes >= 1024 && unit < 3; unit++) bytes /= 1024
-  return `${bytes < 10 && unit > 0 ? bytes.toFixed(1) : Math.round(bytes)} ${units[unit]}`
+  return `${bytes < 10 ? bytes.toFixed(1) : Math.round(bytes)} ${units[unit]}`
 }
 
 const dates = new Intl.DateTimeFormat('en-GB', {dateStyle: 'medium', timeStyle: 'medium'})
@@ -65,16 +73,10 @@ const timeElement = date => make('time', {dateTime: date}, dates.format(new Date
 
 // How long until DATE.
 function remainingText(date) {
-  let left = Math.max(0, Math.ceil((Date.parse(date) - serverNow()) / 1000))
-  for (const [unit, size] of [
-    ['second', 120],
-    ['minute', 120],
-    ['hour', 48],
-    ['day', Infinity]
-  ]) {
-    if (left < size) return `in ${left} ${unit}${left === 1 ? '' : 's'}`
-    left = Math.floor(left / {second: 60, minute: 60, hour: 24}[unit])
-  }
+  const left = Math.max(0, Math.ceil((Date.parse(date) - serverNow()) / 1000))
+  const units = {day: 86400, hour: 3600, minute: 60, second: 1}
+  const unit = Object.keys(units).find(name => left >= 2 * units[name]) ?? 'second'
+  return new Intl.RelativeTimeFormat('en').format(Math.floor(left / units[unit]), unit)
 }
 
 setInterval(() => {

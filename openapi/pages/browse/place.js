@@ -3,32 +3,30 @@
 
 // What the address says after its #: the prefix of the list, one of its pages, a key, and whether
 // it is edited. So reload, Back and bookmarks keep the place. An edit without a key is a new key.
-let place = null
+// With `past`, the page shows earlier versions of the key, or the folder at the time in `past`.
+let place = readPlace()
 
 function readPlace() {
-  const found = {prefix: null, page: '', key: '', edit: false}
-  for (const member of location.hash.slice(1).split('&')) {
-    const [, name, value] = member.match(/^([^=]*)=?(.*)$/s)
-    if (name === 'edit') found.edit = true
-    else if (name === 'page') found.page = value
-    else if (name === 'key' || name === 'prefix') found[name] = nameOfBytes(bytesOf(value))
-  }
-  found.prefix ??= folderOf(found.key)
-  if (!found.key.startsWith(found.prefix)) found.key = ''
-  return found
+  const members = location.hash.slice(1).split('&')
+  const rows = members.map(member => member.match(/^([^=]*)=?(.*)$/s).slice(1))
+  const {page = '', past = null, edit, ...names} = Object.fromEntries(rows)
+  const key = nameOfBytes(bytesOf(names.key ?? ''))
+  const prefix = nameOfBytes(bytesOf(names.prefix ?? folderOf(key)))
+  return {prefix, page, key: key.startsWith(prefix) ? key : '', edit: edit !== undefined, past}
 }
 
 // The address of a place. What is left out has its usual value.
-function linkTo({prefix, page, key, edit}) {
+function linkTo({prefix, page, key, edit, past = null}) {
   const members = []
   if (prefix !== undefined && (!key || prefix !== folderOf(key))) members.push('prefix=' + prefix)
   if (page) members.push('page=' + page)
   if (key) members.push('key=' + key)
   if (edit) members.push('edit')
+  if (past !== null) members.push('past=' + past)
   return '#' + members.join('&')
 }
 
-const linkToKey = (key, edit = false) => linkTo({...place, key, edit})
+const linkToKey = (key, edit = false) => linkTo({...place, key, edit, past: null})
 
 // Goes to another place, which takes that of this one in the history.
 function replacePlace(link) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Requests, errors, and what the user may do.
 
+let store = null // of the module: it signs in, sends what is saved, and tells of changes
+
 // What went wrong, and what to do. STATUS is 0 if there was no reply.
 class Refusal extends Error {
   constructor(status, message, remedy) {
@@ -15,21 +17,16 @@ let clockAheadMs = 0
 const serverNow = () => Date.now() + clockAheadMs
 
 async function ask(path, options) {
-  let reply
-  try {
-    reply = await fetch(path, {cache: 'no-store', ...options})
-  } catch {
-    throw new Refusal(
-      0,
-      'The server cannot be reached.',
-      'Check that it runs, and the network. The page tries again by itself.'
-    )
-  }
+  const reply = await store.fetch(path, options).catch(() => {
+    throw new Refusal(0, 'The server cannot be reached.', 'The page tries again by itself.')
+  })
   const date = Date.parse(reply.headers.get('Date'))
   if (date) clockAheadMs = date - Date.now()
   if (!reply.ok) throw await refusalOf(reply)
   return reply
 }
+
+const askJson = async path => (await ask(path)).json()
 
 // The server explains each of its errors.
 async function refusalOf(reply) {
@@ -43,12 +40,19 @@ async function refusalOf(reply) {
   const help = await fetch(problem.type.slice(1), {headers: {Accept: 'application/json'}})
     .then(page => page.json())
     .catch(() => ({}))
-  return new Refusal(
-    reply.status,
-    problem.title + (problem.detail ? `: ${problem.detail}.` : '.'),
-    help.remedy
-  )
+  if (problem.since) {
+    const since = dates.format(new Date(problem.since))
+    const message = `The server keeps old values for a while, and knows everything since ${since}.`
+    return new Refusal(reply.status, message, help.remedy)
+  }
+  const detail = problem.detail ? `: ${problem.detail}` : ''
+  return new Refusal(reply.status, `${problem.title}${detail}.`, help.remedy)
 }
+
+// A machine that is cut off from its cluster shows what it has itself.
+let isCutOff = false
+const consistency = () => 'consistency=' + (store.isOnline && !isCutOff ? 'linearizable' : 'stale')
+const read = path => askJson(`${path}&${consistency()}`)
 
 // ---- What the user may do ----
 
@@ -59,44 +63,25 @@ const mayBelow = (right, prefix) =>
   me[right].some(own => own.startsWith(prefix) || prefix.startsWith(own))
 
 async function identify() {
-  me = await (await ask('whoami')).json()
+  const found = await askJson('whoami')
   for (const right of ['read', 'write', 'admin'])
-    me[right] = me[right].map(prefix => nameOfBytes(bytesOf(prefix)))
+    found[right] = found[right].map(prefix => nameOfBytes(bytesOf(prefix)))
+  me = found
 }
 
-// The browser itself asks for the token, because the server replies that one is required. It then
-// sends it with every request, also with those of EventSource and of downloads.
-async function signIn() {
-  await ask('whoami?required')
-  await identify()
-  await render()
+function showUser() {
+  const signIn = button('Sign in', async () => {
+    await store.renewToken({status: 401, message: 'sign in'})
+    location.reload()
+  })
+  const isLimited = !me.name && !me.admin.includes('')
+  const signedIn = [make('span', {className: 'faint'}, me.name), button('Sign out', signOut)]
+  part('who').replaceChildren(...(me.name ? signedIn : isLimited ? [signIn] : []))
 }
 
-// What to tell a user who may not read anything below PREFIX.
-function refuseReading(prefix) {
-  if (me.name === null)
-    return [
-      make(
-        'p',
-        {},
-        'This server wants a token. The browser will ask for a name and a password: ' +
-          'any name will do, and the token is the password.'
-      ),
-      make('button', {onclick: () => attempt(signIn)}, 'Sign in')
-    ]
-  if (me.read.length === 0) return [make('p', {}, `The token of ${me.name} may not read keys.`)]
-  return [
-    make(
-      'p',
-      {},
-      `The token of ${me.name} may not read keys that begin with `,
-      make('code', {}, show(prefix)),
-      '. It may read:'
-    ),
-    make(
-      'ul',
-      {},
-      ...me.read.map(own => make('li', {}, make('a', {href: linkTo({prefix: own})}, show(own))))
-    )
-  ]
+async function signOut() {
+  const waiting = store.list().length
+  const question = `${countText(waiting, 'change')} would be lost: not saved yet.`
+  if (waiting && !(await confirmThat(question, 'Sign out'))) return
+  await store.signOut({loseWrites: true})
 }

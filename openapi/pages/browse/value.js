@@ -1,55 +1,66 @@
 // SPDX-License-Identifier: MIT
 // What one key has.
 
-// The page loads no more than this of a value, and edits none that is longer.
-const TEXT_BYTES = 256 * 1024
-
-let shown = null // the key whose value is on the page, with its number
+let shown = null // the key whose value is on the page, and what was drawn of it
+let mediaUrl = '' // of the image, film or sound on the page
 
 // What the list of the server says about key NAME, or null: there is none.
 async function inform(name) {
-  const reply = await (await ask(`keys?prefix=${name}&limit=1&include=meta`)).json()
-  const entry = reply.keys[0]
-  return entry && nameOfListed(entry) === name ? {...entry, name} : null
+  const {keys} = await read(`keys?prefix=${name}&limit=1&include=meta`)
+  return keys[0] && nameOfListed(keys[0]) === name ? {...keys[0], name} : null
 }
 
-const isText = text => text !== null && !/[\0-\x08\x0b\x0e-\x1a\x1c-\x1f]/.test(text)
+// What this browser has saved, but the server does not have yet.
+const waitingOf = name => store.list(name).find(({key}) => key === name)
+
+const mediaOf = ({type = '', size}) =>
+  size <= MEDIA_BYTES && {image: 'img', video: 'video', audio: 'audio'}[type.split('/')[0]]
+
+// The path of the value that an entry describes. An earlier value has AT, the change that wrote it.
+const sourceOf = ({name, at}) => `${pathOf(name)}?${at ? `at=${at}&` : ''}${consistency()}`
 
 // The beginning of the value that ENTRY tells of, or null if it is no text.
-async function readText({name, seq, size, encoding}) {
+async function readText(entry) {
+  const {seq, size, encoding} = entry
   if (encoding) return null
   if (size === 0) return ''
-  const reply = await ask(pathOf(name), {
-    headers: {'If-Match': `"${seq}"`, Range: `bytes=0-${TEXT_BYTES - 1}`}
-  })
+  const condition = {'If-Match': `"${seq}"`, Range: `bytes=0-${TEXT_BYTES - 1}`}
+  const reply = await ask(sourceOf(entry), {headers: condition})
   const text = decode(await reply.arrayBuffer(), size <= TEXT_BYTES)
   return isText(text) ? text : null
 }
 
-// A text area makes one kind of line end of all. Texts that have both kinds are not edited here.
-function hasOneLineEnd(text) {
-  const rest = text.replaceAll('\r\n', '')
-  return !rest.includes('\r') && (rest === text || !rest.includes('\n'))
+// The browser keeps the file, and asks only whether it has changed.
+async function readMedia(entry) {
+  const options = {cache: 'no-cache', headers: {'If-Match': `"${entry.seq}"`}}
+  return (await ask(sourceOf(entry), options)).blob()
 }
 
-const canEdit = ({size}, text) => text !== null && size <= TEXT_BYTES && hasOneLineEnd(text)
+async function loadEntry(entry) {
+  if (mediaOf(entry)) return {entry, text: null, file: await readMedia(entry)}
+  return {entry, text: await readText(entry)}
+}
 
-// The value and its text, at one moment. Null: there is no such key.
-async function read(name, tries = 5) {
+// The value and its text or file, at one moment. Null: there is no such key.
+async function load(name, tries = 5) {
   const entry = await inform(name)
   try {
-    return entry && {entry, text: await readText(entry)}
+    return entry && (await loadEntry(entry))
   } catch (error) {
     const hasChanged = [404, 412, 416].includes(error.status)
     if (!hasChanged || tries === 1) throw error
-    return read(name, tries - 1)
+    return load(name, tries - 1)
   }
 }
 
-// An address for curl. If the key cannot be in a path as it is, it is in base64.
-function addressOf(name) {
-  const url = new URL('keys/' + name, location)
-  return url.pathname.endsWith('/keys/' + name) ? url.href : new URL(pathOf(name), location).href
+async function copyAsCurl(name) {
+  const token = me.name ? '-H "Authorization: Bearer $TOKEN" ' : ''
+  const line = `curl ${token}'${new URL(pathOf(name), location)}'`
+  const isCopied = await navigator.clipboard?.writeText(line).then(
+    () => true,
+    () => false
+  )
+  notify(isCopied ? 'Copied:' : 'Copy this:', line)
 }
 
 function expiryOf(date) {
@@ -57,120 +68,151 @@ function expiryOf(date) {
   return make('span', {}, left, ', ', timeElement(date))
 }
 
-function figuresOf({name, type, size, modified, expires, encoding, meta}) {
-  const address = addressOf(name)
+function figuresOf({type, size, modified, expires, encoding, meta}) {
   const figures = {
-    Type: type ?? 'application/octet-stream',
-    Size: sizeText(size) + (size < 1024 ? '' : ` (${size.toLocaleString('en')} bytes)`),
+    Type: type ?? BYTES_TYPE,
+    Size: sizeText(size),
     Written: modified && timeElement(modified),
     Expires: expires && expiryOf(expires),
-    Encoding: encoding,
-    Address: make('a', {href: address}, address)
+    Encoding: encoding
   }
-  const rows = [...Object.entries(figures), ...Object.entries(meta ?? {})]
-  const lines = rows
+  const lines = [...Object.entries(figures), ...Object.entries(meta ?? {})]
     .filter(([, text]) => text)
-    .map(([term, text]) => make('div', {}, make('dt', {}, term), make('dd', {}, text)))
+    .map(([term, text]) => {
+      const shownText = typeof text === 'string' ? showCodes(text, TURNING) : text
+      return make('div', {}, make('dt', {}, term), make('dd', {}, shownText))
+    })
   return make('dl', {}, ...lines)
 }
 
-function contentOf({size, encoding}, text) {
-  if (text === null)
-    return make(
-      'p',
-      {className: 'faint'},
-      encoding ? 'This value is compressed.' : 'This value is not text.',
-      ' Download it to look at it.'
-    )
-  if (size === 0) return make('p', {className: 'faint'}, 'The value is empty.')
-  const content = make(
-    'pre',
-    {tabIndex: 0, role: 'region', 'aria-label': 'Text of the value'},
-    text
-  )
-  if (size <= TEXT_BYTES) return content
+function mediaElement({type}, file, name) {
+  URL.revokeObjectURL(mediaUrl)
+  mediaUrl = URL.createObjectURL(file)
+  const tag = mediaOf({type, size: 0})
+  const properties = tag === 'img' ? {alt: show(name)} : {controls: true, 'aria-label': show(name)}
+  const element = make(tag, {src: mediaUrl, ...properties})
+  element.onerror = () => element.replaceWith(note('This browser cannot show it. Download it.'))
+  return element
+}
+
+// JSON is indented.
+const readable = ({type = '', size}, text) =>
+  size <= TEXT_BYTES && isJsonType(type) && !faultOf(text) ? indent(text) : text
+
+function textElement(entry, text) {
+  const content = showCodes(readable(entry, text), TURNING)
+  const properties = {tabIndex: 0, role: 'region', 'aria-label': 'Text of the value'}
+  return make('pre', properties, content)
+}
+
+function contentOf({entry, text, file}) {
+  const {size, encoding, name} = entry
+  if (file) return [mediaElement(entry, file, name)]
+  if (encoding) return [note('This value is compressed. Download it to look at it.')]
+  if (text === null) return [note('This value is not text. Download it to look at it.')]
+  if (size === 0) return [note('The value is empty.')]
+  if (size <= TEXT_BYTES) return [textElement(entry, text)]
+  const extent = `These are the first ${sizeText(TEXT_BYTES)} of ${sizeText(size)}.`
+  return [note(extent, ' Download the value to see the rest.'), textElement(entry, text)]
+}
+
+const canEdit = ({entry: {size}, text}) =>
+  text !== null && size <= TEXT_BYTES && hasOneLineEnd(text)
+
+function buttonsOf(value) {
+  const {name} = value.entry
+  const canWrite = may('write', name)
   return make(
-    'div',
-    {},
-    make(
-      'p',
-      {className: 'faint'},
-      `These are the first ${sizeText(TEXT_BYTES)} of ${sizeText(size)}. Download the value to see the rest.`
-    ),
-    content
+    'p',
+    {className: 'buttons'},
+    ...(canWrite && canEdit(value) ? [editLink(name, 'Edit')] : []),
+    button('Download', () => download(name)),
+    button('Copy as curl', () => copyAsCurl(name)),
+    ...(canWrite ? [versionsLink(name)] : []),
+    canWrite
+      ? button('Delete', () => remove(value.entry), {className: 'danger'})
+      : make('span', {className: 'faint'}, 'You may only read this key.')
   )
 }
 
-function buttonsOf(entry, text) {
-  const {name} = entry
-  const buttons = [
-    make('a', {href: pathOf(name), download: show(name.slice(folderOf(name).length))}, 'Download')
-  ]
-  if (!may('write', name))
-    return [...buttons, make('span', {className: 'faint'}, 'You may only read this key.')]
-  if (canEdit(entry, text)) buttons.unshift(make('a', {href: linkToKey(name, true)}, 'Edit'))
-  return [
-    ...buttons,
-    make('button', {className: 'danger', onclick: () => attempt(() => remove(entry))}, 'Delete')
-  ]
-}
-
-async function remove({name, seq}) {
-  if (!(await confirmThat(`Delete ${show(name)}? This cannot be undone.`, 'Delete'))) return
+// Sends a change of key NAME, unless it has changed since SEQ. Without SEQ, it must not exist. Says
+// if nothing was DONE. Returns whether it was.
+async function changeIf(seq, name, {headers, ...options}, done) {
+  const condition = seq ? {'If-Match': `"${seq}"`} : {'If-None-Match': '*'}
   try {
-    await ask(pathOf(name), {method: 'DELETE', headers: {'If-Match': `"${seq}"`}})
+    return await ask(pathOf(name), {...options, headers: {...headers, ...condition}})
   } catch (error) {
     if (error.status !== 412) throw error
-    notify(
-      'Nothing was deleted, because the value has just changed.',
-      'Look at it again first.',
-      true
-    )
-    return renderValue()
   }
-  await replacePlace(linkToKey(''))
-  notify(`${show(name)} is deleted.`)
+  await renderAgain()
+  const message = `Nothing was ${done}, because the value has just changed.`
+  notify(message, 'Look at it again first.', 'error')
 }
 
-function headingOf(text) {
+// Unlike a change, this never waits for the server: nobody wants it to happen hours later.
+async function remove(entry) {
+  const {name, seq} = entry
+  if (!(await confirmThat(`Delete ${show(name)}?`, 'Delete'))) return
+  if (!(await changeIf(seq, name, {method: 'DELETE'}, 'deleted'))) return
+  await replacePlace(linkToKey(''))
+  offerUndo(`${show(name)} is deleted.`, () => putBack(entry))
+}
+
+function showValue(title, ...content) {
+  part('title').textContent = title
+  part('title').hidden = !title
+  part('back').href = linkToKey('')
+  part('view').replaceChildren(...content)
+  form.hidden = true
+  shown = edited = null
+}
+
+const editLink = (name, text) =>
+  make('a', {href: linkToKey(name, true), className: 'button main'}, text)
+
+function versionsLink(name) {
+  const href = linkTo({...place, key: name, past: ''})
+  return make('a', {href, className: 'button'}, 'Earlier versions')
+}
+
+// What the user has saved, and the server does not have.
+function waitingContent(name, {value, refused}) {
+  const entry = {...value, size: utf8.encode(value.text).length, name}
+  const discard = async () => {
+    const isSure = await confirmThat('Discard what you have written?', 'Discard')
+    if (isSure) await store.undo(name)
+  }
+  const buttons = [editLink(name, 'Edit'), button('Discard', discard, {className: 'danger'})]
   return [
-    make('a', {className: 'back', href: linkToKey('')}, 'Back to the list'),
-    make('h2', {tabIndex: -1}, text)
+    make('p', {className: refused ? 'bad' : ''}, store.status),
+    make('p', {className: 'buttons'}, ...buttons),
+    figuresOf(entry),
+    ...contentOf({entry, text: value.text})
   ]
 }
 
-function showMissing(name) {
-  part('value').replaceChildren(
-    ...headingOf(show(name)),
-    make('p', {}, 'There is no such key, or not any more.'),
-    ...(may('write', name)
-      ? [make('p', {className: 'buttons'}, make('a', {href: linkToKey(name, true)}, 'Create it'))]
-      : [])
-  )
-}
-
-function showNothing() {
-  part('value').replaceChildren(make('p', {className: 'faint'}, 'Choose a key to see its value.'))
+function contentOfPlace(name, waiting, value) {
+  if (!name) return [note('Choose a key to see its value.')]
+  if (!may('read', name)) return [note('You may not read this key.')]
+  if (waiting) return waitingContent(name, waiting)
+  if (value) return [buttonsOf(value), figuresOf(value.entry), ...contentOf(value)]
+  const create = may('write', name) ? [editLink(name, 'Create it'), ' ', versionsLink(name)] : []
+  return [make('p', {}, 'There is no such key, or not any more.'), ...create]
 }
 
 // Draws the value of the place, unless it is there already.
 async function renderValue() {
   const asked = place
   const {key} = asked
-  if (!key || !may('read', key)) {
-    shown = null
-    return showNothing()
-  }
-  const entry = await inform(key)
-  if (place !== asked || (shown?.name === key && shown.seq === entry?.seq)) return
-  const value = entry && (await read(key))
+  const isReadable = key && may('read', key)
+  const waiting = isReadable && waitingOf(key)
+  if (key && shown?.key !== key) showValue(show(key), note('Loading...'))
+  const entry = isReadable && !waiting ? await inform(key) : null
+  const state = JSON.stringify([waiting, entry?.seq])
+  if (place !== asked || (shown?.key === key && shown.state === state)) return
+  const value = entry && (await load(key))
+  await released()
   if (place !== asked) return
-  shown = {name: key, seq: value?.entry.seq}
-  if (!value) return showMissing(key)
-  part('value').replaceChildren(
-    ...headingOf(show(key)),
-    make('p', {className: 'buttons'}, ...buttonsOf(value.entry, value.text)),
-    figuresOf(value.entry),
-    contentOf(value.entry, value.text)
-  )
+  showValue(show(key), ...contentOfPlace(key, waiting, value))
+  shown = {key, state}
 }

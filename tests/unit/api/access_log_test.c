@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each request gets one line, which no request can break, and which holds no parameter
  * that the API does not know. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "api/access_log.h"
 #include "api/tokens.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 /* Fails unless METHOD of TARGET gets a line with WANTED after `event=request `. ID: as sent, or
  * NULL. */
@@ -37,7 +34,7 @@ static void expect(struct api_fixture *fixture, const char *method, const char *
 	api_request_release(&request);
 }
 
-static void test_line_tells_of_the_request(void **state)
+TEST(line_tells_of_the_request)
 {
 	assert_int_equal(api_put(*state, "/keys/a", "value"), 201);
 	expect(*state, "GET", "/keys/a", NULL,
@@ -50,7 +47,7 @@ static void test_line_tells_of_the_request(void **state)
 	       "id=x who=- method=GET target=\"/keys/a\" status=200");
 }
 
-static void test_what_could_be_a_secret_is_left_out(void **state)
+TEST(what_could_be_a_secret_is_left_out)
 {
 	expect(*state, "GET", "/keys?prefix=a&token=secret", "x",
 	       "id=x who=- method=GET target=\"/keys?prefix=a\" status=400");
@@ -62,13 +59,13 @@ static void test_what_could_be_a_secret_is_left_out(void **state)
 	       "id=x who=- method=other target=\"/stats\" status=501");
 }
 
-static void test_no_byte_breaks_the_line(void **state)
+TEST(no_byte_breaks_the_line)
 {
 	expect(*state, "GET", "/keys/\"\\\xc3\xa4", "x",
 	       "id=x who=- method=GET target=\"/keys/\\x22\\x5c\\xc3\\xa4\" status=404");
 }
 
-static void test_line_names_the_caller(void **state)
+TEST(line_names_the_caller)
 {
 	const struct ary_outcome outcome = { .status = 200, .bytes = ARY_BODY_SIZE_UNKNOWN };
 	struct ary_access_log log = { 0 };
@@ -88,7 +85,7 @@ static void test_line_names_the_caller(void **state)
 }
 
 /* However long the targets are, the lines fit, and a full log is written before the next line. */
-static void test_long_targets_are_cut(void **state)
+TEST(long_targets_are_cut)
 {
 	const struct ary_outcome outcome = { .status = 200, .bytes = UINT64_MAX - 1,
 					     .duration_ns = UINT64_MAX,
@@ -120,19 +117,4 @@ static void test_long_targets_are_cut(void **state)
 	ary_access_log_flush(&log);
 	assert_int_equal(log.size, 0);
 	api_request_release(&request);
-}
-
-int main(void)
-{
-#define WITH_SERVICE(test) \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_SERVICE(test_line_tells_of_the_request),
-		WITH_SERVICE(test_what_could_be_a_secret_is_left_out),
-		WITH_SERVICE(test_no_byte_breaks_the_line),
-		WITH_SERVICE(test_line_names_the_caller),
-		WITH_SERVICE(test_long_targets_are_cut),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

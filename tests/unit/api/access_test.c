@@ -2,12 +2,6 @@
 /* Promise: with a file of tokens, a caller may do exactly what the lines of its token and those for
  * anyone say. Lists, counts and removals are those of a store that has only the keys that the
  * caller may read or write. A change of the file counts for what is in progress, too. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +10,9 @@
 #include "api/route.h"
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 enum { TEXT_BYTES = 2048 };
 
@@ -48,7 +45,7 @@ static struct ary_tokens *tokens_of(const struct line *lines, size_t count)
 
 /* ---- The decision ---- */
 
-static void test_decision(void **state)
+TEST_WITH(decision, NULL, NULL)
 {
 	static const struct line lines[] = {
 		{"t", ARY_RIGHT_WRITE, "in/"}, {"t", ARY_RIGHT_READ, "in/a"},
@@ -67,6 +64,7 @@ static void test_decision(void **state)
 		{ARY_RIGHT_READ, ARY_REACH_KEY, "in", ARY_ACCESS_OUTSIDE},
 		{ARY_RIGHT_READ, ARY_REACH_KEY, "seen/1", ARY_ACCESS_GRANTED},
 		{ARY_RIGHT_READ, ARY_REACH_KEY, "all/1", ARY_ACCESS_GRANTED},
+		{ARY_RIGHT_GET, ARY_REACH_KEY, "in/1", ARY_ACCESS_GRANTED},
 		{ARY_RIGHT_WRITE, ARY_REACH_KEY, "in/1", ARY_ACCESS_GRANTED},
 		{ARY_RIGHT_WRITE, ARY_REACH_KEY, "seen/1", ARY_ACCESS_OUTSIDE},
 		{ARY_RIGHT_WRITE, ARY_REACH_BELOW, "in/", ARY_ACCESS_GRANTED},
@@ -81,7 +79,6 @@ static void test_decision(void **state)
 	struct ary_tokens *tokens = tokens_of(lines, sizeof(lines) / sizeof(lines[0]));
 	uint8_t digest[ARY_SHA256_BYTES];
 
-	(void)state;
 	ary_sha256(ary_bytes_of("t"), digest);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		const struct ary_need need = {rows[i].right, rows[i].reach,
@@ -94,11 +91,10 @@ static void test_decision(void **state)
 }
 
 /* An action that says nothing about rights is for administrators of all keys only. */
-static void test_nothing_is_open_by_mistake(void **state)
+TEST_WITH(nothing_is_open_by_mistake, NULL, NULL)
 {
 	const struct ary_action action = {.takes_body = false};
 
-	(void)state;
 	assert_int_equal(action.right, ARY_RIGHT_ADMIN);
 	assert_int_equal(action.reach, ARY_REACH_ALL);
 }
@@ -253,7 +249,7 @@ static void put_keys(struct api_fixture *fixture)
 	}
 }
 
-static void test_lists_show_only_what_is_allowed(void **state)
+TEST(lists_show_only_what_is_allowed)
 {
 	static const struct line sets[][3] = {
 		{{"t", ARY_RIGHT_READ, "a/"}, {"t", ARY_RIGHT_READ, "c/2"},
@@ -271,7 +267,7 @@ static void test_lists_show_only_what_is_allowed(void **state)
 		check_lines(*state, sets[i], 3);
 }
 
-static void test_removal_takes_only_what_is_allowed(void **state)
+TEST(removal_takes_only_what_is_allowed)
 {
 	static const struct line lines[] = {
 		{"t", ARY_RIGHT_WRITE, "a/b/"}, {"t", ARY_RIGHT_WRITE, "c/"},
@@ -315,7 +311,7 @@ static unsigned ask_with(struct api_fixture *fixture, const char *authorization,
 	return status;
 }
 
-static void test_forms_of_a_token(void **state)
+TEST(forms_of_a_token)
 {
 	static const struct line lines[] = {
 		{"t:k", ARY_RIGHT_READ, ""}, {NULL, ARY_RIGHT_READ, ""},
@@ -341,7 +337,7 @@ static void test_forms_of_a_token(void **state)
 	assert_int_equal(ask_with(fixture, "Bearer t:k", "Bearer t:k"), 401);
 }
 
-static void test_whoami_tells_what_a_token_allows(void **state)
+TEST(whoami_tells_what_a_token_allows)
 {
 	static const struct line lines[] = {
 		{"t", ARY_RIGHT_WRITE, "a b/"}, {NULL, ARY_RIGHT_READ, "open/"},
@@ -351,14 +347,14 @@ static void test_whoami_tells_what_a_token_allows(void **state)
 		const char *token, *target, *body;
 	} rows[] = {
 		{"t", "/whoami",
-		 "{\"name\":\"t\",\"stats\":[\"a%20b/\",\"open/\"],"
+		 "{\"name\":\"t\",\"stats\":[\"a%20b/\",\"open/\"],\"get\":[\"a%20b/\",\"open/\"],"
 		 "\"read\":[\"a%20b/\",\"open/\"],\"write\":[\"a%20b/\"],\"admin\":[]}\n"},
 		{NULL, "/whoami",
-		 "{\"name\":null,\"stats\":[\"open/\"],\"read\":[\"open/\"],\"write\":[],"
-		 "\"admin\":[]}\n"},
+		 "{\"name\":null,\"stats\":[\"open/\"],\"get\":[\"open/\"],\"read\":[\"open/\"],"
+		 "\"write\":[],\"admin\":[]}\n"},
 		{"all", "/whoami?required",
-		 "{\"name\":\"t\",\"stats\":[\"\"],\"read\":[\"\"],\"write\":[\"\"],"
-		 "\"admin\":[\"\"]}\n"},
+		 "{\"name\":\"t\",\"stats\":[\"\"],\"get\":[\"\"],\"read\":[\"\"],"
+		 "\"write\":[\"\"],\"admin\":[\"\"]}\n"},
 	};
 	struct api_request request;
 
@@ -375,8 +371,44 @@ static void test_whoami_tells_what_a_token_allows(void **state)
 	api_request_release(&request);
 }
 
+/* The browser would open its box for a password over a page whose scripts or images get Basic. */
+TEST(only_typed_addresses_and_programs_are_asked_for_a_password)
+{
+	static const struct line lines[] = {{"t", ARY_RIGHT_READ, ""}};
+	static const struct {
+		const char *authorization, *mode, *target, *challenge;
+	} rows[] = {
+		{NULL, NULL, "/keys/a", "Basic"}, {NULL, "navigate", "/keys/a", "Basic"},
+		{"Basic dTp4", NULL, "/keys/a", "Basic"}, {"Digest x", NULL, "/keys/a", "Basic"},
+		{NULL, "cors", "/keys/a", "Bearer"}, {NULL, "no-cors", "/changes", "Bearer"},
+		{"Basic dTp4", "cors", "/stats?required", "Bearer"},
+		{"bearer x", NULL, "/keys/a", "Bearer error=\"invalid_token\""},
+		{"Bearer x", "cors", "/livez", "Bearer error=\"invalid_token\""},
+		{NULL, "cors", "/whoami?required", "Basic"},
+		{"Basic dTp4", "same-origin", "/whoami?required", "Basic"},
+		{"Basic dTp4", "cors", "/whoami", "Bearer"},
+	};
+	struct api_request request;
+
+	ary_api_set_tokens(((struct api_fixture *)*state)->api, tokens_of(lines, 1));
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		bool is_basic = strcmp(rows[i].challenge, "Basic") == 0;
+
+		api_request_init(&request, "GET", rows[i].target);
+		if (rows[i].authorization != NULL)
+			api_request_header(&request, "Authorization", rows[i].authorization);
+		if (rows[i].mode != NULL)
+			api_request_header(&request, "Sec-Fetch-Mode", rows[i].mode);
+		assert_int_equal(api_request_send(*state, &request), 401);
+		assert_string_equal(api_request_field(&request, "WWW-Authenticate"),
+				    is_basic ? "Basic realm=\"aryavarth\", charset=\"UTF-8\"" :
+					       rows[i].challenge);
+		api_request_release(&request);
+	}
+}
+
 /* A browser adds the password of its user to a POST of any page. It never adds a Bearer token. */
-static void test_other_pages_cannot_use_the_password(void **state)
+TEST_WITH(other_pages_cannot_use_the_password, NULL, NULL)
 {
 	static const struct line lines[] = {{"t", ARY_RIGHT_WRITE, ""}};
 	static const struct {
@@ -389,7 +421,6 @@ static void test_other_pages_cannot_use_the_password(void **state)
 	};
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, "*");
 	api_fixture_serve(&fixture);
 	ary_api_set_tokens(fixture.api, tokens_of(lines, 1));
@@ -409,7 +440,7 @@ static void test_other_pages_cannot_use_the_password(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_changes_without_a_token_ask_for_one(void **state)
+TEST(changes_without_a_token_ask_for_one)
 {
 	static const struct line lines[] = {
 		{NULL, ARY_RIGHT_WRITE, "public/"}, {"t", ARY_RIGHT_READ, ""},
@@ -445,7 +476,7 @@ static void take_rights_away(void *context)
 	ary_api_set_tokens(fixture->api, tokens_of(NULL, 0));
 }
 
-static void test_change_counts_for_what_is_in_progress(void **state)
+TEST(change_counts_for_what_is_in_progress)
 {
 	static const struct line lines[] = {{"t", ARY_RIGHT_WRITE, ""}};
 	struct api_fixture *fixture = *state;
@@ -481,8 +512,21 @@ static uint64_t count_keys(struct api_fixture *fixture)
 	return stats.keys;
 }
 
+struct loss {
+	struct api_fixture *fixture;
+	unsigned steps; /* before it */
+};
+
+static void lose_rights_later(void *context)
+{
+	struct loss *loss = context;
+
+	if (loss->steps-- == 0)
+		take_rights_away(loss->fixture);
+}
+
 /* Removals of many keys take several steps. */
-static void test_removals_end_with_the_right(void **state)
+TEST(removals_end_with_the_right)
 {
 	enum { MANY = ARY_SCAN_KEYS_MAX + 300 };
 	static const struct line lines[] = {{"t", ARY_RIGHT_WRITE, ""}};
@@ -490,55 +534,32 @@ static void test_removals_end_with_the_right(void **state)
 		const char *method;
 		const char *target;
 		const char *body;
+		unsigned steps; /* until the first keys are removed */
 	} rows[] = {
-		{"POST", "/changes", "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Mark\"}"},
-		{"DELETE", "/keys?prefix=&confirm", NULL},
+		{"POST", "/changes", "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Mark\"}", 0},
+		{"DELETE", "/keys?prefix=&confirm", NULL, 1},
 	};
 	struct api_fixture *fixture = *state;
-	char target[50];
 
-	for (int i = 0; i < MANY; i++) {
-		(void)snprintf(target, sizeof(target), "/keys/%d", i);
-		assert_int_equal(api_put(fixture, target, "v"), 201);
-	}
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		uint64_t before = count_keys(fixture);
+		struct loss loss = {.fixture = fixture, .steps = rows[i].steps};
 		struct api_request request;
 
+		for (int number = 0; number < MANY; number++) {
+			struct ary_write write = {.op = ARY_WRITE_SET};
+
+			write.key = (struct ary_bytes){(const uint8_t *)&number, sizeof(number)};
+			assert_int_equal(ary_store_write(fixture->store, &write), ARY_OK);
+		}
 		ary_api_set_tokens(fixture->api, tokens_of(lines, 1));
 		api_request_init(&request, rows[i].method, rows[i].target);
 		api_request_header(&request, "Authorization", "Bearer t");
 		if (rows[i].body != NULL)
 			api_request_body(&request, ary_bytes_of(rows[i].body));
-		request.before_launch = take_rights_away;
-		request.before_launch_context = fixture;
+		request.before_launch = lose_rights_later;
+		request.before_launch_context = &loss;
 		assert_int_equal(api_request_send(fixture, &request), 401);
 		api_request_release(&request);
-		assert_in_range(count_keys(fixture), 1, before - 1);
+		assert_in_range(count_keys(fixture), 1, MANY - 1);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_decision),
-		cmocka_unit_test(test_nothing_is_open_by_mistake),
-		cmocka_unit_test_setup_teardown(test_lists_show_only_what_is_allowed,
-						api_fixture_setup, api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_removal_takes_only_what_is_allowed,
-						api_fixture_setup, api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_forms_of_a_token, api_fixture_setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_whoami_tells_what_a_token_allows,
-						api_fixture_setup, api_fixture_teardown),
-		cmocka_unit_test(test_other_pages_cannot_use_the_password),
-		cmocka_unit_test_setup_teardown(test_changes_without_a_token_ask_for_one,
-						api_fixture_setup, api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_change_counts_for_what_is_in_progress,
-						api_fixture_setup, api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_removals_end_with_the_right, api_fixture_setup,
-						api_fixture_teardown),
-	};
-
-	return cmocka_run_group_tests_name("api/access", tests, NULL, NULL);
 }

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: compaction and figures answer JSON that says what is the case, and a compaction can be
  * waited for or only started. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 /* Sends REQUEST; answers the body, owned, after it was checked to be JSON of the moment. */
 static json_t *json_for(struct api_fixture *fixture, struct api_request *request, unsigned status)
@@ -62,7 +59,7 @@ static void overwrite(struct api_fixture *fixture, unsigned times)
 		assert_int_equal(api_put(fixture, "/keys/k", "value"), i == 0 ? 201 : 204);
 }
 
-static void test_compaction_reports_what_it_did(void **state)
+TEST(compaction_reports_what_it_did)
 {
 	struct api_request request;
 	json_t *root;
@@ -87,7 +84,7 @@ static void test_compaction_reports_what_it_did(void **state)
 	assert_int_equal(api_send(*state, "GET", "/keys/k"), 200);
 }
 
-static void test_progress_tells_of_the_last_run(void **state)
+TEST(progress_tells_of_the_last_run)
 {
 	json_t *root = get_json(*state, "/compact");
 
@@ -102,7 +99,7 @@ static void test_progress_tells_of_the_last_run(void **state)
 	json_decref(root);
 }
 
-static void test_compaction_can_be_only_started(void **state)
+TEST(compaction_can_be_only_started)
 {
 	struct api_request request;
 	json_t *root;
@@ -124,7 +121,7 @@ static void test_compaction_can_be_only_started(void **state)
 	json_decref(root);
 }
 
-static void test_a_compaction_can_be_asked_about_by_its_number(void **state)
+TEST(a_compaction_can_be_asked_about_by_its_number)
 {
 	struct api_request request;
 	json_t *root;
@@ -148,7 +145,7 @@ static void test_a_compaction_can_be_asked_about_by_its_number(void **state)
 }
 
 /* Small as it is, all of it pays; `full` changes nothing but what is asked for. */
-static void test_all_can_be_asked_for(void **state)
+TEST(all_can_be_asked_for)
 {
 	static const char *const yes[] = {"/compact?full", "/compact?full=1", "/compact?full=true",
 					  "/compact?full=false", "/compact?full=0"};
@@ -171,7 +168,7 @@ static void test_all_can_be_asked_for(void **state)
 	api_request_release(&request);
 }
 
-static void test_cancelling_nothing_says_so(void **state)
+TEST(cancelling_nothing_says_so)
 {
 	struct api_request request;
 	json_t *root;
@@ -187,7 +184,7 @@ static void test_cancelling_nothing_says_so(void **state)
 	api_request_release(&request);
 }
 
-static void test_no_compaction_is_started_while_stopping(void **state)
+TEST(no_compaction_is_started_while_stopping)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -200,7 +197,7 @@ static void test_no_compaction_is_started_while_stopping(void **state)
 	api_request_release(&request);
 }
 
-static void test_stats_count_what_happened(void **state)
+TEST(stats_count_what_happened)
 {
 	json_t *root;
 
@@ -228,22 +225,4 @@ static void test_stats_count_what_happened(void **state)
 	assert_true(json_is_false(json_object_get(root, "disk_full")));
 	assert_null(json_object_get(root, "fault"));
 	json_decref(root);
-}
-
-int main(void)
-{
-#define WITH_STORE(test)                                                                           \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_compaction_reports_what_it_did),
-		WITH_STORE(test_progress_tells_of_the_last_run),
-		WITH_STORE(test_compaction_can_be_only_started),
-		WITH_STORE(test_a_compaction_can_be_asked_about_by_its_number),
-		WITH_STORE(test_all_can_be_asked_for),
-		WITH_STORE(test_cancelling_nothing_says_so),
-		WITH_STORE(test_no_compaction_is_started_while_stopping),
-		WITH_STORE(test_stats_count_what_happened),
-	};
-
-	return cmocka_run_group_tests_name("api/admin", tests, NULL, NULL);
 }

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the reply to a request that was probably meant otherwise has the command that does it,
  * with a URL that can be pasted. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
-static void test_reply_has_the_right_command(void **state)
+EACH(api_fixture_setup, api_fixture_teardown);
+
+TEST(reply_has_the_right_command)
 {
 	static const struct {
 		const char *method, *target, *host;
@@ -54,14 +51,4 @@ static void test_reply_has_the_right_command(void **state)
 			assert_non_null(api_request_field(&request, "Allow"));
 		api_request_release(&request);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_reply_has_the_right_command,
-						api_fixture_setup, api_fixture_teardown),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a client reads out of an answer what the server wrote into it, and takes no harm from
  * answers that no server of ours gives. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "api/answer.h"
 #include "api/problem.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 static enum ary_status failure(unsigned http_status, const char *body, bool is_write,
 			       struct ary_error *err)
@@ -23,11 +18,10 @@ static enum ary_status failure(unsigned http_status, const char *body, bool is_w
 	return status;
 }
 
-static void test_a_problem_gives_its_status_title_and_detail(void **state)
+TEST(a_problem_gives_its_status_title_and_detail)
 {
 	struct ary_error err;
 
-	(void)state;
 	assert_int_equal(failure(507, "{\"type\":\"/problems/no-space\",\"status\":507,"
 				      "\"title\":\"No space left\",\"detail\":\"1 byte is free\"}",
 				 true, &err),
@@ -42,7 +36,7 @@ static void test_a_problem_gives_its_status_title_and_detail(void **state)
 	assert_string_equal(err.text, "a b [2J: c ");
 }
 
-static void test_what_is_no_problem_of_ours_goes_by_its_number(void **state)
+TEST(what_is_no_problem_of_ours_goes_by_its_number)
 {
 	static const char *const bodies[] = {
 		"", "<html>", "[", "[]", "null", "17", "\"text\"", "{}",
@@ -55,7 +49,6 @@ static void test_what_is_no_problem_of_ours_goes_by_its_number(void **state)
 	};
 	struct ary_error err;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		assert_int_equal(failure(404, bodies[i], false, &err), ARY_IO);
 		assert_string_equal(err.text, "the answer is 404, without a reason");
@@ -66,14 +59,13 @@ static void test_what_is_no_problem_of_ours_goes_by_its_number(void **state)
 	}
 }
 
-static void test_every_problem_is_something_to_a_client(void **state)
+TEST(every_problem_is_something_to_a_client)
 {
 	static const enum ary_status statuses[] = {
 		ARY_NOT_FOUND, ARY_INVALID, ARY_TOO_LARGE, ARY_CONFLICT, ARY_BUSY, ARY_READ_ONLY,
 		ARY_NO_SPACE, ARY_NO_MEMORY, ARY_CORRUPT, ARY_IO, ARY_UNCERTAIN, ARY_SHUTDOWN,
 	};
 
-	(void)state;
 	for (unsigned i = 0; i < ARY_PROBLEM_COUNT; i++) {
 		enum ary_status status = ary_problem_status((enum ary_problem_kind)i);
 
@@ -120,14 +112,13 @@ static void expect_same_report(const struct ary_compaction_report *a,
 	assert_int_equal(a->duration_ms, b->duration_ms);
 }
 
-static void test_a_report_is_read_as_it_was_written(void **state)
+TEST(a_report_is_read_as_it_was_written)
 {
 	struct ary_compaction_report written;
 	struct ary_compaction_report read;
 	struct api_fixture fixture;
 	struct api_request request;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_fixture_serve(&fixture);
 	assert_int_equal(api_put(&fixture, "/keys/a", "1"), 201);
@@ -144,11 +135,10 @@ static void test_a_report_is_read_as_it_was_written(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_a_report_tells_of_running_and_of_failing(void **state)
+TEST(a_report_tells_of_running_and_of_failing)
 {
 	struct ary_compaction_report report;
 
-	(void)state;
 	assert_int_equal(ary_answer_compaction(
 				 ary_bytes_of("{\"state\":\"running\",\"runs\":3,"
 					      "\"duration_seconds\":1.0005,\"scanned_bytes\":7}"),
@@ -190,6 +180,7 @@ static void expect_same_stats(const struct ary_stats *a, const struct ary_stats 
 	assert_int_equal(a->syncs, b->syncs);
 	assert_int_equal(a->appended_bytes, b->appended_bytes);
 	assert_int_equal(a->queue_bytes, b->queue_bytes);
+	assert_int_equal(a->history_bytes, b->history_bytes);
 	assert_int_equal(a->recovered_records, b->recovered_records);
 	assert_int_equal(a->recovered_torn_bytes, b->recovered_torn_bytes);
 	assert_int_equal(a->recovery_ms, b->recovery_ms);
@@ -197,10 +188,10 @@ static void expect_same_stats(const struct ary_stats *a, const struct ary_stats 
 	assert_int_equal(a->disk_full, b->disk_full);
 }
 
-static void test_figures_are_read_as_they_were_written(void **state)
+TEST(figures_are_read_as_they_were_written)
 {
 	struct ary_write over = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("over"), .expires_ms = 1};
+		.op = ARY_WRITE_SET, .key = ary_bytes_of("over"), .about.expires_ms = 1};
 	struct ary_write ends = {
 		.op = ARY_WRITE_SET, .key = ary_bytes_of("ends"), .ttl_ms = 86400000};
 	struct ary_stats written;
@@ -208,7 +199,6 @@ static void test_figures_are_read_as_they_were_written(void **state)
 	struct api_fixture fixture;
 	struct api_request request;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_fixture_serve(&fixture);
 	assert_int_equal(api_put(&fixture, "/keys/a", "1"), 201);
@@ -231,13 +221,12 @@ static void test_figures_are_read_as_they_were_written(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_odd_figures_count_as_nothing(void **state)
+TEST(odd_figures_count_as_nothing)
 {
 	static const char *const bodies[] = { "", "x", "[]", "17", "{", "{\"a\":1}{", "null" };
 	struct ary_stats stats;
 	struct ary_compaction_report report;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		struct ary_bytes body = ary_bytes_of(bodies[i]);
 
@@ -286,13 +275,12 @@ static void expect_page(struct ary_bytes body, unsigned wanted, enum ary_status 
 	ary_buf_release(&token);
 }
 
-static void test_a_page_is_read_as_it_was_written(void **state)
+TEST(a_page_is_read_as_it_was_written)
 {
 	static const uint8_t keys[] = "a|b\"/|\xff\0|";
 	struct api_fixture fixture;
 	struct api_request request;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_fixture_serve(&fixture);
 	assert_int_equal(api_put(&fixture, "/keys/a", "v"), 201);
@@ -311,7 +299,7 @@ static void test_a_page_is_read_as_it_was_written(void **state)
 		    9, ARY_OK, ary_bytes_of("k|"), "to-ken");
 }
 
-static void test_what_is_no_page_is_told(void **state)
+TEST(what_is_no_page_is_told)
 {
 	static const char *const bodies[] = {
 		"", "\n", "null\n", "{}\n", "{\"next\":7}\n",
@@ -323,7 +311,6 @@ static void test_what_is_no_page_is_told(void **state)
 	};
 	struct ary_bytes none = {NULL, 0};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++)
 		expect_page(ary_bytes_of(bodies[i]), 9, ARY_CORRUPT, none, NULL);
 	/* What is cut off behind a key, too. */
@@ -331,20 +318,20 @@ static void test_what_is_no_page_is_told(void **state)
 		    ary_bytes_of("k|"), NULL);
 }
 
-static void test_a_cluster_is_read_as_it_was_written(void **state)
+TEST(a_cluster_is_read_as_it_was_written)
 {
 	const struct ary_cluster_state written = {
 		.self = 1, .leader = 2, .term = 7, .count = 3,
 		.members = {
 			{ .address = "a.example:7070" },
-			{ .address = "[::1]:7070", .seq = 90, .is_connected = true },
+			{ .address = "[::1]:7070", .seq = 90, .is_connected = true,
+			  .is_full = true },
 			{ .address = "127.0.0.1:7070", .seq = 100, .is_connected = true },
 		},
 	};
 	struct ary_response response = { .status = 0 };
 	struct ary_cluster_state read;
 
-	(void)state;
 	ary_answer_with_cluster(&response, &written);
 	assert_int_equal(response.status, 200);
 	assert_int_equal(ary_answer_cluster(response.body, &read, NULL), ARY_OK);
@@ -358,14 +345,15 @@ static void test_a_cluster_is_read_as_it_was_written(void **state)
 		assert_string_equal(member->address, written.members[place].address);
 		assert_int_equal(member->seq, written.members[place].seq);
 		assert_int_equal(member->is_connected, written.members[place].is_connected);
+		assert_int_equal(member->is_full, written.members[place].is_full);
 	}
-	assert_int_equal(ary_cluster_lag(&read, 0), -1);
-	assert_int_equal(ary_cluster_lag(&read, 1), 10);
-	assert_int_equal(ary_cluster_lag(&read, 2), 0);
+	assert_int_equal(ary_answer_lag(&read, 0), -1);
+	assert_int_equal(ary_answer_lag(&read, 1), 10);
+	assert_int_equal(ary_answer_lag(&read, 2), 0);
 	ary_response_release(&response);
 }
 
-static void test_what_is_no_cluster_is_refused(void **state)
+TEST(what_is_no_cluster_is_refused)
 {
 	static const char *const bodies[] = {
 		"", "[]", "{}", "{\"members\":{}}", "{\"members\":[]}", "{\"members\":[17]}",
@@ -377,7 +365,6 @@ static void test_what_is_no_cluster_is_refused(void **state)
 	struct ary_buf long_one = { .size = 0 };
 	struct ary_error err;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++)
 		assert_int_equal(ary_answer_cluster(ary_bytes_of(bodies[i]), &read, &err),
 				 ARY_CORRUPT);
@@ -392,23 +379,4 @@ static void test_what_is_no_cluster_is_refused(void **state)
 	assert_int_equal(read.leader, SIZE_MAX);
 	assert_int_equal(read.self, SIZE_MAX);
 	assert_int_equal(read.members[0].seq, 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_cluster_is_read_as_it_was_written),
-		cmocka_unit_test(test_what_is_no_cluster_is_refused),
-		cmocka_unit_test(test_a_problem_gives_its_status_title_and_detail),
-		cmocka_unit_test(test_what_is_no_problem_of_ours_goes_by_its_number),
-		cmocka_unit_test(test_every_problem_is_something_to_a_client),
-		cmocka_unit_test(test_a_report_is_read_as_it_was_written),
-		cmocka_unit_test(test_a_report_tells_of_running_and_of_failing),
-		cmocka_unit_test(test_figures_are_read_as_they_were_written),
-		cmocka_unit_test(test_a_page_is_read_as_it_was_written),
-		cmocka_unit_test(test_what_is_no_page_is_told),
-		cmocka_unit_test(test_odd_figures_count_as_nothing),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

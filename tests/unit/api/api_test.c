@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every limit holds exactly, and is decided by the head where the head tells; a service
  * that stops serves what it can and closes; memory that runs out is answered, never guessed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 enum { TEXT_BYTES = 4096 };
 
@@ -35,7 +32,7 @@ static void expect_refused(struct api_fixture *fixture, struct api_request *requ
 	api_request_release(request);
 }
 
-static void test_target_limit_is_exact(void **state)
+TEST(target_limit_is_exact)
 {
 	struct api_request request;
 	char target[TEXT_BYTES];
@@ -48,7 +45,7 @@ static void test_target_limit_is_exact(void **state)
 	expect_refused(*state, &request, 414, "target-too-long");
 }
 
-static void test_key_limit_counts_decoded_bytes(void **state)
+TEST(key_limit_counts_decoded_bytes)
 {
 	struct api_request request;
 	char target[TEXT_BYTES] = "/keys/";
@@ -65,7 +62,7 @@ static void test_key_limit_counts_decoded_bytes(void **state)
 	expect_refused(*state, &request, 414, "key-too-long");
 }
 
-static void test_header_limit_is_exact(void **state)
+TEST(header_limit_is_exact)
 {
 	struct api_request request;
 	char value[TEXT_BYTES];
@@ -82,7 +79,7 @@ static void test_header_limit_is_exact(void **state)
 	expect_refused(*state, &request, 431, "headers-too-large");
 }
 
-static void test_announced_value_limit_is_exact(void **state)
+TEST(announced_value_limit_is_exact)
 {
 	struct api_request request;
 	char value[TEXT_BYTES];
@@ -95,7 +92,7 @@ static void test_announced_value_limit_is_exact(void **state)
 	expect_refused(*state, &request, 413, "value-too-large");
 }
 
-static void test_chunked_value_limit_is_exact(void **state)
+TEST(chunked_value_limit_is_exact)
 {
 	char value[TEXT_BYTES];
 
@@ -115,7 +112,7 @@ static void test_chunked_value_limit_is_exact(void **state)
 	}
 }
 
-static void test_huge_length_is_refused(void **state)
+TEST(huge_length_is_refused)
 {
 	struct api_request request;
 
@@ -139,7 +136,7 @@ static const struct {
 
 enum { BODYLESS = sizeof(bodyless) / sizeof(bodyless[0]) };
 
-static void test_bodies_are_for_put_only(void **state)
+TEST(bodies_are_for_put_only)
 {
 	for (size_t i = 0; i < BODYLESS; i++) {
 		struct api_request request;
@@ -158,7 +155,7 @@ static void test_bodies_are_for_put_only(void **state)
 	}
 }
 
-static void test_an_empty_body_is_none(void **state)
+TEST(an_empty_body_is_none)
 {
 	for (size_t i = 0; i < BODYLESS; i++) {
 		for (int chunked = 0; chunked < 2; chunked++) {
@@ -173,7 +170,7 @@ static void test_an_empty_body_is_none(void **state)
 	}
 }
 
-static void test_draining_serves_and_closes(void **state)
+TEST(draining_serves_and_closes)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -199,12 +196,11 @@ static void test_draining_serves_and_closes(void **state)
 	assert_int_equal(api_send(fixture, "GET", "/keys/k"), 200);
 }
 
-static void test_stop_before_the_store_is_open_is_said(void **state)
+TEST_WITH(stop_before_the_store_is_open_is_said, NULL, NULL)
 {
 	struct api_fixture fixture;
 	struct api_request request;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	ary_api_set_draining(fixture.api);
 	api_request_init(&request, "GET", "/keys/k");
@@ -216,7 +212,7 @@ static void test_stop_before_the_store_is_open_is_said(void **state)
 }
 
 /* A read fails at every allocation in turn: 503, or the right answer. */
-static void test_reads_answer_memory_running_out(void **state)
+TEST(reads_answer_memory_running_out)
 {
 	unsigned status = 503;
 	unsigned long n = 0;
@@ -263,7 +259,7 @@ static unsigned put_failing_at(struct api_fixture *fixture, unsigned long n, con
 
 /* What was answered 201 is there, and what was answered 503 is not, wherever memory ran out. More
  * than one round: buffers that have grown once are not allocated again, so that others are hit. */
-static void test_writes_tell_the_truth_when_memory_runs_out(void **state)
+TEST(writes_tell_the_truth_when_memory_runs_out)
 {
 	unsigned refused = 0;
 
@@ -278,26 +274,4 @@ static void test_writes_tell_the_truth_when_memory_runs_out(void **state)
 		refused += status == 503;
 	}
 	assert_true(refused > 10 && refused < 60);
-}
-
-int main(void)
-{
-#define WITH_STORE(test)                                                                           \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_target_limit_is_exact),
-		WITH_STORE(test_key_limit_counts_decoded_bytes),
-		WITH_STORE(test_header_limit_is_exact),
-		WITH_STORE(test_announced_value_limit_is_exact),
-		WITH_STORE(test_chunked_value_limit_is_exact),
-		WITH_STORE(test_huge_length_is_refused),
-		WITH_STORE(test_bodies_are_for_put_only),
-		WITH_STORE(test_an_empty_body_is_none),
-		WITH_STORE(test_draining_serves_and_closes),
-		cmocka_unit_test(test_stop_before_the_store_is_open_is_said),
-		WITH_STORE(test_reads_answer_memory_running_out),
-		WITH_STORE(test_writes_tell_the_truth_when_memory_runs_out),
-	};
-
-	return cmocka_run_group_tests_name("api/api", tests, NULL, NULL);
 }

@@ -4,7 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "lib/test.h"
 #include "list_support.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 /* Sends BODY; REQUEST is to be released. */
 static unsigned post(struct api_fixture *fixture, const char *body, struct api_request *request)
@@ -45,7 +48,7 @@ static void expect_stored(struct api_fixture *fixture, const char *target, const
 	api_request_release(&request);
 }
 
-static void test_all_changes_are_made(void **state)
+TEST(all_changes_are_made)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -71,7 +74,7 @@ static void test_all_changes_are_made(void **state)
 	api_request_release(&request);
 }
 
-static void test_values_have_all_that_a_put_gives_them(void **state)
+TEST(values_have_all_that_a_put_gives_them)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -89,7 +92,7 @@ static void test_values_have_all_that_a_put_gives_them(void **state)
 	api_request_release(&request);
 }
 
-static void test_condition_that_fails_is_named(void **state)
+TEST(condition_that_fails_is_named)
 {
 	struct api_fixture *fixture = *state;
 	char seq[32];
@@ -109,7 +112,7 @@ static void test_condition_that_fails_is_named(void **state)
 }
 
 /* As it is, in quotes, and as a proxy changes it. */
-static void test_condition_may_be_an_entity_tag(void **state)
+TEST(condition_may_be_an_entity_tag)
 {
 	static const char *const forms[] = {"%", "\\\"%\\\"", "W/\\\"%\\\"", "%-gzip"};
 	struct api_fixture *fixture = *state;
@@ -128,7 +131,7 @@ static void test_condition_may_be_an_entity_tag(void **state)
 	}
 }
 
-static void test_bad_changes_are_named(void **state)
+TEST(bad_changes_are_named)
 {
 	static const struct {
 		const char *body;
@@ -167,7 +170,7 @@ static void test_bad_changes_are_named(void **state)
 		expect_refusal(*state, rows[i].body, "bad-change", rows[i].text);
 }
 
-static void test_long_value_is_refused(void **state)
+TEST(long_value_is_refused)
 {
 	char body[API_VALUE_BYTES_MAX + 100];
 
@@ -176,7 +179,7 @@ static void test_long_value_is_refused(void **state)
 	expect_refusal(*state, body, "value-too-large", "\"index\":0,\"key\":\"a\"");
 }
 
-static void test_empty_array_changes_nothing(void **state)
+TEST(empty_array_changes_nothing)
 {
 	struct api_request request;
 
@@ -185,7 +188,7 @@ static void test_empty_array_changes_nothing(void **state)
 	api_request_release(&request);
 }
 
-static void test_conditions_for_the_request_are_refused(void **state)
+TEST(conditions_for_the_request_are_refused)
 {
 	struct api_request request;
 
@@ -197,7 +200,7 @@ static void test_conditions_for_the_request_are_refused(void **state)
 	api_request_release(&request);
 }
 
-static void test_durability_is_told(void **state)
+TEST(durability_is_told)
 {
 	struct api_request request;
 
@@ -210,7 +213,7 @@ static void test_durability_is_told(void **state)
 }
 
 /* Such an array is read in several steps. */
-static void test_limits_hold(void **state)
+TEST(limits_hold)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_buf body = {0};
@@ -235,7 +238,7 @@ static void test_limits_hold(void **state)
 }
 
 /* Whether its length is known ahead or not. */
-static void test_long_array_is_refused(void **state)
+TEST(long_array_is_refused)
 {
 	struct api_fixture *fixture = *state;
 	size_t size = (size_t)ary_store_batch_bytes_max(fixture->store);
@@ -262,7 +265,7 @@ static void test_long_array_is_refused(void **state)
 }
 
 /* Wherever memory runs out, the response says so, or the changes are made. */
-static void test_lack_of_memory_changes_nothing(void **state)
+TEST(lack_of_memory_changes_nothing)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -285,26 +288,4 @@ static void test_lack_of_memory_changes_nothing(void **state)
 			assert_int_equal(status, 503);
 		api_request_release(&request);
 	}
-}
-
-int main(void)
-{
-#define ON_A_SERVICE(test) \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		ON_A_SERVICE(test_all_changes_are_made),
-		ON_A_SERVICE(test_values_have_all_that_a_put_gives_them),
-		ON_A_SERVICE(test_condition_that_fails_is_named),
-		ON_A_SERVICE(test_condition_may_be_an_entity_tag),
-		ON_A_SERVICE(test_bad_changes_are_named),
-		ON_A_SERVICE(test_long_value_is_refused),
-		ON_A_SERVICE(test_empty_array_changes_nothing),
-		ON_A_SERVICE(test_conditions_for_the_request_are_refused),
-		ON_A_SERVICE(test_durability_is_told),
-		ON_A_SERVICE(test_limits_hold),
-		ON_A_SERVICE(test_long_array_is_refused),
-		ON_A_SERVICE(test_lack_of_memory_changes_nothing),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: lines of a stream are lines of the log, with their checksum; events have the same lines,
  * an id from which a browser can go on, and no long values. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "api/change_text.h"
 #include "base/alloc.h"
+#include "lib/test.h"
 
 enum { TIME_MS = 1234 };
 
@@ -28,7 +23,7 @@ static void write_event(const struct ary_record *record, struct ary_buf *line,
 {
 	line->size = 0;
 	assert_int_equal(ary_record_encode(record, line), ARY_OK);
-	assert_true(ary_change_text_line(true, ary_buf_view(line), record, event));
+	assert_true(ary_change_text_line(true, true, ary_buf_view(line), record, event));
 }
 
 static struct ary_record set_of(const char *value)
@@ -40,12 +35,11 @@ static struct ary_record set_of(const char *value)
 				    .value = ary_bytes_of(value) };
 }
 
-static void test_marks_are_lines_of_the_log(void **state)
+TEST(marks_are_lines_of_the_log)
 {
 	struct ary_buf text = { 0 };
 	struct ary_feed_mark mark = { .time_ms = TIME_MS };
 
-	(void)state;
 	for (; mark.seq < 3; mark.seq++) {
 		text.size = 0;
 		mark.store = mark.seq;
@@ -56,13 +50,12 @@ static void test_marks_are_lines_of_the_log(void **state)
 	ary_buf_release(&text);
 }
 
-static void test_events_have_an_id_and_the_line(void **state)
+TEST(events_have_an_id_and_the_line)
 {
 	struct ary_record record = set_of("v");
 	struct ary_buf line = { 0 }, event = { 0 };
 	const struct ary_feed_mark mark = { .seq = 9, .time_ms = TIME_MS };
 
-	(void)state;
 	write_event(&record, &line, &event);
 	expect(&event, "id: 7\ndata: {\"seq\":7,\"time\":1234,\"cmd\":\"Set\",\"key\":\"k\","
 		       "\"value\":\"v\",\"crc\":\"53a26408\"}\n\n");
@@ -86,14 +79,33 @@ static void test_events_have_an_id_and_the_line(void **state)
 	ary_buf_release(&event);
 }
 
-static void test_events_leave_out_long_values(void **state)
+TEST(who_wrote_is_only_for_those_who_may_know)
+{
+	struct ary_record record = set_of("v");
+	struct ary_buf line = { 0 }, text = { 0 };
+
+	record.by = ary_bytes_of("alice");
+	assert_int_equal(ary_record_encode(&record, &line), ARY_OK);
+	assert_true(ary_change_text_line(false, true, ary_buf_view(&line), &record, &text));
+	assert_true(ary_bytes_equal(ary_buf_view(&text), ary_buf_view(&line)));
+	text.size = 0;
+	assert_true(ary_change_text_line(false, false, ary_buf_view(&line), &record, &text));
+	expect(&text, "{\"seq\":7,\"time\":1234,\"cmd\":\"Set\",\"key\":\"k\","
+		      "\"value\":\"v\",\"crc\":\"53a26408\"}\n");
+	assert_true(ary_change_text_line(true, false, ary_buf_view(&line), &record, &text));
+	expect(&text, "id: 7\ndata: {\"seq\":7,\"time\":1234,\"cmd\":\"Set\",\"key\":\"k\","
+		      "\"value\":\"v\",\"crc\":\"53a26408\"}\n\n");
+	ary_buf_release(&line);
+	ary_buf_release(&text);
+}
+
+TEST(events_leave_out_long_values)
 {
 	enum { MAX = ARY_CHANGE_EVENT_VALUE_BYTES_MAX };
 	char *value = malloc(MAX + 2);
 	struct ary_record record;
 	struct ary_buf line = { 0 }, event = { 0 };
 
-	(void)state;
 	assert_non_null(value);
 	memset(value, '\n', MAX + 1); /* twice as long in the log */
 	value[MAX + 1] = '\0';
@@ -111,15 +123,4 @@ static void test_events_leave_out_long_values(void **state)
 	ary_buf_release(&line);
 	ary_buf_release(&event);
 	free(value);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_marks_are_lines_of_the_log),
-		cmocka_unit_test(test_events_have_an_id_and_the_line),
-		cmocka_unit_test(test_events_leave_out_long_values),
-	};
-
-	return cmocka_run_group_tests_name("api/change_text", tests, NULL, NULL);
 }

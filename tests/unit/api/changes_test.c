@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET /changes is understood as documented, also as a browser asks; and a browser never
  * gets a status that would make it give up, however busy the server is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 #include "store/feed.h"
+
+GROUP(api_fixture_setup, api_fixture_teardown);
 
 #define EVENTS "text/event-stream"
 
@@ -33,7 +30,7 @@ static struct ary_changes ask(struct api_fixture *fixture, const char *target, c
 	return changes;
 }
 
-static void test_parameters_say_what_is_wanted(void **state)
+TEST(parameters_say_what_is_wanted)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_changes changes = ask(fixture, "/changes", NULL, NULL);
@@ -54,7 +51,7 @@ static void test_parameters_say_what_is_wanted(void **state)
 	assert_int_equal(ask(fixture, "/changes", "Prefer", "wait=soon").wait_ms, 0);
 }
 
-static void test_browser_is_understood(void **state)
+TEST(browser_is_understood)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_changes changes = ask(fixture, "/changes", "Accept", EVENTS);
@@ -87,11 +84,10 @@ static void expect_patience(struct api_fixture *fixture, const char *slug)
 	api_request_release(&request);
 }
 
-static void test_browser_is_told_to_come_back(void **state)
+TEST(browser_is_told_to_come_back)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	expect_patience(&fixture, "starting");
 	api_fixture_serve(&fixture);
@@ -101,16 +97,4 @@ static void test_browser_is_told_to_come_back(void **state)
 	ary_api_set_draining(fixture.api);
 	expect_patience(&fixture, "shutting-down");
 	api_fixture_destroy(&fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_parameters_say_what_is_wanted),
-		cmocka_unit_test(test_browser_is_understood),
-		cmocka_unit_test(test_browser_is_told_to_come_back),
-	};
-
-	return cmocka_run_group_tests_name("api/changes", tests, api_fixture_setup,
-					   api_fixture_teardown);
 }

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: If-Match and If-None-Match find our tags in any list, also those that a proxy has
  * changed. Foreign tags match nothing, and what is no list is refused, not ignored. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <string.h>
 #include <strings.h>
 
 #include "api/condition.h"
 #include "base/alloc.h"
+#include "lib/test.h"
 
 enum { SEQS_MAX = 4 };
 
@@ -126,14 +121,13 @@ static void expect_rows(const char *name)
 	}
 }
 
-static void test_both_headers_find_our_tags(void **state)
+TEST(both_headers_find_our_tags)
 {
-	(void)state;
 	expect_rows("if-MATCH");
 	expect_rows("If-None-Match");
 }
 
-static void test_both_headers_keep_apart(void **state)
+TEST(both_headers_keep_apart)
 {
 	const struct ary_field fields[] = {
 		ary_field_of(ary_bytes_of("If-None-Match"), ary_bytes_of("\"3\", W/\"4\"")),
@@ -141,7 +135,6 @@ static void test_both_headers_keep_apart(void **state)
 	};
 	struct ary_call call;
 
-	(void)state;
 	ary_call_init(&call);
 	call.request.fields = fields;
 	call.request.field_count = 2;
@@ -155,37 +148,23 @@ static void test_both_headers_keep_apart(void **state)
 	ary_call_release(&call);
 }
 
-static void test_star_has_every_seq_and_no_condition_none(void **state)
+TEST(star_has_every_seq_and_no_condition_none)
 {
 	const struct ary_match_set any = {.kind = ARY_MATCH_ANY};
 	const struct ary_match_set none = {.kind = ARY_MATCH_NONE};
 
-	(void)state;
 	assert_true(ary_match_set_has(&any, 1));
 	assert_false(ary_match_set_has(&none, 1));
 }
 
-static void test_memory_running_out_is_answered(void **state)
+TEST(memory_running_out_is_answered)
 {
 	struct ary_call call;
 	enum ary_status status;
 
-	(void)state;
 	ary_alloc_fail_at(1, 1);
 	status = parse(&call, "If-Match", &rows[3]);
 	ary_alloc_fail_at(0, 0);
 	assert_int_equal(status, ARY_NO_MEMORY);
 	ary_call_release(&call);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_both_headers_find_our_tags),
-		cmocka_unit_test(test_both_headers_keep_apart),
-		cmocka_unit_test(test_star_has_every_seq_and_no_condition_none),
-		cmocka_unit_test(test_memory_running_out_is_answered),
-	};
-
-	return cmocka_run_group_tests_name("api/condition", tests, NULL, NULL);
 }

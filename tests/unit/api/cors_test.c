@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: pages of the configured origins, and no others, may use the service; without an origin
  * configured nothing tells browsers anything. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 #define APP "https://app.example"
 
@@ -75,9 +70,8 @@ static void expect(const char *configured, const char *origin, const char *allow
 	api_request_release(&request);
 }
 
-static void test_origins_are_allowed_as_configured(void **state)
+TEST(origins_are_allowed_as_configured)
 {
-	(void)state;
 	expect(NULL, APP, NULL, NULL);
 	expect("*", APP, "*", NULL);
 	expect("*", NULL, NULL, NULL);
@@ -116,9 +110,8 @@ static void expect_post(const char *configured, const char *origin, const char *
 	api_fixture_destroy(&fixture);
 }
 
-static void test_a_post_of_a_foreign_page_is_refused(void **state)
+TEST(a_post_of_a_foreign_page_is_refused)
 {
-	(void)state;
 	expect_post(NULL, NULL, NULL, 503);
 	expect_post(NULL, APP, NULL, 403);
 	expect_post(NULL, "null", NULL, 403);
@@ -149,11 +142,10 @@ static const char sendable[] =
 static const char preflight_vary[] =
 	"Origin, Access-Control-Request-Method, Access-Control-Request-Headers";
 
-static void test_preflight_tells_what_may_be_sent(void **state)
+TEST(preflight_tells_what_may_be_sent)
 {
 	struct api_request request;
 
-	(void)state;
 	send(&request, APP, APP, "POST");
 	assert_string_equal(api_request_field(&request, "Access-Control-Allow-Origin"), APP);
 	assert_string_equal(api_request_field(&request, "Access-Control-Allow-Methods"),
@@ -188,11 +180,10 @@ static void ask_for_headers(const char *headers, const char *more, char out[2048
 	api_fixture_destroy(&fixture);
 }
 
-static void test_whatever_is_asked_for_may_be_sent(void **state)
+TEST(whatever_is_asked_for_may_be_sent)
 {
 	char always[2048], allowed[2048];
 
-	(void)state;
 	ask_for_headers("", NULL, always);
 	ask_for_headers("aryavarth-meta-color,content-type, ,Aryavarth-Meta-X_1", NULL, allowed);
 	expect_list(allowed, sendable);
@@ -206,11 +197,10 @@ static void test_whatever_is_asked_for_may_be_sent(void **state)
 	assert_string_equal(allowed, always);
 }
 
-static void test_as_many_names_as_a_head_can_hold(void **state)
+TEST(as_many_names_as_a_head_can_hold)
 {
 	char always[2048], allowed[2048], names[1000] = "";
 
-	(void)state;
 	for (unsigned i = 10; i < 50; i++)
 		(void)snprintf(names + strlen(names), sizeof(names) - strlen(names),
 			       "aryavarth-meta-%u,", i);
@@ -222,11 +212,10 @@ static void test_as_many_names_as_a_head_can_hold(void **state)
 	assert_null(strstr(allowed, "meta-36"));
 }
 
-static void test_preflight_of_a_stranger_learns_nothing(void **state)
+TEST(preflight_of_a_stranger_learns_nothing)
 {
 	struct api_request request;
 
-	(void)state;
 	send(&request, APP, "https://evil.example", "POST");
 	assert_null(api_request_field(&request, "Access-Control-Allow-Origin"));
 	assert_null(api_request_field(&request, "Access-Control-Allow-Methods"));
@@ -235,12 +224,11 @@ static void test_preflight_of_a_stranger_learns_nothing(void **state)
 	api_request_release(&request);
 }
 
-static void test_refused_preflight_permits_nothing(void **state)
+TEST(refused_preflight_permits_nothing)
 {
 	struct api_fixture fixture;
 	struct api_request request;
 
-	(void)state;
 	api_fixture_create(&fixture, APP);
 	api_request_init(&request, "OPTIONS", "/nothing");
 	api_request_header(&request, "Origin", APP);
@@ -249,19 +237,4 @@ static void test_refused_preflight_permits_nothing(void **state)
 	assert_null(api_request_field(&request, "Access-Control-Allow-Methods"));
 	api_request_release(&request);
 	api_fixture_destroy(&fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_origins_are_allowed_as_configured),
-		cmocka_unit_test(test_a_post_of_a_foreign_page_is_refused),
-		cmocka_unit_test(test_preflight_tells_what_may_be_sent),
-		cmocka_unit_test(test_whatever_is_asked_for_may_be_sent),
-		cmocka_unit_test(test_as_many_names_as_a_head_can_hold),
-		cmocka_unit_test(test_preflight_of_a_stranger_learns_nothing),
-		cmocka_unit_test(test_refused_preflight_permits_nothing),
-	};
-
-	return cmocka_run_group_tests_name("api/cors", tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: dates are those of the calendar, in HTTP's form, over the whole range; they are read in
  * all three forms that HTTP has had, and nothing else is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include <stdio.h>
 #include <time.h>
 
-#include <cmocka.h>
-#include <stdio.h>
-
 #include "api/date.h"
+#include "lib/test.h"
 
 static const struct {
 	uint64_t time_ms;
@@ -32,11 +27,10 @@ static const struct {
 	{253402300799999, "Fri, 31 Dec 9999 23:59:59 GMT"},
 };
 
-static void test_dates_are_those_of_the_calendar(void **state)
+TEST(dates_are_those_of_the_calendar)
 {
 	char text[ARY_DATE_BYTES];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		ary_date_format(rows[i].time_ms, text);
 		assert_string_equal(text, rows[i].text);
@@ -44,12 +38,11 @@ static void test_dates_are_those_of_the_calendar(void **state)
 }
 
 /* Every day of four centuries and some, against the system's own calendar. */
-static void test_every_day_is_the_systems(void **state)
+TEST(every_day_is_the_systems)
 {
 	char expected[ARY_DATE_BYTES];
 	char text[ARY_DATE_BYTES];
 
-	(void)state;
 	for (time_t day = 0; day < 450 * 366; day++) {
 		time_t second = day * 86400 + day % 86400;
 		struct tm parts;
@@ -78,14 +71,13 @@ static bool parse(const char *text, uint64_t now_ms, uint64_t *out)
 	return ary_date_parse(ary_bytes_of(text), now_ms, out);
 }
 
-static void test_every_day_is_read_back_in_every_form(void **state)
+TEST(every_day_is_read_back_in_every_form)
 {
 	static const char *const forms[] = {
 		"%a, %d %b %Y %H:%M:%S GMT", "%A, %d-%b-%y %H:%M:%S GMT", "%a %b %e %H:%M:%S %Y",
 	};
 	char text[64];
 
-	(void)state;
 	for (time_t day = 0; day < 450 * 366; day++) {
 		time_t second = day * 86400 + day % 86400;
 		struct tm parts;
@@ -133,9 +125,8 @@ static const struct {
 	{"Friday, 31-Dec-99 23:59:59 GMT", UINT64_MAX, 253402300799000},
 };
 
-static void test_all_three_forms_are_read(void **state)
+TEST(all_three_forms_are_read)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(readable) / sizeof(readable[0]); i++) {
 		uint64_t time_ms = 1;
 
@@ -167,9 +158,8 @@ static const char *const unreadable[] = {
 	"Sun Nov   6 08:49:37 1994", "Sun  Nov  6 08:49:37 1994", "Sun Nov 32 08:49:37 1994",
 };
 
-static void test_last_modified_is_the_end_of_the_second(void **state)
+TEST(last_modified_is_the_end_of_the_second)
 {
-	(void)state;
 	assert_int_equal(ary_date_modified_ms(NOW_MS), NOW_MS + 1000);
 	assert_int_equal(ary_date_modified_ms(NOW_MS + 999), NOW_MS + 1000);
 	assert_int_equal(ary_date_modified_ms(NOW_MS + 1000), NOW_MS + 2000);
@@ -178,17 +168,15 @@ static void test_last_modified_is_the_end_of_the_second(void **state)
 }
 
 /* Date may still be of the second before when one has just begun. */
-static void test_last_modified_is_not_told_before_its_time(void **state)
+TEST(last_modified_is_not_told_before_its_time)
 {
-	(void)state;
 	assert_false(ary_date_may_tell(NOW_MS, NOW_MS - 60000));
 	assert_false(ary_date_may_tell(NOW_MS, NOW_MS + 19));
 	assert_true(ary_date_may_tell(NOW_MS, NOW_MS + 20));
 }
 
-static void test_what_is_no_date_is_not_read(void **state)
+TEST(what_is_no_date_is_not_read)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(unreadable) / sizeof(unreadable[0]); i++) {
 		uint64_t time_ms = 1;
 
@@ -198,9 +186,8 @@ static void test_what_is_no_date_is_not_read(void **state)
 	}
 }
 
-static void test_a_part_of_a_date_is_none(void **state)
+TEST(a_part_of_a_date_is_none)
 {
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		struct ary_bytes text = ary_bytes_of(readable[i].text);
 		uint64_t time_ms;
@@ -208,20 +195,4 @@ static void test_a_part_of_a_date_is_none(void **state)
 		while (text.size-- > 0)
 			assert_false(ary_date_parse(text, NOW_MS, &time_ms));
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_day_is_the_systems),
-		cmocka_unit_test(test_dates_are_those_of_the_calendar),
-		cmocka_unit_test(test_every_day_is_read_back_in_every_form),
-		cmocka_unit_test(test_all_three_forms_are_read),
-		cmocka_unit_test(test_last_modified_is_the_end_of_the_second),
-		cmocka_unit_test(test_last_modified_is_not_told_before_its_time),
-		cmocka_unit_test(test_what_is_no_date_is_not_read),
-		cmocka_unit_test(test_a_part_of_a_date_is_none),
-	};
-
-	return cmocka_run_group_tests_name("api/date", tests, NULL, NULL);
 }

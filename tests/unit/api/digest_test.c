@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value whose digest is not what the client says is not stored, and who asks for a
  * digest of what is read gets the right one (RFC 9530). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 /* Of "hello", of its bytes 1 to 3, of nothing, and of another text. */
 #define HELLO_256 "=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:"
@@ -91,7 +88,7 @@ static void put_hello(struct api_fixture *fixture, size_t i, struct api_request 
 	(void)api_request_send(fixture, put);
 }
 
-static void test_only_what_was_meant_is_stored(void **state)
+TEST(only_what_was_meant_is_stored)
 {
 	for (size_t i = 0; i < sizeof(puts_of_hello) / sizeof(puts_of_hello[0]); i++) {
 		const char *problem = puts_of_hello[i].problem;
@@ -111,7 +108,7 @@ static void test_only_what_was_meant_is_stored(void **state)
 	}
 }
 
-static void test_an_empty_value_has_a_digest(void **state)
+TEST(an_empty_value_has_a_digest)
 {
 	struct api_request put;
 
@@ -167,7 +164,7 @@ static bool is_same(const char *a, const char *b)
 	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-static void test_who_asks_gets_the_digest(void **state)
+TEST(who_asks_gets_the_digest)
 {
 	assert_int_equal(api_put(*state, "/keys/k", "hello"), 201);
 	for (size_t i = 0; i < sizeof(reads) / sizeof(reads[0]); i++) {
@@ -188,7 +185,7 @@ static void test_who_asks_gets_the_digest(void **state)
 	}
 }
 
-static void test_memory_running_out_is_answered(void **state)
+TEST(memory_running_out_is_answered)
 {
 	unsigned status = 503;
 
@@ -207,18 +204,4 @@ static void test_memory_running_out_is_answered(void **state)
 		assert_true(status == 503 || nth > 2);
 		api_request_release(&put);
 	}
-}
-
-int main(void)
-{
-#define WITH_STORE(test)                                                                           \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_only_what_was_meant_is_stored),
-		WITH_STORE(test_an_empty_value_has_a_digest),
-		WITH_STORE(test_who_asks_gets_the_digest),
-		WITH_STORE(test_memory_running_out_is_answered),
-	};
-
-	return cmocka_run_group_tests_name("api/digest", tests, NULL, NULL);
 }

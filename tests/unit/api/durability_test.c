@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write is as durable as its request asks, by parameter or by header, and the answer
  * says what it got; what is not understood stores nothing. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 /* One write, and what comes of it on a store that syncs nothing by itself. */
 struct row {
@@ -66,7 +61,7 @@ static void expect_all(enum ary_durability durability, const struct row *rows, s
 	api_fixture_destroy(&fixture);
 }
 
-static void test_more_than_the_server_gives_is_given(void **state)
+TEST(more_than_the_server_gives_is_given)
 {
 	static const struct row rows[] = {
 		{"PUT", "/keys/k", NULL, NULL, 0},
@@ -82,11 +77,10 @@ static void test_more_than_the_server_gives_is_given(void **state)
 		{"DELETE", "/keys/k", NULL, NULL, 0},
 	};
 
-	(void)state;
 	expect_all(ARY_DURABILITY_NEVER, rows, sizeof(rows) / sizeof(rows[0]));
 }
 
-static void test_no_less_than_the_server_gives_is_given(void **state)
+TEST(no_less_than_the_server_gives_is_given)
 {
 	static const struct row rows[] = {
 		{"PUT", "/keys/k?durability=never", NULL, "always", 1},
@@ -94,11 +88,10 @@ static void test_no_less_than_the_server_gives_is_given(void **state)
 		{"DELETE", "/keys/k?durability=interval", NULL, "always", 1},
 	};
 
-	(void)state;
 	expect_all(ARY_DURABILITY_ALWAYS, rows, sizeof(rows) / sizeof(rows[0]));
 }
 
-static void test_what_is_not_understood_stores_nothing(void **state)
+TEST(what_is_not_understood_stores_nothing)
 {
 	static const struct row rows[] = {
 		{"PUT", "/keys/new?durability=", NULL, NULL, 0},
@@ -113,7 +106,6 @@ static void test_what_is_not_understood_stores_nothing(void **state)
 	};
 	struct api_fixture fixture;
 
-	(void)state;
 	begin(&fixture, ARY_DURABILITY_NEVER);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct api_request request;
@@ -129,12 +121,11 @@ static void test_what_is_not_understood_stores_nothing(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_two_headers_must_agree(void **state)
+TEST(two_headers_must_agree)
 {
 	static const char *const second[] = {"always", "never"};
 	struct api_fixture fixture;
 
-	(void)state;
 	begin(&fixture, ARY_DURABILITY_NEVER);
 	for (unsigned i = 0; i < 2; i++) {
 		struct api_request request;
@@ -149,12 +140,11 @@ static void test_two_headers_must_agree(void **state)
 }
 
 /* Nothing was stored, so nothing is durable; and reading asks for no such thing. */
-static void test_only_what_was_stored_is_told(void **state)
+TEST(only_what_was_stored_is_told)
 {
 	struct api_fixture fixture;
 	struct api_request request;
 
-	(void)state;
 	begin(&fixture, ARY_DURABILITY_NEVER);
 	api_request_init(&request, "PUT", "/keys/k?durability=always");
 	api_request_header(&request, "If-None-Match", "*");
@@ -171,17 +161,4 @@ static void test_only_what_was_stored_is_told(void **state)
 	api_request_expect_problem(&request, "unknown-parameter");
 	api_request_release(&request);
 	api_fixture_destroy(&fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_more_than_the_server_gives_is_given),
-		cmocka_unit_test(test_no_less_than_the_server_gives_is_given),
-		cmocka_unit_test(test_what_is_not_understood_stores_nothing),
-		cmocka_unit_test(test_two_headers_must_agree),
-		cmocka_unit_test(test_only_what_was_stored_is_told),
-	};
-
-	return cmocka_run_group_tests_name("api/durability", tests, NULL, NULL);
 }

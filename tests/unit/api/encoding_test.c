@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: who accepts gzip gets what the server composes packed, where that is worth it, and the
  * same as everybody else once it is unpacked; values go out as they were stored. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +11,7 @@
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
 #include "lib/gunzip.h"
+#include "lib/test.h"
 
 enum { KEYS = 40 };
 
@@ -35,6 +30,8 @@ static int setup(void **state)
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 static void ask(struct api_fixture *fixture, struct api_request *request, const char *method,
 		const char *target, const char *accepted)
@@ -62,7 +59,7 @@ static bool has_field(const struct api_request *request, const char *name, const
 	return response_has(&request->call.response, name, value);
 }
 
-static void test_what_we_compose_is_packed_for_who_accepts_it(void **state)
+TEST(what_we_compose_is_packed_for_who_accepts_it)
 {
 	static const char *const targets[] = {"/keys", "/openapi.yaml", "/"};
 
@@ -87,7 +84,7 @@ static void test_what_we_compose_is_packed_for_who_accepts_it(void **state)
 	}
 }
 
-static void test_a_literal_is_packed_once(void **state)
+TEST(a_literal_is_packed_once)
 {
 	struct api_request first, second;
 
@@ -110,7 +107,7 @@ static void expect_as_it_is(struct api_fixture *fixture, const char *target, con
 	api_request_release(&request);
 }
 
-static void test_what_is_short_or_not_wanted_goes_out_as_it_is(void **state)
+TEST(what_is_short_or_not_wanted_goes_out_as_it_is)
 {
 	expect_as_it_is(*state, "/keys?limit=1", "gzip", false);
 	expect_as_it_is(*state, "/livez", "gzip", false);
@@ -120,7 +117,7 @@ static void test_what_is_short_or_not_wanted_goes_out_as_it_is(void **state)
 	expect_as_it_is(*state, "/keys", "", true);
 }
 
-static void test_values_go_out_as_they_were_stored(void **state)
+TEST(values_go_out_as_they_were_stored)
 {
 	char value[API_VALUE_BYTES_MAX + 1];
 	struct api_request request;
@@ -161,9 +158,8 @@ static void expect_etag(unsigned status, const char *accepted, const char *wante
 	ary_encoding_release(&encoding);
 }
 
-static void test_the_tag_of_two_codings_is_weak(void **state)
+TEST_WITH(the_tag_of_two_codings_is_weak, NULL, NULL)
 {
-	(void)state;
 	expect_etag(200, "gzip", "W/\"17\"");
 	expect_etag(304, "gzip", "W/\"17\"");
 	expect_etag(200, "br", "\"17\"");
@@ -171,7 +167,7 @@ static void test_the_tag_of_two_codings_is_weak(void **state)
 }
 
 /* Its tag is the new value's: a weak one could not be held against it (RFC 9110 section 13.1.1). */
-static void test_the_description_of_a_put_is_not_packed(void **state)
+TEST(the_description_of_a_put_is_not_packed)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -191,14 +187,13 @@ static void test_the_description_of_a_put_is_not_packed(void **state)
 	api_request_release(&request);
 }
 
-static void test_nothing_is_packed_when_it_is_switched_off(void **state)
+TEST_WITH(nothing_is_packed_when_it_is_switched_off, NULL, NULL)
 {
 	struct ary_encoding encoding;
 	struct ary_field field =
 		ary_field_of(ary_bytes_of("Accept-Encoding"), ary_bytes_of("gzip"));
 	struct ary_call call;
 
-	(void)state;
 	ary_encoding_init(&encoding, 0);
 	ary_call_init(&call);
 	call.request.fields = &field;
@@ -213,7 +208,7 @@ static void test_nothing_is_packed_when_it_is_switched_off(void **state)
 }
 
 /* More literals than there are places for: those go out as they are. */
-static void test_more_literals_than_places(void **state)
+TEST_WITH(more_literals_than_places, NULL, NULL)
 {
 	static char bodies[ARY_PACKED_LITERALS_MAX + 2][100];
 	struct ary_encoding encoding;
@@ -221,7 +216,6 @@ static void test_more_literals_than_places(void **state)
 		ary_field_of(ary_bytes_of("Accept-Encoding"), ary_bytes_of("gzip"));
 	unsigned packed = 0;
 
-	(void)state;
 	ary_encoding_init(&encoding, 10);
 	for (size_t i = 0; i < ARY_PACKED_LITERALS_MAX + 2; i++) {
 		struct ary_call call;
@@ -239,21 +233,4 @@ static void test_more_literals_than_places(void **state)
 	}
 	assert_int_equal(packed, ARY_PACKED_LITERALS_MAX);
 	ary_encoding_release(&encoding);
-}
-
-int main(void)
-{
-#define WITH_KEYS(test) cmocka_unit_test_setup_teardown(test, setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_KEYS(test_what_we_compose_is_packed_for_who_accepts_it),
-		WITH_KEYS(test_a_literal_is_packed_once),
-		WITH_KEYS(test_what_is_short_or_not_wanted_goes_out_as_it_is),
-		WITH_KEYS(test_values_go_out_as_they_were_stored),
-		cmocka_unit_test(test_the_tag_of_two_codings_is_weak),
-		WITH_KEYS(test_the_description_of_a_put_is_not_packed),
-		cmocka_unit_test(test_nothing_is_packed_when_it_is_switched_off),
-		cmocka_unit_test(test_more_literals_than_places),
-	};
-
-	return cmocka_run_group_tests_name("api/encoding", tests, NULL, NULL);
 }

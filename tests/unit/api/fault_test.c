@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what the disk does wrong is answered as what it is: nothing is said to be stored that
  * may not be, reads go on, and readiness and figures tell why. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 static int setup(void **state)
 {
@@ -24,6 +19,8 @@ static int setup(void **state)
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 static void expect_problem(struct api_fixture *fixture, const char *method, const char *target,
 			   unsigned status, const char *slug)
@@ -52,7 +49,7 @@ static void expect_body_has(struct api_fixture *fixture, const char *target, uns
 	api_request_release(&request);
 }
 
-static void test_failed_sync_is_an_unknown_outcome_and_ends_writing(void **state)
+TEST(failed_sync_is_an_unknown_outcome_and_ends_writing)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -76,7 +73,7 @@ static void test_failed_sync_is_an_unknown_outcome_and_ends_writing(void **state
 	expect_body_has(fixture, "/stats", 200, "\"fault\":\"");
 }
 
-static void test_write_that_finds_the_disk_full_is_not_stored(void **state)
+TEST(write_that_finds_the_disk_full_is_not_stored)
 {
 	struct api_fixture *fixture = *state;
 
@@ -88,11 +85,10 @@ static void test_write_that_finds_the_disk_full_is_not_stored(void **state)
 	assert_int_equal(api_put(fixture, "/keys/new", "value"), 201);
 }
 
-static void test_full_disk_shows_in_readiness_and_figures(void **state)
+TEST_WITH(full_disk_shows_in_readiness_and_figures, NULL, NULL)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	fault_env_set_space(fixture.faults, 0, 1000);
 	api_fixture_serve(&fixture);
@@ -105,7 +101,7 @@ static void test_full_disk_shows_in_readiness_and_figures(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_unreadable_value_is_not_a_miss(void **state)
+TEST(unreadable_value_is_not_a_miss)
 {
 	struct api_fixture *fixture = *state;
 
@@ -114,7 +110,7 @@ static void test_unreadable_value_is_not_a_miss(void **state)
 	assert_int_equal(api_send(fixture, "GET", "/keys/old"), 200);
 }
 
-static void test_failed_compaction_is_told_and_changes_nothing(void **state)
+TEST(failed_compaction_is_told_and_changes_nothing)
 {
 	struct api_fixture *fixture = *state;
 
@@ -130,18 +126,4 @@ static void test_failed_compaction_is_told_and_changes_nothing(void **state)
 	assert_int_equal(api_send(fixture, "POST", "/compact"), 200);
 	expect_body_has(fixture, "/compact", 200, "\"result\":\"ok\"");
 	assert_int_equal(api_send(fixture, "GET", "/keys/old"), 200);
-}
-
-int main(void)
-{
-#define WITH_STORE(test) cmocka_unit_test_setup_teardown(test, setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_failed_sync_is_an_unknown_outcome_and_ends_writing),
-		WITH_STORE(test_write_that_finds_the_disk_full_is_not_stored),
-		cmocka_unit_test(test_full_disk_shows_in_readiness_and_figures),
-		WITH_STORE(test_unreadable_value_is_not_a_miss),
-		WITH_STORE(test_failed_compaction_is_told_and_changes_nothing),
-	};
-
-	return cmocka_run_group_tests_name("api/fault", tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a field is known by its whole name, in whatever case, and by nothing less. */
 #include <ctype.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "api/call.h"
+#include "lib/test.h"
 
 static const struct {
 	const char *name;
@@ -20,6 +15,7 @@ static const struct {
 	{"Access-Control-Request-Headers", ARY_FIELD_ACCESS_CONTROL_REQUEST_HEADERS},
 	{"Access-Control-Request-Method", ARY_FIELD_ACCESS_CONTROL_REQUEST_METHOD},
 	{"Aryavarth-Durability", ARY_FIELD_ARYAVARTH_DURABILITY},
+	{"Aryavarth-Passes", ARY_FIELD_ARYAVARTH_PASSES},
 	{"Authorization", ARY_FIELD_AUTHORIZATION},
 	{"Content-Digest", ARY_FIELD_CONTENT_DIGEST},
 	{"Content-Encoding", ARY_FIELD_CONTENT_ENCODING},
@@ -38,6 +34,7 @@ static const struct {
 	{"Prefer", ARY_FIELD_PREFER},
 	{"Range", ARY_FIELD_RANGE},
 	{"Repr-Digest", ARY_FIELD_REPR_DIGEST},
+	{"Sec-Fetch-Mode", ARY_FIELD_SEC_FETCH_MODE},
 	{"Sec-Fetch-Site", ARY_FIELD_SEC_FETCH_SITE},
 	{"Transfer-Encoding", ARY_FIELD_TRANSFER_ENCODING},
 	{"Aryavarth-TTL", ARY_FIELD_TTL},
@@ -65,9 +62,8 @@ static void copy_in_other_case(const char *text, char *out)
 	} while (*text++ != '\0');
 }
 
-static void test_every_name_is_known_in_any_case(void **state)
+TEST(every_name_is_known_in_any_case)
 {
-	(void)state;
 	assert_int_equal(ROWS, ARY_FIELD_NAMED_COUNT - 1);
 	for (size_t i = 0; i < ROWS; i++) {
 		char name[64];
@@ -79,9 +75,8 @@ static void test_every_name_is_known_in_any_case(void **state)
 }
 
 /* A byte more, a byte less, a byte changed. */
-static void test_other_names_are_not_known(void **state)
+TEST(other_names_are_not_known)
 {
-	(void)state;
 	assert_int_equal(id_of(""), ARY_FIELD_OTHER);
 	for (size_t i = 0; i < ROWS; i++) {
 		size_t size = strlen(rows[i].name);
@@ -98,7 +93,7 @@ static void test_other_names_are_not_known(void **state)
 	}
 }
 
-static void test_the_first_one_is_found(void **state)
+TEST(the_first_one_is_found)
 {
 	struct ary_field fields[] = {
 		ary_field_of(ary_bytes_of("X-Host"), ary_bytes_of("x")),
@@ -106,16 +101,14 @@ static void test_the_first_one_is_found(void **state)
 		ary_field_of(ary_bytes_of("Host"), ary_bytes_of("b")),
 	};
 
-	(void)state;
 	assert_ptr_equal(ary_field_find(fields, 3, ARY_FIELD_HOST), &fields[1]);
 	assert_null(ary_field_find(fields, 3, ARY_FIELD_ORIGIN));
 	assert_null(ary_field_find(NULL, 0, ARY_FIELD_HOST));
 	assert_true(ary_bytes_equal(fields[1].value, ary_bytes_of("a")));
 }
 
-static void test_metadata_is_known_by_its_prefix(void **state)
+TEST(metadata_is_known_by_its_prefix)
 {
-	(void)state;
 	assert_int_equal(id_of("Aryavarth-Meta-a"), ARY_FIELD_META);
 	assert_int_equal(id_of("aryaVARTH-meta-Content-Type"), ARY_FIELD_META);
 	assert_int_equal(id_of("Aryavarth-Meta-"), ARY_FIELD_OTHER);
@@ -124,11 +117,10 @@ static void test_metadata_is_known_by_its_prefix(void **state)
 	assert_int_equal(id_of("XAryavarth-Meta-a"), ARY_FIELD_OTHER);
 }
 
-static void test_a_token_is_what_rfc_9110_says(void **state)
+TEST(a_token_is_what_rfc_9110_says)
 {
 	static const uint8_t with_nul[] = {'a', 0};
 
-	(void)state;
 	assert_true(ary_field_is_token(ary_bytes_of("aZ09!#$%&'*+-.^_`|~")));
 	assert_false(ary_field_is_token(ary_bytes_of("")));
 	assert_false(ary_field_is_token((struct ary_bytes){with_nul, 2}));
@@ -139,17 +131,4 @@ static void test_a_token_is_what_rfc_9110_says(void **state)
 		assert_int_equal(ary_field_is_token(ary_bytes_of(text)),
 				 byte > 0x20 && byte < 0x7f && !is_delimiter);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_name_is_known_in_any_case),
-		cmocka_unit_test(test_other_names_are_not_known),
-		cmocka_unit_test(test_the_first_one_is_found),
-		cmocka_unit_test(test_metadata_is_known_by_its_prefix),
-		cmocka_unit_test(test_a_token_is_what_rfc_9110_says),
-	};
-
-	return cmocka_run_group_tests_name("api/field", tests, NULL, NULL);
 }

@@ -2,12 +2,6 @@
 /* Promise: of a form with one file the server stores the file, with its type and its digest,
  * whether it comes at once or in pieces; any other form stores nothing, and the reply has the
  * command that does what was meant. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,6 +9,7 @@
 #include "base/base64.h"
 #include "base/hash.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 #include "store/upload.h"
 
 #define TYPE "multipart/form-data; boundary=b"
@@ -38,6 +33,8 @@ static int setup(void **state)
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 /* A form with BEFORE, the SIZE first bytes, and the end of the form. */
 static struct ary_buf make_form(const char *before, size_t size, const char *end)
@@ -75,7 +72,7 @@ static void expect_file(struct api_fixture *fixture, const char *target, const c
 	api_request_release(&get);
 }
 
-static void test_file_of_every_size_is_the_value(void **state)
+TEST(file_of_every_size_is_the_value)
 {
 	for (size_t size = 0; size < 800; size += size % PART == 1 ? PART - 2 : 1) {
 		struct ary_buf form = make_form(FILE_HEAD PNG, size, "\r\n--b--\r\n");
@@ -90,7 +87,7 @@ static void test_file_of_every_size_is_the_value(void **state)
 }
 
 /* The field fills pieces of which nothing is stored. */
-static void test_long_fields_are_ignored(void **state)
+TEST(long_fields_are_ignored)
 {
 	struct ary_buf form = make_form(FIELD, 600, "\r\n" FILE_HEAD PNG "\r\n--b--");
 	struct api_request request;
@@ -110,7 +107,7 @@ static void test_long_fields_are_ignored(void **state)
 	ary_buf_release(&form);
 }
 
-static void test_digest_is_that_of_the_file(void **state)
+TEST(digest_is_that_of_the_file)
 {
 	uint8_t digest[ARY_SHA256_BYTES], text[64] = {0};
 	char field[80];
@@ -132,7 +129,7 @@ static void test_digest_is_that_of_the_file(void **state)
 	}
 }
 
-static void test_other_forms_store_nothing(void **state)
+TEST(other_forms_store_nothing)
 {
 	static const struct {
 		const char *before;
@@ -163,7 +160,7 @@ static void test_other_forms_store_nothing(void **state)
 	}
 }
 
-static void test_changes_in_a_form_are_refused(void **state)
+TEST(changes_in_a_form_are_refused)
 {
 	struct ary_buf form = make_form(FILE_HEAD PNG, 5, "\r\n--b--");
 	struct api_request post;
@@ -175,7 +172,7 @@ static void test_changes_in_a_form_are_refused(void **state)
 	ary_buf_release(&form);
 }
 
-static void test_encoded_form_is_refused(void **state)
+TEST(encoded_form_is_refused)
 {
 	struct ary_buf form = make_form(FILE_HEAD PNG, 5, "\r\n--b--");
 	struct api_request put;
@@ -186,24 +183,4 @@ static void test_encoded_form_is_refused(void **state)
 	api_request_expect_problem(&put, "unusable-form");
 	api_request_release(&put);
 	ary_buf_release(&form);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_file_of_every_size_is_the_value, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_long_fields_are_ignored, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_digest_is_that_of_the_file, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_other_forms_store_nothing, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_changes_in_a_form_are_refused, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_encoded_form_is_refused, setup,
-						api_fixture_teardown),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

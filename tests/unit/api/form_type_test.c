@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value that is put with a form's Content-Type, as curl does it by itself, is text where
  * all its bytes are, and bytes otherwise; every answer says the same of it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 #define FORM "application/x-www-form-urlencoded"
 #define TEXT "text/plain; charset=utf-8"
@@ -29,6 +24,8 @@ static int setup(void **state)
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 /* Whether the answer to GET TARGET has WORDS in its body. */
 static void expect_words(struct api_fixture *fixture, const char *target, const char *words)
@@ -96,7 +93,7 @@ static const struct {
 	{FORM "2", NULL, VALUE("hello"), FORM "2"},
 };
 
-static void test_a_forms_type_counts_as_none(void **state)
+TEST(a_forms_type_counts_as_none)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct api_request put;
@@ -108,7 +105,7 @@ static void test_a_forms_type_counts_as_none(void **state)
 	}
 }
 
-static void test_all_answers_say_the_same(void **state)
+TEST(all_answers_say_the_same)
 {
 	struct api_request put, post;
 	const struct ary_bytes *said = &put.call.response.body;
@@ -127,7 +124,7 @@ static void test_all_answers_say_the_same(void **state)
 }
 
 /* With a letter more or less in front, each character is cut where a piece ends. */
-static void test_all_pieces_are_looked_at(void **state)
+TEST(all_pieces_are_looked_at)
 {
 	uint8_t bytes[3 * PIECE + 2];
 
@@ -153,18 +150,4 @@ static void test_all_pieces_are_looked_at(void **state)
 		api_request_release(&put);
 		expect_type(*state, "/keys/k", BYTES);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_a_forms_type_counts_as_none, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_all_answers_say_the_same, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_all_pieces_are_looked_at, setup,
-						api_fixture_teardown),
-	};
-
-	return cmocka_run_group_tests_name("api/form_type", tests, NULL, NULL);
 }

@@ -2,16 +2,13 @@
 /* Promise: behind a proxy that puts the server below a path, and says so, links lead on; what is no
  * plain path is ignored; pages show the URL that was asked for, if it is safe to paste; and no
  * client's is in the answer to another. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 #define PREFIX "X-Forwarded-Prefix"
 
@@ -63,7 +60,7 @@ static void expect(struct api_fixture *fixture, const char *method, const char *
 	}
 }
 
-static void test_every_link_has_the_prefix(void **state)
+TEST(every_link_has_the_prefix)
 {
 	struct api_fixture *fixture = *state;
 
@@ -85,7 +82,7 @@ static void test_every_link_has_the_prefix(void **state)
 	       "</kv/openapi.json>; rel=\"service-desc\", </kv/docs>; rel=\"service-doc\"");
 }
 
-static void test_a_compaction_is_found_behind_the_prefix(void **state)
+TEST(a_compaction_is_found_behind_the_prefix)
 {
 	struct api_request request;
 
@@ -98,7 +95,7 @@ static void test_a_compaction_is_found_behind_the_prefix(void **state)
 }
 
 /* What identifies a problem is the same everywhere: clients compare it. */
-static void test_the_type_of_a_problem_stays(void **state)
+TEST(the_type_of_a_problem_stays)
 {
 	struct api_request request;
 	const struct ary_bytes *body = &request.call.response.body;
@@ -108,7 +105,7 @@ static void test_the_type_of_a_problem_stays(void **state)
 	api_request_release(&request);
 }
 
-static void test_what_is_no_plain_path_is_ignored(void **state)
+TEST(what_is_no_plain_path_is_ignored)
 {
 	char longest[129], too_long[130];
 	const struct {
@@ -161,7 +158,7 @@ static void test_what_is_no_plain_path_is_ignored(void **state)
 }
 
 /* Two proxies that say something each: which one is meant is not known. */
-static void test_two_prefixes_are_none(void **state)
+TEST(two_prefixes_are_none)
 {
 	struct api_request request;
 
@@ -196,7 +193,7 @@ static void expect_url(struct api_fixture *fixture, const char *target, const ch
 	api_request_release(&request);
 }
 
-static void test_pages_show_the_url_that_was_asked_for(void **state)
+TEST(pages_show_the_url_that_was_asked_for)
 {
 	static const struct {
 		const char *said[3];
@@ -227,7 +224,7 @@ static void test_pages_show_the_url_that_was_asked_for(void **state)
 }
 
 /* A client that is generated from it calls the server where it is. */
-static void test_the_description_says_where_the_server_is(void **state)
+TEST(the_description_says_where_the_server_is)
 {
 	static const struct {
 		const char *target;
@@ -253,7 +250,7 @@ static void test_the_description_says_where_the_server_is(void **state)
 }
 
 /* A cache that has one client's page asks whether it is another's. */
-static void test_one_clients_page_is_not_anothers(void **state)
+TEST(one_clients_page_is_not_anothers)
 {
 	static const char *const said[3] = {"kv.example", "/kv", NULL};
 	struct api_request request;
@@ -269,22 +266,4 @@ static void test_one_clients_page_is_not_anothers(void **state)
 		assert_true(varies(&request));
 		api_request_release(&request);
 	}
-}
-
-int main(void)
-{
-#define WITH_STORE(test)                                                                           \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_every_link_has_the_prefix),
-		WITH_STORE(test_a_compaction_is_found_behind_the_prefix),
-		WITH_STORE(test_the_type_of_a_problem_stays),
-		WITH_STORE(test_what_is_no_plain_path_is_ignored),
-		WITH_STORE(test_two_prefixes_are_none),
-		WITH_STORE(test_pages_show_the_url_that_was_asked_for),
-		WITH_STORE(test_the_description_says_where_the_server_is),
-		WITH_STORE(test_one_clients_page_is_not_anothers),
-	};
-
-	return cmocka_run_group_tests_name("api/forwarded", tests, NULL, NULL);
 }

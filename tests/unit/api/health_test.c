@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: live says only that the process answers; ready says whether requests are served, from
  * before the log is read until the server stops, and why not. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 static void expect(struct api_fixture *fixture, const char *target, unsigned status,
 		   const char *text)
@@ -27,11 +21,10 @@ static void expect(struct api_fixture *fixture, const char *target, unsigned sta
 	api_request_release(&request);
 }
 
-static void test_live_is_ok_in_every_phase(void **state)
+TEST(live_is_ok_in_every_phase)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	expect(&fixture, "/livez", 200, "ok\n");
 	api_fixture_serve(&fixture);
@@ -41,11 +34,10 @@ static void test_live_is_ok_in_every_phase(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_ready_tells_how_far_the_replay_is(void **state)
+TEST(ready_tells_how_far_the_replay_is)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	expect(&fixture, "/readyz", 503,
 	       "[-]replay failed: 0.0 % of 0 bytes are read\nnot ready\n");
@@ -62,12 +54,11 @@ static void test_ready_tells_how_far_the_replay_is(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_ready_lists_its_checks_when_asked(void **state)
+TEST(ready_lists_its_checks_when_asked)
 {
 	static const char all[] = "[+]replay ok\n[+]log ok\n[+]disk ok\n[+]drain ok\nok\n";
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_fixture_serve(&fixture);
 	expect(&fixture, "/readyz?verbose", 200, all);
@@ -76,26 +67,13 @@ static void test_ready_lists_its_checks_when_asked(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_ready_fails_while_stopping(void **state)
+TEST(ready_fails_while_stopping)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_fixture_serve(&fixture);
 	ary_api_set_draining(fixture.api);
 	expect(&fixture, "/readyz", 503, "[-]drain failed: the server is stopping\nnot ready\n");
 	api_fixture_destroy(&fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_live_is_ok_in_every_phase),
-		cmocka_unit_test(test_ready_tells_how_far_the_replay_is),
-		cmocka_unit_test(test_ready_lists_its_checks_when_asked),
-		cmocka_unit_test(test_ready_fails_while_stopping),
-	};
-
-	return cmocka_run_group_tests_name("api/health", tests, NULL, NULL);
 }

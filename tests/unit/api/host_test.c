@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the server is called by an address, as localhost, or by a name that it was given; every
  * other name, however it looks, is somebody else's. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "api/host.h"
+#include "lib/test.h"
 
 static void expect(const char *names, const char *host, bool is_served)
 {
@@ -24,7 +18,7 @@ static void expect_all(const char *const *hosts, bool is_served)
 		expect("", *hosts, is_served);
 }
 
-static void test_addresses_and_localhost_are_served(void **state)
+TEST(addresses_and_localhost_are_served)
 {
 	static const char *const hosts[] = {
 		"127.0.0.1", "127.0.0.1:8080", "127.0.0.1:", "127.0.0.1.", "127.0.0.1.:80",
@@ -35,11 +29,10 @@ static void test_addresses_and_localhost_are_served(void **state)
 		"", ":8080", NULL,
 	};
 
-	(void)state;
 	expect_all(hosts, true);
 }
 
-static void test_other_names_are_not_served(void **state)
+TEST(other_names_are_not_served)
 {
 	static const char *const hosts[] = {
 		"evil.example", "evil.example:8080", "h", "e", "evil.example.", "EVIL.EXAMPLE",
@@ -52,15 +45,13 @@ static void test_other_names_are_not_served(void **state)
 		"[::1].evil.example", "evil.example[::1]", "*", NULL,
 	};
 
-	(void)state;
 	expect_all(hosts, false);
 }
 
-static void test_names_that_are_given_are_served(void **state)
+TEST(names_that_are_given_are_served)
 {
 	static const char names[] = "kv.example, Other.Example:8080,,last.example.";
 
-	(void)state;
 	expect(names, "kv.example", true);
 	expect(names, "KV.example.:8080", true);
 	expect(names, "other.example", true);
@@ -76,19 +67,17 @@ static void test_names_that_are_given_are_served(void **state)
 	expect(names, "*", false);
 }
 
-static void test_any_name_is_served_where_that_is_said(void **state)
+TEST(any_name_is_served_where_that_is_said)
 {
-	(void)state;
 	expect("*", "evil.example", true);
 	expect("kv.example, *", "evil.example", true);
 	expect(NULL, "evil.example", true);
 }
 
-static void test_a_star_stands_for_any_characters(void **state)
+TEST(a_star_stands_for_any_characters)
 {
 	static const char names[] = "*.svc.cluster.local, kv-*.example:8080, www.*, *a*b*c";
 
-	(void)state;
 	expect(names, "kv.default.svc.cluster.local:8080", true);
 	expect(names, "KV.SVC.Cluster.Local.", true);
 	expect(names, "svc.cluster.local", false);
@@ -106,29 +95,14 @@ static void test_a_star_stands_for_any_characters(void **state)
 	expect("*.example", "example", false);
 }
 
-static void test_a_dot_stands_for_a_domain(void **state)
+TEST(a_dot_stands_for_a_domain)
 {
 	static const char names[] = "kv.example, .Corp.Example:80";
 
-	(void)state;
 	expect(names, "corp.example:8080", true);
 	expect(names, "a.b.corp.example", true);
 	expect(names, "evilcorp.example", false);
 	expect(names, "example", false);
 	expect(names, "corp.example.evil.example", false);
 	expect(".", "evil.example", false);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_addresses_and_localhost_are_served),
-		cmocka_unit_test(test_other_names_are_not_served),
-		cmocka_unit_test(test_names_that_are_given_are_served),
-		cmocka_unit_test(test_any_name_is_served_where_that_is_said),
-		cmocka_unit_test(test_a_star_stands_for_any_characters),
-		cmocka_unit_test(test_a_dot_stands_for_a_domain),
-	};
-
-	return cmocka_run_group_tests_name("api/host", tests, NULL, NULL);
 }

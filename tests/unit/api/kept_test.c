@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value whose answer http has kept is not read again, and only a GET that anybody could
  * have made is answered so. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdlib.h>
 
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 static int setup(void **state)
 {
@@ -22,6 +17,8 @@ static int setup(void **state)
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 static uint64_t asked_seq;
 static uint64_t asked_ms;
@@ -47,7 +44,7 @@ static unsigned ask(struct api_fixture *fixture, struct api_request *request, co
 	return api_request_send(fixture, request);
 }
 
-static void test_a_kept_value_is_not_read(void **state)
+TEST(a_kept_value_is_not_read)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -66,7 +63,7 @@ static void test_a_kept_value_is_not_read(void **state)
 	api_request_release(&request);
 }
 
-static void test_a_value_that_is_not_kept_may_be(void **state)
+TEST(a_value_that_is_not_kept_may_be)
 {
 	struct api_request request;
 
@@ -80,7 +77,7 @@ static void test_a_value_that_is_not_kept_may_be(void **state)
 	api_request_release(&request);
 }
 
-static void test_other_answers_are_made_anew(void **state)
+TEST(other_answers_are_made_anew)
 {
 	static const struct {
 		const char *method;
@@ -114,14 +111,14 @@ static void test_other_answers_are_made_anew(void **state)
 
 /* The answer says that the connection ends, which no kept one does. */
 /* The answer would be another one at that time, although the seq is the same. */
-static void test_a_value_that_ends_is_not_kept(void **state)
+TEST(a_value_that_ends_is_not_kept)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of("a"),
-		.expires_ms = ary_wall_ms(ary_env_posix()) + 86400000,
+		.about.expires_ms = ary_wall_ms(ary_env_posix()) + 86400000,
 	};
 
 	/* Nor is it asked for: it would be said to be there. */
@@ -135,7 +132,7 @@ static void test_a_value_that_ends_is_not_kept(void **state)
 }
 
 /* http must know which of the two answers it has kept. */
-static void test_an_answer_says_whether_it_has_a_date(void **state)
+TEST(an_answer_says_whether_it_has_a_date)
 {
 	struct api_fixture *fixture = *state;
 	uint64_t written_ms = ary_wall_ms(ary_env_posix()) / 1000 * 1000 + 60000;
@@ -159,7 +156,7 @@ static void test_an_answer_says_whether_it_has_a_date(void **state)
 	fault_env_reset(fixture->faults);
 }
 
-static void test_nothing_is_kept_at_the_end(void **state)
+TEST(nothing_is_kept_at_the_end)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -171,24 +168,4 @@ static void test_nothing_is_kept_at_the_end(void **state)
 	assert_true(request.call.response.close);
 	assert_int_equal(request.call.response.value_seq, 0);
 	api_request_release(&request);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_a_kept_value_is_not_read, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_a_value_that_is_not_kept_may_be, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_other_answers_are_made_anew, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_a_value_that_ends_is_not_kept, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_an_answer_says_whether_it_has_a_date, setup,
-						api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_nothing_is_kept_at_the_end, setup,
-						api_fixture_teardown),
-	};
-
-	return cmocka_run_group_tests_name("api/kept", tests, NULL, NULL);
 }

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: /keys-b64/ has the same keys as /keys/, any of them, in every method; and an answer that
  * was asked for by another path than the key's own says which that is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/base64.h"
+#include "lib/test.h"
 #include "list_support.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 /* Paths of one key: its own, others, and that in base64. */
 struct paths {
@@ -55,7 +52,7 @@ static void expect(struct api_fixture *fixture, const char *method, const char *
 }
 
 /* Clients and proxies would remove a part of the other path. */
-static void test_dot_segments_need_base64(void **state)
+TEST(dot_segments_need_base64)
 {
 	struct api_fixture *fixture = *state;
 	static const char *const paths[] = {"/keys-b64/Lg", "/keys-b64/Li9h", "/keys-b64/YS8uLi9i"};
@@ -68,7 +65,7 @@ static void test_dot_segments_need_base64(void **state)
 	expect(fixture, "GET", "/keys/a/../b", 400, "Content-Location", NULL);
 }
 
-static void test_every_path_is_of_the_same_key(void **state)
+TEST(every_path_is_of_the_same_key)
 {
 	struct api_fixture *fixture = *state;
 
@@ -90,7 +87,7 @@ static void test_every_path_is_of_the_same_key(void **state)
 	}
 }
 
-static void test_padding_may_be_there(void **state)
+TEST(padding_may_be_there)
 {
 	struct api_fixture *fixture = *state;
 
@@ -100,7 +97,7 @@ static void test_padding_may_be_there(void **state)
 }
 
 /* Keys of every length, and every byte. */
-static void test_keys_of_all_bytes_come_back(void **state)
+TEST(keys_of_all_bytes_come_back)
 {
 	struct api_fixture *fixture = *state;
 
@@ -131,7 +128,7 @@ static void test_keys_of_all_bytes_come_back(void **state)
 	expect(fixture, "GET", "/keys?limit=1000&count=0", 200, "Link", NULL);
 }
 
-static void test_a_key_that_is_too_long_is_refused(void **state)
+TEST(a_key_that_is_too_long_is_refused)
 {
 	static const char target[] =
 		"/keys-b64/YWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWE";
@@ -148,7 +145,7 @@ static bool find_kept(struct ary_call *call, uint64_t seq, uint64_t now_ms)
 }
 
 /* An answer that http has kept names no other path, so it is for the key's own path only. */
-static void test_kept_answers_are_for_the_own_path(void **state)
+TEST(kept_answers_are_for_the_own_path)
 {
 	struct api_fixture *fixture = *state;
 
@@ -164,20 +161,4 @@ static void test_kept_answers_are_for_the_own_path(void **state)
 		assert_int_equal(request.call.response.value_seq != 0, i == 0);
 		api_request_release(&request);
 	}
-}
-
-int main(void)
-{
-#define ON_A_SERVICE(test)                                                                         \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		ON_A_SERVICE(test_every_path_is_of_the_same_key),
-		ON_A_SERVICE(test_dot_segments_need_base64),
-		ON_A_SERVICE(test_padding_may_be_there),
-		ON_A_SERVICE(test_keys_of_all_bytes_come_back),
-		ON_A_SERVICE(test_a_key_that_is_too_long_is_refused),
-		ON_A_SERVICE(test_kept_answers_are_for_the_own_path),
-	};
-
-	return cmocka_run_group_tests_name("api/keys_b64", tests, NULL, NULL);
 }

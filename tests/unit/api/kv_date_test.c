@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: dates are conditions as RFC 9110 section 13.2.2 orders them, for reads and for writes; a
  * write that depends on one holds it against the value that it replaces, whoever else writes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 enum { ETAG_BYTES = 32 };
 
@@ -35,6 +30,8 @@ static int setup(void **state)
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 struct header {
 	const char *name;  /* NULL: none */
@@ -121,7 +118,7 @@ static void expect_row(struct api_fixture *fixture, const char *method, size_t i
 	api_request_release(&request);
 }
 
-static void test_dates_and_tags_are_judged_in_their_order(void **state)
+TEST(dates_and_tags_are_judged_in_their_order)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		expect_row(*state, "GET", i, rows[i].read);
@@ -131,7 +128,7 @@ static void test_dates_and_tags_are_judged_in_their_order(void **state)
 	}
 }
 
-static void test_what_is_not_modified_is_told_which_one_it_is(void **state)
+TEST(what_is_not_modified_is_told_which_one_it_is)
 {
 	static const struct row row = {{{"If-Modified-Since", AFTER}}, 304, 0};
 	struct api_fixture *fixture = *state;
@@ -153,7 +150,7 @@ static void test_what_is_not_modified_is_told_which_one_it_is(void **state)
 }
 
 /* A client that has read the first one knows only the Date of that reply. */
-static void test_two_values_of_one_second_are_not_mistaken(void **state)
+TEST(two_values_of_one_second_are_not_mistaken)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -185,7 +182,7 @@ static unsigned send_dated(struct api_fixture *fixture, const char *method, cons
 }
 
 /* RFC 9110 section 13.1.4: without a modification date the field does not count. */
-static void test_a_missing_key_has_no_date(void **state)
+TEST(a_missing_key_has_no_date)
 {
 	assert_int_equal(send_dated(*state, "GET", BEFORE), 404);
 	assert_int_equal(send_dated(*state, "DELETE", BEFORE), 404);
@@ -247,7 +244,7 @@ static void expect_text(struct api_fixture *fixture, const char *value)
 	api_request_release(&get);
 }
 
-static void test_a_value_that_came_in_between_is_not_lost(void **state)
+TEST(a_value_that_came_in_between_is_not_lost)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 1};
 	char etag[ETAG_BYTES];
@@ -258,7 +255,7 @@ static void test_a_value_that_came_in_between_is_not_lost(void **state)
 	expect_text(*state, "rival");
 }
 
-static void test_a_value_that_came_in_between_is_not_removed(void **state)
+TEST(a_value_that_came_in_between_is_not_removed)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 1};
 	char etag[ETAG_BYTES];
@@ -269,7 +266,7 @@ static void test_a_value_that_came_in_between_is_not_removed(void **state)
 	expect_text(*state, "rival");
 }
 
-static void test_a_date_is_held_against_what_came_in_between(void **state)
+TEST(a_date_is_held_against_what_came_in_between)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 3};
 	char etag[ETAG_BYTES];
@@ -283,7 +280,7 @@ static void test_a_date_is_held_against_what_came_in_between(void **state)
 	assert_int_equal(api_send(*state, "GET", "/keys/k"), 404);
 }
 
-static void test_a_value_that_went_in_between_is_written_anew(void **state)
+TEST(a_value_that_went_in_between_is_written_anew)
 {
 	struct rival rival = {
 		.fixture = *state, .method = "DELETE", .wall_ms = LATER_MS, .left = 1};
@@ -296,7 +293,7 @@ static void test_a_value_that_went_in_between_is_written_anew(void **state)
 	assert_int_equal(race(&rival, "DELETE", FUTURE), 404);
 }
 
-static void test_a_value_that_appeared_in_between_has_a_date(void **state)
+TEST(a_value_that_appeared_in_between_has_a_date)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 1};
 
@@ -305,30 +302,11 @@ static void test_a_value_that_appeared_in_between_has_a_date(void **state)
 }
 
 /* Who is outrun again and again is told so in the end. */
-static void test_an_endless_race_ends(void **state)
+TEST(an_endless_race_ends)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .wall_ms = LATER_MS, .left = 99};
 
 	assert_int_equal(race(&rival, "PUT", FUTURE), 412);
 	assert_int_equal(rival.launches, 16);
 	expect_text(*state, "rival");
-}
-
-int main(void)
-{
-#define WITH_STORE(test) cmocka_unit_test_setup_teardown(test, setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_dates_and_tags_are_judged_in_their_order),
-		WITH_STORE(test_what_is_not_modified_is_told_which_one_it_is),
-		WITH_STORE(test_two_values_of_one_second_are_not_mistaken),
-		WITH_STORE(test_a_missing_key_has_no_date),
-		WITH_STORE(test_a_value_that_came_in_between_is_not_lost),
-		WITH_STORE(test_a_value_that_came_in_between_is_not_removed),
-		WITH_STORE(test_a_date_is_held_against_what_came_in_between),
-		WITH_STORE(test_a_value_that_went_in_between_is_written_anew),
-		WITH_STORE(test_a_value_that_appeared_in_between_has_a_date),
-		WITH_STORE(test_an_endless_race_ends),
-	};
-
-	return cmocka_run_group_tests_name("api/kv_date", tests, NULL, NULL);
 }

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: of many that take a lock one gets it, the others get its text, and nobody removes the
  * lock of another one by mistake. The key that is locked stays as it is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 enum { BODY_BYTES = 400 };
 
@@ -43,7 +40,7 @@ static void expect(struct api_fixture *fixture, const char *line, const char *bo
 		fail_msg("%s: %u %s", line, got, reply);
 }
 
-static void test_one_has_the_lock_and_others_are_told_who(void **state)
+TEST(one_has_the_lock_and_others_are_told_who)
 {
 	expect(*state, "PUT /keys/a?lock", "me", 200, "{\"key\":\"a.lock\",");
 	expect(*state, "PUT /keys/a?lock", "you", 423, "me");
@@ -60,7 +57,7 @@ static void test_one_has_the_lock_and_others_are_told_who(void **state)
 	expect(*state, "PUT /keys/a?lock", NULL, 423, "");
 }
 
-static void test_the_key_stays_as_it_is(void **state)
+TEST(the_key_stays_as_it_is)
 {
 	expect(*state, "PUT /keys/a", "value", 201, "");
 	expect(*state, "PUT /keys/a?lock", "me", 200, "");
@@ -73,7 +70,7 @@ static void test_the_key_stays_as_it_is(void **state)
 }
 
 /* Terraform may have written the other members anew. */
-static void test_an_id_says_who_has_the_lock(void **state)
+TEST(an_id_says_who_has_the_lock)
 {
 	expect(*state, "PUT /keys/a?lock", "{\"ID\":\"1\",\"Who\":\"x\"}", 200, "");
 	expect(*state, "DELETE /keys/a?lock", "{\"ID\":\"2\",\"Who\":\"x\"}", 423, "\"ID\":\"1\"");
@@ -82,7 +79,7 @@ static void test_an_id_says_who_has_the_lock(void **state)
 	expect(*state, "DELETE /keys/a?lock", "{\"ID\":\"1\"}", 200, "{\"deleted\":1}");
 }
 
-static void test_a_lock_expires(void **state)
+TEST(a_lock_expires)
 {
 	struct api_fixture *fixture = *state;
 	uint64_t now_ms = ary_wall_ms(ary_env_posix());
@@ -95,7 +92,7 @@ static void test_a_lock_expires(void **state)
 	expect(fixture, "DELETE /keys/a?lock", "me", 423, "you");
 }
 
-static void test_what_is_no_lock_is_refused(void **state)
+TEST(what_is_no_lock_is_refused)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -114,7 +111,7 @@ static void test_what_is_no_lock_is_refused(void **state)
 	expect(fixture, "GET /keys", NULL, 200, "{\"keys\":[],");
 }
 
-static void test_a_long_text_gives_nothing_back(void **state)
+TEST(a_long_text_gives_nothing_back)
 {
 	static uint8_t text[64 * 1024 + 1];
 	struct api_request request;
@@ -161,7 +158,7 @@ static unsigned race(struct rival *rival, const char *method, const char *body)
 	return status;
 }
 
-static void test_a_race_has_one_winner(void **state)
+TEST(a_race_has_one_winner)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .body = "rival", .left = 1};
 
@@ -171,21 +168,4 @@ static void test_a_race_has_one_winner(void **state)
 	rival = (struct rival){.fixture = *state, .method = "DELETE", .body = "rival", .left = 1};
 	assert_int_equal(race(&rival, "DELETE", "rival"), 200);
 	expect(*state, "GET /keys/a.lock", NULL, 404, "");
-}
-
-int main(void)
-{
-#define WITH_STORE(test)                                                                           \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_one_has_the_lock_and_others_are_told_who),
-		WITH_STORE(test_the_key_stays_as_it_is),
-		WITH_STORE(test_an_id_says_who_has_the_lock),
-		WITH_STORE(test_a_lock_expires),
-		WITH_STORE(test_what_is_no_lock_is_refused),
-		WITH_STORE(test_a_long_text_gives_nothing_back),
-		WITH_STORE(test_a_race_has_one_winner),
-	};
-
-	return cmocka_run_group_tests_name("api/kv_lock", tests, NULL, NULL);
 }

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a key is a resource as HTTP knows it: what is put comes back byte for byte with its
  * type, entity tags tell versions apart, conditions are kept, and a miss is a miss. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 enum { ETAG_BYTES = 32 };
 
@@ -65,7 +62,7 @@ static const struct {
 	{"{\"crc\":\"00000000\"}\n", 19},
 };
 
-static void test_values_come_back_byte_for_byte(void **state)
+TEST(values_come_back_byte_for_byte)
 {
 	for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
 		struct ary_bytes value = {(const uint8_t *)values[i].bytes, values[i].size};
@@ -90,7 +87,7 @@ static const char *const distinct_keys[] = {
 };
 enum { DISTINCT_COUNT = sizeof(distinct_keys) / sizeof(distinct_keys[0]) };
 
-static void test_keys_that_differ_do_not_collide(void **state)
+TEST(keys_that_differ_do_not_collide)
 {
 	for (size_t i = 0; i < DISTINCT_COUNT; i++)
 		if (api_put(*state, distinct_keys[i], distinct_keys[i]) != 201)
@@ -106,7 +103,7 @@ static void test_keys_that_differ_do_not_collide(void **state)
 	}
 }
 
-static void test_one_key_has_many_spellings(void **state)
+TEST(one_key_has_many_spellings)
 {
 	assert_int_equal(api_put(*state, "/keys/a%2Fb%41", "v"), 201);
 	assert_int_equal(api_put(*state, "/keys/a/bA", "v"), 204);
@@ -117,7 +114,7 @@ static void test_one_key_has_many_spellings(void **state)
 	assert_int_equal(api_put(*state, "/keys/%C3%bc", "v"), 204);
 }
 
-static void test_location_is_canonical(void **state)
+TEST(location_is_canonical)
 {
 	struct api_request request;
 
@@ -131,7 +128,7 @@ static void test_location_is_canonical(void **state)
 	api_request_release(&request);
 }
 
-static void test_values_carry_their_headers(void **state)
+TEST(values_carry_their_headers)
 {
 	struct api_request put, get;
 
@@ -164,7 +161,7 @@ static void expect_modified(struct api_fixture *fixture, uint64_t now_ms, const 
 }
 
 /* Written at 08:49:37, and read until an hour later, also by a clock that was set back. */
-static void test_last_modified_comes_when_the_second_is_over(void **state)
+TEST(last_modified_comes_when_the_second_is_over)
 {
 	const uint64_t second_ms = UINT64_C(784111777000);
 	struct api_fixture *fixture = *state;
@@ -178,7 +175,7 @@ static void test_last_modified_comes_when_the_second_is_over(void **state)
 	expect_modified(fixture, second_ms - 3600000, "");
 }
 
-static void test_value_without_type_is_a_stream_of_bytes(void **state)
+TEST(value_without_type_is_a_stream_of_bytes)
 {
 	struct api_request get;
 
@@ -189,7 +186,7 @@ static void test_value_without_type_is_a_stream_of_bytes(void **state)
 	api_request_release(&get);
 }
 
-static void test_head_is_get_without_its_body_sent(void **state)
+TEST(head_is_get_without_its_body_sent)
 {
 	struct api_request get, head;
 
@@ -204,7 +201,7 @@ static void test_head_is_get_without_its_body_sent(void **state)
 	assert_int_equal(status_with(*state, "HEAD /keys/missing", NULL, NULL), 404);
 }
 
-static void test_content_types_are_kept_or_refused(void **state)
+TEST(content_types_are_kept_or_refused)
 {
 	char type[300];
 
@@ -219,7 +216,7 @@ static void test_content_types_are_kept_or_refused(void **state)
 	assert_int_equal(status_with(*state, "PUT /keys/k", "Content-Type", "\xc3\xbc"), 400);
 }
 
-static void test_partial_puts_are_refused(void **state)
+TEST(partial_puts_are_refused)
 {
 	struct api_request put;
 
@@ -229,7 +226,7 @@ static void test_partial_puts_are_refused(void **state)
 	api_request_release(&put);
 }
 
-static void test_reads_keep_conditions(void **state)
+TEST(reads_keep_conditions)
 {
 	struct api_request get;
 	char etag[ETAG_BYTES], weak[ETAG_BYTES + 2];
@@ -255,7 +252,7 @@ static void test_reads_keep_conditions(void **state)
 }
 
 /* RFC 9110 section 13.2.2: If-Match goes first. */
-static void test_if_match_goes_before_if_none_match(void **state)
+TEST(if_match_goes_before_if_none_match)
 {
 	struct api_request get;
 	char etag[ETAG_BYTES];
@@ -269,7 +266,7 @@ static void test_if_match_goes_before_if_none_match(void **state)
 	api_request_release(&get);
 }
 
-static void test_writes_keep_conditions(void **state)
+TEST(writes_keep_conditions)
 {
 	char first[ETAG_BYTES], second[ETAG_BYTES];
 
@@ -291,7 +288,7 @@ static void test_writes_keep_conditions(void **state)
 }
 
 /* So that the client knows whether to read the value again. */
-static void test_a_refused_write_says_what_the_key_has(void **state)
+TEST(a_refused_write_says_what_the_key_has)
 {
 	char etag[ETAG_BYTES], quoted[2 * ETAG_BYTES];
 	const char *expected[] = {"\"detail\":\"the key has no value\"", quoted};
@@ -312,7 +309,7 @@ static void test_a_refused_write_says_what_the_key_has(void **state)
 }
 
 /* Read, change, write, with the tag as a proxy passes it on. */
-static void test_a_tag_changed_by_a_proxy_is_still_that_of_the_value(void **state)
+TEST(a_tag_changed_by_a_proxy_is_still_that_of_the_value)
 {
 	static const char *const forms[] = {
 		"W/\"%s\"",	    "\"%s-gzip\"", "\"%s--gzip\"",	"\"%s-br\"",
@@ -333,7 +330,7 @@ static void test_a_tag_changed_by_a_proxy_is_still_that_of_the_value(void **stat
 	}
 }
 
-static void test_an_entity_tag_never_comes_back(void **state)
+TEST(an_entity_tag_never_comes_back)
 {
 	char first[ETAG_BYTES], second[ETAG_BYTES];
 
@@ -344,38 +341,11 @@ static void test_an_entity_tag_never_comes_back(void **state)
 	assert_int_equal(status_with(*state, "GET /keys/k", "If-Match", first), 412);
 }
 
-static void test_deleting_a_missing_key_is_a_miss(void **state)
+TEST(deleting_a_missing_key_is_a_miss)
 {
 	struct api_request request;
 
 	assert_int_equal(send_with(*state, &request, "DELETE /keys/none", NULL, NULL), 404);
 	api_request_expect_problem(&request, "key-not-found");
 	api_request_release(&request);
-}
-
-int main(void)
-{
-#define WITH_STORE(test)                                                                           \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_values_come_back_byte_for_byte),
-		WITH_STORE(test_keys_that_differ_do_not_collide),
-		WITH_STORE(test_one_key_has_many_spellings),
-		WITH_STORE(test_location_is_canonical),
-		WITH_STORE(test_values_carry_their_headers),
-		WITH_STORE(test_last_modified_comes_when_the_second_is_over),
-		WITH_STORE(test_value_without_type_is_a_stream_of_bytes),
-		WITH_STORE(test_head_is_get_without_its_body_sent),
-		WITH_STORE(test_content_types_are_kept_or_refused),
-		WITH_STORE(test_partial_puts_are_refused),
-		WITH_STORE(test_reads_keep_conditions),
-		WITH_STORE(test_if_match_goes_before_if_none_match),
-		WITH_STORE(test_writes_keep_conditions),
-		WITH_STORE(test_a_refused_write_says_what_the_key_has),
-		WITH_STORE(test_a_tag_changed_by_a_proxy_is_still_that_of_the_value),
-		WITH_STORE(test_an_entity_tag_never_comes_back),
-		WITH_STORE(test_deleting_a_missing_key_is_a_miss),
-	};
-
-	return cmocka_run_group_tests_name("api/kv", tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a PUT can say how long its value lives, all who see it are told when that is over, and
  * then it is gone; who would rather be told what became of a PUT is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 /* Sun, 06 Nov 1994 08:49:37.500 */
 #define NOW_MS UINT64_C(784111777500)
@@ -24,10 +19,14 @@ static int setup(void **state)
 
 	api_fixture_create(fixture, NULL);
 	fault_env_set_wall_ms(fixture->faults, NOW_MS);
+	/* A value expires by the monotonic clock, too. That must not go on while a test is slow. */
+	fault_env_hold_clock(fixture->faults, true);
 	api_fixture_serve(fixture);
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 struct header {
 	const char *name; /* NULL: none */
@@ -92,7 +91,7 @@ static void expect_read(struct api_fixture *fixture, const char *method, const c
 }
 
 /* Each PUT says it anew: the last one of them that it never ends. */
-static void test_all_are_told_when_a_value_ends(void **state)
+TEST(all_are_told_when_a_value_ends)
 {
 	for (size_t i = 0; i < sizeof(lives) / sizeof(lives[0]); i++) {
 		struct api_request request;
@@ -135,7 +134,7 @@ static const struct {
 	{"/keys/k?ttl=1", {{"Aryavarth-TTL", "2"}}, "bad-ttl"},
 };
 
-static void test_what_is_no_life_is_refused(void **state)
+TEST(what_is_no_life_is_refused)
 {
 	for (size_t i = 0; i < sizeof(bad_lives) / sizeof(bad_lives[0]); i++) {
 		struct api_request request;
@@ -152,7 +151,7 @@ static void test_what_is_no_life_is_refused(void **state)
 }
 
 /* A key that the server chooses is as good as any. */
-static void test_a_new_key_can_end_too(void **state)
+TEST(a_new_key_can_end_too)
 {
 	struct api_request request;
 
@@ -167,7 +166,7 @@ static void test_a_new_key_can_end_too(void **state)
 	assert_int_equal(api_send(*state, "POST", "/keys?ttl=0"), 400);
 }
 
-static void test_a_value_is_gone_at_its_end(void **state)
+TEST(a_value_is_gone_at_its_end)
 {
 	static const struct header none[2] = {{NULL, NULL}};
 	struct api_fixture *fixture = *state;
@@ -203,7 +202,7 @@ static const struct {
 	{"", false},
 };
 
-static void test_a_put_is_described_to_who_prefers_that(void **state)
+TEST(a_put_is_described_to_who_prefers_that)
 {
 	for (size_t i = 0; i < sizeof(preferences) / sizeof(preferences[0]); i++) {
 		const struct header headers[2] = {{"Prefer", preferences[i].prefer}, {NULL, NULL}};
@@ -247,7 +246,7 @@ static const char *text_of(const json_t *root, const char *name)
 	return text != NULL ? text : "";
 }
 
-static void test_a_description_says_all_that_is_known(void **state)
+TEST(a_description_says_all_that_is_known)
 {
 	const struct header type = {"Content-Type", "text/plain"};
 	const struct header coding = {"Content-Encoding", "gzip"};
@@ -274,7 +273,7 @@ static void test_a_description_says_all_that_is_known(void **state)
 }
 
 /* A write that is done is answered as that, described or not. */
-static void test_memory_running_out_takes_the_description_only(void **state)
+TEST(memory_running_out_takes_the_description_only)
 {
 	static const struct header prefer[2] = {{"Prefer", "return=representation"}, {NULL, NULL}};
 	struct api_request request;
@@ -293,20 +292,4 @@ static void test_memory_running_out_takes_the_description_only(void **state)
 		assert_true(status == 503 || status == 204);
 	}
 	assert_true(was_short);
-}
-
-int main(void)
-{
-#define WITH_STORE(test) cmocka_unit_test_setup_teardown(test, setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_all_are_told_when_a_value_ends),
-		WITH_STORE(test_what_is_no_life_is_refused),
-		WITH_STORE(test_a_new_key_can_end_too),
-		WITH_STORE(test_a_value_is_gone_at_its_end),
-		WITH_STORE(test_a_put_is_described_to_who_prefers_that),
-		WITH_STORE(test_a_description_says_all_that_is_known),
-		WITH_STORE(test_memory_running_out_takes_the_description_only),
-	};
-
-	return cmocka_run_group_tests_name("api/kv_ttl", tests, NULL, NULL);
 }

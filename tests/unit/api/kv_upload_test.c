@@ -2,12 +2,6 @@
 /* Promise: a body that comes in pieces is the value that it would be in one, with all that its
  * request says of it; nothing is seen of it before, nor ever where it fails, wherever that is, and
  * its failure is told as what it is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +11,7 @@
 #include "base/base64.h"
 #include "base/hash.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 #include "store/upload.h"
 
 enum { PART = 30, PIECE = 4 * PART, SIZE_MAX_BYTES = API_VALUE_BYTES_MAX };
@@ -35,6 +30,8 @@ static int setup(void **state)
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 static void begin(struct api_request *request, const char *method, const char *target, size_t size)
 {
@@ -59,7 +56,7 @@ static void expect_bytes(struct api_fixture *fixture, const char *target, size_t
 	api_request_release(&get);
 }
 
-static void test_every_size_is_the_value_that_was_sent(void **state)
+TEST(every_size_is_the_value_that_was_sent)
 {
 	static const size_t sizes[] = {0, 1, PART, PIECE - 1, PIECE, PIECE + 1, PIECE + PART,
 				       PIECE + PART + 1, 2 * PIECE, 2 * PIECE + 1,
@@ -75,7 +72,7 @@ static void test_every_size_is_the_value_that_was_sent(void **state)
 	}
 }
 
-static void test_what_is_said_of_it_is_kept(void **state)
+TEST(what_is_said_of_it_is_kept)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request put, get;
@@ -119,7 +116,7 @@ static void digest_field(size_t size, bool is_512, char out[160])
 }
 
 /* Over all pieces, and told to who reads the value. */
-static void test_digest_is_that_of_the_whole(void **state)
+TEST(digest_is_that_of_the_whole)
 {
 	struct api_request put, get;
 	char of_256[160], of_512[160], wrong[160];
@@ -157,7 +154,7 @@ static void put_with(struct api_fixture *fixture, const char *name, const char *
 	api_request_release(&put);
 }
 
-static void test_conditions_are_those_of_the_last_write(void **state)
+TEST(conditions_are_those_of_the_last_write)
 {
 	put_with(*state, "If-Match", "*", 412);
 	put_with(*state, "If-None-Match", "*", 201);
@@ -168,7 +165,7 @@ static void test_conditions_are_those_of_the_last_write(void **state)
 	expect_bytes(*state, "/keys/k", 250);
 }
 
-static void test_the_server_may_choose_the_key(void **state)
+TEST(the_server_may_choose_the_key)
 {
 	struct api_request post;
 	char target[64];
@@ -205,7 +202,7 @@ static void expect_all_gone(struct api_fixture *fixture)
 }
 
 /* At any of its fifteen parts, and at the write that names them. */
-static void test_full_disk_is_told_in_the_middle(void **state)
+TEST(full_disk_is_told_in_the_middle)
 {
 	struct api_fixture *fixture = *state;
 
@@ -223,7 +220,7 @@ static void test_full_disk_is_told_in_the_middle(void **state)
 }
 
 /* A sync that fails leaves it unknown what is on the disk, but not that there is no such value. */
-static void test_failed_sync_of_a_piece_changes_nothing(void **state)
+TEST(failed_sync_of_a_piece_changes_nothing)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request put;
@@ -237,7 +234,7 @@ static void test_failed_sync_of_a_piece_changes_nothing(void **state)
 	api_request_release(&put);
 }
 
-static void test_failed_sync_of_the_last_write_is_an_unknown_outcome(void **state)
+TEST(failed_sync_of_the_last_write_is_an_unknown_outcome)
 {
 	struct api_fixture *fixture = *state;
 
@@ -279,14 +276,13 @@ static void shut_down_before(unsigned nth)
 	(void)api_fixture_teardown((void **)&fixture);
 }
 
-static void test_shutdown_ends_it(void **state)
+TEST_WITH(shutdown_ends_it, NULL, NULL)
 {
-	(void)state;
 	for (unsigned nth = 1; nth <= 5; nth++)
 		shut_down_before(nth);
 }
 
-static void test_memory_running_out_is_answered(void **state)
+TEST(memory_running_out_is_answered)
 {
 	struct api_fixture *fixture = *state;
 	unsigned status = 503;
@@ -308,23 +304,4 @@ static void test_memory_running_out_is_answered(void **state)
 			assert_int_equal(api_send(fixture, "GET", "/keys/k"), 404);
 	}
 	expect_bytes(fixture, "/keys/k", 250);
-}
-
-int main(void)
-{
-#define WITH_STORE(test) cmocka_unit_test_setup_teardown(test, setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_every_size_is_the_value_that_was_sent),
-		WITH_STORE(test_what_is_said_of_it_is_kept),
-		WITH_STORE(test_digest_is_that_of_the_whole),
-		WITH_STORE(test_conditions_are_those_of_the_last_write),
-		WITH_STORE(test_the_server_may_choose_the_key),
-		WITH_STORE(test_full_disk_is_told_in_the_middle),
-		WITH_STORE(test_failed_sync_of_a_piece_changes_nothing),
-		WITH_STORE(test_failed_sync_of_the_last_write_is_an_unknown_outcome),
-		cmocka_unit_test(test_shutdown_ends_it),
-		WITH_STORE(test_memory_running_out_is_answered),
-	};
-
-	return cmocka_run_group_tests_name("api/kv_upload", tests, NULL, NULL);
 }

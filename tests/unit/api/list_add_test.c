@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: POST /keys stores a value under a key that nobody has, and says which; keys are in the
  * order of time, whatever the clock does; all else is as for a PUT. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/test.h"
 #include "list_support.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 enum { LOCATION_BYTES = 128, UUID_BYTES = 36 };
 
@@ -52,7 +49,7 @@ static void expect_uuid(const char *text)
 	}
 }
 
-static void test_the_value_is_found_where_the_answer_says(void **state)
+TEST(the_value_is_found_where_the_answer_says)
 {
 	struct api_fixture *fixture = *state;
 	char location[LOCATION_BYTES];
@@ -73,7 +70,7 @@ static void test_the_value_is_found_where_the_answer_says(void **state)
 	expect_uuid(location + 9);
 }
 
-static void test_keys_rise_whatever_the_clock_does(void **state)
+TEST(keys_rise_whatever_the_clock_does)
 {
 	struct api_fixture *fixture = *state;
 	char before[LOCATION_BYTES] = "";
@@ -94,7 +91,7 @@ static void test_keys_rise_whatever_the_clock_does(void **state)
 	fault_env_reset(fixture->faults);
 }
 
-static void test_a_new_key_may_have_an_end(void **state)
+TEST(a_new_key_may_have_an_end)
 {
 	struct api_fixture *fixture = *state;
 	char location[LOCATION_BYTES];
@@ -126,7 +123,7 @@ static const struct {
 	{"/keys", "Content-Range", "bytes 0-1/2", 400, "content-range"},
 };
 
-static void test_what_cannot_be_a_key_is_refused(void **state)
+TEST(what_cannot_be_a_key_is_refused)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_stats stats;
@@ -146,7 +143,7 @@ static void test_what_cannot_be_a_key_is_refused(void **state)
 	assert_int_equal(stats.keys, 0);
 }
 
-static void test_no_chance_is_no_key(void **state)
+TEST(no_chance_is_no_key)
 {
 	struct api_fixture *fixture = *state;
 	char location[LOCATION_BYTES];
@@ -181,7 +178,7 @@ static void take_first_key(void *context)
 }
 
 /* Somebody takes the key between its choice and the write: another one is chosen. */
-static void test_a_key_that_somebody_has_is_not_taken(void **state)
+TEST(a_key_that_somebody_has_is_not_taken)
 {
 	struct api_fixture *fixture = *state;
 	struct thief thief = {.fixture = fixture};
@@ -201,20 +198,4 @@ static void test_a_key_that_somebody_has_is_not_taken(void **state)
 			 ARY_OK);
 	assert_true(ary_bytes_equal(value.value, ary_bytes_of("theirs")));
 	ary_value_release(&value);
-}
-
-int main(void)
-{
-#define ON_A_SERVICE(test)                                                                         \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		ON_A_SERVICE(test_the_value_is_found_where_the_answer_says),
-		ON_A_SERVICE(test_keys_rise_whatever_the_clock_does),
-		ON_A_SERVICE(test_a_new_key_may_have_an_end),
-		ON_A_SERVICE(test_what_cannot_be_a_key_is_refused),
-		ON_A_SERVICE(test_no_chance_is_no_key),
-		ON_A_SERVICE(test_a_key_that_somebody_has_is_not_taken),
-	};
-
-	return cmocka_run_group_tests_name("api/list_add", tests, NULL, NULL);
 }

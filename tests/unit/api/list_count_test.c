@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a count of very many keys goes in steps, between which others are served, and counts
  * each key that is there all the time once; of few keys it is answered at once. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/test.h"
 #include "list_support.h"
 
 /* A step counts some ten thousand keys at least. */
@@ -25,6 +20,8 @@ static int setup(void **state)
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 static void put_keys(struct api_fixture *fixture)
 {
@@ -76,7 +73,7 @@ static unsigned expect_count(struct api_fixture *fixture, const char *target, un
 	return watch.launches;
 }
 
-static void test_many_keys_are_counted_in_steps(void **state)
+TEST(many_keys_are_counted_in_steps)
 {
 	struct api_fixture *fixture = *state;
 
@@ -90,7 +87,7 @@ static void test_many_keys_are_counted_in_steps(void **state)
 }
 
 /* What was counted stays so, and what was not yet is not when it is gone by then. */
-static void test_a_count_is_not_one_moment_s_state(void **state)
+TEST(a_count_is_not_one_moment_s_state)
 {
 	struct api_fixture *fixture = *state;
 
@@ -98,15 +95,4 @@ static void test_a_count_is_not_one_moment_s_state(void **state)
 	assert_in_range(expect_count(fixture, "/keys?count", KEYS, "k000000"), 1, STEPS_MAX);
 	assert_in_range(expect_count(fixture, "/keys?count", KEYS - 2, "k079999"), 1, STEPS_MAX);
 	(void)expect_count(fixture, "/keys?count", KEYS - 2, NULL);
-}
-
-int main(void)
-{
-#define ON_A_SERVICE(test) cmocka_unit_test_setup_teardown(test, setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		ON_A_SERVICE(test_many_keys_are_counted_in_steps),
-		ON_A_SERVICE(test_a_count_is_not_one_moment_s_state),
-	};
-
-	return cmocka_run_group_tests_name("api/list_count", tests, NULL, NULL);
 }

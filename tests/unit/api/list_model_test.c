@@ -5,12 +5,6 @@
  * cannot be.
  *
  * ARYAVARTH_SEED sets the random choices. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdatomic.h>
@@ -23,12 +17,15 @@
 #include "base/base64.h"
 #include "base/number.h"
 #include "env/thread.h"
+#include "lib/test.h"
 #include "list_support.h"
 
 enum { KEYS = 300, KEY_BYTES_MAX = 6, QUERIES = 400, ITEMS_MAX = KEYS + 1 };
 enum { KEYS_OVER = 12000, QUERIES_OVER = 60 };
 
 static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+/* When values are written. The monotonic clock does not reach their ends during a test. */
+static const uint64_t BEFORE_MS = 3999990000000;
 
 struct key {
 	uint8_t data[KEY_BYTES_MAX];
@@ -411,17 +408,7 @@ static void ask_beside_a_writer(struct api_fixture *fixture, struct answer *answ
 	assert_true(writer.changes > 0);
 }
 
-/* As api_fixture_setup, but without syncs: the writer makes very many. */
-static int setup_without_syncs(void **state)
-{
-	struct api_fixture *fixture = ARY_NEW(struct api_fixture);
-
-	api_fixture_create(fixture, NULL);
-	fault_env_skip_syncs(fixture->faults);
-	api_fixture_serve(fixture);
-	*state = fixture;
-	return 0;
-}
+EACH(api_fixture_setup_without_syncs, api_fixture_teardown);
 
 /* Puts about half of some keys; answers room for an answer (owned). */
 static struct answer *begin(struct api_fixture *fixture)
@@ -445,7 +432,7 @@ static void end(struct answer *answer)
 	free(answer);
 }
 
-static void test_listings_match_a_sorted_array(void **state)
+TEST(listings_match_a_sorted_array)
 {
 	struct api_fixture *fixture = *state;
 	struct answer *answer = begin(fixture);
@@ -472,12 +459,12 @@ static void put_what_is_over(struct api_fixture *fixture)
 {
 	struct ary_write last = {.op = ARY_WRITE_SET, .key = ary_bytes_of("x")};
 
-	fault_env_set_wall_ms(fixture->faults, NOW_MS);
+	fault_env_set_wall_ms(fixture->faults, BEFORE_MS);
 	for (unsigned i = 0; i < KEYS_OVER; i++) {
 		const struct key *key = &keys[draw(key_count)];
 		uint8_t bytes[KEY_BYTES_MAX + 8];
 		struct ary_write write = {.op = ARY_WRITE_SET, .key = {bytes, key->size + 8},
-					  .expires_ms = NOW_MS + 10};
+					  .about.expires_ms = NOW_MS + 10};
 
 		memcpy(bytes, key->data, key->size);
 		(void)snprintf((char *)bytes + key->size, 8, "%c%06u", draw(2) == 0 ? '/' : '!', i);
@@ -489,7 +476,7 @@ static void put_what_is_over(struct api_fixture *fixture)
 	fault_env_set_wall_ms(fixture->faults, NOW_MS + 10);
 }
 
-static void test_listings_pass_over_what_is_over(void **state)
+TEST(listings_pass_over_what_is_over)
 {
 	struct api_fixture *fixture = *state;
 	struct answer *answer = begin(fixture);
@@ -508,16 +495,4 @@ static void test_listings_pass_over_what_is_over(void **state)
 	assert_true(ask_count(fixture, &all) < KEYS_OVER);
 	assert_true(answer->short_pages >= 2);
 	end(answer);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_listings_match_a_sorted_array,
-						setup_without_syncs, api_fixture_teardown),
-		cmocka_unit_test_setup_teardown(test_listings_pass_over_what_is_over,
-						setup_without_syncs, api_fixture_teardown),
-	};
-
-	return cmocka_run_group_tests_name("api/list_model", tests, NULL, NULL);
 }

@@ -3,18 +3,13 @@
  * bounded number of looks at a time, however many of them there are and however long no line ends
  * them: a page ends with what it has, and the next one goes on; a removal takes turns with
  * others. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/base64.h"
+#include "lib/test.h"
 #include "list_support.h"
 
 /* A page looks at PAGE_KEYS keys, and may overshoot by one scan; then at one more scan's, to see
@@ -22,13 +17,15 @@
 enum { MANY = 20000, PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX, TOKEN_HEAD_BYTES = 5 };
 
 static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+/* When values are written. The monotonic clock does not reach their ends during a test. */
+static const uint64_t BEFORE_MS = 3999990000000;
 
 static void put_until(struct api_fixture *fixture, const char *key, uint64_t expires_ms)
 {
 	struct ary_write write = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of(key),
 				  .value = ary_bytes_of("v"),
-				  .expires_ms = expires_ms};
+				  .about.expires_ms = expires_ms};
 
 	assert_int_equal(ary_store_write(fixture->store, &write), ARY_OK);
 }
@@ -61,10 +58,12 @@ static int setup(void **state)
 	api_fixture_create(fixture, NULL);
 	fault_env_skip_syncs(fixture->faults);
 	api_fixture_serve(fixture);
-	fault_env_set_wall_ms(fixture->faults, NOW_MS);
+	fault_env_set_wall_ms(fixture->faults, BEFORE_MS);
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 /* Which of the many keys the token NEXT passes. */
 static unsigned number_of(const char *next)
@@ -120,7 +119,7 @@ static char *ask(struct api_fixture *fixture, const char *target, char *next, ch
 	return after;
 }
 
-static void test_a_page_looks_at_a_bounded_number_of_keys(void **state)
+TEST(a_page_looks_at_a_bounded_number_of_keys)
 {
 	struct api_fixture *fixture = *state;
 	char keys[64] = "";
@@ -146,7 +145,7 @@ static void test_a_page_looks_at_a_bounded_number_of_keys(void **state)
 }
 
 /* Each page that is full says whether another may follow, without looking through all. */
-static void test_a_full_page_does_not_look_for_the_next_key(void **state)
+TEST(a_full_page_does_not_look_for_the_next_key)
 {
 	struct api_fixture *fixture = *state;
 	char keys[64] = "";
@@ -184,7 +183,7 @@ static void follow(struct api_fixture *fixture, const char *target, unsigned pag
 	assert_int_equal(count, pages);
 }
 
-static void test_listings_of_all_kinds_go_on(void **state)
+TEST(listings_of_all_kinds_go_on)
 {
 	struct api_fixture *fixture = *state;
 
@@ -214,7 +213,7 @@ static void expect_count(struct api_fixture *fixture, const char *target, const 
 }
 
 /* Lists and figures agree on what is there. */
-static void test_a_count_leaves_out_what_is_over(void **state)
+TEST(a_count_leaves_out_what_is_over)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_stats stats;
@@ -238,7 +237,7 @@ static void count_launch(void *context)
 	++*(unsigned *)context;
 }
 
-static void test_a_removal_goes_in_bounded_steps(void **state)
+TEST(a_removal_goes_in_bounded_steps)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -251,7 +250,8 @@ static void test_a_removal_goes_in_bounded_steps(void **state)
 	request.before_launch = count_launch;
 	request.before_launch_context = &launches;
 	assert_int_equal(api_request_send(fixture, &request), 200);
-	assert_int_equal(launches, 10000 / ARY_SCAN_KEYS_MAX);
+	/* The first launch comes before the first step. */
+	assert_int_equal(launches, 1 + 10000 / ARY_SCAN_KEYS_MAX);
 	api_request_release(&request);
 	/* It comes to the key that is there, which cannot be removed now. */
 	launches = 0;
@@ -259,13 +259,13 @@ static void test_a_removal_goes_in_bounded_steps(void **state)
 	request.before_launch = count_launch;
 	request.before_launch_context = &launches;
 	assert_int_equal(api_request_send(fixture, &request), 503);
-	assert_int_equal(launches, 10000 / ARY_SCAN_KEYS_MAX + 1);
+	assert_int_equal(launches, 1 + 10000 / ARY_SCAN_KEYS_MAX + 1);
 	api_request_expect_problem(&request, "read-only");
 	api_request_release(&request);
 }
 
 /* Lines end what is over meanwhile, so that nobody knows what a step finds; but all is removed. */
-static void test_a_removal_finds_all_that_is_there(void **state)
+TEST(a_removal_finds_all_that_is_there)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -285,19 +285,4 @@ static void test_a_removal_finds_all_that_is_there(void **state)
 	assert_non_null(memmem(body.data, body.size, "200", 3));
 	api_request_release(&request);
 	assert_int_equal(api_send(fixture, "GET", "/keys/o/00097x"), 404);
-}
-
-int main(void)
-{
-#define ON_A_SERVICE(test) cmocka_unit_test_setup_teardown(test, setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		ON_A_SERVICE(test_a_page_looks_at_a_bounded_number_of_keys),
-		ON_A_SERVICE(test_a_full_page_does_not_look_for_the_next_key),
-		ON_A_SERVICE(test_listings_of_all_kinds_go_on),
-		ON_A_SERVICE(test_a_count_leaves_out_what_is_over),
-		ON_A_SERVICE(test_a_removal_goes_in_bounded_steps),
-		ON_A_SERVICE(test_a_removal_finds_all_that_is_there),
-	};
-
-	return cmocka_run_group_tests_name("api/list_over", tests, NULL, NULL);
 }

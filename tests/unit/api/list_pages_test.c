@@ -2,18 +2,15 @@
 /* Promise: a listing that is followed page by page is the whole listing, each key once, whatever
  * its parameters and its pages' lengths are; the token of a page is for that listing only; a page
  * that would become too long ends before. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "lib/test.h"
 #include "list_support.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 static void append_bytes(char *out, const char *bytes, size_t size)
 {
@@ -59,7 +56,7 @@ static unsigned follow(struct api_fixture *fixture, const char *target, char out
 }
 
 /* Whatever the listing, page by page it is the same as in one. */
-static void test_links_lead_through_all_pages(void **state)
+TEST(links_lead_through_all_pages)
 {
 	struct api_fixture *fixture = *state;
 	char *whole = ary_alloc(BODY_BYTES);
@@ -86,7 +83,7 @@ static void test_links_lead_through_all_pages(void **state)
 	free(paged);
 }
 
-static void test_link_carries_all_parameters(void **state)
+TEST(link_carries_all_parameters)
 {
 	static const char *const keys[] = {"a:b/x", "a:b/y", NULL};
 	struct api_fixture *fixture = *state;
@@ -108,7 +105,7 @@ static void test_link_carries_all_parameters(void **state)
 }
 
 /* Of each parameter, also where a link repeats it; a plus that is meant is %2B. */
-static void test_pluses_are_spaces(void **state)
+TEST(pluses_are_spaces)
 {
 	static const char *const keys[] = {"a%20b%201", "a%20b%202", "a+b+1", "a+b+2",
 					   "a%25b", NULL};
@@ -156,7 +153,7 @@ static void repeat(char *text, char byte, size_t count)
 
 /* Of a listing with parameters that take three times as much in a link, whose head might have no
  * room for it: `next` in the body is there all the same. */
-static void test_a_link_that_is_too_long_is_left_out(void **state)
+TEST(a_link_that_is_too_long_is_left_out)
 {
 	static const char *const keys[] = {"::::::::::::::::::::::::::::::1",
 					   "::::::::::::::::::::::::::::::2", NULL};
@@ -208,7 +205,7 @@ static unsigned ask_with(struct api_fixture *fixture, const char *query, const c
 	return api_send(fixture, "GET", target);
 }
 
-static void test_a_token_is_for_the_same_listing_only(void **state)
+TEST(a_token_is_for_the_same_listing_only)
 {
 	static const char *const others[] = {
 		"limit=2&reverse&prefix=a", "limit=2&prefix=a&delimiter=/", "limit=2&prefix=a/",
@@ -235,7 +232,7 @@ static void test_a_token_is_for_the_same_listing_only(void **state)
 }
 
 /* The key at which a page ended may be gone when the next one is asked for. */
-static void test_a_page_goes_on_behind_a_key_that_is_gone(void **state)
+TEST(a_page_goes_on_behind_a_key_that_is_gone)
 {
 	static const char *const keys[] = {"a", "b", "c", "d", NULL};
 	struct api_fixture *fixture = *state;
@@ -254,7 +251,7 @@ static void test_a_page_goes_on_behind_a_key_that_is_gone(void **state)
 
 /* Values that are six times as long in JSON: a page ends where its text is long enough, or where
  * enough was read for it. */
-static void test_a_page_ends_before_it_is_too_long(void **state)
+TEST(a_page_ends_before_it_is_too_long)
 {
 	enum { KEYS = 800, VALUE_BYTES = API_VALUE_BYTES_MAX };
 	struct api_fixture *fixture = *state;
@@ -286,21 +283,4 @@ static void test_a_page_ends_before_it_is_too_long(void **state)
 	assert_int_equal(follow(fixture, "/keys?prefix=key&limit=600", body), 2);
 	assert_int_equal(strlen(body), KEYS * 8);
 	free(body);
-}
-
-int main(void)
-{
-#define ON_A_SERVICE(test)                                                                         \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		ON_A_SERVICE(test_links_lead_through_all_pages),
-		ON_A_SERVICE(test_link_carries_all_parameters),
-		ON_A_SERVICE(test_pluses_are_spaces),
-		ON_A_SERVICE(test_a_link_that_is_too_long_is_left_out),
-		ON_A_SERVICE(test_a_token_is_for_the_same_listing_only),
-		ON_A_SERVICE(test_a_page_goes_on_behind_a_key_that_is_gone),
-		ON_A_SERVICE(test_a_page_ends_before_it_is_too_long),
-	};
-
-	return cmocka_run_group_tests_name("api/list_pages", tests, NULL, NULL);
 }

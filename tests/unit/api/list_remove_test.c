@@ -2,33 +2,19 @@
 /* Promise: DELETE /keys removes what begins with a prefix, each key once however many ask, and
  * nothing else: not what somebody put meanwhile; and where it fails in the middle it says how far
  * it came. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "env/thread.h"
+#include "lib/test.h"
 #include "list_support.h"
 
-/* More than are removed in one step. */
-enum { MANY = 300 };
+/* More than are removed in two steps. */
+enum { MANY = 2 * ARY_SCAN_KEYS_MAX + 300 };
 
-static int setup_without_syncs(void **state)
-{
-	struct api_fixture *fixture = ARY_NEW(struct api_fixture);
-
-	api_fixture_create(fixture, NULL);
-	fault_env_skip_syncs(fixture->faults);
-	api_fixture_serve(fixture);
-	*state = fixture;
-	return 0;
-}
+EACH(api_fixture_setup_without_syncs, api_fixture_teardown);
 
 static void put_many(struct api_fixture *fixture, const char *prefix, unsigned count)
 {
@@ -75,7 +61,7 @@ static void expect_deleted(struct api_fixture *fixture, const char *target, uint
 	api_request_release(&request);
 }
 
-static void test_what_begins_with_the_prefix_is_removed(void **state)
+TEST(what_begins_with_the_prefix_is_removed)
 {
 	struct api_fixture *fixture = *state;
 
@@ -98,7 +84,7 @@ static void test_what_begins_with_the_prefix_is_removed(void **state)
 }
 
 /* As `curl -G -X DELETE --data-urlencode 'prefix=my docs/'` and every form write it. */
-static void test_a_plus_in_the_prefix_is_a_space(void **state)
+TEST(a_plus_in_the_prefix_is_a_space)
 {
 	struct api_fixture *fixture = *state;
 
@@ -109,7 +95,7 @@ static void test_a_plus_in_the_prefix_is_a_space(void **state)
 	expect_deleted(fixture, "/keys?prefix=my%2Bdocs%2F", 3);
 }
 
-static void test_removals_are_as_durable_as_was_asked(void **state)
+TEST(removals_are_as_durable_as_was_asked)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -124,7 +110,7 @@ static void test_removals_are_as_durable_as_was_asked(void **state)
 	assert_int_equal(api_send(fixture, "DELETE", "/keys?prefix=a&durability=often"), 400);
 }
 
-static void test_a_mistake_removes_nothing(void **state)
+TEST(a_mistake_removes_nothing)
 {
 	static const struct {
 		const char *target;
@@ -165,9 +151,14 @@ static void test_a_mistake_removes_nothing(void **state)
 	assert_int_equal(count_keys(fixture), 1);
 }
 
+struct change {
+	struct api_fixture *fixture;
+	bool is_made;
+};
+
 static void change_two(void *context)
 {
-	struct api_fixture *fixture = context;
+	struct change *change = context;
 	struct ary_write put = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of("a0001"),
@@ -175,20 +166,25 @@ static void change_two(void *context)
 	};
 	struct ary_write drop = {.op = ARY_WRITE_REMOVE, .key = ary_bytes_of("a0002")};
 
-	assert_int_equal(ary_store_write(fixture->store, &put), ARY_OK);
-	assert_int_equal(ary_store_write(fixture->store, &drop), ARY_OK);
+	if (change->is_made)
+		return;
+	assert_int_equal(ary_store_write(change->fixture->store, &put), ARY_OK);
+	assert_int_equal(ary_store_write(change->fixture->store, &drop), ARY_OK);
+	change->is_made = true;
 }
 
-/* What was put, or removed, after it was looked up is nobody's to remove any more. */
-static void test_what_changes_meanwhile_is_left_alone(void **state)
+/* A key that another client changes after the request began does not count as removed, and its new
+ * value stays. */
+TEST(what_changes_meanwhile_is_left_alone)
 {
 	struct api_fixture *fixture = *state;
+	struct change change = {.fixture = fixture};
 	struct api_request request;
 
 	put_many(fixture, "a", 5);
 	api_request_init(&request, "DELETE", "/keys?prefix=a");
 	request.before_launch = change_two;
-	request.before_launch_context = fixture;
+	request.before_launch_context = &change;
 	assert_int_equal(api_request_send(fixture, &request), 200);
 	assert_int_equal(deleted_of(&request), 3);
 	api_request_release(&request);
@@ -196,14 +192,14 @@ static void test_what_changes_meanwhile_is_left_alone(void **state)
 	assert_int_equal(api_send(fixture, "GET", "/keys/a0001"), 200);
 }
 
-static void test_a_failure_in_the_middle_says_how_far_it_came(void **state)
+TEST(a_failure_in_the_middle_says_how_far_it_came)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
 	uint64_t deleted;
 
 	put_many(fixture, "a", MANY);
-	/* The first step is one or two groups. */
+	/* There are at least three groups, because each step has its own. */
 	fault_env_fail(fixture->faults,
 		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 3, .forever = true});
 	api_request_init(&request, "DELETE", "/keys?prefix=a");
@@ -221,7 +217,7 @@ static void close_gate(void *context)
 	ary_replica_close_gate(fixture->replica);
 }
 
-static void test_an_end_in_the_middle_is_told(void **state)
+TEST(an_end_in_the_middle_is_told)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request request;
@@ -237,8 +233,8 @@ static void test_an_end_in_the_middle_is_told(void **state)
 	assert_int_equal(count_keys(fixture), 3);
 }
 
-/* A queue that takes no whole step: what finds no room is proposed again. */
-static void test_a_full_queue_only_takes_longer(void **state)
+/* The queue is smaller than a step. */
+TEST_WITH(a_full_queue_only_takes_longer, NULL, NULL)
 {
 	struct api_fixture *fixture = ARY_NEW(struct api_fixture);
 
@@ -254,7 +250,7 @@ static void test_a_full_queue_only_takes_longer(void **state)
 }
 
 /* Whenever memory runs out, that is the answer; the same request again does what is left. */
-static void test_what_had_no_memory_can_be_asked_again(void **state)
+TEST(what_had_no_memory_can_be_asked_again)
 {
 	struct api_fixture *fixture = *state;
 	unsigned refused = 0;
@@ -300,13 +296,13 @@ static void remove_all(void *context)
 	api_request_release(&request);
 }
 
-static void test_several_at_once_remove_each_key_once(void **state)
+TEST(several_at_once_remove_each_key_once)
 {
 	struct api_fixture *fixture = *state;
 	struct remover removers[4] = {{.deleted = 0}};
 	uint64_t deleted = 0;
 
-	put_many(fixture, "a", 3 * MANY);
+	put_many(fixture, "a", MANY);
 	put_many(fixture, "b", 1);
 	for (unsigned i = 0; i < 4; i++) {
 		removers[i].fixture = fixture;
@@ -319,26 +315,6 @@ static void test_several_at_once_remove_each_key_once(void **state)
 		assert_int_equal(removers[i].status, 200);
 		deleted += removers[i].deleted;
 	}
-	assert_int_equal(deleted, 3 * MANY);
+	assert_int_equal(deleted, MANY);
 	assert_int_equal(count_keys(fixture), 1);
-}
-
-int main(void)
-{
-#define ON_A_SERVICE(test)                                                                         \
-	cmocka_unit_test_setup_teardown(test, setup_without_syncs, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		ON_A_SERVICE(test_what_begins_with_the_prefix_is_removed),
-		ON_A_SERVICE(test_a_plus_in_the_prefix_is_a_space),
-		ON_A_SERVICE(test_removals_are_as_durable_as_was_asked),
-		ON_A_SERVICE(test_a_mistake_removes_nothing),
-		ON_A_SERVICE(test_what_changes_meanwhile_is_left_alone),
-		ON_A_SERVICE(test_a_failure_in_the_middle_says_how_far_it_came),
-		ON_A_SERVICE(test_an_end_in_the_middle_is_told),
-		ON_A_SERVICE(test_what_had_no_memory_can_be_asked_again),
-		cmocka_unit_test(test_a_full_queue_only_takes_longer),
-		ON_A_SERVICE(test_several_at_once_remove_each_key_once),
-	};
-
-	return cmocka_run_group_tests_name("api/list_remove", tests, NULL, NULL);
 }

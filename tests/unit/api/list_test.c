@@ -2,12 +2,6 @@
 /* Promise: GET /keys lists the keys that its parameters ask for, in byte order, in the form that is
  * accepted; what it does not understand it says, and a line that cannot be read is not passed over
  * in silence. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +10,10 @@
 #include "base/alloc.h"
 #include "env/thread.h"
 #include "lib/store_files.h"
+#include "lib/test.h"
 #include "list_support.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 /* Copies REQUEST's body to OUT; what differs from run to run becomes 0: seqs and times. */
 static void normalize(const struct api_request *request, char out[BODY_BYTES])
@@ -63,7 +60,7 @@ static void expect_lines(struct api_fixture *fixture, const char *target, const 
 	expect_body(fixture, target, "text/plain", expected);
 }
 
-static void test_an_empty_store_has_an_empty_list(void **state)
+TEST(an_empty_store_has_an_empty_list)
 {
 	expect_body(*state, "/keys", NULL, "{\"keys\":[],\"prefixes\":[],\"next\":null}\n");
 	expect_body(*state, "/keys/", NULL, "{\"keys\":[],\"prefixes\":[],\"next\":null}\n");
@@ -87,7 +84,7 @@ static void put_typed(struct api_fixture *fixture, const char *target, const cha
 	api_request_release(&request);
 }
 
-static void test_keys_are_told_as_far_as_asked(void **state)
+TEST(keys_are_told_as_far_as_asked)
 {
 	struct api_fixture *fixture = *state;
 
@@ -113,17 +110,17 @@ static void test_keys_are_told_as_far_as_asked(void **state)
 	expect_lines(fixture, "/keys", "a\n%FF\n");
 }
 
-static void test_all_that_is_stored_with_a_value_is_told(void **state)
+TEST(all_that_is_stored_with_a_value_is_told)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of("k"),
 		.value = ary_bytes_of("v"),
-		.type = ary_bytes_of("text/plain"),
-		.encoding = ary_bytes_of("gzip"),
-		.meta = ary_bytes_of("{\"a\":\"b\"}"),
-		.expires_ms = 253402300799999,
+		.about.type = ary_bytes_of("text/plain"),
+		.about.encoding = ary_bytes_of("gzip"),
+		.about.meta = ary_bytes_of("{\"a\":\"b\"}"),
+		.about.expires_ms = 253402300799999,
 	};
 
 	if (ary_store_write(fixture->store, &write) != ARY_OK)
@@ -136,7 +133,7 @@ static void test_all_that_is_stored_with_a_value_is_told(void **state)
 }
 
 /* A key that has expired is not listed, whether or not its line was removed. */
-static void test_what_has_expired_is_left_out(void **state)
+TEST(what_has_expired_is_left_out)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_write write = {
@@ -155,7 +152,7 @@ static void test_what_has_expired_is_left_out(void **state)
 	expect_lines(fixture, "/keys?reverse&limit=2", "c\na\n");
 }
 
-static void test_prefixes_are_told_in_each_form(void **state)
+TEST(prefixes_are_told_in_each_form)
 {
 	static const char *const keys[] = {"a/1", "a/2", "b", "c%00/1", "%ff/1", "q\"/1", NULL};
 	struct api_fixture *fixture = *state;
@@ -172,7 +169,7 @@ static void test_prefixes_are_told_in_each_form(void **state)
 	expect_lines(fixture, "/keys?delimiter=/", "a/\nb\nc%00/\nq%22/\n%FF/\n");
 }
 
-static void test_parameters_say_which_keys(void **state)
+TEST(parameters_say_which_keys)
 {
 	struct api_fixture *fixture = *state;
 
@@ -228,7 +225,7 @@ static const struct {
 	{"", NULL, NULL},
 };
 
-static void test_bad_parameters_are_named(void **state)
+TEST(bad_parameters_are_named)
 {
 	struct api_fixture *fixture = *state;
 
@@ -253,7 +250,7 @@ static void test_bad_parameters_are_named(void **state)
 	}
 }
 
-static void test_what_is_not_accepted_is_json(void **state)
+TEST(what_is_not_accepted_is_json)
 {
 	struct api_fixture *fixture = *state;
 
@@ -262,7 +259,7 @@ static void test_what_is_not_accepted_is_json(void **state)
 	expect_body(fixture, "/keys", "text/plain;q=0.2, application/json;q=0.1", "");
 }
 
-static void test_head_answers_as_get(void **state)
+TEST(head_answers_as_get)
 {
 	static const char *const keys[] = {"a", "b", NULL};
 	struct api_fixture *fixture = *state;
@@ -291,7 +288,7 @@ static void expect_failure(struct api_fixture *fixture, const char *target, cons
 	api_request_release(&request);
 }
 
-static void test_a_line_that_cannot_be_read_is_told(void **state)
+TEST(a_line_that_cannot_be_read_is_told)
 {
 	static const char *const keys[] = {"a", "b", "c", NULL};
 	struct api_fixture *fixture = *state;
@@ -311,24 +308,4 @@ static void test_a_line_that_cannot_be_read_is_told(void **state)
 	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_READ, .nth = 1});
 	expect_failure(fixture, "/keys?after=b", "io-error", "\"key\":\"c\"");
 	expect_lines(fixture, "/keys?after=b", "c\n");
-}
-
-int main(void)
-{
-#define ON_A_SERVICE(test)                                                                         \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		ON_A_SERVICE(test_an_empty_store_has_an_empty_list),
-		ON_A_SERVICE(test_keys_are_told_as_far_as_asked),
-		ON_A_SERVICE(test_all_that_is_stored_with_a_value_is_told),
-		ON_A_SERVICE(test_what_has_expired_is_left_out),
-		ON_A_SERVICE(test_prefixes_are_told_in_each_form),
-		ON_A_SERVICE(test_parameters_say_which_keys),
-		ON_A_SERVICE(test_bad_parameters_are_named),
-		ON_A_SERVICE(test_what_is_not_accepted_is_json),
-		ON_A_SERVICE(test_head_answers_as_get),
-		ON_A_SERVICE(test_a_line_that_cannot_be_read_is_told),
-	};
-
-	return cmocka_run_group_tests_name("api/list", tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: browsers may play a stored film or sound, also a part of it; nothing that they could
  * take for a page may act on this origin. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 static void expect_policy(struct api_fixture *fixture, const char *type, const char *policy)
 {
@@ -31,7 +27,7 @@ static void expect_policy(struct api_fixture *fixture, const char *type, const c
 	}
 }
 
-static void test_only_films_and_sounds_are_of_this_origin(void **state)
+TEST(only_films_and_sounds_are_of_this_origin)
 {
 	static const char *const played[] = {
 		"video/mp4", "Video/WebM; codecs=\"vp8\"", "audio/mpeg", "audio/x-wav ; a=b",
@@ -45,14 +41,4 @@ static void test_only_films_and_sounds_are_of_this_origin(void **state)
 		expect_policy(*state, played[i], "sandbox allow-same-origin");
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		expect_policy(*state, others[i], "sandbox");
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_only_films_and_sounds_are_of_this_origin,
-						api_fixture_setup, api_fixture_teardown),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

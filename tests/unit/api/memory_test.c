@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a request for which there is no memory, at whatever moment, is answered 503 as just that
  * and changes nothing, or is answered as ever and whole; the next one works. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 #define ORIGIN "https://example.org"
 
@@ -189,11 +184,10 @@ static unsigned long run_out_everywhere(const struct row *row, bool forever)
 	return nth - 1;
 }
 
-static void test_request_without_memory_is_answered_503_or_whole(void **state)
+TEST(request_without_memory_is_answered_503_or_whole)
 {
 	unsigned long failed = 0;
 
-	(void)state;
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		failed += run_out_everywhere(&rows[i], false);
@@ -201,13 +195,4 @@ static void test_request_without_memory_is_answered_503_or_whole(void **state)
 	}
 	print_message("%lu tries failed\n", failed);
 	assert_true(failed > 500);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_request_without_memory_is_answered_503_or_whole),
-	};
-
-	return cmocka_run_group_tests_name("api/memory", tests, NULL, NULL);
 }

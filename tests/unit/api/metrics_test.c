@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET /metrics answers at any time in the format of Prometheus, has each series once, and
  * its figures are correct, also if several threads answer requests. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +8,9 @@
 
 #include "api/traffic.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 /* The metrics now; owned. */
 static char *scrape(struct api_fixture *fixture)
@@ -48,7 +45,7 @@ static void expect_line(struct api_fixture *fixture, const char *line)
 	free(text);
 }
 
-static void test_figures_follow_the_writes(void **state)
+TEST(figures_follow_the_writes)
 {
 	struct api_fixture *fixture = *state;
 
@@ -77,7 +74,7 @@ static unsigned long long number(const char *text, const char *name)
 	return strtoull(at + strlen(name), NULL, 10);
 }
 
-static void test_each_sync_is_measured(void **state)
+TEST(each_sync_is_measured)
 {
 	char *text;
 
@@ -102,7 +99,7 @@ static void answer(struct api_fixture *fixture, struct ary_traffic *traffic, con
 	api_request_release(&request);
 }
 
-static void test_requests_of_all_threads_are_summed(void **state)
+TEST(requests_of_all_threads_are_summed)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_traffic *one = ary_api_add_traffic(fixture->api);
@@ -140,7 +137,7 @@ static void test_requests_of_all_threads_are_summed(void **state)
 }
 
 /* http refuses malformed requests before they are admitted. */
-static void test_refused_request_has_its_method(void **state)
+TEST(refused_request_has_its_method)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_call call;
@@ -153,12 +150,11 @@ static void test_refused_request_has_its_method(void **state)
 	ary_call_release(&call);
 }
 
-static void test_it_answers_before_and_after_the_store_serves(void **state)
+TEST_WITH(it_answers_before_and_after_the_store_serves, NULL, NULL)
 {
 	struct api_fixture fixture;
 	char *text;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	expect_line(&fixture, "aryavarth_ready 0");
 	text = scrape(&fixture);
@@ -171,7 +167,7 @@ static void test_it_answers_before_and_after_the_store_serves(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_process_is_described(void **state)
+TEST(process_is_described)
 {
 	const char *cpu = "\nprocess_cpu_seconds_total ";
 	double before = (double)clock() / CLOCKS_PER_SEC;
@@ -189,20 +185,4 @@ static void test_process_is_described(void **state)
 	/* The system may count in hundredths of a second. */
 	assert_true(told > before - 0.02 && told < after + 0.02);
 	free(text);
-}
-
-int main(void)
-{
-#define WITH_SERVICE(test) \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_SERVICE(test_figures_follow_the_writes),
-		WITH_SERVICE(test_each_sync_is_measured),
-		WITH_SERVICE(test_requests_of_all_threads_are_summed),
-		WITH_SERVICE(test_refused_request_has_its_method),
-		cmocka_unit_test(test_it_answers_before_and_after_the_store_serves),
-		WITH_SERVICE(test_process_is_described),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,18 +4,13 @@
  * one that is not complete.
  *
  * ARYAVARTH_SEED sets the random choices. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "api/multipart.h"
+#include "lib/test.h"
 
 enum { FORMS = 4000, PARTS_MAX = 5, CONTENT_MAX = 300, CUT_MAX = 90 };
 
@@ -28,6 +23,18 @@ static size_t draw(size_t below)
 	random_state ^= random_state << 17;
 	return (size_t)((random_state * UINT64_C(0x2545f4914f6cdd1d) >> 20) % below);
 }
+
+static int read_seed(void **state)
+{
+	const char *seed = getenv("ARYAVARTH_SEED");
+
+	(void)state;
+	random_state = seed != NULL ? strtoull(seed, NULL, 10) * 2 + 1 : 20261127;
+	print_message("seed %" PRIu64 "\n", random_state / 2);
+	return 0;
+}
+
+GROUP(read_seed, NULL);
 
 static void put(struct ary_buf *out, const char *text)
 {
@@ -142,9 +149,8 @@ static void make_form(struct form *form)
 		put(&form->text, "\r\nmore\r\n");
 }
 
-static void test_file_comes_out_wherever_the_form_is_cut(void **state)
+TEST(file_comes_out_wherever_the_form_is_cut)
 {
-	(void)state;
 	for (unsigned i = 0; i < FORMS; i++) {
 		struct ary_buf file = {0};
 		struct ary_error err;
@@ -167,7 +173,7 @@ static void test_file_comes_out_wherever_the_form_is_cut(void **state)
 
 #define HEAD "--b\r\nContent-Disposition: form-data; name=f; filename=a\r\n"
 
-static void test_what_is_no_form_with_one_file_is_refused(void **state)
+TEST(what_is_no_form_with_one_file_is_refused)
 {
 	static const struct {
 		const char *type, *form;
@@ -195,7 +201,6 @@ static void test_what_is_no_form_with_one_file_is_refused(void **state)
 		 ARY_UNSUPPORTED, "several files"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_buf file = {0};
 		struct ary_error err = {0};
@@ -208,26 +213,11 @@ static void test_what_is_no_form_with_one_file_is_refused(void **state)
 	}
 }
 
-static void test_only_forms_are_forms(void **state)
+TEST(only_forms_are_forms)
 {
-	(void)state;
 	assert_true(ary_multipart_is_form(ary_bytes_of("multipart/form-data; boundary=b")));
 	assert_true(ary_multipart_is_form(ary_bytes_of(" Multipart/FORM-data ")));
 	assert_false(ary_multipart_is_form(ary_bytes_of("multipart/mixed; boundary=b")));
 	assert_false(ary_multipart_is_form(ary_bytes_of("application/x-www-form-urlencoded")));
 	assert_false(ary_multipart_is_form(ary_bytes_of("")));
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_file_comes_out_wherever_the_form_is_cut),
-		cmocka_unit_test(test_what_is_no_form_with_one_file_is_refused),
-		cmocka_unit_test(test_only_forms_are_forms),
-	};
-	const char *seed = getenv("ARYAVARTH_SEED");
-
-	random_state = seed != NULL ? strtoull(seed, NULL, 10) * 2 + 1 : 20261127;
-	print_message("seed %" PRIu64 "\n", random_state / 2);
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

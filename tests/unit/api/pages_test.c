@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the server explains itself: text for curl, pages for browsers that load nothing but
  * their style, the contract it was built with, and every problem. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "api/pages.h"
 #include "api/problem.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 static void get_root(struct api_fixture *fixture, struct api_request *request, const char *accept)
 {
@@ -36,7 +31,7 @@ static bool body_has(const struct api_request *request, const char *text)
 	return false;
 }
 
-static void test_curl_gets_text(void **state)
+TEST(curl_gets_text)
 {
 	struct api_request request;
 
@@ -65,7 +60,7 @@ static void expect_page(const struct api_request *request)
 	assert_false(body_has(request, "style="));
 }
 
-static void test_browsers_get_a_page_that_loads_but_its_style(void **state)
+TEST(browsers_get_a_page_that_loads_but_its_style)
 {
 	struct api_request request;
 
@@ -84,7 +79,7 @@ static void get(struct api_fixture *fixture, struct api_request *request, const 
 	assert_int_equal(api_request_send(fixture, request), 200);
 }
 
-static void test_files_are_those_built_in(void **state)
+TEST(files_are_those_built_in)
 {
 	static const struct {
 		const char *target;
@@ -96,6 +91,7 @@ static void test_files_are_those_built_in(void **state)
 		{"/openapi.json", "application/json", &ary_openapi_json, "\"3.1.0\""},
 		{"/docs", "text/html; charset=utf-8", &ary_docs_html, "id=\"putKey\""},
 		{"/style.css", "text/css; charset=utf-8", &ary_style_css, "color-scheme"},
+		{"/aryavarth.js", "text/javascript; charset=utf-8", &ary_module_js, "export"},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -106,29 +102,33 @@ static void test_files_are_those_built_in(void **state)
 		assert_string_equal(api_request_field(&request, "Content-Type"), rows[i].type);
 		assert_true(ary_bytes_equal(request.call.response.body, whole));
 		assert_true(body_has(&request, rows[i].part));
-		if (strstr(rows[i].type, "html"))
-			expect_page(&request);
 		api_request_release(&request);
 	}
 }
 
-/* The page of the keys has its style and its script inside, and the policy names them by their
- * digests. tests/clients/browse shows that a browser agrees. */
-static void test_the_page_of_keys_runs_only_its_own_script(void **state)
+/* These pages have their script inside, and the policy names it by its digest. tests/clients/browse
+ * shows that a browser agrees. */
+static void expect_own_script(struct api_fixture *fixture, const char *target, const char *style)
 {
 	struct api_request request;
 	const char *policy;
 
-	get(*state, &request, "/browse", NULL);
+	get(fixture, &request, target, NULL);
 	policy = api_request_field(&request, "Content-Security-Policy");
 	assert_non_null(strstr(policy, "default-src 'none'; connect-src 'self'; "));
-	assert_non_null(strstr(policy, "; style-src 'sha256-"));
+	assert_non_null(strstr(policy, style));
 	assert_non_null(strstr(policy, "; script-src 'sha256-"));
 	assert_null(strstr(policy, "unsafe"));
 	assert_true(body_has(&request, "<!doctype html>"));
 	assert_false(body_has(&request, "src="));
 	assert_false(body_has(&request, "innerHTML"));
 	api_request_release(&request);
+}
+
+TEST(pages_run_only_their_own_script)
+{
+	expect_own_script(*state, "/browse", "; style-src 'sha256-");
+	expect_own_script(*state, "/docs", "; style-src 'self'; ");
 }
 
 /* A 304 has the size that a 200 has, for its Content-Length. */
@@ -153,10 +153,10 @@ static unsigned ask_when(struct api_fixture *fixture, const char *target, const 
 	return status;
 }
 
-static void test_a_file_that_the_client_has_is_not_sent_again(void **state)
+TEST(a_file_that_the_client_has_is_not_sent_again)
 {
 	static const char *const targets[] = {"/", "/openapi.json", "/openapi.yaml", "/docs",
-					      "/browse", "/style.css"};
+					      "/browse", "/style.css", "/aryavarth.js"};
 
 	for (size_t i = 0; i < sizeof(targets) / sizeof(targets[0]); i++) {
 		struct api_request request;
@@ -175,7 +175,34 @@ static void test_a_file_that_the_client_has_is_not_sent_again(void **state)
 	}
 }
 
-static void test_the_page_and_the_text_are_two_entities(void **state)
+/* A page of any origin can import the module, and load it from the browser's copy. The fixture has
+ * no --cors-origin. */
+TEST(all_pages_may_import_the_module)
+{
+	struct api_request request;
+	char etag[64] = "\"1\"";
+	const char *origins;
+
+	for (unsigned status = 200; status <= 304; status += 104) {
+		api_request_init(&request, "GET", "/aryavarth.js");
+		api_request_header(&request, "Origin", "https://app.example");
+		api_request_header(&request, "If-None-Match", etag);
+		assert_int_equal(api_request_send(*state, &request), status);
+		origins = api_request_field(&request, "Access-Control-Allow-Origin");
+		assert_string_equal(origins, "*");
+		assert_string_equal(api_request_field(&request, "Cache-Control"),
+				    "max-age=60, stale-while-revalidate=31536000");
+		(void)snprintf(etag, sizeof(etag), "%s", api_request_field(&request, "ETag"));
+		api_request_release(&request);
+	}
+	api_request_init(&request, "GET", "/style.css");
+	api_request_header(&request, "Origin", "https://app.example");
+	assert_int_equal(api_request_send(*state, &request), 200);
+	assert_null(api_request_field(&request, "Access-Control-Allow-Origin"));
+	api_request_release(&request);
+}
+
+TEST(the_page_and_the_text_are_two_entities)
 {
 	struct api_request text, page;
 
@@ -187,7 +214,7 @@ static void test_the_page_and_the_text_are_two_entities(void **state)
 	api_request_release(&page);
 }
 
-static void test_a_problem_is_text_or_a_page_or_json(void **state)
+TEST(a_problem_is_text_or_a_page_or_json)
 {
 	struct api_request request;
 
@@ -219,7 +246,7 @@ static void expect_every_problem(const struct api_request *request)
 	assert_string_equal(api_request_field(request, "Vary"), "Accept");
 }
 
-static void test_all_problems_are_listed_in_each_form(void **state)
+TEST(all_problems_are_listed_in_each_form)
 {
 	static const char *const accepts[] = {NULL, "text/html", "application/json"};
 
@@ -247,18 +274,4 @@ static int teardown(void **state)
 	return 0;
 }
 
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_curl_gets_text),
-		cmocka_unit_test(test_browsers_get_a_page_that_loads_but_its_style),
-		cmocka_unit_test(test_files_are_those_built_in),
-		cmocka_unit_test(test_the_page_of_keys_runs_only_its_own_script),
-		cmocka_unit_test(test_a_file_that_the_client_has_is_not_sent_again),
-		cmocka_unit_test(test_the_page_and_the_text_are_two_entities),
-		cmocka_unit_test(test_a_problem_is_text_or_a_page_or_json),
-		cmocka_unit_test(test_all_problems_are_listed_in_each_form),
-	};
-
-	return cmocka_run_group_tests_name("api/pages", tests, setup, teardown);
-}
+GROUP(setup, teardown);

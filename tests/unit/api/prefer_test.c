@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a preference is found wherever RFC 7240 lets it stand and nowhere else; browsers get
  * HTML, and a client that takes anything gets text. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "api/prefer.h"
+#include "lib/test.h"
 
 static struct ary_field field;
 
@@ -23,7 +17,7 @@ static const struct ary_call *call_with(const char *name, const char *value)
 	return &call;
 }
 
-static void test_preference_is_found_in_its_list(void **state)
+TEST(preference_is_found_in_its_list)
 {
 	static const char *const with[] = {
 		"respond-async",	     "Respond-Async",	    " respond-async ",
@@ -41,7 +35,6 @@ static void test_preference_is_found_in_its_list(void **state)
 					      "a=\"b, respond-async",
 					      "a=\"\\"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(with) / sizeof(with[0]); i++)
 		if (!ary_prefer_has(call_with("prefer", with[i]), "respond-async"))
 			fail_msg("%s", with[i]);
@@ -51,7 +44,7 @@ static void test_preference_is_found_in_its_list(void **state)
 	assert_false(ary_prefer_has(call_with("Accept", "respond-async"), "respond-async"));
 }
 
-static void test_html_is_for_those_who_prefer_it(void **state)
+TEST(html_is_for_those_who_prefer_it)
 {
 	static const char *const html[] = {
 		"text/html",
@@ -76,7 +69,6 @@ static void test_html_is_for_those_who_prefer_it(void **state)
 		"application/json",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(html) / sizeof(html[0]); i++)
 		if (!ary_accept_html(call_with("Accept", html[i])))
 			fail_msg("%s", html[i]);
@@ -86,7 +78,7 @@ static void test_html_is_for_those_who_prefer_it(void **state)
 	assert_false(ary_accept_html(call_with("Host", "text/html")));
 }
 
-static void test_the_type_that_is_liked_best_is_found(void **state)
+TEST(the_type_that_is_liked_best_is_found)
 {
 	static const char *const types[] = {"application/json", "application/x-ndjson",
 					    "text/plain", NULL};
@@ -112,14 +104,13 @@ static void test_the_type_that_is_liked_best_is_found(void **state)
 		{"application/json;q=0, application/x-ndjson;q=0, text/plain;q=0.001", 2},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		if (ary_accept_best(call_with("Accept", rows[i].accept), types) != rows[i].best)
 			fail_msg("%s", rows[i].accept);
 	assert_int_equal(ary_accept_best(call_with("Host", "text/plain"), types), 0);
 }
 
-static void test_what_is_said_first_counts(void **state)
+TEST(what_is_said_first_counts)
 {
 	static const struct {
 		const char *prefer;
@@ -142,14 +133,13 @@ static void test_what_is_said_first_counts(void **state)
 		{"", false},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		if (ary_prefer_is(call_with("Prefer", rows[i].prefer), "return", "minimal") !=
 		    rows[i].is_minimal)
 			fail_msg("%s", rows[i].prefer);
 }
 
-static void test_gzip_is_taken_where_it_is_liked_as_much(void **state)
+TEST(gzip_is_taken_where_it_is_liked_as_much)
 {
 	static const char *const yes[] = {
 		"gzip", "GZIP", "x-gzip", "*", "br, gzip", "gzip;q=0.001", "gzip, identity",
@@ -160,7 +150,6 @@ static void test_gzip_is_taken_where_it_is_liked_as_much(void **state)
 		"gzip;q=0.4, identity;q=0.5", "identity", "identity, *;q=0.9", "identity;q=0",
 		"gzip;q=x", "x=gzip", "\"gzip\""};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(yes) / sizeof(yes[0]); i++)
 		if (!ary_accept_gzip(call_with("Accept-Encoding", yes[i])))
 			fail_msg("not taken: %s", yes[i]);
@@ -168,17 +157,4 @@ static void test_gzip_is_taken_where_it_is_liked_as_much(void **state)
 		if (ary_accept_gzip(call_with("Accept-Encoding", no[i])))
 			fail_msg("taken: %s", no[i]);
 	assert_false(ary_accept_gzip(call_with("Accept", "gzip")));
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_preference_is_found_in_its_list),
-		cmocka_unit_test(test_what_is_said_first_counts),
-		cmocka_unit_test(test_the_type_that_is_liked_best_is_found),
-		cmocka_unit_test(test_html_is_for_those_who_prefer_it),
-		cmocka_unit_test(test_gzip_is_taken_where_it_is_liked_as_much),
-	};
-
-	return cmocka_run_group_tests_name("api/prefer", tests, NULL, NULL);
 }

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every error has a name, a cause and a remedy that the server itself explains, and every
  * failure of the store has its error. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <ctype.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -15,6 +9,7 @@
 
 #include "api/problem.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 static bool is_sentence(const char *text)
 {
@@ -29,9 +24,8 @@ static bool is_slug(const char *text)
 	return text[0] != '\0' && text[strspn(text, "abcdefghijklmnopqrstuvwxyz-")] == '\0';
 }
 
-static void test_every_problem_is_complete(void **state)
+TEST(every_problem_is_complete)
 {
-	(void)state;
 	for (unsigned i = 0; i < ARY_PROBLEM_COUNT; i++) {
 		const struct ary_problem *problem = ary_problem((enum ary_problem_kind)i);
 		enum ary_problem_kind found;
@@ -49,17 +43,16 @@ static void test_every_problem_is_complete(void **state)
 	}
 }
 
-static void test_unknown_slugs_are_not_found(void **state)
+TEST(unknown_slugs_are_not_found)
 {
 	enum ary_problem_kind kind;
 
-	(void)state;
 	assert_false(ary_problem_find(ary_bytes_of(""), &kind));
 	assert_false(ary_problem_find(ary_bytes_of("key-not-foun"), &kind));
 	assert_false(ary_problem_find(ary_bytes_of("key-not-found "), &kind));
 }
 
-static void test_every_status_has_its_problem(void **state)
+TEST(every_status_has_its_problem)
 {
 	static const struct {
 		enum ary_status status;
@@ -85,6 +78,9 @@ static void test_every_status_has_its_problem(void **state)
 		{ARY_UNSUPPORTED, 500, "internal-error"},
 		{ARY_DENIED, 403, "not-allowed"},
 		{ARY_NOT_LEADER, 503, "no-leader"},
+		{ARY_FORGOTTEN, 410, "past-not-kept"},
+		{ARY_MOVING, 503, "place-moves"},
+		{ARY_UNPLACED, 503, "place-unknown"},
 	};
 	enum {
 #define COUNT_ROW(name, text) COUNTED_##name,
@@ -93,7 +89,6 @@ static void test_every_status_has_its_problem(void **state)
 		STATUSES
 	};
 
-	(void)state;
 	assert_int_equal(sizeof(rows) / sizeof(rows[0]), STATUSES);
 	for (size_t i = 0; i < STATUSES; i++) {
 		const struct ary_problem *problem = ary_problem(ary_problem_of(rows[i].status));
@@ -105,9 +100,8 @@ static void test_every_status_has_its_problem(void **state)
 }
 
 /* The title of a miss is the message that the first version of this system printed. */
-static void test_the_miss_is_called_key_not_found(void **state)
+TEST(the_miss_is_called_key_not_found)
 {
-	(void)state;
 	assert_string_equal(ary_problem(ARY_PROBLEM_KEY_NOT_FOUND)->title, "Key not found");
 }
 
@@ -141,11 +135,10 @@ static void expect_key(struct api_fixture *fixture, const char *target, const ch
 	json_decref(root);
 }
 
-static void test_problems_name_the_key_without_loss(void **state)
+TEST(problems_name_the_key_without_loss)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_fixture_serve(&fixture);
 	expect_key(&fixture, "/keys/a%2Fb", "a/b", NULL);
@@ -158,11 +151,10 @@ static void test_problems_name_the_key_without_loss(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_every_problem_has_its_page(void **state)
+TEST(every_problem_has_its_page)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	for (unsigned i = 0; i < ARY_PROBLEM_COUNT; i++) {
 		const struct ary_problem *problem = ary_problem((enum ary_problem_kind)i);
@@ -207,7 +199,7 @@ static char *problem_of_change(struct api_fixture *fixture, enum ary_problem_kin
 	return text;
 }
 
-static void test_problems_name_the_change(void **state)
+TEST(problems_name_the_change)
 {
 	static const struct {
 		enum ary_problem_kind kind;
@@ -227,7 +219,6 @@ static void test_problems_name_the_change(void **state)
 	};
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		char *text = problem_of_change(&fixture, rows[i].kind, &rows[i].change);
@@ -239,12 +230,11 @@ static void test_problems_name_the_change(void **state)
 }
 
 /* What http's guard finds. */
-static void test_refusals_close_the_connection(void **state)
+TEST(refusals_close_the_connection)
 {
 	struct api_fixture fixture;
 	struct api_request request;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_request_init(&request, "GET", "/");
 	ary_api_refuse(fixture.api, &request.call, 501, "transfer-coding", "gzip, \"x\"\n");
@@ -253,20 +243,4 @@ static void test_refusals_close_the_connection(void **state)
 	api_request_expect_problem(&request, "transfer-coding");
 	api_request_release(&request);
 	api_fixture_destroy(&fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_problem_is_complete),
-		cmocka_unit_test(test_unknown_slugs_are_not_found),
-		cmocka_unit_test(test_every_status_has_its_problem),
-		cmocka_unit_test(test_the_miss_is_called_key_not_found),
-		cmocka_unit_test(test_problems_name_the_key_without_loss),
-		cmocka_unit_test(test_every_problem_has_its_page),
-		cmocka_unit_test(test_problems_name_the_change),
-		cmocka_unit_test(test_refusals_close_the_connection),
-	};
-
-	return cmocka_run_group_tests_name("api/problem", tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 /* Promise: a parameter of a query is found by its whole name and decoded once; what is no flag, no
  * number of the range, or badly escaped is a problem that names the parameter; and what was not
  * given leaves the default. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "api/target.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 static void expect_pair(struct ary_bytes *query, const char *name, const char *value)
 {
@@ -22,12 +17,11 @@ static void expect_pair(struct ary_bytes *query, const char *name, const char *v
 	assert_true(ary_bytes_equal(found_value, ary_bytes_of(value)));
 }
 
-static void test_queries_are_taken_apart(void **state)
+TEST(queries_are_taken_apart)
 {
 	struct ary_bytes query = ary_bytes_of("&a=1&&b&_=7&c=&=d&_&e=f=g&_=8");
 	struct ary_bytes name, value;
 
-	(void)state;
 	expect_pair(&query, "a", "1");
 	expect_pair(&query, "b", "");
 	expect_pair(&query, "c", "");
@@ -39,12 +33,11 @@ static void test_queries_are_taken_apart(void **state)
 	expect_pair(&query, "_a", "");
 }
 
-static void test_a_parameter_is_found_by_its_whole_name(void **state)
+TEST(a_parameter_is_found_by_its_whole_name)
 {
 	struct ary_bytes query = ary_bytes_of("ab=1&a=2&&c&=3&abc=");
 	struct ary_bytes value = {0};
 
-	(void)state;
 	assert_true(ary_query_find(query, ary_bytes_of("a"), &value));
 	assert_true(ary_bytes_equal(value, ary_bytes_of("2")));
 	assert_true(ary_query_find(query, ary_bytes_of("c"), &value));
@@ -103,9 +96,8 @@ static const struct {
 	{"f=%", false, false, "a % in f lacks its two hexadecimal digits"},
 };
 
-static void test_flags_are_read(void **state)
+TEST(flags_are_read)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
 		bool out = flags[i].before;
 		struct ary_call call;
@@ -139,9 +131,8 @@ static const struct {
 	{"n=%2", 7, "a % in n lacks"},
 };
 
-static void test_numbers_are_read_within_their_range(void **state)
+TEST(numbers_are_read_within_their_range)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
 		uint64_t out = 7;
 		struct ary_call call;
@@ -153,13 +144,12 @@ static void test_numbers_are_read_within_their_range(void **state)
 	}
 }
 
-static void test_texts_are_any_bytes(void **state)
+TEST(texts_are_any_bytes)
 {
 	struct ary_bytes out = ary_bytes_of("default");
 	struct ary_buf storage = {0};
 	struct ary_call call;
 
-	(void)state;
 	call_init(&call, "a=1+1%2B&b=%00%2f%ff&c=&d=%zz");
 	assert_true(ary_query_has(&call, "c"));
 	assert_false(ary_query_has(&call, "e"));
@@ -175,17 +165,4 @@ static void test_texts_are_any_bytes(void **state)
 		    "a % in d lacks its two hexadecimal digits");
 	assert_int_equal(out.size, 0);
 	ary_buf_release(&storage);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_queries_are_taken_apart),
-		cmocka_unit_test(test_a_parameter_is_found_by_its_whole_name),
-		cmocka_unit_test(test_flags_are_read),
-		cmocka_unit_test(test_numbers_are_read_within_their_range),
-		cmocka_unit_test(test_texts_are_any_bytes),
-	};
-
-	return cmocka_run_group_tests_name("api/query", tests, NULL, NULL);
 }

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a range of bytes is the part of the value that RFC 9110 section 14 says, and what is no
  * single range of bytes is no range. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "api/condition.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 static const struct {
 	const char *text;
@@ -68,9 +65,8 @@ static const struct {
 	{"byte=2-5", 10, ARY_RANGE_WHOLE, 0, 0},
 };
 
-static void test_ranges_are_parts_of_the_value(void **state)
+TEST_WITH(ranges_are_parts_of_the_value, NULL, NULL)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_range range = {0, 0};
 		enum ary_range_kind kind = ary_range_parse(ary_bytes_of(rows[i].text),
@@ -124,7 +120,7 @@ static unsigned status_of(struct api_fixture *fixture, const char *method, const
 	return status;
 }
 
-static void test_a_part_says_where_it_lies(void **state)
+TEST(a_part_says_where_it_lies)
 {
 	struct api_request whole, part;
 	char etag[ETAG_BYTES];
@@ -147,7 +143,7 @@ static void test_a_part_says_where_it_lies(void **state)
 	api_request_release(&part);
 }
 
-static void test_a_part_that_is_not_there_is_refused(void **state)
+TEST(a_part_that_is_not_there_is_refused)
 {
 	struct api_request request;
 	char etag[ETAG_BYTES];
@@ -161,7 +157,7 @@ static void test_a_part_that_is_not_there_is_refused(void **state)
 	api_request_release(&request);
 }
 
-static void test_a_part_of_nothing_is_nothing(void **state)
+TEST(a_part_of_nothing_is_nothing)
 {
 	struct api_request request;
 
@@ -174,7 +170,7 @@ static void test_a_part_of_nothing_is_nothing(void **state)
 	api_request_release(&request);
 }
 
-static void test_only_get_has_ranges(void **state)
+TEST(only_get_has_ranges)
 {
 	struct api_request head;
 	char etag[ETAG_BYTES];
@@ -189,7 +185,7 @@ static void test_only_get_has_ranges(void **state)
 	assert_int_equal(status_of(*state, "DELETE", "bytes=99-", "Accept", "*/*"), 204);
 }
 
-static void test_conditions_go_before_ranges(void **state)
+TEST(conditions_go_before_ranges)
 {
 	char etag[ETAG_BYTES];
 
@@ -202,7 +198,7 @@ static void test_conditions_go_before_ranges(void **state)
 	assert_int_equal(status_of(*state, "GET", "bytes=1-2", "Range", "bytes=1-2"), 200);
 }
 
-static void test_a_part_of_another_value_is_not_sent(void **state)
+TEST(a_part_of_another_value_is_not_sent)
 {
 	char etag[ETAG_BYTES], weak[ETAG_BYTES + 2], twice[2 * ETAG_BYTES + 2];
 	char zipped[ETAG_BYTES + 8];
@@ -223,21 +219,4 @@ static void test_a_part_of_another_value_is_not_sent(void **state)
 	}
 	/* Without a range, If-Range is nothing. */
 	assert_int_equal(status_of(*state, "GET", NULL, "If-Range", "\"0\""), 200);
-}
-
-int main(void)
-{
-#define WITH_STORE(test)                                                                           \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_ranges_are_parts_of_the_value),
-		WITH_STORE(test_a_part_says_where_it_lies),
-		WITH_STORE(test_a_part_that_is_not_there_is_refused),
-		WITH_STORE(test_a_part_of_nothing_is_nothing),
-		WITH_STORE(test_only_get_has_ranges),
-		WITH_STORE(test_conditions_go_before_ranges),
-		WITH_STORE(test_a_part_of_another_value_is_not_sent),
-	};
-
-	return cmocka_run_group_tests_name("api/range", tests, NULL, NULL);
 }

@@ -2,12 +2,6 @@
 /* Promise: the id that a request came with is in its answer, and in its problem; one that could do
  * harm there is replaced; every error has an id, no two the same; whoever runs the server is told
  * of a failure under that id. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +11,7 @@
 #include "api/trace.h"
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 #define CHARS_64 "0123456789012345678901234567890123456789012345678901234567890123"
 #define EVERY_CHAR "abcxyz-ABCXYZ.0189_~:@+="
@@ -31,6 +26,8 @@ static int setup(void **state)
 	*state = fixture;
 	return 0;
 }
+
+EACH(setup, api_fixture_teardown);
 
 /* The id in the answer to METHOD of TARGET, which is STATUS, sent with ID (NULL: without); empty
  * where there is none. */
@@ -66,7 +63,7 @@ static const struct {
 
 enum { REQUESTS = sizeof(requests) / sizeof(requests[0]) };
 
-static void test_an_id_comes_back_from_everywhere(void **state)
+TEST(an_id_comes_back_from_everywhere)
 {
 	for (size_t i = 0; i < REQUESTS; i++) {
 		char id[256];
@@ -77,7 +74,7 @@ static void test_an_id_comes_back_from_everywhere(void **state)
 	}
 }
 
-static void test_without_an_id_errors_get_one_of_their_own(void **state)
+TEST(without_an_id_errors_get_one_of_their_own)
 {
 	char before[256] = "";
 
@@ -96,7 +93,7 @@ static void test_without_an_id_errors_get_one_of_their_own(void **state)
 }
 
 /* Two servers, or one that was started again, must not give the same one. */
-static void test_another_run_has_other_ids(void **state)
+TEST(another_run_has_other_ids)
 {
 	struct api_fixture other;
 	char here[256], there[256];
@@ -108,7 +105,7 @@ static void test_another_run_has_other_ids(void **state)
 	api_fixture_destroy(&other);
 }
 
-static void test_without_random_bytes_there_are_ids(void **state)
+TEST(without_random_bytes_there_are_ids)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_env *env = fault_env_env(fixture->faults);
@@ -127,7 +124,7 @@ static void test_without_random_bytes_there_are_ids(void **state)
 	ary_call_release(&call);
 }
 
-static void test_ids_that_could_do_harm_are_replaced(void **state)
+TEST(ids_that_could_do_harm_are_replaced)
 {
 	static const char too_long[] = CHARS_64 CHARS_64 "0";
 	static const char *const bad[] = {
@@ -144,7 +141,7 @@ static void test_ids_that_could_do_harm_are_replaced(void **state)
 	}
 }
 
-static void test_the_longest_id_is_kept(void **state)
+TEST(the_longest_id_is_kept)
 {
 	char id[256];
 
@@ -154,7 +151,7 @@ static void test_the_longest_id_is_kept(void **state)
 	assert_string_equal(id, CHARS_64 CHARS_64);
 }
 
-static void test_of_several_ids_none_counts(void **state)
+TEST(of_several_ids_none_counts)
 {
 	struct api_request request;
 	const char *id;
@@ -169,7 +166,7 @@ static void test_of_several_ids_none_counts(void **state)
 	api_request_release(&request);
 }
 
-static void test_a_problem_names_its_request(void **state)
+TEST(a_problem_names_its_request)
 {
 	struct api_request request;
 
@@ -202,7 +199,7 @@ static void said_about(struct api_fixture *fixture, const char *target, unsigned
 	api_request_release(&request);
 }
 
-static void test_a_failure_is_told_under_its_id(void **state)
+TEST(a_failure_is_told_under_its_id)
 {
 	struct api_fixture *fixture = *state;
 	char said[1024];
@@ -214,22 +211,4 @@ static void test_a_failure_is_told_under_its_id(void **state)
 	/* What is the client's doing is not worth a line. */
 	said_about(fixture, "/keys/none", 404, said, sizeof(said));
 	assert_string_equal(said, "");
-}
-
-int main(void)
-{
-#define WITH_SERVICE(test) cmocka_unit_test_setup_teardown(test, setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_SERVICE(test_an_id_comes_back_from_everywhere),
-		WITH_SERVICE(test_without_an_id_errors_get_one_of_their_own),
-		WITH_SERVICE(test_another_run_has_other_ids),
-		WITH_SERVICE(test_without_random_bytes_there_are_ids),
-		WITH_SERVICE(test_ids_that_could_do_harm_are_replaced),
-		WITH_SERVICE(test_the_longest_id_is_kept),
-		WITH_SERVICE(test_of_several_ids_none_counts),
-		WITH_SERVICE(test_a_problem_names_its_request),
-		WITH_SERVICE(test_a_failure_is_told_under_its_id),
-	};
-
-	return cmocka_run_group_tests_name("api/request_id", tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every method of every target answers what the contract says: its own status, 405 with
  * the right Allow, 501 for what is no method of HTTP, 404 for what is no target. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "api/route.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 static const char *const methods[] = {"GET",	 "HEAD",  "PUT",   "POST",    "DELETE", "OPTIONS",
 				      "PATCH", "TRACE", "CONNECT", "BREW", "get",    "GETS"};
@@ -67,6 +62,7 @@ static const struct row rows[] = {
 	{"/whoami", GET_ALLOW, GET_ROW},
 	{"/whoami?required", GET_ALLOW, GET_ROW},
 	{"/style.css", GET_ALLOW, GET_ROW},
+	{"/aryavarth.js", GET_ALLOW, GET_ROW},
 	{"/problems", GET_ALLOW, GET_ROW},
 	{"/problems/key-not-found", GET_ALLOW, GET_ROW},
 	{"*",
@@ -135,11 +131,10 @@ static void expect_row(struct api_fixture *fixture, const struct row *row)
 	}
 }
 
-static void test_every_method_of_every_target_answers_as_described(void **state)
+TEST(every_method_of_every_target_answers_as_described)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_fixture_serve(&fixture);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
@@ -148,12 +143,11 @@ static void test_every_method_of_every_target_answers_as_described(void **state)
 }
 
 /* What needs the store is 503 before it is open; everything else answers as ever. */
-static void test_only_what_needs_the_store_waits_for_it(void **state)
+TEST(only_what_needs_the_store_waits_for_it)
 {
 	struct api_fixture fixture;
 	struct api_request request;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	assert_int_equal(api_send(&fixture, "GET", "/"), 200);
 	assert_int_equal(api_send(&fixture, "GET", "/openapi.yaml"), 200);
@@ -210,11 +204,10 @@ static const struct {
 	{"/compact?full", "unknown-parameter"},
 };
 
-static void test_bad_targets_are_named(void **state)
+TEST(bad_targets_are_named)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_fixture_serve(&fixture);
 	for (size_t i = 0; i < sizeof(bad_targets) / sizeof(bad_targets[0]); i++) {
@@ -233,18 +226,17 @@ static void test_bad_targets_are_named(void **state)
 }
 
 /* Monitors add parameters so that no cache answers them, and other sites add them to links. */
-static void test_probes_reports_and_pages_ignore_parameters(void **state)
+TEST(probes_reports_and_pages_ignore_parameters)
 {
 	static const char *const paths[] = {
 		"/livez", "/readyz", "/healthz", "/metrics", "/stats", "/cluster", "/",
 		"/openapi.yaml", "/openapi.json", "/docs", "/browse", "/style.css", "/problems",
-		"/problems/no-space",
+		"/problems/no-space", "/aryavarth.js",
 	};
 	static const char *const queries[] = {"t=1766359000", "t=1&t=2", "verbose=2&=&%", "x"};
 	struct api_fixture fixture;
 	char target[64];
 
-	(void)state;
 	api_fixture_create(&fixture, NULL);
 	api_fixture_serve(&fixture);
 	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
@@ -259,16 +251,4 @@ static void test_probes_reports_and_pages_ignore_parameters(void **state)
 	}
 	assert_int_equal(api_send(&fixture, "POST", "/cluster?ad=1"), 400);
 	api_fixture_destroy(&fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_method_of_every_target_answers_as_described),
-		cmocka_unit_test(test_only_what_needs_the_store_waits_for_it),
-		cmocka_unit_test(test_bad_targets_are_named),
-		cmocka_unit_test(test_probes_reports_and_pages_ignore_parameters),
-	};
-
-	return cmocka_run_group_tests_name("api/route", tests, NULL, NULL);
 }

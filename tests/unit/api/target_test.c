@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every byte string is the key of some target, an escape is decoded exactly once and by
  * length, and what is no target is refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "api/target.h"
+#include "lib/test.h"
 
 /* A text with its length, which may hold NUL. */
 #define TEXT(text) text, sizeof(text) - 1
@@ -82,9 +77,8 @@ static struct ary_bytes view(const char *text, size_t size)
 	return (struct ary_bytes){(const uint8_t *)text, size};
 }
 
-static void test_escapes_are_decoded_once(void **state)
+TEST(escapes_are_decoded_once)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(decodings) / sizeof(decodings[0]); i++) {
 		const struct decoding *row = &decodings[i];
 		struct ary_bytes text = view(row->text, row->text_size);
@@ -101,13 +95,12 @@ static void test_escapes_are_decoded_once(void **state)
 }
 
 /* A text that ends where its allocation ends, so that a sanitizer sees a read past it. */
-static void test_truncated_escape_is_not_read_past(void **state)
+TEST(truncated_escape_is_not_read_past)
 {
 	char *text = malloc(2);
 	struct ary_buf storage = {0};
 	struct ary_bytes out;
 
-	(void)state;
 	assert_non_null(text);
 	memcpy(text, "%4", 2);
 	assert_int_equal(ary_percent_decode(view(text, 2), &storage, &out), ARY_INVALID);
@@ -116,13 +109,12 @@ static void test_truncated_escape_is_not_read_past(void **state)
 	free(text);
 }
 
-static void test_every_byte_comes_back(void **state)
+TEST(every_byte_comes_back)
 {
 	struct ary_buf encoded = {0}, storage = {0};
 	struct ary_bytes out;
 	uint8_t bytes[256];
 
-	(void)state;
 	for (unsigned i = 0; i < sizeof(bytes); i++)
 		bytes[i] = (uint8_t)i;
 	assert_true(ary_percent_encode((struct ary_bytes){bytes, sizeof(bytes)}, &encoded));
@@ -180,9 +172,8 @@ static const struct splitting splittings[] = {
 	{TEXT("/a#b"), NULL, NULL, NULL},
 };
 
-static void test_targets_are_split(void **state)
+TEST(targets_are_split)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(splittings) / sizeof(splittings[0]); i++) {
 		const struct splitting *row = &splittings[i];
 		struct ary_target out;
@@ -199,7 +190,7 @@ static void test_targets_are_split(void **state)
 	}
 }
 
-static void test_dot_segments_are_seen(void **state)
+TEST(dot_segments_are_seen)
 {
 	static const char *const with[] = {".",	  "..",	    "a/.",  "a/..", "./a",
 					   "../a", "a/./b", "a/../b", "/.",  "../",
@@ -208,7 +199,6 @@ static void test_dot_segments_are_seen(void **state)
 					      "a..", "/",  "//",  "a/b", ".../", "a/.b/c.",
 					      ". ",  " ."};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(with) / sizeof(with[0]); i++)
 		if (!ary_path_has_dot_segment(ary_bytes_of(with[i])))
 			fail_msg("%s", with[i]);
@@ -217,7 +207,7 @@ static void test_dot_segments_are_seen(void **state)
 			fail_msg("%s", without[i]);
 }
 
-static void test_one_text_is_canonical(void **state)
+TEST(one_text_is_canonical)
 {
 	static const char *const rows[][3] = {
 		/* Bytes, their canonical text, another text of them. */
@@ -227,25 +217,10 @@ static void test_one_text_is_canonical(void **state)
 		{"ab", "ab", "a"},	 {"\xff", "%FF", "%F"}, {"a\xff", "a%FF", "a%FFb"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_bytes bytes = ary_bytes_of(rows[i][0]);
 
 		assert_true(ary_percent_is_canonical(ary_bytes_of(rows[i][1]), bytes));
 		assert_false(ary_percent_is_canonical(ary_bytes_of(rows[i][2]), bytes));
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_escapes_are_decoded_once),
-		cmocka_unit_test(test_truncated_escape_is_not_read_past),
-		cmocka_unit_test(test_every_byte_comes_back),
-		cmocka_unit_test(test_targets_are_split),
-		cmocka_unit_test(test_one_text_is_canonical),
-		cmocka_unit_test(test_dot_segments_are_seen),
-	};
-
-	return cmocka_run_group_tests_name("api/target", tests, NULL, NULL);
 }

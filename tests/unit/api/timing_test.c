@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: who prefers server-timing is told what the request's time went into, as far as it came;
  * nobody else costs a look at the clock. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <regex.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 
 #define DUR ";dur=[0-9]+\\.[0-9]{3}"
 #define TOTAL "^total" DUR "$"
@@ -37,7 +32,7 @@ static void begin(struct api_fixture *fixture, const char *origins)
 	assert_int_equal(api_put(fixture, "/keys/k", "first"), 201);
 }
 
-static void test_times_are_told_as_far_as_it_came(void **state)
+TEST(times_are_told_as_far_as_it_came)
 {
 	static const struct {
 		const char *method;
@@ -63,7 +58,6 @@ static void test_times_are_told_as_far_as_it_came(void **state)
 	};
 	struct api_fixture fixture;
 
-	(void)state;
 	begin(&fixture, NULL);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct api_request request;
@@ -80,13 +74,12 @@ static void test_times_are_told_as_far_as_it_came(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_a_total_is_what_all_of_it_took(void **state)
+TEST(a_total_is_what_all_of_it_took)
 {
 	struct api_fixture fixture;
 	struct api_request request;
 	double queue, append, sync, total;
 
-	(void)state;
 	begin(&fixture, NULL);
 	api_request_init(&request, "PUT", "/keys/k?durability=always");
 	api_request_header(&request, "Prefer", "server-timing");
@@ -117,11 +110,10 @@ static unsigned long clock_reads(struct api_fixture *fixture, const char *target
 	return fault_env_calls(fixture->faults, FAULT_MONOTONIC_NS) - before;
 }
 
-static void test_who_does_not_ask_costs_no_look_at_the_clock(void **state)
+TEST(who_does_not_ask_costs_no_look_at_the_clock)
 {
 	struct api_fixture fixture;
 
-	(void)state;
 	/* Without a store there is no thread that looks at the clock by itself. */
 	api_fixture_create(&fixture, NULL);
 	assert_int_equal(clock_reads(&fixture, "/livez", NULL), 0);
@@ -130,12 +122,11 @@ static void test_who_does_not_ask_costs_no_look_at_the_clock(void **state)
 	api_fixture_destroy(&fixture);
 }
 
-static void test_pages_of_other_origins_may_see_the_times(void **state)
+TEST(pages_of_other_origins_may_see_the_times)
 {
 	struct api_fixture fixture;
 	struct api_request request;
 
-	(void)state;
 	begin(&fixture, "https://app.example");
 	api_request_init(&request, "PUT", "/keys/k");
 	api_request_header(&request, "Prefer", "server-timing");
@@ -151,16 +142,4 @@ static void test_pages_of_other_origins_may_see_the_times(void **state)
 	assert_null(api_request_field(&request, "Timing-Allow-Origin"));
 	api_request_release(&request);
 	api_fixture_destroy(&fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_times_are_told_as_far_as_it_came),
-		cmocka_unit_test(test_a_total_is_what_all_of_it_took),
-		cmocka_unit_test(test_who_does_not_ask_costs_no_look_at_the_clock),
-		cmocka_unit_test(test_pages_of_other_origins_may_see_the_times),
-	};
-
-	return cmocka_run_group_tests_name("api/timing", tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the file of tokens is read as documented. A wrong line is refused with its number, and
  * nothing of it is repeated. When the file changes, only those permits end that are different. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "api/tokens.h"
 #include "base/alloc.h"
+#include "lib/test.h"
 
 /* A digest, and that of nothing. */
 #define WEB "5ee0edd3fcff46a85d0e51a3d2dfee9d9bdb15a34e4aefb1d6a4e1f3e5a4a2a0"
@@ -52,13 +47,12 @@ static bool may(const struct ary_permit *permit, enum ary_right right, const cha
 	return ary_prefixes_contain(&permit->keys[right], ary_bytes_of(key));
 }
 
-static void test_lines_add_up(void **state)
+TEST(lines_add_up)
 {
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;
 	const struct ary_permit *web;
 
-	(void)state;
 	assert_true(ary_buf_append(&text, ary_bytes_of("\xef\xbb\xbf# who\r\n\n \t\n")));
 	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "shop/");
 	add_line(&text, "anyone", ARY_RIGHT_READ, NULL, "public/");
@@ -88,7 +82,7 @@ static void test_lines_add_up(void **state)
 	ary_buf_release(&text);
 }
 
-static void test_wrong_lines_are_refused_and_not_repeated(void **state)
+TEST(wrong_lines_are_refused_and_not_repeated)
 {
 	static const char *const lines[] = {
 		"SECRET", "SECRET read", "web SECRET " WEB, "web read SECRET", "web read " WEB "0",
@@ -98,7 +92,6 @@ static void test_wrong_lines_are_refused_and_not_repeated(void **state)
 		"web read g" WEB, "web read " WEB "  -",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
 		struct ary_tokens *tokens;
 		struct ary_buf text = {0};
@@ -115,12 +108,11 @@ static void test_wrong_lines_are_refused_and_not_repeated(void **state)
 }
 
 /* Whoever writes the file may not be done, or the disk may be full. */
-static void test_unfinished_line_is_refused(void **state)
+TEST(unfinished_line_is_refused)
 {
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;
 
-	(void)state;
 	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "shop/");
 	for (size_t size = 1; size < text.size; size++)
 		assert_int_equal(ary_tokens_parse((struct ary_bytes){text.data, size}, &tokens,
@@ -130,13 +122,12 @@ static void test_unfinished_line_is_refused(void **state)
 	ary_buf_release(&text);
 }
 
-static void test_many_tokens_are_found(void **state)
+TEST(many_tokens_are_found)
 {
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;
 	char name[20];
 
-	(void)state;
 	for (int i = 0; i < 1000; i++) {
 		(void)snprintf(name, sizeof(name), "t%d", i);
 		add_line(&text, name, ARY_RIGHT_READ, name, name);
@@ -152,13 +143,12 @@ static void test_many_tokens_are_found(void **state)
 	ary_buf_release(&text);
 }
 
-static void test_only_changed_permits_end(void **state)
+TEST(only_changed_permits_end)
 {
 	struct ary_buf first = {0}, second = {0};
 	struct ary_tokens *before, *next;
 	struct ary_permit *same, *weaker, *gone;
 
-	(void)state;
 	add_line(&first, "same", ARY_RIGHT_READ, "same", "a/");
 	add_line(&first, "weaker", ARY_RIGHT_WRITE, "weaker", "a/");
 	add_line(&first, "gone", ARY_RIGHT_READ, "gone", "a/");
@@ -186,13 +176,12 @@ static void test_only_changed_permits_end(void **state)
 	ary_buf_release(&second);
 }
 
-static void test_memory_that_runs_out(void **state)
+TEST(memory_that_runs_out)
 {
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;
 	enum ary_status status = ARY_NO_MEMORY;
 
-	(void)state;
 	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "two words/");
 	add_line(&text, "anyone", ARY_RIGHT_READ, NULL, "public/");
 	for (unsigned long n = 1; status != ARY_OK; n++) {
@@ -203,18 +192,4 @@ static void test_memory_that_runs_out(void **state)
 	}
 	ary_tokens_destroy(tokens);
 	ary_buf_release(&text);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_lines_add_up),
-		cmocka_unit_test(test_wrong_lines_are_refused_and_not_repeated),
-		cmocka_unit_test(test_unfinished_line_is_refused),
-		cmocka_unit_test(test_many_tokens_are_found),
-		cmocka_unit_test(test_only_changed_permits_end),
-		cmocka_unit_test(test_memory_that_runs_out),
-	};
-
-	return cmocka_run_group_tests_name("api/tokens", tests, NULL, NULL);
 }

@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what a client says of a value comes back with it: coding, metadata, digest; what cannot
  * be kept is refused, not dropped. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "lib/api_fixture.h"
+#include "lib/test.h"
 #include "log/meta.h"
+
+EACH(api_fixture_setup, api_fixture_teardown);
 
 /* SHA-256 of "hello". */
 #define SHA256 "sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:"
@@ -66,7 +63,7 @@ static const struct {
 	{"  ", NULL},
 };
 
-static void test_codings_come_back(void **state)
+TEST(codings_come_back)
 {
 	for (size_t i = 0; i < sizeof(codings) / sizeof(codings[0]); i++) {
 		const char *const fields[][2] = {{"Content-Encoding", codings[i].sent}, {NULL}};
@@ -80,7 +77,7 @@ static void test_codings_come_back(void **state)
 	}
 }
 
-static void test_what_is_no_coding_is_refused(void **state)
+TEST(what_is_no_coding_is_refused)
 {
 	static const char *const bad[] = {"g zip", "gzip;q=1", "gzip, b r", "\"gzip\"", "gz\tip",
 					  "gzip,\tbr", "\xc3\xbc", "a/b", "(x)"};
@@ -112,7 +109,7 @@ static void test_what_is_no_coding_is_refused(void **state)
 
 /* ---- Metadata ---- */
 
-static void test_metadata_comes_back_in_the_order_of_its_names(void **state)
+TEST(metadata_comes_back_in_the_order_of_its_names)
 {
 	static const char *const fields[][2] = {
 		{"Aryavarth-Meta-Title", "a \"b\" \\ c"},
@@ -148,14 +145,14 @@ static void test_metadata_comes_back_in_the_order_of_its_names(void **state)
 }
 
 /* As an import can leave it: no field is sent without a text; the value is read all the same. */
-static void test_an_empty_text_is_left_out(void **state)
+TEST(an_empty_text_is_left_out)
 {
 	struct api_fixture *fixture = *state;
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of("k"),
 		.value = ary_bytes_of("v"),
-		.meta = ary_bytes_of("{\"a\":\"\",\"b\":\"1\"}"),
+		.about.meta = ary_bytes_of("{\"a\":\"\",\"b\":\"1\"}"),
 	};
 	struct api_request request;
 
@@ -166,7 +163,7 @@ static void test_an_empty_text_is_left_out(void **state)
 	api_request_release(&request);
 }
 
-static void test_what_is_said_goes_with_parts_and_not_with_304(void **state)
+TEST(what_is_said_goes_with_parts_and_not_with_304)
 {
 	static const char *const fields[][2] = {
 		{"Aryavarth-Meta-a", "1"}, {"Content-Encoding", "gzip"}, {"Repr-Digest", SHA256}};
@@ -188,7 +185,7 @@ static void test_what_is_said_goes_with_parts_and_not_with_304(void **state)
 	api_request_release(&request);
 }
 
-static void test_a_put_that_says_nothing_takes_all_away(void **state)
+TEST(a_put_that_says_nothing_takes_all_away)
 {
 	static const char *const fields[][2] = {
 		{"Aryavarth-Meta-a", "1"}, {"Content-Encoding", "gzip"}, {"Repr-Digest", SHA256}};
@@ -203,7 +200,7 @@ static void test_a_put_that_says_nothing_takes_all_away(void **state)
 	api_request_release(&request);
 }
 
-static void test_a_stored_digest_is_told_unless_another_is_wanted(void **state)
+TEST(a_stored_digest_is_told_unless_another_is_wanted)
 {
 	static const char *const fields[][2] = {{"Content-Digest", SHA256}, {NULL}};
 	struct api_request request;
@@ -233,7 +230,7 @@ static const struct {
 	{{{"Aryavarth-Meta-a b", "1"}, {NULL}}, "bad-metadata"},
 };
 
-static void test_metadata_that_cannot_be_kept_is_refused(void **state)
+TEST(metadata_that_cannot_be_kept_is_refused)
 {
 	struct api_request request;
 
@@ -247,7 +244,7 @@ static void test_metadata_that_cannot_be_kept_is_refused(void **state)
 }
 
 /* A prefix without a name is a field like any other. */
-static void test_a_prefix_alone_is_no_metadata(void **state)
+TEST(a_prefix_alone_is_no_metadata)
 {
 	static const char *const fields[][2] = {{"Aryavarth-Meta-", "1"}, {NULL}};
 	struct api_request request;
@@ -280,12 +277,12 @@ static void store_names(struct api_fixture *fixture, struct ary_bytes value)
 	for (size_t i = 0; i < ARY_META_NAMES_MAX; i++)
 		append_name(&meta, i, value, ARY_OK);
 	append_name(&meta, ARY_META_NAMES_MAX, value, ARY_TOO_LARGE);
-	write.meta = ary_buf_view(&meta);
+	write.about.meta = ary_buf_view(&meta);
 	assert_int_equal(ary_store_write(fixture->store, &write), ARY_OK);
 	ary_buf_release(&meta);
 }
 
-static void test_as_many_names_as_can_be_come_back(void **state)
+TEST(as_many_names_as_can_be_come_back)
 {
 	struct api_request request;
 	char name[32];
@@ -300,7 +297,7 @@ static void test_as_many_names_as_can_be_come_back(void **state)
 	api_request_release(&request);
 }
 
-static void test_memory_running_out_is_answered(void **state)
+TEST(memory_running_out_is_answered)
 {
 	unsigned status = 503;
 
@@ -316,25 +313,4 @@ static void test_memory_running_out_is_answered(void **state)
 		assert_true(status == 503 || nth > 3);
 		api_request_release(&request);
 	}
-}
-
-int main(void)
-{
-#define WITH_STORE(test)                                                                           \
-	cmocka_unit_test_setup_teardown(test, api_fixture_setup, api_fixture_teardown)
-	const struct CMUnitTest tests[] = {
-		WITH_STORE(test_codings_come_back),
-		WITH_STORE(test_what_is_no_coding_is_refused),
-		WITH_STORE(test_metadata_comes_back_in_the_order_of_its_names),
-		WITH_STORE(test_an_empty_text_is_left_out),
-		WITH_STORE(test_what_is_said_goes_with_parts_and_not_with_304),
-		WITH_STORE(test_a_put_that_says_nothing_takes_all_away),
-		WITH_STORE(test_a_stored_digest_is_told_unless_another_is_wanted),
-		WITH_STORE(test_metadata_that_cannot_be_kept_is_refused),
-		WITH_STORE(test_a_prefix_alone_is_no_metadata),
-		WITH_STORE(test_as_many_names_as_can_be_come_back),
-		WITH_STORE(test_memory_running_out_is_answered),
-	};
-
-	return cmocka_run_group_tests_name("api/value_headers", tests, NULL, NULL);
 }

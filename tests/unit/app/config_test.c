@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a flag goes before the environment, and that before the default; every default is one
  * of its option's values; and what is not a value is refused with the name of what was wrong. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +8,7 @@
 
 #include "app/command.h"
 #include "app/config.h"
+#include "lib/test.h"
 
 enum { WORDS_MAX = 8, TEXT_BYTES = 128 };
 
@@ -42,11 +37,10 @@ static void expect_refused(unsigned command, const char *text, const char *named
 	assert_non_null(strstr(err.text, named));
 }
 
-static void test_defaults_are_the_documented_ones(void **state)
+TEST(defaults_are_the_documented_ones)
 {
 	struct ary_config config;
 
-	(void)state;
 	assert_int_equal(load(ARY_FOR_SERVE, "", &config, NULL), ARY_OK);
 	assert_string_equal(config.dir, "./data");
 	assert_string_equal(config.listen.host, "127.0.0.1");
@@ -73,12 +67,11 @@ static enum ary_status load_one(const struct ary_option *option, char *word,
 			       NULL);
 }
 
-static void test_every_default_is_accepted_as_a_flag(void **state)
+TEST(every_default_is_accepted_as_a_flag)
 {
 	size_t count;
 	const struct ary_option *options = ary_options(&count);
 
-	(void)state;
 	for (size_t i = 0; i < count; i++) {
 		struct ary_config config;
 		char word[TEXT_BYTES];
@@ -95,9 +88,8 @@ static void test_every_default_is_accepted_as_a_flag(void **state)
 }
 
 /* A script passes an empty word if its variable is not set. */
-static void test_empty_flag_does_not_switch_tokens_off(void **state)
+TEST(empty_flag_does_not_switch_tokens_off)
 {
-	(void)state;
 	expect_refused(ARY_FOR_SERVE, "--tokens=", "--tokens needs a value");
 	expect_refused(ARY_FOR_SERVE, "--dir=", "--dir needs a value");
 	expect_refused(ARY_FOR_WATCH, "--exec=", "--exec needs a value");
@@ -122,12 +114,11 @@ static enum ary_status load_number(const struct ary_option *option, uint64_t num
 	return status;
 }
 
-static void test_ranges_are_closed_at_both_ends(void **state)
+TEST(ranges_are_closed_at_both_ends)
 {
 	size_t count;
 	const struct ary_option *options = ary_options(&count);
 
-	(void)state;
 	for (size_t i = 0; i < count; i++) {
 		if (!has_range(&options[i]))
 			continue;
@@ -142,11 +133,10 @@ static void test_ranges_are_closed_at_both_ends(void **state)
 	}
 }
 
-static void test_flag_goes_before_environment_before_default(void **state)
+TEST(flag_goes_before_environment_before_default)
 {
 	struct ary_config config;
 
-	(void)state;
 	setenv("ARYAVARTH_ROTATE_BYTES", "4096", 1);
 	assert_int_equal(load(ARY_FOR_SET, "--rotate-bytes 2048 k v", &config, NULL), ARY_OK);
 	assert_int_equal(config.rotate_bytes, 2048);
@@ -161,19 +151,17 @@ static void test_flag_goes_before_environment_before_default(void **state)
 	unsetenv("ARYAVARTH_ROTATE_BYTES");
 }
 
-static void test_bad_variable_is_named(void **state)
+TEST(bad_variable_is_named)
 {
-	(void)state;
 	setenv("ARYAVARTH_ROTATE_BYTES", "many", 1);
 	expect_refused(ARY_FOR_SET, "k v", "ARYAVARTH_ROTATE_BYTES");
 	unsetenv("ARYAVARTH_ROTATE_BYTES");
 }
 
-static void test_variable_of_another_command_is_not_looked_at(void **state)
+TEST(variable_of_another_command_is_not_looked_at)
 {
 	struct ary_config config;
 
-	(void)state;
 	setenv("ARYAVARTH_LISTEN", "nonsense:nonsense", 1);
 	setenv("ARYAVARTH_PREFIX", "a", 1);
 	assert_int_equal(load(ARY_FOR_LIST, "", &config, NULL), ARY_OK);
@@ -183,11 +171,10 @@ static void test_variable_of_another_command_is_not_looked_at(void **state)
 	unsetenv("ARYAVARTH_PREFIX");
 }
 
-static void test_options_may_stand_anywhere(void **state)
+TEST(options_may_stand_anywhere)
 {
 	struct ary_config config;
 
-	(void)state;
 	assert_int_equal(load(ARY_FOR_SET, "--dir a key --durability=never value", &config, NULL),
 			 ARY_OK);
 	assert_string_equal(config.dir, "a");
@@ -198,11 +185,10 @@ static void test_options_may_stand_anywhere(void **state)
 	ary_config_release(&config);
 }
 
-static void test_two_dashes_end_the_options(void **state)
+TEST(two_dashes_end_the_options)
 {
 	struct ary_config config;
 
-	(void)state;
 	assert_int_equal(load(ARY_FOR_SET, "--dir=a -- --dir -", &config, NULL), ARY_OK);
 	assert_string_equal(config.dir, "a");
 	assert_int_equal(config.argument_count, 2);
@@ -211,21 +197,19 @@ static void test_two_dashes_end_the_options(void **state)
 	ary_config_release(&config);
 }
 
-static void test_last_of_a_repeated_option_counts(void **state)
+TEST(last_of_a_repeated_option_counts)
 {
 	struct ary_config config;
 
-	(void)state;
 	assert_int_equal(load(ARY_FOR_GET, "--dir=a --dir b k", &config, NULL), ARY_OK);
 	assert_string_equal(config.dir, "b");
 	ary_config_release(&config);
 }
 
-static void test_boolean_takes_a_value_only_behind_its_sign(void **state)
+TEST(boolean_takes_a_value_only_behind_its_sign)
 {
 	struct ary_config config;
 
-	(void)state;
 	assert_int_equal(load(ARY_FOR_SERVE, "--insecure --threads 3", &config, NULL), ARY_OK);
 	assert_true(config.insecure);
 	assert_int_equal(config.threads, 3);
@@ -235,9 +219,8 @@ static void test_boolean_takes_a_value_only_behind_its_sign(void **state)
 	ary_config_release(&config);
 }
 
-static void test_what_is_not_an_option_or_value_is_refused_by_name(void **state)
+TEST(what_is_not_an_option_or_value_is_refused_by_name)
 {
-	(void)state;
 	expect_refused(ARY_FOR_GET, "--nonsense k", "--nonsense");
 	expect_refused(ARY_FOR_GET, "-x k", "-x");
 	expect_refused(ARY_FOR_GET, "--di=a k", "--di");
@@ -260,7 +243,7 @@ static void test_what_is_not_an_option_or_value_is_refused_by_name(void **state)
 	expect_refused(ARY_FOR_SERVE, "--log-level loud", "--log-level");
 }
 
-static void test_lists_of_origins_and_names_are_taken(void **state)
+TEST(lists_of_origins_and_names_are_taken)
 {
 	static const char *const texts[] = {
 		"--cors-origin=", "--cors-origin *", "--cors-origin null,http://[::1]:80",
@@ -270,7 +253,6 @@ static void test_lists_of_origins_and_names_are_taken(void **state)
 	};
 	struct ary_config config;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		assert_int_equal(load(ARY_FOR_SERVE, texts[i], &config, NULL), ARY_OK);
 		ary_config_release(&config);
@@ -290,9 +272,8 @@ static void expect_store(const char *text, bool on_server, const char *dir, cons
 	ary_config_release(&config);
 }
 
-static void test_directory_or_server_is_what_the_nearest_word_names(void **state)
+TEST(directory_or_server_is_what_the_nearest_word_names)
 {
-	(void)state;
 	expect_store("k", false, "./data", NULL);
 	expect_store("k --server http://a", true, NULL, "http://a");
 	setenv("ARYAVARTH_SERVER", "http://b", 1);
@@ -310,9 +291,8 @@ static void test_directory_or_server_is_what_the_nearest_word_names(void **state
 	unsetenv("ARYAVARTH_DIR");
 }
 
-static void test_flags_to_no_effect_are_refused_and_variables_ignored(void **state)
+TEST(flags_to_no_effect_are_refused_and_variables_ignored)
 {
-	(void)state;
 	expect_refused(ARY_FOR_SET, "k v --server http://a --durability never", "--durability");
 	expect_refused(ARY_FOR_SET, "k v --server http://a --max-value-bytes 1", "--max-value");
 	expect_refused(ARY_FOR_GET, "k --timeout-ms 1000", "--timeout-ms");
@@ -327,11 +307,10 @@ static void test_flags_to_no_effect_are_refused_and_variables_ignored(void **sta
 	unsetenv("ARYAVARTH_SERVER");
 }
 
-static void test_health_has_a_server_and_a_time_of_its_own(void **state)
+TEST(health_has_a_server_and_a_time_of_its_own)
 {
 	struct ary_config config;
 
-	(void)state;
 	assert_int_equal(load(ARY_FOR_HEALTH, "", &config, NULL), ARY_OK);
 	assert_string_equal(config.running_server, "http://127.0.0.1:8080");
 	assert_int_equal(config.health_timeout_ms, 3000);
@@ -349,11 +328,10 @@ static void test_health_has_a_server_and_a_time_of_its_own(void **state)
 	unsetenv("ARYAVARTH_TLS_CA");
 }
 
-static void test_an_address_without_a_default_may_be_missing(void **state)
+TEST(an_address_without_a_default_may_be_missing)
 {
 	struct ary_config config;
 
-	(void)state;
 	assert_int_equal(load(ARY_FOR_SERVE, "", &config, NULL), ARY_OK);
 	assert_string_equal(config.probe_listen.host, "");
 	ary_config_release(&config);
@@ -363,12 +341,11 @@ static void test_an_address_without_a_default_may_be_missing(void **state)
 	ary_config_release(&config);
 }
 
-static void test_a_refused_address_is_not_repeated(void **state)
+TEST(a_refused_address_is_not_repeated)
 {
 	struct ary_config config;
 	struct ary_error err;
 
-	(void)state;
 	assert_int_equal(load(ARY_FOR_GET, "k --server ftp://me:secret@host", &config, &err),
 			 ARY_INVALID);
 	assert_non_null(strstr(err.text, "--server takes http://"));
@@ -376,17 +353,16 @@ static void test_a_refused_address_is_not_repeated(void **state)
 	expect_refused(ARY_FOR_GET, "k --server=", "--server takes");
 }
 
-static void test_help_is_found_before_other_faults(void **state)
+TEST(help_is_found_before_other_faults)
 {
 	struct ary_config config;
 
-	(void)state;
 	assert_int_equal(load(ARY_FOR_SET, "--help --nonsense", &config, NULL), ARY_OK);
 	assert_true(config.help);
 	ary_config_release(&config);
 }
 
-static void test_every_option_is_for_some_command(void **state)
+TEST(every_option_is_for_some_command)
 {
 	size_t option_count;
 	size_t command_count;
@@ -394,39 +370,10 @@ static void test_every_option_is_for_some_command(void **state)
 	const struct ary_command *commands = ary_commands(&command_count);
 	unsigned bits = 0;
 
-	(void)state;
 	for (size_t i = 0; i < command_count; i++) {
 		assert_int_equal(bits & commands[i].bit, 0);
 		bits |= commands[i].bit;
 	}
 	for (size_t i = 0; i < option_count; i++)
 		assert_int_not_equal(options[i].commands & bits, 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_defaults_are_the_documented_ones),
-		cmocka_unit_test(test_every_default_is_accepted_as_a_flag),
-		cmocka_unit_test(test_empty_flag_does_not_switch_tokens_off),
-		cmocka_unit_test(test_ranges_are_closed_at_both_ends),
-		cmocka_unit_test(test_flag_goes_before_environment_before_default),
-		cmocka_unit_test(test_bad_variable_is_named),
-		cmocka_unit_test(test_variable_of_another_command_is_not_looked_at),
-		cmocka_unit_test(test_options_may_stand_anywhere),
-		cmocka_unit_test(test_two_dashes_end_the_options),
-		cmocka_unit_test(test_last_of_a_repeated_option_counts),
-		cmocka_unit_test(test_boolean_takes_a_value_only_behind_its_sign),
-		cmocka_unit_test(test_what_is_not_an_option_or_value_is_refused_by_name),
-		cmocka_unit_test(test_lists_of_origins_and_names_are_taken),
-		cmocka_unit_test(test_directory_or_server_is_what_the_nearest_word_names),
-		cmocka_unit_test(test_flags_to_no_effect_are_refused_and_variables_ignored),
-		cmocka_unit_test(test_health_has_a_server_and_a_time_of_its_own),
-		cmocka_unit_test(test_an_address_without_a_default_may_be_missing),
-		cmocka_unit_test(test_a_refused_address_is_not_repeated),
-		cmocka_unit_test(test_help_is_found_before_other_faults),
-		cmocka_unit_test(test_every_option_is_for_some_command),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

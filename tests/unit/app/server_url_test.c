@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an address is taken with a path, a port, IPv6 and credentials, and nothing else is; what
  * can be shown of it holds no credentials; and the path of a key has every byte of the key. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "api/target.h"
 #include "app/server_url.h"
+#include "lib/test.h"
 
 static void expect_base(const char *text, const char *base)
 {
@@ -23,9 +18,8 @@ static void expect_base(const char *text, const char *base)
 	ary_server_url_release(&url);
 }
 
-static void test_addresses_are_taken_without_their_last_slashes(void **state)
+TEST(addresses_are_taken_without_their_last_slashes)
 {
-	(void)state;
 	expect_base("http://127.0.0.1:8080", "http://127.0.0.1:8080");
 	expect_base("http://127.0.0.1:8080/", "http://127.0.0.1:8080");
 	expect_base("http://127.0.0.1:8080///", "http://127.0.0.1:8080");
@@ -37,9 +31,8 @@ static void test_addresses_are_taken_without_their_last_slashes(void **state)
 	expect_base("http://host:65535/a%20b", "http://host:65535/a%20b");
 }
 
-static void test_a_host_and_port_are_enough(void **state)
+TEST(a_host_and_port_are_enough)
 {
-	(void)state;
 	expect_base("127.0.0.1:8080", "http://127.0.0.1:8080");
 	expect_base("localhost:8080/", "http://localhost:8080");
 	expect_base("host:8080/kv/", "http://host:8080/kv");
@@ -48,11 +41,10 @@ static void test_a_host_and_port_are_enough(void **state)
 	expect_base("8080", "http://127.0.0.1:8080");
 }
 
-static void test_credentials_are_kept_apart(void **state)
+TEST(credentials_are_kept_apart)
 {
 	struct ary_server_url url;
 
-	(void)state;
 	assert_int_equal(ary_server_url_parse("https://me:s%40crE%3at@host:1/p/", &url, NULL),
 			 ARY_OK);
 	assert_string_equal(url.base, "https://host:1/p");
@@ -66,7 +58,7 @@ static void test_credentials_are_kept_apart(void **state)
 	ary_server_url_release(&url);
 }
 
-static void test_other_texts_are_refused_and_not_shown(void **state)
+TEST(other_texts_are_refused_and_not_shown)
 {
 	static const char *const texts[] = {
 		"", "/", "host", "host/a:80", "host:", ":", "http:host", "65536", "://host",
@@ -80,7 +72,6 @@ static void test_other_texts_are_refused_and_not_shown(void **state)
 	struct ary_server_url url;
 	struct ary_error err;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		if (ary_server_url_parse(texts[i], &url, &err) != ARY_INVALID)
 			fail_msg("taken: '%s'", texts[i]);
@@ -105,11 +96,10 @@ static void expect_path(struct ary_bytes key, const char *path)
 	ary_buf_release(&out);
 }
 
-static void test_paths_hold_every_byte_of_the_key(void **state)
+TEST(paths_hold_every_byte_of_the_key)
 {
 	static const char odd[] = "a\0b%\xff\xc3\xa4+ ?#&=\n";
 
-	(void)state;
 	expect_path(ary_bytes_of("plain"), "/keys/plain");
 	expect_path(ary_bytes_of("a/b//c/"), "/keys/a/b//c/");
 	expect_path(ary_bytes_of("/"), "/keys//");
@@ -120,7 +110,7 @@ static void test_paths_hold_every_byte_of_the_key(void **state)
 		    "/keys/a%00b%25%FF%C3%A4%2B%20%3F%23%26%3D%0A");
 }
 
-static void test_keys_that_others_would_rewrite_go_another_way(void **state)
+TEST(keys_that_others_would_rewrite_go_another_way)
 {
 	static const char *const cases[][2] = {
 		{ ".", "/keys-b64/Lg" },
@@ -130,25 +120,10 @@ static void test_keys_that_others_would_rewrite_go_another_way(void **state)
 	};
 	struct ary_buf out = { .size = 0 };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		assert_int_equal(ary_server_url_key_path(ary_bytes_of(cases[i][0]), &out, NULL),
 				 ARY_OK);
 		assert_string_equal((const char *)out.data, cases[i][1]);
 	}
 	ary_buf_release(&out);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_addresses_are_taken_without_their_last_slashes),
-		cmocka_unit_test(test_a_host_and_port_are_enough),
-		cmocka_unit_test(test_credentials_are_kept_apart),
-		cmocka_unit_test(test_other_texts_are_refused_and_not_shown),
-		cmocka_unit_test(test_paths_hold_every_byte_of_the_key),
-		cmocka_unit_test(test_keys_that_others_would_rewrite_go_another_way),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: tests can make exactly the N-th try for memory fail, or all from there on. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "lib/test.h"
 
 static int try_once(void)
 {
@@ -20,24 +15,22 @@ static int try_once(void)
 	return got;
 }
 
-static void test_program_sized_memory_is_zeroed(void **state)
+TEST(program_sized_memory_is_zeroed)
 {
 	static const uint8_t zeroes[4096];
 	uint8_t *bytes = ary_alloc(sizeof(zeroes));
 	uint64_t *number = ARY_NEW(uint64_t);
 
-	(void)state;
 	assert_memory_equal(bytes, zeroes, sizeof(zeroes));
 	assert_true(*number == 0);
 	free(bytes);
 	free(number);
 }
 
-static void test_size_zero_gives_a_pointer(void **state)
+TEST(size_zero_gives_a_pointer)
 {
 	void *pointer;
 
-	(void)state;
 	pointer = ary_try_alloc(0);
 	assert_non_null(pointer);
 	pointer = ary_try_realloc(pointer, 0);
@@ -51,9 +44,8 @@ static void test_size_zero_gives_a_pointer(void **state)
 	free(pointer);
 }
 
-static void test_only_the_nth_try_fails(void **state)
+TEST(only_the_nth_try_fails)
 {
-	(void)state;
 	ary_alloc_fail_at(3, 0);
 	assert_false(ary_alloc_failed());
 	assert_true(try_once());
@@ -64,9 +56,8 @@ static void test_only_the_nth_try_fails(void **state)
 	assert_true(ary_alloc_failed());
 }
 
-static void test_all_tries_from_the_nth_fail_when_asked(void **state)
+TEST(all_tries_from_the_nth_fail_when_asked)
 {
-	(void)state;
 	ary_alloc_fail_at(2, 1);
 	assert_true(try_once());
 	for (int i = 0; i < 5; i++)
@@ -75,11 +66,10 @@ static void test_all_tries_from_the_nth_fail_when_asked(void **state)
 	assert_true(try_once());
 }
 
-static void test_program_sized_memory_is_not_made_to_fail(void **state)
+TEST(program_sized_memory_is_not_made_to_fail)
 {
 	char *copy;
 
-	(void)state;
 	ary_alloc_fail_at(1, 1);
 	copy = ary_strdup("copy");
 	ary_alloc_fail_at(0, 0);
@@ -87,12 +77,11 @@ static void test_program_sized_memory_is_not_made_to_fail(void **state)
 	free(copy);
 }
 
-static void test_failing_realloc_keeps_the_old_bytes(void **state)
+TEST(failing_realloc_keeps_the_old_bytes)
 {
 	char *text = ary_try_alloc(8);
 	char *longer;
 
-	(void)state;
 	assert_non_null(text);
 	memcpy(text, "1234567", 8);
 	ary_alloc_fail_at(1, 0);
@@ -105,12 +94,11 @@ static void test_failing_realloc_keeps_the_old_bytes(void **state)
 }
 
 /* Where there was something else, and where there was nothing before. */
-static void test_zeroed_memory_is_zeroed(void **state)
+TEST(zeroed_memory_is_zeroed)
 {
 	static const uint8_t zeroes[1 << 20];
 	static const size_t sizes[] = { 1, 24, 4000, sizeof(zeroes) };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
 		for (int round = 0; round < 3; round++) {
 			uint8_t *bytes = ary_try_alloc_zeroed(sizes[i]);
@@ -123,11 +111,10 @@ static void test_zeroed_memory_is_zeroed(void **state)
 	}
 }
 
-static void test_zeroed_memory_fails_on_demand(void **state)
+TEST(zeroed_memory_fails_on_demand)
 {
 	void *pointer;
 
-	(void)state;
 	ary_alloc_fail_at(2, 0);
 	assert_true(try_once());
 	assert_false(ary_alloc_failed());
@@ -140,20 +127,4 @@ static void test_zeroed_memory_fails_on_demand(void **state)
 	for (int i = 0; i < 5; i++)
 		assert_null(ary_try_alloc_zeroed(10));
 	ary_alloc_fail_at(0, 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_program_sized_memory_is_zeroed),
-		cmocka_unit_test(test_size_zero_gives_a_pointer),
-		cmocka_unit_test(test_only_the_nth_try_fails),
-		cmocka_unit_test(test_all_tries_from_the_nth_fail_when_asked),
-		cmocka_unit_test(test_program_sized_memory_is_not_made_to_fail),
-		cmocka_unit_test(test_failing_realloc_keeps_the_old_bytes),
-		cmocka_unit_test(test_zeroed_memory_is_zeroed),
-		cmocka_unit_test(test_zeroed_memory_fails_on_demand),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,22 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: base64 goes there and back, and each byte string has exactly one text. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/base64.h"
+#include "lib/test.h"
 
 static enum ary_status decode(const char *text, struct ary_buf *out)
 {
 	return ary_base64_decode(ary_bytes_of(text), out);
 }
 
-static void test_rfc4648_vectors_go_there_and_back(void **state)
+TEST(rfc4648_vectors_go_there_and_back)
 {
 	static const char *const pairs[][2] = {
 		{ "", "" }, { "f", "Zg==" }, { "fo", "Zm8=" }, { "foo", "Zm9v" },
@@ -24,7 +19,6 @@ static void test_rfc4648_vectors_go_there_and_back(void **state)
 		{ "\xfb\xff\xbf", "+/+/" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
 		struct ary_bytes plain = ary_bytes_of(pairs[i][0]);
 		struct ary_buf out = { 0 };
@@ -39,13 +33,12 @@ static void test_rfc4648_vectors_go_there_and_back(void **state)
 	}
 }
 
-static void test_all_bytes_of_all_sizes_survive(void **state)
+TEST(all_bytes_of_all_sizes_survive)
 {
 	uint8_t plain[256];
 	uint8_t text[344];
 	struct ary_buf out = { 0 };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(plain); i++)
 		plain[i] = (uint8_t)(i * 167 + 3);
 	for (size_t size = 0; size <= sizeof(plain); size++) {
@@ -60,7 +53,7 @@ static void test_all_bytes_of_all_sizes_survive(void **state)
 	ary_buf_release(&out);
 }
 
-static void test_text_that_is_not_canonical_is_refused(void **state)
+TEST(text_that_is_not_canonical_is_refused)
 {
 	static const char *const texts[] = {
 		" Zm9v", "Zm9v ", "Zm 9v", "Zm9v\n", "Zm9v    ", "    ", "Zg= =", "Zg =", "Zm9\n",
@@ -71,7 +64,6 @@ static void test_text_that_is_not_canonical_is_refused(void **state)
 	};
 	struct ary_buf out = { 0 };
 
-	(void)state;
 	assert_true(ary_buf_append(&out, ary_bytes_of("before")));
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		if (decode(texts[i], &out) != ARY_INVALID)
@@ -83,18 +75,17 @@ static void test_text_that_is_not_canonical_is_refused(void **state)
 	ary_buf_release(&out);
 }
 
-static void test_decoded_bytes_are_appended(void **state)
+TEST(decoded_bytes_are_appended)
 {
 	struct ary_buf out = { 0 };
 
-	(void)state;
 	assert_int_equal(decode("Zm9v", &out), ARY_OK);
 	assert_int_equal(decode("YmFy", &out), ARY_OK);
 	assert_true(ary_bytes_equal(ary_buf_view(&out), ary_bytes_of("foobar")));
 	ary_buf_release(&out);
 }
 
-static void test_text_for_urls_goes_there_and_back(void **state)
+TEST(text_for_urls_goes_there_and_back)
 {
 	/* Bytes, their text, and their text with padding. */
 	static const char *const rows[][3] = {
@@ -104,7 +95,6 @@ static void test_text_for_urls_goes_there_and_back(void **state)
 	};
 	struct ary_buf text = { 0 }, out = { 0 };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		text.size = 0;
 		assert_true(ary_base64url_encode(ary_bytes_of(rows[i][0]), &text));
@@ -120,7 +110,7 @@ static void test_text_for_urls_goes_there_and_back(void **state)
 	ary_buf_release(&out);
 }
 
-static void test_text_that_is_none_for_urls_is_refused(void **state)
+TEST(text_that_is_none_for_urls_is_refused)
 {
 	static const char *const texts[] = {
 		"+/+/", "Z", "Zg=", "Zm8==", "Zm9v=", "Zm9v==", "Zg===", "=", "==", "====", "Zh",
@@ -128,7 +118,6 @@ static void test_text_that_is_none_for_urls_is_refused(void **state)
 	};
 	struct ary_buf out = { 0 };
 
-	(void)state;
 	assert_true(ary_buf_append(&out, ary_bytes_of("before")));
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		if (ary_base64url_decode(ary_bytes_of(texts[i]), &out) != ARY_INVALID)
@@ -138,11 +127,10 @@ static void test_text_that_is_none_for_urls_is_refused(void **state)
 	ary_buf_release(&out);
 }
 
-static void test_missing_memory_is_answered(void **state)
+TEST(missing_memory_is_answered)
 {
 	struct ary_buf out = { 0 };
 
-	(void)state;
 	ary_alloc_fail_at(1, 0);
 	assert_int_equal(decode("Zm9v", &out), ARY_NO_MEMORY);
 	assert_int_equal(out.size, 0);
@@ -153,19 +141,4 @@ static void test_missing_memory_is_answered(void **state)
 	assert_false(ary_base64url_encode(ary_bytes_of("foo"), &out));
 	ary_alloc_fail_at(0, 0);
 	assert_int_equal(out.size, 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_rfc4648_vectors_go_there_and_back),
-		cmocka_unit_test(test_all_bytes_of_all_sizes_survive),
-		cmocka_unit_test(test_text_that_is_not_canonical_is_refused),
-		cmocka_unit_test(test_decoded_bytes_are_appended),
-		cmocka_unit_test(test_text_for_urls_goes_there_and_back),
-		cmocka_unit_test(test_text_that_is_none_for_urls_is_refused),
-		cmocka_unit_test(test_missing_memory_is_answered),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,20 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the bound holds to the unit, and what is given back is
  * there again. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/budget.h"
+#include "lib/test.h"
 
-static void test_bound_holds_to_the_unit(void **state)
+TEST(bound_holds_to_the_unit)
 {
 	struct ary_budget budget;
 
-	(void)state;
 	ary_budget_init(&budget, 10);
 	assert_true(ary_budget_take(&budget, 7));
 	assert_true(ary_budget_fits(&budget, 3));
@@ -30,11 +23,10 @@ static void test_bound_holds_to_the_unit(void **state)
 	assert_true(ary_budget_take(&budget, 10));
 }
 
-static void test_what_was_charged_past_the_bound_is_waited_for(void **state)
+TEST(what_was_charged_past_the_bound_is_waited_for)
 {
 	struct ary_budget budget;
 
-	(void)state;
 	ary_budget_init(&budget, 10);
 	ary_budget_charge(&budget, 12);
 	assert_int_equal(ary_budget_used(&budget), 12);
@@ -45,11 +37,10 @@ static void test_what_was_charged_past_the_bound_is_waited_for(void **state)
 	assert_false(ary_budget_take(&budget, 1));
 }
 
-static void test_what_is_too_large_is_had_alone(void **state)
+TEST(what_is_too_large_is_had_alone)
 {
 	struct ary_budget budget;
 
-	(void)state;
 	ary_budget_init(&budget, 10);
 	assert_true(ary_budget_take(&budget, 1));
 	assert_false(ary_budget_take_alone(&budget, 11));
@@ -60,15 +51,4 @@ static void test_what_is_too_large_is_had_alone(void **state)
 	assert_false(ary_budget_take_alone(&budget, 1));
 	ary_budget_give(&budget, 11);
 	assert_int_equal(ary_budget_used(&budget), 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_bound_holds_to_the_unit),
-		cmocka_unit_test(test_what_was_charged_past_the_bound_is_waited_for),
-		cmocka_unit_test(test_what_is_too_large_is_had_alone),
-	};
-
-	return cmocka_run_group_tests_name("base/budget", tests, NULL, NULL);
 }

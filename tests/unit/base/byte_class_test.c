@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a byte is of a class exactly where the standards say so, wherever in a text it is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/characters.h"
+#include "lib/test.h"
 
 static const char alphanumeric[] =
 	"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
@@ -23,20 +18,18 @@ static void expect_class(unsigned class, const char *others)
 	}
 }
 
-static void test_classes_are_those_of_the_standards(void **state)
+TEST(classes_are_those_of_the_standards)
 {
-	(void)state;
 	expect_class(ARY_BYTE_TOKEN, "!#$%&'*+-.^_`|~");
 	expect_class(ARY_BYTE_HOST, "-._~!$&'()*+,;=%");
 	expect_class(ARY_BYTE_PATH, "-._~/");
 }
 
-static void test_one_other_byte_is_found_anywhere(void **state)
+TEST(one_other_byte_is_found_anywhere)
 {
 	static const char text[] = "a-text.of_27~bytes-in-a-row";
 	const struct ary_bytes bytes = ary_bytes_of(text);
 
-	(void)state;
 	assert_true(ary_bytes_are_all((struct ary_bytes){NULL, 0}, ARY_BYTE_PATH));
 	assert_true(ary_bytes_are_all(bytes, ARY_BYTE_PATH));
 	for (size_t i = 0; i < bytes.size; i++) {
@@ -74,26 +67,14 @@ static void expect_least(uint8_t least, uint8_t filler)
 		expect_least_in((struct ary_bytes){text, size}, text, least);
 }
 
-static void test_low_bytes_and_del_are_found_anywhere(void **state)
+TEST(low_bytes_and_del_are_found_anywhere)
 {
 	static const uint8_t fillers[] = {'!', '~', 0x80, 0xff};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(fillers); i++) {
 		expect_least(' ', fillers[i]);
 		expect_least('!', fillers[i]);
 	}
 	expect_least(0x80, 0x80);
 	expect_least(0, 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_classes_are_those_of_the_standards),
-		cmocka_unit_test(test_one_other_byte_is_found_anywhere),
-		cmocka_unit_test(test_low_bytes_and_del_are_found_anywhere),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

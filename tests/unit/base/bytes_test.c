@@ -1,26 +1,20 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a buffer grows as needed in linear time, and is as it was when memory is out. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "lib/test.h"
 
 static struct ary_bytes bytes(const char *text)
 {
 	return ary_bytes_of(text);
 }
 
-static void test_bytes_are_compared_as_unsigned_and_shorter_first(void **state)
+TEST(bytes_are_compared_as_unsigned_and_shorter_first)
 {
 	const struct ary_bytes nothing = { NULL, 0 };
 
-	(void)state;
 	assert_true(ary_bytes_compare(bytes("a"), bytes("b")) < 0);
 	assert_true(ary_bytes_compare(bytes("b"), bytes("a")) > 0);
 	assert_true(ary_bytes_compare(bytes("a"), bytes("ab")) < 0);
@@ -31,11 +25,10 @@ static void test_bytes_are_compared_as_unsigned_and_shorter_first(void **state)
 	assert_true(ary_bytes_compare(nothing, bytes("a")) < 0);
 }
 
-static void test_bytes_are_equal_only_when_all_are(void **state)
+TEST(bytes_are_equal_only_when_all_are)
 {
 	const struct ary_bytes nothing = { NULL, 0 };
 
-	(void)state;
 	assert_true(ary_bytes_equal(bytes("abc"), bytes("abc")));
 	assert_false(ary_bytes_equal(bytes("abc"), bytes("abd")));
 	assert_false(ary_bytes_equal(bytes("abc"), bytes("ab")));
@@ -47,12 +40,11 @@ static void test_bytes_are_equal_only_when_all_are(void **state)
 	assert_false(ary_bytes_start_with(bytes("ab"), bytes("abc")));
 }
 
-static void test_appended_bytes_come_out_in_order(void **state)
+TEST(appended_bytes_come_out_in_order)
 {
 	struct ary_buf buf = { 0 };
 	unsigned growths = 0;
 
-	(void)state;
 	for (unsigned i = 0; i < 100000; i++) {
 		uint8_t byte = (uint8_t)(i * 7);
 		size_t before = buf.capacity;
@@ -70,22 +62,20 @@ static void test_appended_bytes_come_out_in_order(void **state)
 	assert_int_equal(buf.size + buf.capacity, 0);
 }
 
-static void test_nothing_can_be_appended_to_nothing(void **state)
+TEST(nothing_can_be_appended_to_nothing)
 {
 	struct ary_buf buf = { 0 };
 
-	(void)state;
 	assert_true(ary_buf_append(&buf, (struct ary_bytes){ NULL, 0 }));
 	assert_true(ary_buf_reserve(&buf, 0));
 	assert_int_equal(ary_buf_view(&buf).size, 0);
 	ary_buf_release(&buf);
 }
 
-static void test_reserved_room_needs_no_more_memory(void **state)
+TEST(reserved_room_needs_no_more_memory)
 {
 	struct ary_buf buf = { 0 };
 
-	(void)state;
 	assert_true(ary_buf_reserve(&buf, 1000));
 	assert_true(buf.capacity >= 1000);
 	ary_alloc_fail_at(1, 1);
@@ -101,12 +91,11 @@ static void assert_is(const struct ary_buf *buf, const char *text)
 	assert_true(ary_bytes_equal(ary_buf_view(buf), bytes(text)));
 }
 
-static void test_failing_growth_leaves_the_buffer(void **state)
+TEST(failing_growth_leaves_the_buffer)
 {
 	struct ary_buf buf = { 0 };
 	char longer[200];
 
-	(void)state;
 	memset(longer, 'x', sizeof(longer) - 1);
 	longer[sizeof(longer) - 1] = '\0';
 	ary_alloc_fail_at(1, 0);
@@ -124,11 +113,10 @@ static void test_failing_growth_leaves_the_buffer(void **state)
 	ary_buf_release(&buf);
 }
 
-static void test_impossible_sizes_are_refused(void **state)
+TEST(impossible_sizes_are_refused)
 {
 	struct ary_buf buf = { 0 };
 
-	(void)state;
 	assert_true(ary_buf_append(&buf, bytes("kept")));
 	assert_false(ary_buf_reserve(&buf, SIZE_MAX));
 	assert_false(ary_buf_reserve(&buf, SIZE_MAX - 4)); /* wraps to nothing */
@@ -137,11 +125,10 @@ static void test_impossible_sizes_are_refused(void **state)
 	ary_buf_release(&buf);
 }
 
-static void test_printed_text_has_no_terminator(void **state)
+TEST(printed_text_has_no_terminator)
 {
 	struct ary_buf buf = { 0 };
 
-	(void)state;
 	assert_true(ary_buf_printf(&buf, "%s=%d", "a", 1));
 	assert_true(ary_buf_printf(&buf, "%s", ""));
 	assert_true(ary_buf_printf(&buf, ";%0*d", 300, 7));
@@ -151,9 +138,8 @@ static void test_printed_text_has_no_terminator(void **state)
 	ary_buf_release(&buf);
 }
 
-static void test_case_of_letters_alone_is_ignored(void **state)
+TEST(case_of_letters_alone_is_ignored)
 {
-	(void)state;
 	assert_true(ary_bytes_are_caseless(ary_bytes_of("If-Match"), "iF-mATCH"));
 	assert_true(ary_bytes_are_caseless((struct ary_bytes){NULL, 0}, ""));
 	assert_false(ary_bytes_are_caseless(ary_bytes_of("If-Match"), "If-Matc"));
@@ -161,31 +147,29 @@ static void test_case_of_letters_alone_is_ignored(void **state)
 	assert_false(ary_bytes_are_caseless(ary_bytes_of("a@"), "a`"));
 }
 
-static void test_blanks_are_trimmed_at_both_ends_only(void **state)
+TEST(blanks_are_trimmed_at_both_ends_only)
 {
 	static const char *const rows[][2] = {
 		{"", ""}, {" \t ", ""}, {"a", "a"}, {"\t a b \t", "a b"}, {"\na ", "\na"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		assert_true(ary_bytes_equal(ary_bytes_trim(ary_bytes_of(rows[i][0])),
 					    ary_bytes_of(rows[i][1])));
 	assert_int_equal(ary_bytes_trim((struct ary_bytes){NULL, 0}).size, 0);
 }
 
-static void test_white_space_is_skipped_at_the_front(void **state)
+TEST(white_space_is_skipped_at_the_front)
 {
 	const struct ary_bytes nothing = { NULL, 0 };
 
-	(void)state;
 	assert_true(ary_bytes_equal(ary_bytes_skip_space(bytes(" \t\r\n a \n")), bytes("a \n")));
 	assert_true(ary_bytes_equal(ary_bytes_skip_space(bytes("\va")), bytes("\va")));
 	assert_int_equal(ary_bytes_skip_space(bytes("\r\n")).size, 0);
 	assert_int_equal(ary_bytes_skip_space(nothing).size, 0);
 }
 
-static void test_bytes_are_cut_at_the_first_separator(void **state)
+TEST(bytes_are_cut_at_the_first_separator)
 {
 	static const char *const rows[][3] = {
 		{"a=b", "a", "b"},    {"a=b=c", "a", "b=c"}, {"=b", "", "b"},
@@ -193,7 +177,6 @@ static void test_bytes_are_cut_at_the_first_separator(void **state)
 	};
 	struct ary_bytes rest = bytes("x");
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_bytes first;
 
@@ -206,7 +189,7 @@ static void test_bytes_are_cut_at_the_first_separator(void **state)
 	assert_int_equal(rest.size, 0);
 }
 
-static void test_behind_a_prefix_is_the_least_that_does_not_begin_so(void **state)
+TEST(behind_a_prefix_is_the_least_that_does_not_begin_so)
 {
 	static const char *const rows[][2] = {
 		{"", ""},	     {"a", "b"},	 {"ab", "ac"},	 {"a\xff", "b"},
@@ -215,7 +198,6 @@ static void test_behind_a_prefix_is_the_least_that_does_not_begin_so(void **stat
 	};
 	struct ary_buf out = {0};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		assert_true(ary_bytes_behind_prefix(bytes(rows[i][0]), &out));
 		assert_true(ary_bytes_equal(ary_buf_view(&out), bytes(rows[i][1])));
@@ -227,9 +209,8 @@ static void test_behind_a_prefix_is_the_least_that_does_not_begin_so(void **stat
 	assert_int_equal(out.size, 0);
 }
 
-static void test_printable_is_space_to_tilde(void **state)
+TEST(printable_is_space_to_tilde)
 {
-	(void)state;
 	for (unsigned byte = 0; byte < 256; byte++) {
 		const uint8_t text[] = {'a', (uint8_t)byte, 'b'};
 
@@ -237,26 +218,4 @@ static void test_printable_is_space_to_tilde(void **state)
 				 byte >= ' ' && byte <= '~');
 	}
 	assert_true(ary_bytes_printable((struct ary_bytes){NULL, 0}));
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_bytes_are_compared_as_unsigned_and_shorter_first),
-		cmocka_unit_test(test_case_of_letters_alone_is_ignored),
-		cmocka_unit_test(test_blanks_are_trimmed_at_both_ends_only),
-		cmocka_unit_test(test_white_space_is_skipped_at_the_front),
-		cmocka_unit_test(test_bytes_are_cut_at_the_first_separator),
-		cmocka_unit_test(test_behind_a_prefix_is_the_least_that_does_not_begin_so),
-		cmocka_unit_test(test_printable_is_space_to_tilde),
-		cmocka_unit_test(test_bytes_are_equal_only_when_all_are),
-		cmocka_unit_test(test_appended_bytes_come_out_in_order),
-		cmocka_unit_test(test_nothing_can_be_appended_to_nothing),
-		cmocka_unit_test(test_reserved_room_needs_no_more_memory),
-		cmocka_unit_test(test_failing_growth_leaves_the_buffer),
-		cmocka_unit_test(test_impossible_sizes_are_refused),
-		cmocka_unit_test(test_printed_text_has_no_terminator),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a check that holds does nothing; a broken one ends the process and says where. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -13,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "lib/test.h"
 
 /* Checks that NUMBER is 2 in a child process. Answers how the child ended, and what it said. */
 static int check_in_child(int number, char *said, size_t size)
@@ -43,35 +38,23 @@ static int check_in_child(int number, char *said, size_t size)
 	return status;
 }
 
-static void test_check_that_holds_does_nothing(void **state)
+TEST(check_that_holds_does_nothing)
 {
 	char said[1024];
 	int status = check_in_child(2, said, sizeof(said));
 
-	(void)state;
 	assert_true(WIFEXITED(status));
 	assert_int_equal(WEXITSTATUS(status), 0);
 	assert_string_equal(said, "");
 }
 
-static void test_broken_check_aborts_and_names_the_place(void **state)
+TEST(broken_check_aborts_and_names_the_place)
 {
 	char said[1024];
 	int status = check_in_child(3, said, sizeof(said));
 
-	(void)state;
 	assert_true(WIFSIGNALED(status));
 	assert_int_equal(WTERMSIG(status), SIGABRT);
 	assert_non_null(strstr(said, "number == 2"));
 	assert_non_null(strstr(said, "check_test.c:"));
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_check_that_holds_does_nothing),
-		cmocka_unit_test(test_broken_check_aborts_and_names_the_place),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each message is one line of logfmt, whole, and cut at its limit. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/diag.h"
+#include "lib/test.h"
 
 /* What comes out of standard error while it is turned into a pipe. */
 struct capture {
@@ -46,12 +41,11 @@ static size_t end_capture(struct capture capture, char *text, size_t size)
 	return done;
 }
 
-static void test_line_has_level_event_and_values(void **state)
+TEST(line_has_level_event_and_values)
 {
 	struct capture capture = begin_capture();
 	char text[4096];
 
-	(void)state;
 	ary_diag(ARY_DIAG_WARN, "sync_failed", "log=%d error=%s", 42, "\"x\"");
 	ary_diag(ARY_DIAG_ERROR, "bare", "%s", "");
 	ary_diag(ARY_DIAG_INFO, "started", "port=%d", 1);
@@ -66,12 +60,11 @@ static void tell_noon(char out[ARY_DIAG_TIME_BYTES])
 	memcpy(out, "2026-12-20T12:00:00.123Z", ARY_DIAG_TIME_BYTES);
 }
 
-static void test_line_begins_with_the_time_if_there_is_a_clock(void **state)
+TEST(line_begins_with_the_time_if_there_is_a_clock)
 {
 	struct capture capture = begin_capture();
 	char text[4096];
 
-	(void)state;
 	ary_diag_set_clock(tell_noon);
 	ary_diag(ARY_DIAG_INFO, "started", "port=%d", 1);
 	ary_diag_set_clock(NULL);
@@ -81,24 +74,22 @@ static void test_line_begins_with_the_time_if_there_is_a_clock(void **state)
 				  "level=info event=started port=2\n");
 }
 
-static void test_failure_is_told_with_its_text_quoted(void **state)
+TEST(failure_is_told_with_its_text_quoted)
 {
 	const struct ary_error err = { .status = ARY_IO, .text = "no \"disk\"" };
 	struct capture capture = begin_capture();
 	char text[4096];
 
-	(void)state;
 	ary_diag_failure(ARY_DIAG_WARN, "sync_failed", &err);
 	end_capture(capture, text, sizeof(text));
 	assert_string_equal(text, "level=warn event=sync_failed error=\"no \\x22disk\\x22\"\n");
 }
 
-static void test_lines_above_the_level_are_dropped(void **state)
+TEST(lines_above_the_level_are_dropped)
 {
 	struct capture capture = begin_capture();
 	char text[4096];
 
-	(void)state;
 	ary_diag(ARY_DIAG_DEBUG, "hidden", "n=%d", 1);
 	ary_diag_set_level(ARY_DIAG_DEBUG);
 	ary_diag(ARY_DIAG_DEBUG, "shown", "n=%d", 2);
@@ -110,13 +101,12 @@ static void test_lines_above_the_level_are_dropped(void **state)
 	assert_string_equal(text, "level=debug event=shown n=2\nlevel=error event=shown n=4\n");
 }
 
-static void test_line_is_cut_and_stays_one(void **state)
+TEST(line_is_cut_and_stays_one)
 {
 	struct capture capture = begin_capture();
 	char text[4096];
 	char value[3000];
 
-	(void)state;
 	memset(value, 'v', sizeof(value) - 1);
 	value[sizeof(value) - 1] = '\0';
 	ary_diag(ARY_DIAG_INFO, "long", "value=%s", value);
@@ -129,11 +119,10 @@ static void test_line_is_cut_and_stays_one(void **state)
 	assert_null(strchr(text, '\r'));
 }
 
-static void test_quoting_leaves_no_byte_that_could_break_a_line(void **state)
+TEST(quoting_leaves_no_byte_that_could_break_a_line)
 {
 	char out[ARY_DIAG_QUOTED_BYTES];
 
-	(void)state;
 	assert_string_equal(ary_diag_quote("", out), "\"\"");
 	assert_string_equal(ary_diag_quote("plain text", out), "\"plain text\"");
 	assert_string_equal(ary_diag_quote("a\"b\\c\n\x7f\xc3\xa9", out),
@@ -141,12 +130,11 @@ static void test_quoting_leaves_no_byte_that_could_break_a_line(void **state)
 	assert_ptr_equal(ary_diag_quote("x", out), out);
 }
 
-static void test_quoting_cuts_to_fit(void **state)
+TEST(quoting_cuts_to_fit)
 {
 	char out[ARY_DIAG_QUOTED_BYTES];
 	char text[2000];
 
-	(void)state;
 	for (int c = 0; c < 2; c++) {
 		size_t size;
 
@@ -158,19 +146,4 @@ static void test_quoting_cuts_to_fit(void **state)
 		assert_int_equal(out[size - 1], '"');
 		assert_int_equal(out[size - 2], 'a'); /* a newline is \x0a */
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_line_has_level_event_and_values),
-		cmocka_unit_test(test_line_begins_with_the_time_if_there_is_a_clock),
-		cmocka_unit_test(test_failure_is_told_with_its_text_quoted),
-		cmocka_unit_test(test_lines_above_the_level_are_dropped),
-		cmocka_unit_test(test_line_is_cut_and_stays_one),
-		cmocka_unit_test(test_quoting_leaves_no_byte_that_could_break_a_line),
-		cmocka_unit_test(test_quoting_cuts_to_fit),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

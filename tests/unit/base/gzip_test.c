@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what is packed is unpacked to the same bytes by another's code, the same bytes are
  * packed the same, and memory that runs out meanwhile leaves the buffer as it was. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/gzip.h"
 #include "lib/gunzip.h"
+#include "lib/test.h"
 
 enum { LARGE_BYTES = 300000 };
 
@@ -30,6 +25,8 @@ static int setup(void **state)
 	}
 	return 0;
 }
+
+GROUP(setup, NULL);
 
 static void expect_round_trip(struct ary_bytes bytes)
 {
@@ -49,22 +46,20 @@ static void expect_round_trip(struct ary_bytes bytes)
 	}
 }
 
-static void test_bytes_come_back(void **state)
+TEST(bytes_come_back)
 {
 	static const size_t sizes[] = {0, 1, 2, 4095, 4096, 4097, 65536, LARGE_BYTES};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
 		expect_round_trip((struct ary_bytes){large, sizes[i]});
 		expect_round_trip((struct ary_bytes){large + LARGE_BYTES - sizes[i], sizes[i]});
 	}
 }
 
-static void test_what_repeats_itself_becomes_small(void **state)
+TEST(what_repeats_itself_becomes_small)
 {
 	struct ary_buf packed = {0};
 
-	(void)state;
 	assert_true(ary_gzip((struct ary_bytes){large, LARGE_BYTES / 2}, ARY_GZIP_FAST, &packed));
 	assert_true(packed.size < LARGE_BYTES / 100);
 	/* Nor does it hold much more than that. */
@@ -72,12 +67,11 @@ static void test_what_repeats_itself_becomes_small(void **state)
 	ary_buf_release(&packed);
 }
 
-static void test_memory_that_runs_out_leaves_the_buffer_as_it_was(void **state)
+TEST(memory_that_runs_out_leaves_the_buffer_as_it_was)
 {
 	unsigned long nth = 0;
 	bool ran_out = true;
 
-	(void)state;
 	while (ran_out) {
 		struct ary_buf out = {0};
 
@@ -92,15 +86,4 @@ static void test_memory_that_runs_out_leaves_the_buffer_as_it_was(void **state)
 		ary_buf_release(&out);
 	}
 	assert_true(nth > 4);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_bytes_come_back),
-		cmocka_unit_test(test_what_repeats_itself_becomes_small),
-		cmocka_unit_test(test_memory_that_runs_out_leaves_the_buffer_as_it_was),
-	};
-
-	return cmocka_run_group_tests_name("base/gzip", tests, setup, NULL);
 }

@@ -1,19 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each duration counts in the bucket that Prometheus expects it in, and the text of each
  * bound is its number. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdlib.h>
 
 #include "base/histogram.h"
+#include "lib/test.h"
 
-static void test_duration_counts_up_to_its_bound(void **state)
+TEST(duration_counts_up_to_its_bound)
 {
-	(void)state;
 	for (size_t i = 0; i < ARY_HISTOGRAM_BOUNDS; i++) {
 		struct ary_histogram histogram = { 0 };
 		uint64_t bound_ns = ary_histogram_bounds[i].ns;
@@ -27,23 +21,12 @@ static void test_duration_counts_up_to_its_bound(void **state)
 	}
 }
 
-static void test_bounds_rise_and_their_texts_are_right(void **state)
+TEST(bounds_rise_and_their_texts_are_right)
 {
-	(void)state;
 	for (size_t i = 0; i < ARY_HISTOGRAM_BOUNDS; i++) {
 		const struct ary_histogram_bound *bound = &ary_histogram_bounds[i];
 
 		assert_true(i == 0 || bound->ns > ary_histogram_bounds[i - 1].ns);
 		assert_int_equal((uint64_t)(strtod(bound->seconds, NULL) * 1e9 + 0.5), bound->ns);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_duration_counts_up_to_its_bound),
-		cmocka_unit_test(test_bounds_rise_and_their_texts_are_right),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a number is taken from its one spelling within its range, or not at all. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/number.h"
+#include "lib/test.h"
 
 enum { UNTOUCHED = 12345 };
 
@@ -30,9 +25,8 @@ static void assert_size(const char *text, uint64_t expected)
 	assert_true(value == expected);
 }
 
-static void test_numbers_up_to_64_bits_are_parsed(void **state)
+TEST(numbers_up_to_64_bits_are_parsed)
 {
-	(void)state;
 	assert_u64("0", 0);
 	assert_u64("9", 9);
 	assert_u64("10", 10);
@@ -41,7 +35,7 @@ static void test_numbers_up_to_64_bits_are_parsed(void **state)
 	assert_size("18446744073709551615", UINT64_MAX);
 }
 
-static void test_lengths_of_time_may_have_a_unit(void **state)
+TEST(lengths_of_time_may_have_a_unit)
 {
 	static const struct {
 		const char *text;
@@ -57,7 +51,6 @@ static void test_lengths_of_time_may_have_a_unit(void **state)
 		{ "18446744073709551615w", 1000, 0 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		uint64_t number = 0;
 		bool read = ary_parse_duration(ary_bytes_of(rows[i].text),
@@ -68,7 +61,7 @@ static void test_lengths_of_time_may_have_a_unit(void **state)
 	}
 }
 
-static void test_what_is_no_number_is_refused(void **state)
+TEST(what_is_no_number_is_refused)
 {
 	static const char *const texts[] = {
 		"", "-1", "+1", " 1", "1 ", "1\n", "01", "00", "0x10", "1e3", "1.0", "a", "1a",
@@ -78,7 +71,6 @@ static void test_what_is_no_number_is_refused(void **state)
 	};
 	uint64_t value = UNTOUCHED;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		assert_false(ary_parse_u64(ary_bytes_of(texts[i]), &value));
 		assert_false(ary_parse_size(ary_bytes_of(texts[i]), &value));
@@ -87,18 +79,16 @@ static void test_what_is_no_number_is_refused(void **state)
 	assert_int_equal(value, UNTOUCHED);
 }
 
-static void test_only_the_bytes_given_are_read(void **state)
+TEST(only_the_bytes_given_are_read)
 {
 	uint64_t value = 0;
 
-	(void)state;
 	assert_true(ary_parse_u64((struct ary_bytes){ (const uint8_t *)"1234", 2 }, &value));
 	assert_int_equal(value, 12);
 }
 
-static void test_sizes_have_suffixes(void **state)
+TEST(sizes_have_suffixes)
 {
-	(void)state;
 	assert_size("1k", 1024);
 	assert_size("1K", 1024);
 	assert_size("1kiB", 1024);
@@ -115,7 +105,7 @@ static void test_sizes_have_suffixes(void **state)
 	assert_size("18014398509481983k", UINT64_C(18014398509481983) << 10);
 }
 
-static void test_sizes_that_are_none_are_refused(void **state)
+TEST(sizes_that_are_none_are_refused)
 {
 	static const char *const texts[] = {
 		"k", "kiB", "iB", "1iB", "1B", "1kB", "1ki", "1kk", "1kMiB", "1 k", "k1", "1E",
@@ -124,19 +114,17 @@ static void test_sizes_that_are_none_are_refused(void **state)
 	};
 	uint64_t value = UNTOUCHED;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
 		if (ary_parse_size(ary_bytes_of(texts[i]), &value))
 			fail_msg("'%s' is not refused", texts[i]);
 	assert_int_equal(value, UNTOUCHED);
 }
 
-static void test_hex_goes_there_and_back(void **state)
+TEST(hex_goes_there_and_back)
 {
 	static const uint32_t values[] = { 0, 1, 0x9f1c03aa, 0x01234567, 0x89abcdef, UINT32_MAX };
 	uint8_t digits[8];
 
-	(void)state;
 	ary_format_hex32(0x09abcdef, digits);
 	assert_memory_equal(digits, "09abcdef", 8);
 	for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
@@ -148,12 +136,11 @@ static void test_hex_goes_there_and_back(void **state)
 	}
 }
 
-static void test_hex_of_other_characters_is_refused(void **state)
+TEST(hex_of_other_characters_is_refused)
 {
 	static const char bad[] = { 'A', 'F', 'g', 'G', '/', ':', '`', '@', ' ', '-', 'x', '\0' };
 	uint32_t value = UNTOUCHED;
 
-	(void)state;
 	for (size_t at = 0; at < 8; at++) {
 		for (size_t i = 0; i < sizeof(bad); i++) {
 			uint8_t digits[] = "01234567";
@@ -178,9 +165,8 @@ static void check_written(uint64_t number)
 	assert_true(value == number);
 }
 
-static void test_numbers_are_written_as_they_are_read(void **state)
+TEST(numbers_are_written_as_they_are_read)
 {
-	(void)state;
 	for (uint64_t number = 0; number < 20000; number++)
 		check_written(number);
 	/* A number of each length, and those around the next length. */
@@ -191,21 +177,4 @@ static void test_numbers_are_written_as_they_are_read(void **state)
 	}
 	check_written(12345678901);
 	check_written(UINT64_MAX);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_numbers_are_written_as_they_are_read),
-		cmocka_unit_test(test_numbers_up_to_64_bits_are_parsed),
-		cmocka_unit_test(test_lengths_of_time_may_have_a_unit),
-		cmocka_unit_test(test_what_is_no_number_is_refused),
-		cmocka_unit_test(test_only_the_bytes_given_are_read),
-		cmocka_unit_test(test_sizes_have_suffixes),
-		cmocka_unit_test(test_sizes_that_are_none_are_refused),
-		cmocka_unit_test(test_hex_goes_there_and_back),
-		cmocka_unit_test(test_hex_of_other_characters_is_refused),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a set of prefixes answers as one looks at them one by one, whatever was added, in which
  * order, and also when memory runs out. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/prefixes.h"
+#include "lib/test.h"
 
 /* All strings of up to 3 of these two bytes. The second one is the last of all bytes. */
 enum { STRINGS = 15, ADDED = 3 };
@@ -91,9 +86,8 @@ static void add_all(struct ary_prefixes *set, const size_t added[ADDED])
 		assert_true(ary_prefixes_add(set, string_at(added[i], text)));
 }
 
-static void test_any_three_prefixes_in_any_order(void **state)
+TEST(any_three_prefixes_in_any_order)
 {
-	(void)state;
 	for (size_t i = 0; i < (size_t)STRINGS * STRINGS * STRINGS; i++) {
 		const size_t added[ADDED] = {
 			i % STRINGS, i / STRINGS % STRINGS, i / STRINGS / STRINGS,
@@ -110,24 +104,22 @@ static void test_any_three_prefixes_in_any_order(void **state)
 	}
 }
 
-static void test_empty_set_has_nothing(void **state)
+TEST(empty_set_has_nothing)
 {
 	const struct ary_prefixes set = {.count = 0};
 	struct ary_bytes part;
 	size_t at = 0;
 
-	(void)state;
 	assert_false(ary_prefixes_contain(&set, ary_bytes_of("")));
 	assert_false(ary_prefixes_overlap(&set, ary_bytes_of("")));
 	assert_false(ary_prefixes_next_below(&set, ary_bytes_of(""), &at, &part));
 }
 
-static void test_without_memory_the_set_stays(void **state)
+TEST(without_memory_the_set_stays)
 {
 	struct ary_prefixes set = {.count = 0};
 	bool is_added = false;
 
-	(void)state;
 	assert_true(ary_prefixes_add(&set, ary_bytes_of("ab")));
 	for (unsigned long n = 1; !is_added; n++) {
 		ary_alloc_fail_at(n, 0);
@@ -137,15 +129,4 @@ static void test_without_memory_the_set_stays(void **state)
 		assert_int_equal(ary_prefixes_contain(&set, ary_bytes_of("ac")), is_added);
 	}
 	ary_prefixes_release(&set);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_any_three_prefixes_in_any_order),
-		cmocka_unit_test(test_empty_set_has_nothing),
-		cmocka_unit_test(test_without_memory_the_set_stays),
-	};
-
-	return cmocka_run_group_tests_name("base/prefixes", tests, NULL, NULL);
 }

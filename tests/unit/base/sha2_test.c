@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the digests are those of FIPS 180-4. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/hash.h"
+#include "lib/test.h"
 
 static char million[1000000];
 
@@ -57,9 +52,8 @@ static void expect_hex(const uint8_t *digest, size_t size, const char *hex)
 	assert_string_equal(text, hex);
 }
 
-static void test_digests_are_those_of_the_standard(void **state)
+TEST(digests_are_those_of_the_standard)
 {
-	(void)state;
 	memset(million, 'a', sizeof(million));
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_bytes bytes = {(const uint8_t *)million, sizeof(million)};
@@ -75,11 +69,10 @@ static void test_digests_are_those_of_the_standard(void **state)
 }
 
 /* However it is cut, and told in between. */
-static void test_pieces_make_the_digest_of_the_whole(void **state)
+TEST(pieces_make_the_digest_of_the_whole)
 {
 	static const size_t cuts[] = {1, 63, 64, 65, 4096, 999983};
 
-	(void)state;
 	memset(million, 'a', sizeof(million));
 	for (size_t i = 0; i < sizeof(cuts) / sizeof(cuts[0]); i++) {
 		struct ary_sha2 *sha256 = ary_sha2_create(ARY_SHA256_BYTES);
@@ -106,14 +99,4 @@ static void test_pieces_make_the_digest_of_the_whole(void **state)
 		ary_sha2_destroy(sha512);
 	}
 	ary_sha2_destroy(NULL);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_pieces_make_the_digest_of_the_whole),
-		cmocka_unit_test(test_digests_are_those_of_the_standard),
-	};
-
-	return cmocka_run_group_tests_name("base/sha2", tests, NULL, NULL);
 }

@@ -1,28 +1,22 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the number of an entity tag is found in every form that proxies make of the tag, and in
  * no other text. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/number.h"
 #include "base/tag.h"
+#include "lib/test.h"
 
 enum { UNTOUCHED = 12345, TEXTS = 200000 };
 
-static void test_the_forms_of_proxies_are_read(void **state)
+TEST(the_forms_of_proxies_are_read)
 {
 	static const char *const texts[] = {
 		"17", "17-gzip", "17--gzip", "17;gzip", "17/gzip", "17-br", "17--br", "17-zstd",
 		"17-deflate",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		uint64_t seq = UNTOUCHED;
 
@@ -31,7 +25,7 @@ static void test_the_forms_of_proxies_are_read(void **state)
 	}
 }
 
-static void test_other_tags_are_not_ours(void **state)
+TEST(other_tags_are_not_ours)
 {
 	static const char *const texts[] = {
 		"", "-", "-gzip", "gzip", "abc", "017", "017-gzip", "+17", "17-", "17--", "17-gz",
@@ -40,7 +34,6 @@ static void test_other_tags_are_not_ours(void **state)
 	};
 	uint64_t seq = UNTOUCHED;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		if (ary_tag_read(ary_bytes_of(texts[i]), &seq))
 			fail_msg("%s", texts[i]);
@@ -50,14 +43,13 @@ static void test_other_tags_are_not_ours(void **state)
 
 /* Texts of random pieces: what is read begins with exactly that number, and only a coding with its
  * separator may follow. */
-static void test_whatever_is_read_begins_with_its_number(void **state)
+TEST(whatever_is_read_begins_with_its_number)
 {
 	static const char *const pieces[] = {"0",  "1", "29",	"-",  "--",
 					     ";", "/", "gzip", "br", "x"};
 	uint32_t random = 1;
 	unsigned found = 0;
 
-	(void)state;
 	for (unsigned i = 0; i < TEXTS; i++) {
 		char text[32];
 		size_t end = 0;
@@ -81,15 +73,4 @@ static void test_whatever_is_read_begins_with_its_number(void **state)
 			    strcmp(text + size + 1, "-br") == 0);
 	}
 	assert_true(found > TEXTS / 100);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_the_forms_of_proxies_are_read),
-		cmocka_unit_test(test_other_tags_are_not_ours),
-		cmocka_unit_test(test_whatever_is_read_begins_with_its_number),
-	};
-
-	return cmocka_run_group_tests_name("base/tag", tests, NULL, NULL);
 }

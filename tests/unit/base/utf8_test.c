@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what RFC 3629 calls UTF-8 is valid, and nothing else is. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "base/characters.h"
+#include "lib/test.h"
 
 struct sample {
 	const char *bytes;
@@ -44,7 +39,7 @@ static void assert_valid_behind_letters(struct sample sample, bool expected)
 	}
 }
 
-static void test_valid_texts_are_accepted(void **state)
+TEST(valid_texts_are_accepted)
 {
 	static const struct sample samples[] = {
 		SAMPLE(""), SAMPLE("plain"), SAMPLE("\0"), SAMPLE("\x7f"),
@@ -55,12 +50,11 @@ static void test_valid_texts_are_accepted(void **state)
 		SAMPLE("na\xc3\xafve \xe2\x82\xac \xf0\x9f\x98\x80"),
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++)
 		assert_valid_behind_letters(samples[i], true);
 }
 
-static void test_invalid_texts_are_refused(void **state)
+TEST(invalid_texts_are_refused)
 {
 	static const struct sample samples[] = {
 		SAMPLE("\x80"), SAMPLE("\xbf"), SAMPLE("\xfe"), SAMPLE("\xff"),
@@ -73,18 +67,16 @@ static void test_invalid_texts_are_refused(void **state)
 		SAMPLE("\xf0\x9f\x98" "a"), SAMPLE("\xc3\xc3\xa9"),
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++)
 		assert_valid_behind_letters(samples[i], false);
 }
 
-static void test_text_cut_within_a_character_is_refused(void **state)
+TEST(text_cut_within_a_character_is_refused)
 {
 	static const struct sample samples[] = {
 		SAMPLE("\xc3\xa9"), SAMPLE("\xe2\x82\xac"), SAMPLE("\xf0\x9f\x98\x80"),
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++) {
 		for (size_t size = 1; size < samples[i].size; size++)
 			assert_false(is_valid(samples[i].bytes, size));
@@ -104,11 +96,10 @@ static size_t encode(uint32_t code, uint8_t out[4])
 	return size;
 }
 
-static void test_every_code_point_is_judged(void **state)
+TEST(every_code_point_is_judged)
 {
 	uint8_t bytes[4];
 
-	(void)state;
 	for (uint32_t code = 0; code < 0x140000; code++) {
 		bool surrogate = code >= 0xd800 && code <= 0xdfff;
 		size_t size = encode(code, bytes);
@@ -116,16 +107,4 @@ static void test_every_code_point_is_judged(void **state)
 		if (is_valid(bytes, size) != (!surrogate && code <= 0x10ffff))
 			fail_msg("U+%04X is judged wrongly", (unsigned)code);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_valid_texts_are_accepted),
-		cmocka_unit_test(test_invalid_texts_are_refused),
-		cmocka_unit_test(test_text_cut_within_a_character_is_refused),
-		cmocka_unit_test(test_every_code_point_is_judged),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

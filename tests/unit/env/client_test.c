@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each client is known by its address, also one that comes through this program itself or
  * through a proxy on this machine. Nobody else can say that he is somebody else. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <arpa/inet.h>
-#include <cmocka.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -15,6 +9,7 @@
 
 #include "env/client.h"
 #include "env/net.h"
+#include "lib/test.h"
 
 /* A connection from LOCAL, an address of this machine, to a socket that listens at HOST. */
 struct line {
@@ -59,21 +54,19 @@ static void expect(int fd, const char *forwarded, const char *wanted)
 	assert_string_equal(client, wanted);
 }
 
-static void test_address_is_that_of_the_socket(void **state)
+TEST(address_is_that_of_the_socket)
 {
 	struct line line = connect_from("127.0.0.1", "127.0.0.9");
 
-	(void)state;
 	expect(line.server, "", "127.0.0.9");
 	hang_up(&line);
 	expect(-1, "", "");
 }
 
-static void test_proxy_on_this_machine_names_its_client(void **state)
+TEST(proxy_on_this_machine_names_its_client)
 {
 	struct line line = connect_from("127.0.0.1", "127.0.0.1");
 
-	(void)state;
 	expect(line.server, "192.0.2.7", "192.0.2.7");
 	/* What stands before its own word may be the client's. */
 	expect(line.server, "198.51.100.1, 192.0.2.7", "192.0.2.7");
@@ -87,12 +80,11 @@ static void test_proxy_on_this_machine_names_its_client(void **state)
 	hang_up(&line);
 }
 
-static void test_other_end_of_a_pair_stands_for_the_client(void **state)
+TEST(other_end_of_a_pair_stands_for_the_client)
 {
 	struct line line = connect_from("127.0.0.1", "127.0.0.9");
 	int first[2], second[2];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, first), 0);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, second), 0);
 	expect(first[1], "192.0.2.7", "");
@@ -109,28 +101,15 @@ static void test_other_end_of_a_pair_stands_for_the_client(void **state)
 }
 
 /* Only the machine itself has loopback addresses, so a stranger is made from a pair. */
-static void test_stranger_is_not_believed(void **state)
+TEST(stranger_is_not_believed)
 {
 	struct sockaddr_un name = {.sun_family = AF_UNIX, .sun_path = "\0" "203.0.113.9#test"};
 	int pair[2];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
 	assert_int_equal(bind(pair[0], (struct sockaddr *)&name, sizeof(name)), 0);
 	expect(pair[1], "", "203.0.113.9");
 	expect(pair[1], "127.0.0.1", "203.0.113.9");
 	close(pair[0]);
 	close(pair[1]);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_address_is_that_of_the_socket),
-		cmocka_unit_test(test_proxy_on_this_machine_names_its_client),
-		cmocka_unit_test(test_other_end_of_a_pair_stands_for_the_client),
-		cmocka_unit_test(test_stranger_is_not_believed),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,23 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: waiting ends when the last request leaves, whichever thread that is on, and not before
  * while there is time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "env/thread.h"
+#include "lib/test.h"
 
 enum { THREADS = 4, ROUNDS = 20000, HAND_OVERS = 2000, LONG_MS = 60000 };
 
-static void test_nothing_under_way_is_no_wait(void **state)
+TEST(nothing_under_way_is_no_wait)
 {
 	struct ary_flight flight;
 
-	(void)state;
 	ary_flight_init(&flight);
 	assert_true(ary_flight_wait(&flight, 0));
 	ary_flight_enter(&flight);
@@ -40,12 +34,11 @@ static void come_and_go(void *context)
 	ary_flight_leave(flight);
 }
 
-static void test_last_one_out_ends_the_wait(void **state)
+TEST(last_one_out_ends_the_wait)
 {
 	struct ary_thread threads[THREADS];
 	struct ary_flight flight;
 
-	(void)state;
 	ary_flight_init(&flight);
 	for (int i = 0; i < THREADS; i++)
 		ary_flight_enter(&flight);
@@ -80,12 +73,11 @@ static void leave_each(void *context)
 }
 
 /* Whoever leaves last must not touch it any more when the wait has ended. */
-static void test_it_may_go_after_the_wait(void **state)
+TEST(it_may_go_after_the_wait)
 {
 	struct hand_over given = {NULL, false};
 	struct ary_thread thread;
 
-	(void)state;
 	assert_int_equal(ary_thread_start(&thread, "flight", leave_each, &given, NULL), ARY_OK);
 	for (int i = 0; i < HAND_OVERS; i++) {
 		struct ary_flight *flight = malloc(sizeof(*flight));
@@ -102,15 +94,4 @@ static void test_it_may_go_after_the_wait(void **state)
 	}
 	atomic_store(&given.ends, true);
 	ary_thread_join(&thread);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_nothing_under_way_is_no_wait),
-		cmocka_unit_test(test_last_one_out_ends_the_wait),
-		cmocka_unit_test(test_it_may_go_after_the_wait),
-	};
-
-	return cmocka_run_group_tests_name("http/flight", tests, NULL, NULL);
 }

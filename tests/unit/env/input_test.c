@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what a person names is read to its end, whatever kind of file it is; only what can be
  * read again counts as such; and a file that grows while it is read ends where it ended. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +8,7 @@
 #include <unistd.h>
 
 #include "env/input.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 
 static struct tmpdir tmpdir;
@@ -31,6 +26,8 @@ static int tear_down(void **state)
 	tmpdir_remove(&tmpdir);
 	return 0;
 }
+
+EACH(set_up, tear_down);
 
 /* Appends TEXT to file NAME; its path is written to PATH. */
 static void append(const char *name, const char *text, char path[TMPDIR_PATH_BYTES])
@@ -69,12 +66,11 @@ static void assert_rest(struct ary_input *input, size_t size, const char *expect
 	assert_string_equal(data, expected);
 }
 
-static void test_file_is_read_to_its_end_and_again(void **state)
+TEST(file_is_read_to_its_end_and_again)
 {
 	char path[TMPDIR_PATH_BYTES];
 	uint64_t bytes;
 
-	(void)state;
 	append("file", "0123456789", path);
 	assert_true(ary_input_repeatable(path, &bytes));
 	assert_int_equal(bytes, 10);
@@ -85,11 +81,10 @@ static void test_file_is_read_to_its_end_and_again(void **state)
 	}
 }
 
-static void test_what_is_appended_meanwhile_is_not_read(void **state)
+TEST(what_is_appended_meanwhile_is_not_read)
 {
 	char path[TMPDIR_PATH_BYTES];
 
-	(void)state;
 	append("file", "01234", path);
 	struct ary_input *input = open_input(path);
 	append("file", "56789", path);
@@ -97,13 +92,12 @@ static void test_what_is_appended_meanwhile_is_not_read(void **state)
 	ary_input_close(input);
 }
 
-static void test_link_is_followed(void **state)
+TEST(link_is_followed)
 {
 	char path[TMPDIR_PATH_BYTES];
 	char link[TMPDIR_PATH_BYTES];
 	uint64_t bytes;
 
-	(void)state;
 	append("file", "data", path);
 	assert_int_equal(symlink(path, tmpdir_join(&tmpdir, "link", link)), 0);
 	assert_true(ary_input_repeatable(link, &bytes));
@@ -113,12 +107,11 @@ static void test_link_is_followed(void **state)
 	ary_input_close(input);
 }
 
-static void test_pipe_is_read_once(void **state)
+TEST(pipe_is_read_once)
 {
 	char path[TMPDIR_PATH_BYTES];
 	uint64_t bytes = 1;
 
-	(void)state;
 	assert_int_equal(mkfifo(tmpdir_join(&tmpdir, "pipe", path), 0600), 0);
 	assert_false(ary_input_repeatable(path, &bytes));
 	assert_int_equal(bytes, 0);
@@ -136,14 +129,13 @@ static void test_pipe_is_read_once(void **state)
 	ary_input_close(input);
 }
 
-static void test_what_cannot_be_read_is_refused(void **state)
+TEST(what_cannot_be_read_is_refused)
 {
 	struct ary_input *input = NULL;
 	struct ary_error err = { 0 };
 	char path[TMPDIR_PATH_BYTES];
 	uint64_t bytes;
 
-	(void)state;
 	tmpdir_join(&tmpdir, "missing", path);
 	assert_true(ary_input_repeatable(path, &bytes));
 	assert_int_equal(ary_input_open(path, &input, &err), ARY_NOT_FOUND);
@@ -152,19 +144,4 @@ static void test_what_cannot_be_read_is_refused(void **state)
 	assert_non_null(strstr(err.text, "directory"));
 	assert_null(input);
 	ary_input_close(NULL);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_file_is_read_to_its_end_and_again),
-		TEST(test_what_is_appended_meanwhile_is_not_read),
-		TEST(test_link_is_followed),
-		TEST(test_pipe_is_read_once),
-		TEST(test_what_cannot_be_read_is_refused),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

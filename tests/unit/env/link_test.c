@@ -1,21 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a link between two machines brings all that is sent, also after TLS has changed its
  * keys. One lost packet does not end it. An error blames the key only if that is wrong. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "env/link.h"
 #include "env/net.h"
 #include "env/thread.h"
+#include "lib/test.h"
 
 #ifdef ARY_HAS_CLUSTER
 
@@ -65,7 +60,7 @@ static void run_other(void *context)
 		other->code = GNUTLS_E_PUSH_ERROR;
 }
 
-static void test_a_link_goes_on_with_new_keys(void **state)
+TEST(a_link_goes_on_with_new_keys)
 {
 	struct other other = {.fd = -1};
 	struct ary_thread thread = {0};
@@ -73,7 +68,6 @@ static void test_a_link_goes_on_with_new_keys(void **state)
 	char words[9] = "";
 	int fds[2];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
 	other.fd = fds[0];
 	open_session(&other, &key);
@@ -89,7 +83,7 @@ static void test_a_link_goes_on_with_new_keys(void **state)
 	ary_net_close(other.fd);
 }
 
-static void test_another_key_is_refused(void **state)
+TEST(another_key_is_refused)
 {
 	static const struct ary_link_key other_key = {{3, 2, 1}};
 	struct other other = {.fd = -1};
@@ -98,7 +92,6 @@ static void test_another_key_is_refused(void **state)
 	struct ary_error err;
 	int fds[2];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
 	other.fd = fds[0];
 	open_session(&other, &other_key);
@@ -127,12 +120,11 @@ static void expect_broken(const char *begin, size_t size)
 	assert_null(strstr(err.text, "--peer-key"));
 }
 
-static void test_a_broken_connection_is_no_wrong_key(void **state)
+TEST(a_broken_connection_is_no_wrong_key)
 {
 	/* A handshake record of 256 bytes. */
 	static const char begin[] = {0x16, 3, 1, 1, 0, 1, 0, 0, (char)0xfc, 3, 3};
 
-	(void)state;
 	for (size_t size = 0; size <= sizeof(begin); size++)
 		expect_broken(begin, size);
 }
@@ -155,13 +147,12 @@ static void expect_second_question(int fd)
 	assert_in_range(until_second_s * 1000, 1, option_of(fd, TCP_USER_TIMEOUT) - 1);
 }
 
-static void test_an_idle_link_survives_a_lost_packet(void **state)
+TEST(an_idle_link_survives_a_lost_packet)
 {
 	int fd = socket(AF_INET, SOCK_STREAM, 0);
 	int same_fd = dup(fd);
 	struct ary_link *link;
 
-	(void)state;
 	assert_int_equal(ary_link_accept(fd, NULL, TIMEOUT_MS, &link, NULL), ARY_OK);
 	expect_second_question(same_fd);
 	ary_link_allow_pauses(link);
@@ -170,23 +161,8 @@ static void test_an_idle_link_survives_a_lost_packet(void **state)
 	ary_net_close(same_fd);
 }
 
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_link_goes_on_with_new_keys),
-		cmocka_unit_test(test_another_key_is_refused),
-		cmocka_unit_test(test_a_broken_connection_is_no_wrong_key),
-		cmocka_unit_test(test_an_idle_link_survives_a_lost_packet),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
-}
-
 #else
 
-int main(void)
-{
-	return 77; /* skipped */
-}
+SKIP_FILE("built without libraft");
 
 #endif

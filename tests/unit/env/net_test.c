@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: addresses mean one thing, and listening answers where. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,8 +12,9 @@
 #include <unistd.h>
 
 #include "env/net.h"
+#include "lib/test.h"
 
-static void test_address_forms_are_parsed(void **state)
+TEST(address_forms_are_parsed)
 {
 	static const struct {
 		const char *text;
@@ -41,7 +36,6 @@ static void test_address_forms_are_parsed(void **state)
 		  "a23456789012345678901234567890123456789012345678901234567890123", 1 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_address address = { 0 };
 		struct ary_error err;
@@ -53,7 +47,7 @@ static void test_address_forms_are_parsed(void **state)
 	}
 }
 
-static void test_what_is_no_address_is_refused(void **state)
+TEST(what_is_no_address_is_refused)
 {
 	static const char *const texts[] = {
 		"", ":", "::80", ":x", "[]:80", "host", "host:", "host:http", "host:-1", "host:+1",
@@ -64,7 +58,6 @@ static void test_what_is_no_address_is_refused(void **state)
 		"a234567890123456789012345678901234567890123456789012345678901234:1",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		struct ary_address address = { .host = "untouched", .port = 7 };
 		struct ary_error err = { 0 };
@@ -78,7 +71,7 @@ static void test_what_is_no_address_is_refused(void **state)
 	}
 }
 
-static void test_loopback_is_told_from_the_rest(void **state)
+TEST(loopback_is_told_from_the_rest)
 {
 	static const char *const near[] = {
 		"127.0.0.1", "127.255.255.254", "::1", "0:0:0:0:0:0:0:1", "localhost", "LocalHost",
@@ -89,7 +82,6 @@ static void test_loopback_is_told_from_the_rest(void **state)
 	};
 	struct ary_address address = { 0 };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(near) / sizeof(near[0]); i++) {
 		snprintf(address.host, sizeof(address.host), "%s", near[i]);
 		assert_true(ary_address_is_loopback(&address));
@@ -138,13 +130,12 @@ static int accept_from(int fd)
 	return accepted;
 }
 
-static void test_chosen_port_is_answered_and_works(void **state)
+TEST(chosen_port_is_answered_and_works)
 {
 	struct ary_address bound = { 0 };
 	int fd = listen_on("127.0.0.1", 0, &bound);
 	int client;
 
-	(void)state;
 	assert_string_equal(bound.host, "127.0.0.1");
 	assert_int_not_equal(bound.port, 0);
 	assert_true(ary_address_is_loopback(&bound));
@@ -154,24 +145,22 @@ static void test_chosen_port_is_answered_and_works(void **state)
 	ary_net_close(fd);
 }
 
-static void test_socket_neither_blocks_nor_is_inherited(void **state)
+TEST(socket_neither_blocks_nor_is_inherited)
 {
 	struct ary_address bound;
 	int fd = listen_on("127.0.0.1", 0, &bound);
 
-	(void)state;
 	assert_int_equal(accept(fd, NULL, NULL), -1);
 	assert_true(errno == EAGAIN || errno == EWOULDBLOCK);
 	assert_true((fcntl(fd, F_GETFD) & FD_CLOEXEC) != 0);
 	ary_net_close(fd);
 }
 
-static void test_name_is_bound_to_a_numeric_address(void **state)
+TEST(name_is_bound_to_a_numeric_address)
 {
 	struct ary_address bound = { 0 };
 	int fd = listen_on("localhost", 0, &bound);
 
-	(void)state;
 	assert_true(ary_address_is_loopback(&bound));
 	assert_string_not_equal(bound.host, "localhost");
 	ary_net_close(fd);
@@ -187,14 +176,13 @@ static bool has_ipv6(void)
 	return has;
 }
 
-static void test_ipv6_leaves_the_port_of_ipv4_alone(void **state)
+TEST(ipv6_leaves_the_port_of_ipv4_alone)
 {
 	struct ary_address bound = { 0 };
 	struct ary_address other;
 	int v4;
 	int v6;
 
-	(void)state;
 	if (!has_ipv6())
 		skip();
 	v4 = listen_on("0.0.0.0", 0, &other);
@@ -205,7 +193,7 @@ static void test_ipv6_leaves_the_port_of_ipv4_alone(void **state)
 	ary_net_close(v4);
 }
 
-static void test_all_addresses_are_those_of_ipv4_and_ipv6(void **state)
+TEST(all_addresses_are_those_of_ipv4_and_ipv6)
 {
 	struct sockaddr_in6 self = { .sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT };
 	struct ary_address bound = { 0 };
@@ -213,7 +201,6 @@ static void test_all_addresses_are_those_of_ipv4_and_ipv6(void **state)
 	int fd = listen_on("0.0.0.0", 0, &bound);
 	int client;
 
-	(void)state;
 	ary_net_close(fd);
 	assert_int_equal(ary_net_listen_to_all(bound.port, &fd, &err), ARY_OK);
 	client = connect_to(bound.port);
@@ -229,7 +216,7 @@ static void test_all_addresses_are_those_of_ipv4_and_ipv6(void **state)
 	ary_net_close(fd);
 }
 
-static void test_taken_port_is_refused_by_name(void **state)
+TEST(taken_port_is_refused_by_name)
 {
 	struct ary_address bound;
 	struct ary_address unused = { .host = "untouched" };
@@ -238,7 +225,6 @@ static void test_taken_port_is_refused_by_name(void **state)
 	char port[8];
 	struct ary_error err = { 0 };
 
-	(void)state;
 	assert_int_equal(ary_net_listen(&bound, &second, &unused, &err), ARY_IO);
 	assert_int_equal(err.os_errno, EADDRINUSE);
 	snprintf(port, sizeof(port), ":%u", (unsigned)bound.port);
@@ -249,14 +235,13 @@ static void test_taken_port_is_refused_by_name(void **state)
 	ary_net_close(fd);
 }
 
-static void test_port_is_free_again_at_once(void **state)
+TEST(port_is_free_again_at_once)
 {
 	struct ary_address bound;
 	int fd = listen_on("127.0.0.1", 0, &bound);
 	int client = connect_to(bound.port);
 	int accepted = accept_from(fd);
 
-	(void)state;
 	/* The listening side closes first, so that its port lingers in TIME_WAIT. */
 	ary_net_close(accepted);
 	ary_net_close(fd);
@@ -265,12 +250,11 @@ static void test_port_is_free_again_at_once(void **state)
 	ary_net_close(fd);
 }
 
-static void test_address_that_is_not_here_is_refused(void **state)
+TEST(address_that_is_not_here_is_refused)
 {
 	/* From the range for documentation (RFC 5737), and on an interface that no machine has. */
 	static const char *const hosts[] = { "192.0.2.1", "fe80::1%no/interface" };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
 		struct ary_address address = { 0 };
 		struct ary_address bound;
@@ -284,12 +268,11 @@ static void test_address_that_is_not_here_is_refused(void **state)
 	}
 }
 
-static void test_shutdown_ends_both_directions(void **state)
+TEST(shutdown_ends_both_directions)
 {
 	int ends[2];
 	char byte;
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
 	ary_net_shutdown(ends[0]);
 	assert_int_equal(read(ends[0], &byte, 1), 0);
@@ -300,13 +283,12 @@ static void test_shutdown_ends_both_directions(void **state)
 	ary_net_close(-1);
 }
 
-static void test_end_of_sending_leaves_the_other_direction(void **state)
+TEST(end_of_sending_leaves_the_other_direction)
 {
 	int ends[2];
 	size_t sent;
 	char got[3];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
 	assert_true(ary_net_send_some(ends[0], "abc", 3, &sent));
 	assert_int_equal(sent, 3);
@@ -322,12 +304,11 @@ static void test_end_of_sending_leaves_the_other_direction(void **state)
 }
 
 /* What was sent is there to be read before the end is. */
-static void test_end_of_a_peer_is_seen(void **state)
+TEST(end_of_a_peer_is_seen)
 {
 	int ends[2];
 	char byte;
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
 	assert_false(ary_net_is_at_end(ends[0]));
 	assert_int_equal(write(ends[1], "x", 1), 1);
@@ -342,7 +323,7 @@ static void test_end_of_a_peer_is_seen(void **state)
 }
 
 /* The second client comes because valgrind, which keeps such limits by itself, closes the first. */
-static void test_accepting_takes_what_waits(void **state)
+TEST(accepting_takes_what_waits)
 {
 	struct ary_address bound;
 	int fd = listen_on("127.0.0.1", 0, &bound);
@@ -352,7 +333,6 @@ static void test_accepting_takes_what_waits(void **state)
 	int accepted = -1;
 	int clients[2];
 
-	(void)state;
 	assert_int_equal(ary_net_accept(fd, &accepted), ARY_NOT_FOUND);
 	clients[0] = connect_to(bound.port);
 	assert_int_equal(poll(&waiting, 1, 10000), 1);
@@ -372,42 +352,17 @@ static void test_accepting_takes_what_waits(void **state)
 	ary_net_close(fd);
 }
 
-static void test_descriptor_limit_is_raised_to_the_hard_one(void **state)
+TEST(descriptor_limit_is_raised_to_the_hard_one)
 {
 	struct rlimit before;
 	struct rlimit limit;
 
-	(void)state;
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
 	limit = (struct rlimit){ .rlim_cur = 20, .rlim_max = before.rlim_max };
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
-	assert_true(ary_fd_limit_raise() == before.rlim_max);
+	assert_true(ary_net_raise_fd_limit() == before.rlim_max);
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
 	assert_true(limit.rlim_cur == before.rlim_max);
-	assert_true(ary_fd_limit_raise() == before.rlim_max);
+	assert_true(ary_net_raise_fd_limit() == before.rlim_max);
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_address_forms_are_parsed),
-		cmocka_unit_test(test_what_is_no_address_is_refused),
-		cmocka_unit_test(test_loopback_is_told_from_the_rest),
-		cmocka_unit_test(test_chosen_port_is_answered_and_works),
-		cmocka_unit_test(test_socket_neither_blocks_nor_is_inherited),
-		cmocka_unit_test(test_name_is_bound_to_a_numeric_address),
-		cmocka_unit_test(test_ipv6_leaves_the_port_of_ipv4_alone),
-		cmocka_unit_test(test_all_addresses_are_those_of_ipv4_and_ipv6),
-		cmocka_unit_test(test_taken_port_is_refused_by_name),
-		cmocka_unit_test(test_port_is_free_again_at_once),
-		cmocka_unit_test(test_address_that_is_not_here_is_refused),
-		cmocka_unit_test(test_shutdown_ends_both_directions),
-		cmocka_unit_test(test_end_of_sending_leaves_the_other_direction),
-		cmocka_unit_test(test_end_of_a_peer_is_seen),
-		cmocka_unit_test(test_accepting_takes_what_waits),
-		cmocka_unit_test(test_descriptor_limit_is_raised_to_the_hard_one),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

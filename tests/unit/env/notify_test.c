@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the service manager gets each state as one message, and nobody gets one if there is no
  * service manager. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +9,7 @@
 #include <unistd.h>
 
 #include "env/notify.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 
 /* Listens as a service manager does. NAME is as in NOTIFY_SOCKET. */
@@ -44,12 +39,11 @@ static void expect_message(int fd, const char *wanted)
 	assert_string_equal(got, wanted);
 }
 
-static void test_each_state_is_a_message(void **state)
+TEST(each_state_is_a_message)
 {
 	struct tmpdir dir;
 	char names[2][TMPDIR_PATH_BYTES + 8];
 
-	(void)state;
 	tmpdir_create(&dir);
 	(void)snprintf(names[0], sizeof(names[0]), "%s/notify", dir.path);
 	(void)snprintf(names[1], sizeof(names[1]), "@aryavarth-test-%d", (int)getpid());
@@ -65,11 +59,10 @@ static void test_each_state_is_a_message(void **state)
 	tmpdir_remove(&dir);
 }
 
-static void test_without_a_service_manager(void **state)
+TEST(without_a_service_manager)
 {
 	struct ary_error err;
 
-	(void)state;
 	assert_int_equal(unsetenv("NOTIFY_SOCKET"), 0);
 	assert_int_equal(ary_notify("READY=1", &err), ARY_OK);
 	assert_int_equal(setenv("NOTIFY_SOCKET", "", 1), 0);
@@ -78,14 +71,4 @@ static void test_without_a_service_manager(void **state)
 	assert_int_equal(ary_notify("READY=1", &err), ARY_INVALID);
 	assert_int_equal(setenv("NOTIFY_SOCKET", "/nobody/is/here", 1), 0);
 	assert_int_not_equal(ary_notify("READY=1", &err), ARY_OK);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_each_state_is_a_message),
-		cmocka_unit_test(test_without_a_service_manager),
-	};
-
-	return cmocka_run_group_tests_name("env/notify", tests, NULL, NULL);
 }

@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: directories are private, listed whole, changed atomically, and no link is followed. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +7,10 @@
 #include <unistd.h>
 
 #include "env/env.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
+
+EACH(tmpdir_setup, tmpdir_teardown);
 
 static void create_file(struct ary_dir *dir, const char *name, const char *text)
 {
@@ -49,7 +46,7 @@ static void assert_open_fails(const char *path, bool create, enum ary_status exp
 	assert_true(strlen(err.text) > 0);
 }
 
-static void test_created_directory_is_private(void **state)
+TEST(created_directory_is_private)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *dir;
@@ -68,7 +65,7 @@ static void test_created_directory_is_private(void **state)
 	ary_dir_close(dir);
 }
 
-static void test_only_the_last_component_is_created(void **state)
+TEST(only_the_last_component_is_created)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *dir;
@@ -85,7 +82,7 @@ static void test_only_the_last_component_is_created(void **state)
 	ary_dir_close(dir);
 }
 
-static void test_relative_path_is_created_here(void **state)
+TEST(relative_path_is_created_here)
 {
 	struct tmpdir_open *fixture = *state;
 	char before[4096];
@@ -105,7 +102,7 @@ static void test_relative_path_is_created_here(void **state)
 	assert_open_fails("", false, ARY_NOT_FOUND);
 }
 
-static void test_what_is_no_directory_is_refused(void **state)
+TEST(what_is_no_directory_is_refused)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];
@@ -116,7 +113,7 @@ static void test_what_is_no_directory_is_refused(void **state)
 	assert_open_fails(path, true, ARY_IO);
 }
 
-static void test_symbolic_link_is_refused(void **state)
+TEST(symbolic_link_is_refused)
 {
 	struct tmpdir_open *fixture = *state;
 	static const char *const names[] = { "link", "link/", "link//" };
@@ -152,7 +149,7 @@ static bool note_name(void *context, const char *name)
 	return ++names->visits < names->visits_max;
 }
 
-static void test_listing_gives_every_name_once(void **state)
+TEST(listing_gives_every_name_once)
 {
 	struct tmpdir_open *fixture = *state;
 
@@ -171,7 +168,7 @@ static void test_listing_gives_every_name_once(void **state)
 	}
 }
 
-static void test_listing_ends_when_asked(void **state)
+TEST(listing_ends_when_asked)
 {
 	struct tmpdir_open *fixture = *state;
 	struct names names = { .visits_max = 1 };
@@ -182,7 +179,7 @@ static void test_listing_ends_when_asked(void **state)
 	assert_int_equal(names.visits, 1);
 }
 
-static void test_empty_directory_has_no_names(void **state)
+TEST(empty_directory_has_no_names)
 {
 	struct tmpdir_open *fixture = *state;
 	struct names names = { .visits_max = 100 };
@@ -191,7 +188,7 @@ static void test_empty_directory_has_no_names(void **state)
 	assert_int_equal(names.visits, 0);
 }
 
-static void test_rename_replaces(void **state)
+TEST(rename_replaces)
 {
 	struct tmpdir_open *fixture = *state;
 	struct names names = { .visits_max = 100 };
@@ -208,7 +205,7 @@ static void test_rename_replaces(void **state)
 	assert_holds(fixture->dir, "old", "new");
 }
 
-static void test_unlink_removes(void **state)
+TEST(unlink_removes)
 {
 	struct tmpdir_open *fixture = *state;
 	struct names names = { .visits_max = 100 };
@@ -223,7 +220,7 @@ static void test_unlink_removes(void **state)
 	assert_int_equal(ary_dir_sync(fixture->dir, NULL), ARY_OK);
 }
 
-static void test_space_is_plausible(void **state)
+TEST(space_is_plausible)
 {
 	struct tmpdir_open *fixture = *state;
 	uint64_t free_bytes = UINT64_MAX;
@@ -234,7 +231,7 @@ static void test_space_is_plausible(void **state)
 	assert_true(free_bytes <= total_bytes);
 }
 
-static void test_handle_stays_with_its_directory(void **state)
+TEST(handle_stays_with_its_directory)
 {
 	struct tmpdir_open *fixture = *state;
 	char before[TMPDIR_PATH_BYTES];
@@ -251,26 +248,4 @@ static void test_handle_stays_with_its_directory(void **state)
 	assert_int_equal(ary_dir_open(ary_env_posix(), after, false, &dir, NULL), ARY_OK);
 	assert_holds(dir, "f", "moved");
 	ary_dir_close(dir);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, tmpdir_setup, tmpdir_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_created_directory_is_private),
-		TEST(test_only_the_last_component_is_created),
-		TEST(test_relative_path_is_created_here),
-		TEST(test_what_is_no_directory_is_refused),
-		TEST(test_symbolic_link_is_refused),
-		TEST(test_listing_gives_every_name_once),
-		TEST(test_listing_ends_when_asked),
-		TEST(test_empty_directory_has_no_names),
-		TEST(test_rename_replaces),
-		TEST(test_unlink_removes),
-		TEST(test_space_is_plausible),
-		TEST(test_handle_stays_with_its_directory),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

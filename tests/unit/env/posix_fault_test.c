@@ -6,11 +6,6 @@
  *
  * The calls of the system are those of this file, which make the real ones, or do not. */
 #undef _FORTIFY_SOURCE /* which would give the calls other names */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <cmocka.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,6 +16,7 @@
 #include <unistd.h>
 
 #include "env/env.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 
 enum { FOR_EVER = 1 << 30 };
@@ -127,6 +123,8 @@ static int teardown(void **state)
 	return 0;
 }
 
+EACH(setup, teardown);
+
 static void expect_file(const char *text)
 {
 	char got[32];
@@ -138,12 +136,11 @@ static void expect_file(const char *text)
 	assert_memory_equal(got, text, size);
 }
 
-static void test_short_reads_are_gone_on_with(void **state)
+TEST(short_reads_are_gone_on_with)
 {
 	char got[20];
 	size_t size;
 
-	(void)state;
 	for (size_t bytes = 1; bytes <= 11; bytes++) {
 		plan = (struct plan){.bytes_max = bytes};
 		assert_int_equal(ary_file_read_at(file, 2, got, sizeof(got), &size, NULL), ARY_OK);
@@ -152,11 +149,10 @@ static void test_short_reads_are_gone_on_with(void **state)
 	}
 }
 
-static void test_short_writes_are_gone_on_with(void **state)
+TEST(short_writes_are_gone_on_with)
 {
 	size_t written;
 
-	(void)state;
 	for (size_t bytes = 1; bytes <= 5; bytes++) {
 		char text[] = "abcd";
 		text[0] = (char)('0' + bytes);
@@ -170,12 +166,11 @@ static void test_short_writes_are_gone_on_with(void **state)
 	}
 }
 
-static void test_interrupted_calls_are_made_again(void **state)
+TEST(interrupted_calls_are_made_again)
 {
 	char got[10];
 	size_t size;
 
-	(void)state;
 	for (int good = 0; good < 4; good++) {
 		plan = (struct plan){.bytes_max = 3, .good = good, .failures = 5,
 				     .os_errno = EINTR};
@@ -193,13 +188,12 @@ static void test_interrupted_calls_are_made_again(void **state)
 	}
 }
 
-static void test_calls_that_are_always_interrupted_end(void **state)
+TEST(calls_that_are_always_interrupted_end)
 {
 	struct ary_error error;
 	char got[10];
 	size_t size = 77;
 
-	(void)state;
 	plan = (struct plan){.good = 1, .bytes_max = 4, .failures = FOR_EVER, .os_errno = EINTR};
 	assert_int_equal(ary_file_read_at(file, 0, got, 10, &size, &error), ARY_IO);
 	assert_int_equal(error.os_errno, EINTR);
@@ -211,7 +205,7 @@ static void test_calls_that_are_always_interrupted_end(void **state)
 	expect_file("abcd456789");
 }
 
-static void test_failed_write_says_what_was_taken(void **state)
+TEST(failed_write_says_what_was_taken)
 {
 	static const struct {
 		int os_errno;
@@ -220,7 +214,6 @@ static void test_failed_write_says_what_was_taken(void **state)
 		    {EFBIG, ARY_NO_SPACE}, {0, ARY_IO}};
 	size_t written;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		for (int good = 0; good < 3; good++) {
 			plan = (struct plan){.good = good, .bytes_max = 4, .failures = 1,
@@ -233,22 +226,20 @@ static void test_failed_write_says_what_was_taken(void **state)
 	}
 }
 
-static void test_failed_read_is_not_the_end_of_the_file(void **state)
+TEST(failed_read_is_not_the_end_of_the_file)
 {
 	char got[10];
 	size_t size = 77;
 
-	(void)state;
 	plan = (struct plan){.good = 2, .bytes_max = 3, .failures = 1, .os_errno = EIO};
 	assert_int_equal(ary_file_read_at(file, 0, got, 10, &size, NULL), ARY_IO);
 	assert_int_equal(size, 77);
 }
 
-static void test_sync_is_made_once(void **state)
+TEST(sync_is_made_once)
 {
 	static const int os_errnos[] = {EIO, ENOSPC, EINTR};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(os_errnos) / sizeof(os_errnos[0]); i++) {
 		plan = (struct plan){.failures = 1, .os_errno = os_errnos[i]};
 		assert_int_not_equal(ary_file_sync(file, NULL), ARY_OK);
@@ -257,13 +248,12 @@ static void test_sync_is_made_once(void **state)
 }
 
 /* File systems say in several ways that they do not sync directories; of a file it is a failure. */
-static void test_directory_that_cannot_be_synced_is_told_apart(void **state)
+TEST(directory_that_cannot_be_synced_is_told_apart)
 {
 	static const int os_errnos[] = {EINVAL, EBADF, ENOSYS, EISDIR, ENOTSUP};
 	char path[TMPDIR_PATH_BYTES + 4];
 	struct ary_dir *inner;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(os_errnos) / sizeof(os_errnos[0]); i++) {
 		plan = (struct plan){.failures = FOR_EVER, .os_errno = os_errnos[i]};
 		assert_int_equal(ary_dir_sync(dir, NULL), ARY_UNSUPPORTED);
@@ -278,13 +268,12 @@ static void test_directory_that_cannot_be_synced_is_told_apart(void **state)
 }
 
 /* Who made it may have been killed before it was synced. */
-static void test_directory_that_is_there_is_made_durable_where_that_can_be(void **state)
+TEST(directory_that_is_there_is_made_durable_where_that_can_be)
 {
 	char path[TMPDIR_PATH_BYTES + 4];
 	struct ary_dir *inner;
 	struct stat parent;
 
-	(void)state;
 	assert_int_equal(stat(tmpdir.path, &parent), 0);
 	snprintf(path, sizeof(path), "%s/dir", tmpdir.path);
 	assert_int_equal(mkdir(path, 0700), 0);
@@ -298,33 +287,12 @@ static void test_directory_that_is_there_is_made_durable_where_that_can_be(void 
 	}
 }
 
-static void test_space_that_is_not_told_is_not_full(void **state)
+TEST(space_that_is_not_told_is_not_full)
 {
 	uint64_t free_bytes = 0;
 	uint64_t total_bytes = 0;
 
-	(void)state;
 	assert_int_equal(ary_dir_space(dir, &free_bytes, &total_bytes, NULL), ARY_OK);
 	assert_true(free_bytes == (UINT64_C(1) << 53) - 1);
 	assert_true(total_bytes == free_bytes);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_short_reads_are_gone_on_with),
-		TEST(test_short_writes_are_gone_on_with),
-		TEST(test_interrupted_calls_are_made_again),
-		TEST(test_calls_that_are_always_interrupted_end),
-		TEST(test_failed_write_says_what_was_taken),
-		TEST(test_failed_read_is_not_the_end_of_the_file),
-		TEST(test_sync_is_made_once),
-		TEST(test_directory_that_cannot_be_synced_is_told_apart),
-		TEST(test_directory_that_is_there_is_made_durable_where_that_can_be),
-		TEST(test_space_that_is_not_told_is_not_full),
-	};
-
-	return cmocka_run_group_tests_name("env/posix_fault", tests, NULL, NULL);
 }

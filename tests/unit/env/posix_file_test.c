@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: files are private, regular, read and written whole, and gone only when asked. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -16,7 +10,10 @@
 #include <unistd.h>
 
 #include "env/env.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
+
+EACH(tmpdir_setup, tmpdir_teardown);
 
 static struct ary_file *open_file(struct tmpdir_open *fixture, const char *name,
 				  enum ary_open_mode mode)
@@ -65,7 +62,7 @@ static void assert_refused(struct tmpdir_open *fixture, const char *name,
 	assert_non_null(strstr(err.text, name));
 }
 
-static void test_created_file_is_private_and_empty(void **state)
+TEST(created_file_is_private_and_empty)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_file *file = open_file(fixture, "new", ARY_OPEN_CREATE_NEW);
@@ -79,13 +76,13 @@ static void test_created_file_is_private_and_empty(void **state)
 	assert_refused(fixture, "new", ARY_OPEN_CREATE_NEW, ARY_EXISTS);
 }
 
-static void test_missing_file_is_not_found(void **state)
+TEST(missing_file_is_not_found)
 {
 	assert_refused(*state, "absent", ARY_OPEN_READ, ARY_NOT_FOUND);
 	assert_refused(*state, "absent", ARY_OPEN_WRITE, ARY_NOT_FOUND);
 }
 
-static void test_what_is_written_is_read(void **state)
+TEST(what_is_written_is_read)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	char data[16] = "";
@@ -105,7 +102,7 @@ static void test_what_is_written_is_read(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_reading_past_the_end_gives_less(void **state)
+TEST(reading_past_the_end_gives_less)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	char data[16];
@@ -122,7 +119,7 @@ static void test_reading_past_the_end_gives_less(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_offsets_past_4_gib_are_kept_apart(void **state)
+TEST(offsets_past_4_gib_are_kept_apart)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	const uint64_t far = (UINT64_C(1) << 32) + 7;
@@ -138,7 +135,7 @@ static void test_offsets_past_4_gib_are_kept_apart(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_impossible_offset_is_an_error(void **state)
+TEST(impossible_offset_is_an_error)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	char byte = 0;
@@ -154,7 +151,7 @@ static void test_impossible_offset_is_an_error(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_truncate_cuts_and_grows(void **state)
+TEST(truncate_cuts_and_grows)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	char data[8];
@@ -170,7 +167,7 @@ static void test_truncate_cuts_and_grows(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_file_for_reading_cannot_be_written(void **state)
+TEST(file_for_reading_cannot_be_written)
 {
 	struct ary_file *file;
 	size_t written = 99;
@@ -187,7 +184,7 @@ static void test_file_for_reading_cannot_be_written(void **state)
 
 /* The file size limit of the process stands for a full disk: the kernel takes what fits, then
  * refuses. */
-static void test_short_write_says_how_much_was_taken(void **state)
+TEST(short_write_says_how_much_was_taken)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	struct rlimit before;
@@ -212,7 +209,7 @@ static void test_short_write_says_how_much_was_taken(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_only_regular_files_are_opened(void **state)
+TEST(only_regular_files_are_opened)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];
@@ -231,7 +228,7 @@ static void test_only_regular_files_are_opened(void **state)
 	assert_refused(fixture, "folder", ARY_OPEN_READ, ARY_IO);
 }
 
-static void test_no_descriptor_is_left_behind(void **state)
+TEST(no_descriptor_is_left_behind)
 {
 	struct tmpdir_open *fixture = *state;
 	int before = dup(STDIN_FILENO);
@@ -283,7 +280,7 @@ static pid_t start_lessee(const char *path)
 	return child;
 }
 
-static void test_lease_of_another_process_is_waited_for(void **state)
+TEST(lease_of_another_process_is_waited_for)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];
@@ -300,32 +297,8 @@ static void test_lease_of_another_process_is_waited_for(void **state)
 	assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);
 }
 
-static void test_closing_nothing_is_fine(void **state)
+TEST(closing_nothing_is_fine)
 {
-	(void)state;
 	assert_int_equal(ary_file_close(NULL, NULL), ARY_OK);
 	ary_dir_close(NULL);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, tmpdir_setup, tmpdir_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_created_file_is_private_and_empty),
-		TEST(test_missing_file_is_not_found),
-		TEST(test_what_is_written_is_read),
-		TEST(test_reading_past_the_end_gives_less),
-		TEST(test_offsets_past_4_gib_are_kept_apart),
-		TEST(test_impossible_offset_is_an_error),
-		TEST(test_truncate_cuts_and_grows),
-		TEST(test_file_for_reading_cannot_be_written),
-		TEST(test_short_write_says_how_much_was_taken),
-		TEST(test_only_regular_files_are_opened),
-		TEST(test_no_descriptor_is_left_behind),
-		TEST(test_lease_of_another_process_is_waited_for),
-		TEST(test_closing_nothing_is_fine),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

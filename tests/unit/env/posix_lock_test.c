@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: one process at a time holds the lock, others learn which, and its end frees it. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -16,7 +10,10 @@
 #include <unistd.h>
 
 #include "env/env.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
+
+EACH(tmpdir_setup, tmpdir_teardown);
 
 static struct ary_file *take_lock(struct tmpdir_open *fixture)
 {
@@ -88,7 +85,7 @@ static void kill_holder(pid_t child)
 	assert_true(WIFSIGNALED(status));
 }
 
-static void test_lock_file_holds_the_process_id(void **state)
+TEST(lock_file_holds_the_process_id)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_file *lock = take_lock(fixture);
@@ -110,7 +107,7 @@ static void test_lock_file_holds_the_process_id(void **state)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-static void test_second_holder_in_the_process_is_refused(void **state)
+TEST(second_holder_in_the_process_is_refused)
 {
 	struct ary_file *lock = take_lock(*state);
 
@@ -122,7 +119,7 @@ static void test_second_holder_in_the_process_is_refused(void **state)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-static void test_other_process_is_refused_and_named(void **state)
+TEST(other_process_is_refused_and_named)
 {
 	pid_t child = start_holder(*state);
 
@@ -131,7 +128,7 @@ static void test_other_process_is_refused_and_named(void **state)
 	kill_holder(child);
 }
 
-static void test_lock_is_free_after_its_holder_was_killed(void **state)
+TEST(lock_is_free_after_its_holder_was_killed)
 {
 	struct ary_file *lock;
 	pid_t child = start_holder(*state);
@@ -143,7 +140,7 @@ static void test_lock_is_free_after_its_holder_was_killed(void **state)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-static void test_longer_old_contents_do_not_stay(void **state)
+TEST(longer_old_contents_do_not_stay)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];
@@ -159,7 +156,7 @@ static void test_longer_old_contents_do_not_stay(void **state)
 }
 
 /* The system knows the process, where it lists its locks. */
-static void test_holder_without_its_id_in_the_file_is_told(void **state)
+TEST(holder_without_its_id_in_the_file_is_told)
 {
 	static const char *const contents[] = { "", "12", "abc\n", "-1\n", "\n" };
 	struct tmpdir_open *fixture = *state;
@@ -184,7 +181,7 @@ static void test_holder_without_its_id_in_the_file_is_told(void **state)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-static void test_lock_that_is_a_link_is_refused(void **state)
+TEST(lock_that_is_a_link_is_refused)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];
@@ -207,7 +204,7 @@ static struct ary_file *share_lock(struct tmpdir_open *fixture)
 	return lock;
 }
 
-static void test_shared_lock_is_never_made(void **state)
+TEST(shared_lock_is_never_made)
 {
 	struct tmpdir_open *fixture = *state;
 	char path[TMPDIR_PATH_BYTES];
@@ -220,7 +217,7 @@ static void test_shared_lock_is_never_made(void **state)
 	assert_int_not_equal(stat(tmpdir_join(&fixture->tmpdir, "LOCK", path), &status), 0);
 }
 
-static void test_shared_lock_keeps_out_holders_and_is_kept_out(void **state)
+TEST(shared_lock_keeps_out_holders_and_is_kept_out)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_file *lock = take_lock(fixture);
@@ -259,7 +256,7 @@ static struct ary_dir *open_again(const struct tmpdir_open *fixture)
 	return dir;
 }
 
-static void test_lock_outlasts_its_file(void **state)
+TEST(lock_outlasts_its_file)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *other = open_again(fixture);
@@ -285,7 +282,7 @@ static void test_lock_outlasts_its_file(void **state)
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 }
 
-static void test_readers_keep_the_folder_without_a_file(void **state)
+TEST(readers_keep_the_folder_without_a_file)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *other = open_again(fixture);
@@ -302,7 +299,7 @@ static void test_readers_keep_the_folder_without_a_file(void **state)
 }
 
 /* As a program does that knows of the file only. */
-static void test_refused_holder_leaves_the_folder(void **state)
+TEST(refused_holder_leaves_the_folder)
 {
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *other = open_again(fixture);
@@ -319,26 +316,4 @@ static void test_refused_holder_leaves_the_folder(void **state)
 	assert_int_equal(ary_dir_lock(other, "LOCK", other, &lock, NULL), ARY_OK);
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);
 	ary_dir_close(other);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, tmpdir_setup, tmpdir_teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_lock_file_holds_the_process_id),
-		TEST(test_second_holder_in_the_process_is_refused),
-		TEST(test_other_process_is_refused_and_named),
-		TEST(test_lock_is_free_after_its_holder_was_killed),
-		TEST(test_longer_old_contents_do_not_stay),
-		TEST(test_holder_without_its_id_in_the_file_is_told),
-		TEST(test_lock_that_is_a_link_is_refused),
-		TEST(test_shared_lock_is_never_made),
-		TEST(test_shared_lock_keeps_out_holders_and_is_kept_out),
-		TEST(test_lock_outlasts_its_file),
-		TEST(test_readers_keep_the_folder_without_a_file),
-		TEST(test_refused_holder_leaves_the_folder),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

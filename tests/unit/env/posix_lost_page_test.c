@@ -5,12 +5,6 @@
  *
  * Each check runs in a process of its own, which says what it found by its exit status, as this one
  * has handlers of the test library for the signal that all is about. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
@@ -20,6 +14,7 @@
 #include <unistd.h>
 
 #include "env/env.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 
 enum {
@@ -54,6 +49,8 @@ static int tear_down(void **state)
 	tmpdir_remove(&scene->tmpdir);
 	return 0;
 }
+
+GROUP(set_up, tear_down);
 
 /* What CHECK ends with (a status of waitpid), in a process where nobody handles SIGBUS before. */
 static int run(int (*check)(struct scene *scene), struct scene *scene)
@@ -139,7 +136,7 @@ static int check_lost_pages(struct scene *scene)
 	return ary_file_close(file, NULL) == ARY_OK ? 0 : 5;
 }
 
-static void test_lost_pages_are_told_and_end_nothing(void **state)
+TEST(lost_pages_are_told_and_end_nothing)
 {
 	assert_int_equal(run(check_lost_pages, *state), 0);
 }
@@ -160,7 +157,7 @@ static int check_next_map(struct scene *scene)
 	return ary_file_close(file, NULL) == ARY_OK ? 0 : 4;
 }
 
-static void test_the_next_map_is_whole(void **state)
+TEST(the_next_map_is_whole)
 {
 	assert_int_equal(run(check_next_map, *state), 0);
 }
@@ -184,7 +181,7 @@ static int check_foreign_page(struct scene *scene)
 	return read_foreign_map(scene);
 }
 
-static void test_the_missing_pages_of_others_are_not_hidden(void **state)
+TEST(the_missing_pages_of_others_are_not_hidden)
 {
 	int status = run(check_foreign_page, *state);
 
@@ -203,22 +200,10 @@ static int check_sent_signal(struct scene *scene)
 	return 2;
 }
 
-static void test_a_signal_that_somebody_sent_does_what_it_did(void **state)
+TEST(a_signal_that_somebody_sent_does_what_it_did)
 {
 	int status = run(check_sent_signal, *state);
 
 	assert_true(WIFSIGNALED(status));
 	assert_int_equal(WTERMSIG(status), SIGBUS);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_lost_pages_are_told_and_end_nothing),
-		cmocka_unit_test(test_the_next_map_is_whole),
-		cmocka_unit_test(test_the_missing_pages_of_others_are_not_hidden),
-		cmocka_unit_test(test_a_signal_that_somebody_sent_does_what_it_did),
-	};
-
-	return cmocka_run_group_tests(tests, set_up, tear_down);
 }

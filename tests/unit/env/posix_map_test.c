@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a mapped file is read as one that is not, as it grows and as it is cut. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -13,6 +7,7 @@
 
 #include "env/env.h"
 #include "lib/sanitizer.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 
 enum {
@@ -52,6 +47,8 @@ static int tear_down(void **state)
 	return 0;
 }
 
+GROUP(set_up, tear_down);
+
 static struct ary_file *make_file(struct scene *scene, const char *name, uint64_t map_bytes)
 {
 	struct ary_file *file;
@@ -86,7 +83,7 @@ static void expect(struct scene *scene, struct ary_file *file, uint64_t offset, 
 	assert_memory_equal(got, scene->content + offset, expected);
 }
 
-static void test_reads_as_a_file_that_is_not_mapped(void **state)
+TEST(reads_as_a_file_that_is_not_mapped)
 {
 	struct scene *scene = *state;
 	size_t end = PAGES * scene->page_bytes;
@@ -100,7 +97,7 @@ static void test_reads_as_a_file_that_is_not_mapped(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_grows_within_its_map_and_past_it(void **state)
+TEST(grows_within_its_map_and_past_it)
 {
 	struct scene *scene = *state;
 	size_t page = scene->page_bytes;
@@ -116,7 +113,7 @@ static void test_grows_within_its_map_and_past_it(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_what_is_cut_off_is_gone(void **state)
+TEST(what_is_cut_off_is_gone)
 {
 	struct scene *scene = *state;
 	size_t page = scene->page_bytes;
@@ -131,7 +128,7 @@ static void test_what_is_cut_off_is_gone(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_many_files_come_and_go(void **state)
+TEST(many_files_come_and_go)
 {
 	struct scene *scene = *state;
 	size_t page = scene->page_bytes;
@@ -151,7 +148,7 @@ static void test_many_files_come_and_go(void **state)
 	}
 }
 
-static void test_more_than_there_are_addresses_is_not_mapped(void **state)
+TEST(more_than_there_are_addresses_is_not_mapped)
 {
 	struct scene *scene = *state;
 	struct ary_file *file = make_file(scene, "huge", UINT64_C(1) << 62);
@@ -162,7 +159,7 @@ static void test_more_than_there_are_addresses_is_not_mapped(void **state)
 }
 
 #if !SANITIZED /* sanitizers take addresses of their own */
-static void test_many_maps_leave_addresses_to_memory(void **state)
+TEST(many_maps_leave_addresses_to_memory)
 {
 	struct scene *scene = *state;
 	struct ary_file *files[FILES];
@@ -185,19 +182,3 @@ static void test_many_maps_leave_addresses_to_memory(void **state)
 		assert_int_equal(ary_file_close(files[i], NULL), ARY_OK);
 }
 #endif
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_reads_as_a_file_that_is_not_mapped),
-		cmocka_unit_test(test_grows_within_its_map_and_past_it),
-		cmocka_unit_test(test_what_is_cut_off_is_gone),
-		cmocka_unit_test(test_many_files_come_and_go),
-		cmocka_unit_test(test_more_than_there_are_addresses_is_not_mapped),
-#if !SANITIZED
-		cmocka_unit_test(test_many_maps_leave_addresses_to_memory),
-#endif
-	};
-
-	return cmocka_run_group_tests(tests, set_up, tear_down);
-}

@@ -1,23 +1,27 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a command of the user gets its input and its variables, inherits nothing else that
  * matters, and its exit status comes back. */
-#include <setjmp.h>
-#include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "env/process.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 
 enum { LARGE_BYTES = 1024 * 1024 };
+
+static int ignore_broken_pipes(void **state)
+{
+	(void)state;
+	signal(SIGPIPE, SIG_IGN);
+	return 0;
+}
+
+GROUP(ignore_broken_pipes, NULL);
 
 /* Runs COMMAND with INPUT and variable X, and returns its exit status. */
 static int run(const char *command, struct ary_bytes input, const char *x)
@@ -31,22 +35,20 @@ static int run(const char *command, struct ary_bytes input, const char *x)
 	return ary_process_end(process);
 }
 
-static void test_exit_statuses_come_back(void **state)
+TEST(exit_statuses_come_back)
 {
 	const struct ary_bytes none = { NULL, 0 };
 
-	(void)state;
 	assert_int_equal(run("true", none, "X=1"), 0);
 	assert_int_equal(run("exit 7", none, "X=1"), 7);
 	assert_int_equal(run("kill -9 $$", none, "X=1"), 128 + SIGKILL);
 	assert_int_equal(run("/nonexistent 2>/dev/null", none, "X=1"), 127);
 }
 
-static void test_variables_are_added_and_replaced(void **state)
+TEST(variables_are_added_and_replaced)
 {
 	const struct ary_bytes none = { NULL, 0 };
 
-	(void)state;
 	setenv("X", "old", 1);
 	setenv("XY", "other", 1);
 	assert_int_equal(run("test \"$X\" = 'a b=c' && test \"$XY\" = other", none, "X=a b=c"), 0);
@@ -54,11 +56,10 @@ static void test_variables_are_added_and_replaced(void **state)
 	assert_string_equal(getenv("X"), "old");
 }
 
-static void test_input_arrives_whole(void **state)
+TEST(input_arrives_whole)
 {
 	uint8_t *large = malloc(LARGE_BYTES);
 
-	(void)state;
 	assert_non_null(large);
 	memset(large, 'x', LARGE_BYTES);
 	assert_int_equal(run("test $(wc -c) = 1048576", (struct ary_bytes){ large, LARGE_BYTES },
@@ -69,12 +70,11 @@ static void test_input_arrives_whole(void **state)
 	free(large);
 }
 
-static void test_nothing_else_is_inherited(void **state)
+TEST(nothing_else_is_inherited)
 {
 	const struct ary_bytes none = { NULL, 0 };
 	int open_file = dup(STDERR_FILENO);
 
-	(void)state;
 	assert_true(open_file > STDERR_FILENO);
 	/* The listing itself has one more open, the folder. */
 	assert_int_equal(run("test $(ls /proc/self/fd | wc -l) = 4", none, "X=1"), 0);
@@ -82,17 +82,4 @@ static void test_nothing_else_is_inherited(void **state)
 	assert_int_equal(run("(yes; echo $? >&2) 2>&1 | head -n 1 >/dev/null", none, "X=1"), 0);
 	assert_int_equal(run("kill -PIPE $$", none, "X=1"), 128 + SIGPIPE);
 	close(open_file);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_exit_statuses_come_back),
-		cmocka_unit_test(test_variables_are_added_and_replaced),
-		cmocka_unit_test(test_input_arrives_whole),
-		cmocka_unit_test(test_nothing_else_is_inherited),
-	};
-
-	signal(SIGPIPE, SIG_IGN);
-	return cmocka_run_group_tests_name("env/process", tests, NULL, NULL);
 }

@@ -2,18 +2,13 @@
 /* Promise: a thread hears once of each socket that has room again, or whose peer has ended or gone,
  * and of a wake-up. What it wants to know of a socket it hears as long as that lasts. A socket can
  * change hands without an end for its peer. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "env/net.h"
 #include "env/sockets.h"
+#include "lib/test.h"
 
 enum { PATIENCE_MS = 20000 };
 
@@ -47,13 +42,12 @@ static void fill(int fd)
 	while (sent == sizeof(bytes));
 }
 
-static void test_each_event_is_reported_once(void **state)
+TEST(each_event_is_reported_once)
 {
 	struct ary_sockets sockets;
 	struct ary_socket_event event;
 	int ends[2];
 
-	(void)state;
 	connect_pair(ends);
 	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
 	expect_nothing(&sockets);
@@ -79,13 +73,12 @@ static void test_each_event_is_reported_once(void **state)
 	ary_sockets_release(&sockets);
 }
 
-static void test_what_is_wanted_is_reported_while_it_lasts(void **state)
+TEST(what_is_wanted_is_reported_while_it_lasts)
 {
 	struct ary_sockets sockets;
 	struct ary_socket_event event;
 	int ends[2];
 
-	(void)state;
 	connect_pair(ends);
 	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
 	assert_true(ary_sockets_want(&sockets, ends[0], ends, ARY_WANT_BYTES, false));
@@ -110,14 +103,13 @@ static void test_what_is_wanted_is_reported_while_it_lasts(void **state)
 }
 
 /* As http/hand_over.c does it. */
-static void test_socket_changes_hands(void **state)
+TEST(socket_changes_hands)
 {
 	int ends[2];
 	int dead, own;
 	size_t sent;
 	char byte;
 
-	(void)state;
 	connect_pair(ends);
 	assert_int_equal(ary_net_open_dead(&dead, NULL), ARY_OK);
 	own = ary_net_duplicate(ends[0]);
@@ -134,15 +126,4 @@ static void test_socket_changes_hands(void **state)
 	assert_int_equal(sent, 0);
 	ary_net_close(own);
 	ary_net_close(dead);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_each_event_is_reported_once),
-		cmocka_unit_test(test_what_is_wanted_is_reported_while_it_lasts),
-		cmocka_unit_test(test_socket_changes_hands),
-	};
-
-	return cmocka_run_group_tests_name("env/sockets", tests, NULL, NULL);
 }

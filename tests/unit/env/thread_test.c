@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: threads exclude each other, wait for each other, and are out of the way of signals. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-
-#include <cmocka.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <string.h>
@@ -13,6 +7,7 @@
 
 #include "env/env.h"
 #include "env/thread.h"
+#include "lib/test.h"
 
 enum { THREADS = 4, ROUNDS = 10000, PAUSE_US = 100, PAUSES_MAX = 100000 };
 
@@ -66,12 +61,11 @@ static void count_under_mutex(void *context)
 	}
 }
 
-static void test_mutex_excludes(void **state)
+TEST(mutex_excludes)
 {
 	struct ary_thread threads[THREADS];
 	struct shared shared;
 
-	(void)state;
 	init(&shared);
 	start_all(threads, count_under_mutex, &shared);
 	join_all(threads);
@@ -97,12 +91,11 @@ static void count_under_rwlock(void *context)
 	}
 }
 
-static void test_rwlock_excludes_writers(void **state)
+TEST(rwlock_excludes_writers)
 {
 	struct ary_thread threads[THREADS];
 	struct shared shared;
 
-	(void)state;
 	init(&shared);
 	start_all(threads, count_under_rwlock, &shared);
 	join_all(threads);
@@ -126,12 +119,11 @@ static void read_together(void *context)
 	ary_rwlock_unlock(&shared->lock);
 }
 
-static void test_rwlock_lets_readers_in_together(void **state)
+TEST(rwlock_lets_readers_in_together)
 {
 	struct ary_thread threads[THREADS];
 	struct shared shared;
 
-	(void)state;
 	init(&shared);
 	start_all(threads, read_together, &shared);
 	join_all(threads);
@@ -155,12 +147,11 @@ static void read_until_written(void *context)
 		atomic_store(&shared->gave_up, true);
 }
 
-static void test_waiting_writer_goes_before_new_readers(void **state)
+TEST(waiting_writer_goes_before_new_readers)
 {
 	struct ary_thread threads[THREADS];
 	struct shared shared;
 
-	(void)state;
 	init(&shared);
 	start_all(threads, read_until_written, &shared);
 	while (atomic_load(&shared.readers) < 2 * THREADS)
@@ -186,12 +177,11 @@ static void wait_until_open(void *context)
 	ary_mutex_unlock(&shared->mutex);
 }
 
-static void test_broadcast_wakes_all(void **state)
+TEST(broadcast_wakes_all)
 {
 	struct ary_thread threads[THREADS];
 	struct shared shared;
 
-	(void)state;
 	init(&shared);
 	start_all(threads, wait_until_open, &shared);
 	ary_mutex_lock(&shared.mutex);
@@ -205,13 +195,12 @@ static void test_broadcast_wakes_all(void **state)
 	release(&shared);
 }
 
-static void test_wait_ends_when_the_time_is_up(void **state)
+TEST(wait_ends_when_the_time_is_up)
 {
 	struct ary_env *env = ary_env_posix();
 	struct shared shared;
 	uint64_t start;
 
-	(void)state;
 	init(&shared);
 	ary_mutex_lock(&shared.mutex);
 	start = ary_monotonic_ns(env);
@@ -230,12 +219,11 @@ static void test_wait_ends_when_the_time_is_up(void **state)
 	release(&shared);
 }
 
-static void test_pause_is_not_shorter_than_asked_for(void **state)
+TEST(pause_is_not_shorter_than_asked_for)
 {
 	struct ary_env *env = ary_env_posix();
 	uint64_t start = ary_monotonic_ns(env);
 
-	(void)state;
 	ary_thread_pause(0);
 	ary_thread_pause(30);
 	assert_true(ary_monotonic_ns(env) - start >= 30 * 1000000);
@@ -251,11 +239,10 @@ static void open_and_signal(void *context)
 	ary_mutex_unlock(&shared->mutex);
 }
 
-static void test_signal_ends_the_longest_wait(void **state)
+TEST(signal_ends_the_longest_wait)
 {
 	static const uint64_t waits_ms[] = { 20000, 3600 * UINT64_C(1000000), UINT64_MAX };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(waits_ms) / sizeof(waits_ms[0]); i++) {
 		struct ary_thread thread;
 		struct shared shared;
@@ -303,13 +290,12 @@ static struct seen look_from_thread(const char *name)
 	return seen;
 }
 
-static void test_signals_are_blocked_in_the_thread_only(void **state)
+TEST(signals_are_blocked_in_the_thread_only)
 {
 	static const int signals[] = { SIGTERM, SIGINT, SIGHUP, SIGPIPE, SIGUSR1, SIGALRM };
 	struct seen seen = look_from_thread("looker");
 	sigset_t here;
 
-	(void)state;
 	assert_int_equal(pthread_sigmask(SIG_SETMASK, NULL, &here), 0);
 	for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++) {
 		assert_int_equal(sigismember(&seen.blocked, signals[i]), 1);
@@ -317,22 +303,20 @@ static void test_signals_are_blocked_in_the_thread_only(void **state)
 	}
 }
 
-static void test_thread_has_its_name_cut_to_fit(void **state)
+TEST(thread_has_its_name_cut_to_fit)
 {
 	struct seen seen = look_from_thread("commit");
 
-	(void)state;
 	assert_string_equal(seen.name, "commit");
 	seen = look_from_thread("0123456789abcdefghi");
 	assert_string_equal(seen.name, "0123456789abcde");
 }
 
-static void test_join_of_what_does_not_run_does_nothing(void **state)
+TEST(join_of_what_does_not_run_does_nothing)
 {
 	struct ary_thread thread = { 0 };
 	struct shared shared;
 
-	(void)state;
 	ary_thread_join(&thread);
 	init(&shared);
 	assert_int_equal(ary_thread_start(&thread, "opener", open_and_signal, &shared, NULL),
@@ -341,23 +325,4 @@ static void test_join_of_what_does_not_run_does_nothing(void **state)
 	ary_thread_join(&thread);
 	assert_true(shared.open);
 	release(&shared);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_mutex_excludes),
-		cmocka_unit_test(test_rwlock_excludes_writers),
-		cmocka_unit_test(test_rwlock_lets_readers_in_together),
-		cmocka_unit_test(test_waiting_writer_goes_before_new_readers),
-		cmocka_unit_test(test_broadcast_wakes_all),
-		cmocka_unit_test(test_wait_ends_when_the_time_is_up),
-		cmocka_unit_test(test_pause_is_not_shorter_than_asked_for),
-		cmocka_unit_test(test_signal_ends_the_longest_wait),
-		cmocka_unit_test(test_signals_are_blocked_in_the_thread_only),
-		cmocka_unit_test(test_thread_has_its_name_cut_to_fit),
-		cmocka_unit_test(test_join_of_what_does_not_run_does_nothing),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

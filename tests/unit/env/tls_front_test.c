@@ -2,22 +2,17 @@
 /* Promise: a plain server behind the thread that ends TLS gets what clients send, and they get what
  * it sends, all of it and with its end, however slowly each side reads. Clients that stop in the
  * middle of the handshake cost nothing, and keep nobody out. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "env/net.h"
 #include "env/thread.h"
 #include "env/tls_front.h"
 #include "lib/certificates.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum {
@@ -134,6 +129,8 @@ static int tear_down(void **state)
 	certificate_release(&fixture->next);
 	return 0;
 }
+
+EACH(set_up, tear_down);
 
 /* ---- Clients ---- */
 
@@ -252,7 +249,7 @@ static void expect_open(struct client *client, int fd)
 
 /* ---- The tests ---- */
 
-static void test_ends_are_passed_on_both_ways(void **state)
+TEST(ends_are_passed_on_both_ways)
 {
 	struct fixture *fixture = *state;
 	struct client client;
@@ -357,24 +354,24 @@ static void exchange_all(struct fixture *fixture, struct wish wish)
 	free(bytes);
 }
 
-static void test_slow_readers_get_everything(void **state)
+TEST(slow_readers_get_everything)
 {
 	exchange_all(*state, (struct wish){.name = "localhost"});
 }
 
-static void test_readers_of_short_records_get_everything(void **state)
+TEST(readers_of_short_records_get_everything)
 {
 	exchange_all(*state, (struct wish){.name = "localhost", .record_max = 700});
 }
 
-static void test_readers_may_ask_for_a_new_key(void **state)
+TEST(readers_may_ask_for_a_new_key)
 {
 	exchange_all(*state, (struct wish){.name = "localhost", .wants_key = true});
 	exchange_all(*state, (struct wish){.name = "localhost", .wants_key = true,
 					   .record_max = 700});
 }
 
-static void test_keys_are_renewed_in_time(void **state)
+TEST(keys_are_renewed_in_time)
 {
 	new_keys = 0;
 	exchange_all(*state, (struct wish){.name = "localhost"});
@@ -393,7 +390,7 @@ static uint64_t processor_ms(void)
 	return (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / 1000000;
 }
 
-static void test_half_a_handshake_costs_nothing(void **state)
+TEST(half_a_handshake_costs_nothing)
 {
 	struct fixture *fixture = *state;
 	struct client client;
@@ -418,7 +415,7 @@ static void test_half_a_handshake_costs_nothing(void **state)
 		wire_close(fds[i]);
 }
 
-static void test_http_without_tls_gets_an_answer(void **state)
+TEST(http_without_tls_gets_an_answer)
 {
 	static const char request[] = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
 	struct fixture *fixture = *state;
@@ -432,7 +429,7 @@ static void test_http_without_tls_gets_an_answer(void **state)
 	wire_close(fd);
 }
 
-static void test_new_identity_is_for_new_connections(void **state)
+TEST(new_identity_is_for_new_connections)
 {
 	static const struct wish wish = {.name = "next"};
 	struct fixture *fixture = *state;
@@ -463,7 +460,7 @@ static void expect_refused(struct fixture *fixture, const struct certificate *ce
 	close_client(&client);
 }
 
-static void test_clients_need_a_certificate_if_asked(void **state)
+TEST(clients_need_a_certificate_if_asked)
 {
 	struct fixture *fixture = *state;
 	struct certificate stranger;
@@ -487,7 +484,7 @@ static void test_clients_need_a_certificate_if_asked(void **state)
 	certificate_release(&known);
 }
 
-static void test_old_versions_and_ciphers_are_refused(void **state)
+TEST(old_versions_and_ciphers_are_refused)
 {
 	static const struct row {
 		const char *priority;
@@ -513,7 +510,7 @@ static void test_old_versions_and_ciphers_are_refused(void **state)
 	}
 }
 
-static void test_client_waits_until_the_server_has_room(void **state)
+TEST(client_waits_until_the_server_has_room)
 {
 	struct fixture *fixture = *state;
 	struct client client;
@@ -530,7 +527,7 @@ static void test_client_waits_until_the_server_has_room(void **state)
 }
 
 /* What a server sends before it stops reaches clients that read late. */
-static void test_stop_waits_for_what_was_sent(void **state)
+TEST(stop_waits_for_what_was_sent)
 {
 	struct fixture *fixture = *state;
 	struct client client;
@@ -546,26 +543,4 @@ static void test_stop_waits_for_what_was_sent(void **state)
 	expect_from_server(&client, "last");
 	assert_int_equal(receive(&client, &byte, 1), 0);
 	close_client(&client);
-}
-
-#define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_ends_are_passed_on_both_ways),
-		TEST(test_slow_readers_get_everything),
-		TEST(test_readers_of_short_records_get_everything),
-		TEST(test_readers_may_ask_for_a_new_key),
-		TEST(test_keys_are_renewed_in_time),
-		TEST(test_half_a_handshake_costs_nothing),
-		TEST(test_http_without_tls_gets_an_answer),
-		TEST(test_new_identity_is_for_new_connections),
-		TEST(test_clients_need_a_certificate_if_asked),
-		TEST(test_old_versions_and_ciphers_are_refused),
-		TEST(test_client_waits_until_the_server_has_room),
-		TEST(test_stop_waits_for_what_was_sent),
-	};
-
-	return cmocka_run_group_tests_name("env/tls_front", tests, NULL, NULL);
 }

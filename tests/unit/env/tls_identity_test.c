@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a server's certificate, its key and the certificates that sign clients are taken if they
  * fit together. Otherwise the error names the file that is wrong, and says why. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
-
 #include "env/tls_identity.h"
 #include "lib/certificates.h"
+#include "lib/test.h"
 
 /* Of ours, and of somebody else. */
 struct fixture {
@@ -38,6 +33,8 @@ static int tear_down(void **state)
 	return 0;
 }
 
+GROUP(set_up, tear_down);
+
 static struct ary_bytes bytes_of(gnutls_datum_t text)
 {
 	return (struct ary_bytes){text.data, text.size};
@@ -51,7 +48,7 @@ static struct ary_tls_files files_of(const struct certificate *certificate)
 	};
 }
 
-static void test_right_files_are_taken(void **state)
+TEST(right_files_are_taken)
 {
 	struct fixture *fixture = *state;
 	struct ary_tls_files files = files_of(&fixture->own);
@@ -79,7 +76,7 @@ static void expect_refused(const struct ary_tls_files *files, const char *file, 
 		fail_msg("'%s' has no '%s' or no '%s'", err.text, file, reason);
 }
 
-static void test_error_names_the_wrong_file(void **state)
+TEST(error_names_the_wrong_file)
 {
 	static const char encrypted[] =
 		"-----BEGIN ENCRYPTED PRIVATE KEY-----\n"
@@ -103,14 +100,4 @@ static void test_error_names_the_wrong_file(void **state)
 	files = right;
 	files.client_ca = (struct ary_tls_file){"ca.crt", ary_bytes_of("nothing\n")};
 	expect_refused(&files, "ca.crt: ", "certificate");
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_right_files_are_taken),
-		cmocka_unit_test(test_error_names_the_wrong_file),
-	};
-
-	return cmocka_run_group_tests_name("env/tls_identity", tests, set_up, tear_down);
 }

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: connections are spread evenly over the loops, none is lost on the way, and there are
  * never more than there is room for. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <poll.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
 #include "env/net.h"
 #include "http/acceptor.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum { LOOPS = 4, ROOM = 40, PATIENCE_MS = 20000 };
@@ -49,6 +44,8 @@ static int tear_down(void **state)
 	ary_net_close(fixture->listen_fd);
 	return 0;
 }
+
+EACH(set_up, tear_down);
 
 static void connect_client(struct fixture *fixture)
 {
@@ -89,7 +86,7 @@ static unsigned take_all(struct fixture *fixture, unsigned loop)
 	return count;
 }
 
-static void test_connections_are_spread_evenly(void **state)
+TEST(connections_are_spread_evenly)
 {
 	struct fixture *fixture = *state;
 
@@ -98,7 +95,7 @@ static void test_connections_are_spread_evenly(void **state)
 		assert_int_equal(take_all(fixture, loop), ROOM / LOOPS);
 }
 
-static void test_loop_that_has_the_fewest_gets_the_next_ones(void **state)
+TEST(loop_that_has_the_fewest_gets_the_next_ones)
 {
 	struct fixture *fixture = *state;
 
@@ -113,7 +110,7 @@ static void test_loop_that_has_the_fewest_gets_the_next_ones(void **state)
 }
 
 /* As with a script that calls curl again and again: nobody else need wake up for it. */
-static void test_single_connection_stays_where_it_was_accepted(void **state)
+TEST(single_connection_stays_where_it_was_accepted)
 {
 	struct fixture *fixture = *state;
 
@@ -124,7 +121,7 @@ static void test_single_connection_stays_where_it_was_accepted(void **state)
 	}
 }
 
-static void test_no_more_than_there_is_room_for(void **state)
+TEST(no_more_than_there_is_room_for)
 {
 	struct fixture *fixture = *state;
 
@@ -141,45 +138,45 @@ static void test_no_more_than_there_is_room_for(void **state)
 	assert_false(ary_acceptor_has_room(fixture->acceptor));
 }
 
-static void test_loop_is_woken_for_what_another_one_accepted(void **state)
+TEST(loop_is_woken_for_what_another_one_accepted)
 {
 	struct fixture *fixture = *state;
-	struct ary_watch watches[2];
+	struct ary_sockets sockets[2];
 
 	for (unsigned loop = 0; loop < 2; loop++) {
-		assert_int_equal(ary_watch_init(&watches[loop], NULL), ARY_OK);
-		ary_acceptor_set_wake(fixture->acceptor, loop, &watches[loop].wake);
+		assert_int_equal(ary_sockets_init(&sockets[loop], NULL), ARY_OK);
+		ary_acceptor_set_wake(fixture->acceptor, loop, &sockets[loop].wake);
 	}
 	let_in(fixture, 0, 1);
-	assert_false(is_readable(watches[0].wake.fd, 0));
-	assert_false(is_readable(watches[1].wake.fd, 0));
+	assert_false(is_readable(sockets[0].wake.fd, 0));
+	assert_false(is_readable(sockets[1].wake.fd, 0));
 	let_in(fixture, 0, 1);
-	assert_false(is_readable(watches[0].wake.fd, 0));
-	assert_true(is_readable(watches[1].wake.fd, 0));
+	assert_false(is_readable(sockets[0].wake.fd, 0));
+	assert_true(is_readable(sockets[1].wake.fd, 0));
 	for (unsigned loop = 0; loop < 2; loop++) {
 		ary_acceptor_set_wake(fixture->acceptor, loop, NULL);
-		ary_watch_release(&watches[loop]);
+		ary_sockets_release(&sockets[loop]);
 	}
 }
 
 /* The first loops run before the last ones. */
-static void test_loop_is_woken_for_what_came_before_it_began(void **state)
+TEST(loop_is_woken_for_what_came_before_it_began)
 {
 	struct fixture *fixture = *state;
-	struct ary_watch watch;
+	struct ary_sockets sockets;
 
-	assert_int_equal(ary_watch_init(&watch, NULL), ARY_OK);
-	ary_acceptor_set_wake(fixture->acceptor, 1, &watch.wake);
-	assert_false(is_readable(watch.wake.fd, 0));
+	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
+	ary_acceptor_set_wake(fixture->acceptor, 1, &sockets.wake);
+	assert_false(is_readable(sockets.wake.fd, 0));
 	ary_acceptor_set_wake(fixture->acceptor, 1, NULL);
 	let_in(fixture, 0, 2);
-	ary_acceptor_set_wake(fixture->acceptor, 1, &watch.wake);
-	assert_true(is_readable(watch.wake.fd, 0));
+	ary_acceptor_set_wake(fixture->acceptor, 1, &sockets.wake);
+	assert_true(is_readable(sockets.wake.fd, 0));
 	ary_acceptor_set_wake(fixture->acceptor, 1, NULL);
-	ary_watch_release(&watch);
+	ary_sockets_release(&sockets);
 }
 
-static void test_connection_that_no_loop_took_is_closed(void **state)
+TEST(connection_that_no_loop_took_is_closed)
 {
 	struct fixture *fixture = *state;
 	char byte;
@@ -193,7 +190,7 @@ static void test_connection_that_no_loop_took_is_closed(void **state)
 	}
 }
 
-static void test_without_memory_a_connection_takes_no_room(void **state)
+TEST(without_memory_a_connection_takes_no_room)
 {
 	struct fixture *fixture = *state;
 
@@ -208,16 +205,15 @@ static void test_without_memory_a_connection_takes_no_room(void **state)
 }
 
 /* With TLS, connections come from the thread in front, and the loops do not listen. */
-static void test_given_connections_are_spread_as_far_as_there_is_room(void **state)
+TEST_WITH(given_connections_are_spread_as_far_as_there_is_room, NULL, NULL)
 {
 	struct ary_acceptor *acceptor = ary_acceptor_create(-1, 2, 4);
-	struct ary_watch watch;
+	struct ary_sockets sockets;
 	struct ary_listener listener;
 	int fd;
 
-	(void)state;
-	assert_int_equal(ary_watch_init(&watch, NULL), ARY_OK);
-	ary_listener_init(&listener, acceptor, 0, &watch);
+	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
+	ary_listener_init(&listener, acceptor, 0, &sockets);
 	for (int i = 0; i < 4; i++) {
 		assert_int_equal(ary_net_open_dead(&fd, NULL), ARY_OK);
 		assert_true(ary_acceptor_give(acceptor, fd));
@@ -233,31 +229,6 @@ static void test_given_connections_are_spread_as_far_as_there_is_room(void **sta
 	assert_int_equal(ary_listener_take(&listener), fd);
 	ary_net_close(fd);
 	ary_listener_release(&listener);
-	ary_watch_release(&watch);
+	ary_sockets_release(&sockets);
 	ary_acceptor_destroy(acceptor);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_connections_are_spread_evenly, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(
-			test_loop_that_has_the_fewest_gets_the_next_ones, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(
-			test_single_connection_stays_where_it_was_accepted, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_no_more_than_there_is_room_for, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(test_loop_is_woken_for_what_another_one_accepted,
-						set_up, tear_down),
-		cmocka_unit_test_setup_teardown(
-			test_loop_is_woken_for_what_came_before_it_began, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_connection_that_no_loop_took_is_closed, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(test_without_memory_a_connection_takes_no_room,
-						set_up, tear_down),
-		cmocka_unit_test(test_given_connections_are_spread_as_far_as_there_is_room),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a body's memory is counted to the byte, grows with what came in and not past what can
  * come, and what is refused leaves the body and the count as they were. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "http/body.h"
+#include "lib/test.h"
 
 static struct ary_bytes some(size_t size)
 {
@@ -21,13 +16,12 @@ static struct ary_bytes some(size_t size)
 	return (struct ary_bytes){ bytes, size };
 }
 
-static void test_count_is_the_memory(void **state)
+TEST(count_is_the_memory)
 {
 	struct ary_budget flight;
 	struct ary_buf body = { 0 };
 	size_t received = 0;
 
-	(void)state;
 	ary_budget_init(&flight, UINT64_MAX);
 	while (received < 10000) {
 		size_t piece = received + 700 <= 10000 ? 700 : 10000 - received;
@@ -44,12 +38,11 @@ static void test_count_is_the_memory(void **state)
 	assert_int_equal(ary_budget_used(&flight), 0);
 }
 
-static void test_what_does_not_fit_is_refused(void **state)
+TEST(what_does_not_fit_is_refused)
 {
 	struct ary_budget flight;
 	struct ary_buf body = { 0 };
 
-	(void)state;
 	ary_budget_init(&flight, 1000);
 	assert_int_equal(ary_body_memory_add(&body, some(1001), 1001, &flight), ARY_BUSY);
 	assert_int_equal(ary_budget_used(&flight), 0);
@@ -63,13 +56,12 @@ static void test_what_does_not_fit_is_refused(void **state)
 	assert_int_equal(ary_budget_used(&flight), 0);
 }
 
-static void test_memory_that_ran_out_is_not_counted(void **state)
+TEST(memory_that_ran_out_is_not_counted)
 {
 	struct ary_budget flight;
 	struct ary_buf body = { 0 };
 	enum ary_status status;
 
-	(void)state;
 	ary_budget_init(&flight, 1000);
 	assert_int_equal(ary_body_memory_add(&body, some(10), 1000, &flight), ARY_OK);
 	ary_alloc_fail_at(1, 1);
@@ -81,12 +73,11 @@ static void test_memory_that_ran_out_is_not_counted(void **state)
 	ary_body_memory_release(&body, &flight);
 }
 
-static void test_room_that_is_set_aside_counts_at_once(void **state)
+TEST(room_that_is_set_aside_counts_at_once)
 {
 	struct ary_budget flight;
 	struct ary_buf body = { 0 };
 
-	(void)state;
 	ary_budget_init(&flight, 1000);
 	assert_int_equal(ary_body_memory_reserve(&body, 1001, &flight), ARY_BUSY);
 	assert_int_equal(ary_budget_used(&flight), 0);
@@ -96,16 +87,4 @@ static void test_room_that_is_set_aside_counts_at_once(void **state)
 	assert_int_equal(ary_budget_used(&flight), 1000);
 	ary_body_memory_release(&body, &flight);
 	assert_int_equal(ary_budget_used(&flight), 0);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_room_that_is_set_aside_counts_at_once),
-		cmocka_unit_test(test_count_is_the_memory),
-		cmocka_unit_test(test_what_does_not_fit_is_refused),
-		cmocka_unit_test(test_memory_that_ran_out_is_not_counted),
-	};
-
-	return cmocka_run_group_tests_name("http/body", tests, NULL, NULL);
 }

@@ -2,17 +2,12 @@
 /* Promise: exactly the connections whose time is over are shut down, each once, in whatever order
  * deadlines were set, changed and cleared; so are those that wait for bytes which nobody will send;
  * and the loop is told when the next one is due. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "http/deadline.h"
+#include "lib/test.h"
 
 enum { COUNT = 40, STEPS = 4000, LOOK_MS = 1000 };
 
@@ -62,22 +57,20 @@ static bool is_shut_down(const struct model *model)
 	return recv(model->far_end, &byte, 1, 0) == 0;
 }
 
-static void test_nothing_set_is_nothing_due(void **state)
+TEST(nothing_set_is_nothing_due)
 {
 	struct ary_deadlines deadlines;
 
-	(void)state;
 	ary_deadlines_init(&deadlines, &lengths);
 	assert_int_equal(ary_deadlines_wait_ms(&deadlines, 1000), -1);
 	ary_deadlines_expire(&deadlines, 1000);
 }
 
-static void test_deadline_shuts_down_in_time(void **state)
+TEST(deadline_shuts_down_in_time)
 {
 	struct ary_deadlines deadlines;
 	struct model model;
 
-	(void)state;
 	ary_deadlines_init(&deadlines, &lengths);
 	make(&model);
 	ary_deadline_set(&deadlines, &model.deadline, ARY_DEADLINE_IDLE, 1000);
@@ -133,13 +126,12 @@ static void expire(struct ary_deadlines *deadlines, struct model models[COUNT], 
 	}
 }
 
-static void test_any_order_is_as_the_model_says(void **state)
+TEST(any_order_is_as_the_model_says)
 {
 	struct ary_deadlines deadlines;
 	struct model models[COUNT];
 	uint64_t now_ms = 5000;
 
-	(void)state;
 	ary_deadlines_init(&deadlines, &lengths);
 	for (int i = 0; i < COUNT; i++)
 		make(&models[i]);
@@ -204,9 +196,8 @@ static void expect_dropped(enum ary_deadline_kind kind)
 	drop(&leaving);
 }
 
-static void test_peer_that_left_is_not_waited_for(void **state)
+TEST(peer_that_left_is_not_waited_for)
 {
-	(void)state;
 	expect_dropped(ARY_DEADLINE_HEADER);
 	expect_dropped(ARY_DEADLINE_BODY);
 	expect_dropped(ARY_DEADLINE_IDLE);
@@ -214,12 +205,11 @@ static void test_peer_that_left_is_not_waited_for(void **state)
 
 /* Who sent everything and ended its side waits for the reply; and a deadline that was set anew is
  * looked at anew. */
-static void test_peer_that_waits_for_a_reply_is_let_be(void **state)
+TEST(peer_that_waits_for_a_reply_is_let_be)
 {
 	struct ary_deadlines deadlines;
 	struct model model;
 
-	(void)state;
 	ary_deadlines_init(&deadlines, &long_lengths);
 	make(&model);
 	assert_int_equal(shutdown(model.far_end, SHUT_WR), 0);
@@ -235,17 +225,4 @@ static void test_peer_that_waits_for_a_reply_is_let_be(void **state)
 	ary_deadlines_drop_gone(&deadlines, 9000);
 	assert_true(is_shut_down(&model));
 	drop(&model);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_nothing_set_is_nothing_due),
-		cmocka_unit_test(test_deadline_shuts_down_in_time),
-		cmocka_unit_test(test_any_order_is_as_the_model_says),
-		cmocka_unit_test(test_peer_that_left_is_not_waited_for),
-		cmocka_unit_test(test_peer_that_waits_for_a_reply_is_let_be),
-	};
-
-	return cmocka_run_group_tests_name("http/deadline", tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an answer in the middle of a body is a whole one, says that the connection ends, and
  * ends it; one that cannot be sent is told, and its memory freed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
 #include "http/reply.h"
+#include "lib/test.h"
 
 static void make(struct ary_response *response)
 {
@@ -46,11 +41,10 @@ static void send_answer(bool is_size_only, char text[TEXT_BYTES])
 	close(ends[1]);
 }
 
-static void test_answer_is_whole(void **state)
+TEST(answer_is_whole)
 {
 	char text[TEXT_BYTES];
 
-	(void)state;
 	send_answer(false, text);
 	assert_memory_equal(text, "HTTP/1.1 413 ", 13);
 	assert_non_null(strstr(text, " GMT\r\nConnection: close\r\nContent-Length: 8\r\n"));
@@ -58,22 +52,20 @@ static void test_answer_is_whole(void **state)
 	assert_string_equal(strstr(text, "Content-Type"), "Content-Type: text/x\r\n\r\ntoo long");
 }
 
-static void test_answer_to_head_has_no_body(void **state)
+TEST(answer_to_head_has_no_body)
 {
 	char text[TEXT_BYTES];
 
-	(void)state;
 	send_answer(true, text);
 	assert_non_null(strstr(text, "\r\nContent-Length: 8\r\n"));
 	assert_string_equal(strstr(text, "Content-Type"), "Content-Type: text/x\r\n\r\n");
 }
 
-static void test_answer_that_cannot_be_sent_is_told(void **state)
+TEST(answer_that_cannot_be_sent_is_told)
 {
 	struct ary_response response;
 	int ends[2];
 
-	(void)state;
 	make(&response);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
 	close(ends[1]);
@@ -82,12 +74,11 @@ static void test_answer_that_cannot_be_sent_is_told(void **state)
 	close(ends[0]);
 }
 
-static void test_memory_running_out_is_told(void **state)
+TEST(memory_running_out_is_told)
 {
 	bool sent = false;
 	int ends[2];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
 	for (uint64_t nth = 1; !sent; nth++) {
 		struct ary_response response;
@@ -100,16 +91,4 @@ static void test_memory_running_out_is_told(void **state)
 	}
 	close(ends[0]);
 	close(ends[1]);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_answer_is_whole),
-		cmocka_unit_test(test_answer_to_head_has_no_body),
-		cmocka_unit_test(test_answer_that_cannot_be_sent_is_told),
-		cmocka_unit_test(test_memory_running_out_is_told),
-	};
-
-	return cmocka_run_group_tests_name("http/early", tests, NULL, NULL);
 }

@@ -2,21 +2,16 @@
 /* Promise: a client of GET /changes gets its stream on its own connection, and the HTTP library has
  * no more part in it. If there is no descriptor or no memory for that, the client is told so. So it
  * is with the HTTP library that is there, and in the way that goes with any. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
 #include "base/check.h"
 #include "lib/service.h"
+#include "lib/test.h"
 
 enum { TURN_MS = 5, REPLY_BYTES = 16384, FAILURES = 24 };
 
@@ -108,12 +103,11 @@ static void check_streams(bool is_library_unknown)
 }
 
 /* Otherwise it would take a place until its time is over. */
-static void test_client_may_leave_while_it_waits(void **state)
+TEST(client_may_leave_while_it_waits)
 {
 	struct service service;
 	struct client client;
 
-	(void)state;
 	start(&service, false);
 	ask(&service, &client, "GET /keys/none HTTP/1.1\r\nHost: h\r\nPrefer: wait=50\r\n\r\n");
 	for (int i = 0; i < 10; i++)
@@ -123,22 +117,20 @@ static void test_client_may_leave_while_it_waits(void **state)
 	service_stop(&service);
 }
 
-static void test_client_gets_its_stream(void **state)
+TEST(client_gets_its_stream)
 {
-	(void)state;
 	check_streams(false);
 	check_streams(true);
 }
 
 /* The connection then serves the next request. */
-static void test_lack_of_descriptors_is_told(void **state)
+TEST(lack_of_descriptors_is_told)
 {
 	struct rlimit before, none;
 	struct service service;
 	struct client client;
 	int next;
 
-	(void)state;
 	start(&service, false);
 	ask(&service, &client, ASK_ONCE);
 	next = dup(client.fd);
@@ -159,12 +151,11 @@ static void test_lack_of_descriptors_is_told(void **state)
 }
 
 /* Each try to get memory fails once. The client gets a stream, or an error, or the end. */
-static void test_lack_of_memory_leaves_nothing_behind(void **state)
+TEST(lack_of_memory_leaves_nothing_behind)
 {
 	struct service service;
 	struct client client;
 
-	(void)state;
 	start(&service, false);
 	for (unsigned i = 1; i <= FAILURES; i++) {
 		ary_alloc_fail_at(i, false);
@@ -179,16 +170,4 @@ static void test_lack_of_memory_leaves_nothing_behind(void **state)
 	await(&service, &client, "\"Mark\"");
 	leave(&service, &client);
 	service_stop(&service);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_client_gets_its_stream),
-		cmocka_unit_test(test_client_may_leave_while_it_waits),
-		cmocka_unit_test(test_lack_of_descriptors_is_told),
-		cmocka_unit_test(test_lack_of_memory_leaves_nothing_behind),
-	};
-
-	return cmocka_run_group_tests_name("http/hand_over", tests, NULL, NULL);
 }

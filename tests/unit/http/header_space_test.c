@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: heads at their limits leave room for the answers that may follow, in no more memory than
  * the library takes from the heap. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "api/respond.h"
 #include "http/header_space.h"
+#include "lib/test.h"
 
 /* More is rounded up to pages of the system's. */
 enum { HEAP_BYTES_MAX = 32 * 1024 };
@@ -45,7 +39,7 @@ static void expect_room_for_writes(const struct ary_server_options *options)
 	assert_true(ary_header_space_fits_write(&call, total - taken(options, 6 + 3 * key)));
 }
 
-static void test_heads_at_their_limits_leave_room_for_writes(void **state)
+TEST(heads_at_their_limits_leave_room_for_writes)
 {
 	static const struct ary_server_options smallest = {
 		.target_bytes_max = 256,
@@ -61,7 +55,6 @@ static void test_heads_at_their_limits_leave_room_for_writes(void **state)
 	};
 	struct ary_server_options long_keys = defaults;
 
-	(void)state;
 	long_keys.key_bytes_max = 4096;
 	expect_room_for_writes(&defaults);
 	expect_room_for_writes(&long_keys);
@@ -70,25 +63,22 @@ static void test_heads_at_their_limits_leave_room_for_writes(void **state)
 }
 
 /* 4 KiB in the form in which they are stored, in which a name takes 13 bytes less. */
-static void test_heads_at_their_limits_leave_room_for_metadata(void **state)
+TEST(heads_at_their_limits_leave_room_for_metadata)
 {
 	size_t left = ary_header_space_total(&defaults) - taken(&defaults, 6 + 3 * 1024);
 
-	(void)state;
 	assert_true(left >= 2048 + 4096 + 64 * 16);
 }
 
-static void test_defaults_stay_on_the_heap(void **state)
+TEST(defaults_stay_on_the_heap)
 {
-	(void)state;
 	assert_in_range(ary_header_space_total(&defaults), HEAP_BYTES_MAX - 1024, HEAP_BYTES_MAX);
 }
 
-static void test_reads_always_pass_at_first(void **state)
+TEST(reads_always_pass_at_first)
 {
 	const enum ary_method methods[] = { ARY_GET, ARY_HEAD, ARY_OPTIONS };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
 		struct ary_call call = { .method = methods[i] };
 
@@ -96,12 +86,11 @@ static void test_reads_always_pass_at_first(void **state)
 	}
 }
 
-static void test_location_is_counted_encoded(void **state)
+TEST(location_is_counted_encoded)
 {
 	struct ary_call call = { .method = ARY_PUT, .tail = { .size = 100 } };
 	size_t bytes = 0;
 
-	(void)state;
 	while (!ary_header_space_fits_write(&call, bytes))
 		bytes++;
 	assert_true(bytes >= 300 + sizeof("Location: /keys/\r\n"));
@@ -110,12 +99,11 @@ static void test_location_is_counted_encoded(void **state)
 	assert_true(ary_header_space_fits_write(&call, bytes + 3));
 }
 
-static void test_head_of_a_response_is_measured(void **state)
+TEST(head_of_a_response_is_measured)
 {
 	struct ary_response response = { .status = 200 };
 	size_t bytes = ARY_HEADER_SPACE_LIBRARY_BYTES;
 
-	(void)state;
 	assert_true(ary_header_space_fits(&response, bytes));
 	assert_false(ary_header_space_fits(&response, bytes - 1));
 	ary_response_constant(&response, "Vary", "Origin");
@@ -124,18 +112,4 @@ static void test_head_of_a_response_is_measured(void **state)
 	assert_true(ary_header_space_fits(&response, bytes));
 	assert_false(ary_header_space_fits(&response, bytes - 1));
 	ary_response_release(&response);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_heads_at_their_limits_leave_room_for_writes),
-		cmocka_unit_test(test_heads_at_their_limits_leave_room_for_metadata),
-		cmocka_unit_test(test_defaults_stay_on_the_heap),
-		cmocka_unit_test(test_reads_always_pass_at_first),
-		cmocka_unit_test(test_location_is_counted_encoded),
-		cmocka_unit_test(test_head_of_a_response_is_measured),
-	};
-
-	return cmocka_run_group_tests_name("http/header_space", tests, NULL, NULL);
 }

@@ -2,19 +2,14 @@
 /* Promise: while a write waits for its commit, its loop serves others; and a write is carried out,
  * and holds nothing afterwards, whether or not its client is there to hear of it. So it is with the
  * HTTP library that is there, and in the way that goes with any. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/check.h"
 #include "lib/service.h"
+#include "lib/test.h"
 
 enum { TURN_MS = 20, REPLY_BYTES = 16384, STRANGERS = 3 };
 
@@ -68,9 +63,7 @@ static void begin_to_block(struct fixture *fixture)
 	ary_mutex_unlock(&fixture->mutex);
 }
 
-static bool is_library_unknown;
-
-static int setup(void **state)
+static int start(void **state, bool is_library_unknown)
 {
 	static struct fixture fixture;
 	const struct service_options options = {
@@ -97,6 +90,29 @@ static int teardown(void **state)
 	ary_mutex_release(&fixture->mutex);
 	return 0;
 }
+
+static int setup(void **state)
+{
+	return start(state, false);
+}
+
+static int setup_unknown(void **state)
+{
+	return start(state, true);
+}
+
+/* A test that also runs as if the library were one that we do not know. */
+#define TEST_TWICE(name)                                                                           \
+	static void run_##name(void **state);                                                      \
+	TEST_WITH(name, setup, teardown)                                                           \
+	{                                                                                          \
+		run_##name(state);                                                                 \
+	}                                                                                          \
+	TEST_WITH(name##_by_an_unknown_library, setup_unknown, teardown)                           \
+	{                                                                                          \
+		run_##name(state);                                                                 \
+	}                                                                                          \
+	static void run_##name(void **state)
 
 static void turn(struct fixture *fixture)
 {
@@ -153,7 +169,7 @@ static int put(struct fixture *fixture, const char *request)
 	return fd;
 }
 
-static void test_others_are_served_while_a_write_waits(void **state)
+TEST_TWICE(others_are_served_while_a_write_waits)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];
@@ -168,7 +184,7 @@ static void test_others_are_served_while_a_write_waits(void **state)
 	turn(fixture);
 }
 
-static void test_a_write_that_waits_for_long_is_answered(void **state)
+TEST_TWICE(a_write_that_waits_for_long_is_answered)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];
@@ -182,7 +198,7 @@ static void test_a_write_that_waits_for_long_is_answered(void **state)
 	turn(fixture);
 }
 
-static void test_one_answer_follows_the_other(void **state)
+TEST_TWICE(one_answer_follows_the_other)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];
@@ -198,7 +214,7 @@ static void test_one_answer_follows_the_other(void **state)
 }
 
 /* Answers that have bodies, one after the other, and a head that comes in pieces. */
-static void test_others_go_on_to_their_ends_while_a_write_waits(void **state)
+TEST_TWICE(others_go_on_to_their_ends_while_a_write_waits)
 {
 	struct fixture *fixture = *state;
 	char reply[REPLY_BYTES];
@@ -223,7 +239,7 @@ static void test_others_go_on_to_their_ends_while_a_write_waits(void **state)
 }
 
 /* What the write says was in the head of its request, whose memory is the next one's. */
-static void test_a_write_whose_client_has_gone_is_carried_out(void **state)
+TEST_TWICE(a_write_whose_client_has_gone_is_carried_out)
 {
 	struct fixture *fixture = *state;
 	int fd = put(fixture, PUT_OF("orphan", "Content-Type: text/orphan\r\n"
@@ -243,7 +259,7 @@ static void test_a_write_whose_client_has_gone_is_carried_out(void **state)
 }
 
 /* The loop ends no sooner than the answer has come. */
-static void test_a_removal_whose_client_has_gone_is_carried_out(void **state)
+TEST_TWICE(a_removal_whose_client_has_gone_is_carried_out)
 {
 	struct fixture *fixture = *state;
 	int fd = put(fixture, "DELETE /keys/blocker HTTP/1.1\r\nHost: h\r\n\r\n");
@@ -265,7 +281,7 @@ static uint64_t count_keys(struct fixture *fixture)
 }
 
 /* It takes two steps. */
-static void test_a_removal_of_many_keys_goes_on_without_its_client(void **state)
+TEST_TWICE(a_removal_of_many_keys_goes_on_without_its_client)
 {
 	struct fixture *fixture = *state;
 	char key[8];
@@ -287,30 +303,4 @@ static void test_a_removal_of_many_keys_goes_on_without_its_client(void **state)
 	while (!ary_flight_wait(&fixture->service.flight, 0))
 		turn(fixture);
 	assert_int_equal(count_keys(fixture), 1);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_others_are_served_while_a_write_waits, setup,
-						teardown),
-		cmocka_unit_test_setup_teardown(test_a_write_that_waits_for_long_is_answered, setup,
-						teardown),
-		cmocka_unit_test_setup_teardown(test_one_answer_follows_the_other, setup, teardown),
-		cmocka_unit_test_setup_teardown(
-			test_others_go_on_to_their_ends_while_a_write_waits, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_a_write_whose_client_has_gone_is_carried_out,
-						setup, teardown),
-		cmocka_unit_test_setup_teardown(test_a_removal_whose_client_has_gone_is_carried_out,
-						setup, teardown),
-		cmocka_unit_test_setup_teardown(
-			test_a_removal_of_many_keys_goes_on_without_its_client, setup,
-			teardown),
-	};
-
-	int failed = cmocka_run_group_tests_name("http/held", tests, NULL, NULL);
-
-	is_library_unknown = true;
-	return failed + cmocka_run_group_tests_name("http/held, unknown library", tests, NULL,
-						    NULL);
 }

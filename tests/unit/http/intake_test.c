@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: of a body no more is kept than a piece, none of it is lost between pieces, its limit
  * holds to the byte, and what is not wanted is read away up to a bound; all memory comes back. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "http/body.h"
+#include "lib/test.h"
 
 enum { PIECE = 1000, LIMIT = 4500, FLIGHT_MAX = 4000 };
 
@@ -48,6 +43,8 @@ static int teardown(void **state)
 	return 0;
 }
 
+EACH(setup, teardown);
+
 static void announce(uint64_t length)
 {
 	call.request.has_length = true;
@@ -79,9 +76,8 @@ static enum ary_status take(size_t size, size_t step)
 	return ARY_OK;
 }
 
-static void test_announced_body_comes_in_pieces(void **state)
+TEST(announced_body_comes_in_pieces)
 {
-	(void)state;
 	announce(LIMIT);
 	assert_int_equal(ary_body_make_room(&intake), ARY_OK);
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), PIECE);
@@ -90,11 +86,10 @@ static void test_announced_body_comes_in_pieces(void **state)
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), PIECE);
 }
 
-static void test_body_of_unknown_length_comes_in_pieces_up_to_the_limit(void **state)
+TEST(body_of_unknown_length_comes_in_pieces_up_to_the_limit)
 {
 	struct ary_bytes one_more = { bytes, 1 };
 
-	(void)state;
 	assert_int_equal(ary_body_make_room(&intake), ARY_OK);
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), 0);
 	assert_int_equal(take(LIMIT, 2500), ARY_OK);
@@ -102,23 +97,21 @@ static void test_body_of_unknown_length_comes_in_pieces_up_to_the_limit(void **s
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), PIECE);
 }
 
-static void test_piece_that_ends_the_body_is_not_passed_on(void **state)
+TEST(piece_that_ends_the_body_is_not_passed_on)
 {
 	struct ary_bytes data = { bytes, PIECE };
 
-	(void)state;
 	assert_int_equal(ary_body_keep(&intake, &data), ARY_OK);
 	assert_int_equal(data.size, 0);
 	assert_int_equal(call.body.size, PIECE);
 }
 
 /* Half of the room is for what is announced; the other half for what has come. */
-static void test_room_is_looked_for_before_the_body(void **state)
+TEST(room_is_looked_for_before_the_body)
 {
 	struct ary_budget *pieces = ary_api_piece_bytes(api);
 	struct ary_budget *flight = ary_api_flight_bytes(api);
 
-	(void)state;
 	announce(PIECE + 1);
 	assert_true(ary_budget_take(pieces, FLIGHT_MAX / 2 - PIECE + 1));
 	assert_int_equal(ary_body_make_room(&intake), ARY_BUSY);
@@ -138,9 +131,8 @@ static void test_room_is_looked_for_before_the_body(void **state)
 	ary_budget_give(pieces, FLIGHT_MAX / 2 - PIECE);
 }
 
-static void test_what_is_not_wanted_is_read_away_up_to_a_bound(void **state)
+TEST(what_is_not_wanted_is_read_away_up_to_a_bound)
 {
-	(void)state;
 	assert_false(ary_body_is_short(&intake));
 	announce(70000);
 	assert_false(ary_body_is_short(&intake));
@@ -154,27 +146,11 @@ static void test_what_is_not_wanted_is_read_away_up_to_a_bound(void **state)
 	assert_false(ary_body_drain(&intake, (struct ary_bytes){ bytes, 1 }, false));
 }
 
-static void test_behind_the_answer_more_is_read_away(void **state)
+TEST(behind_the_answer_more_is_read_away)
 {
 	const size_t gib = (size_t)1 << 30;
 
-	(void)state;
 	assert_true(ary_body_drain(&intake, (struct ary_bytes){ bytes, gib - 1 }, true));
 	assert_true(ary_body_drain(&intake, (struct ary_bytes){ bytes, 1 }, true));
 	assert_false(ary_body_drain(&intake, (struct ary_bytes){ bytes, 1 }, true));
-}
-
-int main(void)
-{
-#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_announced_body_comes_in_pieces),
-		TEST(test_body_of_unknown_length_comes_in_pieces_up_to_the_limit),
-		TEST(test_piece_that_ends_the_body_is_not_passed_on),
-		TEST(test_room_is_looked_for_before_the_body),
-		TEST(test_what_is_not_wanted_is_read_away_up_to_a_bound),
-		TEST(test_behind_the_answer_more_is_read_away),
-	};
-
-	return cmocka_run_group_tests_name("http/intake", tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: only versions of the HTTP library that were tested are trusted to work as those do, and
  * all from 1.0 on are told to be strict. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <string.h>
 
 #include "http/loop.h"
+#include "lib/test.h"
 
 static const struct {
 	const char *version;
@@ -22,23 +17,13 @@ static const struct {
 	{ "10.9.75", false, true },
 };
 
-static void test_versions_are_told_apart(void **state)
+TEST(versions_are_told_apart)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		struct ary_library library = ary_library_of(rows[i].version);
+		struct ary_library library = ary_loop_library_of(rows[i].version);
 
 		if (library.is_tested != rows[i].is_tested ||
 		    library.is_strict != rows[i].is_strict)
 			fail_msg("%s", rows[i].version);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_versions_are_told_apart),
-	};
-
-	return cmocka_run_group_tests_name("http/library", tests, NULL, NULL);
 }

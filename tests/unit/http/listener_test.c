@@ -1,24 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a loop accepts what comes even if it never has time to wait, and one that cannot take
  * more connections lets them wait until it can. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <poll.h>
 #include <sys/resource.h>
 
 #include "env/net.h"
 #include "http/acceptor.h"
+#include "lib/test.h"
 #include "lib/wire.h"
 
 enum { LOOPS = 1, ROOM = 2, PATIENCE_MS = 20000, NOW_MS = 5000 };
 
 struct fixture {
 	struct ary_acceptor *acceptor;
-	struct ary_watch watch;
+	struct ary_sockets sockets;
 	struct ary_listener listener;
 	int listen_fd;
 	uint16_t port;
@@ -33,8 +28,8 @@ static int set_up(void **state)
 	assert_int_equal(ary_net_listen(&address, &fixture.listen_fd, &bound, NULL), ARY_OK);
 	fixture.port = bound.port;
 	fixture.acceptor = ary_acceptor_create(fixture.listen_fd, LOOPS, ROOM);
-	assert_int_equal(ary_watch_init(&fixture.watch, NULL), ARY_OK);
-	ary_listener_init(&fixture.listener, fixture.acceptor, 0, &fixture.watch);
+	assert_int_equal(ary_sockets_init(&fixture.sockets, NULL), ARY_OK);
+	ary_listener_init(&fixture.listener, fixture.acceptor, 0, &fixture.sockets);
 	*state = &fixture;
 	return 0;
 }
@@ -45,11 +40,13 @@ static int tear_down(void **state)
 
 	ary_listener_close(&fixture->listener);
 	ary_listener_release(&fixture->listener);
-	ary_watch_release(&fixture->watch);
+	ary_sockets_release(&fixture->sockets);
 	ary_acceptor_destroy(fixture->acceptor);
 	ary_net_close(fixture->listen_fd);
 	return 0;
 }
+
+EACH(set_up, tear_down);
 
 /* A client that waits at the listening socket. Owned. */
 static int come(struct fixture *fixture)
@@ -71,7 +68,7 @@ static bool takes(struct fixture *fixture)
 	return fd >= 0;
 }
 
-static void test_loop_without_time_to_wait_accepts_all_the_same(void **state)
+TEST(loop_without_time_to_wait_accepts_all_the_same)
 {
 	struct fixture *fixture = *state;
 	int client;
@@ -86,7 +83,7 @@ static void test_loop_without_time_to_wait_accepts_all_the_same(void **state)
 	ary_net_close(client);
 }
 
-static void test_without_room_nobody_is_let_in_until_one_has_left(void **state)
+TEST(without_room_nobody_is_let_in_until_one_has_left)
 {
 	struct fixture *fixture = *state;
 	int clients[ROOM + 1];
@@ -97,7 +94,7 @@ static void test_without_room_nobody_is_let_in_until_one_has_left(void **state)
 		assert_true(takes(fixture));
 	}
 	clients[ROOM] = come(fixture);
-	ary_wake_give(&fixture->watch.wake);
+	ary_wake_give(&fixture->sockets.wake);
 	ary_listener_wait(&fixture->listener, PATIENCE_MS, NOW_MS);
 	assert_false(fixture->listener.is_listening);
 	assert_false(takes(fixture));
@@ -109,7 +106,7 @@ static void test_without_room_nobody_is_let_in_until_one_has_left(void **state)
 }
 
 /* The second client comes because valgrind, which keeps such limits by itself, closes the first. */
-static void test_without_descriptors_it_tries_again_later(void **state)
+TEST(without_descriptors_it_tries_again_later)
 {
 	struct fixture *fixture = *state;
 	struct rlimit limit;
@@ -136,7 +133,7 @@ static void test_without_descriptors_it_tries_again_later(void **state)
 	ary_net_close(clients[1]);
 }
 
-static void test_closed_entry_lets_nobody_in(void **state)
+TEST(closed_entry_lets_nobody_in)
 {
 	struct fixture *fixture = *state;
 	int client = come(fixture);
@@ -146,20 +143,4 @@ static void test_closed_entry_lets_nobody_in(void **state)
 	ary_listener_wait(&fixture->listener, 1, NOW_MS + 1);
 	assert_false(takes(fixture));
 	ary_net_close(client);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_loop_without_time_to_wait_accepts_all_the_same,
-						set_up, tear_down),
-		cmocka_unit_test_setup_teardown(
-			test_without_room_nobody_is_let_in_until_one_has_left, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_without_descriptors_it_tries_again_later,
-						set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_closed_entry_lets_nobody_in, set_up,
-						tear_down),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an answer is found by its own seq only, until another one takes its place; there are no
  * more of them than the bytes given allow, and none is lost. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "http/reply.h"
+#include "lib/test.h"
 
 enum { PLACES = 8, MODIFIED_MS = 1000, NOW_MS = 2000 };
 
@@ -38,13 +32,12 @@ static void keep(struct ary_reply_cache *replies, uint64_t seq, struct MHD_Respo
 	ary_reply_cache_keep(replies, &kept);
 }
 
-static void test_an_answer_is_found_by_its_seq(void **state)
+TEST(an_answer_is_found_by_its_seq)
 {
 	struct MHD_Response *first = make();
 	struct MHD_Response *second = make();
 	struct ary_reply_cache replies;
 
-	(void)state;
 	freed = 0;
 	ary_reply_cache_init(&replies, PLACES * ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
 	assert_null(ary_reply_cache_find(&replies, 0, NOW_MS));
@@ -59,12 +52,11 @@ static void test_an_answer_is_found_by_its_seq(void **state)
 	assert_null(ary_reply_cache_find(&replies, 3, NOW_MS));
 }
 
-static void test_a_later_answer_takes_the_place(void **state)
+TEST(a_later_answer_takes_the_place)
 {
 	struct MHD_Response *later = make();
 	struct ary_reply_cache replies;
 
-	(void)state;
 	freed = 0;
 	ary_reply_cache_init(&replies, PLACES * ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
 	keep(&replies, 5, make());
@@ -91,9 +83,8 @@ static unsigned answers_kept(uint64_t bytes_max)
 	return kept;
 }
 
-static void test_no_more_are_kept_than_fit(void **state)
+TEST(no_more_are_kept_than_fit)
 {
-	(void)state;
 	assert_int_equal(answers_kept(0), 0);
 	assert_int_equal(answers_kept(ARY_REPLY_CACHE_ANSWER_BYTES_MAX - 1), 0);
 	assert_int_equal(answers_kept(ARY_REPLY_CACHE_ANSWER_BYTES_MAX), 1);
@@ -103,12 +94,11 @@ static void test_no_more_are_kept_than_fit(void **state)
 
 /* One without a Last-Modified is of no more use when the value has one, and the other way round
  * when the clock is set back. */
-static void test_an_answer_is_found_while_its_date_is_right(void **state)
+TEST(an_answer_is_found_while_its_date_is_right)
 {
 	struct ary_reply_cache_answer kept = {.seq = 1, .modified_ms = MODIFIED_MS};
 	struct ary_reply_cache replies;
 
-	(void)state;
 	ary_reply_cache_init(&replies, ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
 	keep(&replies, 1, make());
 	assert_null(ary_reply_cache_find(&replies, 1, MODIFIED_MS - 1));
@@ -120,11 +110,10 @@ static void test_an_answer_is_found_while_its_date_is_right(void **state)
 	ary_reply_cache_release(&replies);
 }
 
-static void test_long_answers_do_not_fit(void **state)
+TEST(long_answers_do_not_fit)
 {
 	struct ary_reply_cache replies;
 
-	(void)state;
 	ary_reply_cache_init(&replies, ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
 	assert_true(ary_reply_cache_fits(&replies, 1024, 7));
 	assert_false(ary_reply_cache_fits(&replies, ARY_REPLY_CACHE_ANSWER_BYTES_MAX, 7));
@@ -132,17 +121,4 @@ static void test_long_answers_do_not_fit(void **state)
 	/* Each field costs, however short it is. */
 	assert_false(ary_reply_cache_fits(&replies, 1024, 40));
 	ary_reply_cache_release(&replies);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_an_answer_is_found_by_its_seq),
-		cmocka_unit_test(test_a_later_answer_takes_the_place),
-		cmocka_unit_test(test_no_more_are_kept_than_fit),
-		cmocka_unit_test(test_an_answer_is_found_while_its_date_is_right),
-		cmocka_unit_test(test_long_answers_do_not_fit),
-	};
-
-	return cmocka_run_group_tests_name("http/reply_cache", tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a head that is in order passes with its framing read; each kind of doubt about where a
  * message ends, or whom it is for, is refused with the status that names it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "http/request_check.h"
+#include "lib/test.h"
 
 enum { FIELDS_MAX = 4 };
 
@@ -39,7 +34,7 @@ static unsigned check(const struct head *head, struct ary_request_framing *frami
 	return finding.status;
 }
 
-static void test_head_in_order_passes(void **state)
+TEST(head_in_order_passes)
 {
 	static const struct head heads[] = {
 		{ "GET", "/", "HTTP/1.1", { "Host", "h" } },
@@ -53,14 +48,13 @@ static void test_head_in_order_passes(void **state)
 	};
 	struct ary_request_framing framing;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(heads) / sizeof(heads[0]); i++) {
 		assert_int_equal(check(&heads[i], &framing), 200);
 		assert_false(framing.is_chunked || framing.has_length || framing.expects_continue);
 	}
 }
 
-static void test_framing_is_read(void **state)
+TEST(framing_is_read)
 {
 	static const struct head sized = { "PUT", "/", "HTTP/1.1",
 		{ "Host", "h", "Content-Length", "0017", "Expect", "100-Continue" } };
@@ -72,7 +66,6 @@ static void test_framing_is_read(void **state)
 		{ "Content-Length", "1", "Expect", "100-continue" } };
 	struct ary_request_framing framing;
 
-	(void)state;
 	assert_int_equal(check(&sized, &framing), 200);
 	assert_true(framing.has_length && framing.expects_continue && !framing.is_chunked);
 	assert_int_equal(framing.length, 17);
@@ -85,7 +78,7 @@ static void test_framing_is_read(void **state)
 	assert_false(framing.expects_continue);
 }
 
-static void test_doubt_is_refused(void **state)
+TEST(doubt_is_refused)
 {
 	static const struct {
 		unsigned status;
@@ -135,7 +128,6 @@ static void test_doubt_is_refused(void **state)
 	};
 	struct ary_request_framing framing;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		unsigned status = check(&rows[i].head, &framing);
 
@@ -144,7 +136,7 @@ static void test_doubt_is_refused(void **state)
 	}
 }
 
-static void test_nul_is_a_control_byte(void **state)
+TEST(nul_is_a_control_byte)
 {
 	struct ary_field fields[] = {
 		ary_field_of(ary_bytes_of("Host"),
@@ -155,22 +147,9 @@ static void test_nul_is_a_control_byte(void **state)
 	struct ary_request_framing framing;
 	struct ary_request_finding finding;
 
-	(void)state;
 	assert_false(ary_request_check(&request, ary_bytes_of("HTTP/1.1"), &framing, &finding));
 	fields[0].value = ary_bytes_of("h");
 	assert_true(ary_request_check(&request, ary_bytes_of("HTTP/1.1"), &framing, &finding));
 	request.target = (struct ary_bytes){ (const uint8_t *)"/\0", 2 };
 	assert_false(ary_request_check(&request, ary_bytes_of("HTTP/1.1"), &framing, &finding));
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_head_in_order_passes),
-		cmocka_unit_test(test_framing_is_read),
-		cmocka_unit_test(test_doubt_is_refused),
-		cmocka_unit_test(test_nul_is_a_control_byte),
-	};
-
-	return cmocka_run_group_tests_name("http/request_check", tests, NULL, NULL);
 }

@@ -1,24 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the request that was given back last is taken first, without anything of the request
  * that had it; of those that are free, only so many are kept. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "http/request.h"
+#include "lib/test.h"
 
 enum { MANY = 200, FREE_MAX = 128 };
 
-static void test_the_last_one_comes_first_and_empty(void **state)
+TEST(the_last_one_comes_first_and_empty)
 {
 	struct ary_http_requests requests = {0};
 	struct ary_http_request *first = ary_http_requests_take(&requests);
 	struct ary_http_request *second = ary_http_requests_take(&requests);
 
-	(void)state;
 	assert_non_null(first);
 	assert_non_null(second);
 	assert_ptr_not_equal(first, second);
@@ -42,12 +35,11 @@ static void test_the_last_one_comes_first_and_empty(void **state)
 	assert_int_equal(requests.count, 0);
 }
 
-static void test_no_more_are_kept_than_are_of_use(void **state)
+TEST(no_more_are_kept_than_are_of_use)
 {
 	struct ary_http_requests requests = {0};
 	struct ary_http_request *taken[MANY];
 
-	(void)state;
 	for (size_t i = 0; i < MANY; i++) {
 		taken[i] = ary_http_requests_take(&requests);
 		assert_non_null(taken[i]);
@@ -56,14 +48,4 @@ static void test_no_more_are_kept_than_are_of_use(void **state)
 		ary_http_requests_give(&requests, taken[i]);
 	assert_int_equal(requests.count, FREE_MAX);
 	ary_http_requests_release(&requests);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_the_last_one_comes_first_and_empty),
-		cmocka_unit_test(test_no_more_are_kept_than_are_of_use),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

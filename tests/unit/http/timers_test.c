@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each timer fires once, never early and at most one slot late, in whatever order timers
  * were set, changed and cleared, also far ahead; and the thread is told how long it may wait. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "http/timers.h"
+#include "lib/test.h"
 
 static unsigned random_state;
 
@@ -65,13 +60,12 @@ static uint64_t wait(const struct ary_timers *timers, const struct model *models
 	return now_ms + (waits_long ? (uint64_t)wait_ms : draw_length() / 50);
 }
 
-static void test_timers_fire_in_time(void **state)
+TEST(timers_fire_in_time)
 {
 	struct model *models = calloc(COUNT, sizeof(*models));
 	struct ary_timers *timers = malloc(sizeof(*timers));
 	uint64_t now_ms = BEGIN_MS;
 
-	(void)state;
 	assert_non_null(models);
 	assert_non_null(timers);
 	random_state = 1;
@@ -94,12 +88,11 @@ static void test_timers_fire_in_time(void **state)
 }
 
 /* As after a machine has slept. */
-static void test_long_pause_fires_all(void **state)
+TEST(long_pause_fires_all)
 {
 	struct ary_timer timer = { 0 };
 	struct ary_timers *timers = malloc(sizeof(*timers));
 
-	(void)state;
 	assert_non_null(timers);
 	ary_timers_init(timers, BEGIN_MS);
 	for (uint64_t length_ms = 0; length_ms < 200000; length_ms += 997) {
@@ -109,14 +102,4 @@ static void test_long_pause_fires_all(void **state)
 		ary_timers_init(timers, BEGIN_MS);
 	}
 	free(timers);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_timers_fire_in_time),
-		cmocka_unit_test(test_long_pause_fires_all),
-	};
-
-	return cmocka_run_group_tests_name("http/timers", tests, NULL, NULL);
 }

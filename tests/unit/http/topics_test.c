@@ -2,17 +2,12 @@
 /* Promise: a change of a key finds each topic whose prefix the key has, and the topic of the key
  * itself, and no other; clients that want the same share a topic; a lack of memory changes
  * nothing. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
 #include "http/topics.h"
+#include "lib/test.h"
 
 static unsigned random_state;
 
@@ -108,11 +103,10 @@ static void leave(struct fixture *fixture, struct model *model)
 	model->topic = NULL;
 }
 
-static void test_change_finds_its_topics(void **state)
+TEST(change_finds_its_topics)
 {
 	struct fixture *fixture = calloc(1, sizeof(*fixture));
 
-	(void)state;
 	assert_non_null(fixture);
 	random_state = 1;
 	assert_int_equal(ary_topics_init(&fixture->topics, NULL), ARY_OK);
@@ -132,13 +126,4 @@ static void test_change_finds_its_topics(void **state)
 			leave(fixture, &fixture->models[i]);
 	ary_topics_release(&fixture->topics);
 	free(fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_change_finds_its_topics),
-	};
-
-	return cmocka_run_group_tests_name("http/topics", tests, NULL, NULL);
 }

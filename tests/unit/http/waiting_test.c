@@ -2,18 +2,14 @@
 /* Promise: a request that is held is answered as one that is suspended; it is suspended when that
  * takes long; a held one whose connection ends lives until its answer has come; and the loop waits
  * as long as it may, but not longer. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "env/sockets.h"
 #include "http/waiting.h"
+#include "lib/test.h"
 
 static const char request[] = "GET / HTTP/1.1\r\nHost: h\r\n\r\n";
 
@@ -22,7 +18,7 @@ enum { TURNS = 200, FEW = 20, ROOM = 4096 };
 /* A daemon of the library whose requests are all parked, and one connection to it. */
 struct fixture {
 	struct MHD_Daemon *daemon;
-	struct ary_watch watch;
+	struct ary_sockets sockets;
 	struct ary_waiting waiting;
 	struct ary_spot spot;
 	bool briefly;
@@ -135,8 +131,8 @@ static int setup(void **state)
 
 	memset(&fixture, 0, sizeof(fixture));
 	orphans = 0;
-	assert_int_equal(ary_watch_init(&fixture.watch, NULL), ARY_OK);
-	ary_waiting_init(&fixture.waiting, &fixture.watch.wake, on_orphan);
+	assert_int_equal(ary_sockets_init(&fixture.sockets, NULL), ARY_OK);
+	ary_waiting_init(&fixture.waiting, &fixture.sockets.wake, on_orphan);
 	fixture.daemon = MHD_start_daemon(
 		MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_NO_LISTEN_SOCKET, 0, NULL, NULL,
 		on_request, &fixture, MHD_OPTION_NOTIFY_COMPLETED, on_completed, &fixture,
@@ -159,11 +155,13 @@ static int teardown(void **state)
 	if (fixture->fd >= 0)
 		close(fixture->fd);
 	ary_waiting_release(&fixture->waiting);
-	ary_watch_release(&fixture->watch);
+	ary_sockets_release(&fixture->sockets);
 	return 0;
 }
 
-static void test_a_suspended_one_is_answered(void **state)
+EACH(setup, teardown);
+
+TEST(a_suspended_one_is_answered)
 {
 	struct fixture *fixture = *state;
 
@@ -174,7 +172,7 @@ static void test_a_suspended_one_is_answered(void **state)
 	answer(fixture);
 }
 
-static void test_a_held_one_is_answered(void **state)
+TEST(a_held_one_is_answered)
 {
 	struct fixture *fixture = *state;
 
@@ -185,7 +183,7 @@ static void test_a_held_one_is_answered(void **state)
 	answer(fixture);
 }
 
-static void test_one_that_is_held_for_long_is_suspended(void **state)
+TEST(one_that_is_held_for_long_is_suspended)
 {
 	struct fixture *fixture = *state;
 	unsigned turns = 0;
@@ -203,7 +201,7 @@ static void test_one_that_is_held_for_long_is_suspended(void **state)
 }
 
 /* The last turn and the answer come together. */
-static void test_the_answer_of_one_that_is_just_suspended_is_not_lost(void **state)
+TEST(the_answer_of_one_that_is_just_suspended_is_not_lost)
 {
 	struct fixture *fixture = *state;
 
@@ -225,7 +223,7 @@ static void end_connection(struct fixture *fixture)
 	assert_int_equal(fixture->completed, 1);
 }
 
-static void test_a_held_one_outlives_its_connection(void **state)
+TEST(a_held_one_outlives_its_connection)
 {
 	struct fixture *fixture = *state;
 
@@ -243,7 +241,7 @@ static void test_a_held_one_outlives_its_connection(void **state)
 }
 
 /* Its answer was there, but not sent. */
-static void test_one_whose_answer_has_come_ends_with_its_connection(void **state)
+TEST(one_whose_answer_has_come_ends_with_its_connection)
 {
 	struct fixture *fixture = *state;
 
@@ -279,7 +277,7 @@ static void answer_is_sent_without_a_wait(struct fixture *fixture)
 	assert_in_range(runs, 1, ARY_WAITING_RUNS);
 }
 
-static void test_the_loop_waits_where_all_are_held(void **state)
+TEST(the_loop_waits_where_all_are_held)
 {
 	struct fixture *fixture = *state;
 	MHD_UNSIGNED_LONG_LONG library_ms = 1;
@@ -301,24 +299,4 @@ static void test_the_loop_waits_where_all_are_held(void **state)
 	ary_waiting_wake(&fixture->waiting, &fixture->spot);
 	assert_false(ary_waiting_may_wait(&fixture->waiting));
 	answer_is_sent_without_a_wait(fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_a_suspended_one_is_answered, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_a_held_one_is_answered, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_one_that_is_held_for_long_is_suspended, setup,
-						teardown),
-		cmocka_unit_test_setup_teardown(
-			test_the_answer_of_one_that_is_just_suspended_is_not_lost, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_a_held_one_outlives_its_connection, setup,
-						teardown),
-		cmocka_unit_test_setup_teardown(
-			test_one_whose_answer_has_come_ends_with_its_connection, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_the_loop_waits_where_all_are_held, setup,
-						teardown),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

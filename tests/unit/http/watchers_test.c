@@ -5,18 +5,12 @@
  * change of it.
  *
  * What happens is drawn at random. The test prints the seed, and ARYAVARTH_SEED repeats it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/diag.h"
@@ -25,6 +19,7 @@
 #include "http/watchers.h"
 #include "lib/settings.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 
 enum {
 	KEYS = 12,
@@ -74,6 +69,16 @@ static unsigned draw(unsigned limit)
 	random_state = random_state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
 	return (unsigned)(random_state >> 33) % limit;
 }
+
+static int read_seed(void **state)
+{
+	(void)state;
+	random_state = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
+	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)random_state);
+	return 0;
+}
+
+GROUP(read_seed, NULL);
 
 static void name_key(int key, char out[16])
 {
@@ -297,11 +302,10 @@ static void stop(struct fixture *fixture)
 	store_test_end(&fixture->store);
 }
 
-static void test_state_at_each_mark_is_exact(void **state)
+TEST(state_at_each_mark_is_exact)
 {
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 
-	(void)state;
 	start(fixture);
 	for (int i = 0; i < CLIENTS; i++) {
 		fixture->clients[i].prefix = prefixes[(size_t)i % 4];
@@ -329,7 +333,7 @@ static uint64_t cpu_ms(void)
 
 /* If a change cannot be read, a client that needs it is cut off, and can go on once it can be read.
  * A client that does not need it stays. Neither takes the processor meanwhile. */
-static void test_change_that_cannot_be_read_cuts_off(void **state)
+TEST(change_that_cannot_be_read_cuts_off)
 {
 	enum { CPU_MS_MAX = 300 };
 	const struct fault fault = { .kind = FAULT_FILE_READ, .nth = 1, .forever = true };
@@ -339,7 +343,6 @@ static void test_change_that_cannot_be_read_cuts_off(void **state)
 	time_t end = time(NULL) + PATIENCE_MS / 1000;
 	uint64_t before_ms;
 
-	(void)state;
 	start(fixture);
 	for (int i = 0; i < CLIENTS; i++)
 		fixture->clients[i].prefix = "";
@@ -388,7 +391,7 @@ static int count_lines(int fd)
 
 /* Many clients follow prefixes of one key. The server must not copy a long value for all of them at
  * once: that would be more than the bytes in flight, and clients would be cut off. */
-static void test_long_value_reaches_many_prefixes(void **state)
+TEST(long_value_reaches_many_prefixes)
 {
 	enum { PREFIXES = 40, BYTES = 600 * 1024, FLIGHT_BYTES = 16 * 1024 * 1024 };
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
@@ -397,7 +400,6 @@ static void test_long_value_reaches_many_prefixes(void **state)
 	char *value = ary_alloc(BYTES + 1);
 	time_t end = time(NULL) + PATIENCE_MS / 1000;
 
-	(void)state;
 	start(fixture);
 	ary_budget_init(&fixture->flight_bytes, FLIGHT_BYTES);
 	memset(value, 'x', BYTES);
@@ -448,14 +450,13 @@ static void expect_wakes(unsigned count)
 }
 
 /* Before a request waits, the key may change already. */
-static void test_each_change_of_a_key_wakes_its_requests(void **state)
+TEST(each_change_of_a_key_wakes_its_requests)
 {
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 	struct ary_key_wait waits[2];
 	struct ary_call *calls = ary_alloc(2 * sizeof(*calls));
 	char name[16];
 
-	(void)state;
 	start(fixture);
 	atomic_store(&wakes, 0);
 	for (unsigned i = 0; i < 500; i++) {
@@ -484,13 +485,12 @@ static void test_each_change_of_a_key_wakes_its_requests(void **state)
 }
 
 /* Otherwise the request would try again and again. */
-static void test_request_does_not_wait_without_memory(void **state)
+TEST(request_does_not_wait_without_memory)
 {
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 	struct ary_call *call = ary_alloc(sizeof(*call));
 	struct ary_key_wait wait;
 
-	(void)state;
 	start(fixture);
 	atomic_store(&wakes, 0);
 	call->tail = ary_bytes_of("key");
@@ -505,19 +505,4 @@ static void test_request_does_not_wait_without_memory(void **state)
 	free(call);
 	stop(fixture);
 	free(fixture);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_state_at_each_mark_is_exact),
-		cmocka_unit_test(test_change_that_cannot_be_read_cuts_off),
-		cmocka_unit_test(test_long_value_reaches_many_prefixes),
-		cmocka_unit_test(test_each_change_of_a_key_wakes_its_requests),
-		cmocka_unit_test(test_request_does_not_wait_without_memory),
-	};
-
-	random_state = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
-	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)random_state);
-	return cmocka_run_group_tests_name("http/watchers", tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The arena hands out blocks that never overlap, uses freed ones again, and keeps its promise that
- * what was ensured can be taken, whatever the sizes. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
+/* Promise: the arena never gives out overlapping blocks, and uses freed ones again. Space that was
+ * reserved can be taken, whatever the sizes. */
 #include <string.h>
 
 #include "base/alloc.h"
 #include "index/arena.h"
 #include "index_support.h"
+#include "lib/test.h"
 
 enum { BLOCKS = 4000, STEPS = 60000 };
 
@@ -54,13 +50,12 @@ static void check_and_give(struct ary_arena *arena, struct block *block)
 	block->size = 0;
 }
 
-static void test_random_blocks_never_overlap(void **state)
+TEST(random_blocks_never_overlap)
 {
 	static struct block blocks[BLOCKS];
 	struct random random = { 1 };
 	struct ary_arena arena;
 
-	(void)state;
 	memset(blocks, 0, sizeof(blocks));
 	ary_arena_init(&arena);
 	for (unsigned step = 0; step < STEPS; step++) {
@@ -78,11 +73,10 @@ static void test_random_blocks_never_overlap(void **state)
 	ary_arena_release(&arena);
 }
 
-static void test_block_units_hold_the_size_and_waste_little(void **state)
+TEST(block_units_hold_the_size_and_waste_little)
 {
 	struct ary_arena arena;
 
-	(void)state;
 	ary_arena_init(&arena);
 	for (size_t size = 1; size <= ARY_ARENA_BLOCK_BYTES_MAX; size++) {
 		size_t bytes = ary_arena_block_units(&arena, size) * (size_t)ARY_ARENA_UNIT_BYTES;
@@ -93,11 +87,10 @@ static void test_block_units_hold_the_size_and_waste_little(void **state)
 	ary_arena_release(&arena);
 }
 
-static void test_ensured_units_can_be_taken_in_any_sizes(void **state)
+TEST(ensured_units_can_be_taken_in_any_sizes)
 {
 	struct random random = { 2 };
 
-	(void)state;
 	for (unsigned round = 0; round < 40; round++) {
 		struct ary_arena arena;
 		uint64_t units = 1 + random_below(&random, 400000);
@@ -120,11 +113,10 @@ static void test_ensured_units_can_be_taken_in_any_sizes(void **state)
 	}
 }
 
-static void test_ensure_without_memory_changes_nothing(void **state)
+TEST(ensure_without_memory_changes_nothing)
 {
 	struct ary_arena arena;
 
-	(void)state;
 	ary_arena_init(&arena);
 	uint64_t before = ary_arena_memory_bytes(&arena);
 
@@ -140,13 +132,12 @@ static void test_ensure_without_memory_changes_nothing(void **state)
 	ary_arena_release(&arena);
 }
 
-static void test_larger_free_block_is_cut_before_a_chunk_is_begun(void **state)
+TEST(larger_free_block_is_cut_before_a_chunk_is_begun)
 {
 	enum { LARGE = 60000, SMALL = 64, COUNT = 16 };
 	uint32_t handles[COUNT];
 	struct ary_arena arena;
 
-	(void)state;
 	ary_arena_init(&arena);
 	assert_true(ary_arena_ensure(&arena, ARY_ARENA_CHUNK_UNITS / 2));
 	uint64_t memory = ary_arena_memory_bytes(&arena);
@@ -161,17 +152,4 @@ static void test_larger_free_block_is_cut_before_a_chunk_is_begun(void **state)
 	ary_alloc_fail_at(0, 0);
 	assert_int_equal(ary_arena_memory_bytes(&arena), memory);
 	ary_arena_release(&arena);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_random_blocks_never_overlap),
-		cmocka_unit_test(test_block_units_hold_the_size_and_waste_little),
-		cmocka_unit_test(test_ensured_units_can_be_taken_in_any_sizes),
-		cmocka_unit_test(test_ensure_without_memory_changes_nothing),
-		cmocka_unit_test(test_larger_free_block_is_cut_before_a_chunk_is_begun),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* An index that was filled in bulk answers, then and ever after, as one filled key by key; memory
- * running out at its end is survived or told; and room made for too many keys is given back. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
+/* Promise: an index that was loaded in bulk always answers like one that was filled key by key.
+ * If memory runs out at its end, that is handled or reported. Space for too many keys is given
+ * back. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +10,7 @@
 #include "index/index.h"
 #include "index_support.h"
 #include "lib/settings.h"
+#include "lib/test.h"
 
 enum { UNIVERSE = 6000, NESTED = 600, MANY = 70000, MANY_BYTES = 24 };
 
@@ -180,13 +177,12 @@ static void end(struct pair *pair)
 	compare(pair);
 }
 
-static void test_bulk_and_single_puts_answer_the_same(void **state)
+TEST(bulk_and_single_puts_answer_the_same)
 {
 	/* Around what fills one leaf, one inner node, and two. */
 	static const size_t counts[] = { 1, 2, 28, 29, 32, 33, 811, 812, 813, 840, 1700, UNIVERSE };
 	struct ary_bytes *keys = make_keys(1, UNIVERSE);
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
 		size_t drops = i % 3 * 4;
 		struct pair pair = pair_create(i + 1, keys, counts[i]);
@@ -206,12 +202,11 @@ static void test_bulk_and_single_puts_answer_the_same(void **state)
 	free_keys(keys, UNIVERSE);
 }
 
-static void test_bulk_without_keys_leaves_an_empty_index(void **state)
+TEST(bulk_without_keys_leaves_an_empty_index)
 {
 	struct ary_bytes *keys = make_keys(2, UNIVERSE);
 	struct pair pair = pair_create(1, keys, UNIVERSE);
 
-	(void)state;
 	ary_index_bulk_begin(pair.bulk, 0);
 	end(&pair);
 	pair_destroy(&pair);
@@ -231,12 +226,11 @@ static void test_bulk_without_keys_leaves_an_empty_index(void **state)
 
 /* Each key is the beginning of the next, and ends in the middle or at the end of the sorter's
  * words. */
-static void test_keys_within_keys_are_ordered_by_length(void **state)
+TEST(keys_within_keys_are_ordered_by_length)
 {
 	static uint8_t bytes[3][NESTED * 8];
 	static struct ary_bytes keys[3 * NESTED];
 
-	(void)state;
 	memset(bytes[1], 'a', sizeof(bytes[1]));
 	memset(bytes[2], 0xff, sizeof(bytes[2]));
 	for (size_t step = 1; step <= 8; step += 7) {
@@ -273,12 +267,11 @@ static size_t write_many_key(unsigned kind, unsigned i, char *out)
 	}
 }
 
-static void test_very_many_keys_are_ordered(void **state)
+TEST(very_many_keys_are_ordered)
 {
 	static char bytes[MANY][MANY_BYTES];
 	static struct ary_bytes keys[MANY];
 
-	(void)state;
 	for (unsigned round = 0; round < 10; round++) {
 		unsigned kind = round / 2;
 		struct pair pair = pair_create(round, keys, MANY);
@@ -313,11 +306,10 @@ static enum ary_status end_failing(struct pair *pair, unsigned long n, bool fore
 	return status;
 }
 
-static void test_bulk_end_survives_an_allocation_that_fails(void **state)
+TEST(bulk_end_survives_an_allocation_that_fails)
 {
 	struct ary_bytes *keys = make_keys(3, UNIVERSE);
 
-	(void)state;
 	for (unsigned long n = 1; n <= 4; n++) {
 		struct pair pair = pair_create(n, keys, UNIVERSE);
 
@@ -345,7 +337,7 @@ static void put_number(struct ary_index *index, uint64_t number)
 }
 
 /* The tree of so many keys needs more than what is left of the last chunk. */
-static void test_bulk_end_without_memory_says_so(void **state)
+TEST(bulk_end_without_memory_says_so)
 {
 	enum { KEYS = 260000 };
 	struct ary_hash_secret secret = fixed_secret();
@@ -353,7 +345,6 @@ static void test_bulk_end_without_memory_says_so(void **state)
 	struct ary_entry entry;
 	uint64_t key = 0;
 
-	(void)state;
 	ary_index_bulk_begin(index, 0);
 	for (uint64_t i = 0; i < KEYS; i++)
 		put_number(index, i);
@@ -365,14 +356,13 @@ static void test_bulk_end_without_memory_says_so(void **state)
 	ary_index_destroy(index);
 }
 
-static void test_put_without_memory_leaves_the_bulk_as_it_was(void **state)
+TEST(put_without_memory_leaves_the_bulk_as_it_was)
 {
 	struct ary_bytes *keys = make_keys(4, UNIVERSE);
 	struct pair pair = pair_create(4, keys, UNIVERSE);
 	struct ary_entry entry = { 1, { 2, 3, 4 }, false };
 	size_t refused = 0;
 
-	(void)state;
 	ary_index_bulk_begin(pair.bulk, 0);
 	for (size_t i = 0; i < UNIVERSE; i++) {
 		struct ary_entry old;
@@ -402,13 +392,12 @@ static void test_put_without_memory_leaves_the_bulk_as_it_was(void **state)
 }
 
 /* Puts one key into each leaf of a tree built in bulk, again and again, all reserved. */
-static void test_reserved_puts_after_bulk_succeed_without_memory(void **state)
+TEST(reserved_puts_after_bulk_succeed_without_memory)
 {
 	enum { KEYS = 50000, GAP = 64, LEAF = 28 };
 	struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);
 
-	(void)state;
 	ary_index_bulk_begin(index, KEYS);
 	for (uint64_t i = 0; i < KEYS; i++)
 		put_number(index, i * GAP);
@@ -432,12 +421,11 @@ static void test_reserved_puts_after_bulk_succeed_without_memory(void **state)
 	ary_index_destroy(index);
 }
 
-static void test_a_million_bulk_keys_take_48_bytes_each_at_most(void **state)
+TEST(a_million_bulk_keys_take_48_bytes_each_at_most)
 {
 	const uint64_t all = 1000000 / one_in();
 	const uint64_t hints[] = { all + all / 4, 8 * all };
 
-	(void)state;
 	assert_true(all > 0);
 	for (size_t h = 0; h < sizeof(hints) / sizeof(hints[0]); h++) {
 		struct ary_hash_secret secret = fixed_secret();
@@ -457,21 +445,4 @@ static void test_a_million_bulk_keys_take_48_bytes_each_at_most(void **state)
 			assert_true(beyond <= 48 * all);
 		ary_index_destroy(index);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_bulk_and_single_puts_answer_the_same),
-		cmocka_unit_test(test_bulk_without_keys_leaves_an_empty_index),
-		cmocka_unit_test(test_keys_within_keys_are_ordered_by_length),
-		cmocka_unit_test(test_very_many_keys_are_ordered),
-		cmocka_unit_test(test_bulk_end_survives_an_allocation_that_fails),
-		cmocka_unit_test(test_bulk_end_without_memory_says_so),
-		cmocka_unit_test(test_put_without_memory_leaves_the_bulk_as_it_was),
-		cmocka_unit_test(test_reserved_puts_after_bulk_succeed_without_memory),
-		cmocka_unit_test(test_a_million_bulk_keys_take_48_bytes_each_at_most),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

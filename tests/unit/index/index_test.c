@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The index answers as a sorted array of all keys would, whatever the keys; it never fails a put
- * that was reserved; and it takes at most 48 bytes a key beyond the key. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
+/* Promise: the index answers like a sorted array of all keys. A put whose space was reserved never
+ * fails. It takes at most 48 bytes per key, without the key itself. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +9,7 @@
 #include "index/index.h"
 #include "index_model.h"
 #include "lib/settings.h"
+#include "lib/test.h"
 
 enum { UNIVERSE = 6000, STEPS = 60000 };
 
@@ -147,9 +143,8 @@ static void step(struct model *model, unsigned puts)
 		page(model, at, what == 14, 1 + random_below(&model->random, 20));
 }
 
-static void test_random_operations_match_a_sorted_array(void **state)
+TEST(random_operations_match_a_sorted_array)
 {
-	(void)state;
 	for (uint64_t seed = 1; seed <= 2; seed++) {
 		struct model *model = model_create(seed, UNIVERSE, make_key);
 
@@ -172,9 +167,8 @@ static void test_random_operations_match_a_sorted_array(void **state)
 	}
 }
 
-static void test_puts_of_many_match_a_sorted_array(void **state)
+TEST(puts_of_many_match_a_sorted_array)
 {
-	(void)state;
 	for (uint64_t seed = 7; seed <= 8; seed++) {
 		struct model *model = model_create(seed, UNIVERSE, make_key);
 
@@ -193,12 +187,11 @@ static void test_puts_of_many_match_a_sorted_array(void **state)
 	}
 }
 
-static void test_puts_of_many_without_memory_put_those_before(void **state)
+TEST(puts_of_many_without_memory_put_those_before)
 {
 	struct model *model = model_create(9, UNIVERSE, make_key);
 	size_t refused = 0;
 
-	(void)state;
 	for (unsigned i = 0; i < 3000; i++) {
 		ary_alloc_fail_at(1, 1);
 		size_t done = put_many(model, ARY_INDEX_PUTS_MAX, i % 2 == 0);
@@ -212,11 +205,10 @@ static void test_puts_of_many_without_memory_put_those_before(void **state)
 	model_destroy(model);
 }
 
-static void test_page_from_and_after_start_where_they_say(void **state)
+TEST(page_from_and_after_start_where_they_say)
 {
 	struct model *model = model_create(3, UNIVERSE, make_key);
 
-	(void)state;
 	for (size_t i = 0; i < model->size; i++) {
 		if (i % 3 != 0)
 			put(model, &model->keys[i]);
@@ -230,12 +222,11 @@ static void test_page_from_and_after_start_where_they_say(void **state)
 	model_destroy(model);
 }
 
-static void test_reserved_puts_succeed_without_memory(void **state)
+TEST(reserved_puts_succeed_without_memory)
 {
 	struct model *model = model_create(4, UNIVERSE, make_key);
 	size_t group[400];
 
-	(void)state;
 	for (unsigned round = 0; round < 120; round++) {
 		size_t count = 1 + random_below(&model->random, 400);
 
@@ -297,12 +288,11 @@ static void put_group(struct ary_index *index, uint64_t group, uint64_t gap, uin
 /* Keys in order fill the leaves; a few keys more in each then split them all in one group, and
  * the inner nodes with them: the most memory that a group can take. Different numbers of keys
  * leave different rests of the last chunk. */
-static void test_reserved_puts_that_split_every_leaf_succeed(void **state)
+TEST(reserved_puts_that_split_every_leaf_succeed)
 {
 	enum { KEYS_FIRST = 40000, KEYS_LAST = 64000, KEYS_STEP = 4000, GAP = 64, LEAF = 30 };
 	struct ary_hash_secret secret = fixed_secret();
 
-	(void)state;
 	for (uint64_t keys = KEYS_FIRST; keys <= KEYS_LAST; keys += KEYS_STEP) {
 		struct ary_index *index = ary_index_create(&secret);
 
@@ -315,12 +305,11 @@ static void test_reserved_puts_that_split_every_leaf_succeed(void **state)
 	}
 }
 
-static void test_reserve_without_memory_leaves_all_as_it_was(void **state)
+TEST(reserve_without_memory_leaves_all_as_it_was)
 {
 	struct model *model = model_create(5, UNIVERSE, make_key);
 	size_t refused = 0;
 
-	(void)state;
 	for (size_t i = 0; i < model->size; i++) {
 		struct known *known = &model->keys[i];
 
@@ -345,13 +334,12 @@ static void test_reserve_without_memory_leaves_all_as_it_was(void **state)
 	model_destroy(model);
 }
 
-static void test_put_without_memory_leaves_all_as_it_was(void **state)
+TEST(put_without_memory_leaves_all_as_it_was)
 {
 	struct model *model = model_create(6, UNIVERSE, make_key);
 	struct ary_entry entry = { 1, { 2, 3, 4 }, false };
 	size_t refused = 0;
 
-	(void)state;
 	for (size_t i = 0; i < model->size; i++) {
 		struct known *known = &model->keys[(i * 7919) % model->size];
 		struct ary_entry old;
@@ -379,7 +367,7 @@ static void test_put_without_memory_leaves_all_as_it_was(void **state)
 	model_destroy(model);
 }
 
-static void test_many_keys_in_one_shard_are_found(void **state)
+TEST(many_keys_in_one_shard_are_found)
 {
 	enum { KEYS = 6000 };
 	struct ary_hash_secret secret = fixed_secret();
@@ -389,7 +377,6 @@ static void test_many_keys_in_one_shard_are_found(void **state)
 	uint8_t data[16];
 	uint64_t number = 0;
 
-	(void)state;
 	for (unsigned i = 0; i < KEYS; number++) {
 		if (ary_hash(&secret, number_key(data, number)) >> 58 != 63)
 			continue;
@@ -409,12 +396,11 @@ static void test_many_keys_in_one_shard_are_found(void **state)
 	ary_index_destroy(index);
 }
 
-static void test_memory_of_removed_keys_is_used_again(void **state)
+TEST(memory_of_removed_keys_is_used_again)
 {
 	struct model *model = model_create(7, UNIVERSE, make_key);
 	uint64_t memory = 0;
 
-	(void)state;
 	for (unsigned round = 0; round < 6; round++) {
 		for (size_t i = 0; i < model->size; i++)
 			put(model, &model->keys[round % 2 == 0 ? i : model->size - 1 - i]);
@@ -430,7 +416,7 @@ static void test_memory_of_removed_keys_is_used_again(void **state)
 	model_destroy(model);
 }
 
-static void test_a_million_keys_take_48_bytes_each_at_most(void **state)
+TEST(a_million_keys_take_48_bytes_each_at_most)
 {
 	const uint64_t all = 1000000 / one_in();
 	struct ary_hash_secret secret = fixed_secret();
@@ -440,7 +426,6 @@ static void test_a_million_keys_take_48_bytes_each_at_most(void **state)
 	struct random random = { 8 };
 	bool had;
 
-	(void)state;
 	assert_true(all > 0);
 	for (uint64_t i = 0; i < all; i++) {
 		uint64_t key[2] = { random_next(&random), random_next(&random) };
@@ -459,23 +444,4 @@ static void test_a_million_keys_take_48_bytes_each_at_most(void **state)
 	if (all >= 1000000)
 		assert_true(hundredths <= 4800);
 	ary_index_destroy(index);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_random_operations_match_a_sorted_array),
-		cmocka_unit_test(test_puts_of_many_match_a_sorted_array),
-		cmocka_unit_test(test_puts_of_many_without_memory_put_those_before),
-		cmocka_unit_test(test_page_from_and_after_start_where_they_say),
-		cmocka_unit_test(test_reserved_puts_succeed_without_memory),
-		cmocka_unit_test(test_reserved_puts_that_split_every_leaf_succeed),
-		cmocka_unit_test(test_reserve_without_memory_leaves_all_as_it_was),
-		cmocka_unit_test(test_put_without_memory_leaves_all_as_it_was),
-		cmocka_unit_test(test_many_keys_in_one_shard_are_found),
-		cmocka_unit_test(test_memory_of_removed_keys_is_used_again),
-		cmocka_unit_test(test_a_million_keys_take_48_bytes_each_at_most),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Readers see whole entries and whole pages, in order, while a writer puts, removes and moves:
- * keys that stay are always found, and what is found was written as one. Most telling when built
- * with --enable-tsan. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
+/* Promise: readers see whole entries and whole pages, in order, while a writer puts, removes and
+ * moves them. They always find keys that stay. Build it with --enable-tsan to find most. */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +8,7 @@
 #include "env/thread.h"
 #include "index/index.h"
 #include "index_support.h"
+#include "lib/test.h"
 
 enum { KEYS = 3000, STEPS = 60000, READERS = 3, PAGE_KEYS = 200, FACTOR = 1000003 };
 
@@ -216,14 +211,13 @@ static void write_steps(struct ary_index *index, struct random *random)
 	}
 }
 
-static void test_readers_beside_a_writer_see_whole_entries(void **state)
+TEST(readers_beside_a_writer_see_whole_entries)
 {
 	struct ary_hash_secret secret = fixed_secret();
 	struct shared shared = { .index = ary_index_create(&secret) };
 	struct reader readers[READERS];
 	struct random random = { 99 };
 
-	(void)state;
 	for (size_t i = 0; i < KEYS; i++) {
 		if (stays(i))
 			put(shared.index, i, 1);
@@ -241,13 +235,4 @@ static void test_readers_beside_a_writer_see_whole_entries(void **state)
 	assert_int_equal(atomic_load(&shared.faults), 0);
 	assert_true(atomic_load(&shared.rounds) >= READERS);
 	ary_index_destroy(shared.index);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_readers_beside_a_writer_see_whole_entries),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

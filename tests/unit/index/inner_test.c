@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the words of an inner node are always those of its keys, whatever was inserted, removed
  * and built; they lead where the keys lead, and nearly always do without them. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdlib.h>
 
 #include "index/sort.h"
 #include "index/tree_private.h"
 #include "index_support.h"
+#include "lib/test.h"
 
 enum { KEYS = 20000, UNITS_MAX = 1 << 22 };
 
@@ -154,9 +150,8 @@ static void insert_hard_keys(struct grove *grove)
 	}
 }
 
-static void test_words_are_those_of_the_keys_through_growth_and_removal(void **state)
+TEST(words_are_those_of_the_keys_through_growth_and_removal)
 {
-	(void)state;
 	struct grove *grove = plant();
 
 	insert_hard_keys(grove);
@@ -196,9 +191,8 @@ static struct grove *plant_built(void)
 }
 
 /* Removed from both ends, the outer nodes take keys of their neighbours. */
-static void test_words_are_those_of_the_keys_when_neighbours_share(void **state)
+TEST(words_are_those_of_the_keys_when_neighbours_share)
 {
-	(void)state;
 	struct grove *grove = plant_built();
 
 	for (unsigned i = 0; i < KEYS; i++) {
@@ -211,9 +205,8 @@ static void test_words_are_those_of_the_keys_when_neighbours_share(void **state)
 	fell(grove);
 }
 
-static void test_words_of_a_tree_that_is_built_are_those_of_its_keys(void **state)
+TEST(words_of_a_tree_that_is_built_are_those_of_its_keys)
 {
-	(void)state;
 	struct grove *grove = plant_built();
 
 	check(grove);
@@ -250,9 +243,8 @@ static double share_told(const char *format)
 	return (double)steps.told / steps.taken;
 }
 
-static void test_words_nearly_always_do_without_the_keys(void **state)
+TEST(words_nearly_always_do_without_the_keys)
 {
-	(void)state;
 	assert_true(share_told("%zu") > 0.95);
 	assert_true(share_told("a/long/prefix/of/all/keys/%zu") > 0.95);
 }
@@ -290,9 +282,8 @@ static void expect_untold(const struct grove *grove, const struct ary_inner *nod
 	assert_int_equal(ary_inner_child_of(&grove->tree, node, key, &shared), child);
 }
 
-static void test_what_words_cannot_tell_the_keys_do(void **state)
+TEST(what_words_cannot_tell_the_keys_do)
 {
-	(void)state;
 	struct grove *grove = plant();
 	static const char *const keys[] = { "pre/b", "pre/dddde", "pre/f", NULL };
 	const struct ary_inner *node = node_of(grove, keys);
@@ -315,9 +306,8 @@ static void test_what_words_cannot_tell_the_keys_do(void **state)
 	fell(grove);
 }
 
-static void test_a_key_that_shares_less_makes_the_words_anew(void **state)
+TEST(a_key_that_shares_less_makes_the_words_anew)
 {
-	(void)state;
 	struct grove *grove = plant();
 	static const char *const keys[] = { "pre/b", "pre/d", NULL };
 	struct ary_inner *node = node_of(grove, keys);
@@ -334,18 +324,4 @@ static void test_a_key_that_shares_less_makes_the_words_anew(void **state)
 	assert_int_equal(node->skip, 4);
 	expect_told(grove, node, "pre/c", 2);
 	fell(grove);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_words_are_those_of_the_keys_through_growth_and_removal),
-		cmocka_unit_test(test_words_are_those_of_the_keys_when_neighbours_share),
-		cmocka_unit_test(test_words_of_a_tree_that_is_built_are_those_of_its_keys),
-		cmocka_unit_test(test_words_nearly_always_do_without_the_keys),
-		cmocka_unit_test(test_what_words_cannot_tell_the_keys_do),
-		cmocka_unit_test(test_a_key_that_shares_less_makes_the_words_anew),
-	};
-
-	return cmocka_run_group_tests_name("index/inner", tests, NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the keys between two bounds are those that a sorted array has between them, forwards and
  * backwards and counted, whatever the keys and bounds are. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdlib.h>
 
 #include "index/index.h"
 #include "index_support.h"
+#include "lib/test.h"
 
 enum { UNIVERSE = 5000, STEPS = 20000 };
 
@@ -184,9 +180,8 @@ static void try_range(struct model *model)
 	expect_range(model, range, from, to < from ? from : to, limit);
 }
 
-static void test_random_ranges_match_a_sorted_array(void **state)
+TEST(random_ranges_match_a_sorted_array)
 {
-	(void)state;
 	for (uint64_t seed = 1; seed <= 3; seed++) {
 		struct model *model = model_create(seed);
 
@@ -212,11 +207,10 @@ static void test_random_ranges_match_a_sorted_array(void **state)
 
 /* Every bound at every place of every leaf, with all keys there: what is counted in one step, and
  * where a step must go on. */
-static void test_every_bound_is_exact(void **state)
+TEST(every_bound_is_exact)
 {
 	struct model *model = model_create(4);
 
-	(void)state;
 	for (size_t i = 0; i < model->size; i++)
 		put(model, &model->keys[i]);
 	for (size_t i = 0; i < model->size; i++) {
@@ -255,11 +249,10 @@ static void expect_nothing(struct ary_index *index, struct ary_bytes from, struc
 	}
 }
 
-static void test_nothing_is_between_bounds_out_of_order(void **state)
+TEST(nothing_is_between_bounds_out_of_order)
 {
 	struct model *model = model_create(5);
 
-	(void)state;
 	for (size_t i = 0; i < model->size; i++)
 		put(model, &model->keys[i]);
 	for (size_t i = 0; i < model->size; i += 7)
@@ -268,12 +261,11 @@ static void test_nothing_is_between_bounds_out_of_order(void **state)
 	model_destroy(model);
 }
 
-static void test_an_empty_index_has_no_range(void **state)
+TEST(an_empty_index_has_no_range)
 {
 	struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);
 
-	(void)state;
 	for (unsigned i = 0; i < 4; i++)
 		expect_nothing(index, ary_bytes_of(i & 1 ? "x" : ""),
 			       ary_bytes_of(i & 2 ? "y" : ""));
@@ -283,14 +275,13 @@ static void test_an_empty_index_has_no_range(void **state)
 }
 
 /* A count that goes on in a second step must remember where; without memory it says so. */
-static void test_a_count_without_memory_is_told(void **state)
+TEST(a_count_without_memory_is_told)
 {
 	struct ary_key_range all = { .after = false };
 	struct model *model = model_create(6);
 	struct ary_buf from = { 0 };
 	uint64_t count = 17;
 
-	(void)state;
 	for (unsigned i = 0; i < 40000; i++) {
 		struct ary_entry entry = { .seq = 1 + i }, old;
 		char text[16];
@@ -312,17 +303,4 @@ static void test_a_count_without_memory_is_told(void **state)
 	assert_int_equal(count_range(model->index, &all, &count), ARY_OK);
 	assert_int_equal(count, 40000);
 	model_destroy(model);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_random_ranges_match_a_sorted_array),
-		cmocka_unit_test(test_every_bound_is_exact),
-		cmocka_unit_test(test_nothing_is_between_bounds_out_of_order),
-		cmocka_unit_test(test_an_empty_index_has_no_range),
-		cmocka_unit_test(test_a_count_without_memory_is_told),
-	};
-
-	return cmocka_run_group_tests_name("index/range", tests, NULL, NULL);
 }

@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a line is read for exactly what it says, in whatever order and with whatever escapes it
  * says it; whatever is not a line is refused. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "lib/lines.h"
+#include "lib/test.h"
 #include "log/record.h"
 #include "log/record_private.h"
 
@@ -32,14 +28,14 @@ static void assert_same(const struct ary_record *a, const struct ary_record *b)
 	assert_int_equal(a->op, b->op);
 	assert_bytes(a->key, b->key);
 	assert_bytes(a->value, b->value);
-	assert_bytes(a->type, b->type);
-	assert_bytes(a->encoding, b->encoding);
-	assert_bytes(a->meta, b->meta);
-	assert_bytes(a->sha256, b->sha256);
-	assert_int_equal(a->expires_ms, b->expires_ms);
+	assert_bytes(a->about.type, b->about.type);
+	assert_bytes(a->about.encoding, b->about.encoding);
+	assert_bytes(a->about.meta, b->about.meta);
+	assert_bytes(a->about.sha256, b->about.sha256);
+	assert_int_equal(a->about.expires_ms, b->about.expires_ms);
 	assert_bytes(a->durability, b->durability);
-	assert_int_equal(a->prev, b->prev);
-	assert_int_equal(a->batch, b->batch);
+	assert_true(a->prev == b->prev && a->batch == b->batch);
+	assert_bytes(a->by, b->by);
 	assert_int_equal(a->has_forgotten, b->has_forgotten);
 	assert_int_equal(a->forgotten, b->forgotten);
 	assert_int_equal(a->has_durable, b->has_durable);
@@ -108,11 +104,10 @@ static void release(struct reading *reading)
 
 /* ---- What is read ---- */
 
-static void test_unescaped_fields_borrow_from_the_line(void **state)
+TEST(unescaped_fields_borrow_from_the_line)
 {
 	struct reading r = {0};
 
-	(void)state;
 	read_ok(&r, "{\"seq\":5,\"time\":6,\"cmd\":\"Set\",\"durable\":7,\"key\":\"kk\","
 	            "\"type\":\"t/t\","
 		    "\"prev\":4,\"value\":\"vv\"");
@@ -127,7 +122,7 @@ static void test_unescaped_fields_borrow_from_the_line(void **state)
 	release(&r);
 }
 
-static void test_escapes_are_read_as_json_means_them(void **state)
+TEST(escapes_are_read_as_json_means_them)
 {
 	static const struct {
 		const char *escaped;
@@ -145,7 +140,6 @@ static void test_escapes_are_read_as_json_means_them(void **state)
 	struct reading r = {0};
 	char body[256];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		snprintf(body, sizeof(body),
 			 "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"%s\",\"value\":\"%s\"",
@@ -160,7 +154,7 @@ static void test_escapes_are_read_as_json_means_them(void **state)
 #define DIGITS16 "0123456789abcdef"
 #define SHA256 "\"sha256\":\"" DIGITS16 DIGITS16 DIGITS16 DIGITS16 "\""
 
-static void test_what_a_set_says_of_its_value_is_read(void **state)
+TEST(what_a_set_says_of_its_value_is_read)
 {
 	static const char *const bodies[] = {
 		"{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"t/t\","
@@ -175,14 +169,13 @@ static void test_what_a_set_says_of_its_value_is_read(void **state)
 	};
 	struct reading r = {0};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bodies); i++) {
 		read_ok(&r, bodies[i]);
-		assert_bytes(r.record.type, BYTES("t/t"));
-		assert_bytes(r.record.encoding, BYTES("gzip"));
-		assert_int_equal(r.record.expires_ms, 77);
-		assert_bytes(r.record.meta, BYTES("{\"a\":\"\\\\\",\"b\":\"\"}"));
-		assert_bytes(r.record.sha256, BYTES("\x01\x23\x45\x67\x89\xab\xcd\xef"
+		assert_bytes(r.record.about.type, BYTES("t/t"));
+		assert_bytes(r.record.about.encoding, BYTES("gzip"));
+		assert_int_equal(r.record.about.expires_ms, 77);
+		assert_bytes(r.record.about.meta, BYTES("{\"a\":\"\\\\\",\"b\":\"\"}"));
+		assert_bytes(r.record.about.sha256, BYTES("\x01\x23\x45\x67\x89\xab\xcd\xef"
 						    "\x01\x23\x45\x67\x89\xab\xcd\xef"
 						    "\x01\x23\x45\x67\x89\xab\xcd\xef"
 						    "\x01\x23\x45\x67\x89\xab\xcd\xef"));
@@ -192,27 +185,26 @@ static void test_what_a_set_says_of_its_value_is_read(void **state)
 	/* No metadata is the same as none at all. */
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"meta\":{},"
 		    "\"value\":\"v\"");
-	assert_int_equal(r.record.meta.size, 0);
+	assert_int_equal(r.record.about.meta.size, 0);
 	/* An Rm has none of these, as other commands have not. */
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Rm\",\"key\":\"k\",\"expires\":\"x\","
 		    "\"meta\":7,\"sha256\":[]");
-	assert_int_equal(r.record.expires_ms, 0);
+	assert_int_equal(r.record.about.expires_ms, 0);
 	read_ok(&r, "{\"seq\":2,\"time\":1,\"cmd\":\"Expire\",\"key\":\"k\",\"prev\":1");
 	assert_int_equal(r.record.op, ARY_OP_EXPIRE);
 	assert_int_equal(r.record.prev, 1);
 	release(&r);
 }
 
-static void test_views_in_scratch_stand_together(void **state)
+TEST(views_in_scratch_stand_together)
 {
 	struct reading r = {0};
 
-	(void)state;
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key_b64\":\"/wD/\","
 	            "\"type\":\"a\\/\\\"b\\\"\","
 		    "\"value_b64\":\"AAECAwQFBgcICQ==\"");
 	assert_bytes(r.record.key, BYTES("\xff\x00\xff"));
-	assert_bytes(r.record.type, BYTES("a/\"b\""));
+	assert_bytes(r.record.about.type, BYTES("a/\"b\""));
 	assert_bytes(r.record.value, BYTES("\0\1\2\3\4\5\6\7\x8\x9"));
 	/* An empty value in base64 has nothing to decode, and a place all the same. */
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"value_b64\":\"\"");
@@ -221,7 +213,7 @@ static void test_views_in_scratch_stand_together(void **state)
 	release(&r);
 }
 
-static void test_other_forms_of_json_are_read(void **state)
+TEST(other_forms_of_json_are_read)
 {
 	static const char *const bodies[] = {
 		"{\"time\":1,\"key\":\"k\",\"value\":\"v\",\"cmd\":\"Set\",\"seq\":9",
@@ -234,7 +226,6 @@ static void test_other_forms_of_json_are_read(void **state)
 	};
 	struct reading r = {0};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bodies); i++) {
 		read_ok(&r, bodies[i]);
 		assert_int_equal(r.record.seq, 9);
@@ -245,11 +236,10 @@ static void test_other_forms_of_json_are_read(void **state)
 	release(&r);
 }
 
-static void test_numbers_of_every_length_are_read(void **state)
+TEST(numbers_of_every_length_are_read)
 {
 	struct reading reading = {0};
 
-	(void)state;
 	for (uint64_t number = 1; number < ARY_SEQ_MAX; number = number * 10 + number % 10 + 1) {
 		char body[128];
 
@@ -263,11 +253,10 @@ static void test_numbers_of_every_length_are_read(void **state)
 	release(&reading);
 }
 
-static void test_unknown_fields_are_ignored(void **state)
+TEST(unknown_fields_are_ignored)
 {
 	struct reading r = {0};
 
-	(void)state;
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"expiry\":99,"
 		    "\"more\":{\"a\":\"b\",\"seq\":[1.5,null,true]},\"value\":\"v\"");
 	assert_bytes(r.record.value, BYTES("v"));
@@ -287,7 +276,7 @@ static void test_unknown_fields_are_ignored(void **state)
 	release(&r);
 }
 
-static void test_unknown_commands_are_told_as_such(void **state)
+TEST(unknown_commands_are_told_as_such)
 {
 	static const char *const cmds[] = {
 		"Parts", "Batch", "expire", "set", "SET", "Sets", "Se", "", "Set\\\"",
@@ -295,7 +284,6 @@ static void test_unknown_commands_are_told_as_such(void **state)
 	struct reading r = {0};
 	char body[128];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cmds); i++) {
 		snprintf(body, sizeof(body),
 			 "{\"seq\":3,\"time\":4,\"cmd\":\"%s\",\"durable\":5,\"key\":[]", cmds[i]);
@@ -339,7 +327,7 @@ static void read_shuffled(struct reading *reading, const size_t *order, struct a
 	ary_buf_release(&scratch);
 }
 
-static void test_every_order_of_fields_says_the_same(void **state)
+TEST(every_order_of_fields_says_the_same)
 {
 	struct reading r = {0};
 	struct ary_record head;
@@ -347,7 +335,6 @@ static void test_every_order_of_fields_says_the_same(void **state)
 	size_t turns[COUNT(set_fields)] = {0};
 	size_t seen = 1;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(order); i++)
 		order[i] = i;
 	read_shuffled(&r, order, &head);
@@ -370,13 +357,12 @@ static void test_every_order_of_fields_says_the_same(void **state)
 	release(&r);
 }
 
-static void test_head_does_not_look_at_the_value(void **state)
+TEST(head_does_not_look_at_the_value)
 {
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
 	struct ary_record record;
 
-	(void)state;
 	lines_sealf(&line, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
 			   "\"value\":\"\\x\"");
 	assert_int_equal(ary_record_decode(ary_buf_view(&line), &scratch, &record, NULL),
@@ -389,27 +375,26 @@ static void test_head_does_not_look_at_the_value(void **state)
 }
 
 /* A value that ends in escaped quotes and backslashes is one value; a field behind it counts. */
-static void test_head_sees_fields_behind_the_value(void **state)
+TEST(head_sees_fields_behind_the_value)
 {
 	static const char *const values[] = {"", "a", "\\\"", "\\\\", "\\\"q\\\\\\\""};
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
 	struct ary_record record;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
 		line.size = 0;
 		lines_sealf(&line, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
 				   "\"value\":\"%s\",\"type\":\"t\"", values[i]);
 		assert_int_equal(ary_record_decode_head(ary_buf_view(&line), &scratch, &record,
 							NULL), ARY_OK);
-		assert_bytes(record.type, BYTES("t"));
+		assert_bytes(record.about.type, BYTES("t"));
 		line.size = 0;
 		lines_sealf(&line, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
 				   "\"value\":\"%s\"", values[i]);
 		assert_int_equal(ary_record_decode_head(ary_buf_view(&line), &scratch, &record,
 							NULL), ARY_OK);
-		assert_int_equal(record.type.size, 0);
+		assert_int_equal(record.about.type.size, 0);
 	}
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);
@@ -535,11 +520,10 @@ static const char *const malformed[] = {
 	HEAD "\"Mark\",\"durable\":1,\"durable\":1",
 };
 
-static void test_malformed_lines_are_refused(void **state)
+TEST(malformed_lines_are_refused)
 {
 	struct reading r = {0};
 
-	(void)state;
 	assert_true(COUNT(malformed) >= 90);
 	for (size_t i = 0; i < COUNT(malformed); i++) {
 		memset(&r.record, 0xaa, sizeof(r.record));
@@ -551,7 +535,7 @@ static void test_malformed_lines_are_refused(void **state)
 	release(&r);
 }
 
-static void test_no_memory_is_told_from_damage(void **state)
+TEST(no_memory_is_told_from_damage)
 {
 	static const char *const bodies[] = {
 		SET "\"key\":\"k\\n\",\"value\":\"v\"",
@@ -562,7 +546,6 @@ static void test_no_memory_is_told_from_damage(void **state)
 	};
 	struct ary_record record;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bodies); i++) {
 		struct ary_buf line = {0};
 		struct ary_buf scratch = {0};
@@ -577,24 +560,4 @@ static void test_no_memory_is_told_from_damage(void **state)
 		ary_buf_release(&line);
 		ary_buf_release(&scratch);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_unescaped_fields_borrow_from_the_line),
-		cmocka_unit_test(test_escapes_are_read_as_json_means_them),
-		cmocka_unit_test(test_what_a_set_says_of_its_value_is_read),
-		cmocka_unit_test(test_views_in_scratch_stand_together),
-		cmocka_unit_test(test_other_forms_of_json_are_read),
-		cmocka_unit_test(test_numbers_of_every_length_are_read),
-		cmocka_unit_test(test_unknown_fields_are_ignored),
-		cmocka_unit_test(test_unknown_commands_are_told_as_such),
-		cmocka_unit_test(test_every_order_of_fields_says_the_same),
-		cmocka_unit_test(test_head_does_not_look_at_the_value),
-		cmocka_unit_test(test_head_sees_fields_behind_the_value),
-		cmocka_unit_test(test_malformed_lines_are_refused),
-		cmocka_unit_test(test_no_memory_is_told_from_damage),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,16 +2,12 @@
 /* Promise: the writer's bytes are those of docs/FORMAT.md, whatever a key or a value holds comes
  * back as it was, and a write that cannot be made leaves no trace. The checksums in the table were
  * computed by another program. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "lib/test.h"
 #include "log/meta.h"
 #include "log/record.h"
 
@@ -29,7 +25,7 @@ static const struct golden goldens[] = {
 	 "\"value\":\"john\","
 	 "\"crc\":\"698a9262\"}\n"},
 	{{.seq = 1, .time_ms = 2, .op = ARY_OP_SET, .has_durable = true, .durable_bytes = 345,
-	  .key = BYTES("\x00\xff"), .type = BYTES("text/plain; charset=\"utf-8\""), .prev = 9,
+	  .key = BYTES("\x00\xff"), .about.type = BYTES("text/plain; charset=\"utf-8\""), .prev = 9,
 	  .value = BYTES("\x80\x81")},
 	 "{\"seq\":1,\"time\":2,\"cmd\":\"Set\",\"durable\":345,\"key_b64\":\"AP8=\","
 	 "\"type\":\"text/plain; charset=\\\"utf-8\\\"\",\"prev\":9,\"value_b64\":\"gIE=\","
@@ -38,16 +34,24 @@ static const struct golden goldens[] = {
 	  .prev = 17},
 	 "{\"seq\":18,\"time\":1763796000124,\"cmd\":\"Rm\",\"key\":\"username\",\"prev\":17,"
 	 "\"crc\":\"ad8d03f0\"}\n"},
+	{{.seq = 5, .time_ms = 6, .op = ARY_OP_RM, .key = BYTES("k"), .prev = 4,
+	  .by = BYTES("alice"), .batch = 9},
+	 "{\"seq\":5,\"time\":6,\"cmd\":\"Rm\",\"key\":\"k\",\"prev\":4,\"by\":\"alice\","
+	 "\"batch\":9,\"crc\":\"1e6b6b99\"}\n"},
+	{{.seq = 5, .time_ms = 6, .op = ARY_OP_SET, .key = BYTES("k"), .by = BYTES("a\"b"),
+	  .value = BYTES("v")},
+	 "{\"seq\":5,\"time\":6,\"cmd\":\"Set\",\"key\":\"k\",\"by\":\"a\\\"b\",\"value\":\"v\","
+	 "\"crc\":\"64714a1e\"}\n"},
 	{{.seq = 19, .op = ARY_OP_RM, .has_durable = true, .key = BYTES("\0")},
 	 "{\"seq\":19,\"time\":0,\"cmd\":\"Rm\",\"durable\":0,\"key_b64\":\"AA==\","
 	 "\"crc\":\"98b5459a\"}\n"},
 	{{.seq = 20, .time_ms = 3, .op = ARY_OP_EXPIRE, .key = BYTES("username"), .prev = 17},
 	 "{\"seq\":20,\"time\":3,\"cmd\":\"Expire\",\"key\":\"username\",\"prev\":17,"
 	 "\"crc\":\"436c5195\"}\n"},
-	{{.seq = 21, .time_ms = 3, .op = ARY_OP_SET, .key = BYTES("k"), .type = BYTES("a/b"),
-	  .encoding = BYTES("gzip, \"br\""), .expires_ms = 1763796000999,
-	  .meta = BYTES("{\"a\":\"x \\\"y\\\\\",\"b\":\"\"}"),
-	  .sha256 = BYTES("\x00\x01\x02\x03\x04\x05\x06\x07\x08\x09\x0a\x0b\x0c\x0d\x0e\x0f"
+	{{.seq = 21, .time_ms = 3, .op = ARY_OP_SET, .key = BYTES("k"), .about.type = BYTES("a/b"),
+	  .about.encoding = BYTES("gzip, \"br\""), .about.expires_ms = 1763796000999,
+	  .about.meta = BYTES("{\"a\":\"x \\\"y\\\\\",\"b\":\"\"}"),
+	  .about.sha256 = BYTES("\x00\x01\x02\x03\x04\x05\x06\x07\x08\x09\x0a\x0b\x0c\x0d\x0e\x0f"
 			  "\xf0\xf1\xf2\xf3\xf4\xf5\xf6\xf7\xf8\xf9\xfa\xfb\xfc\xfd\xfe\xff"),
 	  .prev = 20, .value = BYTES("v")},
 	 "{\"seq\":21,\"time\":3,\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"a/b\","
@@ -126,7 +130,7 @@ static const struct golden goldens[] = {
 	 "{\"seq\":21,\"time\":8,\"cmd\":\"Part\",\"upload\":20,\"part\":1,"
 	 "\"value_b64\":\"am8=\",\"crc\":\"53188ab3\"}\n"},
 	{{.seq = 22, .time_ms = 8, .op = ARY_OP_SET, .key = BYTES("username"),
-	  .type = BYTES("t/t"), .prev = 17,
+	  .about.type = BYTES("t/t"), .prev = 17,
 	  .large = {.upload = 20, .count = 2, .part_bytes = 4, .size = 6}},
 	 "{\"seq\":22,\"time\":8,\"cmd\":\"Set\",\"key\":\"username\",\"type\":\"t/t\",\"prev\":17,"
 	 "\"parts\":{\"upload\":20,\"count\":2,\"part_bytes\":4,\"size\":6},"
@@ -174,11 +178,11 @@ static void assert_record(const struct ary_record *actual, const struct ary_reco
 	assert_int_equal(actual->op, expected->op);
 	assert_bytes(actual->key, expected->key);
 	assert_bytes(actual->value, expected->value);
-	assert_bytes(actual->type, expected->type);
-	assert_bytes(actual->encoding, expected->encoding);
-	assert_bytes(actual->meta, expected->meta);
-	assert_bytes(actual->sha256, expected->sha256);
-	assert_int_equal(actual->expires_ms, expected->expires_ms);
+	assert_bytes(actual->about.type, expected->about.type);
+	assert_bytes(actual->about.encoding, expected->about.encoding);
+	assert_bytes(actual->about.meta, expected->about.meta);
+	assert_bytes(actual->about.sha256, expected->about.sha256);
+	assert_int_equal(actual->about.expires_ms, expected->about.expires_ms);
 	assert_bytes(actual->durability, expected->durability);
 	assert_int_equal(actual->prev, expected->prev);
 	assert_int_equal(actual->batch, expected->batch);
@@ -239,9 +243,8 @@ static void assert_set_round_trip(struct ary_bytes key, struct ary_bytes value)
 	assert_round_trip(&record);
 }
 
-static void test_lines_are_the_documented_bytes(void **state)
+TEST(lines_are_the_documented_bytes)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(goldens) / sizeof(goldens[0]); i++) {
 		struct ary_buf buf = {0};
 		assert_int_equal(ary_record_encode(&goldens[i].record, &buf), ARY_OK);
@@ -251,11 +254,10 @@ static void test_lines_are_the_documented_bytes(void **state)
 	}
 }
 
-static void test_every_byte_comes_back(void **state)
+TEST(every_byte_comes_back)
 {
 	uint8_t all[256];
 
-	(void)state;
 	for (int i = 0; i < 256; i++) {
 		uint8_t byte = (uint8_t)i;
 		uint8_t inside[20];
@@ -271,12 +273,11 @@ static void test_every_byte_comes_back(void **state)
 	assert_set_round_trip((struct ary_bytes){all + 1, 127}, (struct ary_bytes){all + 1, 127});
 }
 
-static void test_random_bytes_come_back(void **state)
+TEST(random_bytes_come_back)
 {
 	uint32_t random = 2026;
 	uint8_t data[400];
 
-	(void)state;
 	for (int round = 0; round < 3000; round++) {
 		/* Every second round is ASCII only: text, with many escapes. */
 		uint8_t mask = round % 2 ? 0x7f : 0xff;
@@ -309,9 +310,8 @@ static void assert_value_field(struct ary_bytes value, const char *field, size_t
 	assert_set_round_trip(BYTES("k"), value);
 }
 
-static void test_value_ends_twenty_bytes_before_the_line(void **state)
+TEST(value_ends_twenty_bytes_before_the_line)
 {
-	(void)state;
 	assert_value_field(BYTES(""), ",\"value\":\"", 0);
 	assert_value_field(BYTES("plain"), ",\"value\":\"", 5);
 	assert_value_field(BYTES("a\nb"), ",\"value\":\"", 4);
@@ -321,12 +321,11 @@ static void test_value_ends_twenty_bytes_before_the_line(void **state)
 	assert_value_field(BYTES("\xff\xfe\xfd\xfc"), ",\"value_b64\":\"", 8);
 }
 
-static void test_value_is_base64_beyond_64_kib(void **state)
+TEST(value_is_base64_beyond_64_kib)
 {
 	size_t edge = 65536;
 	uint8_t *text = malloc(edge + 1);
 
-	(void)state;
 	assert_non_null(text);
 	memset(text, 'v', edge + 1);
 	assert_value_field((struct ary_bytes){text, edge}, ",\"value\":\"", edge);
@@ -340,9 +339,8 @@ static void test_value_is_base64_beyond_64_kib(void **state)
 	free(text);
 }
 
-static void test_text_is_only_utf8_without_zero(void **state)
+TEST(text_is_only_utf8_without_zero)
 {
-	(void)state;
 	assert_value_field(BYTES("\xf0\x9f\x98\x80"), ",\"value\":\"", 4);
 	assert_value_field(BYTES("\xe2\x80\xa8"), ",\"value\":\"", 3);
 	assert_value_field(BYTES("\x7f"), ",\"value\":\"", 1);
@@ -354,7 +352,7 @@ static void test_text_is_only_utf8_without_zero(void **state)
 }
 
 /* Any bytes as a hash, and any word as a coding; with everything at its largest. */
-static void test_what_is_said_of_a_value_comes_back(void **state)
+TEST(what_is_said_of_a_value_comes_back)
 {
 	uint8_t words[ARY_RECORD_TYPE_BYTES_MAX];
 	uint8_t sha256[ARY_RECORD_SHA256_BYTES];
@@ -362,7 +360,6 @@ static void test_what_is_said_of_a_value_comes_back(void **state)
 	struct ary_buf meta = {0};
 	uint32_t random = 2027;
 
-	(void)state;
 	memset(text, '"', sizeof(text));
 	assert_int_equal(ary_meta_add(&meta, 0, BYTES("n"),
 				      (struct ary_bytes){text, (ARY_META_BYTES_MAX - 8) / 2}, NULL),
@@ -377,11 +374,11 @@ static void test_what_is_said_of_a_value_comes_back(void **state)
 			.seq = 7,
 			.op = ARY_OP_SET,
 			.key = BYTES("k\n"),
-			.type = {words, random % 256},
-			.encoding = {words + (random >> 8) % 128, 127},
-			.expires_ms = (random >> 16) % 3 == 0 ? ARY_SEQ_MAX : random,
-			.meta = random % 2 == 0 ? ary_buf_view(&meta) : BYTES(""),
-			.sha256 = {sha256, random % 5 == 0 ? 0 : sizeof(sha256)},
+			.about.type = {words, random % 256},
+			.about.encoding = {words + (random >> 8) % 128, 127},
+			.about.expires_ms = (random >> 16) % 3 == 0 ? ARY_SEQ_MAX : random,
+			.about.meta = random % 2 == 0 ? ary_buf_view(&meta) : BYTES(""),
+			.about.sha256 = {sha256, random % 5 == 0 ? 0 : sizeof(sha256)},
 			.prev = random % 7,
 		};
 		assert_round_trip(&record);
@@ -389,11 +386,10 @@ static void test_what_is_said_of_a_value_comes_back(void **state)
 	ary_buf_release(&meta);
 }
 
-static void test_no_memory_leaves_the_buffer(void **state)
+TEST(no_memory_leaves_the_buffer)
 {
 	struct ary_buf buf = {0};
 
-	(void)state;
 	assert_true(ary_buf_append(&buf, BYTES("kept")));
 	uint8_t *data = buf.data;
 	size_t capacity = buf.capacity;
@@ -410,14 +406,13 @@ static void test_no_memory_leaves_the_buffer(void **state)
 	ary_buf_release(&buf);
 }
 
-static void test_line_that_could_not_be_read_is_not_written(void **state)
+TEST(line_that_could_not_be_read_is_not_written)
 {
 	struct ary_buf buf = {0};
 	size_t size = ARY_RECORD_LINE_BYTES_MAX;
 	uint8_t *data = calloc(1, size + 1);
 	struct ary_record record = {.seq = 1, .op = ARY_OP_SET, .key = BYTES("k")};
 
-	(void)state;
 	assert_non_null(data);
 	assert_true(ary_buf_append(&buf, BYTES("kept")));
 	const size_t too_large[] = {size + 1, size, size / 4 * 3};
@@ -430,20 +425,4 @@ static void test_line_that_could_not_be_read_is_not_written(void **state)
 	assert_round_trip(&record);
 	free(data);
 	ary_buf_release(&buf);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_lines_are_the_documented_bytes),
-		cmocka_unit_test(test_every_byte_comes_back),
-		cmocka_unit_test(test_random_bytes_come_back),
-		cmocka_unit_test(test_value_ends_twenty_bytes_before_the_line),
-		cmocka_unit_test(test_value_is_base64_beyond_64_kib),
-		cmocka_unit_test(test_text_is_only_utf8_without_zero),
-		cmocka_unit_test(test_what_is_said_of_a_value_comes_back),
-		cmocka_unit_test(test_no_memory_leaves_the_buffer),
-		cmocka_unit_test(test_line_that_could_not_be_read_is_not_written),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

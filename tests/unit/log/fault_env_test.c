@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the environment that fails on demand fails exactly the calls it was told to, and is
  * otherwise the one that it wraps: what tests prove with it is true. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +8,7 @@
 #include "base/alloc.h"
 #include "env/env.h"
 #include "lib/fault_env.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 
 struct fixture {
@@ -52,7 +48,9 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void test_only_the_nth_call_fails(void **state)
+EACH(setup, teardown);
+
+TEST(only_the_nth_call_fails)
 {
 	struct fixture *fixture = *state;
 	struct ary_error error;
@@ -68,7 +66,7 @@ static void test_only_the_nth_call_fails(void **state)
 	assert_int_equal(fault_env_fired(fixture->faults), 1);
 }
 
-static void test_forever_lasts_until_the_reset(void **state)
+TEST(forever_lasts_until_the_reset)
 {
 	struct fixture *fixture = *state;
 
@@ -84,7 +82,7 @@ static void test_forever_lasts_until_the_reset(void **state)
 	assert_int_equal(fault_env_fired(fixture->faults), 0);
 }
 
-static void test_name_chooses_the_file(void **state)
+TEST(name_chooses_the_file)
 {
 	struct fixture *fixture = *state;
 	struct ary_file *other;
@@ -104,7 +102,7 @@ static void test_name_chooses_the_file(void **state)
 			 ARY_NOT_FOUND);
 }
 
-static void test_short_writes_leave_their_part(void **state)
+TEST(short_writes_leave_their_part)
 {
 	struct fixture *fixture = *state;
 	size_t written = 9;
@@ -119,7 +117,7 @@ static void test_short_writes_leave_their_part(void **state)
 	assert_int_equal(size, 2);
 }
 
-static void test_lost_answers_follow_the_deed(void **state)
+TEST(lost_answers_follow_the_deed)
 {
 	struct fixture *fixture = *state;
 	struct ary_file *file;
@@ -145,7 +143,7 @@ static void count_hook(void *context, enum fault_kind kind, const char *name)
 	fault_env_fail(fixture->faults, (struct fault){.kind = kind, .nth = 1});
 }
 
-static void test_hook_comes_before_the_call(void **state)
+TEST(hook_comes_before_the_call)
 {
 	struct fixture *fixture = *state;
 
@@ -157,7 +155,7 @@ static void test_hook_comes_before_the_call(void **state)
 	assert_int_equal(fixture->hooks, 1);
 }
 
-static void test_space_and_clock_can_be_set(void **state)
+TEST(space_and_clock_can_be_set)
 {
 	struct fixture *fixture = *state;
 	struct ary_env *env = fault_env_env(fixture->faults);
@@ -174,20 +172,4 @@ static void test_space_and_clock_can_be_set(void **state)
 	assert_int_equal(ary_dir_space(fixture->dir, &free_bytes, &total_bytes, NULL), ARY_OK);
 	assert_int_not_equal(total_bytes, 7);
 	assert_true(ary_wall_ms(env) > 1600000000000);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_only_the_nth_call_fails),
-		TEST(test_forever_lasts_until_the_reset),
-		TEST(test_name_chooses_the_file),
-		TEST(test_short_writes_leave_their_part),
-		TEST(test_lost_answers_follow_the_deed),
-		TEST(test_hook_comes_before_the_call),
-		TEST(test_space_and_clock_can_be_set),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

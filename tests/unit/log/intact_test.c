@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what is one bit away from a line, or has a byte more or less, is refused. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "lib/lines.h"
+#include "lib/test.h"
 #include "log/record.h"
 
 #define BYTES(literal) ((struct ary_bytes){(const uint8_t *)(literal), sizeof(literal) - 1})
@@ -29,11 +24,10 @@ static const char flipped[] =
 	"\"sha256\":\"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\","
 	"\"value\":\"john and jane \\n\"";
 
-static void test_every_flipped_bit_is_refused(void **state)
+TEST(every_flipped_bit_is_refused)
 {
 	struct ary_buf line = {0};
 
-	(void)state;
 	lines_seal(&line, BYTES(flipped));
 	assert_true(line.size > 110);
 	assert_true(ary_record_intact(ary_buf_view(&line)));
@@ -46,11 +40,10 @@ static void test_every_flipped_bit_is_refused(void **state)
 	ary_buf_release(&line);
 }
 
-static void test_every_truncation_is_refused(void **state)
+TEST(every_truncation_is_refused)
 {
 	struct ary_buf line = {0};
 
-	(void)state;
 	lines_seal(&line, BYTES(flipped));
 	for (size_t size = 0; size < line.size; size++) {
 		assert_refused((struct ary_bytes){line.data, size});
@@ -61,13 +54,4 @@ static void test_every_truncation_is_refused(void **state)
 	assert_refused(ary_buf_view(&line));
 	assert_refused((struct ary_bytes){NULL, 0});
 	ary_buf_release(&line);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_flipped_bit_is_refused),
-		cmocka_unit_test(test_every_truncation_is_refused),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

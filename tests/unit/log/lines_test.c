@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a file ends behind its last line for who reads it, however many newlines follow; an
  * empty line between others is one. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "lib/sim_env.h"
-#include "log/scan.h"
+#include "lib/test.h"
+#include "log/lines.h"
 
 enum { FILE_BYTES_MAX = 20000 };
 
@@ -40,6 +36,8 @@ static int teardown(void **state)
 	sim_env_release(&fixture.machine);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 /* Makes the file TEXT and NEWLINES newlines. */
 static void make_file(const char *text, size_t newlines)
@@ -72,11 +70,10 @@ static void expect_lines(uint64_t offset, uint64_t end, unsigned count,
 	ary_lines_close(&lines);
 }
 
-static void test_newlines_at_the_end_are_nothing(void **state)
+TEST(newlines_at_the_end_are_nothing)
 {
 	static const size_t counts[] = {0, 1, 4093, 4094, 4095, 4096, 8190, 8191, 8192, 19000};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
 		make_file("first\nsecond\n", counts[i]);
 		expect_lines(0, 0, 2, ARY_LINE_NONE);
@@ -88,9 +85,8 @@ static void test_newlines_at_the_end_are_nothing(void **state)
 }
 
 /* One of them ends a line that was cut off. */
-static void test_what_comes_before_them_is_a_line(void **state)
+TEST(what_comes_before_them_is_a_line)
 {
-	(void)state;
 	make_file("first\nsec", 0);
 	expect_lines(0, 0, 1, ARY_LINE_CUT);
 	make_file("first\nsec", 1);
@@ -99,24 +95,10 @@ static void test_what_comes_before_them_is_a_line(void **state)
 	expect_lines(0, 0, 2, ARY_LINE_NONE);
 }
 
-static void test_an_empty_line_between_others_is_one(void **state)
+TEST(an_empty_line_between_others_is_one)
 {
-	(void)state;
 	make_file("\n\nfirst\n\nsecond", 3);
 	expect_lines(0, 0, 5, ARY_LINE_NONE);
 	/* So is any that is asked for. */
 	expect_lines(0, 17, 6, ARY_LINE_NONE);
-}
-
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_newlines_at_the_end_are_nothing),
-		TEST(test_what_comes_before_them_is_a_line),
-		TEST(test_an_empty_line_between_others_is_one),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

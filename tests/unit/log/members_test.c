@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the members of a cluster are read as they were written. A text that names no machines,
  * or one that this program does not understand, is refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
+#include "lib/test.h"
 #include "log/members.h"
 
 #define MEMBER(id, address, role) \
@@ -29,18 +24,17 @@ static void expect_refused(const char *text)
 	assert_memory_equal(&members, &before, sizeof(before));
 }
 
-static void test_members_come_back(void **state)
+TEST(members_come_back)
 {
 	struct ary_members members = {.count = ARY_MEMBERS_MAX};
 	struct ary_members back;
 	struct ary_buf text = {0};
 
-	(void)state;
 	for (size_t i = 0; i < ARY_MEMBERS_MAX; i++) {
 		struct ary_member *member = &members.all[i];
 
 		member->id = ((uint64_t)1 << 53) - 1 - i;
-		member->role = (enum ary_member_role)(i % 3);
+		member->role = (enum ary_member_role)(i % 4);
 		memset(member->address, i % 2 == 0 ? '"' : 'a', 1 + i * 33 % 271);
 	}
 	memset(members.all[1].address, 'x', ARY_MEMBER_ADDRESS_BYTES - 1);
@@ -52,24 +46,22 @@ static void test_members_come_back(void **state)
 	ary_buf_release(&text);
 }
 
-static void test_the_text_is_the_documented_one(void **state)
+TEST(the_text_is_the_documented_one)
 {
 	const struct ary_members members = {
 		.all = {{.id = 17, .address = "a.example:7070"}}, .count = 1};
 	struct ary_buf text = {0};
 
-	(void)state;
 	assert_true(ary_members_write(&members, &text));
 	assert_true(ary_bytes_equal(ary_buf_view(&text), ary_bytes_of(
 		"[" MEMBER("17", "a.example:7070", "voter") "]")));
 	ary_buf_release(&text);
 }
 
-static void test_unknown_fields_are_ignored(void **state)
+TEST(unknown_fields_are_ignored)
 {
 	struct ary_members members;
 
-	(void)state;
 	assert_int_equal(ary_members_read(ary_bytes_of(
 		"[ {\"zone\":\"b\", \"role\":\"spare\", \"address\":\"a:1\", \"id\":4} ]"),
 		&members, NULL), ARY_OK);
@@ -77,7 +69,7 @@ static void test_unknown_fields_are_ignored(void **state)
 	assert_int_equal(members.all[0].role, ARY_MEMBER_SPARE);
 }
 
-static void test_other_texts_are_refused(void **state)
+TEST(other_texts_are_refused)
 {
 	static const char *const texts[] = {
 		"", "x", "[", "{}", "[]", "[1]", "[[]]", "[{}]",
@@ -91,18 +83,16 @@ static void test_other_texts_are_refused(void **state)
 		"[" MEMBER("1", "a:1", "voter"),
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
 		expect_refused(texts[i]);
 }
 
-static void test_too_much_is_refused(void **state)
+TEST(too_much_is_refused)
 {
 	char address[ARY_MEMBER_ADDRESS_BYTES + 1];
 	char text[1000];
 	size_t size = 0;
 
-	(void)state;
 	memset(address, 'a', sizeof(address) - 1);
 	address[sizeof(address) - 1] = '\0';
 	snprintf(text, sizeof(text), "[{\"id\":1,\"role\":\"voter\",\"address\":\"%s\"}]", address);
@@ -115,13 +105,12 @@ static void test_too_much_is_refused(void **state)
 	expect_refused(text);
 }
 
-static void test_missing_memory_is_no_damage(void **state)
+TEST(missing_memory_is_no_damage)
 {
 	const struct ary_bytes text = ary_bytes_of("[" MEMBER("17", "a:1", "voter") "]");
 	struct ary_members members;
 	bool is_done = false;
 
-	(void)state;
 	for (unsigned long n = 1; !is_done; n++) {
 		ary_alloc_fail_at(n, 1);
 		enum ary_status status = ary_members_read(text, &members, NULL);
@@ -130,17 +119,4 @@ static void test_missing_memory_is_no_damage(void **state)
 		ary_alloc_fail_at(0, 0);
 		assert_int_equal(status, is_done ? ARY_OK : ARY_NO_MEMORY);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_members_come_back),
-		cmocka_unit_test(test_the_text_is_the_documented_one),
-		cmocka_unit_test(test_unknown_fields_are_ignored),
-		cmocka_unit_test(test_other_texts_are_refused),
-		cmocka_unit_test(test_too_much_is_refused),
-		cmocka_unit_test(test_missing_memory_is_no_damage),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: whatever the order in which metadata is given, it becomes the same bytes; what is walked
  * through is what was put in; and nothing else passes for it. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "lib/test.h"
 #include "log/meta.h"
 
 #define BYTES(literal) ((struct ary_bytes){(const uint8_t *)(literal), sizeof(literal) - 1})
@@ -31,13 +27,12 @@ static void add(struct ary_buf *buf, size_t start, const char *name, const char 
 		fail_msg("%s: %s", name, err.text);
 }
 
-static void test_members_stand_in_order_whatever_came_first(void **state)
+TEST(members_stand_in_order_whatever_came_first)
 {
 	static const char *const names[] = {"b", "B-c", "a", "!", "z~", "aa"};
 	static const char expected[] =
 		"{\"!\":\"!\",\"a\":\"a\",\"aa\":\"aa\",\"b\":\"b\",\"b-c\":\"B-c\",\"z~\":\"z~\"}";
 
-	(void)state;
 	for (size_t first = 0; first < COUNT(names); first++) {
 		for (size_t step = 1; step < COUNT(names); step += 4) {
 			struct ary_buf buf = {0};
@@ -54,7 +49,7 @@ static void test_members_stand_in_order_whatever_came_first(void **state)
 	}
 }
 
-static void test_what_is_put_in_comes_out(void **state)
+TEST(what_is_put_in_comes_out)
 {
 	static const struct {
 		const char *name;
@@ -68,7 +63,6 @@ static void test_what_is_put_in_comes_out(void **state)
 	struct ary_bytes name;
 	struct ary_bytes value;
 
-	(void)state;
 	for (size_t i = COUNT(members); i > 0; i--)
 		add(&buf, 0, members[i - 1].name, members[i - 1].value);
 	assert_true(ary_meta_valid(ary_buf_view(&buf)));
@@ -86,12 +80,11 @@ static void test_what_is_put_in_comes_out(void **state)
 }
 
 /* Random members: what is walked through is sorted, without doubles, and all that was taken. */
-static void test_random_members_come_out(void **state)
+TEST(random_members_come_out)
 {
 	static const char letters[] = "abcAB-";
 	uint32_t random = 2028;
 
-	(void)state;
 	for (int round = 0; round < 300; round++) {
 		struct ary_meta_cursor cursor;
 		struct ary_buf buf = {0};
@@ -122,7 +115,7 @@ static void test_random_members_come_out(void **state)
 	}
 }
 
-static void test_what_no_metadata_can_be_is_refused(void **state)
+TEST(what_no_metadata_can_be_is_refused)
 {
 	static const struct {
 		const char *name;
@@ -137,7 +130,6 @@ static void test_what_no_metadata_can_be_is_refused(void **state)
 	};
 	struct ary_buf buf = {0};
 
-	(void)state;
 	add(&buf, 0, "there", "x");
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		struct ary_error err;
@@ -153,12 +145,11 @@ static void test_what_no_metadata_can_be_is_refused(void **state)
 }
 
 /* To the byte: an object alone, and one more member. */
-static void test_the_limit_is_that_of_the_text(void **state)
+TEST(the_limit_is_that_of_the_text)
 {
 	uint8_t text[ARY_META_BYTES_MAX + 1];
 	struct ary_buf buf = {0};
 
-	(void)state;
 	memset(text, 'v', sizeof(text));
 	for (size_t size = ARY_META_BYTES_MAX - 9; size <= sizeof(text); size++) {
 		bool fits = size + 8 <= ARY_META_BYTES_MAX;
@@ -197,7 +188,7 @@ static void test_the_limit_is_that_of_the_text(void **state)
 	ary_buf_release(&buf);
 }
 
-static void test_only_the_canonical_form_is_one(void **state)
+TEST(only_the_canonical_form_is_one)
 {
 	static const char *const others[] = {
 		"{}", "{", "}", "[]", "x", "\"a\"", "{\"a\"}", "{\"a\":}", "{\"a\":1}",
@@ -210,7 +201,6 @@ static void test_only_the_canonical_form_is_one(void **state)
 	};
 	static const char text[] = "{\"a\":\"\",\"b\":\"\\\"\"}";
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(others); i++) {
 		if (ary_meta_span(ary_bytes_of(others[i])) != 0)
 			fail_msg("taken: %s", others[i]);
@@ -231,28 +221,13 @@ static void test_only_the_canonical_form_is_one(void **state)
 	}
 }
 
-static void test_memory_that_is_out_is_told(void **state)
+TEST(memory_that_is_out_is_told)
 {
 	struct ary_buf buf = {0};
 
-	(void)state;
 	ary_alloc_fail_at(1, 1);
 	assert_int_equal(ary_meta_add(&buf, 0, BYTES("a"), BYTES("b"), NULL), ARY_NO_MEMORY);
 	ary_alloc_fail_at(0, 0);
 	assert_int_equal(buf.size, 0);
 	assert_null(buf.data);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_members_stand_in_order_whatever_came_first),
-		cmocka_unit_test(test_what_is_put_in_comes_out),
-		cmocka_unit_test(test_random_members_come_out),
-		cmocka_unit_test(test_what_no_metadata_can_be_is_refused),
-		cmocka_unit_test(test_the_limit_is_that_of_the_text),
-		cmocka_unit_test(test_only_the_canonical_form_is_one),
-		cmocka_unit_test(test_memory_that_is_out_is_told),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: exactly the names that this program writes are its own, and every other one is foreign,
  * however much it looks like one. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "log/name.h"
 #include "log/record.h"
 
@@ -16,7 +11,7 @@ struct row {
 	uint64_t log;
 };
 
-static void test_parse_knows_own_names(void **state)
+TEST(parse_knows_own_names)
 {
 	static const struct row rows[] = {
 		{"0.log", ARY_NAME_LOG, 0},
@@ -27,7 +22,6 @@ static void test_parse_knows_own_names(void **state)
 		{"9007199254740991.log", ARY_NAME_LOG, ARY_SEQ_MAX},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		uint64_t log = 12345;
 		assert_int_equal(ary_name_parse(rows[i].name, &log), rows[i].kind);
@@ -35,7 +29,7 @@ static void test_parse_knows_own_names(void **state)
 	}
 }
 
-static void test_parse_leaves_other_names_alone(void **state)
+TEST(parse_leaves_other_names_alone)
 {
 	static const char *const names[] = {
 		"", ".", ".log", "log", "7", "3.log.log", "07.log", "00.log", "-1.log", "+1.log",
@@ -46,7 +40,6 @@ static void test_parse_leaves_other_names_alone(void **state)
 		"99999999999999999999999999999999999999.log", "1\n.log",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		uint64_t log = 12345;
 		assert_int_equal(ary_name_parse(names[i], &log), ARY_NAME_FOREIGN);
@@ -54,12 +47,11 @@ static void test_parse_leaves_other_names_alone(void **state)
 	}
 }
 
-static void test_write_and_parse_agree(void **state)
+TEST(write_and_parse_agree)
 {
 	static const uint64_t logs[] = {0, 1, 9, 10, 4294967296, ARY_SEQ_MAX};
 	char name[ARY_NAME_BYTES];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(logs) / sizeof(logs[0]); i++) {
 		uint64_t log = 12345;
 		ary_name_log(logs[i], name);
@@ -74,14 +66,4 @@ static void test_write_and_parse_agree(void **state)
 	assert_string_equal(name, "3.log");
 	ary_name_temporary(3, name);
 	assert_string_equal(name, "3.log.tmp");
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_parse_knows_own_names),
-		cmocka_unit_test(test_parse_leaves_other_names_alone),
-		cmocka_unit_test(test_write_and_parse_agree),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: objects in a text are found wherever they end, however the text is cut. After a line
  * that is damaged, the next line begins a new object. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "log/object_scan.h"
 
 /* Puts a | after each object in TEXT, which comes PIECE bytes at a time. */
@@ -34,7 +29,7 @@ static void mark_ends(const char *text, size_t piece, char *out)
 	*out = '\0';
 }
 
-static void test_objects_end_where_they_should(void **state)
+TEST(objects_end_where_they_should)
 {
 	static const char *const rows[] = {
 		"{\"a\":1}\n|{\"a\":{\"b\":2}}\r\n|\n|{}",
@@ -50,7 +45,6 @@ static void test_objects_end_where_they_should(void **state)
 	};
 	char text[200], marked[200];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		size_t size = 0;
 
@@ -65,26 +59,15 @@ static void test_objects_end_where_they_should(void **state)
 	}
 }
 
-static void test_lines_of_an_object_are_counted(void **state)
+TEST(lines_of_an_object_are_counted)
 {
 	struct ary_object_scan scan = {.has_ended = false};
 	struct ary_bytes text = ary_bytes_of("{\n\"a\":\n1\n}\n\n");
 	size_t size = ary_object_scan(&scan, text);
 
-	(void)state;
 	assert_true(scan.has_object && !scan.has_ended);
 	size += ary_object_scan(&scan, (struct ary_bytes){text.data + size, text.size - size});
 	assert_true(scan.has_ended);
 	assert_int_equal(size, text.size - 1);
 	assert_int_equal(scan.newlines, 3);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_objects_end_where_they_should),
-		cmocka_unit_test(test_lines_of_an_object_are_counted),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

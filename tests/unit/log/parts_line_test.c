@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: Part lines, and Sets that name them, are read for what they say, in any form of JSON, up
  * to their limits; numbers that no value has are refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "lib/lines.h"
+#include "lib/test.h"
 #include "log/record.h"
 #include "log/record_private.h"
 
@@ -64,7 +59,7 @@ static void release(struct reading *reading)
 }
 
 /* The numbers of a value in parts, and the part itself, at their limits. */
-static void test_parts_are_read_in_any_form(void **state)
+TEST(parts_are_read_in_any_form)
 {
 	static const char *const bodies[] = {
 		"{\"seq\":9,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"parts\":{\"upload\":8,"
@@ -74,7 +69,6 @@ static void test_parts_are_read_in_any_form(void **state)
 	};
 	struct reading r = {0};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bodies); i++) {
 		read_ok(&r, bodies[i]);
 		assert_int_equal(r.record.value.size, 0);
@@ -91,12 +85,11 @@ static void test_parts_are_read_in_any_form(void **state)
 }
 
 /* A part may have a mebibyte, and not one byte more, whoever writes it. */
-static void test_part_beyond_its_limit_is_refused(void **state)
+TEST(part_beyond_its_limit_is_refused)
 {
 	struct reading r = {0};
 	struct ary_buf body = {0};
 
-	(void)state;
 	for (size_t more = 0; more < 2; more++) {
 		body.size = 0;
 		assert_true(ary_buf_append(&body, BYTES(PART "\"upload\":9,\"part\":0,"
@@ -130,25 +123,13 @@ static const char *const malformed[] = {
 	PART "\"upload\":1,\"part\":1,\"value_b64\":\"dg=\"",
 };
 
-static void test_numbers_of_no_value_are_refused(void **state)
+TEST(numbers_of_no_value_are_refused)
 {
 	struct reading r = {0};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(malformed); i++) {
 		if (read_body(&r, ary_bytes_of(malformed[i])) != ARY_CORRUPT)
 			fail_msg("not refused: %s", malformed[i]);
 	}
 	release(&r);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_parts_are_read_in_any_form),
-		cmocka_unit_test(test_part_beyond_its_limit_is_refused),
-		cmocka_unit_test(test_numbers_of_no_value_are_refused),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the lines of a batch count only together. If one of them is missing or damaged, the scan
  * ends before the first one, except in a merge, where the field means nothing. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "lib/lines.h"
 #include "lib/sim_env.h"
+#include "lib/test.h"
 #include "log/scan.h"
 
 static struct ary_buf bytes; /* the file to be */
@@ -24,6 +19,8 @@ static int teardown(void **state)
 	ary_buf_release(&bytes);
 	return 0;
 }
+
+EACH(NULL, teardown);
 
 static enum ary_status visit(void *context, const struct ary_scan_line *line, struct ary_error *err)
 {
@@ -74,9 +71,8 @@ static size_t add(unsigned seq, unsigned last)
 	return offset;
 }
 
-static void test_complete_batches_are_visited_in_order(void **state)
+TEST(complete_batches_are_visited_in_order)
 {
-	(void)state;
 	lines_set(&bytes, 1, -1, "a", "1");
 	add(2, 4);
 	add(3, 4);
@@ -89,9 +85,8 @@ static void test_complete_batches_are_visited_in_order(void **state)
 	assert_int_equal(report.seq_last, 10);
 }
 
-static void test_batch_cut_at_any_byte_is_torn_from_its_first_line(void **state)
+TEST(batch_cut_at_any_byte_is_torn_from_its_first_line)
 {
-	(void)state;
 	lines_set(&bytes, 1, -1, "a", "1");
 	size_t first = add(2, 4);
 	size_t second = add(3, 4);
@@ -104,9 +99,8 @@ static void test_batch_cut_at_any_byte_is_torn_from_its_first_line(void **state)
 	}
 }
 
-static void test_hole_in_a_batch_takes_all_of_it(void **state)
+TEST(hole_in_a_batch_takes_all_of_it)
 {
-	(void)state;
 	lines_set(&bytes, 1, -1, "a", "1");
 	size_t first = add(2, 4);
 	size_t hole = add(3, 4);
@@ -123,9 +117,8 @@ static void test_hole_in_a_batch_takes_all_of_it(void **state)
 	assert_int_equal(report.end, first);
 }
 
-static void test_line_of_another_write_does_not_complete_a_batch(void **state)
+TEST(line_of_another_write_does_not_complete_a_batch)
 {
-	(void)state;
 	size_t first = add(2, 4);
 	lines_set(&bytes, 3, -1, "a", "1");
 	add(4, 4);
@@ -137,9 +130,8 @@ static void test_line_of_another_write_does_not_complete_a_batch(void **state)
 	assert_scan(0, first);
 }
 
-static void test_merge_may_have_a_part_of_a_batch(void **state)
+TEST(merge_may_have_a_part_of_a_batch)
 {
-	(void)state;
 	lines_sealf(&bytes, "{\"seq\":2,\"time\":1,\"cmd\":\"Base\",\"version\":1,\"log\":1,"
 		    "\"base\":0");
 	add(3, 7);
@@ -149,12 +141,11 @@ static void test_merge_may_have_a_part_of_a_batch(void **state)
 }
 
 /* The scan reads 256 KiB at a time, and goes back for such a batch. */
-static void test_batch_may_be_longer_than_what_is_read_at_once(void **state)
+TEST(batch_may_be_longer_than_what_is_read_at_once)
 {
 	enum { LINES = 12, VALUE_BYTES = 60000 };
 	struct ary_buf body = {0};
 
-	(void)state;
 	lines_set(&bytes, 1, -1, "a", "1");
 	size_t first = bytes.size;
 	for (unsigned i = 0; i < LINES; i++) {
@@ -173,19 +164,4 @@ static void test_batch_may_be_longer_than_what_is_read_at_once(void **state)
 	bytes.size = end - 1;
 	assert_scan(1, first);
 	assert_int_equal(report.seq_seen, LINES);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_teardown(name, teardown)
-	const struct CMUnitTest tests[] = {
-		TEST(test_complete_batches_are_visited_in_order),
-		TEST(test_batch_cut_at_any_byte_is_torn_from_its_first_line),
-		TEST(test_hole_in_a_batch_takes_all_of_it),
-		TEST(test_line_of_another_write_does_not_complete_a_batch),
-		TEST(test_merge_may_have_a_part_of_a_batch),
-		TEST(test_batch_may_be_longer_than_what_is_read_at_once),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a scan visits exactly the lines before the first bad one, calls an unfinished end torn,
  * and calls it damage only when a later line proves that what is bad was durable. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +10,7 @@
 #include "env/env.h"
 #include "lib/fault_env.h"
 #include "lib/lines.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 #include "log/scan.h"
 
@@ -57,6 +53,8 @@ static int teardown(void **state)
 	free(fixture);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 static enum ary_status visit(void *context, const struct ary_scan_line *line,
 			     struct ary_error *err)
@@ -158,7 +156,7 @@ static size_t add(struct fixture *fixture, uint64_t seq, int64_t durable)
 	return offset;
 }
 
-static void test_good_file_is_visited_in_order(void **state)
+TEST(good_file_is_visited_in_order)
 {
 	struct fixture *fixture = *state;
 
@@ -175,7 +173,7 @@ static void test_good_file_is_visited_in_order(void **state)
 	assert_int_equal(fixture->report.seq_seen, 900);
 }
 
-static void test_empty_file_has_no_lines(void **state)
+TEST(empty_file_has_no_lines)
 {
 	struct fixture *fixture = *state;
 
@@ -184,7 +182,7 @@ static void test_empty_file_has_no_lines(void **state)
 	assert_int_equal(fixture->report.durable_bytes, 0);
 }
 
-static void test_watermark_is_never_past_the_end(void **state)
+TEST(watermark_is_never_past_the_end)
 {
 	struct fixture *fixture = *state;
 
@@ -193,7 +191,7 @@ static void test_watermark_is_never_past_the_end(void **state)
 	assert_int_equal(fixture->report.durable_bytes, fixture->bytes.size);
 }
 
-static void test_last_line_torn_at_every_byte(void **state)
+TEST(last_line_torn_at_every_byte)
 {
 	struct fixture *fixture = *state;
 
@@ -212,7 +210,7 @@ static void test_last_line_torn_at_every_byte(void **state)
 	assert_scan(fixture, 2, whole);
 }
 
-static void test_hole_in_unsynced_tail_is_torn(void **state)
+TEST(hole_in_unsynced_tail_is_torn)
 {
 	struct fixture *fixture = *state;
 
@@ -227,7 +225,7 @@ static void test_hole_in_unsynced_tail_is_torn(void **state)
 	assert_int_equal(fixture->report.durable_bytes, hole);
 }
 
-static void test_damage_before_a_watermark_is_refused(void **state)
+TEST(damage_before_a_watermark_is_refused)
 {
 	struct fixture *fixture = *state;
 	char text[128];
@@ -247,7 +245,7 @@ static void test_damage_before_a_watermark_is_refused(void **state)
 	assert_scan(fixture, 4, fixture->bytes.size);
 }
 
-static void test_watermark_at_the_bad_line_is_torn(void **state)
+TEST(watermark_at_the_bad_line_is_torn)
 {
 	struct fixture *fixture = *state;
 
@@ -259,7 +257,7 @@ static void test_watermark_at_the_bad_line_is_torn(void **state)
 	assert_int_equal(fixture->report.seq_seen, 21);
 }
 
-static void test_damaged_first_line_is_named(void **state)
+TEST(damaged_first_line_is_named)
 {
 	struct fixture *fixture = *state;
 
@@ -269,7 +267,7 @@ static void test_damaged_first_line_is_named(void **state)
 	assert_damage(fixture, 0, 0, "1.log: damaged at offset 0, before seq 2");
 }
 
-static void test_lost_newline_takes_both_lines(void **state)
+TEST(lost_newline_takes_both_lines)
 {
 	struct fixture *fixture = *state;
 
@@ -283,7 +281,7 @@ static void test_lost_newline_takes_both_lines(void **state)
 	assert_damage(fixture, 1, bad, "after seq 1 and before seq 3");
 }
 
-static void test_hole_up_to_the_only_witness_is_damage(void **state)
+TEST(hole_up_to_the_only_witness_is_damage)
 {
 	struct fixture *fixture = *state;
 
@@ -302,7 +300,7 @@ static void test_hole_up_to_the_only_witness_is_damage(void **state)
 	assert_int_equal(fixture->report.seq_seen, 1);
 }
 
-static void test_seq_that_does_not_rise_is_bad(void **state)
+TEST(seq_that_does_not_rise_is_bad)
 {
 	static const uint64_t seqs[] = {7, 8};
 	struct fixture *fixture = *state;
@@ -318,7 +316,7 @@ static void test_seq_that_does_not_rise_is_bad(void **state)
 	}
 }
 
-static void test_seq_must_be_above_the_file_before(void **state)
+TEST(seq_must_be_above_the_file_before)
 {
 	struct fixture *fixture = *state;
 
@@ -349,7 +347,7 @@ static void assert_from(struct fixture *fixture, size_t skipped, enum ary_status
 	assert_in_range(fixture->report.durable_bytes, skipped, end);
 }
 
-static void test_start_leaves_out_what_is_before_it(void **state)
+TEST(start_leaves_out_what_is_before_it)
 {
 	struct fixture *fixture = *state;
 
@@ -367,7 +365,7 @@ static void test_start_leaves_out_what_is_before_it(void **state)
 	assert_int_equal(scan_from(fixture, (struct ary_scan_start){torn + 1, 7, 0}), ARY_IO);
 }
 
-static void test_damage_behind_a_start_needs_a_witness(void **state)
+TEST(damage_behind_a_start_needs_a_witness)
 {
 	struct fixture *fixture = *state;
 
@@ -384,7 +382,7 @@ static void test_damage_behind_a_start_needs_a_witness(void **state)
 	}
 }
 
-static void test_malformed_line_with_right_checksum_is_bad(void **state)
+TEST(malformed_line_with_right_checksum_is_bad)
 {
 	struct fixture *fixture = *state;
 
@@ -396,7 +394,7 @@ static void test_malformed_line_with_right_checksum_is_bad(void **state)
 	assert_damage(fixture, 1, bad, "is empty");
 }
 
-static void test_empty_line_is_bad(void **state)
+TEST(empty_line_is_bad)
 {
 	struct fixture *fixture = *state;
 
@@ -407,7 +405,7 @@ static void test_empty_line_is_bad(void **state)
 	assert_scan(fixture, 1, bad);
 }
 
-static void test_zero_filled_tail_is_torn(void **state)
+TEST(zero_filled_tail_is_torn)
 {
 	static const size_t zeros[] = {1, 511, 4096, 1 << 20, (1 << 20) + 1};
 	struct fixture *fixture = *state;
@@ -420,7 +418,7 @@ static void test_zero_filled_tail_is_torn(void **state)
 	}
 }
 
-static void test_garbage_without_end_needs_bounded_memory(void **state)
+TEST(garbage_without_end_needs_bounded_memory)
 {
 	struct fixture *fixture = *state;
 	uint64_t far = UINT64_C(1) << 28;
@@ -471,7 +469,7 @@ static void add_long(struct fixture *fixture, uint64_t seq, size_t line_bytes)
 	ary_buf_release(&body);
 }
 
-static void test_lines_of_all_lengths_cross_the_buffer(void **state)
+TEST(lines_of_all_lengths_cross_the_buffer)
 {
 	/* A quarter of a MiB is read at once. */
 	static const size_t sizes[] = {(1 << 18) - 1, 1 << 18, (1 << 18) + 1, 1 << 20, 3 << 20,
@@ -488,7 +486,7 @@ static void test_lines_of_all_lengths_cross_the_buffer(void **state)
 	assert_int_equal(fixture->seqs[10], 11);
 }
 
-static void test_line_over_the_limit_is_bad(void **state)
+TEST(line_over_the_limit_is_bad)
 {
 	struct fixture *fixture = *state;
 
@@ -502,7 +500,7 @@ static void test_line_over_the_limit_is_bad(void **state)
 	assert_damage(fixture, 1, bad, "after seq 1 and before seq 3: the line is too long");
 }
 
-static void test_visitor_ends_the_scan(void **state)
+TEST(visitor_ends_the_scan)
 {
 	struct fixture *fixture = *state;
 
@@ -522,7 +520,7 @@ static void test_visitor_ends_the_scan(void **state)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-static void test_failed_reads_are_told(void **state)
+TEST(failed_reads_are_told)
 {
 	struct fixture *fixture = *state;
 
@@ -545,7 +543,7 @@ static void test_failed_reads_are_told(void **state)
 	assert_non_null(strstr(fixture->error.text, "shorter"));
 }
 
-static void test_no_memory_is_told_from_damage(void **state)
+TEST(no_memory_is_told_from_damage)
 {
 	struct fixture *fixture = *state;
 	unsigned long nth = 1;
@@ -565,36 +563,4 @@ static void test_no_memory_is_told_from_damage(void **state)
 	/* The window, the scratch buffer, and the window's growing were all reached. */
 	assert_true(nth > 3);
 	assert_int_equal(fixture->report.lines, 2);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_good_file_is_visited_in_order),
-		TEST(test_empty_file_has_no_lines),
-		TEST(test_watermark_is_never_past_the_end),
-		TEST(test_last_line_torn_at_every_byte),
-		TEST(test_hole_in_unsynced_tail_is_torn),
-		TEST(test_damage_before_a_watermark_is_refused),
-		TEST(test_watermark_at_the_bad_line_is_torn),
-		TEST(test_damaged_first_line_is_named),
-		TEST(test_lost_newline_takes_both_lines),
-		TEST(test_hole_up_to_the_only_witness_is_damage),
-		TEST(test_seq_that_does_not_rise_is_bad),
-		TEST(test_seq_must_be_above_the_file_before),
-		TEST(test_start_leaves_out_what_is_before_it),
-		TEST(test_damage_behind_a_start_needs_a_witness),
-		TEST(test_malformed_line_with_right_checksum_is_bad),
-		TEST(test_empty_line_is_bad),
-		TEST(test_zero_filled_tail_is_torn),
-		TEST(test_garbage_without_end_needs_bounded_memory),
-		TEST(test_lines_of_all_lengths_cross_the_buffer),
-		TEST(test_line_over_the_limit_is_bad),
-		TEST(test_visitor_ends_the_scan),
-		TEST(test_failed_reads_are_told),
-		TEST(test_no_memory_is_told_from_damage),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write that is refused leaves the file as it was, on disk too; and once nobody can know
  * what is on disk, the segment says so and writes no more. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +11,7 @@
 #include "env/thread.h"
 #include "lib/fault_env.h"
 #include "lib/lines.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 #include "log/segment.h"
 
@@ -55,6 +51,8 @@ static int teardown(void **state)
 	return 0;
 }
 
+EACH(setup, teardown);
+
 /* What file NAME holds, past all faults. */
 static void assert_contents(struct fixture *fixture, const char *name, struct ary_bytes expected)
 {
@@ -79,7 +77,7 @@ static void append(struct fixture *fixture, struct ary_bytes bytes)
 	assert_int_equal(ary_segment_append(fixture->segment, bytes, NULL), ARY_OK);
 }
 
-static void test_appended_lines_are_read_back(void **state)
+TEST(appended_lines_are_read_back)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf line = {0};
@@ -101,7 +99,7 @@ static void test_appended_lines_are_read_back(void **state)
 	ary_buf_release(&line);
 }
 
-static void test_read_past_the_end_is_corrupt(void **state)
+TEST(read_past_the_end_is_corrupt)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf line = {0};
@@ -121,7 +119,7 @@ static void test_read_past_the_end_is_corrupt(void **state)
 	assert_int_equal(status, ARY_NO_MEMORY);
 }
 
-static void test_names_and_numbers_are_kept(void **state)
+TEST(names_and_numbers_are_kept)
 {
 	struct fixture *fixture = *state;
 	struct ary_segment *other;
@@ -145,7 +143,7 @@ static void test_names_and_numbers_are_kept(void **state)
 	assert_contents(fixture, "3.log", BYTES("first\nsecond\n"));
 }
 
-static void test_failed_open_closes_the_file(void **state)
+TEST(failed_open_closes_the_file)
 {
 	struct fixture *fixture = *state;
 	struct ary_segment *other;
@@ -157,7 +155,7 @@ static void test_failed_open_closes_the_file(void **state)
 	assert_int_equal(fault_env_calls(fixture->faults, FAULT_FILE_CLOSE), 1);
 }
 
-static void test_last_reference_closes_the_file(void **state)
+TEST(last_reference_closes_the_file)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf line = {0};
@@ -174,7 +172,7 @@ static void test_last_reference_closes_the_file(void **state)
 	ary_buf_release(&line);
 }
 
-static void test_appends_take_the_place_of_newlines(void **state)
+TEST(appends_take_the_place_of_newlines)
 {
 	struct fixture *fixture = *state;
 
@@ -197,7 +195,7 @@ static void test_appends_take_the_place_of_newlines(void **state)
 	assert_int_equal(fault_env_calls(fixture->faults, FAULT_KINDS), 0);
 }
 
-static void test_no_room_ahead_is_no_failure(void **state)
+TEST(no_room_ahead_is_no_failure)
 {
 	struct fixture *fixture = *state;
 
@@ -218,7 +216,7 @@ static void test_no_room_ahead_is_no_failure(void **state)
 	assert_int_equal(ary_segment_sync(fixture->segment, NULL), ARY_OK);
 }
 
-static void test_refused_append_leaves_nothing(void **state)
+TEST(refused_append_leaves_nothing)
 {
 	struct fixture *fixture = *state;
 	struct ary_error error;
@@ -257,7 +255,7 @@ static void assert_latched(struct fixture *fixture)
 	assert_int_equal(fault_env_calls(fixture->faults, FAULT_KINDS), 0);
 }
 
-static void test_append_that_cannot_be_undone_is_uncertain(void **state)
+TEST(append_that_cannot_be_undone_is_uncertain)
 {
 	struct fixture *fixture = *state;
 	struct ary_error error;
@@ -273,7 +271,7 @@ static void test_append_that_cannot_be_undone_is_uncertain(void **state)
 	assert_latched(fixture);
 }
 
-static void test_undo_that_cannot_be_synced_is_uncertain(void **state)
+TEST(undo_that_cannot_be_synced_is_uncertain)
 {
 	struct fixture *fixture = *state;
 
@@ -286,7 +284,7 @@ static void test_undo_that_cannot_be_synced_is_uncertain(void **state)
 	assert_latched(fixture);
 }
 
-static void test_failed_sync_is_uncertain_for_ever(void **state)
+TEST(failed_sync_is_uncertain_for_ever)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf line = {0};
@@ -330,7 +328,7 @@ static void read_along(void *context)
 	ary_segment_unref(segment);
 }
 
-static void test_readers_go_along_with_the_writer(void **state)
+TEST(readers_go_along_with_the_writer)
 {
 	struct fixture *fixture = *state;
 	struct ary_thread readers[2];
@@ -351,7 +349,7 @@ static void test_readers_go_along_with_the_writer(void **state)
 	assert_int_equal(fault_env_calls(fixture->faults, FAULT_FILE_CLOSE), 1);
 }
 
-static void test_repair_writes_back_and_cuts(void **state)
+TEST(repair_writes_back_and_cuts)
 {
 	struct fixture *fixture = *state;
 
@@ -369,7 +367,7 @@ static void test_repair_writes_back_and_cuts(void **state)
 	assert_contents(fixture, "3.log", BYTES("first\nsecond\nthird\n"));
 }
 
-static void test_repair_works_in_pieces(void **state)
+TEST(repair_works_in_pieces)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf bytes = {0};
@@ -389,7 +387,7 @@ static void test_repair_works_in_pieces(void **state)
 	ary_buf_release(&back);
 }
 
-static void test_failed_repair_is_told(void **state)
+TEST(failed_repair_is_told)
 {
 	static const struct {
 		enum fault_kind kind;
@@ -413,28 +411,4 @@ static void test_failed_repair_is_told(void **state)
 	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1});
 	assert_int_equal(ary_segment_repair(fixture->segment, 0, 6, NULL), ARY_UNCERTAIN);
 	assert_latched(fixture);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_appended_lines_are_read_back),
-		TEST(test_read_past_the_end_is_corrupt),
-		TEST(test_names_and_numbers_are_kept),
-		TEST(test_failed_open_closes_the_file),
-		TEST(test_last_reference_closes_the_file),
-		TEST(test_appends_take_the_place_of_newlines),
-		TEST(test_no_room_ahead_is_no_failure),
-		TEST(test_refused_append_leaves_nothing),
-		TEST(test_append_that_cannot_be_undone_is_uncertain),
-		TEST(test_undo_that_cannot_be_synced_is_uncertain),
-		TEST(test_failed_sync_is_uncertain_for_ever),
-		TEST(test_readers_go_along_with_the_writer),
-		TEST(test_repair_writes_back_and_cuts),
-		TEST(test_repair_works_in_pieces),
-		TEST(test_failed_repair_is_told),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

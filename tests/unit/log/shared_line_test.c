@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the lines that only a store on several machines has are read in whatever form they are
  * written. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "lib/lines.h"
+#include "lib/test.h"
 #include "log/record.h"
 
 static struct ary_buf line;
@@ -25,9 +19,8 @@ static struct ary_record read_line(const char *body)
 	return record;
 }
 
-static void test_fields_are_read_in_any_order(void **state)
+TEST(fields_are_read_in_any_order)
 {
-	(void)state;
 	struct ary_record record =
 		read_line("{\"term\":7,\"cmd\":\"Term\",\"more\":1,\"time\":4,\"seq\":3");
 	assert_int_equal(record.op, ARY_OP_TERM);
@@ -41,18 +34,16 @@ static void test_fields_are_read_in_any_order(void **state)
 	assert_int_equal(record.committed, 2);
 }
 
-static void test_members_lose_their_spaces(void **state)
+TEST(members_lose_their_spaces)
 {
-	(void)state;
 	struct ary_record record = read_line("{\"seq\":3,\"time\":4,\"cmd\":\"Members\","
 					     "\"members\": [ {\"id\" : 7 } ]");
 	assert_true(ary_bytes_equal(record.members, ary_bytes_of("[{\"id\":7}]")));
 }
 
 /* The rules refuse the log, so that the message can say why. */
-static void test_a_later_version_may_say_other_things(void **state)
+TEST(a_later_version_may_say_other_things)
 {
-	(void)state;
 	struct ary_record record = read_line("{\"seq\":3,\"time\":4,\"cmd\":\"Log\",\"version\":3,"
 					     "\"log\":1,\"durability\":\"always\",\"term\":[]");
 	assert_int_equal(record.version, 3);
@@ -67,12 +58,4 @@ static int release(void **state)
 	return 0;
 }
 
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_fields_are_read_in_any_order),
-		cmocka_unit_test(test_members_lose_their_spaces),
-		cmocka_unit_test(test_a_later_version_may_say_other_things),
-	};
-	return cmocka_run_group_tests(tests, NULL, release);
-}
+GROUP(NULL, release);

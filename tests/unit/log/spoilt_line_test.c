@@ -2,16 +2,11 @@
 /* Promise: a line that ends too early, or has another character somewhere, means the same to both
  * readers: the quick one, which expects the form in which lines are written, and the JSON library.
  * Each such line has the right checksum, so that the readers have to look at what it says. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/lines.h"
+#include "lib/test.h"
 #include "log/record.h"
 #include "log/record_private.h"
 
@@ -82,9 +77,8 @@ static bool read_both(struct ary_bytes body)
 	return status == ARY_OK;
 }
 
-static void test_lines_that_end_too_early(void **state)
+TEST(lines_that_end_too_early)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		struct ary_bytes body = ary_bytes_of(bodies[i]);
 
@@ -95,11 +89,10 @@ static void test_lines_that_end_too_early(void **state)
 	}
 }
 
-static void test_lines_with_another_character(void **state)
+TEST(lines_with_another_character)
 {
 	static const char others[] = "\"\\09,}x";
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		struct ary_buf body = {0};
 
@@ -115,14 +108,4 @@ static void test_lines_with_another_character(void **state)
 		}
 		ary_buf_release(&body);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_lines_that_end_too_early),
-		cmocka_unit_test(test_lines_with_another_character),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

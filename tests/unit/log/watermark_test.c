@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: WATERMARK is read for what was written into it; whatever is not a watermark, be it one
  * bit away from one, is none. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/lines.h"
+#include "lib/test.h"
 #include "log/record.h"
 #include "log/watermark.h"
 
@@ -26,13 +22,12 @@ static void assert_same(const struct ary_watermark *a, const struct ary_watermar
 }
 
 /* docs/FORMAT.md shows this file. */
-static void test_file_is_as_described(void **state)
+TEST(file_is_as_described)
 {
 	static const char line[] = "{\"seq\":17,\"time\":1763796000123,\"cmd\":\"Watermark\","
 				   "\"log\":3,\"durable\":4096,\"crc\":\"30bfafef\"}\n";
 	uint8_t file[ARY_WATERMARK_BYTES];
 
-	(void)state;
 	ary_watermark_encode(&example, file);
 	assert_memory_equal(file, line, sizeof(line) - 1);
 	for (size_t i = sizeof(line) - 1; i + 1 < sizeof(file); i++)
@@ -40,7 +35,7 @@ static void test_file_is_as_described(void **state)
 	assert_int_equal(file[sizeof(file) - 1], '\n');
 }
 
-static void test_what_was_written_is_read(void **state)
+TEST(what_was_written_is_read)
 {
 	static const struct ary_watermark marks[] = {
 		{.seq = 1, .log = 0, .durable_bytes = 1},
@@ -50,7 +45,6 @@ static void test_what_was_written_is_read(void **state)
 	uint8_t file[ARY_WATERMARK_BYTES];
 	struct ary_watermark read;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
 		ary_watermark_encode(&marks[i], file);
 		struct ary_bytes bytes = {file, sizeof(file)};
@@ -59,13 +53,12 @@ static void test_what_was_written_is_read(void **state)
 	}
 }
 
-static void test_clock_out_of_range_makes_a_line_that_can_be_read(void **state)
+TEST(clock_out_of_range_makes_a_line_that_can_be_read)
 {
 	struct ary_watermark mark = example;
 	uint8_t file[ARY_WATERMARK_BYTES];
 	struct ary_watermark read;
 
-	(void)state;
 	mark.time_ms = UINT64_MAX;
 	ary_watermark_encode(&mark, file);
 	struct ary_bytes bytes = {file, sizeof(file)};
@@ -74,13 +67,12 @@ static void test_clock_out_of_range_makes_a_line_that_can_be_read(void **state)
 }
 
 /* A flipped bit is seen, or lies behind the line, where it says nothing. */
-static void test_each_flipped_bit_is_seen(void **state)
+TEST(each_flipped_bit_is_seen)
 {
 	uint8_t file[ARY_WATERMARK_BYTES];
 	struct ary_watermark read;
 	struct ary_error err;
 
-	(void)state;
 	ary_watermark_encode(&example, file);
 	struct ary_bytes bytes = {file, sizeof(file)};
 	size_t line = (size_t)((uint8_t *)memchr(file, '\n', sizeof(file)) - file) + 1;
@@ -98,12 +90,11 @@ static void test_each_flipped_bit_is_seen(void **state)
 	}
 }
 
-static void test_each_shorter_line_is_none(void **state)
+TEST(each_shorter_line_is_none)
 {
 	uint8_t file[ARY_WATERMARK_BYTES];
 	struct ary_watermark read;
 
-	(void)state;
 	ary_watermark_encode(&example, file);
 	size_t line = (size_t)((uint8_t *)memchr(file, '\n', sizeof(file)) - file) + 1;
 	for (size_t size = 0; size < line; size++) {
@@ -122,18 +113,17 @@ static enum ary_status decode_body(const char *body, struct ary_watermark *out)
 	return status;
 }
 
-static void test_unknown_fields_and_another_order_are_read(void **state)
+TEST(unknown_fields_and_another_order_are_read)
 {
 	struct ary_watermark read;
 
-	(void)state;
 	assert_int_equal(decode_body("{\"cmd\":\"Watermark\",\"durable\":4096,\"later\":[{}],"
 				     "\"log\":3,\"time\":1763796000123,\"seq\":17", &read),
 			 ARY_OK);
 	assert_same(&read, &example);
 }
 
-static void test_what_is_no_watermark_is_refused(void **state)
+TEST(what_is_no_watermark_is_refused)
 {
 	static const char two_to_53[] = "{\"seq\":1,\"time\":1,\"cmd\":\"Watermark\",\"log\":0,"
 					"\"durable\":9007199254740992";
@@ -152,24 +142,8 @@ static void test_what_is_no_watermark_is_refused(void **state)
 	};
 	struct ary_watermark read;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		if (decode_body(bodies[i], &read) != ARY_CORRUPT)
 			fail_msg("not refused: %s", bodies[i]);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_file_is_as_described),
-		cmocka_unit_test(test_what_was_written_is_read),
-		cmocka_unit_test(test_clock_out_of_range_makes_a_line_that_can_be_read),
-		cmocka_unit_test(test_each_flipped_bit_is_seen),
-		cmocka_unit_test(test_each_shorter_line_is_none),
-		cmocka_unit_test(test_unknown_fields_and_another_order_are_read),
-		cmocka_unit_test(test_what_is_no_watermark_is_refused),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

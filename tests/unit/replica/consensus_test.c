@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* Machines that crash, and whose messages are lost, delayed and doubled, agree on one log: what is
- * committed stays, and is the same on all. The simulation finds each mistake that the program
- * around the agreement could make.
+/* Promise: machines that crash, and whose messages are lost, delayed and doubled, agree on one log.
+ * What is committed stays, and is the same on all. The simulation finds each mistake that the
+ * program around the agreement could make.
  *
  * ARYAVARTH_HISTORIES: how many histories; ARYAVARTH_SEED: the first one. */
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "lib/settings.h"
 #include "lib/sim_cluster.h"
+#include "lib/test.h"
+
+#ifndef ARY_HAS_CLUSTER
+SKIP_FILE("built without libraft");
+#endif
 
 enum { HISTORIES = 2000, STEPS = 3000, FAULT_HISTORIES_MAX = 20000 };
 
@@ -44,32 +43,29 @@ static void run(unsigned voters, unsigned standbys, uint64_t histories, bool cha
 	assert_true(figures.reads > histories);
 }
 
-static void test_machines_agree(void **state)
+TEST(machines_agree)
 {
 	uint64_t histories = number_from("ARYAVARTH_HISTORIES", HISTORIES);
 
-	(void)state;
 	run(3, 0, histories, false);
 	run(5, 0, histories / 2, false);
 	run(3, 1, histories / 4, false);
 	run(1, 1, histories / 4, false);
 }
 
-static void test_members_come_and_go(void **state)
+TEST(members_come_and_go)
 {
 	uint64_t histories = number_from("ARYAVARTH_HISTORIES", HISTORIES);
 
-	(void)state;
 	run(3, 2, histories, true);
 	run(1, 4, histories / 4, true);
 	run(5, 1, histories / 4, true);
 }
 
-static void test_each_mistake_is_found(void **state)
+TEST(each_mistake_is_found)
 {
 	struct sim_cluster_figures figures = {0};
 
-	(void)state;
 	for (int fault = SIM_NO_FAULT + 1; fault < SIM_FAULTS; fault++) {
 		struct sim_cluster_options options = {
 			.voters = fault == SIM_LONE_VOTER_KEEPS_TERM ? 1 : 3,
@@ -88,20 +84,4 @@ static void test_each_mistake_is_found(void **state)
 			      options.seed, wrong != NULL ? wrong : "never");
 		assert_non_null(wrong);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_machines_agree),
-		cmocka_unit_test(test_members_come_and_go),
-		cmocka_unit_test(test_each_mistake_is_found),
-	};
-
-#ifdef ARY_HAS_CLUSTER
-	return cmocka_run_group_tests(tests, NULL, NULL);
-#else
-	(void)tests;
-	return 77; /* skipped */
-#endif
 }

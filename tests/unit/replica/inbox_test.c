@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: messages that wait together are handled as one if that means the same, and in their
  * order otherwise. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
+#include "lib/test.h"
 #include "replica/inbox.h"
 
 enum { LEADER = 1, TERM = 3, LARGE_BYTES = 5 << 20 };
@@ -29,6 +24,8 @@ static int tear_down(void **state)
 	ary_inbox_release(&inbox);
 	return 0;
 }
+
+EACH(set_up, tear_down);
 
 static struct ary_arrival *make(uint64_t seq, uint64_t count, uint64_t committed)
 {
@@ -66,9 +63,8 @@ static void expect(uint64_t seq, const char *lines, uint64_t committed)
 	ary_arrival_free(arrival);
 }
 
-static void test_records_in_a_row_are_taken_together(void **state)
+TEST(records_in_a_row_are_taken_together)
 {
-	(void)state;
 	put(make(4, 2, 3));
 	put(make(6, 1, 6));
 	put(make(7, 0, 7)); /* a sign that the leader is there */
@@ -77,9 +73,8 @@ static void test_records_in_a_row_are_taken_together(void **state)
 	assert_null(ary_inbox_take(&inbox));
 }
 
-static void test_a_gap_stays_one(void **state)
+TEST(a_gap_stays_one)
 {
-	(void)state;
 	put(make(4, 1, 3));
 	put(make(6, 1, 3));
 	put(make(6, 1, 3)); /* again */
@@ -88,13 +83,12 @@ static void test_a_gap_stays_one(void **state)
 	expect(6, "7\n", 3);
 }
 
-static void test_other_messages_keep_their_place(void **state)
+TEST(other_messages_keep_their_place)
 {
 	struct ary_arrival *vote = make(9, 0, 0);
 	struct ary_arrival *next_term = make(6, 1, 3);
 	struct ary_arrival *members = make(7, 1, 3);
 
-	(void)state;
 	vote->message.kind = ARY_MESSAGE_VOTE;
 	next_term->message.term++;
 	members->message.term++;
@@ -113,11 +107,10 @@ static void test_other_messages_keep_their_place(void **state)
 }
 
 /* This machine makes a hint when it hears what is committed in another way. */
-static void test_a_hint_beyond_the_records_loses_none(void **state)
+TEST(a_hint_beyond_the_records_loses_none)
 {
 	struct ary_arrival *hint = make(20, 0, 20);
 
-	(void)state;
 	hint->is_hint = true;
 	put(make(4, 1, 3));
 	put(hint);
@@ -125,9 +118,8 @@ static void test_a_hint_beyond_the_records_loses_none(void **state)
 	expect(4, "5\n6\n", 20);
 }
 
-static void test_what_is_taken_together_has_a_limit(void **state)
+TEST(what_is_taken_together_has_a_limit)
 {
-	(void)state;
 	for (uint64_t seq = 1; seq <= 2; seq++) {
 		struct ary_arrival *arrival = make(seq, 1, 0);
 
@@ -145,32 +137,12 @@ static void test_what_is_taken_together_has_a_limit(void **state)
 	}
 }
 
-static void test_what_is_put_back_comes_next(void **state)
+TEST(what_is_put_back_comes_next)
 {
-	(void)state;
 	put(make(4, 1, 3));
 	ary_inbox_put_back(&inbox, ary_inbox_take(&inbox));
 	put(make(9, 1, 3));
 	expect(4, "5\n", 3);
 	expect(9, "10\n", 3);
 	assert_null(ary_inbox_take(&inbox));
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_records_in_a_row_are_taken_together, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(test_a_gap_stays_one, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_other_messages_keep_their_place, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(test_a_hint_beyond_the_records_loses_none, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(test_what_is_taken_together_has_a_limit, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(test_what_is_put_back_comes_next, set_up,
-						tear_down),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

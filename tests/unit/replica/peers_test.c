@@ -1,21 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a machine gets whole whatever frame another one may send, up to the limit of frames.
  * Replies survive if a connection is renewed, and a machine hears of those that are lost. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "env/env.h"
 #include "env/net.h"
 #include "env/thread.h"
+#include "lib/test.h"
 #include "replica/peers.h"
 
 enum { MACHINES = 2, TRIES_MAX = 6000, PAUSE_MS = 10, LATE_MS = 100, LARGE_BYTES = 16 << 20 };
@@ -26,7 +21,7 @@ struct machine {
 	_Atomic size_t bytes; /* of the last frame that came */
 	_Atomic size_t losses; /* how often it heard that replies are lost */
 	_Atomic size_t replies;
-	_Atomic int stage;    /* see test_replies_end_before_the_connections */
+	_Atomic int stage;    /* see replies_end_before_the_connections */
 };
 
 enum { STAGE_NONE, STAGE_ASKED, STAGE_REPLIES, STAGE_REPLIED, STAGE_PAUSES };
@@ -151,11 +146,10 @@ static void start_both(struct machine *machines)
 	assert_true(ary_peers_is_connected(machines[0].peers, 1));
 }
 
-static void test_frames_of_any_size_arrive(void **state)
+TEST(frames_of_any_size_arrive)
 {
 	struct machine machines[MACHINES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
 
-	(void)state;
 	start_both(machines);
 	send_frame(machines, 100);
 	send_frame(machines, ARY_FRAME_BYTES_MAX);
@@ -166,11 +160,10 @@ static void test_frames_of_any_size_arrive(void **state)
 
 /* A machine that stops while another one's message is being handled still has the connections for
  * the reply. */
-static void test_replies_end_before_the_connections(void **state)
+TEST(replies_end_before_the_connections)
 {
 	struct machine machines[MACHINES] = {{.stage = STAGE_NONE}, {.stage = STAGE_ASKED}};
 
-	(void)state;
 	start_both(machines);
 	struct ary_buf frame = {0};
 	size_t begin;
@@ -186,12 +179,11 @@ static void test_replies_end_before_the_connections(void **state)
 }
 
 /* The other machine takes nothing, so that a reply has no room. */
-static void test_a_machine_hears_of_lost_replies(void **state)
+TEST(a_machine_hears_of_lost_replies)
 {
 	struct machine machines[MACHINES] = {{.stage = STAGE_NONE}, {.stage = STAGE_PAUSES}};
 	struct ary_buf frame = make_frame(LARGE_BYTES);
 
-	(void)state;
 	start_both(machines);
 	struct ary_parcel *parcel = ary_parcel_create(&frame);
 	size_t count = 0;
@@ -210,13 +202,12 @@ static void test_a_machine_hears_of_lost_replies(void **state)
 		ary_peers_stop(machines[i].peers);
 }
 
-static void test_replies_survive_a_new_connection(void **state)
+TEST(replies_survive_a_new_connection)
 {
 	enum { REPLIES = 2000, RENEWALS = 20 };
 	struct machine machines[MACHINES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
 	struct ary_buf frame = {0};
 
-	(void)state;
 	start_both(machines);
 	assert_true(ary_wire_put_numbers(&frame, ARY_FRAME_WRITE_DONE, NULL, 0));
 	for (int i = 0; i < REPLIES; i++) {
@@ -266,13 +257,12 @@ static void wait_for(const _Atomic size_t *count, size_t wanted)
 }
 
 /* The thread of the earlier one may be slower. It still brings the last replies. */
-static void test_the_last_connection_counts(void **state)
+TEST(the_last_connection_counts)
 {
 	struct machine machine = {.stage = STAGE_NONE};
 	const struct ary_peers_options options = options_of(&machine, 1);
 	struct ary_link *links[2];
 
-	(void)state;
 	start(&machine, 1);
 	for (int i = 0; i < 2; i++)
 		links[i] = connect_by_hand(&options);
@@ -291,7 +281,7 @@ static void test_the_last_connection_counts(void **state)
 }
 
 /* Each attempt may cost a name look-up. */
-static void test_a_machine_that_fails_is_tried_ever_less_often(void **state)
+TEST(a_machine_that_fails_is_tried_ever_less_often)
 {
 	enum { ATTEMPTS = 6, PAUSES_MS = 50 + 100 + 200 + 400 + 800 };
 	struct machine machine = {.stage = STAGE_NONE};
@@ -301,7 +291,6 @@ static void test_a_machine_that_fails_is_tried_ever_less_often(void **state)
 	int listen_fd;
 	int fd;
 
-	(void)state;
 	/* A machine without the key. */
 	options.has_key = true;
 	assert_int_equal(ary_net_listen(&options.addresses[1], &listen_fd, &bound, NULL), ARY_OK);
@@ -315,18 +304,4 @@ static void test_a_machine_that_fails_is_tried_ever_less_often(void **state)
 	assert_true(ary_monotonic_ms(ary_env_posix()) - begun_ms >= PAUSES_MS);
 	ary_peers_stop(machine.peers);
 	ary_net_close(listen_fd);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_frames_of_any_size_arrive),
-		cmocka_unit_test(test_replies_end_before_the_connections),
-		cmocka_unit_test(test_a_machine_hears_of_lost_replies),
-		cmocka_unit_test(test_replies_survive_a_new_connection),
-		cmocka_unit_test(test_the_last_connection_counts),
-		cmocka_unit_test(test_a_machine_that_fails_is_tried_ever_less_often),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: libraft gets the memory that it wants, or the process ends: it could not go on. It frees
  * nothing that is ours. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "lib/test.h"
 #include "replica/raft_memory.h"
 
 #ifdef ARY_HAS_CLUSTER
@@ -38,16 +33,23 @@ static bool can_get(size_t size)
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-static void test_without_memory_the_process_ends(void **state)
+static int prepare(void **state)
 {
 	(void)state;
+	ary_raft_prepare_memory();
+	return 0;
+}
+
+GROUP(prepare, NULL);
+
+TEST(without_memory_the_process_ends)
+{
 	assert_true(can_get(1000));
 	assert_false(can_get(SIZE_MAX / 4));
 }
 
-static void test_blocks_keep_what_they_have(void **state)
+TEST(blocks_keep_what_they_have)
 {
-	(void)state;
 	char *text = raft_calloc(2, 3);
 
 	assert_memory_equal(text, "\0\0\0\0\0", 6);
@@ -58,22 +60,8 @@ static void test_blocks_keep_what_they_have(void **state)
 	raft_free(&ary_raft_batch);
 }
 
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_without_memory_the_process_ends),
-		cmocka_unit_test(test_blocks_keep_what_they_have),
-	};
-
-	ary_raft_prepare_memory();
-	return cmocka_run_group_tests(tests, NULL, NULL);
-}
-
 #else
 
-int main(void)
-{
-	return 77; /* skipped */
-}
+SKIP_FILE("built without libraft");
 
 #endif

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what libraft wants to say arrives at another machine's libraft as it was said. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "replica/raft_message.h"
 #include "replica/wire.h"
 
@@ -33,7 +28,7 @@ static struct ary_message carry(const struct raft_message *from, uint64_t peer)
 	return arrived;
 }
 
-static void test_votes_arrive(void **state)
+TEST(votes_arrive)
 {
 	const struct raft_message sent = {
 		.type = RAFT_REQUEST_VOTE, .server_id = 5,
@@ -41,7 +36,6 @@ static void test_votes_arrive(void **state)
 				 .last_log_term = 7, .disrupt_leader = true, .pre_vote = true}};
 	struct raft_message got = {.type = RAFT_REQUEST_VOTE};
 
-	(void)state;
 	const struct ary_message message = carry(&sent, 4);
 	ary_raft_give_message(&message, &got);
 	assert_int_equal(got.request_vote.version, 2);
@@ -52,7 +46,7 @@ static void test_votes_arrive(void **state)
 	assert_true(got.request_vote.disrupt_leader && got.request_vote.pre_vote);
 }
 
-static void test_results_arrive(void **state)
+TEST(results_arrive)
 {
 	const struct raft_message vote = {
 		.type = RAFT_REQUEST_VOTE_RESULT, .server_id = 5,
@@ -64,7 +58,6 @@ static void test_results_arrive(void **state)
 					  .last_log_index = 8, .features = 4, .capacity = 6}};
 	struct raft_message got = {.type = RAFT_REQUEST_VOTE_RESULT};
 
-	(void)state;
 	struct ary_message message = carry(&vote, 4);
 	ary_raft_give_message(&message, &got);
 	assert_int_equal(got.request_vote_result.term, 3);
@@ -82,14 +75,13 @@ static void test_results_arrive(void **state)
 	assert_int_equal(got.append_entries_result.capacity, 6);
 }
 
-static void test_a_hand_over_arrives(void **state)
+TEST(a_hand_over_arrives)
 {
 	const struct raft_message sent = {
 		.type = RAFT_TIMEOUT_NOW, .server_id = 5,
 		.timeout_now = {.version = 1, .term = 3, .last_log_index = 6, .last_log_term = 7}};
 	struct raft_message got = {.type = RAFT_TIMEOUT_NOW};
 
-	(void)state;
 	const struct ary_message message = carry(&sent, 4);
 	ary_raft_give_message(&message, &got);
 	assert_int_equal(got.timeout_now.version, 1);
@@ -98,7 +90,7 @@ static void test_a_hand_over_arrives(void **state)
 	assert_int_equal(got.timeout_now.last_log_term, 7);
 }
 
-static void test_records_arrive_with_their_terms(void **state)
+TEST(records_arrive_with_their_terms)
 {
 	static const uint64_t terms[] = {8, 8, 9};
 	const struct raft_message sent = {
@@ -108,7 +100,6 @@ static void test_records_arrive_with_their_terms(void **state)
 	struct raft_append_entries got;
 	char batch;
 
-	(void)state;
 	struct ary_message message = carry(&sent, 4);
 	message.terms = terms;
 	assert_true(ary_raft_give_entries(&message, &batch, &got));
@@ -128,23 +119,8 @@ static void test_records_arrive_with_their_terms(void **state)
 	assert_null(got.entries);
 }
 
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_votes_arrive),
-		cmocka_unit_test(test_results_arrive),
-		cmocka_unit_test(test_a_hand_over_arrives),
-		cmocka_unit_test(test_records_arrive_with_their_terms),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
-}
-
 #else
 
-/* This program was built without libraft. */
-int main(void)
-{
-	return 77;
-}
+SKIP_FILE("built without libraft");
 
 #endif

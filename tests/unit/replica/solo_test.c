@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* A cluster of one passes writes and compactions on to its store; once its gate is closed nothing
- * enters, and a drain waits for what is inside. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: a cluster of one machine passes writes and compactions on to its store. After its gate
+ * is closed nothing enters, and a drain waits for what is inside. */
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "env/thread.h"
 #include "lib/compaction.h"
 #include "lib/hold.h"
 #include "lib/store_helper.h"
+#include "lib/test.h"
 #include "lib/write_batch.h"
 #include "replica/replica.h"
 
@@ -47,9 +42,10 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void test_write_reaches_the_store(void **state)
+EACH(setup, teardown);
+
+TEST(write_reaches_the_store)
 {
-	(void)state;
 	struct ary_write *set = write_batch_add(batch, "k", "v");
 	ary_replica_propose(replica, set);
 	write_batch_wait(batch);
@@ -64,9 +60,8 @@ static void test_write_reaches_the_store(void **state)
 }
 
 /* Whose write it is may propose it again as it is. */
-static void test_write_can_be_proposed_again(void **state)
+TEST(write_can_be_proposed_again)
 {
-	(void)state;
 	struct ary_write *set = write_batch_add(batch, "k", "v");
 	ary_replica_propose(replica, set);
 	write_batch_wait(batch);
@@ -80,9 +75,8 @@ static void test_write_can_be_proposed_again(void **state)
 	assert_int_equal(store_test_stats(&store).sets, 2);
 }
 
-static void test_refused_write_is_answered(void **state)
+TEST(refused_write_is_answered)
 {
-	(void)state;
 	struct ary_write *set = write_batch_add(batch, "", "v");
 	ary_replica_propose(replica, set);
 	write_batch_wait(batch);
@@ -91,9 +85,8 @@ static void test_refused_write_is_answered(void **state)
 	assert_int_equal(ary_replica_drain(replica, 1000), ARY_OK);
 }
 
-static void test_closed_gate_answers_shutdown(void **state)
+TEST(closed_gate_answers_shutdown)
 {
-	(void)state;
 	ary_replica_close_gate(replica);
 	struct ary_write *set = write_batch_add(batch, "k", "v");
 	ary_replica_propose(replica, set);
@@ -104,9 +97,8 @@ static void test_closed_gate_answers_shutdown(void **state)
 	assert_int_equal(ary_replica_drain(replica, 0), ARY_OK);
 }
 
-static void test_drain_waits_for_what_is_inside(void **state)
+TEST(drain_waits_for_what_is_inside)
 {
-	(void)state;
 	hold_set(&hold, true);
 	ary_replica_propose(replica, write_batch_add(batch, "a", "1"));
 	hold_await(&hold);
@@ -129,11 +121,10 @@ static enum ary_status compact(struct compaction *compaction)
 	return compaction_await(compaction).status;
 }
 
-static void test_compaction_passes_until_the_gate_is_closed(void **state)
+TEST(compaction_passes_until_the_gate_is_closed)
 {
 	struct compaction compaction;
 
-	(void)state;
 	compaction_init(&compaction, false);
 	store_test_set(&store, "k", "1");
 	store_test_set(&store, "k", "2");
@@ -155,11 +146,10 @@ static void begin_compaction(struct compaction *compaction, bool full)
 }
 
 /* It may go on for long, and the server has to end. */
-static void test_closing_the_gate_keeps_nobody_who_waits_for_a_compaction(void **state)
+TEST(closing_the_gate_keeps_nobody_who_waits_for_a_compaction)
 {
 	struct compaction compactions[2];
 
-	(void)state;
 	store_test_set(&store, "k", "1");
 	store_test_set(&store, "k", "2");
 	hold.kind = FAULT_DIR_RENAME;
@@ -178,12 +168,11 @@ static void test_closing_the_gate_keeps_nobody_who_waits_for_a_compaction(void *
 }
 
 /* Who wants all of it joins no compaction that leaves some; the next one is for him. */
-static void test_full_compaction_follows_one_that_is_not(void **state)
+TEST(full_compaction_follows_one_that_is_not)
 {
 	struct compaction partial;
 	struct compaction full;
 
-	(void)state;
 	store_test_set(&store, "k", "1");
 	store_test_set(&store, "k", "2");
 	hold.kind = FAULT_DIR_RENAME;
@@ -202,27 +191,7 @@ static void test_full_compaction_follows_one_that_is_not(void **state)
 	compaction_release(&full);
 }
 
-static void test_destroying_none_is_fine(void **state)
+TEST(destroying_none_is_fine)
 {
-	(void)state;
 	ary_replica_destroy(NULL);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_write_reaches_the_store),
-		TEST(test_write_can_be_proposed_again),
-		TEST(test_refused_write_is_answered),
-		TEST(test_closed_gate_answers_shutdown),
-		TEST(test_drain_waits_for_what_is_inside),
-		TEST(test_compaction_passes_until_the_gate_is_closed),
-		TEST(test_closing_the_gate_keeps_nobody_who_waits_for_a_compaction),
-		TEST(test_full_compaction_follows_one_that_is_not),
-		TEST(test_destroying_none_is_fine),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

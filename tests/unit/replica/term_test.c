@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* A new leader neither writes nor changes the members before the record that begins its term is
- * committed. Otherwise it could lose a write that an earlier leader has acknowledged. An earlier
- * leader learns where the log ends. Late votes begin no term. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
+/* Promise: a new leader neither writes nor changes the members before the record that begins its
+ * term is committed. Otherwise it could lose a write that an earlier leader has acknowledged. An
+ * earlier leader learns where the log ends. Late votes begin no term. A machine that defers to
+ * others leads in the end. */
+#include "lib/test.h"
 #include "replica/consensus.h"
+
+#ifndef ARY_HAS_CLUSTER
+SKIP_FILE("built without libraft");
+#endif
 
 enum { SELF = 1, OTHER = 2, ELECTION_MS = 1000 };
 
@@ -154,14 +153,13 @@ static uint64_t elect(struct machine *machine, struct ary_consensus *consensus)
 	return now_ms;
 }
 
-static void test_new_leader_waits_until_its_term_has_begun(void **state)
+TEST(new_leader_waits_until_its_term_has_begun)
 {
 	struct machine machine = {.term = 1, .last = 1, .committed = 1};
 	struct ary_consensus *consensus = start(&machine);
 	uint64_t now_ms = elect(&machine, consensus);
 	struct ary_members members = three_voters();
 
-	(void)state;
 	assert_int_equal(machine.last, 2);
 	assert_int_equal(machine.committed, 1);
 	assert_false(ary_consensus_may_write(consensus));
@@ -179,7 +177,7 @@ static void test_new_leader_waits_until_its_term_has_begun(void **state)
 	ary_consensus_stop(consensus);
 }
 
-static void test_earlier_leader_learns_where_the_log_ends(void **state)
+TEST(earlier_leader_learns_where_the_log_ends)
 {
 	struct machine machine = {.term = 1, .last = 1, .committed = 1};
 	struct ary_consensus *consensus = start(&machine);
@@ -187,7 +185,6 @@ static void test_earlier_leader_learns_where_the_log_ends(void **state)
 	const struct ary_message old = {
 		.kind = ARY_MESSAGE_APPEND, .peer = OTHER, .term = 1, .seq = 9, .seq_term = 1};
 
-	(void)state;
 	assert_int_equal(ary_consensus_receive(consensus, now_ms, &old, NULL), ARY_OK);
 	assert_int_equal(machine.result.term, machine.term);
 	assert_int_equal(machine.result.rejected, 9);
@@ -196,7 +193,7 @@ static void test_earlier_leader_learns_where_the_log_ends(void **state)
 }
 
 /* They are for a candidate. This machine is none any more, or has started again. */
-static void test_late_votes_begin_no_term(void **state)
+TEST(late_votes_begin_no_term)
 {
 	struct machine machine = {.term = 1, .last = 1, .committed = 1};
 	struct ary_consensus *consensus = start(&machine);
@@ -204,24 +201,26 @@ static void test_late_votes_begin_no_term(void **state)
 		.kind = ARY_MESSAGE_VOTE_RESULT, .peer = OTHER, .term = 2, .is_granted = true,
 		.is_trial = true, .version = 2};
 
-	(void)state;
 	assert_int_equal(ary_consensus_receive(consensus, 1, &vote, NULL), ARY_OK);
 	assert_int_equal(machine.term, 1);
 	ary_consensus_stop(consensus);
 }
 
-int main(void)
+/* The others have time for an election. If nobody leads after it, this machine does. */
+TEST(who_defers_leads_last)
 {
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_new_leader_waits_until_its_term_has_begun),
-		cmocka_unit_test(test_earlier_leader_learns_where_the_log_ends),
-		cmocka_unit_test(test_late_votes_begin_no_term),
-	};
+	struct machine machine = {.term = 1, .last = 1, .committed = 1};
+	struct ary_consensus *consensus = start(&machine);
 
-#ifdef ARY_HAS_CLUSTER
-	return cmocka_run_group_tests(tests, NULL, NULL);
-#else
-	(void)tests;
-	return 77; /* skipped */
-#endif
+	assert_true(ary_consensus_due_ms(consensus) <= 2 * ELECTION_MS);
+	ary_consensus_defer(consensus, true);
+	assert_true(ary_consensus_due_ms(consensus) >= 4 * ELECTION_MS);
+	assert_int_equal(ary_consensus_tick(consensus, 4 * ELECTION_MS, NULL), ARY_OK);
+	assert_int_equal(machine.vote.kind, 0);
+	(void)elect(&machine, consensus);
+	/* A leader sends its signs of life in time. */
+	uint64_t due_ms = ary_consensus_due_ms(consensus);
+	ary_consensus_defer(consensus, false);
+	assert_int_equal(ary_consensus_due_ms(consensus), due_ms);
+	ary_consensus_stop(consensus);
 }

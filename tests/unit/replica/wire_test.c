@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: machines understand what they send to each other, and refuse frames that are cut off or
  * that say something impossible. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "replica/wire.h"
 
 /* Begins a frame that was made, after its head. */
@@ -22,9 +17,10 @@ static const struct ary_message full_message = {
 	.kind = ARY_MESSAGE_APPEND, .term = 1, .seq = UINT64_MAX, .seq_term = 3, .committed = 4,
 	.count = 5, .rejected = 6, .features = 7, .capacity = 8, .version = 9,
 	.time_ms = UINT64_C(0x0102030405060708), .is_granted = true, .is_planned = true,
+	.is_full = true,
 };
 
-static void test_frames_have_the_documented_bytes(void **state)
+TEST(frames_have_the_documented_bytes)
 {
 	static const uint8_t expected[] = {
 		19, 0, 0, 0, 7, 0, 0, 0,
@@ -33,7 +29,6 @@ static void test_frames_have_the_documented_bytes(void **state)
 	struct ary_buf frame = {0};
 	size_t start;
 
-	(void)state;
 	assert_true(ary_frame_begin(&frame, ARY_FRAME_WRITE, &start));
 	assert_true(ary_wire_put_number(&frame, UINT64_C(0x0102030405060708)));
 	assert_true(ary_wire_put_text(&frame, ary_bytes_of("abc")));
@@ -65,17 +60,17 @@ static void assert_same(const struct ary_message *a, const struct ary_message *b
 	assert_int_equal(a->is_granted, b->is_granted);
 	assert_int_equal(a->is_trial, b->is_trial);
 	assert_int_equal(a->is_planned, b->is_planned);
+	assert_int_equal(a->is_full, b->is_full);
 	assert_int_equal(a->terms, b->terms);
 	assert_int_equal(a->members, b->members);
 }
 
-static void test_messages_come_back(void **state)
+TEST(messages_come_back)
 {
 	struct ary_buf frame = {0};
 	struct ary_message message;
 	struct ary_bytes lines;
 
-	(void)state;
 	for (int kind = 1; kind < ARY_MESSAGE_KINDS; kind++) {
 		struct ary_message sent = full_message;
 
@@ -90,13 +85,12 @@ static void test_messages_come_back(void **state)
 	ary_buf_release(&frame);
 }
 
-static void test_half_a_message_is_refused(void **state)
+TEST(half_a_message_is_refused)
 {
 	struct ary_buf frame = {0};
 	struct ary_message message;
 	struct ary_bytes lines;
 
-	(void)state;
 	assert_true(ary_wire_put_message(&frame, &full_message, (struct ary_bytes){NULL, 0}));
 	struct ary_bytes body = body_of(&frame);
 	while (body.size > 0) {
@@ -106,13 +100,12 @@ static void test_half_a_message_is_refused(void **state)
 	ary_buf_release(&frame);
 }
 
-static void test_unknown_kinds_are_refused(void **state)
+TEST(unknown_kinds_are_refused)
 {
 	static const uint64_t kinds[] = {0, ARY_MESSAGE_KINDS, UINT64_C(1) << 32 | 1, UINT64_MAX};
 	struct ary_message message;
 	struct ary_bytes lines;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
 		struct ary_buf body = {0};
 
@@ -125,11 +118,10 @@ static void test_unknown_kinds_are_refused(void **state)
 }
 
 /* After something is missing, nothing is read any more. */
-static void test_a_text_beyond_the_end_is_refused(void **state)
+TEST(a_text_beyond_the_end_is_refused)
 {
 	static const uint64_t sizes[] = {4, UINT64_C(1) << 32, UINT64_MAX};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
 		struct ary_buf body = {0};
 
@@ -141,16 +133,4 @@ static void test_a_text_beyond_the_end_is_refused(void **state)
 		assert_int_equal(ary_wire_text(&wire).size + ary_wire_number(&wire), 0);
 		ary_buf_release(&body);
 	}
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_frames_have_the_documented_bytes),
-		cmocka_unit_test(test_messages_come_back),
-		cmocka_unit_test(test_half_a_message_is_refused),
-		cmocka_unit_test(test_unknown_kinds_are_refused),
-		cmocka_unit_test(test_a_text_beyond_the_end_is_refused),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

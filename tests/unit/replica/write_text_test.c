@@ -3,18 +3,13 @@
  * results. Whatever else arrives is refused without harm.
  *
  * ARYAVARTH_SEED repeats a run. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
-
 #include "lib/settings.h"
 #include "lib/sim_crash.h"
+#include "lib/test.h"
 #include "replica/write_text.h"
 
 enum { RUNS = 3000, WRITES_MAX = 5, SEQS_MAX = 4, TEXT_BYTES_MAX = 40 };
@@ -24,6 +19,7 @@ struct made {
 	struct ary_write writes[WRITES_MAX];
 	uint64_t seqs[WRITES_MAX][2][SEQS_MAX];
 	uint8_t texts[WRITES_MAX][6][TEXT_BYTES_MAX];
+	uint8_t by[TEXT_BYTES_MAX];
 	size_t count;
 	uint64_t upload;
 };
@@ -34,6 +30,16 @@ static uint64_t draw(uint64_t below)
 {
 	return sim_draw(&chance, below);
 }
+
+static int read_seed(void **state)
+{
+	(void)state;
+	chance.state = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
+	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)chance.state);
+	return 0;
+}
+
+GROUP(read_seed, NULL);
 
 static uint64_t draw_number(void)
 {
@@ -66,19 +72,21 @@ static void make(struct made *out)
 
 	out->count = is_batch ? 1 + (size_t)draw(WRITES_MAX) : 1;
 	out->upload = draw_number();
+	struct ary_bytes by = draw_text(out->by);
 	for (size_t i = 0; i < out->count; i++) {
 		out->writes[i] = (struct ary_write){
 			.op = (enum ary_write_op)draw(4),
-			.expires_ms = draw_number(),
+			.about.expires_ms = draw_number(),
 			.ttl_ms = draw_number(),
 			.part = draw_number(),
 			.source_seq = draw_number(),
 			.key = draw_text(out->texts[i][0]),
 			.value = draw_text(out->texts[i][1]),
-			.type = draw_text(out->texts[i][2]),
-			.encoding = draw_text(out->texts[i][3]),
-			.meta = draw_text(out->texts[i][4]),
-			.sha256 = draw_text(out->texts[i][5]),
+			.about.type = draw_text(out->texts[i][2]),
+			.about.encoding = draw_text(out->texts[i][3]),
+			.about.meta = draw_text(out->texts[i][4]),
+			.about.sha256 = draw_text(out->texts[i][5]),
+			.by = by,
 			.if_match = draw_set(out->seqs[i][0]),
 			.if_none_match = draw_set(out->seqs[i][1]),
 			.batch_next = i + 1 < out->count ? &out->writes[i + 1] : NULL,
@@ -105,25 +113,25 @@ static void expect_write(const struct ary_write *actual, const struct ary_write 
 	assert_int_equal(actual->op, expected->op);
 	assert_int_equal(actual->is_batch, expected->is_batch);
 	assert_int_equal(actual->batch_next != NULL, expected->batch_next != NULL);
-	assert_int_equal(actual->expires_ms, expected->expires_ms);
+	assert_int_equal(actual->about.expires_ms, expected->about.expires_ms);
 	assert_int_equal(actual->ttl_ms, expected->ttl_ms);
 	assert_int_equal(actual->part, expected->part);
 	assert_int_equal(actual->source_seq, expected->source_seq);
 	expect_text(actual->key, expected->key);
 	expect_text(actual->value, expected->value);
-	expect_text(actual->type, expected->type);
-	expect_text(actual->encoding, expected->encoding);
-	expect_text(actual->meta, expected->meta);
-	expect_text(actual->sha256, expected->sha256);
+	expect_text(actual->about.type, expected->about.type);
+	expect_text(actual->about.encoding, expected->about.encoding);
+	expect_text(actual->about.meta, expected->about.meta);
+	expect_text(actual->about.sha256, expected->about.sha256);
+	expect_text(actual->by, expected->by);
 	expect_set(&actual->if_match, &expected->if_match);
 	expect_set(&actual->if_none_match, &expected->if_none_match);
 }
 
-static void test_writes_come_back(void **state)
+TEST(writes_come_back)
 {
 	static struct made made;
 
-	(void)state;
 	for (int run = 0; run < RUNS; run++) {
 		struct ary_buf text = {0};
 		struct ary_read_write read;
@@ -142,31 +150,56 @@ static void test_writes_come_back(void **state)
 	}
 }
 
-static void test_half_a_write_is_refused(void **state)
+TEST(wishes_come_back)
+{
+	const struct ary_member_wish wish = {
+		ARY_MEMBER_REPLACE, ary_bytes_of("old:1"), ary_bytes_of("new:1"),
+	};
+	const struct ary_write write = {.op = ARY_WRITE_MEMBERS, .wish = &wish};
+	struct ary_buf text = {0};
+	struct ary_read_write read;
+
+	assert_true(ary_write_put(&text, &write, 0));
+	struct ary_wire wire = {.rest = ary_buf_view(&text)};
+	assert_int_equal(ary_write_read(&wire, &read), ARY_OK);
+	assert_int_equal(read.writes[0].op, ARY_WRITE_MEMBERS);
+	assert_int_equal(read.writes[0].wish->change, wish.change);
+	expect_text(read.writes[0].wish->address, wish.address);
+	expect_text(read.writes[0].wish->successor, wish.successor);
+	ary_write_release(&read);
+	ary_buf_release(&text);
+}
+
+/* Machines with an earlier version do not say who wrote. */
+TEST(half_a_write_is_refused)
 {
 	static struct made made;
 	struct ary_buf text = {0};
 	struct ary_read_write read;
 
-	(void)state;
 	make(&made);
 	assert_true(ary_write_put(&text, &made.writes[0], made.upload));
+	size_t earlier_size = text.size - made.writes[0].by.size - 8;
 	while (text.size > 0) {
 		text.size--;
 		struct ary_wire wire = {.rest = ary_buf_view(&text)};
-		assert_int_equal(ary_write_read(&wire, &read), ARY_INVALID);
+		bool is_whole = text.size == earlier_size;
+		assert_int_equal(ary_write_read(&wire, &read), is_whole ? ARY_OK : ARY_INVALID);
+		if (!is_whole)
+			continue;
+		assert_int_equal(read.writes[0].by.size, 0);
+		ary_write_release(&read);
 	}
 	ary_buf_release(&text);
 }
 
 /* Changes some bytes. What can be read then is a write that could have been sent. */
-static void test_other_bytes_do_no_harm(void **state)
+TEST(other_bytes_do_no_harm)
 {
 	static const uint64_t odd[] = {0, 1, 255, UINT64_C(1) << 32, UINT64_MAX, UINT64_MAX / 8};
 	static struct made made;
 	uint64_t refused = 0;
 
-	(void)state;
 	for (int run = 0; run < RUNS; run++) {
 		struct ary_buf text = {0};
 		struct ary_buf again = {0};
@@ -182,7 +215,8 @@ static void test_other_bytes_do_no_harm(void **state)
 		if (status == ARY_OK) {
 			assert_in_range(read.count, 1, ARY_BATCH_WRITES_MAX);
 			assert_true(ary_write_put(&again, &read.writes[0], read.upload));
-			assert_true(again.size <= text.size);
+			/* The name of who wrote may have been missing. */
+			assert_true(again.size <= text.size + 8);
 			ary_write_release(&read);
 		}
 		ary_buf_release(&again);
@@ -191,13 +225,12 @@ static void test_other_bytes_do_no_harm(void **state)
 	assert_in_range(refused, RUNS / 10, RUNS - 1);
 }
 
-static void test_too_many_writes_are_refused(void **state)
+TEST(too_many_writes_are_refused)
 {
 	static const uint64_t counts[][2] = {
 		{1, 0}, {0, 2}, {1, ARY_BATCH_WRITES_MAX + 1}, {1, UINT64_MAX}};
 	struct ary_read_write read;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
 		struct ary_buf text = {0};
 
@@ -227,7 +260,7 @@ static void answer(struct made *made)
 	for (size_t i = 0; i < made->count; i++) {
 		made->writes[i].seq = draw_number();
 		made->writes[i].time_ms = draw_number();
-		made->writes[i].expires_ms = draw_number();
+		made->writes[i].about.expires_ms = draw_number();
 		made->writes[i].replaced = draw(2) == 0;
 	}
 }
@@ -248,8 +281,8 @@ static void expect_result(const struct made *actual, const struct made *expected
 		assert_int_equal(actual->writes[i].time_ms, expected->writes[i].time_ms);
 		assert_int_equal(actual->writes[i].replaced, expected->writes[i].replaced);
 		if (first->status == ARY_OK)
-			assert_int_equal(actual->writes[i].expires_ms,
-					 expected->writes[i].expires_ms);
+			assert_int_equal(actual->writes[i].about.expires_ms,
+					 expected->writes[i].about.expires_ms);
 	}
 }
 
@@ -261,12 +294,11 @@ static void copy_question(const struct made *made, struct made *asked)
 		asked->writes[i].batch_next = &asked->writes[i + 1];
 }
 
-static void test_results_come_back(void **state)
+TEST(results_come_back)
 {
 	static struct made asked;
 	static struct made answered;
 
-	(void)state;
 	for (int run = 0; run < RUNS; run++) {
 		struct ary_buf text = {0};
 
@@ -286,14 +318,13 @@ static void test_results_come_back(void **state)
 	}
 }
 
-static void test_results_of_other_writes_are_refused(void **state)
+TEST(results_of_other_writes_are_refused)
 {
 	struct ary_write second = {.op = ARY_WRITE_SET};
 	struct ary_write batch = {.is_batch = true, .batch_next = &second};
 	struct ary_write single = {.op = ARY_WRITE_SET};
 	struct ary_buf text = {0};
 
-	(void)state;
 	assert_true(ary_result_put(&text, &batch));
 	struct ary_wire wire = {.rest = ary_buf_view(&text)};
 	assert_false(ary_result_read(&wire, &single));
@@ -301,20 +332,4 @@ static void test_results_of_other_writes_are_refused(void **state)
 	wire = (struct ary_wire){.rest = ary_buf_view(&text)};
 	assert_false(ary_result_read(&wire, &batch));
 	ary_buf_release(&text);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_writes_come_back),
-		cmocka_unit_test(test_half_a_write_is_refused),
-		cmocka_unit_test(test_other_bytes_do_no_harm),
-		cmocka_unit_test(test_too_many_writes_are_refused),
-		cmocka_unit_test(test_results_come_back),
-		cmocka_unit_test(test_results_of_other_writes_are_refused),
-	};
-
-	chance.state = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
-	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)chance.state);
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

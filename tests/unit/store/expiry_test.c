@@ -1,28 +1,27 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an array of all ends that is searched from its beginning would answer the same, however
  * they come, go, are taken and put back; and memory that runs out changes nothing. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
+#include "base/number.h"
+#include "lib/test.h"
 #include "store/expiry.h"
 
 enum { ENTRIES = 3000, STEPS = 60000 };
 
 enum state { ABSENT, WAITS, TAKEN };
 
-/* What the heap and the table should hold, by seq. */
+/* What the heaps and the table should hold, by seq. */
 struct known {
 	enum state state;
-	uint64_t expires_ms;
+	struct ary_moment end;
 	struct ary_ending *ending;
 };
+
+static const struct ary_moment BEGIN = {{0, 0}};
+static const struct ary_moment END = {{UINT64_MAX, UINT64_MAX}};
 
 static struct known known[ENTRIES];
 static struct ary_expiry expiry;
@@ -34,6 +33,20 @@ static uint64_t draw(uint64_t below)
 	return (random_state >> 33) % below;
 }
 
+/* A moment up to BELOW by each clock. */
+static struct ary_moment draw_moment(uint64_t below)
+{
+	uint64_t store_ms = draw(below);
+
+	return (struct ary_moment){{store_ms, draw(below)}};
+}
+
+static bool has_come(struct ary_moment end, struct ary_moment now)
+{
+	return end.ms[ARY_CLOCK_STORE] <= now.ms[ARY_CLOCK_STORE] ||
+	       end.ms[ARY_CLOCK_STEADY] <= now.ms[ARY_CLOCK_STEADY];
+}
+
 static struct ary_bytes key_of(uint64_t seq, char out[24])
 {
 	int size = snprintf(out, 24, "key %llu", (unsigned long long)seq);
@@ -41,39 +54,46 @@ static struct ary_bytes key_of(uint64_t seq, char out[24])
 	return (struct ary_bytes){(const uint8_t *)out, (size_t)size};
 }
 
-static void add(uint64_t seq, uint64_t expires_ms)
+static void add(uint64_t seq, struct ary_moment end)
 {
 	char key[24];
-	struct ary_ending *ending = ary_expiry_make(&expiry, key_of(seq, key), expires_ms);
+	struct ary_ending *ending = ary_expiry_make(&expiry, key_of(seq, key), end);
 
 	assert_non_null(ending);
 	ary_expiry_add(&expiry, ending, seq);
-	known[seq] = (struct known){.state = WAITS, .expires_ms = expires_ms};
+	known[seq] = (struct known){.state = WAITS, .end = end};
 }
 
 static void expect_entry(uint64_t seq)
 {
-	uint64_t expires_ms = known[seq].expires_ms;
+	struct ary_moment before = known[seq].end;
+	bool is_settled = before.ms[ARY_CLOCK_STORE] == 0 || before.ms[ARY_CLOCK_STEADY] == 0;
 
+	before.ms[ARY_CLOCK_STORE] -= !is_settled;
+	before.ms[ARY_CLOCK_STEADY] -= !is_settled;
 	if (known[seq].state == ABSENT)
-		assert_int_equal(ary_expiry_judge(&expiry, seq, UINT64_MAX), ARY_END_GONE);
-	else if (expires_ms > 0)
-		assert_int_equal(ary_expiry_judge(&expiry, seq, expires_ms - 1), ARY_END_AHEAD);
+		assert_int_equal(ary_expiry_judge(&expiry, seq, END), ARY_END_GONE);
+	else if (!is_settled)
+		assert_int_equal(ary_expiry_judge(&expiry, seq, before), ARY_END_AHEAD);
 	else
-		assert_int_equal(ary_expiry_judge(&expiry, seq, 0), ARY_END_EXPIRED);
+		assert_int_equal(ary_expiry_judge(&expiry, seq, BEGIN), ARY_END_EXPIRED);
 }
 
-/* Somebody finds out that the value of SEQ has expired: from then on it has at any time. */
+/* Somebody finds out that the value of SEQ has expired, by one of the clocks: from then on it has
+ * at any time. */
 static void judge(uint64_t seq)
 {
-	assert_int_equal(ary_expiry_judge(&expiry, seq, known[seq].expires_ms), ARY_END_EXPIRED);
-	known[seq].expires_ms = 0;
+	struct ary_moment now = known[seq].end;
+
+	now.ms[draw(ARY_CLOCKS)] = 0;
+	assert_int_equal(ary_expiry_judge(&expiry, seq, now), ARY_END_EXPIRED);
+	known[seq].end.ms[ARY_CLOCK_STORE] = 0;
 }
 
 static void expect_figures(void)
 {
-	uint64_t next_ms = UINT64_MAX;
-	uint64_t now_ms = draw(500);
+	struct ary_moment next = END;
+	struct ary_moment now = draw_moment(500);
 	uint64_t count = 0;
 	uint64_t expired = 0;
 
@@ -81,29 +101,32 @@ static void expect_figures(void)
 		expect_entry(seq);
 		count += known[seq].state != ABSENT;
 		expired += known[seq].state == TAKEN ||
-			   (known[seq].state == WAITS && known[seq].expires_ms <= now_ms);
-		if (known[seq].state == WAITS && known[seq].expires_ms < next_ms)
-			next_ms = known[seq].expires_ms;
+			   (known[seq].state == WAITS && has_come(known[seq].end, now));
+		for (int clock = 0; known[seq].state == WAITS && clock < ARY_CLOCKS; clock++)
+			next.ms[clock] = ary_min_u64(next.ms[clock], known[seq].end.ms[clock]);
 	}
 	assert_int_equal(ary_expiry_count(&expiry), count);
-	assert_int_equal(ary_expiry_count_expired(&expiry, now_ms), expired);
-	assert_int_equal(ary_expiry_has_expired(&expiry, now_ms), expired > 0);
-	assert_true(ary_expiry_next_ms(&expiry) == next_ms);
+	assert_int_equal(ary_expiry_count_expired(&expiry, now), expired);
+	assert_int_equal(ary_expiry_has_expired(&expiry, now), expired > 0);
+	struct ary_moment found = ary_expiry_next(&expiry);
+	assert_memory_equal(&found, &next, sizeof(next));
 }
 
-/* Takes one that is over at NOW_MS, if there is any; it must be of those that end first. */
-static void take(uint64_t now_ms)
+/* Takes one that is over at NOW, if there is any; it must be of those that end first. */
+static void take(struct ary_moment now)
 {
 	char key[24];
-	uint64_t next_ms = ary_expiry_next_ms(&expiry);
-	struct ary_ending *ending = ary_expiry_take(&expiry, now_ms);
+	struct ary_moment next = ary_expiry_next(&expiry);
+	struct ary_ending *ending = ary_expiry_take(&expiry, now);
 
-	assert_int_equal(ending != NULL, next_ms <= now_ms);
+	assert_int_equal(ending != NULL, has_come(next, now));
 	if (ending == NULL)
 		return;
 	struct known *entry = &known[ending->seq];
 	assert_int_equal(entry->state, WAITS);
-	assert_int_equal(ending->expires_ms, next_ms);
+	assert_true(ending->end.ms[ARY_CLOCK_STORE] == next.ms[ARY_CLOCK_STORE] ||
+		    ending->end.ms[ARY_CLOCK_STEADY] == next.ms[ARY_CLOCK_STEADY]);
+	assert_true(has_come(ending->end, now));
 	assert_true(ary_bytes_equal(ary_ending_key(ending), key_of(ending->seq, key)));
 	entry->state = TAKEN;
 	entry->ending = ending;
@@ -115,7 +138,7 @@ static void step(void)
 	struct known *entry = &known[seq];
 
 	if (entry->state == ABSENT && draw(3) > 0) {
-		add(seq, draw(500));
+		add(seq, draw_moment(500));
 	} else if (entry->state != ABSENT && draw(8) == 0) {
 		judge(seq);
 	} else if (entry->state == TAKEN && draw(2) == 0) {
@@ -125,7 +148,7 @@ static void step(void)
 		ary_expiry_remove(&expiry, seq);
 		entry->state = ABSENT;
 	} else {
-		take(draw(300));
+		take(draw_moment(300));
 	}
 	expect_entry(seq);
 }
@@ -145,9 +168,10 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void test_any_order_is_as_an_array_would_have_it(void **state)
+EACH(setup, teardown);
+
+TEST(any_order_is_as_an_array_would_have_it)
 {
-	(void)state;
 	expect_figures();
 	for (int i = 0; i < STEPS; i++) {
 		step();
@@ -157,33 +181,36 @@ static void test_any_order_is_as_an_array_would_have_it(void **state)
 	expect_figures();
 }
 
-static void test_ends_come_in_their_order(void **state)
+TEST(ends_come_in_their_order)
 {
-	uint64_t last_ms = 0;
+	for (int clock = 0; clock < ARY_CLOCKS; clock++) {
+		struct ary_moment now = BEGIN;
+		uint64_t last_ms = 0;
 
-	(void)state;
-	for (uint64_t seq = 0; seq < ENTRIES; seq++)
-		add(seq, 1 + draw(1000));
-	assert_null(ary_expiry_take(&expiry, 0));
-	for (uint64_t i = 0; i < ENTRIES; i++) {
-		struct ary_ending *ending = ary_expiry_take(&expiry, UINT64_MAX);
-		assert_non_null(ending);
-		assert_true(ending->expires_ms >= last_ms);
-		last_ms = ending->expires_ms;
-		ary_expiry_remove(&expiry, ending->seq);
+		for (uint64_t seq = 0; seq < ENTRIES; seq++)
+			add(seq, (struct ary_moment){{1 + draw(1000), 1 + draw(1000)}});
+		assert_null(ary_expiry_take(&expiry, now));
+		now.ms[clock] = UINT64_MAX;
+		for (uint64_t i = 0; i < ENTRIES; i++) {
+			struct ary_ending *ending = ary_expiry_take(&expiry, now);
+			assert_non_null(ending);
+			assert_true(ending->end.ms[clock] >= last_ms);
+			last_ms = ending->end.ms[clock];
+			ary_expiry_remove(&expiry, ending->seq);
+		}
+		assert_null(ary_expiry_take(&expiry, END));
+		assert_int_equal(ary_expiry_count(&expiry), 0);
 	}
-	assert_null(ary_expiry_take(&expiry, UINT64_MAX));
-	assert_int_equal(ary_expiry_count(&expiry), 0);
 }
 
 /* What was made can be added whatever memory does afterwards. */
-static void test_room_is_made_before(void **state)
+TEST(room_is_made_before)
 {
 	struct ary_ending *made[100];
 
-	(void)state;
 	for (uint64_t i = 0; i < 100; i++) {
-		made[i] = ary_expiry_make(&expiry, ary_bytes_of("key"), i);
+		made[i] = ary_expiry_make(&expiry, ary_bytes_of("key"),
+					  (struct ary_moment){{i, i}});
 		assert_non_null(made[i]);
 	}
 	ary_alloc_fail_at(1, 1);
@@ -194,17 +221,16 @@ static void test_room_is_made_before(void **state)
 		ary_expiry_add(&expiry, made[i], i);
 	ary_alloc_fail_at(0, 0);
 	assert_int_equal(ary_expiry_count(&expiry), 50);
-	assert_int_equal(ary_expiry_next_ms(&expiry), 1);
+	assert_int_equal(ary_expiry_next(&expiry).ms[ARY_CLOCK_STORE], 1);
 }
 
-static void test_memory_that_is_out_is_told(void **state)
+TEST(memory_that_is_out_is_told)
 {
 	size_t made = 0;
 
-	(void)state;
 	for (unsigned long nth = 1; nth < 200; nth++) {
 		ary_alloc_fail_at(nth % 3 + 1, 0);
-		struct ary_ending *ending = ary_expiry_make(&expiry, ary_bytes_of("k"), nth);
+		struct ary_ending *ending = ary_expiry_make(&expiry, ary_bytes_of("k"), END);
 		assert_true(ending == NULL || !ary_alloc_failed());
 		ary_alloc_fail_at(0, 0);
 		if (ending == NULL)
@@ -216,30 +242,15 @@ static void test_memory_that_is_out_is_told(void **state)
 	assert_int_equal(ary_expiry_count(&expiry), made);
 }
 
-/* Memory follows what there is, but for the room of heap and table. */
-static void test_memory_is_given_back(void **state)
+/* Memory follows what there is, but for the room of heaps and table. */
+TEST(memory_is_given_back)
 {
-	(void)state;
 	for (uint64_t seq = 0; seq < ENTRIES; seq++)
-		add(seq, seq);
+		add(seq, (struct ary_moment){{seq, seq}});
 	uint64_t full = ary_expiry_memory_bytes(&expiry);
 	assert_true(full >= ENTRIES * sizeof(struct ary_ending));
-	assert_true(full <= ENTRIES * (sizeof(struct ary_ending) + 60));
+	assert_true(full <= ENTRIES * (sizeof(struct ary_ending) + 80));
 	for (uint64_t seq = 0; seq < ENTRIES; seq++)
 		ary_expiry_remove(&expiry, seq);
-	assert_true(ary_expiry_memory_bytes(&expiry) <= ENTRIES * 32);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_any_order_is_as_an_array_would_have_it, setup,
-						teardown),
-		cmocka_unit_test_setup_teardown(test_ends_come_in_their_order, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_room_is_made_before, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_memory_that_is_out_is_told, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_memory_is_given_back, setup, teardown),
-	};
-
-	return cmocka_run_group_tests_name("store/expiry", tests, NULL, NULL);
+	assert_true(ary_expiry_memory_bytes(&expiry) <= ENTRIES * 48);
 }

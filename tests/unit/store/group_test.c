@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Whether a write may happen follows from its conditions and its key's present seq alone. The
- * writes of one group count before they are on disk: the latest write of a key is found, in a full
- * group too, and the next group begins without any. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: whether a write may happen depends only on its conditions and on the present seq of its
+ * key. The writes of one group count before they are on disk: the latest write of a key is found,
+ * also in a full group, and the next group begins without any. */
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "base/alloc.h"
+#include "lib/test.h"
 #include "store/decide.h"
 #include "store/group.h"
 #include "store/store_private.h"
@@ -55,12 +50,11 @@ static const struct row rows[] = {
 	{&any, &any, ARY_CONFLICT, ARY_CONFLICT, ARY_CONFLICT, ARY_CONFLICT},
 };
 
-static void test_conditions_decide(void **state)
+TEST_WITH(conditions_decide, NULL, NULL)
 {
 	static const struct ary_present missing = {.exists = false};
 	static const struct ary_present present = {.exists = true, .seq = 7};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_write write = {
 			.op = ARY_WRITE_SET,
@@ -81,6 +75,7 @@ static int setup(void **state)
 	struct ary_store *store = ARY_NEW(struct ary_store);
 	static const struct ary_hash_secret secret;
 
+	store->options.env = ary_env_posix();
 	store->index = ary_index_create(&secret);
 	assert_true(ary_group_init(&store->committer.group, ARY_GROUP_WRITES_MAX));
 	ary_expiry_init(&store->expiry);
@@ -131,7 +126,7 @@ static void expect_present(struct ary_store *store, const char *key, uint64_t se
 		assert_int_equal(present.seq, seq);
 }
 
-static void test_present_is_what_the_index_says(void **state)
+TEST_WITH(present_is_what_the_index_says, setup, teardown)
 {
 	put(*state, "a", 7);
 	expect_present(*state, "a", 7);
@@ -139,7 +134,7 @@ static void test_present_is_what_the_index_says(void **state)
 	expect_present(*state, "", 0);
 }
 
-static void test_group_counts_before_the_index(void **state)
+TEST_WITH(group_counts_before_the_index, setup, teardown)
 {
 	struct ary_store *store = *state;
 	struct ary_group *group = &store->committer.group;
@@ -164,7 +159,7 @@ static void test_group_counts_before_the_index(void **state)
 }
 
 /* At its millisecond, whether it is in the index or in the group. */
-static void test_value_that_is_over_is_none(void **state)
+TEST_WITH(value_that_is_over_is_none, setup, teardown)
 {
 	struct ary_store *store = *state;
 	struct ary_group *group = &store->committer.group;
@@ -173,7 +168,8 @@ static void test_value_that_is_over_is_none(void **state)
 	for (uint64_t expires_ms = NOW_MS - 1; expires_ms <= NOW_MS + 1; expires_ms++) {
 		const struct ary_entry entry = {.seq = expires_ms, .ends = true};
 		struct ary_ending *ending =
-			ary_expiry_make(&store->expiry, set.key, expires_ms);
+			ary_expiry_make(&store->expiry, set.key,
+					(struct ary_moment){{expires_ms, UINT64_MAX}});
 		struct ary_entry old;
 		bool had;
 		assert_non_null(ending);
@@ -208,6 +204,8 @@ static int teardown_group(void **state)
 	return 0;
 }
 
+EACH(setup_group, teardown_group);
+
 /* Many keys share theirs, so that the keys themselves have to tell. */
 static uint64_t hash_of(const char *key)
 {
@@ -234,16 +232,14 @@ static uint64_t find(const char *key)
 	return pending ? pending->seq : 0;
 }
 
-static void test_empty_group_finds_nothing(void **state)
+TEST(empty_group_finds_nothing)
 {
-	(void)state;
 	assert_int_equal(find("a"), 0);
 	assert_int_equal(find(""), 0);
 }
 
-static void test_latest_write_is_found(void **state)
+TEST(latest_write_is_found)
 {
-	(void)state;
 	add(0, "a");
 	add(1, "b");
 	add(2, "a");
@@ -253,11 +249,10 @@ static void test_latest_write_is_found(void **state)
 	assert_int_equal(lone_group.count, 3);
 }
 
-static void test_full_group_is_found_whole(void **state)
+TEST(full_group_is_found_whole)
 {
 	char key[16];
 
-	(void)state;
 	for (size_t i = 0; i < ARY_GROUP_WRITES_MAX; i++) {
 		snprintf(key, sizeof(key), "k%zu", i);
 		add(i, key);
@@ -271,9 +266,8 @@ static void test_full_group_is_found_whole(void **state)
 }
 
 /* A batch that cannot be stored as a whole leaves the group as it was before. */
-static void test_cut_restores_earlier_writes(void **state)
+TEST(cut_restores_earlier_writes)
 {
-	(void)state;
 	add(0, "a");
 	add(1, "b");
 	add(2, "a");
@@ -287,9 +281,8 @@ static void test_cut_restores_earlier_writes(void **state)
 	assert_int_equal(find("c"), 1002);
 }
 
-static void test_clear_forgets_everything(void **state)
+TEST(clear_forgets_everything)
 {
-	(void)state;
 	add(0, "a");
 	ary_group_clear(&lone_group);
 	assert_int_equal(find("a"), 0);
@@ -299,9 +292,8 @@ static void test_clear_forgets_everything(void **state)
 }
 
 /* The count of the groups begins again after 2^32 of them. */
-static void test_groups_are_told_apart_for_ever(void **state)
+TEST(groups_are_told_apart_for_ever)
 {
-	(void)state;
 	lone_group.generation = UINT32_MAX - 1;
 	ary_group_clear(&lone_group);
 	add(0, "last before");
@@ -311,25 +303,4 @@ static void test_groups_are_told_apart_for_ever(void **state)
 	assert_int_equal(find("last before"), 0);
 	assert_int_equal(find("first after"), 1000);
 	assert_true(lone_group.generation > 0);
-}
-
-int main(void)
-{
-#define GROUP_TEST(test) cmocka_unit_test_setup_teardown(test, setup_group, teardown_group)
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_conditions_decide),
-		cmocka_unit_test_setup_teardown(test_present_is_what_the_index_says, setup,
-						teardown),
-		cmocka_unit_test_setup_teardown(test_group_counts_before_the_index, setup,
-						teardown),
-		cmocka_unit_test_setup_teardown(test_value_that_is_over_is_none, setup, teardown),
-		GROUP_TEST(test_empty_group_finds_nothing),
-		GROUP_TEST(test_latest_write_is_found),
-		GROUP_TEST(test_full_group_is_found_whole),
-		GROUP_TEST(test_cut_restores_earlier_writes),
-		GROUP_TEST(test_clear_forgets_everything),
-		GROUP_TEST(test_groups_are_told_apart_for_ever),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,22 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Taking stock tells which logs count, whatever lies about in the folder, and changes nothing;
- * cleaning removes what is left over and nothing else. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: the inventory tells which logs are in use, whatever else is in the folder, and changes
+ * nothing. Cleaning removes only what is left over. */
 #include <stdio.h>
 #include <string.h>
-
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "lib/fault_env.h"
 #include "lib/lines.h"
 #include "lib/store_files.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 #include "log/record.h"
 #include "store/inventory.h"
@@ -46,6 +40,8 @@ static int teardown(void **state)
 	tmpdir_remove(&tmpdir);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 /* A log that begins with a Log line, or (BASE) with a Base line. */
 static void make_log(uint64_t number, bool base)
@@ -122,11 +118,10 @@ static void expect_corrupt(const char *word)
 	assert_non_null(strstr(err.text, word));
 }
 
-static void test_empty_folder_has_no_logs(void **state)
+TEST(empty_folder_has_no_logs)
 {
 	struct ary_inventory inventory;
 
-	(void)state;
 	take(&inventory);
 	assert_int_equal(inventory.log_count, 0);
 	assert_int_equal(inventory.obsolete_count, 0);
@@ -135,11 +130,10 @@ static void test_empty_folder_has_no_logs(void **state)
 	ary_inventory_release(&inventory);
 }
 
-static void test_logs_rise_by_number(void **state)
+TEST(logs_rise_by_number)
 {
 	struct ary_inventory inventory;
 
-	(void)state;
 	for (uint64_t i = 0; i < 12; i++)
 		make_log(11 - i, false);
 	take(&inventory);
@@ -167,9 +161,8 @@ static enum ary_status check_merges(size_t last)
 }
 
 /* Logs 1, 2 and 3 are merges. That of log 2 is the last one, and knows the others. */
-static void test_last_merge_knows_the_others(void **state)
+TEST(last_merge_knows_the_others)
 {
-	(void)state;
 	make_log(0, false);
 	uint64_t first = make_counted(1, 20, 4, 0);
 	uint64_t third = make_counted(3, 19, 0, 0);
@@ -184,11 +177,10 @@ static void test_last_merge_knows_the_others(void **state)
 	assert_int_equal(check_merges(2), ARY_OK);
 }
 
-static void test_highest_base_counts(void **state)
+TEST(highest_base_counts)
 {
 	struct ary_inventory inventory;
 
-	(void)state;
 	make_log(1, true);
 	make_log(3, false);
 	make_log(4, true);
@@ -207,11 +199,10 @@ static void test_highest_base_counts(void **state)
 }
 
 /* Whatever a crash has left of the files that a merge stands for, it is left over. */
-static void test_merge_stands_for_its_range(void **state)
+TEST(merge_stands_for_its_range)
 {
 	struct ary_inventory inventory;
 
-	(void)state;
 	for (unsigned left = 0; left < 8; left++) {
 		make_log(0, false);
 		for (unsigned i = 0; i < 3; i++) {
@@ -237,11 +228,10 @@ static void test_merge_stands_for_its_range(void **state)
 }
 
 /* What a merge that is itself left over says counts no more: not its base either. */
-static void test_merge_below_a_merge_is_left_over(void **state)
+TEST(merge_below_a_merge_is_left_over)
 {
 	struct ary_inventory inventory;
 
-	(void)state;
 	make_log(0, false);
 	make_log(1, false);
 	make_merge(3, 2);
@@ -262,9 +252,8 @@ static void test_merge_below_a_merge_is_left_over(void **state)
 	ary_inventory_release(&inventory);
 }
 
-static void test_gap_below_a_merge_is_damage(void **state)
+TEST(gap_below_a_merge_is_damage)
 {
-	(void)state;
 	make_log(0, false);
 	make_merge(4, 2);
 	expect_corrupt("1.log");
@@ -273,11 +262,10 @@ static void test_gap_below_a_merge_is_damage(void **state)
 }
 
 /* A merge that says it is one of logs above it has no meaning, and stands for itself. */
-static void test_merge_of_later_logs_is_none(void **state)
+TEST(merge_of_later_logs_is_none)
 {
 	struct ary_inventory inventory;
 
-	(void)state;
 	make_log(0, false);
 	make_merge(1, 2);
 	take(&inventory);
@@ -286,33 +274,29 @@ static void test_merge_of_later_logs_is_none(void **state)
 	ary_inventory_release(&inventory);
 }
 
-static void test_gap_is_damage(void **state)
+TEST(gap_is_damage)
 {
-	(void)state;
 	make_log(0, false);
 	make_log(2, false);
 	expect_corrupt("1.log");
 }
 
-static void test_gap_behind_a_base_is_damage(void **state)
+TEST(gap_behind_a_base_is_damage)
 {
-	(void)state;
 	make_log(4, true);
 	make_log(6, false);
 	expect_corrupt("5.log");
 }
 
-static void test_missing_first_log_is_damage(void **state)
+TEST(missing_first_log_is_damage)
 {
-	(void)state;
 	make_log(1, false);
 	expect_corrupt("0.log");
 }
 
 /* A Base line that is damaged, or another log's, does not count. */
-static void test_base_that_is_not_intact_is_none(void **state)
+TEST(base_that_is_not_intact_is_none)
 {
-	(void)state;
 	make_log(3, true);
 	file_flip(tmpdir.path, "3.log", 10, 0x01);
 	expect_corrupt("0.log");
@@ -324,11 +308,10 @@ static void test_base_that_is_not_intact_is_none(void **state)
 	ary_buf_release(&bytes);
 }
 
-static void test_other_names_are_told_apart(void **state)
+TEST(other_names_are_told_apart)
 {
 	struct ary_inventory inventory;
 
-	(void)state;
 	make_log(0, false);
 	file_write(tmpdir.path, "0.log.tmp", ary_bytes_of("x"));
 	file_write(tmpdir.path, "12.log.tmp", ary_bytes_of("x"));
@@ -347,13 +330,12 @@ static void test_other_names_are_told_apart(void **state)
 	ary_inventory_release(&inventory);
 }
 
-static void test_failures_are_answered(void **state)
+TEST(failures_are_answered)
 {
 	static const enum fault_kind kinds[] = {FAULT_DIR_LIST, FAULT_FILE_OPEN, FAULT_FILE_SIZE,
 						FAULT_FILE_READ};
 	struct ary_inventory inventory;
 
-	(void)state;
 	make_log(0, false);
 	make_log(1, false);
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
@@ -370,14 +352,13 @@ static void test_failures_are_answered(void **state)
 
 /* Such a line only the JSON library reads, which takes memory; a merge that is not seen would make
  * the logs count that it stands for. */
-static void test_merge_is_not_overlooked_when_memory_is_out(void **state)
+TEST(merge_is_not_overlooked_when_memory_is_out)
 {
 	struct ary_inventory inventory;
 	struct ary_buf line = {0};
 	enum ary_status status = ARY_NO_MEMORY;
 	unsigned long nth = 0;
 
-	(void)state;
 	make_log(0, false);
 	make_log(1, false);
 	lines_sealf(&line, "{\"cmd\":\"Merge\",\"seq\":1,\"time\":1,\"version\":1,"
@@ -396,41 +377,14 @@ static void test_merge_is_not_overlooked_when_memory_is_out(void **state)
 	ary_inventory_release(&inventory);
 }
 
-static void test_cleaning_that_fails_is_answered(void **state)
+TEST(cleaning_that_fails_is_answered)
 {
 	struct ary_inventory inventory;
 
-	(void)state;
 	make_log(0, false);
 	file_write(tmpdir.path, "0.log.tmp", ary_bytes_of("x"));
 	take(&inventory);
 	fault_env_fail(faults, (struct fault){.kind = FAULT_DIR_UNLINK, .nth = 1});
 	assert_int_equal(ary_inventory_clean(dir, &inventory, NULL), ARY_IO);
 	ary_inventory_release(&inventory);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_empty_folder_has_no_logs),
-		TEST(test_logs_rise_by_number),
-		TEST(test_last_merge_knows_the_others),
-		TEST(test_highest_base_counts),
-		TEST(test_merge_stands_for_its_range),
-		TEST(test_merge_below_a_merge_is_left_over),
-		TEST(test_gap_below_a_merge_is_damage),
-		TEST(test_merge_of_later_logs_is_none),
-		TEST(test_gap_is_damage),
-		TEST(test_gap_behind_a_base_is_damage),
-		TEST(test_missing_first_log_is_damage),
-		TEST(test_base_that_is_not_intact_is_none),
-		TEST(test_other_names_are_told_apart),
-		TEST(test_failures_are_answered),
-		TEST(test_merge_is_not_overlooked_when_memory_is_out),
-		TEST(test_cleaning_that_fails_is_answered),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

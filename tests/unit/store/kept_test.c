@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a machine whose logs are damaged keeps the records that the copy of another machine's
  * logs may lack, and adds them behind it only if they belong there. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "lib/lines.h"
 #include "lib/store_files.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
-#include "store/remains.h"
+#include "store/kept.h"
+
+GROUP(test_print_errors_only, NULL);
 
 enum { TRIES_MAX = 100, LINES_MAX = 10 };
 
@@ -59,6 +56,8 @@ static int teardown(void **state)
 	tmpdir_remove(&tmpdir);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 /* Makes the log NAME of BODIES, which end with NULL. */
 static void put_log(const char *name, const char *const bodies[LINES_MAX])
@@ -110,9 +109,8 @@ static void put_machine(void)
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(4), SET(5));
 }
 
-static void test_a_new_log_follows_a_sealed_one(void **state)
+TEST(a_new_log_follows_a_sealed_one)
 {
-	(void)state;
 	put_machine();
 	assert_int_equal(keep(3), 4);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SEAL(3, 3));
@@ -121,9 +119,8 @@ static void test_a_new_log_follows_a_sealed_one(void **state)
 }
 
 /* The first machine of a cluster may merge its logs before anybody has led. */
-static void test_the_first_term_needs_no_line(void **state)
+TEST(the_first_term_needs_no_line)
 {
-	(void)state;
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), SET(3));
 	assert_int_equal(keep(2), 3);
 	PUT_LOG("0.log", BASE(1, 2), SET(2), SEAL(2, 2));
@@ -131,9 +128,8 @@ static void test_the_first_term_needs_no_line(void **state)
 	ASSERT_LOG("1.log", LOG(2, 1, 1), SET(3));
 }
 
-static void test_a_copy_may_have_more(void **state)
+TEST(a_copy_may_have_more)
 {
-	(void)state;
 	put_machine();
 	/* What is not known to be committed stays, because it shows who has led. */
 	assert_int_equal(keep(6), 4);
@@ -142,9 +138,8 @@ static void test_a_copy_may_have_more(void **state)
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), SET(6), MARK(6, 6));
 }
 
-static void test_the_last_record_says_how_much_a_copy_needs(void **state)
+TEST(the_last_record_says_how_much_a_copy_needs)
 {
-	(void)state;
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), MARK(5, 5));
 	assert_int_equal(keep(9), 5);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2));
@@ -155,13 +150,12 @@ static void test_the_last_record_says_how_much_a_copy_needs(void **state)
 }
 
 /* A compaction has dropped seq 5. */
-static void test_a_dropped_last_record_says_it_too(void **state)
+TEST(a_dropped_last_record_says_it_too)
 {
 	const struct ary_remains remains = {.first = 5, .last = 5, .committed = 5};
 	struct ary_remains kept;
 	uint64_t first;
 
-	(void)state;
 	PUT_LOG("0.log", BASE(1, 5), SET(2), SEAL(5, 2));
 	/* A copy that lacks it would need it. */
 	assert_int_equal(ary_remains_keep(root, logs, &remains, 4, &first, NULL), ARY_IO);
@@ -179,9 +173,8 @@ static void test_a_dropped_last_record_says_it_too(void **state)
 
 /* Another machine has led since, and did not have seq 4. Behind its records, seq 5 would seem to be
  * of its term. */
-static void test_replaced_records_are_not_added(void **state)
+TEST(replaced_records_are_not_added)
 {
-	(void)state;
 	put_machine();
 	assert_int_equal(keep(4), 4);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3));
@@ -189,11 +182,10 @@ static void test_replaced_records_are_not_added(void **state)
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3), MARK(4, 4));
 }
 
-static void test_an_unfinished_batch_is_not_kept(void **state)
+TEST(an_unfinished_batch_is_not_kept)
 {
 	struct ary_remains remains;
 
-	(void)state;
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), BATCH(3, 4), BATCH(4, 4), BATCH(5, 6));
 	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
 	assert_true(remains.has_end);
@@ -205,9 +197,8 @@ static void test_an_unfinished_batch_is_not_kept(void **state)
 }
 
 /* In the logs from before, lines without data have seqs of their own. */
-static void test_a_store_from_before_the_cluster_is_no_damage(void **state)
+TEST(a_store_from_before_the_cluster_is_no_damage)
 {
-	(void)state;
 	PUT_LOG("0.log", "{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,"
 		"\"durability\":\"always\"", SET(2), SEAL(3, 2));
 	PUT_LOG("1.log", LOG(3, 1, 1), SET(4), MARK(4, 4), SET(5));
@@ -218,22 +209,20 @@ static void test_a_store_from_before_the_cluster_is_no_damage(void **state)
 }
 
 /* Nobody can tell whether seq 5 follows what the others have now. */
-static void test_a_gap_after_what_is_committed_loses_the_end(void **state)
+TEST(a_gap_after_what_is_committed_loses_the_end)
 {
 	struct ary_remains remains;
 
-	(void)state;
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(5));
 	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
 	assert_false(remains.has_end);
 }
 
 /* A compaction makes a log shorter than WATERMARK says. */
-static void test_a_merge_at_the_end_is_no_damage(void **state)
+TEST(a_merge_at_the_end_is_no_damage)
 {
 	struct ary_remains remains;
 
-	(void)state;
 	PUT_LOG("0.log", BASE(1, 2), SET(2), SEAL(2, 2));
 	PUT_LOG("../WATERMARK", "{\"seq\":2,\"time\":1,\"cmd\":\"Watermark\",\"log\":0,"
 		"\"durable\":9000");
@@ -242,11 +231,10 @@ static void test_a_merge_at_the_end_is_no_damage(void **state)
 }
 
 /* Each bit is flipped, and the file is cut off at each byte, also between two lines. */
-static void test_damage_of_kept_is_found(void **state)
+TEST(damage_of_kept_is_found)
 {
 	struct ary_remains kept;
 
-	(void)state;
 	put_machine();
 	assert_int_equal(keep(3), 4);
 	uint64_t bytes = file_bytes(path, "../KEPT");
@@ -284,38 +272,15 @@ static enum ary_status keep_and_add(unsigned long n, bool *has_failed_out)
 	return status;
 }
 
-static void test_no_memory_is_told(void **state)
+TEST(no_memory_is_told)
 {
 	unsigned long n = 0;
 	bool has_failed = true;
 
-	(void)state;
 	while (has_failed) {
 		assert_true(++n < TRIES_MAX);
 		enum ary_status status = keep_and_add(n, &has_failed);
 		assert_int_equal(status, has_failed ? ARY_NO_MEMORY : ARY_OK);
 	}
 	assert_true(n > 5);
-}
-
-int main(void)
-{
-#define KEPT_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-	const struct CMUnitTest tests[] = {
-		KEPT_TEST(test_a_new_log_follows_a_sealed_one),
-		KEPT_TEST(test_the_first_term_needs_no_line),
-		KEPT_TEST(test_a_copy_may_have_more),
-		KEPT_TEST(test_the_last_record_says_how_much_a_copy_needs),
-		KEPT_TEST(test_a_dropped_last_record_says_it_too),
-		KEPT_TEST(test_replaced_records_are_not_added),
-		KEPT_TEST(test_an_unfinished_batch_is_not_kept),
-		KEPT_TEST(test_a_store_from_before_the_cluster_is_no_damage),
-		KEPT_TEST(test_a_gap_after_what_is_committed_loses_the_end),
-		KEPT_TEST(test_a_merge_at_the_end_is_no_damage),
-		KEPT_TEST(test_damage_of_kept_is_found),
-		KEPT_TEST(test_no_memory_is_told),
-	};
-
-	ary_diag_set_level(ARY_DIAG_ERROR);
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The table of logs keeps them in order and findable by slot, holds each segment open as long as
- * somebody may read it, and sums up what they hold. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
+/* Promise: the table of logs keeps them in order, finds them by slot, keeps each file open while
+ * somebody may read it, and sums up their figures. */
 #include "base/alloc.h"
+#include "lib/test.h"
 #include "lib/tmpdir.h"
 #include "store/logs.h"
 
@@ -36,6 +30,8 @@ static int teardown(void **state)
 	return 0;
 }
 
+EACH(setup, teardown);
+
 static struct ary_segment *make_segment(uint64_t number)
 {
 	struct ary_segment *segment;
@@ -50,11 +46,10 @@ static struct ary_log *append(uint64_t number)
 	return ary_logs_append(&logs, make_segment(number));
 }
 
-static void test_empty_table_has_no_last_log(void **state)
+TEST(empty_table_has_no_last_log)
 {
 	struct ary_logs_sum sum;
 
-	(void)state;
 	assert_null(ary_logs_last(&logs));
 	assert_null(ary_logs_find(&logs, 0));
 	assert_null(ary_logs_ref(&logs, 0));
@@ -63,11 +58,10 @@ static void test_empty_table_has_no_last_log(void **state)
 	assert_int_equal(sum.stale_bytes, 0);
 }
 
-static void test_logs_are_found_by_slot(void **state)
+TEST(logs_are_found_by_slot)
 {
 	struct ary_log *made[MANY];
 
-	(void)state;
 	for (uint64_t i = 0; i < MANY; i++)
 		made[i] = append(i);
 	assert_int_equal(logs.count, MANY);
@@ -83,9 +77,8 @@ static void test_logs_are_found_by_slot(void **state)
 	assert_null(ary_logs_find(&logs, MANY));
 }
 
-static void test_merge_takes_the_place_of_a_prefix(void **state)
+TEST(merge_takes_the_place_of_a_prefix)
 {
-	(void)state;
 	for (uint64_t i = 0; i < 5; i++)
 		append(i);
 	struct ary_log *fourth = logs.ordered[3];
@@ -106,11 +99,10 @@ static void test_merge_takes_the_place_of_a_prefix(void **state)
 }
 
 /* Who has a segment may read it after its log is gone. */
-static void test_reader_keeps_its_segment(void **state)
+TEST(reader_keeps_its_segment)
 {
 	struct ary_buf line = {0};
 
-	(void)state;
 	struct ary_log *first = append(0);
 	append(1);
 	assert_int_equal(ary_segment_append(first->segment, ary_bytes_of("line\n"), NULL), ARY_OK);
@@ -126,11 +118,10 @@ static void test_reader_keeps_its_segment(void **state)
 	ary_buf_release(&line);
 }
 
-static void test_stale_is_what_is_neither_live_nor_overhead(void **state)
+TEST(stale_is_what_is_neither_live_nor_overhead)
 {
 	struct ary_logs_sum sum;
 
-	(void)state;
 	struct ary_log *first = append(0);
 	struct ary_log *second = append(1);
 	atomic_store(&first->bytes, 1000);
@@ -155,19 +146,4 @@ static void test_stale_is_what_is_neither_live_nor_overhead(void **state)
 	/* Between two counters being changed, a reader of figures may come. */
 	atomic_store(&second->live_bytes, 20);
 	assert_int_equal(ary_log_stale_bytes(second, UINT64_MAX), 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		TEST(test_empty_table_has_no_last_log),
-		TEST(test_logs_are_found_by_slot),
-		TEST(test_merge_takes_the_place_of_a_prefix),
-		TEST(test_reader_keeps_its_segment),
-		TEST(test_stale_is_what_is_neither_live_nor_overhead),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a machine in a cluster finds the vote and the identity that it stored last. It takes no
  * damaged file for an empty one, because it could vote twice then. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/hash.h"
 #include "lib/sim_env.h"
+#include "lib/test.h"
 #include "log/record.h"
 #include "store/node_file.h"
 
@@ -32,6 +27,8 @@ static int teardown(void **state)
 	sim_env_release(&sim);
 	return 0;
 }
+
+EACH(setup, teardown);
 
 /* The bytes of the file NAME. */
 static struct ary_buf *bytes_of(const char *name)
@@ -54,25 +51,23 @@ static void put_term(const char *body)
 	sim_disk_put(&sim.disk, "../TERM", ary_bytes_of(line));
 }
 
-static void test_missing_files_say_nothing(void **state)
+TEST(missing_files_say_nothing)
 {
 	struct ary_vote vote = {.term = 1};
 	struct ary_node node = {.id = 1};
 
-	(void)state;
 	assert_int_equal(ary_vote_read(root, &vote, NULL), ARY_OK);
 	assert_int_equal(ary_node_read(root, &node, NULL), ARY_OK);
 	assert_int_equal(vote.term + vote.member + node.id + node.cluster, 0);
 }
 
-static void test_what_was_stored_last_comes_back(void **state)
+TEST(what_was_stored_last_comes_back)
 {
 	static const struct ary_vote votes[] = {{1, 0}, {1, 7}, {ARY_SEQ_MAX, ARY_SEQ_MAX}};
 	static const struct ary_node nodes[] = {
 		{1, 0, false, false, 0, 0},
 		{ARY_SEQ_MAX, ARY_SEQ_MAX, true, true, ARY_SEQ_MAX, ARY_SEQ_MAX}};
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		struct ary_vote vote;
 
@@ -95,12 +90,11 @@ static void test_what_was_stored_last_comes_back(void **state)
 	}
 }
 
-static void test_a_left_over_file_is_no_obstacle(void **state)
+TEST(a_left_over_file_is_no_obstacle)
 {
 	const struct ary_vote vote = {.term = 3};
 	struct ary_vote read;
 
-	(void)state;
 	sim_disk_put(&sim.disk, "../TERM.tmp", ary_bytes_of("half"));
 	assert_int_equal(ary_vote_write(root, &vote, NULL), ARY_OK);
 	assert_int_equal(ary_vote_read(root, &read, NULL), ARY_OK);
@@ -109,13 +103,12 @@ static void test_a_left_over_file_is_no_obstacle(void **state)
 }
 
 /* Each bit is flipped, and the file is cut off at each byte. */
-static void test_damage_is_told(void **state)
+TEST(damage_is_told)
 {
 	const struct ary_vote vote = {.term = 5, .member = 7};
 	struct ary_vote read;
 	struct ary_error err;
 
-	(void)state;
 	assert_int_equal(ary_vote_write(root, &vote, NULL), ARY_OK);
 	struct ary_buf *bytes = bytes_of("../TERM");
 	for (size_t bit = 0; bit < 8 * bytes->size; bit++) {
@@ -130,18 +123,17 @@ static void test_damage_is_told(void **state)
 	}
 }
 
-static void test_a_later_version_may_say_more(void **state)
+TEST(a_later_version_may_say_more)
 {
 	struct ary_vote vote;
 
-	(void)state;
 	put_term("{\"more\":[1,{\"a\":\"b\"}],\"vote\":7,\"term\":6");
 	assert_int_equal(ary_vote_read(root, &vote, NULL), ARY_OK);
 	assert_int_equal(vote.term, 6);
 	assert_int_equal(vote.member, 7);
 }
 
-static void test_other_contents_are_refused(void **state)
+TEST(other_contents_are_refused)
 {
 	static const char *const bodies[] = {
 		"{\"term\":6", "{\"vote\":6", "{\"term\":0,\"vote\":0", "{\"term\":-1,\"vote\":0",
@@ -150,7 +142,6 @@ static void test_other_contents_are_refused(void **state)
 	};
 	struct ary_vote vote;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		put_term(bodies[i]);
 		if (ary_vote_read(root, &vote, NULL) != ARY_CORRUPT)
@@ -169,7 +160,7 @@ static enum sim_verdict fail_one(void *context, struct sim_call *call)
 }
 
 /* Whichever call fails, the machine has the old vote, or the new one. */
-static void test_a_failure_damages_no_vote(void **state)
+TEST(a_failure_damages_no_vote)
 {
 	const struct ary_vote old = {.term = 5, .member = 7};
 	const struct ary_vote new = {.term = 6, .member = 8};
@@ -177,7 +168,6 @@ static void test_a_failure_damages_no_vote(void **state)
 	int calls = 0;
 	int rest = -1;
 
-	(void)state;
 	while (rest < 0) {
 		assert_int_equal(ary_vote_write(root, &old, NULL), ARY_OK);
 		rest = calls;
@@ -200,12 +190,11 @@ static enum sim_verdict skip_names(void *context, struct sim_call *call)
 }
 
 /* A process is killed before the name of TERM is stored. The next one acts on what it reads. */
-static void test_a_vote_that_was_read_is_durable(void **state)
+TEST(a_vote_that_was_read_is_durable)
 {
 	const struct ary_vote vote = {.term = 5, .member = 7};
 	struct ary_vote read;
 
-	(void)state;
 	sim.disk.always_durable = false;
 	sim.hook = skip_names;
 	assert_int_equal(ary_vote_write(root, &vote, NULL), ARY_OK);
@@ -214,20 +203,4 @@ static void test_a_vote_that_was_read_is_durable(void **state)
 	assert_int_equal(ary_vote_read(root, &read, NULL), ARY_OK);
 	assert_int_equal(read.term, 5);
 	assert_true(sim_names_find(&sim.disk.durable, "../TERM") >= 0);
-}
-
-int main(void)
-{
-#define NODE_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-	const struct CMUnitTest tests[] = {
-		NODE_TEST(test_missing_files_say_nothing),
-		NODE_TEST(test_what_was_stored_last_comes_back),
-		NODE_TEST(test_a_left_over_file_is_no_obstacle),
-		NODE_TEST(test_damage_is_told),
-		NODE_TEST(test_a_later_version_may_say_more),
-		NODE_TEST(test_other_contents_are_refused),
-		NODE_TEST(test_a_failure_damages_no_vote),
-		NODE_TEST(test_a_vote_that_was_read_is_durable),
-	};
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* A compaction merges the logs that pay, and leaves the others alone; tombstones count as won only
- * where they can go; small logs become fewer; what does not fit on the disk waits. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+/* Promise: a compaction merges the logs that are worth it, and leaves the others alone. Tombstones
+ * count as freed only if they can go. Small logs become fewer. Logs that do not fit on the disk
+ * wait. */
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "store/plan.h"
 
 enum { LOGS_MAX = 8, TEXT_BYTES = 128 };
@@ -109,9 +105,8 @@ static void write_steps(const struct ary_plan *plan, char out[TEXT_BYTES])
 		snprintf(out + size, TEXT_BYTES - size, " too large: %zu", plan->too_large);
 }
 
-static void test_logs_that_pay_are_chosen(void **state)
+TEST(logs_that_pay_are_chosen)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_plan plan;
 		char steps[TEXT_BYTES];
@@ -128,7 +123,7 @@ static void test_logs_that_pay_are_chosen(void **state)
 }
 
 /* Logs that a machine may need which copies the store. */
-static void test_recent_logs_are_spared(void **state)
+TEST(recent_logs_are_spared)
 {
 	static const struct {
 		const char *name;
@@ -151,7 +146,6 @@ static void test_recent_logs_are_spared(void **state)
 		 9000, 2000, 2},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(spared) / sizeof(spared[0]); i++) {
 		size_t count = 0;
 
@@ -164,7 +158,7 @@ static void test_recent_logs_are_spared(void **state)
 	}
 }
 
-static void test_step_tells_what_it_keeps(void **state)
+TEST(step_tells_what_it_keeps)
 {
 	static const struct ary_plan_log logs[] = {
 		LOG(900, 100), TOMBSTONES(100, 500, 50), TOMBSTONES(10, 90, 5),
@@ -172,7 +166,6 @@ static void test_step_tells_what_it_keeps(void **state)
 	const struct ary_plan_rules rules = PERCENT(25);
 	struct ary_plan plan;
 
-	(void)state;
 	ary_plan_make(logs, 3, &rules, &plan);
 	assert_int_equal(plan.count, 1);
 	assert_int_equal(plan.steps[0].first, 1);
@@ -180,15 +173,4 @@ static void test_step_tells_what_it_keeps(void **state)
 	/* The lowest log is left as it is, so that the tombstones stay. */
 	assert_int_equal(plan.steps[0].kept_bytes, 100 + 50 + 10 + 5);
 	ary_plan_release(&plan);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_logs_that_pay_are_chosen),
-		cmocka_unit_test(test_recent_logs_are_spared),
-		cmocka_unit_test(test_step_tells_what_it_keeps),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }

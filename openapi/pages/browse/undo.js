@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: MIT
+// A folder as it was, the way back to that, and the way back after it was deleted.
+
+const ROWS_MAX = 500 // one more row stands for all other keys
+const TOO_LARGE = 'If the folder is large, use the command aryavarth undo.'
+
+// What makes the keys below PREFIX as they were at WHEN: for each key the lines that do it. A long
+// value has several.
+async function readWayBack(prefix, when) {
+  const reply = await ask(`changes?undo=${when}&prefix=${prefix}&${consistency()}`)
+  const text = await reply.text().catch(() => '')
+  const found = []
+  let lines = []
+  let last = null
+  for (const line of text.split('\n').filter(Boolean)) {
+    last = JSON.parse(line)
+    lines.push(line + '\n')
+    if (last.cmd !== 'Set' && last.cmd !== 'Rm') continue
+    found.push({name: nameOfListed(last), isSet: last.cmd === 'Set', isGone: !last.if_seq, lines})
+    lines = []
+  }
+  if (last?.cmd === 'Mark') return found
+  throw new Refusal(reply.status, 'The old values did not all arrive.', TOO_LARGE)
+}
+
+// The server changes no key that somebody has written since it made these lines. The caller has
+// left out LEFT more keys for the same reason.
+async function sendBack(found, left = 0) {
+  const body = new Blob(found.flatMap(({lines}) => lines))
+  const reply = await (await ask('changes', {method: 'POST', body})).json()
+  const {sets, removes, conflicts = 0} = reply // Conflicts are also counted in the other two.
+  await renderAgain()
+  left += conflicts
+  const done = `${countText(sets + removes - conflicts, 'key')} put back.`
+  const others = `Not changed, because somebody has just written there: ${countText(left, 'key')}.`
+  notify(done, left ? others : '', left ? 'error' : '')
+}
+
+// ---- The page of a folder ----
+
+const TIMES = {'1m': 'A minute ago', '5m': '5 minutes ago', '1h': 'An hour ago', '1d': 'Yesterday'}
+
+// What a field for a time shows, in the time zone of the user.
+const localTime = date =>
+  new Date(date - 60000 * new Date(date).getTimezoneOffset()).toISOString().slice(0, 19)
+
+function timesOf({prefix, past}) {
+  const links = Object.entries(TIMES).map(([when, text]) => {
+    const href = linkTo({prefix, past: when})
+    return make('a', {href, className: 'button', 'aria-current': when === past}, text)
+  })
+  const value = localTime((/^\d+-/.test(past) && Date.parse(past)) || serverNow())
+  const field = make('input', {id: 'time', type: 'datetime-local', step: 1, required: true, value})
+  const label = make('label', {htmlFor: 'time'}, 'or at')
+  const submit = make('button', {}, 'Show')
+  const form = make('form', {className: 'buttons'}, ...links, label, field, submit)
+  form.onsubmit = event => {
+    event.preventDefault()
+    location.hash = linkTo({prefix, past: new Date(field.value).toISOString()})
+  }
+  return form
+}
+
+// A row with a box for all of FOUND. Keys that are new since then are deleted only if the user
+// chooses them.
+function rowOf(found, name, text) {
+  const box = make('input', {type: 'checkbox', checked: found.every(({isSet}) => isSet)})
+  const what = make('span', {className: 'faint'}, text)
+  return {found, box, label: make('label', {}, box, make('span', {className: 'name'}, name), what)}
+}
+
+function rowOfKey(key) {
+  const back = key.isGone ? 'deleted since, comes back' : 'changed since, gets its old value'
+  return rowOf([key], show(key.name), key.isSet ? back : 'new since, will be deleted')
+}
+
+function choiceOf(found) {
+  const others = found.slice(ROWS_MAX)
+  const rows = found.slice(0, ROWS_MAX).map(rowOfKey)
+  if (others.length > 0) rows.push(rowOf(others, 'All others', countText(others.length, 'key')))
+  const all = rowOf(found, 'All', countText(found.length, 'key'))
+  all.box.onchange = () => rows.forEach(({box}) => (box.checked = all.box.checked))
+  const chosen = () => rows.filter(({box}) => box.checked).flatMap(row => row.found)
+  const back = button('Put back', () => sendBack(chosen()), {className: 'main'})
+  const labels = [all, ...rows].map(({label}) => label)
+  return [make('p', {className: 'buttons'}, back), make('div', {className: 'choice'}, ...labels)]
+}
+
+async function contentOfFolder(asked) {
+  const times = timesOf(asked)
+  if (!asked.past) return [times, note('Choose a time to see what has changed since then.')]
+  try {
+    const found = await readWayBack(asked.prefix, asked.past)
+    if (found.length > 0) return [times, ...choiceOf(found)]
+    return [times, note('All keys are as they were then. Try another time.')]
+  } catch (error) {
+    if (!error.status || error.status === 503) throw error
+    return [times, make('p', {className: 'bad'}, error.message), note(error.remedy)]
+  }
+}
+
+// ---- Deleting a folder ----
+
+async function removeFolder(prefix) {
+  const {count} = await read(`keys?count&prefix=${prefix}`)
+  const question = `Delete ${countText(count, 'key')} in ${show(prefix)}?`
+  if (!(await confirmThat(question, 'Delete'))) return
+  const {seq} = await askJson(`changes?after=now&prefix=${prefix}`)
+  const {deleted} = await (await ask(`keys?prefix=${prefix}`, {method: 'DELETE'})).json()
+  await renderAgain()
+  offerUndo(`${countText(deleted, 'key')} deleted.`, async () => {
+    const found = await readWayBack(prefix, seq)
+    const gone = found.filter(({isGone}) => isGone)
+    await sendBack(gone, found.length - gone.length)
+  })
+}

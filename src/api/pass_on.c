@@ -1,0 +1,459 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/pass_on.h"
+
+#include <string.h>
+
+#include "api/api_private.h"
+#include "api/changes.h"
+#include "api/kv_upload.h"
+#include "api/prefer.h"
+#include "api/problem.h"
+#include "api/respond.h"
+#include "api/route.h"
+#include "api/target.h"
+#include "api/trace.h"
+#include "base/diag.h"
+#include "base/number.h"
+#include "store/upload.h"
+
+enum {
+	/* Two stores pass a request to each other while its key changes hands. */
+	PASSES_MAX = 4,
+	PATIENCE_MS = 5000,
+	/* The store that removes many keys says nothing until it has finished. */
+	REMOVAL_MS = 60000,
+	FIELDS_BYTES = 512, /* of most requests */
+	/* Headers of a reply. This server adds some more. */
+	FIELDS_MAX = ARY_RESPONSE_FIELDS_MAX + ARY_RESPONSE_MORE_MAX - 12,
+};
+
+/* Headers that are about one connection, or that this server answers itself. */
+static const uint64_t own_fields =
+	ARY_FIELD_BIT(ARY_FIELD_HOST) | ARY_FIELD_BIT(ARY_FIELD_CONTENT_LENGTH) |
+	ARY_FIELD_BIT(ARY_FIELD_TRANSFER_ENCODING) | ARY_FIELD_BIT(ARY_FIELD_EXPECT) |
+	ARY_FIELD_BIT(ARY_FIELD_ORIGIN) | ARY_FIELD_BIT(ARY_FIELD_SEC_FETCH_SITE) |
+	ARY_FIELD_BIT(ARY_FIELD_ACCESS_CONTROL_REQUEST_HEADERS) |
+	ARY_FIELD_BIT(ARY_FIELD_ACCESS_CONTROL_REQUEST_METHOD) |
+	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_FIELD_BIT(ARY_FIELD_X_REQUEST_ID);
+
+static const char *const connection_fields[] = {
+	"Connection", "Keep-Alive", "Proxy-Connection", "TE", "Trailer", "Upgrade", NULL,
+};
+
+static const char *const own_reply_fields[] = {
+	"Transfer-Encoding", "Date", "X-Request-Id", "Server-Timing", "Timing-Allow-Origin",
+	"Access-Control-Allow-Origin", "Access-Control-Expose-Headers", NULL,
+};
+
+static bool is_listed(struct ary_bytes name, const char *const *names)
+{
+	while (*names != NULL && !ary_bytes_are_caseless(name, *names))
+		names++;
+	return *names != NULL;
+}
+
+void ary_api_set_courier(struct ary_api *api, struct ary_courier *courier)
+{
+	api->courier = courier;
+}
+
+/* ---- The request ---- */
+
+static void destroy(void *context)
+{
+	struct ary_outgoing *outgoing = context;
+
+	outgoing->courier->destroy(outgoing);
+}
+
+/* Appends TEXT with a terminator. */
+static bool append_text(struct ary_buf *out, struct ary_bytes text)
+{
+	static const uint8_t terminator;
+
+	return ary_buf_append(out, text) &&
+	       ary_buf_append(out, (struct ary_bytes){&terminator, 1});
+}
+
+static bool append_field(struct ary_buf *out, struct ary_bytes name, struct ary_bytes value)
+{
+	/* libcurl wants a semicolon for a header without a value. */
+	return ary_buf_append(out, name) &&
+	       ary_buf_append(out, ary_bytes_of(value.size > 0 ? ": " : ";")) &&
+	       append_text(out, value);
+}
+
+/* How often CALL was passed on already. */
+static uint64_t passes_of(const struct ary_call *call)
+{
+	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_ARYAVARTH_PASSES);
+	uint64_t passes = 0;
+
+	return field == NULL || ary_parse_u64(*field, &passes) ? passes : PASSES_MAX;
+}
+
+bool ary_pass_on_fields(struct ary_call *call, uint64_t skipped, struct ary_buf *out)
+{
+	uint8_t passes[ARY_U64_DIGITS_MAX];
+	size_t size;
+	bool fits = ary_buf_reserve(out, FIELDS_BYTES) &&
+		    append_field(out, ary_bytes_of("X-Request-Id"), ary_request_id(call));
+
+	for (size_t i = 0; i < call->request.field_count && fits; i++) {
+		const struct ary_field *field = &call->request.fields[i];
+
+		if (((own_fields | skipped) & ARY_FIELD_BIT(field->id)) == 0 &&
+		    (field->id != ARY_FIELD_OTHER || !is_listed(field->name, connection_fields)))
+			fits = append_field(out, field->name, field->value);
+	}
+	/* Without the last line, libcurl waits for the permission to send a long body. */
+	size = ary_format_u64(passes_of(call) + 1, passes);
+	return fits &&
+	       append_field(out, ary_bytes_of("Aryavarth-Passes"),
+			    (struct ary_bytes){passes, size}) &&
+	       append_text(out, ary_bytes_of("Expect:"));
+}
+
+/* The path that URL has after its host, without a slash at either end. */
+static struct ary_bytes path_of(struct ary_bytes url)
+{
+	(void)ary_bytes_cut(url, '/', &url);
+	(void)ary_bytes_cut(url, '/', &url);
+	(void)ary_bytes_cut(url, '/', &url);
+	return url;
+}
+
+bool ary_pass_on_address(struct ary_outgoing *outgoing, const struct ary_place *place,
+			 struct ary_bytes target)
+{
+	struct ary_bytes path = path_of(place->at);
+
+	outgoing->is_last = true;
+	outgoing->patience_ms = PATIENCE_MS;
+	return append_text(&outgoing->url, place->at) &&
+	       ary_buf_reserve(&outgoing->target, path.size + target.size + 2) &&
+	       ary_buf_append(&outgoing->target, ary_bytes_of(path.size > 0 ? "/" : "")) &&
+	       ary_buf_append(&outgoing->target, path) && append_text(&outgoing->target, target);
+}
+
+/* The target of CALL without its host. */
+static struct ary_bytes target_of(const struct ary_call *call)
+{
+	struct ary_bytes raw = call->request.target;
+	struct ary_target target;
+
+	/* It was split before, so this cannot fail. */
+	if (raw.data[0] == '/' || ary_target_split(raw, &target) != ARY_OK)
+		return raw;
+	return ary_bytes_skip(raw, (size_t)(target.path.data - raw.data));
+}
+
+static void set_patience(const struct ary_call *call, struct ary_outgoing *outgoing)
+{
+	uint64_t wait_ms = ary_call_has(call, ARY_FIELD_PREFER) ? ary_prefer_wait_ms(call) : 0;
+	bool is_read = call->method == ARY_GET || call->method == ARY_HEAD;
+	bool removes_many = call->method == ARY_DELETE && !call->route->has_key;
+
+	outgoing->patience_ms = removes_many ? REMOVAL_MS : PATIENCE_MS + wait_ms;
+	outgoing->is_endless = is_read && (wait_ms > 0 || ary_changes_are_meant(call));
+}
+
+/* Makes the request that passes CALL on to PLACE. */
+static enum ary_step compose(struct ary_api *api, struct ary_call *call,
+			     const struct ary_place *place)
+{
+	const struct ary_request *request = &call->request;
+	struct ary_outgoing *outgoing;
+
+	if (passes_of(call) >= PASSES_MAX)
+		return ary_problem_respond(call, ARY_PROBLEM_PLACE_MOVES,
+					   "the request was passed on %d times", PASSES_MAX);
+	outgoing = api->courier->create(api->courier);
+	if (outgoing == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	call->work = outgoing;
+	call->end_work = destroy;
+	if (!ary_pass_on_address(outgoing, place, target_of(call)) ||
+	    !ary_pass_on_fields(call, 0, &outgoing->fields))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	outgoing->method = call->method;
+	outgoing->has_body = request->has_body || call->method == ARY_PUT ||
+			     call->method == ARY_POST;
+	outgoing->body_bytes = request->has_length ? request->length : ARY_LENGTH_UNKNOWN;
+	outgoing->is_last = false;
+	set_patience(call, outgoing);
+	return ARY_STEP_GO_ON;
+}
+
+/* ---- Where the keys live ---- */
+
+static const struct ary_action pass_on_action;
+
+enum ary_step ary_pass_on_to(struct ary_api *api, struct ary_call *call,
+			     const struct ary_place *place)
+{
+	enum ary_step step;
+
+	if (place->state == ARY_PLACE_HERE)
+		return ARY_STEP_GO_ON;
+	if (place->state == ARY_PLACE_UNKNOWN)
+		return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNKNOWN, "%s", "");
+	step = compose(api, call, place);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	call->action = &pass_on_action;
+	call->piece_bytes = ARY_PIECE_PARTS * ary_upload_part_bytes(ary_api_store(api));
+	return ARY_STEP_GO_ON;
+}
+
+enum ary_step ary_pass_on_key(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_places *places;
+	enum ary_step step;
+
+	if (call->route == NULL || !call->route->needs_store || call->method == ARY_OPTIONS)
+		return ARY_STEP_GO_ON;
+	if (!ary_places_exist(ary_api_store(api)))
+		return !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES) ? ARY_STEP_GO_ON :
+		       ary_problem_respond(call, ARY_PROBLEM_PLACE_UNKNOWN,
+					   "another store has passed this on, but this one has no "
+					   "places; was its disk lost?");
+	if (call->tail.size == 0)
+		return ARY_STEP_GO_ON;
+	places = ary_places_hold(ary_api_store(api));
+	step = ary_pass_on_to(api, call, ary_places_find(places, call->tail));
+	ary_places_release(places);
+	return step;
+}
+
+bool ary_pass_on_is_own(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
+			struct ary_error *err)
+{
+	struct ary_places *places;
+	const struct ary_place *place;
+
+	if (!ary_places_exist(ary_api_store(api)) || ary_query_has(call, "move"))
+		return true;
+	places = ary_places_hold(ary_api_store(api));
+	place = ary_places_find(places, key);
+	/* The store itself says that it does not know. */
+	bool is_own = place->at.size == 0;
+	if (!is_own)
+		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)place->prefix.size,
+			       (const char *)place->prefix.data, (int)place->at.size,
+			       (const char *)place->at.data);
+	ary_places_release(places);
+	return is_own;
+}
+
+enum ary_step ary_pass_on_refuse(struct ary_call *call, const struct ary_places *places,
+				 struct ary_bytes prefix)
+{
+	struct ary_buf text = {0};
+	const struct ary_place *place;
+	enum ary_step step;
+	bool fits = true;
+
+	for (size_t i = 0; fits && (place = ary_places_at(places, i)) != NULL; i++)
+		if (ary_bytes_start_with(place->prefix, prefix) && place->at.size > 0)
+			fits = ary_buf_printf(&text, "%s%.*s lives at %.*s",
+					      text.size > 0 ? ", " : "", (int)place->prefix.size,
+					      (const char *)place->prefix.data, (int)place->at.size,
+					      (const char *)place->at.data);
+	fits = fits && ary_buf_printf(&text, "%c", '\0');
+	step = fits ? ary_problem_respond_text(call, ARY_PROBLEM_LIVES_ELSEWHERE,
+					       (const char *)text.data)
+		    : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	ary_buf_release(&text);
+	return step;
+}
+
+enum ary_step ary_pass_on_prefix(struct ary_api *api, struct ary_call *call,
+				 struct ary_bytes prefix)
+{
+	struct ary_places *places = ary_places_hold(ary_api_store(api));
+	enum ary_step step = ARY_STEP_GO_ON;
+
+	if (ary_places_are_together(places, prefix))
+		step = ary_pass_on_to(api, call, ary_places_find(places, prefix));
+	else if (call->method == ARY_DELETE)
+		step = ary_pass_on_refuse(call, places, prefix);
+	ary_places_release(places);
+	return step;
+}
+
+bool ary_pass_on_has(const struct ary_call *call)
+{
+	return call->action == &pass_on_action;
+}
+
+/* ---- The reply ---- */
+
+struct ary_bytes ary_pass_on_field(const struct ary_outgoing *outgoing, const char *name)
+{
+	struct ary_bytes head = ary_buf_view(&outgoing->head), value;
+
+	while (head.size > 0)
+		if (ary_bytes_are_caseless(ary_bytes_cut(ary_bytes_cut(head, '\0', &head), ':',
+							 &value), name))
+			return ary_bytes_trim(value);
+	return head;
+}
+
+/* Adds the headers of the reply. *LENGTH is set to its Content-Length. False: there are too
+ * many. */
+static bool add_fields(struct ary_response *response, struct ary_bytes head, uint64_t *length)
+{
+	struct ary_bytes name, value;
+
+	while (head.size > 0 && response->field_count < FIELDS_MAX) {
+		name = ary_bytes_cut(ary_bytes_cut(head, '\0', &head), ':', &value);
+		value = ary_bytes_trim(value);
+		if (ary_bytes_are_caseless(name, "Content-Length")) {
+			if (!ary_parse_u64(value, length))
+				*length = ARY_LENGTH_UNKNOWN;
+		} else if (!is_listed(name, connection_fields) &&
+			   !is_listed(name, own_reply_fields)) {
+			ary_response_named(response, "", name, value);
+		}
+	}
+	return head.size == 0;
+}
+
+/* Lets the courier fetch the next part of the body. */
+static void prepare(void *context, void (*wake)(void *wake_context), void *wake_context)
+{
+	struct ary_outgoing *outgoing = context;
+
+	outgoing->body.size = 0;
+	outgoing->wake = wake;
+	outgoing->wake_context = wake_context;
+	if (outgoing->is_over)
+		wake(wake_context);
+	else
+		outgoing->courier->carry(outgoing);
+}
+
+static bool take_part(void *context, struct ary_buf *out, bool *is_end_out)
+{
+	struct ary_outgoing *outgoing = context;
+	struct ary_buf before = *out;
+
+	if (outgoing->error.status != ARY_OK) {
+		ary_diag_failure(ARY_DIAG_WARN, "reply_cut_off", &outgoing->error);
+		return false;
+	}
+	*out = outgoing->body;
+	outgoing->body = before;
+	*is_end_out = outgoing->is_over;
+	return true;
+}
+
+/* Makes the body of the reply that of RESPONSE. What has not come yet follows in parts. */
+static void set_body(struct ary_call *call, struct ary_outgoing *outgoing, uint64_t length)
+{
+	struct ary_response *response = &call->response;
+	bool has_length = length != ARY_LENGTH_UNKNOWN;
+
+	response->owned = outgoing->body;
+	response->body = ary_buf_view(&response->owned);
+	outgoing->body = (struct ary_buf){0};
+	if (outgoing->is_over && call->method != ARY_HEAD && response->status != 304)
+		return;
+	response->body.size = has_length ? (size_t)length : ARY_BODY_SIZE_UNKNOWN;
+	if (outgoing->is_over) {
+		/* The HTTP library sends the last chunk of a body that HEAD has not. */
+		response->close = !has_length;
+		return;
+	}
+	response->source = (struct ary_body_source){
+		.next = take_part, .end = destroy, .context = outgoing, .prepare = prepare};
+	call->work = NULL;
+}
+
+static void respond(struct ary_call *call, struct ary_outgoing *outgoing)
+{
+	struct ary_response *response = &call->response;
+	uint64_t length = ARY_LENGTH_UNKNOWN;
+	struct ary_error err = outgoing->error;
+
+	ary_response_release(response);
+	if (err.status == ARY_OK && !add_fields(response, ary_buf_view(&outgoing->head), &length))
+		(void)ary_fail(&err, ARY_IO, "%s: the reply has too many headers",
+			       (const char *)outgoing->url.data);
+	if (err.status == ARY_IO) {
+		(void)ary_problem_respond(call, ARY_PROBLEM_PLACE_UNREACHABLE, "%s", err.text);
+	} else if (err.status != ARY_OK) {
+		(void)ary_problem_respond_status(call, err.status, &err);
+	} else {
+		call->is_passed_on = true;
+		response->status = outgoing->status;
+		set_body(call, outgoing, length);
+	}
+}
+
+/* ---- The steps ---- */
+
+enum ary_step ary_pass_on_piece(struct ary_call *call)
+{
+	struct ary_outgoing *outgoing = call->work;
+
+	outgoing->piece = ary_buf_view(&call->body);
+	return ARY_STEP_PARK;
+}
+
+enum ary_step ary_pass_on_passed(struct ary_call *call)
+{
+	struct ary_outgoing *outgoing = call->work;
+
+	if (outgoing->is_over) {
+		respond(call, outgoing);
+		return ARY_STEP_RESPOND;
+	}
+	call->body.size = 0;
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step begin(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_outgoing *outgoing = call->work;
+
+	(void)api;
+	outgoing->is_last = true;
+	/* If pieces came before this one, the courier does not look at the size any more. */
+	if (outgoing->body_bytes == ARY_LENGTH_UNKNOWN)
+		outgoing->body_bytes = call->body.size;
+	return ary_pass_on_piece(call);
+}
+
+static void wake(void *context)
+{
+	struct ary_call *call = context;
+
+	call->wake(call);
+}
+
+static void launch(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_outgoing *outgoing = call->work;
+
+	(void)api;
+	outgoing->wake = wake;
+	outgoing->wake_context = call;
+	outgoing->courier->carry(outgoing);
+}
+
+static void finish(struct ary_api *api, struct ary_call *call)
+{
+	(void)api;
+	respond(call, call->work);
+}
+
+/* The other store checks the rights, too. */
+static const struct ary_action pass_on_action = {
+	.right = ARY_RIGHT_NONE,
+	.takes_body = true,
+	.begin = begin,
+	.launch = launch,
+	.finish = finish,
+};

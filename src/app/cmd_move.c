@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: MIT */
+/* The command move. It takes one step after the other, and each server refuses a step that is not
+ * its turn (store/places_steps.c). So the command can end anywhere, and the next one goes on. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "api/answer.h"
+#include "app/command.h"
+#include "app/console.h"
+#include "app/copy_changes.h"
+#include "app/site.h"
+#include "env/env.h"
+#include "log/text.h"
+
+enum {
+	SITES_MAX = 8,    /* on the way from --server to the owner */
+	/* Each attempt copies what has changed during the one before, so a few are enough. */
+	COPIES_MAX = 100,
+};
+
+struct move {
+	const struct ary_config *config;
+	struct ary_bytes prefix;
+	struct ary_site sites[SITES_MAX]; /* the last one is the owner, or was it */
+	size_t count;
+	struct ary_site target;
+	uint64_t number;
+	uint64_t copied;       /* the target has all changes up to here */
+	uint64_t sets;
+	uint64_t held_ms;      /* when writes began to be refused; 0: they were not */
+	struct ary_error err;
+};
+
+static struct ary_site *owner_of(struct move *move)
+{
+	return &move->sites[move->count - 1];
+}
+
+static bool is_at(const struct ary_place *place, const struct ary_site *site)
+{
+	return ary_bytes_equal(place->at, ary_bytes_of(site->server.url.base));
+}
+
+/* ---- The steps ---- */
+
+static enum ary_status take(struct move *move, struct ary_site *site, struct ary_place place,
+			    uint64_t *seq_out)
+{
+	place.prefix = move->prefix;
+	return ary_site_step(site, &place, seq_out, &move->err);
+}
+
+static enum ary_status begin(struct move *move)
+{
+	const struct ary_place *known = ary_site_place(&move->target, move->prefix);
+	struct ary_bytes from = ary_bytes_of(owner_of(move)->server.url.base);
+	const struct ary_place first = {
+		.state = ARY_PLACE_HERE,
+		.to = ary_bytes_of(move->target.server.url.base),
+		/* The number must be above the one that the target knows. */
+		.move = known != NULL ? known->move : 0,
+	};
+	uint64_t seq;
+	enum ary_status status = take(move, owner_of(move), first, &move->number);
+
+	if (status != ARY_OK)
+		return status;
+	return take(move, &move->target, (struct ary_place){
+		.state = ARY_PLACE_COPYING, .at = from, .move = move->number}, &seq);
+}
+
+/* Copies what has changed after `copied`. */
+static enum ary_status copy(struct move *move)
+{
+	struct ary_endpoint *from = &owner_of(move)->server;
+	struct ary_copy copy = {
+		.config = move->config,
+		.from = from,
+		.prefix = move->prefix,
+		.after = move->copied > 0 ? move->copied : ARY_SEQ_MAX,
+		.to = &move->target.server,
+	};
+	char path[80];
+	uint64_t seq;
+
+	snprintf(path, sizeof(path), "/changes?durability=always&move=%" PRIu64, move->number);
+	copy.path = path;
+	enum ary_status status = ary_copy_changes(&copy, &move->err);
+	if (status != ARY_OK)
+		return status;
+	move->copied = copy.upto;
+	move->sets += copy.sets;
+	return take(move, &move->target, (struct ary_place){
+		.state = ARY_PLACE_COPYING, .at = ary_bytes_of(from->url.base),
+		.move = move->number, .copied = move->copied}, &seq);
+}
+
+static enum ary_status give(struct move *move)
+{
+	const struct ary_place place = {
+		.state = ARY_PLACE_AWAY,
+		.at = ary_bytes_of(move->target.server.url.base),
+		.move = move->number,
+		.copied = move->copied,
+	};
+	uint64_t before_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t seq;
+	enum ary_status status = take(move, owner_of(move), place, &seq);
+
+	if (move->held_ms == 0)
+		move->held_ms = before_ms;
+	return status;
+}
+
+static enum ary_status take_over(struct move *move)
+{
+	uint64_t seq;
+
+	return take(move, &move->target, (struct ary_place){
+		.state = ARY_PLACE_HERE, .move = move->number, .copied = move->copied}, &seq);
+}
+
+/* Removes the old copy: for a store, a Reset without any content is the removal of a prefix. From
+ * then on, the prefix cannot be taken back. */
+static enum ary_status clean(struct move *move)
+{
+	struct ary_site *site = owner_of(move);
+	struct ary_buf lines = {.size = 0};
+	char path[60];
+	struct ary_transfer_request request = {
+		.method = ARY_POST, .path = path, .type = ary_bytes_of("application/x-ndjson"),
+	};
+	uint64_t seq;
+	enum ary_status status = take(move, site, (struct ary_place){
+		.state = ARY_PLACE_AWAY, .at = ary_bytes_of(move->target.server.url.base),
+		.move = move->number}, &seq);
+
+	if (status != ARY_OK)
+		return status;
+	status = ary_fail(&move->err, ARY_NO_MEMORY, "no memory for a request");
+	snprintf(path, sizeof(path), "/changes?move=%" PRIu64, move->number);
+	if (ary_buf_printf(&lines, "{\"cmd\":\"Reset\",") &&
+	    ary_text_append_member(&lines, "prefix", move->prefix) &&
+	    ary_buf_printf(&lines, "}\n{\"cmd\":\"Mark\"}\n")) {
+		request.body = ary_buf_view(&lines);
+		status = ary_transfer_run(&site->transfer, &site->server, &request, &move->err);
+	}
+	ary_buf_release(&lines);
+	return status;
+}
+
+/* Tells the servers on the way where the prefix lives now, so that requests take no longer way than
+ * they must. */
+static void correct(struct move *move)
+{
+	uint64_t seq;
+
+	for (size_t i = 0; i + 1 < move->count; i++) {
+		const char *base = move->target.server.url.base;
+
+		if (strcmp(move->sites[i].server.url.base, base) != 0 &&
+		    take(move, &move->sites[i], (struct ary_place){
+			.state = ARY_PLACE_AWAY, .at = ary_bytes_of(base)}, &seq) != ARY_OK)
+			ary_complain(ARY_EXIT_OK, "%s; requests to it take a longer way",
+				     move->err.text);
+	}
+}
+
+/* ---- All steps ---- */
+
+static enum ary_exit fail(const struct move *move, const char *hint)
+{
+	return ary_complain(ARY_EXIT_STORE, "%s%s", move->err.text, hint);
+}
+
+/* The target owns the prefix. */
+static enum ary_exit finish(struct move *move)
+{
+	const char *base = move->target.server.url.base;
+
+	ary_console_show(move->prefix);
+	printf(" now lives at %s", base);
+	if (move->held_ms > 0)
+		printf("; writes waited for %.1f s",
+		       (double)(ary_monotonic_ms(ary_env_posix()) - move->held_ms) / 1000);
+	printf("; removing the old copy\n");
+	(void)ary_console_flush();
+	correct(move);
+	if (clean(move) != ARY_OK)
+		return fail(move, "; run the command again to remove the old copy");
+	return ARY_EXIT_OK;
+}
+
+static enum ary_exit run(struct move *move)
+{
+	enum ary_status status = begin(move);
+	bool is_late = status == ARY_OK;
+
+	for (int i = 0; is_late && i < COPIES_MAX; i++) {
+		status = copy(move);
+		is_late = status == ARY_OK && (status = give(move)) == ARY_MOVING;
+	}
+	if (status != ARY_OK)
+		return fail(move, "; run the command again to go on");
+	printf("copied %" PRIu64 " values, up to %" PRIu64 "\n", move->sets, move->copied);
+	if (take_over(move) != ARY_OK)
+		return fail(move, "; nobody owns the prefix until you run the command again");
+	return finish(move);
+}
+
+/* The old owner has given the prefix to the target already, as PLACE says. */
+static enum ary_exit go_on(struct move *move, const struct ary_place *place)
+{
+	const struct ary_place *there = ary_site_place(&move->target, move->prefix);
+	bool is_same = there != NULL && ary_bytes_equal(there->prefix, move->prefix) &&
+		       there->move == place->move && place->move > 0;
+
+	move->number = place->move;
+	move->copied = place->copied;
+	if (is_same && there->state == ARY_PLACE_COPYING && there->copied == place->copied &&
+	    take_over(move) != ARY_OK)
+		return fail(move, "; nobody owns the prefix until you run the command again");
+	if (is_same && (there->state == ARY_PLACE_HERE || there->copied == place->copied))
+		return finish(move);
+	if (move->target.places.count == 0 || !ary_site_owns(&move->target, move->prefix))
+		return ary_complain(ARY_EXIT_STORE, "%s has given the prefix to %s, which does not "
+				    "have that copy any more; was its disk lost, or set back? If "
+				    "so, use --take-back",
+				    owner_of(move)->server.url.base,
+				    move->target.server.url.base);
+	ary_console_show(move->prefix);
+	printf(" lives at %s already\n", move->target.server.url.base);
+	return ARY_EXIT_OK;
+}
+
+/* ---- The way to the owner ---- */
+
+/* Opens the servers from --server to the owner, or to the one that has given the prefix to the
+ * target. */
+static enum ary_status find_owner(struct move *move)
+{
+	const char *url = move->config->running_server;
+	const struct ary_place *place = NULL;
+
+	do {
+		struct ary_site *site = &move->sites[move->count];
+		enum ary_status status = ary_site_open(move->config, url,
+						       move->count > 0 ? move->sites : NULL, site,
+						       &move->err);
+
+		if (status != ARY_OK)
+			return status;
+		move->count++;
+		place = ary_site_place(site, move->prefix);
+		if (place == NULL || place->state == ARY_PLACE_HERE || is_at(place, &move->target))
+			return ARY_OK;
+		if (place->state == ARY_PLACE_UNKNOWN)
+			return ary_fail(&move->err, ARY_UNPLACED, "%s does not know where its keys "
+					"live", site->server.url.base);
+		url = (const char *)place->at.data;
+	} while (move->count < SITES_MAX);
+	return ary_fail(&move->err, ARY_CONFLICT, "the servers name each other, and none owns the "
+			"prefix; run the command with the --to of the last move");
+}
+
+/* Whether the target has no keys. Only such a store can get its first prefix. */
+static enum ary_status check_empty(struct move *move)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
+	struct ary_site *target = &move->target;
+	struct ary_stats stats;
+
+	if (target->places.count > 0)
+		return ARY_OK;
+	enum ary_status status =
+		ary_transfer_run(&target->transfer, &target->server, &request, &move->err);
+	if (status == ARY_OK)
+		status = ary_answer_stats(ary_buf_view(&target->transfer.body), &stats, &move->err);
+	if (status == ARY_OK && stats.keys > 0)
+		status = ary_fail(&move->err, ARY_CONFLICT, "%s has keys of its own; a store must "
+				  "be empty when it gets its first prefix",
+				  target->server.url.base);
+	return status;
+}
+
+static enum ary_exit move_prefix(struct move *move)
+{
+	const struct ary_place *place;
+
+	if (find_owner(move) != ARY_OK)
+		return fail(move, "");
+	place = ary_site_place(owner_of(move), move->prefix);
+	if (place != NULL && place->state != ARY_PLACE_HERE)
+		return go_on(move, place);
+	if (strcmp(owner_of(move)->server.url.base, move->target.server.url.base) == 0) {
+		ary_console_show(move->prefix);
+		printf(" lives at %s already\n", move->target.server.url.base);
+		return ARY_EXIT_OK;
+	}
+	return check_empty(move) == ARY_OK ? run(move) : fail(move, "");
+}
+
+/* ---- The way back ---- */
+
+/* Lets --server own the prefix again. Only an operator can know that the other one has lost it. */
+static enum ary_exit take_back(struct move *move)
+{
+	struct ary_site *site = move->sites;
+	const char *base = site->server.url.base;
+	const struct ary_place *place = ary_site_place(site, move->prefix);
+	uint64_t seq;
+
+	if (place == NULL || !ary_bytes_equal(place->prefix, move->prefix) ||
+	    place->state != ARY_PLACE_AWAY || place->copied == 0)
+		return ary_complain(ARY_EXIT_STORE, "%s has no copy of these keys", base);
+	if (ary_site_open(move->config, (const char *)place->at.data, site, &move->target,
+			  &move->err) == ARY_OK) {
+		bool is_owner = move->target.places.count > 0 &&
+				ary_site_owns(&move->target, move->prefix);
+
+		ary_site_close(&move->target);
+		if (is_owner)
+			return ary_complain(ARY_EXIT_STORE, "%s has these keys; to move them back, "
+					    "use --to %s", (const char *)place->at.data, base);
+	}
+	if (take(move, site, (struct ary_place){
+		.state = ARY_PLACE_HERE, .move = place->move, .copied = place->copied}, &seq) !=
+	    ARY_OK)
+		return fail(move, "");
+	ary_console_show(move->prefix);
+	printf(" lives at %s again\n", base);
+	return ARY_EXIT_OK;
+}
+
+enum ary_exit ary_cmd_move(const struct ary_config *config)
+{
+	struct move move = {.config = config, .prefix = ary_bytes_of(config->arguments[0])};
+	enum ary_exit code;
+
+	if (config->take_back) {
+		if (ary_site_open(config, config->running_server, NULL, move.sites, &move.err) !=
+		    ARY_OK)
+			return fail(&move, "");
+		code = take_back(&move);
+		ary_site_close(move.sites);
+		return code;
+	}
+	if (config->to == NULL)
+		return ary_complain(ARY_EXIT_USAGE, "move needs --to, such as --to "
+				    "http://b.example:8080");
+	if (ary_site_open(config, config->to, NULL, &move.target, &move.err) != ARY_OK)
+		return fail(&move, "");
+	code = move_prefix(&move);
+	while (move.count > 0)
+		ary_site_close(&move.sites[--move.count]);
+	ary_site_close(&move.target);
+	return code;
+}

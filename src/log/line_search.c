@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: MIT */
+#include "log/line_search.h"
+
+#include "log/lines.h"
+#include "log/record.h"
+
+/* The search ends this close to the line. */
+enum { NEAR_BYTES = 64 * 1024 };
+
+/* Reads the first intact line that begins after OFFSET. *SEQ_OUT 0: there is none. */
+static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
+			     struct ary_buf *scratch, uint64_t *offset_out, uint64_t *seq_out,
+			     struct ary_error *err)
+{
+	struct ary_lines lines;
+	struct ary_line line;
+	struct ary_record record;
+	struct ary_error why;
+	*seq_out = 0;
+	enum ary_status status =
+		ary_lines_open(&lines, file->file, file->name, offset, file->end, err);
+	if (status != ARY_OK)
+		return status;
+	/* Most likely OFFSET is in the middle of a line. */
+	status = ary_lines_next(&lines, &line, err);
+	while (status == ARY_OK && line.kind != ARY_LINE_NONE && *seq_out == 0) {
+		status = ary_lines_next(&lines, &line, err);
+		if (status != ARY_OK || line.kind != ARY_LINE_WHOLE)
+			continue;
+		enum ary_status decoded =
+			ary_record_decode_head(line.bytes, scratch, &record, &why);
+		if (decoded == ARY_NO_MEMORY)
+			status = ary_fail(err, ARY_NO_MEMORY, "%s: %s", file->name, why.text);
+		if (decoded != ARY_OK)
+			continue;
+		*seq_out = record.seq;
+		*offset_out = line.offset;
+	}
+	ary_lines_close(&lines);
+	return status;
+}
+
+enum ary_status ary_line_search(const struct ary_line_file *file, uint64_t seq, uint64_t *out,
+				struct ary_error *err)
+{
+	struct ary_buf scratch = {0};
+	enum ary_status status = ARY_OK;
+	uint64_t low = 0; /* a line begins here, and no line before it is above SEQ */
+	uint64_t high = file->end;
+	while (status == ARY_OK && high - low > NEAR_BYTES) {
+		uint64_t middle = low + (high - low) / 2;
+		uint64_t found = 0;
+		uint64_t found_seq;
+		status = probe(file, middle, &scratch, &found, &found_seq, err);
+		if (found_seq == 0 || found_seq > seq || found >= high)
+			high = middle;
+		else
+			low = found;
+	}
+	ary_buf_release(&scratch);
+	if (status == ARY_OK)
+		*out = low;
+	return status;
+}

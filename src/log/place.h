@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: MIT */
+/* Where the keys below a prefix live, as the value of ARY_PLACES_KEY says it:
+ *
+ *     {"photos/":{"state":"here","to":"http://b.example:8080","move":900}}
+ *
+ * Threads: any. Limits: ARY_PLACE_COUNT_MAX places, with prefixes that are text. */
+#ifndef ARY_LOG_PLACE_H
+#define ARY_LOG_PLACE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/status.h"
+
+/* The key of the value that has all places. It always lives here, also if a place fits it. */
+#define ARY_PLACES_KEY "aryavarth:places"
+
+enum { ARY_PLACE_COUNT_MAX = 1000, ARY_PLACE_URL_BYTES_MAX = 255 };
+
+enum ary_place_state {
+	ARY_PLACE_HERE,    /* this store owns the prefix */
+	ARY_PLACE_COPYING, /* the store `at` owns it, and this one gets a copy for a move */
+	ARY_PLACE_AWAY,    /* the store `at` owns it */
+	ARY_PLACE_UNKNOWN, /* nobody knows: the store had places, and lacks their value. All keys
+			    * get 503 `place-unknown` */
+};
+
+struct ary_place {
+	struct ary_bytes prefix;
+	enum ary_place_state state;
+	struct ary_bytes at; /* COPYING, AWAY: a URL without a slash at its end, terminated by a
+			      * zero byte that does not count. Otherwise empty */
+	struct ary_bytes to; /* HERE: the same, of the store to which a move has begun; or empty */
+	uint64_t move;       /* the number of the last move; 0: there was none */
+	uint64_t copied;     /* COPYING: the copy has all changes up to this seq of the owner. AWAY:
+			      * the same, and the old copy is still here; 0: it is not, or goes */
+};
+
+/* Places in the order of their prefixes. All zero: there are none. */
+struct ary_place_list {
+	struct ary_place *all;   /* owned */
+	size_t count;
+	struct ary_buf text;     /* private: what the places borrow */
+};
+
+/* Appends the value that has COUNT places to OUT. False: no memory. */
+ARY_MUST_CHECK bool ary_place_list_write(const struct ary_place *places, size_t count,
+					 struct ary_buf *out);
+
+/* Reads TEXT, such a value. CORRUPT: it is none, and the text of ERR says why. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_place_list_read(struct ary_bytes text,
+						   struct ary_place_list *out,
+						   struct ary_error *err);
+
+void ary_place_list_free(struct ary_place_list *list);
+
+/* Returns the place whose prefix is the longest that KEY begins with, borrowed from LIST. NULL:
+ * there is none, so KEY lives here. */
+const struct ary_place *ary_place_list_find(const struct ary_place_list *list,
+					    struct ary_bytes key);
+
+#endif

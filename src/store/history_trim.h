@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* Decides which files of the folder `history` go: whole ones, the oldest first, when they are too
+ * old or have too many bytes together. On a full disk all of them go.
+ *
+ * Threads: the compaction thread's, except for ary_history_remove. */
+#ifndef ARY_STORE_HISTORY_TRIM_H
+#define ARY_STORE_HISTORY_TRIM_H
+
+#include "store/store_private.h"
+
+/* Removes files that are too old, or for which there is no room. A merge is about to write MORE
+ * bytes to the folder, and BESIDE bytes to its new log (0: there is no merge). False: even without
+ * all other files there is no room for MORE. Then these stay as they are. A file that cannot be
+ * removed is reported, and only takes space. */
+bool ary_history_trim(struct ary_store *store, uint64_t more, uint64_t beside);
+
+/* Removes all files, durably. IO. Whoever only needs the space may ignore the result. */
+enum ary_status ary_history_clear(struct ary_store *store, struct ary_error *err);
+
+/* Milliseconds until a file will be too old. UINT64_MAX: there is none. */
+uint64_t ary_history_wait_ms(struct ary_store *store);
+
+/* Removes all files of the store in PATH, which is not open: its logs are to be replaced by those
+ * of another machine. IO, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_history_remove(struct ary_env *env, const char *path,
+						  struct ary_error *err);
+
+#endif

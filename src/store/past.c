@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/past.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+#include "store/past_private.h"
+#include "store/past_search.h"
+#include "store/past_value.h"
+#include "store/store_private.h"
+
+enum ary_status ary_past_open(struct ary_store *store, const atomic_bool *stopped,
+			      struct ary_past **out, struct ary_error *err)
+{
+	struct ary_past *past = ary_try_alloc_zeroed(sizeof(*past));
+	if (past == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the past");
+	past->store = store;
+	enum ary_status status = ary_past_files_open(store, stopped, &past->files, err);
+	if (status == ARY_OK)
+		*out = past;
+	else
+		free(past);
+	return status;
+}
+
+void ary_past_close(struct ary_past *past)
+{
+	if (past == NULL)
+		return;
+	ary_past_files_unref(past->files);
+	free(past);
+}
+
+struct ary_past_moment ary_past_since(const struct ary_past *past)
+{
+	return (struct ary_past_moment){past->files->history.since, past->files->history.since_ms};
+}
+
+/* ---- Moments ---- */
+
+/* The state at TIME_MS is that after the last change which is not later. */
+static enum ary_status find_time(struct ary_past_files *files, uint64_t time_ms,
+				 struct ary_past_change *out, struct ary_error *err)
+{
+	const struct ary_history *history = &files->history;
+	enum ary_status status = ary_past_search_time(files, time_ms, out, err);
+	/* The last one may be no longer there. */
+	if (status == ARY_OK && time_ms >= history->since_ms && out->seq < history->since)
+		*out = (struct ary_past_change){.seq = history->since};
+	return status;
+}
+
+enum ary_status ary_past_find(struct ary_past *past, const struct ary_when *when,
+			      struct ary_past_moment *out, struct ary_error *err)
+{
+	struct ary_past_files *files = past->files;
+	struct ary_past_change change = {0};
+	if (!when->is_seq) {
+		enum ary_status status = find_time(files, when->number, &change, err);
+		if (status == ARY_OK)
+			*out = (struct ary_past_moment){ary_max_u64(change.seq, change.batch),
+							when->number};
+		return status;
+	}
+	if (when->number > files->last)
+		return ary_fail(err, ARY_INVALID, "the last change has the number %" PRIu64,
+				files->last);
+	enum ary_status status = ary_past_search_seq(files, when->number, &change, err);
+	if (status == ARY_OK)
+		*out = (struct ary_past_moment){ary_max_u64(when->number, change.batch),
+						change.time_ms};
+	return status;
+}
+
+/* ---- The lines of one key ---- */
+
+struct version {
+	uint64_t seq;
+	struct ary_location place;
+};
+
+/* The newest lines of a key. There is room for twice as many as are wanted, and the older half is
+ * dropped when it is full. */
+struct versions {
+	struct version *items; /* owned */
+	size_t count;
+	size_t wanted;
+};
+
+static int compare(const void *a, const void *b)
+{
+	const struct version *one = a;
+	const struct version *other = b;
+	return one->seq > other->seq ? -1 : one->seq < other->seq;
+}
+
+/* Keeps only the newest versions, in order. A line that is in two files counts once. */
+static void settle(struct versions *versions)
+{
+	size_t kept = 0;
+	if (versions->count > 0)
+		qsort(versions->items, versions->count, sizeof(*versions->items), compare);
+	for (size_t i = 0; i < versions->count && kept < versions->wanted; i++) {
+		if (kept == 0 || versions->items[kept - 1].seq != versions->items[i].seq)
+			versions->items[kept++] = versions->items[i];
+	}
+	versions->count = kept;
+}
+
+static enum ary_status take_version(void *context, const struct ary_past_line *line,
+				    struct ary_error *err)
+{
+	struct versions *versions = context;
+	(void)err;
+	if (versions->count == 2 * versions->wanted)
+		settle(versions);
+	versions->items[versions->count++] =
+		(struct version){.seq = line->record->seq, .place = line->place};
+	return ARY_OK;
+}
+
+/* Finds the newest lines of KEY, up to seq LAST. The caller frees `items`. */
+static enum ary_status find_versions(struct ary_past_files *files, struct ary_bytes key,
+				     uint64_t last, struct versions *versions,
+				     struct ary_error *err)
+{
+	static const struct ary_hash_secret secret;
+	const struct ary_entry wanted = {.seq = 0};
+	struct ary_index *keys = ary_index_create(&secret);
+	struct ary_entry old;
+	bool had;
+	versions->items = ary_try_alloc(2 * versions->wanted * sizeof(*versions->items));
+	enum ary_status status =
+		versions->items != NULL ? ary_index_put(keys, key, &wanted, &had, &old)
+					: ARY_NO_MEMORY;
+	if (status == ARY_OK)
+		status = ary_past_search(files, keys, last, versions->wanted, take_version,
+					 versions, err);
+	else
+		(void)ary_fail(err, status, "no memory for the versions of a key");
+	ary_index_destroy(keys);
+	settle(versions);
+	return status;
+}
+
+enum ary_status ary_past_versions(struct ary_past *past, struct ary_bytes key,
+				  struct ary_past_page *page, ary_past_version visit,
+				  void *context, struct ary_error *err)
+{
+	struct versions versions = {.wanted = page->limit + 1};
+	struct ary_buf line = {0};
+	struct ary_buf scratch = {0};
+	enum ary_status status = find_versions(past->files, key, page->before - 1, &versions, err);
+	for (size_t i = 0; status == ARY_OK && i < versions.count && i < page->limit; i++) {
+		struct ary_record record;
+		status = ary_past_files_read(past->files, &versions.items[i].place, &line,
+					     &scratch, &record, err);
+		if (status == ARY_OK && !visit(context, &record))
+			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a version");
+	}
+	page->has_more = versions.count > page->limit;
+	ary_buf_release(&line);
+	ary_buf_release(&scratch);
+	free(versions.items);
+	return status;
+}
+
+/* ---- One value ---- */
+
+/* Reads the present value of KEY, if it is the one of that moment. */
+static enum ary_status get_present(struct ary_past *past, struct ary_bytes key,
+				   const struct ary_past_moment *at, struct ary_value *out,
+				   struct ary_error *err)
+{
+	struct ary_value value;
+	enum ary_status status = ary_store_get(past->store, key, &value, err);
+	if (status != ARY_OK)
+		return status;
+	if (value.seq <= at->seq) {
+		ary_block_copy(out, &value, sizeof(value));
+		return ARY_OK;
+	}
+	ary_value_release(&value);
+	return ary_fail(err, ARY_NOT_FOUND, "the key was written since");
+}
+
+/* Reads the value that the newest of VERSIONS has set. NOT_FOUND: it has set none, or that had
+ * expired. */
+static enum ary_status get_version(struct ary_past_files *files, const struct versions *versions,
+				   const struct ary_past_moment *at, struct ary_value *out,
+				   struct ary_error *err)
+{
+	struct ary_value value;
+	if (versions->count == 0)
+		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
+	enum ary_status status =
+		ary_past_value_read(files, &versions->items[0].place, &value, err);
+	if (status != ARY_OK)
+		return status;
+	if (value.about.expires_ms == 0 || value.about.expires_ms > at->time_ms) {
+		ary_block_copy(out, &value, sizeof(value));
+		return ARY_OK;
+	}
+	ary_value_release(&value);
+	return ary_fail(err, ARY_NOT_FOUND, "the value had expired");
+}
+
+enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
+			     const struct ary_past_moment *at, struct ary_value *out,
+			     struct ary_error *err)
+{
+	struct versions versions = {.wanted = 1};
+	enum ary_status status = get_present(past, key, at, out, err);
+	if (status != ARY_NOT_FOUND)
+		return status;
+	if (at->seq < past->files->history.since)
+		return ary_fail(err, ARY_FORGOTTEN,
+				"the key has changed since that time, or has no value");
+	status = find_versions(past->files, key, at->seq, &versions, err);
+	if (status == ARY_OK)
+		status = get_version(past->files, &versions, at, out, err);
+	free(versions.items);
+	return status;
+}

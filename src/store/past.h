@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads what a store was at an earlier moment. The logs have the lines of old values until a
+ * compaction moves them to the folder `history` (store/history.h).
+ *
+ * A reader holds all files, so what it finds does not change while others write and compactions
+ * run. What is no longer there is not known. Then the answer is FORGOTTEN, and never
+ * "nothing": an undo would make a removal of it.
+ *
+ * Threads: one at a time for each reader. These functions may read all logs, so a server calls them
+ * on a thread of their own (store/past_thread.h).
+ * Memory: that of a scan, and 24 bytes for each version that is wanted. */
+#ifndef ARY_STORE_PAST_H
+#define ARY_STORE_PAST_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/status.h"
+#include "log/record.h"
+#include "store/store.h"
+
+struct ary_past;
+
+/* A moment as people name it. */
+struct ary_when {
+	bool is_seq;
+	uint64_t number; /* the seq of a change, or milliseconds since 1970 */
+};
+
+/* The state after the change `seq`. Values that expire by `time_ms` are gone. */
+struct ary_past_moment {
+	uint64_t seq;
+	uint64_t time_ms;
+};
+
+/* Begins to read the past of STORE (borrowed until close). Once *STOPPED is true, all functions
+ * return SHUTDOWN soon; NULL: that never happens. Returns owned. IO, CORRUPT, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_past_open(struct ary_store *store, const atomic_bool *stopped,
+					     struct ary_past **out, struct ary_error *err);
+
+/* Takes PAST (NULL is fine). Values that were read from it stay. */
+void ary_past_close(struct ary_past *past);
+
+/* The moment since which everything is known. Its seq is 0 if that is the beginning of the
+ * store. */
+struct ary_past_moment ary_past_since(const struct ary_past *past);
+
+/* Finds the state after the last change that is not later than WHEN. The number of a change inside
+ * a batch means the whole batch. INVALID: the store has not reached that number. CORRUPT, IO,
+ * NO_MEMORY, SHUTDOWN. */
+ARY_MUST_CHECK enum ary_status ary_past_find(struct ary_past *past, const struct ary_when *when,
+					     struct ary_past_moment *out, struct ary_error *err);
+
+/* Reads the value that KEY had AT a moment, as ary_store_get reads the present one.
+ * NOT_FOUND: it had none. FORGOTTEN: that is not known any more. CORRUPT, IO, NO_MEMORY,
+ * SHUTDOWN. */
+ARY_MUST_CHECK enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
+					    const struct ary_past_moment *at,
+					    struct ary_value *out, struct ary_error *err);
+
+/* Gets a Set, Rm or Expire, with its value. Borrows until it returns. False: out of memory. */
+typedef bool (*ary_past_version)(void *context, const struct ary_record *record);
+
+/* Which changes of a key are wanted. */
+struct ary_past_page {
+	uint64_t before; /* those with lower seqs */
+	size_t limit;    /* the newest ones of these */
+	bool has_more;   /* the result: there are more */
+};
+
+/* Gives VISIT the changes of KEY that PAGE asks for, the newest first. NO_MEMORY, CORRUPT, IO,
+ * SHUTDOWN. */
+ARY_MUST_CHECK enum ary_status ary_past_versions(struct ary_past *past, struct ary_bytes key,
+						 struct ary_past_page *page,
+						 ary_past_version visit, void *context,
+						 struct ary_error *err);
+
+#endif

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: MIT */
+/* The files that a reader of the past holds, and their lines. While they are held, compactions may
+ * replace them, but their lines stay readable.
+ *
+ * Threads: one at a time, except for ary_past_files_ref, ary_past_files_unref and
+ * ary_past_files_read. */
+#ifndef ARY_STORE_PAST_FILES_H
+#define ARY_STORE_PAST_FILES_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/status.h"
+#include "index/index.h"
+#include "log/line_search.h"
+#include "log/name.h"
+#include "log/record.h"
+#include "store/feed_logs.h"
+#include "store/history.h"
+#include "store/past_table.h"
+
+struct ary_store;
+
+struct ary_past_source {
+	struct ary_line_file lines;
+	char name[ARY_NAME_BYTES];
+	struct ary_past_table table; /* finds the keys in its first blocks */
+	uint64_t seq_first; /* no line has a lower one */
+	uint64_t seq_end;   /* no line has a higher one; UINT64_MAX: not known */
+};
+
+struct ary_past_files {
+	struct ary_store *store; /* borrowed */
+	atomic_uint users;
+	struct ary_feed_logs logs;
+	struct ary_history history;  /* also says since when all changes are known */
+	struct ary_past_source *files; /* owned; those of `history` and then the logs, each from
+					* the oldest to the newest */
+	size_t count;
+	uint64_t last; /* the files have every line up to this seq; later ones do not count */
+	const atomic_bool *stopped; /* borrowed; once it is true, reading ends with SHUTDOWN */
+};
+
+/* Holds the files of STORE (borrowed until the last unref). STOPPED may be NULL. Returns owned: one
+ * user. IO, CORRUPT, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_past_files_open(struct ary_store *store,
+						   const atomic_bool *stopped,
+						   struct ary_past_files **out,
+						   struct ary_error *err);
+
+struct ary_past_files *ary_past_files_ref(struct ary_past_files *files);
+void ary_past_files_unref(struct ary_past_files *files);
+
+/* A line that changes a key, or a Part. Its place has the number of the file as its `slot`. Borrows
+ * until the visitor returns. */
+struct ary_past_line {
+	const struct ary_record *record; /* without its value */
+	struct ary_location place;
+};
+
+/* If this returns anything but OK, the reading ends with that status. */
+typedef enum ary_status (*ary_past_visit)(void *context, const struct ary_past_line *line,
+					  struct ary_error *err);
+
+/* Some lines of one file: those that begin at offsets from FROM on and below TO, and whose seqs are
+ * from FIRST to LAST. FROM may be in the middle of a line, which is then left out. */
+struct ary_past_extent {
+	size_t file;
+	uint64_t from;
+	uint64_t to;
+	uint64_t first;
+	uint64_t last;
+};
+
+/* Visits the lines of EXTENT in their order. CORRUPT: a line is damaged. IO, NO_MEMORY, SHUTDOWN,
+ * or what VISIT returned. */
+ARY_MUST_CHECK enum ary_status ary_past_files_scan(struct ary_past_files *files,
+						   const struct ary_past_extent *extent,
+						   ary_past_visit visit, void *context,
+						   struct ary_error *err);
+
+/* As ary_past_files_scan, for the lines of all files with seqs from FIRST to LAST. The files come
+ * one by one, and the newest first. A line may come twice, because a crash can leave it in two
+ * files. */
+ARY_MUST_CHECK enum ary_status ary_past_files_scan_seqs(struct ary_past_files *files,
+							uint64_t first, uint64_t last,
+							ary_past_visit visit, void *context,
+							struct ary_error *err);
+
+/* Reads the line at PLACE (if its size is not known, that is 0) into LINE, and decodes it. OUT
+ * borrows from LINE and SCRATCH. CORRUPT, IO, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_past_files_read(struct ary_past_files *files,
+						   const struct ary_location *place,
+						   struct ary_buf *line, struct ary_buf *scratch,
+						   struct ary_record *out, struct ary_error *err);
+
+#endif

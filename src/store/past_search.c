@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/past_search.h"
+
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+#include "store/store_private.h"
+
+/* ---- Keys ---- */
+
+struct search {
+	struct ary_past_files *files;
+	struct ary_index *keys;
+	uint64_t last;
+	size_t wanted;
+	ary_past_visit visit;
+	void *context;
+	uint64_t *hashes; /* of the keys, sorted; owned */
+	size_t count;
+	/* What was read last: */
+	struct ary_past_part part;
+	struct ary_buf text;
+	struct ary_buf scratch;
+	struct ary_record record;
+	struct ary_past_line line;
+};
+
+static enum ary_status take_line(void *context, const struct ary_past_line *line,
+				 struct ary_error *err)
+{
+	const struct search *search = context;
+	struct ary_entry entry;
+	if (line->record->op == ARY_OP_PART ||
+	    !ary_index_get(search->keys, line->record->key, &entry))
+		return ARY_OK;
+	return search->visit(search->context, line, err);
+}
+
+/* Reads the line of entry NUMBER, which the table of BLOCK has for file FILE. */
+static enum ary_status read_entry(struct search *search, const struct ary_past_extent *block,
+				  size_t number, struct ary_error *err)
+{
+	struct ary_location *place = &search->line.place;
+	*place = (struct ary_location){
+		.offset = block->from + ary_past_part_place(&search->part, number),
+		.slot = (uint32_t)block->file,
+	};
+	search->line.record = &search->record;
+	enum ary_status status = ary_past_files_read(search->files, place, &search->text,
+						     &search->scratch, &search->record, err);
+	place->size = (uint32_t)search->text.size;
+	return status;
+}
+
+/* Visits the newest lines of the entries that were found, at least WANTED of each key. */
+static enum ary_status visit_entries(struct search *search, const struct ary_past_extent *block,
+				     size_t wanted, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	size_t low = search->part.first;
+	size_t high = search->part.end;
+	/* Seqs rise with the places. */
+	while (status == ARY_OK && low < high) {
+		size_t middle = low + (high - low) / 2;
+		status = read_entry(search, block, middle, err);
+		if (search->record.seq <= search->last)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	for (; status == ARY_OK && low > search->part.first && wanted > 0; low--) {
+		struct ary_entry entry;
+		status = read_entry(search, block, low - 1, err);
+		if (status != ARY_OK || !ary_index_get(search->keys, search->record.key, &entry))
+			continue;
+		wanted--;
+		status = search->visit(search->context, &search->line, err);
+	}
+	return status;
+}
+
+/* Searches BLOCK, which has number NUMBER in its file, with its table. */
+static enum ary_status search_table(struct search *search, const struct ary_past_extent *block,
+				    size_t number, struct ary_error *err)
+{
+	const struct ary_past_table *table = &search->files->files[block->file].table;
+	const atomic_bool *stopped = search->files->stopped;
+	enum ary_status status = ARY_OK;
+	size_t next;
+	for (size_t i = 0; status == ARY_OK && i < search->count; i = next) {
+		uint64_t hash = search->hashes[i];
+		next = i + 1;
+		while (next < search->count &&
+		       ary_past_entry(search->hashes[next], 0) == ary_past_entry(hash, 0))
+			next++;
+		if (stopped != NULL && atomic_load(stopped))
+			return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
+		status = ary_past_table_find(table, number, hash, &search->part, err);
+		/* If keys have the same hash, it is not known whose lines come first. */
+		if (status == ARY_OK)
+			status = visit_entries(search, block,
+					       next == i + 1 ? search->wanted : SIZE_MAX, err);
+	}
+	return status;
+}
+
+/* For as many keys as a block has short lines, it is quicker to read them all. */
+enum { SHORT_BYTES = 128 };
+
+/* Searches file FILE. If a table is of no use, the lines of the block are read. */
+static enum ary_status search_file(struct search *search, size_t file, struct ary_error *err)
+{
+	const struct ary_past_source *source = &search->files->files[file];
+	struct ary_past_extent block = {.file = file, .last = search->last};
+	enum ary_status status = ARY_OK;
+	for (size_t i = 0; status == ARY_OK && block.to < source->lines.end; i++) {
+		block.from = block.to;
+		block.to = ary_past_block_end(search->files->store, &source->lines, i);
+		bool is_found = i < source->table.count &&
+				search->count < (block.to - block.from) / SHORT_BYTES;
+		if (is_found)
+			status = search_table(search, &block, i, err);
+		if (status == ARY_CORRUPT || status == ARY_IO) {
+			ary_past_table_drop(search->files->store, &source->lines);
+			is_found = false;
+		}
+		if (!is_found)
+			status = ary_past_files_scan(search->files, &block, take_line, search, err);
+	}
+	return status;
+}
+
+static bool take_hash(void *context, struct ary_bytes key, const struct ary_entry *entry)
+{
+	struct search *search = context;
+	(void)entry;
+	search->hashes[search->count++] = ary_past_hash(key);
+	return true;
+}
+
+enum ary_status ary_past_search(struct ary_past_files *files, struct ary_index *keys, uint64_t last,
+				size_t wanted, ary_past_visit visit, void *context,
+				struct ary_error *err)
+{
+	static const struct ary_key_range all;
+	struct search search = {
+		.files = files,
+		.keys = keys,
+		.last = ary_min_u64(last, files->last),
+		.wanted = wanted,
+		.visit = visit,
+		.context = context,
+		.hashes = ary_try_alloc(ary_index_count(keys) * sizeof(uint64_t)),
+	};
+	enum ary_status status = ARY_OK;
+	if (search.hashes == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to search for keys");
+	ary_index_page(keys, &all, take_hash, &search);
+	ary_past_sort(search.hashes, search.count);
+	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
+		if (files->files[i - 1].seq_first <= last)
+			status = search_file(&search, i - 1, err);
+	}
+	free(search.hashes);
+	ary_buf_release(&search.part.entries);
+	ary_buf_release(&search.text);
+	ary_buf_release(&search.scratch);
+	return status;
+}
+
+/* ---- Moments ---- */
+
+struct latest {
+	uint64_t time_max;
+	bool is_ordered; /* after a line with a later time, there is none with an earlier one */
+	struct ary_past_change change;
+};
+
+/* NOT_FOUND: no later line of the block can count. */
+static enum ary_status take_latest(void *context, const struct ary_past_line *line,
+				   struct ary_error *err)
+{
+	struct latest *latest = context;
+	const struct ary_record *record = line->record;
+	if (record->time_ms > latest->time_max)
+		return latest->is_ordered ? ary_fail(err, ARY_NOT_FOUND, "later lines") : ARY_OK;
+	if (record->seq > latest->change.seq)
+		latest->change = (struct ary_past_change){record->seq, record->time_ms,
+							  record->batch};
+	return ARY_OK;
+}
+
+/* Looks for a better change in file NUMBER, beginning with its last block. */
+static enum ary_status search_latest(struct ary_past_files *files, size_t number,
+				     struct latest *latest, struct ary_error *err)
+{
+	const struct ary_past_source *file = &files->files[number];
+	uint64_t bytes = files->store->options.past_block_bytes;
+	uint64_t before = latest->change.seq;
+	uint64_t start;
+	enum ary_status status = ary_line_search(&file->lines, before, &start, err);
+	for (size_t i = (size_t)(file->lines.end / bytes + 1);
+	     status == ARY_OK && i > start / bytes && latest->change.seq == before; i--) {
+		const struct ary_past_block *block =
+			i <= file->table.count ? &file->table.blocks[i - 1] : NULL;
+		const struct ary_past_extent lines = {
+			.file = number,
+			.from = ary_max_u64(start, (i - 1) * bytes),
+			.to = i * bytes,
+			.first = before + 1,
+			.last = UINT64_MAX,
+		};
+		latest->is_ordered = block != NULL && block->is_ordered;
+		if (block == NULL || block->time_min <= latest->time_max)
+			status = ary_past_files_scan(files, &lines, take_latest, latest, err);
+		if (status == ARY_NOT_FOUND)
+			status = ARY_OK;
+	}
+	return status;
+}
+
+/* Begins with the newest file. Of the others, only lines after what was found can be better. */
+enum ary_status ary_past_search_time(struct ary_past_files *files, uint64_t time_ms,
+				     struct ary_past_change *out, struct ary_error *err)
+{
+	struct latest latest = {.time_max = time_ms};
+	enum ary_status status = ARY_OK;
+	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
+		if (files->files[i - 1].seq_end > latest.change.seq)
+			status = search_latest(files, i - 1, &latest, err);
+	}
+	*out = latest.change;
+	return status;
+}
+
+enum ary_status ary_past_search_seq(struct ary_past_files *files, uint64_t seq,
+				    struct ary_past_change *out, struct ary_error *err)
+{
+	struct latest latest = {.time_max = UINT64_MAX};
+	enum ary_status status = ARY_OK;
+	for (size_t i = 0; status == ARY_OK && i < files->count; i++) {
+		const struct ary_past_source *file = &files->files[i];
+		struct ary_past_extent near = {.file = i, .to = UINT64_MAX, .last = seq};
+		if (file->seq_first > seq)
+			continue;
+		/* This is before the last line that is wanted, and close to it. */
+		status = ary_line_search(&file->lines, seq, &near.from, err);
+		if (status == ARY_OK)
+			status = ary_past_files_scan(files, &near, take_latest, &latest, err);
+	}
+	*out = latest.change;
+	return status;
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MIT */
+/* Where keys live: in this store, or in another one that has a URL.
+ *
+ * A *place* is a prefix, and says who owns the keys that begin with it. If several prefixes fit a
+ * key, the longest one counts. Keys without a place live here. All places of a store are in one
+ * ordinary value, with the key ARY_PLACES_KEY. The commit thread decides each write by them.
+ *
+ * A table of places never changes. If a place changes, the store gets another table. So whoever
+ * holds a table sees one moment, for example while it makes a page of a list:
+ *
+ *     struct ary_places *places = ary_places_hold(store);
+ *     const struct ary_place *place = ary_places_find(places, key);
+ *     if (place->state != ARY_PLACE_HERE) ... `place->at` is valid until the release ...
+ *     ary_places_release(places);
+ *
+ * A check on arrival is only a shortcut, because the key may move before the request is done. A
+ * write that comes too late gets the status MOVING from the commit thread. A read must look at the
+ * place again after it has read the value, in a new table (ary_places_check).
+ *
+ * Threads: any. ary_places_hold takes a short lock, unless the store has no places. */
+#ifndef ARY_STORE_PLACES_H
+#define ARY_STORE_PLACES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/bytes.h"
+#include "log/place.h"
+
+struct ary_store;
+
+/* A table of places. */
+struct ary_places;
+
+/* Whether STORE has any place. Almost all stores have none, and then this is all they pay for:
+ * one load. */
+bool ary_places_exist(const struct ary_store *store);
+
+/* Returns the present table of STORE, to be released by ary_places_release. NULL: the store has no
+ * places. All functions below take NULL as a table without places. */
+struct ary_places *ary_places_hold(struct ary_store *store);
+void ary_places_release(struct ary_places *places);
+
+/* Returns the place of KEY, never NULL. It borrows until PLACES is released. */
+const struct ary_place *ary_places_find(const struct ary_places *places, struct ary_bytes key);
+
+/* Whether KEY lives in STORE now: OK, MOVING or UNPLACED. For reads, after they have looked up the
+ * value. */
+enum ary_status ary_places_check(struct ary_store *store, struct ary_bytes key);
+
+/* Whether all keys that begin with PREFIX live in the same store. Then ary_places_find(PREFIX) says
+ * in which. Otherwise a list, a count or a removal of PREFIX reaches another place. */
+bool ary_places_are_together(const struct ary_places *places, struct ary_bytes prefix);
+
+/* Neighbours in the order of keys that live in the same store. */
+struct ary_place_range {
+	const struct ary_place *place; /* of the first of them */
+	struct ary_bytes first;        /* from here on; empty: from the first key */
+	struct ary_bytes end;          /* all of them are before this; empty: up to the last key */
+};
+
+/* Finds the range that has KEY. With IS_BEFORE, the one that has the keys right before KEY instead;
+ * an empty KEY then stands for the end of all keys. So a list that begins at a key ends at the
+ * `end` of its range, and goes on there. One in reverse ends at `first`, and goes on with the range
+ * before that. OUT borrows until PLACES is released. */
+void ary_places_range(const struct ary_places *places, struct ary_bytes key, bool is_before,
+		      struct ary_place_range *out);
+
+/* A change of the places. ary_store_submit gets it as a Set of ARY_PLACES_KEY, with `durability`
+ * ALWAYS. It can fail with CONFLICT: the step is not possible now. If the `seq` of the write is not
+ * 0 then, the prefix has changed up to that one, and the copy lacks that. */
+struct ary_place_step {
+	struct ary_place place; /* a step of a move, as docs/PLACES.md lists them; borrowed */
+	/* If the places are unknown, this is the new value, with COUNT places. Otherwise COUNT must
+	 * be 1, and only `place` counts. Borrowed. */
+	struct ary_bytes all;
+	size_t count;
+};
+
+/* Returns place number I in the order of their prefixes; NULL: there are not so many. It borrows
+ * until PLACES is released. */
+const struct ary_place *ary_places_at(const struct ary_places *places, size_t i);
+
+#endif

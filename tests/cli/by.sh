@@ -1,0 +1,79 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: with --tokens, the line of each write names the token of its client, whichever way the
+# write came. What the client itself says of that does not count. Only clients that may write a key
+# learn who wrote it.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+cd "$work" || exit 1
+
+"$aryavarth" token alice write >tokens 2>alice
+"$aryavarth" token bob read >>tokens 2>bob
+"$aryavarth" token carol write in/ >>tokens 2>carol
+serve --dir data --tokens tokens --durability never
+
+# as NAME ARGUMENT...: curl with the token of NAME.
+as() {
+	who=$1
+	shift
+	curl -sS -f -H "Authorization: Bearer $(cat "$who")" "$@"
+}
+# wrote CMD KEY NAME: the last line of KEY in the log is a CMD, and says that NAME wrote it.
+wrote() {
+	grep "\"key\":\"$2\"" data/logs/0.log | tail -n 1 | grep "\"cmd\":\"$1\"" |
+		grep -q "\"by\":\"$3\""
+}
+
+as alice -T tokens "$server_url/keys/put"
+check "a PUT" wrote Set put alice
+as carol -X PUT -d x "$server_url/keys/in/put"
+as alice -X DELETE "$server_url/keys/in/put"
+check "a DELETE" wrote Rm in/put alice
+as carol -X PUT -d x "$server_url/keys/in/many"
+as carol -X DELETE "$server_url/keys?prefix=in/m" >/dev/null
+check "a removal by prefix" wrote Rm in/many carol
+as carol -d x "$server_url/keys?prefix=in/new-" >/dev/null
+named_new() {
+	[ "$(grep -c "\"key\":\"in/new-.*\"by\":\"$1\"" data/logs/0.log)" -eq 1 ]
+}
+check "a key that the server chose" named_new carol
+head -c 3000000 /dev/zero >large
+as alice -T large "$server_url/keys/large"
+check "a value in parts" wrote Set large alice
+echo '[{"cmd":"Set","key":"b1","value":"1"},{"cmd":"Set","key":"b2","value":"1"}]' |
+	as alice -d @- "$server_url/changes" >/dev/null
+check "a batch" wrote Set b1 alice
+check "all of it" wrote Set b2 alice
+printf '%s\n' '{"cmd":"Set","key":"l1","value":"1","by":"bob"}' '{"cmd":"Rm","key":"put"}' |
+	as alice -T - -X POST "$server_url/changes" >/dev/null
+check "lines" wrote Set l1 alice
+check "a removal among them" wrote Rm put alice
+# A line of our own, with a checksum that includes another name.
+as alice "$server_url/changes?prefix=in/new-" >own
+as alice -T own -X POST "$server_url/changes" >/dev/null
+check "lines with a checksum" named_new alice
+
+# Who may learn it.
+as alice "$server_url/changes" >all
+check "writers learn it" [ "$(grep -c '"by":' all)" -ge 5 ]
+as bob "$server_url/changes" >some
+check "readers do not" [ "$(grep -c '"by":' some)" -eq 0 ]
+check "they get all lines" [ "$(wc -l <some)" -eq "$(wc -l <all)" ]
+expect 0 import --dir copy some
+expect 0 get --dir copy large
+check "whose checksums are right" cmp -s out large
+as carol "$server_url/changes?prefix=in/" >in
+check "for a prefix" grep -q '"by":"alice"' in
+as bob -m 2 -H 'Accept: text/event-stream' "$server_url/changes?after=0" >events 2>/dev/null
+check "events" grep -q '"key":"b1"' events
+check "hide it, too" [ "$(grep -c '"by":' events)" -eq 0 ]
+stop_server TERM
+check "the server ends in order" [ "$status" -eq 0 ]
+
+# Without a token there is no name.
+expect 0 set --dir data put again
+check "no token, no name" [ "$(tail -n 3 data/logs/0.log | grep -c '"by":')" -eq 0 ]
+expect 0 verify --dir data
+
+finish

@@ -1,0 +1,64 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: compactions keep earlier values and removals for --history, by default 7 days. The server
+# says how much that is, and removes it in time. After a full compaction no file has a value that
+# was deleted.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+cd "$work" || exit 1
+
+# has TEXT [FOLDER]: whether a file of the store has it.
+has() {
+	grep -rqF "$1" "data/${2-}"
+}
+lacks() {
+	! has "$@"
+}
+# stat_of NAME: what the server says.
+stat_of() {
+	curl -s "$server_url/stats" | sed -n "s/.*\"$1\":\([^,}]*\).*/\1/p"
+}
+
+# Commands keep it, too.
+expect 0 set key 'first value'
+expect 0 set key 'second value'
+expect 0 compact
+check "what a compaction drops is kept" has 'first value' history
+expect 0 stats
+check "the size is known" grep -q '^history_bytes [1-9]' out
+expect 0 set key 'third value'
+expect 0 compact --history 0
+check "or not, if nobody wants it" [ "$(find data/history -name '*.log' | wc -l)" -eq 0 ]
+check "then it is gone" lacks 'second value'
+
+serve --dir data
+check "since then everything is known" [ "$(stat_of history_since | cut -c 1-3)" = '"20' ]
+curl -s -X PUT -d 'a secret' "$server_url/keys/secret"
+curl -s -X DELETE "$server_url/keys/secret"
+curl -s -X POST "$server_url/compact" >reply
+check "a deleted value is kept" has 'a secret' history
+check "the server says how much that is" [ "$(stat_of history_bytes)" -gt 0 ]
+curl -s "$server_url/metrics" >reply
+check "so do the metrics" grep -q '^aryavarth_history_bytes [1-9]' reply
+check "and since when" grep -q '^aryavarth_history_since_timestamp_seconds [1-9]' reply
+curl -s -X POST "$server_url/compact?full" >reply
+check "a full compaction gets rid of it" lacks 'a secret'
+check "of all" [ "$(stat_of history_bytes)" -eq 0 ]
+stop_server TERM
+
+# The time is over, and nobody writes any more.
+serve --dir data --history 2s
+curl -s -X PUT -d 'fourth value' "$server_url/keys/key"
+curl -s -X PUT -d 'fifth value' "$server_url/keys/key"
+curl -s -X POST "$server_url/compact" >reply
+is_over() {
+	[ -z "$(find data/history -name '*.log')" ] && [ "$(stat_of history_bytes)" -eq 0 ]
+}
+check "it goes in time" wait_for is_over
+stop_server TERM
+check "the server ends in order" [ "$status" -eq 0 ]
+expect 0 get key
+printed 'fifth value'
+
+finish

@@ -1,0 +1,179 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: `move` brings a prefix to another server with everything that its values have. Whenever
+# the command or the servers are killed, running it again completes the move. Meanwhile each key has
+# one owner at most, and no acknowledged write is lost.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+cd "$work" || exit 1
+unset http_proxy https_proxy
+
+# An address of its own for each run, so that no other test has the ports.
+host=127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
+a=http://$host:7081
+b=http://$host:7082
+pid1=
+pid2=
+end_servers() {
+	# shellcheck disable=SC2086 # these are words
+	kill -9 $pid1 $pid2 2>/dev/null
+	stop_all
+}
+trap end_servers EXIT
+
+# start N: starts server N.
+start() {
+	: >"log$1"
+	"$aryavarth" serve --dir "store$1" --listen "$host:708$1" --threads 1 2>"log$1" \
+		>/dev/null </dev/null &
+	eval "pid$1=$!"
+	check "server $1 serves" wait_for grep -q event=serving "log$1"
+}
+
+# Kills both servers, and starts them again.
+kill_both() {
+	kill -9 "$pid1" "$pid2"
+	wait "$pid1" "$pid2" 2>/dev/null
+	start 1
+	start 2
+}
+
+# put URL KEY VALUE: the server stores it.
+put() {
+	curl -qsSf -X PUT --data-binary "$3" -o /dev/null "$1/keys/$2" || fail "$1 does not take $2"
+}
+
+# has URL KEY VALUE
+has() {
+	got=$(curl -qsS "$1/keys/$2")
+	[ "$got" = "$3" ] || fail "$1 has '$got' for $2, not '$3'"
+}
+
+start 1
+start 2
+
+# ---- A prefix without keys moves at once ----
+put "$a" other 1
+expect 0 move photos/2027/ --server "$a" --to "$b"
+check "it says where the prefix lives" grep -q "^photos/2027/ now lives at $b" out
+put "$b" photos/2027/1 new
+expect 0 places --server "$a"
+check "places names the owner" grep -q "^ *1  $b  *photos/2027/$" out
+check "and that of all others" grep -q "^ *[0-9]*  $a  *(others)$" out
+expect 0 move photos/2027/ --server "$a" --to "$b"
+has "$b" photos/2027/1 new
+
+# ---- What is refused leaves everything as it was ----
+expect 3 move photos/ --server "$a" --to "$b"
+complained 'has another place inside'
+expect 0 move photos/2027/ --server "$a" --to "$a"
+has "$a" photos/2027/1 new
+expect 3 move photos/ --server "$a" --to "http://$host:1"
+expect 2 move photos/ --server "$a"
+complained 'needs --to'
+has "$a" other 1
+
+# ---- A prefix with keys ----
+seq 1 3000 | sed 's|.*|{"cmd":"Set","key":"docs/&","type":"text/plain","value":"&"}|' >lines
+curl -qsSf -o /dev/null -X POST -T lines "$a/changes"
+head -c 3000000 /dev/urandom >large
+curl -qsSf -X PUT -T large -H 'Aryavarth-Meta-From: me' "$a/keys/docs/large?ttl=1d"
+"$aryavarth" export --prefix docs/ --server "$a" | sed 's/"upload":[0-9]*,//' >before
+expect 0 move docs/ --server "$a" --to "$b"
+check "it says how much was copied" grep -q '^copied 3001 values' out
+"$aryavarth" export --prefix docs/ --server "$b" | sed 's/"upload":[0-9]*,//' >after
+check "everything has moved" cmp before after
+check "the old copy is gone" sh -c "curl -qsS '$a/stats' | grep -q '\"keys\":3[,}]'"
+
+# ---- A command on the directory says where a key lives ----
+kill "$pid1"
+wait "$pid1"
+expect 3 get docs/1 --dir store1
+complained "lives at $b"
+expect 3 set docs/1 x --dir store1
+complained "lives at $b"
+expect 0 get other --dir store1
+printed 1
+start 1
+
+# ---- The servers are killed after each step, and the command ends there ----
+# put_place URL STATE MEMBERS: takes a step. $tag is the number in the reply.
+put_place() {
+	curl -qsS -D head -o body -X PUT --data-binary "{\"x/\":{\"state\":\"$2\",$3}}" "$1/places"
+	tag=$(sed -n 's/^ETag: "\([0-9]*\)".*/\1/p' head)
+	[ -n "$tag" ] || fail "$2 at $1: $(cat body)"
+}
+
+# take_steps COUNT FROM TO: the first steps of a move of x/.
+take_steps() {
+	put_place "$2" here "\"to\":\"$3\""
+	move=$tag
+	[ "$1" -ge 2 ] || return 0
+	put_place "$3" copying "\"at\":\"$2\",\"move\":$move"
+	[ "$1" -ge 3 ] || return 0
+	curl -qsS "$2/changes?prefix=x/&after=9007199254740991" >lines
+	mark=$(sed -n '$s/^{"seq":\([0-9]*\),.*/\1/p' lines)
+	# Half of the copy arrives.
+	[ "$1" -ge 4 ] || head -n 5 lines >half
+	[ "$1" -ge 4 ] || mv half lines
+	curl -qsS -o body -X POST -T lines "$3/changes?move=$move"
+	[ "$1" -ge 4 ] || return 0
+	put_place "$3" copying "\"at\":\"$2\",\"move\":$move,\"copied\":$mark"
+	[ "$1" -ge 5 ] || return 0
+	put_place "$2" away "\"at\":\"$3\",\"move\":$move,\"copied\":$mark"
+	[ "$1" -ge 6 ] || return 0
+	put_place "$3" here "\"move\":$move,\"copied\":$mark"
+}
+
+seq 1 20 | sed 's|.*|{"cmd":"Set","key":"x/&","value":"old"}|' >lines
+curl -qsSf -o /dev/null -X POST -T lines "$a/changes"
+from=$a
+to=$b
+for steps in 1 2 3 4 5 6; do
+	put "$from" x/1 "before $steps"
+	take_steps $steps "$from" "$to"
+	kill_both
+	# Until the fifth step, the old owner goes on.
+	[ $steps -ge 5 ] || put "$from" x/1 "after $steps"
+	expect 0 move x/ --server "$from" --to "$to"
+	[ $steps -ge 5 ] || has "$to" x/1 "after $steps"
+	[ $steps -lt 5 ] || has "$to" x/1 "before $steps"
+	check "all others are there, too" \
+		[ "$(curl -qsS -H 'Accept: text/plain' "$to/keys?prefix=x/&count")" = 20 ]
+	expect 0 places --server "$from"
+	# And back.
+	next=$from
+	from=$to
+	to=$next
+done
+
+# ---- The new server loses its disk before it owns the keys ----
+take_steps 5 "$from" "$to"
+number=${to##*708}
+eval "kill -9 \$pid$number; wait \$pid$number" 2>/dev/null
+rm -r "store$number"
+start "$number"
+expect 1 places --server "$from"
+complained 'was its disk lost'
+check "an empty store does not say that keys are missing" \
+	[ "$(curl -qs -o body -w '%{http_code}' "$from/keys/x/1")" = 503 ]
+expect 3 move x/ --server "$from" --to "$to"
+complained 'use --take-back'
+expect 0 move x/ --take-back --server "$from"
+has "$from" x/1 "before 6"
+put "$from" x/1 again
+expect 3 move x/ --take-back --server "$from"
+complained 'has no copy'
+
+# ---- A backup may be older than a move ----
+curl -qsSf -o backup "$from/changes"
+curl -qsSf -o /dev/null -X POST -T backup "$to/changes"
+check "a restored store does not take all keys for its own" \
+	[ "$(curl -qs -o body -w '%{http_code}' "$to/keys/x/1")" = 503 ]
+check "it says why" grep -q '/problems/place-unknown' body
+expect 1 places --server "$to"
+complained 'does not know where its keys live'
+curl -qsSf -X PUT "$to/places" -d "{\"\":{\"state\":\"away\",\"at\":\"$from\"}}"
+has "$to" x/1 again
+finish

@@ -1,0 +1,186 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: after an accident, curl and the command `undo` bring back what was there, and nothing
+# that somebody has written meanwhile is lost. Earlier values can be listed and read, and a whole
+# earlier state can be exported. A token that may only read sees nothing of the past.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+cd "$work" || exit 1
+unset http_proxy https_proxy
+
+# ask STATUS TARGET OPTION...: the reply to a GET, in `reply`.
+ask() {
+	ask_status=$1
+	ask_target=$2
+	shift 2
+	got=$(curl -qsS -o reply -w '%{http_code}' "$@" "$server_url$ask_target")
+	[ "$got" = "$ask_status" ] ||
+		fail "GET $ask_target: $got, not $ask_status: $(head -c 300 reply)"
+}
+
+# The number of the last change.
+last() {
+	curl -qsS "$server_url/changes?after=now" |
+		sed -n 's/^{"seq":\([0-9]*\),.*"Mark".*/\1/p'
+}
+
+# post FILE OPTION...: applies its lines; what came of them is in `reply`.
+post() {
+	file=$1
+	shift
+	curl -qsS -o reply -X POST -T "$file" "$@" "$server_url/changes"
+}
+
+# same WHAT FILE FILE: both are the same.
+same() {
+	cmp -s "$2" "$3" || { fail "$1:"; diff "$2" "$3" | head -n 5; }
+}
+
+# All keys and values. A value in parts gets other parts when it comes back.
+keys() {
+	"$aryavarth" export --server "$server_url" | without_uploads
+}
+
+without_uploads() {
+	sed 's/"upload":[0-9]*,//'
+}
+
+serve --dir store
+
+# ---- An accident, and the way back with curl ----
+# The reply is longer than sockets take at once, so the server makes it in many pieces.
+long=$(printf '%0300d' 0)
+seq 1 20000 |
+	sed "s|.*|{'cmd':'Set','key':'notes/&','type':'text/plain','value':'good & $long'}|" |
+	tr "'" '"' >lines
+post lines
+head -c 3000000 /dev/urandom >large
+curl -qsS -X PUT -T large "$server_url/keys/notes/large"
+curl -qsS -X PUT --data-binary other "$server_url/keys/other"
+good=$(last)
+keys >before
+curl -qsS -X DELETE "$server_url/keys?prefix=notes/" >/dev/null
+curl -qsS -X PUT --data-binary bad "$server_url/keys/notes/2"
+curl -qsS -X PUT --data-binary new "$server_url/keys/notes/new"
+curl -qsS -X PUT --data-binary changed "$server_url/keys/other"
+
+curl -qsSf -X POST "$server_url/compact" >/dev/null
+ask 200 "/changes?undo=$good&prefix=notes/"
+mv reply back
+check "the way back is complete" sh -c 'tail -n 1 back | grep -q "\"cmd\":\"Mark\""'
+check "a removed key comes back" \
+	grep -q '^{"cmd":"Set","key":"notes/1","if_seq":0,"type":"text/plain","value":"good 1 ' back
+check "a new key goes" grep -q '^{"cmd":"Rm","key":"notes/new","if_seq":[1-9]' back
+check "others stay" sh -c '! grep -q other back'
+# Somebody is faster.
+curl -qsS -X PUT --data-binary mine "$server_url/keys/notes/3"
+post back
+check "it is applied: $(cat reply)" grep -q '^{"sets":20001,"removes":1,"conflicts":1,"seq":' reply
+ask 200 /keys/notes/3
+check "the newer value stays" grep -qx mine reply
+ask 200 /keys/notes/large
+same "the large value is back" large reply
+# Once more does no harm.
+post back
+check "nothing happens twice: $(cat reply)" grep -q '"conflicts":20002,' reply
+
+# In pages, of which one may have no line.
+: >paged
+next=
+while :; do
+	ask 200 "/changes?undo=$good&prefix=notes/&limit=7000&next=$next"
+	grep -v '"cmd":"Mark"' reply >>paged
+	next=$(tail -n 1 reply | sed -n 's/.*"cmd":"Mark".*"next":"\([^"]*\)".*/\1/p')
+	[ -n "$next" ] || break
+done
+ask 200 "/changes?undo=$good&prefix=notes/"
+grep -v '"cmd":"Mark"' reply >whole
+same "the pages are the whole" whole paged
+ask 400 "/changes?undo=$good&next=other"
+ask 400 "/changes?undo=$good&limit=0"
+ask 400 "/changes?limit=10"
+
+# ---- Commands, on a server and in a directory ----
+now=$(last)
+expect 0 undo --server "$server_url" --at "$good" --dry-run
+check "the lines are printed" sh -c \
+	'[ "$(grep -c . out)" = 2 ] && grep -q "\"notes/3\"" out && grep -q "\"other\"" out'
+[ "$(last)" = "$now" ] || fail "a dry run has changed something"
+expect 0 undo --server "$server_url" --at "$good"
+printed 'sets 2\nremoves 0\nconflicts 0\n'
+keys >after
+same "all is as it was" before after
+expect 0 undo --server "$server_url" --at "$good"
+printed 'sets 0\nremoves 0\nconflicts 0\n'
+expect 0 get --server "$server_url" --at "$now" notes/3
+printed mine
+expect 0 get --server "$server_url" --versions notes/3
+sed 's/.*"cmd":\("[A-Z][a-z]*"\),\("size":[0-9]*\)\{0,1\}.*/\1 \2/' out | head -n 3 >earlier
+printf '"Set" "size":307\n"Set" "size":4\n"Rm" \n' >wanted
+same "the versions, the newest first" wanted earlier
+expect 0 export --server "$server_url" --at "$good"
+without_uploads <out >earlier
+same "the state of that time" before earlier
+expect 1 get --server "$server_url" --at 1 notes/2
+expect 2 undo --server "$server_url" --at tomorrow
+complained 'must be a time ago'
+expect 2 undo --server "$server_url"
+complained 'needs --at'
+
+# ---- Requests ----
+ask 200 "/keys/notes/3?history&limit=2"
+next=$(sed -n 's/.*"next":"\([0-9]*\)"}$/\1/p' reply)
+check "a page has a next one: $(cat reply)" \
+	grep -q '^{"key":"notes/3","since":null,"versions":\[{.*},{.*}\],"next":"' reply
+ask 200 "/keys/notes/3?history&next=$next"
+check "which is the last: $(cat reply)" grep -q '"cmd":"Rm".*"cmd":"Set".*"next":null}$' reply
+ask 200 '/keys/never?history'
+check "a key that never was has an empty list" grep -q '"versions":\[\],"next":null}$' reply
+ask 200 '/keys/notes/3?at=0s'
+ask 404 '/keys/notes/3?at=2020-01-01'
+ask 404 "/keys/notes/new?at=$good"
+ask 206 "/keys/notes/large?at=$good" -r 5-9
+ask 400 '/keys/notes/3?at=soon'
+ask 400 '/keys/notes/3?at=2999-01-01'
+ask 400 "/keys/notes/3?at=9007199254740991"
+ask 400 '/keys/notes/3?limit=5'
+ask 400 "/changes?undo=1h&after=3"
+check "HEAD works" curl -qsSfI -o /dev/null "$server_url/changes?undo=$good"
+stop_server TERM
+
+expect 0 get --dir store --at "$now" notes/3
+printed mine
+expect 0 undo --dir store --at "$now" --prefix notes/
+printed 'sets 1\nremoves 0\nconflicts 0\n'
+expect 0 get --dir store notes/3
+printed mine
+expect 0 get --dir store --versions notes/3
+check "a directory has the versions, too" sh -c '[ "$(grep -c . out)" = 5 ]'
+expect 0 export --dir store --at "$good"
+without_uploads <out >earlier
+same "the state of that time in a directory" before earlier
+
+# ---- Who may see it ----
+digest() {
+	printf %s "$1" | sha256sum | cut -d ' ' -f 1
+}
+printf 'w write %s notes/\nr read %s\n' "$(digest writer)" "$(digest reader)" >tokens
+serve --dir store --tokens tokens
+for target in '/keys/notes/3?history' '/keys/notes/3?at=1h' '/keys-b64/bm90ZXMvMw?history' \
+	'/keys-b64/bm90ZXMvMw?at=1' '/changes?undo=1h' '/changes?at=1h' \
+	'/changes?undo=1h&prefix=notes/'; do
+	ask 403 "$target" -u x:reader
+	ask 401 "$target"
+done
+ask 200 '/keys/notes/3?history' -u x:writer
+ask 403 '/keys/other?history' -u x:writer
+ask 200 "/changes?undo=$good" -u x:writer
+check "the writer gets only its keys" sh -c \
+	'! grep -q other reply && tail -n 1 reply | grep -q "\"partial\":true"'
+curl -qsSf -u x:writer -X DELETE "$server_url/keys/notes/3"
+ask 200 '/keys/notes/3?history&limit=1' -u x:writer
+check "each version names its writer: $(cat reply)" grep -q '"cmd":"Rm",.*"by":"w"}\]' reply
+stop_server TERM
+[ "$status" = 0 ] || fail "the server ends with $status"
+finish

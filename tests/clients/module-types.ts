@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: MIT
+// Promise: the types of the npm package accept what docs/RECIPES.md says about the module, and know
+// the types of the user. tests/clients/run compiles this with the package; it is never run.
+import {open} from 'aryavarth'
+
+interface Task {
+  text: string
+  done: boolean
+}
+
+export async function work(file: File): Promise<string[]> {
+  const store = await open({
+    url: 'http://127.0.0.1:8080',
+    prefix: 'todo/',
+    conflict: ({mine, theirs}) => (mine.done ? mine : theirs)
+  })
+  const stop = store.live(() => console.log(store.status, store.user))
+  for (const item of store.list<Task>('todo/'))
+    if (item.value) await store.set(item, {...item.value, done: true})
+  // @ts-expect-error: a task has a text
+  await store.set(store.list<Task>()[0], {done: true})
+  const photo = await store.add('todo/photos/', file)
+  const task = await store.get<Task>('todo/1')
+  await store.remove('todo/1')
+  await store.present('todo/online/me')
+  const reply = await store.fetch('keys?count')
+  stop()
+  store.close()
+  return [await store.link(photo), task?.text ?? '', await reply.text()]
+}
