@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "log/lines.h"
 #include "store/history.h"
+#include "store/history_table.h"
 #include "store/store_private.h"
 
 static void free_line(struct known_line *line)
@@ -156,4 +157,14 @@ bool known_value(const struct known *known, const struct known_line *line, struc
 		next++;
 	}
 	return next == large->count;
+}
+
+size_t known_files(struct ary_store *store, struct ary_history_entry *out, size_t max)
+{
+	ary_history_table_lock(store);
+	size_t count = store->history.count;
+	for (size_t i = 0; i < count && i < max; i++)
+		out[i] = store->history.entries[i];
+	ary_mutex_unlock(&store->history.lock);
+	return count;
 }

@@ -6,7 +6,7 @@
 #define ARY_TESTS_LIB_KNOWN_H
 
 #include "log/record.h"
-#include "store/store.h"
+#include "store/store_private.h"
 
 struct known_line {
 	struct ary_record record;  /* borrows from the other two */
@@ -34,5 +34,10 @@ const struct known_line *known_find(const struct known *known, uint64_t seq);
 /* Appends the value that LINE, a Set, gives to its key. False: a part of it is missing. */
 ARY_MUST_CHECK bool known_value(const struct known *known, const struct known_line *line,
 				struct ary_buf *out);
+
+/* Copies the first MAX entries of the table of files in `history` to OUT, the oldest first. Returns
+ * how many the table has. The compaction thread may use the table meanwhile: it trims the folder
+ * also after it has reported a run. */
+size_t known_files(struct ary_store *store, struct ary_history_entry *out, size_t max);
 
 #endif

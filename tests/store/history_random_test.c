@@ -113,13 +113,14 @@ static uint64_t last_seq(struct model *model)
 /* Somebody removes a file from the folder. */
 static void lose_file(struct model *model)
 {
-	const struct ary_history_table *table = &model->test->store->history;
+	struct ary_history_entry entries[64];
+	size_t count = known_files(model->test->store, entries, 64);
 	char name[ARY_NAME_BYTES];
 	char path[TMPDIR_PATH_BYTES];
 
-	if (store_test_stats(model->test).history_bytes == 0)
+	if (count == 0)
 		return;
-	struct ary_history_ref past = table->entries[draw(model, table->count)].past;
+	struct ary_history_ref past = entries[draw(model, count < 64 ? count : 64)].past;
 	ary_name_history(past.seq, past.id, name);
 	snprintf(path, sizeof(path), "../" ARY_NAME_HISTORY "/%s", name);
 	/* The store has not noticed yet that an earlier one is gone. */

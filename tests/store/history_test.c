@@ -23,6 +23,8 @@ EACH(store_test_setup, store_test_teardown);
 static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
 static const uint64_t DAY_MS = 86400000;
 
+enum { FILES_MAX = 4 };
+
 #define FOLDER "../" ARY_NAME_HISTORY "/"
 
 /* Opens a store with small logs, and with a value that stays. */
@@ -64,17 +66,34 @@ static void expect_since(struct store_test *test, uint64_t since, uint64_t seq)
 	known_release(&known);
 }
 
+/* File number I of the folder; the oldest one is 0. */
+static struct ary_history_entry file_at(struct store_test *test, size_t i)
+{
+	struct ary_history_entry entries[FILES_MAX];
+
+	assert_true(i < FILES_MAX && i < known_files(test->store, entries, FILES_MAX));
+	return entries[i];
+}
+
 /* The names of the files in the folder, the oldest first. Returns how many there are. */
 static size_t list_files(struct store_test *test, char names[][ARY_NAME_BYTES], size_t max)
 {
-	struct ary_history_table *table = &test->store->history;
-	size_t count = 0;
+	struct ary_history_entry entries[FILES_MAX];
+	size_t count = known_files(test->store, entries, FILES_MAX);
 
-	(void)store_test_stats(test);
-	for (; count < table->count && count < max; count++)
-		ary_name_history(table->entries[count].past.seq, table->entries[count].past.id,
-				 names[count]);
+	assert_true(count <= max && max <= FILES_MAX);
+	for (size_t i = 0; i < count; i++)
+		ary_name_history(entries[i].past.seq, entries[i].past.id, names[i]);
 	return count;
+}
+
+/* Changes OPTION of the open store. The compaction thread reads options also after it has reported
+ * a run, so it is stopped meanwhile. */
+static void set_option(struct store_test *test, uint64_t *option, uint64_t value)
+{
+	ary_compact_stop(test->store);
+	*option = value;
+	assert_int_equal(ary_compact_start(test->store, NULL), ARY_OK);
 }
 
 static bool has_file(struct store_test *test, const char *name)
@@ -127,7 +146,8 @@ TEST(each_removal_is_kept)
 	uint64_t seqs[20];
 
 	begin(test);
-	test->store->options.rotate_bytes = 1 << 20;
+	test->options.rotate_bytes = 1 << 20;
+	store_test_reopen(test);
 	for (size_t i = 0; i < 20; i++)
 		seqs[i] = come_and_go(test, "lock");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
@@ -190,7 +210,7 @@ TEST(after_a_full_compaction_no_file_has_the_value)
 	/* Also if there is nothing to rewrite. */
 	store_test_set(test, "key-of-secret", "a secret that must go");
 	store_test_remove(test, "key-of-secret");
-	test->store->options.tombstone_ms = 0;
+	set_option(test, &test->store->options.tombstone_ms, 0);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_true(store_has_text(test->path, "a secret that must go"));
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
@@ -212,7 +232,7 @@ TEST(files_go_when_they_are_too_old)
 	uint64_t second = come_and_go(test, "k");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(list_files(test, names, 3), 2);
-	uint64_t seq = test->store->history.entries[0].past.seq;
+	uint64_t seq = file_at(test, 0).past.seq;
 	fault_env_set_wall_ms(test->faults, NOW_MS + 3 * DAY_MS - 1);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	expect_since(test, 0, first);
@@ -250,23 +270,22 @@ TEST(the_oldest_file_goes_when_there_are_too_many_bytes)
 		assert_int_equal(store_test_compact(test).status, ARY_OK);
 	}
 	expect_since(test, 0, seqs[0]);
-	const struct ary_history_table *table = &test->store->history;
-	assert_int_equal(table->count, 4);
-	uint64_t seq = table->entries[1].past.seq;
-	test->store->options.history_bytes_max = table->entries[2].bytes +
-						 table->entries[3].bytes;
+	assert_int_equal(known_files(test->store, NULL, 0), 4);
+	uint64_t seq = file_at(test, 1).past.seq;
+	set_option(test, &test->store->options.history_bytes_max,
+		   file_at(test, 2).bytes + file_at(test, 3).bytes);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	expect_since(test, seq, seqs[3]);
 	/* All files may take half of the free space. */
-	test->store->options.history_bytes_max = 0;
+	set_option(test, &test->store->options.history_bytes_max, 0);
 	uint64_t bytes = store_test_stats(test).history_bytes;
 	fault_env_set_space(test->faults, 2 * bytes, 1 << 30);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	expect_since(test, seq, seqs[3]);
 	fault_env_set_space(test->faults, 2 * bytes - 2, 1 << 30);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
-	assert_int_equal(test->store->history.count, 1);
-	assert_true(test->store->history.since > seq);
+	assert_int_equal(known_files(test->store, NULL, 0), 1);
+	assert_true(store_test_stats(test).history_since > seq);
 }
 
 /* The folder may be as large as the store was, and not only as large as what is left of it. */
@@ -358,7 +377,6 @@ TEST(a_full_disk_keeps_none)
 		ary_thread_pause(1);
 }
 
-/* Whoever removes files, of any number, gets no wrong answer. */
 /* Without a write in between, a second merge may name its file after the seq up to which the first
  * one lost its lines. */
 TEST(a_file_that_is_lost_already_goes)
@@ -371,12 +389,14 @@ TEST(a_file_that_is_lost_already_goes)
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(list_files(test, names, 1), 1);
 	assert_true(has_file(test, names[0]));
-	test->store->history.since = test->store->history.entries[0].past.seq;
+	ary_compact_stop(test->store);
+	test->store->history.since = file_at(test, 0).past.seq;
 	assert_true(ary_history_trim(test->store, 0, 0));
 	assert_int_equal(list_files(test, names, 1), 0);
 	assert_false(has_file(test, names[0]));
 }
 
+/* Whoever removes files, of any number, gets no wrong answer. */
 TEST(files_that_are_missing_are_noticed)
 {
 	struct store_test *test = *state;
@@ -389,8 +409,8 @@ TEST(files_that_are_missing_are_noticed)
 		assert_int_equal(store_test_compact(test).status, ARY_OK);
 	}
 	assert_int_equal(list_files(test, names, 4), 4);
-	uint64_t first = test->store->history.entries[0].past.seq;
-	uint64_t third = test->store->history.entries[2].past.seq;
+	uint64_t first = file_at(test, 0).past.seq;
+	uint64_t third = file_at(test, 2).past.seq;
 	/* While the store is open, and before an open. */
 	remove_file(test, names[0]);
 	expect_since(test, first, seqs[1]);
@@ -421,7 +441,7 @@ TEST(damaged_files_do_not_count)
 	uint64_t second = come_and_go(test, "k");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(list_files(test, names, 2), 2);
-	uint64_t first = test->store->history.entries[0].past.seq;
+	uint64_t first = file_at(test, 0).past.seq;
 	store_test_close(test);
 	snprintf(path, sizeof(path), FOLDER "%s", names[0]);
 	file_truncate(test->path, path, file_bytes(test->path, path) - 1);
