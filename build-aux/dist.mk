@@ -156,6 +156,7 @@ test_files = \
 	tests/cli/cluster_join.sh \
 	tests/cli/cluster_lead.sh \
 	tests/cli/cluster_notices.sh \
+	tests/cli/cluster_places.sh \
 	tests/cli/cluster_reader.sh \
 	tests/cli/cluster_slow.sh \
 	tests/cli/cluster_slow_clients.sh \

@@ -1866,6 +1866,8 @@ paths:
       summary: Get the prefixes whose keys live in other stores, and those that move.
       description: |
         A place says where the keys live that begin with a prefix. The longest prefix counts. All other keys live here.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
           $ref: '#/components/responses/Places'
@@ -1891,6 +1893,8 @@ paths:
       operationId: headPlaces
       tags: [store]
       summary: The same as GET, without the body.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
           $ref: '#/components/responses/Places'
@@ -6919,6 +6923,9 @@ components:
         copied:
           $ref: '#/components/schemas/Count'
           description: The copy has all changes of the old owner up to this number.
+        since:
+          $ref: '#/components/schemas/Count'
+          description: The number of the change with which this store took the keys over. Their past begins there.
     Cluster:
       type: object
       required: [leader, self, term, members]

@@ -130,6 +130,7 @@ shell_tests = \
 	%D%/cli/cluster_join.sh \
 	%D%/cli/cluster_lead.sh \
 	%D%/cli/cluster_notices.sh \
+	%D%/cli/cluster_places.sh \
 	%D%/cli/cluster_reader.sh \
 	%D%/cli/cluster_slow.sh \
 	%D%/cli/cluster_slow_clients.sh \
@@ -1148,6 +1149,11 @@ check_PROGRAMS += %D%/store/places_crash_test
 tests_store_places_crash_test_CPPFLAGS = $(test_cppflags)
 tests_store_places_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_store_places_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/places_shared_test
+tests_store_places_shared_test_CPPFLAGS = $(test_cppflags)
+tests_store_places_shared_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_places_shared_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
 check_PROGRAMS += %D%/store/places_test
 tests_store_places_test_CPPFLAGS = $(test_cppflags)

@@ -34,18 +34,28 @@ enum ary_step ary_places_get(struct ary_api *api, struct ary_call *call)
 
 /* ---- Steps ---- */
 
-/* What the body of a PUT says. */
-struct change {
-	struct ary_place_step step;
-	struct ary_place_list list; /* what `step` borrows */
-};
-
-static void end_change(void *work)
+static void end_step(void *work)
 {
-	struct change *change = work;
+	ary_place_step_release(work);
+	free(work);
+}
 
-	ary_place_list_free(&change->list);
-	free(change);
+/* A machine with an older program would stop at the first place, and the cluster perhaps with
+ * it. */
+static enum ary_step check_members(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_cluster_state state;
+
+	if (api->cluster == NULL || ary_places_exist(ary_api_store(api)))
+		return ARY_STEP_GO_ON;
+	ary_cluster_describe(api->cluster, &state);
+	for (size_t i = 0; i < state.count; i++)
+		if (!state.members[i].knows_places)
+			return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNCHANGED,
+						   "the machine %s is missing, or its program knows "
+						   "no places; start it with this version",
+						   state.members[i].address);
+	return ARY_STEP_GO_ON;
 }
 
 static void wake(struct ary_write *write)
@@ -57,32 +67,26 @@ static void wake(struct ary_write *write)
 
 enum ary_step ary_places_put(struct ary_api *api, struct ary_call *call)
 {
-	struct change *change = ary_try_alloc_zeroed(sizeof(*change));
-	struct ary_bytes body = ary_buf_view(&call->body);
+	struct ary_place_step *step = ary_try_alloc_zeroed(sizeof(*step));
 	struct ary_error err;
 	enum ary_status status;
 
-	if (change == NULL)
+	if (step == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	call->work = change;
-	call->end_work = end_change;
-	if (api->cluster != NULL)
-		return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNCHANGED,
-					   "a cluster has no places");
-	status = ary_place_list_read(body, &change->list, &err);
-	if (status == ARY_CORRUPT || (status == ARY_OK && change->list.count == 0))
-		return ary_problem_respond(call, ARY_PROBLEM_BAD_CHANGE, "%s",
-					   status == ARY_OK ? "no prefix is named" : err.text);
+	call->work = step;
+	call->end_work = end_step;
+	status = ary_place_step_read(ary_buf_view(&call->body), step, &err);
+	if (status == ARY_CORRUPT)
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_CHANGE, "%s", err.text);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	change->step = (struct ary_place_step){
-		.place = change->list.all[0], .all = body, .count = change->list.count,
-	};
+	if (check_members(api, call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
 	call->write = (struct ary_write){
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of(ARY_PLACES_KEY),
 		.about = {.type = ary_bytes_of(ARY_TYPE_JSON)},
-		.step = &change->step,
+		.step = step,
 		.durability = ARY_DURABILITY_ALWAYS,
 		.done = wake,
 		.context = call,
@@ -128,12 +132,28 @@ bool ary_places_has_left(struct ary_api *api, struct ary_call *call)
 	return true;
 }
 
+/* Whether STORE gets a copy for MOVE, or has given its keys away in it. */
+static bool knows_move(struct ary_store *store, uint64_t move)
+{
+	struct ary_places *places = ary_places_hold(store);
+	const struct ary_place *place;
+	bool is_known = false;
+
+	for (size_t i = 0; !is_known && (place = ary_places_at(places, i)) != NULL; i++)
+		is_known = place->move == move && place->state != ARY_PLACE_HERE;
+	ary_places_release(places);
+	return is_known;
+}
+
 enum ary_step ary_places_read_move(struct ary_api *api, struct ary_call *call, uint64_t *out)
 {
 	if (!ary_query_has(call, "move"))
 		return ARY_STEP_GO_ON;
-	if (api->cluster != NULL)
-		return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNCHANGED,
-					   "a cluster has no places");
-	return ary_query_number(call, "move", 1, ARY_SEQ_MAX, out);
+	enum ary_step step = ary_query_number(call, "move", 1, ARY_SEQ_MAX, out);
+	/* A machine that is behind the others would not find all keys that a Reset must remove. */
+	if (step == ARY_STEP_GO_ON && !knows_move(ary_api_store(api), *out))
+		return ary_problem_respond(call, ARY_PROBLEM_PLACE_MOVES,
+					   "move %llu is over, or has not come so far",
+					   (unsigned long long)*out);
+	return step;
 }

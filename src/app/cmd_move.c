@@ -51,6 +51,20 @@ static enum ary_status take(struct move *move, struct ary_site *site, struct ary
 	return ary_site_step(site, &place, seq_out, &move->err);
 }
 
+/* As take, for a step that lines follow. A machine of a cluster takes them only if it has the step
+ * itself, and it has everything once it has answered a read. */
+static enum ary_status take_before_lines(struct move *move, struct ary_site *site,
+					 struct ary_place place)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/places"};
+	uint64_t seq;
+	enum ary_status status = take(move, site, place, &seq);
+
+	return status == ARY_OK && site->is_cluster
+		       ? ary_transfer_run(&site->transfer, &site->server, &request, &move->err)
+		       : status;
+}
+
 static enum ary_status begin(struct move *move)
 {
 	const struct ary_place *known = ary_site_place(&move->target, move->prefix);
@@ -61,13 +75,12 @@ static enum ary_status begin(struct move *move)
 		/* The number must be above the one that the target knows. */
 		.move = known != NULL ? known->move : 0,
 	};
-	uint64_t seq;
 	enum ary_status status = take(move, owner_of(move), first, &move->number);
 
 	if (status != ARY_OK)
 		return status;
-	return take(move, &move->target, (struct ary_place){
-		.state = ARY_PLACE_COPYING, .at = from, .move = move->number}, &seq);
+	return take_before_lines(move, &move->target, (struct ary_place){
+		.state = ARY_PLACE_COPYING, .at = from, .move = move->number});
 }
 
 /* Copies what has changed after `copied`. */
@@ -131,10 +144,9 @@ static enum ary_status clean(struct move *move)
 	struct ary_transfer_request request = {
 		.method = ARY_POST, .path = path, .type = ary_bytes_of("application/x-ndjson"),
 	};
-	uint64_t seq;
-	enum ary_status status = take(move, site, (struct ary_place){
+	enum ary_status status = take_before_lines(move, site, (struct ary_place){
 		.state = ARY_PLACE_AWAY, .at = ary_bytes_of(move->target.server.url.base),
-		.move = move->number}, &seq);
+		.move = move->number});
 
 	if (status != ARY_OK)
 		return status;
@@ -264,7 +276,7 @@ static enum ary_status find_owner(struct move *move)
 			"prefix; run the command with the --to of the last move");
 }
 
-/* Whether the target has no keys. Only such a store can get its first prefix. */
+/* Whether the target is one machine without keys. Only such a store can get its first prefix. */
 static enum ary_status check_empty(struct move *move)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
@@ -273,6 +285,10 @@ static enum ary_status check_empty(struct move *move)
 
 	if (target->places.count > 0)
 		return ARY_OK;
+	if (target->is_cluster)
+		return ary_fail(&move->err, ARY_CONFLICT, "%s is a cluster, which cannot jump to "
+				"higher numbers; move the prefix to one machine, and then make "
+				"that a cluster", target->server.url.base);
 	enum ary_status status =
 		ary_transfer_run(&target->transfer, &target->server, &request, &move->err);
 	if (status == ARY_OK)

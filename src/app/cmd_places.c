@@ -11,15 +11,52 @@
 #include "app/site.h"
 #include "base/alloc.h"
 #include "base/number.h"
+#include "log/change.h"
 
 enum { SITES_MAX = 100 };
 
 struct survey {
 	const struct ary_config *config;
 	struct ary_site *sites[SITES_MAX]; /* owned */
+	uint64_t ids[SITES_MAX];           /* of their stores; 0: not known */
 	size_t count;
 	bool is_bad; /* a store does not reply, or they contradict each other */
 };
+
+/* Returns the number of the store at SITE; 0: it does not say it. */
+static uint64_t ask_id(struct ary_site *site)
+{
+	const struct ary_transfer_request request = {
+		.method = ARY_GET, .path = "/changes?after=now",
+	};
+	struct ary_change line = {.store = 0};
+	struct ary_buf scratch = {.size = 0};
+	struct ary_error err;
+
+	if (ary_transfer_run(&site->transfer, &site->server, &request, &err) != ARY_OK)
+		return 0;
+	/* Changes may come before the Mark. */
+	struct ary_bytes rest = ary_buf_view(&site->transfer.body);
+	while (rest.size > 0 && line.store == 0) {
+		struct ary_bytes text = ary_bytes_cut(rest, '\n', &rest);
+
+		if (ary_change_decode(text, &scratch, &line, NULL) != ARY_OK)
+			line.store = 0;
+	}
+	ary_buf_release(&scratch);
+	return line.store;
+}
+
+/* A machine may have several names, and a cluster has several machines. An older copy of a
+ * directory has the number of its store, too, but other places. */
+static bool is_known(const struct survey *survey, const struct ary_site *site, uint64_t id)
+{
+	for (size_t i = 0; id != 0 && i < survey->count; i++)
+		if (survey->ids[i] == id && ary_bytes_equal(ary_buf_view(&survey->sites[i]->text),
+							    ary_buf_view(&site->text)))
+			return true;
+	return false;
+}
 
 /* Asks the store URL, unless that was done before. */
 static void visit(struct survey *survey, const char *url)
@@ -34,6 +71,14 @@ static void visit(struct survey *survey, const char *url)
 	if (survey->count < SITES_MAX &&
 	    ary_site_open(survey->config, url, survey->count > 0 ? survey->sites[0] : NULL, site,
 			  &err) == ARY_OK) {
+		uint64_t id = ask_id(site);
+
+		if (is_known(survey, site, id)) {
+			ary_site_close(site);
+			free(site);
+			return;
+		}
+		survey->ids[survey->count] = id;
 		survey->sites[survey->count++] = site;
 		return;
 	}

@@ -16,8 +16,10 @@ enum ary_status ary_site_open(const struct ary_config *config, const char *url,
 		ary_server_url_lend(&like->server.url, &out->server.url);
 	status = ary_transfer_run(&out->transfer, &out->server, &request, err);
 	if (status == ARY_OK) {
-		status = ary_place_list_read(ary_buf_view(&out->transfer.body), &out->places,
-					     err);
+		out->is_cluster = ary_transfer_is_of_cluster(&out->transfer);
+		out->text = out->transfer.body;
+		out->transfer.body = (struct ary_buf){.size = 0};
+		status = ary_place_list_read(ary_buf_view(&out->text), &out->places, err);
 		if (status == ARY_CORRUPT)
 			status = ary_fail(err, status, "%.100s: " ARY_OTHER_SERVER,
 					  out->server.url.base);
@@ -68,4 +70,5 @@ void ary_site_close(struct ary_site *site)
 	ary_transfer_release(&site->transfer);
 	ary_endpoint_close(&site->server);
 	ary_place_list_free(&site->places);
+	ary_buf_release(&site->text);
 }

@@ -11,6 +11,8 @@ struct ary_site {
 	struct ary_endpoint server;
 	struct ary_transfer transfer;
 	struct ary_place_list places; /* as it said last */
+	struct ary_buf text;          /* the reply with them */
+	bool is_cluster;
 };
 
 /* Connects to the server URL, and reads its places. LIKE: a site whose credentials it gets, too, if

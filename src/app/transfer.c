@@ -448,6 +448,11 @@ uint64_t ary_transfer_tag(const struct ary_transfer *transfer)
 	return number;
 }
 
+bool ary_transfer_is_of_cluster(const struct ary_transfer *transfer)
+{
+	return *header_of(transfer, "Aryavarth-Seq") != '\0';
+}
+
 bool ary_transfer_blame(const struct ary_transfer *transfer, struct ary_error *err)
 {
 	unsigned status = transfer->status;

@@ -102,6 +102,9 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer);
 /* Returns the number in the entity tag of the reply; 0: it has none. */
 uint64_t ary_transfer_tag(const struct ary_transfer *transfer);
 
+/* Whether the reply is from a machine of a cluster. */
+bool ary_transfer_is_of_cluster(const struct ary_transfer *transfer);
+
 #define ARY_OTHER_SERVER "another web server answers at this address, not Aryavarth"
 
 /* Adds to ERR, the reason why a request failed, that it was answered by another web server, if that

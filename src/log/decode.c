@@ -289,7 +289,7 @@ static bool take_log(struct cursor *cursor, struct parts *out)
 	       TAKE(cursor, ",\"log\":") && take_number(cursor, &out->record.log) &&
 	       TAKE(cursor, ",\"durability\":\"") && take_string(cursor, &out->durability) &&
 	       out->durability.raw.size > 0 &&
-	       (out->record.version != ARY_FORMAT_VERSION_SHARED ||
+	       (!ary_record_version_is_shared(out->record.version) ||
 		(TAKE(cursor, ",\"term\":") && take_number(cursor, &out->record.term) &&
 		 out->record.term > 0));
 }

@@ -26,6 +26,7 @@ static const char *const cmds[ARY_OP_UNKNOWN] = {
 	[ARY_OP_BASE] = "Base", [ARY_OP_MERGE] = "Merge", [ARY_OP_SEAL] = "Seal",
 	[ARY_OP_MARK] = "Mark", [ARY_OP_EXPIRE] = "Expire", [ARY_OP_PART] = "Part",
 	[ARY_OP_TERM] = "Term", [ARY_OP_MEMBERS] = "Members", [ARY_OP_DROP] = "Drop",
+	[ARY_OP_PLACES] = "Places",
 };
 
 enum ary_op ary_record_op_of(struct ary_bytes cmd)
@@ -282,7 +283,7 @@ static uint8_t *put_first_line(uint8_t *out, const struct ary_record *record)
 	if (record->op != ARY_OP_LOG)
 		return put_merged(out, record);
 	out = put_text_field(out, ",\"durability\":\"", record->durability);
-	return record->version == ARY_FORMAT_VERSION_SHARED
+	return ary_record_version_is_shared(record->version)
 		       ? put_number_field(out, ",\"term\":", record->term)
 		       : out;
 }
@@ -350,6 +351,8 @@ static uint8_t *put_own(uint8_t *out, const struct ary_record *record)
 		return put_members(out, record->members);
 	case ARY_OP_DROP:
 		return put_number_field(out, ",\"upload\":", record->upload);
+	case ARY_OP_PLACES:
+		return out;
 	case ARY_OP_UNKNOWN:
 		break;
 	}
@@ -411,7 +414,7 @@ static void check_record(const struct ary_record *record)
 	ARY_CHECK(record->members.size > 0 || record->op != ARY_OP_MEMBERS);
 	ARY_CHECK(record->term > 0 || (record->op != ARY_OP_TERM &&
 				       (record->op != ARY_OP_LOG ||
-					record->version != ARY_FORMAT_VERSION_SHARED)));
+					!ary_record_version_is_shared(record->version))));
 	ARY_CHECK(record->upload > 0 || record->op != ARY_OP_DROP);
 	ARY_CHECK(ary_record_type_valid(record->durability));
 	ARY_CHECK(ary_about_check(&record->about, NULL) == ARY_OK);

@@ -439,7 +439,7 @@ static enum ary_status read_first_line(const struct ary_fields *fields, struct a
 	if (record->op != ARY_OP_LOG)
 		return read_merged(fields, record);
 	status = read_durability(fields, record);
-	if (status == ARY_OK && record->version == ARY_FORMAT_VERSION_SHARED)
+	if (status == ARY_OK && ary_record_version_is_shared(record->version))
 		status = ary_fields_number(fields, "term", 1, &record->term);
 	return status;
 }
@@ -541,6 +541,7 @@ static enum ary_status read_own(const struct ary_fields *fields, bool with_value
 		return read_members(fields, record);
 	case ARY_OP_DROP:
 		return ary_fields_number(fields, "upload", 1, &record->upload);
+	case ARY_OP_PLACES:
 	case ARY_OP_UNKNOWN:
 		break;
 	}

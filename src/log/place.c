@@ -227,3 +227,26 @@ const struct ary_place *ary_place_list_find(const struct ary_place_list *list,
 		i--;
 	return i > 0 ? &list->all[i - 1] : NULL;
 }
+
+/* ---- Steps ---- */
+
+enum ary_status ary_place_step_read(struct ary_bytes text, struct ary_place_step *out,
+				    struct ary_error *err)
+{
+	struct ary_place_list list = {.count = 0};
+	enum ary_status status = ary_place_list_read(text, &list, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (list.count == 0) {
+		ary_place_list_free(&list);
+		return ary_fail(err, ARY_CORRUPT, "no prefix is named");
+	}
+	*out = (struct ary_place_step){list.all[0], text, list.count, list};
+	return ARY_OK;
+}
+
+void ary_place_step_release(struct ary_place_step *step)
+{
+	ary_place_list_free(&step->list);
+}

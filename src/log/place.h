@@ -61,4 +61,25 @@ void ary_place_list_free(struct ary_place_list *list);
 const struct ary_place *ary_place_list_find(const struct ary_place_list *list,
 					    struct ary_bytes key);
 
+/* A change of the places. ary_store_submit gets it as a Set of ARY_PLACES_KEY, with `durability`
+ * ALWAYS. It can fail with CONFLICT: the step is not possible now. If the `seq` of the write is not
+ * 0 then, the prefix has changed up to that one, and the copy lacks that. */
+struct ary_place_step {
+	struct ary_place place; /* a step of a move, as docs/PLACES.md lists them */
+	/* If the places are unknown, this is the new value, with COUNT places. Otherwise COUNT must
+	 * be 1, and only `place` counts. Borrowed. */
+	struct ary_bytes all;
+	size_t count;
+	struct ary_place_list list; /* private: what `place` borrows, if the step was read */
+};
+
+/* Reads the step that TEXT (borrowed until the release) asks for. As ary_place_list_read; CORRUPT
+ * also if it names no prefix. */
+ARY_MUST_CHECK enum ary_status ary_place_step_read(struct ary_bytes text,
+						   struct ary_place_step *out,
+						   struct ary_error *err);
+
+/* STEP was read, or is all zero. */
+void ary_place_step_release(struct ary_place_step *step);
+
 #endif

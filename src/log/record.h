@@ -18,7 +18,8 @@ enum {
 	ARY_FORMAT_VERSION_SHARED = 2, /* of a store on several */
 	ARY_FORMAT_VERSION_PLACES = 3, /* of a store on one machine, some keys of which live
 					* elsewhere */
-	ARY_FORMAT_VERSION_MAX = ARY_FORMAT_VERSION_PLACES, /* the highest that is read */
+	ARY_FORMAT_VERSION_SHARED_PLACES = 4, /* the same on several */
+	ARY_FORMAT_VERSION_MAX = ARY_FORMAT_VERSION_SHARED_PLACES, /* the highest that is read */
 	ARY_RECORD_TRAILER_BYTES = 19,
 	/* Longer lines are neither written nor read: the search for a newline needs a limit. */
 	ARY_RECORD_LINE_BYTES_MAX = 8 * 1024 * 1024,
@@ -31,6 +32,16 @@ enum {
 	ARY_RECORD_TYPE_BYTES_MAX = 255,
 	ARY_RECORD_SHA256_BYTES = 32,
 };
+
+static inline bool ary_record_version_is_shared(uint64_t version)
+{
+	return version == ARY_FORMAT_VERSION_SHARED || version == ARY_FORMAT_VERSION_SHARED_PLACES;
+}
+
+static inline bool ary_record_version_has_places(uint64_t version)
+{
+	return version == ARY_FORMAT_VERSION_PLACES || version == ARY_FORMAT_VERSION_SHARED_PLACES;
+}
 
 enum ary_op {
 	ARY_OP_SET,  /* key has value from here on */
@@ -46,6 +57,7 @@ enum ary_op {
 	ARY_OP_TERM,    /* another machine leads from here on; unfinished uploads have ended */
 	ARY_OP_MEMBERS, /* the machines that have the store from here on */
 	ARY_OP_DROP,    /* an upload will never be named */
+	ARY_OP_PLACES,  /* keys may live in other stores from here on; see log/place.h */
 	ARY_OP_UNKNOWN, /* a valid line of a later version that this one does not understand */
 };
 

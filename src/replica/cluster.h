@@ -83,6 +83,7 @@ struct ary_cluster_member {
 	bool is_connected;
 	bool is_full;     /* its disk takes no records */
 	char version[ARY_VERSION_BYTES]; /* of its program; empty: unknown */
+	bool knows_places; /* it has said that its program does */
 	bool has_clock;   /* the next one is known */
 	int64_t ahead_ms; /* by how much its clock is ahead of that of the machine that says so */
 };

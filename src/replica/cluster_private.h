@@ -29,6 +29,7 @@ struct ary_greeting {
 	uint64_t lost;      /* see struct ary_node */
 	char version[ARY_VERSION_BYTES]; /* of its program; empty: it does not say it */
 	uint64_t committed; /* it knows the members as of this seq, or later; 0: it does not say */
+	uint64_t format;    /* the highest format version that it reads; 0: it does not say */
 };
 
 /* What the commit thread has published last. */

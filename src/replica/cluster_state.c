@@ -177,6 +177,8 @@ static void add_member_locked(struct ary_cluster *cluster, size_t place,
 	snprintf(member->version, sizeof(member->version), "%s",
 		 place == cluster->options.peers.self ? cluster->options.version
 						      : cluster->greetings[place].version);
+	member->knows_places = place == cluster->options.peers.self ||
+			       cluster->greetings[place].format >= ARY_FORMAT_VERSION_SHARED_PLACES;
 	member->has_clock = (cluster->clocks.known >> place & 1) != 0;
 	member->ahead_ms = ary_clocks_ahead_ms(cluster, place);
 	if (place == cluster->options.peers.self) {

@@ -64,7 +64,8 @@ bool ary_cluster_greet(void *context, size_t to, struct ary_buf *out)
 	       ary_wire_put_number(out, cluster->list_hash) &&
 	       ary_wire_put_number(out, known_as) && ary_wire_put_number(out, node.lost) &&
 	       ary_wire_put_text(out, ary_bytes_of(cluster->options.version)) &&
-	       ary_wire_put_number(out, committed);
+	       ary_wire_put_number(out, committed) &&
+	       ary_wire_put_number(out, ARY_FORMAT_VERSION_MAX);
 }
 
 /* Reads what ary_cluster_greet has written. False: it has another form. */
@@ -84,6 +85,7 @@ static bool read_greeting(struct ary_bytes body, struct ary_greeting *out)
 	out->lost = ary_wire_number(&wire);
 	struct ary_bytes version = ary_wire_text(&wire);
 	out->committed = ary_wire_number(&wire);
+	out->format = ary_wire_number(&wire);
 	/* People see it, so it must be plain text. */
 	if (version.size >= sizeof(out->version) || !ary_record_type_valid(version))
 		version.size = 0;

@@ -16,10 +16,22 @@ static bool put_set(struct ary_buf *out, const struct ary_match_set *set)
 	return done;
 }
 
+/* Added to the op of a write that belongs to a move. Its number and its step follow the write. An
+ * earlier version refuses such an op, and so it does not take the write for an ordinary one. */
+enum { OF_MOVE = 256 };
+
+static bool put_move(struct ary_buf *out, const struct ary_write *write)
+{
+	return ary_wire_put_number(out, write->move) &&
+	       ary_wire_put_text(out, write->step != NULL ? write->step->all : ary_bytes_of(""));
+}
+
 static bool put_one(struct ary_buf *out, const struct ary_write *write)
 {
-	const uint64_t numbers[] = {(uint64_t)write->op, write->about.expires_ms, write->ttl_ms,
-				    write->part, write->source_seq};
+	bool is_of_move = write->move != 0 || write->step != NULL;
+	const uint64_t numbers[] = {(uint64_t)write->op + (is_of_move ? OF_MOVE : 0),
+				    write->about.expires_ms, write->ttl_ms, write->part,
+				    write->source_seq};
 	struct ary_about about = write->about;
 	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
 	bool done = true;
@@ -30,7 +42,8 @@ static bool put_one(struct ary_buf *out, const struct ary_write *write)
 	ary_about_texts(&about, texts);
 	for (size_t i = 0; done && i < ARY_ABOUT_TEXTS; i++)
 		done = ary_wire_put_text(out, *texts[i]);
-	return done && put_set(out, &write->if_match) && put_set(out, &write->if_none_match);
+	return done && put_set(out, &write->if_match) && put_set(out, &write->if_none_match) &&
+	       (!is_of_move || put_move(out, write));
 }
 
 static const struct ary_write *next_of(const struct ary_write *first, const struct ary_write *write)
@@ -110,11 +123,26 @@ static void read_set(struct ary_wire *wire, uint64_t **seqs, struct ary_match_se
 		*(*seqs)++ = ary_wire_number(wire);
 }
 
-static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_write *out)
+/* Reads what put_move has written for WRITE, one of READ. A step comes alone. */
+static void read_move(struct ary_wire *wire, struct ary_read_write *read, struct ary_write *write)
+{
+	write->move = ary_wire_number(wire);
+	struct ary_bytes text = ary_wire_text(wire);
+
+	if (text.size == 0)
+		return;
+	wire->is_bad = read->count > 1 || ary_place_step_read(text, &read->step, NULL) != ARY_OK;
+	write->step = &read->step;
+}
+
+static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_read_write *read,
+		     struct ary_write *out)
 {
 	uint64_t op = ary_wire_number(wire);
+	bool is_of_move = op >= OF_MOVE;
 	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
 
+	op -= is_of_move ? OF_MOVE : 0;
 	wire->is_bad = wire->is_bad || op > ARY_WRITE_MEMBERS;
 	out->op = wire->is_bad ? ARY_WRITE_SET : (enum ary_write_op)op;
 	out->about.expires_ms = ary_wire_number(wire);
@@ -129,6 +157,8 @@ static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_write *o
 	out->durability = ARY_DURABILITY_ALWAYS;
 	read_set(wire, seqs, &out->if_match);
 	read_set(wire, seqs, &out->if_none_match);
+	if (is_of_move)
+		read_move(wire, read, out);
 }
 
 /* Reads who wrote all of WRITE. That comes last, because earlier versions neither send nor expect
@@ -164,7 +194,7 @@ enum ary_status ary_write_read(struct ary_wire *wire, struct ary_read_write *out
 	}
 	uint64_t *seqs = out->seqs;
 	for (size_t i = 0; i < count; i++) {
-		read_one(wire, &seqs, &out->writes[i]);
+		read_one(wire, &seqs, out, &out->writes[i]);
 		if (i + 1 < count)
 			out->writes[i].batch_next = &out->writes[i + 1];
 	}
@@ -182,6 +212,7 @@ void ary_write_release(struct ary_read_write *write)
 {
 	free(write->writes);
 	free(write->seqs);
+	ary_place_step_release(&write->step);
 	*write = (struct ary_read_write){.count = 0};
 }
 
@@ -238,7 +269,7 @@ bool ary_result_read(struct ary_wire *wire, struct ary_write *first)
 	uint64_t count = ary_wire_number(wire);
 	uint64_t number = 1;
 
-	if (wire->is_bad || status > ARY_NOT_LEADER || count != count_of(first))
+	if (wire->is_bad || status > ARY_UNPLACED || count != count_of(first))
 		return false;
 	first->status = (enum ary_status)status;
 	first->error = (struct ary_error){.status = first->status};

@@ -5,6 +5,7 @@
 #ifndef ARY_REPLICA_WRITE_TEXT_H
 #define ARY_REPLICA_WRITE_TEXT_H
 
+#include "log/place.h"
 #include "replica/membership.h"
 #include "replica/wire.h"
 #include "store/store.h"
@@ -21,6 +22,7 @@ struct ary_read_write {
 	uint64_t *seqs;           /* of the conditions */
 	uint64_t upload;          /* the number for it; 0: it has none */
 	struct ary_member_wish wish; /* that the first write has, if it has one */
+	struct ary_place_step step;  /* the same */
 	bool is_timed;            /* the client wants to know where the time goes */
 };
 

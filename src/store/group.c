@@ -346,18 +346,49 @@ static enum ary_status release_clock(struct ary_store *store, struct ary_error *
 	return status == ARY_NO_SPACE ? ARY_OK : status;
 }
 
-/* Makes STORE one that can have places. First the value says that there are none, and then a log
- * with the new format version begins. */
+static enum ary_status check_lead(const struct ary_store *store, struct ary_error *err)
+{
+	return ary_order_may_write(store)
+		       ? ARY_OK
+		       : ary_fail(err, ARY_NOT_LEADER, "%s", ary_status_text(ARY_NOT_LEADER));
+}
+
+/* Tells all machines that the store can have places. */
+static enum ary_status announce_places(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_record record = {.op = ARY_OP_PLACES};
+	struct ary_append append;
+	enum ary_status status = check_lead(store, err);
+	if (status == ARY_OK)
+		status = ary_append_begin(store, &append, err);
+	if (status != ARY_OK)
+		return status;
+	if (ary_append_line(store, &append, &record) != ARY_OK) {
+		ary_append_forget(store, &append);
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for places");
+	}
+	status = ary_append_commit(store, &append, err);
+	if (status != ARY_OK)
+		return status;
+	ary_feed_publish(store);
+	/* The others have places now, so this machine must not go on without them. */
+	status = ary_places_found(store, err);
+	if (status != ARY_OK)
+		ary_store_latch(store, err);
+	return status;
+}
+
+/* Makes STORE one that can have places. First the value says that there are none. Then a log with
+ * the new format version begins, or a record says it. */
 static enum ary_status found_places(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_write first = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of(ARY_PLACES_KEY),
-		.value = ary_bytes_of("{}"),
+		.value = ary_bytes_of(ARY_PLACES_NONE),
 		.about = {.type = ary_bytes_of("application/json")},
 		.durability = ARY_DURABILITY_ALWAYS,
 	};
-	struct ary_places *places;
 	bool ended;
 	enum ary_status status = ary_decide_form(store, &first);
 	if (status == ARY_OK)
@@ -368,28 +399,25 @@ static enum ary_status found_places(struct ary_store *store, struct ary_error *e
 		*err = first.error;
 		return first.status;
 	}
-	status = ary_places_make(first.value, &places, err);
-	if (status != ARY_OK)
-		return status;
+	if (store->is_shared)
+		return announce_places(store, err);
 	status = ary_append_seal(store, err);
-	if (status != ARY_OK) {
-		ary_places_release(places);
-		return status;
-	}
-	atomic_store(&store->has_places, true);
-	atomic_store(&store->places.are_wanted, false);
-	ary_places_set(store, places);
-	return ARY_OK;
+	return status == ARY_OK ? ary_places_found(store, err) : status;
 }
 
-/* As found_places, if the first step among WRITES, of which there may be none, allows that. */
-static void found_places_for(struct ary_store *store, const struct ary_write *writes)
+/* As found_places, if the first step among WRITES, of which there may be none, allows that. Returns
+ * whether this machine may still write. */
+static enum ary_status found_places_for(struct ary_store *store, const struct ary_write *writes,
+					struct ary_error *err)
 {
-	struct ary_error *err = &store->places.error;
+	struct ary_error *why = &store->places.error;
 	while (writes != NULL && writes->step == NULL)
 		writes = writes->next;
-	if (writes != NULL && ary_places_may_found(store, &writes->step->place, err))
-		err->status = found_places(store, err);
+	if (store->places.table != NULL)
+		atomic_store(&store->places.are_wanted, false);
+	else if (writes != NULL && ary_places_may_found(store, &writes->step->place, why))
+		why->status = found_places(store, why);
+	return check_lead(store, err);
 }
 
 /* The group is not stored, or nobody knows. This also replaces the results of writes that were
@@ -410,12 +438,12 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 	uint64_t expired = atomic_load(&store->counters.expired);
 	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, &err)
 								: ARY_OK;
-	if (status == ARY_OK && !ary_order_may_write(store))
-		status = ary_fail(&err, ARY_NOT_LEADER, "%s", ary_status_text(ARY_NOT_LEADER));
+	if (status == ARY_OK)
+		status = check_lead(store, &err);
 	if (status == ARY_OK && writes != NULL)
 		status = release_clock(store, &err);
 	if (status == ARY_OK && atomic_load(&store->places.are_wanted))
-		found_places_for(store, writes);
+		status = found_places_for(store, writes, &err);
 	if (status == ARY_OK)
 		status = try_group(store, writes, &ended, &err);
 	/* On a full disk the writes may fit without the Expire records. */

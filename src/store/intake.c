@@ -213,7 +213,7 @@ static enum ary_status take_places(struct ary_intake *intake, const struct ary_c
 	struct ary_write write = ary_write_of(line);
 	if (intake->options.store != NULL && intake->options.store->is_shared)
 		return ary_fail(err, ARY_CONFLICT, "some keys of the store that this is from live "
-				"elsewhere, and a cluster has no places");
+				"elsewhere; restore it on one machine, and make that a cluster");
 	write.value.size = 0;
 	write.step = &unknown;
 	return submit(intake, &write, err);

@@ -133,10 +133,8 @@ static enum ary_status walk_down(struct ary_dir *dir, const struct listing *list
 		out->bytes += bytes;
 		out->last_empty = out->last_empty || (i == count && i > 1 && bytes == 0);
 		out->based = first.is_base;
-		out->is_shared =
-			out->is_shared || first.version == ARY_FORMAT_VERSION_SHARED;
-		out->has_places =
-			out->has_places || first.version == ARY_FORMAT_VERSION_PLACES;
+		out->is_shared = out->is_shared || ary_record_version_is_shared(first.version);
+		out->has_places = out->has_places || ary_record_version_has_places(first.version);
 		bound = first.base;
 	}
 	return ARY_OK;

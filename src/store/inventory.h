@@ -32,7 +32,7 @@ struct ary_inventory {
 	uint64_t *temporary;  /* numbers of N.log.tmp; owned */
 	size_t temporary_count;
 	bool is_shared;         /* several machines have the store: a log has format version 2 */
-	bool has_places;      /* some keys live in another store: a log has version 3 */
+	bool has_places;      /* some keys live in another store: a log has version 3 or 4 */
 	size_t foreign_count; /* files with other names, which are left alone */
 	uint64_t bytes;       /* of the logs in use */
 	bool based;           /* the first of them begins with a Base record */

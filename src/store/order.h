@@ -3,8 +3,8 @@
  * machines share. A store on one machine has no such owner: there a record is committed as soon as
  * it is as durable as promised.
  *
- * All machines have the same records of data (Set, Rm, Expire, Part, Term, Members, Drop), with the
- * same seqs and bytes. The others (Log, Mark, Seal, Base, Merge) are each machine's own.
+ * All machines have the same records of data (Set, Rm, Expire, Part, Term, Members, Drop, Places),
+ * with the same seqs and bytes. The others (Log, Mark, Seal, Base, Merge) are each machine's own.
  *
  * Only the machine that leads writes. It sends the records of each group to the others, and waits
  * until most machines have stored them. Only then the group goes into its index, and its writes are

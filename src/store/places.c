@@ -169,7 +169,7 @@ const struct ary_place *ary_places_at(const struct ary_places *places, size_t i)
 	return places != NULL && i < places->list.count ? &places->list.all[i] : NULL;
 }
 
-/* ---- Opening a store ---- */
+/* ---- Tables from the log ---- */
 
 enum ary_status ary_places_open(struct ary_store *store, struct ary_error *err)
 {
@@ -192,11 +192,54 @@ enum ary_status ary_places_open(struct ary_store *store, struct ary_error *err)
 	}
 	if (status != ARY_OK)
 		return ary_fail(err, status, "%s", own.text);
-	/* Nobody knows what changed last. */
-	for (size_t i = 0; i < places->list.count; i++)
-		places->notes[i].changed = store->committer.seq;
 	ary_places_set(store, places);
+	ary_places_forget_changes(store);
 	return ARY_OK;
+}
+
+void ary_places_forget_changes(struct ary_store *store)
+{
+	struct ary_places *places = store->places.table;
+
+	for (size_t i = 0; places != NULL && i < places->list.count; i++)
+		places->notes[i].changed = store->committer.seq;
+}
+
+/* Gives STORE the table for the value TEXT. */
+static enum ary_status set_text(struct ary_store *store, struct ary_bytes text,
+				struct ary_error *err)
+{
+	struct ary_places *places;
+	enum ary_status status = ary_places_make(text, &places, err);
+
+	if (status == ARY_OK)
+		ary_places_set(store, places);
+	return status;
+}
+
+enum ary_status ary_places_found(struct ary_store *store, struct ary_error *err)
+{
+	enum ary_status status = set_text(store, ary_bytes_of(ARY_PLACES_NONE), err);
+
+	if (status == ARY_OK)
+		atomic_store(&store->has_places, true);
+	return status;
+}
+
+enum ary_status ary_places_take_line(struct ary_store *store, const struct ary_scan_line *line,
+				     struct ary_error *err)
+{
+	struct ary_buf scratch = {0};
+	struct ary_record record;
+
+	if (store->places.table == NULL || line->record->op != ARY_OP_SET ||
+	    !ary_bytes_equal(line->record->key, ary_bytes_of(ARY_PLACES_KEY)))
+		return ARY_OK;
+	enum ary_status status = ary_record_decode(line->line, &scratch, &record, err);
+	if (status == ARY_OK)
+		status = set_text(store, record.value, err);
+	ary_buf_release(&scratch);
+	return status;
 }
 
 void ary_places_close(struct ary_store *store)

@@ -66,17 +66,6 @@ struct ary_place_range {
 void ary_places_range(const struct ary_places *places, struct ary_bytes key, bool is_before,
 		      struct ary_place_range *out);
 
-/* A change of the places. ary_store_submit gets it as a Set of ARY_PLACES_KEY, with `durability`
- * ALWAYS. It can fail with CONFLICT: the step is not possible now. If the `seq` of the write is not
- * 0 then, the prefix has changed up to that one, and the copy lacks that. */
-struct ary_place_step {
-	struct ary_place place; /* a step of a move, as docs/PLACES.md lists them; borrowed */
-	/* If the places are unknown, this is the new value, with COUNT places. Otherwise COUNT must
-	 * be 1, and only `place` counts. Borrowed. */
-	struct ary_bytes all;
-	size_t count;
-};
-
 /* Returns place number I in the order of their prefixes; NULL: there are not so many. It borrows
  * until PLACES is released. */
 const struct ary_place *ary_places_at(const struct ary_places *places, size_t i);

@@ -11,6 +11,7 @@
 
 #include <stdatomic.h>
 
+#include "log/scan.h"
 #include "store/places.h"
 #include "store/store_private.h"
 
@@ -44,12 +45,32 @@ void ary_places_close(struct ary_store *store);
 /* ---- The first place ----
  * Older programs must not open a store that has places, because they would take all keys for its
  * own. So its logs have a format version of their own from then on. The value is there before the
- * first of these logs, so that it is never missing because of a crash. */
+ * first of these logs, so that it is never missing because of a crash.
+ *
+ * Each machine of a cluster begins its logs when it likes. So there a record says it to all of them
+ * at the same seq. Older programs refuse that record, in a log and from another machine. */
+
+/* The value of a store that can have places, and has none yet. */
+#define ARY_PLACES_NONE "{}"
+
+/* STORE can have places from now on. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_places_found(struct ary_store *store, struct ary_error *err);
 
 /* Whether FIRST, the first step in a store without places, can make it one with places. CONFLICT:
  * the text says why not. */
 bool ary_places_may_found(struct ary_store *store, const struct ary_place *first,
 			  struct ary_error *err);
+
+/* ---- For records that another machine has decided ---- */
+
+/* LINE is about to go into the index. If it is a step, the store gets its table. CORRUPT,
+ * NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_places_take_line(struct ary_store *store,
+						    const struct ary_scan_line *line,
+						    struct ary_error *err);
+
+/* Any record so far may have changed a key that is being copied. */
+void ary_places_forget_changes(struct ary_store *store);
 
 /* ---- For each write ---- */
 

@@ -6,12 +6,14 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "store/append.h"
 #include "store/places_private.h"
 
 /* How long writes below a prefix are refused after a change has come too late for the copy. */
 static const uint64_t HOLD_NS = 2000000000;
 
 #define NOT_EMPTY "cannot come here: a store must be empty when it gets its first prefix"
+#define NO_JUMP "cannot come here: a cluster cannot jump to higher numbers; move it to one machine"
 
 /* For texts: the prefix or URL TEXT, for "%.*s". */
 #define SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
@@ -80,6 +82,9 @@ static enum ary_status claim(const struct step *step)
 		return refuse(step, "lives here already");
 	if (step->exact != NULL && step->wanted->move <= step->exact->move)
 		return refuse(step, "has a later move");
+	/* A single machine would jump now. Without that, the old owner's numbers would count. */
+	if (store->is_shared && store->committer.seq <= step->wanted->move + ARY_SEQ_JUMP_MIN)
+		return refuse(step, NO_JUMP);
 	return ARY_OK;
 }
 
@@ -374,8 +379,8 @@ bool ary_places_may_found(struct ary_store *store, const struct ary_place *first
 	bool is_claim = first->state == ARY_PLACE_COPYING;
 	enum ary_status status = ARY_OK;
 
-	if (store->is_shared)
-		status = ary_fail(err, ARY_CONFLICT, "a cluster has no places");
+	if (is_claim && store->is_shared)
+		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NO_JUMP, SHOW(first->prefix));
 	else if (is_claim && ary_index_count(store->index) > 0)
 		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NOT_EMPTY, SHOW(first->prefix));
 	else if (!is_claim && first->to.size == 0 && first->state != ARY_PLACE_UNKNOWN)

@@ -223,6 +223,10 @@ static enum ary_status load_shared(struct recovery *recovery, const struct ary_r
 		if (recovery->in_tail)
 			return ARY_OK;
 		return end_uploads(recovery, record->upload, record->upload, err);
+	case ARY_OP_PLACES:
+		if (!recovery->in_tail)
+			atomic_store(&store->has_places, true);
+		return ARY_OK;
 	case ARY_OP_MEMBERS:
 		/* The first machine may merge its logs before anybody has led. */
 		if (store->committer.tail.terms.size == 0)
@@ -296,6 +300,7 @@ static enum ary_status load_line(void *context, const struct ary_scan_line *line
 			atomic_fetch_add(&recovery->log->overhead_bytes, line->line.size);
 		break;
 	case ARY_OP_DROP:
+	case ARY_OP_PLACES:
 	case ARY_OP_UNKNOWN:
 		break;
 	}
@@ -331,7 +336,7 @@ static enum ary_status end_log(void *context, const struct ary_log_report *repor
 	log->base = rules->base;
 	log->cleaned = rules->cleaned;
 	log->sealed = rules->sealed;
-	log->is_shared = rules->version == ARY_FORMAT_VERSION_SHARED;
+	log->is_shared = ary_record_version_is_shared(rules->version);
 	log->seq_first = rules->seq_first;
 	log->lines = recovery->in_tail ? recovery->tail_lines : rules->lines;
 	atomic_store(&log->bytes, recovery->in_tail ? recovery->tail_offset : report->end);

@@ -12,7 +12,7 @@
 
 uint64_t ary_rules_seq_first(const struct ary_record *record)
 {
-	return record->version != ARY_FORMAT_VERSION_SHARED ? record->seq : record->seq + 1;
+	return ary_record_version_is_shared(record->version) ? record->seq + 1 : record->seq;
 }
 
 void ary_rules_begin(struct ary_rules *rules, uint64_t number)
@@ -94,7 +94,7 @@ static enum ary_status begin_log(struct ary_rules *rules, const struct ary_scan_
 /* On several machines no seq is left out, except by a merge. */
 static bool has_gap(const struct ary_rules *rules, const struct ary_record *record)
 {
-	return rules->version == ARY_FORMAT_VERSION_SHARED && !rules->merged &&
+	return ary_record_version_is_shared(rules->version) && !rules->merged &&
 	       record->op != ARY_OP_UNKNOWN && !ary_record_is_own(record->op) &&
 	       record->seq != rules->seq_last + 1;
 }
@@ -105,7 +105,7 @@ static enum ary_status check_shared(const struct ary_rules *rules, const struct 
 {
 	struct ary_members members;
 
-	if (rules->version != ARY_FORMAT_VERSION_SHARED)
+	if (!ary_record_version_is_shared(rules->version))
 		return ary_rules_fail(rules, line, "only a cluster has such a line", err);
 	if (line->record->op != ARY_OP_MEMBERS)
 		return ARY_OK;
@@ -128,6 +128,7 @@ static enum ary_status go_on(struct ary_rules *rules, const struct ary_scan_line
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:
 	case ARY_OP_DROP:
+	case ARY_OP_PLACES:
 		return check_shared(rules, line, err);
 	case ARY_OP_SET:
 	case ARY_OP_RM:

@@ -123,6 +123,16 @@ static enum ary_status take_data(struct ary_salvage_copy *copy, const struct ary
 	return ARY_OK;
 }
 
+/* A cluster has got places with the record at SEQ, and no log says so yet. */
+static enum ary_status take_places(struct ary_salvage_copy *copy, uint64_t seq,
+				   struct ary_error *err)
+{
+	if (copy->inventory.has_places)
+		return ARY_OK;
+	copy->inventory.has_places = true;
+	return ary_salvage_output_forget_places(&copy->output, seq, err);
+}
+
 static enum ary_status fail_later(const struct ary_salvage_copy *copy,
 				  const struct ary_salvage_line *line, struct ary_error *err)
 {
@@ -154,6 +164,8 @@ static enum ary_status take_record(struct ary_salvage_copy *copy,
 		copy->seq_seen = ary_max_u64(copy->seq_seen, record->needs);
 		copy->is_sealed = true;
 		return ARY_OK;
+	case ARY_OP_PLACES:
+		return take_places(copy, record->seq, err);
 	/* The new store is on one machine only. */
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:

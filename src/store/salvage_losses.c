@@ -269,7 +269,7 @@ void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_li
 	const struct ary_record *record = &line->record;
 	/* The logs from the time before come first. */
 	losses->is_shared = losses->is_shared || record->term > 0 || record->has_committed ||
-			    record->version == ARY_FORMAT_VERSION_SHARED;
+			    ary_record_version_is_shared(record->version);
 	bool repeats_seq = losses->is_shared && ary_record_is_own(record->op);
 	bool is_loss = close_places(losses, record->seq + repeats_seq);
 	if (record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE)

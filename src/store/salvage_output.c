@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/salvage_output.h"
 
+#include "log/place.h"
 #include "log/record.h"
 
 enum { BUFFER_BYTES = 1 << 20 };
@@ -39,6 +40,7 @@ static enum ary_status begin_log(struct ary_salvage_output *output, uint64_t num
 	enum ary_status status =
 		ary_segment_create(output->dir, number, false, 0, &output->log, err);
 	output->lines = 0;
+	output->needs_log = false;
 	return status == ARY_OK ? put_record(output, &record, err) : status;
 }
 
@@ -104,6 +106,20 @@ enum ary_status ary_salvage_output_add(struct ary_salvage_output *output, struct
 	return output->buffer.size >= BUFFER_BYTES ? flush(output, err) : ARY_OK;
 }
 
+enum ary_status ary_salvage_output_forget_places(struct ary_salvage_output *output, uint64_t seq,
+						 struct ary_error *err)
+{
+	const struct ary_record removal = {
+		.seq = seq > output->seq ? seq : output->seq + 1,
+		.time_ms = output->last_ms,
+		.op = ARY_OP_RM,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+	};
+	output->version = ARY_FORMAT_VERSION_PLACES;
+	output->needs_log = true;
+	return put_record(output, &removal, err);
+}
+
 enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uint64_t seq,
 					  struct ary_error *err)
 {
@@ -111,7 +127,9 @@ enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uin
 	const struct ary_record mark = {
 		.seq = seq - 1, .time_ms = output->latest_ms, .op = ARY_OP_MARK,
 	};
-	enum ary_status status = put_record(output, &mark, err);
+	enum ary_status status = output->needs_log ? rotate(output, err) : ARY_OK;
+	if (status == ARY_OK)
+		status = put_record(output, &mark, err);
 	/* Followers of the damaged store may have changes that are lost. */
 	if (status == ARY_OK)
 		status = seal_log(output, seq, seq, err);

@@ -31,6 +31,7 @@ struct ary_salvage_output {
 	struct ary_buf buffer;     /* lines that are not yet in it */
 	uint64_t lines;            /* of that log */
 	uint64_t seq;              /* of the last line */
+	bool needs_log;            /* no log has `version` yet */
 };
 
 /* Begins 0.log. NO_SPACE, IO, NO_MEMORY. */
@@ -42,6 +43,12 @@ ARY_MUST_CHECK enum ary_status ary_salvage_output_begin(struct ary_salvage_outpu
 ARY_MUST_CHECK enum ary_status ary_salvage_output_add(struct ary_salvage_output *output,
 						      struct ary_bytes line, uint64_t seq,
 						      struct ary_error *err);
+
+/* Makes the new store one that does not know where its keys live: removes the value that says so,
+ * at SEQ, and raises the version. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_salvage_output_forget_places(struct ary_salvage_output *output,
+								uint64_t seq,
+								struct ary_error *err);
 
 /* Ends the last log with SEQ, which is far higher than that of any line. Makes all logs durable,
  * but not their names. */

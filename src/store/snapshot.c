@@ -321,6 +321,7 @@ static void note_facts(struct ary_store *store, struct ary_job *job)
 	head->forgotten = atomic_load(&store->forgotten);
 	head->last_ms = atomic_load(&store->last_ms);
 	head->latest_ms = atomic_load(&store->latest_ms);
+	head->has_places = atomic_load(&store->has_places);
 	head->term_seq = atomic_load(&store->term_seq);
 	head->members_seq = atomic_load(&store->members_seq);
 	head->members = store->committer.tail.members;

@@ -42,6 +42,7 @@ struct ary_snapshot_head {
 	uint64_t forgotten;   /* as in ary_store, and so are the others */
 	uint64_t last_ms;
 	uint64_t latest_ms;
+	uint64_t has_places;
 	uint64_t term_seq;
 	uint64_t members_seq;
 	struct ary_members members;

@@ -413,6 +413,9 @@ enum ary_status ary_snapshot_load(struct ary_store *store, struct ary_snapshot *
 	ary_feed_forget(store, head->forgotten);
 	for (size_t i = 0; i < head->term_count; i++)
 		ary_tail_note_term(store, terms[i].first, terms[i].term);
+	/* In a cluster, only a record in a listed log may say so. */
+	if (head->has_places != 0)
+		atomic_store(&store->has_places, true);
 	atomic_store(&store->term_seq, head->term_seq);
 	atomic_store(&store->members_seq, head->members_seq);
 	store->committer.tail.members = head->members;

@@ -70,7 +70,8 @@ void ary_store_options_default(struct ary_store_options *out)
 uint64_t ary_store_version(const struct ary_store *store)
 {
 	if (store->is_shared)
-		return ARY_FORMAT_VERSION_SHARED;
+		return store->has_places ? ARY_FORMAT_VERSION_SHARED_PLACES
+					 : ARY_FORMAT_VERSION_SHARED;
 	return store->has_places ? ARY_FORMAT_VERSION_PLACES : ARY_FORMAT_VERSION;
 }
 
@@ -269,9 +270,6 @@ static enum ary_status join_order(struct ary_store *store, struct ary_error *err
 	const struct ary_members *members = &store->committer.tail.members;
 	if (members->count == 0 && store->options.members == NULL)
 		return ary_fail(err, ARY_INVALID, "%s belongs to no cluster", store->options.path);
-	if (atomic_load(&store->has_places))
-		return ary_fail(err, ARY_INVALID, "%s has places, and a cluster has none; start it "
-				"without --peers", store->options.path);
 	if (store->options.members != NULL && !is_same(store->options.members, members))
 		status = ary_tail_found(store, store->options.members, err);
 	ary_tail_follow(store, atomic_load(&store->last_ms));

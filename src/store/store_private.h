@@ -323,7 +323,7 @@ struct ary_store {
 	_Atomic uint64_t term_seq;  /* of the last Term record; merges keep it */
 	_Atomic uint64_t members_seq; /* of the last Members record; merges keep it */
 
-	_Atomic bool has_places;    /* it has format version 3, because it had a place */
+	_Atomic bool has_places;    /* it has format version 3 or 4, because it had a place */
 	_Atomic bool has_snapshot;  /* SNAPSHOT may exist */
 	_Atomic bool is_damaged;    /* a damaged line was read, so there must be no SNAPSHOT */
 	_Atomic bool snapshot_due;  /* a log was sealed since the compaction thread last considered

@@ -9,6 +9,7 @@
 #include "log/scan.h"
 #include "store/compact.h"
 #include "store/expiry.h"
+#include "store/places_private.h"
 #include "store/rules.h"
 #include "store/tail.h"
 
@@ -229,6 +230,8 @@ static enum ary_status apply_record(struct ary_store *store, const struct ary_re
 	case ARY_OP_DROP:
 		end_upload(store, ary_parts_find(&store->parts, record->upload));
 		return ARY_OK;
+	case ARY_OP_PLACES:
+		return ary_places_found(store, err);
 	case ARY_OP_LOG:
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
@@ -250,7 +253,9 @@ static enum ary_status apply_line(void *context, const struct ary_scan_line *lin
 		.size = (uint32_t)line->line.size,
 		.slot = ary_segment_slot(store->committer.active->segment),
 	};
-	enum ary_status status = apply_record(store, line->record, &place, err);
+	enum ary_status status = ary_places_take_line(store, line, err);
+	if (status == ARY_OK)
+		status = apply_record(store, line->record, &place, err);
 	if (status == ARY_OK)
 		return ARY_OK;
 	return ary_fail(err, status, "seq %" PRIu64 " cannot be applied: %s", line->record->seq,
@@ -270,6 +275,7 @@ static enum ary_status apply(struct ary_store *store, const struct extent *exten
 	if (extent->has_batch)
 		ary_group_end_batch(store);
 	store->committer.tail.offset = extent->end;
+	ary_places_forget_changes(store);
 	ary_feed_publish(store);
 	return status;
 }

@@ -30,8 +30,8 @@ static void note_line(struct end *end, const struct ary_record *record)
 	/* Nothing before the first line of a log is part of a tail. Logs from the time before the
 	 * machines shared the store have none at all. */
 	if (record->op == ARY_OP_LOG)
-		end->committed = record->version != ARY_FORMAT_VERSION_SHARED ? UINT64_MAX
-									      : record->seq;
+		end->committed = ary_record_version_is_shared(record->version) ? record->seq
+									       : UINT64_MAX;
 }
 
 /* Reads the log from OFFSET on. Lines that are not intact are passed over: the scan judges them. */

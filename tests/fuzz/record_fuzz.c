@@ -254,7 +254,7 @@ static void take_members(struct ary_bytes *input, struct ary_buf *buf)
 /* Fills the fields of records that only a store on several machines has. */
 static void fill_shared(struct ary_bytes *input, struct ary_record *record, struct room *room)
 {
-	bool is_log = record->op == ARY_OP_LOG && record->version == ARY_FORMAT_VERSION_SHARED;
+	bool is_log = record->op == ARY_OP_LOG && ary_record_version_is_shared(record->version);
 
 	if (record->op == ARY_OP_TERM || is_log)
 		record->term = 1 + take_number(input) % ARY_SEQ_MAX;
@@ -281,7 +281,7 @@ static void fill_own(struct ary_bytes *input, struct ary_record *record, struct 
 		record->key = fuzz_take(input, 1 + (size_t)fuzz_take_byte(input));
 	}
 	if (is_first) {
-		record->version = take_number(input) % 4;
+		record->version = take_number(input) % (ARY_FORMAT_VERSION_MAX + 2);
 		record->log = take_number(input);
 	}
 	if (is_merged) {

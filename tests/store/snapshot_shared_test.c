@@ -12,7 +12,9 @@
 #include "lib/test.h"
 #include "log/name.h"
 #include "store/compact.h"
+#include "store/places.h"
 #include "store/snapshot.h"
+#include "store/snapshot_file.h"
 #include "store/store_private.h"
 
 /* A log of parts is stale by half, because of its Marks. A quarter of this must be. */
@@ -202,4 +204,31 @@ TEST(a_follower_writes_one_too)
 	}
 	assert_true(file_exists(other.test.path, ARY_NAME_SNAPSHOT));
 	machine_end(&other);
+}
+
+/* The record that says so is in a listed log. After a copy from another machine, the next log may
+ * lack the version, so SNAPSHOT has it, too. */
+TEST(a_start_knows_that_the_cluster_has_places)
+{
+	const struct ary_place_step step = {
+		.place = {.prefix = ary_bytes_of("p/"), .to = ary_bytes_of("http://b")}, .count = 1,
+	};
+	struct ary_write write = {
+		.op = ARY_WRITE_SET, .key = ary_bytes_of(ARY_PLACES_KEY), .step = &step,
+	};
+	struct ary_snapshot_head head;
+
+	machine_open(&machine);
+	machine_lead(&machine, 2);
+	assert_int_equal(ary_store_write(machine.test.store, &write), ARY_OK);
+	write_stale();
+	write_snapshot();
+	struct ary_buf file = file_read(machine.test.path, ARY_NAME_SNAPSHOT);
+	memcpy(&head, file.data, sizeof(head));
+	ary_buf_release(&file);
+	assert_true(head.has_places);
+	store_test_kill(&machine.test);
+	machine_open(&machine);
+	assert_true(machine.test.store->has_snapshot);
+	assert_true(ary_places_exist(machine.test.store));
 }

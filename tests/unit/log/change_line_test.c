@@ -142,7 +142,7 @@ TEST(lines_of_our_log_are_read)
 	assert_int_equal(foreign.op, ARY_CHANGE_NONE);
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Batch\",\"ops\":[]", &line,
 				       &scratch, &foreign), ARY_UNSUPPORTED);
-	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":4,"
+	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":5,"
 				       "\"log\":0,\"durability\":\"always\"",
 				       &line, &scratch, &foreign), ARY_UNSUPPORTED);
 	ary_buf_release(&line);

@@ -170,6 +170,36 @@ TEST(wishes_come_back)
 	ary_buf_release(&text);
 }
 
+/* An earlier version refuses ops that it does not know, and ignores what follows a write. */
+TEST(writes_of_a_move_come_back_and_have_another_op)
+{
+	static const char text_of_step[] = "{\"p/\":{\"state\":\"here\",\"to\":\"http://b\"}}";
+	struct ary_place_step step;
+
+	assert_int_equal(ary_place_step_read(ary_bytes_of(text_of_step), &step, NULL), ARY_OK);
+	const struct ary_write writes[] = {
+		{.op = ARY_WRITE_SET, .step = &step}, {.op = ARY_WRITE_REMOVE, .move = 7},
+	};
+	for (size_t i = 0; i < 2; i++) {
+		struct ary_buf text = {0};
+		struct ary_read_write read;
+
+		assert_true(ary_write_put(&text, &writes[i], 0));
+		struct ary_wire wire = {.rest = ary_bytes_skip(ary_buf_view(&text), 32)};
+		assert_true(ary_wire_number(&wire) > ARY_WRITE_MEMBERS);
+		wire.rest = ary_buf_view(&text);
+		assert_int_equal(ary_write_read(&wire, &read), ARY_OK);
+		assert_int_equal(read.writes[0].op, writes[i].op);
+		assert_int_equal(read.writes[0].move, writes[i].move);
+		assert_int_equal(read.writes[0].step != NULL, writes[i].step != NULL);
+		if (writes[i].step != NULL)
+			expect_text(read.writes[0].step->place.to, step.place.to);
+		ary_write_release(&read);
+		ary_buf_release(&text);
+	}
+	ary_place_step_release(&step);
+}
+
 /* Machines with an earlier version do not say who wrote. */
 TEST(half_a_write_is_refused)
 {
@@ -251,7 +281,7 @@ static void answer(struct made *made)
 {
 	struct ary_write *first = &made->writes[0];
 
-	first->status = (enum ary_status)draw(ARY_NOT_LEADER + 1);
+	first->status = (enum ary_status)draw(ARY_UNPLACED + 1);
 	first->error.status = first->status;
 	snprintf(first->error.text, sizeof(first->error.text), "%s",
 		 draw(2) == 0 ? "" : "a reason");
@@ -328,7 +358,7 @@ TEST(results_of_other_writes_are_refused)
 	assert_true(ary_result_put(&text, &batch));
 	struct ary_wire wire = {.rest = ary_buf_view(&text)};
 	assert_false(ary_result_read(&wire, &single));
-	text.data[0] = ARY_NOT_LEADER + 1;
+	text.data[0] = ARY_UNPLACED + 1;
 	wire = (struct ary_wire){.rest = ary_buf_view(&text)};
 	assert_false(ary_result_read(&wire, &batch));
 	ary_buf_release(&text);

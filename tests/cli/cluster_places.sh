@@ -1,0 +1,62 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a cluster gives a prefix away through any of its machines, and each of them passes
+# requests on. It takes its first place only if all machines know places. A prefix does not move
+# into a cluster whose numbers are behind.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+unset http_proxy https_proxy
+# On a busy machine the leader may change meanwhile, and then the command must be run again.
+moves() {
+	wait_for "$aryavarth" move "$@"
+}
+
+start_all
+know_roles
+serve --dir "$work/single"
+single=$server_url
+ask 201 -X PUT -d one "$lead_url/keys/p/1"
+ask 201 -X PUT -d two "$single/keys/q/1"
+
+# ---- What is refused leaves everything as it was ----
+expect 3 move q/ --server "$single" --to "$follow_url"
+complained 'is a cluster'
+ask 200 "$single/places"
+check "the store has no places" has body '^{}$'
+ask 204 -X DELETE "$single/keys/q/1"
+# After their start, two machines have not heard of the third one.
+for number in 1 2 3; do
+	stop TERM $number
+done
+start 1
+start 2
+ask 200 "$url1/keys/p/1"
+expect 3 move p/ --server "$url1" --to "$single"
+complained "$host:7073 is missing"
+start 3
+for url in "$url1" "$url2" "$url3"; do
+	ask 404 "$url/keys/aryavarth:places"
+done
+
+# ---- Through a machine that follows ----
+know_roles
+check "the prefix moves" moves p/ --server "$follow_url" --to "$single"
+for url in "$url1" "$url2" "$url3" "$single"; do
+	ask 204 -X PUT -d "$url" "$url/keys/p/1"
+	ask 200 "$single/keys/p/1"
+	check "$url has passed the write on" has body "^$url\$"
+	check "places sees one cluster at $url" wait_for "$aryavarth" places --server "$url"
+done
+ask 201 -X PUT -d three "$single/keys/other"
+ask 200 "$other_url/keys/other"
+ask 409 -d '[{"cmd":"Set","key":"p/1","value":"x"}]' "$other_url/changes"
+
+# ---- The way back is closed ----
+expect 3 move p/ --server "$single" --to "$follow_url"
+complained 'cannot jump'
+ask 200 "$lead_url/keys/p/1"
+finish
