@@ -182,6 +182,7 @@ test_files = \
 	tests/cli/lost_disk.sh \
 	tests/cli/members.sh \
 	tests/cli/move.sh \
+	tests/cli/move_clients.sh \
 	tests/cli/output.sh \
 	tests/cli/pass_on.sh \
 	tests/cli/pass_on_large.sh \
@@ -693,6 +694,7 @@ test_files = \
 	tests/model/moves_test.sh \
 	tests/model/places.py \
 	tests/model/places_test.sh \
+	tests/model/stores.py \
 	tests/reach_test.sh \
 	tests/seam_test.sh \
 	tests/tidy_test.sh \

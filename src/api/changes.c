@@ -134,7 +134,11 @@ static enum ary_step check_store(struct ary_call *call)
 enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_changes *changes = &call->changes;
+	/* In a cluster, this machine may only just have heard that the keys have moved. */
+	enum ary_step step = ary_places_follow_prefix(api, call, changes->prefix);
 
+	if (step != ARY_STEP_GO_ON)
+		return step;
 	changes->store = ary_api_store(api);
 	if (changes->begins_now)
 		changes->after = ary_feed_last_seq(changes->store);

@@ -140,9 +140,16 @@ static enum ary_step read_options(struct ary_api *api, struct ary_call *call,
 
 static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 {
-	struct stream *stream = ary_try_alloc_zeroed(sizeof(*stream));
-	enum ary_step step;
+	struct ary_buf storage = {0};
+	struct ary_bytes prefix = {NULL, 0};
+	enum ary_step step = ary_query_text(call, "prefix", &storage, &prefix);
 
+	if (step == ARY_STEP_GO_ON)
+		step = ary_places_follow_prefix(api, call, prefix);
+	ary_buf_release(&storage);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	struct stream *stream = ary_try_alloc_zeroed(sizeof(*stream));
 	if (stream == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = stream;

@@ -300,10 +300,12 @@ enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
 	enum ary_status status;
 
 	status = read_value(api, call, &value, &err);
-	if (ary_places_exist(ary_api_store(api)) && ary_places_has_left(api, call)) {
+	enum ary_step step = ary_places_exist(ary_api_store(api)) ? ary_places_follow_key(api, call)
+								  : ARY_STEP_GO_ON;
+	if (step != ARY_STEP_GO_ON) {
 		if (status == ARY_OK)
 			ary_value_release(&value);
-		return ARY_STEP_RESPOND;
+		return step;
 	}
 	if (status == ARY_OK && call->response.is_kept)
 		return ARY_STEP_RESPOND;

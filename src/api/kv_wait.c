@@ -40,7 +40,8 @@ enum ary_step ary_kv_read(struct ary_api *api, struct ary_call *call)
 		call->patience.store = ary_api_store(api);
 		call->patience.seq = ary_store_seq_of(call->patience.store, call->tail);
 	}
-	(void)ary_kv_get(api, call);
+	if (ary_kv_get(api, call) == ARY_STEP_PARK)
+		return ARY_STEP_PARK;
 	if (!waits || !says_nothing_new(call))
 		return ARY_STEP_RESPOND;
 	ary_response_release(&call->response);

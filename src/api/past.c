@@ -21,8 +21,8 @@ static void answer(struct ary_past_question *question, const atomic_bool *stoppe
 	if (status == ARY_OK)
 		status = ary_past_open(request->store, stopped, &past, &request->err);
 	if (status == ARY_OK) {
-		request->since = ary_past_since(past);
 		status = request->find(request, past, &request->err);
+		request->since = ary_past_since(past);
 	}
 	request->err.status = status;
 	ary_past_close(past);

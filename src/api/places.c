@@ -4,8 +4,10 @@
 
 #include "api/access.h"
 #include "api/api_private.h"
+#include "api/pass_on.h"
 #include "api/problem.h"
 #include "api/respond.h"
+#include "api/route.h"
 #include "api/target.h"
 #include "base/alloc.h"
 #include "store/places.h"
@@ -52,8 +54,8 @@ static enum ary_step check_members(struct ary_api *api, struct ary_call *call)
 	for (size_t i = 0; i < state.count; i++)
 		if (!state.members[i].knows_places)
 			return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNCHANGED,
-						   "the machine %s is missing, or its program knows "
-						   "no places; start it with this version",
+						   "%s is missing, or its program knows no "
+						   "places; start it with this version",
 						   state.members[i].address);
 	return ARY_STEP_GO_ON;
 }
@@ -121,15 +123,27 @@ void ary_places_finish_put(struct ary_api *api, struct ary_call *call)
 
 /* ---- Other requests ---- */
 
-bool ary_places_has_left(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_places_follow_key(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_status status = ary_places_check(ary_api_store(api), call->tail);
+	struct ary_places *places = ary_places_hold(ary_api_store(api));
+	const struct ary_place *place = ary_places_find(places, call->tail);
+	enum ary_step step = ARY_STEP_GO_ON;
 
-	if (status == ARY_OK)
-		return false;
-	ary_response_release(&call->response);
-	(void)ary_problem_respond_status(call, status, NULL);
-	return true;
+	if (place->state != ARY_PLACE_HERE) {
+		ary_response_release(&call->response);
+		step = ary_pass_on_to(api, call, place);
+	}
+	ary_places_release(places);
+	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+}
+
+enum ary_step ary_places_follow_prefix(struct ary_api *api, struct ary_call *call,
+				       struct ary_bytes prefix)
+{
+	if (prefix.size == 0)
+		return ARY_STEP_GO_ON;
+	enum ary_step step = ary_pass_on_prefix(api, call, prefix);
+	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
 }
 
 /* Whether STORE gets a copy for MOVE, or has given its keys away in it. */

@@ -16,6 +16,7 @@
 #include "base/number.h"
 #include "env/env.h"
 #include "http/watchers_private.h"
+#include "store/places.h"
 
 enum {
 	LOOK_MS_MIN = 2,
@@ -69,6 +70,21 @@ void ary_live_leave(struct ary_watchers *watchers)
 	}
 }
 
+/* A request that waits for a key is passed on. That waits until the old copy is about to go,
+ * because until then the other store may not have taken the key over. */
+bool ary_topic_has_left(const struct ary_watchers *watchers, const struct ary_topic *topic)
+{
+	struct ary_places *places = ary_places_hold(watchers->store);
+	struct ary_bytes name = ary_topic_name(topic);
+	const struct ary_place *place = ary_places_find(places, name);
+	bool has_left = place->state != ARY_PLACE_HERE && name.size > 0 &&
+			(topic->kind.is_key ? place->copied == 0
+					    : ary_places_are_together(places, name));
+
+	ary_places_release(places);
+	return has_left;
+}
+
 /* ---- Requests that wait for a key ---- */
 
 void ary_key_wait_end(struct ary_watchers *watchers, struct ary_key_wait *wait)
@@ -114,7 +130,8 @@ void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait
 	wait->topic->waits = wait;
 	wait->has_events = ary_sockets_add(&watchers->sockets, wait->fd, wait);
 	ary_timer_set(&watchers->key_timers, &wait->timer, patience->until_ms);
-	if (ary_store_seq_of(patience->store, key) != patience->seq)
+	if (ary_store_seq_of(patience->store, key) != patience->seq ||
+	    ary_topic_has_left(watchers, wait->topic))
 		ary_key_wait_end(watchers, wait);
 }
 
@@ -220,6 +237,19 @@ static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
 	       ary_message_end(&topic->text, topic->kind.is_chunked, watchers->is_ending, out);
 }
 
+/* Ends the replies to the members of TOPIC, who have the changes up to FROM. When they ask again,
+ * the store that has the keys now answers. */
+static void dismiss(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
+{
+	while (topic->members.first) {
+		struct ary_watcher *watcher = topic->members.first;
+
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+		watcher->seq = from;
+		ary_watcher_end(watchers, watcher, watcher->follows);
+	}
+}
+
 static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
 	struct ary_message message = { 0 };
@@ -229,6 +259,10 @@ static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topi
 		ary_key_wait_end(watchers, topic->waits);
 	if (!topic->members.first)
 		return;
+	if (ary_topic_has_left(watchers, topic)) {
+		dismiss(watchers, topic, from);
+		return;
+	}
 	if (ary_permit_is_over(topic->kind.permit) || !finish_text(watchers, topic, &message)) {
 		ary_live_scatter(watchers, topic, from);
 		return;
@@ -273,6 +307,12 @@ static void note_lost(void *context, struct ary_topic *topic)
 {
 	ary_live_note(context, topic);
 	drop_text(topic);
+}
+
+static void note_if_left(void *context, struct ary_topic *topic)
+{
+	if (ary_topic_has_left(context, topic))
+		note_lost(context, topic);
 }
 
 /* The live feed cannot go on from `live_seq`. Lets everybody find out alone what to do, and begins
@@ -321,6 +361,8 @@ static bool take_item(struct ary_watchers *watchers)
 	case ARY_FEED_LINE:
 		watchers->found++;
 		ary_topics_visit(&watchers->topics, item.record->key, add_change, &found);
+		if (ary_bytes_equal(item.record->key, ary_bytes_of(ARY_PLACES_KEY)))
+			ary_topics_each(&watchers->topics, note_if_left, watchers);
 		return true;
 	case ARY_FEED_PAUSE:
 		return true;

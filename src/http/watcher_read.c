@@ -202,7 +202,7 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 void ary_watcher_go_on(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	if (!watcher->feed && watcher->seq == watchers->live_seq && !watchers->is_ending &&
-	    ary_watcher_is_live(watcher)) {
+	    ary_watcher_is_live(watcher) && !ary_topic_has_left(watchers, watcher->topic)) {
 		join(watchers, watcher);
 		return;
 	}
@@ -218,6 +218,7 @@ enum piece {
 	PIECE_MARK,   /* with this piece, the client has exactly the state at `seq` */
 	PIECE_LIMIT,  /* with this piece, it can join the live feed, and gets a Mark there */
 	PIECE_RESET,  /* the client must not get what comes next */
+	PIECE_LEFT,   /* the keys live in another store now, so the piece is not sent */
 	PIECE_FAILED,
 };
 
@@ -379,7 +380,16 @@ static void read_next(struct ary_watchers *watchers)
 		ary_feed_keep_within(watcher->feed, ary_topic_keys(watcher->topic));
 	if (watcher->feed && ary_message_begin(&watchers->text))
 		piece = fill_piece(watchers, watcher, &err);
+	if (ary_topic_has_left(watchers, watcher->topic))
+		piece = PIECE_LEFT;
 	switch (piece) {
+	case PIECE_LEFT:
+		/* A reply that must end with a Mark cannot be completed. */
+		if (watcher->follows)
+			ary_watcher_end(watchers, watcher, true);
+		else
+			ary_watcher_destroy(watchers, watcher, true);
+		break;
 	case PIECE_FAILED:
 		ary_diag_failure(ARY_DIAG_ERROR, "changes_cut_off", &err);
 		ary_watcher_destroy(watchers, watcher, true);

@@ -199,6 +199,10 @@ static inline bool ary_topic_shows_by(const struct ary_topic *topic, struct ary_
 
 /* ---- watcher_live.c ---- */
 
+/* Whether the keys of TOPIC live in another store now. What this one does with its copy of them is
+ * no change for the clients. Ask after reading the log: the keys move before their copy goes. */
+bool ary_topic_has_left(const struct ary_watchers *watchers, const struct ary_topic *topic);
+
 /* Lets all members of TOPIC read the log from FROM on, each by itself. */
 void ary_live_scatter(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from);
 

@@ -36,6 +36,8 @@ struct ary_place {
 	uint64_t move;       /* the number of the last move; 0: there was none */
 	uint64_t copied;     /* COPYING: the copy has all changes up to this seq of the owner. AWAY:
 			      * the same, and the old copy is still here; 0: it is not, or goes */
+	uint64_t since;      /* the seq with which this store took the keys over; 0: it always had
+			      * them. It knows nothing of their earlier values */
 };
 
 /* Places in the order of their prefixes. All zero: there are none. */

@@ -10,6 +10,7 @@
 #include "store/past_private.h"
 #include "store/past_search.h"
 #include "store/past_value.h"
+#include "store/places.h"
 #include "store/store_private.h"
 
 enum ary_status ary_past_open(struct ary_store *store, const atomic_bool *stopped,
@@ -20,11 +21,14 @@ enum ary_status ary_past_open(struct ary_store *store, const atomic_bool *stoppe
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the past");
 	past->store = store;
 	enum ary_status status = ary_past_files_open(store, stopped, &past->files, err);
-	if (status == ARY_OK)
-		*out = past;
-	else
+	if (status != ARY_OK) {
 		free(past);
-	return status;
+		return status;
+	}
+	const struct ary_history *history = &past->files->history;
+	past->since = (struct ary_past_moment){history->since, history->since_ms};
+	*out = past;
+	return ARY_OK;
 }
 
 void ary_past_close(struct ary_past *past)
@@ -37,7 +41,32 @@ void ary_past_close(struct ary_past *past)
 
 struct ary_past_moment ary_past_since(const struct ary_past *past)
 {
-	return (struct ary_past_moment){past->files->history.since, past->files->history.since_ms};
+	return past->since;
+}
+
+enum ary_status ary_past_begin_at(struct ary_past *past, uint64_t seq, struct ary_error *err)
+{
+	struct ary_past_change change = {0};
+	if (seq <= past->since.seq)
+		return ARY_OK;
+	enum ary_status status =
+		ary_past_search_seq(past->files, ary_min_u64(seq, past->files->last), &change, err);
+	if (status == ARY_OK)
+		past->since = (struct ary_past_moment){seq, change.time_ms};
+	return status;
+}
+
+/* Finds out whether KEY lives here. *ARRIVED_OUT: the seq with which it came; 0: it always did. */
+static enum ary_status find_place(struct ary_past *past, struct ary_bytes key,
+				  uint64_t *arrived_out, struct ary_error *err)
+{
+	enum ary_status status = ary_places_check(past->store, key);
+	if (status != ARY_OK)
+		return ary_fail(err, status, "%s", ary_status_text(status));
+	struct ary_places *places = ary_places_hold(past->store);
+	*arrived_out = ary_places_find(places, key)->since;
+	ary_places_release(places);
+	return ary_past_begin_at(past, *arrived_out, err);
 }
 
 /* ---- Moments ---- */
@@ -154,7 +183,10 @@ enum ary_status ary_past_versions(struct ary_past *past, struct ary_bytes key,
 	struct versions versions = {.wanted = page->limit + 1};
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
-	enum ary_status status = find_versions(past->files, key, page->before - 1, &versions, err);
+	uint64_t arrived;
+	enum ary_status status = find_place(past, key, &arrived, err);
+	if (status == ARY_OK)
+		status = find_versions(past->files, key, page->before - 1, &versions, err);
 	for (size_t i = 0; status == ARY_OK && i < versions.count && i < page->limit; i++) {
 		struct ary_record record;
 		status = ary_past_files_read(past->files, &versions.items[i].place, &line,
@@ -214,7 +246,12 @@ enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
 			     struct ary_error *err)
 {
 	struct versions versions = {.wanted = 1};
-	enum ary_status status = get_present(past, key, at, out, err);
+	uint64_t arrived = 0;
+	enum ary_status status = find_place(past, key, &arrived, err);
+	if (status == ARY_OK && at->seq < arrived)
+		return ary_fail(err, ARY_FORGOTTEN, "the key lived in another store at that time");
+	if (status == ARY_OK)
+		status = get_present(past, key, at, out, err);
 	if (status != ARY_NOT_FOUND)
 		return status;
 	if (at->seq < past->files->history.since)

@@ -43,8 +43,9 @@ ARY_MUST_CHECK enum ary_status ary_past_open(struct ary_store *store, const atom
 /* Takes PAST (NULL is fine). Values that were read from it stay. */
 void ary_past_close(struct ary_past *past);
 
-/* The moment since which everything is known. Its seq is 0 if that is the beginning of the
- * store. */
+/* The moment since which everything is known of the keys that PAST was asked for. Its seq is 0 if
+ * that is the beginning of the store. The past of keys that have moved here from another store
+ * begins when this one took them over. */
 struct ary_past_moment ary_past_since(const struct ary_past *past);
 
 /* Finds the state after the last change that is not later than WHEN. The number of a change inside
@@ -54,8 +55,8 @@ ARY_MUST_CHECK enum ary_status ary_past_find(struct ary_past *past, const struct
 					     struct ary_past_moment *out, struct ary_error *err);
 
 /* Reads the value that KEY had AT a moment, as ary_store_get reads the present one.
- * NOT_FOUND: it had none. FORGOTTEN: that is not known any more. CORRUPT, IO, NO_MEMORY,
- * SHUTDOWN. */
+ * NOT_FOUND: it had none. FORGOTTEN: that is not known any more. MOVING, UNPLACED: the key does
+ * not live here. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
 					    const struct ary_past_moment *at,
 					    struct ary_value *out, struct ary_error *err);
@@ -70,8 +71,8 @@ struct ary_past_page {
 	bool has_more;   /* the result: there are more */
 };
 
-/* Gives VISIT the changes of KEY that PAGE asks for, the newest first. NO_MEMORY, CORRUPT, IO,
- * SHUTDOWN. */
+/* Gives VISIT the changes of KEY that PAGE asks for, the newest first. MOVING, UNPLACED,
+ * NO_MEMORY, CORRUPT, IO, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_versions(struct ary_past *past, struct ary_bytes key,
 						 struct ary_past_page *page,
 						 ary_past_version visit, void *context,

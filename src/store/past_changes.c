@@ -14,6 +14,7 @@
 #include "store/past_keys.h"
 #include "store/past_private.h"
 #include "store/past_value.h"
+#include "store/places.h"
 #include "store/store_private.h"
 #include "store/upload.h"
 
@@ -28,6 +29,7 @@ enum {
 struct ary_past_changes {
 	struct ary_store *store;
 	struct ary_past_files *files; /* as they were when the reading began; one use */
+	struct ary_places *places;    /* as they were then; held, or NULL */
 	struct ary_past_changes_options options;
 	struct ary_past_moment at;
 	struct ary_feed *feed;        /* gives the values that have not changed; NULL: they are
@@ -84,18 +86,25 @@ enum ary_status ary_past_changes_open(struct ary_past *past,
 	enum ary_status status = options->next.size > 0
 					 ? take_next(options->next, &at, &first, err)
 					 : ary_past_find(past, &options->when, &at, err);
-	if (status == ARY_OK && at.seq < past->files->history.since)
+	/* The files were opened first: if they have the removal of an old copy, these places have
+	 * its move. */
+	struct ary_places *places = ary_places_hold(past->store);
+	if (status == ARY_OK)
+		status = ary_past_begin_at(past, ary_places_since(places, options->prefix), err);
+	if (status == ARY_OK && at.seq < past->since.seq)
 		status = ary_fail(err, ARY_FORGOTTEN, "not everything is known about that time");
 	struct ary_past_changes *changes = NULL;
 	if (status == ARY_OK)
 		changes = ary_try_alloc_zeroed(sizeof(*changes));
 	if (changes == NULL) {
+		ary_places_release(places);
 		ary_buf_release(&first);
 		return status != ARY_OK ? status
 					: ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
 	}
 	changes->store = past->store;
 	changes->files = ary_past_files_ref(past->files);
+	changes->places = places;
 	changes->options = *options;
 	changes->at = at;
 	changes->keys.prefix = options->prefix;
@@ -125,6 +134,7 @@ void ary_past_changes_close(struct ary_past_changes *changes)
 	ary_past_keys_release(&changes->keys);
 	ary_past_files_unref(changes->later);
 	ary_past_files_unref(changes->files);
+	ary_places_release(changes->places);
 	ary_buf_release(&changes->key);
 	ary_buf_release(&changes->scratch);
 	free(changes);
@@ -144,6 +154,14 @@ static bool exists(uint64_t expires_ms, uint64_t time_ms)
 	return expires_ms == 0 || expires_ms > time_ms;
 }
 
+/* Whether KEY is left out. A move is not undone, and neither is what it did to the copies. */
+static bool is_foreign(const struct ary_past_changes *changes, struct ary_bytes key)
+{
+	return changes->places != NULL &&
+	       (ary_places_find(changes->places, key)->state != ARY_PLACE_HERE ||
+		ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY)));
+}
+
 /* ---- Values that have not changed ---- */
 
 /* Writes LINE of the log without its number and time. */
@@ -154,6 +172,7 @@ static enum ary_status put_unchanged(struct ary_past_changes *changes, struct ar
 	enum ary_status status = ary_change_decode(line, &changes->scratch, &change, err);
 	if (status != ARY_OK ||
 	    (change.op != ARY_CHANGE_PART && change.op != ARY_CHANGE_SET) ||
+	    (change.op == ARY_CHANGE_SET && is_foreign(changes, change.key)) ||
 	    !exists(change.about.expires_ms, changes->at.time_ms))
 		return status;
 	return put_line(&change, out, err);
@@ -293,6 +312,8 @@ static enum ary_status begin_key(struct ary_past_changes *changes, const struct 
 {
 	uint64_t seq = 0;
 	bool same = false;
+	if (is_foreign(changes, ary_buf_view(&changes->key)))
+		return ARY_OK;
 	enum ary_status status = read_then(changes, err);
 	if (status == ARY_NOT_FOUND)
 		status = ARY_OK;

@@ -10,6 +10,8 @@
  * changed since that time, in the order of the log. Then come those of the keys that have changed
  * by now. A key that is written in between may come twice, with the same value.
  *
+ * Keys that live in another store are left out, and so is the value that says where they live.
+ *
  * Threads: one at a time. Memory: a line, and that of past_keys.h. If more keys have changed than
  * that can hold, their changes are read once more for each such part. */
 #ifndef ARY_STORE_PAST_CHANGES_H

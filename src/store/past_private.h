@@ -9,6 +9,12 @@
 struct ary_past {
 	struct ary_store *store;
 	struct ary_past_files *files; /* one use */
+	struct ary_past_moment since;
 };
+
+/* The keys that are asked for came from another store with the change SEQ; 0: they did not. Nothing
+ * is known of them before that. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ARY_MUST_CHECK enum ary_status ary_past_begin_at(struct ary_past *past, uint64_t seq,
+						 struct ary_error *err);
 
 #endif

@@ -127,6 +127,19 @@ bool ary_places_are_together(const struct ary_places *places, struct ary_bytes p
 	return true;
 }
 
+uint64_t ary_places_since(const struct ary_places *places, struct ary_bytes prefix)
+{
+	const struct ary_place *around = find(places, prefix);
+	const struct ary_place *place;
+	uint64_t since = 0;
+
+	for (size_t i = 0; (place = ary_places_at(places, i)) != NULL; i++)
+		if (place->state == ARY_PLACE_HERE && place->since > since &&
+		    (place == around || ary_bytes_start_with(place->prefix, prefix)))
+			since = place->since;
+	return since;
+}
+
 /* Returns the first place after FROM where a prefix begins or ends; empty: there is none. */
 static struct ary_bytes next_edge(const struct ary_places *places, struct ary_bytes from)
 {

@@ -256,15 +256,20 @@ enum ary_status ary_places_allow(struct ary_store *store, struct ary_write *writ
 
 /* ---- The new value ---- */
 
-/* Returns what WANTED, which is allowed, makes of the place EXACT (may be NULL). SEQ is that of the
+/* Returns what WANTED, which is allowed, makes of its place among PLACES. SEQ is that of the
  * step. */
-static struct ary_place place_after(const struct ary_place *wanted, const struct ary_place *exact,
+static struct ary_place place_after(const struct ary_places *places, const struct ary_place *wanted,
 				    uint64_t seq)
 {
+	const struct ary_place *exact = find_exact(places, wanted->prefix);
+	const struct ary_place *around = ary_places_find(places, wanted->prefix);
 	struct ary_place after = *wanted;
 
+	after.since = around->since;
 	if (wanted->state == ARY_PLACE_HERE) {
 		after.copied = 0;
+		if (around->state == ARY_PLACE_COPYING)
+			after.since = seq;
 		if (wanted->to.size > 0)
 			after.move = seq;
 	} else if (wanted->move == 0 && exact != NULL) {
@@ -293,7 +298,7 @@ static bool write_places(const struct ary_store *store, const struct ary_place *
 	for (size_t j = 0; j < count; j++)
 		if (&places->list.all[j] != exact)
 			all[i++] = places->list.all[j];
-	all[i++] = place_after(wanted, exact, store->committer.seq + 1);
+	all[i++] = place_after(places, wanted, store->committer.seq + 1);
 	bool done = ary_place_list_write(all, i, out);
 	free(all);
 	return done;

@@ -1,9 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Promise: while a prefix moves to and fro between two servers, which are killed, and so is the
-# command, no read goes back behind an acknowledged write or an earlier read, and no key gets lost.
-# ARYAVARTH_MOVES says how many moves, ARYAVARTH_SEED sets the choices.
+# Promise: while prefixes move between servers that are killed, and so is the command, no read goes
+# back behind an acknowledged write or an earlier read, and no key gets lost, or is missing in a
+# list or a stream. ARYAVARTH_MOVES says how often one moves to and fro, ARYAVARTH_CLUSTER_MOVES how
+# many leave a cluster. ARYAVARTH_SEED sets the choices.
 moves=${ARYAVARTH_MOVES:-4}
+cluster_moves=${ARYAVARTH_CLUSTER_MOVES:-1}
 seed=${ARYAVARTH_SEED:-$$}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -11,6 +13,8 @@ seed=${ARYAVARTH_SEED:-$$}
 command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77; }
 # An address of its own for each run, so that no other test has the ports.
 host=127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
-check "the servers keep their promises" \
-	python3 "$top/tests/model/moves.py" "$aryavarth" "$host" "$moves" "$seed"
+check "single machines keep their promises" \
+	python3 -B "$top/tests/model/moves.py" "$aryavarth" "$host" machines "$moves" "$seed"
+! can_share || check "and so does a cluster" \
+	python3 -B "$top/tests/model/moves.py" "$aryavarth" "$host" cluster "$cluster_moves" "$seed"
 finish

@@ -1,0 +1,85 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: no client takes a move for a removal. A stream ends and begins anew at the new store, a
+# request that waits is passed on, and an undo leaves moved keys alone.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/places.sh
+. "$(dirname "$0")/../lib/places.sh"
+# shellcheck disable=SC2154 # the helpers set the URLs
+
+cd "$work" || exit 1
+unset http_proxy https_proxy
+start a
+start b
+
+lacks() {
+	! grep -q -e "$2" "$1" || fail "$1 has '$2': $(grep -e "$2" "$1" | head -n 3)"
+}
+
+last_mark() {
+	sed -n 's/^{"seq":\([0-9]*\),.*"cmd":"Mark".*/\1/p' "$1" | tail -n 1
+}
+
+has_watchers() {
+	curl -qsS "$url_a/metrics" | grep -q "^aryavarth_watchers $1\$"
+}
+
+ask 201 -X PUT -d old "$url_a/keys/p/1"
+ask 201 -X PUT -d stays "$url_a/keys/other"
+ask 200 "$url_a/changes"
+before=$(last_mark body)
+
+# ---- Clients that are there while the prefix moves ----
+curl -qsS -N -m 60 -o stream "$url_a/changes?prefix=p/&follow" &
+stream=$!
+curl -qsS -N -m 60 -o events -H 'Accept: text/event-stream' "$url_a/changes?prefix=p/1" &
+events=$!
+curl -qsS -m 70 -o poll -H 'Prefer: wait=60' "$url_a/changes?prefix=p/&after=$before" &
+poll=$!
+curl -qsS -m 70 -o waited -H 'Prefer: wait=60' "$url_a/keys/p/new" &
+waiter=$!
+check "they have come" wait_for has_watchers 3
+check "the stream is up to date" wait_for grep -q '"Mark"' stream
+move p/ "$url_a" "$url_b"
+check "the stream ends" wait $stream
+check "so do the events" wait $events
+check "and the request for the next changes" wait $poll
+check "that one says where to go on" [ "$(last_mark poll)" -ge "$before" ]
+for file in stream events poll; do
+	lacks $file '"Rm"'
+done
+ask 201 -X PUT -d come "$url_b/keys/p/new"
+check "the request for a key goes on waiting at the new store" wait $waiter
+check "and gets the value" [ "$(cat waited)" = come ]
+ask 200 "$url_a/changes?prefix=p/&after=$(last_mark stream)"
+check "the stream begins anew" grep -q '"cmd":"Reset"' body
+check "with all keys" grep -q '"key":"p/1"' body
+
+# ---- The past begins with the move ----
+ask 200 "$url_b/changes?after=now"
+after=$(last_mark body)
+ask 204 -X PUT -d new "$url_b/keys/p/1"
+ask 204 -X PUT -d changed "$url_a/keys/other"
+for url in "$url_a" "$url_b"; do
+	ask 410 "$url/keys/p/1?at=1h"
+	ask 410 "$url/changes?undo=1h&prefix=p/"
+	ask 410 "$url/changes?at=1h&prefix=p/"
+	ask 200 "$url/keys/p/1?at=$after"
+	is_body old
+	ask 200 "$url/changes?undo=$after&prefix=p/"
+	check "an undo has the value after the move" grep -q '"key":"p/1".*"value":"old"' body
+	ask 200 "$url/keys/p/1?history"
+	check "versions say since when they are known" grep -q '"since":"20' body
+done
+ask 410 "$url_b/changes?undo=1h"
+for question in undo at; do
+	ask 200 "$url_a/changes?$question=$before"
+	check "the old store has its own keys" grep -q '"key":"other".*"value":"stays"' body
+	lacks body '"key":"p/'
+	lacks body aryavarth:places
+done
+
+# ---- One store under two names ----
+expect 0 places --server "http://localhost:${url_a##*:}"
+finish
