@@ -276,6 +276,19 @@ static enum ary_status find_owner(struct move *move)
 			"prefix; run the command with the --to of the last move");
 }
 
+/* Whether SITE was interrupted while it got its first place. Then it has a key that is no
+ * client's. */
+static bool has_attempt(struct ary_site *site)
+{
+	const struct ary_transfer_request request = {
+		.method = ARY_GET, .path = "/keys/" ARY_PLACES_KEY,
+	};
+	struct ary_error err;
+
+	return ary_transfer_run(&site->transfer, &site->server, &request, &err) == ARY_OK &&
+	       ary_bytes_equal(ary_buf_view(&site->transfer.body), ary_bytes_of(ARY_PLACES_NONE));
+}
+
 /* Whether the target is one machine without keys. Only such a store can get its first prefix. */
 static enum ary_status check_empty(struct move *move)
 {
@@ -293,7 +306,7 @@ static enum ary_status check_empty(struct move *move)
 		ary_transfer_run(&target->transfer, &target->server, &request, &move->err);
 	if (status == ARY_OK)
 		status = ary_answer_stats(ary_buf_view(&target->transfer.body), &stats, &move->err);
-	if (status == ARY_OK && stats.keys > 0)
+	if (status == ARY_OK && stats.keys > (has_attempt(target) ? 1 : 0))
 		status = ary_fail(&move->err, ARY_CONFLICT, "%s has keys of its own; a store must "
 				  "be empty when it gets its first prefix",
 				  target->server.url.base);

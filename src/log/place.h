@@ -16,6 +16,8 @@
 
 /* The key of the value that has all places. It always lives here, also if a place fits it. */
 #define ARY_PLACES_KEY "aryavarth:places"
+/* Its value in a store that is about to get its first place. */
+#define ARY_PLACES_NONE "{}"
 
 enum { ARY_PLACE_COUNT_MAX = 1000, ARY_PLACE_URL_BYTES_MAX = 255 };
 

@@ -50,9 +50,6 @@ void ary_places_close(struct ary_store *store);
  * Each machine of a cluster begins its logs when it likes. So there a record says it to all of them
  * at the same seq. Older programs refuse that record, in a log and from another machine. */
 
-/* The value of a store that can have places, and has none yet. */
-#define ARY_PLACES_NONE "{}"
-
 /* STORE can have places from now on. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_places_found(struct ary_store *store, struct ary_error *err);
 

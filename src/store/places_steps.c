@@ -378,15 +378,35 @@ void ary_places_apply(struct ary_store *store)
 
 /* ---- The first place ---- */
 
+/* Finds out whether an attempt that a crash has interrupted has left its value. CONFLICT: somebody
+ * uses the key for another one. */
+static enum ary_status find_attempt(struct ary_store *store, bool *is_there_out,
+				    struct ary_error *err)
+{
+	struct ary_value value;
+	enum ary_status status = ary_store_get(store, ary_bytes_of(ARY_PLACES_KEY), &value, err);
+
+	if (status != ARY_OK)
+		return status == ARY_NOT_FOUND ? ARY_OK : status;
+	*is_there_out = ary_bytes_equal(value.value, ary_bytes_of(ARY_PLACES_NONE));
+	ary_value_release(&value);
+	return *is_there_out ? ARY_OK
+			     : ary_fail(err, ARY_CONFLICT, "places need the key " ARY_PLACES_KEY
+					", which has another value; remove that first");
+}
+
 bool ary_places_may_found(struct ary_store *store, const struct ary_place *first,
 			  struct ary_error *err)
 {
 	bool is_claim = first->state == ARY_PLACE_COPYING;
-	enum ary_status status = ARY_OK;
+	bool has_attempt = false;
+	enum ary_status status = find_attempt(store, &has_attempt, err);
 
+	if (status != ARY_OK)
+		return false;
 	if (is_claim && store->is_shared)
 		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NO_JUMP, SHOW(first->prefix));
-	else if (is_claim && ary_index_count(store->index) > 0)
+	else if (is_claim && ary_index_count(store->index) > (has_attempt ? 1 : 0))
 		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NOT_EMPTY, SHOW(first->prefix));
 	else if (!is_claim && first->to.size == 0 && first->state != ARY_PLACE_UNKNOWN)
 		status = ary_fail(err, ARY_CONFLICT, "the store has no places");

@@ -25,6 +25,8 @@ has_watchers() {
 	curl -qsS "$url_a/metrics" | grep -q "^aryavarth_watchers $1\$"
 }
 
+# This is left if a store is killed while it gets its first place. The move works nevertheless.
+ask 201 -X PUT -d '{}' "$url_b/keys/aryavarth:places"
 ask 201 -X PUT -d old "$url_a/keys/p/1"
 ask 201 -X PUT -d stays "$url_a/keys/other"
 ask 200 "$url_a/changes"

@@ -247,6 +247,13 @@ TEST(store_that_has_keys_gets_no_first_prefix_and_stays_as_it_was)
 	store_test_set(&b, ARY_PLACES_KEY, "any value, as before");
 }
 
+TEST(first_place_does_not_replace_a_value_of_a_client)
+{
+	store_test_set(&a, ARY_PLACES_KEY, "mine");
+	refuse(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
+	store_test_expect(&a, ARY_PLACES_KEY, "mine");
+}
+
 TEST(store_without_places_refuses_what_belongs_to_a_move)
 {
 	assert_int_equal(write_for(&b, "p/1", "x", 5), ARY_MOVING);
