@@ -15,7 +15,23 @@ moves() {
 	wait_for "$aryavarth" move "$@"
 }
 
+# refuses PATTERN ARGUMENT...: the command move fails, and says so.
+refuses() {
+	refusal=$1
+	shift
+	run move "$@"
+	[ "$status" -eq 3 ] && grep -q -e "$refusal" "$work/err"
+}
+
+are_ready() {
+	for machine; do
+		find_url "$machine"
+		curl -sf -o /dev/null "$(url_of "$machine")/readyz" || return
+	done
+}
+
 start_all
+check "all machines are ready" wait_for are_ready 1 2 3
 know_roles
 serve --dir "$work/single"
 single=$server_url
@@ -23,8 +39,8 @@ ask 201 -X PUT -d one "$lead_url/keys/p/1"
 ask 201 -X PUT -d two "$single/keys/q/1"
 
 # ---- What is refused leaves everything as it was ----
-expect 3 move q/ --server "$single" --to "$follow_url"
-complained 'is a cluster'
+check "a cluster gets no first prefix" \
+	wait_for refuses 'is a cluster' q/ --server "$single" --to "$follow_url"
 ask 200 "$single/places"
 check "the store has no places" has body '^{}$'
 ask 204 -X DELETE "$single/keys/q/1"
@@ -34,10 +50,11 @@ for number in 1 2 3; do
 done
 start 1
 start 2
-ask 200 "$url1/keys/p/1"
-expect 3 move p/ --server "$url1" --to "$single"
-complained "$host:7073 is missing"
+check "two machines are ready" wait_for are_ready 1 2
+check "all machines must know places" \
+	wait_for refuses "$host:7073 is missing" p/ --server "$url1" --to "$single"
 start 3
+check "all machines are ready again" wait_for are_ready 1 2 3
 for url in "$url1" "$url2" "$url3"; do
 	ask 404 "$url/keys/aryavarth:places"
 done
@@ -56,7 +73,7 @@ ask 200 "$other_url/keys/other"
 ask 409 -d '[{"cmd":"Set","key":"p/1","value":"x"}]' "$other_url/changes"
 
 # ---- The way back is closed ----
-expect 3 move p/ --server "$single" --to "$follow_url"
-complained 'cannot jump'
+check "the cluster is behind" \
+	wait_for refuses 'cannot jump' p/ --server "$single" --to "$follow_url"
 ask 200 "$lead_url/keys/p/1"
 finish

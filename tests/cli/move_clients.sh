@@ -33,14 +33,14 @@ ask 200 "$url_a/changes"
 before=$(last_mark body)
 
 # ---- Clients that are there while the prefix moves ----
+curl -qsS -m 70 -o waited -H 'Prefer: wait=60' "$url_a/keys/p/new" &
+waiter=$!
 curl -qsS -N -m 60 -o stream "$url_a/changes?prefix=p/&follow" &
 stream=$!
 curl -qsS -N -m 60 -o events -H 'Accept: text/event-stream' "$url_a/changes?prefix=p/1" &
 events=$!
 curl -qsS -m 70 -o poll -H 'Prefer: wait=60' "$url_a/changes?prefix=p/&after=$before" &
 poll=$!
-curl -qsS -m 70 -o waited -H 'Prefer: wait=60' "$url_a/keys/p/new" &
-waiter=$!
 check "they have come" wait_for has_watchers 3
 check "the stream is up to date" wait_for grep -q '"Mark"' stream
 move p/ "$url_a" "$url_b"
