@@ -216,6 +216,7 @@ test_files = \
 	tests/clients/browse/package-lock.json \
 	tests/clients/browse/package.json \
 	tests/clients/browse/past.mjs \
+	tests/clients/browse/places.mjs \
 	tests/clients/browse/run \
 	tests/clients/browse/test.mjs \
 	tests/clients/curl.sh \

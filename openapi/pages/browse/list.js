@@ -5,20 +5,29 @@ const PAGE_KEYS = 100
 let listed = {where: null, found: '', seqs: new Map()} // what the list shows now
 const counts = new Map() // how many keys each folder had when the page last asked
 
-// A page of the list. The server may stop early and find nothing, although more follows.
+// Each store has its own record of places, which nobody can edit.
+const isOrdinary = ({key}) => key !== 'aryavarth:places'
+
+// A page of the list. The server may stop early, for example where the keys of another store begin.
+// FAULT says why the rest is missing.
 async function readList({prefix, page}) {
   const found = []
   let next = page
+  let fault = null
   do {
-    const query = `prefix=${prefix}&delimiter=/&limit=${PAGE_KEYS}` + (next && `&next=${next}`)
-    const reply = await read('keys?' + query)
+    const query = `prefix=${prefix}&delimiter=/&limit=${PAGE_KEYS - found.length}`
+    const reply = await read(`keys?${query}${next && '&next=' + next}`).catch(error => {
+      if (found.length === 0) throw error
+      fault = error
+    })
+    if (fault) break
     found.push(
       ...reply.prefixes.map(entry => ({name: nameOfListed(entry), seq: 0})),
-      ...reply.keys.map(entry => ({name: nameOfListed(entry), ...entry}))
+      ...reply.keys.filter(isOrdinary).map(entry => ({name: nameOfListed(entry), ...entry}))
     )
     next = reply.next ? encodeURIComponent(reply.next) : ''
-  } while (next && found.length === 0)
-  return {found: found.sort((a, b) => byBytes(a.name, b.name)), next}
+  } while (next && found.length < PAGE_KEYS)
+  return {found: found.sort((a, b) => byBytes(a.name, b.name)), next, fault}
 }
 
 function itemOf({name, seq, size}, prefix, isNews) {
@@ -34,15 +43,32 @@ function itemOf({name, seq, size}, prefix, isNews) {
   return make('li', {className: isNews ? 'news' : ''}, link)
 }
 
+// How many keys FOLDER has, and which other store has them. PLACES is what /places says.
+async function describe(folder, places) {
+  const fitting = Object.keys(places).filter(prefix => folder.startsWith(nameOfText(prefix)))
+  const at = places[fitting.sort().at(-1)]?.at
+  try {
+    const {count} = await read(`keys?count&prefix=${folder}`)
+    return countText(count, 'key') + (at ? ` at ${new URL(at).host}` : '')
+  } catch (error) {
+    if (error.status === 409) return 'keys in several stores'
+    throw error
+  }
+}
+
 // Asks for one folder after the other, so that other requests need not wait.
 async function countKeys() {
   const {prefix} = place
+  const places = may('stats', '') ? await askJson('places') : {}
+  const isTold = Object.keys(places).length > 0 && mayBelow('read', prefix)
+  const whole = isTold ? await describe(prefix, places) : ''
+  if (place.prefix === prefix) part('where').textContent = whole
   for (const link of part('list').querySelectorAll('[data-folder]')) {
     const {folder} = link.dataset
-    const {count} = await read(`keys?count&prefix=${folder}`)
+    const text = await describe(folder, places)
     if (place.prefix !== prefix) return
-    counts.set(folder, countText(count, 'key'))
-    link.lastChild.textContent = counts.get(folder)
+    counts.set(folder, text)
+    link.lastChild.textContent = text
   }
 }
 
@@ -104,10 +130,11 @@ async function renderList() {
   if (listed.where !== where) {
     part('list').replaceChildren()
     part('pages').replaceChildren()
+    part('where').replaceChildren()
     part('none').textContent = 'Loading...'
   }
   const isReadable = mayBelow('read', prefix)
-  const {found, next} = isReadable ? await readList(asked) : {found: []}
+  const {found, next, fault} = isReadable ? await readList(asked) : {found: []}
   await released()
   if (place !== asked) return
   showItems(found, where, prefix)
@@ -115,6 +142,9 @@ async function renderList() {
   const nothing = prefix ? 'No key begins with this.' : 'There are no keys yet.'
   const reason = may('read', prefix) ? nothing : 'There are none yet.'
   part('none').textContent = found.length > 0 || !isReadable ? '' : reason
+  if (!fault) return
+  part('none').textContent = 'The rest of the list is missing.'
+  throw fault
 }
 
 // The arrow keys go from key to key.

@@ -4,9 +4,30 @@
 const ROWS_MAX = 500 // one more row stands for all other keys
 const TOO_LARGE = 'If the folder is large, use the command aryavarth undo.'
 
+// The number of keys below PREFIX. No removal and no past covers several stores, so this fails if
+// they live in several.
+async function countTogether(prefix) {
+  const {count} = await read(`keys?count&prefix=${prefix}`).catch(error => {
+    if (error.status !== 409) throw error
+    const remedy = 'This works only for keys of one store. Choose a folder inside, or a single key.'
+    throw new Refusal(409, 'These keys live in several stores.', remedy)
+  })
+  return count
+}
+
+// Only the store that has the keys below PREFIX takes the lines that put them back.
+async function checkOwner(prefix) {
+  await countTogether(prefix)
+  const own = await read('changes?after=now')
+  const owner = await read(`changes?after=now&prefix=${prefix}`)
+  const remedy = 'To put them back, use "As it was ..." on the page /browse of that store.'
+  if (own.store !== owner.store) throw new Refusal(409, 'These keys live in another store.', remedy)
+}
+
 // What makes the keys below PREFIX as they were at WHEN: for each key the lines that do it. A long
 // value has several.
 async function readWayBack(prefix, when) {
+  await checkOwner(prefix)
   const reply = await ask(`changes?undo=${when}&prefix=${prefix}&${consistency()}`)
   const text = await reply.text().catch(() => '')
   const found = []
@@ -102,7 +123,7 @@ async function contentOfFolder(asked) {
 // ---- Deleting a folder ----
 
 async function removeFolder(prefix) {
-  const {count} = await read(`keys?count&prefix=${prefix}`)
+  const count = await countTogether(prefix)
   const question = `Delete ${countText(count, 'key')} in ${show(prefix)}?`
   if (!(await confirmThat(question, 'Delete'))) return
   const {seq} = await askJson(`changes?after=now&prefix=${prefix}`)
