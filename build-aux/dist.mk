@@ -194,6 +194,7 @@ test_files = \
 	tests/cli/renew.sh \
 	tests/cli/replace.sh \
 	tests/cli/salvage.sh \
+	tests/cli/script_cluster.sh \
 	tests/cli/script_server.sh \
 	tests/cli/serve.sh \
 	tests/cli/snapshot.sh \

@@ -168,6 +168,7 @@ shell_tests = \
 	%D%/cli/renew.sh \
 	%D%/cli/replace.sh \
 	%D%/cli/salvage.sh \
+	%D%/cli/script_cluster.sh \
 	%D%/cli/script_server.sh \
 	%D%/cli/serve.sh \
 	%D%/cli/snapshot.sh \
