@@ -6458,6 +6458,11 @@ components:
           description: |
             `Mark`: true if the token may read only some of the keys that were asked for. The others were left out.
             Otherwise absent.
+        elsewhere:
+          type: boolean
+          description: |
+            `Mark`: true if some of the keys that were asked for live in another store (`/places`). They are missing here,
+            and their move looks like a removal. Otherwise absent.
         next:
           type: string
           description: |

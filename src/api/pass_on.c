@@ -250,15 +250,17 @@ enum ary_step ary_pass_on_refuse(struct ary_call *call, const struct ary_places 
 				 struct ary_bytes prefix)
 {
 	struct ary_buf text = {0};
+	const struct ary_place *around = ary_places_find(places, prefix);
 	const struct ary_place *place;
 	enum ary_step step;
 	bool fits = true;
 
 	for (size_t i = 0; fits && (place = ary_places_at(places, i)) != NULL; i++)
-		if (ary_bytes_start_with(place->prefix, prefix) && place->at.size > 0)
-			fits = ary_buf_printf(&text, "%s%.*s lives at %.*s",
-					      text.size > 0 ? ", " : "", (int)place->prefix.size,
-					      (const char *)place->prefix.data, (int)place->at.size,
+		if (place->at.size > 0 &&
+		    (place == around || ary_bytes_start_with(place->prefix, prefix)))
+			fits = ary_buf_printf(&text, "%s%s lives at %s", text.size > 0 ? ", " : "",
+					      place == around ? "the rest"
+							      : (const char *)place->prefix.data,
 					      (const char *)place->at.data);
 	fits = fits && ary_buf_printf(&text, "%c", '\0');
 	step = fits ? ary_problem_respond_text(call, ARY_PROBLEM_LIVES_ELSEWHERE,

@@ -322,6 +322,9 @@ static enum ary_exit local_versions(const struct ary_config *config, struct ary_
 
 	if (code != ARY_EXIT_OK)
 		return code;
+	code = refuse_moved(store, key);
+	if (code != ARY_EXIT_OK)
+		return ary_local_close(store, code);
 	enum ary_status status = ary_past_open(store, NULL, &past, &err);
 	do {
 		page.before = printed.last;

@@ -213,6 +213,9 @@ static enum ary_exit run(struct move *move)
 		status = copy(move);
 		is_late = status == ARY_OK && (status = give(move)) == ARY_MOVING;
 	}
+	/* If the owner refuses the first step, it will do so again. */
+	if (status == ARY_CONFLICT && move->number == 0)
+		return fail(move, "");
 	if (status != ARY_OK)
 		return fail(move, "; run the command again to go on");
 	printf("copied %" PRIu64 " values, up to %" PRIu64 "\n", move->sets, move->copied);

@@ -309,10 +309,11 @@ static void note_lost(void *context, struct ary_topic *topic)
 	drop_text(topic);
 }
 
-static void note_if_left(void *context, struct ary_topic *topic)
+/* The places have changed. The next Mark tells a client if some of its keys live elsewhere. */
+static void note_places(void *context, struct ary_topic *topic)
 {
-	if (ary_topic_has_left(context, topic))
-		note_lost(context, topic);
+	if (!topic->kind.is_key || ary_topic_has_left(context, topic))
+		ary_live_note(context, topic);
 }
 
 /* The live feed cannot go on from `live_seq`. Lets everybody find out alone what to do, and begins
@@ -362,7 +363,7 @@ static bool take_item(struct ary_watchers *watchers)
 		watchers->found++;
 		ary_topics_visit(&watchers->topics, item.record->key, add_change, &found);
 		if (ary_bytes_equal(item.record->key, ary_bytes_of(ARY_PLACES_KEY)))
-			ary_topics_each(&watchers->topics, note_if_left, watchers);
+			ary_topics_each(&watchers->topics, note_places, watchers);
 		return true;
 	case ARY_FEED_PAUSE:
 		return true;

@@ -8,6 +8,7 @@
 #include "env/env.h"
 #include "http/watchers_private.h"
 #include "store/identity.h"
+#include "store/places.h"
 
 enum {
 	/* A piece ends after the line with which it reaches this size. */
@@ -89,12 +90,16 @@ struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 				       const struct ary_topic *topic, uint64_t seq)
 {
 	const struct ary_prefixes *keys = ary_topic_keys(topic);
+	struct ary_places *places = ary_places_hold(watchers->store);
+	bool are_here = ary_places_are_here(places, ary_topic_name(topic));
 
+	ary_places_release(places);
 	return (struct ary_feed_mark){
 		.seq = seq,
 		.time_ms = wall_ms(),
 		.store = ary_store_id(watchers->store, NULL),
 		.is_partial = keys && !ary_prefixes_contain(keys, ary_topic_name(topic)),
+		.has_elsewhere = !are_here,
 	};
 }
 

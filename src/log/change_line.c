@@ -236,6 +236,7 @@ static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct
 		return status;
 	mark.store = out->store;
 	mark.is_partial = out->partial;
+	mark.has_elsewhere = json_is_true(json_object_get(fields->object, "elsewhere"));
 	bool done = out->op == ARY_CHANGE_RESET ? ary_feed_line_reset(out->key, mark.time_ms, own)
 						 : ary_feed_line_mark(&mark, own);
 	return done ? ARY_OK : ary_fail(fields->err, ARY_NO_MEMORY, "no memory to check a line");

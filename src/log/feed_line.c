@@ -32,6 +32,8 @@ bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out)
 			    ary_buf_printf(out, ",\"store\":%" PRIu64, mark->store)) &&
 			   (!mark->is_partial ||
 			    ary_buf_append(out, ary_bytes_of(",\"partial\":true"))) &&
+			   (!mark->has_elsewhere ||
+			    ary_buf_append(out, ary_bytes_of(",\"elsewhere\":true"))) &&
 			   (mark->next.size == 0 ||
 			    ary_buf_printf(out, ",\"next\":\"%.*s\"", (int)mark->next.size,
 					   (const char *)mark->next.data)));

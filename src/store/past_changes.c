@@ -397,6 +397,7 @@ static enum ary_status put_mark(const struct ary_past_changes *changes, struct a
 		.store = ary_store_id(changes->store, NULL),
 		.is_partial = options->only != NULL &&
 			      !ary_prefixes_contain(options->only, options->prefix),
+		.has_elsewhere = !ary_places_are_here(changes->places, options->prefix),
 		.next = ary_buf_view(&next),
 	};
 	fits = fits && ary_feed_line_mark(&mark, out);

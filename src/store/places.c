@@ -127,6 +127,12 @@ bool ary_places_are_together(const struct ary_places *places, struct ary_bytes p
 	return true;
 }
 
+bool ary_places_are_here(const struct ary_places *places, struct ary_bytes prefix)
+{
+	return find(places, prefix)->state == ARY_PLACE_HERE &&
+	       ary_places_are_together(places, prefix);
+}
+
 uint64_t ary_places_since(const struct ary_places *places, struct ary_bytes prefix)
 {
 	const struct ary_place *around = find(places, prefix);

@@ -52,6 +52,9 @@ enum ary_status ary_places_check(struct ary_store *store, struct ary_bytes key);
  * in which. Otherwise a list, a count or a removal of PREFIX reaches another place. */
 bool ary_places_are_together(const struct ary_places *places, struct ary_bytes prefix);
 
+/* Whether all keys that begin with PREFIX live in this store. */
+bool ary_places_are_here(const struct ary_places *places, struct ary_bytes prefix);
+
 /* Returns the latest `since` of the keys that begin with PREFIX and live here. */
 uint64_t ary_places_since(const struct ary_places *places, struct ary_bytes prefix);
 

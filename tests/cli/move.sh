@@ -91,6 +91,8 @@ kill "$pid1"
 wait "$pid1"
 expect 3 get docs/1 --dir store1
 complained "lives at $b"
+expect 3 get docs/1 --versions --dir store1
+complained "lives at $b"
 expect 3 set docs/1 x --dir store1
 complained "lives at $b"
 expect 0 get other --dir store1

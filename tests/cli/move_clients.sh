@@ -41,7 +41,11 @@ curl -qsS -N -m 60 -o events -H 'Accept: text/event-stream' "$url_a/changes?pref
 events=$!
 curl -qsS -m 70 -o poll -H 'Prefer: wait=60' "$url_a/changes?prefix=p/&after=$before" &
 poll=$!
-check "they have come" wait_for has_watchers 3
+curl -qsS -N -m 60 -o wider "$url_a/changes?prefix=p&follow" &
+pids="$pids $!"
+check "they have come" wait_for has_watchers 4
+check "the stream of more keys is up to date" wait_for grep -q '"Mark"' wider
+lacks wider elsewhere
 check "the stream is up to date" wait_for grep -q '"Mark"' stream
 move p/ "$url_a" "$url_b"
 check "the stream ends" wait $stream
@@ -51,6 +55,9 @@ check "that one says where to go on" [ "$(last_mark poll)" -ge "$before" ]
 for file in stream events poll; do
 	lacks $file '"Rm"'
 done
+check "a stream of more keys says that it lacks some" wait_for grep -q '"elsewhere":true' wider
+ask 409 "$url_b/keys?count&prefix=p"
+check "a count names the other store" grep -q "the rest lives at $url_a" body
 ask 201 -X PUT -d come "$url_b/keys/p/new"
 check "the request for a key goes on waiting at the new store" wait $waiter
 check "and gets the value" [ "$(cat waited)" = come ]
@@ -81,6 +88,11 @@ for question in undo at; do
 	lacks body '"key":"p/'
 	lacks body aryavarth:places
 done
+
+# ---- A backup that another program has written anew is still one ----
+ask 200 "$url_a/changes?prefix=p"
+sed 's/,"/, "/g' body >backup
+expect 0 import --dir restored backup
 
 # ---- One store under two names ----
 expect 0 places --server "http://localhost:${url_a##*:}"
