@@ -226,6 +226,12 @@ enum ary_step ary_pass_on_key(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
+/* What a message calls the keys of PLACE. */
+static struct ary_bytes name_of(const struct ary_place *place)
+{
+	return place->prefix.size > 0 ? place->prefix : ary_bytes_of("every other key");
+}
+
 bool ary_pass_on_is_own(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
 			struct ary_error *err)
 {
@@ -239,8 +245,8 @@ bool ary_pass_on_is_own(struct ary_api *api, const struct ary_call *call, struct
 	/* The store itself says that it does not know. */
 	bool is_own = place->at.size == 0;
 	if (!is_own)
-		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)place->prefix.size,
-			       (const char *)place->prefix.data, (int)place->at.size,
+		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)name_of(place).size,
+			       (const char *)name_of(place).data, (int)place->at.size,
 			       (const char *)place->at.data);
 	ary_places_release(places);
 	return is_own;
@@ -250,18 +256,17 @@ enum ary_step ary_pass_on_refuse(struct ary_call *call, const struct ary_places 
 				 struct ary_bytes prefix)
 {
 	struct ary_buf text = {0};
-	const struct ary_place *around = ary_places_find(places, prefix);
 	const struct ary_place *place;
 	enum ary_step step;
 	bool fits = true;
 
 	for (size_t i = 0; fits && (place = ary_places_at(places, i)) != NULL; i++)
-		if (place->at.size > 0 &&
-		    (place == around || ary_bytes_start_with(place->prefix, prefix)))
-			fits = ary_buf_printf(&text, "%s%s lives at %s", text.size > 0 ? ", " : "",
-					      place == around ? "the rest"
-							      : (const char *)place->prefix.data,
-					      (const char *)place->at.data);
+		if (place->at.size > 0 && (ary_bytes_start_with(place->prefix, prefix) ||
+					   place == ary_places_find(places, prefix)))
+			fits = ary_buf_printf(&text, "%s%.*s lives at %.*s",
+					      text.size > 0 ? ", " : "", (int)name_of(place).size,
+					      (const char *)name_of(place).data,
+					      (int)place->at.size, (const char *)place->at.data);
 	fits = fits && ary_buf_printf(&text, "%c", '\0');
 	step = fits ? ary_problem_respond_text(call, ARY_PROBLEM_LIVES_ELSEWHERE,
 					       (const char *)text.data)
