@@ -183,6 +183,7 @@ test_files = \
 	tests/cli/members.sh \
 	tests/cli/move.sh \
 	tests/cli/move_clients.sh \
+	tests/cli/move_refused.sh \
 	tests/cli/output.sh \
 	tests/cli/pass_on.sh \
 	tests/cli/pass_on_large.sh \

@@ -157,6 +157,7 @@ shell_tests = \
 	%D%/cli/members.sh \
 	%D%/cli/move.sh \
 	%D%/cli/move_clients.sh \
+	%D%/cli/move_refused.sh \
 	%D%/cli/output.sh \
 	%D%/cli/pass_on.sh \
 	%D%/cli/pass_on_large.sh \
