@@ -247,8 +247,11 @@ test_files = \
 	tests/cluster/keep-up \
 	tests/cluster/machines.py \
 	tests/cluster/network.py \
+	tests/cluster/pass-on \
 	tests/cluster/run \
 	tests/cluster/states \
+	tests/cluster/twelve \
+	tests/cluster/upgrade \
 	tests/contract/check_recorded.py \
 	tests/contract/client.py \
 	tests/contract/description.py \
