@@ -134,23 +134,17 @@ static enum ary_status take_over(struct move *move)
 		.state = ARY_PLACE_HERE, .move = move->number, .copied = move->copied}, &seq);
 }
 
-/* Removes the old copy: for a store, a Reset without any content is the removal of a prefix. From
- * then on, the prefix cannot be taken back. */
-static enum ary_status clean(struct move *move)
+/* Removes the copy that SITE has, and does not own. For a store, a Reset without any content is the
+ * removal of a prefix. */
+static enum ary_status remove_copy(struct move *move, struct ary_site *site)
 {
-	struct ary_site *site = owner_of(move);
 	struct ary_buf lines = {.size = 0};
 	char path[60];
 	struct ary_transfer_request request = {
 		.method = ARY_POST, .path = path, .type = ary_bytes_of("application/x-ndjson"),
 	};
-	enum ary_status status = take_before_lines(move, site, (struct ary_place){
-		.state = ARY_PLACE_AWAY, .at = ary_bytes_of(move->target.server.url.base),
-		.move = move->number});
+	enum ary_status status = ary_fail(&move->err, ARY_NO_MEMORY, "no memory for a request");
 
-	if (status != ARY_OK)
-		return status;
-	status = ary_fail(&move->err, ARY_NO_MEMORY, "no memory for a request");
 	snprintf(path, sizeof(path), "/changes?move=%" PRIu64, move->number);
 	if (ary_buf_printf(&lines, "{\"cmd\":\"Reset\",") &&
 	    ary_text_append_member(&lines, "prefix", move->prefix) &&
@@ -160,6 +154,28 @@ static enum ary_status clean(struct move *move)
 	}
 	ary_buf_release(&lines);
 	return status;
+}
+
+/* Removes the old copy. From then on, the prefix cannot be taken back. */
+static enum ary_status clean(struct move *move)
+{
+	const struct ary_place place = {
+		.state = ARY_PLACE_AWAY,
+		.at = ary_bytes_of(move->target.server.url.base),
+		.move = move->number,
+	};
+	enum ary_status status = take_before_lines(move, owner_of(move), place);
+
+	return status == ARY_OK ? remove_copy(move, owner_of(move)) : status;
+}
+
+/* Tells SITE, the owner, that the move will not be completed. */
+static enum ary_status cancel(struct move *move, struct ary_site *site)
+{
+	const struct ary_place place = {.state = ARY_PLACE_HERE, .move = move->number};
+	uint64_t seq;
+
+	return take(move, site, place, &seq);
 }
 
 /* Tells the servers on the way where the prefix lives now, so that requests take no longer way than
@@ -207,17 +223,22 @@ static enum ary_exit finish(struct move *move)
 static enum ary_exit run(struct move *move)
 {
 	enum ary_status status = begin(move);
-	bool is_late = status == ARY_OK;
+	bool is_late = true;
 
+	if (status != ARY_OK) {
+		enum ary_exit code = fail(move, "");
+
+		/* Nothing was copied. If this fails, too, the next move replaces this one. */
+		if (move->number > 0)
+			(void)cancel(move, owner_of(move));
+		return code;
+	}
 	for (int i = 0; is_late && i < COPIES_MAX; i++) {
 		status = copy(move);
 		is_late = status == ARY_OK && (status = give(move)) == ARY_MOVING;
 	}
-	/* If the owner refuses the first step, it will do so again. */
-	if (status == ARY_CONFLICT && move->number == 0)
-		return fail(move, "");
 	if (status != ARY_OK)
-		return fail(move, "; run the command again to go on");
+		return fail(move, "; run the command again, or give the move up with --take-back");
 	printf("copied %" PRIu64 " values, up to %" PRIu64 "\n", move->sets, move->copied);
 	if (take_over(move) != ARY_OK)
 		return fail(move, "; nobody owns the prefix until you run the command again");
@@ -316,6 +337,29 @@ static enum ary_status check_empty(struct move *move)
 	return status;
 }
 
+/* Finds out what the target would refuse, before the owner notes anything. */
+static enum ary_status check_target(struct move *move)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
+	struct ary_site *target = &move->target;
+	const char *base = target->server.url.base;
+	const struct ary_buf *body = &target->transfer.body;
+
+	for (size_t i = 0; i < target->places.count; i++)
+		if (ary_place_is_inside(&target->places.all[i], move->prefix))
+			return ary_fail(&move->err, ARY_CONFLICT,
+					"at %s, the prefix has another place inside", base);
+	if (target->places.count > 0 && ary_site_owns(target, move->prefix))
+		return ary_fail(&move->err, ARY_CONFLICT, "%s owns these keys, too", base);
+	enum ary_status status =
+		ary_transfer_run(&target->transfer, &target->server, &request, &move->err);
+	/* A probe gives its reason as plain text. */
+	if (status != ARY_OK && body->size > 0)
+		return ary_fail(&move->err, status, "%.100s is not ready: %.*s", base,
+				(int)body->size, (const char *)body->data);
+	return status == ARY_OK ? check_empty(move) : status;
+}
+
 static enum ary_exit move_prefix(struct move *move)
 {
 	const struct ary_place *place;
@@ -330,10 +374,36 @@ static enum ary_exit move_prefix(struct move *move)
 		printf(" lives at %s already\n", move->target.server.url.base);
 		return ARY_EXIT_OK;
 	}
-	return check_empty(move) == ARY_OK ? run(move) : fail(move, "");
+	return check_target(move) == ARY_OK ? run(move) : fail(move, "");
 }
 
 /* ---- The way back ---- */
+
+/* Gives up the move of PLACE, which --server still owns. */
+static enum ary_exit give_up(struct move *move, const struct ary_place *place)
+{
+	struct ary_site *site = move->sites;
+
+	move->number = place->move;
+	if (cancel(move, site) != ARY_OK)
+		return fail(move, "");
+	ary_console_show(move->prefix);
+	printf(" stays at %s\n", site->server.url.base);
+	(void)ary_console_flush();
+	enum ary_status status = ary_site_open(move->config, (const char *)place->to.data, site,
+					       &move->target, &move->err);
+	if (status == ARY_OK) {
+		const struct ary_place *there = ary_site_place(&move->target, move->prefix);
+
+		if (there != NULL && there->state == ARY_PLACE_COPYING &&
+		    there->move == place->move)
+			status = remove_copy(move, &move->target);
+		ary_site_close(&move->target);
+	}
+	if (status != ARY_OK)
+		ary_complain(ARY_EXIT_OK, "%s; its copy stays, and is never shown", move->err.text);
+	return ARY_EXIT_OK;
+}
 
 /* Lets --server own the prefix again. Only an operator can know that the other one has lost it. */
 static enum ary_exit take_back(struct move *move)
@@ -343,8 +413,10 @@ static enum ary_exit take_back(struct move *move)
 	const struct ary_place *place = ary_site_place(site, move->prefix);
 	uint64_t seq;
 
-	if (place == NULL || !ary_bytes_equal(place->prefix, move->prefix) ||
-	    place->state != ARY_PLACE_AWAY || place->copied == 0)
+	bool is_exact = place != NULL && ary_bytes_equal(place->prefix, move->prefix);
+	if (is_exact && place->to.size > 0)
+		return give_up(move, place);
+	if (!is_exact || place->state != ARY_PLACE_AWAY || place->copied == 0)
 		return ary_complain(ARY_EXIT_STORE, "%s has no copy of these keys", base);
 	if (ary_site_open(move->config, (const char *)place->at.data, site, &move->target,
 			  &move->err) == ARY_OK) {

@@ -150,7 +150,7 @@ static bool count_keys(struct ary_site *site, struct ary_bytes prefix, uint64_t 
 	for (size_t i = 0; done && i < site->places.count; i++) {
 		struct ary_bytes inner = site->places.all[i].prefix;
 
-		if (inner.size <= prefix.size || !ary_bytes_start_with(inner, prefix) ||
+		if (!ary_place_is_inside(&site->places.all[i], prefix) ||
 		    ary_bytes_compare(inner, ary_buf_view(&behind)) < 0)
 			continue;
 		done = count_part(site, prefix, ary_buf_view(&behind), inner, keys);

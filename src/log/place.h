@@ -42,6 +42,12 @@ struct ary_place {
 			      * them. It knows nothing of their earlier values */
 };
 
+/* Whether PLACE is about a part of the keys that begin with PREFIX. */
+static inline bool ary_place_is_inside(const struct ary_place *place, struct ary_bytes prefix)
+{
+	return place->prefix.size > prefix.size && ary_bytes_start_with(place->prefix, prefix);
+}
+
 /* Places in the order of their prefixes. All zero: there are none. */
 struct ary_place_list {
 	struct ary_place *all;   /* owned */

@@ -58,6 +58,13 @@ static enum ary_status refuse(const struct step *step, const char *why)
 	return ary_fail(step->err, ARY_CONFLICT, "'%.*s' %s", SHOW(step->wanted->prefix), why);
 }
 
+/* Whether the prefix has the state and the move that the step is about. */
+static bool is_at(const struct step *step, enum ary_place_state state)
+{
+	return step->exact != NULL && step->exact->state == state &&
+	       step->exact->move == step->wanted->move;
+}
+
 /* The owner says that a move to `to` begins. The number of the move must be above `move`. */
 static enum ary_status begin(const struct step *step)
 {
@@ -67,6 +74,12 @@ static enum ary_status begin(const struct step *step)
 	if (step->store->committer.seq < step->wanted->move)
 		step->write->source_seq = step->wanted->move;
 	return ARY_OK;
+}
+
+/* The owner gives the move up. So the prefix can no longer be given away in it. */
+static enum ary_status cancel(const struct step *step)
+{
+	return is_at(step, ARY_PLACE_HERE) ? ARY_OK : refuse(step, "has another move");
 }
 
 /* The new store gets ready for a copy. */
@@ -80,19 +93,12 @@ static enum ary_status claim(const struct step *step)
 		return refuse(step, NOT_EMPTY);
 	if (!is_new && step->around->state == ARY_PLACE_HERE)
 		return refuse(step, "lives here already");
-	if (step->exact != NULL && step->wanted->move <= step->exact->move)
+	if (step->wanted->move <= step->around->move)
 		return refuse(step, "has a later move");
 	/* A single machine would jump now. Without that, the old owner's numbers would count. */
 	if (store->is_shared && store->committer.seq <= step->wanted->move + ARY_SEQ_JUMP_MIN)
 		return refuse(step, NO_JUMP);
 	return ARY_OK;
-}
-
-/* Whether the prefix has the state and the move that the step is about. */
-static bool is_at(const struct step *step, enum ary_place_state state)
-{
-	return step->exact != NULL && step->exact->state == state &&
-	       step->exact->move == step->wanted->move;
 }
 
 /* The copy has all changes up to `copied`. As after a restore, the numbers of this store go on
@@ -151,13 +157,15 @@ static enum ary_status forget(const struct step *step)
 							       : ARY_OK;
 }
 
-/* Whether another place is inside the prefix. A move would not take that along. */
-static bool has_inside(const struct ary_places *places, struct ary_bytes prefix)
+/* Whether another place is inside the prefix of WANTED. A move would not take that along. If its
+ * keys live here and do not move, it goes when the move begins. */
+static bool has_inside(const struct ary_places *places, const struct ary_place *wanted)
 {
 	const struct ary_place *place;
 
 	for (size_t i = 0; (place = ary_places_at(places, i)) != NULL; i++)
-		if (place->prefix.size > prefix.size && ary_bytes_start_with(place->prefix, prefix))
+		if (ary_place_is_inside(place, wanted->prefix) &&
+		    (wanted->to.size == 0 || place->state != ARY_PLACE_HERE || place->to.size > 0))
 			return true;
 	return false;
 }
@@ -171,12 +179,12 @@ static enum ary_status allow_place(const struct step *step)
 		return forget(step);
 	if (wanted->state == ARY_PLACE_AWAY && wanted->move == 0 && !has_copy)
 		return correct(step);
-	if (has_inside(decided(step->store), wanted->prefix))
+	if (has_inside(decided(step->store), wanted))
 		return refuse(step, "has another place inside");
 	if (wanted->state == ARY_PLACE_HERE && wanted->to.size > 0)
 		return begin(step);
-	if (wanted->state == ARY_PLACE_HERE && wanted->move > 0 && has_copy)
-		return take_over(step);
+	if (wanted->state == ARY_PLACE_HERE && wanted->move > 0)
+		return has_copy ? take_over(step) : cancel(step);
 	if (wanted->state == ARY_PLACE_COPYING && wanted->move > 0)
 		return has_copy ? mark(step) : claim(step);
 	if (wanted->state == ARY_PLACE_AWAY && wanted->move > 0)
@@ -265,7 +273,8 @@ static struct ary_place place_after(const struct ary_places *places, const struc
 	const struct ary_place *around = ary_places_find(places, wanted->prefix);
 	struct ary_place after = *wanted;
 
-	after.since = around->since;
+	after.since = wanted->to.size > 0 ? ary_places_since(places, wanted->prefix)
+					  : around->since;
 	if (wanted->state == ARY_PLACE_HERE) {
 		after.copied = 0;
 		if (around->state == ARY_PLACE_COPYING)
@@ -296,7 +305,9 @@ static bool write_places(const struct ary_store *store, const struct ary_place *
 	if (count == 0 && wanted->state == ARY_PLACE_COPYING && wanted->prefix.size > 0)
 		all[i++] = (struct ary_place){.state = ARY_PLACE_AWAY, .at = wanted->at};
 	for (size_t j = 0; j < count; j++)
-		if (&places->list.all[j] != exact)
+		if (&places->list.all[j] != exact &&
+		    (wanted->to.size == 0 ||
+		     !ary_place_is_inside(&places->list.all[j], wanted->prefix)))
 			all[i++] = places->list.all[j];
 	all[i++] = place_after(places, wanted, store->committer.seq + 1);
 	bool done = ary_place_list_write(all, i, out);

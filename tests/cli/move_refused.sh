@@ -59,7 +59,7 @@ move p/inner/ "$url_b" "$url_c"
 state "$url_c" >state_c
 refused "$url_c" 'has another place inside'
 state "$url_c" | cmp - state_c || fail "the target with a place inside has changed"
-takes_writes
+state "$url_a" | cmp - state_a || fail "a has changed for a target with a place inside"
 
 # ---- The disk of the target is full ----
 kill -9 "$pid_b" "$pid_c"
@@ -67,7 +67,13 @@ wait "$pid_b" "$pid_c" 2>/dev/null
 pids=$pid_a
 rm -r storeb storec
 start b --disk-reserve-bytes 1PiB
+# It finds that out with its first write.
 refused "$url_b" 'No space left'
+expect 0 places --server "$url_a"
+! grep -q 'moves to' out || fail "the move was not given up"
+state "$url_a" >state_a
+refused "$url_b" 'not ready.*disk'
+state "$url_a" | cmp - state_a || fail "a has changed for a target that is full"
 ask 200 "$url_b/keys?count"
 is_body '{"count":0}'
 takes_writes
@@ -78,6 +84,20 @@ refused "$url_c" 'max-value-bytes'
 takes_writes
 ask 200 "$url_c/keys/p/1"
 is_body 'a value of a'
+expect 0 places --server "$url_a"
+check "places names the move" grep -q "moves to $url_c" out
+
+# ---- The operator gives that move up ----
+ask 201 -X PUT -d short "$url_a/keys/p/0"
+ask 204 -X PUT -d 'a value of a' "$url_a/keys/p/1"
+refused "$url_c" 'take-back'
+ask 200 "$url_c/stats"
+check "the target has a part of the copy" grep -q '"keys":2[,}]' body
+expect 0 move p/ --take-back --server "$url_a"
+expect 0 places --server "$url_a"
+! grep -q 'moves to' out || fail "the move is still there"
+ask 200 "$url_c/stats"
+check "the copy is gone" grep -q '"keys":1[,}]' body
 
 # ---- With room, the same target takes the prefix ----
 kill "$pid_b"

@@ -262,6 +262,32 @@ TEST(store_without_places_refuses_what_belongs_to_a_move)
 	store_test_expect(&b, ARY_PLACES_KEY, NULL);
 }
 
+TEST(move_that_was_given_up_cannot_be_completed)
+{
+	uint64_t copied;
+	uint64_t move = copy(&copied);
+
+	refuse(&a, ARY_PLACE_HERE, "p/", "", move + 1, 0);
+	step(&a, ARY_PLACE_HERE, "p/", "", move, 0);
+	refuse(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	assert_int_equal(write_for(&b, "p/1", NULL, move), ARY_OK);
+}
+
+TEST(place_that_is_here_and_does_not_move_goes_with_a_wider_prefix)
+{
+	uint64_t inner = step(&a, ARY_PLACE_HERE, "p/x/", B, 0, 0);
+
+	refuse(&a, ARY_PLACE_HERE, "p/", C, 0, 0);
+	step(&a, ARY_PLACE_HERE, "p/x/", "", inner, 0);
+	uint64_t move = step(&a, ARY_PLACE_HERE, "p/", C, 0, 0);
+	uint64_t seq = store_test_set(&a, "p/x/1", "late");
+	refuse(&a, ARY_PLACE_AWAY, "p/", C, move, move);
+	step(&a, ARY_PLACE_AWAY, "p/", C, move, seq);
+	assert_int_equal(state_of(&a, "p/x/1"), ARY_PLACE_AWAY);
+	/* A request of an earlier move comes late. */
+	refuse(&a, ARY_PLACE_COPYING, "p/x/", B, inner, 0);
+}
+
 TEST(prefix_with_another_place_inside_does_not_move)
 {
 	uint64_t copied;
