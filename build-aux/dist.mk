@@ -44,6 +44,7 @@ plain_files = \
 	.clang-tidy \
 	.dockerignore \
 	.editorconfig \
+	.git-blame-ignore-revs \
 	.gitignore \
 	Dockerfile \
 	build-aux/LAYERS \
@@ -128,6 +129,7 @@ plain_files = \
 	script/check-pages \
 	script/cluster \
 	script/coverage \
+	script/format \
 	script/fuzz \
 	script/lib.sh \
 	script/package \

@@ -20,6 +20,7 @@
 
 #define RETRY "Send the request again after the time in Retry-After."
 
+/* clang-format off */
 static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_BAD_REQUEST] = {
 		"bad-request", 400, 0, "Bad request",
@@ -339,6 +340,7 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"The disk is full or nearly full. Nothing was stored.",
 		"Remove keys and send POST /compact, or free space on the disk."},
 };
+/* clang-format on */
 
 const struct ary_problem *ary_problem(enum ary_problem_kind kind)
 {

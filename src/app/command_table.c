@@ -6,6 +6,7 @@
 
 #define DIR_IS_AN_OPTION "Type --dir before the name of a directory"
 
+/* clang-format off */
 static const struct ary_command commands[] = {
 	{ .name = "serve", .bit = ARY_FOR_SERVE, .arguments = "", .run = ary_cmd_serve,
 	  .help = "serve the store over HTTP",
@@ -209,6 +210,7 @@ static const struct ary_command commands[] = {
 	  .help = "explain the program, or one of its commands",
 	  .more = "-h and --help do the same, also after a command." },
 };
+/* clang-format on */
 
 enum { COMMAND_COUNT = sizeof(commands) / sizeof(commands[0]) };
 

@@ -33,6 +33,7 @@ static const struct synonym command_synonyms[] = {
 	{ NULL, NULL },
 };
 
+/* clang-format off */
 static const struct synonym option_synonyms[] = {
 	{ "d", "dir" }, { "data", "dir" }, { "data-dir", "dir" }, { "db", "dir" },
 	{ "directory", "dir" }, { "folder", "dir" }, { "path", "dir" },
@@ -50,6 +51,7 @@ static const struct synonym option_synonyms[] = {
 	{ "fsync", "durability" }, { "sync", "durability" }, { "timeout", "timeout-ms" },
 	{ NULL, NULL },
 };
+/* clang-format on */
 
 /* The search for the name that is closest to `word`. */
 struct search {

@@ -12,6 +12,7 @@ enum {
 	ANY = TOKEN | HOST | PATH,
 };
 
+/* clang-format off */
 const uint8_t ary_byte_classes[256] = {
 	['0'] = ANY, ['1'] = ANY, ['2'] = ANY, ['3'] = ANY, ['4'] = ANY, ['5'] = ANY, ['6'] = ANY,
 	['7'] = ANY, ['8'] = ANY, ['9'] = ANY, ['A'] = ANY, ['B'] = ANY, ['C'] = ANY, ['D'] = ANY,
@@ -28,6 +29,7 @@ const uint8_t ary_byte_classes[256] = {
 	['.'] = TOKEN | HOST | PATH, ['/'] = PATH, [';'] = HOST, ['='] = HOST, ['^'] = TOKEN,
 	['_'] = TOKEN | HOST | PATH, ['`'] = TOKEN, ['|'] = TOKEN, ['~'] = TOKEN | HOST | PATH,
 };
+/* clang-format on */
 
 bool ary_bytes_are_all(struct ary_bytes bytes, unsigned class)
 {

@@ -11,6 +11,7 @@
 
 #define ITSELF(name, bytes_max) {#name, #name},
 
+/* clang-format off */
 /* Other spellings of a field, in any case and without `_` and `-`. */
 static const struct {
 	const char *spelling;
@@ -25,6 +26,7 @@ static const struct {
 	{"contenttype", "type"}, {"contentencoding", "encoding"}, {"meta", "meta"},
 	{"metadata", "meta"}, {"sha256", "sha256"}, ARY_ABOUT_WORDS(ITSELF)
 };
+/* clang-format on */
 
 enum { SPELLING_COUNT = sizeof(spellings) / sizeof(spellings[0]), NAME_BYTES_MAX = 32 };
 

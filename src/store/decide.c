@@ -296,7 +296,7 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 		.seq = committer->seq,
 		.location = {
 			.offset = append->offset + before,
-			/* cppcheck-suppress duplicateExpression ; the batch has grown since */
+			/* cppcheck-suppress duplicateExpression ; `lines` has grown */
 			.size = (uint32_t)(committer->lines.size - before),
 			.slot = ary_segment_slot(append->log->segment),
 		},

@@ -136,6 +136,7 @@ TEST(all_three_forms_are_read)
 	}
 }
 
+/* clang-format off */
 static const char *const unreadable[] = {
 	"", "0", "-1", "Sun", "Sun,", "Sun, ", "yesterday", "1994-11-06T08:49:37Z",
 	"Sun, 6 Nov 1994 08:49:37 GMT", "Sun, 06 Nov 94 08:49:37 GMT",
@@ -157,6 +158,7 @@ static const char *const unreadable[] = {
 	"Sun Nov 6 08:49:37 1994", "Sun Nov 06 08:49:37 1994 GMT", "Sun Nov  6 08:49:37 94",
 	"Sun Nov   6 08:49:37 1994", "Sun  Nov  6 08:49:37 1994", "Sun Nov 32 08:49:37 1994",
 };
+/* clang-format on */
 
 TEST(last_modified_is_the_end_of_the_second)
 {

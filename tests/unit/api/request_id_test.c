@@ -46,6 +46,7 @@ static void ask(struct api_fixture *fixture, const char *method, const char *tar
 	api_request_release(&request);
 }
 
+/* clang-format off */
 /* The routes and methods of which each answers in a way of its own. */
 static const struct {
 	const char *method;
@@ -60,6 +61,7 @@ static const struct {
 	{"GET", "/livez", 200},		  {"GET", "/readyz", 200},   {"GET", "/", 200},
 	{"GET", "/problems/starting", 200}, {"GET", "/openapi.yaml", 200},
 };
+/* clang-format on */
 
 enum { REQUESTS = sizeof(requests) / sizeof(requests[0]) };
 

@@ -405,6 +405,7 @@ TEST(head_sees_fields_behind_the_value)
 #define HEAD "{\"seq\":1,\"time\":1,\"cmd\":"
 #define SET HEAD "\"Set\","
 
+/* clang-format off */
 static const char *const malformed[] = {
 	/* Not JSON, or not an object. */
 	"x", "{", "[1", "\"seq\"", "{\"seq\":1", "{\"seq\":1,\"time\":1,\"cmd\":Set,\"key\":\"k\"",
@@ -519,6 +520,7 @@ static const char *const malformed[] = {
 	SET "\"key\":\"k\",\"x\":1,\"x\":1,\"value\":\"v\"", HEAD "\"Mark\",\"crc\":\"00000000\"",
 	HEAD "\"Mark\",\"durable\":1,\"durable\":1",
 };
+/* clang-format on */
 
 TEST(malformed_lines_are_refused)
 {

@@ -18,6 +18,7 @@ struct golden {
 	const char *line;
 };
 
+/* clang-format off */
 static const struct golden goldens[] = {
 	{{.seq = 17, .time_ms = 1763796000123, .op = ARY_OP_SET, .key = BYTES("username"),
 	  .value = BYTES("john")},
@@ -161,6 +162,7 @@ static const struct golden goldens[] = {
 	 "\"address\":\"a:1\",\"role\":\"voter\"}],"
 	 "\"crc\":\"2ef3a550\"}\n"},
 };
+/* clang-format on */
 
 static void assert_bytes(struct ary_bytes actual, struct ary_bytes expected)
 {

@@ -24,6 +24,7 @@ struct row {
 #define TOMBSTONES(l, d, t) \
 	{.bytes = (l) + (d) + (t), .live = (l), .dead = (d), .tombstones = (t)}
 
+/* clang-format off */
 static const struct row rows[] = {
 	{"no logs", PERCENT(25), {{0}}, ""},
 	{"nothing stale", PERCENT(0), {LOG(500, 0), LOG(600, 0)}, ""},
@@ -91,6 +92,7 @@ static const struct row rows[] = {
 	{"room for each, not for both", {.percent = 25, .bytes_max = 1000, .room_bytes = 350},
 	 {LOG(300, 700), LOG(300, 700)}, "0+1 1+1"},
 };
+/* clang-format on */
 
 static void write_steps(const struct ary_plan *plan, char out[TEXT_BYTES])
 {
