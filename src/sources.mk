@@ -370,6 +370,7 @@ api_sources = \
 	%D%/api/problem.c \
 	%D%/api/problem.h \
 	%D%/api/problem_page.c \
+	%D%/api/problem_table.c \
 	%D%/api/respond.c \
 	%D%/api/respond.h \
 	%D%/api/route.c \
