@@ -154,17 +154,17 @@ static enum ary_step refuse(struct ary_call *call, const struct ary_need *need,
 					   "this needs the right %s, which the token does not have",
 					   right);
 	return ary_problem_respond(call, ARY_PROBLEM_NOT_ALLOWED,
-				   need->reach == ARY_REACH_ALL ?
-					   "this is about all keys, and the token has the right %s "
-					   "only below a prefix" :
-					   "the token has the right %s only below other prefixes",
+				   need->reach == ARY_REACH_ALL
+					   ? "this is about all keys, and the token has the right "
+					     "%s only below a prefix"
+					   : "the token has the right %s only below other prefixes",
 				   right);
 }
 
 enum ary_problem_kind ary_access_problem(const struct ary_call *call)
 {
-	return call->permit != NULL && call->permit->who.size == 0 ? ARY_PROBLEM_TOKEN_REQUIRED :
-								     ARY_PROBLEM_NOT_ALLOWED;
+	return call->permit != NULL && call->permit->who.size == 0 ? ARY_PROBLEM_TOKEN_REQUIRED
+								   : ARY_PROBLEM_NOT_ALLOWED;
 }
 
 enum ary_step ary_access_check(struct ary_call *call)

@@ -71,7 +71,7 @@ static void put_target(struct ary_access_log *log, const struct ary_call *call)
 	while (ary_query_next(&target.query, &name, &value)) {
 		if (ary_route_parameter(call->route, call->method, name) == NULL)
 			continue;
-		escape(log, (struct ary_bytes){ (const uint8_t *)&separator, 1 }, end);
+		escape(log, (struct ary_bytes){(const uint8_t *)&separator, 1}, end);
 		escape(log, name, end);
 		if (value.size > 0)
 			escape(log, ary_bytes_of("="), end);

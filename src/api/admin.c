@@ -57,8 +57,8 @@ static enum ary_step compact_async(struct ary_api *api, struct ary_call *call)
 	if (!ary_store_compaction_find(store, run, &report))
 		ary_store_compaction_report(store, &report);
 	ary_answer_with_compaction(&call->response, 202, &report);
-	ary_response_field(&call->response, "Location", "%.*s/compact?run=%llu",
-			   (int)prefix.size, (const char *)prefix.data, (unsigned long long)run);
+	ary_response_field(&call->response, "Location", "%.*s/compact?run=%llu", (int)prefix.size,
+			   (const char *)prefix.data, (unsigned long long)run);
 	ary_response_constant(&call->response, "Preference-Applied", "respond-async");
 	return ARY_STEP_RESPOND;
 }
@@ -230,9 +230,9 @@ static void add_clocks(struct ary_api *api, struct report *report)
 
 		if (!ary_answer_clock_is_off(member))
 			continue;
-		if (!ary_buf_printf(&report->text, "[!]clock of %s is %.3f s %s that of this "
-				    "machine\n", member->address,
-				    (double)llabs(member->ahead_ms) / 1000,
+		if (!ary_buf_printf(&report->text,
+				    "[!]clock of %s is %.3f s %s that of this machine\n",
+				    member->address, (double)llabs(member->ahead_ms) / 1000,
 				    member->ahead_ms > 0 ? "ahead of" : "behind"))
 			report->incomplete = true;
 	}

@@ -11,8 +11,8 @@
 static bool append_path(const struct ary_call *call, struct ary_buf *out)
 {
 	if (call->route == NULL || call->route->has_key)
-		return ary_path_put_key(call->tail,
-					call->route != NULL && call->route->is_base64, out);
+		return ary_path_put_key(call->tail, call->route != NULL && call->route->is_base64,
+					out);
 	if (ary_changes_are_meant(call))
 		return ary_buf_append(out, ary_bytes_of(ARY_CHANGES_PATH));
 	return ary_buf_append(out, ary_bytes_of(ARY_KEYS_PATH "NAME"));

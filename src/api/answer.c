@@ -44,7 +44,7 @@ static const struct figure stats_figures[] = {
 	FIGURE(ary_stats, queue_bytes),
 	FIGURE(ary_stats, recovered_records),
 	FIGURE(ary_stats, recovered_torn_bytes),
-	{ NULL, 0 },
+	{NULL, 0},
 };
 
 static const struct figure compaction_figures[] = {
@@ -58,7 +58,7 @@ static const struct figure compaction_figures[] = {
 	FIGURE(ary_compaction_report, written_bytes),
 	FIGURE(ary_compaction_report, records_kept),
 	FIGURE(ary_compaction_report, records_dropped),
-	{ NULL, 0 },
+	{NULL, 0},
 };
 
 /* ---- Writing ---- */
@@ -110,9 +110,9 @@ void ary_answer_with_stats(struct ary_response *response, const char *version,
 
 static void add_outcome(json_t **root, const struct ary_compaction_report *report)
 {
-	uint64_t reclaimed = report->bytes_before > report->bytes_after ?
-				     report->bytes_before - report->bytes_after :
-				     0;
+	uint64_t reclaimed = report->bytes_before > report->bytes_after
+				     ? report->bytes_before - report->bytes_after
+				     : 0;
 	const char *result = "ok";
 
 	if (report->status != ARY_OK) {
@@ -260,8 +260,8 @@ static void read_outcome(const json_t *root, struct ary_compaction_report *repor
 
 	if (*result == '\0' || strcmp(result, "ok") == 0)
 		return;
-	report->status = ary_problem_find(ary_bytes_of(result), &kind) ? ary_problem_status(kind) :
-									 ARY_IO;
+	report->status = ary_problem_find(ary_bytes_of(result), &kind) ? ary_problem_status(kind)
+								       : ARY_IO;
 	(void)ary_fail(&report->error, report->status, "%s", *text ? text : result);
 }
 
@@ -315,8 +315,8 @@ enum ary_status ary_answer_stats(struct ary_bytes body, struct ary_stats *out,
 
 static struct ary_bytes bytes_of(const json_t *text)
 {
-	return (struct ary_bytes){ (const uint8_t *)json_string_value(text),
-				   json_string_length(text) };
+	return (struct ary_bytes){(const uint8_t *)json_string_value(text),
+				  json_string_length(text)};
 }
 
 /* Writes the key of a listed OBJECT to KEY, which is emptied first. */
@@ -338,7 +338,7 @@ static enum ary_status read_line(const json_t *line, ary_store_visit visit, void
 				 struct ary_buf *next, bool *ended)
 {
 	const json_t *token = json_object_get(line, "next");
-	struct ary_buf key = { 0 };
+	struct ary_buf key = {0};
 	enum ary_status status;
 
 	*ended = token != NULL;
@@ -366,8 +366,8 @@ enum ary_status ary_answer_page(struct ary_bytes body, ary_store_visit visit, vo
 		struct ary_bytes line = ary_bytes_cut(body, '\n', &body);
 		json_t *object = load(line);
 
-		status = object == NULL ? ARY_INVALID :
-					  read_line(object, visit, context, next_out, &ended);
+		status = object == NULL ? ARY_INVALID
+					: read_line(object, visit, context, next_out, &ended);
 		json_decref(object);
 	}
 	if (status == ARY_NO_MEMORY)

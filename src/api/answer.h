@@ -81,7 +81,6 @@ ARY_MUST_CHECK enum ary_status ary_answer_page(struct ary_bytes body, ary_store_
 /* Reads BODY, a page of GET /keys/KEY?history, and appends a line to OUT for each version.
  * *NEXT_OUT is as for ary_answer_page. CORRUPT: BODY is no such page. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_answer_versions(struct ary_bytes body, struct ary_buf *out,
-						   struct ary_buf *next_out,
-						   struct ary_error *err);
+						   struct ary_buf *next_out, struct ary_error *err);
 
 #endif

@@ -19,25 +19,25 @@ struct ary_api_options {
 	struct ary_env *env;
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
-	uint64_t target_bytes_max;   /* longer request targets get 414 */
-	uint64_t header_bytes_max;   /* more bytes of request headers get 431 */
-	uint64_t header_fields_max;  /* more request header fields get 431 */
-	uint64_t flight_bytes_max;   /* limit for all requests in progress, see below */
-	uint64_t watchers_max;       /* clients that read GET /changes at once */
-	uint64_t gzip_bytes_min;     /* smaller bodies of ours stay uncompressed; 0: all do */
-	const char *cors_origin;     /* NULL: none; "*"; or a comma-separated list of origins */
-	const char *host_names;      /* names that clients may use for the server, see host.h */
+	uint64_t target_bytes_max;  /* longer request targets get 414 */
+	uint64_t header_bytes_max;  /* more bytes of request headers get 431 */
+	uint64_t header_fields_max; /* more request header fields get 431 */
+	uint64_t flight_bytes_max;  /* limit for all requests in progress, see below */
+	uint64_t watchers_max;	    /* clients that read GET /changes at once */
+	uint64_t gzip_bytes_min;    /* smaller bodies of ours stay uncompressed; 0: all do */
+	const char *cors_origin;    /* NULL: none; "*"; or a comma-separated list of origins */
+	const char *host_names;	    /* names that clients may use for the server, see host.h */
 	const char *version;
-	bool is_encrypted;           /* clients use https:// */
+	bool is_encrypted; /* clients use https:// */
 };
 
 /* What http does next with a call. */
 enum ary_step {
-	ARY_STEP_GO_ON,   /* The request is fine so far. Read the body, if there is one, up to
+	ARY_STEP_GO_ON,	  /* The request is fine so far. Read the body, if there is one, up to
 			   * call->body_bytes_max. Pass it on in pieces if it is longer than one
 			   * piece. Then call ary_api_begin. */
 	ARY_STEP_RESPOND, /* send call->response */
-	ARY_STEP_PARK,    /* park the request, then call ary_api_launch */
+	ARY_STEP_PARK,	  /* park the request, then call ary_api_launch */
 	/* Send the head of call->response, and then the changes that call->changes describes, until
 	 * the client has what it wants. Then give back the place in ary_api_watchers. Only
 	 * ary_api_begin and ary_api_finish return this. If it cannot be done, give back the place

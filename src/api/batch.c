@@ -44,15 +44,15 @@ struct batch {
 	struct ary_api *api;
 	uint64_t key_bytes_max;
 	struct ary_budget *budget; /* of the server, borrowed */
-	uint64_t taken_bytes;      /* from it */
+	uint64_t taken_bytes;	   /* from it */
 	struct ary_change_array text;
-	struct ary_buf scratch;    /* has the decoded texts of all changes */
-	struct piece *pieces;      /* owned, the latest one first */
+	struct ary_buf scratch; /* has the decoded texts of all changes */
+	struct piece *pieces;	/* owned, the latest one first */
 	struct ary_write *first;
 	struct ary_write *last;
 	size_t count;
-	bool is_read;              /* the whole array */
-	struct ary_buf reply;      /* has room for the body of the response */
+	bool is_read;	      /* the whole array */
+	struct ary_buf reply; /* has room for the body of the response */
 };
 
 static void end_batch(void *work)

@@ -21,7 +21,7 @@ static bool put_event(struct ary_buf *out, uint64_t seq, struct ary_bytes line)
  * look long because its value has many escapes. False: out of memory. */
 static bool measure(struct ary_bytes line, const struct ary_record *record, bool *out)
 {
-	struct ary_buf scratch = { 0 };
+	struct ary_buf scratch = {0};
 	struct ary_record whole;
 	enum ary_status status;
 
@@ -42,8 +42,8 @@ static bool put_without_value(const struct ary_record *record, struct ary_buf *o
 	static const char last_field[] = ",\"value\":\"\"";
 	struct ary_record bare = *record;
 
-	bare.value = (struct ary_bytes){ NULL, 0 };
-	bare.large = (struct ary_record_large){ 0 };
+	bare.value = (struct ary_bytes){NULL, 0};
+	bare.large = (struct ary_record_large){0};
 	if (ary_record_encode(&bare, out) != ARY_OK)
 		return false;
 	out->size -= ARY_RECORD_TRAILER_BYTES + strlen(last_field);
@@ -52,7 +52,7 @@ static bool put_without_value(const struct ary_record *record, struct ary_buf *o
 
 static bool put_short_event(uint64_t id, const struct ary_record *record, struct ary_buf *out)
 {
-	struct ary_buf line = { 0 };
+	struct ary_buf line = {0};
 	bool fits = put_without_value(record, &line) && put_event(out, id, ary_buf_view(&line));
 
 	ary_buf_release(&line);
@@ -77,12 +77,12 @@ static bool put_line(bool as_event, struct ary_bytes line, const struct ary_reco
 /* As put_line, but writes LINE anew, without the name of who wrote it. */
 static bool put_anonymous(bool as_event, struct ary_bytes line, struct ary_buf *out)
 {
-	struct ary_buf scratch = { 0 }, anonymous = { 0 };
+	struct ary_buf scratch = {0}, anonymous = {0};
 	struct ary_record record;
 	bool fits = ary_record_decode(line, &scratch, &record, NULL) == ARY_OK;
 
 	if (fits) {
-		record.by = (struct ary_bytes){ NULL, 0 };
+		record.by = (struct ary_bytes){NULL, 0};
 		fits = ary_record_encode(&record, &anonymous) == ARY_OK &&
 		       put_line(as_event, ary_buf_view(&anonymous), &record, out);
 	}
@@ -114,8 +114,7 @@ bool ary_change_text_reset(bool as_event, struct ary_bytes prefix, uint64_t time
 {
 	if (!as_event)
 		return ary_feed_line_reset(prefix, time_ms, out);
-	return put(out, "data: ") && ary_feed_line_reset(prefix, time_ms, out) &&
-	       put(out, "\n");
+	return put(out, "data: ") && ary_feed_line_reset(prefix, time_ms, out) && put(out, "\n");
 }
 
 /* Readers of JSON lines skip an empty one, and those of events skip comments. An empty line after

@@ -126,8 +126,9 @@ static enum ary_step check_store(struct ary_call *call)
 					     &err);
 	if (status == ARY_OK)
 		return ARY_STEP_GO_ON;
-	return ary_problem_respond(call, status == ARY_CONFLICT ? ARY_PROBLEM_OTHER_STORE
-								: ARY_PROBLEM_CHANGES_FORGOTTEN,
+	return ary_problem_respond(call,
+				   status == ARY_CONFLICT ? ARY_PROBLEM_OTHER_STORE
+							  : ARY_PROBLEM_CHANGES_FORGOTTEN,
 				   "%s", err.text);
 }
 
@@ -165,8 +166,8 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 
 bool ary_changes_are_meant(const struct ary_call *call)
 {
-	return call->route != NULL && ary_bytes_equal(ary_bytes_of(call->route->path),
-						      ary_bytes_of(ARY_CHANGES_PATH));
+	return call->route != NULL &&
+	       ary_bytes_equal(ary_bytes_of(call->route->path), ary_bytes_of(ARY_CHANGES_PATH));
 }
 
 void ary_changes_soften(struct ary_call *call)

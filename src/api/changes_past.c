@@ -26,10 +26,10 @@ struct stream {
 	struct ary_past_changes_options options;
 	struct ary_buf prefix;
 	struct ary_buf next;
-	struct ary_permit *permit;       /* held; NULL: the client may write all keys */
+	struct ary_permit *permit; /* held; NULL: the client may write all keys */
 	struct ary_past_changes *changes;
 	struct ary_buf piece;
-	bool is_end;                     /* it is the last one */
+	bool is_end;			  /* it is the last one */
 	void (*wake)(void *wake_context); /* whoever waits for the piece */
 	void *wake_context;
 };
@@ -57,9 +57,9 @@ static void make_piece(struct ary_past_question *question, const atomic_bool *st
 	(void)stopped;
 	stream->request.err = *err;
 	if (err->status == ARY_OK)
-		stream->request.err.status =
-			ary_past_changes_next(stream->changes, &stream->piece, &stream->is_end,
-					      &stream->request.err);
+		stream->request.err.status = ary_past_changes_next(stream->changes, &stream->piece,
+								   &stream->is_end,
+								   &stream->request.err);
 	stream->wake(stream->wake_context);
 }
 
@@ -113,8 +113,7 @@ static enum ary_status begin_changes(struct ary_past_request *request, struct ar
 	return ary_past_changes_next(stream->changes, &stream->piece, &stream->is_end, err);
 }
 
-static enum ary_step read_options(struct ary_api *api, struct ary_call *call,
-				  struct stream *stream)
+static enum ary_step read_options(struct ary_api *api, struct ary_call *call, struct stream *stream)
 {
 	struct ary_past_changes_options *options = &stream->options;
 	enum ary_step step;
@@ -182,14 +181,14 @@ static void finish(struct ary_api *api, struct ary_call *call)
 	if (stream->is_end)
 		return;
 	call->work = NULL;
-	response->source = (struct ary_body_source){ take_piece, end_stream, stream, prepare };
+	response->source = (struct ary_body_source){take_piece, end_stream, stream, prepare};
 	response->body.size = ARY_BODY_SIZE_UNKNOWN;
 	/* The HTTP library sends the last chunk of a body that HEAD has not. */
 	response->close = call->method == ARY_HEAD;
 }
 
-static const char *const undo_parameters[] = {"undo", "prefix", "limit", "next", "consistency",
-					      NULL};
+static const char *const undo_parameters[] = {"undo", "prefix",	     "limit",
+					      "next", "consistency", NULL};
 static const char *const state_parameters[] = {"at", "prefix", "consistency", NULL};
 
 const struct ary_action ary_changes_undo_action = {

@@ -19,10 +19,10 @@
 
 struct changes {
 	struct ary_api *api;
-	const struct ary_call *call; /* whose work this is */
-	struct ary_error elsewhere;  /* OK: no change was for a key of another store */
-	struct ary_intake *intake;   /* owned */
-	bool has_begun;              /* a byte has come that is no blank */
+	const struct ary_call *call;	/* whose work this is */
+	struct ary_error elsewhere;	/* OK: no change was for a key of another store */
+	struct ary_intake *intake;	/* owned */
+	bool has_begun;			/* a byte has come that is no blank */
 	struct ary_budget *long_bodies; /* has reserved the intake's own bytes; NULL: it has not */
 };
 
@@ -38,8 +38,8 @@ static void end_changes(void *work)
 
 enum ary_step ary_changes_check_post(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step = ary_conditions_refuse(
-		call, "only a change in a batch has a condition: its if_seq");
+	enum ary_step step =
+		ary_conditions_refuse(call, "only a change in a batch has a condition: its if_seq");
 
 	call->is_streamed = true;
 	if (step == ARY_STEP_GO_ON)
@@ -300,9 +300,9 @@ enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *cal
 		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
 					   "prefix is missing; it selects the keys to remove");
 	else if (step == ARY_STEP_GO_ON && prefix.size == 0 && !confirmed)
-		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-					   "an empty prefix removes all keys; to do that, add "
-					   "the parameter confirm");
+		step = ary_problem_respond(
+			call, ARY_PROBLEM_INVALID_PARAMETER,
+			"an empty prefix removes all keys; to do that, add the parameter confirm");
 	/* A move removes its old copy, whose keys live elsewhere. */
 	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "move"))
 		step = ary_pass_on_prefix(api, call, prefix);

@@ -94,9 +94,9 @@ enum ary_step ary_cluster_get(struct ary_api *api, struct ary_call *call)
 	struct ary_cluster_state state;
 
 	if (api->cluster == NULL)
-		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
-					   "the store is on this machine only; with --peers, "
-					   "several share it");
+		return ary_problem_respond(
+			call, ARY_PROBLEM_NO_SUCH_RESOURCE,
+			"the store is on this machine only; with --peers, several share it");
 	ary_cluster_describe(api->cluster, &state);
 	ary_answer_with_cluster(&call->response, &state);
 	return ARY_STEP_RESPOND;
@@ -136,12 +136,13 @@ static enum ary_status check_work(const struct ary_cluster_state *state, struct 
 {
 	/* The leader itself reports a full disk as its own. */
 	if (state->obstacle == ARY_OBSTACLE_LEADER_FULL && state->leader != state->self)
-		return ary_fail(err, ARY_BUSY, "the disk of the leader, %s, is full; deletes are "
-				"still taken", state->members[state->leader].address);
+		return ary_fail(err, ARY_BUSY,
+				"the disk of the leader, %s, is full; deletes are still taken",
+				state->members[state->leader].address);
 	/* After the next write, reads here would wait for it in vain. */
 	if (has_full_disk(state) && state->leader != state->self)
-		return ary_fail(err, ARY_BUSY, "the disk of this machine is full, so it gets no "
-				"more writes");
+		return ary_fail(err, ARY_BUSY,
+				"the disk of this machine is full, so it gets no more writes");
 	if (state->late_ms > LATE_MS_MAX)
 		return ary_fail(err, ARY_BUSY, "this machine lacks writes of %llu seconds ago",
 				(unsigned long long)state->late_ms / 1000);
@@ -168,10 +169,11 @@ enum ary_status ary_cluster_ready(struct ary_api *api, struct ary_error *err)
 	if (atomic_load(&api->replica) == NULL)
 		return ARY_OK;
 	if (state.leader == SIZE_MAX)
-		return fail_naming(&state, has_full_disk(&state)
-				   ? "no machine leads, and this one cannot vote, because its disk "
-				     "is full"
-				   : "no machine leads", false, err);
+		return fail_naming(&state,
+				   has_full_disk(&state) ? "no machine leads, and this one cannot "
+							   "vote, because its disk is full"
+							 : "no machine leads",
+				   false, err);
 	return check_work(&state, err);
 }
 
@@ -239,9 +241,9 @@ enum ary_status ary_answer_cluster(struct ary_bytes body, struct ary_cluster_sta
 	if (is_good) {
 		state.leader = place_of(root, "leader", &state);
 		state.self = place_of(root, "self", &state);
-		state.is_removed = state.self != SIZE_MAX &&
-				   strcmp(role_of(json_array_get(members, state.self)),
-					  "removed") == 0;
+		state.is_removed =
+			state.self != SIZE_MAX &&
+			strcmp(role_of(json_array_get(members, state.self)), "removed") == 0;
 		state.term = number_of(root, "term");
 		*out = state;
 	}

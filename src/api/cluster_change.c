@@ -19,7 +19,9 @@ struct change {
 };
 
 static const char *const names[ARY_MEMBER_ADD_COPY] = {
-	[ARY_MEMBER_ADD] = "add", [ARY_MEMBER_REMOVE] = "remove", [ARY_MEMBER_REPLACE] = "replace",
+	[ARY_MEMBER_ADD] = "add",
+	[ARY_MEMBER_REMOVE] = "remove",
+	[ARY_MEMBER_REPLACE] = "replace",
 	[ARY_MEMBER_LEAD] = "lead",
 };
 
@@ -45,8 +47,9 @@ static enum ary_member_change find_kind(struct ary_call *call)
 		count++;
 	}
 	return count == 1 && ary_query_has(call, "by") == (found == ARY_MEMBER_REPLACE) &&
-	       (found == ARY_MEMBER_ADD || !ary_query_has(call, "copy")) ?
-		       found : ARY_MEMBER_CHANGES;
+			       (found == ARY_MEMBER_ADD || !ary_query_has(call, "copy"))
+		       ? found
+		       : ARY_MEMBER_CHANGES;
 }
 
 static void wake(struct ary_write *write)
@@ -68,10 +71,10 @@ enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call)
 		return ary_problem_respond(call, ARY_PROBLEM_NO_LEADER,
 					   "this machine does not belong to a cluster yet");
 	if (kind == ARY_MEMBER_CHANGES)
-		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-					   "the request needs one of ?add=HOST:PORT[&copy], "
-					   "?remove=HOST:PORT, ?replace=HOST:PORT&by=HOST:PORT "
-					   "and ?lead=HOST:PORT");
+		return ary_problem_respond(
+			call, ARY_PROBLEM_INVALID_PARAMETER,
+			"the request needs one of ?add=HOST:PORT[&copy], ?remove=HOST:PORT, "
+			"?replace=HOST:PORT&by=HOST:PORT and ?lead=HOST:PORT");
 	enum ary_step step = ary_query_flag(call, "copy", &is_copy);
 	if (step != ARY_STEP_GO_ON)
 		return step;
@@ -82,7 +85,10 @@ enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call)
 	call->end_work = end_change;
 	change->wish.change = is_copy ? ARY_MEMBER_ADD_COPY : kind;
 	*write = (struct ary_write){
-		.op = ARY_WRITE_MEMBERS, .wish = &change->wish, .done = wake, .context = call,
+		.op = ARY_WRITE_MEMBERS,
+		.wish = &change->wish,
+		.done = wake,
+		.context = call,
 	};
 	step = ary_query_text(call, names[kind], &change->address, &change->wish.address);
 	if (step == ARY_STEP_GO_ON && kind == ARY_MEMBER_REPLACE)

@@ -305,8 +305,7 @@ static bool parse_set(struct ary_bytes text, struct spec *spec)
 
 /* Selects the last bytes of a value. An empty value is sent whole, because a range of no bytes
  * cannot be written. */
-static enum ary_range_kind take_suffix(uint64_t wanted, uint64_t value_bytes,
-				       struct ary_range *out)
+static enum ary_range_kind take_suffix(uint64_t wanted, uint64_t value_bytes, struct ary_range *out)
 {
 	if (wanted == 0)
 		return ARY_RANGE_UNSATISFIABLE;

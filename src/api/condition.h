@@ -61,7 +61,7 @@ enum ary_verdict ary_conditions_judge(const struct ary_call *call, uint64_t seq,
 bool ary_conditions_need_time(const struct ary_call *call, uint64_t now_ms);
 
 enum ary_range_kind {
-	ARY_RANGE_WHOLE,         /* no range applies: send the whole value */
+	ARY_RANGE_WHOLE, /* no range applies: send the whole value */
 	ARY_RANGE_PART,
 	ARY_RANGE_UNSATISFIABLE, /* 416 */
 };

@@ -124,8 +124,7 @@ void ary_consistency_tell(struct ary_api *api, struct ary_call *call)
 	if (call->noted_seq == 0)
 		ary_consistency_note(api, call);
 	/* Another machine may have made the write, and this one may not have it yet. */
-	ary_response_field(
-		&call->response, "Aryavarth-Seq", "%llu",
-		(unsigned long long)ary_max_u64(call->noted_seq, call->write.seq));
+	ary_response_field(&call->response, "Aryavarth-Seq", "%llu",
+			   (unsigned long long)ary_max_u64(call->noted_seq, call->write.seq));
 	call->response.value_seq = 0;
 }

@@ -16,8 +16,8 @@ enum { DATE_LAG_MS = 20 };
 
 struct date {
 	unsigned year;
-	unsigned month;  /* 0: January */
-	unsigned day;    /* 1: the first */
+	unsigned month;	 /* 0: January */
+	unsigned day;	 /* 1: the first */
 	unsigned second; /* of the day */
 };
 
@@ -197,9 +197,8 @@ static bool take_time(struct ary_bytes *text, struct date *date)
 /* "06 Nov 1994 08:49:37 GMT" */
 static bool take_fixed(struct ary_bytes *text, struct date *date)
 {
-	return take_number(text, 2, &date->day) && take_text(text, " ") &&
-	       take_month(text, date) && take_text(text, " ") &&
-	       take_number(text, 4, &date->year) && take_text(text, " ") &&
+	return take_number(text, 2, &date->day) && take_text(text, " ") && take_month(text, date) &&
+	       take_text(text, " ") && take_number(text, 4, &date->year) && take_text(text, " ") &&
 	       take_time(text, date) && take_text(text, " GMT");
 }
 
@@ -237,9 +236,8 @@ static void find_century(struct date *date, uint64_t now_ms)
 /* "06-Nov-94 08:49:37 GMT" */
 static bool take_rfc850(struct ary_bytes *text, uint64_t now_ms, struct date *date)
 {
-	if (!take_number(text, 2, &date->day) || !take_text(text, "-") ||
-	    !take_month(text, date) || !take_text(text, "-") ||
-	    !take_number(text, 2, &date->year) || !take_text(text, " ") ||
+	if (!take_number(text, 2, &date->day) || !take_text(text, "-") || !take_month(text, date) ||
+	    !take_text(text, "-") || !take_number(text, 2, &date->year) || !take_text(text, " ") ||
 	    !take_time(text, date) || !take_text(text, " GMT"))
 		return false;
 	find_century(date, now_ms);
@@ -281,8 +279,7 @@ static bool take_internet_time(struct ary_bytes *text, struct date *date, unsign
 	if (!take_minute(text, date))
 		return false;
 	if (!take_text(text, "Z")) {
-		if (!take_second(text, date) ||
-		    (take_text(text, ".") && !take_number(text, 3, ms)))
+		if (!take_second(text, date) || (take_text(text, ".") && !take_number(text, 3, ms)))
 			return false;
 		return take_text(text, "Z");
 	}

@@ -78,7 +78,7 @@ struct visit {
 			       const uint8_t *digest);
 	struct ary_call *call;
 	const char *field;
-	struct ary_digests *made;          /* or NULL */
+	struct ary_digests *made;	   /* or NULL */
 	const struct ary_digests *digests; /* or NULL */
 };
 
@@ -184,14 +184,14 @@ static enum ary_step begin(struct visit *visit, const struct algorithm *algorith
 			   const uint8_t *digest)
 {
 	struct ary_digests *made = visit->made;
-	struct ary_sha2 **place =
-		algorithm->bytes == ARY_SHA256_BYTES ? &made->sha256 : &made->sha512;
+	struct ary_sha2 **place = algorithm->bytes == ARY_SHA256_BYTES ? &made->sha256
+								       : &made->sha512;
 
 	(void)digest;
 	if (*place == NULL)
 		*place = ary_sha2_create(algorithm->bytes);
-	return *place != NULL ? ARY_STEP_GO_ON :
-				ary_problem_respond_status(visit->call, ARY_NO_MEMORY, NULL);
+	return *place != NULL ? ARY_STEP_GO_ON
+			      : ary_problem_respond_status(visit->call, ARY_NO_MEMORY, NULL);
 }
 
 enum ary_step ary_digests_begin(struct ary_call *call, struct ary_digests *digests)

@@ -110,12 +110,12 @@ static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 	bool has_id = ary_call_has(call, ARY_FIELD_X_REQUEST_ID) &&
 		      !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES);
 	const uint64_t variants = ARY_CONDITION_BITS | ARY_FIELD_BIT(ARY_FIELD_ORIGIN) |
-				  ARY_FIELD_BIT(ARY_FIELD_PREFER) |
-				  ARY_FIELD_BIT(ARY_FIELD_RANGE) | ARY_DIGEST_WANT_BITS;
+				  ARY_FIELD_BIT(ARY_FIELD_PREFER) | ARY_FIELD_BIT(ARY_FIELD_RANGE) |
+				  ARY_DIGEST_WANT_BITS;
 
 	return call->method == ARY_GET && call->is_canonical && !has_id &&
-	       !ary_call_has_any(call, variants) &&
-	       !call->is_surplus && ary_api_phase(api) == ARY_PHASE_SERVING;
+	       !ary_call_has_any(call, variants) && !call->is_surplus &&
+	       ary_api_phase(api) == ARY_PHASE_SERVING;
 }
 
 /* Whether http may keep the response with VALUE. It may not if the value expires, because it would
@@ -210,9 +210,15 @@ static void respond_found(struct ary_api *api, struct ary_call *call, struct ary
 	struct ary_range range;
 
 	switch (ary_range_of(call, value->seq, value->size, &range)) {
-	case ARY_RANGE_WHOLE: respond_value(api, call, value); break;
-	case ARY_RANGE_PART: respond_part(api, call, value, &range); break;
-	case ARY_RANGE_UNSATISFIABLE: refuse_range(call, value); return;
+	case ARY_RANGE_WHOLE:
+		respond_value(api, call, value);
+		break;
+	case ARY_RANGE_PART:
+		respond_part(api, call, value, &range);
+		break;
+	case ARY_RANGE_UNSATISFIABLE:
+		refuse_range(call, value);
+		return;
 	}
 	ary_digest_add(call, &call->response.value);
 }
@@ -414,7 +420,9 @@ static enum ary_step pin(struct ary_api *api, struct ary_call *call)
 	if (verdict != ARY_VERDICT_GO_ON)
 		return ary_conditions_fail(call, call->pinned_seq);
 	write->if_match = (struct ary_match_set){
-		.kind = ARY_MATCH_LIST, .seqs = &call->pinned_seq, .count = 1,
+		.kind = ARY_MATCH_LIST,
+		.seqs = &call->pinned_seq,
+		.count = 1,
 	};
 	write->if_none_match = (struct ary_match_set){.kind = ARY_MATCH_NONE};
 	return ARY_STEP_PARK;
@@ -498,9 +506,9 @@ static bool respond_failed(struct ary_call *call)
 	if (write->status == ARY_CONFLICT)
 		(void)ary_conditions_fail(call, write->seq);
 	else
-		(void)ary_problem_respond_status(
-			call, write->status,
-			write->status == ARY_NOT_FOUND ? NULL : &write->error);
+		(void)ary_problem_respond_status(call, write->status,
+						 write->status == ARY_NOT_FOUND ? NULL
+										: &write->error);
 	return true;
 }
 
@@ -509,7 +517,8 @@ static bool describe(const struct ary_call *call, struct ary_buf *out)
 {
 	const struct ary_write *write = &call->write;
 	struct ary_value value = {
-		.about = write->about, .time_ms = write->time_ms,
+		.about = write->about,
+		.time_ms = write->time_ms,
 	};
 
 	return ary_buf_append(out, ary_bytes_of("{")) &&

@@ -151,7 +151,9 @@ static enum ary_step tie(struct ary_api *api, struct ary_call *call)
 	call->pinned_seq = value.seq;
 	ary_value_release(&value);
 	write->if_match = (struct ary_match_set){
-		.kind = ARY_MATCH_LIST, .seqs = &call->pinned_seq, .count = 1,
+		.kind = ARY_MATCH_LIST,
+		.seqs = &call->pinned_seq,
+		.count = 1,
 	};
 	return ARY_STEP_PARK;
 }

@@ -22,8 +22,8 @@
 struct history {
 	struct ary_past_request request; /* must be first */
 	struct ary_past_page page;
-	struct ary_buf text;             /* the versions, as elements of an array */
-	uint64_t last;                   /* the seq of the last one */
+	struct ary_buf text; /* the versions, as elements of an array */
+	uint64_t last;	     /* the seq of the last one */
 };
 
 static void end_history(void *work)
@@ -93,10 +93,10 @@ static enum ary_step begin_history(struct ary_api *api, struct ary_call *call)
 	struct history *history;
 	uint64_t limit = ARY_LIST_LIMIT_DEFAULT;
 	uint64_t before = UINT64_MAX;
-	enum ary_step step = ary_query_has(call, "limit")
-				     ? ary_query_number(call, "limit", 1, ARY_LIST_LIMIT_MAX,
-							&limit)
-				     : ARY_STEP_GO_ON;
+	enum ary_step step =
+		ary_query_has(call, "limit")
+			? ary_query_number(call, "limit", 1, ARY_LIST_LIMIT_MAX, &limit)
+			: ARY_STEP_GO_ON;
 
 	(void)api;
 	if (step == ARY_STEP_GO_ON)

@@ -15,13 +15,13 @@
 #include "store/upload.h"
 
 struct pieces {
-	struct ary_upload *upload;  /* owned */
-	struct ary_digests digests; /* of the pieces that were passed on */
-	uint64_t passed_bytes;      /* in the pieces before this one */
+	struct ary_upload *upload;		 /* owned */
+	struct ary_digests digests;		 /* of the pieces that were passed on */
+	uint64_t passed_bytes;			 /* in the pieces before this one */
 	struct ary_write parts[ARY_PIECE_PARTS]; /* of this piece */
-	unsigned part_count;        /* 0: this piece of a form has nothing to store yet */
-	bool is_passing;            /* the result of the piece was not read yet */
-	atomic_uint pending;        /* parts that have no result yet */
+	unsigned part_count; /* 0: this piece of a form has nothing to store yet */
+	bool is_passing;     /* the result of the piece was not read yet */
+	atomic_uint pending; /* parts that have no result yet */
 };
 
 static struct pieces *pieces_of(const struct ary_call *call)
@@ -87,8 +87,7 @@ static enum ary_step pass(struct ary_call *call)
 
 enum ary_step ary_kv_pass(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step =
-		ary_form_take(api, call, ary_upload_part_bytes(ary_api_store(api)));
+	enum ary_step step = ary_form_take(api, call, ary_upload_part_bytes(ary_api_store(api)));
 
 	if (step == ARY_STEP_GO_ON && call->work == NULL)
 		step = begin(api, call);

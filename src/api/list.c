@@ -85,8 +85,7 @@ static size_t folded_size(const struct ary_list_query *query, struct ary_bytes k
 
 	if (delimiter.size == 0 || key.size == prefix_size)
 		return 0;
-	at = memmem(key.data + prefix_size, key.size - prefix_size, delimiter.data,
-		    delimiter.size);
+	at = memmem(key.data + prefix_size, key.size - prefix_size, delimiter.data, delimiter.size);
 	return at != NULL ? (size_t)(at - key.data) + delimiter.size : 0;
 }
 
@@ -99,8 +98,8 @@ static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
 	struct item *item = &page->items[page->count];
 
 	(void)seq;
-	*item = (struct item){ folded > 0 ? folded : key.size, folded > 0 };
-	page->failed = !ary_buf_append(&page->keys, (struct ary_bytes){ key.data, item->size });
+	*item = (struct item){folded > 0 ? folded : key.size, folded > 0};
+	page->failed = !ary_buf_append(&page->keys, (struct ary_bytes){key.data, item->size});
 	if (page->failed)
 		return false;
 	return ++page->count < page->wanted && !item->is_prefix;
@@ -164,8 +163,9 @@ static enum ary_status pass(struct page *page, struct ary_bytes key, bool is_pre
 {
 	page->last.size = 0;
 	page->last_is_prefix = is_prefix;
-	return ary_list_query_pass(page->query, key, is_prefix) &&
-	       ary_buf_append(&page->last, key) ? ARY_OK : ARY_NO_MEMORY;
+	return ary_list_query_pass(page->query, key, is_prefix) && ary_buf_append(&page->last, key)
+		       ? ARY_OK
+		       : ARY_NO_MEMORY;
 }
 
 static enum ary_status write_item(struct page *page, struct ary_bytes key, bool is_prefix,
@@ -193,7 +193,7 @@ static enum ary_status write_step(struct page *page, struct ary_bytes *key_out,
 	for (size_t i = 0; i < page->count && status == ARY_OK && !is_full(page); i++) {
 		const struct item *item = &page->items[i];
 
-		*key_out = (struct ary_bytes){ page->keys.data + offset, item->size };
+		*key_out = (struct ary_bytes){page->keys.data + offset, item->size};
 		offset += item->size;
 		status = write_item(page, *key_out, item->is_prefix, err);
 	}
@@ -250,7 +250,7 @@ static bool append_parameters(const struct ary_call *call, struct ary_bytes next
 			      struct ary_buf *out)
 {
 	struct ary_bytes query = call->query;
-	struct ary_buf storage = { 0 };
+	struct ary_buf storage = {0};
 	struct ary_bytes name, value;
 	bool fits = true;
 
@@ -274,7 +274,7 @@ static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_f
 		     struct ary_bytes next)
 {
 	struct ary_response *response = &call->response;
-	struct ary_buf link = { 0 };
+	struct ary_buf link = {0};
 	struct ary_bytes prefix;
 	bool fits;
 
@@ -310,9 +310,9 @@ static struct page make_page(struct ary_api *api, struct ary_call *call,
 		.store = ary_api_store(api),
 		.only = ary_access_keys(call, ARY_RIGHT_READ),
 		.query = query,
-		.writer = { .form = ary_list_form_of(call),
-			    .with_meta = query->with_meta,
-			    .with_value = query->with_value },
+		.writer = {.form = ary_list_form_of(call),
+			   .with_meta = query->with_meta,
+			   .with_value = query->with_value},
 		.items_left = query->limit,
 	};
 }
@@ -321,9 +321,9 @@ static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 				  struct ary_list_query *query)
 {
 	struct page page = make_page(api, call, query);
-	struct ary_error err = { 0 };
-	struct ary_buf next = { 0 };
-	struct ary_bytes key = { 0 };
+	struct ary_error err = {0};
+	struct ary_buf next = {0};
+	struct ary_bytes key = {0};
 	enum ary_status status = fill_page(&page, &key, &err);
 
 	if (status == ARY_OK)
@@ -346,13 +346,13 @@ static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 /* A text with all keys, of which http has a part. */
 struct whole {
 	struct ary_list_query query;
-	struct ary_permit *permit;  /* held; NULL: the client may read all keys */
+	struct ary_permit *permit; /* held; NULL: the client may read all keys */
 	struct page page;
 	/* The rest is for a store with places. */
-	struct ary_courier *courier; /* NULL: it had none */
-	struct ary_buf target;      /* of the requests to other stores, up to the token */
-	struct ary_buf fields;      /* of these requests */
-	struct ary_buf token;       /* of the page that comes next */
+	struct ary_courier *courier;   /* NULL: it had none */
+	struct ary_buf target;	       /* of the requests to other stores, up to the token */
+	struct ary_buf fields;	       /* of these requests */
+	struct ary_buf token;	       /* of the page that comes next */
 	struct ary_outgoing *outgoing; /* brings that page; NULL: this store has it */
 	bool is_end;
 };
@@ -375,8 +375,7 @@ static void end_whole(void *context)
 /* Goes on with the page that begins at the token, in the store that has it. */
 static enum ary_status turn_page(struct whole *whole, struct ary_error *err)
 {
-	enum ary_status status =
-		ary_list_query_resume(&whole->query, ary_buf_view(&whole->token));
+	enum ary_status status = ary_list_query_resume(&whole->query, ary_buf_view(&whole->token));
 	const struct ary_place *place;
 	size_t size = whole->target.size;
 	struct ary_outgoing *outgoing;
@@ -388,8 +387,7 @@ static enum ary_status turn_page(struct whole *whole, struct ary_error *err)
 	if (place->state == ARY_PLACE_HERE)
 		return ARY_OK;
 	outgoing = whole->outgoing = whole->courier->create(whole->courier);
-	fits = outgoing != NULL &&
-	       ary_buf_append(&whole->target, ary_buf_view(&whole->token)) &&
+	fits = outgoing != NULL && ary_buf_append(&whole->target, ary_buf_view(&whole->token)) &&
 	       ary_pass_on_address(outgoing, place, ary_buf_view(&whole->target)) &&
 	       ary_buf_append(&outgoing->fields, ary_buf_view(&whole->fields));
 	whole->target.size = size;
@@ -444,7 +442,7 @@ static enum ary_status take_page(struct whole *whole, struct ary_buf *out, struc
 static enum ary_status make_text(struct whole *whole, struct ary_buf *out, struct ary_error *err)
 {
 	struct page *page = &whole->page;
-	struct ary_buf next = { 0 };
+	struct ary_buf next = {0};
 	struct ary_bytes key;
 	enum ary_status status;
 
@@ -455,7 +453,7 @@ static enum ary_status make_text(struct whole *whole, struct ary_buf *out, struc
 	if (status == ARY_OK)
 		status = end_page(page, &next);
 	*out = page->writer.text;
-	page->writer.text = (struct ary_buf){ 0 };
+	page->writer.text = (struct ary_buf){0};
 	if (status == ARY_MOVING && whole->token.size > 0) {
 		out->size = 0;
 		return ARY_OK;
@@ -470,7 +468,7 @@ static enum ary_status make_text(struct whole *whole, struct ary_buf *out, struc
 static bool next_part(void *context, struct ary_buf *out, bool *is_end_out)
 {
 	struct whole *whole = context;
-	struct ary_error err = { .status = ARY_NO_MEMORY, .text = "no memory for a listing" };
+	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a listing"};
 	enum ary_status status;
 
 	if (ary_permit_is_over(whole->permit))
@@ -498,7 +496,7 @@ static bool prepare_requests(struct ary_api *api, struct ary_call *call, struct 
 		return true;
 	whole->courier = api->courier;
 	return ary_buf_append(&whole->target, ary_bytes_of("/keys?limit=1000&")) &&
-	       append_parameters(call, (struct ary_bytes){ NULL, 0 }, &whole->target) &&
+	       append_parameters(call, (struct ary_bytes){NULL, 0}, &whole->target) &&
 	       ary_pass_on_fields(call, ARY_FIELD_BIT(ARY_FIELD_ACCEPT_ENCODING), &whole->fields);
 }
 
@@ -507,7 +505,7 @@ static enum ary_step respond_whole(struct ary_api *api, struct ary_call *call,
 				   struct ary_list_query *query)
 {
 	struct whole *whole = ary_try_alloc_zeroed(sizeof(*whole));
-	struct ary_list_writer writer = { .form = ARY_LIST_PLAIN };
+	struct ary_list_writer writer = {.form = ARY_LIST_PLAIN};
 	bool is_end = false;
 
 	if (whole == NULL) {
@@ -526,9 +524,11 @@ static enum ary_step respond_whole(struct ary_api *api, struct ary_call *call,
 		end_whole(whole);
 		return ARY_STEP_RESPOND;
 	}
-	call->response.source = (struct ary_body_source){
-		.next = next_part, .end = end_whole, .context = whole,
-		.prepare = whole->courier != NULL ? prepare_page : NULL };
+	call->response.source =
+		(struct ary_body_source){.next = next_part,
+					 .end = end_whole,
+					 .context = whole,
+					 .prepare = whole->courier != NULL ? prepare_page : NULL};
 	call->response.body.size = ARY_BODY_SIZE_UNKNOWN;
 	/* The HTTP library sends the last chunk of a body that HEAD has not. */
 	call->response.close = call->method == ARY_HEAD;

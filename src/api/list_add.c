@@ -87,8 +87,7 @@ static enum ary_step choose_key(struct ary_api *api, struct ary_call *call)
 /* Checks that the key will be valid, and everything that is checked for a PUT. */
 enum ary_step ary_list_check_add(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step =
-		ary_conditions_refuse(call, "a new key has no value for a condition");
+	enum ary_step step = ary_conditions_refuse(call, "a new key has no value for a condition");
 
 	if (step == ARY_STEP_GO_ON)
 		step = choose_key(api, call);

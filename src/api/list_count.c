@@ -32,7 +32,7 @@ static void end_counting(void *work)
 static void respond_counted(struct ary_call *call)
 {
 	const struct counting *counting = call->work;
-	struct ary_list_writer writer = { .form = ary_list_form_of(call) };
+	struct ary_list_writer writer = {.form = ary_list_form_of(call)};
 
 	ary_list_writer_count(&writer, counting->counted.keys);
 	ary_list_writer_respond(call, &writer);
@@ -43,9 +43,9 @@ static void respond_counted(struct ary_call *call)
 void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
 {
 	struct counting *counting = call->work;
-	enum ary_status status =
-		ary_store_count_within(ary_api_store(api), ary_access_keys(call, ARY_RIGHT_READ),
-				       &counting->query.range, &counting->counted);
+	enum ary_status status = ary_store_count_within(ary_api_store(api),
+							ary_access_keys(call, ARY_RIGHT_READ),
+							&counting->query.range, &counting->counted);
 
 	if (status == ARY_OK && !counting->counted.is_done)
 		return;
@@ -73,7 +73,7 @@ enum ary_step ary_list_count(struct ary_api *api, struct ary_call *call,
 		ary_list_query_release(query);
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	}
-	*counting = (struct counting){ .query = *query };
+	*counting = (struct counting){.query = *query};
 	call->work = counting;
 	call->end_work = end_counting;
 	ary_list_finish_count(api, call);

@@ -19,8 +19,8 @@
 enum { CHECKSUM_BYTES = 4, TOKEN_HEAD_BYTES = CHECKSUM_BYTES + 1 };
 
 static const char *const text_names[ARY_LIST_TEXT_COUNT] = {
-	[ARY_LIST_PREFIX] = "prefix",	[ARY_LIST_START] = "start",
-	[ARY_LIST_AFTER] = "after",	[ARY_LIST_END] = "end",
+	[ARY_LIST_PREFIX] = "prefix",	    [ARY_LIST_START] = "start",
+	[ARY_LIST_AFTER] = "after",	    [ARY_LIST_END] = "end",
 	[ARY_LIST_DELIMITER] = "delimiter", [ARY_LIST_NEXT] = "next",
 	[ARY_LIST_INCLUDE] = "include",
 };
@@ -40,8 +40,7 @@ static enum ary_step read_texts(struct ary_call *call, uint64_t key_bytes_max,
 {
 	for (unsigned i = 0; i < ARY_LIST_TEXT_COUNT; i++) {
 		struct ary_bytes *text = &query->texts[i];
-		enum ary_step step =
-			ary_query_text(call, text_names[i], &query->storage[i], text);
+		enum ary_step step = ary_query_text(call, text_names[i], &query->storage[i], text);
 
 		if (step != ARY_STEP_GO_ON)
 			return step;
@@ -112,8 +111,7 @@ static enum ary_step check_together(struct ary_call *call, const struct ary_list
 	if (end.size > 0 && ary_bytes_compare(after, end) > 0)
 		return refuse(call, "end comes before after");
 	if (query->count && is_page_only(call, query))
-		return refuse(call, "count can be combined only with prefix, start, after and "
-				    "end");
+		return refuse(call, "count can be combined only with prefix, start, after and end");
 	return ARY_STEP_GO_ON;
 }
 
@@ -127,9 +125,9 @@ static bool make_range(struct ary_list_query *query)
 
 	if (!ary_bytes_behind_prefix(prefix, &query->behind_prefix))
 		return false;
-	*range = (struct ary_key_range){ .from = query->texts[ARY_LIST_START],
-				     .to = query->texts[ARY_LIST_END],
-				     .reverse = query->reverse };
+	*range = (struct ary_key_range){.from = query->texts[ARY_LIST_START],
+					.to = query->texts[ARY_LIST_END],
+					.reverse = query->reverse};
 	if (after.size > 0) {
 		range->from = after;
 		range->after = true;
@@ -139,8 +137,7 @@ static bool make_range(struct ary_list_query *query)
 		range->after = false;
 	}
 	behind = ary_buf_view(&query->behind_prefix);
-	if (range->to.size == 0 ||
-	    (behind.size > 0 && ary_bytes_compare(behind, range->to) < 0))
+	if (range->to.size == 0 || (behind.size > 0 && ary_bytes_compare(behind, range->to) < 0))
 		range->to = behind;
 	query->whole = *range;
 	return true;
@@ -194,13 +191,13 @@ bool ary_list_query_pass(struct ary_list_query *query, struct ary_bytes key, boo
 
 static uint32_t checksum(const struct ary_list_query *query, char kind, struct ary_bytes key)
 {
-	uint8_t head[2] = { (uint8_t)kind, query->reverse };
+	uint8_t head[2] = {(uint8_t)kind, query->reverse};
 	uint32_t crc = ary_crc32c(head, sizeof(head));
 
 	for (unsigned i = ARY_LIST_PREFIX; i <= ARY_LIST_DELIMITER; i++) {
 		struct ary_bytes text = query->texts[i];
-		uint8_t size[] = { (uint8_t)text.size, (uint8_t)(text.size >> 8),
-				   (uint8_t)(text.size >> 16) };
+		uint8_t size[] = {(uint8_t)text.size, (uint8_t)(text.size >> 8),
+				  (uint8_t)(text.size >> 16)};
 
 		crc = ary_crc32c_more(crc, size, sizeof(size));
 		crc = ary_crc32c_more(crc, text.data, text.size);
@@ -231,19 +228,18 @@ static bool append_token(const struct ary_list_query *query, struct ary_bytes ke
 			 struct ary_buf *out)
 {
 	uint8_t head[TOKEN_HEAD_BYTES];
-	struct ary_buf plain = { 0 };
+	struct ary_buf plain = {0};
 	bool fits;
 
 	put_head(query, kind, key, head);
-	fits = ary_buf_append(&plain, (struct ary_bytes){ head, sizeof(head) }) &&
-	       ary_buf_append(&plain, key) &&
-	       ary_base64url_encode(ary_buf_view(&plain), out);
+	fits = ary_buf_append(&plain, (struct ary_bytes){head, sizeof(head)}) &&
+	       ary_buf_append(&plain, key) && ary_base64url_encode(ary_buf_view(&plain), out);
 	ary_buf_release(&plain);
 	return fits;
 }
 
-bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes key,
-			  bool is_prefix, struct ary_buf *out)
+bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes key, bool is_prefix,
+			  struct ary_buf *out)
 {
 	return append_token(query, key, is_prefix ? 'p' : 'k', out);
 }
@@ -256,8 +252,11 @@ bool ary_list_query_edge_token(const struct ary_list_query *query, struct ary_bu
 	if (query->edge.size == 0 || query->is_at_end)
 		return true;
 	if (query->reverse)
-		return append_token(query, to.size > 0 && ary_bytes_compare(to, query->edge) < 0
-						   ? to : query->edge, 'k', out);
+		return append_token(query,
+				    to.size > 0 && ary_bytes_compare(to, query->edge) < 0
+					    ? to
+					    : query->edge,
+				    'k', out);
 	return append_token(query, ary_bytes_compare(from, query->edge) > 0 ? from : query->edge,
 			    's', out);
 }
@@ -270,7 +269,7 @@ static bool is_own(const struct ary_list_query *query, struct ary_bytes plain)
 
 	if (plain.size <= TOKEN_HEAD_BYTES)
 		return false;
-	key = (struct ary_bytes){ plain.data + TOKEN_HEAD_BYTES, plain.size - TOKEN_HEAD_BYTES };
+	key = (struct ary_bytes){plain.data + TOKEN_HEAD_BYTES, plain.size - TOKEN_HEAD_BYTES};
 	if (!ary_bytes_start_with(key, query->texts[ARY_LIST_PREFIX]))
 		return false;
 	put_head(query, (char)plain.data[CHECKSUM_BYTES], key, head);
@@ -289,14 +288,14 @@ static bool is_between(const struct ary_key_range *before, const struct ary_key_
 
 enum ary_status ary_list_query_resume(struct ary_list_query *query, struct ary_bytes token)
 {
-	struct ary_buf plain = { 0 };
+	struct ary_buf plain = {0};
 	enum ary_status status = ary_base64url_decode(token, &plain);
 
 	query->range = query->whole;
 	query->is_at_end = false;
 	if (status == ARY_OK && is_own(query, ary_buf_view(&plain))) {
-		struct ary_bytes key = { plain.data + TOKEN_HEAD_BYTES,
-					 plain.size - TOKEN_HEAD_BYTES };
+		struct ary_bytes key = {plain.data + TOKEN_HEAD_BYTES,
+					plain.size - TOKEN_HEAD_BYTES};
 
 		if (!ary_list_query_pass(query, key, plain.data[CHECKSUM_BYTES] == 'p'))
 			status = ARY_NO_MEMORY;
@@ -328,7 +327,7 @@ enum ary_step ary_list_query_parse(struct ary_call *call, uint64_t key_bytes_max
 {
 	enum ary_step step;
 
-	*out = (struct ary_list_query){ .limit = ARY_LIST_LIMIT_DEFAULT };
+	*out = (struct ary_list_query){.limit = ARY_LIST_LIMIT_DEFAULT};
 	step = read_texts(call, key_bytes_max, out);
 	if (step == ARY_STEP_GO_ON)
 		step = read_flags(call, out);

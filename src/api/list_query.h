@@ -24,13 +24,13 @@ struct ary_list_query {
 	struct ary_bytes texts[ARY_LIST_TEXT_COUNT];
 	uint64_t limit;
 	bool reverse;
-	bool count;        /* only the number of keys is wanted */
+	bool count; /* only the number of keys is wanted */
 	bool with_meta;
 	bool with_value;
 	/* The keys that are still to be listed: those that the parameters select, without those
 	 * that were passed. */
 	struct ary_key_range range;
-	bool is_at_end;    /* no keys follow those that were passed */
+	bool is_at_end; /* no keys follow those that were passed */
 	/* Set by ary_list_query_enter: the range ends here, and the listing goes on in another
 	 * store. Empty: it does not. */
 	struct ary_bytes edge;

@@ -64,7 +64,7 @@ static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 }
 
 void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,
-		      const struct ary_value *value)
+			     const struct ary_value *value)
 {
 	switch (writer->form) {
 	case ARY_LIST_JSON:
@@ -149,8 +149,9 @@ void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count)
 {
 	bool is_json = writer->form != ARY_LIST_PLAIN;
 
-	note(writer, ary_buf_printf(&writer->text, is_json ? "{\"count\":%" PRIu64 "}\n" :
-							     "%" PRIu64 "\n", count));
+	note(writer,
+	     ary_buf_printf(&writer->text, is_json ? "{\"count\":%" PRIu64 "}\n" : "%" PRIu64 "\n",
+			    count));
 }
 
 void ary_list_writer_respond(struct ary_call *call, struct ary_list_writer *writer)

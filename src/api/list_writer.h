@@ -23,7 +23,7 @@ enum ary_list_form ary_list_form_of(const struct ary_call *call);
 
 /* Adds KEY with its VALUE, of which plain text has nothing (NULL is fine there). */
 void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,
-			   const struct ary_value *value);
+			     const struct ary_value *value);
 
 /* Adds PREFIX, which stands for all keys that begin with it. */
 void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes prefix);

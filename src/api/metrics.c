@@ -63,18 +63,17 @@ static const struct {
 	const char *help;
 	size_t offset;
 } figures[] = {
-	{ "aryavarth_keys", "gauge", "Keys that have a value.", offsetof(struct ary_stats, keys) },
-	{ "aryavarth_seq", "gauge", "Number of the last write.", offsetof(struct ary_stats, seq) },
-	{ "aryavarth_log_bytes", "gauge", "Size of all logs.",
-	  offsetof(struct ary_stats, log_bytes) },
-	{ "aryavarth_log_stale_bytes", "gauge", "Bytes of the logs that a compaction could free.",
-	  offsetof(struct ary_stats, stale_bytes) },
-	{ "aryavarth_disk_free_bytes", "gauge", "Space that is left for the logs.",
-	  offsetof(struct ary_stats, disk_free_bytes) },
-	{ "aryavarth_history_bytes", "gauge", "Size of earlier values and removals that are kept.",
-	  offsetof(struct ary_stats, history_bytes) },
-	{ "aryavarth_syncs_total", "counter", "Syncs of logs.",
-	  offsetof(struct ary_stats, syncs) },
+	{"aryavarth_keys", "gauge", "Keys that have a value.", offsetof(struct ary_stats, keys)},
+	{"aryavarth_seq", "gauge", "Number of the last write.", offsetof(struct ary_stats, seq)},
+	{"aryavarth_log_bytes", "gauge", "Size of all logs.",
+	 offsetof(struct ary_stats, log_bytes)},
+	{"aryavarth_log_stale_bytes", "gauge", "Bytes of the logs that a compaction could free.",
+	 offsetof(struct ary_stats, stale_bytes)},
+	{"aryavarth_disk_free_bytes", "gauge", "Space that is left for the logs.",
+	 offsetof(struct ary_stats, disk_free_bytes)},
+	{"aryavarth_history_bytes", "gauge", "Size of earlier values and removals that are kept.",
+	 offsetof(struct ary_stats, history_bytes)},
+	{"aryavarth_syncs_total", "counter", "Syncs of logs.", offsetof(struct ary_stats, syncs)},
 };
 
 static void add_store(struct report *report, struct ary_store *store)
@@ -186,7 +185,7 @@ static void add_requests(void *context, const struct ary_route *route, enum ary_
 static void add_traffic(struct report *report, struct ary_api *api)
 {
 	const struct ary_traffic *first = atomic_load(&api->traffic);
-	struct ary_histogram durations = { 0 };
+	struct ary_histogram durations = {0};
 
 	begin(report, "aryavarth_http_requests_total", "counter",
 	      "Requests that were answered. 499: the client went before that.");
@@ -208,8 +207,8 @@ static void add_process(struct report *report, const struct ary_api *api)
 
 	ary_usage_read(&usage);
 	begin(report, "process_cpu_seconds_total", "counter", "Processor time used.");
-	PUT(report, "process_cpu_seconds_total %" PRIu64 ".%06" PRIu64 "\n",
-	    usage.cpu_us / 1000000, usage.cpu_us % 1000000);
+	PUT(report, "process_cpu_seconds_total %" PRIu64 ".%06" PRIu64 "\n", usage.cpu_us / 1000000,
+	    usage.cpu_us % 1000000);
 	begin(report, "process_start_time_seconds", "gauge", "When the process started.");
 	PUT(report, "process_start_time_seconds %" PRIu64 ".%03" PRIu64 "\n",
 	    api->started_ms / 1000, api->started_ms % 1000);
@@ -218,8 +217,7 @@ static void add_process(struct report *report, const struct ary_api *api)
 	add(report, "process_virtual_memory_bytes", "gauge", "Size of the address space.",
 	    usage.virtual_bytes);
 	add(report, "process_open_fds", "gauge", "Open file descriptors.", usage.files);
-	add(report, "process_max_fds", "gauge", "Limit of open file descriptors.",
-	    usage.files_max);
+	add(report, "process_max_fds", "gauge", "Limit of open file descriptors.", usage.files_max);
 }
 
 static bool is_ready(struct ary_api *api)
@@ -232,7 +230,7 @@ static bool is_ready(struct ary_api *api)
 enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_response *response = &call->response;
-	struct report report = { .incomplete = false };
+	struct report report = {.incomplete = false};
 
 	begin(&report, "aryavarth_build_info", "gauge", "The version that runs.");
 	PUT(&report, "aryavarth_build_info{version=\"%s\"} 1\n", api->options.version);

@@ -108,15 +108,15 @@ static enum ary_status enter(struct ary_multipart *form, struct ary_bytes text,
 
 /* What a step has done with the bytes that have arrived. */
 struct taken {
-	size_t bytes;       /* understood, from the front */
-	size_t content;     /* so many of them, from the front, are content of a part */
-	bool needs_more;    /* the next step needs more bytes than there are */
+	size_t bytes;	 /* understood, from the front */
+	size_t content;	 /* so many of them, from the front, are content of a part */
+	bool needs_more; /* the next step needs more bytes than there are */
 };
 
 static bool find(struct ary_bytes bytes, struct ary_bytes wanted, size_t *at_out)
 {
-	const uint8_t *at = bytes.size > 0 ? memmem(bytes.data, bytes.size, wanted.data,
-						    wanted.size) : NULL;
+	const uint8_t *at =
+		bytes.size > 0 ? memmem(bytes.data, bytes.size, wanted.data, wanted.size) : NULL;
 
 	*at_out = at != NULL ? (size_t)(at - bytes.data) : bytes.size;
 	return at != NULL;
@@ -172,8 +172,8 @@ static enum ary_status take_head(struct ary_multipart *form, struct ary_bytes by
 		return ARY_OK;
 	head = (struct ary_bytes){bytes.data, at};
 	if (take_line(&head).size > 0)
-		return ary_fail(err, ARY_INVALID, "a boundary in the form is not alone in its "
-						  "line");
+		return ary_fail(err, ARY_INVALID,
+				"a boundary in the form is not alone in its line");
 	*taken = (struct taken){.bytes = at + sizeof(blank_line) - 1};
 	form->place = ARY_MULTIPART_CONTENT;
 	return enter(form, head, err);

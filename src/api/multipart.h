@@ -24,10 +24,10 @@ enum ary_multipart_place {
 /* All zero before ary_multipart_begin. */
 struct ary_multipart {
 	struct ary_buf delimiter; /* private: a line end, two hyphens and the boundary */
-	struct ary_buf type;      /* Content-Type of the file; empty: it has none */
+	struct ary_buf type;	  /* Content-Type of the file; empty: it has none */
 	enum ary_multipart_place place;
-	bool has_file;            /* its head has been read */
-	bool is_in_file;          /* private */
+	bool has_file;	 /* its head has been read */
+	bool is_in_file; /* private */
 };
 
 /* Whether TYPE, a Content-Type, is that of a form. */

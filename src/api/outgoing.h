@@ -24,26 +24,26 @@ struct ary_outgoing {
 	struct ary_courier *courier; /* borrowed */
 
 	/* The request. api sets it before the first turn. The texts end with a zero byte. */
-	struct ary_buf url;      /* of the store */
+	struct ary_buf url; /* of the store */
 	struct ary_buf target;
-	struct ary_buf fields;   /* `Name: value` of all headers */
+	struct ary_buf fields; /* `Name: value` of all headers */
 	enum ary_method method;
 	bool has_body;
-	uint64_t body_bytes;     /* or ARY_LENGTH_UNKNOWN */
-	uint64_t patience_ms;    /* how long to wait for a sign of the other store */
-	bool is_endless;         /* a read that may last for ever; it ends when this server stops */
+	uint64_t body_bytes;  /* or ARY_LENGTH_UNKNOWN */
+	uint64_t patience_ms; /* how long to wait for a sign of the other store */
+	bool is_endless;      /* a read that may last for ever; it ends when this server stops */
 
 	/* api sets these before each turn. */
-	struct ary_bytes piece;  /* the next bytes of the body; borrowed during the turn */
-	bool is_last;            /* no piece follows */
+	struct ary_bytes piece;	     /* the next bytes of the body; borrowed during the turn */
+	bool is_last;		     /* no piece follows */
 	void (*wake)(void *context); /* called once, on any thread, perhaps in `carry` */
 	void *wake_context;
 
 	/* The reply. api reads it after a turn, if `is_last` or `is_over`. */
-	unsigned status;         /* 0: there is none */
-	struct ary_buf head;     /* its header lines; each ends with a zero byte */
-	struct ary_buf body;     /* what has come. api empties it before the next turn */
-	bool is_over;            /* nothing more comes; no turn may follow */
+	unsigned status;     /* 0: there is none */
+	struct ary_buf head; /* its header lines; each ends with a zero byte */
+	struct ary_buf body; /* what has come. api empties it before the next turn */
+	bool is_over;	     /* nothing more comes; no turn may follow */
 	/* Why the request has failed. UNCERTAIN: the other store may have carried it out. IO,
 	 * NO_MEMORY, SHUTDOWN: it has not. */
 	struct ary_error error;

@@ -41,8 +41,14 @@ static const char *const connection_fields[] = {
 };
 
 static const char *const own_reply_fields[] = {
-	"Transfer-Encoding", "Date", "X-Request-Id", "Server-Timing", "Timing-Allow-Origin",
-	"Access-Control-Allow-Origin", "Access-Control-Expose-Headers", NULL,
+	"Transfer-Encoding",
+	"Date",
+	"X-Request-Id",
+	"Server-Timing",
+	"Timing-Allow-Origin",
+	"Access-Control-Allow-Origin",
+	"Access-Control-Expose-Headers",
+	NULL,
 };
 
 static bool is_listed(struct ary_bytes name, const char *const *names)
@@ -71,8 +77,7 @@ static bool append_text(struct ary_buf *out, struct ary_bytes text)
 {
 	static const uint8_t terminator;
 
-	return ary_buf_append(out, text) &&
-	       ary_buf_append(out, (struct ary_bytes){&terminator, 1});
+	return ary_buf_append(out, text) && ary_buf_append(out, (struct ary_bytes){&terminator, 1});
 }
 
 static bool append_field(struct ary_buf *out, struct ary_bytes name, struct ary_bytes value)
@@ -214,10 +219,11 @@ enum ary_step ary_pass_on_key(struct ary_api *api, struct ary_call *call)
 	if (call->route == NULL || !call->route->needs_store || call->method == ARY_OPTIONS)
 		return ARY_STEP_GO_ON;
 	if (!ary_places_exist(ary_api_store(api)))
-		return !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES) ? ARY_STEP_GO_ON :
-		       ary_problem_respond(call, ARY_PROBLEM_PLACE_UNKNOWN,
-					   "another store has passed this on, but this one has no "
-					   "places; was its disk lost?");
+		return !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES)
+			       ? ARY_STEP_GO_ON
+			       : ary_problem_respond(call, ARY_PROBLEM_PLACE_UNKNOWN,
+						     "another store has passed this on, but this "
+						     "one has no places; was its disk lost?");
 	if (call->tail.size == 0)
 		return ARY_STEP_GO_ON;
 	places = ary_places_hold(ary_api_store(api));
@@ -301,8 +307,8 @@ struct ary_bytes ary_pass_on_field(const struct ary_outgoing *outgoing, const ch
 	struct ary_bytes head = ary_buf_view(&outgoing->head), value;
 
 	while (head.size > 0)
-		if (ary_bytes_are_caseless(ary_bytes_cut(ary_bytes_cut(head, '\0', &head), ':',
-							 &value), name))
+		if (ary_bytes_are_caseless(
+			    ary_bytes_cut(ary_bytes_cut(head, '\0', &head), ':', &value), name))
 			return ary_bytes_trim(value);
 	return head;
 }
@@ -373,8 +379,10 @@ static void set_body(struct ary_call *call, struct ary_outgoing *outgoing, uint6
 		response->close = !has_length;
 		return;
 	}
-	response->source = (struct ary_body_source){
-		.next = take_part, .end = destroy, .context = outgoing, .prepare = prepare};
+	response->source = (struct ary_body_source){.next = take_part,
+						    .end = destroy,
+						    .context = outgoing,
+						    .prepare = prepare};
 	call->work = NULL;
 }
 

@@ -17,8 +17,8 @@ struct ary_past_request {
 	/* Finds out what CALL wants, on the thread of the past. */
 	enum ary_status (*find)(struct ary_past_request *request, struct ary_past *past,
 				struct ary_error *err);
-	struct ary_past_moment since;      /* the result: since when everything is known */
-	struct ary_error err;              /* the result of `find`; its status may be OK */
+	struct ary_past_moment since; /* the result: since when everything is known */
+	struct ary_error err;	      /* the result of `find`; its status may be OK */
 };
 
 /* If CALL is about the past of a key or of a prefix, gives it the action for that. Call this before

@@ -54,8 +54,8 @@ static enum ary_step check_members(struct ary_api *api, struct ary_call *call)
 	for (size_t i = 0; i < state.count; i++)
 		if (!state.members[i].knows_places)
 			return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNCHANGED,
-						   "%s is missing, or its program knows no "
-						   "places; start it with this version",
+						   "%s is missing, or its program knows no places; "
+						   "start it with this version",
 						   state.members[i].address);
 	return ARY_STEP_GO_ON;
 }
@@ -107,8 +107,9 @@ void ary_places_finish_put(struct ary_api *api, struct ary_call *call)
 
 	(void)api;
 	if (write->status == ARY_CONFLICT) {
-		(void)ary_problem_respond(call, write->seq > 0 ? ARY_PROBLEM_NOT_COPIED
-							       : ARY_PROBLEM_PLACE_UNCHANGED,
+		(void)ary_problem_respond(call,
+					  write->seq > 0 ? ARY_PROBLEM_NOT_COPIED
+							 : ARY_PROBLEM_PLACE_UNCHANGED,
 					  "%s", write->error.text);
 		return;
 	}

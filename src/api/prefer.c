@@ -150,9 +150,9 @@ static unsigned range_match(struct ary_bytes range, const char *type)
 	range = ary_bytes_cut(range, '/', &subtype);
 	return ary_bytes_equal(subtype, ary_bytes_of("*")) &&
 			       strncasecmp((const char *)range.data, type, range.size) == 0 &&
-			       type[range.size] == '/' ?
-		       2 :
-		       0;
+			       type[range.size] == '/'
+		       ? 2
+		       : 0;
 }
 
 /* The quality of TYPE in all Accept fields. The most specific range decides. */
@@ -220,7 +220,7 @@ static void take_coding(struct ary_bytes element, struct coding *gzip, struct co
 	else if (ary_bytes_are_caseless(name, "*"))
 		coding = others;
 	if (coding != NULL)
-		*coding = (struct coding){ range_quality(element), true };
+		*coding = (struct coding){range_quality(element), true};
 }
 
 bool ary_accept_gzip(const struct ary_call *call)

@@ -43,7 +43,7 @@ static struct ary_bytes key_of(const struct ary_call *call, const struct ary_pro
 	if (call->route != NULL && call->route->has_key &&
 	    problem != ary_problem(ARY_PROBLEM_KEY_TOO_LONG))
 		return call->tail;
-	return (struct ary_bytes){ NULL, 0 };
+	return (struct ary_bytes){NULL, 0};
 }
 
 /* Logs a failure of the server under the id of its request, so that an operator finds the request
@@ -69,8 +69,7 @@ static json_t *make(struct ary_call *call, const struct ary_problem *problem, co
 		ary_json_text(&root, "detail", detail);
 	if (id.size > 0)
 		ary_json_set(&root, "instance",
-			     json_sprintf("urn:request:%.*s", (int)id.size,
-					  (const char *)id.data));
+			     json_sprintf("urn:request:%.*s", (int)id.size, (const char *)id.data));
 	return root;
 }
 
@@ -126,8 +125,7 @@ enum ary_step ary_problem_respond_status(struct ary_call *call, enum ary_status 
 enum ary_step ary_problem_respond_about(struct ary_call *call, enum ary_status status,
 					struct ary_bytes key, const struct ary_error *err)
 {
-	respond_about(call, ary_problem(ary_problem_of(status)), key,
-		      err != NULL ? err->text : "");
+	respond_about(call, ary_problem(ary_problem_of(status)), key, err != NULL ? err->text : "");
 	return ARY_STEP_RESPOND;
 }
 

@@ -88,8 +88,8 @@ struct ary_problem {
 	unsigned status;
 	unsigned retry_after_seconds; /* 0: no Retry-After */
 	const char *title;
-	const char *cause;            /* one sentence or a few */
-	const char *fix;              /* one sentence or a few */
+	const char *cause; /* one sentence or a few */
+	const char *fix;   /* one sentence or a few */
 };
 
 /* The row of KIND. Returns borrowed until the program ends. */
@@ -135,11 +135,11 @@ enum ary_step ary_problem_respond_deleted(struct ary_call *call, enum ary_status
 
 /* The change in the body of a request that a problem is about. */
 struct ary_problem_change {
-	uint64_t line;        /* of a body of lines: counted from 1. 0: the body is an array */
-	uint64_t index;       /* of an array: counted from 0 */
+	uint64_t line;	      /* of a body of lines: counted from 1. 0: the body is an array */
+	uint64_t index;	      /* of an array: counted from 0 */
 	struct ary_bytes key; /* borrowed; empty: none */
-	bool has_seq;         /* SEQ is known */
-	uint64_t seq;         /* number of the key's current value; 0: it has none */
+	bool has_seq;	      /* SEQ is known */
+	uint64_t seq;	      /* number of the key's current value; 0: it has none */
 };
 
 /* As ary_problem_respond, for one CHANGE of several. DETAIL may be empty. */

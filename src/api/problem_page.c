@@ -11,7 +11,10 @@
 enum form { TEXT, HTML, JSON };
 
 static const char *const types[] = {
-	[TEXT] = "text/plain", [HTML] = "text/html", [JSON] = "application/json", NULL,
+	[TEXT] = "text/plain",
+	[HTML] = "text/html",
+	[JSON] = "application/json",
+	NULL,
 };
 
 /* Links are relative, so that they also work behind a proxy that serves the server below a path. UP
@@ -34,8 +37,8 @@ static bool begin_page(struct ary_buf *page, const char *up, const char *title)
 static bool end_page(struct ary_buf *page, const char *up)
 {
 	return ary_buf_printf(page,
-			      "<p><a href=\"%sproblems\">All errors</a>, "
-			      "<a href=\"%sdocs\">all operations</a></p>\n"
+			      "<p><a href=\"%sproblems\">All errors</a>, <a href=\"%sdocs\">all "
+			      "operations</a></p>\n"
 			      "</body>\n"
 			      "</html>\n",
 			      up, up);
@@ -60,9 +63,8 @@ static bool append_escaped(struct ary_buf *page, const char *text)
 
 static bool write_text(struct ary_buf *text, const struct ary_problem *problem)
 {
-	return ary_buf_printf(text, "%s (%s, status %u)\n\nCause: %s\nRemedy: %s\n",
-			      problem->title, problem->slug, problem->status, problem->cause,
-			      problem->fix);
+	return ary_buf_printf(text, "%s (%s, status %u)\n\nCause: %s\nRemedy: %s\n", problem->title,
+			      problem->slug, problem->status, problem->cause, problem->fix);
 }
 
 static bool write_html(struct ary_buf *page, const struct ary_problem *problem)
@@ -72,8 +74,8 @@ static bool write_html(struct ary_buf *page, const struct ary_problem *problem)
 			      problem->slug, problem->status) &&
 	       append_escaped(page, problem->cause) &&
 	       ary_buf_append(page, ary_bytes_of("</p>\n<h2>Remedy</h2>\n<p>")) &&
-	       append_escaped(page, problem->fix) &&
-	       ary_buf_append(page, ary_bytes_of("</p>\n")) && end_page(page, "../");
+	       append_escaped(page, problem->fix) && ary_buf_append(page, ary_bytes_of("</p>\n")) &&
+	       end_page(page, "../");
 }
 
 static json_t *as_json(const struct ary_problem *problem)

@@ -118,8 +118,8 @@ void ary_response_field(struct ary_response *response, const char *name, const c
 
 const struct ary_response_field *ary_response_at(const struct ary_response *response, size_t i)
 {
-	return i < ARY_RESPONSE_FIELDS_MAX ? &response->fields[i] :
-					     &response->more[i - ARY_RESPONSE_FIELDS_MAX];
+	return i < ARY_RESPONSE_FIELDS_MAX ? &response->fields[i]
+					   : &response->more[i - ARY_RESPONSE_FIELDS_MAX];
 }
 
 const char *ary_response_name(const struct ary_response *response,
@@ -143,9 +143,9 @@ const char *ary_response_value(const struct ary_response *response,
 
 void ary_response_prefix(struct ary_response *response, size_t i, const char *prefix)
 {
-	struct ary_response_field *field =
-		i < ARY_RESPONSE_FIELDS_MAX ? &response->fields[i]
-					    : &response->more[i - ARY_RESPONSE_FIELDS_MAX];
+	struct ary_response_field *field = i < ARY_RESPONSE_FIELDS_MAX
+						   ? &response->fields[i]
+						   : &response->more[i - ARY_RESPONSE_FIELDS_MAX];
 	struct ary_buf *text = &response->text;
 	size_t value_size = strlen(ary_response_value(response, field));
 	size_t offset = text->size;
@@ -154,8 +154,9 @@ void ary_response_prefix(struct ary_response *response, size_t i, const char *pr
 	/* The value is in the same memory, which must not move while it is copied. */
 	if (!ary_buf_reserve(text, strlen(prefix) + value_size + 1) ||
 	    !ary_buf_append(text, ary_bytes_of(prefix)) ||
-	    !ary_buf_append(text, (struct ary_bytes){
-		    (const uint8_t *)ary_response_value(response, field), value_size + 1})) {
+	    !ary_buf_append(text,
+			    (struct ary_bytes){(const uint8_t *)ary_response_value(response, field),
+					       value_size + 1})) {
 		response->incomplete = true;
 		return;
 	}
@@ -261,8 +262,7 @@ void ary_response_mend(struct ary_response *response)
 
 	if (!response->incomplete)
 		return;
-	ary_respond_literal(response, 503, "application/problem+json",
-			    ary_bytes_of(out_of_memory));
+	ary_respond_literal(response, 503, "application/problem+json", ary_bytes_of(out_of_memory));
 	ary_response_constant(response, "Cache-Control", "no-store");
 	ary_response_constant(response, "Retry-After", "1");
 	response->close = close;
@@ -271,22 +271,21 @@ void ary_response_mend(struct ary_response *response)
 
 void ary_response_add_etag(struct ary_response *response, uint64_t seq)
 {
-	uint8_t tag[ARY_U64_DIGITS_MAX + 2] = { '"' };
+	uint8_t tag[ARY_U64_DIGITS_MAX + 2] = {'"'};
 	size_t size = 1 + ary_format_u64(seq, tag + 1);
 
 	tag[size++] = '"';
-	ary_response_plain(response, "ETag", (struct ary_bytes){ tag, size });
+	ary_response_plain(response, "ETag", (struct ary_bytes){tag, size});
 }
 
 void ary_response_add_last_modified(struct ary_api *api, struct ary_response *response,
-				uint64_t time_ms)
+				    uint64_t time_ms)
 {
 	uint64_t modified_ms = ary_date_modified_ms(time_ms);
 	char date[ARY_DATE_BYTES];
 
 	response->modified_ms = modified_ms;
-	response->may_tell_modified =
-		ary_date_may_tell(modified_ms, ary_wall_ms(api->options.env));
+	response->may_tell_modified = ary_date_may_tell(modified_ms, ary_wall_ms(api->options.env));
 	if (!response->may_tell_modified || modified_ms == 0 || modified_ms > ARY_DATE_MS_MAX)
 		return;
 	ary_date_format(modified_ms, date);

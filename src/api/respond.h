@@ -66,7 +66,7 @@ void ary_response_add_etag(struct ary_response *response, uint64_t seq);
 /* Adds the Last-Modified of a value that was written at TIME_MS, unless that time is not known, or
  * its second is not over by the clock. Notes in RESPONSE which of them it is. */
 void ary_response_add_last_modified(struct ary_api *api, struct ary_response *response,
-				uint64_t time_ms);
+				    uint64_t time_ms);
 
 /* Adds the field NAME with the path of CALL's key. AS_ASKED: the path has the form that the client
  * used, which may be base64. Otherwise it is below /keys/. */

@@ -20,8 +20,8 @@
 /* The parts of a target. They borrow from it. */
 struct ary_target {
 	struct ary_bytes authority; /* host and port of an absolute form; else empty */
-	struct ary_bytes path;      /* still encoded; "*" for the asterisk form */
-	struct ary_bytes query;     /* still encoded, without its question mark */
+	struct ary_bytes path;	    /* still encoded; "*" for the asterisk form */
+	struct ary_bytes query;	    /* still encoded, without its question mark */
 };
 
 /* Splits RAW. INVALID: it has a space, a control character or a '#', or a form that only proxies

@@ -69,8 +69,7 @@ static bool is_measured(const struct ary_call *call)
 void ary_traffic_count(struct ary_traffic *traffic, const struct ary_call *call,
 		       const struct ary_outcome *outcome)
 {
-	_Atomic(struct tally *) *at =
-		&traffic->routes[ary_route_number(call->route)][call->method];
+	_Atomic(struct tally *) *at = &traffic->routes[ary_route_number(call->route)][call->method];
 	struct tally *tally = find(at, outcome->status);
 
 	if (tally == NULL)

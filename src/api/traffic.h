@@ -19,7 +19,7 @@ struct ary_traffic;
 /* How a request ended. */
 struct ary_outcome {
 	unsigned status;
-	uint64_t bytes;       /* of the body that is sent; ARY_BODY_SIZE_UNKNOWN: a stream */
+	uint64_t bytes;	      /* of the body that is sent; ARY_BODY_SIZE_UNKNOWN: a stream */
 	uint64_t duration_ns; /* from the arrival of the whole request until its reply was ready */
 	bool is_partial;      /* it never arrived as a whole, so it has no duration */
 	const char *client;   /* its numeric address; NULL or empty: unknown */

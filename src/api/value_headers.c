@@ -191,8 +191,8 @@ static bool is_control(uint8_t byte)
 static void look_at(struct ary_sniff *sniff, struct ary_bytes bytes)
 {
 	for (size_t i = 0; i < bytes.size && !sniff->is_binary; i++)
-		sniff->is_binary =
-			is_control(bytes.data[i]) || !ary_utf8_take(&sniff->utf8, bytes.data[i]);
+		sniff->is_binary = is_control(bytes.data[i]) ||
+				   !ary_utf8_take(&sniff->utf8, bytes.data[i]);
 }
 
 /* Whether all bytes so far are text: UTF-8 without the control characters that browsers take for a
@@ -229,8 +229,8 @@ bool ary_value_headers_fill(struct ary_call *call)
 	write->about.type = (struct ary_bytes){kept->data, call->type.size};
 	write->about.encoding = (struct ary_bytes){NULL, 0};
 	if (call->encoding.size > 0)
-		write->about.encoding = (struct ary_bytes){kept->data + call->type.size,
-						     call->encoding.size};
+		write->about.encoding =
+			(struct ary_bytes){kept->data + call->type.size, call->encoding.size};
 	write->about.meta = ary_buf_view(&call->meta);
 	return true;
 }
@@ -293,5 +293,5 @@ bool ary_value_headers_append(struct ary_buf *out, const struct ary_value *value
 		return false;
 	/* Metadata is stored as JSON. */
 	return value->about.meta.size == 0 || (ary_buf_append(out, ary_bytes_of(",\"meta\":")) &&
-					 ary_buf_append(out, value->about.meta));
+					       ary_buf_append(out, value->about.meta));
 }

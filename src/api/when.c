@@ -16,9 +16,9 @@ enum ary_status ary_when_parse(struct ary_bytes text, uint64_t now_ms, struct ar
 	if (ary_parse_duration(text, 1, &number) && number <= now_ms)
 		number = now_ms - number;
 	else if (!ary_date_parse_internet(text, &number))
-		return ary_fail(err, ARY_INVALID, "must be a time ago, such as 2h or 7d, a time in "
-				"UTC, such as 2026-12-15 or 2026-12-15T14:30Z, or the number of a "
-				"change");
+		return ary_fail(err, ARY_INVALID,
+				"must be a time ago, such as 2h or 7d, a time in UTC, such as "
+				"2026-12-15 or 2026-12-15T14:30Z, or the number of a change");
 	if (number > now_ms)
 		return ary_fail(err, ARY_INVALID, "is in the future");
 	*out = (struct ary_when){.number = number};

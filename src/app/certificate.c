@@ -68,7 +68,7 @@ enum ary_status ary_certificate_open(struct ary_certificate *certificate,
 	};
 	enum ary_status status;
 
-	if (*config->tls_cert == '\0' && *config->tls_key == '\0' && !paths[CLIENT_CA])
+	if (*config->tls_cert == '\0' && *config->tls_key == '\0' && paths[CLIENT_CA] == NULL)
 		return ARY_OK;
 	if (*config->tls_cert == '\0' || *config->tls_key == '\0')
 		return ary_fail(err, ARY_INVALID, "HTTPS needs both --tls-cert and --tls-key");
@@ -87,7 +87,7 @@ enum ary_status ary_certificate_watch(struct ary_certificate *certificate,
 	const struct ary_files_user user = {"certificate", "certificate_not_read", take,
 					    certificate};
 
-	if (!certificate->identity)
+	if (certificate->identity == NULL)
 		return ARY_OK;
 	tell(certificate, certificate->identity);
 	certificate->server = server;

@@ -13,7 +13,7 @@ enum ary_status ary_change_stream_open(const struct ary_config *config, const ch
 				       uint64_t timeout_ms, struct ary_change_stream *out,
 				       struct ary_error *err)
 {
-	*out = (struct ary_change_stream){ .lines = 0 };
+	*out = (struct ary_change_stream){.lines = 0};
 	return ary_endpoint_open(config, url, timeout_ms, &out->server, err);
 }
 
@@ -43,7 +43,7 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 					    ary_percent_encode(query->prefix, out))) &&
 	       (query->store == 0 || ary_buf_printf(out, "&store=%" PRIu64, query->store)) &&
 	       (!query->follow || ary_buf_append(out, ary_bytes_of("&follow"))) &&
-	       ary_buf_append(out, (struct ary_bytes){ &terminator, 1 });
+	       ary_buf_append(out, (struct ary_bytes){&terminator, 1});
 }
 
 /* Whether LINE is a Mark, behind which a reply may end. */
@@ -128,8 +128,8 @@ static enum ary_status explain(const struct ary_change_stream *changes, struct a
 {
 	switch (changes->stopped) {
 	case ARY_CORRUPT:
-		return ary_fail(err, ARY_CORRUPT,
-				"%.100s: " ARY_OTHER_SERVER, changes->server.url.base);
+		return ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER,
+				changes->server.url.base);
 	case ARY_NO_MEMORY:
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
 	default:
@@ -143,7 +143,7 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 {
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
-		.fields = { "Accept: application/x-ndjson" },
+		.fields = {"Accept: application/x-ndjson"},
 		.sink = take_piece,
 		.sink_context = changes,
 		.is_over = is_over,
@@ -190,8 +190,9 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	status = ary_change_stream_get(&changes, query, visit, context, &err);
 	if (status == ARY_OK && changes.is_partial)
-		(void)ary_complain(ARY_EXIT_OK, "this is not everything: the token may not read "
-				   "all of these keys");
+		(void)ary_complain(
+			ARY_EXIT_OK,
+			"this is not everything: the token may not read all of these keys");
 	ary_change_stream_close(&changes);
 	if (status == ARY_CANCELLED)
 		return ARY_EXIT_STORE;

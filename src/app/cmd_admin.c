@@ -39,7 +39,7 @@ static void print_stats(const struct ary_stats *stats)
 
 static enum ary_exit print_json(const struct ary_stats *stats)
 {
-	struct ary_response response = { .status = 0 };
+	struct ary_response response = {.status = 0};
 	bool lacks_memory;
 
 	ary_answer_with_stats(&response, ary_version(), stats, NULL);
@@ -71,7 +71,7 @@ static enum ary_exit local_stats(const struct ary_config *config)
 static enum ary_exit remote_stats(const struct ary_config *config)
 {
 	struct ary_stats stats;
-	struct ary_buf text = { .size = 0 };
+	struct ary_buf text = {.size = 0};
 	enum ary_exit code = ary_remote_stats(config, &stats, &text);
 
 	if (code == ARY_EXIT_OK && config->stats_json)
@@ -119,8 +119,8 @@ static enum ary_exit local_compact(const struct ary_config *config,
 enum ary_exit ary_cmd_compact(const struct ary_config *config)
 {
 	struct ary_compaction_report report;
-	enum ary_exit code = config->on_server ? ary_remote_compact(config, &report) :
-						 local_compact(config, &report);
+	enum ary_exit code = config->on_server ? ary_remote_compact(config, &report)
+					       : local_compact(config, &report);
 
 	if (code == ARY_EXIT_OK)
 		print_compaction(&report);
@@ -211,8 +211,8 @@ enum ary_exit ary_cmd_verify(const struct ary_config *config)
 
 static enum ary_exit ask(const struct ary_endpoint *server)
 {
-	const struct ary_transfer_request request = { .method = ARY_GET, .path = "/readyz" };
-	struct ary_transfer transfer = { .curl = NULL };
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
+	struct ary_transfer transfer = {.curl = NULL};
 	struct ary_error err;
 	enum ary_exit code = ARY_EXIT_OK;
 

@@ -130,8 +130,9 @@ static enum ary_exit show(const struct ary_config *config, struct ary_bytes body
 	}
 	print_table(&state);
 	if (state.is_removed)
-		return ary_complain(ARY_EXIT_OK, "%s was removed from the cluster; ask another "
-				    "machine", state.members[state.self].address);
+		return ary_complain(ARY_EXIT_OK,
+				    "%s was removed from the cluster; ask another machine",
+				    state.members[state.self].address);
 	if (state.leader == SIZE_MAX)
 		return ary_complain(ARY_EXIT_OK, "no machine leads, so nothing can be written");
 	tell_full_disks(&state);
@@ -166,8 +167,7 @@ static enum ary_exit ask(const struct ary_config *config, enum ary_method method
 /* Appends NAME=ADDRESS to the PATH of a request. False: no memory. */
 static bool add_parameter(struct ary_buf *path, const char *name, const char *address)
 {
-	return ary_buf_printf(path, "%s=", name) &&
-	       ary_percent_encode(ary_bytes_of(address), path);
+	return ary_buf_printf(path, "%s=", name) && ary_percent_encode(ary_bytes_of(address), path);
 }
 
 static enum ary_exit change(const struct ary_config *config)
@@ -178,9 +178,11 @@ static enum ary_exit change(const struct ary_config *config)
 	enum ary_exit code = ARY_EXIT_STORE;
 
 	if (config->argument_count != (replaces ? 3 : 2))
-		return ary_complain(ARY_EXIT_USAGE, replaces
-				    ? "cluster replace needs two addresses: the old one and the new"
-				    : "cluster %s needs one address: HOST:PORT", words[0]);
+		return ary_complain(
+			ARY_EXIT_USAGE,
+			replaces ? "cluster replace needs two addresses: the old one and the new"
+				 : "cluster %s needs one address: HOST:PORT",
+			words[0]);
 	if (ary_buf_printf(&path, "/cluster?") && add_parameter(&path, words[0], words[1]) &&
 	    (!replaces || (ary_buf_printf(&path, "&") && add_parameter(&path, "by", words[2]))) &&
 	    (!config->cluster_copy || ary_buf_printf(&path, "&copy")) &&
@@ -209,8 +211,9 @@ static enum ary_exit recover(const struct ary_config *config)
 	printf("%s can begin a new cluster now. It has all writes up to seq %" PRIu64 ".\n",
 	       options.path, report.last);
 	if (report.last > report.committed)
-		printf("It is unknown whether those after seq %" PRIu64 " were acknowledged. "
-		       "They are kept.\n", report.committed);
+		printf("It is unknown whether those after seq %" PRIu64
+		       " were acknowledged. They are kept.\n",
+		       report.committed);
 	printf("Later writes may have been acknowledged, and are lost then.\n"
 	       "Start it with 'aryavarth serve --peers ...'. The other machines of --peers need "
 	       "empty directories.\n");

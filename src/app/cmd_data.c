@@ -135,8 +135,8 @@ static enum ary_exit write_locally(const struct ary_config *config, struct ary_w
 static enum ary_exit write_one(const struct ary_config *config, struct ary_write *write,
 			       struct ary_buf *longer)
 {
-	return config->on_server ? ary_remote_write(config, write, longer != NULL) :
-				   write_locally(config, write, longer);
+	return config->on_server ? ary_remote_write(config, write, longer != NULL)
+				 : write_locally(config, write, longer);
 }
 
 /* Reads from standard input into BUF: as much as is written in one piece, and one byte more. */
@@ -187,7 +187,7 @@ enum ary_exit ary_cmd_set(const struct ary_config *config)
 		.ttl_ms = config->ttl_seconds * 1000,
 		.if_none_match.kind = config->if_absent ? ARY_MATCH_ANY : ARY_MATCH_NONE,
 	};
-	struct ary_buf buf = { .size = 0 };
+	struct ary_buf buf = {.size = 0};
 	enum ary_exit code = check_key(config, write.key);
 	bool is_longer = false;
 
@@ -313,8 +313,8 @@ static bool print_version(void *context, const struct ary_record *record)
 
 static enum ary_exit local_versions(const struct ary_config *config, struct ary_bytes key)
 {
-	struct ary_past_page page = { .before = UINT64_MAX, .limit = LIST_PAGE_KEYS };
-	struct printed printed = { .last = UINT64_MAX };
+	struct ary_past_page page = {.before = UINT64_MAX, .limit = LIST_PAGE_KEYS};
+	struct printed printed = {.last = UINT64_MAX};
 	struct ary_past *past = NULL;
 	struct ary_store *store;
 	struct ary_error err;
@@ -346,8 +346,8 @@ enum ary_exit ary_cmd_get(const struct ary_config *config)
 	if (*config->at != '\0' && ary_past_read_at(config, &when) != ARY_EXIT_OK)
 		return ARY_EXIT_USAGE;
 	if (config->versions)
-		return config->on_server ? ary_remote_versions(config, key) :
-					   local_versions(config, key);
+		return config->on_server ? ary_remote_versions(config, key)
+					 : local_versions(config, key);
 	return config->on_server ? ary_remote_get(config, key) : local_get(config, key);
 }
 
@@ -363,8 +363,7 @@ struct page {
 
 static bool append_key_json(struct ary_buf *out, struct ary_bytes key, uint64_t seq)
 {
-	return ary_buf_append(out, ary_bytes_of("{")) &&
-	       ary_text_append_member(out, "key", key) &&
+	return ary_buf_append(out, ary_bytes_of("{")) && ary_text_append_member(out, "key", key) &&
 	       ary_buf_printf(out, ",\"seq\":%" PRIu64 "}\n", seq);
 }
 
@@ -422,10 +421,10 @@ static enum ary_exit list_locally(const struct ary_config *config, struct page *
 
 enum ary_exit ary_cmd_list(const struct ary_config *config)
 {
-	struct page page = { .json = config->json };
-	enum ary_exit code = config->on_server ?
-				     ary_remote_list(config, append_key, print_page, &page) :
-				     list_locally(config, &page);
+	struct page page = {.json = config->json};
+	enum ary_exit code = config->on_server
+				     ? ary_remote_list(config, append_key, print_page, &page)
+				     : list_locally(config, &page);
 
 	ary_buf_release(&page.text);
 	ary_buf_release(&page.last);

@@ -23,7 +23,8 @@ struct page {
 	bool failed;
 };
 
-struct export {
+struct export
+{
 	const struct ary_config *config;
 	struct ary_store *store;
 	struct page page;
@@ -35,7 +36,7 @@ struct export {
 static bool take_key(void *context, struct ary_bytes key, uint64_t seq)
 {
 	struct page *page = context;
-	const struct ary_bytes size = { (const uint8_t *)&key.size, sizeof(key.size) };
+	const struct ary_bytes size = {(const uint8_t *)&key.size, sizeof(key.size)};
 
 	(void)seq;
 	page->last.size = 0;
@@ -74,7 +75,7 @@ static enum ary_status print_line(struct export *export, const struct ary_change
 static enum ary_status print_parts(struct export *export, struct ary_value *value,
 				   struct ary_error *err)
 {
-	struct ary_change change = { .op = ARY_CHANGE_PART, .upload = value->large.upload };
+	struct ary_change change = {.op = ARY_CHANGE_PART, .upload = value->large.upload};
 	enum ary_status status = ARY_OK;
 
 	for (uint64_t at = 0; status == ARY_OK && at < value->size; at += change.value.size) {
@@ -87,8 +88,7 @@ static enum ary_status print_parts(struct export *export, struct ary_value *valu
 	return status;
 }
 
-static enum ary_status print_key(struct export *export, struct ary_bytes key,
-				 struct ary_error *err)
+static enum ary_status print_key(struct export *export, struct ary_bytes key, struct ary_error *err)
 {
 	struct ary_value value;
 	enum ary_status status = ary_store_get(export->store, key, &value, err);
@@ -122,7 +122,7 @@ static enum ary_status print_page(struct export *export, struct ary_error *err)
 
 	for (uint64_t i = 0; i < page->count && ary_console_good(); i++) {
 		memcpy(&size, page->sizes.data + i * sizeof(size), sizeof(size));
-		enum ary_status status = print_key(export, (struct ary_bytes){ key, size }, err);
+		enum ary_status status = print_key(export, (struct ary_bytes){key, size}, err);
 		if (status != ARY_OK)
 			return status;
 		key += size;
@@ -150,7 +150,7 @@ static enum ary_exit print_all(struct export *export)
 
 static enum ary_exit export_directory(const struct ary_config *config)
 {
-	struct export export = { .config = config };
+	struct export export = {.config = config};
 	struct ary_stats stats;
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &export.store);
 

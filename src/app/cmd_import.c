@@ -20,7 +20,7 @@ static const char *name_of(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
-	return slash ? slash + 1 : path;
+	return slash != NULL ? slash + 1 : path;
 }
 
 /* Whether PATH is a log. If so, *OUT is its number. */
@@ -106,7 +106,7 @@ static enum ary_intake_state feed(struct ary_import_source *source, struct ary_i
 
 	while (got > 0 && state == ARY_INTAKE_TAKEN &&
 	       ary_import_source_read(source, buffer, sizeof(buffer), &got, err) == ARY_OK) {
-		struct ary_bytes bytes = { buffer, got };
+		struct ary_bytes bytes = {buffer, got};
 
 		while ((state = ary_intake_take(intake, &bytes)) == ARY_INTAKE_FULL)
 			ary_intake_wait(intake);
@@ -122,8 +122,8 @@ static enum ary_intake_state feed(struct ary_import_source *source, struct ary_i
 static enum ary_exit check_files(const struct ary_config *config)
 {
 	const struct ary_intake_options options = options_of(config);
-	struct ary_import_source source = { .config = config, .is_for_check = true };
-	struct ary_error err = { .status = ARY_OK };
+	struct ary_import_source source = {.config = config, .is_for_check = true};
+	struct ary_error err = {.status = ARY_OK};
 	struct ary_intake_report report;
 	struct ary_intake *intake;
 
@@ -145,8 +145,8 @@ enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store
 			       struct ary_scratch *lines, struct ary_intake_report *report)
 {
 	struct ary_intake_options options = options_of(config);
-	struct ary_import_source source = { .config = config, .lines = lines };
-	struct ary_error err = { .status = ARY_OK };
+	struct ary_import_source source = {.config = config, .lines = lines};
+	struct ary_error err = {.status = ARY_OK};
 	struct ary_intake *intake;
 
 	if (store == NULL)
@@ -183,7 +183,7 @@ static enum ary_exit import(const struct ary_config *config, struct ary_intake_r
 
 enum ary_exit ary_cmd_import(const struct ary_config *config)
 {
-	struct ary_intake_report report = { .lines = 0 };
+	struct ary_intake_report report = {.lines = 0};
 	enum ary_exit code = check_order(config);
 
 	if (code == ARY_EXIT_OK)
@@ -194,7 +194,7 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 		return code;
 	if (report.is_partial)
 		(void)ary_complain(code, "this backup is not complete: whoever made it may not "
-				   "read all keys, and the others are missing");
+					 "read all keys, and the others are missing");
 	/* The source puts an empty line between two files. */
 	report.lines -= config->argument_count - 1;
 	report.skipped -= config->argument_count - 1;

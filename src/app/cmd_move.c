@@ -14,7 +14,7 @@
 #include "log/text.h"
 
 enum {
-	SITES_MAX = 8,    /* on the way from --server to the owner */
+	SITES_MAX = 8, /* on the way from --server to the owner */
 	/* Each attempt copies what has changed during the one before, so a few are enough. */
 	COPIES_MAX = 100,
 };
@@ -26,9 +26,9 @@ struct move {
 	size_t count;
 	struct ary_site target;
 	uint64_t number;
-	uint64_t copied;       /* the target has all changes up to here */
+	uint64_t copied; /* the target has all changes up to here */
 	uint64_t sets;
-	uint64_t held_ms;      /* when writes began to be refused; 0: they were not */
+	uint64_t held_ms; /* when writes began to be refused; 0: they were not */
 	struct ary_error err;
 };
 
@@ -79,8 +79,9 @@ static enum ary_status begin(struct move *move)
 
 	if (status != ARY_OK)
 		return status;
-	return take_before_lines(move, &move->target, (struct ary_place){
-		.state = ARY_PLACE_COPYING, .at = from, .move = move->number});
+	return take_before_lines(
+		move, &move->target,
+		(struct ary_place){.state = ARY_PLACE_COPYING, .at = from, .move = move->number});
 }
 
 /* Copies what has changed after `copied`. */
@@ -104,9 +105,12 @@ static enum ary_status copy(struct move *move)
 		return status;
 	move->copied = copy.upto;
 	move->sets += copy.sets;
-	return take(move, &move->target, (struct ary_place){
-		.state = ARY_PLACE_COPYING, .at = ary_bytes_of(from->url.base),
-		.move = move->number, .copied = move->copied}, &seq);
+	return take(move, &move->target,
+		    (struct ary_place){.state = ARY_PLACE_COPYING,
+				       .at = ary_bytes_of(from->url.base),
+				       .move = move->number,
+				       .copied = move->copied},
+		    &seq);
 }
 
 static enum ary_status give(struct move *move)
@@ -130,8 +134,11 @@ static enum ary_status take_over(struct move *move)
 {
 	uint64_t seq;
 
-	return take(move, &move->target, (struct ary_place){
-		.state = ARY_PLACE_HERE, .move = move->number, .copied = move->copied}, &seq);
+	return take(move, &move->target,
+		    (struct ary_place){.state = ARY_PLACE_HERE,
+				       .move = move->number,
+				       .copied = move->copied},
+		    &seq);
 }
 
 /* Removes the copy that SITE has, and does not own. For a store, a Reset without any content is the
@@ -141,7 +148,9 @@ static enum ary_status remove_copy(struct move *move, struct ary_site *site)
 	struct ary_buf lines = {.size = 0};
 	char path[60];
 	struct ary_transfer_request request = {
-		.method = ARY_POST, .path = path, .type = ary_bytes_of("application/x-ndjson"),
+		.method = ARY_POST,
+		.path = path,
+		.type = ary_bytes_of("application/x-ndjson"),
 	};
 	enum ary_status status = ary_fail(&move->err, ARY_NO_MEMORY, "no memory for a request");
 
@@ -188,8 +197,9 @@ static void correct(struct move *move)
 		const char *base = move->target.server.url.base;
 
 		if (strcmp(move->sites[i].server.url.base, base) != 0 &&
-		    take(move, &move->sites[i], (struct ary_place){
-			.state = ARY_PLACE_AWAY, .at = ary_bytes_of(base)}, &seq) != ARY_OK)
+		    take(move, &move->sites[i],
+			 (struct ary_place){.state = ARY_PLACE_AWAY, .at = ary_bytes_of(base)},
+			 &seq) != ARY_OK)
 			ary_complain(ARY_EXIT_OK, "%s; requests to it take a longer way",
 				     move->err.text);
 	}
@@ -260,11 +270,11 @@ static enum ary_exit go_on(struct move *move, const struct ary_place *place)
 	if (is_same && (there->state == ARY_PLACE_HERE || there->copied == place->copied))
 		return finish(move);
 	if (move->target.places.count == 0 || !ary_site_owns(&move->target, move->prefix))
-		return ary_complain(ARY_EXIT_STORE, "%s has given the prefix to %s, which does not "
-				    "have that copy any more; was its disk lost, or set back? If "
-				    "so, use --take-back",
-				    owner_of(move)->server.url.base,
-				    move->target.server.url.base);
+		return ary_complain(
+			ARY_EXIT_STORE,
+			"%s has given the prefix to %s, which does not have that copy any more; "
+			"was its disk lost, or set back? If so, use --take-back",
+			owner_of(move)->server.url.base, move->target.server.url.base);
 	ary_console_show(move->prefix);
 	printf(" lives at %s already\n", move->target.server.url.base);
 	return ARY_EXIT_OK;
@@ -292,12 +302,14 @@ static enum ary_status find_owner(struct move *move)
 		if (place == NULL || place->state == ARY_PLACE_HERE || is_at(place, &move->target))
 			return ARY_OK;
 		if (place->state == ARY_PLACE_UNKNOWN)
-			return ary_fail(&move->err, ARY_UNPLACED, "%s does not know where its keys "
-					"live", site->server.url.base);
+			return ary_fail(&move->err, ARY_UNPLACED,
+					"%s does not know where its keys live",
+					site->server.url.base);
 		url = (const char *)place->at.data;
 	} while (move->count < SITES_MAX);
-	return ary_fail(&move->err, ARY_CONFLICT, "the servers name each other, and none owns the "
-			"prefix; run the command with the --to of the last move");
+	return ary_fail(&move->err, ARY_CONFLICT,
+			"the servers name each other, and none owns the prefix; run the command "
+			"with the --to of the last move");
 }
 
 /* Whether SITE was interrupted while it got its first place. Then it has a key that is no
@@ -305,7 +317,8 @@ static enum ary_status find_owner(struct move *move)
 static bool has_attempt(struct ary_site *site)
 {
 	const struct ary_transfer_request request = {
-		.method = ARY_GET, .path = "/keys/" ARY_PLACES_KEY,
+		.method = ARY_GET,
+		.path = "/keys/" ARY_PLACES_KEY,
 	};
 	struct ary_error err;
 
@@ -323,16 +336,18 @@ static enum ary_status check_empty(struct move *move)
 	if (target->places.count > 0)
 		return ARY_OK;
 	if (target->is_cluster)
-		return ary_fail(&move->err, ARY_CONFLICT, "%s is a cluster, which cannot jump to "
-				"higher numbers; move the prefix to one machine, and then make "
-				"that a cluster", target->server.url.base);
+		return ary_fail(&move->err, ARY_CONFLICT,
+				"%s is a cluster, which cannot jump to higher numbers; move the "
+				"prefix to one machine, and then make that a cluster",
+				target->server.url.base);
 	enum ary_status status =
 		ary_transfer_run(&target->transfer, &target->server, &request, &move->err);
 	if (status == ARY_OK)
 		status = ary_answer_stats(ary_buf_view(&target->transfer.body), &stats, &move->err);
 	if (status == ARY_OK && stats.keys > (has_attempt(target) ? 1 : 0))
-		status = ary_fail(&move->err, ARY_CONFLICT, "%s has keys of its own; a store must "
-				  "be empty when it gets its first prefix",
+		status = ary_fail(&move->err, ARY_CONFLICT,
+				  "%s has keys of its own; a store must be empty when it gets its "
+				  "first prefix",
 				  target->server.url.base);
 	return status;
 }
@@ -425,12 +440,15 @@ static enum ary_exit take_back(struct move *move)
 
 		ary_site_close(&move->target);
 		if (is_owner)
-			return ary_complain(ARY_EXIT_STORE, "%s has these keys; to move them back, "
-					    "use --to %s", (const char *)place->at.data, base);
+			return ary_complain(ARY_EXIT_STORE,
+					    "%s has these keys; to move them back, use --to %s",
+					    (const char *)place->at.data, base);
 	}
-	if (take(move, site, (struct ary_place){
-		.state = ARY_PLACE_HERE, .move = place->move, .copied = place->copied}, &seq) !=
-	    ARY_OK)
+	if (take(move, site,
+		 (struct ary_place){.state = ARY_PLACE_HERE,
+				    .move = place->move,
+				    .copied = place->copied},
+		 &seq) != ARY_OK)
 		return fail(move, "");
 	ary_console_show(move->prefix);
 	printf(" lives at %s again\n", base);
@@ -451,8 +469,8 @@ enum ary_exit ary_cmd_move(const struct ary_config *config)
 		return code;
 	}
 	if (config->to == NULL)
-		return ary_complain(ARY_EXIT_USAGE, "move needs --to, such as --to "
-				    "http://b.example:8080");
+		return ary_complain(ARY_EXIT_USAGE,
+				    "move needs --to, such as --to http://b.example:8080");
 	if (ary_site_open(config, config->to, NULL, &move.target, &move.err) != ARY_OK)
 		return fail(&move, "");
 	code = move_prefix(&move);

@@ -18,7 +18,7 @@ enum { SITES_MAX = 100 };
 struct survey {
 	const struct ary_config *config;
 	struct ary_site *sites[SITES_MAX]; /* owned */
-	uint64_t ids[SITES_MAX];           /* of their stores; 0: not known */
+	uint64_t ids[SITES_MAX];	   /* of their stores; 0: not known */
 	size_t count;
 	bool is_bad; /* a store does not reply, or they contradict each other */
 };
@@ -27,7 +27,8 @@ struct survey {
 static uint64_t ask_id(struct ary_site *site)
 {
 	const struct ary_transfer_request request = {
-		.method = ARY_GET, .path = "/changes?after=now",
+		.method = ARY_GET,
+		.path = "/changes?after=now",
 	};
 	struct ary_change line = {.store = 0};
 	struct ary_buf scratch = {.size = 0};
@@ -101,8 +102,10 @@ static void visit_named(struct survey *survey, const struct ary_site *site)
 		if (place->state != ARY_PLACE_UNKNOWN)
 			continue;
 		survey->is_bad = true;
-		ary_complain(ARY_EXIT_MISS, "%s was restored, and does not know where its keys "
-			     "live; tell it with PUT /places", site->server.url.base);
+		ary_complain(ARY_EXIT_MISS,
+			     "%s was restored, and does not know where its keys live; tell it with "
+			     "PUT /places",
+			     site->server.url.base);
 	}
 }
 
@@ -120,7 +123,8 @@ static bool count_part(struct ary_site *site, struct ary_bytes prefix, struct ar
 		       struct ary_bytes end, uint64_t *keys)
 {
 	struct ary_transfer_request request = {
-		.method = ARY_GET, .fields = {"Accept: text/plain"},
+		.method = ARY_GET,
+		.fields = {"Accept: text/plain"},
 	};
 	struct ary_buf path = {.size = 0};
 	struct ary_bytes rest;
@@ -131,10 +135,8 @@ static bool count_part(struct ary_site *site, struct ary_bytes prefix, struct ar
 		    ary_buf_printf(&path, "%c", '\0');
 
 	request.path = (const char *)path.data;
-	done = done &&
-	       ary_transfer_run(&site->transfer, &site->server, &request, &err) == ARY_OK &&
-	       ary_parse_u64(ary_bytes_cut(ary_buf_view(&site->transfer.body), '\n', &rest),
-			     &part);
+	done = done && ary_transfer_run(&site->transfer, &site->server, &request, &err) == ARY_OK &&
+	       ary_parse_u64(ary_bytes_cut(ary_buf_view(&site->transfer.body), '\n', &rest), &part);
 	ary_buf_release(&path);
 	*keys += part;
 	return done;
@@ -157,8 +159,8 @@ static bool count_keys(struct ary_site *site, struct ary_bytes prefix, uint64_t 
 		ary_buf_release(&behind);
 		done = done && ary_bytes_behind_prefix(inner, &behind);
 	}
-	done = done && count_part(site, prefix, ary_buf_view(&behind),
-				  (struct ary_bytes){NULL, 0}, keys);
+	done = done &&
+	       count_part(site, prefix, ary_buf_view(&behind), (struct ary_bytes){NULL, 0}, keys);
 	ary_buf_release(&behind);
 	return done;
 }
@@ -206,9 +208,10 @@ static void tell(struct survey *survey, struct ary_bytes prefix)
 		return;
 	survey->is_bad = true;
 	(void)ary_console_flush();
-	ary_complain(ARY_EXIT_MISS, owners == 0
-		     ? "no store owns '%.*s'; if a move was interrupted, run it again"
-		     : "several stores own '%.*s'; was one of them restored from a backup?",
+	ary_complain(ARY_EXIT_MISS,
+		     owners == 0
+			     ? "no store owns '%.*s'; if a move was interrupted, run it again"
+			     : "several stores own '%.*s'; was one of them restored from a backup?",
 		     (int)prefix.size, (const char *)prefix.data);
 }
 
@@ -235,8 +238,9 @@ enum ary_exit ary_cmd_places(const struct ary_config *config)
 		if (!is_empty(&survey, i))
 			continue;
 		survey.is_bad = true;
-		ary_complain(ARY_EXIT_MISS, "%s has no places, though another store names it; was "
-			     "its disk lost?", survey.sites[i]->server.url.base);
+		ary_complain(ARY_EXIT_MISS,
+			     "%s has no places, though another store names it; was its disk lost?",
+			     survey.sites[i]->server.url.base);
 	}
 	if (survey.count > 0) {
 		printf("%12s  %-32s  prefix\n", "keys", "live at");

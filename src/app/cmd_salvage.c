@@ -78,7 +78,8 @@ static void print_line(const struct ary_loss *loss)
 static void print_value(const struct ary_loss *loss)
 {
 	printf("%" PRIu64 ".log: part %" PRIu64 " of the large value with seq %" PRIu64
-	       " is lost, and so is the value of key ", loss->log, loss->part, loss->seq);
+	       " is lost, and so is the value of key ",
+	       loss->log, loss->part, loss->seq);
 	ary_console_show(loss->key);
 	print_key_now(loss);
 }
@@ -98,20 +99,22 @@ static void print_loss(void *context, const struct ary_loss *loss)
 		print_line(loss);
 		break;
 	case ARY_LOSS_BATCH:
-		printf("  the batch that ends with seq %" PRIu64 " may be incomplete; what is left "
-		       "of it was copied\n", loss->seq);
+		printf("  the batch that ends with seq %" PRIu64
+		       " may be incomplete; what is left of it was copied\n",
+		       loss->seq);
 		break;
 	case ARY_LOSS_VALUE:
 		print_value(loss);
 		break;
 	case ARY_LOSS_STRANGE:
-		printf("%" PRIu64 ".log: the lines from byte %" PRIu64 " to %" PRIu64 " do not "
-		       "belong there, and were not copied\n", loss->log, loss->offset,
-		       loss->offset + loss->size - 1);
+		printf("%" PRIu64 ".log: the lines from byte %" PRIu64 " to %" PRIu64
+		       " do not belong there, and were not copied\n",
+		       loss->log, loss->offset, loss->offset + loss->size - 1);
 		break;
 	case ARY_LOSS_MIXED:
 		printf("%" PRIu64 ".log and the other logs are of different times: keys that were "
-		       "removed may be back\n", loss->log);
+		       "removed may be back\n",
+		       loss->log);
 		break;
 	}
 }
@@ -146,8 +149,8 @@ enum ary_exit ary_cmd_salvage(const struct ary_config *config)
 	struct ary_error err;
 
 	if (is_below(options.new_path, options.path))
-		return ary_complain(ARY_EXIT_USAGE, "NEW-DIR must not be in DIR, which is never "
-				    "changed");
+		return ary_complain(ARY_EXIT_USAGE,
+				    "NEW-DIR must not be in DIR, which is never changed");
 	switch (ary_store_salvage(&options, &report, &err)) {
 	case ARY_OK:
 		break;
@@ -160,15 +163,17 @@ enum ary_exit ary_cmd_salvage(const struct ary_config *config)
 	default:
 		if (!report.is_begun)
 			return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-		return ary_complain(ARY_EXIT_STORE, "%s; %s is not complete, so remove it before "
-				    "you try again", err.text, options.new_path);
+		return ary_complain(ARY_EXIT_STORE,
+				    "%s; %s is not complete, so remove it before you try again",
+				    err.text, options.new_path);
 	}
 	ary_console_clear_progress();
 	printf("lines %" PRIu64 "\nkeys %" PRIu64 "\nlosses %" PRIu64 "\n", report.lines,
 	       report.keys, report.losses);
 	if (report.losses == 0)
 		return ARY_EXIT_OK;
-	return ary_complain(ARY_EXIT_MISS, "something is lost, and %s has the rest; some keys may "
-			    "have an older value now, and keys that were removed may be back",
+	return ary_complain(ARY_EXIT_MISS,
+			    "something is lost, and %s has the rest; some keys may have an older "
+			    "value now, and keys that were removed may be back",
 			    options.new_path);
 }

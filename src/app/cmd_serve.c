@@ -47,27 +47,27 @@ enum {
 struct serve {
 	const struct ary_config *config;
 	struct ary_signals signals;
-	uint64_t deadline_ms;          /* of --wait-lock */
+	uint64_t deadline_ms; /* of --wait-lock */
 	struct ary_api *api;
 	struct ary_server *server;
-	struct ary_probe_port *probe_port; /* NULL: there is none */
-	struct ary_token_file token_file; /* all zero: there is none */
+	struct ary_probe_port *probe_port;  /* NULL: there is none */
+	struct ary_token_file token_file;   /* all zero: there is none */
 	struct ary_certificate certificate; /* all zero: no TLS */
 	struct ary_thread opener;
-	enum ary_status opened;        /* the result of the opener; read it after the opener has
+	enum ary_status opened; /* the result of the opener; read it after the opener has
 				        * posted */
 	struct ary_error open_error;
 	struct ary_store *store;
 	struct ary_replica *replica;
 	struct ary_cluster_options cluster_options; /* no machines: the store is on this one only */
 	struct ary_cluster *cluster;
-	enum ary_exit close_code;      /* how the store was closed */
-	bool has_joined;               /* the store is there, and can be opened */
-	bool was_open;                 /* this process has served the store before */
-	_Atomic bool starts_again;     /* this process is to open the store anew, or copy it from
+	enum ary_exit close_code;  /* how the store was closed */
+	bool has_joined;	   /* the store is there, and can be opened */
+	bool was_open;		   /* this process has served the store before */
+	_Atomic bool starts_again; /* this process is to open the store anew, or copy it from
 				        * another machine */
-	_Atomic bool must_rest;        /* before that, because something is used up */
-	_Atomic bool has_failed;       /* this machine cannot go on as a part of the cluster */
+	_Atomic bool must_rest;	   /* before that, because something is used up */
+	_Atomic bool has_failed;   /* this machine cannot go on as a part of the cluster */
 };
 
 static void tell_time(char out[ARY_DIAG_TIME_BYTES])
@@ -149,7 +149,7 @@ static enum ary_status start_when_free(struct serve *serve, bool is_for_probes,
 	ary_diag(ARY_DIAG_INFO, is_for_probes ? "listening_for_probes" : "listening",
 		 "address=%s%s%s:%u threads=%u connections_max=%u tls=%s", is_v6 ? "[" : "",
 		 bound.host, is_v6 ? "]" : "", (unsigned)bound.port, options->loops,
-		 options->connections_max, options->identity ? "true" : "false");
+		 options->connections_max, options->identity != NULL ? "true" : "false");
 	return ARY_OK;
 }
 
@@ -214,8 +214,8 @@ static void note_damage(void *context, const struct ary_error *err)
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
 	uint64_t due_ms = atomic_load(&next_ms);
 
-	if (now_ms < due_ms || !atomic_compare_exchange_strong(&next_ms, &due_ms,
-							       now_ms + INTERVAL_MS))
+	if (now_ms < due_ms ||
+	    !atomic_compare_exchange_strong(&next_ms, &due_ms, now_ms + INTERVAL_MS))
 		return;
 	ary_diag_failure(ARY_DIAG_WARN, "damage_found", err);
 	start_again(serve);
@@ -291,8 +291,7 @@ static void open_store(void *context)
 		serve->opened = serve->has_joined ? ARY_OK : join_cluster(serve, &options);
 		serve->has_joined = serve->opened == ARY_OK;
 		if (serve->has_joined)
-			serve->opened = ary_store_open(&options, &serve->store,
-						       &serve->open_error);
+			serve->opened = ary_store_open(&options, &serve->store, &serve->open_error);
 		ary_api_set_locked_out(serve->api, serve->opened == ARY_LOCKED);
 	} while (can_open_again(serve, begun_ms, &told));
 	ary_signals_post(&serve->signals);
@@ -348,7 +347,7 @@ static void stop_server(struct serve *serve, uint64_t timeout_ms)
 static void obey_tokens(struct serve *serve)
 {
 	ary_token_file_apply(&serve->token_file, serve->api);
-	if (!ary_address_is_loopback(&serve->config->listen) && !serve->certificate.identity)
+	if (!ary_address_is_loopback(&serve->config->listen) && serve->certificate.identity == NULL)
 		ary_diag(ARY_DIAG_WARN, "tokens_unencrypted", "hint=\"%s\"",
 			 "use HTTPS with --tls-cert and --tls-key, or a proxy with TLS, unless you "
 			 "trust the network");
@@ -434,8 +433,9 @@ static enum ary_exit run_store(struct serve *serve)
 	struct ary_error err;
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 
-	ary_diag(ARY_DIAG_INFO, "starting", "dir=%s hint=\"requests get 503 until the store "
-		 "is open\"", ary_diag_quote(serve->config->dir, quoted));
+	ary_diag(ARY_DIAG_INFO, "starting",
+		 "dir=%s hint=\"requests get 503 until the store is open\"",
+		 ary_diag_quote(serve->config->dir, quoted));
 	if ((*serve->config->tokens != '\0' &&
 	     ary_token_file_watch(&serve->token_file, serve->server, &err) != ARY_OK) ||
 	    ary_certificate_watch(&serve->certificate, serve->server, &err) != ARY_OK ||
@@ -452,9 +452,8 @@ static enum ary_exit run_store(struct serve *serve)
 	ary_thread_join(&serve->opener);
 	if (serve->opened != ARY_OK)
 		return refuse_to_serve(serve);
-	serve->replica = serve->cluster != NULL
-				 ? ary_replica_shared(serve->store, serve->cluster)
-				 : ary_replica_solo(serve->store);
+	serve->replica = serve->cluster != NULL ? ary_replica_shared(serve->store, serve->cluster)
+						: ary_replica_solo(serve->store);
 	ary_api_set_serving(serve->api, serve->replica);
 	tell_serving(serve);
 	bool is_signalled = false;
@@ -584,7 +583,8 @@ enum ary_exit ary_cmd_serve(const struct ary_config *config)
 		return ary_complain(ARY_EXIT_USAGE,
 				    "--listen %s: anyone who can reach this address could read and "
 				    "change everything; add --tokens FILE, --tls-client-ca FILE, "
-				    "or --insecure if you want that", config->listen.host);
+				    "or --insecure if you want that",
+				    config->listen.host);
 	ary_diag_set_clock(tell_time);
 	enum ary_exit code = serve_once(config, &again);
 	while (again)

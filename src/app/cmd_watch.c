@@ -25,11 +25,11 @@ struct watch {
 	struct ary_on_change on_change;
 	struct ary_buf scratch; /* what a line says */
 	struct ary_buf text;
-	uint64_t after;         /* number of the last change that was handled */
-	uint64_t left;          /* how many more to handle */
-	bool has_mark;          /* it had the state of the store once */
-	bool connected;         /* the present connection has brought a line */
-	bool found;             /* some connection has */
+	uint64_t after;		/* number of the last change that was handled */
+	uint64_t left;		/* how many more to handle */
+	bool has_mark;		/* it had the state of the store once */
+	bool connected;		/* the present connection has brought a line */
+	bool found;		/* some connection has */
 	enum ary_status status; /* why a change could not be handled */
 	struct ary_error err;
 };
@@ -67,8 +67,9 @@ static enum ary_status run_command(struct watch *watch, const struct ary_change 
 	if (is_change(change))
 		status = ary_on_change_run(&watch->on_change, change, &watch->err);
 	if (status == ARY_CANCELLED && watch->after != ARY_CHANGE_NOW)
-		return ary_fail(&watch->err, status, "%s; to go on with the same change: --after %"
-				PRIu64, watch->err.text, watch->after);
+		return ary_fail(&watch->err, status,
+				"%s; to go on with the same change: --after %" PRIu64,
+				watch->err.text, watch->after);
 	return status;
 }
 
@@ -94,8 +95,8 @@ static bool take_line(void *context, struct ary_bytes line)
 	watch->found = true;
 	watch->status = ary_change_decode(line, &watch->scratch, &change, &watch->err);
 	if (watch->status == ARY_OK)
-		watch->status = *watch->config->exec ? run_command(watch, &change) :
-						       print(watch, &change, line);
+		watch->status = *watch->config->exec ? run_command(watch, &change)
+						     : print(watch, &change, line);
 	if (watch->status != ARY_OK)
 		return false;
 	watch->has_mark = watch->has_mark || change.op == ARY_CHANGE_MARK;
@@ -161,7 +162,7 @@ static enum ary_status follow(struct watch *watch, struct ary_error *err)
 			(void)ary_complain(ARY_EXIT_STORE, "%s; trying again", err->text);
 		told = told || status != ARY_OK;
 		pause_after(&watch->changes, &pause_ms);
-		if (query.is_over && query.is_over())
+		if (query.is_over != NULL && query.is_over())
 			return ARY_CANCELLED;
 	}
 }
@@ -182,7 +183,7 @@ enum ary_exit ary_cmd_watch(const struct ary_config *config)
 {
 	struct watch watch = {
 		.config = config,
-		.on_change = { .config = config },
+		.on_change = {.config = config},
 		.after = config->watch_after,
 		.left = config->watch_limit > 0 ? config->watch_limit : UINT64_MAX,
 	};

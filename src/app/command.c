@@ -35,8 +35,9 @@ static const struct ary_command *resolve(const char *word)
 static enum ary_exit usage_error(const struct ary_command *command, const char *text)
 {
 	ary_complain(ARY_EXIT_USAGE, "%s: %s", command->name, text);
-	fprintf(stderr, "Usage: aryavarth %s%s%s [OPTION...]\n"
-			"'aryavarth help %s' explains it.\n",
+	fprintf(stderr,
+		"Usage: aryavarth %s%s%s [OPTION...]\n"
+		"'aryavarth help %s' explains it.\n",
 		command->name, *command->arguments ? " " : "", command->arguments, command->name);
 	return ARY_EXIT_USAGE;
 }
@@ -48,7 +49,8 @@ static enum ary_exit refuse_count(const struct ary_command *command, const char 
 {
 	struct ary_error err;
 
-	(void)ary_fail(&err, ARY_INVALID, "%s%s%s", what, hint ? ". " : "", hint ? hint : "");
+	(void)ary_fail(&err, ARY_INVALID, "%s%s%s", what, hint != NULL ? ". " : "",
+		       hint != NULL ? hint : "");
 	return usage_error(command, err.text);
 }
 
@@ -59,7 +61,7 @@ enum ary_exit ary_command_unknown(const char *word)
 
 	/* ary_fail makes the word safe to print on a terminal. */
 	(void)ary_fail(&err, ARY_INVALID, "unknown command '%.64s'", word);
-	if (meant)
+	if (meant != NULL)
 		ary_complain(ARY_EXIT_USAGE, "%s; did you mean '%s'?", err.text, meant);
 	else
 		ary_complain(ARY_EXIT_USAGE, "%s", err.text);
@@ -88,7 +90,7 @@ static bool find_command(int count, char *const *words, int *out, struct ary_err
 {
 	int at = 0;
 
-	while (at < count && words[at][0] == '-' && !resolve(words[at]))
+	while (at < count && words[at][0] == '-' && resolve(words[at]) == NULL)
 		if (ary_option_skip(words, count, &at, err) != ARY_OK)
 			return false;
 	if (at == count) {
@@ -136,5 +138,6 @@ enum ary_exit ary_command_run(int count, char *const *words)
 		return ARY_EXIT_USAGE;
 	}
 	command = resolve(words[at]);
-	return command ? run_command(command, count, words, at) : ary_command_unknown(words[at]);
+	return command != NULL ? run_command(command, count, words, at)
+			       : ary_command_unknown(words[at]);
 }

@@ -20,14 +20,14 @@ enum ary_exit {
 
 struct ary_command {
 	const char *name;
-	unsigned bit;          /* its ARY_FOR_ bit */
+	unsigned bit;	       /* its ARY_FOR_ bit */
 	const char *arguments; /* as shown in the synopsis; empty when there are none */
 	const char *choices;   /* the words that the first argument can be; NULL: any */
 	size_t arguments_min;
 	size_t arguments_max;
-	const char *help;      /* one line */
-	const char *more;      /* what else a user needs to know, in sentences */
-	const char *examples;  /* lines that work as they are, each with a newline; may be NULL */
+	const char *help;     /* one line */
+	const char *more;     /* what else a user needs to know, in sentences */
+	const char *examples; /* lines that work as they are, each with a newline; may be NULL */
 	/* Hints what to type, for too few and for too many arguments; may be NULL. */
 	const char *if_missing;
 	const char *if_too_many;

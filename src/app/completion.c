@@ -76,7 +76,8 @@ void ary_completion_bash(FILE *out)
 	      "_aryavarth()\n{\n"
 	      "\tlocal word=${COMP_WORDS[COMP_CWORD]} command='' flags='' words='' i\n"
 	      "\tfor ((i = 1; i < COMP_CWORD && ${#command} == 0; i++)); do\n"
-	      "\t\tcase ${COMP_WORDS[i]} in\n", out);
+	      "\t\tcase ${COMP_WORDS[i]} in\n",
+	      out);
 	for (size_t i = 0; i < count; i++) {
 		fprintf(out, "\t\t%s) flags='", commands[i].name);
 		put_flags(out, &commands[i]);
@@ -87,14 +88,17 @@ void ary_completion_bash(FILE *out)
 	}
 	fputs("\t\t*) continue ;;\n\t\tesac\n"
 	      "\t\tcommand=${COMP_WORDS[i]}\n\tdone\n"
-	      "\t[[ -n $command && $command != help ]] || words='", out);
+	      "\t[[ -n $command && $command != help ]] || words='",
+	      out);
 	put_command_names(out);
 	fputs("'\n\t[[ $word != -* ]] || words=$flags\n"
-	      "\tcase ${COMP_WORDS[COMP_CWORD - 1]} in\n", out);
+	      "\tcase ${COMP_WORDS[COMP_CWORD - 1]} in\n",
+	      out);
 	put_bash_values(out);
 	fputs("\tesac\n"
 	      "\tmapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$word\")\n}\n"
-	      "complete -o default -F _aryavarth aryavarth\n", out);
+	      "complete -o default -F _aryavarth aryavarth\n",
+	      out);
 }
 
 /* ---- zsh ---- */
@@ -105,7 +109,7 @@ static void put_quoted(FILE *out, const char *text, size_t size)
 	for (size_t i = 0; i < size; i++) {
 		if (text[i] == '\'')
 			fputs("'\\'", out);
-		else if (strchr("[]:\\", text[i]))
+		else if (strchr("[]:\\", text[i]) != NULL)
 			fputc('\\', out);
 		fputc(text[i], out);
 	}
@@ -158,7 +162,8 @@ void ary_completion_zsh(FILE *out)
 	      "_aryavarth()\n{\n"
 	      "\tlocal word command\n"
 	      "\tlocal -a commands options\n"
-	      "\tcommands=(\n", out);
+	      "\tcommands=(\n",
+	      out);
 	for (size_t i = 0; i < count; i++) {
 		fprintf(out, "\t\t'%s:", commands[i].name);
 		put_quoted(out, commands[i].help, strlen(commands[i].help));
@@ -169,7 +174,8 @@ void ary_completion_zsh(FILE *out)
 	      "\t\t[[ -n $command ]] || ((! ${commands[(I)$word:*]})) || command=$word\n"
 	      "\tdone\n"
 	      "\toptions=('--help[explain the command and its options]')\n"
-	      "\tcase $command in\n", out);
+	      "\tcase $command in\n",
+	      out);
 	for (size_t i = 0; i < count; i++)
 		put_zsh_options(out, &commands[i]);
 	fputs("\tesac\n"
@@ -178,5 +184,6 @@ void ary_completion_zsh(FILE *out)
 	      "\telse\n"
 	      "\t\t_arguments $options '*:argument:_files'\n"
 	      "\tfi\n}\n"
-	      "_aryavarth \"$@\"\n", out);
+	      "_aryavarth \"$@\"\n",
+	      out);
 }

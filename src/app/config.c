@@ -52,8 +52,7 @@ const struct ary_option *ary_options(size_t *count_out)
 	return options;
 }
 
-const char *ary_option_environment(const struct ary_option *option,
-				   char out[ARY_OPTION_TEXT_BYTES])
+const char *ary_option_environment(const struct ary_option *option, char out[ARY_OPTION_TEXT_BYTES])
 {
 	size_t size;
 
@@ -93,17 +92,18 @@ static bool flag_matches(const struct ary_option *option, const char *name, size
 static enum ary_status refuse_option(unsigned commands, const char *word, const char *name,
 				     size_t size, struct ary_error *err)
 {
-	const struct ary_bytes bytes = { (const uint8_t *)name, size };
+	const struct ary_bytes bytes = {(const uint8_t *)name, size};
 	const char *meant = ary_suggest_option(commands, bytes);
 	int shown = size > 64 ? 64 : (int)size;
 	int dashes = (int)(name - word);
 
-	if (meant)
+	if (meant != NULL)
 		return ary_fail(err, ARY_INVALID, "unknown option '%.*s%.*s'; did you mean --%s?",
 				dashes, word, shown, name, meant);
 	return ary_fail(err, ARY_INVALID, "unknown option '%.*s%.*s'%s", dashes, word, shown, name,
-			dashes == 1 && commands != ARY_FOR_ANY ?
-				"; to use it as an argument, type -- before it" : "");
+			dashes == 1 && commands != ARY_FOR_ANY
+				? "; to use it as an argument, type -- before it"
+				: "");
 }
 
 /* Finds the option called NAME, of SIZE bytes, among those of COMMANDS. Two commands may have
@@ -122,7 +122,7 @@ static enum ary_status find_option(unsigned commands, const char *name, size_t s
 		}
 		of_others = &options[i];
 	}
-	if (of_others)
+	if (of_others != NULL)
 		return ary_fail(err, ARY_INVALID, "this command does not take the option --%s",
 				of_others->flag);
 	return refuse_option(commands, name - 2, name, size, err);
@@ -141,12 +141,13 @@ static enum ary_status read_option(struct reader *reader, const char *word, stru
 	if (status != ARY_OK)
 		return status;
 	snprintf(flag, sizeof(flag), "--%s", options[at].flag);
-	if (!value && options[at].kind == ARY_KIND_BOOLEAN)
+	if (value == NULL && options[at].kind == ARY_KIND_BOOLEAN)
 		value = "true";
-	else if (!value && reader->next < reader->count)
+	else if (value == NULL && reader->next < reader->count)
 		value = reader->words[reader->next++];
 	/* `--tokens "$FILE"` must not do without tokens if FILE is not set. */
-	if (!value || (options[at].kind == ARY_KIND_STRING && strlen(value) < options[at].min))
+	if (value == NULL ||
+	    (options[at].kind == ARY_KIND_STRING && strlen(value) < options[at].min))
 		return ary_fail(err, ARY_INVALID, "%s needs a value", flag);
 	reader->given[at] = true;
 	return assign(&options[at], flag, value, reader->config, err);
@@ -193,7 +194,7 @@ static const char *variable_of(const struct ary_option *option, char name[ARY_OP
 	ary_option_environment(option, name);
 	if (name[0])
 		text = getenv(name); /* NOLINT(concurrency-mt-unsafe): nobody changes them */
-	return text && *text ? text : NULL;
+	return text != NULL && *text ? text : NULL;
 }
 
 /* The index of option --FLAG of the reader's command. OPTION_COUNT: it has none. */
@@ -240,8 +241,9 @@ static enum ary_status choose_store(struct reader *reader, struct ary_error *err
 		return ARY_OK;
 	if (reader->given[server] && reader->given[dir])
 		return ary_fail(err, ARY_INVALID, "--dir and --server exclude each other");
-	reader->config->on_server = reader->given[server] ||
-				    (!reader->given[dir] && variable_of(&options[server], name));
+	reader->config->on_server =
+		reader->given[server] ||
+		(!reader->given[dir] && variable_of(&options[server], name) != NULL);
 	return check_flags(reader, err);
 }
 
@@ -260,7 +262,7 @@ static enum ary_status fill_rest(struct reader *reader, struct ary_error *err)
 		if (option->commands & reader->command &&
 		    !(option->commands & beside_the_point(reader)))
 			text = variable_of(option, name);
-		if (!text)
+		if (text == NULL)
 			text = option->fallback;
 		if (*text || (option->kind != ARY_KIND_URL && option->kind != ARY_KIND_ADDRESS))
 			status = assign(option, name, text, reader->config, err);
@@ -289,7 +291,7 @@ enum ary_status ary_option_skip(char *const *words, int count, int *at, struct a
 enum ary_status ary_config_load(unsigned command, int count, char *const *words,
 				struct ary_config *out, struct ary_error *err)
 {
-	struct ary_config config = { .help = false };
+	struct ary_config config = {.help = false};
 	struct reader reader = {
 		.command = command,
 		.count = count,

@@ -64,20 +64,20 @@ enum {
 
 /* How the text of an option is read, and the type of its field. */
 enum ary_option_kind {
-	ARY_KIND_STRING,     /* any bytes */
-	ARY_KIND_LINE,       /* printable ASCII, for an HTTP header */
-	ARY_KIND_ORIGINS,    /* origins of web pages, separated by commas */
-	ARY_KIND_HOSTS,      /* host names, separated by commas */
-	ARY_KIND_URL,        /* the address of a server; NULL if it is not set and has no default */
-	ARY_KIND_SIZE,       /* bytes: 4096, 64k, 4MiB */
+	ARY_KIND_STRING,  /* any bytes */
+	ARY_KIND_LINE,	  /* printable ASCII, for an HTTP header */
+	ARY_KIND_ORIGINS, /* origins of web pages, separated by commas */
+	ARY_KIND_HOSTS,	  /* host names, separated by commas */
+	ARY_KIND_URL,	  /* the address of a server; NULL if it is not set and has no default */
+	ARY_KIND_SIZE,	  /* bytes: 4096, 64k, 4MiB */
 	ARY_KIND_COUNT,
-	ARY_KIND_DURATION,   /* milliseconds: 500, 500ms, 5s */
-	ARY_KIND_SECONDS,    /* 30, 30s, 15m, 7d */
+	ARY_KIND_DURATION, /* milliseconds: 500, 500ms, 5s */
+	ARY_KIND_SECONDS,  /* 30, 30s, 15m, 7d */
 	ARY_KIND_BOOLEAN,
 	ARY_KIND_DURABILITY,
 	ARY_KIND_LEVEL,
-	ARY_KIND_ADDRESS,    /* `host` is empty if it is not set and has no default */
-	ARY_KIND_CHANGE,     /* the number of a change, or `now` for UINT64_MAX */
+	ARY_KIND_ADDRESS, /* `host` is empty if it is not set and has no default */
+	ARY_KIND_CHANGE,  /* the number of a change, or `now` for UINT64_MAX */
 };
 
 typedef const char *ary_field_STRING;
@@ -100,25 +100,25 @@ struct ary_config {
 	ary_field_##kind field;
 #include "app/config.def"
 #undef OPTION
-	bool help;                /* --help or -h was given: later words, variables and
+	bool help;		/* --help or -h was given: later words, variables and
 				   * defaults are ignored */
-	bool on_server;           /* a command of ARY_FOR_DATA works on `server`, not on `dir` */
-	const char **arguments;   /* the words that are not options; the array is owned, the
+	bool on_server;		/* a command of ARY_FOR_DATA works on `server`, not on `dir` */
+	const char **arguments; /* the words that are not options; the array is owned, the
 				   * words are borrowed */
 	size_t argument_count;
 };
 
 /* A row of config.def. */
 struct ary_option {
-	const char *flag;         /* without the dashes */
+	const char *flag; /* without the dashes */
 	enum ary_option_kind kind;
-	const char *argument;     /* what the help calls its value; empty for a boolean */
-	const char *fallback;     /* the default, as it would be typed */
+	const char *argument; /* what the help calls its value; empty for a boolean */
+	const char *fallback; /* the default, as it would be typed */
 	uint64_t min;
 	uint64_t max;
 	unsigned commands;
 	const char *help;
-	size_t offset;            /* of its field in struct ary_config */
+	size_t offset; /* of its field in struct ary_config */
 };
 
 /* Returns the rows, borrowed until the process ends. *COUNT_OUT is their number. */

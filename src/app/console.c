@@ -109,9 +109,9 @@ void ary_console_progress(const char *what, uint64_t done_bytes, uint64_t total_
 	if (done_bytes >= total_bytes)
 		ary_console_clear_progress();
 	else
-		progress_columns = fprintf(stderr, "\r%s %3u%%", what,
-					   (unsigned)((double)done_bytes * 100 /
-						      (double)total_bytes));
+		progress_columns =
+			fprintf(stderr, "\r%s %3u%%", what,
+				(unsigned)((double)done_bytes * 100 / (double)total_bytes));
 }
 
 void ary_console_clear_progress(void)

@@ -22,9 +22,9 @@ struct conduit {
 	struct ary_mutex lock;
 	struct ary_cond moved;
 	struct ary_buf lines;
-	size_t given;        /* so many bytes of `lines` were sent */
-	bool is_read;        /* no more lines come */
-	bool is_over;        /* no more lines are wanted */
+	size_t given;	      /* so many bytes of `lines` were sent */
+	bool is_read;	      /* no more lines come */
+	bool is_over;	      /* no more lines are wanted */
 	struct ary_error err; /* of the reader; OK: all lines are there */
 };
 
@@ -64,15 +64,17 @@ static void read_changes(void *context)
 {
 	struct conduit *conduit = context;
 	const struct ary_change_query query = {
-		.prefix = conduit->copy->prefix, .after = conduit->copy->after,
+		.prefix = conduit->copy->prefix,
+		.after = conduit->copy->after,
 	};
 	struct ary_error err = {.status = ARY_OK};
 	enum ary_status status =
 		ary_change_stream_get(&conduit->changes, &query, take_line, conduit, &err);
 
 	if (status == ARY_OK && conduit->changes.is_partial)
-		status = ary_fail(&err, ARY_DENIED, "%.100s: the token may not read all of these "
-				  "keys", conduit->copy->from->url.base);
+		status = ary_fail(&err, ARY_DENIED,
+				  "%.100s: the token may not read all of these keys",
+				  conduit->copy->from->url.base);
 	err.status = status;
 	ary_mutex_lock(&conduit->lock);
 	conduit->err = err;
@@ -125,8 +127,7 @@ static enum ary_status send_changes(struct conduit *conduit, struct ary_error *e
 	enum ary_status status = ary_transfer_run(&transfer, to, &request, err);
 	uint64_t conflicts;
 
-	if (status == ARY_OK &&
-	    !ary_answer_is_import(ary_buf_view(&transfer.body), &conflicts))
+	if (status == ARY_OK && !ary_answer_is_import(ary_buf_view(&transfer.body), &conflicts))
 		status = ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER, to->url.base);
 	ary_transfer_release(&transfer);
 	ary_mutex_lock(&conduit->lock);
@@ -140,9 +141,9 @@ enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err)
 {
 	struct conduit conduit = {.copy = copy};
 	struct ary_thread reader = {.running = false};
-	enum ary_status status =
-		ary_change_stream_open(copy->config, copy->from->url.base, copy->to->timeout_ms,
-				       &conduit.changes, err);
+	enum ary_status status = ary_change_stream_open(copy->config, copy->from->url.base,
+							copy->to->timeout_ms, &conduit.changes,
+							err);
 
 	if (status != ARY_OK)
 		return status;

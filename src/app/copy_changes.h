@@ -10,13 +10,13 @@ struct ary_copy {
 	const struct ary_config *config; /* for TLS */
 	const struct ary_endpoint *from; /* the server that has the changes */
 	struct ary_bytes prefix;
-	uint64_t after;            /* copy what changed after this; ARY_SEQ_MAX: everything, in
+	uint64_t after; /* copy what changed after this; ARY_SEQ_MAX: everything, in
 				    * place of what is there */
 	const struct ary_endpoint *to;
-	const char *path;          /* the target of the POST that gets the lines */
+	const char *path; /* the target of the POST that gets the lines */
 	/* The result. */
-	uint64_t upto;             /* the copy has all changes up to this seq */
-	uint64_t sets;             /* lines that set a value */
+	uint64_t upto; /* the copy has all changes up to this seq */
+	uint64_t sets; /* lines that set a value */
 };
 
 /* Carries out COPY, whose first fields the caller has set. Fails as ary_transfer_run. DENIED: the

@@ -36,8 +36,9 @@ static bool write_item(const struct ary_config *config, struct ary_store *store,
 		       const struct ary_feed_item *item, struct ary_buf *out)
 {
 	uint64_t time_ms = ary_wall_ms(ary_env_posix());
-	struct ary_feed_mark mark = {
-		.seq = item->seq, .time_ms = time_ms, .store = ary_store_id(store, NULL) };
+	struct ary_feed_mark mark = {.seq = item->seq,
+				     .time_ms = time_ms,
+				     .store = ary_store_id(store, NULL)};
 
 	switch (item->kind) {
 	case ARY_FEED_LINE:
@@ -54,8 +55,8 @@ static bool write_item(const struct ary_config *config, struct ary_store *store,
 static enum ary_status print_feed(const struct ary_config *config, struct ary_store *store,
 				  struct ary_feed *feed, struct ary_error *err)
 {
-	struct ary_feed_item item = { .kind = ARY_FEED_PAUSE };
-	struct ary_buf line = { .size = 0 };
+	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
+	struct ary_buf line = {.size = 0};
 	enum ary_status status = ARY_OK;
 
 	while (status == ARY_OK && item.kind != ARY_FEED_END && ary_console_good()) {

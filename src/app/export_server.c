@@ -18,10 +18,10 @@ enum { PIECE_BYTES = 1024 * 1024 };
 /* What is known about a key: its lines in the temporary file. A later place replaces an earlier one
  * of the same key. */
 struct place {
-	uint64_t at;    /* in the temporary file */
-	uint64_t size;  /* 0: the key was removed */
+	uint64_t at;	     /* in the temporary file */
+	uint64_t size;	     /* 0: the key was removed */
 	uint64_t expires_ms; /* 0: never */
-	size_t key_at;  /* in `keys` */
+	size_t key_at;	     /* in `keys` */
 	size_t key_size;
 };
 
@@ -32,9 +32,9 @@ struct gathering {
 	struct ary_buf keys;
 	struct ary_buf scratch;
 	struct ary_buf line;
-	uint64_t parts_at;     /* where the parts of the next value begin */
+	uint64_t parts_at; /* where the parts of the next value begin */
 	bool has_parts;
-	uint64_t mark_ms;      /* the server's time at the last Mark */
+	uint64_t mark_ms; /* the server's time at the last Mark */
 	enum ary_status status;
 	struct ary_error err;
 };
@@ -55,8 +55,7 @@ static enum ary_status add_line(struct gathering *gathering, const struct ary_ch
 	gathering->line.size = 0;
 	if (!ary_change_encode(change, &gathering->line))
 		return ary_fail(&gathering->err, ARY_NO_MEMORY, "no memory for a line");
-	return ary_scratch_add(&gathering->lines, ary_buf_view(&gathering->line),
-			       &gathering->err);
+	return ary_scratch_add(&gathering->lines, ary_buf_view(&gathering->line), &gathering->err);
 }
 
 /* The parts of a value come directly before the Set that names them. */
@@ -76,7 +75,7 @@ static enum ary_status add_place(struct gathering *gathering, const struct ary_c
 		.key_size = change->key.size,
 		.expires_ms = change->about.expires_ms,
 	};
-	const struct ary_bytes bytes = { (const uint8_t *)&place, sizeof(place) };
+	const struct ary_bytes bytes = {(const uint8_t *)&place, sizeof(place)};
 	enum ary_status status = ARY_OK;
 
 	if (change->op == ARY_CHANGE_SET)
@@ -115,8 +114,7 @@ static bool take_line(void *context, struct ary_bytes line)
 	struct gathering *gathering = context;
 	struct ary_change change;
 
-	gathering->status = ary_change_decode(line, &gathering->scratch, &change,
-					       &gathering->err);
+	gathering->status = ary_change_decode(line, &gathering->scratch, &change, &gathering->err);
 	if (gathering->status == ARY_OK)
 		gathering->status = take(gathering, &change);
 	return gathering->status == ARY_OK;
@@ -126,7 +124,7 @@ static bool take_line(void *context, struct ary_bytes line)
 
 static struct ary_bytes key_of(const struct gathering *gathering, const struct place *place)
 {
-	return (struct ary_bytes){ gathering->keys.data + place->key_at, place->key_size };
+	return (struct ary_bytes){gathering->keys.data + place->key_at, place->key_size};
 }
 
 /* By keys, and for one key by the order of its changes. */
@@ -198,7 +196,7 @@ static enum ary_status print_all(struct gathering *gathering)
 static enum ary_exit gather(struct gathering *gathering, struct ary_store *store)
 {
 	const struct ary_config *config = gathering->config;
-	const struct ary_change_query query = { .prefix = ary_bytes_of(config->prefix) };
+	const struct ary_change_query query = {.prefix = ary_bytes_of(config->prefix)};
 
 	if (*config->at != '\0')
 		return ary_past_lines(config, store, false, take_line, gathering);
@@ -216,7 +214,7 @@ static void release(struct gathering *gathering)
 
 enum ary_exit ary_export_sorted(const struct ary_config *config)
 {
-	struct gathering gathering = { .config = config };
+	struct gathering gathering = {.config = config};
 	struct ary_store *store;
 	struct ary_error err;
 	enum ary_exit code;

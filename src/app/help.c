@@ -16,15 +16,14 @@ static const struct {
 	enum ary_exit code;
 	const char *text;
 } exit_rows[] = {
-	{ ARY_EXIT_OK, "done" },
-	{ ARY_EXIT_MISS, "get, rm: there is no such key; set --if-absent: there is one already; "
-			 "health: not ready; serve: stopped by a second signal; "
-			 "salvage: something is lost, and the rest is in NEW-DIR" },
-	{ ARY_EXIT_USAGE, "the command line or the environment is wrong; nothing was done" },
-	{ ARY_EXIT_STORE, "the store is missing, locked, damaged or unreadable, "
-			  "the server refuses or does not answer, "
-			  "a line to be imported is bad, "
-			  "or the disk, the network or the output failed" },
+	{ARY_EXIT_OK, "done"},
+	{ARY_EXIT_MISS, "get, rm: there is no such key; set --if-absent: there is one already; "
+			"health: not ready; serve: stopped by a second signal; salvage: something "
+			"is lost, and the rest is in NEW-DIR"},
+	{ARY_EXIT_USAGE, "the command line or the environment is wrong; nothing was done"},
+	{ARY_EXIT_STORE,
+	 "the store is missing, locked, damaged or unreadable, the server refuses or does not "
+	 "answer, a line to be imported is bad, or the disk, the network or the output failed"},
 };
 
 enum { EXIT_COUNT = sizeof(exit_rows) / sizeof(exit_rows[0]) };
@@ -79,7 +78,8 @@ void ary_help_overview(FILE *out)
 	const struct ary_command *rows = ary_commands(&count);
 
 	fputs("Usage: aryavarth COMMAND [ARGUMENT...] [OPTION...]\n\n"
-	      "A key-value store that anyone can talk to with curl.\n\nCommands:\n", out);
+	      "A key-value store that anyone can talk to with curl.\n\nCommands:\n",
+	      out);
 	for (size_t i = 0; i < count; i++) {
 		int width = fprintf(out, "  %s %s", rows[i].name, rows[i].arguments);
 
@@ -141,7 +141,7 @@ void ary_help_command(const struct ary_command *command, FILE *out)
 	wrap(out, 0, 0, command->more);
 	print_options(out, command, false, "\nOptions:\n");
 	print_options(out, command, true, "\nTuning, which few people need:\n");
-	if (command->examples)
+	if (command->examples != NULL)
 		print_examples(out, command->examples);
 	print_exit_rows(out);
 }
@@ -181,7 +181,8 @@ static void man_head(FILE *out)
 	      ".I COMMAND\n"
 	      ".RI [ ARGUMENT... ]\n"
 	      ".RI [ OPTION... ]\n"
-	      ".SH DESCRIPTION\n", out);
+	      ".SH DESCRIPTION\n",
+	      out);
 	roff_line(out, "Aryavarth stores values under keys. Both may contain any bytes. All data "
 		       "is in an append-only log of JSON lines, each with a checksum, in DIR/logs. "
 		       "It serves them over HTTP, and works on a directory from the command line, "
@@ -227,8 +228,9 @@ static void man_option(FILE *out, const struct ary_option *option)
 	roff(out, option->flag);
 	fprintf(out, "\\fR%s%s%s\n", *option->argument ? " \\fI" : "", option->argument,
 		*option->argument ? "\\fR" : "");
-	fputc(option->help[0] >= 'a' && option->help[0] <= 'z' ? option->help[0] - 'a' + 'A' :
-								 option->help[0], out);
+	fputc(option->help[0] >= 'a' && option->help[0] <= 'z' ? option->help[0] - 'a' + 'A'
+							       : option->help[0],
+	      out);
 	roff(out, option->help + 1);
 	fputs(".\nTakes ", out);
 	roff(out, ary_option_range(option, text));
@@ -298,7 +300,7 @@ static void print_man(FILE *out)
 static void cell(FILE *out, const char *text)
 {
 	for (; *text; text++) {
-		if (strchr("|*_<>\\", *text))
+		if (strchr("|*_<>\\", *text) != NULL)
 			fputc('\\', out);
 		fputc(*text, out);
 	}
@@ -327,7 +329,8 @@ static void print_markdown(FILE *out)
 	const struct ary_option *options = ary_options(&count);
 
 	fputs("| option | default | takes | commands | what it is |\n"
-	      "|---|---|---|---|---|\n", out);
+	      "|---|---|---|---|---|\n",
+	      out);
 	for (size_t i = 0; i < count; i++)
 		markdown_row(out, &options[i]);
 }
@@ -361,7 +364,7 @@ enum ary_exit ary_cmd_help(const struct ary_config *config)
 		return ARY_EXIT_OK;
 	}
 	command = ary_command_find(config->arguments[0]);
-	if (!command)
+	if (command == NULL)
 		return ary_command_unknown(config->arguments[0]);
 	ary_help_command(command, stdout);
 	return ARY_EXIT_OK;

@@ -23,11 +23,11 @@ enum {
 struct sending {
 	struct ary_import_source source;
 	struct ary_intake *tally; /* checks the lines that are sent, only to count them */
-	struct ary_error error;   /* of the source */
-	uint64_t begun_ms;        /* when the present attempt began */
-	uint64_t waited_ms;       /* between the attempts, and for connections */
-	bool was_busy;            /* the server wanted to be asked again */
-	bool was_taken;           /* an earlier attempt may have applied lines */
+	struct ary_error error;	  /* of the source */
+	uint64_t begun_ms;	  /* when the present attempt began */
+	uint64_t waited_ms;	  /* between the attempts, and for connections */
+	bool was_busy;		  /* the server wanted to be asked again */
+	bool was_taken;		  /* an earlier attempt may have applied lines */
 };
 
 /* Gives the next lines to libcurl. What is wrong in them is told by the server, because it knows
@@ -42,7 +42,7 @@ static bool give(void *context, void *out, size_t size, size_t *size_out)
 					pause_ms < PAUSE_MS_MAX ? (int)pause_ms : PAUSE_MS_MAX,
 					size_out, &sending->error) != ARY_OK)
 		return false;
-	struct ary_bytes given = { out, *size_out };
+	struct ary_bytes given = {out, *size_out};
 	/* A blank line that fills a pause belongs to no input. */
 	enum ary_intake_state state = ARY_INTAKE_TAKEN;
 	if (sending->source.bytes > bytes)
@@ -70,7 +70,8 @@ static bool can_repeat(const struct ary_import_source *source)
 static enum ary_status begin(struct sending *sending, struct ary_error *err)
 {
 	const struct ary_intake_options options = {
-		.key_bytes_max = ARY_INDEX_KEY_BYTES_MAX, .value_bytes_max = UINT64_MAX,
+		.key_bytes_max = ARY_INDEX_KEY_BYTES_MAX,
+		.value_bytes_max = UINT64_MAX,
 	};
 
 	ary_import_source_close(&sending->source);
@@ -133,11 +134,9 @@ static enum ary_exit complain(const struct sending *sending, const struct ary_tr
 	if (line > 0) {
 		/* If a write fails, later ones may be in progress. */
 		ary_import_source_locate(&sending->source, line, err);
-		return ary_complain(ARY_EXIT_STORE, "%s; the lines before it were applied%s",
-				    err->text,
-				    transfer->status == 400
-					    ? ""
-					    : ", and perhaps some after the bad line");
+		return ary_complain(
+			ARY_EXIT_STORE, "%s; the lines before it were applied%s", err->text,
+			transfer->status == 400 ? "" : ", and perhaps some after the bad line");
 	}
 	if (ary_transfer_blame(transfer, err))
 		return ary_complain(ARY_EXIT_STORE, "%s", err->text);
@@ -147,15 +146,17 @@ static enum ary_exit complain(const struct sending *sending, const struct ary_tr
 				    err->text);
 	if (sending->source.bytes == 0 && !sending->was_taken)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err->text);
-	return ary_complain(ARY_EXIT_STORE, "%s; some lines may have been applied, and it does no "
-			    "harm to run the command again", err->text);
+	return ary_complain(ARY_EXIT_STORE,
+			    "%s; some lines may have been applied, and it does no harm to run the "
+			    "command again",
+			    err->text);
 }
 
 enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_scratch *lines,
 				struct ary_intake_report *report)
 {
-	struct sending sending = { .source = { .config = config, .lines = lines } };
-	struct ary_transfer transfer = { .curl = NULL };
+	struct sending sending = {.source = {.config = config, .lines = lines}};
+	struct ary_transfer transfer = {.curl = NULL};
 	struct ary_endpoint server;
 	struct ary_error err;
 	enum ary_exit code = ARY_EXIT_OK;

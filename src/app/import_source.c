@@ -177,7 +177,8 @@ void ary_import_source_close(struct ary_import_source *source)
 	close_input(source);
 	free(source->pieces);
 	*source = (struct ary_import_source){
-		.config = source->config, .lines = source->lines,
+		.config = source->config,
+		.lines = source->lines,
 		.is_for_check = source->is_for_check,
 	};
 }

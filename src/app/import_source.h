@@ -22,23 +22,23 @@
 struct ary_import_piece {
 	const char *path;     /* borrowed from the config */
 	uint64_t stream_line; /* number of the first line in the stream, from 1 on */
-	uint64_t line;        /* its number in the input */
+	uint64_t line;	      /* its number in the input */
 };
 
 /* All zero at the start, except the first three. */
 struct ary_import_source {
 	const struct ary_config *config;
 	struct ary_scratch *lines; /* read instead of the inputs that CONFIG names; may be NULL */
-	bool is_for_check;    /* leave out inputs that can be read only once */
-	uint64_t bytes;       /* read so far */
+	bool is_for_check;	   /* leave out inputs that can be read only once */
+	uint64_t bytes;		   /* read so far */
 	/* Private. */
-	size_t next;          /* argument that follows the present one */
+	size_t next; /* argument that follows the present one */
 	const char *path;
 	struct ary_input *input; /* NULL: none is open */
 	struct ary_import_text text;
 	bool is_in_line;      /* the last byte given was no newline */
 	uint64_t stream_line; /* number of the line that the next byte belongs to, minus 1 */
-	uint64_t line;        /* the same, in the input */
+	uint64_t line;	      /* the same, in the input */
 	struct ary_import_piece *pieces;
 	size_t piece_count;
 	size_t piece_capacity;

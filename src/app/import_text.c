@@ -25,8 +25,7 @@ static enum ary_status fill(struct ary_import_text *text, struct ary_input *inpu
 		got = 0;
 		status = ary_input_read(input, text->buffer + size, BUFFER_BYTES - size, &got, err);
 		size += got;
-	} while (status == ARY_OK && got > 0 && size < MARK_BYTES &&
-		 text->buffer[0] == MARK_FIRST);
+	} while (status == ARY_OK && got > 0 && size < MARK_BYTES && text->buffer[0] == MARK_FIRST);
 	text->packed = (struct ary_bytes){text->buffer, size};
 	return status;
 }

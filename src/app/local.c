@@ -47,9 +47,11 @@ static void tell_uncommitted(const struct ary_config *config, struct ary_store *
 
 	ary_store_stats(store, &stats);
 	if (stats.recovered_uncommitted > 0)
-		ary_complain(ARY_EXIT_OK, "the last writes in %s are left out (%" PRIu64 "): this "
-			     "machine does not know whether its cluster has stored them; start the "
-			     "cluster, and use --server", config->dir, stats.recovered_uncommitted);
+		ary_complain(ARY_EXIT_OK,
+			     "the last writes in %s are left out (%" PRIu64
+			     "): this machine does not know whether its cluster has stored them; "
+			     "start the cluster, and use --server",
+			     config->dir, stats.recovered_uncommitted);
 }
 
 enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use use,
@@ -78,11 +80,14 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 		/* If the command may create the store, the folder around it is missing. */
 		if (options.create)
 			return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-		return ary_complain(ARY_EXIT_STORE, "no store at %s; --dir names another "
-				    "directory, and --server a running server", config->dir);
+		return ary_complain(ARY_EXIT_STORE,
+				    "no store at %s; --dir names another directory, and --server a "
+				    "running server",
+				    config->dir);
 	case ARY_LOCKED:
-		return ary_complain(ARY_EXIT_STORE, "%s; wait until it ends, or use --server URL "
-				    "if it is a server", err.text);
+		return ary_complain(ARY_EXIT_STORE,
+				    "%s; wait until it ends, or use --server URL if it is a server",
+				    err.text);
 	case ARY_CORRUPT:
 		return ary_complain(ARY_EXIT_STORE, "%s; " ARY_SALVAGE_HINT, err.text);
 	default:
@@ -124,8 +129,9 @@ enum ary_status ary_local_compact(struct ary_store *store, bool full,
 				  struct ary_compaction_report *out)
 {
 	struct ary_latch latch;
-	struct ary_compaction_request request = { .full = full, .done = compaction_done,
-						  .context = &latch };
+	struct ary_compaction_request request = {.full = full,
+						 .done = compaction_done,
+						 .context = &latch};
 
 	ary_latch_init(&latch);
 	ary_store_compact(store, &request);

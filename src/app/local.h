@@ -20,10 +20,10 @@
 void ary_local_options(const struct ary_config *config, struct ary_store_options *out);
 
 enum ary_local_use {
-	ARY_LOCAL_READ,    /* adds no records to a log, not even Expire records */
+	ARY_LOCAL_READ,	   /* adds no records to a log, not even Expire records */
 	ARY_LOCAL_COMPACT, /* compaction starts only on request */
 	ARY_LOCAL_WRITE,
-	ARY_LOCAL_CREATE,  /* as WRITE, but creates a missing store */
+	ARY_LOCAL_CREATE, /* as WRITE, but creates a missing store */
 };
 
 /* Opens the store of CONFIG. *OUT is set, and owned, only if the result is ARY_EXIT_OK. It is NULL

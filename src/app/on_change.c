@@ -26,13 +26,13 @@ static bool put(struct ary_buf *text, const char *name, struct ary_bytes value)
 	static const uint8_t terminator;
 
 	return ary_buf_printf(text, "ARYAVARTH_%s=", name) && ary_buf_append(text, value) &&
-	       ary_buf_append(text, (struct ary_bytes){ &terminator, 1 });
+	       ary_buf_append(text, (struct ary_bytes){&terminator, 1});
 }
 
 static bool put_number(struct ary_buf *text, const char *name, uint64_t number)
 {
-	return number == 0 ? put(text, name, ary_bytes_of("")) :
-			     ary_buf_printf(text, "ARYAVARTH_%s=%" PRIu64 "%c", name, number, '\0');
+	return number == 0 ? put(text, name, ary_bytes_of(""))
+			   : ary_buf_printf(text, "ARYAVARTH_%s=%" PRIu64 "%c", name, number, '\0');
 }
 
 static bool put_key(struct ary_buf *text, struct ary_bytes key)
@@ -87,7 +87,7 @@ enum ary_status ary_on_change_keep(struct ary_on_change *on_change, const struct
 static enum ary_status give_parts(struct ary_on_change *on_change, struct ary_process *process,
 				  const struct ary_change *change, struct ary_error *err)
 {
-	struct ary_buf piece = { .size = 0 };
+	struct ary_buf piece = {.size = 0};
 	enum ary_status status = ARY_OK;
 
 	if (!on_change->has_parts || on_change->parts.size != change->large.size)
@@ -124,8 +124,8 @@ enum ary_status ary_on_change_run(struct ary_on_change *on_change, const struct 
 	status = ary_process_start(on_change->config->exec, variables, VARIABLES, &process, err);
 	if (status != ARY_OK)
 		return status;
-	status = change->large.count > 0 ? give_parts(on_change, process, change, err) :
-					   ary_process_write(process, change->value, err);
+	status = change->large.count > 0 ? give_parts(on_change, process, change, err)
+					 : ary_process_write(process, change->value, err);
 	code = ary_process_end(process);
 	if (status == ARY_OK && code != 0)
 		return ary_fail(err, ARY_CANCELLED, "the command ended with status %d", code);

@@ -28,7 +28,7 @@ struct ary_on_change {
 	/* Private. */
 	struct ary_buf text; /* the variables, each with a terminator */
 	struct ary_scratch parts;
-	bool has_parts;      /* `parts` is open */
+	bool has_parts; /* `parts` is open */
 };
 
 /* The word for CHANGE, a Set, Rm or Reset: set, rm, expire or reset. */

@@ -17,32 +17,28 @@ struct choice {
 };
 
 static const struct choice durabilities[] = {
-	{ "always", ARY_DURABILITY_ALWAYS },
-	{ "interval", ARY_DURABILITY_INTERVAL },
-	{ "never", ARY_DURABILITY_NEVER },
-	{ NULL, 0 },
+	{"always", ARY_DURABILITY_ALWAYS},
+	{"interval", ARY_DURABILITY_INTERVAL},
+	{"never", ARY_DURABILITY_NEVER},
+	{NULL, 0},
 };
 
 static const struct choice levels[] = {
-	{ "error", ARY_DIAG_ERROR },
-	{ "warn", ARY_DIAG_WARN },
-	{ "info", ARY_DIAG_INFO },
-	{ "debug", ARY_DIAG_DEBUG },
-	{ NULL, 0 },
+	{"error", ARY_DIAG_ERROR},
+	{"warn", ARY_DIAG_WARN},
+	{"info", ARY_DIAG_INFO},
+	{"debug", ARY_DIAG_DEBUG},
+	{NULL, 0},
 };
 
 static const struct choice booleans[] = {
-	{ "true", true },
-	{ "false", false },
-	{ "1", true },
-	{ "0", false },
-	{ NULL, 0 },
+	{"true", true}, {"false", false}, {"1", true}, {"0", false}, {NULL, 0},
 };
 
 /* Writes BYTES in the largest unit without a remainder. */
 static void format_size(uint64_t bytes, char *out, size_t size)
 {
-	static const char *const units[] = { "", "KiB", "MiB", "GiB", "TiB", "PiB" };
+	static const char *const units[] = {"", "KiB", "MiB", "GiB", "TiB", "PiB"};
 	size_t unit = 0;
 
 	while (unit + 1 < sizeof(units) / sizeof(units[0]) && bytes > 0 && bytes % ARY_KIB == 0) {
@@ -58,8 +54,7 @@ static const char *put(const char *text, char out[ARY_OPTION_TEXT_BYTES])
 	return out;
 }
 
-static const char *range_of_sizes(const struct ary_option *option,
-				  char out[ARY_OPTION_TEXT_BYTES])
+static const char *range_of_sizes(const struct ary_option *option, char out[ARY_OPTION_TEXT_BYTES])
 {
 	char min[32];
 	char max[32];
@@ -126,7 +121,7 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 
 static bool choose(const struct choice *choices, const char *text, int *out)
 {
-	for (; choices->text; choices++) {
+	for (; choices->text != NULL; choices++) {
 		if (strcmp(choices->text, text) == 0) {
 			*out = choices->value;
 			return true;

@@ -37,7 +37,7 @@ static bool visit_lines(struct ary_bytes text, ary_change_visit visit, void *con
 {
 	while (text.size > 0) {
 		const uint8_t *end = memchr(text.data, '\n', text.size);
-		const struct ary_bytes line = { text.data, (size_t)(end - text.data) + 1 };
+		const struct ary_bytes line = {text.data, (size_t)(end - text.data) + 1};
 
 		if (!visit(context, line))
 			return false;
@@ -49,7 +49,7 @@ static bool visit_lines(struct ary_bytes text, ary_change_visit visit, void *con
 static enum ary_status read_changes(struct ary_past_changes *changes, ary_change_visit visit,
 				    void *context, struct ary_error *err)
 {
-	struct ary_buf text = { .size = 0 };
+	struct ary_buf text = {.size = 0};
 	enum ary_status status = ARY_OK;
 	bool is_end = false;
 

@@ -60,8 +60,10 @@ static enum ary_status find_self(const char *name, struct ary_peers_options *pee
 	while (peers->self < peers->count && strcmp(peers->names[peers->self], name) != 0)
 		peers->self++;
 	if (peers->self == peers->count)
-		return ary_fail(err, ARY_INVALID, "--peer-address must be the one of --peers that "
-				"is this machine's; '%s' is not among them", name);
+		return ary_fail(err, ARY_INVALID,
+				"--peer-address must be the one of --peers that is this machine's; "
+				"'%s' is not among them",
+				name);
 	return ARY_OK;
 }
 
@@ -103,9 +105,10 @@ static enum ary_status read_key(const char *path, struct ary_peers_options *peer
 	while (key.size > 0 && key.data[0] <= ' ')
 		key = ary_bytes_skip(key, 1);
 	if (!is_whole || key.size < KEY_TEXT_BYTES_MIN)
-		return ary_fail(err, ARY_INVALID, "--peer-key %s: the file must have %d to %d "
-				"characters; 'aryavarth cluster-key' makes one", path,
-				KEY_TEXT_BYTES_MIN, KEY_TEXT_BYTES_MAX - 1);
+		return ary_fail(err, ARY_INVALID,
+				"--peer-key %s: the file must have %d to %d characters; 'aryavarth "
+				"cluster-key' makes one",
+				path, KEY_TEXT_BYTES_MIN, KEY_TEXT_BYTES_MAX - 1);
 	_Static_assert((int)ARY_LINK_KEY_BYTES == (int)ARY_SHA256_BYTES, "one hash is one key");
 	ary_sha256(key, peers->key.bytes);
 	peers->has_key = true;
@@ -117,10 +120,11 @@ static enum ary_status check_loopback(const struct ary_peers_options *peers, str
 {
 	for (size_t i = 0; i < peers->count; i++) {
 		if (!ary_address_is_loopback(&peers->addresses[i]))
-			return ary_fail(err, ARY_INVALID,
-					"--peers: other machines can reach %s, so add --peer-key "
-					"FILE, the same on all machines; 'aryavarth cluster-key "
-					">FILE' makes one", peers->names[i]);
+			return ary_fail(
+				err, ARY_INVALID,
+				"--peers: other machines can reach %s, so add --peer-key FILE, the "
+				"same on all machines; 'aryavarth cluster-key >FILE' makes one",
+				peers->names[i]);
 	}
 	return ARY_OK;
 }
@@ -142,17 +146,20 @@ enum ary_status ary_peer_list_read(const struct ary_config *config, struct ary_c
 	struct ary_peers_options *peers = &options.peers;
 
 	if (!HAS_CLUSTER)
-		return ary_fail(err, ARY_INVALID, "--peers: this program was built without "
-				"clusters; they need libraft 0.22.1 and GnuTLS when it is built");
+		return ary_fail(err, ARY_INVALID,
+				"--peers: this program was built without clusters; they need "
+				"libraft 0.22.1 and GnuTLS when it is built");
 	if (config->durability != ARY_DURABILITY_ALWAYS)
-		return ary_fail(err, ARY_INVALID, "--peers needs --durability always: the machines "
-				"rely on what each of them has stored");
+		return ary_fail(err, ARY_INVALID,
+				"--peers needs --durability always: the machines rely on what each "
+				"of them has stored");
 	if (config->batch_bytes_max > BATCH_BYTES_MAX)
-		return ary_fail(err, ARY_INVALID, "with --peers, --batch-bytes-max can be at most "
-				"%d MiB", BATCH_BYTES_MAX >> 20);
+		return ary_fail(err, ARY_INVALID,
+				"with --peers, --batch-bytes-max can be at most %d MiB",
+				BATCH_BYTES_MAX >> 20);
 	if (options.heartbeat_ms * 2 > options.election_ms)
-		return ary_fail(err, ARY_INVALID, "--peer-election-ms must be at least twice "
-				"--peer-heartbeat-ms");
+		return ary_fail(err, ARY_INVALID,
+				"--peer-election-ms must be at least twice --peer-heartbeat-ms");
 	enum ary_status status = read_names(config->peers, peers, err);
 	if (status == ARY_OK)
 		status = find_self(config->peer_address, peers, err);

@@ -34,7 +34,7 @@ static enum ary_exit connect_to(const struct ary_config *config, struct remote *
 {
 	struct ary_error err;
 
-	*out = (struct remote){ .path = { .size = 0 } };
+	*out = (struct remote){.path = {.size = 0}};
 	if (ary_endpoint_open(config, config->server, config->timeout_ms, &out->server, &err) !=
 	    ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
@@ -63,7 +63,7 @@ static enum ary_status ask_for_key(struct remote *remote, struct ary_bytes key,
 		return status;
 	remote->path.size--;
 	if (!ary_buf_append(&remote->path, ary_buf_view(&remote->query)) ||
-	    !ary_buf_append(&remote->path, (struct ary_bytes){ &terminator, 1 }))
+	    !ary_buf_append(&remote->path, (struct ary_bytes){&terminator, 1}))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the path of a key");
 	request->path = (const char *)remote->path.data;
 	return ary_transfer_run(&remote->transfer, &remote->server, request, err);
@@ -76,8 +76,8 @@ static enum ary_exit refuse(const struct remote *remote, struct ary_error *err)
 	return ary_local_refused(err);
 }
 
-static enum ary_exit tell(const struct remote *remote, struct ary_bytes key,
-			  enum ary_status status, struct ary_error *err)
+static enum ary_exit tell(const struct remote *remote, struct ary_bytes key, enum ary_status status,
+			  struct ary_error *err)
 {
 	switch (status) {
 	case ARY_OK:
@@ -107,8 +107,8 @@ static enum ary_exit refuse_other(const struct remote *remote)
 
 enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes key)
 {
-	struct ary_transfer_request request = { .method = ARY_GET, .sink = print_piece };
-	struct ary_error err = { .status = ARY_OK };
+	struct ary_transfer_request request = {.method = ARY_GET, .sink = print_piece};
+	struct ary_error err = {.status = ARY_OK};
 	struct remote remote;
 	enum ary_exit code = connect_to(config, &remote);
 	enum ary_status status;
@@ -117,9 +117,8 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 	if (code != ARY_EXIT_OK)
 		return code;
 	request.sink_context = &remote.transfer;
-	if (*config->at != '\0' &&
-	    (!ary_buf_append(&remote.query, ary_bytes_of("?at=")) ||
-	     !ary_percent_encode(ary_bytes_of(config->at), &remote.query))) {
+	if (*config->at != '\0' && (!ary_buf_append(&remote.query, ary_bytes_of("?at=")) ||
+				    !ary_percent_encode(ary_bytes_of(config->at), &remote.query))) {
 		disconnect(&remote);
 		return ary_complain(ARY_EXIT_STORE, "out of memory");
 	}
@@ -145,7 +144,7 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 static bool read_input(void *context, void *out, size_t size, size_t *size_out)
 {
 	struct ary_error *err = context;
-	struct ary_buf buf = { .size = 0 };
+	struct ary_buf buf = {.size = 0};
 	bool read = ary_console_read_some(size, &buf, err) == ARY_OK;
 
 	if (read && buf.size > 0)
@@ -167,7 +166,7 @@ static bool take_nothing(void *context, struct ary_bytes bytes)
  * that, because a proxy has removed the entity tag, asks with a GET. */
 static bool is_taken_by_ours(struct remote *remote, struct ary_bytes key)
 {
-	struct ary_transfer_request request = { .method = ARY_GET, .sink = take_nothing };
+	struct ary_transfer_request request = {.method = ARY_GET, .sink = take_nothing};
 
 	if (ary_transfer_is_ours(&remote->transfer))
 		return true;
@@ -178,14 +177,14 @@ static bool is_taken_by_ours(struct remote *remote, struct ary_bytes key)
 enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_write *write,
 			       bool is_longer)
 {
-	struct ary_error input_err = { .status = ARY_OK };
+	struct ary_error input_err = {.status = ARY_OK};
 
 	struct ary_transfer_request request = {
 		.method = write->op == ARY_WRITE_SET ? ARY_PUT : ARY_DELETE,
 		.body = write->value,
 		.type = write->about.type,
 	};
-	struct ary_error err = { .status = ARY_OK };
+	struct ary_error err = {.status = ARY_OK};
 	char field[TTL_FIELD_BYTES];
 	struct remote remote;
 	enum ary_status status;
@@ -232,7 +231,7 @@ static enum ary_status wait_for_end(struct remote *remote, bool full,
 				    struct ary_compaction_report *report, struct ary_error *err)
 {
 	char path[RUN_PATH_BYTES];
-	const struct ary_transfer_request request = { .method = ARY_GET, .path = path };
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = path};
 	uint64_t pause_ms = POLL_MS_MIN;
 
 	(void)snprintf(path, sizeof(path), "/compact?run=%" PRIu64, report->run);
@@ -256,13 +255,13 @@ static enum ary_status wait_for_end(struct remote *remote, bool full,
 /* Starts a compaction and then asks for its progress. So no connection has to stay open for the
  * whole time, which a proxy might cut off, and the request needs no time limit of its own. A server
  * that does not know the preference replies at the end, which works as well. */
-static enum ary_status compact(struct remote *remote, bool full,
-			       struct ary_compaction_report *out, struct ary_error *err)
+static enum ary_status compact(struct remote *remote, bool full, struct ary_compaction_report *out,
+			       struct ary_error *err)
 {
 	const struct ary_transfer_request request = {
 		.method = ARY_POST,
 		.path = full ? "/compact?full" : "/compact",
-		.fields = { "Prefer: respond-async" },
+		.fields = {"Prefer: respond-async"},
 	};
 	enum ary_status status = ask_for_report(remote, &request, out, err);
 
@@ -278,10 +277,9 @@ static enum ary_status compact(struct remote *remote, bool full,
 	return out->status;
 }
 
-enum ary_exit ary_remote_compact(const struct ary_config *config,
-				 struct ary_compaction_report *out)
+enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_compaction_report *out)
 {
-	struct ary_error err = { .status = ARY_OK };
+	struct ary_error err = {.status = ARY_OK};
 	struct remote remote;
 	enum ary_exit code = connect_to(config, &remote);
 
@@ -329,7 +327,7 @@ static bool make_list_path(const struct ary_config *config, uint64_t limit,
 	       ary_percent_encode(ary_bytes_of(config->prefix), path) &&
 	       ary_buf_append(path, ary_bytes_of("&next=")) &&
 	       ary_percent_encode(ary_buf_view(next), path) &&
-	       ary_buf_append(path, (struct ary_bytes){ &terminator, 1 });
+	       ary_buf_append(path, (struct ary_bytes){&terminator, 1});
 }
 
 static enum ary_status list_page(const struct ary_config *config, struct listing *listing,
@@ -338,7 +336,7 @@ static enum ary_status list_page(const struct ary_config *config, struct listing
 	struct remote *remote = listing->remote;
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
-		.fields = { "Accept: application/x-ndjson" },
+		.fields = {"Accept: application/x-ndjson"},
 		.sink = keep_piece,
 		.sink_context = listing,
 	};
@@ -359,9 +357,9 @@ static enum ary_status list_page(const struct ary_config *config, struct listing
 enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit visit,
 			      bool (*end_page)(void *context), void *context)
 {
-	struct ary_error err = { .status = ARY_OK };
+	struct ary_error err = {.status = ARY_OK};
 	struct remote remote;
-	struct listing listing = { .remote = &remote, .visit = visit, .context = context };
+	struct listing listing = {.remote = &remote, .visit = visit, .context = context};
 	uint64_t left = config->limit > 0 ? config->limit : UINT64_MAX;
 	enum ary_exit code = connect_to(config, &remote);
 	enum ary_status status;
@@ -385,9 +383,10 @@ static enum ary_status print_versions(struct listing *listing, struct ary_bytes 
 				      struct ary_error *err)
 {
 	struct remote *remote = listing->remote;
-	struct ary_transfer_request request = {
-		.method = ARY_GET, .sink = keep_piece, .sink_context = listing };
-	struct ary_buf lines = { .size = 0 };
+	struct ary_transfer_request request = {.method = ARY_GET,
+					       .sink = keep_piece,
+					       .sink_context = listing};
+	struct ary_buf lines = {.size = 0};
 	enum ary_status status;
 
 	listing->body.size = 0;
@@ -407,9 +406,9 @@ static enum ary_status print_versions(struct listing *listing, struct ary_bytes 
 
 enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_bytes key)
 {
-	struct ary_error err = { .status = ARY_OK };
+	struct ary_error err = {.status = ARY_OK};
 	struct remote remote;
-	struct listing listing = { .remote = &remote };
+	struct listing listing = {.remote = &remote};
 	enum ary_exit code = connect_to(config, &remote);
 	enum ary_status status;
 
@@ -428,8 +427,8 @@ enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_by
 enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats *out,
 			       struct ary_buf *text_out)
 {
-	const struct ary_transfer_request request = { .method = ARY_GET, .path = "/stats" };
-	struct ary_error err = { .status = ARY_OK };
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
+	struct ary_error err = {.status = ARY_OK};
 	struct remote remote;
 	enum ary_exit code = connect_to(config, &remote);
 	enum ary_status status;

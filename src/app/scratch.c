@@ -13,7 +13,7 @@ static bool write_path(struct ary_buf *out)
 {
 	const char *path = getenv("TMPDIR"); /* NOLINT(concurrency-mt-unsafe): nobody changes it */
 
-	return ary_buf_printf(out, "%s/.%c", path && *path ? path : "/tmp", '\0');
+	return ary_buf_printf(out, "%s/.%c", path != NULL && *path ? path : "/tmp", '\0');
 }
 
 /* Creates a file in DIR and removes its name. */
@@ -37,7 +37,7 @@ static enum ary_status create(struct ary_dir *dir, struct ary_file **out, struct
 
 enum ary_status ary_scratch_open(struct ary_scratch *out, struct ary_error *err)
 {
-	struct ary_buf path = { .size = 0 };
+	struct ary_buf path = {.size = 0};
 	struct ary_file *file = NULL;
 	struct ary_dir *dir = NULL;
 	enum ary_status status;
@@ -48,7 +48,7 @@ enum ary_status ary_scratch_open(struct ary_scratch *out, struct ary_error *err)
 	if (status == ARY_OK)
 		status = create(dir, &file, err);
 	if (status == ARY_OK)
-		*out = (struct ary_scratch){ .file = file };
+		*out = (struct ary_scratch){.file = file};
 	else
 		ary_error_wrap(err, status, "a temporary file is needed (TMPDIR)");
 	ary_dir_close(dir);
@@ -60,9 +60,9 @@ enum ary_status ary_scratch_open(struct ary_scratch *out, struct ary_error *err)
 static enum ary_status flush(struct ary_scratch *scratch, struct ary_error *err)
 {
 	size_t written;
-	enum ary_status status = ary_file_write_at(
-		scratch->file, scratch->size - scratch->rest.size, scratch->rest.data,
-		scratch->rest.size, &written, err);
+	enum ary_status status =
+		ary_file_write_at(scratch->file, scratch->size - scratch->rest.size,
+				  scratch->rest.data, scratch->rest.size, &written, err);
 
 	if (status == ARY_OK)
 		scratch->rest.size = 0;

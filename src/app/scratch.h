@@ -13,7 +13,7 @@
 #include "env/env.h"
 
 struct ary_scratch {
-	uint64_t size;       /* of all bytes that were added */
+	uint64_t size; /* of all bytes that were added */
 	/* Private. */
 	struct ary_file *file;
 	struct ary_buf rest; /* the last bytes, which are not in the file yet */

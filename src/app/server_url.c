@@ -26,7 +26,8 @@ static char *part_of(CURLU *url, CURLUPart part, unsigned flags)
 static bool is_http(CURLU *url)
 {
 	char *scheme = part_of(url, CURLUPART_SCHEME, 0);
-	bool valid = scheme && (strcmp(scheme, "http") == 0 || strcmp(scheme, "https") == 0);
+	bool valid = scheme != NULL &&
+		     (strcmp(scheme, "http") == 0 || strcmp(scheme, "https") == 0);
 
 	free(scheme);
 	return valid;
@@ -66,7 +67,7 @@ static void drop_slashes(char *text)
 static bool set_short_url(CURLU *from, const char *text)
 {
 	bool is_port = text[0] == ':' || text[strspn(text, "0123456789")] == '\0';
-	struct ary_buf url = { .size = 0 };
+	struct ary_buf url = {.size = 0};
 	char *port = NULL;
 	bool set;
 
@@ -109,7 +110,7 @@ static enum ary_status take_parts(CURLU *from, const char *text, struct ary_serv
 enum ary_status ary_server_url_parse(const char *text, struct ary_server_url *out,
 				     struct ary_error *err)
 {
-	struct ary_server_url url = { .base = NULL };
+	struct ary_server_url url = {.base = NULL};
 	CURLU *parser = curl_url();
 	enum ary_status status;
 
@@ -129,7 +130,7 @@ void ary_server_url_release(struct ary_server_url *url)
 	free(url->base);
 	free(url->user);
 	free(url->password);
-	*url = (struct ary_server_url){ .base = NULL };
+	*url = (struct ary_server_url){.base = NULL};
 }
 
 void ary_server_url_lend(const struct ary_server_url *from, struct ary_server_url *to)
@@ -147,7 +148,7 @@ enum ary_status ary_server_url_key_path(struct ary_bytes key, struct ary_buf *ou
 
 	out->size = 0;
 	if (ary_path_put_key(key, false, out) &&
-	    ary_buf_append(out, (struct ary_bytes){ &terminator, 1 }))
+	    ary_buf_append(out, (struct ary_bytes){&terminator, 1}))
 		return ARY_OK;
 	return ary_fail(err, ARY_NO_MEMORY, "no memory for the path of a key");
 }

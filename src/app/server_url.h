@@ -12,8 +12,8 @@
 
 /* All owned. */
 struct ary_server_url {
-	char *base;     /* scheme to path, no slash at its end; without credentials */
-	char *user;     /* decoded; NULL: none */
+	char *base;	/* scheme to path, no slash at its end; without credentials */
+	char *user;	/* decoded; NULL: none */
 	char *password; /* decoded; NULL: none */
 };
 

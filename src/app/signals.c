@@ -101,8 +101,10 @@ static void tell(struct ary_signals *signals)
 	signals->untold = 0;
 	ary_mutex_unlock(&signals->mutex);
 	if (number != 0)
-		ary_diag(ARY_DIAG_INFO, "stopping", "signal=SIG%s hint=\"requests under way are "
-			 "answered; a second signal ends them\"", sigabbrev_np(number));
+		ary_diag(ARY_DIAG_INFO, "stopping",
+			 "signal=SIG%s hint=\"requests under way are answered; a second signal "
+			 "ends them\"",
+			 sigabbrev_np(number));
 }
 
 void ary_signals_post(struct ary_signals *signals)

@@ -20,9 +20,9 @@ struct ary_signals {
 	sigset_t set;
 	struct ary_mutex mutex;
 	struct ary_cond cond;
-	bool taken;         /* a signal has come; `mutex` protects this and what follows */
-	uint64_t taken_ms;  /* when the first one came */
-	int untold;         /* its number, until it is reported */
+	bool taken;	   /* a signal has come; `mutex` protects this and what follows */
+	uint64_t taken_ms; /* when the first one came */
+	int untold;	   /* its number, until it is reported */
 	bool posted;
 	bool ending;
 };

@@ -37,7 +37,9 @@ enum ary_status ary_site_step(struct ary_site *site, const struct ary_place *pla
 {
 	struct ary_buf body = {.size = 0};
 	struct ary_transfer_request request = {
-		.method = ARY_PUT, .path = "/places", .type = ary_bytes_of("application/json"),
+		.method = ARY_PUT,
+		.path = "/places",
+		.type = ary_bytes_of("application/json"),
 	};
 	enum ary_status status;
 

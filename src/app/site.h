@@ -11,7 +11,7 @@ struct ary_site {
 	struct ary_endpoint server;
 	struct ary_transfer transfer;
 	struct ary_place_list places; /* as it said last */
-	struct ary_buf text;          /* the reply with them */
+	struct ary_buf text;	      /* the reply with them */
 	bool is_cluster;
 };
 

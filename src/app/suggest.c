@@ -17,20 +17,15 @@ struct synonym {
 };
 
 static const struct synonym command_synonyms[] = {
-	{ "ls", "list" }, { "keys", "list" }, { "scan", "list" },
-	{ "del", "rm" }, { "delete", "rm" }, { "remove", "rm" }, { "unset", "rm" },
-	{ "put", "set" }, { "add", "set" }, { "store", "set" }, { "write", "set" },
-	{ "save", "set" },
-	{ "cat", "get" }, { "read", "get" }, { "fetch", "get" }, { "show", "get" },
-	{ "run", "serve" }, { "start", "serve" }, { "server", "serve" }, { "listen", "serve" },
-	{ "info", "stats" }, { "status", "stats" },
-	{ "ping", "health" }, { "ready", "health" },
-	{ "check", "verify" }, { "fsck", "verify" },
-	{ "repair", "salvage" }, { "recover", "salvage" }, { "rescue", "salvage" },
-	{ "backup", "export" }, { "dump", "export" },
-	{ "load", "import" }, { "restore", "import" },
-	{ "gc", "compact" }, { "vacuum", "compact" },
-	{ NULL, NULL },
+	{"ls", "list"},	       {"keys", "list"},     {"scan", "list"},	    {"del", "rm"},
+	{"delete", "rm"},      {"remove", "rm"},     {"unset", "rm"},	    {"put", "set"},
+	{"add", "set"},	       {"store", "set"},     {"write", "set"},	    {"save", "set"},
+	{"cat", "get"},	       {"read", "get"},	     {"fetch", "get"},	    {"show", "get"},
+	{"run", "serve"},      {"start", "serve"},   {"server", "serve"},   {"listen", "serve"},
+	{"info", "stats"},     {"status", "stats"},  {"ping", "health"},    {"ready", "health"},
+	{"check", "verify"},   {"fsck", "verify"},   {"repair", "salvage"}, {"recover", "salvage"},
+	{"rescue", "salvage"}, {"backup", "export"}, {"dump", "export"},    {"load", "import"},
+	{"restore", "import"}, {"gc", "compact"},    {"vacuum", "compact"}, {NULL, NULL},
 };
 
 /* clang-format off */
@@ -65,7 +60,7 @@ static struct search begin(struct ary_bytes word)
 	/* More errors would turn a short word into any other one. */
 	size_t errors_max = word.size < 5 ? word.size > 1 : 2;
 
-	return (struct search){ .word = word, .distance = errors_max + 1 };
+	return (struct search){.word = word, .distance = errors_max + 1};
 }
 
 static bool is_swapped(struct ary_bytes a, const char *b, size_t i, size_t j)
@@ -123,7 +118,7 @@ const char *ary_suggest_command(const char *word)
 
 	for (size_t i = 0; i < count; i++)
 		consider(&search, commands[i].name, commands[i].name);
-	for (const struct synonym *synonym = command_synonyms; synonym->word; synonym++)
+	for (const struct synonym *synonym = command_synonyms; synonym->word != NULL; synonym++)
 		consider(&search, synonym->word, synonym->name);
 	return search.found;
 }
@@ -148,7 +143,7 @@ const char *ary_suggest_option(unsigned commands, struct ary_bytes name)
 	for (size_t i = 0; i < count; i++)
 		if (options[i].commands & commands)
 			consider(&search, options[i].flag, options[i].flag);
-	for (const struct synonym *synonym = option_synonyms; synonym->word; synonym++)
+	for (const struct synonym *synonym = option_synonyms; synonym->word != NULL; synonym++)
 		if (is_taken(commands, synonym->name))
 			consider(&search, synonym->word, synonym->name);
 	return search.found;

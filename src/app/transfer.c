@@ -67,10 +67,10 @@ static size_t sink(struct ary_transfer *transfer, struct ary_bytes bytes)
 static size_t take_body(char *data, size_t size, size_t count, void *context)
 {
 	struct ary_transfer *transfer = context;
-	struct ary_bytes bytes = { (const uint8_t *)data, size * count };
+	struct ary_bytes bytes = {(const uint8_t *)data, size * count};
 	size_t room = ANSWER_BYTES_MAX - transfer->body.size;
 
-	if (transfer->request.sink && status_so_far(transfer) == 200)
+	if (transfer->request.sink != NULL && status_so_far(transfer) == 200)
 		return sink(transfer, bytes);
 	transfer->cut = bytes.size > room;
 	if (transfer->cut)
@@ -119,7 +119,7 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 	transfer->moved_bytes = bytes;
 	transfer->has_stalled = now_ms - transfer->moved_ms > transfer->server->timeout_ms;
 	return transfer->has_stalled ||
-	       (request->is_over && request->is_over(request->sink_context));
+	       (request->is_over != NULL && request->is_over(request->sink_context));
 }
 
 static bool is_write(const struct ary_transfer *transfer)
@@ -149,7 +149,7 @@ static bool add_field(struct ary_transfer *transfer, const char *line)
 {
 	struct curl_slist *fields = curl_slist_append(transfer->fields, line);
 
-	if (fields)
+	if (fields != NULL)
 		transfer->fields = fields;
 	return fields != NULL;
 }
@@ -158,10 +158,10 @@ static bool add_field(struct ary_transfer *transfer, const char *line)
 static bool add_type(struct ary_transfer *transfer, struct ary_bytes type)
 {
 	static const uint8_t terminator;
-	struct ary_buf line = { .size = 0 };
+	struct ary_buf line = {.size = 0};
 	bool added = ary_buf_append(&line, ary_bytes_of("Content-Type: ")) &&
 		     ary_buf_append(&line, type) &&
-		     ary_buf_append(&line, (struct ary_bytes){ &terminator, 1 }) &&
+		     ary_buf_append(&line, (struct ary_bytes){&terminator, 1}) &&
 		     add_field(transfer, (const char *)line.data);
 
 	ary_buf_release(&line);
@@ -175,18 +175,18 @@ static bool add_fields(struct ary_transfer *transfer)
 	if (request->method != ARY_GET && request->method != ARY_DELETE &&
 	    !add_type(transfer, request->type))
 		return false;
-	if ((request->source || request->body.size >= EXPECT_BYTES_MIN) &&
+	if ((request->source != NULL || request->body.size >= EXPECT_BYTES_MIN) &&
 	    !add_field(transfer, "Expect: 100-continue"))
 		return false;
 	for (size_t i = 0; i < sizeof(request->fields) / sizeof(request->fields[0]); i++)
-		if (request->fields[i] && !add_field(transfer, request->fields[i]))
+		if (request->fields[i] != NULL && !add_field(transfer, request->fields[i]))
 			return false;
 	return true;
 }
 
 static bool set_url(struct ary_transfer *transfer)
 {
-	struct ary_buf url = { .size = 0 };
+	struct ary_buf url = {.size = 0};
 	bool set = ary_buf_printf(&url, "%s%s%c", transfer->server->url.base,
 				  transfer->request.path, '\0') &&
 		   curl_easy_setopt(transfer->curl, CURLOPT_URL, (const char *)url.data) ==
@@ -207,7 +207,7 @@ static void set_method(struct ary_transfer *transfer)
 		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "DELETE");
 		return;
 	}
-	if (request->source) {
+	if (request->source != NULL) {
 		curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
 		curl_easy_setopt(curl, CURLOPT_READFUNCTION, give_body);
 		curl_easy_setopt(curl, CURLOPT_READDATA, transfer);
@@ -226,7 +226,8 @@ static void set_method(struct ary_transfer *transfer)
 /* Whether the request may take so long that only a time without progress can be limited. */
 static bool may_take_long(const struct ary_transfer_request *request)
 {
-	return request->source || request->sink || request->body.size > SHORT_BYTES_MAX;
+	return request->source != NULL || request->sink != NULL ||
+	       request->body.size > SHORT_BYTES_MAX;
 }
 
 static void set_timeout(struct ary_transfer *transfer)
@@ -270,9 +271,9 @@ static void set_manners(struct ary_transfer *transfer)
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
 	if (server->direct)
 		curl_easy_setopt(curl, CURLOPT_PROXY, "");
-	if (server->url.user)
+	if (server->url.user != NULL)
 		curl_easy_setopt(curl, CURLOPT_USERNAME, server->url.user);
-	if (server->url.password)
+	if (server->url.password != NULL)
 		curl_easy_setopt(curl, CURLOPT_PASSWORD, server->url.password);
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->reason);
 	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, transfer->fields);
@@ -285,7 +286,7 @@ static void set_manners(struct ary_transfer *transfer)
 /* Forgets the last request. The handle keeps its connection. */
 static void forget(struct ary_transfer *transfer)
 {
-	if (transfer->curl)
+	if (transfer->curl != NULL)
 		curl_easy_reset(transfer->curl);
 	curl_slist_free_all(transfer->fields);
 	transfer->fields = NULL;
@@ -307,11 +308,11 @@ static enum ary_status begin(struct ary_transfer *transfer, const struct ary_end
 			     const struct ary_transfer_request *request, struct ary_error *err)
 {
 	forget(transfer);
-	if (!transfer->curl)
+	if (transfer->curl == NULL)
 		transfer->curl = curl_easy_init();
 	transfer->server = server;
 	transfer->request = *request;
-	if (!transfer->curl || !add_fields(transfer) || !set_url(transfer) ||
+	if (transfer->curl == NULL || !add_fields(transfer) || !set_url(transfer) ||
 	    curl_easy_setopt(transfer->curl, CURLOPT_USERAGENT, "aryavarth/" PACKAGE_VERSION) !=
 		    CURLE_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for an HTTP request");
@@ -344,8 +345,8 @@ static enum ary_status judge(const struct ary_transfer *transfer, struct ary_err
 	if (is_success(transfer))
 		return ARY_OK;
 	if (status >= 400)
-		return ary_answer_failure(status, ary_buf_view(&transfer->body),
-					  is_write(transfer), err);
+		return ary_answer_failure(status, ary_buf_view(&transfer->body), is_write(transfer),
+					  err);
 	if (status >= 300)
 		return ary_fail(err, ARY_IO, "the answer is %u: the server is somewhere else",
 				status);
@@ -436,8 +437,8 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 	/* A proxy that removes the tag keeps this header. */
 	if (strcmp(header_of(transfer, "Content-Security-Policy"), "sandbox") == 0)
 		return true;
-	return transfer->body.size > 0 && memmem(transfer->body.data, transfer->body.size, problem,
-						 strlen(problem)) != NULL;
+	return transfer->body.size > 0 &&
+	       memmem(transfer->body.data, transfer->body.size, problem, strlen(problem)) != NULL;
 }
 
 uint64_t ary_transfer_tag(const struct ary_transfer *transfer)

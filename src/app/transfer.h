@@ -28,9 +28,9 @@
 /* The server that gets the requests. */
 struct ary_endpoint {
 	struct ary_server_url url;
-	uint64_t timeout_ms; /* of one request */
+	uint64_t timeout_ms;		 /* of one request */
 	const struct ary_config *config; /* for TLS */
-	bool direct;         /* do not use the proxies that the environment names */
+	bool direct;			 /* do not use the proxies that the environment names */
 };
 
 /* Prepares libcurl and fills OUT; `direct` is false until the caller sets it. CONFIG (borrowed
@@ -50,13 +50,13 @@ typedef bool (*ary_transfer_source)(void *context, void *out, size_t size, size_
 
 /* What to send. Everything is borrowed until the transfer ends. */
 struct ary_transfer_request {
-	enum ary_method method; /* GET, PUT, DELETE or POST */
-	const char *path;       /* what follows the server's base, encoded */
-	struct ary_bytes body;  /* of a PUT */
+	enum ary_method method;	    /* GET, PUT, DELETE or POST */
+	const char *path;	    /* what follows the server's base, encoded */
+	struct ary_bytes body;	    /* of a PUT */
 	ary_transfer_source source; /* gives the rest of the body, of any length; may be NULL */
 	void *source_context;
-	struct ary_bytes type;  /* Content-Type of the body; empty: none */
-	const char *fields[2];  /* more header lines; may be NULL */
+	struct ary_bytes type;	/* Content-Type of the body; empty: none */
+	const char *fields[2];	/* more header lines; may be NULL */
 	ary_transfer_sink sink; /* may be NULL */
 	void *sink_context;
 	bool (*is_over)(void *context); /* called about once a second, only with a sink: whether to
@@ -69,19 +69,19 @@ struct ary_transfer {
 	const struct ary_endpoint *server;
 	struct ary_transfer_request request;
 	/* The reply. */
-	unsigned status;              /* 0: there is none */
+	unsigned status;	      /* 0: there is none */
 	uint64_t retry_after_seconds; /* from Retry-After; 0: none */
-	struct ary_buf body;          /* its beginning, without what went to a sink */
+	struct ary_buf body;	      /* its beginning, without what went to a sink */
 	uint64_t sunk_bytes;
-	bool source_failed;           /* so the server has done nothing */
+	bool source_failed; /* so the server has done nothing */
 	/* Private. */
-	uint64_t moved_bytes;         /* sent and received at the last look */
-	uint64_t moved_ms;            /* when bytes moved last, or source or sink returned */
+	uint64_t moved_bytes; /* sent and received at the last look */
+	uint64_t moved_ms;    /* when bytes moved last, or source or sink returned */
 	bool has_stalled;
 	struct curl_slist *fields;
 	unsigned times_sent;
-	size_t body_sent;             /* how much of the request's `body`, if it has a source */
-	bool cut;                     /* the reply is longer than `body` */
+	size_t body_sent; /* how much of the request's `body`, if it has a source */
+	bool cut;	  /* the reply is longer than `body` */
 	char reason[CURL_ERROR_SIZE];
 };
 

@@ -47,8 +47,8 @@ static enum ary_status read_files(const struct ary_watched_files *files, struct 
 	enum ary_status status = ARY_OK;
 
 	*out = (struct ary_file_texts){{{.size = 0}}};
-	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX && files->paths[i] && status == ARY_OK;
-	     i++) {
+	for (unsigned i = 0;
+	     i < ARY_WATCHED_FILES_MAX && files->paths[i] != NULL && status == ARY_OK; i++) {
 		struct ary_input *input;
 
 		status = ary_input_open(files->paths[i], &input, err);
@@ -131,7 +131,7 @@ static bool are_repeatable(const struct ary_watched_files *files)
 {
 	uint64_t bytes;
 
-	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX && files->paths[i]; i++)
+	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX && files->paths[i] != NULL; i++)
 		if (!ary_input_repeatable(files->paths[i], &bytes))
 			return false;
 	return true;

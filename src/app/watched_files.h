@@ -24,7 +24,7 @@ struct ary_file_texts {
 
 /* What to do with a change. */
 struct ary_files_user {
-	const char *thread;     /* its name */
+	const char *thread;	/* its name */
 	const char *lost_event; /* for the report that a file cannot be read */
 	/* Takes or refuses TEXTS (borrowed), which are not those of the last call. False: it could
 	 * do neither for lack of memory, and is called again after the next look. Called on the
@@ -39,19 +39,19 @@ struct ary_watched_files {
 	struct ary_files_user user;
 	struct ary_file_texts known; /* taken or refused last */
 	struct ary_file_texts seen;  /* of the last look */
-	bool is_lost;                /* the last look failed */
+	bool is_lost;		     /* the last look failed */
 	bool is_watched;
 	struct ary_thread thread;
 	struct ary_mutex lock;
 	struct ary_cond ending;
-	bool wants_end;              /* protected by `lock` */
+	bool wants_end; /* protected by `lock` */
 };
 
 /* Reads the files at PATHS (NULL behind the last one; the texts are borrowed until close). The
  * error names the file. Close FILES after OK only. */
-ARY_MUST_CHECK enum ary_status
-ary_watched_files_open(struct ary_watched_files *files,
-		       const char *const paths[ARY_WATCHED_FILES_MAX], struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_watched_files_open(
+	struct ary_watched_files *files, const char *const paths[ARY_WATCHED_FILES_MAX],
+	struct ary_error *err);
 
 /* Begins to look for changes, and to tell USER of them. If one of the files can be read only once,
  * such as a pipe, none is looked at again. BUSY: there is no thread. */

@@ -46,7 +46,7 @@ struct ary_bytes ary_bytes_skip_space(struct ary_bytes bytes)
 
 struct ary_bytes ary_bytes_skip_mark(struct ary_bytes bytes)
 {
-	const struct ary_bytes mark = { (const uint8_t *)"\xef\xbb\xbf", 3 };
+	const struct ary_bytes mark = {(const uint8_t *)"\xef\xbb\xbf", 3};
 
 	return ary_bytes_start_with(bytes, mark) ? ary_bytes_skip(bytes, mark.size) : bytes;
 }
@@ -166,5 +166,5 @@ bool ary_bytes_behind_prefix(struct ary_bytes prefix, struct ary_buf *out)
 
 struct ary_bytes ary_buf_view(const struct ary_buf *buf)
 {
-	return (struct ary_bytes){ .data = buf->data, .size = buf->size };
+	return (struct ary_bytes){.data = buf->data, .size = buf->size};
 }

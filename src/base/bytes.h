@@ -20,7 +20,7 @@ struct ary_bytes {
 /* A view of a C string without its terminator. */
 static inline struct ary_bytes ary_bytes_of(const char *text)
 {
-	return (struct ary_bytes){ .data = (const uint8_t *)text, .size = strlen(text) };
+	return (struct ary_bytes){.data = (const uint8_t *)text, .size = strlen(text)};
 }
 
 static inline bool ary_bytes_equal(struct ary_bytes a, struct ary_bytes b)
@@ -39,7 +39,7 @@ bool ary_bytes_are_caseless(struct ary_bytes bytes, const char *text);
  * BYTES. */
 static inline struct ary_bytes ary_bytes_skip(struct ary_bytes bytes, size_t size)
 {
-	return (struct ary_bytes){ .data = bytes.data + size, .size = bytes.size - size };
+	return (struct ary_bytes){.data = bytes.data + size, .size = bytes.size - size};
 }
 
 /* Returns BYTES without the blanks (spaces and tabs) at both ends. The result
@@ -92,9 +92,9 @@ struct ary_bytes ary_buf_view(const struct ary_buf *buf);
  * this is inline and skips free() for them. */
 static inline void ary_buf_release(struct ary_buf *buf)
 {
-	if (buf->data)
+	if (buf->data != NULL)
 		free(buf->data);
-	*buf = (struct ary_buf){ 0 };
+	*buf = (struct ary_buf){0};
 }
 
 #endif

@@ -85,22 +85,22 @@ bool ary_bytes_are_above(struct ary_bytes bytes, uint8_t least)
 static struct ary_utf8 lead_of(uint8_t first)
 {
 	if (first < 0x80)
-		return (struct ary_utf8){ 0, 0, 0 };
+		return (struct ary_utf8){0, 0, 0};
 	if (first >= 0xc2 && first <= 0xdf)
-		return (struct ary_utf8){ 1, 0x80, 0xbf };
+		return (struct ary_utf8){1, 0x80, 0xbf};
 	if (first == 0xe0)
-		return (struct ary_utf8){ 2, 0xa0, 0xbf };
+		return (struct ary_utf8){2, 0xa0, 0xbf};
 	if (first == 0xed)
-		return (struct ary_utf8){ 2, 0x80, 0x9f };
+		return (struct ary_utf8){2, 0x80, 0x9f};
 	if (first >= 0xe1 && first <= 0xef)
-		return (struct ary_utf8){ 2, 0x80, 0xbf };
+		return (struct ary_utf8){2, 0x80, 0xbf};
 	if (first == 0xf0)
-		return (struct ary_utf8){ 3, 0x90, 0xbf };
+		return (struct ary_utf8){3, 0x90, 0xbf};
 	if (first >= 0xf1 && first <= 0xf3)
-		return (struct ary_utf8){ 3, 0x80, 0xbf };
+		return (struct ary_utf8){3, 0x80, 0xbf};
 	if (first == 0xf4)
-		return (struct ary_utf8){ 3, 0x80, 0x8f };
-	return (struct ary_utf8){ 1, 1, 0 }; /* no byte is in this range */
+		return (struct ary_utf8){3, 0x80, 0x8f};
+	return (struct ary_utf8){1, 1, 0}; /* no byte is in this range */
 }
 
 /* The size of the character at AT, where there are SIZE bytes (at least 1); 0: it is not valid. */
@@ -158,6 +158,6 @@ bool ary_utf8_take(struct ary_utf8 *utf8, uint8_t byte)
 	}
 	if (byte < utf8->low || byte > utf8->high)
 		return false;
-	*utf8 = (struct ary_utf8){ (uint8_t)(utf8->more - 1), 0x80, 0xbf };
+	*utf8 = (struct ary_utf8){(uint8_t)(utf8->more - 1), 0x80, 0xbf};
 	return true;
 }

@@ -51,7 +51,7 @@ void ary_diag_write(const char *lines, size_t size)
 
 void ary_diag(enum ary_diag_level level, const char *event, const char *format, ...)
 {
-	static const char *const names[] = { "error", "warn", "info", "debug" };
+	static const char *const names[] = {"error", "warn", "info", "debug"};
 	char line[LINE_BYTES];
 	va_list values;
 	size_t size;

@@ -28,13 +28,12 @@ static void give_memory(void *context, void *memory)
 
 bool ary_gzip(struct ary_bytes bytes, enum ary_gzip_effort effort, struct ary_buf *out)
 {
-	z_stream stream = { .zalloc = take_memory, .zfree = give_memory };
+	z_stream stream = {.zalloc = take_memory, .zfree = give_memory};
 	size_t size_before = out->size;
 	int status = Z_OK;
 
-	if (bytes.size > UINT_MAX ||
-	    deflateInit2(&stream, effort, Z_DEFLATED, WINDOW_BITS, MEMORY_LEVEL,
-			 Z_DEFAULT_STRATEGY) != Z_OK)
+	if (bytes.size > UINT_MAX || deflateInit2(&stream, effort, Z_DEFLATED, WINDOW_BITS,
+						  MEMORY_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
 		return false;
 	stream.next_in = bytes.data;
 	stream.avail_in = (unsigned)bytes.size;
@@ -97,8 +96,7 @@ enum ary_status ary_gunzip_take(struct ary_gunzip *gunzip, struct ary_bytes *pac
 
 	stream->next_out = gunzip->out;
 	stream->avail_out = UNPACKED_BYTES;
-	while (status == Z_OK && stream->avail_out > 0 &&
-	       (packed->size > 0 || !gunzip->is_whole)) {
+	while (status == Z_OK && stream->avail_out > 0 && (packed->size > 0 || !gunzip->is_whole)) {
 		/* Files that were compressed one by one may follow each other. */
 		if (gunzip->is_whole)
 			(void)inflateReset(stream);

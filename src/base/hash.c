@@ -45,22 +45,22 @@
  * one sequence: it begins with the polynomial (0x1edc6f41, bits reversed), and each number is the
  * one before, shifted by one more bit. */
 static const uint32_t slices[8][256] = {
-	{ SLICE(0x82f63b78, 0x417b1dbc, 0x20bd8ede, 0x105ec76f,
-		0x8ad958cf, 0xc79a971f, 0xe13b70f7, 0xf26b8303) },
-	{ SLICE(0xfbc3faf9, 0xff17c604, 0x7f8be302, 0x3fc5f181,
-		0x9d14c3b8, 0x4e8a61dc, 0x274530ee, 0x13a29877) },
-	{ SLICE(0x8b277743, 0xc76580d9, 0xe144fb14, 0x70a27d8a,
-		0x38513ec5, 0x9edea41a, 0x4f6f520d, 0xa541927e) },
-	{ SLICE(0x52a0c93f, 0xaba65fe7, 0xd725148b, 0xe964b13d,
-		0xf64463e6, 0x7b2231f3, 0xbf672381, 0xdd45aab8) },
-	{ SLICE(0x6ea2d55c, 0x37516aae, 0x1ba8b557, 0x8f2261d3,
-		0xc5670b91, 0xe045beb0, 0x7022df58, 0x38116fac) },
-	{ SLICE(0x1c08b7d6, 0x0e045beb, 0x85f4168d, 0xc00c303e,
-		0x6006181f, 0xb2f53777, 0xdb8ca0c3, 0xef306b19) },
-	{ SLICE(0xf56e0ef4, 0x7ab7077a, 0x3d5b83bd, 0x9c5bfaa6,
-		0x4e2dfd53, 0xa5e0c5d1, 0xd0065990, 0x68032cc8) },
-	{ SLICE(0x34019664, 0x1a00cb32, 0x0d006599, 0x847609b4,
-		0x423b04da, 0x211d826d, 0x9278fa4e, 0x493c7d27) },
+	{SLICE(0x82f63b78, 0x417b1dbc, 0x20bd8ede, 0x105ec76f, 0x8ad958cf, 0xc79a971f, 0xe13b70f7,
+	       0xf26b8303)},
+	{SLICE(0xfbc3faf9, 0xff17c604, 0x7f8be302, 0x3fc5f181, 0x9d14c3b8, 0x4e8a61dc, 0x274530ee,
+	       0x13a29877)},
+	{SLICE(0x8b277743, 0xc76580d9, 0xe144fb14, 0x70a27d8a, 0x38513ec5, 0x9edea41a, 0x4f6f520d,
+	       0xa541927e)},
+	{SLICE(0x52a0c93f, 0xaba65fe7, 0xd725148b, 0xe964b13d, 0xf64463e6, 0x7b2231f3, 0xbf672381,
+	       0xdd45aab8)},
+	{SLICE(0x6ea2d55c, 0x37516aae, 0x1ba8b557, 0x8f2261d3, 0xc5670b91, 0xe045beb0, 0x7022df58,
+	       0x38116fac)},
+	{SLICE(0x1c08b7d6, 0x0e045beb, 0x85f4168d, 0xc00c303e, 0x6006181f, 0xb2f53777, 0xdb8ca0c3,
+	       0xef306b19)},
+	{SLICE(0xf56e0ef4, 0x7ab7077a, 0x3d5b83bd, 0x9c5bfaa6, 0x4e2dfd53, 0xa5e0c5d1, 0xd0065990,
+	       0x68032cc8)},
+	{SLICE(0x34019664, 0x1a00cb32, 0x0d006599, 0x847609b4, 0x423b04da, 0x211d826d, 0x9278fa4e,
+	       0x493c7d27)},
 };
 
 /* Four bytes, the first one lowest, whatever the byte order of the machine. */
@@ -76,9 +76,8 @@ static uint32_t step_eight(uint32_t state, const uint8_t *bytes)
 	uint32_t low = load_little(bytes) ^ state;
 	uint32_t high = load_little(bytes + 4);
 
-	return slices[7][low & 0xff] ^ slices[6][low >> 8 & 0xff] ^
-	       slices[5][low >> 16 & 0xff] ^ slices[4][low >> 24] ^
-	       slices[3][high & 0xff] ^ slices[2][high >> 8 & 0xff] ^
+	return slices[7][low & 0xff] ^ slices[6][low >> 8 & 0xff] ^ slices[5][low >> 16 & 0xff] ^
+	       slices[4][low >> 24] ^ slices[3][high & 0xff] ^ slices[2][high >> 8 & 0xff] ^
 	       slices[1][high >> 16 & 0xff] ^ slices[0][high >> 24];
 }
 
@@ -120,8 +119,8 @@ __attribute__((target("sse4.2"))) static inline uint64_t step_word(uint64_t stat
 	return __builtin_ia32_crc32di(state, word);
 }
 
-__attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t state,
-							       const uint8_t *bytes, size_t size)
+__attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t state, const uint8_t *bytes,
+							       size_t size)
 {
 	uint64_t wide = state;
 
@@ -141,14 +140,14 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t state,
 __attribute__((target("sse4.2,pclmul"))) static inline uint64_t multiply(uint64_t state,
 									 uint32_t shift)
 {
-	return (uint64_t)_mm_cvtsi128_si64(_mm_clmulepi64_si128(
-		_mm_cvtsi64_si128((int64_t)state), _mm_cvtsi64_si128(shift), 0));
+	return (uint64_t)_mm_cvtsi128_si64(_mm_clmulepi64_si128(_mm_cvtsi64_si128((int64_t)state),
+								_mm_cvtsi64_si128(shift), 0));
 }
 
 /* STATE after three pieces of SIZE bytes each. SHIFT is for the size of one piece, SHIFT_TWO for
  * two. */
-__attribute__((target("sse4.2,pclmul"))) static inline uint32_t
-step_three(uint32_t state, const uint8_t *bytes, size_t size, uint32_t shift, uint32_t shift_two)
+__attribute__((target("sse4.2,pclmul"))) static inline uint32_t step_three(
+	uint32_t state, const uint8_t *bytes, size_t size, uint32_t shift, uint32_t shift_two)
 {
 	uint64_t first = state;
 	uint64_t second = 0;
@@ -198,7 +197,8 @@ static uint32_t crc32c_arm(uint32_t state, const uint8_t *bytes, size_t size)
 	}
 	for (; size > 0; size--, bytes++)
 		__asm__(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1"
-			: "+r"(state) : "r"((uint32_t)*bytes));
+			: "+r"(state)
+			: "r"((uint32_t)*bytes));
 	return state;
 }
 
@@ -230,8 +230,7 @@ _Static_assert((int)ARY_HASH_SECRET_BYTES >= (int)XXH3_SECRET_SIZE_MIN,
 
 uint64_t ary_hash(const struct ary_hash_secret *secret, struct ary_bytes bytes)
 {
-	return XXH3_64bits_withSecret(bytes.data, bytes.size, secret->bytes,
-				      sizeof(secret->bytes));
+	return XXH3_64bits_withSecret(bytes.data, bytes.size, secret->bytes, sizeof(secret->bytes));
 }
 
 #if defined(HAVE_XXH3_DISPATCH)

@@ -75,12 +75,12 @@ static const struct {
 	const char *name;
 	uint64_t ms;
 } time_units[] = {
-	{ "ms", 1 },
-	{ "s", 1000 },
-	{ "m", UINT64_C(60) * 1000 },
-	{ "h", UINT64_C(3600) * 1000 },
-	{ "d", ARY_DAY_MS },
-	{ "w", 7 * ARY_DAY_MS },
+	{"ms", 1},
+	{"s", 1000},
+	{"m", UINT64_C(60) * 1000},
+	{"h", UINT64_C(3600) * 1000},
+	{"d", ARY_DAY_MS},
+	{"w", 7 * ARY_DAY_MS},
 };
 
 bool ary_parse_duration(struct ary_bytes text, uint64_t unit_ms, uint64_t *out)
@@ -95,8 +95,7 @@ bool ary_parse_duration(struct ary_bytes text, uint64_t unit_ms, uint64_t *out)
 			ms = time_units[i].ms;
 	if (ms == 0 || !ary_parse_u64(digits, &number))
 		return false;
-	if (ms != unit_ms &&
-	    (__builtin_mul_overflow(number, ms, &number) || number % unit_ms != 0))
+	if (ms != unit_ms && (__builtin_mul_overflow(number, ms, &number) || number % unit_ms != 0))
 		return false;
 	*out = ms == unit_ms ? number : number / unit_ms;
 	return true;
@@ -126,8 +125,8 @@ size_t ary_format_u64(uint64_t value, uint8_t out[ARY_U64_DIGITS_MAX])
 
 /* The value of each digit, plus one; 0: the byte is not a digit. */
 static const uint8_t hex_digits[256] = {
-	['0'] = 1,  ['1'] = 2,  ['2'] = 3,  ['3'] = 4,  ['4'] = 5,  ['5'] = 6,
-	['6'] = 7,  ['7'] = 8,  ['8'] = 9,  ['9'] = 10, ['a'] = 11, ['b'] = 12,
+	['0'] = 1,  ['1'] = 2,	['2'] = 3,  ['3'] = 4,	['4'] = 5,  ['5'] = 6,
+	['6'] = 7,  ['7'] = 8,	['8'] = 9,  ['9'] = 10, ['a'] = 11, ['b'] = 12,
 	['c'] = 13, ['d'] = 14, ['e'] = 15, ['f'] = 16,
 };
 

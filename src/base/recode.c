@@ -27,8 +27,7 @@ static enum ary_status find_form(struct ary_recode *recode, struct ary_bytes *te
 	if (!is_second && (first == 0xff || first == 0xfe || first == 0)) {
 		recode->form = ARY_RECODE_UTF16;
 		recode->high_at = first == 0xff;
-	} else if (is_second ? first == 0
-			     : first < 0x80 && text->size > 1 && text->data[1] == 0) {
+	} else if (is_second ? first == 0 : first < 0x80 && text->size > 1 && text->data[1] == 0) {
 		recode->form = ARY_RECODE_UTF16;
 		recode->high_at = 1;
 		/* The first byte was taken for a character, which it is with this one, too. */

@@ -30,11 +30,11 @@ struct ary_recode {
 	struct ary_bytes unpacked; /* borrowed from it */
 	bool has_begun;
 	/* UTF-16. */
-	unsigned high_at;          /* which byte of two is the high one: 0 or 1 */
+	unsigned high_at; /* which byte of two is the high one: 0 or 1 */
 	bool has_half;
-	uint8_t half;              /* the first byte of two */
-	uint32_t surrogate;        /* the first half of a pair; 0: there is none */
-	uint8_t *out;              /* owned */
+	uint8_t half;	    /* the first byte of two */
+	uint32_t surrogate; /* the first half of a pair; 0: there is none */
+	uint8_t *out;	    /* owned */
 };
 
 /* Whether the rest of the text is plain and need not be recoded. */

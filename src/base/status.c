@@ -148,8 +148,8 @@ enum ary_status ary_fail_errno(struct ary_error *err, int os_errno, const char *
 	return status;
 }
 
-enum ary_status ary_error_wrap(struct ary_error *err, enum ary_status otherwise,
-			       const char *format, ...)
+enum ary_status ary_error_wrap(struct ary_error *err, enum ary_status otherwise, const char *format,
+			       ...)
 {
 	char context[ARY_ERROR_TEXT_BYTES];
 	int os_errno;

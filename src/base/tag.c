@@ -5,8 +5,7 @@
 
 static bool is_coding(struct ary_bytes text)
 {
-	static const char *const codings[] = {"gzip",	 "br",	  "zstd",
-					      "deflate", "bzip2", "compress"};
+	static const char *const codings[] = {"gzip", "br", "zstd", "deflate", "bzip2", "compress"};
 
 	for (size_t i = 0; i < sizeof(codings) / sizeof(codings[0]); i++) {
 		if (ary_bytes_equal(text, ary_bytes_of(codings[i])))

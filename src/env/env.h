@@ -25,8 +25,8 @@ struct ary_dir;
 struct ary_file;
 
 enum ary_open_mode {
-	ARY_OPEN_READ,       /* must exist; reading only */
-	ARY_OPEN_WRITE,      /* must exist; reading and writing */
+	ARY_OPEN_READ,	     /* must exist; reading only */
+	ARY_OPEN_WRITE,	     /* must exist; reading and writing */
 	ARY_OPEN_CREATE_NEW, /* must not exist (EXISTS); reading and writing; 0600 */
 };
 
@@ -169,8 +169,8 @@ ARY_MUST_CHECK enum ary_status ary_file_read_at(struct ary_file *file, uint64_t 
 /* Writes all SIZE bytes at OFFSET, in as many calls as it takes. On failure *WRITTEN_OUT says how
  * many bytes the system had accepted before; more may have reached the file. */
 ARY_MUST_CHECK enum ary_status ary_file_write_at(struct ary_file *file, uint64_t offset,
-						 const void *data, size_t size,
-						 size_t *written_out, struct ary_error *err);
+						 const void *data, size_t size, size_t *written_out,
+						 struct ary_error *err);
 
 ARY_MUST_CHECK enum ary_status ary_file_truncate(struct ary_file *file, uint64_t size,
 						 struct ary_error *err);

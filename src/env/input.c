@@ -32,7 +32,7 @@ bool ary_has_terminal(void)
 
 bool ary_is_broken_pipe(int fd)
 {
-	struct pollfd entry = { .fd = fd };
+	struct pollfd entry = {.fd = fd};
 
 	return poll(&entry, 1, 0) == 1 && (entry.revents & POLLERR) != 0;
 }
@@ -101,8 +101,8 @@ static enum ary_status measure(int fd, const char *path, uint64_t *out, struct a
 	if (S_ISDIR(status.st_mode))
 		return ary_fail(err, ARY_IO, "%s is a directory", path);
 	/* Standard input may begin in the middle of its file. */
-	*out = S_ISREG(status.st_mode) && !is_standard(path) ? (uint64_t)status.st_size :
-							       UINT64_MAX;
+	*out = S_ISREG(status.st_mode) && !is_standard(path) ? (uint64_t)status.st_size
+							     : UINT64_MAX;
 	return ARY_OK;
 }
 
@@ -147,7 +147,7 @@ enum ary_status ary_input_read(struct ary_input *input, void *data, size_t size,
 
 bool ary_input_has_more(const struct ary_input *input, int wait_ms)
 {
-	struct pollfd entry = { .fd = input->fd, .events = POLLIN };
+	struct pollfd entry = {.fd = input->fd, .events = POLLIN};
 	int ready;
 
 	do {

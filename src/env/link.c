@@ -94,10 +94,11 @@ static int connect_any(const struct addrinfo *info, uint64_t timeout_ms)
 	return -os_errno;
 }
 
-static enum ary_status open_socket(const struct ary_address *address, uint64_t timeout_ms,
-				   int *out, struct ary_error *err)
+static enum ary_status open_socket(const struct ary_address *address, uint64_t timeout_ms, int *out,
+				   struct ary_error *err)
 {
-	const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM,
+	const struct addrinfo hints = {.ai_family = AF_UNSPEC,
+				       .ai_socktype = SOCK_STREAM,
 				       .ai_flags = AI_NUMERICSERV};
 	struct addrinfo *found;
 	char port[sizeof("65535")];
@@ -161,8 +162,7 @@ static int set_credentials(struct ary_link *link, bool is_client)
 }
 
 static enum ary_status begin_encryption(struct ary_link *link, const struct ary_link_key *key,
-					bool is_client, uint64_t timeout_ms,
-					struct ary_error *err)
+					bool is_client, uint64_t timeout_ms, struct ary_error *err)
 {
 	unsigned role = is_client ? GNUTLS_CLIENT : GNUTLS_SERVER;
 	int code = gnutls_init(&link->session, role | GNUTLS_NO_TICKETS | GNUTLS_NO_SIGNAL);
@@ -243,8 +243,7 @@ static ssize_t receive_some(struct ary_link *link, void *data, size_t size)
 #else
 
 static enum ary_status begin_encryption(struct ary_link *link, const struct ary_link_key *key,
-					bool is_client, uint64_t timeout_ms,
-					struct ary_error *err)
+					bool is_client, uint64_t timeout_ms, struct ary_error *err)
 {
 	(void)link;
 	(void)key;

@@ -75,7 +75,7 @@ static enum ary_status parse_bracketed(const char *text, struct ary_address *out
 
 enum ary_status ary_address_parse(const char *text, struct ary_address *out, struct ary_error *err)
 {
-	struct ary_address address = { .host = "127.0.0.1" };
+	struct ary_address address = {.host = "127.0.0.1"};
 	const char *colon = strrchr(text, ':');
 	enum ary_status status;
 
@@ -184,8 +184,8 @@ static enum ary_status resolve(const struct ary_address *address, struct addrinf
 		return ary_fail_errno(err, errno, "cannot listen on %s",
 				      address_text(address, text));
 	if (result != 0)
-		return ary_fail(err, ARY_IO, "cannot listen on %s: %s",
-				address_text(address, text), gai_strerror(result));
+		return ary_fail(err, ARY_IO, "cannot listen on %s: %s", address_text(address, text),
+				gai_strerror(result));
 	return ARY_OK;
 }
 
@@ -195,7 +195,7 @@ static enum ary_status bound_address(int fd, struct ary_address *out, struct ary
 		struct sockaddr any;
 		struct sockaddr_in v4;
 		struct sockaddr_in6 v6;
-	} name = { .any = { .sa_family = AF_UNSPEC } };
+	} name = {.any = {.sa_family = AF_UNSPEC}};
 	socklen_t size = sizeof(name);
 	struct ary_address bound;
 	int result;
@@ -226,8 +226,7 @@ enum ary_status ary_net_listen(const struct ary_address *address, int *fd_out,
 	fd = listen_at_any(found);
 	freeaddrinfo(found);
 	if (fd < 0)
-		return ary_fail_errno(err, -fd, "cannot listen on %s",
-				      address_text(address, text));
+		return ary_fail_errno(err, -fd, "cannot listen on %s", address_text(address, text));
 	status = bound_address(fd, bound_out, err);
 	if (status != ARY_OK) {
 		ary_net_close(fd);
@@ -242,10 +241,10 @@ enum ary_status ary_net_listen_to_all(uint16_t port, int *fd_out, struct ary_err
 	struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
 	struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
 	const struct addrinfo any[] = {
-		{.ai_family = AF_INET6, .ai_addr = (struct sockaddr *)&v6,
+		{.ai_family = AF_INET6,
+		 .ai_addr = (struct sockaddr *)&v6,
 		 .ai_addrlen = sizeof(v6)},
-		{.ai_family = AF_INET, .ai_addr = (struct sockaddr *)&v4,
-		 .ai_addrlen = sizeof(v4)},
+		{.ai_family = AF_INET, .ai_addr = (struct sockaddr *)&v4, .ai_addrlen = sizeof(v4)},
 	};
 	int fd = listen_at(&any[0], 0);
 
@@ -359,7 +358,7 @@ void ary_net_discard(int fd)
 
 void ary_net_reset(int fd)
 {
-	const struct linger now = { .l_onoff = 1, .l_linger = 0 };
+	const struct linger now = {.l_onoff = 1, .l_linger = 0};
 
 	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &now, sizeof(now));
 	ary_net_close(fd);
@@ -415,7 +414,7 @@ uint64_t ary_net_raise_fd_limit(void)
 	if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
 		return 0;
 	if (limit.rlim_cur < limit.rlim_max) {
-		struct rlimit raised = { .rlim_cur = limit.rlim_max, .rlim_max = limit.rlim_max };
+		struct rlimit raised = {.rlim_cur = limit.rlim_max, .rlim_max = limit.rlim_max};
 
 		if (setrlimit(RLIMIT_NOFILE, &raised) == 0)
 			limit = raised;

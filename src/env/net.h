@@ -15,7 +15,7 @@ enum { ARY_ADDRESS_BYTES = 64 };
 /* An address to listen on, from HOST:PORT, [HOST]:PORT or PORT. */
 struct ary_address {
 	char host[ARY_ADDRESS_BYTES]; /* numeric or a name, without brackets; never empty */
-	uint16_t port;                /* 0: the system chooses */
+	uint16_t port;		      /* 0: the system chooses */
 };
 
 /* Parses TEXT; PORT or :PORT alone means 127.0.0.1. INVALID: the error text says what is wrong. */

@@ -11,7 +11,7 @@
 
 enum ary_status ary_notify(const char *state, struct ary_error *err)
 {
-	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	const char *name = getenv("NOTIFY_SOCKET"); /* NOLINT(concurrency-mt-unsafe): nobody
 						     * changes it */
 	size_t size = name != NULL ? strlen(name) : 0;
@@ -27,11 +27,11 @@ enum ary_status ary_notify(const char *state, struct ary_error *err)
 	if (*name == '@')
 		address.sun_path[0] = '\0';
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0 || sendto(fd, state, strlen(state), MSG_NOSIGNAL,
-			     (const struct sockaddr *)&address,
-			     (socklen_t)(offsetof(struct sockaddr_un, sun_path) + size)) < 0)
-		status = ary_fail_errno(err, errno, "cannot notify the service manager at %s",
-					name);
+	if (fd < 0 ||
+	    sendto(fd, state, strlen(state), MSG_NOSIGNAL, (const struct sockaddr *)&address,
+		   (socklen_t)(offsetof(struct sockaddr_un, sun_path) + size)) < 0)
+		status =
+			ary_fail_errno(err, errno, "cannot notify the service manager at %s", name);
 	if (fd >= 0)
 		(void)close(fd);
 	return status;

@@ -23,8 +23,8 @@ void *ary_pages_try_take(size_t bytes)
 	ARY_CHECK(bytes > 0 && bytes % ARY_PAGES_LARGE_BYTES == 0);
 	if (ary_alloc_try_fails())
 		return NULL;
-	uint8_t *base = mmap(NULL, room, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1,
-			     0);
+	uint8_t *base =
+		mmap(NULL, room, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
 	if (base == MAP_FAILED)
 		return NULL;

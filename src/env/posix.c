@@ -194,8 +194,8 @@ static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void
 	size_t done = read_mapped(self, offset, data, size) ? size : 0;
 
 	while (done < size) {
-		ssize_t got = pread(self->fd, (char *)data + done, size - done,
-				    (off_t)(offset + done));
+		ssize_t got =
+			pread(self->fd, (char *)data + done, size - done, (off_t)(offset + done));
 
 		if (got == 0)
 			break;
@@ -345,7 +345,7 @@ struct ary_env *ary_env_posix(void)
 		.monotonic_ns = monotonic_ns,
 		.random = fill_random,
 	};
-	static struct ary_env env = { .ops = &ops };
+	static struct ary_env env = {.ops = &ops};
 
 	return &env;
 }

@@ -86,7 +86,7 @@ static bool read_pid(struct posix_dir *dir, const char *name, uint64_t *out)
 	end = memchr(line, '\n', size);
 	if (end == NULL)
 		return false;
-	return ary_parse_u64((struct ary_bytes){ line, (size_t)(end - line) }, out);
+	return ary_parse_u64((struct ary_bytes){line, (size_t)(end - line)}, out);
 }
 
 /* Reports who has the lock on FD, which is file NAME of DIR or the folder next to it. */
@@ -106,8 +106,10 @@ static enum ary_status refuse(struct posix_dir *dir, const char *name, int fd,
 	if (ask_system(fd, &pid) || read_pid(dir, name, &pid))
 		return ary_fail(err, ARY_LOCKED, "locked by process %" PRIu64 " (%s/%s)", pid,
 				dir->path, name);
-	return ary_fail(err, ARY_LOCKED, "locked by another process, whose id is not known here; "
-			"`fuser -v %s` lists those of this machine", dir->path);
+	return ary_fail(err, ARY_LOCKED,
+			"locked by another process, whose id is not known here; `fuser -v %s` "
+			"lists those of this machine",
+			dir->path);
 }
 
 /* A failure does not matter: the id only helps people, and a store must open on a full disk, too.
@@ -176,8 +178,7 @@ enum ary_status ary_posix_dir_lock_shared(struct ary_dir *dir, const char *name,
 					  struct ary_error *err)
 {
 	struct posix_dir *self = (struct posix_dir *)dir;
-	enum ary_status status =
-		lock_folder(self, name, (struct posix_dir *)folder, LOCK_SH, err);
+	enum ary_status status = lock_folder(self, name, (struct posix_dir *)folder, LOCK_SH, err);
 
 	return status == ARY_OK ? lock_file(self, name, O_RDONLY, LOCK_SH, out, err) : status;
 }

@@ -25,7 +25,7 @@ struct posix_file {
 	struct ary_file file;
 	int fd;
 	char *path;
-	struct posix_map *map;        /* owned; NULL: it is read by system calls only */
+	struct posix_map *map;	      /* owned; NULL: it is read by system calls only */
 	_Atomic uint64_t mapped_size; /* bytes of the file that may be read through the map */
 };
 
@@ -63,8 +63,7 @@ enum ary_status ary_posix_dir_list(struct ary_dir *dir, ary_name_visit visit, vo
 enum ary_status ary_posix_dir_sync(struct ary_dir *dir, struct ary_error *err);
 enum ary_status ary_posix_dir_rename(struct ary_dir *dir, const char *from, const char *to,
 				     struct ary_error *err);
-enum ary_status ary_posix_dir_unlink(struct ary_dir *dir, const char *name,
-				     struct ary_error *err);
+enum ary_status ary_posix_dir_unlink(struct ary_dir *dir, const char *name, struct ary_error *err);
 enum ary_status ary_posix_dir_lock(struct ary_dir *dir, const char *name, struct ary_dir *folder,
 				   struct ary_file **out, struct ary_error *err);
 enum ary_status ary_posix_dir_lock_shared(struct ary_dir *dir, const char *name,

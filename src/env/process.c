@@ -72,7 +72,7 @@ static int prepare(posix_spawn_file_actions_t *actions, posix_spawnattr_t *attri
 /* Starts COMMAND with INPUT as its standard input. Returns 0 or an errno. */
 static int spawn(const char *command, char *const *environment, int input, pid_t *pid_out)
 {
-	char *const words[] = { (char *)"sh", (char *)"-c", (char *)command, NULL };
+	char *const words[] = {(char *)"sh", (char *)"-c", (char *)command, NULL};
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
 	int failed = posix_spawn_file_actions_init(&actions);
@@ -111,7 +111,7 @@ enum ary_status ary_process_start(const char *command, const char *const *variab
 		return ary_fail_errno(err, failed, "cannot start /bin/sh");
 	}
 	process = ary_alloc(sizeof(*process));
-	*process = (struct ary_process){ .pid = pid, .input = ends[1] };
+	*process = (struct ary_process){.pid = pid, .input = ends[1]};
 	*out = process;
 	return ARY_OK;
 }

@@ -15,7 +15,7 @@ enum { EVENTS_MAX = 256, FEW_MAX = 4 };
 
 enum ary_status ary_sockets_init(struct ary_sockets *sockets, struct ary_error *err)
 {
-	struct epoll_event event = { .events = EPOLLIN, .data.ptr = NULL };
+	struct epoll_event event = {.events = EPOLLIN, .data.ptr = NULL};
 	enum ary_status status;
 
 	sockets->wake.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -91,7 +91,7 @@ size_t ary_sockets_wait(struct ary_sockets *sockets, int timeout_ms, struct ary_
 	for (int i = 0; i < count; i++) {
 		uint32_t flags = events[i].events;
 
-		if (!events[i].data.ptr) {
+		if (events[i].data.ptr == NULL) {
 			take_wakes(&sockets->wake);
 			continue;
 		}

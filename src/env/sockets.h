@@ -19,16 +19,16 @@
 #include "env/thread.h"
 
 struct ary_sockets {
-	int fd;               /* private */
+	int fd;		      /* private */
 	struct ary_wake wake; /* ends the current wait, or else the next one */
 };
 
 struct ary_socket_event {
 	void *context;
 	bool has_bytes; /* there is something to read, or the end; only after ary_sockets_want */
-	bool has_room; /* the socket can take more bytes */
-	bool is_ended; /* the peer sends no more; it may still receive */
-	bool is_gone;  /* the connection is broken, or both sides have ended it */
+	bool has_room;	/* the socket can take more bytes */
+	bool is_ended;	/* the peer sends no more; it may still receive */
+	bool is_gone;	/* the connection is broken, or both sides have ended it */
 };
 
 /* Prepares SOCKETS, which at first waits only for its wake-up. BUSY: no more descriptors. */

@@ -114,8 +114,8 @@ void ary_rwlock_init(struct ary_rwlock *lock)
 	ARY_CHECK(pthread_rwlockattr_init(&attributes) == 0);
 	/* This C library lets a waiting writer go first only with this kind of lock, which forbids
 	 * a reader to lock it twice. */
-	ARY_CHECK(pthread_rwlockattr_setkind_np(
-			  &attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP) == 0);
+	ARY_CHECK(pthread_rwlockattr_setkind_np(&attributes,
+						PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP) == 0);
 	ARY_CHECK(pthread_rwlock_init(&lock->lock, &attributes) == 0);
 	ARY_CHECK(pthread_rwlockattr_destroy(&attributes) == 0);
 }
@@ -183,8 +183,7 @@ static bool watch(struct ary_flight *flight)
 	size_t count = atomic_load(&flight->count);
 
 	flight->has_emptied = false;
-	while (count != 0 &&
-	       !atomic_compare_exchange_weak(&flight->count, &count, count | WATCHED))
+	while (count != 0 && !atomic_compare_exchange_weak(&flight->count, &count, count | WATCHED))
 		continue;
 	return count != 0;
 }

@@ -61,7 +61,7 @@ struct ary_flight {
 	atomic_size_t count; /* the highest bit: a thread waits, and the last one must signal */
 	struct ary_mutex mutex;
 	struct ary_cond empty;
-	bool has_emptied;    /* guarded by `mutex`: the last one has signalled */
+	bool has_emptied; /* guarded by `mutex`: the last one has signalled */
 };
 
 void ary_flight_init(struct ary_flight *flight);

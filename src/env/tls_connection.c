@@ -30,7 +30,7 @@ struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_
 {
 	struct ary_tls_connection *connection = ary_try_alloc_zeroed(sizeof(*connection));
 
-	if (!connection) {
+	if (connection == NULL) {
 		ary_net_close(fd);
 		return NULL;
 	}
@@ -58,9 +58,9 @@ static void drop_packet(struct ary_tls_connection *connection)
 
 void ary_tls_connection_destroy(struct ary_tls_connection *connection)
 {
-	if (connection->packet)
+	if (connection->packet != NULL)
 		drop_packet(connection);
-	if (connection->session)
+	if (connection->session != NULL)
 		gnutls_deinit(connection->session);
 	ary_tls_identity_unref(connection->identity);
 	ary_buf_release(&connection->unsent);
@@ -185,10 +185,10 @@ enum ary_tls_state ary_tls_connection_greet(struct ary_tls_connection *connectio
 {
 	int code;
 
-	if (!connection->session) {
+	if (connection->session == NULL) {
 		enum ary_tls_state state = begin(connection, identity, plain_reply);
 
-		if (!connection->session)
+		if (connection->session == NULL)
 			return state;
 	}
 	if (!flush(connection))
@@ -214,7 +214,7 @@ void ary_tls_connection_reason(const struct ary_tls_connection *connection,
 	gnutls_datum_t text = {NULL, 0};
 	struct ary_bytes words;
 
-	if (!connection->session) {
+	if (connection->session == NULL) {
 		snprintf(out, ARY_TLS_REASON_BYTES, "it speaks HTTP without TLS");
 	} else if (connection->refusal == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR &&
 		   gnutls_certificate_verification_status_print(
@@ -276,11 +276,11 @@ static bool take_from_client(struct ary_tls_connection *connection)
 	bool is_broken = false;
 
 	for (int i = 0; i < RECORDS_MAX || gnutls_record_check_pending(connection->session); i++) {
-		if (!connection->packet && !receive(connection, &is_broken))
+		if (connection->packet == NULL && !receive(connection, &is_broken))
 			break;
 		size_t size = hand_in(connection);
-		if (size == 0 || (size < LONG_RECORD_BYTES &&
-				  !gnutls_record_check_pending(connection->session)))
+		if (size == 0 ||
+		    (size < LONG_RECORD_BYTES && !gnutls_record_check_pending(connection->session)))
 			break;
 	}
 	if (connection->has_client_ended)
@@ -426,14 +426,15 @@ unsigned ary_tls_connection_client_wants(const struct ary_tls_connection *connec
 	default:
 		return 0;
 	}
-	if (connection->server.fd >= 0 && !connection->packet && !connection->has_client_ended)
+	if (connection->server.fd >= 0 && connection->packet == NULL &&
+	    !connection->has_client_ended)
 		wants |= ARY_WANT_BYTES;
 	return wants;
 }
 
 unsigned ary_tls_connection_server_wants(const struct ary_tls_connection *connection)
 {
-	unsigned wants = connection->packet ? ARY_WANT_ROOM : 0;
+	unsigned wants = connection->packet != NULL ? ARY_WANT_ROOM : 0;
 
 	if (!is_owed(connection) && !connection->has_server_ended)
 		wants |= ARY_WANT_BYTES;

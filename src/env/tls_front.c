@@ -43,7 +43,7 @@ struct ary_tls_front {
 	bool is_listening;
 	uint64_t listens_from_ms;
 	uint64_t now_ms;
-	uint64_t ends_ms;                  /* 0: nobody wants the end yet */
+	uint64_t ends_ms; /* 0: nobody wants the end yet */
 
 	struct ary_mutex mutex; /* protects what follows */
 	struct ary_cond changed;
@@ -51,18 +51,18 @@ struct ary_tls_front {
 	bool wants_quiesce;
 	bool is_quiesced;
 	bool wants_stop;
-	uint64_t stop_ms;       /* when to drop what is left */
+	uint64_t stop_ms; /* when to drop what is left */
 };
 
 /* ---- Lists ---- */
 
 static void unlink_from(struct list *list, struct ary_tls_connection *connection)
 {
-	if (connection->previous)
+	if (connection->previous != NULL)
 		connection->previous->next = connection->next;
 	else
 		list->first = connection->next;
-	if (connection->next)
+	if (connection->next != NULL)
 		connection->next->previous = connection->previous;
 	else
 		list->last = connection->previous;
@@ -73,7 +73,7 @@ static void append_to(struct list *list, struct ary_tls_connection *connection)
 {
 	connection->next = NULL;
 	connection->previous = list->last;
-	if (list->last)
+	if (list->last != NULL)
 		list->last->next = connection;
 	else
 		list->first = connection;
@@ -119,15 +119,14 @@ static void go_on(struct ary_tls_front *front, struct ary_tls_connection *connec
 	if (state == ARY_TLS_GONE)
 		return;
 	unsigned wants = ary_tls_connection_server_wants(connection);
-	if (!watch(front, &connection->client, ary_tls_connection_client_wants(connection),
-		   true) ||
+	if (!watch(front, &connection->client, ary_tls_connection_client_wants(connection), true) ||
 	    !watch(front, &connection->server, wants, wants != 0 || connection->has_server_ended))
 		move(front, connection, ARY_TLS_GONE);
 }
 
 static void drop_all(struct ary_tls_front *front, enum ary_tls_state state)
 {
-	while (front->lists[state].first)
+	while (front->lists[state].first != NULL)
 		move(front, front->lists[state].first, ARY_TLS_GONE);
 }
 
@@ -137,7 +136,7 @@ static void free_gone(struct ary_tls_front *front)
 {
 	struct list *gone = &front->lists[ARY_TLS_GONE];
 
-	while (gone->first) {
+	while (gone->first != NULL) {
 		struct ary_tls_connection *connection = gone->first;
 
 		unlink_from(gone, connection);
@@ -150,10 +149,10 @@ static void free_gone(struct ary_tls_front *front)
 static void welcome(struct ary_tls_front *front, int fd)
 {
 	struct list *greeting = &front->lists[ARY_TLS_GREETING];
-	struct ary_tls_connection *connection = ary_tls_connection_create(
-		fd, front->options.key_bytes_max);
+	struct ary_tls_connection *connection =
+		ary_tls_connection_create(fd, front->options.key_bytes_max);
 
-	if (!connection)
+	if (connection == NULL)
 		return;
 	if (greeting->count >= front->options.handshakes_max)
 		move(front, greeting->first, ARY_TLS_GONE);
@@ -184,8 +183,8 @@ static bool has_room(const struct ary_tls_front *front)
 
 	for (int state = ARY_TLS_READY; state < ARY_TLS_GONE; state++)
 		count += front->lists[state].count;
-	return front->now_ms >= front->listens_from_ms &&
-	       front->lists[ARY_TLS_READY].count == 0 && count < front->options.connections_max;
+	return front->now_ms >= front->listens_from_ms && front->lists[ARY_TLS_READY].count == 0 &&
+	       count < front->options.connections_max;
 }
 
 static void listen_or_not(struct ary_tls_front *front)
@@ -225,7 +224,7 @@ static void open_ready(struct ary_tls_front *front)
 {
 	struct list *ready = &front->lists[ARY_TLS_READY];
 
-	while (ready->first && open_connection(front, ready->first))
+	while (ready->first != NULL && open_connection(front, ready->first))
 		continue;
 }
 
@@ -259,7 +258,7 @@ static void take_event(struct ary_tls_front *front, const struct ary_socket_even
 						 front->options.plain_reply);
 		if (state == ARY_TLS_READY && open_connection(front, connection))
 			return;
-		if (state == ARY_TLS_CLOSING && front->options.refused)
+		if (state == ARY_TLS_CLOSING && front->options.refused != NULL)
 			tell_refused(front, connection);
 		break;
 	case ARY_TLS_READY:
@@ -277,7 +276,7 @@ static void expire(struct ary_tls_front *front)
 	for (int state = 0; state < ARY_TLS_GONE; state++) {
 		struct list *list = &front->lists[state];
 
-		while (list->timeout_ms > 0 && list->first &&
+		while (list->timeout_ms > 0 && list->first != NULL &&
 		       list->first->deadline_ms <= front->now_ms)
 			move(front, list->first, ARY_TLS_GONE);
 	}
@@ -300,7 +299,7 @@ static bool heed(struct ary_tls_front *front)
 	bool goes_on = true;
 
 	ary_mutex_lock(&front->mutex);
-	if (front->next_identity) {
+	if (front->next_identity != NULL) {
 		before = front->identity;
 		front->identity = front->next_identity;
 		front->next_identity = NULL;
@@ -313,8 +312,9 @@ static bool heed(struct ary_tls_front *front)
 	if (front->wants_stop) {
 		drop_all(front, ARY_TLS_CLOSING);
 		front->ends_ms = front->stop_ms;
-		goes_on = front->now_ms < front->ends_ms && (front->lists[ARY_TLS_OPEN].first ||
-							     front->lists[ARY_TLS_BLOCKED].first);
+		goes_on = front->now_ms < front->ends_ms &&
+			  (front->lists[ARY_TLS_OPEN].first != NULL ||
+			   front->lists[ARY_TLS_BLOCKED].first != NULL);
 	}
 	ary_mutex_unlock(&front->mutex);
 	ary_tls_identity_unref(before);
@@ -328,10 +328,11 @@ static int wait_ms(const struct ary_tls_front *front)
 	for (int state = 0; state < ARY_TLS_GONE; state++) {
 		const struct list *list = &front->lists[state];
 
-		if (list->timeout_ms > 0 && list->first && list->first->deadline_ms < until_ms)
+		if (list->timeout_ms > 0 && list->first != NULL &&
+		    list->first->deadline_ms < until_ms)
 			until_ms = list->first->deadline_ms;
 	}
-	if (front->lists[ARY_TLS_READY].first || front->now_ms < front->listens_from_ms)
+	if (front->lists[ARY_TLS_READY].first != NULL || front->now_ms < front->listens_from_ms)
 		until_ms = ary_min_u64(until_ms, front->now_ms + PAUSE_MS);
 	if (front->ends_ms > 0)
 		until_ms = ary_min_u64(until_ms, front->ends_ms);
@@ -349,8 +350,8 @@ static void run(void *context)
 	while (true) {
 		free_gone(front);
 		listen_or_not(front);
-		size_t count = ary_sockets_wait(&front->sockets, wait_ms(front), events,
-						EVENTS_MAX);
+		size_t count =
+			ary_sockets_wait(&front->sockets, wait_ms(front), events, EVENTS_MAX);
 		front->now_ms = ary_monotonic_ms(ary_env_posix());
 		if (!heed(front))
 			return;
@@ -427,7 +428,7 @@ void ary_tls_front_quiesce(struct ary_tls_front *front)
 
 void ary_tls_front_stop(struct ary_tls_front *front, uint64_t timeout_ms)
 {
-	if (!front)
+	if (front == NULL)
 		return;
 	ary_mutex_lock(&front->mutex);
 	front->wants_stop = true;

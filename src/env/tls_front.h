@@ -20,8 +20,8 @@
 struct ary_tls_front;
 
 struct ary_tls_front_options {
-	int listen_fd;                      /* borrowed until ary_tls_front_quiesce */
-	struct ary_tls_identity *identity;  /* borrowed until start returns */
+	int listen_fd;			   /* borrowed until ary_tls_front_quiesce */
+	struct ary_tls_identity *identity; /* borrowed until start returns */
 	/* Gives the server a non-blocking socket. False: there is no room now, and FD stays the
 	 * caller's. Called on the thread, until ary_tls_front_quiesce. */
 	bool (*take)(void *context, int fd);
@@ -29,12 +29,12 @@ struct ary_tls_front_options {
 	 * nobody wants to know. Called on the thread. */
 	void (*refused)(const char *client, const char *reason);
 	void *context;
-	struct ary_bytes plain_reply;       /* to clients that speak HTTP without TLS; borrowed */
-	unsigned handshakes_max;            /* at once */
-	unsigned connections_max;           /* besides those in a handshake */
-	uint64_t handshake_timeout_ms;      /* from accept to the end of the handshake */
-	uint64_t reply_timeout_ms;          /* for a client to take more of what it was sent */
-	uint64_t key_bytes_max;             /* to a client with one key; 0: 64 GiB. Java asks for a
+	struct ary_bytes plain_reply;  /* to clients that speak HTTP without TLS; borrowed */
+	unsigned handshakes_max;       /* at once */
+	unsigned connections_max;      /* besides those in a handshake */
+	uint64_t handshake_timeout_ms; /* from accept to the end of the handshake */
+	uint64_t reply_timeout_ms;     /* for a client to take more of what it was sent */
+	uint64_t key_bytes_max;	       /* to a client with one key; 0: 64 GiB. Java asks for a
 					     * new one after 128 GiB */
 };
 

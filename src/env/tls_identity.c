@@ -21,7 +21,7 @@ struct ary_tls_identity {
 	gnutls_priority_t priorities;
 	gnutls_certificate_credentials_t credentials;
 	gnutls_datum_t ticket_key;     /* lets clients that come back skip most of the handshake */
-	bool asks_clients;             /* for a certificate */
+	bool asks_clients;	       /* for a certificate */
 	gnutls_typed_vdata_st purpose; /* what the certificate of a client must be for */
 	uint64_t expires_ms;
 };
@@ -51,16 +51,17 @@ static enum ary_status read_key(const struct ary_tls_file *file, gnutls_x509_pri
 	int code = gnutls_x509_privkey_import2(key, &text, GNUTLS_X509_FMT_PEM, NULL, 0);
 
 	if (code == GNUTLS_E_DECRYPTION_FAILED)
-		return ary_fail(err, ARY_INVALID, "%s: the key has a passphrase; 'openssl pkey "
-				"-in FILE -out NEW-FILE' removes it", file->name);
+		return ary_fail(err, ARY_INVALID,
+				"%s: the key has a passphrase; 'openssl pkey -in FILE -out "
+				"NEW-FILE' removes it",
+				file->name);
 	return code < 0 ? refuse(file, "cannot read a private key", code, err) : ARY_OK;
 }
 
 /* Sets the certificates in LIST, of which the first is the server's own. */
 static enum ary_status set_certificates(struct ary_tls_identity *identity,
-					const struct ary_tls_files *files,
-					gnutls_x509_crt_t *list, unsigned count,
-					struct ary_error *err)
+					const struct ary_tls_files *files, gnutls_x509_crt_t *list,
+					unsigned count, struct ary_error *err)
 {
 	gnutls_x509_privkey_t key;
 	time_t expires = gnutls_x509_crt_get_expiration_time(list[0]);
@@ -74,8 +75,9 @@ static enum ary_status set_certificates(struct ary_tls_identity *identity,
 		code = gnutls_certificate_set_x509_key(identity->credentials, list, (int)count,
 						       key);
 		if (code == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
-			status = ary_fail(err, ARY_INVALID, "%s is not the key of the certificate "
-					  "in %s", files->key.name, files->certificate.name);
+			status = ary_fail(err, ARY_INVALID,
+					  "%s is not the key of the certificate in %s",
+					  files->key.name, files->certificate.name);
 		else if (code < 0)
 			status = refuse(&files->certificate, "cannot use the certificate", code,
 					err);
@@ -108,7 +110,7 @@ static enum ary_status read_client_ca(struct ary_tls_identity *identity,
 	const gnutls_datum_t text = datum_of(file->text);
 	int code;
 
-	if (!file->name)
+	if (file->name == NULL)
 		return ARY_OK;
 	identity->asks_clients = true;
 	code = gnutls_certificate_set_x509_trust_mem(identity->credentials, &text,
@@ -158,13 +160,13 @@ struct ary_tls_identity *ary_tls_identity_ref(struct ary_tls_identity *identity)
 
 void ary_tls_identity_unref(struct ary_tls_identity *identity)
 {
-	if (!identity || atomic_fetch_sub(&identity->owners, 1) > 1)
+	if (identity == NULL || atomic_fetch_sub(&identity->owners, 1) > 1)
 		return;
-	if (identity->priorities)
+	if (identity->priorities != NULL)
 		gnutls_priority_deinit(identity->priorities);
-	if (identity->credentials)
+	if (identity->credentials != NULL)
 		gnutls_certificate_free_credentials(identity->credentials);
-	if (identity->ticket_key.data)
+	if (identity->ticket_key.data != NULL)
 		gnutls_memset(identity->ticket_key.data, 0, identity->ticket_key.size);
 	gnutls_free(identity->ticket_key.data);
 	free(identity);
@@ -203,8 +205,8 @@ int ary_tls_identity_begin(struct ary_tls_identity *identity, gnutls_session_t *
 	/* With a ticket, a certificate that has expired could be used again. */
 	unsigned tickets = identity->asks_clients ? GNUTLS_NO_TICKETS : 0;
 	gnutls_session_t session;
-	int code = gnutls_init(&session,
-			       GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | tickets);
+	int code =
+		gnutls_init(&session, GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | tickets);
 
 	if (code < 0)
 		return code;

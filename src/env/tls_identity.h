@@ -14,14 +14,14 @@
 
 /* A file in PEM format. */
 struct ary_tls_file {
-	const char *name;      /* for errors */
+	const char *name; /* for errors */
 	struct ary_bytes text;
 };
 
 struct ary_tls_files {
 	struct ary_tls_file certificate; /* the server's own, and those between it and the root */
 	struct ary_tls_file key;
-	struct ary_tls_file client_ca;   /* `name` NULL: clients need no certificate. Otherwise they
+	struct ary_tls_file client_ca; /* `name` NULL: clients need no certificate. Otherwise they
 					  * need one that one of these has signed. */
 };
 

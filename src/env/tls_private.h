@@ -21,19 +21,19 @@ ARY_MUST_CHECK int ary_tls_identity_begin(struct ary_tls_identity *identity, gnu
 /* What a connection is doing. */
 enum ary_tls_state {
 	ARY_TLS_GREETING, /* the handshake is not complete */
-	ARY_TLS_READY,    /* it is, but the server has no room for the connection yet */
-	ARY_TLS_OPEN,     /* the server has the other end */
+	ARY_TLS_READY,	  /* it is, but the server has no room for the connection yet */
+	ARY_TLS_OPEN,	  /* the server has the other end */
 	ARY_TLS_BLOCKED,  /* as OPEN, but the client must first take what it was sent */
 	ARY_TLS_CLOSING,  /* the server has ended it, and the client is to close its side */
-	ARY_TLS_GONE,     /* nothing is left to do */
+	ARY_TLS_GONE,	  /* nothing is left to do */
 	ARY_TLS_STATES,
 };
 
 /* One of the two sockets of a connection. */
 struct ary_tls_end {
 	struct ary_tls_connection *connection;
-	int fd;          /* -1: there is none */
-	unsigned wants;  /* what the thread waits for */
+	int fd;		 /* -1: there is none */
+	unsigned wants;	 /* what the thread waits for */
 	bool is_watched; /* the thread waits for events of it */
 };
 
@@ -41,29 +41,28 @@ struct ary_tls_connection {
 	struct ary_tls_connection *previous;
 	struct ary_tls_connection *next;
 	enum ary_tls_state state;
-	uint64_t deadline_ms;              /* of `state`; 0: none */
-	struct ary_tls_end client;         /* encrypted */
-	char address[ARY_CLIENT_BYTES];    /* of the client; the system forgets it when it goes */
-	struct ary_tls_end server;         /* plain; closed when the server has closed its own */
+	uint64_t deadline_ms;		   /* of `state`; 0: none */
+	struct ary_tls_end client;	   /* encrypted */
+	char address[ARY_CLIENT_BYTES];	   /* of the client; the system forgets it when it goes */
+	struct ary_tls_end server;	   /* plain; closed when the server has closed its own */
 	struct ary_tls_identity *identity; /* owned, as `session`; NULL until a byte has come */
 	gnutls_session_t session;
-	gnutls_packet_t packet;            /* from the client; NULL: the server has taken all */
-	size_t taken;                      /* bytes of `packet` that the server has taken */
-	struct ary_buf unsent;             /* for the client, from GnuTLS: it had no room */
-	size_t unsent_from;                /* what comes before that in `unsent` is sent */
-	uint64_t key_bytes;                /* sent with the present key */
-	uint64_t key_bytes_max;            /* then there is a new one */
-	bool has_client_ended;             /* the client sends nothing more */
-	bool has_server_ended;             /* the server sends nothing more */
-	bool has_said_bye;                 /* the client is being told that the server has ended */
-	bool is_told;                      /* the client knows it */
-	int refusal;                       /* GnuTLS's reason to refuse the client; 0: none */
+	gnutls_packet_t packet; /* from the client; NULL: the server has taken all */
+	size_t taken;		/* bytes of `packet` that the server has taken */
+	struct ary_buf unsent;	/* for the client, from GnuTLS: it had no room */
+	size_t unsent_from;	/* what comes before that in `unsent` is sent */
+	uint64_t key_bytes;	/* sent with the present key */
+	uint64_t key_bytes_max; /* then there is a new one */
+	bool has_client_ended;	/* the client sends nothing more */
+	bool has_server_ended;	/* the server sends nothing more */
+	bool has_said_bye;	/* the client is being told that the server has ended */
+	bool is_told;		/* the client knows it */
+	int refusal;		/* GnuTLS's reason to refuse the client; 0: none */
 };
 
 /* A connection to the client at socket FD (taken), which gets a new key after each KEY_BYTES_MAX.
  * Returns owned. NULL: out of memory, and FD is closed. */
-ARY_MUST_CHECK struct ary_tls_connection *ary_tls_connection_create(int fd,
-								    uint64_t key_bytes_max);
+ARY_MUST_CHECK struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_max);
 
 /* Takes CONNECTION, and closes its sockets. */
 void ary_tls_connection_destroy(struct ary_tls_connection *connection);

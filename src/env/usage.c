@@ -22,7 +22,7 @@ static void read_memory(struct ary_usage *out)
 	char text[128];
 	int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
 	ssize_t size = fd >= 0 ? read(fd, text, sizeof(text)) : -1;
-	struct ary_bytes rest = { (const uint8_t *)text, size > 0 ? (size_t)size : 0 };
+	struct ary_bytes rest = {(const uint8_t *)text, size > 0 ? (size_t)size : 0};
 	uint64_t page_bytes = (uint64_t)sysconf(_SC_PAGESIZE);
 	uint64_t all, resident;
 
@@ -46,9 +46,9 @@ static uint64_t count_files(void)
 	if (stat("/proc/self/fd", &status) == 0 && status.st_size > 0)
 		return (uint64_t)status.st_size;
 	folder = opendir("/proc/self/fd");
-	if (!folder)
+	if (folder == NULL)
 		return 0;
-	while (readdir(folder)) /* NOLINT(concurrency-mt-unsafe): not shared */
+	while (readdir(folder) != NULL) /* NOLINT(concurrency-mt-unsafe): not shared */
 		count++;
 	closedir(folder);
 	return count > 3 ? count - 3 : 0; /* without "." and "..", and the folder itself */
@@ -59,7 +59,7 @@ void ary_usage_read(struct ary_usage *out)
 	struct rusage usage;
 	struct rlimit limit;
 
-	*out = (struct ary_usage){ 0 };
+	*out = (struct ary_usage){0};
 	if (getrusage(RUSAGE_SELF, &usage) == 0)
 		out->cpu_us = microseconds(usage.ru_utime) + microseconds(usage.ru_stime);
 	if (getrlimit(RLIMIT_NOFILE, &limit) == 0)

@@ -10,7 +10,7 @@ struct ary_usage {
 	uint64_t cpu_us;
 	uint64_t resident_bytes;
 	uint64_t virtual_bytes;
-	uint64_t files;     /* open descriptors */
+	uint64_t files; /* open descriptors */
 	uint64_t files_max;
 };
 

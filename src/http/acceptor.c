@@ -20,10 +20,10 @@ enum { ACCEPTS_MAX = 16 };
 /* The connections that were accepted for one loop. */
 struct inbox {
 	_Atomic unsigned connections; /* of the loop, including those in here */
-	_Atomic bool is_filled;       /* costs less to read than taking the lock */
-	struct ary_mutex lock;        /* protects what follows */
-	struct ary_buf fds;           /* an array of int */
-	struct ary_wake *wake;        /* NULL: the loop is not running */
+	_Atomic bool is_filled;	      /* costs less to read than taking the lock */
+	struct ary_mutex lock;	      /* protects what follows */
+	struct ary_buf fds;	      /* an array of int */
+	struct ary_wake *wake;	      /* NULL: the loop is not running */
 };
 
 struct ary_acceptor {
@@ -48,7 +48,7 @@ struct ary_acceptor *ary_acceptor_create(int listen_fd, unsigned loops, unsigned
 
 void ary_acceptor_destroy(struct ary_acceptor *acceptor)
 {
-	if (!acceptor)
+	if (acceptor == NULL)
 		return;
 	for (unsigned i = 0; i < acceptor->count; i++) {
 		struct inbox *inbox = &acceptor->inboxes[i];
@@ -73,7 +73,7 @@ void ary_acceptor_set_wake(struct ary_acceptor *acceptor, unsigned loop, struct 
 
 	ary_mutex_lock(&inbox->lock);
 	inbox->wake = wake;
-	if (wake && inbox->fds.size > 0)
+	if (wake != NULL && inbox->fds.size > 0)
 		ary_wake_give(wake);
 	ary_mutex_unlock(&inbox->lock);
 }
@@ -104,7 +104,7 @@ static struct inbox *choose(struct ary_acceptor *acceptor, unsigned loop)
 /* False: out of memory. */
 static bool put(struct inbox *inbox, int fd, bool is_own)
 {
-	const struct ary_bytes bytes = { (const uint8_t *)&fd, sizeof(fd) };
+	const struct ary_bytes bytes = {(const uint8_t *)&fd, sizeof(fd)};
 	bool done;
 
 	ary_mutex_lock(&inbox->lock);
@@ -112,7 +112,7 @@ static bool put(struct inbox *inbox, int fd, bool is_own)
 	if (done) {
 		atomic_fetch_add(&inbox->connections, 1);
 		atomic_store(&inbox->is_filled, true);
-		if (!is_own && inbox->wake)
+		if (!is_own && inbox->wake != NULL)
 			ary_wake_give(inbox->wake);
 	}
 	ary_mutex_unlock(&inbox->lock);
@@ -191,13 +191,13 @@ void ary_listener_init(struct ary_listener *listener, struct ary_acceptor *accep
 		       struct ary_sockets *sockets)
 {
 	*listener = (struct ary_listener){.acceptor = acceptor, .loop = loop, .sockets = sockets};
-	if (acceptor)
+	if (acceptor != NULL)
 		ary_acceptor_set_wake(acceptor, loop, &sockets->wake);
 }
 
 void ary_listener_release(struct ary_listener *listener)
 {
-	if (listener->acceptor)
+	if (listener->acceptor != NULL)
 		ary_acceptor_set_wake(listener->acceptor, listener->loop, NULL);
 }
 
@@ -224,7 +224,7 @@ static void pause_listening(struct ary_listener *listener, uint64_t now_ms)
  * once. */
 static void listen_or_not(struct ary_listener *listener, uint64_t now_ms)
 {
-	if (!listener->acceptor || fd_of(listener->acceptor) < 0)
+	if (listener->acceptor == NULL || fd_of(listener->acceptor) < 0)
 		return;
 	if (!ary_acceptor_has_room(listener->acceptor)) {
 		stop_listening(listener);
@@ -232,9 +232,8 @@ static void listen_or_not(struct ary_listener *listener, uint64_t now_ms)
 	}
 	if (listener->is_listening || listener->is_closed || now_ms < listener->listens_from_ms)
 		return;
-	listener->is_listening =
-		ary_sockets_want(listener->sockets, fd_of(listener->acceptor), listener,
-				 ARY_WANT_BYTES | ARY_WANT_ONE, false);
+	listener->is_listening = ary_sockets_want(listener->sockets, fd_of(listener->acceptor),
+						  listener, ARY_WANT_BYTES | ARY_WANT_ONE, false);
 	if (!listener->is_listening)
 		pause_listening(listener, now_ms);
 }
@@ -258,7 +257,8 @@ void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t n
 
 int ary_listener_take(struct ary_listener *listener)
 {
-	int fd = listener->acceptor ? ary_acceptor_take(listener->acceptor, listener->loop) : -1;
+	int fd = listener->acceptor != NULL ? ary_acceptor_take(listener->acceptor, listener->loop)
+					    : -1;
 
 	if (fd >= 0)
 		listener->connections++;
@@ -267,7 +267,7 @@ int ary_listener_take(struct ary_listener *listener)
 
 void ary_listener_count(struct ary_listener *listener, unsigned connections)
 {
-	if (!listener->acceptor || connections >= listener->connections)
+	if (listener->acceptor == NULL || connections >= listener->connections)
 		return;
 	ary_acceptor_leave(listener->acceptor, listener->loop, listener->connections - connections);
 	listener->connections = connections;

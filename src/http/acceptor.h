@@ -54,12 +54,12 @@ void ary_acceptor_leave(struct ary_acceptor *acceptor, unsigned loop, unsigned c
  * the loop's. */
 struct ary_listener {
 	struct ary_acceptor *acceptor; /* NULL: the loop does not listen, and gets no connections */
-	unsigned loop;                 /* its number in the acceptor */
+	unsigned loop;		       /* its number in the acceptor */
 	struct ary_sockets *sockets;
-	unsigned connections;          /* taken, and not known to have ended */
+	unsigned connections; /* taken, and not known to have ended */
 	bool is_closed;
 	bool is_listening;
-	uint64_t listens_from_ms;      /* later than now if the system had no room */
+	uint64_t listens_from_ms; /* later than now if the system had no room */
 	uint64_t looked_ms;
 };
 

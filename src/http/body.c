@@ -28,7 +28,7 @@ static enum ary_status grow(struct ary_buf *body, size_t capacity, struct ary_bu
 	if (!ary_budget_take(flight_bytes, more))
 		return ARY_BUSY;
 	data = ary_try_realloc(body->data, capacity);
-	if (!data) {
+	if (data == NULL) {
 		ary_budget_give(flight_bytes, more);
 		return ARY_NO_MEMORY;
 	}
@@ -38,7 +38,7 @@ static enum ary_status grow(struct ary_buf *body, size_t capacity, struct ary_bu
 }
 
 enum ary_status ary_body_memory_add(struct ary_buf *body, struct ary_bytes data, uint64_t size_max,
-				struct ary_budget *flight_bytes)
+				    struct ary_budget *flight_bytes)
 {
 	size_t needed = body->size + data.size;
 	enum ary_status status = ARY_OK;
@@ -75,7 +75,7 @@ enum { TOLD_BYTES_MAX = 1024 * 1024 * 1024 };
 
 void ary_body_begin(struct ary_body *body, struct ary_api *api, struct ary_call *call)
 {
-	*body = (struct ary_body){ .api = api, .call = call };
+	*body = (struct ary_body){.api = api, .call = call};
 }
 
 void ary_body_await(struct ary_body *body, struct ary_arrivals *arrivals)
@@ -88,9 +88,9 @@ void ary_body_await(struct ary_body *body, struct ary_arrivals *arrivals)
 
 static void note_piece(const struct ary_body *body)
 {
-	if (body->arrivals)
-		atomic_store_explicit(&body->arrivals->last_ms,
-				      ary_monotonic_ms(ary_env_posix()), memory_order_relaxed);
+	if (body->arrivals != NULL)
+		atomic_store_explicit(&body->arrivals->last_ms, ary_monotonic_ms(ary_env_posix()),
+				      memory_order_relaxed);
 }
 
 static bool is_long(const struct ary_call *call)
@@ -107,7 +107,7 @@ static enum ary_status set_aside(struct ary_body *body)
 		return ARY_BUSY;
 	body->set_aside_bytes = call->piece_bytes;
 	return ary_body_memory_reserve(&call->body, (size_t)call->piece_bytes,
-				ary_api_flight_bytes(body->api));
+				       ary_api_flight_bytes(body->api));
 }
 
 enum ary_status ary_body_make_room(struct ary_body *body)
@@ -128,14 +128,14 @@ void ary_body_let_go(struct ary_body *body)
 	ary_budget_give(ary_api_piece_bytes(body->api), body->set_aside_bytes);
 	body->set_aside_bytes = 0;
 	body->drained_bytes = 0;
-	if (body->arrivals)
+	if (body->arrivals != NULL)
 		ary_flight_leave(&body->arrivals->bodies);
 	body->arrivals = NULL;
 }
 
 void ary_body_end(struct ary_body *body)
 {
-	if (body->call)
+	if (body->call != NULL)
 		ary_body_let_go(body);
 	memset(body, 0, sizeof(*body));
 }
@@ -189,11 +189,11 @@ enum ary_status ary_body_keep(struct ary_body *body, struct ary_bytes *data)
 		return ARY_TOO_LARGE;
 	front.size = (size_t)ary_min_u64(front.size, kept_bytes_max(call) - call->body.size);
 	status = ary_body_memory_add(&call->body, front, kept_bytes_max(call),
-				 ary_api_flight_bytes(body->api));
+				     ary_api_flight_bytes(body->api));
 	if (status != ARY_OK)
 		return status;
 	body->received_bytes += front.size;
-	*data = (struct ary_bytes){ data->data + front.size, data->size - front.size };
+	*data = (struct ary_bytes){data->data + front.size, data->size - front.size};
 	return ARY_OK;
 }
 

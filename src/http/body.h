@@ -28,9 +28,9 @@ struct ary_arrivals {
 struct ary_body {
 	struct ary_api *api;
 	struct ary_call *call;
-	uint64_t received_bytes;    /* bytes of the body that were kept */
-	uint64_t drained_bytes;     /* bytes of it that were discarded */
-	uint64_t set_aside_bytes;   /* taken from the budget for pieces */
+	uint64_t received_bytes;       /* bytes of the body that were kept */
+	uint64_t drained_bytes;	       /* bytes of it that were discarded */
+	uint64_t set_aside_bytes;      /* taken from the budget for pieces */
 	struct ary_arrivals *arrivals; /* the body counts there; NULL: nowhere */
 };
 
@@ -71,8 +71,7 @@ unsigned ary_body_break_off(struct ary_body *body, int fd);
  * The limit is low while the reply waits for the end of the body. IS_TOLD: the reply was sent
  * already. The limit is then the largest value that any server accepts, because many clients send
  * all of a body before they read the reply. Beyond it, the connection must be ended. */
-ARY_MUST_CHECK bool ary_body_drain(struct ary_body *body, struct ary_bytes data,
-				     bool is_told);
+ARY_MUST_CHECK bool ary_body_drain(struct ary_body *body, struct ary_bytes data, bool is_told);
 
 /* Whether DATA, the next bytes of the body, are known to be its last ones. */
 bool ary_body_is_last(const struct ary_body *body, struct ary_bytes data);
@@ -86,13 +85,14 @@ bool ary_body_is_short(const struct ary_body *body);
 /* Copies DATA to the end of BODY, which must not get longer than SIZE_MAX bytes. BUSY: its memory
  * does not fit into FLIGHT_BYTES. NO_MEMORY. BODY is unchanged on failure. */
 ARY_MUST_CHECK enum ary_status ary_body_memory_add(struct ary_buf *body, struct ary_bytes data,
-					       uint64_t size_max, struct ary_budget *flight_bytes);
+						   uint64_t size_max,
+						   struct ary_budget *flight_bytes);
 
 /* Reserves SIZE bytes for BODY, which must be empty and without memory. BODY need not grow up to
  * that size then. BUSY: they do not fit into FLIGHT_BYTES. NO_MEMORY. BODY is unchanged on
  * failure. */
 ARY_MUST_CHECK enum ary_status ary_body_memory_reserve(struct ary_buf *body, size_t size,
-						struct ary_budget *flight_bytes);
+						       struct ary_budget *flight_bytes);
 
 /* Frees BODY's memory and gives it back to FLIGHT_BYTES. BODY is empty and can be used again. */
 void ary_body_memory_release(struct ary_buf *body, struct ary_budget *flight_bytes);

@@ -29,15 +29,15 @@ static void begin_turn(struct ary_errand *errand)
 	errand->is_last = errand->outgoing.is_last;
 	/* There may be news already. */
 	ary_errand_touch(errand);
-	if (errand->is_paused && errand->curl) {
+	if (errand->is_paused && errand->curl != NULL) {
 		errand->is_paused = false;
 		curl_easy_pause(errand->curl, CURLPAUSE_CONT);
 	}
-	if (errand->lines)
+	if (errand->lines != NULL)
 		return;
 	errand->next = loop->first;
 	errand->link = &loop->first;
-	if (loop->first)
+	if (loop->first != NULL)
 		loop->first->link = &errand->next;
 	loop->first = errand;
 	if (!ary_errand_launch(errand))
@@ -81,7 +81,7 @@ static void free_errand(struct ary_errand *errand)
 
 static void see_touched(struct ary_courier_loop *loop)
 {
-	while (loop->touched) {
+	while (loop->touched != NULL) {
 		struct ary_errand *errand = loop->touched;
 
 		loop->touched = errand->next_touched;
@@ -97,7 +97,7 @@ static void see_touched(struct ary_courier_loop *loop)
 
 static void take_given(struct ary_errand *errand)
 {
-	while (errand) {
+	while (errand != NULL) {
 		struct ary_errand *next = errand->next_given;
 
 		if (errand->is_destroyed) {
@@ -124,7 +124,7 @@ static void review(struct ary_courier_loop *loop, bool wants_end, bool wants_cut
 {
 	struct ary_errand *next;
 
-	for (struct ary_errand *errand = loop->first; errand; errand = next) {
+	for (struct ary_errand *errand = loop->first; errand != NULL; errand = next) {
 		next = errand->next;
 		if (wants_cut || (wants_end && errand->outgoing.is_endless))
 			ary_errand_end(errand, ARY_SHUTDOWN, "this server stops");
@@ -137,12 +137,12 @@ static void review(struct ary_courier_loop *loop, bool wants_end, bool wants_cut
 
 static int wait_ms(struct ary_courier_loop *loop)
 {
-	uint64_t until_ms = ary_min_u64(loop->library_ms,
-					loop->first ? loop->review_ms : UINT64_MAX);
+	uint64_t until_ms =
+		ary_min_u64(loop->library_ms, loop->first != NULL ? loop->review_ms : UINT64_MAX);
 	bool may_wait;
 
 	ary_mutex_lock(&loop->lock);
-	may_wait = !loop->given;
+	may_wait = loop->given == NULL;
 	loop->is_waiting = may_wait;
 	ary_mutex_unlock(&loop->lock);
 	if (!may_wait || until_ms <= loop->now_ms)
@@ -201,7 +201,7 @@ static struct ary_outgoing *create(struct ary_courier *calls)
 {
 	struct ary_errand *errand = ary_try_alloc_zeroed(sizeof(*errand));
 
-	if (!errand)
+	if (errand == NULL)
 		return NULL;
 	errand->loop = loop_of(calls);
 	errand->outgoing.courier = calls;
@@ -261,7 +261,7 @@ enum ary_status ary_courier_start(const char *tls_ca, struct ary_courier **out,
 		free(loop);
 		return status;
 	}
-	loop->calls = (struct ary_courier){ create, carry, destroy };
+	loop->calls = (struct ary_courier){create, carry, destroy};
 	loop->tls_ca = tls_ca;
 	loop->library_ms = UINT64_MAX;
 	ary_mutex_init(&loop->lock);
@@ -284,7 +284,7 @@ void ary_courier_stop(struct ary_courier *courier)
 {
 	struct ary_courier_loop *loop = loop_of(courier);
 
-	if (!loop)
+	if (loop == NULL)
 		return;
 	ary_mutex_lock(&loop->lock);
 	loop->wants_stop = true;

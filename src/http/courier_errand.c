@@ -76,17 +76,17 @@ static size_t take_line(char *data, size_t size, size_t count, void *context)
 	static const uint8_t terminator;
 	struct ary_errand *errand = context;
 	struct ary_buf *head = &errand->outgoing.head;
-	struct ary_bytes line = { (const uint8_t *)data, size * count };
+	struct ary_bytes line = {(const uint8_t *)data, size * count};
 
 	ary_errand_touch(errand);
 	if (errand->outgoing.status != 0 || ary_bytes_start_with(line, ary_bytes_of("HTTP/")))
 		return size * count;
-	while (line.size > 0 && strchr("\r\n", line.data[line.size - 1]))
+	while (line.size > 0 && strchr("\r\n", line.data[line.size - 1]) != NULL)
 		line.size--;
 	if (line.size == 0)
 		end_head(errand);
 	else if (head->size + line.size > HEAD_BYTES_MAX || !ary_buf_append(head, line) ||
-		 !ary_buf_append(head, (struct ary_bytes){ &terminator, 1 }))
+		 !ary_buf_append(head, (struct ary_bytes){&terminator, 1}))
 		return 0;
 	return size * count;
 }
@@ -95,7 +95,7 @@ static size_t take_bytes(char *data, size_t size, size_t count, void *context)
 {
 	struct ary_errand *errand = context;
 	struct ary_buf *body = &errand->outgoing.body;
-	struct ary_bytes bytes = { (const uint8_t *)data, size * count };
+	struct ary_bytes bytes = {(const uint8_t *)data, size * count};
 
 	ary_errand_touch(errand);
 	errand->is_paused = errand->turn != ARY_TURN_COURIER || body->size >= HELD_BYTES_MAX;
@@ -136,13 +136,13 @@ static int watch(CURL *curl, curl_socket_t fd, int what, void *context, void *kn
 	struct ary_courier_socket *socket = known;
 
 	(void)curl;
-	if (what == CURL_POLL_REMOVE && socket) {
+	if (what == CURL_POLL_REMOVE && socket != NULL) {
 		ary_sockets_forget(&loop->sockets, fd);
 		socket->fd = -1;
 		socket->next_gone = loop->gone;
 		loop->gone = socket;
 	} else if (what != CURL_POLL_REMOVE) {
-		if (!socket)
+		if (socket == NULL)
 			socket = ARY_NEW(struct ary_courier_socket);
 		socket->fd = fd;
 		bool is_watched =
@@ -170,7 +170,7 @@ static CURL *make_handle(const struct ary_courier_loop *loop)
 {
 	CURL *curl = curl_easy_init();
 
-	if (!curl)
+	if (curl == NULL)
 		return NULL;
 	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
@@ -179,7 +179,7 @@ static CURL *make_handle(const struct ary_courier_loop *loop)
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
 	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)BUFFER_BYTES);
-	if (loop->tls_ca)
+	if (loop->tls_ca != NULL)
 		curl_easy_setopt(curl, CURLOPT_CAINFO, loop->tls_ca);
 	curl_easy_setopt(curl, CURLOPT_READFUNCTION, give);
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_line);
@@ -218,9 +218,9 @@ static bool list_lines(struct ary_errand *errand)
 	for (size_t i = 0; i < fields->size; i++)
 		count += fields->data[i] == '\0';
 	errand->lines = ary_try_alloc(count * sizeof(*errand->lines));
-	for (size_t i = 0; errand->lines && i < count; i++, text += strlen(text) + 1)
-		errand->lines[i] = (struct curl_slist){ text, &errand->lines[i + 1] };
-	if (errand->lines)
+	for (size_t i = 0; errand->lines != NULL && i < count; i++, text += strlen(text) + 1)
+		errand->lines[i] = (struct curl_slist){text, &errand->lines[i + 1]};
+	if (errand->lines != NULL)
 		errand->lines[count - 1].next = NULL;
 	return errand->lines != NULL;
 }
@@ -232,7 +232,7 @@ bool ary_errand_launch(struct ary_errand *errand)
 	CURL *curl = loop->spare_count > 0 ? loop->spare[--loop->spare_count] : make_handle(loop);
 
 	errand->curl = curl;
-	if (!curl || !list_lines(errand))
+	if (curl == NULL || !list_lines(errand))
 		return false;
 	set_method(curl, outgoing);
 	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, errand->lines);
@@ -252,13 +252,13 @@ void ary_errand_let_go(struct ary_errand *errand)
 {
 	struct ary_courier_loop *loop = errand->loop;
 
-	if (errand->link) {
+	if (errand->link != NULL) {
 		*errand->link = errand->next;
-		if (errand->next)
+		if (errand->next != NULL)
 			errand->next->link = errand->link;
 		errand->link = NULL;
 	}
-	if (errand->curl) {
+	if (errand->curl != NULL) {
 		curl_multi_remove_handle(loop->multi, errand->curl);
 		curl_easy_setopt(errand->curl, CURLOPT_ERRORBUFFER, NULL);
 		if (loop->spare_count < ARY_COURIER_SPARE_MAX)
@@ -311,7 +311,7 @@ void ary_courier_take_event(struct ary_courier_loop *loop, const struct ary_sock
 
 static void free_gone(struct ary_courier_loop *loop)
 {
-	while (loop->gone) {
+	while (loop->gone != NULL) {
 		struct ary_courier_socket *socket = loop->gone;
 
 		loop->gone = socket->next_gone;
@@ -331,7 +331,7 @@ void ary_courier_run_library(struct ary_courier_loop *loop)
 		loop->library_ms = UINT64_MAX;
 		curl_multi_socket_action(loop->multi, CURL_SOCKET_TIMEOUT, 0, &count);
 	}
-	while ((message = curl_multi_info_read(loop->multi, &count))) {
+	while ((message = curl_multi_info_read(loop->multi, &count)) != NULL) {
 		CURLcode code = message->data.result;
 
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &errand);

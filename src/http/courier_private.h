@@ -23,23 +23,23 @@ struct ary_errand {
 	struct ary_courier_loop *loop;
 	struct ary_errand *next_given; /* guarded by `lock`, as the next one */
 	bool is_destroyed;
-	bool is_known;                /* api's: the thread has it, or had it */
+	bool is_known; /* api's: the thread has it, or had it */
 	enum ary_errand_turn turn;
-	struct ary_errand *next;      /* in the list of all; `link` points to this one */
+	struct ary_errand *next; /* in the list of all; `link` points to this one */
 	struct ary_errand **link;
 	struct ary_errand *next_touched;
 	bool is_touched;
-	CURL *curl;                   /* NULL: it has ended */
-	struct curl_slist *lines;     /* an array; its texts are in `fields` */
-	struct ary_bytes piece;       /* what libcurl has not taken yet */
+	CURL *curl;		  /* NULL: it has ended */
+	struct curl_slist *lines; /* an array; its texts are in `fields` */
+	struct ary_bytes piece;	  /* what libcurl has not taken yet */
 	bool is_last;
 	unsigned times_sent;
-	uint64_t moved_ms;            /* when the other store took or sent something */
-	bool is_paused;               /* libcurl waits for the next turn */
-	bool is_short;                /* the reply is collected */
-	bool has_begun;               /* api knows that the reply has begun */
+	uint64_t moved_ms; /* when the other store took or sent something */
+	bool is_paused;	   /* libcurl waits for the next turn */
+	bool is_short;	   /* the reply is collected */
+	bool has_begun;	   /* api knows that the reply has begun */
 	bool has_ended;
-	struct ary_error error;       /* if it has */
+	struct ary_error error; /* if it has */
 	char reason[CURL_ERROR_SIZE];
 };
 
@@ -52,14 +52,14 @@ struct ary_courier_socket {
 };
 
 struct ary_courier_loop {
-	struct ary_courier calls;     /* must be first */
+	struct ary_courier calls; /* must be first */
 	const char *tls_ca;
 	struct ary_sockets sockets;
 	struct ary_thread thread;
 
-	struct ary_mutex lock;        /* guards what follows */
+	struct ary_mutex lock; /* guards what follows */
 	bool has_thread;
-	bool is_waiting;              /* the thread waits, and nobody has woken it yet */
+	bool is_waiting; /* the thread waits, and nobody has woken it yet */
 	bool wants_end;
 	bool wants_cut;
 	bool wants_stop;
@@ -71,9 +71,9 @@ struct ary_courier_loop {
 	size_t spare_count;
 	struct ary_errand *first;
 	struct ary_courier_socket *gone; /* events of this turn may still name these */
-	struct ary_errand *touched;   /* something has happened to these in this turn of the loop */
+	struct ary_errand *touched; /* something has happened to these in this turn of the loop */
 	uint64_t now_ms;
-	uint64_t library_ms;          /* when libcurl wants to be called */
+	uint64_t library_ms; /* when libcurl wants to be called */
 	uint64_t review_ms;
 };
 

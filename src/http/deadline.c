@@ -10,8 +10,8 @@
 enum { LOOK_MS = 1000 };
 
 /* The kinds in which the connection waits for bytes from the peer. */
-static const enum ary_deadline_kind waiting_kinds[] = { ARY_DEADLINE_HEADER, ARY_DEADLINE_BODY,
-							ARY_DEADLINE_IDLE };
+static const enum ary_deadline_kind waiting_kinds[] = {ARY_DEADLINE_HEADER, ARY_DEADLINE_BODY,
+						       ARY_DEADLINE_IDLE};
 
 void ary_deadlines_init(struct ary_deadlines *deadlines, const struct ary_server_options *options)
 {
@@ -39,7 +39,7 @@ void ary_deadline_set(struct ary_deadlines *deadlines, struct ary_deadline *dead
 	deadline->was_at_end = false;
 	deadline->at_ms = now_ms + queue->length_ms;
 	deadline->previous = queue->last;
-	if (queue->last)
+	if (queue->last != NULL)
 		queue->last->next = deadline;
 	else
 		queue->first = deadline;
@@ -53,11 +53,11 @@ void ary_deadline_clear(struct ary_deadlines *deadlines, struct ary_deadline *de
 	if (deadline->kind == ARY_DEADLINE_KINDS)
 		return;
 	queue = &deadlines->queues[deadline->kind];
-	if (deadline->previous)
+	if (deadline->previous != NULL)
 		deadline->previous->next = deadline->next;
 	else
 		queue->first = deadline->next;
-	if (deadline->next)
+	if (deadline->next != NULL)
 		deadline->next->previous = deadline->previous;
 	else
 		queue->last = deadline->previous;
@@ -69,7 +69,7 @@ void ary_deadline_clear(struct ary_deadlines *deadlines, struct ary_deadline *de
 static bool has_waiting(const struct ary_deadlines *deadlines)
 {
 	for (size_t i = 0; i < sizeof(waiting_kinds) / sizeof(waiting_kinds[0]); i++)
-		if (deadlines->queues[waiting_kinds[i]].first)
+		if (deadlines->queues[waiting_kinds[i]].first != NULL)
 			return true;
 	return false;
 }
@@ -92,7 +92,7 @@ int64_t ary_deadlines_wait_ms(const struct ary_deadlines *deadlines, uint64_t no
 	for (int kind = 0; kind < ARY_DEADLINE_KINDS; kind++) {
 		const struct ary_deadline *first = deadlines->queues[kind].first;
 
-		if (first && (wait_ms < 0 || rest_ms(first->at_ms, now_ms) < wait_ms))
+		if (first != NULL && (wait_ms < 0 || rest_ms(first->at_ms, now_ms) < wait_ms))
 			wait_ms = rest_ms(first->at_ms, now_ms);
 	}
 	if (has_waiting(deadlines) && rest_ms(next_look_ms(deadlines), now_ms) < wait_ms)
@@ -105,7 +105,7 @@ bool ary_deadlines_break_off(struct ary_deadlines *deadlines)
 	struct ary_deadline *deadline = deadlines->queues[ARY_DEADLINE_BODY].first;
 	bool is_any = false;
 
-	for (; deadline; deadline = deadline->next) {
+	for (; deadline != NULL; deadline = deadline->next) {
 		deadline->keeps_output = true;
 		ary_net_stop_reading(deadline->fd);
 		is_any = true;
@@ -118,7 +118,7 @@ void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms)
 	for (int kind = 0; kind < ARY_DEADLINE_KINDS; kind++) {
 		struct ary_deadline_queue *queue = &deadlines->queues[kind];
 
-		while (queue->first && queue->first->at_ms <= now_ms) {
+		while (queue->first != NULL && queue->first->at_ms <= now_ms) {
 			struct ary_deadline *deadline = queue->first;
 
 			ary_deadline_clear(deadlines, deadline);
@@ -134,7 +134,7 @@ static void drop_gone_of(struct ary_deadlines *deadlines, enum ary_deadline_kind
 {
 	struct ary_deadline *next = deadlines->queues[kind].first;
 
-	while (next) {
+	while (next != NULL) {
 		struct ary_deadline *deadline = next;
 		bool was_at_end = deadline->was_at_end;
 

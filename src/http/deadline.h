@@ -28,9 +28,9 @@ struct ary_deadline {
 	struct ary_deadline *next;
 	enum ary_deadline_kind kind; /* ARY_DEADLINE_KINDS: none is set */
 	uint64_t at_ms;
-	int fd;                      /* shut down when the deadline expires */
-	bool was_at_end;             /* the last check found that the peer had gone */
-	bool keeps_output;           /* only reading ends, so that the peer can be told why */
+	int fd;		   /* shut down when the deadline expires */
+	bool was_at_end;   /* the last check found that the peer had gone */
+	bool keeps_output; /* only reading ends, so that the peer can be told why */
 };
 
 struct ary_deadline_queue {

@@ -34,9 +34,9 @@ struct exchange {
 	struct MHD_Connection *connection;
 	struct ary_deadline deadline;
 	enum state state;
-	bool has_place;        /* counts among the served connections; else it is surplus */
-	bool is_under_way;     /* counted in the flight */
-	bool is_gone;          /* the connection has ended before its reply was ready */
+	bool has_place;	   /* counts among the served connections; else it is surplus */
+	bool is_under_way; /* counted in the flight */
+	bool is_gone;	   /* the connection has ended before its reply was ready */
 	struct ary_http_request *request; /* NULL between two requests */
 	struct ary_spot spot;
 };
@@ -60,9 +60,9 @@ static struct exchange *create(struct ary_exchanges *shared, struct MHD_Connecti
 {
 	const union MHD_ConnectionInfo *info =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
-	struct exchange *exchange = info ? ary_try_alloc(sizeof(*exchange)) : NULL;
+	struct exchange *exchange = info != NULL ? ary_try_alloc(sizeof(*exchange)) : NULL;
 
-	if (!exchange)
+	if (exchange == NULL)
 		return NULL;
 	memset(exchange, 0, sizeof(*exchange));
 	exchange->shared = shared;
@@ -75,7 +75,7 @@ static struct exchange *create(struct ary_exchanges *shared, struct MHD_Connecti
 
 static void reset(struct exchange *exchange)
 {
-	if (exchange->request && exchange->request->has_call) {
+	if (exchange->request != NULL && exchange->request->has_call) {
 		ary_settle_end(exchange->shared, exchange->request);
 		ary_body_end(&exchange->request->body);
 		ary_call_release(&exchange->request->call);
@@ -102,7 +102,7 @@ static void destroy(struct exchange *exchange)
  * places. */
 static void leave(struct exchange *exchange)
 {
-	if (!exchange)
+	if (exchange == NULL)
 		return;
 	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
 	exchange->is_gone = ary_waiting_abandon(&exchange->shared->waiting, &exchange->spot);
@@ -198,10 +198,9 @@ static enum MHD_Result reply(struct exchange *exchange)
 	if (call->response.is_kept)
 		return ary_reply_queue_kept(exchange->connection, &call->response,
 					    exchange->request->kept);
-	return ary_reply_queue(exchange->connection, &call->response, flight_bytes,
-			       exchange->shared->replies,
-			       (struct ary_reply_progress){ give_time, go_on, exchange,
-							    wait_for_part, end_wait });
+	return ary_reply_queue(
+		exchange->connection, &call->response, flight_bytes, exchange->shared->replies,
+		(struct ary_reply_progress){give_time, go_on, exchange, wait_for_part, end_wait});
 }
 
 /* Replies without reading the body. This ends the connection, because the body would be taken for
@@ -287,15 +286,13 @@ static enum MHD_Result begin(struct exchange *exchange)
 		ary_settle_refuse_head(exchange->shared, exchange->request);
 		return reply(exchange);
 	}
-	return take_step(exchange,
-			 ary_api_begin(exchange->shared->api, &exchange->request->call));
+	return take_step(exchange, ary_api_begin(exchange->shared->api, &exchange->request->call));
 }
 
 static enum MHD_Result finish(struct exchange *exchange)
 {
 	exchange->state = STATE_REPLY;
-	return take_step(exchange,
-			 ary_api_finish(exchange->shared->api, &exchange->request->call));
+	return take_step(exchange, ary_api_finish(exchange->shared->api, &exchange->request->call));
 }
 
 /* ---- The head ---- */
@@ -304,17 +301,17 @@ void *ary_exchange_on_target(void *context, const char *target, struct MHD_Conne
 {
 	const union MHD_ConnectionInfo *info =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
-	struct exchange *exchange = info ? info->socket_context : NULL;
+	struct exchange *exchange = info != NULL ? info->socket_context : NULL;
 
 	(void)context;
-	if (!exchange)
+	if (exchange == NULL)
 		return NULL;
 	if (exchange->deadline.kind != ARY_DEADLINE_HEADER)
 		set_deadline(exchange, ARY_DEADLINE_HEADER);
-	if (!exchange->request)
+	if (exchange->request == NULL)
 		exchange->request = ary_http_requests_take(&exchange->shared->requests);
-	if (exchange->request)
-		ary_http_request_take_target(exchange->request, target ? target : "");
+	if (exchange->request != NULL)
+		ary_http_request_take_target(exchange->request, target != NULL ? target : "");
 	return exchange;
 }
 
@@ -342,8 +339,7 @@ static enum MHD_Result refuse(struct exchange *exchange, const struct ary_reques
 	bool is_long = call->request.has_length && !ary_body_is_short(&exchange->request->body);
 
 	ary_body_let_go(&exchange->request->body);
-	if (call->request.has_body &&
-	    (framing->expects_continue || (is_long && call->is_surplus)))
+	if (call->request.has_body && (framing->expects_continue || (is_long && call->is_surplus)))
 		return reply_early(exchange);
 	if (is_long)
 		return tell_at_once(exchange);
@@ -402,13 +398,13 @@ static enum MHD_Result take_head(struct exchange *exchange, const char *method, 
 	struct ary_http_request *request = exchange->request;
 	struct ary_call *call;
 
-	if (exchange->shared->is_closing || !request || !request->has_target)
+	if (exchange->shared->is_closing || request == NULL || !request->has_target)
 		return MHD_NO;
 	call = &request->call;
 	ary_call_init(call);
 	call->host = exchange;
 	call->find_kept = find_kept;
-	call->await_key = exchange->shared->watchers ? await_key : NULL;
+	call->await_key = exchange->shared->watchers != NULL ? await_key : NULL;
 	request->has_call = true;
 	request->takes_chunks = strcmp(version, MHD_HTTP_VERSION_1_0) != 0;
 	take_place(exchange);
@@ -423,8 +419,8 @@ static enum MHD_Result take_head(struct exchange *exchange, const char *method, 
 		ary_api_refuse_body(exchange->shared->api, call, ARY_NO_MEMORY);
 		return reply_early(exchange);
 	}
-	layout = (struct ary_request_layout){ &call->request, request->target_start,
-					      ary_bytes_of(version) };
+	layout = (struct ary_request_layout){&call->request, request->target_start,
+					     ary_bytes_of(version)};
 	if (ary_request_check(&call->request, layout.version, &framing, &finding) &&
 	    (exchange->shared->library.is_strict || ary_request_check_layout(&layout, &finding))) {
 		ary_http_request_trim_fields(request);
@@ -467,7 +463,7 @@ static enum MHD_Result stream(struct exchange *exchange, struct ary_bytes *data)
 	enum ary_step step = ary_body_stream(&exchange->request->body, data);
 
 	exchange->deadline.keeps_output = step == ARY_STEP_GO_ON;
-	if (memchr(before.data, '\n', before.size - data->size))
+	if (memchr(before.data, '\n', before.size - data->size) != NULL)
 		set_deadline(exchange, ARY_DEADLINE_BODY);
 	if (step == ARY_STEP_PARK)
 		return park(exchange, STATE_PASSING);
@@ -553,13 +549,13 @@ enum MHD_Result ary_exchange_on_request(void *context, struct MHD_Connection *co
 					const char *data, size_t *data_size, void **request)
 {
 	struct exchange *exchange = *request;
-	struct ary_bytes piece = { (const uint8_t *)data, *data_size };
+	struct ary_bytes piece = {(const uint8_t *)data, *data_size};
 	enum MHD_Result result;
 
 	(void)context;
 	(void)connection;
 	(void)url;
-	if (!exchange)
+	if (exchange == NULL)
 		return MHD_NO;
 	if (!ary_waiting_leave(&exchange->shared->waiting, &exchange->spot))
 		return MHD_YES;
@@ -585,7 +581,7 @@ void ary_exchange_on_completed(void *context, struct MHD_Connection *connection,
 	(void)connection;
 	(void)code;
 	*request = NULL;
-	if (!exchange)
+	if (exchange == NULL)
 		return;
 	ary_waiting_go_on(&exchange->shared->waiting);
 	if (ary_waiting_abandon(&exchange->shared->waiting, &exchange->spot))

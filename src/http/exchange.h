@@ -54,19 +54,19 @@ struct ary_exchanges {
 	struct ary_budget *places;
 	struct ary_reply_cache *replies;
 	struct ary_library library;
-	struct ary_watchers *watchers; /* borrowed; NULL: no client can read changes */
-	int dead_fd;            /* takes the place of sockets that change hands */
+	struct ary_watchers *watchers;	   /* borrowed; NULL: no client can read changes */
+	int dead_fd;			   /* takes the place of sockets that change hands */
 	struct ary_http_requests requests; /* free ones, to be used again */
-	size_t room_bytes;      /* of each connection, for the heads of a request and its reply */
+	size_t room_bytes; /* of each connection, for the heads of a request and its reply */
 	struct ary_deadlines deadlines;
-	uint64_t now_ns;        /* of this turn of the loop */
-	uint64_t now_ms;        /* the same, in milliseconds */
-	bool is_for_probes;     /* answer nothing else */
-	bool is_closing;        /* the loop ends: requests that have not begun are dropped */
-	bool has_changed;       /* connections may have come or gone in this turn of the loop */
+	uint64_t now_ns;    /* of this turn of the loop */
+	uint64_t now_ms;    /* the same, in milliseconds */
+	bool is_for_probes; /* answer nothing else */
+	bool is_closing;    /* the loop ends: requests that have not begun are dropped */
+	bool has_changed;   /* connections may have come or gone in this turn of the loop */
 	struct ary_waiting waiting;
 	struct ary_arrivals arrivals;
-	struct ary_traffic *traffic;       /* borrowed from `api` */
+	struct ary_traffic *traffic;	   /* borrowed from `api` */
 	struct ary_access_log *access_log; /* NULL: none is wanted */
 };
 

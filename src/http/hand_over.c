@@ -25,7 +25,7 @@ static struct ary_arrival *prepare(const struct ary_hand_over *what, const struc
 {
 	struct ary_arrival *arrival = ary_arrival_create(&call->changes);
 
-	if (!arrival)
+	if (arrival == NULL)
 		return NULL;
 	arrival->is_chunked = what->is_chunked;
 	if (ary_reply_write_stream_head(&call->response, what->is_chunked, &arrival->head))
@@ -39,14 +39,14 @@ bool ary_hand_over(const struct ary_hand_over *what, const struct ary_call *call
 	struct ary_exchanges *shared = what->shared;
 	struct ary_arrival *arrival = prepare(what, call);
 	struct leash *leash = ary_try_alloc(sizeof(*leash));
-	int fd = arrival && leash ? ary_net_duplicate(what->fd) : -1;
+	int fd = arrival != NULL && leash != NULL ? ary_net_duplicate(what->fd) : -1;
 
 	if (fd < 0) {
 		ary_arrival_destroy(arrival);
 		free(leash);
 		return false;
 	}
-	*leash = (struct leash){ &shared->waiting, what->spot };
+	*leash = (struct leash){&shared->waiting, what->spot};
 	arrival->fd = fd;
 	ary_waiting_take(&shared->waiting, what->spot, what->connection, false);
 	if (shared->library.is_tested && ary_net_replace(what->fd, shared->dead_fd)) {

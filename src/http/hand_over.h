@@ -23,7 +23,7 @@
 struct ary_hand_over {
 	struct ary_exchanges *shared;
 	struct MHD_Connection *connection;
-	int fd; /* of the connection */
+	int fd;		       /* of the connection */
 	struct ary_spot *spot; /* must be free, and live until its turn comes */
 	bool is_chunked;
 };

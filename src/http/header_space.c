@@ -46,8 +46,8 @@ static size_t larger(size_t a, size_t b)
 size_t ary_header_space_total(const struct ary_server_options *options)
 {
 	size_t key = (size_t)options->key_bytes_max * ENCODED_BYTES + PATH_BYTES;
-	size_t target = larger((size_t)options->target_bytes_max,
-			       key + larger(key, METADATA_BYTES));
+	size_t target =
+		larger((size_t)options->target_bytes_max, key + larger(key, METADATA_BYTES));
 
 	return target + (size_t)options->header_bytes_max +
 	       (size_t)options->header_fields_max * FIELD_BYTES + LINE_BYTES + ANSWER_BYTES;
@@ -80,7 +80,7 @@ size_t ary_header_space_after_head(struct MHD_Connection *connection,
 	const union MHD_ConnectionInfo *info =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
 
-	if (!info)
+	if (info == NULL)
 		return 0;
 	return left_of(total, info->header_size + note_count * NOTE_BYTES + cookie_bytes(request) +
 				      ROUNDING_BYTES);
@@ -99,7 +99,7 @@ static enum MHD_Result add_trailer(void *context, enum MHD_ValueKind kind, const
 {
 	struct trailers *trailers = context;
 	uintptr_t name_end = (uintptr_t)name + name_size;
-	uintptr_t value_end = value ? (uintptr_t)value + value_size : 0;
+	uintptr_t value_end = value != NULL ? (uintptr_t)value + value_size : 0;
 
 	(void)kind;
 	trailers->bytes += name_size + value_size;
@@ -115,13 +115,13 @@ static enum MHD_Result add_trailer(void *context, enum MHD_ValueKind kind, const
 size_t ary_header_space_after_trailers(struct MHD_Connection *connection, bool is_tested,
 				       size_t bytes)
 {
-	struct trailers trailers = { 0 };
+	struct trailers trailers = {0};
 
 	MHD_get_connection_values_n(connection, MHD_FOOTER_KIND, add_trailer, &trailers);
 	if (!is_tested)
 		return left_of(bytes, trailers.bytes + trailers.count * FIELD_BYTES);
-	return left_of(bytes, (size_t)(trailers.end - trailers.start) +
-				     trailers.count * NOTE_BYTES);
+	return left_of(bytes,
+		       (size_t)(trailers.end - trailers.start) + trailers.count * NOTE_BYTES);
 }
 
 bool ary_header_space_fits_write(const struct ary_call *call, size_t bytes)

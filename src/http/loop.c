@@ -75,19 +75,15 @@ static enum ary_status start_daemon(struct ary_loop *loop, const struct ary_loop
 	loop->daemon = MHD_start_daemon(
 		MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG |
 			MHD_USE_NO_LISTEN_SOCKET,
-		0, NULL, NULL,
-		ary_exchange_on_request, exchanges,
-		MHD_OPTION_EXTERNAL_LOGGER, tell, NULL,
-		MHD_OPTION_CONNECTION_LIMIT, options->connections_max,
-		MHD_OPTION_CONNECTION_TIMEOUT, 0U,
-		MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory_bytes,
+		0, NULL, NULL, ary_exchange_on_request, exchanges, MHD_OPTION_EXTERNAL_LOGGER, tell,
+		NULL, MHD_OPTION_CONNECTION_LIMIT, options->connections_max,
+		MHD_OPTION_CONNECTION_TIMEOUT, 0U, MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory_bytes,
 		MHD_OPTION_STRICT_FOR_CLIENT, exchanges->library.is_strict ? 1 : 0,
-		MHD_OPTION_UNESCAPE_CALLBACK, leave_escaped, NULL,
-		MHD_OPTION_URI_LOG_CALLBACK, ary_exchange_on_target, exchanges,
-		MHD_OPTION_NOTIFY_COMPLETED, ary_exchange_on_completed, exchanges,
-		MHD_OPTION_NOTIFY_CONNECTION, ary_exchange_on_connection, exchanges,
-		MHD_OPTION_END);
-	if (!loop->daemon)
+		MHD_OPTION_UNESCAPE_CALLBACK, leave_escaped, NULL, MHD_OPTION_URI_LOG_CALLBACK,
+		ary_exchange_on_target, exchanges, MHD_OPTION_NOTIFY_COMPLETED,
+		ary_exchange_on_completed, exchanges, MHD_OPTION_NOTIFY_CONNECTION,
+		ary_exchange_on_connection, exchanges, MHD_OPTION_END);
+	if (loop->daemon == NULL)
 		return ary_fail(err, ARY_IO, "cannot start the HTTP library");
 	info = MHD_get_daemon_info(loop->daemon, MHD_DAEMON_INFO_EPOLL_FD);
 	ARY_CHECK(info);
@@ -101,7 +97,7 @@ static void stop_daemon(struct ary_loop *loop)
 {
 	ary_waiting_settle(&loop->exchanges.waiting);
 	MHD_stop_daemon(loop->daemon);
-	if (loop->exchanges.access_log)
+	if (loop->exchanges.access_log != NULL)
 		ary_access_log_flush(loop->exchanges.access_log);
 	ary_traffic_set_connections(loop->exchanges.traffic, 0);
 }
@@ -184,7 +180,7 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	ary_deadlines_drop_gone(&exchanges->deadlines, exchanges->now_ms);
 	if (exchanges->has_changed)
 		count_connections(loop);
-	if (exchanges->access_log)
+	if (exchanges->access_log != NULL)
 		ary_access_log_flush(exchanges->access_log);
 }
 
@@ -315,7 +311,7 @@ void ary_loop_await_bodies(struct ary_loop *loop, uint64_t begin_ms, uint64_t en
 
 void ary_loop_stop(struct ary_loop *loop)
 {
-	if (!loop)
+	if (loop == NULL)
 		return;
 	ary_mutex_lock(&loop->mutex);
 	loop->wants_stop = true;

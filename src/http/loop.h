@@ -17,14 +17,14 @@ struct ary_loop;
 
 struct ary_loop_options {
 	const struct ary_server_options *server;
-	struct ary_api *api;           /* borrowed until stop */
+	struct ary_api *api;	       /* borrowed until stop */
 	struct ary_flight *flight;     /* borrowed until stop */
 	struct ary_budget *places;     /* borrowed until stop */
 	struct ary_watchers *watchers; /* borrowed until stop; NULL: no client can read changes */
 	struct ary_acceptor *acceptor; /* borrowed until stop; NULL: the loop does not listen */
-	unsigned index;                /* this loop's number in the acceptor */
+	unsigned index;		       /* this loop's number in the acceptor */
 	unsigned connections_max;      /* of all loops together */
-	bool is_for_probes;            /* answer nothing else */
+	bool is_for_probes;	       /* answer nothing else */
 	const char *library_version;   /* reported by the library; borrowed until create returns */
 };
 

@@ -71,9 +71,9 @@ enum ary_status ary_probe_port_start(const struct ary_server_options *options, s
 
 void ary_probe_port_stop(struct ary_probe_port *port)
 {
-	if (!port)
+	if (port == NULL)
 		return;
-	if (port->loop) {
+	if (port->loop != NULL) {
 		ary_loop_quiesce(port->loop);
 		ary_loop_quiesced(port->loop);
 	}

@@ -64,7 +64,7 @@ struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies,
 
 static void forget(struct ary_reply_cache_answer *answer)
 {
-	if (answer->made)
+	if (answer->made != NULL)
 		MHD_destroy_response(answer->made);
 	*answer = (struct ary_reply_cache_answer){0};
 }
@@ -125,7 +125,7 @@ static void let_go(void *context)
 
 	if (held->has_value)
 		ary_value_release(&held->value);
-	if (held->source.end)
+	if (held->source.end != NULL)
 		held->source.end(held->source.context);
 	ary_buf_release(&held->owned);
 	ary_budget_give(held->flight_bytes, held->charged_bytes);
@@ -156,11 +156,11 @@ bool ary_reply_is_size_only(const struct ary_call *call)
 
 void ary_reply_drop_body(struct ary_response *response)
 {
-	if (!response->has_value && !response->owned.data && !response->source.next)
+	if (!response->has_value && response->owned.data == NULL && response->source.next == NULL)
 		return;
-	if (response->source.end)
+	if (response->source.end != NULL)
 		response->source.end(response->source.context);
-	response->source = (struct ary_body_source){ 0 };
+	response->source = (struct ary_body_source){0};
 	if (response->has_value)
 		ary_value_release(&response->value);
 	response->has_value = false;
@@ -201,9 +201,9 @@ static struct MHD_Response *make_plain_body(const struct ary_response *response)
 	union {
 		const void *constant;
 		void *data;
-	} body = { .constant = response->body.data };
+	} body = {.constant = response->body.data};
 
-	if (!body.data && response->body.size > 0)
+	if (body.data == NULL && response->body.size > 0)
 		return MHD_create_response_from_callback(library_size(response->body.size), 1,
 							 refuse_to_read, NULL, NULL);
 	return MHD_create_response_from_buffer_with_free_callback_cls(response->body.size,
@@ -252,7 +252,7 @@ static bool must_prepare(struct held *held)
 {
 	const struct ary_reply_progress *progress = &held->progress;
 
-	if (!held->source.prepare)
+	if (held->source.prepare == NULL)
 		return false;
 	held->is_preparing = !held->is_preparing;
 	if (held->is_preparing) {
@@ -284,7 +284,7 @@ static ssize_t read_source(void *context, uint64_t position, char *data, size_t 
 		size = held->part.size;
 	if (size > 0)
 		memcpy(data, held->part.data, size);
-	held->part = (struct ary_bytes){ held->part.data + size, held->part.size - size };
+	held->part = (struct ary_bytes){held->part.data + size, held->part.size - size};
 	return (ssize_t)size;
 }
 
@@ -294,9 +294,9 @@ static struct MHD_Response *make_held_body(struct held *held, struct ary_bytes b
 	union {
 		const void *constant;
 		void *data;
-	} bytes = { .constant = body.data };
+	} bytes = {.constant = body.data};
 
-	if (held->source.next) {
+	if (held->source.next != NULL) {
 		held->part = ary_buf_view(&held->owned);
 		return MHD_create_response_from_callback(library_size(body.size), BLOCK_BYTES,
 							 read_source, held, let_go);
@@ -316,9 +316,9 @@ static void hold(struct ary_response *response, struct held *out)
 	out->has_value = response->has_value;
 	out->source = response->source;
 	out->body_offset = response->body_offset;
-	response->owned = (struct ary_buf){ 0 };
+	response->owned = (struct ary_buf){0};
 	response->has_value = false;
-	response->source = (struct ary_body_source){ 0 };
+	response->source = (struct ary_body_source){0};
 }
 
 /* Makes a body of the library from RESPONSE's, and moves the memory that holds it there. The charge
@@ -328,15 +328,15 @@ static struct MHD_Response *make_body(struct ary_response *response, const struc
 	struct MHD_Response *made;
 	struct held *held;
 
-	if (!response->has_value && !response->owned.data && !response->source.next)
+	if (!response->has_value && response->owned.data == NULL && response->source.next == NULL)
 		return make_plain_body(response);
 	held = ary_try_alloc(sizeof(*held));
-	if (!held)
+	if (held == NULL)
 		return NULL;
 	*held = *terms;
 	hold(response, held);
 	made = make_held_body(held, response->body);
-	if (!made)
+	if (made == NULL)
 		let_go(held);
 	return made;
 }
@@ -370,7 +370,7 @@ static enum MHD_Result queue_bare(struct MHD_Connection *connection)
 	struct MHD_Response *made =
 		MHD_create_response_from_buffer_with_free_callback_cls(0, NULL, keep, NULL);
 
-	if (!made)
+	if (made == NULL)
 		return MHD_NO;
 	if (MHD_add_response_header(made, MHD_HTTP_HEADER_CONNECTION, "close") != MHD_YES) {
 		MHD_destroy_response(made);
@@ -401,11 +401,11 @@ static struct MHD_Response *make(struct ary_response *response, const struct hel
 	/* Frees what has not moved into the library's response. */
 	if (terms->charged_bytes > 0)
 		ary_budget_give(terms->flight_bytes, held_bytes(response));
-	if (made && !add_fields(made, response)) {
+	if (made != NULL && !add_fields(made, response)) {
 		MHD_destroy_response(made);
 		made = NULL;
 	}
-	if (!made)
+	if (made == NULL)
 		ary_diag(ARY_DIAG_ERROR, "reply_failed", "request_id=%s status=%u",
 			 request_id(response), response->status);
 	ary_response_release(response);
@@ -442,7 +442,7 @@ enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_re
 		ary_budget_give(flight_bytes, held_bytes(response));
 	terms.charged_bytes = keeps ? 0 : held_bytes(response);
 	made = make(response, &terms);
-	if (!made)
+	if (made == NULL)
 		return queue_bare(connection);
 	if (!keeps)
 		return queue_made(connection, status, made);
@@ -504,7 +504,7 @@ bool ary_reply_write_stream_head(const struct ary_response *response, bool is_ch
 
 bool ary_reply_send_early(int fd, struct ary_response *response, bool is_size_only)
 {
-	struct ary_buf text = { 0 };
+	struct ary_buf text = {0};
 	size_t sent = 0;
 	bool is_sent = write_head(&text, response) &&
 		       (is_size_only || ary_buf_append(&text, response->body)) &&

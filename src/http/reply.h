@@ -26,7 +26,7 @@
 enum { ARY_REPLY_CACHE_ANSWER_BYTES_MAX = 4096 };
 
 struct ary_reply_cache_answer {
-	uint64_t seq; /* 0: none */
+	uint64_t seq;	      /* 0: none */
 	uint64_t modified_ms; /* as in struct ary_response */
 	bool may_tell_modified;
 	uint64_t body_bytes;
@@ -84,7 +84,7 @@ ARY_MUST_CHECK bool ary_reply_charge(const struct ary_response *response, bool i
 struct ary_reply_progress {
 	void (*next_part)(void *context);  /* before the next part is read */
 	void (*next_block)(void *context); /* before the library gets more of a part */
-	void *context; /* borrowed until the connection ends */
+	void *context;			   /* borrowed until the connection ends */
 	/* Makes the connection wait until `wake` is called. Needed for a body that another thread
 	 * prepares. */
 	void (*wait)(void *context);

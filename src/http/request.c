@@ -23,7 +23,7 @@ static struct ary_http_request *create(void)
 {
 	struct ary_http_request *request = ary_try_alloc(sizeof(*request));
 
-	if (request)
+	if (request != NULL)
 		memset(request, 0, offsetof(struct ary_http_request, call));
 	return request;
 }
@@ -32,7 +32,7 @@ struct ary_http_request *ary_http_requests_take(struct ary_http_requests *reques
 {
 	struct ary_http_request *request = requests->first;
 
-	if (!request)
+	if (request == NULL)
 		return create();
 	requests->first = request->next;
 	requests->count--;
@@ -47,7 +47,7 @@ struct ary_http_request *ary_http_requests_take(struct ary_http_requests *reques
 
 void ary_http_requests_give(struct ary_http_requests *requests, struct ary_http_request *request)
 {
-	if (!request)
+	if (request == NULL)
 		return;
 	if (requests->count == FREE_MAX) {
 		destroy(request);
@@ -77,7 +77,7 @@ static bool grow_fields(struct ary_http_request *request)
 	size_t capacity = request->field_capacity > 0 ? 2 * request->field_capacity : FIELDS_FIRST;
 	struct ary_field *fields = ary_try_realloc(request->fields, capacity * sizeof(*fields));
 
-	if (!fields)
+	if (fields == NULL)
 		return false;
 	request->fields = fields;
 	request->field_capacity = capacity;
@@ -98,9 +98,9 @@ static enum MHD_Result add_field(void *context, enum MHD_ValueKind kind, const c
 		reading->failed = true;
 		return MHD_NO;
 	}
-	request->fields[head->field_count++] =
-		ary_field_of((struct ary_bytes){(const uint8_t *)name, name_size},
-			     (struct ary_bytes){(const uint8_t *)value, value ? value_size : 0});
+	request->fields[head->field_count++] = ary_field_of(
+		(struct ary_bytes){(const uint8_t *)name, name_size},
+		(struct ary_bytes){(const uint8_t *)value, value != NULL ? value_size : 0});
 	return MHD_YES;
 }
 
@@ -126,7 +126,7 @@ void ary_http_request_trim_fields(struct ary_http_request *request)
 
 void ary_http_requests_release(struct ary_http_requests *requests)
 {
-	while (requests->first) {
+	while (requests->first != NULL) {
 		struct ary_http_request *request = requests->first;
 
 		requests->first = request->next;

@@ -21,20 +21,20 @@
 struct ary_http_request {
 	struct ary_http_request *next; /* private */
 	char client[ARY_CLIENT_BYTES]; /* its address, for the access log */
-	struct ary_buf target;     /* empty after ary_http_requests_take */
-	const char *target_start;  /* where the library has the target; not to be read */
+	struct ary_buf target;	       /* empty after ary_http_requests_take */
+	const char *target_start;      /* where the library has the target; not to be read */
 	bool has_target;
-	bool has_call;             /* `call` is initialised */
-	bool is_counted;           /* see http/settle.h */
-	unsigned told_status;      /* of a reply after the end of the connection's input; or 0 */
-	uint64_t arrived_ns;       /* when all of it had arrived, or it was refused; 0: not yet */
-	struct ary_field *fields;  /* private: those of the call's request */
-	size_t field_capacity;     /* private */
-	size_t room_bytes;         /* left for the head of the reply */
-	bool takes_chunks;         /* the client speaks HTTP/1.1 */
+	bool has_call;		  /* `call` is initialised */
+	bool is_counted;	  /* see http/settle.h */
+	unsigned told_status;	  /* of a reply after the end of the connection's input; or 0 */
+	uint64_t arrived_ns;	  /* when all of it had arrived, or it was refused; 0: not yet */
+	struct ary_field *fields; /* private: those of the call's request */
+	size_t field_capacity;	  /* private */
+	size_t room_bytes;	  /* left for the head of the reply */
+	bool takes_chunks;	  /* the client speaks HTTP/1.1 */
 	struct ary_key_wait key_wait; /* while the call waits for a key */
 	struct MHD_Response *kept; /* borrowed: the cached reply, if the response stands for it */
-	struct ary_body body;  /* of the body */
+	struct ary_body body;	   /* of the body */
 	struct ary_call call;
 };
 

@@ -8,7 +8,7 @@
 
 struct check {
 	const struct ary_request *request;
-	uint64_t seen;     /* a bit for each enum ary_field_id that is present, as in a call */
+	uint64_t seen;	   /* a bit for each enum ary_field_id that is present, as in a call */
 	uint64_t repeated; /* a bit for each that is present more than once */
 	bool is_http_1_0;
 	struct ary_request_framing *framing;
@@ -104,16 +104,12 @@ static bool check_fields(struct check *check)
 /* If one of these fields were present twice, two programs could each read a different one. */
 static bool check_singles(struct check *check)
 {
-	const uint64_t singles = ARY_FIELD_BIT(ARY_FIELD_AUTHORIZATION) |
-				 ARY_FIELD_BIT(ARY_FIELD_CONTENT_ENCODING) |
-				 ARY_FIELD_BIT(ARY_FIELD_CONTENT_RANGE) |
-				 ARY_FIELD_BIT(ARY_FIELD_CONTENT_TYPE) |
-				 ARY_FIELD_BIT(ARY_FIELD_IF_MODIFIED_SINCE) |
-				 ARY_FIELD_BIT(ARY_FIELD_IF_RANGE) |
-				 ARY_FIELD_BIT(ARY_FIELD_IF_UNMODIFIED_SINCE) |
-				 ARY_FIELD_BIT(ARY_FIELD_ORIGIN) |
-				 ARY_FIELD_BIT(ARY_FIELD_RANGE) |
-				 ARY_FIELD_BIT(ARY_FIELD_SEC_FETCH_SITE);
+	const uint64_t singles =
+		ARY_FIELD_BIT(ARY_FIELD_AUTHORIZATION) | ARY_FIELD_BIT(ARY_FIELD_CONTENT_ENCODING) |
+		ARY_FIELD_BIT(ARY_FIELD_CONTENT_RANGE) | ARY_FIELD_BIT(ARY_FIELD_CONTENT_TYPE) |
+		ARY_FIELD_BIT(ARY_FIELD_IF_MODIFIED_SINCE) | ARY_FIELD_BIT(ARY_FIELD_IF_RANGE) |
+		ARY_FIELD_BIT(ARY_FIELD_IF_UNMODIFIED_SINCE) | ARY_FIELD_BIT(ARY_FIELD_ORIGIN) |
+		ARY_FIELD_BIT(ARY_FIELD_RANGE) | ARY_FIELD_BIT(ARY_FIELD_SEC_FETCH_SITE);
 
 	return (check->repeated & singles) == 0 ||
 	       refuse(check, BAD, "a field that may appear once appears twice");
@@ -126,8 +122,7 @@ static bool check_host(struct check *check)
 	if (check->repeated & bit)
 		return refuse(check, BAD, "there is more than one Host field");
 	if (!(check->seen & bit))
-		return check->is_http_1_0 ||
-		       refuse(check, BAD, "HTTP/1.1 requires a Host field");
+		return check->is_http_1_0 || refuse(check, BAD, "HTTP/1.1 requires a Host field");
 	return ary_host_is_valid(ary_bytes_trim(value_of(check, ARY_FIELD_HOST))) ||
 	       refuse(check, BAD, "the Host field names no host");
 }
@@ -200,7 +195,7 @@ static bool check_expect(struct check *check)
 bool ary_request_check(const struct ary_request *request, struct ary_bytes version,
 		       struct ary_request_framing *framing, struct ary_request_finding *finding)
 {
-	struct check check = { .request = request, .framing = framing, .finding = finding };
+	struct check check = {.request = request, .framing = framing, .finding = finding};
 
 	memset(framing, 0, sizeof(*framing));
 	note_fields(&check);
@@ -232,7 +227,7 @@ static bool has_folded_field(const struct ary_request *request)
 	for (size_t i = 0; i < request->field_count; i++) {
 		const struct ary_field *field = &request->fields[i];
 
-		if (field->value.data &&
+		if (field->value.data != NULL &&
 		    (uintptr_t)field->value.data <= (uintptr_t)field->name.data)
 			return true;
 	}
@@ -253,7 +248,8 @@ static bool are_fields_whole(const struct ary_request *request, struct ary_bytes
 	for (size_t i = 0; i < request->field_count; i++) {
 		const struct ary_field *field = &request->fields[i];
 
-		if ((const char *)field->name.data != end + line_end_bytes || !field->value.data)
+		if ((const char *)field->name.data != end + line_end_bytes ||
+		    field->value.data == NULL)
 			return false;
 		end = (const char *)field->value.data + field->value.size;
 	}
@@ -273,5 +269,5 @@ bool ary_request_check_layout(const struct ary_request_layout *layout,
 		finding->detail = "a field is folded over several lines";
 	else if (!are_fields_whole(layout->request, layout->version))
 		finding->detail = "a field holds a NUL, has no name, or ends in another way";
-	return !finding->detail;
+	return finding->detail == NULL;
 }

@@ -15,7 +15,7 @@
 /* Why a request is refused; the texts are borrowed for ever. */
 struct ary_request_finding {
 	unsigned status;
-	const char *slug;   /* the name of a problem, see api/problem.h */
+	const char *slug; /* the name of a problem, see api/problem.h */
 	const char *detail;
 };
 

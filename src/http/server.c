@@ -17,12 +17,12 @@
 struct ary_server {
 	struct ary_flight flight;
 	struct ary_budget places; /* for the connections that are served */
-	int listen_fd; /* -1 after it was closed */
+	int listen_fd;		  /* -1 after it was closed */
 	struct ary_watchers *watchers;
 	struct ary_courier *courier;
 	struct ary_acceptor *acceptor;
 	struct ary_tls_front *front; /* NULL: no TLS */
-	uint64_t drained_ms;         /* until when ary_server_drain could wait; 0: not called */
+	uint64_t drained_ms;	     /* until when ary_server_drain could wait; 0: not called */
 	unsigned loop_count;
 	struct ary_loop *loops[];
 };
@@ -92,7 +92,8 @@ static enum ary_status start_front(struct ary_server *server,
 		.reply_timeout_ms = options->reply_timeout_ms,
 	};
 
-	return options->identity ? ary_tls_front_start(&front, &server->front, err) : ARY_OK;
+	return options->identity != NULL ? ary_tls_front_start(&front, &server->front, err)
+					 : ARY_OK;
 }
 
 void ary_server_set_identity(struct ary_server *server, struct ary_tls_identity *identity)
@@ -107,7 +108,7 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 				 struct ary_error *err)
 {
 	struct ary_server *server;
-	struct ary_loop_options loop_options = { .server = options, .api = api };
+	struct ary_loop_options loop_options = {.server = options, .api = api};
 	unsigned connections_max = options->connections_max + options->surplus_max;
 	enum ary_status status;
 	int listen_fd;
@@ -120,7 +121,7 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	ary_flight_init(&server->flight);
 	server->listen_fd = listen_fd;
 	ary_budget_init(&server->places, options->connections_max);
-	server->acceptor = ary_acceptor_create(options->identity ? -1 : listen_fd,
+	server->acceptor = ary_acceptor_create(options->identity != NULL ? -1 : listen_fd,
 					       options->loops, connections_max);
 	loop_options.flight = &server->flight;
 	loop_options.places = &server->places;
@@ -145,7 +146,7 @@ void ary_server_quiesce(struct ary_server *server)
 {
 	if (server->listen_fd < 0)
 		return;
-	if (server->front)
+	if (server->front != NULL)
 		ary_tls_front_quiesce(server->front);
 	for (unsigned i = 0; i < server->loop_count; i++)
 		ary_loop_quiesce(server->loops[i]);
@@ -183,12 +184,12 @@ enum ary_status ary_server_drain(struct ary_server *server, uint64_t timeout_ms)
 
 void ary_server_stop(struct ary_server *server)
 {
-	if (!server)
+	if (server == NULL)
 		return;
 	ary_server_quiesce(server);
-	if (server->courier)
+	if (server->courier != NULL)
 		ary_courier_end(server->courier, true);
-	if (server->watchers)
+	if (server->watchers != NULL)
 		(void)ary_watchers_end(server->watchers, 0);
 	for (unsigned i = 0; i < server->loop_count; i++)
 		ary_loop_stop(server->loops[i]);

@@ -34,23 +34,23 @@ struct ary_server;
 
 struct ary_server_options {
 	struct ary_address listen;
-	unsigned loops;               /* threads; at least 1 */
-	unsigned connections_max;     /* served at once, by all loops together */
-	unsigned surplus_max;         /* accepted beyond those; only probes are answered on them */
-	uint64_t hot_bytes_max;       /* of replies that each loop keeps, to send them again */
-	uint64_t header_timeout_ms;   /* from accept, or the request line, to the end of the head */
-	uint64_t body_timeout_ms;     /* for a body, or each piece of a long one, to arrive */
-	uint64_t reply_timeout_ms;    /* for the client to take a reply, or a part of a large one */
-	uint64_t idle_timeout_ms;     /* between requests of one connection */
+	unsigned loops;		    /* threads; at least 1 */
+	unsigned connections_max;   /* served at once, by all loops together */
+	unsigned surplus_max;	    /* accepted beyond those; only probes are answered on them */
+	uint64_t hot_bytes_max;	    /* of replies that each loop keeps, to send them again */
+	uint64_t header_timeout_ms; /* from accept, or the request line, to the end of the head */
+	uint64_t body_timeout_ms;   /* for a body, or each piece of a long one, to arrive */
+	uint64_t reply_timeout_ms;  /* for the client to take a reply, or a part of a large one */
+	uint64_t idle_timeout_ms;   /* between requests of one connection */
 	/* A head within these limits reaches the api layer, and so does one slightly over them. */
 	uint64_t target_bytes_max;
 	uint64_t header_bytes_max;
 	uint64_t header_fields_max;
-	uint64_t key_bytes_max;       /* of a key that a reply may have to repeat */
-	bool has_access_log;          /* each request gets a line on standard error */
+	uint64_t key_bytes_max; /* of a key that a reply may have to repeat */
+	bool has_access_log;	/* each request gets a line on standard error */
 	/* Borrowed until the start returns. NULL: HTTP without TLS. */
 	struct ary_tls_identity *identity;
-	const char *tls_ca;           /* see http/courier.h; borrowed until the stop */
+	const char *tls_ca;	      /* see http/courier.h; borrowed until the stop */
 	unsigned handshakes_max;      /* with `identity`: clients in a handshake at once */
 	unsigned tls_connections_max; /* with `identity`: clients after it, with those who follow
 				       * changes */

@@ -13,7 +13,7 @@ void ary_settle_note_client(const struct ary_exchanges *shared, struct ary_http_
 	const struct ary_request *head = &request->call.request;
 	struct ary_bytes forwarded = {NULL, 0};
 
-	if (!shared->access_log)
+	if (shared->access_log == NULL)
 		return;
 	for (size_t i = 0; i < head->field_count; i++)
 		if (ary_bytes_are_caseless(head->fields[i].name, "X-Forwarded-For"))
@@ -30,7 +30,7 @@ static void account(struct ary_exchanges *shared, struct ary_http_request *reque
 	if (!outcome->is_partial)
 		outcome->duration_ns = ary_monotonic_ns(ary_env_posix()) - request->arrived_ns;
 	ary_traffic_count(shared->traffic, &request->call, outcome);
-	if (shared->access_log)
+	if (shared->access_log != NULL)
 		ary_access_log_add(shared->access_log, &request->call, outcome);
 }
 
@@ -53,14 +53,14 @@ void ary_settle_count(struct ary_exchanges *shared, struct ary_http_request *req
 
 void ary_settle_end(struct ary_exchanges *shared, struct ary_http_request *request)
 {
-	struct ary_outcome outcome = { .status = ARY_STATUS_CLIENT_GONE };
+	struct ary_outcome outcome = {.status = ARY_STATUS_CLIENT_GONE};
 
 	if (request->is_counted)
 		return;
 	if (request->told_status > 0)
 		outcome.status = request->told_status;
 	/* The id may be in the memory of the connection, which is gone. */
-	request->call.request_id = (struct ary_bytes){ NULL, 0 };
+	request->call.request_id = (struct ary_bytes){NULL, 0};
 	account(shared, request, &outcome);
 }
 
@@ -79,8 +79,8 @@ bool ary_settle_trailers(const struct ary_exchanges *shared, struct ary_http_req
 
 	if (!head->has_body || head->has_length)
 		return true;
-	request->room_bytes = ary_header_space_after_trailers(
-		connection, shared->library.is_tested, request->room_bytes);
+	request->room_bytes = ary_header_space_after_trailers(connection, shared->library.is_tested,
+							      request->room_bytes);
 	return ary_header_space_fits_write(&request->call, request->room_bytes);
 }
 

@@ -17,10 +17,10 @@ static uint64_t slot_of(uint64_t at_ms)
 
 void ary_timer_clear(struct ary_timers *timers, struct ary_timer *timer)
 {
-	if (!timer->link)
+	if (timer->link == NULL)
 		return;
 	*timer->link = timer->next;
-	if (timer->next)
+	if (timer->next != NULL)
 		timer->next->link = timer->link;
 	timer->link = NULL;
 	timers->count--;
@@ -38,7 +38,7 @@ void ary_timer_set(struct ary_timers *timers, struct ary_timer *timer, uint64_t 
 	timer->at_ms = at_ms;
 	timer->next = *list;
 	timer->link = list;
-	if (timer->next)
+	if (timer->next != NULL)
 		timer->next->link = &timer->next;
 	*list = timer;
 	timers->count++;
@@ -50,7 +50,7 @@ int64_t ary_timers_wait_ms(const struct ary_timers *timers, uint64_t now_ms)
 
 	if (timers->count == 0)
 		return -1;
-	while (!timers->slots[slot % ARY_TIMER_SLOTS])
+	while (timers->slots[slot % ARY_TIMER_SLOTS] == NULL)
 		slot++;
 	return slot * ARY_TIMER_SLOT_MS > now_ms ? (int64_t)(slot * ARY_TIMER_SLOT_MS - now_ms) : 0;
 }
@@ -63,9 +63,9 @@ struct ary_timer *ary_timers_next(struct ary_timers *timers, uint64_t now_ms)
 	for (; timers->slot * ARY_TIMER_SLOT_MS <= now_ms; timers->slot++) {
 		struct ary_timer *timer = timers->slots[timers->slot % ARY_TIMER_SLOTS];
 
-		while (timer && timer->at_ms > now_ms)
+		while (timer != NULL && timer->at_ms > now_ms)
 			timer = timer->next;
-		if (timer) {
+		if (timer != NULL) {
 			ary_timer_clear(timers, timer);
 			return timer;
 		}

@@ -26,7 +26,7 @@ void ary_topics_release(struct ary_topics *topics)
 
 struct ary_bytes ary_topic_name(const struct ary_topic *topic)
 {
-	return (struct ary_bytes){ topic->name, topic->size };
+	return (struct ary_bytes){topic->name, topic->size};
 }
 
 /* ---- Lengths ---- */
@@ -54,7 +54,7 @@ static bool reserve_length(struct ary_topics *topics)
 	if (topics->length_count < topics->length_capacity)
 		return true;
 	lengths = ary_try_realloc(topics->lengths, capacity * sizeof(*lengths));
-	if (!lengths)
+	if (lengths == NULL)
 		return false;
 	topics->lengths = lengths;
 	topics->length_capacity = capacity;
@@ -69,7 +69,7 @@ static void count_length(struct ary_topics *topics, size_t size)
 
 	if (!has_length(topics, place, size)) {
 		memmove(length + 1, length, (topics->length_count - place) * sizeof(*length));
-		*length = (struct ary_topic_length){ .size = size };
+		*length = (struct ary_topic_length){.size = size};
 		topics->length_count++;
 	}
 	length->topics++;
@@ -104,12 +104,12 @@ static bool grow(struct ary_topics *topics)
 	if (topics->count < old_capacity)
 		return true;
 	struct ary_topic **table = ary_try_alloc_zeroed(capacity * sizeof(struct ary_topic *));
-	if (!table)
+	if (table == NULL)
 		return old_capacity > 0;
 	topics->table = table;
 	topics->capacity = capacity;
 	for (size_t i = 0; i < old_capacity; i++) {
-		while (old[i]) {
+		while (old[i] != NULL) {
 			struct ary_topic *topic = old[i];
 			struct ary_topic **slot = slot_of(topics, topic->hash);
 
@@ -133,8 +133,8 @@ static struct ary_topic *find(const struct ary_topics *topics, uint64_t hash,
 {
 	struct ary_topic *topic = topics->capacity > 0 ? *slot_of(topics, hash) : NULL;
 
-	while (topic && (topic->hash != hash || !is_kind(topic, kind) ||
-			 !ary_bytes_equal(ary_topic_name(topic), name)))
+	while (topic != NULL && (topic->hash != hash || !is_kind(topic, kind) ||
+				 !ary_bytes_equal(ary_topic_name(topic), name)))
 		topic = topic->next;
 	return topic;
 }
@@ -147,7 +147,7 @@ static struct ary_topic *create(struct ary_topics *topics, uint64_t hash, struct
 	if (!grow(topics) || !reserve_length(topics))
 		return NULL;
 	topic = ary_try_alloc_zeroed(sizeof(*topic) + name.size);
-	if (!topic)
+	if (topic == NULL)
 		return NULL;
 	topic->hash = hash;
 	topic->size = name.size;
@@ -167,12 +167,12 @@ struct ary_topic *ary_topics_use(struct ary_topics *topics, struct ary_topic_kin
 	uint64_t hash = ary_hash(&topics->secret, name);
 	struct ary_topic *topic = find(topics, hash, kind, name);
 
-	if (!topic) {
+	if (topic == NULL) {
 		topic = create(topics, hash, name);
-		if (!topic)
+		if (topic == NULL)
 			return NULL;
 		topic->kind = kind;
-		if (kind.permit)
+		if (kind.permit != NULL)
 			(void)ary_permit_hold(kind.permit);
 	}
 	topic->users++;
@@ -205,10 +205,11 @@ void ary_topics_visit(const struct ary_topics *topics, struct ary_bytes key,
 		      void (*visit)(void *context, struct ary_topic *topic), void *context)
 {
 	for (size_t i = 0; i < topics->length_count && topics->lengths[i].size <= key.size; i++) {
-		struct ary_bytes name = { key.data, topics->lengths[i].size };
+		struct ary_bytes name = {key.data, topics->lengths[i].size};
 		uint64_t hash = ary_hash(&topics->secret, name);
 
-		for (struct ary_topic *topic = *slot_of(topics, hash); topic; topic = topic->next) {
+		for (struct ary_topic *topic = *slot_of(topics, hash); topic != NULL;
+		     topic = topic->next) {
 			if (topic->hash == hash && (!topic->kind.is_key || name.size == key.size) &&
 			    ary_bytes_equal(ary_topic_name(topic), name))
 				visit(context, topic);
@@ -220,7 +221,7 @@ void ary_topics_each(const struct ary_topics *topics,
 		     void (*visit)(void *context, struct ary_topic *topic), void *context)
 {
 	for (size_t i = 0; i < topics->capacity; i++) {
-		for (struct ary_topic *topic = topics->table[i]; topic; topic = topic->next)
+		for (struct ary_topic *topic = topics->table[i]; topic != NULL; topic = topic->next)
 			visit(context, topic);
 	}
 }

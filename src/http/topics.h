@@ -27,26 +27,26 @@ struct ary_watcher_list {
 };
 
 struct ary_topic_kind {
-	bool is_key;     /* the name is a whole key, for requests that wait for its change */
+	bool is_key;	 /* the name is a whole key, for requests that wait for its change */
 	bool are_events; /* the form of the text; see api/change_text.h */
 	bool is_chunked;
 	struct ary_permit *permit; /* only for clients with this one, see api/tokens.h; or NULL */
 };
 
 struct ary_topic {
-	struct ary_topic *next;      /* private: with the same hash */
-	uint64_t hash;               /* private */
-	size_t users;                /* private */
+	struct ary_topic *next; /* private: with the same hash */
+	uint64_t hash;		/* private */
+	size_t users;		/* private */
 	struct ary_topic_kind kind;
 	struct ary_watcher_list members; /* those that are up to date */
-	struct ary_key_wait *waits;  /* of a key: the requests */
+	struct ary_key_wait *waits;	 /* of a key: the requests */
 	/* Since the last Mark of the live feed: */
 	struct ary_topic *next_changed;
-	bool has_changed;            /* it is in the list of changed topics */
-	bool has_line;               /* a change concerns it */
-	bool is_too_long;            /* the text was dropped; the members must read the log */
+	bool has_changed; /* it is in the list of changed topics */
+	bool has_line;	  /* a change concerns it */
+	bool is_too_long; /* the text was dropped; the members must read the log */
 	struct ary_buf text;
-	size_t size;                 /* of the name */
+	size_t size; /* of the name */
 	uint8_t name[];
 };
 

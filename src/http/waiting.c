@@ -89,7 +89,7 @@ static void append_answered_locked(struct ary_waiting *waiting, struct ary_spot 
 	ARY_REQUIRES(&waiting->lock)
 {
 	spot->next = NULL;
-	if (waiting->first_answered)
+	if (waiting->first_answered != NULL)
 		waiting->last_answered->next = spot;
 	else
 		waiting->first_answered = spot;
@@ -142,7 +142,7 @@ void ary_waiting_resume(struct ary_waiting *waiting)
 	spot = waiting->first_answered;
 	waiting->first_answered = NULL;
 	ary_mutex_unlock(&waiting->lock);
-	while (spot) {
+	while (spot != NULL) {
 		struct ary_spot *next = spot->next;
 
 		resume(waiting, spot);
@@ -169,7 +169,7 @@ bool ary_waiting_may_wait(struct ary_waiting *waiting)
 	bool may_wait;
 
 	ary_mutex_lock(&waiting->lock);
-	may_wait = !waiting->first_answered;
+	may_wait = waiting->first_answered == NULL;
 	waiting->is_waiting = may_wait;
 	ary_mutex_unlock(&waiting->lock);
 	return may_wait;

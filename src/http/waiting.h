@@ -31,28 +31,28 @@ enum ary_spot_state {
 	ARY_SPOT_SUSPENDED,
 	ARY_SPOT_HELD,
 	ARY_SPOT_ANSWERED, /* of either kind: its reply is ready, and the library will ask for it */
-	ARY_SPOT_LEFT,     /* its connection ended before its reply was ready */
+	ARY_SPOT_LEFT,	   /* its connection ended before its reply was ready */
 };
 
 /* The place of one waiting request, contained in the object that it belongs to. All zero: free. */
 struct ary_spot {
 	struct MHD_Connection *connection;
-	struct ary_spot *next;	 /* guarded by the lock of struct ary_waiting */
-	uint64_t turn;           /* turn of the loop in which it was held */
+	struct ary_spot *next; /* guarded by the lock of struct ary_waiting */
+	uint64_t turn;	       /* turn of the loop in which it was held */
 	enum ary_spot_state state;
 };
 
 struct ary_waiting {
-	struct ary_wake *wake;   /* wakes the loop; the library cannot, as it has no thread */
+	struct ary_wake *wake; /* wakes the loop; the library cannot, as it has no thread */
 	void (*on_orphan)(struct ary_spot *spot);
-	size_t count;            /* of spots that are not free */
-	size_t held;             /* of these: the library asks for their replies at each run */
-	uint64_t turns;          /* of the loop */
-	unsigned runs_due;       /* runs in which the library may still have work */
-	struct ary_mutex lock;   /* guards what follows */
+	size_t count;	       /* of spots that are not free */
+	size_t held;	       /* of these: the library asks for their replies at each run */
+	uint64_t turns;	       /* of the loop */
+	unsigned runs_due;     /* runs in which the library may still have work */
+	struct ary_mutex lock; /* guards what follows */
 	struct ary_spot *first_answered; /* in the order in which replies got ready */
 	struct ary_spot *last_answered;
-	bool is_waiting;         /* the loop waits, and no thread has woken it yet */
+	bool is_waiting; /* the loop waits, and no thread has woken it yet */
 	/* A thread that wakes the loop locks this before it unlocks `lock`, and holds it until the
 	 * loop is woken. It cannot hold `lock` so long, because the loop needs that at once. When
 	 * no spot is in use, a thread that locks both knows that no other thread will touch the

@@ -59,7 +59,7 @@ void ary_live_leave(struct ary_watchers *watchers)
 	if (--watchers->live_users > 0)
 		return;
 	close_live(watchers);
-	while (watchers->changed) {
+	while (watchers->changed != NULL) {
 		struct ary_topic *topic = watchers->changed;
 
 		watchers->changed = topic->next_changed;
@@ -77,9 +77,9 @@ bool ary_topic_has_left(const struct ary_watchers *watchers, const struct ary_to
 	struct ary_places *places = ary_places_hold(watchers->store);
 	struct ary_bytes name = ary_topic_name(topic);
 	const struct ary_place *place = ary_places_find(places, name);
-	bool has_left = place->state != ARY_PLACE_HERE && name.size > 0 &&
-			(topic->kind.is_key ? place->copied == 0
-					    : ary_places_are_together(places, name));
+	bool has_left =
+		place->state != ARY_PLACE_HERE && name.size > 0 &&
+		(topic->kind.is_key ? place->copied == 0 : ary_places_are_together(places, name));
 
 	ary_places_release(places);
 	return has_left;
@@ -92,9 +92,9 @@ void ary_key_wait_end(struct ary_watchers *watchers, struct ary_key_wait *wait)
 	ary_timer_clear(&watchers->key_timers, &wait->timer);
 	if (wait->has_events)
 		ary_sockets_remove(&watchers->sockets, wait->fd);
-	if (wait->topic) {
+	if (wait->topic != NULL) {
 		*wait->link = wait->next;
-		if (wait->next)
+		if (wait->next != NULL)
 			wait->next->link = wait->link;
 		ary_topics_leave(&watchers->topics, wait->topic);
 		ary_live_leave(watchers);
@@ -117,15 +117,15 @@ void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait
 
 	if (!watchers->is_ending)
 		wait->topic = ary_topics_use(&watchers->topics,
-					     (struct ary_topic_kind){ .is_key = true }, key);
-	if (!wait->topic) {
+					     (struct ary_topic_kind){.is_key = true}, key);
+	if (wait->topic == NULL) {
 		ary_key_wait_abandon(watchers, wait);
 		return;
 	}
 	ary_live_use(watchers);
 	wait->next = wait->topic->waits;
 	wait->link = &wait->topic->waits;
-	if (wait->next)
+	if (wait->next != NULL)
 		wait->next->link = &wait->next;
 	wait->topic->waits = wait;
 	wait->has_events = ary_sockets_add(&watchers->sockets, wait->fd, wait);
@@ -170,17 +170,17 @@ static void add_change(void *context, struct ary_topic *topic)
 	const struct ary_prefixes *keys = ary_topic_keys(topic);
 	size_t before;
 
-	if (!topic->members.first && !topic->waits)
+	if (topic->members.first == NULL && topic->waits == NULL)
 		return;
-	if (keys && !ary_prefixes_contain(keys, item->record->key))
+	if (keys != NULL && !ary_prefixes_contain(keys, item->record->key))
 		return;
 	ary_live_note(watchers, topic);
 	topic->has_line = true;
 	if (topic->kind.is_key || topic->is_too_long)
 		return;
 	before = topic->text.size;
-	if ((item->record->large.count > 0 && !topic->kind.are_events) ||
-	    before > TEXT_BYTES_MAX || watchers->text_bytes + item->line.size > TEXTS_BYTES_MAX ||
+	if ((item->record->large.count > 0 && !topic->kind.are_events) || before > TEXT_BYTES_MAX ||
+	    watchers->text_bytes + item->line.size > TEXTS_BYTES_MAX ||
 	    !ary_change_text_line(topic->kind.are_events,
 				  ary_topic_shows_by(topic, item->record->key), item->line,
 				  item->record, &topic->text))
@@ -219,7 +219,7 @@ static void hand_out(struct ary_watchers *watchers, struct ary_watcher *watcher,
 
 void ary_live_scatter(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
-	while (topic->members.first) {
+	while (topic->members.first != NULL) {
 		struct ary_watcher *watcher = topic->members.first;
 
 		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
@@ -241,7 +241,7 @@ static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
  * the store that has the keys now answers. */
 static void dismiss(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
-	while (topic->members.first) {
+	while (topic->members.first != NULL) {
 		struct ary_watcher *watcher = topic->members.first;
 
 		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
@@ -252,12 +252,12 @@ static void dismiss(struct ary_watchers *watchers, struct ary_topic *topic, uint
 
 static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
-	struct ary_message message = { 0 };
+	struct ary_message message = {0};
 	struct ary_watcher *next;
 
-	while (topic->waits)
+	while (topic->waits != NULL)
 		ary_key_wait_end(watchers, topic->waits);
-	if (!topic->members.first)
+	if (topic->members.first == NULL)
 		return;
 	if (ary_topic_has_left(watchers, topic)) {
 		dismiss(watchers, topic, from);
@@ -268,7 +268,7 @@ static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topi
 		return;
 	}
 	message.is_optional = true;
-	for (struct ary_watcher *watcher = topic->members.first; watcher; watcher = next) {
+	for (struct ary_watcher *watcher = topic->members.first; watcher != NULL; watcher = next) {
 		next = watcher->next;
 		/* This one waits for a change, and a Mark alone is none. */
 		if (watcher->until_ms > 0 && !topic->has_line && !watchers->is_ending)
@@ -289,7 +289,7 @@ static void pass_mark(struct ary_watchers *watchers, uint64_t to)
 	watchers->stuck_ms = 0;
 	watchers->text_bytes = 0;
 	watchers->changed = NULL;
-	while (topic) {
+	while (topic != NULL) {
 		struct ary_topic *next = topic->next_changed;
 
 		topic->has_changed = false;
@@ -339,7 +339,8 @@ static void postpone(struct ary_watchers *watchers, const struct ary_error *err)
 	}
 	close_live(watchers);
 	watchers->look_ms = watchers->now_ms + RETRY_MS;
-	for (struct ary_topic *topic = watchers->changed; topic; topic = topic->next_changed)
+	for (struct ary_topic *topic = watchers->changed; topic != NULL;
+	     topic = topic->next_changed)
 		drop_text(topic);
 }
 
@@ -347,14 +348,14 @@ static void postpone(struct ary_watchers *watchers, const struct ary_error *err)
 static bool take_item(struct ary_watchers *watchers)
 {
 	uint64_t last_seq = ary_feed_last_seq(watchers->store);
-	struct ary_error err = { .status = ARY_NO_MEMORY, .text = "no memory for a reader" };
+	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a reader"};
 	struct ary_feed_item item;
-	struct found found = { watchers, &item };
+	struct found found = {watchers, &item};
 
-	if (!watchers->live)
+	if (watchers->live == NULL)
 		watchers->live = ary_feed_open(watchers->store, watchers->live_seq,
-					       (struct ary_bytes){ NULL, 0 }, false);
-	if (!watchers->live || ary_feed_next(watchers->live, &item, &err) != ARY_OK) {
+					       (struct ary_bytes){NULL, 0}, false);
+	if (watchers->live == NULL || ary_feed_next(watchers->live, &item, &err) != ARY_OK) {
 		postpone(watchers, &err);
 		return false;
 	}
@@ -391,7 +392,7 @@ void ary_live_follow(struct ary_watchers *watchers, bool is_urgent)
 	if (!is_urgent && (watchers->is_awaiting || watchers->now_ms < watchers->look_ms))
 		return;
 	if (ary_feed_last_seq(watchers->store) == watchers->live_seq && !watchers->is_awaiting) {
-		if (watchers->live)
+		if (watchers->live != NULL)
 			ary_feed_rest(watchers->live);
 		watchers->is_awaiting = ary_feed_await(watchers->store, watchers->live_seq);
 	}
@@ -411,9 +412,9 @@ int64_t ary_live_wait_ms(const struct ary_watchers *watchers)
 {
 	if (watchers->live_users == 0 || watchers->is_awaiting)
 		return -1;
-	return watchers->look_ms > watchers->now_ms ?
-		       (int64_t)(watchers->look_ms - watchers->now_ms) :
-		       0;
+	return watchers->look_ms > watchers->now_ms
+		       ? (int64_t)(watchers->look_ms - watchers->now_ms)
+		       : 0;
 }
 
 static void note_ending(void *context, struct ary_topic *topic)

@@ -63,7 +63,7 @@ static void expect_beat(struct ary_watchers *watchers, struct ary_watcher *watch
 enum importance {
 	OPTIONAL, /* is forgotten if the socket takes nothing of it */
 	NEEDED,
-	LAST,     /* and the reply ends with it */
+	LAST, /* and the reply ends with it */
 };
 
 /* Sends what the caller has written to `text`. */
@@ -74,8 +74,8 @@ static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher
 	struct ary_message message;
 	enum ary_sent sent;
 
-	if (!is_written || !ary_message_end(&watchers->text, watcher->topic->kind.is_chunked,
-					    is_last, &message)) {
+	if (!is_written ||
+	    !ary_message_end(&watchers->text, watcher->topic->kind.is_chunked, is_last, &message)) {
 		ary_watcher_destroy(watchers, watcher, true);
 		return ARY_SENT_GONE;
 	}
@@ -98,7 +98,7 @@ struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 		.seq = seq,
 		.time_ms = wall_ms(),
 		.store = ary_store_id(watchers->store, NULL),
-		.is_partial = keys && !ary_prefixes_contain(keys, ary_topic_name(topic)),
+		.is_partial = keys != NULL && !ary_prefixes_contain(keys, ary_topic_name(topic)),
 		.has_elsewhere = !are_here,
 	};
 }
@@ -112,8 +112,7 @@ static void beat(struct ary_watchers *watchers, struct ary_watcher *watcher)
 		expect_beat(watchers, watcher, watcher->sent_ms);
 		return;
 	}
-	struct ary_feed_mark mark =
-		ary_watchers_mark(watchers, watcher->topic, watchers->live_seq);
+	struct ary_feed_mark mark = ary_watchers_mark(watchers, watcher->topic, watchers->live_seq);
 	if (is_written && watcher->state == ARY_WATCHER_JOINED && !watcher->topic->has_changed)
 		is_written = ary_change_text_mark(are_events(watcher), &mark, text);
 	else if (is_written)
@@ -186,8 +185,7 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 		watcher->owes_mark = false;
 	}
 	if (watcher->follows && watcher->owes_mark) {
-		bool is_written =
-			ary_message_begin(&watchers->text) && put_mark(watchers, watcher);
+		bool is_written = ary_message_begin(&watchers->text) && put_mark(watchers, watcher);
 		enum ary_sent sent = send_text(watchers, watcher, is_written, OPTIONAL);
 
 		if (sent == ARY_SENT_NONE)
@@ -206,7 +204,7 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 
 void ary_watcher_go_on(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
-	if (!watcher->feed && watcher->seq == watchers->live_seq && !watchers->is_ending &&
+	if (watcher->feed == NULL && watcher->seq == watchers->live_seq && !watchers->is_ending &&
 	    ary_watcher_is_live(watcher) && !ary_topic_has_left(watchers, watcher->topic)) {
 		join(watchers, watcher);
 		return;
@@ -219,11 +217,11 @@ void ary_watcher_go_on(struct ary_watchers *watchers, struct ary_watcher *watche
 
 /* What became of a piece. */
 enum piece {
-	PIECE_FULL,   /* there is more to read */
-	PIECE_MARK,   /* with this piece, the client has exactly the state at `seq` */
-	PIECE_LIMIT,  /* with this piece, it can join the live feed, and gets a Mark there */
-	PIECE_RESET,  /* the client must not get what comes next */
-	PIECE_LEFT,   /* the keys live in another store now, so the piece is not sent */
+	PIECE_FULL,  /* there is more to read */
+	PIECE_MARK,  /* with this piece, the client has exactly the state at `seq` */
+	PIECE_LIMIT, /* with this piece, it can join the live feed, and gets a Mark there */
+	PIECE_RESET, /* the client must not get what comes next */
+	PIECE_LEFT,  /* the keys live in another store now, so the piece is not sent */
 	PIECE_FAILED,
 };
 
@@ -256,7 +254,7 @@ static bool put_resets(struct ary_watchers *watchers, const struct ary_watcher *
 	bool is_written = true;
 	size_t at = 0;
 
-	if (!keys)
+	if (keys == NULL)
 		return ary_change_text_reset(are_events(watcher), prefix, wall_ms(),
 					     &watchers->text);
 	while (is_written && ary_prefixes_next_below(keys, prefix, &at, &part))
@@ -279,8 +277,7 @@ static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
 	}
 	if (item->record->op != ARY_OP_PART)
 		watcher->seq = item->seq;
-	return ary_change_text_line(as_event,
-				    ary_topic_shows_by(watcher->topic, item->record->key),
+	return ary_change_text_line(as_event, ary_topic_shows_by(watcher->topic, item->record->key),
 				    item->line, item->record, &watchers->text);
 }
 
@@ -366,7 +363,7 @@ static void catch_up(struct ary_watchers *watchers, struct ary_watcher *watcher,
 static void read_next(struct ary_watchers *watchers)
 {
 	struct ary_watcher *watcher = watchers->readers.first;
-	struct ary_error err = { .status = ARY_NO_MEMORY, .text = "no memory for a reader" };
+	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a reader"};
 	enum piece piece = PIECE_FAILED;
 
 	if (ary_permit_is_over(watcher->topic->kind.permit)) {
@@ -377,13 +374,12 @@ static void read_next(struct ary_watchers *watchers)
 		read_later(watchers, watcher);
 		return;
 	}
-	if (!watcher->feed)
+	if (watcher->feed == NULL)
 		watcher->feed = ary_feed_open(watchers->store, watcher->seq,
-					      ary_topic_name(watcher->topic),
-					      !are_events(watcher));
-	if (watcher->feed)
+					      ary_topic_name(watcher->topic), !are_events(watcher));
+	if (watcher->feed != NULL)
 		ary_feed_keep_within(watcher->feed, ary_topic_keys(watcher->topic));
-	if (watcher->feed && ary_message_begin(&watchers->text))
+	if (watcher->feed != NULL && ary_message_begin(&watchers->text))
 		piece = fill_piece(watchers, watcher, &err);
 	if (ary_topic_has_left(watchers, watcher->topic))
 		piece = PIECE_LEFT;

@@ -33,8 +33,7 @@ bool ary_message_end(struct ary_buf *text, bool is_chunked, bool is_last, struct
 	size_t start = CHUNK_HEAD_BYTES;
 
 	if (is_chunked && text_bytes > 0) {
-		size_t head_bytes =
-			(size_t)snprintf(head, sizeof(head), "%zx\r\n", text_bytes);
+		size_t head_bytes = (size_t)snprintf(head, sizeof(head), "%zx\r\n", text_bytes);
 
 		if (!ary_buf_append(text, ary_bytes_of("\r\n")))
 			return false;
@@ -45,14 +44,14 @@ bool ary_message_end(struct ary_buf *text, bool is_chunked, bool is_last, struct
 		return false;
 	*out = (struct ary_message){
 		.text = text,
-		.bytes = { text->data + start, text->size - start },
+		.bytes = {text->data + start, text->size - start},
 	};
 	return true;
 }
 
 static void leave_piece(struct ary_piece *piece)
 {
-	if (!piece || --piece->users > 0)
+	if (piece == NULL || --piece->users > 0)
 		return;
 	ary_budget_give(piece->flight_bytes, piece->charged_bytes);
 	ary_buf_release(&piece->text);
@@ -73,17 +72,17 @@ static bool make_piece(struct ary_watchers *watchers, struct ary_message *messag
 	uint64_t bytes = message->text->capacity;
 	struct ary_piece *piece;
 
-	if (message->piece)
+	if (message->piece != NULL)
 		return true;
 	if (!ary_budget_take(flight_bytes, bytes) && !ary_budget_take_alone(flight_bytes, bytes))
 		return false;
 	piece = ary_try_alloc(sizeof(*piece));
-	if (!piece) {
+	if (piece == NULL) {
 		ary_budget_give(flight_bytes, bytes);
 		return false;
 	}
-	*piece = (struct ary_piece){ 1, *message->text, flight_bytes, bytes };
-	*message->text = (struct ary_buf){ 0 };
+	*piece = (struct ary_piece){1, *message->text, flight_bytes, bytes};
+	*message->text = (struct ary_buf){0};
 	message->piece = piece;
 	return true;
 }
@@ -122,7 +121,7 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 	}
 	message->piece->users++;
 	watcher->piece = message->piece;
-	watcher->rest = (struct ary_bytes){ bytes.data + sent, bytes.size - sent };
+	watcher->rest = (struct ary_bytes){bytes.data + sent, bytes.size - sent};
 	block(watchers, watcher);
 	return ARY_SENT_LATER;
 }
@@ -132,7 +131,7 @@ bool ary_watcher_send_rest(struct ary_watchers *watchers, struct ary_watcher *wa
 	struct ary_bytes *rest = &watcher->rest;
 	size_t sent;
 
-	if (!watcher->piece)
+	if (watcher->piece == NULL)
 		return true;
 	if (!ary_net_send_some(watcher->fd, rest->data, rest->size, &sent)) {
 		ary_watcher_destroy(watchers, watcher, false);
@@ -142,7 +141,7 @@ bool ary_watcher_send_rest(struct ary_watchers *watchers, struct ary_watcher *wa
 		watcher->sent_ms = watchers->now_ms;
 		block(watchers, watcher);
 	}
-	*rest = (struct ary_bytes){ rest->data + sent, rest->size - sent };
+	*rest = (struct ary_bytes){rest->data + sent, rest->size - sent};
 	if (rest->size > 0)
 		return false;
 	leave_piece(watcher->piece);
@@ -153,19 +152,22 @@ bool ary_watcher_send_rest(struct ary_watchers *watchers, struct ary_watcher *wa
 static struct ary_watcher_list *list_of(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	switch (watcher->state) {
-	case ARY_WATCHER_READING: return &watchers->readers;
-	case ARY_WATCHER_JOINED: return &watcher->topic->members;
-	default: return &watchers->others;
+	case ARY_WATCHER_READING:
+		return &watchers->readers;
+	case ARY_WATCHER_JOINED:
+		return &watcher->topic->members;
+	default:
+		return &watchers->others;
 	}
 }
 
 static void unlink_from(struct ary_watcher_list *list, struct ary_watcher *watcher)
 {
-	if (watcher->previous)
+	if (watcher->previous != NULL)
 		watcher->previous->next = watcher->next;
 	else
 		list->first = watcher->next;
-	if (watcher->next)
+	if (watcher->next != NULL)
 		watcher->next->previous = watcher->previous;
 	else
 		list->last = watcher->previous;
@@ -175,7 +177,7 @@ static void append_to(struct ary_watcher_list *list, struct ary_watcher *watcher
 {
 	watcher->next = NULL;
 	watcher->previous = list->last;
-	if (list->last)
+	if (list->last != NULL)
 		list->last->next = watcher;
 	else
 		list->first = watcher;
@@ -231,7 +233,7 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 		ary_live_leave(watchers);
 	ary_topics_leave(&watchers->topics, watcher->topic);
 	close_socket(watchers, watcher, is_broken);
-	if (watcher->on_end)
+	if (watcher->on_end != NULL)
 		watcher->on_end(watcher->end_context);
 	free(watcher);
 	ary_watchers_forget(watchers);

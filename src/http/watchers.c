@@ -25,14 +25,13 @@ enum {
 
 struct ary_arrival *ary_arrival_create(const struct ary_changes *changes)
 {
-	struct ary_arrival *arrival =
-		ary_try_alloc_zeroed(sizeof(*arrival) + changes->prefix.size);
+	struct ary_arrival *arrival = ary_try_alloc_zeroed(sizeof(*arrival) + changes->prefix.size);
 
-	if (!arrival)
+	if (arrival == NULL)
 		return NULL;
 	arrival->fd = -1;
 	arrival->changes = *changes;
-	if (changes->permit)
+	if (changes->permit != NULL)
 		(void)ary_permit_hold(changes->permit);
 	arrival->changes.prefix.data = arrival->prefix;
 	if (changes->prefix.size > 0)
@@ -42,7 +41,7 @@ struct ary_arrival *ary_arrival_create(const struct ary_changes *changes)
 
 void ary_arrival_destroy(struct ary_arrival *arrival)
 {
-	if (!arrival)
+	if (arrival == NULL)
 		return;
 	ary_buf_release(&arrival->head);
 	ary_permit_leave(arrival->changes.permit);
@@ -62,7 +61,7 @@ void ary_watchers_take(struct ary_watchers *watchers, struct ary_arrival *arriva
 void ary_watchers_await(struct ary_watchers *watchers, struct ary_key_wait *wait,
 			struct ary_call *call, int fd)
 {
-	*wait = (struct ary_key_wait){ .is_key_wait = true, .fd = fd, .call = call };
+	*wait = (struct ary_key_wait){.is_key_wait = true, .fd = fd, .call = call};
 	ary_mutex_lock(&watchers->lock);
 	wait->next = watchers->waits;
 	watchers->waits = wait;
@@ -129,10 +128,10 @@ static void tell(void *context)
 
 static void know_store(struct ary_watchers *watchers, struct ary_store *store)
 {
-	if (watchers->store)
+	if (watchers->store != NULL)
 		return;
 	watchers->store = store;
-	ary_feed_set_listener(store, (struct ary_feed_listener){ tell, watchers });
+	ary_feed_set_listener(store, (struct ary_feed_listener){tell, watchers});
 }
 
 /* Makes a watcher of ARRIVAL. NULL: there is no memory for it. */
@@ -140,16 +139,16 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 					  const struct ary_arrival *arrival)
 {
 	const struct ary_changes *changes = &arrival->changes;
-	const struct ary_topic_kind kind = { .are_events = changes->are_events,
-					     .is_chunked = arrival->is_chunked,
-					     .permit = changes->permit };
+	const struct ary_topic_kind kind = {.are_events = changes->are_events,
+					    .is_chunked = arrival->is_chunked,
+					    .permit = changes->permit};
 	struct ary_watcher *watcher = ary_try_alloc_zeroed(sizeof(*watcher));
 
-	if (!watcher)
+	if (watcher == NULL)
 		return NULL;
 	watcher->topic = ary_topics_use(&watchers->topics, kind, changes->prefix);
-	if (!watcher->topic || !ary_sockets_add(&watchers->sockets, arrival->fd, watcher)) {
-		if (watcher->topic)
+	if (watcher->topic == NULL || !ary_sockets_add(&watchers->sockets, arrival->fd, watcher)) {
+		if (watcher->topic != NULL)
 			ary_topics_leave(&watchers->topics, watcher->topic);
 		free(watcher);
 		return NULL;
@@ -171,7 +170,7 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 static void refuse(struct ary_watchers *watchers, struct ary_arrival *arrival)
 {
 	ary_net_reset(arrival->fd);
-	if (arrival->on_end)
+	if (arrival->on_end != NULL)
 		arrival->on_end(arrival->end_context);
 	ary_arrival_destroy(arrival);
 	ary_watchers_forget(watchers);
@@ -191,14 +190,14 @@ static bool write_beginning(struct ary_arrival *arrival)
 /* Takes ARRIVAL. */
 static void welcome(struct ary_watchers *watchers, struct ary_arrival *arrival)
 {
-	struct ary_message message = { .text = &arrival->head };
+	struct ary_message message = {.text = &arrival->head};
 	struct ary_watcher *watcher = NULL;
 
 	know_store(watchers, arrival->changes.store);
 	if (!watchers->is_cutting && !ary_permit_is_over(arrival->changes.permit) &&
 	    write_beginning(arrival))
 		watcher = create_watcher(watchers, arrival);
-	if (!watcher) {
+	if (watcher == NULL) {
 		refuse(watchers, arrival);
 		return;
 	}
@@ -227,9 +226,8 @@ static struct wishes take_wishes(struct ary_watchers *watchers)
 	struct wishes wishes;
 
 	ary_mutex_lock(&watchers->lock);
-	wishes = (struct wishes){ watchers->arrivals, watchers->waits, watchers->wants_end,
-				  watchers->wants_cut, watchers->wants_stop,
-				  watchers->wants_review };
+	wishes = (struct wishes){watchers->arrivals,  watchers->waits,	    watchers->wants_end,
+				 watchers->wants_cut, watchers->wants_stop, watchers->wants_review};
 	watchers->wants_review = false;
 	watchers->arrivals = NULL;
 	watchers->waits = NULL;
@@ -244,13 +242,13 @@ static void receive(struct ary_watchers *watchers, const struct wishes *wishes)
 	struct ary_arrival *arrival = wishes->arrivals;
 	struct ary_key_wait *wait = wishes->waits;
 
-	while (arrival) {
+	while (arrival != NULL) {
 		struct ary_arrival *next = arrival->next;
 
 		welcome(watchers, arrival);
 		arrival = next;
 	}
-	while (wait) {
+	while (wait != NULL) {
 		struct ary_key_wait *next = wait->next;
 
 		know_store(watchers, wait->call->patience.store);
@@ -276,7 +274,8 @@ static void review(struct ary_watchers *watchers)
 	struct ary_watcher *next;
 
 	ary_topics_each(&watchers->topics, scatter_over, watchers);
-	for (struct ary_watcher *watcher = watchers->others.first; watcher; watcher = next) {
+	for (struct ary_watcher *watcher = watchers->others.first; watcher != NULL;
+	     watcher = next) {
 		next = watcher->next;
 		if (ary_permit_is_over(watcher->topic->kind.permit))
 			ary_watcher_destroy(watchers, watcher, true);
@@ -288,7 +287,7 @@ static void review(struct ary_watchers *watchers)
 /* Closes the connections in LIST. */
 static void empty(struct ary_watchers *watchers, struct ary_watcher_list *list)
 {
-	while (list->first)
+	while (list->first != NULL)
 		ary_watcher_destroy(watchers, list->first,
 				    list->first->state != ARY_WATCHER_ENDING);
 }
@@ -297,7 +296,8 @@ static void drop_ended(struct ary_watchers *watchers)
 {
 	struct ary_watcher *next;
 
-	for (struct ary_watcher *watcher = watchers->others.first; watcher; watcher = next) {
+	for (struct ary_watcher *watcher = watchers->others.first; watcher != NULL;
+	     watcher = next) {
 		next = watcher->next;
 		if (watcher->state == ARY_WATCHER_ENDING)
 			ary_watcher_destroy(watchers, watcher, false);
@@ -332,9 +332,8 @@ static void take_event(struct ary_watchers *watchers, const struct ary_socket_ev
 	}
 	/* A client that waits for changes has gone if it sends no more. Another one may have sent
 	 * its request and closed that side, and still read. */
-	if (event->is_gone ||
-	    (event->is_ended &&
-	     (watcher->state == ARY_WATCHER_ENDING || ary_watcher_is_live(watcher)))) {
+	if (event->is_gone || (event->is_ended && (watcher->state == ARY_WATCHER_ENDING ||
+						   ary_watcher_is_live(watcher)))) {
 		ary_watcher_destroy(watchers, watcher, false);
 		return;
 	}
@@ -354,14 +353,18 @@ static void fire_timers(struct ary_watchers *watchers)
 
 	for (int i = 0; i < TIMERS_MAX; i++) {
 		timer = ary_timers_next(&watchers->timers, watchers->now_ms);
-		if (!timer)
+		if (timer == NULL)
 			break;
-		ary_watcher_expire(watchers, (struct ary_watcher *)(void *)(
-			(char *)timer - offsetof(struct ary_watcher, timer)));
+		ary_watcher_expire(watchers,
+				   (struct ary_watcher *)(void *)((char *)timer -
+								  offsetof(struct ary_watcher,
+									   timer)));
 	}
-	while ((timer = ary_timers_next(&watchers->key_timers, watchers->now_ms)))
-		ary_key_wait_end(watchers, (struct ary_key_wait *)(void *)(
-			(char *)timer - offsetof(struct ary_key_wait, timer)));
+	while ((timer = ary_timers_next(&watchers->key_timers, watchers->now_ms)) != NULL)
+		ary_key_wait_end(watchers,
+				 (struct ary_key_wait *)(void *)((char *)timer -
+								 offsetof(struct ary_key_wait,
+									  timer)));
 }
 
 static int64_t sooner(int64_t a_ms, int64_t b_ms)
@@ -373,7 +376,7 @@ static int wait_ms(const struct ary_watchers *watchers)
 {
 	int64_t least_ms = ary_live_wait_ms(watchers);
 
-	if (watchers->readers.first)
+	if (watchers->readers.first != NULL)
 		return 0;
 	least_ms = sooner(least_ms, ary_timers_wait_ms(&watchers->timers, watchers->now_ms));
 	least_ms = sooner(least_ms, ary_timers_wait_ms(&watchers->key_timers, watchers->now_ms));
@@ -396,7 +399,7 @@ static bool turn(struct ary_watchers *watchers)
 	ary_live_follow(watchers, wishes.arrivals != NULL);
 	receive(watchers, &wishes);
 	heed(watchers, &wishes);
-	for (int i = 0; i < READS_MAX && watchers->readers.first; i++)
+	for (int i = 0; i < READS_MAX && watchers->readers.first != NULL; i++)
 		ary_watchers_read(watchers);
 	fire_timers(watchers);
 	return !wishes.wants_stop;
@@ -449,14 +452,14 @@ enum ary_status ary_watchers_start(const struct ary_watchers_options *options,
 
 void ary_watchers_stop(struct ary_watchers *watchers)
 {
-	if (!watchers)
+	if (watchers == NULL)
 		return;
 	ary_mutex_lock(&watchers->lock);
 	watchers->wants_stop = true;
 	ary_mutex_unlock(&watchers->lock);
 	ary_wake_give(&watchers->sockets.wake);
 	ary_thread_join(&watchers->thread);
-	if (watchers->store)
-		ary_feed_set_listener(watchers->store, (struct ary_feed_listener){ 0 });
+	if (watchers->store != NULL)
+		ary_feed_set_listener(watchers->store, (struct ary_feed_listener){0});
 	release(watchers);
 }

@@ -26,7 +26,7 @@ struct ary_watchers;
 struct ary_topic;
 
 struct ary_watchers_options {
-	struct ary_budget *places;       /* borrowed until stop; each client gives one back */
+	struct ary_budget *places;	 /* borrowed until stop; each client gives one back */
 	struct ary_budget *flight_bytes; /* borrowed until stop: counts what is kept for clients */
 	uint64_t reply_timeout_ms;
 };
@@ -37,15 +37,15 @@ ARY_MUST_CHECK enum ary_status ary_watchers_start(const struct ary_watchers_opti
 
 /* A connection that changes hands. */
 struct ary_arrival {
-	struct ary_arrival *next; /* private */
-	int fd;                   /* taken: the socket; nothing of the reply was sent */
-	bool is_chunked;          /* else the end of the connection ends the reply */
+	struct ary_arrival *next;   /* private */
+	int fd;			    /* taken: the socket; nothing of the reply was sent */
+	bool is_chunked;	    /* else the end of the connection ends the reply */
 	struct ary_changes changes; /* `store` is borrowed until stop, `permit` is held */
-	struct ary_buf head;      /* taken: of the reply */
+	struct ary_buf head;	    /* taken: of the reply */
 	/* Called when the connection is not used any more, after `fd` was closed. NULL: nothing. */
 	void (*on_end)(void *context);
 	void *end_context;
-	uint8_t prefix[];         /* private: what `changes` borrows */
+	uint8_t prefix[]; /* private: what `changes` borrows */
 };
 
 /* Makes an arrival for what CHANGES describes, without a socket. Returns owned. NULL: no memory. */

@@ -39,33 +39,33 @@ struct ary_piece {
 };
 
 struct ary_watcher {
-	bool is_key_wait;        /* false. Events come for watchers and for requests that wait for a
+	bool is_key_wait; /* false. Events come for watchers and for requests that wait for a
 				  * key, and both begin with this member */
 	struct ary_watcher *previous; /* in the list of its state */
 	struct ary_watcher *next;
 	/* When the client gets a sign of life; when it is cut off; when its wait ends. */
 	struct ary_timer timer;
 	struct ary_topic *topic;
-	struct ary_feed *feed;   /* NULL: the client has all changes up to `seq` */
-	uint64_t seq;            /* of the last change or Mark that was sent */
+	struct ary_feed *feed;	 /* NULL: the client has all changes up to `seq` */
+	uint64_t seq;		 /* of the last change or Mark that was sent */
 	struct ary_piece *piece; /* NULL: the socket has taken everything */
-	struct ary_bytes rest;   /* of `piece` */
+	struct ary_bytes rest;	 /* of `piece` */
 	uint64_t sent_ms;
-	uint64_t until_ms;       /* the reply is held back for news until then; 0: it is not */
+	uint64_t until_ms; /* the reply is held back for news until then; 0: it is not */
 	void (*on_end)(void *context);
 	void *end_context;
 	int fd;
 	enum ary_watcher_state state;
 	bool follows;
-	bool owes_mark;          /* the client has had no Mark since its last change */
-	bool is_inexact;         /* `seq` is reached, but not all changes up to it were sent: some
+	bool owes_mark;	     /* the client has had no Mark since its last change */
+	bool is_inexact;     /* `seq` is reached, but not all changes up to it were sent: some
 				  * were replaced by later ones, which follow */
-	bool has_news;           /* it was sent a change */
-	bool keeps_store;        /* once it has had a Mark, its reply breaks off before a Reset */
-	bool may_reset;          /* it has had no Mark yet, and has asked for everything */
-	bool is_warm;            /* its feed keeps the memory for reading */
-	bool is_last;            /* the last piece has the end of the reply */
-	bool is_half_closed;     /* the client sends no more */
+	bool has_news;	     /* it was sent a change */
+	bool keeps_store;    /* once it has had a Mark, its reply breaks off before a Reset */
+	bool may_reset;	     /* it has had no Mark yet, and has asked for everything */
+	bool is_warm;	     /* its feed keeps the memory for reading */
+	bool is_last;	     /* the last piece has the end of the reply */
+	bool is_half_closed; /* the client sends no more */
 };
 
 struct ary_watchers {
@@ -73,15 +73,15 @@ struct ary_watchers {
 	struct ary_thread thread;
 	struct ary_sockets sockets;
 
-	struct ary_mutex lock;   /* protects what follows */
-	struct ary_cond left;    /* signalled when the last watcher leaves, while it `is_ending` */
+	struct ary_mutex lock; /* protects what follows */
+	struct ary_cond left;  /* signalled when the last watcher leaves, while it `is_ending` */
 	struct ary_arrival *arrivals;
 	struct ary_key_wait *waits;
 	bool wants_end;
-	bool wants_cut;          /* nobody is waited for any more */
+	bool wants_cut; /* nobody is waited for any more */
 	bool wants_stop;
-	bool wants_review;       /* some permits are over */
-	size_t count;            /* of watchers, including arrivals */
+	bool wants_review; /* some permits are over */
+	size_t count;	   /* of watchers, including arrivals */
 
 	/* The thread's own. */
 	uint64_t now_ms;
@@ -91,21 +91,21 @@ struct ary_watchers {
 	struct ary_watcher_list readers;
 	struct ary_watcher_list others;
 	size_t warm_count;
-	struct ary_buf text;     /* for the next piece */
+	struct ary_buf text; /* for the next piece */
 	bool is_ending;
 	bool is_cutting;
 
 	/* The feed for all that are up to date; see watcher_live.c. */
 	struct ary_store *store; /* NULL: nobody has come yet */
-	struct ary_feed *live;   /* NULL: nobody follows */
-	size_t live_users;       /* watchers that follow or wait, and waiting requests */
-	uint64_t live_seq;       /* the joined watchers have all changes up to here */
-	uint64_t look_ms;        /* when to look for news, unless the store tells of them */
-	uint64_t stuck_ms;       /* since when the log after `live_seq` cannot be read; 0: it can */
-	uint64_t found;          /* changes since the last look */
-	uint64_t text_bytes;     /* that were collected for all topics since the last Mark */
-	bool is_awaiting;        /* the store will tell of news */
-	atomic_bool is_told;     /* it has; set by the commit thread */
+	struct ary_feed *live;	 /* NULL: nobody follows */
+	size_t live_users;	 /* watchers that follow or wait, and waiting requests */
+	uint64_t live_seq;	 /* the joined watchers have all changes up to here */
+	uint64_t look_ms;	 /* when to look for news, unless the store tells of them */
+	uint64_t stuck_ms;	 /* since when the log after `live_seq` cannot be read; 0: it can */
+	uint64_t found;		 /* changes since the last look */
+	uint64_t text_bytes;	 /* that were collected for all topics since the last Mark */
+	bool is_awaiting;	 /* the store will tell of news */
+	atomic_bool is_told;	 /* it has; set by the commit thread */
 	struct ary_topic *changed; /* the topics whose members get a Mark with the next one. So
 				    * while a topic is in here, its members must get none */
 };
@@ -117,17 +117,17 @@ void ary_watchers_forget(struct ary_watchers *watchers);
 
 /* A text for one or many watchers. */
 struct ary_message {
-	struct ary_buf *text;    /* moved into a piece if somebody must take it later */
-	struct ary_bytes bytes;  /* what is to be sent of `text` */
+	struct ary_buf *text;	/* moved into a piece if somebody must take it later */
+	struct ary_bytes bytes; /* what is to be sent of `text` */
 	struct ary_piece *piece;
-	bool is_optional;        /* if a socket takes nothing of it, forget it */
+	bool is_optional; /* if a socket takes nothing of it, forget it */
 };
 
 enum ary_sent {
 	ARY_SENT_ALL,
 	ARY_SENT_LATER, /* BLOCKED: the rest is kept */
-	ARY_SENT_NONE,  /* BLOCKED: nothing is kept, because the message is optional */
-	ARY_SENT_GONE,  /* the connection was broken: the watcher is destroyed */
+	ARY_SENT_NONE,	/* BLOCKED: nothing is kept, because the message is optional */
+	ARY_SENT_GONE,	/* the connection was broken: the watcher is destroyed */
 };
 
 /* Empties OUT, for the text of one chunk. False: out of memory. */
@@ -187,13 +187,13 @@ void ary_watcher_close_feed(struct ary_watchers *watchers, struct ary_watcher *w
 /* The keys that the clients of TOPIC may read; NULL: all. */
 static inline const struct ary_prefixes *ary_topic_keys(const struct ary_topic *topic)
 {
-	return topic->kind.permit ? &topic->kind.permit->keys[ARY_RIGHT_READ] : NULL;
+	return topic->kind.permit != NULL ? &topic->kind.permit->keys[ARY_RIGHT_READ] : NULL;
 }
 
 /* Whether the clients of TOPIC may learn who wrote KEY. */
 static inline bool ary_topic_shows_by(const struct ary_topic *topic, struct ary_bytes key)
 {
-	return !topic->kind.permit ||
+	return topic->kind.permit == NULL ||
 	       ary_prefixes_contain(&topic->kind.permit->keys[ARY_RIGHT_WRITE], key);
 }
 

@@ -25,7 +25,7 @@ _Static_assert((int)ARY_ARENA_CHUNK_BYTES % (int)ARY_PAGES_LARGE_BYTES == 0,
 
 void ary_arena_init(struct ary_arena *arena)
 {
-	*arena = (struct ary_arena){ 0 };
+	*arena = (struct ary_arena){0};
 	arena->chunks = ary_alloc(ARY_ARENA_CHUNKS_MAX * sizeof(*arena->chunks));
 	for (uint32_t units = 0; units < ARY_ARENA_BLOCK_UNITS_MAX;) {
 		units = next_class_units(units);
@@ -62,7 +62,7 @@ void ary_arena_release(struct ary_arena *arena)
 	for (uint32_t i = 0; i < arena->chunk_count; i++)
 		give_chunk(i, arena->chunks[i]);
 	free(arena->chunks);
-	*arena = (struct ary_arena){ 0 };
+	*arena = (struct ary_arena){0};
 }
 
 /* The smallest class that holds UNITS. */
@@ -73,7 +73,7 @@ static uint32_t class_above(const struct ary_arena *arena, uint32_t units)
 	uint32_t class = EXACT_UNITS_MAX;
 
 	while (arena->class_units[class] < units)
-		class++;
+		class ++;
 	return class;
 }
 
@@ -90,8 +90,8 @@ static uint32_t class_below(const struct ary_arena *arena, uint32_t units)
 static uint32_t class_of_size(const struct ary_arena *arena, size_t size)
 {
 	ARY_CHECK(size > 0 && size <= ARY_ARENA_BLOCK_BYTES_MAX);
-	return class_above(arena, (uint32_t)((size + ARY_ARENA_UNIT_BYTES - 1) /
-					     ARY_ARENA_UNIT_BYTES));
+	return class_above(arena,
+			   (uint32_t)((size + ARY_ARENA_UNIT_BYTES - 1) / ARY_ARENA_UNIT_BYTES));
 }
 
 uint32_t ary_arena_block_units(const struct ary_arena *arena, size_t size)

@@ -33,14 +33,14 @@ enum {
 };
 
 struct ary_arena {
-	uint64_t **chunks;            /* ARY_ARENA_CHUNKS_MAX of them, NULL where there is none */
+	uint64_t **chunks;	      /* ARY_ARENA_CHUNKS_MAX of them, NULL where there is none */
 	_Atomic uint32_t chunk_count; /* chunks held; those from chunk_used on are untouched */
 	uint32_t chunk_used;
 	uint32_t next_unit;  /* the first unit never used, in the last used chunk */
 	uint32_t units_left; /* from there to that chunk's end */
 	uint32_t class_count;
-	uint32_t class_units[ARY_ARENA_CLASSES_MAX];   /* ascending */
-	uint32_t class_head[ARY_ARENA_CLASSES_MAX];    /* first free block, 0: none */
+	uint32_t class_units[ARY_ARENA_CLASSES_MAX];	 /* ascending */
+	uint32_t class_head[ARY_ARENA_CLASSES_MAX];	 /* first free block, 0: none */
 	uint64_t class_bits[ARY_ARENA_CLASSES_MAX / 64]; /* set if there is a free block */
 };
 
@@ -102,7 +102,7 @@ static inline struct ary_bytes ary_blob_key(const struct ary_arena *arena, uint3
 {
 	const struct ary_blob *blob = ary_blob_at(arena, handle);
 
-	return (struct ary_bytes){ blob->key, blob->key_size };
+	return (struct ary_bytes){blob->key, blob->key_size};
 }
 
 /* Takes a blob of ARENA (room must have been ensured) for a copy of KEY with ENTRY. */

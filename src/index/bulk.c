@@ -22,8 +22,7 @@ enum {
 static bool grow(struct ary_gather *gather)
 {
 	size_t capacity = gather->capacity > 0 ? gather->capacity * 2 : FIRST_CAPACITY;
-	struct ary_sort_item *items =
-		ary_try_realloc(gather->items, capacity * sizeof(*items));
+	struct ary_sort_item *items = ary_try_realloc(gather->items, capacity * sizeof(*items));
 
 	if (items == NULL)
 		return false;
@@ -46,7 +45,7 @@ void ary_gather_add(struct ary_gather *gather, uint32_t handle, struct ary_bytes
 void ary_gather_drop(struct ary_gather *gather)
 {
 	free(gather->items);
-	*gather = (struct ary_gather){ 0 };
+	*gather = (struct ary_gather){0};
 }
 
 static uint64_t node_count(uint64_t items, bool leaves)
@@ -139,7 +138,7 @@ static size_t build_level(struct ary_tree *tree, struct ary_sort_item *items, si
 
 			before->next = node;
 		}
-		items[i] = (struct ary_sort_item){ .word = node, .handle = first, .diff = diff };
+		items[i] = (struct ary_sort_item){.word = node, .handle = first, .diff = diff};
 		diff = next_diff;
 		start = end;
 	}
@@ -193,7 +192,7 @@ void ary_index_bulk_begin(struct ary_index *index, uint64_t keys_expected)
 {
 	ARY_CHECK(index->tree.root == 0 && index->reserved_keys == 0 && !index->bulk);
 	index->bulk = true;
-	index->gather = (struct ary_gather){ .whole = true };
+	index->gather = (struct ary_gather){.whole = true};
 	expect_keys(index, keys_expected);
 }
 
@@ -224,7 +223,7 @@ static uint32_t next_handle(const struct ary_index *index, struct slot_cursor *c
 /* Notes all keys of the table, because not all were noted when they were put. False: no memory. */
 static bool collect(struct ary_index *index, size_t count)
 {
-	struct slot_cursor cursor = { 0 };
+	struct slot_cursor cursor = {0};
 	struct ary_sort_item *items = ary_try_alloc(count * sizeof(*items));
 
 	if (items == NULL)
@@ -232,7 +231,7 @@ static bool collect(struct ary_index *index, size_t count)
 	for (size_t i = 0; i < count; i++)
 		items[i].handle = next_handle(index, &cursor);
 	ary_sort_fill_all(&index->arena, items, count);
-	index->gather = (struct ary_gather){ items, count, count, true };
+	index->gather = (struct ary_gather){items, count, count, true};
 	return true;
 }
 
@@ -252,7 +251,7 @@ static bool build_tree(struct ary_index *index)
 
 static bool insert_all(struct ary_index *index)
 {
-	struct slot_cursor cursor = { 0 };
+	struct slot_cursor cursor = {0};
 	uint32_t handle;
 
 	while ((handle = next_handle(index, &cursor)) != 0) {

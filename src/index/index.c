@@ -203,7 +203,7 @@ static void place_all(const struct ary_index *index, const struct ary_shard *fro
  * and takes the lock only to exchange them. */
 bool ary_index_resize(struct ary_index *index, struct ary_shard *shard, uint32_t capacity)
 {
-	struct ary_shard other = { .capacity = capacity };
+	struct ary_shard other = {.capacity = capacity};
 
 	other.handles = ary_try_alloc_zeroed((size_t)capacity * ARY_SHARD_SLOT_BYTES);
 	if (other.handles == NULL)
@@ -349,7 +349,7 @@ static enum ary_status put_one(struct ary_index *index, struct ary_index_put *pu
 static bool find_places(const struct ary_index *index, const struct ary_index_put *puts,
 			size_t count, struct ary_tree_near *near_out)
 {
-	struct ary_bytes keys[ARY_INDEX_PUTS_MAX] = { { 0 } };
+	struct ary_bytes keys[ARY_INDEX_PUTS_MAX] = {{0}};
 	struct ary_tree_near near[ARY_INDEX_PUTS_MAX];
 	size_t numbers[ARY_INDEX_PUTS_MAX];
 	size_t new_count = 0;
@@ -372,7 +372,7 @@ _Static_assert((int)ARY_INDEX_PUTS_MAX <= (int)ARY_TREE_SIDE_BY_SIDE_MAX,
 enum ary_status ary_index_put_many(struct ary_index *index, struct ary_index_put *puts,
 				   size_t count)
 {
-	struct ary_tree_near near[ARY_INDEX_PUTS_MAX] = { { 0 } };
+	struct ary_tree_near near[ARY_INDEX_PUTS_MAX] = {{0}};
 	enum ary_status status = ARY_OK;
 
 	ARY_CHECK(count <= ARY_INDEX_PUTS_MAX);
@@ -412,8 +412,7 @@ enum ary_status ary_index_put(struct ary_index *index, struct ary_bytes key,
 
 /* Empties SLOT. The next key of its chain that may be there moves into it, and so on. So no slot is
  * ever marked as deleted, and searches do not get longer with each removed key. */
-static void remove_from_shard(const struct ary_index *index, struct ary_shard *shard,
-			      uint32_t hole)
+static void remove_from_shard(const struct ary_index *index, struct ary_shard *shard, uint32_t hole)
 {
 	ARY_CHECK(hole < shard->capacity);
 	for (uint32_t slot = slot_after(hole, shard->capacity); shard->tags[slot] != 0;

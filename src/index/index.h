@@ -27,14 +27,14 @@ enum { ARY_INDEX_KEY_BYTES_MAX = 65535, ARY_INDEX_PUTS_MAX = 16 };
 /* Where a record is in the log. */
 struct ary_location {
 	uint64_t offset; /* below 2^48 */
-	uint32_t size;   /* newline included */
-	uint32_t slot;   /* of the segment that holds it */
+	uint32_t size;	 /* newline included */
+	uint32_t slot;	 /* of the segment that holds it */
 };
 
 struct ary_entry {
-	uint64_t seq;    /* below 2^63 */
+	uint64_t seq; /* below 2^63 */
 	struct ary_location location;
-	bool ends;       /* for the caller: the value expires; the time is kept elsewhere */
+	bool ends; /* for the caller: the value expires; the time is kept elsewhere */
 };
 
 /* Copies SECRET. Returns owned. Aborts if memory is out (the program chooses the size). */
@@ -115,8 +115,7 @@ uint64_t ary_index_memory_bytes(struct ary_index *index);
 
 /* Called for each entry of a page; KEY is borrowed until it returns. It must not call the index.
  * Returns false to end the page. */
-typedef bool (*ary_index_visit)(void *context, struct ary_bytes key,
-				const struct ary_entry *entry);
+typedef bool (*ary_index_visit)(void *context, struct ary_bytes key, const struct ary_entry *entry);
 
 /* Visits the keys of RANGE in byte order, or in reverse order. The writer cannot add or remove keys
  * until the page ends, so the visitor must keep it short. Not allowed between ary_index_bulk_begin

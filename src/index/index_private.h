@@ -53,9 +53,9 @@ struct ary_index {
 	_Atomic uint64_t count;
 	/* Used only by the writer. */
 	uint64_t reserved_keys;
-	uint64_t reserved_units; /* for the entries of these keys */
-	uint64_t unused_keys;    /* reserved, but not put yet */
-	bool bulk;               /* the tree is empty until ary_index_bulk_end */
+	uint64_t reserved_units;  /* for the entries of these keys */
+	uint64_t unused_keys;	  /* reserved, but not put yet */
+	bool bulk;		  /* the tree is empty until ary_index_bulk_end */
 	struct ary_gather gather; /* in use while `bulk` is set */
 };
 

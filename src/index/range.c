@@ -51,7 +51,7 @@ static struct ary_cursor seek_back(const struct ary_tree *tree, struct ary_bytes
 	if (tree->root == 0 || to.size > 0)
 		return ary_tree_seek(tree, to, false);
 	leaf = last_leaf(tree, tree->root, tree->height);
-	return (struct ary_cursor){ leaf, leaf->run.count };
+	return (struct ary_cursor){leaf, leaf->run.count};
 }
 
 /* Returns the handle before CURSOR, and moves CURSOR back to it; 0 before the first key. */
@@ -60,10 +60,10 @@ static uint32_t previous(const struct ary_tree *tree, struct ary_cursor *cursor)
 	const struct ary_leaf *leaf = cursor->leaf;
 
 	if (leaf != NULL && cursor->index == 0) {
-		leaf = leaf->run.count > 0 ?
-			       leaf_before(tree, ary_blob_key(tree->arena, leaf->run.handles[0])) :
-			       NULL;
-		*cursor = (struct ary_cursor){ leaf, leaf != NULL ? leaf->run.count : 0 };
+		leaf = leaf->run.count > 0
+			       ? leaf_before(tree, ary_blob_key(tree->arena, leaf->run.handles[0]))
+			       : NULL;
+		*cursor = (struct ary_cursor){leaf, leaf != NULL ? leaf->run.count : 0};
 	}
 	return leaf != NULL ? leaf->run.handles[--cursor->index] : 0;
 }
@@ -109,13 +109,12 @@ void ary_index_page(struct ary_index *index, const struct ary_key_range *range,
 
 	ARY_CHECK(!index->bulk);
 	ary_rwlock_read(&index->tree_lock);
-	struct ary_cursor cursor = range->reverse ?
-					   seek_back(tree, range->to) :
-					   ary_tree_seek(tree, range->from, range->after);
+	struct ary_cursor cursor = range->reverse ? seek_back(tree, range->to)
+						  : ary_tree_seek(tree, range->from, range->after);
 
 	for (;;) {
-		uint32_t handle = range->reverse ? previous(tree, &cursor) :
-						   ary_tree_next(tree, &cursor);
+		uint32_t handle = range->reverse ? previous(tree, &cursor)
+						 : ary_tree_next(tree, &cursor);
 		struct ary_entry entry;
 
 		if (handle == 0)
@@ -140,7 +139,7 @@ static bool may_have_any(const struct ary_key_range *range)
 enum ary_status ary_index_count_some(struct ary_index *index, const struct ary_key_range *range,
 				     struct ary_buf *from, uint64_t *count)
 {
-	struct ary_cursor end = { 0 };
+	struct ary_cursor end = {0};
 	uint64_t counted = 0;
 	uint32_t handle = 0;
 	bool fits = true;

@@ -97,7 +97,7 @@ static unsigned digit_of(const struct ary_sort_item *item, unsigned shift)
 static void distribute(struct ary_sort_item *items, size_t count, unsigned shift,
 		       size_t ends_out[DIGITS])
 {
-	size_t counts[DIGITS] = { 0 };
+	size_t counts[DIGITS] = {0};
 	size_t next[DIGITS];
 	size_t end = 0;
 
@@ -189,7 +189,7 @@ static struct group settle_ended(struct group ties)
 		/* settle_ends sets the next position: it depends only on the size of this key. */
 		ties.diff = ARY_RUN_UNKNOWN;
 	}
-	return (struct group){ items + ended, ties.count - ended, depth, ties.diff };
+	return (struct group){items + ended, ties.count - ended, depth, ties.diff};
 }
 
 static void sort_group(const struct ary_arena *arena, struct group group);
@@ -199,12 +199,12 @@ static void sort_group(const struct ary_arena *arena, struct group group);
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than that */
 static struct group sort_ties(const struct ary_arena *arena, struct group group)
 {
-	struct group largest = { 0 };
+	struct group largest = {0};
 	size_t end;
 
 	for (size_t start = 0; start < group.count; start = end) {
 		uint64_t word = group.items[start].word;
-		struct group ties = { &group.items[start], 0, group.depth, group.diff };
+		struct group ties = {&group.items[start], 0, group.depth, group.diff};
 
 		for (end = start + 1; end < group.count && group.items[end].word == word;)
 			end++;
@@ -255,7 +255,7 @@ struct half {
 /* Does WORK for both halves at the same time, or one after the other if no thread can start. */
 static void do_both(struct half halves[2], void (*work)(void *half))
 {
-	struct ary_thread thread = { .running = false };
+	struct ary_thread thread = {.running = false};
 
 	if (ary_thread_start(&thread, "sort", work, &halves[0], NULL) != ARY_OK)
 		work(&halves[0]);
@@ -302,21 +302,19 @@ static uint16_t diff_between(const struct ary_sort_item *items, size_t lesser, s
 	return diff_of(0, last, next);
 }
 
-static void sort_in_halves(const struct ary_arena *arena, struct ary_sort_item *items,
-			   size_t count)
+static void sort_in_halves(const struct ary_arena *arena, struct ary_sort_item *items, size_t count)
 {
 	size_t ends[DIGITS];
 	unsigned shift;
 	size_t lesser = distribute_highest(items, count, ends, &shift) ? split_of(ends, count) : 0;
 
 	if (lesser == 0 || lesser == count) {
-		sort_loaded(arena, (struct group){ items, count, 0, 0 });
+		sort_loaded(arena, (struct group){items, count, 0, 0});
 		return;
 	}
 	struct half halves[2] = {
-		{ arena, { items, lesser, 0, 0 } },
-		{ arena, { items + lesser, count - lesser, 0,
-			   diff_between(items, lesser, count) } },
+		{arena, {items, lesser, 0, 0}},
+		{arena, {items + lesser, count - lesser, 0, diff_between(items, lesser, count)}},
 	};
 
 	do_both(halves, sort_half);
@@ -345,8 +343,8 @@ void ary_sort_fill_all(const struct ary_arena *arena, struct ary_sort_item *item
 {
 	size_t first = count < HALVES_ITEMS_MIN ? count : count / 2;
 	struct half halves[2] = {
-		{ arena, { items, first, 0, 0 } },
-		{ arena, { items + first, count - first, 0, 0 } },
+		{arena, {items, first, 0, 0}},
+		{arena, {items + first, count - first, 0, 0}},
 	};
 
 	if (first < count)
@@ -360,7 +358,7 @@ void ary_sort_items(const struct ary_arena *arena, struct ary_sort_item *items, 
 	if (count == 0)
 		return;
 	if (count < HALVES_ITEMS_MIN)
-		sort_loaded(arena, (struct group){ items, count, 0, 0 });
+		sort_loaded(arena, (struct group){items, count, 0, 0});
 	else
 		sort_in_halves(arena, items, count);
 	settle_ends(items, count);

@@ -34,10 +34,10 @@ static struct difference compare(struct ary_bytes a, struct ary_bytes b)
 	size_t size = a.size < b.size ? a.size : b.size;
 	size_t at = common_bytes(a.data, b.data, size);
 	size_t position = at * ARY_RUN_POSITIONS_PER_BYTE;
-	struct difference difference = { .less = a.size < b.size };
+	struct difference difference = {.less = a.size < b.size};
 
 	if (at == size && a.size == b.size)
-		return (struct difference){ .equal = true };
+		return (struct difference){.equal = true};
 	if (at < size) {
 		unsigned bits = (unsigned)(a.data[at] ^ b.data[at]);
 
@@ -95,8 +95,7 @@ unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key)
 static void find_from(const struct ary_arena *arena, const struct ary_run *run,
 		      struct ary_bytes key, struct ary_run_place *spot)
 {
-	struct difference difference =
-		compare(key, ary_blob_key(arena, run->handles[spot->index]));
+	struct difference difference = compare(key, ary_blob_key(arena, run->handles[spot->index]));
 
 	spot->found = difference.equal;
 	if (spot->found)
@@ -303,7 +302,7 @@ unsigned ary_inner_child_of(const struct ary_tree *tree, const struct ary_inner 
 
 void ary_tree_init(struct ary_tree *tree, struct ary_arena *arena)
 {
-	*tree = (struct ary_tree){ .arena = arena };
+	*tree = (struct ary_tree){.arena = arena};
 }
 
 /* Each key may split a leaf. There are two bounds for the inner nodes, and the lower one counts.
@@ -328,7 +327,7 @@ struct ary_cursor ary_tree_seek(const struct ary_tree *tree, struct ary_bytes fr
 	size_t shared = 0;
 
 	if (handle == 0)
-		return (struct ary_cursor){ 0 };
+		return (struct ary_cursor){0};
 	for (uint32_t level = tree->height; level > 0; level--) {
 		const struct ary_inner *node = ary_arena_at(tree->arena, handle);
 
@@ -337,7 +336,7 @@ struct ary_cursor ary_tree_seek(const struct ary_tree *tree, struct ary_bytes fr
 	const struct ary_leaf *leaf = ary_arena_at(tree->arena, handle);
 
 	ary_run_find(tree->arena, &leaf->run, from, &spot);
-	return (struct ary_cursor){ leaf, spot.index + (spot.found && after) };
+	return (struct ary_cursor){leaf, spot.index + (spot.found && after)};
 }
 
 uint32_t ary_tree_next(const struct ary_tree *tree, struct ary_cursor *cursor)
@@ -392,11 +391,11 @@ static void step_by_guess(const struct ary_tree *tree, struct ary_bytes key,
 void ary_tree_find_leaves(const struct ary_tree *tree, const struct ary_bytes *keys, size_t count,
 			  struct ary_tree_near *near_out)
 {
-	size_t shared[ARY_TREE_SIDE_BY_SIDE_MAX] = { 0 };
+	size_t shared[ARY_TREE_SIDE_BY_SIDE_MAX] = {0};
 
 	ARY_CHECK(count <= ARY_TREE_SIDE_BY_SIDE_MAX);
 	for (size_t i = 0; i < count; i++)
-		near_out[i] = (struct ary_tree_near){ .leaf = tree->root };
+		near_out[i] = (struct ary_tree_near){.leaf = tree->root};
 	if (tree->root == 0)
 		return;
 	for (uint32_t level = tree->height; level > 0; level--) {
@@ -438,7 +437,7 @@ static void forget_leaf(struct ary_tree_near *near, size_t count, uint32_t leaf,
 {
 	for (size_t i = 0; i < count; i++) {
 		if (near[i].leaf == leaf)
-			near[i] = (struct ary_tree_near){ .leaf = in_two ? 0 : leaf };
+			near[i] = (struct ary_tree_near){.leaf = in_two ? 0 : leaf};
 	}
 }
 

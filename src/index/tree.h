@@ -19,7 +19,7 @@ enum { ARY_TREE_SIDE_BY_SIDE_MAX = 16 };
 
 struct ary_tree {
 	struct ary_arena *arena;
-	uint32_t root; /* 0 until the first key */
+	uint32_t root;	 /* 0 until the first key */
 	uint32_t height; /* levels of inner nodes above the leaves */
 	uint32_t inner_count;
 };

@@ -81,8 +81,8 @@ void ary_inner_note_words(const struct ary_tree *tree, struct ary_inner *node)
 {
 	node->skip = (uint32_t)shared_bytes(node);
 	for (unsigned i = 0; i < node->run.count; i++)
-		node->words[i] = ary_inner_word(ary_blob_key(tree->arena, node->run.handles[i]),
-						node->skip);
+		node->words[i] =
+			ary_inner_word(ary_blob_key(tree->arena, node->run.handles[i]), node->skip);
 	clear_words(node, node->run.count);
 }
 
@@ -216,7 +216,7 @@ static bool insert_into_leaf(struct ary_tree *tree, struct place *place, struct 
 uint32_t ary_tree_insert(struct ary_tree *tree, uint32_t handle)
 {
 	struct ary_bytes key = ary_blob_key(tree->arena, handle);
-	struct place place = { 0 };
+	struct place place = {0};
 	size_t shared = 0;
 
 	if (tree->root == 0)
@@ -235,7 +235,7 @@ uint32_t ary_tree_insert(struct ary_tree *tree, uint32_t handle)
 				child -= HALF + 1;
 			}
 		}
-		place = (struct place){ node, child };
+		place = (struct place){node, child};
 		node_handle = node->children[child];
 	}
 	bool split = insert_into_leaf(tree, &place, ary_arena_at(tree->arena, node_handle), handle);
@@ -452,7 +452,7 @@ static void shrink_root(struct ary_tree *tree)
 void ary_tree_remove(struct ary_tree *tree, uint32_t handle)
 {
 	struct ary_bytes key = ary_blob_key(tree->arena, handle);
-	struct path path = { 0 };
+	struct path path = {0};
 	struct ary_run_place spot;
 	struct ary_leaf *leaf = ary_arena_at(tree->arena, walk_down(tree, key, &path));
 

@@ -36,7 +36,7 @@ enum {
 
 struct ary_run {
 	uint16_t count;
-	uint16_t farthest; /* no position is larger */
+	uint16_t farthest;		  /* no position is larger */
 	uint16_t diffs[ARY_RUN_KEYS_MAX]; /* the first one has no meaning */
 	uint32_t handles[ARY_RUN_KEYS_MAX];
 };

@@ -38,23 +38,23 @@ enum ary_change_op {
 
 struct ary_change {
 	enum ary_change_op op;
-	uint64_t seq;           /* of a line of our own log; otherwise 0 */
-	uint64_t time_ms;       /* the same */
-	struct ary_bytes key;   /* Set, Rm, Check: at least 1 byte, any bytes. Reset: the prefix,
+	uint64_t seq;	      /* of a line of our own log; otherwise 0 */
+	uint64_t time_ms;     /* the same */
+	struct ary_bytes key; /* Set, Rm, Check: at least 1 byte, any bytes. Reset: the prefix,
 				 * which may be empty */
 	/* Conditions, and what the store makes of them: */
 	bool has_if_seq;
-	uint64_t if_seq;        /* the seq that the key must have; 0: it must not exist */
-	uint64_t ttl_s;         /* Set: the value expires so many seconds after the commit; or 0 */
+	uint64_t if_seq; /* the seq that the key must have; 0: it must not exist */
+	uint64_t ttl_s;	 /* Set: the value expires so many seconds after the commit; or 0 */
 	/* Set, Part: */
 	struct ary_bytes value; /* any bytes */
 	struct ary_about about;
 	struct ary_record_large large; /* where the value is, if it is in Part lines */
-	uint64_t upload;        /* Part: the upload that it belongs to */
-	uint64_t part;          /* Part: its number in the upload, from 0 on */
-	bool expired;           /* Rm: the value had expired; only known of our own log */
-	uint64_t store;         /* Mark: identifies the store of the feed; 0: not stated */
-	bool partial;           /* Mark: the feed lacks keys that its reader may not read */
+	uint64_t upload;	       /* Part: the upload that it belongs to */
+	uint64_t part;		       /* Part: its number in the upload, from 0 on */
+	bool expired;		       /* Rm: the value had expired; only known of our own log */
+	uint64_t store;		       /* Mark: identifies the store of the feed; 0: not stated */
+	bool partial;		       /* Mark: the feed lacks keys that its reader may not read */
 };
 
 /* A line with the largest key and value that any store accepts is not longer than this. */

@@ -10,14 +10,24 @@
 /* The members of a change; the first COMMON_COUNT are those of every command, and the others only
  * those of a Set. */
 static const char *const members[] = {
-	"cmd", "key", "key_b64", "if_seq", "value", "value_b64", ARY_ABOUT_WORDS(NAME_OF)
-	"expires", "ttl", "meta", "sha256",
+	"cmd",
+	"key",
+	"key_b64",
+	"if_seq",
+	"value",
+	"value_b64",
+	ARY_ABOUT_WORDS(NAME_OF) "expires",
+	"ttl",
+	"meta",
+	"sha256",
 };
 
 enum { COMMON_COUNT = 4, MEMBER_COUNT = sizeof(members) / sizeof(members[0]) };
 
 static const char *const commands[] = {
-	[ARY_CHANGE_SET] = "Set", [ARY_CHANGE_RM] = "Rm", [ARY_CHANGE_CHECK] = "Check",
+	[ARY_CHANGE_SET] = "Set",
+	[ARY_CHANGE_RM] = "Rm",
+	[ARY_CHANGE_CHECK] = "Check",
 };
 
 enum { COMMAND_COUNT = sizeof(commands) / sizeof(commands[0]) };
@@ -51,8 +61,9 @@ static enum ary_status check_members(const struct ary_fields *fields, enum ary_c
 	const json_t *value;
 
 	if (ary_fields_has(fields, "seq") && ary_fields_has(fields, "crc"))
-		return ary_fail(fields->err, ARY_CORRUPT, "this is a line of a backup; send the "
-				"lines without an array: jq -c '.[]' makes them from it");
+		return ary_fail(fields->err, ARY_CORRUPT,
+				"this is a line of a backup; send the lines without an array: jq "
+				"-c '.[]' makes them from it");
 	json_object_foreach((json_t *)fields->object, name, value) {
 		unsigned i = 0;
 
@@ -101,7 +112,7 @@ static enum ary_status go_to_next(struct ary_change_array *array, bool *end_out,
 }
 
 enum ary_status ary_change_array_next(struct ary_change_array *array, struct ary_change *out,
-				    bool *end_out, struct ary_error *err)
+				      bool *end_out, struct ary_error *err)
 {
 	struct ary_fields fields = {.scratch = array->scratch, .err = err, .allow_nul = true};
 	enum ary_status status = go_to_next(array, end_out, err);

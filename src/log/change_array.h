@@ -15,9 +15,9 @@
 
 /* A text that is being read. */
 struct ary_change_array {
-	struct ary_bytes rest;   /* set by the caller to the whole text; borrowed */
+	struct ary_bytes rest;	 /* set by the caller to the whole text; borrowed */
 	struct ary_buf *scratch; /* set by the caller; has room for as many bytes as the text */
-	bool has_begun;          /* private */
+	bool has_begun;		 /* private */
 };
 
 /* Reads the next change, whose views borrow from `scratch`. *END_OUT: there is none, and the text

@@ -18,11 +18,10 @@ static const struct {
 	const char *name;
 	enum ary_change_op op;
 } commands[] = {
-	{"Set", ARY_CHANGE_SET}, {"set", ARY_CHANGE_SET},  {"Rm", ARY_CHANGE_RM},
-	{"rm", ARY_CHANGE_RM},   {"Get", ARY_CHANGE_NONE}, {"get", ARY_CHANGE_NONE},
-	{"Expire", ARY_CHANGE_RM},
-	{"Part", ARY_CHANGE_PART},
-	{"Reset", ARY_CHANGE_RESET}, {"Mark", ARY_CHANGE_MARK},
+	{"Set", ARY_CHANGE_SET},   {"set", ARY_CHANGE_SET},   {"Rm", ARY_CHANGE_RM},
+	{"rm", ARY_CHANGE_RM},	   {"Get", ARY_CHANGE_NONE},  {"get", ARY_CHANGE_NONE},
+	{"Expire", ARY_CHANGE_RM}, {"Part", ARY_CHANGE_PART}, {"Reset", ARY_CHANGE_RESET},
+	{"Mark", ARY_CHANGE_MARK},
 };
 
 /* How the lines begin that only a feed has. Lines of a log have a seq of at least 1. */
@@ -183,9 +182,11 @@ static enum ary_status decode_flat(const struct ary_fields *fields, struct ary_c
 	/* A filter may have removed seq and checksum from lines of our own log, including control
 	 * lines. */
 	if (!find_command(name, &op) && ary_record_op_of(name) == ARY_OP_UNKNOWN)
-		return ary_fields_refuse(fields, "cmd", ary_bytes_equal(name, ary_bytes_of("Check"))
-			? "is a command that only a batch can have: put [ ] around the changes"
-			: "is an unknown command");
+		return ary_fields_refuse(fields, "cmd",
+					 ary_bytes_equal(name, ary_bytes_of("Check"))
+						 ? "is a command that only a batch can have: put [ "
+						   "] around the changes"
+						 : "is an unknown command");
 	return decode_command(fields, op, out);
 }
 
@@ -238,7 +239,7 @@ static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct
 	mark.is_partial = out->partial;
 	mark.has_elsewhere = json_is_true(json_object_get(fields->object, "elsewhere"));
 	bool done = out->op == ARY_CHANGE_RESET ? ary_feed_line_reset(out->key, mark.time_ms, own)
-						 : ary_feed_line_mark(&mark, own);
+						: ary_feed_line_mark(&mark, own);
 	return done ? ARY_OK : ary_fail(fields->err, ARY_NO_MEMORY, "no memory to check a line");
 }
 
@@ -275,8 +276,9 @@ static enum ary_status decode_rewritten(const struct ary_fields *fields, struct 
 	if (status == ARY_OK && has_their_checksum(fields, &own))
 		*out = change;
 	else if (status != ARY_NO_MEMORY)
-		status = ary_fail(fields->err, ARY_CORRUPT, "the checksum does not match: the line "
-				  "was changed. If that was on purpose, remove its seq and crc");
+		status = ary_fail(fields->err, ARY_CORRUPT,
+				  "the checksum does not match: the line was changed. If that was "
+				  "on purpose, remove its seq and crc");
 	ary_buf_release(&own);
 	return status;
 }
@@ -290,8 +292,8 @@ static bool is_feed_line(struct ary_bytes line)
 }
 
 /* Decodes ROOT, the object of LINE, which is not in a log. */
-static enum ary_status decode_object(struct ary_fields *fields, json_t *root,
-				     struct ary_bytes line, struct ary_change *out)
+static enum ary_status decode_object(struct ary_fields *fields, json_t *root, struct ary_bytes line,
+				     struct ary_change *out)
 {
 	if (ary_record_intact(line))
 		return decode_feed_line(fields, out);
@@ -305,7 +307,7 @@ static enum ary_status decode_object(struct ary_fields *fields, json_t *root,
 }
 
 enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch,
-				   struct ary_change *out, struct ary_error *err)
+				  struct ary_change *out, struct ary_error *err)
 {
 	struct ary_fields fields = {.scratch = scratch, .err = err, .allow_nul = true};
 	const char *advice;
@@ -367,7 +369,8 @@ static bool append_value(struct ary_buf *out, const struct ary_change *change)
 
 	if (large->count == 0)
 		return append_member(out, "value", change->value);
-	return ary_buf_printf(out, ",\"parts\":{\"upload\":%" PRIu64 ",\"count\":%" PRIu64
+	return ary_buf_printf(out,
+			      ",\"parts\":{\"upload\":%" PRIu64 ",\"count\":%" PRIu64
 			      ",\"part_bytes\":%" PRIu64 ",\"size\":%" PRIu64 "}",
 			      large->upload, large->count, large->part_bytes, large->size);
 }
@@ -382,8 +385,7 @@ static bool append_line(struct ary_buf *out, const struct ary_change *change)
 	       append_member(out, "key", change->key) &&
 	       (!change->has_if_seq ||
 		ary_buf_printf(out, ",\"if_seq\":%" PRIu64, change->if_seq)) &&
-	       (!set || append_about(out, &change->about)) &&
-	       (!set || append_value(out, change)) &&
+	       (!set || append_about(out, &change->about)) && (!set || append_value(out, change)) &&
 	       ary_buf_append(out, ary_bytes_of("}\n"));
 }
 

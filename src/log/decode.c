@@ -75,7 +75,7 @@ static inline uint64_t load_little(const uint8_t *bytes)
  * joined three times. */
 static inline unsigned append_digits(const uint8_t *at, uint64_t *number)
 {
-	static const uint32_t powers[] = {1,      10,      100,      1000,     10000,
+	static const uint32_t powers[] = {1,	  10,	   100,	     1000,     10000,
 					  100000, 1000000, 10000000, 100000000};
 	uint64_t digits = load_little(at) ^ UINT64_C(0x3030303030303030);
 	uint64_t others = (digits | (digits + UINT64_C(0x7676767676767676))) &
@@ -166,9 +166,8 @@ static bool take_meta(struct cursor *cursor, struct parts *out)
 static bool take_about(struct cursor *cursor, struct parts *out)
 {
 	ARY_ABOUT_WORDS(TAKE_WORD)
-	if (TAKE(cursor, ",\"expires\":") &&
-	    (!take_number(cursor, &out->record.about.expires_ms) ||
-	     out->record.about.expires_ms == 0))
+	if (TAKE(cursor, ",\"expires\":") && (!take_number(cursor, &out->record.about.expires_ms) ||
+					      out->record.about.expires_ms == 0))
 		return false;
 	if (!take_meta(cursor, out))
 		return false;
@@ -448,8 +447,7 @@ static enum ary_status check_sizes(const struct ary_record *record)
 	if (record->op == ARY_OP_SET ARY_ABOUT_WORDS(IS_EMPTY))
 		return ARY_OK;
 	bool fits = ARY_ABOUT_WORDS(IS_VALID) ary_record_type_valid(record->durability) &&
-		    (record->op != ARY_OP_PART ||
-		     record->value.size <= ARY_RECORD_PART_BYTES_MAX);
+		    (record->op != ARY_OP_PART || record->value.size <= ARY_RECORD_PART_BYTES_MAX);
 	return fits ? ARY_OK : ARY_INVALID;
 }
 
@@ -481,9 +479,9 @@ static enum ary_status resolve_plain(struct parts *parts)
 static enum ary_status resolve_parts(struct parts *parts, struct ary_buf *scratch)
 {
 	struct ary_record *record = &parts->record;
-	const struct text *texts[] = {ARY_ABOUT_WORDS(TEXT_OF) &parts->key, &parts->sha256,
+	const struct text *texts[] = {ARY_ABOUT_WORDS(TEXT_OF) & parts->key, &parts->sha256,
 				      &parts->value, &parts->durability};
-	struct ary_bytes *views[] = {ARY_ABOUT_WORDS(VIEW_OF) &record->key, &record->about.sha256,
+	struct ary_bytes *views[] = {ARY_ABOUT_WORDS(VIEW_OF) & record->key, &record->about.sha256,
 				     &record->value, &record->durability};
 	enum { TEXT_COUNT = sizeof(texts) / sizeof(texts[0]) };
 	size_t room = 0;

@@ -22,10 +22,10 @@ enum { ABOUT_FRAME_BYTES = 192 };
 
 /* The text of the field `cmd`. */
 static const char *const cmds[ARY_OP_UNKNOWN] = {
-	[ARY_OP_SET] = "Set",   [ARY_OP_RM] = "Rm",     [ARY_OP_LOG] = "Log",
-	[ARY_OP_BASE] = "Base", [ARY_OP_MERGE] = "Merge", [ARY_OP_SEAL] = "Seal",
-	[ARY_OP_MARK] = "Mark", [ARY_OP_EXPIRE] = "Expire", [ARY_OP_PART] = "Part",
-	[ARY_OP_TERM] = "Term", [ARY_OP_MEMBERS] = "Members", [ARY_OP_DROP] = "Drop",
+	[ARY_OP_SET] = "Set",	    [ARY_OP_RM] = "Rm",		  [ARY_OP_LOG] = "Log",
+	[ARY_OP_BASE] = "Base",	    [ARY_OP_MERGE] = "Merge",	  [ARY_OP_SEAL] = "Seal",
+	[ARY_OP_MARK] = "Mark",	    [ARY_OP_EXPIRE] = "Expire",	  [ARY_OP_PART] = "Part",
+	[ARY_OP_TERM] = "Term",	    [ARY_OP_MEMBERS] = "Members", [ARY_OP_DROP] = "Drop",
 	[ARY_OP_PLACES] = "Places",
 };
 
@@ -151,7 +151,8 @@ static void put_sha256(const uint8_t *sha256, uint8_t *out)
 		const uint8_t *four = sha256 + i;
 
 		ary_format_hex32((uint32_t)four[0] << 24 | (uint32_t)four[1] << 16 |
-				 (uint32_t)four[2] << 8 | four[3], out + i * 2);
+					 (uint32_t)four[2] << 8 | four[3],
+				 out + i * 2);
 	}
 }
 
@@ -247,8 +248,8 @@ static uint8_t *put_command(uint8_t *out, const struct ary_record *record)
 		out = put_number_field(out, ",\"batch\":", record->batch);
 	if (record->op != ARY_OP_SET)
 		return out;
-	return record->large.count > 0 ? put_large(out, &record->large) :
-					 put_value(out, record->value);
+	return record->large.count > 0 ? put_large(out, &record->large)
+				       : put_value(out, record->value);
 }
 
 static uint8_t *put_part(uint8_t *out, const struct ary_record *record)
@@ -405,16 +406,16 @@ static void check_record(const struct ary_record *record)
 	ARY_CHECK(record->cleaned <= ARY_SEQ_MAX && record->forgotten <= ARY_SEQ_MAX);
 	ARY_CHECK(record->merges <= ARY_SEQ_MAX && record->others <= ARY_SEQ_MAX);
 	ARY_CHECK(record->needs <= ARY_SEQ_MAX);
-	ARY_CHECK(record->past == NULL || (record->past->since <= ARY_SEQ_MAX &&
-					   record->past->newest.seq <= ARY_SEQ_MAX));
+	ARY_CHECK(record->past == NULL ||
+		  (record->past->since <= ARY_SEQ_MAX && record->past->newest.seq <= ARY_SEQ_MAX));
 	ARY_CHECK(record->batch == 0 ||
 		  (record->batch >= record->seq && record->batch <= ARY_SEQ_MAX));
 	ARY_CHECK(record->version <= ARY_SEQ_MAX && record->lines <= ARY_SEQ_MAX);
 	ARY_CHECK(record->term <= ARY_SEQ_MAX && record->committed <= ARY_SEQ_MAX);
 	ARY_CHECK(record->members.size > 0 || record->op != ARY_OP_MEMBERS);
-	ARY_CHECK(record->term > 0 || (record->op != ARY_OP_TERM &&
-				       (record->op != ARY_OP_LOG ||
-					!ary_record_version_is_shared(record->version))));
+	ARY_CHECK(record->term > 0 ||
+		  (record->op != ARY_OP_TERM &&
+		   (record->op != ARY_OP_LOG || !ary_record_version_is_shared(record->version))));
 	ARY_CHECK(record->upload > 0 || record->op != ARY_OP_DROP);
 	ARY_CHECK(ary_record_type_valid(record->durability));
 	ARY_CHECK(ary_about_check(&record->about, NULL) == ARY_OK);

@@ -14,11 +14,11 @@
 
 /* The reader has the state of the store at `seq`. */
 struct ary_feed_mark {
-	uint64_t seq;     /* 0: the store is empty; a log has no such Mark */
+	uint64_t seq; /* 0: the store is empty; a log has no such Mark */
 	uint64_t time_ms;
-	uint64_t store;   /* see ary_store_id; 0: the Mark does not say it */
-	bool is_partial;  /* without the keys that the reader may not read */
-	bool has_elsewhere; /* without the keys that live in other stores */
+	uint64_t store;	       /* see ary_store_id; 0: the Mark does not say it */
+	bool is_partial;       /* without the keys that the reader may not read */
+	bool has_elsewhere;    /* without the keys that live in other stores */
 	struct ary_bytes next; /* of a page of an undo: what gets the next one, without characters
 				* that need an escape. Empty: there is none */
 };

@@ -33,11 +33,13 @@ enum { SPELLING_COUNT = sizeof(spellings) / sizeof(spellings[0]), NAME_BYTES_MAX
 enum ary_status ary_field_check_expires(const struct ary_fields *fields, uint64_t expires_ms)
 {
 	if (expires_ms > 0 && expires_ms < EXPIRES_MS_MIN)
-		return ary_fields_refuse(fields, "expires", "must be in milliseconds since 1970; "
-					 "this looks like seconds");
+		return ary_fields_refuse(
+			fields, "expires",
+			"must be in milliseconds since 1970; this looks like seconds");
 	if (expires_ms >= EXPIRES_US_MIN && expires_ms < EXPIRES_US_MAX)
-		return ary_fields_refuse(fields, "expires", "must be in milliseconds since 1970; "
-					 "this looks like microseconds");
+		return ary_fields_refuse(
+			fields, "expires",
+			"must be in milliseconds since 1970; this looks like microseconds");
 	return ARY_OK;
 }
 
@@ -66,8 +68,8 @@ static enum ary_status check_name(const struct ary_fields *fields, const char *n
 	if (field == NULL)
 		return ARY_OK;
 	if (strcmp(field, name) != 0) {
-		(void)ary_fail(fields->err, ARY_CORRUPT, "field \"%s\" is unknown; \"%s\" may be "
-			       "meant", name, field);
+		(void)ary_fail(fields->err, ARY_CORRUPT,
+			       "field \"%s\" is unknown; \"%s\" may be meant", name, field);
 		return ARY_CORRUPT;
 	}
 	if (!is_set && (strcmp(field, "expires") == 0 || strcmp(field, "ttl") == 0))

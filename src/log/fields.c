@@ -48,7 +48,8 @@ static json_t *load(struct ary_bytes line, size_t flags, json_error_t *error)
 	flags |= JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL;
 	json_t *root = ary_fields_load(line, flags, error);
 
-	if (!root && !memory_ran_out && json_error_code(error) == json_error_numeric_overflow)
+	if (root == NULL && !memory_ran_out &&
+	    json_error_code(error) == json_error_numeric_overflow)
 		root = ary_fields_load(line, flags | JSON_DECODE_INT_AS_REAL, error);
 	return root;
 }
@@ -58,9 +59,9 @@ static enum ary_status parse(struct ary_bytes text, size_t flags, struct ary_fie
 			     json_t **out, json_error_t *error)
 {
 	json_t *root = load(text, flags, error);
-	if (!root && memory_ran_out)
+	if (root == NULL && memory_ran_out)
 		return ary_fail(fields->err, ARY_NO_MEMORY, "no memory to decode a line");
-	if (!root)
+	if (root == NULL)
 		return ary_fail(fields->err, ARY_CORRUPT, "not JSON: %s", error->text);
 	fields->object = root;
 	*out = root;
@@ -69,10 +70,10 @@ static enum ary_status parse(struct ary_bytes text, size_t flags, struct ary_fie
 
 enum ary_status ary_fields_parse(struct ary_bytes line, struct ary_fields *fields, json_t **out)
 {
-	json_error_t error = { .line = 0 }; /* the library does not set it if memory is out */
+	json_error_t error = {.line = 0}; /* the library does not set it if memory is out */
 
 	/* A newline always ends a line, even if JSON would allow it as space. */
-	if (memchr(line.data, '\n', line.size - 1))
+	if (memchr(line.data, '\n', line.size - 1) != NULL)
 		return ary_fail(fields->err, ARY_CORRUPT, "a newline inside the line");
 	return parse(line, 0, fields, out, &error);
 }
@@ -80,7 +81,7 @@ enum ary_status ary_fields_parse(struct ary_bytes line, struct ary_fields *field
 enum ary_status ary_fields_parse_first(struct ary_bytes text, struct ary_fields *fields,
 				       json_t **out, size_t *size_out)
 {
-	json_error_t error = { .line = 0 };
+	json_error_t error = {.line = 0};
 
 	enum ary_status status = parse(text, JSON_DISABLE_EOF_CHECK, fields, out, &error);
 	if (status == ARY_OK)
@@ -95,12 +96,12 @@ enum ary_status ary_fields_refuse(const struct ary_fields *fields, const char *n
 	return ARY_CORRUPT;
 }
 
-enum ary_status ary_fields_number(const struct ary_fields *fields, const char *name,
-				  uint64_t min, uint64_t *out)
+enum ary_status ary_fields_number(const struct ary_fields *fields, const char *name, uint64_t min,
+				  uint64_t *out)
 {
 	const json_t *field = json_object_get(fields->object, name);
 
-	if (!field)
+	if (field == NULL)
 		return ary_fields_refuse(fields, name, "is missing");
 	/* Some programs write 1763796000000 as 1763796000000.0 or 1.763796e12. */
 	if (!json_is_number(field))
@@ -126,7 +127,8 @@ enum ary_status ary_fields_string(const struct ary_fields *fields, const char *n
 	const json_t *field = json_object_get(fields->object, name);
 
 	if (!json_is_string(field))
-		return ary_fields_refuse(fields, name, field ? "is not a string" : "is missing");
+		return ary_fields_refuse(fields, name,
+					 field != NULL ? "is not a string" : "is missing");
 	out->data = (const uint8_t *)json_string_value(field);
 	out->size = json_string_length(field);
 	return ARY_OK;
@@ -205,7 +207,7 @@ enum ary_status ary_fields_bytes(const struct ary_fields *fields, struct ary_fie
 	enum ary_status status = ary_fields_string(fields, names.text, &text);
 	if (status != ARY_OK)
 		return status;
-	if (!fields->allow_nul && text.size > 0 && memchr(text.data, 0, text.size))
+	if (!fields->allow_nul && text.size > 0 && memchr(text.data, 0, text.size) != NULL)
 		return ary_fields_refuse(fields, names.text, "has a U+0000");
 	*out = keep(fields, text);
 	return ARY_OK;
@@ -236,7 +238,7 @@ static enum ary_status read_meta(const struct ary_fields *fields, struct ary_byt
 	const char *name;
 	json_t *text;
 
-	if (!object)
+	if (object == NULL)
 		return ARY_OK;
 	if (!json_is_object(object))
 		return ary_fields_refuse(fields, "meta", "is not an object of strings");
@@ -338,8 +340,8 @@ enum ary_status ary_fields_content(const struct ary_fields *fields, bool with_va
 /* Reads the durability, which must not be empty. */
 static enum ary_status read_durability(const struct ary_fields *fields, struct ary_record *record)
 {
-	enum ary_status status = read_word(fields, "durability", ARY_RECORD_TYPE_BYTES_MAX,
-					   &record->durability);
+	enum ary_status status =
+		read_word(fields, "durability", ARY_RECORD_TYPE_BYTES_MAX, &record->durability);
 
 	if (status == ARY_OK && record->durability.size == 0)
 		return ary_fields_refuse(fields, "durability", "is empty");
@@ -416,8 +418,8 @@ static enum ary_status read_members(const struct ary_fields *fields, struct ary_
 
 	if (!json_is_array(members))
 		return ary_fields_refuse(fields, "members", "is not an array");
-	size_t size = json_dumpb(members, (char *)scratch->data + scratch->size, room,
-				 JSON_COMPACT);
+	size_t size =
+		json_dumpb(members, (char *)scratch->data + scratch->size, room, JSON_COMPACT);
 	/* An array has two bytes at least. */
 	if (size == 0)
 		return ary_fail(fields->err, ARY_NO_MEMORY, "no memory to decode a line");
@@ -503,7 +505,7 @@ static enum ary_status read_mark(const struct ary_fields *fields, struct ary_rec
 {
 	const json_t *clean = json_object_get(fields->object, "clean");
 
-	if (clean && !json_is_boolean(clean))
+	if (clean != NULL && !json_is_boolean(clean))
 		return ary_fields_refuse(fields, "clean", "is neither true nor false");
 	record->clean = json_is_true(clean);
 	record->has_committed = ary_fields_has(fields, "committed");

@@ -68,7 +68,7 @@ enum ary_status ary_lines_open(struct ary_lines *lines, struct ary_file *file, c
 	size_t capacity = end > offset && end - offset < CHUNK_BYTES ? (size_t)(end - offset)
 								     : CHUNK_BYTES;
 	uint8_t *data = ary_try_alloc(capacity);
-	if (!data) {
+	if (data == NULL) {
 		ary_fail(err, ARY_NO_MEMORY, "%s: no memory to read it", name);
 		return ARY_NO_MEMORY;
 	}
@@ -105,10 +105,10 @@ static enum ary_status make_room(struct ary_lines *lines, struct ary_error *err)
 	if (rest <= lines->capacity / 2)
 		return ARY_OK;
 	uint8_t *data = ary_try_realloc(lines->data, lines->capacity * 2);
-	if (!data)
+	if (data == NULL)
 		return ary_fail(err, ARY_NO_MEMORY,
-				"%s: no memory to read a line at offset %" PRIu64,
-				lines->name, lines->data_offset);
+				"%s: no memory to read a line at offset %" PRIu64, lines->name,
+				lines->data_offset);
 	lines->data = data;
 	lines->capacity *= 2;
 	return ARY_OK;
@@ -136,14 +136,15 @@ enum ary_status ary_lines_next(struct ary_lines *lines, struct ary_line *out, st
 	bool is_long = false;
 
 	for (;;) {
-		const uint8_t *newline = memchr(lines->data + lines->searched, '\n',
-						lines->size - lines->searched);
-		lines->searched = newline ? (size_t)(newline - lines->data) + 1 : lines->size;
+		const uint8_t *newline =
+			memchr(lines->data + lines->searched, '\n', lines->size - lines->searched);
+		lines->searched = newline != NULL ? (size_t)(newline - lines->data) + 1
+						  : lines->size;
 		size_t size = lines->searched - lines->start;
 		is_long = is_long || size > ARY_RECORD_LINE_BYTES_MAX;
-		if (newline || lines->data_offset + lines->size == lines->file_bytes) {
+		if (newline != NULL || lines->data_offset + lines->size == lines->file_bytes) {
 			enum ary_line_kind rest = size > 0 ? ARY_LINE_CUT : ARY_LINE_NONE;
-			enum ary_line_kind kind = newline ? ARY_LINE_WHOLE : rest;
+			enum ary_line_kind kind = newline != NULL ? ARY_LINE_WHOLE : rest;
 			*out = (struct ary_line){
 				.kind = is_long ? ARY_LINE_LONG : kind,
 				.offset = offset,

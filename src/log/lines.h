@@ -16,9 +16,9 @@
 
 enum ary_line_kind {
 	ARY_LINE_WHOLE, /* with its newline */
-	ARY_LINE_LONG,  /* longer than any line may be */
-	ARY_LINE_CUT,   /* the file ends before a newline */
-	ARY_LINE_NONE,  /* the file ends here */
+	ARY_LINE_LONG,	/* longer than any line may be */
+	ARY_LINE_CUT,	/* the file ends before a newline */
+	ARY_LINE_NONE,	/* the file ends here */
 };
 
 struct ary_line {

@@ -48,7 +48,8 @@ static enum ary_status read_role(const struct ary_fields *fields, enum ary_membe
 	for (int i = 0; i < ROLE_COUNT; i++) {
 		if (ary_bytes_equal(name, ary_bytes_of(role_names[i]))) {
 			*out = i == ARY_MEMBER_STANDBY && ary_fields_has(fields, "copy")
-				       ? ARY_MEMBER_COPY : (enum ary_member_role)i;
+				       ? ARY_MEMBER_COPY
+				       : (enum ary_member_role)i;
 			return ARY_OK;
 		}
 	}

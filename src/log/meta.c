@@ -252,16 +252,17 @@ enum ary_status ary_meta_add(struct ary_buf *buf, size_t start, struct ary_bytes
 	if (!is_name(name))
 		return ary_fail(err, ARY_INVALID, "the name of metadata is not a token");
 	if (!ary_bytes_printable(value) || !is_trimmed(value))
-		return ary_fail(err, ARY_INVALID, "metadata \"%.*s\" is not printable ASCII "
-				"without spaces at its ends", (int)name.size,
-				(const char *)name.data);
+		return ary_fail(
+			err, ARY_INVALID,
+			"metadata \"%.*s\" is not printable ASCII without spaces at its ends",
+			(int)name.size, (const char *)name.data);
 	size_t more = member_bytes(&member) + (object.size > 0 ? COMMA_BYTES : BRACES_BYTES);
 	if (object.size + more > ARY_META_BYTES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the metadata has more than %d bytes as JSON",
 				ARY_META_BYTES_MAX);
 	if (object.size > 0 && !find_place(object, name, &offset))
-		return ary_fail(err, ARY_INVALID, "metadata \"%.*s\" stands twice",
-				(int)name.size, (const char *)name.data);
+		return ary_fail(err, ARY_INVALID, "metadata \"%.*s\" stands twice", (int)name.size,
+				(const char *)name.data);
 	if (object.size > 0 && count_members(object) == ARY_META_NAMES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the metadata has more than %d names",
 				ARY_META_NAMES_MAX);

@@ -20,7 +20,7 @@ enum ary_name_kind ary_name_parse(const char *name, uint64_t *log_out)
 
 	if (strcmp(name, ARY_NAME_SNAPSHOT) == 0 || strcmp(name, ARY_NAME_SNAPSHOT_TEMPORARY) == 0)
 		return ARY_NAME_CACHE;
-	if (!suffix)
+	if (suffix == NULL)
 		return ARY_NAME_FOREIGN;
 	struct ary_bytes digits = {(const uint8_t *)name, (size_t)(suffix - name)};
 	if (!ary_parse_u64(digits, &log) || log > ARY_SEQ_MAX)
@@ -56,7 +56,7 @@ bool ary_name_is_keys(const char *name)
 {
 	const char *suffix = strchr(name, '.');
 
-	return suffix && strcmp(suffix, KEYS_SUFFIX) == 0;
+	return suffix != NULL && strcmp(suffix, KEYS_SUFFIX) == 0;
 }
 
 bool ary_name_parse_history(const char *name, uint64_t *seq_out, uint32_t *id_out)
@@ -65,7 +65,7 @@ bool ary_name_parse_history(const char *name, uint64_t *seq_out, uint32_t *id_ou
 	const char *dash = strchr(name, '-');
 	uint64_t seq;
 
-	if (!dash || strlen(dash) <= DOT_PLACE + 1 || dash[DOT_PLACE] != '.')
+	if (dash == NULL || strlen(dash) <= DOT_PLACE + 1 || dash[DOT_PLACE] != '.')
 		return false;
 	struct ary_bytes digits = {(const uint8_t *)name, (size_t)(dash - name)};
 	if (!ary_parse_u64(digits, &seq) || seq == 0 || seq > ARY_SEQ_MAX ||

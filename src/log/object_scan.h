@@ -15,14 +15,14 @@
 
 /* All zero at the start of each object. */
 struct ary_object_scan {
-	bool has_ended;       /* out */
-	bool has_object;      /* out: the last bracket was closed */
-	uint64_t newlines;    /* out: how many newlines are within the object */
+	bool has_ended;	   /* out */
+	bool has_object;   /* out: the last bracket was closed */
+	uint64_t newlines; /* out: how many newlines are within the object */
 	/* Private. */
-	uint64_t depth;       /* how many brackets are open */
+	uint64_t depth; /* how many brackets are open */
 	bool is_in_string;
-	bool is_escaped;      /* the last byte in the string was a backslash */
-	uint8_t last;         /* the last byte outside strings that was no space */
+	bool is_escaped; /* the last byte in the string was a backslash */
+	uint8_t last;	 /* the last byte outside strings that was no space */
 };
 
 /* Returns how many bytes at the front of TEXT belong to the object. The scan pauses behind its last

@@ -10,7 +10,9 @@ static const struct {
 	{"[", "an array; jq -c '.[]' makes lines of it"},
 	{"\x1f\x8b", "compressed with gzip from here on; unpack it first with gzip -d"},
 	{"\xff\xfe", "UTF-16 from here on; convert it first with iconv -f UTF-16 -t UTF-8"},
-	{"\xfd" "7zXZ", "compressed; unpack it first with xz -d"},
+	{"\xfd"
+	 "7zXZ",
+	 "compressed; unpack it first with xz -d"},
 	{"\x28\xb5\x2f\xfd", "compressed; unpack it first with zstd -d"},
 	{"BZh", "compressed; unpack it first with bzip2 -d"},
 	{"PK\x03\x04", "a zip archive; unpack it first"},

@@ -34,8 +34,7 @@ static bool write_string(struct ary_buf *out, struct ary_bytes text)
 
 static bool write_url(struct ary_buf *out, const char *name, struct ary_bytes url)
 {
-	return url.size == 0 ||
-	       (ary_buf_printf(out, ",\"%s\":", name) && write_string(out, url));
+	return url.size == 0 || (ary_buf_printf(out, ",\"%s\":", name) && write_string(out, url));
 }
 
 static bool write_number(struct ary_buf *out, const char *name, uint64_t number)
@@ -84,11 +83,11 @@ static bool is_url(struct ary_bytes url)
 	bool is_http = ary_bytes_equal(scheme, ary_bytes_of("http")) ||
 		       ary_bytes_equal(scheme, ary_bytes_of("https"));
 
-	return is_http && rest.size > 2 && memcmp(rest.data, "//", 2) == 0 &&
-	       rest.data[2] != '/' && rest.data[rest.size - 1] != '/' &&
-	       url.size <= ARY_PLACE_URL_BYTES_MAX && ary_bytes_printable(url) &&
-	       memchr(url.data, '@', url.size) == NULL && memchr(url.data, '?', url.size) == NULL &&
-	       memchr(url.data, '#', url.size) == NULL && memchr(url.data, ' ', url.size) == NULL;
+	return is_http && rest.size > 2 && memcmp(rest.data, "//", 2) == 0 && rest.data[2] != '/' &&
+	       rest.data[rest.size - 1] != '/' && url.size <= ARY_PLACE_URL_BYTES_MAX &&
+	       ary_bytes_printable(url) && memchr(url.data, '@', url.size) == NULL &&
+	       memchr(url.data, '?', url.size) == NULL && memchr(url.data, '#', url.size) == NULL &&
+	       memchr(url.data, ' ', url.size) == NULL;
 }
 
 static enum ary_status read_url(const struct ary_fields *fields, const char *name,
@@ -102,8 +101,9 @@ static enum ary_status read_url(const struct ary_fields *fields, const char *nam
 	if (status != ARY_OK)
 		return status;
 	if (!is_url(url))
-		return ary_fields_refuse(fields, name, "is no URL such as http://b.example:8080, "
-					 "without a slash at its end and without a password");
+		return ary_fields_refuse(fields, name,
+					 "is no URL such as http://b.example:8080, without a slash "
+					 "at its end and without a password");
 	copy(fields->scratch, url, out);
 	return ARY_OK;
 }
@@ -220,8 +220,7 @@ void ary_place_list_free(struct ary_place_list *list)
 	*list = (struct ary_place_list){.count = 0};
 }
 
-const struct ary_place *ary_place_list_find(const struct ary_place_list *list,
-					    struct ary_bytes key)
+const struct ary_place *ary_place_list_find(const struct ary_place_list *list, struct ary_bytes key)
 {
 	size_t i = list->count;
 

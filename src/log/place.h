@@ -22,9 +22,9 @@
 enum { ARY_PLACE_COUNT_MAX = 1000, ARY_PLACE_URL_BYTES_MAX = 255 };
 
 enum ary_place_state {
-	ARY_PLACE_HERE,    /* this store owns the prefix */
+	ARY_PLACE_HERE,	   /* this store owns the prefix */
 	ARY_PLACE_COPYING, /* the store `at` owns it, and this one gets a copy for a move */
-	ARY_PLACE_AWAY,    /* the store `at` owns it */
+	ARY_PLACE_AWAY,	   /* the store `at` owns it */
 	ARY_PLACE_UNKNOWN, /* nobody knows: the store had places, and lacks their value. All keys
 			    * get 503 `place-unknown` */
 };
@@ -35,10 +35,10 @@ struct ary_place {
 	struct ary_bytes at; /* COPYING, AWAY: a URL without a slash at its end, terminated by a
 			      * zero byte that does not count. Otherwise empty */
 	struct ary_bytes to; /* HERE: the same, of the store to which a move has begun; or empty */
-	uint64_t move;       /* the number of the last move; 0: there was none */
+	uint64_t move;	     /* the number of the last move; 0: there was none */
 	uint64_t copied;     /* COPYING: the copy has all changes up to this seq of the owner. AWAY:
 			      * the same, and the old copy is still here; 0: it is not, or goes */
-	uint64_t since;      /* the seq with which this store took the keys over; 0: it always had
+	uint64_t since;	     /* the seq with which this store took the keys over; 0: it always had
 			      * them. It knows nothing of their earlier values */
 };
 
@@ -50,9 +50,9 @@ static inline bool ary_place_is_inside(const struct ary_place *place, struct ary
 
 /* Places in the order of their prefixes. All zero: there are none. */
 struct ary_place_list {
-	struct ary_place *all;   /* owned */
+	struct ary_place *all; /* owned */
 	size_t count;
-	struct ary_buf text;     /* private: what the places borrow */
+	struct ary_buf text; /* private: what the places borrow */
 };
 
 /* Appends the value that has COUNT places to OUT. False: no memory. */

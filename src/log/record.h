@@ -14,9 +14,9 @@
 #include "base/status.h"
 
 enum {
-	ARY_FORMAT_VERSION = 1,        /* of a store on one machine */
-	ARY_FORMAT_VERSION_SHARED = 2, /* of a store on several */
-	ARY_FORMAT_VERSION_PLACES = 3, /* of a store on one machine, some keys of which live
+	ARY_FORMAT_VERSION = 1,		      /* of a store on one machine */
+	ARY_FORMAT_VERSION_SHARED = 2,	      /* of a store on several */
+	ARY_FORMAT_VERSION_PLACES = 3,	      /* of a store on one machine, some keys of which live
 					* elsewhere */
 	ARY_FORMAT_VERSION_SHARED_PLACES = 4, /* the same on several */
 	ARY_FORMAT_VERSION_MAX = ARY_FORMAT_VERSION_SHARED_PLACES, /* the highest that is read */
@@ -44,20 +44,20 @@ static inline bool ary_record_version_has_places(uint64_t version)
 }
 
 enum ary_op {
-	ARY_OP_SET,  /* key has value from here on */
-	ARY_OP_RM,   /* tombstone: key has no value from here on */
+	ARY_OP_SET,    /* key has value from here on */
+	ARY_OP_RM,     /* tombstone: key has no value from here on */
 	ARY_OP_EXPIRE, /* as Rm, because the key's value had expired */
-	ARY_OP_LOG,  /* first line of a log that is not a merge */
-	ARY_OP_BASE, /* first line of the merge of logs `base` to `log`; lower logs are obsolete */
-	ARY_OP_SEAL, /* last line of a log that is complete: it is sealed */
-	ARY_OP_MARK, /* no data: an open, a clean close, a jump of seq, or only a time */
+	ARY_OP_LOG,    /* first line of a log that is not a merge */
+	ARY_OP_BASE,  /* first line of the merge of logs `base` to `log`; lower logs are obsolete */
+	ARY_OP_SEAL,  /* last line of a log that is complete: it is sealed */
+	ARY_OP_MARK,  /* no data: an open, a clean close, a jump of seq, or only a time */
 	ARY_OP_MERGE, /* as Base, but logs lower than `base` are still needed */
-	ARY_OP_PART, /* a piece of a large value; stale unless a Set names it */
+	ARY_OP_PART,  /* a piece of a large value; stale unless a Set names it */
 	/* Only in a store on several machines: */
-	ARY_OP_TERM,    /* another machine leads from here on; unfinished uploads have ended */
+	ARY_OP_TERM,	/* another machine leads from here on; unfinished uploads have ended */
 	ARY_OP_MEMBERS, /* the machines that have the store from here on */
-	ARY_OP_DROP,    /* an upload will never be named */
-	ARY_OP_PLACES,  /* keys may live in other stores from here on; see log/place.h */
+	ARY_OP_DROP,	/* an upload will never be named */
+	ARY_OP_PLACES,	/* keys may live in other stores from here on; see log/place.h */
 	ARY_OP_UNKNOWN, /* a valid line of a later version that this one does not understand */
 };
 
@@ -66,10 +66,10 @@ enum ary_op {
 
 /* A value that is stored in lines of its own, its parts. All zero: there is no such value. */
 struct ary_record_large {
-	uint64_t upload;     /* identifies the parts: the seq of the first one */
+	uint64_t upload; /* identifies the parts: the seq of the first one */
 	uint64_t count;
 	uint64_t part_bytes; /* of each part except the last, which has the rest */
-	uint64_t size;       /* of the value */
+	uint64_t size;	     /* of the value */
 };
 
 /* The longest time to live that a value can have: a hundred years. */
@@ -89,15 +89,14 @@ struct ary_record_large {
  * change has this struct: a record, a write, a line of an import, a value that was read. */
 struct ary_about {
 	ARY_ABOUT_WORDS(ARY_ABOUT_MEMBER)
-	uint64_t expires_ms;       /* from this time on the value has expired; 0: never */
-	struct ary_bytes meta;     /* an object of meta.h */
-	struct ary_bytes sha256;   /* 32 bytes */
+	uint64_t expires_ms;	 /* from this time on the value has expired; 0: never */
+	struct ary_bytes meta;	 /* an object of meta.h */
+	struct ary_bytes sha256; /* 32 bytes */
 };
 
 /* The numbers of its texts, and how many there are. */
 enum {
-	ARY_ABOUT_WORDS(ARY_ABOUT_NUMBER)
-	ARY_ABOUT_TEXT_meta,
+	ARY_ABOUT_WORDS(ARY_ABOUT_NUMBER) ARY_ABOUT_TEXT_meta,
 	ARY_ABOUT_TEXT_sha256,
 	ARY_ABOUT_TEXTS,
 };
@@ -114,19 +113,19 @@ ARY_MUST_CHECK enum ary_status ary_about_check(const struct ary_about *about,
 
 /* A file in the folder `history` (store/history_table.h). All zero: none. */
 struct ary_history_ref {
-	uint64_t seq;     /* the two numbers in its name */
+	uint64_t seq; /* the two numbers in its name */
 	uint32_t id;
 	uint64_t time_ms; /* of the record with `seq` */
 };
 
 /* What a Seal says about that folder. */
 struct ary_record_past {
-	bool has_since;      /* Seal of a merge: whether it states the next two fields */
+	bool has_since; /* Seal of a merge: whether it states the next two fields */
 	uint64_t since;
 	uint64_t since_ms;
 	struct ary_history_ref newest; /* Seal of a merge: the newest file; of such a file: the one
 				      * before it */
-	uint64_t log_bytes;  /* Seal of such a file: the size of all logs before the merge; 0: it is
+	uint64_t log_bytes; /* Seal of such a file: the size of all logs before the merge; 0: it is
 			      * not stated */
 };
 
@@ -136,40 +135,40 @@ struct ary_record {
 	uint64_t seq;
 	uint64_t time_ms;
 	enum ary_op op;
-	struct ary_bytes key;   /* Set, Rm, Expire: at least 1 byte, any bytes */
-	struct ary_bytes value; /* Set, Part */
+	struct ary_bytes key;	       /* Set, Rm, Expire: at least 1 byte, any bytes */
+	struct ary_bytes value;	       /* Set, Part */
 	struct ary_record_large large; /* Set: instead of a value */
-	uint64_t upload;        /* Part, Drop: the seq of the first part; in that part, its own */
-	uint64_t part;          /* Part: its number, from 0 on */
+	uint64_t upload;	/* Part, Drop: the seq of the first part; in that part, its own */
+	uint64_t part;		/* Part: its number, from 0 on */
 	struct ary_about about; /* Set */
-	uint64_t prev;          /* Set, Rm: seq of what it replaced; 0: nothing, or not stated.
+	uint64_t prev;		/* Set, Rm: seq of what it replaced; 0: nothing, or not stated.
 				 * Expire: seq of the Set whose value expired */
-	struct ary_bytes by;    /* Set, Rm: the name of the token that wrote it, or empty */
-	uint64_t batch;         /* Set, Rm: the seq of the last line of its batch, which may be its
+	struct ary_bytes by;	/* Set, Rm: the name of the token that wrote it, or empty */
+	uint64_t batch;		/* Set, Rm: the seq of the last line of its batch, which may be its
 				 * own; 0: it belongs to none */
 	bool has_durable;
 	uint64_t durable_bytes; /* bytes of this file known to be durable when the line was made */
-	uint64_t log;           /* Log, Base, Merge: the number in the file's name */
-	uint64_t version;       /* Log, Base, Merge: one of ARY_FORMAT_VERSION... */
-	uint64_t term;          /* Term; Log for several machines: of the record before it */
+	uint64_t log;		/* Log, Base, Merge: the number in the file's name */
+	uint64_t version;	/* Log, Base, Merge: one of ARY_FORMAT_VERSION... */
+	uint64_t term;		/* Term; Log for several machines: of the record before it */
 	struct ary_bytes members; /* Members: an array of members.h */
-	uint64_t base;          /* Base, Merge: the lowest log merged */
-	uint64_t cleaned;       /* Base, Merge: this file has no Set that a write up to this
+	uint64_t base;		  /* Base, Merge: the lowest log merged */
+	uint64_t cleaned;	  /* Base, Merge: this file has no Set that a write up to this
 				 * seq replaced or removed; 0: not stated */
-	uint64_t merges;        /* Base, Merge: how many merges the store had made with this one;
+	uint64_t merges;	  /* Base, Merge: how many merges the store had made with this one;
 				 * 0: not stated, and neither is the next field */
-	uint64_t others;        /* Base, Merge: the CRC-32C of the ary_record_digits of all other
+	uint64_t others;	  /* Base, Merge: the CRC-32C of the ary_record_digits of all other
 				 * merges that were in use, the lowest log first */
-	uint64_t lines;         /* Seal: how many lines come before it in this file */
-	bool has_forgotten;     /* Seal: whether it states the next field */
-	uint64_t forgotten;     /* Seal: the highest seq of any Rm or Expire that a compaction has
+	uint64_t lines;		  /* Seal: how many lines come before it in this file */
+	bool has_forgotten;	  /* Seal: whether it states the next field */
+	uint64_t forgotten;	  /* Seal: the highest seq of any Rm or Expire that a compaction has
 				 * dropped although a follower may need it; 0: none */
-	uint64_t needs;         /* Seal of a merge: it may lack lines because of later ones up to
+	uint64_t needs;		  /* Seal of a merge: it may lack lines because of later ones up to
 				 * this seq; 0: not stated */
 	const struct ary_record_past *past; /* Seal: borrowed; NULL: it says nothing of that */
-	bool clean;             /* Mark: everything before it was synced and the store was closed */
-	bool has_committed;     /* Mark: whether it states the next field */
-	uint64_t committed;     /* Mark, on several machines: all records up to this seq are on
+	bool clean;	    /* Mark: everything before it was synced and the store was closed */
+	bool has_committed; /* Mark: whether it states the next field */
+	uint64_t committed; /* Mark, on several machines: all records up to this seq are on
 				 * most of them, and stay */
 	struct ary_bytes durability; /* Log, and Mark of an open: "always", "interval" or
 				      * "never"; other Marks: empty */

@@ -19,12 +19,12 @@ struct scan {
 	void *context;
 	struct ary_error *err;
 	struct ary_scan_report report;
-	uint64_t seq_floor;     /* the next seq must be above it */
-	uint64_t batch_seq;     /* batches up to this seq are complete; UINT64_MAX: the file is a
+	uint64_t seq_floor; /* the next seq must be above it */
+	uint64_t batch_seq; /* batches up to this seq are complete; UINT64_MAX: the file is a
 				 * merge, and has none */
-	bool bad;               /* the first pass ended at a line that is not intact */
+	bool bad;	    /* the first pass ended at a line that is not intact */
 	uint64_t bad_offset;
-	struct ary_error why;   /* what is wrong with that line */
+	struct ary_error why;	/* what is wrong with that line */
 	uint64_t seq_after_bad; /* of the first intact line after it; 0: there is none yet */
 };
 
@@ -83,7 +83,7 @@ static struct ary_bytes find_last_start(struct ary_bytes bytes)
 	size_t end = bytes.size;
 	const uint8_t *brace;
 
-	while (end > 1 && (brace = memrchr(bytes.data + 1, '{', end - 1))) {
+	while (end > 1 && (brace = memrchr(bytes.data + 1, '{', end - 1)) != NULL) {
 		end = (size_t)(brace - bytes.data);
 		if (bytes.size - end >= start_bytes && memcmp(brace, start, start_bytes) == 0)
 			return (struct ary_bytes){brace, bytes.size - end};
@@ -199,8 +199,9 @@ static enum ary_status walk(struct scan *scan)
 			continue;
 		}
 		note_bad(scan, line.offset);
-		ary_fail(&scan->why, ARY_CORRUPT, line.kind == ARY_LINE_CUT
-			 ? "the line has no end" : "the line is too long");
+		ary_fail(&scan->why, ARY_CORRUPT,
+			 line.kind == ARY_LINE_CUT ? "the line has no end"
+						   : "the line is too long");
 	}
 	return ARY_OK;
 }
@@ -240,18 +241,19 @@ enum ary_status ary_scan(struct ary_file *file, const char *name, struct ary_sca
 			 ary_scan_visit visit, void *context, struct ary_scan_report *out,
 			 struct ary_error *err)
 {
-	struct ary_error own = { .status = ARY_OK };
+	struct ary_error own = {.status = ARY_OK};
 	struct scan scan = {
 		.name = name,
 		.visit = visit,
 		.context = context,
-		.err = err ? err : &own,
+		.err = err != NULL ? err : &own,
 		.seq_floor = start.seq,
-		.report = {
-			.end = start.offset,
-			.durable_bytes = start.offset,
-			.seq_last = start.offset > 0 ? start.seq : 0,
-		},
+		.report =
+			{
+				.end = start.offset,
+				.durable_bytes = start.offset,
+				.seq_last = start.offset > 0 ? start.seq : 0,
+			},
 	};
 
 	enum ary_status status =

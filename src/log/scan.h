@@ -34,7 +34,7 @@
 /* One intact line. All views borrow until the visitor returns. */
 struct ary_scan_line {
 	uint64_t offset;
-	struct ary_bytes line;           /* newline included */
+	struct ary_bytes line;		 /* newline included */
 	const struct ary_record *record; /* without its value */
 };
 
@@ -54,16 +54,16 @@ typedef enum ary_status (*ary_scan_visit)(void *context, const struct ary_scan_l
 
 /* What a scan found, apart from the lines themselves. */
 struct ary_scan_report {
-	uint64_t lines;         /* intact lines visited */
-	uint64_t end;           /* the offset after the last of them; if none, the start's */
-	uint64_t bytes;         /* the size of the file without preallocated newlines, or the
+	uint64_t lines;		/* intact lines visited */
+	uint64_t end;		/* the offset after the last of them; if none, the start's */
+	uint64_t bytes;		/* the size of the file without preallocated newlines, or the
 				 * start's `end` */
 	uint64_t durable_bytes; /* the highest `durable` that any intact line states, or the
 				 * start's offset if that is higher; at most `end` */
-	uint64_t seq_last;      /* of the last line visited; if there is none, the start's, or 0 if
+	uint64_t seq_last;	/* of the last line visited; if there is none, the start's, or 0 if
 				 * the scan began at offset 0 */
-	uint64_t seq_seen;      /* the highest seq of any intact line, those after `bad` included */
-	bool torn;              /* end < bytes: what follows `end` is a torn tail */
+	uint64_t seq_seen;	/* the highest seq of any intact line, those after `bad` included */
+	bool torn;		/* end < bytes: what follows `end` is a torn tail */
 };
 
 /* Scans FILE from START on. NAME is for messages.

@@ -25,7 +25,7 @@ struct ary_segment {
 	_Atomic uint64_t durable_bytes;
 	/* The appending thread's own. */
 	uint64_t file_bytes; /* the file is at most so long; newlines follow what was appended */
-	bool uncertain;      /* what is on disk is unknown */
+	bool uncertain;	     /* what is on disk is unknown */
 };
 
 static void create(struct ary_file *file, uint64_t log, uint32_t slot, struct ary_segment **out)
@@ -108,7 +108,7 @@ struct ary_segment *ary_segment_ref(struct ary_segment *segment)
 
 void ary_segment_unref(struct ary_segment *segment)
 {
-	if (!segment)
+	if (segment == NULL)
 		return;
 	unsigned before = atomic_fetch_sub_explicit(&segment->refs, 1, memory_order_acq_rel);
 	ARY_CHECK(before > 0);
@@ -170,7 +170,7 @@ static enum ary_status lose(struct ary_segment *segment, const struct ary_error 
 {
 	segment->uncertain = true;
 	ary_fail(err, ARY_UNCERTAIN, "%s", cause->text);
-	if (err)
+	if (err != NULL)
 		err->os_errno = cause->os_errno;
 	return ARY_UNCERTAIN;
 }
@@ -218,7 +218,7 @@ void ary_segment_preallocate(struct ary_segment *segment, size_t bytes)
 	if (segment->uncertain || segment->file_bytes > end || bytes == 0)
 		return;
 	uint8_t *newlines = ary_try_alloc(bytes);
-	if (!newlines)
+	if (newlines == NULL)
 		return;
 	memset(newlines, '\n', bytes);
 	/* Even a write that fails may make the file longer. */
@@ -293,7 +293,7 @@ enum ary_status ary_segment_repair(struct ary_segment *segment, uint64_t from, u
 		return status;
 	if (from < end) {
 		uint8_t *chunk = ary_try_alloc(REPAIR_CHUNK_BYTES);
-		if (!chunk)
+		if (chunk == NULL)
 			return ary_fail(err, ARY_NO_MEMORY, "no memory to repair a log");
 		status = write_back(segment, from, end, chunk, err);
 		free(chunk);

@@ -65,7 +65,7 @@ bool ary_text_valid(struct ary_bytes bytes)
 {
 	if (bytes.size == 0)
 		return true;
-	return !memchr(bytes.data, 0, bytes.size) && ary_utf8_valid(bytes);
+	return memchr(bytes.data, 0, bytes.size) == NULL && ary_utf8_valid(bytes);
 }
 
 /* The letter of the two-byte escape of BYTE, or 0 if there is none. */
@@ -247,8 +247,8 @@ bool ary_text_unescape(struct ary_bytes text, uint8_t *out, size_t *size_out)
 bool ary_text_append_member(struct ary_buf *out, const char *name, struct ary_bytes bytes)
 {
 	bool text = ary_text_valid(bytes);
-	size_t size_max = text ? bytes.size * ARY_TEXT_ESCAPE_BYTES_MAX :
-				 ary_base64_size(bytes.size);
+	size_t size_max = text ? bytes.size * ARY_TEXT_ESCAPE_BYTES_MAX
+			       : ary_base64_size(bytes.size);
 
 	if (!ary_buf_printf(out, "\"%s%s\":\"", name, text ? "" : "_b64") ||
 	    !ary_buf_reserve(out, size_max))

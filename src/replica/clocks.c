@@ -80,8 +80,7 @@ int64_t ary_clocks_ahead_ms(const struct ary_cluster *cluster, size_t place)
 	const struct ary_clocks *clocks = &cluster->clocks;
 
 	return (clocks->known >> place & 1) != 0
-		       ? clocks->offsets_ms[place] -
-				 clocks->offsets_ms[cluster->options.peers.self]
+		       ? clocks->offsets_ms[place] - clocks->offsets_ms[cluster->options.peers.self]
 		       : 0;
 }
 
@@ -172,7 +171,8 @@ static void report(struct ary_cluster *cluster, size_t place)
 	int64_t ahead_ms = ary_clocks_ahead_ms(cluster, place);
 	ary_mutex_unlock(&cluster->lock);
 	if ((clocks->told & bit) == 0 && llabs(ahead_ms) >= ARY_CLOCK_OFF_MS) {
-		ary_diag(ARY_DIAG_WARN, "clock_differs", "address=%s ahead_ms=%" PRId64 " hint=\""
+		ary_diag(ARY_DIAG_WARN, "clock_differs",
+			 "address=%s ahead_ms=%" PRId64 " hint=\""
 			 "compared with this machine's clock; set the wrong one, for example with "
 			 "NTP, because values expire by the clock of the machine that leads\"",
 			 name, ahead_ms);
@@ -187,9 +187,10 @@ static void report(struct ary_cluster *cluster, size_t place)
 static void report_own(const struct ary_cluster *cluster, uint32_t before)
 {
 	if ((cluster->clocks.wrong & ~before) >> cluster->options.peers.self & 1)
-		ary_diag(ARY_DIAG_WARN, "clock_wrong", "hint=\"the clock of this machine differs "
-			 "by more than a minute from those of most others, so one of those is to "
-			 "lead; set it, for example with NTP\"");
+		ary_diag(ARY_DIAG_WARN, "clock_wrong",
+			 "hint=\"the clock of this machine differs by more than a minute from "
+			 "those of most others, so one of those is to lead; set it, for example "
+			 "with NTP\"");
 }
 
 void ary_clocks_run(struct ary_cluster *cluster, uint64_t now_ms)

@@ -25,13 +25,13 @@ struct ary_clocks {
 	/* Guarded by the lock of the cluster: */
 	int64_t offsets_ms[ARY_PLACES_MAX]; /* of each place: the wall clock of the machine there,
 					     * less the monotonic clock of this one */
-	uint32_t known;                     /* a bit for each place whose offset is known */
+	uint32_t known;			    /* a bit for each place whose offset is known */
 	/* The commit thread's own: */
-	uint64_t due_ms;                    /* when to ask again */
-	uint64_t yield_ms;                  /* when to let another machine lead, if one should */
-	int64_t store_ms;                   /* the offset by which the store goes */
-	uint32_t told;                      /* a bit for each difference that was reported */
-	uint32_t wrong;                     /* see ary_clocks_find_wrong */
+	uint64_t due_ms;   /* when to ask again */
+	uint64_t yield_ms; /* when to let another machine lead, if one should */
+	int64_t store_ms;  /* the offset by which the store goes */
+	uint32_t told;	   /* a bit for each difference that was reported */
+	uint32_t wrong;	   /* see ary_clocks_find_wrong */
 };
 
 /* Asks the other machines, finds out whose clock is wrong, and reports what has changed. Threads:

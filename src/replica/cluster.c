@@ -19,7 +19,7 @@ static uint64_t id_at_locked(const struct ary_cluster *cluster, size_t place)
 	if (place == cluster->options.peers.self)
 		return cluster->node.id;
 	return greeting->cluster != 0 && greeting->cluster == cluster->node.cluster ? greeting->id
-										     : 0;
+										    : 0;
 }
 
 uint64_t ary_cluster_id_at(struct ary_cluster *cluster, size_t place)
@@ -46,8 +46,8 @@ size_t ary_cluster_place_of(struct ary_cluster *cluster, uint64_t id)
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster)
 {
 	ary_flight_enter(&cluster->guests);
-	struct ary_store *store =
-		atomic_load(&cluster->is_closed) ? NULL : atomic_load(&cluster->store);
+	struct ary_store *store = atomic_load(&cluster->is_closed) ? NULL
+								   : atomic_load(&cluster->store);
 	if (store == NULL)
 		ary_flight_leave(&cluster->guests);
 	return store;
@@ -316,8 +316,10 @@ enum ary_status ary_cluster_check_members(const struct ary_cluster *cluster,
 	const struct ary_member *self = ary_members_find(members, cluster->node.id);
 
 	if (self != NULL && strcmp(self->address, peers->names[peers->self]) != 0)
-		return ary_fail(err, ARY_INVALID, "this is the directory of the machine %s; start "
-				"it with that --peer-address", self->address);
+		return ary_fail(err, ARY_INVALID,
+				"this is the directory of the machine %s; start it with that "
+				"--peer-address",
+				self->address);
 	return ARY_OK;
 }
 

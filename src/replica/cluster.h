@@ -25,10 +25,10 @@ struct ary_cluster;
 
 struct ary_cluster_options {
 	struct ary_env *env;
-	const char *path;             /* the store's directory; borrowed until the stop */
-	const char *version;          /* of this program; borrowed until the stop */
+	const char *path;		/* the store's directory; borrowed until the stop */
+	const char *version;		/* of this program; borrowed until the stop */
 	struct ary_peers_options peers; /* without `handler` */
-	uint64_t election_ms;         /* without a leader for so long, another one is elected */
+	uint64_t election_ms;		/* without a leader for so long, another one is elected */
 	uint64_t heartbeat_ms;
 	/* Called once, on any thread, if this machine has fallen so far behind that it must copy
 	 * the store again. The caller stops everything and begins anew. */
@@ -59,8 +59,7 @@ ARY_MUST_CHECK enum ary_status ary_cluster_join(struct ary_cluster *cluster, str
 /* The store is damaged; ERR says where. Gets what is missing from the other machines, and returns
  * as ary_cluster_join does. If its last records are damaged, this machine does not know what it has
  * confirmed, and joins as a new one. CORRUPT, with the same ERR: it belongs to no cluster. */
-ARY_MUST_CHECK enum ary_status ary_cluster_heal(struct ary_cluster *cluster,
-						struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_cluster_heal(struct ary_cluster *cluster, struct ary_error *err);
 
 /* Ends ary_cluster_join and ary_cluster_heal. Threads: any. */
 void ary_cluster_cancel(struct ary_cluster *cluster);
@@ -77,14 +76,14 @@ enum {
 
 struct ary_cluster_member {
 	char address[ARY_MEMBER_ADDRESS_BYTES];
-	uint64_t seq;     /* the last record that it has, as the leader knows it; 0: unknown */
-	bool is_voter;    /* false: it has joined, and is still catching up, or it is a copy */
-	bool is_copy;     /* it never votes */
+	uint64_t seq;  /* the last record that it has, as the leader knows it; 0: unknown */
+	bool is_voter; /* false: it has joined, and is still catching up, or it is a copy */
+	bool is_copy;  /* it never votes */
 	bool is_connected;
-	bool is_full;     /* its disk takes no records */
+	bool is_full;			 /* its disk takes no records */
 	char version[ARY_VERSION_BYTES]; /* of its program; empty: unknown */
-	bool knows_places; /* it has said that its program does */
-	bool has_clock;   /* the next one is known */
+	bool knows_places;		 /* it has said that its program does */
+	bool has_clock;			 /* the next one is known */
 	int64_t ahead_ms; /* by how much its clock is ahead of that of the machine that says so */
 };
 
@@ -96,15 +95,15 @@ enum ary_obstacle {
 };
 
 struct ary_cluster_state {
-	size_t self;      /* in `members`; SIZE_MAX: this machine is none of them */
-	size_t leader;    /* in `members`; SIZE_MAX: none is known */
-	bool is_forming;  /* this machine waits until all are there */
-	bool is_copying;  /* this machine copies the store of another one */
-	bool is_removed;  /* the others have removed this machine */
+	size_t self;	 /* in `members`; SIZE_MAX: this machine is none of them */
+	size_t leader;	 /* in `members`; SIZE_MAX: none is known */
+	bool is_forming; /* this machine waits until all are there */
+	bool is_copying; /* this machine copies the store of another one */
+	bool is_removed; /* the others have removed this machine */
 	uint64_t term;
-	uint64_t seq;     /* of the last record in this machine's index */
+	uint64_t seq; /* of the last record in this machine's index */
 	enum ary_obstacle obstacle;
-	uint64_t late_ms; /* for so long this machine has not had what the leader has */
+	uint64_t late_ms;   /* for so long this machine has not had what the leader has */
 	uint64_t elections; /* that this machine has seen since its start */
 	uint64_t forwarded; /* writes that it has sent to the leader */
 	struct ary_cluster_member members[ARY_MEMBERS_MAX];

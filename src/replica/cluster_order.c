@@ -69,16 +69,14 @@ static enum ary_status take(void *context, const struct ary_message *message, ui
 
 		lines = (struct ary_bytes){lines.data + size, lines.size - size};
 	}
-	enum ary_status status =
-		ary_tail_take(store, lines, message->seq + message->count,
-			      ary_min_u64(message->committed, first - 1), err);
+	enum ary_status status = ary_tail_take(store, lines, message->seq + message->count,
+					       ary_min_u64(message->committed, first - 1), err);
 	for (uint64_t i = first - message->seq - 1; status == ARY_OK && i < message->count; i++)
 		ary_tail_note_term(store, message->seq + 1 + i, message->terms[i]);
 	return status;
 }
 
-static enum ary_status begin_term(void *context, uint64_t term, uint64_t seq,
-				  struct ary_error *err)
+static enum ary_status begin_term(void *context, uint64_t term, uint64_t seq, struct ary_error *err)
 {
 	struct ary_cluster *cluster = context;
 	struct ary_store *store = store_of(cluster);
@@ -115,8 +113,7 @@ static enum ary_status commit(void *context, uint64_t seq, struct ary_error *err
 /* ---- Receiving ---- */
 
 /* This machine lacks records that no other one can send any more. */
-static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term,
-				  struct ary_error *err)
+static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, struct ary_error *err)
 {
 	ary_mutex_lock(&cluster->lock);
 	bool is_first = !cluster->node.is_copying;
@@ -127,9 +124,9 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term,
 	if (!is_first)
 		return ARY_OK;
 	/* Only a leader of this term or a later one has all that this machine has confirmed. */
-	enum ary_status status =
-		store_vote(cluster, term, term == cluster->vote.term ? cluster->vote.member : 0,
-			   err);
+	enum ary_status status = store_vote(cluster, term,
+					    term == cluster->vote.term ? cluster->vote.member : 0,
+					    err);
 	if (status == ARY_OK)
 		status = ary_cluster_keep_end(cluster, err);
 	if (status != ARY_OK)
@@ -245,9 +242,15 @@ static void fail(struct ary_cluster *cluster, const struct ary_error *err)
 static enum ary_status start_consensus(struct ary_cluster *cluster, struct ary_error *err)
 {
 	const struct ary_consensus_owner owner = {
-		.context = cluster, .store_vote = store_vote, .cut = cut, .take = take,
-		.begin_term = begin_term, .put_members = put_members, .sync = sync_log,
-		.commit = commit, .send = ary_cluster_send,
+		.context = cluster,
+		.store_vote = store_vote,
+		.cut = cut,
+		.take = take,
+		.begin_term = begin_term,
+		.put_members = put_members,
+		.sync = sync_log,
+		.commit = commit,
+		.send = ary_cluster_send,
 	};
 	struct ary_consensus_options options = {
 		.id = cluster->node.id,
@@ -337,8 +340,8 @@ static enum ary_status yield_to_right_clock(struct ary_cluster *cluster, struct 
 	if (best == SIZE_MAX || now_ms(cluster) < cluster->clocks.yield_ms ||
 	    !ary_consensus_may_write(consensus))
 		return ARY_OK;
-	enum ary_status status = ary_consensus_hand_over(consensus, now_ms(cluster),
-							 cluster->view.ids[best], err);
+	enum ary_status status =
+		ary_consensus_hand_over(consensus, now_ms(cluster), cluster->view.ids[best], err);
 	/* Writes wait from here on. If the other one does not begin to lead, they go on for a while
 	 * before the next attempt. */
 	if (!ary_consensus_may_write(consensus))
@@ -394,8 +397,8 @@ static uint64_t run(void *context)
 	ary_cluster_tell_progress(cluster, now);
 	ary_notices_tell(cluster, now);
 	ary_clocks_run(cluster, now);
-	uint64_t due = ary_min_u64(ary_consensus_due_ms(cluster->consensus),
-				   cluster->clocks.due_ms);
+	uint64_t due =
+		ary_min_u64(ary_consensus_due_ms(cluster->consensus), cluster->clocks.due_ms);
 	return due > now && !has_left ? due - now : 0;
 }
 
@@ -478,8 +481,9 @@ static enum ary_status settle(void *context, struct ary_error *err)
 	}
 	ary_cluster_publish(cluster);
 	ary_order_wake(store_of(cluster));
-	return ary_fail(err, ARY_UNCERTAIN, "most machines have not confirmed the write in time, "
-			"or another one leads now; the write may or may not be stored");
+	return ary_fail(err, ARY_UNCERTAIN,
+			"most machines have not confirmed the write in time, or another one leads "
+			"now; the write may or may not be stored");
 }
 
 static void end_upload(void *context, const struct ary_upload *upload)

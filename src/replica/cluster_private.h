@@ -22,11 +22,11 @@
 struct ary_greeting {
 	bool is_known;
 	uint64_t id;
-	uint64_t cluster;   /* 0: none */
+	uint64_t cluster; /* 0: none */
 	bool has_data;
 	uint64_t list_hash; /* of its --peers */
 	uint64_t known_as;  /* the id of the member that it expects at this machine's address */
-	uint64_t lost;      /* see struct ary_node */
+	uint64_t lost;	    /* see struct ary_node */
 	char version[ARY_VERSION_BYTES]; /* of its program; empty: it does not say it */
 	uint64_t committed; /* it knows the members as of this seq, or later; 0: it does not say */
 	uint64_t format;    /* the highest format version that it reads; 0: it does not say */
@@ -35,29 +35,29 @@ struct ary_greeting {
 /* What the commit thread has published last. */
 struct ary_view {
 	uint64_t term;
-	uint64_t leader;    /* the id of a member; 0: none is known */
-	bool leads;         /* this machine, and all that was committed before is in its index */
+	uint64_t leader; /* the id of a member; 0: none is known */
+	bool leads;	 /* this machine, and all that was committed before is in its index */
 	/* By place: */
-	uint64_t ids[ARY_PLACES_MAX];      /* of the members; 0: no member belongs there */
+	uint64_t ids[ARY_PLACES_MAX];	   /* of the members; 0: no member belongs there */
 	uint64_t progress[ARY_PLACES_MAX]; /* the last seq that it has, as far as known */
-	uint64_t committed;                /* this machine knows them as of this seq, or later */
-	uint32_t voters;                   /* a bit for each place */
-	uint32_t copies;                   /* the same */
-	int voter_count;                   /* with those that have no place */
-	uint32_t full;                     /* whose disks take no records; a machine that follows
+	uint64_t committed;		   /* this machine knows them as of this seq, or later */
+	uint32_t voters;		   /* a bit for each place */
+	uint32_t copies;		   /* the same */
+	int voter_count;		   /* with those that have no place */
+	uint32_t full;			   /* whose disks take no records; a machine that follows
 					    * only knows it of itself */
-	int able_count;                    /* voters that could store a record now, if this machine
+	int able_count;			   /* voters that could store a record now, if this machine
 					    * leads */
 };
 
 /* What the leader has said last about all machines, and how long this one has been behind. */
 struct ary_progress {
-	uint64_t told_ms;               /* the commit thread's own: when this machine said it */
-	uint64_t ids[ARY_MEMBERS_MAX];  /* of the members */
+	uint64_t told_ms;		/* the commit thread's own: when this machine said it */
+	uint64_t ids[ARY_MEMBERS_MAX];	/* of the members */
 	uint64_t seqs[ARY_MEMBERS_MAX]; /* of each; 0: unknown */
 	bool are_full[ARY_MEMBERS_MAX]; /* their disks */
 	enum ary_obstacle obstacle;
-	uint64_t goal_seq;              /* the leader had so much at `goal_ms` */
+	uint64_t goal_seq; /* the leader had so much at `goal_ms` */
 	uint64_t goal_ms;
 };
 
@@ -68,25 +68,25 @@ enum { ARY_FLIGHT_MAX = 32 };
 /* What is sent to a machine while this one leads. */
 struct ary_sending {
 	struct ary_message wanted; /* the last one with records that the agreement wants to send */
-	uint64_t connection;       /* over which they go; 0: none go */
+	uint64_t connection;	   /* over which they go; 0: none go */
 	uint64_t begun_ms;
-	uint64_t first;            /* the seq of the record before the first one that was sent */
-	uint64_t last;             /* of the last one */
-	uint64_t last_term;        /* its term */
-	bool is_refused;           /* the machine has said that it lacks some of them */
+	uint64_t first;	    /* the seq of the record before the first one that was sent */
+	uint64_t last;	    /* of the last one */
+	uint64_t last_term; /* its term */
+	bool is_refused;    /* the machine has said that it lacks some of them */
 	/* What it has not confirmed yet, oldest first: */
 	struct {
-		uint64_t last;     /* the seq of the last record */
+		uint64_t last; /* the seq of the last record */
 		uint64_t bytes;
 	} flight[ARY_FLIGHT_MAX];
 	size_t count;
-	uint64_t bytes;            /* of all */
+	uint64_t bytes; /* of all */
 };
 
 /* What a machine has said last to this one as its leader. */
 struct ary_answer {
 	uint64_t heard_ms;
-	bool is_full;              /* its disk takes no records */
+	bool is_full; /* its disk takes no records */
 };
 
 struct ary_cluster {
@@ -95,18 +95,18 @@ struct ary_cluster {
 	struct ary_peers *peers;
 	uint64_t list_hash;
 
-	struct ary_mutex lock;       /* guards what follows */
+	struct ary_mutex lock; /* guards what follows */
 	struct ary_cond changed;
 	struct ary_greeting greetings[ARY_PLACES_MAX];
 	struct ary_node node;
-	struct ary_members members;  /* of the cluster that this machine founds */
+	struct ary_members members; /* of the cluster that this machine founds */
 	struct ary_view view;
 	struct ary_progress progress;
-	struct ary_clocks clocks;    /* in part */
-	uint64_t elections;          /* how often another machine began to lead */
-	bool is_removed;             /* the others have removed this machine */
+	struct ary_clocks clocks; /* in part */
+	uint64_t elections;	  /* how often another machine began to lead */
+	bool is_removed;	  /* the others have removed this machine */
 	bool is_cancelled;
-	struct ary_link *copy_link;  /* over which the store comes; NULL: it does not */
+	struct ary_link *copy_link; /* over which the store comes; NULL: it does not */
 	bool is_handing_over;
 	bool has_data;
 
@@ -120,12 +120,12 @@ struct ary_cluster {
 	_Atomic uint64_t stored_term;
 	_Atomic(struct ary_store *) store; /* NULL: not open */
 	_Atomic uint64_t unconfirmed_ms;   /* a write waits since then; 0: none does */
-	_Atomic uint64_t alone_ms;         /* since then no other machine was there that could lead
+	_Atomic uint64_t alone_ms;	   /* since then no other machine was there that could lead
 					    * instead; 0: one was */
-	struct ary_order order;            /* what the store calls */
-	struct ary_flight guests;          /* threads that serve other machines */
-	_Atomic bool is_closed;            /* to them */
-	_Atomic bool is_broken;            /* it takes no part any more; nobody may wait */
+	struct ary_order order;		   /* what the store calls */
+	struct ary_flight guests;	   /* threads that serve other machines */
+	_Atomic bool is_closed;		   /* to them */
+	_Atomic bool is_broken;		   /* it takes no part any more; nobody may wait */
 
 	struct ary_inbox inbox;
 	struct ary_forwards forwards;
@@ -137,15 +137,15 @@ struct ary_cluster {
 	struct ary_vote vote;
 	struct ary_notices notices;
 	struct ary_tail_reader readers[ARY_PLACES_MAX];
-	struct ary_sending sending[ARY_PLACES_MAX];      /* also by place */
-	struct ary_answer answers[ARY_PLACES_MAX];       /* too */
-	struct ary_order_group group; /* in progress; `last` 0: none */
+	struct ary_sending sending[ARY_PLACES_MAX]; /* also by place */
+	struct ary_answer answers[ARY_PLACES_MAX];  /* too */
+	struct ary_order_group group;		    /* in progress; `last` 0: none */
 	uint64_t group_first;
 	uint64_t group_term;
-	struct ary_parcel *group_parcel; /* its messages; NULL: not made yet */
+	struct ary_parcel *group_parcel;   /* its messages; NULL: not made yet */
 	const struct ary_arrival *arrival; /* the one that is being handled */
-	uint64_t forget_seq;          /* the others must copy what comes before; 0: nothing */
-	struct ary_buf frame;         /* what is sent next */
+	uint64_t forget_seq;		   /* the others must copy what comes before; 0: nothing */
+	struct ary_buf frame;		   /* what is sent next */
 };
 
 /* The id of the machine at PLACE, by its own word; 0: it has not said it, or does not belong to

@@ -88,8 +88,7 @@ static struct ary_parcel *pack_group(struct ary_cluster *cluster, struct ary_mes
 		message->count = cluster->group.last - message->seq;
 		if (size > MESSAGE_BYTES && !cluster->group.has_batch)
 			size = piece_bytes(rest, &message->count);
-		if (!ary_wire_put_message(&frames, message,
-					  (struct ary_bytes){rest.data, size})) {
+		if (!ary_wire_put_message(&frames, message, (struct ary_bytes){rest.data, size})) {
 			ary_buf_release(&frames);
 			return NULL;
 		}
@@ -207,10 +206,12 @@ static void append(struct ary_cluster *cluster, size_t to, struct ary_message *m
 	struct ary_sending *sending = &cluster->sending[to];
 
 	if (!is_on_its_way(cluster, sending, message, connection))
-		*sending = (struct ary_sending){
-			.wanted = *message, .connection = connection, .first = message->seq,
-			.last = message->seq, .last_term = message->seq_term,
-			.begun_ms = ary_monotonic_ms(cluster->options.env)};
+		*sending = (struct ary_sending){.wanted = *message,
+						.connection = connection,
+						.first = message->seq,
+						.last = message->seq,
+						.last_term = message->seq_term,
+						.begun_ms = ary_monotonic_ms(cluster->options.env)};
 	else if (message->count > 0)
 		sending->wanted = *message;
 	uint64_t last = sending->wanted.seq + sending->wanted.count;
@@ -258,11 +259,13 @@ void ary_cluster_tell_committed(struct ary_cluster *cluster)
 	ary_tail_describe(store_of(cluster), &log);
 	for (size_t place = 0; place < ARY_PLACES_MAX; place++) {
 		uint64_t id = cluster->view.ids[place];
-		uint64_t seq = id != cluster->node.id
-				       ? ary_consensus_progress(cluster->consensus, id)
-				       : 0;
+		uint64_t seq =
+			id != cluster->node.id ? ary_consensus_progress(cluster->consensus, id) : 0;
 		const struct ary_message message = {
-			.kind = ARY_MESSAGE_APPEND, .peer = id, .term = view.term, .seq = seq,
+			.kind = ARY_MESSAGE_APPEND,
+			.peer = id,
+			.term = view.term,
+			.seq = seq,
 			.seq_term = ary_order_term_of(log.terms, log.term_count, seq),
 			.committed = log.committed,
 		};
@@ -299,9 +302,9 @@ void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_messa
 	struct ary_sending *sending = sending_of(cluster, result, &to);
 
 	if (to != SIZE_MAX)
-		cluster->answers[to] = (struct ary_answer){
-			.heard_ms = ary_monotonic_ms(cluster->options.env),
-			.is_full = result->is_full};
+		cluster->answers[to] =
+			(struct ary_answer){.heard_ms = ary_monotonic_ms(cluster->options.env),
+					    .is_full = result->is_full};
 	if (sending != NULL && result->rejected > 0)
 		sending->is_refused = true;
 }

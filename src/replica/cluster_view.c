@@ -13,8 +13,10 @@ static void tell_leader(const struct ary_cluster *cluster, const struct ary_view
 		ary_members_find(ary_consensus_members(cluster->consensus), view->leader);
 
 	if (leader == NULL)
-		ary_diag(ARY_DIAG_WARN, "no_leader", "term=%" PRIu64 " hint=\"requests wait, then "
-			 "get 503; if this lasts, start the missing machines\"", view->term);
+		ary_diag(ARY_DIAG_WARN, "no_leader",
+			 "term=%" PRIu64 " hint=\"requests wait, then get 503; if this lasts, "
+			 "start the missing machines\"",
+			 view->term);
 	else
 		ary_diag(ARY_DIAG_INFO, "leader", "address=%s term=%" PRIu64 " this=%s",
 			 leader->address, view->term, view->leads ? "true" : "false");
@@ -31,13 +33,13 @@ enum {
 static void look_at_disk(struct ary_cluster *cluster, size_t place, struct ary_view *view)
 {
 	const struct ary_answer *answer = &cluster->answers[place];
-	uint64_t silent_ms = ary_max_u64(SILENT_ELECTIONS * cluster->options.election_ms,
-					 SILENT_MS_MIN);
+	uint64_t silent_ms =
+		ary_max_u64(SILENT_ELECTIONS * cluster->options.election_ms, SILENT_MS_MIN);
 	bool is_self = place == cluster->options.peers.self;
 	bool is_full = is_self ? !ary_tail_can_write(atomic_load(&cluster->store))
 			       : view->leads && answer->is_full;
-	bool is_there = is_self || answer->heard_ms + silent_ms >
-					   ary_monotonic_ms(cluster->options.env);
+	bool is_there = is_self ||
+			answer->heard_ms + silent_ms > ary_monotonic_ms(cluster->options.env);
 
 	view->full |= (uint32_t)is_full << place;
 	view->able_count += (view->voters >> place & 1) != 0 && is_there && !is_full;

@@ -33,27 +33,27 @@ struct ary_consensus {
 	struct raft raft;
 	const struct ary_consensus_owner *owner; /* a copy, owned */
 	struct ary_consensus_owner owner_copy;
-	struct ary_members members;   /* that count now */
+	struct ary_members members; /* that count now */
 	struct ary_members committed_members;
 	uint64_t change_seq; /* of the record that names `members`; 0: it is committed */
 	uint64_t id;
 	uint64_t now_ms;
-	uint64_t last;       /* of the last record in the log */
+	uint64_t last;	     /* of the last record in the log */
 	uint64_t committed;  /* the highest ever; libraft's own can fall after a restart */
-	uint64_t told;       /* the owner knows that records up to here are committed */
+	uint64_t told;	     /* the owner knows that records up to here are committed */
 	uint64_t begun_term; /* this member leads this term ... */
 	uint64_t begun_seq;  /* ... and its first record has this seq */
-	bool has_group;      /* the owner has added records, and waits for them */
+	bool has_group;	     /* the owner has added records, and waits for them */
 	uint64_t group_term;
-	bool defers;         /* the other members are to try first to lead */
+	bool defers; /* the other members are to try first to lead */
 };
 
 /* What a call of raft_step is about. */
 struct step {
 	struct raft_event event;
 	const struct ary_message *received; /* NULL: no message */
-	const struct ary_members *change; /* NULL: this member changes no members */
-	bool is_group; /* the owner has appended the entries already */
+	const struct ary_members *change;   /* NULL: this member changes no members */
+	bool is_group;			    /* the owner has appended the entries already */
 };
 
 /* ---- Members ---- */
@@ -226,8 +226,8 @@ static enum ary_status take_step(struct ary_consensus *consensus, const struct s
 		/* libraft does not ask a leader that is the only voter to begin its term with a
 		 * record. */
 		barrier.term = raft_current_term(&consensus->raft);
-		goes_on = is_synced || (is_leader(consensus) &&
-					consensus->begun_term != barrier.term);
+		goes_on = is_synced ||
+			  (is_leader(consensus) && consensus->begun_term != barrier.term);
 		step = (struct step){.event = {.type = RAFT_PERSISTED_ENTRIES}};
 		step.event.persisted_entries.index = consensus->last;
 		if (is_synced)
@@ -243,8 +243,8 @@ static enum ary_status take_step(struct ary_consensus *consensus, const struct s
 
 /* Fills the event that starts libraft with the records of LOG after its base. */
 static enum ary_status fill_start(const struct ary_ordered_log *log,
-				  struct raft_snapshot_metadata *metadata,
-				  struct raft_event *event, struct ary_error *err)
+				  struct raft_snapshot_metadata *metadata, struct raft_event *event,
+				  struct ary_error *err)
 {
 	size_t count = (size_t)(log->last - log->base);
 	struct raft_entry *entries = ary_try_alloc_zeroed((count + 1) * sizeof(*entries));
@@ -262,8 +262,8 @@ static enum ary_status fill_start(const struct ary_ordered_log *log,
 
 		while (run + 1 < log->term_count && log->terms[run + 1].first <= seq)
 			run++;
-		entries[i] = (struct raft_entry){.term = log->terms[run].term,
-						 .type = RAFT_COMMAND};
+		entries[i] =
+			(struct raft_entry){.term = log->terms[run].term, .type = RAFT_COMMAND};
 		if (seq == log->next_seq && !ary_raft_fill_change(log->next, &entries[i])) {
 			raft_configuration_close(&metadata->configuration);
 			free(entries);
@@ -458,7 +458,8 @@ enum ary_status ary_consensus_open_group(struct ary_consensus *consensus, uint64
 	consensus->group_term = raft_current_term(&consensus->raft);
 	for (size_t i = 0; i < count; i++)
 		entries[i] = (struct raft_entry){.term = consensus->group_term,
-						 .type = RAFT_COMMAND, .batch = &ary_raft_batch};
+						 .type = RAFT_COMMAND,
+						 .batch = &ary_raft_batch};
 	step.event.submit.entries = entries;
 	step.event.submit.n = (unsigned)count;
 	enum ary_status status = take_step(consensus, &step, err);
@@ -481,8 +482,7 @@ enum ary_group_state ary_consensus_group(const struct ary_consensus *consensus)
 	ARY_CHECK(consensus->has_group);
 	if (consensus->committed >= consensus->last)
 		return ARY_GROUP_COMMITTED;
-	return is_leader(consensus) &&
-		       raft_current_term(&consensus->raft) == consensus->group_term
+	return is_leader(consensus) && raft_current_term(&consensus->raft) == consensus->group_term
 		       ? ARY_GROUP_OPEN
 		       : ARY_GROUP_LOST;
 }
@@ -505,8 +505,8 @@ const struct ary_members *ary_consensus_members(const struct ary_consensus *cons
 enum ary_status ary_consensus_change(struct ary_consensus *consensus, uint64_t now_ms,
 				     const struct ary_members *members, struct ary_error *err)
 {
-	struct raft_entry entry = {
-		.term = raft_current_term(&consensus->raft), .batch = &ary_raft_batch};
+	struct raft_entry entry = {.term = raft_current_term(&consensus->raft),
+				   .batch = &ary_raft_batch};
 	struct step step = {.event = {.type = RAFT_SUBMIT}, .change = members};
 
 	/* A leader that changed the members before its term's first record is committed could lose

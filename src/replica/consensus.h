@@ -22,34 +22,34 @@
 struct ary_consensus;
 
 enum ary_message_kind {
-	ARY_MESSAGE_APPEND = 1,    /* records, or only a sign that the leader is there */
+	ARY_MESSAGE_APPEND = 1, /* records, or only a sign that the leader is there */
 	ARY_MESSAGE_APPEND_RESULT,
 	ARY_MESSAGE_VOTE,
 	ARY_MESSAGE_VOTE_RESULT,
-	ARY_MESSAGE_TOO_FAR,       /* the leader no longer has what the receiver lacks */
-	ARY_MESSAGE_TAKE_OVER,     /* the receiver is to lead */
+	ARY_MESSAGE_TOO_FAR,   /* the leader no longer has what the receiver lacks */
+	ARY_MESSAGE_TAKE_OVER, /* the receiver is to lead */
 	ARY_MESSAGE_KINDS,
 };
 
 /* A message between two machines. Its owner sends all fields, except `peer` and `terms`. */
 struct ary_message {
 	enum ary_message_kind kind;
-	uint64_t peer;       /* the receiver; of a message that was received: the sender */
-	uint64_t term;       /* of the sender */
-	uint64_t seq;        /* APPEND: of the record before the first one; VOTE, TOO_FAR and
+	uint64_t peer;	    /* the receiver; of a message that was received: the sender */
+	uint64_t term;	    /* of the sender */
+	uint64_t seq;	    /* APPEND: of the record before the first one; VOTE, TOO_FAR and
 			      * TAKE_OVER: of the last one; APPEND_RESULT: of the last stored one */
-	uint64_t seq_term;   /* of that record; not of an APPEND_RESULT */
-	uint64_t committed;  /* APPEND: records up to this seq are committed */
-	uint64_t count;      /* APPEND: how many records follow `seq` */
-	uint64_t rejected;   /* APPEND_RESULT: 0, or the seq that did not match */
-	uint64_t features;   /* of the results; libraft's own, as are the next two */
+	uint64_t seq_term;  /* of that record; not of an APPEND_RESULT */
+	uint64_t committed; /* APPEND: records up to this seq are committed */
+	uint64_t count;	    /* APPEND: how many records follow `seq` */
+	uint64_t rejected;  /* APPEND_RESULT: 0, or the seq that did not match */
+	uint64_t features;  /* of the results; libraft's own, as are the next two */
 	uint64_t capacity;
 	uint64_t version;
-	uint64_t time_ms;    /* APPEND: the leader's clock; this module does not look at it */
-	bool is_granted;     /* VOTE_RESULT */
-	bool is_trial;       /* VOTE and its result: the vote would not count yet */
-	bool is_planned;     /* VOTE: the leader wants to be replaced */
-	bool is_full;        /* APPEND_RESULT: the disk of the sender takes no records; this module
+	uint64_t time_ms; /* APPEND: the leader's clock; this module does not look at it */
+	bool is_granted;  /* VOTE_RESULT */
+	bool is_trial;	  /* VOTE and its result: the vote would not count yet */
+	bool is_planned;  /* VOTE: the leader wants to be replaced */
+	bool is_full;	  /* APPEND_RESULT: the disk of the sender takes no records; this module
 			      * does not look at it */
 	const uint64_t *terms; /* received APPEND: the term of each record; borrowed */
 	/* Received APPEND: the members that its only record names; borrowed. NULL: it names none.
@@ -84,10 +84,10 @@ struct ary_consensus_owner {
 };
 
 struct ary_consensus_options {
-	uint64_t id;          /* of this member */
+	uint64_t id;	      /* of this member */
 	uint64_t election_ms; /* without a leader for so long, another one is elected */
 	uint64_t heartbeat_ms;
-	uint32_t seed;        /* members with the same one may compete for long */
+	uint32_t seed; /* members with the same one may compete for long */
 	uint64_t now_ms;
 };
 
@@ -180,7 +180,7 @@ struct ary_consensus_view {
 	uint64_t term;
 	uint64_t leader;    /* 0: not known */
 	uint64_t committed; /* the highest seq that was ever known to be committed */
-	uint64_t last;      /* of the last record in the log */
+	uint64_t last;	    /* of the last record in the log */
 	bool is_settled;    /* this member leads, and the record that begins its term is committed.
 			     * Before that it cannot know all that earlier leaders committed */
 };

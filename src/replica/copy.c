@@ -52,8 +52,8 @@ static enum ary_status announce(struct ary_link *link, enum ary_frame_kind kind,
 static enum ary_status send_log(struct ary_link *link, const struct ary_feed_log *log,
 				uint8_t *chunk, struct ary_error *err)
 {
-	enum ary_status status = announce(link, ARY_FRAME_FILE, ary_segment_log(log->segment),
-					  log->bytes, err);
+	enum ary_status status =
+		announce(link, ARY_FRAME_FILE, ary_segment_log(log->segment), log->bytes, err);
 	uint64_t offset = 0;
 
 	while (status == ARY_OK && offset < log->bytes) {
@@ -112,9 +112,9 @@ static enum ary_status verify_logs(struct ary_store *store, const struct ary_lin
 /* What another machine has asked for. */
 struct copy_request {
 	bool was_member;    /* it belongs to the cluster */
-	uint64_t term;      /* the last one that it knows */
+	uint64_t term;	    /* the last one that it knows */
 	uint64_t kept_from; /* it has kept its records from this seq on; 0: none */
-	bool has_logs;      /* which it will give up */
+	bool has_logs;	    /* which it will give up */
 	bool wants_leader;  /* others may be far behind */
 };
 
@@ -125,8 +125,7 @@ static enum ary_status send_logs(struct ary_cluster *cluster, struct ary_store *
 	struct ary_feed_logs logs = {0};
 	uint64_t coming;
 	uint8_t *chunk = ary_alloc(COPY_CHUNK_BYTES);
-	enum ary_status status =
-		request->has_logs ? verify_logs(store, link, err) : ARY_OK;
+	enum ary_status status = request->has_logs ? verify_logs(store, link, err) : ARY_OK;
 
 	if (status == ARY_OK && request->kept_from > 0)
 		status = announce(link, ARY_FRAME_COPY_HEAD, ary_feed_last_seq(store), 0, err);
@@ -138,9 +137,8 @@ static enum ary_status send_logs(struct ary_cluster *cluster, struct ary_store *
 	}
 	ary_feed_logs_release(&logs);
 	free(chunk);
-	return status == ARY_OK
-		       ? announce(link, ARY_FRAME_COPY_DONE, cluster->node.cluster, 0, err)
-		       : status;
+	return status == ARY_OK ? announce(link, ARY_FRAME_COPY_DONE, cluster->node.cluster, 0, err)
+				: status;
 }
 
 /* A machine that belonged to the cluster before may have helped to commit records that others lack.
@@ -169,8 +167,7 @@ void ary_cluster_copy(void *context, struct ary_link *link, struct ary_bytes bod
 	ary_link_allow_pauses(link);
 	bool may_send = request.kept_from > 0 && !request.wants_leader
 				? ary_feed_last_seq(store) + 1 >= request.kept_from
-				: !request.was_member ||
-					  (view.leads && view.term >= request.term);
+				: !request.was_member || (view.leads && view.term >= request.term);
 	if (may_send && send_logs(cluster, store, link, &request, &err) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "copy_broke_off", &err);
 	ary_cluster_leave(cluster);
@@ -216,8 +213,9 @@ enum ary_status ary_cluster_check_node(struct ary_cluster *cluster, struct ary_e
 	bool is_same = stored.id == node->id || (stored.id == 0 && node->cluster == 0);
 
 	return status == ARY_OK && !is_same
-		       ? ary_fail(err, ARY_INVALID, "%s was emptied or given to a new cluster "
-				  "since this machine was started; start it again",
+		       ? ary_fail(err, ARY_INVALID,
+				  "%s was emptied or given to a new cluster since this machine was "
+				  "started; start it again",
 				  cluster->options.path)
 		       : status;
 }
@@ -348,8 +346,8 @@ enum ary_status ary_cluster_open_logs(struct ary_cluster *cluster, struct ary_di
 
 	if (!ary_buf_printf(&path, "%s/%s%c", cluster->options.path, ARY_NAME_LOGS, '\0'))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a path");
-	enum ary_status status = ary_dir_open(cluster->options.env, (const char *)path.data, true,
-					      logs_out, err);
+	enum ary_status status =
+		ary_dir_open(cluster->options.env, (const char *)path.data, true, logs_out, err);
 	ary_buf_release(&path);
 	return status == ARY_OK && lock_out != NULL
 		       ? ary_dir_lock(cluster->root, ARY_NAME_LOCK, *logs_out, lock_out, err)
@@ -359,12 +357,11 @@ enum ary_status ary_cluster_open_logs(struct ary_cluster *cluster, struct ary_di
 static enum ary_status send_request(struct copy *copy, bool wants_leader)
 {
 	const struct ary_cluster *cluster = copy->cluster;
-	const uint64_t numbers[] = {
-		cluster->node.cluster != 0, cluster->vote.term, cluster->remains.first,
-		cluster->has_data, wants_leader};
+	const uint64_t numbers[] = {cluster->node.cluster != 0, cluster->vote.term,
+				    cluster->remains.first, cluster->has_data, wants_leader};
 
-	return send_numbers(copy->link, ARY_FRAME_COPY, numbers,
-			    sizeof(numbers) / sizeof(*numbers), copy->err);
+	return send_numbers(copy->link, ARY_FRAME_COPY, numbers, sizeof(numbers) / sizeof(*numbers),
+			    copy->err);
 }
 
 /* Lets ary_cluster_cancel break LINK; NULL: not any more. */
@@ -391,14 +388,15 @@ static enum ary_status check_unused(struct copy *copy)
 		return status;
 	bool has_data = inventory.bytes > 0;
 	ary_inventory_release(&inventory);
-	return has_data ? ary_fail(copy->err, ARY_INVALID, "%s has got data since this machine was "
-				   "started, and would lose it; empty it, so that it can copy the "
-				   "cluster's data", copy->cluster->options.path)
+	return has_data ? ary_fail(copy->err, ARY_INVALID,
+				   "%s has got data since this machine was started, and would lose "
+				   "it; empty it, so that it can copy the cluster's data",
+				   copy->cluster->options.path)
 			: ARY_OK;
 }
 
-enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from,
-				      bool wants_leader, struct ary_error *err)
+enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, bool wants_leader,
+				      struct ary_error *err)
 {
 	const struct ary_peers_options *peers = &cluster->options.peers;
 	struct copy copy = {.cluster = cluster, .err = err};

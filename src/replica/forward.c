@@ -32,7 +32,7 @@ struct ary_forward {
 	uint64_t begun_ms;
 	/* If it was sent: */
 	uint64_t id;
-	size_t to;            /* the place of the machine that has it */
+	size_t to; /* the place of the machine that has it */
 	uint64_t bytes;
 	uint64_t deadline_ms; /* for the reply */
 };
@@ -120,8 +120,9 @@ static void fail_lost(struct ary_forward *forward)
 	if (forward->write->op == ARY_WRITE_PART)
 		fail(forward, ARY_BUSY, "the leader was lost; send the value again");
 	else
-		fail(forward, ARY_UNCERTAIN, "the leader was lost before it answered; the write "
-		     "may or may not have been stored");
+		fail(forward, ARY_UNCERTAIN,
+		     "the leader was lost before it answered; the write may or may not have been "
+		     "stored");
 }
 
 /* Handles the result of a write, which a store has decided. If that machine does not lead any more,

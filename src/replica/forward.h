@@ -27,17 +27,17 @@ struct ary_forward_list {
 
 struct ary_forwards {
 	struct ary_cluster *cluster;
-	struct ary_mutex lock;            /* guards the rest */
-	struct ary_forward_list waiting;  /* for a leader, or for room */
-	struct ary_forward_list sent;     /* to the leader, which has not answered yet */
+	struct ary_mutex lock;		 /* guards the rest */
+	struct ary_forward_list waiting; /* for a leader, or for room */
+	struct ary_forward_list sent;	 /* to the leader, which has not answered yet */
 	uint64_t sent_bytes;
-	uint64_t id;                      /* of the last write that was sent */
-	uint64_t start_id;                /* `id` before the first one */
-	uint64_t heard_ms;                /* when the leader has answered last */
-	uint64_t trial_id;                /* the write that was sent as a trial; 0: none */
-	uint64_t trial_term;              /* its leader's */
-	uint64_t known_term;              /* the leader of this term takes writes */
-	bool is_pumping;                  /* a thread passes on what waits */
+	uint64_t id;			  /* of the last write that was sent */
+	uint64_t start_id;		  /* `id` before the first one */
+	uint64_t heard_ms;		  /* when the leader has answered last */
+	uint64_t trial_id;		  /* the write that was sent as a trial; 0: none */
+	uint64_t trial_term;		  /* its leader's */
+	uint64_t known_term;		  /* the leader of this term takes writes */
+	bool is_pumping;		  /* a thread passes on what waits */
 	struct ary_guest_upload *uploads; /* of other machines' clients */
 };
 

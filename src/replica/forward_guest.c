@@ -17,8 +17,8 @@ struct ary_guest_upload {
 	size_t from;
 	uint64_t number;
 	uint64_t used_ms;
-	uint64_t writes;      /* in progress */
-	bool is_old;          /* its number means another upload now */
+	uint64_t writes; /* in progress */
+	bool is_old;	 /* its number means another upload now */
 };
 
 /* A write of a client of another machine. */
@@ -79,7 +79,8 @@ static struct ary_guest_upload *find_upload(const struct guest *guest, struct ar
 			free_if_unused_locked(forwards, upload);
 		}
 		upload = ARY_NEW(struct ary_guest_upload);
-		*upload = (struct ary_guest_upload){.next = forwards->uploads, .upload = made,
+		*upload = (struct ary_guest_upload){.next = forwards->uploads,
+						    .upload = made,
 						    .from = guest->from,
 						    .number = guest->read.upload};
 		forwards->uploads = upload;

@@ -29,8 +29,8 @@ static enum ary_status keep_end(struct ary_cluster *cluster, struct ary_dir *log
 	if (status != ARY_OK)
 		return status;
 	remains.first_log = ary_segment_log(present.logs[0].segment);
-	status = ary_remains_keep(cluster->root, logs, &remains, log.committed, &remains.first,
-				  err);
+	status =
+		ary_remains_keep(cluster->root, logs, &remains, log.committed, &remains.first, err);
 	ary_feed_logs_release(&present);
 	return status;
 }
@@ -74,8 +74,9 @@ static enum ary_status begin_anew(struct ary_cluster *cluster, struct ary_error 
 {
 	struct ary_node node = {.is_copying = true, .has_own = true, .lost = cluster->node.id};
 
-	ary_diag(ARY_DIAG_WARN, "end_damaged", "hint=\"this machine may have lost records that it "
-		 "has confirmed, so it joins the cluster as a new one\"");
+	ary_diag(ARY_DIAG_WARN, "end_damaged",
+		 "hint=\"this machine may have lost records that it has confirmed, so it joins the "
+		 "cluster as a new one\"");
 	cluster->remains = (struct ary_remains){.first = 0};
 	/* An earlier attempt may have kept records, and they are the old member's. */
 	enum ary_status status = ary_kept_remove(cluster->root, err);
@@ -101,7 +102,8 @@ enum ary_status ary_cluster_heal(struct ary_cluster *cluster, struct ary_error *
 	if (status == ARY_OK && !cluster->remains.has_end)
 		status = begin_anew(cluster, err);
 	else if (status == ARY_OK)
-		ary_diag(ARY_DIAG_INFO, "healing", "kept_first=%" PRIu64 " kept_last=%" PRIu64
+		ary_diag(ARY_DIAG_INFO, "healing",
+			 "kept_first=%" PRIu64 " kept_last=%" PRIu64
 			 " hint=\"this machine copies the store of another one\"",
 			 cluster->remains.first, cluster->remains.last);
 	return status == ARY_OK ? ary_cluster_join(cluster, err) : status;

@@ -14,10 +14,10 @@
 struct ary_arrival {
 	struct ary_arrival *next;
 	struct ary_message message;
-	struct ary_buf lines;  /* the records that it brings */
-	struct ary_buf terms;  /* of each record, 8 bytes */
+	struct ary_buf lines;	     /* the records that it brings */
+	struct ary_buf terms;	     /* of each record, 8 bytes */
 	struct ary_members *members; /* that its only record names; owned; NULL: none */
-	bool is_hint;          /* this machine made it: see ary_reads_take_answer */
+	bool is_hint;		     /* this machine made it: see ary_reads_take_answer */
 };
 
 struct ary_inbox {

@@ -61,8 +61,8 @@ bool ary_cluster_greet(void *context, size_t to, struct ary_buf *out)
 	return ary_wire_put_number(out, node.id) &&
 	       ary_wire_put_number(out, node.is_copying ? 0 : node.cluster) &&
 	       ary_wire_put_number(out, has_data ? 1 : 0) &&
-	       ary_wire_put_number(out, cluster->list_hash) &&
-	       ary_wire_put_number(out, known_as) && ary_wire_put_number(out, node.lost) &&
+	       ary_wire_put_number(out, cluster->list_hash) && ary_wire_put_number(out, known_as) &&
+	       ary_wire_put_number(out, node.lost) &&
 	       ary_wire_put_text(out, ary_bytes_of(cluster->options.version)) &&
 	       ary_wire_put_number(out, committed) &&
 	       ary_wire_put_number(out, ARY_FORMAT_VERSION_MAX);
@@ -123,8 +123,9 @@ bool ary_cluster_take_greeting(struct ary_cluster *cluster, size_t from, struct 
 	ary_mutex_unlock(&cluster->lock);
 	if (own == 0 || greeting.cluster == 0 || own == greeting.cluster)
 		return true;
-	ary_diag(ARY_DIAG_ERROR, "other_cluster", "address=%s hint=\"that machine belongs to "
-		 "another cluster; empty its directory if it is to join this one\"",
+	ary_diag(ARY_DIAG_ERROR, "other_cluster",
+		 "address=%s hint=\"that machine belongs to another cluster; empty its directory "
+		 "if it is to join this one\"",
 		 ary_peers_name(cluster->peers, from));
 	return false;
 }
@@ -150,11 +151,11 @@ enum ary_status ary_cluster_look_at_logs(struct ary_cluster *cluster, struct ary
 
 /* What the machines have said. */
 struct census {
-	size_t known;       /* how many have said something, this one included */
-	size_t with_data;   /* the place of one that has data; SIZE_MAX: none */
-	size_t also_data;   /* the place of another one; SIZE_MAX: none */
-	size_t member;      /* the place of one that belongs to a cluster; SIZE_MAX: none */
-	size_t other_list;  /* the place of one with another list; SIZE_MAX: none */
+	size_t known;	   /* how many have said something, this one included */
+	size_t with_data;  /* the place of one that has data; SIZE_MAX: none */
+	size_t also_data;  /* the place of another one; SIZE_MAX: none */
+	size_t member;	   /* the place of one that belongs to a cluster; SIZE_MAX: none */
+	size_t other_list; /* the place of one with another list; SIZE_MAX: none */
 };
 
 static void count_data(struct census *census, size_t place)
@@ -176,7 +177,9 @@ static struct census take_census_locked(const struct ary_cluster *cluster)
 {
 	const struct ary_peers_options *peers = &cluster->options.peers;
 	size_t count = ary_peers_count(cluster->peers);
-	struct census census = {.with_data = SIZE_MAX, .also_data = SIZE_MAX, .member = SIZE_MAX,
+	struct census census = {.with_data = SIZE_MAX,
+				.also_data = SIZE_MAX,
+				.member = SIZE_MAX,
 				.other_list = SIZE_MAX};
 
 	for (size_t place = 0; place < count; place++) {
@@ -236,18 +239,22 @@ static enum ary_status check_census_locked(const struct ary_cluster *cluster,
 	if (cluster->node.cluster != 0)
 		return ARY_OK;
 	if (census->member != SIZE_MAX && has_own_data_locked(cluster))
-		return ary_fail(err, ARY_INVALID, "this machine has data of its own, and %s "
-				"belongs to a cluster already; empty the directory of this one, so "
-				"that it can copy the cluster's data",
-				ary_peers_name(cluster->peers, census->member));
+		return ary_fail(
+			err, ARY_INVALID,
+			"this machine has data of its own, and %s belongs to a cluster already; "
+			"empty the directory of this one, so that it can copy the cluster's data",
+			ary_peers_name(cluster->peers, census->member));
 	if (census->member != SIZE_MAX)
 		return ARY_OK;
 	if (census->other_list != SIZE_MAX)
-		return ary_fail(err, ARY_INVALID, "%s was started with another list of --peers; it "
-				"must be the same everywhere", peers->names[census->other_list]);
+		return ary_fail(err, ARY_INVALID,
+				"%s was started with another list of --peers; it must be the same "
+				"everywhere",
+				peers->names[census->other_list]);
 	if (census->also_data != SIZE_MAX)
-		return ary_fail(err, ARY_INVALID, "both %s and %s have data; a cluster can begin "
-				"with one of them only, so empty the directory of the other one",
+		return ary_fail(err, ARY_INVALID,
+				"both %s and %s have data; a cluster can begin with one of them "
+				"only, so empty the directory of the other one",
 				peers->names[census->with_data], peers->names[census->also_data]);
 	return ARY_OK;
 }
@@ -277,8 +284,9 @@ static void tell_missing_locked(const struct ary_cluster *cluster) ARY_REQUIRES(
 
 	for (size_t place = 0; place < peers->count; place++) {
 		if (place != peers->self && !has_greeted_locked(cluster, place))
-			ary_diag(ARY_DIAG_INFO, "waiting_for_machine", "address=%s hint=\"a new "
-				 "cluster needs all machines of --peers\"", peers->names[place]);
+			ary_diag(ARY_DIAG_INFO, "waiting_for_machine",
+				 "address=%s hint=\"a new cluster needs all machines of --peers\"",
+				 peers->names[place]);
 	}
 }
 
@@ -291,7 +299,8 @@ static void tell_waiting_locked(const struct ary_cluster *cluster, size_t member
 	if (cluster->greetings[member].known_as != 0)
 		ary_diag(ARY_DIAG_WARN, "not_a_member",
 			 "hint=\"the member at this address had other data; if that is lost, run "
-			 "'aryavarth cluster replace %s %s'\"", self, self);
+			 "'aryavarth cluster replace %s %s'\"",
+			 self, self);
 	else
 		ary_diag(ARY_DIAG_WARN, "not_a_member", "hint=\"run 'aryavarth cluster add %s'\"",
 			 self);
@@ -310,8 +319,9 @@ static enum ary_status await_cluster(struct ary_cluster *cluster, size_t *from_o
 	bool is_member = cluster->node.cluster != 0 && !cluster->node.is_copying &&
 			 cluster->remains.first == 0;
 	if (is_member && !cluster->has_data)
-		status = ary_fail(err, ARY_CORRUPT, "%s/%s is empty, but this machine is a member "
-				  "of a cluster, and has had data; put the logs back",
+		status = ary_fail(err, ARY_CORRUPT,
+				  "%s/%s is empty, but this machine is a member of a cluster, and "
+				  "has had data; put the logs back",
 				  cluster->options.path, ARY_NAME_LOGS);
 	*from_out = is_member ? self : SIZE_MAX;
 	while (status == ARY_OK && *from_out == SIZE_MAX) {

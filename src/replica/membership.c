@@ -25,7 +25,7 @@ struct ary_member_request {
 	struct ary_member_request *next;
 	struct ary_write *write;
 	enum ary_member_change kind;
-	char address[ARY_MEMBER_ADDRESS_BYTES];   /* of a member; ADD: of the new machine */
+	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* of a member; ADD: of the new machine */
 	char successor[ARY_MEMBER_ADDRESS_BYTES]; /* REPLACE */
 	uint64_t deadline_ms;
 	uint64_t seq; /* it is done when this record is committed; 0: not written yet */
@@ -132,9 +132,9 @@ static void give_up(struct ary_membership *membership, struct ary_member_request
 
 	/* The next leader may have its record. */
 	if (request->seq != 0)
-		status = ary_fail(&request->write->error, ARY_UNCERTAIN, "most machines have not "
-				  "confirmed this in time, or another one leads now; the members "
-				  "may or may not change");
+		status = ary_fail(&request->write->error, ARY_UNCERTAIN,
+				  "most machines have not confirmed this in time, or another one "
+				  "leads now; the members may or may not change");
 	end(membership, request, status);
 }
 
@@ -240,7 +240,7 @@ struct attempt {
 	struct ary_members members; /* as they are now */
 	uint64_t now_ms;
 	enum ary_status broken;
-	struct ary_error *err;      /* of the log */
+	struct ary_error *err; /* of the log */
 };
 
 static enum ary_status write_change(struct attempt *attempt)
@@ -273,9 +273,11 @@ static enum ary_status meet(struct attempt *attempt, const char *address, struct
 	if (!out->is_known)
 		return attempt->now_ms < attempt->request->deadline_ms
 			       ? ARY_OK
-			       : ary_fail(err, ARY_BUSY, "%s does not answer; start it first, with "
-					  "an empty directory, and with this cluster's addresses "
-					  "and its own in --peers", address);
+			       : ary_fail(err, ARY_BUSY,
+					  "%s does not answer; start it first, with an empty "
+					  "directory, and with this cluster's addresses and its "
+					  "own in --peers",
+					  address);
 	if (out->cluster != 0 && out->cluster != own)
 		return ary_fail(err, ARY_CONFLICT, "%s belongs to another cluster", address);
 	if (out->cluster == 0 && out->has_data)
@@ -331,8 +333,10 @@ static enum ary_status remove_at(struct attempt *attempt, const char *address)
 	}
 	remove_member(members, member);
 	if (!has_majority(membership, members))
-		return ary_fail(err, ARY_CONFLICT, "without %s, too few of the voters would be "
-				"there to decide anything", address);
+		return ary_fail(
+			err, ARY_CONFLICT,
+			"without %s, too few of the voters would be there to decide anything",
+			address);
 	return write_change(attempt);
 }
 
@@ -357,8 +361,9 @@ static enum ary_status replace(struct attempt *attempt)
 	if (!is_back && (status != ARY_OK || !greeting.is_known))
 		return status;
 	if (is_back || greeting.id == member->id)
-		return ary_fail(err, ARY_CONFLICT, "%s is there, with its data; nothing is to be "
-				"replaced", request->address);
+		return ary_fail(err, ARY_CONFLICT,
+				"%s is there, with its data; nothing is to be replaced",
+				request->address);
 	/* The member is gone for good. Its successor is there, but can only come after it, as
 	 * libraft keeps the progress of members by their places in the list. */
 	status = remove_at(attempt, request->address);
@@ -386,19 +391,25 @@ static enum ary_status let_lead(struct attempt *attempt, const char *address)
 		return ARY_OK;
 	}
 	if (member->role != ARY_MEMBER_VOTER)
-		return ary_fail(err, ARY_CONFLICT, member->role == ARY_MEMBER_COPY
-				? "%s is a copy, which never leads"
-				: "%s is still joining, and cannot lead yet", address);
+		return ary_fail(err, ARY_CONFLICT,
+				member->role == ARY_MEMBER_COPY
+					? "%s is a copy, which never leads"
+					: "%s is still joining, and cannot lead yet",
+				address);
 	if (has_wrong_clock(membership, member))
-		return ary_fail(err, ARY_CONFLICT, "the clock of %s differs by more than a minute "
-				"from those of most others; set it first", address);
+		return ary_fail(err, ARY_CONFLICT,
+				"the clock of %s differs by more than a minute from those of most "
+				"others; set it first",
+				address);
 	if (can_decide(membership, member))
 		attempt->broken = ary_consensus_hand_over(consensus, attempt->now_ms, member->id,
 							  attempt->err);
 	return attempt->now_ms < attempt->request->deadline_ms
 		       ? ARY_OK
-		       : ary_fail(err, ARY_BUSY, "%s is not there, or lacks the last writes, so "
-				  "it cannot lead now", address);
+		       : ary_fail(
+				 err, ARY_BUSY,
+				 "%s is not there, or lacks the last writes, so it cannot lead now",
+				 address);
 }
 
 static enum ary_status try_request(struct attempt *attempt)
@@ -501,7 +512,10 @@ static enum ary_status run_first(struct ary_membership *membership,
 				 struct ary_error *err)
 {
 	struct attempt attempt = {
-		.membership = membership, .request = request, .now_ms = now_ms, .err = err,
+		.membership = membership,
+		.request = request,
+		.now_ms = now_ms,
+		.err = err,
 		.members = *ary_consensus_members(membership->cluster->consensus),
 	};
 	enum ary_status status = try_request(&attempt);

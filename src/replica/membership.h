@@ -44,10 +44,10 @@ struct ary_member_wish {
 
 struct ary_membership {
 	struct ary_cluster *cluster;
-	struct ary_mutex lock;             /* guards `first` */
-	struct ary_member_request *first;  /* the only one that is handled */
-	size_t wanted;                     /* the place of a machine that is to come, or SIZE_MAX */
-	uint64_t lost_due_ms;              /* when to look again for members that lost records */
+	struct ary_mutex lock;		  /* guards `first` */
+	struct ary_member_request *first; /* the only one that is handled */
+	size_t wanted;			  /* the place of a machine that is to come, or SIZE_MAX */
+	uint64_t lost_due_ms;		  /* when to look again for members that lost records */
 };
 
 void ary_membership_init(struct ary_membership *membership, struct ary_cluster *cluster);

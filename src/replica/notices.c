@@ -26,8 +26,10 @@ static void look_at(struct ary_cluster *cluster, size_t place, uint64_t now_ms)
 		notices->there_ms[place] = now_ms;
 	bool is_lost = now_ms - notices->there_ms[place] >= absence_ms;
 	if (is_lost && !notices->is_lost[place])
-		ary_diag(ARY_DIAG_WARN, "machine_lost", "address=%s hint=\"it does not run, or the "
-			 "network between it and this machine is cut\"", name);
+		ary_diag(ARY_DIAG_WARN, "machine_lost",
+			 "address=%s hint=\"it does not run, or the network between it and this "
+			 "machine is cut\"",
+			 name);
 	else if (!is_lost && notices->is_lost[place])
 		ary_diag(ARY_DIAG_INFO, "machine_back", "address=%s", name);
 	notices->is_lost[place] = is_lost;
@@ -51,15 +53,18 @@ static void count_voters(struct ary_cluster *cluster, const struct ary_view *vie
 	}
 	bool has_too_few = view->voter_count - missing <= view->voter_count / 2;
 	if (has_too_few && !notices->has_too_few)
-		ary_diag(ARY_DIAG_WARN, "waiting_for_majority", "missing=%s hint=\"requests get "
-			 "503 until more than half of the machines are there\"", names);
+		ary_diag(ARY_DIAG_WARN, "waiting_for_majority",
+			 "missing=%s hint=\"requests get 503 until more than half of the machines "
+			 "are there\"",
+			 names);
 	notices->has_too_few = has_too_few;
 }
 
 static void tell_removed(void)
 {
-	ary_diag(ARY_DIAG_WARN, "removed", "hint=\"this machine was removed from the cluster; stop "
-		 "it, and empty its directory before you use it again\"");
+	ary_diag(ARY_DIAG_WARN, "removed",
+		 "hint=\"this machine was removed from the cluster; stop it, and empty its "
+		 "directory before you use it again\"");
 }
 
 /* Whether another machine knows later members than this one, and this one is not among them. */

@@ -14,10 +14,10 @@
 struct ary_cluster;
 
 struct ary_notices {
-	uint64_t due_ms;                  /* when to look again */
+	uint64_t due_ms;		   /* when to look again */
 	uint64_t there_ms[ARY_PLACES_MAX]; /* when the member was there last; 0: it is none */
-	bool is_lost[ARY_PLACES_MAX];     /* and that was reported */
-	bool has_too_few;                 /* so was that */
+	bool is_lost[ARY_PLACES_MAX];	   /* and that was reported */
+	bool has_too_few;		   /* so was that */
 };
 
 /* Looks whether there is something to tell. */

@@ -28,11 +28,11 @@ enum { ARY_OUTBOX_PARCELS_MAX = 64 };
 
 /* All zero: empty. */
 struct ary_outbox {
-	size_t size;          /* of all that waits */
+	size_t size;	      /* of all that waits */
 	struct ary_buf bytes; /* all but the parcels */
 	struct {
 		struct ary_parcel *parcel; /* owned */
-		size_t at;    /* so many of `bytes` come before it */
+		size_t at;		   /* so many of `bytes` come before it */
 	} parcels[ARY_OUTBOX_PARCELS_MAX];
 	size_t parcel_count;
 };

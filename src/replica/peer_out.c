@@ -55,9 +55,9 @@ static void open_link(struct ary_peer_out *out)
 	struct ary_buf hello = {0};
 	struct ary_error err;
 	bool tells_loss = false;
-	enum ary_status status =
-		ary_link_connect(&out->address, options->has_key ? &options->key : NULL,
-				 OPEN_TIMEOUT_MS, &link, &err);
+	enum ary_status status = ary_link_connect(&out->address,
+						  options->has_key ? &options->key : NULL,
+						  OPEN_TIMEOUT_MS, &link, &err);
 
 	if (status == ARY_OK && (!put_hello(out, &hello, &tells_loss) ||
 				 ary_link_send(link, hello.data, hello.size, &err) != ARY_OK)) {
@@ -225,8 +225,7 @@ enum ary_status ary_peer_out_start(struct ary_peer_out *out,
 	ary_cond_init(&out->changed);
 	if (to == options->self)
 		return ARY_OK;
-	enum ary_status status =
-		ary_thread_start(&out->thread, "peer-out", run_sender, out, err);
+	enum ary_status status = ary_thread_start(&out->thread, "peer-out", run_sender, out, err);
 	if (status != ARY_OK) {
 		ary_cond_release(&out->changed);
 		ary_mutex_release(&out->lock);

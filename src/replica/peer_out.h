@@ -12,22 +12,22 @@
 
 struct ary_peer_out {
 	const struct ary_peers_options *options;
-	size_t to;               /* the place of the other machine */
+	size_t to; /* the place of the other machine */
 	char name[ARY_MEMBER_ADDRESS_BYTES];
 	struct ary_address address;
 	struct ary_thread thread;
-	struct ary_mutex lock;   /* guards the rest */
+	struct ary_mutex lock; /* guards the rest */
 	struct ary_cond changed;
 	struct ary_outbox pending;
-	struct ary_link *link;   /* NULL: not connected */
-	uint64_t connection;     /* the number of `link` */
-	uint64_t retry_ms;       /* the next pause after a failure; 0: the shortest */
-	bool is_old;             /* it must be opened anew */
-	bool renews;             /* it is being opened anew, and `pending` waits for that */
-	bool has_lost;           /* frames; the other machine does not know it yet */
-	bool rests;              /* nothing is to be sent for now */
+	struct ary_link *link; /* NULL: not connected */
+	uint64_t connection;   /* the number of `link` */
+	uint64_t retry_ms;     /* the next pause after a failure; 0: the shortest */
+	bool is_old;	       /* it must be opened anew */
+	bool renews;	       /* it is being opened anew, and `pending` waits for that */
+	bool has_lost;	       /* frames; the other machine does not know it yet */
+	bool rests;	       /* nothing is to be sent for now */
 	bool stopping;
-	bool has_ended;          /* the thread */
+	bool has_ended; /* the thread */
 };
 
 /* Begins to connect to machine TO, unless that is this one. OUT must be all zero. Borrows OPTIONS.

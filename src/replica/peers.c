@@ -25,27 +25,27 @@ enum {
 /* A connection from another machine. */
 struct incoming {
 	struct ary_peers *peers;
-	int fd;                  /* the thread's own; taken by the link */
+	int fd; /* the thread's own; taken by the link */
 	struct ary_thread thread;
 	struct incoming *next;
-	uint64_t number;         /* later ones have higher numbers */
+	uint64_t number; /* later ones have higher numbers */
 	/* Guarded by the lock of the peers: */
 	struct ary_link *link;
-	size_t from;             /* SIZE_MAX: not known yet */
-	bool has_greeted;        /* and the handler knows it */
-	bool is_old;             /* the same machine has a newer one */
+	size_t from;	  /* SIZE_MAX: not known yet */
+	bool has_greeted; /* and the handler knows it */
+	bool is_old;	  /* the same machine has a newer one */
 	bool has_ended;
 };
 
 struct ary_peers {
 	struct ary_peers_options options;
 	struct ary_peer_out outgoing[ARY_PLACES_MAX];
-	_Atomic size_t count;    /* of places; what belongs to one does not change any more */
+	_Atomic size_t count; /* of places; what belongs to one does not change any more */
 	int listen_fd;
 	struct ary_sockets sockets;
 	struct ary_thread acceptor;
 	struct ary_mutex hello_lock; /* a HELLO is being handled; so the last one counts */
-	struct ary_mutex lock;   /* guards the rest */
+	struct ary_mutex lock;	     /* guards the rest */
 	struct incoming *incoming;
 	size_t incoming_count;
 	uint64_t incoming_number;
@@ -88,8 +88,9 @@ static void tell_stranger(struct ary_peers *peers, const char *name)
 	snprintf(peers->stranger, sizeof(peers->stranger), "%s", name);
 	ary_mutex_unlock(&peers->lock);
 	if (!is_told)
-		ary_diag(ARY_DIAG_WARN, "stranger", "name=%s hint=\"it is no member; see "
-			 "'aryavarth help cluster'\"", ary_diag_quote(name, quoted));
+		ary_diag(ARY_DIAG_WARN, "stranger",
+			 "name=%s hint=\"it is no member; see 'aryavarth help cluster'\"",
+			 ary_diag_quote(name, quoted));
 }
 
 /* Returns the place of the machine whose HELLO is WIRE. SIZE_MAX: it has none. */
@@ -252,8 +253,8 @@ static void start_receiver(struct ary_peers *peers, int fd)
 	ary_mutex_lock(&peers->lock);
 	incoming->number = ++peers->incoming_number;
 	bool takes = peers->incoming_count < INCOMING_MAX &&
-		     ary_thread_start(&incoming->thread, "peer-in", run_receiver, incoming,
-				      NULL) == ARY_OK;
+		     ary_thread_start(&incoming->thread, "peer-in", run_receiver, incoming, NULL) ==
+			     ARY_OK;
 	if (takes) {
 		incoming->next = peers->incoming;
 		peers->incoming = incoming;
@@ -404,9 +405,9 @@ static enum ary_status start_threads(struct ary_peers *peers, struct ary_error *
 
 	for (size_t i = 0; status == ARY_OK && i < options->count; i++)
 		status = take_place(peers, options->names[i], &options->addresses[i], err);
-	return status == ARY_OK ? ary_thread_start(&peers->acceptor, "peers", run_acceptor, peers,
-						   err)
-				: status;
+	return status == ARY_OK
+		       ? ary_thread_start(&peers->acceptor, "peers", run_acceptor, peers, err)
+		       : status;
 }
 
 enum ary_status ary_peers_start(const struct ary_peers_options *options, struct ary_peers **out,
@@ -424,8 +425,8 @@ enum ary_status ary_peers_start(const struct ary_peers_options *options, struct 
 	} else {
 		status = ary_sockets_init(&peers->sockets, err);
 	}
-	if (status == ARY_OK && !ary_sockets_want(&peers->sockets, peers->listen_fd,
-							peers, ARY_WANT_BYTES, false))
+	if (status == ARY_OK &&
+	    !ary_sockets_want(&peers->sockets, peers->listen_fd, peers, ARY_WANT_BYTES, false))
 		status = ary_fail(err, ARY_BUSY, "no room to wait for other machines");
 	/* The threads may need it at once. */
 	*out = peers;

@@ -46,7 +46,7 @@ struct ary_peers_options {
 	char names[ARY_MEMBERS_MAX][ARY_MEMBER_ADDRESS_BYTES]; /* HOST:PORT, as they are given */
 	struct ary_address addresses[ARY_MEMBERS_MAX];
 	size_t count;
-	size_t self;                    /* this one */
+	size_t self; /* this one */
 	bool has_key;
 	struct ary_link_key key;
 	struct ary_peers_handler handler;

@@ -44,8 +44,10 @@ static void give_back(void *data, void *block)
 void ary_raft_prepare_memory(void)
 {
 	/* The core of libraft aligns nothing. */
-	static struct raft_heap heap = {
-		.malloc = get, .calloc = get_many, .realloc = resize, .free = give_back};
+	static struct raft_heap heap = {.malloc = get,
+					.calloc = get_many,
+					.realloc = resize,
+					.free = give_back};
 
 	raft_heap_set(&heap);
 }

@@ -113,8 +113,9 @@ bool ary_raft_give_entries(const struct ary_message *message, void *batch,
 		return true;
 	out->entries = ary_try_alloc_zeroed((size_t)message->count * sizeof(*out->entries));
 	for (size_t i = 0; out->entries != NULL && i < message->count; i++)
-		out->entries[i] = (struct raft_entry){
-			.term = message->terms[i], .type = RAFT_COMMAND, .batch = batch};
+		out->entries[i] = (struct raft_entry){.term = message->terms[i],
+						      .type = RAFT_COMMAND,
+						      .batch = batch};
 	return out->entries != NULL;
 }
 

@@ -25,8 +25,7 @@ void ary_reads_init(struct ary_reads *reads, struct ary_cluster *cluster)
 
 void ary_reads_release(struct ary_reads *reads)
 {
-	ARY_CHECK(reads->waiting == NULL && reads->behind == NULL &&
-		  reads->question.reads == NULL);
+	ARY_CHECK(reads->waiting == NULL && reads->behind == NULL && reads->question.reads == NULL);
 	ary_mutex_release(&reads->lock);
 }
 
@@ -111,8 +110,7 @@ static bool is_confirmed_locked(const struct ary_reads *reads, const struct ary_
 
 /* Begins the next question if there is none, and reads wait for one. Reads that can go on at once
  * are moved to *READY. */
-static void ask_locked(struct ary_reads *reads, struct ary_read **ready)
-	ARY_REQUIRES(&reads->lock)
+static void ask_locked(struct ary_reads *reads, struct ary_read **ready) ARY_REQUIRES(&reads->lock)
 {
 	struct ary_question *question = &reads->question;
 	struct ary_view view;
@@ -120,7 +118,8 @@ static void ask_locked(struct ary_reads *reads, struct ary_read **ready)
 	ary_cluster_view(reads->cluster, &view);
 	if (question->is_open || reads->waiting == NULL || (!view.leads && view.leader == 0))
 		return;
-	*question = (struct ary_question){.number = ++reads->number, .term = view.term,
+	*question = (struct ary_question){.number = ++reads->number,
+					  .term = view.term,
 					  .is_open = true};
 	move(&reads->waiting, &question->reads);
 	if (view.leads && is_confirmed_locked(reads, &view)) {
@@ -331,8 +330,13 @@ static void push_commit(struct ary_cluster *cluster, size_t place, uint64_t term
 
 	arrival->is_hint = true;
 	arrival->message = (struct ary_message){
-		.kind = ARY_MESSAGE_APPEND, .peer = ary_cluster_id_at(cluster, place), .term = term,
-		.seq = seq, .seq_term = term, .committed = seq, .time_ms = time_ms,
+		.kind = ARY_MESSAGE_APPEND,
+		.peer = ary_cluster_id_at(cluster, place),
+		.term = term,
+		.seq = seq,
+		.seq_term = term,
+		.committed = seq,
+		.time_ms = time_ms,
 	};
 	ary_cluster_push(cluster, arrival);
 }

@@ -32,7 +32,7 @@ struct ary_read {
 	enum ary_status status;
 	/* Private. */
 	struct ary_read *next;
-	uint64_t seq;         /* it waits until this machine is so far */
+	uint64_t seq; /* it waits until this machine is so far */
 	uint64_t deadline_ms;
 };
 
@@ -42,17 +42,17 @@ struct ary_question {
 	uint64_t number;
 	uint64_t term;
 	uint64_t asked_ms;
-	unsigned answers;       /* a bit for each machine, by its place */
+	unsigned answers; /* a bit for each machine, by its place */
 	bool is_open;
 };
 
 struct ary_reads {
 	struct ary_cluster *cluster;
-	struct ary_mutex lock;     /* guards the rest */
+	struct ary_mutex lock; /* guards the rest */
 	struct ary_question question;
-	uint64_t number;           /* of the last question */
-	struct ary_read *waiting;  /* for the next question */
-	struct ary_read *behind;   /* until this machine is as far as the leader was */
+	uint64_t number;	  /* of the last question */
+	struct ary_read *waiting; /* for the next question */
+	struct ary_read *behind;  /* until this machine is as far as the leader was */
 };
 
 void ary_reads_init(struct ary_reads *reads, struct ary_cluster *cluster);

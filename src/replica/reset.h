@@ -9,7 +9,7 @@
 
 struct ary_reset_report {
 	uint64_t committed; /* records up to this seq are known to be committed */
-	uint64_t last;      /* those up to this one are there. A later one may have been
+	uint64_t last;	    /* those up to this one are there. A later one may have been
 			     * acknowledged, and is lost then */
 };
 

@@ -107,9 +107,18 @@ static void list_numbers(const struct ary_message *message, uint64_t out[NUMBERS
 			       (message->is_planned ? FLAG_PLANNED : 0) |
 			       (message->is_full ? FLAG_FULL : 0);
 	const uint64_t numbers[NUMBERS] = {
-		(uint64_t)message->kind, message->term, message->seq, message->seq_term,
-		message->committed, message->count, message->rejected, message->features,
-		message->capacity, message->version, flags, message->time_ms,
+		(uint64_t)message->kind,
+		message->term,
+		message->seq,
+		message->seq_term,
+		message->committed,
+		message->count,
+		message->rejected,
+		message->features,
+		message->capacity,
+		message->version,
+		flags,
+		message->time_ms,
 	};
 
 	memcpy(out, numbers, sizeof(numbers));

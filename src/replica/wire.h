@@ -20,21 +20,21 @@
 #include "replica/consensus.h"
 
 enum ary_frame_kind {
-	ARY_FRAME_HELLO = 1,  /* the first one of a connection: who its sender is */
-	ARY_FRAME_MESSAGE,    /* a message of consensus.h, and the records that it brings */
-	ARY_FRAME_CONFIRM,    /* is this term still yours? */
+	ARY_FRAME_HELLO = 1, /* the first one of a connection: who its sender is */
+	ARY_FRAME_MESSAGE,   /* a message of consensus.h, and the records that it brings */
+	ARY_FRAME_CONFIRM,   /* is this term still yours? */
 	ARY_FRAME_CONFIRMED,
-	ARY_FRAME_READ,       /* what must a read have seen? */
+	ARY_FRAME_READ, /* what must a read have seen? */
 	ARY_FRAME_READ_DONE,
-	ARY_FRAME_WRITE,      /* a write for the leader */
+	ARY_FRAME_WRITE, /* a write for the leader */
 	ARY_FRAME_WRITE_DONE,
-	ARY_FRAME_COPY,       /* the first one of a connection: send me your files */
+	ARY_FRAME_COPY, /* the first one of a connection: send me your files */
 	ARY_FRAME_FILE,
 	ARY_FRAME_COPY_DONE,
 	ARY_FRAME_PROGRESS,   /* how far each machine is, as the leader knows it */
 	ARY_FRAME_UPLOAD_END, /* the client has all it needs, or has gone */
 	ARY_FRAME_COPY_HEAD,  /* before the first file: up to which seq all is committed */
-	ARY_FRAME_LOST,       /* after HELLO: replies that were to come before may be lost */
+	ARY_FRAME_LOST,	      /* after HELLO: replies that were to come before may be lost */
 	ARY_FRAME_CLOCK,      /* what time is it? */
 	ARY_FRAME_CLOCK_DONE,
 };

@@ -97,8 +97,7 @@ bool ary_write_put(struct ary_buf *out, const struct ary_write *first, uint64_t 
 		first = &flat;
 	}
 	bool done = ary_wire_put_number(out, first->is_batch ? 1 : 0) &&
-		    ary_wire_put_number(out, count_of(first)) &&
-		    ary_wire_put_number(out, upload) &&
+		    ary_wire_put_number(out, count_of(first)) && ary_wire_put_number(out, upload) &&
 		    ary_wire_put_number(out, first->timing != NULL ? 1 : 0);
 
 	for (const struct ary_write *write = first; done && write != NULL;
@@ -117,7 +116,8 @@ static void read_set(struct ary_wire *wire, uint64_t **seqs, struct ary_match_se
 	wire->is_bad = wire->is_bad || kind > ARY_MATCH_LIST || count > wire->rest.size / 8;
 	if (wire->is_bad)
 		return;
-	*out = (struct ary_match_set){.kind = (enum ary_match)kind, .seqs = *seqs,
+	*out = (struct ary_match_set){.kind = (enum ary_match)kind,
+				      .seqs = *seqs,
 				      .count = (size_t)count};
 	for (uint64_t i = 0; i < count; i++)
 		*(*seqs)++ = ary_wire_number(wire);

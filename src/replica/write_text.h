@@ -19,11 +19,11 @@ ARY_MUST_CHECK bool ary_write_put(struct ary_buf *out, const struct ary_write *f
 struct ary_read_write {
 	struct ary_write *writes; /* linked as a batch */
 	uint64_t count;
-	uint64_t *seqs;           /* of the conditions */
-	uint64_t upload;          /* the number for it; 0: it has none */
+	uint64_t *seqs;		     /* of the conditions */
+	uint64_t upload;	     /* the number for it; 0: it has none */
 	struct ary_member_wish wish; /* that the first write has, if it has one */
 	struct ary_place_step step;  /* the same */
-	bool is_timed;            /* the client wants to know where the time goes */
+	bool is_timed;		     /* the client wants to know where the time goes */
 };
 
 /* Reads a write from WIRE. Its views borrow from there. INVALID: it has another form. NO_MEMORY.

@@ -36,8 +36,8 @@ static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
 	uint64_t more = store->options.batch_bytes_max;
 	uint64_t total_bytes;
 	if (committer->space_checked_ns == 0)
-		committer->space_exact_bytes =
-			free_bytes - ary_min_u64(free_bytes, SPACE_LATE_BYTES);
+		committer->space_exact_bytes = free_bytes -
+					       ary_min_u64(free_bytes, SPACE_LATE_BYTES);
 	uint64_t left = committer->space_exact_bytes;
 	left -= ary_min_u64(left, appended - committer->space_exact_at);
 	uint64_t usable_bytes = usable(store, free_bytes);
@@ -89,8 +89,8 @@ void ary_append_note_full(struct ary_store *store)
 	struct ary_committer *committer = &store->committer;
 	/* If a quota is full, the free space of the disk does not show it. So the next check waits
 	 * a while. */
-	committer->space_probe_ns =
-		ary_monotonic_ns(store->options.env) + ARY_SPACE_PROBE_MS * UINT64_C(1000000);
+	committer->space_probe_ns = ary_monotonic_ns(store->options.env) +
+				    ARY_SPACE_PROBE_MS * UINT64_C(1000000);
 	/* The folder `history` goes, also if the disk is full again before it was said to have
 	 * room. */
 	if (!atomic_exchange(&store->disk_full, true))
@@ -100,10 +100,11 @@ void ary_append_note_full(struct ary_store *store)
 	committer->full_told = true;
 	/* Logs that were left alone are worth a compaction now. */
 	store->compactor.quiet_stale_bytes = 0;
-	ary_diag(ARY_DIAG_ERROR, "disk_full", "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64
+	ary_diag(ARY_DIAG_ERROR, "disk_full",
+		 "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64
 		 " hint=\"writes are refused, deletes are accepted; free some space, or delete "
-		 "keys and compact\"", committer->space_free_bytes,
-		 store->options.disk_reserve_bytes);
+		 "keys and compact\"",
+		 committer->space_free_bytes, store->options.disk_reserve_bytes);
 }
 
 bool ary_append_has_room(struct ary_store *store)
@@ -129,8 +130,9 @@ void ary_append_probe_space(struct ary_store *store)
 	if (atomic_load(&store->disk_full))
 		return;
 	committer->full_told = false;
-	ary_diag(ARY_DIAG_INFO, "disk_has_room", "free_bytes=%" PRIu64
-		 " hint=\"writes are accepted again\"", committer->space_free_bytes);
+	ary_diag(ARY_DIAG_INFO, "disk_has_room",
+		 "free_bytes=%" PRIu64 " hint=\"writes are accepted again\"",
+		 committer->space_free_bytes);
 }
 
 /* ---- The next log ----
@@ -160,8 +162,8 @@ static enum ary_status create_log(struct ary_store *store, struct ary_segment **
 	const struct ary_log *last = ary_logs_last(&store->logs);
 	uint64_t number = last == NULL ? 0 : ary_segment_log(last->segment) + 1;
 	struct ary_segment *segment;
-	enum ary_status status = ary_segment_create(store->dir, number, false, next_slot(store),
-						    &segment, err);
+	enum ary_status status =
+		ary_segment_create(store->dir, number, false, next_slot(store), &segment, err);
 	if (status != ARY_OK)
 		return status;
 	store->committer.has_slot = false;
@@ -342,8 +344,8 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 		status = put_mode(store, append, ARY_OP_LOG);
 	if (status == ARY_OK && committer->mark_due)
 		status = put_mode(store, append, ARY_OP_MARK);
-	if (status == ARY_OK && atomic_load(&store->latest_ms) >
-					ary_max_u64(committer->stated_ms, append->time_ms))
+	if (status == ARY_OK &&
+	    atomic_load(&store->latest_ms) > ary_max_u64(committer->stated_ms, append->time_ms))
 		status = put_latest(store, append);
 	if (status == ARY_OK && store->is_shared && append->lines == 0)
 		status = ary_tail_put_mark(store, append);

@@ -35,22 +35,22 @@
 
 /* The group that is being prepared. */
 struct ary_append {
-	struct ary_log *log;     /* the one that it goes to; borrowed */
-	uint64_t offset;         /* of the group in the log's file */
-	uint64_t time_ms;        /* for every record that has no time of its own */
-	uint64_t latest_ms;      /* the time of a Mark in the group that has its own; or 0 */
-	uint64_t seq_before;     /* the store's seq, restored if nothing is stored */
-	uint64_t seq_last;       /* of the last record, in the group or before it */
-	uint64_t seq_jumped;     /* of the group's last record after a jump; or 0 */
+	struct ary_log *log; /* the one that it goes to; borrowed */
+	uint64_t offset;     /* of the group in the log's file */
+	uint64_t time_ms;    /* for every record that has no time of its own */
+	uint64_t latest_ms;  /* the time of a Mark in the group that has its own; or 0 */
+	uint64_t seq_before; /* the store's seq, restored if nothing is stored */
+	uint64_t seq_last;   /* of the last record, in the group or before it */
+	uint64_t seq_jumped; /* of the group's last record after a jump; or 0 */
 	uint64_t lines;
-	uint64_t data_bytes;     /* of records that other machines get, too; at the group's end */
+	uint64_t data_bytes;	  /* of records that other machines get, too; at the group's end */
 	uint64_t tombstone_bytes; /* of Rm and Expire records */
-	uint64_t mark_bytes;      /* of Mark records */
+	uint64_t mark_bytes;	  /* of Mark records */
 	uint64_t overhead_bytes;  /* of Log and Seal records */
 	enum ary_durability durability; /* the store's, or a stronger one that a write asks for */
-	bool sync;               /* must be synced in any mode */
-	bool has_seal;           /* the next log becomes the active one after this group */
-	bool is_last;            /* this run appends nothing more to the log after this group */
+	bool sync;			/* must be synced in any mode */
+	bool has_seal;			/* the next log becomes the active one after this group */
+	bool is_last; /* this run appends nothing more to the log after this group */
 };
 
 /* Begins a group for the active log, and creates that log if there is none. If the log is new, the
@@ -69,8 +69,7 @@ ARY_MUST_CHECK enum ary_status ary_append_line(struct ary_store *store, struct a
  * the store's seq is not far beyond that, it jumps, and a Mark with the new seq joins the group.
  * NO_MEMORY: nothing has changed. */
 ARY_MUST_CHECK enum ary_status ary_append_jump_past(struct ary_store *store,
-						    struct ary_append *append,
-						    uint64_t source_seq);
+						    struct ary_append *append, uint64_t source_seq);
 
 /* Writes the group to the log, and makes it as durable as APPEND asks. If the log is full then, it
  * is sealed, and the next log becomes the active one.

@@ -29,8 +29,8 @@ uint64_t ary_clock_now_ms(struct ary_store *store)
 
 struct ary_moment ary_clock_now(struct ary_store *store)
 {
-	uint64_t steady_ms =
-		atomic_load(&store->follows) ? 0 : ary_monotonic_ms(store->options.env);
+	uint64_t steady_ms = atomic_load(&store->follows) ? 0
+							  : ary_monotonic_ms(store->options.env);
 	return (struct ary_moment){{ary_clock_now_ms(store), steady_ms}};
 }
 
@@ -67,8 +67,7 @@ uint64_t ary_clock_take_ms(struct ary_store *store)
 static void keep_latest(_Atomic uint64_t *latest_ms, uint64_t time_ms)
 {
 	uint64_t before_ms = atomic_load(latest_ms);
-	while (time_ms > before_ms &&
-	       !atomic_compare_exchange_weak(latest_ms, &before_ms, time_ms))
+	while (time_ms > before_ms && !atomic_compare_exchange_weak(latest_ms, &before_ms, time_ms))
 		;
 }
 

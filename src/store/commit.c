@@ -145,9 +145,9 @@ void ary_store_submit(struct ary_store *store, struct ary_write *write)
 		ary_mutex_unlock(&store->queue.lock);
 		/* The text is made without the lock, because the commit thread needs that too. */
 		if (status != ARY_OK)
-			ary_fail(&write->error, status, status == ARY_BUSY
-				 ? "too many writes are waiting"
-				 : "the store is closing");
+			ary_fail(&write->error, status,
+				 status == ARY_BUSY ? "too many writes are waiting"
+						    : "the store is closing");
 	}
 	/* Once WRITE is queued, it may already be answered and gone. */
 	if (status != ARY_OK) {
@@ -178,10 +178,10 @@ enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write
 /* The writes of one group. */
 struct taken {
 	struct ary_write_list writes; /* a batch is one of them */
-	size_t all;          /* each write of a batch counts */
+	size_t all;		      /* each write of a batch counts */
 	size_t parts;
-	size_t others;       /* writes that belong to no upload */
-	uint64_t bytes;      /* as the queue counts them, without parts */
+	size_t others;	     /* writes that belong to no upload */
+	uint64_t bytes;	     /* as the queue counts them, without parts */
 	uint64_t part_bytes; /* the same, of parts only */
 };
 
@@ -291,8 +291,8 @@ static void gather_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lo
 	uint64_t due_ns = times->synced_ns +
 			  (committer->group_writes >= CROWD_WRITES ? CROWD_SYNCS : 1) * sync_ns;
 	uint64_t now_ns = ary_monotonic_ns(store->options.env);
-	uint64_t wait_us = ary_min_u64(between_ns(now_ns, due_ns) / 1000,
-				       store->options.gather_us_max);
+	uint64_t wait_us =
+		ary_min_u64(between_ns(now_ns, due_ns) / 1000, store->options.gather_us_max);
 	if (wait_us == 0 || is_empty_locked(store))
 		return;
 	queue->wants_parts = committer->group_writes == 0;
@@ -372,8 +372,8 @@ static void answer(const struct ary_group_times *times, struct ary_write *writes
 static void commit_group(struct ary_store *store, const struct taken *taken)
 {
 	struct ary_committer *committer = &store->committer;
-	committer->times = (struct ary_group_times){
-		.begun_ns = ary_monotonic_ns(store->options.env)};
+	committer->times =
+		(struct ary_group_times){.begun_ns = ary_monotonic_ns(store->options.env)};
 	ary_group_commit(store, taken->writes.first);
 	if (taken->writes.count > 0)
 		note_times(committer);
@@ -430,8 +430,8 @@ void ary_order_wake(struct ary_store *store)
 
 void ary_order_tell_damage(struct ary_store *store, const struct ary_error *err)
 {
-	static const struct ary_error unknown = {
-		.status = ARY_CORRUPT, .text = "a line that was read is damaged"};
+	static const struct ary_error unknown = {.status = ARY_CORRUPT,
+						 .text = "a line that was read is damaged"};
 	const struct ary_order *order = store->options.order;
 	ary_snapshot_give_up(store);
 	if (order != NULL && order->damaged != NULL)

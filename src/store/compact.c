@@ -67,14 +67,12 @@ static enum ary_compaction_effort effort_of(bool full)
 
 /* Begins a run: from now on the report says RUNNING, and the thread has work. */
 static void begin_report_locked(struct ary_store *store, enum ary_compaction_effort effort,
-				const struct ary_logs_sum *sum)
-	ARY_REQUIRES(&store->compactor.lock)
+				const struct ary_logs_sum *sum) ARY_REQUIRES(&store->compactor.lock)
 {
 	struct ary_compactor *compactor = &store->compactor;
 	const struct ary_compaction_report *last = &compactor->report;
 	if (compactor->past == NULL && last->run > 0)
-		compactor->past =
-			ary_try_alloc_zeroed(ARY_COMPACTIONS_PAST_MAX * sizeof(*last));
+		compactor->past = ary_try_alloc_zeroed(ARY_COMPACTIONS_PAST_MAX * sizeof(*last));
 	if (compactor->past != NULL)
 		compactor->past[last->run % ARY_COMPACTIONS_PAST_MAX] = *last;
 	compactor->effort = effort;
@@ -102,8 +100,7 @@ static void begin_report_locked(struct ary_store *store, enum ary_compaction_eff
 /* Begins a run. If one is running, it may be enough; otherwise another one follows it. Returns the
  * number of the run that satisfies EFFORT. */
 static uint64_t want_locked(struct ary_store *store, enum ary_compaction_effort effort,
-			    const struct ary_logs_sum *sum)
-	ARY_REQUIRES(&store->compactor.lock)
+			    const struct ary_logs_sum *sum) ARY_REQUIRES(&store->compactor.lock)
 {
 	struct ary_compactor *compactor = &store->compactor;
 	if (compactor->report.state != ARY_COMPACTION_RUNNING)
@@ -262,8 +259,8 @@ static void copy_report_locked(struct ary_store *store, struct ary_compaction_re
 		out->written_bytes = atomic_load(&compactor->written_bytes);
 		out->records_kept = atomic_load(&compactor->records_kept);
 		out->records_dropped = atomic_load(&compactor->records_dropped);
-		out->duration_ms = (ary_monotonic_ns(store->options.env) -
-				    compactor->started_ns) / 1000000;
+		out->duration_ms = (ary_monotonic_ns(store->options.env) - compactor->started_ns) /
+				   1000000;
 	}
 }
 
@@ -323,8 +320,7 @@ static void say_how_it_went(const struct ary_compaction_report *report)
 }
 
 static void finish_report_locked(struct ary_store *store, const struct ary_logs_sum *sum,
-				 const struct ary_error *err)
-	ARY_REQUIRES(&store->compactor.lock)
+				 const struct ary_error *err) ARY_REQUIRES(&store->compactor.lock)
 {
 	struct ary_compactor *compactor = &store->compactor;
 	struct ary_compaction_report *report = &compactor->report;

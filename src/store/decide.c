@@ -39,8 +39,9 @@ static enum ary_status check_form(const struct ary_store_options *options,
 {
 	uint64_t value_max = ary_min_u64(options->value_bytes_max, ARY_VALUE_INLINE_BYTES_MAX);
 	if (write->source_seq > ARY_SOURCE_SEQ_MAX)
-		return ary_fail(err, ARY_INVALID, "the seq of the other store, %" PRIu64
-				", is out of range", write->source_seq);
+		return ary_fail(err, ARY_INVALID,
+				"the seq of the other store, %" PRIu64 ", is out of range",
+				write->source_seq);
 	if (write->op == ARY_WRITE_PART) {
 		if (write->value.size > 0 && write->value.size <= options->part_bytes)
 			return ARY_OK;
@@ -91,9 +92,10 @@ static enum ary_status check_doubles(struct ary_write *first)
 		return ary_fail(&first->error, ARY_NO_MEMORY, "no memory for a batch");
 	first->batch_failed = find_double(first, heads, count);
 	free(heads);
-	return first->batch_failed == NULL ? ARY_OK
-		: ary_fail(&first->error, ARY_INVALID, "an earlier change of the batch has the "
-			   "same key");
+	return first->batch_failed == NULL
+		       ? ARY_OK
+		       : ary_fail(&first->error, ARY_INVALID,
+				  "an earlier change of the batch has the same key");
 }
 
 static enum ary_status check_batch_form(struct ary_store *store, struct ary_write *first)
@@ -108,14 +110,15 @@ static enum ary_status check_batch_form(struct ary_store *store, struct ary_writ
 		bytes += bytes_of(write);
 		if (status == ARY_OK && (write->op == ARY_WRITE_PART || write->upload != NULL ||
 					 write->source_seq != 0))
-			status = ary_fail(err, ARY_INVALID, "a batch has no values in parts, and "
-					  "restores nothing");
+			status = ary_fail(err, ARY_INVALID,
+					  "a batch has no values in parts, and restores nothing");
 		if (status == ARY_OK && ++count > ARY_BATCH_WRITES_MAX)
 			status = ary_fail(err, ARY_TOO_LARGE, "a batch has at most %d changes",
 					  ARY_BATCH_WRITES_MAX);
 		if (status == ARY_OK && bytes > options->batch_bytes_max)
-			status = ary_fail(err, ARY_TOO_LARGE, "the batch has more than %" PRIu64
-					  " bytes", options->batch_bytes_max);
+			status = ary_fail(err, ARY_TOO_LARGE,
+					  "the batch has more than %" PRIu64 " bytes",
+					  options->batch_bytes_max);
 		if (status != ARY_OK) {
 			first->batch_failed = write;
 			return status;
@@ -150,7 +153,7 @@ enum ary_status ary_decide_form(struct ary_store *store, struct ary_write *write
 /* ---- The state of a key ---- */
 
 struct ary_present ary_decide_present(struct ary_store *store, const struct ary_write *write,
-				     uint64_t now_ms)
+				      uint64_t now_ms)
 {
 	const struct ary_pending *pending =
 		ary_group_find(&store->committer.group, write->key, write->key_hash);
@@ -250,9 +253,9 @@ static enum ary_status reserve_and_append(struct ary_store *store, struct ary_ap
 	    ary_index_reserve(store->index, write->key, write->key_hash) != ARY_OK)
 		return ARY_NO_MEMORY;
 	if (record->about.expires_ms != 0) {
-		ending = ary_expiry_make(
-			&store->expiry, record->key,
-			ary_clock_end(store, record->about.expires_ms, append->time_ms));
+		ending = ary_expiry_make(&store->expiry, record->key,
+					 ary_clock_end(store, record->about.expires_ms,
+						       append->time_ms));
 		if (ending == NULL)
 			return ARY_NO_MEMORY;
 	}
@@ -294,12 +297,13 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 	const struct ary_pending pending = {
 		.write = write,
 		.seq = committer->seq,
-		.location = {
-			.offset = append->offset + before,
-			/* cppcheck-suppress duplicateExpression ; `lines` has grown */
-			.size = (uint32_t)(committer->lines.size - before),
-			.slot = ary_segment_slot(append->log->segment),
-		},
+		.location =
+			{
+				.offset = append->offset + before,
+				/* cppcheck-suppress duplicateExpression ; `lines` has grown */
+				.size = (uint32_t)(committer->lines.size - before),
+				.slot = ary_segment_slot(append->log->segment),
+			},
 		.expires_ms = record.about.expires_ms,
 		.ending = ending,
 		.replaced = write->replaced,
@@ -343,9 +347,11 @@ static enum ary_status pass_source(struct ary_store *store, struct ary_append *a
 	if (write->source_seq == 0)
 		return ARY_OK;
 	if (store->is_shared && write->source_seq > seq)
-		return ary_fail(err, ARY_CONFLICT, "the line has the number %" PRIu64 ", and the "
-				"cluster has come to %" PRIu64 ", so this is the backup of another "
-				"store", write->source_seq, seq);
+		return ary_fail(err, ARY_CONFLICT,
+				"the line has the number %" PRIu64
+				", and the cluster has come to %" PRIu64
+				", so this is the backup of another store",
+				write->source_seq, seq);
 	if (ary_append_jump_past(store, append, write->source_seq) != ARY_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a jump of the seq");
 	return ARY_OK;

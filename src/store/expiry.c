@@ -173,8 +173,7 @@ static void take_from_heaps(struct ary_expiry *expiry, struct ary_ending *ending
 		if (last == ending)
 			continue;
 		/* The last entry fills the gap. It may belong further up or further down. */
-		if (place > 0 &&
-		    time_at(expiry, clock, (place - 1) / 2) > last->end.ms[clock])
+		if (place > 0 && time_at(expiry, clock, (place - 1) / 2) > last->end.ms[clock])
 			rise(expiry, clock, place, last);
 		else
 			sink(expiry, clock, place, last);
@@ -207,8 +206,9 @@ struct ary_ending *ary_expiry_make(struct ary_expiry *expiry, struct ary_bytes k
 	struct ary_ending *ending = ary_try_alloc(sizeof(*ending) + key.size);
 	if (ending == NULL)
 		return NULL;
-	*ending = (struct ary_ending){
-		.end = end, .places = {NO_PLACE, NO_PLACE}, .key_size = (uint32_t)key.size};
+	*ending = (struct ary_ending){.end = end,
+				      .places = {NO_PLACE, NO_PLACE},
+				      .key_size = (uint32_t)key.size};
 	memcpy(ending->key, key.data, key.size);
 	ary_mutex_lock(&expiry->lock);
 	bool reserved = reserve_locked(expiry);
@@ -303,8 +303,7 @@ uint64_t ary_expiry_when_ms(struct ary_expiry *expiry, uint64_t seq)
 	return when_ms;
 }
 
-static struct ary_moment next_locked(const struct ary_expiry *expiry)
-	ARY_REQUIRES(&expiry->lock)
+static struct ary_moment next_locked(const struct ary_expiry *expiry) ARY_REQUIRES(&expiry->lock)
 {
 	struct ary_moment next = {{UINT64_MAX, UINT64_MAX}};
 	for (enum ary_clock clock = 0; heap_count(expiry) > 0 && clock < ARY_CLOCKS; clock++)
@@ -460,8 +459,7 @@ void ary_expiry_append(struct ary_store *store, struct ary_append *append)
 	}
 	uint64_t steady_ns = ary_monotonic_ns(store->options.env);
 	const struct ary_moment now = {{append->time_ms, steady_ns / 1000000}};
-	if (steady_ns < committer->expire_retry_ns &&
-	    ary_expiry_has_expired(&store->expiry, now))
+	if (steady_ns < committer->expire_retry_ns && ary_expiry_has_expired(&store->expiry, now))
 		return;
 	while (committer->ended_count < ARY_GROUP_ENDED_MAX) {
 		struct ary_ending *ending = ary_expiry_take(&store->expiry, now);

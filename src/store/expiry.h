@@ -39,8 +39,8 @@ struct ary_store;
  * record. One thread at a time changes them, the same that changes the index. */
 
 struct ary_ending {
-	struct ary_moment end;       /* whichever comes first */
-	uint64_t seq;                /* of the value's record; set by ary_expiry_add */
+	struct ary_moment end; /* whichever comes first */
+	uint64_t seq;	       /* of the value's record; set by ary_expiry_add */
 	/* Private. */
 	struct ary_ending *next;     /* in the same chain of the table */
 	uint32_t places[ARY_CLOCKS]; /* in the heaps */
@@ -53,10 +53,10 @@ struct ary_expiry {
 	struct ary_mutex lock;
 	struct ary_buf heaps[ARY_CLOCKS]; /* of pointers; the value of the first one expires
 					   * first */
-	struct ary_buf table;    /* of pointers, each to the first entry of a chain */
-	size_t round;            /* the number of chains, rounded up to a power of two */
-	size_t count;            /* of entries */
-	size_t made;             /* entries made, and neither added nor forgotten yet */
+	struct ary_buf table;		  /* of pointers, each to the first entry of a chain */
+	size_t round;			  /* the number of chains, rounded up to a power of two */
+	size_t count;			  /* of entries */
+	size_t made;			  /* entries made, and neither added nor forgotten yet */
 	size_t key_bytes;
 };
 

@@ -38,12 +38,12 @@ enum feed_round {
 /* A large value whose parts are being handed out, before its Set. */
 struct feed_large {
 	struct ary_upload *upload; /* held; NULL: there is none */
-	uint64_t part;             /* the next one */
+	uint64_t part;		   /* the next one */
 	struct ary_record_large large;
-	struct ary_buf set;        /* the line of the Set */
-	struct ary_buf line;       /* of the part handed out last */
+	struct ary_buf set;  /* the line of the Set */
+	struct ary_buf line; /* of the part handed out last */
 	struct ary_buf scratch;
-	struct ary_record record;  /* of the line handed out last */
+	struct ary_record record; /* of the line handed out last */
 };
 
 struct ary_feed {
@@ -51,15 +51,15 @@ struct ary_feed {
 	struct ary_bytes prefix;
 	const struct ary_prefixes *only; /* NULL: all keys */
 	uint64_t limit;
-	uint64_t seq;       /* the reader has all changes up to here that it still needs */
-	uint64_t settled;   /* it needs no removals up to here; at least `seq` counts */
+	uint64_t seq;	  /* the reader has all changes up to here that it still needs */
+	uint64_t settled; /* it needs no removals up to here; at least `seq` counts */
 	enum feed_round round;
-	uint64_t end;       /* of the round */
-	bool is_fresh;      /* FOLDING: the reader had nothing when the round began */
-	bool is_exact;      /* PLAIN: nothing was left out because of a change after `end` */
-	bool has_given;     /* the reader has something that a RESET would take away */
+	uint64_t end;	/* of the round */
+	bool is_fresh;	/* FOLDING: the reader had nothing when the round began */
+	bool is_exact;	/* PLAIN: nothing was left out because of a change after `end` */
+	bool has_given; /* the reader has something that a RESET would take away */
 	bool with_parts;
-	bool is_marked;     /* nothing was handed out since a MARK at `seq` */
+	bool is_marked; /* nothing was handed out since a MARK at `seq` */
 	struct ary_feed_logs logs;
 	struct feed_large large;
 };
@@ -152,8 +152,8 @@ static bool is_forgotten(const struct ary_feed *feed)
 
 bool ary_feed_has_all_after(struct ary_store *store, uint64_t after)
 {
-	return after == 0 || (atomic_load(&store->forgotten) <= after &&
-			      atomic_load(&store->news.seq) >= after);
+	return after == 0 ||
+	       (atomic_load(&store->forgotten) <= after && atomic_load(&store->news.seq) >= after);
 }
 
 /* Takes the logs of a plain round. */
@@ -273,8 +273,7 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 	if (is_removal)
 		return !feed->is_fresh;
 	return feed->logs.logs[feed->logs.current].is_clean ||
-	       (ary_index_get(feed->store->index, record->key, &entry) &&
-		entry.seq == record->seq);
+	       (ary_index_get(feed->store->index, record->key, &entry) && entry.seq == record->seq);
 }
 
 /* LINE, which was just read, is the Set of a large value: holds its parts. If it is not its key's
@@ -306,14 +305,14 @@ static enum ary_status read_part(struct feed_large *large, struct ary_error *err
 	if (!ary_parts_open(large->upload, large->part, &place, &segment))
 		return ary_fail(err, ARY_CORRUPT, "part %" PRIu64 " of a value is missing",
 				large->part);
-	enum ary_status status = ary_segment_read_line(segment, place.offset, place.size,
-						       &large->line, err);
+	enum ary_status status =
+		ary_segment_read_line(segment, place.offset, place.size, &large->line, err);
 	if (status == ARY_OK)
-		status = ary_record_decode_head(ary_buf_view(&large->line), &large->scratch,
-						record, err);
-	if (status == ARY_OK && (record->op != ARY_OP_PART ||
-				 record->upload != large->large.upload ||
-				 record->part != large->part))
+		status = ary_record_decode_head(ary_buf_view(&large->line), &large->scratch, record,
+						err);
+	if (status == ARY_OK &&
+	    (record->op != ARY_OP_PART || record->upload != large->large.upload ||
+	     record->part != large->part))
 		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
 	if (status != ARY_OK)
 		status = ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64,
@@ -323,8 +322,8 @@ static enum ary_status read_part(struct feed_large *large, struct ary_error *err
 }
 
 /* Hands out RECORD, which LINE says. */
-static void give_line(struct ary_feed *feed, struct ary_bytes line,
-		      const struct ary_record *record, struct ary_feed_item *out)
+static void give_line(struct ary_feed *feed, struct ary_bytes line, const struct ary_record *record,
+		      struct ary_feed_item *out)
 {
 	*out = (struct ary_feed_item){
 		.kind = ARY_FEED_LINE,

@@ -37,19 +37,19 @@
 struct ary_feed;
 
 enum ary_feed_kind {
-	ARY_FEED_LINE,  /* a Set, an Rm or an Expire; or a Part, whose Set is the next line that is
+	ARY_FEED_LINE,	/* a Set, an Rm or an Expire; or a Part, whose Set is the next line that is
 			 * no Part */
 	ARY_FEED_RESET, /* the reader must forget all keys below its prefix; all lines follow */
-	ARY_FEED_MARK,  /* the reader now has the state of the store at `seq` */
+	ARY_FEED_MARK,	/* the reader now has the state of the store at `seq` */
 	ARY_FEED_PAUSE, /* nothing was found in this call, and there is more to read */
-	ARY_FEED_END,   /* there is nothing new since the last MARK, or the limit is reached */
+	ARY_FEED_END,	/* there is nothing new since the last MARK, or the limit is reached */
 };
 
 struct ary_feed_item {
 	enum ary_feed_kind kind;
-	uint64_t seq;                    /* LINE: its own. MARK, END: the reader has all changes up
+	uint64_t seq;			 /* LINE: its own. MARK, END: the reader has all changes up
 					  * to here. RESET, PAUSE: 0 */
-	struct ary_bytes line;           /* LINE: as in the log, newline included. Borrows until the
+	struct ary_bytes line;		 /* LINE: as in the log, newline included. Borrows until the
 					  * next call for the feed */
 	const struct ary_record *record; /* LINE: what it says, without its value; borrowed as
 					  * `line` */

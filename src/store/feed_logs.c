@@ -50,8 +50,8 @@ enum ary_status ary_feed_log_verify(const struct ary_feed_log *log, ary_scan_vis
 	if (log->bytes == 0)
 		return ARY_OK;
 	ary_name_log(ary_segment_log(log->segment), name);
-	enum ary_status status = ary_scan(ary_segment_file(log->segment), name, all, visit,
-					  context, &report, err);
+	enum ary_status status =
+		ary_scan(ary_segment_file(log->segment), name, all, visit, context, &report, err);
 	return status == ARY_OK && report.torn
 		       ? ary_fail(err, ARY_CORRUPT, "%s: damaged at offset %" PRIu64, name,
 				  report.end)
@@ -83,8 +83,7 @@ enum ary_status ary_feed_logs_take(struct ary_store *store, uint64_t seq,
 			logs->seq_end = count == 0 ? UINT64_MAX : logs->logs[count - 1].seq_end;
 			return ARY_OK;
 		}
-		struct ary_feed_log *bigger =
-			ary_try_realloc(logs->logs, count * sizeof(*bigger));
+		struct ary_feed_log *bigger = ary_try_realloc(logs->logs, count * sizeof(*bigger));
 		if (bigger == NULL)
 			return ary_fail(err, ARY_NO_MEMORY, "no memory to read the logs");
 		logs->logs = bigger;

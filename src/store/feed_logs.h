@@ -22,10 +22,10 @@ struct ary_store;
 
 struct ary_feed_log {
 	struct ary_segment *segment; /* one reference */
-	uint64_t bytes;     /* of its lines when it was taken */
-	uint64_t seq_first; /* of its first line */
-	uint64_t seq_end;   /* no line of it has a higher seq. UINT64_MAX: it is the last log */
-	bool is_clean;      /* every Set in it was its key's value when it was taken */
+	uint64_t bytes;		     /* of its lines when it was taken */
+	uint64_t seq_first;	     /* of its first line */
+	uint64_t seq_end; /* no line of it has a higher seq. UINT64_MAX: it is the last log */
+	bool is_clean;	  /* every Set in it was its key's value when it was taken */
 };
 
 /* All zero holds nothing. */
@@ -33,18 +33,18 @@ struct ary_feed_logs {
 	struct ary_feed_log *logs; /* owned */
 	size_t count;
 	size_t capacity;
-	size_t current;            /* the log that is being read */
-	uint64_t seq_end;          /* that of the last of them */
-	bool is_reading;           /* `lines` is open */
+	size_t current;	  /* the log that is being read */
+	uint64_t seq_end; /* that of the last of them */
+	bool is_reading;  /* `lines` is open */
 	struct ary_lines lines;
 	char name[ARY_NAME_BYTES]; /* of that log */
 	struct ary_buf scratch;
-	struct ary_record record;  /* of the line that was read last */
-	uint64_t line_offset;      /* of that line */
+	struct ary_record record; /* of the line that was read last */
+	uint64_t line_offset;	  /* of that line */
 	/* Where the last reading ended, so that the next one need not search. */
 	bool has_place;
-	uint32_t place_slot;       /* of the log */
-	uint64_t place_offset;     /* of the first line that was not read */
+	uint32_t place_slot;   /* of the log */
+	uint64_t place_offset; /* of the first line that was not read */
 };
 
 enum ary_feed_extent {
@@ -58,8 +58,8 @@ enum ary_feed_extent {
  * for a compaction to leave one out. Readers may see that seq only a moment later. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_feed_logs_take(struct ary_store *store, uint64_t seq,
 						  enum ary_feed_extent extent,
-						  struct ary_feed_logs *logs,
-						  uint64_t *coming_out, struct ary_error *err);
+						  struct ary_feed_logs *logs, uint64_t *coming_out,
+						  struct ary_error *err);
 
 /* Reads all lines of LOG, which VISIT gets with CONTEXT. CORRUPT: it is damaged. IO, NO_MEMORY, or
  * what VISIT returned. */

@@ -283,8 +283,8 @@ static void publish(struct ary_store *store)
 }
 
 /* Decides WRITES and stores the group. *ENDED_OUT: it failed, and had Expire records. */
-static enum ary_status try_group(struct ary_store *store, struct ary_write *writes,
-				 bool *ended_out, struct ary_error *err)
+static enum ary_status try_group(struct ary_store *store, struct ary_write *writes, bool *ended_out,
+				 struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_append append;

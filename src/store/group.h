@@ -26,7 +26,7 @@ struct ary_pending {
 	struct ary_location location;
 	uint64_t expires_ms; /* of the value that it sets; 0: it never expires, or none is set */
 	struct ary_ending *ending; /* its expiry entry; owned until the group is stored or fails */
-	bool replaced;     /* the key had a value before */
+	bool replaced;		   /* the key had a value before */
 };
 
 struct ary_group_slot {
@@ -43,7 +43,7 @@ struct ary_group {
 	uint32_t generation; /* of the present group */
 	size_t writes_max;
 	size_t count;
-	bool has_batch;      /* some of its writes must become visible together */
+	bool has_batch; /* some of its writes must become visible together */
 };
 
 /* Makes GROUP an empty one with room for WRITES_MAX writes. False: no memory; then there is nothing

@@ -25,8 +25,8 @@ struct ary_history_file {
 	char name[ARY_NAME_BYTES]; /* a file that is made from this one may have the same name, with
 				    * something else than `log` after the dot. Both are removed
 				    * together */
-	uint64_t seq;              /* a state at this seq or later needs none of its lines */
-	uint64_t time_ms;          /* of the record with that seq */
+	uint64_t seq;		   /* a state at this seq or later needs none of its lines */
+	uint64_t time_ms;	   /* of the record with that seq */
 	uint64_t end;
 };
 
@@ -34,7 +34,7 @@ struct ary_history_file {
 struct ary_history {
 	struct ary_history_file *files; /* the oldest first; their lines overlap in seq; owned */
 	size_t count;
-	uint64_t since;    /* 0: everything since the store began is known */
+	uint64_t since;	   /* 0: everything since the store began is known */
 	uint64_t since_ms; /* the time of that record, or a later one; 0 if `since` is 0 */
 };
 

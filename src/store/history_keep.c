@@ -86,8 +86,9 @@ void ary_history_keep_begin(struct ary_history_keep *keep, struct ary_store *sto
 {
 	struct ary_logs_sum sum;
 	ary_logs_sum(&store->logs, UINT64_MAX, &sum);
-	*keep = (struct ary_history_keep){
-		.store = store, .keeps = keeps, .entry.log_bytes = sum.bytes};
+	*keep = (struct ary_history_keep){.store = store,
+					  .keeps = keeps,
+					  .entry.log_bytes = sum.bytes};
 }
 
 enum ary_status ary_history_keep_add(struct ary_history_keep *keep,
@@ -146,9 +147,8 @@ static enum ary_status finish_file(struct ary_history_keep *keep, struct ary_his
 	return ary_store_sync_names(store, keep->dir, err);
 }
 
-enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t seq,
-				      uint64_t time_ms, struct ary_record_past *out,
-				      struct ary_error *err)
+enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t seq, uint64_t time_ms,
+				      struct ary_record_past *out, struct ary_error *err)
 {
 	struct ary_store *store = keep->store;
 	const struct ary_history_table *table = &store->history;
@@ -156,8 +156,9 @@ enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t se
 	keep->seq = seq;
 	keep->time_ms = time_ms;
 	ary_history_table_lock(store);
-	*out = (struct ary_record_past){
-		.has_since = true, .since = table->since, .since_ms = table->since_ms};
+	*out = (struct ary_record_past){.has_since = true,
+					.since = table->since,
+					.since_ms = table->since_ms};
 	if (table->count > 0)
 		out->newest = table->entries[table->count - 1].past;
 	ary_mutex_unlock(&store->history.lock);
@@ -166,8 +167,9 @@ enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t se
 	if (status != ARY_OK)
 		status = give_up(keep, status, err);
 	if (keep->has_lost)
-		*out = (struct ary_record_past){
-			.has_since = true, .since = seq, .since_ms = time_ms};
+		*out = (struct ary_record_past){.has_since = true,
+						.since = seq,
+						.since_ms = time_ms};
 	else if (keep->entry.past.seq > 0)
 		out->newest = keep->entry.past;
 	return status;

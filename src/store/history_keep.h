@@ -14,16 +14,16 @@
 
 struct ary_history_keep {
 	struct ary_store *store;
-	bool keeps;             /* otherwise what the merge drops is lost */
-	bool has_lost;          /* something was dropped that is not kept */
+	bool keeps;    /* otherwise what the merge drops is lost */
+	bool has_lost; /* something was dropped that is not kept */
 	bool is_committed;
-	struct ary_dir *dir;    /* NULL until there is a file; borrowed */
+	struct ary_dir *dir; /* NULL until there is a file; borrowed */
 	struct ary_file *file;
-	struct ary_buf buffer;  /* lines that are not yet in the file */
+	struct ary_buf buffer; /* lines that are not yet in the file */
 	uint64_t lines;
 	struct ary_history_entry entry; /* `past.seq` 0: the file has no name yet */
-	uint64_t seq;           /* the last one that the merge has taken into account */
-	uint64_t time_ms;       /* of that record */
+	uint64_t seq;			/* the last one that the merge has taken into account */
+	uint64_t time_ms;		/* of that record */
 };
 
 /* Begins. KEEPS: false if the merge is to keep nothing. The caller releases KEEP in any case. */
@@ -38,8 +38,7 @@ ARY_MUST_CHECK enum ary_status ary_history_keep_add(struct ary_history_keep *kee
 /* All lines are decided, because of writes up to SEQ, which has TIME_MS. Makes the file durable
  * under its name, and fills in what the Seal of the merge must say. Errors as above. */
 ARY_MUST_CHECK enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t seq,
-						     uint64_t time_ms,
-						     struct ary_record_past *out,
+						     uint64_t time_ms, struct ary_record_past *out,
 						     struct ary_error *err);
 
 /* The merge is about to replace its logs: from now on readers find the file. */

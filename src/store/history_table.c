@@ -106,8 +106,8 @@ static enum ary_status read_seal(struct ary_file *file, struct seal *out)
 	size_t start = size - 1;
 	while (start > 0 && end[start - 1] != '\n')
 		start--;
-	status = ary_record_decode((struct ary_bytes){end + start, size - start}, &scratch,
-				   &record, NULL);
+	status = ary_record_decode((struct ary_bytes){end + start, size - start}, &scratch, &record,
+				   NULL);
 	if (status == ARY_OK && record.op != ARY_OP_SEAL)
 		status = ARY_CORRUPT;
 	if (status == ARY_OK) {
@@ -128,10 +128,9 @@ static struct ary_history_ref read_last_merge(struct ary_store *store)
 	struct seal seal = {.start = 0};
 	if (table->is_whole)
 		return none;
-	struct ary_segment *segment =
-		table->has_seal ? ary_logs_ref(&store->logs, table->seal_slot) : NULL;
-	bool is_known = segment != NULL &&
-			read_seal(ary_segment_file(segment), &seal) == ARY_OK &&
+	struct ary_segment *segment = table->has_seal ? ary_logs_ref(&store->logs, table->seal_slot)
+						      : NULL;
+	bool is_known = segment != NULL && read_seal(ary_segment_file(segment), &seal) == ARY_OK &&
 			(seal.past.has_since || seal.needs > 0);
 	ary_segment_unref(segment);
 	if (!is_known) {

@@ -15,8 +15,8 @@ enum { FREE_PART = 2 };
 
 struct sweep {
 	struct ary_dir *dir;
-	struct ary_store *store;  /* the files in its table stay; NULL: none does */
-	enum ary_status status;   /* of the last failure */
+	struct ary_store *store; /* the files in its table stay; NULL: none does */
+	enum ary_status status;	 /* of the last failure */
 	struct ary_error *err;
 };
 
@@ -88,7 +88,7 @@ static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error
 
 /* How much room there is. */
 struct room {
-	uint64_t bytes_max;  /* of the folder */
+	uint64_t bytes_max; /* of the folder */
 	uint64_t free_bytes;
 	uint64_t kept_bytes; /* of these: for others */
 };

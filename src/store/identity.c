@@ -21,19 +21,24 @@ enum ary_status ary_store_continues(struct ary_store *store, uint64_t id, uint64
 	struct ary_error why;
 	uint64_t own = ary_store_id(store, &why);
 	if (own == 0)
-		return ary_fail(err, ARY_CONFLICT, "this store has no number, so it may not be "
-				"store %" PRIu64 ": %s", id, why.text);
+		return ary_fail(err, ARY_CONFLICT,
+				"this store has no number, so it may not be store %" PRIu64 ": %s",
+				id, why.text);
 	if (own != id)
-		return ary_fail(err, ARY_CONFLICT, "this is store %" PRIu64 ", and not store %"
-				PRIu64 "; was its disk lost, or emptied?", own, id);
+		return ary_fail(err, ARY_CONFLICT,
+				"this is store %" PRIu64 ", and not store %" PRIu64
+				"; was its disk lost, or emptied?",
+				own, id);
 	if (after == ARY_SEQ_MAX || ary_feed_has_all_after(store, after))
 		return ARY_OK;
 	uint64_t last = ary_feed_last_seq(store);
 	if (after > last)
-		return ary_fail(err, ARY_NOT_FOUND, "the last change of the store is %" PRIu64
-				", so it has lost change %" PRIu64, last, after);
-	return ary_fail(err, ARY_NOT_FOUND, "the store has forgotten removals that came after "
-			"change %" PRIu64, after);
+		return ary_fail(err, ARY_NOT_FOUND,
+				"the last change of the store is %" PRIu64
+				", so it has lost change %" PRIu64,
+				last, after);
+	return ary_fail(err, ARY_NOT_FOUND,
+			"the store has forgotten removals that came after change %" PRIu64, after);
 }
 
 enum ary_status ary_identity_read(struct ary_store *store, struct ary_node *out,
@@ -55,9 +60,11 @@ enum ary_status ary_identity_read(struct ary_store *store, struct ary_node *out,
 	/* A copy from another machine that was interrupted has only some of the logs, and they may
 	 * look whole. */
 	if (out->is_copying && !out->has_own)
-		return ary_fail(err, ARY_INVALID, "%s has only a part of a store, because a copy "
-				"from another machine was not finished; start it with --peers, so "
-				"that it is copied again, or empty it", store->options.path);
+		return ary_fail(err, ARY_INVALID,
+				"%s has only a part of a store, because a copy from another "
+				"machine was not finished; start it with --peers, so that it is "
+				"copied again, or empty it",
+				store->options.path);
 	return ARY_OK;
 }
 
@@ -85,8 +92,8 @@ void ary_identity_settle(struct ary_store *store, struct ary_node *node)
 	bool is_missing = why->status == ARY_OK && ary_node_store(node) == 0;
 	/* Commands that only read change no file that they need not change. */
 	if (is_missing && (!is_alone || store->only_reads || store->options.leave_ended))
-		(void)ary_fail(why, ARY_READ_ONLY, "no process that writes has opened the store "
-			       "yet");
+		(void)ary_fail(why, ARY_READ_ONLY,
+			       "no process that writes has opened the store yet");
 	else if (is_missing && draw(store, node, why) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "store_without_number", why);
 	if (why->status == ARY_OK)

@@ -132,7 +132,8 @@ static enum ary_status check_sizes(const struct ary_intake *intake, const struct
 				"the key has %zu bytes, and --max-key-bytes is %" PRIu64,
 				line->key.size, options->key_bytes_max);
 	if (value_bytes > options->value_bytes_max)
-		return ary_fail(err, ARY_TOO_LARGE, "the value has %" PRIu64
+		return ary_fail(err, ARY_TOO_LARGE,
+				"the value has %" PRIu64
 				" bytes, and --max-value-bytes is %" PRIu64,
 				value_bytes, options->value_bytes_max);
 	return ARY_OK;
@@ -208,12 +209,13 @@ static bool tells_places(const struct ary_change *line)
 static enum ary_status take_places(struct ary_intake *intake, const struct ary_change *line,
 				   struct ary_error *err)
 {
-	static const struct ary_place_step unknown = {
-		.place = {.state = ARY_PLACE_UNKNOWN}, .count = 1};
+	static const struct ary_place_step unknown = {.place = {.state = ARY_PLACE_UNKNOWN},
+						      .count = 1};
 	struct ary_write write = ary_write_of(line);
 	if (intake->options.store != NULL && intake->options.store->is_shared)
-		return ary_fail(err, ARY_CONFLICT, "some keys of the store that this is from live "
-				"elsewhere; restore it on one machine, and make that a cluster");
+		return ary_fail(err, ARY_CONFLICT,
+				"some keys of the store that this is from live elsewhere; restore "
+				"it on one machine, and make that a cluster");
 	write.value.size = 0;
 	write.step = &unknown;
 	return submit(intake, &write, err);
@@ -314,8 +316,7 @@ static enum ary_status apply(struct ary_intake *intake, const struct ary_change 
 	return ARY_OK;
 }
 
-void ary_intake_carry_out(struct ary_intake *intake, const struct ary_change *line,
-			  uint64_t number)
+void ary_intake_carry_out(struct ary_intake *intake, const struct ary_change *line, uint64_t number)
 {
 	struct ary_error err;
 	intake->report.lines = number;
@@ -366,10 +367,9 @@ static bool note_stale_key(void *context, struct ary_bytes key, uint64_t seq)
 	const struct stale_key head = {.seq = seq, .size = key.size};
 	if (seq > stale->seq_max || ary_intake_keeps(stale->intake, key))
 		return true;
-	stale->has_failed =
-		!ary_buf_append(&stale->keys, (struct ary_bytes){(const uint8_t *)&head,
-								 sizeof(head)}) ||
-		!ary_buf_append(&stale->keys, key);
+	stale->has_failed = !ary_buf_append(&stale->keys, (struct ary_bytes){(const uint8_t *)&head,
+									     sizeof(head)}) ||
+			    !ary_buf_append(&stale->keys, key);
 	return !stale->has_failed;
 }
 
@@ -509,7 +509,8 @@ void ary_intake_check_end(struct ary_intake *intake)
 	struct ary_error err;
 	if (!ary_intake_order_end(intake) || !check_lacking(intake) || intake->reset_line == 0)
 		return;
-	(void)ary_fail(&err, ARY_CORRUPT, "no Mark follows this Reset, so the changes are not "
-		       "complete; keys that it should remove are still there");
+	(void)ary_fail(&err, ARY_CORRUPT,
+		       "no Mark follows this Reset, so the changes are not complete; keys that it "
+		       "should remove are still there");
 	ary_intake_fail(intake, intake->reset_line, err.status, &err);
 }

@@ -57,8 +57,8 @@ struct ary_intake_options {
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
 	enum ary_durability durability; /* as in struct ary_write */
-	struct ary_bytes by;            /* the same, whatever the lines say; copied */
-	uint64_t move;                  /* the same */
+	struct ary_bytes by;		/* the same, whatever the lines say; copied */
+	uint64_t move;			/* the same */
 };
 
 enum ary_intake_state {
@@ -70,15 +70,15 @@ enum ary_intake_state {
 /* What was taken so far. */
 struct ary_intake_report {
 	uint64_t lines;
-	uint64_t sets;     /* of these lines */
+	uint64_t sets; /* of these lines */
 	uint64_t removes;
-	uint64_t skipped;  /* lines that change nothing, such as blank ones */
-	uint64_t swept;    /* keys that were removed at a Mark, because of a Reset */
-	bool is_partial;   /* a Mark said that its feed lacks keys that the reader could not see */
-	uint64_t applied;  /* Sets and removals that are done */
+	uint64_t skipped; /* lines that change nothing, such as blank ones */
+	uint64_t swept;	  /* keys that were removed at a Mark, because of a Reset */
+	bool is_partial;  /* a Mark said that its feed lacks keys that the reader could not see */
+	uint64_t applied; /* Sets and removals that are done */
 	uint64_t conditions; /* lines with an `if_seq` */
-	uint64_t conflicts; /* of these: they changed nothing, because the key did not have it */
-	uint64_t seq;      /* the highest seq of these writes; 0: there was none */
+	uint64_t conflicts;  /* of these: they changed nothing, because the key did not have it */
+	uint64_t seq;	     /* the highest seq of these writes; 0: there was none */
 	enum ary_durability durability; /* that all of them got, if there was one */
 	/* FAILED: why, and the number of the line, from 1 on. INVALID, TOO_LARGE, CORRUPT,
 	 * UNSUPPORTED: the line is wrong. DENIED: see `allows`. Other errors as in struct

@@ -229,8 +229,8 @@ enum ary_status ary_intake_take_large(struct ary_intake *intake, const struct ar
 	*set_out = NULL;
 	if (line->op == ARY_CHANGE_PART)
 		return take_part(intake, line, err);
-	return line->large.count > 0 ? name_parts(intake, line, set_out, err) :
-				       take_long(intake, line, set_out, err);
+	return line->large.count > 0 ? name_parts(intake, line, set_out, err)
+				     : take_long(intake, line, set_out, err);
 }
 
 enum ary_status ary_intake_check_sha256(const struct ary_change *set,

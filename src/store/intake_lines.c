@@ -35,8 +35,7 @@ static enum ary_status reserve_line(struct ary_intake *intake, size_t more, stru
 	size_t capacity = needed > 2 * line->capacity ? needed : 2 * line->capacity;
 	uint64_t bytes = capacity > SHORT_LINE_BYTES ? (uint64_t)capacity * LINE_COPIES : 0;
 	if (bytes > intake->line_bytes) {
-		enum ary_status status =
-			ary_intake_charge(intake, bytes - intake->line_bytes, err);
+		enum ary_status status = ary_intake_charge(intake, bytes - intake->line_bytes, err);
 		if (status != ARY_OK)
 			return status;
 		intake->line_bytes = bytes;

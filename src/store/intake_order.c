@@ -14,9 +14,10 @@
 static bool refuse(struct ary_intake *intake, uint64_t line)
 {
 	struct ary_error err;
-	(void)ary_fail(&err, ARY_INVALID, "newer changes came before this line; keep the lines of "
-		       "a file in order, and give files in the order of their last Marks, as ls -v "
-		       "lists inc-1 to inc-10");
+	(void)ary_fail(
+		&err, ARY_INVALID,
+		"newer changes came before this line; keep the lines of a file in order, and give "
+		"files in the order of their last Marks, as ls -v lists inc-1 to inc-10");
 	ary_intake_fail(intake, line, err.status, &err);
 	return false;
 }
@@ -27,9 +28,10 @@ static bool take_change(struct ary_intake *intake, uint64_t seq, uint64_t number
 	uint64_t above = number - order->line;
 	struct ary_error err;
 	if (seq < order->seq) {
-		(void)ary_fail(&err, ARY_INVALID, "seq %" PRIu64 " comes after seq %" PRIu64
-			       ", which is %" PRIu64 " line%s above; keep the lines in order, or "
-			       "an old value could replace a newer one",
+		(void)ary_fail(&err, ARY_INVALID,
+			       "seq %" PRIu64 " comes after seq %" PRIu64 ", which is %" PRIu64
+			       " line%s above; keep the lines in order, or an old value could "
+			       "replace a newer one",
 			       seq, order->seq, above, above == 1 ? "" : "s");
 		ary_intake_fail(intake, number, err.status, &err);
 		return false;

@@ -39,8 +39,8 @@ static bool look_at(void *context, struct ary_bytes key, uint64_t seq)
 	/* What is written from now on stays. */
 	search->has_found = seq <= intake->reset_seq && !ary_intake_keeps(intake, key) &&
 			    !ary_prefixes_contain(&intake->copied, key) &&
-			    bsearch(&seq, own->runs, own->count, sizeof(*own->runs),
-				    compare) == NULL;
+			    bsearch(&seq, own->runs, own->count, sizeof(*own->runs), compare) ==
+				    NULL;
 	return !search->has_found;
 }
 
@@ -52,7 +52,8 @@ enum ary_status ary_intake_check_reset(struct ary_intake *intake, struct ary_err
 		return ary_fail(err, status, "no memory to look for the keys of a Reset");
 	if (!search.has_found)
 		return ARY_OK;
-	return ary_fail(err, ARY_INVALID, "this Reset comes after other changes, and would remove "
-			"keys that are not from them; restore to a new, empty server, or send the "
-			"lines from here on by themselves");
+	return ary_fail(err, ARY_INVALID,
+			"this Reset comes after other changes, and would remove keys that are not "
+			"from them; restore to a new, empty server, or send the lines from here on "
+			"by themselves");
 }

@@ -27,11 +27,11 @@ enum {
 struct ary_intake_slot {
 	struct ary_write write;
 	struct ary_intake *intake;
-	struct ary_buf bytes;      /* what the views of the write borrow */
-	struct ary_upload *upload; /* owned; closed when the write is done. NULL: none */
-	uint64_t line;             /* where it comes from */
-	uint64_t if_seq;           /* of the condition of the write, if it has one */
-	bool is_swept;             /* it removes, at a Mark, a key that still has this seq */
+	struct ary_buf bytes;	      /* what the views of the write borrow */
+	struct ary_upload *upload;    /* owned; closed when the write is done. NULL: none */
+	uint64_t line;		      /* where it comes from */
+	uint64_t if_seq;	      /* of the condition of the write, if it has one */
+	bool is_swept;		      /* it removes, at a Mark, a key that still has this seq */
 	struct ary_intake_slot *next; /* in a list of free slots */
 };
 
@@ -54,35 +54,35 @@ struct ary_intake_own {
 /* A store whose Marks came. */
 struct ary_intake_store {
 	uint64_t id;
-	uint64_t seq;              /* of its last Mark in this input; 0: there is none */
-	uint64_t line;             /* of that Mark */
-	uint64_t reached;          /* the highest Mark in the inputs before */
+	uint64_t seq;	  /* of its last Mark in this input; 0: there is none */
+	uint64_t line;	  /* of that Mark */
+	uint64_t reached; /* the highest Mark in the inputs before */
 };
 
 enum { ARY_INTAKE_STORES = 8 };
 
 /* The order of the lines that came. */
 struct ary_intake_order {
-	uint64_t seq;              /* of the last change; 0: the next one may have any */
-	uint64_t line;             /* of that change */
-	uint64_t mark;             /* seq of a Mark right before the next change, or 0 */
-	uint64_t unmarked;         /* a line that is lower than the Mark before it, until another
+	uint64_t seq;	   /* of the last change; 0: the next one may have any */
+	uint64_t line;	   /* of that change */
+	uint64_t mark;	   /* seq of a Mark right before the next change, or 0 */
+	uint64_t unmarked; /* a line that is lower than the Mark before it, until another
 				    * Mark says that it began another feed. 0: none */
 	struct ary_intake_store stores[ARY_INTAKE_STORES]; /* the last ones */
-	size_t next;               /* how many there ever were */
+	size_t next;					   /* how many there ever were */
 };
 
 /* What the commit thread reports. */
 struct ary_intake_answers {
 	struct ary_mutex lock;
-	uint64_t count;            /* of writes that are done */
-	uint64_t bytes;            /* of these */
+	uint64_t count; /* of writes that are done */
+	uint64_t bytes; /* of these */
 	uint64_t applied;
 	uint64_t conflicts;
 	uint64_t swept;
 	uint64_t seq;
 	enum ary_durability durability;
-	struct ary_error error;    /* of the first line that failed; its status is OK until then */
+	struct ary_error error; /* of the first line that failed; its status is OK until then */
 	uint64_t error_line;
 	struct ary_intake_own own;
 	struct ary_intake_slot *free;
@@ -91,20 +91,20 @@ struct ary_intake_answers {
 	void *wake_context;
 	uint64_t wake_count;
 	uint64_t wake_bytes;
-	bool is_closed;            /* the write number `wake_count` frees the intake */
+	bool is_closed; /* the write number `wake_count` frees the intake */
 };
 
 /* A value whose Set has not come yet. */
 struct ary_intake_value {
-	uint64_t number;           /* the upload's, in the lines; 0: the value was forgotten */
-	uint64_t parts;            /* how many have come */
-	uint64_t part_bytes;       /* size of the first one */
-	bool is_ended;             /* the last one was shorter: no more may follow */
+	uint64_t number;     /* the upload's, in the lines; 0: the value was forgotten */
+	uint64_t parts;	     /* how many have come */
+	uint64_t part_bytes; /* size of the first one */
+	bool is_ended;	     /* the last one was shorter: no more may follow */
 	uint64_t size;
-	struct ary_sha2 *sha2;     /* owned; of all parts, because their Set may state a SHA-256 */
+	struct ary_sha2 *sha2; /* owned; of all parts, because their Set may state a SHA-256 */
 	/* Only if there is a store. Its parts may have another size. */
 	struct ary_upload *upload; /* owned */
-	struct ary_buf rest;       /* bytes that do not fill a part yet */
+	struct ary_buf rest;	   /* bytes that do not fill a part yet */
 };
 
 /* What must happen before the next line, once no write is in progress. */
@@ -118,48 +118,48 @@ enum ary_intake_pending {
 
 struct ary_intake {
 	struct ary_intake_options options;
-	struct ary_buf by;                /* what `by` of the options borrows */
-	struct ary_intake_report report;  /* without what `answers` has */
+	struct ary_buf by;		 /* what `by` of the options borrows */
+	struct ary_intake_report report; /* without what `answers` has */
 	struct ary_buf scratch;
-	uint64_t charged_bytes;           /* taken from the budget, in all */
-	uint64_t line_bytes;              /* of these: for a long line */
+	uint64_t charged_bytes; /* taken from the budget, in all */
+	uint64_t line_bytes;	/* of these: for a long line */
 	enum ary_intake_pending pending;
 	bool has_ended;
-	struct ary_intake_slot *named;    /* owned; a Set whose parts are in progress */
+	struct ary_intake_slot *named; /* owned; a Set whose parts are in progress */
 	/* The last Resets: those in a row. */
-	uint64_t reset_line;              /* 0: there was none, or its Mark has come */
-	uint64_t reset_seq;               /* of the store at that time; UINT64_MAX: not known yet */
+	uint64_t reset_line; /* 0: there was none, or its Mark has come */
+	uint64_t reset_seq;  /* of the store at that time; UINT64_MAX: not known yet */
 	struct ary_prefixes resets;
-	size_t reset_bytes;               /* that their lines may need in memory */
-	bool is_after_reset;              /* only blank lines have come since the last one */
-	struct ary_scanned scanned;       /* how far the removal came, or the search before it */
-	bool has_begun;                   /* a line has come that is no Reset */
-	bool is_first_row;                /* `resets` came before that line */
-	struct ary_prefixes copied;       /* `resets` of the first row, in a later one: what is
+	size_t reset_bytes;	      /* that their lines may need in memory */
+	bool is_after_reset;	      /* only blank lines have come since the last one */
+	struct ary_scanned scanned;   /* how far the removal came, or the search before it */
+	bool has_begun;		      /* a line has come that is no Reset */
+	bool is_first_row;	      /* `resets` came before that line */
+	struct ary_prefixes copied;   /* `resets` of the first row, in a later one: what is
 					   * below them is a copy, and no other keys belong there */
-	struct ary_prefixes doubtful;     /* the last Reset, if it may remove other keys */
+	struct ary_prefixes doubtful; /* the last Reset, if it may remove other keys */
 	struct ary_intake_order order;
 	/* intake_lines.c */
 	struct ary_recode recode;
-	struct ary_bytes text;            /* recoded, and not read yet; borrowed from `recode` */
-	bool has_text;                    /* `recode` may have more */
-	bool is_ahead;                    /* the next byte was taken already */
-	bool is_in_line;                  /* something may follow the last object in its line */
-	struct ary_object_scan scan;      /* of what `line` has */
-	struct ary_buf line;              /* the beginning of an object whose rest has not come */
+	struct ary_bytes text;	     /* recoded, and not read yet; borrowed from `recode` */
+	bool has_text;		     /* `recode` may have more */
+	bool is_ahead;		     /* the next byte was taken already */
+	bool is_in_line;	     /* something may follow the last object in its line */
+	struct ary_object_scan scan; /* of what `line` has */
+	struct ary_buf line;	     /* the beginning of an object whose rest has not come */
 	/* intake_large.c */
 	struct ary_intake_value *values;
 	size_t value_count;
 	size_t value_capacity;
-	struct ary_index *lacking;        /* the keys whose last line is a Set that names missing
+	struct ary_index *lacking; /* the keys whose last line is a Set that names missing
 					   * parts; `seq` is that line. NULL: no key yet */
 	/* intake_writes.c */
 	uint64_t sent_count;
 	uint64_t sent_bytes;
-	uint64_t seen_count;              /* `answers.count` and `answers.bytes` at the last look */
+	uint64_t seen_count; /* `answers.count` and `answers.bytes` at the last look */
 	uint64_t seen_bytes;
 	struct ary_intake_slot *free;
-	_Atomic uint64_t failed_place;    /* see struct ary_write. Not 0: `answers` has an error, or
+	_Atomic uint64_t failed_place; /* see struct ary_write. Not 0: `answers` has an error, or
 					   * will have one when the writes in progress are done */
 	struct ary_intake_answers answers;
 };

@@ -196,8 +196,8 @@ static enum ary_status sort_out(struct ary_dir *dir, struct listing *listing,
 	return ARY_OK;
 }
 
-static enum ary_status survey(struct ary_dir *dir, bool skip_unreadable,
-			      struct ary_inventory *out, struct ary_error *err)
+static enum ary_status survey(struct ary_dir *dir, bool skip_unreadable, struct ary_inventory *out,
+			      struct ary_error *err)
 {
 	struct listing listing = {.skip_unreadable = skip_unreadable};
 	enum ary_status status = ary_dir_list(dir, note_name, &listing, err);
@@ -228,11 +228,15 @@ enum ary_status ary_inventory_check(const struct ary_inventory *inventory, size_
 	const uint64_t *logs = inventory->logs;
 	uint64_t base = inventory->bases[i];
 	if (i == 0 && !inventory->based && base != 0)
-		return ary_fail(err, ARY_CORRUPT, "0.log is missing: the logs begin with %" PRIu64
-				".log, which is not a merge of all those before it", logs[0]);
+		return ary_fail(err, ARY_CORRUPT,
+				"0.log is missing: the logs begin with %" PRIu64
+				".log, which is not a merge of all those before it",
+				logs[0]);
 	if (i > 0 && base != logs[i - 1] + 1)
-		return ary_fail(err, ARY_CORRUPT, "%" PRIu64 ".log is missing: %" PRIu64 ".log "
-				"does not say that it stands for it", logs[i - 1] + 1, logs[i]);
+		return ary_fail(err, ARY_CORRUPT,
+				"%" PRIu64 ".log is missing: %" PRIu64
+				".log does not say that it stands for it",
+				logs[i - 1] + 1, logs[i]);
 	return ARY_OK;
 }
 
@@ -276,10 +280,12 @@ enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory
 	}
 	if (!is_known || ary_inventory_sum_others(inventory, i) == last->others)
 		return ARY_OK;
-	return ary_fail(err, ARY_CORRUPT, "%" PRIu64 ".log: the other logs are older or newer, as "
-			"if a server had compacted them during a copy, so removed keys could be "
-			"back; copy them again from a stopped server or a file system snapshot, or "
-			"save /changes", inventory->logs[i]);
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64
+			".log: the other logs are older or newer, as if a server had compacted "
+			"them during a copy, so removed keys could be back; copy them again from a "
+			"stopped server or a file system snapshot, or save /changes",
+			inventory->logs[i]);
 }
 
 enum ary_status ary_inventory_take(struct ary_dir *dir, struct ary_inventory *out,

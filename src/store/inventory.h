@@ -23,19 +23,19 @@ struct ary_inventory_merge {
 };
 
 struct ary_inventory {
-	uint64_t *logs;       /* the numbers of the logs in use, rising; owned */
-	uint64_t *bases;      /* the `base` of each; its own number if it is not merged; owned */
+	uint64_t *logs;	 /* the numbers of the logs in use, rising; owned */
+	uint64_t *bases; /* the `base` of each; its own number if it is not merged; owned */
 	struct ary_inventory_merge *merges; /* of each; owned */
 	size_t log_count;
-	uint64_t *obsolete;   /* logs that a merged log replaces; owned */
+	uint64_t *obsolete; /* logs that a merged log replaces; owned */
 	size_t obsolete_count;
-	uint64_t *temporary;  /* numbers of N.log.tmp; owned */
+	uint64_t *temporary; /* numbers of N.log.tmp; owned */
 	size_t temporary_count;
-	bool is_shared;         /* several machines have the store: a log has format version 2 */
+	bool is_shared;	      /* several machines have the store: a log has format version 2 */
 	bool has_places;      /* some keys live in another store: a log has version 3 or 4 */
 	size_t foreign_count; /* files with other names, which are left alone */
-	uint64_t bytes;       /* of the logs in use */
-	bool based;           /* the first of them begins with a Base record */
+	uint64_t bytes;	      /* of the logs in use */
+	bool based;	      /* the first of them begins with a Base record */
 	bool last_empty;      /* the last of them is an empty file, and not the only one */
 	bool has_damaged;     /* the first line of one before the last is not intact */
 };
@@ -51,8 +51,7 @@ ARY_MUST_CHECK enum ary_status ary_inventory_survey(struct ary_dir *dir, struct 
 
 /* As ary_inventory_survey, but a first line that the disk cannot read is no error either. Its log
  * then counts as one that is not merged. */
-ARY_MUST_CHECK enum ary_status ary_inventory_salvage(struct ary_dir *dir,
-						     struct ary_inventory *out,
+ARY_MUST_CHECK enum ary_status ary_inventory_salvage(struct ary_dir *dir, struct ary_inventory *out,
 						     struct ary_error *err);
 
 /* CORRUPT: a log is missing before the I-th log in use. The text begins with its name. */

@@ -23,8 +23,8 @@ struct reader {
 	struct ary_buf scratch;
 	struct ary_record record;
 	struct ary_bytes line; /* empty at the end */
-	uint64_t seq;          /* of the last line that was read */
-	uint64_t count;        /* of the lines that were read */
+	uint64_t seq;	       /* of the last line that was read */
+	uint64_t count;	       /* of the lines that were read */
 };
 
 static enum ary_status open_kept(struct ary_dir *root, struct reader *reader, struct ary_error *err)
@@ -74,14 +74,14 @@ static enum ary_status next_kept(struct reader *reader, struct ary_error *err)
 		return status;
 	status = ARY_CORRUPT;
 	if (line.kind == ARY_LINE_WHOLE)
-		status = ary_record_decode_head(line.bytes, &reader->scratch, &reader->record,
-						err);
+		status = ary_record_decode_head(line.bytes, &reader->scratch, &reader->record, err);
 	if (status == ARY_NO_MEMORY)
 		return status;
 	if (status != ARY_OK || !is_next(reader))
-		return ary_fail(err, ARY_CORRUPT, ARY_NAME_KEPT " is damaged, so this machine "
-				"cannot know what it has promised to the others; empty its "
-				"directory, so that it joins as a new one");
+		return ary_fail(err, ARY_CORRUPT,
+				ARY_NAME_KEPT
+				" is damaged, so this machine cannot know what it has promised to "
+				"the others; empty its directory, so that it joins as a new one");
 	if (reader->record.op == ARY_OP_SEAL)
 		return ARY_OK;
 	reader->seq = reader->record.seq;
@@ -115,14 +115,14 @@ enum ary_status ary_kept_find(struct ary_dir *root, struct ary_remains *out, str
 
 struct end {
 	uint64_t kept_first; /* the first record in KEPT; 0: there is none */
-	uint64_t seq;      /* of the last record, also if a merge has dropped it */
-	uint64_t time_ms;  /* of the last line */
-	uint64_t log;      /* the last one */
+	uint64_t seq;	     /* of the last record, also if a merge has dropped it */
+	uint64_t time_ms;    /* of the last line */
+	uint64_t log;	     /* the last one */
 	bool is_sealed;
-	uint64_t term;     /* of the last record, if the last log is sealed */
+	uint64_t term;		   /* of the last record, if the last log is sealed */
 	struct ary_term_run begun; /* the last term that begins at `kept_first` or later */
 	/* Of the log that is being read: */
-	bool is_last;       /* it is `log` */
+	bool is_last;	    /* it is `log` */
 	uint64_t log_first; /* the seq of its first line */
 	uint64_t log_term;  /* the last one that it states */
 };
@@ -166,8 +166,9 @@ static enum ary_status read_end(struct ary_dir *logs, uint64_t log, struct end *
 	if (end->term == 0)
 		end->term = end->log_term;
 	return status == ARY_OK && report.torn
-		       ? ary_fail(err, ARY_CORRUPT, "the copied store is damaged: %s, offset %"
-				  PRIu64, name, report.end)
+		       ? ary_fail(err, ARY_CORRUPT,
+				  "the copied store is damaged: %s, offset %" PRIu64, name,
+				  report.end)
 		       : status;
 }
 
@@ -184,8 +185,7 @@ static enum ary_status find_end(struct ary_dir *logs, struct end *end, struct ar
 	while (status == ARY_OK && goes_on) {
 		status = read_end(logs, inventory.logs[--i], end, err);
 		goes_on = i > 0 && end->kept_first > 0 &&
-			  ((end->is_sealed && end->term == 0) ||
-			   end->log_first >= end->kept_first);
+			  ((end->is_sealed && end->term == 0) || end->log_first >= end->kept_first);
 	}
 	ary_inventory_release(&inventory);
 	return status;
@@ -257,7 +257,8 @@ static enum ary_status find_joint(struct reader *reader, const struct end *end,
 	/* The Seal, if that is the next line, has the seq of the last record. */
 	uint64_t next = reader->record.seq + (reader->line.size == 0);
 	return status == ARY_OK && next > end->seq + 1
-		       ? ary_fail(err, ARY_CONFLICT, "the copied store ends at seq %" PRIu64
+		       ? ary_fail(err, ARY_CONFLICT,
+				  "the copied store ends at seq %" PRIu64
 				  ", and this machine has only the records from %" PRIu64 " on",
 				  end->seq, next)
 		       : status;
@@ -276,8 +277,10 @@ static enum ary_status find_rest(struct reader *reader, const struct end *end,
 	if (status != ARY_OK || reader->line.size == 0 ||
 	    (begun.first == end->begun.first && begun.term == end->begun.term))
 		return status;
-	ary_diag(ARY_DIAG_INFO, "records_replaced", "seq_first=%" PRIu64 " hint=\"another machine "
-		 "has led since, and did not have them\"", reader->seq);
+	ary_diag(ARY_DIAG_INFO, "records_replaced",
+		 "seq_first=%" PRIu64
+		 " hint=\"another machine has led since, and did not have them\"",
+		 reader->seq);
 	reader->line.size = 0;
 	return ARY_OK;
 }

@@ -21,7 +21,7 @@ struct change {
 	bool remove;
 };
 
-_Static_assert((uint64_t)CHANGES_MAX * ARY_INDEX_KEY_BYTES_MAX <= UINT32_MAX,
+_Static_assert((uint64_t)CHANGES_MAX *ARY_INDEX_KEY_BYTES_MAX <= UINT32_MAX,
 	       "a chunk's keys are all within reach");
 _Static_assert(ARY_INDEX_KEY_BYTES_MAX <= UINT16_MAX, "a key's size fits");
 

@@ -18,16 +18,16 @@ struct ary_loader {
 	struct ary_store *store;
 	bool threaded;
 	struct ary_load_chunk *chunks; /* a ring; may be NULL until there is a change */
-	uint64_t filled;                /* chunks so far; the next one is being filled */
+	uint64_t filled;	       /* chunks so far; the next one is being filled */
 	struct ary_thread thread;
 	/* Used only if `threaded`: */
 	struct ary_mutex lock;
-	struct ary_cond changed;        /* for the fields below, which `lock` guards */
-	uint64_t given;                 /* chunks that the thread may apply */
+	struct ary_cond changed; /* for the fields below, which `lock` guards */
+	uint64_t given;		 /* chunks that the thread may apply */
 	uint64_t applied;
-	uint64_t awaited;               /* the caller is woken when this many are left to apply */
+	uint64_t awaited; /* the caller is woken when this many are left to apply */
 	bool ending;
-	enum ary_status status;         /* of the first failure; nothing is applied after it */
+	enum ary_status status; /* of the first failure; nothing is applied after it */
 };
 
 /* Begins loading into STORE's index, which must be between ary_index_bulk_begin and its end.

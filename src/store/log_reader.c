@@ -146,8 +146,8 @@ static enum ary_status check_log(struct ary_log_reader *reader, size_t i, struct
 		return tell(reader, err);
 	}
 	ary_rules_begin(&reader->rules, number);
-	log->status = read_log(reader, number,
-			       after == 0 || (after == 1 && inventory->last_empty), why);
+	log->status =
+		read_log(reader, number, after == 0 || (after == 1 && inventory->last_empty), why);
 	return tell(reader, err);
 }
 
@@ -167,8 +167,8 @@ static enum ary_status check_highest(struct ary_log_reader *reader, struct ary_e
 	const struct ary_inventory *inventory = reader->inventory;
 	size_t count = inventory->log_count;
 	const uint64_t *highest = count > 0 ? &inventory->logs[count - 1] : NULL;
-	enum ary_status status = ary_watermark_file_check_log(&reader->watermark, highest,
-							      begin_report(reader));
+	enum ary_status status =
+		ary_watermark_file_check_log(&reader->watermark, highest, begin_report(reader));
 	return tell_damage(reader, status, reader->watermark.log, err);
 }
 
@@ -237,14 +237,14 @@ void ary_log_reader_release(struct ary_log_reader *reader)
 }
 
 enum ary_status ary_log_reader_read_log(struct ary_segment *segment, struct ary_scan_start range,
-				      uint64_t lines, ary_scan_visit take, void *context,
-				      struct ary_error *err)
+					uint64_t lines, ary_scan_visit take, void *context,
+					struct ary_error *err)
 {
 	char name[ARY_NAME_BYTES];
 	struct ary_scan_report scan;
 	ary_name_log(ary_segment_log(segment), name);
-	enum ary_status status = ary_scan(ary_segment_file(segment), name, range, take, context,
-					  &scan, err);
+	enum ary_status status =
+		ary_scan(ary_segment_file(segment), name, range, take, context, &scan, err);
 	if (status != ARY_OK || (!scan.torn && scan.lines == lines))
 		return status;
 	/* A file that has become shorter since is damaged, too. */

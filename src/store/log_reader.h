@@ -31,15 +31,15 @@
 /* What one log holds. If it is damaged: what it holds before the damage. */
 struct ary_log_report {
 	char name[ARY_NAME_BYTES];
-	uint64_t bytes;         /* of the file */
+	uint64_t bytes; /* of the file */
 	uint64_t lines;
 	uint64_t sets;
-	uint64_t removes;       /* Rm and Expire records */
-	uint64_t end;           /* the offset after the last valid record */
-	uint64_t seq_last;      /* of that record */
+	uint64_t removes;	/* Rm and Expire records */
+	uint64_t end;		/* the offset after the last valid record */
+	uint64_t seq_last;	/* of that record */
 	uint64_t durable_bytes; /* that the records state, at most `end` */
-	uint64_t torn_bytes;    /* after `end`; an open cuts them off */
-	bool unused;            /* made for a rotation that did not happen; an open removes it */
+	uint64_t torn_bytes;	/* after `end`; an open cuts them off */
+	bool unused;		/* made for a rotation that did not happen; an open removes it */
 	enum ary_status status; /* OK; CORRUPT: damaged or missing; UNSUPPORTED, IO, NO_MEMORY,
 				 * or what `take` returned */
 	struct ary_error error; /* why it is not OK */
@@ -48,42 +48,42 @@ struct ary_log_report {
 struct ary_log_reader {
 	/* Set by the caller; all else is zero. */
 	struct ary_env *env;
-	struct ary_dir *root;                   /* has WATERMARK */
+	struct ary_dir *root; /* has WATERMARK */
 	const struct ary_inventory *inventory;
-	const uint64_t *known_seqs;             /* NULL, or by place in the inventory: the last seq
+	const uint64_t *known_seqs; /* NULL, or by place in the inventory: the last seq
 						 * of a log that need not be read; 0: read it */
-	bool with_values;                       /* decode and verify them, too */
+	bool with_values;	    /* decode and verify them, too */
 	/* Opens log NUMBER. Returns owned. */
 	enum ary_status (*open)(void *context, uint64_t number, struct ary_segment **out,
 				struct ary_error *err);
-	ary_scan_visit take;                    /* gets each record */
+	ary_scan_visit take; /* gets each record */
 	/* Called after each log, for each missing one in its place, and again for damage that shows
 	 * only after all logs are read. If it does not return OK, reading ends with its status. */
 	enum ary_status (*found)(void *context, const struct ary_log_report *log,
 				 struct ary_error *err);
-	void *context;                          /* for these functions */
-	ary_store_progress progress;            /* may be NULL */
+	void *context;		     /* for these functions */
+	ary_store_progress progress; /* may be NULL */
 	void *progress_context;
-	uint64_t total_bytes;                   /* to read, for `progress` */
+	uint64_t total_bytes; /* to read, for `progress` */
 	/* The state. */
-	struct ary_rules rules;                 /* after the records read so far */
+	struct ary_rules rules; /* after the records read so far */
 	struct ary_rules_parts parts;
 	struct ary_watermark watermark;
-	uint64_t seq;                           /* the highest of any intact record, including those
+	uint64_t seq;		    /* the highest of any intact record, including those
 						 * after damage or in a torn tail */
-	struct ary_log_report log;              /* the one being read */
-	bool damaged;                           /* one of the logs was not OK */
-	struct ary_scan_line whole;             /* the line being read, with its value */
-	struct ary_record record;               /* of `whole` */
-	struct ary_buf scratch;                 /* of `record` */
+	struct ary_log_report log;  /* the one being read */
+	bool damaged;		    /* one of the logs was not OK */
+	struct ary_scan_line whole; /* the line being read, with its value */
+	struct ary_record record;   /* of `whole` */
+	struct ary_buf scratch;	    /* of `record` */
 	uint64_t done_bytes;
-	uint64_t told_bytes;                    /* `done_bytes` when progress was last reported */
+	uint64_t told_bytes; /* `done_bytes` when progress was last reported */
 };
 
 /* Reads all logs. Its status is that of the first `found` that was not OK, or
  * IO, NO_MEMORY: WATERMARK cannot be read. Call release afterwards in any case. */
 ARY_MUST_CHECK enum ary_status ary_log_reader_read_all(struct ary_log_reader *reader,
-						  struct ary_error *err);
+						       struct ary_error *err);
 
 /* Reports progress by BYTES that the caller has read itself. */
 void ary_log_reader_tell_progress(struct ary_log_reader *reader, size_t bytes);
@@ -94,8 +94,8 @@ void ary_log_reader_release(struct ary_log_reader *reader);
  * hands its records to TAKE. CORRUPT: it is damaged, or does not have LINES records any more.
  * IO, NO_MEMORY, or what TAKE returned. */
 ARY_MUST_CHECK enum ary_status ary_log_reader_read_log(struct ary_segment *segment,
-						     struct ary_scan_start range, uint64_t lines,
-						     ary_scan_visit take, void *context,
-						     struct ary_error *err);
+						       struct ary_scan_start range, uint64_t lines,
+						       ary_scan_visit take, void *context,
+						       struct ary_error *err);
 
 #endif

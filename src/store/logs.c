@@ -161,14 +161,14 @@ uint64_t ary_log_kept_bytes(const struct ary_log *log, uint64_t kept_ms)
 uint64_t ary_log_stale_bytes(const struct ary_log *log, uint64_t kept_ms)
 {
 	return rest_of(log, atomic_load(&log->live_bytes) + atomic_load(&log->overhead_bytes) +
-			    ary_log_kept_bytes(log, kept_ms));
+				    ary_log_kept_bytes(log, kept_ms));
 }
 
 uint64_t ary_log_dead_bytes(const struct ary_log *log)
 {
 	return rest_of(log, atomic_load(&log->live_bytes) + atomic_load(&log->overhead_bytes) +
-			    atomic_load(&log->tombstone_bytes) +
-			    atomic_load(&log->mark_bytes));
+				    atomic_load(&log->tombstone_bytes) +
+				    atomic_load(&log->mark_bytes));
 }
 
 void ary_logs_sum(struct ary_logs *logs, uint64_t kept_ms, struct ary_logs_sum *out)

@@ -27,28 +27,28 @@
 struct ary_log {
 	struct ary_segment *segment; /* one reference */
 	bool sealed;
-	bool merged;                 /* made by a compaction: begins with a Base or Merge record */
-	bool is_shared;              /* of format version 2, for several machines */
-	bool is_listed;              /* SNAPSHOT has its keys, so a start need not read it */
-	_Atomic uint64_t seq_first;  /* of its first record; 0 while it has none */
-	uint64_t base;               /* the lowest number it replaces; its own if not merged */
-	uint64_t cleaned;            /* as stated by the first record, if it is merged */
-	uint64_t digits;             /* ary_record_digits of that record; 0: it is not merged */
+	bool merged;		    /* made by a compaction: begins with a Base or Merge record */
+	bool is_shared;		    /* of format version 2, for several machines */
+	bool is_listed;		    /* SNAPSHOT has its keys, so a start need not read it */
+	_Atomic uint64_t seq_first; /* of its first record; 0 while it has none */
+	uint64_t base;		    /* the lowest number it replaces; its own if not merged */
+	uint64_t cleaned;	    /* as stated by the first record, if it is merged */
+	uint64_t digits;	    /* ary_record_digits of that record; 0: it is not merged */
 	uint64_t lines;
-	_Atomic uint64_t live_bytes;      /* of records that hold a present value, or a live part */
+	_Atomic uint64_t live_bytes;	  /* of records that hold a present value, or a live part */
 	_Atomic uint64_t tombstone_bytes; /* of Rm and Expire records */
-	_Atomic uint64_t removed_ms;      /* the latest time of these records; 0: there are none */
-	_Atomic uint64_t mark_bytes;      /* of Mark records */
+	_Atomic uint64_t removed_ms;	  /* the latest time of these records; 0: there are none */
+	_Atomic uint64_t mark_bytes;	  /* of Mark records */
 	_Atomic uint64_t overhead_bytes;  /* of first records and Seals: no compaction drops them */
-	_Atomic uint64_t bytes;           /* of the file, as far as committed */
+	_Atomic uint64_t bytes;		  /* of the file, as far as committed */
 };
 
 struct ary_logs {
 	struct ary_rwlock lock;
-	struct ary_log **ordered;    /* by number; the last one may be active */
+	struct ary_log **ordered; /* by number; the last one may be active */
 	size_t count;
 	size_t ordered_capacity;
-	struct ary_log **by_slot;    /* NULL if the log is gone; slots are never reused */
+	struct ary_log **by_slot; /* NULL if the log is gone; slots are never reused */
 	size_t slot_count;
 	size_t slot_capacity;
 	_Atomic uint32_t slot_next;

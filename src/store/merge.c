@@ -29,21 +29,21 @@ struct work {
 	struct ary_store *store;
 	const struct ary_merge *merge;
 	struct ary_segment *output;
-	struct ary_buf buffer;         /* lines that are not yet in the output */
-	uint64_t lines;                /* in the output and the buffer */
-	uint64_t tombstone_bytes;      /* of them */
-	uint64_t removed_ms;           /* the latest time of these tombstones */
-	uint64_t forgotten;            /* the seq of the last removal that was dropped although a
+	struct ary_buf buffer;		 /* lines that are not yet in the output */
+	uint64_t lines;			 /* in the output and the buffer */
+	uint64_t tombstone_bytes;	 /* of them */
+	uint64_t removed_ms;		 /* the latest time of these tombstones */
+	uint64_t forgotten;		 /* the seq of the last removal that was dropped although a
 					* follower may need it; 0: there is none */
-	uint64_t overhead_bytes;       /* of the first line and the Seal */
-	uint64_t seal_seq;             /* of the last line read; at the end, the last Seal */
-	uint64_t needed_seq;           /* lines may have been dropped because of those up to it */
-	uint64_t needed_ms;            /* the time of that line */
+	uint64_t overhead_bytes;	 /* of the first line and the Seal */
+	uint64_t seal_seq;		 /* of the last line read; at the end, the last Seal */
+	uint64_t needed_seq;		 /* lines may have been dropped because of those up to it */
+	uint64_t needed_ms;		 /* the time of that line */
 	struct ary_history_keep history; /* the lines that are dropped */
-	uint64_t digits;               /* of the first line */
-	bool write_failed;             /* of the output */
-	struct ary_log *unreadable;    /* the log that made the merge fail */
-	enum ary_status status;        /* of the job */
+	uint64_t digits;		 /* of the first line */
+	bool write_failed;		 /* of the output */
+	struct ary_log *unreadable;	 /* the log that made the merge fail */
+	enum ary_status status;		 /* of the job */
 	struct ary_error *err;
 };
 
@@ -61,8 +61,7 @@ static enum ary_status output_failure(enum ary_status status)
 static enum ary_status flush(struct work *work, struct ary_error *err)
 {
 	uint64_t bytes = work->buffer.size;
-	enum ary_status status =
-		ary_segment_append(work->output, ary_buf_view(&work->buffer), err);
+	enum ary_status status = ary_segment_append(work->output, ary_buf_view(&work->buffer), err);
 	work->buffer.size = 0;
 	work->write_failed = status != ARY_OK;
 	if (status != ARY_OK)
@@ -177,8 +176,7 @@ static bool is_needed(struct work *work, const struct ary_record *record)
 		return record->seq >= atomic_load(&work->store->term_seq);
 	if (record->op == ARY_OP_MEMBERS)
 		return record->seq >= atomic_load(&work->store->members_seq);
-	return record->op == ARY_OP_SET &&
-	       ary_index_get(work->store->index, record->key, &entry) &&
+	return record->op == ARY_OP_SET && ary_index_get(work->store->index, record->key, &entry) &&
 	       entry.seq == record->seq;
 }
 
@@ -189,8 +187,7 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 	struct ary_compactor *compactor = &work->store->compactor;
 	if (ary_pacer_is_stopped(&compactor->pacer))
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
-	atomic_fetch_add_explicit(&compactor->scanned_bytes, line->line.size,
-				  memory_order_relaxed);
+	atomic_fetch_add_explicit(&compactor->scanned_bytes, line->line.size, memory_order_relaxed);
 	ary_pace(work->store, &compactor->pacer, line->line.size);
 	work->seal_seq = line->record->seq;
 	if (!is_needed(work, line->record)) {
@@ -364,13 +361,11 @@ static void relocate(struct ary_store *store, struct ary_job *job)
 	struct move *move = job->context;
 	for (size_t i = 0; i < move->count; i++) {
 		const struct moved *moved = &move->moved[i];
-		const struct ary_bytes key = {move->keys.data + moved->key_offset,
-					      moved->key_size};
-		bool is_live = moved->upload > 0
-				       ? ary_parts_relocate(&store->parts, moved->upload,
-							    moved->part, &moved->location)
-				       : ary_index_relocate(store->index, key, moved->seq,
-							    &moved->location);
+		const struct ary_bytes key = {move->keys.data + moved->key_offset, moved->key_size};
+		bool is_live = moved->upload > 0 ? ary_parts_relocate(&store->parts, moved->upload,
+								      moved->part, &moved->location)
+						 : ary_index_relocate(store->index, key, moved->seq,
+								      &moved->location);
 		if (is_live)
 			atomic_fetch_add(&move->log->live_bytes, moved->location.size);
 	}
@@ -426,8 +421,8 @@ static enum ary_status move_index(struct work *work, struct ary_error *err)
 	struct move move = {.work = work, .log = make_log(work)};
 	const struct ary_scan_start all = {.seq = move.log->seq_first - 1};
 	run_job(&move, announce);
-	enum ary_status status = ary_log_reader_read_log(work->output, all, work->lines, move_line,
-						       &move, err);
+	enum ary_status status =
+		ary_log_reader_read_log(work->output, all, work->lines, move_line, &move, err);
 	if (status == ARY_OK) {
 		run_job(&move, relocate);
 		run_job(&move, replace);
@@ -463,8 +458,8 @@ static enum ary_status create_output(struct work *work, struct ary_error *err)
 {
 	struct ary_store *store = work->store;
 	uint32_t slot = ary_logs_slot(&store->logs);
-	enum ary_status status = ary_segment_create(store->dir, newest_number(work), true, slot,
-						    &work->output, err);
+	enum ary_status status =
+		ary_segment_create(store->dir, newest_number(work), true, slot, &work->output, err);
 	if (status == ARY_EXISTS) {
 		/* A compaction that failed could not remove it. */
 		drop_output(work);

@@ -72,10 +72,11 @@ static enum ary_status explain(enum ary_status status, const char *name, struct 
 {
 	if (status != ARY_CORRUPT)
 		return status;
-	return ary_error_wrap(err, status, "%s is damaged, so this machine cannot know what it has "
-			      "promised to others; if it belongs to a cluster, empty its "
-			      "directory, so that it joins as a new one; otherwise remove this "
-			      "file", name);
+	return ary_error_wrap(err, status,
+			      "%s is damaged, so this machine cannot know what it has promised to "
+			      "others; if it belongs to a cluster, empty its directory, so that it "
+			      "joins as a new one; otherwise remove this file",
+			      name);
 }
 
 /* Finds the member NAME of LINE, whose checksum is right. No version writes a name twice, or in a
@@ -121,7 +122,8 @@ enum ary_status ary_node_write(struct ary_dir *root, const struct ary_node *node
 			       struct ary_error *err)
 {
 	char line[FILE_BYTES_MAX];
-	int printed = snprintf(line, sizeof(line), "{\"node\":%" PRIu64 ",\"cluster\":%" PRIu64
+	int printed = snprintf(line, sizeof(line),
+			       "{\"node\":%" PRIu64 ",\"cluster\":%" PRIu64
 			       ",\"copying\":%s,\"own\":%s,\"lost\":%" PRIu64 ",\"store\":%" PRIu64,
 			       node->id, node->cluster, node->is_copying ? "true" : "false",
 			       node->has_own ? "true" : "false", node->lost, node->store);

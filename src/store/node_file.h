@@ -15,13 +15,13 @@
 
 /* All zero: there is no such file. */
 struct ary_node {
-	uint64_t id;      /* of this copy of the store; an empty disk gets another one. The same
+	uint64_t id;	  /* of this copy of the store; an empty disk gets another one. The same
 			   * as `store` if the machine was never started as one of several */
 	uint64_t cluster; /* 0: it has not joined one yet */
 	bool is_copying;  /* the store of another machine is to be copied */
-	bool has_own;     /* that has not begun, so the logs are still the machine's own */
-	uint64_t lost;    /* its id before it lost records that it had confirmed; 0: none */
-	uint64_t store;   /* of the store while it belongs to no cluster. 0: none */
+	bool has_own;	  /* that has not begun, so the logs are still the machine's own */
+	uint64_t lost;	  /* its id before it lost records that it had confirmed; 0: none */
+	uint64_t store;	  /* of the store while it belongs to no cluster. 0: none */
 };
 
 /* The number of the store whose machine has NODE; 0: it has none. All machines of a cluster have

@@ -35,7 +35,7 @@ struct ary_term_run {
 
 /* What a log has that several machines share. */
 struct ary_ordered_log {
-	uint64_t base;      /* all records after it can be read one by one; it is committed */
+	uint64_t base;	    /* all records after it can be read one by one; it is committed */
 	uint64_t committed; /* all records up to it are known to be committed */
 	uint64_t last;
 	const struct ary_members *members; /* as of `committed`; borrowed */
@@ -52,9 +52,9 @@ uint64_t ary_order_term_of(const struct ary_term_run *terms, size_t count, uint6
 
 /* Records that this machine adds as the leader. */
 struct ary_order_group {
-	uint64_t last;          /* the seq of the last one */
+	uint64_t last;		/* the seq of the last one */
 	struct ary_bytes lines; /* borrowed until the group is settled */
-	bool has_batch;         /* so it may not be divided between any two lines */
+	bool has_batch;		/* so it may not be divided between any two lines */
 };
 
 struct ary_order {

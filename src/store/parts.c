@@ -344,8 +344,7 @@ bool ary_parts_visit(struct ary_parts *parts, ary_parts_visitor visit, void *con
 	for (uint64_t i = 0; going_on && i < parts->bucket_count; i++) {
 		for (struct ary_parts_link *link = parts->buckets[i]; going_on && link != NULL;
 		     link = link->next)
-			going_on = link != &link->upload->by_upload ||
-				   visit(context, link->upload);
+			going_on = link != &link->upload->by_upload || visit(context, link->upload);
 	}
 	ary_mutex_unlock(&parts->lock);
 	return going_on;

@@ -36,10 +36,10 @@ struct ary_parts_link {
 /* How far an upload is. */
 struct ary_upload_state {
 	uint64_t upload; /* the seq of its first part; 0: it has none */
-	uint64_t count;  /* of parts */
-	uint64_t size;   /* of all parts, in bytes */
-	bool ended;      /* a Set names it, or its last part was shorter than the others */
-	bool named;      /* a Set names it */
+	uint64_t count;	 /* of parts */
+	uint64_t size;	 /* of all parts, in bytes */
+	bool ended;	 /* a Set names it, or its last part was shorter than the others */
+	bool named;	 /* a Set names it */
 };
 
 struct ary_upload {
@@ -51,7 +51,7 @@ struct ary_upload {
 	uint64_t place_count;
 	uint64_t place_capacity;
 	uint64_t holders;
-	bool present;                /* the Set that names it is its key's value */
+	bool present;		     /* the Set that names it is its key's value */
 	struct ary_upload *due_next; /* in the list `due`, or in a replay's list */
 	/* Only for the thread that changes the parts. */
 	struct ary_record_large large; /* as stated by the Set */
@@ -59,15 +59,15 @@ struct ary_upload {
 	struct ary_upload_state decided; /* including the current group */
 	/* Only for the caller who uploads it. */
 	uint64_t tag;
-	uint64_t cut_count;            /* how many parts ary_upload_next has made */
+	uint64_t cut_count; /* how many parts ary_upload_next has made */
 };
 
 struct ary_parts {
 	struct ary_mutex lock;
 	struct ary_parts_link **buckets; /* chains, by number */
-	uint64_t bucket_count;           /* a power of two */
+	uint64_t bucket_count;		 /* a power of two */
 	_Atomic uint64_t link_count;
-	struct ary_upload *due;          /* without holders; the commit thread drops them */
+	struct ary_upload *due; /* without holders; the commit thread drops them */
 };
 
 void ary_parts_init(struct ary_parts *parts);
@@ -91,8 +91,7 @@ bool ary_parts_put(struct ary_upload *upload, uint64_t seq, uint64_t number,
 		   const struct ary_location *location);
 
 /* The Set with SEQ names UPLOAD. It is a holder from now on, until ary_parts_retire. */
-void ary_parts_name(struct ary_upload *upload, uint64_t seq,
-		    const struct ary_record_large *large);
+void ary_parts_name(struct ary_upload *upload, uint64_t seq, const struct ary_record_large *large);
 
 /* The Set with SEQ is no longer its key's value. If it names an upload, this releases it. */
 void ary_parts_retire(struct ary_store *store, uint64_t seq);
@@ -173,8 +172,7 @@ ARY_MUST_CHECK enum ary_status ary_upload_fill(const struct ary_store *store,
 					       struct ary_record *record);
 
 /* Notes that the record of WRITE, with SEQ, is in the group. */
-void ary_upload_decided(const struct ary_store *store, const struct ary_write *write,
-			uint64_t seq);
+void ary_upload_decided(const struct ary_store *store, const struct ary_write *write, uint64_t seq);
 
 /* Notes that the group of WRITE is not stored. */
 void ary_upload_undecided(const struct ary_write *write);

@@ -163,9 +163,9 @@ static enum ary_status find_versions(struct ary_past_files *files, struct ary_by
 	struct ary_entry old;
 	bool had;
 	versions->items = ary_try_alloc(2 * versions->wanted * sizeof(*versions->items));
-	enum ary_status status =
-		versions->items != NULL ? ary_index_put(keys, key, &wanted, &had, &old)
-					: ARY_NO_MEMORY;
+	enum ary_status status = versions->items != NULL
+					 ? ary_index_put(keys, key, &wanted, &had, &old)
+					 : ARY_NO_MEMORY;
 	if (status == ARY_OK)
 		status = ary_past_search(files, keys, last, versions->wanted, take_version,
 					 versions, err);
@@ -177,8 +177,8 @@ static enum ary_status find_versions(struct ary_past_files *files, struct ary_by
 }
 
 enum ary_status ary_past_versions(struct ary_past *past, struct ary_bytes key,
-				  struct ary_past_page *page, ary_past_version visit,
-				  void *context, struct ary_error *err)
+				  struct ary_past_page *page, ary_past_version visit, void *context,
+				  struct ary_error *err)
 {
 	struct versions versions = {.wanted = page->limit + 1};
 	struct ary_buf line = {0};
@@ -189,8 +189,8 @@ enum ary_status ary_past_versions(struct ary_past *past, struct ary_bytes key,
 		status = find_versions(past->files, key, page->before - 1, &versions, err);
 	for (size_t i = 0; status == ARY_OK && i < versions.count && i < page->limit; i++) {
 		struct ary_record record;
-		status = ary_past_files_read(past->files, &versions.items[i].place, &line,
-					     &scratch, &record, err);
+		status = ary_past_files_read(past->files, &versions.items[i].place, &line, &scratch,
+					     &record, err);
 		if (status == ARY_OK && !visit(context, &record))
 			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a version");
 	}
@@ -229,8 +229,7 @@ static enum ary_status get_version(struct ary_past_files *files, const struct ve
 	struct ary_value value;
 	if (versions->count == 0)
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
-	enum ary_status status =
-		ary_past_value_read(files, &versions->items[0].place, &value, err);
+	enum ary_status status = ary_past_value_read(files, &versions->items[0].place, &value, err);
 	if (status != ARY_OK)
 		return status;
 	if (value.about.expires_ms == 0 || value.about.expires_ms > at->time_ms) {

@@ -58,8 +58,8 @@ ARY_MUST_CHECK enum ary_status ary_past_find(struct ary_past *past, const struct
  * NOT_FOUND: it had none. FORGOTTEN: that is not known any more. MOVING, UNPLACED: the key does
  * not live here. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
-					    const struct ary_past_moment *at,
-					    struct ary_value *out, struct ary_error *err);
+					    const struct ary_past_moment *at, struct ary_value *out,
+					    struct ary_error *err);
 
 /* Gets a Set, Rm or Expire, with its value. Borrows until it returns. False: out of memory. */
 typedef bool (*ary_past_version)(void *context, const struct ary_record *record);
@@ -67,15 +67,14 @@ typedef bool (*ary_past_version)(void *context, const struct ary_record *record)
 /* Which changes of a key are wanted. */
 struct ary_past_page {
 	uint64_t before; /* those with lower seqs */
-	size_t limit;    /* the newest ones of these */
-	bool has_more;   /* the result: there are more */
+	size_t limit;	 /* the newest ones of these */
+	bool has_more;	 /* the result: there are more */
 };
 
 /* Gives VISIT the changes of KEY that PAGE asks for, the newest first. MOVING, UNPLACED,
  * NO_MEMORY, CORRUPT, IO, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_versions(struct ary_past *past, struct ary_bytes key,
-						 struct ary_past_page *page,
-						 ary_past_version visit, void *context,
-						 struct ary_error *err);
+						 struct ary_past_page *page, ary_past_version visit,
+						 void *context, struct ary_error *err);
 
 #endif

@@ -32,18 +32,18 @@ struct ary_past_changes {
 	struct ary_places *places;    /* as they were then; held, or NULL */
 	struct ary_past_changes_options options;
 	struct ary_past_moment at;
-	struct ary_feed *feed;        /* gives the values that have not changed; NULL: they are
+	struct ary_feed *feed;	      /* gives the values that have not changed; NULL: they are
 				       * through, or not wanted */
 	struct ary_past_files *later; /* for changes after those in `files`; one use, or NULL */
 	struct ary_past_keys keys;    /* that have changed */
-	bool has_keys;                /* `keys` has been collected */
-	struct ary_buf key;           /* the last one that was written */
+	bool has_keys;		      /* `keys` has been collected */
+	struct ary_buf key;	      /* the last one that was written */
 	/* A large value whose parts are being written. */
 	struct ary_value value;
 	bool has_value;
-	uint64_t value_at;            /* so much of it was written */
+	uint64_t value_at; /* so much of it was written */
 	uint64_t part;
-	struct ary_change set;        /* its Set, which comes last; borrows from `value`, `key` */
+	struct ary_change set; /* its Set, which comes last; borrows from `value`, `key` */
 	struct ary_buf scratch;
 };
 
@@ -170,8 +170,7 @@ static enum ary_status put_unchanged(struct ary_past_changes *changes, struct ar
 {
 	struct ary_change change;
 	enum ary_status status = ary_change_decode(line, &changes->scratch, &change, err);
-	if (status != ARY_OK ||
-	    (change.op != ARY_CHANGE_PART && change.op != ARY_CHANGE_SET) ||
+	if (status != ARY_OK || (change.op != ARY_CHANGE_PART && change.op != ARY_CHANGE_SET) ||
 	    (change.op == ARY_CHANGE_SET && is_foreign(changes, change.key)) ||
 	    !exists(change.about.expires_ms, changes->at.time_ms))
 		return status;
@@ -201,8 +200,8 @@ static enum ary_status open_later(struct ary_past_changes *changes, struct ary_e
 	uint64_t last = changes->files->last;
 	if (changes->options.is_undo || changes->later != NULL)
 		return ARY_OK;
-	enum ary_status status = ary_past_files_open(changes->store, changes->files->stopped,
-						     &changes->later, err);
+	enum ary_status status =
+		ary_past_files_open(changes->store, changes->files->stopped, &changes->later, err);
 	if (status == ARY_OK && changes->later->history.since > last)
 		return ary_fail(err, ARY_FORGOTTEN, "a compaction has dropped changes meanwhile");
 	return status;
@@ -278,8 +277,7 @@ static enum ary_status read_then(struct ary_past_changes *changes, struct ary_er
 		time_ms = ary_max_u64(time_ms, ary_clock_now_ms(changes->store));
 	if (!ary_index_get(changes->keys.then, ary_buf_view(&changes->key), &then))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
-	enum ary_status status =
-		read_value(changes->files, &then, time_ms, &changes->value, err);
+	enum ary_status status = read_value(changes->files, &then, time_ms, &changes->value, err);
 	changes->has_value = status == ARY_OK;
 	return status;
 }
@@ -291,15 +289,14 @@ static enum ary_status compare_now(struct ary_past_changes *changes, const struc
 {
 	/* clang-tidy does not know that ary_fail returns its status. */
 	struct ary_value value = {.seq = 0};
-	enum ary_status status = read_value(changes->files, now, ary_clock_now_ms(changes->store),
-					    &value, err);
+	enum ary_status status =
+		read_value(changes->files, now, ary_clock_now_ms(changes->store), &value, err);
 	*seq_out = 0;
 	*same_out = !changes->has_value;
 	if (status != ARY_OK)
 		return status == ARY_NOT_FOUND ? ARY_OK : status;
 	*seq_out = value.seq;
-	*same_out = changes->has_value &&
-		    is_same_about(&value.about, &changes->value.about);
+	*same_out = changes->has_value && is_same_about(&value.about, &changes->value.about);
 	if (*same_out)
 		status = compare_bytes(&value, &changes->value, same_out, err);
 	ary_value_release(&value);
@@ -348,11 +345,11 @@ static enum ary_status put_value(struct ary_past_changes *changes, struct ary_bu
 				 struct ary_error *err)
 {
 	struct ary_value *value = &changes->value;
-	struct ary_change part = {
-		.op = ARY_CHANGE_PART, .upload = value->large.upload, .part = changes->part};
+	struct ary_change part = {.op = ARY_CHANGE_PART,
+				  .upload = value->large.upload,
+				  .part = changes->part};
 	if (ary_value_is_large(value) && changes->value_at < value->size) {
-		enum ary_status status =
-			ary_value_read(value, changes->value_at, &part.value, err);
+		enum ary_status status = ary_value_read(value, changes->value_at, &part.value, err);
 		changes->value_at += part.value.size;
 		changes->part++;
 		return status == ARY_OK ? put_line(&part, out, err) : status;

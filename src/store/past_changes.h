@@ -26,15 +26,15 @@ struct ary_past_changes;
 
 struct ary_past_changes_options {
 	struct ary_when when;
-	bool is_undo;                    /* only the way back */
-	struct ary_bytes prefix;         /* of the keys; borrowed until the close */
+	bool is_undo;			 /* only the way back */
+	struct ary_bytes prefix;	 /* of the keys; borrowed until the close */
 	const struct ary_prefixes *only; /* the keys that the reader may know; borrowed until the
 					  * close. NULL: all */
-	uint64_t keys_max;               /* in memory at once; 0: a million */
+	uint64_t keys_max;		 /* in memory at once; 0: a million */
 	/* Only of an undo: */
-	bool is_page;                    /* it ends after `keys_max` keys. If there are more, its
+	bool is_page;	       /* it ends after `keys_max` keys. If there are more, its
 					  * Mark has `next` */
-	struct ary_bytes next;           /* of the page before, instead of `when`; borrowed until
+	struct ary_bytes next; /* of the page before, instead of `when`; borrowed until
 					  * the open returns. Empty: there is none */
 };
 

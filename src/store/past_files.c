@@ -53,8 +53,8 @@ static void await_last(struct ary_store *store, struct ary_past_files *files)
 static enum ary_status take_files(struct ary_store *store, struct ary_past_files *files,
 				  struct ary_error *err)
 {
-	enum ary_status status = ary_feed_logs_take(store, 0, ARY_FEED_ALL_LOGS, &files->logs,
-						    &files->last, err);
+	enum ary_status status =
+		ary_feed_logs_take(store, 0, ARY_FEED_ALL_LOGS, &files->logs, &files->last, err);
 	if (status != ARY_OK)
 		return status;
 	await_last(store, files);
@@ -157,7 +157,10 @@ enum ary_status ary_past_files_scan(struct ary_past_files *files,
 				    void *context, struct ary_error *err)
 {
 	const struct ary_line_file *file = &files->files[extent->file].lines;
-	struct scan scan = {.files = files, .extent = extent, .visit = visit, .context = context,
+	struct scan scan = {.files = files,
+			    .extent = extent,
+			    .visit = visit,
+			    .context = context,
 			    .last = ary_min_u64(extent->last, files->last)};
 	struct ary_line line = {.kind = ARY_LINE_WHOLE};
 	struct ary_lines lines;
@@ -189,8 +192,10 @@ enum ary_status ary_past_files_scan_seqs(struct ary_past_files *files, uint64_t 
 	enum ary_status status = ARY_OK;
 	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
 		const struct ary_past_source *file = &files->files[i - 1];
-		struct ary_past_extent extent = {
-			.file = i - 1, .to = UINT64_MAX, .first = first, .last = last};
+		struct ary_past_extent extent = {.file = i - 1,
+						 .to = UINT64_MAX,
+						 .first = first,
+						 .last = last};
 		if (file->seq_first > last || file->seq_end < first)
 			continue;
 		if (file->seq_first < first)

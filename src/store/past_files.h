@@ -27,15 +27,15 @@ struct ary_past_source {
 	struct ary_line_file lines;
 	char name[ARY_NAME_BYTES];
 	struct ary_past_table table; /* finds the keys in its first blocks */
-	uint64_t seq_first; /* no line has a lower one */
-	uint64_t seq_end;   /* no line has a higher one; UINT64_MAX: not known */
+	uint64_t seq_first;	     /* no line has a lower one */
+	uint64_t seq_end;	     /* no line has a higher one; UINT64_MAX: not known */
 };
 
 struct ary_past_files {
 	struct ary_store *store; /* borrowed */
 	atomic_uint users;
 	struct ary_feed_logs logs;
-	struct ary_history history;  /* also says since when all changes are known */
+	struct ary_history history;    /* also says since when all changes are known */
 	struct ary_past_source *files; /* owned; those of `history` and then the logs, each from
 					* the oldest to the newest */
 	size_t count;

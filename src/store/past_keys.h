@@ -13,15 +13,15 @@
 
 struct ary_past_keys {
 	/* Set by the caller. */
-	struct ary_bytes prefix;         /* borrowed */
+	struct ary_bytes prefix;	 /* borrowed */
 	const struct ary_prefixes *only; /* borrowed; NULL: all keys */
 	uint64_t max;
 	/* The last change of each key, with its place. `ends` says that it is a removal. */
 	struct ary_index *now;
 	/* The last change of each of them up to the moment. A key that is missing had none. */
 	struct ary_index *then;
-	struct ary_buf from;             /* only keys from here on; empty: from the first */
-	struct ary_buf to;               /* and before this one, the first that was left out; empty:
+	struct ary_buf from; /* only keys from here on; empty: from the first */
+	struct ary_buf to;   /* and before this one, the first that was left out; empty:
 					  * all */
 };
 
@@ -40,8 +40,7 @@ ARY_MUST_CHECK enum ary_status ary_past_keys_look_back(struct ary_past_keys *key
 
 /* Replaces KEY (empty: before the first) by the next one. NOT_FOUND: there is none. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_past_keys_next(struct ary_past_keys *keys, struct ary_buf *key,
-						  struct ary_entry *now_out,
-						  struct ary_error *err);
+						  struct ary_entry *now_out, struct ary_error *err);
 
 void ary_past_keys_release(struct ary_past_keys *keys);
 

@@ -114,8 +114,10 @@ static enum ary_status make_next(struct ary_store *store, struct ary_past_files 
 			 .time_min = UINT64_MAX,
 			 .is_ordered = 1},
 	};
-	const struct ary_past_extent block = {
-		.file = number, .from = making.start, .to = making.head.end, .last = UINT64_MAX};
+	const struct ary_past_extent block = {.file = number,
+					      .from = making.start,
+					      .to = making.head.end,
+					      .last = UINT64_MAX};
 	enum ary_status status = ary_past_files_scan(files, &block, take_line, &making, err);
 	if (status == ARY_OK)
 		status = ary_past_head_fit(&file->lines, making.head.last, &making.head.fit, err);

@@ -186,8 +186,8 @@ static enum ary_status take_latest(void *context, const struct ary_past_line *li
 	if (record->time_ms > latest->time_max)
 		return latest->is_ordered ? ary_fail(err, ARY_NOT_FOUND, "later lines") : ARY_OK;
 	if (record->seq > latest->change.seq)
-		latest->change = (struct ary_past_change){record->seq, record->time_ms,
-							  record->batch};
+		latest->change =
+			(struct ary_past_change){record->seq, record->time_ms, record->batch};
 	return ARY_OK;
 }
 

@@ -11,10 +11,9 @@
 /* Visits Set, Rm and Expire lines of the keys in KEYS whose seq is at most LAST: of each key at
  * least the newest WANTED ones. They come in any order, and a line may come twice. CORRUPT, IO,
  * NO_MEMORY, SHUTDOWN, or what VISIT returned, which must not be CORRUPT or IO. */
-ARY_MUST_CHECK enum ary_status ary_past_search(struct ary_past_files *files,
-					       struct ary_index *keys, uint64_t last,
-					       size_t wanted, ary_past_visit visit, void *context,
-					       struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_past_search(struct ary_past_files *files, struct ary_index *keys,
+					       uint64_t last, size_t wanted, ary_past_visit visit,
+					       void *context, struct ary_error *err);
 
 /* A change, without what it does. All zero: there is none. */
 struct ary_past_change {

@@ -185,9 +185,8 @@ static enum ary_status read_part(struct ary_file *file, const struct ary_past_bl
 	return ARY_OK;
 }
 
-enum ary_status ary_past_table_find(const struct ary_past_table *table, size_t block,
-				    uint64_t hash, struct ary_past_part *part,
-				    struct ary_error *err)
+enum ary_status ary_past_table_find(const struct ary_past_table *table, size_t block, uint64_t hash,
+				    struct ary_past_part *part, struct ary_error *err)
 {
 	const struct ary_past_block *wanted = &table->blocks[block];
 	uint64_t number = hash >> (64 - ARY_PAST_PART_BITS);

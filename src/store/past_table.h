@@ -25,7 +25,7 @@ struct ary_store;
 
 enum {
 	ARY_PAST_PLACE_BITS = 24, /* of an entry: where the line begins in its block */
-	ARY_PAST_PART_BITS = 9,   /* of a hash: the part of the table that has it */
+	ARY_PAST_PART_BITS = 9,	  /* of a hash: the part of the table that has it */
 	ARY_PAST_PARTS = 1 << ARY_PAST_PART_BITS,
 };
 
@@ -44,16 +44,16 @@ void ary_past_sort(uint64_t *numbers, size_t count);
  * each and in rising order. */
 struct ary_past_head {
 	uint64_t magic;
-	uint64_t end;        /* the lines begin before this offset of the file */
-	uint64_t last;       /* the last one of them begins here */
-	uint64_t fit;        /* see ary_past_head_fit */
+	uint64_t end;	     /* the lines begin before this offset of the file */
+	uint64_t last;	     /* the last one of them begins here */
+	uint64_t fit;	     /* see ary_past_head_fit */
 	uint64_t time_min;   /* of the changes */
 	uint64_t is_ordered; /* 1: no change has an earlier time than the one before it */
 	struct {
 		uint32_t end; /* its entries end with this number */
 		uint32_t crc; /* CRC-32C of them */
 	} parts[ARY_PAST_PARTS];
-	uint64_t hash;       /* of the fields above */
+	uint64_t hash; /* of the fields above */
 };
 
 /* Sets `magic`, and `hash` of the other fields. */
@@ -65,17 +65,17 @@ ARY_MUST_CHECK enum ary_status ary_past_head_fit(const struct ary_line_file *fil
 						 uint64_t *out, struct ary_error *err);
 
 struct ary_past_block {
-	uint64_t place;    /* of its table */
+	uint64_t place;	   /* of its table */
 	uint64_t time_min; /* as in the head */
 	bool is_ordered;
 };
 
 struct ary_past_table {
-	struct ary_file *file;         /* NULL: no block has a table */
+	struct ary_file *file;	       /* NULL: no block has a table */
 	struct ary_past_block *blocks; /* the first ones of the file; owned */
 	size_t count;
-	uint64_t bytes;                /* the next table begins here */
-	uint64_t last;                 /* as in the last head */
+	uint64_t bytes; /* the next table begins here */
+	uint64_t last;	/* as in the last head */
 };
 
 /* Where block NUMBER of FILE ends. */
@@ -97,8 +97,8 @@ struct ary_past_part {
 	struct ary_past_head head;
 	uint64_t number;
 	struct ary_buf entries; /* of that part; owned */
-	size_t first;           /* the entries that were asked for begin with this number */
-	size_t end;             /* and end before this one */
+	size_t first;		/* the entries that were asked for begin with this number */
+	size_t end;		/* and end before this one */
 };
 
 /* Returns where the line of entry NUMBER begins in its block. */
@@ -111,9 +111,8 @@ static inline uint64_t ary_past_part_place(const struct ary_past_part *part, siz
 
 /* Lets PART have the entries with HASH in the table of BLOCK. CORRUPT, IO: the table cannot be
  * used. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_past_table_find(const struct ary_past_table *table,
-						   size_t block, uint64_t hash,
-						   struct ary_past_part *part,
+ARY_MUST_CHECK enum ary_status ary_past_table_find(const struct ary_past_table *table, size_t block,
+						   uint64_t hash, struct ary_past_part *part,
 						   struct ary_error *err);
 
 #endif

@@ -41,11 +41,12 @@ static enum ary_status find_parts(struct ary_past_files *files, const struct ary
 	parts->files = ary_past_files_ref(files);
 	parts->upload = large->upload;
 	parts->count = large->count;
-	enum ary_status status = ary_past_files_scan_seqs(files, large->upload, set->seq,
-							  take_part, parts, err);
+	enum ary_status status =
+		ary_past_files_scan_seqs(files, large->upload, set->seq, take_part, parts, err);
 	if (status == ARY_OK && parts->found < parts->count)
-		status = ary_fail(err, ARY_CORRUPT, "%" PRIu64 " parts of seq %" PRIu64
-				  " are missing", parts->count - parts->found, set->seq);
+		status = ary_fail(err, ARY_CORRUPT,
+				  "%" PRIu64 " parts of seq %" PRIu64 " are missing",
+				  parts->count - parts->found, set->seq);
 	if (status == ARY_OK)
 		*out = parts;
 	else

@@ -87,8 +87,8 @@ void ary_places_set(struct ary_store *store, struct ary_places *places)
 
 static const struct ary_place *find(const struct ary_places *places, struct ary_bytes key)
 {
-	const struct ary_place *place =
-		places != NULL ? ary_place_list_find(&places->list, key) : NULL;
+	const struct ary_place *place = places != NULL ? ary_place_list_find(&places->list, key)
+						       : NULL;
 
 	return place != NULL ? place : &all_here;
 }
@@ -198,8 +198,7 @@ enum ary_status ary_places_open(struct ary_store *store, struct ary_error *err)
 
 	if (!atomic_load(&store->has_places))
 		return ARY_OK;
-	enum ary_status status =
-		ary_store_get(store, ary_bytes_of(ARY_PLACES_KEY), &value, &own);
+	enum ary_status status = ary_store_get(store, ary_bytes_of(ARY_PLACES_KEY), &value, &own);
 	if (status == ARY_OK) {
 		status = ary_places_make(value.value, &places, &own);
 		ary_value_release(&value);

@@ -61,8 +61,8 @@ uint64_t ary_places_since(const struct ary_places *places, struct ary_bytes pref
 /* Neighbours in the order of keys that live in the same store. */
 struct ary_place_range {
 	const struct ary_place *place; /* of the first of them */
-	struct ary_bytes first;        /* from here on; empty: from the first key */
-	struct ary_bytes end;          /* all of them are before this; empty: up to the last key */
+	struct ary_bytes first;	       /* from here on; empty: from the first key */
+	struct ary_bytes end;	       /* all of them are before this; empty: up to the last key */
 };
 
 /* Finds the range that has KEY. With IS_BEFORE, the one that has the keys right before KEY instead;

@@ -49,7 +49,7 @@ struct step {
 	struct ary_write *write;
 	const struct ary_place *wanted;
 	const struct ary_place *around; /* the place that counts for the prefix now */
-	const struct ary_place *exact;  /* that of this very prefix, or NULL */
+	const struct ary_place *exact;	/* that of this very prefix, or NULL */
 	struct ary_error *err;
 };
 
@@ -123,9 +123,10 @@ static enum ary_status give(const struct step *step)
 		return ARY_OK;
 	note->held_ns = ary_monotonic_ns(step->store->options.env) + HOLD_NS;
 	step->write->seq = note->changed;
-	return ary_fail(step->err, ARY_CONFLICT, "'%.*s' has changed up to %" PRIu64
-			", and the copy has changes up to %" PRIu64, SHOW(step->wanted->prefix),
-			note->changed, step->wanted->copied);
+	return ary_fail(step->err, ARY_CONFLICT,
+			"'%.*s' has changed up to %" PRIu64
+			", and the copy has changes up to %" PRIu64,
+			SHOW(step->wanted->prefix), note->changed, step->wanted->copied);
 }
 
 /* The new owner takes the prefix over. Or the old one takes it back, because an operator knows that
@@ -154,7 +155,7 @@ static enum ary_status correct(const struct step *step)
 static enum ary_status forget(const struct step *step)
 {
 	return ary_places_at(decided(step->store), 0) != NULL ? refuse(step, "has a place")
-							       : ARY_OK;
+							      : ARY_OK;
 }
 
 /* Whether another place is inside the prefix of WANTED. A move would not take that along. If its
@@ -216,8 +217,8 @@ static enum ary_status allow_step(struct ary_store *store, struct ary_write *wri
 			       ? ARY_OK
 			       : ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
 	if (write->step->count != 1)
-		return ary_fail(err, ARY_CONFLICT, "the places are known, so one at a time can "
-				"change");
+		return ary_fail(err, ARY_CONFLICT,
+				"the places are known, so one at a time can change");
 	return allow_place(&step);
 }
 
@@ -402,7 +403,8 @@ static enum ary_status find_attempt(struct ary_store *store, bool *is_there_out,
 	*is_there_out = ary_bytes_equal(value.value, ary_bytes_of(ARY_PLACES_NONE));
 	ary_value_release(&value);
 	return *is_there_out ? ARY_OK
-			     : ary_fail(err, ARY_CONFLICT, "places need the key " ARY_PLACES_KEY
+			     : ary_fail(err, ARY_CONFLICT,
+					"places need the key " ARY_PLACES_KEY
 					", which has another value; remove that first");
 }
 

@@ -17,7 +17,7 @@ struct figure {
 	uint64_t gain; /* bytes that a merge drops */
 	uint64_t kept; /* bytes that it copies */
 	bool pays;
-	bool blocks;   /* keeps more bytes of tombstones than it has, so any gain pays */
+	bool blocks; /* keeps more bytes of tombstones than it has, so any gain pays */
 };
 
 /* A merge that is being planned: the logs from `first` up to `end`, without that. */
@@ -142,8 +142,8 @@ static bool take_all(struct planner *planner)
 	}
 	if (bytes > planner->small_bytes || all.gain == 0)
 		return false;
-	planner->plan->steps[planner->plan->count++] = (struct ary_plan_step){
-		.first = 0, .count = all.end, .kept_bytes = all.kept};
+	planner->plan->steps[planner->plan->count++] =
+		(struct ary_plan_step){.first = 0, .count = all.end, .kept_bytes = all.kept};
 	return true;
 }
 

@@ -28,15 +28,15 @@
 
 /* What a log holds, in bytes. */
 struct ary_plan_log {
-	uint64_t bytes;      /* in all */
-	uint64_t live;       /* of present values */
+	uint64_t bytes;	     /* in all */
+	uint64_t live;	     /* of present values */
 	uint64_t tombstones; /* of removals, if no lower log needs them any more */
 	uint64_t followed;   /* of removals that are kept for followers in any case */
-	uint64_t dead;       /* of values that were replaced or removed */
+	uint64_t dead;	     /* of values that were replaced or removed */
 	uint64_t marks;
-	bool active;         /* it must be sealed first, so it is merged only if it is worth it */
-	bool unreadable;     /* it is left as it is */
-	bool merged;         /* some of its records are gone */
+	bool active;	 /* it must be sealed first, so it is merged only if it is worth it */
+	bool unreadable; /* it is left as it is */
+	bool merged;	 /* some of its records are gone */
 };
 
 struct ary_plan_rules {
@@ -55,7 +55,7 @@ struct ary_plan_step {
 struct ary_plan {
 	struct ary_plan_step *steps; /* rising; owned */
 	size_t count;
-	size_t too_large;            /* logs that are worth a merge, but do not fit on the disk */
+	size_t too_large; /* logs that are worth a merge, but do not fit on the disk */
 };
 
 /* Returns what LOG holds. Removals since KEPT_MS are kept for followers (store/logs.h). */

@@ -52,9 +52,9 @@ static enum ary_status read_value(struct ary_segment *segment, struct ary_bytes 
 				 !ary_bytes_equal(record.key, key)))
 		status = ary_fail(err, ARY_CORRUPT, "the line is another write's");
 	if (status != ARY_OK)
-		return ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64 ", seq %"
-				      PRIu64, ary_segment_log(segment), entry->location.offset,
-				      entry->seq);
+		return ary_error_wrap(err, status,
+				      "%" PRIu64 ".log, offset %" PRIu64 ", seq %" PRIu64,
+				      ary_segment_log(segment), entry->location.offset, entry->seq);
 	ary_value_take_record(value, &record);
 	return ARY_OK;
 }
@@ -113,8 +113,8 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 		status = ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	if (status == ARY_OK && value.large.count > 0)
 		value.upload = ary_parts_hold(&store->parts, value.seq);
-	bool gone = status == ARY_OK && (end == ARY_END_GONE ||
-					 (value.large.count > 0 && value.upload == NULL));
+	bool gone = status == ARY_OK &&
+		    (end == ARY_END_GONE || (value.large.count > 0 && value.upload == NULL));
 	if (status != ARY_OK || gone)
 		ary_value_release(&value);
 	else
@@ -159,8 +159,7 @@ uint64_t ary_value_memory_bytes(const struct ary_value *value)
 }
 
 /* Whether RECORD is part NUMBER of VALUE. */
-static bool is_part(const struct ary_value *value, const struct ary_record *record,
-		    uint64_t number)
+static bool is_part(const struct ary_value *value, const struct ary_record *record, uint64_t number)
 {
 	return record->op == ARY_OP_PART && record->upload == value->large.upload &&
 	       record->part == number &&
@@ -175,8 +174,8 @@ static enum ary_status read_present_part(struct ary_value *value, uint64_t numbe
 	struct ary_segment *segment;
 	/* The open has checked that all parts exist, and they stay as long as VALUE is held. */
 	ARY_CHECK(ary_parts_open(value->upload, number, &place, &segment));
-	enum ary_status status = ary_segment_read_line(segment, place.offset, place.size,
-						       &value->part_line, err);
+	enum ary_status status =
+		ary_segment_read_line(segment, place.offset, place.size, &value->part_line, err);
 	if (status == ARY_OK)
 		status = ary_record_decode(ary_buf_view(&value->part_line), &value->part_scratch,
 					   out, err);

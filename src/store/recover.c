@@ -27,25 +27,25 @@ struct recovery {
 	struct ary_inventory inventory;
 	struct ary_log_reader reader;
 	struct ary_snapshot snapshot;
-	struct ary_loader loader;       /* applies Set, Rm and Expire records to the index */
-	struct ary_upload *uploads;     /* held until the end; linked by due_next */
-	bool unused;                    /* the last log is for a rotation that did not happen, and
+	struct ary_loader loader;   /* applies Set, Rm and Expire records to the index */
+	struct ary_upload *uploads; /* held until the end; linked by due_next */
+	bool unused;		    /* the last log is for a rotation that did not happen, and
 					 * not in the table */
-	uint64_t last_ms;               /* as in the store, which gets both after each log */
+	uint64_t last_ms;	    /* as in the store, which gets both after each log */
 	uint64_t latest_ms;
-	uint64_t seq_last;              /* of the last record read */
+	uint64_t seq_last; /* of the last record read */
 	/* If several machines share the store: */
-	uint64_t committed;             /* records of the present log after this seq are its tail */
-	bool in_tail;                   /* the tail has begun */
+	uint64_t committed; /* records of the present log after this seq are its tail */
+	bool in_tail;	    /* the tail has begun */
 	uint64_t tail_offset;
-	uint64_t tail_seq;              /* of the record before the tail */
-	uint64_t tail_lines;            /* how many records come before it in its log */
+	uint64_t tail_seq;   /* of the record before the tail */
+	uint64_t tail_lines; /* how many records come before it in its log */
 	/* Of the log being read, or read last. The bytes are added to its counters at its end. */
 	struct ary_log *log;
 	uint64_t live_bytes;
 	uint64_t tombstone_bytes;
-	uint64_t removed_ms;            /* the latest time of its tombstones */
-	struct ary_log_report report;   /* set when the log is read */
+	uint64_t removed_ms;		/* the latest time of its tombstones */
+	struct ary_log_report report;	/* set when the log is read */
 	struct ary_log_report previous; /* of the log before it */
 };
 
@@ -91,8 +91,8 @@ static enum ary_status open_log(void *context, uint64_t number, struct ary_segme
 	recovery->seq_last = ary_max_u64(recovery->seq_last, recovery->reader.rules.seq_last);
 	recovery->log = find_log(&store->logs, number);
 	if (recovery->log == NULL) {
-		enum ary_status status = ary_segment_open(store->dir, number,
-							  ary_logs_slot(&store->logs), out, err);
+		enum ary_status status =
+			ary_segment_open(store->dir, number, ary_logs_slot(&store->logs), out, err);
 		if (status != ARY_OK)
 			return status;
 		ary_store_map(store, *out);
@@ -100,9 +100,8 @@ static enum ary_status open_log(void *context, uint64_t number, struct ary_segme
 	}
 	*out = ary_segment_ref(recovery->log->segment);
 	recovery->committed = UINT64_MAX;
-	return store->is_shared && ary_segment_bytes(*out) > 0
-		       ? find_tail(recovery, *out, err)
-		       : ARY_OK;
+	return store->is_shared && ary_segment_bytes(*out) > 0 ? find_tail(recovery, *out, err)
+							       : ARY_OK;
 }
 
 static struct ary_location place_of(const struct recovery *recovery,
@@ -426,10 +425,10 @@ static enum ary_status repair_end(struct recovery *recovery, struct ary_error *e
 		store->committer.active = last;
 	store->recovered_torn_bytes = report->torn_bytes;
 	if (report->torn_bytes > 0)
-		ary_diag(ARY_DIAG_WARN, "torn_tail_cut", "log=%s offset=%" PRIu64 " bytes=%" PRIu64
-			 " seq_last=%" PRIu64 " hint=\"an incomplete last line is normal after a "
-			 "crash\"", report->name, report->end, report->torn_bytes,
-			 report->seq_last);
+		ary_diag(ARY_DIAG_WARN, "torn_tail_cut",
+			 "log=%s offset=%" PRIu64 " bytes=%" PRIu64 " seq_last=%" PRIu64
+			 " hint=\"an incomplete last line is normal after a crash\"",
+			 report->name, report->end, report->torn_bytes, report->seq_last);
 	if (is_previous_unsure(logs))
 		status = repair(recovery, logs->ordered[logs->count - 2], &recovery->previous, err);
 	return status == ARY_OK ? repair(recovery, last, report, err) : status;
@@ -547,8 +546,9 @@ static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
 	settle_seq(recovery);
 	ary_history_table_note(store, inventory);
 	if (inventory->foreign_count > 0)
-		ary_diag(ARY_DIAG_WARN, "foreign_files", "count=%zu hint=\"files that do not "
-			 "belong to the store are ignored\"", inventory->foreign_count);
+		ary_diag(ARY_DIAG_WARN, "foreign_files",
+			 "count=%zu hint=\"files that do not belong to the store are ignored\"",
+			 inventory->foreign_count);
 	return ARY_OK;
 }
 

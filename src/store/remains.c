@@ -59,12 +59,12 @@ static enum ary_status read_logs(struct ary_dir *logs, uint64_t first, line_visi
 
 struct survey {
 	struct ary_remains remains;
-	uint64_t seq;    /* of the last record of data */
+	uint64_t seq;	 /* of the last record of data */
 	uint64_t stated; /* the highest seq that any other line knows */
-	uint64_t log;    /* the last one, and where its last intact line ends */
+	uint64_t log;	 /* the last one, and where its last intact line ends */
 	uint64_t end;
-	bool is_sealed;  /* that line is a Seal */
-	bool is_odd;     /* seqs do not rise */
+	bool is_sealed; /* that line is a Seal */
+	bool is_odd;	/* seqs do not rise */
 };
 
 /* Looks at a line without data. */
@@ -141,16 +141,15 @@ struct keeper {
 	struct ary_buf buffer;
 	uint64_t bytes; /* in the file */
 	uint64_t first;
-	uint64_t next;  /* the seq of the next record to keep */
+	uint64_t next; /* the seq of the next record to keep */
 	uint64_t last;
 };
 
 static enum ary_status flush(struct keeper *keeper, struct ary_error *err)
 {
 	size_t written;
-	enum ary_status status = ary_file_write_at(keeper->file, keeper->bytes,
-						   keeper->buffer.data, keeper->buffer.size,
-						   &written, err);
+	enum ary_status status = ary_file_write_at(keeper->file, keeper->bytes, keeper->buffer.data,
+						   keeper->buffer.size, &written, err);
 	keeper->bytes += keeper->buffer.size;
 	keeper->buffer.size = 0;
 	return status;
@@ -182,8 +181,9 @@ static enum ary_status add_seal(struct keeper *keeper, struct ary_error *err)
 	struct ary_record seal = ary_segment_seal(NULL, keeper->last - keeper->first + 1, 0);
 	/* A disk that is failing may have lost more since the logs were read for the first time. */
 	if (keeper->next != keeper->last + 1)
-		return ary_fail(err, ARY_IO, "the record with seq %" PRIu64 " cannot be read any "
-				"more", keeper->next);
+		return ary_fail(err, ARY_IO,
+				"the record with seq %" PRIu64 " cannot be read any more",
+				keeper->next);
 	seal.seq = keeper->last;
 	if (ary_record_encode(&seal, &keeper->buffer) != ARY_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to keep the last records");

@@ -31,8 +31,8 @@
 #include "env/env.h"
 
 struct ary_remains {
-	uint64_t first;     /* all records of data from this seq on are there; 0: none are */
-	uint64_t last;      /* the last one */
+	uint64_t first;	    /* all records of data from this seq on are there; 0: none are */
+	uint64_t last;	    /* the last one */
 	uint64_t first_log; /* the log that has `first` */
 	uint64_t committed; /* all records up to this seq are known to be committed */
 	/* With a copy of all records before `first`, this machine has all that it has confirmed. So

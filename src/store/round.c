@@ -27,12 +27,12 @@ struct round {
 	enum ary_compaction_effort effort;
 	bool spares_unreadable; /* logs that could not be read earlier are left alone */
 	uint64_t room_bytes;
-	uint64_t kept_ms;       /* removals since then are kept for followers */
+	uint64_t kept_ms; /* removals since then are kept for followers */
 	/* The logs that the plan chooses from, oldest first. */
 	struct ary_log **logs;
 	struct ary_plan_log *figures;
 	size_t count;
-	uint64_t seq;           /* of the last record; all writes up to it are in the index */
+	uint64_t seq; /* of the last record; all writes up to it are in the index */
 	struct ary_plan plan;
 	enum ary_status status; /* of the job */
 	struct ary_error *err;
@@ -280,8 +280,9 @@ static enum ary_status run_pass(struct round *round, struct ary_error *err)
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
 	/* This comes before a log is sealed in vain. */
 	if (round->store->compactor.broken)
-		return ary_fail(err, ARY_IO, "an earlier compaction could not be taken over; "
-				"restart to compact again");
+		return ary_fail(
+			err, ARY_IO,
+			"an earlier compaction could not be taken over; restart to compact again");
 	round->room_bytes = find_room(round->store);
 	struct ary_job job = {.run = choose, .context = round};
 	ary_commit_run_job(round->store, &job);
@@ -309,8 +310,9 @@ static enum ary_status run_passes(struct round *round, bool *selected_out, struc
 		release(round);
 	} while (goes_on);
 	if (status == ARY_OK && too_large > 0)
-		return ary_fail(err, ARY_NO_SPACE, "%zu logs could be smaller, but there is no "
-				"room for the new ones", too_large);
+		return ary_fail(err, ARY_NO_SPACE,
+				"%zu logs could be smaller, but there is no room for the new ones",
+				too_large);
 	return status;
 }
 

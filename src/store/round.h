@@ -19,7 +19,7 @@ bool ary_round_pays(struct ary_store *store);
  * NO_MEMORY, BUSY, CANCELLED: finished merges stay, and the store's contents are unchanged.
  * READ_ONLY, UNCERTAIN: the store is read-only, or has become so. */
 ARY_MUST_CHECK enum ary_status ary_round_run(struct ary_store *store,
-					     enum ary_compaction_effort effort,
-					     bool *selected_out, struct ary_error *err);
+					     enum ary_compaction_effort effort, bool *selected_out,
+					     struct ary_error *err);
 
 #endif

@@ -31,22 +31,24 @@ void ary_rules_begin(struct ary_rules *rules, uint64_t number)
 enum ary_status ary_rules_fail(const struct ary_rules *rules, const struct ary_scan_line *line,
 			       const char *what, struct ary_error *err)
 {
-	return ary_fail(err, ARY_CORRUPT, "%" PRIu64 ".log: damaged at offset %" PRIu64 ", seq %"
-			PRIu64 ": %s", rules->number, line->offset, line->record->seq, what);
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", seq %" PRIu64 ": %s",
+			rules->number, line->offset, line->record->seq, what);
 }
 
-static enum ary_status fail_unknown(const struct ary_rules *rules,
-				    const struct ary_scan_line *line, struct ary_error *err)
+static enum ary_status fail_unknown(const struct ary_rules *rules, const struct ary_scan_line *line,
+				    struct ary_error *err)
 {
-	return ary_fail(err, ARY_UNSUPPORTED, "%" PRIu64 ".log: offset %" PRIu64 ", seq %" PRIu64
+	return ary_fail(err, ARY_UNSUPPORTED,
+			"%" PRIu64 ".log: offset %" PRIu64 ", seq %" PRIu64
 			": a command that only a later version understands",
 			rules->number, line->offset, line->record->seq);
 }
 
 static void note_mode(struct ary_rules *rules, struct ary_bytes durability)
 {
-	rules->strict = ary_bytes_equal(
-		durability, ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS)));
+	rules->strict = ary_bytes_equal(durability,
+					ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS)));
 }
 
 /* The merge in this log relies on all lines up to SEQ. */
@@ -70,9 +72,10 @@ static enum ary_status begin_log(struct ary_rules *rules, const struct ary_scan_
 	if (record->op != ARY_OP_LOG && !merged)
 		return ary_rules_fail(rules, line, "not the first line of a log", err);
 	if (record->version > ARY_FORMAT_VERSION_MAX)
-		return ary_fail(err, ARY_UNSUPPORTED, "%" PRIu64 ".log: format version %" PRIu64
-				" is later than this program's, %d", rules->number,
-				record->version, ARY_FORMAT_VERSION_MAX);
+		return ary_fail(err, ARY_UNSUPPORTED,
+				"%" PRIu64 ".log: format version %" PRIu64
+				" is later than this program's, %d",
+				rules->number, record->version, ARY_FORMAT_VERSION_MAX);
 	if (record->log != rules->number)
 		return ary_rules_fail(rules, line, "this is another log's first line", err);
 	if (record->op == ARY_OP_LOG)
@@ -164,8 +167,8 @@ enum ary_status ary_rules_line(struct ary_rules *rules, const struct ary_scan_li
 	if (rules->sealed)
 		return ary_rules_fail(rules, line, "a line follows the Seal", err);
 	rules->clean = false;
-	enum ary_status status = rules->lines == 0 ? begin_log(rules, line, err) :
-						     go_on(rules, line, err);
+	enum ary_status status = rules->lines == 0 ? begin_log(rules, line, err)
+						   : go_on(rules, line, err);
 	rules->lines++;
 	rules->seq_last = line->record->seq;
 	return status;
@@ -185,18 +188,20 @@ enum ary_status ary_rules_end(const struct ary_rules *rules, const struct ary_sc
 		what = "the Seal line is missing";
 	else
 		return ARY_OK;
-	return ary_fail(err, ARY_CORRUPT, "%" PRIu64 ".log: damaged at offset %" PRIu64
-			", after seq %" PRIu64 ": %s", rules->number, scan->end, scan->seq_last,
-			what);
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", after seq %" PRIu64 ": %s",
+			rules->number, scan->end, scan->seq_last, what);
 }
 
 enum ary_status ary_rules_end_all(const struct ary_rules *rules, struct ary_error *err)
 {
 	if (rules->heeded <= rules->seq_last)
 		return ARY_OK;
-	return ary_fail(err, ARY_CORRUPT, "the last line of the logs is seq %" PRIu64
-			", and lines after it are gone: %" PRIu64 ".log took those up to seq %"
-			PRIu64 " into account", rules->seq_last, rules->heeded_by, rules->heeded);
+	return ary_fail(err, ARY_CORRUPT,
+			"the last line of the logs is seq %" PRIu64
+			", and lines after it are gone: %" PRIu64
+			".log took those up to seq %" PRIu64 " into account",
+			rules->seq_last, rules->heeded_by, rules->heeded);
 }
 
 /* ---- Large values ---- */
@@ -240,8 +245,8 @@ static struct ary_read_upload *upload_of(struct ary_rules_parts *parts, uint64_t
 	size_t place = place_of(parts, seq);
 	if (place < parts->upload_count && parts->uploads[place].upload == seq)
 		return &parts->uploads[place];
-	struct ary_read_upload *grown = grow(parts->uploads, &parts->upload_capacity,
-					     parts->upload_count, sizeof(*grown));
+	struct ary_read_upload *grown =
+		grow(parts->uploads, &parts->upload_capacity, parts->upload_count, sizeof(*grown));
 	if (grown == NULL)
 		return NULL;
 	parts->uploads = grown;
@@ -260,8 +265,7 @@ static bool reserve(struct ary_read_upload *upload, uint64_t number)
 	uint32_t *sizes = ary_try_realloc(upload->sizes, (size_t)capacity * sizeof(*sizes));
 	if (sizes == NULL)
 		return false;
-	memset(sizes + upload->capacity, 0,
-	       (size_t)(capacity - upload->capacity) * sizeof(*sizes));
+	memset(sizes + upload->capacity, 0, (size_t)(capacity - upload->capacity) * sizeof(*sizes));
 	upload->sizes = sizes;
 	upload->capacity = capacity;
 	return true;
@@ -294,8 +298,7 @@ static uint64_t missing(const struct ary_rules_parts *parts, const struct ary_re
 {
 	uint64_t part = 0;
 	while (part < large->count && part < upload->count &&
-	       upload->sizes[part] ==
-		       (parts->with_values ? ary_record_part_bytes(large, part) : 1))
+	       upload->sizes[part] == (parts->with_values ? ary_record_part_bytes(large, part) : 1))
 		part++;
 	return part;
 }
@@ -395,9 +398,10 @@ enum ary_status ary_rules_parts_end(const struct ary_rules_parts *parts, size_t 
 	const struct ary_suspect *own = &parts->suspects[number];
 	if (own->cleared)
 		return ARY_OK;
-	return ary_fail(err, ARY_CORRUPT, "%" PRIu64 ".log: damaged at offset %" PRIu64 ", seq %"
-			PRIu64 ": the value lacks part %" PRIu64, own->log, own->offset, own->seq,
-			own->part);
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", seq %" PRIu64
+			": the value lacks part %" PRIu64,
+			own->log, own->offset, own->seq, own->part);
 }
 
 void ary_rules_parts_release(struct ary_rules_parts *parts)

@@ -16,17 +16,17 @@
 
 /* How far a log has been read. Before the first log, `strict` is true and all else is zero. */
 struct ary_rules {
-	uint64_t number;    /* of the log */
+	uint64_t number; /* of the log */
 	uint64_t lines;
 	uint64_t version;   /* of its format, as its first record says */
 	uint64_t seq_first; /* see ary_rules_seq_first; 0 while it has no record */
 	bool sealed;
-	bool merged;        /* begins with a Base or Merge record */
-	uint64_t base;      /* the lowest number it replaces; its own if not merged */
-	uint64_t cleaned;   /* as stated by the first record; 0: not stated */
+	bool merged;	  /* begins with a Base or Merge record */
+	uint64_t base;	  /* the lowest number it replaces; its own if not merged */
+	uint64_t cleaned; /* as stated by the first record; 0: not stated */
 	/* From the records of all logs so far. */
-	bool clean;         /* the very last one is a clean Mark */
-	bool strict;        /* the last run was in mode `always`, or the last log is a merge: a
+	bool clean;	    /* the very last one is a clean Mark */
+	bool strict;	    /* the last run was in mode `always`, or the last log is a merge: a
 			     * crash has taken back no line that somebody has seen */
 	uint64_t seq_last;  /* of the last record */
 	uint64_t heeded;    /* the highest `cleaned` or `needs` of any merged log: its merge took
@@ -74,17 +74,17 @@ ARY_MUST_CHECK enum ary_status ary_rules_end_all(const struct ary_rules *rules,
 
 /* The parts of one upload that were read. */
 struct ary_read_upload {
-	uint64_t upload;   /* the seq of its first part */
-	uint64_t count;    /* the highest part number, plus 1 */
-	uint32_t *sizes;   /* by part number; 0: not read; 1 if values are not read. Owned */
+	uint64_t upload; /* the seq of its first part */
+	uint64_t count;	 /* the highest part number, plus 1 */
+	uint32_t *sizes; /* by part number; 0: not read; 1 if values are not read. Owned */
 	uint64_t capacity;
-	bool named;        /* by a Set */
+	bool named; /* by a Set */
 };
 
 /* A Set that lacks parts. */
 struct ary_suspect {
-	bool cleared;  /* no damage: its key has another value by now, or none */
-	uint64_t log;  /* the number of its log */
+	bool cleared; /* no damage: its key has another value by now, or none */
+	uint64_t log; /* the number of its log */
 	uint64_t offset;
 	uint64_t seq;
 	uint64_t part; /* the first that is missing, or has the wrong size */
@@ -93,15 +93,15 @@ struct ary_suspect {
 /* All zero at the start, except the first two fields, which the caller sets. */
 struct ary_rules_parts {
 	struct ary_hash_secret secret;
-	bool with_values;                /* the records have their values, so sizes are checked */
+	bool with_values;		 /* the records have their values, so sizes are checked */
 	struct ary_read_upload *uploads; /* by rising `upload`; owned */
 	size_t upload_count;
 	size_t upload_capacity;
-	struct ary_suspect *suspects;    /* in the order of their records; owned */
+	struct ary_suspect *suspects; /* in the order of their records; owned */
 	size_t suspect_count;
 	size_t suspect_capacity;
-	size_t cleared_count;            /* of them */
-	struct ary_index *keys;          /* of suspects that are not cleared; `seq` is the number
+	size_t cleared_count;	/* of them */
+	struct ary_index *keys; /* of suspects that are not cleared; `seq` is the number
 					  * of the suspect; owned */
 };
 

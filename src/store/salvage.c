@@ -25,8 +25,7 @@ static bool note_any(void *context, const char *name)
 
 /* Creates the new directory, or checks that it is empty. Without the folder of logs it is no store
  * yet. */
-static enum ary_status check_new(const struct ary_salvage_options *options,
-				 struct ary_error *err)
+static enum ary_status check_new(const struct ary_salvage_options *options, struct ary_error *err)
 {
 	struct ary_dir *dir;
 	bool has_any = false;
@@ -39,8 +38,10 @@ static enum ary_status check_new(const struct ary_salvage_options *options,
 	status = ary_dir_list(dir, note_any, &has_any, err);
 	ary_dir_close(dir);
 	if (status == ARY_OK && has_any)
-		status = ary_fail(err, ARY_EXISTS, "%s is not empty; name a directory that is "
-				  "empty or does not exist", options->new_path);
+		status = ary_fail(
+			err, ARY_EXISTS,
+			"%s is not empty; name a directory that is empty or does not exist",
+			options->new_path);
 	return status;
 }
 
@@ -58,7 +59,8 @@ static enum ary_status open_old(struct salvage *salvage, struct ary_error *err)
 {
 	struct ary_salvage_copy *copy = &salvage->copy;
 	salvage->from.options = (struct ary_store_options){
-		.env = copy->options->env, .path = copy->options->path,
+		.env = copy->options->env,
+		.path = copy->options->path,
 	};
 	salvage->from.only_reads = true;
 	enum ary_status status = ary_store_open_dirs(&salvage->from, err);

@@ -34,7 +34,7 @@ enum ary_loss_kind {
 	/* `size` bytes of log `log` from `offset` on are no intact lines. 0: lines are missing
 	 * there, although all bytes around are intact. */
 	ARY_LOSS_BYTES,
-	ARY_LOSS_LOGS,  /* the logs `log` to `log_last` are missing */
+	ARY_LOSS_LOGS, /* the logs `log` to `log_last` are missing */
 	/* What can still be read of a damaged line, which may be wrong. It follows its BYTES. */
 	ARY_LOSS_LINE,
 	ARY_LOSS_BATCH, /* some lines of the batch that ends with `seq` may be missing */
@@ -52,17 +52,17 @@ struct ary_loss {
 	enum ary_loss_kind kind;
 	uint64_t log;
 	uint64_t log_last;
-	bool is_unsure;       /* LOGS: perhaps the next log replaced them, and nothing is lost */
+	bool is_unsure; /* LOGS: perhaps the next log replaced them, and nothing is lost */
 	uint64_t offset;
 	uint64_t size;
-	uint64_t seq_after;   /* BYTES, LOGS: the seqs around the missing lines; 0: there is none */
+	uint64_t seq_after; /* BYTES, LOGS: the seqs around the missing lines; 0: there is none */
 	uint64_t seq_before;
-	uint64_t seq;         /* LINE: 0 if it cannot be read */
+	uint64_t seq; /* LINE: 0 if it cannot be read */
 	uint64_t part;
 	char command[ARY_LOSS_COMMAND_BYTES]; /* LINE: its `cmd`; empty if it cannot be read */
-	struct ary_bytes key; /* LINE: empty if it cannot be read */
-	uint64_t seq_now;     /* of the value that `key` has in the new store; 0: it has none */
-	bool has_later;       /* a later line wrote `key`, so the loss does it no harm */
+	struct ary_bytes key;		      /* LINE: empty if it cannot be read */
+	uint64_t seq_now; /* of the value that `key` has in the new store; 0: it has none */
+	bool has_later;	  /* a later line wrote `key`, so the loss does it no harm */
 };
 
 /* Called for each loss, in the order of the logs. LOSS borrows until it returns. */
@@ -70,19 +70,19 @@ typedef void (*ary_salvage_lost)(void *context, const struct ary_loss *loss);
 
 struct ary_salvage_options {
 	struct ary_env *env;
-	const char *path;            /* the damaged store's directory */
-	const char *new_path;        /* must be empty or missing; its parent must exist */
-	uint64_t rotate_bytes;       /* the new store begins another log at this size */
+	const char *path;      /* the damaged store's directory */
+	const char *new_path;  /* must be empty or missing; its parent must exist */
+	uint64_t rotate_bytes; /* the new store begins another log at this size */
 	ary_salvage_lost lost;
 	ary_store_progress progress; /* may be NULL */
-	void *context;               /* for both functions */
+	void *context;		     /* for both functions */
 };
 
 struct ary_salvage_report {
-	uint64_t lines;  /* that are intact */
-	uint64_t keys;   /* of the new store; expired ones do not count */
+	uint64_t lines;	 /* that are intact */
+	uint64_t keys;	 /* of the new store; expired ones do not count */
 	uint64_t losses; /* calls of `lost`, without those for LINE and BATCH */
-	bool is_begun;   /* set in any case: there may be files in the new directory */
+	bool is_begun;	 /* set in any case: there may be files in the new directory */
 };
 
 /* Salvages the store. OK: the new store is complete and was read back.

@@ -49,8 +49,8 @@ static enum ary_status look_ahead(struct ary_salvage_copy *copy, uint64_t seq,
 	for (size_t i = copy->log + 1;
 	     status == ARY_OK && left > 0 && i < copy->inventory.log_count; i++) {
 		scan = (struct ary_salvage_scan){.at = 0};
-		status = ary_segment_open(copy->dir, copy->inventory.logs[i], 0, &scan.segment,
-					  err);
+		status =
+			ary_segment_open(copy->dir, copy->inventory.logs[i], 0, &scan.segment, err);
 		if (status == ARY_OK)
 			status = look_in(copy, &scan, seq, &left, err);
 		ary_salvage_scan_release(&scan);
@@ -92,7 +92,8 @@ static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary
 	    ary_bytes_equal(record->key, ary_bytes_of(ARY_PLACES_KEY)))
 		return ARY_OK;
 	enum ary_status status = record->key.size > ARY_INDEX_KEY_BYTES_MAX
-		? ARY_CORRUPT : ary_rules_parts_line(&copy->parts, &rules, &plain, NULL);
+					 ? ARY_CORRUPT
+					 : ary_rules_parts_line(&copy->parts, &rules, &plain, NULL);
 	if (status == ARY_CORRUPT) {
 		ary_losses_add_strange(&copy->losses, line);
 		return ARY_OK;
@@ -101,9 +102,12 @@ static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary
 		return ary_fail(err, status, "no memory for the parts of values");
 	if (copy->parts.suspect_count > suspects) {
 		ary_losses_add(&copy->losses, &(struct ary_loss){
-			.kind = ARY_LOSS_VALUE, .log = copy->losses.log, .seq = record->seq,
-			.part = copy->parts.suspects[suspects].part, .key = record->key,
-		});
+						      .kind = ARY_LOSS_VALUE,
+						      .log = copy->losses.log,
+						      .seq = record->seq,
+						      .part = copy->parts.suspects[suspects].part,
+						      .key = record->key,
+					      });
 		return ARY_OK;
 	}
 	ary_losses_note_copied(&copy->losses, record);
@@ -136,8 +140,10 @@ static enum ary_status take_places(struct ary_salvage_copy *copy, uint64_t seq,
 static enum ary_status fail_later(const struct ary_salvage_copy *copy,
 				  const struct ary_salvage_line *line, struct ary_error *err)
 {
-	return ary_fail(err, ARY_UNSUPPORTED, "%" PRIu64 ".log: a later version of aryavarth wrote "
-			"the line at offset %" PRIu64 "; salvage the store with that version",
+	return ary_fail(err, ARY_UNSUPPORTED,
+			"%" PRIu64
+			".log: a later version of aryavarth wrote the line at offset %" PRIu64
+			"; salvage the store with that version",
 			copy->losses.log, line->offset);
 }
 
@@ -159,7 +165,7 @@ static enum ary_status take_record(struct ary_salvage_copy *copy,
 		if (record->log != copy->losses.log)
 			copy->is_after_damage = true;
 		return record->version > ARY_FORMAT_VERSION_MAX ? fail_later(copy, line, err)
-								   : ARY_OK;
+								: ARY_OK;
 	case ARY_OP_SEAL:
 		copy->seq_seen = ary_max_u64(copy->seq_seen, record->needs);
 		copy->is_sealed = true;
@@ -261,8 +267,9 @@ static void check_all(struct ary_salvage_copy *copy)
 	size_t last = ary_inventory_last_merge(inventory);
 	if (last < count && ary_inventory_check_merges(inventory, last, NULL) != ARY_OK)
 		ary_losses_add(&copy->losses, &(struct ary_loss){
-			.kind = ARY_LOSS_MIXED, .log = inventory->logs[last],
-		});
+						      .kind = ARY_LOSS_MIXED,
+						      .log = inventory->logs[last],
+					      });
 }
 
 /* Ends the new logs. Others may know seqs that are lost, and the damaged store may be used again.
@@ -286,8 +293,8 @@ enum ary_status ary_salvage_copy_logs(struct ary_salvage_copy *copy, struct ary_
 	enum ary_status status =
 		ary_random(copy->options->env, secret->bytes, sizeof(secret->bytes), err);
 	copy->parts = (struct ary_rules_parts){.secret = *secret, .with_values = true};
-	copy->output.version =
-		inventory->has_places ? ARY_FORMAT_VERSION_PLACES : ARY_FORMAT_VERSION;
+	copy->output.version = inventory->has_places ? ARY_FORMAT_VERSION_PLACES
+						     : ARY_FORMAT_VERSION;
 	if (status == ARY_OK)
 		status = ary_salvage_output_begin(&copy->output, err);
 	for (; status == ARY_OK && copy->log < count; copy->log++) {

@@ -20,21 +20,21 @@
 struct ary_salvage_copy {
 	/* Set by the caller; all else is zero. */
 	const struct ary_salvage_options *options;
-	struct ary_dir *dir;              /* the damaged store's folder of logs */
-	struct ary_inventory inventory;   /* of it; owned */
+	struct ary_dir *dir;		/* the damaged store's folder of logs */
+	struct ary_inventory inventory; /* of it; owned */
 	struct ary_watermark watermark;
 	struct ary_salvage_output output; /* see there; owned */
 	/* The results. */
 	struct ary_losses losses;
-	uint64_t lines;                   /* that are intact */
+	uint64_t lines; /* that are intact */
 	/* The state. */
 	struct ary_rules_parts parts;
-	uint64_t seq_seen;                /* the highest of any intact line, or that one states */
-	size_t log;                       /* that is being read, by its place in the inventory */
+	uint64_t seq_seen; /* the highest of any intact line, or that one states */
+	size_t log;	   /* that is being read, by its place in the inventory */
 	const struct ary_salvage_scan *scan; /* of it */
 	bool is_sealed;
-	bool is_after_damage;             /* no line with data came after a damaged place yet */
-	uint64_t strange_seq;             /* lines from this one on are at a wrong place; 0: none */
+	bool is_after_damage; /* no line with data came after a damaged place yet */
+	uint64_t strange_seq; /* lines from this one on are at a wrong place; 0: none */
 	uint64_t done_bytes;
 };
 

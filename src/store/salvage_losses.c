@@ -9,10 +9,10 @@
 
 struct entry {
 	struct ary_loss loss;
-	size_t key_offset;  /* in `keys` */
-	bool is_blank;      /* all bytes so far were newlines, which may have been preallocated */
-	bool lacks_seal;    /* the log ends there, without its Seal */
-	bool is_harmless;   /* nothing was there */
+	size_t key_offset; /* in `keys` */
+	bool is_blank;	   /* all bytes so far were newlines, which may have been preallocated */
+	bool lacks_seal;   /* the log ends there, without its Seal */
+	bool is_harmless;  /* nothing was there */
 };
 
 static struct entry *entries_of(const struct ary_losses *losses)
@@ -68,9 +68,11 @@ void ary_losses_add_strange(struct ary_losses *losses, const struct ary_salvage_
 		return;
 	}
 	ary_losses_add(losses, &(struct ary_loss){
-		.kind = ARY_LOSS_STRANGE, .log = losses->log, .offset = line->offset,
-		.size = line->size,
-	});
+				       .kind = ARY_LOSS_STRANGE,
+				       .log = losses->log,
+				       .offset = line->offset,
+				       .size = line->size,
+			       });
 }
 
 void ary_losses_note_copied(struct ary_losses *losses, const struct ary_record *record)
@@ -95,8 +97,11 @@ void ary_losses_begin_log(struct ary_losses *losses, uint64_t log)
 void ary_losses_add_logs(struct ary_losses *losses, uint64_t first, uint64_t last)
 {
 	(void)add(losses, &(struct ary_loss){
-		.kind = ARY_LOSS_LOGS, .log = first, .log_last = last, .seq_after = losses->seq,
-	});
+				  .kind = ARY_LOSS_LOGS,
+				  .log = first,
+				  .log_last = last,
+				  .seq_after = losses->seq,
+			  });
 }
 
 /* ---- What can still be read of a damaged line ---- */
@@ -147,7 +152,10 @@ static void add_line(struct ary_losses *losses, uint64_t offset, struct ary_byte
 	struct ary_buf key = {0};
 	struct ary_bytes command = text_after(bytes, ",\"cmd\":\"");
 	struct ary_loss loss = {
-		.kind = ARY_LOSS_LINE, .log = losses->log, .offset = offset, .size = bytes.size,
+		.kind = ARY_LOSS_LINE,
+		.log = losses->log,
+		.offset = offset,
+		.size = bytes.size,
 		.seq = read_seq(bytes),
 	};
 	if (command.size > 0 && command.size < sizeof(loss.command) && ary_bytes_printable(command))
@@ -182,9 +190,11 @@ static struct entry *place_at(struct ary_losses *losses, uint64_t offset)
 	if (offset == 0)
 		doubt_missing_logs(losses);
 	place = add(losses, &(struct ary_loss){
-		.kind = ARY_LOSS_BYTES, .log = losses->log, .offset = offset,
-		.seq_after = losses->seq,
-	});
+				    .kind = ARY_LOSS_BYTES,
+				    .log = losses->log,
+				    .offset = offset,
+				    .seq_after = losses->seq,
+			    });
 	if (place == NULL)
 		return NULL;
 	losses->is_growing = true;
@@ -260,8 +270,10 @@ static void add_batch(struct ary_losses *losses, uint64_t seq)
 		return;
 	losses->batch_told = seq;
 	ary_losses_add(losses, &(struct ary_loss){
-		.kind = ARY_LOSS_BATCH, .log = losses->log, .seq = seq,
-	});
+				       .kind = ARY_LOSS_BATCH,
+				       .log = losses->log,
+				       .seq = seq,
+			       });
 }
 
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_line *line)

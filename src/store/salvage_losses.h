@@ -16,21 +16,21 @@
 /* All zero at the start, except the first field, which the caller sets. */
 struct ary_losses {
 	struct ary_hash_secret secret;
-	struct ary_buf entries;  /* the losses, oldest first */
-	struct ary_buf keys;     /* their keys */
+	struct ary_buf entries;	 /* the losses, oldest first */
+	struct ary_buf keys;	 /* their keys */
 	struct ary_index *later; /* the same keys; `seq` is that of the last line which was copied
 				  * since the first loss, or 0. NULL while there are none */
-	size_t open;             /* the number of the first place whose `seq_before` is unknown */
-	uint64_t log;            /* the log that is being read */
-	bool is_merged;          /* it is a merge, in which batches need not be complete */
-	bool is_shared;          /* several machines have the store: lines without data repeat the
+	size_t open;		 /* the number of the first place whose `seq_before` is unknown */
+	uint64_t log;		 /* the log that is being read */
+	bool is_merged;		 /* it is a merge, in which batches need not be complete */
+	bool is_shared;		 /* several machines have the store: lines without data repeat the
 				  * seq before them */
-	bool is_growing;         /* the last bytes were no intact line */
-	uint64_t seq;            /* of the last intact line */
-	uint64_t end;            /* the offset after it */
-	uint64_t batch;          /* that this line leaves incomplete; 0: none */
-	uint64_t batch_told;     /* the last one that was noted as incomplete */
-	bool lacks_memory;       /* something could not be noted */
+	bool is_growing;	 /* the last bytes were no intact line */
+	uint64_t seq;		 /* of the last intact line */
+	uint64_t end;		 /* the offset after it */
+	uint64_t batch;		 /* that this line leaves incomplete; 0: none */
+	uint64_t batch_told;	 /* the last one that was noted as incomplete */
+	bool lacks_memory;	 /* something could not be noted */
 };
 
 /* Begins LOG. */

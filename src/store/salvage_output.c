@@ -125,7 +125,9 @@ enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uin
 {
 	/* The line that had the latest time may not have been copied. */
 	const struct ary_record mark = {
-		.seq = seq - 1, .time_ms = output->latest_ms, .op = ARY_OP_MARK,
+		.seq = seq - 1,
+		.time_ms = output->latest_ms,
+		.op = ARY_OP_MARK,
 	};
 	enum ary_status status = output->needs_log ? rotate(output, err) : ARY_OK;
 	if (status == ARY_OK)

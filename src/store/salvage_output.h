@@ -17,21 +17,21 @@
 
 /* Set by the caller: the first fields. All else is zero. */
 struct ary_salvage_output {
-	struct ary_dir *dir;       /* the folder of logs */
-	uint64_t rotate_bytes;     /* another log begins at this size, if there are seqs for it */
-	uint64_t version;          /* of the format */
+	struct ary_dir *dir;   /* the folder of logs */
+	uint64_t rotate_bytes; /* another log begins at this size, if there are seqs for it */
+	uint64_t version;      /* of the format */
 	/* Of the damaged store, as far as it was read. */
-	uint64_t latest_ms;        /* the latest time of any line */
-	uint64_t last_ms;          /* the time of the last line */
+	uint64_t latest_ms; /* the latest time of any line */
+	uint64_t last_ms;   /* the time of the last line */
 	/* The state. */
 	struct ary_segment *first; /* 0.log, while another log is written */
 	uint64_t first_lines;
-	uint64_t first_seq;        /* of its last line */
-	struct ary_segment *log;   /* that is being written */
-	struct ary_buf buffer;     /* lines that are not yet in it */
-	uint64_t lines;            /* of that log */
-	uint64_t seq;              /* of the last line */
-	bool needs_log;            /* no log has `version` yet */
+	uint64_t first_seq;	 /* of its last line */
+	struct ary_segment *log; /* that is being written */
+	struct ary_buf buffer;	 /* lines that are not yet in it */
+	uint64_t lines;		 /* of that log */
+	uint64_t seq;		 /* of the last line */
+	bool needs_log;		 /* no log has `version` yet */
 };
 
 /* Begins 0.log. NO_SPACE, IO, NO_MEMORY. */

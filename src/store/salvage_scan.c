@@ -38,8 +38,8 @@ static struct ary_bytes rest_of(const struct ary_salvage_scan *scan)
 
 /* Reads SIZE bytes at OFFSET, which are within the file. If that fails, it reads them block by
  * block, and zeros take the place of those that cannot be read. */
-static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_t *out,
-				  size_t size, struct ary_error *err)
+static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_t *out, size_t size,
+				  struct ary_error *err)
 {
 	size_t got = 0;
 	enum ary_status status = ary_file_read_at(file, offset, out, size, &got, err);
@@ -100,8 +100,10 @@ static enum ary_status decode_unended(struct ary_salvage_scan *scan, struct ary_
 {
 	size_t from = 0;
 	for (int i = 0; i < TRAILERS_MAX; i++) {
-		const uint8_t *crc = bytes.size < from ? NULL :
-			memmem(bytes.data + from, bytes.size - from, crc_text, CRC_BYTES);
+		const uint8_t *crc =
+			bytes.size < from
+				? NULL
+				: memmem(bytes.data + from, bytes.size - from, crc_text, CRC_BYTES);
 		if (crc == NULL)
 			return ARY_CORRUPT;
 		from = (size_t)(crc - bytes.data) + ARY_RECORD_TRAILER_BYTES - 1;

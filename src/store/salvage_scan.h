@@ -21,24 +21,24 @@ typedef bool (*ary_salvage_piece)(void *context, uint64_t offset, struct ary_byt
 
 struct ary_salvage_line {
 	uint64_t offset;
-	uint32_t size;            /* newline included, even if the file has none there */
-	struct ary_bytes line;    /* all of it, with a newline; borrows until the next call */
+	uint32_t size;		  /* newline included, even if the file has none there */
+	struct ary_bytes line;	  /* all of it, with a newline; borrows until the next call */
 	struct ary_record record; /* with its value; borrows until the next call */
 };
 
 struct ary_salvage_scan {
 	/* Set by the caller; all else is zero. */
 	struct ary_segment *segment;
-	ary_salvage_piece piece;  /* may be NULL */
+	ary_salvage_piece piece; /* may be NULL */
 	void *context;
 	/* The state. */
-	uint64_t at;              /* of the file: everything before it has been returned */
-	uint64_t end;             /* the scan ends here; 0: at the end of the file */
-	uint64_t data_offset;     /* of `data` in the file */
+	uint64_t at;	      /* of the file: everything before it has been returned */
+	uint64_t end;	      /* the scan ends here; 0: at the end of the file */
+	uint64_t data_offset; /* of `data` in the file */
 	uint8_t *data;
 	size_t size;
-	struct ary_buf line;      /* a copy of a line that lacks its newline */
-	struct ary_buf scratch;   /* of the record */
+	struct ary_buf line;	/* a copy of a line that lacks its newline */
+	struct ary_buf scratch; /* of the record */
 };
 
 /* Finds the next intact line. *FOUND_OUT is false at the end of the file. Call release afterwards

@@ -20,30 +20,29 @@ enum { CLOSING_PART = 8 };
 
 struct writing {
 	struct ary_store *store;
-	bool is_closing;         /* no other thread runs */
+	bool is_closing; /* no other thread runs */
 	struct ary_file *file;
 	struct ary_snapshot_head head;
-	struct ary_buf logs;     /* of struct ary_snapshot_log */
-	struct ary_buf slots;    /* of uint32_t, one for each log */
+	struct ary_buf logs;  /* of struct ary_snapshot_log */
+	struct ary_buf slots; /* of uint32_t, one for each log */
 	struct ary_buf terms;
 	struct ary_buf uploads;
-	uint32_t *places;        /* by slot: the place of a listed log, plus 1; 0: not listed */
+	uint32_t *places; /* by slot: the place of a listed log, plus 1; 0: not listed */
 	uint32_t slot_count;
-	uint64_t seq_last;       /* of the last listed log */
+	uint64_t seq_last; /* of the last listed log */
 	struct ary_buf block;
-	struct ary_buf last;     /* the key that was visited last */
-	size_t page;             /* how many keys were visited in this page */
-	uint64_t offset;         /* in the file */
+	struct ary_buf last; /* the key that was visited last */
+	size_t page;	     /* how many keys were visited in this page */
+	uint64_t offset;     /* in the file */
 	enum ary_status status;
 	struct ary_error err;
 };
 
 static void append(struct writing *writing, struct ary_buf *out, const void *data, size_t size)
 {
-	if (writing->status == ARY_OK &&
-	    !ary_buf_append(out, (struct ary_bytes){data, size}))
-		writing->status = ary_fail(&writing->err, ARY_NO_MEMORY,
-					   "no memory for " ARY_NAME_SNAPSHOT);
+	if (writing->status == ARY_OK && !ary_buf_append(out, (struct ary_bytes){data, size}))
+		writing->status =
+			ary_fail(&writing->err, ARY_NO_MEMORY, "no memory for " ARY_NAME_SNAPSHOT);
 }
 
 static void run_job(struct writing *writing, void (*run)(struct ary_store *, struct ary_job *))
@@ -335,8 +334,8 @@ static void hash_logs(struct writing *writing)
 	for (size_t i = 0; writing->status == ARY_OK && i < writing->head.log_count; i++) {
 		struct ary_segment *segment = ary_logs_ref(&writing->store->logs, slots[i]);
 		writing->status = ary_snapshot_tail_hash(segment, logs[i].bytes,
-							 &writing->head.secret,
-							 &logs[i].tail_hash, &writing->err);
+							 &writing->head.secret, &logs[i].tail_hash,
+							 &writing->err);
 		ary_segment_unref(segment);
 	}
 }
@@ -379,8 +378,8 @@ static void write_file(struct writing *writing)
 		writing->status = ary_random(writing->store->options.env, secret->bytes,
 					     sizeof(secret->bytes), &writing->err);
 	if (writing->status == ARY_OK)
-		writing->status = ary_dir_unlink_if_there(dir, ARY_NAME_SNAPSHOT_TEMPORARY,
-							  &writing->err);
+		writing->status =
+			ary_dir_unlink_if_there(dir, ARY_NAME_SNAPSHOT_TEMPORARY, &writing->err);
 	if (writing->status == ARY_OK)
 		writing->status = ary_file_open(dir, ARY_NAME_SNAPSHOT_TEMPORARY,
 						ARY_OPEN_CREATE_NEW, &writing->file, &writing->err);
@@ -421,8 +420,8 @@ static void commit_file(struct writing *writing)
 {
 	struct ary_store *store = writing->store;
 	struct ary_dir *dir = store->dir;
-	writing->status = ary_dir_rename(dir, ARY_NAME_SNAPSHOT_TEMPORARY, ARY_NAME_SNAPSHOT,
-					 &writing->err);
+	writing->status =
+		ary_dir_rename(dir, ARY_NAME_SNAPSHOT_TEMPORARY, ARY_NAME_SNAPSHOT, &writing->err);
 	if (writing->status != ARY_OK) {
 		(void)ary_dir_unlink_if_there(dir, ARY_NAME_SNAPSHOT_TEMPORARY, NULL);
 		return;
@@ -450,9 +449,9 @@ static void consider(struct ary_store *store, bool is_closing)
 		if (writing->status == ARY_OK)
 			commit_file(writing);
 		if (writing->status == ARY_OK)
-			ary_diag(ARY_DIAG_INFO, "snapshot_written", "keys=%" PRIu64 " logs=%" PRIu64
-				 " bytes=%" PRIu64 " ms=%" PRIu64, writing->head.keys,
-				 writing->head.listed_count, writing->offset,
+			ary_diag(ARY_DIAG_INFO, "snapshot_written",
+				 "keys=%" PRIu64 " logs=%" PRIu64 " bytes=%" PRIu64 " ms=%" PRIu64,
+				 writing->head.keys, writing->head.listed_count, writing->offset,
 				 (ary_monotonic_ns(store->options.env) - begun_ns) / 1000000);
 		else if (writing->status != ARY_CANCELLED)
 			ary_diag_failure(ARY_DIAG_WARN, "snapshot_not_written", &writing->err);

@@ -57,13 +57,13 @@ void ary_snapshot_give_up(struct ary_store *store);
 /* ---- Reading it ---- */
 
 struct ary_snapshot {
-	struct ary_file *file;   /* NULL: there is none that can be used */
+	struct ary_file *file; /* NULL: there is none that can be used */
 	struct ary_snapshot_head head;
-	uint8_t *facts;          /* owned */
-	struct ary_log **logs;   /* the listed logs; NULL: merged since, so it is read. Owned */
-	uint64_t *seqs;          /* by place in the inventory: the last seq of a log that need not
+	uint8_t *facts;	       /* owned */
+	struct ary_log **logs; /* the listed logs; NULL: merged since, so it is read. Owned */
+	uint64_t *seqs;	       /* by place in the inventory: the last seq of a log that need not
 				  * be read; 0: it is read. Owned */
-	uint64_t bytes;          /* of the logs that are not read */
+	uint64_t bytes;	       /* of the logs that are not read */
 };
 
 /* If the file can be used, adds the logs up to the last one that is not read to STORE's table. */
@@ -77,8 +77,7 @@ ARY_MUST_CHECK enum ary_status ary_snapshot_load(struct ary_store *store,
 						 struct ary_snapshot *snapshot,
 						 struct ary_log_reader *reader,
 						 struct ary_loader *loader,
-						 struct ary_upload **held,
-						 struct ary_error *err);
+						 struct ary_upload **held, struct ary_error *err);
 
 void ary_snapshot_close(struct ary_snapshot *snapshot);
 

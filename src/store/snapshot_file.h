@@ -31,22 +31,22 @@ enum { ARY_SNAPSHOT_MAGIC_BYTES = 32 };
 struct ary_snapshot_head {
 	char magic[ARY_SNAPSHOT_MAGIC_BYTES];
 	struct ary_hash_secret secret;
-	uint64_t keys;        /* how many there are */
+	uint64_t keys;	      /* how many there are */
 	uint64_t keys_bytes;  /* of their blocks, which follow this head */
 	uint64_t facts_bytes; /* after the blocks; the file ends with them */
 	uint64_t facts_hash;
-	uint64_t log_count;   /* the facts begin with them */
+	uint64_t log_count;    /* the facts begin with them */
 	uint64_t listed_count; /* the first of them: their keys are in the blocks */
-	uint64_t term_count;  /* struct ary_term_run; they follow the logs. The uploads are last */
-	uint64_t seq;         /* of the last record when the file was complete */
-	uint64_t forgotten;   /* as in ary_store, and so are the others */
+	uint64_t term_count;   /* struct ary_term_run; they follow the logs. The uploads are last */
+	uint64_t seq;	       /* of the last record when the file was complete */
+	uint64_t forgotten;    /* as in ary_store, and so are the others */
 	uint64_t last_ms;
 	uint64_t latest_ms;
 	uint64_t has_places;
 	uint64_t term_seq;
 	uint64_t members_seq;
 	struct ary_members members;
-	uint64_t hash;        /* of the fields above */
+	uint64_t hash; /* of the fields above */
 };
 
 void ary_snapshot_sign(struct ary_snapshot_head *head);
@@ -62,7 +62,7 @@ struct ary_snapshot_log {
 	uint64_t tail_hash; /* of the end of these bytes */
 	/* Only of a listed log: */
 	uint64_t seq_first;
-	uint64_t seq_last;  /* no record has a higher one */
+	uint64_t seq_last; /* no record has a higher one */
 	uint64_t lines;
 	uint64_t cleaned;
 	uint64_t tombstone_bytes;
@@ -86,16 +86,16 @@ struct ary_snapshot_block {
 
 /* Where the value of a key is. If it expires, the time follows, 8 bytes; then the key. */
 struct ary_snapshot_key {
-	uint64_t seq_ends;         /* twice the seq, and 1 more if the value expires */
+	uint64_t seq_ends;	   /* twice the seq, and 1 more if the value expires */
 	uint64_t offset_key_bytes; /* the offset times 2^16, and the size of the key */
 	uint32_t size;
-	uint32_t log;              /* its place in the list */
+	uint32_t log; /* its place in the list */
 };
 
 /* An upload with parts in listed logs. The parts follow. */
 struct ary_snapshot_upload {
-	uint64_t upload;    /* the seq of its first part */
-	uint64_t set_seq;   /* of the Set that names it, and is in a listed log; 0: none */
+	uint64_t upload;  /* the seq of its first part */
+	uint64_t set_seq; /* of the Set that names it, and is in a listed log; 0: none */
 	struct ary_record_large large; /* as that Set says */
 	uint64_t part_count;
 };

@@ -16,7 +16,7 @@ struct examination {
 	const struct ary_inventory *inventory;
 	struct ary_snapshot *snapshot;
 	struct ary_segment **segments; /* by place in the inventory: of logs that are not read */
-	size_t known_end;              /* the place after the last of them */
+	size_t known_end;	       /* the place after the last of them */
 	struct ary_error *err;
 };
 
@@ -110,8 +110,8 @@ static enum ary_status read_facts(struct examination *work)
 	if (snapshot->facts == NULL)
 		return ary_fail(work->err, ARY_NO_MEMORY, "no memory for it");
 	const struct ary_bytes facts = {snapshot->facts, (size_t)head->facts_bytes};
-	if (read_all(snapshot->file, sizeof(*head) + head->keys_bytes, snapshot->facts,
-		     facts.size, work->err) != ARY_OK ||
+	if (read_all(snapshot->file, sizeof(*head) + head->keys_bytes, snapshot->facts, facts.size,
+		     work->err) != ARY_OK ||
 	    ary_hash_long(&head->secret, facts) != head->facts_hash)
 		return fail(work, "its facts are damaged");
 	return ARY_OK;
@@ -248,8 +248,10 @@ void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inve
 		       struct ary_snapshot *out)
 {
 	struct ary_error err;
-	struct examination work = {
-		.store = store, .inventory = inventory, .snapshot = out, .err = &err};
+	struct examination work = {.store = store,
+				   .inventory = inventory,
+				   .snapshot = out,
+				   .err = &err};
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 	*out = (struct ary_snapshot){.file = NULL};
 	enum ary_status status =
@@ -310,12 +312,11 @@ static enum ary_status load_key(const struct ary_snapshot *snapshot, struct ary_
 	};
 	atomic_fetch_add(&log->live_bytes, item.size);
 	return ary_loader_add(loader, key, &entry, expires_ms) == ARY_OK ? ARY_OK
-									  : fail_memory(err);
+									 : fail_memory(err);
 }
 
-static enum ary_status load_keys(const struct ary_snapshot *snapshot,
-				 struct ary_log_reader *reader, struct ary_loader *loader,
-				 struct ary_error *err)
+static enum ary_status load_keys(const struct ary_snapshot *snapshot, struct ary_log_reader *reader,
+				 struct ary_loader *loader, struct ary_error *err)
 {
 	struct ary_buf keys = {0};
 	uint64_t offset = sizeof(snapshot->head);
@@ -352,8 +353,8 @@ static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 		atomic_fetch_add(&log->live_bytes, part->size);
 		(void)ary_parts_put(upload, item->upload, part->number, &place);
 		++*found_out;
-		enum ary_status status = ary_rules_parts_know(&reader->parts, item->upload,
-							      part->number, err);
+		enum ary_status status =
+			ary_rules_parts_know(&reader->parts, item->upload, part->number, err);
 		if (status != ARY_OK)
 			return status;
 	}
@@ -422,9 +423,9 @@ enum ary_status ary_snapshot_load(struct ary_store *store, struct ary_snapshot *
 	enum ary_status status = load_uploads(store, snapshot, reader, rest, held, err);
 	if (status != ARY_OK)
 		return status;
-	ary_diag(ARY_DIAG_INFO, "snapshot_used", "keys=%" PRIu64 " unread_bytes=%" PRIu64
-		 " bytes_to_read=%" PRIu64, head->keys, snapshot->bytes,
-		 reader->total_bytes - head->keys_bytes);
+	ary_diag(ARY_DIAG_INFO, "snapshot_used",
+		 "keys=%" PRIu64 " unread_bytes=%" PRIu64 " bytes_to_read=%" PRIu64, head->keys,
+		 snapshot->bytes, reader->total_bytes - head->keys_bytes);
 	return load_keys(snapshot, reader, loader, err);
 }
 

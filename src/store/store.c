@@ -103,8 +103,9 @@ void ary_store_latch(struct ary_store *store, const struct ary_error *err)
 	ary_mutex_unlock(&store->fault_lock);
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 	if (first)
-		ary_diag(ARY_DIAG_ERROR, "read_only", "error=%s hint=\"no more writes are "
-			 "accepted; %s\"", ary_diag_quote(err->text, quoted),
+		ary_diag(ARY_DIAG_ERROR, "read_only",
+			 "error=%s hint=\"no more writes are accepted; %s\"",
+			 ary_diag_quote(err->text, quoted),
 			 cannot_start(store, err)
 				 ? "reads still work, but the next start will refuse the damaged "
 				   "store; 'aryavarth help salvage' says how to get what is intact"
@@ -120,9 +121,9 @@ enum ary_status ary_store_sync_names(struct ary_store *store, struct ary_dir *di
 		return status;
 	if (!atomic_exchange(&store->names_unsynced, true)) {
 		char quoted[ARY_DIAG_QUOTED_BYTES];
-		ary_diag(ARY_DIAG_WARN, "directory_not_synced", "error=%s hint=\"a power failure "
-			 "may remove a new log file; for data that must last, use another file "
-			 "system\"",
+		ary_diag(ARY_DIAG_WARN, "directory_not_synced",
+			 "error=%s hint=\"a power failure may remove a new log file; for data that "
+			 "must last, use another file system\"",
 			 ary_diag_quote(err != NULL ? err->text : own.text, quoted));
 	}
 	return ARY_OK;
@@ -151,8 +152,8 @@ static enum ary_status lock_dirs(struct ary_store *store, struct ary_error *err)
 {
 	if (!store->only_reads)
 		return ary_dir_lock(store->root, ARY_NAME_LOCK, store->dir, &store->lock_file, err);
-	enum ary_status status = ary_dir_lock_shared(store->root, ARY_NAME_LOCK, store->dir,
-						     &store->lock_file, err);
+	enum ary_status status =
+		ary_dir_lock_shared(store->root, ARY_NAME_LOCK, store->dir, &store->lock_file, err);
 	/* A copy of a store may lack the lock file. */
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }
@@ -330,8 +331,7 @@ enum ary_status ary_store_open(const struct ary_store_options *options, struct a
 	enum ary_status status = open_store(options, false, out, err != NULL ? err : &own);
 	/* The files cannot be written, or several machines share the store. */
 	if (options->leave_ended &&
-	    (status == ARY_READ_ONLY ||
-	     (status != ARY_OK && is_denied(err != NULL ? err : &own))))
+	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
 		return open_store(options, true, out, err);
 	return status;
 }
@@ -374,8 +374,9 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 	uint64_t keys = ary_index_count(store->index);
 	uint64_t keys_with_expiry = ary_expiry_count(&store->expiry);
 	/* Values may expire, and get their records, between these calls. */
-	uint64_t expired = ary_min_u64(keys_with_expiry,
-		ary_expiry_count_expired(&store->expiry, ary_clock_now(store)));
+	uint64_t expired =
+		ary_min_u64(keys_with_expiry,
+			    ary_expiry_count_expired(&store->expiry, ary_clock_now(store)));
 	*out = (struct ary_stats){
 		.keys = keys - ary_min_u64(expired, keys),
 		.logs = sum.logs,

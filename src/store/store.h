@@ -35,9 +35,9 @@ struct ary_upload;
 
 /* When a write is acknowledged, from the weakest to the strongest. */
 enum ary_durability {
-	ARY_DURABILITY_NEVER,    /* after write(2); the system decides when it reaches the disk */
+	ARY_DURABILITY_NEVER,	 /* after write(2); the system decides when it reaches the disk */
 	ARY_DURABILITY_INTERVAL, /* after write(2); synced at most `sync_interval_ms` later */
-	ARY_DURABILITY_ALWAYS,   /* after it is on disk (fdatasync); a group shares one sync */
+	ARY_DURABILITY_ALWAYS,	 /* after it is on disk (fdatasync); a group shares one sync */
 };
 
 /* "always", "interval" or "never". Returns borrowed for ever: the string is constant. */
@@ -50,73 +50,73 @@ typedef void (*ary_store_progress)(void *context, uint64_t done_bytes, uint64_t 
 struct ary_store_options {
 	/* Affects what is kept. */
 	struct ary_env *env;
-	const char *path;               /* the store's directory */
-	bool create;                    /* create the directory if it is missing */
-	bool prove_logs;                /* verify in the background the logs that the open did not
+	const char *path;	       /* the store's directory */
+	bool create;		       /* create the directory if it is missing */
+	bool prove_logs;	       /* verify in the background the logs that the open did not
 					 * read, thanks to SNAPSHOT; set by long-running
 					 * processes */
-	bool leave_ended;               /* write no Expire records; set by read-only commands.
+	bool leave_ended;	       /* write no Expire records; set by read-only commands.
 					 * Expired values are hidden all the same. With this, a
 					 * store opens even if its files cannot be written */
-	const struct ary_order *order;  /* this machine shares the store with others, and this
+	const struct ary_order *order; /* this machine shares the store with others, and this
 					 * decides with them what is committed; borrowed until the
 					 * close. NULL: the store is on this machine only. See
 					 * store/order.h */
 	const struct ary_members *members; /* with `order`, if no other machine has the store
 					 * yet: these will share it; borrowed during the open */
 	enum ary_durability durability;
-	uint64_t sync_interval_ms;      /* for ARY_DURABILITY_INTERVAL, also if only a write asks
+	uint64_t sync_interval_ms; /* for ARY_DURABILITY_INTERVAL, also if only a write asks
 					 * for it */
 	/* Limits. */
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
-	uint64_t part_bytes;            /* size of one part of a large value: 1 byte to 1 MiB. While
+	uint64_t part_bytes;	     /* size of one part of a large value: 1 byte to 1 MiB. While
 					 * small writes arrive, a group has few parts, so that small
 					 * writes do not wait long */
-	uint64_t queue_bytes_max;       /* of writes that wait or are being committed. Further ones
+	uint64_t queue_bytes_max;    /* of writes that wait or are being committed. Further ones
 					 * get BUSY, except those that belong to an upload */
-	uint64_t disk_reserve_bytes;    /* if less is free, only deletes are accepted; other writes
+	uint64_t disk_reserve_bytes; /* if less is free, only deletes are accepted; other writes
 					 * get NO_SPACE */
 	/* Affects performance. */
-	uint64_t rotate_bytes;          /* a log is sealed at this size, or at a quarter of the free
+	uint64_t rotate_bytes;	      /* a log is sealed at this size, or at a quarter of the free
 					 * disk space if that is less; the quarter counts as at
 					 * least 1 MiB */
-	uint64_t compact_stale_bytes;   /* compaction starts by itself at this many, or sooner if
+	uint64_t compact_stale_bytes; /* compaction starts by itself at this many, or sooner if
 					 * half of all log bytes are stale or the disk is full.
 					 * 0: never */
-	uint64_t compact_percent;       /* of a log must be stale for such a compaction to rewrite
+	uint64_t compact_percent;     /* of a log must be stale for such a compaction to rewrite
 					 * it */
 	uint64_t compact_bytes_per_second; /* read and written by a compaction, and read by the
 					    * background verification; 0: no limit */
-	uint64_t tombstone_ms;          /* a compaction keeps the records of removals for this long,
+	uint64_t tombstone_ms;	    /* a compaction keeps the records of removals for this long,
 					 * so that followers can read them (store/feed.h); 0: it
 					 * keeps none for them. On a full disk, and for a full
 					 * request, it drops them at once */
-	uint64_t merge_bytes_max;       /* of the log that results if several are merged */
-	uint64_t history_ms;            /* the folder `history` keeps lines for this long after a
+	uint64_t merge_bytes_max;   /* of the log that results if several are merged */
+	uint64_t history_ms;	    /* the folder `history` keeps lines for this long after a
 					 * compaction has dropped them (store/history.h); 0: it
 					 * keeps none */
-	uint64_t history_bytes_max;     /* of that folder, which also never takes more than half of
+	uint64_t history_bytes_max; /* of that folder, which also never takes more than half of
 					 * the free disk space. 0: as many as the logs had when they
 					 * were largest in this time, and at least the next one */
 	uint64_t history_bytes_min;
-	uint64_t past_block_bytes;      /* of a log, or of a file in that folder, share a table of
+	uint64_t past_block_bytes;	/* of a log, or of a file in that folder, share a table of
 					 * their keys (store/past_table.h); at most 16 MiB */
-	uint64_t batch_bytes_max;       /* of one group; parts of large values and other writes are
+	uint64_t batch_bytes_max;	/* of one group; parts of large values and other writes are
 					 * counted separately */
-	uint64_t gather_us_max;         /* how long the commit thread may wait for a group to have
+	uint64_t gather_us_max;		/* how long the commit thread may wait for a group to have
 					 * as many writes as the last one had. It also stops waiting
 					 * once the time since the last sync exceeds the duration of
 					 * that sync, or five times that after a large group.
 					 * 0: it never waits */
-	uint64_t preallocate_bytes;     /* newlines written in advance after a log's end, so that
+	uint64_t preallocate_bytes;	/* newlines written in advance after a log's end, so that
 					 * the next syncs need not store a new file size; 0: none */
-	uint64_t map_bytes_max;         /* of each log file are mapped into memory, so that reading
+	uint64_t map_bytes_max;		/* of each log file are mapped into memory, so that reading
 					 * a short value takes no system call; 0: none */
-	uint64_t checkpoint_bytes_min;  /* SNAPSHOT is written only if an open would have to read at
+	uint64_t checkpoint_bytes_min;	/* SNAPSHOT is written only if an open would have to read at
 					 * least this much of the logs without it. 0: never, and it
 					 * is not used either */
-	uint64_t snapshot_ratio;        /* and at least this many times the memory of the index */
+	uint64_t snapshot_ratio;	/* and at least this many times the memory of the index */
 	uint64_t watermark_interval_ms; /* the least time between two writes of WATERMARK while the
 					 * store is running */
 	/* Called during recovery. May be NULL. */
@@ -147,12 +147,12 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err);
 /* A value as read. Owns its memory; views borrow until it is released. */
 struct ary_value {
 	struct ary_bytes value; /* empty if the value is large: store/upload.h reads it then */
-	uint64_t size;         /* of the value, large or not */
+	uint64_t size;		/* of the value, large or not */
 	struct ary_about about; /* as given by the write */
 	uint64_t seq;
 	uint64_t time_ms;
-	struct ary_buf line;    /* private: the line as read */
-	struct ary_buf scratch; /* private: unescaped fields */
+	struct ary_buf line;	       /* private: the line as read */
+	struct ary_buf scratch;	       /* private: unescaped fields */
 	struct ary_record_large large; /* private: of a large value */
 	struct ary_upload *upload;     /* private: of a large value that is its key's */
 	struct ary_past_parts *past;   /* private: of a large value that its key had earlier */
@@ -202,9 +202,9 @@ enum { ARY_SCAN_KEYS_MAX = 1024 };
 
 /* How far a scan came. All zero before the first call; the caller releases `last`. */
 struct ary_scanned {
-	uint64_t keys;       /* looked at, visited or not; 0 before each call, unless earlier scans
+	uint64_t keys;	     /* looked at, visited or not; 0 before each call, unless earlier scans
 			      * count towards its limit */
-	bool is_cut;         /* the scan stopped at its limit: more keys may follow `last` */
+	bool is_cut;	     /* the scan stopped at its limit: more keys may follow `last` */
 	struct ary_buf last; /* if `is_cut`: the last key that was looked at */
 };
 
@@ -251,8 +251,8 @@ bool ary_match_set_has(const struct ary_match_set *set, uint64_t seq);
 enum ary_write_op {
 	ARY_WRITE_SET,
 	ARY_WRITE_REMOVE,
-	ARY_WRITE_PART, /* `value` is the next part of `upload`; no key and no conditions */
-	ARY_WRITE_CHECK, /* in a batch only: changes nothing, but its conditions must hold */
+	ARY_WRITE_PART,	   /* `value` is the next part of `upload`; no key and no conditions */
+	ARY_WRITE_CHECK,   /* in a batch only: changes nothing, but its conditions must hold */
 	ARY_WRITE_MEMBERS, /* has only a `wish`; never reaches the store */
 };
 
@@ -265,9 +265,9 @@ enum { ARY_BATCH_WRITES_MAX = 10000 };
 
 /* How long the stages of a write took, in nanoseconds. 0: the write did not reach that stage. */
 struct ary_write_timing {
-	uint64_t queue_ns;  /* from queueing until its group was begun */
-	uint64_t append_ns; /* from there until the group was written */
-	uint64_t sync_ns;   /* from there until the group was synced */
+	uint64_t queue_ns;     /* from queueing until its group was begun */
+	uint64_t append_ns;    /* from there until the group was written */
+	uint64_t sync_ns;      /* from there until the group was synced */
 	uint64_t queued_at_ns; /* private to the store */
 };
 
@@ -277,21 +277,21 @@ struct ary_write {
 	enum ary_write_op op;
 	struct ary_bytes key;
 	struct ary_bytes value;
-	struct ary_about about;    /* stored without a check; `sha256` need not be that of the
+	struct ary_about about; /* stored without a check; `sha256` need not be that of the
 				    * value */
-	struct ary_bytes by;       /* Set, removal: the name of the token that its client has, or
+	struct ary_bytes by;	/* Set, removal: the name of the token that its client has, or
 				    * empty */
-	uint64_t ttl_ms;           /* not 0: the value expires so long after the commit, and
+	uint64_t ttl_ms;	/* not 0: the value expires so long after the commit, and
 				    * `about.expires_ms` must be 0 */
 	/* Part: the upload that it belongs to. Set: NULL, or the upload whose parts become the
 	 * value; `value` is empty then. See store/upload.h. */
 	struct ary_upload *upload;
-	uint64_t part;             /* Part: its number, from 0 on */
+	uint64_t part;			    /* Part: its number, from 0 on */
 	const struct ary_member_wish *wish; /* see replica/membership.h */
 	/* Set of ARY_PLACES_KEY: the step of a move that the write is, and the store makes its
 	 * `value`. Otherwise NULL. */
 	const struct ary_place_step *step;
-	uint64_t move;             /* the write belongs to this move of a prefix; 0: to none */
+	uint64_t move; /* the write belongs to this move of a prefix; 0: to none */
 	/* Preconditions, decided at the commit (RFC 9110 section 13.1): the key's present seq must
 	 * be in `if_match` (NONE: no condition) and must not be in `if_none_match`. */
 	struct ary_match_set if_match;
@@ -342,17 +342,17 @@ struct ary_write {
 	struct ary_error error;
 	struct ary_write *batch_failed; /* first of a batch, not OK: the write that is the reason;
 					 * NULL: no single one is */
-	uint64_t seq;     /* OK: the seq of this write; 0: it changed nothing, because it is a check
+	uint64_t seq;	  /* OK: the seq of this write; 0: it changed nothing, because it is a check
 			   * or the removal of a missing key in a batch. CONFLICT: the present seq
 			   * of the key; 0: it has no value. NOT_FOUND: the last seq before this
 			   * write, at which the key was missing */
 	uint64_t time_ms; /* OK, of a set: when it was written, as in the value's `time_ms` */
-	bool replaced;    /* OK: the key had a value before */
+	bool replaced;	  /* OK: the key had a value before */
 	/* OK, of a set: `about.expires_ms` is when the value expires, or 0. */
 	/* OK: `durability` is the one that was applied. */
 
 	/* Private to the layers that carry it. */
-	uint64_t key_hash; /* the index's, of `key` */
+	uint64_t key_hash;    /* the index's, of `key` */
 	uint64_t queue_bytes; /* of the whole batch, as the queue counts them */
 	uint32_t batch_count; /* writes in the batch; 1: there is none */
 	struct ary_write *next;
@@ -386,18 +386,18 @@ enum ary_compaction_state { ARY_COMPACTION_IDLE, ARY_COMPACTION_RUNNING };
 /* What a compaction did, or has done so far. */
 struct ary_compaction_report {
 	enum ary_compaction_state state;
-	uint64_t run;               /* its number: 1 is the first since the store was opened */
-	uint64_t runs;              /* compactions finished since the store was opened */
-	bool full;                  /* it rewrites as much as a full request asks for */
-	enum ary_status status;     /* of the last finished one (OK if there was none) */
-	uint64_t logs_before;       /* from here on: of the running one, or else of the last one */
+	uint64_t run;		/* its number: 1 is the first since the store was opened */
+	uint64_t runs;		/* compactions finished since the store was opened */
+	bool full;		/* it rewrites as much as a full request asks for */
+	enum ary_status status; /* of the last finished one (OK if there was none) */
+	uint64_t logs_before;	/* from here on: of the running one, or else of the last one */
 	uint64_t logs_after;
-	uint64_t bytes_before;      /* of all logs, including those that are not rewritten */
+	uint64_t bytes_before; /* of all logs, including those that are not rewritten */
 	uint64_t bytes_after;
-	uint64_t selected_logs;     /* logs to rewrite: those worth it, and cheap neighbours */
+	uint64_t selected_logs; /* logs to rewrite: those worth it, and cheap neighbours */
 	uint64_t selected_bytes;
-	uint64_t scanned_bytes;     /* progress: of selected_bytes */
-	uint64_t written_bytes;     /* of the logs that replace them */
+	uint64_t scanned_bytes; /* progress: of selected_bytes */
+	uint64_t written_bytes; /* of the logs that replace them */
 	uint64_t records_kept;
 	uint64_t records_dropped;
 	uint64_t duration_ms;
@@ -454,42 +454,42 @@ bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 /* ---- Watching ---- */
 
 struct ary_stats {
-	uint64_t keys;                /* without expired ones, like the next figure */
+	uint64_t keys; /* without expired ones, like the next figure */
 	uint64_t keys_with_expiry;
 	uint64_t logs;
 	uint64_t log_bytes;
-	uint64_t live_bytes;          /* of records that hold a present value, or a part of one or
+	uint64_t live_bytes;  /* of records that hold a present value, or a part of one or
 				       * of an upload */
-	uint64_t stale_bytes;         /* of records that a compaction could drop now; none of
+	uint64_t stale_bytes; /* of records that a compaction could drop now; none of
 				       * removals that it keeps for `tombstone_ms` */
-	uint64_t seq;                 /* of the last record */
-	uint64_t index_bytes;         /* of memory, including the expiry times */
+	uint64_t seq;	      /* of the last record */
+	uint64_t index_bytes; /* of memory, including the expiry times */
 	uint64_t reads;
 	uint64_t sets;
 	uint64_t removes;
-	uint64_t expired;             /* values for which an Expire record was written */
-	uint64_t groups;              /* commits; fewer per write mean that more writes share a
+	uint64_t expired; /* values for which an Expire record was written */
+	uint64_t groups;  /* commits; fewer per write mean that more writes share a
 				       * sync */
 	uint64_t syncs;
 	uint64_t appended_bytes;
 	uint64_t compactions_done;
 	uint64_t compactions_failed;
 	uint64_t compactions_cancelled;
-	uint64_t history_bytes;        /* of the folder `history` */
-	uint64_t history_since;        /* all changes after this seq are known */
-	uint64_t history_since_ms;     /* the time of that change, or a later one; 0: all are */
+	uint64_t history_bytes;	   /* of the folder `history` */
+	uint64_t history_since;	   /* all changes after this seq are known */
+	uint64_t history_since_ms; /* the time of that change, or a later one; 0: all are */
 	uint64_t queue_bytes;
 	uint64_t disk_free_bytes;
 	uint64_t recovered_records;
-	uint64_t recovered_torn_bytes; /* cut off the end of the log when the store was opened */
+	uint64_t recovered_torn_bytes;	/* cut off the end of the log when the store was opened */
 	uint64_t recovered_uncommitted; /* writes at the end of a log that several machines share,
 					 * which the open left out: perhaps only this one has
 					 * them */
 	uint64_t recovery_ms;
 	enum ary_durability durability;
-	bool read_only;               /* no writes are accepted, for example after a failed sync */
-	bool disk_full;               /* the last write was refused for lack of space */
-	struct ary_error fault;       /* why the store is read-only */
+	bool read_only;		/* no writes are accepted, for example after a failed sync */
+	bool disk_full;		/* the last write was refused for lack of space */
+	struct ary_error fault; /* why the store is read-only */
 };
 
 void ary_store_stats(struct ary_store *store, struct ary_stats *out);

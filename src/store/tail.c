@@ -263,8 +263,8 @@ void ary_tail_note_drop(struct ary_store *store, uint64_t seq)
 	struct ary_buf *dropped = &store->committer.tail.dropped;
 	/* A new term ends all uploads anyway. Without memory, the parts stay until then. */
 	if (!atomic_load(&store->follows) && ary_buf_reserve(dropped, sizeof(seq)))
-		ARY_CHECK(ary_buf_append(dropped, (struct ary_bytes){(const uint8_t *)&seq,
-								     sizeof(seq)}));
+		ARY_CHECK(ary_buf_append(dropped,
+					 (struct ary_bytes){(const uint8_t *)&seq, sizeof(seq)}));
 }
 
 void ary_tail_put_drops(struct ary_store *store, struct ary_append *append)
@@ -375,8 +375,10 @@ enum ary_status ary_tail_cut(struct ary_store *store, uint64_t seq, struct ary_e
 		ary_store_latch(store, err);
 		return status;
 	}
-	ary_diag(ARY_DIAG_INFO, "records_cut", "seq_first=%" PRIu64 " seq_last=%" PRIu64
-		 " hint=\"another machine leads and does not have them\"", seq, committer->seq);
+	ary_diag(ARY_DIAG_INFO, "records_cut",
+		 "seq_first=%" PRIu64 " seq_last=%" PRIu64
+		 " hint=\"another machine leads and does not have them\"",
+		 seq, committer->seq);
 	committer->dirty = false;
 	committer->seq = seq - 1;
 	forget_terms(store, seq);

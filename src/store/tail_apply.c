@@ -63,16 +63,18 @@ static enum ary_status read_tail(struct ary_store *store, uint64_t before, uint6
 				 ary_scan_visit visit, void *context, struct ary_error *err)
 {
 	struct ary_segment *segment = store->committer.active->segment;
-	const struct ary_scan_start range = {
-		.offset = store->committer.tail.offset, .seq = before, .end = end};
+	const struct ary_scan_start range = {.offset = store->committer.tail.offset,
+					     .seq = before,
+					     .end = end};
 	char name[ARY_NAME_BYTES];
 	struct ary_scan_report report;
 	ary_name_log(ary_segment_log(segment), name);
-	enum ary_status status = ary_scan(ary_segment_file(segment), name, range, visit, context,
-					  &report, err);
+	enum ary_status status =
+		ary_scan(ary_segment_file(segment), name, range, visit, context, &report, err);
 	if (status == ARY_OK && report.torn)
-		return ary_fail(err, ARY_CORRUPT, "%s: damaged at offset %" PRIu64 ", after seq %"
-				PRIu64, name, report.end, report.seq_last);
+		return ary_fail(err, ARY_CORRUPT,
+				"%s: damaged at offset %" PRIu64 ", after seq %" PRIu64, name,
+				report.end, report.seq_last);
 	return status;
 }
 
@@ -180,13 +182,14 @@ static enum ary_status apply_set(struct ary_store *store, const struct ary_recor
 	struct ary_index_put put = {
 		.key = record->key,
 		.hash = ary_index_hash(store->index, record->key),
-		.entry = {.seq = record->seq, .location = *place,
+		.entry = {.seq = record->seq,
+			  .location = *place,
 			  .ends = record->about.expires_ms != 0},
 	};
 	if (record->about.expires_ms != 0) {
-		ending = ary_expiry_make(
-			&store->expiry, record->key,
-			ary_clock_end(store, record->about.expires_ms, record->time_ms));
+		ending = ary_expiry_make(&store->expiry, record->key,
+					 ary_clock_end(store, record->about.expires_ms,
+						       record->time_ms));
 		if (ending == NULL)
 			return ARY_NO_MEMORY;
 	}

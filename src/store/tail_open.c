@@ -15,7 +15,7 @@ static const uint64_t END_BYTES = UINT64_C(256) << 10;
 
 /* What the end of a log says. */
 struct end {
-	bool is_known;      /* a Mark was found, or all of the log was read */
+	bool is_known; /* a Mark was found, or all of the log was read */
 	bool is_sealed;
 	uint64_t committed;
 };

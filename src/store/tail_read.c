@@ -75,8 +75,8 @@ enum ary_status ary_tail_read(struct ary_store *store, struct ary_tail_reader *r
 	if (reader->seq != seq)
 		reader->logs.has_place = false;
 	reader->seq = seq;
-	enum ary_status status = ary_feed_logs_take(store, seq, ARY_FEED_WITH_TAIL, &reader->logs,
-						    &coming, err);
+	enum ary_status status =
+		ary_feed_logs_take(store, seq, ARY_FEED_WITH_TAIL, &reader->logs, &coming, err);
 	if (status == ARY_OK)
 		status = read_records(reader, seq, chunk, err);
 	if (status != ARY_OK)

@@ -75,8 +75,7 @@ enum ary_status ary_upload_check(const struct ary_store *store, const struct ary
 	/* Another machine has led since the first part, or this one leads again. All machines have
 	 * given up the upload then. */
 	if (state->count > 0 && state->upload < atomic_load(&store->term_seq))
-		return ary_fail(err, ARY_BUSY,
-				"another machine leads now; send the value again");
+		return ary_fail(err, ARY_BUSY, "another machine leads now; send the value again");
 	if (write->op == ARY_WRITE_PART)
 		return check_part(store, write, err);
 	if (state->named)
@@ -128,8 +127,7 @@ static void advance(const struct ary_store *store, const struct ary_write *write
 	state->ended = write->value.size < store->options.part_bytes;
 }
 
-void ary_upload_decided(const struct ary_store *store, const struct ary_write *write,
-			uint64_t seq)
+void ary_upload_decided(const struct ary_store *store, const struct ary_write *write, uint64_t seq)
 {
 	advance(store, write, seq, &write->upload->decided);
 }

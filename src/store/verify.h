@@ -23,13 +23,13 @@ struct ary_verify_report {
 	uint64_t sets;
 	uint64_t removes;
 	uint64_t torn_bytes;
-	uint64_t bad_logs;      /* calls of `found` with a log that is not OK; if there are any, the
+	uint64_t bad_logs; /* calls of `found` with a log that is not OK; if there are any, the
 				 * store does not open */
 	uint64_t leftover_files; /* of a compaction; an open removes them */
-	uint64_t foreign_files; /* in the logs' folder, and not the store's */
-	uint64_t history_files; /* in the folder `history`; the figures above are without them */
+	uint64_t foreign_files;	 /* in the logs' folder, and not the store's */
+	uint64_t history_files;	 /* in the folder `history`; the figures above are without them */
 	uint64_t bad_history_files; /* the store opens, but cannot read all of its past */
-	struct ary_error first; /* of the first log that is not OK, if there is one */
+	struct ary_error first;	    /* of the first log that is not OK, if there is one */
 };
 
 /* Called for each log, in order, and for each missing one in its place. Damage that is found only
@@ -39,10 +39,10 @@ typedef void (*ary_verify_found)(void *context, const struct ary_log_report *log
 
 struct ary_verify_options {
 	struct ary_env *env;
-	const char *path;            /* the store's directory */
-	ary_verify_found found;      /* may be NULL */
+	const char *path;	     /* the store's directory */
+	ary_verify_found found;	     /* may be NULL */
 	ary_store_progress progress; /* may be NULL */
-	void *context;               /* for both functions */
+	void *context;		     /* for both functions */
 };
 
 /* Verifies the store. OK: all of it was read; OUT says whether it is damaged.

@@ -35,8 +35,7 @@ enum ary_status ary_watermark_file_read(struct ary_dir *root, struct ary_waterma
 	size_t size = 0;
 
 	*out = (struct ary_watermark){.durable_bytes = 0};
-	enum ary_status status =
-		ary_file_open(root, ARY_NAME_WATERMARK, ARY_OPEN_READ, &file, err);
+	enum ary_status status = ary_file_open(root, ARY_NAME_WATERMARK, ARY_OPEN_READ, &file, err);
 	if (status == ARY_NOT_FOUND)
 		return ARY_OK;
 	if (status != ARY_OK)
@@ -51,8 +50,9 @@ enum ary_status ary_watermark_file_check_log(const struct ary_watermark *mark,
 {
 	if (mark->durable_bytes == 0 || (highest != NULL && mark->log <= *highest))
 		return ARY_OK;
-	return ary_fail(err, ARY_CORRUPT, "%" PRIu64 ".log is missing: %" PRIu64 " bytes of it, up "
-			"to seq %" PRIu64 ", are confirmed by " ARY_NAME_WATERMARK REMEDY,
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log is missing: %" PRIu64 " bytes of it, up to seq %" PRIu64
+			", are confirmed by " ARY_NAME_WATERMARK REMEDY,
 			mark->log, mark->durable_bytes, mark->seq);
 }
 
@@ -61,9 +61,10 @@ enum ary_status ary_watermark_file_check_end(const struct ary_watermark *mark, u
 {
 	if (mark->log != log || mark->durable_bytes <= end)
 		return ARY_OK;
-	return ary_fail(err, ARY_CORRUPT, "%" PRIu64 ".log: damaged at offset %" PRIu64 ", after "
-			"seq %" PRIu64 ": %" PRIu64 " bytes, up to seq %" PRIu64 ", are confirmed "
-			"by " ARY_NAME_WATERMARK REMEDY,
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", after seq %" PRIu64
+			": %" PRIu64 " bytes, up to seq %" PRIu64
+			", are confirmed by " ARY_NAME_WATERMARK REMEDY,
 			log, end, seq_last, mark->durable_bytes, mark->seq);
 }
 
@@ -139,8 +140,9 @@ enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t log, 
 {
 	struct ary_watermark_file *watermark = &store->committer.watermark;
 
-	watermark->known = (struct ary_watermark){
-		.seq = store->committer.seq_stored, .log = log, .durable_bytes = bytes};
+	watermark->known = (struct ary_watermark){.seq = store->committer.seq_stored,
+						  .log = log,
+						  .durable_bytes = bytes};
 	enum ary_status status = write_known(store, err);
 	if (status == ARY_OK)
 		status = ary_file_sync(watermark->file, err);

@@ -13,8 +13,7 @@ static bool cut(const struct ary_key_range *range, const struct ary_prefix *pref
 		out->from = text;
 		out->after = false;
 	}
-	if (behind.size > 0 &&
-	    (range->to.size == 0 || ary_bytes_compare(behind, range->to) < 0))
+	if (behind.size > 0 && (range->to.size == 0 || ary_bytes_compare(behind, range->to) < 0))
 		out->to = behind;
 	return out->to.size == 0 || ary_bytes_compare(out->from, out->to) < 0;
 }
@@ -51,8 +50,8 @@ enum ary_status ary_store_scan_within(struct ary_store *store, const struct ary_
 	if (only == NULL)
 		return ary_store_scan(store, range, visit, context, scanned);
 	scanned->is_cut = false;
-	for (size_t i = 0; i < only->count && status == ARY_OK && !visitor.has_ended &&
-			   !scanned->is_cut; i++) {
+	for (size_t i = 0;
+	     i < only->count && status == ARY_OK && !visitor.has_ended && !scanned->is_cut; i++) {
 		size_t place = range->reverse ? only->count - 1 - i : i;
 		struct ary_key_range part;
 

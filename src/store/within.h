@@ -20,7 +20,7 @@ ARY_MUST_CHECK enum ary_status ary_store_scan_within(struct ary_store *store,
 struct ary_counted_within {
 	uint64_t keys;
 	bool is_done;
-	size_t next;             /* private: the prefix that comes next */
+	size_t next;		 /* private: the prefix that comes next */
 	struct ary_counted part; /* private: of this prefix */
 };
 

@@ -70,7 +70,7 @@ static void check(bool is_good, const char *what)
 /* What the library writes by itself into every answer. */
 static bool is_of_library(const char *name)
 {
-	static const char *const names[] = { "Date", "Connection", "Content-Length" };
+	static const char *const names[] = {"Date", "Connection", "Content-Length"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		if (strcasecmp(name, names[i]) == 0)
@@ -130,7 +130,7 @@ static void read_answer(struct answer *answer, const char *path)
 	FILE *file = fopen(path, "re");
 	size_t size;
 
-	if (!file)
+	if (file == NULL)
 		die(path);
 	size = fread(text, 1, sizeof(text) - 1, file);
 	check(!ferror(file) && size < sizeof(text) - 1, path);
@@ -177,11 +177,11 @@ static void append(struct request *request, const char *data, size_t size)
 
 static enum MHD_Result fail_request(struct MHD_Connection *connection)
 {
-	struct MHD_Response *made = MHD_create_response_from_buffer(0, NULL,
-								    MHD_RESPMEM_PERSISTENT);
+	struct MHD_Response *made =
+		MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
 	enum MHD_Result result;
 
-	if (!made)
+	if (made == NULL)
 		return MHD_NO;
 	result = MHD_queue_response(connection, MHD_HTTP_INTERNAL_SERVER_ERROR, made);
 	MHD_destroy_response(made);
@@ -197,7 +197,7 @@ static enum MHD_Result begin(struct bare *bare, const char *target, void **conte
 	if (bare->log.fd < 0)
 		return MHD_YES;
 	request = malloc(sizeof(*request));
-	if (!request)
+	if (request == NULL)
 		return MHD_NO;
 	request->overflows = false;
 	request->size = 0;
@@ -217,7 +217,7 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
 
 	(void)method;
 	(void)version;
-	if (!request)
+	if (request == NULL)
 		return begin(bare, target, context);
 	if (*data_size > 0) {
 		if (bare->log.fd >= 0)
@@ -263,9 +263,9 @@ static struct MHD_Daemon *start_daemon(struct bare *bare)
 
 	if (!bare->answer.has_date)
 		flags |= MHD_USE_SUPPRESS_DATE_NO_CLOCK;
-	daemon = MHD_start_daemon(flags, 0, NULL, NULL, on_request, bare,
-				  MHD_OPTION_LISTEN_SOCKET, bare->listen_fd,
-				  MHD_OPTION_NOTIFY_COMPLETED, on_completed, bare, MHD_OPTION_END);
+	daemon = MHD_start_daemon(flags, 0, NULL, NULL, on_request, bare, MHD_OPTION_LISTEN_SOCKET,
+				  bare->listen_fd, MHD_OPTION_NOTIFY_COMPLETED, on_completed, bare,
+				  MHD_OPTION_END);
 	check(daemon != NULL, "cannot start the HTTP library");
 	return daemon;
 }
@@ -274,7 +274,7 @@ static void *run_loop(void *context)
 {
 	struct MHD_Daemon *daemon = start_daemon(context);
 	const union MHD_DaemonInfo *info = MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD);
-	struct pollfd events = { .fd = info->epoll_fd, .events = POLLIN };
+	struct pollfd events = {.fd = info->epoll_fd, .events = POLLIN};
 
 	for (;;) {
 		if (poll(&events, 1, wait_ms(daemon)) < 0 && errno != EINTR)
@@ -289,7 +289,7 @@ static in_port_t listen_somewhere(struct bare *bare)
 	union {
 		struct sockaddr_in in;
 		struct sockaddr any;
-	} address = { .in = { .sin_family = AF_INET } };
+	} address = {.in = {.sin_family = AF_INET}};
 	socklen_t size = sizeof(address.in);
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
@@ -314,7 +314,7 @@ static long parse_threads(const char *text)
 
 int main(int argc, char **argv)
 {
-	static struct bare bare = { .log = { .mutex = PTHREAD_MUTEX_INITIALIZER, .fd = -1 } };
+	static struct bare bare = {.log = {.mutex = PTHREAD_MUTEX_INITIALIZER, .fd = -1}};
 	long threads;
 	pthread_t thread;
 

@@ -32,8 +32,8 @@ static void wait_first(void)
 {
 	const char *path = getenv("SLOW_SYNC_FILE");
 	const char *text = getenv("SLOW_SYNC_MS");
-	long ms = path ? read_ms(path) : text ? strtol(text, NULL, 10) : 0;
-	struct timespec left = { .tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000 };
+	long ms = path != NULL ? read_ms(path) : text != NULL ? strtol(text, NULL, 10) : 0;
+	struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
 
 	while (ms > 0 && nanosleep(&left, &left) != 0)
 		continue;

@@ -30,7 +30,7 @@ struct watcher {
 	int fd;
 	bool is_ready; /* it has had its first Mark */
 	bool is_gone;
-	int round;     /* the last one whose change it has */
+	int round; /* the last one whose change it has */
 };
 
 static int port;
@@ -54,7 +54,7 @@ static double now_ms(void)
 
 static int connect_to(int receive_bytes)
 {
-	struct sockaddr_in address = { .sin_family = AF_INET };
+	struct sockaddr_in address = {.sin_family = AF_INET};
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	int on = 1;
 
@@ -104,7 +104,7 @@ static void await_mark(struct watcher *watcher, char *text, size_t size)
 		fprintf(stderr, "a watcher was refused or cut off\n");
 		exit(1);
 	}
-	if (!watcher->is_ready && strstr(text, "\"Mark\"")) {
+	if (!watcher->is_ready && strstr(text, "\"Mark\"") != NULL) {
 		watcher->is_ready = true;
 		ready_count++;
 	}
@@ -115,14 +115,15 @@ static void open_all(bool own_prefixes, int receive_bytes)
 {
 	watchers = calloc((size_t)count, sizeof(*watchers));
 	events = epoll_create1(EPOLL_CLOEXEC);
-	if (!watchers || events < 0)
+	if (watchers == NULL || events < 0)
 		die("epoll");
 	for (int i = 0; i < count; i++) {
-		struct epoll_event event = { .events = EPOLLIN, .data.ptr = &watchers[i] };
+		struct epoll_event event = {.events = EPOLLIN, .data.ptr = &watchers[i]};
 		char request[200];
 		int size = snprintf(request, sizeof(request),
 				    "GET /changes?follow&after=now&prefix=w/%d HTTP/1.1\r\n"
-				    "Host: localhost\r\n\r\n", own_prefixes ? i : 0);
+				    "Host: localhost\r\n\r\n",
+				    own_prefixes ? i : 0);
 
 		watchers[i].fd = connect_to(receive_bytes);
 		send_all(watchers[i].fd, request, (size_t)size);
@@ -170,7 +171,7 @@ static void take_change(struct watcher *watcher, char *text, size_t size)
 		fprintf(stderr, "a watcher was cut off\n");
 		exit(1);
 	}
-	if (watcher->round == round_now || !strstr(text, "\"Set\""))
+	if (watcher->round == round_now || strstr(text, "\"Set\"") == NULL)
 		return;
 	watcher->round = round_now;
 	times_ms[time_count++] = now_ms() - sent_ms;
@@ -192,7 +193,7 @@ static void run_reach(int rounds)
 	int fd = connect_to(0);
 
 	times_ms = calloc((size_t)count * (size_t)rounds, sizeof(*times_ms));
-	if (!times_ms)
+	if (times_ms == NULL)
 		die("calloc");
 	open_all(false, 0);
 	for (round_now = 1; round_now <= rounds; round_now++) {
@@ -223,7 +224,7 @@ static void run_stuck(void)
 	fflush(stdout);
 	begun_ms = now_ms();
 	for (int i = 0; i < count; i++) {
-		struct epoll_event event = { .events = EPOLLERR, .data.ptr = &watchers[i] };
+		struct epoll_event event = {.events = EPOLLERR, .data.ptr = &watchers[i]};
 
 		epoll_ctl(events, EPOLL_CTL_MOD, watchers[i].fd, &event);
 	}

@@ -38,8 +38,7 @@ struct play {
 
 /* Ends the answer with the connection, as HTTP/1.0 does: a client does not see whether that is the
  * end of the body. */
-static void answer_next(void *context, const struct stub_request *request,
-			struct stub_reply *reply)
+static void answer_next(void *context, const struct stub_request *request, struct stub_reply *reply)
 {
 	struct play *play = context;
 	unsigned at = request->number <= play->count ? request->number - 1 : play->count - 1;
@@ -58,7 +57,7 @@ static void answer_next(void *context, const struct stub_request *request,
 
 static void start(struct play *play, const char *const *answers, unsigned count)
 {
-	*play = (struct play){ .answers = answers, .count = count };
+	*play = (struct play){.answers = answers, .count = count};
 	play->script.stub = stub_start(answer_next, play);
 	snprintf(play->script.url, sizeof(play->script.url), "--server=http://127.0.0.1:%d",
 		 stub_port(play->script.stub));
@@ -134,8 +133,7 @@ TEST(a_command_gets_the_change)
 	struct play play;
 
 	START(&play, RESET_P SET_B SET_A EXPIRE_D MARK_9);
-	RUN(&play.script, &program, NULL, "watch", "--exec", command, "--limit=4",
-	    play.script.url);
+	RUN(&play.script, &program, NULL, "watch", "--exec", command, "--limit=4", play.script.url);
 	expect_output(&program, "reset p cA==  '' '' \n"
 				"set b Yg== 5 'text/plain' '' one\n"
 				"set a YQ== 8 '' '' two!\n"
@@ -151,8 +149,9 @@ TEST(a_command_that_fails_ends_the_watch)
 	START(&play, SET_B RM_C MARK_7);
 	RUN(&play.script, &program, NULL, "watch", "--exec", "test $ARYAVARTH_CHANGE = set",
 	    play.script.url);
-	script_expect(&program, 3, "", "the command ended with status 1; to go on with the same "
-				       "change: --after 5");
+	script_expect(&program, 3, "",
+		      "the command ended with status 1; to go on with the same "
+		      "change: --after 5");
 	RUN(&play.script, &program, NULL, "watch", "--exec", "true", "--json", play.script.url);
 	script_expect(&program, 2, "", "--json and --exec exclude each other");
 	script_end(&play.script);
@@ -208,13 +207,14 @@ TEST(half_an_export_is_an_error)
 TEST(a_server_that_shows_signs_of_life_is_waited_for)
 {
 	struct script script = {
-		.reply = {
-			.text = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n",
-			.drips = 4,
-			.drip_ms = 1200,
-			.rest = SET_B MARK_7,
-			.closes = true,
-		},
+		.reply =
+			{
+				.text = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n",
+				.drips = 4,
+				.drip_ms = 1200,
+				.rest = SET_B MARK_7,
+				.closes = true,
+			},
 	};
 	struct program program;
 
@@ -226,10 +226,10 @@ TEST(a_server_that_shows_signs_of_life_is_waited_for)
 
 TEST(who_has_no_changes_is_told)
 {
-	static const char *const commands[] = { "watch", "export" };
+	static const char *const commands[] = {"watch", "export"};
 	static const char old[] = "{\"type\":\"/problems/no-such-resource\",\"title\":"
 				  "\"No such resource\",\"status\":404}";
-	struct script script = { .status = "200 OK" };
+	struct script script = {.status = "200 OK"};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -244,8 +244,9 @@ TEST(who_has_no_changes_is_told)
 		script_expect(&program, 3, "", "another web server answers at this address");
 		script.body = old;
 		RUN(&script, &program, NULL, commands[i], script.url);
-		script_expect(&program, 3, "", "No such resource; the server is older than "
-					       "this command");
+		script_expect(&program, 3, "",
+			      "No such resource; the server is older than "
+			      "this command");
 	}
 	script_end(&script);
 	/* Nobody is there. */

@@ -20,7 +20,7 @@ enum { MIB = 1024 * 1024 };
 
 TEST(a_path_before_the_keys_and_credentials_are_sent_and_not_shown)
 {
-	struct script script = { .status = "404 Not Found", .fields = "" };
+	struct script script = {.status = "404 Not Found", .fields = ""};
 	struct program program;
 	char url[SCRIPT_URL_BYTES];
 
@@ -39,7 +39,7 @@ TEST(a_path_before_the_keys_and_credentials_are_sent_and_not_shown)
 
 TEST(bodies_are_no_forms_and_large_ones_wait_to_be_wanted)
 {
-	struct script script = { .status = "204 No Content", .fields = TAG };
+	struct script script = {.status = "204 No Content", .fields = TAG};
 	struct program program;
 	char large[20001];
 
@@ -59,7 +59,7 @@ TEST(bodies_are_no_forms_and_large_ones_wait_to_be_wanted)
 
 TEST(health_asks_no_proxy_and_the_others_do)
 {
-	struct script script = { .status = "200 OK", .body = "ok" };
+	struct script script = {.status = "200 OK", .body = "ok"};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -76,8 +76,8 @@ TEST(health_asks_no_proxy_and_the_others_do)
  * the first half can be read, and then there is an error. */
 TEST(input_that_cannot_be_read_is_not_the_servers_fault)
 {
-	struct script script = { .status = "204 No Content" };
-	const char *const words[] = { "set", "k", "-", script.url, NULL };
+	struct script script = {.status = "204 No Content"};
+	const char *const words[] = {"set", "k", "-", script.url, NULL};
 	struct program program;
 	size_t size = 2 * (size_t)MIB;
 	int file = memfd_create("half", MFD_CLOEXEC);
@@ -102,7 +102,7 @@ TEST(input_that_cannot_be_read_is_not_the_servers_fault)
 
 TEST(a_value_that_breaks_off_is_told)
 {
-	struct script script = { .reply = { .closes = true } };
+	struct script script = {.reply = {.closes = true}};
 	struct program program;
 
 	snprintf(script.reply.text, sizeof(script.reply.text),
@@ -116,10 +116,15 @@ TEST(a_value_that_breaks_off_is_told)
 TEST(nothing_but_a_200_is_printed)
 {
 	static const char *const statuses[] = {
-		"201 Created", "204 No Content", "206 Partial Content", "301 Moved Permanently",
-		"404 Not Found", "500 Internal Server Error", "999 Odd",
+		"201 Created",
+		"204 No Content",
+		"206 Partial Content",
+		"301 Moved Permanently",
+		"404 Not Found",
+		"500 Internal Server Error",
+		"999 Odd",
 	};
-	struct script script = { .body = "" };
+	struct script script = {.body = ""};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -134,7 +139,7 @@ TEST(nothing_but_a_200_is_printed)
 
 TEST(a_404_of_others_is_no_missing_key)
 {
-	struct script script = { .status = "404 Not Found", .body = "nginx" };
+	struct script script = {.status = "404 Not Found", .body = "nginx"};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -149,10 +154,10 @@ TEST(a_404_of_others_is_no_missing_key)
 TEST(another_web_server_is_called_that)
 {
 	static const char *const words[][3] = {
-		{ "get", "k" }, { "set", "k", "v" }, { "list" }, { "stats" }, { "compact" },
+		{"get", "k"}, {"set", "k", "v"}, {"list"}, {"stats"}, {"compact"},
 	};
-	static const char *const bodies[] = { "<html>", "{}", "" };
-	struct script script = { .status = "200 OK", .fields = "ETag: \"5f-61\"\r\n" };
+	static const char *const bodies[] = {"<html>", "{}", ""};
+	struct script script = {.status = "200 OK", .fields = "ETag: \"5f-61\"\r\n"};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -176,8 +181,8 @@ TEST(another_web_server_is_called_that)
 	script.status = "404 Not Found";
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
 		script_run(&script, &program, NULL,
-			   (const char *const[]){ words[i][0], script.url, words[i][1],
-						  words[i][2], NULL });
+			   (const char *const[]){words[i][0], script.url, words[i][1], words[i][2],
+						 NULL});
 		script_expect(&program, 3, "", "another web server answers at this address");
 	}
 	RUN(&script, &program, "{\"Rm\":{\"key\":\"k\"}}", "import", "-", script.url);
@@ -202,9 +207,10 @@ static void answer_without_tags(void *context, const struct stub_request *reques
 TEST(a_proxy_may_drop_or_weaken_the_tag)
 {
 	static const char *const fields[] = {
-		"ETag: W/\"12\"\r\n", "Content-Security-Policy: sandbox\r\n",
+		"ETag: W/\"12\"\r\n",
+		"Content-Security-Policy: sandbox\r\n",
 	};
-	struct script script = { .stub = NULL };
+	struct script script = {.stub = NULL};
 	struct program program;
 
 	script_start(&script, answer_without_tags);
@@ -220,7 +226,7 @@ TEST(a_proxy_may_drop_or_weaken_the_tag)
 
 TEST(a_condition_is_sent_and_its_refusal_told)
 {
-	struct script script = { .status = "201 Created", .fields = TAG };
+	struct script script = {.status = "201 Created", .fields = TAG};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -254,7 +260,7 @@ TEST(a_problem_is_one_harmless_line)
 
 TEST(an_endless_refusal_is_not_read_to_its_end)
 {
-	struct script script = { .reply = { .filler_bytes = 1024 * (size_t)MIB } };
+	struct script script = {.reply = {.filler_bytes = 1024 * (size_t)MIB}};
 	struct program program;
 
 	snprintf(script.reply.text, sizeof(script.reply.text),
@@ -272,8 +278,8 @@ TEST(an_endless_refusal_is_not_read_to_its_end)
 
 TEST(a_large_value_needs_little_memory)
 {
-	struct script script = { .reply = { .filler_bytes = 512 * (size_t)MIB } };
-	const char *const words[] = { "get", "k", script.url, NULL };
+	struct script script = {.reply = {.filler_bytes = 512 * (size_t)MIB}};
+	const char *const words[] = {"get", "k", script.url, NULL};
 	struct program program;
 
 	snprintf(script.reply.text, sizeof(script.reply.text),
@@ -291,7 +297,7 @@ TEST(a_large_value_needs_little_memory)
 
 TEST(no_answer_leaves_a_write_open_and_a_read_failed)
 {
-	struct script script = { .reply = { .closes = true } };
+	struct script script = {.reply = {.closes = true}};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -312,7 +318,7 @@ TEST(no_answer_leaves_a_write_open_and_a_read_failed)
 
 TEST(silence_ends_after_the_time_that_was_given)
 {
-	struct script script = { .reply = { .hangs = true } };
+	struct script script = {.reply = {.hangs = true}};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -328,7 +334,7 @@ TEST(silence_ends_after_the_time_that_was_given)
 
 TEST(what_was_not_sent_was_not_done)
 {
-	struct script script = { .status = "200 OK" };
+	struct script script = {.status = "200 OK"};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -343,7 +349,7 @@ TEST(what_was_not_sent_was_not_done)
 
 TEST(an_answer_that_no_write_has_leaves_it_open)
 {
-	struct script script = { .status = "200 OK", .body = "Welcome to the hotel" };
+	struct script script = {.status = "200 OK", .body = "Welcome to the hotel"};
 	struct program program;
 
 	script_start(&script, script_answer_alike);
@@ -361,7 +367,7 @@ TEST(an_answer_that_no_write_has_leaves_it_open)
 
 TEST(no_write_is_sent_again_when_its_connection_dies)
 {
-	struct script script = { .reply = { .closes = true } };
+	struct script script = {.reply = {.closes = true}};
 	struct program program;
 
 	script_start(&script, script_answer_alike);

@@ -40,7 +40,7 @@ static void answer_compaction(void *context, const struct stub_request *request,
 
 static void compact(struct script *script, const char *body, struct program *program)
 {
-	*script = (struct script){ .status = "200 OK", .body = body };
+	*script = (struct script){.status = "200 OK", .body = body};
 	script_start(script, answer_compaction);
 	RUN(script, program, NULL, "compact", script->url);
 	script_end(script);
@@ -48,8 +48,9 @@ static void compact(struct script *script, const char *body, struct program *pro
 
 TEST(a_full_compaction_is_waited_for)
 {
-	struct script script = { .status = "200 OK", .body =
-		"{\"state\":\"idle\",\"run\":6,\"full\":true,\"result\":\"ok\"," ENDED "}" };
+	struct script script = {
+		.status = "200 OK",
+		.body = "{\"state\":\"idle\",\"run\":6,\"full\":true,\"result\":\"ok\"," ENDED "}"};
 	struct program program;
 
 	script_start(&script, answer_compaction);
@@ -60,8 +61,10 @@ TEST(a_full_compaction_is_waited_for)
 	assert_string_equal(script.target, "/compact?full");
 	program_release(&program);
 	/* Somebody cancelled it before it began, and the next one has its number. */
-	script = (struct script){ .status = "200 OK", .body =
-		"{\"state\":\"idle\",\"run\":6,\"full\":false,\"result\":\"ok\"," ENDED "}" };
+	script = (struct script){
+		.status = "200 OK",
+		.body = "{\"state\":\"idle\",\"run\":6,\"full\":false,\"result\":\"ok\"," ENDED
+			"}"};
 	script_start(&script, answer_compaction);
 	RUN(&script, &program, NULL, "compact", "--full", script.url);
 	script_end(&script);
@@ -74,9 +77,11 @@ TEST(a_compaction_is_started_and_asked_after)
 	struct program program;
 
 	compact(&script, "{\"state\":\"idle\",\"runs\":6,\"result\":\"ok\"," ENDED "}", &program);
-	script_expect(&program, 0, "logs_before 3\nlogs_after 1\nbytes_before 100\nbytes_after 40\n"
-			    "rewritten_logs 2\nrewritten_bytes 90\nwritten_bytes 30\n"
-			    "records_kept 2\nrecords_dropped 9\nduration_ms 250\n", NULL);
+	script_expect(&program, 0,
+		      "logs_before 3\nlogs_after 1\nbytes_before 100\nbytes_after 40\n"
+		      "rewritten_logs 2\nrewritten_bytes 90\nwritten_bytes 30\n"
+		      "records_kept 2\nrecords_dropped 9\nduration_ms 250\n",
+		      NULL);
 	assert_string_equal(script.target, "/compact");
 	assert_non_null(strstr(script.head, "Prefer: respond-async\r\n"));
 	assert_non_null(strstr(script.head, "Content-Length: 0\r\n"));
@@ -87,8 +92,10 @@ TEST(a_compaction_that_fails_or_gets_lost_is_told)
 	struct script script;
 	struct program program;
 
-	compact(&script, "{\"state\":\"idle\",\"runs\":6,\"result\":\"no-space\","
-			 "\"error\":\"1 byte is free\"}", &program);
+	compact(&script,
+		"{\"state\":\"idle\",\"runs\":6,\"result\":\"no-space\","
+		"\"error\":\"1 byte is free\"}",
+		&program);
 	script_expect(&program, 3, "", "1 byte is free");
 	script = (struct script){
 		.status = "404 Not Found",
@@ -99,7 +106,7 @@ TEST(a_compaction_that_fails_or_gets_lost_is_told)
 	RUN(&script, &program, NULL, "compact", script.url);
 	script_end(&script);
 	script_expect(&program, 3, "", "No such resource: started anew");
-	script = (struct script){ .status = "200 OK", .body = "[]" };
+	script = (struct script){.status = "200 OK", .body = "[]"};
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "compact", script.url);
 	script_expect(&program, 3, "", "the answer is not a JSON object");
@@ -143,7 +150,7 @@ static void answer_when_rested(void *context, const struct stub_request *request
 
 TEST(an_import_of_files_comes_again_when_the_server_was_busy)
 {
-	struct script script = { .stub = NULL };
+	struct script script = {.stub = NULL};
 	struct program program;
 	struct tmpdir tmpdir;
 	char path[TMPDIR_PATH_BYTES + 16];
@@ -159,7 +166,7 @@ TEST(an_import_of_files_comes_again_when_the_server_was_busy)
 	assert_string_equal(script.head, LINES "\n" LINES);
 	script_end(&script);
 	/* Standard input cannot be sent again. */
-	script = (struct script){ .stub = NULL };
+	script = (struct script){.stub = NULL};
 	script_start(&script, answer_when_rested);
 	RUN(&script, &program, LINES, "import", "-", script.url);
 	script_expect(&program, 3, "", "Overloaded");
@@ -192,7 +199,7 @@ static void answer_and_end(void *context, const struct stub_request *request,
 
 TEST(an_import_of_files_outlasts_a_restart)
 {
-	struct script script = { .stub = NULL };
+	struct script script = {.stub = NULL};
 	struct program program;
 	struct tmpdir tmpdir;
 	char path[TMPDIR_PATH_BYTES + 16];

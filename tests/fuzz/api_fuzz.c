@@ -200,11 +200,11 @@ static void reopen(struct service *service)
 static void stop(struct service *service)
 {
 	ary_api_destroy(service->api);
-	if (service->replica) {
+	if (service->replica != NULL) {
 		ary_replica_close_gate(service->replica);
 		ARY_CHECK(ary_replica_drain(service->replica, PATIENCE_MS) == ARY_OK);
 	}
-	if (service->store && (service->options & OPTION_REOPEN))
+	if (service->store != NULL && (service->options & OPTION_REOPEN))
 		reopen(service);
 	ARY_CHECK(ary_store_close(service->store, NULL) == ARY_OK);
 	ary_replica_destroy(service->replica);
@@ -334,7 +334,7 @@ static void check_problem(const struct ary_response *response)
 /* Readiness answers 503 with a report of its own. */
 static bool is_report(const struct ary_call *call)
 {
-	return call->response.status == 503 && call->route &&
+	return call->response.status == 503 && call->route != NULL &&
 	       (strcmp(call->route->path, "/readyz") == 0 ||
 		strcmp(call->route->path, "/healthz") == 0);
 }
@@ -374,14 +374,14 @@ static void check_answer(const struct service *service, const struct ary_call *c
 static struct ary_bytes take_until(struct ary_bytes *input, char end)
 {
 	const uint8_t *at = input->size > 0 ? memchr(input->data, end, input->size) : NULL;
-	struct ary_bytes taken = fuzz_take(input, at ? (size_t)(at - input->data) : input->size);
+	struct ary_bytes taken =
+		fuzz_take(input, at != NULL ? (size_t)(at - input->data) : input->size);
 
 	(void)fuzz_take_byte(input);
 	return taken;
 }
 
-static void take_field(struct ary_bytes line, struct ary_request *request,
-		       struct ary_field *fields)
+static void take_field(struct ary_bytes line, struct ary_request *request, struct ary_field *fields)
 {
 	struct ary_bytes name = take_until(&line, ':');
 
@@ -418,7 +418,7 @@ static void get(struct service *service, struct ary_bytes target, const char *na
 	exchange_init(out);
 	out->call.request.method = ary_bytes_of("GET");
 	out->call.request.target = target;
-	if (name) {
+	if (name != NULL) {
 		out->fields[0] = ary_field_of(ary_bytes_of(name), ary_bytes_of(value));
 		out->call.request.field_count = 1;
 	}
@@ -483,7 +483,7 @@ static void check_put(struct service *service, const struct exchange *exchange)
 	/* The clock may end it before it is read. */
 	ARY_CHECK(etag);
 	check_durability(&exchange->call);
-	if (api_rules_field(&exchange->call.response, "Aryavarth-Expires"))
+	if (api_rules_field(&exchange->call.response, "Aryavarth-Expires") != NULL)
 		return;
 	get(service, target, NULL, NULL, &whole);
 	const char *read_etag = api_rules_field(&whole.call.response, "ETag");
@@ -542,7 +542,7 @@ static void check_page(const struct exchange *exchange)
 		ARY_CHECK(json_integer_value(json_object_get(object, "seq")) > 0);
 		ARY_CHECK(json_is_integer(json_object_get(object, "size")));
 		ARY_CHECK(!key || !before || reverse || strcmp(before, key) < 0);
-		before = key ? key : before;
+		before = key != NULL ? key : before;
 	}
 	json_decref(root);
 }
@@ -551,7 +551,7 @@ static bool is_page(const struct ary_call *call)
 {
 	const char *type = api_rules_field(&call->response, "Content-Type");
 
-	return call->response.status == 200 && call->method == ARY_GET && call->route &&
+	return call->response.status == 200 && call->method == ARY_GET && call->route != NULL &&
 	       ary_bytes_start_with(ary_bytes_of(call->route->path), ary_bytes_of("/keys")) &&
 	       !call->route->has_tail && strcmp(type, "application/json") == 0;
 }

@@ -37,7 +37,7 @@ enum {
 /* A connection, as its client sees it. */
 struct client {
 	struct service *service;
-	unsigned options;   /* of the service */
+	unsigned options; /* of the service */
 	int fd;
 	struct ary_buf received;
 	bool is_closed;
@@ -135,9 +135,8 @@ static void finish(struct client *client)
 
 static bool may_be_answered(unsigned options, unsigned status)
 {
-	static const unsigned documented[] = {100, 200, 201, 202, 204, 206,
-					      304, 400, 404, 405, 412, 413, 414,
-					      416, 417, 431, 501, 505};
+	static const unsigned documented[] = {100, 200, 201, 202, 204, 206, 304, 400, 404,
+					      405, 412, 413, 414, 416, 417, 431, 501, 505};
 
 	if (status == 503)
 		return (options & (OPTION_CROWDED | OPTION_NO_ROOM)) != 0;

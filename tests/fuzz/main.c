@@ -63,7 +63,7 @@ static void load_file(const char *path)
 	FILE *file = fopen(path, "rb");
 	uint8_t *data = ary_alloc(FUZZ_INPUT_BYTES_MAX);
 
-	if (!file)
+	if (file == NULL)
 		give_up("read", path);
 	size_t size = fread(data, 1, FUZZ_INPUT_BYTES_MAX, file);
 	if (ferror(file))
@@ -114,7 +114,7 @@ static void load_own(void)
 	const char *top = getenv("srcdir");
 	char path[PATH_BYTES];
 
-	if (!top)
+	if (top == NULL)
 		top = ".";
 	(void)snprintf(path, sizeof(path), "%s/tests/fuzz/corpus/%s", top, fuzz_name);
 	load(path);
@@ -230,7 +230,7 @@ static void keep_crash(void)
 
 	(void)snprintf(path, sizeof(path), "%s-crash", fuzz_name);
 	FILE *file = fopen(path, "wb");
-	if (!file || fwrite(shared->data, 1, shared->size, file) != shared->size ||
+	if (file == NULL || fwrite(shared->data, 1, shared->size, file) != shared->size ||
 	    fclose(file) != 0)
 		give_up("write", path);
 	fprintf(stderr, "%s_fuzz: the input that failed is in ./%s (%zu bytes)\n", fuzz_name, path,

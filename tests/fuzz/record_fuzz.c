@@ -79,7 +79,8 @@ static void check_limits(const struct ary_record *record)
 	ARY_CHECK(has_key == (record->key.size > 0));
 	ARY_CHECK(record->op == ARY_OP_SET ||
 		  record->about.type.size + record->about.encoding.size + record->about.meta.size +
-			  record->about.sha256.size + record->about.expires_ms == 0);
+				  record->about.sha256.size + record->about.expires_ms ==
+			  0);
 	ARY_CHECK(record->op == ARY_OP_SET || record->op == ARY_OP_PART || record->value.size == 0);
 	ARY_CHECK(record->op == ARY_OP_SET || record->large.count == 0);
 	ARY_CHECK(record->large.count == 0 || record->value.size == 0);

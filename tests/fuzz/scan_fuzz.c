@@ -45,7 +45,7 @@ static void repair(struct ary_buf *bytes, uint8_t kept)
 	for (unsigned number = 0; start < bytes->size; number++) {
 		uint8_t *line = bytes->data + start;
 		uint8_t *newline = memchr(line, '\n', bytes->size - start);
-		if (!newline)
+		if (newline == NULL)
 			return;
 		size_t size = (size_t)(newline - line) + 1;
 		if (!(kept >> number % 8 & 1))
@@ -60,14 +60,14 @@ static struct ary_bytes line_at(struct ary_bytes bytes, size_t start)
 	const uint8_t *line = bytes.data + start;
 	const uint8_t *newline = memchr(line, '\n', bytes.size - start);
 
-	return (struct ary_bytes){line, newline ? (size_t)(newline - line) + 1
-						: bytes.size - start};
+	return (struct ary_bytes){line, newline != NULL ? (size_t)(newline - line) + 1
+							: bytes.size - start};
 }
 
 /* Where the first bad line begins, and what follows from the lines after it. */
 struct verdict {
 	size_t end;
-	bool damaged;    /* a whole line proves that what is bad was durable */
+	bool damaged;	 /* a whole line proves that what is bad was durable */
 	bool suspicious; /* something behind another beginning of a line does */
 };
 
@@ -84,8 +84,8 @@ static bool proves(struct ary_bytes line, uint64_t end, struct ary_buf *scratch)
 static bool ends_with_proof(struct ary_bytes line, uint64_t end, struct ary_buf *scratch)
 {
 	for (size_t i = 1; i < line.size; i++)
-		if (line.data[i] == '{' && proves((struct ary_bytes){line.data + i, line.size - i},
-						  end, scratch))
+		if (line.data[i] == '{' &&
+		    proves((struct ary_bytes){line.data + i, line.size - i}, end, scratch))
 			return true;
 	return false;
 }
@@ -170,9 +170,9 @@ static enum ary_status scan(struct ary_file *file, uint64_t size, uint64_t seq_a
 	struct ary_error err = {0};
 
 	memset(out, 0xff, sizeof(*out));
-	enum ary_status status =
-		ary_scan(file, file_name, (struct ary_scan_start){.seq = seq_after}, visit, &visits,
-			 out, &err);
+	enum ary_status status = ary_scan(file, file_name,
+					  (struct ary_scan_start){.seq = seq_after}, visit, &visits,
+					  out, &err);
 	ARY_CHECK(status == ARY_OK || status == ARY_CORRUPT);
 	ARY_CHECK((status == ARY_OK) == (err.text[0] == '\0'));
 	ARY_CHECK(out->lines == visits.count && out->end == visits.end);

@@ -20,8 +20,8 @@ enum { WAYS = 4, FIELDS_MAX = 16 };
 
 static bool lies_in(struct ary_bytes part, struct ary_bytes whole)
 {
-	return part.size == 0 || (part.data >= whole.data &&
-				  part.data + part.size <= whole.data + whole.size);
+	return part.size == 0 ||
+	       (part.data >= whole.data && part.data + part.size <= whole.data + whole.size);
 }
 
 static bool holds(struct ary_bytes bytes, char byte)
@@ -56,8 +56,9 @@ static bool is_well_escaped(struct ary_bytes text)
 	for (size_t i = 0; i < text.size; i++) {
 		if (text.data[i] != '%')
 			continue;
-		if (text.size - i < 3 || !memchr(digits, text.data[i + 1], sizeof(digits) - 1) ||
-		    !memchr(digits, text.data[i + 2], sizeof(digits) - 1))
+		if (text.size - i < 3 ||
+		    memchr(digits, text.data[i + 1], sizeof(digits) - 1) == NULL ||
+		    memchr(digits, text.data[i + 2], sizeof(digits) - 1) == NULL)
 			return false;
 		i += 2;
 	}
@@ -70,8 +71,8 @@ static void check_dots(struct ary_bytes path)
 
 	ARY_CHECK(ary_buf_append(&framed, ary_bytes_of("/")) && ary_buf_append(&framed, path) &&
 		  ary_buf_append(&framed, ary_bytes_of("/")));
-	bool has_dots = memmem(framed.data, framed.size, "/./", 3) ||
-			memmem(framed.data, framed.size, "/../", 4);
+	bool has_dots = memmem(framed.data, framed.size, "/./", 3) != NULL ||
+			memmem(framed.data, framed.size, "/../", 4) != NULL;
 	ARY_CHECK(ary_path_has_dot_segment(path) == has_dots);
 	ary_buf_release(&framed);
 }
@@ -82,7 +83,7 @@ static void check_route(struct ary_bytes path)
 	const struct ary_route *route = ary_route_find(path, &tail);
 	char allow[ARY_ALLOW_BYTES];
 
-	if (!route)
+	if (route == NULL)
 		return;
 	ARY_CHECK(lies_in(tail, path) && route->has_tail == (tail.size > 0));
 	ARY_CHECK(path.size == strlen(route->path) + tail.size);
@@ -227,13 +228,13 @@ static void check_conditions(struct ary_bytes input)
 	while (input.size > 0 && call.request.field_count < FIELDS_MAX) {
 		const uint8_t *end = memchr(input.data, '\n', input.size);
 		struct ary_bytes line =
-			fuzz_take(&input, end ? (size_t)(end - input.data) : input.size);
+			fuzz_take(&input, end != NULL ? (size_t)(end - input.data) : input.size);
 		(void)fuzz_take_byte(&input);
 		bool none = line.size > 0 && line.data[0] == '!';
 		if (none)
 			(void)fuzz_take_byte(&line);
-		fields[call.request.field_count++] = ary_field_of(
-			ary_bytes_of(none ? "If-None-Match" : "If-Match"), line);
+		fields[call.request.field_count++] =
+			ary_field_of(ary_bytes_of(none ? "If-None-Match" : "If-Match"), line);
 	}
 	enum ary_status status = ary_conditions_parse(&call);
 	ARY_CHECK(status == ARY_OK || status == ARY_INVALID);

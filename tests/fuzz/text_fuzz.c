@@ -44,8 +44,8 @@ static size_t scan(struct ary_bytes text, size_t piece, struct ary_object_scan *
 
 	while (!scan.has_ended && size < text.size) {
 		size_t left = text.size - size;
-		size_t taken = ary_object_scan(&scan, (struct ary_bytes){
-			text.data + size, piece < left ? piece : left});
+		size_t taken = ary_object_scan(
+			&scan, (struct ary_bytes){text.data + size, piece < left ? piece : left});
 
 		ARY_CHECK(taken > 0 || scan.has_ended);
 		size += taken;
@@ -74,8 +74,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	enum ary_status status = recode(input, SIZE_MAX, &text);
 	ARY_CHECK(recode(input, piece, &other) == status);
-	ARY_CHECK(status != ARY_OK ||
-		  ary_bytes_equal(ary_buf_view(&text), ary_buf_view(&other)));
+	ARY_CHECK(status != ARY_OK || ary_bytes_equal(ary_buf_view(&text), ary_buf_view(&other)));
 	struct ary_bytes rest = ary_buf_view(&text);
 	while (rest.size > 0) {
 		struct ary_object_scan whole, cut;

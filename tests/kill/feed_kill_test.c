@@ -124,8 +124,7 @@ static void write_some(struct client *client, struct sim_random *random)
 	struct client_reply reply;
 	size_t count = 1 + (size_t)sim_draw(random, CHANGES_MAX);
 	unsigned first = (unsigned)sim_draw(random, FOLLOWER_KEYS);
-	struct client_request request = {.method = "POST", .target = "/changes",
-					 .has_body = true};
+	struct client_request request = {.method = "POST", .target = "/changes", .has_body = true};
 
 	for (size_t i = 0; i < count; i++)
 		draw_change(random, (first + (unsigned)i * 5) % FOLLOWER_KEYS, &changes[i], &body);
@@ -221,7 +220,8 @@ static void start_readers(struct reader readers[READERS], uint64_t seed)
 		follower_begin(&readers[i].follower, &history, i == 0 ? "a/" : "");
 		readers[i].random.state = seed + i;
 		assert_int_equal(ary_thread_start(&readers[i].thread, "reader", read_all_the_time,
-						  &readers[i], NULL), ARY_OK);
+						  &readers[i], NULL),
+				 ARY_OK);
 	}
 }
 
@@ -267,8 +267,13 @@ static void write_until(struct node *node, struct sim_random *random, unsigned l
 
 TEST(readers_survive_kills)
 {
-	static const char *const options[] = {"--rotate-bytes", "20000", "--compact-stale-bytes",
-					      "60000", "--tombstone-seconds", "1", NULL};
+	static const char *const options[] = {"--rotate-bytes",
+					      "20000",
+					      "--compact-stale-bytes",
+					      "60000",
+					      "--tombstone-seconds",
+					      "1",
+					      NULL};
 	static struct reader readers[READERS];
 	unsigned kills = (unsigned)number_from("ARYAVARTH_KILLS", 8);
 	unsigned long wanted = number_from("ARYAVARTH_RESUMPTIONS", 400);

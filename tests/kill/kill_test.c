@@ -69,7 +69,8 @@ TEST(kill_9_loses_no_acknowledged_write)
 	}
 	assert_int_equal(load_refused(load), 0);
 	print_message("%u kills, %zu writes acknowledged, 0 lost; logs up to %lu, merged up to "
-		      "%lu\n", kills, load_acknowledged(load), high, low);
+		      "%lu\n",
+		      kills, load_acknowledged(load), high, low);
 	assert_true(load_acknowledged(load) > (size_t)kills * WRITERS);
 	assert_true(high > 2);
 	assert_true(low > 0);

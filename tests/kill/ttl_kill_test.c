@@ -32,8 +32,8 @@ enum {
 
 struct memory {
 	struct life known;
-	struct life pending;        /* sent, and not answered */
-	unsigned long long ttl_ms;  /* of that; its end was not told */
+	struct life pending;	   /* sent, and not answered */
+	unsigned long long ttl_ms; /* of that; its end was not told */
 	unsigned long long sent_ms;
 	bool is_pending;
 };
@@ -43,11 +43,11 @@ struct worker {
 	int port;
 	unsigned number;
 	unsigned random;
-	unsigned version;          /* the last one sent */
+	unsigned version; /* the last one sent */
 	unsigned long answered;
-	unsigned long seen;        /* values that end, before that */
-	unsigned long ended;       /* gone by their end */
-	unsigned wrong;            /* answers that no right server gives */
+	unsigned long seen;  /* values that end, before that */
+	unsigned long ended; /* gone by their end */
+	unsigned wrong;	     /* answers that no right server gives */
 	char first_wrong[160];
 	struct memory keys[KEYS_PER_WORKER];
 };
@@ -81,7 +81,8 @@ static void note_wrong(struct worker *worker, const char *what, size_t key, long
 	if (worker->wrong++ == 0)
 		(void)snprintf(worker->first_wrong, sizeof(worker->first_wrong),
 			       "%s of key %zu: %ld, sent %llu, answered %llu; version %u until "
-			       "%llu", what, key, status, span.sent_ms, span.answered_ms,
+			       "%llu",
+			       what, key, status, span.sent_ms, span.answered_ms,
 			       memory->known.version, memory->known.expires_ms);
 }
 
@@ -132,8 +133,9 @@ static bool change(struct worker *worker, struct client *client, size_t key)
 	}
 	if (status == 0)
 		return false;
-	if (status == 204 ? !life_may_be(&memory->known, span) :
-	    status == (removes ? 404 : 201) ? !life_may_be_over(&memory->known, span) : true)
+	if (status == 204		      ? !life_may_be(&memory->known, span)
+	    : status == (removes ? 404 : 201) ? !life_may_be_over(&memory->known, span)
+					      : true)
 		note_wrong(worker, removes ? "DELETE" : "PUT", key, status, span);
 	memory->known = memory->pending;
 	memory->is_pending = false;
@@ -224,8 +226,8 @@ static void *work(void *context)
 	while (answered) {
 		size_t key = next_random(&worker->random) % KEYS_PER_WORKER;
 
-		answered = next_random(&worker->random) % 3 == 0 ? change(worker, client, key) :
-								   look(worker, client, key);
+		answered = next_random(&worker->random) % 3 == 0 ? change(worker, client, key)
+								 : look(worker, client, key);
 		worker->answered += answered;
 	}
 	client_destroy(client);

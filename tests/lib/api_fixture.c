@@ -180,8 +180,7 @@ static bool pass_pieces(struct ary_api *api, struct api_request *request)
 	struct ary_bytes *rest = &request->rest;
 
 	while (call->piece_bytes > 0 && rest->size > call->piece_bytes - call->body.size) {
-		struct ary_bytes piece = {rest->data,
-					  (size_t)call->piece_bytes - call->body.size};
+		struct ary_bytes piece = {rest->data, (size_t)call->piece_bytes - call->body.size};
 
 		if (!ary_buf_append(&call->body, piece)) {
 			ary_api_refuse_body(api, call, ARY_NO_MEMORY);

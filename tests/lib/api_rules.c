@@ -26,7 +26,7 @@ static void check_request_id(const struct ary_call *call)
 
 	ARY_CHECK(id || (!sent && call->response.status < 400));
 	ARY_CHECK(!id || (id[0] && !strpbrk(id, " \"\\<>/%#?,;")));
-	if (id && sent && !ary_bytes_equal(*sent, ary_bytes_of(id)))
+	if (id != NULL && sent != NULL && !ary_bytes_equal(*sent, ary_bytes_of(id)))
 		ARY_CHECK(strlen(id) > 17 && id[16] == '-');
 }
 
@@ -35,7 +35,7 @@ static void check_encoding(const struct ary_call *call)
 {
 	const struct ary_response *response = &call->response;
 
-	if (!api_rules_field(response, "Content-Encoding") || response->has_value)
+	if (api_rules_field(response, "Content-Encoding") == NULL || response->has_value)
 		return;
 	ARY_CHECK(ary_accept_gzip(call) && response->status == 200);
 	ARY_CHECK(response->body.size > 18 && memcmp(response->body.data, "\x1f\x8b", 2) == 0);

@@ -27,7 +27,7 @@ void certificate_make(const char *name, enum certificate_use use, const struct c
 		      struct certificate *out)
 {
 	static unsigned char serial;
-	const struct certificate *signer = issuer ? issuer : out;
+	const struct certificate *signer = issuer != NULL ? issuer : out;
 	time_t now = time(NULL);
 
 	serial++;

@@ -64,8 +64,8 @@ static void make_write(struct change_writer *writer, struct change_write *own)
 	if (own->write.op == ARY_WRITE_REMOVE)
 		return;
 	own->change.id = ++*writer->last_id;
-	own->write.value = (struct ary_bytes){
-		own->value, follower_value(own->change.id, is_large, own->value)};
+	own->write.value = (struct ary_bytes){own->value,
+					      follower_value(own->change.id, is_large, own->value)};
 	if (sim_draw(random, 6) == 0)
 		own->write.ttl_ms = 1 + sim_draw(random, 3000);
 	if (!is_large)

@@ -28,7 +28,7 @@ struct change_writer {
 	struct sim_random *random;
 	const _Atomic bool *frozen; /* while it is set, nothing happens whatever is answered; or
 				     * NULL */
-	uint64_t *last_id;          /* of a value; shared by writers that take turns */
+	uint64_t *last_id;	    /* of a value; shared by writers that take turns */
 	/* Private. */
 	struct ary_store *store;
 	struct change_write writes[CHANGE_GROUP_MAX];

@@ -38,7 +38,7 @@ static void check(const char *line, const char *command, const char *key)
 	assert_non_null(line);
 	snprintf(text, sizeof(text), "\"cmd\":\"%s\"", command);
 	assert_non_null(strstr(line, text));
-	snprintf(text, sizeof(text), "\"key\":\"%s\"", key ? key : "");
+	snprintf(text, sizeof(text), "\"key\":\"%s\"", key != NULL ? key : "");
 	assert_int_equal(strstr(line, text) != NULL, key != NULL);
 }
 

@@ -37,12 +37,12 @@ struct client *client_create(int port)
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct client *client = calloc(1, sizeof(*client));
 
-	if (!client)
+	if (client == NULL)
 		return NULL;
 	pthread_once(&once, init_library);
 	client->port = port;
 	client->curl = curl_easy_init();
-	if (!client->curl) {
+	if (client->curl == NULL) {
 		free(client);
 		return NULL;
 	}
@@ -51,7 +51,7 @@ struct client *client_create(int port)
 
 void client_destroy(struct client *client)
 {
-	if (!client)
+	if (client == NULL)
 		return;
 	curl_easy_cleanup(client->curl);
 	free(client);
@@ -63,7 +63,7 @@ static size_t take(char *data, size_t unit, size_t count, void *context)
 	size_t size = unit * count;
 	char *grown = realloc(into->data, into->size + size + 1);
 
-	if (!grown)
+	if (grown == NULL)
 		return 0;
 	memcpy(grown + into->size, data, size);
 	into->data = grown;
@@ -104,13 +104,13 @@ static struct curl_slist *make_headers(const struct client_request *request)
 {
 	struct curl_slist *headers = curl_slist_append(NULL, "Expect:");
 
-	for (size_t i = 0; request->headers && request->headers[i]; i++) {
+	for (size_t i = 0; request->headers != NULL && request->headers[i] != NULL; i++) {
 		if (strncasecmp(request->headers[i], "Expect:", 7) == 0) {
 			curl_slist_free_all(headers);
 			headers = NULL;
 		}
 	}
-	for (size_t i = 0; request->headers && request->headers[i]; i++)
+	for (size_t i = 0; request->headers != NULL && request->headers[i] != NULL; i++)
 		headers = curl_slist_append(headers, request->headers[i]);
 	return headers;
 }
@@ -118,23 +118,23 @@ static struct curl_slist *make_headers(const struct client_request *request)
 /* The header lines that the test gave, and not those that libcurl adds. */
 static void record(const struct client_request *request, const struct client_reply *reply)
 {
-	struct growing sent = { 0 };
+	struct growing sent = {0};
 	struct exchange_record exchange = {
 		.how = "client",
-		.method = { request->method, strlen(request->method) },
-		.target = { request->target, strlen(request->target) },
+		.method = {request->method, strlen(request->method)},
+		.target = {request->target, strlen(request->target)},
 		.status = (unsigned)reply->status,
-		.head = { reply->head, reply->head ? strlen(reply->head) : 0 },
-		.body = { reply->body, reply->body_size },
+		.head = {reply->head, reply->head != NULL ? strlen(reply->head) : 0},
+		.body = {reply->body, reply->body_size},
 	};
 
-	for (size_t i = 0; request->headers && request->headers[i]; i++) {
+	for (size_t i = 0; request->headers != NULL && request->headers[i] != NULL; i++) {
 		char line[CLIENT_HEADER_BYTES];
 		int size = snprintf(line, sizeof(line), "%s\r\n", request->headers[i]);
 
 		take(line, 1, size < (int)sizeof(line) ? (size_t)size : sizeof(line) - 1, &sent);
 	}
-	exchange.sent = (struct exchange_bytes){ sent.data, sent.size };
+	exchange.sent = (struct exchange_bytes){sent.data, sent.size};
 	exchange_write(&exchange);
 	free(sent.data);
 }
@@ -142,16 +142,16 @@ static void record(const struct client_request *request, const struct client_rep
 long client_send(struct client *client, const struct client_request *request,
 		 struct client_reply *reply)
 {
-	struct growing head = { 0 };
-	struct growing body = { 0 };
-	struct sending sending = { 0 };
+	struct growing head = {0};
+	struct growing body = {0};
+	struct sending sending = {0};
 	struct curl_slist *headers = make_headers(request);
 	size_t url_size = strlen(request->target) + 64;
 	char *url = malloc(url_size);
 	CURLcode code = CURLE_OUT_OF_MEMORY;
 
 	memset(reply, 0, sizeof(*reply));
-	if (url) {
+	if (url != NULL) {
 		snprintf(url, url_size, "http://127.0.0.1:%d%s", client->port, request->target);
 		curl_easy_reset(client->curl);
 		curl_easy_setopt(client->curl, CURLOPT_URL, url);
@@ -191,8 +191,8 @@ void client_reply_release(struct client_reply *reply)
 long client_ask(struct client *client, const char *method, const char *target, const char *header,
 		struct client_reply *reply)
 {
-	const char *headers[] = { header, NULL };
-	struct client_request request = { .method = method, .target = target, .headers = headers };
+	const char *headers[] = {header, NULL};
+	struct client_request request = {.method = method, .target = target, .headers = headers};
 
 	return client_send(client, &request, reply);
 }
@@ -200,9 +200,13 @@ long client_ask(struct client *client, const char *method, const char *target, c
 long client_put(struct client *client, const char *target, const void *body, size_t body_size,
 		const char *header, struct client_reply *reply)
 {
-	const char *headers[] = { header, NULL };
-	struct client_request request = { .method = "PUT", .target = target, .headers = headers,
-					  .body = body, .body_size = body_size, .has_body = true };
+	const char *headers[] = {header, NULL};
+	struct client_request request = {.method = "PUT",
+					 .target = target,
+					 .headers = headers,
+					 .body = body,
+					 .body_size = body_size,
+					 .has_body = true};
 
 	return client_send(client, &request, reply);
 }
@@ -231,16 +235,17 @@ const char *client_header(const struct client_reply *reply, const char *name,
 	size_t name_size = strlen(name);
 	const char *line = reply->head;
 
-	while (line && *line) {
+	while (line != NULL && *line) {
 		const char *end = strstr(line, "\r\n");
 
-		if (end && strncasecmp(line, name, name_size) == 0 && line[name_size] == ':') {
+		if (end != NULL && strncasecmp(line, name, name_size) == 0 &&
+		    line[name_size] == ':') {
 			line += name_size + 1;
 			line += strspn(line, " \t");
 			snprintf(out, CLIENT_HEADER_BYTES, "%.*s", (int)(end - line), line);
 			return out;
 		}
-		line = end ? end + 2 : NULL;
+		line = end != NULL ? end + 2 : NULL;
 	}
 	return NULL;
 }

@@ -11,21 +11,21 @@
 struct client;
 
 struct client_reply {
-	long status;             /* 0: no answer */
-	char *head;              /* all header lines, terminated */
-	unsigned char *body;     /* terminated; may hold NULs before that */
+	long status;	     /* 0: no answer */
+	char *head;	     /* all header lines, terminated */
+	unsigned char *body; /* terminated; may hold NULs before that */
 	size_t body_size;
 	long connections_opened; /* for this request: 0 when the old one was used again */
 };
 
 struct client_request {
 	const char *method;
-	const char *target;         /* "/keys/a%2Fb" */
+	const char *target;	    /* "/keys/a%2Fb" */
 	const char *const *headers; /* "Name: value", NULL-terminated; may be NULL */
 	const void *body;
 	size_t body_size;
 	bool has_body;
-	bool is_chunked;            /* send the body without a Content-Length */
+	bool is_chunked; /* send the body without a Content-Length */
 };
 
 /* A client of the server at PORT of this machine; returns owned. NULL: out of memory. */

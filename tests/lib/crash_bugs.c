@@ -321,11 +321,11 @@ static enum sim_verdict seal_not_synced(struct sim_call *call)
 
 /* What a walk over the lines of a log does with one. */
 struct walk {
-	bool drops_bad;      /* lines that are not intact are left out, later ones kept */
-	bool believes;       /* a checksum is made to fit */
-	const char *hides;   /* a field that lines are read without; NULL: none */
+	bool drops_bad;	   /* lines that are not intact are left out, later ones kept */
+	bool believes;	   /* a checksum is made to fit */
+	const char *hides; /* a field that lines are read without; NULL: none */
 	bool saw_bad;
-	bool saw_hole;       /* an intact line after one that is not */
+	bool saw_hole; /* an intact line after one that is not */
 	struct ary_buf kept;
 };
 

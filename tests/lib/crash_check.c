@@ -232,8 +232,7 @@ static size_t count_named(struct ary_store *store)
 	return count;
 }
 
-static void compact(struct crash_check *check, const struct sim_disk *disk,
-		    struct ary_store *store)
+static void compact(struct crash_check *check, const struct sim_disk *disk, struct ary_store *store)
 {
 	bool full = sim_draw(&check->random, 2) == 0;
 	struct ary_compaction_report report = compaction_run(store, full);
@@ -278,8 +277,7 @@ static bool check_opens(void *context, struct sim_disk *disk)
 
 	check->figures->recovery_cuts++;
 	start(check, &sim, disk);
-	struct ary_store *store =
-		open_and_read(check, &sim, check->oracle->durable, &state);
+	struct ary_store *store = open_and_read(check, &sim, check->oracle->durable, &state);
 	if (store != NULL)
 		crash_abandon(&sim, store);
 	sim_env_release(&sim);

@@ -24,17 +24,17 @@ void crash_set_release(struct crash_set *set);
 struct crash_figures {
 	uint64_t scripts;
 	uint64_t writes;
-	uint64_t batches;       /* of them, how many had several changes */
-	uint64_t points;        /* calls before which the power was cut */
-	uint64_t exhaustive;    /* of them, how many had all their states looked at */
-	uint64_t states;        /* before equal ones were dropped */
+	uint64_t batches;	/* of them, how many had several changes */
+	uint64_t points;	/* calls before which the power was cut */
+	uint64_t exhaustive;	/* of them, how many had all their states looked at */
+	uint64_t states;	/* before equal ones were dropped */
 	uint64_t recovery_cuts; /* states of cuts during a recovery */
-	uint64_t kills;         /* kill -9, each followed by a power failure */
+	uint64_t kills;		/* kill -9, each followed by a power failure */
 	uint64_t opens;
 	_Atomic uint64_t by_snapshot; /* of them, how many used SNAPSHOT; counted once the store is
 				       * open, and its threads may look at states, too */
-	struct crash_set images; /* distinct states */
-	struct crash_set checks; /* distinct states, each under what it had to hold */
+	struct crash_set images;      /* distinct states */
+	struct crash_set checks;      /* distinct states, each under what it had to hold */
 };
 
 /* What stands between a store and the simulated machine: a seeded bug, or NULL. */

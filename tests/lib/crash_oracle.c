@@ -239,9 +239,9 @@ static bool is_write(const struct oracle *oracle, size_t i, unsigned number,
 		return false;
 	if (serial == 0 || line->record.op != ARY_OP_SET)
 		return serial == 0 && line->record.op == ARY_OP_RM;
-	bool is_same = known_value(known, line, &value) &&
-		       ary_bytes_equal(ary_buf_view(&value),
-				       oracle_value(oracle, serial, expected));
+	bool is_same =
+		known_value(known, line, &value) &&
+		ary_bytes_equal(ary_buf_view(&value), oracle_value(oracle, serial, expected));
 	ary_buf_release(&value);
 	return is_same;
 }
@@ -271,9 +271,10 @@ bool oracle_knows(const struct oracle *oracle, size_t count, struct ary_store *s
 	while (knows && i <= count && has_write(oracle, i, &known))
 		i++;
 	if (knows && i <= count)
-		snprintf(why, ORACLE_WHY_BYTES, "write %zu is neither in the logs nor in the "
-			 "history, which is known since seq %llu", i,
-			 (unsigned long long)known.since);
+		snprintf(why, ORACLE_WHY_BYTES,
+			 "write %zu is neither in the logs nor in the "
+			 "history, which is known since seq %llu",
+			 i, (unsigned long long)known.since);
 	else if (knows && known.since > oracle->since_max)
 		snprintf(why, ORACLE_WHY_BYTES, "the past is known since seq %llu, and not %llu",
 			 (unsigned long long)known.since, (unsigned long long)oracle->since_max);

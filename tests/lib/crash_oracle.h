@@ -25,18 +25,18 @@ struct oracle_state {
 };
 
 struct oracle {
-	uint64_t seed;                                  /* of the values */
-	struct oracle_state states[ORACLE_WRITES_MAX + 1]; /* after so many writes */
+	uint64_t seed;						  /* of the values */
+	struct oracle_state states[ORACLE_WRITES_MAX + 1];	  /* after so many writes */
 	uint64_t ends_ms[ORACLE_WRITES_MAX + 1][ORACLE_KEYS + 1]; /* of these values; 0: never */
 	/* Of the write that gave or took the value then; 0: it was another one, or not answered. */
 	uint64_t seqs[ORACLE_WRITES_MAX + 1][ORACLE_KEYS + 1];
-	uint64_t since_max;   /* the store must know everything after this seq */
-	uint64_t now_ms;                                /* goes back by oracle_set_back only */
+	uint64_t since_max; /* the store must know everything after this seq */
+	uint64_t now_ms;    /* goes back by oracle_set_back only */
 	size_t issued;
 	size_t acked;
-	size_t durable;       /* so many must survive a power failure */
+	size_t durable; /* so many must survive a power failure */
 	uint32_t serial_last;
-	uint64_t seq_max;     /* that was ever handed out */
+	uint64_t seq_max; /* that was ever handed out */
 };
 
 /* Key NUMBER's name. */

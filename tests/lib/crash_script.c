@@ -116,10 +116,10 @@ static bool is_due(unsigned *countdown)
 
 static void write_beside(struct script *script, const struct sim_call *call)
 {
-	bool now = (script->beside == BESIDE_CREATE && call->op == SIM_OP_CREATE &&
-		    is_merge(call)) ||
-		   (script->beside == BESIDE_RENAME && call->op == SIM_OP_RENAME) ||
-		   (script->beside == BESIDE_UNLINK && call->op == SIM_OP_UNLINK);
+	bool now =
+		(script->beside == BESIDE_CREATE && call->op == SIM_OP_CREATE && is_merge(call)) ||
+		(script->beside == BESIDE_RENAME && call->op == SIM_OP_RENAME) ||
+		(script->beside == BESIDE_UNLINK && call->op == SIM_OP_UNLINK);
 
 	if (!now || !script->compacting)
 		return;
@@ -201,8 +201,10 @@ static bool open_store(struct script *script, size_t low)
 	if (!oracle_read(oracle, script->store, &state, why))
 		crash_check_fail(&script->check, "%s", why);
 	else if (!oracle_find(oracle, low, oracle->issued, &state, &found))
-		crash_check_fail(&script->check, "after a restart: not the state after %zu to %zu "
-				 "writes", low, oracle->issued);
+		crash_check_fail(&script->check,
+				 "after a restart: not the state after %zu to %zu "
+				 "writes",
+				 low, oracle->issued);
 	if (script->check.failed)
 		return false;
 	script->check.id = ary_store_id(script->store, NULL);
@@ -217,13 +219,14 @@ static void draw_options(struct script *script)
 {
 	uint64_t mode = sim_draw(&script->random, 10);
 
-	script->options.durability = mode < 7 ? ARY_DURABILITY_ALWAYS
-				   : mode < 9 ? ARY_DURABILITY_NEVER : ARY_DURABILITY_INTERVAL;
+	script->options.durability = mode < 7	? ARY_DURABILITY_ALWAYS
+				     : mode < 9 ? ARY_DURABILITY_NEVER
+						: ARY_DURABILITY_INTERVAL;
 	script->options.part_bytes = 20 + sim_draw(&script->random, 400);
 	script->options.rotate_bytes = 400 + sim_draw(&script->random, 2000);
 	/* Mostly so little that some logs are left alone, and others merged one by one. */
-	script->options.merge_bytes_max =
-		sim_draw(&script->random, 4) == 0 ? UINT64_C(1) << 30
+	script->options.merge_bytes_max = sim_draw(&script->random, 4) == 0
+						  ? UINT64_C(1) << 30
 						  : 512 + sim_draw(&script->random, 4000);
 	/* A quarter of it counts when a compaction is asked for. */
 	script->options.compact_percent = 20 + sim_draw(&script->random, 380);
@@ -232,8 +235,8 @@ static void draw_options(struct script *script)
 	bool witnessed = sim_draw(&script->random, 8) == 0;
 	script->options.watermark_interval_ms = witnessed ? WATERMARK_INTERVAL_MS : UINT32_MAX;
 	/* Compactions keep removals for followers, some of them, or none. */
-	script->options.tombstone_ms =
-		sim_draw(&script->random, 3) * LIFETIMES_MAX * LIFETIME_UNIT_MS;
+	script->options.tombstone_ms = sim_draw(&script->random, 3) * LIFETIMES_MAX *
+				       LIFETIME_UNIT_MS;
 }
 
 /* What the power failure that happens now leaves is the disk from here on. */
@@ -363,8 +366,8 @@ static void pass_time(struct script *script)
 	if (sim_draw(&script->random, 4) != 0 ||
 	    script->options.durability != ARY_DURABILITY_ALWAYS || !is_settled(script))
 		return;
-	oracle_set_back(&script->oracle, sim_draw(&script->random, 2 * LIFETIMES_MAX) *
-						   LIFETIME_UNIT_MS);
+	oracle_set_back(&script->oracle,
+			sim_draw(&script->random, 2 * LIFETIMES_MAX) * LIFETIME_UNIT_MS);
 	atomic_store(&script->sim.wall_ms, script->oracle.now_ms);
 }
 

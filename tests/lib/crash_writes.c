@@ -234,8 +234,10 @@ static void note_refused(struct ary_write *write)
 	/* If its group could not be written, it has the status of the group. */
 	if (status != ARY_CONFLICT && status != ARY_NO_SPACE && status != ARY_READ_ONLY &&
 	    status != ARY_UNCERTAIN)
-		crash_check_fail(&script->check, "a batch is answered %s although a condition does "
-				 "not hold", ary_status_text(status));
+		crash_check_fail(&script->check,
+				 "a batch is answered %s although a condition does "
+				 "not hold",
+				 ary_status_text(status));
 	ary_mutex_lock(&step->lock);
 	step->done++;
 	ary_cond_signal(&step->cond);

@@ -10,7 +10,7 @@
 
 enum {
 	BATCH_MAX = 6,
-	CHANGES_MAX = 4, /* of one batch, besides its first write and a condition */
+	CHANGES_MAX = 4,      /* of one batch, besides its first write and a condition */
 	LIFETIMES_MAX = 1000, /* of values that end, in units; nor does more time pass at once */
 	/* So long that the monotonic clock, which moves by seconds, reaches no end. */
 	LIFETIME_UNIT_MS = 1000000,
@@ -32,7 +32,7 @@ struct step_change {
 struct step_write {
 	struct ary_write write;
 	struct script *script;
-	size_t number; /* in the order of all writes: the state after it */
+	size_t number;	/* in the order of all writes: the state after it */
 	bool is_always; /* the run's mode, or what the write asked for */
 	char key[ORACLE_KEY_BYTES];
 	uint8_t value[ORACLE_VALUE_BYTES_MAX];
@@ -46,18 +46,18 @@ struct script_upload {
 	uint32_t serial;
 	struct ary_bytes value;
 	uint8_t bytes[ORACLE_VALUE_BYTES_MAX];
-	size_t stored;             /* of it */
-	size_t sent;               /* and what is under way */
-	size_t pending;            /* parts under way */
-	bool failed;               /* one of these was not stored, so none that follows is */
-	bool naming;               /* the Set is under way */
+	size_t stored;	/* of it */
+	size_t sent;	/* and what is under way */
+	size_t pending; /* parts under way */
+	bool failed;	/* one of these was not stored, so none that follows is */
+	bool naming;	/* the Set is under way */
 };
 
 /* Writes that are waited for together. */
 struct step {
 	struct step_write writes[BATCH_MAX];
 	size_t submitted;
-	size_t gated;        /* still to submit, while the first is being written: the next group */
+	size_t gated; /* still to submit, while the first is being written: the next group */
 	size_t done;
 	struct ary_mutex lock;
 	struct ary_cond cond;
@@ -70,11 +70,11 @@ struct script {
 	struct ary_store_options options;
 	struct ary_store *store;
 	struct sim_random random;
-	struct step *step;          /* under way; NULL: none */
-	bool sync_under_way;        /* a log's; all that was acknowledged before is durable after */
+	struct step *step;   /* under way; NULL: none */
+	bool sync_under_way; /* a log's; all that was acknowledged before is durable after */
 	size_t sync_covers;
-	unsigned fail_sync;         /* the how manieth from now fails; 0: none */
-	unsigned fail_write;        /* likewise, for want of space */
+	unsigned fail_sync;  /* the how manieth from now fails; 0: none */
+	unsigned fail_write; /* likewise, for want of space */
 	enum beside beside;
 	bool compacting;
 	struct script_upload large;

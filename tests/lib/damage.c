@@ -29,8 +29,7 @@ struct logs {
 
 static bool is_log(struct sim_entry file, uint64_t *number_out)
 {
-	return !sim_name_outer(file.name) &&
-	       ary_name_parse(file.name, number_out) == ARY_NAME_LOG;
+	return !sim_name_outer(file.name) && ary_name_parse(file.name, number_out) == ARY_NAME_LOG;
 }
 
 static void find_logs(const struct sim_disk *disk, struct logs *out)
@@ -123,7 +122,7 @@ const char *damage_find_line(const struct sim_disk *disk, uint64_t seq, size_t *
 /* ---- Damage ---- */
 
 static struct sim_entry draw_any_file(struct sim_disk *disk, bool may_be_empty,
-					struct sim_random *random)
+				      struct sim_random *random)
 {
 	struct sim_entry file;
 
@@ -135,7 +134,7 @@ static struct sim_entry draw_any_file(struct sim_disk *disk, bool may_be_empty,
 
 /* Each byte of the store is as likely. */
 static struct sim_entry draw_any_byte(struct sim_disk *disk, struct sim_random *random,
-					size_t *offset_out)
+				      size_t *offset_out)
 {
 	size_t sum = 0;
 	size_t i = 0;
@@ -151,7 +150,7 @@ static struct sim_entry draw_any_byte(struct sim_disk *disk, struct sim_random *
 
 /* One of the last bytes of the last log that has some. */
 static struct sim_entry draw_end(struct sim_disk *disk, struct sim_random *random,
-				   size_t *offset_out)
+				 size_t *offset_out)
 {
 	struct logs logs;
 
@@ -167,7 +166,7 @@ static struct sim_entry draw_end(struct sim_disk *disk, struct sim_random *rando
 }
 
 static struct sim_entry draw_place(struct sim_disk *disk, enum damage_kind kind,
-				     struct sim_random *random, size_t *offset_out)
+				   struct sim_random *random, size_t *offset_out)
 {
 	uint64_t way = sim_draw(random, 3);
 
@@ -193,8 +192,7 @@ static void change(struct sim_entry file, struct damage *damage, struct sim_rand
 void damage_do(struct sim_disk *disk, enum damage_kind kind, struct sim_random *random,
 	       struct damage *out)
 {
-	out->kind = kind < DAMAGE_KINDS ? kind
-					: (enum damage_kind)sim_draw(random, DAMAGE_KINDS);
+	out->kind = kind < DAMAGE_KINDS ? kind : (enum damage_kind)sim_draw(random, DAMAGE_KINDS);
 	struct sim_entry file = draw_place(disk, out->kind, random, &out->offset);
 	snprintf(out->name, sizeof(out->name), "%s", file.name);
 	if (out->kind == DAMAGE_REMOVE)
@@ -300,8 +298,7 @@ static struct damage_forecast forecast_gone(const struct logs *whole, size_t i,
 	return opening(whole, i, i > 0 ? last_seq(whole->files[i - 1]) : 0);
 }
 
-struct damage_forecast damage_forecast(const struct sim_disk *whole,
-				       const struct sim_disk *damaged)
+struct damage_forecast damage_forecast(const struct sim_disk *whole, const struct sim_disk *damaged)
 {
 	struct ary_watermark mark = read_mark(damaged);
 	struct logs logs;

@@ -122,7 +122,8 @@ static void write_large(struct damage_store *self)
 	self->group_start = oracle->issued;
 	ARY_CHECK(large_cut(self->store, upload, value) == ARY_OK);
 	if (sim_draw(&self->random, 4) > 0) {
-		struct ary_write set = {.op = ARY_WRITE_SET, .key = oracle_key(number, key),
+		struct ary_write set = {.op = ARY_WRITE_SET,
+					.key = oracle_key(number, key),
 					.upload = upload};
 		oracle_issue_as(oracle, number, serial);
 		ARY_CHECK(ary_store_write(self->store, &set) == ARY_OK);
@@ -145,8 +146,7 @@ static void close_store(struct damage_store *self)
 	self->store = NULL;
 }
 
-void damage_store_end(struct damage_store *self, enum damage_ending ending,
-		      struct sim_disk *out)
+void damage_store_end(struct damage_store *self, enum damage_ending ending, struct sim_disk *out)
 {
 	if (ending == DAMAGE_CLOSED)
 		close_store(self);
@@ -196,7 +196,8 @@ static void set_last(struct damage_store *self, enum damage_ending ending)
 	uint64_t mode = sim_draw(&self->random, 10);
 
 	self->options.durability = !closes || mode < 8 ? ARY_DURABILITY_ALWAYS
-				   : mode < 9 ? ARY_DURABILITY_NEVER : ARY_DURABILITY_INTERVAL;
+				   : mode < 9	       ? ARY_DURABILITY_NEVER
+						       : ARY_DURABILITY_INTERVAL;
 	self->options.watermark_interval_ms = ending == DAMAGE_WITNESSED ? 0 : UINT32_MAX;
 }
 

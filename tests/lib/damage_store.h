@@ -13,9 +13,9 @@
 
 /* How the last run ends. */
 enum damage_ending {
-	DAMAGE_CLOSED,    /* in order */
+	DAMAGE_CLOSED,	  /* in order */
 	DAMAGE_WITNESSED, /* killed, when WATERMARK was up to date; durability always */
-	DAMAGE_KILLED,    /* killed, when it was not; durability always */
+	DAMAGE_KILLED,	  /* killed, when it was not; durability always */
 	DAMAGE_ENDINGS,
 };
 
@@ -26,7 +26,7 @@ struct damage_store {
 	struct sim_random random;
 	struct oracle oracle;
 	uint64_t seqs[ORACLE_WRITES_MAX + 1]; /* of each write, from 1 */
-	size_t group_start;                   /* so many writes came before the last group */
+	size_t group_start;		      /* so many writes came before the last group */
 };
 
 /* Makes the store of SEED and leaves it open. */

@@ -34,7 +34,7 @@ static void open_file(void)
 	const char *folder = getenv("EXCHANGES");
 	char path[PATH_BYTES];
 
-	if (!folder || !*folder)
+	if (folder == NULL || !*folder)
 		return;
 	snprintf(path, sizeof(path), "%s/%s.%ld.jsonl", folder, program_invocation_short_name,
 		 (long)getpid());
@@ -68,11 +68,11 @@ static void put_cut(FILE *line, const char *name, struct exchange_bytes bytes, s
 /* The first line of HEAD that begins with NAME in any case decides. */
 static int is_json(struct exchange_bytes head)
 {
-	char *text = strndup(head.data ? head.data : "", head.size);
-	const char *type = text ? strcasestr(text, "content-type:") : NULL;
-	size_t size = type ? strcspn(type, "\r\n") : 0;
-	const char *json = type ? strstr(type, "json") : NULL;
-	int is = json && (size_t)(json - type) < size;
+	char *text = strndup(head.data != NULL ? head.data : "", head.size);
+	const char *type = text != NULL ? strcasestr(text, "content-type:") : NULL;
+	size_t size = type != NULL ? strcspn(type, "\r\n") : 0;
+	const char *json = type != NULL ? strstr(type, "json") : NULL;
+	int is = json != NULL && (size_t)(json - type) < size;
 
 	free(text);
 	return is;
@@ -91,7 +91,7 @@ static FILE *begin(char **text, size_t *size, const char *how)
 	if (file < 0)
 		return NULL;
 	line = open_memstream(text, size);
-	if (!line)
+	if (line == NULL)
 		die("memory");
 	fprintf(line, "{\"how\":\"%s\"", how);
 	return line;
@@ -112,7 +112,7 @@ void exchange_write(const struct exchange_record *exchange)
 	size_t size = 0;
 	FILE *line = begin(&text, &size, exchange->how);
 
-	if (!line)
+	if (line == NULL)
 		return;
 	fprintf(line, ",\"status\":%u", exchange->status);
 	put_text(line, "method", exchange->method);
@@ -129,7 +129,7 @@ void exchange_opened(int fd)
 	size_t size = 0;
 	FILE *line = begin(&text, &size, "wire");
 
-	if (!line)
+	if (line == NULL)
 		return;
 	fprintf(line, ",\"fd\":%d,\"event\":\"opened\"", fd);
 	end(line, &text, &size);
@@ -141,7 +141,7 @@ void exchange_sends(int fd, struct exchange_bytes data)
 	size_t size = 0;
 	FILE *line = begin(&text, &size, "wire");
 
-	if (!line)
+	if (line == NULL)
 		return;
 	bool has_head = memmem(data.data, data.size, " HTTP/", 6) != NULL;
 	fprintf(line, ",\"fd\":%d,\"event\":\"sends\"", fd);
@@ -155,7 +155,7 @@ void exchange_got(int fd, struct exchange_bytes head, struct exchange_bytes body
 	size_t size = 0;
 	FILE *line = begin(&text, &size, "wire");
 
-	if (!line)
+	if (line == NULL)
 		return;
 	fprintf(line, ",\"fd\":%d,\"event\":\"got\"", fd);
 	put_text(line, "head", head);

@@ -16,13 +16,13 @@ struct exchange_bytes {
 };
 
 struct exchange_record {
-	const char *how;             /* "client": over a socket; "api": without one */
+	const char *how; /* "client": over a socket; "api": without one */
 	struct exchange_bytes method;
 	struct exchange_bytes target;
-	struct exchange_bytes sent;  /* the request's header lines */
+	struct exchange_bytes sent; /* the request's header lines */
 	unsigned status;
-	struct exchange_bytes head;  /* the response's header lines, perhaps after a status line */
-	struct exchange_bytes body;  /* as received: none for HEAD */
+	struct exchange_bytes head; /* the response's header lines, perhaps after a status line */
+	struct exchange_bytes body; /* as received: none for HEAD */
 };
 
 /* Records EXCHANGE (borrowed). A file that cannot be written ends the process. */

@@ -30,8 +30,8 @@ struct fault_env {
 	uint64_t total_bytes;
 	bool has_wall;
 	uint64_t wall_ms;
-	uint64_t held_ns;       /* of the monotonic clock; 0: it goes on */
-	uint64_t passed_ns;     /* beside it */
+	uint64_t held_ns;   /* of the monotonic clock; 0: it goes on */
+	uint64_t passed_ns; /* beside it */
 	bool skips_syncs;
 };
 
@@ -65,7 +65,7 @@ static bool rule_sees(const struct rule *rule, enum fault_kind kind, const char 
 {
 	if (!rule->active || (rule->fault.kind != kind && rule->fault.kind != FAULT_KINDS))
 		return false;
-	return !rule->fault.name || (name && strcmp(rule->fault.name, name) == 0);
+	return rule->fault.name == NULL || (name != NULL && strcmp(rule->fault.name, name) == 0);
 }
 
 /* Counts a call with every rule that sees it; *OUT is the first fault that is due. */
@@ -94,7 +94,7 @@ static bool is_due(struct fault_env *self, enum fault_kind kind, const char *nam
 	fault_hook hook = self->hook;
 	void *context = self->hook_context;
 	ary_mutex_unlock(&self->mutex);
-	if (hook)
+	if (hook != NULL)
 		hook(context, kind, name);
 
 	ary_mutex_lock(&self->mutex);
@@ -116,7 +116,7 @@ static void count(struct fault_env *self, enum fault_kind kind)
 
 static enum ary_status fail(const struct fault *fault, const char *name, struct ary_error *err)
 {
-	return ary_fail_errno(err, fault->os_errno, "%s (injected)", name ? name : "?");
+	return ary_fail_errno(err, fault->os_errno, "%s (injected)", name != NULL ? name : "?");
 }
 
 /* A call without a result of its own, which may fail before or after it is made. */
@@ -200,8 +200,8 @@ static enum ary_status dir_lock(struct ary_dir *dir, const char *name, struct ar
 
 	if (is_due(env_of(dir->env), FAULT_DIR_LOCK, name, &due))
 		return fail(&due, name, err);
-	enum ary_status status = ary_dir_lock(dir_of(dir)->inner, name,
-					      dir_of(folder)->inner, &inner, err);
+	enum ary_status status =
+		ary_dir_lock(dir_of(dir)->inner, name, dir_of(folder)->inner, &inner, err);
 	if (status == ARY_OK)
 		*out = wrap_file(dir->env, inner, name);
 	return status;
@@ -216,8 +216,8 @@ static enum ary_status dir_lock_shared(struct ary_dir *dir, const char *name,
 
 	if (is_due(env_of(dir->env), FAULT_DIR_LOCK_SHARED, name, &due))
 		return fail(&due, name, err);
-	enum ary_status status = ary_dir_lock_shared(dir_of(dir)->inner, name,
-						     dir_of(folder)->inner, &inner, err);
+	enum ary_status status =
+		ary_dir_lock_shared(dir_of(dir)->inner, name, dir_of(folder)->inner, &inner, err);
 	if (status == ARY_OK)
 		*out = wrap_file(dir->env, inner, name);
 	return status;
@@ -250,8 +250,8 @@ static enum ary_status file_open(struct ary_dir *dir, const char *name, enum ary
 	struct ary_file *inner;
 	struct fault due;
 
-	bool fails = is_due(env_of(dir->env), creates ? FAULT_FILE_CREATE : FAULT_FILE_OPEN, name,
-			    &due);
+	bool fails =
+		is_due(env_of(dir->env), creates ? FAULT_FILE_CREATE : FAULT_FILE_OPEN, name, &due);
 	if (fails && !due.after)
 		return fail(&due, name, err);
 	enum ary_status status = ary_file_open(dir_of(dir)->inner, name, mode, &inner, err);
@@ -330,8 +330,7 @@ static enum ary_status file_truncate(struct ary_file *file, uint64_t size, struc
 static enum ary_status file_sync(struct ary_file *file, struct ary_error *err)
 {
 	PASS(env_of(file->env), FAULT_FILE_SYNC, file_of(file)->name, err,
-	     env_of(file->env)->skips_syncs ? ARY_OK
-					    : ary_file_sync(file_of(file)->inner, err));
+	     env_of(file->env)->skips_syncs ? ARY_OK : ary_file_sync(file_of(file)->inner, err));
 }
 
 static uint64_t wall_ms(struct ary_env *env)
@@ -398,7 +397,7 @@ struct fault_env *fault_env_create(struct ary_env *inner)
 
 void fault_env_destroy(struct fault_env *self)
 {
-	if (!self)
+	if (self == NULL)
 		return;
 	ary_mutex_release(&self->mutex);
 	free(self);

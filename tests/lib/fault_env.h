@@ -47,9 +47,9 @@ struct fault {
 	/* Only calls on this name count: of the file, of the file that is renamed, or the path of a
 	 * directory that is opened. NULL: every call. Borrowed until the reset. */
 	const char *name;
-	unsigned long nth;       /* the how manieth call from now on fails; 1 is the next */
-	bool forever;            /* and every later one */
-	int os_errno;            /* 0: EIO */
+	unsigned long nth; /* the how manieth call from now on fails; 1 is the next */
+	bool forever;	   /* and every later one */
+	int os_errno;	   /* 0: EIO */
 	/* A write that fails still takes this many bytes; a read that fails hands out this many and
 	 * answers OK, as at the end of a file, when `short_read` is set. */
 	size_t short_bytes;

@@ -17,8 +17,7 @@ const struct fault_row fault_rows[] = {
 	/* On a full disk a rename changes nothing. */
 	{OPERATION(dir_rename), .kind = FAULT_DIR_RENAME, .sort = FAULT_FULL, .compact = SELF},
 	{OPERATION(dir_rename), .kind = FAULT_DIR_RENAME, .sort = FAULT_BROKEN,
-	 .write = BIT(READ_ONLY),
-	 .compact = BIT(READ_ONLY), .close = BIT(READ_ONLY)},
+	 .write = BIT(READ_ONLY), .compact = BIT(READ_ONLY), .close = BIT(READ_ONLY)},
 	/* What cannot be removed only takes space. */
 	{OPERATION(dir_unlink), .kind = FAULT_DIR_UNLINK, .open = SELF},
 	{OPERATION(dir_lock), .kind = FAULT_DIR_LOCK, .open = SELF},
@@ -62,14 +61,20 @@ _Static_assert(sizeof(struct ary_env_ops) == FAULT_OPERATIONS * sizeof(void (*)(
 /* While memory is out. A merge that could not be taken over ends compacting (IO). */
 const struct fault_row fault_no_memory = {
 	.name = "memory",
-	.open = BIT(NO_MEMORY), .write = BIT(NO_MEMORY), .read = BIT(NO_MEMORY),
-	.compact = BIT(NO_MEMORY) | BIT(IO), .close = BIT(NO_MEMORY), .verify = BIT(NO_MEMORY),
+	.open = BIT(NO_MEMORY),
+	.write = BIT(NO_MEMORY),
+	.read = BIT(NO_MEMORY),
+	.compact = BIT(NO_MEMORY) | BIT(IO),
+	.close = BIT(NO_MEMORY),
+	.verify = BIT(NO_MEMORY),
 };
 
 /* A write fails, and so does the cut that should undo it. */
 const struct fault_row fault_no_cut = {
-	.name = "file_write_at and file_truncate", .sort = FAULT_FULL,
-	.open = SELF | BIT(IO), .write = SELF | BIT(UNCERTAIN) | BIT(READ_ONLY),
+	.name = "file_write_at and file_truncate",
+	.sort = FAULT_FULL,
+	.open = SELF | BIT(IO),
+	.write = SELF | BIT(UNCERTAIN) | BIT(READ_ONLY),
 	.compact = SELF | BIT(UNCERTAIN) | BIT(READ_ONLY) | BIT(IO),
 	.close = BIT(UNCERTAIN) | BIT(READ_ONLY),
 };

@@ -50,8 +50,8 @@ void history_add(struct history *history, const struct change *change)
 	ary_mutex_lock(&history->lock);
 	if (history->count == history->capacity) {
 		history->capacity = history->capacity * 2 + 64;
-		history->changes = ary_try_realloc(history->changes, history->capacity *
-							     sizeof(*history->changes));
+		history->changes = ary_try_realloc(history->changes,
+						   history->capacity * sizeof(*history->changes));
 		ARY_CHECK(history->changes != NULL);
 	}
 	ARY_CHECK(history->count == 0 || history->changes[history->count - 1].seq < change->seq);

@@ -25,10 +25,10 @@ size_t follower_value(uint64_t id, bool is_large, uint8_t out[FOLLOWER_VALUE_BYT
 struct change {
 	uint64_t seq;
 	unsigned key;
-	uint64_t id;         /* of the value; 0: the key was removed */
+	uint64_t id;	     /* of the value; 0: the key was removed */
 	uint64_t expires_ms; /* 0: never */
-	uint64_t batch;      /* the seq of the last change of its batch; 0: it has none */
-	size_t before;       /* the change of the same key before this one, counted from 1; or 0 */
+	uint64_t batch;	     /* the seq of the last change of its batch; 0: it has none */
+	size_t before;	     /* the change of the same key before this one, counted from 1; or 0 */
 };
 
 struct history {
@@ -58,12 +58,12 @@ struct follower_key {
 struct follower {
 	struct history *history;
 	const char *prefix;
-	bool stops_in_parts;   /* after a part it goes on from there, even if it has lines with
+	bool stops_in_parts; /* after a part it goes on from there, even if it has lines with
 				* higher seqs; otherwise always from the highest one */
 	struct follower_key keys[FOLLOWER_KEYS];
-	uint64_t seq;          /* from there it can go on */
-	uint64_t order;        /* the same, but for parts: seqs rise */
-	struct ary_buf parts;  /* of the value that is coming */
+	uint64_t seq;	      /* from there it can go on */
+	uint64_t order;	      /* the same, but for parts: seqs rise */
+	struct ary_buf parts; /* of the value that is coming */
 	uint64_t upload;
 	uint64_t part_count;
 	uint64_t lines;

@@ -14,7 +14,7 @@ enum { STEP_BYTES = 4096, GZIP_FRAME = 15 + 16 };
 
 struct ary_buf gunzip(struct ary_bytes packed)
 {
-	z_stream stream = { .next_in = packed.data, .avail_in = (unsigned)packed.size };
+	z_stream stream = {.next_in = packed.data, .avail_in = (unsigned)packed.size};
 	struct ary_buf out = {0};
 	int status = Z_OK;
 

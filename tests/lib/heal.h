@@ -15,7 +15,7 @@ enum { HEAL_DAMAGED = 1 };
 /* The logs that another machine sends. */
 struct heal_copy {
 	struct sim_disk files; /* only logs */
-	uint64_t head;         /* they have all records up to this seq */
+	uint64_t head;	       /* they have all records up to this seq */
 	uint64_t cluster;      /* tells the copies apart */
 	struct model model;    /* of that machine */
 };

@@ -20,7 +20,7 @@ void hold_hook(void *context, enum fault_kind kind, const char *name)
 {
 	struct hold *hold = context;
 
-	if (kind != hold->kind || !strstr(name, hold->name_part))
+	if (kind != hold->kind || strstr(name, hold->name_part) == NULL)
 		return;
 	ary_mutex_lock(&hold->lock);
 	while (hold->wanted) {

@@ -29,13 +29,12 @@ static void add(struct known *known, struct known_line *line)
 }
 
 /* Takes the line BYTES, if it is a change. */
-static enum ary_status take_line(struct known *known, struct ary_bytes bytes,
-				 struct ary_error *err)
+static enum ary_status take_line(struct known *known, struct ary_bytes bytes, struct ary_error *err)
 {
 	struct known_line *line = ARY_NEW(struct known_line);
 	ARY_CHECK(ary_buf_append(&line->line, bytes));
-	enum ary_status status = ary_record_decode(ary_buf_view(&line->line), &line->scratch,
-						   &line->record, err);
+	enum ary_status status =
+		ary_record_decode(ary_buf_view(&line->line), &line->scratch, &line->record, err);
 	enum ary_op op = line->record.op;
 	bool is_change = op == ARY_OP_SET || op == ARY_OP_PART || op == ARY_OP_RM ||
 			 op == ARY_OP_EXPIRE;
@@ -149,8 +148,7 @@ bool known_value(const struct known *known, const struct known_line *line, struc
 		return ary_buf_append(out, line->record.value);
 	for (size_t i = 0; i < known->count && next < large->count; i++) {
 		const struct ary_record *part = &known->lines[i]->record;
-		if (part->op != ARY_OP_PART || part->upload != large->upload ||
-		    part->part != next)
+		if (part->op != ARY_OP_PART || part->upload != large->upload || part->part != next)
 			continue;
 		if (!ary_buf_append(out, part->value))
 			return false;

@@ -9,7 +9,7 @@
 #include "store/store_private.h"
 
 struct known_line {
-	struct ary_record record;  /* borrows from the other two */
+	struct ary_record record; /* borrows from the other two */
 	struct ary_buf line;
 	struct ary_buf scratch;
 };
@@ -18,8 +18,8 @@ struct known {
 	struct known_line **lines; /* Set, Part, Rm and Expire, by seq, each once; owned */
 	size_t count;
 	size_t capacity;
-	size_t moved;              /* so many came from `history` */
-	uint64_t since;            /* as struct ary_history */
+	size_t moved;	/* so many came from `history` */
+	uint64_t since; /* as struct ary_history */
 	uint64_t since_ms;
 };
 

@@ -138,7 +138,7 @@ void large_expect(struct ary_store *store, const char *key, uint32_t seed, uint6
 	if (ary_store_get(store, ary_bytes_of(key), &value, &err) != ARY_OK)
 		fail_msg("%s: %s", key, err.text);
 	const char *wrong = large_check(&value, seed, size, 0);
-	if (wrong)
+	if (wrong != NULL)
 		fail_msg("%s: %s", key, wrong);
 	assert_true(ary_bytes_equal(value.about.type, ary_bytes_of("large/seed")));
 	ary_value_release(&value);

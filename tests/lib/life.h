@@ -12,7 +12,7 @@
 
 /* What a key has. */
 struct life {
-	unsigned version;              /* 0: nothing */
+	unsigned version;	       /* 0: nothing */
 	unsigned long long expires_ms; /* 0: it does not end */
 };
 

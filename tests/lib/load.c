@@ -30,9 +30,9 @@ struct writer {
 	struct load *load;
 	int number;
 	unsigned random;
-	unsigned version;       /* the last one sent */
+	unsigned version;	/* the last one sent */
 	unsigned long long seq; /* the last one acknowledged */
-	bool seq_is_wrong;      /* one was not higher than the last one */
+	bool seq_is_wrong;	/* one was not higher than the last one */
 	struct key keys[KEYS];
 };
 
@@ -89,8 +89,7 @@ static void note_seq(struct writer *writer, const struct client_reply *reply)
 		writer->seq = seq;
 }
 
-static long put(struct writer *writer, struct client *client, const char *target,
-		unsigned version)
+static long put(struct writer *writer, struct client *client, const char *target, unsigned version)
 {
 	size_t size;
 	unsigned char *value = make_value(writer, version, &size);
@@ -134,7 +133,8 @@ static void *run(void *context)
 	struct writer *writer = context;
 	struct client *client = client_create(writer->load->port);
 
-	while (client && !atomic_load(&writer->load->wants_stop) && write_one(writer, client))
+	while (client != NULL && !atomic_load(&writer->load->wants_stop) &&
+	       write_one(writer, client))
 		;
 	client_destroy(client);
 	return NULL;
@@ -167,8 +167,8 @@ void load_go_on(struct load *load, int port)
 	load->port = port;
 	atomic_store(&load->wants_stop, false);
 	for (int i = 0; i < load->count; i++)
-		assert_int_equal(pthread_create(&load->writers[i].thread, NULL, run,
-						&load->writers[i]), 0);
+		assert_int_equal(
+			pthread_create(&load->writers[i].thread, NULL, run, &load->writers[i]), 0);
 }
 
 struct load *load_start(int port, int writers)

@@ -58,8 +58,7 @@ void logs_remove(struct store_test *test, char log, int from, int count)
 		store_test_remove(test, name_of(log, i, name));
 }
 
-void logs_expect(struct store_test *test, char log, int from, int count,
-		 const char *expected)
+void logs_expect(struct store_test *test, char log, int from, int count, const char *expected)
 {
 	char name[LOGS_NAME_BYTES];
 
@@ -92,8 +91,8 @@ int logs_count_text(struct store_test *test, const char *text)
 			continue;
 		struct ary_buf bytes = file_read(test->path, name);
 		const uint8_t *at = bytes.data;
-		while (at && (at = memmem(at, bytes.size - (size_t)(at - bytes.data), text,
-					  strlen(text)))) {
+		while (at != NULL && (at = memmem(at, bytes.size - (size_t)(at - bytes.data), text,
+						  strlen(text))) != NULL) {
 			count++;
 			at++;
 		}

@@ -107,8 +107,7 @@ static void do_take(struct ary_store *store, struct ary_job *job)
 {
 	struct task *task = job->context;
 
-	task->status = ary_tail_take(store, task->lines, task->seq, task->committed,
-				     &task->err);
+	task->status = ary_tail_take(store, task->lines, task->seq, task->committed, &task->err);
 	if (task->status == ARY_OK)
 		task->status = ary_tail_sync(store, &task->err);
 }
@@ -153,8 +152,13 @@ static void do_describe(struct ary_store *store, struct ary_job *job)
 void machine_begin(struct machine *machine)
 {
 	*machine = (struct machine){
-		.order = {.context = machine, .start = start, .run = run, .may_write = may_write,
-			  .submit = submit, .settle = settle, .stop = stop},
+		.order = {.context = machine,
+			  .start = start,
+			  .run = run,
+			  .may_write = may_write,
+			  .submit = submit,
+			  .settle = settle,
+			  .stop = stop},
 		.members = {.all = {{.id = 1, .address = "a:1"}, {.id = 2, .address = "b:1"}},
 			    .count = 2},
 	};

@@ -13,11 +13,11 @@ struct machine {
 	struct store_test test;
 	struct ary_order order;
 	struct ary_members members;
-	bool has_joined;      /* its store is a shared one already */
+	bool has_joined; /* its store is a shared one already */
 	_Atomic bool leads;
-	bool loses;           /* the groups that it writes are not committed */
-	struct ary_buf sent;  /* what it has sent since the last machine_forget; owned */
-	uint64_t sent_last;   /* the seq of the last of them */
+	bool loses;		/* the groups that it writes are not committed */
+	struct ary_buf sent;	/* what it has sent since the last machine_forget; owned */
+	uint64_t sent_last;	/* the seq of the last of them */
 	struct ary_error error; /* of the last call that could not be done */
 };
 

@@ -33,7 +33,7 @@ long long node_now_ms(void)
 
 void node_sleep_ms(long milliseconds)
 {
-	struct timespec rest = { milliseconds / 1000, milliseconds % 1000 * 1000000 };
+	struct timespec rest = {milliseconds / 1000, milliseconds % 1000 * 1000000};
 
 	while (nanosleep(&rest, &rest) != 0 && errno == EINTR)
 		;
@@ -65,7 +65,7 @@ static void fail_with_messages(const struct node *node, const char *what)
 {
 	char *text = malloc(MESSAGES_BYTES);
 
-	if (text) {
+	if (text != NULL) {
 		read_messages(node, 0, text, MESSAGES_BYTES);
 		print_error("%s; the server said:\n%s\n", what, text);
 		free(text);
@@ -77,13 +77,13 @@ static void exec_server(const struct node *node, const char *program, pid_t pare
 {
 	/* Requests that tests write out call it h. With two threads, however many processors there
 	 * are, connections do not all have the same one; a test may say otherwise. */
-	const char *words[NODE_OPTIONS_MAX + 11] = { program, "serve", "--dir", node->store,
-						     "--listen", "127.0.0.1:0", "--host-names",
-						     "h", "--threads", "2" };
+	const char *words[NODE_OPTIONS_MAX + 11] = {
+		program,       "serve",	       "--dir", node->store, "--listen",
+		"127.0.0.1:0", "--host-names", "h",	"--threads", "2"};
 	union {
 		const char **constant;
 		char **words;
-	} argument = { .constant = words };
+	} argument = {.constant = words};
 	size_t count = 10;
 	int fd = open(node->messages, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 
@@ -123,7 +123,7 @@ static void wait_for_port(struct node *node, off_t from)
 	for (;;) {
 		read_messages(node, from, text, sizeof(text));
 		line = strstr(text, mark);
-		if (line && strchr(line, '\n'))
+		if (line != NULL && strchr(line, '\n') != NULL)
 			break;
 		if (has_ended(node, &code))
 			fail_with_messages(node, "the server ended at its start");
@@ -133,7 +133,7 @@ static void wait_for_port(struct node *node, off_t from)
 	}
 	line += sizeof(mark) - 1;
 	colon = strchr(line, ':');
-	node->port = colon ? (int)strtol(colon + 1, NULL, 10) : 0;
+	node->port = colon != NULL ? (int)strtol(colon + 1, NULL, 10) : 0;
 	if (node->port <= 0)
 		fail_with_messages(node, "the server names no port");
 }
@@ -163,11 +163,11 @@ static void wait_for_ready(struct node *node)
 void node_relaunch(struct node *node)
 {
 	const char *program = getenv("ARYAVARTH");
-	struct stat before = { 0 };
+	struct stat before = {0};
 	pid_t parent = getpid();
 
 	assert_int_equal(node->pid, 0);
-	if (!program)
+	if (program == NULL)
 		fail_msg("%s", "the environment variable ARYAVARTH names no program");
 	if (stat(node->messages, &before) != 0)
 		before.st_size = 0;
@@ -191,12 +191,12 @@ struct node *node_start(const char *const *options)
 
 	assert_non_null(node);
 	snprintf(node->home, sizeof(node->home) - 16, "%s/aryavarth-rest-XXXXXX",
-		 base && *base ? base : "/tmp");
+		 base != NULL && *base ? base : "/tmp");
 	assert_non_null(mkdtemp(node->home));
 	snprintf(node->store, sizeof(node->store), "%.*s/data", NODE_PATH_BYTES - 16, node->home);
 	snprintf(node->messages, sizeof(node->messages), "%.*s/messages", NODE_PATH_BYTES - 16,
 		 node->home);
-	while (options && options[node->option_count]) {
+	while (options != NULL && options[node->option_count] != NULL) {
 		assert_true(node->option_count < NODE_OPTIONS_MAX);
 		node->options[node->option_count] = options[node->option_count];
 		node->option_count++;
@@ -254,7 +254,7 @@ static int remove_entry(const char *path, const struct stat *entry, int type, st
 
 void node_destroy(struct node *node)
 {
-	if (!node)
+	if (node == NULL)
 		return;
 	if (node_is_alive(node)) {
 		kill(node->pid, SIGKILL);

@@ -13,11 +13,11 @@
 enum { NODE_PATH_BYTES = 256, NODE_OPTIONS_MAX = 32 };
 
 struct node {
-	pid_t pid;                       /* 0: not running */
+	pid_t pid; /* 0: not running */
 	int port;
-	char home[NODE_PATH_BYTES];      /* temporary: holds the store and what the server said */
-	char store[NODE_PATH_BYTES];     /* --dir */
-	char messages[NODE_PATH_BYTES];  /* standard error of all runs */
+	char home[NODE_PATH_BYTES];	/* temporary: holds the store and what the server said */
+	char store[NODE_PATH_BYTES];	/* --dir */
+	char messages[NODE_PATH_BYTES]; /* standard error of all runs */
 	const char *options[NODE_OPTIONS_MAX];
 	size_t option_count;
 };

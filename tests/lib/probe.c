@@ -25,7 +25,7 @@ static void check_answer(const struct probe *probe, const struct wire_reply *rep
 
 static void expect_nothing_done(struct rest *rest, const struct probe *probe)
 {
-	static const char *const targets[] = { "/keys/probe", "/keys/inner" };
+	static const char *const targets[] = {"/keys/probe", "/keys/inner"};
 
 	for (size_t i = 0; i < sizeof(targets) / sizeof(targets[0]); i++)
 		if (client_status(rest->client, "GET", targets[i]) != 404)
@@ -58,8 +58,7 @@ static void expect_stored(struct rest *rest, const struct probe *probe, const ch
 	struct client_reply stored;
 
 	if (client_ask(rest->client, "GET", target, NULL, &stored) != 200 ||
-	    stored.body_size != strlen(value) ||
-	    memcmp(stored.body, value, stored.body_size) != 0)
+	    stored.body_size != strlen(value) || memcmp(stored.body, value, stored.body_size) != 0)
 		fail_msg("%s: not the value that was put at %s", probe->name, target);
 	client_reply_release(&stored);
 	rest_expect(rest, "DELETE", target, 204);

@@ -20,7 +20,7 @@ enum { WORDS_MAX = 16 };
 static int make_file(const char *text)
 {
 	int fd = memfd_create("stream", MFD_CLOEXEC);
-	size_t size = text ? strlen(text) : 0;
+	size_t size = text != NULL ? strlen(text) : 0;
 
 	assert_true(fd >= 0);
 	assert_true(write(fd, text, size) == (ssize_t)size);
@@ -40,7 +40,7 @@ static char *take_file(int fd, size_t *size_out)
 	assert_true(pread(fd, text, (size_t)size, 0) == size);
 	text[size] = '\0';
 	close(fd);
-	if (size_out)
+	if (size_out != NULL)
 		*size_out = (size_t)size;
 	return text;
 }
@@ -48,26 +48,26 @@ static char *take_file(int fd, size_t *size_out)
 static void become_program(const char *const *words, const int *streams)
 {
 	const char *path = getenv("ARYAVARTH");
-	const char *all[WORDS_MAX + 2] = { path };
+	const char *all[WORDS_MAX + 2] = {path};
 	union {
 		const char **constant;
 		char **words;
-	} argument = { .constant = all };
+	} argument = {.constant = all};
 	size_t count = 0;
 
-	for (; count < WORDS_MAX && words[count]; count++)
+	for (; count < WORDS_MAX && words[count] != NULL; count++)
 		all[count + 1] = words[count];
 	for (int fd = 0; fd <= 2; fd++)
 		if (dup2(streams[fd], fd) < 0)
 			_exit(126);
-	if (path)
+	if (path != NULL)
 		execv(path, argument.words);
 	_exit(127);
 }
 
 static void run(struct program *program, int input, int out, const char *const *words)
 {
-	int streams[3] = { input, out, make_file(NULL) };
+	int streams[3] = {input, out, make_file(NULL)};
 	struct rusage usage;
 	int status;
 	pid_t pid = fork();

@@ -9,10 +9,10 @@
 
 /* What came of a run. */
 struct program {
-	int status;     /* its exit status, or 128 and the signal that ended it */
-	char *out;      /* standard output, terminated */
+	int status; /* its exit status, or 128 and the signal that ended it */
+	char *out;  /* standard output, terminated */
 	size_t out_size;
-	char *err;      /* standard error, terminated */
+	char *err;	/* standard error, terminated */
 	long rss_bytes; /* the most memory that it had */
 };
 

@@ -17,7 +17,7 @@ void recorder_hook(void *context, enum fault_kind kind, const char *name)
 {
 	struct recorder *recorder = context;
 
-	if ((kind != FAULT_FILE_WRITE && kind != FAULT_FILE_SYNC) || !strstr(name, ".log"))
+	if ((kind != FAULT_FILE_WRITE && kind != FAULT_FILE_SYNC) || strstr(name, ".log") == NULL)
 		return;
 	hold_hook(&recorder->sync, kind, name);
 	record(recorder, kind == FAULT_FILE_WRITE ? 'w' : 's');

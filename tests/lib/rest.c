@@ -33,7 +33,7 @@ void rest_end(struct rest *rest)
 {
 	int code = 0;
 
-	if (!rest)
+	if (rest == NULL)
 		return;
 	client_destroy(rest->client);
 	if (node_is_alive(rest->node))

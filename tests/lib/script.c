@@ -23,9 +23,9 @@ void script_answer_alike(void *context, const struct stub_request *request,
 
 	script_note(script, request);
 	*reply = script->reply;
-	if (script->status)
-		stub_respond(reply, script->status, script->fields ? script->fields : "",
-			     script->body ? script->body : "");
+	if (script->status != NULL)
+		stub_respond(reply, script->status, script->fields != NULL ? script->fields : "",
+			     script->body != NULL ? script->body : "");
 }
 
 void script_start(struct script *script, stub_answer answer)
@@ -46,10 +46,10 @@ void script_end(struct script *script)
 void script_run(struct script *script, struct program *program, const char *input,
 		const char *const *words)
 {
-	if (script->stub)
+	if (script->stub != NULL)
 		stub_sync(script->stub);
 	program_run(program, input, words);
-	if (script->stub)
+	if (script->stub != NULL)
 		stub_sync(script->stub);
 }
 
@@ -65,11 +65,12 @@ static size_t lines_of(const char *text)
 void script_expect(struct program *program, int status, const char *out, const char *reason)
 {
 	if (program->status != status || strcmp(program->out, out) != 0 ||
-	    (reason && (!strstr(program->err, reason) || lines_of(program->err) != 1)))
+	    (reason != NULL &&
+	     (strstr(program->err, reason) == NULL || lines_of(program->err) != 1)))
 		fail_msg("status %d, printed '%.200s', said '%s'; wanted %d, '%s', '%s'",
 			 program->status, program->out, program->err, status, out,
 			 reason ? reason : "");
-	if (!reason)
+	if (reason == NULL)
 		assert_string_equal(program->err, "");
 	program_release(program);
 }

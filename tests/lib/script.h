@@ -14,13 +14,13 @@ enum { SCRIPT_URL_BYTES = 256, SCRIPT_KEPT_MAX = 64 };
 struct script {
 	struct stub *stub;
 	char url[SCRIPT_URL_BYTES];
-	const char *status;       /* of every response, unless `answer` knows better */
+	const char *status; /* of every response, unless `answer` knows better */
 	const char *fields;
 	const char *body;
-	struct stub_reply reply;  /* for the fields beside the text */
-	char target[SCRIPT_URL_BYTES];   /* of the last request */
+	struct stub_reply reply;       /* for the fields beside the text */
+	char target[SCRIPT_URL_BYTES]; /* of the last request */
 	char head[STUB_HEAD_BYTES];
-	char kept[SCRIPT_KEPT_MAX][32];  /* "METHOD TARGET BODY" of those that were carried out */
+	char kept[SCRIPT_KEPT_MAX][32]; /* "METHOD TARGET BODY" of those that were carried out */
 	unsigned kept_count;
 };
 

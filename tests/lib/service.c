@@ -108,7 +108,7 @@ void service_start(struct service *service, const struct service_options *option
 
 void service_stop(struct service *service)
 {
-	if (service->watchers)
+	if (service->watchers != NULL)
 		(void)ary_watchers_end(service->watchers, SERVICE_PATIENCE_MS);
 	ary_loop_stop(service->loop);
 	ary_watchers_stop(service->watchers);

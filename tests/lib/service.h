@@ -16,10 +16,10 @@
 enum { SERVICE_PATIENCE_MS = 20000 };
 
 struct service_options {
-	uint64_t places;           /* connections that are served; others are surplus */
+	uint64_t places;	   /* connections that are served; others are surplus */
 	uint64_t flight_bytes_max; /* that may be in flight */
-	uint64_t hot_bytes_max;    /* of kept answers; 0: none */
-	uint64_t watchers_max;     /* clients that read changes; 0: nobody can */
+	uint64_t hot_bytes_max;	   /* of kept answers; 0: none */
+	uint64_t watchers_max;	   /* clients that read changes; 0: nobody can */
 	bool is_library_unknown;   /* the HTTP library is taken for a version that nobody tested */
 };
 

@@ -122,8 +122,13 @@ static bool do_task(struct shared_machine *machine, struct task *task, const cha
 static void prepare(struct shared_machine *machine)
 {
 	machine->order = (struct ary_order){
-		.context = machine, .start = start, .run = run, .may_write = may_write,
-		.submit = submit, .settle = settle, .stop = stop,
+		.context = machine,
+		.start = start,
+		.run = run,
+		.may_write = may_write,
+		.submit = submit,
+		.settle = settle,
+		.stop = stop,
 	};
 	machine->options.env = &machine->sim.env;
 	machine->options.order = &machine->order;
@@ -230,8 +235,9 @@ static bool check_founded(struct task *task, struct ary_store *store)
 	const struct ary_ordered_log *log = &task->log;
 
 	if (log->members->count != machine->members.count || log->committed != log->last)
-		return shared_machine_fail(machine, "a new cluster has %zu members, and seq %"
-					   PRIu64 " of %" PRIu64 " is committed",
+		return shared_machine_fail(machine,
+					   "a new cluster has %zu members, and seq %" PRIu64
+					   " of %" PRIu64 " is committed",
 					   log->members->count, log->committed, log->last);
 	struct ary_tail_reader reader = {.seq = 0};
 	struct ary_tail_chunk chunk = {.count_max = 1000, .bytes_max = 1 << 20};
@@ -251,18 +257,23 @@ static bool check_extent(struct shared_machine *machine, const struct ary_ordere
 	const struct model *model = &machine->model;
 
 	if (log->last < model->synced)
-		return shared_machine_fail(machine, "the log ends at seq %" PRIu64 ", and %" PRIu64
-					   " was confirmed", log->last, model->synced);
+		return shared_machine_fail(machine,
+					   "the log ends at seq %" PRIu64 ", and %" PRIu64
+					   " was confirmed",
+					   log->last, model->synced);
 	if (log->last > model_last(model))
-		return shared_machine_fail(machine, "the log ends at seq %" PRIu64 ", and %" PRIu64
-					   " was the last", log->last, model_last(model));
+		return shared_machine_fail(machine,
+					   "the log ends at seq %" PRIu64 ", and %" PRIu64
+					   " was the last",
+					   log->last, model_last(model));
 	if (model_splits_batch(model, log->last) || model_splits_batch(model, log->committed))
 		return shared_machine_fail(machine, "half a batch counts at seq %" PRIu64,
 					   log->last);
 	if (log->committed > model->committed || log->committed < model_stated(model))
-		return shared_machine_fail(machine, "seq %" PRIu64 " counts as committed, and not %"
-					   PRIu64 " to %" PRIu64, log->committed,
-					   model_stated(model), model->committed);
+		return shared_machine_fail(machine,
+					   "seq %" PRIu64 " counts as committed, and not %" PRIu64
+					   " to %" PRIu64,
+					   log->committed, model_stated(model), model->committed);
 	return log->members->count == machine->members.count ||
 	       shared_machine_fail(machine, "%s", "the members are gone");
 }
@@ -338,8 +349,8 @@ static bool check_files(struct shared_machine *machine)
 	if (status != ARY_OK)
 		return shared_machine_fail(machine, "%s", err.text);
 	bool is_old = vote.term == model->vote.term && vote.member == model->vote.member;
-	if (!is_old && (vote.term != model->next_vote.term ||
-			vote.member != model->next_vote.member))
+	if (!is_old &&
+	    (vote.term != model->next_vote.term || vote.member != model->next_vote.member))
 		return shared_machine_fail(machine, "TERM has term %" PRIu64 " and not %" PRIu64,
 					   vote.term, model->vote.term);
 	if (node.id != model->node.id && node.id != model->next_node.id)
@@ -444,8 +455,8 @@ bool shared_machine_note_node(struct shared_machine *machine, uint64_t lost)
 	struct ary_error err;
 	struct ary_dir *root;
 
-	model->next_node = (struct ary_node){.id = machine->members.all[0].id, .cluster = 4711,
-					     .lost = lost};
+	model->next_node =
+		(struct ary_node){.id = machine->members.all[0].id, .cluster = 4711, .lost = lost};
 	ARY_CHECK(ary_dir_open(&machine->sim.env, "store", false, &root, NULL) == ARY_OK);
 	enum ary_status status = ary_node_write(root, &model->next_node, &err);
 	ary_dir_close(root);
@@ -476,8 +487,8 @@ static enum ary_status take(struct task *task, struct ary_store *store)
 	/* A leader also says how much is committed of what was there before. */
 	if (before > model->committed)
 		model->committed += sim_draw(&task->machine->random, before - model->committed);
-	enum ary_status status = ary_tail_take(store, task->lines, task->seq, model->committed,
-					       &task->err);
+	enum ary_status status =
+		ary_tail_take(store, task->lines, task->seq, model->committed, &task->err);
 	if (status == ARY_NO_SPACE && may_fail) {
 		model_cut_void(model);
 		return ARY_OK;
@@ -524,8 +535,9 @@ bool shared_machine_commit(struct shared_machine *machine, uint64_t seq)
 	while (model_splits_batch(model, expected))
 		expected--;
 	if (found.log.committed != expected)
-		return shared_machine_fail(machine, "seq %" PRIu64 " counts as committed, and not %"
-					   PRIu64, found.log.committed, expected);
+		return shared_machine_fail(machine,
+					   "seq %" PRIu64 " counts as committed, and not %" PRIu64,
+					   found.log.committed, expected);
 	return shared_machine_check(machine);
 }
 

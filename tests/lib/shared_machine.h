@@ -30,26 +30,25 @@ enum shared_work {
 struct shared_machine;
 
 /* What stands between the store and the simulated disk: a seeded bug. */
-typedef enum sim_verdict (*shared_bug)(const struct shared_machine *machine,
-				       struct sim_call *call);
+typedef enum sim_verdict (*shared_bug)(const struct shared_machine *machine, struct sim_call *call);
 
 struct shared_machine {
 	struct sim_env sim;
 	struct ary_store_options options;
 	struct ary_order order;
 	struct ary_members members;
-	struct ary_store *store;  /* NULL: not open */
+	struct ary_store *store; /* NULL: not open */
 	struct model model;
 	struct sim_random random;
-	shared_bug bug;           /* or NULL */
+	shared_bug bug; /* or NULL */
 	_Atomic(enum shared_work) work;
 	_Atomic bool leads;
-	uint64_t led_term;        /* in which it has led last; nobody else leads in it */
+	uint64_t led_term; /* in which it has led last; nobody else leads in it */
 	enum shared_fate fate;
-	bool stays;               /* a cancelled group does not end the lead */
-	bool fail_write;          /* the next records do not fit on the disk */
-	uint64_t room;            /* how much of them does, modulo their size */
-	bool fail_sync;           /* the next sync of a log fails */
+	bool stays;		   /* a cancelled group does not end the lead */
+	bool fail_write;	   /* the next records do not fit on the disk */
+	uint64_t room;		   /* how much of them does, modulo their size */
+	bool fail_sync;		   /* the next sync of a log fails */
 	struct ary_upload *upload; /* of a client of this machine; owned */
 	uint64_t upload_parts;
 	bool upload_ended;

@@ -87,8 +87,8 @@ static void add_record(struct model *model, const struct ary_record *record, str
 
 	if (model->count == model->capacity) {
 		model->capacity = model->capacity * 2 + 16;
-		model->records = ary_try_realloc(model->records,
-						 model->capacity * sizeof(*model->records));
+		model->records =
+			ary_try_realloc(model->records, model->capacity * sizeof(*model->records));
 		ARY_CHECK(model->records != NULL);
 	}
 	model->records[model->count++] = (struct model_record){
@@ -236,7 +236,8 @@ static bool check_lines(const struct model *model, const struct ary_ordered_log 
 {
 	while (lines.size > 0) {
 		size_t size = (size_t)((const uint8_t *)memchr(lines.data, '\n', lines.size) -
-				       lines.data) + 1;
+				       lines.data) +
+			      1;
 		const struct ary_bytes line = {lines.data, size};
 		const struct model_record *record = model_find(model, ++*seq);
 

@@ -26,14 +26,14 @@ struct model_record {
 	uint64_t term;
 	uint64_t batch;
 	enum ary_op op;
-	int key;              /* Set, Rm: its number */
-	uint64_t upload;      /* Part, Drop */
+	int key;	 /* Set, Rm: its number */
+	uint64_t upload; /* Part, Drop */
 	uint64_t part;
 	struct ary_record_large large;
-	bool ends;            /* Set: the value expires */
-	size_t offset;        /* of its line in `lines` */
+	bool ends;     /* Set: the value expires */
+	size_t offset; /* of its line in `lines` */
 	size_t size;
-	uint64_t stated;      /* lines without data after this record say that records up to this
+	uint64_t stated; /* lines without data after this record say that records up to this
 			       * seq are committed */
 };
 

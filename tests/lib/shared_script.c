@@ -19,9 +19,9 @@ enum {
 struct script {
 	struct shared_machine machine;
 	struct shared_figures *figures; /* NULL: the power is not cut */
-	struct sim_random random; /* of the states, so that they do not change the script */
+	struct sim_random random;	/* of the states, so that they do not change the script */
 	bool is_compacting;
-	enum sim_op beside;       /* before the compaction's next call of this kind, something else
+	enum sim_op beside; /* before the compaction's next call of this kind, something else
 				   * happens */
 };
 
@@ -158,8 +158,9 @@ static bool write_as_leader(struct shared_machine *machine)
 {
 	uint64_t kind = sim_draw(&machine->random, 12);
 
-	machine->fate = kind == 0 ? SHARED_UNCERTAIN : kind == 1 ? SHARED_CANCELLED
-								 : SHARED_COMMITTED;
+	machine->fate = kind == 0   ? SHARED_UNCERTAIN
+			: kind == 1 ? SHARED_CANCELLED
+				    : SHARED_COMMITTED;
 	machine->stays = sim_draw(&machine->random, 2) == 0;
 	bool is_right = shared_writes_send(machine);
 	machine->fate = SHARED_COMMITTED;
@@ -170,8 +171,8 @@ static bool write_as_leader(struct shared_machine *machine)
 static bool is_beside(const struct sim_call *call)
 {
 	uint64_t log;
-	enum ary_name_kind kind =
-		call->name != NULL ? ary_name_parse(call->name, &log) : ARY_NAME_FOREIGN;
+	enum ary_name_kind kind = call->name != NULL ? ary_name_parse(call->name, &log)
+						     : ARY_NAME_FOREIGN;
 
 	return kind == ARY_NAME_TEMPORARY || kind == ARY_NAME_CACHE;
 }
@@ -283,7 +284,8 @@ static bool begin(struct shared_machine *machine)
 	if (ary_store_open(&options, &store, &err) != ARY_OK)
 		return shared_machine_fail(machine, "no store: %s", err.text);
 	for (uint64_t i = 0; i < count; i++) {
-		struct ary_write write = {.op = ARY_WRITE_SET, .key = model_key((int)i),
+		struct ary_write write = {.op = ARY_WRITE_SET,
+					  .key = model_key((int)i),
 					  .value = ary_bytes_of("from before")};
 
 		if (ary_store_write(store, &write) != ARY_OK)

@@ -14,9 +14,9 @@
 /* What was done, over many scripts. */
 struct shared_figures {
 	uint64_t scripts;
-	uint64_t points;         /* calls before which the power was cut */
-	uint64_t cuts;           /* of them, while the end of the log was cut off */
-	uint64_t votes;          /* of them, while TERM was written */
+	uint64_t points;	 /* calls before which the power was cut */
+	uint64_t cuts;		 /* of them, while the end of the log was cut off */
+	uint64_t votes;		 /* of them, while TERM was written */
 	struct crash_set images; /* distinct states of the disk */
 	struct crash_set checks; /* distinct states, each with what it had to hold */
 };

@@ -105,8 +105,10 @@ static void end_upload(struct maker *maker)
 		record = (struct ary_record){
 			.op = ARY_OP_SET,
 			.key = model_key(number),
-			.large = {.upload = maker->upload, .count = maker->parts,
-				  .part_bytes = part_bytes, .size = maker->parts * part_bytes},
+			.large = {.upload = maker->upload,
+				  .count = maker->parts,
+				  .part_bytes = part_bytes,
+				  .size = maker->parts * part_bytes},
 		};
 	}
 	put(maker, &record);
@@ -147,8 +149,7 @@ void shared_writes_make(struct shared_machine *machine, uint64_t term, struct ar
 		struct ary_record record = {.op = ARY_OP_TERM, .term = term};
 
 		put(&maker, &record);
-	} else if (!model_upload(model, machine->options.part_bytes, &maker.upload,
-				 &maker.parts)) {
+	} else if (!model_upload(model, machine->options.part_bytes, &maker.upload, &maker.parts)) {
 		maker.upload = maker.parts = 0;
 	}
 	for (uint64_t left = draw(machine, 4) + (term == 0); left > 0; left--)
@@ -182,8 +183,8 @@ static void check_answer(struct shared_machine *machine, const struct ary_write 
 		[SHARED_CANCELLED] = ARY_CANCELLED,
 	};
 	struct model *model = &machine->model;
-	const struct model_record *record =
-		write->status == ARY_OK ? model_find(model, write->seq) : NULL;
+	const struct model_record *record = write->status == ARY_OK ? model_find(model, write->seq)
+								    : NULL;
 
 	if (write->status == ARY_CANCELLED || write->status == ARY_NO_SPACE)
 		model_cut_void(model);
@@ -253,8 +254,7 @@ static bool go_on_with_upload(struct shared_machine *machine)
 		if (ary_upload_begin(machine->store, &machine->upload, &err) != ARY_OK)
 			return shared_machine_fail(machine, "no upload: %s", err.text);
 	}
-	bool names = machine->upload_parts > 0 &&
-		     (machine->upload_ended || draw(machine, 3) == 0);
+	bool names = machine->upload_parts > 0 && (machine->upload_ended || draw(machine, 3) == 0);
 	struct ary_write write = {
 		.op = names ? ARY_WRITE_SET : ARY_WRITE_PART,
 		.upload = machine->upload,

@@ -17,16 +17,16 @@ enum { MACHINES_MAX = SIM_MACHINES_MAX, LOG_MAX = 400, GROUP_MAX = 3 };
 
 struct machine {
 	struct ary_consensus *consensus; /* NULL: it is down */
-	struct sim_record log[LOG_MAX];      /* by seq; the base is 1 */
+	struct sim_record log[LOG_MAX];	 /* by seq; the base is 1 */
 	uint64_t last;
 	uint64_t synced;
-	uint64_t end;       /* of what is on the disk; above `last` only by a fault */
-	uint64_t term;      /* on the disk, like the vote */
+	uint64_t end;  /* of what is on the disk; above `last` only by a fault */
+	uint64_t term; /* on the disk, like the vote */
 	uint64_t vote;
 	uint64_t committed;
-	uint64_t group;     /* the last record of a group that waits; 0: there is none */
+	uint64_t group; /* the last record of a group that waits; 0: there is none */
 	bool leads;
-	bool dies;          /* the power fails within the present call */
+	bool dies; /* the power fails within the present call */
 };
 
 struct cluster {
@@ -38,13 +38,13 @@ struct cluster {
 	struct sim_mail mail;
 	bool links[MACHINES_MAX + 1][MACHINES_MAX + 1];
 	uint64_t now_ms;
-	uint64_t contents;                 /* the last one */
-	struct sim_record truth[LOG_MAX];      /* what was committed */
+	uint64_t contents;		  /* the last one */
+	struct sim_record truth[LOG_MAX]; /* what was committed */
 	uint64_t truth_last;
-	uint64_t acknowledged;             /* the highest seq of a write that was acknowledged */
-	struct sim_record answers[LOG_MAX];    /* what was acknowledged, by seq */
+	uint64_t acknowledged;		    /* the highest seq of a write that was acknowledged */
+	struct sim_record answers[LOG_MAX]; /* what was acknowledged, by seq */
 	const char *wrong;
-	unsigned self;                     /* the machine whose code runs */
+	unsigned self; /* the machine whose code runs */
 };
 
 static struct machine *self_of(struct cluster *cluster)
@@ -127,8 +127,7 @@ static enum ary_status take(void *context, const struct ary_message *message, ui
 	return ARY_OK;
 }
 
-static enum ary_status begin_term(void *context, uint64_t term, uint64_t seq,
-				  struct ary_error *err)
+static enum ary_status begin_term(void *context, uint64_t term, uint64_t seq, struct ary_error *err)
 {
 	struct cluster *cluster = context;
 
@@ -146,8 +145,9 @@ static enum ary_status put_members(void *context, const struct ary_members *memb
 
 	(void)err;
 	ARY_CHECK(seq == machine->last + 1);
-	append(machine, (struct sim_record){.term = machine->term, .content = ++cluster->contents,
-					.members = sim_roles(members)});
+	append(machine, (struct sim_record){.term = machine->term,
+					    .content = ++cluster->contents,
+					    .members = sim_roles(members)});
 	cluster->figures->changes++;
 	return ARY_OK;
 }
@@ -239,13 +239,22 @@ static void start(struct cluster *cluster, unsigned id)
 	struct ary_ordered_log log = {.base = 1, .committed = 1, .terms = runs};
 	uint64_t members = 0;
 	const struct ary_consensus_owner owner = {
-		.context = cluster, .store_vote = store_vote, .cut = cut, .take = take,
-		.begin_term = begin_term, .put_members = put_members, .sync = sync_log,
-		.commit = commit, .send = send_message,
+		.context = cluster,
+		.store_vote = store_vote,
+		.cut = cut,
+		.take = take,
+		.begin_term = begin_term,
+		.put_members = put_members,
+		.sync = sync_log,
+		.commit = commit,
+		.send = send_message,
 	};
 	const struct ary_consensus_options options = {
-		.id = id, .election_ms = 1000, .heartbeat_ms = 100,
-		.seed = (uint32_t)sim_draw(&cluster->random, 1 << 30), .now_ms = cluster->now_ms,
+		.id = id,
+		.election_ms = 1000,
+		.heartbeat_ms = 100,
+		.seed = (uint32_t)sim_draw(&cluster->random, 1 << 30),
+		.now_ms = cluster->now_ms,
 	};
 	uint64_t term = machine->term;
 	if (cluster->options->heals && draw(cluster, 4))
@@ -340,11 +349,11 @@ static void write_group(struct cluster *cluster, unsigned id)
 	if (!ary_consensus_may_write(machine->consensus) || machine->last + count + 40 > LOG_MAX)
 		return;
 	for (uint64_t i = 0; i < count; i++)
-		append(machine, (struct sim_record){.term = machine->term,
-						.content = ++cluster->contents});
+		append(machine,
+		       (struct sim_record){.term = machine->term, .content = ++cluster->contents});
 	machine->group = machine->last;
-	enum ary_status status = ary_consensus_open_group(machine->consensus, cluster->now_ms,
-							  machine->last, NULL);
+	enum ary_status status =
+		ary_consensus_open_group(machine->consensus, cluster->now_ms, machine->last, NULL);
 	if (status == ARY_OK)
 		status = sync_log(cluster, NULL);
 	if (status == ARY_OK && cluster->options->fault == SIM_ANSWERS_BEFORE_MAJORITY)
@@ -399,11 +408,11 @@ static void change_members(struct cluster *cluster, unsigned id)
 		return;
 	uint64_t members = sim_roles(ary_consensus_members(machine->consensus));
 	unsigned role = sim_role(members, other);
-	static const uint64_t nexts[] = {
-		[SIM_ABSENT] = SIM_STANDBY, [SIM_STANDBY] = SIM_VOTER, [SIM_VOTER] = SIM_ABSENT};
+	static const uint64_t nexts[] =
+		{[SIM_ABSENT] = SIM_STANDBY, [SIM_STANDBY] = SIM_VOTER, [SIM_VOTER] = SIM_ABSENT};
 	const struct ary_members changed = sim_members(sim_with_role(members, other, nexts[role]));
-	settle(cluster, id, ary_consensus_change(machine->consensus, cluster->now_ms, &changed,
-						 NULL));
+	settle(cluster, id,
+	       ary_consensus_change(machine->consensus, cluster->now_ms, &changed, NULL));
 }
 
 /* ---- What happens ---- */
@@ -509,7 +518,7 @@ static void add_members(struct cluster *cluster)
 	cluster->count = cluster->options->voters + cluster->options->standbys;
 	for (unsigned id = 1; id <= cluster->count; id++)
 		members = sim_with_role(members, id,
-				    id <= cluster->options->voters ? SIM_VOTER : SIM_STANDBY);
+					id <= cluster->options->voters ? SIM_VOTER : SIM_STANDBY);
 	cluster->truth[1] = (struct sim_record){.term = 1, .members = members};
 	for (unsigned id = 1; id <= cluster->count; id++) {
 		struct machine *machine = &cluster->machines[id];

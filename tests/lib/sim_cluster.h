@@ -19,14 +19,14 @@ enum sim_cluster_fault {
 	SIM_ANSWERS_BEFORE_MAJORITY, /* a write is acknowledged after the leader's own sync */
 	SIM_FOLLOWER_SKIPS_SYNC,
 	SIM_VOTE_NOT_STORED,
-	SIM_READS_UNCONFIRMED,       /* the leader answers a read without asking the others */
-	SIM_READS_TOO_EARLY,         /* before the record that begins its term is committed */
-	SIM_TAIL_INDEXED,            /* a start takes all records on the disk as committed */
-	SIM_TAIL_NOT_CUT,            /* what a new leader lacks stays on the disk */
-	SIM_LONE_VOTER_KEEPS_TERM,   /* the only voter begins again in its old term */
-	SIM_LOST_END_IGNORED,        /* one that has lost its last records goes on as before */
-	SIM_HEALED_UNCOMPARED,       /* one with a damaged log keeps records that were replaced */
-	SIM_JOINED_UNCOMPARED,       /* messages count as one although others belong between them */
+	SIM_READS_UNCONFIRMED,	   /* the leader answers a read without asking the others */
+	SIM_READS_TOO_EARLY,	   /* before the record that begins its term is committed */
+	SIM_TAIL_INDEXED,	   /* a start takes all records on the disk as committed */
+	SIM_TAIL_NOT_CUT,	   /* what a new leader lacks stays on the disk */
+	SIM_LONE_VOTER_KEEPS_TERM, /* the only voter begins again in its old term */
+	SIM_LOST_END_IGNORED,	   /* one that has lost its last records goes on as before */
+	SIM_HEALED_UNCOMPARED,	   /* one with a damaged log keeps records that were replaced */
+	SIM_JOINED_UNCOMPARED,	   /* messages count as one although others belong between them */
 	SIM_FAULTS,
 };
 
@@ -35,8 +35,8 @@ struct sim_cluster_options {
 	unsigned voters;   /* 1, 3 or 5 */
 	unsigned standbys; /* get all records, and do not vote */
 	unsigned steps;
-	bool changes;      /* members come, go, and get a vote */
-	bool heals;        /* some have a damaged log when they start again */
+	bool changes; /* members come, go, and get a vote */
+	bool heals;   /* some have a damaged log when they start again */
 	enum sim_cluster_fault fault;
 };
 

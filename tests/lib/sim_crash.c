@@ -118,10 +118,10 @@ static void add_inode(struct crash *crash, int number)
 	const struct sim_inode *inode = crash->disk->inodes[number];
 
 	add_choice(crash, (struct choice){
-		.kind = CHOICE_SIZE,
-		.inode = number,
-		.count = 1 + boundary_count(inode) + inode->size_count,
-	});
+				  .kind = CHOICE_SIZE,
+				  .inode = number,
+				  .count = 1 + boundary_count(inode) + inode->size_count,
+			  });
 	for (size_t i = 0; i < inode->version_count; i++) {
 		uint64_t sector = inode->versions[i].sector;
 		struct choice *choice = find_sector(crash, number, sector);
@@ -129,11 +129,11 @@ static void add_inode(struct crash *crash, int number)
 			choice->count++;
 		else
 			add_choice(crash, (struct choice){
-				.kind = CHOICE_SECTOR,
-				.inode = number,
-				.sector = sector,
-				.count = 2,
-			});
+						  .kind = CHOICE_SECTOR,
+						  .inode = number,
+						  .sector = sector,
+						  .count = 2,
+					  });
 	}
 }
 
@@ -143,8 +143,7 @@ static struct crash *new_crash(const struct sim_disk *disk)
 
 	crash->disk = disk;
 	for (size_t i = 0; i < disk->change_count; i++)
-		add_choice(crash, (struct choice){
-			.kind = CHOICE_CHANGE, .change = i, .count = 2});
+		add_choice(crash, (struct choice){.kind = CHOICE_CHANGE, .change = i, .count = 2});
 	for (int i = 0; i < disk->inode_count; i++) {
 		if (disk->inodes[i]->size_count > 0 && matters(disk, i))
 			add_inode(crash, i);

@@ -18,7 +18,7 @@ uint64_t sim_draw(struct sim_random *random, uint64_t below);
 
 struct sim_crash_options {
 	uint64_t exhaustive_max; /* up to so many states, all of them */
-	unsigned mixes;          /* else so many mixes, beside all and none */
+	unsigned mixes;		 /* else so many mixes, beside all and none */
 	struct sim_random *random;
 };
 

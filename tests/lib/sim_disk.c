@@ -299,8 +299,8 @@ void sim_disk_sync_dir(struct sim_disk *disk, const char *folder)
 
 static void note_sector(struct sim_inode *inode, uint64_t sector)
 {
-	inode->versions = make_room(inode->versions, inode->version_count,
-				    &inode->version_capacity, sizeof(*inode->versions));
+	inode->versions = make_room(inode->versions, inode->version_count, &inode->version_capacity,
+				    sizeof(*inode->versions));
 	struct sim_version *version = &inode->versions[inode->version_count++];
 	memset(version, 0, sizeof(*version));
 	version->sector = sector;

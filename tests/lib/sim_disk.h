@@ -39,17 +39,17 @@ struct sim_version {
 };
 
 struct sim_inode {
-	struct ary_buf cache;         /* what a reader sees */
-	struct ary_buf durable;       /* what was on disk at the last sync */
+	struct ary_buf cache;	      /* what a reader sees */
+	struct ary_buf durable;	      /* what was on disk at the last sync */
 	struct sim_version *versions; /* of sectors, since then, oldest first; owned */
 	size_t version_count;
 	size_t version_capacity;
-	uint64_t *sizes;              /* that it has had since then; owned */
+	uint64_t *sizes; /* that it has had since then; owned */
 	size_t size_count;
 	size_t size_capacity;
-	bool truncated;               /* the last change was of the size */
-	unsigned handles;             /* that have it open */
-	bool always_durable;          /* as its disk */
+	bool truncated;	     /* the last change was of the size */
+	unsigned handles;    /* that have it open */
+	bool always_durable; /* as its disk */
 };
 
 struct sim_name {

@@ -34,18 +34,18 @@ struct sim_call {
 	struct sim_disk *disk; /* the hook may change it */
 	const char *name;      /* of the file as it was opened, on the disk; of a DIR_SYNC "", or
 				* SIM_OUTER for the outer folder */
-	const char *to;        /* RENAME */
-	int inode;             /* OPEN, WRITE, TRUNCATE, SYNC */
+	const char *to;	       /* RENAME */
+	int inode;	       /* OPEN, WRITE, TRUNCATE, SYNC */
 	uint64_t offset;       /* WRITE; the new size of a TRUNCATE */
 	struct ary_bytes data; /* WRITE */
 	bool recovering;       /* as the environment's */
-	bool fails;            /* set by a hook for those that it asks */
+	bool fails;	       /* set by a hook for those that it asks */
 	size_t short_bytes;    /* set by a hook that fails a WRITE: so many are taken */
 };
 
 enum sim_verdict {
 	SIM_DO,
-	SIM_SKIP,       /* answered OK, and not made */
+	SIM_SKIP, /* answered OK, and not made */
 	SIM_FAIL_IO,
 	SIM_FAIL_SPACE,
 };
@@ -55,13 +55,13 @@ typedef enum sim_verdict (*sim_hook)(void *context, struct sim_call *call);
 struct sim_env {
 	struct ary_env env;
 	struct sim_disk disk;
-	struct ary_mutex lock;  /* guards the disk while a call is carried out */
-	sim_hook hook;          /* may be NULL; not to be changed during a call */
+	struct ary_mutex lock; /* guards the disk while a call is carried out */
+	sim_hook hook;	       /* may be NULL; not to be changed during a call */
 	void *hook_context;
-	_Atomic bool frozen;    /* the power is off: changes are answered OK and not made */
+	_Atomic bool frozen; /* the power is off: changes are answered OK and not made */
 	bool locked;
 	_Atomic bool recovering; /* said by the test: a store is being opened on it */
-	bool ticks;             /* each look at a clock moves it on a little */
+	bool ticks;		 /* each look at a clock moves it on a little */
 	_Atomic uint64_t wall_ms;
 	_Atomic uint64_t monotonic_ns;
 	uint64_t random_state;

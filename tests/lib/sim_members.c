@@ -25,7 +25,7 @@ struct ary_members sim_members(uint64_t members)
 		out.count++;
 		member->id = id;
 		member->role = sim_role(members, id) == SIM_VOTER ? ARY_MEMBER_VOTER
-							     : ARY_MEMBER_STANDBY;
+								  : ARY_MEMBER_STANDBY;
 		snprintf(member->address, sizeof(member->address), "m%u:1", id);
 	}
 	return out;
@@ -37,6 +37,7 @@ uint64_t sim_roles(const struct ary_members *members)
 
 	for (size_t i = 0; i < members->count; i++)
 		out = sim_with_role(out, (unsigned)members->all[i].id,
-				members->all[i].role == ARY_MEMBER_VOTER ? SIM_VOTER : SIM_STANDBY);
+				    members->all[i].role == ARY_MEMBER_VOTER ? SIM_VOTER
+									     : SIM_STANDBY);
 	return out;
 }

@@ -18,7 +18,9 @@ void sim_mail_put(struct sim_mail *mail, const struct ary_message *head, unsigne
 	if (mail->count == SIM_MESSAGES_MAX)
 		return;
 	struct sim_message *message = ary_alloc(size);
-	*message = (struct sim_message){.head = *head, .from = from, .to = (unsigned)head->peer,
+	*message = (struct sim_message){.head = *head,
+					.from = from,
+					.to = (unsigned)head->peer,
 					.size = size};
 	message->head.count = count;
 	for (uint64_t i = 0; i < message->head.count; i++) {
@@ -62,7 +64,9 @@ static struct sim_message *append(struct sim_message *message, const struct ary_
 	size_t size = sizeof(struct sim_message) + before + more;
 	struct sim_message *joined = ary_alloc(size);
 
-	*joined = (struct sim_message){.head = *head, .from = message->from, .to = message->to,
+	*joined = (struct sim_message){.head = *head,
+				       .from = message->from,
+				       .to = message->to,
 				       .size = size};
 	memcpy(joined->records, message->records, before);
 	memcpy((uint8_t *)joined->records + before, next->records, more);

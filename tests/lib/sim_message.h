@@ -14,7 +14,7 @@ struct sim_message {
 	struct ary_message head;
 	unsigned from;
 	unsigned to;
-	size_t size; /* with the records */
+	size_t size;		     /* with the records */
 	struct sim_record records[]; /* head.count, at most SIM_MESSAGE_RECORDS_MAX */
 };
 

@@ -24,13 +24,13 @@ _Static_assert(sizeof(struct sim_signal) <= sizeof(pthread_cond_t), "fits into a
 
 struct fiber {
 	ucontext_t context;
-	void *stack;                   /* kept for the next one that takes the place; owned */
+	void *stack; /* kept for the next one that takes the place; owned */
 	void (*function)(void *context);
 	void *argument;
 	bool used;
 	bool done;
 	const struct sim_signal *waits; /* NULL: for nothing */
-	const struct fiber *joins;      /* waits for its end; NULL: for none */
+	const struct fiber *joins;	/* waits for its end; NULL: for none */
 	uint64_t signals_seen;
 	bool limited;
 	bool timed_out;

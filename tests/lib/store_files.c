@@ -39,9 +39,9 @@ static bool read_all(const char *path, struct ary_buf *out)
 {
 	FILE *file = fopen(path, "rb");
 
-	if (!file && errno == ENOENT)
+	if (file == NULL && errno == ENOENT)
 		return false;
-	if (!file)
+	if (file == NULL)
 		give_up("open", path);
 	while (!feof(file) && !ferror(file)) {
 		assert_true(ary_buf_reserve(out, 65536));
@@ -57,7 +57,7 @@ static void write_all(const char *path, const char *mode, struct ary_bytes bytes
 {
 	FILE *file = fopen(path, mode);
 
-	if (!file)
+	if (file == NULL)
 		give_up("create", path);
 	if (bytes.size > 0 && fwrite(bytes.data, 1, bytes.size, file) != bytes.size)
 		give_up("write", path);
@@ -98,7 +98,7 @@ static int visit_folder(const char *path, const char *folder, name_visit visit, 
 		give_up("list", full);
 	for (int i = 0; i < count; i++) {
 		snprintf(name, sizeof(name), "%s%s", folder, names[i]->d_name);
-		if (visit)
+		if (visit != NULL)
 			visit(context, path, name);
 		free(names[i]);
 	}
@@ -274,7 +274,7 @@ static void search_one(void *context, const char *path, const char *name)
 	struct ary_buf bytes = file_read(path, name);
 
 	if (bytes.size > 0 &&
-	    memmem(bytes.data, bytes.size, search->start, strlen(search->start)))
+	    memmem(bytes.data, bytes.size, search->start, strlen(search->start)) != NULL)
 		search->found = true;
 	ary_buf_release(&bytes);
 }

@@ -97,9 +97,9 @@ void store_test_kill(struct store_test *test)
 enum ary_status store_test_write(struct store_test *test, const char *key, const char *value)
 {
 	struct ary_write write = {
-		.op = value ? ARY_WRITE_SET : ARY_WRITE_REMOVE,
+		.op = value != NULL ? ARY_WRITE_SET : ARY_WRITE_REMOVE,
 		.key = ary_bytes_of(key),
-		.value = ary_bytes_of(value ? value : ""),
+		.value = ary_bytes_of(value != NULL ? value : ""),
 	};
 
 	return ary_store_write(test->store, &write);
@@ -108,9 +108,9 @@ enum ary_status store_test_write(struct store_test *test, const char *key, const
 static uint64_t must_write(struct store_test *test, const char *key, const char *value)
 {
 	struct ary_write write = {
-		.op = value ? ARY_WRITE_SET : ARY_WRITE_REMOVE,
+		.op = value != NULL ? ARY_WRITE_SET : ARY_WRITE_REMOVE,
 		.key = ary_bytes_of(key),
-		.value = ary_bytes_of(value ? value : ""),
+		.value = ary_bytes_of(value != NULL ? value : ""),
 	};
 
 	if (ary_store_write(test->store, &write) != ARY_OK)
@@ -135,7 +135,7 @@ void store_test_expect(struct store_test *test, const char *key, const char *val
 	struct ary_value got;
 
 	enum ary_status status = ary_store_get(test->store, ary_bytes_of(key), &got, &err);
-	if (!value) {
+	if (value == NULL) {
 		if (status == ARY_OK)
 			fail_msg("%s has the value %.*s, and should have none", key,
 				 (int)got.value.size, (const char *)got.value.data);
@@ -274,8 +274,8 @@ void store_test_expect_refusal(struct store_test *test, enum ary_status expected
 	if (status != expected)
 		fail_msg("opened with %s, not %s: %s", ary_status_name(status),
 			 ary_status_name(expected), status == ARY_OK ? "" : err.text);
-	for (int i = 0; i < 3 && words[i]; i++) {
-		if (!strstr(err.text, words[i]))
+	for (int i = 0; i < 3 && words[i] != NULL; i++) {
+		if (strstr(err.text, words[i]) == NULL)
 			fail_msg("\"%s\" does not say \"%s\"", err.text, words[i]);
 	}
 	expect_same_verdict(test, &err);
@@ -303,8 +303,9 @@ static size_t draw_value(struct portrait *portrait, struct ary_buf *values, size
 	struct ary_value value;
 
 	assert_int_equal(ary_store_get(portrait->store,
-				       (struct ary_bytes){(const uint8_t *)line, key_bytes},
-				       &value, NULL), ARY_OK);
+				       (struct ary_bytes){(const uint8_t *)line, key_bytes}, &value,
+				       NULL),
+			 ARY_OK);
 	assert_true(ary_buf_append(values, value.value));
 	assert_true(ary_buf_printf(values, " %llu %llu\n", (unsigned long long)value.size,
 				   (unsigned long long)value.about.expires_ms));
@@ -326,14 +327,12 @@ struct ary_buf store_portrait(struct ary_store *store)
 		at = draw_value(&portrait, &values, at);
 	portrait.text.size--;
 	assert_true(ary_buf_append(&portrait.text, ary_buf_view(&values)));
-	assert_true(ary_buf_printf(&portrait.text, "%llu %llu %llu %llu %llu %llu %llu%c",
-				   (unsigned long long)stats.keys,
-				   (unsigned long long)stats.keys_with_expiry,
-				   (unsigned long long)stats.logs,
-				   (unsigned long long)stats.log_bytes,
-				   (unsigned long long)stats.live_bytes,
-				   (unsigned long long)stats.stale_bytes,
-				   (unsigned long long)stats.seq, '\0'));
+	assert_true(ary_buf_printf(
+		&portrait.text, "%llu %llu %llu %llu %llu %llu %llu%c",
+		(unsigned long long)stats.keys, (unsigned long long)stats.keys_with_expiry,
+		(unsigned long long)stats.logs, (unsigned long long)stats.log_bytes,
+		(unsigned long long)stats.live_bytes, (unsigned long long)stats.stale_bytes,
+		(unsigned long long)stats.seq, '\0'));
 	ary_buf_release(&values);
 	return portrait.text;
 }

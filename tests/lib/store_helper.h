@@ -22,7 +22,7 @@ struct store_test {
 	char path[TMPDIR_PATH_BYTES]; /* of the store's directory, in the temporary one */
 	struct fault_env *faults;
 	struct ary_store_options options;
-	struct ary_store *store;      /* NULL while closed */
+	struct ary_store *store; /* NULL while closed */
 };
 
 /* Makes the temporary directory and fills the options: durability always, no reserve, nothing

@@ -13,7 +13,7 @@
 /* The next byte of the connection; -1: none came until END_MS. */
 static int next_byte(struct stream *stream, long long end_ms)
 {
-	struct pollfd wait = { .fd = stream->fd, .events = POLLIN };
+	struct pollfd wait = {.fd = stream->fd, .events = POLLIN};
 	long long rest_ms = end_ms - node_now_ms();
 	ssize_t got;
 
@@ -43,7 +43,7 @@ static long read_line(struct stream *stream, long long end_ms,
 			size_t capacity = 2 * stream->line_capacity + 256;
 			char *line = realloc(stream->line, capacity);
 
-			if (!line)
+			if (line == NULL)
 				return -1;
 			stream->line = line;
 			stream->line_capacity = capacity;
@@ -103,7 +103,7 @@ static void read_head(struct stream *stream)
 	while ((more = read_line(stream, end_ms, next_byte)) > 1) {
 		char *head = realloc(stream->head, size + (size_t)more + 2);
 
-		if (!head)
+		if (head == NULL)
 			return;
 		stream->head = head;
 		memcpy(head + size, stream->line, (size_t)more);
@@ -111,7 +111,8 @@ static void read_head(struct stream *stream)
 		head[size++] = '\n';
 		head[size] = '\0';
 	}
-	if (more != 1 || !stream->head || sscanf(stream->head, "HTTP/1.1 %d", &stream->status) != 1)
+	if (more != 1 || stream->head == NULL ||
+	    sscanf(stream->head, "HTTP/1.1 %d", &stream->status) != 1)
 		return;
 	stream->is_chunked = strstr(stream->head, "\nTransfer-Encoding: chunked\r") != NULL;
 }

@@ -10,14 +10,14 @@
 
 struct stream {
 	int fd;
-	char *head;        /* of the reply, terminated; NULL: none came */
-	int status;        /* 0: as above */
+	char *head; /* of the reply, terminated; NULL: none came */
+	int status; /* 0: as above */
 	bool is_chunked;
 	size_t chunk_left; /* bytes of the present chunk that were not read yet */
 	bool is_complete;  /* the last chunk came, or without chunks the end of the connection */
 	char *line;
 	size_t line_capacity;
-	char bytes[4096];  /* received, and not read yet */
+	char bytes[4096]; /* received, and not read yet */
 	size_t from;
 	size_t to;
 };

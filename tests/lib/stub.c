@@ -114,14 +114,14 @@ static bool receive_chunks(int fd, struct stub_request *request)
 static bool receive_body(int fd, struct stub_request *request)
 {
 	const char *length = strstr(request->head, "Content-Length: ");
-	size_t size = length ? strtoul(length + strlen("Content-Length: "), NULL, 10) : 0;
+	size_t size = length != NULL ? strtoul(length + strlen("Content-Length: "), NULL, 10) : 0;
 
 	if (size >= STUB_BODY_BYTES)
 		return false;
-	if (strstr(request->head, "Expect: 100-continue") &&
+	if (strstr(request->head, "Expect: 100-continue") != NULL &&
 	    !send_all(fd, "HTTP/1.1 100 Continue\r\n\r\n", 25))
 		return false;
-	if (strstr(request->head, "Transfer-Encoding: chunked"))
+	if (strstr(request->head, "Transfer-Encoding: chunked") != NULL)
 		return receive_chunks(fd, request);
 	return receive_bytes(fd, request, size);
 }
@@ -150,7 +150,7 @@ static bool send_rest(int fd, const struct stub_reply *reply)
 		if (!send_all(fd, "\n", 1))
 			return false;
 	}
-	return !reply->rest || send_all(fd, reply->rest, strlen(reply->rest));
+	return reply->rest == NULL || send_all(fd, reply->rest, strlen(reply->rest));
 }
 
 /* Takes one request and answers it. False: the connection has ended. */
@@ -182,7 +182,7 @@ static void *serve(void *context)
 	struct stub_request *request = calloc(1, sizeof(*request));
 	struct stub_reply *reply = calloc(1, sizeof(*reply));
 
-	while (request && reply && serve_one(connection, request, reply))
+	while (request != NULL && reply != NULL && serve_one(connection, request, reply))
 		continue;
 	free(request);
 	free(reply);
@@ -198,7 +198,7 @@ static void open_connection(struct stub *stub, int fd)
 
 	pthread_mutex_lock(&stub->mutex);
 	connection = &stub->connections[stub->connection_count];
-	*connection = (struct connection){ .stub = stub, .fd = fd };
+	*connection = (struct connection){.stub = stub, .fd = fd};
 	if (!stub->ends && stub->connection_count < CONNECTIONS_MAX &&
 	    pthread_create(&connection->thread, NULL, serve, connection) == 0)
 		stub->connection_count++;
@@ -265,7 +265,7 @@ void stub_restart(struct stub *stub, unsigned away_ms)
 
 struct stub *stub_start(stub_answer answer, void *context)
 {
-	struct sockaddr_in address = { .sin_port = 0 };
+	struct sockaddr_in address = {.sin_port = 0};
 	socklen_t size = sizeof(address);
 	struct stub *stub = calloc(1, sizeof(*stub));
 

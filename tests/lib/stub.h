@@ -14,7 +14,7 @@ enum { STUB_HEAD_BYTES = 16384, STUB_BODY_BYTES = 65536, STUB_REPLY_BYTES = 4096
 struct stub;
 
 struct stub_request {
-	unsigned number;        /* of all requests, from 1 */
+	unsigned number;	/* of all requests, from 1 */
 	unsigned on_connection; /* of those on its connection, from 1 */
 	char method[16];
 	char target[4096];
@@ -28,11 +28,11 @@ struct stub_request {
 struct stub_reply {
 	char text[STUB_REPLY_BYTES];
 	size_t filler_bytes;
-	unsigned drips;         /* before `rest`, sends a newline so many times, */
-	unsigned drip_ms;       /* each after so long a pause */
-	const char *rest;       /* borrowed; may be NULL */
-	bool closes;            /* ends the connection */
-	bool hangs;             /* sends nothing, and holds the connection open */
+	unsigned drips;	  /* before `rest`, sends a newline so many times, */
+	unsigned drip_ms; /* each after so long a pause */
+	const char *rest; /* borrowed; may be NULL */
+	bool closes;	  /* ends the connection */
+	bool hangs;	  /* sends nothing, and holds the connection open */
 };
 
 /* Answers REQUEST into REPLY, which is empty. Called for one request at a time. */

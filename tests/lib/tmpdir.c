@@ -18,10 +18,10 @@ void tmpdir_create(struct tmpdir *tmpdir)
 {
 	const char *base = getenv("TMPDIR");
 
-	if (!base || !*base)
+	if (base == NULL || !*base)
 		base = "/tmp";
 	int size = snprintf(tmpdir->path, sizeof(tmpdir->path), "%s/ary-XXXXXX", base);
-	if (size < 0 || (size_t)size >= sizeof(tmpdir->path) || !mkdtemp(tmpdir->path))
+	if (size < 0 || (size_t)size >= sizeof(tmpdir->path) || mkdtemp(tmpdir->path) == NULL)
 		give_up("make a directory below", base);
 }
 

@@ -26,7 +26,7 @@ static long long now_ms(void)
 
 int wire_open(int port)
 {
-	struct sockaddr_in address = { .sin_family = AF_INET };
+	struct sockaddr_in address = {.sin_family = AF_INET};
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	int on = 1;
 
@@ -51,7 +51,7 @@ void wire_close(int fd)
 
 bool wire_send(int fd, const void *data, size_t size)
 {
-	exchange_sends(fd, (struct exchange_bytes){ data, size });
+	exchange_sends(fd, (struct exchange_bytes){data, size});
 	return wire_send_on(fd, data, size);
 }
 
@@ -74,7 +74,7 @@ bool wire_send_on(int fd, const void *data, size_t size)
 
 static bool wait_readable(int fd, long long end_ms)
 {
-	struct pollfd wait = { .fd = fd, .events = POLLIN };
+	struct pollfd wait = {.fd = fd, .events = POLLIN};
 
 	for (;;) {
 		long long rest = end_ms - now_ms();
@@ -107,7 +107,7 @@ static bool make_room(struct wire_reply *reply, size_t size)
 {
 	char *data = realloc(reply->data, size + 1);
 
-	if (data)
+	if (data != NULL)
 		reply->data = data;
 	return data != NULL;
 }
@@ -138,7 +138,7 @@ static size_t head_part(const char *text, size_t size, size_t more, bool *ends)
 	const char *end = memmem(text + from, size + more - from, "\r\n\r\n", 4);
 
 	*ends = end != NULL;
-	return end ? (size_t)(end - text) + 4 - size : more;
+	return end != NULL ? (size_t)(end - text) + 4 - size : more;
 }
 
 /* Looks at what is there before it takes it, so that nothing of the next response is taken. */
@@ -169,9 +169,9 @@ static bool receive_head(int fd, struct wire_reply *reply, long long end_ms)
 const char *wire_header(const struct wire_reply *reply, const char *name, char *out, size_t size)
 {
 	size_t name_size = strlen(name);
-	const char *line = reply->data ? strstr(reply->data, "\r\n") : NULL;
+	const char *line = reply->data != NULL ? strstr(reply->data, "\r\n") : NULL;
 
-	while (line && (size_t)(line - reply->data) + 4 < reply->head_size) {
+	while (line != NULL && (size_t)(line - reply->data) + 4 < reply->head_size) {
 		const char *end = strstr(line + 2, "\r\n");
 
 		line += 2;
@@ -197,12 +197,12 @@ int wire_receive(int fd, bool has_body, int timeout_ms, struct wire_reply *reply
 		return 0;
 	if (sscanf(reply->data, "HTTP/1.%*1[01] %d", &status) != 1)
 		return 0;
-	if (has_body && wire_header(reply, "Content-Length", text, sizeof(text)))
+	if (has_body && wire_header(reply, "Content-Length", text, sizeof(text)) != NULL)
 		reply->body_size = (size_t)strtoull(text, NULL, 10);
 	if (!receive_more(fd, reply, reply->head_size, reply->body_size, end_ms))
 		return 0;
-	exchange_got(fd, (struct exchange_bytes){ reply->data, reply->head_size },
-		     (struct exchange_bytes){ reply->data + reply->head_size, reply->body_size });
+	exchange_got(fd, (struct exchange_bytes){reply->data, reply->head_size},
+		     (struct exchange_bytes){reply->data + reply->head_size, reply->body_size});
 	reply->status = status;
 	return status;
 }

@@ -12,11 +12,11 @@ enum { WIRE_TIMEOUT_MS = 20000 };
 
 /* One response as received. */
 struct wire_reply {
-	int status;          /* 0: the connection ended, or time ran out, before a whole one */
-	char *data;          /* the head, terminated, and the body after it; owned */
-	size_t head_size;    /* its empty line included */
+	int status;	  /* 0: the connection ended, or time ran out, before a whole one */
+	char *data;	  /* the head, terminated, and the body after it; owned */
+	size_t head_size; /* its empty line included */
 	size_t body_size;
-	bool is_closed;      /* the connection ended */
+	bool is_closed; /* the connection ended */
 };
 
 /* Connects to PORT. Answers the socket, or -1. */

@@ -11,7 +11,7 @@ static void note_done(struct ary_write *write)
 {
 	struct write_batch *batch = write->context;
 
-	if (batch->on_done)
+	if (batch->on_done != NULL)
 		batch->on_done(batch->on_done_context, write);
 	ary_mutex_lock(&batch->lock);
 	batch->done_count++;
@@ -40,9 +40,9 @@ struct ary_write *write_batch_add(struct write_batch *batch, const char *key, co
 	ARY_CHECK(batch->count < WRITE_BATCH_MAX);
 	size_t i = batch->count++;
 	snprintf(batch->keys[i], WRITE_BATCH_TEXT_BYTES, "%s", key);
-	snprintf(batch->values[i], WRITE_BATCH_TEXT_BYTES, "%s", value ? value : "");
+	snprintf(batch->values[i], WRITE_BATCH_TEXT_BYTES, "%s", value != NULL ? value : "");
 	batch->writes[i] = (struct ary_write){
-		.op = value ? ARY_WRITE_SET : ARY_WRITE_REMOVE,
+		.op = value != NULL ? ARY_WRITE_SET : ARY_WRITE_REMOVE,
 		.key = ary_bytes_of(batch->keys[i]),
 		.value = ary_bytes_of(batch->values[i]),
 		.done = note_done,

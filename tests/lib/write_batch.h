@@ -19,7 +19,7 @@ struct write_batch {
 	size_t count;
 	struct ary_mutex lock;
 	struct ary_cond cond;
-	size_t done_count; /* under lock */
+	size_t done_count;					       /* under lock */
 	void (*on_done)(void *context, const struct ary_write *write); /* may be NULL */
 	void *on_done_context;
 };

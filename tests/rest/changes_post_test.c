@@ -19,7 +19,7 @@ enum { PAUSE_MS = 1700, REPLY_MS = 20000 };
 
 static int setup(void **state)
 {
-	static const char *const options[] = { "--batch-bytes-max", "100000", NULL };
+	static const char *const options[] = {"--batch-bytes-max", "100000", NULL};
 
 	*state = rest_start(options);
 	return 0;
@@ -29,7 +29,7 @@ EACH(setup, rest_teardown);
 
 static int setup_brief(void **state)
 {
-	static const char *const options[] = { "--body-timeout-ms", "6000", NULL };
+	static const char *const options[] = {"--body-timeout-ms", "6000", NULL};
 
 	*state = rest_start(options);
 	return 0;
@@ -187,7 +187,7 @@ TEST_WITH(silence_ends_it, setup_brief, rest_teardown)
 /* Sends SIZE bytes. False: the server has ended the connection. */
 static bool send_on(int fd, const char *bytes, size_t size)
 {
-	struct pollfd full = { .fd = fd, .events = POLLOUT };
+	struct pollfd full = {.fd = fd, .events = POLLOUT};
 
 	while (size > 0) {
 		ssize_t sent = send(fd, bytes, size, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -210,8 +210,8 @@ TEST_WITH(a_client_that_takes_no_replies_is_cut_off, NULL, NULL)
 {
 	enum { CHANGES = 10000, CHANGE_BYTES = 39, REQUESTS_MAX = 500, HEAD_BYTES_MAX = 99 };
 	static const char change[] = "{\"cmd\":\"Set\",\"key\":\"%05d\",\"value\":\"\"},";
-	static const char *const options[] = { "--reply-timeout-ms", "1000", "--durability",
-					       "never", NULL };
+	static const char *const options[] = {"--reply-timeout-ms", "1000", "--durability", "never",
+					      NULL};
 	struct rest *rest = rest_start(options);
 	size_t size = (size_t)CHANGES * CHANGE_BYTES + 1;
 	char *request = malloc(size + HEAD_BYTES_MAX);
@@ -219,8 +219,10 @@ TEST_WITH(a_client_that_takes_no_replies_is_cut_off, NULL, NULL)
 	int count = 0;
 
 	assert_true(fd >= 0 && request != NULL);
-	size_t end = (size_t)snprintf(request, HEAD_BYTES_MAX, "POST /changes HTTP/1.1\r\n"
-				      "Host: h\r\nContent-Length: %zu\r\n\r\n[", size);
+	size_t end = (size_t)snprintf(request, HEAD_BYTES_MAX,
+				      "POST /changes HTTP/1.1\r\n"
+				      "Host: h\r\nContent-Length: %zu\r\n\r\n[",
+				      size);
 	for (int i = 0; i < CHANGES; i++)
 		end += (size_t)snprintf(request + end, CHANGE_BYTES + 1, change, i);
 	request[end - 1] = ']';

@@ -212,8 +212,11 @@ TEST(connections_outlive_a_clock_that_is_set)
 /* POST of a value; the key that it got is greater than that in LAST, which it replaces. */
 static void add_behind(struct rest *rest, char last[CLIENT_HEADER_BYTES])
 {
-	struct client_request request = { .method = "POST", .target = "/keys", .body = "v",
-					  .body_size = 1, .has_body = true };
+	struct client_request request = {.method = "POST",
+					 .target = "/keys",
+					 .body = "v",
+					 .body_size = 1,
+					 .has_body = true};
 	char location[CLIENT_HEADER_BYTES];
 	struct client_reply reply;
 

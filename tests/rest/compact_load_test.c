@@ -75,7 +75,7 @@ static long peak_kib(const struct node *node)
 	snprintf(path, sizeof(path), "/proc/%d/status", (int)node->pid);
 	FILE *file = fopen(path, "r");
 	assert_non_null(file);
-	while (kib < 0 && fgets(line, sizeof(line), file))
+	while (kib < 0 && fgets(line, sizeof(line), file) != NULL)
 		if (strncmp(line, what, sizeof(what) - 1) == 0)
 			kib = strtol(line + sizeof(what), NULL, 10);
 	fclose(file);
@@ -115,8 +115,8 @@ static json_t *compact_reading(struct rest *rest, size_t keys, size_t *reads_out
 	} while (!atomic_load(&compaction.done));
 	pthread_join(compaction.thread, NULL);
 	assert_int_equal(compaction.reply.status, 200);
-	json_t *report = json_loadb((const char *)compaction.reply.body,
-				    compaction.reply.body_size, 0, NULL);
+	json_t *report = json_loadb((const char *)compaction.reply.body, compaction.reply.body_size,
+				    0, NULL);
 	assert_non_null(report);
 	client_reply_release(&compaction.reply);
 	client_destroy(compaction.client);
@@ -159,15 +159,14 @@ TEST(half_garbage_under_load)
 	/* Both went on beside the compaction. */
 	assert_true(reads > 0 && writes > 0);
 	print_message("%zu MiB: %lld of %lld bytes left, %lld written; memory %ld KiB before, "
-		      "%ld more at most; %zu reads and %zu writes meanwhile\n", size_mib(),
-		      number(report, "bytes_after"), number(report, "bytes_before"),
-		      number(report, "written_bytes"), kib_before, growth,
-		      reads, writes);
+		      "%ld more at most; %zu reads and %zu writes meanwhile\n",
+		      size_mib(), number(report, "bytes_after"), number(report, "bytes_before"),
+		      number(report, "written_bytes"), kib_before, growth, reads, writes);
 	assert_true(number(report, "bytes_after") < number(report, "bytes_before") * 6 / 10);
 	/* The address sanitizer keeps what was freed. */
 	if (!SANITIZED)
-		assert_in_range(growth, 0, growth_max < GROWTH_KIB_MAX ? growth_max
-								       : GROWTH_KIB_MAX);
+		assert_in_range(growth, 0,
+				growth_max < GROWTH_KIB_MAX ? growth_max : GROWTH_KIB_MAX);
 	json_decref(report);
 	load_stop(load);
 	node_kill(rest->node);

@@ -14,8 +14,8 @@ enum { KEYS = 50, ROUNDS = 20, JOINERS = 6, ENOUGH_WRITES = 300 };
 
 static int setup(void **state)
 {
-	static const char *const options[] = { "--rotate-bytes", "16384",
-					       "--compact-stale-bytes", "0", NULL };
+	static const char *const options[] = {"--rotate-bytes", "16384", "--compact-stale-bytes",
+					      "0", NULL};
 
 	*state = rest_start(options);
 	return 0;
@@ -107,8 +107,8 @@ TEST(compaction_can_be_started_and_watched)
 	char text[CLIENT_HEADER_BYTES];
 
 	overwrite(rest);
-	assert_int_equal(client_ask(rest->client, "POST", "/compact", "Prefer: respond-async",
-				    &reply), 202);
+	assert_int_equal(
+		client_ask(rest->client, "POST", "/compact", "Prefer: respond-async", &reply), 202);
 	assert_string_equal(client_header(&reply, "Location", text), "/compact?run=1");
 	client_reply_release(&reply);
 	assert_int_equal(client_ask(rest->client, "GET", text, NULL, &reply), 200);

@@ -22,8 +22,8 @@ static void *create(void *context)
 	struct client_reply reply;
 
 	pthread_barrier_wait(creator->start);
-	creator->status = client_put(creator->client, "/keys/once", "v", 1, "If-None-Match: *",
-				     &reply);
+	creator->status =
+		client_put(creator->client, "/keys/once", "v", 1, "If-None-Match: *", &reply);
 	client_reply_release(&reply);
 	return NULL;
 }

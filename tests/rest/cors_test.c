@@ -15,8 +15,8 @@
 static int setup(void **state)
 {
 	static const char origins[] = "https://a.example, " APP;
-	static const char *const options[] = { "--cors-origin", origins,
-					       "--max-value-bytes", "1000", NULL };
+	static const char *const options[] = {"--cors-origin", origins, "--max-value-bytes", "1000",
+					      NULL};
 
 	*state = rest_start(options);
 	return 0;
@@ -42,8 +42,9 @@ TEST(a_browser_is_told_what_it_may_send)
 		NULL,
 	};
 	struct rest *rest = *state;
-	struct client_request request = { .method = "OPTIONS", .target = "/keys/a%2Fb",
-					  .headers = headers };
+	struct client_request request = {.method = "OPTIONS",
+					 .target = "/keys/a%2Fb",
+					 .headers = headers};
 	struct client_reply reply;
 	char found[CLIENT_HEADER_BYTES];
 
@@ -74,7 +75,7 @@ static void exchange(struct rest *rest, const char *line, const char *rest_of_it
 	const char *allowed =
 		wire_header(&reply, "Access-Control-Allow-Origin", found, sizeof(found));
 	assert_int_equal(allowed != NULL, is_allowed);
-	if (allowed)
+	if (allowed != NULL)
 		assert_string_equal(allowed, origin);
 	assert_string_equal(wire_header(&reply, "Vary", found, sizeof(found)), "Origin");
 	wire_reply_release(&reply);
@@ -88,19 +89,21 @@ TEST(a_page_reads_every_answer)
 		const char *rest;
 		int status;
 	} rows[] = {
-		{ "PUT /keys/k HTTP/1.1", "Host: h\r\nContent-Length: 3\r\n\r\none", 201 },
-		{ "PUT /keys/k HTTP/1.1", "Host: h\r\nContent-Length: 3\r\n\r\ntwo", 204 },
-		{ "GET /keys/k HTTP/1.1", "Host: h\r\n\r\n", 200 },
-		{ "GET /keys/k HTTP/1.1", "Host: h\r\nIf-None-Match: *\r\n\r\n", 304 },
-		{ "GET /keys/none HTTP/1.1", "Host: h\r\n\r\n", 404 },
-		{ "PATCH /keys/k HTTP/1.1", "Host: h\r\n\r\n", 405 },
-		{ "PUT /keys/k HTTP/1.1", "Host: h\r\nIf-None-Match: *\r\n\r\n", 412 },
-		{ "PUT /keys/k HTTP/1.1", "Host: h\r\nContent-Length: 1001\r\n"
-		  "Expect: 100-continue\r\n\r\n", 413 },
-		{ "GET /keys/k HTTP/1.1", "Host: h\r\nHost: h\r\n\r\n", 400 },
-		{ "GET /keys/k HTTP/1.1", "Host: h\r\nExpect: rain\r\n\r\n", 417 },
-		{ "put /keys/k HTTP/1.1", "Host: h\r\nContent-Length: 0\r\n\r\n", 501 },
-		{ "DELETE /keys/k HTTP/1.1", "Host: h\r\n\r\n", 204 },
+		{"PUT /keys/k HTTP/1.1", "Host: h\r\nContent-Length: 3\r\n\r\none", 201},
+		{"PUT /keys/k HTTP/1.1", "Host: h\r\nContent-Length: 3\r\n\r\ntwo", 204},
+		{"GET /keys/k HTTP/1.1", "Host: h\r\n\r\n", 200},
+		{"GET /keys/k HTTP/1.1", "Host: h\r\nIf-None-Match: *\r\n\r\n", 304},
+		{"GET /keys/none HTTP/1.1", "Host: h\r\n\r\n", 404},
+		{"PATCH /keys/k HTTP/1.1", "Host: h\r\n\r\n", 405},
+		{"PUT /keys/k HTTP/1.1", "Host: h\r\nIf-None-Match: *\r\n\r\n", 412},
+		{"PUT /keys/k HTTP/1.1",
+		 "Host: h\r\nContent-Length: 1001\r\n"
+		 "Expect: 100-continue\r\n\r\n",
+		 413},
+		{"GET /keys/k HTTP/1.1", "Host: h\r\nHost: h\r\n\r\n", 400},
+		{"GET /keys/k HTTP/1.1", "Host: h\r\nExpect: rain\r\n\r\n", 417},
+		{"put /keys/k HTTP/1.1", "Host: h\r\nContent-Length: 0\r\n\r\n", 501},
+		{"DELETE /keys/k HTTP/1.1", "Host: h\r\n\r\n", 204},
 	};
 	struct rest *rest = *state;
 

@@ -28,11 +28,11 @@ enum {
 
 /* What all connections share. */
 struct work {
-	atomic_long wanted;       /* increments that nobody has begun yet */
+	atomic_long wanted; /* increments that nobody has begun yet */
 	atomic_long acknowledged;
-	atomic_long unanswered;   /* that may have happened or not */
+	atomic_long unanswered; /* that may have happened or not */
 	atomic_long conflicts;
-	atomic_long wrong;        /* answers that no right server gives */
+	atomic_long wrong; /* answers that no right server gives */
 };
 
 struct counter_client {
@@ -60,7 +60,7 @@ static long read_counter(struct client *client, const char *target, long *value_
 	if (status == 200) {
 		*value_out = strtol((const char *)reply.body, NULL, 10);
 		snprintf(condition, CONDITION_BYTES, "If-Match: %s",
-			 client_header(&reply, "ETag", etag) ? etag : "none");
+			 client_header(&reply, "ETag", etag) != NULL ? etag : "none");
 	}
 	client_reply_release(&reply);
 	return status;
@@ -116,7 +116,7 @@ static void *count_up(void *context)
 static void start(struct counter_client clients[CONNECTIONS], struct work *work, int port)
 {
 	for (unsigned i = 0; i < CONNECTIONS; i++) {
-		clients[i] = (struct counter_client){ .work = work, .random = i * 7919u };
+		clients[i] = (struct counter_client){.work = work, .random = i * 7919u};
 		clients[i].client = client_create(port);
 		assert_non_null(clients[i].client);
 		assert_int_equal(pthread_create(&clients[i].thread, NULL, count_up, &clients[i]),
@@ -154,7 +154,7 @@ static long sum(struct rest *rest)
 static void count(struct rest *rest, long increments)
 {
 	struct counter_client clients[CONNECTIONS];
-	struct work work = { .wanted = increments };
+	struct work work = {.wanted = increments};
 
 	start(clients, &work, rest->node->port);
 	join(clients, &work);
@@ -174,7 +174,7 @@ static void kill_and_restart(struct rest *rest)
 static long count_and_kill(struct rest *rest, long before)
 {
 	struct counter_client clients[CONNECTIONS];
-	struct work work = { .wanted = INCREMENTS };
+	struct work work = {.wanted = INCREMENTS};
 	long long end = node_now_ms() + GIVE_UP_MS;
 	long after;
 

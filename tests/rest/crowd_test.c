@@ -64,13 +64,14 @@ static int take_place(int port, struct wire_reply *reply)
 
 static void begin(struct crowd *crowd)
 {
-	static const char *const options[] = { "--connections-max", "8", "--threads", "4",
-					       "--idle-timeout-ms", "600000",
-					       "--header-timeout-ms", "600000", NULL };
+	static const char *const options[] = {
+		"--connections-max",   "8",	 "--threads", "4", "--idle-timeout-ms", "600000",
+		"--header-timeout-ms", "600000", NULL};
 
 	crowd->node = node_start(options);
 	assert_int_equal(ask(crowd->node->port, "PUT /keys/crowd HTTP/1.1\r\nHost: h\r\n"
-						"Content-Length: 3\r\n\r\nold"), 201);
+						"Content-Length: 3\r\n\r\nold"),
+			 201);
 	for (int i = 0; i < PLACES; i++) {
 		struct wire_reply reply;
 
@@ -118,7 +119,7 @@ static void expect_served_soon(int port)
 
 TEST(one_too_many_is_turned_away)
 {
-	static const char *const probes[] = { "/livez", "/readyz", "/healthz", "/readyz?verbose" };
+	static const char *const probes[] = {"/livez", "/readyz", "/healthz", "/readyz?verbose"};
 	struct crowd crowd;
 	int port;
 

@@ -66,7 +66,7 @@ static int ask(struct rest *rest)
 struct taken {
 	size_t head_bytes; /* 0: the head is not complete */
 	size_t body_bytes;
-	size_t matched;    /* of the empty line that ends the head */
+	size_t matched; /* of the empty line that ends the head */
 	bool wrong;
 	char step[STEP_BYTES];
 };

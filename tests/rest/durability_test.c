@@ -9,7 +9,7 @@
 
 static int setup(void **state)
 {
-	static const char *const options[] = { "--durability", "never", NULL };
+	static const char *const options[] = {"--durability", "never", NULL};
 
 	*state = rest_start(options);
 	return 0;
@@ -41,7 +41,7 @@ static void expect(struct rest *rest, const char *method, const char *target, co
 		client_ask(rest->client, method, target, header, &reply);
 	assert_int_equal(reply.status, 204);
 	assert_int_equal(client_header(&reply, "Aryavarth-Durability", found) != NULL, got != NULL);
-	if (got)
+	if (got != NULL)
 		assert_string_equal(found, got);
 	client_reply_release(&reply);
 }
@@ -63,18 +63,19 @@ TEST(a_write_that_asks_is_synced)
 	assert_int_equal(syncs(rest), before + 3);
 }
 
-static void expect_changes(struct rest *rest, const char *target, const char *body,
-			   const char *got)
+static void expect_changes(struct rest *rest, const char *target, const char *body, const char *got)
 {
-	const struct client_request request = { .method = "POST", .target = target,
-						.body = body, .body_size = strlen(body),
-						.has_body = true };
+	const struct client_request request = {.method = "POST",
+					       .target = target,
+					       .body = body,
+					       .body_size = strlen(body),
+					       .has_body = true};
 	char found[CLIENT_HEADER_BYTES];
 	struct client_reply reply;
 
 	assert_int_equal(client_send(rest->client, &request, &reply), 200);
 	assert_int_equal(client_header(&reply, "Aryavarth-Durability", found) != NULL, got != NULL);
-	if (got)
+	if (got != NULL)
 		assert_string_equal(found, got);
 	client_reply_release(&reply);
 }
@@ -86,8 +87,8 @@ TEST(changes_that_ask_are_synced)
 		"{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"1\"}\n",
 		"[{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"1\"}]",
 	};
-	static const char *const empty[] = { "\n", "[]" };
-	static const char *const options[] = { "--durability", "always", NULL };
+	static const char *const empty[] = {"\n", "[]"};
+	static const char *const options[] = {"--durability", "always", NULL};
 	struct rest *rest = *state;
 	struct rest *strict = rest_start(options);
 

@@ -18,8 +18,8 @@ enum { PATIENCE_MS = 20000, BODY_TIMEOUT_MS = 60000 };
  * bytes come in; and no kept answers, which need no room. */
 static int setup(void **state)
 {
-	static const char *const options[] = { "--flight-bytes-max", "8MiB", "--threads", "1",
-					       "--hot-bytes", "0", NULL };
+	static const char *const options[] = {"--flight-bytes-max", "8MiB", "--threads", "1",
+					      "--hot-bytes",	    "0",    NULL};
 
 	*state = rest_start(options);
 	return 0;
@@ -37,8 +37,8 @@ static int upload(struct rest *rest, const char *key, size_t size, size_t sent)
 	assert_non_null(bytes);
 	assert_true(fd >= 0);
 	head = snprintf(bytes, 256,
-			"PUT /keys/%s HTTP/1.1\r\nHost: h\r\nContent-Length: %zu\r\n\r\n",
-			key, size);
+			"PUT /keys/%s HTTP/1.1\r\nHost: h\r\nContent-Length: %zu\r\n\r\n", key,
+			size);
 	memset(bytes + head, 'u', sent);
 	assert_true(wire_send(fd, bytes, (size_t)head + sent));
 	free(bytes);
@@ -58,7 +58,7 @@ static void finish(int fd)
 
 static void reset(int fd)
 {
-	struct linger linger = { .l_onoff = 1, .l_linger = 0 };
+	struct linger linger = {.l_onoff = 1, .l_linger = 0};
 
 	setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger));
 	wire_close(fd);
@@ -270,9 +270,8 @@ TEST(client_that_ended_its_side_is_answered)
 
 TEST(room_comes_back_after_a_timeout)
 {
-	static const char *const options[] = { "--flight-bytes-max", "8MiB",
-					       "--body-timeout-ms", "3000", "--threads", "1",
-					       NULL };
+	static const char *const options[] = {
+		"--flight-bytes-max", "8MiB", "--body-timeout-ms", "3000", "--threads", "1", NULL};
 	struct rest *rest = rest_start(options);
 	int fds[PIECES];
 
@@ -358,7 +357,7 @@ TEST(room_comes_back_after_a_reply_is_read)
 static void disturb(struct rest *rest, int round)
 {
 	static const char ask[] = "GET /keys/mixed-0 HTTP/1.1\r\nHost: h\r\n\r\n";
-	static const size_t sent[] = { 50000, 100000, 1, 100000 };
+	static const size_t sent[] = {50000, 100000, 1, 100000};
 	char key[32];
 	int fd;
 
@@ -376,8 +375,7 @@ static void disturb(struct rest *rest, int round)
 
 TEST(nothing_is_left_after_mixed_load)
 {
-	static const char *const options[] = { "--flight-bytes-max", "8MiB", "--threads", "4",
-					       NULL };
+	static const char *const options[] = {"--flight-bytes-max", "8MiB", "--threads", "4", NULL};
 	struct rest *rest = rest_start(options);
 	char *value = calloc(1, 200000);
 	int stored = 0;

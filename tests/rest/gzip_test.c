@@ -13,7 +13,7 @@ enum { KEYS = 100 };
 
 static int setup(void **state)
 {
-	struct rest *rest = rest_start((const char *const[]){ "--durability", "never", NULL });
+	struct rest *rest = rest_start((const char *const[]){"--durability", "never", NULL});
 
 	for (int i = 0; i < KEYS; i++) {
 		char target[32];
@@ -47,9 +47,9 @@ static void expect_packed(struct rest *rest, const char *target)
 	ask(rest, "GET", target, NULL, NULL, &plain);
 	ask(rest, "GET", target, accept, NULL, &packed);
 	assert_string_equal(client_header(&packed, "Content-Encoding", text), "gzip");
-	struct ary_buf unpacked = gunzip((struct ary_bytes){ packed.body, packed.body_size });
+	struct ary_buf unpacked = gunzip((struct ary_bytes){packed.body, packed.body_size});
 	assert_true(ary_bytes_equal(ary_buf_view(&unpacked),
-				    (struct ary_bytes){ plain.body, plain.body_size }));
+				    (struct ary_bytes){plain.body, plain.body_size}));
 	assert_true(packed.body_size < plain.body_size / 2);
 	ask(rest, "HEAD", target, accept, &packed, &head);
 	ary_buf_release(&unpacked);
@@ -72,15 +72,16 @@ TEST(sizes_are_exact)
 /* RFC 9110 section 8.6: the Content-Length of a 304 is absent, or that of the 200. */
 TEST(size_of_what_is_unchanged_is_exact)
 {
-	static const char *const codings[] = { "Accept-Encoding: gzip", "Accept-Encoding: br" };
+	static const char *const codings[] = {"Accept-Encoding: gzip", "Accept-Encoding: br"};
 	struct rest *rest = *state;
 
 	for (int i = 0; i < 2; i++) {
 		char etag[CLIENT_HEADER_BYTES], length[CLIENT_HEADER_BYTES];
 		char text[CLIENT_HEADER_BYTES], condition[CLIENT_HEADER_BYTES + 32];
-		const char *const headers[] = { codings[i], condition, NULL };
-		const struct client_request request = { .method = "GET", .target = "/docs",
-							.headers = headers };
+		const char *const headers[] = {codings[i], condition, NULL};
+		const struct client_request request = {.method = "GET",
+						       .target = "/docs",
+						       .headers = headers};
 		struct client_reply reply;
 
 		ask(rest, "GET", "/docs", codings[i], NULL, &reply);
@@ -91,7 +92,7 @@ TEST(size_of_what_is_unchanged_is_exact)
 		assert_int_equal(client_send(rest->client, &request, &reply), 304);
 		assert_int_equal(reply.body_size, 0);
 		assert_string_equal(client_header(&reply, "ETag", text), etag);
-		if (client_header(&reply, "Content-Length", text))
+		if (client_header(&reply, "Content-Length", text) != NULL)
 			assert_string_equal(text, length);
 		assert_null(client_header(&reply, "Content-Encoding", text));
 		client_reply_release(&reply);

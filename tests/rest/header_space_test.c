@@ -23,8 +23,7 @@ enum {
 static int setup(void **state)
 {
 	static const char origins[] = "https://b.example, " ORIGIN;
-	static const char *const options[] = { "--cors-origin", origins, "--host-names", "*",
-					       NULL };
+	static const char *const options[] = {"--cors-origin", origins, "--host-names", "*", NULL};
 
 	*state = rest_start(options);
 	return 0;
@@ -36,15 +35,15 @@ GROUP(setup, rest_teardown);
 struct shape {
 	const char *method;
 	size_t key_bytes;
-	bool is_encoded;      /* the target triples them too */
-	size_t authority;     /* bytes of that in the target; 0: none */
-	size_t ampersands;    /* in the query: parameters to the library, none to us */
-	size_t spaces;        /* before the value of a field */
+	bool is_encoded;   /* the target triples them too */
+	size_t authority;  /* bytes of that in the target; 0: none */
+	size_t ampersands; /* in the query: parameters to the library, none to us */
+	size_t spaces;	   /* before the value of a field */
 	size_t cookie_bytes;
-	size_t cookies;       /* in these */
+	size_t cookies;	      /* in these */
 	size_t trailer_bytes; /* 0: no trailers */
 	size_t header_bytes;  /* names and values, by further fields; 0: none */
-	size_t fields;        /* in these header_bytes */
+	size_t fields;	      /* in these header_bytes */
 	size_t next_bytes;    /* sent together with it, of the request that follows */
 };
 
@@ -133,8 +132,8 @@ static void make_request(struct text *text, const struct shape *shape, unsigned 
 	add_line(text, shape, number);
 	add(text, "Origin: " ORIGIN "\r\n");
 	if (is_put)
-		add(text, shape->trailer_bytes > 0 ? "Transfer-Encoding: chunked\r\n" :
-						     "Content-Length: 00000000\r\n");
+		add(text, shape->trailer_bytes > 0 ? "Transfer-Encoding: chunked\r\n"
+						   : "Content-Length: 00000000\r\n");
 	add_cookies(text, shape);
 	if (shape->spaces > 0) {
 		add(text, "y:");
@@ -168,7 +167,7 @@ static int ask(struct rest *rest, const struct shape *shape, unsigned number,
 /* Whether the key of the request with SHAPE and NUMBER is there. */
 static bool is_there(struct rest *rest, const struct shape *shape, unsigned number)
 {
-	const struct shape plain = { .method = "GET", .key_bytes = shape->key_bytes };
+	const struct shape plain = {.method = "GET", .key_bytes = shape->key_bytes};
 	struct wire_reply reply;
 	int status = ask(rest, &plain, number, &reply);
 
@@ -191,7 +190,8 @@ static int put(struct rest *rest, const struct shape *shape)
 		assert_int_equal(strlen(value), 14 + 3 * (shape->key_bytes - 8));
 		assert_non_null(wire_header(&reply, "ETag", value, sizeof(value)));
 		assert_string_equal(wire_header(&reply, "Access-Control-Allow-Origin", value,
-						sizeof(value)), ORIGIN);
+						sizeof(value)),
+				    ORIGIN);
 	}
 	wire_reply_release(&reply);
 	assert_true(status == 201 || status == 431 || status == 414 || status == 0);
@@ -218,15 +218,27 @@ static void grow(struct rest *rest, struct shape *shape, size_t *length, int ref
 TEST(all_that_is_at_its_limit_is_taken)
 {
 	const struct shape shapes[] = {
-		{ .method = "PUT", .key_bytes = KEY_MAX, .header_bytes = HEADER_MAX, .fields = 5 },
-		{ .method = "PUT", .key_bytes = KEY_MAX, .header_bytes = HEADER_MAX,
-		  .fields = FIELDS_MAX },
-		{ .method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true,
-		  .header_bytes = HEADER_MAX, .fields = FIELDS_MAX },
-		{ .method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true, .authority = 21,
-		  .header_bytes = HEADER_MAX, .fields = FIELDS_MAX },
-		{ .method = "PUT", .key_bytes = 100, .authority = TARGET_MAX - 113,
-		  .header_bytes = HEADER_MAX - 2 * KEY_MAX, .fields = FIELDS_MAX },
+		{.method = "PUT", .key_bytes = KEY_MAX, .header_bytes = HEADER_MAX, .fields = 5},
+		{.method = "PUT",
+		 .key_bytes = KEY_MAX,
+		 .header_bytes = HEADER_MAX,
+		 .fields = FIELDS_MAX},
+		{.method = "PUT",
+		 .key_bytes = KEY_MAX,
+		 .is_encoded = true,
+		 .header_bytes = HEADER_MAX,
+		 .fields = FIELDS_MAX},
+		{.method = "PUT",
+		 .key_bytes = KEY_MAX,
+		 .is_encoded = true,
+		 .authority = 21,
+		 .header_bytes = HEADER_MAX,
+		 .fields = FIELDS_MAX},
+		{.method = "PUT",
+		 .key_bytes = 100,
+		 .authority = TARGET_MAX - 113,
+		 .header_bytes = HEADER_MAX - 2 * KEY_MAX,
+		 .fields = FIELDS_MAX},
 	};
 
 	for (size_t i = 0; i < sizeof(shapes) / sizeof(shapes[0]); i++)
@@ -236,8 +248,11 @@ TEST(all_that_is_at_its_limit_is_taken)
 /* A target of any form and length up to the limit, beside all else at its limit. */
 TEST(long_authority_is_answered_or_refused)
 {
-	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true,
-			       .header_bytes = HEADER_MAX, .fields = FIELDS_MAX };
+	struct shape shape = {.method = "PUT",
+			      .key_bytes = KEY_MAX,
+			      .is_encoded = true,
+			      .header_bytes = HEADER_MAX,
+			      .fields = FIELDS_MAX};
 
 	grow(*state, &shape, &shape.authority, 431);
 	shape.is_encoded = false;
@@ -247,14 +262,14 @@ TEST(long_authority_is_answered_or_refused)
 
 TEST(empty_parameters_are_answered_or_refused)
 {
-	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX };
+	struct shape shape = {.method = "PUT", .key_bytes = KEY_MAX};
 
 	grow(*state, &shape, &shape.ampersands, 431);
 }
 
 TEST(white_space_is_answered_or_refused)
 {
-	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX };
+	struct shape shape = {.method = "PUT", .key_bytes = KEY_MAX};
 
 	grow(*state, &shape, &shape.spaces, 431);
 	shape.is_encoded = true;
@@ -265,7 +280,7 @@ TEST(white_space_is_answered_or_refused)
 
 TEST(cookies_are_answered_or_refused)
 {
-	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true };
+	struct shape shape = {.method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true};
 
 	grow(*state, &shape, &shape.cookie_bytes, 431);
 	shape.cookies = 200;
@@ -274,7 +289,7 @@ TEST(cookies_are_answered_or_refused)
 
 TEST(trailers_are_answered_or_refused)
 {
-	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX };
+	struct shape shape = {.method = "PUT", .key_bytes = KEY_MAX};
 
 	grow(*state, &shape, &shape.trailer_bytes, 431);
 	shape.spaces = 16000;
@@ -284,8 +299,11 @@ TEST(trailers_are_answered_or_refused)
 /* What is there of the next request lies in the same memory. */
 TEST(next_request_leaves_room)
 {
-	struct shape shape = { .method = "PUT", .key_bytes = KEY_MAX, .is_encoded = true,
-			       .fields = FIELDS_MAX, .next_bytes = MEMORY };
+	struct shape shape = {.method = "PUT",
+			      .key_bytes = KEY_MAX,
+			      .is_encoded = true,
+			      .fields = FIELDS_MAX,
+			      .next_bytes = MEMORY};
 
 	for (size_t bytes = HEADER_MAX; bytes > HEADER_MAX / 16; bytes -= STEP) {
 		shape.header_bytes = bytes;
@@ -296,8 +314,8 @@ TEST(next_request_leaves_room)
 /* A kept answer and one that is made anew: a value is given, or it is said that it cannot be. */
 TEST(reads_are_answered_or_refused)
 {
-	const struct shape made = { .method = "PUT", .key_bytes = 8 };
-	struct shape shape = { .method = "GET", .key_bytes = 8 };
+	const struct shape made = {.method = "PUT", .key_bytes = 8};
+	struct shape shape = {.method = "GET", .key_bytes = 8};
 	struct wire_reply reply;
 	int status = 200;
 

@@ -39,8 +39,8 @@ static void expect(struct rest *rest, const char *host, const char *method, cons
 /* Starts a server that was given NAMES and listens at ADDRESS. */
 static struct rest *start(const char *names, const char *address)
 {
-	const char *const options[] = { "--host-names", names, "--insecure", "--listen", address,
-					NULL };
+	const char *const options[] = {"--host-names", names,	"--insecure",
+				       "--listen",     address, NULL};
 	struct rest *rest = rest_start(options);
 
 	rest_expect_put(rest, "/keys/k", "mine", 4, 201);
@@ -53,12 +53,25 @@ TEST(a_page_that_was_led_here_gets_nothing)
 		const char *method;
 		const char *target;
 	} rows[] = {
-		{ "GET", "/keys/k" }, { "HEAD", "/keys/k" }, { "GET", "/keys?include=value" },
-		{ "PUT", "/keys/k" }, { "PUT", "/keys/new" }, { "DELETE", "/keys/k" },
-		{ "DELETE", "/keys?prefix=&confirm" }, { "POST", "/keys" }, { "POST", "/compact" },
-		{ "OPTIONS", "/keys/k" }, { "OPTIONS", "*" }, { "PATCH", "/keys/k" },
-		{ "BREW", "/keys/k" }, { "GET", "/" }, { "GET", "/livez" }, { "GET", "/readyz" },
-		{ "GET", "/stats" }, { "GET", "/nothing" }, { "GET", "/keys/%" },
+		{"GET", "/keys/k"},
+		{"HEAD", "/keys/k"},
+		{"GET", "/keys?include=value"},
+		{"PUT", "/keys/k"},
+		{"PUT", "/keys/new"},
+		{"DELETE", "/keys/k"},
+		{"DELETE", "/keys?prefix=&confirm"},
+		{"POST", "/keys"},
+		{"POST", "/compact"},
+		{"OPTIONS", "/keys/k"},
+		{"OPTIONS", "*"},
+		{"PATCH", "/keys/k"},
+		{"BREW", "/keys/k"},
+		{"GET", "/"},
+		{"GET", "/livez"},
+		{"GET", "/readyz"},
+		{"GET", "/stats"},
+		{"GET", "/nothing"},
+		{"GET", "/keys/%"},
 	};
 	struct rest *rest = start("", "127.0.0.1:0");
 

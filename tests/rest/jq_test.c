@@ -125,8 +125,8 @@ TEST(every_complete_line_is_json)
 
 static int setup(void **state)
 {
-	static const char *const options[] = { "--rotate-bytes", "16384",
-					       "--compact-stale-bytes", "32768", NULL };
+	static const char *const options[] = {"--rotate-bytes", "16384", "--compact-stale-bytes",
+					      "32768", NULL};
 
 	*state = rest_start(options);
 	return 0;

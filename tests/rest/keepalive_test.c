@@ -17,21 +17,23 @@ TEST(connection_is_used_again)
 		const char *body;
 		long status;
 	} steps[] = {
-		{ "GET", "/livez", NULL, 200 },		{ "GET", "/keys/none", NULL, 404 },
-		{ "POST", "/keys/none", NULL, 405 },	{ "GET", "/keys/%zz", NULL, 400 },
-		{ "PUT", "/keys/k", "one", 201 },	{ "PUT", "/keys/k", "", 204 },
-		{ "GET", "/keys/k", NULL, 200 },	{ "HEAD", "/keys/k", NULL, 200 },
-		{ "OPTIONS", "/keys/k", NULL, 204 },	{ "DELETE", "/keys/k", NULL, 204 },
-		{ "DELETE", "/keys/k", NULL, 404 },	{ "BREW", "/keys/k", NULL, 501 },
-		{ "GET", "/nowhere", NULL, 404 },	{ "GET", "/livez", NULL, 200 },
+		{"GET", "/livez", NULL, 200},	   {"GET", "/keys/none", NULL, 404},
+		{"POST", "/keys/none", NULL, 405}, {"GET", "/keys/%zz", NULL, 400},
+		{"PUT", "/keys/k", "one", 201},	   {"PUT", "/keys/k", "", 204},
+		{"GET", "/keys/k", NULL, 200},	   {"HEAD", "/keys/k", NULL, 200},
+		{"OPTIONS", "/keys/k", NULL, 204}, {"DELETE", "/keys/k", NULL, 204},
+		{"DELETE", "/keys/k", NULL, 404},  {"BREW", "/keys/k", NULL, 501},
+		{"GET", "/nowhere", NULL, 404},	   {"GET", "/livez", NULL, 200},
 	};
 	struct rest *rest = *state;
 
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		struct client_request request = {
-			.method = steps[i].method, .target = steps[i].target,
-			.body = steps[i].body, .has_body = steps[i].body != NULL,
-			.body_size = steps[i].body ? strlen(steps[i].body) : 0,
+			.method = steps[i].method,
+			.target = steps[i].target,
+			.body = steps[i].body,
+			.has_body = steps[i].body != NULL,
+			.body_size = steps[i].body != NULL ? strlen(steps[i].body) : 0,
 		};
 		struct client_reply reply;
 
@@ -50,7 +52,7 @@ TEST(pipelined_requests_are_answered_in_order)
 		"GET /keys/p HTTP/1.1\r\nHost: h\r\n\r\n"
 		"DELETE /keys/p HTTP/1.1\r\nHost: h\r\n\r\n"
 		"GET /keys/p HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";
-	static const int statuses[] = { 201, 200, 204, 404 };
+	static const int statuses[] = {201, 200, 204, 404};
 	struct rest *rest = *state;
 	int fd = wire_open(rest->node->port);
 
@@ -75,17 +77,17 @@ TEST(an_empty_chunked_body_is_none)
 		const char *request;
 		int status;
 	} steps[] = {
-		{ "PUT /keys/c" CHUNKED "3\r\none\r\n0\r\n\r\n", 201 },
-		{ "GET /keys/c" CHUNKED "0\r\n\r\n", 200 },
-		{ "GET /keys/c" CHUNKED "0\r\nX-Trailer: 1\r\n\r\n", 200 },
-		{ "HEAD /keys/c" CHUNKED "0\r\n\r\n", 200 },
-		{ "OPTIONS /keys/c" CHUNKED "0\r\n\r\n", 204 },
-		{ "POST /compact" CHUNKED "0\r\n\r\n", 200 },
-		{ "DELETE /keys/c" CHUNKED "3\r\none\r\n0\r\n\r\n", 400 },
-		{ "GET /keys/c" CHUNKED "1\r\n0\r\n0\r\n\r\n", 400 },
-		{ "GET /keys/c HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\n\r\n", 200 },
-		{ "DELETE /keys/c" CHUNKED "0\r\n\r\n", 204 },
-		{ "GET /keys/c" CHUNKED "0\r\n\r\n", 404 },
+		{"PUT /keys/c" CHUNKED "3\r\none\r\n0\r\n\r\n", 201},
+		{"GET /keys/c" CHUNKED "0\r\n\r\n", 200},
+		{"GET /keys/c" CHUNKED "0\r\nX-Trailer: 1\r\n\r\n", 200},
+		{"HEAD /keys/c" CHUNKED "0\r\n\r\n", 200},
+		{"OPTIONS /keys/c" CHUNKED "0\r\n\r\n", 204},
+		{"POST /compact" CHUNKED "0\r\n\r\n", 200},
+		{"DELETE /keys/c" CHUNKED "3\r\none\r\n0\r\n\r\n", 400},
+		{"GET /keys/c" CHUNKED "1\r\n0\r\n0\r\n\r\n", 400},
+		{"GET /keys/c HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\n\r\n", 200},
+		{"DELETE /keys/c" CHUNKED "0\r\n\r\n", 204},
+		{"GET /keys/c" CHUNKED "0\r\n\r\n", 404},
 	};
 #undef CHUNKED
 	struct rest *rest = *state;

@@ -16,14 +16,14 @@ TEST(values_come_back_byte_for_byte)
 		const char *bytes;
 		size_t size;
 	} values[] = {
-		{ "", 0 },
-		{ "\0", 1 },
-		{ "a\0b", 3 },
-		{ "\"quoted\" and \\back\\slashed", 26 },
-		{ "line\nline\r\n\ttab", 15 },
-		{ "\xe2\x80\xa8 and \xe2\x80\xa9", 11 },
-		{ "\xff\xfe\x80\xc0\xaf", 5 },
-		{ "{\"cmd\":\"Rm\",\"key\":\"x\",\"crc\":\"00000000\"}\n", 41 },
+		{"", 0},
+		{"\0", 1},
+		{"a\0b", 3},
+		{"\"quoted\" and \\back\\slashed", 26},
+		{"line\nline\r\n\ttab", 15},
+		{"\xe2\x80\xa8 and \xe2\x80\xa9", 11},
+		{"\xff\xfe\x80\xc0\xaf", 5},
+		{"{\"cmd\":\"Rm\",\"key\":\"x\",\"crc\":\"00000000\"}\n", 41},
 	};
 	struct rest *rest = *state;
 
@@ -68,7 +68,7 @@ TEST(escaped_nul_does_not_end_a_key)
 TEST(odd_bytes_in_keys_are_kept_apart)
 {
 	static const char *const targets[] = {
-		"/keys/%FF", "/keys/+", "/keys/%20", "/keys/%0A", "/keys/%25", "/keys/%2525",
+		"/keys/%FF", "/keys/+",	  "/keys/%20",	  "/keys/%0A", "/keys/%25", "/keys/%2525",
 		"/keys/%3F", "/keys/%23", "/keys/%C3%A9", "/keys/%22", "/keys/%5C", "/keys/a=b&c",
 	};
 	size_t count = sizeof(targets) / sizeof(targets[0]);

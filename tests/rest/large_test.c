@@ -19,8 +19,7 @@ enum { MIB = 1024 * 1024, PIECE = MIB, PATIENCE_MS = 60000 };
 
 static int setup(void **state)
 {
-	static const char *const options[] = { "--max-value-bytes", "1GiB", "--threads", "2",
-					       NULL };
+	static const char *const options[] = {"--max-value-bytes", "1GiB", "--threads", "2", NULL};
 
 	*state = rest_start(options);
 	return 0;
@@ -151,7 +150,7 @@ static long memory_kib(const struct node *node)
 	snprintf(path, sizeof(path), "/proc/%d/status", (int)node->pid);
 	file = fopen(path, "r");
 	assert_non_null(file);
-	while (fgets(line, sizeof(line), file))
+	while (fgets(line, sizeof(line), file) != NULL)
 		if (strncmp(line, "VmHWM:", 6) == 0)
 			kib = strtol(line + 6, NULL, 10);
 	fclose(file);
@@ -185,11 +184,15 @@ TEST(largest_value_takes_the_memory_of_a_few_pieces)
 static long put(struct rest *rest, const char *target, size_t size, bool is_chunked,
 		const char *field)
 {
-	const char *const headers[] = { field, NULL };
+	const char *const headers[] = {field, NULL};
 	unsigned char *body = make_value(size, false);
-	struct client_request request = { .method = "PUT", .target = target, .body = body,
-					  .body_size = size, .has_body = true,
-					  .is_chunked = is_chunked, .headers = headers };
+	struct client_request request = {.method = "PUT",
+					 .target = target,
+					 .body = body,
+					 .body_size = size,
+					 .has_body = true,
+					 .is_chunked = is_chunked,
+					 .headers = headers};
 	struct client_reply reply;
 	long status = client_send(rest->client, &request, &reply);
 
@@ -200,8 +203,8 @@ static long put(struct rest *rest, const char *target, size_t size, bool is_chun
 
 TEST(every_size_comes_back)
 {
-	static const size_t sizes[] = { PIECE - 1, PIECE, PIECE + 1, 2 * PIECE - 1, 2 * PIECE,
-					2 * PIECE + 1, 5 * PIECE + 100 };
+	static const size_t sizes[] = {PIECE - 1, PIECE,	 PIECE + 1,	 2 * PIECE - 1,
+				       2 * PIECE, 2 * PIECE + 1, 5 * PIECE + 100};
 	struct rest *rest = *state;
 
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
@@ -255,9 +258,11 @@ TEST(large_value_gets_a_key_of_the_servers)
 {
 	struct rest *rest = *state;
 	unsigned char *body = make_value(2 * PIECE + 3, false);
-	struct client_request request = { .method = "POST", .target = "/keys?prefix=large/",
-					  .body = body, .body_size = 2 * PIECE + 3,
-					  .has_body = true };
+	struct client_request request = {.method = "POST",
+					 .target = "/keys?prefix=large/",
+					 .body = body,
+					 .body_size = 2 * PIECE + 3,
+					 .has_body = true};
 	struct client_reply reply;
 	char location[CLIENT_HEADER_BYTES];
 
@@ -272,7 +277,7 @@ TEST(large_value_gets_a_key_of_the_servers)
 
 static struct rest *start_with_limit(void)
 {
-	static const char *const options[] = { "--max-value-bytes", "3MiB", NULL };
+	static const char *const options[] = {"--max-value-bytes", "3MiB", NULL};
 
 	return rest_start(options);
 }
@@ -308,7 +313,7 @@ TEST(refused_body_may_be_sent_to_its_end)
 	static const struct {
 		const char *key;
 		int status;
-	} cases[] = { { "over", 413 }, { "over?colour=red", 400 } };
+	} cases[] = {{"over", 413}, {"over?colour=red", 400}};
 	struct rest *rest = start_with_limit();
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -326,7 +331,7 @@ TEST(refused_body_may_be_sent_to_its_end)
  * time that the test also passes on a busy machine. */
 TEST(refused_body_may_be_sent_slowly)
 {
-	static const char *const options[] = { "--body-timeout-ms", "4000", NULL };
+	static const char *const options[] = {"--body-timeout-ms", "4000", NULL};
 	struct rest *rest = rest_start(options);
 	int fd = begin_sized(rest, "slow?colour=red", 30 * (size_t)MIB);
 
@@ -395,7 +400,7 @@ TEST(chunked_body_that_is_refused_by_its_head_is_answered)
 
 static void reset(int fd)
 {
-	struct linger linger = { .l_onoff = 1, .l_linger = 0 };
+	struct linger linger = {.l_onoff = 1, .l_linger = 0};
 
 	setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger));
 	wire_close(fd);
@@ -422,8 +427,8 @@ static unsigned long long figure(struct rest *rest, const char *name)
  * This needs a server without other values. */
 TEST_WITH(client_that_leaves_leaves_nothing, setup, rest_teardown)
 {
-	static const size_t places[] = { 0, 1, PIECE - 1, PIECE, PIECE + 1, 2 * PIECE,
-					 3 * PIECE + 9, 5 * PIECE - 1 };
+	static const size_t places[] = {0,	   1,	      PIECE - 1,     PIECE,
+					PIECE + 1, 2 * PIECE, 3 * PIECE + 9, 5 * PIECE - 1};
 	struct rest *rest = *state;
 	long long end = node_now_ms() + PATIENCE_MS;
 
@@ -449,7 +454,7 @@ TEST_WITH(client_that_leaves_leaves_nothing, setup, rest_teardown)
 
 TEST(upload_that_trickles_is_cut_off)
 {
-	static const char *const options[] = { "--body-timeout-ms", "2000", NULL };
+	static const char *const options[] = {"--body-timeout-ms", "2000", NULL};
 	struct rest *rest = rest_start(options);
 	int fd = begin_sized(rest, "slow", 5 * PIECE);
 	bool is_closed = false;
@@ -468,7 +473,7 @@ TEST(upload_that_trickles_is_cut_off)
 /* Each piece may take as long as a body may. */
 TEST(upload_that_gets_on_is_not_cut_off)
 {
-	static const char *const options[] = { "--body-timeout-ms", "6000", NULL };
+	static const char *const options[] = {"--body-timeout-ms", "6000", NULL};
 	struct rest *rest = rest_start(options);
 	int fd = begin_sized(rest, "steady", 6 * PIECE);
 
@@ -483,7 +488,7 @@ TEST(upload_that_gets_on_is_not_cut_off)
 
 TEST(server_ends_in_the_middle_of_uploads)
 {
-	static const char *const options[] = { "--max-value-bytes", "1GiB", NULL };
+	static const char *const options[] = {"--max-value-bytes", "1GiB", NULL};
 	struct rest *rest = rest_start(options);
 	int fds[8];
 
@@ -511,7 +516,7 @@ enum { UPLOADS = 64, UPLOAD_BYTES = 3 * PIECE + 1 };
  * before they send a thing, and small writes go on beside them. */
 TEST(many_uploads_stay_within_the_room)
 {
-	static const char *const options[] = { "--flight-bytes-max", "32MiB", NULL };
+	static const char *const options[] = {"--flight-bytes-max", "32MiB", NULL};
 	static const char *const held = "16777216 of 16777216 bytes for long bodies are in use";
 	struct rest *rest = rest_start(options);
 	int fds[UPLOADS];
@@ -525,7 +530,8 @@ TEST(many_uploads_stay_within_the_room)
 
 		snprintf(head, sizeof(head),
 			 "PUT /keys/many-%d HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n"
-			 "Expect: 100-continue\r\n\r\n", i, UPLOAD_BYTES);
+			 "Expect: 100-continue\r\n\r\n",
+			 i, UPLOAD_BYTES);
 		fds[i] = wire_open(rest->node->port);
 		assert_true(fds[i] >= 0 && wire_send(fds[i], head, strlen(head)));
 		status = wire_receive(fds[i], true, PATIENCE_MS, &reply);

@@ -15,8 +15,15 @@ enum { VALUE_MAX = 100000, TARGET_MAX = 1000, HEADER_MAX = 4096, KEY_MAX = 64 };
 static int setup(void **state)
 {
 	static const char *const options[] = {
-		"--max-value-bytes", "100000", "--max-target-bytes", "1000",
-		"--max-header-bytes", "4096", "--max-key-bytes", "64", NULL,
+		"--max-value-bytes",
+		"100000",
+		"--max-target-bytes",
+		"1000",
+		"--max-header-bytes",
+		"4096",
+		"--max-key-bytes",
+		"64",
+		NULL,
 	};
 
 	*state = rest_start(options);
@@ -38,9 +45,12 @@ static char *make_text(size_t size)
 static long put(struct rest *rest, size_t size, bool is_chunked)
 {
 	char *body = make_text(size);
-	struct client_request request = { .method = "PUT", .target = "/keys/sized", .body = body,
-					  .body_size = size, .has_body = true,
-					  .is_chunked = is_chunked };
+	struct client_request request = {.method = "PUT",
+					 .target = "/keys/sized",
+					 .body = body,
+					 .body_size = size,
+					 .has_body = true,
+					 .is_chunked = is_chunked};
 	struct client_reply reply;
 	long status = client_send(rest->client, &request, &reply);
 
@@ -108,7 +118,8 @@ static int ask_to_continue(struct rest *rest, const char *length, struct wire_re
 	assert_true(*fd_out >= 0);
 	snprintf(head, sizeof(head),
 		 "PUT /keys/asked HTTP/1.1\r\nHost: h\r\nContent-Length: %s\r\n"
-		 "Expect: 100-continue\r\n\r\n", length);
+		 "Expect: 100-continue\r\n\r\n",
+		 length);
 	assert_true(wire_send(*fd_out, head, strlen(head)));
 	return wire_receive(*fd_out, true, WIRE_TIMEOUT_MS, reply);
 }
@@ -130,7 +141,7 @@ TEST(body_is_asked_for_when_it_fits)
 
 TEST(too_large_body_is_refused_before_it_is_sent)
 {
-	static const char *const lengths[] = { "100001", "9999999999", "18446744073709551615" };
+	static const char *const lengths[] = {"100001", "9999999999", "18446744073709551615"};
 	struct rest *rest = *state;
 
 	for (size_t i = 0; i < sizeof(lengths) / sizeof(lengths[0]); i++) {
@@ -200,8 +211,7 @@ TEST(headers_past_the_limit_are_431)
 
 /* A PUT of a key of KEY_BYTES, each of which becomes three in the answer's Location, with COUNT
  * header fields of HEADER_BYTES in all. */
-static int put_with_fields(struct rest *rest, size_t key_bytes, unsigned count,
-			   size_t header_bytes)
+static int put_with_fields(struct rest *rest, size_t key_bytes, unsigned count, size_t header_bytes)
 {
 	size_t size = key_bytes + header_bytes + count * 4 + 256;
 	char *head = malloc(size);
@@ -243,7 +253,7 @@ static int put_with_fields(struct rest *rest, size_t key_bytes, unsigned count,
 static void expect_answers(const char *const *options, size_t key_bytes, unsigned fields,
 			   size_t header_bytes)
 {
-	const unsigned counts[] = { 3, 10, fields / 2, fields };
+	const unsigned counts[] = {3, 10, fields / 2, fields};
 	struct rest *rest = rest_start(options);
 
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
@@ -259,13 +269,25 @@ static void expect_answers(const char *const *options, size_t key_bytes, unsigne
 
 TEST(heads_at_all_limits_are_answered)
 {
-	static const char *const long_keys[] = { "--max-key-bytes", "4KiB", NULL };
-	static const char *const all[] = { "--max-key-bytes", "4KiB", "--max-target-bytes", "16KiB",
-					   "--max-header-bytes", "64KiB", "--max-header-fields",
-					   "500", NULL };
-	static const char *const few[] = { "--max-key-bytes", "100", "--max-target-bytes", "256",
-					   "--max-header-bytes", "1KiB", "--max-header-fields",
-					   "20", NULL };
+	static const char *const long_keys[] = {"--max-key-bytes", "4KiB", NULL};
+	static const char *const all[] = {"--max-key-bytes",
+					  "4KiB",
+					  "--max-target-bytes",
+					  "16KiB",
+					  "--max-header-bytes",
+					  "64KiB",
+					  "--max-header-fields",
+					  "500",
+					  NULL};
+	static const char *const few[] = {"--max-key-bytes",
+					  "100",
+					  "--max-target-bytes",
+					  "256",
+					  "--max-header-bytes",
+					  "1KiB",
+					  "--max-header-fields",
+					  "20",
+					  NULL};
 
 	expect_answers(NULL, 1024, 80, 16384);
 	expect_answers(long_keys, 4096, 80, 16384);

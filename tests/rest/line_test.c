@@ -44,8 +44,7 @@ static const struct probe lines[] = {
 	      "PUT http://u@h/keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 	CLEAR("another host in the target", 421,
 	      "PUT http://other/keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
-	CLEAR("a target without a slash", 400,
-	      "PUT keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	CLEAR("a target without a slash", 400, "PUT keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 	CLEAR("two slashes at the start", 404,
 	      "PUT //keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 	CLEAR("a fragment", 400, "PUT /keys/probe#x HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
@@ -59,18 +58,15 @@ static const struct probe lines[] = {
 	CLEAR("escaped dot segments", 400,
 	      "PUT /keys/%2e%2e/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 	PROBE("a tab in the target", 0, "PUT /keys/pro\tbe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
-	PROBE("a DEL in the target", 400,
-	      "PUT /keys/pro\177be HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	PROBE("a DEL in the target", 400, "PUT /keys/pro\177be HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 	PROBE("a CR in the target", 400, "PUT /keys/pro\rbe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 	PROBE("a blank behind the version", 0,
 	      "PUT /keys/probe HTTP/1.1 \r\nHost: h\r\n" PROBE_BODY),
 	PROBE("two request lines", 0, "PUT /keys/probe HTTP/1.1\r\n" PROBE_INNER),
-	PROBE("a blank before the line", 0,
-	      " PUT /keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	PROBE("a blank before the line", 0, " PUT /keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 	PROBE("a CR before the line", 0, "\rPUT /keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 	PROBE("a tab before the line", 0, "\tPUT /keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
-	PROBE("a NUL before the line", 0,
-	      "\000PUT /keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	PROBE("a NUL before the line", 0, "\000PUT /keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 	PROBE("HTTP/0.9", 0, "GET /keys/probe\r\n"),
 	PROBE("HTTP/0.9 with a body", 0, "PUT /keys/probe\r\n\r\na"),
 	PROBE("a version of 0.9", 0, "PUT /keys/probe HTTP/0.9\r\nHost: h\r\n" PROBE_BODY),
@@ -132,16 +128,14 @@ static const struct probe fields[] = {
 	PROBE("a TLS hello", 0, "\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00\r\n\r\n"),
 	PROBE("a line without a colon", 0, PROBE_PUT "X-Odd\r\nContent-Length: 1\r\n\r\na"),
 	PROBE("a NUL in a value", 400, PROBE_PUT "X-Odd: a\000b\r\n" PROBE_BODY),
-	PROBE("a NUL in the host", 400,
-	      "PUT /keys/probe HTTP/1.1\r\nHost: h\000x\r\n" PROBE_BODY),
+	PROBE("a NUL in the host", 400, "PUT /keys/probe HTTP/1.1\r\nHost: h\000x\r\n" PROBE_BODY),
 	PROBE("a NUL in a length", 400, PROBE_PUT "Content-Length: 1\0002\r\n\r\na"),
 	PROBE("a NUL in a coding", 400,
 	      PROBE_PUT "Transfer-Encoding: chunked\000x\r\n\r\n" PROBE_CHUNKS),
 	PROBE("a NUL at the end of a value", 400, PROBE_PUT "X-Odd: a\000\r\n" PROBE_BODY),
 	PROBE("a NUL at the start of a value", 400, PROBE_PUT "X-Odd: \000a\r\n" PROBE_BODY),
 	PROBE("a NUL in a name", 0, PROBE_PUT "X-O\000dd: a\r\n" PROBE_BODY),
-	PROBE("a NUL behind the name of the length", 0,
-	      PROBE_PUT "Content-Length\000: 1\r\n\r\na"),
+	PROBE("a NUL behind the name of the length", 0, PROBE_PUT "Content-Length\000: 1\r\n\r\na"),
 	PROBE("a NUL in the last value", 400,
 	      PROBE_PUT "Content-Length: 1\r\nX-Odd: a\000b\r\n\r\na"),
 	PROBE("a CR in a value", 400, PROBE_PUT "X-Odd: a\rb\r\n" PROBE_BODY),
@@ -175,83 +169,86 @@ struct oddity {
 };
 
 static const struct oddity oddities[] = {
-	{ CLEAR("leading zeros in a length", 201, PROBE_PUT "Content-Length: 0001\r\n\r\na"),
-	  "/keys/probe", "a" },
-	{ CLEAR("white space behind values", 201,
-	      "PUT /keys/probe HTTP/1.1\r\nHost: h:80 \t\r\n"
-	      "Aryavarth-Durability: always\t\r\nContent-Digest: sha-256=:"
-	      "ypeBEsobvcr6wjGzmiPcTaeG7/gUfE5yuYB3ha/uSLs=: \r\n" PROBE_BODY),
-	  "/keys/probe", "a" },
-	{ CLEAR("a tab before a length", 201, PROBE_PUT "Content-Length:\t1\r\n\r\na"),
-	  "/keys/probe", "a" },
-	{ CLEAR("a coding in capitals", 201,
-	      PROBE_PUT "Transfer-Encoding: CHUNKED\r\n\r\n" PROBE_CHUNKS),
-	  "/keys/probe", "abc" },
-	{ CLEAR("no blank before a coding", 201,
-	      PROBE_PUT "Transfer-Encoding:chunked\r\n\r\n" PROBE_CHUNKS),
-	  "/keys/probe", "abc" },
-	{ CLEAR("zeros before a chunk size", 201,
-	      PROBE_PUT "Transfer-Encoding: chunked\r\n\r\n0003\r\nabc\r\n0\r\n\r\n"),
-	  "/keys/probe", "abc" },
-	{ CLEAR("a trailer", 201,
-	      PROBE_PUT "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nX-T: 1\r\n\r\n"),
-	  "/keys/probe", "abc" },
-	{ CLEAR("a length in a trailer", 201,
-	      PROBE_PUT
-	      "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nContent-Length: 50\r\n\r\n"),
-	  "/keys/probe", "abc" },
-	{ CLEAR("a host in a trailer", 201,
-	      PROBE_PUT
-	      "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nHost: other\r\n"
-	      "Authorization: x\r\n\r\n"), "/keys/probe", "abc" },
-	{ CLEAR("a condition in a trailer", 201,
-	      PROBE_PUT
-	      "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nIf-Match: \"1\"\r\n\r\n"),
-	  "/keys/probe", "abc" },
-	{ CLEAR("bytes past ASCII in a value", 201, PROBE_PUT "X-Odd: \303\251\r\n" PROBE_BODY),
-	  "/keys/probe", "a" },
-	{ CLEAR("a name of all that a token may hold", 201,
-	      PROBE_PUT "!#$%&'*+-.^_`|~: 1\r\n" PROBE_BODY), "/keys/probe", "a" },
-	{ CLEAR("an empty host", 201, "PUT /keys/probe HTTP/1.1\r\nHost:\r\n" PROBE_BODY),
-	  "/keys/probe", "a" },
-	{ CLEAR("a host with a port", 201,
-	      "PUT /keys/probe HTTP/1.1\r\nHost: h:8080\r\n" PROBE_BODY), "/keys/probe", "a" },
-	{ CLEAR("an address as host", 201,
-	      "PUT /keys/probe HTTP/1.1\r\nHost: [::1]:80\r\n" PROBE_BODY),
-	  "/keys/probe", "a" },
-	{ CLEAR("an upgrade that is not asked for", 201,
-	      PROBE_PUT
-	      "Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\n"
-	      "HTTP2-Settings: AAMAAABkAARAAAAAAAIAAAAA\r\n" PROBE_BODY), "/keys/probe", "a" },
-	{ CLEAR("a target with scheme and host", 201,
-	      "PUT http://h/keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
-	  "/keys/probe", "a" },
-	{ CLEAR("another host in the field than in the target", 201,
-	      "PUT http://h/keys/probe HTTP/1.1\r\nHost: other\r\n" PROBE_BODY),
-	  "/keys/probe", "a" },
-	{ CLEAR("a backslash in a key", 201,
-	      "PUT /keys/pro\\be HTTP/1.1\r\nHost: h\r\n" PROBE_BODY), "/keys/pro%5Cbe", "a" },
-	{ CLEAR("an escaped NUL in a key", 201,
-	      "PUT /keys/pro%00be HTTP/1.1\r\nHost: h\r\n" PROBE_BODY), "/keys/pro%00be", "a" },
-	{ CLEAR("bytes past ASCII in a key", 201,
-	      "PUT /keys/pr\303\266be HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
-	  "/keys/pr%C3%B6be", "a" },
-	{ CLEAR("a byte that is no text in a key", 201,
-	      "PUT /keys/probe\377 HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
-	  "/keys/probe%FF", "a" },
-	{ CLEAR("an empty line before the line", 201,
-	      "\r\nPUT /keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
-	  "/keys/probe", "a" },
-	{ CLEAR("a later minor version", 201, "PUT /keys/probe HTTP/1.2\r\nHost: h\r\n" PROBE_BODY),
-	  "/keys/probe", "a" },
+	{CLEAR("leading zeros in a length", 201, PROBE_PUT "Content-Length: 0001\r\n\r\na"),
+	 "/keys/probe", "a"},
+	{CLEAR("white space behind values", 201,
+	       "PUT /keys/probe HTTP/1.1\r\nHost: h:80 \t\r\n"
+	       "Aryavarth-Durability: always\t\r\nContent-Digest: sha-256=:"
+	       "ypeBEsobvcr6wjGzmiPcTaeG7/gUfE5yuYB3ha/uSLs=: \r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("a tab before a length", 201, PROBE_PUT "Content-Length:\t1\r\n\r\na"),
+	 "/keys/probe", "a"},
+	{CLEAR("a coding in capitals", 201,
+	       PROBE_PUT "Transfer-Encoding: CHUNKED\r\n\r\n" PROBE_CHUNKS),
+	 "/keys/probe", "abc"},
+	{CLEAR("no blank before a coding", 201,
+	       PROBE_PUT "Transfer-Encoding:chunked\r\n\r\n" PROBE_CHUNKS),
+	 "/keys/probe", "abc"},
+	{CLEAR("zeros before a chunk size", 201,
+	       PROBE_PUT "Transfer-Encoding: chunked\r\n\r\n0003\r\nabc\r\n0\r\n\r\n"),
+	 "/keys/probe", "abc"},
+	{CLEAR("a trailer", 201,
+	       PROBE_PUT "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nX-T: 1\r\n\r\n"),
+	 "/keys/probe", "abc"},
+	{CLEAR("a length in a trailer", 201,
+	       PROBE_PUT
+	       "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nContent-Length: 50\r\n\r\n"),
+	 "/keys/probe", "abc"},
+	{CLEAR("a host in a trailer", 201,
+	       PROBE_PUT "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nHost: other\r\n"
+			 "Authorization: x\r\n\r\n"),
+	 "/keys/probe", "abc"},
+	{CLEAR("a condition in a trailer", 201,
+	       PROBE_PUT
+	       "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nIf-Match: \"1\"\r\n\r\n"),
+	 "/keys/probe", "abc"},
+	{CLEAR("bytes past ASCII in a value", 201, PROBE_PUT "X-Odd: \303\251\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("a name of all that a token may hold", 201,
+	       PROBE_PUT "!#$%&'*+-.^_`|~: 1\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("an empty host", 201, "PUT /keys/probe HTTP/1.1\r\nHost:\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("a host with a port", 201,
+	       "PUT /keys/probe HTTP/1.1\r\nHost: h:8080\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("an address as host", 201,
+	       "PUT /keys/probe HTTP/1.1\r\nHost: [::1]:80\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("an upgrade that is not asked for", 201,
+	       PROBE_PUT "Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\n"
+			 "HTTP2-Settings: AAMAAABkAARAAAAAAAIAAAAA\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("a target with scheme and host", 201,
+	       "PUT http://h/keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("another host in the field than in the target", 201,
+	       "PUT http://h/keys/probe HTTP/1.1\r\nHost: other\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("a backslash in a key", 201, "PUT /keys/pro\\be HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	 "/keys/pro%5Cbe", "a"},
+	{CLEAR("an escaped NUL in a key", 201,
+	       "PUT /keys/pro%00be HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	 "/keys/pro%00be", "a"},
+	{CLEAR("bytes past ASCII in a key", 201,
+	       "PUT /keys/pr\303\266be HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	 "/keys/pr%C3%B6be", "a"},
+	{CLEAR("a byte that is no text in a key", 201,
+	       "PUT /keys/probe\377 HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	 "/keys/probe%FF", "a"},
+	{CLEAR("an empty line before the line", 201,
+	       "\r\nPUT /keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
+	{CLEAR("a later minor version", 201, "PUT /keys/probe HTTP/1.2\r\nHost: h\r\n" PROBE_BODY),
+	 "/keys/probe", "a"},
 };
 
 /* What one version of the library takes, as RFC 9112 lets it, another refuses. */
 TEST(what_versions_differ_in_is_taken_or_refused)
 {
 	static const struct probe probes[] = {
-		CLEAR("a chunk extension", 201, PROBE_PUT
-		      "Transfer-Encoding: chunked\r\n\r\n1;a=b\r\na\r\n0\r\n\r\n"),
+		CLEAR("a chunk extension", 201,
+		      PROBE_PUT "Transfer-Encoding: chunked\r\n\r\n1;a=b\r\na\r\n0\r\n\r\n"),
 		PROBE("empty lines before the line", 201,
 		      "\r\n\r\n\r\nPUT /keys/probe HTTP/1.1\r\nHost: h\r\n" PROBE_BODY),
 		PROBE("tabs between the words", 201,
@@ -287,7 +284,7 @@ static void expect_refused(struct rest *rest, int status, const char *start, con
 	enum { SIZE = 100000 };
 	char *bytes = malloc(SIZE + 4096);
 	size_t size = strlen(start);
-	struct probe probe = { .name = start, .bytes = bytes, .status = status };
+	struct probe probe = {.name = start, .bytes = bytes, .status = status};
 
 	assert_non_null(bytes);
 	memcpy(bytes, start, size);
@@ -343,7 +340,7 @@ static int send_in_pieces(struct rest *rest, size_t size, size_t piece)
 /* What lies where must not depend on how it came in. */
 TEST(head_may_come_in_pieces)
 {
-	static const size_t pieces[] = { 1, 2, 3, 7, 100, 1000, 4096 };
+	static const size_t pieces[] = {1, 2, 3, 7, 100, 1000, 4096};
 
 	for (size_t i = 0; i < sizeof(pieces) / sizeof(pieces[0]); i++) {
 		assert_int_equal(send_in_pieces(*state, 200, pieces[i]), 200);

@@ -17,8 +17,9 @@ enum { KEY_BYTES_MAX = 1024, PATIENCE_MS = 20000 };
 
 /* In byte order, percent-encoded as the list does it. */
 static const char *const odd_keys[] = {
-	"%00", "%00%00", "%0A", "%20", "%22%5C", "%25", "%252F", "%2B", "/", "//", "//x", "a",
-	"a%00b", "a%2Bb", "a/", "a//b", "a/b", "%7B%7D", "%7F", "%C3%BC", "%FF", "%FF%FF",
+	"%00", "%00%00", "%0A", "%20",	  "%22%5C", "%25",    "%252F", "%2B",
+	"/",   "//",	 "//x", "a",	  "a%00b",  "a%2Bb",  "a/",    "a//b",
+	"a/b", "%7B%7D", "%7F", "%C3%BC", "%FF",    "%FF%FF",
 };
 enum { ODD_KEYS = sizeof(odd_keys) / sizeof(odd_keys[0]) };
 
@@ -35,16 +36,16 @@ static void follow(struct rest *rest, const char *target, char *out, size_t out_
 		const char *next;
 
 		assert_true(pages < 100);
-		assert_int_equal(client_ask(rest->client, "GET", link, "Accept: text/plain",
-					    &reply), 200);
+		assert_int_equal(
+			client_ask(rest->client, "GET", link, "Accept: text/plain", &reply), 200);
 		assert_true(strlen(out) + reply.body_size < out_size);
 		(void)snprintf(out + strlen(out), out_size - strlen(out), "%s",
 			       (const char *)reply.body);
 		next = client_header(&reply, "Link", header);
 		link[0] = '\0';
 		if (next != NULL)
-			(void)snprintf(link, sizeof(link), "%.*s",
-				       (int)strcspn(next + 1, ">"), next + 1);
+			(void)snprintf(link, sizeof(link), "%.*s", (int)strcspn(next + 1, ">"),
+				       next + 1);
 		client_reply_release(&reply);
 	}
 }
@@ -196,8 +197,8 @@ TEST(many_keys_are_removed_for_good)
 	for (unsigned i = 0; i < MANY; i++) {
 		char target[32];
 
-		(void)snprintf(target, sizeof(target), "/keys/%s/%u",
-			       i % 4 == 0 ? "stay" : "go", i);
+		(void)snprintf(target, sizeof(target), "/keys/%s/%u", i % 4 == 0 ? "stay" : "go",
+			       i);
 		rest_expect_put(rest, target, "v", 1, 201);
 	}
 	assert_int_equal(client_send(rest->client,
@@ -206,7 +207,8 @@ TEST(many_keys_are_removed_for_good)
 							      .body = "posted",
 							      .body_size = 6,
 							      .has_body = true},
-				     &reply), 201);
+				     &reply),
+			 201);
 	assert_non_null(client_header(&reply, "Location", location));
 	client_reply_release(&reply);
 	rest_expect(rest, "DELETE", "/keys", 400);

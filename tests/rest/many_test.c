@@ -62,11 +62,11 @@ static size_t complete_answer(struct talker *talker)
 
 	talker->received[talker->size] = '\0';
 	end = strstr(talker->received, "\r\n\r\n");
-	if (!end)
+	if (end == NULL)
 		return 0;
 	size = (size_t)(end - talker->received) + 4;
 	length = strstr(talker->received, "Content-Length: ");
-	if (length && length < end)
+	if (length != NULL && length < end)
 		size += strtoul(length + 16, NULL, 10);
 	return size <= talker->size ? size : 0;
 }
@@ -146,7 +146,7 @@ static void serve_all(struct rest *rest, int count)
 
 TEST(every_busy_connection_is_served)
 {
-	static const int counts[] = { 64, 127, 128, 129, 256, CONNECTIONS_MAX };
+	static const int counts[] = {64, 127, 128, 129, 256, CONNECTIONS_MAX};
 
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
 		serve_all(*state, counts[i]);
@@ -155,7 +155,7 @@ TEST(every_busy_connection_is_served)
 /* One loop gets them all, so that the ready connections of one epoll are exactly these. */
 TEST(one_loop_serves_every_busy_connection)
 {
-	static const char *const options[] = { "--threads", "1", NULL };
+	static const char *const options[] = {"--threads", "1", NULL};
 	struct rest *rest = rest_start(options);
 
 	serve_all(rest, 128);
@@ -169,7 +169,7 @@ TEST(clients_that_leave_do_no_harm)
 	static const char head[] =
 		"PUT /keys/left HTTP/1.1\r\nHost: h\r\nContent-Length: 4\r\n\r\n";
 	struct rest *rest = *state;
-	struct linger reset = { .l_onoff = 1, .l_linger = 0 };
+	struct linger reset = {.l_onoff = 1, .l_linger = 0};
 
 	for (int i = 0; i < 300; i++) {
 		int fd = wire_open(rest->node->port);

@@ -13,7 +13,7 @@
 
 static int setup(void **state)
 {
-	static const char *const options[] = { "--access-log", "--body-timeout-ms", "1500", NULL };
+	static const char *const options[] = {"--access-log", "--body-timeout-ms", "1500", NULL};
 
 	*state = rest_start(options);
 	return 0;
@@ -51,7 +51,7 @@ static unsigned long long metric(struct rest *rest, const char *name)
 
 	assert_int_equal(client_ask(rest->client, "GET", "/metrics", NULL, &reply), 200);
 	at = strstr((const char *)reply.body, name);
-	if (at)
+	if (at != NULL)
 		number = strtoull(at + strlen(name), NULL, 10);
 	client_reply_release(&reply);
 	return number;
@@ -79,10 +79,10 @@ TEST(each_request_is_counted_and_written_once)
 	assert_int_equal(metric(rest, KEY_REQUESTS("GET", "404")), 1);
 	assert_true(metric(rest, "\naryavarth_connections ") >= 1);
 	/* The first GET read the value, and the others got the kept reply. */
-	assert_int_equal(count_lines(rest, "method=GET target=\"/keys/a\" status=200 bytes=5 ms=",
-				     10), 10);
-	assert_int_equal(count_lines(rest, "method=HEAD target=\"/keys/a\" status=200 bytes=0 ms=",
-				     1), 1);
+	assert_int_equal(
+		count_lines(rest, "method=GET target=\"/keys/a\" status=200 bytes=5 ms=", 10), 10);
+	assert_int_equal(
+		count_lines(rest, "method=HEAD target=\"/keys/a\" status=200 bytes=0 ms=", 1), 1);
 	assert_int_equal(count_lines(rest, "method=PUT target=\"/keys/a\" status=201 ", 1), 1);
 	/* Errors have an id, which the client got. */
 	assert_int_equal(count_lines(rest, "id=- who=- method=GET target=\"/keys/none\"", 0), 0);
@@ -107,9 +107,11 @@ TEST(refused_requests_and_streams_count_too)
 	struct rest *rest = *state;
 
 	assert_int_equal(ask(rest, "PUT /keys/a HTTP/1.1\r\nHost: h\r\n"
-				   "Content-Length: 999999999999\r\n\r\n"), 413);
+				   "Content-Length: 999999999999\r\n\r\n"),
+			 413);
 	assert_int_equal(ask(rest, "GET /keys/a HTTP/1.1\r\nHost: other\r\n"
-				   "Authorization: Bearer secret\r\n\r\n"), 421);
+				   "Authorization: Bearer secret\r\n\r\n"),
+			 421);
 	rest_expect(rest, "GET", "/changes", 200);
 	assert_int_equal(metric(rest, KEY_REQUESTS("PUT", "413")), 1);
 	assert_int_equal(metric(rest, "{method=\"GET\",route=\"other\",code=\"421\"} "), 1);
@@ -133,7 +135,8 @@ TEST(client_that_goes_early_is_499)
 	wire_close(fd);
 	assert_int_equal(count_lines(rest, "target=\"/keys/none\" status=", 1), 1);
 	assert_int_equal(metric(rest, KEY_REQUESTS("GET", "499")) +
-				 metric(rest, KEY_REQUESTS("GET", "404")), 1);
+				 metric(rest, KEY_REQUESTS("GET", "404")),
+			 1);
 }
 
 /* The server answers after the library has given the request up. */
@@ -162,9 +165,11 @@ TEST(only_requests_that_wait_are_not_measured)
 	unsigned long long measured = metric(rest, MEASURED);
 
 	assert_int_equal(ask(rest, "GET /keys/none HTTP/1.1\r\nHost: h\r\n"
-				   "Prefer: wait=1\r\n\r\n"), 404);
+				   "Prefer: wait=1\r\n\r\n"),
+			 404);
 	assert_int_equal(metric(rest, MEASURED), measured + 1);
 	assert_int_equal(ask(rest, "GET /keys/none HTTP/1.1\r\nHost: h\r\n"
-				   "Prefer: server-timing\r\n\r\n"), 404);
+				   "Prefer: server-timing\r\n\r\n"),
+			 404);
 	assert_int_equal(metric(rest, MEASURED), measured + 3);
 }

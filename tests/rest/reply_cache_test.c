@@ -14,8 +14,9 @@ enum { KEYS = 40, STEPS = 4000 };
 
 static void *start(const char *hot_bytes)
 {
-	const char *const options[] = { "--hot-bytes", hot_bytes, "--threads", "1",
-					"--durability", "never", "--cors-origin", "*", NULL };
+	const char *const options[] = {
+		"--hot-bytes", hot_bytes,	"--threads", "1", "--durability",
+		"never",       "--cors-origin", "*",	     NULL};
 
 	return rest_start(options);
 }
@@ -56,7 +57,7 @@ static unsigned draw(struct model *model, unsigned below)
 
 static void put(struct rest *rest, struct model *model, unsigned key, const char *target)
 {
-	static const unsigned sizes[] = { 1, 20, 1500, 2900, 3100, 5900 };
+	static const unsigned sizes[] = {1, 20, 1500, 2900, 3100, 5900};
 	unsigned size = sizes[draw(model, sizeof(sizes) / sizeof(sizes[0]))];
 	struct client_reply reply;
 
@@ -94,15 +95,15 @@ static void get(struct rest *rest, struct model *model, unsigned key, const char
 		const char *header;
 		long status;
 	} ways[] = {
-		{ "GET", NULL, 200 },
-		{ "GET", NULL, 200 },
-		{ "GET", NULL, 200 },
-		{ "HEAD", NULL, 200 },
-		{ "GET", "Origin: http://there", 200 },
-		{ "GET", "X-Request-Id: there", 200 },
-		{ "GET", "If-None-Match: *", 304 },
-		{ "GET", "If-None-Match: \"1\"", 200 },
-		{ "GET", "If-Match: \"1\"", 412 },
+		{"GET", NULL, 200},
+		{"GET", NULL, 200},
+		{"GET", NULL, 200},
+		{"HEAD", NULL, 200},
+		{"GET", "Origin: http://there", 200},
+		{"GET", "X-Request-Id: there", 200},
+		{"GET", "If-None-Match: *", 304},
+		{"GET", "If-None-Match: \"1\"", 200},
+		{"GET", "If-Match: \"1\"", 412},
 	};
 	size_t way = draw(model, sizeof(ways) / sizeof(ways[0]));
 	bool is_there = model->value[key][0] != '\0';
@@ -114,9 +115,9 @@ static void get(struct rest *rest, struct model *model, unsigned key, const char
 		expect_head(&reply, "ETag", model->etag[key]);
 	if (is_there && reply.status == 200 && strcmp(ways[way].method, "GET") == 0)
 		assert_string_equal((const char *)reply.body, model->value[key]);
-	if (ways[way].header && strncmp(ways[way].header, "Origin", 6) == 0)
+	if (ways[way].header != NULL && strncmp(ways[way].header, "Origin", 6) == 0)
 		expect_head(&reply, "Access-Control-Allow-Origin", "*");
-	if (ways[way].header && strncmp(ways[way].header, "X-Request-Id", 12) == 0)
+	if (ways[way].header != NULL && strncmp(ways[way].header, "X-Request-Id", 12) == 0)
 		expect_head(&reply, "X-Request-Id", "there");
 	client_reply_release(&reply);
 }
@@ -215,7 +216,8 @@ TEST(last_modified_is_never_later_than_date)
 		assert_true(client_put_status(rest->client, "/keys/a", "value") < 300);
 		rest_await_modified(rest, "/keys/a", &reply);
 		int age = (second_of(&reply, "Date") - second_of(&reply, "Last-Modified") +
-			   DAY_SECONDS) % DAY_SECONDS;
+			   DAY_SECONDS) %
+			  DAY_SECONDS;
 
 		assert_in_range(age, 0, DAY_SECONDS / 2);
 		client_reply_release(&reply);
@@ -296,7 +298,7 @@ TEST_WITH(requests_in_a_row_each_get_their_own, rest_setup, rest_teardown)
 	static const char both[] = "GET /keys/one HTTP/1.1\r\nHost: h\r\n\r\n"
 				   "GET /keys/two HTTP/1.1\r\nHost: h\r\n\r\n"
 				   "GET /keys/one HTTP/1.1\r\nHost: h\r\n\r\n";
-	static const char *const bodies[] = { "1", "22", "1" };
+	static const char *const bodies[] = {"1", "22", "1"};
 	struct rest *rest = *state;
 
 	rest_expect_put(rest, "/keys/one", "1", 1, 201);

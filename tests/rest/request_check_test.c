@@ -9,8 +9,7 @@
 #include "lib/wire.h"
 
 static const struct probe probes[] = {
-	PROBE("two lengths", 400,
-	      PROBE_PUT "Content-Length: 3\r\nContent-Length: 4\r\n\r\nabcd"),
+	PROBE("two lengths", 400, PROBE_PUT "Content-Length: 3\r\nContent-Length: 4\r\n\r\nabcd"),
 	PROBE("the same length twice", 400,
 	      PROBE_PUT "Content-Length: 3\r\nContent-Length: 3\r\n\r\nabc"),
 	PROBE("a length and chunks", 400,
@@ -27,7 +26,7 @@ static const struct probe probes[] = {
 	      PROBE_PUT "Transfer-Encoding: gzip, chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n"),
 	PROBE("chunked twice", 0,
 	      PROBE_PUT "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n"
-		       "3\r\nabc\r\n0\r\n\r\n"),
+			"3\r\nabc\r\n0\r\n\r\n"),
 	PROBE("an unknown coding of one letter more", 0,
 	      PROBE_PUT "Transfer-Encoding: xchunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n"),
 	PROBE("a bad chunk size", 0,
@@ -35,8 +34,7 @@ static const struct probe probes[] = {
 	PROBE("a chunk size past 64 bits", 0,
 	      PROBE_PUT "Transfer-Encoding: chunked\r\n\r\n11111111111111111\r\nabc\r\n0\r\n\r\n"),
 	PROBE("an empty length", 0, PROBE_PUT "Content-Length:\r\n\r\na"),
-	PROBE("a length with a space in it", 0,
-	      PROBE_PUT "Content-Length: 1 1\r\n\r\nabcdefghijk"),
+	PROBE("a length with a space in it", 0, PROBE_PUT "Content-Length: 1 1\r\n\r\nabcdefghijk"),
 	PROBE("a length with a letter behind it", 0, PROBE_PUT "Content-Length: 1a\r\n\r\na"),
 	PROBE("a length with a fraction", 0, PROBE_PUT "Content-Length: 1.0\r\n\r\na"),
 	PROBE("a length with a vertical tab", 0, PROBE_PUT "Content-Length: \0131\r\n\r\na"),
@@ -63,8 +61,8 @@ static const struct probe probes[] = {
 	PROBE("a coding behind a space before the colon", 0,
 	      PROBE_PUT "Transfer-Encoding : chunked\r\nContent-Length: 3\r\n\r\n" PROBE_CHUNKS),
 	PROBE("chunks in HTTP/1.0", 400,
-	      "PUT /keys/probe HTTP/1.0\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
-	      PROBE_CHUNKS),
+	      "PUT /keys/probe HTTP/1.0\r\nHost: h\r\nTransfer-Encoding: "
+	      "chunked\r\n\r\n" PROBE_CHUNKS),
 	PROBE("a chunk size with a plus", 0,
 	      PROBE_PUT "Transfer-Encoding: chunked\r\n\r\n+3\r\nabc\r\n0\r\n\r\n"),
 	PROBE("a chunk size with a minus", 0,
@@ -119,8 +117,8 @@ TEST(folded_line_changes_nothing)
 /* Neither a length nor a coding may be lost in a fold: the body would be the next request. */
 TEST(folded_framing_smuggles_nothing)
 {
-	static const char *const fields[] = { "Content-Length:\r\n 57", "Content-Length: 5\r\n 7",
-					      "Transfer-Encoding:\r\n chunked" };
+	static const char *const fields[] = {"Content-Length:\r\n 57", "Content-Length: 5\r\n 7",
+					     "Transfer-Encoding:\r\n chunked"};
 	static const char last[] = "GET /livez HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";
 	struct rest *rest = *state;
 
@@ -184,7 +182,7 @@ TEST(old_version_needs_no_host)
 /* A body that never ends is waited for no longer than this. */
 static int setup(void **state)
 {
-	static const char *const options[] = { "--body-timeout-ms=5000", NULL };
+	static const char *const options[] = {"--body-timeout-ms=5000", NULL};
 
 	*state = rest_start(options);
 	return 0;

@@ -12,8 +12,8 @@ EACH(rest_setup, rest_teardown);
 
 /* Fails unless METHOD of TARGET, with HEADER or NULL, answers STATUS and the id WANTED; NULL: any
  * id, "": none. */
-static void expect_id(struct rest *rest, const char *method, const char *target,
-		      const char *header, long status, const char *wanted)
+static void expect_id(struct rest *rest, const char *method, const char *target, const char *header,
+		      long status, const char *wanted)
 {
 	char found[CLIENT_HEADER_BYTES] = "";
 	struct client_reply reply;
@@ -21,7 +21,7 @@ static void expect_id(struct rest *rest, const char *method, const char *target,
 	client_ask(rest->client, method, target, header, &reply);
 	assert_int_equal(reply.status, status);
 	(void)client_header(&reply, "X-Request-Id", found);
-	if (wanted)
+	if (wanted != NULL)
 		assert_string_equal(found, wanted);
 	else
 		assert_true(found[0] != '\0');
@@ -53,12 +53,12 @@ TEST(what_is_refused_early_has_an_id)
 		int status;
 		const char *id; /* NULL: any */
 	} rows[] = {
-		{ "GET /keys/k HTTP/1.1\r\nHost: h\r\nHost: h\r\nX-Request-Id: e\r\n\r\n",
-		  400, "e" },
-		{ "GET /keys/k HTTP/1.1\r\nHost: h\r\nHost: h\r\n\r\n", 400, NULL },
-		{ "PUT /keys/k HTTP/1.1\r\nHost: h\r\nX-Request-Id: f\r\nExpect: 100-continue\r\n"
-		  "Content-Length: 99000000\r\n\r\n", 413, "f" },
-		{ "put /keys/k HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\n\r\n", 501, NULL },
+		{"GET /keys/k HTTP/1.1\r\nHost: h\r\nHost: h\r\nX-Request-Id: e\r\n\r\n", 400, "e"},
+		{"GET /keys/k HTTP/1.1\r\nHost: h\r\nHost: h\r\n\r\n", 400, NULL},
+		{"PUT /keys/k HTTP/1.1\r\nHost: h\r\nX-Request-Id: f\r\nExpect: 100-continue\r\n"
+		 "Content-Length: 99000000\r\n\r\n",
+		 413, "f"},
+		{"put /keys/k HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\n\r\n", 501, NULL},
 	};
 	struct rest *rest = *state;
 
@@ -70,7 +70,7 @@ TEST(what_is_refused_early_has_an_id)
 					  &reply),
 				 rows[i].status);
 		assert_non_null(wire_header(&reply, "X-Request-Id", id, sizeof(id)));
-		if (rows[i].id)
+		if (rows[i].id != NULL)
 			assert_string_equal(id, rows[i].id);
 		wire_reply_release(&reply);
 	}

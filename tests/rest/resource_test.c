@@ -100,8 +100,12 @@ TEST(as_much_metadata_as_can_be_comes_back)
 	const char *headers[NAMES + 1];
 	static char fields[NAMES][160];
 	struct client_request put = {
-		.method = "PUT", .target = "/keys/said", .headers = headers, .body = "v",
-		.body_size = 1, .has_body = true,
+		.method = "PUT",
+		.target = "/keys/said",
+		.headers = headers,
+		.body = "v",
+		.body_size = 1,
+		.has_body = true,
 	};
 	struct client_reply reply;
 
@@ -111,15 +115,15 @@ TEST(as_much_metadata_as_can_be_comes_back)
 	for (int i = 0; i < 3; i++) {
 		const char *method = i == 1 ? "HEAD" : "GET";
 
-		assert_int_equal(client_ask(rest->client, method, "/keys/said", NULL, &reply),
-				 200);
+		assert_int_equal(client_ask(rest->client, method, "/keys/said", NULL, &reply), 200);
 		assert_int_equal(reply.connections_opened, 0);
 		expect_names(&reply, fields);
 		client_reply_release(&reply);
 	}
 	/* A field that is empty could not be sent back. */
 	assert_int_equal(client_put(rest->client, "/keys/said", "v", 1, "Aryavarth-Meta-None;",
-				    &reply), 400);
+				    &reply),
+			 400);
 	client_reply_release(&reply);
 	/* One byte more is too much, and leaves the value as it was. */
 	fields[0][strlen(fields[0])] = 'x';

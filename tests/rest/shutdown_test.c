@@ -15,8 +15,8 @@ enum { ROUNDS = 4, WRITERS = 16, ENOUGH_WRITES = 200, GIVE_UP_MS = 60000 };
 
 TEST(orderly_end_under_load_loses_nothing)
 {
-	static const char *const options[] = { "--rotate-bytes", "65536",
-					       "--compact-stale-bytes", "65536", NULL };
+	static const char *const options[] = {"--rotate-bytes", "65536", "--compact-stale-bytes",
+					      "65536", NULL};
 
 	for (int round = 0; round < ROUNDS; round++) {
 		struct rest *rest = rest_start(options);
@@ -35,7 +35,7 @@ TEST(orderly_end_under_load_loses_nothing)
 
 TEST(readiness_fails_before_the_end)
 {
-	static const char *const options[] = { "--shutdown-delay-ms", "1500", NULL };
+	static const char *const options[] = {"--shutdown-delay-ms", "1500", NULL};
 	static const char ask[] = "GET /readyz HTTP/1.1\r\nHost: h\r\n\r\n";
 	struct rest *rest = rest_start(options);
 	long long end = node_now_ms() + GIVE_UP_MS;
@@ -75,7 +75,7 @@ TEST(open_connections_do_not_hold_it_up)
 /* They leave with their bodies half sent; the time for requests under way is not for those. */
 TEST(unfinished_bodies_do_not_hold_it_up)
 {
-	static const char *const options[] = { "--shutdown-timeout-ms", "600000", NULL };
+	static const char *const options[] = {"--shutdown-timeout-ms", "600000", NULL};
 	static const char head[] =
 		"PUT /keys/left HTTP/1.1\r\nHost: h\r\nContent-Length: 4\r\n\r\nle";
 	struct rest *rest = rest_start(options);
@@ -175,7 +175,7 @@ TEST(uploads_that_are_arriving_are_stored)
 /* It is told so, and nothing of it is stored. */
 TEST(upload_that_takes_too_long_is_refused)
 {
-	static const char *const options[] = { "--shutdown-timeout-ms", "300", NULL };
+	static const char *const options[] = {"--shutdown-timeout-ms", "300", NULL};
 	struct rest *rest = rest_start(options);
 	int fd = begin_upload(rest, "PUT /keys/late", "Content-Length: 8");
 
@@ -193,8 +193,8 @@ TEST(upload_that_takes_too_long_is_refused)
 /* Each loop has some. They are given up together, not one loop after the other. */
 TEST(uploads_that_stand_still_do_not_hold_it_up)
 {
-	static const char *const options[] = { "--threads", "64", "--shutdown-timeout-ms",
-					       "600000", NULL };
+	static const char *const options[] = {"--threads", "64", "--shutdown-timeout-ms", "600000",
+					      NULL};
 	struct rest *rest = rest_start(options);
 	int fds[64];
 

@@ -18,9 +18,17 @@ enum { CLOSED_WITHIN_MS = 20000, DRIP_MS = 50, ATTEMPTS = 5 };
 static int setup(void **state)
 {
 	static const char *const options[] = {
-		"--header-timeout-ms", "300", "--body-timeout-ms", "3000",
-		"--reply-timeout-ms", "300", "--idle-timeout-ms", "300",
-		"--max-value-bytes", "4MiB", NULL,
+		"--header-timeout-ms",
+		"300",
+		"--body-timeout-ms",
+		"3000",
+		"--reply-timeout-ms",
+		"300",
+		"--idle-timeout-ms",
+		"300",
+		"--max-value-bytes",
+		"4MiB",
+		NULL,
 	};
 
 	*state = rest_start(options);
@@ -54,7 +62,7 @@ static void expect_cut_off(int fd, const char *drip)
 	bool is_closed = false;
 
 	for (size_t i = 0; !is_closed && node_now_ms() < end; i++) {
-		if (drip)
+		if (drip != NULL)
 			wire_send(fd, drip + i % strlen(drip), 1);
 		is_closed = wire_is_closed_within(fd, DRIP_MS);
 	}
@@ -83,9 +91,11 @@ TEST(dripping_body_is_cut_off)
 	struct rest *rest = *state;
 
 	expect_cut_off(open_with(rest, "PUT /keys/slow HTTP/1.1\r\nHost: h\r\n"
-				       "Content-Length: 100000\r\n\r\n"), "v");
+				       "Content-Length: 100000\r\n\r\n"),
+		       "v");
 	expect_cut_off(open_with(rest, "PUT /keys/slow HTTP/1.1\r\nHost: h\r\n"
-				       "Transfer-Encoding: chunked\r\n\r\n"), "1\r\nv\r\n");
+				       "Transfer-Encoding: chunked\r\n\r\n"),
+		       "1\r\nv\r\n");
 	expect_status(rest, "/keys/slow", 404);
 }
 
@@ -130,9 +140,11 @@ TEST(endless_head_and_chunk_line_are_cut_off)
 	struct rest *rest = *state;
 
 	expect_cut_off(open_with(rest, "PUT /keys/slow HTTP/1.1\r\nHost: h\r\n"
-				       "Transfer-Encoding: chunked\r\n\r\n"), "0");
+				       "Transfer-Encoding: chunked\r\n\r\n"),
+		       "0");
 	expect_cut_off(open_with(rest, "PUT /keys/slow HTTP/1.1\r\nHost: h\r\n"
-				       "Transfer-Encoding: chunked\r\n\r\n1;a="), "x");
+				       "Transfer-Encoding: chunked\r\n\r\n1;a="),
+		       "x");
 	expect_cut_off(open_with(rest, "PUT /keys/slow HTTP/1.1\r\nHost: h\r\n"
 				       "Transfer-Encoding: chunked\r\n\r\n1\r\nv\r\n0\r\n"),
 		       "X: y\r\n");
@@ -162,8 +174,8 @@ TEST(idle_connection_is_closed)
 /* The server can only notice while its own buffers are full, so more is asked for than fits. */
 TEST(reply_that_is_not_taken_is_given_up)
 {
-	static const char *const options[] = { "--reply-timeout-ms", "3000", "--max-value-bytes",
-					       "4MiB", NULL };
+	static const char *const options[] = {"--reply-timeout-ms", "3000", "--max-value-bytes",
+					      "4MiB", NULL};
 	struct rest *rest = rest_start(options);
 	size_t size = 4 * 1024 * 1024;
 	char *value = calloc(1, size);
@@ -197,8 +209,8 @@ TEST(reply_that_is_not_taken_is_given_up)
  * send a thing. */
 TEST(full_house_is_cleared)
 {
-	static const char *const options[] = { "--connections-max", "4", "--header-timeout-ms",
-					       "300", NULL };
+	static const char *const options[] = {"--connections-max", "4", "--header-timeout-ms",
+					      "300", NULL};
 	struct rest *rest = rest_start(options);
 	int idle[128];
 

@@ -59,7 +59,7 @@ static void write_lines(struct scene *scene, const char *path)
 static void run(const struct scene *scene, const char *command, const char *file, bool all_logs,
 		struct program *out)
 {
-	const char *words[11] = { command };
+	const char *words[11] = {command};
 	size_t count = 1;
 
 	if (file != NULL)
@@ -143,8 +143,7 @@ static void check_export(struct scene *scene, bool all_logs)
 		if (scene->versions[i] == 0)
 			continue;
 		snprintf(key, sizeof(key), "\"key\":\"k%08zu\"", i);
-		snprintf(value, sizeof(value), "\"value\":\"" VALUE "\"",
-			 scene->versions[i], i, 0);
+		snprintf(value, sizeof(value), "\"value\":\"" VALUE "\"", scene->versions[i], i, 0);
 		if (newline == NULL ||
 		    memmem(at, (size_t)(newline - at), key, strlen(key)) == NULL ||
 		    memmem(at, (size_t)(newline - at), value, strlen(value)) == NULL)
@@ -238,8 +237,8 @@ static void damage_one(struct scene *scene, void (*damage)(struct scene *scene),
 
 static struct scene *start(void)
 {
-	static const char *const options[] = { "--checkpoint-bytes-min", "1", "--rotate-bytes",
-					       "16MiB", NULL };
+	static const char *const options[] = {"--checkpoint-bytes-min", "1", "--rotate-bytes",
+					      "16MiB", NULL};
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	struct scene *scene = calloc(1, sizeof(*scene));
 

@@ -20,7 +20,7 @@ static void expect(struct rest *rest, const char *method, const char *header, lo
 		client_ask(rest->client, method, "/keys/k", header, &reply);
 	assert_int_equal(reply.status, status);
 	(void)client_header(&reply, "Server-Timing", found);
-	if (begins)
+	if (begins != NULL)
 		assert_int_equal(strncmp(found, begins, strlen(begins)), 0);
 	else
 		assert_string_equal(found, "");

@@ -22,17 +22,17 @@ static const struct caller {
 	const char *right; /* NULL: the token is not in the file */
 	const char *prefix;
 } callers[] = {
-	{ '-', NULL, NULL, "" },
-	{ '?', "token-that-nobody-knows", NULL, "" },
-	{ 's', "token-for-stats", "stats", "" },
-	{ 'g', "token-to-get-in", "get", "in/" },
-	{ 'r', "token-to-read-in", "read", "in/" },
-	{ 'w', "token-to-write-in", "write", "in/" },
-	{ 'a', "token-of-admin-in", "admin", "in/" },
-	{ 'o', "token-to-write-out", "write", "out/" },
-	{ 'R', "token-to-read-all", "read", "" },
-	{ 'W', "token-to-write-all", "write", "" },
-	{ 'A', "token-of-admin", "admin", "" },
+	{'-', NULL, NULL, ""},
+	{'?', "token-that-nobody-knows", NULL, ""},
+	{'s', "token-for-stats", "stats", ""},
+	{'g', "token-to-get-in", "get", "in/"},
+	{'r', "token-to-read-in", "read", "in/"},
+	{'w', "token-to-write-in", "write", "in/"},
+	{'a', "token-of-admin-in", "admin", "in/"},
+	{'o', "token-to-write-out", "write", "out/"},
+	{'R', "token-to-read-all", "read", ""},
+	{'W', "token-to-write-all", "write", ""},
+	{'A', "token-of-admin", "admin", ""},
 };
 
 enum { CALLERS = sizeof(callers) / sizeof(callers[0]) };
@@ -49,39 +49,39 @@ static const struct row {
 	const char *target;
 	const char *who;
 } rows[] = {
-	{ "get /keys", "/keys?prefix=in/", "rwaRWA" },
-	{ "post /keys", "/keys?prefix=in/", "waWA" },
-	{ "delete /keys", "/keys?prefix=in/gone/", "waWA" },
-	{ "get /keys/{key}", "/keys/in/key", "grwaRWA" },
-	{ "put /keys/{key}", "/keys/in/key", "waWA" },
-	{ "delete /keys/{key}", "/keys/in/gone", "waWA" },
-	{ "get /keys-b64/{key64}", "/keys-b64/aW4va2V5", "grwaRWA" },
-	{ "put /keys-b64/{key64}", "/keys-b64/aW4va2V5", "waWA" },
-	{ "delete /keys-b64/{key64}", "/keys-b64/aW4vZ29uZQ", "waWA" },
-	{ "get /changes", "/changes?prefix=in/", "rwaRWA" },
-	{ "post /changes", "/changes", "waWA" },
-	{ "get /stats", "/stats", "sRWA" },
-	{ "get /metrics", "/metrics", "sRWA" },
-	{ "get /cluster", "/cluster", "sRWA" },
-	{ "post /cluster", "/cluster?remove=a:1", "A" },
-	{ "get /places", "/places", "sRWA" },
-	{ "put /places", "/places", "A" },
-	{ "get /compact", "/compact", "A" },
-	{ "post /compact", "/compact", "A" },
-	{ "delete /compact", "/compact", "A" },
-	{ "get /livez", "/livez", ALL_KNOWN },
-	{ "get /readyz", "/readyz", ALL_KNOWN },
-	{ "get /healthz", "/healthz", ALL_KNOWN },
-	{ "get /", "/", ALL_KNOWN },
-	{ "get /openapi.yaml", "/openapi.yaml", ALL_KNOWN },
-	{ "get /openapi.json", "/openapi.json", ALL_KNOWN },
-	{ "get /docs", "/docs", ALL_KNOWN },
-	{ "get /browse", "/browse", ALL_KNOWN },
-	{ "get /whoami", "/whoami", ALL_KNOWN },
-	{ "get /style.css", "/style.css", ALL_KNOWN },
-	{ "get /aryavarth.js", "/aryavarth.js", ALL_KNOWN },
-	{ "get /problems", "/problems", ALL_KNOWN },
-	{ "get /problems/{slug}", "/problems/starting", ALL_KNOWN },
+	{"get /keys", "/keys?prefix=in/", "rwaRWA"},
+	{"post /keys", "/keys?prefix=in/", "waWA"},
+	{"delete /keys", "/keys?prefix=in/gone/", "waWA"},
+	{"get /keys/{key}", "/keys/in/key", "grwaRWA"},
+	{"put /keys/{key}", "/keys/in/key", "waWA"},
+	{"delete /keys/{key}", "/keys/in/gone", "waWA"},
+	{"get /keys-b64/{key64}", "/keys-b64/aW4va2V5", "grwaRWA"},
+	{"put /keys-b64/{key64}", "/keys-b64/aW4va2V5", "waWA"},
+	{"delete /keys-b64/{key64}", "/keys-b64/aW4vZ29uZQ", "waWA"},
+	{"get /changes", "/changes?prefix=in/", "rwaRWA"},
+	{"post /changes", "/changes", "waWA"},
+	{"get /stats", "/stats", "sRWA"},
+	{"get /metrics", "/metrics", "sRWA"},
+	{"get /cluster", "/cluster", "sRWA"},
+	{"post /cluster", "/cluster?remove=a:1", "A"},
+	{"get /places", "/places", "sRWA"},
+	{"put /places", "/places", "A"},
+	{"get /compact", "/compact", "A"},
+	{"post /compact", "/compact", "A"},
+	{"delete /compact", "/compact", "A"},
+	{"get /livez", "/livez", ALL_KNOWN},
+	{"get /readyz", "/readyz", ALL_KNOWN},
+	{"get /healthz", "/healthz", ALL_KNOWN},
+	{"get /", "/", ALL_KNOWN},
+	{"get /openapi.yaml", "/openapi.yaml", ALL_KNOWN},
+	{"get /openapi.json", "/openapi.json", ALL_KNOWN},
+	{"get /docs", "/docs", ALL_KNOWN},
+	{"get /browse", "/browse", ALL_KNOWN},
+	{"get /whoami", "/whoami", ALL_KNOWN},
+	{"get /style.css", "/style.css", ALL_KNOWN},
+	{"get /aryavarth.js", "/aryavarth.js", ALL_KNOWN},
+	{"get /problems", "/problems", ALL_KNOWN},
+	{"get /problems/{slug}", "/problems/starting", ALL_KNOWN},
 };
 
 /* ---- The server ---- */
@@ -96,7 +96,7 @@ struct guarded {
 /* Writes the file with the lines of all callers but the one with LETTER. */
 static void write_file(const struct guarded *guarded, char letter)
 {
-	struct ary_buf text = { 0 };
+	struct ary_buf text = {0};
 	FILE *file = fopen(guarded->path, "w");
 
 	assert_non_null(file);
@@ -104,7 +104,7 @@ static void write_file(const struct guarded *guarded, char letter)
 		uint8_t digest[ARY_SHA256_BYTES];
 		enum ary_right right;
 
-		if (!callers[i].right || callers[i].letter == letter)
+		if (callers[i].right == NULL || callers[i].letter == letter)
 			continue;
 		assert_true(ary_right_find(ary_bytes_of(callers[i].right), &right));
 		ary_sha256(ary_bytes_of(callers[i].token), digest);
@@ -135,10 +135,10 @@ static void expect_no_leak(const struct caller *caller, const char *what, const 
 	for (size_t i = 0; i < CALLERS; i++) {
 		const char *token = callers[i].token;
 
-		if (token && memmem(text, size, token, strlen(token)))
+		if (token != NULL && memmem(text, size, token, strlen(token)) != NULL)
 			fail_msg("%c, %s: a token is told", caller->letter, what);
 	}
-	if (!strchr("oRWA", caller->letter) && memmem(text, size, "unseen", 6))
+	if (strchr("oRWA", caller->letter) == NULL && memmem(text, size, "unseen", 6) != NULL)
 		fail_msg("%c, %s: %.*s", caller->letter, what, (int)size, (const char *)text);
 }
 
@@ -147,16 +147,16 @@ static long ask(const struct guarded *guarded, const struct caller *caller, cons
 		const char *target, const char *body)
 {
 	char field[TEXT_BYTES] = "", what[TEXT_BYTES];
-	const char *headers[] = { NULL, NULL };
-	struct client_request request = { .method = method, .target = target, .headers = headers };
+	const char *headers[] = {NULL, NULL};
+	struct client_request request = {.method = method, .target = target, .headers = headers};
 	struct client_reply reply;
 	long status;
 
 	(void)snprintf(field, sizeof(field), "Authorization: Bearer %s",
-		       caller->token ? caller->token : "");
-	if (caller->token)
+		       caller->token != NULL ? caller->token : "");
+	if (caller->token != NULL)
 		headers[0] = field;
-	if (body) {
+	if (body != NULL) {
 		request.has_body = true;
 		request.body = body;
 		request.body_size = strlen(body);
@@ -205,7 +205,7 @@ static void expect_no_token_in_messages(const struct guarded *guarded)
 	size_t count = 0;
 
 	assert_non_null(file);
-	for (; fgets(line, sizeof(line), file); count++) {
+	for (; fgets(line, sizeof(line), file) != NULL; count++) {
 		for (size_t i = 0; i < CALLERS; i++)
 			assert_false(callers[i].token && strstr(line, callers[i].token));
 	}
@@ -257,7 +257,7 @@ static const char *body_of(const char *method, const char *path)
 
 static void try_operation(const struct guarded *guarded, const char *method, const char *path)
 {
-	static const struct row options = { "", "/keys/in/key", ALL_KNOWN };
+	static const struct row options = {"", "/keys/in/key", ALL_KNOWN};
 	const struct row *row = strcmp(method, "options") ? row_of(method, path) : &options;
 	char upper[16] = "";
 
@@ -267,7 +267,7 @@ static void try_operation(const struct guarded *guarded, const char *method, con
 	for (size_t i = 0; i < CALLERS; i++) {
 		const struct caller *caller = &callers[i];
 		long status = ask(guarded, caller, upper, row->target, body_of(method, path));
-		long refusal = caller->right ? 403 : 401;
+		long refusal = caller->right != NULL ? 403 : 401;
 		bool is_open = strchr(row->who, caller->letter) != NULL;
 
 		printf(" %c:%ld", caller->letter, status);
@@ -291,7 +291,7 @@ TEST(table_of_all_requests)
 	client_reply_release(&reply);
 	json_object_foreach(json_object_get(root, "paths"), path, item) {
 		json_object_foreach(item, method, operation) {
-			if (!json_object_get(operation, "responses"))
+			if (json_object_get(operation, "responses") == NULL)
 				continue;
 			try_operation(guarded, method, path);
 			count++;
@@ -312,27 +312,27 @@ TEST(no_reply_tells_of_hidden_keys)
 		const char *body;
 		long status;
 	} asked[] = {
-		{ "GET", "/keys", NULL, 200 },
-		{ "GET", "/keys?include=value&reverse", NULL, 200 },
-		{ "GET", "/keys?delimiter=/", NULL, 200 },
-		{ "GET", "/keys?start=out/&include=value", NULL, 200 },
-		{ "GET", "/keys?prefix=out/", NULL, 403 },
-		{ "GET", "/keys?prefix=nothing/", NULL, 403 },
-		{ "GET", "/keys/out%2Fh", NULL, 403 },
-		{ "GET", "/keys/in/../out/x", NULL, 400 },
-		{ "GET", "/changes", NULL, 200 },
-		{ "GET", "/changes?after=1", NULL, 200 },
-		{ "GET", "/changes?after=99999999", NULL, 200 },
-		{ "GET", "/changes?prefix=o", NULL, 403 },
-		{ "PUT", "/keys/out/1", "x", 403 },
-		{ "POST", "/keys", "x", 403 },
-		{ "POST", "/keys?prefix=i", "x", 403 },
-		{ "DELETE", "/keys?prefix=out/", NULL, 403 },
-		{ "POST", "/changes", SET("out/1") "\n", 403 },
-		{ "POST", "/changes", SET("in/1") "\n" SET("o") "\n", 403 },
-		{ "POST", "/changes", "[" SET("out/1") "]", 403 },
-		{ "POST", "/changes", "[" CHECK("hide") "]", 403 },
-		{ "POST", "/changes", "[" CHECK("in/key") "]", 412 },
+		{"GET", "/keys", NULL, 200},
+		{"GET", "/keys?include=value&reverse", NULL, 200},
+		{"GET", "/keys?delimiter=/", NULL, 200},
+		{"GET", "/keys?start=out/&include=value", NULL, 200},
+		{"GET", "/keys?prefix=out/", NULL, 403},
+		{"GET", "/keys?prefix=nothing/", NULL, 403},
+		{"GET", "/keys/out%2Fh", NULL, 403},
+		{"GET", "/keys/in/../out/x", NULL, 400},
+		{"GET", "/changes", NULL, 200},
+		{"GET", "/changes?after=1", NULL, 200},
+		{"GET", "/changes?after=99999999", NULL, 200},
+		{"GET", "/changes?prefix=o", NULL, 403},
+		{"PUT", "/keys/out/1", "x", 403},
+		{"POST", "/keys", "x", 403},
+		{"POST", "/keys?prefix=i", "x", 403},
+		{"DELETE", "/keys?prefix=out/", NULL, 403},
+		{"POST", "/changes", SET("out/1") "\n", 403},
+		{"POST", "/changes", SET("in/1") "\n" SET("o") "\n", 403},
+		{"POST", "/changes", "[" SET("out/1") "]", 403},
+		{"POST", "/changes", "[" CHECK("hide") "]", 403},
+		{"POST", "/changes", "[" CHECK("in/key") "]", 412},
 	};
 	const struct guarded *guarded = *state;
 
@@ -349,8 +349,8 @@ TEST(no_reply_tells_of_hidden_keys)
 /* Whether the reply to the caller who may write below in/ says that it left out keys. */
 static bool is_partial(const struct guarded *guarded, const char *method, const char *target)
 {
-	const char *headers[] = { "Authorization: Bearer token-to-write-in", NULL };
-	struct client_request request = { .method = method, .target = target, .headers = headers };
+	const char *headers[] = {"Authorization: Bearer token-to-write-in", NULL};
+	struct client_request request = {.method = method, .target = target, .headers = headers};
 	struct client_reply reply;
 	bool found;
 
@@ -397,7 +397,7 @@ static void expect_cut_off(struct stream *stream)
 	long long start_ms = node_now_ms();
 	const char *line;
 
-	while ((line = stream_next(stream, REMOVAL_MS)))
+	while ((line = stream_next(stream, REMOVAL_MS)) != NULL)
 		assert_null(strstr(line, "unseen"));
 	assert_true(node_now_ms() - start_ms < REMOVAL_MS);
 	assert_false(stream->is_complete);
@@ -445,7 +445,7 @@ TEST(bad_file_is_reported_and_ignored)
 	assert_non_null(file);
 	fputs("name read token-to-read-in\n", file);
 	assert_int_equal(fclose(file), 0);
-	for (int i = 0; i < 200 && !strstr(text, "event=tokens_refused"); i++) {
+	for (int i = 0; i < 200 && strstr(text, "event=tokens_refused") == NULL; i++) {
 		node_sleep_ms(50);
 		free(text);
 		text = node_read_messages(guarded->rest->node);

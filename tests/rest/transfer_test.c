@@ -25,12 +25,12 @@ enum {
 
 /* What all clients share. */
 struct work {
-	atomic_long wanted;     /* transfers that nobody has begun yet */
+	atomic_long wanted; /* transfers that nobody has begun yet */
 	atomic_long made;
 	atomic_long conflicts;
-	atomic_long wrong;      /* answers that no right server gives */
+	atomic_long wrong; /* answers that no right server gives */
 	atomic_bool is_done;
-	atomic_long marks;      /* that had the right sum */
+	atomic_long marks; /* that had the right sum */
 };
 
 struct transfer_client {
@@ -74,8 +74,11 @@ static bool read_account(struct client *client, struct account *account)
 static long send_batch(struct client *client, const char *body)
 {
 	const struct client_request request = {
-		.method = "POST", .target = "/changes",
-		.body = body, .body_size = strlen(body), .has_body = true,
+		.method = "POST",
+		.target = "/changes",
+		.body = body,
+		.body_size = strlen(body),
+		.has_body = true,
 	};
 	struct client_reply reply;
 	long status = client_send(client, &request, &reply);
@@ -155,7 +158,8 @@ static void *audit(void *context)
 	do {
 		struct client_reply reply;
 		bool is_right = client_ask(own->client, "GET", "/changes?prefix=account/", NULL,
-					   &reply) == 200 && sum_of(&reply) == SUM;
+					   &reply) == 200 &&
+				sum_of(&reply) == SUM;
 
 		atomic_fetch_add(is_right ? &work->marks : &work->wrong, 1);
 		client_reply_release(&reply);
@@ -171,7 +175,8 @@ static void open_accounts(struct client *client)
 	for (unsigned i = 0; i < ACCOUNTS; i++)
 		size += (size_t)snprintf(body + size, sizeof(body) - size,
 					 "%s{\"cmd\":\"Set\",\"key\":\"account/%u\",\"value\":"
-					 "\"%d\",\"if_seq\":0}", i == 0 ? "[" : ",", i, DEPOSIT);
+					 "\"%d\",\"if_seq\":0}",
+					 i == 0 ? "[" : ",", i, DEPOSIT);
 	snprintf(body + size, sizeof(body) - size, "]");
 	assert_int_equal(send_batch(client, body), 200);
 	/* They exist now. */
@@ -195,11 +200,13 @@ TEST(transfers_keep_the_sum)
 
 	open_accounts(rest->client);
 	for (unsigned i = 0; i <= CLIENTS; i++) {
-		clients[i] = (struct transfer_client){
-			.client = client_create(rest->node->port), .work = &work, .random = i};
+		clients[i] = (struct transfer_client){.client = client_create(rest->node->port),
+						      .work = &work,
+						      .random = i};
 		assert_non_null(clients[i].client);
 		assert_int_equal(pthread_create(&clients[i].thread, NULL,
-						i < CLIENTS ? transfer_on : audit, &clients[i]), 0);
+						i < CLIENTS ? transfer_on : audit, &clients[i]),
+				 0);
 	}
 	for (unsigned i = 0; i <= CLIENTS; i++) {
 		if (i == CLIENTS)

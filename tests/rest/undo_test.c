@@ -55,9 +55,11 @@ static void await_writes(struct crowd *crowd, int more)
 static void post(struct rest *rest, const void *lines, size_t size)
 {
 	struct client_reply reply;
-	const struct client_request request = {
-		.method = "POST", .target = "/changes", .body = lines, .body_size = size,
-		.has_body = true};
+	const struct client_request request = {.method = "POST",
+					       .target = "/changes",
+					       .body = lines,
+					       .body_size = size,
+					       .has_body = true};
 
 	if (client_send(rest->client, &request, &reply) != 200)
 		fail_msg("%s", reply.body);
@@ -73,7 +75,8 @@ static void fill(struct rest *rest)
 	for (int i = 0; i < KEYS; i++)
 		size += (size_t)snprintf(lines + size, sizeof(lines) - size,
 					 "{\"cmd\":\"Set\",\"key\":\"notes/%d\","
-					 "\"value\":\"old\"}\n", i);
+					 "\"value\":\"old\"}\n",
+					 i);
 	post(rest, lines, size);
 }
 
@@ -125,7 +128,7 @@ enum { LARGE_COUNT = 100, LARGE_BYTES = 256 * 1024 };
 /* The sockets do not take all of it at once, and the client does not read. */
 TEST(long_reply_breaks_off)
 {
-	static const char *const options[] = { "--shutdown-timeout-ms", "300", NULL };
+	static const char *const options[] = {"--shutdown-timeout-ms", "300", NULL};
 	static char bytes[LARGE_BYTES + 1];
 	struct rest *rest = rest_start(options);
 	char text[100];

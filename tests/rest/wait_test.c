@@ -41,7 +41,7 @@ static void expect_reply(int fd, int status, const char *body)
 	struct wire_reply reply;
 
 	assert_int_equal(wire_receive(fd, status != 304, WIRE_TIMEOUT_MS, &reply), status);
-	if (body)
+	if (body != NULL)
 		assert_string_equal(reply.data + reply.head_size, body);
 	wire_reply_release(&reply);
 	wire_close(fd);

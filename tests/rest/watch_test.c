@@ -119,7 +119,8 @@ TEST(long_value_is_left_out_of_events_only)
 	rest_expect_put(rest, "/keys/long/b", value, LARGE, 201);
 	changes_expect_event(&events, "Set", "long/b");
 	assert_null(strstr(events.line, "\"value"));
-	while ((line = stream_next(&lines, WIRE_TIMEOUT_MS)) && strstr(line, "\"cmd\":\"Part\""))
+	while ((line = stream_next(&lines, WIRE_TIMEOUT_MS)) != NULL &&
+	       strstr(line, "\"cmd\":\"Part\"") != NULL)
 		parts++;
 	assert_non_null(line);
 	assert_non_null(strstr(line, "\"key\":\"long/b\""));
@@ -144,7 +145,7 @@ static void wait_for_place(struct rest *rest)
 /* EventSource gives up for good if it gets any other status than 200. */
 TEST(full_table_sends_clients_away)
 {
-	static const char *const options[] = { "--watchers-max", "1", NULL };
+	static const char *const options[] = {"--watchers-max", "1", NULL};
 	struct rest *rest = rest_start(options);
 	struct stream first, second;
 
@@ -175,11 +176,11 @@ TEST(stop_completes_the_streams)
 	changes_put(rest, "last", "1");
 	rest_end(rest);
 	changes_expect(&lines, "Set", "last");
-	while (stream_next(&lines, WIRE_TIMEOUT_MS))
+	while (stream_next(&lines, WIRE_TIMEOUT_MS) != NULL)
 		assert_non_null(strstr(lines.line, "\"cmd\":\"Mark\""));
 	assert_true(lines.is_complete);
 	changes_expect_event(&events, "Set", "last");
-	while (stream_next(&events, WIRE_TIMEOUT_MS))
+	while (stream_next(&events, WIRE_TIMEOUT_MS) != NULL)
 		continue;
 	assert_true(events.is_complete);
 	stream_close(&lines);
@@ -191,8 +192,8 @@ TEST(stop_completes_the_streams)
 TEST(client_that_reads_nothing_is_cut_off)
 {
 	enum { SIZE = 256 * 1024, VALUES = 64 };
-	static const char *const options[] = { "--reply-timeout-ms", "3000", "--durability",
-					       "never", "--watchers-max", "1", NULL };
+	static const char *const options[] = {
+		"--reply-timeout-ms", "3000", "--durability", "never", "--watchers-max", "1", NULL};
 	struct rest *rest = rest_start(options);
 	struct stream stream;
 	char *value = malloc(SIZE);
@@ -210,7 +211,7 @@ TEST(client_that_reads_nothing_is_cut_off)
 	}
 	rest_expect_flight(rest, 0);
 	wait_for_place(rest);
-	while (stream_next(&stream, WIRE_TIMEOUT_MS))
+	while (stream_next(&stream, WIRE_TIMEOUT_MS) != NULL)
 		continue;
 	assert_false(stream.is_complete);
 	stream_close(&stream);

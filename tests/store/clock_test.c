@@ -95,8 +95,9 @@ static void make_ahead(struct store_test *test)
 TEST(time_goes_on_after_a_clock_that_was_ahead)
 {
 	struct store_test *test = *state;
-	struct ary_write write = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("new"), .ttl_ms = 500000};
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("new"),
+				  .ttl_ms = 500000};
 
 	make_ahead(test);
 	store_test_open(test);
@@ -147,8 +148,7 @@ TEST(a_crash_between_the_lines_brings_nothing_back)
 	test->options.leave_ended = true;
 	for (uint64_t left = lines_before; left <= lines; left += left + 20 < lines ? 19 : 1) {
 		file_write(test->path, "0.log",
-			   (struct ary_bytes){bytes.data,
-					      line_start(ary_buf_view(&bytes), left)});
+			   (struct ary_bytes){bytes.data, line_start(ary_buf_view(&bytes), left)});
 		store_test_open(test);
 		assert_int_equal(store_test_count(test, UINT64_MAX), left < lines ? 2 : 3);
 		store_test_expect(test, "k999", NULL);

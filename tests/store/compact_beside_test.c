@@ -257,7 +257,8 @@ TEST(readers_see_no_wrong_value)
 	for (int i = 0; i < READERS; i++) {
 		readers[i] = (struct traffic){.stop = &stop};
 		assert_int_equal(ary_thread_start(&readers[i].thread, "reader", read_all_the_time,
-						  &readers[i], NULL), ARY_OK);
+						  &readers[i], NULL),
+				 ARY_OK);
 	}
 	for (int round = 1; round <= ROUNDS; round++) {
 		write_round(round);

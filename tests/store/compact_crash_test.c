@@ -110,7 +110,7 @@ static void before_call(void *context, enum fault_kind kind, const char *name)
 	if (!is_change(kind))
 		return;
 	bool is_merge = kind == FAULT_FILE_CREATE && strstr(name, ".log.tmp") != NULL;
-	if (is_merge && camera.on_merge)
+	if (is_merge && camera.on_merge != NULL)
 		camera.on_merge(&store);
 	ary_mutex_lock(&camera.lock);
 	take_snapshot();
@@ -321,8 +321,10 @@ static void fail_active_sync(struct store_test *test)
 	camera.on_merge = NULL;
 	store_test_set(test, "first", "of its log");
 	store_test_set(test, "overwritten", "2");
-	fault_env_fail(test->faults, (struct fault){
-		.kind = FAULT_FILE_SYNC, .name = "1.log", .nth = 1, .forever = true});
+	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_SYNC,
+						    .name = "1.log",
+						    .nth = 1,
+						    .forever = true});
 }
 
 /* What the merge drops for the sake of later writes must be on disk first. */

@@ -191,9 +191,11 @@ static void fail_merge_file(enum fault_kind kind, int os_errno, unsigned long nt
 	snprintf(name, sizeof(name), "%d.log", newest - 1);
 	bool empty = file_bytes(store.path, name) == 0;
 	snprintf(name, sizeof(name), "%d.log.tmp", empty ? newest - 2 : newest - 1);
-	fault_env_fail(store.faults, (struct fault){
-		.kind = kind, .name = name, .nth = nth, .os_errno = os_errno,
-		.short_bytes = 100});
+	fault_env_fail(store.faults, (struct fault){.kind = kind,
+						    .name = name,
+						    .nth = nth,
+						    .os_errno = os_errno,
+						    .short_bytes = 100});
 }
 
 TEST(full_disk_during_a_merge_changes_nothing)
@@ -243,8 +245,8 @@ TEST(temporary_file_that_stays_is_overwritten_later)
 TEST(files_that_cannot_be_removed_are_harmless)
 {
 	write_history();
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_DIR_UNLINK, .nth = 2, .forever = true});
+	fault_env_fail(store.faults,
+		       (struct fault){.kind = FAULT_DIR_UNLINK, .nth = 2, .forever = true});
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	assert_true(store_count(store.path) > 3);
 	check_history();
@@ -268,8 +270,7 @@ static void fail_after_the_merge(enum fault_kind kind, bool after)
 	/* The second merge is of a merge alone, and its name the first thing it changes. */
 	store_test_compact(&store);
 	store_test_set(&store, "k0", "k0");
-	fault_env_fail(store.faults, (struct fault){
-		.kind = kind, .nth = 1, .after = after});
+	fault_env_fail(store.faults, (struct fault){.kind = kind, .nth = 1, .after = after});
 	assert_int_not_equal(store_test_compact(&store).status, ARY_OK);
 	check_history();
 	assert_true(store_test_stats(&store).read_only);

@@ -311,9 +311,11 @@ TEST(log_that_does_not_fit_keeps_no_other_from_it)
 	logs_set(&store, 'c', 0, c);
 	store_test_remove(&store, "a0");
 	uint64_t sum = logs_sum(&store, 0);
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_FILE_WRITE, .name = "0.log.tmp", .nth = 1, .forever = true,
-		.os_errno = ENOSPC});
+	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						    .name = "0.log.tmp",
+						    .nth = 1,
+						    .forever = true,
+						    .os_errno = ENOSPC});
 	assert_int_equal(store_test_compact(&store).status, ARY_NO_SPACE);
 	fault_env_reset(store.faults);
 	assert_int_equal(logs_sum(&store, 0), sum);

@@ -42,7 +42,8 @@ static void run_workers(void (*function)(void *context))
 	for (int i = 0; i < THREADS; i++) {
 		workers[i] = (struct worker){.number = i};
 		assert_int_equal(ary_thread_start(&workers[i].thread, "worker", function,
-						  &workers[i], NULL), ARY_OK);
+						  &workers[i], NULL),
+				 ARY_OK);
 	}
 	for (int i = 0; i < THREADS; i++) {
 		ary_thread_join(&workers[i].thread);
@@ -57,8 +58,8 @@ static bool has(const char *key, const char *value)
 
 	enum ary_status status = ary_store_get(store.store, ary_bytes_of(key), &got, NULL);
 	if (status != ARY_OK)
-		return status == ARY_NOT_FOUND && !value;
-	bool same = value && ary_bytes_equal(got.value, ary_bytes_of(value));
+		return status == ARY_NOT_FOUND && value == NULL;
+	bool same = value != NULL && ary_bytes_equal(got.value, ary_bytes_of(value));
 	ary_value_release(&got);
 	return same;
 }

@@ -21,7 +21,9 @@ static const struct ary_write sample = {
 	.about.type = {(const uint8_t *)"text/\"x\"", 8},
 	.about.encoding = {(const uint8_t *)"gzip, br", 8},
 	.about.meta = {(const uint8_t *)"{\"a\":\"\\\"\",\"b\":\"\"}", 17},
-	.about.sha256 = {(const uint8_t *)"\x80" "1234567890123456789012345678901", 32},
+	.about.sha256 = {(const uint8_t *)"\x80"
+					  "1234567890123456789012345678901",
+			 32},
 };
 
 static void assert_bytes(struct ary_bytes actual, struct ary_bytes expected)
@@ -123,8 +125,7 @@ static void set_clocks(struct store_test *test, uint64_t wall_ms)
 TEST(lifetime_begins_at_the_commit)
 {
 	struct store_test *test = *state;
-	struct ary_write write = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("k"), .ttl_ms = 1500};
+	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("k"), .ttl_ms = 1500};
 
 	store_test_open(test);
 	set_clocks(test, NOW_MS);

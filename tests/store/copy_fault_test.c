@@ -47,8 +47,11 @@ static enum ary_status salvage(struct store_test *test, struct ary_salvage_repor
 
 	tmpdir_join(&test->tmpdir, "new", path);
 	const struct ary_salvage_options options = {
-		.env = fault_env_env(test->faults), .path = test->path, .new_path = path,
-		.rotate_bytes = 1000, .lost = ignore_loss,
+		.env = fault_env_env(test->faults),
+		.path = test->path,
+		.new_path = path,
+		.rotate_bytes = 1000,
+		.lost = ignore_loss,
 	};
 	enum ary_status status = ary_store_salvage(&options, out, &err);
 	assert_true(status == ARY_OK || err.text[0] != '\0');
@@ -83,8 +86,8 @@ static void salvage_with(struct store_test *test, bool by_memory, enum ary_statu
 			fault_env_fail(test->faults,
 				       (struct fault){.kind = FAULT_KINDS, .nth = nth});
 		enum ary_status status = salvage(test, &report);
-		bool has_failed =
-			by_memory ? ary_alloc_failed() : fault_env_fired(test->faults) > 0;
+		bool has_failed = by_memory ? ary_alloc_failed()
+					    : fault_env_fired(test->faults) > 0;
 		ary_alloc_fail_at(0, 0);
 		fault_env_reset(test->faults);
 		assert_int_equal(store_sum(test->path), sum);
@@ -113,22 +116,23 @@ TEST(salvage_on_a_failing_disk)
 
 /* ---- Changes that come in ---- */
 
-static const char lines[] =
-	"{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"
-	"{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"abcdefg\"}\n"
-	"{\"cmd\":\"Part\",\"upload\":2,\"part\":0,\"value\":\"left behind\"}\n"
-	"{\"cmd\":\"Part\",\"upload\":1,\"part\":1,\"value\":\"hijklm\"}\n"
-	"{\"cmd\":\"Set\",\"key\":\"parts\",\"parts\":"
-	"{\"upload\":1,\"count\":2,\"part_bytes\":7,\"size\":13}}\n"
-	"{\"cmd\":\"Set\",\"key\":\"k0\",\"type\":\"t\",\"value\":\"k0\"}\n"
-	"{\"cmd\":\"Rm\",\"key\":\"k1\"}\n"
-	"{\"cmd\":\"Mark\"}\n";
+static const char lines[] = "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"
+			    "{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"abcdefg\"}\n"
+			    "{\"cmd\":\"Part\",\"upload\":2,\"part\":0,\"value\":\"left behind\"}\n"
+			    "{\"cmd\":\"Part\",\"upload\":1,\"part\":1,\"value\":\"hijklm\"}\n"
+			    "{\"cmd\":\"Set\",\"key\":\"parts\",\"parts\":"
+			    "{\"upload\":1,\"count\":2,\"part_bytes\":7,\"size\":13}}\n"
+			    "{\"cmd\":\"Set\",\"key\":\"k0\",\"type\":\"t\",\"value\":\"k0\"}\n"
+			    "{\"cmd\":\"Rm\",\"key\":\"k1\"}\n"
+			    "{\"cmd\":\"Mark\"}\n";
 
 /* Takes in all lines. Returns why it could not. */
 static enum ary_status take(struct store_test *test)
 {
 	const struct ary_intake_options options = {
-		.store = test->store, .key_bytes_max = 100, .value_bytes_max = 1000,
+		.store = test->store,
+		.key_bytes_max = 100,
+		.value_bytes_max = 1000,
 	};
 	struct ary_bytes rest = ary_bytes_of(lines);
 	struct ary_intake *intake;

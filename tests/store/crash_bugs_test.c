@@ -46,8 +46,8 @@ TEST(each_bug_is_found)
 
 		missed += scripts == 0;
 		print_message("%-50s %s after %llu scripts, %zu states: %s\n", rows[i].name,
-			      scripts > 0 ? "found" : "MISSED",
-			      (unsigned long long)figures.scripts, figures.images.count, why);
+			      scripts > 0 ? "found" : "MISSED", (unsigned long long)figures.scripts,
+			      figures.images.count, why);
 		crash_set_release(&figures.images);
 		crash_set_release(&figures.checks);
 	}

@@ -26,10 +26,8 @@ static void print_figures(const struct crash_figures *figures)
 		      "%llu cuts during a recovery; "
 		      "%llu kills; %llu opens, %llu of them by a snapshot\n",
 		      figures->images.count, (unsigned long long)figures->states,
-		      (unsigned long long)figures->points,
-		      (unsigned long long)figures->exhaustive,
-		      (unsigned long long)figures->scripts,
-		      (unsigned long long)figures->writes,
+		      (unsigned long long)figures->points, (unsigned long long)figures->exhaustive,
+		      (unsigned long long)figures->scripts, (unsigned long long)figures->writes,
 		      (unsigned long long)figures->batches,
 		      (unsigned long long)figures->recovery_cuts,
 		      (unsigned long long)figures->kills, (unsigned long long)figures->opens,

@@ -200,9 +200,8 @@ static void expect_unsupported(struct store_test *test, struct ary_buf *contents
 
 TEST(what_a_later_version_wrote_is_refused)
 {
-	static const char *log =
-		"{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":%d,\"log\":0,"
-		"\"durability\":\"always\"";
+	static const char *log = "{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":%d,\"log\":0,"
+				 "\"durability\":\"always\"";
 	struct store_test *test = *state;
 	struct ary_buf lines = {0};
 
@@ -257,8 +256,8 @@ TEST(merge_cut_short_before_an_empty_log_is_refused)
 		file_truncate(test->path, "0.log", line_start(ary_buf_view(&whole), i));
 		expect_corrupt(test, "0.log", NULL);
 		file_truncate(test->path, "0.log", line_start(ary_buf_view(&whole), i) + 3);
-		file_write(test->path, "0.log", (struct ary_bytes){whole.data,
-			   line_start(ary_buf_view(&whole), i) + 3});
+		file_write(test->path, "0.log",
+			   (struct ary_bytes){whole.data, line_start(ary_buf_view(&whole), i) + 3});
 		expect_corrupt(test, "0.log", NULL);
 	}
 	ary_buf_release(&whole);

@@ -30,15 +30,17 @@ enum { DAMAGES_PER_STORE = 50, STORES_RUNNING = 20 };
 
 /* What bears witness beside the lines. */
 enum witness {
-	WITNESS_CLOSED,  /* WATERMARK of a close */
+	WITNESS_CLOSED,	 /* WATERMARK of a close */
 	WITNESS_CURRENT, /* WATERMARK of a process killed when it was up to date */
-	WITNESS_OLD,     /* none, or an old one: of a process killed within the second */
+	WITNESS_OLD,	 /* none, or an old one: of a process killed within the second */
 	WITNESS_REMOVED, /* none, but the closing Mark */
 	WITNESSES,
 };
 
 static const char *const witness_names[WITNESSES] = {
-	"closed", "killed, WATERMARK up to date", "killed, WATERMARK old",
+	"closed",
+	"killed, WATERMARK up to date",
+	"killed, WATERMARK old",
 	"closed, WATERMARK removed",
 };
 
@@ -46,7 +48,7 @@ enum outcome {
 	OUTCOME_WHOLE,
 	OUTCOME_REFUSED,
 	OUTCOME_LAST_GROUP, /* cut off, or a part of it */
-	OUTCOME_MORE,       /* writes of earlier groups were cut off, too */
+	OUTCOME_MORE,	    /* writes of earlier groups were cut off, too */
 	OUTCOMES,
 };
 
@@ -68,12 +70,11 @@ static void give_up(const struct damage_case *c, const char *what, const char *d
 {
 	fail_msg("ARYAVARTH_SEED=%llu, damage %lu (%s of %s at %zu, %zu bytes; %s): %s: %s",
 		 (unsigned long long)c->seed, c->number, damage_kind_name(c->damage.kind),
-		 c->damage.name, c->damage.offset, c->damage.size, witness_names[c->witness],
-		 what, detail);
+		 c->damage.name, c->damage.offset, c->damage.size, witness_names[c->witness], what,
+		 detail);
 }
 
-static void verify(const struct damage_case *c, struct sim_env *env,
-		   struct ary_verify_report *out)
+static void verify(const struct damage_case *c, struct sim_env *env, struct ary_verify_report *out)
 {
 	const struct ary_verify_options options = {.env = &env->env, .path = "store"};
 	struct ary_error err;
@@ -244,7 +245,8 @@ TEST(damage_is_refused_or_does_no_harm)
 	/* These damages do lose writes, where nothing bears witness to them. */
 	if (damages >= DAMAGES)
 		assert_true(sum_of(&tally, WITNESS_OLD, OUTCOME_LAST_GROUP) +
-			    sum_of(&tally, WITNESS_REMOVED, OUTCOME_LAST_GROUP) > 0);
+				    sum_of(&tally, WITNESS_REMOVED, OUTCOME_LAST_GROUP) >
+			    0);
 }
 
 /* Reads KEY of a running store, whose files were WHOLE and are DAMAGED; SEQ is that of its value.
@@ -305,8 +307,7 @@ static void read_seqs(const struct damage_store *store, uint64_t seqs[ORACLE_KEY
 static void rewrite(struct sim_env *env, struct sim_entry file)
 {
 	ary_mutex_lock(&env->lock);
-	struct sim_inode *inode =
-		env->disk.inodes[sim_names_find(&env->disk.cache, file.name)];
+	struct sim_inode *inode = env->disk.inodes[sim_names_find(&env->disk.cache, file.name)];
 	sim_inode_truncate(inode, file.bytes->size);
 	sim_inode_write(inode, 0, file.bytes->data, file.bytes->size);
 	ary_mutex_unlock(&env->lock);
@@ -339,8 +340,10 @@ TEST(damage_under_a_running_store_is_found_by_reading)
 
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (uint64_t last = seed + STORES_RUNNING; seed < last; seed++) {
-		struct damage_case c = {.seed = seed, .witness = WITNESS_OLD,
-					.store = &store, .whole = &whole};
+		struct damage_case c = {.seed = seed,
+					.witness = WITNESS_OLD,
+					.store = &store,
+					.whole = &whole};
 		struct sim_random random = {seed};
 		uint64_t seqs[ORACLE_KEYS];
 		damage_store_begin(&store, sim_draw(&random, UINT64_MAX), DAMAGE_KILLED);

@@ -35,8 +35,9 @@ EACH(setup, teardown);
 
 static void fail_calls(enum fault_kind kind, int os_errno, bool forever)
 {
-	fault_env_fail(store.faults, (struct fault){
-		.kind = kind, .nth = 1, .os_errno = os_errno, .forever = forever});
+	fault_env_fail(
+		store.faults,
+		(struct fault){.kind = kind, .nth = 1, .os_errno = os_errno, .forever = forever});
 }
 
 /* The store takes no write, but answers reads; closing it tells, and the next open serves. */
@@ -181,8 +182,8 @@ static void fail_sync_of_a_group(int os_errno)
 	recorder_submit_held(&recorder, store.store, &batch->writes[0]);
 	/* The sync that is held has been counted; the next one fails. */
 	write_batch_submit(batch, store.store, 1);
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_FILE_SYNC, .nth = 2, .os_errno = os_errno});
+	fault_env_fail(store.faults,
+		       (struct fault){.kind = FAULT_FILE_SYNC, .nth = 2, .os_errno = os_errno});
 	hold_set(&recorder.sync, false);
 	write_batch_wait(batch);
 	assert_int_equal(batch->writes[0].status, ARY_OK);
@@ -239,8 +240,10 @@ TEST(failed_write_is_taken_back_and_latches)
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
 	uint64_t bytes = file_bytes(store.path, "0.log");
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = EIO, .short_bytes = 10});
+	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						    .nth = 1,
+						    .os_errno = EIO,
+						    .short_bytes = 10});
 	assert_int_equal(store_test_write(&store, "k", "new"), ARY_IO);
 	assert_int_equal(file_bytes(store.path, "0.log"), bytes);
 	expect_read_only("k", "old");
@@ -252,9 +255,10 @@ TEST(full_disk_refuses_and_goes_on_when_there_is_space)
 	store_test_set(&store, "k", "old");
 	uint64_t bytes = file_bytes(store.path, "0.log");
 	for (size_t taken = 0; taken < 60; taken += 20) {
-		fault_env_fail(store.faults, (struct fault){
-			.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC,
-			.short_bytes = taken});
+		fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+							    .nth = 1,
+							    .os_errno = ENOSPC,
+							    .short_bytes = taken});
 		assert_int_equal(store_test_write(&store, "k", "new"), ARY_NO_SPACE);
 		assert_int_equal(file_bytes(store.path, "0.log"), bytes);
 		store_test_expect(&store, "k", "old");
@@ -283,8 +287,10 @@ static void fail_to_cut(enum fault_kind kind)
 {
 	store_test_open(&store);
 	store_test_set(&store, "k", "old");
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC, .short_bytes = 30});
+	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						    .nth = 1,
+						    .os_errno = ENOSPC,
+						    .short_bytes = 30});
 	fail_calls(kind, EIO, false);
 	assert_int_equal(store_test_write(&store, "j", "new"), ARY_UNCERTAIN);
 	expect_read_only("k", "old");

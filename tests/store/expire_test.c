@@ -108,8 +108,8 @@ TEST(conditions_find_no_value)
 	store_test_open(test);
 	fault_env_set_wall_ms(test->faults, BEFORE_MS);
 	assert_int_equal(ary_store_write(test->store, &first), ARY_OK);
-	match.if_match = (struct ary_match_set){
-		.kind = ARY_MATCH_LIST, .seqs = &first.seq, .count = 1};
+	match.if_match =
+		(struct ary_match_set){.kind = ARY_MATCH_LIST, .seqs = &first.seq, .count = 1};
 	create.if_none_match.kind = ARY_MATCH_ANY;
 	again.if_none_match.kind = ARY_MATCH_ANY;
 	fault_env_set_wall_ms(test->faults, NOW_MS + 9);
@@ -193,8 +193,9 @@ TEST(nothing_comes_back_by_a_compaction)
 	store_test_fill(test, 3);
 	await_expired(test, 1);
 	for (int i = 0; i < 4; i++) {
-		assert_int_equal((i < 2 ? store_test_compact(test) : store_test_compact_full(test))
-					 .status, ARY_OK);
+		assert_int_equal(
+			(i < 2 ? store_test_compact(test) : store_test_compact_full(test)).status,
+			ARY_OK);
 		store_test_expect(test, "k", NULL);
 		fault_env_set_wall_ms(test->faults, 1);
 		store_test_reopen(test);

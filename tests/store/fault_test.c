@@ -64,7 +64,7 @@ static void expect_answer(const char *what, enum ary_status status, unsigned all
 		return;
 	if (allowed & FAULT_SELF)
 		allowed |= 1U << failing_status;
-	if (!failing || !(allowed & (1U << status)))
+	if (failing == NULL || !(allowed & (1U << status)))
 		fail_msg("%s was answered %s while %s failed with %s", what,
 			 ary_status_name(status), failing ? failing->name : "nothing",
 			 ary_status_name(failing_status));
@@ -94,9 +94,9 @@ static enum ary_status write_long(int key, const char *value)
 static void write_key(int key, const char *value)
 {
 	struct expected *expected = &keys[key];
-	bool is_long = value && strlen(value) > PART_BYTES;
+	bool is_long = value != NULL && strlen(value) > PART_BYTES;
 
-	if (!store.store)
+	if (store.store == NULL)
 		return;
 	enum ary_status status = is_long ? write_long(key, value)
 					 : store_test_write(&store, key_name(key), value);
@@ -143,13 +143,13 @@ static enum ary_status read_key(int key, struct found *out)
 
 static bool is_value(const struct found *found, const char *value)
 {
-	return strcmp(found->text, value ? value : "") == 0;
+	return strcmp(found->text, value != NULL ? value : "") == 0;
 }
 
 /* Readers see what was acknowledged, and nothing else. */
 static void read_keys(void)
 {
-	for (int key = 0; store.store && key < KEYS; key++) {
+	for (int key = 0; store.store != NULL && key < KEYS; key++) {
 		struct found found;
 		enum ary_status status = read_key(key, &found);
 		if (status == ARY_OK || status == ARY_NOT_FOUND)
@@ -161,7 +161,7 @@ static void read_keys(void)
 
 static void compact(void)
 {
-	if (store.store)
+	if (store.store != NULL)
 		EXPECT(compact, store_test_compact(&store).status);
 }
 
@@ -234,7 +234,7 @@ static void open_store(void)
 
 static void close_store(void)
 {
-	if (store.store)
+	if (store.store != NULL)
 		EXPECT(close, ary_store_close(store.store, NULL));
 	store.store = NULL;
 }
@@ -428,8 +428,8 @@ TEST(short_call_loses_nothing)
 /* The call is made, and its success is not told. */
 TEST(change_whose_answer_is_lost_loses_nothing)
 {
-	static const enum fault_kind changes[] = {FAULT_DIR_SYNC, FAULT_DIR_RENAME,
-						  FAULT_DIR_UNLINK, FAULT_FILE_CREATE,
+	static const enum fault_kind changes[] = {FAULT_DIR_SYNC,      FAULT_DIR_RENAME,
+						  FAULT_DIR_UNLINK,    FAULT_FILE_CREATE,
 						  FAULT_FILE_TRUNCATE, FAULT_FILE_SYNC};
 
 	failing_status = ARY_IO;
@@ -453,12 +453,14 @@ TEST(failed_cut_loses_nothing)
 	for (unsigned long nth = 1; nth <= calls; nth++) {
 		failing = &fault_no_cut;
 		begin_run();
-		fault_env_fail(store.faults, (struct fault){
-			.kind = FAULT_FILE_WRITE, .nth = nth, .os_errno = ENOSPC,
-			.short_bytes = 60});
-		fault_env_fail(store.faults, (struct fault){
-			.kind = FAULT_FILE_TRUNCATE, .nth = 1, .os_errno = EIO,
-			.forever = true});
+		fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+							    .nth = nth,
+							    .os_errno = ENOSPC,
+							    .short_bytes = 60});
+		fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_TRUNCATE,
+							    .nth = 1,
+							    .os_errno = EIO,
+							    .forever = true});
 		run_script();
 		end_run(nth % 2 == 0);
 		failing = NULL;

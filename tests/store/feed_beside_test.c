@@ -59,8 +59,8 @@ struct reader {
 static bool read_some(struct reader *reader)
 {
 	struct follower *follower = &reader->follower;
-	struct ary_feed *feed = ary_feed_open(store.store, follower->seq,
-					      ary_bytes_of(follower->prefix), true);
+	struct ary_feed *feed =
+		ary_feed_open(store.store, follower->seq, ary_bytes_of(follower->prefix), true);
 	uint64_t items = 1 + sim_draw(&reader->random, 2000);
 	bool goes_on = true;
 
@@ -115,7 +115,8 @@ TEST(readers_follow_writes_and_compactions)
 		follower_begin(&readers[i].follower, &history, i == 0 ? "a/" : "");
 		readers[i].random.state = random.state + i;
 		assert_int_equal(ary_thread_start(&readers[i].thread, "reader", read_all_the_time,
-						  &readers[i], NULL), ARY_OK);
+						  &readers[i], NULL),
+				 ARY_OK);
 	}
 	for (int round = 0; round < ROUNDS; round++) {
 		change_writer_run(&writer, store.store);

@@ -41,9 +41,9 @@ static struct reader readers[READERS];
 static uint64_t last_id;
 static uint64_t resumptions;
 static bool cuts_power;
-static bool is_reading;  /* a reader is at work */
-static bool is_writing;  /* beside a compaction */
-static bool is_quiet;    /* the store is being opened or closed */
+static bool is_reading; /* a reader is at work */
+static bool is_writing; /* beside a compaction */
+static bool is_quiet;	/* the store is being opened or closed */
 
 static uint64_t draw(uint64_t below)
 {
@@ -95,8 +95,8 @@ static void read_on(struct reader *reader)
 		ary_feed_rest(reader->feed);
 	if (reader->feed == NULL) {
 		follower_resume(follower);
-		reader->feed = ary_feed_open(store, follower->seq,
-					     ary_bytes_of(follower->prefix), true);
+		reader->feed =
+			ary_feed_open(store, follower->seq, ary_bytes_of(follower->prefix), true);
 		assert_non_null(reader->feed);
 		resumptions++;
 	}
@@ -121,8 +121,7 @@ static void read_all(void)
 		stop_reading(reader);
 		follower_resume(&reader->follower);
 		reader->feed = ary_feed_open(store, reader->follower.seq,
-					     ary_bytes_of(reader->follower.prefix),
-					     true);
+					     ary_bytes_of(reader->follower.prefix), true);
 		uint64_t marks = reader->follower.marks;
 		while (reader->follower.marks == marks)
 			(void)take_item(reader);
@@ -204,8 +203,10 @@ static void cut_power(void)
 {
 	struct sim_disk left = {.inode_count = 0};
 	uint64_t last_seq = 0;
-	const struct ary_verify_options verification = {
-		.env = &machine.env, .path = "store", .found = note_last_seq, .context = &last_seq};
+	const struct ary_verify_options verification = {.env = &machine.env,
+							.path = "store",
+							.found = note_last_seq,
+							.context = &last_seq};
 	struct ary_verify_report report;
 	struct ary_error err;
 

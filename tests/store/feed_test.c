@@ -224,8 +224,7 @@ static void write_a_bit_of_all(void)
 	store_test_set(&store, "z", "1");
 }
 
-static const char all[] =
-	"+k0=k0 +k1=k1 +k2=k2 +k4=k4 +k5=k5 part part part +large= +z=1 mark ";
+static const char all[] = "+k0=k0 +k1=k1 +k2=k2 +k4=k4 +k5=k5 part part part +large= +z=1 mark ";
 
 /* Reads everything. Before call number CALL, BREAK_ONE makes the NTH try of something fail. Answers
  * whether that made the call fail. */

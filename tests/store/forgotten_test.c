@@ -194,8 +194,7 @@ static uint64_t make_older(struct store_test *test, const char *name)
 	uint64_t seq = strtoull((const char *)log.data + start + strlen(first), NULL, 10);
 	assert_true(ary_buf_append(&older, (struct ary_bytes){log.data, start}));
 	struct ary_buf last = {0};
-	lines_seal(&last, (struct ary_bytes){log.data + start,
-					     (size_t)(field - log.data) - start});
+	lines_seal(&last, (struct ary_bytes){log.data + start, (size_t)(field - log.data) - start});
 	assert_true(ary_buf_append(&older, ary_buf_view(&last)));
 	file_write(test->path, name, ary_buf_view(&older));
 	ary_buf_release(&last);
@@ -287,10 +286,10 @@ struct history {
 	struct sim_random random;
 	uint64_t wall_ms;
 	uint64_t removed[KEYS]; /* the seq of the key's removal; 0: it has a value, or never had */
-	uint64_t seqs[STEPS];   /* of all removals, also of keys that were set again */
+	uint64_t seqs[STEPS];	/* of all removals, also of keys that were set again */
 	uint64_t times[STEPS];
 	size_t count;
-	uint64_t may_forget;    /* the highest seq that a compaction had a reason to forget */
+	uint64_t may_forget; /* the highest seq that a compaction had a reason to forget */
 };
 
 static void write_one(struct history *history)
@@ -331,8 +330,8 @@ static void check(const struct history *history)
 		uint64_t seq = history->removed[i];
 		if (seq > forgotten && !store_has_seq(history->test->path, seq))
 			fail_msg("the removal %llu is gone, and only those up to %llu are said "
-				 "to be forgotten", (unsigned long long)seq,
-				 (unsigned long long)forgotten);
+				 "to be forgotten",
+				 (unsigned long long)seq, (unsigned long long)forgotten);
 	}
 	if (forgotten > history->may_forget)
 		fail_msg("removals up to %llu are forgotten, and not only those up to %llu",
@@ -373,8 +372,7 @@ TEST_WITH(removals_are_there_or_known_to_be_forgotten, NULL, NULL)
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (uint64_t i = 0; i < HISTORIES; i++) {
 		struct store_test test;
-		struct history history = {
-			.test = &test, .random = {seed + i}, .wall_ms = NOW_MS};
+		struct history history = {.test = &test, .random = {seed + i}, .wall_ms = NOW_MS};
 		store_test_begin(&test);
 		fault_env_skip_syncs(test.faults);
 		begin(&test);

@@ -25,8 +25,8 @@ enum { KEYS = 12, CHANGES_MAX = 4000, ROUNDS = 20, STEPS = 60 };
 
 struct change {
 	uint64_t seq;
-	uint32_t seed;  /* of the value */
-	uint32_t size;  /* 0: a removal */
+	uint32_t seed; /* of the value */
+	uint32_t size; /* 0: a removal */
 	char key[8];
 };
 
@@ -76,7 +76,8 @@ static void write_one(struct model *model)
 		size *= 10;
 		note(model, key, large_set(store, name, seed, size), seed, size);
 	} else {
-		struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of(name),
+		struct ary_write write = {.op = ARY_WRITE_SET,
+					  .key = ary_bytes_of(name),
 					  .value = value_of(seed, size, value)};
 		assert_int_equal(ary_store_write(store, &write), ARY_OK);
 		note(model, key, write.seq, seed, size);
@@ -172,8 +173,7 @@ static void check_past(struct model *model)
 			continue;
 		if (line == NULL)
 			fail_msg("seq %llu is missing, and the past is known since %llu",
-				 (unsigned long long)change->seq,
-				 (unsigned long long)known.since);
+				 (unsigned long long)change->seq, (unsigned long long)known.since);
 		assert_true(ary_bytes_equal(line->record.key, ary_bytes_of(change->key)));
 		assert_int_equal(line->record.op, change->size > 0 ? ARY_OP_SET : ARY_OP_RM);
 		value.size = 0;

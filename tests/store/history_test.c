@@ -342,7 +342,8 @@ TEST(a_full_disk_is_compacted_without_history)
 	expect_since(test, 0, 0);
 	uint64_t gone = come_and_go(test, "k");
 	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE,
-						    .name = ARY_NAME_HISTORY_TEMPORARY, .nth = 1,
+						    .name = ARY_NAME_HISTORY_TEMPORARY,
+						    .nth = 1,
 						    .os_errno = ENOSPC});
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(fault_env_fired(test->faults), 1);
@@ -463,7 +464,8 @@ static void forget_fields(struct store_test *test, const char *name, const char 
 		struct ary_bytes line = {old.data + start,
 					 line_start(ary_buf_view(&old), i + 1) - start};
 		const char *field = i == 0 && first != NULL ? first
-				    : i == count - 1 ? last : ",\"crc\":";
+				    : i == count - 1	    ? last
+							    : ",\"crc\":";
 		const uint8_t *at = memmem(line.data, line.size, field, strlen(field));
 		assert_non_null(at);
 		lines_seal(&made, (struct ary_bytes){line.data, (size_t)(at - line.data)});

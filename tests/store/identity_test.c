@@ -90,15 +90,20 @@ TEST(missing_or_damaged_number_is_drawn)
 TEST(store_opens_without_a_number)
 {
 	static const enum fault_kind kinds[] = {
-		FAULT_FILE_CREATE, FAULT_FILE_WRITE, FAULT_FILE_SYNC, FAULT_DIR_RENAME,
+		FAULT_FILE_CREATE,
+		FAULT_FILE_WRITE,
+		FAULT_FILE_SYNC,
+		FAULT_DIR_RENAME,
 	};
 	struct store_test *test = *state;
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
 		bool is_rename = kinds[i] == FAULT_DIR_RENAME;
 
-		fault_env_fail(test->faults, (struct fault){.kind = kinds[i], .name = "NODE.tmp",
-							    .nth = 1, .os_errno = ENOSPC});
+		fault_env_fail(test->faults, (struct fault){.kind = kinds[i],
+							    .name = "NODE.tmp",
+							    .nth = 1,
+							    .os_errno = ENOSPC});
 		store_test_open(test);
 		assert_int_equal(fault_env_fired(test->faults), 1);
 		assert_int_equal(ary_store_id(test->store, NULL), 0);

@@ -22,21 +22,21 @@ enum kind {
 	MARK,
 	RESET,
 	LACKING, /* a Set whose parts have not come */
-	WRONG,   /* a Set with another SHA-256, or one that is cut off */
+	WRONG,	 /* a Set with another SHA-256, or one that is cut off */
 };
 
 struct line {
 	enum kind kind;
-	unsigned key;    /* its name has two letters, of which the first is a folder */
+	unsigned key;	 /* its name has two letters, of which the first is a folder */
 	unsigned folder; /* of a Reset; 0: all keys */
-	uint64_t seq;    /* 0: it has no number */
+	uint64_t seq;	 /* 0: it has no number */
 };
 
 /* What the store should have: the line that set a key, counted from 1 on. */
 struct model {
-	int values[KEYS];         /* 0: no value; -1: an old one */
-	bool is_fresh[KEYS];      /* written since the Reset */
-	bool is_reset[KEYS];      /* the Reset is about it */
+	int values[KEYS];    /* 0: no value; -1: an old one */
+	bool is_fresh[KEYS]; /* written since the Reset */
+	bool is_reset[KEYS]; /* the Reset is about it */
 	bool has_reset;
 };
 
@@ -88,12 +88,16 @@ static void write_odd(struct ary_buf *out, const struct line *line, size_t numbe
 		assert_true(ary_buf_printf(out, "{\"cmd\":\"Reset\",\"prefix\":\"%s\"}\n",
 					   folder_of(line->folder)));
 	else if (line->kind == LACKING)
-		assert_true(ary_buf_printf(out, "{\"cmd\":\"Set\",\"key\":\"%s\",\"parts\":{"
+		assert_true(ary_buf_printf(out,
+					   "{\"cmd\":\"Set\",\"key\":\"%s\",\"parts\":{"
 					   "\"upload\":%zu,\"count\":1,\"part_bytes\":9,"
-					   "\"size\":1}}\n", name, number));
+					   "\"size\":1}}\n",
+					   name, number));
 	else if (line->folder > 0)
-		assert_true(ary_buf_printf(out, "{\"cmd\":\"Set\",\"key\":\"%s\",\"value\":\"-\","
-					   "\"sha256\":\"%064d\"}\n", name, 0));
+		assert_true(ary_buf_printf(out,
+					   "{\"cmd\":\"Set\",\"key\":\"%s\",\"value\":\"-\","
+					   "\"sha256\":\"%064d\"}\n",
+					   name, 0));
 	else
 		assert_true(ary_buf_printf(out, "{\"cmd\":\"Set\",\"key\":\"%s\",\"val\n", name));
 }

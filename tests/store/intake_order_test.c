@@ -16,15 +16,19 @@ EACH(store_test_setup, store_test_teardown);
  * its time. */
 static void set(struct ary_buf *out, uint64_t seq, const char *key)
 {
-	lines_sealf(out, "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64 ",\"cmd\":\"Set\",\"key\":\"%s\","
-		    "\"value\":\"%" PRIu64 "\"", seq, seq, key, seq);
+	lines_sealf(out,
+		    "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64 ",\"cmd\":\"Set\",\"key\":\"%s\","
+		    "\"value\":\"%" PRIu64 "\"",
+		    seq, seq, key, seq);
 }
 
 static void mark(struct ary_buf *out, uint64_t seq, unsigned store)
 {
 	if (store > 0)
-		lines_sealf(out, "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64 ",\"cmd\":\"Mark\","
-			    "\"store\":%u", seq, seq, store);
+		lines_sealf(out,
+			    "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64 ",\"cmd\":\"Mark\","
+			    "\"store\":%u",
+			    seq, seq, store);
 	else
 		lines_sealf(out, "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64 ",\"cmd\":\"Mark\"", seq,
 			    seq);
@@ -82,7 +86,7 @@ TEST(the_numbers_may_begin_again)
 	mark(&text, 9, 0);
 	set(&text, 6, "a");
 	lines_sealf(&text, "{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,"
-		    "\"durability\":\"always\"");
+			   "\"durability\":\"always\"");
 	set(&text, 5, "a");
 	expect(test, &text, 0);
 	store_test_expect(test, "a", "5");
@@ -181,9 +185,11 @@ TEST(no_change_happens_after_one_that_failed)
 	store_test_close(test);
 	test->options.disk_reserve_bytes = UINT64_MAX / 2;
 	store_test_open(test);
-	intake_refuse(test, "{\"cmd\":\"Rm\",\"key\":\"-\"}\n"
-			    "{\"cmd\":\"Set\",\"key\":\"new\",\"value\":\"v\"}\n"
-			    "{\"cmd\":\"Rm\",\"key\":\"old\"}\n", ARY_NO_SPACE, 2, "");
+	intake_refuse(test,
+		      "{\"cmd\":\"Rm\",\"key\":\"-\"}\n"
+		      "{\"cmd\":\"Set\",\"key\":\"new\",\"value\":\"v\"}\n"
+		      "{\"cmd\":\"Rm\",\"key\":\"old\"}\n",
+		      ARY_NO_SPACE, 2, "");
 	store_test_expect(test, "old", "v");
 }
 
@@ -239,13 +245,17 @@ TEST(changes_before_one_that_is_refused_at_once_happen)
 
 	store_test_open(test);
 	const struct ary_intake_options options = {
-		.store = test->store, .submit = submit, .submit_context = test,
-		.key_bytes_max = 100, .value_bytes_max = 100,
+		.store = test->store,
+		.submit = submit,
+		.submit_context = test,
+		.key_bytes_max = 100,
+		.value_bytes_max = 100,
 	};
 	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
-	refuse_waiting(test, intake, "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\n"
-				     "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"2\"}\n"
-				     "{\"cmd\":\"Set\",\"key\":\"late\",\"value\":\"3\"}\n",
+	refuse_waiting(test, intake,
+		       "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\n"
+		       "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"2\"}\n"
+		       "{\"cmd\":\"Set\",\"key\":\"late\",\"value\":\"3\"}\n",
 		       ARY_SHUTDOWN, 3);
 	store_test_expect(test, "a", "1");
 	store_test_expect(test, "b", "2");
@@ -270,12 +280,13 @@ TEST(the_same_change_fails_when_a_group_is_tried_again)
 	store_test_remove(test, "c");
 	fault_env_hold_clock(test->faults, true);
 	fault_env_set_wall_ms(test->faults, NOW_MS + 10);
-	fault_env_fail(test->faults, (struct fault){
-		.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
+	fault_env_fail(test->faults,
+		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
 	refuse_waiting(test, intake_open(test),
 		       "{\"cmd\":\"Rm\",\"key\":\"a\"}\n"
 		       "{\"cmd\":\"Set\",\"key\":\"new\",\"value\":\"v\"}\n"
-		       "{\"cmd\":\"Rm\",\"key\":\"b\"}\n", ARY_NO_SPACE, 2);
+		       "{\"cmd\":\"Rm\",\"key\":\"b\"}\n",
+		       ARY_NO_SPACE, 2);
 	assert_int_equal(fault_env_fired(test->faults), 1);
 	store_test_expect(test, "a", NULL);
 	store_test_expect(test, "b", "2");

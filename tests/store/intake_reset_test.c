@@ -40,8 +40,9 @@ TEST(another_change_ends_a_row_of_resets)
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	struct ary_intake_report report = intake_take(
-		test, SET("d", "1") SET("a", "1") RESET("d") RM("never there") RESET("a") MARK);
+	struct ary_intake_report report = intake_take(test,
+						      SET("d", "1") SET("a", "1") RESET("d")
+							      RM("never there") RESET("a") MARK);
 	assert_int_equal(report.swept, 1);
 	store_test_expect(test, "d", "1");
 }
@@ -68,11 +69,14 @@ TEST(a_copy_goes_on_at_a_later_reset)
 	store_test_open(test);
 	store_test_set(test, "c/old", "1");
 	struct ary_intake *intake = intake_open(test);
-	assert_int_equal(intake_give(intake, ary_bytes_of(
-		"\n" RESET("c/") SET("c/1", "1") MARK), 100), ARY_INTAKE_TAKEN);
+	assert_int_equal(intake_give(intake, ary_bytes_of("\n" RESET("c/") SET("c/1", "1") MARK),
+				     100),
+			 ARY_INTAKE_TAKEN);
 	store_test_set(test, "c/stray", "1");
-	assert_int_equal(intake_give(intake, ary_bytes_of(
-		RESET("c/") SET("c/2", "1") MARK RESET("c/3") MARK), 100), ARY_INTAKE_TAKEN);
+	assert_int_equal(
+		intake_give(intake,
+			    ary_bytes_of(RESET("c/") SET("c/2", "1") MARK RESET("c/3") MARK), 100),
+		ARY_INTAKE_TAKEN);
 	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
 	ary_intake_close(intake);
 	store_test_expect(test, "c/old", NULL);

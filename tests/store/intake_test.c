@@ -29,14 +29,13 @@ static struct ary_intake_report take(struct store_test *test, struct ary_bytes t
 
 TEST(lines_may_be_cut_anywhere)
 {
-	static const char text[] =
-		"\xef\xbb\xbf{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\r\n"
-		"\n"
-		"{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"2\"}\n"
-		"{\"cmd\":\"Rm\",\"key\":\"a\"}\n"
-		"{\"cmd\":\"Rm\",\"key\":\"never there\"}\n"
-		"{\"cmd\":\"Mark\"}\n"
-		"{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"3\"}";
+	static const char text[] = "\xef\xbb\xbf{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\r\n"
+				   "\n"
+				   "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"2\"}\n"
+				   "{\"cmd\":\"Rm\",\"key\":\"a\"}\n"
+				   "{\"cmd\":\"Rm\",\"key\":\"never there\"}\n"
+				   "{\"cmd\":\"Mark\"}\n"
+				   "{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"3\"}";
 	struct store_test *test = *state;
 
 	store_test_open(test);
@@ -81,16 +80,18 @@ TEST(a_wrong_line_undoes_nothing)
 	struct ary_buf line = {0};
 
 	store_test_open(test);
-	intake_refuse(test, "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\n{\"cmd\":\"Set\"\n"
-			    "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"1\"}\n",
+	intake_refuse(test,
+		      "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\n{\"cmd\":\"Set\"\n"
+		      "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"1\"}\n",
 		      ARY_CORRUPT, 2, "JSON");
 	store_test_expect(test, "a", "1");
 	store_test_expect(test, "b", NULL);
 	intake_refuse(test, "\n{\"cmd\":\"Set\",\"key\":\"a\",\"value\"", ARY_CORRUPT, 2, "JSON");
 	store_test_expect(test, "a", "1");
-	intake_refuse(test, "{\"cmd\":\"Set\",\"value\":\"\",\"key\":\"0123456789012345678901234"
-			    "5678901234567890123456789012345678901234567890123456789012345"
-			    "678901234567890\"}",
+	intake_refuse(test,
+		      "{\"cmd\":\"Set\",\"value\":\"\",\"key\":\"0123456789012345678901234"
+		      "5678901234567890123456789012345678901234567890123456789012345"
+		      "678901234567890\"}",
 		      ARY_TOO_LARGE, 1, "--max-key-bytes");
 	assert_true(ary_buf_append(&line, ary_bytes_of("\n")));
 	lines_fill(&line, 'x', ARY_CHANGE_LINE_BYTES_MAX + 1);
@@ -135,8 +136,10 @@ TEST(a_write_that_fails_ends_it)
 	store_test_close(test);
 	test->options.disk_reserve_bytes = UINT64_MAX / 2;
 	store_test_open(test);
-	intake_refuse(test, "{\"cmd\":\"Rm\",\"key\":\"k\"}\n{\"cmd\":\"Set\",\"key\":\"a\","
-			    "\"value\":\"1\"}\n", ARY_NO_SPACE, 2, "");
+	intake_refuse(test,
+		      "{\"cmd\":\"Rm\",\"key\":\"k\"}\n{\"cmd\":\"Set\",\"key\":\"a\","
+		      "\"value\":\"1\"}\n",
+		      ARY_NO_SPACE, 2, "");
 	store_test_expect(test, "k", NULL);
 }
 
@@ -149,13 +152,15 @@ TEST(a_mark_removes_what_was_not_written_since_the_reset)
 	/* More than one step of the removal. */
 	store_test_fill(test, 2500);
 	store_test_set(test, "other", "1");
-	struct ary_intake_report report = take(test, ary_bytes_of(
-		"{\"cmd\":\"Reset\",\"prefix\":\"k\"}\n"
-		"{\"cmd\":\"Set\",\"key\":\"k7\",\"value\":\"again\"}\n"
-		"{\"cmd\":\"Set\",\"key\":\"new\",\"value\":\"1\"}\n"
-		"{\"cmd\":\"Mark\"}\n"
-		"{\"cmd\":\"Set\",\"key\":\"k8\",\"value\":\"later\"}\n"
-		"{\"cmd\":\"Mark\"}"), 7);
+	struct ary_intake_report report =
+		take(test,
+		     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"k\"}\n"
+				  "{\"cmd\":\"Set\",\"key\":\"k7\",\"value\":\"again\"}\n"
+				  "{\"cmd\":\"Set\",\"key\":\"new\",\"value\":\"1\"}\n"
+				  "{\"cmd\":\"Mark\"}\n"
+				  "{\"cmd\":\"Set\",\"key\":\"k8\",\"value\":\"later\"}\n"
+				  "{\"cmd\":\"Mark\"}"),
+		     7);
 	assert_int_equal(report.swept, 2499);
 	assert_int_equal(report.removes, 0);
 	for (int i = 0; i < 2500; i++) {
@@ -175,11 +180,13 @@ TEST(resets_in_a_row_add_up)
 		const char name[] = {*key, '\0'};
 		(void)store_test_set(test, name, "old");
 	}
-	struct ary_intake_report report = take(test, ary_bytes_of(
-		"{\"cmd\":\"Reset\",\"prefix\":\"d\"}\n"
-		"{\"cmd\":\"Reset\",\"prefix\":\"c\"}\n\n"
-		"{\"cmd\":\"Reset\",\n\"prefix\":\"a\"}\n"
-		"{\"cmd\":\"Mark\"}\n"), SIZE_MAX);
+	struct ary_intake_report report =
+		take(test,
+		     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"d\"}\n"
+				  "{\"cmd\":\"Reset\",\"prefix\":\"c\"}\n\n"
+				  "{\"cmd\":\"Reset\",\n\"prefix\":\"a\"}\n"
+				  "{\"cmd\":\"Mark\"}\n"),
+		     SIZE_MAX);
 	assert_int_equal(report.swept, 3);
 	store_test_expect(test, "b", "old");
 	store_test_expect(test, "d", NULL);
@@ -236,7 +243,9 @@ TEST(other_keys_are_denied)
 	store_test_open(test);
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		const struct ary_intake_options options = {
-			.store = test->store, .allows = allows_below_k, .key_bytes_max = 100,
+			.store = test->store,
+			.allows = allows_below_k,
+			.key_bytes_max = 100,
 			.value_bytes_max = test->options.value_bytes_max,
 		};
 		struct ary_intake_report report;
@@ -265,7 +274,9 @@ TEST(a_mark_needs_the_right_as_well)
 	struct store_test *test = *state;
 	bool is_allowed = true;
 	const struct ary_intake_options options = {
-		.store = test->store, .allows = allows_all, .allows_context = &is_allowed,
+		.store = test->store,
+		.allows = allows_all,
+		.allows_context = &is_allowed,
 		.key_bytes_max = 100,
 	};
 	struct ary_intake_report report;
@@ -274,12 +285,12 @@ TEST(a_mark_needs_the_right_as_well)
 	store_test_open(test);
 	store_test_set(test, "a", "1");
 	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
-	assert_int_equal(
-		intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"), 100),
-		ARY_INTAKE_TAKEN);
+	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"),
+				     100),
+			 ARY_INTAKE_TAKEN);
 	is_allowed = false;
 	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Mark\"}\n"), 100),
-				 ARY_INTAKE_FAILED);
+			 ARY_INTAKE_FAILED);
 	ary_intake_report(intake, &report);
 	ary_intake_close(intake);
 	assert_int_equal(report.error.status, ARY_DENIED);
@@ -295,13 +306,13 @@ TEST(what_others_write_meanwhile_stays)
 	store_test_set(test, "a", "1");
 	store_test_set(test, "b", "1");
 	struct ary_intake *intake = intake_open(test);
-	assert_int_equal(
-		intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"), 100),
-		ARY_INTAKE_TAKEN);
+	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"),
+				     100),
+			 ARY_INTAKE_TAKEN);
 	store_test_set(test, "b", "2");
 	/* The removal happens although nothing comes after the Mark. */
 	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Mark\"}\n"), 100),
-				 ARY_INTAKE_TAKEN);
+			 ARY_INTAKE_TAKEN);
 	/* The store takes this write after those of the intake. */
 	store_test_set(test, "c", "1");
 	store_test_expect(test, "a", NULL);
@@ -317,14 +328,16 @@ TEST(what_others_write_between_two_resets_stays)
 	store_test_open(test);
 	store_test_set(test, "a1", "1");
 	struct ary_intake *intake = intake_open(test);
-	assert_int_equal(
-		intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"a\"}\n"), 100),
-		ARY_INTAKE_TAKEN);
+	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"a\"}\n"),
+				     100),
+			 ARY_INTAKE_TAKEN);
 	/* The intake does what a line asks for when the next one begins. */
 	assert_int_equal(intake_give(intake, ary_bytes_of("{"), 1), ARY_INTAKE_TAKEN);
 	store_test_set(test, "a2", "1");
-	assert_int_equal(intake_give(intake, ary_bytes_of("\"cmd\":\"Reset\",\"prefix\":\"b\"}\n"
-							  "{\"cmd\":\"Mark\"}\n"), 100),
+	assert_int_equal(intake_give(intake,
+				     ary_bytes_of("\"cmd\":\"Reset\",\"prefix\":\"b\"}\n"
+						  "{\"cmd\":\"Mark\"}\n"),
+				     100),
 			 ARY_INTAKE_TAKEN);
 	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
 	ary_intake_close(intake);
@@ -338,8 +351,10 @@ TEST(a_reset_without_a_mark_removes_nothing)
 
 	store_test_open(test);
 	store_test_set(test, "a", "1");
-	intake_refuse(test, "\n{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Set\",\"key\":\"b\","
-			    "\"value\":\"1\"}\n", ARY_CORRUPT, 2, "Mark");
+	intake_refuse(test,
+		      "\n{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Set\",\"key\":\"b\","
+		      "\"value\":\"1\"}\n",
+		      ARY_CORRUPT, 2, "Mark");
 	store_test_expect(test, "a", "1");
 	store_test_expect(test, "b", "1");
 }
@@ -350,7 +365,9 @@ static void add_long(struct ary_buf *out, const char *key, size_t size)
 	struct ary_buf value = {0};
 	lines_fill(&value, 0xff, size);
 	const struct ary_change set = {
-		.op = ARY_CHANGE_SET, .key = ary_bytes_of(key), .value = ary_buf_view(&value),
+		.op = ARY_CHANGE_SET,
+		.key = ary_bytes_of(key),
+		.value = ary_buf_view(&value),
 	};
 	assert_true(ary_change_encode(&set, out));
 	ary_buf_release(&value);
@@ -364,13 +381,19 @@ TEST(large_values_are_stored_in_parts)
 	/* Parts of another size than those that come. */
 	test->options.part_bytes = 5;
 	store_test_open(test);
-	assert_int_equal(take(test, ary_bytes_of(
-		"{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"abcdefg\"}\n"
-		"{\"cmd\":\"Part\",\"upload\":2,\"part\":0,\"value\":\"left behind\"}\n"
-		"{\"cmd\":\"Part\",\"upload\":1,\"part\":1,\"value\":\"hijklm\"}\n"
-		"{\"cmd\":\"Set\",\"key\":\"p\",\"parts\":"
-		"{\"upload\":1,\"count\":2,\"part_bytes\":7,\"size\":13}}\n"
-		"{\"cmd\":\"Set\",\"key\":\"after\",\"value\":\"1\"}\n"), 11).applied, 2);
+	assert_int_equal(
+		take(test,
+		     ary_bytes_of(
+			     "{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"abcdefg\"}\n"
+			     "{\"cmd\":\"Part\",\"upload\":2,\"part\":0,\"value\":\"left "
+			     "behind\"}\n"
+			     "{\"cmd\":\"Part\",\"upload\":1,\"part\":1,\"value\":\"hijklm\"}\n"
+			     "{\"cmd\":\"Set\",\"key\":\"p\",\"parts\":"
+			     "{\"upload\":1,\"count\":2,\"part_bytes\":7,\"size\":13}}\n"
+			     "{\"cmd\":\"Set\",\"key\":\"after\",\"value\":\"1\"}\n"),
+		     11)
+			.applied,
+		2);
 	struct ary_value value;
 	struct ary_bytes part;
 	assert_int_equal(ary_store_get(test->store, ary_bytes_of("p"), &value, NULL), ARY_OK);
@@ -393,10 +416,9 @@ TEST(large_values_are_stored_in_parts)
 
 TEST(a_set_without_its_parts_needs_a_later_line)
 {
-	static const char lacking[] =
-		"{\"cmd\":\"Part\",\"upload\":7,\"part\":2,\"value\":\"c\"}\n"
-		"{\"cmd\":\"Set\",\"key\":\"k\",\"parts\":"
-		"{\"upload\":7,\"count\":3,\"part_bytes\":1,\"size\":3}}\n";
+	static const char lacking[] = "{\"cmd\":\"Part\",\"upload\":7,\"part\":2,\"value\":\"c\"}\n"
+				      "{\"cmd\":\"Set\",\"key\":\"k\",\"parts\":"
+				      "{\"upload\":7,\"count\":3,\"part_bytes\":1,\"size\":3}}\n";
 	struct store_test *test = *state;
 	char text[sizeof(lacking) + 64];
 
@@ -472,15 +494,17 @@ TEST(writes_in_progress_outlive_the_intake)
 	struct ary_intake *intake;
 	add_long(&text, "large", 3000000);
 	for (int i = 0; i < 1000; i++)
-		assert_true(ary_buf_printf(&text, "{\"cmd\":\"Set\",\"key\":\"k%d\","
-					   "\"value\":\"k%d\"}\n", i, i));
+		assert_true(ary_buf_printf(&text,
+					   "{\"cmd\":\"Set\",\"key\":\"k%d\","
+					   "\"value\":\"k%d\"}\n",
+					   i, i));
 	assert_true(ary_buf_append(&text, ary_bytes_of("{\"cmd\":\"Part\",\"upload\":1,"
 						       "\"part\":0,\"value\":\"a\"}\n{\"cmd\"")));
 	for (int i = 0; i < 5; i++) {
 		assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
 		assert_true(ary_budget_used(&budget) > 0);
 		assert_int_equal(intake_give(intake, ary_buf_view(&text), SIZE_MAX),
-					 ARY_INTAKE_TAKEN);
+				 ARY_INTAKE_TAKEN);
 		ary_intake_close(intake);
 	}
 	store_test_expect(test, "k0", "k0");
@@ -501,15 +525,17 @@ TEST_WITH(lines_can_be_checked_without_a_store, NULL, NULL)
 {
 	struct store_test test = {.options = {.value_bytes_max = 2}};
 
-	struct ary_intake_report report = take(&test, ary_bytes_of(
-		"{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"
-		"{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"ab\"}\n"
-		"{\"cmd\":\"Set\",\"key\":\"p\",\"parts\":"
-		"{\"upload\":1,\"count\":1,\"part_bytes\":2,\"size\":2}}\n"
-		"{\"cmd\":\"Mark\"}\n"), 3);
+	struct ary_intake_report report =
+		take(&test,
+		     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"
+				  "{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"ab\"}\n"
+				  "{\"cmd\":\"Set\",\"key\":\"p\",\"parts\":"
+				  "{\"upload\":1,\"count\":1,\"part_bytes\":2,\"size\":2}}\n"
+				  "{\"cmd\":\"Mark\"}\n"),
+		     3);
 	assert_int_equal(report.sets, 1);
 	assert_int_equal(report.applied, 0);
-	intake_refuse(&test, "{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"abc\"}\n",
-		      ARY_TOO_LARGE, 1, "--max-value-bytes");
+	intake_refuse(&test, "{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"abc\"}\n", ARY_TOO_LARGE,
+		      1, "--max-value-bytes");
 	intake_refuse(&test, "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n", ARY_CORRUPT, 1, "Mark");
 }

@@ -44,8 +44,9 @@ static void write_all(struct store_test *test)
 	test->options.rotate_bytes = ROTATE_BYTES;
 	store_test_open(test);
 	for (int i = 0; i < WRITES; i++) {
-		enum ary_status status = store_test_write(
-			test, key_of(i, key), is_removal(i) ? NULL : value_of(i, value));
+		enum ary_status status =
+			store_test_write(test, key_of(i, key),
+					 is_removal(i) ? NULL : value_of(i, value));
 
 		assert_true(status == ARY_OK || (is_removal(i) && status == ARY_NOT_FOUND));
 	}
@@ -58,8 +59,7 @@ static void expect_all(struct store_test *test)
 	char value[VALUE_BYTES + 1];
 
 	for (int i = WRITES - KEYS; i < WRITES; i++)
-		store_test_expect(test, key_of(i, key),
-				  is_removal(i) ? NULL : value_of(i, value));
+		store_test_expect(test, key_of(i, key), is_removal(i) ? NULL : value_of(i, value));
 }
 
 TEST(a_large_store_is_opened_as_it_was)

@@ -45,10 +45,14 @@ static int make_store(void **state)
 	store_test_fill(&made, 10);
 	uint64_t seq = store_test_set(&made, "k3", "last");
 	store_test_kill(&made);
-	lines_sealf(&lines, "{\"seq\":%d,\"time\":1,\"cmd\":\"Set\",\"later\":[1,{\"a\":\"b\"}],"
-			    "\"key\":\"json\",\"value\":\"line\"", (int)seq + 1);
-	lines_sealf(&lines, "{ \"seq\":%d,\"time\":1,\"cmd\":\"Set\",\"key\":\"sp\\u0061ce\","
-			    "\"value\":\"line\"", (int)seq + 2);
+	lines_sealf(&lines,
+		    "{\"seq\":%d,\"time\":1,\"cmd\":\"Set\",\"later\":[1,{\"a\":\"b\"}],"
+		    "\"key\":\"json\",\"value\":\"line\"",
+		    (int)seq + 1);
+	lines_sealf(&lines,
+		    "{ \"seq\":%d,\"time\":1,\"cmd\":\"Set\",\"key\":\"sp\\u0061ce\","
+		    "\"value\":\"line\"",
+		    (int)seq + 2);
 	assert_true(ary_buf_append(&lines, ary_bytes_of("{\"seq\":")));
 	char name[16];
 	for (int log = 0; log < 100; log++) {
@@ -101,8 +105,9 @@ static void found(void *context, const struct ary_log_report *log)
 
 static void try_verify(const struct store_test *test)
 {
-	const struct ary_verify_options options = {
-		.env = test->options.env, .path = test->path, .found = found};
+	const struct ary_verify_options options = {.env = test->options.env,
+						   .path = test->path,
+						   .found = found};
 	struct ary_verify_report report;
 
 	(void)works("verify", ary_store_verify(&options, &report, NULL));
@@ -143,7 +148,10 @@ static bool try_upload(struct store_test *test)
 		return false;
 	for (uint64_t i = 0; fits && i < 5; i++) {
 		struct ary_write write = {
-			.op = ARY_WRITE_PART, .value = part, .upload = upload, .part = i,
+			.op = ARY_WRITE_PART,
+			.value = part,
+			.upload = upload,
+			.part = i,
 		};
 		fits = works("part", ary_store_write(test->store, &write));
 	}
@@ -153,8 +161,7 @@ static bool try_upload(struct store_test *test)
 }
 
 /* What is done while memory is out; the flags say what was acknowledged. */
-static void try_all(struct store_test *test, bool *set_out, bool *removed_out,
-		    bool *uploaded_out)
+static void try_all(struct store_test *test, bool *set_out, bool *removed_out, bool *uploaded_out)
 {
 	try_verify(test);
 	if (!works("open", store_test_try_open(test, NULL)))

@@ -76,8 +76,8 @@ static void make_room(struct model *model, size_t place)
 {
 	if (model->count == model->capacity) {
 		model->capacity = model->capacity ? model->capacity * 2 : 64;
-		model->entries = ary_try_realloc(model->entries,
-						 model->capacity * sizeof(*model->entries));
+		model->entries =
+			ary_try_realloc(model->entries, model->capacity * sizeof(*model->entries));
 		ARY_CHECK(model->entries);
 	}
 	memmove(model->entries + place + 1, model->entries + place,
@@ -144,7 +144,7 @@ static uint64_t wall_ms = 4000000000000; /* after the machine's own clock */
 /* All lifetimes, and all that the clock is set by, are multiples of this. So the monotonic clock
  * reaches no end during a test. */
 static const uint64_t UNIT_MS = 1000000;
-static uint64_t noted_ms;                /* the time of the last write */
+static uint64_t noted_ms; /* the time of the last write */
 static uint8_t value_bytes[VALUE_BYTES_MAX];
 
 static uint64_t draw(uint64_t below)
@@ -257,7 +257,7 @@ static void step_write(enum ary_write_op op)
 	uint64_t expires_ms = write.ttl_ms > 0 ? wall_ms + write.ttl_ms : write.about.expires_ms;
 	const struct model_entry *there = model_find(&model, write.key);
 	bool exists = there != NULL;
-	uint64_t present = there ? there->seq : 0;
+	uint64_t present = there != NULL ? there->seq : 0;
 	if (draw(4) == 0)
 		matches = make_match(&write.if_match, seqs, present);
 	if (draw(4) == 0)
@@ -296,7 +296,7 @@ static void check_key(uint64_t number)
 
 	enum ary_status status = ary_store_get(store.store, key, &got, NULL);
 	assert_int_equal(status, expected ? ARY_OK : ARY_NOT_FOUND);
-	if (!expected)
+	if (expected == NULL)
 		return;
 	assert_int_equal(got.seq, expected->seq);
 	assert_int_equal(got.value.size, expected->value.size);
@@ -341,8 +341,8 @@ static void step_list(void)
 		list.next++;
 	}
 	uint64_t expected = 0;
-	for (size_t i = list.next; i < model.count && expected < limit &&
-	     expected < list.end_after; i++, expected++) {
+	for (size_t i = list.next; i < model.count && expected < limit && expected < list.end_after;
+	     i++, expected++) {
 		if (!ary_bytes_start_with(ary_buf_view(&model.entries[i].key), list.prefix))
 			break;
 	}

@@ -21,8 +21,9 @@ enum { KEYS = 60 };
 static void fail_for_ever(struct store_test *test, enum fault_kind kind, unsigned long nth,
 			  int os_errno)
 {
-	fault_env_fail(test->faults, (struct fault){.kind = kind, .nth = nth, .forever = true,
-						    .os_errno = os_errno});
+	fault_env_fail(
+		test->faults,
+		(struct fault){.kind = kind, .nth = nth, .forever = true, .os_errno = os_errno});
 }
 
 TEST(directories_need_no_sync_where_there_is_none)
@@ -45,7 +46,10 @@ TEST(directories_need_no_sync_where_there_is_none)
 static void expect_untouched(struct store_test *test, uint64_t sum)
 {
 	static const enum fault_kind kinds[] = {
-		FAULT_DIR_RENAME, FAULT_FILE_CREATE, FAULT_FILE_WRITE, FAULT_FILE_TRUNCATE,
+		FAULT_DIR_RENAME,
+		FAULT_FILE_CREATE,
+		FAULT_FILE_WRITE,
+		FAULT_FILE_TRUNCATE,
 	};
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)

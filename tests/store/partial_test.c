@@ -158,7 +158,7 @@ static uint64_t find_cleaned(void)
 			continue;
 		struct ary_buf bytes = file_read(store.path, name);
 		const char *at = memmem(bytes.data, bytes.size, field, sizeof(field) - 1);
-		uint64_t own = at ? strtoull(at + sizeof(field) - 1, NULL, 10) : 0;
+		uint64_t own = at != NULL ? strtoull(at + sizeof(field) - 1, NULL, 10) : 0;
 		cleaned = own > cleaned ? own : cleaned;
 		ary_buf_release(&bytes);
 	}
@@ -237,8 +237,9 @@ TEST(neighbours_that_pay_become_one)
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	assert_int_equal(logs_sum(&store, 0), sum);
 	assert_false(file_exists(store.path, "1.log"));
-	assert_int_equal(logs_count_text(
-		&store, "\"cmd\":\"Merge\",\"version\":1,\"log\":2,\"base\":1,"), 1);
+	assert_int_equal(logs_count_text(&store,
+					 "\"cmd\":\"Merge\",\"version\":1,\"log\":2,\"base\":1,"),
+			 1);
 	store_test_reopen(&store);
 	/* Merged again, it still stands for all that were ever merged into it. */
 	store_test_remove(&store, "b0");
@@ -259,8 +260,8 @@ TEST(file_that_outlives_its_merge_does_not_count)
 	int c = logs_fill(&store, 'c');
 	logs_remove(&store, 'b', 1, b);
 	logs_set(&store, 'c', 1, c);
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_DIR_UNLINK, .nth = 1, .forever = true});
+	fault_env_fail(store.faults,
+		       (struct fault){.kind = FAULT_DIR_UNLINK, .nth = 1, .forever = true});
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	fault_env_reset(store.faults);
 	assert_true(file_exists(store.path, "1.log"));
@@ -382,8 +383,10 @@ TEST(no_log_is_sealed_when_no_merge_is_run_any_more)
 {
 	int a = logs_fill(&store, 'a');
 	logs_set(&store, 'a', 1, a);
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_FILE_READ, .name = "0.log.tmp", .nth = 1, .forever = true});
+	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_READ,
+						    .name = "0.log.tmp",
+						    .nth = 1,
+						    .forever = true});
 	assert_int_equal(store_test_compact(&store).status, ARY_IO);
 	fault_env_reset(store.faults);
 	uint64_t logs = store_test_stats(&store).logs;

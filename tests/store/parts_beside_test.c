@@ -155,7 +155,7 @@ static void start(struct worker *worker, uint32_t number, void (*function)(void 
 static void join(struct worker *worker)
 {
 	ary_thread_join(&worker->thread);
-	if (worker->failure)
+	if (worker->failure != NULL)
 		fail_msg("worker %u: %s", worker->number, worker->failure);
 }
 
@@ -293,8 +293,8 @@ TEST(parts_behind_one_that_failed_are_refused)
 	for (uint64_t i = 0; i < PARTS; i++)
 		add_part(batch, upload, i);
 	write_batch_submit(batch, store.store, 1);
-	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE, .nth = 3,
-						    .os_errno = ENOSPC});
+	fault_env_fail(store.faults,
+		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 3, .os_errno = ENOSPC});
 	hold_set(&sync, false);
 	write_batch_wait(batch);
 	const struct ary_write *parts = &batch->writes[1];

@@ -113,7 +113,8 @@ TEST(a_line_for_parts_of_a_listed_value_is_refused)
 		const char *end;
 		const char *words[3];
 	} rows[] = {
-		{"\"Part\",", ",\"part\":1,\"value_b64\":\"dg==\"",
+		{"\"Part\",",
+		 ",\"part\":1,\"value_b64\":\"dg==\"",
 		 {"1.log", "seq 99: a part behind the Set that names it", NULL}},
 		{"\"Set\",\"key\":\"b\",\"parts\":{",
 		 ",\"count\":5,\"part_bytes\":100,\"size\":500}",
@@ -382,15 +383,16 @@ TEST(a_part_that_finds_no_space_can_come_again)
 	struct ary_upload *upload = large_begin(test->store);
 
 	for (uint64_t from = 0; from < 6 * PART; from += PART) {
-		fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1,
+		fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE,
+							    .nth = 1,
 							    .os_errno = ENOSPC});
 		assert_int_equal(large_part(test->store, upload, 3, from, from + PART),
 				 ARY_NO_SPACE);
 		fault_env_reset(test->faults);
 		assert_int_equal(large_part(test->store, upload, 3, from, from + PART), ARY_OK);
 	}
-	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1,
-						    .os_errno = ENOSPC});
+	fault_env_fail(test->faults,
+		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
 	assert_int_equal(large_name(test->store, upload, "k"), ARY_NO_SPACE);
 	fault_env_reset(test->faults);
 	store_test_expect(test, "k", NULL);
@@ -435,9 +437,10 @@ static uint32_t work_on(struct store_test *test, bool *unsure_out)
 /* Whichever call fails, once or for ever: the value is one of those that were set, and whole. */
 TEST(a_call_that_fails_leaves_a_whole_value)
 {
-	static const enum fault_kind kinds[] = {FAULT_FILE_WRITE, FAULT_FILE_SYNC, FAULT_DIR_SYNC,
-						FAULT_FILE_CREATE, FAULT_DIR_RENAME,
-						FAULT_DIR_UNLINK, FAULT_FILE_TRUNCATE};
+	static const enum fault_kind kinds[] = {FAULT_FILE_WRITE,   FAULT_FILE_SYNC,
+						FAULT_DIR_SYNC,	    FAULT_FILE_CREATE,
+						FAULT_DIR_RENAME,   FAULT_DIR_UNLINK,
+						FAULT_FILE_TRUNCATE};
 	enum { KINDS = sizeof(kinds) / sizeof(kinds[0]) };
 	struct store_test *test = *state;
 	unsigned long fired = 0;
@@ -451,9 +454,11 @@ TEST(a_call_that_fails_leaves_a_whole_value)
 			store_erase(test->path);
 			store_test_open(test);
 			large_set(test->store, "k", 1, 3 * PART + 1);
-			fault_env_fail(test->faults, (struct fault){
-				.kind = kinds[way / 4], .nth = nth, .forever = way % 2 == 1,
-				.os_errno = way % 4 < 2 ? EIO : ENOSPC});
+			fault_env_fail(test->faults,
+				       (struct fault){.kind = kinds[way / 4],
+						      .nth = nth,
+						      .forever = way % 2 == 1,
+						      .os_errno = way % 4 < 2 ? EIO : ENOSPC});
 			uint32_t seed = work_on(test, &unsure);
 			fires = fault_env_fired(test->faults) > 0;
 			fired += fires;
@@ -461,7 +466,8 @@ TEST(a_call_that_fails_leaves_a_whole_value)
 			store_test_open(test);
 			struct ary_value value;
 			assert_int_equal(ary_store_get(test->store, ary_bytes_of("k"), &value,
-						       NULL), ARY_OK);
+						       NULL),
+					 ARY_OK);
 			if (unsure && value.size == 3 * PART + seed + 1)
 				seed++;
 			assert_null(large_check(&value, seed, 3 * PART + seed, 0));

@@ -74,12 +74,12 @@ static void set(struct store_test *test, unsigned key, const struct held *held,
 {
 	const char *text = text_of(held->value);
 
-	*write = (struct ary_write){.op = ARY_WRITE_SET, .key = ary_bytes_of(name_of(key)),
+	*write = (struct ary_write){.op = ARY_WRITE_SET,
+				    .key = ary_bytes_of(name_of(key)),
 				    .about.expires_ms = held->expires_ms};
 	if (held->value % 3 == 0) {
 		write->upload = large_begin(test->store);
-		assert_int_equal(large_cut(test->store, write->upload, ary_bytes_of(text)),
-				 ARY_OK);
+		assert_int_equal(large_cut(test->store, write->upload, ary_bytes_of(text)), ARY_OK);
 	} else {
 		write->value = ary_bytes_of(text);
 	}
@@ -133,8 +133,7 @@ static void must_have(struct ary_store *store, unsigned key, const char *text)
 {
 	struct ary_value value;
 	struct ary_bytes part;
-	enum ary_status status =
-		ary_store_get(store, ary_bytes_of(name_of(key)), &value, NULL);
+	enum ary_status status = ary_store_get(store, ary_bytes_of(name_of(key)), &value, NULL);
 
 	if (text == NULL) {
 		if (status != ARY_NOT_FOUND)
@@ -198,10 +197,10 @@ static bool read_pages(struct store_test *test, struct ary_past_changes_options 
 		size_t start = out->size;
 		if (!read_lines(test, &options, written, out))
 			return false;
-		const uint8_t *next = out->size == start ? NULL
-							 : memmem(out->data + start,
-								  out->size - start, name,
-								  strlen(name));
+		const uint8_t *next =
+			out->size == start
+				? NULL
+				: memmem(out->data + start, out->size - start, name, strlen(name));
 		if (next == NULL)
 			return true;
 		assert_true(options.is_page);
@@ -246,9 +245,9 @@ static void make_copy(const struct moment *at, uint64_t time_ms, const char *pre
 		fail_msg("%s in %.*s", report.error.text, (int)lines.size, lines.data);
 	for (unsigned key = 0; key < KEYS; key++)
 		must_have(copy.store, key,
-			     strncmp(name_of(key), prefix, strlen(prefix)) == 0
-				     ? expected(at, time_ms, key)
-				     : NULL);
+			  strncmp(name_of(key), prefix, strlen(prefix)) == 0
+				  ? expected(at, time_ms, key)
+				  : NULL);
 	store_test_end(&copy);
 }
 

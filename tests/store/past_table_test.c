@@ -28,7 +28,7 @@ static struct sim_random choices;
 static struct ary_store_options options;
 static struct ary_store *store;
 static struct ary_buf older[OLDER_MAX]; /* tables of earlier runs */
-static size_t tables;                   /* that were there before the checks */
+static size_t tables;			/* that were there before the checks */
 static size_t spoiled;
 
 static uint64_t draw(uint64_t below)
@@ -60,8 +60,8 @@ static void write_one(void)
 	};
 
 	/* Now and then the clock is set back. */
-	atomic_store(&machine.wall_ms, atomic_load(&machine.wall_ms) + draw(20) -
-					       (draw(50) == 0 ? draw(300) : 0));
+	atomic_store(&machine.wall_ms,
+		     atomic_load(&machine.wall_ms) + draw(20) - (draw(50) == 0 ? draw(300) : 0));
 	if (draw(20) == 0)
 		large_set(store, names[draw(KEYS)], 1, 1 + draw(300));
 	else
@@ -130,7 +130,8 @@ static bool take_version(void *context, const struct ary_record *record)
 static void check_versions(struct ary_past *past, const struct known *known)
 {
 	struct ary_error err;
-	struct expected expected = {.known = known, .next = draw(known->count + 1),
+	struct expected expected = {.known = known,
+				    .next = draw(known->count + 1),
 				    .key = names[draw(KEYS)]};
 	struct ary_past_page page = {
 		.before = expected.next < known->count ? known->lines[expected.next]->record.seq
@@ -320,7 +321,8 @@ TEST(only_the_lines_of_the_key_are_read)
 	options.rotate_bytes = 1 << 20;
 	open_store();
 	for (int i = 0; i < 100; i++) {
-		struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of(names[i % 3]),
+		struct ary_write write = {.op = ARY_WRITE_SET,
+					  .key = ary_bytes_of(names[i % 3]),
 					  .value = ary_bytes_of(names[i % KEYS])};
 		assert_int_equal(ary_store_write(store, &write), ARY_OK);
 	}
@@ -334,10 +336,12 @@ TEST(only_the_lines_of_the_key_are_read)
 	line[10] ^= 1;
 	assert_int_equal(ary_past_open(store, NULL, &past, &err), ARY_OK);
 	assert_int_equal(ary_past_versions(past, ary_bytes_of("k1"), &page, take_version, &expected,
-					   &err), ARY_OK);
+					   &err),
+			 ARY_OK);
 	/* That line is one of this key. */
 	assert_int_equal(ary_past_versions(past, ary_bytes_of("k0"), &page, take_version, &expected,
-					   &err), ARY_CORRUPT);
+					   &err),
+			 ARY_CORRUPT);
 	ary_past_close(past);
 	known_release(&known);
 	line[10] ^= 1;

@@ -50,8 +50,8 @@ static struct ary_write take(struct ary_store *store, const struct ary_place *pl
 	return write;
 }
 
-static const struct ary_place first = {
-	.prefix = {(const uint8_t *)"p/", 2}, .to = {(const uint8_t *)B, sizeof(B) - 1}};
+static const struct ary_place first = {.prefix = {(const uint8_t *)"p/", 2},
+				       .to = {(const uint8_t *)B, sizeof(B) - 1}};
 
 /* What the power failure has left must open, and know at least what was acknowledged. */
 static bool check_state(void *context, struct sim_disk *state)
@@ -86,7 +86,9 @@ static bool check_state(void *context, struct sim_disk *state)
 static enum sim_verdict cut_power(void *context, struct sim_call *call)
 {
 	const struct sim_crash_options options = {
-		.exhaustive_max = 100, .mixes = 20, .random = &chance,
+		.exhaustive_max = 100,
+		.mixes = 20,
+		.random = &chance,
 	};
 
 	(void)sim_crash_states(call->disk, &options, check_state, context);
@@ -99,16 +101,20 @@ TEST(power_failure_leaves_no_store_that_does_not_know_its_places)
 
 	sim_env_init(&sim);
 	struct ary_store *store = open_on(&sim);
-	struct ary_write write = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("x"), .value = ary_bytes_of("1")};
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("x"),
+				  .value = ary_bytes_of("1")};
 	assert_int_equal(ary_store_write(store, &write), ARY_OK);
 	sim.hook = cut_power;
 	struct ary_write begun = take(store, &first);
 	assert_int_equal(begun.status, ARY_OK);
 	steps = 1;
 	const struct ary_place given = {
-		.prefix = first.prefix, .state = ARY_PLACE_AWAY, .at = first.to,
-		.move = begun.seq, .copied = begun.seq,
+		.prefix = first.prefix,
+		.state = ARY_PLACE_AWAY,
+		.at = first.to,
+		.move = begun.seq,
+		.copied = begun.seq,
 	};
 	assert_int_equal(take(store, &given).status, ARY_OK);
 	steps = 2;

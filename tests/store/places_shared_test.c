@@ -54,12 +54,16 @@ static struct ary_write take(struct store_test *test, enum ary_place_state state
 			     uint64_t copied)
 {
 	struct ary_place_step step = {
-		.place = {.prefix = ary_bytes_of("p/"), .state = state, .move = move,
+		.place = {.prefix = ary_bytes_of("p/"),
+			  .state = state,
+			  .move = move,
 			  .copied = copied},
 		.count = 1,
 	};
 	struct ary_write write = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of(ARY_PLACES_KEY), .step = &step,
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.step = &step,
 	};
 
 	*(state == ARY_PLACE_HERE ? &step.place.to : &step.place.at) = ary_bytes_of(B);
@@ -185,8 +189,11 @@ static void expect_no_loss(void *context, const struct ary_loss *loss)
 TEST(salvaged_store_owns_nothing_although_no_log_has_the_version)
 {
 	const struct ary_salvage_options options = {
-		.env = ary_env_posix(), .path = one.test.path, .new_path = other.test.path,
-		.rotate_bytes = 1 << 20, .lost = expect_no_loss,
+		.env = ary_env_posix(),
+		.path = one.test.path,
+		.new_path = other.test.path,
+		.rotate_bytes = 1 << 20,
+		.lost = expect_no_loss,
 	};
 	struct ary_salvage_report report;
 

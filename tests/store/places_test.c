@@ -61,7 +61,10 @@ static struct ary_write take_step(struct store_test *test, enum ary_place_state 
 				  uint64_t copied)
 {
 	struct ary_place place = {
-		.prefix = ary_bytes_of(prefix), .state = state, .move = move, .copied = copied,
+		.prefix = ary_bytes_of(prefix),
+		.state = state,
+		.move = move,
+		.copied = copied,
 	};
 
 	*(state == ARY_PLACE_HERE ? &place.to : &place.at) = ary_bytes_of(url);
@@ -358,13 +361,16 @@ TEST(store_restored_from_one_with_places_owns_nothing_until_somebody_says_so)
 	static const char all[] = "{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
 				  "\"r/\":{\"state\":\"away\",\"at\":\"" C "\"}}";
 	const struct ary_place_step answer = {
-		.place = {.prefix = ary_bytes_of("p/"), .state = ARY_PLACE_AWAY,
+		.place = {.prefix = ary_bytes_of("p/"),
+			  .state = ARY_PLACE_AWAY,
 			  .at = ary_bytes_of(B)},
 		.all = ary_bytes_of(all),
 		.count = 2,
 	};
 	struct ary_write write = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of(ARY_PLACES_KEY), .step = &answer,
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.step = &answer,
 	};
 	struct ary_buf lines = {0};
 
@@ -414,11 +420,10 @@ static void expect_range(const struct ary_places *places, const char *key, bool 
 
 TEST(longest_prefix_counts)
 {
-	struct ary_places *places = make(
-		"{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
-		"\"p/x/\":{\"state\":\"here\"},"
-		"\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
-		"\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
+	struct ary_places *places = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
+					 "\"p/x/\":{\"state\":\"here\"},"
+					 "\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
+					 "\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
 
 	assert_int_equal(ary_places_find(places, ary_bytes_of("p"))->state, ARY_PLACE_HERE);
 	assert_int_equal(ary_places_find(places, ary_bytes_of("p/"))->state, ARY_PLACE_AWAY);
@@ -437,11 +442,10 @@ TEST(longest_prefix_counts)
 
 TEST(ranges_cover_all_keys_forwards_and_backwards)
 {
-	struct ary_places *places = make(
-		"{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
-		"\"p/x/\":{\"state\":\"here\"},"
-		"\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
-		"\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
+	struct ary_places *places = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
+					 "\"p/x/\":{\"state\":\"here\"},"
+					 "\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
+					 "\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
 	static const char *const edges[] = {"", "p/", "p/x/", "p/x0", "p0", "r", "s", ""};
 
 	for (int i = 0; i < 7; i++) {
@@ -458,13 +462,19 @@ TEST(ranges_cover_all_keys_forwards_and_backwards)
 TEST(bad_places_are_refused)
 {
 	static const char *const bad[] = {
-		"", "[]", "{\"p\":1}", "{\"p\":{}}", "{\"p\":{\"state\":\"there\"}}",
-		"{\"p\":{\"state\":\"away\"}}", "{\"p\":{\"state\":\"here\",\"at\":\"" B "\"}}",
+		"",
+		"[]",
+		"{\"p\":1}",
+		"{\"p\":{}}",
+		"{\"p\":{\"state\":\"there\"}}",
+		"{\"p\":{\"state\":\"away\"}}",
+		"{\"p\":{\"state\":\"here\",\"at\":\"" B "\"}}",
 		"{\"p\":{\"state\":\"away\",\"at\":\"" B "/\"}}",
 		"{\"p\":{\"state\":\"away\",\"at\":\"b.example:8080\"}}",
 		"{\"p\":{\"state\":\"away\",\"at\":\"http://me:secret@b.example\"}}",
 		"{\"p\":{\"state\":\"away\",\"at\":\"" B "\",\"to\":\"" C "\"}}",
-		"{\"p\":{\"state\":\"here\",\"move\":-1}}", "{\"p\":{\"state\":\"here\"}} {}",
+		"{\"p\":{\"state\":\"here\",\"move\":-1}}",
+		"{\"p\":{\"state\":\"here\"}} {}",
 		"{\"p\":{\"state\":\"here\"},\"p\":{\"state\":\"here\"}}",
 	};
 	struct ary_place_list list;

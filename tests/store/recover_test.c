@@ -75,9 +75,13 @@ TEST(garbage_after_the_end_is_cut)
 	struct store_test *test = *state;
 	static const uint8_t zeros[70000];
 	static const struct ary_bytes tails[] = {
-		{zeros, 1}, {zeros, 512}, {zeros, sizeof(zeros)},
-		{(const uint8_t *)"\n\n \n", 4}, {(const uint8_t *)"{}\n\n{}\n", 7},
-		{(const uint8_t *)"\xff\xfe\n", 3}, {(const uint8_t *)"no line at all", 14},
+		{zeros, 1},
+		{zeros, 512},
+		{zeros, sizeof(zeros)},
+		{(const uint8_t *)"\n\n \n", 4},
+		{(const uint8_t *)"{}\n\n{}\n", 7},
+		{(const uint8_t *)"\xff\xfe\n", 3},
+		{(const uint8_t *)"no line at all", 14},
 	};
 
 	open_as_verified(test);
@@ -254,8 +258,9 @@ TEST(temporary_files_are_removed)
 
 TEST(foreign_names_are_left_alone)
 {
-	static const char *const names[] = {"7", "07.log", "3.log.log", "1.log~", "notes.txt",
-					    "-1.log", ".hidden", "1.LOG", "x.log.tmp"};
+	static const char *const names[] = {"7",       "07.log",    "3.log.log",
+					    "1.log~",  "notes.txt", "-1.log",
+					    ".hidden", "1.LOG",	    "x.log.tmp"};
 	struct store_test *test = *state;
 	int count = (int)(sizeof(names) / sizeof(names[0]));
 
@@ -304,7 +309,8 @@ TEST(unknown_fields_and_another_order_are_read)
 	store_test_kill(test);
 	lines_sealf(&tail,
 		    "{\"cmd\":\"Set\",\"value\":\"\\u00e9\",\"later\":{\"x\":[1,2]},\"key\":\"b\","
-		    "\"time\":5,\"seq\":%llu", (unsigned long long)seq + 1);
+		    "\"time\":5,\"seq\":%llu",
+		    (unsigned long long)seq + 1);
 	file_append(test->path, "0.log", ary_buf_view(&tail));
 	open_as_verified(test);
 	store_test_expect(test, "b", "\xc3\xa9");
@@ -368,7 +374,7 @@ static void expect_jq_lines(struct ary_bytes bytes)
 		json_error_t why;
 		json_t *line = json_loadb((const char *)bytes.data + start, size,
 					  JSON_REJECT_DUPLICATES, &why);
-		if (!line)
+		if (line == NULL)
 			fail_msg("line %d: %s", (int)i, why.text);
 		assert_true(json_is_object(line));
 		assert_true(json_integer_value(json_object_get(line, "seq")) > 0);
@@ -441,8 +447,8 @@ TEST(closed_store_is_synced_before_it_is_served)
 	store_test_fill(test, 2);
 	store_test_close(test);
 	fault_env_reset(test->faults);
-	fault_env_fail(test->faults, (struct fault){
-		.kind = FAULT_FILE_SYNC, .name = "0.log", .nth = 1});
+	fault_env_fail(test->faults,
+		       (struct fault){.kind = FAULT_FILE_SYNC, .name = "0.log", .nth = 1});
 	assert_int_equal(store_test_try_open(test, &err), ARY_IO);
 	fault_env_reset(test->faults);
 	open_as_verified(test);

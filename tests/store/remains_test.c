@@ -40,7 +40,7 @@ enum {
 struct figures {
 	uint64_t stores;
 	uint64_t healed;
-	uint64_t added;     /* of them, with records that the copy lacked */
+	uint64_t added;	    /* of them, with records that the copy lacked */
 	uint64_t replaced;  /* with records that others have replaced */
 	uint64_t given_up;  /* the end may be lost */
 	uint64_t too_early; /* no copy had enough */
@@ -55,7 +55,7 @@ struct story {
 	uint64_t copied_at[COPIES];
 	struct sim_disk disk; /* logs and WATERMARK before the damage */
 	struct model model;
-	bool has_crashed;     /* the power failed, so the log may have a torn end */
+	bool has_crashed; /* the power failed, so the log may have a torn end */
 	struct heal_copy copies[COPIES];
 };
 
@@ -64,9 +64,9 @@ struct patient {
 	struct story *story;
 	struct shared_machine *machine;
 	struct sim_disk damaged;
-	sim_hook hook;         /* of the machine, for the time after the copy */
+	sim_hook hook; /* of the machine, for the time after the copy */
 	void *hook_context;
-	uint64_t calls_left;   /* the process ends before the last of them; 0: it does not */
+	uint64_t calls_left;	      /* the process ends before the last of them; 0: it does not */
 	const struct heal_copy *copy; /* the one that was begun last; in the end, the whole one */
 };
 
@@ -84,8 +84,7 @@ static bool give_up(struct patient *patient, const char *what, uint64_t seq)
 
 static bool is_log(struct sim_entry file, uint64_t *number_out)
 {
-	return !sim_name_outer(file.name) &&
-	       ary_name_parse(file.name, number_out) == ARY_NAME_LOG;
+	return !sim_name_outer(file.name) && ary_name_parse(file.name, number_out) == ARY_NAME_LOG;
 }
 
 /* Finds RECORD in the logs of DISK, except for its newline. */
@@ -123,7 +122,8 @@ static uint64_t stated_in(const struct ary_buf *log)
 
 		at += size;
 		if (ary_record_decode_head((struct ary_bytes){start, size}, &scratch, &record,
-					   NULL) == ARY_OK && ary_record_is_own(record.op))
+					   NULL) == ARY_OK &&
+		    ary_record_is_own(record.op))
 			stated = ary_max_u64(stated, ary_max_u64(record.seq, record.committed));
 	}
 	ary_buf_release(&scratch);
@@ -148,9 +148,9 @@ static bool shows(const struct patient *patient, uint64_t seq)
 	if (file.bytes == NULL ||
 	    ary_watermark_decode(ary_buf_view(file.bytes), &mark, NULL) != ARY_OK)
 		return false;
-	return mark.seq >= seq ||
-	       (find_record(&story->disk, &story->model, model_find(&story->model, seq), &number,
-			    &end) && mark.log == number && mark.durable_bytes >= end);
+	return mark.seq >= seq || (find_record(&story->disk, &story->model,
+					       model_find(&story->model, seq), &number, &end) &&
+				   mark.log == number && mark.durable_bytes >= end);
 }
 
 /* The last record that is left, or the last one that the machine had confirmed. *IS_SHOWN_OUT:
@@ -322,7 +322,8 @@ static enum ary_status finish_with_fault(struct patient *patient, struct heal *h
 	struct ary_env *env = heal->env;
 	struct fault_env *faults = fault_env_create(env);
 
-	fault_env_fail(faults, (struct fault){.kind = FAULT_KINDS, .nth = 1 + draw(story, 150),
+	fault_env_fail(faults, (struct fault){.kind = FAULT_KINDS,
+					      .nth = 1 + draw(story, 150),
 					      .os_errno = draw(story, 2) == 0 ? EIO : ENOSPC});
 	heal->env = fault_env_env(faults);
 	enum ary_status status = heal_finish(heal, patient->copy, err);
@@ -502,8 +503,7 @@ static bool take_disk(struct story *story, struct shared_machine *machine)
 		sim_crash_draw(&now, &story->random, &left);
 	for (size_t i = 0; i < (way == 2 ? &left : &now)->cache.count; i++) {
 		struct sim_entry file = sim_disk_entry(way == 2 ? &left : &now, i);
-		if (is_log(file, &number) ||
-		    strcmp(file.name, SIM_OUTER ARY_NAME_WATERMARK) == 0)
+		if (is_log(file, &number) || strcmp(file.name, SIM_OUTER ARY_NAME_WATERMARK) == 0)
 			sim_disk_put(&story->disk, file.name, ary_buf_view(file.bytes));
 	}
 	model_copy(&machine->model, &story->model);

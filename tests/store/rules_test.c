@@ -47,12 +47,9 @@ static const struct row rows[] = {
 	{{FIRST, "{\"seq\":2,\"time\":1,\"cmd\":\"Seal\",\"lines\":1",
 	  "{\"seq\":3,\"time\":1,\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"b\""},
 	 "seq 3: a line follows the Seal"},
-	{{FIRST, PART("2", "2", "0"), LARGE("4", "2", "2")},
-	 "seq 4: the value lacks part 1"},
-	{{FIRST, PART("3", "2", "1"), LARGE("4", "2", "2")},
-	 "seq 4: the value lacks part 0"},
-	{{FIRST, LARGE("4", "1", "1")},
-	 "seq 4: the value lacks part 0"},
+	{{FIRST, PART("2", "2", "0"), LARGE("4", "2", "2")}, "seq 4: the value lacks part 1"},
+	{{FIRST, PART("3", "2", "1"), LARGE("4", "2", "2")}, "seq 4: the value lacks part 0"},
+	{{FIRST, LARGE("4", "1", "1")}, "seq 4: the value lacks part 0"},
 	{{FIRST, PART("2", "2", "0"), PART("3", "2", "2"), LARGE("4", "3", "3")},
 	 "seq 4: the value lacks part 1"},
 	{{FIRST, PART("2", "2", "0"), PART("3", "2", "1"), PART("4", "2", "1")},
@@ -107,7 +104,7 @@ static void expect_damage(struct store_test *test, const struct row *row)
 	const char *words[3] = {"0.log", row->what, NULL};
 	struct ary_buf lines = {0};
 
-	for (size_t line = 0; line < 5 && row->bodies[line]; line++)
+	for (size_t line = 0; line < 5 && row->bodies[line] != NULL; line++)
 		lines_sealf(&lines, "%s", row->bodies[line]);
 	make_log(test, &lines);
 	store_test_expect_refusal(test, ARY_CORRUPT, words);
@@ -139,7 +136,7 @@ TEST(a_value_that_was_replaced_may_lack_parts)
 		struct ary_buf lines = {0};
 		struct ary_verify_report report;
 
-		for (size_t line = 0; line < 5 && lacking[i][line]; line++)
+		for (size_t line = 0; line < 5 && lacking[i][line] != NULL; line++)
 			lines_sealf(&lines, "%s", lacking[i][line]);
 		make_log(test, &lines);
 		assert_int_equal(store_test_verify(test, &report, NULL), ARY_OK);
@@ -190,8 +187,10 @@ TEST(each_value_that_lacks_parts_is_told)
 	struct ary_buf lines = {0};
 	struct told told = {.count = 0};
 	struct ary_verify_report report;
-	struct ary_verify_options options = {.env = test->options.env, .path = test->path,
-					     .found = note_bad_log, .context = &told};
+	struct ary_verify_options options = {.env = test->options.env,
+					     .path = test->path,
+					     .found = note_bad_log,
+					     .context = &told};
 
 	for (size_t i = 0; i < sizeof(suspects) / sizeof(suspects[0]); i++)
 		lines_sealf(&lines, "%s", suspects[i]);
@@ -215,7 +214,8 @@ TEST(a_part_of_another_size_is_told)
 
 	lines_sealf(&lines, "%s", FIRST);
 	lines_sealf(&lines, "%s", PART("2", "2", "0"));
-	lines_sealf(&lines, "%s", "{\"seq\":3,\"time\":1,\"cmd\":\"Set\",\"key\":\"a\",\"parts\":{"
+	lines_sealf(&lines, "%s",
+		    "{\"seq\":3,\"time\":1,\"cmd\":\"Set\",\"key\":\"a\",\"parts\":{"
 		    "\"upload\":2,\"count\":1,\"part_bytes\":2,\"size\":2}");
 	make_log(test, &lines);
 	assert_int_equal(store_test_verify(test, &report, NULL), ARY_OK);

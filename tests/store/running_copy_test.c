@@ -40,18 +40,18 @@ struct copier {
 	char names[FILES_MAX][NAME_BYTES];
 	int count;
 	int next;
-	int file;                     /* the open one; -1: none */
-	struct ary_buf bytes;         /* what was read of it */
-	unsigned pause;               /* a piece is read at one call in so many */
-	int passes;                   /* still to come; the copy of an earlier one is kept */
+	int file;	      /* the open one; -1: none */
+	struct ary_buf bytes; /* what was read of it */
+	unsigned pause;	      /* a piece is read at one call in so many */
+	int passes;	      /* still to come; the copy of an earlier one is kept */
 	bool is_done;
-	int first;                    /* the number of the last write before the last pass */
+	int first; /* the number of the last write before the last pass */
 };
 
 static struct store_test store;
 static struct copier copier;
 static struct state states[STEPS + 1]; /* after each write */
-static int writes;                     /* that were begun */
+static int writes;		       /* that were begun */
 
 /* ---- Writes ---- */
 

@@ -27,8 +27,8 @@ static void note_loss(void *context, const struct ary_loss *loss)
 }
 
 /* Salvages the store of TEST, which is closed, to PATH. */
-static enum ary_status try_salvage(struct store_test *test, const char *path,
-				   uint64_t rotate_bytes, struct ary_error *err)
+static enum ary_status try_salvage(struct store_test *test, const char *path, uint64_t rotate_bytes,
+				   struct ary_error *err)
 {
 	const struct ary_salvage_options options = {
 		.env = fault_env_env(test->faults),
@@ -84,8 +84,10 @@ static void write_triple(struct store_test *test)
 
 	for (size_t i = 0; i < 3; i++)
 		writes[i] = (struct ary_write){
-			.op = ARY_WRITE_SET, .key = ary_bytes_of(keys[i]),
-			.value = ary_bytes_of("new"), .is_batch = i == 0,
+			.op = ARY_WRITE_SET,
+			.key = ary_bytes_of(keys[i]),
+			.value = ary_bytes_of("new"),
+			.is_batch = i == 0,
 			.batch_next = i < 2 ? &writes[i + 1] : NULL,
 		};
 	assert_int_equal(ary_store_write(test->store, writes), ARY_OK);
@@ -94,7 +96,9 @@ static void write_triple(struct store_test *test)
 TEST(an_incomplete_batch_is_listed)
 {
 	static const char *const lines[] = {
-		"\"key\":\"a\",\"batch\"", "\"key\":\"b\",\"batch\"", "\"key\":\"c\",\"batch\"",
+		"\"key\":\"a\",\"batch\"",
+		"\"key\":\"b\",\"batch\"",
+		"\"key\":\"c\",\"batch\"",
 	};
 	struct store_test *test = *state;
 
@@ -156,7 +160,9 @@ TEST(a_time_ahead_ends_nothing)
 	uint64_t seq = store_test_set_until(test, "ends", now_ms + day_ms);
 	store_test_close(test);
 	const struct ary_record mark = {
-		.seq = seq + 100, .time_ms = now_ms + 2 * day_ms, .op = ARY_OP_MARK,
+		.seq = seq + 100,
+		.time_ms = now_ms + 2 * day_ms,
+		.op = ARY_OP_MARK,
 	};
 	assert_int_equal(ary_record_encode(&mark, &line), ARY_OK);
 	file_append(test->path, "0.log", ary_buf_view(&line));
@@ -275,11 +281,15 @@ TEST(an_unreadable_block_is_damage)
 	assert_true(file_bytes(test->path, "0.log") > 4 * BLOCK_BYTES);
 	/* The first line is read for itself, then all at once, and then block by block. */
 	fault_env_fail(test->faults, (struct fault){
-		.kind = FAULT_FILE_READ, .name = "0.log", .nth = 2,
-	});
+					     .kind = FAULT_FILE_READ,
+					     .name = "0.log",
+					     .nth = 2,
+				     });
 	fault_env_fail(test->faults, (struct fault){
-		.kind = FAULT_FILE_READ, .name = "0.log", .nth = 4,
-	});
+					     .kind = FAULT_FILE_READ,
+					     .name = "0.log",
+					     .nth = 4,
+				     });
 	salvage(test);
 	const struct ary_loss *loss = find(ARY_LOSS_BYTES);
 	assert_non_null(loss);
@@ -352,7 +362,10 @@ static void expect_no_part(struct store_test *test, const char *path, uint64_t k
 TEST(a_part_is_never_taken_for_the_whole)
 {
 	static const enum fault_kind kinds[] = {
-		FAULT_FILE_CREATE, FAULT_FILE_WRITE, FAULT_FILE_SYNC, FAULT_DIR_SYNC,
+		FAULT_FILE_CREATE,
+		FAULT_FILE_WRITE,
+		FAULT_FILE_SYNC,
+		FAULT_DIR_SYNC,
 	};
 	struct store_test *test = *state;
 	char path[TMPDIR_PATH_BYTES];

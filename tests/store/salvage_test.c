@@ -45,7 +45,7 @@ struct salvage_case {
 	size_t line_count;
 	struct ary_loss losses[LOSSES_MAX];
 	size_t loss_count;
-	uint64_t logs_max; /* the most logs that a new store had */
+	uint64_t logs_max;	  /* the most logs that a new store had */
 	struct fault_env *faults; /* only skips syncs */
 	struct tmpdir tmpdir;
 	char path[TMPDIR_PATH_BYTES];
@@ -82,11 +82,12 @@ static void add_lines(struct salvage_case *c, struct sim_entry log)
 
 		assert_true(c->line_count < LINES_MAX);
 		assert_non_null(newline);
-		*line = (struct line){.log = log.name, .offset = at,
+		*line = (struct line){.log = log.name,
+				      .offset = at,
 				      .bytes = {start, (size_t)(newline - start) + 1}};
 		/* The keys of the oracle are plain, and so borrow from the line. */
-		assert_int_equal(
-			ary_record_decode_head(line->bytes, &scratch, &line->record, NULL), ARY_OK);
+		assert_int_equal(ary_record_decode_head(line->bytes, &scratch, &line->record, NULL),
+				 ARY_OK);
 		ary_buf_release(&scratch);
 		line->is_intact = is_left(line, &c->damaged);
 		at += line->bytes.size;
@@ -184,9 +185,8 @@ static void check_lines(struct salvage_case *c)
 		const struct line *line = &c->lines[i];
 		if (!has_data(&line->record))
 			continue;
-		bool is_there = log.data != NULL &&
-				memmem(log.data, log.size, line->bytes.data,
-				       line->bytes.size) != NULL;
+		bool is_there = log.data != NULL && memmem(log.data, log.size, line->bytes.data,
+							   line->bytes.size) != NULL;
 		wanted += line->is_wanted;
 		if (is_there != line->is_wanted)
 			GIVE_UP(c, "the line with seq %llu %s in the new store",
@@ -197,8 +197,8 @@ static void check_lines(struct salvage_case *c)
 	/* The first line of a log and its Seal are its own, and a Mark states the latest time. */
 	wanted += 2 * logs + 1;
 	if (lines != wanted)
-		GIVE_UP(c, "the new store has %llu lines instead of %zu",
-			(unsigned long long)lines, wanted);
+		GIVE_UP(c, "the new store has %llu lines instead of %zu", (unsigned long long)lines,
+			wanted);
 	ary_buf_release(&log);
 }
 
@@ -337,9 +337,12 @@ static void write_files(struct salvage_case *c)
 static void salvage(struct salvage_case *c)
 {
 	const struct ary_salvage_options options = {
-		.env = fault_env_env(c->faults), .path = c->path, .new_path = c->new_path,
+		.env = fault_env_env(c->faults),
+		.path = c->path,
+		.new_path = c->new_path,
 		.rotate_bytes = c->seed % 2 == 0 ? 1000 : UINT64_C(1) << 30,
-		.lost = note_loss, .context = c,
+		.lost = note_loss,
+		.context = c,
 	};
 	struct ary_salvage_report report;
 	struct ary_error err;

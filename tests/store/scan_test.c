@@ -157,7 +157,8 @@ TEST(many_prefixes_are_scanned_in_steps)
 		visited.count = 0;
 		do {
 			assert_int_equal(ary_store_scan_within(test->store, &only, &range, note,
-							       &visited, &scanned), ARY_OK);
+							       &visited, &scanned),
+					 ARY_OK);
 			assert_true(scanned.keys <= ARY_SCAN_KEYS_MAX + 1);
 			last.size = 0;
 			assert_true(ary_buf_append(&last, ary_buf_view(&scanned.last)));

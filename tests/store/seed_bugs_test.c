@@ -73,7 +73,7 @@ static void note_call(void *context, enum fault_kind kind, const char *name)
 	(void)context;
 	if (count + 1 >= sizeof(calls))
 		return;
-	if (kind == FAULT_FILE_SYNC && strstr(name, ".tmp"))
+	if (kind == FAULT_FILE_SYNC && strstr(name, ".tmp") != NULL)
 		calls[count] = 's';
 	else if (kind == FAULT_DIR_RENAME)
 		calls[count] = 'r';
@@ -109,8 +109,10 @@ static void fill_disk(void *context, enum fault_kind kind, const char *name)
 	int *left = context;
 
 	if (kind == FAULT_FILE_WRITE && strstr(name, ".log.tmp") != NULL && --*left == 0)
-		fault_env_fail(store.faults, (struct fault){
-			.kind = kind, .nth = 1, .os_errno = ENOSPC, .short_bytes = 99});
+		fault_env_fail(store.faults, (struct fault){.kind = kind,
+							    .nth = 1,
+							    .os_errno = ENOSPC,
+							    .short_bytes = 99});
 }
 
 /* A merge writes its lines, and then its Seal. */
@@ -139,8 +141,8 @@ TEST(a05_failed_removal_loses_no_later_write)
 	store_test_open(&store);
 	store_test_fill(&store, 12);
 	store_test_fill(&store, 12);
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_DIR_UNLINK, .nth = 1, .forever = true});
+	fault_env_fail(store.faults,
+		       (struct fault){.kind = FAULT_DIR_UNLINK, .nth = 1, .forever = true});
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	store_test_set(&store, "k1", "newer");
 	fault_env_reset(store.faults);
@@ -196,8 +198,10 @@ TEST(a08_write_after_a_torn_one_is_whole)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC, .short_bytes = 20});
+	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						    .nth = 1,
+						    .os_errno = ENOSPC,
+						    .short_bytes = 20});
 	assert_int_equal(store_test_write(&store, "b", "2"), ARY_NO_SPACE);
 	store_test_set(&store, "c", "3");
 	store_test_kill(&store);
@@ -260,8 +264,10 @@ TEST(a11_failed_write_does_not_appear_later)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC, .after = true});
+	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						    .nth = 1,
+						    .os_errno = ENOSPC,
+						    .after = true});
 	assert_int_equal(store_test_write(&store, "zombie", "x"), ARY_NO_SPACE);
 	store_test_set(&store, "b", "2");
 	store_test_expect(&store, "zombie", NULL);
@@ -275,8 +281,8 @@ static void expect_open_fails(enum fault_kind kind, const char *name)
 {
 	struct ary_error err;
 
-	fault_env_fail(store.faults, (struct fault){
-		.kind = kind, .name = name, .nth = 1, .os_errno = EACCES});
+	fault_env_fail(store.faults,
+		       (struct fault){.kind = kind, .name = name, .nth = 1, .os_errno = EACCES});
 	assert_int_equal(store_test_try_open(&store, &err), ARY_IO);
 	fault_env_reset(store.faults);
 }
@@ -354,8 +360,8 @@ TEST(a16_removal_that_was_not_written_is_not_ok)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1");
-	fault_env_fail(store.faults, (struct fault){
-		.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
+	fault_env_fail(store.faults,
+		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
 	assert_int_equal(store_test_write(&store, "a", NULL), ARY_NO_SPACE);
 	store_test_expect(&store, "a", "1");
 	store_test_reopen(&store);

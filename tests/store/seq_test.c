@@ -139,8 +139,8 @@ TEST(a_jump_that_only_a_merge_has_stated_is_made_again)
 	store_test_fill(test, 5);
 	store_test_fill(test, 5);
 	/* A compaction that ends here has sealed the log, and the next one is empty. */
-	fault_env_fail(test->faults, (struct fault){
-		.kind = FAULT_FILE_CREATE, .name = "0.log.tmp", .nth = 1});
+	fault_env_fail(test->faults,
+		       (struct fault){.kind = FAULT_FILE_CREATE, .name = "0.log.tmp", .nth = 1});
 	assert_int_equal(store_test_compact_full(test).status, ARY_IO);
 	store_test_kill(test);
 	store_test_open(test);
@@ -218,13 +218,16 @@ TEST(seq_jumps_far_beyond_that_of_a_restored_write)
 TEST(a_restore_that_had_no_space_jumps_when_it_is_repeated)
 {
 	struct store_test *test = *state;
-	struct ary_write write = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("b"), .source_seq = 1000};
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("b"),
+				  .source_seq = 1000};
 
 	store_test_open(test);
 	store_test_set(test, "a", "1");
-	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1,
-						    .os_errno = ENOSPC, .short_bytes = 50});
+	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						    .nth = 1,
+						    .os_errno = ENOSPC,
+						    .short_bytes = 50});
 	assert_int_equal(ary_store_write(test->store, &write), ARY_NO_SPACE);
 	uint64_t first = restore(test, "b", 1000);
 	assert_int_equal(test->store->forgotten, first - 1);

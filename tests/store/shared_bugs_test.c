@@ -67,8 +67,7 @@ static enum sim_verdict records_not_synced(const struct shared_machine *machine,
 	return skip_if(machine->work == SHARED_TAKES && call->op == SIM_OP_SYNC && is_log(call));
 }
 
-static enum sim_verdict vote_not_synced(const struct shared_machine *machine,
-					struct sim_call *call)
+static enum sim_verdict vote_not_synced(const struct shared_machine *machine, struct sim_call *call)
 {
 	return skip_if(machine->work == SHARED_VOTES && call->op == SIM_OP_SYNC);
 }
@@ -138,12 +137,12 @@ TEST(each_bug_is_found)
 		bool is_found = false;
 
 		while (!is_found && figures.scripts < SCRIPTS_MAX)
-			is_found = !shared_script_run(seed + figures.scripts, rows[i].bug,
-						      &figures, why);
+			is_found = !shared_script_run(seed + figures.scripts, rows[i].bug, &figures,
+						      why);
 		missed += !is_found;
 		print_message("%-45s %s after %llu scripts: %s\n", rows[i].name,
-			      is_found ? "found" : "MISSED",
-			      (unsigned long long)figures.scripts, why);
+			      is_found ? "found" : "MISSED", (unsigned long long)figures.scripts,
+			      why);
 		crash_set_release(&figures.images);
 		crash_set_release(&figures.checks);
 	}

@@ -33,9 +33,10 @@ TEST(power_failure_breaks_no_promise_to_other_machines)
 		seed++;
 	}
 	print_message("%zu distinct states, at %llu points (%llu in cuts, %llu in votes), "
-		      "in %llu scripts\n", figures.images.count,
-		      (unsigned long long)figures.points, (unsigned long long)figures.cuts,
-		      (unsigned long long)figures.votes, (unsigned long long)figures.scripts);
+		      "in %llu scripts\n",
+		      figures.images.count, (unsigned long long)figures.points,
+		      (unsigned long long)figures.cuts, (unsigned long long)figures.votes,
+		      (unsigned long long)figures.scripts);
 	crash_set_release(&figures.images);
 	crash_set_release(&figures.checks);
 }

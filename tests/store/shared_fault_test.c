@@ -24,7 +24,7 @@ struct records {
 
 static struct tmpdir made_dir;
 static char made_path[TMPDIR_PATH_BYTES]; /* a store of one machine, with some keys */
-static uint64_t founded; /* the seq of the last record of the founding machine */
+static uint64_t founded;		  /* the seq of the last record of the founding machine */
 static struct records early;
 static struct records middle; /* these fill a log */
 static struct records late;
@@ -94,7 +94,7 @@ GROUP(make_records, release_records);
 /* What the machine has done. */
 struct done {
 	uint64_t confirmed; /* it has said that it has the records up to here */
-	bool has_led;       /* it has acknowledged a write */
+	bool has_led;	    /* it has acknowledged a write */
 };
 
 /* Takes RECORDS. If there was no room for them, nothing has changed, so it can be tried again. */
@@ -236,6 +236,6 @@ TEST(a_failing_disk_costs_no_data)
 
 TEST(a_full_disk_costs_no_data)
 {
-	fail_everywhere(&(struct fault){.kind = FAULT_FILE_WRITE, .os_errno = ENOSPC,
-					.short_bytes = 100});
+	fail_everywhere(
+		&(struct fault){.kind = FAULT_FILE_WRITE, .os_errno = ENOSPC, .short_bytes = 100});
 }

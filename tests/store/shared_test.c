@@ -250,7 +250,8 @@ TEST(a_new_term_ends_uploads)
 {
 	found();
 	struct ary_upload *upload = upload_part(ary_bytes_of("all of it"));
-	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("large"),
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("large"),
 				  .upload = upload};
 	/* The other machines have given up the part. */
 	machine_lead(&leader, 3);
@@ -267,8 +268,10 @@ TEST(an_upload_in_a_group_that_took_too_long_is_dropped)
 	leader.test.options.part_bytes = 5;
 	found();
 	struct ary_upload *upload = upload_part(ary_bytes_of("first"));
-	struct ary_write write = {.op = ARY_WRITE_PART, .value = ary_bytes_of("next"),
-				  .upload = upload, .part = 1};
+	struct ary_write write = {.op = ARY_WRITE_PART,
+				  .value = ary_bytes_of("next"),
+				  .upload = upload,
+				  .part = 1};
 	leader.loses = true;
 	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_UNCERTAIN);
 	ary_upload_close(upload);
@@ -289,8 +292,8 @@ TEST(a_drop_that_had_no_space_comes_later)
 
 	found();
 	struct ary_upload *upload = upload_part(ary_bytes_of("first"));
-	fault_env_fail(leader.test.faults, (struct fault){
-		.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
+	fault_env_fail(leader.test.faults,
+		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
 	ary_upload_close(upload);
 	/* The group with the Drop fails, be it this one or an earlier one. */
 	(void)store_test_write(&leader.test, "a", "1");
@@ -308,7 +311,8 @@ TEST(a_large_value_outlives_the_lead_of_its_machine)
 
 	found();
 	struct ary_upload *upload = upload_part(ary_bytes_of("all of it"));
-	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("large"),
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("large"),
 				  .upload = upload};
 	leader.loses = true;
 	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_UNCERTAIN);

@@ -38,7 +38,7 @@ enum {
 
 static struct store_test test;
 static struct sim_random choices;
-static unsigned used; /* how many starts used SNAPSHOT */
+static unsigned used;	  /* how many starts used SNAPSHOT */
 static unsigned compared; /* how many starts there were */
 
 static uint64_t draw(uint64_t bound)
@@ -62,9 +62,10 @@ static void upload(struct writer *writer, struct ary_bytes key)
 	if (ary_upload_begin(writer->store, &upload, NULL) != ARY_OK)
 		return;
 	for (uint64_t i = 0; i < parts; i++) {
-		struct ary_write write = {
-			.op = ARY_WRITE_PART, .value = {bytes, PART_BYTES}, .upload = upload,
-			.part = i};
+		struct ary_write write = {.op = ARY_WRITE_PART,
+					  .value = {bytes, PART_BYTES},
+					  .upload = upload,
+					  .part = i};
 		(void)ary_store_write(writer->store, &write);
 	}
 	struct ary_write write = {.op = ARY_WRITE_SET, .key = key, .upload = upload};
@@ -89,8 +90,8 @@ static void write_some(struct writer *writer)
 		writes[i].op = what < 65 ? ARY_WRITE_SET : ARY_WRITE_REMOVE;
 		writes[i].key = ary_bytes_of(keys[i]);
 		if (what < 65)
-			writes[i].value = (struct ary_bytes){
-				value, sim_draw(&writer->random, sizeof(value))};
+			writes[i].value =
+				(struct ary_bytes){value, sim_draw(&writer->random, sizeof(value))};
 		if (what < 10)
 			writes[i].ttl_ms = 1 + sim_draw(&writer->random, 90);
 		writes[i].batch_next = i + 1 < count ? &writes[i + 1] : NULL;
@@ -177,8 +178,8 @@ static bool draw_key(void *context, struct ary_bytes key, const struct ary_entry
 	assert_true(ary_buf_printf(&portrait->text, " %llu: %llu.log %llu %u %d\n",
 				   (unsigned long long)entry->seq,
 				   (unsigned long long)ary_segment_log(segment),
-				   (unsigned long long)entry->location.offset,
-				   entry->location.size, entry->ends));
+				   (unsigned long long)entry->location.offset, entry->location.size,
+				   entry->ends));
 	ary_segment_unref(segment);
 	return true;
 }
@@ -186,15 +187,27 @@ static bool draw_key(void *context, struct ary_bytes key, const struct ary_entry
 static void draw_log(struct portrait *portrait, const struct ary_log *log)
 {
 	const uint64_t figures[] = {
-		ary_segment_log(log->segment), log->base, log->cleaned, log->digits, log->seq_first,
-		log->lines, log->live_bytes, log->tombstone_bytes, log->removed_ms, log->mark_bytes,
-		log->overhead_bytes, log->bytes, log->merged, log->sealed, log->is_shared,
+		ary_segment_log(log->segment),
+		log->base,
+		log->cleaned,
+		log->digits,
+		log->seq_first,
+		log->lines,
+		log->live_bytes,
+		log->tombstone_bytes,
+		log->removed_ms,
+		log->mark_bytes,
+		log->overhead_bytes,
+		log->bytes,
+		log->merged,
+		log->sealed,
+		log->is_shared,
 	};
 
 	assert_true(ary_buf_printf(&portrait->text, "log"));
 	for (size_t i = 0; i < sizeof(figures) / sizeof(figures[0]); i++)
-		assert_true(ary_buf_printf(&portrait->text, " %llu",
-					   (unsigned long long)figures[i]));
+		assert_true(
+			ary_buf_printf(&portrait->text, " %llu", (unsigned long long)figures[i]));
 	assert_true(ary_buf_printf(&portrait->text, "\n"));
 }
 
@@ -223,15 +236,21 @@ static struct ary_buf draw_store(const char *path, struct found *out)
 	for (size_t i = 0; i < store->logs.count; i++)
 		draw_log(&portrait, store->logs.ordered[i]);
 	const uint64_t figures[] = {
-		ary_index_count(store->index), ary_expiry_count(&store->expiry),
-		store->committer.seq, store->committer.seq_stored, store->last_ms, store->latest_ms,
-		store->parts.link_count, store->recovered_clean, store->recovered_strict,
+		ary_index_count(store->index),
+		ary_expiry_count(&store->expiry),
+		store->committer.seq,
+		store->committer.seq_stored,
+		store->last_ms,
+		store->latest_ms,
+		store->parts.link_count,
+		store->recovered_clean,
+		store->recovered_strict,
 		store->compactor.merges,
 	};
 
 	for (size_t i = 0; i < sizeof(figures) / sizeof(figures[0]); i++)
-		assert_true(ary_buf_printf(&portrait.text, "%llu ",
-					   (unsigned long long)figures[i]));
+		assert_true(
+			ary_buf_printf(&portrait.text, "%llu ", (unsigned long long)figures[i]));
 	portrait.text.data[portrait.text.size - 1] = '\0';
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 	return portrait.text;

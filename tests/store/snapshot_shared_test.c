@@ -118,8 +118,10 @@ TEST(a_start_knows_what_was_committed)
 	write_stale();
 	store_test_set(&machine.test, "key", "new");
 	ary_name_log(ary_segment_log(ary_logs_last(&machine.test.store->logs)->segment), last);
-	fault_env_fail(machine.test.faults, (struct fault){
-		.kind = FAULT_FILE_WRITE, .name = last, .nth = 1, .os_errno = ENOSPC});
+	fault_env_fail(machine.test.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+							   .name = last,
+							   .nth = 1,
+							   .os_errno = ENOSPC});
 	write_snapshot();
 	assert_int_equal(fault_env_fired(machine.test.faults), 1);
 	store_test_kill(&machine.test);
@@ -211,10 +213,13 @@ TEST(a_follower_writes_one_too)
 TEST(a_start_knows_that_the_cluster_has_places)
 {
 	const struct ary_place_step step = {
-		.place = {.prefix = ary_bytes_of("p/"), .to = ary_bytes_of("http://b")}, .count = 1,
+		.place = {.prefix = ary_bytes_of("p/"), .to = ary_bytes_of("http://b")},
+		.count = 1,
 	};
 	struct ary_write write = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of(ARY_PLACES_KEY), .step = &step,
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.step = &step,
 	};
 	struct ary_snapshot_head head;
 

@@ -265,8 +265,9 @@ TEST(full_compaction_removes_it)
 	test->options.checkpoint_bytes_min = UINT64_MAX;
 	expect_portrait(test, &expected);
 	store_test_remove(test, "large");
-	fault_env_fail(test->faults, (struct fault){
-		.kind = FAULT_DIR_UNLINK, .name = ARY_NAME_SNAPSHOT, .nth = 1});
+	fault_env_fail(test->faults, (struct fault){.kind = FAULT_DIR_UNLINK,
+						    .name = ARY_NAME_SNAPSHOT,
+						    .nth = 1});
 	assert_int_equal(store_test_compact_full(test).status, ARY_IO);
 	assert_true(file_exists(test->path, ARY_NAME_SNAPSHOT));
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
@@ -457,7 +458,10 @@ TEST(failed_write_of_it_is_no_error)
 	static const struct fault faults[] = {
 		{.kind = FAULT_FILE_CREATE, .name = name, .nth = 1},
 		{.kind = FAULT_FILE_WRITE, .name = name, .nth = 1},
-		{.kind = FAULT_FILE_WRITE, .name = name, .nth = 1, .os_errno = ENOSPC,
+		{.kind = FAULT_FILE_WRITE,
+		 .name = name,
+		 .nth = 1,
+		 .os_errno = ENOSPC,
 		 .short_bytes = 50},
 		{.kind = FAULT_FILE_WRITE, .name = name, .nth = 3},
 		{.kind = FAULT_FILE_SYNC, .name = name, .nth = 1},
@@ -519,9 +523,15 @@ TEST(unreadable_one_is_ignored)
 		{.kind = FAULT_FILE_READ, .name = name, .nth = 1},
 		{.kind = FAULT_FILE_READ, .name = name, .nth = 2},
 		{.kind = FAULT_FILE_READ, .name = name, .nth = 3},
-		{.kind = FAULT_FILE_READ, .name = name, .nth = 1, .short_read = true,
+		{.kind = FAULT_FILE_READ,
+		 .name = name,
+		 .nth = 1,
+		 .short_read = true,
 		 .short_bytes = 100},
-		{.kind = FAULT_FILE_READ, .name = name, .nth = 4, .short_read = true,
+		{.kind = FAULT_FILE_READ,
+		 .name = name,
+		 .nth = 4,
+		 .short_read = true,
 		 .short_bytes = 1000},
 	};
 	struct store_test *test = *state;

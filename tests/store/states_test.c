@@ -25,8 +25,8 @@ static int setup(void **state)
 	(void)state;
 	store_test_begin(&store);
 	saved = dup(STDERR_FILENO);
-	int file = open(tmpdir_join(&store.tmpdir, "said", path), O_CREAT | O_WRONLY | O_APPEND,
-			0600);
+	int file =
+		open(tmpdir_join(&store.tmpdir, "said", path), O_CREAT | O_WRONLY | O_APPEND, 0600);
 	assert_true(saved >= 0 && file >= 0);
 	assert_int_equal(dup2(file, STDERR_FILENO), STDERR_FILENO);
 	close(file);
@@ -84,8 +84,9 @@ TEST(full_disk_is_told_once_and_its_end_once)
 		/* Between two that are refused, one may fit. That is only told after a second. */
 		fault_env_hold_clock(store.faults, true);
 		for (int i = 0; i < 5; i++) {
-			fault_env_fail(store.faults, (struct fault){
-				.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
+			fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+								    .nth = 1,
+								    .os_errno = ENOSPC});
 			assert_int_equal(store_test_write(&store, "k", "long"), ARY_NO_SPACE);
 			assert_int_equal(ary_store_ready(store.store, NULL), ARY_NO_SPACE);
 			store_test_set(&store, "k", "v");

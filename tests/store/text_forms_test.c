@@ -122,11 +122,12 @@ static struct ary_buf packed(struct ary_bytes text, enum packing packing)
 /* ---- Intakes ---- */
 
 /* Gives TEXT to an intake, up to PIECE bytes at a time. */
-static struct ary_intake_report take(struct store_test *test, struct ary_bytes text,
-				     unsigned piece)
+static struct ary_intake_report take(struct store_test *test, struct ary_bytes text, unsigned piece)
 {
 	const struct ary_intake_options options = {
-		.store = test->store, .key_bytes_max = 100, .value_bytes_max = 1000,
+		.store = test->store,
+		.key_bytes_max = 100,
+		.value_bytes_max = 1000,
 	};
 	enum ary_intake_state state = ARY_INTAKE_TAKEN;
 	struct ary_intake_report report;
@@ -155,8 +156,25 @@ static struct ary_intake_report take(struct store_test *test, struct ary_bytes t
 static void draw_value(char value[VALUE_BYTES_MAX])
 {
 	static const char *const pieces[] = {
-		"a", "}", "{", "\"", "\\", "\n", "\r", "/", "[", "]", ",", " ", "\x01", "\x7f",
-		"\xc3\xa4", "\xe0\xa8\x8a", "\xe2\x80\xa8", "\xef\xbb\xbf", "\xf0\x9f\x98\x80",
+		"a",
+		"}",
+		"{",
+		"\"",
+		"\\",
+		"\n",
+		"\r",
+		"/",
+		"[",
+		"]",
+		",",
+		" ",
+		"\x01",
+		"\x7f",
+		"\xc3\xa4",
+		"\xe0\xa8\x8a",
+		"\xe2\x80\xa8",
+		"\xef\xbb\xbf",
+		"\xf0\x9f\x98\x80",
 	};
 
 	size_t size = 0;
@@ -186,8 +204,11 @@ TEST(all_forms_make_the_same_changes)
 			draw_value(values[i]);
 			snprintf(key, sizeof(key), "k%u", i);
 			const struct ary_record record = {
-				.seq = 1 + i, .time_ms = run, .op = ARY_OP_SET,
-				.key = ary_bytes_of(key), .value = ary_bytes_of(values[i]),
+				.seq = 1 + i,
+				.time_ms = run,
+				.op = ARY_OP_SET,
+				.key = ary_bytes_of(key),
+				.value = ary_bytes_of(values[i]),
 			};
 			assert_int_equal(ary_record_encode(&record, &lines), ARY_OK);
 		}
@@ -228,8 +249,8 @@ TEST(the_line_of_an_error_is_the_one_in_the_text)
 	store_test_open(test);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		for (int packing = 0; packing < PACKINGS; packing++) {
-			struct ary_buf text = packed(ary_bytes_of(rows[i].text),
-						     (enum packing)packing);
+			struct ary_buf text =
+				packed(ary_bytes_of(rows[i].text), (enum packing)packing);
 			struct ary_intake_report report = take(test, ary_buf_view(&text), 9);
 
 			assert_int_equal(report.error.status, ARY_CORRUPT);

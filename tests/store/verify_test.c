@@ -64,7 +64,7 @@ static void make_log_with(struct store_test *test, const char *body)
 	store_test_open(test);
 	store_test_close(test);
 	lines_sealf(&lines, "{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,"
-		    "\"durability\":\"always\"");
+			    "\"durability\":\"always\"");
 	lines_sealf(&lines, "%s", body);
 	lines_set(&lines, 9, (int64_t)lines.size, "after", "value");
 	file_write(test->path, "0.log", ary_buf_view(&lines));
@@ -149,7 +149,7 @@ TEST(log_that_cannot_be_read_does_not_stop_it)
 TEST(verifying_only_reads)
 {
 	static const enum fault_kind kinds[] = {
-		FAULT_DIR_SYNC, FAULT_DIR_RENAME, FAULT_DIR_UNLINK, FAULT_FILE_CREATE,
+		FAULT_DIR_SYNC,	  FAULT_DIR_RENAME,    FAULT_DIR_UNLINK, FAULT_FILE_CREATE,
 		FAULT_FILE_WRITE, FAULT_FILE_TRUNCATE, FAULT_FILE_SYNC,
 	};
 	struct store_test *test = *state;

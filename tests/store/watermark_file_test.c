@@ -388,7 +388,9 @@ TEST(close_writes_it_after_the_mark_and_syncs_it)
 TEST(failure_to_write_it_is_nobodys_error)
 {
 	static const struct fault faults[] = {
-		{.kind = FAULT_FILE_WRITE, .name = ARY_NAME_WATERMARK, .os_errno = ENOSPC,
+		{.kind = FAULT_FILE_WRITE,
+		 .name = ARY_NAME_WATERMARK,
+		 .os_errno = ENOSPC,
 		 .short_bytes = 100},
 		{.kind = FAULT_FILE_WRITE, .name = ARY_NAME_WATERMARK, .os_errno = EIO},
 		{.kind = FAULT_FILE_SYNC, .name = ARY_NAME_WATERMARK, .os_errno = EIO},
@@ -430,8 +432,9 @@ TEST(witness_that_cannot_be_read_stops_an_open)
 	file_append(test->path, "0.log", ary_bytes_of("{\"torn"));
 	uint64_t sum = store_sum(test->path);
 	for (int i = 0; i < 2; i++) {
-		fault_env_fail(test->faults, (struct fault){
-			.kind = kinds[i], .name = ARY_NAME_WATERMARK, .nth = 1});
+		fault_env_fail(test->faults, (struct fault){.kind = kinds[i],
+							    .name = ARY_NAME_WATERMARK,
+							    .nth = 1});
 		assert_int_equal(store_test_try_open(test, &err), ARY_IO);
 		assert_non_null(strstr(err.text, ARY_NAME_WATERMARK));
 		assert_int_equal(store_sum(test->path), sum);

@@ -48,6 +48,6 @@ void bench_check(const uint8_t *key, const uint8_t *value, size_t size, unsigned
 
 void bench_die(const char *what, const char *error)
 {
-	fprintf(stderr, "%s%s%s\n", what, error ? ": " : "", error ? error : "");
+	fprintf(stderr, "%s%s%s\n", what, error != NULL ? ": " : "", error != NULL ? error : "");
 	exit(1);
 }

@@ -15,7 +15,7 @@ struct store {
 
 static void check(const char *error)
 {
-	if (error)
+	if (error != NULL)
 		bench_die("LevelDB", error);
 }
 
@@ -24,7 +24,7 @@ static void *open_store(const char *dir, bool sync)
 	struct store *store = calloc(1, sizeof(*store));
 	char *error = NULL;
 
-	if (!store)
+	if (store == NULL)
 		bench_die("no memory", NULL);
 	store->options = leveldb_options_create();
 	leveldb_options_set_create_if_missing(store->options, 1);
@@ -72,7 +72,7 @@ static size_t get(void *context, const uint8_t *key, uint8_t *out)
 				  &error);
 
 	check(error);
-	if (value && size <= BENCH_VALUE_BYTES)
+	if (value != NULL && size <= BENCH_VALUE_BYTES)
 		memcpy(out, value, size);
 	leveldb_free(value);
 	return size;

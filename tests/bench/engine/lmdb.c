@@ -33,7 +33,7 @@ static void *open_store(const char *dir, bool sync)
 	struct store *store = calloc(1, sizeof(*store));
 	MDB_txn *txn;
 
-	if (!store)
+	if (store == NULL)
 		bench_die("no memory", NULL);
 	(void)mkdir(dir, 0700);
 	check(mdb_env_create(&store->env));
@@ -86,7 +86,7 @@ static struct reader *open_reader(struct store *store, bool renew)
 {
 	struct reader *reader = calloc(1, sizeof(*reader));
 
-	if (!reader)
+	if (reader == NULL)
 		bench_die("no memory", NULL);
 	reader->store = store;
 	reader->renew = renew;

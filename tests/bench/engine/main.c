@@ -66,7 +66,7 @@ static uint64_t resident_bytes(void)
 	FILE *file = fopen("/proc/self/statm", "r");
 	unsigned long long pages = 0;
 
-	if (!file || fscanf(file, "%*u %llu", &pages) != 1)
+	if (file == NULL || fscanf(file, "%*u %llu", &pages) != 1)
 		bench_die("/proc/self/statm cannot be read", NULL);
 	fclose(file);
 	return pages * (uint64_t)sysconf(_SC_PAGESIZE);
@@ -115,7 +115,7 @@ static void *read_lane(void *context)
 {
 	struct lane *lane = context;
 	const struct bench_engine *engine = lane->run->engine;
-	void *reader = engine->reader_open ? engine->reader_open(lane->store) : lane->store;
+	void *reader = engine->reader_open != NULL ? engine->reader_open(lane->store) : lane->store;
 	uint64_t state = (lane->number + 1) * UINT64_C(0x9e3779b97f4a7c15);
 	uint64_t count = lane->run->operations / lane->run->threads;
 
@@ -126,7 +126,7 @@ static void *read_lane(void *context)
 		bench_key(draw(&state) % lane->run->keys, key);
 		bench_check(key, value, engine->get(reader, key, value), 1);
 	}
-	if (engine->reader_close)
+	if (engine->reader_close != NULL)
 		engine->reader_close(reader);
 	return NULL;
 }
@@ -162,7 +162,7 @@ static uint64_t run_lanes(const struct run *run, void *store, void *(*function)(
 		if (pthread_create(&lanes[i].thread, NULL, function, &lanes[i]) != 0)
 			bench_die("a thread cannot be started", NULL);
 	}
-	if (end) {
+	if (end != NULL) {
 		sleep((unsigned)seconds);
 		*end = true;
 	}
@@ -219,7 +219,7 @@ static void measure_sync(const struct run *run, struct figures *out)
 	uint64_t cpu = cpu_us();
 	uint64_t start = now_us();
 
-	if (run->engine->write_lanes)
+	if (run->engine->write_lanes != NULL)
 		out->operations = write_own_lanes(run, store, &timer);
 	else
 		out->operations = run_lanes(run, store, write_lane, timer.seconds, &timer.end);
@@ -237,7 +237,7 @@ static void measure_reopen(const struct run *run, struct figures *out)
 	uint64_t cpu = cpu_us();
 	uint64_t start = now_us();
 	void *store = run->engine->open(run->dir, false);
-	void *reader = run->engine->reader_open ? run->engine->reader_open(store) : store;
+	void *reader = run->engine->reader_open != NULL ? run->engine->reader_open(store) : store;
 
 	bench_key(run->keys / 2, key);
 	bench_check(key, value, run->engine->get(reader, key, value), 1);
@@ -245,16 +245,16 @@ static void measure_reopen(const struct run *run, struct figures *out)
 	out->cpu_us = cpu_us() - cpu;
 	out->resident_bytes = resident_bytes() - resident;
 	out->operations = run->keys;
-	if (run->engine->index_bytes)
+	if (run->engine->index_bytes != NULL)
 		out->index_bytes = run->engine->index_bytes(store);
-	if (run->engine->reader_close)
+	if (run->engine->reader_close != NULL)
 		run->engine->reader_close(reader);
 	run->engine->close(store);
 }
 
 static const struct bench_engine *find_engine(const char *name)
 {
-	for (const struct bench_engine *engine = bench_engines; engine->name; engine++) {
+	for (const struct bench_engine *engine = bench_engines; engine->name != NULL; engine++) {
 		if (strcmp(engine->name, name) == 0)
 			return engine;
 	}

@@ -15,7 +15,7 @@ struct store {
 
 static void check(const char *error)
 {
-	if (error)
+	if (error != NULL)
 		bench_die("RocksDB", error);
 }
 
@@ -24,7 +24,7 @@ static void *open_store(const char *dir, bool sync)
 	struct store *store = calloc(1, sizeof(*store));
 	char *error = NULL;
 
-	if (!store)
+	if (store == NULL)
 		bench_die("no memory", NULL);
 	store->options = rocksdb_options_create();
 	rocksdb_options_set_create_if_missing(store->options, 1);
@@ -69,11 +69,12 @@ static size_t get(void *context, const uint8_t *key, uint8_t *out)
 	struct store *store = context;
 	char *error = NULL;
 	size_t size = 0;
-	rocksdb_pinnableslice_t *slice = rocksdb_get_pinned(
-		store->db, store->read, (const char *)key, BENCH_KEY_BYTES, &error);
+	rocksdb_pinnableslice_t *slice = rocksdb_get_pinned(store->db, store->read,
+							    (const char *)key, BENCH_KEY_BYTES,
+							    &error);
 
 	check(error);
-	if (!slice)
+	if (slice == NULL)
 		return 0;
 	const char *value = rocksdb_pinnableslice_value(slice, &size);
 	if (size <= BENCH_VALUE_BYTES)

@@ -16,19 +16,23 @@ EACH(api_fixture_setup, api_fixture_teardown);
 static void expect(struct api_fixture *fixture, const char *method, const char *target,
 		   const char *id, const char *wanted)
 {
-	struct ary_access_log log = { 0 };
-	struct ary_outcome outcome = { .status = 200, .bytes = 5, .duration_ns = 1234567,
-				       .client = "192.0.2.7" };
+	struct ary_access_log log = {0};
+	struct ary_outcome outcome = {.status = 200,
+				      .bytes = 5,
+				      .duration_ns = 1234567,
+				      .client = "192.0.2.7"};
 	struct api_request request;
 	char line[ARY_ACCESS_LOG_BYTES];
 
 	api_request_init(&request, method, target);
-	if (id)
+	if (id != NULL)
 		api_request_header(&request, "X-Request-Id", id);
 	outcome.status = api_request_send(fixture, &request);
 	ary_access_log_add(&log, &request.call, &outcome);
-	snprintf(line, sizeof(line), "level=info event=request %s bytes=5 ms=1.234 "
-		 "client=192.0.2.7\n", wanted);
+	snprintf(line, sizeof(line),
+		 "level=info event=request %s bytes=5 ms=1.234 "
+		 "client=192.0.2.7\n",
+		 wanted);
 	log.text[log.size] = '\0';
 	assert_string_equal(log.text, line);
 	api_request_release(&request);
@@ -67,9 +71,9 @@ TEST(no_byte_breaks_the_line)
 
 TEST(line_names_the_caller)
 {
-	const struct ary_outcome outcome = { .status = 200, .bytes = ARY_BODY_SIZE_UNKNOWN };
-	struct ary_access_log log = { 0 };
-	struct ary_permit permit = { .users = 2 };
+	const struct ary_outcome outcome = {.status = 200, .bytes = ARY_BODY_SIZE_UNKNOWN};
+	struct ary_access_log log = {0};
+	struct ary_permit permit = {.users = 2};
 	struct api_request request;
 
 	api_request_init(&request, "GET", "/stats");
@@ -87,10 +91,11 @@ TEST(line_names_the_caller)
 /* However long the targets are, the lines fit, and a full log is written before the next line. */
 TEST(long_targets_are_cut)
 {
-	const struct ary_outcome outcome = { .status = 200, .bytes = UINT64_MAX - 1,
-					     .duration_ns = UINT64_MAX,
-					     .client = "1111:2222:3333:4444:5555:6666:7777:8888" };
-	struct ary_access_log log = { 0 };
+	const struct ary_outcome outcome = {.status = 200,
+					    .bytes = UINT64_MAX - 1,
+					    .duration_ns = UINT64_MAX,
+					    .client = "1111:2222:3333:4444:5555:6666:7777:8888"};
+	struct ary_access_log log = {0};
 	struct api_request request;
 	char target[API_TARGET_BYTES_MAX * 4];
 	char id[129];

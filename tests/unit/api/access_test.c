@@ -48,8 +48,10 @@ static struct ary_tokens *tokens_of(const struct line *lines, size_t count)
 TEST_WITH(decision, NULL, NULL)
 {
 	static const struct line lines[] = {
-		{"t", ARY_RIGHT_WRITE, "in/"}, {"t", ARY_RIGHT_READ, "in/a"},
-		{"t", ARY_RIGHT_READ, "seen/"}, {NULL, ARY_RIGHT_READ, "all/"},
+		{"t", ARY_RIGHT_WRITE, "in/"},
+		{"t", ARY_RIGHT_READ, "in/a"},
+		{"t", ARY_RIGHT_READ, "seen/"},
+		{NULL, ARY_RIGHT_READ, "all/"},
 	};
 	static const struct {
 		enum ary_right right;
@@ -252,13 +254,17 @@ static void put_keys(struct api_fixture *fixture)
 TEST(lists_show_only_what_is_allowed)
 {
 	static const struct line sets[][3] = {
-		{{"t", ARY_RIGHT_READ, "a/"}, {"t", ARY_RIGHT_READ, "c/2"},
+		{{"t", ARY_RIGHT_READ, "a/"},
+		 {"t", ARY_RIGHT_READ, "c/2"},
 		 {NULL, ARY_RIGHT_READ, "b"}},
-		{{"t", ARY_RIGHT_READ, "a/b/1"}, {"t", ARY_RIGHT_WRITE, "a/2"},
+		{{"t", ARY_RIGHT_READ, "a/b/1"},
+		 {"t", ARY_RIGHT_WRITE, "a/2"},
 		 {"t", ARY_RIGHT_READ, "d"}},
-		{{"t", ARY_RIGHT_READ, ""}, {"t", ARY_RIGHT_READ, "a"},
+		{{"t", ARY_RIGHT_READ, ""},
+		 {"t", ARY_RIGHT_READ, "a"},
 		 {NULL, ARY_RIGHT_READ, "x"}},
-		{{"t", ARY_RIGHT_ADMIN, "c/"}, {"t", ARY_RIGHT_READ, "none/"},
+		{{"t", ARY_RIGHT_ADMIN, "c/"},
+		 {"t", ARY_RIGHT_READ, "none/"},
 		 {NULL, ARY_RIGHT_READ, "a"}},
 	};
 
@@ -270,8 +276,10 @@ TEST(lists_show_only_what_is_allowed)
 TEST(removal_takes_only_what_is_allowed)
 {
 	static const struct line lines[] = {
-		{"t", ARY_RIGHT_WRITE, "a/b/"}, {"t", ARY_RIGHT_WRITE, "c/"},
-		{"t", ARY_RIGHT_READ, ""}, {"boss", ARY_RIGHT_ADMIN, ""},
+		{"t", ARY_RIGHT_WRITE, "a/b/"},
+		{"t", ARY_RIGHT_WRITE, "c/"},
+		{"t", ARY_RIGHT_READ, ""},
+		{"boss", ARY_RIGHT_ADMIN, ""},
 	};
 	struct api_request request;
 	char left[TEXT_BYTES];
@@ -283,8 +291,8 @@ TEST(removal_takes_only_what_is_allowed)
 	api_request_release(&request);
 	assert_int_equal(ask(*state, "t", "DELETE", "/keys?prefix=&confirm", &request), 200);
 	/* It says that it has left out keys. */
-	assert_memory_equal(request.call.response.body.data,
-			    "{\"deleted\":5,\"partial\":true}", 28);
+	assert_memory_equal(request.call.response.body.data, "{\"deleted\":5,\"partial\":true}",
+			    28);
 	api_request_release(&request);
 	read_pages(*state, "/keys", left);
 	assert_string_equal(left, "a\na/1\na/2\na0\nb\nb/1\nb/2\nd\n");
@@ -314,7 +322,8 @@ static unsigned ask_with(struct api_fixture *fixture, const char *authorization,
 TEST(forms_of_a_token)
 {
 	static const struct line lines[] = {
-		{"t:k", ARY_RIGHT_READ, ""}, {NULL, ARY_RIGHT_READ, ""},
+		{"t:k", ARY_RIGHT_READ, ""},
+		{NULL, ARY_RIGHT_READ, ""},
 	};
 	struct api_fixture *fixture = *state;
 
@@ -340,7 +349,8 @@ TEST(forms_of_a_token)
 TEST(whoami_tells_what_a_token_allows)
 {
 	static const struct line lines[] = {
-		{"t", ARY_RIGHT_WRITE, "a b/"}, {NULL, ARY_RIGHT_READ, "open/"},
+		{"t", ARY_RIGHT_WRITE, "a b/"},
+		{NULL, ARY_RIGHT_READ, "open/"},
 		{"all", ARY_RIGHT_ADMIN, ""},
 	};
 	static const struct {
@@ -362,8 +372,8 @@ TEST(whoami_tells_what_a_token_allows)
 	ary_api_set_tokens(((struct api_fixture *)*state)->api, tokens_of(lines, 3));
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		assert_int_equal(ask(*state, rows[i].token, "GET", rows[i].target, &request), 200);
-		assert_true(ary_bytes_equal(request.call.response.body,
-					    ary_bytes_of(rows[i].body)));
+		assert_true(
+			ary_bytes_equal(request.call.response.body, ary_bytes_of(rows[i].body)));
 		api_request_release(&request);
 	}
 	assert_int_equal(ask(*state, NULL, "GET", "/whoami?required", &request), 401);
@@ -378,9 +388,12 @@ TEST(only_typed_addresses_and_programs_are_asked_for_a_password)
 	static const struct {
 		const char *authorization, *mode, *target, *challenge;
 	} rows[] = {
-		{NULL, NULL, "/keys/a", "Basic"}, {NULL, "navigate", "/keys/a", "Basic"},
-		{"Basic dTp4", NULL, "/keys/a", "Basic"}, {"Digest x", NULL, "/keys/a", "Basic"},
-		{NULL, "cors", "/keys/a", "Bearer"}, {NULL, "no-cors", "/changes", "Bearer"},
+		{NULL, NULL, "/keys/a", "Basic"},
+		{NULL, "navigate", "/keys/a", "Basic"},
+		{"Basic dTp4", NULL, "/keys/a", "Basic"},
+		{"Digest x", NULL, "/keys/a", "Basic"},
+		{NULL, "cors", "/keys/a", "Bearer"},
+		{NULL, "no-cors", "/changes", "Bearer"},
 		{"Basic dTp4", "cors", "/stats?required", "Bearer"},
 		{"bearer x", NULL, "/keys/a", "Bearer error=\"invalid_token\""},
 		{"Bearer x", "cors", "/livez", "Bearer error=\"invalid_token\""},
@@ -401,8 +414,8 @@ TEST(only_typed_addresses_and_programs_are_asked_for_a_password)
 			api_request_header(&request, "Sec-Fetch-Mode", rows[i].mode);
 		assert_int_equal(api_request_send(*state, &request), 401);
 		assert_string_equal(api_request_field(&request, "WWW-Authenticate"),
-				    is_basic ? "Basic realm=\"aryavarth\", charset=\"UTF-8\"" :
-					       rows[i].challenge);
+				    is_basic ? "Basic realm=\"aryavarth\", charset=\"UTF-8\""
+					     : rows[i].challenge);
 		api_request_release(&request);
 	}
 }
@@ -416,7 +429,8 @@ TEST_WITH(other_pages_cannot_use_the_password, NULL, NULL)
 		const char *origin;
 		unsigned status;
 	} rows[] = {
-		{"Basic dTp0", "https://other.example", 403}, {"Basic dTp0", NULL, 201},
+		{"Basic dTp0", "https://other.example", 403},
+		{"Basic dTp0", NULL, 201},
 		{"Bearer t", "https://other.example", 201},
 	};
 	struct api_fixture fixture;
@@ -443,10 +457,12 @@ TEST_WITH(other_pages_cannot_use_the_password, NULL, NULL)
 TEST(changes_without_a_token_ask_for_one)
 {
 	static const struct line lines[] = {
-		{NULL, ARY_RIGHT_WRITE, "public/"}, {"t", ARY_RIGHT_READ, ""},
+		{NULL, ARY_RIGHT_WRITE, "public/"},
+		{"t", ARY_RIGHT_READ, ""},
 	};
 	static const char *const bodies[] = {
-		"[{\"cmd\":\"Rm\",\"key\":\"other\"}]", "{\"cmd\":\"Rm\",\"key\":\"other\"}\n",
+		"[{\"cmd\":\"Rm\",\"key\":\"other\"}]",
+		"{\"cmd\":\"Rm\",\"key\":\"other\"}\n",
 		"{\"cmd\":\"Reset\",\"prefix\":\"\"}\n",
 	};
 	struct api_fixture *fixture = *state;
@@ -488,8 +504,11 @@ TEST(change_counts_for_what_is_in_progress)
 		ary_api_set_tokens(fixture->api, tokens_of(lines, 1));
 		ary_call_init(&call);
 		call.request = (struct ary_request){
-			.method = ary_bytes_of("PUT"), .target = ary_bytes_of("/keys/a"),
-			.fields = &field, .field_count = 1, .has_body = true,
+			.method = ary_bytes_of("PUT"),
+			.target = ary_bytes_of("/keys/a"),
+			.fields = &field,
+			.field_count = 1,
+			.has_body = true,
 		};
 		assert_int_equal(ary_api_admit(fixture->api, &call), ARY_STEP_GO_ON);
 		assert_true(ary_bytes_equal(ary_permit_who(call.permit), ary_bytes_of("t")));

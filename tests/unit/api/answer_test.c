@@ -11,8 +11,7 @@
 static enum ary_status failure(unsigned http_status, const char *body, bool is_write,
 			       struct ary_error *err)
 {
-	enum ary_status status =
-		ary_answer_failure(http_status, ary_bytes_of(body), is_write, err);
+	enum ary_status status = ary_answer_failure(http_status, ary_bytes_of(body), is_write, err);
 
 	assert_int_equal(err->status, status);
 	return status;
@@ -22,8 +21,9 @@ TEST(a_problem_gives_its_status_title_and_detail)
 {
 	struct ary_error err;
 
-	assert_int_equal(failure(507, "{\"type\":\"/problems/no-space\",\"status\":507,"
-				      "\"title\":\"No space left\",\"detail\":\"1 byte is free\"}",
+	assert_int_equal(failure(507,
+				 "{\"type\":\"/problems/no-space\",\"status\":507,"
+				 "\"title\":\"No space left\",\"detail\":\"1 byte is free\"}",
 				 true, &err),
 			 ARY_NO_SPACE);
 	assert_string_equal(err.text, "No space left: 1 byte is free");
@@ -39,7 +39,14 @@ TEST(a_problem_gives_its_status_title_and_detail)
 TEST(what_is_no_problem_of_ours_goes_by_its_number)
 {
 	static const char *const bodies[] = {
-		"", "<html>", "[", "[]", "null", "17", "\"text\"", "{}",
+		"",
+		"<html>",
+		"[",
+		"[]",
+		"null",
+		"17",
+		"\"text\"",
+		"{}",
 		"{\"type\":17,\"title\":1}",
 		"{\"type\":\"about:blank\"}",
 		"{\"type\":\"/problems/\"}",
@@ -62,8 +69,9 @@ TEST(what_is_no_problem_of_ours_goes_by_its_number)
 TEST(every_problem_is_something_to_a_client)
 {
 	static const enum ary_status statuses[] = {
-		ARY_NOT_FOUND, ARY_INVALID, ARY_TOO_LARGE, ARY_CONFLICT, ARY_BUSY, ARY_READ_ONLY,
-		ARY_NO_SPACE, ARY_NO_MEMORY, ARY_CORRUPT, ARY_IO, ARY_UNCERTAIN, ARY_SHUTDOWN,
+		ARY_NOT_FOUND, ARY_INVALID,   ARY_TOO_LARGE, ARY_CONFLICT,
+		ARY_BUSY,      ARY_READ_ONLY, ARY_NO_SPACE,  ARY_NO_MEMORY,
+		ARY_CORRUPT,   ARY_IO,	      ARY_UNCERTAIN, ARY_SHUTDOWN,
 	};
 
 	for (unsigned i = 0; i < ARY_PROBLEM_COUNT; i++) {
@@ -123,9 +131,9 @@ TEST(a_report_is_read_as_it_was_written)
 	api_fixture_serve(&fixture);
 	assert_int_equal(api_put(&fixture, "/keys/a", "1"), 201);
 	assert_int_equal(api_put(&fixture, "/keys/a", "2"), 204);
-	assert_int_equal(ary_answer_compaction(body_of(&fixture, &request, "POST",
-						       "/compact?full"),
-					       &read, NULL), ARY_OK);
+	assert_int_equal(ary_answer_compaction(body_of(&fixture, &request, "POST", "/compact?full"),
+					       &read, NULL),
+			 ARY_OK);
 	api_request_release(&request);
 	ary_store_compaction_report(fixture.store, &written);
 	assert_int_equal(read.runs, 1);
@@ -142,22 +150,25 @@ TEST(a_report_tells_of_running_and_of_failing)
 	assert_int_equal(ary_answer_compaction(
 				 ary_bytes_of("{\"state\":\"running\",\"runs\":3,"
 					      "\"duration_seconds\":1.0005,\"scanned_bytes\":7}"),
-				 &report, NULL), ARY_OK);
+				 &report, NULL),
+			 ARY_OK);
 	assert_int_equal(report.state, ARY_COMPACTION_RUNNING);
 	assert_int_equal(report.runs, 3);
 	assert_int_equal(report.scanned_bytes, 7);
 	assert_int_equal(report.duration_ms, 1001);
 	assert_int_equal(report.status, ARY_OK);
-	assert_int_equal(ary_answer_compaction(
-				 ary_bytes_of("{\"state\":\"idle\",\"runs\":4,\"result\":"
-					      "\"no-space\",\"error\":\"0.log: full\"}"),
-				 &report, NULL), ARY_OK);
+	assert_int_equal(ary_answer_compaction(ary_bytes_of(
+						       "{\"state\":\"idle\",\"runs\":4,\"result\":"
+						       "\"no-space\",\"error\":\"0.log: full\"}"),
+					       &report, NULL),
+			 ARY_OK);
 	assert_int_equal(report.state, ARY_COMPACTION_IDLE);
 	assert_int_equal(report.status, ARY_NO_SPACE);
 	assert_string_equal(report.error.text, "0.log: full");
-	assert_int_equal(ary_answer_compaction(
-				 ary_bytes_of("{\"state\":\"idle\",\"result\":\"odd\"}"), &report,
-				 NULL), ARY_OK);
+	assert_int_equal(ary_answer_compaction(ary_bytes_of(
+						       "{\"state\":\"idle\",\"result\":\"odd\"}"),
+					       &report, NULL),
+			 ARY_OK);
 	assert_int_equal(report.status, ARY_IO);
 	assert_string_equal(report.error.text, "odd");
 }
@@ -190,10 +201,12 @@ static void expect_same_stats(const struct ary_stats *a, const struct ary_stats 
 
 TEST(figures_are_read_as_they_were_written)
 {
-	struct ary_write over = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("over"), .about.expires_ms = 1};
-	struct ary_write ends = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("ends"), .ttl_ms = 86400000};
+	struct ary_write over = {.op = ARY_WRITE_SET,
+				 .key = ary_bytes_of("over"),
+				 .about.expires_ms = 1};
+	struct ary_write ends = {.op = ARY_WRITE_SET,
+				 .key = ary_bytes_of("ends"),
+				 .ttl_ms = 86400000};
 	struct ary_stats written;
 	struct ary_stats read;
 	struct api_fixture fixture;
@@ -208,7 +221,8 @@ TEST(figures_are_read_as_they_were_written)
 	assert_int_equal(ary_store_write(fixture.store, &over), ARY_OK);
 	assert_int_equal(ary_store_write(fixture.store, &ends), ARY_OK);
 	assert_int_equal(ary_answer_stats(body_of(&fixture, &request, "GET", "/stats"), &read,
-					  NULL), ARY_OK);
+					  NULL),
+			 ARY_OK);
 	api_request_release(&request);
 	ary_store_stats(fixture.store, &written);
 	assert_int_equal(read.keys, 2);
@@ -223,7 +237,7 @@ TEST(figures_are_read_as_they_were_written)
 
 TEST(odd_figures_count_as_nothing)
 {
-	static const char *const bodies[] = { "", "x", "[]", "17", "{", "{\"a\":1}{", "null" };
+	static const char *const bodies[] = {"", "x", "[]", "17", "{", "{\"a\":1}{", "null"};
 	struct ary_stats stats;
 	struct ary_compaction_report report;
 
@@ -233,10 +247,11 @@ TEST(odd_figures_count_as_nothing)
 		assert_int_equal(ary_answer_stats(body, &stats, NULL), ARY_CORRUPT);
 		assert_int_equal(ary_answer_compaction(body, &report, NULL), ARY_CORRUPT);
 	}
-	assert_int_equal(ary_answer_stats(
-				 ary_bytes_of("{\"keys\":-1,\"logs\":\"2\",\"seq\":1.5,"
-					      "\"recovery_seconds\":1e300,\"read_only\":1}"),
-				 &stats, NULL), ARY_OK);
+	assert_int_equal(ary_answer_stats(ary_bytes_of(
+						  "{\"keys\":-1,\"logs\":\"2\",\"seq\":1.5,"
+						  "\"recovery_seconds\":1e300,\"read_only\":1}"),
+					  &stats, NULL),
+			 ARY_OK);
 	assert_int_equal(stats.keys, 0);
 	assert_int_equal(stats.logs, 0);
 	assert_int_equal(stats.seq, 0);
@@ -302,34 +317,46 @@ TEST(a_page_is_read_as_it_was_written)
 TEST(what_is_no_page_is_told)
 {
 	static const char *const bodies[] = {
-		"", "\n", "null\n", "{}\n", "{\"next\":7}\n",
+		"",
+		"\n",
+		"null\n",
+		"{}\n",
+		"{\"next\":7}\n",
 		"{\"key\":7,\"seq\":1}\n{\"next\":null}\n",
 		"{\"key\":\"\",\"seq\":1}\n{\"next\":null}\n",
 		"{\"key_b64\":\"?\",\"seq\":1}\n{\"next\":null}\n",
 		"{\"next\":null}\n{\"next\":null}\n",
-		"{\"prefix\":\"a/\"}\n{\"next\":null}\n", "<html>\n", "{\"next\":null",
+		"{\"prefix\":\"a/\"}\n{\"next\":null}\n",
+		"<html>\n",
+		"{\"next\":null",
 	};
 	struct ary_bytes none = {NULL, 0};
 
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++)
 		expect_page(ary_bytes_of(bodies[i]), 9, ARY_CORRUPT, none, NULL);
 	/* What is cut off behind a key, too. */
-	expect_page(ary_bytes_of("{\"key\":\"k\",\"seq\":3}\n"), 9, ARY_CORRUPT,
-		    ary_bytes_of("k|"), NULL);
+	expect_page(ary_bytes_of("{\"key\":\"k\",\"seq\":3}\n"), 9, ARY_CORRUPT, ary_bytes_of("k|"),
+		    NULL);
 }
 
 TEST(a_cluster_is_read_as_it_was_written)
 {
 	const struct ary_cluster_state written = {
-		.self = 1, .leader = 2, .term = 7, .count = 3,
-		.members = {
-			{ .address = "a.example:7070" },
-			{ .address = "[::1]:7070", .seq = 90, .is_connected = true,
-			  .is_full = true },
-			{ .address = "127.0.0.1:7070", .seq = 100, .is_connected = true },
-		},
+		.self = 1,
+		.leader = 2,
+		.term = 7,
+		.count = 3,
+		.members =
+			{
+				{.address = "a.example:7070"},
+				{.address = "[::1]:7070",
+				 .seq = 90,
+				 .is_connected = true,
+				 .is_full = true},
+				{.address = "127.0.0.1:7070", .seq = 100, .is_connected = true},
+			},
 	};
-	struct ary_response response = { .status = 0 };
+	struct ary_response response = {.status = 0};
 	struct ary_cluster_state read;
 
 	ary_answer_with_cluster(&response, &written);
@@ -356,13 +383,19 @@ TEST(a_cluster_is_read_as_it_was_written)
 TEST(what_is_no_cluster_is_refused)
 {
 	static const char *const bodies[] = {
-		"", "[]", "{}", "{\"members\":{}}", "{\"members\":[]}", "{\"members\":[17]}",
-		"{\"members\":[{}]}", "{\"members\":[{\"address\":17}]}",
+		"",
+		"[]",
+		"{}",
+		"{\"members\":{}}",
+		"{\"members\":[]}",
+		"{\"members\":[17]}",
+		"{\"members\":[{}]}",
+		"{\"members\":[{\"address\":17}]}",
 		"{\"members\":[{\"address\":\"a:1\"},{}]}",
 		"{\"members\":[{\"address\":\"a:1\"}]} more",
 	};
 	struct ary_cluster_state read;
-	struct ary_buf long_one = { .size = 0 };
+	struct ary_buf long_one = {.size = 0};
 	struct ary_error err;
 
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++)
@@ -375,7 +408,8 @@ TEST(what_is_no_cluster_is_refused)
 	/* Nobody leads, and it does not say who has answered. */
 	assert_int_equal(ary_answer_cluster(ary_bytes_of("{\"leader\":null,\"members\":"
 							 "[{\"address\":\"a:1\",\"seq\":-1}]}"),
-					    &read, &err), ARY_OK);
+					    &read, &err),
+			 ARY_OK);
 	assert_int_equal(read.leader, SIZE_MAX);
 	assert_int_equal(read.self, SIZE_MAX);
 	assert_int_equal(read.members[0].seq, 0);

@@ -129,9 +129,9 @@ static const struct {
 	const char *target;
 	unsigned status;
 } bodyless[] = {
-	{"GET", "/keys/k", 404},  {"HEAD", "/keys/k", 404},  {"DELETE", "/keys/k", 404},
-	{"GET", "/stats", 200},   {"POST", "/compact", 200}, {"OPTIONS", "/keys/k", 204},
-	{"OPTIONS", "*", 204},    {"GET", "/livez", 200},    {"DELETE", "/keys?prefix=k", 200},
+	{"GET", "/keys/k", 404}, {"HEAD", "/keys/k", 404},  {"DELETE", "/keys/k", 404},
+	{"GET", "/stats", 200},	 {"POST", "/compact", 200}, {"OPTIONS", "/keys/k", 204},
+	{"OPTIONS", "*", 204},	 {"GET", "/livez", 200},    {"DELETE", "/keys?prefix=k", 200},
 };
 
 enum { BODYLESS = sizeof(bodyless) / sizeof(bodyless[0]) };
@@ -228,8 +228,7 @@ TEST(reads_answer_memory_running_out)
 		ary_alloc_fail_at(0, 0);
 		assert_true(status == 200 || status == 503);
 		if (status == 200) {
-			assert_true(ary_bytes_equal(request.call.response.body,
-						    ary_bytes_of("v")));
+			assert_true(ary_bytes_equal(request.call.response.body, ary_bytes_of("v")));
 			assert_non_null(api_request_field(&request, "Content-Security-Policy"));
 		}
 		api_request_release(&request);

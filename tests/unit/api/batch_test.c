@@ -56,14 +56,17 @@ TEST(all_changes_are_made)
 
 	assert_int_equal(api_put(fixture, "/keys/b", "old"), 201);
 	uint64_t seq = ary_store_seq_of(fixture->store, ary_bytes_of("b"));
-	(void)snprintf(body, sizeof(body), " [ {\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\","
+	(void)snprintf(body, sizeof(body),
+		       " [ {\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\","
 		       "\"if_seq\":0} ,\n{\"cmd\":\"Rm\",\"key\":\"b\",\"if_seq\":%" PRIu64 "},"
 		       "{\"cmd\":\"Check\",\"key\":\"c\",\"if_seq\":0},"
 		       "{\"cmd\":\"Rm\",\"key\":\"d\"},"
-		       "{\"value_b64\":\"AAE=\",\"key_b64\":\"/w==\",\"cmd\":\"Set\"} ]\n", seq);
+		       "{\"value_b64\":\"AAE=\",\"key_b64\":\"/w==\",\"cmd\":\"Set\"} ]\n",
+		       seq);
 	assert_int_equal(post(fixture, body, &request), 200);
-	(void)snprintf(body, sizeof(body), "{\"seqs\":[%" PRIu64 ",%" PRIu64 ",null,null,%" PRIu64
-		       "]}\n", seq + 1, seq + 2, seq + 3);
+	(void)snprintf(body, sizeof(body),
+		       "{\"seqs\":[%" PRIu64 ",%" PRIu64 ",null,null,%" PRIu64 "]}\n", seq + 1,
+		       seq + 2, seq + 3);
 	expect_text(&request, body);
 	assert_string_equal(api_request_field(&request, "Content-Type"), "application/json");
 	api_request_release(&request);
@@ -79,10 +82,13 @@ TEST(values_have_all_that_a_put_gives_them)
 	struct api_fixture *fixture = *state;
 	struct api_request request;
 
-	assert_int_equal(post(fixture, "[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"hello\","
+	assert_int_equal(post(fixture,
+			      "[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"hello\","
 			      "\"type\":\"text/x-test\",\"encoding\":\"x-own\",\"ttl\":\"1m\","
 			      "\"meta\":{\"By\":\"me\"},\"sha256\":\"2cf24dba5fb0a30e26e83b2ac5b9"
-			      "e29e1b161e5c1fa7425e73043362938b9824\"}]", &request), 200);
+			      "e29e1b161e5c1fa7425e73043362938b9824\"}]",
+			      &request),
+			 200);
 	api_request_release(&request);
 	assert_int_equal(get(fixture, "/keys/a", NULL, &request), 200);
 	assert_string_equal(api_request_field(&request, "Content-Type"), "text/x-test");
@@ -100,9 +106,10 @@ TEST(condition_that_fails_is_named)
 	assert_int_equal(api_put(fixture, "/keys/lock", "1"), 201);
 	(void)snprintf(seq, sizeof(seq), "\"seq\":%" PRIu64 "}",
 		       ary_store_seq_of(fixture->store, ary_bytes_of("lock")));
-	expect_refusal(fixture, "[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"},"
-		       "{\"cmd\":\"Check\",\"key\":\"lock\",\"if_seq\":0}]", "precondition-failed",
-		       "\"index\":1,\"key\":\"lock\"");
+	expect_refusal(fixture,
+		       "[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"},"
+		       "{\"cmd\":\"Check\",\"key\":\"lock\",\"if_seq\":0}]",
+		       "precondition-failed", "\"index\":1,\"key\":\"lock\"");
 	expect_refusal(fixture, "[{\"cmd\":\"Rm\",\"key\":\"lock\",\"if_seq\":1}]",
 		       "precondition-failed", seq);
 	expect_refusal(fixture, "[{\"cmd\":\"Rm\",\"key\":\"a\",\"if_seq\":1}]",
@@ -123,8 +130,10 @@ TEST(condition_may_be_an_entity_tag)
 		char body[128];
 
 		assert_int_equal(api_put(fixture, "/keys/tagged", "1"), 201);
-		(void)snprintf(body, sizeof(body), "[{\"cmd\":\"Rm\",\"key\":\"tagged\","
-			       "\"if_seq\":\"%.*s%" PRIu64 "%s\"}]", (int)(at - forms[i]), forms[i],
+		(void)snprintf(body, sizeof(body),
+			       "[{\"cmd\":\"Rm\",\"key\":\"tagged\","
+			       "\"if_seq\":\"%.*s%" PRIu64 "%s\"}]",
+			       (int)(at - forms[i]), forms[i],
 			       ary_store_seq_of(fixture->store, ary_bytes_of("tagged")), at + 1);
 		assert_int_equal(post(fixture, body, &request), 200);
 		api_request_release(&request);
@@ -159,9 +168,11 @@ TEST(bad_changes_are_named)
 		{"[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"\",\"ttl\":9007199254740991}]",
 		 "100 years"},
 		{"[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"\",\"sha256\":\"2cf24dba5fb0a30e26e8"
-		 "3b2ac5b9e29e1b161e5c1fa7425e73043362938b9824\"}]", "does not match its sha256"},
+		 "3b2ac5b9e29e1b161e5c1fa7425e73043362938b9824\"}]",
+		 "does not match its sha256"},
 		{"[{\"cmd\":\"Rm\",\"key\":\"a\"},{\"cmd\":\"Rm\",\"key\":\"b\"},"
-		 "{\"cmd\":\"Check\",\"key\":\"a\",\"if_seq\":0}]", "\"index\":2,\"key\":\"a\""},
+		 "{\"cmd\":\"Check\",\"key\":\"a\",\"if_seq\":0}]",
+		 "\"index\":2,\"key\":\"a\""},
 		{"[{\"cmd\":\"Rm\",\"key\":\"a123456789b123456789c123456789d123456789e\"}]",
 		 "the key has 41 bytes, more than 40"},
 	};
@@ -223,8 +234,10 @@ TEST(limits_hold)
 
 	for (int i = 0; i <= ARY_BATCH_WRITES_MAX; i++) {
 		size = body.size;
-		assert_true(ary_buf_printf(&body, "%s{\"cmd\":\"Set\",\"key\":\"%d\",\"value\":"
-					   "\"v\"}", i == 0 ? "[" : ",", i));
+		assert_true(ary_buf_printf(&body,
+					   "%s{\"cmd\":\"Set\",\"key\":\"%d\",\"value\":"
+					   "\"v\"}",
+					   i == 0 ? "[" : ",", i));
 	}
 	assert_true(ary_buf_printf(&body, "]%c", 0));
 	expect_refusal(fixture, (const char *)body.data, "batch-too-large", "10000");
@@ -273,9 +286,11 @@ TEST(lack_of_memory_changes_nothing)
 
 	for (unsigned long nth = 1; ran_out; nth++) {
 		api_request_init(&request, "POST", "/changes");
-		api_request_body(&request, ary_bytes_of(
-			"[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\",\"if_seq\":0},"
-			"{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"1\"}]"));
+		api_request_body(
+			&request,
+			ary_bytes_of(
+				"[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\",\"if_seq\":0},"
+				"{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"1\"}]"));
 		ary_alloc_fail_at(nth, false);
 		unsigned status = api_request_send(fixture, &request);
 		ran_out = ary_alloc_failed();

@@ -12,7 +12,7 @@ enum { TIME_MS = 1234 };
 
 static void expect(struct ary_buf *text, const char *expected)
 {
-	assert_true(ary_buf_append(text, (struct ary_bytes){ (const uint8_t *)"", 1 }));
+	assert_true(ary_buf_append(text, (struct ary_bytes){(const uint8_t *)"", 1}));
 	assert_string_equal(text->data, expected);
 	text->size = 0;
 }
@@ -28,17 +28,17 @@ static void write_event(const struct ary_record *record, struct ary_buf *line,
 
 static struct ary_record set_of(const char *value)
 {
-	return (struct ary_record){ .seq = 7,
-				    .time_ms = TIME_MS,
-				    .op = ARY_OP_SET,
-				    .key = ary_bytes_of("k"),
-				    .value = ary_bytes_of(value) };
+	return (struct ary_record){.seq = 7,
+				   .time_ms = TIME_MS,
+				   .op = ARY_OP_SET,
+				   .key = ary_bytes_of("k"),
+				   .value = ary_bytes_of(value)};
 }
 
 TEST(marks_are_lines_of_the_log)
 {
-	struct ary_buf text = { 0 };
-	struct ary_feed_mark mark = { .time_ms = TIME_MS };
+	struct ary_buf text = {0};
+	struct ary_feed_mark mark = {.time_ms = TIME_MS};
 
 	for (; mark.seq < 3; mark.seq++) {
 		text.size = 0;
@@ -53,8 +53,8 @@ TEST(marks_are_lines_of_the_log)
 TEST(events_have_an_id_and_the_line)
 {
 	struct ary_record record = set_of("v");
-	struct ary_buf line = { 0 }, event = { 0 };
-	const struct ary_feed_mark mark = { .seq = 9, .time_ms = TIME_MS };
+	struct ary_buf line = {0}, event = {0};
+	const struct ary_feed_mark mark = {.seq = 9, .time_ms = TIME_MS};
 
 	write_event(&record, &line, &event);
 	expect(&event, "id: 7\ndata: {\"seq\":7,\"time\":1234,\"cmd\":\"Set\",\"key\":\"k\","
@@ -82,7 +82,7 @@ TEST(events_have_an_id_and_the_line)
 TEST(who_wrote_is_only_for_those_who_may_know)
 {
 	struct ary_record record = set_of("v");
-	struct ary_buf line = { 0 }, text = { 0 };
+	struct ary_buf line = {0}, text = {0};
 
 	record.by = ary_bytes_of("alice");
 	assert_int_equal(ary_record_encode(&record, &line), ARY_OK);
@@ -104,7 +104,7 @@ TEST(events_leave_out_long_values)
 	enum { MAX = ARY_CHANGE_EVENT_VALUE_BYTES_MAX };
 	char *value = malloc(MAX + 2);
 	struct ary_record record;
-	struct ary_buf line = { 0 }, event = { 0 };
+	struct ary_buf line = {0}, event = {0};
 
 	assert_non_null(value);
 	memset(value, '\n', MAX + 1); /* twice as long in the log */
@@ -117,7 +117,7 @@ TEST(events_leave_out_long_values)
 	assert_true(event.size > 2 * MAX);
 	event.size = 0;
 	record.value.size = 0;
-	record.large = (struct ary_record_large){ 1, 2, 10, 15 };
+	record.large = (struct ary_record_large){1, 2, 10, 15};
 	write_event(&record, &line, &event);
 	expect(&event, "id: 7\ndata: {\"seq\":7,\"time\":1234,\"cmd\":\"Set\",\"key\":\"k\"}\n\n");
 	ary_buf_release(&line);

@@ -25,7 +25,7 @@ static struct ary_changes ask(struct api_fixture *fixture, const char *target, c
 	changes = request.call.changes;
 	assert_ptr_equal(changes.store, fixture->store);
 	assert_string_equal(api_request_field(&request, "Cache-Control"), "no-store");
-	changes.prefix = (struct ary_bytes){ NULL, changes.prefix.size };
+	changes.prefix = (struct ary_bytes){NULL, changes.prefix.size};
 	api_request_release(&request);
 	return changes;
 }

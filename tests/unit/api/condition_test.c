@@ -90,11 +90,9 @@ static enum ary_status parse(struct ary_call *call, const char *name, const stru
 
 	fields[count++] = ary_field_of(ary_bytes_of("If-Range"), ary_bytes_of(other));
 	if (row->first != NULL)
-		fields[count++] =
-			ary_field_of(ary_bytes_of(name), ary_bytes_of(row->first));
+		fields[count++] = ary_field_of(ary_bytes_of(name), ary_bytes_of(row->first));
 	if (row->second != NULL)
-		fields[count++] =
-			ary_field_of(ary_bytes_of(name), ary_bytes_of(row->second));
+		fields[count++] = ary_field_of(ary_bytes_of(name), ary_bytes_of(row->second));
 	ary_call_init(call);
 	call->request.fields = fields;
 	call->request.field_count = count;

@@ -53,8 +53,7 @@ TEST(every_day_is_the_systems)
 				 ARY_DATE_BYTES - 1);
 		ary_date_format((uint64_t)second * 1000, text);
 		assert_string_equal(text, expected);
-		assert_int_equal(strftime(expected, sizeof(expected), "%Y-%m-%dT%H:%M:%S.",
-					  &parts),
+		assert_int_equal(strftime(expected, sizeof(expected), "%Y-%m-%dT%H:%M:%S.", &parts),
 				 ARY_DATE_INTERNET_BYTES - 5);
 		(void)snprintf(expected + ARY_DATE_INTERNET_BYTES - 5, 5, "%03uZ",
 			       (unsigned)(day % 1000));
@@ -74,7 +73,9 @@ static bool parse(const char *text, uint64_t now_ms, uint64_t *out)
 TEST(every_day_is_read_back_in_every_form)
 {
 	static const char *const forms[] = {
-		"%a, %d %b %Y %H:%M:%S GMT", "%A, %d-%b-%y %H:%M:%S GMT", "%a %b %e %H:%M:%S %Y",
+		"%a, %d %b %Y %H:%M:%S GMT",
+		"%A, %d-%b-%y %H:%M:%S GMT",
+		"%a %b %e %H:%M:%S %Y",
 	};
 	char text[64];
 

@@ -124,7 +124,7 @@ static const struct {
 	const char *method;
 	struct header headers[3];
 	unsigned status;
-	const char *repr;    /* or NULL: none */
+	const char *repr; /* or NULL: none */
 	const char *content;
 } reads[] = {
 	{"GET", {{NULL, NULL}}, 200, NULL, NULL},
@@ -137,7 +137,9 @@ static const struct {
 	{"GET", {{"Want-Repr-Digest", "md5=10, sha-256=1"}}, 200, "sha-256" HELLO_256, NULL},
 	{"GET",
 	 {{"Want-Repr-Digest", "sha-512=1"}, {"Want-Repr-Digest", "sha-256=9"}},
-	 200, "sha-256" HELLO_256, NULL},
+	 200,
+	 "sha-256" HELLO_256,
+	 NULL},
 	{"GET", {{"Want-Repr-Digest", "sha-256=0"}}, 200, NULL, NULL},
 	{"GET", {{"Want-Repr-Digest", "md5=10"}}, 200, NULL, NULL},
 	{"GET", {{"Want-Repr-Digest", "sha-256"}}, 200, NULL, NULL},
@@ -148,12 +150,16 @@ static const struct {
 	{"HEAD", {{"Want-Content-Digest", "sha-256=1"}}, 200, NULL, "sha-256" HELLO_256},
 	{"GET",
 	 {{"Range", "bytes=1-3"}, {"Want-Content-Digest", "sha-256=1"}},
-	 206, NULL, "sha-256" PART_256},
+	 206,
+	 NULL,
+	 "sha-256" PART_256},
 	{"GET",
 	 {{"Range", "bytes=1-3"},
 	  {"Want-Content-Digest", "sha-256=1"},
 	  {"Want-Repr-Digest", "sha-512=1"}},
-	 206, "sha-512" HELLO_512, "sha-256" PART_256},
+	 206,
+	 "sha-512" HELLO_512,
+	 "sha-256" PART_256},
 	{"GET", {{"Range", "bytes=1-3"}}, 206, NULL, NULL},
 	{"GET", {{"Range", "bytes=9-"}, {"Want-Repr-Digest", "sha-256=1"}}, 416, NULL, NULL},
 	{"GET", {{"If-None-Match", "*"}, {"Want-Repr-Digest", "sha-256=1"}}, 304, NULL, NULL},

@@ -56,7 +56,7 @@ static void begin(struct api_request *request, const char *method, const char *t
 }
 
 static void expect_file(struct api_fixture *fixture, const char *target, const char *type,
-			 size_t size)
+			size_t size)
 {
 	struct api_request get;
 	struct ary_bytes read;
@@ -102,7 +102,7 @@ TEST(long_fields_are_ignored)
 	begin(&request, "POST", "/keys?prefix=p/", &form);
 	assert_int_equal(api_request_send(*state, &request), 201);
 	expect_file(*state, api_request_field(&request, "Location"), "application/octet-stream",
-		     10);
+		    10);
 	api_request_release(&request);
 	ary_buf_release(&form);
 }

@@ -83,7 +83,10 @@ static const struct {
 	{FORM, NULL, VALUE("a\0b"), BYTES},
 	{FORM, NULL, VALUE("\x01"), BYTES},
 	{FORM, NULL, VALUE("a\x1f"), BYTES},
-	{FORM, NULL, VALUE("\xff\xfe" "a"), BYTES},
+	{FORM, NULL,
+	 VALUE("\xff\xfe"
+	       "a"),
+	 BYTES},
 	{FORM, NULL, VALUE("broken off \xe2\x82"), BYTES},
 	{FORM, "br", VALUE("as text by chance"), BYTES},
 	/* What is said of a value is kept, however odd. */
@@ -98,8 +101,7 @@ TEST(a_forms_type_counts_as_none)
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct api_request put;
 
-		send(*state, &put, "PUT", "/keys/k", rows[i].type, rows[i].encoding,
-		     rows[i].value);
+		send(*state, &put, "PUT", "/keys/k", rows[i].type, rows[i].encoding, rows[i].value);
 		api_request_release(&put);
 		expect_type(*state, "/keys/k", rows[i].expected);
 	}

@@ -64,19 +64,14 @@ TEST(every_link_has_the_prefix)
 {
 	struct api_fixture *fixture = *state;
 
-	expect(fixture, "PUT", "/keys/a%2Fb", "Location",
-	       "/keys/a/b", "/kv/keys/a/b");
-	expect(fixture, "PUT", "/keys-b64/YS9i", "Location",
-	       "/keys-b64/YS9i", "/kv/keys-b64/YS9i");
-	expect(fixture, "POST", "/keys?prefix=q/", "Location",
-	       "/keys/q/0", "/kv/keys/q/0");
+	expect(fixture, "PUT", "/keys/a%2Fb", "Location", "/keys/a/b", "/kv/keys/a/b");
+	expect(fixture, "PUT", "/keys-b64/YS9i", "Location", "/keys-b64/YS9i", "/kv/keys-b64/YS9i");
+	expect(fixture, "POST", "/keys?prefix=q/", "Location", "/keys/q/0", "/kv/keys/q/0");
 	assert_int_equal(api_put(fixture, "/keys/a", "1"), 201);
 	assert_int_equal(api_put(fixture, "/keys/b", "2"), 201);
 	expect(fixture, "GET", "/keys?limit=1", "Link",
-	       "</keys?limit=1&next=",
-	       "</kv/keys?limit=1&next=");
-	expect(fixture, "GET", "/keys/%62", "Content-Location",
-	       "/keys/b", "/kv/keys/b");
+	       "</keys?limit=1&next=", "</kv/keys?limit=1&next=");
+	expect(fixture, "GET", "/keys/%62", "Content-Location", "/keys/b", "/kv/keys/b");
 	expect(fixture, "GET", "/", "Link",
 	       "</openapi.json>; rel=\"service-desc\", </docs>; rel=\"service-doc\"",
 	       "</kv/openapi.json>; rel=\"service-desc\", </kv/docs>; rel=\"service-doc\"");

@@ -119,8 +119,8 @@ TEST(keys_of_all_bytes_come_back)
 			assert_int_equal(api_put(fixture, (const char *)target.data, "v"), 201);
 			api_request_init(&request, "GET", (const char *)target.data);
 			assert_int_equal(api_request_send(fixture, &request), 200);
-			assert_true(ary_bytes_equal(request.call.tail,
-						    (struct ary_bytes){key, size}));
+			assert_true(
+				ary_bytes_equal(request.call.tail, (struct ary_bytes){key, size}));
 			api_request_release(&request);
 		}
 		ary_buf_release(&target);

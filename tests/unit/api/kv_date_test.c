@@ -40,7 +40,7 @@ struct header {
 
 struct row {
 	struct header headers[2];
-	unsigned read;  /* what GET and HEAD answer */
+	unsigned read;	/* what GET and HEAD answer */
 	unsigned write; /* what PUT answers, and DELETE */
 };
 
@@ -282,8 +282,10 @@ TEST(a_date_is_held_against_what_came_in_between)
 
 TEST(a_value_that_went_in_between_is_written_anew)
 {
-	struct rival rival = {
-		.fixture = *state, .method = "DELETE", .wall_ms = LATER_MS, .left = 1};
+	struct rival rival = {.fixture = *state,
+			      .method = "DELETE",
+			      .wall_ms = LATER_MS,
+			      .left = 1};
 	char etag[ETAG_BYTES];
 
 	put_tagged(*state, etag);

@@ -80,10 +80,10 @@ TEST(values_come_back_byte_for_byte)
 }
 
 static const char *const distinct_keys[] = {
-	"/keys/a",    "/keys/a%00",   "/keys/a%00b",   "/keys/%00",  "/keys/%FF",
-	"/keys/a/b",  "/keys/a//b",   "/keys/a+b",     "/keys/a%20b", "/keys/%25",
-	"/keys/%2525", "/keys/A",     "/keys/a%0A",    "/keys//",    "/keys/%C3%BC",
-	"/keys/u%CC%88", "/keys/...", "/keys/*",       "/keys/%3F",  "/keys/%23",
+	"/keys/a",	 "/keys/a%00", "/keys/a%00b", "/keys/%00",   "/keys/%FF",
+	"/keys/a/b",	 "/keys/a//b", "/keys/a+b",   "/keys/a%20b", "/keys/%25",
+	"/keys/%2525",	 "/keys/A",    "/keys/a%0A",  "/keys//",     "/keys/%C3%BC",
+	"/keys/u%CC%88", "/keys/...",  "/keys/*",     "/keys/%3F",   "/keys/%23",
 };
 enum { DISTINCT_COUNT = sizeof(distinct_keys) / sizeof(distinct_keys[0]) };
 
@@ -303,8 +303,8 @@ TEST(a_refused_write_says_what_the_key_has)
 		assert_non_null(memmem(body->data, body->size, expected[i], strlen(expected[i])));
 		api_request_release(&put);
 		put_tagged(*state, etag);
-		(void)snprintf(quoted, sizeof(quoted), "ETag \\\"%.*s\\\"",
-			       (int)strlen(etag) - 2, etag + 1);
+		(void)snprintf(quoted, sizeof(quoted), "ETag \\\"%.*s\\\"", (int)strlen(etag) - 2,
+			       etag + 1);
 	}
 }
 
@@ -312,7 +312,7 @@ TEST(a_refused_write_says_what_the_key_has)
 TEST(a_tag_changed_by_a_proxy_is_still_that_of_the_value)
 {
 	static const char *const forms[] = {
-		"W/\"%s\"",	    "\"%s-gzip\"", "\"%s--gzip\"",	"\"%s-br\"",
+		"W/\"%s\"",    "\"%s-gzip\"", "\"%s--gzip\"",  "\"%s-br\"",
 		"\"%s;gzip\"", "\"%s/gzip\"", "W/\"%s-gzip\"", "\"0\", W/\"%s-zstd\"",
 	};
 

@@ -58,9 +58,18 @@ static void expect_bytes(struct api_fixture *fixture, const char *target, size_t
 
 TEST(every_size_is_the_value_that_was_sent)
 {
-	static const size_t sizes[] = {0, 1, PART, PIECE - 1, PIECE, PIECE + 1, PIECE + PART,
-				       PIECE + PART + 1, 2 * PIECE, 2 * PIECE + 1,
-				       SIZE_MAX_BYTES - 1, SIZE_MAX_BYTES};
+	static const size_t sizes[] = {0,
+				       1,
+				       PART,
+				       PIECE - 1,
+				       PIECE,
+				       PIECE + 1,
+				       PIECE + PART,
+				       PIECE + PART + 1,
+				       2 * PIECE,
+				       2 * PIECE + 1,
+				       SIZE_MAX_BYTES - 1,
+				       SIZE_MAX_BYTES};
 
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
 		struct api_request put;

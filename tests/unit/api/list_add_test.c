@@ -79,9 +79,9 @@ TEST(keys_rise_whatever_the_clock_does)
 	for (unsigned i = 0; i < 60; i++) {
 		/* As it is; standing still; going back; jumping ahead. */
 		if (i >= 10)
-			fault_env_set_wall_ms(fixture->faults,
-					      i < 30 ? 1700000000123 :
-					      i < 40 ? 1600000000000 - i : 1800000000000 + i);
+			fault_env_set_wall_ms(fixture->faults, i < 30	? 1700000000123
+							       : i < 40 ? 1600000000000 - i
+									: 1800000000000 + i);
 		assert_int_equal(post(fixture, "/keys", "v", location), 201);
 		assert_true(strcmp(before, location) < 0);
 		(void)snprintf(before, sizeof(before), "%s", location);
@@ -193,8 +193,8 @@ TEST(a_key_that_somebody_has_is_not_taken)
 	assert_int_equal(thief.launches, 2);
 	assert_true(memcmp(thief.key, request->call.tail.data, UUID_BYTES) < 0);
 	api_request_release(request);
-	assert_int_equal(ary_store_get(fixture->store,
-				       (struct ary_bytes){thief.key, UUID_BYTES}, &value, NULL),
+	assert_int_equal(ary_store_get(fixture->store, (struct ary_bytes){thief.key, UUID_BYTES},
+				       &value, NULL),
 			 ARY_OK);
 	assert_true(ary_bytes_equal(value.value, ary_bytes_of("theirs")));
 	ary_value_release(&value);

@@ -80,7 +80,8 @@ TEST(many_keys_are_counted_in_steps)
 	put_keys(fixture);
 	assert_in_range(expect_count(fixture, "/keys?count", KEYS, NULL), 1, STEPS_MAX);
 	assert_in_range(expect_count(fixture, "/keys?count&start=k000001&end=k079999", KEYS - 2,
-				     NULL), 1, STEPS_MAX);
+				     NULL),
+			1, STEPS_MAX);
 	assert_int_equal(expect_count(fixture, "/keys?count&after=k079000", 999, NULL), 0);
 	assert_int_equal(expect_count(fixture, "/keys?count&prefix=k01234", 10, NULL), 0);
 	assert_int_equal(api_send(fixture, "HEAD", "/keys?count"), 200);

@@ -89,8 +89,7 @@ static void make_keys(void)
 	qsort(all, KEYS, sizeof(all[0]), compare_keys);
 	key_count = 0;
 	for (size_t i = 0; i < KEYS; i++)
-		if (key_count == 0 ||
-		    !ary_bytes_equal(view(&all[i]), view(&keys[key_count - 1])))
+		if (key_count == 0 || !ary_bytes_equal(view(&all[i]), view(&keys[key_count - 1])))
 			keys[key_count++] = all[i];
 }
 
@@ -185,7 +184,8 @@ static void take_bytes(struct answer *answer, const json_t *object, const char *
 	}
 	assert_true(answer->count < ITEMS_MAX);
 	answer->items[answer->count++] = (struct item){
-		{answer->bytes.data + before, answer->bytes.size - before}, is_prefix,
+		{answer->bytes.data + before, answer->bytes.size - before},
+		is_prefix,
 	};
 }
 
@@ -203,8 +203,8 @@ static char *take_page(struct answer *answer, struct ary_bytes body, size_t limi
 		if (json_object_get(object, "next") != NULL) {
 			assert_int_equal(body.size, 0);
 			if (json_is_string(json_object_get(object, "next")))
-				next = ary_strdup(json_string_value(json_object_get(object,
-										    "next")));
+				next = ary_strdup(
+					json_string_value(json_object_get(object, "next")));
 		} else if (json_object_get(object, "seq") != NULL) {
 			take_bytes(answer, object, "key", false);
 		} else {
@@ -228,8 +228,8 @@ static void make_target(const struct query *query, size_t limit, struct ary_buf 
 	static const uint8_t terminator;
 
 	out->size = 0;
-	assert_true(ary_buf_printf(out, "/keys?limit=%zu%s", limit,
-				   query->reverse ? "&reverse" : ""));
+	assert_true(
+		ary_buf_printf(out, "/keys?limit=%zu%s", limit, query->reverse ? "&reverse" : ""));
 	append(out, "&prefix=", query->prefix);
 	append(out, query->after ? "&after=" : "&start=", query->from);
 	append(out, "&end=", query->end);
@@ -378,8 +378,7 @@ static void change_until_stopped(void *context)
 		if (key->stays)
 			write.op = ARY_WRITE_SET; /* another value of the same key */
 		enum ary_status status = ary_store_write(writer->fixture->store, &write);
-		if (status != ARY_OK &&
-		    (status != ARY_NOT_FOUND || write.op != ARY_WRITE_REMOVE))
+		if (status != ARY_OK && (status != ARY_NOT_FOUND || write.op != ARY_WRITE_REMOVE))
 			writer->failed++;
 		writer->changes++;
 	}
@@ -463,7 +462,8 @@ static void put_what_is_over(struct api_fixture *fixture)
 	for (unsigned i = 0; i < KEYS_OVER; i++) {
 		const struct key *key = &keys[draw(key_count)];
 		uint8_t bytes[KEY_BYTES_MAX + 8];
-		struct ary_write write = {.op = ARY_WRITE_SET, .key = {bytes, key->size + 8},
+		struct ary_write write = {.op = ARY_WRITE_SET,
+					  .key = {bytes, key->size + 8},
 					  .about.expires_ms = NOW_MS + 10};
 
 		memcpy(bytes, key->data, key->size);

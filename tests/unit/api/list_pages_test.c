@@ -37,7 +37,7 @@ static unsigned follow(struct api_fixture *fixture, const char *target, char out
 
 		assert_int_equal(get(fixture, link, "text/plain", &request), 200);
 		append_bytes(out, (const char *)request.call.response.body.data,
-			request.call.response.body.size);
+			     request.call.response.body.size);
 		next = api_request_field(&request, "Link");
 		link[0] = '\0';
 		if (next != NULL) {
@@ -91,11 +91,13 @@ TEST(link_carries_all_parameters)
 
 	put_all(fixture, keys);
 	assert_int_equal(get(fixture, "/keys?reverse&&limit=1&prefix=a:b>&include=meta", NULL,
-			     &request), 200);
+			     &request),
+			 200);
 	assert_null(api_request_field(&request, "Link"));
 	api_request_release(&request);
 	assert_int_equal(get(fixture, "/keys?reverse&&limit=1&prefix=a:b&include=meta", NULL,
-			     &request), 200);
+			     &request),
+			 200);
 	assert_memory_equal(api_request_field(&request, "Link"),
 			    "</keys?reverse=&limit=1&prefix=a%3Ab&include=meta&next=", 55);
 	assert_string_equal(api_request_field(&request, "Vary"), "Accept");
@@ -107,8 +109,8 @@ TEST(link_carries_all_parameters)
 /* Of each parameter, also where a link repeats it; a plus that is meant is %2B. */
 TEST(pluses_are_spaces)
 {
-	static const char *const keys[] = {"a%20b%201", "a%20b%202", "a+b+1", "a+b+2",
-					   "a%25b", NULL};
+	static const char *const keys[] = {"a%20b%201", "a%20b%202", "a+b+1",
+					   "a+b+2",	"a%25b",     NULL};
 	static const struct {
 		const char *target;
 		const char *lines;
@@ -208,8 +210,9 @@ static unsigned ask_with(struct api_fixture *fixture, const char *query, const c
 TEST(a_token_is_for_the_same_listing_only)
 {
 	static const char *const others[] = {
-		"limit=2&reverse&prefix=a", "limit=2&prefix=a&delimiter=/", "limit=2&prefix=a/",
-		"limit=2", "limit=2&prefix=a&start=a", "limit=2&prefix=a&end=b",
+		"limit=2&reverse&prefix=a",   "limit=2&prefix=a&delimiter=/",
+		"limit=2&prefix=a/",	      "limit=2",
+		"limit=2&prefix=a&start=a",   "limit=2&prefix=a&end=b",
 		"limit=2&prefix=a&after=%00",
 	};
 	struct api_fixture *fixture = *state;

@@ -30,7 +30,7 @@ static inline void put_all(struct api_fixture *fixture, const char *const *keys)
 
 /* GET of TARGET with Accept (or NULL); REQUEST is to be released. */
 static inline unsigned get(struct api_fixture *fixture, const char *target, const char *accept,
-		    struct api_request *request)
+			   struct api_request *request)
 {
 	api_request_init(request, "GET", target);
 	if (accept != NULL)
@@ -41,9 +41,9 @@ static inline unsigned get(struct api_fixture *fixture, const char *target, cons
 /* Keys that are hard to list; the last is NULL. */
 static inline const char *const *tree(void)
 {
-	static const char *const names[] = {
-		"a", "a%00", "a/", "a//d", "a/b", "a/b/1", "a/b/2", "a/c", "a0", "b", "b%ff",
-		"b%ffc", "c+d", "%ff", "%ff%ff", NULL};
+	static const char *const names[] = {"a",     "a%00", "a/",     "a//d", "a/b",  "a/b/1",
+					    "a/b/2", "a/c",  "a0",     "b",    "b%ff", "b%ffc",
+					    "c+d",   "%ff",  "%ff%ff", NULL};
 
 	return names;
 }

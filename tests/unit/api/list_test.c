@@ -66,8 +66,7 @@ TEST(an_empty_store_has_an_empty_list)
 	expect_body(*state, "/keys/", NULL, "{\"keys\":[],\"prefixes\":[],\"next\":null}\n");
 	expect_body(*state, "/keys", "application/x-ndjson", "{\"next\":null}\n");
 	expect_body(*state, "/keys", "text/plain", "");
-	expect_body(*state, "/keys?reverse", NULL,
-		    "{\"keys\":[],\"prefixes\":[],\"next\":null}\n");
+	expect_body(*state, "/keys?reverse", NULL, "{\"keys\":[],\"prefixes\":[],\"next\":null}\n");
 	expect_body(*state, "/keys?count", NULL, "{\"count\":0}\n");
 }
 

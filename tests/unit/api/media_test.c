@@ -21,21 +21,28 @@ static void expect_policy(struct api_fixture *fixture, const char *type, const c
 		if (ranges[i] != NULL)
 			api_request_header(&request, "Range", ranges[i]);
 		assert_int_equal(api_request_send(fixture, &request), i == 0 ? 200 : 206);
-		assert_string_equal(api_request_field(&request, "Content-Security-Policy"),
-				    policy);
+		assert_string_equal(api_request_field(&request, "Content-Security-Policy"), policy);
 		api_request_release(&request);
 	}
 }
 
 TEST(only_films_and_sounds_are_of_this_origin)
 {
-	static const char *const played[] = {
-		"video/mp4", "Video/WebM; codecs=\"vp8\"", "audio/mpeg", "audio/x-wav ; a=b",
-		"application/ogg"};
-	static const char *const others[] = {
-		"text/html", "image/svg+xml", "text/xml", "application/xhtml+xml", "video/x+xml",
-		"video/mp4, text/html", "video/mp4; a=b, text/html", "video", "videos/mp4",
-		"image/png", "application/pdf", "application/octet-stream", "text/html; video/mp4"};
+	static const char *const played[] = {"video/mp4", "Video/WebM; codecs=\"vp8\"",
+					     "audio/mpeg", "audio/x-wav ; a=b", "application/ogg"};
+	static const char *const others[] = {"text/html",
+					     "image/svg+xml",
+					     "text/xml",
+					     "application/xhtml+xml",
+					     "video/x+xml",
+					     "video/mp4, text/html",
+					     "video/mp4; a=b, text/html",
+					     "video",
+					     "videos/mp4",
+					     "image/png",
+					     "application/pdf",
+					     "application/octet-stream",
+					     "text/html; video/mp4"};
 
 	for (size_t i = 0; i < sizeof(played) / sizeof(played[0]); i++)
 		expect_policy(*state, played[i], "sandbox allow-same-origin");

@@ -90,7 +90,7 @@ static void expect_key(struct api_fixture *fixture, const char *value)
 
 	api_request_init(&request, "GET", "/keys/k");
 	assert_int_equal(api_request_send(fixture, &request), value ? 200 : 404);
-	if (value)
+	if (value != NULL)
 		assert_true(ary_bytes_equal(request.call.response.body, ary_bytes_of(value)));
 	api_request_release(&request);
 }
@@ -103,19 +103,19 @@ static void expect_whole(const struct row *row, const struct api_request *reques
 
 	if (request->call.response.status != row->status)
 		fail_msg("%s %s: %u", row->method, row->target, request->call.response.status);
-	if (!row->member)
+	if (row->member == NULL)
 		return;
-	if (strstr(api_request_field(request, "Content-Type"), "json") &&
-	    !strstr(api_request_field(request, "Content-Type"), "ndjson")) {
+	if (strstr(api_request_field(request, "Content-Type"), "json") != NULL &&
+	    strstr(api_request_field(request, "Content-Type"), "ndjson") == NULL) {
 		json_t *root = json_loadb((const char *)body.data, body.size, 0, NULL);
 
-		if (!root)
+		if (root == NULL)
 			fail_msg("%s %s: no JSON: %.*s", row->method, row->target, (int)body.size,
 				 (const char *)body.data);
 		json_decref(root);
 	}
 	int size = snprintf(wanted, sizeof(wanted), "\"%s\":", row->member);
-	if (!memmem(body.data, body.size, wanted, (size_t)size))
+	if (memmem(body.data, body.size, wanted, (size_t)size) == NULL)
 		fail_msg("%s %s: %s is missing in %.*s", row->method, row->target, wanted,
 			 (int)body.size, (const char *)body.data);
 }
@@ -145,9 +145,9 @@ static bool run_out_at(struct api_fixture *fixture, const struct row *row, unsig
 	assert_in_range(api_put(fixture, "/keys/k", "old"), 201, 204);
 	api_request_init(&request, row->method, row->target);
 	api_request_header(&request, "Origin", ORIGIN);
-	if (row->name)
+	if (row->name != NULL)
 		api_request_header(&request, row->name, row->value);
-	if (row->body)
+	if (row->body != NULL)
 		api_request_body(&request, ary_bytes_of(row->body));
 	ary_alloc_fail_at(nth, forever);
 	unsigned status = api_request_send(fixture, &request);

@@ -40,7 +40,7 @@ static void expect_line(struct api_fixture *fixture, const char *line)
 
 	snprintf(wanted, sizeof(wanted), "\n%s\n", line);
 	at = strstr(text, wanted);
-	if (!at || strstr(at + 1, wanted))
+	if (at == NULL || strstr(at + 1, wanted) != NULL)
 		fail_msg("not once: %s in\n%s", line, text);
 	free(text);
 }
@@ -91,7 +91,7 @@ static void answer(struct api_fixture *fixture, struct ary_traffic *traffic, con
 		   const char *target, uint64_t duration_ns)
 {
 	struct api_request request;
-	struct ary_outcome outcome = { .duration_ns = duration_ns };
+	struct ary_outcome outcome = {.duration_ns = duration_ns};
 
 	api_request_init(&request, method, target);
 	outcome.status = api_request_send(fixture, &request);

@@ -81,9 +81,9 @@ static void put_content(struct ary_buf *out, const char *boundary)
 		if (draw(3) == 0)
 			put(out, bits[draw(sizeof(bits) / sizeof(bits[0]))]);
 		else if (draw(4) == 0)
-			assert_true(ary_buf_append(
-				out, (struct ary_bytes){(const uint8_t *)boundary,
-							draw(strlen(boundary))}));
+			assert_true(
+				ary_buf_append(out, (struct ary_bytes){(const uint8_t *)boundary,
+								       draw(strlen(boundary))}));
 		else
 			assert_true(ary_buf_append(out, (struct ary_bytes){&byte, 1}));
 	}
@@ -161,8 +161,7 @@ TEST(file_comes_out_wherever_the_form_is_cut)
 		status = take(form.type, ary_buf_view(&form.text), 1 + draw(CUT_MAX), &file, &err);
 		assert_int_equal(status, form.files == 1 ? ARY_OK : ARY_UNSUPPORTED);
 		if (form.files == 1)
-			assert_true(ary_bytes_equal(ary_buf_view(&file),
-						    ary_buf_view(&form.file)));
+			assert_true(ary_bytes_equal(ary_buf_view(&file), ary_buf_view(&form.file)));
 		ary_buf_release(&file);
 		ary_buf_release(&form.file);
 		ary_buf_release(&form.text);

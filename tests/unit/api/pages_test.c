@@ -155,8 +155,8 @@ static unsigned ask_when(struct api_fixture *fixture, const char *target, const 
 
 TEST(a_file_that_the_client_has_is_not_sent_again)
 {
-	static const char *const targets[] = {"/", "/openapi.json", "/openapi.yaml", "/docs",
-					      "/browse", "/style.css", "/aryavarth.js"};
+	static const char *const targets[] = {"/",	 "/openapi.json", "/openapi.yaml", "/docs",
+					      "/browse", "/style.css",	  "/aryavarth.js"};
 
 	for (size_t i = 0; i < sizeof(targets) / sizeof(targets[0]); i++) {
 		struct api_request request;
@@ -208,8 +208,7 @@ TEST(the_page_and_the_text_are_two_entities)
 
 	get_root(*state, &text, NULL);
 	get_root(*state, &page, "text/html");
-	assert_string_not_equal(api_request_field(&text, "ETag"),
-				api_request_field(&page, "ETag"));
+	assert_string_not_equal(api_request_field(&text, "ETag"), api_request_field(&page, "ETag"));
 	api_request_release(&text);
 	api_request_release(&page);
 }

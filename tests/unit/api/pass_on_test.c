@@ -27,13 +27,13 @@ enum { MANY_FIELDS = 200 };
 struct network {
 	struct ary_courier courier;
 	unsigned status;
-	const char *head;           /* lines, each ended by a newline */
+	const char *head; /* lines, each ended by a newline */
 	const char *body;
 	enum ary_status failure;
 	unsigned requests;
 	enum ary_method method;
 	char target[300];
-	char fields[3000];          /* lines, as above */
+	char fields[3000]; /* lines, as above */
 	char sent[3000];
 	unsigned destroyed;
 };
@@ -86,8 +86,8 @@ static void carry(struct ary_outgoing *outgoing)
 	size_t sent = strlen(network.sent);
 
 	network.method = outgoing->method;
-	snprintf(network.target, sizeof(network.target), "%s %s",
-		 (const char *)outgoing->url.data, (const char *)outgoing->target.data);
+	snprintf(network.target, sizeof(network.target), "%s %s", (const char *)outgoing->url.data,
+		 (const char *)outgoing->target.data);
 	assert_true(outgoing->fields.size < sizeof(network.fields));
 	for (size_t i = 0; i < outgoing->fields.size; i++)
 		network.fields[i] =
@@ -117,12 +117,14 @@ static unsigned long step(struct api_fixture *fixture, const char *body)
 /* Moves photos/ to another store. */
 static void begin(struct api_fixture *fixture)
 {
-	unsigned long move = step(
-		fixture, "{\"photos/\":{\"state\":\"here\",\"to\":\"http://b:1/kv\"}}");
+	unsigned long move =
+		step(fixture, "{\"photos/\":{\"state\":\"here\",\"to\":\"http://b:1/kv\"}}");
 	char body[200];
 
-	snprintf(body, sizeof(body), "{\"photos/\":{\"state\":\"away\",\"at\":\"http://b:1/kv\","
-		 "\"move\":%lu,\"copied\":%lu}}", move, move);
+	snprintf(body, sizeof(body),
+		 "{\"photos/\":{\"state\":\"away\",\"at\":\"http://b:1/kv\","
+		 "\"move\":%lu,\"copied\":%lu}}",
+		 move, move);
 	(void)step(fixture, body);
 	network = (struct network){
 		.courier = {create, carry, destroy},

@@ -19,11 +19,16 @@ static const struct ary_call *call_with(const char *name, const char *value)
 
 TEST(preference_is_found_in_its_list)
 {
-	static const char *const with[] = {
-		"respond-async",	     "Respond-Async",	    " respond-async ",
-		"wait=10, respond-async",    "respond-async; x=1",  "return=minimal,respond-async",
-		", respond-async",	     "respond-async=1",	    "a=\"b,c\", respond-async",
-		"a=\"\\\"\", respond-async"};
+	static const char *const with[] = {"respond-async",
+					   "Respond-Async",
+					   " respond-async ",
+					   "wait=10, respond-async",
+					   "respond-async; x=1",
+					   "return=minimal,respond-async",
+					   ", respond-async",
+					   "respond-async=1",
+					   "a=\"b,c\", respond-async",
+					   "a=\"\\\"\", respond-async"};
 	static const char *const without[] = {"",
 					      ",",
 					      ";",
@@ -141,14 +146,33 @@ TEST(what_is_said_first_counts)
 
 TEST(gzip_is_taken_where_it_is_liked_as_much)
 {
-	static const char *const yes[] = {
-		"gzip", "GZIP", "x-gzip", "*", "br, gzip", "gzip;q=0.001", "gzip, identity",
-		"deflate, *;q=0.5", "identity;q=0.5, gzip;q=0.5", " gzip ; q=1 ",
-		"identity;q=0, *"};
-	static const char *const no[] = {
-		"", ",", "br", "gzip;q=0", "gzip;q=0.0", "*;q=0", "gzip;q=0, *", "gzips", "xgzip",
-		"gzip;q=0.4, identity;q=0.5", "identity", "identity, *;q=0.9", "identity;q=0",
-		"gzip;q=x", "x=gzip", "\"gzip\""};
+	static const char *const yes[] = {"gzip",
+					  "GZIP",
+					  "x-gzip",
+					  "*",
+					  "br, gzip",
+					  "gzip;q=0.001",
+					  "gzip, identity",
+					  "deflate, *;q=0.5",
+					  "identity;q=0.5, gzip;q=0.5",
+					  " gzip ; q=1 ",
+					  "identity;q=0, *"};
+	static const char *const no[] = {"",
+					 ",",
+					 "br",
+					 "gzip;q=0",
+					 "gzip;q=0.0",
+					 "*;q=0",
+					 "gzip;q=0, *",
+					 "gzips",
+					 "xgzip",
+					 "gzip;q=0.4, identity;q=0.5",
+					 "identity",
+					 "identity, *;q=0.9",
+					 "identity;q=0",
+					 "gzip;q=x",
+					 "x=gzip",
+					 "\"gzip\""};
 
 	for (size_t i = 0; i < sizeof(yes) / sizeof(yes[0]); i++)
 		if (!ary_accept_gzip(call_with("Accept-Encoding", yes[i])))

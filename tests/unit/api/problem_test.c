@@ -86,7 +86,7 @@ TEST(every_status_has_its_problem)
 #define COUNT_ROW(name, text) COUNTED_##name,
 		ARY_STATUS_TABLE(COUNT_ROW)
 #undef COUNT_ROW
-		STATUSES
+			STATUSES
 	};
 
 	assert_int_equal(sizeof(rows) / sizeof(rows[0]), STATUSES);
@@ -206,10 +206,12 @@ TEST(problems_name_the_change)
 		struct ary_problem_change change;
 		const char *text;
 	} rows[] = {
-		{ARY_PROBLEM_BAD_CHANGE, {.line = 3},
+		{ARY_PROBLEM_BAD_CHANGE,
+		 {.line = 3},
 		 "{\"type\":\"/problems/bad-change\",\"title\":\"Bad change\",\"status\":400,"
 		 "\"line\":3}"},
-		{ARY_PROBLEM_BAD_CHANGE, {.key = {(const uint8_t *)"\xff", 1}},
+		{ARY_PROBLEM_BAD_CHANGE,
+		 {.key = {(const uint8_t *)"\xff", 1}},
 		 "{\"type\":\"/problems/bad-change\",\"title\":\"Bad change\",\"status\":400,"
 		 "\"index\":0,\"key_b64\":\"/w==\"}"},
 		{ARY_PROBLEM_PRECONDITION_FAILED,

@@ -69,8 +69,8 @@ TEST_WITH(ranges_are_parts_of_the_value, NULL, NULL)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_range range = {0, 0};
-		enum ary_range_kind kind = ary_range_parse(ary_bytes_of(rows[i].text),
-							   rows[i].value_bytes, &range);
+		enum ary_range_kind kind =
+			ary_range_parse(ary_bytes_of(rows[i].text), rows[i].value_bytes, &range);
 
 		if (kind != rows[i].kind || range.first != rows[i].first ||
 		    range.size != rows[i].size)
@@ -202,8 +202,8 @@ TEST(a_part_of_another_value_is_not_sent)
 {
 	char etag[ETAG_BYTES], weak[ETAG_BYTES + 2], twice[2 * ETAG_BYTES + 2];
 	char zipped[ETAG_BYTES + 8];
-	const char *others[] = {"\"0\"", "\"\"", "\"", "", "x", "*", weak, twice, zipped,
-				"Sat, 06 Nov 2094 08:49:37 GMT"};
+	const char *others[] = {"\"0\"", "\"\"", "\"",	"",	"x",
+				"*",	 weak,	 twice, zipped, "Sat, 06 Nov 2094 08:49:37 GMT"};
 
 	put_digits(*state, etag);
 	(void)snprintf(weak, sizeof(weak), "W/%s", etag);

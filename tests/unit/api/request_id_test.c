@@ -31,8 +31,8 @@ EACH(setup, api_fixture_teardown);
 
 /* The id in the answer to METHOD of TARGET, which is STATUS, sent with ID (NULL: without); empty
  * where there is none. */
-static void ask(struct api_fixture *fixture, const char *method, const char *target,
-		const char *id, unsigned status, char out[256])
+static void ask(struct api_fixture *fixture, const char *method, const char *target, const char *id,
+		unsigned status, char out[256])
 {
 	struct api_request request;
 	const char *found;
@@ -130,8 +130,8 @@ TEST(ids_that_could_do_harm_are_replaced)
 {
 	static const char too_long[] = CHARS_64 CHARS_64 "0";
 	static const char *const bad[] = {
-		"", " ", "a b", "a\"b", "a\\b", "<script>", "a,b", "a;b", "a/b", "100%", "a#b",
-		"a?b", "\x7f", "\xc3\xa9", "a\tb", too_long,
+		"",    " ",    "a b", "a\"b", "a\\b", "<script>", "a,b",  "a;b",
+		"a/b", "100%", "a#b", "a?b",  "\x7f", "\xc3\xa9", "a\tb", too_long,
 	};
 
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
@@ -181,8 +181,8 @@ TEST(a_problem_names_its_request)
 }
 
 /* Sends a GET that fails, and answers what was said about it on standard error. */
-static void said_about(struct api_fixture *fixture, const char *target, unsigned status,
-		       char *out, size_t size)
+static void said_about(struct api_fixture *fixture, const char *target, unsigned status, char *out,
+		       size_t size)
 {
 	struct api_request request;
 	FILE *file = tmpfile();
@@ -206,8 +206,10 @@ TEST(a_failure_is_told_under_its_id)
 	struct api_fixture *fixture = *state;
 	char said[1024];
 
-	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_READ, .nth = 1,
-						       .os_errno = EIO, .forever = true});
+	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_READ,
+						       .nth = 1,
+						       .os_errno = EIO,
+						       .forever = true});
 	said_about(fixture, "/keys/a", 500, said, sizeof(said));
 	assert_non_null(strstr(said, "event=request_failed request_id=the-one problem=io-error"));
 	/* What is the client's doing is not worth a line. */

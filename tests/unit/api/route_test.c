@@ -8,7 +8,7 @@
 #include "lib/api_fixture.h"
 #include "lib/test.h"
 
-static const char *const methods[] = {"GET",	 "HEAD",  "PUT",   "POST",    "DELETE", "OPTIONS",
+static const char *const methods[] = {"GET",   "HEAD",	"PUT",	   "POST", "DELETE", "OPTIONS",
 				      "PATCH", "TRACE", "CONNECT", "BREW", "get",    "GETS"};
 enum { METHOD_COUNT = sizeof(methods) / sizeof(methods[0]) };
 
@@ -44,7 +44,8 @@ static const struct row rows[] = {
 	{"/stats", GET_ALLOW, GET_ROW},
 	{"/metrics", GET_ALLOW, GET_ROW},
 	/* The store is on one machine. */
-	{"/cluster", "GET, HEAD, POST, OPTIONS",
+	{"/cluster",
+	 "GET, HEAD, POST, OPTIONS",
 	 {404, 404, 405, 404, 405, 204, 405, 405, 405, 501, 501, 501}},
 	{"/livez", GET_ALLOW, GET_ROW},
 	{"/readyz", GET_ALLOW, GET_ROW},
@@ -229,9 +230,9 @@ TEST(bad_targets_are_named)
 TEST(probes_reports_and_pages_ignore_parameters)
 {
 	static const char *const paths[] = {
-		"/livez", "/readyz", "/healthz", "/metrics", "/stats", "/cluster", "/",
-		"/openapi.yaml", "/openapi.json", "/docs", "/browse", "/style.css", "/problems",
-		"/problems/no-space", "/aryavarth.js",
+		"/livez",   "/readyz",	  "/healthz",	   "/metrics",		 "/stats",
+		"/cluster", "/",	  "/openapi.yaml", "/openapi.json",	 "/docs",
+		"/browse",  "/style.css", "/problems",	   "/problems/no-space", "/aryavarth.js",
 	};
 	static const char *const queries[] = {"t=1766359000", "t=1&t=2", "verbose=2&=&%", "x"};
 	struct api_fixture fixture;

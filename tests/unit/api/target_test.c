@@ -192,12 +192,10 @@ TEST(targets_are_split)
 
 TEST(dot_segments_are_seen)
 {
-	static const char *const with[] = {".",	  "..",	    "a/.",  "a/..", "./a",
-					   "../a", "a/./b", "a/../b", "/.",  "../",
-					   "//..", "a//."};
-	static const char *const without[] = {"",   "a",   "...", ".a",	 "a.",	"..a",
-					      "a..", "/",  "//",  "a/b", ".../", "a/.b/c.",
-					      ". ",  " ."};
+	static const char *const with[] = {".",	    "..",     "a/.", "a/..", "./a",  "../a",
+					   "a/./b", "a/../b", "/.",  "../",  "//..", "a//."};
+	static const char *const without[] = {"",  "a",	 "...", ".a",	"a.",	   "..a", "a..",
+					      "/", "//", "a/b", ".../", "a/.b/c.", ". ",  " ."};
 
 	for (size_t i = 0; i < sizeof(with) / sizeof(with[0]); i++)
 		if (!ary_path_has_dot_segment(ary_bytes_of(with[i])))
@@ -211,10 +209,10 @@ TEST(one_text_is_canonical)
 {
 	static const char *const rows[][3] = {
 		/* Bytes, their canonical text, another text of them. */
-		{"", "", "%41"},	 {"a", "a", "%61"},	    {"a/b", "a/b", "a%2Fb"},
-		{"a b", "a%20b", "a b"}, {"\xff", "%FF", "%ff"},    {"~", "~", "%7E"},
-		{"a%", "a%25", "a%"},	 {"+", "%2B", "+"},	    {"ab", "ab", "abc"},
-		{"ab", "ab", "a"},	 {"\xff", "%FF", "%F"}, {"a\xff", "a%FF", "a%FFb"},
+		{"", "", "%41"},	 {"a", "a", "%61"},	 {"a/b", "a/b", "a%2Fb"},
+		{"a b", "a%20b", "a b"}, {"\xff", "%FF", "%ff"}, {"~", "~", "%7E"},
+		{"a%", "a%25", "a%"},	 {"+", "%2B", "+"},	 {"ab", "ab", "abc"},
+		{"ab", "ab", "a"},	 {"\xff", "%FF", "%F"},	 {"a\xff", "a%FF", "a%FFb"},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

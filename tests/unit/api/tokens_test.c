@@ -85,11 +85,24 @@ TEST(lines_add_up)
 TEST(wrong_lines_are_refused_and_not_repeated)
 {
 	static const char *const lines[] = {
-		"SECRET", "SECRET read", "web SECRET " WEB, "web read SECRET", "web read " WEB "0",
-		"web read -", "web read " EMPTY, "web read " WEB " SECRET more",
-		"web read " WEB " SECRET%2", "web read " WEB " #SECRET", "anyone read " WEB,
-		"anyone read", "web read", "w\x01" "b read " WEB, "web Read " WEB,
-		"web read g" WEB, "web read " WEB "  -",
+		"SECRET",
+		"SECRET read",
+		"web SECRET " WEB,
+		"web read SECRET",
+		"web read " WEB "0",
+		"web read -",
+		"web read " EMPTY,
+		"web read " WEB " SECRET more",
+		"web read " WEB " SECRET%2",
+		"web read " WEB " #SECRET",
+		"anyone read " WEB,
+		"anyone read",
+		"web read",
+		"w\x01"
+		"b read " WEB,
+		"web Read " WEB,
+		"web read g" WEB,
+		"web read " WEB "  -",
 	};
 
 	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
@@ -116,7 +129,8 @@ TEST(unfinished_line_is_refused)
 	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "shop/");
 	for (size_t size = 1; size < text.size; size++)
 		assert_int_equal(ary_tokens_parse((struct ary_bytes){text.data, size}, &tokens,
-						  NULL), ARY_INVALID);
+						  NULL),
+				 ARY_INVALID);
 	assert_true(ary_buf_append(&text, ary_bytes_of("# a comment")));
 	ary_tokens_destroy(parse(&text));
 	ary_buf_release(&text);

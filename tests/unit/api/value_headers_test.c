@@ -79,8 +79,9 @@ TEST(codings_come_back)
 
 TEST(what_is_no_coding_is_refused)
 {
-	static const char *const bad[] = {"g zip", "gzip;q=1", "gzip, b r", "\"gzip\"", "gz\tip",
-					  "gzip,\tbr", "\xc3\xbc", "a/b", "(x)"};
+	static const char *const bad[] = {"g zip",    "gzip;q=1", "gzip, b r",
+					  "\"gzip\"", "gz\tip",	  "gzip,\tbr",
+					  "\xc3\xbc", "a/b",	  "(x)"};
 	struct api_request request;
 	char longest[257];
 
@@ -101,8 +102,9 @@ TEST(what_is_no_coding_is_refused)
 	longest[255] = '\0';
 	assert_int_equal(put(*state, &request, fields), 201);
 	api_request_release(&request);
-	const char *const twice[][2] = {
-		{"Content-Encoding", "br"}, {"Content-Encoding", "gzip"}, {NULL}};
+	const char *const twice[][2] = {{"Content-Encoding", "br"},
+					{"Content-Encoding", "gzip"},
+					{NULL}};
 	assert_int_equal(put(*state, &request, twice), 400);
 	api_request_release(&request);
 }
@@ -165,8 +167,9 @@ TEST(an_empty_text_is_left_out)
 
 TEST(what_is_said_goes_with_parts_and_not_with_304)
 {
-	static const char *const fields[][2] = {
-		{"Aryavarth-Meta-a", "1"}, {"Content-Encoding", "gzip"}, {"Repr-Digest", SHA256}};
+	static const char *const fields[][2] = {{"Aryavarth-Meta-a", "1"},
+						{"Content-Encoding", "gzip"},
+						{"Repr-Digest", SHA256}};
 	struct api_request request;
 
 	assert_int_equal(put(*state, &request, fields), 201);
@@ -187,8 +190,9 @@ TEST(what_is_said_goes_with_parts_and_not_with_304)
 
 TEST(a_put_that_says_nothing_takes_all_away)
 {
-	static const char *const fields[][2] = {
-		{"Aryavarth-Meta-a", "1"}, {"Content-Encoding", "gzip"}, {"Repr-Digest", SHA256}};
+	static const char *const fields[][2] = {{"Aryavarth-Meta-a", "1"},
+						{"Content-Encoding", "gzip"},
+						{"Repr-Digest", SHA256}};
 	struct api_request request;
 
 	assert_int_equal(put(*state, &request, fields), 201);
@@ -271,8 +275,9 @@ static void append_name(struct ary_buf *meta, size_t i, struct ary_bytes value,
 static void store_names(struct api_fixture *fixture, struct ary_bytes value)
 {
 	struct ary_buf meta = {0};
-	struct ary_write write = {
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("k"), .value = ary_bytes_of("v")};
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("k"),
+				  .value = ary_bytes_of("v")};
 
 	for (size_t i = 0; i < ARY_META_NAMES_MAX; i++)
 		append_name(&meta, i, value, ARY_OK);

@@ -18,7 +18,7 @@ static enum ary_status load(unsigned command, const char *text, struct ary_confi
 {
 	/* The words must outlive the configuration, which borrows them. */
 	static char line[TEXT_BYTES];
-	char *words[WORDS_MAX] = { NULL };
+	char *words[WORDS_MAX] = {NULL};
 	char *rest = line;
 	int count = 0;
 
@@ -31,7 +31,7 @@ static enum ary_status load(unsigned command, const char *text, struct ary_confi
 static void expect_refused(unsigned command, const char *text, const char *named)
 {
 	struct ary_config config;
-	struct ary_error err = { .status = ARY_OK };
+	struct ary_error err = {.status = ARY_OK};
 
 	assert_int_equal(load(command, text, &config, &err), ARY_INVALID);
 	assert_non_null(strstr(err.text, named));
@@ -56,11 +56,10 @@ TEST(defaults_are_the_documented_ones)
 }
 
 /* Loads WORD as an option of the first command that OPTION is for. */
-static enum ary_status load_one(const struct ary_option *option, char *word,
-				struct ary_config *out)
+static enum ary_status load_one(const struct ary_option *option, char *word, struct ary_config *out)
 {
 	char server[] = "--server=http://host";
-	char *words[] = { word, server };
+	char *words[] = {word, server};
 	unsigned command = option->commands & (0u - option->commands);
 
 	return ary_config_load(command, option->commands & ARY_FOR_SERVER ? 2 : 1, words, out,
@@ -125,11 +124,9 @@ TEST(ranges_are_closed_at_both_ends)
 		assert_int_equal(load_number(&options[i], options[i].min), ARY_OK);
 		assert_int_equal(load_number(&options[i], options[i].max), ARY_OK);
 		if (options[i].min > 0)
-			assert_int_equal(load_number(&options[i], options[i].min - 1),
-					 ARY_INVALID);
+			assert_int_equal(load_number(&options[i], options[i].min - 1), ARY_INVALID);
 		if (options[i].max < UINT64_MAX)
-			assert_int_equal(load_number(&options[i], options[i].max + 1),
-					 ARY_INVALID);
+			assert_int_equal(load_number(&options[i], options[i].max + 1), ARY_INVALID);
 	}
 }
 
@@ -246,10 +243,14 @@ TEST(what_is_not_an_option_or_value_is_refused_by_name)
 TEST(lists_of_origins_and_names_are_taken)
 {
 	static const char *const texts[] = {
-		"--cors-origin=", "--cors-origin *", "--cors-origin null,http://[::1]:80",
-		"--cors-origin https://a.example:8443,http://localhost", "--host-names=",
+		"--cors-origin=",
+		"--cors-origin *",
+		"--cors-origin null,http://[::1]:80",
+		"--cors-origin https://a.example:8443,http://localhost",
+		"--host-names=",
 		"--cors-origin https://a.example/,http://b:80/",
-		"--host-names *", "--host-names a.org,B-c.example:80,aryavarth.",
+		"--host-names *",
+		"--host-names a.org,B-c.example:80,aryavarth.",
 	};
 	struct ary_config config;
 
@@ -265,9 +266,9 @@ static void expect_store(const char *text, bool on_server, const char *dir, cons
 
 	assert_int_equal(load(ARY_FOR_GET, text, &config, NULL), ARY_OK);
 	assert_int_equal(config.on_server, on_server);
-	if (dir)
+	if (dir != NULL)
 		assert_string_equal(config.dir, dir);
-	if (server)
+	if (server != NULL)
 		assert_string_equal(config.server, server);
 	ary_config_release(&config);
 }

@@ -61,12 +61,32 @@ TEST(credentials_are_kept_apart)
 TEST(other_texts_are_refused_and_not_shown)
 {
 	static const char *const texts[] = {
-		"", "/", "host", "host/a:80", "host:", ":", "http:host", "65536", "://host",
-		"http://", "me:secret@host",
-		"http:///", "ftp://secret@host", "file:///secret", "unix:///secret",
-		"http://host:65536", "http://host:secret", "http://host:-1", "http://ho st",
-		"http://host/secret?a=b", "http://host?", "http://host/#secret", "http://[::1",
-		"http://[secret]", "http://a%00secret@host", "http://a:secret%0a@host",
+		"",
+		"/",
+		"host",
+		"host/a:80",
+		"host:",
+		":",
+		"http:host",
+		"65536",
+		"://host",
+		"http://",
+		"me:secret@host",
+		"http:///",
+		"ftp://secret@host",
+		"file:///secret",
+		"unix:///secret",
+		"http://host:65536",
+		"http://host:secret",
+		"http://host:-1",
+		"http://ho st",
+		"http://host/secret?a=b",
+		"http://host?",
+		"http://host/#secret",
+		"http://[::1",
+		"http://[secret]",
+		"http://a%00secret@host",
+		"http://a:secret%0a@host",
 		"http://host\nsecret",
 	};
 	struct ary_server_url url;
@@ -81,16 +101,16 @@ TEST(other_texts_are_refused_and_not_shown)
 
 static void expect_path(struct ary_bytes key, const char *path)
 {
-	struct ary_buf out = { .size = 0 };
-	struct ary_buf storage = { .size = 0 };
+	struct ary_buf out = {.size = 0};
+	struct ary_buf storage = {.size = 0};
 	struct ary_bytes back;
 
 	assert_int_equal(ary_server_url_key_path(key, &out, NULL), ARY_OK);
 	assert_string_equal((const char *)out.data, path);
 	assert_int_equal(out.size, strlen(path) + 1);
 	/* What the server makes of it. */
-	assert_int_equal(ary_percent_decode(ary_bytes_of(path + strlen("/keys/")), &storage,
-					    &back), ARY_OK);
+	assert_int_equal(ary_percent_decode(ary_bytes_of(path + strlen("/keys/")), &storage, &back),
+			 ARY_OK);
 	assert_true(ary_bytes_equal(back, key));
 	ary_buf_release(&storage);
 	ary_buf_release(&out);
@@ -106,19 +126,19 @@ TEST(paths_hold_every_byte_of_the_key)
 	expect_path(ary_bytes_of("%2F%00"), "/keys/%252F%2500");
 	expect_path(ary_bytes_of("..."), "/keys/...");
 	expect_path(ary_bytes_of(".a/a./..b"), "/keys/.a/a./..b");
-	expect_path((struct ary_bytes){ (const uint8_t *)odd, sizeof(odd) - 1 },
+	expect_path((struct ary_bytes){(const uint8_t *)odd, sizeof(odd) - 1},
 		    "/keys/a%00b%25%FF%C3%A4%2B%20%3F%23%26%3D%0A");
 }
 
 TEST(keys_that_others_would_rewrite_go_another_way)
 {
 	static const char *const cases[][2] = {
-		{ ".", "/keys-b64/Lg" },
-		{ "..", "/keys-b64/Li4" },
-		{ "./a", "/keys-b64/Li9h" },
-		{ "a/../b", "/keys-b64/YS8uLi9i" },
+		{".", "/keys-b64/Lg"},
+		{"..", "/keys-b64/Li4"},
+		{"./a", "/keys-b64/Li9h"},
+		{"a/../b", "/keys-b64/YS8uLi9i"},
 	};
-	struct ary_buf out = { .size = 0 };
+	struct ary_buf out = {.size = 0};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		assert_int_equal(ary_server_url_key_path(ary_bytes_of(cases[i][0]), &out, NULL),

@@ -97,7 +97,7 @@ TEST(failing_realloc_keeps_the_old_bytes)
 TEST(zeroed_memory_is_zeroed)
 {
 	static const uint8_t zeroes[1 << 20];
-	static const size_t sizes[] = { 1, 24, 4000, sizeof(zeroes) };
+	static const size_t sizes[] = {1, 24, 4000, sizeof(zeroes)};
 
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
 		for (int round = 0; round < 3; round++) {

@@ -14,14 +14,19 @@ static enum ary_status decode(const char *text, struct ary_buf *out)
 TEST(rfc4648_vectors_go_there_and_back)
 {
 	static const char *const pairs[][2] = {
-		{ "", "" }, { "f", "Zg==" }, { "fo", "Zm8=" }, { "foo", "Zm9v" },
-		{ "foob", "Zm9vYg==" }, { "fooba", "Zm9vYmE=" }, { "foobar", "Zm9vYmFy" },
-		{ "\xfb\xff\xbf", "+/+/" },
+		{"", ""},
+		{"f", "Zg=="},
+		{"fo", "Zm8="},
+		{"foo", "Zm9v"},
+		{"foob", "Zm9vYg=="},
+		{"fooba", "Zm9vYmE="},
+		{"foobar", "Zm9vYmFy"},
+		{"\xfb\xff\xbf", "+/+/"},
 	};
 
 	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
 		struct ary_bytes plain = ary_bytes_of(pairs[i][0]);
-		struct ary_buf out = { 0 };
+		struct ary_buf out = {0};
 		uint8_t text[16];
 
 		assert_int_equal(ary_base64_size(plain.size), strlen(pairs[i][1]));
@@ -37,13 +42,13 @@ TEST(all_bytes_of_all_sizes_survive)
 {
 	uint8_t plain[256];
 	uint8_t text[344];
-	struct ary_buf out = { 0 };
+	struct ary_buf out = {0};
 
 	for (size_t i = 0; i < sizeof(plain); i++)
 		plain[i] = (uint8_t)(i * 167 + 3);
 	for (size_t size = 0; size <= sizeof(plain); size++) {
-		struct ary_bytes bytes = { plain, size };
-		struct ary_bytes encoded = { text, ary_base64_size(size) };
+		struct ary_bytes bytes = {plain, size};
+		struct ary_bytes encoded = {text, ary_base64_size(size)};
 
 		ary_base64_encode(bytes, text);
 		out.size = 0;
@@ -56,13 +61,13 @@ TEST(all_bytes_of_all_sizes_survive)
 TEST(text_that_is_not_canonical_is_refused)
 {
 	static const char *const texts[] = {
-		" Zm9v", "Zm9v ", "Zm 9v", "Zm9v\n", "Zm9v    ", "    ", "Zg= =", "Zg =", "Zm9\n",
-		"Zg", "Zg=", "Zm8", "Zm9vYg", "Zm9vYg=", "Z", "Z===", "A===", "AAAAA===", "====",
-		"=", "==", "=AAA", "Zg==Zg==", "Zm8=Zm9v", "Zg=v",
-		"Zh==", "Zn==", "Zm9=", "Zm+=",
-		"-_-_", "Zm9*", "Zm9\x80", "Zm9\xff",
+		" Zm9v", "Zm9v ",    "Zm 9v",	 "Zm9v\n",   "Zm9v    ", "    ",   "Zg= =",
+		"Zg =",	 "Zm9\n",    "Zg",	 "Zg=",	     "Zm8",	 "Zm9vYg", "Zm9vYg=",
+		"Z",	 "Z===",     "A===",	 "AAAAA===", "====",	 "=",	   "==",
+		"=AAA",	 "Zg==Zg==", "Zm8=Zm9v", "Zg=v",     "Zh==",	 "Zn==",   "Zm9=",
+		"Zm+=",	 "-_-_",     "Zm9*",	 "Zm9\x80",  "Zm9\xff",
 	};
-	struct ary_buf out = { 0 };
+	struct ary_buf out = {0};
 
 	assert_true(ary_buf_append(&out, ary_bytes_of("before")));
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
@@ -70,14 +75,14 @@ TEST(text_that_is_not_canonical_is_refused)
 			fail_msg("'%s' is not refused", texts[i]);
 		assert_true(ary_bytes_equal(ary_buf_view(&out), ary_bytes_of("before")));
 	}
-	assert_int_equal(ary_base64_decode((struct ary_bytes){ (const uint8_t *)"Zm\0v", 4 }, &out),
+	assert_int_equal(ary_base64_decode((struct ary_bytes){(const uint8_t *)"Zm\0v", 4}, &out),
 			 ARY_INVALID);
 	ary_buf_release(&out);
 }
 
 TEST(decoded_bytes_are_appended)
 {
-	struct ary_buf out = { 0 };
+	struct ary_buf out = {0};
 
 	assert_int_equal(decode("Zm9v", &out), ARY_OK);
 	assert_int_equal(decode("YmFy", &out), ARY_OK);
@@ -89,11 +94,15 @@ TEST(text_for_urls_goes_there_and_back)
 {
 	/* Bytes, their text, and their text with padding. */
 	static const char *const rows[][3] = {
-		{ "", "", "" }, { "f", "Zg", "Zg==" }, { "fo", "Zm8", "Zm8=" },
-		{ "foo", "Zm9v", "Zm9v" }, { "foob", "Zm9vYg", "Zm9vYg==" },
-		{ "\xfb\xff\xbf", "-_-_", "-_-_" }, { "\xff", "_w", "_w==" },
+		{"", "", ""},
+		{"f", "Zg", "Zg=="},
+		{"fo", "Zm8", "Zm8="},
+		{"foo", "Zm9v", "Zm9v"},
+		{"foob", "Zm9vYg", "Zm9vYg=="},
+		{"\xfb\xff\xbf", "-_-_", "-_-_"},
+		{"\xff", "_w", "_w=="},
 	};
-	struct ary_buf text = { 0 }, out = { 0 };
+	struct ary_buf text = {0}, out = {0};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		text.size = 0;
@@ -113,10 +122,11 @@ TEST(text_for_urls_goes_there_and_back)
 TEST(text_that_is_none_for_urls_is_refused)
 {
 	static const char *const texts[] = {
-		"+/+/", "Z", "Zg=", "Zm8==", "Zm9v=", "Zm9v==", "Zg===", "=", "==", "====", "Zh",
-		"Zm9", "Zm 8", "Zm9v Zg", "Zg\n", "Zm9v\n\n\n\n", "Zg=v", "Z===", "Zm9vZ",
+		"+/+/", "Z",	"Zg=",	 "Zm8==", "Zm9v=", "Zm9v==",  "Zg===", "=",
+		"==",	"====", "Zh",	 "Zm9",	  "Zm 8",  "Zm9v Zg", "Zg\n",  "Zm9v\n\n\n\n",
+		"Zg=v", "Z===", "Zm9vZ",
 	};
-	struct ary_buf out = { 0 };
+	struct ary_buf out = {0};
 
 	assert_true(ary_buf_append(&out, ary_bytes_of("before")));
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
@@ -129,7 +139,7 @@ TEST(text_that_is_none_for_urls_is_refused)
 
 TEST(missing_memory_is_answered)
 {
-	struct ary_buf out = { 0 };
+	struct ary_buf out = {0};
 
 	ary_alloc_fail_at(1, 0);
 	assert_int_equal(decode("Zm9v", &out), ARY_NO_MEMORY);

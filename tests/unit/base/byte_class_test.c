@@ -5,8 +5,7 @@
 #include "base/characters.h"
 #include "lib/test.h"
 
-static const char alphanumeric[] =
-	"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+static const char alphanumeric[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
 static void expect_class(unsigned class, const char *others)
 {

@@ -13,7 +13,7 @@ static struct ary_bytes bytes(const char *text)
 
 TEST(bytes_are_compared_as_unsigned_and_shorter_first)
 {
-	const struct ary_bytes nothing = { NULL, 0 };
+	const struct ary_bytes nothing = {NULL, 0};
 
 	assert_true(ary_bytes_compare(bytes("a"), bytes("b")) < 0);
 	assert_true(ary_bytes_compare(bytes("b"), bytes("a")) > 0);
@@ -27,7 +27,7 @@ TEST(bytes_are_compared_as_unsigned_and_shorter_first)
 
 TEST(bytes_are_equal_only_when_all_are)
 {
-	const struct ary_bytes nothing = { NULL, 0 };
+	const struct ary_bytes nothing = {NULL, 0};
 
 	assert_true(ary_bytes_equal(bytes("abc"), bytes("abc")));
 	assert_false(ary_bytes_equal(bytes("abc"), bytes("abd")));
@@ -42,14 +42,14 @@ TEST(bytes_are_equal_only_when_all_are)
 
 TEST(appended_bytes_come_out_in_order)
 {
-	struct ary_buf buf = { 0 };
+	struct ary_buf buf = {0};
 	unsigned growths = 0;
 
 	for (unsigned i = 0; i < 100000; i++) {
 		uint8_t byte = (uint8_t)(i * 7);
 		size_t before = buf.capacity;
 
-		assert_true(ary_buf_append(&buf, (struct ary_bytes){ &byte, 1 }));
+		assert_true(ary_buf_append(&buf, (struct ary_bytes){&byte, 1}));
 		growths += buf.capacity != before;
 	}
 	assert_int_equal(buf.size, 100000);
@@ -64,9 +64,9 @@ TEST(appended_bytes_come_out_in_order)
 
 TEST(nothing_can_be_appended_to_nothing)
 {
-	struct ary_buf buf = { 0 };
+	struct ary_buf buf = {0};
 
-	assert_true(ary_buf_append(&buf, (struct ary_bytes){ NULL, 0 }));
+	assert_true(ary_buf_append(&buf, (struct ary_bytes){NULL, 0}));
 	assert_true(ary_buf_reserve(&buf, 0));
 	assert_int_equal(ary_buf_view(&buf).size, 0);
 	ary_buf_release(&buf);
@@ -74,7 +74,7 @@ TEST(nothing_can_be_appended_to_nothing)
 
 TEST(reserved_room_needs_no_more_memory)
 {
-	struct ary_buf buf = { 0 };
+	struct ary_buf buf = {0};
 
 	assert_true(ary_buf_reserve(&buf, 1000));
 	assert_true(buf.capacity >= 1000);
@@ -93,7 +93,7 @@ static void assert_is(const struct ary_buf *buf, const char *text)
 
 TEST(failing_growth_leaves_the_buffer)
 {
-	struct ary_buf buf = { 0 };
+	struct ary_buf buf = {0};
 	char longer[200];
 
 	memset(longer, 'x', sizeof(longer) - 1);
@@ -115,7 +115,7 @@ TEST(failing_growth_leaves_the_buffer)
 
 TEST(impossible_sizes_are_refused)
 {
-	struct ary_buf buf = { 0 };
+	struct ary_buf buf = {0};
 
 	assert_true(ary_buf_append(&buf, bytes("kept")));
 	assert_false(ary_buf_reserve(&buf, SIZE_MAX));
@@ -127,7 +127,7 @@ TEST(impossible_sizes_are_refused)
 
 TEST(printed_text_has_no_terminator)
 {
-	struct ary_buf buf = { 0 };
+	struct ary_buf buf = {0};
 
 	assert_true(ary_buf_printf(&buf, "%s=%d", "a", 1));
 	assert_true(ary_buf_printf(&buf, "%s", ""));
@@ -161,7 +161,7 @@ TEST(blanks_are_trimmed_at_both_ends_only)
 
 TEST(white_space_is_skipped_at_the_front)
 {
-	const struct ary_bytes nothing = { NULL, 0 };
+	const struct ary_bytes nothing = {NULL, 0};
 
 	assert_true(ary_bytes_equal(ary_bytes_skip_space(bytes(" \t\r\n a \n")), bytes("a \n")));
 	assert_true(ary_bytes_equal(ary_bytes_skip_space(bytes("\va")), bytes("\va")));
@@ -172,8 +172,8 @@ TEST(white_space_is_skipped_at_the_front)
 TEST(bytes_are_cut_at_the_first_separator)
 {
 	static const char *const rows[][3] = {
-		{"a=b", "a", "b"},    {"a=b=c", "a", "b=c"}, {"=b", "", "b"},
-		{"a=", "a", ""},      {"ab", "ab", ""},      {"=", "", ""},
+		{"a=b", "a", "b"}, {"a=b=c", "a", "b=c"}, {"=b", "", "b"},
+		{"a=", "a", ""},   {"ab", "ab", ""},	  {"=", "", ""},
 	};
 	struct ary_bytes rest = bytes("x");
 
@@ -192,9 +192,10 @@ TEST(bytes_are_cut_at_the_first_separator)
 TEST(behind_a_prefix_is_the_least_that_does_not_begin_so)
 {
 	static const char *const rows[][2] = {
-		{"", ""},	     {"a", "b"},	 {"ab", "ac"},	 {"a\xff", "b"},
-		{"\xff", ""},	     {"\xff\xff", ""},	 {"\x7f", "\x80"}, {"a/", "a0"},
-		{"\xff\xfe", "\xff\xff"}, {"a\xff\xff", "b"},
+		{"", ""},	    {"a", "b"},	  {"ab", "ac"},
+		{"a\xff", "b"},	    {"\xff", ""}, {"\xff\xff", ""},
+		{"\x7f", "\x80"},   {"a/", "a0"}, {"\xff\xfe", "\xff\xff"},
+		{"a\xff\xff", "b"},
 	};
 	struct ary_buf out = {0};
 

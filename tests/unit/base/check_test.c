@@ -21,7 +21,7 @@ static int check_in_child(int number, char *said, size_t size)
 	child = fork();
 	assert_true(child >= 0);
 	if (child == 0) {
-		const struct rlimit no_core = { 0, 0 };
+		const struct rlimit no_core = {0, 0};
 
 		(void)setrlimit(RLIMIT_CORE, &no_core);
 		signal(SIGABRT, SIG_DFL);

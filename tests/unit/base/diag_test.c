@@ -14,7 +14,7 @@ struct capture {
 
 static struct capture begin_capture(void)
 {
-	struct capture capture = { .saved = dup(STDERR_FILENO) };
+	struct capture capture = {.saved = dup(STDERR_FILENO)};
 	int ends[2];
 
 	assert_true(capture.saved >= 0);
@@ -76,7 +76,7 @@ TEST(line_begins_with_the_time_if_there_is_a_clock)
 
 TEST(failure_is_told_with_its_text_quoted)
 {
-	const struct ary_error err = { .status = ARY_IO, .text = "no \"disk\"" };
+	const struct ary_error err = {.status = ARY_IO, .text = "no \"disk\""};
 	struct capture capture = begin_capture();
 	char text[4096];
 

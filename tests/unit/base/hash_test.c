@@ -16,7 +16,7 @@ enum { KEY_BYTES_MAX = 600 };
 
 static struct ary_hash_secret secret_from(uint32_t seed)
 {
-	struct ary_hash_secret secret = { .bytes = { 0 } };
+	struct ary_hash_secret secret = {.bytes = {0}};
 
 	for (size_t i = 0; i < sizeof(secret.bytes); i++) {
 		seed = seed * 1664525 + 1013904223;
@@ -43,7 +43,7 @@ TEST(hash_depends_on_the_secret)
 
 	memset(key, 'k', sizeof(key));
 	for (size_t size = 0; size <= sizeof(key); size++) {
-		struct ary_bytes bytes = { key, size };
+		struct ary_bytes bytes = {key, size};
 
 		assert_true(ary_hash(&one, bytes) == ary_hash(&one, bytes));
 		assert_true(ary_hash(&one, bytes) != ary_hash(&other, bytes));
@@ -53,10 +53,10 @@ TEST(hash_depends_on_the_secret)
 TEST(hash_depends_on_every_byte)
 {
 	struct ary_hash_secret secret = secret_from(3);
-	uint8_t key[KEY_BYTES_MAX] = { 0 };
+	uint8_t key[KEY_BYTES_MAX] = {0};
 
 	for (size_t size = 1; size <= sizeof(key); size += 37) {
-		struct ary_bytes bytes = { key, size };
+		struct ary_bytes bytes = {key, size};
 		uint64_t before = ary_hash(&secret, bytes);
 
 		for (size_t i = 0; i < size; i++) {
@@ -71,7 +71,7 @@ TEST(no_bytes_have_a_hash)
 {
 	struct ary_hash_secret secret = secret_from(4);
 
-	assert_true(ary_hash(&secret, (struct ary_bytes){ NULL, 0 }) ==
+	assert_true(ary_hash(&secret, (struct ary_bytes){NULL, 0}) ==
 		    ary_hash(&secret, ary_bytes_of("")));
 }
 
@@ -84,11 +84,11 @@ TEST(long_hash_is_the_same)
 	for (size_t i = 0; i < BLOCK_BYTES + 2; i++)
 		data[i] = (uint8_t)(i * 31 + i / 251);
 	for (size_t size = 0; size <= BLOCK_BYTES + 1; size++) {
-		struct ary_bytes bytes = { data, size };
+		struct ary_bytes bytes = {data, size};
 
 		assert_true(ary_hash_long(&secret, bytes) == ary_hash(&secret, bytes));
 		/* Not aligned. */
-		bytes = (struct ary_bytes){ data + 1, size };
+		bytes = (struct ary_bytes){data + 1, size};
 		assert_true(ary_hash_long(&secret, bytes) == ary_hash(&secret, bytes));
 		if (size == 2 << 10)
 			size = BLOCK_BYTES - 2;

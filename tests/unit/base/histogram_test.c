@@ -9,7 +9,7 @@
 TEST(duration_counts_up_to_its_bound)
 {
 	for (size_t i = 0; i < ARY_HISTOGRAM_BOUNDS; i++) {
-		struct ary_histogram histogram = { 0 };
+		struct ary_histogram histogram = {0};
 		uint64_t bound_ns = ary_histogram_bounds[i].ns;
 
 		ary_histogram_add(&histogram, bound_ns);

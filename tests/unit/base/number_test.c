@@ -42,19 +42,33 @@ TEST(lengths_of_time_may_have_a_unit)
 		uint64_t unit_ms;
 		uint64_t number; /* 0: it is refused */
 	} rows[] = {
-		{ "90", 1000, 90 }, { "90s", 1000, 90 }, { "30m", 1000, 1800 },
-		{ "1h", 1000, 3600 }, { "7d", 1000, 604800 }, { "2w", 1000, 1209600 },
-		{ "5000ms", 1000, 5 }, { "1500ms", 1000, 0 }, { "1500ms", 1, 1500 },
-		{ "5s", 1, 5000 }, { "250", 1, 250 }, { "1M", 1000, 0 }, { "1.5h", 1000, 0 },
-		{ "-1s", 1000, 0 }, { "h", 1000, 0 }, { "", 1000, 0 }, { "1h30m", 1000, 0 },
-		{ "1 h", 1000, 0 }, { "01h", 1000, 0 }, { "99999999999999999999s", 1000, 0 },
-		{ "18446744073709551615w", 1000, 0 },
+		{"90", 1000, 90},
+		{"90s", 1000, 90},
+		{"30m", 1000, 1800},
+		{"1h", 1000, 3600},
+		{"7d", 1000, 604800},
+		{"2w", 1000, 1209600},
+		{"5000ms", 1000, 5},
+		{"1500ms", 1000, 0},
+		{"1500ms", 1, 1500},
+		{"5s", 1, 5000},
+		{"250", 1, 250},
+		{"1M", 1000, 0},
+		{"1.5h", 1000, 0},
+		{"-1s", 1000, 0},
+		{"h", 1000, 0},
+		{"", 1000, 0},
+		{"1h30m", 1000, 0},
+		{"1 h", 1000, 0},
+		{"01h", 1000, 0},
+		{"99999999999999999999s", 1000, 0},
+		{"18446744073709551615w", 1000, 0},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		uint64_t number = 0;
-		bool read = ary_parse_duration(ary_bytes_of(rows[i].text),
-					       rows[i].unit_ms, &number);
+		bool read =
+			ary_parse_duration(ary_bytes_of(rows[i].text), rows[i].unit_ms, &number);
 
 		if (read != (rows[i].number > 0) || number != rows[i].number)
 			fail_msg("'%s' is %" PRIu64, rows[i].text, number);
@@ -64,10 +78,27 @@ TEST(lengths_of_time_may_have_a_unit)
 TEST(what_is_no_number_is_refused)
 {
 	static const char *const texts[] = {
-		"", "-1", "+1", " 1", "1 ", "1\n", "01", "00", "0x10", "1e3", "1.0", "a", "1a",
-		"18446744073709551616", "18446744073709551620", "28446744073709551615",
-		"99999999999999999999", "100000000000000000000000000000000000000000",
-		"\xd9\xa3", "/", ":",
+		"",
+		"-1",
+		"+1",
+		" 1",
+		"1 ",
+		"1\n",
+		"01",
+		"00",
+		"0x10",
+		"1e3",
+		"1.0",
+		"a",
+		"1a",
+		"18446744073709551616",
+		"18446744073709551620",
+		"28446744073709551615",
+		"99999999999999999999",
+		"100000000000000000000000000000000000000000",
+		"\xd9\xa3",
+		"/",
+		":",
 	};
 	uint64_t value = UNTOUCHED;
 
@@ -75,7 +106,7 @@ TEST(what_is_no_number_is_refused)
 		assert_false(ary_parse_u64(ary_bytes_of(texts[i]), &value));
 		assert_false(ary_parse_size(ary_bytes_of(texts[i]), &value));
 	}
-	assert_false(ary_parse_u64((struct ary_bytes){ (const uint8_t *)"1\0", 2 }, &value));
+	assert_false(ary_parse_u64((struct ary_bytes){(const uint8_t *)"1\0", 2}, &value));
 	assert_int_equal(value, UNTOUCHED);
 }
 
@@ -83,7 +114,7 @@ TEST(only_the_bytes_given_are_read)
 {
 	uint64_t value = 0;
 
-	assert_true(ary_parse_u64((struct ary_bytes){ (const uint8_t *)"1234", 2 }, &value));
+	assert_true(ary_parse_u64((struct ary_bytes){(const uint8_t *)"1234", 2}, &value));
 	assert_int_equal(value, 12);
 }
 
@@ -108,9 +139,26 @@ TEST(sizes_have_suffixes)
 TEST(sizes_that_are_none_are_refused)
 {
 	static const char *const texts[] = {
-		"k", "kiB", "iB", "1iB", "1B", "1kB", "1ki", "1kk", "1kMiB", "1 k", "k1", "1E",
-		"01k", "-1k", "1k ", "17179869184G", "18014398509481984k", "18446744073709551615k",
-		"18446744073709551616k", "16384P",
+		"k",
+		"kiB",
+		"iB",
+		"1iB",
+		"1B",
+		"1kB",
+		"1ki",
+		"1kk",
+		"1kMiB",
+		"1 k",
+		"k1",
+		"1E",
+		"01k",
+		"-1k",
+		"1k ",
+		"17179869184G",
+		"18014398509481984k",
+		"18446744073709551615k",
+		"18446744073709551616k",
+		"16384P",
 	};
 	uint64_t value = UNTOUCHED;
 
@@ -122,7 +170,7 @@ TEST(sizes_that_are_none_are_refused)
 
 TEST(hex_goes_there_and_back)
 {
-	static const uint32_t values[] = { 0, 1, 0x9f1c03aa, 0x01234567, 0x89abcdef, UINT32_MAX };
+	static const uint32_t values[] = {0, 1, 0x9f1c03aa, 0x01234567, 0x89abcdef, UINT32_MAX};
 	uint8_t digits[8];
 
 	ary_format_hex32(0x09abcdef, digits);
@@ -138,7 +186,7 @@ TEST(hex_goes_there_and_back)
 
 TEST(hex_of_other_characters_is_refused)
 {
-	static const char bad[] = { 'A', 'F', 'g', 'G', '/', ':', '`', '@', ' ', '-', 'x', '\0' };
+	static const char bad[] = {'A', 'F', 'g', 'G', '/', ':', '`', '@', ' ', '-', 'x', '\0'};
 	uint32_t value = UNTOUCHED;
 
 	for (size_t at = 0; at < 8; at++) {
@@ -161,7 +209,7 @@ static void check_written(uint64_t number)
 
 	assert_int_equal(size, snprintf(expected, sizeof(expected), "%" PRIu64, number));
 	assert_memory_equal(digits, expected, size);
-	assert_true(ary_parse_u64((struct ary_bytes){ digits, size }, &value));
+	assert_true(ary_parse_u64((struct ary_bytes){digits, size}, &value));
 	assert_true(value == number);
 }
 

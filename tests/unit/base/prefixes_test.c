@@ -90,7 +90,9 @@ TEST(any_three_prefixes_in_any_order)
 {
 	for (size_t i = 0; i < (size_t)STRINGS * STRINGS * STRINGS; i++) {
 		const size_t added[ADDED] = {
-			i % STRINGS, i / STRINGS % STRINGS, i / STRINGS / STRINGS,
+			i % STRINGS,
+			i / STRINGS % STRINGS,
+			i / STRINGS / STRINGS,
 		};
 		const size_t turned[ADDED] = {added[2], added[0], added[1]};
 		struct ary_prefixes set = {.count = 0}, same = {.count = 0};

@@ -18,7 +18,7 @@ TEST(each_status_has_a_name_and_a_text)
 
 TEST(fail_fills_the_error_and_answers_the_status)
 {
-	struct ary_error err = { .os_errno = 7 };
+	struct ary_error err = {.os_errno = 7};
 
 	assert_int_equal(ary_fail(&err, ARY_CORRUPT, "line %d of %s", 3, "a.log"), ARY_CORRUPT);
 	assert_int_equal(err.status, ARY_CORRUPT);
@@ -39,11 +39,11 @@ TEST(errno_gives_the_status_and_the_reason)
 		int os_errno;
 		enum ary_status status;
 	} rows[] = {
-		{ ENOSPC, ARY_NO_SPACE }, { EDQUOT, ARY_NO_SPACE }, { EFBIG, ARY_NO_SPACE },
-		{ ENOENT, ARY_NOT_FOUND }, { EEXIST, ARY_EXISTS }, { ENOMEM, ARY_NO_MEMORY },
-		{ EMFILE, ARY_BUSY }, { ENFILE, ARY_BUSY }, { EIO, ARY_IO }, { EACCES, ARY_IO },
-		{ ENOTSUP, ARY_UNSUPPORTED }, { EINVAL, ARY_IO },
-		{ 99999, ARY_IO },
+		{ENOSPC, ARY_NO_SPACE},	 {EDQUOT, ARY_NO_SPACE},     {EFBIG, ARY_NO_SPACE},
+		{ENOENT, ARY_NOT_FOUND}, {EEXIST, ARY_EXISTS},	     {ENOMEM, ARY_NO_MEMORY},
+		{EMFILE, ARY_BUSY},	 {ENFILE, ARY_BUSY},	     {EIO, ARY_IO},
+		{EACCES, ARY_IO},	 {ENOTSUP, ARY_UNSUPPORTED}, {EINVAL, ARY_IO},
+		{99999, ARY_IO},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -115,7 +115,7 @@ TEST(text_is_one_line)
 
 TEST(cut_never_splits_a_character)
 {
-	static const char *const characters[] = { "\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\x98\x80" };
+	static const char *const characters[] = {"\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\x98\x80"};
 	char text[600];
 
 	for (size_t i = 0; i < 3; i++) {

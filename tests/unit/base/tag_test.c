@@ -13,8 +13,8 @@ enum { UNTOUCHED = 12345, TEXTS = 200000 };
 TEST(the_forms_of_proxies_are_read)
 {
 	static const char *const texts[] = {
-		"17", "17-gzip", "17--gzip", "17;gzip", "17/gzip", "17-br", "17--br", "17-zstd",
-		"17-deflate",
+		"17",	 "17-gzip", "17--gzip", "17;gzip",    "17/gzip",
+		"17-br", "17--br",  "17-zstd",	"17-deflate",
 	};
 
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
@@ -28,9 +28,11 @@ TEST(the_forms_of_proxies_are_read)
 TEST(other_tags_are_not_ours)
 {
 	static const char *const texts[] = {
-		"", "-", "-gzip", "gzip", "abc", "017", "017-gzip", "+17", "17-", "17--", "17-gz",
-		"17-gzipx", "17-1a2b", "17---gzip", "17gzip", "17 gzip", "17-gzip-", "17-;gzip",
-		"17.gzip", "18446744073709551616-gzip", "17-GZIP",
+		"",	   "-",	       "-gzip",	   "gzip",	"abc",
+		"017",	   "017-gzip", "+17",	   "17-",	"17--",
+		"17-gz",   "17-gzipx", "17-1a2b",  "17---gzip", "17gzip",
+		"17 gzip", "17-gzip-", "17-;gzip", "17.gzip",	"18446744073709551616-gzip",
+		"17-GZIP",
 	};
 	uint64_t seq = UNTOUCHED;
 
@@ -45,7 +47,7 @@ TEST(other_tags_are_not_ours)
  * separator may follow. */
 TEST(whatever_is_read_begins_with_its_number)
 {
-	static const char *const pieces[] = {"0",  "1", "29",	"-",  "--",
+	static const char *const pieces[] = {"0", "1", "29",   "-",  "--",
 					     ";", "/", "gzip", "br", "x"};
 	uint32_t random = 1;
 	unsigned found = 0;

@@ -15,9 +15,9 @@ struct sample {
 /* Both ways to ask must agree: about all bytes, and about one after the other. */
 static bool is_valid(const void *data, size_t size)
 {
-	bool valid = ary_utf8_valid((struct ary_bytes){ data, size });
+	bool valid = ary_utf8_valid((struct ary_bytes){data, size});
 	const uint8_t *bytes = data;
-	struct ary_utf8 utf8 = { 0 };
+	struct ary_utf8 utf8 = {0};
 	bool taken = true;
 
 	for (size_t i = 0; i < size && taken; i++)
@@ -42,11 +42,18 @@ static void assert_valid_behind_letters(struct sample sample, bool expected)
 TEST(valid_texts_are_accepted)
 {
 	static const struct sample samples[] = {
-		SAMPLE(""), SAMPLE("plain"), SAMPLE("\0"), SAMPLE("\x7f"),
-		SAMPLE("\xc2\x80"), SAMPLE("\xdf\xbf"),
-		SAMPLE("\xe0\xa0\x80"), SAMPLE("\xed\x9f\xbf"), SAMPLE("\xee\x80\x80"),
+		SAMPLE(""),
+		SAMPLE("plain"),
+		SAMPLE("\0"),
+		SAMPLE("\x7f"),
+		SAMPLE("\xc2\x80"),
+		SAMPLE("\xdf\xbf"),
+		SAMPLE("\xe0\xa0\x80"),
+		SAMPLE("\xed\x9f\xbf"),
+		SAMPLE("\xee\x80\x80"),
 		SAMPLE("\xef\xbf\xbf"),
-		SAMPLE("\xf0\x90\x80\x80"), SAMPLE("\xf4\x8f\xbf\xbf"),
+		SAMPLE("\xf0\x90\x80\x80"),
+		SAMPLE("\xf4\x8f\xbf\xbf"),
 		SAMPLE("na\xc3\xafve \xe2\x82\xac \xf0\x9f\x98\x80"),
 	};
 
@@ -57,14 +64,30 @@ TEST(valid_texts_are_accepted)
 TEST(invalid_texts_are_refused)
 {
 	static const struct sample samples[] = {
-		SAMPLE("\x80"), SAMPLE("\xbf"), SAMPLE("\xfe"), SAMPLE("\xff"),
+		SAMPLE("\x80"),
+		SAMPLE("\xbf"),
+		SAMPLE("\xfe"),
+		SAMPLE("\xff"),
 		SAMPLE("\xf8\x88\x80\x80\x80"),
-		SAMPLE("\xc0\x80"), SAMPLE("\xc1\xbf"), SAMPLE("\xe0\x80\x80"),   /* overlong */
-		SAMPLE("\xe0\x9f\xbf"), SAMPLE("\xf0\x80\x80\x80"), SAMPLE("\xf0\x8f\xbf\xbf"),
-		SAMPLE("\xed\xa0\x80"), SAMPLE("\xed\xbf\xbf"),                   /* surrogates */
-		SAMPLE("\xf4\x90\x80\x80"), SAMPLE("\xf5\x80\x80\x80"),           /* too great */
-		SAMPLE("\xc3" "a"), SAMPLE("\xe2\x82" "a"), SAMPLE("\xe2" "ab"),  /* broken off */
-		SAMPLE("\xf0\x9f\x98" "a"), SAMPLE("\xc3\xc3\xa9"),
+		SAMPLE("\xc0\x80"),
+		SAMPLE("\xc1\xbf"),
+		SAMPLE("\xe0\x80\x80"), /* overlong */
+		SAMPLE("\xe0\x9f\xbf"),
+		SAMPLE("\xf0\x80\x80\x80"),
+		SAMPLE("\xf0\x8f\xbf\xbf"),
+		SAMPLE("\xed\xa0\x80"),
+		SAMPLE("\xed\xbf\xbf"), /* surrogates */
+		SAMPLE("\xf4\x90\x80\x80"),
+		SAMPLE("\xf5\x80\x80\x80"), /* too great */
+		SAMPLE("\xc3"
+		       "a"),
+		SAMPLE("\xe2\x82"
+		       "a"),
+		SAMPLE("\xe2"
+		       "ab"), /* broken off */
+		SAMPLE("\xf0\x9f\x98"
+		       "a"),
+		SAMPLE("\xc3\xc3\xa9"),
 	};
 
 	for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++)
@@ -74,7 +97,9 @@ TEST(invalid_texts_are_refused)
 TEST(text_cut_within_a_character_is_refused)
 {
 	static const struct sample samples[] = {
-		SAMPLE("\xc3\xa9"), SAMPLE("\xe2\x82\xac"), SAMPLE("\xf0\x9f\x98\x80"),
+		SAMPLE("\xc3\xa9"),
+		SAMPLE("\xe2\x82\xac"),
+		SAMPLE("\xf0\x9f\x98\x80"),
 	};
 
 	for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++) {
@@ -87,7 +112,7 @@ TEST(text_cut_within_a_character_is_refused)
 /* Writes CODE as UTF-8 would have it, also where UTF-8 forbids it; answers the size. */
 static size_t encode(uint32_t code, uint8_t out[4])
 {
-	static const uint8_t marks[] = { 0, 0, 0xc0, 0xe0, 0xf0 };
+	static const uint8_t marks[] = {0, 0, 0xc0, 0xe0, 0xf0};
 	size_t size = code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
 
 	for (size_t i = size - 1; i > 0; i--, code >>= 6)

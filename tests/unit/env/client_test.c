@@ -103,7 +103,9 @@ TEST(other_end_of_a_pair_stands_for_the_client)
 /* Only the machine itself has loopback addresses, so a stranger is made from a pair. */
 TEST(stranger_is_not_believed)
 {
-	struct sockaddr_un name = {.sun_family = AF_UNIX, .sun_path = "\0" "203.0.113.9#test"};
+	struct sockaddr_un name = {.sun_family = AF_UNIX,
+				   .sun_path = "\0"
+					       "203.0.113.9#test"};
 	int pair[2];
 
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);

@@ -67,7 +67,7 @@ static void leave_each(void *context)
 	while (!atomic_load(&given->ends)) {
 		struct ary_flight *flight = atomic_exchange(&given->flight, NULL);
 
-		if (flight)
+		if (flight != NULL)
 			ary_flight_leave(flight);
 	}
 }

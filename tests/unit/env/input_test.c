@@ -132,7 +132,7 @@ TEST(pipe_is_read_once)
 TEST(what_cannot_be_read_is_refused)
 {
 	struct ary_input *input = NULL;
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 	char path[TMPDIR_PATH_BYTES];
 	uint64_t bytes;
 

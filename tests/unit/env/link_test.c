@@ -35,12 +35,14 @@ static void open_session(struct other *other, const struct ary_link_key *its_key
 	assert_int_equal(gnutls_init(&other->session, GNUTLS_CLIENT), 0);
 	assert_int_equal(gnutls_priority_set_direct(
 				 other->session, "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK",
-				 NULL), 0);
+				 NULL),
+			 0);
 	assert_int_equal(gnutls_psk_allocate_client_credentials(&other->credentials), 0);
-	assert_int_equal(gnutls_psk_set_client_credentials(other->credentials, "aryavarth",
-							   &secret, GNUTLS_PSK_KEY_RAW), 0);
-	assert_int_equal(gnutls_credentials_set(other->session, GNUTLS_CRD_PSK,
-						other->credentials), 0);
+	assert_int_equal(gnutls_psk_set_client_credentials(other->credentials, "aryavarth", &secret,
+							   GNUTLS_PSK_KEY_RAW),
+			 0);
+	assert_int_equal(gnutls_credentials_set(other->session, GNUTLS_CRD_PSK, other->credentials),
+			 0);
 	gnutls_transport_set_int(other->session, other->fd);
 }
 

@@ -21,23 +21,23 @@ TEST(address_forms_are_parsed)
 		const char *host;
 		uint16_t port;
 	} rows[] = {
-		{ "4000", "127.0.0.1", 4000 },
-		{ "0", "127.0.0.1", 0 },
-		{ ":8080", "127.0.0.1", 8080 },
-		{ "65535", "127.0.0.1", 65535 },
-		{ "0.0.0.0:80", "0.0.0.0", 80 },
-		{ "localhost:8080", "localhost", 8080 },
-		{ "my-host.example.org:1", "my-host.example.org", 1 },
-		{ "[::1]:4000", "::1", 4000 },
-		{ "[::]:0", "::", 0 },
-		{ "[fe80::1%lo]:1", "fe80::1%lo", 1 },
-		{ "[localhost]:1", "localhost", 1 },
-		{ "a23456789012345678901234567890123456789012345678901234567890123:1",
-		  "a23456789012345678901234567890123456789012345678901234567890123", 1 },
+		{"4000", "127.0.0.1", 4000},
+		{"0", "127.0.0.1", 0},
+		{":8080", "127.0.0.1", 8080},
+		{"65535", "127.0.0.1", 65535},
+		{"0.0.0.0:80", "0.0.0.0", 80},
+		{"localhost:8080", "localhost", 8080},
+		{"my-host.example.org:1", "my-host.example.org", 1},
+		{"[::1]:4000", "::1", 4000},
+		{"[::]:0", "::", 0},
+		{"[fe80::1%lo]:1", "fe80::1%lo", 1},
+		{"[localhost]:1", "localhost", 1},
+		{"a23456789012345678901234567890123456789012345678901234567890123:1",
+		 "a23456789012345678901234567890123456789012345678901234567890123", 1},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		struct ary_address address = { 0 };
+		struct ary_address address = {0};
 		struct ary_error err;
 
 		if (ary_address_parse(rows[i].text, &address, &err) != ARY_OK)
@@ -50,17 +50,43 @@ TEST(address_forms_are_parsed)
 TEST(what_is_no_address_is_refused)
 {
 	static const char *const texts[] = {
-		"", ":", "::80", ":x", "[]:80", "host", "host:", "host:http", "host:-1", "host:+1",
-		"host:65536", "65536", "-1", "host:080", "host: 80", "ho st:80", " host:80", "::1",
-		"::1:80", "[::1]", "[::1]80", "[::1]:", "[::1", "[::1]:80x", "http://host:80",
-		"host/x:80", "a:b:80", "h\nost:1", "h\xc3\xb6st:1", "h\x7f:1",
+		"",
+		":",
+		"::80",
+		":x",
+		"[]:80",
+		"host",
+		"host:",
+		"host:http",
+		"host:-1",
+		"host:+1",
+		"host:65536",
+		"65536",
+		"-1",
+		"host:080",
+		"host: 80",
+		"ho st:80",
+		" host:80",
+		"::1",
+		"::1:80",
+		"[::1]",
+		"[::1]80",
+		"[::1]:",
+		"[::1",
+		"[::1]:80x",
+		"http://host:80",
+		"host/x:80",
+		"a:b:80",
+		"h\nost:1",
+		"h\xc3\xb6st:1",
+		"h\x7f:1",
 		"18446744073709551617",
 		"a234567890123456789012345678901234567890123456789012345678901234:1",
 	};
 
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-		struct ary_address address = { .host = "untouched", .port = 7 };
-		struct ary_error err = { 0 };
+		struct ary_address address = {.host = "untouched", .port = 7};
+		struct ary_error err = {0};
 
 		if (ary_address_parse(texts[i], &address, &err) != ARY_INVALID)
 			fail_msg("'%s' is not refused", texts[i]);
@@ -77,10 +103,11 @@ TEST(loopback_is_told_from_the_rest)
 		"127.0.0.1", "127.255.255.254", "::1", "0:0:0:0:0:0:0:1", "localhost", "LocalHost",
 	};
 	static const char *const far[] = {
-		"0.0.0.0", "::", "128.0.0.1", "126.255.255.255", "10.0.0.1", "::2", "fe80::1",
-		"localhost.example.org", "example.org",
+		"0.0.0.0",     "::",  "128.0.0.1", "126.255.255.255",
+		"10.0.0.1",    "::2", "fe80::1",   "localhost.example.org",
+		"example.org",
 	};
-	struct ary_address address = { 0 };
+	struct ary_address address = {0};
 
 	for (size_t i = 0; i < sizeof(near) / sizeof(near[0]); i++) {
 		snprintf(address.host, sizeof(address.host), "%s", near[i]);
@@ -95,7 +122,7 @@ TEST(loopback_is_told_from_the_rest)
 /* Listens on HOST:PORT; answers the descriptor, and where in BOUND. */
 static int listen_on(const char *host, uint16_t port, struct ary_address *bound)
 {
-	struct ary_address address = { .port = port };
+	struct ary_address address = {.port = port};
 	struct ary_error err;
 	int fd = -1;
 
@@ -110,7 +137,7 @@ static int connect_to(uint16_t port)
 	struct sockaddr_in peer = {
 		.sin_family = AF_INET,
 		.sin_port = htons(port),
-		.sin_addr = { htonl(INADDR_LOOPBACK) },
+		.sin_addr = {htonl(INADDR_LOOPBACK)},
 	};
 	int fd = socket(AF_INET, SOCK_STREAM, 0);
 
@@ -121,7 +148,7 @@ static int connect_to(uint16_t port)
 
 static int accept_from(int fd)
 {
-	struct pollfd waiting = { .fd = fd, .events = POLLIN };
+	struct pollfd waiting = {.fd = fd, .events = POLLIN};
 	int accepted;
 
 	assert_int_equal(poll(&waiting, 1, 10000), 1);
@@ -132,7 +159,7 @@ static int accept_from(int fd)
 
 TEST(chosen_port_is_answered_and_works)
 {
-	struct ary_address bound = { 0 };
+	struct ary_address bound = {0};
 	int fd = listen_on("127.0.0.1", 0, &bound);
 	int client;
 
@@ -158,7 +185,7 @@ TEST(socket_neither_blocks_nor_is_inherited)
 
 TEST(name_is_bound_to_a_numeric_address)
 {
-	struct ary_address bound = { 0 };
+	struct ary_address bound = {0};
 	int fd = listen_on("localhost", 0, &bound);
 
 	assert_true(ary_address_is_loopback(&bound));
@@ -168,7 +195,7 @@ TEST(name_is_bound_to_a_numeric_address)
 
 static bool has_ipv6(void)
 {
-	struct sockaddr_in6 self = { .sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT };
+	struct sockaddr_in6 self = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
 	int fd = socket(AF_INET6, SOCK_STREAM, 0);
 	bool has = fd >= 0 && bind(fd, (struct sockaddr *)&self, sizeof(self)) == 0;
 
@@ -178,7 +205,7 @@ static bool has_ipv6(void)
 
 TEST(ipv6_leaves_the_port_of_ipv4_alone)
 {
-	struct ary_address bound = { 0 };
+	struct ary_address bound = {0};
 	struct ary_address other;
 	int v4;
 	int v6;
@@ -195,8 +222,8 @@ TEST(ipv6_leaves_the_port_of_ipv4_alone)
 
 TEST(all_addresses_are_those_of_ipv4_and_ipv6)
 {
-	struct sockaddr_in6 self = { .sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT };
-	struct ary_address bound = { 0 };
+	struct sockaddr_in6 self = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+	struct ary_address bound = {0};
 	struct ary_error err;
 	int fd = listen_on("0.0.0.0", 0, &bound);
 	int client;
@@ -219,11 +246,11 @@ TEST(all_addresses_are_those_of_ipv4_and_ipv6)
 TEST(taken_port_is_refused_by_name)
 {
 	struct ary_address bound;
-	struct ary_address unused = { .host = "untouched" };
+	struct ary_address unused = {.host = "untouched"};
 	int fd = listen_on("127.0.0.1", 0, &bound);
 	int second = -1;
 	char port[8];
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 
 	assert_int_equal(ary_net_listen(&bound, &second, &unused, &err), ARY_IO);
 	assert_int_equal(err.os_errno, EADDRINUSE);
@@ -253,12 +280,12 @@ TEST(port_is_free_again_at_once)
 TEST(address_that_is_not_here_is_refused)
 {
 	/* From the range for documentation (RFC 5737), and on an interface that no machine has. */
-	static const char *const hosts[] = { "192.0.2.1", "fe80::1%no/interface" };
+	static const char *const hosts[] = {"192.0.2.1", "fe80::1%no/interface"};
 
 	for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
-		struct ary_address address = { 0 };
+		struct ary_address address = {0};
 		struct ary_address bound;
-		struct ary_error err = { 0 };
+		struct ary_error err = {0};
 		int fd = -1;
 
 		snprintf(address.host, sizeof(address.host), "%s", hosts[i]);
@@ -327,9 +354,9 @@ TEST(accepting_takes_what_waits)
 {
 	struct ary_address bound;
 	int fd = listen_on("127.0.0.1", 0, &bound);
-	struct pollfd waiting = { .fd = fd, .events = POLLIN };
+	struct pollfd waiting = {.fd = fd, .events = POLLIN};
 	struct rlimit limit;
-	struct rlimit none = { 0 };
+	struct rlimit none = {0};
 	int accepted = -1;
 	int clients[2];
 
@@ -358,7 +385,7 @@ TEST(descriptor_limit_is_raised_to_the_hard_one)
 	struct rlimit limit;
 
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
-	limit = (struct rlimit){ .rlim_cur = 20, .rlim_max = before.rlim_max };
+	limit = (struct rlimit){.rlim_cur = 20, .rlim_max = before.rlim_max};
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
 	assert_true(ary_net_raise_fd_limit() == before.rlim_max);
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);

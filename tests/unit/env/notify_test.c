@@ -15,7 +15,7 @@
 /* Listens as a service manager does. NAME is as in NOTIFY_SOCKET. */
 static int listen_at(const char *name)
 {
-	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	size_t size = strlen(name);
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
@@ -24,7 +24,8 @@ static int listen_at(const char *name)
 	if (*name == '@')
 		address.sun_path[0] = '\0';
 	assert_int_equal(bind(fd, (struct sockaddr *)&address,
-			      (socklen_t)(offsetof(struct sockaddr_un, sun_path) + size)), 0);
+			      (socklen_t)(offsetof(struct sockaddr_un, sun_path) + size)),
+			 0);
 	assert_int_equal(setenv("NOTIFY_SOCKET", name, 1), 0);
 	return fd;
 }

@@ -38,7 +38,7 @@ static void assert_holds(struct ary_dir *dir, const char *name, const char *text
 static void assert_open_fails(const char *path, bool create, enum ary_status expected)
 {
 	struct ary_dir *dir = NULL;
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 
 	assert_int_equal(ary_dir_open(ary_env_posix(), path, create, &dir, &err), expected);
 	assert_null(dir);
@@ -72,13 +72,13 @@ TEST(only_the_last_component_is_created)
 	char path[TMPDIR_PATH_BYTES];
 
 	assert_open_fails(tmpdir_join(&fixture->tmpdir, "a/b", path), true, ARY_NOT_FOUND);
-	assert_int_equal(ary_dir_open(ary_env_posix(),
-				      tmpdir_join(&fixture->tmpdir, "a//", path), true, &dir,
-				      NULL), ARY_OK);
+	assert_int_equal(ary_dir_open(ary_env_posix(), tmpdir_join(&fixture->tmpdir, "a//", path),
+				      true, &dir, NULL),
+			 ARY_OK);
 	ary_dir_close(dir);
-	assert_int_equal(ary_dir_open(ary_env_posix(),
-				      tmpdir_join(&fixture->tmpdir, "a/b", path), true, &dir,
-				      NULL), ARY_OK);
+	assert_int_equal(ary_dir_open(ary_env_posix(), tmpdir_join(&fixture->tmpdir, "a/b", path),
+				      true, &dir, NULL),
+			 ARY_OK);
 	ary_dir_close(dir);
 }
 
@@ -116,14 +116,14 @@ TEST(what_is_no_directory_is_refused)
 TEST(symbolic_link_is_refused)
 {
 	struct tmpdir_open *fixture = *state;
-	static const char *const names[] = { "link", "link/", "link//" };
+	static const char *const names[] = {"link", "link/", "link//"};
 	char path[TMPDIR_PATH_BYTES];
 
 	assert_int_equal(mkdir(tmpdir_join(&fixture->tmpdir, "real", path), 0700), 0);
 	assert_int_equal(symlink("real", tmpdir_join(&fixture->tmpdir, "link", path)), 0);
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		struct ary_dir *dir = NULL;
-		struct ary_error err = { 0 };
+		struct ary_error err = {0};
 
 		tmpdir_join(&fixture->tmpdir, names[i], path);
 		assert_open_fails(path, true, ARY_IO);
@@ -158,7 +158,7 @@ TEST(listing_gives_every_name_once)
 	create_file(fixture->dir, ".hidden", "");
 	create_file(fixture->dir, "cc", "");
 	for (int i = 0; i < 2; i++) {
-		struct names names = { .visits_max = 100 };
+		struct names names = {.visits_max = 100};
 
 		assert_int_equal(ary_dir_list(fixture->dir, note_name, &names, NULL), ARY_OK);
 		assert_int_equal(names.visits, 3);
@@ -171,7 +171,7 @@ TEST(listing_gives_every_name_once)
 TEST(listing_ends_when_asked)
 {
 	struct tmpdir_open *fixture = *state;
-	struct names names = { .visits_max = 1 };
+	struct names names = {.visits_max = 1};
 
 	create_file(fixture->dir, "aa", "");
 	create_file(fixture->dir, "bb", "");
@@ -182,7 +182,7 @@ TEST(listing_ends_when_asked)
 TEST(empty_directory_has_no_names)
 {
 	struct tmpdir_open *fixture = *state;
-	struct names names = { .visits_max = 100 };
+	struct names names = {.visits_max = 100};
 
 	assert_int_equal(ary_dir_list(fixture->dir, note_name, &names, NULL), ARY_OK);
 	assert_int_equal(names.visits, 0);
@@ -191,8 +191,8 @@ TEST(empty_directory_has_no_names)
 TEST(rename_replaces)
 {
 	struct tmpdir_open *fixture = *state;
-	struct names names = { .visits_max = 100 };
-	struct ary_error err = { 0 };
+	struct names names = {.visits_max = 100};
+	struct ary_error err = {0};
 
 	create_file(fixture->dir, "old", "old");
 	create_file(fixture->dir, "new", "new");
@@ -208,8 +208,8 @@ TEST(rename_replaces)
 TEST(unlink_removes)
 {
 	struct tmpdir_open *fixture = *state;
-	struct names names = { .visits_max = 100 };
-	struct ary_error err = { 0 };
+	struct names names = {.visits_max = 100};
+	struct ary_error err = {0};
 
 	create_file(fixture->dir, "gone", "");
 	assert_int_equal(ary_dir_unlink(fixture->dir, "gone", NULL), ARY_OK);

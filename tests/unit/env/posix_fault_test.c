@@ -23,11 +23,11 @@ enum { FOR_EVER = 1 << 30 };
 
 /* How the next calls go. */
 struct plan {
-	int good;         /* calls that work before others fail */
-	int failures;     /* how many fail then */
-	int os_errno;     /* with what; 0: they transfer nothing */
+	int good;	  /* calls that work before others fail */
+	int failures;	  /* how many fail then */
+	int os_errno;	  /* with what; 0: they transfer nothing */
 	size_t bytes_max; /* that a call transfers; 0: all it is asked for */
-	int calls;        /* that were made */
+	int calls;	  /* that were made */
 };
 
 static struct plan plan;
@@ -172,16 +172,19 @@ TEST(interrupted_calls_are_made_again)
 	size_t size;
 
 	for (int good = 0; good < 4; good++) {
-		plan = (struct plan){.bytes_max = 3, .good = good, .failures = 5,
+		plan = (struct plan){.bytes_max = 3,
+				     .good = good,
+				     .failures = 5,
 				     .os_errno = EINTR};
 		assert_int_equal(ary_file_read_at(file, 0, got, 10, &size, NULL), ARY_OK);
 		assert_int_equal(size, 10);
 		assert_memory_equal(got, "0123456789", 10);
 		assert_int_equal(plan.calls, 9);
-		plan = (struct plan){.bytes_max = 3, .good = good, .failures = 5,
+		plan = (struct plan){.bytes_max = 3,
+				     .good = good,
+				     .failures = 5,
 				     .os_errno = EINTR};
-		assert_int_equal(ary_file_write_at(file, 0, "0123456789", 10, &size, NULL),
-				 ARY_OK);
+		assert_int_equal(ary_file_write_at(file, 0, "0123456789", 10, &size, NULL), ARY_OK);
 		assert_int_equal(size, 10);
 		assert_int_equal(plan.calls, 9);
 		expect_file("0123456789");
@@ -210,16 +213,22 @@ TEST(failed_write_says_what_was_taken)
 	static const struct {
 		int os_errno;
 		enum ary_status status;
-	} rows[] = {{EIO, ARY_IO}, {ENOSPC, ARY_NO_SPACE}, {EDQUOT, ARY_NO_SPACE},
-		    {EFBIG, ARY_NO_SPACE}, {0, ARY_IO}};
+	} rows[] = {{EIO, ARY_IO},
+		    {ENOSPC, ARY_NO_SPACE},
+		    {EDQUOT, ARY_NO_SPACE},
+		    {EFBIG, ARY_NO_SPACE},
+		    {0, ARY_IO}};
 	size_t written;
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		for (int good = 0; good < 3; good++) {
-			plan = (struct plan){.good = good, .bytes_max = 4, .failures = 1,
+			plan = (struct plan){.good = good,
+					     .bytes_max = 4,
+					     .failures = 1,
 					     .os_errno = rows[i].os_errno};
 			assert_int_equal(ary_file_write_at(file, 0, "ABCDEFGHIJ", 10, &written,
-							   NULL), rows[i].status);
+							   NULL),
+					 rows[i].status);
 			assert_int_equal(written, good * 4);
 			assert_int_equal(plan.calls, good + 1);
 		}

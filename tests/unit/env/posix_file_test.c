@@ -50,11 +50,11 @@ static void assert_size(struct ary_file *file, uint64_t expected)
 	assert_true(size == expected);
 }
 
-static void assert_refused(struct tmpdir_open *fixture, const char *name,
-			   enum ary_open_mode mode, enum ary_status expected)
+static void assert_refused(struct tmpdir_open *fixture, const char *name, enum ary_open_mode mode,
+			   enum ary_status expected)
 {
 	struct ary_file *file = NULL;
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 
 	assert_int_equal(ary_file_open(fixture->dir, name, mode, &file, &err), expected);
 	assert_null(file);
@@ -171,7 +171,7 @@ TEST(file_for_reading_cannot_be_written)
 {
 	struct ary_file *file;
 	size_t written = 99;
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 
 	create_empty(*state, "f");
 	file = open_file(*state, "f", ARY_OPEN_READ);
@@ -191,13 +191,13 @@ TEST(short_write_says_how_much_was_taken)
 	struct rlimit limit;
 	char data[300];
 	size_t written = 0;
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 	enum ary_status status;
 
 	memset(data, 'x', sizeof(data));
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
 	signal(SIGXFSZ, SIG_IGN);
-	limit = (struct rlimit){ .rlim_cur = 1000, .rlim_max = before.rlim_max };
+	limit = (struct rlimit){.rlim_cur = 1000, .rlim_max = before.rlim_max};
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
 	status = ary_file_write_at(file, 900, data, sizeof(data), &written, &err);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);

@@ -40,7 +40,7 @@ static const char *tell_holder(char out[HOLDER_BYTES])
 static void assert_locked_by(struct tmpdir_open *fixture, pid_t pid)
 {
 	struct ary_file *lock = NULL;
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 	char expected[64];
 
 	assert_int_equal(ary_dir_lock(fixture->dir, "LOCK", fixture->dir, &lock, &err), ARY_LOCKED);
@@ -158,7 +158,7 @@ TEST(longer_old_contents_do_not_stay)
 /* The system knows the process, where it lists its locks. */
 TEST(holder_without_its_id_in_the_file_is_told)
 {
-	static const char *const contents[] = { "", "12", "abc\n", "-1\n", "\n" };
+	static const char *const contents[] = {"", "12", "abc\n", "-1\n", "\n"};
 	struct tmpdir_open *fixture = *state;
 	struct ary_file *lock = take_lock(fixture);
 	char path[TMPDIR_PATH_BYTES];
@@ -168,7 +168,7 @@ TEST(holder_without_its_id_in_the_file_is_told)
 	tell_holder(holder);
 	for (size_t i = 0; i < sizeof(contents) / sizeof(contents[0]); i++) {
 		struct ary_file *second = NULL;
-		struct ary_error err = { 0 };
+		struct ary_error err = {0};
 		FILE *file = fopen(path, "w");
 
 		assert_non_null(file);
@@ -222,7 +222,7 @@ TEST(shared_lock_keeps_out_holders_and_is_kept_out)
 	struct tmpdir_open *fixture = *state;
 	struct ary_file *lock = take_lock(fixture);
 	struct ary_file *second = NULL;
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 	char expected[64];
 
 	assert_int_equal(ary_dir_lock_shared(fixture->dir, "LOCK", fixture->dir, &second, &err),
@@ -262,7 +262,7 @@ TEST(lock_outlasts_its_file)
 	struct ary_dir *other = open_again(fixture);
 	struct ary_file *lock = take_lock(fixture);
 	struct ary_file *second = NULL;
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 	char path[TMPDIR_PATH_BYTES];
 	char holder[HOLDER_BYTES];
 
@@ -287,11 +287,10 @@ TEST(readers_keep_the_folder_without_a_file)
 	struct tmpdir_open *fixture = *state;
 	struct ary_dir *other = open_again(fixture);
 	struct ary_file *lock = NULL;
-	struct ary_error err = { 0 };
+	struct ary_error err = {0};
 
 	assert_int_equal(ary_dir_lock_shared(other, "LOCK", other, &lock, NULL), ARY_NOT_FOUND);
-	assert_int_equal(ary_dir_lock(fixture->dir, "LOCK", fixture->dir, &lock, &err),
-			 ARY_LOCKED);
+	assert_int_equal(ary_dir_lock(fixture->dir, "LOCK", fixture->dir, &lock, &err), ARY_LOCKED);
 	assert_non_null(strstr(err.text, "which reads it"));
 	ary_dir_close(other);
 	lock = take_lock(fixture);
@@ -310,8 +309,7 @@ TEST(refused_holder_leaves_the_folder)
 
 	assert_true(fd >= 0);
 	assert_int_equal(flock(fd, LOCK_EX | LOCK_NB), 0);
-	assert_int_equal(ary_dir_lock(fixture->dir, "LOCK", fixture->dir, &lock, NULL),
-			 ARY_LOCKED);
+	assert_int_equal(ary_dir_lock(fixture->dir, "LOCK", fixture->dir, &lock, NULL), ARY_LOCKED);
 	assert_int_equal(close(fd), 0);
 	assert_int_equal(ary_dir_lock(other, "LOCK", other, &lock, NULL), ARY_OK);
 	assert_int_equal(ary_file_close(lock, NULL), ARY_OK);

@@ -55,7 +55,7 @@ GROUP(set_up, tear_down);
 /* What CHECK ends with (a status of waitpid), in a process where nobody handles SIGBUS before. */
 static int run(int (*check)(struct scene *scene), struct scene *scene)
 {
-	const struct rlimit none = { 0, 0 };
+	const struct rlimit none = {0, 0};
 	int status;
 	pid_t child = fork();
 
@@ -106,7 +106,7 @@ static bool cut(struct scene *scene, const char *name)
 /* How many bytes a read at OFFSET finds, all of which must be right; else SIZE_MAX. */
 static size_t read_bytes(struct ary_file *file, uint64_t offset)
 {
-	uint8_t got[READ_BYTES] = { 0 };
+	uint8_t got[READ_BYTES] = {0};
 	size_t size = 0;
 
 	if (ary_file_read_at(file, offset, got, sizeof(got), &size, NULL) != ARY_OK)
@@ -146,8 +146,8 @@ static int check_next_map(struct scene *scene)
 {
 	struct ary_file *file = make_file(scene, "broken");
 
-	if (file == NULL || !cut(scene, "broken") ||
-	    read_bytes(file, 3 * scene->page_bytes) != 0 || ary_file_close(file, NULL) != ARY_OK)
+	if (file == NULL || !cut(scene, "broken") || read_bytes(file, 3 * scene->page_bytes) != 0 ||
+	    ary_file_close(file, NULL) != ARY_OK)
 		return 1;
 	file = make_file(scene, "next");
 	if (file == NULL || read_bytes(file, 3 * scene->page_bytes) != READ_BYTES)

@@ -53,8 +53,7 @@ static struct ary_file *make_file(struct scene *scene, const char *name, uint64_
 {
 	struct ary_file *file;
 
-	assert_int_equal(ary_file_open(scene->dir, name, ARY_OPEN_CREATE_NEW, &file, NULL),
-			 ARY_OK);
+	assert_int_equal(ary_file_open(scene->dir, name, ARY_OPEN_CREATE_NEW, &file, NULL), ARY_OK);
 	ary_file_map(file, map_bytes);
 	return file;
 }
@@ -173,8 +172,8 @@ TEST(many_maps_leave_addresses_to_memory)
 		write_pages(scene, files[i], 0, 1);
 		expect(scene, files[i], 10, 100, 100);
 	}
-	void *memory = mmap(NULL, 2 * bytes, PROT_NONE,
-			    MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	void *memory = mmap(NULL, 2 * bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE,
+			    -1, 0);
 
 	assert_true(memory != MAP_FAILED);
 	assert_int_equal(munmap(memory, 2 * bytes), 0);

@@ -33,9 +33,9 @@ TEST(monotonic_clock_never_runs_backwards)
 
 TEST(random_bytes_differ_each_time)
 {
-	uint8_t first[1000] = { 0 };
-	uint8_t second[1000] = { 0 };
-	unsigned seen[256] = { 0 };
+	uint8_t first[1000] = {0};
+	uint8_t second[1000] = {0};
+	unsigned seen[256] = {0};
 	unsigned values = 0;
 
 	assert_int_equal(ary_random(ary_env_posix(), first, sizeof(first), NULL), ARY_OK);
@@ -49,8 +49,8 @@ TEST(random_bytes_differ_each_time)
 
 TEST(random_fills_no_more_than_asked)
 {
-	uint8_t bytes[64] = { 0 };
-	const uint8_t zeroes[32] = { 0 };
+	uint8_t bytes[64] = {0};
+	const uint8_t zeroes[32] = {0};
 
 	assert_int_equal(ary_random(ary_env_posix(), bytes, 32, NULL), ARY_OK);
 	assert_memory_equal(bytes + 32, zeroes, 32);

@@ -26,7 +26,7 @@ GROUP(ignore_broken_pipes, NULL);
 /* Runs COMMAND with INPUT and variable X, and returns its exit status. */
 static int run(const char *command, struct ary_bytes input, const char *x)
 {
-	const char *const variables[] = { x };
+	const char *const variables[] = {x};
 	struct ary_process *process;
 	struct ary_error err;
 
@@ -37,7 +37,7 @@ static int run(const char *command, struct ary_bytes input, const char *x)
 
 TEST(exit_statuses_come_back)
 {
-	const struct ary_bytes none = { NULL, 0 };
+	const struct ary_bytes none = {NULL, 0};
 
 	assert_int_equal(run("true", none, "X=1"), 0);
 	assert_int_equal(run("exit 7", none, "X=1"), 7);
@@ -47,7 +47,7 @@ TEST(exit_statuses_come_back)
 
 TEST(variables_are_added_and_replaced)
 {
-	const struct ary_bytes none = { NULL, 0 };
+	const struct ary_bytes none = {NULL, 0};
 
 	setenv("X", "old", 1);
 	setenv("XY", "other", 1);
@@ -62,17 +62,16 @@ TEST(input_arrives_whole)
 
 	assert_non_null(large);
 	memset(large, 'x', LARGE_BYTES);
-	assert_int_equal(run("test $(wc -c) = 1048576", (struct ary_bytes){ large, LARGE_BYTES },
-			     "X=1"), 0);
+	assert_int_equal(
+		run("test $(wc -c) = 1048576", (struct ary_bytes){large, LARGE_BYTES}, "X=1"), 0);
 	/* What nobody reads is dropped. */
-	assert_int_equal(run("exec <&-; exit 3", (struct ary_bytes){ large, LARGE_BYTES }, "X=1"),
-			 3);
+	assert_int_equal(run("exec <&-; exit 3", (struct ary_bytes){large, LARGE_BYTES}, "X=1"), 3);
 	free(large);
 }
 
 TEST(nothing_else_is_inherited)
 {
-	const struct ary_bytes none = { NULL, 0 };
+	const struct ary_bytes none = {NULL, 0};
 	int open_file = dup(STDERR_FILENO);
 
 	assert_true(open_file > STDERR_FILENO);

@@ -24,7 +24,7 @@ struct shared {
 
 static void init(struct shared *shared)
 {
-	*shared = (struct shared){ 0 };
+	*shared = (struct shared){0};
 	ary_mutex_init(&shared->mutex);
 	ary_cond_init(&shared->cond);
 	ary_rwlock_init(&shared->lock);
@@ -241,7 +241,7 @@ static void open_and_signal(void *context)
 
 TEST(signal_ends_the_longest_wait)
 {
-	static const uint64_t waits_ms[] = { 20000, 3600 * UINT64_C(1000000), UINT64_MAX };
+	static const uint64_t waits_ms[] = {20000, 3600 * UINT64_C(1000000), UINT64_MAX};
 
 	for (size_t i = 0; i < sizeof(waits_ms) / sizeof(waits_ms[0]); i++) {
 		struct ary_thread thread;
@@ -250,7 +250,8 @@ TEST(signal_ends_the_longest_wait)
 		init(&shared);
 		ary_mutex_lock(&shared.mutex);
 		assert_int_equal(ary_thread_start(&thread, "opener", open_and_signal, &shared,
-						  NULL), ARY_OK);
+						  NULL),
+				 ARY_OK);
 		while (!shared.open)
 			assert_true(ary_cond_wait_ms(&shared.cond, &shared.mutex, waits_ms[i]));
 		ary_mutex_unlock(&shared.mutex);
@@ -279,7 +280,7 @@ static void look_at_self(void *context)
 static struct seen look_from_thread(const char *name)
 {
 	struct ary_thread thread;
-	struct seen seen = { 0 };
+	struct seen seen = {0};
 
 	ary_mutex_init(&seen.mutex);
 	ary_mutex_lock(&seen.mutex);
@@ -292,7 +293,7 @@ static struct seen look_from_thread(const char *name)
 
 TEST(signals_are_blocked_in_the_thread_only)
 {
-	static const int signals[] = { SIGTERM, SIGINT, SIGHUP, SIGPIPE, SIGUSR1, SIGALRM };
+	static const int signals[] = {SIGTERM, SIGINT, SIGHUP, SIGPIPE, SIGUSR1, SIGALRM};
 	struct seen seen = look_from_thread("looker");
 	sigset_t here;
 
@@ -314,7 +315,7 @@ TEST(thread_has_its_name_cut_to_fit)
 
 TEST(join_of_what_does_not_run_does_nothing)
 {
-	struct ary_thread thread = { 0 };
+	struct ary_thread thread = {0};
 	struct shared shared;
 
 	ary_thread_join(&thread);

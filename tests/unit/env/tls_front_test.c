@@ -68,9 +68,10 @@ static struct ary_tls_identity *identity_of(const struct certificate *certificat
 	};
 	struct ary_tls_identity *identity;
 
-	if (client_ca)
-		files.client_ca = (struct ary_tls_file){
-			"ca", {client_ca->crt_text.data, client_ca->crt_text.size}};
+	if (client_ca != NULL)
+		files.client_ca =
+			(struct ary_tls_file){"ca",
+					      {client_ca->crt_text.data, client_ca->crt_text.size}};
 	assert_int_equal(ary_tls_identity_create(&files, &identity, NULL), ARY_OK);
 	return identity;
 }
@@ -109,7 +110,7 @@ static int set_up(void **state)
 
 static void stop(struct fixture *fixture)
 {
-	if (!fixture->front)
+	if (fixture->front == NULL)
 		return;
 	ary_tls_front_quiesce(fixture->front);
 	ary_tls_front_stop(fixture->front, TIMEOUT_MS);
@@ -141,11 +142,11 @@ struct client {
 };
 
 struct wish {
-	const char *name;                      /* of the server */
+	const char *name;		       /* of the server */
 	const struct certificate *certificate; /* to show if asked; NULL: none */
-	const char *priority;                  /* what the client speaks; NULL: the usual */
-	size_t record_max;                     /* the longest record that it takes; 0: the usual */
-	bool wants_key;                        /* it asks for a new key before it reads */
+	const char *priority;		       /* what the client speaks; NULL: the usual */
+	size_t record_max;		       /* the longest record that it takes; 0: the usual */
+	bool wants_key;			       /* it asks for a new key before it reads */
 };
 
 /* That the server has told a client. */
@@ -173,18 +174,19 @@ static int try_client(struct fixture *fixture, struct wish wish, struct client *
 	assert_int_equal(gnutls_certificate_allocate_credentials(&out->credentials), 0);
 	assert_int_equal(gnutls_certificate_set_x509_trust(out->credentials, &fixture->ca.crt, 1),
 			 1);
-	if (certificate) {
+	if (certificate != NULL) {
 		gnutls_x509_crt_t crt = certificate->crt;
 
 		assert_int_equal(gnutls_certificate_set_x509_key(out->credentials, &crt, 1,
-								 certificate->key), 0);
+								 certificate->key),
+				 0);
 	}
 	assert_int_equal(gnutls_init(&out->session, GNUTLS_CLIENT | GNUTLS_NO_SIGNAL), 0);
 	assert_int_equal(gnutls_priority_set_direct(out->session,
 						    wish.priority ? wish.priority : "NORMAL", NULL),
 			 0);
-	assert_int_equal(gnutls_credentials_set(out->session, GNUTLS_CRD_CERTIFICATE,
-						out->credentials), 0);
+	assert_int_equal(
+		gnutls_credentials_set(out->session, GNUTLS_CRD_CERTIFICATE, out->credentials), 0);
 	if (wish.record_max > 0)
 		assert_int_equal(gnutls_record_set_max_recv_size(out->session, wish.record_max), 0);
 	gnutls_handshake_set_hook_function(out->session, GNUTLS_HANDSHAKE_KEY_UPDATE,
@@ -295,7 +297,7 @@ static void send_all(void *context)
 	while (sent < LARGE_BYTES) {
 		const unsigned char *rest = sender->bytes + sent;
 		size_t size = LARGE_BYTES - sent;
-		ssize_t some = sender->client
+		ssize_t some = sender->client != NULL
 				       ? gnutls_record_send(sender->client->session, rest, size)
 				       : write(sender->fd, rest, size);
 
@@ -303,7 +305,7 @@ static void send_all(void *context)
 			break;
 		sent += (size_t)some;
 	}
-	if (!sender->client)
+	if (sender->client == NULL)
 		ary_net_close(sender->fd);
 }
 
@@ -321,8 +323,8 @@ static void expect_all(struct sender *sender, struct client *client, int fd, boo
 	if (wants_key)
 		assert_int_equal(gnutls_session_key_update(client->session, GNUTLS_KU_PEER), 0);
 	while (size < LARGE_BYTES) {
-		ssize_t some = client ? receive(client, got + size, LARGE_BYTES - size)
-				      : read(fd, got + size, LARGE_BYTES - size);
+		ssize_t some = client != NULL ? receive(client, got + size, LARGE_BYTES - size)
+					      : read(fd, got + size, LARGE_BYTES - size);
 
 		assert_true(some > 0);
 		size += (size_t)some;
@@ -347,8 +349,7 @@ static void exchange_all(struct fixture *fixture, struct wish wish)
 	fd = next_taken(fixture);
 	expect_all(&(struct sender){.client = &client, .bytes = bytes}, NULL, fd, false);
 	/* The server closes its socket when it has sent the last byte. */
-	expect_all(&(struct sender){.fd = fd, .bytes = bytes}, &client, -1,
-		   wish.wants_key);
+	expect_all(&(struct sender){.fd = fd, .bytes = bytes}, &client, -1, wish.wants_key);
 	assert_int_equal(receive(&client, &byte, 1), 0);
 	close_client(&client);
 	free(bytes);
@@ -367,8 +368,8 @@ TEST(readers_of_short_records_get_everything)
 TEST(readers_may_ask_for_a_new_key)
 {
 	exchange_all(*state, (struct wish){.name = "localhost", .wants_key = true});
-	exchange_all(*state, (struct wish){.name = "localhost", .wants_key = true,
-					   .record_max = 700});
+	exchange_all(*state,
+		     (struct wish){.name = "localhost", .wants_key = true, .record_max = 700});
 }
 
 TEST(keys_are_renewed_in_time)

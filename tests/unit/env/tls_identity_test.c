@@ -72,7 +72,7 @@ static void expect_refused(const struct ary_tls_files *files, const char *file, 
 
 	assert_int_equal(ary_tls_identity_create(files, &identity, &err), ARY_INVALID);
 	assert_null(identity);
-	if (!strstr(err.text, file) || !strstr(err.text, reason))
+	if (strstr(err.text, file) == NULL || strstr(err.text, reason) == NULL)
 		fail_msg("'%s' has no '%s' or no '%s'", err.text, file, reason);
 }
 

@@ -21,7 +21,7 @@ static struct ary_sockets begin(void)
 
 static bool is_given(const struct ary_sockets *sockets)
 {
-	struct pollfd waiting = { .fd = sockets->wake.fd, .events = POLLIN };
+	struct pollfd waiting = {.fd = sockets->wake.fd, .events = POLLIN};
 
 	return poll(&waiting, 1, 0) == 1;
 }

@@ -23,7 +23,7 @@ struct fixture {
 static int set_up(void **state)
 {
 	static struct fixture fixture;
-	struct ary_address address = { .host = "127.0.0.1" };
+	struct ary_address address = {.host = "127.0.0.1"};
 	struct ary_address bound;
 
 	assert_int_equal(ary_net_listen(&address, &fixture.listen_fd, &bound, NULL), ARY_OK);
@@ -57,7 +57,7 @@ static void connect_client(struct fixture *fixture)
 
 static bool is_readable(int fd, int timeout_ms)
 {
-	struct pollfd waiting = { .fd = fd, .events = POLLIN };
+	struct pollfd waiting = {.fd = fd, .events = POLLIN};
 
 	return poll(&waiting, 1, timeout_ms) == 1;
 }

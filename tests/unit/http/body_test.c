@@ -13,13 +13,13 @@ static struct ary_bytes some(size_t size)
 
 	memset(bytes, 'b', sizeof(bytes));
 	assert_true(size <= sizeof(bytes));
-	return (struct ary_bytes){ bytes, size };
+	return (struct ary_bytes){bytes, size};
 }
 
 TEST(count_is_the_memory)
 {
 	struct ary_budget flight;
-	struct ary_buf body = { 0 };
+	struct ary_buf body = {0};
 	size_t received = 0;
 
 	ary_budget_init(&flight, UINT64_MAX);
@@ -41,7 +41,7 @@ TEST(count_is_the_memory)
 TEST(what_does_not_fit_is_refused)
 {
 	struct ary_budget flight;
-	struct ary_buf body = { 0 };
+	struct ary_buf body = {0};
 
 	ary_budget_init(&flight, 1000);
 	assert_int_equal(ary_body_memory_add(&body, some(1001), 1001, &flight), ARY_BUSY);
@@ -59,7 +59,7 @@ TEST(what_does_not_fit_is_refused)
 TEST(memory_that_ran_out_is_not_counted)
 {
 	struct ary_budget flight;
-	struct ary_buf body = { 0 };
+	struct ary_buf body = {0};
 	enum ary_status status;
 
 	ary_budget_init(&flight, 1000);
@@ -76,7 +76,7 @@ TEST(memory_that_ran_out_is_not_counted)
 TEST(room_that_is_set_aside_counts_at_once)
 {
 	struct ary_budget flight;
-	struct ary_buf body = { 0 };
+	struct ary_buf body = {0};
 
 	ary_budget_init(&flight, 1000);
 	assert_int_equal(ary_body_memory_reserve(&body, 1001, &flight), ARY_BUSY);

@@ -67,8 +67,8 @@ static void wake(void *context)
 
 static void put(struct ary_buf *out, const char *text)
 {
-	assert_true(ary_buf_append(out, (struct ary_bytes){(const uint8_t *)text,
-							   strlen(text) + 1}));
+	assert_true(
+		ary_buf_append(out, (struct ary_bytes){(const uint8_t *)text, strlen(text) + 1}));
 }
 
 static struct ary_outgoing *compose(struct scene *scene, enum ary_method method)

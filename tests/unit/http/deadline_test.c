@@ -19,18 +19,24 @@ struct model {
 };
 
 static const struct ary_server_options lengths = {
-	.header_timeout_ms = 10, .body_timeout_ms = 50, .reply_timeout_ms = 30,
+	.header_timeout_ms = 10,
+	.body_timeout_ms = 50,
+	.reply_timeout_ms = 30,
 	.idle_timeout_ms = 100,
 };
 
 static const struct ary_server_options long_lengths = {
-	.header_timeout_ms = 60000, .body_timeout_ms = 60000, .reply_timeout_ms = 60000,
+	.header_timeout_ms = 60000,
+	.body_timeout_ms = 60000,
+	.reply_timeout_ms = 60000,
 	.idle_timeout_ms = 60000,
 };
 
 static const uint64_t length_of[ARY_DEADLINE_KINDS] = {
-	[ARY_DEADLINE_HEADER] = 10, [ARY_DEADLINE_BODY] = 50,
-	[ARY_DEADLINE_REPLY] = 30, [ARY_DEADLINE_IDLE] = 100,
+	[ARY_DEADLINE_HEADER] = 10,
+	[ARY_DEADLINE_BODY] = 50,
+	[ARY_DEADLINE_REPLY] = 30,
+	[ARY_DEADLINE_IDLE] = 100,
 };
 
 static void make(struct model *model)
@@ -108,8 +114,7 @@ static int64_t expected_wait(const struct ary_deadlines *deadlines,
 
 		if (models[i].at_ms && (wait_ms < 0 || rest_ms < wait_ms))
 			wait_ms = rest_ms > 0 ? rest_ms : 0;
-		waits = waits ||
-			(models[i].at_ms && models[i].deadline.kind != ARY_DEADLINE_REPLY);
+		waits = waits || (models[i].at_ms && models[i].deadline.kind != ARY_DEADLINE_REPLY);
 	}
 	return waits && look_ms < wait_ms ? look_ms : wait_ms;
 }

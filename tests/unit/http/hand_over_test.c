@@ -49,7 +49,7 @@ static void turn(struct service *service, struct client *client)
 static void await(struct service *service, struct client *client, const char *text)
 {
 	for (int i = 0; i < SERVICE_PATIENCE_MS / TURN_MS; i++) {
-		if (text ? strstr(client->text, text) != NULL : client->is_closed)
+		if (text != NULL ? strstr(client->text, text) != NULL : client->is_closed)
 			return;
 		turn(service, client);
 	}
@@ -69,10 +69,10 @@ static void await_places(struct service *service, uint64_t count)
 
 static void start(struct service *service, bool is_library_unknown)
 {
-	const struct service_options options = { .places = 4,
-						 .flight_bytes_max = 1 << 20,
-						 .watchers_max = 2,
-						 .is_library_unknown = is_library_unknown };
+	const struct service_options options = {.places = 4,
+						.flight_bytes_max = 1 << 20,
+						.watchers_max = 2,
+						.is_library_unknown = is_library_unknown};
 
 	service_start(service, &options);
 }
@@ -137,7 +137,7 @@ TEST(lack_of_descriptors_is_told)
 	assert_true(next >= 0);
 	assert_int_equal(close(next), 0);
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
-	none = (struct rlimit){ .rlim_cur = (rlim_t)next, .rlim_max = before.rlim_max };
+	none = (struct rlimit){.rlim_cur = (rlim_t)next, .rlim_max = before.rlim_max};
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
 	await(&service, &client, "/problems/overloaded");
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
@@ -160,8 +160,8 @@ TEST(lack_of_memory_leaves_nothing_behind)
 	for (unsigned i = 1; i <= FAILURES; i++) {
 		ary_alloc_fail_at(i, false);
 		ask(&service, &client, ASK_ONCE);
-		while (!client.is_closed && !strstr(client.text, "Mark") &&
-		       !strstr(client.text, "HTTP/1.1 503"))
+		while (!client.is_closed && strstr(client.text, "Mark") == NULL &&
+		       strstr(client.text, "HTTP/1.1 503") == NULL)
 			turn(&service, &client);
 		ary_alloc_fail_at(0, false);
 		leave(&service, &client);

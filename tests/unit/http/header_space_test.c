@@ -29,7 +29,7 @@ static void expect_room_for_writes(const struct ary_server_options *options)
 {
 	size_t key = (size_t)options->key_bytes_max;
 	size_t total = ary_header_space_total(options);
-	struct ary_call call = { .method = ARY_PUT, .tail = { .size = key } };
+	struct ary_call call = {.method = ARY_PUT, .tail = {.size = key}};
 
 	assert_true(ary_header_space_fits_write(&call, total - taken(options, 6 + 3 * key)));
 	call.tail.size = 0;
@@ -77,10 +77,10 @@ TEST(defaults_stay_on_the_heap)
 
 TEST(reads_always_pass_at_first)
 {
-	const enum ary_method methods[] = { ARY_GET, ARY_HEAD, ARY_OPTIONS };
+	const enum ary_method methods[] = {ARY_GET, ARY_HEAD, ARY_OPTIONS};
 
 	for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
-		struct ary_call call = { .method = methods[i] };
+		struct ary_call call = {.method = methods[i]};
 
 		assert_true(ary_header_space_fits_write(&call, 0));
 	}
@@ -88,7 +88,7 @@ TEST(reads_always_pass_at_first)
 
 TEST(location_is_counted_encoded)
 {
-	struct ary_call call = { .method = ARY_PUT, .tail = { .size = 100 } };
+	struct ary_call call = {.method = ARY_PUT, .tail = {.size = 100}};
 	size_t bytes = 0;
 
 	while (!ary_header_space_fits_write(&call, bytes))
@@ -101,7 +101,7 @@ TEST(location_is_counted_encoded)
 
 TEST(head_of_a_response_is_measured)
 {
-	struct ary_response response = { .status = 200 };
+	struct ary_response response = {.status = 200};
 	size_t bytes = ARY_HEADER_SPACE_LIBRARY_BYTES;
 
 	assert_true(ary_header_space_fits(&response, bytes));

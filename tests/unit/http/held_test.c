@@ -53,7 +53,9 @@ static void begin_to_block(struct fixture *fixture)
 	fixture->is_blocked = false;
 	fixture->is_released = false;
 	fixture->blocker = (struct ary_write){
-		.op = ARY_WRITE_SET, .key = ary_bytes_of("blocker"), .done = block,
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of("blocker"),
+		.done = block,
 		.context = fixture,
 	};
 	ary_store_submit(fixture->service.store, &fixture->blocker);
@@ -67,7 +69,8 @@ static int start(void **state, bool is_library_unknown)
 {
 	static struct fixture fixture;
 	const struct service_options options = {
-		.places = 4, .flight_bytes_max = 1 << 20,
+		.places = 4,
+		.flight_bytes_max = 1 << 20,
 		.is_library_unknown = is_library_unknown,
 	};
 
@@ -131,7 +134,7 @@ static void expect(struct fixture *fixture, int fd, const char *wanted, char rep
 	size_t size = 0;
 
 	reply[0] = '\0';
-	while (!strstr(reply, wanted)) {
+	while (strstr(reply, wanted) == NULL) {
 		ssize_t got = recv(fd, reply + size, REPLY_BYTES - 1 - size, 0);
 
 		assert_int_not_equal(got, 0);
@@ -289,7 +292,7 @@ TEST_TWICE(a_removal_of_many_keys_goes_on_without_its_client)
 
 	release(fixture);
 	for (unsigned i = 0; i < 200; i++) {
-		struct ary_write write = { .op = ARY_WRITE_SET };
+		struct ary_write write = {.op = ARY_WRITE_SET};
 
 		snprintf(key, sizeof(key), "n%03u", i);
 		write.key = ary_bytes_of(key);

@@ -16,7 +16,9 @@ static uint8_t bytes[200000];
 static int setup(void **state)
 {
 	const struct ary_api_options options = {
-		.env = ary_env_posix(), .flight_bytes_max = FLIGHT_MAX, .version = "1",
+		.env = ary_env_posix(),
+		.flight_bytes_max = FLIGHT_MAX,
+		.version = "1",
 	};
 
 	(void)state;
@@ -57,7 +59,7 @@ static enum ary_status take(size_t size, size_t step)
 	size_t passed = 0;
 
 	for (size_t at = 0; at < size; at += step) {
-		struct ary_bytes data = { bytes + at, size - at < step ? size - at : step };
+		struct ary_bytes data = {bytes + at, size - at < step ? size - at : step};
 
 		while (data.size > 0) {
 			enum ary_status status = ary_body_keep(&intake, &data);
@@ -88,7 +90,7 @@ TEST(announced_body_comes_in_pieces)
 
 TEST(body_of_unknown_length_comes_in_pieces_up_to_the_limit)
 {
-	struct ary_bytes one_more = { bytes, 1 };
+	struct ary_bytes one_more = {bytes, 1};
 
 	assert_int_equal(ary_body_make_room(&intake), ARY_OK);
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), 0);
@@ -99,7 +101,7 @@ TEST(body_of_unknown_length_comes_in_pieces_up_to_the_limit)
 
 TEST(piece_that_ends_the_body_is_not_passed_on)
 {
-	struct ary_bytes data = { bytes, PIECE };
+	struct ary_bytes data = {bytes, PIECE};
 
 	assert_int_equal(ary_body_keep(&intake, &data), ARY_OK);
 	assert_int_equal(data.size, 0);
@@ -141,16 +143,16 @@ TEST(what_is_not_wanted_is_read_away_up_to_a_bound)
 	assert_true(ary_body_is_short(&intake));
 	announce(65536 + 2501);
 	assert_false(ary_body_is_short(&intake));
-	assert_true(ary_body_drain(&intake, (struct ary_bytes){ bytes, 65535 }, false));
-	assert_true(ary_body_drain(&intake, (struct ary_bytes){ bytes, 1 }, false));
-	assert_false(ary_body_drain(&intake, (struct ary_bytes){ bytes, 1 }, false));
+	assert_true(ary_body_drain(&intake, (struct ary_bytes){bytes, 65535}, false));
+	assert_true(ary_body_drain(&intake, (struct ary_bytes){bytes, 1}, false));
+	assert_false(ary_body_drain(&intake, (struct ary_bytes){bytes, 1}, false));
 }
 
 TEST(behind_the_answer_more_is_read_away)
 {
 	const size_t gib = (size_t)1 << 30;
 
-	assert_true(ary_body_drain(&intake, (struct ary_bytes){ bytes, gib - 1 }, true));
-	assert_true(ary_body_drain(&intake, (struct ary_bytes){ bytes, 1 }, true));
-	assert_false(ary_body_drain(&intake, (struct ary_bytes){ bytes, 1 }, true));
+	assert_true(ary_body_drain(&intake, (struct ary_bytes){bytes, gib - 1}, true));
+	assert_true(ary_body_drain(&intake, (struct ary_bytes){bytes, 1}, true));
+	assert_false(ary_body_drain(&intake, (struct ary_bytes){bytes, 1}, true));
 }

@@ -11,10 +11,10 @@ static const struct {
 	bool is_tested;
 	bool is_strict;
 } rows[] = {
-	{ "0.9.75", true, false }, { "0.9.76", false, false }, { "0.9.7", false, false },
-	{ "0.9.75.1", false, false }, { "1.0.0", false, true }, { "1.0.1", true, true },
-	{ "1.0.10", false, true }, { "1.1.0", false, true }, { "2.0.0", false, true },
-	{ "10.9.75", false, true },
+	{"0.9.75", true, false},    {"0.9.76", false, false}, {"0.9.7", false, false},
+	{"0.9.75.1", false, false}, {"1.0.0", false, true},   {"1.0.1", true, true},
+	{"1.0.10", false, true},    {"1.1.0", false, true},   {"2.0.0", false, true},
+	{"10.9.75", false, true},
 };
 
 TEST(versions_are_told_apart)

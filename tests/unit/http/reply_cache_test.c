@@ -17,8 +17,8 @@ static void count_freed(void *context)
 
 static struct MHD_Response *make(void)
 {
-	struct MHD_Response *made = MHD_create_response_from_buffer_with_free_callback_cls(
-		1, body, count_freed, NULL);
+	struct MHD_Response *made =
+		MHD_create_response_from_buffer_with_free_callback_cls(1, body, count_freed, NULL);
 
 	assert_non_null(made);
 	return made;
@@ -26,8 +26,10 @@ static struct MHD_Response *make(void)
 
 static void keep(struct ary_reply_cache *replies, uint64_t seq, struct MHD_Response *made)
 {
-	const struct ary_reply_cache_answer kept = {
-		.seq = seq, .modified_ms = MODIFIED_MS, .may_tell_modified = true, .made = made};
+	const struct ary_reply_cache_answer kept = {.seq = seq,
+						    .modified_ms = MODIFIED_MS,
+						    .may_tell_modified = true,
+						    .made = made};
 
 	ary_reply_cache_keep(replies, &kept);
 }

@@ -18,7 +18,7 @@ struct model {
 
 static uint64_t draw_length(void)
 {
-	static const uint64_t longest_ms[] = { 1, 100, 5000, 60000, 300000 };
+	static const uint64_t longest_ms[] = {1, 100, 5000, 60000, 300000};
 
 	return (uint64_t)rand_r(&random_state) % longest_ms[rand_r(&random_state) % 5];
 }
@@ -33,15 +33,14 @@ static void fire(struct ary_timers *timers, struct model *models, uint64_t now_m
 {
 	struct ary_timer *timer;
 
-	while ((timer = ary_timers_next(timers, now_ms))) {
+	while ((timer = ary_timers_next(timers, now_ms)) != NULL) {
 		struct model *model = (struct model *)(void *)timer; /* its first member */
 
 		assert_true(model->due_ms > 0 && model->due_ms <= now_ms);
 		model->due_ms = 0;
 	}
 	for (int i = 0; i < COUNT; i++)
-		assert_true(models[i].due_ms == 0 ||
-			    models[i].due_ms + ARY_TIMER_SLOT_MS > now_ms);
+		assert_true(models[i].due_ms == 0 || models[i].due_ms + ARY_TIMER_SLOT_MS > now_ms);
 }
 
 /* If the thread waits as long as it may, it must not miss a timer. */
@@ -52,8 +51,9 @@ static uint64_t wait(const struct ary_timers *timers, const struct model *models
 
 	for (int i = 0; i < COUNT; i++) {
 		is_any = is_any || models[i].due_ms > 0;
-		assert_true(models[i].due_ms == 0 || (wait_ms >= 0 &&
-			    now_ms + (uint64_t)wait_ms <= models[i].due_ms + ARY_TIMER_SLOT_MS));
+		assert_true(models[i].due_ms == 0 ||
+			    (wait_ms >= 0 &&
+			     now_ms + (uint64_t)wait_ms <= models[i].due_ms + ARY_TIMER_SLOT_MS));
 	}
 	assert_int_equal(is_any, wait_ms >= 0);
 	bool waits_long = wait_ms > 0 && rand_r(&random_state) % 2;
@@ -90,7 +90,7 @@ TEST(timers_fire_in_time)
 /* As after a machine has slept. */
 TEST(long_pause_fires_all)
 {
-	struct ary_timer timer = { 0 };
+	struct ary_timer timer = {0};
 	struct ary_timers *timers = malloc(sizeof(*timers));
 
 	assert_non_null(timers);

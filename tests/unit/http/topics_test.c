@@ -59,9 +59,9 @@ static void check(struct fixture *fixture)
 	ary_topics_visit(&fixture->topics, ary_bytes_of(key), note, fixture);
 	for (int i = 0; i < COUNT; i++) {
 		const struct model *model = &fixture->models[i];
-		bool fits = model->kind.is_key ?
-				    strcmp(model->name, key) == 0 :
-				    strncmp(model->name, key, strlen(model->name)) == 0;
+		bool fits = model->kind.is_key
+				    ? strcmp(model->name, key) == 0
+				    : strncmp(model->name, key, strlen(model->name)) == 0;
 
 		assert_int_equal(model->is_found, model->topic && fits);
 	}
@@ -69,8 +69,7 @@ static void check(struct fixture *fixture)
 
 static bool are_same(struct ary_topic_kind a, struct ary_topic_kind b)
 {
-	return a.is_key == b.is_key && a.are_events == b.are_events &&
-	       a.is_chunked == b.is_chunked;
+	return a.is_key == b.is_key && a.are_events == b.are_events && a.is_chunked == b.is_chunked;
 }
 
 static void use(struct fixture *fixture, struct model *model)
@@ -87,12 +86,12 @@ static void use(struct fixture *fixture, struct model *model)
 	model->topic = ary_topics_use(&fixture->topics, model->kind, ary_bytes_of(model->name));
 	assert_true(model->topic || fails);
 	ary_alloc_fail_at(0, false);
-	for (int i = 0; i < COUNT && model->topic; i++) {
+	for (int i = 0; i < COUNT && model->topic != NULL; i++) {
 		const struct model *other = &fixture->models[i];
 		bool is_same = are_same(other->kind, model->kind) &&
 			       strcmp(other->name, model->name) == 0;
 
-		if (other->topic)
+		if (other->topic != NULL)
 			assert_int_equal(other->topic == model->topic, is_same);
 	}
 }
@@ -114,7 +113,7 @@ TEST(change_finds_its_topics)
 	for (int i = 0; i < STEPS; i++) {
 		struct model *model = &fixture->models[rand_r(&random_state) % COUNT];
 
-		if (model->topic)
+		if (model->topic != NULL)
 			leave(fixture, model);
 		else
 			use(fixture, model);
@@ -122,7 +121,7 @@ TEST(change_finds_its_topics)
 			check(fixture);
 	}
 	for (int i = 0; i < COUNT; i++)
-		if (fixture->models[i].topic)
+		if (fixture->models[i].topic != NULL)
 			leave(fixture, &fixture->models[i]);
 	ary_topics_release(&fixture->topics);
 	free(fixture);

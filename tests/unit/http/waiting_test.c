@@ -23,7 +23,7 @@ struct fixture {
 	struct ary_spot spot;
 	bool briefly;
 	bool has_taken;
-	bool waits;        /* of a request that has ended: its answer has still to come */
+	bool waits; /* of a request that has ended: its answer has still to come */
 	unsigned completed;
 	int fd;
 };
@@ -50,7 +50,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 	(void)version;
 	(void)data;
 	*data_size = 0;
-	if (!*own) {
+	if (*own == NULL) {
 		*own = fixture;
 		return MHD_YES;
 	}
@@ -133,10 +133,11 @@ static int setup(void **state)
 	orphans = 0;
 	assert_int_equal(ary_sockets_init(&fixture.sockets, NULL), ARY_OK);
 	ary_waiting_init(&fixture.waiting, &fixture.sockets.wake, on_orphan);
-	fixture.daemon = MHD_start_daemon(
-		MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_NO_LISTEN_SOCKET, 0, NULL, NULL,
-		on_request, &fixture, MHD_OPTION_NOTIFY_COMPLETED, on_completed, &fixture,
-		MHD_OPTION_END);
+	fixture.daemon = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
+						  MHD_USE_NO_LISTEN_SOCKET,
+					  0, NULL, NULL, on_request, &fixture,
+					  MHD_OPTION_NOTIFY_COMPLETED, on_completed, &fixture,
+					  MHD_OPTION_END);
 	assert_non_null(fixture.daemon);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
 	assert_int_equal(MHD_add_connection(fixture.daemon, ends[0], &nowhere, sizeof(nowhere)),

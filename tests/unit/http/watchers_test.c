@@ -32,7 +32,7 @@ enum {
 	PATIENCE_MS = 20000,
 };
 
-static const char *const prefixes[] = { "", "a/", "b/", "a/1" };
+static const char *const prefixes[] = {"", "a/", "b/", "a/1"};
 
 struct write {
 	uint64_t seq;
@@ -44,8 +44,8 @@ struct client {
 	int fd;
 	const char *prefix;
 	unsigned values[KEYS]; /* 0: missing */
-	uint64_t seq;          /* of the last line that was applied */
-	uint64_t mark;         /* of the last Mark */
+	uint64_t seq;	       /* of the last line that was applied */
+	uint64_t mark;	       /* of the last Mark */
 	char line[LINE_BYTES]; /* the beginning of one that is still arriving */
 	size_t size;
 };
@@ -89,10 +89,10 @@ static void name_key(int key, char out[16])
 
 static void enter(struct fixture *fixture, struct client *client)
 {
-	struct ary_changes changes = { .store = fixture->store.store,
-				       .after = client->seq,
-				       .prefix = ary_bytes_of(client->prefix),
-				       .follows = true };
+	struct ary_changes changes = {.store = fixture->store.store,
+				      .after = client->seq,
+				      .prefix = ary_bytes_of(client->prefix),
+				      .follows = true};
 	struct ary_arrival *arrival = ary_arrival_create(&changes);
 	const int bytes = SOCKET_BYTES;
 	int ends[2];
@@ -142,8 +142,8 @@ static void apply(struct fixture *fixture, struct client *client, const char *li
 
 	if (!*line) /* a sign of life */
 		return;
-	assert_int_equal(sscanf(line, "{\"seq\":%llu,\"time\":%*u,\"cmd\":\"%15[A-Za-z]", &seq,
-				command), 2);
+	assert_int_equal(
+		sscanf(line, "{\"seq\":%llu,\"time\":%*u,\"cmd\":\"%15[A-Za-z]", &seq, command), 2);
 	if (strcmp(command, "Reset") == 0) {
 		memset(client->values, 0, sizeof(client->values));
 		client->mark = 0;
@@ -159,7 +159,7 @@ static void apply(struct fixture *fixture, struct client *client, const char *li
 		assert_true(seq > client->seq);
 		at = strstr(line, "\"value\":\"");
 		assert_int_equal(at != NULL, strcmp(command, "Set") == 0);
-		client->values[key] = at ? (unsigned)strtoul(at + 9, NULL, 10) : 0;
+		client->values[key] = at != NULL ? (unsigned)strtoul(at + 9, NULL, 10) : 0;
 	}
 	client->seq = seq;
 }
@@ -278,9 +278,9 @@ static void catch_up(struct fixture *fixture)
 
 static void start(struct fixture *fixture)
 {
-	const struct ary_watchers_options options = { .places = &fixture->places,
-						      .flight_bytes = &fixture->flight_bytes,
-						      .reply_timeout_ms = PATIENCE_MS };
+	const struct ary_watchers_options options = {.places = &fixture->places,
+						     .flight_bytes = &fixture->flight_bytes,
+						     .reply_timeout_ms = PATIENCE_MS};
 
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	store_test_begin(&fixture->store);
@@ -336,7 +336,7 @@ static uint64_t cpu_ms(void)
 TEST(change_that_cannot_be_read_cuts_off)
 {
 	enum { CPU_MS_MAX = 300 };
-	const struct fault fault = { .kind = FAULT_FILE_READ, .nth = 1, .forever = true };
+	const struct fault fault = {.kind = FAULT_FILE_READ, .nth = 1, .forever = true};
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 	struct client *behind = &fixture->clients[0];
 	struct client *ahead = &fixture->clients[1];
@@ -396,7 +396,7 @@ TEST(long_value_reaches_many_prefixes)
 	enum { PREFIXES = 40, BYTES = 600 * 1024, FLIGHT_BYTES = 16 * 1024 * 1024 };
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 	struct client *clients = ary_alloc(PREFIXES * sizeof(*clients));
-	char (*prefixes_of)[PREFIXES + 1] = ary_alloc(PREFIXES * sizeof(*prefixes_of));
+	char(*prefixes_of)[PREFIXES + 1] = ary_alloc(PREFIXES * sizeof(*prefixes_of));
 	char *value = ary_alloc(BYTES + 1);
 	time_t end = time(NULL) + PATIENCE_MS / 1000;
 

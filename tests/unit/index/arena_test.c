@@ -34,7 +34,7 @@ static size_t some_size(struct random *random)
 static void take(struct ary_arena *arena, struct block *block, size_t size, uint8_t fill)
 {
 	assert_true(ary_arena_ensure(arena, ary_arena_block_units(arena, size)));
-	*block = (struct block){ ary_arena_take(arena, size), size, fill };
+	*block = (struct block){ary_arena_take(arena, size), size, fill};
 	assert_int_not_equal(block->handle, 0);
 	assert_int_equal((uintptr_t)ary_arena_at(arena, block->handle) % 8, 0);
 	memset(ary_arena_at(arena, block->handle), fill, size);
@@ -53,7 +53,7 @@ static void check_and_give(struct ary_arena *arena, struct block *block)
 TEST(random_blocks_never_overlap)
 {
 	static struct block blocks[BLOCKS];
-	struct random random = { 1 };
+	struct random random = {1};
 	struct ary_arena arena;
 
 	memset(blocks, 0, sizeof(blocks));
@@ -89,7 +89,7 @@ TEST(block_units_hold_the_size_and_waste_little)
 
 TEST(ensured_units_can_be_taken_in_any_sizes)
 {
-	struct random random = { 2 };
+	struct random random = {2};
 
 	for (unsigned round = 0; round < 40; round++) {
 		struct ary_arena arena;

@@ -27,11 +27,11 @@ static struct pair pair_create(uint64_t seed, struct ary_bytes *keys, size_t cou
 {
 	struct ary_hash_secret secret = fixed_secret();
 
-	return (struct pair){ { seed },
-			      ary_index_create(&secret),
-			      ary_index_create(&secret),
-			      keys,
-			      count };
+	return (struct pair){{seed},
+			     ary_index_create(&secret),
+			     ary_index_create(&secret),
+			     keys,
+			     count};
 }
 
 static void pair_destroy(struct pair *pair)
@@ -42,7 +42,7 @@ static void pair_destroy(struct pair *pair)
 
 static struct ary_bytes *make_keys(uint64_t seed, size_t count)
 {
-	struct random random = { seed };
+	struct random random = {seed};
 	struct ary_bytes *keys = calloc(count, sizeof(*keys));
 
 	assert_non_null(keys);
@@ -70,8 +70,8 @@ static void assert_entry(const struct ary_entry *is, const struct ary_entry *sho
 static void put(struct pair *pair, struct ary_bytes key)
 {
 	uint64_t number = random_next(&pair->random);
-	struct ary_location location = { number >> 8, (uint32_t)number, 7 };
-	struct ary_entry entry = { number >> 1, location, number % 3 == 0 };
+	struct ary_location location = {number >> 8, (uint32_t)number, 7};
+	struct ary_entry entry = {number >> 1, location, number % 3 == 0};
 	struct ary_entry old[2];
 	bool had[2];
 
@@ -125,10 +125,10 @@ static bool keep(void *context, struct ary_bytes key, const struct ary_entry *en
 static struct page read_page(struct ary_index *index, struct ary_bytes from, bool after,
 			     size_t limit)
 {
-	const struct ary_key_range range = { .from = from, .after = after };
+	const struct ary_key_range range = {.from = from, .after = after};
 	size_t room = limit + 1;
-	struct page page = { calloc(room, sizeof(*page.keys)),
-			     calloc(room, sizeof(*page.entries)), 0, limit };
+	struct page page = {calloc(room, sizeof(*page.keys)), calloc(room, sizeof(*page.entries)),
+			    0, limit};
 
 	assert_non_null(page.keys);
 	assert_non_null(page.entries);
@@ -159,7 +159,7 @@ static void compare(struct pair *pair)
 	size_t all = ary_index_count(pair->plain);
 
 	assert_int_equal(ary_index_count(pair->bulk), all);
-	compare_pages(pair, (struct ary_bytes){ NULL, 0 }, false, all);
+	compare_pages(pair, (struct ary_bytes){NULL, 0}, false, all);
 	for (size_t i = 0; i < pair->count; i += one_in()) {
 		struct ary_entry entry[2];
 		bool had = ary_index_get(pair->bulk, pair->keys[i], &entry[0]);
@@ -180,7 +180,7 @@ static void end(struct pair *pair)
 TEST(bulk_and_single_puts_answer_the_same)
 {
 	/* Around what fills one leaf, one inner node, and two. */
-	static const size_t counts[] = { 1, 2, 28, 29, 32, 33, 811, 812, 813, 840, 1700, UNIVERSE };
+	static const size_t counts[] = {1, 2, 28, 29, 32, 33, 811, 812, 813, 840, 1700, UNIVERSE};
 	struct ary_bytes *keys = make_keys(1, UNIVERSE);
 
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
@@ -237,7 +237,7 @@ TEST(keys_within_keys_are_ordered_by_length)
 		struct pair pair = pair_create(step, keys, 3 * (size_t)NESTED);
 
 		for (size_t i = 0; i < 3 * NESTED; i++)
-			keys[i] = (struct ary_bytes){ bytes[i % 3], (i / 3 + 1) * step };
+			keys[i] = (struct ary_bytes){bytes[i % 3], (i / 3 + 1) * step};
 		ary_index_bulk_begin(pair.bulk, 0);
 		for (size_t i = 3 * NESTED; i-- > 0;)
 			put(&pair, keys[i]);
@@ -280,7 +280,7 @@ TEST(very_many_keys_are_ordered)
 		for (unsigned i = 0; i < MANY; i++) {
 			size_t size = write_many_key(kind, i, bytes[i]);
 
-			keys[i] = (struct ary_bytes){ (const uint8_t *)bytes[i], size };
+			keys[i] = (struct ary_bytes){(const uint8_t *)bytes[i], size};
 			put(&pair, keys[i]);
 		}
 		/* From here on the keys are not those that were gathered. */
@@ -324,13 +324,13 @@ TEST(bulk_end_survives_an_allocation_that_fails)
 
 static void put_number(struct ary_index *index, uint64_t number)
 {
-	struct ary_entry entry = { number >> 1, { number >> 16, 10, 1 }, false };
+	struct ary_entry entry = {number >> 1, {number >> 16, 10, 1}, false};
 	struct ary_entry old;
 	bool had;
 
 	number = __builtin_bswap64(number);
 	assert_int_equal(ary_index_put(index,
-				       (struct ary_bytes){ (uint8_t *)&number, sizeof(number) },
+				       (struct ary_bytes){(uint8_t *)&number, sizeof(number)},
 				       &entry, &had, &old),
 			 ARY_OK);
 	assert_false(had);
@@ -351,8 +351,7 @@ TEST(bulk_end_without_memory_says_so)
 	ary_alloc_fail_at(1, 1);
 	assert_int_equal(ary_index_bulk_end(index), ARY_NO_MEMORY);
 	ary_alloc_fail_at(0, 0);
-	assert_true(ary_index_get(index, (struct ary_bytes){ (uint8_t *)&key, sizeof(key) },
-				  &entry));
+	assert_true(ary_index_get(index, (struct ary_bytes){(uint8_t *)&key, sizeof(key)}, &entry));
 	ary_index_destroy(index);
 }
 
@@ -360,7 +359,7 @@ TEST(put_without_memory_leaves_the_bulk_as_it_was)
 {
 	struct ary_bytes *keys = make_keys(4, UNIVERSE);
 	struct pair pair = pair_create(4, keys, UNIVERSE);
-	struct ary_entry entry = { 1, { 2, 3, 4 }, false };
+	struct ary_entry entry = {1, {2, 3, 4}, false};
 	size_t refused = 0;
 
 	ary_index_bulk_begin(pair.bulk, 0);
@@ -371,8 +370,7 @@ TEST(put_without_memory_leaves_the_bulk_as_it_was)
 		if (ary_index_get(pair.bulk, keys[i], &old))
 			continue;
 		ary_alloc_fail_at(1, 1);
-		enum ary_status status =
-			ary_index_put(pair.bulk, keys[i], &entry, &had, &old);
+		enum ary_status status = ary_index_put(pair.bulk, keys[i], &entry, &had, &old);
 
 		ary_alloc_fail_at(0, 0);
 		if (status == ARY_OK) {
@@ -407,8 +405,8 @@ TEST(reserved_puts_after_bulk_succeed_without_memory)
 
 		for (uint64_t i = 0; i < KEYS; i += LEAF) {
 			key = __builtin_bswap64(i * GAP + extra);
-			assert_int_equal(reserve(index, (struct ary_bytes){ (uint8_t *)&key,
-									    sizeof(key) }),
+			assert_int_equal(reserve(index,
+						 (struct ary_bytes){(uint8_t *)&key, sizeof(key)}),
 					 ARY_OK);
 		}
 		ary_alloc_fail_at(1, 1);
@@ -424,7 +422,7 @@ TEST(reserved_puts_after_bulk_succeed_without_memory)
 TEST(a_million_bulk_keys_take_48_bytes_each_at_most)
 {
 	const uint64_t all = 1000000 / one_in();
-	const uint64_t hints[] = { all + all / 4, 8 * all };
+	const uint64_t hints[] = {all + all / 4, 8 * all};
 
 	assert_true(all > 0);
 	for (size_t h = 0; h < sizeof(hints) / sizeof(hints[0]); h++) {

@@ -70,16 +70,16 @@ static inline void model_destroy(struct model *model)
 
 static inline struct ary_location some_location(struct random *random)
 {
-	return (struct ary_location){ .offset = random_next(random) & ((UINT64_C(1) << 48) - 1),
-				      .size = (uint32_t)random_next(random),
-				      .slot = (uint32_t)random_next(random) };
+	return (struct ary_location){.offset = random_next(random) & ((UINT64_C(1) << 48) - 1),
+				     .size = (uint32_t)random_next(random),
+				     .slot = (uint32_t)random_next(random)};
 }
 
 static inline struct ary_entry some_entry(struct random *random)
 {
-	return (struct ary_entry){ .seq = random_next(random) >> 1,
-				   .location = some_location(random),
-				   .ends = random_below(random, 2) == 0 };
+	return (struct ary_entry){.seq = random_next(random) >> 1,
+				  .location = some_location(random),
+				  .ends = random_below(random, 2) == 0};
 }
 
 static inline void assert_entry(const struct ary_entry *is, const struct ary_entry *should)
@@ -166,8 +166,8 @@ static inline bool check_visit(void *context, struct ary_bytes key, const struct
 
 static inline void check_walk(const struct model *model, struct ary_index *index, bool reverse)
 {
-	struct walk walk = { model, reverse ? model->size : 0, reverse, 0 };
-	const struct ary_key_range all = { .reverse = reverse };
+	struct walk walk = {model, reverse ? model->size : 0, reverse, 0};
+	const struct ary_key_range all = {.reverse = reverse};
 
 	ary_index_page(index, &all, check_visit, &walk);
 	assert_int_equal(walk.visits, model->present);
@@ -176,8 +176,8 @@ static inline void check_walk(const struct model *model, struct ary_index *index
 /* Counts the keys from the one at FROM on, and holds it against the model. */
 static inline void check_count(const struct model *model, struct ary_index *index, size_t from)
 {
-	struct ary_key_range range = { .from = model->keys[from].key };
-	struct ary_buf rest = { 0 };
+	struct ary_key_range range = {.from = model->keys[from].key};
+	struct ary_buf rest = {0};
 	uint64_t counted = 0;
 	size_t present = 0;
 

@@ -35,8 +35,8 @@ static inline size_t random_below(struct random *random, size_t limit)
 
 static inline struct ary_hash_secret fixed_secret(void)
 {
-	struct random random = { 4711 };
-	struct ary_hash_secret secret = { .bytes = { 0 } };
+	struct random random = {4711};
+	struct ary_hash_secret secret = {.bytes = {0}};
 
 	for (size_t i = 0; i < sizeof(secret.bytes); i++)
 		secret.bytes[i] = (uint8_t)random_next(&random);
@@ -49,7 +49,7 @@ static inline struct ary_bytes copy_of(const void *data, size_t size)
 	uint8_t *copy = ary_alloc(size + 1);
 
 	memcpy(copy, data, size);
-	return (struct ary_bytes){ copy, size };
+	return (struct ary_bytes){copy, size};
 }
 
 /* Kinds of keys that are hard in different ways: bytes that sort at the ends, shared prefixes, one
@@ -57,7 +57,7 @@ static inline struct ary_bytes copy_of(const void *data, size_t size)
  * Returns owned data. */
 static inline struct ary_bytes make_key(struct random *random, unsigned number)
 {
-	static const uint8_t few[] = { 0, 1, 0x7f, 0x80, 0xff };
+	static const uint8_t few[] = {0, 1, 0x7f, 0x80, 0xff};
 	enum { LONG_PREFIX = 5000 };
 	static uint8_t data[ARY_INDEX_KEY_BYTES_MAX];
 	size_t size = 0;

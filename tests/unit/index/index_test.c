@@ -56,7 +56,7 @@ static size_t put_many(struct model *model, size_t count, bool neighbours)
 
 static void look_up(struct model *model, const struct known *known)
 {
-	struct ary_entry entry = { 0 };
+	struct ary_entry entry = {0};
 
 	model_look_up(model->index, known);
 	assert_int_equal(ary_index_get_own(model->index, known->key,
@@ -108,8 +108,8 @@ static bool check_paged(void *context, struct ary_bytes key, const struct ary_en
 /* Pages from the key at FROM, at most LIMIT keys. */
 static void page(const struct model *model, size_t from, bool after, size_t limit)
 {
-	struct paging paging = { model, from + after, limit, 0 };
-	const struct ary_key_range range = { .from = model->keys[from].key, .after = after };
+	struct paging paging = {model, from + after, limit, 0};
+	const struct ary_key_range range = {.from = model->keys[from].key, .after = after};
 
 	ary_index_page(model->index, &range, check_paged, &paging);
 	assert_true(paging.visits <= limit);
@@ -150,7 +150,7 @@ TEST(random_operations_match_a_sorted_array)
 
 		/* Growing, shrinking to nearly nothing, and around the middle. */
 		for (unsigned i = 0; i < STEPS; i++) {
-			static const unsigned puts[] = { 9, 1, 5, 8 };
+			static const unsigned puts[] = {9, 1, 5, 8};
 
 			step(model, puts[i / (STEPS / 4)]);
 			if (i % (1000 * one_in()) == 0)
@@ -178,7 +178,7 @@ TEST(puts_of_many_match_a_sorted_array)
 			assert_int_equal(put_many(model, count, i % 2 == 0), count);
 			for (unsigned gone = 0; gone < (i / 1000 % 2 == 0 ? 4 : 12); gone++)
 				model_drop(model,
-				     &model->keys[random_below(&model->random, model->size)]);
+					   &model->keys[random_below(&model->random, model->size)]);
 			if (i % (500 * one_in()) == 0)
 				check_all(model);
 		}
@@ -232,16 +232,14 @@ TEST(reserved_puts_succeed_without_memory)
 
 		for (size_t i = 0; i < count; i++) {
 			group[i] = random_below(&model->random, model->size);
-			assert_int_equal(
-				reserve(model->index, model->keys[group[i]].key),
-				ARY_OK);
+			assert_int_equal(reserve(model->index, model->keys[group[i]].key), ARY_OK);
 		}
 		ary_alloc_fail_at(1, 1);
 		for (size_t i = 0; i < count; i++) {
 			put(model, &model->keys[group[i]]);
 			if (round % 3 == 0)
-				model_drop(model, &model->keys[random_below(&model->random,
-								      model->size)]);
+				model_drop(model,
+					   &model->keys[random_below(&model->random, model->size)]);
 		}
 		ary_alloc_fail_at(0, 0);
 		ary_index_unreserve(model->index);
@@ -255,12 +253,12 @@ static struct ary_bytes number_key(uint8_t out[16], uint64_t number)
 	memset(out, 0, 16);
 	for (unsigned i = 0; i < 8; i++)
 		out[i] = (uint8_t)(number >> (56 - 8 * i));
-	return (struct ary_bytes){ out, 16 };
+	return (struct ary_bytes){out, 16};
 }
 
 static void put_number(struct ary_index *index, uint64_t number)
 {
-	struct ary_entry entry = { number + 1, { number, 10, 1 }, false };
+	struct ary_entry entry = {number + 1, {number, 10, 1}, false};
 	struct ary_entry old;
 	uint8_t data[16];
 	bool had;
@@ -276,8 +274,7 @@ static void put_group(struct ary_index *index, uint64_t group, uint64_t gap, uin
 	uint8_t data[16];
 
 	for (uint64_t i = 0; i < group; i++)
-		assert_int_equal(reserve(index, number_key(data, i * gap + extra)),
-				 ARY_OK);
+		assert_int_equal(reserve(index, number_key(data, i * gap + extra)), ARY_OK);
 	ary_alloc_fail_at(1, 1);
 	for (uint64_t i = 0; i < group; i++)
 		put_number(index, i * gap + extra);
@@ -337,7 +334,7 @@ TEST(reserve_without_memory_leaves_all_as_it_was)
 TEST(put_without_memory_leaves_all_as_it_was)
 {
 	struct model *model = model_create(6, UNIVERSE, make_key);
-	struct ary_entry entry = { 1, { 2, 3, 4 }, false };
+	struct ary_entry entry = {1, {2, 3, 4}, false};
 	size_t refused = 0;
 
 	for (size_t i = 0; i < model->size; i++) {
@@ -421,17 +418,17 @@ TEST(a_million_keys_take_48_bytes_each_at_most)
 	const uint64_t all = 1000000 / one_in();
 	struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);
-	struct ary_entry entry = { 1, { 2, 3, 4 }, false };
+	struct ary_entry entry = {1, {2, 3, 4}, false};
 	struct ary_entry old;
-	struct random random = { 8 };
+	struct random random = {8};
 	bool had;
 
 	assert_true(all > 0);
 	for (uint64_t i = 0; i < all; i++) {
-		uint64_t key[2] = { random_next(&random), random_next(&random) };
+		uint64_t key[2] = {random_next(&random), random_next(&random)};
 
 		assert_int_equal(ary_index_put(index,
-					       (struct ary_bytes){ (uint8_t *)key, sizeof(key) },
+					       (struct ary_bytes){(uint8_t *)key, sizeof(key)},
 					       &entry, &had, &old),
 				 ARY_OK);
 	}

@@ -29,7 +29,7 @@ static struct ary_bytes key_of(char text[32], size_t number)
 {
 	size_t size = (size_t)snprintf(text, 32, "key/%06zu", number);
 
-	return (struct ary_bytes){ (const uint8_t *)text, size };
+	return (struct ary_bytes){(const uint8_t *)text, size};
 }
 
 /* Every third key is put at the start and never removed. */
@@ -42,9 +42,9 @@ static bool stays(size_t number)
  * two writes shows. */
 static struct ary_location location_of(size_t number, uint32_t version)
 {
-	return (struct ary_location){ .offset = (uint64_t)version * FACTOR + number,
-				      .size = version * 5,
-				      .slot = version };
+	return (struct ary_location){.offset = (uint64_t)version * FACTOR + number,
+				     .size = version * 5,
+				     .slot = version};
 }
 
 static bool is_whole(size_t number, const struct ary_entry *entry)
@@ -84,9 +84,9 @@ static bool check_visit(void *context, struct ary_bytes key, const struct ary_en
 static void read_page(struct reader *reader)
 {
 	size_t from = random_below(&reader->random, KEYS);
-	struct page page = { reader->shared, from, 0 };
+	struct page page = {reader->shared, from, 0};
 	char text[32];
-	struct ary_key_range range = { .from = key_of(text, from) };
+	struct ary_key_range range = {.from = key_of(text, from)};
 
 	ary_index_page(reader->shared->index, &range, check_visit, &page);
 	while (page.visits < PAGE_KEYS && page.next < KEYS)
@@ -110,10 +110,10 @@ static bool check_visit_back(void *context, struct ary_bytes key, const struct a
 static void read_page_back(struct reader *reader)
 {
 	size_t to = random_below(&reader->random, KEYS) + 1;
-	struct page page = { reader->shared, to, 0 };
+	struct page page = {reader->shared, to, 0};
 	char text[32];
-	struct ary_key_range range = { .to = to < KEYS ? key_of(text, to) : (struct ary_bytes){ 0 },
-				   .reverse = true };
+	struct ary_key_range range = {.to = to < KEYS ? key_of(text, to) : (struct ary_bytes){0},
+				      .reverse = true};
 
 	ary_index_page(reader->shared->index, &range, check_visit_back, &page);
 	while (page.visits < PAGE_KEYS && page.next > 0)
@@ -126,16 +126,15 @@ static void count_keys(struct reader *reader)
 	size_t from = random_below(&reader->random, KEYS);
 	size_t to = from + random_below(&reader->random, KEYS - from);
 	char from_text[32], to_text[32];
-	struct ary_key_range range = { .from = key_of(from_text, from), .to = key_of(to_text, to) };
-	struct ary_buf from_key = { 0 };
+	struct ary_key_range range = {.from = key_of(from_text, from), .to = key_of(to_text, to)};
+	struct ary_buf from_key = {0};
 	uint64_t staying = 0, count = 0;
 
 	for (size_t number = from; number < to; number++)
 		staying += stays(number);
 	do {
-		expect(reader->shared,
-		       ary_index_count_some(reader->shared->index, &range, &from_key, &count) ==
-			       ARY_OK);
+		expect(reader->shared, ary_index_count_some(reader->shared->index, &range,
+							    &from_key, &count) == ARY_OK);
 		range.from = ary_buf_view(&from_key);
 	} while (from_key.size > 0);
 	ary_buf_release(&from_key);
@@ -171,8 +170,8 @@ static void read_until_stopped(void *context)
 
 static void put(struct ary_index *index, size_t number, uint32_t version)
 {
-	struct ary_entry entry = { (uint64_t)version * KEYS + number,
-				   location_of(number, version), false };
+	struct ary_entry entry = {(uint64_t)version * KEYS + number, location_of(number, version),
+				  false};
 	struct ary_entry old;
 	char text[32];
 	bool had;
@@ -214,18 +213,18 @@ static void write_steps(struct ary_index *index, struct random *random)
 TEST(readers_beside_a_writer_see_whole_entries)
 {
 	struct ary_hash_secret secret = fixed_secret();
-	struct shared shared = { .index = ary_index_create(&secret) };
+	struct shared shared = {.index = ary_index_create(&secret)};
 	struct reader readers[READERS];
-	struct random random = { 99 };
+	struct random random = {99};
 
 	for (size_t i = 0; i < KEYS; i++) {
 		if (stays(i))
 			put(shared.index, i, 1);
 	}
 	for (unsigned i = 0; i < READERS; i++) {
-		readers[i] = (struct reader){ .shared = &shared, .random = { i + 1 } };
-		assert_int_equal(ary_thread_start(&readers[i].thread, "reader",
-						  read_until_stopped, &readers[i], NULL),
+		readers[i] = (struct reader){.shared = &shared, .random = {i + 1}};
+		assert_int_equal(ary_thread_start(&readers[i].thread, "reader", read_until_stopped,
+						  &readers[i], NULL),
 				 ARY_OK);
 	}
 	write_steps(shared.index, &random);

@@ -39,8 +39,8 @@ static void fell(struct grove *grove)
 
 static uint32_t add_blob(struct grove *grove, const void *data, size_t size)
 {
-	const struct ary_entry entry = { .seq = 1 };
-	uint32_t handle = ary_blob_create(&grove->arena, (struct ary_bytes){ data, size }, &entry);
+	const struct ary_entry entry = {.seq = 1};
+	uint32_t handle = ary_blob_create(&grove->arena, (struct ary_bytes){data, size}, &entry);
 
 	grove->handles[grove->count++] = handle;
 	return handle;
@@ -128,8 +128,8 @@ static void check_ways(struct grove *grove)
 {
 	for (unsigned i = 0; i < 2000; i++) {
 		struct ary_bytes key = make_key(&grove->random, i);
-		struct ary_tree_near near = { 0 };
-		struct steps steps = { 0 };
+		struct ary_tree_near near = {0};
+		struct steps steps = {0};
 
 		ary_tree_find_leaves(&grove->tree, &key, 1, &near);
 		assert_int_equal(near.leaf, leaf_by_keys(grove, key, &steps));
@@ -219,12 +219,12 @@ TEST(words_of_a_tree_that_is_built_are_those_of_its_keys)
 static double share_told(const char *format)
 {
 	struct grove *grove = plant();
-	struct steps steps = { 0 };
+	struct steps steps = {0};
 	char text[64];
 
 	for (unsigned i = 0; i < KEYS; i++) {
-		snprintf(text, sizeof(text), format, 10000000 + 2 * random_below(&grove->random,
-										  40000000));
+		snprintf(text, sizeof(text), format,
+			 10000000 + 2 * random_below(&grove->random, 40000000));
 		struct ary_bytes key = ary_bytes_of(text);
 		struct ary_cursor cursor = ary_tree_seek(&grove->tree, key, false);
 		uint32_t next = ary_tree_next(&grove->tree, &cursor);
@@ -266,8 +266,8 @@ static void expect_told(const struct grove *grove, const struct ary_inner *node,
 	size_t shared = 0;
 	unsigned told = UINT32_MAX;
 
-	assert_true(ary_inner_child_by_words(&grove->tree, node, ary_bytes_of(text), &shared,
-					     &told));
+	assert_true(
+		ary_inner_child_by_words(&grove->tree, node, ary_bytes_of(text), &shared, &told));
 	assert_int_equal(told, child);
 }
 
@@ -285,7 +285,7 @@ static void expect_untold(const struct grove *grove, const struct ary_inner *nod
 TEST(what_words_cannot_tell_the_keys_do)
 {
 	struct grove *grove = plant();
-	static const char *const keys[] = { "pre/b", "pre/dddde", "pre/f", NULL };
+	static const char *const keys[] = {"pre/b", "pre/dddde", "pre/f", NULL};
 	const struct ary_inner *node = node_of(grove, keys);
 
 	assert_int_equal(node->skip, 4);
@@ -295,21 +295,21 @@ TEST(what_words_cannot_tell_the_keys_do)
 	expect_told(grove, node, "pre/\xff\xff\xff\xff\xff", 3);
 	/* The word is a key's own. */
 	expect_untold(grove, node, ary_bytes_of("pre/b"), 1);
-	expect_untold(grove, node, (struct ary_bytes){ (const uint8_t *)"pre/b\0\0", 7 }, 1);
+	expect_untold(grove, node, (struct ary_bytes){(const uint8_t *)"pre/b\0\0", 7}, 1);
 	expect_untold(grove, node, ary_bytes_of("pre/dddda"), 1);
 	expect_untold(grove, node, ary_bytes_of("pre/ddddf"), 2);
 	/* It does not have what the words leave out. */
-	expect_untold(grove, node, (struct ary_bytes){ (const uint8_t *)"pre/c", 3 }, 0);
+	expect_untold(grove, node, (struct ary_bytes){(const uint8_t *)"pre/c", 3}, 0);
 	expect_untold(grove, node, ary_bytes_of("pra/z"), 0);
 	expect_untold(grove, node, ary_bytes_of("prf/a"), 3);
-	expect_untold(grove, node, (struct ary_bytes){ (const uint8_t *)"", 0 }, 0);
+	expect_untold(grove, node, (struct ary_bytes){(const uint8_t *)"", 0}, 0);
 	fell(grove);
 }
 
 TEST(a_key_that_shares_less_makes_the_words_anew)
 {
 	struct grove *grove = plant();
-	static const char *const keys[] = { "pre/b", "pre/d", NULL };
+	static const char *const keys[] = {"pre/b", "pre/d", NULL};
 	struct ary_inner *node = node_of(grove, keys);
 
 	assert_int_equal(node->skip, 4);

@@ -41,8 +41,8 @@ static struct model *model_create(uint64_t seed)
 	for (unsigned i = 0; i < UNIVERSE; i++) {
 		struct ary_bytes key = model->keys[i].key;
 
-		if (key.size == 0 || (model->size > 0 &&
-				      ary_bytes_equal(model->keys[model->size - 1].key, key)))
+		if (key.size == 0 ||
+		    (model->size > 0 && ary_bytes_equal(model->keys[model->size - 1].key, key)))
 			free((void *)key.data);
 		else
 			model->keys[model->size++] = model->keys[i];
@@ -61,7 +61,7 @@ static void model_destroy(struct model *model)
 
 static void put(struct model *model, struct known *known)
 {
-	struct ary_entry entry = { .seq = random_next(&model->random) };
+	struct ary_entry entry = {.seq = random_next(&model->random)};
 	struct ary_entry old;
 	bool had;
 
@@ -122,7 +122,7 @@ static enum ary_status count_range(struct ary_index *index, const struct ary_key
 				   uint64_t *out)
 {
 	struct ary_key_range rest = *range;
-	struct ary_buf from = { 0 };
+	struct ary_buf from = {0};
 	enum ary_status status;
 
 	*out = 0;
@@ -140,8 +140,8 @@ static enum ary_status count_range(struct ary_index *index, const struct ary_key
 static void expect_range(const struct model *model, struct ary_key_range range, size_t first,
 			 size_t end, size_t limit)
 {
-	struct walk forward = { model, first, end, limit, 0 };
-	struct walk back = { model, end, first, limit, 0 };
+	struct walk forward = {model, first, end, limit, 0};
+	struct walk back = {model, end, first, limit, 0};
 	uint64_t count = UINT64_MAX;
 	size_t expected = 0;
 
@@ -161,7 +161,7 @@ static void try_range(struct model *model)
 {
 	size_t from = random_below(&model->random, model->size);
 	size_t to = from + random_below(&model->random, model->size - from);
-	struct ary_key_range range = { .after = random_below(&model->random, 2) == 0 };
+	struct ary_key_range range = {.after = random_below(&model->random, 2) == 0};
 	size_t limit = 1 + random_below(&model->random, 60);
 
 	if (random_below(&model->random, 8) == 0) {
@@ -187,7 +187,7 @@ TEST(random_ranges_match_a_sorted_array)
 
 		/* Growing, shrinking to nearly nothing, and around the middle. */
 		for (unsigned i = 0; i < STEPS; i++) {
-			static const unsigned puts[] = { 9, 1, 5, 8 };
+			static const unsigned puts[] = {9, 1, 5, 8};
 			struct known *known =
 				&model->keys[random_below(&model->random, model->size)];
 
@@ -200,7 +200,7 @@ TEST(random_ranges_match_a_sorted_array)
 		}
 		for (size_t i = 0; i < model->size; i++)
 			drop(model, &model->keys[i]);
-		expect_range(model, (struct ary_key_range){ .after = false }, 0, model->size, 1);
+		expect_range(model, (struct ary_key_range){.after = false}, 0, model->size, 1);
 		model_destroy(model);
 	}
 }
@@ -214,14 +214,14 @@ TEST(every_bound_is_exact)
 	for (size_t i = 0; i < model->size; i++)
 		put(model, &model->keys[i]);
 	for (size_t i = 0; i < model->size; i++) {
-		struct ary_key_range range = { .from = model->keys[i].key };
+		struct ary_key_range range = {.from = model->keys[i].key};
 		size_t end = i + 3 < model->size ? i + 3 : model->size;
 
 		expect_range(model, range, i, model->size, 3);
 		range.after = true;
 		range.to = end < model->size ? model->keys[end].key : range.to;
 		expect_range(model, range, i + 1, end, SIZE_MAX);
-		range = (struct ary_key_range){ .to = model->keys[i].key };
+		range = (struct ary_key_range){.to = model->keys[i].key};
 		expect_range(model, range, 0, i, 3);
 	}
 	model_destroy(model);
@@ -239,7 +239,10 @@ static void expect_nothing(struct ary_index *index, struct ary_bytes from, struc
 {
 	for (unsigned i = 0; i < 4; i++) {
 		struct ary_key_range range = {
-			.from = from, .after = i % 2 == 1, .to = to, .reverse = i >= 2,
+			.from = from,
+			.after = i % 2 == 1,
+			.to = to,
+			.reverse = i >= 2,
 		};
 		uint64_t count = 1;
 
@@ -277,16 +280,16 @@ TEST(an_empty_index_has_no_range)
 /* A count that goes on in a second step must remember where; without memory it says so. */
 TEST(a_count_without_memory_is_told)
 {
-	struct ary_key_range all = { .after = false };
+	struct ary_key_range all = {.after = false};
 	struct model *model = model_create(6);
-	struct ary_buf from = { 0 };
+	struct ary_buf from = {0};
 	uint64_t count = 17;
 
 	for (unsigned i = 0; i < 40000; i++) {
-		struct ary_entry entry = { .seq = 1 + i }, old;
+		struct ary_entry entry = {.seq = 1 + i}, old;
 		char text[16];
 		int size = snprintf(text, sizeof(text), "%08u", i);
-		struct ary_bytes key = { (const uint8_t *)text, (size_t)size };
+		struct ary_bytes key = {(const uint8_t *)text, (size_t)size};
 		bool had;
 
 		assert_int_equal(ary_index_put(model->index, key, &entry, &had, &old), ARY_OK);

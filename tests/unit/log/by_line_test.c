@@ -25,7 +25,8 @@ static bool names(const char *body, const char *name)
 TEST(own_lines_take_the_fast_way)
 {
 	assert_true(names(HEAD "\"Set\",\"key\":\"k\",\"type\":\"a/b\",\"prev\":4,\"by\":\"alice\","
-			  "\"batch\":9,\"value\":\"v\"", "alice"));
+			       "\"batch\":9,\"value\":\"v\"",
+			  "alice"));
 	assert_true(names(HEAD "\"Set\",\"key\":\"k\",\"by\":\"al\",\"value\":\"v\"", "al"));
 	assert_true(names(HEAD "\"Rm\",\"key\":\"k\",\"by\":\"alice\"", "alice"));
 	assert_null(scratch.data);
@@ -34,7 +35,8 @@ TEST(own_lines_take_the_fast_way)
 TEST(other_forms_say_the_same)
 {
 	assert_true(names("{\"seq\":5,\"by\":\"al\\u0069ce\",\"time\":6,\"cmd\":\"Rm\","
-			  "\"key\":\"k\"", "alice"));
+			  "\"key\":\"k\"",
+			  "alice"));
 	assert_true(names(HEAD "\"Set\",\"key\":\"k\",\"by\":\"a\\\"b\",\"value\":\"v\"", "a\"b"));
 	assert_true(names(HEAD "\"Set\",\"key\":\"k\",\"by\":\"\",\"value\":\"v\"", ""));
 	/* Nobody wrote an Expire. */

@@ -32,11 +32,10 @@ static enum ary_status decode(struct ary_bytes body, struct ary_buf *line, struc
 
 static void assert_bytes(struct ary_bytes bytes, const char *expected)
 {
-	struct ary_bytes wanted = ary_bytes_of(expected ? expected : "");
+	struct ary_bytes wanted = ary_bytes_of(expected != NULL ? expected : "");
 
 	if (!ary_bytes_equal(bytes, wanted))
-		fail_msg("'%.*s' is not '%s'", (int)bytes.size, (const char *)bytes.data,
-			 expected);
+		fail_msg("'%.*s' is not '%s'", (int)bytes.size, (const char *)bytes.data, expected);
 }
 
 TEST(every_form_is_read)
@@ -78,7 +77,8 @@ TEST(every_form_is_read)
 		 ARY_CHANGE_SET, "k", "v", NULL},
 		/* An id of theirs, which no field of ours could have. */
 		{"{\"id\":18446744073709551615,\"Set\":1,\"cmd\":\"Set\",\"key\":\"k\","
-		 "\"expires\":9007199254740991,\"value\":\"v\"}", ARY_CHANGE_SET, "k", "v", NULL},
+		 "\"expires\":9007199254740991,\"value\":\"v\"}",
+		 ARY_CHANGE_SET, "k", "v", NULL},
 		{"{\"cmd\":\"Set\",\"key\":\"a\\u00e4\\ud83d\\ude00\",\"value\":\"\\n\\/\"}",
 		 ARY_CHANGE_SET, "a\xc3\xa4\xf0\x9f\x98\x80", "\n/", NULL},
 	};
@@ -116,35 +116,43 @@ TEST(lines_of_our_log_are_read)
 
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
 				       "\"type\":\"t\",\"prev\":7,\"value\":\"v\"",
-				       &line, &scratch, &foreign), ARY_OK);
+				       &line, &scratch, &foreign),
+			 ARY_OK);
 	assert_int_equal(foreign.op, ARY_CHANGE_SET);
 	assert_bytes(foreign.key, "k");
 	assert_bytes(foreign.value, "v");
 	assert_bytes(foreign.about.type, "t");
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Rm\",\"key\":\"k\"", &line,
-				       &scratch, &foreign), ARY_OK);
+				       &scratch, &foreign),
+			 ARY_OK);
 	assert_int_equal(foreign.op, ARY_CHANGE_RM);
 	assert_bytes(foreign.key, "k");
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Expire\",\"key\":\"k\","
-				       "\"prev\":7", &line, &scratch, &foreign), ARY_OK);
+				       "\"prev\":7",
+				       &line, &scratch, &foreign),
+			 ARY_OK);
 	assert_int_equal(foreign.op, ARY_CHANGE_RM);
 	assert_bytes(foreign.key, "k");
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
 				       "\"encoding\":\"br\",\"expires\":9,"
 				       "\"meta\":{\"a\":\"b\"},\"value\":\"v\"",
-				       &line, &scratch, &foreign), ARY_OK);
+				       &line, &scratch, &foreign),
+			 ARY_OK);
 	assert_bytes(foreign.about.encoding, "br");
 	assert_int_equal(foreign.about.expires_ms, 9);
 	assert_bytes(foreign.about.meta, "{\"a\":\"b\"}");
 	assert_int_equal(foreign.about.sha256.size, 0);
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Seal\",\"lines\":3", &line,
-				       &scratch, &foreign), ARY_OK);
+				       &scratch, &foreign),
+			 ARY_OK);
 	assert_int_equal(foreign.op, ARY_CHANGE_NONE);
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Batch\",\"ops\":[]", &line,
-				       &scratch, &foreign), ARY_UNSUPPORTED);
+				       &scratch, &foreign),
+			 ARY_UNSUPPORTED);
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":5,"
 				       "\"log\":0,\"durability\":\"always\"",
-				       &line, &scratch, &foreign), ARY_UNSUPPORTED);
+				       &line, &scratch, &foreign),
+			 ARY_UNSUPPORTED);
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);
 }
@@ -159,8 +167,7 @@ static void assert_reset(struct ary_bytes prefix, uint64_t time_ms, const char *
 	assert_true(ary_record_intact(ary_buf_view(&line)));
 	assert_in_range(line.size, strlen(text), strlen(text) + ARY_RECORD_TRAILER_BYTES);
 	assert_memory_equal(line.data, text, strlen(text));
-	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &foreign, NULL),
-			 ARY_OK);
+	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &foreign, NULL), ARY_OK);
 	assert_int_equal(foreign.op, ARY_CHANGE_RESET);
 	assert_int_equal(foreign.seq, 0);
 	assert_true(ary_bytes_equal(foreign.key, prefix));
@@ -179,8 +186,7 @@ static void assert_marks_say_of_what(const char *start, uint64_t seq)
 	struct ary_change foreign;
 
 	lines_sealf(&line, "%s,\"store\":5161852333811861,\"partial\":true", start);
-	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &foreign, NULL),
-			 ARY_OK);
+	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &foreign, NULL), ARY_OK);
 	assert_int_equal(foreign.op, ARY_CHANGE_MARK);
 	assert_int_equal(foreign.seq, seq);
 	assert_int_equal(foreign.store, UINT64_C(5161852333811861));
@@ -199,14 +205,18 @@ TEST(lines_of_a_feed_are_read)
 	struct ary_buf scratch = {0};
 	struct ary_change foreign;
 
-	assert_reset(ary_bytes_of(""), 7, "{\"seq\":0,\"time\":7,\"cmd\":\"Reset\","
+	assert_reset(ary_bytes_of(""), 7,
+		     "{\"seq\":0,\"time\":7,\"cmd\":\"Reset\","
 		     "\"prefix\":\"\"");
-	assert_reset(ary_bytes_of("a\"b/"), ARY_SEQ_MAX, "{\"seq\":0,\"time\":9007199254740991,"
+	assert_reset(ary_bytes_of("a\"b/"), ARY_SEQ_MAX,
+		     "{\"seq\":0,\"time\":9007199254740991,"
 		     "\"cmd\":\"Reset\",\"prefix\":\"a\\\"b/\"");
-	assert_reset(ary_bytes_of("\xff"), 0, "{\"seq\":0,\"time\":0,\"cmd\":\"Reset\","
+	assert_reset(ary_bytes_of("\xff"), 0,
+		     "{\"seq\":0,\"time\":0,\"cmd\":\"Reset\","
 		     "\"prefix_b64\":\"/w==\"");
 	assert_int_equal(decode_sealed("{\"seq\":9,\"time\":1,\"cmd\":\"Mark\"", &line, &scratch,
-				       &foreign), ARY_OK);
+				       &foreign),
+			 ARY_OK);
 	assert_int_equal(foreign.op, ARY_CHANGE_MARK);
 	assert_int_equal(foreign.seq, 9);
 	assert_int_equal(foreign.time_ms, 1);
@@ -216,15 +226,18 @@ TEST(lines_of_a_feed_are_read)
 	assert_marks_say_of_what("{\"seq\":0,\"time\":1,\"cmd\":\"Mark\"", 0);
 	/* Of a store that nobody has written to. */
 	assert_int_equal(decode_sealed("{\"seq\":0,\"time\":1,\"cmd\":\"Mark\"", &line, &scratch,
-				       &foreign), ARY_OK);
+				       &foreign),
+			 ARY_OK);
 	assert_int_equal(foreign.op, ARY_CHANGE_MARK);
 	/* No log and no feed has a Set without a seq. */
 	assert_int_equal(decode_sealed("{\"seq\":0,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
-				       "\"value\":\"v\"", &line, &scratch, &foreign),
+				       "\"value\":\"v\"",
+				       &line, &scratch, &foreign),
 			 ARY_UNSUPPORTED);
 	/* Without a prefix it could remove everything. */
 	assert_int_equal(decode(ary_bytes_of("{\"cmd\":\"Reset\"}"), &line, &scratch, &foreign,
-				NULL), ARY_CORRUPT);
+				NULL),
+			 ARY_CORRUPT);
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);
 }
@@ -290,12 +303,12 @@ static void assert_refused_if_changed(json_t *root)
 	json_t *value;
 
 	json_object_foreach(copy, name, value) {
-		json_t *other = json_is_integer(value)
-					? json_integer(json_integer_value(value) - 1)
-					: json_string("am8w");
+		json_t *other = json_is_integer(value) ? json_integer(json_integer_value(value) - 1)
+						       : json_string("am8w");
 		for (int removes = 0; removes < 2; removes++) {
 			assert_int_equal(removes ? json_object_del(root, name)
-						 : json_object_set(root, name, other), 0);
+						 : json_object_set(root, name, other),
+					 0);
 			char *text = json_dumps(root, 0);
 			if (decode(ary_bytes_of(text), &line, &scratch, &foreign, NULL) !=
 			    ARY_CORRUPT)
@@ -352,8 +365,7 @@ TEST(damaged_line_of_our_log_is_refused)
 		assert_int_equal(status, ARY_CORRUPT);
 		line.data[i / 8] ^= (uint8_t)(1 << i % 8);
 	}
-	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &foreign, NULL),
-			 ARY_OK);
+	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &foreign, NULL), ARY_OK);
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);
 }
@@ -369,8 +381,9 @@ static void assert_round_trip(struct ary_bytes key, struct ary_bytes value, cons
 		.about.encoding = ary_bytes_of(*type != '\0' ? "a, b" : ""),
 		.about.expires_ms = *type != '\0' ? ARY_SEQ_MAX : 0,
 		.about.meta = ary_bytes_of(*type != '\0' ? "{\"a\":\"\\\"\",\"b\":\"%s\"}" : ""),
-		.about.sha256 =
-			ary_bytes_of(*type != '\0' ? "\x80" "1234567890123456789012345678901" : ""),
+		.about.sha256 = ary_bytes_of(*type != '\0' ? "\x80"
+							     "1234567890123456789012345678901"
+							   : ""),
 	};
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
@@ -379,8 +392,7 @@ static void assert_round_trip(struct ary_bytes key, struct ary_bytes value, cons
 	assert_true(ary_change_encode(&set, &line));
 	assert_true(line.size <= ARY_CHANGE_LINE_BYTES_MAX);
 	assert_ptr_equal(memchr(line.data, '\n', line.size), line.data + line.size - 1);
-	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &foreign, NULL),
-			 ARY_OK);
+	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &foreign, NULL), ARY_OK);
 	assert_int_equal(foreign.op, ARY_CHANGE_SET);
 	assert_true(ary_bytes_equal(foreign.key, key));
 	assert_true(ary_bytes_equal(foreign.value, value));
@@ -396,7 +408,10 @@ static void assert_round_trip(struct ary_bytes key, struct ary_bytes value, cons
 TEST(what_is_written_is_read_back)
 {
 	static const char *const texts[] = {
-		"k", "\"\\/\b\f\n\r\t\x01\x1f\x7f", "\xc3\xa4\xe2\x80\xa8", "\xff\xfe",
+		"k",
+		"\"\\/\b\f\n\r\t\x01\x1f\x7f",
+		"\xc3\xa4\xe2\x80\xa8",
+		"\xff\xfe",
 		"\xed\xa0\x80",
 	};
 	struct ary_buf big = {0};
@@ -429,14 +444,15 @@ TEST(forms_of_what_is_written)
 
 	assert_true(ary_change_encode(&foreign, &line));
 	assert_bytes(ary_buf_view(&line), "{\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"a/b\","
-		     "\"value_b64\":\"/w==\"}\n");
+					  "\"value_b64\":\"/w==\"}\n");
 	line.size = 0;
 	foreign.about.encoding = ary_bytes_of("gzip");
 	foreign.about.expires_ms = 5;
 	foreign.about.meta = ary_bytes_of("{\"a\":\"b\"}");
 	foreign.about.sha256 = ary_bytes_of("0123456789abcdef0123456789abcdef");
 	assert_true(ary_change_encode(&foreign, &line));
-	assert_bytes(ary_buf_view(&line), "{\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"a/b\","
+	assert_bytes(ary_buf_view(&line),
+		     "{\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"a/b\","
 		     "\"encoding\":\"gzip\",\"expires\":5,\"meta\":{\"a\":\"b\"},"
 		     "\"sha256\":\"30313233343536373839616263646566"
 		     "30313233343536373839616263646566\",\"value_b64\":\"/w==\"}\n");
@@ -471,17 +487,24 @@ TEST(memory_that_ends_in_a_line_is_told)
 {
 	const struct ary_bytes sha256 = ary_bytes_of("hhhhhhhhhhhhhhhhhhhhhhhhhhhhhhhh");
 	struct ary_change foreign = {
-		.op = ARY_CHANGE_SET, .key = ary_bytes_of("k"), .value = ary_bytes_of("\xff"),
-		.about = {.type = ary_bytes_of("t"), .encoding = ary_bytes_of("gzip"),
-			  .expires_ms = 5, .meta = ary_bytes_of("{\"a\":\"b\"}"), .sha256 = sha256},
+		.op = ARY_CHANGE_SET,
+		.key = ary_bytes_of("k"),
+		.value = ary_bytes_of("\xff"),
+		.about = {.type = ary_bytes_of("t"),
+			  .encoding = ary_bytes_of("gzip"),
+			  .expires_ms = 5,
+			  .meta = ary_bytes_of("{\"a\":\"b\"}"),
+			  .sha256 = sha256},
 	};
 
 	encode_without_memory(&foreign);
-	foreign.large = (struct ary_record_large){
-		.upload = 1, .count = 2, .part_bytes = 7, .size = 13};
+	foreign.large =
+		(struct ary_record_large){.upload = 1, .count = 2, .part_bytes = 7, .size = 13};
 	encode_without_memory(&foreign);
-	const struct ary_change part = {
-		.op = ARY_CHANGE_PART, .upload = 1, .part = 2, .value = ary_bytes_of("v")};
+	const struct ary_change part = {.op = ARY_CHANGE_PART,
+					.upload = 1,
+					.part = 2,
+					.value = ary_bytes_of("v")};
 	encode_without_memory(&part);
 }
 
@@ -523,8 +546,8 @@ TEST(memory_that_is_out_is_never_a_bad_line)
 			struct ary_change foreign;
 			nth++;
 			ary_alloc_fail_at(nth, nth % 2 == 0);
-			status = ary_change_decode(ary_bytes_of(texts[i]), &scratch, &foreign,
-						    NULL);
+			status =
+				ary_change_decode(ary_bytes_of(texts[i]), &scratch, &foreign, NULL);
 			assert_true(ary_alloc_failed() == (status != ARY_OK));
 			ary_alloc_fail_at(0, 0);
 			ary_buf_release(&scratch);

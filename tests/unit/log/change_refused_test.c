@@ -29,11 +29,11 @@ static const char *const rows[][2] = {
 	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"expires\":9223372036854775808}",
 	 "expires"},
 	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"expires\":1.5,"
-	 "\"id\":9223372036854775808}", "expires"},
+	 "\"id\":9223372036854775808}",
+	 "expires"},
 	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"encoding\":1}", "encoding"},
 	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"meta\":{\"a\":1}}", "meta"},
-	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"meta\":{\"a b\":\"\"}}",
-	 "token"},
+	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"meta\":{\"a b\":\"\"}}", "token"},
 	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"sha256\":\"00\"}", "sha256"},
 	{"{\"cmd\":\"Set\",\"value\":\"v\"}", "key"},
 	{"{\"cmd\":\"Set\",\"key\":\"\",\"value\":\"v\"}", "key"},
@@ -53,8 +53,7 @@ static const char *const rows[][2] = {
 	{"{\"Set\":{\"key\":\"k\"}}", "value"},
 	{"{\"Rm\":{}}", "key"},
 	{"{\"Put\":{\"key\":\"k\",\"value\":\"v\"}}", "command"},
-	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"crc\":\"00000000\"}",
-	 "checksum"},
+	{"{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\",\"crc\":\"00000000\"}", "checksum"},
 	{"{\"seq\":1,\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\"}", "checksum"},
 	/* Nothing that somebody asks for is ignored. */
 	{SET_WITH("\"if_seq\":-1"), "if_seq"},
@@ -99,9 +98,8 @@ TEST(unclear_lines_are_refused)
 			ary_change_decode(ary_buf_view(&line), &scratch, &foreign, &err);
 		if (status != ARY_CORRUPT)
 			fail_msg("%s: %s", rows[i][0], ary_status_name(status));
-		if (!strstr(err.text, rows[i][1]))
-			fail_msg("%s: '%s' says nothing of '%s'", rows[i][0], err.text,
-				 rows[i][1]);
+		if (strstr(err.text, rows[i][1]) == NULL)
+			fail_msg("%s: '%s' says nothing of '%s'", rows[i][0], err.text, rows[i][1]);
 		assert_int_equal(foreign.op, ARY_CHANGE_RM);
 	}
 	ary_buf_release(&line);

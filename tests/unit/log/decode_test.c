@@ -109,7 +109,7 @@ TEST(unescaped_fields_borrow_from_the_line)
 	struct reading r = {0};
 
 	read_ok(&r, "{\"seq\":5,\"time\":6,\"cmd\":\"Set\",\"durable\":7,\"key\":\"kk\","
-	            "\"type\":\"t/t\","
+		    "\"type\":\"t/t\","
 		    "\"prev\":4,\"value\":\"vv\"");
 	assert_int_equal(r.record.op, ARY_OP_SET);
 	assert_int_equal(r.record.durable_bytes, 7);
@@ -159,8 +159,7 @@ TEST(what_a_set_says_of_its_value_is_read)
 	static const char *const bodies[] = {
 		"{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"t/t\","
 		"\"encoding\":\"gzip\",\"expires\":77,"
-		"\"meta\":{\"a\":\"\\\\\",\"b\":\"\"}," SHA256
-		",\"prev\":3,\"value\":\"v\"",
+		"\"meta\":{\"a\":\"\\\\\",\"b\":\"\"}," SHA256 ",\"prev\":3,\"value\":\"v\"",
 		/* The same in another order, with other escapes, and names in capitals. */
 		"{\"seq\":1,\"time\":1,\"cmd\":\"Set\","
 		"\"meta\":{\"B\":\"\",\"a\":\"\\u005c\"}," SHA256
@@ -176,9 +175,9 @@ TEST(what_a_set_says_of_its_value_is_read)
 		assert_int_equal(r.record.about.expires_ms, 77);
 		assert_bytes(r.record.about.meta, BYTES("{\"a\":\"\\\\\",\"b\":\"\"}"));
 		assert_bytes(r.record.about.sha256, BYTES("\x01\x23\x45\x67\x89\xab\xcd\xef"
-						    "\x01\x23\x45\x67\x89\xab\xcd\xef"
-						    "\x01\x23\x45\x67\x89\xab\xcd\xef"
-						    "\x01\x23\x45\x67\x89\xab\xcd\xef"));
+							  "\x01\x23\x45\x67\x89\xab\xcd\xef"
+							  "\x01\x23\x45\x67\x89\xab\xcd\xef"
+							  "\x01\x23\x45\x67\x89\xab\xcd\xef"));
 		assert_int_equal(r.record.prev, 3);
 		assert_bytes(r.record.value, BYTES("v"));
 	}
@@ -201,7 +200,7 @@ TEST(views_in_scratch_stand_together)
 	struct reading r = {0};
 
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key_b64\":\"/wD/\","
-	            "\"type\":\"a\\/\\\"b\\\"\","
+		    "\"type\":\"a\\/\\\"b\\\"\","
 		    "\"value_b64\":\"AAECAwQFBgcICQ==\"");
 	assert_bytes(r.record.key, BYTES("\xff\x00\xff"));
 	assert_bytes(r.record.about.type, BYTES("a/\"b\""));
@@ -243,8 +242,10 @@ TEST(numbers_of_every_length_are_read)
 	for (uint64_t number = 1; number < ARY_SEQ_MAX; number = number * 10 + number % 10 + 1) {
 		char body[128];
 
-		snprintf(body, sizeof(body), "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64
-			 ",\"cmd\":\"Seal\",\"lines\":%" PRIu64, number, number - 1, number / 3);
+		snprintf(body, sizeof(body),
+			 "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64
+			 ",\"cmd\":\"Seal\",\"lines\":%" PRIu64,
+			 number, number - 1, number / 3);
 		read_ok(&reading, body);
 		assert_int_equal(reading.record.seq, number);
 		assert_int_equal(reading.record.time_ms, number - 1);
@@ -297,8 +298,8 @@ TEST(unknown_commands_are_told_as_such)
 }
 
 static const char *const set_fields[] = {
-	"\"seq\":77",       "\"time\":5",    "\"cmd\":\"Set\"",      "\"durable\":11",
-	"\"key\":\"k\\n\"", "\"prev\":3",    "\"value_b64\":\"AA==\"",
+	"\"seq\":77",	    "\"time\":5", "\"cmd\":\"Set\"",	    "\"durable\":11",
+	"\"key\":\"k\\n\"", "\"prev\":3", "\"value_b64\":\"AA==\"",
 };
 
 /* Reads the fields in the order of ORDER. */
@@ -384,16 +385,22 @@ TEST(head_sees_fields_behind_the_value)
 
 	for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
 		line.size = 0;
-		lines_sealf(&line, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
-				   "\"value\":\"%s\",\"type\":\"t\"", values[i]);
+		lines_sealf(&line,
+			    "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
+			    "\"value\":\"%s\",\"type\":\"t\"",
+			    values[i]);
 		assert_int_equal(ary_record_decode_head(ary_buf_view(&line), &scratch, &record,
-							NULL), ARY_OK);
+							NULL),
+				 ARY_OK);
 		assert_bytes(record.about.type, BYTES("t"));
 		line.size = 0;
-		lines_sealf(&line, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
-				   "\"value\":\"%s\"", values[i]);
+		lines_sealf(&line,
+			    "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
+			    "\"value\":\"%s\"",
+			    values[i]);
 		assert_int_equal(ary_record_decode_head(ary_buf_view(&line), &scratch, &record,
-							NULL), ARY_OK);
+							NULL),
+				 ARY_OK);
 		assert_int_equal(record.about.type.size, 0);
 	}
 	ary_buf_release(&line);

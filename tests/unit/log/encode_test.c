@@ -239,7 +239,10 @@ static void assert_round_trip(const struct ary_record *record)
 
 static void assert_set_round_trip(struct ary_bytes key, struct ary_bytes value)
 {
-	struct ary_record record = {.seq = 7, .time_ms = 8, .op = ARY_OP_SET, .key = key,
+	struct ary_record record = {.seq = 7,
+				    .time_ms = 8,
+				    .op = ARY_OP_SET,
+				    .key = key,
 				    .value = value};
 
 	assert_round_trip(&record);
@@ -297,7 +300,10 @@ TEST(random_bytes_come_back)
 /* What the line of KEY = "k" and VALUE says its value is, up to the closing quote. */
 static void assert_value_field(struct ary_bytes value, const char *field, size_t encoded_bytes)
 {
-	struct ary_record record = {.seq = 1, .time_ms = 1, .op = ARY_OP_SET, .key = BYTES("k"),
+	struct ary_record record = {.seq = 1,
+				    .time_ms = 1,
+				    .op = ARY_OP_SET,
+				    .key = BYTES("k"),
 				    .value = value};
 	struct ary_buf buf = {0};
 

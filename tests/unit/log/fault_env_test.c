@@ -27,9 +27,11 @@ static int setup(void **state)
 	tmpdir_create(&fixture->tmpdir);
 	fixture->faults = fault_env_create(ary_env_posix());
 	assert_int_equal(ary_dir_open(fault_env_env(fixture->faults), fixture->tmpdir.path, false,
-				      &fixture->dir, NULL), ARY_OK);
+				      &fixture->dir, NULL),
+			 ARY_OK);
 	assert_int_equal(ary_file_open(fixture->dir, "a", ARY_OPEN_CREATE_NEW, &fixture->file,
-				       NULL), ARY_OK);
+				       NULL),
+			 ARY_OK);
 	fault_env_reset(fixture->faults);
 	*state = fixture;
 	return 0;
@@ -70,8 +72,9 @@ TEST(forever_lasts_until_the_reset)
 {
 	struct fixture *fixture = *state;
 
-	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_KINDS, .nth = 2,
-						       .forever = true, .os_errno = ENOSPC});
+	fault_env_fail(
+		fixture->faults,
+		(struct fault){.kind = FAULT_KINDS, .nth = 2, .forever = true, .os_errno = ENOSPC});
 	assert_int_equal(ary_dir_sync(fixture->dir, NULL), ARY_OK);
 	for (int call = 0; call < 3; call++) {
 		assert_int_equal(ary_dir_sync(fixture->dir, NULL), ARY_NO_SPACE);
@@ -108,8 +111,10 @@ TEST(short_writes_leave_their_part)
 	size_t written = 9;
 	uint64_t size;
 
-	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1,
-						       .os_errno = ENOSPC, .short_bytes = 2});
+	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						       .nth = 1,
+						       .os_errno = ENOSPC,
+						       .short_bytes = 2});
 	assert_int_equal(ary_file_write_at(fixture->file, 0, "abcd", 4, &written, NULL),
 			 ARY_NO_SPACE);
 	assert_int_equal(written, 2);

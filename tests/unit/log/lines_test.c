@@ -21,10 +21,11 @@ static int setup(void **state)
 {
 	(void)state;
 	sim_env_init_durable(&fixture.machine);
-	assert_int_equal(ary_dir_open(&fixture.machine.env, "logs", true, &fixture.dir,
-				      NULL), ARY_OK);
+	assert_int_equal(ary_dir_open(&fixture.machine.env, "logs", true, &fixture.dir, NULL),
+			 ARY_OK);
 	assert_int_equal(ary_file_open(fixture.dir, "0.log", ARY_OPEN_CREATE_NEW, &fixture.file,
-				       NULL), ARY_OK);
+				       NULL),
+			 ARY_OK);
 	return 0;
 }
 
@@ -52,7 +53,8 @@ static void make_file(const char *text, size_t newlines)
 	assert_int_equal(ary_file_truncate(fixture.file, 0, NULL), ARY_OK);
 	if (size + newlines > 0)
 		assert_int_equal(ary_file_write_at(fixture.file, 0, bytes, size + newlines,
-						   &written, NULL), ARY_OK);
+						   &written, NULL),
+				 ARY_OK);
 }
 
 /* That from OFFSET on (to END, if it is not 0) there are COUNT lines, and LAST_KIND behind them. */

@@ -48,13 +48,13 @@ TEST(members_come_back)
 
 TEST(the_text_is_the_documented_one)
 {
-	const struct ary_members members = {
-		.all = {{.id = 17, .address = "a.example:7070"}}, .count = 1};
+	const struct ary_members members = {.all = {{.id = 17, .address = "a.example:7070"}},
+					    .count = 1};
 	struct ary_buf text = {0};
 
 	assert_true(ary_members_write(&members, &text));
-	assert_true(ary_bytes_equal(ary_buf_view(&text), ary_bytes_of(
-		"[" MEMBER("17", "a.example:7070", "voter") "]")));
+	assert_true(ary_bytes_equal(ary_buf_view(&text),
+				    ary_bytes_of("[" MEMBER("17", "a.example:7070", "voter") "]")));
 	ary_buf_release(&text);
 }
 
@@ -62,9 +62,10 @@ TEST(unknown_fields_are_ignored)
 {
 	struct ary_members members;
 
-	assert_int_equal(ary_members_read(ary_bytes_of(
-		"[ {\"zone\":\"b\", \"role\":\"spare\", \"address\":\"a:1\", \"id\":4} ]"),
-		&members, NULL), ARY_OK);
+	assert_int_equal(ary_members_read(ary_bytes_of("[ {\"zone\":\"b\", \"role\":\"spare\", "
+						       "\"address\":\"a:1\", \"id\":4} ]"),
+					  &members, NULL),
+			 ARY_OK);
 	assert_int_equal(members.all[0].id, 4);
 	assert_int_equal(members.all[0].role, ARY_MEMBER_SPARE);
 }
@@ -72,13 +73,25 @@ TEST(unknown_fields_are_ignored)
 TEST(other_texts_are_refused)
 {
 	static const char *const texts[] = {
-		"", "x", "[", "{}", "[]", "[1]", "[[]]", "[{}]",
-		"[" MEMBER("0", "a:1", "voter") "]", "[" MEMBER("-1", "a:1", "voter") "]",
+		"",
+		"x",
+		"[",
+		"{}",
+		"[]",
+		"[1]",
+		"[[]]",
+		"[{}]",
+		"[" MEMBER("0", "a:1", "voter") "]",
+		"[" MEMBER("-1", "a:1", "voter") "]",
 		"[" MEMBER("9007199254740992", "a:1", "voter") "]",
-		"[" MEMBER("\"1\"", "a:1", "voter") "]", "[" MEMBER("1", "", "voter") "]",
-		"[" MEMBER("1", "a\\n", "voter") "]", "[" MEMBER("1", "\xc3\xa9", "voter") "]",
-		"[" MEMBER("1", "a:1", "king") "]", "[" MEMBER("1", "a:1", "") "]",
-		"[{\"id\":1,\"address\":\"a:1\"}]", "[{\"id\":1,\"role\":\"voter\"}]",
+		"[" MEMBER("\"1\"", "a:1", "voter") "]",
+		"[" MEMBER("1", "", "voter") "]",
+		"[" MEMBER("1", "a\\n", "voter") "]",
+		"[" MEMBER("1", "\xc3\xa9", "voter") "]",
+		"[" MEMBER("1", "a:1", "king") "]",
+		"[" MEMBER("1", "a:1", "") "]",
+		"[{\"id\":1,\"address\":\"a:1\"}]",
+		"[{\"id\":1,\"role\":\"voter\"}]",
 		"[" MEMBER("1", "a:1", "voter") "," MEMBER("1", "b:1", "voter") "]",
 		"[" MEMBER("1", "a:1", "voter"),
 	};

@@ -15,8 +15,7 @@
 static void assert_text(struct ary_bytes bytes, const char *expected)
 {
 	if (!ary_bytes_equal(bytes, ary_bytes_of(expected)))
-		fail_msg("'%.*s' is not '%s'", (int)bytes.size, (const char *)bytes.data,
-			 expected);
+		fail_msg("'%.*s' is not '%s'", (int)bytes.size, (const char *)bytes.data, expected);
 }
 
 static void add(struct ary_buf *buf, size_t start, const char *name, const char *value)
@@ -55,8 +54,8 @@ TEST(what_is_put_in_comes_out)
 		const char *name;
 		const char *value;
 	} members[] = {
-		{"#!$%&'*+-.^_`|~09", ""}, {"a", "\"\\"}, {"b", "\\\\\"\""}, {"c", "plain, text"},
-		{"d", "{\"x\":\"y\"}"},    {"e", "}"},
+		{"#!$%&'*+-.^_`|~09", ""}, {"a", "\"\\"},	   {"b", "\\\\\"\""},
+		{"c", "plain, text"},	   {"d", "{\"x\":\"y\"}"}, {"e", "}"},
 	};
 	struct ary_meta_cursor cursor;
 	struct ary_buf buf = {0};
@@ -98,8 +97,8 @@ TEST(random_members_come_out)
 				 letters[(random >> 16) % 6]);
 			snprintf(text[1], sizeof(text[1]), "%c.%c",
 				 (int)(0x21 + (random >> 20) % 0x5e), "\"\\x"[random % 3]);
-			taken += ary_meta_add(&buf, 0, ary_bytes_of(text[0]),
-					      ary_bytes_of(text[1]), NULL) == ARY_OK;
+			taken += ary_meta_add(&buf, 0, ary_bytes_of(text[0]), ary_bytes_of(text[1]),
+					      NULL) == ARY_OK;
 			assert_int_equal(ary_meta_span(ary_buf_view(&buf)), buf.size);
 		}
 		ary_meta_begin(&cursor, ary_buf_view(&buf));
@@ -122,11 +121,13 @@ TEST(what_no_metadata_can_be_is_refused)
 		const char *value;
 		const char *word; /* of the reason */
 	} rows[] = {
-		{"", "v", "token"},        {"a b", "v", "token"},      {"a\"", "v", "token"},
-		{"a\\", "v", "token"},     {"\xc3\xa9", "v", "token"}, {"a:", "v", "token"},
-		{"n", "a\tb", "printable"}, {"n", "\xc3\xa9", "printable"}, {"n", " a", "spaces"},
-		{"n", "a ", "spaces"},     {"n", " ", "spaces"},       {"n", "a\x7f", "printable"},
-		{"there", "v", "twice"},   {"THERE", "", "twice"},
+		{"", "v", "token"},	    {"a b", "v", "token"},
+		{"a\"", "v", "token"},	    {"a\\", "v", "token"},
+		{"\xc3\xa9", "v", "token"}, {"a:", "v", "token"},
+		{"n", "a\tb", "printable"}, {"n", "\xc3\xa9", "printable"},
+		{"n", " a", "spaces"},	    {"n", "a ", "spaces"},
+		{"n", " ", "spaces"},	    {"n", "a\x7f", "printable"},
+		{"there", "v", "twice"},    {"THERE", "", "twice"},
 	};
 	struct ary_buf buf = {0};
 
@@ -136,7 +137,7 @@ TEST(what_no_metadata_can_be_is_refused)
 		enum ary_status status = ary_meta_add(&buf, 0, ary_bytes_of(rows[i].name),
 						      ary_bytes_of(rows[i].value), &err);
 		assert_int_equal(status, ARY_INVALID);
-		if (!strstr(err.text, rows[i].word))
+		if (strstr(err.text, rows[i].word) == NULL)
 			fail_msg("row %zu: '%s' says nothing of '%s'", i, err.text, rows[i].word);
 		assert_text(ary_buf_view(&buf), "{\"there\":\"x\"}");
 	}
@@ -154,8 +155,8 @@ TEST(the_limit_is_that_of_the_text)
 	for (size_t size = ARY_META_BYTES_MAX - 9; size <= sizeof(text); size++) {
 		bool fits = size + 8 <= ARY_META_BYTES_MAX;
 		buf.size = 0;
-		assert_int_equal(ary_meta_add(&buf, 0, BYTES("n"),
-					      (struct ary_bytes){text, size}, NULL),
+		assert_int_equal(ary_meta_add(&buf, 0, BYTES("n"), (struct ary_bytes){text, size},
+					      NULL),
 				 fits ? ARY_OK : ARY_TOO_LARGE);
 		assert_int_equal(buf.size, fits ? size + 8 : 0);
 	}
@@ -163,8 +164,8 @@ TEST(the_limit_is_that_of_the_text)
 		buf.size = 0;
 		add(&buf, 0, "n", "1234567");
 		bool fits = 15 + size + 7 <= ARY_META_BYTES_MAX;
-		assert_int_equal(ary_meta_add(&buf, 0, BYTES("m"),
-					      (struct ary_bytes){text, size}, NULL),
+		assert_int_equal(ary_meta_add(&buf, 0, BYTES("m"), (struct ary_bytes){text, size},
+					      NULL),
 				 fits ? ARY_OK : ARY_TOO_LARGE);
 		assert_int_equal(buf.size, fits ? 15 + size + 7 : 15);
 		assert_true(ary_meta_valid(ary_buf_view(&buf)));
@@ -191,13 +192,36 @@ TEST(the_limit_is_that_of_the_text)
 TEST(only_the_canonical_form_is_one)
 {
 	static const char *const others[] = {
-		"{}", "{", "}", "[]", "x", "\"a\"", "{\"a\"}", "{\"a\":}", "{\"a\":1}",
-		"{\"a\":\"b\"", "{\"a\":\"b}", "{\"a\":\"b\",}", "{,\"a\":\"b\"}",
-		"{{\"a\":\"b\"}", "{\"a\":\"b\"{\"c\":\"d\"}", "{\"a\":\"b\"\"c\":\"d\"}",
-		"{ \"a\":\"b\"}", "{\"a\": \"b\"}", "{\"A\":\"b\"}", "{\"\":\"b\"}",
-		"{\"b\":\"\",\"a\":\"\"}", "{\"a\":\"\",\"a\":\"\"}", "{\"a\":\"\\u0041\"}",
-		"{\"a\":\"\\/\"}", "{\"a\":\"\\\"}", "{\"a\":\" b\"}", "{\"a\":\"b \"}",
-		"{\"a\":\"\t\"}", "{\"a\":\"\xc3\xa9\"}", "{\"a\":\"\\",
+		"{}",
+		"{",
+		"}",
+		"[]",
+		"x",
+		"\"a\"",
+		"{\"a\"}",
+		"{\"a\":}",
+		"{\"a\":1}",
+		"{\"a\":\"b\"",
+		"{\"a\":\"b}",
+		"{\"a\":\"b\",}",
+		"{,\"a\":\"b\"}",
+		"{{\"a\":\"b\"}",
+		"{\"a\":\"b\"{\"c\":\"d\"}",
+		"{\"a\":\"b\"\"c\":\"d\"}",
+		"{ \"a\":\"b\"}",
+		"{\"a\": \"b\"}",
+		"{\"A\":\"b\"}",
+		"{\"\":\"b\"}",
+		"{\"b\":\"\",\"a\":\"\"}",
+		"{\"a\":\"\",\"a\":\"\"}",
+		"{\"a\":\"\\u0041\"}",
+		"{\"a\":\"\\/\"}",
+		"{\"a\":\"\\\"}",
+		"{\"a\":\" b\"}",
+		"{\"a\":\"b \"}",
+		"{\"a\":\"\t\"}",
+		"{\"a\":\"\xc3\xa9\"}",
+		"{\"a\":\"\\",
 	};
 	static const char text[] = "{\"a\":\"\",\"b\":\"\\\"\"}";
 

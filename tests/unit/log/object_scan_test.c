@@ -14,8 +14,9 @@ static void mark_ends(const char *text, size_t piece, char *out)
 	size_t left = strlen(text);
 
 	while (left > 0) {
-		size_t size = ary_object_scan(&scan, (struct ary_bytes){
-			(const uint8_t *)text, piece < left ? piece : left});
+		size_t size =
+			ary_object_scan(&scan, (struct ary_bytes){(const uint8_t *)text,
+								  piece < left ? piece : left});
 		assert_true(size > 0 || scan.has_ended);
 		memcpy(out, text, size);
 		out += size;

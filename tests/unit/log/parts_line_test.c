@@ -33,8 +33,7 @@ static enum ary_status read_body(struct reading *reading, struct ary_bytes body)
 	reading->line.size = 0;
 	lines_seal(&reading->line, body);
 	struct ary_bytes line = ary_buf_view(&reading->line);
-	enum ary_status status =
-		ary_record_decode(line, &reading->scratch, &reading->record, NULL);
+	enum ary_status status = ary_record_decode(line, &reading->scratch, &reading->record, NULL);
 	assert_int_equal(ary_record_decode_json(line, true, &scratch, &other, NULL), status);
 	if (status == ARY_OK) {
 		assert_true(ary_bytes_equal(other.value, reading->record.value));
@@ -93,7 +92,7 @@ TEST(part_beyond_its_limit_is_refused)
 	for (size_t more = 0; more < 2; more++) {
 		body.size = 0;
 		assert_true(ary_buf_append(&body, BYTES(PART "\"upload\":9,\"part\":0,"
-							"\"value\":\"")));
+							     "\"value\":\"")));
 		lines_fill(&body, 'x', ARY_RECORD_PART_BYTES_MAX + more);
 		assert_true(ary_buf_append(&body, BYTES("\"")));
 		assert_int_equal(read_body(&r, ary_buf_view(&body)),
@@ -104,18 +103,26 @@ TEST(part_beyond_its_limit_is_refused)
 }
 
 static const char *const malformed[] = {
-	SET "\"key\":\"k\",\"parts\":1", SET "\"key\":\"k\",\"parts\":{}",
+	SET "\"key\":\"k\",\"parts\":1",
+	SET "\"key\":\"k\",\"parts\":{}",
 	"{\"seq\":9,\"time\":1,\"cmd\":\"Set\",\"parts\":" NAMED("1", "1", "1", "1"),
-	LARGE NAMED("0", "1", "1", "1"), LARGE NAMED("9", "1", "1", "1"),
-	LARGE NAMED("1", "0", "1", "1"), LARGE NAMED("1", "1", "0", "1"),
-	LARGE NAMED("1", "1", "1", "0"), LARGE NAMED("1", "1", "1048577", "1"),
-	LARGE NAMED("1", "2", "5", "5"), LARGE NAMED("1", "2", "5", "11"),
-	LARGE NAMED("1", "65537", "1", "65537"), LARGE NAMED("\"1\"", "1", "1", "1"),
+	LARGE NAMED("0", "1", "1", "1"),
+	LARGE NAMED("9", "1", "1", "1"),
+	LARGE NAMED("1", "0", "1", "1"),
+	LARGE NAMED("1", "1", "0", "1"),
+	LARGE NAMED("1", "1", "1", "0"),
+	LARGE NAMED("1", "1", "1048577", "1"),
+	LARGE NAMED("1", "2", "5", "5"),
+	LARGE NAMED("1", "2", "5", "11"),
+	LARGE NAMED("1", "65537", "1", "65537"),
+	LARGE NAMED("\"1\"", "1", "1", "1"),
 	LARGE NAMED("1", "1", "1", "1") ",\"value\":\"v\"",
 	LARGE NAMED("1", "1", "1", "1") ",\"value_b64\":\"dg==\"",
 	LARGE NAMED("1", "1", "1", "1") ",\"parts\":" NAMED("1", "1", "1", "1"),
-	PART "\"part\":0,\"value_b64\":\"dg==\"", PART "\"upload\":9,\"value_b64\":\"dg==\"",
-	PART "\"upload\":9,\"part\":0", PART "\"upload\":8,\"part\":0,\"value_b64\":\"dg==\"",
+	PART "\"part\":0,\"value_b64\":\"dg==\"",
+	PART "\"upload\":9,\"value_b64\":\"dg==\"",
+	PART "\"upload\":9,\"part\":0",
+	PART "\"upload\":8,\"part\":0,\"value_b64\":\"dg==\"",
 	PART "\"upload\":9,\"part\":1,\"value_b64\":\"dg==\"",
 	PART "\"upload\":10,\"part\":1,\"value_b64\":\"dg==\"",
 	PART "\"upload\":0,\"part\":1,\"value_b64\":\"dg==\"",

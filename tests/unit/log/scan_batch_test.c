@@ -66,8 +66,10 @@ static size_t add(unsigned seq, unsigned last)
 {
 	size_t offset = bytes.size;
 
-	lines_sealf(&bytes, "{\"seq\":%u,\"time\":1,\"cmd\":\"Set\",\"key\":\"k%u\",\"batch\":%u,"
-		    "\"value\":\"v\"", seq, seq, last);
+	lines_sealf(&bytes,
+		    "{\"seq\":%u,\"time\":1,\"cmd\":\"Set\",\"key\":\"k%u\",\"batch\":%u,"
+		    "\"value\":\"v\"",
+		    seq, seq, last);
 	return offset;
 }
 
@@ -133,7 +135,7 @@ TEST(line_of_another_write_does_not_complete_a_batch)
 TEST(merge_may_have_a_part_of_a_batch)
 {
 	lines_sealf(&bytes, "{\"seq\":2,\"time\":1,\"cmd\":\"Base\",\"version\":1,\"log\":1,"
-		    "\"base\":0");
+			    "\"base\":0");
 	add(3, 7);
 	lines_set(&bytes, 9, -1, "a", "1");
 	add(12, 14);
@@ -150,9 +152,10 @@ TEST(batch_may_be_longer_than_what_is_read_at_once)
 	size_t first = bytes.size;
 	for (unsigned i = 0; i < LINES; i++) {
 		body.size = 0;
-		assert_true(ary_buf_printf(&body, "{\"seq\":%u,\"time\":1,\"cmd\":\"Set\","
-					   "\"key\":\"k\",\"batch\":%u,\"value\":\"", 2 + i,
-					   LINES + 1));
+		assert_true(ary_buf_printf(&body,
+					   "{\"seq\":%u,\"time\":1,\"cmd\":\"Set\","
+					   "\"key\":\"k\",\"batch\":%u,\"value\":\"",
+					   2 + i, LINES + 1));
 		lines_fill(&body, 'x', VALUE_BYTES);
 		lines_fill(&body, '"', 1);
 		lines_seal(&bytes, ary_buf_view(&body));

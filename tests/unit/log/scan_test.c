@@ -37,7 +37,8 @@ static int setup(void **state)
 	tmpdir_create(&fixture->tmpdir);
 	fixture->faults = fault_env_create(ary_env_posix());
 	assert_int_equal(ary_dir_open(fault_env_env(fixture->faults), fixture->tmpdir.path, false,
-				      &fixture->dir, NULL), ARY_OK);
+				      &fixture->dir, NULL),
+			 ARY_OK);
 	*state = fixture;
 	return 0;
 }
@@ -56,8 +57,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-static enum ary_status visit(void *context, const struct ary_scan_line *line,
-			     struct ary_error *err)
+static enum ary_status visit(void *context, const struct ary_scan_line *line, struct ary_error *err)
 {
 	struct fixture *fixture = context;
 	size_t i = fixture->visits++;
@@ -91,8 +91,8 @@ static enum ary_status scan_from(struct fixture *fixture, struct ary_scan_start 
 
 	fixture->visits = 0;
 	memset(&fixture->report, 0xaa, sizeof(fixture->report));
-	enum ary_status status = ary_scan(file, "1.log", start, visit, fixture,
-					  &fixture->report, &fixture->error);
+	enum ary_status status =
+		ary_scan(file, "1.log", start, visit, fixture, &fixture->report, &fixture->error);
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 	return status;
 }
@@ -139,7 +139,7 @@ static void assert_scan(struct fixture *fixture, uint64_t lines, uint64_t end)
 static void assert_damage(struct fixture *fixture, uint64_t lines, uint64_t end, const char *text)
 {
 	assert_int_equal(scan(fixture), ARY_CORRUPT);
-	if (!strstr(fixture->error.text, text))
+	if (strstr(fixture->error.text, text) == NULL)
 		fail_msg("\"%s\" is not in \"%s\"", text, fixture->error.text);
 	assert_int_equal(fixture->error.status, ARY_CORRUPT);
 	assert_int_equal(fixture->report.lines, lines);
@@ -472,8 +472,8 @@ static void add_long(struct fixture *fixture, uint64_t seq, size_t line_bytes)
 TEST(lines_of_all_lengths_cross_the_buffer)
 {
 	/* A quarter of a MiB is read at once. */
-	static const size_t sizes[] = {(1 << 18) - 1, 1 << 18, (1 << 18) + 1, 1 << 20, 3 << 20,
-				       ARY_RECORD_LINE_BYTES_MAX};
+	static const size_t sizes[] = {(1 << 18) - 1, 1 << 18, (1 << 18) + 1,
+				       1 << 20,	      3 << 20, ARY_RECORD_LINE_BYTES_MAX};
 	struct fixture *fixture = *state;
 	uint64_t seq = 1;
 
@@ -516,7 +516,8 @@ TEST(visitor_ends_the_scan)
 	/* The visitor has an error to fill also where the caller wants none. */
 	struct ary_file *file = open_log(fixture, ARY_OPEN_READ);
 	assert_int_equal(ary_scan(file, "1.log", (struct ary_scan_start){.seq = 0}, visit, fixture,
-				  &fixture->report, NULL), ARY_CORRUPT);
+				  &fixture->report, NULL),
+			 ARY_CORRUPT);
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
@@ -537,8 +538,10 @@ TEST(failed_reads_are_told)
 	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_SIZE, .nth = 1});
 	assert_int_equal(scan(fixture), ARY_IO);
 	/* A file that becomes shorter under a scan is neither torn nor damaged. */
-	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_READ, .nth = 1,
-						       .short_read = true, .short_bytes = 100});
+	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_READ,
+						       .nth = 1,
+						       .short_read = true,
+						       .short_bytes = 100});
 	assert_int_equal(scan(fixture), ARY_IO);
 	assert_non_null(strstr(fixture->error.text, "shorter"));
 }

@@ -32,7 +32,8 @@ static int setup(void **state)
 	tmpdir_create(&fixture->tmpdir);
 	fixture->faults = fault_env_create(ary_env_posix());
 	assert_int_equal(ary_dir_open(fault_env_env(fixture->faults), fixture->tmpdir.path, false,
-				      &fixture->dir, NULL), ARY_OK);
+				      &fixture->dir, NULL),
+			 ARY_OK);
 	assert_int_equal(ary_segment_create(fixture->dir, 3, false, 9, &fixture->segment, NULL),
 			 ARY_OK);
 	*state = fixture;
@@ -200,8 +201,10 @@ TEST(no_room_ahead_is_no_failure)
 	struct fixture *fixture = *state;
 
 	append(fixture, BYTES("first\n"));
-	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1,
-						       .os_errno = ENOSPC, .short_bytes = 3});
+	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						       .nth = 1,
+						       .os_errno = ENOSPC,
+						       .short_bytes = 3});
 	ary_segment_preallocate(fixture->segment, 10);
 	append(fixture, BYTES("x\n"));
 	assert_contents(fixture, "3.log", BYTES("first\nx\n\n"));
@@ -224,9 +227,11 @@ TEST(refused_append_leaves_nothing)
 	append(fixture, BYTES("first\n"));
 	for (size_t taken = 0; taken <= 7; taken++) {
 		fault_env_reset(fixture->faults);
-		fault_env_fail(fixture->faults,
-			       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1, .name = "3.log",
-					      .os_errno = ENOSPC, .short_bytes = taken});
+		fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_WRITE,
+							       .nth = 1,
+							       .name = "3.log",
+							       .os_errno = ENOSPC,
+							       .short_bytes = taken});
 		assert_int_equal(ary_segment_append(fixture->segment, BYTES("second\n"), &error),
 				 ARY_NO_SPACE);
 		assert_int_equal(error.os_errno, ENOSPC);
@@ -261,8 +266,10 @@ TEST(append_that_cannot_be_undone_is_uncertain)
 	struct ary_error error;
 
 	append(fixture, BYTES("first\n"));
-	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1,
-						       .os_errno = ENOSPC, .short_bytes = 3});
+	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						       .nth = 1,
+						       .os_errno = ENOSPC,
+						       .short_bytes = 3});
 	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_TRUNCATE, .nth = 1});
 	assert_int_equal(ary_segment_append(fixture->segment, BYTES("second\n"), &error),
 			 ARY_UNCERTAIN);
@@ -276,8 +283,10 @@ TEST(undo_that_cannot_be_synced_is_uncertain)
 	struct fixture *fixture = *state;
 
 	append(fixture, BYTES("first\n"));
-	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1,
-						       .os_errno = ENOSPC, .short_bytes = 3});
+	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						       .nth = 1,
+						       .os_errno = ENOSPC,
+						       .short_bytes = 3});
 	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1});
 	assert_int_equal(ary_segment_append(fixture->segment, BYTES("second\n"), NULL),
 			 ARY_UNCERTAIN);
@@ -293,8 +302,8 @@ TEST(failed_sync_is_uncertain_for_ever)
 	append(fixture, BYTES("first\n"));
 	assert_int_equal(ary_segment_sync(fixture->segment, NULL), ARY_OK);
 	append(fixture, BYTES("second\n"));
-	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1,
-						       .os_errno = ENOSPC});
+	fault_env_fail(fixture->faults,
+		       (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1, .os_errno = ENOSPC});
 	assert_int_equal(ary_segment_sync(fixture->segment, &error), ARY_UNCERTAIN);
 	assert_int_equal(error.os_errno, ENOSPC);
 	assert_int_equal(ary_segment_durable_bytes(fixture->segment), 6);
@@ -335,7 +344,8 @@ TEST(readers_go_along_with_the_writer)
 
 	for (int i = 0; i < 2; i++)
 		assert_int_equal(ary_thread_start(&readers[i], "reader", read_along,
-						  ary_segment_ref(fixture->segment), NULL), ARY_OK);
+						  ary_segment_ref(fixture->segment), NULL),
+				 ARY_OK);
 	for (int i = 0; i < CROWD_LINES; i++) {
 		append(fixture, BYTES("a line.\n"));
 		if (i % 100 == 0)

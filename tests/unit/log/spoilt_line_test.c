@@ -67,8 +67,8 @@ static bool read_both(struct ary_bytes body)
 	lines_seal(&line, body);
 	struct ary_bytes view = ary_buf_view(&line);
 	enum ary_status status = ary_record_decode(view, &scratch, &record, NULL);
-	assert_int_equal(
-		ary_record_decode_json(view, true, &other_scratch, &by_library, NULL), status);
+	assert_int_equal(ary_record_decode_json(view, true, &other_scratch, &by_library, NULL),
+			 status);
 	if (status == ARY_OK)
 		assert_same(&record, &by_library);
 	ary_buf_release(&line);

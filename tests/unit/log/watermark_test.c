@@ -10,7 +10,10 @@
 #include "log/watermark.h"
 
 static const struct ary_watermark example = {
-	.seq = 17, .time_ms = UINT64_C(1763796000123), .log = 3, .durable_bytes = 4096,
+	.seq = 17,
+	.time_ms = UINT64_C(1763796000123),
+	.log = 3,
+	.durable_bytes = 4096,
 };
 
 static void assert_same(const struct ary_watermark *a, const struct ary_watermark *b)
@@ -39,7 +42,9 @@ TEST(what_was_written_is_read)
 {
 	static const struct ary_watermark marks[] = {
 		{.seq = 1, .log = 0, .durable_bytes = 1},
-		{.seq = ARY_SEQ_MAX, .time_ms = ARY_SEQ_MAX, .log = ARY_SEQ_MAX,
+		{.seq = ARY_SEQ_MAX,
+		 .time_ms = ARY_SEQ_MAX,
+		 .log = ARY_SEQ_MAX,
 		 .durable_bytes = ARY_SEQ_MAX},
 	};
 	uint8_t file[ARY_WATERMARK_BYTES];
@@ -118,7 +123,8 @@ TEST(unknown_fields_and_another_order_are_read)
 	struct ary_watermark read;
 
 	assert_int_equal(decode_body("{\"cmd\":\"Watermark\",\"durable\":4096,\"later\":[{}],"
-				     "\"log\":3,\"time\":1763796000123,\"seq\":17", &read),
+				     "\"log\":3,\"time\":1763796000123,\"seq\":17",
+				     &read),
 			 ARY_OK);
 	assert_same(&read, &example);
 }

@@ -26,8 +26,8 @@ static int setup(void **state)
 	machine->cluster->options.env = &machine->sim.env;
 	ary_mutex_init(&machine->cluster->lock);
 	machine->cluster->clocks.known = 1;
-	machine->cluster->clocks.offsets_ms[0] = (int64_t)(ary_wall_ms(&machine->sim.env) -
-							   ary_monotonic_ms(&machine->sim.env));
+	machine->cluster->clocks.offsets_ms[0] =
+		(int64_t)(ary_wall_ms(&machine->sim.env) - ary_monotonic_ms(&machine->sim.env));
 	*state = machine;
 	return 0;
 }
@@ -155,8 +155,8 @@ TEST_WITH(most_clocks_are_right, NULL, NULL)
 		for (int place = 0; place < 5; place++)
 			ahead_ms[place] = rows[i].hours[place] * HOUR_MS;
 		uint32_t voters = (UINT32_C(1) << rows[i].voters) - 1;
-		uint32_t wrong = ary_clocks_find_wrong(ahead_ms, rows[i].known, voters,
-						       rows[i].voters);
+		uint32_t wrong =
+			ary_clocks_find_wrong(ahead_ms, rows[i].known, voters, rows[i].voters);
 		if (wrong != rows[i].wrong)
 			fail_msg("row %zu: %x", i, (unsigned)wrong);
 	}

@@ -23,9 +23,12 @@ static void run(unsigned voters, unsigned standbys, uint64_t histories, bool cha
 	uint64_t first = number_from("ARYAVARTH_SEED", 1);
 
 	for (uint64_t seed = first; seed < first + histories; seed++) {
-		const struct sim_cluster_options options = {
-			.seed = seed, .voters = voters, .standbys = standbys, .steps = STEPS,
-			.changes = changes, .heals = seed % 2 == 0};
+		const struct sim_cluster_options options = {.seed = seed,
+							    .voters = voters,
+							    .standbys = standbys,
+							    .steps = STEPS,
+							    .changes = changes,
+							    .heals = seed % 2 == 0};
 		const char *wrong = sim_cluster_run(&options, &figures);
 
 		if (wrong != NULL)

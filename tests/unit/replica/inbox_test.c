@@ -32,9 +32,13 @@ static struct ary_arrival *make(uint64_t seq, uint64_t count, uint64_t committed
 	struct ary_arrival *arrival = ARY_NEW(struct ary_arrival);
 	const uint64_t term = TERM;
 
-	arrival->message = (struct ary_message){
-		.kind = ARY_MESSAGE_APPEND, .peer = LEADER, .term = TERM, .seq = seq,
-		.seq_term = TERM, .count = count, .committed = committed};
+	arrival->message = (struct ary_message){.kind = ARY_MESSAGE_APPEND,
+						.peer = LEADER,
+						.term = TERM,
+						.seq = seq,
+						.seq_term = TERM,
+						.count = count,
+						.committed = committed};
 	for (uint64_t i = 1; i <= count; i++) {
 		assert_true(ary_buf_printf(&arrival->lines, "%u\n", (unsigned)(seq + i)));
 		assert_true(ary_buf_append(&arrival->terms,

@@ -18,10 +18,10 @@ enum { MACHINES = 2, TRIES_MAX = 6000, PAUSE_MS = 10, LATE_MS = 100, LARGE_BYTES
 struct machine {
 	struct ary_peers *peers;
 	_Atomic size_t greetings;
-	_Atomic size_t bytes; /* of the last frame that came */
+	_Atomic size_t bytes;  /* of the last frame that came */
 	_Atomic size_t losses; /* how often it heard that replies are lost */
 	_Atomic size_t replies;
-	_Atomic int stage;    /* see replies_end_before_the_connections */
+	_Atomic int stage; /* see replies_end_before_the_connections */
 };
 
 enum { STAGE_NONE, STAGE_ASKED, STAGE_REPLIES, STAGE_REPLIED, STAGE_PAUSES };
@@ -90,7 +90,8 @@ static void lost(void *context, size_t to)
 static struct ary_peers_options options_of(struct machine *machine, size_t self)
 {
 	struct ary_peers_options options = {
-		.count = MACHINES, .self = self,
+		.count = MACHINES,
+		.self = self,
 		.handler = {machine, greet, welcome, take, copy, lost},
 	};
 	unsigned id = (unsigned)getpid();
@@ -141,7 +142,8 @@ static void start_both(struct machine *machines)
 	for (size_t i = 0; i < MACHINES; i++)
 		start(&machines[i], i);
 	for (int i = 0; i < TRIES_MAX && (atomic_load(&machines[1].greetings) == 0 ||
-					  !ary_peers_is_connected(machines[0].peers, 1)); i++)
+					  !ary_peers_is_connected(machines[0].peers, 1));
+	     i++)
 		ary_thread_pause(PAUSE_MS);
 	assert_true(ary_peers_is_connected(machines[0].peers, 1));
 }

@@ -30,10 +30,15 @@ static struct ary_message carry(const struct raft_message *from, uint64_t peer)
 
 TEST(votes_arrive)
 {
-	const struct raft_message sent = {
-		.type = RAFT_REQUEST_VOTE, .server_id = 5,
-		.request_vote = {.version = 2, .term = 3, .candidate_id = 4, .last_log_index = 6,
-				 .last_log_term = 7, .disrupt_leader = true, .pre_vote = true}};
+	const struct raft_message sent = {.type = RAFT_REQUEST_VOTE,
+					  .server_id = 5,
+					  .request_vote = {.version = 2,
+							   .term = 3,
+							   .candidate_id = 4,
+							   .last_log_index = 6,
+							   .last_log_term = 7,
+							   .disrupt_leader = true,
+							   .pre_vote = true}};
 	struct raft_message got = {.type = RAFT_REQUEST_VOTE};
 
 	const struct ary_message message = carry(&sent, 4);
@@ -48,14 +53,22 @@ TEST(votes_arrive)
 
 TEST(results_arrive)
 {
-	const struct raft_message vote = {
-		.type = RAFT_REQUEST_VOTE_RESULT, .server_id = 5,
-		.request_vote_result = {.version = 2, .term = 3, .vote_granted = true,
-					.pre_vote = true, .features = 4, .capacity = 6}};
-	const struct raft_message append = {
-		.type = RAFT_APPEND_ENTRIES_RESULT, .server_id = 5,
-		.append_entries_result = {.version = 2, .term = 3, .rejected = 7,
-					  .last_log_index = 8, .features = 4, .capacity = 6}};
+	const struct raft_message vote = {.type = RAFT_REQUEST_VOTE_RESULT,
+					  .server_id = 5,
+					  .request_vote_result = {.version = 2,
+								  .term = 3,
+								  .vote_granted = true,
+								  .pre_vote = true,
+								  .features = 4,
+								  .capacity = 6}};
+	const struct raft_message append = {.type = RAFT_APPEND_ENTRIES_RESULT,
+					    .server_id = 5,
+					    .append_entries_result = {.version = 2,
+								      .term = 3,
+								      .rejected = 7,
+								      .last_log_index = 8,
+								      .features = 4,
+								      .capacity = 6}};
 	struct raft_message got = {.type = RAFT_REQUEST_VOTE_RESULT};
 
 	struct ary_message message = carry(&vote, 4);
@@ -78,7 +91,8 @@ TEST(results_arrive)
 TEST(a_hand_over_arrives)
 {
 	const struct raft_message sent = {
-		.type = RAFT_TIMEOUT_NOW, .server_id = 5,
+		.type = RAFT_TIMEOUT_NOW,
+		.server_id = 5,
 		.timeout_now = {.version = 1, .term = 3, .last_log_index = 6, .last_log_term = 7}};
 	struct raft_message got = {.type = RAFT_TIMEOUT_NOW};
 
@@ -93,10 +107,14 @@ TEST(a_hand_over_arrives)
 TEST(records_arrive_with_their_terms)
 {
 	static const uint64_t terms[] = {8, 8, 9};
-	const struct raft_message sent = {
-		.type = RAFT_APPEND_ENTRIES, .server_id = 5,
-		.append_entries = {.version = 1, .term = 9, .prev_log_index = 6, .prev_log_term = 7,
-				   .leader_commit = 5, .n_entries = 3}};
+	const struct raft_message sent = {.type = RAFT_APPEND_ENTRIES,
+					  .server_id = 5,
+					  .append_entries = {.version = 1,
+							     .term = 9,
+							     .prev_log_index = 6,
+							     .prev_log_term = 7,
+							     .leader_commit = 5,
+							     .n_entries = 3}};
 	struct raft_append_entries got;
 	char batch;
 

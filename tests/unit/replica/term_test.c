@@ -50,8 +50,7 @@ static enum ary_status take(void *context, const struct ary_message *message, ui
 	return ARY_OK;
 }
 
-static enum ary_status begin_term(void *context, uint64_t term, uint64_t seq,
-				  struct ary_error *err)
+static enum ary_status begin_term(void *context, uint64_t term, uint64_t seq, struct ary_error *err)
 {
 	struct machine *machine = context;
 
@@ -100,11 +99,13 @@ static void send_message(void *context, const struct ary_message *message)
 
 static struct ary_members three_voters(void)
 {
-	return (struct ary_members){.count = 3, .all = {
-		{.id = SELF, .address = "a:1", .role = ARY_MEMBER_VOTER},
-		{.id = OTHER, .address = "b:1", .role = ARY_MEMBER_VOTER},
-		{.id = 3, .address = "c:1", .role = ARY_MEMBER_VOTER},
-	}};
+	return (struct ary_members){
+		.count = 3,
+		.all = {
+			{.id = SELF, .address = "a:1", .role = ARY_MEMBER_VOTER},
+			{.id = OTHER, .address = "b:1", .role = ARY_MEMBER_VOTER},
+			{.id = 3, .address = "c:1", .role = ARY_MEMBER_VOTER},
+		}};
 }
 
 static struct ary_consensus *start(struct machine *machine)
@@ -112,14 +113,26 @@ static struct ary_consensus *start(struct machine *machine)
 	static const struct ary_term_run run = {.first = 1, .term = 1};
 	const struct ary_members members = three_voters();
 	const struct ary_consensus_owner owner = {
-		.context = machine, .store_vote = store_vote, .cut = cut, .take = take,
-		.begin_term = begin_term, .put_members = put_members, .sync = sync_log,
-		.commit = commit, .send = send_message,
+		.context = machine,
+		.store_vote = store_vote,
+		.cut = cut,
+		.take = take,
+		.begin_term = begin_term,
+		.put_members = put_members,
+		.sync = sync_log,
+		.commit = commit,
+		.send = send_message,
 	};
-	const struct ary_consensus_options options = {
-		.id = SELF, .election_ms = ELECTION_MS, .heartbeat_ms = 100, .seed = 1};
-	const struct ary_ordered_log log = {.base = 1, .committed = 1, .last = 1,
-					    .members = &members, .terms = &run, .term_count = 1};
+	const struct ary_consensus_options options = {.id = SELF,
+						      .election_ms = ELECTION_MS,
+						      .heartbeat_ms = 100,
+						      .seed = 1};
+	const struct ary_ordered_log log = {.base = 1,
+					    .committed = 1,
+					    .last = 1,
+					    .members = &members,
+					    .terms = &run,
+					    .term_count = 1};
 	struct ary_consensus *consensus;
 
 	assert_int_equal(ary_consensus_start(&options, 1, 0, &log, &owner, &consensus, NULL),
@@ -138,8 +151,10 @@ static uint64_t elect(struct machine *machine, struct ary_consensus *consensus)
 		assert_int_equal(ary_consensus_tick(consensus, now_ms, NULL), ARY_OK);
 		if (machine->vote.kind == ARY_MESSAGE_VOTE) {
 			const struct ary_message result = {
-				.kind = ARY_MESSAGE_VOTE_RESULT, .peer = OTHER,
-				.term = machine->vote.term, .is_granted = true,
+				.kind = ARY_MESSAGE_VOTE_RESULT,
+				.peer = OTHER,
+				.term = machine->vote.term,
+				.is_granted = true,
 				.is_trial = machine->vote.is_trial,
 				.version = machine->vote.version,
 			};
@@ -164,8 +179,10 @@ TEST(new_leader_waits_until_its_term_has_begun)
 	assert_int_equal(machine.committed, 1);
 	assert_false(ary_consensus_may_write(consensus));
 
-	const struct ary_message result = {
-		.kind = ARY_MESSAGE_APPEND_RESULT, .peer = OTHER, .term = machine.term, .seq = 2};
+	const struct ary_message result = {.kind = ARY_MESSAGE_APPEND_RESULT,
+					   .peer = OTHER,
+					   .term = machine.term,
+					   .seq = 2};
 	assert_int_equal(ary_consensus_receive(consensus, now_ms, &result, NULL), ARY_OK);
 	assert_int_equal(machine.committed, 2);
 	assert_true(ary_consensus_may_write(consensus));
@@ -182,8 +199,11 @@ TEST(earlier_leader_learns_where_the_log_ends)
 	struct machine machine = {.term = 1, .last = 1, .committed = 1};
 	struct ary_consensus *consensus = start(&machine);
 	uint64_t now_ms = elect(&machine, consensus);
-	const struct ary_message old = {
-		.kind = ARY_MESSAGE_APPEND, .peer = OTHER, .term = 1, .seq = 9, .seq_term = 1};
+	const struct ary_message old = {.kind = ARY_MESSAGE_APPEND,
+					.peer = OTHER,
+					.term = 1,
+					.seq = 9,
+					.seq_term = 1};
 
 	assert_int_equal(ary_consensus_receive(consensus, now_ms, &old, NULL), ARY_OK);
 	assert_int_equal(machine.result.term, machine.term);
@@ -197,9 +217,12 @@ TEST(late_votes_begin_no_term)
 {
 	struct machine machine = {.term = 1, .last = 1, .committed = 1};
 	struct ary_consensus *consensus = start(&machine);
-	const struct ary_message vote = {
-		.kind = ARY_MESSAGE_VOTE_RESULT, .peer = OTHER, .term = 2, .is_granted = true,
-		.is_trial = true, .version = 2};
+	const struct ary_message vote = {.kind = ARY_MESSAGE_VOTE_RESULT,
+					 .peer = OTHER,
+					 .term = 2,
+					 .is_granted = true,
+					 .is_trial = true,
+					 .version = 2};
 
 	assert_int_equal(ary_consensus_receive(consensus, 1, &vote, NULL), ARY_OK);
 	assert_int_equal(machine.term, 1);

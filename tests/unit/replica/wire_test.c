@@ -14,17 +14,27 @@ static struct ary_bytes body_of(const struct ary_buf *frame)
 }
 
 static const struct ary_message full_message = {
-	.kind = ARY_MESSAGE_APPEND, .term = 1, .seq = UINT64_MAX, .seq_term = 3, .committed = 4,
-	.count = 5, .rejected = 6, .features = 7, .capacity = 8, .version = 9,
-	.time_ms = UINT64_C(0x0102030405060708), .is_granted = true, .is_planned = true,
+	.kind = ARY_MESSAGE_APPEND,
+	.term = 1,
+	.seq = UINT64_MAX,
+	.seq_term = 3,
+	.committed = 4,
+	.count = 5,
+	.rejected = 6,
+	.features = 7,
+	.capacity = 8,
+	.version = 9,
+	.time_ms = UINT64_C(0x0102030405060708),
+	.is_granted = true,
+	.is_planned = true,
 	.is_full = true,
 };
 
 TEST(frames_have_the_documented_bytes)
 {
 	static const uint8_t expected[] = {
-		19, 0, 0, 0, 7, 0, 0, 0,
-		8, 7, 6, 5, 4, 3, 2, 1, 3, 0, 0, 0, 0, 0, 0, 0, 'a', 'b', 'c',
+		19, 0, 0, 0, 7, 0, 0, 0, 8, 7, 6,   5,	 4,   3,
+		2,  1, 3, 0, 0, 0, 0, 0, 0, 0, 'a', 'b', 'c',
 	};
 	struct ary_buf frame = {0};
 	size_t start;

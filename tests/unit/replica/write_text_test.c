@@ -153,7 +153,9 @@ TEST(writes_come_back)
 TEST(wishes_come_back)
 {
 	const struct ary_member_wish wish = {
-		ARY_MEMBER_REPLACE, ary_bytes_of("old:1"), ary_bytes_of("new:1"),
+		ARY_MEMBER_REPLACE,
+		ary_bytes_of("old:1"),
+		ary_bytes_of("new:1"),
 	};
 	const struct ary_write write = {.op = ARY_WRITE_MEMBERS, .wish = &wish};
 	struct ary_buf text = {0};
@@ -178,7 +180,8 @@ TEST(writes_of_a_move_come_back_and_have_another_op)
 
 	assert_int_equal(ary_place_step_read(ary_bytes_of(text_of_step), &step, NULL), ARY_OK);
 	const struct ary_write writes[] = {
-		{.op = ARY_WRITE_SET, .step = &step}, {.op = ARY_WRITE_REMOVE, .move = 7},
+		{.op = ARY_WRITE_SET, .step = &step},
+		{.op = ARY_WRITE_REMOVE, .move = 7},
 	};
 	for (size_t i = 0; i < 2; i++) {
 		struct ary_buf text = {0};
@@ -257,8 +260,10 @@ TEST(other_bytes_do_no_harm)
 
 TEST(too_many_writes_are_refused)
 {
-	static const uint64_t counts[][2] = {
-		{1, 0}, {0, 2}, {1, ARY_BATCH_WRITES_MAX + 1}, {1, UINT64_MAX}};
+	static const uint64_t counts[][2] = {{1, 0},
+					     {0, 2},
+					     {1, ARY_BATCH_WRITES_MAX + 1},
+					     {1, UINT64_MAX}};
 	struct ary_read_write read;
 
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {

@@ -209,8 +209,8 @@ TEST(room_is_made_before)
 	struct ary_ending *made[100];
 
 	for (uint64_t i = 0; i < 100; i++) {
-		made[i] = ary_expiry_make(&expiry, ary_bytes_of("key"),
-					  (struct ary_moment){{i, i}});
+		made[i] =
+			ary_expiry_make(&expiry, ary_bytes_of("key"), (struct ary_moment){{i, i}});
 		assert_non_null(made[i]);
 	}
 	ary_alloc_fail_at(1, 1);

@@ -17,13 +17,12 @@ static const uint64_t seqs_with_7[] = {3, 7, 9};
 static const struct ary_match_set no_set = {.kind = ARY_MATCH_NONE};
 static const struct ary_match_set any = {.kind = ARY_MATCH_ANY};
 static const struct ary_match_set empty = {.kind = ARY_MATCH_LIST};
-static const struct ary_match_set others = {
-	.kind = ARY_MATCH_LIST, .seqs = other_seqs, .count = 2};
-static const struct ary_match_set with_7 = {
-	.kind = ARY_MATCH_LIST, .seqs = seqs_with_7, .count = 3};
+static const struct ary_match_set others = {.kind = ARY_MATCH_LIST, .seqs = other_seqs, .count = 2};
+static const struct ary_match_set with_7 = {.kind = ARY_MATCH_LIST,
+					    .seqs = seqs_with_7,
+					    .count = 3};
 static const uint64_t zero_seq[] = {0};
-static const struct ary_match_set with_0 = {
-	.kind = ARY_MATCH_LIST, .seqs = zero_seq, .count = 1};
+static const struct ary_match_set with_0 = {.kind = ARY_MATCH_LIST, .seqs = zero_seq, .count = 1};
 
 /* A row of the table: what a set and a removal are answered when the key is missing, and when
  * its seq is 7. */
@@ -176,8 +175,9 @@ TEST_WITH(value_that_is_over_is_none, setup, teardown)
 		ary_expiry_add(&store->expiry, ending, entry.seq);
 		assert_int_equal(ary_index_put(store->index, set.key, &entry, &had, &old), ARY_OK);
 		expect_present(store, "a", expires_ms > NOW_MS ? expires_ms : 0);
-		ary_group_add(group, &(struct ary_pending){
-			.write = &set, .seq = 20, .expires_ms = expires_ms});
+		ary_group_add(group, &(struct ary_pending){.write = &set,
+							   .seq = 20,
+							   .expires_ms = expires_ms});
 		expect_present(store, "a", expires_ms > NOW_MS ? 20 : 0);
 		ary_group_clear(group);
 		ary_expiry_remove(&store->expiry, entry.seq);
@@ -226,10 +226,10 @@ static void add(size_t i, const char *key)
 
 static uint64_t find(const char *key)
 {
-	const struct ary_pending *pending = ary_group_find(&lone_group, ary_bytes_of(key),
-								     hash_of(key));
+	const struct ary_pending *pending =
+		ary_group_find(&lone_group, ary_bytes_of(key), hash_of(key));
 
-	return pending ? pending->seq : 0;
+	return pending != NULL ? pending->seq : 0;
 }
 
 TEST(empty_group_finds_nothing)

@@ -50,11 +50,15 @@ static void make_log(uint64_t number, bool base)
 	char name[32];
 
 	if (base)
-		lines_sealf(&line, "{\"seq\":1,\"time\":1,\"cmd\":\"Base\",\"version\":1,"
-			    "\"log\":%llu,\"base\":0", (unsigned long long)number);
+		lines_sealf(&line,
+			    "{\"seq\":1,\"time\":1,\"cmd\":\"Base\",\"version\":1,"
+			    "\"log\":%llu,\"base\":0",
+			    (unsigned long long)number);
 	else
-		lines_sealf(&line, "{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,"
-			    "\"log\":%llu,\"durability\":\"always\"", (unsigned long long)number);
+		lines_sealf(&line,
+			    "{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,"
+			    "\"log\":%llu,\"durability\":\"always\"",
+			    (unsigned long long)number);
 	snprintf(name, sizeof(name), "%llu.log", (unsigned long long)number);
 	file_write(tmpdir.path, name, ary_buf_view(&line));
 	ary_buf_release(&line);
@@ -66,9 +70,10 @@ static void make_merge(uint64_t number, uint64_t base)
 	struct ary_buf line = {0};
 	char name[32];
 
-	lines_sealf(&line, "{\"seq\":1,\"time\":1,\"cmd\":\"Merge\",\"version\":1,"
-		    "\"log\":%llu,\"base\":%llu,\"cleaned\":9", (unsigned long long)number,
-		    (unsigned long long)base);
+	lines_sealf(&line,
+		    "{\"seq\":1,\"time\":1,\"cmd\":\"Merge\",\"version\":1,"
+		    "\"log\":%llu,\"base\":%llu,\"cleaned\":9",
+		    (unsigned long long)number, (unsigned long long)base);
 	snprintf(name, sizeof(name), "%llu.log", (unsigned long long)number);
 	file_write(tmpdir.path, name, ary_buf_view(&line));
 	ary_buf_release(&line);
@@ -84,9 +89,11 @@ static uint64_t make_counted(uint64_t number, uint64_t cleaned, uint64_t merges,
 	if (merges > 0)
 		snprintf(rest, sizeof(rest), ",\"merges\":%llu,\"others\":%llu",
 			 (unsigned long long)merges, (unsigned long long)others);
-	lines_sealf(&line, "{\"seq\":1,\"time\":1,\"cmd\":\"Merge\",\"version\":1,"
-		    "\"log\":%llu,\"base\":%llu,\"cleaned\":%llu%s", (unsigned long long)number,
-		    (unsigned long long)number, (unsigned long long)cleaned, rest);
+	lines_sealf(&line,
+		    "{\"seq\":1,\"time\":1,\"cmd\":\"Merge\",\"version\":1,"
+		    "\"log\":%llu,\"base\":%llu,\"cleaned\":%llu%s",
+		    (unsigned long long)number, (unsigned long long)number,
+		    (unsigned long long)cleaned, rest);
 	snprintf(name, sizeof(name), "%llu.log", (unsigned long long)number);
 	file_write(tmpdir.path, name, ary_buf_view(&line));
 	uint64_t digits = ary_record_digits(ary_buf_view(&line));
@@ -190,8 +197,8 @@ TEST(highest_base_counts)
 	assert_int_equal(inventory.logs[0], 4);
 	assert_int_equal(inventory.logs[1], 5);
 	assert_int_equal(inventory.obsolete_count, 2);
-	assert_int_equal(inventory.bytes, file_bytes(tmpdir.path, "4.log") +
-			 file_bytes(tmpdir.path, "5.log"));
+	assert_int_equal(inventory.bytes,
+			 file_bytes(tmpdir.path, "4.log") + file_bytes(tmpdir.path, "5.log"));
 	assert_int_equal(ary_inventory_clean(dir, &inventory, NULL), ARY_OK);
 	assert_int_equal(store_count(tmpdir.path), 2);
 	assert_true(file_exists(tmpdir.path, "4.log") && file_exists(tmpdir.path, "5.log"));
@@ -362,7 +369,7 @@ TEST(merge_is_not_overlooked_when_memory_is_out)
 	make_log(0, false);
 	make_log(1, false);
 	lines_sealf(&line, "{\"cmd\":\"Merge\",\"seq\":1,\"time\":1,\"version\":1,"
-		    "\"log\":2,\"base\":1");
+			   "\"log\":2,\"base\":1");
 	file_write(tmpdir.path, "2.log", ary_buf_view(&line));
 	ary_buf_release(&line);
 	while (status == ARY_NO_MEMORY) {

@@ -199,8 +199,10 @@ TEST(an_unfinished_batch_is_not_kept)
 /* In the logs from before, lines without data have seqs of their own. */
 TEST(a_store_from_before_the_cluster_is_no_damage)
 {
-	PUT_LOG("0.log", "{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,"
-		"\"durability\":\"always\"", SET(2), SEAL(3, 2));
+	PUT_LOG("0.log",
+		"{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,"
+		"\"durability\":\"always\"",
+		SET(2), SEAL(3, 2));
 	PUT_LOG("1.log", LOG(3, 1, 1), SET(4), MARK(4, 4), SET(5));
 	assert_int_equal(keep(4), 5);
 	PUT_LOG("1.log", LOG(3, 1, 1), SET(4));
@@ -225,7 +227,7 @@ TEST(a_merge_at_the_end_is_no_damage)
 
 	PUT_LOG("0.log", BASE(1, 2), SET(2), SEAL(2, 2));
 	PUT_LOG("../WATERMARK", "{\"seq\":2,\"time\":1,\"cmd\":\"Watermark\",\"log\":0,"
-		"\"durable\":9000");
+				"\"durable\":9000");
 	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
 	assert_true(remains.has_end);
 }

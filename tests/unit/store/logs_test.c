@@ -37,7 +37,8 @@ static struct ary_segment *make_segment(uint64_t number)
 	struct ary_segment *segment;
 
 	assert_int_equal(ary_segment_create(dir, number, false, ary_logs_slot(&logs), &segment,
-					    NULL), ARY_OK);
+					    NULL),
+			 ARY_OK);
 	return segment;
 }
 

@@ -64,9 +64,9 @@ TEST(missing_files_say_nothing)
 TEST(what_was_stored_last_comes_back)
 {
 	static const struct ary_vote votes[] = {{1, 0}, {1, 7}, {ARY_SEQ_MAX, ARY_SEQ_MAX}};
-	static const struct ary_node nodes[] = {
-		{1, 0, false, false, 0, 0},
-		{ARY_SEQ_MAX, ARY_SEQ_MAX, true, true, ARY_SEQ_MAX, ARY_SEQ_MAX}};
+	static const struct ary_node nodes[] = {{1, 0, false, false, 0, 0},
+						{ARY_SEQ_MAX, ARY_SEQ_MAX, true, true, ARY_SEQ_MAX,
+						 ARY_SEQ_MAX}};
 
 	for (size_t i = 0; i < 3; i++) {
 		struct ary_vote vote;
@@ -136,9 +136,15 @@ TEST(a_later_version_may_say_more)
 TEST(other_contents_are_refused)
 {
 	static const char *const bodies[] = {
-		"{\"term\":6", "{\"vote\":6", "{\"term\":0,\"vote\":0", "{\"term\":-1,\"vote\":0",
-		"{\"term\":\"6\",\"vote\":0", "{\"term\":6,\"vote\":9007199254740992",
-		"{\"term\":6,\"term\":7,\"vote\":0", "[6", "",
+		"{\"term\":6",
+		"{\"vote\":6",
+		"{\"term\":0,\"vote\":0",
+		"{\"term\":-1,\"vote\":0",
+		"{\"term\":\"6\",\"vote\":0",
+		"{\"term\":6,\"vote\":9007199254740992",
+		"{\"term\":6,\"term\":7,\"vote\":0",
+		"[6",
+		"",
 	};
 	struct ary_vote vote;
 

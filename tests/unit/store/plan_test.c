@@ -136,16 +136,20 @@ TEST(recent_logs_are_spared)
 	} spared[] = {
 		{"none", {{0}}, 9000, 100, 0},
 		{"as many bytes as are live",
-		 {LOG(900, 0), LOG(100, 400), LOG(0, 500), LOG(0, 500)}, 9000, 0, 2},
-		{"whole logs", {LOG(900, 0), LOG(101, 399), LOG(0, 500), LOG(0, 500)},
-		 9000, 0, 1},
+		 {LOG(900, 0), LOG(100, 400), LOG(0, 500), LOG(0, 500)},
+		 9000,
+		 0,
+		 2},
+		{"whole logs", {LOG(900, 0), LOG(101, 399), LOG(0, 500), LOG(0, 500)}, 9000, 0, 1},
 		{"no more than are free", {LOG(900, 0), LOG(0, 500), LOG(0, 500)}, 500, 0, 2},
 		{"at least so many", {LOG(10, 0), LOG(0, 500), LOG(0, 500)}, 9000, 501, 1},
 		{"even if fewer are free", {LOG(10, 0), LOG(0, 500), LOG(0, 500)}, 0, 501, 1},
 		{"all", {LOG(10, 0), LOG(0, 500), LOG(0, 500)}, 9000, 2000, 0},
 		{"none before a merge, which lacks records",
 		 {LOG(900, 0), {.bytes = 9, .live = 9, .merged = true}, LOG(0, 500)},
-		 9000, 2000, 2},
+		 9000,
+		 2000,
+		 2},
 	};
 
 	for (size_t i = 0; i < sizeof(spared) / sizeof(spared[0]); i++) {
@@ -163,7 +167,9 @@ TEST(recent_logs_are_spared)
 TEST(step_tells_what_it_keeps)
 {
 	static const struct ary_plan_log logs[] = {
-		LOG(900, 100), TOMBSTONES(100, 500, 50), TOMBSTONES(10, 90, 5),
+		LOG(900, 100),
+		TOMBSTONES(100, 500, 50),
+		TOMBSTONES(10, 90, 5),
 	};
 	const struct ary_plan_rules rules = PERCENT(25);
 	struct ary_plan plan;
