@@ -2,7 +2,6 @@
 #include "api/changes.h"
 
 #include "api/api_private.h"
-#include "api/pass_on.h"
 #include "api/prefer.h"
 #include "api/problem.h"
 #include "api/respond.h"
@@ -99,8 +98,7 @@ enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call)
 	changes->wants_all = changes->after == 0 || changes->after == ARY_SEQ_MAX;
 	changes->are_events = asks_events(call);
 	changes->follows = changes->follows || changes->are_events;
-	return changes->prefix.size > 0 ? ary_pass_on_prefix(api, call, changes->prefix)
-					: ARY_STEP_GO_ON;
+	return ARY_STEP_GO_ON;
 }
 
 static void compose_head(struct ary_call *call)
@@ -135,7 +133,7 @@ static enum ary_step check_store(struct ary_call *call)
 enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_changes *changes = &call->changes;
-	/* In a cluster, this machine may only just have heard that the keys have moved. */
+	/* Not on arrival: a machine of a cluster may only just have heard of a move. */
 	enum ary_step step = ary_places_follow_prefix(api, call, changes->prefix);
 
 	if (step != ARY_STEP_GO_ON)

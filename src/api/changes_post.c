@@ -290,6 +290,7 @@ enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *cal
 	struct ary_bytes prefix = {NULL, 0};
 	enum ary_step step = ary_query_flag(call, "confirm", &confirmed);
 
+	(void)api;
 	if (step == ARY_STEP_GO_ON)
 		step = ary_durability_check(call);
 	if (step == ARY_STEP_GO_ON)
@@ -303,9 +304,6 @@ enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *cal
 		step = ary_problem_respond(
 			call, ARY_PROBLEM_INVALID_PARAMETER,
 			"an empty prefix removes all keys; to do that, add the parameter confirm");
-	/* A move removes its old copy, whose keys live elsewhere. */
-	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "move"))
-		step = ary_pass_on_prefix(api, call, prefix);
 	ary_buf_release(&storage);
 	return step;
 }
@@ -355,11 +353,15 @@ enum ary_step ary_changes_remove(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_buf storage = {0};
 	struct ary_bytes prefix = {NULL, 0};
-	/* An earlier run of the server may have allowed longer keys. */
-	enum ary_step step = begin(api, call, NULL, UINT64_MAX);
+	enum ary_step step = ary_query_text(call, "prefix", &storage, &prefix);
 
+	/* This comes after a cluster has confirmed the read, because the sweep finds no key that
+	 * has moved. A move removes its old copy, whose keys live elsewhere. */
+	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "move"))
+		step = ary_places_follow_prefix(api, call, prefix);
+	/* An earlier run of the server may have allowed longer keys. */
 	if (step == ARY_STEP_GO_ON)
-		step = ary_query_text(call, "prefix", &storage, &prefix);
+		step = begin(api, call, NULL, UINT64_MAX);
 	/* If it has failed, the next step finds out. */
 	if (step == ARY_STEP_GO_ON)
 		step = reset(call, prefix) == ARY_INTAKE_FAILED ? go_on_removing(call)

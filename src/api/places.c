@@ -141,7 +141,8 @@ enum ary_step ary_places_follow_key(struct ary_api *api, struct ary_call *call)
 enum ary_step ary_places_follow_prefix(struct ary_api *api, struct ary_call *call,
 				       struct ary_bytes prefix)
 {
-	if (prefix.size == 0)
+	/* Without a prefix, a read is about this store only. */
+	if (prefix.size == 0 && call->method != ARY_DELETE)
 		return ARY_STEP_GO_ON;
 	enum ary_step step = ary_pass_on_prefix(api, call, prefix);
 	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
