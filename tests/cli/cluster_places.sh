@@ -23,6 +23,11 @@ refuses() {
 	[ "$status" -eq 3 ] && grep -q -e "$refusal" "$work/err"
 }
 
+# gets STATUS ARGUMENT...: as ask, which must succeed.
+gets() {
+	check "status $*" ask "$@"
+}
+
 are_ready() {
 	for machine; do
 		find_url "$machine"
@@ -35,15 +40,15 @@ check "all machines are ready" wait_for are_ready 1 2 3
 know_roles
 serve --dir "$work/single"
 single=$server_url
-ask 201 -X PUT -d one "$lead_url/keys/p/1"
-ask 201 -X PUT -d two "$single/keys/q/1"
+gets 201 -X PUT -d one "$lead_url/keys/p/1"
+gets 201 -X PUT -d two "$single/keys/q/1"
 
 # ---- What is refused leaves everything as it was ----
 check "a cluster gets no first prefix" \
 	wait_for refuses 'is a cluster' q/ --server "$single" --to "$follow_url"
-ask 200 "$single/places"
+gets 200 "$single/places"
 check "the store has no places" has body '^{}$'
-ask 204 -X DELETE "$single/keys/q/1"
+gets 204 -X DELETE "$single/keys/q/1"
 # After their start, two machines have not heard of the third one.
 for number in 1 2 3; do
 	stop TERM $number
@@ -56,24 +61,24 @@ check "all machines must know places" \
 start 3
 check "all machines are ready again" wait_for are_ready 1 2 3
 for url in "$url1" "$url2" "$url3"; do
-	ask 404 "$url/keys/aryavarth:places"
+	gets 404 "$url/keys/aryavarth:places"
 done
 
 # ---- Through a machine that follows ----
 know_roles
 check "the prefix moves" moves p/ --server "$follow_url" --to "$single"
 for url in "$url1" "$url2" "$url3" "$single"; do
-	ask 204 -X PUT -d "$url" "$url/keys/p/1"
-	ask 200 "$single/keys/p/1"
+	gets 204 -X PUT -d "$url" "$url/keys/p/1"
+	gets 200 "$single/keys/p/1"
 	check "$url has passed the write on" has body "^$url\$"
 	check "places sees one cluster at $url" wait_for "$aryavarth" places --server "$url"
 done
-ask 201 -X PUT -d three "$single/keys/other"
-ask 200 "$other_url/keys/other"
-ask 409 -d '[{"cmd":"Set","key":"p/1","value":"x"}]' "$other_url/changes"
+gets 201 -X PUT -d three "$single/keys/other"
+gets 200 "$other_url/keys/other"
+gets 409 -d '[{"cmd":"Set","key":"p/1","value":"x"}]' "$other_url/changes"
 
 # ---- The way back is closed ----
 check "the cluster is behind" \
 	wait_for refuses 'cannot jump' p/ --server "$single" --to "$follow_url"
-ask 200 "$lead_url/keys/p/1"
+gets 200 "$lead_url/keys/p/1"
 finish

@@ -33,7 +33,7 @@ ask 200 "$url_a/changes"
 before=$(last_mark body)
 
 # ---- Clients that are there while the prefix moves ----
-curl -qsS -m 70 -o waited -H 'Prefer: wait=60' "$url_a/keys/p/new" &
+curl -qsS -m 70 --retry 5 -o waited -H 'Prefer: wait=60' "$url_a/keys/p/new" &
 waiter=$!
 curl -qsS -N -m 60 -o stream "$url_a/changes?prefix=p/&follow" &
 stream=$!

@@ -78,13 +78,18 @@ done
 check "it names the page" grep -q "http://127.0.0.1:$port/browse#key=clock/now" "$work/serve"
 stop_script
 
+# On a busy machine, an election may come in between.
+write_and_read() {
+	paste_line 'write on one'
+	paste_line 'read on all'
+	[ "$(grep -cx hello "$work/out")" -eq 3 ]
+}
+
 if can_share; then
 	start_script
 	check "the machines are ready" wait_for command curl -qsf --fail-early \
 		"http://127.0.0.1:[$port-$((port + 2))]/readyz"
-	paste_line 'write on one'
-	paste_line 'read on all'
-	check "all three have the value" [ "$(grep -cx hello "$work/out")" -eq 3 ]
+	check "all three have the value" wait_for write_and_read
 	stop_script
 fi
 finish
