@@ -224,9 +224,13 @@ static enum ary_exit finish(struct move *move)
 		       (double)(ary_monotonic_ms(ary_env_posix()) - move->held_ms) / 1000);
 	printf("; removing the old copy\n");
 	(void)ary_console_flush();
-	correct(move);
+	/* After a correction, the same command would not find the old owner any more. */
 	if (clean(move) != ARY_OK)
-		return fail(move, "; run the command again to remove the old copy");
+		return ary_complain(
+			ARY_EXIT_STORE,
+			"%s; to remove the old copy, run the command again with --server %s",
+			move->err.text, owner_of(move)->server.url.base);
+	correct(move);
 	return ARY_EXIT_OK;
 }
 
@@ -248,7 +252,7 @@ static enum ary_exit run(struct move *move)
 		is_late = status == ARY_OK && (status = give(move)) == ARY_MOVING;
 	}
 	if (status != ARY_OK)
-		return fail(move, "; run the command again, or give the move up with --take-back");
+		return fail(move, "; run the command again, or give the move up with --cancel");
 	printf("copied %" PRIu64 " values, up to %" PRIu64 "\n", move->sets, move->copied);
 	if (take_over(move) != ARY_OK)
 		return fail(move, "; nobody owns the prefix until you run the command again");
@@ -260,7 +264,8 @@ static enum ary_exit go_on(struct move *move, const struct ary_place *place)
 {
 	const struct ary_place *there = ary_site_place(&move->target, move->prefix);
 	bool is_same = there != NULL && ary_bytes_equal(there->prefix, move->prefix) &&
-		       there->move == place->move && place->move > 0;
+		       there->move == place->move && place->move > 0 &&
+		       place->state == ARY_PLACE_AWAY;
 
 	move->number = place->move;
 	move->copied = place->copied;
@@ -269,7 +274,13 @@ static enum ary_exit go_on(struct move *move, const struct ary_place *place)
 		return fail(move, "; nobody owns the prefix until you run the command again");
 	if (is_same && (there->state == ARY_PLACE_HERE || there->copied == place->copied))
 		return finish(move);
-	if (move->target.places.count == 0 || !ary_site_owns(&move->target, move->prefix))
+	bool is_owner = move->target.places.count > 0 && ary_site_owns(&move->target, move->prefix);
+	if (!is_owner && place->state == ARY_PLACE_COPYING)
+		return ary_complain(
+			ARY_EXIT_STORE,
+			"a move in the other direction was interrupted; complete it with --to %s",
+			owner_of(move)->server.url.base);
+	if (!is_owner)
 		return ary_complain(
 			ARY_EXIT_STORE,
 			"%s has given the prefix to %s, which does not have that copy any more; "
@@ -394,11 +405,19 @@ static enum ary_exit move_prefix(struct move *move)
 
 /* ---- The way back ---- */
 
-/* Gives up the move of PLACE, which --server still owns. */
+/* Gives up a move while --server still owns the prefix. PLACE (may be NULL) is that of the
+ * prefix. */
 static enum ary_exit give_up(struct move *move, const struct ary_place *place)
 {
 	struct ary_site *site = move->sites;
 
+	if (place != NULL && place->state == ARY_PLACE_AWAY && place->copied > 0)
+		return ary_complain(ARY_EXIT_STORE,
+				    "it is too late to give the move up; complete it with --to %s",
+				    (const char *)place->at.data);
+	if (place == NULL || place->to.size == 0)
+		return ary_complain(ARY_EXIT_STORE, "no move of this prefix has begun at %s",
+				    site->server.url.base);
 	move->number = place->move;
 	if (cancel(move, site) != ARY_OK)
 		return fail(move, "");
@@ -420,29 +439,55 @@ static enum ary_exit give_up(struct move *move, const struct ary_place *place)
 	return ARY_EXIT_OK;
 }
 
-/* Lets --server own the prefix again. Only an operator can know that the other one has lost it. */
-static enum ary_exit take_back(struct move *move)
+/* Makes sure that the target, to which --server has given the prefix as PLACE says, has not taken
+ * it over, and will not. */
+static enum ary_status shut_out(struct move *move, const struct ary_place *place)
+{
+	struct ary_site *target = &move->target;
+	const struct ary_place *there = ary_site_place(target, move->prefix);
+	const struct ary_place later = {
+		.state = ARY_PLACE_COPYING,
+		.at = ary_bytes_of(move->sites->server.url.base),
+		.move = place->move + 1,
+	};
+	uint64_t seq;
+
+	if (target->places.count > 0 && ary_site_owns(target, move->prefix))
+		return ary_fail(&move->err, ARY_CONFLICT,
+				"%s has these keys; to move them back, use --to %s",
+				target->server.url.base, move->sites->server.url.base);
+	if (there != NULL && there->state == ARY_PLACE_AWAY && there->move >= place->move)
+		return ary_fail(&move->err, ARY_CONFLICT,
+				"%s had these keys, and has given them to %s",
+				target->server.url.base, (const char *)there->at.data);
+	/* The step with which it takes them over may still be on its way. */
+	return there != NULL && there->state == ARY_PLACE_COPYING && there->move == place->move
+		       ? take(move, target, later, &seq)
+		       : ARY_OK;
+}
+
+/* Lets --server own the prefix again. PLACE (may be NULL) is that of the prefix. If the other store
+ * does not reply, only an operator can know that it has lost the keys. */
+static enum ary_exit take_back(struct move *move, const struct ary_place *place)
 {
 	struct ary_site *site = move->sites;
 	const char *base = site->server.url.base;
-	const struct ary_place *place = ary_site_place(site, move->prefix);
 	uint64_t seq;
 
-	bool is_exact = place != NULL && ary_bytes_equal(place->prefix, move->prefix);
-	if (is_exact && place->to.size > 0)
-		return give_up(move, place);
-	if (!is_exact || place->state != ARY_PLACE_AWAY || place->copied == 0)
+	if (place == NULL || place->state != ARY_PLACE_AWAY || place->copied == 0)
 		return ary_complain(ARY_EXIT_STORE, "%s has no copy of these keys", base);
 	if (ary_site_open(move->config, (const char *)place->at.data, site, &move->target,
 			  &move->err) == ARY_OK) {
-		bool is_owner = move->target.places.count > 0 &&
-				ary_site_owns(&move->target, move->prefix);
+		enum ary_status status = shut_out(move, place);
 
 		ary_site_close(&move->target);
-		if (is_owner)
-			return ary_complain(ARY_EXIT_STORE,
-					    "%s has these keys; to move them back, use --to %s",
-					    (const char *)place->at.data, base);
+		if (status != ARY_OK)
+			return fail(move, "");
+	} else {
+		ary_complain(ARY_EXIT_OK,
+			     "%s; never start that server with its old directory, or both may own "
+			     "the keys",
+			     move->err.text);
 	}
 	if (take(move, site,
 		 (struct ary_place){.state = ARY_PLACE_HERE,
@@ -460,11 +505,17 @@ enum ary_exit ary_cmd_move(const struct ary_config *config)
 	struct move move = {.config = config, .prefix = ary_bytes_of(config->arguments[0])};
 	enum ary_exit code;
 
-	if (config->take_back) {
+	if (config->take_back && config->cancel)
+		return ary_complain(ARY_EXIT_USAGE, "--cancel and --take-back exclude each other");
+	if (config->take_back || config->cancel) {
 		if (ary_site_open(config, config->running_server, NULL, move.sites, &move.err) !=
 		    ARY_OK)
 			return fail(&move, "");
-		code = take_back(&move);
+		const struct ary_place *place = ary_site_place(move.sites, move.prefix);
+
+		if (place != NULL && !ary_bytes_equal(place->prefix, move.prefix))
+			place = NULL;
+		code = config->cancel ? give_up(&move, place) : take_back(&move, place);
 		ary_site_close(move.sites);
 		return code;
 	}

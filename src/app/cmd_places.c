@@ -99,6 +99,11 @@ static void visit_named(struct survey *survey, const struct ary_site *site)
 			visit(survey, (const char *)place->at.data);
 		if (place->to.size > 0)
 			visit(survey, (const char *)place->to.data);
+		if (place->state == ARY_PLACE_AWAY && place->copied > 0)
+			ary_complain(ARY_EXIT_OK,
+				     "%s still has its old copy of '%s'; if no move is running, "
+				     "run it again with this --server",
+				     site->server.url.base, (const char *)place->prefix.data);
 		if (place->state != ARY_PLACE_UNKNOWN)
 			continue;
 		survey->is_bad = true;

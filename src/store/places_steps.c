@@ -82,6 +82,15 @@ static enum ary_status cancel(const struct step *step)
 	return is_at(step, ARY_PLACE_HERE) ? ARY_OK : refuse(step, "has another move");
 }
 
+#define OLD_COPY "is a part of a prefix whose old copy is still here; complete that move first"
+
+/* Whether a new place would be inside an old copy. It would keep that from being removed. */
+static bool is_in_old_copy(const struct step *step)
+{
+	return step->exact == NULL && step->around->state == ARY_PLACE_AWAY &&
+	       step->around->copied > 0;
+}
+
 /* The new store gets ready for a copy. */
 static enum ary_status claim(const struct step *step)
 {
@@ -93,6 +102,8 @@ static enum ary_status claim(const struct step *step)
 		return refuse(step, NOT_EMPTY);
 	if (!is_new && step->around->state == ARY_PLACE_HERE)
 		return refuse(step, "lives here already");
+	if (is_in_old_copy(step))
+		return refuse(step, OLD_COPY);
 	if (step->wanted->move <= step->around->move)
 		return refuse(step, "has a later move");
 	/* A single machine would jump now. Without that, the old owner's numbers would count. */
@@ -148,6 +159,8 @@ static enum ary_status drop(const struct step *step)
 /* A store that is not the owner hears where the prefix lives. */
 static enum ary_status correct(const struct step *step)
 {
+	if (is_in_old_copy(step))
+		return refuse(step, OLD_COPY);
 	return step->around->state == ARY_PLACE_HERE ? refuse(step, "lives here") : ARY_OK;
 }
 
@@ -180,16 +193,22 @@ static enum ary_status allow_place(const struct step *step)
 		return forget(step);
 	if (wanted->state == ARY_PLACE_AWAY && wanted->move == 0 && !has_copy)
 		return correct(step);
+	/* These two give nobody any keys, so a place inside does not matter. */
+	if (wanted->state == ARY_PLACE_HERE && wanted->to.size == 0 && wanted->move > 0 &&
+	    !has_copy)
+		return cancel(step);
+	if (wanted->state == ARY_PLACE_AWAY && wanted->move > 0 && !has_copy)
+		return drop(step);
 	if (has_inside(decided(step->store), wanted))
 		return refuse(step, "has another place inside");
 	if (wanted->state == ARY_PLACE_HERE && wanted->to.size > 0)
 		return begin(step);
 	if (wanted->state == ARY_PLACE_HERE && wanted->move > 0)
-		return has_copy ? take_over(step) : cancel(step);
+		return take_over(step);
 	if (wanted->state == ARY_PLACE_COPYING && wanted->move > 0)
 		return has_copy ? mark(step) : claim(step);
 	if (wanted->state == ARY_PLACE_AWAY && wanted->move > 0)
-		return has_copy ? give(step) : drop(step);
+		return give(step);
 	return ary_fail(step->err, ARY_INVALID, "this is no step of a move");
 }
 

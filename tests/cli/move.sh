@@ -150,6 +150,20 @@ for steps in 1 2 3 4 5 6; do
 	to=$next
 done
 
+# ---- The prefix is taken back while the last step is on its way ----
+take_steps 5 "$from" "$to"
+expect 3 move x/ --cancel --server "$from"
+complained 'too late'
+expect 3 move x/ --server "$to" --to "$from"
+complained 'other direction'
+expect 1 places --server "$from"
+complained 'still has its old copy'
+expect 0 move x/ --take-back --server "$from"
+late="{\"x/\":{\"state\":\"here\",\"move\":$move,\"copied\":$mark}}"
+check "the new server does not take it over any more" \
+	[ "$(curl -qs -o body -w '%{http_code}' -X PUT -d "$late" "$to/places")" = 409 ]
+expect 0 places --server "$from"
+
 # ---- The new server loses its disk before it owns the keys ----
 take_steps 5 "$from" "$to"
 number=${to##*708}

@@ -90,14 +90,19 @@ check "places names the move" grep -q "moves to $url_c" out
 # ---- The operator gives that move up ----
 ask 201 -X PUT -d short "$url_a/keys/p/0"
 ask 204 -X PUT -d 'a value of a' "$url_a/keys/p/1"
-refused "$url_c" 'take-back'
+refused "$url_c" 'with --cancel'
 ask 200 "$url_c/stats"
 check "the target has a part of the copy" grep -q '"keys":2[,}]' body
-expect 0 move p/ --take-back --server "$url_a"
+expect 3 move p/ --take-back --server "$url_a"
+expect 0 move p/ --cancel --server "$url_a"
 expect 0 places --server "$url_a"
 ! grep -q 'moves to' out || fail "the move is still there"
 ask 200 "$url_c/stats"
 check "the copy is gone" grep -q '"keys":1[,}]' body
+expect 3 move p/ --cancel --server "$url_a"
+complained 'no move of this prefix'
+expect 0 move p/ --server "$url_c" --to "$url_a"
+check "the abandoned copy does not count" grep -q 'already' out
 
 # ---- With room, the same target takes the prefix ----
 kill "$pid_b"

@@ -287,8 +287,22 @@ TEST(place_that_is_here_and_does_not_move_goes_with_a_wider_prefix)
 	refuse(&a, ARY_PLACE_AWAY, "p/", C, move, move);
 	step(&a, ARY_PLACE_AWAY, "p/", C, move, seq);
 	assert_int_equal(state_of(&a, "p/x/1"), ARY_PLACE_AWAY);
+	step(&a, ARY_PLACE_AWAY, "p/", C, move, 0);
 	/* A request of an earlier move comes late. */
 	refuse(&a, ARY_PLACE_COPYING, "p/x/", B, inner, 0);
+}
+
+TEST(no_place_keeps_an_old_copy_from_being_removed)
+{
+	uint64_t copied;
+	uint64_t move = copy(&copied);
+
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	refuse(&a, ARY_PLACE_AWAY, "p/x/", C, 0, 0);
+	refuse(&a, ARY_PLACE_COPYING, "p/x/", B, move + 100, 0);
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, 0);
+	step(&a, ARY_PLACE_AWAY, "p/x/", C, 0, 0);
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, 0);
 }
 
 TEST(prefix_with_another_place_inside_does_not_move)
