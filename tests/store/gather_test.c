@@ -8,6 +8,7 @@
 #include "lib/large.h"
 #include "lib/recorder.h"
 #include "lib/test.h"
+#include "store/compact.h"
 
 enum { PEERS = 4, CROWD = 16, LONG_BYTES = 5000, AT_ONCE_MS = 30000 };
 
@@ -44,10 +45,13 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-/* Opens the store and stores two groups: one write, and COUNT that waited for its sync. */
+/* Opens the store and stores two groups: one write, and COUNT that waited for its sync. The
+ * first line of a log wakes the compaction thread, whose job could end a wait at any later moment.
+ * So that thread is stopped. */
 static void store_behind_one(int count)
 {
 	store_test_open(&store);
+	ary_compact_stop(store.store);
 	for (int i = 0; i < 1 + count; i++)
 		write_batch_add(batch, "k", "value");
 	recorder_submit_behind(&recorder, store.store, batch, 0);
@@ -152,6 +156,7 @@ TEST(a_job_ends_the_wait)
 {
 	store_peers();
 	const struct ary_write *write = submit_one();
+	assert_int_equal(ary_compact_start(store.store, NULL), ARY_OK);
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	assert_true(write_batch_wait_ms(batch, AT_ONCE_MS));
 	assert_int_equal(write->status, ARY_OK);
