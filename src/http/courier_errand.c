@@ -192,9 +192,10 @@ static void set_method(CURL *curl, const struct ary_outgoing *outgoing)
 {
 	bool has_length = outgoing->body_bytes != ARY_LENGTH_UNKNOWN;
 
-	/* These two also undo what an earlier request has set. */
+	/* Undoes what an earlier request has set. */
 	curl_easy_setopt(curl, CURLOPT_HTTPGET, 1L);
-	curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, NULL);
+	/* Always named, because libcurl makes any request with a body a PUT. */
+	curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, ary_method_name(outgoing->method));
 	if (outgoing->method == ARY_HEAD) {
 		curl_easy_setopt(curl, CURLOPT_NOBODY, 1L);
 		return;
@@ -204,8 +205,6 @@ static void set_method(CURL *curl, const struct ary_outgoing *outgoing)
 		curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE,
 				 has_length ? (curl_off_t)outgoing->body_bytes : (curl_off_t)-1);
 	}
-	if (outgoing->method != ARY_GET)
-		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, ary_method_name(outgoing->method));
 }
 
 /* Makes the list that libcurl wants of the headers, without copying them. */

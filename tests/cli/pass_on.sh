@@ -65,6 +65,14 @@ echo chunked | ask 201 -T - "$here/chunked"
 ask 200 "$there/chunked"
 is_body chunked
 
+# Gateways give every request a chunked body, also an empty one. A read stays a read.
+for target in keys/photos/chunked 'keys?prefix=photos/c' 'changes?prefix=photos/c'; do
+	ask 200 -X GET -T - "$url_a/$target" </dev/null
+	grep -q chunked body || fail "a chunked GET of $target: $(cat body)"
+done
+ask 200 "$there/chunked"
+is_body chunked
+
 # All forms of a key, and the connection stays open.
 for form in keys/photos/%C3%A4%20%2B%3F keys/photos%2F%c3%a4%20%2b%3f keys-b64/cGhvdG9zL8OkICs_; do
 	ask 201 -X PUT -d "$form" "$url_a/$form"

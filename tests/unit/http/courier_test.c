@@ -147,6 +147,25 @@ TEST(a_request_arrives_as_it_is)
 	end(&scene);
 }
 
+TEST(a_body_does_not_change_the_method)
+{
+	static const char *const lines[] = {
+		[ARY_GET] = "GET /",   [ARY_HEAD] = "HEAD /",	  [ARY_PUT] = "PUT /",
+		[ARY_POST] = "POST /", [ARY_DELETE] = "DELETE /",
+	};
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "200 OK", "", "");
+	for (enum ary_method method = ARY_GET; method <= ARY_DELETE; method++) {
+		ask(&scene, method, "", ARY_OK);
+		assert_ptr_equal(strstr(scene.head, lines[method]), scene.head);
+		ask(&scene, method, NULL, ARY_OK);
+		assert_ptr_equal(strstr(scene.head, lines[method]), scene.head);
+	}
+	end(&scene);
+}
+
 TEST(bodies_go_in_pieces)
 {
 	struct scene scene;
