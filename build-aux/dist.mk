@@ -191,6 +191,7 @@ test_files = \
 	tests/cli/pass_on_large.sh \
 	tests/cli/pass_on_lists.sh \
 	tests/cli/peers.sh \
+	tests/cli/prefix_token.sh \
 	tests/cli/refused_lines.sh \
 	tests/cli/remote.sh \
 	tests/cli/remote_import.sh \
@@ -275,6 +276,8 @@ test_files = \
 	tests/data/other-stores/consul \
 	tests/data/other-stores/etcdctl \
 	tests/data/other-stores/redis-cli \
+	tests/data/prefix-token/high-seq.jsonl \
+	tests/data/prefix-token/jumped/0.log \
 	tests/fuzz/api.dict \
 	tests/fuzz/corpus/api/bad-targets \
 	tests/fuzz/corpus/api/binary \

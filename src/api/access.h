@@ -69,4 +69,10 @@ void ary_access_propose(struct ary_api *api, const struct ary_call *call, struct
  * a prefix for which this is false may leave out keys. */
 bool ary_access_has(const struct ary_call *call, enum ary_right right, struct ary_bytes key);
 
+/* Whether the caller has RIGHT without a prefix. */
+static inline bool ary_access_has_all(const struct ary_call *call, enum ary_right right)
+{
+	return ary_access_has(call, right, (struct ary_bytes){NULL, 0});
+}
+
 #endif

@@ -63,6 +63,13 @@ static bool allows(void *context, struct ary_bytes key)
 	       ary_pass_on_is_own(changes->api, changes->call, key, &changes->elsewhere);
 }
 
+static bool allows_all(void *context)
+{
+	const struct changes *changes = context;
+
+	return ary_access_has_all(changes->call, ARY_RIGHT_WRITE);
+}
+
 /* Opens an intake as the work of CALL. BUDGET: where its memory counts; NULL: nowhere. */
 static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ary_budget *budget,
 			   uint64_t key_bytes_max)
@@ -92,6 +99,7 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 	changes->api = api;
 	changes->call = call;
 	options.allows = allows;
+	options.allows_all = allows_all;
 	options.allows_context = changes;
 	call->work = changes;
 	call->end_work = end_changes;

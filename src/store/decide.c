@@ -38,10 +38,6 @@ static enum ary_status check_form(const struct ary_store_options *options,
 				  const struct ary_write *write, struct ary_error *err)
 {
 	uint64_t value_max = ary_min_u64(options->value_bytes_max, ARY_VALUE_INLINE_BYTES_MAX);
-	if (write->source_seq > ARY_SOURCE_SEQ_MAX)
-		return ary_fail(err, ARY_INVALID,
-				"the seq of the other store, %" PRIu64 ", is out of range",
-				write->source_seq);
 	if (write->op == ARY_WRITE_PART) {
 		if (write->value.size > 0 && write->value.size <= options->part_bytes)
 			return ARY_OK;
@@ -337,6 +333,20 @@ static uint64_t space_of(const struct ary_append *append, const struct ary_write
 	return ary_record_line_bytes_max(&record);
 }
 
+/* Returns the seq that the store must jump past before WRITE.
+ *
+ * No store counts up to RESTORED_MAX, so a higher seq comes from a forged line. Following it would
+ * use up the seqs, and refusing it would refuse every backup of the store that took that line. The
+ * store jumps into the gap that the forged line has left instead. A move needs the real seq. */
+static uint64_t jump_base(const struct ary_write *write)
+{
+	static const uint64_t RESTORED_MAX = ARY_SEQ_MAX / 4;
+	bool is_move = write->step != NULL && write->step->place.state != ARY_PLACE_UNKNOWN;
+	if (write->source_seq <= (is_move ? ARY_SOURCE_SEQ_MAX : RESTORED_MAX))
+		return write->source_seq;
+	return RESTORED_MAX / 2;
+}
+
 /* Makes sure that a WRITE which is restored from another store gets a seq that the other one has
  * not used. In a log that several machines share, seqs have no gaps, so that is only so if it has
  * come as far already. */
@@ -352,7 +362,7 @@ static enum ary_status pass_source(struct ary_store *store, struct ary_append *a
 				", and the cluster has come to %" PRIu64
 				", so this is the backup of another store",
 				write->source_seq, seq);
-	if (ary_append_jump_past(store, append, write->source_seq) != ARY_OK)
+	if (ary_append_jump_past(store, append, jump_base(write)) != ARY_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a jump of the seq");
 	return ARY_OK;
 }

@@ -164,6 +164,13 @@ struct ary_intake {
 	struct ary_intake_answers answers;
 };
 
+/* See `allows_all` of the options. */
+static inline bool ary_intake_allows_all(const struct ary_intake *intake)
+{
+	const struct ary_intake_options *options = &intake->options;
+	return options->allows_all == NULL || options->allows_all(options->allows_context);
+}
+
 /* Whether KEY has the value that says where the keys of the store live. Lines and Resets leave that
  * as it is. */
 bool ary_intake_keeps(const struct ary_intake *intake, struct ary_bytes key);

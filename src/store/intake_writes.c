@@ -206,6 +206,8 @@ void ary_intake_submit(struct ary_intake *intake, struct ary_intake_slot *slot)
 {
 	slot->write.place = ++intake->sent_count;
 	intake->sent_bytes += slot->bytes.size;
+	if (slot->write.source_seq > 0 && !ary_intake_allows_all(intake))
+		slot->write.source_seq = 0;
 	slot->write.is_bounded = true;
 	slot->write.durability = intake->options.durability;
 	slot->write.by = intake->options.by;

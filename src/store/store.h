@@ -256,9 +256,9 @@ enum ary_write_op {
 	ARY_WRITE_MEMBERS, /* has only a `wish`; never reaches the store */
 };
 
-/* The highest `source_seq` of a write. No store gets as far by itself, and one that starts there
- * still has seqs for a million jumps. */
-#define ARY_SOURCE_SEQ_MAX (ARY_SEQ_MAX / 2)
+/* The highest seq that a store jumps past. Only a move takes it so far, and then it still has seqs
+ * for 250,000 jumps. A restore stops far below (store/decide.c). */
+#define ARY_SOURCE_SEQ_MAX (ARY_SEQ_MAX / 4 * 3)
 
 /* How many writes a batch may have. */
 enum { ARY_BATCH_WRITES_MAX = 10000 };
@@ -330,7 +330,7 @@ struct ary_write {
 	 * OK.
 	 * NOT_FOUND: remove of a missing key without if_match.
 	 * CONFLICT: a precondition did not hold, or the store cannot jump past `source_seq`.
-	 * TOO_LARGE, INVALID (also: `source_seq` is above ARY_SOURCE_SEQ_MAX).
+	 * TOO_LARGE, INVALID.
 	 * BUSY: the queue is full, or no more files can be opened.
 	 * NO_SPACE, NO_MEMORY, IO, EXISTS (the file of a new log): the write was not stored.
 	 * READ_ONLY: the store accepts no writes, for example because a sync failed earlier.

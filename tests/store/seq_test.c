@@ -252,22 +252,18 @@ TEST(a_restore_that_was_cut_off_jumps_when_it_is_repeated)
 	assert_int_equal(test->store->forgotten, first);
 }
 
-TEST(seq_out_of_range_is_refused_and_uses_no_number)
+TEST(forged_seq_is_restored_with_one_jump_that_leaves_room)
 {
 	struct store_test *test = *state;
-	struct ary_write write = {
-		.op = ARY_WRITE_SET,
-		.key = ary_bytes_of("a"),
-		.source_seq = ARY_SOURCE_SEQ_MAX + 1,
-	};
 
 	store_test_open(test);
-	uint64_t before = store_test_set(test, "a", "1");
-	assert_int_equal(ary_store_write(test->store, &write), ARY_INVALID);
-	assert_int_equal(store_test_set(test, "a", "2"), before + 1);
-	assert_in_range(restore(test, "a", ARY_SOURCE_SEQ_MAX), ARY_SOURCE_SEQ_MAX + SEQ_JUMP + 1,
-			ARY_SOURCE_SEQ_MAX + 2 * SEQ_JUMP);
-	store_test_set(test, "a", "3");
+	uint64_t first = restore(test, "a", ARY_SEQ_MAX / 2);
+	assert_in_range(first, ARY_SEQ_MAX / 8 + SEQ_JUMP, ARY_SEQ_MAX / 8 + 2 * SEQ_JUMP);
+	assert_int_equal(restore(test, "b", ARY_SEQ_MAX), first + 1);
+	/* The highest seq that is followed, and a line of the backup that the store has then. */
+	uint64_t last = restore(test, "c", ARY_SEQ_MAX / 4);
+	assert_in_range(last, ARY_SEQ_MAX / 4 + SEQ_JUMP, ARY_SEQ_MAX / 4 + 2 * SEQ_JUMP);
+	assert_int_equal(restore(test, "c", last), last + 1);
 }
 
 /* A refused write has no effect, on the numbers neither. */
