@@ -1355,7 +1355,8 @@ paths:
         newer one. So send backups in the order in which they were made. After a `Mark`, the changes of another store can
         follow. An empty line says that another file begins, which may repeat older changes.
 
-        The store's revisions jump past the `seq` of a line only if the caller may write all keys.
+        The store's revisions jump past the `seq` of a line only if the caller may write all keys. Other callers get
+        403 for the key `aryavarth:places`, which holds the shard map.
 
         `--body-timeout-ms` limits the pause between two lines.
       parameters:

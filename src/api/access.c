@@ -7,6 +7,7 @@
 #include "api/route.h"
 #include "api/target.h"
 #include "base/base64.h"
+#include "store/within.h"
 
 /* ---- The decision ---- */
 
@@ -25,6 +26,8 @@ enum ary_access ary_access_decide(const struct ary_permit *permit, const struct 
 		is_within = ary_prefixes_contain(keys, (struct ary_bytes){NULL, 0});
 		break;
 	case ARY_REACH_KEY:
+		is_within = ary_store_key_within(keys, need->name);
+		break;
 	case ARY_REACH_BELOW:
 		is_within = ary_prefixes_contain(keys, need->name);
 		break;
@@ -40,9 +43,7 @@ enum ary_access ary_access_decide(const struct ary_permit *permit, const struct 
 
 bool ary_access_has(const struct ary_call *call, enum ary_right right, struct ary_bytes key)
 {
-	const struct ary_prefixes *keys = ary_access_keys(call, right);
-
-	return keys == NULL || ary_prefixes_contain(keys, key);
+	return ary_store_key_within(ary_access_keys(call, right), key);
 }
 
 /* ---- Who sends a request ---- */

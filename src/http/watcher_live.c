@@ -17,6 +17,7 @@
 #include "env/env.h"
 #include "http/watchers_private.h"
 #include "store/places.h"
+#include "store/within.h"
 
 enum {
 	LOOK_MS_MIN = 2,
@@ -172,7 +173,7 @@ static void add_change(void *context, struct ary_topic *topic)
 
 	if (topic->members.first == NULL && topic->waits == NULL)
 		return;
-	if (keys != NULL && !ary_prefixes_contain(keys, item->record->key))
+	if (!ary_store_key_within(keys, item->record->key))
 		return;
 	ary_live_note(watchers, topic);
 	topic->has_line = true;

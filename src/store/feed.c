@@ -8,6 +8,7 @@
 #include "base/number.h"
 #include "store/feed_logs.h"
 #include "store/store_private.h"
+#include "store/within.h"
 
 /* A call ends after it has read so many bytes in vain. */
 enum { CALL_BYTES_MAX = 512 * 1024 };
@@ -266,7 +267,7 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 	bool is_removal = record->op == ARY_OP_RM || record->op == ARY_OP_EXPIRE;
 	if ((!is_removal && record->op != ARY_OP_SET) ||
 	    !ary_bytes_start_with(record->key, feed->prefix) ||
-	    (feed->only != NULL && !ary_prefixes_contain(feed->only, record->key)))
+	    !ary_store_key_within(feed->only, record->key))
 		return false;
 	if (feed->round == ROUND_PLAIN)
 		return true;

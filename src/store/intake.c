@@ -189,17 +189,26 @@ static enum ary_status check_right(const struct ary_intake *intake, struct ary_b
 bool ary_intake_keeps(const struct ary_intake *intake, struct ary_bytes key)
 {
 	const struct ary_store *store = intake->options.store;
-	return store != NULL && store->has_places &&
-	       ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY));
+	return store != NULL && ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY)) &&
+	       (store->has_places || !ary_intake_allows_all(intake));
 }
 
-/* Whether LINE is from a store some of whose keys live elsewhere, and says so. */
-static bool tells_places(const struct ary_change *line)
+/* Whether LIST is what an operator gives a store that owns all keys and never moved any. */
+static bool is_unsharded(const struct ary_place_list *list)
+{
+	const struct ary_place *place = list->all;
+	return list->count == 1 && place->prefix.size == 0 && place->state == ARY_PLACE_HERE &&
+	       place->move == 0;
+}
+
+/* Whether LINE is from a store with places, and has them. *IS_UNSHARDED_OUT: see is_unsharded. */
+static bool tells_places(const struct ary_change *line, bool *is_unsharded_out)
 {
 	struct ary_place_list list = {.count = 0};
 	bool is_told = line->op == ARY_CHANGE_SET && line->seq > 0 &&
 		       ary_bytes_equal(line->key, ary_bytes_of(ARY_PLACES_KEY)) &&
 		       ary_place_list_read(line->value, &list, NULL) == ARY_OK && list.count > 0;
+	*is_unsharded_out = is_unsharded(&list);
 	ary_place_list_free(&list);
 	return is_told;
 }
@@ -232,8 +241,13 @@ static enum ary_status take_write(struct ary_intake *intake, const struct ary_ch
 		return status;
 	if (line->op != ARY_CHANGE_PART && ary_intake_keeps(intake, line->key))
 		return ARY_OK;
-	if (tells_places(line))
-		return take_places(intake, line, err);
+	bool has_no_shards;
+	if (tells_places(line, &has_no_shards))
+		return has_no_shards ? ARY_OK : take_places(intake, line, err);
+	/* The store lets all lines pass while its places are unknown, so that a restore can end. */
+	if (!ary_intake_allows_all(intake) &&
+	    ary_places_check(intake->options.store, line->key) == ARY_UNPLACED)
+		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
 	if (line->op != ARY_CHANGE_PART)
 		ary_intake_lack_clear(intake, line->key);
 	if (ary_intake_is_large(line))

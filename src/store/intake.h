@@ -51,7 +51,8 @@ struct ary_intake_options {
 	 * the intake with DENIED. NULL: they may change every key. The answer may change. */
 	bool (*allows)(void *context, struct ary_bytes key);
 	/* Whether the caller may write all keys. Otherwise its lines restore nothing that belongs
-	 * to the whole store: their seqs cause no jump. NULL: it may. The answer may change. */
+	 * to the whole store: their seqs cause no jump, their Resets leave ARY_PLACES_KEY, and
+	 * they get UNPLACED like other writes. NULL: it may. The answer may change. */
 	bool (*allows_all)(void *context);
 	void *allows_context;
 	/* The memory of the intake counts here; borrowed until the last write is done. NULL: it has

@@ -171,8 +171,8 @@ static inline bool ary_intake_allows_all(const struct ary_intake *intake)
 	return options->allows_all == NULL || options->allows_all(options->allows_context);
 }
 
-/* Whether KEY has the value that says where the keys of the store live. Lines and Resets leave that
- * as it is. */
+/* Whether KEY has the value that says where the keys of the store live, or is reserved for that
+ * value and the caller may not write all keys. Lines and Resets leave it as it is. */
 bool ary_intake_keeps(const struct ary_intake *intake, struct ary_bytes key);
 
 /* Frees INTAKE, of which no write is in progress. Threads: also the commit thread. */

@@ -2,6 +2,7 @@
 #include "store/past_keys.h"
 
 #include "store/past_search.h"
+#include "store/within.h"
 
 static void empty(struct ary_past_keys *keys)
 {
@@ -33,8 +34,7 @@ void ary_past_keys_release(struct ary_past_keys *keys)
 
 static bool is_wanted(const struct ary_past_keys *keys, struct ary_bytes key)
 {
-	return ary_bytes_start_with(key, keys->prefix) &&
-	       (keys->only == NULL || ary_prefixes_contain(keys->only, key)) &&
+	return ary_bytes_start_with(key, keys->prefix) && ary_store_key_within(keys->only, key) &&
 	       ary_bytes_compare(key, ary_buf_view(&keys->from)) >= 0 &&
 	       (keys->to.size == 0 || ary_bytes_compare(key, ary_buf_view(&keys->to)) < 0);
 }

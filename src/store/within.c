@@ -1,6 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/within.h"
 
+#include "log/place.h"
+
+bool ary_store_key_within(const struct ary_prefixes *only, struct ary_bytes key)
+{
+	if (only == NULL)
+		return true;
+	if (ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY)))
+		key.size = 0;
+	return ary_prefixes_contain(only, key);
+}
+
 /* Sets OUT to the part of RANGE whose keys begin with PREFIX. False: it is empty. */
 static bool cut(const struct ary_key_range *range, const struct ary_prefix *prefix,
 		struct ary_key_range *out)

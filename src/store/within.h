@@ -8,6 +8,10 @@
 #include "base/prefixes.h"
 #include "store/store.h"
 
+/* Whether a client that has a permission for ONLY (NULL: all keys) has it for KEY. ARY_PLACES_KEY
+ * concerns all keys, so no prefix but the empty one covers it. */
+bool ary_store_key_within(const struct ary_prefixes *only, struct ary_bytes key);
+
 /* As ary_store_scan, for the keys of RANGE that are within ONLY (NULL: all of them). Each prefix
  * counts as a key. `last` may then be a prefix without keys. */
 ARY_MUST_CHECK enum ary_status ary_store_scan_within(struct ary_store *store,

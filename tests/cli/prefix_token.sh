@@ -10,6 +10,8 @@
 cd "$work" || exit 1
 data=$top/tests/data/prefix-token
 url_d=
+url_e=
+url_f=
 
 "$aryavarth" token root admin >tokens 2>root
 "$aryavarth" token app write a >>tokens 2>app
@@ -54,5 +56,58 @@ ask 200 -u "$root" --data-binary @backup "$url_b/changes"
 start d --tokens tokens --durability never
 move a/ "$(with "$root" "$url_b")" "$(with "$root" "$url_d")"
 ask 200 -u "$app" "$url_d/keys/a/high"
+
+# ---- The shard map ----
+
+map=aryavarth:places
+ask 200 -u "$root" "$url_b/changes"
+grep "\"$map\"" body | tail -n 1 >map-line
+away='{"x/":{"state":"away","at":"http://127.0.0.1:1"}}'
+plain=$(printf '{"cmd":"Set","key":"%s","value":"%s"}' $map "$(echo "$away" | sed 's/"/\\"/g')")
+for url in "$url_a" "$url_b"; do
+	ask 403 -u "$app" --data-binary @map-line "$url/changes"
+	ask 403 -u "$app" -d "$plain" "$url/changes"
+	ask 403 -u "$app" -d "[$plain]" "$url/changes"
+	ask 403 -u "$app" -X PUT -d "$away" "$url/keys/$map"
+	ask 403 -u "$app" -X PUT -d "$away" "$url/keys-b64/$(printf $map | base64 | tr -d =)"
+	ask 403 -u "$app" -X DELETE "$url/keys/$map"
+	ask 403 -u "$app" "$url/keys/$map"
+	check "others are served" [ -n "$(revision "$url")" ]
+done
+# The token's own backup does not have the key, and so can be restored.
+ask 200 -u "$app" "$url_b/changes"
+cp body backup
+check "a backup without the map" [ "$(grep -c $map backup)" -eq 0 ]
+ask 200 -u "$app" --data-binary @backup "$url_a/changes"
+
+# A store has the key as an ordinary value. A removal by prefix leaves it.
+ask 201 -u "$root" -X PUT -d "$away" "$url_a/keys/$map"
+ask 200 -u "$app" -X DELETE "$url_a/keys?prefix=ar"
+is_body '{"deleted":0}'
+# Its backup makes a store that serves nobody, until the documented request.
+ask 200 -u "$root" "$url_a/changes"
+cp body backup
+start e --tokens tokens --durability never
+ask 200 -u "$root" --data-binary @backup "$url_e/changes"
+ask 503 -u "$root" "$url_e/keys/other"
+is_problem place-unknown
+ask 503 -u "$app" -d '{"cmd":"Set","key":"a/new","value":"v"}' "$url_e/changes"
+ask 204 -u "$root" -X PUT -d '{"":{"state":"here"}}' "$url_e/places"
+ask 200 -u "$root" "$url_e/keys/other"
+expect 0 places --server "$(with "$root" "$url_e")"
+ask 200 -u "$root" "$url_e/changes"
+cp body backup
+check "the backup is whole" grep -q '"Mark","store":[0-9]*,"crc"' backup
+expect 0 import --dir healed backup
+expect 0 list --dir healed
+printed 'a/high\nother\n'
+start f --tokens tokens --durability never
+move a/ "$(with "$root" "$url_e")" "$(with "$root" "$url_f")"
+# Without the key, the backups of the first store are right again.
+ask 204 -u "$root" -X DELETE "$url_a/keys/$map"
+ask 200 -u "$root" "$url_a/changes"
+cp body backup
+expect 0 import --dir cleaned backup
+expect 0 get --dir cleaned other
 
 finish
