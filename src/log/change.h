@@ -55,6 +55,7 @@ struct ary_change {
 	bool expired;		       /* Rm: the value had expired; only known of our own log */
 	uint64_t store;		       /* Mark: identifies the store of the feed; 0: not stated */
 	bool partial;		       /* Mark: the feed lacks keys that its reader may not read */
+	bool elsewhere;		       /* Mark: the feed lacks keys that other shards own */
 };
 
 /* A line with the largest key and value that any store accepts is not longer than this. */

@@ -118,6 +118,7 @@ static enum ary_status decode_mark(const struct ary_fields *fields, struct ary_c
 	if (status == ARY_OK && partial != NULL && !json_is_boolean(partial))
 		status = ary_fields_refuse(fields, "partial", "is neither true nor false");
 	change.partial = json_is_true(partial);
+	change.elsewhere = json_is_true(json_object_get(fields->object, "elsewhere"));
 	if (status == ARY_OK)
 		*out = change;
 	return status;
@@ -237,9 +238,14 @@ static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct
 		return status;
 	mark.store = out->store;
 	mark.is_partial = out->partial;
-	mark.has_elsewhere = json_is_true(json_object_get(fields->object, "elsewhere"));
+	mark.has_elsewhere = out->elsewhere;
 	bool done = out->op == ARY_CHANGE_RESET ? ary_feed_line_reset(out->key, mark.time_ms, own)
 						: ary_feed_line_mark(&mark, own);
+	if (done && mark.has_elsewhere && !has_their_checksum(fields, own)) {
+		own->size = 0;
+		mark.has_old_order = true;
+		done = ary_feed_line_mark(&mark, own);
+	}
 	return done ? ARY_OK : ary_fail(fields->err, ARY_NO_MEMORY, "no memory to check a line");
 }
 
@@ -269,7 +275,7 @@ static enum ary_status decode_rewritten(const struct ary_fields *fields, struct 
 
 	fields->scratch->size = 0;
 	if (json_number_value(seq) == 0 || ary_fields_has(fields, "store") ||
-	    ary_fields_has(fields, "partial"))
+	    ary_fields_has(fields, "partial") || ary_fields_has(fields, "elsewhere"))
 		status = rewrite_feed_line(fields, &own, &change);
 	else
 		status = rewrite_log_line(fields, line, &own, &change);

@@ -19,6 +19,7 @@ struct ary_feed_mark {
 	uint64_t store;	       /* see ary_store_id; 0: the Mark does not say it */
 	bool is_partial;       /* without the keys that the reader may not read */
 	bool has_elsewhere;    /* without the keys that live in other stores */
+	bool has_old_order;    /* `elsewhere` comes last, as in backups of earlier versions */
 	struct ary_bytes next; /* of a page of an undo: what gets the next one, without characters
 				* that need an escape. Empty: there is none */
 };

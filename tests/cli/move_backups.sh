@@ -1,0 +1,58 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: the documented backup lines work on every shard. A backup or an export of one shard says
+# that it lacks the other shards' keys, and a store that is restored from it does not claim them.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/places.sh
+. "$(dirname "$0")/../lib/places.sh"
+# shellcheck disable=SC2154 # the helpers set the URLs
+
+cd "$work" || exit 1
+unset http_proxy https_proxy
+
+# begin_backup URL FOLDER: runs the lines of the manual that begin a backup.
+begin_backup() {
+	mkdir "$2"
+	sed -n '/^new=.backup/,/^tail /p' "$top/docs/OPERATIONS.md" |
+		sed "s|/backup|$work/$2|" | KV=$1 sh
+	check "the backup in $2 has the number of its store" grep -q '^[0-9][0-9]*$' "$2/store"
+}
+
+# cron URL FOLDER PATTERN: runs the crontab lines of the manual that match PATTERN.
+cron() {
+	grep -e "$3" "$top/docs/OPERATIONS.md" | grep 'cd /backup' | cut -d ' ' -f 6- |
+		sed "s|/backup|$work/$2|; s/\\\\%/%/" >job
+	check "the manual has the job" test -s job
+	KV=$1 sh job >said 2>&1
+	[ ! -s said ] || fail "cron in $2 says: $(cat said)"
+}
+
+start a
+start b
+for key in cars/1 cars/2 pens/1; do
+	ask 201 -X PUT -d "$key" "$url_a/keys/$key"
+done
+
+# ---- The crontab lines ----
+begin_backup "$url_a" backup_a
+move cars/ "$url_a" "$url_b"
+begin_backup "$url_b" backup_b
+for hour in '^30 ' '^0 3 ' '^30 '; do
+	cron "$url_a" backup_a "$hour"
+	cron "$url_b" backup_b "$hour"
+done
+ask 200 "$url_b/changes"
+check "the Mark says that keys are missing" grep -q '"elsewhere":true,"cmd":"Mark"' body
+
+# ---- Earlier versions wrote `elsewhere` last ----
+cat >old <<'END'
+{"seq":7,"time":1798241489152,"cmd":"Mark","store":3908445281033208,"elsewhere":true,"crc":"21266d45"}
+END
+expect 0 import --dir from_old old
+sed 's/,"/, "/g' old >spaced
+expect 0 import --dir from_old spaced
+sed 's/true/false/' old >changed
+expect 3 import --dir from_old changed
+complained 'checksum does not match'
+finish
