@@ -184,6 +184,7 @@ test_files = \
 	tests/cli/lost_disk.sh \
 	tests/cli/members.sh \
 	tests/cli/move.sh \
+	tests/cli/move_backups.sh \
 	tests/cli/move_clients.sh \
 	tests/cli/move_refused.sh \
 	tests/cli/output.sh \

@@ -156,6 +156,7 @@ shell_tests = \
 	%D%/cli/lost_disk.sh \
 	%D%/cli/members.sh \
 	%D%/cli/move.sh \
+	%D%/cli/move_backups.sh \
 	%D%/cli/move_clients.sh \
 	%D%/cli/move_refused.sh \
 	%D%/cli/output.sh \

@@ -57,6 +57,7 @@ static bool is_mark(struct ary_bytes line)
 static bool take_line(struct ary_change_stream *changes, struct ary_bytes line)
 {
 	static const char partial[] = ",\"partial\":true";
+	static const char elsewhere[] = ",\"elsewhere\":true";
 
 	/* The server sends an empty line if it finds nothing for a long time. */
 	if (line.size == 1)
@@ -72,6 +73,8 @@ static bool take_line(struct ary_change_stream *changes, struct ary_bytes line)
 	changes->complete = is_mark(line);
 	changes->is_partial = changes->complete &&
 			      memmem(line.data, line.size, partial, strlen(partial)) != NULL;
+	changes->has_elsewhere = changes->complete &&
+				 memmem(line.data, line.size, elsewhere, strlen(elsewhere)) != NULL;
 	if (!changes->visit(changes->context, line))
 		changes->stopped = ARY_CANCELLED;
 	return changes->stopped == ARY_OK;
@@ -193,6 +196,8 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 		(void)ary_complain(
 			ARY_EXIT_OK,
 			"this is not everything: the token may not read all of these keys");
+	if (status == ARY_OK && changes.has_elsewhere)
+		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING);
 	ary_change_stream_close(&changes);
 	if (status == ARY_CANCELLED)
 		return ARY_EXIT_STORE;

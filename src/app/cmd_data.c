@@ -416,6 +416,7 @@ static enum ary_exit list_locally(const struct ary_config *config, struct page *
 	if (code != ARY_EXIT_OK)
 		return code;
 	print_local_keys(store, config, page);
+	(void)ary_local_check_owner(store, ary_bytes_of(config->prefix));
 	return ary_local_close(store, code);
 }
 

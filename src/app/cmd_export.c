@@ -10,6 +10,7 @@
 #include "app/local.h"
 #include "env/input.h"
 #include "log/change.h"
+#include "log/place.h"
 #include "store/upload.h"
 
 enum { PAGE_KEYS = 1000 };
@@ -31,6 +32,7 @@ struct export
 	struct ary_buf line;
 	uint64_t done_bytes;
 	uint64_t total_bytes;
+	bool needs_places; /* see export.h */
 };
 
 static bool take_key(void *context, struct ary_bytes key, uint64_t seq)
@@ -108,7 +110,7 @@ static enum ary_status print_key(struct export *export, struct ary_bytes key, st
 	export->done_bytes += value.line.size;
 	if (ary_value_is_large(&value))
 		status = print_parts(export, &value, err);
-	if (status == ARY_OK)
+	if (status == ARY_OK && (export->needs_places || !ary_place_is_record(key, value.value)))
 		status = print_line(export, &change, err);
 	ary_value_release(&value);
 	return status;
@@ -158,6 +160,8 @@ static enum ary_exit export_directory(const struct ary_config *config)
 		return code;
 	ary_store_stats(export.store, &stats);
 	export.total_bytes = stats.live_bytes;
+	export.needs_places = !ary_local_check_owner(export.store, ary_bytes_of(config->prefix)) &&
+			      *config->prefix == '\0';
 	code = print_all(&export);
 	ary_buf_release(&export.page.keys);
 	ary_buf_release(&export.page.sizes);

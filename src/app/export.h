@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* What `export` can print besides the keys of a directory.
  *
+ * A store that imports the record of places serves no key until it is told which ones it owns. So
+ * an export has that record exactly if it is of a whole store, and other shards own some keys.
+ *
  * These functions print errors to standard error; callers only pass the exit code on. */
 #ifndef ARY_APP_EXPORT_H
 #define ARY_APP_EXPORT_H

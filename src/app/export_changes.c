@@ -46,6 +46,7 @@ static bool write_item(const struct ary_config *config, struct ary_store *store,
 	case ARY_FEED_RESET:
 		return ary_change_text_reset(false, ary_bytes_of(config->prefix), time_ms, out);
 	case ARY_FEED_MARK:
+		mark.has_elsewhere = !ary_local_check_owner(store, ary_bytes_of(config->prefix));
 		return ary_change_text_mark(false, &mark, out);
 	default:
 		return true;

@@ -12,6 +12,7 @@
 #include "app/scratch.h"
 #include "env/input.h"
 #include "log/change.h"
+#include "log/place.h"
 
 enum { PIECE_BYTES = 1024 * 1024 };
 
@@ -34,7 +35,9 @@ struct gathering {
 	struct ary_buf line;
 	uint64_t parts_at; /* where the parts of the next value begin */
 	bool has_parts;
-	uint64_t mark_ms; /* the server's time at the last Mark */
+	struct ary_buf record; /* the value of the last record of places; empty: none came */
+	bool needs_record;     /* see export.h */
+	uint64_t mark_ms;      /* the server's time at the last Mark */
 	enum ary_status status;
 	struct ary_error err;
 };
@@ -91,6 +94,31 @@ static enum ary_status add_place(struct gathering *gathering, const struct ary_c
 	return ARY_OK;
 }
 
+/* Keeps SET, the record of places, until the last Mark says whether the export needs it. */
+static enum ary_status keep_record(struct gathering *gathering, const struct ary_change *set)
+{
+	const struct ary_change removal = {.op = ARY_CHANGE_RM, .key = set->key};
+
+	gathering->record.size = 0;
+	if (!ary_buf_append(&gathering->record, set->value))
+		return ary_fail(&gathering->err, ARY_NO_MEMORY, "no memory for a line");
+	return add_place(gathering, &removal);
+}
+
+/* A point-in-time read has no record of places. */
+static enum ary_status add_record(struct gathering *gathering)
+{
+	const struct ary_change set = {
+		.op = ARY_CHANGE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.value = gathering->record.size > 0 ? ary_buf_view(&gathering->record)
+						    : ary_bytes_of(ARY_PLACES_UNKNOWN),
+		.about = {.type = ary_bytes_of("application/json")},
+	};
+
+	return add_place(gathering, &set);
+}
+
 static enum ary_status take(struct gathering *gathering, const struct ary_change *change)
 {
 	switch (change->op) {
@@ -99,10 +127,15 @@ static enum ary_status take(struct gathering *gathering, const struct ary_change
 	case ARY_CHANGE_PART:
 		return add_part(gathering, change);
 	case ARY_CHANGE_SET:
+		return ary_place_is_record(change->key, change->value)
+			       ? keep_record(gathering, change)
+			       : add_place(gathering, change);
 	case ARY_CHANGE_RM:
 		return add_place(gathering, change);
 	case ARY_CHANGE_MARK:
 		gathering->mark_ms = change->time_ms;
+		gathering->needs_record = change->elsewhere && !change->partial &&
+					  *gathering->config->prefix == '\0';
 		return ARY_OK;
 	default:
 		return ARY_OK;
@@ -210,6 +243,7 @@ static void release(struct gathering *gathering)
 	ary_buf_release(&gathering->keys);
 	ary_buf_release(&gathering->scratch);
 	ary_buf_release(&gathering->line);
+	ary_buf_release(&gathering->record);
 }
 
 enum ary_exit ary_export_sorted(const struct ary_config *config)
@@ -224,7 +258,9 @@ enum ary_exit ary_export_sorted(const struct ary_config *config)
 	code = ary_local_open(config, ARY_LOCAL_READ, &store);
 	if (code == ARY_EXIT_OK)
 		code = gather(&gathering, store);
-	if (code == ARY_EXIT_OK)
+	if (code == ARY_EXIT_OK && gathering.needs_record)
+		gathering.status = add_record(&gathering);
+	if (code == ARY_EXIT_OK && gathering.status == ARY_OK)
 		gathering.status = print_all(&gathering);
 	if (gathering.status != ARY_OK)
 		code = ary_local_refused(&gathering.err);

@@ -6,6 +6,7 @@
 #include "app/console.h"
 #include "base/diag.h"
 #include "env/latch.h"
+#include "store/places.h"
 
 enum { PROGRESS_MS = 200 };
 
@@ -102,6 +103,17 @@ enum ary_exit ary_local_close(struct ary_store *store, enum ary_exit code)
 	if (store == NULL || ary_store_close(store, &err) == ARY_OK)
 		return code;
 	return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+}
+
+bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix)
+{
+	struct ary_places *places = ary_places_hold(store);
+	bool is_owner = ary_places_are_here(places, prefix);
+
+	ary_places_release(places);
+	if (!is_owner)
+		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING);
+	return is_owner;
 }
 
 enum ary_exit ary_local_refused(const struct ary_error *err)

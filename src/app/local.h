@@ -16,6 +16,11 @@
 /* For users whose store is damaged. */
 #define ARY_SALVAGE_HINT "'aryavarth help salvage' says how to get what is intact"
 
+/* For users who get the keys of one shard only. */
+#define ARY_SHARD_WARNING \
+	"this is not everything: other shards may own some of these keys; 'aryavarth places' " \
+	"lists the shards"
+
 /* Fills OUT from CONFIG, whose texts it borrows. `create` is false and `progress` is NULL. */
 void ary_local_options(const struct ary_config *config, struct ary_store_options *out);
 
@@ -34,6 +39,9 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 /* Takes STORE (NULL is fine) and closes it. Returns CODE, or ARY_EXIT_STORE if the data that was
  * written may not be on disk. */
 enum ary_exit ary_local_close(struct ary_store *store, enum ary_exit code);
+
+/* Whether STORE owns all keys that begin with PREFIX. Warns if it does not. */
+bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix);
 
 /* Prints why a store refused a request, and returns the exit code for that. */
 enum ary_exit ary_local_refused(const struct ary_error *err);

@@ -76,6 +76,8 @@ static enum ary_exit read_store(struct ary_store *store,
 		status = ary_past_changes_open(past, options, &changes, &err);
 	if (status == ARY_OK)
 		status = read_changes(changes, visit, context, &err);
+	if (status == ARY_OK)
+		(void)ary_local_check_owner(store, options->prefix);
 	ary_past_changes_close(changes);
 	ary_past_close(past);
 	if (status == ARY_CANCELLED)

@@ -232,6 +232,16 @@ const struct ary_place *ary_place_list_find(const struct ary_place_list *list, s
 
 /* ---- Steps ---- */
 
+bool ary_place_is_record(struct ary_bytes key, struct ary_bytes value)
+{
+	struct ary_place_list list = {.count = 0};
+	bool is_record = ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY)) &&
+			 ary_place_list_read(value, &list, NULL) == ARY_OK && list.count > 0;
+
+	ary_place_list_free(&list);
+	return is_record;
+}
+
 enum ary_status ary_place_step_read(struct ary_bytes text, struct ary_place_step *out,
 				    struct ary_error *err)
 {

@@ -18,6 +18,8 @@
 #define ARY_PLACES_KEY "aryavarth:places"
 /* Its value in a store that is about to get its first place. */
 #define ARY_PLACES_NONE "{}"
+/* Its value in a store that does not know which keys it owns. */
+#define ARY_PLACES_UNKNOWN "{\"\":{\"state\":\"unknown\"}}"
 
 enum { ARY_PLACE_COUNT_MAX = 1000, ARY_PLACE_URL_BYTES_MAX = 255 };
 
@@ -70,6 +72,9 @@ void ary_place_list_free(struct ary_place_list *list);
  * there is none, so KEY lives here. */
 const struct ary_place *ary_place_list_find(const struct ary_place_list *list,
 					    struct ary_bytes key);
+
+/* Whether KEY with VALUE is the record of a store that has places, and no ordinary value. */
+bool ary_place_is_record(struct ary_bytes key, struct ary_bytes value);
 
 /* A change of the places. ary_store_submit gets it as a Set of ARY_PLACES_KEY, with `durability`
  * ALWAYS. It can fail with CONFLICT: the step is not possible now. If the `seq` of the write is not

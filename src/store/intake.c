@@ -205,7 +205,7 @@ static bool is_unsharded(const struct ary_place_list *list)
 static bool tells_places(const struct ary_change *line, bool *is_unsharded_out)
 {
 	struct ary_place_list list = {.count = 0};
-	bool is_told = line->op == ARY_CHANGE_SET && line->seq > 0 &&
+	bool is_told = line->op == ARY_CHANGE_SET &&
 		       ary_bytes_equal(line->key, ary_bytes_of(ARY_PLACES_KEY)) &&
 		       ary_place_list_read(line->value, &list, NULL) == ARY_OK && list.count > 0;
 	*is_unsharded_out = is_unsharded(&list);

@@ -205,8 +205,7 @@ enum ary_status ary_places_open(struct ary_store *store, struct ary_error *err)
 	}
 	if (status != ARY_OK && status != ARY_NO_MEMORY) {
 		ary_diag_failure(ARY_DIAG_ERROR, "places_unknown", &own);
-		status = ary_places_make(ary_bytes_of("{\"\":{\"state\":\"unknown\"}}"), &places,
-					 &own);
+		status = ary_places_make(ary_bytes_of(ARY_PLACES_UNKNOWN), &places, &own);
 	}
 	if (status != ARY_OK)
 		return ary_fail(err, status, "%s", own.text);

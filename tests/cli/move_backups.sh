@@ -55,4 +55,52 @@ expect 0 import --dir from_old spaced
 sed 's/true/false/' old >changed
 expect 3 import --dir from_old changed
 complained 'checksum does not match'
+
+# ---- An export has one shard ----
+# is_shard FILE: a store that imports FILE serves no key, until it is told which ones it owns.
+is_shard() {
+	rm -rf storec
+	expect 0 import --dir storec "$1"
+	start c
+	ask 503 "$url_c/keys/cars/1"
+	is_problem place-unknown
+	ask 503 -X PUT -d second "$url_c/keys/cars/1"
+	ask 204 -X PUT -d "{\"cars/\":{\"state\":\"away\",\"at\":\"$url_b\"}}" "$url_c/places"
+	for key in cars/1 pens/1; do
+		ask 200 "$url_c/keys/$key"
+		is_body $key
+	done
+	stop c
+}
+
+# exports FILE OPTION...: an export with these options warns.
+exports() {
+	exports_file=$1
+	shift
+	expect 0 export "$@"
+	complained 'other shards'
+	mv out "$exports_file"
+}
+
+ask 200 "$url_a/changes?after=now"
+now=$(cut -d , -f 1 body | cut -d : -f 2)
+exports of_server --server "$url_a"
+is_shard of_server
+exports of_past --server "$url_a" --at "$now"
+is_shard of_past
+expect 0 export --server "$url_a" --prefix cars/
+check "the export of a moved prefix is complete" [ "$(grep -c cars/ out)$(cat err)" = 2 ]
+expect 0 export --server "$url_a" --prefix a
+printed ''
+stop a
+exports of_directory --dir storea
+check "the directory has the same export" cmp of_server of_directory
+exports of_directory --dir storea --at "$now"
+check "also of the past" cmp of_past of_directory
+exports changes --dir storea --changes
+check "the Mark of a directory says that keys are missing" grep -q '"elsewhere":true' changes
+expect 0 export --dir storea --prefix a
+printed ''
+expect 0 list --dir storea
+complained 'other shards'
 finish

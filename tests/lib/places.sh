@@ -31,6 +31,14 @@ start() {
 		"$work/log$name")"
 }
 
+# stop NAME: stops store NAME, and waits until it has ended.
+stop() {
+	eval "stop_pid=\$pid_$1"
+	kill "$stop_pid"
+	wait "$stop_pid"
+	pids=$(echo "$pids " | sed "s/ $stop_pid / /")
+}
+
 # move PREFIX FROM TO: moves PREFIX from the store at one URL to that at another.
 move() {
 	"$aryavarth" move "$1" --server "$2" --to "$3" >"$work/moved" 2>&1 ||
