@@ -247,6 +247,13 @@ bool ary_errand_launch(struct ary_errand *errand)
 	       curl_multi_add_handle(loop->multi, curl) == CURLM_OK;
 }
 
+/* Whether the handle of ERRAND may serve another request. libcurl keeps state from a transfer that
+ * failed or was retried. With 8.14, every request after a broken upload would fail. */
+static bool is_reusable(const struct ary_errand *errand)
+{
+	return errand->has_succeeded && errand->times_sent == 1;
+}
+
 void ary_errand_let_go(struct ary_errand *errand)
 {
 	struct ary_courier_loop *loop = errand->loop;
@@ -260,7 +267,7 @@ void ary_errand_let_go(struct ary_errand *errand)
 	if (errand->curl != NULL) {
 		curl_multi_remove_handle(loop->multi, errand->curl);
 		curl_easy_setopt(errand->curl, CURLOPT_ERRORBUFFER, NULL);
-		if (loop->spare_count < ARY_COURIER_SPARE_MAX)
+		if (is_reusable(errand) && loop->spare_count < ARY_COURIER_SPARE_MAX)
 			loop->spare[loop->spare_count++] = errand->curl;
 		else
 			curl_easy_cleanup(errand->curl);
@@ -274,6 +281,7 @@ void ary_errand_end(struct ary_errand *errand, enum ary_status status, const cha
 	bool may_be_done = is_write(errand) && errand->times_sent > 0 && errand->is_last &&
 			   errand->piece.size == 0;
 
+	errand->has_succeeded = status == ARY_OK;
 	ary_errand_let_go(errand);
 	errand->has_ended = true;
 	if (status != ARY_OK)

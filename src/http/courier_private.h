@@ -39,7 +39,8 @@ struct ary_errand {
 	bool is_short;	   /* the reply is collected */
 	bool has_begun;	   /* api knows that the reply has begun */
 	bool has_ended;
-	struct ary_error error; /* if it has */
+	bool has_succeeded;
+	struct ary_error error; /* if it has ended */
 	char reason[CURL_ERROR_SIZE];
 };
 

@@ -22,6 +22,7 @@ struct scene {
 	bool is_awake;
 	struct stub_reply reply;
 	unsigned closes_from; /* request number from which there is no reply; 0: there always is */
+	bool closes_reused;   /* only the first request of each connection gets a reply */
 	char head[STUB_HEAD_BYTES];
 	char body[100]; /* its beginning */
 };
@@ -31,7 +32,8 @@ static void answer(void *context, const struct stub_request *request, struct stu
 	struct scene *scene = context;
 
 	*reply = scene->reply;
-	if (scene->closes_from > 0 && request->number >= scene->closes_from)
+	if ((scene->closes_from > 0 && request->number >= scene->closes_from) ||
+	    (scene->closes_reused && request->on_connection > 1))
 		*reply = (struct stub_reply){.closes = true};
 	memcpy(scene->head, request->head, sizeof(scene->head));
 	memcpy(scene->body, request->body, sizeof(scene->body));
@@ -237,6 +239,35 @@ TEST(a_write_is_sent_once)
 	assert_int_equal(stub_requests(scene.stub), 2);
 	ask(&scene, ARY_DELETE, NULL, ARY_UNCERTAIN);
 	ask(&scene, ARY_GET, NULL, ARY_IO);
+	end(&scene);
+}
+
+TEST(a_broken_write_does_not_harm_later_requests)
+{
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "204 No Content", "", "");
+	ask(&scene, ARY_PUT, "1", ARY_OK);
+	scene.closes_from = 2;
+	ask(&scene, ARY_PUT, "2", ARY_UNCERTAIN);
+	scene.closes_from = 0;
+	ask(&scene, ARY_GET, NULL, ARY_OK);
+	ask(&scene, ARY_PUT, "3", ARY_OK);
+	assert_string_equal(scene.body, "3");
+	end(&scene);
+}
+
+/* libcurl gives up when it has retried five times with one handle. */
+TEST(each_read_is_retried_on_a_dead_connection)
+{
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "200 OK", "", "value");
+	scene.closes_reused = true;
+	for (int i = 0; i < 20; i++)
+		ask(&scene, ARY_GET, NULL, ARY_OK);
 	end(&scene);
 }
 
