@@ -4,6 +4,9 @@
  * carried out. */
 #include "http/courier.h"
 
+#include <dlfcn.h>
+#include <netdb.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -312,4 +315,48 @@ TEST(silence_ends)
 	ary_courier_end(scene.courier, true);
 	ask(&scene, ARY_GET, NULL, ARY_SHUTDOWN);
 	end(&scene);
+}
+
+#define SLOW_NAME "slow.invalid"
+
+static sem_t lookup_begun, lookup_released;
+
+/* Replaces the resolver of the C library. A lookup of SLOW_NAME lasts until the test ends it. */
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
+		struct addrinfo **out)
+{
+	union {
+		void *symbol;
+		int (*call)(const char *, const char *, const struct addrinfo *,
+			    struct addrinfo **);
+	} real = {.symbol = dlsym(RTLD_NEXT, "getaddrinfo")};
+
+	if (name == NULL || strcmp(name, SLOW_NAME) != 0)
+		return real.call(name, service, hints, out);
+	sem_post(&lookup_begun);
+	sem_wait(&lookup_released);
+	return EAI_AGAIN;
+}
+
+TEST(a_slow_host_name_holds_up_no_other_request)
+{
+	struct scene scene;
+	struct ary_outgoing *outgoing;
+
+	sem_init(&lookup_begun, 0, 0);
+	sem_init(&lookup_released, 0, 0);
+	begin(&scene);
+	stub_respond(&scene.reply, "200 OK", "", "value");
+	outgoing = compose(&scene, ARY_GET);
+	outgoing->url.size = 0;
+	put(&outgoing->url, "http://" SLOW_NAME);
+	outgoing->patience_ms = 1;
+	carry(&scene, outgoing);
+	assert_int_equal(outgoing->error.status, ARY_IO);
+	scene.courier->destroy(outgoing);
+	sem_wait(&lookup_begun);
+	ask(&scene, ARY_GET, NULL, ARY_OK);
+	/* The stop does not wait for the lookup either. */
+	end(&scene);
+	sem_post(&lookup_released);
 }
