@@ -31,6 +31,15 @@ groups:
           summary: The disk of {{ $labels.instance }} will be full within a day
           description: >-
             Free some space, or remove keys. aryavarth_log_stale_bytes says what a compaction frees.
+      - alert: AryavarthHistoryDroppedEarly
+        expr: increase(aryavarth_history_early_drops_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} keeps less history than --history asks for"
+          description: >-
+            Undo reaches back only to history_since in GET /stats. The log message
+            history_dropped_early has the reason, and says what to do.
       - alert: AryavarthErrors
         expr: >-
           (sum by (instance) (rate(aryavarth_http_requests_total{code=~"5.."}[5m]))

@@ -73,6 +73,9 @@ static const struct {
 	 offsetof(struct ary_stats, disk_free_bytes)},
 	{"aryavarth_history_bytes", "gauge", "Size of earlier values and removals that are kept.",
 	 offsetof(struct ary_stats, history_bytes)},
+	{"aryavarth_history_early_drops_total", "counter",
+	 "Times that history was dropped before --history was over.",
+	 offsetof(struct ary_stats, history_early_drops)},
 	{"aryavarth_syncs_total", "counter", "Syncs of logs.", offsetof(struct ary_stats, syncs)},
 };
 

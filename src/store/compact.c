@@ -467,7 +467,7 @@ static enum ary_status free_history(struct ary_store *store, struct ary_error *e
 		return ARY_OK;
 	if (store->compactor.effort == ARY_EFFORT_FULL)
 		return ary_history_clear(store, err);
-	(void)ary_history_trim(store, 0, 0);
+	ary_history_trim(store);
 	return ARY_OK;
 }
 
@@ -479,7 +479,7 @@ static void run_compaction(struct ary_store *store)
 	if (err.status == ARY_OK)
 		err.status = ary_round_run(store, store->compactor.effort, &selected, &err);
 	if (!atomic_load(&store->read_only))
-		(void)ary_history_trim(store, 0, 0);
+		ary_history_trim(store);
 	/* SNAPSHOT has the names of keys that were removed since. */
 	if (err.status == ARY_OK && store->compactor.effort == ARY_EFFORT_FULL)
 		err.status = ary_snapshot_drop(store, &err);
@@ -512,7 +512,7 @@ static void run(void *context)
 		atomic_store(&store->snapshot_due, false);
 		/* Also after a run, because the disk may have become full at its end. */
 		if (history_wait_ms(store) != UINT64_MAX)
-			(void)ary_history_trim(store, 0, 0);
+			ary_history_trim(store);
 		if (!atomic_load(&store->disk_full))
 			ary_snapshot_consider(store);
 		make_tables(store);

@@ -89,6 +89,7 @@ void ary_history_stats(struct ary_store *store, struct ary_stats *out)
 	ary_history_table_lock(store);
 	for (size_t i = 0; i < table->count; i++)
 		out->history_bytes += table->entries[i].bytes;
+	out->history_early_drops = atomic_load(&table->early_drops);
 	out->history_since = table->since;
 	out->history_since_ms = table->since_ms;
 	ary_mutex_unlock(&store->history.lock);

@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/number.h"
 #include "log/name.h"
 #include "log/segment.h"
 #include "store/history_table.h"
@@ -39,9 +40,12 @@ static enum ary_status give_up(struct ary_history_keep *keep, enum ary_status st
 	ary_buf_release(&keep->buffer);
 	keep->keeps = false;
 	keep->has_lost = true;
+	keep->reason = status == ARY_NO_SPACE ? ARY_EARLY_FREE_SPACE : ARY_EARLY_WRITE_FAILED;
+	if (status != ARY_NO_SPACE)
+		return ARY_OK;
 	/* The files before it are of no use any more, and the merge needs the space. */
-	if (status == ARY_NO_SPACE)
-		(void)ary_history_clear(keep->store, NULL);
+	ary_history_early_drop(keep->store, ary_history_table_newest(keep->store), keep->reason);
+	(void)ary_history_clear(keep->store, NULL);
 	return ARY_OK;
 }
 
@@ -82,13 +86,22 @@ static enum ary_status flush(struct ary_history_keep *keep, struct ary_error *er
 	return status;
 }
 
-void ary_history_keep_begin(struct ary_history_keep *keep, struct ary_store *store, bool keeps)
+void ary_history_keep_begin(struct ary_history_keep *keep, struct ary_store *store,
+			    const struct ary_merge *merge)
 {
 	struct ary_logs_sum sum;
+	uint64_t bytes = 0;
 	ary_logs_sum(&store->logs, UINT64_MAX, &sum);
 	*keep = (struct ary_history_keep){.store = store,
-					  .keeps = keeps,
+					  .is_wanted = merge->wants_history,
+					  .reason = ARY_EARLY_FREE_SPACE,
 					  .entry.log_bytes = sum.bytes};
+	if (!keep->is_wanted || atomic_load(&store->disk_full))
+		return;
+	for (size_t i = 0; i < merge->count; i++)
+		bytes += atomic_load(&merge->logs[i]->bytes);
+	bytes -= ary_min_u64(bytes, merge->kept_bytes);
+	keep->keeps = ary_history_trim_for_merge(store, bytes, merge->kept_bytes, &keep->reason);
 }
 
 enum ary_status ary_history_keep_add(struct ary_history_keep *keep,
@@ -177,8 +190,11 @@ enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t se
 
 void ary_history_keep_commit(struct ary_history_keep *keep)
 {
+	const struct ary_history_ref last = {.seq = keep->seq, .time_ms = keep->time_ms};
 	keep->is_committed = true;
-	if (keep->has_lost)
+	if (keep->has_lost && keep->is_wanted)
+		ary_history_early_drop(keep->store, last, keep->reason);
+	else if (keep->has_lost)
 		ary_history_table_lose(keep->store, keep->seq, keep->time_ms);
 	else if (keep->entry.past.seq > 0)
 		ary_history_table_add(keep->store, &keep->entry);

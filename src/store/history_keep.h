@@ -10,10 +10,14 @@
 #define ARY_STORE_HISTORY_KEEP_H
 
 #include "log/scan.h"
+#include "store/history_early.h"
+#include "store/merge.h"
 #include "store/store_private.h"
 
 struct ary_history_keep {
 	struct ary_store *store;
+	bool is_wanted; /* if the merge keeps nothing all the same, `reason` says why */
+	enum ary_early_reason reason;
 	bool keeps;    /* otherwise what the merge drops is lost */
 	bool has_lost; /* something was dropped that is not kept */
 	bool is_committed;
@@ -26,8 +30,10 @@ struct ary_history_keep {
 	uint64_t time_ms;		/* of that record */
 };
 
-/* Begins. KEEPS: false if the merge is to keep nothing. The caller releases KEEP in any case. */
-void ary_history_keep_begin(struct ary_history_keep *keep, struct ary_store *store, bool keeps);
+/* Begins, and makes room for the lines that MERGE will drop. The caller releases KEEP in any
+ * case. */
+void ary_history_keep_begin(struct ary_history_keep *keep, struct ary_store *store,
+			    const struct ary_merge *merge);
 
 /* Takes LINE, which the merge drops. NO_MEMORY, BUSY: the merge must fail, and can be tried
  * again. */

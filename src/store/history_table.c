@@ -221,6 +221,17 @@ void ary_history_table_lock(struct ary_store *store)
 	store->history.is_loaded = true;
 }
 
+struct ary_history_ref ary_history_table_newest(struct ary_store *store)
+{
+	const struct ary_history_table *table = &store->history;
+	struct ary_history_ref newest = {.seq = 0};
+	ary_history_table_lock(store);
+	if (table->count > 0)
+		newest = table->entries[table->count - 1].past;
+	ary_mutex_unlock(&store->history.lock);
+	return newest;
+}
+
 void ary_history_table_add(struct ary_store *store, const struct ary_history_entry *entry)
 {
 	ary_history_table_lock(store);
@@ -228,11 +239,13 @@ void ary_history_table_add(struct ary_store *store, const struct ary_history_ent
 	ary_mutex_unlock(&store->history.lock);
 }
 
-void ary_history_table_lose(struct ary_store *store, uint64_t seq, uint64_t time_ms)
+bool ary_history_table_lose(struct ary_store *store, uint64_t seq, uint64_t time_ms)
 {
 	ary_history_table_lock(store);
+	bool has_risen = seq > store->history.since;
 	lose_locked(store, seq, time_ms);
 	ary_mutex_unlock(&store->history.lock);
+	return has_risen;
 }
 
 enum ary_status ary_history_dir(struct ary_store *store, bool create, struct ary_dir **out,

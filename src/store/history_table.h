@@ -30,11 +30,15 @@ void ary_history_table_release(struct ary_history_table *table);
 /* Locks the table, and loads it if that was not done yet. */
 void ary_history_table_lock(struct ary_store *store) ARY_ACQUIRES(&store->history.lock);
 
+/* Returns the newest file. Its seq is 0 if there is none. */
+struct ary_history_ref ary_history_table_newest(struct ary_store *store);
+
 /* Adds the newest file. */
 void ary_history_table_add(struct ary_store *store, const struct ary_history_entry *entry);
 
-/* From now on, changes up to SEQ may be missing. TIME_MS is the time of that record. */
-void ary_history_table_lose(struct ary_store *store, uint64_t seq, uint64_t time_ms);
+/* From now on, changes up to SEQ may be missing. TIME_MS is the time of that record. Returns
+ * whether `since` has risen. */
+bool ary_history_table_lose(struct ary_store *store, uint64_t seq, uint64_t time_ms);
 
 /* Opens the folder of the store in PATH. NOT_FOUND: it is missing, and CREATE is false. IO,
  * NO_SPACE, NO_MEMORY. */

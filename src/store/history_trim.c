@@ -11,6 +11,9 @@
 /* The folder may take this part of the free space. */
 enum { FREE_PART = 2 };
 
+/* By default the folder may exceed the logs by this part of the file system. */
+enum { MARGIN_PART = 10 };
+
 /* ---- Removing ---- */
 
 struct sweep {
@@ -95,18 +98,19 @@ struct room {
 
 /* Returns how many bytes the folder may have without `history_bytes_max`. All values may just have
  * been removed by accident, so it is not their present size that counts, but that of the logs when
- * they were largest. */
-static uint64_t default_bytes_max(struct ary_store *store)
+ * they were largest. The margin is for the writes that follow, until somebody notices the accident.
+ * TOTAL_BYTES is the size of the file system. */
+static uint64_t default_bytes_max(struct ary_store *store, uint64_t total_bytes)
 {
 	const struct ary_history_table *table = &store->history;
 	struct ary_logs_sum sum;
 	ary_logs_sum(&store->logs, UINT64_MAX, &sum);
-	uint64_t bytes = ary_max_u64(sum.bytes, store->options.history_bytes_min);
+	uint64_t bytes = sum.bytes;
 	ary_history_table_lock(store);
 	for (size_t i = 0; i < table->count; i++)
 		bytes = ary_max_u64(bytes, table->entries[i].log_bytes);
 	ary_mutex_unlock(&store->history.lock);
-	return bytes;
+	return bytes + ary_max_u64(total_bytes / MARGIN_PART, store->options.history_bytes_min);
 }
 
 static struct room find_room(struct ary_store *store)
@@ -116,14 +120,14 @@ static struct room find_room(struct ary_store *store)
 		.free_bytes = UINT64_MAX,
 		.kept_bytes = store->options.disk_reserve_bytes,
 	};
-	uint64_t total_bytes;
-	if (room.bytes_max == 0)
-		room.bytes_max = default_bytes_max(store);
-	if (atomic_load(&store->disk_full) || store->options.history_ms == 0)
-		room.bytes_max = 0;
+	uint64_t total_bytes = 0;
 	/* If the system cannot tell the free space, a merge finds out. */
 	if (ary_dir_space_exact(store->dir, &room.free_bytes, &total_bytes, NULL) != ARY_OK)
 		room.free_bytes = UINT64_MAX;
+	if (room.bytes_max == 0)
+		room.bytes_max = default_bytes_max(store, total_bytes);
+	if (atomic_load(&store->disk_full) || store->options.history_ms == 0)
+		room.bytes_max = 0;
 	return room;
 }
 
@@ -135,14 +139,22 @@ static bool has_room(const struct room *room, uint64_t bytes, uint64_t coming)
 	       (coming == 0 || coming <= usable);
 }
 
+/* Returns why ROOM is too small for BYTES. */
+static enum ary_early_reason find_reason(const struct room *room, uint64_t bytes)
+{
+	return room->bytes_max > 0 && bytes > room->bytes_max ? ARY_EARLY_SIZE_LIMIT
+							      : ARY_EARLY_FREE_SPACE;
+}
+
 /* Whether ENTRY is older than the options allow. */
 static bool is_old(const struct ary_store *store, const struct ary_history_entry *entry)
 {
 	uint64_t now_ms = ary_wall_ms(store->options.env);
-	return now_ms > entry->made_ms && now_ms - entry->made_ms >= store->options.history_ms;
+	return now_ms - ary_min_u64(now_ms, entry->made_ms) >= store->options.history_ms;
 }
 
-bool ary_history_trim(struct ary_store *store, uint64_t more, uint64_t beside)
+bool ary_history_trim_for_merge(struct ary_store *store, uint64_t more, uint64_t beside,
+				enum ary_early_reason *reason_out)
 {
 	const struct ary_history_table *table = &store->history;
 	struct room room = find_room(store);
@@ -150,13 +162,18 @@ bool ary_history_trim(struct ary_store *store, uint64_t more, uint64_t beside)
 	struct ary_error err;
 	uint64_t bytes = more;
 	size_t gone = 0;
+	bool is_early = false;
+	*reason_out = ARY_EARLY_FREE_SPACE;
 	ary_history_table_lock(store);
 	for (size_t i = 0; i < table->count; i++)
 		bytes += table->entries[i].bytes;
 	for (; gone < table->count; gone++) {
 		const struct ary_history_entry *entry = &table->entries[gone];
-		if (has_room(&room, bytes, more + beside) && !is_old(store, entry))
+		bool is_due = is_old(store, entry);
+		if (has_room(&room, bytes, more + beside) && !is_due)
 			break;
+		is_early = is_early || !is_due;
+		*reason_out = find_reason(&room, bytes);
 		bytes -= entry->bytes;
 		room.free_bytes += ary_min_u64(entry->bytes, UINT64_MAX - room.free_bytes);
 	}
@@ -164,19 +181,28 @@ bool ary_history_trim(struct ary_store *store, uint64_t more, uint64_t beside)
 	if (fits && gone > 0)
 		last = table->entries[gone - 1].past;
 	ary_mutex_unlock(&store->history.lock);
-	ary_history_table_lose(store, last.seq, last.time_ms);
+	if (!fits)
+		*reason_out = find_reason(&room, bytes);
+	if (is_early)
+		ary_history_early_drop(store, last, *reason_out);
+	else
+		ary_history_table_lose(store, last.seq, last.time_ms);
 	if (remove_unlisted(store, &err) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 	return fits;
 }
 
+void ary_history_trim(struct ary_store *store)
+{
+	enum ary_early_reason reason;
+	(void)ary_history_trim_for_merge(store, 0, 0, &reason);
+}
+
 enum ary_status ary_history_clear(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_history_table *table = &store->history;
-	struct ary_history_ref last = {.seq = 0};
+	struct ary_history_ref last = ary_history_table_newest(store);
 	ary_history_table_lock(store);
-	if (table->count > 0)
-		last = table->entries[table->count - 1].past;
 	table->has_leftovers = true;
 	ary_mutex_unlock(&store->history.lock);
 	ary_history_table_lose(store, last.seq, last.time_ms);

@@ -6,13 +6,18 @@
 #ifndef ARY_STORE_HISTORY_TRIM_H
 #define ARY_STORE_HISTORY_TRIM_H
 
+#include "store/history_early.h"
 #include "store/store_private.h"
 
-/* Removes files that are too old, or for which there is no room. A merge is about to write MORE
- * bytes to the folder, and BESIDE bytes to its new log (0: there is no merge). False: even without
- * all other files there is no room for MORE. Then these stay as they are. A file that cannot be
- * removed is reported, and only takes space. */
-bool ary_history_trim(struct ary_store *store, uint64_t more, uint64_t beside);
+/* Removes files that are too old, or for which there is no room. A file that cannot be removed is
+ * reported, and only takes space. */
+void ary_history_trim(struct ary_store *store);
+
+/* The same before a merge that writes MORE bytes to the folder, and BESIDE bytes to its new log.
+ * False: even without all other files there is no room for MORE. Then these stay as they are, and
+ * *REASON_OUT says which limit is in the way. */
+bool ary_history_trim_for_merge(struct ary_store *store, uint64_t more, uint64_t beside,
+				enum ary_early_reason *reason_out);
 
 /* Removes all files, durably. IO. Whoever only needs the space may ignore the result. */
 enum ary_status ary_history_clear(struct ary_store *store, struct ary_error *err);

@@ -502,7 +502,7 @@ enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *w
 			      struct ary_log **unreadable_out, struct ary_error *err)
 {
 	struct work work = {.store = store, .merge = wanted, .err = err};
-	ary_history_keep_begin(&work.history, store, wanted->keeps_history);
+	ary_history_keep_begin(&work.history, store, wanted);
 	enum ary_status status = merge_logs(&work, err);
 	if (work.unreadable != NULL)
 		*unreadable_out = work.unreadable;

@@ -35,12 +35,13 @@
 struct ary_merge {
 	struct ary_log *const *logs; /* sealed neighbours in the table; oldest first */
 	size_t count;
-	bool lowest;	    /* there is no lower log */
-	uint64_t clean_seq; /* every lower log is clean up to this seq */
-	uint64_t seq;	    /* the index has all writes up to this seq */
-	uint64_t kept_ms;   /* removals since this time are kept for followers; UINT64_MAX:
+	bool lowest;	     /* there is no lower log */
+	uint64_t clean_seq;  /* every lower log is clean up to this seq */
+	uint64_t seq;	     /* the index has all writes up to this seq */
+	uint64_t kept_ms;    /* removals since this time are kept for followers; UINT64_MAX:
 				      * none are */
-	bool keeps_history; /* dropped lines go to the folder `history` */
+	uint64_t kept_bytes; /* the expected size of the new log */
+	bool wants_history;  /* dropped lines go to the folder `history`, if it has room */
 };
 
 /* Merges the logs of WANTED. Afterwards one log is in their place.

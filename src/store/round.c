@@ -8,7 +8,6 @@
 #include "store/append.h"
 #include "store/commit.h"
 #include "store/compact.h"
-#include "store/history_trim.h"
 #include "store/merge.h"
 #include "store/pace.h"
 #include "store/plan.h"
@@ -215,20 +214,6 @@ static bool is_its_own(const struct round *round, enum ary_status status)
 	       (status == ARY_NO_SPACE || status == ARY_CORRUPT || status == ARY_IO);
 }
 
-/* Whether the lines that the merge STEP drops are to be kept. A full compaction gets rid of
- * them. */
-static bool keeps_history(const struct round *round, const struct ary_plan_step *step)
-{
-	uint64_t bytes = 0;
-	if (round->effort == ARY_EFFORT_FULL || round->store->options.history_ms == 0 ||
-	    atomic_load(&round->store->disk_full))
-		return false;
-	for (size_t i = 0; i < step->count; i++)
-		bytes += atomic_load(&round->logs[step->first + i]->bytes);
-	return ary_history_trim(round->store, bytes - ary_min_u64(bytes, step->kept_bytes),
-				step->kept_bytes);
-}
-
 /* Merges the chosen logs, the lowest first: once the lower logs are clean, the merges above them
  * can drop tombstones. If one merge does not fit on the disk, the others are still tried. If a log
  * cannot be read, this ends, because the plan relies on that log for its neighbours and for the
@@ -251,7 +236,10 @@ static enum ary_status run_plan(struct round *round, struct ary_error *err)
 			.clean_seq = clean,
 			.seq = round->seq,
 			.kept_ms = round->kept_ms,
-			.keeps_history = keeps_history(round, step),
+			.kept_bytes = step->kept_bytes,
+			/* A full compaction gets rid of the dropped lines. */
+			.wants_history = round->effort != ARY_EFFORT_FULL &&
+					 round->store->options.history_ms > 0,
 		};
 		status = ary_merge_run(round->store, &merge, &unreadable, err);
 		if (is_its_own(round, status)) {

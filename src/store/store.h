@@ -88,18 +88,18 @@ struct ary_store_options {
 					 * it */
 	uint64_t compact_bytes_per_second; /* read and written by a compaction, and read by the
 					    * background verification; 0: no limit */
-	uint64_t tombstone_ms;	    /* a compaction keeps the records of removals for this long,
+	uint64_t tombstone_ms;		/* a compaction keeps the records of removals for this long,
 					 * so that followers can read them (store/feed.h); 0: it
 					 * keeps none for them. On a full disk, and for a full
 					 * request, it drops them at once */
-	uint64_t merge_bytes_max;   /* of the log that results if several are merged */
-	uint64_t history_ms;	    /* the folder `history` keeps lines for this long after a
+	uint64_t merge_bytes_max;	/* of the log that results if several are merged */
+	uint64_t history_ms;		/* the folder `history` keeps lines for this long after a
 					 * compaction has dropped them (store/history.h); 0: it
 					 * keeps none */
-	uint64_t history_bytes_max; /* of that folder, which also never takes more than half of
+	uint64_t history_bytes_max;	/* of that folder, which also never takes more than half of
 					 * the free disk space. 0: as many as the logs had when they
-					 * were largest in this time, and at least the next one */
-	uint64_t history_bytes_min;
+					 * were largest in this time, plus a margin */
+	uint64_t history_bytes_min;	/* that margin is a tenth of the disk, and at least this */
 	uint64_t past_block_bytes;	/* of a log, or of a file in that folder, share a table of
 					 * their keys (store/past_table.h); at most 16 MiB */
 	uint64_t batch_bytes_max;	/* of one group; parts of large values and other writes are
@@ -475,9 +475,10 @@ struct ary_stats {
 	uint64_t compactions_done;
 	uint64_t compactions_failed;
 	uint64_t compactions_cancelled;
-	uint64_t history_bytes;	   /* of the folder `history` */
-	uint64_t history_since;	   /* all changes after this seq are known */
-	uint64_t history_since_ms; /* the time of that change, or a later one; 0: all are */
+	uint64_t history_bytes;	      /* of the folder `history` */
+	uint64_t history_since;	      /* all changes after this seq are known */
+	uint64_t history_since_ms;    /* the time of that change, or a later one; 0: all are */
+	uint64_t history_early_drops; /* how often history went before `history_ms` was over */
 	uint64_t queue_bytes;
 	uint64_t disk_free_bytes;
 	uint64_t recovered_records;

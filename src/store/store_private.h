@@ -226,7 +226,9 @@ struct ary_history_table {
 	uint32_t seal_slot;
 	uint64_t opened_seq;
 	uint64_t opened_ms;
-	struct ary_mutex lock; /* guards all that follows */
+	/* Not constant: */
+	_Atomic uint64_t early_drops; /* see store/history_early.h */
+	struct ary_mutex lock;	      /* guards all that follows */
 	bool is_loaded;
 	bool has_leftovers;		   /* the folder may have files that no entry is about */
 	struct ary_dir *dir;		   /* NULL: there is no folder, or it was not needed yet */

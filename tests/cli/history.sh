@@ -19,6 +19,10 @@ lacks() {
 stat_of() {
 	curl -s "$server_url/stats" | sed -n "s/.*\"$1\":\([^,}]*\).*/\1/p"
 }
+dropped_early() {
+	curl -s "$server_url/metrics" >reply
+	grep -qx "aryavarth_history_early_drops_total $1" reply
+}
 
 # Commands keep it, too.
 expect 0 set key 'first value'
@@ -45,6 +49,15 @@ check "and since when" grep -q '^aryavarth_history_since_timestamp_seconds [1-9]
 curl -s -X POST "$server_url/compact?full" >reply
 check "a full compaction gets rid of it" lacks 'a secret'
 check "of all" [ "$(stat_of history_bytes)" -eq 0 ]
+check "that is no early drop" dropped_early 0
+stop_server TERM
+
+# One compaction drops more than the limit allows.
+serve --dir data --history-bytes-max 100
+curl -s -X PUT -d 'too much' "$server_url/keys/key"
+curl -s -X POST "$server_url/compact" >reply
+check "an early drop is counted" dropped_early 1
+check "and is a warning" grep -q 'level=warn event=history_dropped_early reason=size_limit' serve
 stop_server TERM
 
 # The time is over, and nobody writes any more.
@@ -56,6 +69,7 @@ is_over() {
 	[ -z "$(find data/history -name '*.log')" ] && [ "$(stat_of history_bytes)" -eq 0 ]
 }
 check "it goes in time" wait_for is_over
+check "and not early" dropped_early 0
 stop_server TERM
 check "the server ends in order" [ "$status" -eq 0 ]
 expect 0 get key

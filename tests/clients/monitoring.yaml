@@ -25,6 +25,8 @@ tests:
       - {series: 'aryavarth_cluster_leader_changes_total{instance="well"}', values: '1x60'}
       - {series: 'aryavarth_cluster_clock_ahead_seconds{instance="late", member="a"}', values: '-18000x60'}
       - {series: 'aryavarth_cluster_clock_ahead_seconds{instance="well", member="a"}', values: '0.5x60'}
+      - {series: 'aryavarth_history_early_drops_total{instance="cramped"}', values: '0x20 1x40'}
+      - {series: 'aryavarth_history_early_drops_total{instance="well"}', values: '3x60'}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 50m
@@ -36,6 +38,7 @@ tests:
           - {labels: '{alertname="AryavarthNoLeader", instance="alone"}', value: 1}
           - {labels: '{alertname="AryavarthElections", instance="shaky"}', value: 1}
           - {labels: '{alertname="AryavarthClock", instance="late"}', value: 1}
+          - {labels: '{alertname="AryavarthHistoryDroppedEarly", instance="cramped"}', value: 1}
 
   # An import takes half of 600 GB in two hours, and the disk is not full.
   - interval: 1m

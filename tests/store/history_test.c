@@ -239,6 +239,7 @@ TEST(files_go_when_they_are_too_old)
 	fault_env_set_wall_ms(test->faults, NOW_MS + 3 * DAY_MS + 1);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_true(seq >= first && seq < second);
+	assert_int_equal(store_test_stats(test).history_early_drops, 0);
 	for (int opened = 0; opened < 2; opened++) {
 		expect_since(test, seq, second);
 		assert_false(has_file(test, names[0]));
@@ -276,6 +277,7 @@ TEST(the_oldest_file_goes_when_there_are_too_many_bytes)
 		   file_at(test, 2).bytes + file_at(test, 3).bytes);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	expect_since(test, seq, seqs[3]);
+	assert_int_equal(store_test_stats(test).history_early_drops, 1);
 	/* All files may take half of the free space. */
 	set_option(test, &test->store->options.history_bytes_max, 0);
 	uint64_t bytes = store_test_stats(test).history_bytes;
@@ -286,6 +288,7 @@ TEST(the_oldest_file_goes_when_there_are_too_many_bytes)
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(known_files(test->store, NULL, 0), 1);
 	assert_true(store_test_stats(test).history_since > seq);
+	assert_int_equal(store_test_stats(test).history_early_drops, 2);
 }
 
 /* The folder may be as large as the store was, and not only as large as what is left of it. */
@@ -314,6 +317,33 @@ TEST(a_store_of_which_all_was_removed_can_be_had_back)
 	}
 }
 
+/* The writes after an accident have a tenth of the file system, however large the store was. */
+TEST(an_accident_stays_undoable_while_writes_go_on)
+{
+	enum { MARGIN_BYTES = 20000 };
+	struct store_test *test = *state;
+	uint64_t last = 0;
+
+	test->options.history_bytes_min = 1;
+	begin(test);
+	fault_env_set_space(test->faults, 1 << 30, UINT64_C(10) * MARGIN_BYTES);
+	for (int i = 0; i < 100; i++)
+		last = come_and_go(test, "accident");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	uint64_t accident_bytes = store_test_stats(test).history_bytes;
+	uint64_t bytes = accident_bytes;
+	assert_true(accident_bytes > MARGIN_BYTES);
+	for (int i = 0; i < 100 && store_test_stats(test).history_since < last; i++) {
+		bytes = store_test_stats(test).history_bytes;
+		for (int j = 0; j < 5; j++)
+			(void)come_and_go(test, "other");
+		assert_int_equal(store_test_compact(test).status, ARY_OK);
+	}
+	assert_true(bytes > accident_bytes + MARGIN_BYTES * 3 / 4);
+	assert_true(store_test_stats(test).history_since >= last);
+	assert_true(store_test_stats(test).history_early_drops > 0);
+}
+
 TEST(none_is_kept_if_nobody_wants_it)
 {
 	struct store_test *test = *state;
@@ -323,6 +353,7 @@ TEST(none_is_kept_if_nobody_wants_it)
 	uint64_t gone = come_and_go(test, "k");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_false(store_has_text(test->path, "the first value"));
+	assert_int_equal(store_test_stats(test).history_early_drops, 0);
 	struct known known = read_past(test);
 	assert_true(known.since >= gone);
 	assert_int_equal(known.moved, 0);
@@ -347,6 +378,7 @@ TEST(a_full_disk_is_compacted_without_history)
 						    .os_errno = ENOSPC});
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(fault_env_fired(test->faults), 1);
+	assert_true(store_test_stats(test).history_early_drops > 0);
 	assert_false(store_has_text(test->path, "the first value"));
 	for (int opened = 0; opened < 2; opened++) {
 		struct known known = read_past(test);
@@ -392,7 +424,7 @@ TEST(a_file_that_is_lost_already_goes)
 	assert_true(has_file(test, names[0]));
 	ary_compact_stop(test->store);
 	test->store->history.since = file_at(test, 0).past.seq;
-	assert_true(ary_history_trim(test->store, 0, 0));
+	ary_history_trim(test->store);
 	assert_int_equal(list_files(test, names, 1), 0);
 	assert_false(has_file(test, names[0]));
 }
