@@ -214,6 +214,7 @@ test_files = \
 	tests/cli/transfer.sh \
 	tests/cli/ttl.sh \
 	tests/cli/undo.sh \
+	tests/cli/undo_restored.sh \
 	tests/cli/usage.sh \
 	tests/cli/verify.sh \
 	tests/cli/watch.sh \

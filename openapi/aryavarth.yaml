@@ -3270,7 +3270,8 @@ components:
       required: false
       description: |
         The state after the last change that was made by then: a time ago (`2h`, `7d`), a time in UTC, or the number of a
-        change, as its ETag has it.
+        change, as its ETag has it. A time before a backup was restored into the store is 410. A number inside a jump of
+        the revisions is 400.
       schema:
         type: string
       examples:

@@ -189,6 +189,8 @@ store_sources = \
 	%D%/store/past_changes.h \
 	%D%/store/past_files.c \
 	%D%/store/past_files.h \
+	%D%/store/past_jumps.c \
+	%D%/store/past_jumps.h \
 	%D%/store/past_keys.c \
 	%D%/store/past_keys.h \
 	%D%/store/past_make.c \

@@ -186,6 +186,7 @@ shell_tests = \
 	%D%/cli/transfer.sh \
 	%D%/cli/ttl.sh \
 	%D%/cli/undo.sh \
+	%D%/cli/undo_restored.sh \
 	%D%/cli/usage.sh \
 	%D%/cli/verify.sh \
 	%D%/cli/watch.sh \

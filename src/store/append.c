@@ -298,6 +298,10 @@ enum ary_status ary_append_jump_past(struct ary_store *store, struct ary_append 
 	enum ary_status status = ary_random(store->options.env, &more, sizeof(more), NULL);
 	if (status != ARY_OK)
 		return status;
+	/* The gap must not look like that of a crash. */
+	if ((source_seq + more - before + ARY_SEQ_JUMP_SLACK) % ARY_SEQ_JUMP <
+	    2 * ARY_SEQ_JUMP_SLACK)
+		more ^= (uint32_t)ARY_SEQ_JUMP_MIN;
 	committer->seq = source_seq + ARY_SEQ_JUMP + more - 1;
 	status = put_mode(store, append, ARY_OP_MARK);
 	if (status != ARY_OK)

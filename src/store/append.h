@@ -33,6 +33,10 @@
  * one jumps again only if fewer seqs than this are left between the two. */
 #define ARY_SEQ_JUMP_MIN (ARY_SEQ_JUMP / 2)
 
+/* Between two changes, crashes leave a gap that is less than this above a multiple of ARY_SEQ_JUMP.
+ * A restore never does, so that readers of the past can tell the two apart (past_jumps.h). */
+#define ARY_SEQ_JUMP_SLACK (UINT64_C(1) << 20)
+
 /* The group that is being prepared. */
 struct ary_append {
 	struct ary_log *log; /* the one that it goes to; borrowed */

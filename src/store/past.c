@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "store/past_jumps.h"
 #include "store/past_private.h"
 #include "store/past_search.h"
 #include "store/past_value.h"
@@ -71,16 +72,52 @@ static enum ary_status find_place(struct ary_past *past, struct ary_bytes key,
 
 /* ---- Moments ---- */
 
-/* The state at TIME_MS is that after the last change which is not later. */
-static enum ary_status find_time(struct ary_past_files *files, uint64_t time_ms,
-				 struct ary_past_change *out, struct ary_error *err)
+/* Lets `since` be no earlier than the last restore. *SEQ_OUT is its first change, or 0. */
+static enum ary_status begin_at_restore(struct ary_past *past, uint64_t *seq_out,
+					struct ary_error *err)
 {
-	const struct ary_history *history = &files->history;
-	enum ary_status status = ary_past_search_time(files, time_ms, out, err);
+	struct ary_past_change first;
+	enum ary_status status = ary_past_jumps_find_restore(past->files, &first, err);
+	if (status != ARY_OK)
+		return status;
+	if (first.seq > past->since.seq)
+		past->since = (struct ary_past_moment){.seq = first.seq, .time_ms = first.time_ms};
+	*seq_out = first.seq;
+	return ARY_OK;
+}
+
+/* A backup does not say what its keys had earlier. SEQ is the revision that this store had. */
+static enum ary_status refuse_before_restore(uint64_t seq, struct ary_error *err)
+{
+	if (seq == 0)
+		return ary_fail(err, ARY_FORGOTTEN,
+				"a backup was restored into this store after that time");
+	return ary_fail(err, ARY_FORGOTTEN,
+			"a backup was restored into this store after that time; for the state "
+			"without the backup, ask for revision %" PRIu64,
+			seq);
+}
+
+/* The state at TIME_MS is that after the last change which is not later. */
+static enum ary_status find_time(struct ary_past *past, uint64_t time_ms,
+				 struct ary_past_moment *out, struct ary_error *err)
+{
+	const struct ary_history *history = &past->files->history;
+	struct ary_past_change change;
+	uint64_t restored = 0;
+	enum ary_status status = ary_past_search_time(past->files, time_ms, &change, err);
+	if (status == ARY_OK)
+		status = begin_at_restore(past, &restored, err);
+	if (status != ARY_OK)
+		return status;
+	uint64_t seq = ary_max_u64(change.seq, change.batch);
 	/* The last one may be no longer there. */
-	if (status == ARY_OK && time_ms >= history->since_ms && out->seq < history->since)
-		*out = (struct ary_past_change){.seq = history->since};
-	return status;
+	if (time_ms >= history->since_ms)
+		seq = ary_max_u64(seq, history->since);
+	if (seq < restored)
+		return refuse_before_restore(seq >= history->since ? seq : 0, err);
+	*out = (struct ary_past_moment){.seq = seq, .time_ms = time_ms};
+	return ARY_OK;
 }
 
 enum ary_status ary_past_find(struct ary_past *past, const struct ary_when *when,
@@ -88,20 +125,17 @@ enum ary_status ary_past_find(struct ary_past *past, const struct ary_when *when
 {
 	struct ary_past_files *files = past->files;
 	struct ary_past_change change = {0};
-	if (!when->is_seq) {
-		enum ary_status status = find_time(files, when->number, &change, err);
-		if (status == ARY_OK)
-			*out = (struct ary_past_moment){ary_max_u64(change.seq, change.batch),
-							when->number};
-		return status;
-	}
+	if (!when->is_seq)
+		return find_time(past, when->number, out, err);
 	if (when->number > files->last)
 		return ary_fail(err, ARY_INVALID, "the last change has the number %" PRIu64,
 				files->last);
 	enum ary_status status = ary_past_search_seq(files, when->number, &change, err);
 	if (status == ARY_OK)
-		*out = (struct ary_past_moment){ary_max_u64(when->number, change.batch),
-						change.time_ms};
+		status = ary_past_jumps_check(files, when->number, change.seq, err);
+	if (status == ARY_OK)
+		*out = (struct ary_past_moment){.seq = ary_max_u64(when->number, change.batch),
+						.time_ms = change.time_ms};
 	return status;
 }
 
@@ -184,7 +218,10 @@ enum ary_status ary_past_versions(struct ary_past *past, struct ary_bytes key,
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
 	uint64_t arrived;
+	uint64_t restored;
 	enum ary_status status = find_place(past, key, &arrived, err);
+	if (status == ARY_OK)
+		status = begin_at_restore(past, &restored, err);
 	if (status == ARY_OK)
 		status = find_versions(past->files, key, page->before - 1, &versions, err);
 	for (size_t i = 0; status == ARY_OK && i < versions.count && i < page->limit; i++) {
@@ -240,11 +277,22 @@ static enum ary_status get_version(struct ary_past_files *files, const struct ve
 	return ary_fail(err, ARY_NOT_FOUND, "the value had expired");
 }
 
+enum ary_status ary_past_read(struct ary_past_files *files, struct ary_bytes key,
+			      const struct ary_past_moment *at, struct ary_value *out,
+			      struct ary_error *err)
+{
+	struct versions versions = {.wanted = 1};
+	enum ary_status status = find_versions(files, key, at->seq, &versions, err);
+	if (status == ARY_OK)
+		status = get_version(files, &versions, at, out, err);
+	free(versions.items);
+	return status;
+}
+
 enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
 			     const struct ary_past_moment *at, struct ary_value *out,
 			     struct ary_error *err)
 {
-	struct versions versions = {.wanted = 1};
 	uint64_t arrived = 0;
 	enum ary_status status = find_place(past, key, &arrived, err);
 	if (status == ARY_OK && at->seq < arrived)
@@ -256,9 +304,5 @@ enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
 	if (at->seq < past->files->history.since)
 		return ary_fail(err, ARY_FORGOTTEN,
 				"the key has changed since that time, or has no value");
-	status = find_versions(past->files, key, at->seq, &versions, err);
-	if (status == ARY_OK)
-		status = get_version(past->files, &versions, at, out, err);
-	free(versions.items);
-	return status;
+	return ary_past_read(past->files, key, at, out, err);
 }

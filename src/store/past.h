@@ -45,12 +45,13 @@ void ary_past_close(struct ary_past *past);
 
 /* The moment since which everything is known of the keys that PAST was asked for. Its seq is 0 if
  * that is the beginning of the store. The past of keys that have moved here from another store
- * begins when this one took them over. */
+ * begins when this one took them over. For times and for versions, the past begins with the last
+ * restore. */
 struct ary_past_moment ary_past_since(const struct ary_past *past);
 
 /* Finds the state after the last change that is not later than WHEN. The number of a change inside
- * a batch means the whole batch. INVALID: the store has not reached that number. CORRUPT, IO,
- * NO_MEMORY, SHUTDOWN. */
+ * a batch means the whole batch. INVALID: the store has not reached that number, or has jumped over
+ * it. FORGOTTEN: a backup was restored after that time. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_find(struct ary_past *past, const struct ary_when *when,
 					     struct ary_past_moment *out, struct ary_error *err);
 

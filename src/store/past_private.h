@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What past.c and past_changes.c share. */
+/* What past.c, past_changes.c and past_jumps.c share. */
 #ifndef ARY_STORE_PAST_PRIVATE_H
 #define ARY_STORE_PAST_PRIVATE_H
 
@@ -16,5 +16,11 @@ struct ary_past {
  * is known of them before that. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_begin_at(struct ary_past *past, uint64_t seq,
 						 struct ary_error *err);
+
+/* Reads from FILES the value that KEY had AT a moment, wherever the key lives now. NOT_FOUND: it
+ * had none. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ARY_MUST_CHECK enum ary_status ary_past_read(struct ary_past_files *files, struct ary_bytes key,
+					     const struct ary_past_moment *at,
+					     struct ary_value *out, struct ary_error *err);
 
 #endif

@@ -252,3 +252,35 @@ enum ary_status ary_past_search_seq(struct ary_past_files *files, uint64_t seq,
 	*out = latest.change;
 	return status;
 }
+
+/* NOT_FOUND: the other lines of the file come later. */
+static enum ary_status take_first(void *context, const struct ary_past_line *line,
+				  struct ary_error *err)
+{
+	struct ary_past_change *first = context;
+	const struct ary_record *record = line->record;
+	*first = (struct ary_past_change){record->seq, record->time_ms, record->batch};
+	return ary_fail(err, ARY_NOT_FOUND, "later lines");
+}
+
+enum ary_status ary_past_search_after(struct ary_past_files *files, uint64_t seq,
+				      struct ary_past_change *out, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	*out = (struct ary_past_change){.seq = 0};
+	for (size_t i = 0; status == ARY_OK && i < files->count; i++) {
+		const struct ary_past_source *file = &files->files[i];
+		struct ary_past_extent rest = {.file = i,
+					       .to = UINT64_MAX,
+					       .first = seq + 1,
+					       .last = out->seq > 0 ? out->seq : UINT64_MAX};
+		if (file->seq_end <= seq || file->seq_first > rest.last)
+			continue;
+		status = ary_line_search(&file->lines, seq, &rest.from, err);
+		if (status == ARY_OK)
+			status = ary_past_files_scan(files, &rest, take_first, out, err);
+		if (status == ARY_NOT_FOUND)
+			status = ARY_OK;
+	}
+	return status;
+}

@@ -33,4 +33,9 @@ ARY_MUST_CHECK enum ary_status ary_past_search_seq(struct ary_past_files *files,
 						   struct ary_past_change *out,
 						   struct ary_error *err);
 
+/* Finds the first change whose seq is above SEQ. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ARY_MUST_CHECK enum ary_status ary_past_search_after(struct ary_past_files *files, uint64_t seq,
+						     struct ary_past_change *out,
+						     struct ary_error *err);
+
 #endif

@@ -28,6 +28,13 @@ struct ary_past_question {
 	struct ary_past_question *next; /* private */
 };
 
+/* What readers have found out about restores (past_jumps.h), so that the next one need not. */
+struct ary_past_restore {
+	uint64_t searched; /* the jumps up to this seq were looked at */
+	uint64_t seq;	   /* the first change of the last restore among them; 0: there is none */
+	uint64_t time_ms;  /* of that change */
+};
+
 /* Part of the store. */
 struct ary_past_thread {
 	struct ary_thread thread;
@@ -37,6 +44,7 @@ struct ary_past_thread {
 	struct ary_past_question *last;
 	size_t count;
 	bool has_started;
+	struct ary_past_restore restore;
 	atomic_bool stopped;
 };
 
