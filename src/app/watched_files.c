@@ -6,6 +6,11 @@
 
 enum {
 	LOOK_MS = 1000,
+	/* After a change. The docs promise that it counts within three seconds. */
+	SETTLE_LOOK_MS = 250,
+	QUIET_LOOKS = 4,
+	SETTLE_LOOKS_MAX = 5,
+	LAST_LOOKS = 2,
 	BLOCK_BYTES = 16 * 1024,
 	/* Room for some ten thousand tokens. */
 	FILE_BYTES_MAX = 4 * 1024 * 1024,
@@ -70,42 +75,86 @@ static bool are_equal(const struct ary_file_texts *a, const struct ary_file_text
 	return true;
 }
 
-static void look(struct ary_watched_files *files)
+static size_t size_of(const struct ary_file_texts *texts)
 {
-	struct ary_file_texts now;
-	struct ary_error err;
-	bool is_settled;
+	size_t size = 0;
 
-	if (read_files(files, &now, &err) != ARY_OK) {
-		if (!files->is_lost)
-			ary_diag_failure(ARY_DIAG_ERROR, files->user.lost_event, &err);
-		files->is_lost = true;
-		release(&now);
-		return;
+	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX; i++)
+		size += texts->bytes[i].size;
+	return size;
+}
+
+/* Waits WAIT_MS, and reads the files into *OUT (owned). False: the watch ends, or a file cannot be
+ * read; *OUT is not set. */
+static bool look(struct ary_watched_files *files, uint64_t wait_ms, struct ary_file_texts *out)
+{
+	struct ary_error err;
+
+	ary_mutex_lock(&files->lock);
+	while (!files->wants_end && ary_cond_wait_ms(&files->ending, &files->lock, wait_ms))
+		continue;
+	bool wants_end = files->wants_end;
+	ary_mutex_unlock(&files->lock);
+	if (wants_end)
+		return false;
+	bool was_lost = files->is_lost;
+	files->is_lost = read_files(files, out, &err) != ARY_OK;
+	if (!files->is_lost)
+		return true;
+	if (!was_lost)
+		ary_diag_failure(ARY_DIAG_ERROR, files->user.lost_event, &err);
+	release(out);
+	return false;
+}
+
+/* Debounce: follows a change until the files stay as they are, for at most SETTLE_LOOKS_MAX looks.
+ * Replaces *TEXTS by the result. A file that is being rewritten in place is too short, so of the
+ * last looks the longest counts. False: as for `look`. */
+static bool settle(struct ary_watched_files *files, struct ary_file_texts *texts)
+{
+	unsigned quiet = 0;
+
+	for (unsigned left = SETTLE_LOOKS_MAX; left > 0 && quiet < QUIET_LOOKS; left--) {
+		struct ary_file_texts next;
+
+		if (!look(files, SETTLE_LOOK_MS, &next))
+			return false;
+		quiet = are_equal(&next, texts) ? quiet + 1 : 0;
+		if (left < LAST_LOOKS && size_of(&next) < size_of(texts)) {
+			release(&next);
+			continue;
+		}
+		release(texts);
+		*texts = next;
 	}
-	files->is_lost = false;
-	is_settled = !are_equal(&now, &files->known) && are_equal(&now, &files->seen);
-	release(&files->seen);
-	files->seen = now;
-	if (is_settled && files->user.take(files->user.context, &now)) {
-		files->seen = files->known;
-		files->known = now;
-	}
+	return true;
+}
+
+static bool has_ended(struct ary_watched_files *files)
+{
+	ary_mutex_lock(&files->lock);
+	bool wants_end = files->wants_end;
+	ary_mutex_unlock(&files->lock);
+	return wants_end;
 }
 
 static void run(void *context)
 {
 	struct ary_watched_files *files = context;
 
-	ary_mutex_lock(&files->lock);
-	while (!files->wants_end) {
-		if (ary_cond_wait_ms(&files->ending, &files->lock, LOOK_MS))
+	while (!has_ended(files)) {
+		struct ary_file_texts now;
+
+		if (!look(files, LOOK_MS, &now))
 			continue;
-		ary_mutex_unlock(&files->lock);
-		look(files);
-		ary_mutex_lock(&files->lock);
+		if (!are_equal(&now, &files->known) && settle(files, &now) &&
+		    !are_equal(&now, &files->known) && files->user.take(files->user.context, &now)) {
+			release(&files->known);
+			files->known = now;
+		} else {
+			release(&now);
+		}
 	}
-	ary_mutex_unlock(&files->lock);
 }
 
 /* ---- The whole ---- */
@@ -118,10 +167,6 @@ enum ary_status ary_watched_files_open(struct ary_watched_files *files,
 	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX; i++)
 		files->paths[i] = paths[i];
 	enum ary_status status = read_files(files, &files->known, err);
-	/* A change in the first second must be seen twice, too. */
-	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX && status == ARY_OK; i++)
-		if (!ary_buf_append(&files->seen.bytes[i], ary_buf_view(&files->known.bytes[i])))
-			status = ary_fail(err, ARY_NO_MEMORY, "no memory for %s", paths[i]);
 	if (status != ARY_OK)
 		ary_watched_files_close(files);
 	return status;
@@ -169,5 +214,4 @@ void ary_watched_files_close(struct ary_watched_files *files)
 		files->is_watched = false;
 	}
 	release(&files->known);
-	release(&files->seen);
 }

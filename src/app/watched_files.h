@@ -2,9 +2,10 @@
 /* Files that a user names for `serve`, which are read again whenever they change.
  *
  * A thread looks at them once a second and compares their bytes, so it does not matter how they are
- * replaced, nor by how many symbolic links. A change counts once two looks have seen the same
- * bytes, because an editor may still be writing. Files that belong together, such as a certificate
- * and its key, are looked at together.
+ * replaced, nor by how many symbolic links. A change counts once the bytes have stayed the same for
+ * a second, because an editor may still be writing. It also counts if they keep changing, or a
+ * withdrawn token would work for good. Files that belong together, such as a certificate and its
+ * key, are looked at together.
  * Threads: those who call the functions below are one. */
 #ifndef ARY_APP_WATCHED_FILES_H
 #define ARY_APP_WATCHED_FILES_H
@@ -38,7 +39,6 @@ struct ary_watched_files {
 	const char *paths[ARY_WATCHED_FILES_MAX]; /* NULL behind the last one */
 	struct ary_files_user user;
 	struct ary_file_texts known; /* taken or refused last */
-	struct ary_file_texts seen;  /* of the last look */
 	bool is_lost;		     /* the last look failed */
 	bool is_watched;
 	struct ary_thread thread;

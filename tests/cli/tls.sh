@@ -90,12 +90,14 @@ probes=http://$(sed -n 's/.*event=listening_for_probes address=\([^ ]*\).*/\1/p'
 check "a probe" [ "$(curl -s "$probes/readyz")" = ok ]
 check "no key there" [ "$(curl -s -o /dev/null -w '%{http_code}' "$probes/keys/large")" = 421 ]
 
-# A new certificate, as Kubernetes brings it, while clients send requests all the time.
+# A new certificate, as Kubernetes brings it, while clients send requests all the time. Its file
+# never stops changing.
 cat ca.crt next-ca.crt >both.crt
 ask_on() {
 	while [ ! -e enough ]; do
 		command curl -sS --cacert both.crt -o /dev/null -o /dev/null -w '%{http_code}\n' \
 			"$url/livez" "$url/keys/greeting" >>answers 2>&1
+		echo >>second/tls.crt
 	done
 }
 ask_on &

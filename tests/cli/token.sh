@@ -68,6 +68,22 @@ reads_other() {
 }
 check "the new file counts" wait_for reads_other
 check "the old one does not" [ "$(status_of -u "web:$token" "$target")" = 401 ]
+
+# A token is withdrawn from a file that never stops changing.
+keep_changing() {
+	while [ ! -e enough ] && echo '# one more' >>second/tokens; do
+		sleep 0.05
+	done
+}
+echo '# nobody' >second/tokens
+keep_changing &
+changing=$!
+is_withdrawn() {
+	[ "$(status_of -u "web:$(cat other.token)" "$url/keys/other")" = 401 ]
+}
+check "a busy file counts" wait_for is_withdrawn
+touch enough
+wait $changing
 check "no token in the messages" [ "$(grep -c -e "$token" -e "$(cat other.token)" serve)" -eq 0 ]
 stop_server TERM
 check "the server ends in order" [ "$status" -eq 0 ]
