@@ -82,6 +82,28 @@ TEST(lines_add_up)
 	ary_buf_release(&text);
 }
 
+TEST(lines_end_with_lf_cr_or_both)
+{
+	static const char *const ends[] = {"\n", "\r\n", "\r"};
+
+	for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+		struct ary_buf text = {0};
+		struct ary_error err = {0};
+		struct ary_tokens *tokens;
+
+		assert_true(ary_buf_printf(&text, "# who%sweb read " WEB "%sanyone get - a/%s",
+					   ends[i], ends[i], ends[i]));
+		tokens = parse(&text);
+		assert_int_equal(ary_tokens_count(tokens), 1);
+		assert_true(may(ary_tokens_find(tokens, NULL), ARY_RIGHT_GET, "a/1"));
+		ary_tokens_destroy(tokens);
+		assert_true(ary_buf_printf(&text, "wrong%s", ends[i]));
+		assert_int_equal(ary_tokens_parse(ary_buf_view(&text), &tokens, &err), ARY_INVALID);
+		assert_non_null(strstr(err.text, "line 4:"));
+		ary_buf_release(&text);
+	}
+}
+
 TEST(wrong_lines_are_refused_and_not_repeated)
 {
 	static const char *const lines[] = {
