@@ -209,6 +209,7 @@ test_files = \
 	tests/cli/terraform.sh \
 	tests/cli/text_forms.sh \
 	tests/cli/tls.sh \
+	tests/cli/tls_ca.sh \
 	tests/cli/tmpfs.sh \
 	tests/cli/token.sh \
 	tests/cli/transfer.sh \

@@ -181,6 +181,7 @@ shell_tests = \
 	%D%/cli/terraform.sh \
 	%D%/cli/text_forms.sh \
 	%D%/cli/tls.sh \
+	%D%/cli/tls_ca.sh \
 	%D%/cli/tmpfs.sh \
 	%D%/cli/token.sh \
 	%D%/cli/transfer.sh \

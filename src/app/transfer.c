@@ -250,8 +250,11 @@ static void set_tls(const struct ary_transfer *transfer)
 	const struct ary_config *config = transfer->server->config;
 	CURL *curl = transfer->curl;
 
-	if (*config->tls_ca)
+	if (*config->tls_ca) {
 		curl_easy_setopt(curl, CURLOPT_CAINFO, config->tls_ca);
+		/* libcurl would also trust the system's directory of authorities. */
+		curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
+	}
 	if (*config->client_cert)
 		curl_easy_setopt(curl, CURLOPT_SSLCERT, config->client_cert);
 	if (*config->client_key)

@@ -148,7 +148,8 @@ static void run(void *context)
 		if (!look(files, LOOK_MS, &now))
 			continue;
 		if (!are_equal(&now, &files->known) && settle(files, &now) &&
-		    !are_equal(&now, &files->known) && files->user.take(files->user.context, &now)) {
+		    !are_equal(&now, &files->known) &&
+		    files->user.take(files->user.context, &now)) {
 			release(&files->known);
 			files->known = now;
 		} else {

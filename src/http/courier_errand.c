@@ -182,8 +182,11 @@ static CURL *make_handle(const struct ary_courier_loop *loop)
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
 	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)BUFFER_BYTES);
-	if (loop->tls_ca != NULL)
+	if (loop->tls_ca != NULL) {
 		curl_easy_setopt(curl, CURLOPT_CAINFO, loop->tls_ca);
+		/* libcurl would also trust the system's directory of authorities. */
+		curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
+	}
 	curl_easy_setopt(curl, CURLOPT_READFUNCTION, give);
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_line);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_bytes);
