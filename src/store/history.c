@@ -2,6 +2,7 @@
 #include "store/history.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/alloc.h"
 #include "store/history_table.h"
@@ -25,21 +26,63 @@ static void list_files(struct ary_store *store, uint64_t after, struct ary_histo
 	ary_mutex_unlock(&store->history.lock);
 }
 
-/* Opens the files that HISTORY lists. One that is gone was removed by a compaction, or by somebody
+/* From now on, the lines of FILE count as missing. It was removed by a compaction, or by somebody
  * else. Only the second is news, and so are the files before it. */
-static enum ary_status open_files(struct ary_store *store, struct ary_history *history,
-				  struct ary_error *err)
+static void lose(struct ary_store *store, struct ary_history *history,
+		 const struct ary_history_file *file)
 {
-	for (size_t i = 0; i < history->count; i++) {
-		struct ary_history_file *file = &history->files[i];
-		enum ary_status status = ary_file_open(store->history.dir, file->name,
-						       ARY_OPEN_READ, &file->file, err);
-		if (status == ARY_NOT_FOUND)
-			ary_history_table_lose(store, file->seq, file->time_ms);
-		else if (status != ARY_OK)
-			return status;
+	ary_history_table_lose(store, file->seq, file->time_ms);
+	if (file->seq > history->since) {
+		history->since = file->seq;
+		history->since_ms = file->time_ms;
 	}
-	return ARY_OK;
+}
+
+struct roll_call {
+	const struct ary_history *history;
+	bool *is_there; /* for each of its files */
+};
+
+static bool note_file(void *context, const char *name)
+{
+	const struct roll_call *call = context;
+	const struct ary_history_file *files = call->history->files;
+	size_t count = call->history->count;
+	size_t low = 0;
+	uint64_t seq;
+	uint32_t id;
+	if (!ary_name_parse_history(name, &seq, &id))
+		return true;
+	for (size_t high = count; low < high;) {
+		size_t middle = low + (high - low) / 2;
+		if (files[middle].seq < seq)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	for (; low < count && files[low].seq == seq; low++)
+		call->is_there[low] = call->is_there[low] || strcmp(files[low].name, name) == 0;
+	return true;
+}
+
+/* Finds the files of HISTORY that are gone, by one listing of the folder. */
+static enum ary_status find_missing(struct ary_store *store, struct ary_history *history,
+				    struct ary_error *err)
+{
+	if (history->count == 0)
+		return ARY_OK;
+	struct roll_call call = {history, ary_try_alloc_zeroed(history->count * sizeof(bool))};
+	if (call.is_there == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to list the history");
+	enum ary_status status = ary_dir_list(store->history.dir, note_file, &call, err);
+	if (status == ARY_NOT_FOUND)
+		status = ARY_OK;
+	for (size_t i = 0; status == ARY_OK && i < history->count; i++) {
+		if (!call.is_there[i])
+			lose(store, history, &history->files[i]);
+	}
+	free(call.is_there);
+	return status;
 }
 
 /* Leaves out the files of HISTORY that have no line after `since`. */
@@ -49,8 +92,6 @@ static void drop_old(struct ary_history *history)
 	for (size_t i = 0; i < history->count; i++) {
 		if (history->files[i].seq > history->since)
 			history->files[count++] = history->files[i];
-		else
-			(void)ary_file_close(history->files[i].file, NULL);
 	}
 	history->count = count;
 }
@@ -60,12 +101,12 @@ enum ary_status ary_history_open(struct ary_store *store, uint64_t after, struct
 {
 	struct ary_history history = {.count = 0};
 	list_files(store, after, &history);
-	enum ary_status status = open_files(store, &history, err);
+	enum ary_status status = find_missing(store, &history, err);
 	if (status != ARY_OK) {
 		ary_history_close(&history);
 		return status;
 	}
-	/* Files that were removed before they were open count as missing. */
+	/* Files that were removed meanwhile count as missing. */
 	ary_history_table_lock(store);
 	history.since = store->history.since;
 	history.since_ms = store->history.since_ms;
@@ -75,10 +116,19 @@ enum ary_status ary_history_open(struct ary_store *store, uint64_t after, struct
 	return ARY_OK;
 }
 
+enum ary_status ary_history_open_file(struct ary_store *store, struct ary_history *history,
+				      size_t number, struct ary_file **out, struct ary_error *err)
+{
+	const struct ary_history_file *file = &history->files[number];
+	enum ary_status status =
+		ary_file_open(store->history.dir, file->name, ARY_OPEN_READ, out, err);
+	if (status == ARY_NOT_FOUND)
+		lose(store, history, file);
+	return status;
+}
+
 void ary_history_close(struct ary_history *history)
 {
-	for (size_t i = 0; i < history->count; i++)
-		(void)ary_file_close(history->files[i].file, NULL);
 	free(history->files);
 	*history = (struct ary_history){.count = 0};
 }

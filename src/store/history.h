@@ -18,10 +18,9 @@
 #include "log/name.h"
 #include "store/store.h"
 
-/* A complete file, open for reading. It has Set, Part, Rm and Expire lines with rising seqs from
+/* A complete file. It has Set, Part, Rm and Expire lines with rising seqs from
  * offset 0 to `end`. After that comes its Seal. */
 struct ary_history_file {
-	struct ary_file *file;
 	char name[ARY_NAME_BYTES]; /* a file that is made from this one may have the same name, with
 				    * something else than `log` after the dot. Both are removed
 				    * together */
@@ -38,12 +37,17 @@ struct ary_history {
 	uint64_t since_ms; /* the time of that record, or a later one; 0 if `since` is 0 */
 };
 
-/* Opens the files with lines that were replaced after seq AFTER. Take references to the logs before
- * this call, or lines may be missed that move meanwhile. `since` is true for these logs and files,
- * also if files are removed later: those that are open stay readable.
+/* Lists the files with lines that were replaced after seq AFTER, and opens none. Take references to
+ * the logs before this call, or lines may be missed that move meanwhile.
  * IO, BUSY, NO_MEMORY: *OUT is untouched. */
 ARY_MUST_CHECK enum ary_status ary_history_open(struct ary_store *store, uint64_t after,
 						struct ary_history *out, struct ary_error *err);
+
+/* Opens file NUMBER of HISTORY for reading. Returns owned. NOT_FOUND: it was removed after it was
+ * listed, and `since` of HISTORY has risen. IO, BUSY, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_history_open_file(struct ary_store *store,
+						     struct ary_history *history, size_t number,
+						     struct ary_file **out, struct ary_error *err);
 
 void ary_history_close(struct ary_history *history);
 

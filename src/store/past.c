@@ -26,8 +26,6 @@ enum ary_status ary_past_open(struct ary_store *store, const atomic_bool *stoppe
 		free(past);
 		return status;
 	}
-	const struct ary_history *history = &past->files->history;
-	past->since = (struct ary_past_moment){history->since, history->since_ms};
 	*out = past;
 	return ARY_OK;
 }
@@ -42,13 +40,17 @@ void ary_past_close(struct ary_past *past)
 
 struct ary_past_moment ary_past_since(const struct ary_past *past)
 {
+	const struct ary_history *history = &past->files->history;
+	if (history->since > past->since.seq)
+		return (struct ary_past_moment){.seq = history->since,
+						.time_ms = history->since_ms};
 	return past->since;
 }
 
 enum ary_status ary_past_begin_at(struct ary_past *past, uint64_t seq, struct ary_error *err)
 {
 	struct ary_past_change change = {0};
-	if (seq <= past->since.seq)
+	if (seq <= ary_past_since(past).seq)
 		return ARY_OK;
 	enum ary_status status =
 		ary_past_search_seq(past->files, ary_min_u64(seq, past->files->last), &change, err);
@@ -230,6 +232,9 @@ enum ary_status ary_past_versions(struct ary_past *past, struct ary_bytes key,
 					     &record, err);
 		if (status == ARY_OK && !visit(context, &record))
 			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a version");
+		/* Its file is gone, and `since` says so. */
+		if (status == ARY_FORGOTTEN)
+			status = ARY_OK;
 	}
 	page->has_more = versions.count > page->limit;
 	ary_buf_release(&line);
@@ -283,6 +288,8 @@ enum ary_status ary_past_read(struct ary_past_files *files, struct ary_bytes key
 {
 	struct versions versions = {.wanted = 1};
 	enum ary_status status = find_versions(files, key, at->seq, &versions, err);
+	if (status == ARY_OK && at->seq < files->history.since)
+		status = ary_fail(err, ARY_FORGOTTEN, "a history file was removed meanwhile");
 	if (status == ARY_OK)
 		status = get_version(files, &versions, at, out, err);
 	free(versions.items);

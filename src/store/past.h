@@ -2,7 +2,7 @@
 /* Reads what a store was at an earlier moment. The logs have the lines of old values until a
  * compaction moves them to the folder `history` (store/history.h).
  *
- * A reader holds all files, so what it finds does not change while others write and compactions
+ * A reader holds all logs, so what it finds does not change while others write and compactions
  * run. What is no longer there is not known. Then the answer is FORGOTTEN, and never
  * "nothing": an undo would make a removal of it.
  *

@@ -91,7 +91,7 @@ enum ary_status ary_past_changes_open(struct ary_past *past,
 	struct ary_places *places = ary_places_hold(past->store);
 	if (status == ARY_OK)
 		status = ary_past_begin_at(past, ary_places_since(places, options->prefix), err);
-	if (status == ARY_OK && at.seq < past->since.seq)
+	if (status == ARY_OK && at.seq < ary_past_since(past).seq)
 		status = ary_fail(err, ARY_FORGOTTEN, "not everything is known about that time");
 	struct ary_past_changes *changes = NULL;
 	if (status == ARY_OK)
@@ -197,14 +197,16 @@ static enum ary_status step_feed(struct ary_past_changes *changes, struct ary_bu
 /* Opens the files that have the changes since the reading began. */
 static enum ary_status open_later(struct ary_past_changes *changes, struct ary_error *err)
 {
-	uint64_t last = changes->files->last;
 	if (changes->options.is_undo || changes->later != NULL)
 		return ARY_OK;
-	enum ary_status status =
-		ary_past_files_open(changes->store, changes->files->stopped, &changes->later, err);
-	if (status == ARY_OK && changes->later->history.since > last)
-		return ary_fail(err, ARY_FORGOTTEN, "a compaction has dropped changes meanwhile");
-	return status;
+	return ary_past_files_open(changes->store, changes->files->stopped, &changes->later, err);
+}
+
+/* Whether all files that were searched were still there. */
+static bool is_all_known(const struct ary_past_changes *changes)
+{
+	return changes->files->history.since <= changes->at.seq &&
+	       (changes->later == NULL || changes->later->history.since <= changes->files->last);
 }
 
 static enum ary_status collect(struct ary_past_changes *changes, struct ary_error *err)
@@ -220,6 +222,8 @@ static enum ary_status collect(struct ary_past_changes *changes, struct ary_erro
 		status = ary_past_keys_add(keys, changes->later, last + 1, UINT64_MAX, err);
 	if (status == ARY_OK)
 		status = ary_past_keys_look_back(keys, changes->files, seq, err);
+	if (status == ARY_OK && !is_all_known(changes))
+		status = ary_fail(err, ARY_FORGOTTEN, "a compaction has dropped changes meanwhile");
 	changes->has_keys = status == ARY_OK;
 	changes->key.size = 0;
 	return status;

@@ -18,7 +18,7 @@ static void add_history(struct ary_past_files *files)
 		const struct ary_history_file *from = &files->history.files[i];
 		struct ary_past_source *file = &files->files[files->count++];
 		ary_block_copy(file->name, from->name, sizeof(file->name));
-		file->lines = (struct ary_line_file){from->file, file->name, from->end};
+		file->lines = (struct ary_line_file){NULL, file->name, from->end};
 		file->seq_end = from->seq;
 	}
 }
@@ -68,8 +68,6 @@ static enum ary_status take_files(struct ary_store *store, struct ary_past_files
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the past");
 	add_history(files);
 	add_logs(files);
-	for (size_t i = 0; i < files->count; i++)
-		ary_past_table_open(store, &files->files[i].lines, &files->files[i].table);
 	return ARY_OK;
 }
 
@@ -100,15 +98,49 @@ void ary_past_files_unref(struct ary_past_files *files)
 {
 	if (files == NULL || atomic_fetch_sub(&files->users, 1) > 1)
 		return;
-	for (size_t i = 0; i < files->count; i++)
-		ary_past_table_close(&files->files[i].table);
 	ary_history_close(&files->history);
 	ary_feed_logs_release(&files->logs);
 	free(files->files);
 	free(files);
 }
 
+enum ary_status ary_past_files_enter(struct ary_past_files *files, size_t number,
+				     struct ary_error *err)
+{
+	struct ary_past_source *file = &files->files[number];
+	enum ary_status status = ARY_OK;
+	if (number < files->history.count && file->entered == 0 && file->lines.end > 0)
+		status = ary_history_open_file(files->store, &files->history, number,
+					       &file->lines.file, err);
+	if (status == ARY_NOT_FOUND)
+		file->lines.end = 0;
+	else if (status != ARY_OK)
+		return status;
+	file->entered++;
+	return ARY_OK;
+}
+
+void ary_past_files_leave(struct ary_past_files *files, size_t number)
+{
+	struct ary_past_source *file = &files->files[number];
+	if (--file->entered > 0 || number >= files->history.count)
+		return;
+	(void)ary_file_close(file->lines.file, NULL);
+	file->lines.file = NULL;
+}
+
 /* ---- Lines ---- */
+
+enum ary_status ary_past_files_seek(struct ary_past_files *files, size_t number, uint64_t seq,
+				    uint64_t *out, struct ary_error *err)
+{
+	enum ary_status status = ary_past_files_enter(files, number, err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_line_search(&files->files[number].lines, seq, out, err);
+	ary_past_files_leave(files, number);
+	return status;
+}
 
 struct scan {
 	struct ary_past_files *files;
@@ -152,7 +184,7 @@ static enum ary_status take_line(struct scan *scan, const struct ary_line *line,
 	return scan->visit(scan->context, &found, err);
 }
 
-enum ary_status ary_past_files_scan(struct ary_past_files *files,
+static enum ary_status scan_entered(struct ary_past_files *files,
 				    const struct ary_past_extent *extent, ary_past_visit visit,
 				    void *context, struct ary_error *err)
 {
@@ -185,6 +217,18 @@ enum ary_status ary_past_files_scan(struct ary_past_files *files,
 	return status;
 }
 
+enum ary_status ary_past_files_scan(struct ary_past_files *files,
+				    const struct ary_past_extent *extent, ary_past_visit visit,
+				    void *context, struct ary_error *err)
+{
+	enum ary_status status = ary_past_files_enter(files, extent->file, err);
+	if (status != ARY_OK)
+		return status;
+	status = scan_entered(files, extent, visit, context, err);
+	ary_past_files_leave(files, extent->file);
+	return status;
+}
+
 enum ary_status ary_past_files_scan_seqs(struct ary_past_files *files, uint64_t first,
 					 uint64_t last, ary_past_visit visit, void *context,
 					 struct ary_error *err)
@@ -199,7 +243,7 @@ enum ary_status ary_past_files_scan_seqs(struct ary_past_files *files, uint64_t 
 		if (file->seq_first > last || file->seq_end < first)
 			continue;
 		if (file->seq_first < first)
-			status = ary_line_search(&file->lines, first - 1, &extent.from, err);
+			status = ary_past_files_seek(files, i - 1, first - 1, &extent.from, err);
 		if (status == ARY_OK)
 			status = ary_past_files_scan(files, &extent, visit, context, err);
 	}
@@ -239,7 +283,14 @@ enum ary_status ary_past_files_read(struct ary_past_files *files, const struct a
 				    struct ary_record *out, struct ary_error *err)
 {
 	const struct ary_past_source *file = &files->files[place->slot];
-	enum ary_status status = read_line(file, place, line, err);
+	enum ary_status status = ary_past_files_enter(files, place->slot, err);
+	if (status != ARY_OK)
+		return status;
+	if (file->lines.end > 0)
+		status = read_line(file, place, line, err);
+	else
+		status = ary_fail(err, ARY_FORGOTTEN, "the file was removed meanwhile");
+	ary_past_files_leave(files, place->slot);
 	if (status == ARY_OK)
 		status = ary_record_decode(ary_buf_view(line), scratch, out, err);
 	if (status != ARY_OK)

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* The files that a reader of the past holds, and their lines. While they are held, compactions may
- * replace them, but their lines stay readable.
+/* The files that a reader of the past holds, and their lines. Compactions may replace the logs, but
+ * their lines stay readable.
  *
- * Threads: one at a time, except for ary_past_files_ref, ary_past_files_unref and
- * ary_past_files_read. */
+ * There may be thousands of history files, so one is open only while it is read. If it is gone by
+ * then, it counts as empty, and `history.since` rises. So compare a moment with `since` after the
+ * search, not only before.
+ *
+ * Threads: one at a time, except for ary_past_files_ref and ary_past_files_unref.
+ * Limits: two descriptors during a call, and none between calls. */
 #ifndef ARY_STORE_PAST_FILES_H
 #define ARY_STORE_PAST_FILES_H
 
@@ -19,16 +23,15 @@
 #include "log/record.h"
 #include "store/feed_logs.h"
 #include "store/history.h"
-#include "store/past_table.h"
 
 struct ary_store;
 
 struct ary_past_source {
-	struct ary_line_file lines;
+	struct ary_line_file lines; /* `file` is valid only between enter and leave */
 	char name[ARY_NAME_BYTES];
-	struct ary_past_table table; /* finds the keys in its first blocks */
-	uint64_t seq_first;	     /* no line has a lower one */
-	uint64_t seq_end;	     /* no line has a higher one; UINT64_MAX: not known */
+	unsigned entered;   /* how many leaves are due */
+	uint64_t seq_first; /* no line has a lower one */
+	uint64_t seq_end;   /* no line has a higher one; UINT64_MAX: not known */
 };
 
 struct ary_past_files {
@@ -52,6 +55,17 @@ ARY_MUST_CHECK enum ary_status ary_past_files_open(struct ary_store *store,
 
 struct ary_past_files *ary_past_files_ref(struct ary_past_files *files);
 void ary_past_files_unref(struct ary_past_files *files);
+
+/* Makes `lines` of file NUMBER readable until the matching leave. Calls may nest. The functions
+ * below do this by themselves. IO, BUSY, NO_MEMORY: no leave is due. */
+ARY_MUST_CHECK enum ary_status ary_past_files_enter(struct ary_past_files *files, size_t number,
+						    struct ary_error *err);
+void ary_past_files_leave(struct ary_past_files *files, size_t number);
+
+/* Finds an offset in file NUMBER as ary_line_search does. */
+ARY_MUST_CHECK enum ary_status ary_past_files_seek(struct ary_past_files *files, size_t number,
+						   uint64_t seq, uint64_t *out,
+						   struct ary_error *err);
 
 /* A line that changes a key, or a Part. Its place has the number of the file as its `slot`. Borrows
  * until the visitor returns. */
@@ -90,7 +104,7 @@ ARY_MUST_CHECK enum ary_status ary_past_files_scan_seqs(struct ary_past_files *f
 							struct ary_error *err);
 
 /* Reads the line at PLACE (if its size is not known, that is 0) into LINE, and decodes it. OUT
- * borrows from LINE and SCRATCH. CORRUPT, IO, NO_MEMORY. */
+ * borrows from LINE and SCRATCH. FORGOTTEN: its file is gone. CORRUPT, IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_past_files_read(struct ary_past_files *files,
 						   const struct ary_location *place,
 						   struct ary_buf *line, struct ary_buf *scratch,

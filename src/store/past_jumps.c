@@ -52,7 +52,7 @@ static enum ary_status is_of_move(struct ary_past_files *files, uint64_t seq, bo
 	enum ary_status status =
 		ary_past_read(files, ary_bytes_of(ARY_PLACES_KEY), &at, &value, err);
 	if (status != ARY_OK)
-		return status == ARY_NOT_FOUND ? ARY_OK : status;
+		return status == ARY_NOT_FOUND || status == ARY_FORGOTTEN ? ARY_OK : status;
 	status = ary_place_list_read(value.value, &list, err);
 	for (size_t i = 0; status == ARY_OK && i < list.count; i++)
 		*out = *out || list.all[i].state == ARY_PLACE_COPYING ||

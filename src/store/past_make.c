@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/diag.h"
 #include "base/hash.h"
 #include "base/number.h"
@@ -11,6 +12,7 @@
 #include "store/history_table.h"
 #include "store/pace.h"
 #include "store/past_files.h"
+#include "store/past_table.h"
 
 /* The end of a file gets a table if it is at least this part of a block. */
 enum { END_PART = 16 };
@@ -18,11 +20,19 @@ enum { END_PART = 16 };
 /* All tables take at most an eighth of the logs. They are made if this part is free. */
 enum { FREE_PART = 4 };
 
+/* How far the tables of a file go; as in struct ary_past_table. */
+struct progress {
+	size_t count;
+	uint64_t bytes;
+	uint64_t last;
+};
+
 /* ---- One table ---- */
 
 struct making {
 	struct ary_store *store;
 	const struct ary_past_source *file;
+	const struct progress *done;
 	uint64_t start; /* of the block */
 	uint64_t time_last;
 	struct ary_past_head head;
@@ -74,7 +84,7 @@ static enum ary_status open_file(struct making *making, struct ary_file **out,
 {
 	struct ary_dir *dir;
 	char name[ARY_NAME_BYTES];
-	bool exists = making->file->table.count > 0;
+	bool exists = making->done->count > 0;
 	enum ary_status status = ary_history_dir(making->store, true, &dir, err);
 	ary_name_keys(making->file->name, name);
 	if (status == ARY_OK)
@@ -86,7 +96,7 @@ static enum ary_status open_file(struct making *making, struct ary_file **out,
 /* The head comes last, so that nobody finds it without its entries. */
 static enum ary_status write_table(struct making *making, struct ary_error *err)
 {
-	uint64_t place = making->file->table.bytes;
+	uint64_t place = making->done->bytes;
 	struct ary_file *file = NULL;
 	size_t written;
 	enum ary_status status = open_file(making, &file, err);
@@ -100,17 +110,18 @@ static enum ary_status write_table(struct making *making, struct ary_error *err)
 	return status;
 }
 
-/* Makes the table after the last one of file NUMBER. */
+/* Makes the table after the last one of file NUMBER, which was entered. */
 static enum ary_status make_next(struct ary_store *store, struct ary_past_files *files,
-				 size_t number, struct ary_error *err)
+				 size_t number, const struct progress *done, struct ary_error *err)
 {
 	const struct ary_past_source *file = &files->files[number];
 	struct making making = {
 		.store = store,
 		.file = file,
-		.start = file->table.count * store->options.past_block_bytes,
-		.head = {.end = ary_past_block_end(store, &file->lines, file->table.count),
-			 .last = file->table.last,
+		.done = done,
+		.start = done->count * store->options.past_block_bytes,
+		.head = {.end = ary_past_block_end(store, &file->lines, done->count),
+			 .last = done->last,
 			 .time_min = UINT64_MAX,
 			 .is_ordered = 1},
 	};
@@ -133,10 +144,11 @@ static enum ary_status make_next(struct ary_store *store, struct ary_past_files 
 /* ---- All tables ---- */
 
 /* Whether the next block of FILE is complete, and has no table. */
-static bool lacks_table(const struct ary_store *store, const struct ary_past_source *file)
+static bool lacks_table(const struct ary_store *store, const struct ary_past_source *file,
+			const struct progress *done)
 {
 	uint64_t bytes = store->options.past_block_bytes;
-	uint64_t start = file->table.count * bytes;
+	uint64_t start = done->count * bytes;
 	uint64_t rest = file->lines.end - ary_min_u64(file->lines.end, start);
 	/* Lines are appended only to the last log. */
 	return rest >= bytes || (file->seq_end != UINT64_MAX && rest >= bytes / END_PART);
@@ -145,6 +157,7 @@ static bool lacks_table(const struct ary_store *store, const struct ary_past_sou
 struct sweep {
 	struct ary_dir *dir;
 	const struct ary_past_files *files; /* NULL: no tables are of use */
+	const struct progress *done;	    /* for each of them */
 };
 
 static bool sweep_file(void *context, const char *name)
@@ -154,19 +167,21 @@ static bool sweep_file(void *context, const char *name)
 	if (!ary_name_is_keys(name))
 		return true;
 	for (size_t i = 0; sweep->files != NULL && i < sweep->files->count; i++) {
-		const struct ary_past_source *file = &sweep->files->files[i];
-		ary_name_keys(file->name, keys);
-		if (file->table.count > 0 && strcmp(name, keys) == 0)
+		if (sweep->done[i].count == 0)
+			continue;
+		ary_name_keys(sweep->files->files[i].name, keys);
+		if (strcmp(name, keys) == 0)
 			return true;
 	}
 	(void)ary_dir_unlink_if_there(sweep->dir, name, NULL);
 	return true;
 }
 
-/* Removes all tables that FILES have not opened. They may be of logs that are gone. */
-static void sweep_tables(struct ary_store *store, const struct ary_past_files *files)
+/* Removes all tables that belong to none of FILES. They may be of logs that are gone. */
+static void sweep_tables(struct ary_store *store, const struct ary_past_files *files,
+			 const struct progress *done)
 {
-	struct sweep sweep = {.files = files};
+	struct sweep sweep = {.files = files, .done = done};
 	struct ary_error err;
 	if (ary_history_dir(store, false, &sweep.dir, NULL) == ARY_OK &&
 	    ary_dir_list(sweep.dir, sweep_file, &sweep, &err) != ARY_OK)
@@ -195,14 +210,39 @@ static bool may_make(struct ary_store *store)
 		free_bytes >= bytes / FREE_PART);
 }
 
+/* Fills DONE for each of FILES. False: one cannot be opened now. */
+static bool find_progress(struct ary_past_files *files, struct progress *done)
+{
+	for (size_t i = 0; i < files->count; i++) {
+		const struct ary_line_file *lines = &files->files[i].lines;
+		struct ary_past_table table;
+		/* A shorter file gets no table. */
+		if (lines->end < files->store->options.past_block_bytes / END_PART)
+			continue;
+		if (ary_past_files_enter(files, i, NULL) != ARY_OK)
+			return false;
+		ary_past_table_open(files->store, lines, &table);
+		done[i] = (struct progress){table.count, table.bytes, table.last};
+		ary_past_table_close(&table);
+		ary_past_files_leave(files, i);
+	}
+	return true;
+}
+
 /* As ary_past_make_table, for the files that FILES hold. */
-static bool make_table(struct ary_store *store, struct ary_past_files *files)
+static bool make_table(struct ary_store *store, struct ary_past_files *files,
+		       const struct progress *done)
 {
 	struct ary_error err = {.status = ARY_OK};
 	for (size_t i = 0; i < files->count; i++) {
-		if (!lacks_table(store, &files->files[i]))
+		if (!lacks_table(store, &files->files[i], &done[i]) ||
+		    ary_past_files_enter(files, i, NULL) != ARY_OK)
 			continue;
-		enum ary_status status = make_next(store, files, i, &err);
+		/* The file may be gone by now. */
+		enum ary_status status = files->files[i].lines.end > 0
+						 ? make_next(store, files, i, &done[i], &err)
+						 : ARY_OK;
+		ary_past_files_leave(files, i);
 		if (status == ARY_OK || status == ARY_SHUTDOWN)
 			return status == ARY_OK;
 		/* The file may be damaged. Others need their tables, too. */
@@ -218,14 +258,19 @@ bool ary_past_make_table(struct ary_store *store)
 		return false;
 	/* Others need the space more. */
 	if (atomic_load(&store->disk_full))
-		sweep_tables(store, NULL);
+		sweep_tables(store, NULL, NULL);
 	if (atomic_load(&store->disk_full) || !may_make(store) ||
 	    ary_past_files_open(store, &store->compactor.pacer.stopped, &files, NULL) != ARY_OK)
 		return false;
 	/* All lines of a complete block are committed, so they all count. */
 	files->last = UINT64_MAX;
-	sweep_tables(store, files);
-	bool is_made = make_table(store, files);
+	struct progress *done = ary_try_alloc_zeroed((files->count + 1) * sizeof(*done));
+	bool is_made = false;
+	if (done != NULL && find_progress(files, done)) {
+		sweep_tables(store, files, done);
+		is_made = make_table(store, files, done);
+	}
+	free(done);
 	ary_past_files_unref(files);
 	return is_made;
 }

@@ -9,7 +9,7 @@
 struct ary_past {
 	struct ary_store *store;
 	struct ary_past_files *files; /* one use */
-	struct ary_past_moment since;
+	struct ary_past_moment since; /* counts if it is after that of the files */
 };
 
 /* The keys that are asked for came from another store with the change SEQ; 0: they did not. Nothing
@@ -18,7 +18,7 @@ ARY_MUST_CHECK enum ary_status ary_past_begin_at(struct ary_past *past, uint64_t
 						 struct ary_error *err);
 
 /* Reads from FILES the value that KEY had AT a moment, wherever the key lives now. NOT_FOUND: it
- * had none. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ * had none. FORGOTTEN, CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_read(struct ary_past_files *files, struct ary_bytes key,
 					     const struct ary_past_moment *at,
 					     struct ary_value *out, struct ary_error *err);

@@ -5,7 +5,24 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "store/past_table.h"
 #include "store/store_private.h"
+
+/* Enters file NUMBER, and opens its tables. */
+static enum ary_status enter(struct ary_past_files *files, size_t number,
+			     struct ary_past_table *table, struct ary_error *err)
+{
+	enum ary_status status = ary_past_files_enter(files, number, err);
+	if (status == ARY_OK)
+		ary_past_table_open(files->store, &files->files[number].lines, table);
+	return status;
+}
+
+static void leave(struct ary_past_files *files, size_t number, struct ary_past_table *table)
+{
+	ary_past_table_close(table);
+	ary_past_files_leave(files, number);
+}
 
 /* ---- Keys ---- */
 
@@ -18,6 +35,7 @@ struct search {
 	void *context;
 	uint64_t *hashes; /* of the keys, sorted; owned */
 	size_t count;
+	struct ary_past_table table; /* of the file that is being searched */
 	/* What was read last: */
 	struct ary_past_part part;
 	struct ary_buf text;
@@ -84,7 +102,7 @@ static enum ary_status visit_entries(struct search *search, const struct ary_pas
 static enum ary_status search_table(struct search *search, const struct ary_past_extent *block,
 				    size_t number, struct ary_error *err)
 {
-	const struct ary_past_table *table = &search->files->files[block->file].table;
+	const struct ary_past_table *table = &search->table;
 	const atomic_bool *stopped = search->files->stopped;
 	enum ary_status status = ARY_OK;
 	size_t next;
@@ -113,11 +131,14 @@ static enum ary_status search_file(struct search *search, size_t file, struct ar
 {
 	const struct ary_past_source *source = &search->files->files[file];
 	struct ary_past_extent block = {.file = file, .last = search->last};
-	enum ary_status status = ARY_OK;
+	enum ary_status status = enter(search->files, file, &search->table, err);
+	if (status != ARY_OK)
+		return status;
+	search->part.block = NULL;
 	for (size_t i = 0; status == ARY_OK && block.to < source->lines.end; i++) {
 		block.from = block.to;
 		block.to = ary_past_block_end(search->files->store, &source->lines, i);
-		bool is_found = i < source->table.count &&
+		bool is_found = i < search->table.count &&
 				search->count < (block.to - block.from) / SHORT_BYTES;
 		if (is_found)
 			status = search_table(search, &block, i, err);
@@ -128,6 +149,7 @@ static enum ary_status search_file(struct search *search, size_t file, struct ar
 		if (!is_found)
 			status = ary_past_files_scan(search->files, &block, take_line, search, err);
 	}
+	leave(search->files, file, &search->table);
 	return status;
 }
 
@@ -198,12 +220,15 @@ static enum ary_status search_latest(struct ary_past_files *files, size_t number
 	const struct ary_past_source *file = &files->files[number];
 	uint64_t bytes = files->store->options.past_block_bytes;
 	uint64_t before = latest->change.seq;
-	uint64_t start;
-	enum ary_status status = ary_line_search(&file->lines, before, &start, err);
+	uint64_t start = 0;
+	struct ary_past_table table;
+	enum ary_status status = enter(files, number, &table, err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_line_search(&file->lines, before, &start, err);
 	for (size_t i = (size_t)(file->lines.end / bytes + 1);
 	     status == ARY_OK && i > start / bytes && latest->change.seq == before; i--) {
-		const struct ary_past_block *block =
-			i <= file->table.count ? &file->table.blocks[i - 1] : NULL;
+		const struct ary_past_block *block = i <= table.count ? &table.blocks[i - 1] : NULL;
 		const struct ary_past_extent lines = {
 			.file = number,
 			.from = ary_max_u64(start, (i - 1) * bytes),
@@ -217,6 +242,7 @@ static enum ary_status search_latest(struct ary_past_files *files, size_t number
 		if (status == ARY_NOT_FOUND)
 			status = ARY_OK;
 	}
+	leave(files, number, &table);
 	return status;
 }
 
@@ -234,22 +260,38 @@ enum ary_status ary_past_search_time(struct ary_past_files *files, uint64_t time
 	return status;
 }
 
+/* Finds the last change up to SEQ in file NUMBER. */
+static enum ary_status search_near(struct ary_past_files *files, size_t number, uint64_t seq,
+				   struct ary_past_change *out, struct ary_error *err)
+{
+	struct latest latest = {.time_max = UINT64_MAX};
+	struct ary_past_extent near = {.file = number, .to = UINT64_MAX, .last = seq};
+	enum ary_status status = ary_past_files_seek(files, number, seq, &near.from, err);
+	/* The lines from there on may all be without data. Then the change comes before them. */
+	for (uint64_t back = 4096; status == ARY_OK && latest.change.seq == 0 && near.to > 0;
+	     back *= 2) {
+		status = ary_past_files_scan(files, &near, take_latest, &latest, err);
+		near.to = near.from;
+		near.from -= ary_min_u64(near.from, back);
+	}
+	*out = latest.change;
+	return status;
+}
+
 enum ary_status ary_past_search_seq(struct ary_past_files *files, uint64_t seq,
 				    struct ary_past_change *out, struct ary_error *err)
 {
-	struct latest latest = {.time_max = UINT64_MAX};
 	enum ary_status status = ARY_OK;
-	for (size_t i = 0; status == ARY_OK && i < files->count; i++) {
-		const struct ary_past_source *file = &files->files[i];
-		struct ary_past_extent near = {.file = i, .to = UINT64_MAX, .last = seq};
-		if (file->seq_first > seq)
+	*out = (struct ary_past_change){.seq = 0};
+	for (size_t i = files->count; status == ARY_OK && i > 0 && out->seq < seq; i--) {
+		const struct ary_past_source *file = &files->files[i - 1];
+		struct ary_past_change found;
+		if (file->seq_first > seq || file->seq_end <= out->seq)
 			continue;
-		/* This is before the last line that is wanted, and close to it. */
-		status = ary_line_search(&file->lines, seq, &near.from, err);
-		if (status == ARY_OK)
-			status = ary_past_files_scan(files, &near, take_latest, &latest, err);
+		status = search_near(files, i - 1, seq, &found, err);
+		if (found.seq > out->seq)
+			*out = found;
 	}
-	*out = latest.change;
 	return status;
 }
 
@@ -276,7 +318,7 @@ enum ary_status ary_past_search_after(struct ary_past_files *files, uint64_t seq
 					       .last = out->seq > 0 ? out->seq : UINT64_MAX};
 		if (file->seq_end <= seq || file->seq_first > rest.last)
 			continue;
-		status = ary_line_search(&file->lines, seq, &rest.from, err);
+		status = ary_past_files_seek(files, i, seq, &rest.from, err);
 		if (status == ARY_OK)
 			status = ary_past_files_scan(files, &rest, take_first, out, err);
 		if (status == ARY_NOT_FOUND)

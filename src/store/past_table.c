@@ -137,7 +137,7 @@ void ary_past_table_open(struct ary_store *store, const struct ary_line_file *fi
 	struct ary_dir *dir;
 	char name[ARY_NAME_BYTES];
 	ary_name_keys(file->name, name);
-	if (ary_history_dir(store, false, &dir, NULL) == ARY_OK &&
+	if (file->end > 0 && ary_history_dir(store, false, &dir, NULL) == ARY_OK &&
 	    ary_file_open(dir, name, ARY_OPEN_READ, &table.file, NULL) == ARY_OK &&
 	    !read_blocks(store, file, &table))
 		ary_past_table_close(&table);

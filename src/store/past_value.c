@@ -43,6 +43,8 @@ static enum ary_status find_parts(struct ary_past_files *files, const struct ary
 	parts->count = large->count;
 	enum ary_status status =
 		ary_past_files_scan_seqs(files, large->upload, set->seq, take_part, parts, err);
+	if (status == ARY_OK && parts->found < parts->count && set->seq <= files->history.since)
+		status = ary_fail(err, ARY_FORGOTTEN, "the parts of the value are no longer kept");
 	if (status == ARY_OK && parts->found < parts->count)
 		status = ary_fail(err, ARY_CORRUPT,
 				  "%" PRIu64 " parts of seq %" PRIu64 " are missing",

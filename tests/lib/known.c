@@ -106,9 +106,16 @@ enum ary_status known_read(struct ary_store *store, struct known *out, struct ar
 	if (status != ARY_OK)
 		return status;
 	size_t in_logs = out->count;
-	for (size_t i = 0; i < history.count && status == ARY_OK; i++)
-		status = take_file(out, history.files[i].file, history.files[i].name,
-				   history.files[i].end, err);
+	for (size_t i = 0; i < history.count && status == ARY_OK; i++) {
+		struct ary_file *file = NULL;
+		status = ary_history_open_file(store, &history, i, &file, err);
+		if (status == ARY_OK)
+			status = take_file(out, file, history.files[i].name, history.files[i].end,
+					   err);
+		else if (status == ARY_NOT_FOUND)
+			status = ARY_OK;
+		(void)ary_file_close(file, NULL);
+	}
 	out->moved = out->count - in_logs;
 	out->since = history.since;
 	out->since_ms = history.since_ms;

@@ -20,6 +20,7 @@
 #include "log/name.h"
 #include "store/past.h"
 #include "store/past_files.h"
+#include "store/past_table.h"
 
 enum { KEYS = 10, RUNS = 100, CHECKS = 15, OLDER_MAX = 8 };
 
@@ -87,9 +88,14 @@ static size_t await_tables(void)
 		size_t wanted = 0;
 		for (size_t i = 0; i < files->count; i++) {
 			const struct ary_past_source *file = &files->files[i];
+			struct ary_past_table table;
+			assert_int_equal(ary_past_files_enter(files, i, NULL), ARY_OK);
+			ary_past_table_open(store, &file->lines, &table);
 			size_t blocks = (size_t)(file->lines.end / options.past_block_bytes);
-			count += file->table.count;
-			wanted += file->table.count > blocks ? file->table.count : blocks;
+			count += table.count;
+			wanted += table.count > blocks ? table.count : blocks;
+			ary_past_table_close(&table);
+			ary_past_files_leave(files, i);
 		}
 		ary_past_files_unref(files);
 		if (count == wanted)
