@@ -202,6 +202,7 @@ test_files = \
 	tests/cli/script_cluster.sh \
 	tests/cli/script_server.sh \
 	tests/cli/serve.sh \
+	tests/cli/served_options.sh \
 	tests/cli/snapshot.sh \
 	tests/cli/strace_faults.sh \
 	tests/cli/strace_order.sh \

@@ -233,6 +233,8 @@ store_sources = \
 	%D%/store/salvage_scan.h \
 	%D%/store/scrub.c \
 	%D%/store/scrub.h \
+	%D%/store/small_file.c \
+	%D%/store/small_file.h \
 	%D%/store/snapshot.c \
 	%D%/store/snapshot.h \
 	%D%/store/snapshot_file.c \
@@ -492,6 +494,8 @@ app_sources = \
 	%D%/app/scratch.h \
 	%D%/app/serve_api.c \
 	%D%/app/serve_api.h \
+	%D%/app/served_options.c \
+	%D%/app/served_options.h \
 	%D%/app/server_url.c \
 	%D%/app/server_url.h \
 	%D%/app/signals.c \

@@ -174,6 +174,7 @@ shell_tests = \
 	%D%/cli/script_cluster.sh \
 	%D%/cli/script_server.sh \
 	%D%/cli/serve.sh \
+	%D%/cli/served_options.sh \
 	%D%/cli/snapshot.sh \
 	%D%/cli/strace_faults.sh \
 	%D%/cli/strace_order.sh \

@@ -19,6 +19,7 @@
 #include "app/local.h"
 #include "app/peer_list.h"
 #include "app/serve_api.h"
+#include "app/served_options.h"
 #include "app/signals.h"
 #include "app/token_file.h"
 #include "base/diag.h"
@@ -294,6 +295,8 @@ static void open_store(void *context)
 			serve->opened = ary_store_open(&options, &serve->store, &serve->open_error);
 		ary_api_set_locked_out(serve->api, serve->opened == ARY_LOCKED);
 	} while (can_open_again(serve, begun_ms, &told));
+	if (serve->opened == ARY_OK)
+		ary_served_options_record(serve->config);
 	ary_signals_post(&serve->signals);
 }
 

@@ -7,6 +7,7 @@
 
 #include "app/console.h"
 #include "app/help.h"
+#include "app/served_options.h"
 #include "app/suggest.h"
 #include "base/alloc.h"
 
@@ -69,7 +70,7 @@ enum ary_exit ary_command_unknown(const char *word)
 	return ARY_EXIT_USAGE;
 }
 
-static enum ary_exit run(const struct ary_command *command, const struct ary_config *config)
+static enum ary_exit run(const struct ary_command *command, struct ary_config *config)
 {
 	if (config->help) {
 		ary_help_command(command, stdout);
@@ -81,7 +82,8 @@ static enum ary_exit run(const struct ary_command *command, const struct ary_con
 		return refuse_count(command, "too many arguments", command->if_too_many);
 	/* A successful command prints no messages, whatever the store had to do for it. */
 	ary_diag_set_level(command->bit == ARY_FOR_SERVE ? config->log_level : ARY_DIAG_WARN);
-	return command->run(config);
+	enum ary_exit code = ary_served_options_inherit(command->bit, config);
+	return code == ARY_EXIT_OK ? command->run(config) : code;
 }
 
 /* Finds the command in WORDS: the first word that is neither an option nor the value of one. False:

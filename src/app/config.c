@@ -34,21 +34,19 @@ static const struct ary_option options[] = {
 #undef OPTION
 };
 
-enum { OPTION_COUNT = sizeof(options) / sizeof(options[0]) };
-
 /* The words of one command line, and what they have set so far. */
 struct reader {
 	unsigned command;
 	int count;
 	char *const *words;
 	int next;
-	bool given[OPTION_COUNT];
+	bool given[ARY_OPTION_COUNT];
 	struct ary_config *config;
 };
 
 const struct ary_option *ary_options(size_t *count_out)
 {
-	*count_out = OPTION_COUNT;
+	*count_out = ARY_OPTION_COUNT;
 	return options;
 }
 
@@ -113,7 +111,7 @@ static enum ary_status find_option(unsigned commands, const char *name, size_t s
 {
 	const struct ary_option *of_others = NULL;
 
-	for (size_t i = 0; i < OPTION_COUNT; i++) {
+	for (size_t i = 0; i < ARY_OPTION_COUNT; i++) {
 		if (!flag_matches(&options[i], name, size))
 			continue;
 		if (options[i].commands & commands) {
@@ -197,13 +195,13 @@ static const char *variable_of(const struct ary_option *option, char name[ARY_OP
 	return text != NULL && *text ? text : NULL;
 }
 
-/* The index of option --FLAG of the reader's command. OPTION_COUNT: it has none. */
+/* The index of option --FLAG of the reader's command. ARY_OPTION_COUNT: it has none. */
 static size_t option_of(const struct reader *reader, const char *flag)
 {
-	for (size_t i = 0; i < OPTION_COUNT; i++)
+	for (size_t i = 0; i < ARY_OPTION_COUNT; i++)
 		if (options[i].commands & reader->command && strcmp(options[i].flag, flag) == 0)
 			return i;
-	return OPTION_COUNT;
+	return ARY_OPTION_COUNT;
 }
 
 /* The bit of the options that have no effect, because the command works on a server or on a
@@ -220,7 +218,7 @@ static enum ary_status check_flags(const struct reader *reader, struct ary_error
 {
 	const char *what = reader->config->on_server ? "server" : "directory";
 
-	for (size_t i = 0; i < OPTION_COUNT; i++) {
+	for (size_t i = 0; i < ARY_OPTION_COUNT; i++) {
 		if (reader->given[i] && options[i].commands & beside_the_point(reader))
 			return ary_fail(err, ARY_INVALID, "--%s means nothing to a %s",
 					options[i].flag, what);
@@ -237,7 +235,7 @@ static enum ary_status choose_store(struct reader *reader, struct ary_error *err
 	size_t server = option_of(reader, "server");
 	size_t dir = option_of(reader, "dir");
 
-	if (server == OPTION_COUNT || dir == OPTION_COUNT)
+	if (server == ARY_OPTION_COUNT || dir == ARY_OPTION_COUNT)
 		return ARY_OK;
 	if (reader->given[server] && reader->given[dir])
 		return ary_fail(err, ARY_INVALID, "--dir and --server exclude each other");
@@ -252,16 +250,18 @@ static enum ary_status fill_rest(struct reader *reader, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
-	for (size_t i = 0; i < OPTION_COUNT && status == ARY_OK; i++) {
+	for (size_t i = 0; i < ARY_OPTION_COUNT && status == ARY_OK; i++) {
 		const struct ary_option *option = &options[i];
 		char name[ARY_OPTION_TEXT_BYTES] = "";
 		const char *text = NULL;
 
+		reader->config->is_set[i] = reader->given[i];
 		if (reader->given[i])
 			continue;
 		if (option->commands & reader->command &&
 		    !(option->commands & beside_the_point(reader)))
 			text = variable_of(option, name);
+		reader->config->is_set[i] = text != NULL;
 		if (text == NULL)
 			text = option->fallback;
 		if (*text || (option->kind != ARY_KIND_URL && option->kind != ARY_KIND_ADDRESS))

@@ -95,12 +95,21 @@ typedef enum ary_diag_level ary_field_LEVEL;
 typedef struct ary_address ary_field_ADDRESS;
 typedef uint64_t ary_field_CHANGE;
 
+/* The numbers of the rows of config.def. */
+enum ary_option_id {
+#define OPTION(field, flag, kind, argument, fallback, min, max, commands, help) ARY_OPTION_##field,
+#include "app/config.def"
+#undef OPTION
+	ARY_OPTION_COUNT
+};
+
 struct ary_config {
 #define OPTION(field, flag, kind, argument, fallback, min, max, commands, help) \
 	ary_field_##kind field;
 #include "app/config.def"
 #undef OPTION
-	bool help;		/* --help or -h was given: later words, variables and
+	bool is_set[ARY_OPTION_COUNT]; /* by a flag or a variable */
+	bool help;		       /* --help or -h was given: later words, variables and
 				   * defaults are ignored */
 	bool on_server;		/* a command of ARY_FOR_DATA works on `server`, not on `dir` */
 	const char **arguments; /* the words that are not options; the array is owned, the

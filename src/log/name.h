@@ -20,6 +20,7 @@
 #define ARY_NAME_CHECKPOINT "CHECKPOINT" /* of earlier versions; a start removes it */
 #define ARY_NAME_NODE "NODE"
 #define ARY_NAME_TERM "TERM"
+#define ARY_NAME_OPTIONS "OPTIONS"
 #define ARY_NAME_KEPT "KEPT"
 #define ARY_NAME_KEPT_TEMPORARY "KEPT.tmp"
 

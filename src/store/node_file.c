@@ -3,69 +3,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "base/check.h"
 #include "base/number.h"
 #include "log/name.h"
 #include "log/record.h"
-
-enum { FILE_BYTES_MAX = 512 };
-
-/* ---- Files of one line ---- */
-
-/* Replaces file NAME by one with LINE, of which PRINTED bytes are an object without its last
- * brace. */
-static enum ary_status replace(struct ary_dir *root, const char *name, char line[FILE_BYTES_MAX],
-			       int printed, struct ary_error *err)
-{
-	uint8_t *end = (uint8_t *)line + printed;
-	size_t size = (size_t)printed + ARY_RECORD_TRAILER_BYTES;
-	char temporary[ARY_NAME_BYTES];
-	struct ary_file *file;
-	size_t written;
-
-	ARY_CHECK(printed > 0 && size < FILE_BYTES_MAX);
-	(void)ary_record_put_trailer(end, (uint8_t *)line);
-	snprintf(temporary, sizeof(temporary), "%s.tmp", name);
-	/* A process that was killed may have left one. */
-	enum ary_status status = ary_dir_unlink(root, temporary, err);
-	if (status == ARY_OK || status == ARY_NOT_FOUND)
-		status = ary_file_open(root, temporary, ARY_OPEN_CREATE_NEW, &file, err);
-	if (status != ARY_OK)
-		return status;
-	status = ary_file_write_at(file, 0, line, size, &written, err);
-	if (status == ARY_OK)
-		status = ary_file_sync(file, err);
-	enum ary_status closed = ary_file_close(file, status == ARY_OK ? err : NULL);
-	if (status == ARY_OK)
-		status = closed;
-	if (status == ARY_OK)
-		status = ary_dir_rename(root, temporary, name, err);
-	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
-}
-
-/* Reads file NAME. *SIZE_OUT 0: there is none. */
-static enum ary_status read_file(struct ary_dir *root, const char *name,
-				 uint8_t out[FILE_BYTES_MAX], size_t *size_out,
-				 struct ary_error *err)
-{
-	struct ary_file *file;
-
-	*size_out = 0;
-	enum ary_status status = ary_file_open(root, name, ARY_OPEN_READ, &file, err);
-	if (status == ARY_NOT_FOUND)
-		return ARY_OK;
-	if (status != ARY_OK)
-		return status;
-	status = ary_file_read_at(file, 0, out, FILE_BYTES_MAX, size_out, err);
-	(void)ary_file_close(file, NULL);
-	if (status == ARY_OK && *size_out == 0)
-		return ary_fail(err, ARY_CORRUPT, "it is empty");
-	if (status == ARY_OK && !ary_record_intact((struct ary_bytes){out, *size_out}))
-		return ary_fail(err, ARY_CORRUPT, "the checksum does not match");
-	return status;
-}
+#include "store/small_file.h"
 
 /* Says what a person can do if file NAME cannot be used. */
 static enum ary_status explain(enum ary_status status, const char *name, struct ary_error *err)
@@ -79,29 +21,12 @@ static enum ary_status explain(enum ary_status status, const char *name, struct 
 			      name);
 }
 
-/* Finds the member NAME of LINE, whose checksum is right. No version writes a name twice, or in a
- * string. */
-static bool find(struct ary_bytes line, const char *name, struct ary_bytes *out)
-{
-	char quoted[32];
-	size_t size = (size_t)snprintf(quoted, sizeof(quoted), "\"%s\":", name);
-	const uint8_t *end = line.data + line.size;
-	const uint8_t *start = memmem(line.data, line.size, quoted, size);
-
-	if (start == NULL)
-		return false;
-	start += size;
-	*out = (struct ary_bytes){start, 0};
-	while (start + out->size < end && strchr(",}", start[out->size]) == NULL)
-		out->size++;
-	return memmem(start, (size_t)(end - start), quoted, size) == NULL;
-}
-
 static bool is_true(struct ary_bytes line, const char *name)
 {
 	struct ary_bytes value;
 
-	return find(line, name, &value) && ary_bytes_equal(value, ary_bytes_of("true"));
+	return ary_small_file_find(line, name, &value) &&
+	       ary_bytes_equal(value, ary_bytes_of("true"));
 }
 
 /* Reads the member NAME, a number of at least MIN. */
@@ -110,7 +35,7 @@ static enum ary_status read_number(struct ary_bytes line, const char *name, uint
 {
 	struct ary_bytes value;
 
-	if (find(line, name, &value) && ary_parse_u64(value, out) && *out >= min &&
+	if (ary_small_file_find(line, name, &value) && ary_parse_u64(value, out) && *out >= min &&
 	    *out <= ARY_SEQ_MAX)
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT, "%s is missing, or not such a number", name);
@@ -121,14 +46,14 @@ static enum ary_status read_number(struct ary_bytes line, const char *name, uint
 enum ary_status ary_node_write(struct ary_dir *root, const struct ary_node *node,
 			       struct ary_error *err)
 {
-	char line[FILE_BYTES_MAX];
+	char line[ARY_SMALL_FILE_BYTES_MAX];
 	int printed = snprintf(line, sizeof(line),
 			       "{\"node\":%" PRIu64 ",\"cluster\":%" PRIu64
 			       ",\"copying\":%s,\"own\":%s,\"lost\":%" PRIu64 ",\"store\":%" PRIu64,
 			       node->id, node->cluster, node->is_copying ? "true" : "false",
 			       node->has_own ? "true" : "false", node->lost, node->store);
 
-	return replace(root, ARY_NAME_NODE, line, printed, err);
+	return ary_small_file_replace(root, ARY_NAME_NODE, line, printed, err);
 }
 
 static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, struct ary_error *err)
@@ -143,9 +68,9 @@ static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, st
 	if (status == ARY_OK)
 		status = read_number(line, "cluster", 0, &node.cluster, err);
 	/* Earlier versions write none of `own`, `lost` and `store`. */
-	if (status == ARY_OK && find(line, "lost", &value))
+	if (status == ARY_OK && ary_small_file_find(line, "lost", &value))
 		status = read_number(line, "lost", 0, &node.lost, err);
-	if (status == ARY_OK && find(line, "store", &value))
+	if (status == ARY_OK && ary_small_file_find(line, "store", &value))
 		status = read_number(line, "store", 0, &node.store, err);
 	if (status == ARY_OK)
 		*out = node;
@@ -154,11 +79,11 @@ static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, st
 
 enum ary_status ary_node_read(struct ary_dir *root, struct ary_node *out, struct ary_error *err)
 {
-	uint8_t bytes[FILE_BYTES_MAX];
+	uint8_t bytes[ARY_SMALL_FILE_BYTES_MAX];
 	size_t size;
 
 	*out = (struct ary_node){0};
-	enum ary_status status = read_file(root, ARY_NAME_NODE, bytes, &size, err);
+	enum ary_status status = ary_small_file_read(root, ARY_NAME_NODE, bytes, &size, err);
 	if (status == ARY_OK && size > 0)
 		status = read_node((struct ary_bytes){bytes, size}, out, err);
 	return explain(status, ARY_NAME_NODE, err);
@@ -181,11 +106,11 @@ enum ary_status ary_node_draw_id(struct ary_env *env, uint64_t *out, struct ary_
 enum ary_status ary_vote_write(struct ary_dir *root, const struct ary_vote *vote,
 			       struct ary_error *err)
 {
-	char line[FILE_BYTES_MAX];
+	char line[ARY_SMALL_FILE_BYTES_MAX];
 	int printed = snprintf(line, sizeof(line), "{\"term\":%" PRIu64 ",\"vote\":%" PRIu64,
 			       vote->term, vote->member);
 
-	return replace(root, ARY_NAME_TERM, line, printed, err);
+	return ary_small_file_replace(root, ARY_NAME_TERM, line, printed, err);
 }
 
 static enum ary_status read_vote(struct ary_bytes line, struct ary_vote *out, struct ary_error *err)
@@ -202,7 +127,7 @@ static enum ary_status read_vote(struct ary_bytes line, struct ary_vote *out, st
 
 enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vote *out, struct ary_error *err)
 {
-	uint8_t bytes[FILE_BYTES_MAX];
+	uint8_t bytes[ARY_SMALL_FILE_BYTES_MAX];
 	size_t size = 0;
 
 	*out = (struct ary_vote){0};
@@ -210,7 +135,7 @@ enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vote *out, struct
 	 * This one tells the others what it reads, so no power failure may take it back. */
 	enum ary_status status = ary_dir_sync_if_able(root, err);
 	if (status == ARY_OK)
-		status = read_file(root, ARY_NAME_TERM, bytes, &size, err);
+		status = ary_small_file_read(root, ARY_NAME_TERM, bytes, &size, err);
 	if (status == ARY_OK && size > 0)
 		status = read_vote((struct ary_bytes){bytes, size}, out, err);
 	return explain(status, ARY_NAME_TERM, err);

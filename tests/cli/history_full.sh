@@ -71,7 +71,7 @@ is_empty() {
 	[ "$(history_bytes)" -eq 0 ]
 }
 check "they are gone" wait_for is_empty
-check "with a warning" wait_for grep -q 'event=history_dropped_early reason=free_space' "$work/serve"
+check "with a warning" wait_for grep -q 'history_dropped_early reason=free_space' serve
 check "writes go on" wait_for put new 201 204
 check "a delete is taken then, too" remove other2
 check "the server knows since when it knows everything" \
