@@ -774,6 +774,7 @@ paths:
         With `lock` this takes the lock of the key: 200 with its description, or 423 with the text of the one who has it.
         The text that you send says who you are. It is the value of the key with `.lock` at its end, and `ttl` makes it
         expire. A key that ends so is itself the lock. Conditions get 400 `bad-condition`.
+        The metadata `aryavarth-lock` marks the value as a lock. A PUT without `lock` over a lock keeps that mark.
       parameters:
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/TtlField'

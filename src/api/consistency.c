@@ -5,7 +5,7 @@
 
 #include "api/access.h"
 #include "api/api_private.h"
-#include "api/condition.h"
+#include "api/kv_pin.h"
 #include "api/problem.h"
 #include "api/respond.h"
 #include "api/route.h"
@@ -39,13 +39,6 @@ static enum ary_step read_parameter(struct ary_call *call, bool *is_stale)
 	return step;
 }
 
-/* Whether CALL is a write that depends on a date. */
-static bool compares_date(struct ary_api *api, const struct ary_call *call)
-{
-	return ary_call_has(call, ARY_FIELD_IF_UNMODIFIED_SINCE) &&
-	       ary_conditions_need_time(call, ary_wall_ms(api->options.env));
-}
-
 /* Whether CALL wants the changes after one that this machine does not have yet. Then it waits until
  * this one is as far as the others. */
 static bool is_ahead(struct ary_api *api, const struct ary_call *call)
@@ -69,7 +62,7 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 	/* A kept reply has the Aryavarth-Seq of an earlier moment. */
 	call->find_kept = NULL;
 	call->is_confirming = action->reads_first ? !is_stale || is_ahead(api, call)
-						  : compares_date(api, call);
+						  : ary_pin_is_needed(api, call);
 	/* The answer mostly comes sooner than a commit. */
 	call->is_brief = call->is_confirming;
 	return call->is_confirming ? ARY_STEP_PARK : ARY_STEP_GO_ON;

@@ -4,7 +4,7 @@
  * one machine there is nothing to wait for.
  *
  * The machine that leads decides about writes and their conditions, so they need not wait. Only a
- * date (If-Unmodified-Since) is compared here, with the value that this machine has. */
+ * write that depends on what a value holds reads first (kv_pin.h). */
 #ifndef ARY_API_CONSISTENCY_H
 #define ARY_API_CONSISTENCY_H
 

@@ -4,10 +4,10 @@
 #include "api/access.h"
 #include "api/api_private.h"
 #include "api/condition.h"
-#include "api/consistency.h"
 #include "api/digest.h"
 #include "api/form.h"
 #include "api/host.h"
+#include "api/kv_pin.h"
 #include "api/kv_upload.h"
 #include "api/media.h"
 #include "api/prefer.h"
@@ -329,10 +329,6 @@ enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
  * without the origin in them. */
 enum { FIXED_HEADER_BYTES = 512 };
 
-/* How often a write may be tied to the present value. It is tied again if another write has changed
- * the value in the meantime. */
-enum { PINS_MAX = 16 };
-
 /* Notes that the body may come in pieces. If it is announced as longer than one piece, the store
  * must accept writes already. */
 static enum ary_step check_pieces(struct ary_api *api, struct ary_call *call)
@@ -393,53 +389,6 @@ bool ary_kv_reserve_headers(struct ary_call *call)
 			       FIXED_HEADER_BYTES + location_bytes + origin_bytes);
 }
 
-/* Ties a write that depends on a date (RFC 9110 section 13.1.4) to the present value, for which the
- * date was checked. The commit thread knows only the seqs of values, and must not read. If there is
- * no value, the date does not count, and there must still be none at the commit. RESPOND: the
- * condition does not hold. */
-static enum ary_step pin(struct ary_api *api, struct ary_call *call)
-{
-	uint64_t now_ms = ary_wall_ms(api->options.env);
-	struct ary_write *write = &call->write;
-	struct ary_value value;
-	struct ary_error err;
-	enum ary_status status = ary_store_get(ary_api_store(api), call->tail, &value, &err);
-	enum ary_verdict verdict;
-
-	call->pins++;
-	if (status == ARY_NOT_FOUND) {
-		write->if_match = (struct ary_match_set){.kind = ARY_MATCH_NONE};
-		write->if_none_match = (struct ary_match_set){.kind = ARY_MATCH_ANY};
-		return ARY_STEP_PARK;
-	}
-	if (status != ARY_OK)
-		return ary_problem_respond_status(call, status, &err);
-	verdict = ary_conditions_judge(call, value.seq, value.time_ms, now_ms);
-	call->pinned_seq = value.seq;
-	ary_value_release(&value);
-	if (verdict != ARY_VERDICT_GO_ON)
-		return ary_conditions_fail(call, call->pinned_seq);
-	write->if_match = (struct ary_match_set){
-		.kind = ARY_MATCH_LIST,
-		.seqs = &call->pinned_seq,
-		.count = 1,
-	};
-	write->if_none_match = (struct ary_match_set){.kind = ARY_MATCH_NONE};
-	return ARY_STEP_PARK;
-}
-
-/* Whether the write of CALL was refused only because the value had changed since it was tied to it.
- * In that case checks the date against the new value, and ties the write to that one, unless the
- * check has already composed a response. */
-static bool goes_again(struct ary_api *api, struct ary_call *call)
-{
-	if (call->pins == 0 || call->pins >= PINS_MAX || call->write.status != ARY_CONFLICT)
-		return false;
-	if (!ary_consistency_renew(api, call))
-		(void)pin(api, call);
-	return true;
-}
-
 /* Fills CALL's write, an OP, from its head. PARK: it can be launched. */
 static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ary_write_op op)
 {
@@ -453,10 +402,9 @@ static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ar
 	call->write.done = wake;
 	call->write.context = call;
 	call->is_brief = true;
-	if (ary_call_has_any(call, ARY_FIELD_BIT(ARY_FIELD_IF_UNMODIFIED_SINCE)) &&
-	    ary_conditions_need_time(call, ary_wall_ms(api->options.env)))
-		return pin(api, call);
-	return ARY_STEP_PARK;
+	if (call->is_lock && op == ARY_WRITE_SET)
+		return ary_pin_mark(call, ary_buf_view(&call->meta));
+	return ary_pin_begin(api, call);
 }
 
 static enum ary_step put(struct ary_api *api, struct ary_call *call)
@@ -568,7 +516,7 @@ void ary_kv_finish_put(struct ary_api *api, struct ary_call *call)
 		finish_last_piece(api, call);
 		return;
 	}
-	if (goes_again(api, call) || respond_failed(call))
+	if (ary_pin_again(api, call) || respond_failed(call))
 		return;
 	call->response.status = call->is_lock ? 200 : call->write.replaced ? 204 : 201;
 	ary_response_add_etag(&call->response, call->write.seq);
@@ -581,7 +529,7 @@ void ary_kv_finish_put(struct ary_api *api, struct ary_call *call)
 
 void ary_kv_finish_delete(struct ary_api *api, struct ary_call *call)
 {
-	if (goes_again(api, call) || respond_failed(call))
+	if (ary_pin_again(api, call) || respond_failed(call))
 		return;
 	call->response.status = 204;
 	ary_durability_tell(call);

@@ -2,7 +2,6 @@
 #include "api/kv_lock.h"
 
 #include <jansson.h>
-#include <string.h>
 
 #include "api/api_private.h"
 #include "api/condition.h"
@@ -12,6 +11,7 @@
 #include "api/route.h"
 #include "api/target.h"
 #include "log/fields.h"
+#include "log/lock_mark.h"
 
 enum {
 	/* How often a lock is tried again that others take and give back meanwhile. */
@@ -209,11 +209,10 @@ static const struct ary_action release_action = {
 /* Makes KEY.lock the key of CALL, unless its key is a lock already. False: no memory. */
 static bool take_key(struct ary_call *call)
 {
-	const struct ary_bytes suffix = ary_bytes_of(".lock");
+	const struct ary_bytes suffix = ary_bytes_of(ARY_LOCK_SUFFIX);
 	struct ary_bytes key = call->tail;
 
-	if (key.size >= suffix.size &&
-	    memcmp(key.data + key.size - suffix.size, suffix.data, suffix.size) == 0)
+	if (ary_lock_mark_fits(key))
 		return true;
 	/* A key that came in base64 is there already. */
 	if ((call->key.size == 0 && !ary_buf_append(&call->key, key)) ||

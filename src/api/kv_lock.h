@@ -3,7 +3,8 @@
  *
  * The lock is the value of the key KEY.lock: a text that says who has it. So KEY itself is neither
  * read nor changed, and a lock can expire, be read, listed and followed like any other value. If
- * KEY ends with `.lock`, it is the lock.
+ * KEY ends with `.lock`, it is the lock. A mark in its metadata tells a lock from an ordinary value
+ * (log/lock_mark.h).
  *
  * This is what Terraform needs to lock its state: 200 if it worked, and otherwise 423 with the text
  * of the one who has the lock. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/api_private.h"
 #include "lib/api_fixture.h"
 #include "lib/test.h"
 
@@ -123,6 +124,68 @@ TEST(a_long_text_gives_nothing_back)
 	api_request_release(&request);
 }
 
+/* ---- The mark ---- */
+
+static bool is_marked(struct api_fixture *fixture, const char *target)
+{
+	struct api_request request;
+
+	api_request_init(&request, "GET", target);
+	assert_int_equal(api_request_send(fixture, &request), 200);
+	bool has_mark = api_request_field(&request, "Aryavarth-Meta-aryavarth-lock") != NULL;
+	api_request_release(&request);
+	return has_mark;
+}
+
+/* Sends a PUT to TARGET with the header NAME. */
+static unsigned put_with(struct api_fixture *fixture, const char *target, const char *name,
+			 const char *value)
+{
+	struct api_request request;
+
+	api_request_init(&request, "PUT", target);
+	api_request_header(&request, name, value);
+	api_request_body(&request, ary_bytes_of("me"));
+	unsigned status = api_request_send(fixture, &request);
+	api_request_release(&request);
+	return status;
+}
+
+TEST(a_put_over_a_lock_keeps_its_mark)
+{
+	char etag[32];
+
+	expect(*state, "PUT /keys/a?lock", "me", 200, "\"meta\":{\"aryavarth-lock\":\"1\"}");
+	expect(*state, "PUT /keys/a.lock", "me", 204, "");
+	assert_true(is_marked(*state, "/keys/a.lock"));
+	(void)snprintf(etag, sizeof(etag), "\"%llu\"",
+		       (unsigned long long)ary_store_seq_of(((struct api_fixture *)*state)->store,
+							    ary_bytes_of("a.lock")));
+	assert_int_equal(put_with(*state, "/keys/a.lock", "If-Match", etag), 204);
+	assert_int_equal(put_with(*state, "/keys/a.lock", "If-Match", etag), 412);
+	assert_int_equal(put_with(*state, "/keys/a.lock", "If-None-Match", "*"), 412);
+	assert_true(is_marked(*state, "/keys/a.lock"));
+	/* A client may send back the metadata that it has read. */
+	assert_int_equal(put_with(*state, "/keys/a.lock", "Aryavarth-Meta-Aryavarth-Lock", "1"), 204);
+	expect(*state, "DELETE /keys/a?lock", "me", 200, "{\"deleted\":1}");
+	assert_int_equal(put_with(*state, "/keys/a.lock", "If-Match", "*"), 412);
+	expect(*state, "PUT /keys/a.lock", "a file", 201, "");
+	expect(*state, "PUT /keys/a.lock", "a file", 204, "");
+	assert_false(is_marked(*state, "/keys/a.lock"));
+}
+
+TEST(metadata_must_leave_room_for_the_mark)
+{
+	struct api_fixture *fixture = *state;
+	static char text[4080];
+
+	memset(text, 'x', sizeof(text) - 1);
+	fixture->api->options.header_bytes_max = 8192;
+	assert_int_equal(put_with(fixture, "/keys/a", "Aryavarth-Meta-A", text), 201);
+	assert_int_equal(put_with(fixture, "/keys/a?lock", "Aryavarth-Meta-A", text), 431);
+	expect(fixture, "GET /keys/a.lock", NULL, 404, "");
+}
+
 /* ---- Others at the same time ---- */
 
 struct rival {
@@ -144,12 +207,12 @@ static void interfere(void *context)
 			 200);
 }
 
-static unsigned race(struct rival *rival, const char *method, const char *body)
+static unsigned race(struct rival *rival, const char *method, const char *target, const char *body)
 {
 	struct api_request request;
 	unsigned status;
 
-	api_request_init(&request, method, "/keys/a?lock");
+	api_request_init(&request, method, target);
 	api_request_body(&request, ary_bytes_of(body));
 	request.before_launch = interfere;
 	request.before_launch_context = rival;
@@ -162,10 +225,39 @@ TEST(a_race_has_one_winner)
 {
 	struct rival rival = {.fixture = *state, .method = "PUT", .body = "rival", .left = 1};
 
-	assert_int_equal(race(&rival, "PUT", "me"), 423);
+	assert_int_equal(race(&rival, "PUT", "/keys/a?lock", "me"), 423);
 	expect(*state, "GET /keys/a.lock", NULL, 200, "rival");
 	/* It is given back while its holder gives it back, too. */
 	rival = (struct rival){.fixture = *state, .method = "DELETE", .body = "rival", .left = 1};
-	assert_int_equal(race(&rival, "DELETE", "rival"), 200);
+	assert_int_equal(race(&rival, "DELETE", "/keys/a?lock", "rival"), 200);
 	expect(*state, "GET /keys/a.lock", NULL, 404, "");
+}
+
+TEST(the_mark_is_that_of_the_value_at_the_commit)
+{
+	struct rival rival = {.fixture = *state, .method = "PUT", .body = "rival", .left = 1};
+
+	assert_int_equal(race(&rival, "PUT", "/keys/a.lock", "me"), 204);
+	assert_true(is_marked(*state, "/keys/a.lock"));
+	rival = (struct rival){.fixture = *state, .method = "DELETE", .left = 1};
+	assert_int_equal(race(&rival, "PUT", "/keys/a.lock", "a file"), 201);
+	assert_false(is_marked(*state, "/keys/a.lock"));
+}
+
+static void write_the_file(void *context)
+{
+	assert_in_range(api_put(context, "/keys/Gemfile.lock", "theirs"), 201, 204);
+}
+
+TEST(a_busy_file_whose_name_ends_with_lock_is_written)
+{
+	struct api_request request;
+
+	api_request_init(&request, "PUT", "/keys/Gemfile.lock");
+	api_request_body(&request, ary_bytes_of("mine"));
+	request.before_launch = write_the_file;
+	request.before_launch_context = *state;
+	assert_int_equal(api_request_send(*state, &request), 204);
+	api_request_release(&request);
+	expect(*state, "GET /keys/Gemfile.lock", NULL, 200, "mine");
 }

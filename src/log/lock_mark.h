@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* The mark that tells a lock (api/kv_lock.h) from an ordinary value such as Gemfile.lock.
+ *
+ * A lock is a value whose key ends with `.lock`, and whose metadata has the name `aryavarth-lock`.
+ * Backups, moves and replication carry the mark like any other metadata.
+ *
+ * Threads: any. */
+#ifndef ARY_LOG_LOCK_MARK_H
+#define ARY_LOG_LOCK_MARK_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+#include "base/status.h"
+
+#define ARY_LOCK_SUFFIX ".lock"
+
+/* Whether KEY can be that of a lock. */
+bool ary_lock_mark_fits(struct ary_bytes key);
+
+/* Whether the value of KEY with the metadata META (log/meta.h) is marked as a lock. */
+bool ary_lock_mark_is_on(struct ary_bytes key, struct ary_bytes meta);
+
+/* Makes OUT a copy of META that has the mark. TOO_LARGE: META has no room for it. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_lock_mark_add(struct ary_bytes meta, struct ary_buf *out,
+						 struct ary_error *err);
+
+#endif
