@@ -1243,6 +1243,7 @@ paths:
 
         **To undo an accident,** get the lines of `undo`, and POST them to `/changes`. There is a line for each key that is
         not as it was. `if_seq` in it says what the key has now, so a key that somebody writes meanwhile stays as it is.
+        A key that is a lock, or was one at that time, has no line.
         With `at` the reply has a `Set` for each key of that time, which restores them on a new server. Both need the right
         `write`. `at` takes no other parameter than `prefix` and `consistency`; `undo` also takes `limit` and `next`.
 

@@ -9,6 +9,7 @@
 #include "base/number.h"
 #include "log/change.h"
 #include "log/feed_line.h"
+#include "log/lock_mark.h"
 #include "store/feed.h"
 #include "store/identity.h"
 #include "store/past_keys.h"
@@ -286,8 +287,16 @@ static enum ary_status read_then(struct ary_past_changes *changes, struct ary_er
 	return status;
 }
 
+/* Whether `key` is a lock, or was one at the moment. NOW is its present value, or NULL. */
+static bool is_lock(const struct ary_past_changes *changes, const struct ary_value *now)
+{
+	struct ary_bytes key = ary_buf_view(&changes->key);
+	return (now != NULL && ary_lock_mark_is_on(key, now->about.meta)) ||
+	       (changes->has_value && ary_lock_mark_is_on(key, changes->value.about.meta));
+}
+
 /* Finds out what `key` has now, and whether that is what it had then. *SEQ_OUT 0: it has
- * nothing. */
+ * nothing. A lock counts as unchanged, because it says who is at work now. */
 static enum ary_status compare_now(struct ary_past_changes *changes, const struct ary_entry *now,
 				   uint64_t *seq_out, bool *same_out, struct ary_error *err)
 {
@@ -296,13 +305,14 @@ static enum ary_status compare_now(struct ary_past_changes *changes, const struc
 	enum ary_status status =
 		read_value(changes->files, now, ary_clock_now_ms(changes->store), &value, err);
 	*seq_out = 0;
-	*same_out = !changes->has_value;
+	*same_out = !changes->has_value || is_lock(changes, NULL);
 	if (status != ARY_OK)
 		return status == ARY_NOT_FOUND ? ARY_OK : status;
 	*seq_out = value.seq;
 	*same_out = changes->has_value && is_same_about(&value.about, &changes->value.about);
 	if (*same_out)
 		status = compare_bytes(&value, &changes->value, same_out, err);
+	*same_out = *same_out || is_lock(changes, &value);
 	ary_value_release(&value);
 	return status;
 }

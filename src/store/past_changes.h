@@ -4,7 +4,8 @@
  *
  * The way back has a line for each key that is not as it was: a Set with the value of that time, or
  * an Rm. `if_seq` in it is the change that the key had when the reading began, or 0 if it had no
- * value. So a line does nothing if somebody has written its key since.
+ * value. So a line does nothing if somebody has written its key since. Locks (log/lock_mark.h)
+ * are left out.
  *
  * The whole state is read in two steps, while others write. First come the values that have not
  * changed since that time, in the order of the log. Then come those of the keys that have changed
