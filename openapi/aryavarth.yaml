@@ -200,6 +200,9 @@ x-problems:
   lives-elsewhere:
     status: 409
     title: Lives elsewhere
+  not-a-lock:
+    status: 409
+    title: Not a lock
   past-not-kept:
     status: 410
     title: Past not kept
@@ -868,6 +871,9 @@ paths:
         With `lock` this gives back the lock of the key: 200, also if there is none any more. The body must be the text
         with which it was taken, or a JSON object with the same `ID`; otherwise the reply is 423 with the text of the one
         who has it. Without a body the lock is removed whoever has it.
+
+        A value without the metadata `aryavarth-lock` counts as a lock only if its text is the one sent, it has a TTL, or
+        it is a JSON object with an `ID`. Any other value stays, and the reply is 409 `not-a-lock`.
       parameters:
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -875,6 +881,26 @@ paths:
         - $ref: '#/components/parameters/Lock'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/AryavarthDurability'
+      requestBody:
+        required: false
+        description: |
+          Only with `lock`: the text of the holder, up to 64 KiB. Without `lock`, a body gets 400 `unexpected-body`.
+        content:
+          text/plain:
+            schema:
+              type: string
+            examples:
+              text:
+                summary: The text with which the lock was taken
+                value: me
+          '*/*':
+            schema:
+              type: string
+              format: binary
+            examples:
+              text:
+                summary: The text with which the lock was taken
+                value: me
       responses:
         '200':
           $ref: '#/components/responses/Removed'
@@ -888,6 +914,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '404':
           $ref: '#/components/responses/KeyNotFound'
+        '409':
+          $ref: '#/components/responses/NotALock'
         '412':
           $ref: '#/components/responses/PreconditionFailed'
         '413':
@@ -1145,6 +1173,26 @@ paths:
         - $ref: '#/components/parameters/Lock'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/AryavarthDurability'
+      requestBody:
+        required: false
+        description: |
+          Only with `lock`: the text of the holder, up to 64 KiB. Without `lock`, a body gets 400 `unexpected-body`.
+        content:
+          text/plain:
+            schema:
+              type: string
+            examples:
+              text:
+                summary: The text with which the lock was taken
+                value: me
+          '*/*':
+            schema:
+              type: string
+              format: binary
+            examples:
+              text:
+                summary: The text with which the lock was taken
+                value: me
       responses:
         '200':
           $ref: '#/components/responses/Removed'
@@ -1158,6 +1206,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '404':
           $ref: '#/components/responses/KeyNotFound'
+        '409':
+          $ref: '#/components/responses/NotALock'
         '412':
           $ref: '#/components/responses/PreconditionFailed'
         '413':
@@ -6178,6 +6228,40 @@ components:
                 title: Not copied
                 status: 409
                 detail: "'photos/' has changed up to 350240, and the copy has changes up to 350233"
+    NotALock:
+      description: With `lock`, the key with `.lock` at its end has an ordinary value. Nothing was removed.
+      x-problems:
+        - not-a-lock
+      headers:
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/Problem'
+          examples:
+            not-a-lock:
+              value:
+                type: /problems/not-a-lock
+                title: Not a lock
+                status: 409
+                key: Gemfile.lock
     LivesElsewhere:
       description: The keys live in several stores, which `detail` names. Nothing was done.
       x-problems:

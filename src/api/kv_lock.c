@@ -1,24 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/kv_lock.h"
 
-#include <jansson.h>
-
 #include "api/api_private.h"
 #include "api/condition.h"
 #include "api/consistency.h"
+#include "api/kv_pin.h"
+#include "api/lock_holder.h"
 #include "api/problem.h"
 #include "api/respond.h"
 #include "api/route.h"
 #include "api/target.h"
-#include "log/fields.h"
 #include "log/lock_mark.h"
 
-enum {
-	/* How often a lock is tried again that others take and give back meanwhile. */
-	TRIES_MAX = 16,
-	/* A client that gives back a lock sends at most so much of a text. */
-	TEXT_BYTES_MAX = 64 * 1024,
-};
+/* How often a lock is tried again that others take and give back meanwhile. */
+enum { TRIES_MAX = 16 };
 
 /* ---- Both methods ---- */
 
@@ -28,13 +23,21 @@ static enum ary_step refuse_conditions(struct ary_call *call)
 }
 
 /* Responds with 423 and VALUE (taken), the text of the one who has the lock. */
-static void respond_locked(struct ary_call *call, const struct ary_value *value)
+static enum ary_step respond_locked(struct ary_call *call, const struct ary_value *value)
 {
 	call->response.status = 423;
 	ary_response_add_etag(&call->response, value->seq);
 	ary_response_constant(&call->response, "Cache-Control", "no-store");
 	ary_response_add_path(call, "Content-Location", false);
 	ary_kv_set_body(&call->response, value);
+	return ARY_STEP_RESPOND;
+}
+
+/* Lets the write of CALL happen only while the lock has the revision SEQ; 0: it is free. */
+static void pin(struct ary_call *call, uint64_t seq)
+{
+	call->pinned_seq = seq;
+	ary_pin_to(&call->write, &call->pinned_seq);
 }
 
 /* Whether CALL may go on, although others were faster. RESPOND: they were too often. */
@@ -71,7 +74,7 @@ static void tell_holder(struct ary_api *api, struct ary_call *call)
 	enum ary_status status = ary_store_get(ary_api_store(api), call->tail, &value, &err);
 
 	if (status == ARY_OK)
-		respond_locked(call, &value);
+		(void)respond_locked(call, &value);
 	else if (status != ARY_NOT_FOUND)
 		(void)ary_problem_respond_status(call, status, &err);
 	else
@@ -95,29 +98,6 @@ static enum ary_step check_release(struct ary_api *api, struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? ary_kv_check_delete(api, call) : step;
 }
 
-/* Whether both texts are JSON objects with the same ID, as Terraform writes them. */
-static bool has_same_id(struct ary_bytes a, struct ary_bytes b)
-{
-	json_t *first = ary_fields_load(a, 0, NULL);
-	json_t *second = ary_fields_load(b, 0, NULL);
-	const json_t *id = json_object_get(first, "ID");
-	bool is_same = json_is_string(id) && json_equal(id, json_object_get(second, "ID"));
-
-	json_decref(first);
-	json_decref(second);
-	return is_same;
-}
-
-/* Whether CALL may give back the lock with the text of VALUE. `terraform force-unlock` sends no
- * text, and means whoever has it. */
-static bool is_own(const struct ary_call *call, const struct ary_value *value)
-{
-	struct ary_bytes text = ary_buf_view(&call->body);
-
-	return text.size == 0 || ary_bytes_equal(text, value->value) ||
-	       (value->size <= TEXT_BYTES_MAX && has_same_id(text, value->value));
-}
-
 /* Allocates no memory, because the lock may have been removed. */
 static enum ary_step respond_released(struct ary_call *call, const char *body)
 {
@@ -132,29 +112,30 @@ static enum ary_step respond_released(struct ary_call *call, const char *body)
 }
 
 /* Ties the removal to the present value, if that is the lock of CALL. A lock that has expired, or
- * that an earlier try has given back, is no error. PARK or RESPOND. */
+ * that an earlier try has given back, is no error. `terraform force-unlock` sends no text, and
+ * means whoever has the lock. PARK or RESPOND. */
 static enum ary_step tie(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_write *write = &call->write;
+	struct ary_bytes text = ary_buf_view(&call->body);
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_store_get(ary_api_store(api), call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call->tail, &value, &err);
 
 	if (status == ARY_NOT_FOUND)
 		return respond_released(call, "{\"deleted\":0}\n");
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	if (!is_own(call, &value)) {
-		respond_locked(call, &value);
-		return ARY_STEP_RESPOND;
+	bool is_holder = ary_holder_is(&value, text);
+	if (!is_holder && !ary_holder_exists(call->tail, &value)) {
+		ary_value_release(&value);
+		return ary_problem_respond(call, ARY_PROBLEM_NOT_A_LOCK,
+					   "this is an ordinary value; to remove it, send a plain "
+					   "DELETE of its key, without lock");
 	}
-	call->pinned_seq = value.seq;
+	if (!is_holder && text.size > 0)
+		return respond_locked(call, &value);
+	pin(call, value.seq);
 	ary_value_release(&value);
-	write->if_match = (struct ary_match_set){
-		.kind = ARY_MATCH_LIST,
-		.seqs = &call->pinned_seq,
-		.count = 1,
-	};
 	return ARY_STEP_PARK;
 }
 
@@ -197,7 +178,7 @@ static const struct ary_action release_action = {
 	.right = ARY_RIGHT_WRITE,
 	.reach = ARY_REACH_KEY,
 	.takes_body = true,
-	.body_bytes_max = TEXT_BYTES_MAX,
+	.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
 	.reads_first = true,
 	.parameters = release_parameters,
 	.check = check_release,

@@ -173,6 +173,11 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"The request is about keys that live in several stores, and can be carried out "
 		"in one only. In a body of lines, those before the one that it names were stored.",
 		"Send a request for each prefix, or to the store that the detail names."},
+	[ARY_PROBLEM_NOT_A_LOCK] = {
+		"not-a-lock", 409, 0, "Not a lock",
+		"DELETE with lock has found an ordinary value whose key ends with .lock, such as "
+		"Gemfile.lock. Nothing was removed.",
+		"To remove that value, send a plain DELETE of KEY.lock, without lock."},
 	[ARY_PROBLEM_PAST_NOT_KEPT] = {
 		"past-not-kept", 410, 0, "Past not kept",
 		"The request is about a time of which the server does not know everything any "
@@ -406,6 +411,7 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_MEMBERS_UNCHANGED:
 	case ARY_PROBLEM_PLACE_UNCHANGED:
 	case ARY_PROBLEM_LIVES_ELSEWHERE:
+	case ARY_PROBLEM_NOT_A_LOCK:
 	case ARY_PROBLEM_PRECONDITION_FAILED:
 		return ARY_CONFLICT;
 	case ARY_PROBLEM_VALUE_TOO_LARGE:

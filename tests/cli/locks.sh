@@ -42,4 +42,6 @@ done
 ask 200 "$app/Gemfile.lock"
 is_body pinned
 ask 404 "$app/yarn.lock"
+ask 409 -X DELETE "$app/Gemfile?lock"
+is_problem not-a-lock
 finish

@@ -166,7 +166,8 @@ TEST(a_put_over_a_lock_keeps_its_mark)
 	assert_int_equal(put_with(*state, "/keys/a.lock", "If-None-Match", "*"), 412);
 	assert_true(is_marked(*state, "/keys/a.lock"));
 	/* A client may send back the metadata that it has read. */
-	assert_int_equal(put_with(*state, "/keys/a.lock", "Aryavarth-Meta-Aryavarth-Lock", "1"), 204);
+	assert_int_equal(put_with(*state, "/keys/a.lock", "Aryavarth-Meta-Aryavarth-Lock", "1"),
+			 204);
 	expect(*state, "DELETE /keys/a?lock", "me", 200, "{\"deleted\":1}");
 	assert_int_equal(put_with(*state, "/keys/a.lock", "If-Match", "*"), 412);
 	expect(*state, "PUT /keys/a.lock", "a file", 201, "");
@@ -184,6 +185,31 @@ TEST(metadata_must_leave_room_for_the_mark)
 	assert_int_equal(put_with(fixture, "/keys/a", "Aryavarth-Meta-A", text), 201);
 	assert_int_equal(put_with(fixture, "/keys/a?lock", "Aryavarth-Meta-A", text), 431);
 	expect(fixture, "GET /keys/a.lock", NULL, 404, "");
+}
+
+TEST(an_ordinary_value_is_not_released)
+{
+	expect(*state, "PUT /keys/Gemfile.lock", "pinned", 201, "");
+	expect(*state, "DELETE /keys/Gemfile?lock", NULL, 409, "plain DELETE");
+	expect(*state, "DELETE /keys/Gemfile.lock?lock", NULL, 409, "not-a-lock");
+	expect(*state, "DELETE /keys/Gemfile?lock", "me", 409, "not-a-lock");
+	expect(*state, "GET /keys/Gemfile.lock", NULL, 200, "pinned");
+	expect(*state, "PUT /keys/flake.lock", "{\"ID\":7,\"nodes\":{}}", 201, "");
+	expect(*state, "DELETE /keys/flake?lock", NULL, 409, "not-a-lock");
+	expect(*state, "DELETE /keys/Gemfile.lock", NULL, 204, "");
+}
+
+/* A plain PUT stores what earlier versions stored for a lock. */
+TEST(an_unmarked_lock_is_released)
+{
+	expect(*state, "PUT /keys/a.lock", "me", 201, "");
+	expect(*state, "DELETE /keys/a?lock", "me", 200, "{\"deleted\":1}");
+	expect(*state, "PUT /keys/a.lock?ttl=1h", "me", 201, "");
+	expect(*state, "DELETE /keys/a?lock", "you", 423, "me");
+	expect(*state, "DELETE /keys/a?lock", NULL, 200, "{\"deleted\":1}");
+	expect(*state, "PUT /keys/a.lock", "{\"ID\":\"1\"}", 201, "");
+	expect(*state, "DELETE /keys/a?lock", "{\"ID\":\"2\"}", 423, "\"1\"");
+	expect(*state, "DELETE /keys/a?lock", NULL, 200, "{\"deleted\":1}");
 }
 
 /* ---- Others at the same time ---- */
