@@ -181,6 +181,7 @@ test_files = \
 	tests/cli/list.sh \
 	tests/cli/list_all.sh \
 	tests/cli/lock.sh \
+	tests/cli/locks.sh \
 	tests/cli/lost_disk.sh \
 	tests/cli/members.sh \
 	tests/cli/move.sh \

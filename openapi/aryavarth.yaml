@@ -203,6 +203,9 @@ x-problems:
   not-a-lock:
     status: 409
     title: Not a lock
+  lock-lost:
+    status: 409
+    title: Lock lost
   past-not-kept:
     status: 410
     title: Past not kept
@@ -778,10 +781,15 @@ paths:
         The text that you send says who you are. It is the value of the key with `.lock` at its end, and `ttl` makes it
         expire. A key that ends so is itself the lock. Conditions get 400 `bad-condition`.
         The metadata `aryavarth-lock` marks the value as a lock. A PUT without `lock` over a lock keeps that mark.
+
+        A JSON object with the `ID` of the holder gets 200, so the request can be repeated after a lost reply. An equal plain
+        text gets 423, because two clients may send the same. With `renew`, the holder's text or `ID` gets 200, another text
+        423, and the reply is 409 `lock-lost` if the lock is gone.
       parameters:
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/TtlField'
         - $ref: '#/components/parameters/Lock'
+        - $ref: '#/components/parameters/Renew'
         - $ref: '#/components/parameters/LockId'
         - $ref: '#/components/parameters/PreferReturn'
         - $ref: '#/components/parameters/IfMatch'
@@ -837,6 +845,8 @@ paths:
           $ref: '#/components/responses/TokenRequired'
         '403':
           $ref: '#/components/responses/NotAllowed'
+        '409':
+          $ref: '#/components/responses/LockLost'
         '412':
           $ref: '#/components/responses/PreconditionFailed'
         '413':
@@ -886,6 +896,14 @@ paths:
         description: |
           Only with `lock`: the text of the holder, up to 64 KiB. Without `lock`, a body gets 400 `unexpected-body`.
         content:
+          application/octet-stream:
+            schema:
+              type: string
+              format: binary
+            examples:
+              text:
+                summary: The text with which the lock was taken
+                value: me
           text/plain:
             schema:
               type: string
@@ -945,6 +963,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/Lock'
+        - $ref: '#/components/parameters/Renew'
         - $ref: '#/components/parameters/LockId'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/Consistency'
@@ -1083,6 +1102,7 @@ paths:
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/TtlField'
         - $ref: '#/components/parameters/Lock'
+        - $ref: '#/components/parameters/Renew'
         - $ref: '#/components/parameters/LockId'
         - $ref: '#/components/parameters/PreferReturn'
         - $ref: '#/components/parameters/IfMatch'
@@ -1138,6 +1158,8 @@ paths:
           $ref: '#/components/responses/TokenRequired'
         '403':
           $ref: '#/components/responses/NotAllowed'
+        '409':
+          $ref: '#/components/responses/LockLost'
         '412':
           $ref: '#/components/responses/PreconditionFailed'
         '413':
@@ -1178,6 +1200,14 @@ paths:
         description: |
           Only with `lock`: the text of the holder, up to 64 KiB. Without `lock`, a body gets 400 `unexpected-body`.
         content:
+          application/octet-stream:
+            schema:
+              type: string
+              format: binary
+            examples:
+              text:
+                summary: The text with which the lock was taken
+                value: me
           text/plain:
             schema:
               type: string
@@ -1237,6 +1267,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/Lock'
+        - $ref: '#/components/parameters/Renew'
         - $ref: '#/components/parameters/LockId'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/Consistency'
@@ -3554,6 +3585,16 @@ components:
         type: string
         enum: ['', '1', 'true', '0', 'false']
       x-depends-on: who has the lock
+    Renew:
+      name: renew
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: With `lock` and a TTL, give the holder's lock that TTL from now on. Its text and metadata stay.
+      schema:
+        type: string
+        enum: ['', '1', 'true', '0', 'false']
+      x-depends-on: whether `lock` and a TTL are there
     LockId:
       name: ID
       in: query
@@ -6228,6 +6269,41 @@ components:
                 title: Not copied
                 status: 409
                 detail: "'photos/' has changed up to 350240, and the copy has changes up to 350233"
+    LockLost:
+      description: |
+        `lock-lost`: the client does not hold the lock. Nothing was stored.
+      x-problems:
+        - lock-lost
+      headers:
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/Problem'
+          examples:
+            lock-lost:
+              value:
+                type: /problems/lock-lost
+                title: Lock lost
+                status: 409
+                detail: the lock has expired, or was released
     NotALock:
       description: With `lock`, the key with `.lock` at its end has an ordinary value. Nothing was removed.
       x-problems:

@@ -87,6 +87,8 @@ log_sources = \
 	%D%/log/line_search.h \
 	%D%/log/lines.c \
 	%D%/log/lines.h \
+	%D%/log/lock_mark.c \
+	%D%/log/lock_mark.h \
 	%D%/log/members.c \
 	%D%/log/members.h \
 	%D%/log/meta.c \
@@ -348,6 +350,8 @@ api_sources = \
 	%D%/api/kv_lock.c \
 	%D%/api/kv_lock.h \
 	%D%/api/kv_past.c \
+	%D%/api/kv_pin.c \
+	%D%/api/kv_pin.h \
 	%D%/api/kv_upload.c \
 	%D%/api/kv_upload.h \
 	%D%/api/kv_wait.c \
@@ -358,6 +362,8 @@ api_sources = \
 	%D%/api/list_query.h \
 	%D%/api/list_writer.c \
 	%D%/api/list_writer.h \
+	%D%/api/lock_holder.c \
+	%D%/api/lock_holder.h \
 	%D%/api/media.c \
 	%D%/api/media.h \
 	%D%/api/metrics.c \

@@ -153,6 +153,7 @@ shell_tests = \
 	%D%/cli/list.sh \
 	%D%/cli/list_all.sh \
 	%D%/cli/lock.sh \
+	%D%/cli/locks.sh \
 	%D%/cli/lost_disk.sh \
 	%D%/cli/members.sh \
 	%D%/cli/move.sh \

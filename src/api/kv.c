@@ -468,11 +468,12 @@ static bool describe(const struct ary_call *call, struct ary_buf *out)
 		.about = write->about,
 		.time_ms = write->time_ms,
 	};
+	uint64_t size = write->upload != NULL ? ary_kv_body_bytes(call) : write->value.size;
 
 	return ary_buf_append(out, ary_bytes_of("{")) &&
 	       ary_text_append_member(out, "key", write->key) &&
 	       ary_buf_printf(out, ",\"seq\":%llu,\"size\":%llu", (unsigned long long)write->seq,
-			      (unsigned long long)ary_kv_body_bytes(call)) &&
+			      (unsigned long long)size) &&
 	       ary_value_headers_append(out, &value) && ary_buf_append(out, ary_bytes_of("}\n"));
 }
 

@@ -10,12 +10,13 @@
 #include "api/respond.h"
 #include "api/route.h"
 #include "api/target.h"
+#include "base/check.h"
 #include "log/lock_mark.h"
 
 /* How often a lock is tried again that others take and give back meanwhile. */
 enum { TRIES_MAX = 16 };
 
-/* ---- Both methods ---- */
+/* ---- All requests for a lock ---- */
 
 static enum ary_step refuse_conditions(struct ary_call *call)
 {
@@ -66,19 +67,33 @@ static enum ary_step take(struct ary_api *api, struct ary_call *call)
 	return ary_kv_put(api, call);
 }
 
-/* Somebody has the lock. If it was given back since, CALL tries again. */
+/* Whether CALL comes from the holder of VALUE, who did not get the reply to an earlier try. Only an
+ * ID proves that: two clients may send the same plain text. */
+static bool is_repeated(const struct ary_call *call, const struct ary_value *value)
+{
+	return call->write.upload == NULL && ary_holder_has_same_id(value, call->write.value);
+}
+
+/* Somebody had the lock at the commit. CALL tries again if the lock was given back since, or is its
+ * own. Writing it anew gives the holder the whole TTL and the durability that it asks for. */
 static void tell_holder(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_store_get(ary_api_store(api), call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call->tail, &value, &err);
 
-	if (status == ARY_OK)
-		(void)respond_locked(call, &value);
-	else if (status != ARY_NOT_FOUND)
+	if (status != ARY_OK && status != ARY_NOT_FOUND) {
 		(void)ary_problem_respond_status(call, status, &err);
-	else
-		(void)count_try(call);
+		return;
+	}
+	if (status == ARY_OK && !is_repeated(call, &value)) {
+		(void)respond_locked(call, &value);
+		return;
+	}
+	pin(call, status == ARY_OK ? value.seq : 0);
+	if (status == ARY_OK)
+		ary_value_release(&value);
+	(void)count_try(call);
 }
 
 static void finish_take(struct ary_api *api, struct ary_call *call)
@@ -87,6 +102,80 @@ static void finish_take(struct ary_api *api, struct ary_call *call)
 		ary_kv_finish_put(api, call);
 	else if (!ary_consistency_renew(api, call))
 		tell_holder(api, call);
+}
+
+/* ---- Renewing a lock ---- */
+
+static enum ary_step check_renew(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = check_take(api, call);
+
+	/* The text is compared as a whole. */
+	call->piece_bytes = 0;
+	if (step == ARY_STEP_GO_ON && call->write.ttl_ms == 0)
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "renew needs ttl, the new TTL of the lock");
+	return step;
+}
+
+/* Appends TEXT to KEPT, which has room for it. Returns the copy. */
+static struct ary_bytes keep(struct ary_buf *kept, struct ary_bytes text)
+{
+	struct ary_bytes copy = {kept->data + kept->size, text.size};
+
+	ARY_CHECK(ary_buf_append(kept, text));
+	return copy;
+}
+
+/* Lets CALL write VALUE again, so that only its expiry changes. PARK or RESPOND. */
+static enum ary_step rewrite(struct ary_call *call, const struct ary_value *value)
+{
+	const struct ary_about *about = &value->about;
+	struct ary_write *write = &call->write;
+
+	call->kept.size = 0;
+	if (!ary_buf_reserve(&call->kept, value->value.size + ary_about_size(about) + 1))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	write->value = keep(&call->kept, value->value);
+	write->about = (struct ary_about){.type = keep(&call->kept, about->type)};
+	write->about.encoding = keep(&call->kept, about->encoding);
+	write->about.sha256 = keep(&call->kept, about->sha256);
+	pin(call, value->seq);
+	return ary_pin_mark(call, about->meta);
+}
+
+/* Ties the renewal to the present value, if that is the lock of CALL. PARK or RESPOND. */
+static enum ary_step tie_renewal(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_value value;
+	struct ary_error err;
+	enum ary_status status = ary_pin_read(api, call->tail, &value, &err);
+
+	if (status == ARY_NOT_FOUND)
+		return ary_problem_respond(call, ARY_PROBLEM_LOCK_LOST,
+					   "the lock has expired, or was released");
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, &err);
+	if (!ary_holder_is(&value, ary_buf_view(&call->body)))
+		return respond_locked(call, &value);
+	enum ary_step step = rewrite(call, &value);
+	ary_value_release(&value);
+	return step;
+}
+
+static enum ary_step renew(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_kv_put(api, call);
+
+	return step == ARY_STEP_PARK ? tie_renewal(api, call) : step;
+}
+
+static void finish_renew(struct ary_api *api, struct ary_call *call)
+{
+	if (call->write.status != ARY_CONFLICT)
+		ary_kv_finish_put(api, call);
+	else if (!ary_consistency_renew(api, call) && count_try(call) == ARY_STEP_GO_ON)
+		(void)tie_renewal(api, call);
 }
 
 /* ---- Giving a lock back ---- */
@@ -160,7 +249,7 @@ static void finish_release(struct ary_api *api, struct ary_call *call)
 
 /* ---- The actions ---- */
 
-static const char *const take_parameters[] = {"lock", "ttl", "durability", "ID", NULL};
+static const char *const take_parameters[] = {"lock", "renew", "ttl", "durability", "ID", NULL};
 static const char *const release_parameters[] = {"lock", "durability", NULL};
 
 static const struct ary_action take_action = {
@@ -172,6 +261,19 @@ static const struct ary_action take_action = {
 	.begin = take,
 	.launch = ary_kv_launch,
 	.finish = finish_take,
+};
+
+static const struct ary_action renew_action = {
+	.right = ARY_RIGHT_WRITE,
+	.reach = ARY_REACH_KEY,
+	.takes_body = true,
+	.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
+	.reads_first = true,
+	.parameters = take_parameters,
+	.check = check_renew,
+	.begin = renew,
+	.launch = ary_kv_launch,
+	.finish = finish_renew,
 };
 
 static const struct ary_action release_action = {
@@ -207,14 +309,20 @@ static bool take_key(struct ary_call *call)
 enum ary_step ary_lock_choose(struct ary_call *call)
 {
 	bool is_put = call->method == ARY_PUT;
+	bool is_renewal = false;
 	enum ary_step step = ARY_STEP_GO_ON;
 
 	if (call->route == NULL || !call->route->has_key || call->query.size == 0 ||
 	    (!is_put && call->method != ARY_DELETE))
 		return step;
 	step = ary_query_flag(call, "lock", &call->is_lock);
+	if (step == ARY_STEP_GO_ON && is_put)
+		step = ary_query_flag(call, "renew", &is_renewal);
+	if (step == ARY_STEP_GO_ON && is_renewal && !call->is_lock)
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "renew is only for a lock; add the parameter lock");
 	if (step != ARY_STEP_GO_ON || !call->is_lock)
 		return step;
-	call->action = is_put ? &take_action : &release_action;
+	call->action = is_renewal ? &renew_action : is_put ? &take_action : &release_action;
 	return take_key(call) ? step : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Locks: `PUT /keys/KEY?lock` takes the lock of KEY, and `DELETE /keys/KEY?lock` gives it back.
+ * `PUT /keys/KEY?lock&renew&ttl=` gives its holder a new TTL.
  *
  * The lock is the value of the key KEY.lock: a text that says who has it. So KEY itself is neither
  * read nor changed, and a lock can expire, be read, listed and followed like any other value. If

@@ -178,6 +178,12 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"DELETE with lock has found an ordinary value whose key ends with .lock, such as "
 		"Gemfile.lock. Nothing was removed.",
 		"To remove that value, send a plain DELETE of KEY.lock, without lock."},
+	[ARY_PROBLEM_LOCK_LOST] = {
+		"lock-lost", 409, 0, "Lock lost",
+		"The request is for the holder of a lock, and the client does not hold that lock. "
+		"The lock has expired, or somebody has removed it. Nothing was stored.",
+		"Stop the work that the lock protects. Take the lock again, and read what others "
+		"have changed meanwhile."},
 	[ARY_PROBLEM_PAST_NOT_KEPT] = {
 		"past-not-kept", 410, 0, "Past not kept",
 		"The request is about a time of which the server does not know everything any "
@@ -405,13 +411,6 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_TOKEN_REQUIRED:
 	case ARY_PROBLEM_NOT_ALLOWED:
 		return ARY_DENIED;
-	case ARY_PROBLEM_FOREIGN_BACKUP:
-	case ARY_PROBLEM_OTHER_STORE:
-	case ARY_PROBLEM_CHANGES_FORGOTTEN:
-	case ARY_PROBLEM_MEMBERS_UNCHANGED:
-	case ARY_PROBLEM_PLACE_UNCHANGED:
-	case ARY_PROBLEM_LIVES_ELSEWHERE:
-	case ARY_PROBLEM_NOT_A_LOCK:
 	case ARY_PROBLEM_PRECONDITION_FAILED:
 		return ARY_CONFLICT;
 	case ARY_PROBLEM_VALUE_TOO_LARGE:
@@ -465,6 +464,6 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_NO_SPACE:
 		return ARY_NO_SPACE;
 	default:
-		return ARY_INVALID;
+		return ary_problem(kind)->status == 409 ? ARY_CONFLICT : ARY_INVALID;
 	}
 }

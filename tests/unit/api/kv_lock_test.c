@@ -93,6 +93,44 @@ TEST(a_lock_expires)
 	expect(fixture, "DELETE /keys/a?lock", "me", 423, "you");
 }
 
+TEST(the_holder_of_an_id_may_ask_again)
+{
+	struct api_fixture *fixture = *state;
+	uint64_t now_ms = ary_wall_ms(ary_env_posix());
+
+	fault_env_set_wall_ms(fixture->faults, now_ms);
+	expect(fixture, "PUT /keys/a?lock&ttl=60", "{\"ID\":\"1\"}", 200, "");
+	fault_env_set_wall_ms(fixture->faults, now_ms + 50000);
+	expect(fixture, "PUT /keys/a?lock&ttl=60", "{\"Who\":\"x\",\"ID\":\"1\"}", 200, "a.lock");
+	fault_env_set_wall_ms(fixture->faults, now_ms + 70000);
+	expect(fixture, "PUT /keys/a?lock", "{\"ID\":\"2\"}", 423, "\"ID\":\"1\"");
+	expect(fixture, "PUT /keys/b?lock", "me", 200, "");
+	expect(fixture, "PUT /keys/b?lock", "me", 423, "me");
+	expect(fixture, "PUT /keys/c?lock", "{\"ID\":\"\"}", 200, "");
+	expect(fixture, "PUT /keys/c?lock", "{\"ID\":\"\"}", 423, "");
+}
+
+TEST(only_the_holder_renews_a_lock)
+{
+	struct api_fixture *fixture = *state;
+	uint64_t now_ms = ary_wall_ms(ary_env_posix());
+
+	fault_env_set_wall_ms(fixture->faults, now_ms);
+	expect(fixture, "PUT /keys/a?lock&renew&ttl=60", "me", 409, "lock-lost");
+	expect(fixture, "PUT /keys/a?lock&renew=0&ttl=60", "me", 200, "");
+	expect(fixture, "PUT /keys/a?lock&renew&ttl=600", "you", 423, "me");
+	expect(fixture, "PUT /keys/a?lock&renew&ttl=600", NULL, 423, "me");
+	expect(fixture, "PUT /keys/a?lock&renew", "me", 400, "needs ttl");
+	expect(fixture, "PUT /keys/a?renew&ttl=600", "me", 400, "only for a lock");
+	expect(fixture, "DELETE /keys/a?lock&renew", "me", 400, "unknown-parameter");
+	expect(fixture, "PUT /keys/a?lock&renew&ttl=600", "me", 200, "\"aryavarth-lock\"");
+	fault_env_set_wall_ms(fixture->faults, now_ms + 590000);
+	expect(fixture, "PUT /keys/a?lock", "you", 423, "me");
+	fault_env_set_wall_ms(fixture->faults, now_ms + 601000);
+	expect(fixture, "PUT /keys/a?lock&renew&ttl=600", "me", 409, "lock-lost");
+	expect(fixture, "GET /keys", NULL, 200, "{\"keys\":[],");
+}
+
 TEST(what_is_no_lock_is_refused)
 {
 	struct api_fixture *fixture = *state;
@@ -187,6 +225,17 @@ TEST(metadata_must_leave_room_for_the_mark)
 	expect(fixture, "GET /keys/a.lock", NULL, 404, "");
 }
 
+TEST(a_renewal_keeps_text_and_metadata)
+{
+	expect(*state, "PUT /keys/a?lock", "{\"ID\":\"1\",\"Who\":\"x\"}", 200, "");
+	expect(*state, "PUT /keys/a?lock&renew&ttl=1h", "{\"ID\":\"1\"}", 200, "\"size\":20");
+	expect(*state, "GET /keys/a.lock", NULL, 200, "{\"ID\":\"1\",\"Who\":\"x\"}");
+	/* An unmarked lock gets the mark. */
+	assert_int_equal(put_with(*state, "/keys/b.lock", "Aryavarth-Meta-Host", "h"), 201);
+	expect(*state, "PUT /keys/b?lock&renew&ttl=1h", "me", 200,
+	       "{\"aryavarth-lock\":\"1\",\"host\":\"h\"}");
+}
+
 TEST(an_ordinary_value_is_not_released)
 {
 	expect(*state, "PUT /keys/Gemfile.lock", "pinned", 201, "");
@@ -256,6 +305,15 @@ TEST(a_race_has_one_winner)
 	/* It is given back while its holder gives it back, too. */
 	rival = (struct rival){.fixture = *state, .method = "DELETE", .body = "rival", .left = 1};
 	assert_int_equal(race(&rival, "DELETE", "/keys/a?lock", "rival"), 200);
+	expect(*state, "GET /keys/a.lock", NULL, 404, "");
+}
+
+TEST(a_renewal_does_not_bring_a_lock_back)
+{
+	struct rival rival = {.fixture = *state, .method = "DELETE", .left = 1};
+
+	expect(*state, "PUT /keys/a?lock", "me", 200, "");
+	assert_int_equal(race(&rival, "PUT", "/keys/a?lock&renew&ttl=60", "me"), 409);
 	expect(*state, "GET /keys/a.lock", NULL, 404, "");
 }
 
