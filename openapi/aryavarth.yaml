@@ -3531,7 +3531,7 @@ components:
       x-depends-on: the store has such a move
       description: |
         The changes belong to the move with this number (PUT `/places`). If that is over, they are refused with 503
-        `place-moves`.
+        `place-moves`. It needs the right `write` without a prefix.
       schema:
         type: integer
         minimum: 1

@@ -110,4 +110,16 @@ cp body backup
 expect 0 import --dir cleaned backup
 expect 0 get --dir cleaned other
 
+# ---- Moves ----
+
+# A move of ab/ from store e to store f has begun. Only the operator writes to the copy.
+ask 204 -u "$root" -X PUT -d "{\"ab/\":{\"state\":\"here\",\"to\":\"$url_f\"}}" "$url_e/places"
+number=$(sed -n 's/^ETag: "\([0-9]*\)".*/\1/p' head)
+ask 204 -u "$root" -X PUT "$url_f/places" \
+	-d "{\"ab/\":{\"state\":\"copying\",\"at\":\"$url_e\",\"move\":$number}}"
+line='{"cmd":"Set","key":"ab/1","value":"v"}'
+ask 200 -u "$root" -d "$line" "$url_f/changes?move=$number"
+ask 403 -u "$app" -d "$line" "$url_f/changes?move=$number"
+ask 403 -u "$app" -X DELETE "$url_f/keys?prefix=ab/&move=$number"
+
 finish
