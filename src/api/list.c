@@ -98,6 +98,8 @@ static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
 	struct item *item = &page->items[page->count];
 
 	(void)seq;
+	if (!ary_store_key_within(page->only, key))
+		return true;
 	*item = (struct item){folded > 0 ? folded : key.size, folded > 0};
 	page->failed = !ary_buf_append(&page->keys, (struct ary_bytes){key.data, item->size});
 	if (page->failed)

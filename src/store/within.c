@@ -78,6 +78,23 @@ enum ary_status ary_store_scan_within(struct ary_store *store, const struct ary_
 	return status;
 }
 
+/* Whether a count of RANGE, which is below one prefix of ONLY, includes ARY_PLACES_KEY although
+ * ONLY does not cover that key. */
+static bool counts_places(struct ary_store *store, const struct ary_prefixes *only,
+			  const struct ary_key_range *range)
+{
+	const struct ary_bytes key = ary_bytes_of(ARY_PLACES_KEY);
+	int order = ary_bytes_compare(range->from, key);
+	struct ary_value value;
+
+	if (order > 0 || (order == 0 && range->after) ||
+	    (range->to.size > 0 && ary_bytes_compare(range->to, key) <= 0) ||
+	    ary_store_key_within(only, key) || ary_store_get(store, key, &value, NULL) != ARY_OK)
+		return false;
+	ary_value_release(&value);
+	return true;
+}
+
 enum ary_status ary_store_count_within(struct ary_store *store, const struct ary_prefixes *only,
 				       const struct ary_key_range *range,
 				       struct ary_counted_within *counted)
@@ -95,6 +112,8 @@ enum ary_status ary_store_count_within(struct ary_store *store, const struct ary
 	status = ary_store_count(store, &part, &counted->part);
 	if (status != ARY_OK || !counted->part.is_done)
 		return status;
+	if (counted->part.keys > 0 && counts_places(store, only, &part))
+		counted->part.keys--;
 	counted->keys += counted->part.keys;
 	counted->part.keys = 0;
 	counted->part.is_done = only == NULL;

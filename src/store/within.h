@@ -28,7 +28,7 @@ struct ary_counted_within {
 	struct ary_counted part; /* private: of this prefix */
 };
 
-/* As ary_store_count, for the keys of RANGE that are within ONLY (NULL: all of them). ONLY must be
+/* As ary_store_count, for the keys of RANGE that pass ary_store_key_within for ONLY. ONLY must be
  * the same in each call, too. */
 ARY_MUST_CHECK enum ary_status ary_store_count_within(struct ary_store *store,
 						      const struct ary_prefixes *only,

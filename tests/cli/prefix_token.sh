@@ -74,6 +74,12 @@ for url in "$url_a" "$url_b"; do
 	ask 403 -u "$app" "$url/keys/$map"
 	check "others are served" [ -n "$(revision "$url")" ]
 done
+ask 200 -u "$app" "$url_b/keys?prefix=ar&include=value"
+is_body '{"keys":[],"prefixes":[],"next":null}'
+ask 200 -u "$app" "$url_b/keys?prefix=ar&count"
+is_body '{"count":0}'
+ask 200 -u "$root" "$url_b/keys?prefix=ar&count"
+is_body '{"count":1}'
 # The token's own backup does not have the key, and so can be restored.
 ask 200 -u "$app" "$url_b/changes"
 cp body backup
