@@ -353,11 +353,15 @@ static bool append_member(struct ary_buf *out, const char *name, struct ary_byte
 	return ary_buf_append(out, ary_bytes_of(",")) && ary_text_append_member(out, name, bytes);
 }
 
-static bool append_about(struct ary_buf *out, const struct ary_about *about)
+static bool append_about(struct ary_buf *out, const struct ary_about *stored)
 {
-	if (!ary_buf_reserve(out, (size_t)ary_about_bytes_max(about)))
+	struct ary_about about = *stored;
+
+	/* A line with a checksum can store any expiry, and the decoder must accept this line. */
+	about.expires_ms = ary_field_check_limit_expires(about.expires_ms);
+	if (!ary_buf_reserve(out, (size_t)ary_about_bytes_max(&about)))
 		return false;
-	out->size = (size_t)(ary_about_put(out->data + out->size, about) - out->data);
+	out->size = (size_t)(ary_about_put(out->data + out->size, &about) - out->data);
 	return true;
 }
 

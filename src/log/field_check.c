@@ -30,13 +30,23 @@ static const struct {
 
 enum { SPELLING_COUNT = sizeof(spellings) / sizeof(spellings[0]), NAME_BYTES_MAX = 32 };
 
+static bool looks_like_us(uint64_t expires_ms)
+{
+	return expires_ms >= EXPIRES_US_MIN && expires_ms < EXPIRES_US_MAX;
+}
+
+uint64_t ary_field_check_limit_expires(uint64_t expires_ms)
+{
+	return looks_like_us(expires_ms) ? EXPIRES_US_MIN - 1 : expires_ms;
+}
+
 enum ary_status ary_field_check_expires(const struct ary_fields *fields, uint64_t expires_ms)
 {
 	if (expires_ms > 0 && expires_ms < EXPIRES_MS_MIN)
 		return ary_fields_refuse(
 			fields, "expires",
 			"must be in milliseconds since 1970; this looks like seconds");
-	if (expires_ms >= EXPIRES_US_MIN && expires_ms < EXPIRES_US_MAX)
+	if (looks_like_us(expires_ms))
 		return ary_fields_refuse(
 			fields, "expires",
 			"must be in milliseconds since 1970; this looks like microseconds");

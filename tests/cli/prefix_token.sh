@@ -128,4 +128,17 @@ ask 200 -u "$root" -d "$line" "$url_f/changes?move=$number"
 ask 403 -u "$app" -d "$line" "$url_f/changes?move=$number"
 ask 403 -u "$app" -X DELETE "$url_f/keys?prefix=ab/&move=$number"
 
+# ---- Exports and undo ----
+
+# An expiry that only a line with a checksum can have spoils neither of them.
+ask 200 -u "$app" --data-binary "@$data/late-expiry.jsonl" "$url_a/changes"
+expect 0 export --server "$(with "$root" "$url_a")"
+cp out exported
+expect 0 import --dir imported exported
+expect 0 get --dir imported a/late
+before=$(revision "$url_a")
+ask 204 -u "$app" -X DELETE "$url_a/keys/a/late"
+expect 0 undo --at "$before" --server "$(with "$root" "$url_a")"
+ask 200 -u "$app" "$url_a/keys/a/late"
+
 finish
