@@ -14,6 +14,7 @@
 #include "api/respond.h"
 #include "api/target.h"
 #include "base/alloc.h"
+#include "base/number.h"
 #include "store/feed.h"
 #include "store/intake.h"
 
@@ -22,6 +23,7 @@ struct changes {
 	const struct ary_call *call;	/* whose work this is */
 	struct ary_error elsewhere;	/* OK: no change was for a key of another store */
 	struct ary_intake *intake;	/* owned */
+	struct ary_permit *charged;	/* held; counts the intake's memory. NULL: none does */
 	bool has_begun;			/* a byte has come that is no blank */
 	struct ary_budget *long_bodies; /* has reserved the intake's own bytes; NULL: it has not */
 };
@@ -31,6 +33,7 @@ static void end_changes(void *work)
 	struct changes *changes = work;
 
 	ary_intake_close(changes->intake);
+	ary_permit_leave(changes->charged);
 	if (changes->long_bodies != NULL)
 		ary_budget_give(changes->long_bodies, ARY_INTAKE_OWN_BYTES);
 	free(changes);
@@ -70,6 +73,19 @@ static bool allows_all(void *context)
 	return ary_access_has_all(changes->call, ARY_RIGHT_WRITE);
 }
 
+/* An intake may stay open for days. So the intakes of a token for a prefix get only a part of the
+ * budget. The part is below the half for long bodies, and by default has room for the longest
+ * line. */
+static void limit_memory(struct changes *changes, struct ary_intake_options *options)
+{
+	if (options->budget == NULL || allows_all(changes))
+		return;
+	changes->charged = ary_permit_hold(changes->call->permit);
+	options->caller_bytes = &changes->charged->intake_bytes;
+	options->caller_bytes_max =
+		ary_max_u64(options->budget->max / 16 * 7, UINT64_C(2) * ARY_INTAKE_OWN_BYTES);
+}
+
 /* Opens an intake as the work of CALL. BUDGET: where its memory counts; NULL: nowhere. */
 static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ary_budget *budget,
 			   uint64_t key_bytes_max)
@@ -101,6 +117,7 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 	options.allows = allows;
 	options.allows_all = allows_all;
 	options.allows_context = changes;
+	limit_memory(changes, &options);
 	call->work = changes;
 	call->end_work = end_changes;
 	status = ary_intake_open(&options, &changes->intake, &err);

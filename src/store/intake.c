@@ -24,12 +24,19 @@ enum {
 
 enum ary_status ary_intake_charge(struct ary_intake *intake, uint64_t bytes, struct ary_error *err)
 {
-	if (intake->options.budget == NULL)
+	const struct ary_intake_options *options = &intake->options;
+	if (options->budget == NULL)
 		return ARY_OK;
-	if (!ary_budget_take(intake->options.budget, bytes))
+	if (!ary_budget_take(options->budget, bytes))
 		return ary_fail(err, ARY_BUSY, "too many bytes are being received or sent");
 	intake->charged_bytes += bytes;
-	return ARY_OK;
+	if (options->caller_bytes == NULL ||
+	    atomic_fetch_add(options->caller_bytes, bytes) + bytes <= options->caller_bytes_max)
+		return ARY_OK;
+	ary_intake_give_back(intake, bytes);
+	return ary_fail(err, ARY_BUSY,
+			"the imports of one token for a prefix may hold %" PRIu64 " bytes",
+			options->caller_bytes_max);
 }
 
 void ary_intake_give_back(struct ary_intake *intake, uint64_t bytes)
@@ -37,6 +44,8 @@ void ary_intake_give_back(struct ary_intake *intake, uint64_t bytes)
 	if (intake->options.budget == NULL)
 		return;
 	ary_budget_give(intake->options.budget, bytes);
+	if (intake->options.caller_bytes != NULL)
+		atomic_fetch_sub(intake->options.caller_bytes, bytes);
 	intake->charged_bytes -= bytes;
 }
 

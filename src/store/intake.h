@@ -58,6 +58,10 @@ struct ary_intake_options {
 	/* The memory of the intake counts here; borrowed until the last write is done. NULL: it has
 	 * no limit. */
 	struct ary_budget *budget;
+	/* The same memory also counts in *CALLER_BYTES, which all intakes of one caller share, up
+	 * to `caller_bytes_max`. Borrowed until the close. NULL: only `budget` counts. */
+	_Atomic uint64_t *caller_bytes;
+	uint64_t caller_bytes_max;
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
 	enum ary_durability durability; /* as in struct ary_write */

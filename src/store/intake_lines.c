@@ -33,6 +33,8 @@ static enum ary_status reserve_line(struct ary_intake *intake, size_t more, stru
 	if (needed <= line->capacity)
 		return ARY_OK;
 	size_t capacity = needed > 2 * line->capacity ? needed : 2 * line->capacity;
+	if (capacity > ARY_CHANGE_LINE_BYTES_MAX)
+		capacity = ARY_CHANGE_LINE_BYTES_MAX;
 	uint64_t bytes = capacity > SHORT_LINE_BYTES ? (uint64_t)capacity * LINE_COPIES : 0;
 	if (bytes > intake->line_bytes) {
 		enum ary_status status = ary_intake_charge(intake, bytes - intake->line_bytes, err);

@@ -261,6 +261,9 @@ void ary_intake_close(struct ary_intake *intake)
 	if (intake == NULL)
 		return;
 	struct ary_intake_answers *answers = &intake->answers;
+	if (intake->options.caller_bytes != NULL)
+		atomic_fetch_sub(intake->options.caller_bytes, intake->charged_bytes);
+	intake->options.caller_bytes = NULL;
 	ary_mutex_lock(&answers->lock);
 	bool is_idle = answers->count == intake->sent_count;
 	answers->wake = NULL;

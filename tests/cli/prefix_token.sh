@@ -12,6 +12,7 @@ data=$top/tests/data/prefix-token
 url_d=
 url_e=
 url_f=
+url_g=
 
 "$aryavarth" token root admin >tokens 2>root
 "$aryavarth" token app write a >>tokens 2>app
@@ -140,5 +141,40 @@ before=$(revision "$url_a")
 ask 204 -u "$app" -X DELETE "$url_a/keys/a/late"
 expect 0 undo --at "$before" --server "$(with "$root" "$url_a")"
 ask 200 -u "$app" "$url_a/keys/a/late"
+
+# ---- Memory ----
+
+# The token's part of this budget is 14 MiB. A request with lines holds 4 MiB, and 257 KiB for each
+# value that it has begun.
+start g --tokens tokens --durability never --flight-bytes-max 32MiB
+seq 60 | sed 's/.*/{"cmd":"Part","upload":&,"part":0,"value":"v"}/' >parts
+ask 503 -u "$app" --data-binary @parts "$url_g/changes"
+is_problem too-many-bytes
+ask 200 -u "$root" --data-binary @parts "$url_g/changes"
+is_free() {
+	curl -qsS -u "$root" "$url_g/stats" | grep -q '"flight_bytes":0[,}]'
+}
+check "the memory is given back" wait_for is_free
+mkfifo release
+holders=
+for i in 1 2 3; do
+	{
+		echo "{\"cmd\":\"Set\",\"key\":\"a/$i\",\"value\":\"v\"}"
+		cat
+	} <release | command curl -qsSf -u "$app" -X POST -T - "$url_g/changes" >"held$i" &
+	holders="$holders $!"
+done
+exec 9>release
+for i in 1 2 3; do
+	check "request $i is open" wait_for curl -qsf -u "$app" "$url_g/keys/a/$i"
+done
+ask 503 -u "$app" -d "$line" "$url_g/changes"
+ask 200 -u "$root" -d "$line" "$url_g/changes"
+exec 9>&-
+for holder in $holders; do
+	check "an open request ends well" wait "$holder"
+done
+check "all memory is given back" wait_for is_free
+ask 200 -u "$app" -d "$line" "$url_g/changes"
 
 finish
