@@ -283,6 +283,7 @@ test_files = \
 	tests/data/other-stores/redis-cli \
 	tests/data/prefix-token/high-seq.jsonl \
 	tests/data/prefix-token/jumped/0.log \
+	tests/data/prefix-token/late-expiry.jsonl \
 	tests/fuzz/api.dict \
 	tests/fuzz/corpus/api/bad-targets \
 	tests/fuzz/corpus/api/binary \

@@ -508,7 +508,8 @@ static enum ary_intake_state settle(struct ary_intake *intake)
 		return step_reset(intake);
 	intake->pending = ARY_INTAKE_NOTHING;
 	ary_intake_tidy_values(intake);
-	ary_intake_submit(intake, intake->named);
+	if (intake->named != NULL)
+		ary_intake_submit(intake, intake->named);
 	intake->named = NULL;
 	return ARY_INTAKE_TAKEN;
 }

@@ -6,9 +6,13 @@
 #include "base/alloc.h"
 #include "base/number.h"
 #include "store/intake_private.h"
+#include "store/store_private.h"
 
 /* What an unfinished value takes of the budget, besides the bytes of one part. */
 enum { VALUE_BYTES = 1024 };
+
+/* Forgotten values are in no budget. With so many, the intake waits until it can close them. */
+enum { FORGOTTEN_MAX = 256 };
 
 static uint64_t value_bytes(const struct ary_intake *intake)
 {
@@ -70,6 +74,7 @@ static void end(struct ary_intake *intake, struct ary_intake_value *value)
 	ary_intake_give_back(intake, value_bytes(intake));
 	value->sha2 = NULL;
 	value->number = 0;
+	intake->forgotten_count++;
 }
 
 void ary_intake_tidy_values(struct ary_intake *intake)
@@ -82,6 +87,7 @@ void ary_intake_tidy_values(struct ary_intake *intake)
 			ary_upload_close(intake->values[i].upload);
 	}
 	intake->value_count = kept;
+	intake->forgotten_count = 0;
 }
 
 void ary_intake_release_values(struct ary_intake *intake)
@@ -178,6 +184,8 @@ static enum ary_status take_part(struct ary_intake *intake, const struct ary_cha
 	if (value != NULL && !follows(value, part)) {
 		end(intake, value);
 		value = NULL;
+		if (intake->forgotten_count >= FORGOTTEN_MAX)
+			intake->pending = ARY_INTAKE_NAME;
 	}
 	if (value == NULL && part->part > 0)
 		return ARY_OK;
@@ -251,11 +259,15 @@ enum { LACK_BYTES = 128 };
 enum ary_status ary_intake_lack_add(struct ary_intake *intake, struct ary_bytes key, uint64_t line,
 				    struct ary_error *err)
 {
-	const struct ary_hash_secret secret = {.bytes = {0}};
+	const struct ary_store *store = intake->options.store;
+	struct ary_hash_secret secret = {.bytes = {0}};
 	const struct ary_entry entry = {.seq = line};
 	struct ary_entry old;
 	bool had;
 	enum ary_status status = ary_intake_charge(intake, LACK_BYTES + key.size, err);
+	/* A client that knew the secret could send keys that all collide. */
+	if (status == ARY_OK && intake->lacking == NULL && store != NULL)
+		status = ary_random(store->options.env, secret.bytes, sizeof(secret.bytes), err);
 	if (status != ARY_OK)
 		return status;
 	if (intake->lacking == NULL)

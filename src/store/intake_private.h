@@ -110,7 +110,7 @@ struct ary_intake_value {
 /* What must happen before the next line, once no write is in progress. */
 enum ary_intake_pending {
 	ARY_INTAKE_NOTHING,
-	ARY_INTAKE_NAME,  /* submit `named` */
+	ARY_INTAKE_NAME,  /* close forgotten values, and submit `named`, if any */
 	ARY_INTAKE_RESET, /* note the store's seq, and look for keys that must not be removed */
 	ARY_INTAKE_SWEEP, /* remove what was not written since then */
 	ARY_INTAKE_FAIL,
@@ -151,6 +151,7 @@ struct ary_intake {
 	struct ary_intake_value *values;
 	size_t value_count;
 	size_t value_capacity;
+	size_t forgotten_count;	   /* of `values` */
 	struct ary_index *lacking; /* the keys whose last line is a Set that names missing
 					   * parts; `seq` is that line. NULL: no key yet */
 	/* intake_writes.c */

@@ -521,6 +521,40 @@ TEST(writes_in_progress_outlive_the_intake)
 	ary_buf_release(&text);
 }
 
+static void hold_write(void *context, struct ary_write *write)
+{
+	*(struct ary_write **)context = write;
+}
+
+TEST(abandoned_values_do_not_pile_up_behind_a_slow_write)
+{
+	struct store_test *test = *state;
+	struct ary_write *held = NULL;
+	struct ary_buf text = {0};
+	struct ary_intake *intake;
+
+	store_test_open(test);
+	const struct ary_intake_options options = {
+		.store = test->store,
+		.submit = hold_write,
+		.submit_context = &held,
+		.key_bytes_max = 100,
+		.value_bytes_max = 100,
+	};
+	assert_true(ary_buf_printf(&text, "{\"cmd\":\"Rm\",\"key\":\"a\"}\n"));
+	for (int i = 0; i < 1000; i++)
+		assert_true(ary_buf_printf(&text, "{\"cmd\":\"Part\",\"upload\":1,\"part\":0,"
+						  "\"value\":\"v\"}\n"));
+	struct ary_bytes rest = ary_buf_view(&text);
+	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
+	assert_int_equal(ary_intake_take(intake, &rest), ARY_INTAKE_FULL);
+	ary_store_submit(test->store, held);
+	assert_int_equal(intake_give(intake, rest, SIZE_MAX), ARY_INTAKE_TAKEN);
+	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
+	ary_intake_close(intake);
+	ary_buf_release(&text);
+}
+
 TEST_WITH(lines_can_be_checked_without_a_store, NULL, NULL)
 {
 	struct store_test test = {.options = {.value_bytes_max = 2}};
