@@ -110,9 +110,23 @@ void ary_consistency_note(struct ary_api *api, struct ary_call *call)
 		call->noted_seq = ary_feed_last_seq(ary_api_store(api));
 }
 
+/* Whether the response is proxied from another cluster, whose revision is the one that counts. */
+static bool has_owner_seq(const struct ary_call *call)
+{
+	const struct ary_response *response = &call->response;
+
+	for (size_t i = 0; call->is_passed_on && i < response->field_count; i++) {
+		const char *name = ary_response_name(response, ary_response_at(response, i));
+
+		if (ary_bytes_are_caseless(ary_bytes_of(name), "Aryavarth-Seq"))
+			return true;
+	}
+	return false;
+}
+
 void ary_consistency_tell(struct ary_api *api, struct ary_call *call)
 {
-	if (!is_shared(api))
+	if (!is_shared(api) || has_owner_seq(call))
 		return;
 	if (call->noted_seq == 0)
 		ary_consistency_note(api, call);

@@ -8,6 +8,7 @@
 #include "api/kv_upload.h"
 #include "api/prefer.h"
 #include "api/problem.h"
+#include "api/proxy_headers.h"
 #include "api/respond.h"
 #include "api/route.h"
 #include "api/target.h"
@@ -23,8 +24,6 @@ enum {
 	/* The store that removes many keys says nothing until it has finished. */
 	REMOVAL_MS = 60000,
 	FIELDS_BYTES = 512, /* of most requests */
-	/* Headers of a reply. This server adds some more. */
-	FIELDS_MAX = ARY_RESPONSE_FIELDS_MAX + ARY_RESPONSE_MORE_MAX - 12,
 };
 
 /* Headers that are about one connection, or that this server answers itself. */
@@ -34,29 +33,8 @@ static const uint64_t own_fields =
 	ARY_FIELD_BIT(ARY_FIELD_ORIGIN) | ARY_FIELD_BIT(ARY_FIELD_SEC_FETCH_SITE) |
 	ARY_FIELD_BIT(ARY_FIELD_ACCESS_CONTROL_REQUEST_HEADERS) |
 	ARY_FIELD_BIT(ARY_FIELD_ACCESS_CONTROL_REQUEST_METHOD) |
-	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_FIELD_BIT(ARY_FIELD_X_REQUEST_ID);
-
-static const char *const connection_fields[] = {
-	"Connection", "Keep-Alive", "Proxy-Connection", "TE", "Trailer", "Upgrade", NULL,
-};
-
-static const char *const own_reply_fields[] = {
-	"Transfer-Encoding",
-	"Date",
-	"X-Request-Id",
-	"Server-Timing",
-	"Timing-Allow-Origin",
-	"Access-Control-Allow-Origin",
-	"Access-Control-Expose-Headers",
-	NULL,
-};
-
-static bool is_listed(struct ary_bytes name, const char *const *names)
-{
-	while (*names != NULL && !ary_bytes_are_caseless(name, *names))
-		names++;
-	return *names != NULL;
-}
+	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_FIELD_BIT(ARY_FIELD_X_REQUEST_ID) |
+	ARY_FIELD_BIT(ARY_FIELD_X_FORWARDED_PREFIX);
 
 void ary_api_set_courier(struct ary_api *api, struct ary_courier *courier)
 {
@@ -108,7 +86,7 @@ bool ary_pass_on_fields(struct ary_call *call, uint64_t skipped, struct ary_buf 
 		const struct ary_field *field = &call->request.fields[i];
 
 		if (((own_fields | skipped) & ARY_FIELD_BIT(field->id)) == 0 &&
-		    (field->id != ARY_FIELD_OTHER || !is_listed(field->name, connection_fields)))
+		    !ary_proxy_headers_is_hop(call, field))
 			fits = append_field(out, field->name, field->value);
 	}
 	/* Without the last line, libcurl waits for the permission to send a long body. */
@@ -153,14 +131,26 @@ static struct ary_bytes target_of(const struct ary_call *call)
 	return ary_bytes_skip(raw, (size_t)(target.path.data - raw.data));
 }
 
+/* Tells the owner the path of its URL, as a gateway in front of it may do. So the paths in the
+ * reply begin with it in either case. False: out of memory. */
+static bool append_owner_path(struct ary_buf *out, struct ary_bytes path)
+{
+	return path.size == 0 ||
+	       (ary_buf_append(out, ary_bytes_of("X-Forwarded-Prefix: /")) && append_text(out, path));
+}
+
+static bool is_read(const struct ary_call *call)
+{
+	return call->method == ARY_GET || call->method == ARY_HEAD;
+}
+
 static void set_patience(const struct ary_call *call, struct ary_outgoing *outgoing)
 {
 	uint64_t wait_ms = ary_call_has(call, ARY_FIELD_PREFER) ? ary_prefer_wait_ms(call) : 0;
-	bool is_read = call->method == ARY_GET || call->method == ARY_HEAD;
 	bool removes_many = call->method == ARY_DELETE && !call->route->has_key;
 
 	outgoing->patience_ms = removes_many ? REMOVAL_MS : PATIENCE_MS + wait_ms;
-	outgoing->is_endless = is_read && (wait_ms > 0 || ary_changes_are_meant(call));
+	outgoing->is_endless = is_read(call) && (wait_ms > 0 || ary_changes_are_meant(call));
 }
 
 /* Makes the request that passes CALL on to PLACE. */
@@ -179,11 +169,13 @@ static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 	call->work = outgoing;
 	call->end_work = destroy;
 	if (!ary_pass_on_address(outgoing, place, target_of(call)) ||
+	    !append_owner_path(&outgoing->fields, path_of(place->at)) ||
 	    !ary_pass_on_fields(call, 0, &outgoing->fields))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	outgoing->method = call->method;
-	outgoing->has_body = request->has_body || call->method == ARY_PUT ||
-			     call->method == ARY_POST;
+	/* The empty chunked body of a read stays here: libcurl could not retry a request with it. */
+	outgoing->has_body = call->action->takes_body &&
+			     (request->has_body || call->method != ARY_DELETE);
 	outgoing->body_bytes = request->has_length ? request->length : ARY_LENGTH_UNKNOWN;
 	outgoing->is_last = false;
 	set_patience(call, outgoing);
@@ -313,26 +305,6 @@ struct ary_bytes ary_pass_on_field(const struct ary_outgoing *outgoing, const ch
 	return head;
 }
 
-/* Adds the headers of the reply. *LENGTH is set to its Content-Length. False: there are too
- * many. */
-static bool add_fields(struct ary_response *response, struct ary_bytes head, uint64_t *length)
-{
-	struct ary_bytes name, value;
-
-	while (head.size > 0 && response->field_count < FIELDS_MAX) {
-		name = ary_bytes_cut(ary_bytes_cut(head, '\0', &head), ':', &value);
-		value = ary_bytes_trim(value);
-		if (ary_bytes_are_caseless(name, "Content-Length")) {
-			if (!ary_parse_u64(value, length))
-				*length = ARY_LENGTH_UNKNOWN;
-		} else if (!is_listed(name, connection_fields) &&
-			   !is_listed(name, own_reply_fields)) {
-			ary_response_named(response, "", name, value);
-		}
-	}
-	return head.size == 0;
-}
-
 /* Lets the courier fetch the next part of the body. */
 static void prepare(void *context, void (*wake)(void *wake_context), void *wake_context)
 {
@@ -391,11 +363,15 @@ static void respond(struct ary_call *call, struct ary_outgoing *outgoing)
 	struct ary_response *response = &call->response;
 	uint64_t length = ARY_LENGTH_UNKNOWN;
 	struct ary_error err = outgoing->error;
+	const char *url = (const char *)outgoing->url.data;
 
 	ary_response_release(response);
-	if (err.status == ARY_OK && !add_fields(response, ary_buf_view(&outgoing->head), &length))
-		(void)ary_fail(&err, ARY_IO, "%s: the reply has too many headers",
-			       (const char *)outgoing->url.data);
+	/* The owner has replied, so it may have carried out a write. */
+	if (err.status == ARY_OK &&
+	    !ary_proxy_headers_copy(call, outgoing, path_of(ary_bytes_of(url)), &length))
+		(void)ary_fail(&err, is_read(call) ? ARY_IO : ARY_UNCERTAIN,
+			       "%s: the reply has status %u, but too many headers", url,
+			       outgoing->status);
 	if (err.status == ARY_IO) {
 		(void)ary_problem_respond(call, ARY_PROBLEM_PLACE_UNREACHABLE, "%s", err.text);
 	} else if (err.status != ARY_OK) {

@@ -81,4 +81,12 @@ gets 409 -d '[{"cmd":"Set","key":"p/1","value":"x"}]' "$other_url/changes"
 check "the cluster is behind" \
 	wait_for refuses 'cannot jump' p/ --server "$single" --to "$follow_url"
 gets 200 "$lead_url/keys/p/1"
+
+# ---- From one cluster to another, a reply has the owner's revision only ----
+stop_server TERM
+serve --dir "$work/single" --listen "${single#http://}" --peers "$host:7074" \
+	--peer-address "$host:7074"
+check "the first cluster reaches the second" \
+	wait_for curl -sf -D "$work/head" "$lead_url/keys/p/1"
+[ "$(grep -ci '^aryavarth-seq:' "$work/head")" = 1 ] || fail "revisions: $(cat "$work/head")"
 finish

@@ -17,7 +17,7 @@ page=http://page.example
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=localhost \
 	-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem 2>/dev/null
 start a --cors-origin "$page" --tls-ca cert.pem
-start b --max-value-bytes $((20 * mib))
+start b --cors-origin "$page" --max-value-bytes $((20 * mib))
 move photos/ "$url_a" "$url_b"
 here=$url_a/keys/photos
 there=$url_b/keys/photos
@@ -88,6 +88,12 @@ ask 404 -H "Origin: $page" -H 'X-Request-Id: mine-1' "$here/none"
 has_head "^access-control-allow-origin: $page"
 has_head '^x-request-id: mine-1'
 grep -q '"urn:request:mine-1"' body || fail "the id was not passed on: $(cat body)"
+
+# Each of the two stores has reasons for a Vary, and each is named once.
+ask 200 -H 'X-Forwarded-Prefix: /front' "$url_a/keys?prefix=photos/&limit=1"
+has_head '^link: </front/keys?'
+varies=$(sed -n 's/^[Vv]ary: \(.*\)\r/\1/p' head | sort | xargs)
+[ "$varies" = 'Accept Origin X-Forwarded-Prefix' ] || fail "the reply varies with $varies"
 
 # The other store may speak HTTPS.
 start c --tls-cert cert.pem --tls-key key.pem

@@ -32,6 +32,7 @@ struct network {
 	enum ary_status failure;
 	unsigned requests;
 	enum ary_method method;
+	bool has_body;
 	char target[300];
 	char fields[3000]; /* lines, as above */
 	char sent[3000];
@@ -86,6 +87,7 @@ static void carry(struct ary_outgoing *outgoing)
 	size_t sent = strlen(network.sent);
 
 	network.method = outgoing->method;
+	network.has_body = outgoing->has_body;
 	snprintf(network.target, sizeof(network.target), "%s %s", (const char *)outgoing->url.data,
 		 (const char *)outgoing->target.data);
 	assert_true(outgoing->fields.size < sizeof(network.fields));
@@ -153,7 +155,8 @@ TEST(a_request_is_passed_on)
 	assert_int_equal(api_request_send(*state, &request), 200);
 	assert_int_equal(network.method, ARY_GET);
 	assert_string_equal(network.target, "http://b:1/kv /kv/keys/photos%2f%C3%A4?at=1h");
-	assert_string_equal(network.fields, "X-Request-Id: mine\nAuthorization: Bearer x\nRange;\n"
+	assert_string_equal(network.fields, "X-Forwarded-Prefix: /kv\nX-Request-Id: mine\n"
+"Authorization: Bearer x\nRange;\n"
 					    "Aryavarth-Passes: 1\nExpect:\n");
 	assert_string_equal(api_request_field(&request, "ETag"), "\"7\"");
 	assert_string_equal(api_request_field(&request, "X-Empty"), "");
@@ -167,6 +170,64 @@ TEST(a_request_is_passed_on)
 	assert_int_equal(network.destroyed, 1);
 	assert_int_equal(api_put(*state, "/keys/other", "1"), 201);
 	assert_int_equal(network.requests, 1);
+}
+
+TEST(hop_by_hop_headers_stay_on_their_connection)
+{
+	struct api_request request;
+
+	begin(*state);
+	network.body = "";
+	network.head = "X-First: 1\nConnection: x-first\nConnection: close , X-Second\n"
+		       "X-Second: 2\nX-Third: 3\nProxy-Authenticate: Basic\nAlt-Svc: clear\n";
+	api_request_init(&request, "GET", "/keys/photos/1");
+	api_request_header(&request, "X-Early", "1");
+	api_request_header(&request, "Connection", "x-early,If-Match");
+	api_request_header(&request, "Connection", "keep-alive, X-Late");
+	api_request_header(&request, "X-Late", "2");
+	api_request_header(&request, "X-Later", "3");
+	api_request_header(&request, "If-Match", "*");
+	api_request_header(&request, "Proxy-Authorization", "Bearer gateway");
+	api_request_header(&request, "X-Request-Id", "mine");
+	request.call.request.has_body = true;
+	assert_int_equal(api_request_send(*state, &request), 200);
+	assert_false(network.has_body);
+	assert_string_equal(network.fields, "X-Forwarded-Prefix: /kv\nX-Request-Id: mine\n"
+					    "X-Later: 3\nIf-Match: *\n"
+					    "Aryavarth-Passes: 1\nExpect:\n");
+	assert_null(api_request_field(&request, "X-First"));
+	assert_null(api_request_field(&request, "X-Second"));
+	assert_null(api_request_field(&request, "Proxy-Authenticate"));
+	assert_null(api_request_field(&request, "Alt-Svc"));
+	assert_string_equal(api_request_field(&request, "X-Third"), "3");
+	api_request_release(&request);
+}
+
+TEST(paths_in_a_reply_are_those_of_this_store)
+{
+	struct api_request request;
+
+	begin(*state);
+	network.body = "";
+	network.head = "Location: /kv/keys/photos/1\ncontent-location: /kv/keys/kv/1\n"
+		       "Link: </kv/keys?next=a>; rel=\"next\"\n"
+		       "Vary: origin, X-Forwarded-Prefix\n";
+	api_request_init(&request, "GET", "/keys/photos/1");
+	assert_int_equal(api_request_send(*state, &request), 200);
+	assert_string_equal(api_request_field(&request, "Location"), "/keys/photos/1");
+	assert_string_equal(api_request_field(&request, "Content-Location"), "/keys/kv/1");
+	assert_null(api_request_field(&request, "Vary"));
+	api_request_release(&request);
+
+	api_request_init(&request, "GET", "/keys/photos/1");
+	api_request_header(&request, "X-Forwarded-Prefix", "/front");
+	assert_int_equal(api_request_send(*state, &request), 200);
+	assert_null(strstr(network.fields, "/front"));
+	assert_string_equal(api_request_field(&request, "Location"), "/front/keys/photos/1");
+	assert_string_equal(api_request_field(&request, "Link"),
+			    "</front/keys?next=a>; rel=\"next\"");
+	assert_string_equal(api_request_field(&request, "Vary"), "X-Forwarded-Prefix");
+	api_request_release(&request);
 }
 
 TEST(a_size_alone_is_passed_on)
@@ -221,7 +282,8 @@ TEST(errors_say_what_happened)
 	for (int i = 0; i < MANY_FIELDS; i++)
 		memcpy(many + i * 5, "A: b\n", 6);
 	network.head = many;
-	expect_problem(*state, NULL, "place-unreachable");
+	expect_problem(*state, NULL, "outcome-unknown");
+	assert_int_equal(api_send(*state, "GET", "/keys/photos/1"), 503);
 	assert_int_equal(network.destroyed, network.requests);
 }
 
