@@ -194,6 +194,7 @@ test_files = \
 	tests/cli/pass_on_lists.sh \
 	tests/cli/peers.sh \
 	tests/cli/prefix_token.sh \
+	tests/cli/proxy_clients.sh \
 	tests/cli/refused_lines.sh \
 	tests/cli/remote.sh \
 	tests/cli/remote_import.sh \

@@ -383,6 +383,8 @@ api_sources = \
 	%D%/api/problem.h \
 	%D%/api/problem_page.c \
 	%D%/api/problem_table.c \
+	%D%/api/proxy_headers.c \
+	%D%/api/proxy_headers.h \
 	%D%/api/respond.c \
 	%D%/api/respond.h \
 	%D%/api/route.c \

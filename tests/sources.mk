@@ -166,6 +166,7 @@ shell_tests = \
 	%D%/cli/pass_on_lists.sh \
 	%D%/cli/peers.sh \
 	%D%/cli/prefix_token.sh \
+	%D%/cli/proxy_clients.sh \
 	%D%/cli/refused_lines.sh \
 	%D%/cli/remote.sh \
 	%D%/cli/remote_import.sh \

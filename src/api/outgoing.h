@@ -38,6 +38,9 @@ struct ary_outgoing {
 	bool is_last;		     /* no piece follows */
 	void (*wake)(void *context); /* called once, on any thread, perhaps in `carry` */
 	void *wake_context;
+	/* A socket that stays open during the turn; 0: none. If its peer stops sending, the request
+	 * ends with CANCELLED. */
+	int client_fd;
 
 	/* The reply. api reads it after a turn, if `is_last` or `is_over`. */
 	unsigned status;     /* 0: there is none */
@@ -45,7 +48,7 @@ struct ary_outgoing {
 	struct ary_buf body; /* what has come. api empties it before the next turn */
 	bool is_over;	     /* nothing more comes; no turn may follow */
 	/* Why the request has failed. UNCERTAIN: the other store may have carried it out. IO,
-	 * NO_MEMORY, SHUTDOWN: it has not. */
+	 * NO_MEMORY, SHUTDOWN, CANCELLED: it has not. */
 	struct ary_error error;
 };
 

@@ -131,12 +131,17 @@ static struct ary_bytes target_of(const struct ary_call *call)
 	return ary_bytes_skip(raw, (size_t)(target.path.data - raw.data));
 }
 
-/* Tells the owner the path of its URL, as a gateway in front of it may do. So the paths in the
- * reply begin with it in either case. False: out of memory. */
-static bool append_owner_path(struct ary_buf *out, struct ary_bytes path)
+/* As ary_pass_on_fields, for OUTGOING. Also tells the owner the path of its URL, as a gateway in
+ * front of it may do, so that the paths in the reply begin with it in either case. */
+static bool append_fields(struct ary_call *call, uint64_t skipped, struct ary_outgoing *outgoing)
 {
-	return path.size == 0 ||
-	       (ary_buf_append(out, ary_bytes_of("X-Forwarded-Prefix: /")) && append_text(out, path));
+	struct ary_bytes path = path_of(ary_bytes_of((const char *)outgoing->url.data));
+	struct ary_buf *out = &outgoing->fields;
+
+	if (path.size > 0 &&
+	    !(ary_buf_append(out, ary_bytes_of("X-Forwarded-Prefix: /")) && append_text(out, path)))
+		return false;
+	return ary_pass_on_fields(call, skipped, out);
 }
 
 static bool is_read(const struct ary_call *call)
@@ -151,6 +156,7 @@ static void set_patience(const struct ary_call *call, struct ary_outgoing *outgo
 
 	outgoing->patience_ms = removes_many ? REMOVAL_MS : PATIENCE_MS + wait_ms;
 	outgoing->is_endless = is_read(call) && (wait_ms > 0 || ary_changes_are_meant(call));
+	outgoing->client_fd = is_read(call) && wait_ms > 0 ? call->client_fd : 0;
 }
 
 /* Makes the request that passes CALL on to PLACE. */
@@ -169,8 +175,7 @@ static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 	call->work = outgoing;
 	call->end_work = destroy;
 	if (!ary_pass_on_address(outgoing, place, target_of(call)) ||
-	    !append_owner_path(&outgoing->fields, path_of(place->at)) ||
-	    !ary_pass_on_fields(call, 0, &outgoing->fields))
+	    !append_fields(call, 0, outgoing))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	outgoing->method = call->method;
 	/* The empty chunked body of a read stays here: libcurl could not retry a request with it. */
@@ -325,7 +330,8 @@ static bool take_part(void *context, struct ary_buf *out, bool *is_end_out)
 	struct ary_buf before = *out;
 
 	if (outgoing->error.status != ARY_OK) {
-		ary_diag_failure(ARY_DIAG_WARN, "reply_cut_off", &outgoing->error);
+		if (outgoing->error.status != ARY_CANCELLED)
+			ary_diag_failure(ARY_DIAG_WARN, "reply_cut_off", &outgoing->error);
 		return false;
 	}
 	*out = outgoing->body;
@@ -351,6 +357,11 @@ static void set_body(struct ary_call *call, struct ary_outgoing *outgoing, uint6
 		response->close = !has_length;
 		return;
 	}
+	/* Other replies end by themselves, and a client that has only stopped sending reads on. */
+	if (!ary_changes_are_meant(call))
+		outgoing->client_fd = 0;
+	else if (call->changes.follows)
+		outgoing->client_fd = call->client_fd;
 	response->source = (struct ary_body_source){.next = take_part,
 						    .end = destroy,
 						    .context = outgoing,
@@ -434,10 +445,38 @@ static void launch(struct ary_api *api, struct ary_call *call)
 	outgoing->courier->carry(outgoing);
 }
 
+/* The client of a long poll has stopped sending. It may still read, so as for a key of this store,
+ * the wait is over and the reply says what there is now. Prepares that request. */
+static void ask_without_wait(struct ary_call *call)
+{
+	struct ary_outgoing *before = call->work;
+	struct ary_outgoing *outgoing = before->courier->create(before->courier);
+
+	if (outgoing == NULL) {
+		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+		return;
+	}
+	call->work = outgoing;
+	outgoing->method = call->method;
+	outgoing->patience_ms = PATIENCE_MS;
+	outgoing->is_endless = true;
+	outgoing->is_last = true;
+	if (!ary_buf_append(&outgoing->url, ary_buf_view(&before->url)) ||
+	    !ary_buf_append(&outgoing->target, ary_buf_view(&before->target)) ||
+	    !append_fields(call, ARY_FIELD_BIT(ARY_FIELD_PREFER), outgoing))
+		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	destroy(before);
+}
+
 static void finish(struct ary_api *api, struct ary_call *call)
 {
+	struct ary_outgoing *outgoing = call->work;
+
 	(void)api;
-	respond(call, call->work);
+	if (outgoing->error.status == ARY_CANCELLED)
+		ask_without_wait(call);
+	else
+		respond(call, outgoing);
 }
 
 /* The other store checks the rights, too. */

@@ -133,11 +133,10 @@ static void add_path(struct ary_call *call, const char *name, struct ary_bytes v
 	    path.data[owner_path.size + 1] == '/')
 		path = ary_bytes_skip(path, owner_path.size + 1);
 	ary_response_begin_field(response, name);
-	ary_response_end_field(response,
-			       ary_buf_append(&response->text, lead) &&
-				       ary_buf_append(&response->text,
-						      ary_forwarded_prefix(call)) &&
-				       ary_buf_append(&response->text, path));
+	ary_response_end_field(response, ary_buf_append(&response->text, lead) &&
+						 ary_buf_append(&response->text,
+								ary_forwarded_prefix(call)) &&
+						 ary_buf_append(&response->text, path));
 }
 
 bool ary_proxy_headers_copy(struct ary_call *call, const struct ary_outgoing *outgoing,

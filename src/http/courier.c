@@ -20,6 +20,16 @@ enum {
 
 /* ---- Turns ---- */
 
+/* The HTTP library does not look at a connection that waits for the courier. If the system has no
+ * room for the socket, the errand lasts as long as the other store lets it. */
+static void watch_client(struct ary_errand *errand)
+{
+	int fd = errand->outgoing.client_fd;
+
+	if (fd > 0 && ary_sockets_add(&errand->loop->sockets, fd, &errand->client))
+		errand->client = (struct ary_courier_socket){.fd = fd, .errand = errand};
+}
+
 static void begin_turn(struct ary_errand *errand)
 {
 	struct ary_courier_loop *loop = errand->loop;
@@ -27,6 +37,7 @@ static void begin_turn(struct ary_errand *errand)
 	errand->turn = ARY_TURN_COURIER;
 	errand->piece = errand->outgoing.piece;
 	errand->is_last = errand->outgoing.is_last;
+	watch_client(errand);
 	/* There may be news already. */
 	ary_errand_touch(errand);
 	if (errand->is_paused && errand->curl != NULL) {
@@ -61,6 +72,9 @@ static void end_turn(struct ary_errand *errand)
 {
 	struct ary_outgoing *outgoing = &errand->outgoing;
 
+	if (errand->client.errand != NULL)
+		ary_sockets_remove(&errand->loop->sockets, errand->client.fd);
+	errand->client.errand = NULL;
 	errand->turn = ARY_TURN_API;
 	errand->has_begun = errand->is_last;
 	outgoing->is_over = errand->has_ended;
@@ -94,6 +108,16 @@ static void see_touched(struct ary_courier_loop *loop)
 }
 
 /* ---- The thread ---- */
+
+static void take_event(struct ary_courier_loop *loop, const struct ary_socket_event *event)
+{
+	const struct ary_courier_socket *socket = event->context;
+
+	if (socket->errand == NULL)
+		ary_courier_take_event(loop, event);
+	else if ((event->is_ended || event->is_gone) && !socket->errand->has_ended)
+		ary_errand_end(socket->errand, ARY_CANCELLED, "the client has left");
+}
 
 static void take_given(struct ary_errand *errand)
 {
@@ -166,7 +190,7 @@ static bool turn(struct ary_courier_loop *loop)
 
 	loop->now_ms = ary_monotonic_ms(ary_env_posix());
 	for (size_t i = 0; i < count; i++)
-		ary_courier_take_event(loop, &events[i]);
+		take_event(loop, &events[i]);
 	take_given(given);
 	ary_courier_run_library(loop);
 	if (wants_end || loop->review_ms <= loop->now_ms)

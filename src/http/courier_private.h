@@ -18,6 +18,13 @@ enum ary_errand_turn {
 	ARY_TURN_NOBODY, /* api has destroyed it, and the thread must free it */
 };
 
+/* A socket of libcurl, or that of a client. */
+struct ary_courier_socket {
+	int fd; /* -1: libcurl does not use it any more */
+	struct ary_courier_socket *next_gone;
+	struct ary_errand *errand; /* whose client it is; NULL: it is libcurl's */
+};
+
 struct ary_errand {
 	struct ary_outgoing outgoing; /* must be first */
 	struct ary_courier_loop *loop;
@@ -29,9 +36,10 @@ struct ary_errand {
 	struct ary_errand **link;
 	struct ary_errand *next_touched;
 	bool is_touched;
-	CURL *curl;		  /* NULL: it has ended */
-	struct curl_slist *lines; /* an array; its texts are in `fields` */
-	struct ary_bytes piece;	  /* what libcurl has not taken yet */
+	struct ary_courier_socket client; /* watched while it names this errand */
+	CURL *curl;			  /* NULL: it has ended */
+	struct curl_slist *lines;	  /* an array; its texts are in `fields` */
+	struct ary_bytes piece;		  /* what libcurl has not taken yet */
 	bool is_last;
 	unsigned times_sent;
 	uint64_t moved_ms; /* when the other store took or sent something */
@@ -45,12 +53,6 @@ struct ary_errand {
 };
 
 enum { ARY_COURIER_SPARE_MAX = 64 };
-
-/* A socket of libcurl. */
-struct ary_courier_socket {
-	int fd; /* -1: libcurl does not use it any more */
-	struct ary_courier_socket *next_gone;
-};
 
 struct ary_courier_loop {
 	struct ary_courier calls; /* must be first */

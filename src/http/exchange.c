@@ -403,6 +403,7 @@ static enum MHD_Result take_head(struct exchange *exchange, const char *method, 
 	call = &request->call;
 	ary_call_init(call);
 	call->host = exchange;
+	call->client_fd = exchange->deadline.fd;
 	call->find_kept = find_kept;
 	call->await_key = exchange->shared->watchers != NULL ? await_key : NULL;
 	request->has_call = true;

@@ -156,7 +156,7 @@ TEST(a_request_is_passed_on)
 	assert_int_equal(network.method, ARY_GET);
 	assert_string_equal(network.target, "http://b:1/kv /kv/keys/photos%2f%C3%A4?at=1h");
 	assert_string_equal(network.fields, "X-Forwarded-Prefix: /kv\nX-Request-Id: mine\n"
-"Authorization: Bearer x\nRange;\n"
+					    "Authorization: Bearer x\nRange;\n"
 					    "Aryavarth-Passes: 1\nExpect:\n");
 	assert_string_equal(api_request_field(&request, "ETag"), "\"7\"");
 	assert_string_equal(api_request_field(&request, "X-Empty"), "");

@@ -1,0 +1,67 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a proxied wait or stream ends at both stores when its client leaves. A client that has
+# only stopped sending gets the reply that the owner would give it.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/places.sh
+. "$(dirname "$0")/../lib/places.sh"
+# shellcheck disable=SC2154 # the helpers set the URLs
+
+cd "$work" || exit 1
+unset http_proxy https_proxy
+start a
+start b
+move p/ "$url_a" "$url_b"
+ask 201 -X PUT -d one "$url_a/keys/p/1"
+head -c 3000000 /dev/zero | tr '\0' x >long
+ask 201 -T long "$url_a/keys/p/long"
+
+# shows URL LINE: the metrics at URL have this line. The request for them is a connection, too.
+shows() {
+	command curl -qsS "$1/metrics" | grep -qx "aryavarth_$2"
+}
+
+# leaves NAME METRIC ARGUMENT...: a client waits until the owner shows METRIC, and is killed.
+leaves() {
+	leaves_name=$1
+	leaves_metric=$2
+	shift 2
+	env curl -qsSN "$@" >/dev/null 2>&1 &
+	client=$!
+	check "$leaves_name begins" wait_for shows "$url_b" "$leaves_metric"
+	# A heartbeat of the owner would reveal that the client has left.
+	kill -STOP "$pid_b"
+	kill $client
+	wait $client
+	check "$leaves_name frees its connection" wait_for shows "$url_a" 'connections 1'
+	kill -CONT "$pid_b"
+	check "$leaves_name ends at the owner" wait_for shows "$url_b" "${leaves_metric% *} 0"
+}
+
+leaves "a stream" 'watchers 1' "$url_a/changes?prefix=p/&follow"
+leaves "an event stream" 'watchers 1' -H 'Accept: text/event-stream' "$url_a/changes?prefix=p/"
+leaves "a long poll" 'watchers 1' -H 'Prefer: wait=50' "$url_a/changes?prefix=p/&after=now"
+
+# half_closed TARGET HEADER: sends a GET, shuts down that direction, and reads the reply.
+half_closed() {
+	/usr/bin/python3 - "${url_a##*:}" "$@" >reply <<-'END' || fail "no reply for $1"
+		import socket, sys
+		port, target, header = sys.argv[1:]
+		client = socket.create_connection(("127.0.0.1", int(port)), timeout=30)
+		client.sendall(f"GET {target} HTTP/1.0\r\n{header}\r\n\r\n".encode())
+		client.shutdown(socket.SHUT_WR)
+		sys.stdout.buffer.write(client.makefile("rb").read())
+	END
+}
+
+half_closed /keys/p/none 'Prefer: wait=50'
+check "a wait for a key ends" grep -q '^HTTP/1.. 404' reply
+half_closed /keys/p/1 'Prefer: wait=50'
+check "a value that exists is sent" grep -qx one reply
+half_closed /keys/p/long 'Prefer: wait=50'
+check "a long value is sent whole" sh -c 'tail -n 1 reply | cmp -s - long'
+half_closed '/changes?prefix=p/' 'Accept: */*'
+check "a backup is sent whole" sh -c 'tail -n 1 reply | grep -q Mark'
+check "clients that leave cause no warning" sh -c '! grep reply_cut_off loga'
+finish
