@@ -183,6 +183,7 @@ test_files = \
 	tests/cli/lock.sh \
 	tests/cli/locks.sh \
 	tests/cli/lost_disk.sh \
+	tests/cli/lost_line.sh \
 	tests/cli/members.sh \
 	tests/cli/move.sh \
 	tests/cli/move_backups.sh \

@@ -155,6 +155,7 @@ shell_tests = \
 	%D%/cli/lock.sh \
 	%D%/cli/locks.sh \
 	%D%/cli/lost_disk.sh \
+	%D%/cli/lost_line.sh \
 	%D%/cli/members.sh \
 	%D%/cli/move.sh \
 	%D%/cli/move_backups.sh \

@@ -29,6 +29,9 @@ static void print_place(const struct ary_loss *loss)
 	if (loss->size > 0)
 		printf("%" PRIu64 ".log: damaged from byte %" PRIu64 " to %" PRIu64 ": ", loss->log,
 		       loss->offset, loss->offset + loss->size - 1);
+	else if (loss->is_gap)
+		printf("%" PRIu64 ".log: lines are missing before byte %" PRIu64 ": ", loss->log,
+		       loss->offset);
 	else
 		printf("%" PRIu64 ".log: cut off at byte %" PRIu64 ": ", loss->log, loss->offset);
 	print_missing(loss);

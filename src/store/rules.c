@@ -94,12 +94,16 @@ static enum ary_status begin_log(struct ary_rules *rules, const struct ary_scan_
 	return ARY_OK;
 }
 
-/* On several machines no seq is left out, except by a merge. */
-static bool has_gap(const struct ary_rules *rules, const struct ary_record *record)
+/* Whether whole lines are gone before LINE. A merge leaves out lines, and only its Seal can tell.
+ * A cluster skips no seq. A single node may, but no line confirms bytes that come after it. */
+static bool has_gap(const struct ary_rules *rules, const struct ary_scan_line *line)
 {
-	return ary_record_version_is_shared(rules->version) && !rules->merged &&
-	       record->op != ARY_OP_UNKNOWN && !ary_record_is_own(record->op) &&
-	       record->seq != rules->seq_last + 1;
+	const struct ary_record *record = line->record;
+	if (rules->merged || record->op == ARY_OP_UNKNOWN)
+		return false;
+	if (!ary_record_version_is_shared(rules->version))
+		return record->has_durable && record->durable_bytes > line->offset;
+	return record->seq > rules->seq_last + !ary_record_is_own(record->op);
 }
 
 /* Checks a line that only a store on several machines has. */
@@ -123,7 +127,7 @@ static enum ary_status go_on(struct ary_rules *rules, const struct ary_scan_line
 {
 	const struct ary_record *record = line->record;
 
-	if (has_gap(rules, record))
+	if (has_gap(rules, line))
 		return ary_rules_fail(rules, line, "lines are missing before it", err);
 	switch (record->op) {
 	case ARY_OP_PART:

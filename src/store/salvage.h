@@ -15,7 +15,8 @@
  *
  * So a start finds the newest intact value of each key as in any other store, and the values keep
  * their seqs. Sets may still have the `batch` of a batch of which other lines are lost. If the
- * intact lines around a damaged place have neighbouring seqs, nothing was between them.
+ * intact lines around a damaged place have neighbouring seqs, nothing was between them. Whole lines
+ * that are gone leave no damaged bytes; salvage_losses.h says how they are found.
  *
  * Threads: one for each call, and those of the new store while that is read back.
  * Memory: 16 MiB, and then that of a server with the same keys. */
@@ -53,6 +54,7 @@ struct ary_loss {
 	uint64_t log;
 	uint64_t log_last;
 	bool is_unsure; /* LOGS: perhaps the next log replaced them, and nothing is lost */
+	bool is_gap;	/* BYTES: whole lines are missing before `offset`, and `size` is 0 */
 	uint64_t offset;
 	uint64_t size;
 	uint64_t seq_after; /* BYTES, LOGS: the seqs around the missing lines; 0: there is none */

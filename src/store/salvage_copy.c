@@ -235,6 +235,8 @@ static enum ary_status copy_log(struct ary_salvage_copy *copy, bool is_last, str
 		if (lines % PROGRESS_LINES == 0)
 			tell_progress(copy, scan.at);
 	}
+	const struct ary_watermark *mark = &copy->watermark;
+	ary_losses_end_log(&copy->losses, mark->log == number ? mark->durable_bytes : 0, mark->seq);
 	if (status == ARY_OK && !copy->is_sealed && !is_last)
 		ary_losses_add_end(&copy->losses, bytes);
 	copy->done_bytes += bytes;

@@ -6,6 +6,7 @@
 #include "base/base64.h"
 #include "base/number.h"
 #include "log/text.h"
+#include "store/append.h"
 
 struct entry {
 	struct ary_loss loss;
@@ -13,6 +14,7 @@ struct entry {
 	bool is_blank;	   /* all bytes so far were newlines, which may have been preallocated */
 	bool lacks_seal;   /* the log ends there, without its Seal */
 	bool is_harmless;  /* nothing was there */
+	bool is_unproved;  /* it belongs to a gap, and counts only if its log has lost lines */
 };
 
 static struct entry *entries_of(const struct ary_losses *losses)
@@ -91,6 +93,11 @@ void ary_losses_begin_log(struct ary_losses *losses, uint64_t log)
 {
 	losses->log = log;
 	losses->is_merged = false;
+	losses->is_plain = false;
+	losses->log_first = count_of(losses);
+	losses->lines = 0;
+	losses->proof_offset = 0;
+	losses->has_jump = false;
 	losses->is_growing = false;
 }
 
@@ -276,6 +283,71 @@ static void add_batch(struct ary_losses *losses, uint64_t seq)
 			       });
 }
 
+/* ---- Whole lines that are gone ---- */
+
+/* Whether DURABLE_BYTES exceed the BYTES that are there by more than a lost newline explains. */
+static bool lacks_line(uint64_t bytes, uint64_t durable_bytes)
+{
+	return durable_bytes > bytes + ARY_RECORD_TRAILER_BYTES;
+}
+
+static void note_proof(struct ary_losses *losses, const struct ary_salvage_line *line)
+{
+	const struct ary_record *record = &line->record;
+	bool lacks_bytes = losses->is_plain && record->has_durable &&
+			   lacks_line(line->offset, record->durable_bytes);
+	bool lacks_lines = record->op == ARY_OP_SEAL && record->lines > losses->lines;
+	if (losses->proof_offset == 0 && (lacks_bytes || lacks_lines))
+		losses->proof_offset = line->offset;
+}
+
+/* Adds a place if lines may be missing right before LINE, although no byte is damaged there. The
+ * missing lines have seqs below BEFORE. Returns whether that loss still needs a proof. */
+static bool note_gap(struct ary_losses *losses, const struct ary_salvage_line *line,
+		     uint64_t before)
+{
+	enum ary_op op = line->record.op;
+	bool is_first = op == ARY_OP_LOG || op == ARY_OP_BASE || op == ARY_OP_MERGE;
+	bool has_gap = losses->is_plain && before > losses->seq + 1;
+	bool is_certain = line->offset == 0 || losses->is_shared || losses->batch != 0;
+	if (is_first || losses->is_growing || (!has_gap && line->offset > 0))
+		return false;
+	if (!is_certain && before - losses->seq >= ARY_SEQ_JUMP_MIN) {
+		losses->has_jump = true;
+		return false;
+	}
+	struct entry *place = place_at(losses, line->offset);
+	if (place != NULL)
+		place->loss.is_gap = true;
+	return !is_certain;
+}
+
+void ary_losses_end_log(struct ary_losses *losses, uint64_t durable_bytes, uint64_t seq)
+{
+	bool is_explained = false;
+	if (losses->proof_offset == 0 && losses->is_plain && seq <= losses->seq &&
+	    lacks_line(losses->end, durable_bytes))
+		losses->proof_offset = losses->end;
+	if (losses->proof_offset == 0)
+		return;
+	for (size_t i = losses->log_first; i < count_of(losses); i++) {
+		struct entry *entry = &entries_of(losses)[i];
+		entry->is_unproved = false;
+		is_explained = is_explained || entry->loss.kind == ARY_LOSS_BYTES;
+	}
+	if (!is_explained && (losses->is_merged || losses->has_jump))
+		ary_losses_add(losses, &(struct ary_loss){
+					       .kind = ARY_LOSS_BYTES,
+					       .log = losses->log,
+					       .is_gap = true,
+					       .offset = losses->proof_offset,
+					       .seq_after = losses->seq,
+					       .seq_before = losses->seq,
+				       });
+}
+
+/* ---- Intact lines ---- */
+
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_line *line)
 {
 	const struct ary_record *record = &line->record;
@@ -283,7 +355,12 @@ void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_li
 	losses->is_shared = losses->is_shared || record->term > 0 || record->has_committed ||
 			    ary_record_version_is_shared(record->version);
 	bool repeats_seq = losses->is_shared && ary_record_is_own(record->op);
+	size_t first = count_of(losses);
+	bool is_unproved = note_gap(losses, line, record->seq + repeats_seq);
 	bool is_loss = close_places(losses, record->seq + repeats_seq);
+	note_proof(losses, line);
+	if (losses->lines++ == 0)
+		losses->is_plain = record->op == ARY_OP_LOG && record->log == losses->log;
 	if (record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE)
 		losses->is_merged = true;
 	uint64_t batch = losses->is_merged ? 0 : record->batch;
@@ -291,6 +368,8 @@ void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_li
 		add_batch(losses, losses->batch);
 	if (is_loss && batch != 0)
 		add_batch(losses, batch);
+	for (size_t i = first; i < count_of(losses); i++)
+		entries_of(losses)[i].is_unproved = is_unproved;
 	losses->batch = batch > record->seq ? batch : 0;
 	losses->seq = record->seq;
 	losses->end = line->offset + line->size;
@@ -326,7 +405,7 @@ uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_store *stor
 		const struct entry *entry = &entries_of(losses)[i];
 		struct ary_loss loss = entry->loss;
 		if (loss.kind != ARY_LOSS_LINE)
-			is_left_out = entry->is_harmless;
+			is_left_out = entry->is_harmless || entry->is_unproved;
 		loss.key.data = losses->keys.data + entry->key_offset;
 		look_up(losses, store, &loss);
 		/* Compactions drop the parts of values that were replaced. */

@@ -3,6 +3,11 @@
  *
  * Bytes that are no intact lines need not be a loss: sequence numbers rise, so if the lines around
  * have neighbouring ones, there was nothing in between.
+ *
+ * A gap in the seqs of intact lines need not be a loss either: a merge drops lines, and a single
+ * node skips seqs after a crash. So the gaps of its log count only with proof that the log has lost
+ * lines: the Seal counts more lines, or a `durable` or WATERMARK confirms more bytes.
+ *
  * Threads: one for each struct. Memory: 250 bytes for each damaged line that can still be read in
  * part, and its key twice. */
 #ifndef ARY_STORE_SALVAGE_LOSSES_H
@@ -23,6 +28,11 @@ struct ary_losses {
 	size_t open;		 /* the number of the first place whose `seq_before` is unknown */
 	uint64_t log;		 /* the log that is being read */
 	bool is_merged;		 /* it is a merge, in which batches need not be complete */
+	bool is_plain;		 /* its first line says that it is no merge */
+	size_t log_first;	 /* the number of its first entry */
+	uint64_t lines;		 /* its intact lines so far */
+	uint64_t proof_offset;	 /* whole lines of it are missing before this; 0: not proved */
+	bool has_jump;		 /* its seqs jump, which may hide a gap */
 	bool is_shared;		 /* several machines have the store: lines without data repeat the
 				  * seq before them */
 	bool is_growing;	 /* the last bytes were no intact line */
@@ -44,6 +54,9 @@ bool ary_losses_add_piece(void *context, uint64_t offset, struct ary_bytes bytes
 
 /* Notes the next intact line. */
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_line *line);
+
+/* The log is read. WATERMARK confirms DURABLE_BYTES of it, up to the line with SEQ; or 0 bytes. */
+void ary_losses_end_log(struct ary_losses *losses, uint64_t durable_bytes, uint64_t seq);
 
 /* The log ends at END without the Seal that it should have. */
 void ary_losses_add_end(struct ary_losses *losses, uint64_t end);

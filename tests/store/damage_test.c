@@ -130,7 +130,7 @@ TEST(line_missing_before_a_seal_is_refused)
 	assert_true(ary_buf_append(&less, (struct ary_bytes){whole.data, from}));
 	assert_true(ary_buf_append(&less, (struct ary_bytes){whole.data + to, whole.size - to}));
 	file_write(test->path, "1.log", ary_buf_view(&less));
-	expect_corrupt(test, "1.log", "Seal");
+	expect_corrupt(test, "1.log", "lines are missing before");
 	ary_buf_release(&less);
 	ary_buf_release(&whole);
 }
