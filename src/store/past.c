@@ -55,7 +55,7 @@ enum ary_status ary_past_begin_at(struct ary_past *past, uint64_t seq, struct ar
 	enum ary_status status =
 		ary_past_search_seq(past->files, ary_min_u64(seq, past->files->last), &change, err);
 	if (status == ARY_OK)
-		past->since = (struct ary_past_moment){seq, change.time_ms};
+		past->since = (struct ary_past_moment){.seq = seq, .time_ms = change.time_ms};
 	return status;
 }
 
@@ -100,6 +100,45 @@ static enum ary_status refuse_before_restore(uint64_t seq, struct ary_error *err
 			seq);
 }
 
+/* The clocks of nodes may differ by so much without a refusal. */
+enum { CLOCK_SKEW_MS = 60 * 1000 };
+
+/* Notes in AT which changes before it have a later time. A change from the future is not in doubt:
+ * its time is wrong, or the present clock is. But then it cannot be where the past ends. */
+static enum ary_status check_clock(struct ary_past *past, struct ary_past_moment *at,
+				   struct ary_error *err)
+{
+	struct ary_past_change next;
+	struct ary_past_disorder disorder = {
+		.last = at->seq,
+		.after_ms = at->time_ms,
+		.until_ms = ary_wall_ms(past->store->options.env) + CLOCK_SKEW_MS,
+	};
+	enum ary_status status = ary_past_search_after(past->files, at->seq, &next, err);
+	if (status == ARY_OK && next.time_ms > disorder.until_ms) {
+		past->since = (struct ary_past_moment){.seq = next.seq, .time_ms = next.time_ms};
+		return ary_fail(err, ARY_FORGOTTEN,
+				"revision %" PRIu64 " has a time in the future, so a clock is or was "
+				"wrong; ask for a revision instead of a time",
+				next.seq);
+	}
+	if (status == ARY_OK)
+		status = ary_past_search_disorder(past->files, &disorder, err);
+	at->doubtful = disorder.first;
+	at->clear_ms = disorder.latest_ms;
+	return status;
+}
+
+enum ary_status ary_past_refuse_doubtful(struct ary_past *past, const struct ary_past_moment *at,
+					 struct ary_error *err)
+{
+	past->since = (struct ary_past_moment){.seq = at->seq, .time_ms = at->clear_ms};
+	return ary_fail(err, ARY_FORGOTTEN,
+			"the clock was set back, so that time may mean any revision from %" PRIu64
+			" to %" PRIu64 "; ask for a revision instead of a time",
+			at->doubtful - 1, at->seq);
+}
+
 /* The state at TIME_MS is that after the last change which is not later. */
 static enum ary_status find_time(struct ary_past *past, uint64_t time_ms,
 				 struct ary_past_moment *out, struct ary_error *err)
@@ -118,8 +157,11 @@ static enum ary_status find_time(struct ary_past *past, uint64_t time_ms,
 		seq = ary_max_u64(seq, history->since);
 	if (seq < restored)
 		return refuse_before_restore(seq >= history->since ? seq : 0, err);
-	*out = (struct ary_past_moment){.seq = seq, .time_ms = time_ms};
-	return ARY_OK;
+	struct ary_past_moment at = {.seq = seq, .time_ms = time_ms};
+	status = check_clock(past, &at, err);
+	if (status == ARY_OK)
+		*out = at;
+	return status;
 }
 
 enum ary_status ary_past_find(struct ary_past *past, const struct ary_when *when,
@@ -254,7 +296,7 @@ static enum ary_status get_present(struct ary_past *past, struct ary_bytes key,
 	enum ary_status status = ary_store_get(past->store, key, &value, err);
 	if (status != ARY_OK)
 		return status;
-	if (value.seq <= at->seq) {
+	if (value.seq <= ary_past_sure_seq(at)) {
 		ary_block_copy(out, &value, sizeof(value));
 		return ARY_OK;
 	}
@@ -296,6 +338,21 @@ enum ary_status ary_past_read(struct ary_past_files *files, struct ary_bytes key
 	return status;
 }
 
+/* FORGOTTEN: KEY may have a change that is in doubt AT a moment. */
+static enum ary_status check_doubt(struct ary_past *past, struct ary_bytes key,
+				   const struct ary_past_moment *at, struct ary_error *err)
+{
+	struct versions versions = {.wanted = 1};
+	if (at->doubtful == 0)
+		return ARY_OK;
+	enum ary_status status = find_versions(past->files, key, at->seq, &versions, err);
+	if (status == ARY_OK && (at->doubtful <= ary_past_since(past).seq ||
+				 (versions.count > 0 && versions.items[0].seq >= at->doubtful)))
+		status = ary_past_refuse_doubtful(past, at, err);
+	free(versions.items);
+	return status;
+}
+
 enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
 			     const struct ary_past_moment *at, struct ary_value *out,
 			     struct ary_error *err)
@@ -311,5 +368,6 @@ enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
 	if (at->seq < past->files->history.since)
 		return ary_fail(err, ARY_FORGOTTEN,
 				"the key has changed since that time, or has no value");
-	return ary_past_read(past->files, key, at, out, err);
+	status = check_doubt(past, key, at, err);
+	return status == ARY_OK ? ary_past_read(past->files, key, at, out, err) : status;
 }

@@ -33,6 +33,10 @@ struct ary_when {
 struct ary_past_moment {
 	uint64_t seq;
 	uint64_t time_ms;
+	/* The clock was set back, so that `time_ms` came more than once. It is not known whether the
+	 * changes from this seq up to `seq` came before that time. 0: there are none. */
+	uint64_t doubtful;
+	uint64_t clear_ms; /* from this time on, these changes are not in doubt */
 };
 
 /* Begins to read the past of STORE (borrowed until close). Once *STOPPED is true, all functions
@@ -51,12 +55,13 @@ struct ary_past_moment ary_past_since(const struct ary_past *past);
 
 /* Finds the state after the last change that is not later than WHEN. The number of a change inside
  * a batch means the whole batch. INVALID: the store has not reached that number, or has jumped over
- * it. FORGOTTEN: a backup was restored after that time. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ * it. FORGOTTEN: a backup was restored after that time, or the next change is from the future.
+ * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_find(struct ary_past *past, const struct ary_when *when,
 					     struct ary_past_moment *out, struct ary_error *err);
 
 /* Reads the value that KEY had AT a moment, as ary_store_get reads the present one.
- * NOT_FOUND: it had none. FORGOTTEN: that is not known any more. MOVING, UNPLACED: the key does
+ * NOT_FOUND: it had none. FORGOTTEN: that is not known, or in doubt. MOVING, UNPLACED: the key does
  * not live here. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_get(struct ary_past *past, struct ary_bytes key,
 					    const struct ary_past_moment *at, struct ary_value *out,

@@ -18,6 +18,7 @@
 #include "store/places.h"
 #include "store/store_private.h"
 #include "store/upload.h"
+#include "store/within.h"
 
 enum {
 	KEYS_MAX = 1000000,
@@ -78,6 +79,31 @@ static enum ary_status take_next(struct ary_bytes next, struct ary_past_moment *
 
 /* ---- Both kinds of replies ---- */
 
+/* CONFLICT: LINE changes a key that the options ask for. */
+static enum ary_status take_doubtful(void *context, const struct ary_past_line *line,
+				     struct ary_error *err)
+{
+	const struct ary_past_changes_options *options = context;
+	const struct ary_record *record = line->record;
+	if (record->op == ARY_OP_PART || !ary_bytes_start_with(record->key, options->prefix) ||
+	    !ary_store_key_within(options->only, record->key))
+		return ARY_OK;
+	return ary_fail(err, ARY_CONFLICT, "a change is in doubt");
+}
+
+/* FORGOTTEN: a key that OPTIONS ask for may have a change that is in doubt AT a moment. */
+static enum ary_status check_doubt(struct ary_past *past, struct ary_past_changes_options options,
+				   const struct ary_past_moment *at, struct ary_error *err)
+{
+	if (at->doubtful == 0)
+		return ARY_OK;
+	enum ary_status status = ary_past_files_scan_seqs(past->files, at->doubtful, at->seq,
+							  take_doubtful, &options, err);
+	if (status == ARY_CONFLICT || (status == ARY_OK && at->doubtful <= ary_past_since(past).seq))
+		return ary_past_refuse_doubtful(past, at, err);
+	return status;
+}
+
 enum ary_status ary_past_changes_open(struct ary_past *past,
 				      const struct ary_past_changes_options *options,
 				      struct ary_past_changes **out, struct ary_error *err)
@@ -94,6 +120,8 @@ enum ary_status ary_past_changes_open(struct ary_past *past,
 		status = ary_past_begin_at(past, ary_places_since(places, options->prefix), err);
 	if (status == ARY_OK && at.seq < ary_past_since(past).seq)
 		status = ary_fail(err, ARY_FORGOTTEN, "not everything is known about that time");
+	if (status == ARY_OK)
+		status = check_doubt(past, *options, &at, err);
 	struct ary_past_changes *changes = NULL;
 	if (status == ARY_OK)
 		changes = ary_try_alloc_zeroed(sizeof(*changes));

@@ -260,6 +260,92 @@ enum ary_status ary_past_search_time(struct ary_past_files *files, uint64_t time
 	return status;
 }
 
+/* The search for disorder in one file. */
+struct disorder_scan {
+	struct ary_past_disorder *disorder;
+	uint64_t block_ms; /* the last time of the block, if it is in order; otherwise 0 */
+	bool is_over;	   /* the other lines of the file are after `last` */
+	struct ary_buf text;
+	struct ary_buf scratch;
+};
+
+/* NOT_FOUND: no later line of the block can change the result. */
+static enum ary_status take_disorder(void *context, const struct ary_past_line *line,
+				     struct ary_error *err)
+{
+	struct disorder_scan *scan = context;
+	struct ary_past_disorder *disorder = scan->disorder;
+	const struct ary_record *record = line->record;
+	scan->is_over = record->seq > disorder->last;
+	if (scan->is_over)
+		return ary_fail(err, ARY_NOT_FOUND, "later lines");
+	if (record->time_ms <= disorder->after_ms || record->time_ms > disorder->until_ms)
+		return ARY_OK;
+	if (disorder->first == 0 || record->seq < disorder->first)
+		disorder->first = record->seq;
+	uint64_t time_ms =
+		ary_min_u64(ary_max_u64(record->time_ms, scan->block_ms), disorder->until_ms);
+	disorder->latest_ms = ary_max_u64(disorder->latest_ms, time_ms);
+	return scan->block_ms > 0 ? ary_fail(err, ARY_NOT_FOUND, "later lines") : ARY_OK;
+}
+
+/* Searches LINES, which are those of BLOCK. NULL: they have no table. */
+static enum ary_status search_block_disorder(struct ary_past_files *files,
+					     const struct ary_past_extent *lines,
+					     const struct ary_past_block *block,
+					     struct disorder_scan *scan, struct ary_error *err)
+{
+	enum ary_status status;
+	scan->block_ms = 0;
+	if (block != NULL && block->time_min > scan->disorder->until_ms)
+		return ARY_OK;
+	if (block != NULL && block->is_ordered) {
+		const struct ary_location place = {.offset = block->last,
+						   .slot = (uint32_t)lines->file};
+		struct ary_record last;
+		status = ary_past_files_read(files, &place, &scan->text, &scan->scratch, &last, err);
+		if (status != ARY_OK || last.time_ms <= scan->disorder->after_ms)
+			return status;
+		scan->block_ms = last.time_ms;
+	}
+	status = ary_past_files_scan(files, lines, take_disorder, scan, err);
+	return status == ARY_NOT_FOUND ? ARY_OK : status;
+}
+
+static enum ary_status search_file_disorder(struct ary_past_files *files, size_t number,
+					    struct disorder_scan *scan, struct ary_error *err)
+{
+	const struct ary_line_file *file = &files->files[number].lines;
+	struct ary_past_extent lines = {.file = number, .last = UINT64_MAX};
+	struct ary_past_table table;
+	enum ary_status status = enter(files, number, &table, err);
+	if (status != ARY_OK)
+		return status;
+	scan->is_over = false;
+	for (size_t i = 0; status == ARY_OK && !scan->is_over && lines.to < file->end; i++) {
+		lines.from = lines.to;
+		lines.to = ary_past_block_end(files->store, file, i);
+		status = search_block_disorder(files, &lines,
+					       i < table.count ? &table.blocks[i] : NULL, scan, err);
+	}
+	leave(files, number, &table);
+	return status;
+}
+
+enum ary_status ary_past_search_disorder(struct ary_past_files *files,
+					 struct ary_past_disorder *disorder, struct ary_error *err)
+{
+	struct disorder_scan scan = {.disorder = disorder};
+	enum ary_status status = ARY_OK;
+	for (size_t i = 0; status == ARY_OK && i < files->count; i++) {
+		if (files->files[i].seq_first <= disorder->last)
+			status = search_file_disorder(files, i, &scan, err);
+	}
+	ary_buf_release(&scan.text);
+	ary_buf_release(&scan.scratch);
+	return status;
+}
+
 /* Finds the last change up to SEQ in file NUMBER. */
 static enum ary_status search_near(struct ary_past_files *files, size_t number, uint64_t seq,
 				   struct ary_past_change *out, struct ary_error *err)

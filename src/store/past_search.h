@@ -28,6 +28,22 @@ ARY_MUST_CHECK enum ary_status ary_past_search_time(struct ary_past_files *files
 						    struct ary_past_change *out,
 						    struct ary_error *err);
 
+/* Changes that have a later time than one that came after them. */
+struct ary_past_disorder {
+	/* Wanted are those up to this seq, with a time in this range. */
+	uint64_t last;
+	uint64_t after_ms;
+	uint64_t until_ms;
+	/* The result; 0: there is none. */
+	uint64_t first;	    /* the lowest seq */
+	uint64_t latest_ms; /* none has a later time */
+};
+
+/* Fills in the result of DISORDER. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ARY_MUST_CHECK enum ary_status ary_past_search_disorder(struct ary_past_files *files,
+							struct ary_past_disorder *disorder,
+							struct ary_error *err);
+
 /* Finds the last change whose seq is at most SEQ. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_search_seq(struct ary_past_files *files, uint64_t seq,
 						   struct ary_past_change *out,

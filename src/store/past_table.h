@@ -8,7 +8,7 @@
  * do not count. If a block has no table, the reader searches the block itself. The compaction
  * thread makes the tables (past_make.h).
  *
- * Threads: one at a time for each table. Memory: 24 bytes for each block. */
+ * Threads: one at a time for each table. Memory: 32 bytes for each block. */
 #ifndef ARY_STORE_PAST_TABLE_H
 #define ARY_STORE_PAST_TABLE_H
 
@@ -66,7 +66,8 @@ ARY_MUST_CHECK enum ary_status ary_past_head_fit(const struct ary_line_file *fil
 
 struct ary_past_block {
 	uint64_t place;	   /* of its table */
-	uint64_t time_min; /* as in the head */
+	uint64_t time_min; /* these as in the head */
+	uint64_t last;
 	bool is_ordered;
 };
 

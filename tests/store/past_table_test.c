@@ -170,6 +170,15 @@ static void check_moment(struct ary_past *past, const struct known *known)
 	if (ary_past_find(past, &when, &found, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	assert_int_equal(found.seq, seq);
+	uint64_t doubtful = 0;
+	for (size_t i = 0; i < known->count; i++) {
+		const struct ary_record *line = &known->lines[i]->record;
+		if (line->time_ms <= when.number || line->seq > seq)
+			continue;
+		doubtful = doubtful > 0 ? doubtful : line->seq;
+		assert_true(line->time_ms <= found.clear_ms);
+	}
+	assert_int_equal(found.doubtful, doubtful);
 }
 
 static void check_past(void)
