@@ -3352,9 +3352,12 @@ components:
       in: query
       required: false
       description: |
-        The state after the last change that was made by then: a time ago (`2h`, `7d`), a time in UTC, or the number of a
-        change, as its ETag has it. A time before a backup was restored into the store is 410. A number inside a jump of
-        the revisions is 400.
+        The state after the last change that was made by then: a time ago (`7d`, `1h30m`), a date in UTC, a time of
+        RFC 3339, or a revision, also as a quoted ETag. A time needs `Z` or its offset. The seconds may be missing, and a
+        blank may stand for the `T` or the `+`.
+
+        A time before a backup was restored into the store is 410, and so is one that a wrong clock has made ambiguous. A
+        number inside a jump of the revisions is 400.
       schema:
         type: string
       examples:

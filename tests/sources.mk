@@ -1151,6 +1151,11 @@ tests_store_past_bounds_test_CPPFLAGS = $(test_cppflags)
 tests_store_past_bounds_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_store_past_bounds_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
+check_PROGRAMS += %D%/store/past_clock_test
+tests_store_past_clock_test_CPPFLAGS = $(test_cppflags)
+tests_store_past_clock_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_past_clock_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
 check_PROGRAMS += %D%/store/past_model_test
 tests_store_past_model_test_CPPFLAGS = $(test_cppflags)
 tests_store_past_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

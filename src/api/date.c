@@ -273,30 +273,76 @@ bool ary_date_parse(struct ary_bytes text, uint64_t now_ms, uint64_t *time_ms_ou
 	return true;
 }
 
-/* Takes what follows the day, up to the Z. */
-static bool take_internet_time(struct ary_bytes *text, struct date *date, unsigned *ms)
+/* Takes one byte, if it is among CHOICES. */
+static bool take_one_of(struct ary_bytes *text, const char *choices)
+{
+	if (text->size == 0 || text->data[0] == '\0' || strchr(choices, text->data[0]) == NULL)
+		return false;
+	*text = ary_bytes_skip(*text, 1);
+	return true;
+}
+
+/* Takes the digits of a fraction of a second, and rounds down to milliseconds. */
+static bool take_fraction(struct ary_bytes *text, unsigned *ms)
+{
+	size_t size = text->size;
+	unsigned digit;
+
+	for (unsigned weight = 100; take_number(text, 1, &digit); weight /= 10)
+		*ms += digit * weight;
+	return text->size < size;
+}
+
+/* "14:30:59.123", of which the end may be missing. */
+static bool take_clock(struct ary_bytes *text, struct date *date, unsigned *ms)
 {
 	if (!take_minute(text, date))
 		return false;
-	if (!take_text(text, "Z")) {
-		if (!take_second(text, date) || (take_text(text, ".") && !take_number(text, 3, ms)))
-			return false;
-		return take_text(text, "Z");
-	}
-	return true;
+	if (!ary_bytes_start_with(*text, ary_bytes_of(":")))
+		return true;
+	return take_second(text, date) && (!take_one_of(text, ".,") || take_fraction(text, ms));
+}
+
+/* "Z", "+02:00", "+0200" or "+02". A blank stands for the plus, because a query makes it one. */
+static bool take_offset(struct ary_bytes *text, int *seconds_out)
+{
+	unsigned hours;
+	unsigned minutes = 0;
+
+	if (take_one_of(text, "Zz"))
+		return true;
+	bool has_blank = take_text(text, " ");
+	bool is_behind = take_text(text, "-");
+	if (!is_behind && !take_one_of(text, "+ ") && !has_blank)
+		return false;
+	if (!take_number(text, 2, &hours))
+		return false;
+	if ((take_text(text, ":") || text->size > 0) && !take_number(text, 2, &minutes))
+		return false;
+	*seconds_out = (is_behind ? -60 : 60) * (int)(hours * 60 + minutes);
+	return hours <= 23 && minutes <= 59;
 }
 
 bool ary_date_parse_internet(struct ary_bytes text, uint64_t *time_ms_out)
 {
 	struct date date = {.second = 0};
 	unsigned ms = 0;
+	int offset = 0;
 
 	if (!take_number(&text, 4, &date.year) || !take_text(&text, "-") ||
 	    !take_number(&text, 2, &date.month) || !take_text(&text, "-") ||
 	    !take_number(&text, 2, &date.day) || date.month < 1 || date.month-- > 12 ||
-	    date.year < 1970 || !is_day(&date) ||
-	    (take_text(&text, "T") && !take_internet_time(&text, &date, &ms)) || text.size > 0)
+	    date.year < 1969 || !is_day(&date))
 		return false;
-	*time_ms_out = (days_since_1970(&date) * UINT64_C(86400) + date.second) * 1000 + ms;
+	if (text.size > 0 && (!take_one_of(&text, "Tt ") || !take_clock(&text, &date, &ms) ||
+			      !take_offset(&text, &offset) || text.size > 0))
+		return false;
+	/* West of Greenwich, 1970 began in 1969. The calendar repeats after 400 years. */
+	date.year += 400;
+	int64_t days = (int64_t)days_since_1970(&date) - DAYS_OF_400_YEARS;
+	int64_t seconds = days * 86400 + date.second - offset;
+	if (seconds < 0)
+		return false;
+	*time_ms_out = (uint64_t)seconds * 1000 + ms;
 	return true;
 }

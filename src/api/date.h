@@ -27,9 +27,9 @@ ARY_MUST_CHECK bool ary_date_parse(struct ary_bytes text, uint64_t now_ms, uint6
 /* As ary_date_format, in the form "1994-11-06T08:49:37.123Z". */
 void ary_date_format_internet(uint64_t time_ms, char out[ARY_DATE_INTERNET_BYTES]);
 
-/* Reads TEXT in the form "1994-11-06T08:49:37.123Z", from which the end may be missing: the
- * milliseconds, the seconds, or the time of the day, which is then midnight. False: TEXT is no such
- * date since 1970. */
+/* Reads TEXT as a time of RFC 3339, such as "1994-11-06T08:49:37.123+01:00". The T may be a blank,
+ * the seconds may be missing, and the offset may be "+0100" or "+01". A date alone is midnight in
+ * UTC. False: TEXT is no such time since 1970. A time without an offset is none. */
 ARY_MUST_CHECK bool ary_date_parse_internet(struct ary_bytes text, uint64_t *time_ms_out);
 
 /* The Last-Modified of a value that was written at TIME_MS: the end of that second. 0: the time is

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the moments that people name in requests and on the command line: "2h", "2026-12-15T14:30Z"
- * or the number of a change. */
+/* Reads the moments that people name in requests and on the command line: "1h30m", a time of
+ * RFC 3339, or a revision, also as a quoted ETag. */
 #ifndef ARY_API_WHEN_H
 #define ARY_API_WHEN_H
 

@@ -118,7 +118,8 @@ static enum ary_status check_clock(struct ary_past *past, struct ary_past_moment
 	if (status == ARY_OK && next.time_ms > disorder.until_ms) {
 		past->since = (struct ary_past_moment){.seq = next.seq, .time_ms = next.time_ms};
 		return ary_fail(err, ARY_FORGOTTEN,
-				"revision %" PRIu64 " has a time in the future, so a clock is or was "
+				"revision %" PRIu64
+				" has a time in the future, so a clock is or was "
 				"wrong; ask for a revision instead of a time",
 				next.seq);
 	}

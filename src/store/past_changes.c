@@ -99,7 +99,8 @@ static enum ary_status check_doubt(struct ary_past *past, struct ary_past_change
 		return ARY_OK;
 	enum ary_status status = ary_past_files_scan_seqs(past->files, at->doubtful, at->seq,
 							  take_doubtful, &options, err);
-	if (status == ARY_CONFLICT || (status == ARY_OK && at->doubtful <= ary_past_since(past).seq))
+	if (status == ARY_CONFLICT ||
+	    (status == ARY_OK && at->doubtful <= ary_past_since(past).seq))
 		return ary_past_refuse_doubtful(past, at, err);
 	return status;
 }

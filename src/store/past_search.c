@@ -303,7 +303,8 @@ static enum ary_status search_block_disorder(struct ary_past_files *files,
 		const struct ary_location place = {.offset = block->last,
 						   .slot = (uint32_t)lines->file};
 		struct ary_record last;
-		status = ary_past_files_read(files, &place, &scan->text, &scan->scratch, &last, err);
+		status =
+			ary_past_files_read(files, &place, &scan->text, &scan->scratch, &last, err);
 		if (status != ARY_OK || last.time_ms <= scan->disorder->after_ms)
 			return status;
 		scan->block_ms = last.time_ms;
@@ -326,7 +327,8 @@ static enum ary_status search_file_disorder(struct ary_past_files *files, size_t
 		lines.from = lines.to;
 		lines.to = ary_past_block_end(files->store, file, i);
 		status = search_block_disorder(files, &lines,
-					       i < table.count ? &table.blocks[i] : NULL, scan, err);
+					       i < table.count ? &table.blocks[i] : NULL, scan,
+					       err);
 	}
 	leave(files, number, &table);
 	return status;

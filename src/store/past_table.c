@@ -104,8 +104,8 @@ static bool add_block(struct ary_past_table *table, const struct ary_past_head *
 	if (blocks == NULL)
 		return false;
 	table->blocks = blocks;
-	blocks[table->count++] =
-		(struct ary_past_block){table->bytes, head->time_min, head->last, head->is_ordered != 0};
+	blocks[table->count++] = (struct ary_past_block){table->bytes, head->time_min, head->last,
+							 head->is_ordered != 0};
 	table->bytes += sizeof(*head) + head->parts[ARY_PAST_PARTS - 1].end * sizeof(uint64_t);
 	table->last = head->last;
 	return true;

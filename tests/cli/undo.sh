@@ -139,6 +139,11 @@ ask 200 '/keys/never?history'
 check "a key that never was has an empty list" grep -q '"versions":\[\],"next":null}$' reply
 ask 200 '/keys/notes/3?at=0s'
 ask 404 '/keys/notes/3?at=2020-01-01'
+ask 404 '/keys/notes/3?at=2020-01-01T10:00:00+02:00'
+ask 200 "/keys/notes/3?at=%22$good%22"
+expect 1 get --server "$server_url" --at '2020-01-01 10:00:00.123456+02:00' notes/3
+expect 0 undo --server "$server_url" --at 1h30m --dry-run
+expect 0 undo --server "$server_url" --at "\"$good\"" --dry-run
 ask 404 "/keys/notes/new?at=$good"
 ask 206 "/keys/notes/large?at=$good" -r 5-9
 ask 400 '/keys/notes/3?at=soon'
