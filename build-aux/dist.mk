@@ -157,6 +157,7 @@ test_files = \
 	tests/cli/cluster_history.sh \
 	tests/cli/cluster_join.sh \
 	tests/cli/cluster_lead.sh \
+	tests/cli/cluster_locks.sh \
 	tests/cli/cluster_notices.sh \
 	tests/cli/cluster_places.sh \
 	tests/cli/cluster_reader.sh \

@@ -679,6 +679,7 @@ paths:
         - $ref: '#/components/parameters/HistoryLimit'
         - $ref: '#/components/parameters/HistoryNext'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/Fence'
       responses:
         '200':
           $ref: '#/components/responses/Value'
@@ -731,6 +732,7 @@ paths:
         - $ref: '#/components/parameters/HistoryLimit'
         - $ref: '#/components/parameters/HistoryNext'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/Fence'
       responses:
         '200':
           $ref: '#/components/responses/Value'
@@ -801,6 +803,7 @@ paths:
         - $ref: '#/components/parameters/Metadata'
         - $ref: '#/components/parameters/ContentDigest'
         - $ref: '#/components/parameters/ReprDigest'
+        - $ref: '#/components/parameters/Fence'
       requestBody:
         required: false
         description: |
@@ -891,6 +894,7 @@ paths:
         - $ref: '#/components/parameters/Lock'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/AryavarthDurability'
+        - $ref: '#/components/parameters/Fence'
       requestBody:
         required: false
         description: |
@@ -967,6 +971,7 @@ paths:
         - $ref: '#/components/parameters/LockId'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/Fence'
       responses:
         '204':
           $ref: '#/components/responses/Options'
@@ -1011,6 +1016,7 @@ paths:
         - $ref: '#/components/parameters/HistoryLimit'
         - $ref: '#/components/parameters/HistoryNext'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/Fence'
       responses:
         '200':
           $ref: '#/components/responses/Value'
@@ -1063,6 +1069,7 @@ paths:
         - $ref: '#/components/parameters/HistoryLimit'
         - $ref: '#/components/parameters/HistoryNext'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/Fence'
       responses:
         '200':
           $ref: '#/components/responses/Value'
@@ -1114,6 +1121,7 @@ paths:
         - $ref: '#/components/parameters/Metadata'
         - $ref: '#/components/parameters/ContentDigest'
         - $ref: '#/components/parameters/ReprDigest'
+        - $ref: '#/components/parameters/Fence'
       requestBody:
         required: false
         description: |
@@ -1195,6 +1203,7 @@ paths:
         - $ref: '#/components/parameters/Lock'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/AryavarthDurability'
+        - $ref: '#/components/parameters/Fence'
       requestBody:
         required: false
         description: |
@@ -1271,6 +1280,7 @@ paths:
         - $ref: '#/components/parameters/LockId'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/Fence'
       responses:
         '204':
           $ref: '#/components/responses/Options'
@@ -3602,10 +3612,23 @@ components:
       name: ID
       in: query
       required: false
-      description: Ignored. Terraform sends the ID of its lock when it stores a state.
+      description: |
+        Fencing: the `ID` in the lock that the client has taken, or its whole text. If somebody else holds the lock of the
+        key at the commit, the reply is 409 `lock-lost`. Terraform sends this with a state. Ignored with `lock`.
       schema:
         type: string
       example: 4f3c1f52-7a0e-0d5c-9a4e-0c1f4b1f9d10
+    Fence:
+      name: fence
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: |
+        A PUT with `ID` also gets 409 `lock-lost` if nobody holds the lock. It has no effect on other requests. They accept
+        it because Terraform has one address for all methods.
+      schema:
+        type: string
+        enum: ['', '1', 'true', '0', 'false']
     AryavarthDurability:
       name: Aryavarth-Durability
       in: header
@@ -6274,9 +6297,11 @@ components:
                 detail: "'photos/' has changed up to 350240, and the copy has changes up to 350233"
     LockLost:
       description: |
-        `lock-lost`: the client does not hold the lock. Nothing was stored.
+        `lock-lost`: the client does not hold the lock. `lives-elsewhere`: another shard owns the lock, so `ID` cannot be
+        checked. Nothing was stored.
       x-problems:
         - lock-lost
+        - lives-elsewhere
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'

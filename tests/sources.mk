@@ -129,6 +129,7 @@ shell_tests = \
 	%D%/cli/cluster_history.sh \
 	%D%/cli/cluster_join.sh \
 	%D%/cli/cluster_lead.sh \
+	%D%/cli/cluster_locks.sh \
 	%D%/cli/cluster_notices.sh \
 	%D%/cli/cluster_places.sh \
 	%D%/cli/cluster_reader.sh \
@@ -730,6 +731,11 @@ check_PROGRAMS += %D%/unit/api/kv_lock_test
 tests_unit_api_kv_lock_test_CPPFLAGS = $(test_cppflags)
 tests_unit_api_kv_lock_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_api_kv_lock_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+
+check_PROGRAMS += %D%/unit/api/kv_pin_test
+tests_unit_api_kv_pin_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_kv_pin_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_kv_pin_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
 check_PROGRAMS += %D%/unit/api/kv_test
 tests_unit_api_kv_test_CPPFLAGS = $(test_cppflags)

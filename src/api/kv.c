@@ -360,6 +360,8 @@ enum ary_step ary_kv_check_put(struct ary_api *api, struct ary_call *call)
 	if (step == ARY_STEP_GO_ON)
 		step = ary_durability_check(call);
 	if (step == ARY_STEP_GO_ON)
+		step = ary_pin_check(call);
+	if (step == ARY_STEP_GO_ON)
 		step = check_pieces(api, call);
 	return step;
 }

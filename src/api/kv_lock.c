@@ -249,8 +249,9 @@ static void finish_release(struct ary_api *api, struct ary_call *call)
 
 /* ---- The actions ---- */
 
-static const char *const take_parameters[] = {"lock", "renew", "ttl", "durability", "ID", NULL};
-static const char *const release_parameters[] = {"lock", "durability", NULL};
+static const char *const take_parameters[] = {"lock", "renew", "ttl", "durability",
+					      "ID",   "fence", NULL};
+static const char *const release_parameters[] = {"lock", "durability", "fence", NULL};
 
 static const struct ary_action take_action = {
 	.right = ARY_RIGHT_WRITE,
@@ -310,10 +311,15 @@ enum ary_step ary_lock_choose(struct ary_call *call)
 {
 	bool is_put = call->method == ARY_PUT;
 	bool is_renewal = false;
+	bool is_fenced = false;
 	enum ary_step step = ARY_STEP_GO_ON;
 
 	if (call->route == NULL || !call->route->has_key || call->query.size == 0 ||
-	    (!is_put && call->method != ARY_DELETE))
+	    call->method == ARY_OPTIONS)
+		return step;
+	/* Only a PUT uses it (kv_pin.h). A mistyped one should show at Terraform's first read. */
+	step = ary_query_flag(call, "fence", &is_fenced);
+	if (step != ARY_STEP_GO_ON || (!is_put && call->method != ARY_DELETE))
 		return step;
 	step = ary_query_flag(call, "lock", &call->is_lock);
 	if (step == ARY_STEP_GO_ON && is_put)

@@ -210,8 +210,9 @@ static void finish_earlier(struct ary_api *api, struct ary_call *call)
 
 /* ---- The actions ---- */
 
-static const char *const history_parameters[] = {"history", "limit", "next", "consistency", NULL};
-static const char *const at_parameters[] = {"at", "history", "consistency", NULL};
+static const char *const history_parameters[] = {"history",	"limit", "next",
+						 "consistency", "fence", NULL};
+static const char *const at_parameters[] = {"at", "history", "consistency", "fence", NULL};
 
 const struct ary_action ary_kv_history_action = {
 	.right = ARY_RIGHT_WRITE,

@@ -6,12 +6,18 @@
  *
  * - If-Unmodified-Since (RFC 9110 section 13.1.4) depends on the time of the value.
  * - A PUT over a lock keeps the mark of the lock (log/lock_mark.h).
+ * - Fencing: `PUT /keys/KEY?ID=` depends on who holds KEY.lock. The write is a batch with a Check
+ *   of the lock, so both are one decision.
  *
  * Threads: any. */
 #ifndef ARY_API_KV_PIN_H
 #define ARY_API_KV_PIN_H
 
 #include "api/api.h"
+
+/* Notes the parameters ID and fence of CALL, an admitted PUT. RESPOND: one is not valid, or no
+ * memory. */
+enum ary_step ary_pin_check(struct ary_call *call);
 
 /* Whether the write of CALL depends on a value, so that CALL must see all earlier writes. */
 bool ary_pin_is_needed(struct ary_api *api, const struct ary_call *call);

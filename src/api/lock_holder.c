@@ -50,3 +50,14 @@ bool ary_holder_is(const struct ary_value *value, struct ary_bytes text)
 {
 	return has_text(value, text) || ary_holder_has_same_id(value, text);
 }
+
+bool ary_holder_is_named(const struct ary_value *value, struct ary_bytes id)
+{
+	json_t *held = id_of(value->value);
+	struct ary_bytes text = {(const uint8_t *)json_string_value(held),
+				 json_string_length(held)};
+	bool is_named = (held != NULL && ary_bytes_equal(text, id)) || has_text(value, id);
+
+	json_decref(held);
+	return is_named;
+}

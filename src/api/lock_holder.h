@@ -19,4 +19,7 @@ bool ary_holder_has_same_id(const struct ary_value *value, struct ary_bytes text
 /* Whether TEXT is the text of VALUE, or has the same ID. */
 bool ary_holder_is(const struct ary_value *value, struct ary_bytes text);
 
+/* Whether ID is the ID in VALUE, or is its whole text. */
+bool ary_holder_is_named(const struct ary_value *value, struct ary_bytes id);
+
 #endif

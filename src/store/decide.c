@@ -94,6 +94,14 @@ static enum ary_status check_doubles(struct ary_write *first)
 				  "an earlier change of the batch has the same key");
 }
 
+/* Whether the batch FIRST is one Set with a condition on another key. It has a single record. */
+static bool is_fenced_set(const struct ary_write *first)
+{
+	const struct ary_write *second = first->batch_next;
+	return first->op == ARY_WRITE_SET && second != NULL && second->op == ARY_WRITE_CHECK &&
+	       second->upload == NULL && second->batch_next == NULL;
+}
+
 static enum ary_status check_batch_form(struct ary_store *store, struct ary_write *first)
 {
 	const struct ary_store_options *options = &store->options;
@@ -101,17 +109,18 @@ static enum ary_status check_batch_form(struct ary_store *store, struct ary_writ
 	uint64_t bytes = 0;
 	uint32_t count = 0;
 	struct ary_write *write = first;
+	bool is_fenced = is_fenced_set(first);
 	do {
 		enum ary_status status = check_form(options, write, err);
 		bytes += bytes_of(write);
-		if (status == ARY_OK && (write->op == ARY_WRITE_PART || write->upload != NULL ||
-					 write->source_seq != 0))
+		if (status == ARY_OK && (write->op == ARY_WRITE_PART || write->source_seq != 0 ||
+					 (write->upload != NULL && !is_fenced)))
 			status = ary_fail(err, ARY_INVALID,
 					  "a batch has no values in parts, and restores nothing");
 		if (status == ARY_OK && ++count > ARY_BATCH_WRITES_MAX)
 			status = ary_fail(err, ARY_TOO_LARGE, "a batch has at most %d changes",
 					  ARY_BATCH_WRITES_MAX);
-		if (status == ARY_OK && bytes > options->batch_bytes_max)
+		if (status == ARY_OK && bytes > options->batch_bytes_max && !is_fenced)
 			status = ary_fail(err, ARY_TOO_LARGE,
 					  "the batch has more than %" PRIu64 " bytes",
 					  options->batch_bytes_max);
@@ -489,6 +498,8 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 			status = ary_places_allow(store, write, &first->error);
 		if (status == ARY_OK)
 			status = check_key(store, append, write, &first->error);
+		if (status == ARY_OK && write->upload != NULL)
+			status = ary_upload_check(store, write, &first->error);
 		if (status != ARY_OK && status != ARY_NOT_FOUND) {
 			first->batch_failed = write;
 			return status;

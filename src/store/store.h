@@ -318,7 +318,8 @@ struct ary_write {
 	 * batch happen, or none. Only the first one is submitted, and its `done`, `context`,
 	 * `timing` and `durability` are those of the batch. No key may come twice, no value may
 	 * have parts, and none may have a `source_seq`. The removal of a missing key is no
-	 * failure. */
+	 * failure. In a batch of one Set and then one Check, the value has only the limits of a
+	 * single write, and may have parts. */
 	bool is_batch;
 	struct ary_write *batch_next;
 

@@ -10,6 +10,7 @@
 #include "lib/sanitizer.h"
 #include "lib/store_files.h"
 #include "lib/test.h"
+#include "store/upload.h"
 
 static struct recorder recorder;
 static struct store_test store;
@@ -189,6 +190,34 @@ TEST(large_batch_is_one_group)
 	store_test_expect(&store, "k9999", "k9999");
 	assert_int_equal(ary_store_write(store.store, large), ARY_TOO_LARGE);
 	free(large);
+}
+
+TEST(only_a_set_with_one_check_may_have_parts)
+{
+	struct ary_bytes text = ary_bytes_of("in parts");
+	struct ary_write third = {.op = ARY_WRITE_SET, .key = ary_bytes_of("c")};
+	struct ary_write check = {.op = ARY_WRITE_CHECK, .key = ary_bytes_of("b")};
+	struct ary_write set = {.op = ARY_WRITE_SET, .key = ary_bytes_of("a")};
+
+	set.is_batch = true;
+	set.batch_next = &check;
+	assert_int_equal(ary_upload_begin(store.store, &set.upload, NULL), ARY_OK);
+	/* Nothing is uploaded yet. */
+	assert_int_equal(ary_store_write(store.store, &set), ARY_INVALID);
+	struct ary_write part = ary_upload_next(set.upload, &text);
+	assert_int_equal(ary_store_write(store.store, &part), ARY_OK);
+	check.batch_next = &third;
+	assert_int_equal(ary_store_write(store.store, &set), ARY_INVALID);
+	check.batch_next = NULL;
+	check.if_match.kind = ARY_MATCH_ANY;
+	assert_int_equal(ary_store_write(store.store, &set), ARY_CONFLICT);
+	assert_ptr_equal(set.batch_failed, &check);
+	store_test_set(&store, "b", "held");
+	assert_int_equal(ary_store_write(store.store, &set), ARY_OK);
+	ary_upload_close(set.upload);
+	store_test_kill(&store);
+	store_test_open(&store);
+	assert_int_equal(ary_store_seq_of(store.store, set.key), set.seq);
 }
 
 TEST(log_cut_anywhere_has_all_or_nothing)

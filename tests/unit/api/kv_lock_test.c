@@ -62,7 +62,7 @@ TEST(the_key_stays_as_it_is)
 {
 	expect(*state, "PUT /keys/a", "value", 201, "");
 	expect(*state, "PUT /keys/a?lock", "me", 200, "");
-	expect(*state, "PUT /keys/a?ID=1", "new", 204, "");
+	expect(*state, "PUT /keys/a?ID=me", "new", 204, "");
 	expect(*state, "DELETE /keys/a?lock", NULL, 200, "");
 	expect(*state, "DELETE /keys/a?lock", NULL, 200, "");
 	expect(*state, "GET /keys/a", NULL, 200, "new");
