@@ -154,6 +154,7 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	call->work = stream;
 	call->end_work = end_stream;
 	stream->request.find = begin_changes;
+	stream->options.budget = ary_api_flight_bytes(api);
 	if (call->permit != NULL) {
 		stream->permit = ary_permit_hold(call->permit);
 		stream->options.only = &stream->permit->keys[ARY_RIGHT_WRITE];

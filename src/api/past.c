@@ -8,6 +8,20 @@
 #include "api/route.h"
 #include "api/target.h"
 #include "api/when.h"
+#include "env/net.h"
+
+/* A client that has only closed its sending side looks like one that has left. It still gets an
+ * answer that takes no longer than this. */
+enum { HALF_CLOSED_MS = 250 };
+
+static bool is_abandoned(void *context)
+{
+	const struct ary_past_request *request = context;
+	int fd = request->call->client_fd;
+
+	return fd > 0 && ary_monotonic_ms(request->env) - request->launched_ms > HALF_CLOSED_MS &&
+	       ary_net_is_at_end(fd);
+}
 
 /* Called on the thread of the past, unless that cannot answer. */
 static void answer(struct ary_past_question *question, const atomic_bool *stopped,
@@ -18,10 +32,14 @@ static void answer(struct ary_past_question *question, const atomic_bool *stoppe
 	enum ary_status status = err->status;
 
 	request->err = *err;
+	if (status == ARY_OK && is_abandoned(request))
+		status = ary_fail(&request->err, ARY_BUSY, "the client has left");
 	if (status == ARY_OK)
 		status = ary_past_open(request->store, stopped, &past, &request->err);
 	if (status == ARY_OK) {
+		ary_past_watch(past, is_abandoned, request);
 		status = request->find(request, past, &request->err);
+		ary_past_watch(past, NULL, NULL);
 		request->since = ary_past_since(past);
 	}
 	request->err.status = status;
@@ -35,6 +53,8 @@ void ary_past_launch(struct ary_api *api, struct ary_call *call)
 
 	request->question.answer = answer;
 	request->call = call;
+	request->env = api->options.env;
+	request->launched_ms = ary_monotonic_ms(request->env);
 	request->store = ary_api_store(api);
 	ary_past_ask(request->store, &request->question);
 }

@@ -14,6 +14,8 @@ struct ary_past_request {
 	struct ary_past_question question; /* private */
 	struct ary_call *call;
 	struct ary_store *store;
+	struct ary_env *env;
+	uint64_t launched_ms; /* by the monotonic clock */
 	/* Finds out what CALL wants, on the thread of the past. */
 	enum ary_status (*find)(struct ary_past_request *request, struct ary_past *past,
 				struct ary_error *err);

@@ -189,8 +189,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"The request is about a time of which the server does not know everything any "
 		"more. `since` is the earliest time that it knows completely.",
 		"Ask for a later time, or take the value from a backup. After a restore or a wrong "
-		"clock, ask for a revision. To keep more from now on, start the server with a longer "
-		"--history."},
+		"clock, ask for a revision. To keep more from now on, start the server with a "
+		"longer --history."},
 	[ARY_PROBLEM_PRECONDITION_FAILED] = {
 		"precondition-failed", 412, 0, "Precondition failed",
 		"The current value does not meet a condition of the request (If-Match, "

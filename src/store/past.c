@@ -30,6 +30,12 @@ enum ary_status ary_past_open(struct ary_store *store, const atomic_bool *stoppe
 	return ARY_OK;
 }
 
+void ary_past_watch(struct ary_past *past, bool (*is_abandoned)(void *context), void *context)
+{
+	past->files->is_abandoned = is_abandoned;
+	past->files->abandoned_context = context;
+}
+
 void ary_past_close(struct ary_past *past)
 {
 	if (past == NULL)

@@ -33,8 +33,8 @@ struct ary_when {
 struct ary_past_moment {
 	uint64_t seq;
 	uint64_t time_ms;
-	/* The clock was set back, so that `time_ms` came more than once. It is not known whether the
-	 * changes from this seq up to `seq` came before that time. 0: there are none. */
+	/* The clock was set back, so that `time_ms` came more than once. It is not known whether
+	 * the changes from this seq up to `seq` came before that time. 0: there are none. */
 	uint64_t doubtful;
 	uint64_t clear_ms; /* from this time on, these changes are not in doubt */
 };
@@ -43,6 +43,10 @@ struct ary_past_moment {
  * return SHUTDOWN soon; NULL: that never happens. Returns owned. IO, CORRUPT, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_past_open(struct ary_store *store, const atomic_bool *stopped,
 					     struct ary_past **out, struct ary_error *err);
+
+/* Lets long searches of PAST end with BUSY once IS_ABANDONED returns true. NULL ends that, also for
+ * changes and values that outlive PAST. */
+void ary_past_watch(struct ary_past *past, bool (*is_abandoned)(void *context), void *context);
 
 /* Takes PAST (NULL is fine). Values that were read from it stay. */
 void ary_past_close(struct ary_past *past);

@@ -140,6 +140,7 @@ enum ary_status ary_past_changes_open(struct ary_past *past,
 	changes->keys.prefix = options->prefix;
 	changes->keys.only = options->only;
 	changes->keys.max = options->keys_max > 0 ? options->keys_max : KEYS_MAX;
+	changes->keys.budget = options->budget;
 	changes->keys.to = first;
 	if (!options->is_undo) {
 		changes->feed = ary_feed_open(past->store, 0, options->prefix, true);
@@ -245,7 +246,8 @@ static enum ary_status collect(struct ary_past_changes *changes, struct ary_erro
 	uint64_t seq = changes->at.seq;
 	uint64_t last = changes->files->last;
 	enum ary_status status = open_later(changes, err);
-	ary_past_keys_begin(keys);
+	if (status == ARY_OK)
+		status = ary_past_keys_begin(keys, changes->store->options.env, err);
 	if (status == ARY_OK)
 		status = ary_past_keys_add(keys, changes->files, seq + 1, last, err);
 	if (status == ARY_OK && changes->later != NULL)

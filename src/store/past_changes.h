@@ -18,6 +18,7 @@
 #ifndef ARY_STORE_PAST_CHANGES_H
 #define ARY_STORE_PAST_CHANGES_H
 
+#include "base/budget.h"
 #include "base/bytes.h"
 #include "base/prefixes.h"
 #include "base/status.h"
@@ -32,6 +33,7 @@ struct ary_past_changes_options {
 	const struct ary_prefixes *only; /* the keys that the reader may know; borrowed until the
 					  * close. NULL: all */
 	uint64_t keys_max;		 /* in memory at once; 0: a million */
+	struct ary_budget *budget;	 /* for these keys; borrowed until the close. NULL: none */
 	/* Only of an undo: */
 	bool is_page;	       /* it ends after `keys_max` keys. If there are more, its
 					  * Mark has `next` */

@@ -152,6 +152,9 @@ struct scan {
 	bool is_over;
 };
 
+/* A scan asks after so many lines whether its answer is still wanted. */
+enum { ASK_LINES = 1024 };
+
 static bool is_change(enum ary_op op)
 {
 	return op == ARY_OP_SET || op == ARY_OP_RM || op == ARY_OP_EXPIRE || op == ARY_OP_PART;
@@ -165,6 +168,9 @@ static enum ary_status take_line(struct scan *scan, const struct ary_line *line,
 	struct ary_record record;
 	if (scan->files->stopped != NULL && atomic_load(scan->files->stopped))
 		return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
+	if (scan->files->is_abandoned != NULL && ++scan->files->lines_read % ASK_LINES == 0 &&
+	    scan->files->is_abandoned(scan->files->abandoned_context))
+		return ary_fail(err, ARY_BUSY, "the client has left");
 	if (line->kind != ARY_LINE_WHOLE)
 		return ary_fail(err, ARY_CORRUPT, "%s: damaged at offset %" PRIu64, name,
 				line->offset);

@@ -44,6 +44,10 @@ struct ary_past_files {
 	size_t count;
 	uint64_t last; /* the files have every line up to this seq; later ones do not count */
 	const atomic_bool *stopped; /* borrowed; once it is true, reading ends with SHUTDOWN */
+	/* As in ary_past_watch; may be NULL. */
+	bool (*is_abandoned)(void *context);
+	void *abandoned_context;
+	unsigned lines_read;
 };
 
 /* Holds the files of STORE (borrowed until the last unref). STOPPED may be NULL. Returns owned: one

@@ -12,15 +12,21 @@ static void empty(struct ary_past_keys *keys)
 	keys->then = NULL;
 }
 
-void ary_past_keys_begin(struct ary_past_keys *keys)
+enum ary_status ary_past_keys_begin(struct ary_past_keys *keys, struct ary_env *env,
+				    struct ary_error *err)
 {
-	static const struct ary_hash_secret secret;
+	struct ary_hash_secret secret;
+	enum ary_status status = ary_random(env, secret.bytes, sizeof(secret.bytes), err);
+	if (status != ARY_OK)
+		return status;
 	empty(keys);
 	ary_buf_release(&keys->from);
 	keys->from = keys->to;
 	keys->to = (struct ary_buf){0};
+	keys->bytes = 0;
 	keys->now = ary_index_create(&secret);
 	keys->then = ary_index_create(&secret);
+	return ARY_OK;
 }
 
 void ary_past_keys_release(struct ary_past_keys *keys)
@@ -28,6 +34,8 @@ void ary_past_keys_release(struct ary_past_keys *keys)
 	empty(keys);
 	ary_buf_release(&keys->from);
 	ary_buf_release(&keys->to);
+	if (keys->budget != NULL)
+		ary_budget_give(keys->budget, keys->taken_bytes);
 }
 
 /* ---- Collecting ---- */
@@ -57,6 +65,22 @@ static bool take_first(void *context, struct ary_bytes key, const struct ary_ent
 	return false;
 }
 
+/* What a key takes besides twice its own bytes, and how much of the budget is taken at once. */
+enum { KEY_BYTES = 85, STEP_BYTES = 256 * 1024 };
+
+/* Whether the budget covers the keys. Half of it stays for other requests. */
+static bool is_covered(struct ary_past_keys *keys)
+{
+	struct ary_budget *budget = keys->budget;
+	while (budget != NULL && keys->taken_bytes < keys->bytes) {
+		if (!ary_budget_fits(budget, budget->max / 2 + STEP_BYTES) ||
+		    !ary_budget_take(budget, STEP_BYTES))
+			return false;
+		keys->taken_bytes += STEP_BYTES;
+	}
+	return true;
+}
+
 /* Leaves out the last key, because there are too many. */
 static bool drop_last(struct ary_past_keys *keys)
 {
@@ -64,6 +88,7 @@ static bool drop_last(struct ary_past_keys *keys)
 	struct first last = {.key = &keys->to};
 	struct ary_entry old;
 	ary_index_page(keys->now, &all, take_first, &last);
+	keys->bytes -= KEY_BYTES + 2 * keys->to.size;
 	return !last.has_failed && ary_index_remove(keys->now, ary_buf_view(&keys->to), &old);
 }
 
@@ -92,10 +117,21 @@ static enum ary_status take_now(void *context, const struct ary_past_line *line,
 	struct ary_past_keys *keys = context;
 	if (line->record->op == ARY_OP_PART || !is_wanted(keys, line->record->key))
 		return ARY_OK;
+	uint64_t count = ary_index_count(keys->now);
 	enum ary_status status = put(keys->now, line, err);
-	if (status == ARY_OK && ary_index_count(keys->now) > keys->max && !drop_last(keys))
-		status = ary_fail(err, ARY_NO_MEMORY, "no memory for a key");
-	return status;
+	if (status != ARY_OK || ary_index_count(keys->now) == count)
+		return status;
+	keys->bytes += KEY_BYTES + 2 * line->record->key.size;
+	while (ary_index_count(keys->now) > keys->max || !is_covered(keys)) {
+		/* With a small share, all changes would be read too many times. */
+		if (ary_index_count(keys->now) <= keys->max &&
+		    keys->taken_bytes < keys->budget->max / 8)
+			return ary_fail(err, ARY_BUSY,
+					"other requests use the memory for the changed keys");
+		if (!drop_last(keys))
+			return ary_fail(err, ARY_NO_MEMORY, "no memory for a key");
+	}
+	return ARY_OK;
 }
 
 enum ary_status ary_past_keys_add(struct ary_past_keys *keys, struct ary_past_files *files,

@@ -2,11 +2,12 @@
 /* The keys that have changed after a moment, and what they had at that moment.
  *
  * Threads: one at a time. Memory: about 85 bytes for each key, and twice its own bytes. If there
- * are more than `max` keys, only the first of them in their order are collected. The caller then
- * goes on from the others. */
+ * are more than `max` keys, or than half of `budget` covers, only the first of them in their order
+ * are collected. The caller then goes on from the others. */
 #ifndef ARY_STORE_PAST_KEYS_H
 #define ARY_STORE_PAST_KEYS_H
 
+#include "base/budget.h"
 #include "base/prefixes.h"
 #include "index/index.h"
 #include "store/past_files.h"
@@ -16,6 +17,10 @@ struct ary_past_keys {
 	struct ary_bytes prefix;	 /* borrowed */
 	const struct ary_prefixes *only; /* borrowed; NULL: all keys */
 	uint64_t max;
+	struct ary_budget *budget; /* borrowed; NULL: no limit */
+	/* What the keys need of the budget, and what is taken until the release. */
+	uint64_t bytes;
+	uint64_t taken_bytes;
 	/* The last change of each key, with its place. `ends` says that it is a removal. */
 	struct ary_index *now;
 	/* The last change of each of them up to the moment. A key that is missing had none. */
@@ -25,10 +30,12 @@ struct ary_past_keys {
 					  * all */
 };
 
-/* Empties KEYS, and lets the next collection begin at `to`. */
-void ary_past_keys_begin(struct ary_past_keys *keys);
+/* Empties KEYS, and lets the next collection begin at `to`. Fails as ary_random. */
+ARY_MUST_CHECK enum ary_status ary_past_keys_begin(struct ary_past_keys *keys, struct ary_env *env,
+						   struct ary_error *err);
 
-/* Adds the keys of changes in FILES from seq FIRST to LAST. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Adds the keys of changes in FILES from seq FIRST to LAST. BUSY: others use the budget.
+ * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_past_keys_add(struct ary_past_keys *keys,
 						 struct ary_past_files *files, uint64_t first,
 						 uint64_t last, struct ary_error *err);

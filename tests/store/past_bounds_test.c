@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a reader of the past needs few descriptors, however many history files there are. If a
- * file is removed while it reads, its answer is right or FORGOTTEN. */
+ * file is removed while it reads, its answer is right or FORGOTTEN. Its keys count in a budget, and
+ * it ends when its answer is no longer wanted. */
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
@@ -117,5 +118,45 @@ TEST_WITH(a_file_that_goes_meanwhile_is_not_taken_for_nothing, store_test_setup,
 	assert_true(ary_past_since(pasts[2]).seq > at.seq);
 	for (size_t i = 0; i < 3; i++)
 		ary_past_close(pasts[i]);
+	ary_buf_release(&lines);
+}
+
+static bool always(void *context)
+{
+	(void)context;
+	return true;
+}
+
+TEST_WITH(an_undo_is_bounded_by_budget_and_client, store_test_setup, store_test_teardown)
+{
+	struct store_test *test = *state;
+	struct ary_budget budget;
+	const struct ary_past_changes_options options = {.when = {true, 0},
+							 .is_undo = true,
+							 .budget = &budget};
+	struct ary_past_changes *changes;
+	struct ary_buf lines = {0};
+	size_t count = 0;
+
+	open_store(test);
+	store_test_fill(test, 4000);
+	struct ary_past *past = open_past(test);
+	/* Half of it does not cover all keys at once. */
+	ary_budget_init(&budget, 600 * 1024);
+	assert_int_equal(ary_past_changes_open(past, &options, &changes, NULL), ARY_OK);
+	assert_int_equal(drain(changes, &lines), ARY_OK);
+	for (size_t i = 0; i < lines.size; i++)
+		count += lines.data[i] == '\n';
+	assert_int_equal(count, 4001);
+	assert_int_equal(ary_budget_used(&budget), 0);
+
+	ary_budget_charge(&budget, budget.max / 2);
+	assert_int_equal(ary_past_changes_open(past, &options, &changes, NULL), ARY_OK);
+	assert_int_equal(drain(changes, &lines), ARY_BUSY);
+
+	changes = open_undo(past, 0);
+	ary_past_watch(past, always, NULL);
+	assert_int_equal(drain(changes, &lines), ARY_BUSY);
+	ary_past_close(past);
 	ary_buf_release(&lines);
 }
