@@ -147,6 +147,8 @@ store_sources = \
 	%D%/store/group.h \
 	%D%/store/history.c \
 	%D%/store/history.h \
+	%D%/store/history_check.c \
+	%D%/store/history_check.h \
 	%D%/store/history_early.c \
 	%D%/store/history_early.h \
 	%D%/store/history_keep.c \

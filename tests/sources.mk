@@ -1077,6 +1077,11 @@ tests_store_gather_test_CPPFLAGS = $(test_cppflags)
 tests_store_gather_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_store_gather_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
+check_PROGRAMS += %D%/store/history_damage_test
+tests_store_history_damage_test_CPPFLAGS = $(test_cppflags)
+tests_store_history_damage_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_history_damage_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
 check_PROGRAMS += %D%/store/history_random_test
 tests_store_history_random_test_CPPFLAGS = $(test_cppflags)
 tests_store_history_random_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

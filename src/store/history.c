@@ -21,17 +21,21 @@ static void list_files(struct ary_store *store, uint64_t after, struct ary_histo
 		file->seq = entry->past.seq;
 		file->time_ms = entry->past.time_ms;
 		file->end = entry->end;
+		file->bytes = entry->bytes;
+		file->id = entry->past.id;
+		file->has_all_lines = entry->has_all_lines;
 		ary_name_history(entry->past.seq, entry->past.id, file->name);
 	}
 	ary_mutex_unlock(&store->history.lock);
 }
 
-/* From now on, the lines of FILE count as missing. It was removed by a compaction, or by somebody
- * else. Only the second is news, and so are the files before it. */
-static void lose(struct ary_store *store, struct ary_history *history,
-		 const struct ary_history_file *file)
+/* A compaction raises `since` before it removes a file, so that is not reported. */
+void ary_history_lose_file(struct ary_store *store, struct ary_history *history, size_t number,
+			   enum ary_early_reason reason)
 {
-	ary_history_table_lose(store, file->seq, file->time_ms);
+	const struct ary_history_file *file = &history->files[number];
+	const struct ary_history_ref last = {.seq = file->seq, .time_ms = file->time_ms};
+	ary_history_early_drop(store, last, reason);
 	if (file->seq > history->since) {
 		history->since = file->seq;
 		history->since_ms = file->time_ms;
@@ -77,9 +81,10 @@ static enum ary_status find_missing(struct ary_store *store, struct ary_history 
 	enum ary_status status = ary_dir_list(store->history.dir, note_file, &call, err);
 	if (status == ARY_NOT_FOUND)
 		status = ARY_OK;
-	for (size_t i = 0; status == ARY_OK && i < history->count; i++) {
-		if (!call.is_there[i])
-			lose(store, history, &history->files[i]);
+	/* The newest first, so that one warning covers all. */
+	for (size_t i = history->count; status == ARY_OK && i > 0; i--) {
+		if (!call.is_there[i - 1])
+			ary_history_lose_file(store, history, i - 1, ARY_EARLY_FILE_MISSING);
 	}
 	free(call.is_there);
 	return status;
@@ -123,7 +128,7 @@ enum ary_status ary_history_open_file(struct ary_store *store, struct ary_histor
 	enum ary_status status =
 		ary_file_open(store->history.dir, file->name, ARY_OPEN_READ, out, err);
 	if (status == ARY_NOT_FOUND)
-		lose(store, history, file);
+		ary_history_lose_file(store, history, number, ARY_EARLY_FILE_MISSING);
 	return status;
 }
 

@@ -16,6 +16,7 @@
 #include "base/status.h"
 #include "env/env.h"
 #include "log/name.h"
+#include "store/history_early.h"
 #include "store/store.h"
 
 /* A complete file. It has Set, Part, Rm and Expire lines with rising seqs from
@@ -27,6 +28,9 @@ struct ary_history_file {
 	uint64_t seq;		   /* a state at this seq or later needs none of its lines */
 	uint64_t time_ms;	   /* of the record with that seq */
 	uint64_t end;
+	uint64_t bytes;
+	uint32_t id;
+	bool has_all_lines; /* as in struct ary_history_entry */
 };
 
 /* What is known of the past. */
@@ -48,6 +52,10 @@ ARY_MUST_CHECK enum ary_status ary_history_open(struct ary_store *store, uint64_
 ARY_MUST_CHECK enum ary_status ary_history_open_file(struct ary_store *store,
 						     struct ary_history *history, size_t number,
 						     struct ary_file **out, struct ary_error *err);
+
+/* From now on, file NUMBER of HISTORY and the files before it count as missing. */
+void ary_history_lose_file(struct ary_store *store, struct ary_history *history, size_t number,
+			   enum ary_early_reason reason);
 
 void ary_history_close(struct ary_history *history);
 

@@ -140,6 +140,10 @@ static enum ary_status finish_file(struct ary_history_keep *keep, struct ary_his
 	seal.seq = keep->seq;
 	seal.time_ms = ary_wall_ms(store->options.env);
 	seal.past = &said;
+	/* The file is durable as a whole before it gets its name. */
+	seal.has_durable = true;
+	seal.durable_bytes = entry->bytes;
+	entry->has_all_lines = true;
 	entry->end = entry->bytes;
 	entry->made_ms = seal.time_ms;
 	if (status == ARY_OK && ary_record_encode(&seal, &keep->buffer) != ARY_OK)

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/number.h"
 #include "log/name.h"
+#include "store/history_early.h"
 #include "store/inventory.h"
 
 /* A Seal is not longer. */
@@ -85,6 +86,7 @@ struct seal {
 	uint64_t start;
 	uint64_t time_ms;
 	uint64_t needs;
+	bool is_in_place;	     /* it states its offset, and is there */
 	struct ary_record_past past; /* all zero: it says nothing of that */
 };
 
@@ -111,7 +113,12 @@ static enum ary_status read_seal(struct ary_file *file, struct seal *out)
 	if (status == ARY_OK && record.op != ARY_OP_SEAL)
 		status = ARY_CORRUPT;
 	if (status == ARY_OK) {
-		*out = (struct seal){offset + start, record.time_ms, record.needs, {0}};
+		*out = (struct seal){
+			.start = offset + start,
+			.time_ms = record.time_ms,
+			.needs = record.needs,
+			.is_in_place = record.has_durable && record.durable_bytes == offset + start,
+		};
 		if (record.past != NULL)
 			out->past = *record.past;
 	}
@@ -145,26 +152,32 @@ static struct ary_history_ref read_last_merge(struct ary_store *store)
 }
 
 /* Reads the Seal of ENTRY, a file of which only the name is known. *BEFORE_OUT is the file before
- * it. False: the file is gone or damaged. */
-static bool read_entry(struct ary_dir *dir, struct ary_history_entry *entry,
-		       struct ary_history_ref *before_out)
+ * it. NOT_FOUND: the file is gone. Others: it is damaged, or cannot be read. */
+static enum ary_status read_entry(struct ary_dir *dir, struct ary_history_entry *entry,
+				  struct ary_history_ref *before_out)
 {
 	char name[ARY_NAME_BYTES];
 	struct ary_file *file;
 	struct seal seal;
 	ary_name_history(entry->past.seq, entry->past.id, name);
-	if (ary_file_open(dir, name, ARY_OPEN_READ, &file, NULL) != ARY_OK)
-		return false;
-	bool is_whole = ary_file_size(file, &entry->bytes, NULL) == ARY_OK &&
-			read_seal(file, &seal) == ARY_OK;
+	enum ary_status status = ary_file_open(dir, name, ARY_OPEN_READ, &file, NULL);
+	if (status != ARY_OK)
+		return status;
+	status = ary_file_size(file, &entry->bytes, NULL);
+	if (status == ARY_OK)
+		status = read_seal(file, &seal);
 	(void)ary_file_close(file, NULL);
-	if (!is_whole)
-		return false;
+	if (status != ARY_OK)
+		return status;
+	/* No file is made without lines, and no reader would open it and notice. */
+	if (seal.start == 0)
+		return ARY_CORRUPT;
+	entry->has_all_lines = seal.is_in_place;
 	entry->end = seal.start;
 	entry->made_ms = seal.time_ms;
 	entry->log_bytes = seal.past.log_bytes;
 	*before_out = seal.past.newest;
-	return true;
+	return ARY_OK;
 }
 
 /* Follows the Seals from the newest file to the oldest one. */
@@ -175,8 +188,13 @@ static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->history.lo
 	struct ary_history_ref missing = {.seq = 0};
 	while (next.seq > table->since) {
 		struct ary_history_entry entry = {.past = next};
-		if (open_dir_locked(store, false, NULL) != ARY_OK ||
-		    !read_entry(table->dir, &entry, &next)) {
+		enum ary_status status = open_dir_locked(store, false, NULL);
+		if (status == ARY_OK)
+			status = read_entry(table->dir, &entry, &next);
+		/* A file that is gone is no news: an earlier run may have removed it in time. */
+		if (status != ARY_OK && status != ARY_NOT_FOUND)
+			ary_history_early_report(store, entry.past.seq, ARY_EARLY_DAMAGED);
+		if (status != ARY_OK) {
 			missing = entry.past;
 			break;
 		}

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/number.h"
 #include "log/scan.h"
+#include "store/history_check.h"
 #include "store/store_private.h"
 
 /* ---- Holding files ---- */
@@ -104,14 +105,44 @@ void ary_past_files_unref(struct ary_past_files *files)
 	free(files);
 }
 
+/* Opens history file NUMBER. NOT_FOUND: it is gone, or has lost lines. */
+static enum ary_status open_history(struct ary_past_files *files, size_t number,
+				    struct ary_error *err)
+{
+	struct ary_file *file;
+	enum ary_status status =
+		ary_history_open_file(files->store, &files->history, number, &file, err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_history_check_size(files->store, &files->history, number, file, files->stopped,
+					err);
+	if (status == ARY_OK)
+		files->files[number].lines.file = file;
+	else
+		(void)ary_file_close(file, NULL);
+	return status;
+}
+
+/* Reading file NUMBER, which was entered, has ended with STATUS. Returns whether that is because it
+ * is a damaged history file. From then on it is empty, like one that was removed. */
+static bool drop_if_damaged(struct ary_past_files *files, size_t number, enum ary_status status)
+{
+	struct ary_line_file *lines = &files->files[number].lines;
+	if (number >= files->history.count || (status != ARY_CORRUPT && status != ARY_IO) ||
+	    ary_history_check(files->store, &files->history, number, lines->file, files->stopped,
+			      NULL) != ARY_NOT_FOUND)
+		return false;
+	lines->end = 0;
+	return true;
+}
+
 enum ary_status ary_past_files_enter(struct ary_past_files *files, size_t number,
 				     struct ary_error *err)
 {
 	struct ary_past_source *file = &files->files[number];
 	enum ary_status status = ARY_OK;
 	if (number < files->history.count && file->entered == 0 && file->lines.end > 0)
-		status = ary_history_open_file(files->store, &files->history, number,
-					       &file->lines.file, err);
+		status = open_history(files, number, err);
 	if (status == ARY_NOT_FOUND)
 		file->lines.end = 0;
 	else if (status != ARY_OK)
@@ -138,6 +169,10 @@ enum ary_status ary_past_files_seek(struct ary_past_files *files, size_t number,
 	if (status != ARY_OK)
 		return status;
 	status = ary_line_search(&files->files[number].lines, seq, out, err);
+	if (drop_if_damaged(files, number, status)) {
+		*out = 0;
+		status = ARY_OK;
+	}
 	ary_past_files_leave(files, number);
 	return status;
 }
@@ -231,6 +266,8 @@ enum ary_status ary_past_files_scan(struct ary_past_files *files,
 	if (status != ARY_OK)
 		return status;
 	status = scan_entered(files, extent, visit, context, err);
+	if (drop_if_damaged(files, extent->file, status))
+		status = ARY_OK;
 	ary_past_files_leave(files, extent->file);
 	return status;
 }
@@ -294,11 +331,11 @@ enum ary_status ary_past_files_read(struct ary_past_files *files, const struct a
 		return status;
 	if (file->lines.end > 0)
 		status = read_line(file, place, line, err);
-	else
-		status = ary_fail(err, ARY_FORGOTTEN, "the file was removed meanwhile");
-	ary_past_files_leave(files, place->slot);
-	if (status == ARY_OK)
+	if (file->lines.end > 0 && status == ARY_OK)
 		status = ary_record_decode(ary_buf_view(line), scratch, out, err);
+	if (file->lines.end == 0 || drop_if_damaged(files, place->slot, status))
+		status = ary_fail(err, ARY_FORGOTTEN, "the file is damaged, or was removed");
+	ary_past_files_leave(files, place->slot);
 	if (status != ARY_OK)
 		return ary_error_wrap(err, status, "%s, offset %" PRIu64, file->name,
 				      place->offset);

@@ -92,8 +92,9 @@ struct ary_past_extent {
 	uint64_t last;
 };
 
-/* Visits the lines of EXTENT in their order. CORRUPT: a line is damaged. IO, NO_MEMORY, SHUTDOWN,
- * or what VISIT returned. */
+/* Visits the lines of EXTENT in their order. Damage in a history file ends the visit with OK,
+ * and raises `history.since`. CORRUPT: a log is damaged. IO, NO_MEMORY, SHUTDOWN, or what VISIT
+ * returned. */
 ARY_MUST_CHECK enum ary_status ary_past_files_scan(struct ary_past_files *files,
 						   const struct ary_past_extent *extent,
 						   ary_past_visit visit, void *context,

@@ -130,6 +130,9 @@ static enum ary_status make_next(struct ary_store *store, struct ary_past_files 
 					      .to = making.head.end,
 					      .last = UINT64_MAX};
 	enum ary_status status = ary_past_files_scan(files, &block, take_line, &making, err);
+	/* A table of a part of the lines would hide the damage from the next run. */
+	if (status == ARY_OK && file->lines.end == 0)
+		status = ary_fail(err, ARY_CORRUPT, "%s is damaged", file->name);
 	if (status == ARY_OK)
 		status = ary_past_head_fit(&file->lines, making.head.last, &making.head.fit, err);
 	if (status == ARY_OK) {

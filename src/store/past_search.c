@@ -150,7 +150,8 @@ static enum ary_status search_file(struct search *search, size_t file, struct ar
 			status = ary_past_files_scan(search->files, &block, take_line, search, err);
 	}
 	leave(search->files, file, &search->table);
-	return status;
+	/* The file is damaged, and `since` says so. */
+	return status == ARY_FORGOTTEN ? ARY_OK : status;
 }
 
 static bool take_hash(void *context, struct ary_bytes key, const struct ary_entry *entry)
@@ -181,7 +182,11 @@ enum ary_status ary_past_search(struct ary_past_files *files, struct ary_index *
 	ary_index_page(keys, &all, take_hash, &search);
 	ary_past_sort(search.hashes, search.count);
 	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
-		if (files->files[i - 1].seq_first <= last)
+		/* All lines of such a history file were replaced by LAST. If it is damaged, half
+		 * of it could bring back a value without its removal. */
+		bool is_replaced = wanted == 1 && i <= files->history.count &&
+				   files->files[i - 1].seq_end <= last;
+		if (files->files[i - 1].seq_first <= last && !is_replaced)
 			status = search_file(&search, i - 1, err);
 	}
 	free(search.hashes);
@@ -225,7 +230,7 @@ static enum ary_status search_latest(struct ary_past_files *files, size_t number
 	enum ary_status status = enter(files, number, &table, err);
 	if (status != ARY_OK)
 		return status;
-	status = ary_line_search(&file->lines, before, &start, err);
+	status = ary_past_files_seek(files, number, before, &start, err);
 	for (size_t i = (size_t)(file->lines.end / bytes + 1);
 	     status == ARY_OK && i > start / bytes && latest->change.seq == before; i--) {
 		const struct ary_past_block *block = i <= table.count ? &table.blocks[i - 1] : NULL;

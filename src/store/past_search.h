@@ -9,7 +9,8 @@
 #include "store/past_files.h"
 
 /* Visits Set, Rm and Expire lines of the keys in KEYS whose seq is at most LAST: of each key at
- * least the newest WANTED ones. They come in any order, and a line may come twice. CORRUPT, IO,
+ * least the newest WANTED ones. If WANTED is 1, only the state at LAST counts: a key without a
+ * value may get no line. They come in any order, and a line may come twice. CORRUPT, IO,
  * NO_MEMORY, SHUTDOWN, or what VISIT returned, which must not be CORRUPT or IO. */
 ARY_MUST_CHECK enum ary_status ary_past_search(struct ary_past_files *files, struct ary_index *keys,
 					       uint64_t last, size_t wanted, ary_past_visit visit,

@@ -214,6 +214,7 @@ struct ary_history_entry {
 	uint64_t end;	  /* of its lines; its Seal follows */
 	uint64_t bytes;
 	uint64_t log_bytes; /* the size of all logs before that merge */
+	bool has_all_lines; /* proved, as long as the file has `bytes`; see store/history_check.h */
 };
 
 /* Where the lines are that compactions have dropped; see store/history_table.h. */

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/verify.h"
 
-#include <inttypes.h>
-
-#include "log/lines.h"
 #include "log/name.h"
+#include "store/history_check.h"
 #include "store/history_table.h"
 #include "store/store_private.h"
 
@@ -71,44 +69,6 @@ static enum ary_status read_logs(struct verify *verify, struct ary_error *err)
 
 /* ---- The folder `history` ---- */
 
-/* Reads the lines of FILE, whose names and figures go into LOG. All of them must be intact, and the
- * last one a Seal that counts the others. */
-static enum ary_status read_lines(struct ary_file *file, struct ary_log_report *log,
-				  struct ary_error *err)
-{
-	struct ary_lines lines;
-	struct ary_line line = {.kind = ARY_LINE_WHOLE};
-	struct ary_record record = {.op = ARY_OP_UNKNOWN};
-	struct ary_buf scratch = {0};
-	enum ary_status status = ary_lines_open(&lines, file, log->name, 0, 0, err);
-	if (status != ARY_OK)
-		return status;
-	while (status == ARY_OK) {
-		status = ary_lines_next(&lines, &line, err);
-		if (status != ARY_OK || line.kind != ARY_LINE_WHOLE)
-			break;
-		status = ary_record_decode(line.bytes, &scratch, &record, err);
-		if (status == ARY_OK && record.seq <= log->seq_last && record.op != ARY_OP_SEAL)
-			status = ary_fail(err, ARY_CORRUPT, "the seqs do not rise");
-		if (status != ARY_OK)
-			break;
-		log->seq_last = record.seq;
-		log->end = line.offset + line.bytes.size;
-		log->lines++;
-		log->sets += record.op == ARY_OP_SET;
-		log->removes += record.op == ARY_OP_RM || record.op == ARY_OP_EXPIRE;
-	}
-	if (status == ARY_OK && (line.kind != ARY_LINE_NONE || record.op != ARY_OP_SEAL ||
-				 record.lines + 1 != log->lines))
-		status = ary_fail(err, ARY_CORRUPT, "lines are missing");
-	if (status == ARY_CORRUPT)
-		status = ary_fail(err, status, "%s: damaged at offset %" PRIu64, log->name,
-				  log->end);
-	ary_lines_close(&lines);
-	ary_buf_release(&scratch);
-	return status;
-}
-
 struct folder {
 	struct verify *verify;
 	struct ary_dir *dir;
@@ -129,7 +89,7 @@ static bool read_history_file(void *context, const char *name)
 	if (log.status == ARY_OK)
 		log.status = ary_file_size(file, &log.bytes, &log.error);
 	if (log.status == ARY_OK)
-		log.status = read_lines(file, &log, &log.error);
+		log.status = ary_history_check_lines(file, NULL, &log, &log.error);
 	(void)ary_file_close(file, NULL);
 	verify->report.history_files++;
 	verify->report.bad_history_files += log.status != ARY_OK;

@@ -18,7 +18,8 @@ is_lost() {
 	expect 3 get fruit
 	expect 3 verify
 	expect 1 salvage data new
-	check "salvage says '$1': $(cat out)" grep -q "^0.log: lines are missing before byte.*$1" out
+	check "salvage says '$1': $(cat out)" \
+		grep -q "^0.log: lines are missing before byte.*$1" out
 	check "and nothing else: $(cat out)" grep -qx 'losses 1' out
 }
 
@@ -73,7 +74,8 @@ if can_share; then
 	peer=127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1)):7071
 	serve --dir shared --peers "$peer" --peer-address "$peer"
 	for value in apple pear plum; do
-		check "PUT $value" wait_for command curl -sf -X PUT -d $value "$server_url/keys/fruit"
+		check "PUT $value" \
+			wait_for command curl -sf -X PUT -d $value "$server_url/keys/fruit"
 	done
 	stop_server TERM
 	without shared /pear/
