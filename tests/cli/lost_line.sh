@@ -59,9 +59,9 @@ is_lost 'it is unknown which lines'
 
 # A start cuts off an intact line after a torn one, and does not use its revision again.
 cp -Rp plain torn
-expect 0 import --dir torn group
+expect 0 set --dir torn fish cod
 rm torn/WATERMARK
-sed -i -e '$d' -e 's/"key":"a"/"key":"?"/' torn/logs/0.log
+sed -i -e '$d' -e '/"cod"/i torn' torn/logs/0.log
 expect 0 set --dir torn fish eel
 check "a revision was skipped" [ "$(tail -n 1 torn/logs/0.log | cut -d, -f1 | cut -d: -f2)" -gt \
 	"$(wc -l <torn/logs/0.log)" ]
