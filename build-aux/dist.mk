@@ -197,6 +197,7 @@ test_files = \
 	tests/cli/peers.sh \
 	tests/cli/prefix_token.sh \
 	tests/cli/proxy_clients.sh \
+	tests/cli/proxy_tokens.sh \
 	tests/cli/refused_lines.sh \
 	tests/cli/remote.sh \
 	tests/cli/remote_import.sh \

@@ -3,6 +3,7 @@
 
 #include "api/api_private.h"
 #include "api/problem.h"
+#include "api/proxy_access.h"
 #include "api/respond.h"
 #include "api/route.h"
 #include "api/target.h"
@@ -96,7 +97,7 @@ static bool take_permit(struct ary_api *api, struct ary_call *call, const uint8_
 	return true;
 }
 
-enum ary_step ary_access_identify(struct ary_api *api, struct ary_call *call)
+static enum ary_step find_caller(struct ary_api *api, struct ary_call *call)
 {
 	uint8_t digest[ARY_SHA256_BYTES];
 	enum ary_status status;
@@ -119,6 +120,15 @@ enum ary_step ary_access_identify(struct ary_api *api, struct ary_call *call)
 	if (!take_permit(api, call, digest))
 		return refuse_caller(call, "the server does not know the token");
 	return ARY_STEP_GO_ON;
+}
+
+enum ary_step ary_access_identify(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = find_caller(api, call);
+
+	return step == ARY_STEP_GO_ON && ary_call_has(call, ARY_FIELD_ARYAVARTH_PERMISSIONS)
+		       ? ary_proxy_access_narrow(call)
+		       : step;
 }
 
 /* Browsers open a box for a name and a password when they see this. */
@@ -170,7 +180,8 @@ enum ary_problem_kind ary_access_problem(const struct ary_call *call)
 
 enum ary_step ary_access_check(struct ary_call *call)
 {
-	struct ary_need need = {.right = call->action->right, .reach = call->action->reach};
+	const struct ary_action *action = ary_access_action(call);
+	struct ary_need need = {.right = action->right, .reach = action->reach};
 	struct ary_buf storage = {0};
 	enum ary_step step = ARY_STEP_GO_ON;
 	enum ary_access access;

@@ -43,6 +43,12 @@ enum ary_step ary_access_identify(struct ary_api *api, struct ary_call *call);
  * address, or if the client is a program. The browser would open its box over a page. */
 const char *ary_access_challenge(const struct ary_call *call);
 
+/* The action whose permission CALL needs, also if CALL is proxied. */
+static inline const struct ary_action *ary_access_action(const struct ary_call *call)
+{
+	return call->proxied_action != NULL ? call->proxied_action : call->action;
+}
+
 /* Decides CALL, whose action is known. RESPOND: it is refused (401, 403). */
 enum ary_step ary_access_check(struct ary_call *call);
 

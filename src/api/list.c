@@ -23,6 +23,7 @@
 #include "api/pass_on.h"
 #include "api/prefer.h"
 #include "api/problem.h"
+#include "api/proxy_access.h"
 #include "api/respond.h"
 #include "api/route.h"
 #include "api/target.h"
@@ -497,7 +498,8 @@ static bool prepare_requests(struct ary_api *api, struct ary_call *call, struct 
 	if (whole->query.places == NULL)
 		return true;
 	whole->courier = api->courier;
-	return ary_buf_append(&whole->target, ary_bytes_of("/keys?limit=1000&")) &&
+	return ary_buf_printf(&whole->target, "/keys?%slimit=1000&",
+			      ary_proxy_access_is_limited(call) ? ARY_PROXY_LIMITED : "") &&
 	       append_parameters(call, (struct ary_bytes){NULL, 0}, &whole->target) &&
 	       ary_pass_on_fields(call, ARY_FIELD_BIT(ARY_FIELD_ACCEPT_ENCODING), &whole->fields);
 }

@@ -41,6 +41,8 @@ struct ary_outgoing {
 	/* A socket that stays open during the turn; 0: none. If its peer stops sending, the request
 	 * ends with CANCELLED. */
 	int client_fd;
+	/* Borrowed during the turn, or NULL. If it is over, the request ends with CANCELLED. */
+	const struct ary_permit *permit;
 
 	/* The reply. api reads it after a turn, if `is_last` or `is_over`. */
 	unsigned status;     /* 0: there is none */

@@ -3,11 +3,13 @@
 
 #include <string.h>
 
+#include "api/access.h"
 #include "api/api_private.h"
 #include "api/changes.h"
 #include "api/kv_upload.h"
 #include "api/prefer.h"
 #include "api/problem.h"
+#include "api/proxy_access.h"
 #include "api/proxy_headers.h"
 #include "api/respond.h"
 #include "api/route.h"
@@ -34,7 +36,8 @@ static const uint64_t own_fields =
 	ARY_FIELD_BIT(ARY_FIELD_ACCESS_CONTROL_REQUEST_HEADERS) |
 	ARY_FIELD_BIT(ARY_FIELD_ACCESS_CONTROL_REQUEST_METHOD) |
 	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_FIELD_BIT(ARY_FIELD_X_REQUEST_ID) |
-	ARY_FIELD_BIT(ARY_FIELD_X_FORWARDED_PREFIX);
+	ARY_FIELD_BIT(ARY_FIELD_X_FORWARDED_PREFIX) |
+	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PERMISSIONS);
 
 void ary_api_set_courier(struct ary_api *api, struct ary_courier *courier)
 {
@@ -91,7 +94,7 @@ bool ary_pass_on_fields(struct ary_call *call, uint64_t skipped, struct ary_buf 
 	}
 	/* Without the last line, libcurl waits for the permission to send a long body. */
 	size = ary_format_u64(passes_of(call) + 1, passes);
-	return fits &&
+	return fits && ary_proxy_access_append(call, out) &&
 	       append_field(out, ary_bytes_of("Aryavarth-Passes"),
 			    (struct ary_bytes){passes, size}) &&
 	       append_text(out, ary_bytes_of("Expect:"));
@@ -129,6 +132,34 @@ static struct ary_bytes target_of(const struct ary_call *call)
 	if (raw.data[0] == '/' || ary_target_split(raw, &target) != ARY_OK)
 		return raw;
 	return ary_bytes_skip(raw, (size_t)(target.path.data - raw.data));
+}
+
+/* As ary_pass_on_address, for the target of CALL. */
+static bool address(const struct ary_call *call, const struct ary_place *place,
+		    struct ary_outgoing *outgoing)
+{
+	struct ary_buf target = {0};
+	struct ary_bytes query;
+	bool fits;
+
+	if (!ary_proxy_access_is_limited(call))
+		return ary_pass_on_address(outgoing, place, target_of(call));
+	fits = ary_buf_append(&target, ary_bytes_cut(target_of(call), '?', &query)) &&
+	       ary_buf_append(&target, ary_bytes_of("?" ARY_PROXY_LIMITED)) &&
+	       ary_buf_append(&target, call->query) &&
+	       ary_pass_on_address(outgoing, place, ary_buf_view(&target));
+	ary_buf_release(&target);
+	return fits;
+}
+
+/* Whether a gateway in front of the owner could turn the path of CALL into that of another key. */
+static bool has_dot_segment(const struct ary_call *call)
+{
+	struct ary_bytes query;
+
+	return ary_path_has_dot_segment(call->path.size > 0
+						? ary_buf_view(&call->path)
+						: ary_bytes_cut(target_of(call), '?', &query));
 }
 
 /* As ary_pass_on_fields, for OUTGOING. Also tells the owner the path of its URL, as a gateway in
@@ -169,16 +200,18 @@ static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 	if (passes_of(call) >= PASSES_MAX)
 		return ary_problem_respond(call, ARY_PROBLEM_PLACE_MOVES,
 					   "the request was passed on %d times", PASSES_MAX);
+	if (has_dot_segment(call))
+		return ary_problem_respond(call, ARY_PROBLEM_DOT_SEGMENT,
+					   "the key has a part that is '.' or '..'");
 	outgoing = api->courier->create(api->courier);
 	if (outgoing == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = outgoing;
 	call->end_work = destroy;
-	if (!ary_pass_on_address(outgoing, place, target_of(call)) ||
-	    !append_fields(call, 0, outgoing))
+	if (!address(call, place, outgoing) || !append_fields(call, 0, outgoing))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	outgoing->method = call->method;
-	/* The empty chunked body of a read stays here: libcurl could not retry a request with it. */
+	/* The empty chunked body of a read stays here: libcurl cannot retry with it. */
 	outgoing->has_body = call->action->takes_body &&
 			     (request->has_body || call->method != ARY_DELETE);
 	outgoing->body_bytes = request->has_length ? request->length : ARY_LENGTH_UNKNOWN;
@@ -203,6 +236,7 @@ enum ary_step ary_pass_on_to(struct ary_api *api, struct ary_call *call,
 	step = compose(api, call, place);
 	if (step != ARY_STEP_GO_ON)
 		return step;
+	call->proxied_action = call->action;
 	call->action = &pass_on_action;
 	call->piece_bytes = ARY_PIECE_PARTS * ary_upload_part_bytes(ary_api_store(api));
 	return ARY_STEP_GO_ON;
@@ -329,6 +363,8 @@ static bool take_part(void *context, struct ary_buf *out, bool *is_end_out)
 	struct ary_outgoing *outgoing = context;
 	struct ary_buf before = *out;
 
+	if (ary_permit_is_over(outgoing->permit))
+		return false;
 	if (outgoing->error.status != ARY_OK) {
 		if (outgoing->error.status != ARY_CANCELLED)
 			ary_diag_failure(ARY_DIAG_WARN, "reply_cut_off", &outgoing->error);
@@ -362,11 +398,23 @@ static void set_body(struct ary_call *call, struct ary_outgoing *outgoing, uint6
 		outgoing->client_fd = 0;
 	else if (call->changes.follows)
 		outgoing->client_fd = call->client_fd;
+	if (is_read(call) && call->proxied_action->reach == ARY_REACH_SHOWN)
+		outgoing->permit = call->permit;
 	response->source = (struct ary_body_source){.next = take_part,
 						    .end = destroy,
 						    .context = outgoing,
 						    .prepare = prepare};
 	call->work = NULL;
+}
+
+/* Whether the owner has refused ARY_PROXY_LIMITED. This store has checked the other parameters. */
+static bool has_refused_limit(const struct ary_call *call, const struct ary_outgoing *outgoing)
+{
+	static const char type[] = "/problems/unknown-parameter";
+
+	return outgoing->status == 400 && outgoing->body.size > 0 &&
+	       memmem(outgoing->body.data, outgoing->body.size, type, strlen(type)) != NULL &&
+	       ary_proxy_access_is_limited(call);
 }
 
 static void respond(struct ary_call *call, struct ary_outgoing *outgoing)
@@ -377,6 +425,10 @@ static void respond(struct ary_call *call, struct ary_outgoing *outgoing)
 	const char *url = (const char *)outgoing->url.data;
 
 	ary_response_release(response);
+	if (has_refused_limit(call, outgoing))
+		(void)ary_fail(&err, ARY_IO,
+			       "%s cannot limit a request to the prefixes of a token; upgrade it",
+			       url);
 	/* The owner has replied, so it may have carried out a write. */
 	if (err.status == ARY_OK &&
 	    !ary_proxy_headers_copy(call, outgoing, path_of(ary_bytes_of(url)), &length))
@@ -468,20 +520,37 @@ static void ask_without_wait(struct ary_call *call)
 	destroy(before);
 }
 
+/* Whether the caller may still have the reply to its read. Its permissions may have changed while
+ * the owner waited. False: CALL is refused. */
+static bool may_read(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_error err;
+
+	if (!ary_permit_is_over(call->permit))
+		return true;
+	if (ary_access_renew(api, call) != ARY_STEP_GO_ON)
+		return false;
+	if (call->proxied_action->reach != ARY_REACH_SHOWN)
+		return true;
+	(void)ary_fail(&err, ARY_BUSY, "the permissions of the caller have just changed");
+	(void)ary_problem_respond_status(call, ARY_BUSY, &err);
+	return false;
+}
+
 static void finish(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_outgoing *outgoing = call->work;
 
-	(void)api;
+	if (is_read(call) && !may_read(api, call))
+		return;
 	if (outgoing->error.status == ARY_CANCELLED)
 		ask_without_wait(call);
 	else
 		respond(call, outgoing);
 }
 
-/* The other store checks the rights, too. */
+/* The permission is that of `proxied_action`. */
 static const struct ary_action pass_on_action = {
-	.right = ARY_RIGHT_NONE,
 	.takes_body = true,
 	.begin = begin,
 	.launch = launch,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Passes requests on to the store where their keys live (store/places.h), and their replies back.
  *
- * Both stores check the request. The client's connection stays open, and the body and a long reply
- * go through piece by piece. This store sends its own X-Request-Id, and the headers for pages of
- * other origins.
+ * Both stores check the request (api/proxy_access.h). The client's connection stays open, and the
+ * body and a long reply go through piece by piece. This store sends its own X-Request-Id, and the
+ * headers for pages of other origins.
  *
  * A write is sent once. If its reply is lost, the client gets `outcome-unknown`. If two stores pass
  * a request to each other, because its key moves just now, it ends after some passes. */

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "api/tokens.h"
 #include "base/alloc.h"
 #include "base/number.h"
 #include "env/env.h"
@@ -142,8 +143,8 @@ static uint64_t patience_ms(const struct ary_errand *errand)
 	return errand->has_begun ? ary_max_u64(patience_ms, SILENCE_MS) : patience_ms;
 }
 
-/* Ends the errands that have taken too long, and those that must not go on while the server
- * stops. */
+/* Ends the errands that have taken too long or lost their permit, and those that must not go on
+ * while the server stops. */
 static void review(struct ary_courier_loop *loop, bool wants_end, bool wants_cut)
 {
 	struct ary_errand *next;
@@ -152,6 +153,10 @@ static void review(struct ary_courier_loop *loop, bool wants_end, bool wants_cut
 		next = errand->next;
 		if (wants_cut || (wants_end && errand->outgoing.is_endless))
 			ary_errand_end(errand, ARY_SHUTDOWN, "this server stops");
+		else if (errand->turn == ARY_TURN_COURIER &&
+			 ary_permit_is_over(errand->outgoing.permit))
+			ary_errand_end(errand, ARY_CANCELLED,
+				       "the client's permissions have changed");
 		else if (errand->turn == ARY_TURN_COURIER &&
 			 errand->moved_ms + patience_ms(errand) <= loop->now_ms)
 			ary_errand_end(errand, ARY_IO, "the store does not answer");

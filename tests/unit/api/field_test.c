@@ -16,6 +16,7 @@ static const struct {
 	{"Access-Control-Request-Method", ARY_FIELD_ACCESS_CONTROL_REQUEST_METHOD},
 	{"Aryavarth-Durability", ARY_FIELD_ARYAVARTH_DURABILITY},
 	{"Aryavarth-Passes", ARY_FIELD_ARYAVARTH_PASSES},
+	{"Aryavarth-Permissions", ARY_FIELD_ARYAVARTH_PERMISSIONS},
 	{"Authorization", ARY_FIELD_AUTHORIZATION},
 	{"Content-Digest", ARY_FIELD_CONTENT_DIGEST},
 	{"Content-Encoding", ARY_FIELD_CONTENT_ENCODING},

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/tokens.h"
 #include "lib/api_fixture.h"
 #include "lib/test.h"
 
@@ -37,6 +38,8 @@ struct network {
 	char fields[3000]; /* lines, as above */
 	char sent[3000];
 	unsigned destroyed;
+	struct ary_api *api;
+	const char *next_tokens; /* the store gets these during the next turn */
 };
 
 static struct network network;
@@ -82,10 +85,21 @@ static void reply(struct ary_outgoing *outgoing)
 	assert_true(ary_buf_append(&outgoing->body, ary_bytes_of(network.body)));
 }
 
+static void set_tokens(const char *text)
+{
+	struct ary_tokens *tokens;
+
+	assert_int_equal(ary_tokens_parse(ary_bytes_of(text), &tokens, NULL), ARY_OK);
+	ary_api_set_tokens(network.api, tokens);
+}
+
 static void carry(struct ary_outgoing *outgoing)
 {
 	size_t sent = strlen(network.sent);
 
+	if (network.next_tokens != NULL)
+		set_tokens(network.next_tokens);
+	network.next_tokens = NULL;
 	network.method = outgoing->method;
 	network.has_body = outgoing->has_body;
 	snprintf(network.target, sizeof(network.target), "%s %s", (const char *)outgoing->url.data,
@@ -130,6 +144,7 @@ static void begin(struct api_fixture *fixture)
 	(void)step(fixture, body);
 	network = (struct network){
 		.courier = {create, carry, destroy},
+		.api = fixture->api,
 		.status = 200,
 		.head = "Content-Length: 3\nX-Content-Type-Options: nosniff\n",
 		.body = "abc",
@@ -312,4 +327,84 @@ TEST(keys_in_several_stores)
 	api_request_release(&request);
 	assert_int_equal(api_send(*state, "GET", "/changes?prefix=photos/2"), 200);
 	assert_int_equal(network.requests, 3);
+}
+
+TEST(an_owner_that_cannot_limit_a_request_is_not_used)
+{
+	struct api_request request;
+
+	begin(*state);
+	set_tokens("anyone write - photos/a%2C/\nanyone read - photos/b/\nanyone read - other/\n");
+	assert_int_equal(api_send(*state, "GET", "/keys?prefix=photos/b/1"), 200);
+	assert_string_equal(network.target, "http://b:1/kv /kv/keys?prefix=photos/b/1");
+	network.status = 400;
+	network.body = "{\"type\":\"/problems/unknown-parameter\"}";
+	api_request_init(&request, "DELETE", "/keys?prefix=photos/");
+	assert_int_equal(api_request_send(*state, &request), 503);
+	api_request_expect_problem(&request, "place-unreachable");
+	api_request_release(&request);
+	assert_string_equal(network.target, "http://b:1/kv /kv/keys?limited&prefix=photos/");
+	assert_non_null(strstr(network.fields,
+			       "\nAryavarth-Permissions: write=photos/a%2C/,read=photos/b/\n"));
+}
+
+/* Sends a GET of TARGET with PERMISSIONS, as a proxying store does. Returns the status. */
+static unsigned get_with(struct api_fixture *fixture, const char *target, const char *permissions)
+{
+	struct api_request request;
+	unsigned status;
+
+	api_request_init(&request, "GET", target);
+	api_request_header(&request, "Aryavarth-Permissions", permissions);
+	status = api_request_send(fixture, &request);
+	api_request_release(&request);
+	return status;
+}
+
+TEST(an_owner_needs_the_permissions_of_a_limited_request)
+{
+	assert_int_equal(get_with(*state, "/keys?limited&prefix=a", "read=a/, write=b"), 200);
+	assert_int_equal(get_with(*state, "/keys?limited&prefix=c", "read=a/, write=b"), 401);
+	assert_int_equal(get_with(*state, "/keys?limited&", "read"), 400);
+	assert_int_equal(get_with(*state, "/keys?limited&", "all=a"), 400);
+	assert_int_equal(get_with(*state, "/keys?limited&", "read=%"), 400);
+	assert_int_equal(api_send(*state, "GET", "/keys?limited&prefix=a"), 400);
+}
+
+TEST(a_dot_segment_does_not_reach_a_gateway)
+{
+	begin(*state);
+	assert_int_equal(api_send(*state, "GET", "/keys/photos/a/../b/1"), 400);
+	assert_int_equal(api_send(*state, "DELETE", "/keys/photos/a/%2e%2E/b/1"), 400);
+	assert_int_equal(api_send(*state, "PUT", "/keys/photos/a/..?lock"), 400);
+	assert_int_equal(network.requests, 0);
+	assert_int_equal(api_send(*state, "GET", "/keys?prefix=photos/../"), 200);
+}
+
+TEST(a_read_needs_its_permission_when_the_owner_replies)
+{
+	begin(*state);
+	set_tokens("anyone read - photos/\n");
+	network.next_tokens = "anyone read - photos/a/\n";
+	assert_int_equal(api_send(*state, "GET", "/keys/photos/b/1"), 401);
+	network.next_tokens = "anyone read - photos/\n";
+	assert_int_equal(api_send(*state, "GET", "/keys/photos/a/1"), 200);
+	network.next_tokens = "anyone read - photos/a/\n";
+	assert_int_equal(api_send(*state, "GET", "/changes?prefix=photos/"), 503);
+}
+
+TEST(a_write_needs_its_permission_when_its_body_has_arrived)
+{
+	struct api_request request;
+	struct ary_call *call = &request.call;
+
+	begin(*state);
+	set_tokens("anyone write - photos/\n");
+	api_request_init(&request, "PUT", "/keys/photos/1");
+	assert_int_equal(ary_api_admit(network.api, call), ARY_STEP_GO_ON);
+	set_tokens("anyone read - photos/\n");
+	assert_int_equal(ary_api_begin(network.api, call), ARY_STEP_RESPOND);
+	assert_int_equal(call->response.status, 401);
+	api_request_release(&request);
+	assert_int_equal(network.requests, 0);
 }
