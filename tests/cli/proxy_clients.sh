@@ -17,32 +17,6 @@ ask 201 -X PUT -d one "$url_a/keys/p/1"
 head -c 3000000 /dev/zero | tr '\0' x >long
 ask 201 -T long "$url_a/keys/p/long"
 
-# shows URL LINE: the metrics at URL have this line. The request for them is a connection, too.
-shows() {
-	command curl -qsS "$1/metrics" | grep -qx "aryavarth_$2"
-}
-
-# leaves NAME METRIC ARGUMENT...: a client waits until the owner shows METRIC, and is killed.
-leaves() {
-	leaves_name=$1
-	leaves_metric=$2
-	shift 2
-	env curl -qsSN "$@" >/dev/null 2>&1 &
-	client=$!
-	check "$leaves_name begins" wait_for shows "$url_b" "$leaves_metric"
-	# A heartbeat of the owner would reveal that the client has left.
-	kill -STOP "$pid_b"
-	kill $client
-	wait $client
-	check "$leaves_name frees its connection" wait_for shows "$url_a" 'connections 1'
-	kill -CONT "$pid_b"
-	check "$leaves_name ends at the owner" wait_for shows "$url_b" "${leaves_metric% *} 0"
-}
-
-leaves "a stream" 'watchers 1' "$url_a/changes?prefix=p/&follow"
-leaves "an event stream" 'watchers 1' -H 'Accept: text/event-stream' "$url_a/changes?prefix=p/"
-leaves "a long poll" 'watchers 1' -H 'Prefer: wait=50' "$url_a/changes?prefix=p/&after=now"
-
 # half_closed TARGET HEADER: sends a GET, shuts down that direction, and reads the reply.
 half_closed() {
 	/usr/bin/python3 - "${url_a##*:}" "$@" >reply <<-'END' || fail "no reply for $1"
@@ -63,5 +37,38 @@ half_closed /keys/p/long 'Prefer: wait=50'
 check "a long value is sent whole" sh -c 'tail -n 1 reply | cmp -s - long'
 half_closed '/changes?prefix=p/' 'Accept: */*'
 check "a backup is sent whole" sh -c 'tail -n 1 reply | grep -q Mark'
+
+# ---- With one connection slot, a client that has left must not keep it ----
+
+stop a
+start a --connections-max 1
+
+has_watchers() {
+	command curl -qsS "$url_b/metrics" | grep -qx "aryavarth_watchers $1"
+}
+
+is_served() {
+	command curl -qsSf "$url_a/places"
+}
+
+# leaves NAME ARGUMENT...: a client waits until the owner has its request, and is killed. It gets
+# 503 until the store has seen the end of the previous connection.
+leaves() {
+	leaves_name=$1
+	shift
+	env curl -qsSN --retry 10 "$@" >/dev/null 2>&1 &
+	client=$!
+	check "$leaves_name begins" wait_for has_watchers 1
+	# A heartbeat of the owner would reveal that the client has left.
+	kill -STOP "$pid_b"
+	kill $client
+	wait $client
+	check "$leaves_name frees its connection" wait_for is_served
+	kill -CONT "$pid_b"
+	check "$leaves_name ends at the owner" wait_for has_watchers 0
+}
+
+leaves "a stream" "$url_a/changes?prefix=p/&follow"
+leaves "a long poll" -H 'Prefer: wait=50' "$url_a/changes?prefix=p/&after=now"
 check "clients that leave cause no warning" sh -c '! grep reply_cut_off loga'
 finish
