@@ -385,6 +385,8 @@ api_sources = \
 	%D%/api/problem.h \
 	%D%/api/problem_page.c \
 	%D%/api/problem_table.c \
+	%D%/api/proxy_access.c \
+	%D%/api/proxy_access.h \
 	%D%/api/proxy_headers.c \
 	%D%/api/proxy_headers.h \
 	%D%/api/respond.c \

@@ -169,6 +169,7 @@ shell_tests = \
 	%D%/cli/peers.sh \
 	%D%/cli/prefix_token.sh \
 	%D%/cli/proxy_clients.sh \
+	%D%/cli/proxy_tokens.sh \
 	%D%/cli/refused_lines.sh \
 	%D%/cli/remote.sh \
 	%D%/cli/remote_import.sh \
