@@ -1,5 +1,7 @@
 -- SPDX-License-Identifier: MIT
--- Makes a line for `aryavarth import` of each string among KEYS, with its time of expiry.
+-- Makes a line for `aryavarth import` of each string, with its time of expiry.
+-- With the arguments `, --cursor N` it takes one page of SCAN, and its first line has the next
+-- cursor and the number of keys that are no strings. Otherwise it takes the keys that it is given.
 local letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
 
 local function base64(bytes)
@@ -15,14 +17,30 @@ local function base64(bytes)
 	end))
 end
 
-local now = redis.call('time')
-local lines = {}
-for _, key in ipairs(KEYS) do
-	if redis.call('type', key).ok == 'string' then
+local keys, cursor = {}, nil
+if #KEYS == 0 and ARGV[1] == '--cursor' then
+	local page = redis.call('scan', ARGV[2], 'count', 1000)
+	cursor, keys = page[1], page[2]
+else
+	-- redis-cli takes a key named "," for the end of KEYS, and passes the rest in ARGV.
+	keys = {','}
+	for _, key in ipairs(KEYS) do keys[#keys + 1] = key end
+	for _, key in ipairs(ARGV) do keys[#keys + 1] = key end
+end
+
+local time = redis.call('time')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local lines, others = {}, 0
+for _, key in ipairs(keys) do
+	local kind = redis.call('type', key).ok
+	if kind == 'string' then
 		local left = redis.call('pttl', key)
-		local expires = left < 0 and '' or (',"expires":%d'):format(now[1] * 1000 + left)
+		local expires = left < 0 and '' or (',"expires":%d'):format(now + left)
 		lines[#lines + 1] = ('{"cmd":"Set","key_b64":"%s"%s,"value_b64":"%s"}'):format(
 			base64(key), expires, base64(redis.call('get', key)))
+	elseif kind ~= 'none' then
+		others = others + 1
 	end
 end
+if cursor then table.insert(lines, 1, ('next %s %d'):format(cursor, others)) end
 return lines

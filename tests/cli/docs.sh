@@ -153,7 +153,7 @@ serve_cluster() {
 run_page() {
 	mkdir backup
 	localize "$top/docs/archive.sh" >archive.sh
-	cp "$top/docs/worker.sh" .
+	cp "$top/docs/worker.sh" "$top/docs/redis-export.sh" .
 	commands_of "$1" >block
 	command=
 	compared=0
