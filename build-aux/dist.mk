@@ -36,6 +36,7 @@ doc_files = \
 	docs/plots/engine.svg \
 	docs/plots/http.svg \
 	docs/redis-export.lua \
+	docs/redis-export.sh \
 	docs/worker.sh \
 	openapi/aryavarth.yaml
 plain_files = \
@@ -178,6 +179,7 @@ test_files = \
 	tests/cli/history.sh \
 	tests/cli/history_full.sh \
 	tests/cli/import_order.sh \
+	tests/cli/import_recipes.sh \
 	tests/cli/large.sh \
 	tests/cli/list.sh \
 	tests/cli/list_all.sh \
@@ -243,9 +245,11 @@ test_files = \
 	tests/clients/monitoring \
 	tests/clients/monitoring.yaml \
 	tests/clients/node-fetch.mjs \
+	tests/clients/opentofu \
 	tests/clients/package-lock.json \
 	tests/clients/package.json \
 	tests/clients/python-requests.py \
+	tests/clients/redis-import \
 	tests/clients/run \
 	tests/clients/tags.sh \
 	tests/clients/wget.sh \
@@ -704,9 +708,11 @@ test_files = \
 	tests/fuzz/target.dict \
 	tests/fuzz/text.dict \
 	tests/lib/cluster.sh \
+	tests/lib/lossy_proxy.py \
 	tests/lib/mounts.sh \
 	tests/lib/places.sh \
 	tests/lib/python.sh \
+	tests/lib/recipe.sh \
 	tests/lib/s3_mock.py \
 	tests/lib/shell.sh \
 	tests/lib/tour.sh \

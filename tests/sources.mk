@@ -150,6 +150,7 @@ shell_tests = \
 	%D%/cli/history.sh \
 	%D%/cli/history_full.sh \
 	%D%/cli/import_order.sh \
+	%D%/cli/import_recipes.sh \
 	%D%/cli/large.sh \
 	%D%/cli/list.sh \
 	%D%/cli/list_all.sh \
