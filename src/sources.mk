@@ -493,6 +493,8 @@ app_sources = \
 	%D%/app/limits.h \
 	%D%/app/local.c \
 	%D%/app/local.h \
+	%D%/app/move_check.c \
+	%D%/app/move_check.h \
 	%D%/app/on_change.c \
 	%D%/app/on_change.h \
 	%D%/app/option.c \

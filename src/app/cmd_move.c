@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/answer.h"
 #include "app/command.h"
 #include "app/console.h"
 #include "app/copy_changes.h"
+#include "app/move_check.h"
 #include "app/site.h"
 #include "env/env.h"
 #include "log/text.h"
@@ -323,69 +323,6 @@ static enum ary_status find_owner(struct move *move)
 			"with the --to of the last move");
 }
 
-/* Whether SITE was interrupted while it got its first place. Then it has a key that is no
- * client's. */
-static bool has_attempt(struct ary_site *site)
-{
-	const struct ary_transfer_request request = {
-		.method = ARY_GET,
-		.path = "/keys/" ARY_PLACES_KEY,
-	};
-	struct ary_error err;
-
-	return ary_transfer_run(&site->transfer, &site->server, &request, &err) == ARY_OK &&
-	       ary_bytes_equal(ary_buf_view(&site->transfer.body), ary_bytes_of(ARY_PLACES_NONE));
-}
-
-/* Whether the target is one machine without keys. Only such a store can get its first prefix. */
-static enum ary_status check_empty(struct move *move)
-{
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
-	struct ary_site *target = &move->target;
-	struct ary_stats stats;
-
-	if (target->places.count > 0)
-		return ARY_OK;
-	if (target->is_cluster)
-		return ary_fail(&move->err, ARY_CONFLICT,
-				"%s is a cluster, which cannot jump to higher numbers; move the "
-				"prefix to one machine, and then make that a cluster",
-				target->server.url.base);
-	enum ary_status status =
-		ary_transfer_run(&target->transfer, &target->server, &request, &move->err);
-	if (status == ARY_OK)
-		status = ary_answer_stats(ary_buf_view(&target->transfer.body), &stats, &move->err);
-	if (status == ARY_OK && stats.keys > (has_attempt(target) ? 1 : 0))
-		status = ary_fail(&move->err, ARY_CONFLICT,
-				  "%s has keys of its own; a store must be empty when it gets its "
-				  "first prefix",
-				  target->server.url.base);
-	return status;
-}
-
-/* Finds out what the target would refuse, before the owner notes anything. */
-static enum ary_status check_target(struct move *move)
-{
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
-	struct ary_site *target = &move->target;
-	const char *base = target->server.url.base;
-	const struct ary_buf *body = &target->transfer.body;
-
-	for (size_t i = 0; i < target->places.count; i++)
-		if (ary_place_is_inside(&target->places.all[i], move->prefix))
-			return ary_fail(&move->err, ARY_CONFLICT,
-					"at %s, the prefix has another place inside", base);
-	if (target->places.count > 0 && ary_site_owns(target, move->prefix))
-		return ary_fail(&move->err, ARY_CONFLICT, "%s owns these keys, too", base);
-	enum ary_status status =
-		ary_transfer_run(&target->transfer, &target->server, &request, &move->err);
-	/* A probe gives its reason as plain text. */
-	if (status != ARY_OK && body->size > 0)
-		return ary_fail(&move->err, status, "%.100s is not ready: %.*s", base,
-				(int)body->size, (const char *)body->data);
-	return status == ARY_OK ? check_empty(move) : status;
-}
-
 static enum ary_exit move_prefix(struct move *move)
 {
 	const struct ary_place *place;
@@ -400,7 +337,9 @@ static enum ary_exit move_prefix(struct move *move)
 		printf(" lives at %s already\n", move->target.server.url.base);
 		return ARY_EXIT_OK;
 	}
-	return check_target(move) == ARY_OK ? run(move) : fail(move, "");
+	return ary_move_check_target(&move->target, move->prefix, &move->err) == ARY_OK
+		       ? run(move)
+		       : fail(move, "");
 }
 
 /* ---- The way back ---- */
