@@ -308,7 +308,12 @@ static enum ary_status find_owner(struct move *move)
 
 		if (status != ARY_OK)
 			return status;
-		move->count++;
+		/* A store has places before any route names it. */
+		if (++move->count > 1 && site->places.count == 0)
+			return ary_fail(&move->err, ARY_UNPLACED,
+					"%s should have these keys, but has no places; was "
+					"its disk lost, or is it not mounted? Restore it first",
+					site->server.url.base);
 		place = ary_site_place(site, move->prefix);
 		if (place == NULL || place->state == ARY_PLACE_HERE || is_at(place, &move->target))
 			return ARY_OK;
@@ -321,6 +326,17 @@ static enum ary_status find_owner(struct move *move)
 	return ary_fail(&move->err, ARY_CONFLICT,
 			"the servers name each other, and none owns the prefix; run the command "
 			"with the --to of the last move");
+}
+
+/* Whether the move can begin. */
+static enum ary_status check(struct move *move)
+{
+	struct ary_site *owner = owner_of(move);
+	enum ary_status status = ary_move_check_target(&move->target, move->prefix, &move->err);
+
+	if (status != ARY_OK || move->config->force)
+		return status;
+	return ary_move_check_source(owner, &move->target, move->prefix, &move->err);
 }
 
 static enum ary_exit move_prefix(struct move *move)
@@ -337,9 +353,7 @@ static enum ary_exit move_prefix(struct move *move)
 		printf(" lives at %s already\n", move->target.server.url.base);
 		return ARY_EXIT_OK;
 	}
-	return ary_move_check_target(&move->target, move->prefix, &move->err) == ARY_OK
-		       ? run(move)
-		       : fail(move, "");
+	return check(move) == ARY_OK ? run(move) : fail(move, "");
 }
 
 /* ---- The way back ---- */

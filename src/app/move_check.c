@@ -65,3 +65,18 @@ enum ary_status ary_move_check_target(struct ary_site *target, struct ary_bytes 
 				(const char *)body->data);
 	return status == ARY_OK ? check_empty(target, err) : status;
 }
+
+/* ---- The source ---- */
+
+enum ary_status ary_move_check_source(const struct ary_site *source, const struct ary_site *target,
+				      struct ary_bytes prefix, struct ary_error *err)
+{
+	const struct ary_place *route = ary_site_place(target, prefix);
+
+	if (source->places.count > 0 || route == NULL || route->at.size == 0)
+		return ARY_OK;
+	return ary_fail(err, ARY_CONFLICT,
+			"%s has no places, and the target says that %s owns these keys; was a disk "
+			"lost? If the source has the right keys, use --force",
+			source->server.url.base, (const char *)route->at.data);
+}

@@ -11,4 +11,11 @@ ARY_MUST_CHECK enum ary_status ary_move_check_target(struct ary_site *target,
 						     struct ary_bytes prefix,
 						     struct ary_error *err);
 
+/* Whether TARGET can believe that SOURCE owns PREFIX. A store without places takes all keys for its
+ * own, also if it has only lost its disk. CONFLICT. */
+ARY_MUST_CHECK enum ary_status ary_move_check_source(const struct ary_site *source,
+						     const struct ary_site *target,
+						     struct ary_bytes prefix,
+						     struct ary_error *err);
+
 #endif
