@@ -1963,6 +1963,7 @@ paths:
       description: |
         A place says where the keys live that begin with a prefix. The longest prefix counts. All other keys live here.
       parameters:
+        - $ref: '#/components/parameters/Peer'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -1990,6 +1991,7 @@ paths:
       tags: [store]
       summary: The same as GET, without the body.
       parameters:
+        - $ref: '#/components/parameters/Peer'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -3567,6 +3569,17 @@ components:
       description: Rewrite every log of which anything can be dropped, even if that frees little space.
       schema:
         type: boolean
+    Peer:
+      name: peer
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: |
+        A prefix whose place names another store, in `to` or `at`; otherwise 400. The request is proxied to that store, so
+        the reply shows whether this one reaches it.
+      schema:
+        type: string
+      example: photos/
     Consistency:
       name: consistency
       in: query
@@ -4813,6 +4826,13 @@ components:
     Places:
       description: Each prefix that has a place.
       headers:
+        Aryavarth-Tokens:
+          description: |
+            For `admin` only: a fingerprint that is the same for servers with the same tokens and permissions, or `none`
+            without `--tokens`.
+          schema:
+            type: string
+            pattern: '^(none|[0-9a-f]{64})$'
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
         Content-Encoding:

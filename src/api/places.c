@@ -12,7 +12,51 @@
 #include "base/alloc.h"
 #include "store/places.h"
 
-enum ary_step ary_places_get(struct ary_api *api, struct ary_call *call)
+/* Lets a move compare the tokens of two stores. A weak token could be guessed from the fingerprint,
+ * so only an admin gets it. */
+static void add_tokens(struct ary_api *api, struct ary_call *call)
+{
+	uint8_t digits[2 * ARY_SHA256_BYTES];
+
+	if (call->permit == NULL) {
+		ary_response_constant(&call->response, "Aryavarth-Tokens", "none");
+		return;
+	}
+	if (!ary_access_has(call, ARY_RIGHT_ADMIN, (struct ary_bytes){NULL, 0}))
+		return;
+	ary_mutex_lock(&api->tokens_lock);
+	const uint8_t *fingerprint = ary_tokens_fingerprint(api->tokens);
+	for (size_t i = 0; i < sizeof(digits); i++)
+		digits[i] = (uint8_t)"0123456789abcdef"[fingerprint[i / 2] >> (i % 2 == 0 ? 4 : 0) &
+							15];
+	ary_mutex_unlock(&api->tokens_lock);
+	ary_response_plain(&call->response, "Aryavarth-Tokens",
+			   (struct ary_bytes){digits, sizeof(digits)});
+}
+
+/* Proxies CALL to the other store in the place of the prefix `peer`. So a move finds out whether
+ * proxied requests arrive there. */
+static enum ary_step ask_peer(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_bytes prefix = {NULL, 0};
+
+	if (ary_query_text(call, "peer", &call->key, &prefix) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	struct ary_places *places = ary_places_hold(ary_api_store(api));
+	const struct ary_place *place = ary_places_find(places, prefix);
+	const struct ary_place peer = {.state = ARY_PLACE_AWAY,
+				       .at = place->to.size > 0 ? place->to : place->at};
+	enum ary_step step =
+		peer.at.size > 0
+			? ary_pass_on_to(api, call, &peer)
+			: ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s",
+					      "peer is a prefix whose place names no other store");
+
+	ary_places_release(places);
+	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+}
+
+static enum ary_step tell_places(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_places *places = ary_places_hold(ary_api_store(api));
 	const struct ary_place *first = ary_places_at(places, 0);
@@ -31,7 +75,15 @@ enum ary_step ary_places_get(struct ary_api *api, struct ary_call *call)
 	}
 	ary_respond_owned(&call->response, 200, ARY_TYPE_JSON, &text);
 	ary_response_constant(&call->response, "Cache-Control", "no-store");
+	add_tokens(api, call);
 	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_places_get(struct ary_api *api, struct ary_call *call)
+{
+	return ary_query_has(call, "peer") && !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES)
+		       ? ask_peer(api, call)
+		       : tell_places(api, call);
 }
 
 /* ---- Steps ---- */

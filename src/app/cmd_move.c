@@ -84,6 +84,37 @@ static enum ary_status begin(struct move *move)
 		(struct ary_place){.state = ARY_PLACE_COPYING, .at = from, .move = move->number});
 }
 
+/* As ary_move_check_route, for a peer of SITE that has the prefix in STATE. A peer that refuses the
+ * token was reached, and --force accepts other tokens. */
+static enum ary_status probe(struct move *move, struct ary_site *site, enum ary_place_state state)
+{
+	const struct ary_place expected = {.prefix = move->prefix,
+					   .state = state,
+					   .move = move->number};
+	enum ary_status status = ary_move_check_route(site, &expected, &move->err);
+
+	return status == ARY_DENIED && move->config->force ? ARY_OK : status;
+}
+
+/* The owner must reach the target, or the moved keys are lost to its clients. The other direction
+ * matters only to clients of the target. */
+static enum ary_status probe_both(struct move *move)
+{
+	enum ary_status status = probe(move, owner_of(move), ARY_PLACE_COPYING);
+
+	if (status == ARY_UNSUPPORTED)
+		ary_complain(ARY_EXIT_OK, "%s; check that it reaches the target", move->err.text);
+	else if (status != ARY_OK)
+		return ary_error_wrap(&move->err, status, "the source cannot reach the target");
+	status = probe(move, &move->target, ARY_PLACE_HERE);
+	if (status != ARY_OK && status != ARY_UNSUPPORTED)
+		ary_complain(ARY_EXIT_OK,
+			     "the target cannot reach the source, so it will serve only its own "
+			     "keys: %s",
+			     move->err.text);
+	return ARY_OK;
+}
+
 /* Copies what has changed after `copied`. */
 static enum ary_status copy(struct move *move)
 {
@@ -187,22 +218,35 @@ static enum ary_status cancel(struct move *move, struct ary_site *site)
 	return take(move, site, place, &seq);
 }
 
+/* Points the route of SITE at the target. If SITE cannot reach that, it gets its old route back. */
+static enum ary_status shorten(struct move *move, struct ary_site *site)
+{
+	struct ary_place route = {.state = ARY_PLACE_AWAY,
+				  .at = ary_bytes_of(move->target.server.url.base)};
+	uint64_t seq;
+	enum ary_status status = take(move, site, route, &seq);
+
+	if (status != ARY_OK)
+		return status;
+	status = probe(move, site, ARY_PLACE_HERE);
+	if (status == ARY_OK || status == ARY_UNSUPPORTED)
+		return ARY_OK;
+	struct ary_error why = move->err;
+	route.at = ary_site_place(site, move->prefix)->at;
+	if (take(move, site, route, &seq) == ARY_OK)
+		move->err = why;
+	return status;
+}
+
 /* Tells the servers on the way where the prefix lives now, so that requests take no longer way than
  * they must. */
 static void correct(struct move *move)
 {
-	uint64_t seq;
-
-	for (size_t i = 0; i + 1 < move->count; i++) {
-		const char *base = move->target.server.url.base;
-
-		if (strcmp(move->sites[i].server.url.base, base) != 0 &&
-		    take(move, &move->sites[i],
-			 (struct ary_place){.state = ARY_PLACE_AWAY, .at = ary_bytes_of(base)},
-			 &seq) != ARY_OK)
+	for (size_t i = 0; i + 1 < move->count; i++)
+		if (strcmp(move->sites[i].server.url.base, move->target.server.url.base) != 0 &&
+		    shorten(move, &move->sites[i]) != ARY_OK)
 			ary_complain(ARY_EXIT_OK, "%s; requests to it take a longer way",
 				     move->err.text);
-	}
 }
 
 /* ---- All steps ---- */
@@ -239,6 +283,8 @@ static enum ary_exit run(struct move *move)
 	enum ary_status status = begin(move);
 	bool is_late = true;
 
+	if (status == ARY_OK)
+		status = probe_both(move);
 	if (status != ARY_OK) {
 		enum ary_exit code = fail(move, "");
 
@@ -336,7 +382,8 @@ static enum ary_status check(struct move *move)
 
 	if (status != ARY_OK || move->config->force)
 		return status;
-	return ary_move_check_source(owner, &move->target, move->prefix, &move->err);
+	status = ary_move_check_source(owner, &move->target, move->prefix, &move->err);
+	return status == ARY_OK ? ary_move_check_tokens(owner, &move->target, &move->err) : status;
 }
 
 static enum ary_exit move_prefix(struct move *move)

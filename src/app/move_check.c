@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/move_check.h"
 
+#include <string.h>
+
 #include "api/answer.h"
+#include "api/target.h"
+#include "app/console.h"
 
 /* ---- The target ---- */
 
@@ -79,4 +83,105 @@ enum ary_status ary_move_check_source(const struct ary_site *source, const struc
 			"%s has no places, and the target says that %s owns these keys; was a disk "
 			"lost? If the source has the right keys, use --force",
 			source->server.url.base, (const char *)route->at.data);
+}
+
+/* ---- Tokens ---- */
+
+/* Finds out whether the credentials of SOURCE mean the same at TARGET. */
+static enum ary_status compare_caller(struct ary_site *source, const struct ary_site *target,
+				      bool *is_same_out, struct ary_error *err)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/whoami"};
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_endpoint server;
+	enum ary_status status =
+		ary_transfer_run(&source->transfer, &source->server, &request, err);
+
+	if (status == ARY_OK)
+		status = ary_endpoint_open(source->server.config, target->server.url.base,
+					   target->server.timeout_ms, &server, err);
+	if (status != ARY_OK)
+		return status;
+	ary_server_url_lend(&source->server.url, &server.url);
+	status = ary_transfer_run(&transfer, &server, &request, err);
+	*is_same_out = status == ARY_OK && ary_bytes_equal(ary_buf_view(&transfer.body),
+							   ary_buf_view(&source->transfer.body));
+	if (transfer.status == 401)
+		status = ARY_OK;
+	ary_transfer_release(&transfer);
+	ary_endpoint_close(&server);
+	return status;
+}
+
+enum ary_status ary_move_check_tokens(struct ary_site *source, struct ary_site *target,
+				      struct ary_error *err)
+{
+	bool are_known = *source->tokens != '\0' && *target->tokens != '\0';
+	bool is_same = strcmp(source->tokens, target->tokens) == 0;
+	enum ary_status status = are_known ? ARY_OK : compare_caller(source, target, &is_same, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (!is_same)
+		return ary_fail(err, ARY_CONFLICT,
+				"%s and %s have different tokens; give both the same --tokens, or "
+				"use --force",
+				source->server.url.base, target->server.url.base);
+	if (!are_known && source->server.url.password != NULL)
+		(void)ary_complain(
+			ARY_EXIT_OK,
+			"only this token was compared, because %s is older than this command, or "
+			"the "
+			"token is no admin's; check that both servers have the same --tokens",
+			(*source->tokens == '\0' ? source : target)->server.url.base);
+	return ARY_OK;
+}
+
+/* ---- Routes ---- */
+
+/* Whether TEXT, the places of a store, has EXPECTED. */
+static bool has_place(struct ary_bytes text, const struct ary_place *expected)
+{
+	struct ary_place_list list = {.count = 0};
+
+	if (ary_place_list_read(text, &list, NULL) != ARY_OK)
+		return false;
+	const struct ary_place *place = ary_place_list_find(&list, expected->prefix);
+	bool has = place != NULL && place->state == expected->state &&
+		   place->move == expected->move;
+
+	ary_place_list_free(&list);
+	return has;
+}
+
+static bool is_unreachable(const struct ary_transfer *transfer)
+{
+	static const char type[] = "/problems/place-unreachable";
+
+	return memmem(transfer->body.data, transfer->body.size, type, strlen(type)) != NULL;
+}
+
+enum ary_status ary_move_check_route(struct ary_site *site, const struct ary_place *expected,
+				     struct ary_error *err)
+{
+	struct ary_transfer_request request = {.method = ARY_GET};
+	struct ary_buf path = {.size = 0};
+	enum ary_status status = ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
+
+	if (*site->tokens == '\0')
+		return ary_fail(err, ARY_UNSUPPORTED, "%s is older than this command",
+				site->server.url.base);
+	if (ary_buf_printf(&path, "/places?peer=") && ary_percent_encode(expected->prefix, &path) &&
+	    ary_buf_printf(&path, "%c", '\0')) {
+		request.path = (const char *)path.data;
+		status = ary_transfer_run(&site->transfer, &site->server, &request, err);
+	}
+	ary_buf_release(&path);
+	if (status == ARY_OK && !has_place(ary_buf_view(&site->transfer.body), expected))
+		return ary_fail(err, ARY_CONFLICT, "for %s, another store has that address",
+				site->server.url.base);
+	/* The peer's own 404 does not mean that SITE is old, nor its 503 that it is unreachable. */
+	if (status == ARY_UNSUPPORTED || (status == ARY_BUSY && !is_unreachable(&site->transfer)))
+		return ARY_IO;
+	return status;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/site.h"
 
+#include <stdio.h>
+
 enum ary_status ary_site_open(const struct ary_config *config, const char *url,
 			      const struct ary_site *like, struct ary_site *out,
 			      struct ary_error *err)
@@ -17,6 +19,8 @@ enum ary_status ary_site_open(const struct ary_config *config, const char *url,
 	status = ary_transfer_run(&out->transfer, &out->server, &request, err);
 	if (status == ARY_OK) {
 		out->is_cluster = ary_transfer_is_of_cluster(&out->transfer);
+		snprintf(out->tokens, sizeof(out->tokens), "%s",
+			 ary_transfer_header(&out->transfer, "Aryavarth-Tokens"));
 		out->text = out->transfer.body;
 		out->transfer.body = (struct ary_buf){.size = 0};
 		status = ary_place_list_read(ary_buf_view(&out->text), &out->places, err);

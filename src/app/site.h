@@ -4,6 +4,7 @@
 #define ARY_APP_SITE_H
 
 #include "app/transfer.h"
+#include "base/hash.h"
 #include "log/place.h"
 
 /* The caller allocates this, and does not move it. */
@@ -13,6 +14,9 @@ struct ary_site {
 	struct ary_place_list places; /* as it said last */
 	struct ary_buf text;	      /* the reply with them */
 	bool is_cluster;
+	/* The fingerprint of its tokens, or "none". Empty: the server is too old to say it, and to
+	 * probe a peer; or the caller is no admin. */
+	char tokens[2 * ARY_SHA256_BYTES + 1];
 };
 
 /* Connects to the server URL, and reads its places. LIKE: a site whose credentials it gets, too, if

@@ -406,8 +406,7 @@ enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary
 	return end(transfer, curl_easy_perform(transfer->curl), err);
 }
 
-/* The header NAME of the reply, or "". */
-static const char *header_of(const struct ary_transfer *transfer, const char *name)
+const char *ary_transfer_header(const struct ary_transfer *transfer, const char *name)
 {
 	struct curl_header *header;
 
@@ -419,7 +418,7 @@ static const char *header_of(const struct ary_transfer *transfer, const char *na
 /* Whether the entity tag of the reply is one of ours. *NUMBER_OUT is the number in it, or 0. */
 static bool read_tag(const struct ary_transfer *transfer, uint64_t *number_out)
 {
-	const char *tag = header_of(transfer, "ETag");
+	const char *tag = ary_transfer_header(transfer, "ETag");
 	size_t digits;
 
 	/* A proxy that compresses the body makes the tag weak. */
@@ -438,7 +437,7 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 	if (read_tag(transfer, &number))
 		return true;
 	/* A proxy that removes the tag keeps this header. */
-	if (strcmp(header_of(transfer, "Content-Security-Policy"), "sandbox") == 0)
+	if (strcmp(ary_transfer_header(transfer, "Content-Security-Policy"), "sandbox") == 0)
 		return true;
 	return transfer->body.size > 0 &&
 	       memmem(transfer->body.data, transfer->body.size, problem, strlen(problem)) != NULL;
@@ -454,7 +453,7 @@ uint64_t ary_transfer_tag(const struct ary_transfer *transfer)
 
 bool ary_transfer_is_of_cluster(const struct ary_transfer *transfer)
 {
-	return *header_of(transfer, "Aryavarth-Seq") != '\0';
+	return *ary_transfer_header(transfer, "Aryavarth-Seq") != '\0';
 }
 
 bool ary_transfer_blame(const struct ary_transfer *transfer, struct ary_error *err)

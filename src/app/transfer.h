@@ -105,6 +105,9 @@ uint64_t ary_transfer_tag(const struct ary_transfer *transfer);
 /* Whether the reply is from a machine of a cluster. */
 bool ary_transfer_is_of_cluster(const struct ary_transfer *transfer);
 
+/* The header NAME of the reply, or "". Returns borrowed until the next request. */
+const char *ary_transfer_header(const struct ary_transfer *transfer, const char *name);
+
 #define ARY_OTHER_SERVER "another web server answers at this address, not Aryavarth"
 
 /* Adds to ERR, the reason why a request failed, that it was answered by another web server, if that

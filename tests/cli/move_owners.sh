@@ -59,4 +59,84 @@ has "$url_a" first
 renew b --listen "$host:7082"
 expect 0 move p/ --server "$url_b" --to "$url_a" --force
 ask 201 -X PUT -d second "$url_a/keys/p/1"
+
+# ---- The source cannot reach the target ----
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=shard \
+	-addext "subjectAltName=IP:$host" -keyout key.pem -out cert.pem 2>/dev/null
+secure=https://$host:7082
+
+# renew_secure OPTION...: store b is empty, at $secure.
+renew_secure() {
+	renew b --listen "$host:7082" --tls-cert cert.pem --tls-key key.pem "$@"
+}
+
+# stays URL: no move is left at the store, and p/ is served.
+stays() {
+	has "$1" second
+	ask 200 "$1/places"
+	! grep -q '"to"\|"away"' body || fail "a move is left: $(cat body)"
+}
+
+renew_secure
+expect 3 move p/ --server "$url_a" --to "$secure" --tls-ca cert.pem --force
+complained 'source cannot reach the target.*certificate'
+stays "$url_a"
+ask 400 "$url_a/places?peer=p/"
+
+renew a --tls-ca cert.pem
+ask 201 -X PUT -d second "$url_a/keys/p/1"
+renew_secure --tls-client-ca cert.pem
+expect 3 move p/ --server "$url_a" --to "$secure" --tls-ca cert.pem --client-cert cert.pem \
+	--client-key key.pem
+complained 'source cannot reach the target'
+stays "$url_a"
+
+# ---- A store on the way keeps its route if it cannot reach the target ----
+renew_secure
+move q/ "$url_a" "$url_c"
+expect 0 move p/ --server "$url_c" --to "$secure" --tls-ca cert.pem
+complained 'take a longer way'
+has "$url_c" second
+
+# ---- The target cannot reach the source ----
+renew c
+ask 201 --cacert cert.pem -X PUT -d third "$secure/keys/p/2"
+expect 0 move p/2 --server "$secure" --to "$url_c" --tls-ca cert.pem
+complained 'target cannot reach the source'
+
+# ---- Tokens ----
+"$aryavarth" token root admin >tokens 2>root
+"$aryavarth" token ann write p/ann/ >>tokens 2>ann
+"$aryavarth" token monitor stats >>tokens 2>monitor
+"$aryavarth" token root admin >foreign 2>stranger
+sed 's|p/ann/|p/|' tokens >wider
+{ echo '# another order, and another name'; sort tokens | sed 's/^ann /anna /'; } >alike
+
+# as FILE URL: prints URL with the token in FILE.
+as() {
+	echo "http://x:$(cat "$1")@${2#http://}"
+}
+
+# differs TOKEN: p/ does not move from a to b, where TOKEN is an admin's.
+differs() {
+	expect 3 move p/ --server "$(as root "$url_a")" --to "$(as "$1" "$url_b")"
+	complained 'different tokens.*--force'
+	stays "$(as root "$url_a")"
+}
+
+renew a --tokens tokens
+ask 201 -X PUT -d second "$(as root "$url_a")/keys/p/1"
+ask 200 "$(as monitor "$url_a")/places"
+! grep -qi '^Aryavarth-Tokens' head || fail "the fingerprint is not for admins only"
+renew b
+differs root
+renew b --tokens wider
+differs root
+renew b --tokens foreign
+differs stranger
+expect 0 move q/ --server "$(as root "$url_a")" --to "$(as stranger "$url_b")" --force
+renew b --tokens alike
+expect 0 move p/ --server "$(as root "$url_a")" --to "$(as root "$url_b")"
+check "a good move warns of nothing" test ! -s err
+has "$(as root "$url_a")" second
 finish
