@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The command move. It takes one step after the other, and each server refuses a step that is not
  * its turn (store/places_steps.c). So the command can end anywhere, and the next one goes on. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -456,14 +457,35 @@ static enum ary_status shut_out(struct move *move, const struct ary_place *place
 		return ary_fail(&move->err, ARY_CONFLICT,
 				"%s has these keys; to move them back, use --to %s",
 				target->server.url.base, move->sites->server.url.base);
-	if (there != NULL && there->state == ARY_PLACE_AWAY && there->move >= place->move)
+	/* The target's seqs go on above `move`, so a higher `since` is from this move or a later one. */
+	if (there != NULL && (there->since > place->move ||
+			      (there->state == ARY_PLACE_AWAY && there->move >= place->move)))
 		return ary_fail(&move->err, ARY_CONFLICT,
 				"%s had these keys, and has given them to %s",
 				target->server.url.base, (const char *)there->at.data);
+	if (there != NULL && there->state == ARY_PLACE_UNKNOWN && !move->config->force)
+		return ary_fail(
+			&move->err, ARY_UNPLACED,
+			"%s was restored, and may have later writes; tell it its places, or use "
+			"--force",
+			target->server.url.base);
 	/* The step with which it takes them over may still be on its way. */
 	return there != NULL && there->state == ARY_PLACE_COPYING && there->move == place->move
 		       ? take(move, target, later, &seq)
 		       : ARY_OK;
+}
+
+/* Whether the target, which could not be opened, is known not to run: its host says that nothing
+ * listens, and --server cannot reach it either. After any other failure it may be serving. */
+static bool is_down(struct move *move)
+{
+	const struct ary_place expected = {.prefix = move->prefix};
+	struct ary_error err;
+
+	if (move->err.os_errno != ECONNREFUSED)
+		return false;
+	enum ary_status status = ary_move_check_route(move->sites, &expected, &err);
+	return status == ARY_BUSY || status == ARY_UNSUPPORTED;
 }
 
 /* Lets --server own the prefix again. PLACE (may be NULL) is that of the prefix. If the other store
@@ -483,6 +505,10 @@ static enum ary_exit take_back(struct move *move, const struct ary_place *place)
 		ary_site_close(&move->target);
 		if (status != ARY_OK)
 			return fail(move, "");
+	} else if (!move->config->force && !is_down(move)) {
+		return fail(move,
+			    "; that server may be running, and own the keys. If it is gone for "
+			    "good, use --force");
 	} else {
 		ary_complain(ARY_EXIT_OK,
 			     "%s; never start that server with its old directory, or both may own "

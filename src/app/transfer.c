@@ -380,6 +380,7 @@ static enum ary_status end(struct ary_transfer *transfer, CURLcode code, struct 
 {
 	enum ary_status status;
 	curl_off_t retry_after = 0;
+	long os_errno = 0;
 
 	transfer->status = status_so_far(transfer);
 	curl_easy_getinfo(transfer->curl, CURLINFO_RETRY_AFTER, &retry_after);
@@ -389,6 +390,9 @@ static enum ary_status end(struct ary_transfer *transfer, CURLcode code, struct 
 		status = judge(transfer, err);
 	else
 		status = explain(transfer, code, err);
+	if (code == CURLE_COULDNT_CONNECT && err != NULL &&
+	    curl_easy_getinfo(transfer->curl, CURLINFO_OS_ERRNO, &os_errno) == CURLE_OK)
+		err->os_errno = (int)os_errno;
 	if (status != ARY_OK)
 		ary_error_wrap(err, status, "%.100s", transfer->server->url.base);
 	if (status == ARY_UNCERTAIN)

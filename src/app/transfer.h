@@ -88,7 +88,8 @@ struct ary_transfer {
 /* Sends REQUEST to SERVER (borrowed until release) and waits for the reply. OK: the reply is a
  * success. For an error reply, the status is that of ary_answer_failure. If there is no reply, or
  * one that Aryavarth does not send: UNCERTAIN if a write may have been carried out, else IO.
- * NO_MEMORY: nothing was sent. The text names the server's address. */
+ * NO_MEMORY: nothing was sent. The text names the server's address. If no connection could be
+ * made, `os_errno` says why. */
 ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 						const struct ary_endpoint *server,
 						const struct ary_transfer_request *request,

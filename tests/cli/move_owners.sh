@@ -104,6 +104,68 @@ ask 201 --cacert cert.pem -X PUT -d third "$secure/keys/p/2"
 expect 0 move p/2 --server "$secure" --to "$url_c" --tls-ca cert.pem
 complained 'target cannot reach the source'
 
+# ---- Taking back from a target that may own the keys ----
+# step URL STATE MEMBERS: a step of a move of p/. $tag is the number in the reply.
+step() {
+	ask 204 --cacert cert.pem -X PUT -d "{\"p/\":{\"state\":\"$2\",$3}}" "$1/places"
+	tag=$(sed -n 's/^ETag: "\([0-9]*\)".*/\1/p' head)
+}
+
+# hand_over URL: the store at URL takes p/ over from an empty a, which keeps its copy.
+hand_over() {
+	renew a --tls-ca cert.pem
+	step "$url_a" here "\"to\":\"$1\""
+	numbers="\"move\":$tag,\"copied\":$tag"
+	step "$1" copying "\"at\":\"$url_a\",\"move\":$tag"
+	step "$1" copying "\"at\":\"$url_a\",$numbers"
+	step "$url_a" away "\"at\":\"$1\",$numbers"
+	step "$1" here "$numbers"
+	ask 201 -X PUT -d later "$url_a/keys/p/1"
+}
+
+renew_secure
+hand_over "$secure"
+expect 3 move p/ --take-back --server "$url_a"
+complained 'may be running.*--force'
+kill -STOP "$pid_b"
+expect 3 move p/ --take-back --server "$url_a" --tls-ca cert.pem --timeout-ms 300
+kill -CONT "$pid_b"
+expect 3 move p/ --take-back --server "$url_a" --tls-ca cert.pem --force
+complained 'has these keys'
+# Only the command's own way to the target is closed: its proxy has stopped.
+renew c --listen "$host:7083"
+stop c
+https_proxy=$url_c
+export https_proxy
+expect 3 move p/ --take-back --server "$url_a" --tls-ca cert.pem
+unset https_proxy
+start c
+has "$url_a" later
+expect 0 move p/ --take-back --server "$url_a" --force
+ask 404 "$url_a/keys/p/1"
+
+# The target has given the keys on, and is getting them back.
+renew b --listen "$host:7082"
+renew c
+hand_over "$url_b"
+ask 200 "$url_b/changes"
+mv body backup
+move p/ "$url_b" "$url_c"
+step "$url_c" here "\"to\":\"$url_b\""
+step "$url_b" copying "\"at\":\"$url_c\",\"move\":$tag"
+expect 3 move p/ --take-back --server "$url_a"
+complained "has given them to $url_c"
+# It was restored.
+renew b --listen "$host:7082"
+ask 200 -X POST -T backup "$url_b/changes"
+expect 3 move p/ --take-back --server "$url_a"
+complained 'was restored'
+# Nothing listens.
+stop b
+expect 0 move p/ --take-back --server "$url_a"
+complained 'never start that server'
+start b
+
 # ---- Tokens ----
 "$aryavarth" token root admin >tokens 2>root
 "$aryavarth" token ann write p/ann/ >>tokens 2>ann
