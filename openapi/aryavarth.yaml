@@ -2328,7 +2328,8 @@ paths:
       summary: Can the server handle requests now?
       description: |
         Checks `replay` (the log has been read), `log` (writes are accepted), `disk` (there is space) and `drain` (the
-        server is not stopping). Failed checks are always listed. In a cluster, a line that begins with `[!]`
+        server is not stopping). A shard also checks `places` (it knows which keys it owns).
+        Failed checks are always listed. In a cluster, a line that begins with `[!]`
         names each machine whose clock differs by a second or more. That does not make the check fail.
       responses:
         '200':

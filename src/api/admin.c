@@ -9,6 +9,7 @@
 #include "api/problem.h"
 #include "api/respond.h"
 #include "api/target.h"
+#include "store/places.h"
 
 /* ---- Compaction and figures ---- */
 
@@ -203,6 +204,9 @@ static void check_store(struct ary_api *api, struct report *report)
 	add_check(report, "replay", NULL);
 	add_check(report, "log", status == ARY_OK || status == ARY_NO_SPACE ? NULL : err.text);
 	add_check(report, "disk", status == ARY_NO_SPACE ? err.text : NULL);
+	if (ary_places_exist(ary_api_store(api)))
+		add_check(report, "places",
+			  ary_places_are_known(ary_api_store(api)) ? NULL : ARY_PLACES_HINT);
 }
 
 /* Reports the check of the other machines, if there are any. False: until they are there, this one

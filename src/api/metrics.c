@@ -12,6 +12,7 @@
 #include "api/respond.h"
 #include "api/route.h"
 #include "env/usage.h"
+#include "store/places.h"
 
 #define TYPE_METRICS "text/plain; version=0.0.4; charset=utf-8"
 
@@ -227,7 +228,7 @@ static bool is_ready(struct ary_api *api)
 {
 	return ary_api_phase(api) == ARY_PHASE_SERVING &&
 	       ary_store_ready(ary_api_store(api), NULL) == ARY_OK &&
-	       ary_cluster_ready(api, NULL) == ARY_OK;
+	       ary_places_are_known(ary_api_store(api)) && ary_cluster_ready(api, NULL) == ARY_OK;
 }
 
 enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)

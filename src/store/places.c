@@ -70,6 +70,23 @@ struct ary_places *ary_places_hold(struct ary_store *store)
 	return places;
 }
 
+static bool has_unknown(const struct ary_places *places)
+{
+	for (size_t i = 0; places != NULL && i < places->list.count; i++)
+		if (places->list.all[i].state == ARY_PLACE_UNKNOWN)
+			return true;
+	return false;
+}
+
+bool ary_places_are_known(struct ary_store *store)
+{
+	struct ary_places *places = ary_places_hold(store);
+	bool are_known = !has_unknown(places);
+
+	ary_places_release(places);
+	return are_known;
+}
+
 void ary_places_set(struct ary_store *store, struct ary_places *places)
 {
 	struct ary_places_state *state = &store->places;
@@ -80,6 +97,10 @@ void ary_places_set(struct ary_store *store, struct ary_places *places)
 	/* A table never gets empty again. */
 	atomic_store(&state->exist, places->list.count > 0);
 	ary_mutex_unlock(&state->lock);
+	if (has_unknown(places) && !has_unknown(before))
+		ary_diag(ARY_DIAG_WARN, "places_needed", "hint=\"" ARY_PLACES_HINT "\"");
+	if (!has_unknown(places) && has_unknown(before))
+		ary_diag(ARY_DIAG_INFO, "places_known", "hint=\"keys are served again\"");
 	ary_places_release(before);
 }
 

@@ -27,6 +27,11 @@
 #include "base/bytes.h"
 #include "log/place.h"
 
+/* For operators whose store does not know which keys it owns. */
+#define ARY_PLACES_HINT \
+	"this shard was restored, and does not know which keys it owns; send PUT /places to its own " \
+	"address"
+
 struct ary_store;
 
 /* A table of places. */
@@ -47,6 +52,9 @@ const struct ary_place *ary_places_find(const struct ary_places *places, struct 
 /* Whether KEY lives in STORE now: OK, MOVING or UNPLACED. For reads, after they have looked up the
  * value. */
 enum ary_status ary_places_check(struct ary_store *store, struct ary_bytes key);
+
+/* Whether STORE knows the owner of every key. */
+bool ary_places_are_known(struct ary_store *store);
 
 /* Whether all keys that begin with PREFIX live in the same store. Then ary_places_find(PREFIX) says
  * in which. Otherwise a list, a count or a removal of PREFIX reaches another place. */

@@ -57,6 +57,13 @@ expect 3 import --dir from_old changed
 complained 'checksum does not match'
 
 # ---- An export has one shard ----
+# is_ready STATUS GAUGE: what /readyz and the metrics of store c say.
+is_ready() {
+	ask 200 "$url_c/metrics"
+	check "aryavarth_ready is $2" grep -q "^aryavarth_ready $2\$" body
+	ask "$1" "$url_c/readyz"
+}
+
 # is_shard FILE: a store that imports FILE serves no key, until it is told which ones it owns.
 is_shard() {
 	rm -rf storec
@@ -65,11 +72,19 @@ is_shard() {
 	ask 503 "$url_c/keys/cars/1"
 	is_problem place-unknown
 	ask 503 -X PUT -d second "$url_c/keys/cars/1"
+	is_ready 503 0
+	check "readiness says what to do" grep -q 'places failed: .*PUT /places' body
+	check "so does the log" grep -q event=places_needed logc
+	expect 1 health --server "$url_c"
+	complained 'PUT /places'
+	ask 200 "$url_c/livez"
 	ask 204 -X PUT -d "{\"cars/\":{\"state\":\"away\",\"at\":\"$url_b\"}}" "$url_c/places"
 	for key in cars/1 pens/1; do
 		ask 200 "$url_c/keys/$key"
 		is_body $key
 	done
+	is_ready 200 1
+	check "the log says that this is over" grep -q event=places_known logc
 	stop c
 }
 
