@@ -7146,6 +7146,9 @@ components:
         since:
           $ref: '#/components/schemas/Count'
           description: The number of the change with which this store took the keys over. Their past begins there.
+        claimed:
+          $ref: '#/components/schemas/Count'
+          description: The revision with which this store began its last copy of the keys.
     Cluster:
       type: object
       required: [leader, self, term, members]

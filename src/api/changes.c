@@ -121,7 +121,7 @@ static enum ary_step check_store(struct ary_call *call)
 
 	if (changes->store_id > 0)
 		status = ary_store_continues(changes->store, changes->store_id, changes->after,
-					     &err);
+					     changes->prefix, &err);
 	if (status == ARY_OK)
 		return ARY_STEP_GO_ON;
 	return ary_problem_respond(call,

@@ -393,19 +393,40 @@ static bool print_page(void *context)
 	return ary_console_good();
 }
 
+/* A page of the keys of a directory. */
+struct local_page {
+	struct ary_store *store;
+	struct page *page;
+	uint64_t visited; /* keys, also hidden ones */
+};
+
+static bool append_local_key(void *context, struct ary_bytes key, uint64_t seq)
+{
+	struct local_page *local = context;
+	struct page *page = local->page;
+
+	local->visited++;
+	if (!ary_places_hide(local->store, key))
+		return append_key(page, key, seq);
+	page->last.size = 0;
+	page->failed = !ary_buf_append(&page->last, key);
+	return !page->failed;
+}
+
 static void print_local_keys(struct ary_store *store, const struct ary_config *config,
 			     struct page *page)
 {
 	uint64_t left = config->limit > 0 ? config->limit : UINT64_MAX;
-	uint64_t wanted, listed;
+	struct local_page local = {.store = store, .page = page};
+	uint64_t wanted;
 
 	do {
 		wanted = left < LIST_PAGE_KEYS ? left : LIST_PAGE_KEYS;
+		local.visited = 0;
 		ary_store_list(store, ary_bytes_of(config->prefix), ary_buf_view(&page->last),
-			       wanted, append_key, page);
-		listed = page->keys;
-		left -= listed;
-	} while (print_page(page) && !page->failed && listed == wanted && left > 0);
+			       wanted, append_local_key, &local);
+		left -= page->keys;
+	} while (print_page(page) && !page->failed && local.visited == wanted && left > 0);
 }
 
 static enum ary_exit list_locally(const struct ary_config *config, struct page *page)

@@ -11,6 +11,7 @@
 #include "env/input.h"
 #include "log/change.h"
 #include "log/place.h"
+#include "store/places.h"
 #include "store/upload.h"
 
 enum { PAGE_KEYS = 1000 };
@@ -124,7 +125,10 @@ static enum ary_status print_page(struct export *export, struct ary_error *err)
 
 	for (uint64_t i = 0; i < page->count && ary_console_good(); i++) {
 		memcpy(&size, page->sizes.data + i * sizeof(size), sizeof(size));
-		enum ary_status status = print_key(export, (struct ary_bytes){key, size}, err);
+		const struct ary_bytes name = {key, size};
+		enum ary_status status = ary_places_hide(export->store, name)
+						 ? ARY_OK
+						 : print_key(export, name, err);
 		if (status != ARY_OK)
 			return status;
 		key += size;

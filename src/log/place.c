@@ -56,6 +56,7 @@ bool ary_place_list_write(const struct ary_place *places, size_t count, struct a
 		       write_number(out, "move", place->move) &&
 		       write_number(out, "copied", place->copied) &&
 		       write_number(out, "since", place->since) &&
+		       write_number(out, "claimed", place->claimed) &&
 		       ary_buf_append(out, ary_bytes_of("}"));
 	}
 	return done && ary_buf_append(out, ary_bytes_of("}"));
@@ -144,6 +145,8 @@ static enum ary_status read_place(const struct ary_fields *fields, struct ary_pl
 		status = read_number(fields, "copied", &out->copied);
 	if (status == ARY_OK)
 		status = read_number(fields, "since", &out->since);
+	if (status == ARY_OK)
+		status = read_number(fields, "claimed", &out->claimed);
 	bool needs_at = out->state == ARY_PLACE_COPYING || out->state == ARY_PLACE_AWAY;
 	if (status == ARY_OK && (out->at.size > 0) != needs_at)
 		return ary_fields_refuse(fields, "at", "belongs to the states copying and away");

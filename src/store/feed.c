@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/number.h"
 #include "store/feed_logs.h"
+#include "store/places.h"
 #include "store/store_private.h"
 #include "store/within.h"
 
@@ -54,6 +55,7 @@ struct ary_feed {
 	uint64_t limit;
 	uint64_t seq;	  /* the reader has all changes up to here that it still needs */
 	uint64_t settled; /* it needs no removals up to here; at least `seq` counts */
+	uint64_t arrived; /* it lacks no keys that the store has taken over up to this seq */
 	enum feed_round round;
 	uint64_t end;	/* of the round */
 	bool is_fresh;	/* FOLDING: the reader had nothing when the round began */
@@ -75,6 +77,7 @@ struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t after, struct a
 	feed->prefix = prefix;
 	feed->limit = UINT64_MAX;
 	feed->seq = after;
+	feed->arrived = after;
 	feed->has_given = after > 0;
 	feed->with_parts = with_parts;
 	return feed;
@@ -140,6 +143,7 @@ static void reset(struct ary_feed *feed, struct ary_feed_item *out)
 	feed->logs.has_place = false;
 	feed->seq = 0;
 	feed->settled = 0;
+	feed->arrived = ary_feed_last_seq(feed->store);
 	feed->round = ROUND_NONE;
 	feed->has_given = false;
 	feed->is_marked = false;
@@ -151,10 +155,27 @@ static bool is_forgotten(const struct ary_feed *feed)
 	return atomic_load(&feed->store->forgotten) > ary_max_u64(feed->seq, feed->settled);
 }
 
-bool ary_feed_has_all_after(struct ary_store *store, uint64_t after)
+/* Begins again if the store has taken over keys that were hidden when the reader passed them. The
+ * places change before the last seq does, so no change after a take-over is handed out unchecked. */
+static void check_arrivals(struct ary_feed *feed, struct ary_feed_item *out)
 {
-	return after == 0 ||
-	       (atomic_load(&store->forgotten) <= after && atomic_load(&store->news.seq) >= after);
+	uint64_t last = ary_feed_last_seq(feed->store);
+	if (last <= feed->arrived)
+		return;
+	if (!ary_places_were_missed(feed->store, feed->prefix, feed->seq, feed->arrived, last)) {
+		feed->arrived = last;
+		return;
+	}
+	*out = (struct ary_feed_item){.kind = ARY_FEED_PAUSE};
+	end_large(&feed->large);
+	reset(feed, out);
+}
+
+bool ary_feed_has_all_after(struct ary_store *store, uint64_t after, struct ary_bytes prefix)
+{
+	uint64_t last = ary_feed_last_seq(store);
+	return after == 0 || (atomic_load(&store->forgotten) <= after && last >= after &&
+			      !ary_places_were_missed(store, prefix, after, after, last));
 }
 
 /* Takes the logs of a plain round. */
@@ -268,6 +289,8 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 	if ((!is_removal && record->op != ARY_OP_SET) ||
 	    !ary_bytes_start_with(record->key, feed->prefix) ||
 	    !ary_store_key_within(feed->only, record->key))
+		return false;
+	if (!is_removal && ary_places_hide(feed->store, record->key))
 		return false;
 	if (feed->round == ROUND_PLAIN)
 		return true;
@@ -425,9 +448,11 @@ enum ary_status ary_feed_next(struct ary_feed *feed, struct ary_feed_item *out,
 	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
 	enum ary_status status = ARY_OK;
 	size_t bytes = 0;
+	check_arrivals(feed, &item);
 	while (status == ARY_OK && item.kind == ARY_FEED_PAUSE && bytes < CALL_BYTES_MAX)
 		status = step(feed, &item, &bytes, err);
 	if (status == ARY_OK) {
+		check_arrivals(feed, &item);
 		*out = item;
 		return ARY_OK;
 	}

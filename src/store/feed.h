@@ -19,6 +19,8 @@
  * 2. Then the logs up to the present last seq are held, so that no compaction can remove them, and
  *    all their changes are handed out. MARK follows.
  * 3. RESET comes as soon as a removal that is still needed is gone.
+ * 4. Sets of hidden keys (ary_places_hide) are left out. When the store takes such keys over, RESET
+ *    comes for each reader that has passed some of them.
  *
  * Threads: one at a time for each feed; any number of feeds. They take no lock during I/O.
  * Memory: while a feed reads, its buffers; after ary_feed_rest only the feed itself. */
@@ -66,9 +68,9 @@ ARY_MUST_CHECK struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t 
  * that begin with its prefix. */
 void ary_feed_keep_within(struct ary_feed *feed, const struct ary_prefixes *only);
 
-/* Whether the changes after seq AFTER can be had without a RESET, as far as is known now. Threads:
- * any. */
-bool ary_feed_has_all_after(struct ary_store *store, uint64_t after);
+/* Whether the changes of PREFIX after seq AFTER can be had without a RESET, as far as is known now.
+ * Threads: any. */
+bool ary_feed_has_all_after(struct ary_store *store, uint64_t after, struct ary_bytes prefix);
 
 /* Takes FEED (NULL is fine). */
 void ary_feed_close(struct ary_feed *feed);

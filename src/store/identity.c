@@ -6,6 +6,7 @@
 #include "base/diag.h"
 #include "store/feed.h"
 #include "store/store_private.h"
+#include "store/places.h"
 
 uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err)
 {
@@ -16,7 +17,7 @@ uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err)
 }
 
 enum ary_status ary_store_continues(struct ary_store *store, uint64_t id, uint64_t after,
-				    struct ary_error *err)
+				    struct ary_bytes prefix, struct ary_error *err)
 {
 	struct ary_error why;
 	uint64_t own = ary_store_id(store, &why);
@@ -29,7 +30,7 @@ enum ary_status ary_store_continues(struct ary_store *store, uint64_t id, uint64
 				"this is store %" PRIu64 ", and not store %" PRIu64
 				"; was its disk lost, or emptied?",
 				own, id);
-	if (after == ARY_SEQ_MAX || ary_feed_has_all_after(store, after))
+	if (after == ARY_SEQ_MAX || ary_feed_has_all_after(store, after, prefix))
 		return ARY_OK;
 	uint64_t last = ary_feed_last_seq(store);
 	if (after > last)
@@ -37,6 +38,10 @@ enum ary_status ary_store_continues(struct ary_store *store, uint64_t id, uint64
 				"the last change of the store is %" PRIu64
 				", so it has lost change %" PRIu64,
 				last, after);
+	if (ary_places_were_missed(store, prefix, after, after, last))
+		return ary_fail(err, ARY_NOT_FOUND,
+				"change %" PRIu64 " is from before the end of a move to this store",
+				after);
 	return ary_fail(err, ARY_NOT_FOUND,
 			"the store has forgotten removals that came after change %" PRIu64, after);
 }

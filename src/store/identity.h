@@ -18,11 +18,12 @@ uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err);
 
 /* Whether a reader that has the changes of store ID up to seq AFTER can go on with STORE, without a
  * RESET. It also can if AFTER is 0 or ARY_SEQ_MAX, with which it asks for everything. The text of
- * ERR is for people.
+ * ERR is for people. PREFIX is that of the reader's keys.
  * CONFLICT: this is another store, or it has no number. NOT_FOUND: it is the same store, but does
  * not have all changes after AFTER. Threads: any. */
 ARY_MUST_CHECK enum ary_status ary_store_continues(struct ary_store *store, uint64_t id,
-						   uint64_t after, struct ary_error *err);
+						   uint64_t after, struct ary_bytes prefix,
+						   struct ary_error *err);
 
 /* Reads NODE into OUT. INVALID: the directory has only a part of a store. IO, NO_MEMORY. Damage to
  * NODE is no error of the open: it concerns only clusters, and those who need the number. */

@@ -167,6 +167,35 @@ uint64_t ary_places_since(const struct ary_places *places, struct ary_bytes pref
 	return since;
 }
 
+bool ary_places_hide(struct ary_store *store, struct ary_bytes key)
+{
+	struct ary_places *places = ary_places_hold(store);
+	const struct ary_place *place = ary_places_find(places, key);
+	/* A route that an operator has typed has none of these numbers. If it is wrong, a backup is
+	 * the only way to the keys. */
+	bool is_left_over = place->state == ARY_PLACE_AWAY && place->copied == 0 &&
+			    (place->move > 0 || place->claimed > place->since);
+	bool is_hidden = place->state == ARY_PLACE_COPYING || is_left_over;
+
+	ary_places_release(places);
+	return is_hidden;
+}
+
+bool ary_places_were_missed(struct ary_store *store, struct ary_bytes prefix, uint64_t read,
+			    uint64_t after, uint64_t upto)
+{
+	struct ary_places *places = ary_places_hold(store);
+	const struct ary_place *around = find(places, prefix);
+	const struct ary_place *place;
+	bool is_missed = false;
+
+	for (size_t i = 0; !is_missed && (place = ary_places_at(places, i)) != NULL; i++)
+		is_missed = place->since > after && place->since <= upto && place->claimed < read &&
+			    (place == around || ary_bytes_start_with(place->prefix, prefix));
+	ary_places_release(places);
+	return is_missed;
+}
+
 /* Returns the first place after FROM where a prefix begins or ends; empty: there is none. */
 static struct ary_bytes next_edge(const struct ary_places *places, struct ary_bytes from)
 {

@@ -66,6 +66,16 @@ bool ary_places_are_here(const struct ary_places *places, struct ary_bytes prefi
 /* Returns the latest `since` of the keys that begin with PREFIX and live here. */
 uint64_t ary_places_since(const struct ary_places *places, struct ary_bytes prefix);
 
+/* Whether KEY, if STORE has it, is in a copy that no reader may see: one whose move is not complete or
+ * was given up, or an old one that is being removed. An old copy that can still be taken back is
+ * not hidden, because a backup must have the keys while nobody owns them. */
+bool ary_places_hide(struct ary_store *store, struct ary_bytes key);
+
+/* Whether a feed of PREFIX that has read up to READ may have skipped hidden keys that STORE took
+ * over with a seq above AFTER, and up to UPTO. */
+bool ary_places_were_missed(struct ary_store *store, struct ary_bytes prefix, uint64_t read,
+			    uint64_t after, uint64_t upto);
+
 /* Neighbours in the order of keys that live in the same store. */
 struct ary_place_range {
 	const struct ary_place *place; /* of the first of them */

@@ -295,6 +295,10 @@ static struct ary_place place_after(const struct ary_places *places, const struc
 
 	after.since = wanted->to.size > 0 ? ary_places_since(places, wanted->prefix)
 					  : around->since;
+	/* A later `since` is that of a place inside, whose copy may have begun at any time. */
+	after.claimed = after.since == around->since ? around->claimed : 0;
+	if (wanted->state == ARY_PLACE_COPYING && around->state != ARY_PLACE_COPYING)
+		after.claimed = seq;
 	if (wanted->state == ARY_PLACE_HERE) {
 		after.copied = 0;
 		if (around->state == ARY_PLACE_COPYING)
