@@ -191,6 +191,8 @@ test_files = \
 	tests/cli/move.sh \
 	tests/cli/move_backups.sh \
 	tests/cli/move_clients.sh \
+	tests/cli/move_copies.sh \
+	tests/cli/move_owners.sh \
 	tests/cli/move_refused.sh \
 	tests/cli/output.sh \
 	tests/cli/pass_on.sh \

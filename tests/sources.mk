@@ -162,6 +162,8 @@ shell_tests = \
 	%D%/cli/move.sh \
 	%D%/cli/move_backups.sh \
 	%D%/cli/move_clients.sh \
+	%D%/cli/move_copies.sh \
+	%D%/cli/move_owners.sh \
 	%D%/cli/move_refused.sh \
 	%D%/cli/output.sh \
 	%D%/cli/pass_on.sh \

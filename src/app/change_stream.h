@@ -68,7 +68,8 @@ ARY_MUST_CHECK enum ary_status ary_change_stream_get(struct ary_change_stream *c
 void ary_change_stream_close(struct ary_change_stream *changes);
 
 /* Does all of that for one request to CONFIG's server. Prints errors, except one that made VISIT
- * return false, and warns if the reply left out keys that the token may not read, or that other shards own. */
+ * return false, and warns if the reply left out keys that the token may not read, or that
+ * other shards own. */
 enum ary_exit ary_change_stream_read(const struct ary_config *config,
 				     const struct ary_change_query *query, ary_change_visit visit,
 				     void *context);

@@ -457,7 +457,7 @@ static enum ary_status shut_out(struct move *move, const struct ary_place *place
 		return ary_fail(&move->err, ARY_CONFLICT,
 				"%s has these keys; to move them back, use --to %s",
 				target->server.url.base, move->sites->server.url.base);
-	/* The target's seqs go on above `move`, so a higher `since` is from this move or a later one. */
+	/* The target's seqs go on above `move`, so a higher `since` is not from an earlier move. */
 	if (there != NULL && (there->since > place->move ||
 			      (there->state == ARY_PLACE_AWAY && there->move >= place->move)))
 		return ary_fail(&move->err, ARY_CONFLICT,

@@ -42,8 +42,7 @@ struct ary_place {
 			      * the same, and the old copy is still here; 0: it is not, or goes */
 	uint64_t since;	     /* the seq with which this store took the keys over; 0: it always had
 			      * them. It knows nothing of their earlier values */
-	uint64_t
-		claimed; /* the seq with which this store began its last copy of the keys; 0: not known */
+	uint64_t claimed;    /* the seq that began the last copy into this store; 0: not known */
 };
 
 /* Whether PLACE is about a part of the keys that begin with PREFIX. */

@@ -156,7 +156,7 @@ static bool is_forgotten(const struct ary_feed *feed)
 }
 
 /* Begins again if the store has taken over keys that were hidden when the reader passed them. The
- * places change before the last seq does, so no change after a take-over is handed out unchecked. */
+ * places change before the last seq does, so each change after a take-over is checked. */
 static void check_arrivals(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	uint64_t last = ary_feed_last_seq(feed->store);

@@ -29,8 +29,8 @@
 
 /* For operators whose store does not know which keys it owns. */
 #define ARY_PLACES_HINT \
-	"this shard was restored, and does not know which keys it owns; send PUT /places to its own " \
-	"address"
+	"this shard was restored, and does not know which keys it owns; send PUT /places to " \
+	"its own address"
 
 struct ary_store;
 
@@ -66,8 +66,8 @@ bool ary_places_are_here(const struct ary_places *places, struct ary_bytes prefi
 /* Returns the latest `since` of the keys that begin with PREFIX and live here. */
 uint64_t ary_places_since(const struct ary_places *places, struct ary_bytes prefix);
 
-/* Whether KEY, if STORE has it, is in a copy that no reader may see: one whose move is not complete or
- * was given up, or an old one that is being removed. An old copy that can still be taken back is
+/* Whether KEY, if STORE has it, is in a copy that no reader may see: one whose move is not complete
+ * or was given up, or an old one that is being removed. An old copy that can still be taken back is
  * not hidden, because a backup must have the keys while nobody owns them. */
 bool ary_places_hide(struct ary_store *store, struct ary_bytes key);
 

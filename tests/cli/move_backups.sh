@@ -46,9 +46,8 @@ ask 200 "$url_b/changes"
 check "the Mark says that keys are missing" grep -q '"elsewhere":true,"cmd":"Mark"' body
 
 # ---- Earlier versions wrote `elsewhere` last ----
-cat >old <<'END'
-{"seq":7,"time":1798241489152,"cmd":"Mark","store":3908445281033208,"elsewhere":true,"crc":"21266d45"}
-END
+printf '%s%s\n' '{"seq":7,"time":1798241489152,"cmd":"Mark",' \
+	'"store":3908445281033208,"elsewhere":true,"crc":"21266d45"}' >old
 expect 0 import --dir from_old old
 sed 's/,"/, "/g' old >spaced
 expect 0 import --dir from_old spaced
