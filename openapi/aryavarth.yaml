@@ -1633,9 +1633,14 @@ paths:
         one rewrites less than this request asks for, it waits for the next one. With `Prefer: respond-async` the reply
         is sent at once, and `Location` names the page with progress and result.
 
+        After a successful `full` compaction, no value that was deleted or replaced before the request is in a file of
+        this node. If that cannot be achieved, it fails with 503: the node has no leader, or a client is still reading
+        such a large value. With `consistency=stale` a node needs no leader, and may miss the latest deletes.
+
         A compaction that fails loses no data.
       parameters:
         - $ref: '#/components/parameters/Full'
+        - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
@@ -1703,6 +1708,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Run'
         - $ref: '#/components/parameters/Full'
+        - $ref: '#/components/parameters/Consistency'
       responses:
         '204':
           $ref: '#/components/responses/Options'

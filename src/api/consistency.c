@@ -49,9 +49,12 @@ static bool is_ahead(struct ary_api *api, const struct ary_call *call)
 enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_action *action = call->action;
+	/* A full compaction must know every delete that was acknowledged. */
+	bool reads_first = action->reads_first || call->compaction.full;
+	bool has_parameter = reads_first || action->begin == ary_admin_compact;
 	bool is_stale = false;
 
-	if (action->reads_first && call->query.size > 0 && ary_query_has(call, "consistency")) {
+	if (has_parameter && call->query.size > 0 && ary_query_has(call, "consistency")) {
 		enum ary_step step = read_parameter(call, &is_stale);
 
 		if (step != ARY_STEP_GO_ON)
@@ -61,8 +64,8 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 		return ARY_STEP_GO_ON;
 	/* A kept reply has the Aryavarth-Seq of an earlier moment. */
 	call->find_kept = NULL;
-	call->is_confirming = action->reads_first ? !is_stale || is_ahead(api, call)
-						  : ary_pin_is_needed(api, call);
+	call->is_confirming = reads_first ? !is_stale || is_ahead(api, call)
+					  : ary_pin_is_needed(api, call);
 	/* The answer mostly comes sooner than a commit. */
 	call->is_brief = call->is_confirming;
 	return call->is_confirming ? ARY_STEP_PARK : ARY_STEP_GO_ON;
@@ -100,7 +103,8 @@ enum ary_step ary_consistency_end(struct ary_api *api, struct ary_call *call)
 		return step;
 	(void)ary_fail(&err, call->read.status,
 		       "this machine cannot find out whether it has the latest writes; "
-		       "?consistency=stale reads what it has");
+		       "?consistency=stale %s what it has",
+		       call->compaction.full ? "compacts" : "reads");
 	return ary_problem_respond_status(call, call->read.status, &err);
 }
 

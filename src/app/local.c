@@ -8,6 +8,9 @@
 #include "env/latch.h"
 #include "store/places.h"
 
+/* Longer than an election, and than most downloads of a large value. */
+enum { PURGE_WAIT_MS = 5000 };
+
 enum { PROGRESS_MS = 200 };
 
 void ary_local_options(const struct ary_config *config, struct ary_store_options *out)
@@ -23,6 +26,7 @@ void ary_local_options(const struct ary_config *config, struct ary_store_options
 	out->rotate_bytes = config->rotate_bytes;
 	out->compact_stale_bytes = config->compact_stale_bytes;
 	out->compact_percent = config->compact_percent;
+	out->purge_wait_ms = PURGE_WAIT_MS;
 	out->compact_bytes_per_second = config->compact_bytes_per_second;
 	out->tombstone_ms = config->tombstone_seconds * 1000;
 	out->merge_bytes_max = config->merge_bytes_max;

@@ -224,6 +224,7 @@ void ary_append_begin_next(struct ary_store *store)
 	committer->active = ary_logs_append(&store->logs, committer->next);
 	committer->next = NULL;
 	committer->tail.offset = 0;
+	committer->tail.wants_seal = false;
 }
 
 enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
@@ -253,7 +254,8 @@ enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
 bool ary_append_is_full(const struct ary_store *store)
 {
 	const struct ary_log *active = store->committer.active;
-	return active != NULL && is_full(store, ary_segment_bytes(active->segment));
+	return active != NULL && (store->committer.tail.wants_seal ||
+				  is_full(store, ary_segment_bytes(active->segment)));
 }
 
 void ary_append_seal_if_full(struct ary_store *store)

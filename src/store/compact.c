@@ -93,6 +93,7 @@ static void begin_report_locked(struct ary_store *store, enum ary_compaction_eff
 		.logs_before = sum->logs,
 		.bytes_before = sum->bytes,
 	};
+	compactor->started_seq = atomic_load(&store->counters.seq);
 	compactor->started_ns = ary_monotonic_ns(store->options.env);
 	ary_cond_signal(&compactor->work);
 }
@@ -103,9 +104,12 @@ static uint64_t want_locked(struct ary_store *store, enum ary_compaction_effort 
 			    const struct ary_logs_sum *sum) ARY_REQUIRES(&store->compactor.lock)
 {
 	struct ary_compactor *compactor = &store->compactor;
+	uint64_t seq = atomic_load(&store->counters.seq);
 	if (compactor->report.state != ARY_COMPACTION_RUNNING)
 		begin_report_locked(store, effort, sum);
-	if (!compactor->cancelled && compactor->effort >= effort)
+	/* The running one may have copied a value that was deleted since. */
+	bool is_outdated = effort == ARY_EFFORT_FULL && compactor->started_seq < seq;
+	if (!compactor->cancelled && compactor->effort >= effort && !is_outdated)
 		return compactor->report.run;
 	if (compactor->wanted < effort)
 		compactor->wanted = effort;
@@ -196,7 +200,7 @@ void ary_store_compact(struct ary_store *store, struct ary_compaction_request *r
 		request->next = compactor->waiting;
 		compactor->waiting = request;
 		compactor->waiting_count++;
-		(void)want_locked(store, effort_of(request->full), &sum);
+		request->run = want_locked(store, effort_of(request->full), &sum);
 	}
 	ary_mutex_unlock(&store->compactor.lock);
 	if (stopping)
@@ -340,7 +344,7 @@ static void finish_report_locked(struct ary_store *store, const struct ary_logs_
 }
 
 /* Takes the requests that the finished run answers. If it was cancelled, these are the ones that
- * waited at that time. Otherwise these are the ones that its effort satisfies. */
+ * waited at that time. Otherwise these are the ones that wait for no later run. */
 static struct ary_compaction_request *take_answered_locked(struct ary_store *store)
 	ARY_REQUIRES(&store->compactor.lock)
 {
@@ -349,7 +353,7 @@ static struct ary_compaction_request *take_answered_locked(struct ary_store *sto
 	struct ary_compaction_request **at = &compactor->waiting;
 	while (*at != NULL && !compactor->cancelled) {
 		struct ary_compaction_request *request = *at;
-		if (effort_of(request->full) > compactor->effort) {
+		if (request->run > compactor->report.run) {
 			at = &request->next;
 			continue;
 		}
@@ -364,16 +368,15 @@ static struct ary_compaction_request *take_answered_locked(struct ary_store *sto
 	return answered;
 }
 
-/* Gives REPORT, of a run with EFFORT, to the requests in the list ANSWERED. */
+/* Gives REPORT to the requests in the list ANSWERED. */
 static void tell_answered(struct ary_compaction_request *answered,
-			  enum ary_compaction_effort effort,
 			  const struct ary_compaction_report *report)
 {
 	while (answered != NULL) {
 		struct ary_compaction_request *request = answered;
 		answered = request->next;
 		request->report = *report;
-		if (report->status == ARY_OK && effort_of(request->full) > effort)
+		if (report->status == ARY_OK && request->run > report->run)
 			request->report.status =
 				ary_fail(&request->report.error, ARY_CANCELLED,
 					 "the compaction was cancelled before it began");
@@ -390,7 +393,6 @@ static void end_report(struct ary_store *store, const struct ary_error *err)
 	ary_mutex_lock(&store->compactor.lock);
 	finish_report_locked(store, &sum, err);
 	struct ary_compaction_report copy = compactor->report;
-	enum ary_compaction_effort effort = compactor->effort;
 	struct ary_compaction_request *answered = take_answered_locked(store);
 	bool stopping = compactor->stopping;
 	if (compactor->wanted != ARY_EFFORT_NONE && !stopping)
@@ -400,7 +402,7 @@ static void end_report(struct ary_store *store, const struct ary_error *err)
 	say_how_it_went(&copy);
 	if (copy.status == ARY_CANCELLED && stopping)
 		copy.status = ary_fail(&copy.error, ARY_SHUTDOWN, "the store is closing");
-	tell_answered(answered, effort, &copy);
+	tell_answered(answered, &copy);
 }
 
 /* A long-running process removes files of the folder `history` in time, also if nobody writes. */

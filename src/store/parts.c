@@ -253,11 +253,26 @@ void ary_parts_retire(struct ary_store *store, uint64_t seq)
 	bool last = false;
 	if (upload != NULL) {
 		upload->present = false;
+		upload->retired_seq = atomic_load(&store->counters.seq);
 		last = let_go_locked(parts, upload);
 	}
 	ary_mutex_unlock(&parts->lock);
 	if (last)
 		drop(upload);
+}
+
+bool ary_parts_has_retired(struct ary_parts *parts, uint64_t seq)
+{
+	bool is_found = false;
+	ary_mutex_lock(&parts->lock);
+	for (uint64_t i = 0; i < parts->bucket_count && !is_found; i++) {
+		for (const struct ary_parts_link *link = parts->buckets[i];
+		     link != NULL && !is_found; link = link->next)
+			is_found = link->upload->retired_seq != 0 &&
+				   link->upload->retired_seq <= seq;
+	}
+	ary_mutex_unlock(&parts->lock);
+	return is_found;
 }
 
 bool ary_parts_drop_due(struct ary_store *store)

@@ -51,7 +51,8 @@ struct ary_upload {
 	uint64_t place_count;
 	uint64_t place_capacity;
 	uint64_t holders;
-	bool present;		     /* the Set that names it is its key's value */
+	bool present;	      /* the Set that names it is its key's value */
+	uint64_t retired_seq; /* of the last record when it ceased to be that; 0: it has not */
 	struct ary_upload *due_next; /* in the list `due`, or in a replay's list */
 	/* Only for the thread that changes the parts. */
 	struct ary_record_large large; /* as stated by the Set */
@@ -95,6 +96,9 @@ void ary_parts_name(struct ary_upload *upload, uint64_t seq, const struct ary_re
 
 /* The Set with SEQ is no longer its key's value. If it names an upload, this releases it. */
 void ary_parts_retire(struct ary_store *store, uint64_t seq);
+
+/* Whether parts are still live whose value was replaced or removed up to SEQ. */
+bool ary_parts_has_retired(struct ary_parts *parts, uint64_t seq);
 
 /* Part NUMBER of the upload with SEQ has moved to LOCATION. Returns whether it is still live. */
 bool ary_parts_relocate(struct ary_parts *parts, uint64_t seq, uint64_t number,

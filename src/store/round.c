@@ -11,6 +11,7 @@
 #include "store/merge.h"
 #include "store/pace.h"
 #include "store/plan.h"
+#include "store/purge.h"
 #include "store/tail.h"
 
 /* A compaction on request also rewrites logs that pay less: this part of `compact_percent` is
@@ -309,7 +310,18 @@ enum ary_status ary_round_run(struct ary_store *store, enum ary_compaction_effor
 {
 	struct round round = {.store = store, .effort = effort, .err = err};
 	size_t *unreadable_count = &store->compactor.unreadable_count;
-	enum ary_status status = ARY_OK;
+	struct ary_error obstacle;
+	enum ary_status prepared =
+		effort == ARY_EFFORT_FULL
+			? ary_purge_prepare(store, store->compactor.started_seq, &obstacle)
+			: ARY_OK;
+	/* The merges that are possible still free space. */
+	enum ary_status status = prepared == ARY_BUSY || prepared == ARY_NO_SPACE ? ARY_OK
+										  : prepared;
+	if (status != ARY_OK) {
+		*err = obstacle;
+		return status;
+	}
 	/* First this merges what it can without the unreadable logs. Otherwise they would prevent
 	 * all merges of their neighbours for ever. */
 	round.spares_unreadable = *unreadable_count > 0;
@@ -318,7 +330,10 @@ enum ary_status ary_round_run(struct ary_store *store, enum ary_compaction_effor
 	round.spares_unreadable = false;
 	if (status == ARY_OK)
 		status = run_passes(&round, selected_out, err);
-	if (status == ARY_OK)
-		*unreadable_count = 0;
-	return status;
+	if (status != ARY_OK)
+		return status;
+	*unreadable_count = 0;
+	if (prepared != ARY_OK)
+		*err = obstacle;
+	return prepared;
 }

@@ -86,6 +86,8 @@ struct ary_store_options {
 					 * 0: never */
 	uint64_t compact_percent;     /* of a log must be stale for such a compaction to rewrite
 					 * it */
+	uint64_t purge_wait_ms; /* a full compaction waits so long for deleted values that it cannot
+				 * drop yet, and then is BUSY (store/purge.h); 0: it skips them */
 	uint64_t compact_bytes_per_second; /* read and written by a compaction, and read by the
 					    * background verification; 0: no limit */
 	uint64_t tombstone_ms;		/* a compaction keeps the records of removals for this long,
@@ -413,19 +415,21 @@ struct ary_compaction_request {
 	/* The result, in its `status`:
 	 * OK.
 	 * NO_SPACE: some or all of the new logs did not fit on the disk.
-	 * NO_MEMORY, IO, CORRUPT, BUSY (no more files can be opened, or too many requests wait).
+	 * NO_MEMORY, IO, CORRUPT, BUSY (no more files can be opened, too many requests wait, or
+	 * `purge_wait_ms` has passed).
 	 * After all of these, the store's contents are unchanged.
 	 * CANCELLED: by ary_store_compact_cancel.
 	 * READ_ONLY. UNCERTAIN: sealing the log failed. SHUTDOWN. */
 	struct ary_compaction_report report;
 	struct ary_compaction_request *next; /* private to the layers that carry it */
+	uint64_t run;			     /* private: the compaction that answers it */
 };
 
 /* Starts a compaction of the logs that are worth it: a quarter of `compact_percent` must be stale.
  * If the request is `full`, it rewrites all logs that have stale bytes.
- * A request joins the running compaction if that rewrites enough for it. Otherwise another
- * compaction follows for it. `done` is called exactly once: on another thread, or on this one if
- * the request is refused at once. */
+ * A request joins the running compaction if that rewrites enough for it; a full one, only if
+ * nothing was written since that began. Otherwise another compaction follows for it. `done` is
+ * called exactly once: on another thread, or on this one if the request is refused at once. */
 void ary_store_compact(struct ary_store *store, struct ary_compaction_request *request);
 
 /* As ary_store_compact, but does not wait for the result. When this returns, reports already show a

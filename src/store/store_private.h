@@ -84,6 +84,7 @@ struct ary_tail {
 				     * due_next */
 	struct ary_buf dropped;	    /* seqs of uploads whose Drop records are still to be written */
 	size_t dropped_in_group; /* so many bytes of it have their records in the present group */
+	bool wants_seal;	 /* the active log counts as full, for a full compaction */
 };
 
 /* When the current group, or else the last one, was begun, written and synced. 0: it was not. */
@@ -198,6 +199,7 @@ struct ary_compactor {
 	bool stopping;
 	struct ary_compaction_report report;
 	struct ary_compaction_report *past; /* a ring, by run number; NULL: none, or no memory */
+	uint64_t started_seq;		    /* of the last record when the current run began */
 	uint64_t started_ns;		    /* when the current run began */
 	uint64_t retry_ns;		    /* after a failure, no compaction starts by itself
 						 * before this */
