@@ -16,6 +16,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/number.h"
+#include "replica/raft_leader.h"
 #include "replica/raft_memory.h"
 #include "replica/raft_message.h"
 
@@ -25,9 +26,6 @@
 
 /* So many records may be on their way to a member. A batch is never divided, and has fewer. */
 enum { FLIGHT_RECORDS_MAX = 1 << 15 };
-
-/* A member that defers to others waits for so many more election timeouts than they do. */
-enum { DEFERRED_ELECTIONS = 4 };
 
 struct ary_consensus {
 	struct raft raft;
@@ -45,7 +43,7 @@ struct ary_consensus {
 	uint64_t begun_seq;  /* ... and its first record has this seq */
 	bool has_group;	     /* the owner has added records, and waits for them */
 	uint64_t group_term;
-	bool defers; /* the other members are to try first to lead */
+	struct ary_raft_watch watch;
 };
 
 /* What a call of raft_step is about. */
@@ -360,12 +358,7 @@ void ary_consensus_stop(struct ary_consensus *consensus)
 
 uint64_t ary_consensus_due_ms(const struct ary_consensus *consensus)
 {
-	uint64_t due_ms = raft_timeout(&consensus->raft);
-
-	/* The others only wait for the time at which they try to lead. */
-	return consensus->defers && !is_leader(consensus)
-		       ? due_ms + (uint64_t)DEFERRED_ELECTIONS * consensus->raft.election_timeout
-		       : due_ms;
+	return ary_raft_due_ms(&consensus->raft, &consensus->watch);
 }
 
 enum ary_status ary_consensus_tick(struct ary_consensus *consensus, uint64_t now_ms,
@@ -374,6 +367,7 @@ enum ary_status ary_consensus_tick(struct ary_consensus *consensus, uint64_t now
 	struct step step = {.event = {.type = RAFT_TIMEOUT}};
 
 	consensus->now_ms = ary_max_u64(consensus->now_ms, now_ms);
+	ary_raft_forget_leader(&consensus->raft, &consensus->watch, consensus->now_ms);
 	if (consensus->now_ms < ary_consensus_due_ms(consensus))
 		return tell_committed(consensus, err);
 	return take_step(consensus, &step, err);
@@ -407,6 +401,9 @@ static enum ary_status receive(struct ary_consensus *consensus, const struct ary
 	}
 	step.event.receive.message = &given;
 	enum ary_status status = take_step(consensus, &step, err);
+	if (message->kind == ARY_MESSAGE_APPEND &&
+	    message->term == raft_current_term(&consensus->raft))
+		consensus->watch.heard_ms = consensus->now_ms;
 	if (change != NULL)
 		raft_free(change->buf.base);
 	if (message->kind == ARY_MESSAGE_APPEND)
@@ -544,7 +541,7 @@ enum ary_status ary_consensus_hand_over(struct ary_consensus *consensus, uint64_
 
 void ary_consensus_defer(struct ary_consensus *consensus, bool defers)
 {
-	consensus->defers = defers;
+	consensus->watch.defers = defers;
 }
 
 enum ary_status ary_consensus_forget(struct ary_consensus *consensus, uint64_t now_ms, uint64_t seq,

@@ -2,7 +2,7 @@
 /* Promise: a new leader neither writes nor changes the members before the record that begins its
  * term is committed. Otherwise it could lose a write that an earlier leader has acknowledged. An
  * earlier leader learns where the log ends. Late votes begin no term. A machine that defers to
- * others leads in the end. */
+ * others votes for them once the leader is silent, and leads in the end. */
 #include "lib/test.h"
 #include "replica/consensus.h"
 
@@ -19,6 +19,7 @@ struct machine {
 	uint64_t committed;
 	struct ary_message vote;   /* for OTHER; `kind` 0: none was sent */
 	struct ary_message result; /* of records that OTHER has sent */
+	struct ary_message ballot; /* the reply to OTHER's request for a vote */
 };
 
 static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
@@ -95,6 +96,8 @@ static void send_message(void *context, const struct ary_message *message)
 		machine->vote = *message;
 	if (message->kind == ARY_MESSAGE_APPEND_RESULT && message->peer == OTHER)
 		machine->result = *message;
+	if (message->kind == ARY_MESSAGE_VOTE_RESULT && message->peer == OTHER)
+		machine->ballot = *message;
 }
 
 static struct ary_members three_voters(void)
@@ -245,5 +248,62 @@ TEST(who_defers_leads_last)
 	uint64_t due_ms = ary_consensus_due_ms(consensus);
 	ary_consensus_defer(consensus, false);
 	assert_int_equal(ary_consensus_due_ms(consensus), due_ms);
+	ary_consensus_stop(consensus);
+}
+
+static void hear_leader(struct ary_consensus *consensus, uint64_t now_ms)
+{
+	const struct ary_message heartbeat = {.kind = ARY_MESSAGE_APPEND,
+					      .peer = 3,
+					      .term = 1,
+					      .seq = 1,
+					      .seq_term = 1};
+
+	assert_int_equal(ary_consensus_receive(consensus, now_ms, &heartbeat, NULL), ARY_OK);
+}
+
+/* Returns the leader that the node knows at NOW_MS. */
+static uint64_t leader_at(struct ary_consensus *consensus, uint64_t now_ms)
+{
+	struct ary_consensus_view view;
+
+	assert_int_equal(ary_consensus_tick(consensus, now_ms, NULL), ARY_OK);
+	ary_consensus_view(consensus, &view);
+	return view.leader;
+}
+
+static bool grants_vote(struct machine *machine, struct ary_consensus *consensus, uint64_t now_ms)
+{
+	const struct ary_message request = {.kind = ARY_MESSAGE_VOTE,
+					    .peer = OTHER,
+					    .term = 2,
+					    .seq = 1,
+					    .seq_term = 1,
+					    .is_trial = true,
+					    .version = 2};
+
+	machine->ballot.kind = 0;
+	assert_int_equal(ary_consensus_receive(consensus, now_ms, &request, NULL), ARY_OK);
+	assert_int_equal(machine->ballot.kind, ARY_MESSAGE_VOTE_RESULT);
+	return machine->ballot.is_granted;
+}
+
+TEST(node_that_defers_votes_once_the_leader_is_silent)
+{
+	struct machine machine = {.term = 1, .last = 1, .committed = 1};
+	struct ary_consensus *consensus = start(&machine);
+
+	ary_consensus_defer(consensus, true);
+	hear_leader(consensus, 100);
+	assert_int_equal(leader_at(consensus, 99 + ELECTION_MS), 3);
+	assert_false(grants_vote(&machine, consensus, 99 + ELECTION_MS));
+	assert_int_equal(ary_consensus_due_ms(consensus), 100 + ELECTION_MS);
+	assert_int_equal(leader_at(consensus, 100 + ELECTION_MS), 0);
+	assert_true(grants_vote(&machine, consensus, 100 + ELECTION_MS));
+	assert_int_equal(machine.vote.kind, 0);
+	/* The leader was only slow. */
+	hear_leader(consensus, 200 + ELECTION_MS);
+	assert_int_equal(leader_at(consensus, 200 + ELECTION_MS), 3);
+	assert_false(grants_vote(&machine, consensus, 200 + ELECTION_MS));
 	ary_consensus_stop(consensus);
 }

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT */
+#include "replica/raft_leader.h"
+
+#ifdef ARY_HAS_CLUSTER
+
+#include <raft.h>
+
+#include "base/number.h"
+
+/* A node that defers to others waits for so many more election timeouts than they do. */
+enum { DEFERRED_ELECTIONS = 4 };
+
+/* Returns when the leader is to be forgotten. UINT64_MAX: there is none, or libraft does it. */
+static uint64_t forget_ms(const struct raft *raft, const struct ary_raft_watch *watch)
+{
+	if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0)
+		return UINT64_MAX;
+	/* No other node asks for its vote earlier. */
+	return watch->defers ? watch->heard_ms + raft->election_timeout : UINT64_MAX;
+}
+
+uint64_t ary_raft_due_ms(const struct raft *raft, const struct ary_raft_watch *watch)
+{
+	uint64_t due_ms = raft_timeout(raft);
+
+	if (watch->defers && raft->state != RAFT_LEADER)
+		due_ms += (uint64_t)DEFERRED_ELECTIONS * raft->election_timeout;
+	return ary_min_u64(due_ms, forget_ms(raft, watch));
+}
+
+void ary_raft_forget_leader(struct raft *raft, const struct ary_raft_watch *watch, uint64_t now_ms)
+{
+	/* libraft has no call for this. It still owns the address, and the leader's next message
+	 * sets the id again. */
+	if (now_ms >= forget_ms(raft, watch))
+		raft->follower_state.current_leader.id = 0;
+}
+
+#endif
