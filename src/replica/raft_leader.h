@@ -20,7 +20,7 @@ struct ary_raft_watch {
 uint64_t ary_raft_due_ms(const struct raft *raft, const struct ary_raft_watch *watch);
 
 /* Forgets a leader that has been silent for too long at NOW_MS, if this node does not become a
- * candidate in time. */
+ * candidate in time: it defers, or it is no voter. */
 void ary_raft_forget_leader(struct raft *raft, const struct ary_raft_watch *watch, uint64_t now_ms);
 
 #endif

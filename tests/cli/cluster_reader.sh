@@ -40,13 +40,16 @@ complained 'is a copy, which never leads'
 stop KILL 1
 check "a stale read" ask 200 "$url2/keys/a?consistency=stale"
 check "has the value" has body '^2$'
-# It may hear only now that nobody leads.
 is_cut_off() {
-	[ "$(curl -s -o /dev/null -w '%{http_code}' -X PUT -d 3 "$url2/keys/a")" = 503 ]
+	curl -s "$url2/readyz" | grep -q "no machine leads; missing: $host:7071"
 }
-check "it takes no writes" wait_for is_cut_off
+check "it is not ready" wait_for is_cut_off
+check "it takes no writes" ask 503 -X PUT -d 3 "$url2/keys/a"
+check "the metrics say it, too" ask 200 "$url2/metrics"
+check "for alerts" has body '^aryavarth_cluster_has_leader 0$' '^aryavarth_ready 0$'
 peers=$host:7071
 start 1
+check "it is ready again" wait_for "$aryavarth" health --server "$url2"
 check "the store goes on" ask 204 -X PUT -d 3 "$url1/keys/a"
 check "and so does the copy" wait_for sh -c "curl -s '$url2/keys/a' | grep -qx 3"
 

@@ -2,7 +2,8 @@
 /* Promise: a new leader neither writes nor changes the members before the record that begins its
  * term is committed. Otherwise it could lose a write that an earlier leader has acknowledged. An
  * earlier leader learns where the log ends. Late votes begin no term. A machine that defers to
- * others votes for them once the leader is silent, and leads in the end. */
+ * others votes for them once the leader is silent, and leads in the end. A read replica
+ * forgets a silent leader. */
 #include "lib/test.h"
 #include "replica/consensus.h"
 
@@ -111,10 +112,10 @@ static struct ary_members three_voters(void)
 		}};
 }
 
-static struct ary_consensus *start(struct machine *machine)
+static struct ary_consensus *start_as(struct machine *machine, enum ary_member_role role)
 {
 	static const struct ary_term_run run = {.first = 1, .term = 1};
-	const struct ary_members members = three_voters();
+	struct ary_members members = three_voters();
 	const struct ary_consensus_owner owner = {
 		.context = machine,
 		.store_vote = store_vote,
@@ -138,9 +139,15 @@ static struct ary_consensus *start(struct machine *machine)
 					    .term_count = 1};
 	struct ary_consensus *consensus;
 
+	members.all[0].role = role;
 	assert_int_equal(ary_consensus_start(&options, 1, 0, &log, &owner, &consensus, NULL),
 			 ARY_OK);
 	return consensus;
+}
+
+static struct ary_consensus *start(struct machine *machine)
+{
+	return start_as(machine, ARY_MEMBER_VOTER);
 }
 
 /* Lets OTHER vote for this machine until it leads. Returns the time. */
@@ -306,4 +313,23 @@ TEST(node_that_defers_votes_once_the_leader_is_silent)
 	assert_int_equal(leader_at(consensus, 200 + ELECTION_MS), 3);
 	assert_false(grants_vote(&machine, consensus, 200 + ELECTION_MS));
 	ary_consensus_stop(consensus);
+}
+
+TEST(node_without_a_vote_forgets_a_silent_leader)
+{
+	static const enum ary_member_role roles[] = {ARY_MEMBER_COPY, ARY_MEMBER_STANDBY};
+
+	for (size_t i = 0; i < sizeof(roles) / sizeof(roles[0]); i++) {
+		struct machine machine = {.term = 1, .last = 1, .committed = 1};
+		struct ary_consensus *consensus = start_as(&machine, roles[i]);
+
+		hear_leader(consensus, 100);
+		assert_int_equal(leader_at(consensus, 99 + 2 * ELECTION_MS), 3);
+		assert_int_equal(leader_at(consensus, 100 + 2 * ELECTION_MS), 0);
+		assert_true(ary_consensus_due_ms(consensus) > 100 + 2 * ELECTION_MS);
+		hear_leader(consensus, 3 * ELECTION_MS);
+		assert_int_equal(leader_at(consensus, 3 * ELECTION_MS), 3);
+		assert_int_equal(machine.vote.kind, 0);
+		ary_consensus_stop(consensus);
+	}
 }
