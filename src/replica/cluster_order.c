@@ -142,6 +142,15 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, st
 	return ARY_OK;
 }
 
+/* Returns the time in MESSAGE, an APPEND; 0: it may be long ago. A new leader goes by its own clock
+ * only after it has committed a record of its term. */
+static uint64_t leader_time_ms(const struct ary_message *message)
+{
+	bool is_settled = message->seq_term == message->term && message->committed >= message->seq;
+
+	return is_settled ? message->time_ms : 0;
+}
+
 static enum ary_status receive(struct ary_cluster *cluster, struct ary_arrival *arrival,
 			       struct ary_error *err)
 {
@@ -187,7 +196,7 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_arrival *
 	if (message->count == 0)
 		message->members = NULL;
 	if (message->kind == ARY_MESSAGE_APPEND && message->term >= cluster->vote.term)
-		ary_tail_follow(store, message->time_ms);
+		ary_tail_follow(store, leader_time_ms(message));
 	cluster->arrival = arrival;
 	if (message->kind == ARY_MESSAGE_APPEND_RESULT)
 		ary_cluster_note_result(cluster, message);

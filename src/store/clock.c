@@ -15,11 +15,21 @@ uint64_t ary_clock_own_ms(struct ary_store *store)
 			      : ary_monotonic_ms(store->options.env) + offset_ms;
 }
 
-/* If another machine leads, its clock decides. */
+bool ary_clock_is_guessed(struct ary_store *store)
+{
+	return atomic_load(&store->follows) && atomic_load(&store->told_offset_ms) == 0;
+}
+
+/* If another node leads, its clock decides. Between its messages, and when they stop, its time goes
+ * on by the monotonic clock. A message takes time to arrive, so this is never ahead. */
 static uint64_t clock_ms(struct ary_store *store)
 {
-	return atomic_load(&store->follows) ? atomic_load(&store->told_ms)
-					    : ary_clock_own_ms(store);
+	if (!atomic_load(&store->follows))
+		return ary_clock_own_ms(store);
+	uint64_t offset_ms = atomic_load(&store->told_offset_ms);
+	uint64_t steady_ms = ary_monotonic_ms(store->options.env);
+	return ary_max_u64(atomic_load(&store->told_ms),
+			   steady_ms + (offset_ms != 0 ? offset_ms : store->opened_offset_ms));
 }
 
 uint64_t ary_clock_now_ms(struct ary_store *store)

@@ -36,6 +36,11 @@ uint64_t ary_clock_own_ms(struct ary_store *store);
 /* Returns the store's time. Threads: any. */
 uint64_t ary_clock_now_ms(struct ary_store *store);
 
+/* Whether the store's time is only a guess: this node follows, and no leader has told it the time
+ * since the open. It goes by its own clock then, which may be wrong. So a guess hides values from
+ * readers, but expires none for good. Once false, this stays false. Threads: any. */
+bool ary_clock_is_guessed(struct ary_store *store);
+
 /* Returns by what values expire now. If another machine leads, only its time counts, so that all
  * machines give the same answer. Threads: any. */
 struct ary_moment ary_clock_now(struct ary_store *store);

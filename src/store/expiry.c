@@ -417,10 +417,16 @@ uint64_t ary_expiry_memory_bytes(struct ary_expiry *expiry)
 
 enum ary_end ary_expiry_judge_entry(struct ary_store *store, const struct ary_entry *entry)
 {
+	if (!entry->ends)
+		return ARY_END_AHEAD;
 	/* The caller found ENTRY before this reads the time. The other way round the time could be
 	 * that of an earlier record, and say nothing about a value that was written since. */
-	return entry->ends ? ary_expiry_judge(&store->expiry, entry->seq, ary_clock_now(store))
-			   : ARY_END_AHEAD;
+	if (!ary_clock_is_guessed(store))
+		return ary_expiry_judge(&store->expiry, entry->seq, ary_clock_now(store));
+	uint64_t when_ms = ary_expiry_when_ms(&store->expiry, entry->seq);
+	if (when_ms == 0)
+		return ARY_END_GONE;
+	return when_ms <= ary_clock_now_ms(store) ? ARY_END_EXPIRED : ARY_END_AHEAD;
 }
 
 /* ---- Expire records ---- */

@@ -122,8 +122,8 @@ uint64_t ary_expiry_memory_bytes(struct ary_expiry *expiry);
 /* ---- The index and the log ---- */
 
 /* Whether the value of index entry ENTRY has expired. If so, it stays expired, even if the clock is
- * set back before any record is written. GONE: the key has another value by now, or none.
- * Threads: any. */
+ * set back before any record is written; but see ary_clock_is_guessed. GONE: the key has another
+ * value by now, or none. Threads: any. */
 enum ary_end ary_expiry_judge_entry(struct ary_store *store, const struct ary_entry *entry);
 
 /* Adds Expire records to APPEND for the values that have expired at its time, as many as one group

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "store/expiry.h"
 #include "store/feed_logs.h"
 #include "store/places.h"
 #include "store/store_private.h"
@@ -281,6 +282,17 @@ static void end_logs(struct ary_feed *feed, struct ary_feed_item *out)
 
 /* ---- Lines ---- */
 
+/* Whether RECORD, a Set, has expired on a node that follows. Only the leader writes the Expire
+ * record, which never comes while this node is cut off. A guess of the time is not enough: a backup
+ * would lack the value for good. */
+static bool awaits_expire(struct ary_store *store, const struct ary_record *record)
+{
+	return record->about.expires_ms != 0 && atomic_load(&store->follows) &&
+	       !ary_clock_is_guessed(store) &&
+	       ary_expiry_judge(&store->expiry, record->seq, ary_clock_now(store)) ==
+		       ARY_END_EXPIRED;
+}
+
 /* Whether the present round hands out RECORD, unless it is a large value that is gone. */
 static bool is_wanted(const struct ary_feed *feed, const struct ary_record *record)
 {
@@ -296,6 +308,9 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 		return true;
 	if (is_removal)
 		return !feed->is_fresh;
+	/* Any other reader may have an older value, which this one must replace. */
+	if (feed->is_fresh && awaits_expire(feed->store, record))
+		return false;
 	return feed->logs.logs[feed->logs.current].is_clean ||
 	       (ary_index_get(feed->store->index, record->key, &entry) && entry.seq == record->seq);
 }

@@ -15,7 +15,7 @@
  *
  * The rules, where S is the last seq when the reading begins:
  * 1. Up to S, a Set is handed out only if it is still its key's value. A reader that begins at 0
- *    gets no removals.
+ *    gets no removals, and from a node that follows no value that has expired.
  * 2. Then the logs up to the present last seq are held, so that no compaction can remove them, and
  *    all their changes are handed out. MARK follows.
  * 3. RESET comes as soon as a removal that is still needed is gone.

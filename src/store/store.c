@@ -273,7 +273,9 @@ static enum ary_status join_order(struct ary_store *store, struct ary_error *err
 		return ary_fail(err, ARY_INVALID, "%s belongs to no cluster", store->options.path);
 	if (store->options.members != NULL && !is_same(store->options.members, members))
 		status = ary_tail_found(store, store->options.members, err);
-	ary_tail_follow(store, atomic_load(&store->last_ms));
+	store->opened_offset_ms = ary_wall_ms(store->options.env) -
+				  ary_monotonic_ms(store->options.env);
+	ary_tail_follow(store, 0);
 	return status;
 }
 

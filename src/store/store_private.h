@@ -322,11 +322,13 @@ struct ary_store {
 	_Atomic uint64_t latest_ms; /* the latest time of any record, or of a key that the server
 				     * made */
 	/* Of a store that is shared: */
-	_Atomic bool follows;	      /* another machine leads, or none */
-	_Atomic uint64_t told_ms;     /* the leader's time; values expire by it */
-	_Atomic uint64_t offset_ms;   /* see ary_tail_set_clock; 0: not set */
-	_Atomic uint64_t term_seq;    /* of the last Term record; merges keep it */
-	_Atomic uint64_t members_seq; /* of the last Members record; merges keep it */
+	_Atomic bool follows;		 /* another machine leads, or none */
+	_Atomic uint64_t told_ms;	 /* the leader's time; values expire by it */
+	_Atomic uint64_t told_offset_ms; /* that time less the monotonic clock; 0: not told yet */
+	uint64_t opened_offset_ms;	 /* the same for the wall clock at the open */
+	_Atomic uint64_t offset_ms;	 /* see ary_tail_set_clock; 0: not set */
+	_Atomic uint64_t term_seq;	 /* of the last Term record; merges keep it */
+	_Atomic uint64_t members_seq;	 /* of the last Members record; merges keep it */
 
 	_Atomic bool has_places;     /* it has format version 3 or 4, because it had a place */
 	_Atomic bool has_snapshot;   /* SNAPSHOT may exist */

@@ -391,6 +391,10 @@ enum ary_status ary_tail_cut(struct ary_store *store, uint64_t seq, struct ary_e
 void ary_tail_note_time(struct ary_store *store, uint64_t time_ms)
 {
 	uint64_t told_ms = atomic_load(&store->told_ms);
+	/* Both clocks leave out parts of a millisecond, which must not put this one ahead. */
+	uint64_t offset_ms = time_ms - ary_monotonic_ms(store->options.env) - 1;
+	/* The latest message counts, not the highest offset, so that no drift adds up. */
+	atomic_store(&store->told_offset_ms, offset_ms != 0 ? offset_ms : UINT64_MAX);
 	while (time_ms > told_ms &&
 	       !atomic_compare_exchange_weak(&store->told_ms, &told_ms, time_ms))
 		;
@@ -401,15 +405,16 @@ void ary_tail_follow(struct ary_store *store, uint64_t time_ms)
 	/* Messages can be late, but not by so much. So the leader's clock was ahead before, and is
 	 * right now. If this machine stayed ahead, later values would expire too early. */
 	static const uint64_t LATE_MS_MAX = 10000;
-	if (time_ms + LATE_MS_MAX < atomic_load(&store->told_ms))
+	if (time_ms != 0 && time_ms + LATE_MS_MAX < atomic_load(&store->told_ms))
 		atomic_store(&store->told_ms, time_ms);
-	ary_tail_note_time(store, time_ms);
+	if (time_ms != 0)
+		ary_tail_note_time(store, time_ms);
 	atomic_store(&store->follows, true);
 }
 
 uint64_t ary_tail_now_ms(struct ary_store *store)
 {
-	return ary_clock_now_ms(store);
+	return ary_clock_is_guessed(store) ? atomic_load(&store->last_ms) : ary_clock_now_ms(store);
 }
 
 void ary_tail_set_clock(struct ary_store *store, uint64_t offset_ms)

@@ -60,11 +60,11 @@ ARY_MUST_CHECK enum ary_status ary_tail_commit(struct ary_store *store, uint64_t
 /* The leader's time is TIME_MS, or was. Threads: any. */
 void ary_tail_note_time(struct ary_store *store, uint64_t time_ms);
 
-/* Another machine leads, and its time is TIME_MS. Values expire by that time from now on. Threads:
- * any. */
+/* Another machine leads, and its time is TIME_MS. Values expire by that time from now on. 0: the
+ * time is not known. Threads: any. */
 void ary_tail_follow(struct ary_store *store, uint64_t time_ms);
 
-/* The store's time, by which values expire. Threads: any. */
+/* The store's time, by which values expire, for other nodes: never a guess. Threads: any. */
 uint64_t ary_tail_now_ms(struct ary_store *store);
 
 /* Whether the disk has room for BYTES of another machine's records. A full disk takes removals, so

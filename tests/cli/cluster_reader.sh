@@ -37,6 +37,8 @@ expect 3 cluster lead "$host:7072" --server "$url1" --timeout-ms 20000
 complained 'is a copy, which never leads'
 
 # Alone, it answers what it has, and nothing else.
+check "a value with a TTL" ask 201 -X PUT -d 1 "$url2/keys/session?ttl=2"
+check "the replica catches up" ask 200 "$url2/keys/a"
 stop KILL 1
 check "a stale read" ask 200 "$url2/keys/a?consistency=stale"
 check "has the value" has body '^2$'
@@ -45,7 +47,12 @@ is_cut_off() {
 }
 check "it is not ready" wait_for is_cut_off
 check "it takes no writes" ask 503 -X PUT -d 3 "$url2/keys/a"
-check "the metrics say it, too" ask 200 "$url2/metrics"
+check "the value expires" wait_for ask 404 "$url2/keys/session?consistency=stale"
+check "a count" ask 200 "$url2/keys?prefix=session&count&consistency=stale"
+check "leaves it out" has body '{"count":0}'
+check "a backup" ask 200 "$url2/changes?prefix=session&consistency=stale"
+check "too" [ "$(grep -c '"cmd":"Set"' "$work/body")" -eq 0 ]
+check "the metrics know no leader" ask 200 "$url2/metrics"
 check "for alerts" has body '^aryavarth_cluster_has_leader 0$' '^aryavarth_ready 0$'
 peers=$host:7071
 start 1
