@@ -263,6 +263,22 @@ void ary_expiry_remove(struct ary_expiry *expiry, uint64_t seq)
 	free(ending);
 }
 
+void ary_expiry_rebase(struct ary_expiry *expiry, uint64_t seq, struct ary_moment now)
+{
+	ary_mutex_lock(&expiry->lock);
+	for (size_t place = 0; place < heap_count(expiry); place++) {
+		struct ary_ending *ending = heap_of(expiry, ARY_CLOCK_STEADY)[place];
+		uint64_t end_ms =
+			ary_max_u64(ending->end.ms[ARY_CLOCK_STORE], now.ms[ARY_CLOCK_STORE]);
+		if (ending->seq <= seq)
+			ending->end.ms[ARY_CLOCK_STEADY] = now.ms[ARY_CLOCK_STEADY] +
+							   (end_ms - now.ms[ARY_CLOCK_STORE]);
+		/* The entries before it are a heap again. */
+		rise(expiry, ARY_CLOCK_STEADY, place, ending);
+	}
+	ary_mutex_unlock(&expiry->lock);
+}
+
 /* Whether MOMENT has come, by any clock. */
 static bool has_come(struct ary_moment moment, struct ary_moment now)
 {

@@ -79,6 +79,10 @@ void ary_expiry_add(struct ary_expiry *expiry, struct ary_ending *ending, uint64
 /* Removes the entry of the value with SEQ, which must exist: its key has another value, or none. */
 void ary_expiry_remove(struct ary_expiry *expiry, uint64_t seq);
 
+/* Derives the ends by the monotonic clock anew, of all values up to SEQ, from the two clocks of
+ * NOW. It looks at each entry. */
+void ary_expiry_rebase(struct ary_expiry *expiry, uint64_t seq, struct ary_moment now);
+
 /* The state of a value that has an expiry time. */
 enum ary_end {
 	ARY_END_AHEAD, /* it has not expired yet */

@@ -275,6 +275,7 @@ static enum ary_status join_order(struct ary_store *store, struct ary_error *err
 		status = ary_tail_found(store, store->options.members, err);
 	store->opened_offset_ms = ary_wall_ms(store->options.env) -
 				  ary_monotonic_ms(store->options.env);
+	store->committer.tail.loaded_seq = store->committer.seq_stored;
 	ary_tail_follow(store, 0);
 	return status;
 }

@@ -442,10 +442,19 @@ bool ary_tail_can_write(struct ary_store *store)
 
 void ary_tail_lead(struct ary_store *store)
 {
+	struct ary_tail *tail = &store->committer.tail;
 	if (!atomic_load(&store->follows))
 		return;
 	/* From here on this goes as after a clock that was set back. */
 	ary_clock_note_last(store, ary_max_u64(atomic_load(&store->last_ms),
 					       atomic_load(&store->told_ms)));
+	/* The open has derived these ends from a wall clock that may have been wrong. */
+	uint64_t now_ms = ary_clock_is_guessed(store) ? ary_clock_own_ms(store)
+						      : ary_clock_now_ms(store);
+	if (tail->loaded_seq > 0)
+		ary_expiry_rebase(&store->expiry, tail->loaded_seq,
+				  (struct ary_moment){
+					  {now_ms, ary_monotonic_ms(store->options.env) + 1}});
+	tail->loaded_seq = 0;
 	atomic_store(&store->follows, false);
 }

@@ -125,3 +125,16 @@ TEST(wrong_clock_at_a_restart_expires_nothing_for_good)
 	ary_tail_follow(follower.test.store, start_ms);
 	assert_int_equal(store_test_count(&follower.test, 10), 2);
 }
+
+TEST(clock_that_was_wrong_at_the_start_shortens_no_ttl_of_a_leader)
+{
+	restart_at(start_ms + 5 * HOUR_MS);
+	fault_env_set_wall_ms(follower.test.faults, start_ms);
+	ary_tail_follow(follower.test.store, start_ms);
+	machine_lead(&follower, 3);
+	assert_int_equal(store_test_count(&follower.test, 10), 2);
+	/* The wall clock stands still, so only the monotonic one can end the value. */
+	pass_hours(2);
+	store_test_expect(&follower.test, "short", NULL);
+	store_test_expect(&follower.test, "long", "long");
+}
