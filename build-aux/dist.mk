@@ -151,6 +151,7 @@ test_files = \
 	tests/cli/by.sh \
 	tests/cli/bytes.sh \
 	tests/cli/cluster.sh \
+	tests/cli/cluster_check.sh \
 	tests/cli/cluster_clocks.sh \
 	tests/cli/cluster_copy.sh \
 	tests/cli/cluster_faults.sh \
@@ -161,6 +162,7 @@ test_files = \
 	tests/cli/cluster_locks.sh \
 	tests/cli/cluster_notices.sh \
 	tests/cli/cluster_places.sh \
+	tests/cli/cluster_purge.sh \
 	tests/cli/cluster_reader.sh \
 	tests/cli/cluster_slow.sh \
 	tests/cli/cluster_slow_clients.sh \

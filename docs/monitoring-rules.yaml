@@ -71,6 +71,14 @@ groups:
           description: >-
             Most machines of the cluster must be there and reach each other. Until then nothing can
             be written. GET /cluster shows who is missing.
+      - alert: AryavarthMemberFailing
+        expr: aryavarth_cluster_members_failing > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A node does not replicate, as {{ $labels.instance }} sees it
+          description: Another failure may cost the quorum. Run `aryavarth cluster --check`.
       - alert: AryavarthElections
         expr: increase(aryavarth_cluster_leader_changes_total[10m]) > 5
         labels:

@@ -4912,6 +4912,8 @@ components:
                     seq: 120
                     lag: 0
                     disk_full: false
+                    data_lost: false
+                    lagging: false
                     version: 0.2.0
                     clock_ahead_ms: 0
                   - address: 'b.example:7070'
@@ -4920,6 +4922,8 @@ components:
                     seq: 120
                     lag: 0
                     disk_full: false
+                    data_lost: false
+                    lagging: false
                     version: 0.2.0
                     clock_ahead_ms: 0
                   - address: 'c.example:7070'
@@ -4928,6 +4932,8 @@ components:
                     seq: 97
                     lag: 23
                     disk_full: false
+                    data_lost: false
+                    lagging: false
                     version: 0.1.0
                     clock_ahead_ms: null
     Whoami:
@@ -7176,7 +7182,7 @@ components:
             $ref: '#/components/schemas/Member'
     Member:
       type: object
-      required: [address, role, connected, seq, lag, disk_full, version, clock_ahead_ms]
+      required: [address, role, connected, seq, lag, disk_full, data_lost, lagging, version, clock_ahead_ms]
       additionalProperties: false
       properties:
         address:
@@ -7204,6 +7210,14 @@ components:
         disk_full:
           type: boolean
           description: Whether its disk has no room for records, as the leader knows it.
+        data_lost:
+          type: boolean
+          description: Whether the node at this address has lost the member's data. It does not count until it is replaced.
+        lagging:
+          type: boolean
+          description: |
+            Whether it has not answered the leader, or has lacked committed records, for two election timeouts and at least
+            two seconds.
         version:
           type: [string, 'null']
           description: The version of its program. `null` if the machine has not said it.

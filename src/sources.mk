@@ -214,6 +214,8 @@ store_sources = \
 	%D%/store/places_steps.c \
 	%D%/store/plan.c \
 	%D%/store/plan.h \
+	%D%/store/purge.c \
+	%D%/store/purge.h \
 	%D%/store/read.c \
 	%D%/store/recover.c \
 	%D%/store/recover.h \
@@ -292,6 +294,8 @@ replica_sources = \
 	%D%/replica/peer_out.h \
 	%D%/replica/peers.c \
 	%D%/replica/peers.h \
+	%D%/replica/raft_leader.c \
+	%D%/replica/raft_leader.h \
 	%D%/replica/raft_memory.c \
 	%D%/replica/raft_memory.h \
 	%D%/replica/raft_message.c \

@@ -122,6 +122,7 @@ shell_tests = \
 	%D%/cli/by.sh \
 	%D%/cli/bytes.sh \
 	%D%/cli/cluster.sh \
+	%D%/cli/cluster_check.sh \
 	%D%/cli/cluster_clocks.sh \
 	%D%/cli/cluster_copy.sh \
 	%D%/cli/cluster_faults.sh \
@@ -132,6 +133,7 @@ shell_tests = \
 	%D%/cli/cluster_locks.sh \
 	%D%/cli/cluster_notices.sh \
 	%D%/cli/cluster_places.sh \
+	%D%/cli/cluster_purge.sh \
 	%D%/cli/cluster_reader.sh \
 	%D%/cli/cluster_slow.sh \
 	%D%/cli/cluster_slow_clients.sh \
@@ -1201,6 +1203,11 @@ tests_store_preallocate_test_CPPFLAGS = $(test_cppflags)
 tests_store_preallocate_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_store_preallocate_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
+check_PROGRAMS += %D%/store/purge_test
+tests_store_purge_test_CPPFLAGS = $(test_cppflags)
+tests_store_purge_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_purge_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
 check_PROGRAMS += %D%/store/recover_test
 tests_store_recover_test_CPPFLAGS = $(test_cppflags)
 tests_store_recover_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -1260,6 +1267,11 @@ check_PROGRAMS += %D%/store/shared_crash_test
 tests_store_shared_crash_test_CPPFLAGS = $(test_cppflags)
 tests_store_shared_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_store_shared_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/store/shared_expiry_test
+tests_store_shared_expiry_test_CPPFLAGS = $(test_cppflags)
+tests_store_shared_expiry_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_store_shared_expiry_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
 check_PROGRAMS += %D%/store/shared_fault_test
 tests_store_shared_fault_test_CPPFLAGS = $(test_cppflags)

@@ -63,6 +63,8 @@ static json_t *describe(const struct ary_cluster_state *state, size_t place)
 		     member->seq > 0 ? json_integer((json_int_t)member->seq) : json_null());
 	ary_json_set(&root, "lag", lag >= 0 ? json_integer(lag) : json_null());
 	ary_json_set(&root, "disk_full", json_boolean(member->is_full));
+	ary_json_set(&root, "data_lost", json_boolean(member->has_lost_data));
+	ary_json_set(&root, "lagging", json_boolean(member->is_lagging));
 	ary_json_set(&root, "version",
 		     *member->version != '\0' ? json_string(member->version) : json_null());
 	ary_json_set(&root, "clock_ahead_ms",
@@ -206,6 +208,8 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 		.has_clock = json_is_integer(json_object_get(object, "clock_ahead_ms")),
 		.ahead_ms = json_integer_value(json_object_get(object, "clock_ahead_ms")),
 		.is_full = json_is_true(json_object_get(object, "disk_full")),
+		.has_lost_data = json_is_true(json_object_get(object, "data_lost")),
+		.is_lagging = json_is_true(json_object_get(object, "lagging")),
 	};
 	const char *version = json_string_value(json_object_get(object, "version"));
 	if (version != NULL && strlen(version) < sizeof(member->version))

@@ -144,10 +144,15 @@ static void add_cluster(struct report *report, struct ary_cluster *cluster)
 {
 	struct ary_cluster_state state;
 	uint64_t connected = 0;
+	uint64_t failing = 0;
 
 	ary_cluster_describe(cluster, &state);
-	for (size_t place = 0; place < state.count; place++)
-		connected += place != state.self && state.members[place].is_connected;
+	for (size_t place = 0; place < state.count; place++) {
+		const struct ary_cluster_member *member = &state.members[place];
+
+		connected += place != state.self && member->is_connected;
+		failing += !member->is_connected || member->has_lost_data || member->is_lagging;
+	}
 	add(report, "aryavarth_cluster_has_leader", "gauge", "1: a machine leads.",
 	    state.leader != SIZE_MAX);
 	add(report, "aryavarth_cluster_is_leader", "gauge", "1: this machine leads.",
@@ -158,6 +163,8 @@ static void add_cluster(struct report *report, struct ary_cluster *cluster)
 	add(report, "aryavarth_cluster_peers", "gauge", "The other machines.", state.count - 1);
 	add(report, "aryavarth_cluster_peers_connected", "gauge",
 	    "Other machines that this one is connected to.", connected);
+	add(report, "aryavarth_cluster_members_failing", "gauge",
+	    "Members that are not connected, have lost their data, or lag.", failing);
 	add(report, "aryavarth_cluster_forwarded_writes_total", "counter",
 	    "Writes that this machine has sent to the leader.", state.forwarded);
 	begin(report, "aryavarth_cluster_lag_seconds", "gauge",

@@ -96,17 +96,19 @@ static void print_table(const struct ary_cluster_state *state)
 	}
 }
 
-/* Says whose disks are full, and what follows from that. */
-static void tell_full_disks(const struct ary_cluster_state *state)
+/* Says whose disks are full, and what follows from that. Returns whether any is. */
+static bool tell_full_disks(const struct ary_cluster_state *state)
 {
 	size_t voters = 0;
 	size_t full = 0;
+	bool is_any = false;
 
 	for (size_t place = 0; place < state->count; place++) {
 		const struct ary_cluster_member *member = &state->members[place];
 
 		voters += member->is_voter;
 		full += member->is_voter && member->is_full;
+		is_any = is_any || member->is_full;
 		if (member->is_full)
 			ary_complain(ARY_EXIT_OK, "the disk of %s is full%s", member->address,
 				     place != state->leader
@@ -115,6 +117,53 @@ static void tell_full_disks(const struct ary_cluster_state *state)
 	}
 	if (full > 0 && 2 * full >= voters)
 		ary_complain(ARY_EXIT_OK, "too few disks have room, so nothing can be written");
+	return is_any;
+}
+
+/* Says what is wrong with the member at PLACE, apart from a full disk, and returns whether anything
+ * is. Without IS_CHECK it leaves out what the table shows. */
+static bool tell_member(const struct ary_cluster_state *state, size_t place, bool is_check)
+{
+	const struct ary_cluster_member *member = &state->members[place];
+	const char *address = member->address;
+	const char *trouble = NULL;
+
+	if (member->has_lost_data) {
+		ary_complain(ARY_EXIT_OK,
+			     "%s has lost its data and does not count; run 'aryavarth cluster "
+			     "replace %s %s'",
+			     address, address, address);
+		return true;
+	}
+	if (!member->is_connected)
+		trouble = is_check ? "is not connected" : NULL;
+	else if (member->is_lagging)
+		trouble = "does not keep up with the leader; see its log messages";
+	else if (is_check && !member->is_voter && !member->is_copy)
+		trouble = "is still joining";
+	else if (is_check && ary_answer_clock_is_off(member))
+		trouble = "has a clock that differs from that of the node that has answered";
+	if (trouble != NULL)
+		ary_complain(ARY_EXIT_OK, "%s %s", address, trouble);
+	return trouble != NULL;
+}
+
+/* Says what is wrong with the cluster, and returns whether anything is. */
+static bool tell_troubles(const struct ary_cluster_state *state, bool is_check)
+{
+	bool has_trouble = false;
+
+	if (state->is_removed) {
+		ary_complain(ARY_EXIT_OK, "%s was removed from the cluster; ask another machine",
+			     state->members[state->self].address);
+		return true;
+	}
+	for (size_t place = 0; place < state->count; place++)
+		has_trouble = tell_member(state, place, is_check) || has_trouble;
+	if (state->leader != SIZE_MAX)
+		return tell_full_disks(state) || has_trouble;
+	ary_complain(ARY_EXIT_OK, "no machine leads, so nothing can be written");
+	return true;
 }
 
 static enum ary_exit show(const struct ary_config *config, struct ary_bytes body)
@@ -124,18 +173,14 @@ static enum ary_exit show(const struct ary_config *config, struct ary_bytes body
 
 	if (ary_answer_cluster(body, &state, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	if (config->cluster_json) {
+	if (config->cluster_json)
 		ary_console_write(body);
-		return ARY_EXIT_OK;
-	}
-	print_table(&state);
-	if (state.is_removed)
-		return ary_complain(ARY_EXIT_OK,
-				    "%s was removed from the cluster; ask another machine",
-				    state.members[state.self].address);
-	if (state.leader == SIZE_MAX)
-		return ary_complain(ARY_EXIT_OK, "no machine leads, so nothing can be written");
-	tell_full_disks(&state);
+	else
+		print_table(&state);
+	if (config->cluster_check)
+		return tell_troubles(&state, true) ? ARY_EXIT_MISS : ARY_EXIT_OK;
+	if (!config->cluster_json)
+		(void)tell_troubles(&state, false);
 	return ARY_EXIT_OK;
 }
 
@@ -227,8 +272,14 @@ enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 
 	if (config->cluster_copy && (word == NULL || strcmp(word, "add") != 0))
 		return ary_complain(ARY_EXIT_USAGE, "--copy belongs to 'cluster add ADDRESS'");
-	if (word == NULL)
-		return ask(config, ARY_GET, "/cluster");
+	if (config->cluster_check && word != NULL)
+		return ary_complain(ARY_EXIT_USAGE, "--check takes no change; run it afterwards");
+	if (word == NULL) {
+		enum ary_exit code = ask(config, ARY_GET, "/cluster");
+
+		/* A node that does not answer is not healthy. */
+		return config->cluster_check && code == ARY_EXIT_STORE ? ARY_EXIT_MISS : code;
+	}
 	if (strcmp(word, "recover") == 0)
 		return recover(config);
 	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {

@@ -162,6 +162,7 @@ static const struct ary_command commands[] = {
 	    "If most machines are lost for good, 'recover DIR' prepares the directory of a "
 	    "remaining one to start a new cluster.",
 	  .examples = "aryavarth cluster --server 127.0.0.1:8080\n"
+		      "aryavarth cluster --check >/dev/null || echo 'not healthy'\n"
 		      "aryavarth cluster --json | jq -r .leader\n",
 	  .if_too_many = "Type --server before the address of a server" },
 	{ .name = "cluster-key", .bit = ARY_FOR_CLUSTER_KEY, .arguments = "",

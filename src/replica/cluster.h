@@ -80,7 +80,9 @@ struct ary_cluster_member {
 	bool is_voter; /* false: it has joined, and is still catching up, or it is a copy */
 	bool is_copy;  /* it never votes */
 	bool is_connected;
-	bool is_full;			 /* its disk takes no records */
+	bool is_full;	    /* its disk takes no records */
+	bool has_lost_data; /* the node at its address is not this member any more */
+	bool is_lagging;    /* it has not answered the leader, or not caught up, for some time */
 	char version[ARY_VERSION_BYTES]; /* of its program; empty: unknown */
 	bool knows_places;		 /* it has said that its program does */
 	bool has_clock;			 /* the next one is known */

@@ -46,6 +46,7 @@ struct ary_view {
 	int voter_count;		   /* with those that have no place */
 	uint32_t full;			   /* whose disks take no records; a machine that follows
 					    * only knows it of itself */
+	uint32_t lagging;		   /* who does not keep up, if this node leads */
 	int able_count;			   /* voters that could store a record now, if this machine
 					    * leads */
 };
@@ -56,6 +57,7 @@ struct ary_progress {
 	uint64_t ids[ARY_MEMBERS_MAX];	/* of the members */
 	uint64_t seqs[ARY_MEMBERS_MAX]; /* of each; 0: unknown */
 	bool are_full[ARY_MEMBERS_MAX]; /* their disks */
+	bool are_lagging[ARY_MEMBERS_MAX];
 	enum ary_obstacle obstacle;
 	uint64_t goal_seq; /* the leader had so much at `goal_ms` */
 	uint64_t goal_ms;
@@ -87,6 +89,12 @@ struct ary_sending {
 struct ary_answer {
 	uint64_t heard_ms;
 	bool is_full; /* its disk takes no records */
+};
+
+/* A follower keeps up as long as it reaches one goal after the other in time. */
+struct ary_goal {
+	uint64_t seq; /* that was committed at `set_ms` */
+	uint64_t set_ms;
 };
 
 struct ary_cluster {
@@ -139,6 +147,7 @@ struct ary_cluster {
 	struct ary_tail_reader readers[ARY_PLACES_MAX];
 	struct ary_sending sending[ARY_PLACES_MAX]; /* also by place */
 	struct ary_answer answers[ARY_PLACES_MAX];  /* too */
+	struct ary_goal goals[ARY_PLACES_MAX];	    /* too */
 	struct ary_order_group group;		    /* in progress; `last` 0: none */
 	uint64_t group_first;
 	uint64_t group_term;

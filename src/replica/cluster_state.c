@@ -14,6 +14,10 @@ enum {
 	CONFIRM_MS_MAX = 2000,
 };
 
+/* In the place of an id: the next number is the id of a member that lags. No member has this id, so
+ * older programs ignore the pair. */
+static const uint64_t LAGGING_TAG = UINT64_MAX;
+
 /* What is in the way of writes, if this machine leads. STORE: open. */
 static enum ary_obstacle find_obstacle(struct ary_cluster *cluster, struct ary_store *store,
 				       uint64_t now_ms)
@@ -29,8 +33,8 @@ static enum ary_obstacle find_obstacle(struct ary_cluster *cluster, struct ary_s
 								     : ARY_OBSTACLE_NONE;
 }
 
-/* Appends what is in the way of writes, and then whose disks are full. Older programs take that for
- * another progress of these machines, and ignore it. */
+/* Appends what is in the way of writes, and then whose disks are full and who lags. Older programs
+ * take that for another progress of these machines, and ignore it. */
 static bool put_obstacle(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
 			 struct ary_buf *frame)
 {
@@ -44,6 +48,9 @@ static bool put_obstacle(struct ary_cluster *cluster, const struct ary_view *vie
 		if ((view->full >> place & 1) != 0 && place != cluster->options.peers.self)
 			fits = ary_wire_put_number(frame, view->ids[place]) &&
 			       ary_wire_put_number(frame, 0);
+		if (fits && (view->lagging >> place & 1) != 0)
+			fits = ary_wire_put_number(frame, LAGGING_TAG) &&
+			       ary_wire_put_number(frame, view->ids[place]);
 	}
 	return fits;
 }
@@ -99,11 +106,13 @@ static bool read_progress(struct ary_bytes body, struct ary_progress *out)
 	while (wire.rest.size > 0 && !wire.is_bad) {
 		uint64_t id = ary_wire_number(&wire);
 		uint64_t number = ary_wire_number(&wire);
-		size_t known = find_member(out, id);
+		size_t known = find_member(out, id == LAGGING_TAG ? number : id);
 
 		if (id == 0) {
 			out->obstacle = (enum ary_obstacle)number;
 			has_obstacle = true;
+		} else if (id == LAGGING_TAG && known < ARY_MEMBERS_MAX) {
+			out->are_lagging[known] = true;
 		} else if (has_obstacle && known < ARY_MEMBERS_MAX) {
 			out->are_full[known] = true;
 		} else if (!has_obstacle && count < ARY_MEMBERS_MAX) {
@@ -132,6 +141,7 @@ bool ary_cluster_take_progress(struct ary_cluster *cluster, size_t from, struct 
 	memcpy(progress->ids, told.ids, sizeof(told.ids));
 	memcpy(progress->seqs, told.seqs, sizeof(told.seqs));
 	memcpy(progress->are_full, told.are_full, sizeof(told.are_full));
+	memcpy(progress->are_lagging, told.are_lagging, sizeof(told.are_lagging));
 	progress->obstacle = told.obstacle;
 	/* Until it has reached the goal, this machine keeps it, so that the time counts. */
 	if (seq >= progress->goal_seq) {
@@ -154,13 +164,31 @@ static void add_progress_locked(const struct ary_cluster *cluster, size_t place,
 	out->is_full = (view->full >> place & 1) != 0;
 	if (view->leads) {
 		out->seq = view->progress[place];
+		out->is_lagging = (view->lagging >> place & 1) != 0;
 	} else if (told < ARY_MEMBERS_MAX) {
 		out->seq = progress->seqs[told];
+		out->is_lagging = progress->are_lagging[told] && view->leader != 0;
 		if (place != cluster->options.peers.self)
 			out->is_full = progress->are_full[told] ||
 				       (view->ids[place] == view->leader &&
 					progress->obstacle == ARY_OBSTACLE_LEADER_FULL);
 	}
+}
+
+/* Whether the node at PLACE has another id than the member there. It draws a new one if its
+ * directory is empty, or if it may have lost records that it had confirmed. */
+static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t place)
+	ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_greeting *greeting = &cluster->greetings[place];
+	uint64_t id = cluster->view.ids[place];
+
+	if (place != cluster->options.peers.self)
+		return id != 0 && greeting->is_known && id != greeting->id;
+	/* Without a store, this node knows only from the others whom they expect here. */
+	for (size_t other = 0; id == 0 && other < ARY_PLACES_MAX; other++)
+		id = cluster->greetings[other].known_as;
+	return id != 0 && id != cluster->node.id;
 }
 
 /* Adds the machine at PLACE to OUT. */
@@ -173,7 +201,10 @@ static void add_member_locked(struct ary_cluster *cluster, size_t place,
 
 	member->is_voter = (view->voters >> place & 1) != 0;
 	member->is_copy = (view->copies >> place & 1) != 0;
-	add_progress_locked(cluster, place, member);
+	member->has_lost_data = has_lost_data_locked(cluster, place);
+	/* What the leader remembers of such a member is not true any more. */
+	if (!member->has_lost_data)
+		add_progress_locked(cluster, place, member);
 	snprintf(member->version, sizeof(member->version), "%s",
 		 place == cluster->options.peers.self ? cluster->options.version
 						      : cluster->greetings[place].version);

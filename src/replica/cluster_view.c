@@ -29,12 +29,32 @@ enum {
 	SILENT_MS_MIN = 2000,
 };
 
+static uint64_t silent_ms_max(const struct ary_cluster *cluster)
+{
+	return ary_max_u64(SILENT_ELECTIONS * cluster->options.election_ms, SILENT_MS_MIN);
+}
+
+/* Notes whether the member at PLACE answers, and gets the committed records in time. Under load it
+ * always lacks some, so their number says little. */
+static void look_at_pace(struct ary_cluster *cluster, size_t place, struct ary_view *view)
+{
+	struct ary_goal *goal = &cluster->goals[place];
+	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
+	bool is_watched = view->leads && cluster->view.leads &&
+			  place != cluster->options.peers.self &&
+			  cluster->view.ids[place] == view->ids[place];
+
+	if (!is_watched || (cluster->answers[place].heard_ms >= goal->set_ms &&
+			    view->progress[place] >= goal->seq))
+		*goal = (struct ary_goal){.seq = view->committed, .set_ms = now_ms};
+	view->lagging |= (uint32_t)(now_ms - goal->set_ms > silent_ms_max(cluster)) << place;
+}
+
 /* Notes whether the disk of the member at PLACE has room, and whether it could store a record. */
 static void look_at_disk(struct ary_cluster *cluster, size_t place, struct ary_view *view)
 {
 	const struct ary_answer *answer = &cluster->answers[place];
-	uint64_t silent_ms =
-		ary_max_u64(SILENT_ELECTIONS * cluster->options.election_ms, SILENT_MS_MIN);
+	uint64_t silent_ms = silent_ms_max(cluster);
 	bool is_self = place == cluster->options.peers.self;
 	bool is_full = is_self ? !ary_tail_can_write(atomic_load(&cluster->store))
 			       : view->leads && answer->is_full;
@@ -74,6 +94,7 @@ static void fill_members(struct ary_cluster *cluster, struct ary_view *view)
 			view->voters |= UINT32_C(1) << place;
 		view->copies |= (uint32_t)(member->role == ARY_MEMBER_COPY) << place;
 		look_at_disk(cluster, place, view);
+		look_at_pace(cluster, place, view);
 	}
 }
 

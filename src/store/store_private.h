@@ -84,9 +84,8 @@ struct ary_tail {
 				     * due_next */
 	struct ary_buf dropped;	    /* seqs of uploads whose Drop records are still to be written */
 	size_t dropped_in_group; /* so many bytes of it have their records in the present group */
-	uint64_t
-		loaded_seq; /* the last one that the open applied; 0: this node has led since */
-	bool wants_seal;    /* the active log counts as full, for a full compaction */
+	uint64_t loaded_seq; /* the last one that the open applied; 0: this node has led since */
+	bool wants_seal;     /* the active log counts as full, for a full compaction */
 };
 
 /* When the current group, or else the last one, was begun, written and synced. 0: it was not. */

@@ -85,6 +85,8 @@ ask 200 "$lead_url/metrics"
 has body "^aryavarth_cluster_clock_ahead_seconds{member=\"$host:707$wrong\"} 1[78]"
 expect 0 cluster --server "$lead_url"
 check "the table has a column for it" grep -q "^$host:707$wrong .* +1[78][0-9.]*$" "$work/out"
+expect 1 cluster --check --server "$lead_url"
+complained "$host:707$wrong has a clock that differs"
 expect 3 cluster lead "$host:707$wrong" --server "$lead_url" --timeout-ms 20000
 complained 'differs by more than a minute'
 ask 200 "$lead_url/keys/lock"

@@ -36,6 +36,7 @@ check "none is ready, although nobody has written yet" \
 expect 0 cluster --server "$lead_url"
 complained "the disk of .*707$follower is full"
 complained 'nothing can be written'
+expect 1 cluster --check --server "$lead_url"
 check "a write gets an answer" ask 500 -m 30 -X PUT --data-binary 2 "$lead_url/keys/two"
 check "it says that the outcome is unknown" grep -q outcome-unknown "$work/body"
 check "a machine says that its disk is full" grep -q event=disk_full "$work/log$follower"

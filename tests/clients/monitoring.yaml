@@ -21,6 +21,8 @@ tests:
       - {series: 'aryavarth_sync_duration_seconds_bucket{instance="well", le="+Inf"}', values: '0+100x60'}
       - {series: 'aryavarth_cluster_has_leader{instance="alone"}', values: '0x60'}
       - {series: 'aryavarth_cluster_has_leader{instance="well"}', values: '1x60'}
+      - {series: 'aryavarth_cluster_members_failing{instance="degraded"}', values: '1x60'}
+      - {series: 'aryavarth_cluster_members_failing{instance="well"}', values: '0x60'}
       - {series: 'aryavarth_cluster_leader_changes_total{instance="shaky"}', values: '0+1x60'}
       - {series: 'aryavarth_cluster_leader_changes_total{instance="well"}', values: '1x60'}
       - {series: 'aryavarth_cluster_clock_ahead_seconds{instance="late", member="a"}', values: '-18000x60'}
@@ -36,6 +38,7 @@ tests:
           - {labels: '{alertname="AryavarthErrors", instance="failing"}', value: 1}
           - {labels: '{alertname="AryavarthSlowSyncs", instance="slow"}', value: 1}
           - {labels: '{alertname="AryavarthNoLeader", instance="alone"}', value: 1}
+          - {labels: '{alertname="AryavarthMemberFailing", instance="degraded"}', value: 1}
           - {labels: '{alertname="AryavarthElections", instance="shaky"}', value: 1}
           - {labels: '{alertname="AryavarthClock", instance="late"}', value: 1}
           - {labels: '{alertname="AryavarthHistoryDroppedEarly", instance="cramped"}', value: 1}
