@@ -10,7 +10,7 @@ cd "$work" || exit 1
 PATH=$(dirname "$aryavarth"):$PATH
 
 # A server that begins anew has the same address. No other test has its ports.
-host=127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
+host=$(own_host)
 address=$host:7080
 url=http://$address
 copy_url=http://$host:7081

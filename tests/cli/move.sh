@@ -9,8 +9,7 @@
 cd "$work" || exit 1
 unset http_proxy https_proxy
 
-# An address of its own for each run, so that no other test has the ports.
-host=127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
+host=$(own_host)
 a=http://$host:7081
 b=http://$host:7082
 pid1=

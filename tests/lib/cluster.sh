@@ -16,8 +16,7 @@ end_machines() {
 }
 trap end_machines EXIT
 
-# An address of its own for each run, so that no other test has the ports.
-host=127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
+host=$(own_host)
 peers=$host:7071,$host:7072,$host:7073
 
 # start N ARGUMENT...: starts machine N, whose directory is $work/storeN.

@@ -148,6 +148,11 @@ can_share() {
 	! "$aryavarth" serve --peers none 2>&1 | grep -q 'built without clusters'
 }
 
+# Prints a loopback address that is this run's own, so that no other test has its ports.
+own_host() {
+	echo "127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))"
+}
+
 # Bytes of the logs of store $1.
 log_bytes() {
 	cat "$1"/logs/*.log | wc -c

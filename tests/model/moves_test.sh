@@ -11,8 +11,7 @@ seed=${ARYAVARTH_SEED:-$$}
 . "$(dirname "$0")/../lib/shell.sh"
 
 command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77; }
-# An address of its own for each run, so that no other test has the ports.
-host=127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
+host=$(own_host)
 check "single machines keep their promises" \
 	python3 -B "$top/tests/model/moves.py" "$aryavarth" "$host" machines "$moves" "$seed"
 ! can_share || check "and so does a cluster" \
