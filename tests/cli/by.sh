@@ -65,11 +65,13 @@ expect 0 get --dir copy large
 check "whose checksums are right" cmp -s out large
 as carol "$server_url/changes?prefix=in/" >in
 check "for a prefix" grep -q '"by":"alice"' in
-as bob -m 2 -H 'Accept: text/event-stream' "$server_url/changes?after=0" >events 2>/dev/null
+as bob -N -H 'Accept: text/event-stream' "$server_url/changes?after=0" >events 2>/dev/null &
+check "the events are up to date" wait_for grep -q '"Mark"' events
 check "events" grep -q '"key":"b1"' events
 check "hide it, too" [ "$(grep -c '"by":' events)" -eq 0 ]
 stop_server TERM
 check "the server ends in order" [ "$status" -eq 0 ]
+wait
 
 # Without a token there is no name.
 expect 0 set --dir data put again

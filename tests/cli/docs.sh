@@ -73,8 +73,17 @@ localize() {
 		-e "s|$here:8080|$server_url|g" -e "s|$here:8081|$copy_url|g" \
 		-e "s|$here:8082|$second_url|g" -e "s|$here:8083|$third_url|g" \
 		-e "s|https://archive.s3.eu-west-1.amazonaws.com|$bucket_url|g" \
-		-e "s|/backup|$PWD/backup|g" -e 's/(sleep 1;/(sleep 4;/' \
-		-e 's/^sleep 3$/sleep 8/' "$1"
+		-e "s|/backup|$PWD/backup|g" \
+		-e 's/(sleep 1; aryavarth set/(wait_for is_watched; aryavarth set/' \
+		-e 's/^sleep 3$/wait_for knows_tokens/' "$1"
+}
+
+# Where a page sleeps, the test waits for the event that the page means.
+is_watched() {
+	command curl -s "$server_url/metrics" | grep -q '^aryavarth_watchers [1-9]'
+}
+knows_tokens() {
+	command curl -s -u "web:$(cat web.token)" "$server_url/whoami" | grep -q public/
 }
 
 # Prints what there is to run in file $1.

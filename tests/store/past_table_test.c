@@ -307,7 +307,8 @@ TEST(tables_change_no_answer)
 {
 	choices.state = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)choices.state);
-	for (unsigned i = 0; i < RUNS; i += one_in()) {
+	/* A short test goes on until chance has spoiled something. */
+	for (unsigned i = 0; i < RUNS || (spoiled == 0 && i < 50 * RUNS); i += one_in()) {
 		open_store();
 		/* Also before the compaction thread has found out which tables are spoiled. */
 		if (draw(2) == 0)
