@@ -47,6 +47,8 @@ enum ary_step ary_changes_check_post(struct ary_api *api, struct ary_call *call)
 	call->is_streamed = true;
 	if (step == ARY_STEP_GO_ON)
 		step = ary_form_refuse(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_places_check_move(call);
 	return step == ARY_STEP_GO_ON ? ary_durability_check(call) : step;
 }
 
@@ -320,6 +322,8 @@ enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *cal
 		step = ary_durability_check(call);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_conditions_refuse(call, "a removal of many keys takes no condition");
+	if (step == ARY_STEP_GO_ON)
+		step = ary_places_check_move(call);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_query_text(call, "prefix", &storage, &prefix);
 	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "prefix"))

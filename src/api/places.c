@@ -213,14 +213,19 @@ static bool knows_move(struct ary_store *store, uint64_t move)
 	return is_known;
 }
 
+enum ary_step ary_places_check_move(struct ary_call *call)
+{
+	/* The writes of a move pass the checks that keep a copy equal to its source. */
+	if (ary_query_has(call, "move") && !ary_access_has_all(call, ARY_RIGHT_WRITE))
+		return ary_problem_respond(call, ary_access_problem(call),
+					   "move needs the right write without a prefix");
+	return ARY_STEP_GO_ON;
+}
+
 enum ary_step ary_places_read_move(struct ary_api *api, struct ary_call *call, uint64_t *out)
 {
 	if (!ary_query_has(call, "move"))
 		return ARY_STEP_GO_ON;
-	/* These writes pass the checks that keep a copy equal to its source. */
-	if (!ary_access_has_all(call, ARY_RIGHT_WRITE))
-		return ary_problem_respond(call, ary_access_problem(call),
-					   "move needs the right write without a prefix");
 	enum ary_step step = ary_query_number(call, "move", 1, ARY_SEQ_MAX, out);
 	/* A machine that is behind the others would not find all keys that a Reset must remove. */
 	if (step == ARY_STEP_GO_ON && !knows_move(ary_api_store(api), *out))

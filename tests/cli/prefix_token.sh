@@ -127,6 +127,7 @@ ask 204 -u "$root" -X PUT "$url_f/places" \
 line='{"cmd":"Set","key":"ab/1","value":"v"}'
 ask 200 -u "$root" -d "$line" "$url_f/changes?move=$number"
 ask 403 -u "$app" -d "$line" "$url_f/changes?move=$number"
+ask 403 -u "$app" -d "[$line]" "$url_f/changes?move=$number"
 ask 403 -u "$app" -X DELETE "$url_f/keys?prefix=ab/&move=$number"
 
 # ---- Exports and undo ----
