@@ -1,0 +1,209 @@
+# SPDX-License-Identifier: MIT
+"""Real servers for the tests in this folder. Every reply is checked against the API description."""
+import hashlib
+import http.client
+import json
+import os
+import shutil
+import subprocess
+import time
+
+from description import Description
+from exchanges import Exchange
+
+TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+# Only a test that fails waits so long.
+PATIENCE_SECONDS = 120
+# The tokens. LIMITED may write the keys below PREFIX, which the key with the places begins with.
+ADMIN, LIMITED, PREFIX = "admin", "limited", "a"
+PLACES_KEY = "aryavarth:places"
+
+with open(os.path.join(TOP, "openapi", "aryavarth.json"), encoding="utf-8") as described:
+    DESCRIPTION = Description(json.load(described))
+
+
+def json_lines(changes):
+    return "".join(json.dumps(change) + "\n" for change in changes).encode()
+
+
+def log_line(**fields):
+    """A line as a backup has it, with its CRC-32C."""
+    text = json.dumps(fields, separators=(",", ":"))[:-1].encode()
+    crc = 0xFFFFFFFF
+    for byte in text:
+        crc ^= byte
+        for _ in range(8):
+            crc = (crc >> 1) ^ (0x82F63B78 * (crc & 1))
+    return text + b',"crc":"%08x"}\n' % (crc ^ 0xFFFFFFFF)
+
+
+def wait_for(what, is_done):
+    end = time.monotonic() + PATIENCE_SECONDS
+    while not is_done():
+        assert time.monotonic() < end, f"waited in vain until {what}"
+        time.sleep(0.005)
+
+
+class Reply(Exchange):
+    def json(self):
+        return json.loads(self.body)
+
+    def lines(self):
+        return [json.loads(line) for line in self.body.splitlines() if line]
+
+    def revision(self):
+        return int(self.field("ETag").strip('"'))
+
+    def outcome(self):
+        """The status, with the name of the problem if there is one."""
+        if self.body and self.field("Content-Type") == "application/problem+json":
+            return f"{self.status} {self.json()['type'].rpartition('/')[2]}"
+        return str(self.status)
+
+    def expect(self, *outcomes):
+        """Each of OUTCOMES is a status, or a text as outcome() returns it."""
+        assert self.status in outcomes or self.outcome() in outcomes, \
+            f"{self} gives {self.status} {self.body[:400]}, not {outcomes}"
+        return self
+
+
+class Site:
+    """The nodes of one test. They have the same tokens and clock, and ports at HOST."""
+
+    def __init__(self, program, host, folder):
+        self.program, self.host, self.folder = program, host, folder
+        self.nodes = []
+        self.port = 7000
+        self.env = dict(os.environ)
+        self.clock_offset = 0
+        self.tokens = self.save("tokens", "".join(
+            f"{name} {right} {hashlib.sha256(name.encode()).hexdigest()} {prefix}\n"
+            for name, right, prefix in ((ADMIN, "admin", ""), (LIMITED, "write", PREFIX))).encode())
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, error, trace):
+        for node in self.nodes:
+            if error is not None:
+                print(f"node {node.name} said:", *node.messages().splitlines()[-15:], sep="\n")
+            node.kill()
+
+    def save(self, name, content):
+        path = os.path.join(self.folder, name)
+        with open(path + ".new", "wb") as file:
+            file.write(content)
+        os.replace(path + ".new", path)
+        return path
+
+    def next_address(self):
+        self.port += 1
+        return f"{self.host}:{self.port}"
+
+    def node(self, name, *options):
+        self.nodes.append(Node(self, name, options))
+        return self.nodes[-1]
+
+    def control_clock(self):
+        """From here on, programs start with the clock of step_clock()."""
+        library = os.path.join(self.folder, "wrong_clock.so")
+        subprocess.run([*os.environ.get("CC", "cc").split(), "-shared", "-fPIC", "-o", library,
+                        os.path.join(TOP, "tests", "bench", "wrong_clock.c")], check=True)
+        self.env.update(LD_PRELOAD=library, WRONG_CLOCK_FILE=self.save("clock", b"0"),
+                        ASAN_OPTIONS="verify_asan_link_order=0")
+
+    def step_clock(self, seconds):
+        self.clock_offset += seconds
+        self.save("clock", b"%d" % self.clock_offset)
+
+    def now(self):
+        return time.time() + self.clock_offset
+
+    def run(self, *words):
+        """Runs a command of the program, which must succeed."""
+        done = subprocess.run([self.program, *words], env=self.env, stdin=subprocess.DEVNULL,
+                              capture_output=True, timeout=PATIENCE_SECONDS)
+        assert done.returncode == 0, f"aryavarth {' '.join(words)}: {done.stderr.decode()}"
+        return done
+
+
+class Node:
+    def __init__(self, site, name, options):
+        self.site, self.name, self.options = site, name, options
+        self.address = site.next_address()
+        self.admin_url = f"http://x:{ADMIN}@{self.address}"
+        self.dir = os.path.join(site.folder, name)
+        self.process = None
+
+    def start(self):
+        """Returns when the store is open."""
+        with open(self.dir + ".messages", "wb") as messages:
+            self.process = subprocess.Popen(
+                [self.site.program, "serve", "--dir", self.dir, "--listen", self.address,
+                 "--tokens", self.site.tokens, "--threads", "1", *self.options],
+                env=self.site.env, stdin=subprocess.DEVNULL, stderr=messages)
+        return self
+
+    def wait_for_event(self, event):
+        def has_come():
+            assert self.process.poll() is None, f"node {self.name} has ended"
+            return f"event={event} " in self.messages()
+
+        wait_for(f"{self.name} reports {event}", has_come)
+        return self
+
+    def serve(self):
+        return self.start().wait_for_event("serving")
+
+    def wait_until_ready(self):
+        wait_for(f"{self.name} is ready", lambda: self.ask("GET", "/readyz").status == 200)
+        return self
+
+    def messages(self):
+        with open(self.dir + ".messages", errors="replace") as file:
+            return file.read()
+
+    def kill(self):
+        if self.process is not None:
+            self.process.kill()
+            self.process.wait()
+
+    def stop(self):
+        self.process.terminate()
+        assert self.process.wait(PATIENCE_SECONDS) == 0, f"node {self.name} does not end well"
+
+    def lose_disk(self):
+        self.kill()
+        shutil.rmtree(self.dir)
+
+    def send(self, method, target, body=None, headers=None, token=ADMIN):
+        """Returns the connection. A list as BODY has the chunks of a chunked body."""
+        connection = http.client.HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
+        try:
+            connection.request(method, target, iter(body) if isinstance(body, list) else body,
+                               {"Authorization": "Bearer " + token, **(headers or {})})
+        except (BrokenPipeError, ConnectionResetError):
+            pass  # a refusal may come before all of the body is sent
+        return connection
+
+    def ask(self, method, target, body=None, headers=None, token=ADMIN):
+        return receive(self.send(method, target, body, headers, token), method, target, headers)
+
+    def revision(self):
+        return self.ask("GET", "/changes?after=now").expect(200).lines()[-1]["seq"]
+
+    def move(self, prefix, target):
+        self.site.run("move", prefix, "--server", self.admin_url, "--to", target.admin_url)
+
+
+def receive(connection, method, target, headers=None):
+    """Takes CONNECTION, and returns the reply to its request."""
+    try:
+        answer = connection.getresponse()
+        reply = Reply("together", method, target, list((headers or {}).items()), answer.status,
+                      answer.getheaders(), answer.read())
+    finally:
+        connection.close()
+    findings = DESCRIPTION.check(reply)
+    assert not findings, f"{reply}: {findings}"
+    return reply

@@ -1,0 +1,196 @@
+# SPDX-License-Identifier: MIT
+"""Promise: all features together do what the model says, in a random order of steps.
+
+    random_test.py PROGRAM HOST FOLDER SEED ROUNDS
+
+Each round begins with new stores, and has the next seed. This file has the steps that concern a
+whole store. Those of clients are in writes.py and neighbour.py."""
+import collections
+import datetime
+import json
+import random
+import sys
+import tempfile
+
+import writes
+from model import HOUR
+from neighbour import Neighbour
+from nodes import PREFIX, Site
+from world import KEYS, PREFIXES, World
+
+# REVISION is one of the store that owned PREFIX then, which had VALUES.
+Moment = collections.namedtuple("Moment", "prefix revision values")
+Backup = collections.namedtuple("Backup", "lines values")
+
+
+class Round:
+    def __init__(self, world):
+        self.world, self.site, self.random, self.model = (
+            world, world.site, world.random, world.model)
+        self.neighbour = Neighbour(self.site, self.random, KEYS)
+        # Those that the history must still know, and the last backup of each node.
+        self.moments, self.backups = [], {}
+
+    def forget_moments(self, prefixes):
+        self.moments = [moment for moment in self.moments if moment.prefix not in prefixes]
+
+    def remember(self):
+        prefix = self.random.choice(PREFIXES)
+        self.moments.append(
+            Moment(prefix, self.world.owners[prefix].revision(), self.model.below(prefix)))
+
+    def undo(self):
+        if not self.moments:
+            return self.remember()
+        prefix, revision, values = self.random.choice(self.moments)
+        lines = self.world.ask("GET", f"/changes?undo={revision}&prefix={prefix}").expect(200).body
+        done = self.world.ask("POST", "/changes", lines, node=self.world.owners[prefix])
+        assert done.expect(200).json().get("conflicts", 0) == 0, done.body
+        self.model.undo(prefix, values)
+        self.world.check_all()
+
+    def compact(self):
+        node, is_full = self.world.any_node(), self.random.random() < 0.25
+        self.world.ask("POST", "/compact" + "?full" * is_full, node=node).expect(200)
+        if is_full:
+            self.forget_moments(self.world.prefixes_of(node))
+        self.world.check_all()
+
+    def step_clock(self):
+        """Each store writes at the new time, so that a crash does not hide that time from it."""
+        seconds = self.random.choice([1, 1, 2, -1, -3]) * HOUR
+        self.world.tell(f"the clock moves by {seconds} s")
+        self.site.step_clock(seconds)
+        self.model.step_clock(seconds)
+        for node in self.world.shards:
+            prefix = next((p for p, owner in self.world.owners.items() if owner is node), "")
+            if prefix or node is self.world.nodes[0]:
+                node.ask("PUT", f"/keys/{prefix}tick", b"").expect(201)
+                node.ask("DELETE", f"/keys/{prefix}tick").expect(204)
+        self.world.check_all()
+
+    def restart(self):
+        node = self.world.any_node()
+        end = self.random.choice([node.stop, node.kill])
+        self.world.tell(f"{node.name}: {end.__name__}, and start")
+        end()
+        node.serve()
+        self.world.check_all()
+
+    def kill_during_batch(self):
+        changes, values = writes.any_changes(self.world)
+        node = self.world.owner_of(changes[0]["key"])
+        self.world.tell(f"{node.name}: kill during {changes}")
+        connection = node.send("POST", "/changes", json.dumps(changes))
+        node.kill()
+        connection.close()
+        node.serve()
+        replies = {key: self.world.read(key) for key in values}
+        if all(replies[key].status == 404 if value is None else replies[key].body == value.body
+               for key, value in values.items()):
+            for key, value in values.items():
+                self.model.put(key, value)
+        self.world.check_all()
+
+    def move(self):
+        prefix = self.random.choice(sorted(self.world.owners))
+        source = self.world.owners[prefix]
+        target = self.random.choice([node for node in self.world.nodes if node is not source])
+        self.world.tell(f"move {prefix} from {source.name} to {target.name}")
+        source.move(prefix, target)
+        self.world.owners[prefix] = target
+        if target not in self.world.shards:
+            self.world.shards.append(target)
+        self.forget_moments([prefix])
+        self.backups.clear()
+        self.world.check_all()
+
+    def back_up(self, node=None):
+        """A whole backup, or what has changed since the last one, as the documented lines do."""
+        node = node or self.world.any_node()
+        lines, query = b"", ""
+        if node in self.backups and self.random.random() < 0.7:
+            lines = self.backups[node].lines
+            mark = json.loads(lines.splitlines()[-1])
+            query = f"?store={mark['store']}&after={mark['seq']}"
+        reply = self.world.ask("GET", "/changes" + query, node=node).expect(200, 409)
+        if reply.status == 409:  # a full compaction has dropped removals
+            del self.backups[node]
+            return self.back_up(node)
+        self.backups[node] = Backup(lines + reply.body,
+                                    self.model.below(*self.world.prefixes_of(node)))
+
+    def export(self, node):
+        lines = self.site.run("export", "--server", node.admin_url).stdout
+        self.backups[node] = Backup(lines, self.model.below(*self.world.prefixes_of(node)))
+
+    def restore(self):
+        """A store loses its disk, and goes back to its last backup."""
+        node = self.world.any_node()
+        is_export = self.random.random() < 0.4
+        if is_export:
+            self.export(node)
+        elif node not in self.backups:
+            self.back_up(node)
+        backup, places = self.backups.pop(node), node.ask("GET", "/places").expect(200).body
+        self.world.tell(f"{node.name}: restore of {'an export' if is_export else 'a backup'}")
+        node.lose_disk()
+        if self.random.random() < 0.5:
+            self.site.run("import", "--dir", node.dir, self.site.save("backup", backup.lines))
+            node.serve()
+        else:
+            node.serve().ask("POST", "/changes", backup.lines).expect(200)
+        self.model.restore(self.world.prefixes_of(node), backup.values)
+        self.forget_moments(self.world.prefixes_of(node))
+        if len(self.world.shards) > 1:
+            for key in KEYS[::4]:
+                node.ask("GET", "/keys/" + key).expect("503 place-unknown")
+            node.ask("PUT", "/places", places).expect(200, 204)
+        if not is_export and backup.values:
+            self.undo_behind_restore(node)
+        self.world.check_all()
+
+    def undo_behind_restore(self, node):
+        earlier = datetime.datetime.fromtimestamp(self.site.now() - 20 * HOUR, datetime.UTC)
+        self.world.ask("GET", f"/changes?undo={earlier:%Y-%m-%dT%H:%M:%SZ}&prefix="
+                       f"{self.world.prefixes_of(node)[0]}", node=node).expect(410)
+
+    def let_neighbour_act(self):
+        node = self.random.choice([self.world.any_node(), self.world.owners[PREFIX + "/"]])
+        self.neighbour.act(node, self.world.shards, self.world.tell)
+        self.world.check_all()
+
+    def steps(self):
+        """Each kind of step, so often, in a random order."""
+        of_client = {writes.put: 70, writes.put_large: 3, writes.delete: 15, writes.use_lock: 50,
+                     writes.compare_and_swap: 12, writes.post_changes: 25, writes.delete_prefix: 2}
+        of_stores = {self.remember: 15, self.undo: 15, self.compact: 8, self.step_clock: 8,
+                     self.restart: 4, self.kill_during_batch: 4, self.move: 5, self.back_up: 10,
+                     self.restore: 6, self.let_neighbour_act: 12}
+        steps = [(step, [self.world]) for step, count in of_client.items() for _ in range(count)]
+        steps += [(step, []) for step, count in of_stores.items() for _ in range(count)]
+        self.random.shuffle(steps)
+        return steps
+
+    def run(self):
+        for step, arguments in self.steps():
+            step(*arguments)
+        for node in self.world.nodes:
+            node.stop()
+            self.site.run("verify", "--dir", node.dir)
+
+
+def main(program, host, folder, first_seed, rounds):
+    for seed in range(int(first_seed), int(first_seed) + int(rounds)):
+        print("seed", seed, flush=True)
+        with tempfile.TemporaryDirectory(dir=folder) as own, Site(program, host, own) as site:
+            world = World(site, random.Random(seed))
+            try:
+                Round(world).run()
+            except Exception:
+                print("the last steps:", *world.story, sep="\n", flush=True)
+                raise
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

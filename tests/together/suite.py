@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: MIT
+"""Runs the tests of what requests mean against every topology, with each of two tokens.
+
+    suite.py PROGRAM HOST FOLDER clusters|single [PART OF A TEST'S NAME]
+
+It fails, too, if the API description has an operation or a parameter that no test sends."""
+import sys
+import unittest
+import urllib.parse
+
+import changes_test
+import keys_test
+import locks_test
+import topologies
+from case import Case
+from nodes import ADMIN, DESCRIPTION, LIMITED, Site
+
+KINDS = changes_test.Beginning, keys_test.Keys, changes_test.Changes, locks_test.Locks
+# What the suite need not send, because it is about one node or about the topology itself.
+NOT_ABOUT_KEYS = {
+    "/", "/aryavarth.js", "/browse", "/cluster", "/compact", "/docs", "/healthz", "/livez",
+    "/metrics", "/openapi.json", "/openapi.yaml", "/places", "/problems", "/problems/{slug}",
+    "/readyz", "/stats", "/style.css", "/whoami", "move"}
+# These paths have the same handlers, so a parameter counts for both.
+SAME_PATH = {"/keys-b64/{key64}": "/keys/{key}"}
+
+
+def uses_of(method, path, names):
+    """The operation, and each of the parameters NAMES. Those of GET count for HEAD."""
+    common = f"{method.replace('HEAD', 'GET')} {SAME_PATH.get(path, path)}"
+    return {f"{method} {path}"} | {f"{common}?{name}" for name in set(names) - NOT_ABOUT_KEYS}
+
+
+def described_uses():
+    uses = set()
+    for path, method, item, operation in DESCRIPTION.operations():
+        if path not in NOT_ABOUT_KEYS and method != "options":
+            uses |= uses_of(method.upper(), path, (
+                parameter["name"] for parameter in DESCRIPTION.parameters(item, operation)
+                if parameter["in"] == "query"))
+    return uses
+
+
+def sent_uses():
+    uses = set()
+    for method, target in Case.sent:
+        query = urllib.parse.parse_qs(target.partition("?")[2], keep_blank_values=True)
+        uses |= uses_of(method, DESCRIPTION.place(method, target).name.partition(" ")[2], query)
+    return uses
+
+
+def cases(all_topologies, wanted):
+    loader = unittest.TestLoader()
+    for topology in all_topologies:
+        for kind in KINDS:
+            for token in ADMIN, LIMITED:
+                yield from (kind(name, topology, token) for name in loader.getTestCaseNames(kind)
+                            if wanted in name)
+
+
+def main(program, host, folder, build, wanted=""):
+    with Site(program, host, folder) as site:
+        all_topologies = topologies.start_all(site, build == "clusters")
+        result = unittest.TextTestRunner().run(unittest.TestSuite(cases(all_topologies, wanted)))
+        assert result.wasSuccessful() and result.testsRun > 0, "see above"
+        missing = sorted(described_uses() - sent_uses())
+        assert wanted or not missing, f"no test of the suite sends {missing}"
+        for node in site.nodes:
+            node.stop()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

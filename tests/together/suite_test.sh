@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Promise: a request means the same to one node, a follower, a read replica, a store that proxies it
+# and a restored store, also with a token for one prefix. case.py has the differences.
+# ARYAVARTH_ONLY=TEXT runs only the tests that have TEXT in their names.
+only=${ARYAVARTH_ONLY-}
+# shellcheck source=tests/lib/python.sh
+. "$(dirname "$0")/../lib/python.sh"
+need_python yaml jsonschema
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+build=single
+! can_share || build=clusters
+check "requests mean the same" env PYTHONPATH="$contract" \
+	"$python" "$top/tests/together/suite.py" "$aryavarth" "$(own_host)" "$work" $build "$only"
+finish
