@@ -729,6 +729,20 @@ test_files = \
 	tests/reach_test.sh \
 	tests/seam_test.sh \
 	tests/tidy_test.sh \
+	tests/together/case.py \
+	tests/together/changes_test.py \
+	tests/together/keys_test.py \
+	tests/together/locks_test.py \
+	tests/together/model.py \
+	tests/together/neighbour.py \
+	tests/together/nodes.py \
+	tests/together/random_test.py \
+	tests/together/random_test.sh \
+	tests/together/suite.py \
+	tests/together/suite_test.sh \
+	tests/together/topologies.py \
+	tests/together/world.py \
+	tests/together/writes.py \
 	tests/unit/api/list_support.h \
 	tests/unit/index/index_model.h \
 	tests/unit/index/index_support.h

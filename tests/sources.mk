@@ -211,7 +211,9 @@ shell_tests = \
 	%D%/model/places_test.sh \
 	%D%/reach_test.sh \
 	%D%/seam_test.sh \
-	%D%/tidy_test.sh
+	%D%/tidy_test.sh \
+	%D%/together/random_test.sh \
+	%D%/together/suite_test.sh
 
 check_PROGRAMS += %D%/unit/base/alloc_test
 tests_unit_base_alloc_test_CPPFLAGS = $(test_cppflags)

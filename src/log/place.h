@@ -86,7 +86,7 @@ struct ary_place_step {
 	 * be 1, and only `place` counts. Borrowed. */
 	struct ary_bytes all;
 	size_t count;
-	struct ary_place_list list; /* private: what `place` borrows, if the step was read */
+	struct ary_place_list list; /* all places of a step that was read; `place` borrows */
 };
 
 /* Reads the step that TEXT (borrowed until the release) asks for. As ary_place_list_read; CORRUPT

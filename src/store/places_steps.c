@@ -171,6 +171,24 @@ static enum ary_status forget(const struct step *step)
 							      : ARY_OK;
 }
 
+/* A restored store is told all of its places. They may name revisions of the lost store that this
+ * one has not reached. It jumps past those, or its next changes would count as part of a copy. */
+static enum ary_status learn(const struct step *step)
+{
+	const struct ary_place_step *told = step->write->step;
+	uint64_t since = 0;
+
+	if (told->all.size == 0)
+		return ary_fail(step->err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
+	for (size_t i = 0; i < told->list.count; i++)
+		since = ary_max_u64(since, told->list.all[i].since);
+	if (since > ARY_SOURCE_SEQ_MAX)
+		return ary_fail(step->err, ARY_INVALID, "the number of a change is out of range");
+	if (!step->store->is_shared && since > step->store->committer.seq)
+		step->write->source_seq = since;
+	return ARY_OK;
+}
+
 /* Whether another place is inside the prefix of WANTED. A move would not take that along. If its
  * keys live here and do not move, it goes when the move begins. */
 static bool has_inside(const struct ary_places *places, const struct ary_place *wanted)
@@ -232,9 +250,7 @@ static enum ary_status allow_step(struct ary_store *store, struct ary_write *wri
 	if (places == NULL)
 		return ary_fail(err, store->places.error.status, "%s", store->places.error.text);
 	if (step.around->state == ARY_PLACE_UNKNOWN)
-		return write->step->all.size > 0
-			       ? ARY_OK
-			       : ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
+		return learn(&step);
 	if (write->step->count != 1)
 		return ary_fail(err, ARY_CONFLICT,
 				"the places are known, so one at a time can change");

@@ -96,6 +96,18 @@ exports() {
 	mv out "$exports_file"
 }
 
+# The places of the lost store may name revisions that the restored one has not reached.
+exports of_target --server "$url_b"
+ask 200 "$url_b/places"
+mv body places
+expect 0 import --dir storec of_target
+start c
+ask 204 -T places "$url_c/places"
+ask 201 -X PUT -d new "$url_c/keys/cars/3"
+ask 200 "$url_c/keys/cars/3?at=$(sed -n 's/^ETag: "\([0-9]*\).*/\1/p' head)"
+is_body new
+stop c
+
 ask 200 "$url_a/changes?after=now"
 now=$(cut -d , -f 1 body | cut -d : -f 2)
 exports of_server --server "$url_a"
