@@ -57,7 +57,7 @@ function acceptFiles() {
 
 // Links send no token. So the page itself loads the file if there is one.
 async function download(name) {
-  const load = async () => URL.createObjectURL(await (await ask(pathOf(name))).blob())
+  const load = async () => urlOf(await (await ask(pathOf(name))).blob())
   const href = me.name ? await load() : pathOf(name)
   make('a', {href, download: show(name.slice(folderOf(name).length))}).click()
   if (me.name) setTimeout(() => URL.revokeObjectURL(href), 60000)

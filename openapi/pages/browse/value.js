@@ -86,11 +86,13 @@ function figuresOf({type, size, modified, expires, encoding, meta}) {
 }
 
 function mediaElement({type}, file, name) {
-  URL.revokeObjectURL(mediaUrl)
-  mediaUrl = URL.createObjectURL(file)
   const tag = mediaOf({type, size: 0})
   const properties = tag === 'img' ? {alt: show(name)} : {controls: true, 'aria-label': show(name)}
-  const element = make(tag, {src: mediaUrl, ...properties})
+  const element = make(tag, properties)
+  urlOf(file).then(url => {
+    URL.revokeObjectURL(mediaUrl)
+    element.src = mediaUrl = url
+  })
   element.onerror = () => element.replaceWith(note('This browser cannot show it. Download it.'))
   return element
 }

@@ -16,6 +16,7 @@ let passed = 0
 let failed = 0
 
 export async function check(name, work) {
+  if (!new RegExp(process.env.ARYAVARTH_CASE ?? '').test(name)) return
   try {
     await work()
     assert.deepEqual(complaints.splice(0), [])

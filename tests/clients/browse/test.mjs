@@ -469,5 +469,13 @@ await check('it plays a stored sound, and runs no script of a stored page', asyn
   await page.close()
 })
 
+await check('the address of a shown SVG does not have the origin of the page', async () => {
+  await put('keys/logo', drawing, {'Content-Type': 'image/svg+xml'})
+  const page = await open('#key=logo')
+  await page.waitForFunction(() => document.querySelector('#value img')?.naturalWidth === 70)
+  assert.equal(new URL(await page.locator('#value img').getAttribute('src')).origin, 'null')
+  await page.context().close()
+})
+
 await main.kill()
 await finish()
