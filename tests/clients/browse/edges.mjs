@@ -21,6 +21,12 @@ async function put(path, body, type = 'application/json', more = {}) {
   assert(reply.ok, await reply.text())
 }
 
+async function valuesBelow(prefix) {
+  const reply = await fetch(`${server.url}/keys?prefix=${prefix}&include=value`)
+  return (await reply.json()).keys.map(({value}) => value)
+}
+const isSaved = page => page.waitForFunction(() => store.status === 'Live')
+
 // The empty page of a new user.
 async function visit() {
   const page = await (await browser.newContext()).newPage()
@@ -78,6 +84,73 @@ await checkPage('no link gives a stored script the origin of the page', {}, asyn
   await page.context().setOffline(true)
   assert.equal(await runs(null, drawing), false, 'a file that waits')
 })
+
+// The page makes EDIT offline, and somebody else stores THEIRS meanwhile.
+function checkMerge(name, prefix, edit, theirs, wanted) {
+  const prepare = () => put(prefix + 1, '{"tags":["a"],"n":1}')
+  return checkPage(name, {prefix, prepare}, async page => {
+    await page.context().setOffline(true)
+    await page.evaluate(edit)
+    await put(prefix + 1, theirs)
+    await page.context().setOffline(false)
+    await isSaved(page)
+    assert.deepEqual(await valuesBelow(prefix), [wanted])
+  })
+}
+
+const editsInPlace = {
+  'of an item': async () => {
+    const [item] = store.list()
+    item.value.tags.push('b')
+    await store.set(item, item.value)
+    item.value.tags.push('never saved')
+  },
+  'of what get() gave': async () => {
+    const [{key}] = store.list()
+    const value = await store.get(key)
+    value.tags.push('b')
+    await store.set(key, value)
+  },
+  'through a Proxy': () => {
+    const wrap = value =>
+      value?.constructor === Object ? new Proxy(value, {get: (it, name) => wrap(it[name])}) : value
+    const item = wrap(store.list()[0])
+    item.value.tags.push('b')
+    return store.set(item, item.value)
+  }
+}
+for (const [i, [how, edit]] of Object.entries(editsInPlace).entries()) {
+  const [theirs, wanted] = ['{"tags":["a"],"n":2}', '{"tags":["a","b"],"n":2}']
+  await checkMerge(`an edit in place ${how} is merged`, `place/${i}/`, edit, theirs, wanted)
+}
+
+await checkMerge(
+  'conflict() may edit its arguments in place',
+  'chosen/',
+  () => {
+    store.conflict = ({mine, theirs}) => Object.assign(theirs, {n: mine.n + theirs.n})
+    return store.set('chosen/1', {tags: ['a'], n: 10})
+  },
+  '{"tags":["a"],"n":2}',
+  '{"tags":["a"],"n":12}'
+)
+
+await checkPage(
+  'undo() takes back an edit in place',
+  {prefix: 'undone/', prepare: () => put('undone/1', '{"n":1}')},
+  async page => {
+    await page.context().setOffline(true)
+    const found = await page.evaluate(async () => {
+      const [item] = store.list()
+      const isStable = item.value === store.list()[0].value
+      item.value.n = 2
+      await store.set(item, item.value)
+      await store.undo(item)
+      return [isStable, store.list()[0].value]
+    })
+    assert.deepEqual(found, [true, {n: 1}])
+  }
+)
 
 await server.kill()
 site.close()
