@@ -152,6 +152,45 @@ await checkPage(
   }
 )
 
+await checkPage(
+  'a write shows at once, so a controlled input keeps its text and its caret',
+  {prefix: 'typed/', prepare: () => put('typed/1', 'end', 'text/plain')},
+  async page => {
+    await page.evaluate(() => {
+      const field = document.body.appendChild(document.createElement('input'))
+      const draw = () => {
+        const [{value}] = store.list()
+        if (field.value !== value) field.value = value
+      }
+      field.oninput = () => {
+        store.set(store.list()[0], field.value)
+        draw()
+      }
+      store.live(draw)
+    })
+    await page.locator('input').press('Home')
+    await page.keyboard.type('from start to ')
+    await isSaved(page)
+    assert.deepEqual(await valuesBelow('typed/'), ['from start to end'])
+    const found = await page.evaluate(() => {
+      store.remove('typed/1')
+      store.add('typed/', 'added')
+      return [store.list().map(({value}) => value), store.status]
+    })
+    assert.deepEqual(found, [['added'], 'Live, 2 not saved yet'])
+  }
+)
+
+await checkPage('a write that the browser cannot keep goes again', {prefix: 'q/'}, async page => {
+  const found = await page.evaluate(async () => {
+    IDBObjectStore.prototype.put = () => {
+      throw new DOMException('full', 'QuotaExceededError')
+    }
+    return [await store.set('q/1', 'x').catch(({name}) => name), store.list(), store.status]
+  })
+  assert.deepEqual(found, ['QuotaExceededError', [], 'Live'])
+})
+
 await server.kill()
 site.close()
 await finish()
