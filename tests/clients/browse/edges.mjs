@@ -191,6 +191,48 @@ await checkPage('a write that the browser cannot keep goes again', {prefix: 'q/'
   assert.deepEqual(found, ['QuotaExceededError', [], 'Live'])
 })
 
+await checkPage('what cannot be encoded is rejected', {}, async page => {
+  const results = await page.evaluate(() => {
+    const ring = {}
+    ring.next = ring
+    const writes = [['odd/a', [2n]], ['odd/b', ring], ['odd/\udc00', 1], ['', 1], ['odd/c', 'x']]
+    return Promise.all(writes.map(write => store.set(...write).catch(({name}) => name)))
+  })
+  assert.deepEqual(results, ['TypeError', 'TypeError', 'URIError', 'RangeError', undefined])
+  await isSaved(page)
+  assert.deepEqual(await valuesBelow('odd/'), ['x'])
+})
+
+await checkPage('the outbox of an older module is sent', {prefix: 'old/'}, async page => {
+  await page.evaluate(async () => {
+    store.close()
+    const opening = indexedDB.open(`aryavarth ${store.url}old/ `)
+    await new Promise(resolve => (opening.onsuccess = resolve))
+    const transaction = opening.result.transaction('outbox', 'readwrite')
+    for (const [key, value] of [['old/1', {n: 1n}], ['old/2\ud800', 'x'], ['old/3', 'sent']]) {
+      const write = {value, seq: undefined, earlier: [undefined], id: key, page: 'gone'}
+      transaction.objectStore('outbox').put([key, write], key)
+    }
+    await new Promise(resolve => (transaction.oncomplete = resolve))
+  })
+  await page.reload()
+  await openStore(page, {prefix: 'old/'})
+  await until('the last write', async () => (await valuesBelow('old/')).length > 0)
+  assert.match(await page.evaluate(() => store.status), /^Not saved: .*BigInt/)
+  await page.evaluate(() => Promise.all([store.set('old/1', {n: 1}), store.undo('old/2\ud800')]))
+  await isSaved(page)
+  assert.deepEqual(await valuesBelow('old/'), ['{"n":1}', 'sent'])
+})
+
+await checkPage('a write that keeps failing blocks no other', {prefix: 'stuck/'}, async page => {
+  await page.route('**/keys/stuck/1*', route => route.abort())
+  await page.evaluate(() => Promise.all([1, 2].map(n => store.set('stuck/' + n, n))))
+  await until('the second write', async () => (await valuesBelow('stuck/')).join() === '2')
+  await page.unrouteAll()
+  await isSaved(page)
+  assert.deepEqual(await valuesBelow('stuck/'), ['1', '2'])
+})
+
 await server.kill()
 site.close()
 await finish()
