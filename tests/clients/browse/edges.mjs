@@ -4,9 +4,11 @@
 // with the program and a folder for stores.
 /* global store */
 import assert from 'node:assert/strict'
+import {createHash} from 'node:crypto'
 import {once} from 'node:events'
+import {writeFileSync} from 'node:fs'
 import http from 'node:http'
-import {browser, check, finish, freePort, Server, until} from './lib.mjs'
+import {browser, check, finish, folder, freePort, Server, until} from './lib.mjs'
 
 const site = http.createServer((_, reply) =>
   reply.writeHead(200, {'Content-Type': 'text/html'}).end('<link rel="icon" href="data:,">')
@@ -231,6 +233,31 @@ await checkPage('a write that keeps failing blocks no other', {prefix: 'stuck/'}
   await page.unrouteAll()
   await isSaved(page)
   assert.deepEqual(await valuesBelow('stuck/'), ['1', '2'])
+})
+
+await check('after a token that no header can hold, the page asks again', async () => {
+  const file = `${folder}/edges-tokens`
+  writeFileSync(file, `anna write ${createHash('sha256').update('right').digest('hex')}\n`)
+  const options = ['--cors-origin', origin, '--tokens', file]
+  const guarded = await new Server(await freePort(), ...options).start()
+  const page = await visit()
+  await page.evaluate(async url => {
+    localStorage[`aryavarth ${url}/`] = JSON.stringify({token: 'kept\u200b'})
+    const answers = ['密码', 'two\nlines', 'a\0', 'x'.repeat(1e5), ' right\n', 'cancel', 'right']
+    const signIn = async () => {
+      const answer = answers.shift()
+      if (answer === 'cancel') throw new Error('cancelled')
+      return answer
+    }
+    const {open} = await import(`${url}/aryavarth.js`)
+    open({signIn}).then(store => Object.assign(window, {store}))
+  }, guarded.url)
+  await page.waitForFunction(() => window.store?.user === 'anna')
+  const renew = () => store.renewToken({status: 401}).then(() => 'renewed', String)
+  assert.equal(await page.evaluate(renew), 'Error: cancelled')
+  assert.equal(await page.evaluate(renew), 'renewed')
+  await page.context().close()
+  await guarded.kill()
 })
 
 await server.kill()
