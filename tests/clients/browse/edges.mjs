@@ -260,6 +260,31 @@ await check('after a token that no header can hold, the page asks again', async 
   await guarded.kill()
 })
 
+for (const copy of [true, false]) {
+  const prefix = `photo/${copy}/`
+  const key = prefix + 1
+  const options = {prefix, copy, prepare: () => put(key, 'first', 'image/png')}
+  await checkPage(`a link has the file of now (copy: ${copy})`, options, async page => {
+    const linkOf = () => page.evaluate(key => store.link(key), key)
+    const read = async () => page.evaluate(async url => (await fetch(url)).text(), await linkOf())
+    const lists = text =>
+      page.waitForFunction(text => !store.copy || store.list()[0]?.value === text, text)
+    assert.equal(await read(), 'first')
+    assert.equal(await linkOf(), await linkOf())
+    await put(key, 'second', 'image/png')
+    await lists('second')
+    assert.equal(await read(), 'second')
+    await put(key, 'third', 'image/png')
+    await page.reload() // The cache of the browser has the second one.
+    await openStore(page, {prefix, copy})
+    await lists('third')
+    assert.equal(await read(), 'third')
+    await ask(key, {method: 'DELETE'})
+    await lists(undefined)
+    await assert.rejects(linkOf, /Key not found/)
+  })
+}
+
 await server.kill()
 site.close()
 await finish()
