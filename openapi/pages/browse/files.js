@@ -15,14 +15,16 @@ async function upload(folder, files) {
   notify(`${others.length ? countText(names.length, 'file') : show(first)} saved.`)
 }
 
-// Replaces another value only after a question.
+// Replaces another value only after a question, and keeps its TTL and metadata.
 async function send(name, body, headers) {
   try {
     return await ask(pathOf(name), {method: 'PUT', body, headers})
   } catch (error) {
     if (error.status !== 412) throw error
   }
-  return (await confirmThat(`${show(name)} exists already.`, 'Replace it')) && send(name, body, {})
+  if (!(await confirmThat(`${show(name)} exists already.`, 'Replace it'))) return false
+  const {meta, expires} = (await inform(name)) ?? {}
+  return send(name, body, encodeStored({type: body.type || BYTES_TYPE, meta, expires}).headers)
 }
 
 // The folder on which files are dropped, or which the list shows.

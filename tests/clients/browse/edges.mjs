@@ -285,6 +285,52 @@ for (const copy of [true, false]) {
   })
 }
 
+const putTicket = (key, text = 'old') =>
+  put(`${key}?ttl=2d`, text, 'text/markdown', {'Aryavarth-Meta-By': 'Ann'})
+
+// Each key below PREFIX has one of VALUES, the metadata of a ticket, and its TTL.
+async function expectTickets(prefix, values) {
+  const reply = await fetch(`${server.url}/keys?prefix=${prefix}&include=meta,value`)
+  const {keys} = await reply.json()
+  const daysOf = ({expires, modified}) => (Date.parse(expires) - Date.parse(modified)) / 864e5
+  assert.deepEqual(
+    keys.map(entry => [entry.value, entry.meta, Math.round(daysOf(entry))]),
+    values.map(value => [value, {by: 'Ann'}, 2])
+  )
+}
+
+for (const copy of [true, false]) {
+  const prefix = `ticket/${copy}/`
+  const key = prefix + 1
+  const options = {prefix, copy, prepare: () => putTicket(key)}
+  await checkPage(`set() keeps TTL, metadata and type (copy: ${copy})`, options, async page => {
+    const seq = Number((await ask(key)).headers.get('ETag').slice(1, -1))
+    await page.evaluate(item => {
+      const now = Date.now
+      Date.now = () => now() + 864e5 // The clock of this browser is wrong.
+      return store.set(item, 'new')
+    }, {key, seq, value: 'old'})
+    await isSaved(page)
+    await expectTickets(prefix, ['new'])
+    assert.equal((await ask(key)).headers.get('Content-Type'), 'text/markdown')
+  })
+}
+
+for (const [name, meanwhile, values] of [
+  ['removal', key => ask(key, {method: 'DELETE'}), ['mine']],
+  ['conflict', key => putTicket(key, 'theirs'), ['theirs', 'mine']]
+]) {
+  const options = {prefix: name + '/', prepare: () => putTicket(name + '/1')}
+  await checkPage(`a write keeps TTL and metadata after a ${name}`, options, async page => {
+    await page.context().setOffline(true)
+    await page.evaluate(() => store.set(store.list()[0], 'mine'))
+    await meanwhile(name + '/1')
+    await page.context().setOffline(false)
+    await isSaved(page)
+    await expectTickets(name + '/', values)
+  })
+}
+
 await server.kill()
 site.close()
 await finish()

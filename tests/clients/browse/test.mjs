@@ -304,7 +304,7 @@ await check('it shows changes at once, loses no click, and deletes after a quest
 })
 
 await check('it stores files, also if they are dropped on a folder', async () => {
-  await put('keys/files/old/a', '')
+  await put('keys/files/old/a?ttl=1d', '', {'Aryavarth-Meta-By': 'me'})
   const page = await open('#prefix=files/', {mayFail: /status of 412/})
   const file = {name: 'a b.svg', mimeType: 'image/svg+xml', buffer: Buffer.from(drawing)}
   await button(page, 'Store files').waitFor()
@@ -320,6 +320,8 @@ await check('it stores files, also if they are dropped on a folder', async () =>
   await button(page, 'Replace it').click()
   await expectText(page, 'new')
   assert.equal(await get('files/old/a'), 'new')
+  const {headers} = await fetch(`${server}/keys/files/old/a`)
+  assert(headers.has('Aryavarth-Expires') && headers.get('Aryavarth-Meta-By') === 'me')
   await page.context().close()
 })
 
