@@ -331,6 +331,51 @@ for (const [name, meanwhile, values] of [
   })
 }
 
+// The first write of the page arrives, if IS_DELIVERED. Then MEANWHILE runs, and the request fails.
+async function loseReply(page, isDelivered, meanwhile) {
+  let isLost = false
+  await page.route('**/keys/**', async route => {
+    const request = route.request()
+    if (isLost || !['PUT', 'DELETE'].includes(request.method())) return route.continue()
+    isLost = true
+    if (isDelivered) await route.fetch()
+    await meanwhile(request.url().split('/keys/')[1])
+    await route.abort()
+  })
+}
+
+const remove = key => ask(key, {method: 'DELETE'})
+const putText = text => key => put(key, text, 'text/plain')
+const lostReplies = [
+  ['an add that was deleted', p => store.add(p, 'new'), remove, ['old']],
+  ['a file that was deleted', p => store.add(p, new File(['new'], 'a')), remove, ['old']],
+  ['a new key that was deleted', p => store.set(p + 2, 'new'), remove, ['old']],
+  ['a change that was deleted', p => store.set(p + 1, 'new'), remove, []],
+  ['a change that was changed', p => store.set(p + 1, 'new'), putText('newer'), ['newer']],
+  ['a removal that was undone', p => store.remove(p + 1), putText('old'), ['old']]
+]
+for (const [i, [name, write, meanwhile, wanted]] of lostReplies.entries()) {
+  const prefix = `lost/${i}/`
+  const options = {prefix, prepare: () => putText('old')(prefix + 1)}
+  await checkPage(`a lost reply does not repeat ${name}`, options, async page => {
+    await loseReply(page, true, meanwhile)
+    await page.evaluate(write, prefix)
+    await isSaved(page)
+    assert.deepEqual(await valuesBelow(prefix), wanted)
+  })
+}
+
+await checkPage('a lost request is sent again, whatever the key had earlier', {}, async page => {
+  await page.context().setOffline(true)
+  await putText('same')('again/1')
+  await remove('again/1')
+  await loseReply(page, false, () => {})
+  await page.evaluate(() => store.set({key: 'again/1'}, 'same'))
+  await page.context().setOffline(false)
+  await isSaved(page)
+  assert.deepEqual(await valuesBelow('again/'), ['same'])
+})
+
 await server.kill()
 site.close()
 await finish()
