@@ -70,7 +70,7 @@ function valueOfDraft(draft) {
 async function save(draft) {
   const name = nameOf(draft)
   const value = valueOfDraft(draft)
-  const isAway = error => error.status === 0 || error.status === 503 || Promise.reject(error)
+  const isAway = error => error instanceof Outage || Promise.reject(error)
   const isCurrent = await Promise.race([compare(draft).catch(isAway), pause(3000).then(() => true)])
   if (!isCurrent) return part('theirs').firstChild.focus()
   if (waitingOf(name)?.refused) await store.undo(name)

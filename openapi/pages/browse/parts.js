@@ -8,8 +8,10 @@ const button = (text, onclick, properties) =>
   make('button', {type: 'button', onclick: () => attempt(onclick), ...properties}, text)
 
 // KIND is error, or away if it only holds until the server answers. The same message again stays as
-// it is, so that screen readers say it once.
+// it is, so that screen readers say it once. An outage does not replace an error, which would
+// vanish with it.
 function notify(message, remedy = '', kind = '', ...buttons) {
+  if (kind === 'away' && part('notice').className === 'error' && !part('notice').hidden) return
   const text = `${message} ${remedy}`
   const isSame = !part('notice').hidden && part('notice').firstChild?.textContent === text
   part('notice').className = kind
@@ -30,7 +32,9 @@ async function attempt(work) {
     return await work()
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
-    notify(error.message, error.remedy, 'error')
+    const isSilent = error instanceof Outage && error.status !== 503
+    const remedy = isSilent ? 'This may not be done. Look again when the server is back.' : null
+    notify(error.message, remedy ?? error.remedy, 'error')
   }
 }
 

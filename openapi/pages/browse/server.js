@@ -12,27 +12,35 @@ class Refusal extends Error {
   }
 }
 
+// The server is away for now, or a gateway in front of it cannot reach it.
+class Outage extends Refusal {}
+
+const unreachable = () => {
+  throw new Outage(0, 'The server cannot be reached.', 'The page tries again by itself.')
+}
+
 // How far the server's clock is ahead of this one. Lifetimes go by the server's.
 let clockAheadMs = 0
 const serverNow = () => Date.now() + clockAheadMs
 
 async function ask(path, options) {
-  const reply = await store.fetch(path, options).catch(() => {
-    throw new Refusal(0, 'The server cannot be reached.', 'The page tries again by itself.')
-  })
+  const reply = await store.fetch(path, options).catch(unreachable)
   const date = Date.parse(reply.headers.get('Date'))
   if (date) clockAheadMs = date - Date.now()
   if (!reply.ok) throw await refusalOf(reply)
   return reply
 }
 
-const askJson = async path => (await ask(path)).json()
+const askJson = async path => (await ask(path)).json().catch(unreachable)
 
 // The server explains each of its errors.
 async function refusalOf(reply) {
   const problem = await reply.json().catch(() => null)
-  if (!problem?.type)
-    return new Refusal(
+  const isFromStore = /^\/problems\//.test(problem?.type)
+  const isOutage = isFromStore ? reply.status === 503 : reply.status !== 401 && isLater(reply)
+  const Kind = isOutage ? Outage : Refusal
+  if (!isFromStore)
+    return new Kind(
       reply.status,
       `The reply has the status ${reply.status}.`,
       'It is not from the store. Look at the messages of the proxy in front of it.'
@@ -46,7 +54,7 @@ async function refusalOf(reply) {
     return new Refusal(reply.status, message, help.remedy)
   }
   const detail = problem.detail ? `: ${problem.detail}` : ''
-  return new Refusal(reply.status, `${problem.title}${detail}.`, help.remedy)
+  return new Kind(reply.status, `${problem.title}${detail}.`, help.remedy)
 }
 
 // A machine that is cut off from its cluster shows what it has itself.

@@ -115,7 +115,7 @@ async function contentOfFolder(asked) {
     if (found.length > 0) return [times, ...choiceOf(found)]
     return [times, note('All keys are as they were then. Try another time.')]
   } catch (error) {
-    if (!error.status || error.status === 503) throw error
+    if (!error.status || error instanceof Outage) throw error
     return [times, make('p', {className: 'bad'}, error.message), note(error.remedy)]
   }
 }

@@ -26,14 +26,14 @@ async function readText(entry) {
   if (size === 0) return ''
   const condition = {'If-Match': `"${seq}"`, Range: `bytes=0-${TEXT_BYTES - 1}`}
   const reply = await ask(sourceOf(entry), {headers: condition})
-  const text = decode(await reply.arrayBuffer(), size <= TEXT_BYTES)
+  const text = decode(await reply.arrayBuffer().catch(unreachable), size <= TEXT_BYTES)
   return isText(text) ? text : null
 }
 
 // The browser keeps the file, and asks only whether it has changed.
 async function readMedia(entry) {
   const options = {cache: 'no-cache', headers: {'If-Match': `"${entry.seq}"`}}
-  return (await ask(sourceOf(entry), options)).blob()
+  return (await ask(sourceOf(entry), options)).blob().catch(unreachable)
 }
 
 async function loadEntry(entry) {

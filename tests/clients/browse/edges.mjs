@@ -376,6 +376,18 @@ await checkPage('a lost request is sent again, whatever the key had earlier', {}
   assert.deepEqual(await valuesBelow('again/'), ['same'])
 })
 
+for (const status of [404, 408]) {
+  const prefix = `gateway/${status}/`
+  const options = {prefix, prepare: () => put(prefix + 1, '1')}
+  await checkPage(`a removal waits while a gateway answers ${status}`, options, async page => {
+    const answer = route => route.fulfill({status, headers: {'Access-Control-Allow-Origin': '*'}})
+    await page.route('**/keys/**', answer, {times: 1})
+    await page.evaluate(() => store.remove(store.list()[0]))
+    await isSaved(page)
+    assert.deepEqual(await valuesBelow(prefix), [])
+  })
+}
+
 await server.kill()
 site.close()
 await finish()

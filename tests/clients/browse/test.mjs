@@ -479,5 +479,40 @@ await check('the address of a shown SVG does not have the origin of the page', a
   await page.context().close()
 })
 
+// From now on a gateway answers every new request of PAGE with STATUS.
+const cutOff = (page, status) =>
+  page.route('**', route => route.fulfill({status, contentType: 'text/html', body: '<h1>No</h1>'}))
+
+for (const status of [502, 504, 522, 404])
+  await check(`what is saved while a gateway answers ${status} arrives later`, async () => {
+    await put('keys/gateway', 'first')
+    const page = await open('#key=gateway&edit', {mayFail: new RegExp(`status of ${status}`)})
+    await valueOf(page).fill('second')
+    await cutOff(page, status)
+    await button(page, 'Save').click()
+    await page.getByText('1 not saved yet').first().waitFor()
+    await page.unrouteAll()
+    await seen(page, 'gateway is saved.')
+    assert.equal(await get('gateway'), 'second')
+    await page.context().close()
+  })
+
+await check('the error of a deletion stays when the outage is over', async () => {
+  await put('keys/outage/1', 'stays')
+  const page = await open('#key=outage/1', {mayFail: /status of 502/})
+  await seen(page, 'Live')
+  await button(page, 'Delete').click()
+  await cutOff(page, 502)
+  await page.getByRole('dialog').getByRole('button', {name: 'Delete'}).click()
+  const error = page.getByText('This may not be done.')
+  await error.waitFor()
+  await Promise.all([page.waitForResponse(/delimiter/), put('keys/outage/2', '')])
+  await page.unrouteAll()
+  await put('keys/outage/3', '')
+  await row(page, '3').waitFor()
+  assert(await error.isVisible())
+  await page.context().close()
+})
+
 await main.kill()
 await finish()
