@@ -8,7 +8,7 @@ import {once} from 'node:events'
 import {readFileSync, writeFileSync} from 'node:fs'
 import http from 'node:http'
 import {
-  browser, check, finish, folder, freePort, isFirefox, pause, Server, until
+  browser, check, finish, folder, freePort, isFirefox, Server, until
 } from './lib.mjs'
 
 // The pages are of another origin than the server: `/PORT` uses the server at that port, and
@@ -177,8 +177,11 @@ await check('a write does not wait for ever for a connection that has died silen
   const page = await join(proxy)
   await clear()
   await page.evaluate(() => {
-    const real = AbortSignal.timeout.bind(AbortSignal)
-    AbortSignal.timeout = ms => real(ms >= 40000 ? 1000 : 0)
+    AbortSignal.timeout = ms => {
+      window.timer = new AbortController()
+      if (ms < 40000) window.timer.abort()
+      return window.timer.signal
+    }
   })
   let isSilent = false
   proxy.fate = () => {
@@ -188,6 +191,7 @@ await check('a write does not wait for ever for a connection that has died silen
   await write(page, 'list/key', 'patient')
   await until('the silence', () => isSilent)
   proxy.fate = () => 'nothing'
+  await page.evaluate(() => window.timer.abort()) // The time is up.
   await agree(server, [page], ['patient'])
   await page.context().close()
   proxy.http.closeAllConnections()
@@ -441,7 +445,7 @@ await check('if a token is withdrawn, it asks once, and keeps the writes', async
   writeFileSync(file, lineOf('anna', 'write', 'new'))
   await page.getByLabel('Token').waitFor()
   await write(page, 'list/1', 'kept')
-  await pause(4000) // The module tries again after two seconds.
+  for (let i = 0; i < 2; i++) await page.waitForResponse(reply => reply.status() === 401)
   assert.equal(await page.locator('dialog').count(), 1)
   await signIn(page, 'new')
   await page.waitForFunction(() => window.store?.list()[0]?.type && window.store.status === 'Live')
@@ -455,6 +459,15 @@ function recipe(port) {
   const recipes = readFileSync(new URL('../../../docs/RECIPES.md', import.meta.url), 'utf8')
   const blocks = [...recipes.matchAll(/^```(?:html|js)\n(.*?)^```$/gms)].map(([, text]) => text)
   return blocks.map(text => text.replaceAll(':8080', `:${port}`))
+}
+
+// In a page: the copy that the browser keeps of its only store, as text.
+async function keptCopy() {
+  const resultOf = request =>
+    new Promise(resolve => (request.onsuccess = () => resolve(request.result)))
+  const [{name}] = await indexedDB.databases()
+  const database = await resultOf(indexedDB.open(name))
+  return JSON.stringify(await resultOf(database.transaction('copy').objectStore('copy').getAll()))
 }
 
 await check('the page in the docs works, and opens without a network', async () => {
@@ -485,7 +498,7 @@ await check('the page in the docs works, and opens without a network', async () 
   const first = await visit('Live')
   await add(first, 'milk')
   await first.evaluate(() => navigator.serviceWorker.ready)
-  await pause(2000) // The browser keeps a copy every second.
+  await until('the copy in IndexedDB', async () => (await first.evaluate(keptCopy)).includes('milk'))
   await first.close()
   await shared.kill()
   pages.closeAllConnections()

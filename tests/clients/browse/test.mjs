@@ -186,6 +186,11 @@ await check('during an edit it shows what others change, and loses neither', asy
 await check('a new key that exists already is not overwritten', async () => {
   await put('keys/taken', 'theirs')
   const page = await open('#edit')
+  // Save waits three seconds for the server. Here it waits however busy the machine is.
+  await page.evaluate(() => {
+    const real = setTimeout
+    window.setTimeout = (work, ms) => real(work, ms === 3000 ? 1e9 : ms)
+  })
   await page.getByLabel('Key', {exact: true}).fill('taken')
   await valueOf(page).fill('mine')
   await button(page, 'Save').click()
@@ -226,14 +231,22 @@ await check('a change at the same moment is found, too', async () => {
 })
 
 await check('a value that expires during the edit can be created again', async () => {
-  await put('keys/brief?ttl=20', 'first')
+  await put('keys/brief?ttl=1d', 'first')
   const page = await open('#key=brief&edit')
   await valueOf(page).fill('mine')
+  // Two days pass, by the server's clock.
+  await page.route(/\/(keys\?|places)/, async route => {
+    const response = await route.fetch()
+    const date = new Date(Date.now() + 2 * 864e5).toUTCString()
+    await route.fulfill({response, headers: {...response.headers(), date}})
+  })
+  await put('keys/brief?ttl=1ms', 'first')
   await button(page, 'Create it again').click()
   await seen(page, 'brief is saved.')
   assert.equal(await get('brief'), 'mine')
   const lifetime = Date.parse((await fetch(`${server}/keys/brief`)).headers.get('Aryavarth-Expires'))
-  assert(lifetime > Date.now() - 60000)
+  assert.equal(Math.round((lifetime - Date.now()) / 864e5), 1)
+  await page.unrouteAll({behavior: 'ignoreErrors'})
   await page.context().close()
 })
 
@@ -339,7 +352,7 @@ await check('many visible pages share one stream', async () => {
   }
   for (let i = 0; i < 8; i++) await put(`keys/tabs/${i}/key`, 'after')
   for (const page of pages) await expectText(page, 'after')
-  assert.equal(streams.size, 1)
+  await until('the end of the earlier streams', () => streams.size === 1)
   await context.close()
 })
 
