@@ -94,6 +94,7 @@ plain_files = \
 	openapi/pages/root.txt \
 	openapi/pages/style.css \
 	openapi/pages/try.js \
+	openapi/pages/values.js \
 	script/analyze \
 	script/analyze.d/cmocka.h \
 	script/bench \
@@ -231,6 +232,7 @@ test_files = \
 	tests/cli/usage.sh \
 	tests/cli/verify.sh \
 	tests/cli/watch.sh \
+	tests/clients/browse/edges.mjs \
 	tests/clients/browse/lib.mjs \
 	tests/clients/browse/module.mjs \
 	tests/clients/browse/package-lock.json \
@@ -280,6 +282,7 @@ test_files = \
 	tests/contract/generated.sh \
 	tests/contract/lint.py \
 	tests/contract/lint.sh \
+	tests/contract/lint/eslint.config.mjs \
 	tests/contract/lint/package-lock.json \
 	tests/contract/lint/package.json \
 	tests/contract/lint/redocly.yaml \

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: MIT
+// The second part of /aryavarth.js: how values are compared, cloned, linked and written again.
+/* exported isSame, unwrap, itemOfEntry, urlOf, isLater, keptOf */
+
+const BASE = Symbol('the value that an item had before the page could change it')
+
+/** @param {unknown} value */
+const isFile = value => value instanceof Blob
+
+/**
+ * Two files of one key are the same, because a new version of a file has a new key.
+ * @param {unknown} a
+ * @param {unknown} b
+ */
+function isSame(a, b) {
+  try {
+    return a === b || (isFile(a) === isFile(b) && JSON.stringify(a) === JSON.stringify(b))
+  } catch {
+    return false // The outbox may hold a refused value that is no JSON.
+  }
+}
+
+/**
+ * A clone of VALUE, also if a framework has wrapped it in a Proxy.
+ * @param {unknown} value
+ * @returns {unknown}
+ */
+function unwrap(value) {
+  try {
+    return structuredClone(value)
+  } catch {
+    return JSON.parse(JSON.stringify(value))
+  }
+}
+
+/** @type {WeakMap<object, unknown>} */
+const clones = new WeakMap()
+
+/**
+ * The page gets a clone of each object, the same one each time, and may change it in place.
+ * @param {{value?: unknown}} entry
+ */
+function itemOfEntry(entry) {
+  const {value} = entry
+  const isMutable = value instanceof Object && !isFile(value)
+  if (isMutable && !clones.has(value)) clones.set(value, structuredClone(value))
+  return {...entry, value: isMutable ? clones.get(value) : value, [BASE]: value}
+}
+
+// Types that a browser never opens as a document with scripts.
+const PASSIVE = [
+  /^(image|audio|video|font)\/[\w.-]+$/,
+  /^text\/(plain|css|csv|javascript|markdown|vtt)$/,
+  /^application\/(javascript|json|pdf|wasm)$/
+]
+
+/**
+ * A URL of BLOB that runs no script in the origin of this page, where the token is. A blob: URL has
+ * that origin, so other types become plain bytes. SVG needs its type in <img>: it gets a data: URL.
+ * @param {Blob} blob
+ * @returns {Promise<string>}
+ */
+async function urlOf(blob) {
+  const [, type, charset = ''] = /^\s*([^\s;,]*)(;\s*charset=[\w-]+)?/.exec(blob.type) ?? []
+  /** @param {string} name */
+  const typed = name => blob.slice(0, blob.size, name)
+  if (PASSIVE.some(form => form.test(type))) return URL.createObjectURL(typed(type + charset))
+  if (type !== 'image/svg+xml') return URL.createObjectURL(typed('application/octet-stream'))
+  const reader = new FileReader()
+  reader.readAsDataURL(typed(type))
+  await new Promise(resolve => (reader.onloadend = resolve))
+  if (reader.error) throw reader.error
+  return String(reader.result)
+}
+
+/**
+ * Whether a request may succeed later. The store never answers a PUT or an If-Match with 404, but a
+ * proxy that cannot find it does.
+ * @param {{status?: number}} error without a status if there was no reply
+ */
+const isLater = ({status}) =>
+  status === undefined || [401, 404, 408, 429].includes(status) || status >= 500
+
+/**
+ * The headers that give a new value the metadata of ENTRY, and the TTL that it had left at `time`.
+ * @param {{meta?: Record<string, string>, expires?: number | string, time?: number}} entry
+ * @returns {string[][]}
+ */
+const keptOf = ({meta = {}, expires, time = Date.now()}) => [
+  ...Object.entries(meta).map(([name, text]) => ['Aryavarth-Meta-' + name, text]),
+  ...(expires ? [['Aryavarth-TTL', Math.max(1, new Date(expires).getTime() - time) + 'ms']] : [])
+]
