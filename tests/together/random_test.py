@@ -127,7 +127,9 @@ class Round:
     def restore(self):
         """A store loses its disk, and goes back to its last backup."""
         node = self.world.any_node()
-        is_export = self.random.random() < 0.4
+        # The export of a shard that has got all keys back makes a store without shards.
+        has_all = len(self.world.shards) > 1 and set(self.world.owners.values()) == {node}
+        is_export = self.random.random() < 0.4 and not has_all
         if is_export:
             self.export(node)
         elif node not in self.backups:
