@@ -105,7 +105,7 @@ static enum ary_status keep_record(struct gathering *gathering, const struct ary
 	return add_place(gathering, &removal);
 }
 
-/* A point-in-time read has no record of places. */
+/* A point-in-time read of an earlier version has no record of places. */
 static enum ary_status add_record(struct gathering *gathering)
 {
 	const struct ary_change set = {

@@ -425,6 +425,19 @@ static enum ary_status step_keys(struct ary_past_changes *changes, struct ary_bu
 
 /* ---- Both ---- */
 
+/* Ends the whole state of a shard. A store that is restored from it must not claim all keys. */
+static bool put_places(struct ary_buf *out)
+{
+	const struct ary_change set = {
+		.op = ARY_CHANGE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.value = ary_bytes_of(ARY_PLACES_UNKNOWN),
+		.about = {.type = ary_bytes_of("application/json")},
+	};
+
+	return ary_change_encode(&set, out);
+}
+
 /* The reader of a whole state can go on with the changes after the Mark. */
 static enum ary_status put_mark(const struct ary_past_changes *changes, struct ary_buf *out,
 				struct ary_error *err)
@@ -442,6 +455,9 @@ static enum ary_status put_mark(const struct ary_past_changes *changes, struct a
 		.has_elsewhere = !ary_places_are_here(changes->places, options->prefix),
 		.next = ary_buf_view(&next),
 	};
+	if (!options->is_undo && options->prefix.size == 0 && mark.has_elsewhere &&
+	    !mark.is_partial)
+		fits = fits && put_places(out);
 	fits = fits && ary_feed_line_mark(&mark, out);
 	ary_buf_release(&next);
 	return fits ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for a line");

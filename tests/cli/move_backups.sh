@@ -114,6 +114,9 @@ exports of_server --server "$url_a"
 is_shard of_server
 exports of_past --server "$url_a" --at "$now"
 is_shard of_past
+ask 200 "$url_a/changes?at=$now"
+mv body state
+is_shard state
 expect 0 export --server "$url_a" --prefix cars/
 check "the export of a moved prefix is complete" [ "$(grep -c cars/ out)$(cat err)" = 2 ]
 expect 0 export --server "$url_a" --prefix a

@@ -86,8 +86,9 @@ for question in undo at; do
 	ask 200 "$url_a/changes?$question=$before"
 	check "the old store has its own keys" grep -q '"key":"other".*"value":"stays"' body
 	lacks body '"key":"p/'
-	lacks body aryavarth:places
+	[ $question = at ] || lacks body aryavarth:places
 done
+check "a whole state says that it is a shard's" grep -q 'aryavarth:places.*unknown' body
 
 # ---- A backup that another program has written anew is still one ----
 ask 200 "$url_a/changes?prefix=p"
