@@ -67,7 +67,7 @@ static enum ary_status take_next(struct ary_bytes next, struct ary_past_moment *
 {
 	struct ary_bytes rest;
 	struct ary_bytes key;
-	struct ary_past_moment at;
+	struct ary_past_moment at = {.seq = 0};
 	if (ary_parse_u64(ary_bytes_cut(next, '.', &rest), &at.seq) &&
 	    ary_parse_u64(ary_bytes_cut(rest, '.', &key), &at.time_ms) && key.size > 0 &&
 	    ary_base64url_decode(key, key_out) == ARY_OK) {

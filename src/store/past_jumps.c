@@ -68,7 +68,7 @@ static enum ary_status step(struct ary_past_files *files, struct ary_past_restor
 			    struct ary_error *err)
 {
 	struct ary_past_change last;
-	struct ary_past_change next;
+	struct ary_past_change next = {.seq = 0};
 	uint64_t end = known->searched + ARY_SEQ_JUMP_MIN - 1;
 	enum ary_status status = ary_past_search_seq(files, end, &last, err);
 	if (status == ARY_OK)

@@ -208,6 +208,7 @@ TEST(only_a_set_with_one_check_may_have_parts)
 	assert_int_equal(ary_store_write(store.store, &part), ARY_OK);
 	check.batch_next = &third;
 	assert_int_equal(ary_store_write(store.store, &set), ARY_INVALID);
+	/* cppcheck-suppress redundantAssignment ; the write has read it through `set` */
 	check.batch_next = NULL;
 	check.if_match.kind = ARY_MATCH_ANY;
 	assert_int_equal(ary_store_write(store.store, &set), ARY_CONFLICT);

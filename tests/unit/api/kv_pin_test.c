@@ -49,7 +49,7 @@ static void interfere(void *context)
 /* PUTs SIZE bytes to TARGET, whose key is `s`. ACT comes before the first TIMES tries. */
 static unsigned race(const char *target, size_t size, void (*act)(void), unsigned times)
 {
-	static const uint8_t bytes[LARGE];
+	static const uint8_t bytes[LARGE] = {0};
 	struct api_request request;
 	struct rival rival = {&request, act, times};
 	uint64_t before = seq_of("s");

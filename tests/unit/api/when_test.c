@@ -133,12 +133,13 @@ static uint64_t write_time(char text[TEXT_BYTES])
 	assert_non_null(gmtime_r(&local, &parts));
 	size_t size = strftime(text, TEXT_BYTES, "%Y-%m-%dT%H:%M:%S.", &parts) - (digits == 0);
 	text[10] = "Tt "[pick(3)];
-	for (unsigned i = 0; i < digits || i < 3; i++) {
+	for (unsigned i = 0; i < (digits > 3 ? digits : 3); i++) {
 		unsigned digit = i < digits ? pick(10) : 0;
 
 		if (i < digits)
 			text[size++] = (char)('0' + digit);
-		ms = i < 3 ? ms * 10 + digit : ms;
+		if (i < 3)
+			ms = ms * 10 + digit;
 	}
 	if (minutes == 0 && pick(2) == 0)
 		snprintf(text + size, TEXT_BYTES - size, "%c", "Zz"[pick(2)]);
