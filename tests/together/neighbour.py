@@ -35,7 +35,7 @@ class Neighbour:
     def change(self):
         key = self.key()
         return self.random.choice([
-            {"cmd": "Set", "key": key, "value": PLACES},
+            {"cmd": "Set", "key": self.random.choice([key, PLACES_KEY]), "value": PLACES},
             {"cmd": "Set", "key": key, "expires": self.time(), "value": "v"},
             {"cmd": "Rm", "key": key},
             {"cmd": "Check", "key": key, "if_seq": 0},

@@ -172,7 +172,8 @@ class Round:
         steps = [(step, [self.world]) for step, count in of_client.items() for _ in range(count)]
         steps += [(step, []) for step, count in of_stores.items() for _ in range(count)]
         self.random.shuffle(steps)
-        return steps
+        # The first move comes soon, and a store without shards has other weak points.
+        return [(self.let_neighbour_act, [])] * 4 + steps
 
     def run(self):
         for step, arguments in self.steps():
