@@ -10,11 +10,13 @@
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
 # Only the wall clock is set. The file says how, and is read at each look at the clock.
+# libfaketime's "monotonic fix" is off: it ends every timed wait at once. Threads then spin with
+# their mutexes, and on a busy machine they starve the heartbeats for seconds.
 library=$(find /usr/lib /usr/local/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
 cat >"$work/clocked" <<END
 #!/bin/sh
 exec env LD_PRELOAD="$library" FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1 \\
-	DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 "$aryavarth" "\$@"
+	DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 FAKETIME_FORCE_MONOTONIC_FIX=0 "$aryavarth" "\$@"
 END
 chmod +x "$work/clocked"
 
@@ -48,82 +50,106 @@ answers() {
 	command curl -sf "$2" | grep -q -e "$1"
 }
 
+# sees N M PATTERN: the last log message of node N about the clock of node M matches.
+sees() {
+	grep "event=clock_[a-z]* address=$host:707$2" "$work/log$1" | tail -n 1 | grep -q -e "$3"
+}
+
+has_another_leader() {
+	find_leader && [ "$leader" -ne "$wrong" ]
+}
+
 # The first machine begins the cluster. Its clock is wrong from the start.
+wrong=1
 set_clock 1 18000
 for number in 1 2 3; do
 	begin $number
 done
 check "all are ready" wait_for answers '^ok$' "$url1/readyz"
 # On a busy machine it may lead for a moment, until it has heard the clocks of both others.
-right_one_leads() {
-	find_leader && [ "$leader" -ne 1 ]
-}
-check "the wrong one does not lead" wait_for right_one_leads
-know_roles
+check "the wrong one does not lead" wait_for has_another_leader
 set_clock 1 0
 is_silent() {
 	[ "$(command curl -s "$1/readyz")" = ok ]
 }
-check "no clock is reported any more" wait_for is_silent "$url1"
-ask 201 -X PUT -d me "$lead_url/keys/lock?ttl=3600"
+# A node judges its own clock by what it has last heard of the others.
+await_agreement() {
+	for url in "$url1" "$url2" "$url3"; do
+		check "$url reports no clock any more" wait_for is_silent "$url"
+	done
+}
+await_agreement
+know_roles
+check "a lock" ask 201 -X PUT -d me "$lead_url/keys/lock?ttl=3600"
 
 # The clock of the leader is set five hours ahead.
 wrong=$leader
 wrong_url=$lead_url
-set_clock "$wrong" 18000
-check "it says so" wait_for grep -q event=clock_wrong "$work/log$wrong"
-check "another one leads" wait_for grep -q 'event=leader .*this=true' \
-	"$work/log$follower" "$work/log$other"
+# set_wrong: the clock of node $wrong jumps ahead, and the node reports it.
+set_wrong() {
+	reports=$(grep -c event=clock_wrong "$work/log$wrong")
+	set_clock "$wrong" 18000
+	check "node $wrong says so" wait_for has_new_report
+}
+has_new_report() {
+	[ "$(grep -c event=clock_wrong "$work/log$wrong")" -gt "$reports" ]
+}
+set_wrong
+check "another one leads" wait_for has_another_leader
 know_roles
 check "not the wrong one" [ "$leader" -ne "$wrong" ]
-check "the others report it" \
-	wait_for grep -q "event=clock_differs address=$host:707$wrong ahead_ms=1[78]" \
-	"$work/log$leader"
-ask 200 "$wrong_url/readyz"
-has body '^\[!\]clock of .* is 1[78][0-9.]* s behind that of this machine' '^ok$'
-ask 200 "$lead_url/metrics"
-has body "^aryavarth_cluster_clock_ahead_seconds{member=\"$host:707$wrong\"} 1[78]"
+for number in "$leader" $((6 - wrong - leader)); do
+	check "node $number reports it" wait_for sees "$number" "$wrong" 'ahead_ms=1[78]'
+done
+check "it is ready" ask 200 "$wrong_url/readyz"
+check "and warns" has body '^\[!\]clock of .* is 1[78][0-9.]* s behind that of this machine' '^ok$'
+check "the metrics" ask 200 "$lead_url/metrics"
+check "have the difference" \
+	has body "^aryavarth_cluster_clock_ahead_seconds{member=\"$host:707$wrong\"} 1[78]"
 expect 0 cluster --server "$lead_url"
 check "the table has a column for it" grep -q "^$host:707$wrong .* +1[78][0-9.]*$" "$work/out"
 expect 1 cluster --check --server "$lead_url"
 complained "$host:707$wrong has a clock that differs"
 expect 3 cluster lead "$host:707$wrong" --server "$lead_url" --timeout-ms 20000
 complained 'differs by more than a minute'
-ask 200 "$lead_url/keys/lock"
+check "the lock lives" ask 200 "$lead_url/keys/lock"
 
-# It is right again, and at the same moment that of the next leader is wrong.
+# It is right again, and then that of the next leader is wrong.
 set_clock "$wrong" 0
-set_clock "$leader" 18000
+await_agreement
+know_roles
 wrong=$leader
-check "the next one says so" wait_for grep -q event=clock_wrong "$work/log$wrong"
-has_another_leader() {
-	find_leader && [ "$leader" -ne "$wrong" ]
-}
+set_wrong
 check "another one leads again" wait_for has_another_leader
 know_roles
-ask 200 "$lead_url/keys/lock"
+check "the lock still lives" ask 200 "$lead_url/keys/lock"
 
 # The one that leads now is lost. The wrong one and a right one are left.
 stop KILL "$leader"
 lost=$leader
 right=$((6 - wrong - lost))
 : >"$work/log$lost"
-check "the right one leads" wait_for grep -q 'event=leader .*this=true' "$work/log$right"
-ask 200 "$(url_of "$right")/keys/lock"
+check "the right one leads" wait_for knows_leader "$right"
+check "and has the lock" ask 200 "$(url_of "$right")/keys/lock"
 
 # Each has another time, so any may lead. A lock ends in time, although the next leader's clock is
 # hours behind.
 set_clock "$lost" 36000
 begin "$lost"
 check "the lost one is back" wait_for answers '^ok$' "$(url_of "$lost")/readyz"
+for number in "$right" "$wrong"; do
+	check "node $number knows its clock" wait_for answers \
+		"clock_ahead_seconds{member=\"$host:707$lost\"} [0-9]\{5\}" \
+		"$(url_of "$number")/metrics"
+done
 expect 0 cluster lead "$host:707$lost" --server "$(url_of "$right")" --timeout-ms 20000
-ask 201 -X PUT -d you "$(url_of "$lost")/keys/short?ttl=2"
+check "a short lock" ask 201 -X PUT -d you "$(url_of "$lost")/keys/short?ttl=2"
 stop KILL "$lost"
 : >"$work/log$lost"
 know_roles
-ask 201 -X PUT -d 1 "$lead_url/keys/new"
+check "a write" ask 201 -X PUT -d 1 "$lead_url/keys/new"
 check "the lock has ended" wait_for ask 404 "$lead_url/keys/short"
 
 set_clock "$wrong" 0
-check "the clocks agree" wait_for grep -q event=clock_agrees "$work/log$leader"
+check "the clocks agree" wait_for sees "$right" "$wrong" clock_agrees
 finish
