@@ -8,9 +8,7 @@
 . "$(dirname "$0")/../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-start_all --peer-election-ms 2000
-know_roles
-check "all are there" wait_for "$aryavarth" health --server "$other_url"
+start_steady
 
 # Somebody writes all the time.
 while [ ! -e "$work/enough" ]; do
@@ -37,6 +35,10 @@ expect 2 cluster lead --server "$lead_url"
 complained 'needs one address'
 check "one change at a time" ask 400 -X POST "$lead_url/cluster?lead=a:1&remove=a:1"
 stop KILL "$other"
+is_missed() {
+	"$aryavarth" cluster --server "$lead_url" | grep -q "^$host:707$other .* no\b"
+}
+check "the leader has lost the connection" wait_for is_missed
 expect 3 cluster lead "$host:707$other" --server "$lead_url" --timeout-ms 20000
 complained "$host:707$other is not there"
 check "writes go on" ask 204 -X PUT -d 2 "$lead_url/keys/hot"

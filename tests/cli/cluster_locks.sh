@@ -10,8 +10,7 @@
 cd "$work" || exit 1
 unset http_proxy https_proxy
 # An election would end the upload below.
-start_all --peer-election-ms 3000
-know_roles
+start_steady
 there=$other_url/keys/state
 here=$follow_url/keys/state
 head -c 2500000 /dev/zero | tr '\0' x >large

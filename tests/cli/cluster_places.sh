@@ -10,17 +10,13 @@
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
 unset http_proxy https_proxy
-# On a busy machine the leader may change meanwhile, and then the command must be run again.
-moves() {
-	wait_for "$aryavarth" move "$@"
-}
 
 # refuses PATTERN ARGUMENT...: the command move fails, and says so.
 refuses() {
 	refusal=$1
 	shift
-	run move "$@"
-	[ "$status" -eq 3 ] && grep -q -e "$refusal" "$work/err"
+	expect 3 move "$@"
+	complained "$refusal"
 }
 
 # gets STATUS ARGUMENT...: as ask, which must succeed.
@@ -35,38 +31,51 @@ are_ready() {
 	done
 }
 
-start_all
-check "all machines are ready" wait_for are_ready 1 2 3
-know_roles
+# has_greetings URL: that node has heard the versions of all three.
+has_greetings() {
+	[ "$(curl -s "$1/cluster" | grep -o '"version":"[^"]' | wc -l)" -eq 3 ]
+}
+
+await_greetings() {
+	for url in "$url1" "$url2" "$url3"; do
+		check "$url has heard all nodes" wait_for has_greetings "$url"
+	done
+}
+
+start_steady
+await_greetings
 serve --dir "$work/single"
 single=$server_url
 gets 201 -X PUT -d one "$lead_url/keys/p/1"
 gets 201 -X PUT -d two "$single/keys/q/1"
 
 # ---- What is refused leaves everything as it was ----
-check "a cluster gets no first prefix" \
-	wait_for refuses 'is a cluster' q/ --server "$single" --to "$follow_url"
+refuses 'is a cluster' q/ --server "$single" --to "$follow_url"
 gets 200 "$single/places"
 check "the store has no places" has body '^{}$'
 gets 204 -X DELETE "$single/keys/q/1"
-# After their start, two machines have not heard of the third one.
-for number in 1 2 3; do
-	stop TERM $number
-done
-start 1
+# After their start, two machines have not heard of the third one. They restart in turn, as
+# followers, so that no election is needed.
+stop TERM 3
+stop TERM 2
 start 2
+check "node 2 is back" wait_for are_ready 2
+gets 404 "$url2/keys/aryavarth:places"
+expect 0 cluster lead "$host:7072" --server "$url1" --timeout-ms 20000
+stop TERM 1
+start 1
 check "two machines are ready" wait_for are_ready 1 2
-check "all machines must know places" \
-	wait_for refuses "$host:7073 is missing" p/ --server "$url1" --to "$single"
+refuses "$host:7073 is missing" p/ --server "$url1" --to "$single"
 start 3
 check "all machines are ready again" wait_for are_ready 1 2 3
+await_greetings
 for url in "$url1" "$url2" "$url3"; do
 	gets 404 "$url/keys/aryavarth:places"
 done
 
 # ---- Through a machine that follows ----
 know_roles
-check "the prefix moves" moves p/ --server "$follow_url" --to "$single"
+expect 0 move p/ --server "$follow_url" --to "$single"
 for url in "$url1" "$url2" "$url3" "$single"; do
 	gets 204 -X PUT -d "$url" "$url/keys/p/1"
 	gets 200 "$single/keys/p/1"
@@ -78,8 +87,7 @@ gets 200 "$other_url/keys/other"
 gets 409 -d '[{"cmd":"Set","key":"p/1","value":"x"}]' "$other_url/changes"
 
 # ---- The way back is closed ----
-check "the cluster is behind" \
-	wait_for refuses 'cannot jump' p/ --server "$single" --to "$follow_url"
+refuses 'cannot jump' p/ --server "$single" --to "$follow_url"
 gets 200 "$lead_url/keys/p/1"
 
 # ---- From one cluster to another, a reply has the owner's revision only ----

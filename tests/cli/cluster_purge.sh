@@ -13,12 +13,16 @@ lacks() {
 	! grep -rls "$2" "$work/store$1"
 }
 
-start_all
-know_roles
+start_steady
 # A follower learns that the delete is committed only with the leader's next message.
 for node in "$follower" "$other" "$leader"; do
 	check "a secret" ask 201 -X PUT -d "hunter-$node" "$lead_url/keys/password"
 	check "it is deleted" ask 204 -X DELETE "$lead_url/keys/password"
+	# A follower that lacks records which the leader compacts would copy the store again.
+	if [ "$node" = "$leader" ]; then
+		check "one follower has the delete" ask 404 "$follow_url/keys/password"
+		check "and the other" ask 404 "$other_url/keys/password"
+	fi
 	check "node $node compacts" ask 200 -X POST "$(url_of "$node")/compact?full"
 	check "and has dropped it" lacks "$node" "hunter-$node"
 done
@@ -32,6 +36,13 @@ for node in "$follower" "$other" "$leader"; do
 	check "node $node has dropped all" lacks "$node" 'hunter-\|"cmd":"Part"'
 done
 
+# A request waits some election timeouts for a leader. The follower gets a short one while the
+# others still run, so that it loses a leader that it has known.
+stop TERM "$follower"
+election_ms=200
+start "$follower"
+follow_url=$(url_of "$follower")
+check "the follower is back" wait_for "$aryavarth" health --server "$follow_url"
 stop KILL "$leader"
 stop KILL "$other"
 check "alone, a node refuses" \

@@ -10,7 +10,7 @@
 url4=
 url5=
 url7=
-start_all
+start_steady
 check "a value" ask 201 -X PUT -d 1 "$url2/keys/old"
 
 # is_role N ROLE: member N has it, as machine 1 knows.
@@ -27,14 +27,17 @@ is_gone() {
 }
 
 # A new process takes the place of an old one.
+mv "$work/log2" "$work/old_log"
 # shellcheck disable=SC2154 # start has set it
-(sleep 0.3 && kill "$pid2") &
+(wait_for grep -q 'event=waiting ' "$work/log2" && kill "$pid2") &
+stopper=$!
 start 2 --wait-lock 60s
+check "the new process waits for the old one" wait "$stopper"
 check "it has the data" wait_for ask 200 "$url2/keys/old"
 
 # hold N: the store of machine N cannot be opened until $holder has ended.
 hold() {
-	flock -o "$work/store$1/LOCK" sleep 60 &
+	(flock 9 && exec tail -f /dev/null) 9>>"$work/store$1/LOCK" &
 	holder=$!
 	pids="$pids $holder"
 	check "the store is held" wait_for is_held "$1"
@@ -88,12 +91,14 @@ expect 3 cluster replace "$host:7073" "$host:7073" --server "$url1" --timeout-ms
 complained "nothing is to be replaced"
 stop KILL 7
 
-# One goes when another has its data.
+# One goes when another has its data. It is the leader, so it first transfers the leadership.
+expect 0 cluster lead "$host:7073" --server "$url1" --timeout-ms 20000
 peers=$peers,$host:7075
 start 5
 check "another comes" wait_for change_members replace "$host:7073" "$host:7075" --server "$url1"
 check "the new one votes" wait_for votes 5
 check "the old one is gone" wait_for is_gone 3
+expect 0 cluster lead "$host:7071" --server "$url1" --timeout-ms 20000
 expect 3 cluster remove "$host:7073" --server "$url1" --timeout-ms 20000
 complained "$host:7073 is no member"
 expect 0 cluster remove "$host:7074" --server "$url4" --timeout-ms 20000
@@ -127,7 +132,9 @@ expect 0 cluster recover "$work/store2"
 check "it says what it has" grep -q 'has all writes up to seq [1-9]' "$work/out"
 rm -r "$work/store1"
 peers=$host:7071,$host:7072
+# A new cluster of two needs an election. Only node 2 can start one.
 start 1
+election_ms=
 start 2
 check "a new cluster" wait_for ask 200 "$url1/keys/new"
 check "takes writes" wait_for curl -s -f -X PUT -d 1 "$url1/keys/newer"

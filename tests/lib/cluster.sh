@@ -18,6 +18,7 @@ trap end_machines EXIT
 
 host=$(own_host)
 peers=$host:7071,$host:7072,$host:7073
+election_ms=
 
 # start N ARGUMENT...: starts machine N, whose directory is $work/storeN.
 start() {
@@ -25,7 +26,8 @@ start() {
 	shift
 	: >"$work/log$number"
 	"$aryavarth" serve --dir "$work/store$number" --listen 127.0.0.1:0 --threads 1 \
-		--peers "$peers" --peer-address "$host:707$number" "$@" \
+		--peers "$peers" --peer-address "$host:707$number" \
+		${election_ms:+--peer-election-ms "$election_ms"} "$@" \
 		2>"$work/log$number" >/dev/null </dev/null &
 	eval "pid$number=$!"
 	pids="$pids $!"
@@ -55,6 +57,31 @@ start_all() {
 	start 1 "$@"
 	start 2 "$@"
 	start 3 "$@"
+}
+
+# start_steady: as start_all and know_roles, for tests that are not about elections. Node 1 leads
+# from its start, as the only voter, and adds the others. No election timeout ends during a test,
+# also in nodes that are started later. So only a leadership transfer changes the leader.
+start_steady() {
+	election_ms=60000
+	peers=$host:7071
+	start 1
+	check "node 1 leads" wait_for knows_leader 1
+	for joining in 2 3; do
+		peers=$peers,$host:707$joining
+		start $joining
+		expect 0 cluster add "$host:707$joining" --server "$url1" --timeout-ms 20000
+	done
+	await_health
+	know_roles
+}
+
+# Waits until all three nodes vote, are ready, and are connected to each other.
+await_health() {
+	for url in "$url1" "$url2" "$url3"; do
+		check "$url is ready" wait_for "$aryavarth" health --server "$url"
+		check "$url finds all healthy" wait_for "$aryavarth" cluster --check --server "$url"
+	done
 }
 
 # stop SIGNAL N: ends machine N; $status is its exit status.
