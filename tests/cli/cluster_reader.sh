@@ -13,7 +13,7 @@ role_is() {
 	"$aryavarth" cluster --server "$3" 2>/dev/null | grep -q "^$host:707$1 *$2 "
 }
 tag_of() {
-	curl -s -o /dev/null -D - "$1" | sed -n 's/^[Ee][Tt]ag: //p'
+	ask 200 "$1" && sed -n 's/^[Ee][Tt]ag: //p' "$work/head"
 }
 has_all() {
 	[ "$(curl -s "$1/keys/own?consistency=stale")" = 1 ]
@@ -78,7 +78,8 @@ check "the next one comes" wait_for change_members replace "$host:7072" "$host:7
 	--server "$url1"
 check "as a copy" wait_for role_is 3 copy "$url1"
 is_gone() {
-	! role_is 2 '[a-z]*' "$url1"
+	run cluster --server "$url1"
+	[ "$status" -eq 0 ] && ! grep -q "^$host:7072 " "$work/out"
 }
 check "in its place" wait_for is_gone
 stop KILL 2

@@ -28,14 +28,29 @@ done
 lead_pid=$(eval "echo \$pid$leader")
 other_pid=$(eval "echo \$pid$other")
 slow_url=$(url_of "$follower")/keys/first
+has_no_leader() {
+	grep -e 'event=leader ' -e event=no_leader "$work/log$follower" | tail -n 1 |
+		grep -q no_leader
+}
+has_leader() {
+	! has_no_leader
+}
+# is_sent NAME: curl has written the request.
+is_sent() {
+	grep -q '^=> Send header' "$work/$1.trace"
+}
 for _ in 1 2 3 4 5; do
+	check "it has found a leader" wait_for has_leader
 	kill -s STOP "$lead_pid" "$other_pid"
-	sleep 1.5 # it loses the leader
-	curl -s -m 30 -o "$work/put" -X PUT --data-binary changed "$slow_url" &
+	check "it loses the leader" wait_for has_no_leader
+	rm -f "$work/put.trace" "$work/get.trace"
+	command curl -s -m 30 --trace-ascii % -o "$work/put" -X PUT --data-binary changed \
+		"$slow_url" 2>"$work/put.trace" &
 	put=$!
-	curl -s -m 30 -o "$work/get" "$slow_url" &
+	command curl -s -m 30 --trace-ascii % -o "$work/get" "$slow_url" 2>"$work/get.trace" &
 	get=$!
-	sleep 0.2
+	check "the write is sent" wait_for is_sent put
+	check "the read is sent" wait_for is_sent get
 	kill -s CONT "$lead_pid" "$other_pid"
 	check "a write gets an answer" wait "$put"
 	check "a read gets an answer" wait "$get"
