@@ -390,6 +390,8 @@ static int use_faketime(void **state)
 	setenv("FAKETIME_NO_CACHE", "1", 1);
 	setenv("FAKETIME_DONT_FAKE_MONOTONIC", "1", 1);
 	setenv("DONT_FAKE_MONOTONIC", "1", 1);
+	/* With this fix every timed wait ends at once, and threads spin. */
+	setenv("FAKETIME_FORCE_MONOTONIC_FIX", "0", 1);
 	setenv("NO_FAKE_STAT", "1", 1);
 	setenv("LD_PRELOAD", found.gl_pathv[0], 1);
 	globfree(&found);
