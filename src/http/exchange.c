@@ -173,11 +173,13 @@ static void end_wait(void *context)
 	ary_waiting_wake(&exchange->shared->waiting, &exchange->spot);
 }
 
-static void go_on(void *context)
+/* The connection outlives a streamed body only if its last chunk is sent. */
+static void end_stream(void *context, bool is_whole)
 {
 	struct exchange *exchange = context;
 
-	ary_waiting_go_on(&exchange->shared->waiting);
+	if (!is_whole || !exchange->request->takes_chunks)
+		ary_waiting_reap(&exchange->shared->waiting, exchange->connection);
 }
 
 /* Nothing else is left to do with the body of the request, so only the reply stays in memory while
@@ -198,9 +200,11 @@ static enum MHD_Result reply(struct exchange *exchange)
 	if (call->response.is_kept)
 		return ary_reply_queue_kept(exchange->connection, &call->response,
 					    exchange->request->kept);
-	return ary_reply_queue(
-		exchange->connection, &call->response, flight_bytes, exchange->shared->replies,
-		(struct ary_reply_progress){give_time, go_on, exchange, wait_for_part, end_wait});
+	return ary_reply_queue(exchange->connection, &call->response, flight_bytes,
+			       exchange->shared->replies,
+			       (struct ary_reply_progress){give_time, &exchange->shared->waiting,
+							   exchange, wait_for_part, end_wait,
+							   end_stream});
 }
 
 /* Replies without reading the body. This ends the connection, because the body would be taken for

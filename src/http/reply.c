@@ -227,6 +227,13 @@ static bool bring_part(struct held *held, uint64_t offset)
 	return false;
 }
 
+/* The result with which a reader ends HELD's body. */
+static ssize_t end_body(const struct held *held, bool is_whole)
+{
+	held->progress.end(held->progress.context, is_whole);
+	return is_whole ? MHD_CONTENT_READER_END_OF_STREAM : MHD_CONTENT_READER_END_WITH_ERROR;
+}
+
 /* Gives the library the next bytes of a large value. If they cannot be read, the connection is
  * closed, because the client was already told the size. */
 static ssize_t read_large(void *context, uint64_t position, char *data, size_t size)
@@ -235,8 +242,8 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 	uint64_t offset = held->body_offset + position;
 
 	if (!bring_part(held, offset))
-		return MHD_CONTENT_READER_END_WITH_ERROR;
-	held->progress.next_block(held->progress.context);
+		return end_body(held, false);
+	ary_waiting_go_on(held->progress.waiting);
 	size_t skipped = (size_t)(offset - held->part_offset);
 	size_t left = held->part.size - skipped;
 
@@ -274,12 +281,12 @@ static ssize_t read_source(void *context, uint64_t position, char *data, size_t 
 	if (held->part.size == 0) {
 		held->progress.next_part(held->progress.context);
 		if (!held->source.next(held->source.context, &held->owned, &is_end))
-			return MHD_CONTENT_READER_END_WITH_ERROR;
+			return end_body(held, false);
 		held->part = ary_buf_view(&held->owned);
 	}
 	if (held->part.size == 0 && is_end)
-		return MHD_CONTENT_READER_END_OF_STREAM;
-	held->progress.next_block(held->progress.context);
+		return end_body(held, true);
+	ary_waiting_go_on(held->progress.waiting);
 	if (size > held->part.size)
 		size = held->part.size;
 	if (size > 0)

@@ -20,6 +20,7 @@
 
 #include "api/call.h"
 #include "base/budget.h"
+#include "http/waiting.h"
 
 /* The most memory that a cached reply may take, including its head and the record that holds its
  * body. Larger replies are not kept. */
@@ -82,13 +83,15 @@ ARY_MUST_CHECK bool ary_reply_charge(const struct ary_response *response, bool i
 /* Called on the loop's thread while a large value is sent, or a body whose size is not known. It is
  * read in parts: each one when the client has taken the one before. */
 struct ary_reply_progress {
-	void (*next_part)(void *context);  /* before the next part is read */
-	void (*next_block)(void *context); /* before the library gets more of a part */
-	void *context;			   /* borrowed until the connection ends */
+	void (*next_part)(void *context); /* before the next part is read */
+	struct ary_waiting *waiting; /* borrowed; is told when the library gets more of a part */
+	void *context;		     /* borrowed until the connection ends */
 	/* Makes the connection wait until `wake` is called. Needed for a body that another thread
 	 * prepares. */
 	void (*wait)(void *context);
 	void (*wake)(void *context); /* any thread may call this */
+	/* Before the library learns that the body has ended, or that the rest is lost. */
+	void (*end)(void *context, bool is_whole);
 };
 
 /* Queues RESPONSE, which was charged to FLIGHT_BYTES, on CONNECTION. Takes the memory of RESPONSE,

@@ -135,6 +135,7 @@ void ary_waiting_resume(struct ary_waiting *waiting)
 	struct ary_spot *spot;
 
 	waiting->turns++;
+	waiting->must_reap = false;
 	if (waiting->runs_due > 0)
 		waiting->runs_due--;
 	ary_mutex_lock(&waiting->lock);
@@ -157,6 +158,15 @@ void ary_waiting_go_on(struct ary_waiting *waiting)
 	waiting->runs_due = ARY_WAITING_RUNS;
 }
 
+/* The library frees a connection that a body reader has closed only when it next looks at it. A
+ * resumed connection gets no more events, and the search for timeouts stops at the oldest open
+ * connection. But the library looks at each connection with a timeout of its own in every run. */
+void ary_waiting_reap(struct ary_waiting *waiting, struct MHD_Connection *connection)
+{
+	(void)MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, 1U);
+	waiting->must_reap = true;
+}
+
 uint64_t ary_waiting_wait_ms(const struct ary_waiting *waiting, uint64_t library_ms)
 {
 	if (library_ms == 0 && waiting->held > 0 && waiting->runs_due == 0)
@@ -169,7 +179,7 @@ bool ary_waiting_may_wait(struct ary_waiting *waiting)
 	bool may_wait;
 
 	ary_mutex_lock(&waiting->lock);
-	may_wait = waiting->first_answered == NULL;
+	may_wait = waiting->first_answered == NULL && !waiting->must_reap;
 	waiting->is_waiting = may_wait;
 	ary_mutex_unlock(&waiting->lock);
 	return may_wait;

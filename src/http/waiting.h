@@ -49,6 +49,7 @@ struct ary_waiting {
 	size_t held;	       /* of these: the library asks for their replies at each run */
 	uint64_t turns;	       /* of the loop */
 	unsigned runs_due;     /* runs in which the library may still have work */
+	bool must_reap;	       /* the next run frees a connection, and must not wait for an event */
 	struct ary_mutex lock; /* guards what follows */
 	struct ary_spot *first_answered; /* in the order in which replies got ready */
 	struct ary_spot *last_answered;
@@ -92,11 +93,15 @@ enum { ARY_WAITING_RUNS = 3 };
 /* Notes that the library may have work in its next runs. */
 void ary_waiting_go_on(struct ary_waiting *waiting);
 
+/* Makes the library free CONNECTION in its next run. Called in a body reader whose result closes
+ * CONNECTION. */
+void ary_waiting_reap(struct ary_waiting *waiting, struct MHD_Connection *connection);
+
 /* How many milliseconds the loop may wait if the library allows LIBRARY_MS. */
 uint64_t ary_waiting_wait_ms(const struct ary_waiting *waiting, uint64_t library_ms);
 
 /* Whether the loop may wait for events. True: it is woken when the reply for a waiting request is
- * ready. False: such a reply is ready already, and the loop must go on. */
+ * ready. False: such a reply is ready already, or a connection must be freed. */
 bool ary_waiting_may_wait(struct ary_waiting *waiting);
 
 /* Resumes the requests whose replies are ready. The loop calls this before it runs the library. */

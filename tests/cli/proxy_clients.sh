@@ -38,10 +38,21 @@ check "a long value is sent whole" sh -c 'tail -n 1 reply | cmp -s - long'
 half_closed '/changes?prefix=p/' 'Accept: */*'
 check "a backup is sent whole" sh -c 'tail -n 1 reply | grep -q Mark'
 
-# ---- With one connection slot, a client that has left must not keep it ----
+# ---- With one free connection slot, a client that has left must not keep it ----
 
 stop a
-start a --connections-max 1
+start a --connections-max 2 --threads 1
+
+# An older, idle connection takes the other slot. It must not delay the end of newer ones.
+/usr/bin/python3 - "${url_a##*:}" >idle <<-'END' &
+	import socket, sys
+	client = socket.create_connection(("127.0.0.1", int(sys.argv[1])))
+	client.sendall(b"GET /places HTTP/1.1\r\nHost: localhost\r\n\r\n")
+	while data := client.recv(4096):
+	    print(data, flush=True)
+END
+pids="$pids $!"
+check "an idle client has a slot" wait_for grep -q 'HTTP/1.1 200' idle
 
 has_watchers() {
 	command curl -qsS "$url_b/metrics" | grep -qx "aryavarth_watchers $1"
@@ -71,4 +82,24 @@ leaves() {
 leaves "a stream" "$url_a/changes?prefix=p/&follow"
 leaves "a long poll" -H 'Prefer: wait=50' "$url_a/changes?prefix=p/&after=now"
 check "clients that leave cause no warning" sh -c '! grep reply_cut_off loga'
+
+# ends_by_close NAME TARGET: an HTTP/1.0 client reads a streamed reply up to the connection's end.
+ends_by_close() {
+	check "$1 is sent" wait_for command curl -qsSf --http1.0 -o reply "$url_a$2"
+	check "$1 frees its connection" wait_for is_served
+}
+
+ends_by_close "a proxied backup" '/changes?prefix=p/'
+check "a long value is stored" wait_for command curl -qsSf -T long "$url_a/keys/local"
+check "the slot is free again" wait_for is_served
+ends_by_close "a point-in-time backup" '/changes?prefix=local&at=0s'
+
+# The owner fails in the middle of a reply.
+env curl -qsSN --retry 10 "$url_a/changes?prefix=p/&follow" >stream 2>/dev/null &
+client=$!
+check "a stream begins" wait_for test -s stream
+kill -9 "$pid_b"
+wait $client
+check "a stream that is cut off fails" test $? -eq 18
+check "a stream that is cut off frees its connection" wait_for is_served
 finish
