@@ -389,6 +389,8 @@ static enum ary_status take_write(struct ary_store *store, struct ary_append *ap
 		return status;
 	if (write->op != ARY_WRITE_PART)
 		status = check_key(store, append, write, err);
+	if (status == ARY_NOT_FOUND && ary_decide_is_restore_end(write))
+		status = ARY_OK;
 	if (status == ARY_NOT_FOUND) {
 		write->seq = store->committer.seq;
 		return ary_fail(err, status, "%s", ary_status_text(status));
@@ -437,6 +439,23 @@ struct ary_write ary_write_of(const struct ary_change *change)
 	else if (change->has_if_seq)
 		write.if_match = (struct ary_match_set){ARY_MATCH_LIST, &change->if_seq, 1};
 	return write;
+}
+
+struct ary_write ary_decide_restore_end(uint64_t source_seq)
+{
+	return (struct ary_write){
+		.op = ARY_WRITE_REMOVE,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.if_none_match = {.kind = ARY_MATCH_ANY},
+		.source_seq = source_seq,
+	};
+}
+
+bool ary_decide_is_restore_end(const struct ary_write *write)
+{
+	return write->op == ARY_WRITE_REMOVE && write->source_seq > 0 &&
+	       write->if_none_match.kind == ARY_MATCH_ANY &&
+	       ary_bytes_equal(write->key, ary_bytes_of(ARY_PLACES_KEY));
 }
 
 bool ary_decide_is_skip(const struct ary_write *write, enum ary_status status)

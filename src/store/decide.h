@@ -48,4 +48,10 @@ struct ary_present ary_decide_present(struct ary_store *store, const struct ary_
  * remove of a missing key. */
 enum ary_status ary_decide_check(const struct ary_write *write, struct ary_present present);
 
+/* Returns the write that ends a restore of lines without seqs. It jumps past SOURCE_SEQ, which is
+ * not 0. Readers of the past find a jump by the change after it, so this write is stored although
+ * it changes no value: it removes ARY_PLACES_KEY on the condition that the key is missing. */
+struct ary_write ary_decide_restore_end(uint64_t source_seq);
+bool ary_decide_is_restore_end(const struct ary_write *write);
+
 #endif

@@ -8,7 +8,10 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/number.h"
+#include "store/decide.h"
 #include "store/feed.h"
+#include "store/identity.h"
 #include "store/intake_private.h"
 #include "store/places.h"
 #include "store/store_private.h"
@@ -236,6 +239,37 @@ static enum ary_status take_places(struct ary_intake *intake, const struct ary_c
 				"it on one machine, and make that a cluster");
 	write.value.size = 0;
 	write.step = &unknown;
+	/* The lines of an export have no seq, so no other line causes the jump of a restore. */
+	if (write.source_seq == 0 && intake->options.store != NULL)
+		write.source_seq = ary_feed_last_seq(intake->options.store) + 1;
+	intake->unnumbered = ARY_INTAKE_NO_STATE;
+	return submit(intake, &write, err);
+}
+
+/* Notes whether the Set or removal LINE can belong to the reply to a point-in-time read. */
+static void note_unnumbered(struct ary_intake *intake, const struct ary_change *line)
+{
+	if (line->op == ARY_CHANGE_RM || line->seq > 0 || line->has_if_seq)
+		intake->unnumbered = ARY_INTAKE_NO_STATE;
+	else if (intake->unnumbered == ARY_INTAKE_NO_LINE)
+		intake->unnumbered = ARY_INTAKE_STATE;
+}
+
+/* Only its MARK shows that Sets without seqs were the state of another store. The revisions then
+ * jump after the Sets, and ary_decide_restore_end gives the jump its change and its time. */
+static enum ary_status end_state(struct ary_intake *intake, const struct ary_change *mark,
+				 struct ary_error *err)
+{
+	struct ary_store *store = intake->options.store;
+	bool is_state = intake->unnumbered == ARY_INTAKE_STATE;
+	/* A state has one Mark. A feed without seqs must not cause a jump at every Mark. */
+	intake->unnumbered = ARY_INTAKE_NO_STATE;
+	if (!is_state || store == NULL || store->is_shared || store->has_places ||
+	    mark->store == 0 || mark->store == ary_store_id(store, NULL) ||
+	    !ary_intake_allows_all(intake))
+		return ARY_OK;
+	const struct ary_write write =
+		ary_decide_restore_end(ary_max_u64(mark->seq, ary_feed_last_seq(store) + 1));
 	return submit(intake, &write, err);
 }
 
@@ -318,6 +352,8 @@ static enum ary_status apply(struct ary_intake *intake, const struct ary_change 
 	report->conditions += line->has_if_seq;
 	intake->has_begun = intake->has_begun ||
 			    (line->op != ARY_CHANGE_RESET && line->op != ARY_CHANGE_NONE);
+	if (line->op == ARY_CHANGE_SET || line->op == ARY_CHANGE_RM)
+		note_unnumbered(intake, line);
 	switch (line->op) {
 	case ARY_CHANGE_SET:
 	case ARY_CHANGE_RM:
@@ -330,7 +366,7 @@ static enum ary_status apply(struct ary_intake *intake, const struct ary_change 
 		report->skipped++;
 		if (intake->reset_line > 0)
 			intake->pending = ARY_INTAKE_SWEEP;
-		return ARY_OK;
+		return end_state(intake, line, err);
 	case ARY_CHANGE_CHECK:
 	case ARY_CHANGE_NONE:
 		break;

@@ -116,6 +116,13 @@ enum ary_intake_pending {
 	ARY_INTAKE_FAIL,
 };
 
+/* What the changes before the first Mark are. */
+enum ary_intake_unnumbered {
+	ARY_INTAKE_NO_LINE,
+	ARY_INTAKE_STATE, /* Sets without a seq and a condition, as in a point-in-time read */
+	ARY_INTAKE_NO_STATE,
+};
+
 struct ary_intake {
 	struct ary_intake_options options;
 	struct ary_buf by;		 /* what `by` of the options borrows */
@@ -139,6 +146,7 @@ struct ary_intake {
 					   * below them is a copy, and no other keys belong there */
 	struct ary_prefixes doubtful; /* the last Reset, if it may remove other keys */
 	struct ary_intake_order order;
+	enum ary_intake_unnumbered unnumbered;
 	/* intake_lines.c */
 	struct ary_recode recode;
 	struct ary_bytes text;	     /* recoded, and not read yet; borrowed from `recode` */

@@ -161,6 +161,8 @@ static void note_answer_locked(struct ary_intake_answers *answers,
 	}
 	if (slot->is_swept)
 		answers->swept += write->status == ARY_OK;
+	else if (ary_decide_is_restore_end(write))
+		return;
 	else if (write->status == ARY_CONFLICT)
 		answers->conflicts++;
 	else

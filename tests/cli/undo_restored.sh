@@ -51,6 +51,8 @@ put a one
 put b two
 ask 200 /changes
 mv reply backup
+ask 200 /changes?at=0s
+mv reply state
 before_crash=$(last)
 stop_server KILL
 serve --dir source --durability interval
@@ -96,6 +98,53 @@ if can_share; then
 	is_guarded "a cluster"
 	stop_server TERM
 fi
+
+stage="a point-in-time read"
+serve --dir of_state
+curl -qsSf -o reply -X POST -T state "$server_url/changes"
+check "only the lines count: $(cat reply)" grep -q '"sets":2,"removes":0,"seq"' reply
+ask 410 /changes?undo=1h
+ask 410 /keys/a?at=1h
+ask 200 /changes?undo=0s
+restored=$(last)
+put a five
+compact
+stop_server TERM
+serve --dir of_state
+ask 410 /changes?undo=1h
+ask 200 "/keys/a?at=$restored"
+check "the restored value is in the history" grep -qx one reply
+ask 200 /changes
+mv reply backup_of_state
+stop_server TERM
+expect 0 import --dir of_backup backup_of_state
+expect 0 list --dir of_backup
+printed 'a\nb\n'
+
+stage="lines that restore nothing"
+serve --dir ordinary
+put a mine
+ask 200 /changes?at=0s
+mv reply own_state
+sed 's/"cmd":"Set",/&"if_seq":0,/' state >foreign_undo
+grep -v '"cmd":"Mark"' state >exported
+for lines in own_state foreign_undo exported; do
+	curl -qsSf -o /dev/null -X POST -T "$lines" "$server_url/changes"
+	ask 200 /changes?undo=1h
+done
+stop_server TERM
+
+stage="the export of a shard"
+places='{"p/":{"state":"away","at":"http://127.0.0.1:1"}}'
+printf '{"cmd":"Set","key":"aryavarth:places","value":"%s"}\n' \
+	"$(printf %s "$places" | sed 's/"/\\"/g')" | cat exported - >shard
+serve --dir of_shard
+expect 0 import --server "$server_url" shard
+curl -qsSf -X PUT -d "$places" "$server_url/places"
+ask 410 '/changes?undo=1h&prefix=a'
+ask 410 /keys/a?at=1h
+ask 200 /keys/a?at=0s
+stop_server TERM
 
 stage="a restore over other keys"
 serve --dir mixed
