@@ -375,12 +375,37 @@ static enum ary_status find_owner(struct move *move)
 			"with the --to of the last move");
 }
 
+/* A source without places has lost whatever the target gave it. If the target still has its copy,
+ * that is the last one, and a move would replace it. */
+static enum ary_status check_last_copy(struct move *move)
+{
+	const struct ary_site *source = owner_of(move);
+	const struct ary_place_list *places = &move->target.places;
+	const struct ary_place *route = ary_site_place(&move->target, move->prefix);
+
+	for (size_t i = 0; source->places.count == 0 && i < places->count; i++) {
+		const struct ary_place *place = &places->all[i];
+
+		if (place->state == ARY_PLACE_AWAY && place->copied > 0 &&
+		    (place == route || is_at(place, source)))
+			return ary_fail(&move->err, ARY_CONFLICT,
+					"the source has no places, and the target has the last copy "
+					"of '%s'; if the source's disk is lost, use --take-back "
+					"--server %s",
+					(const char *)place->prefix.data,
+					move->target.server.url.base);
+	}
+	return ARY_OK;
+}
+
 /* Whether the move can begin. */
 static enum ary_status check(struct move *move)
 {
 	struct ary_site *owner = owner_of(move);
 	enum ary_status status = ary_move_check_target(&move->target, move->prefix, &move->err);
 
+	if (status == ARY_OK)
+		status = check_last_copy(move);
 	if (status != ARY_OK || move->config->force)
 		return status;
 	status = ary_move_check_source(owner, &move->target, move->prefix, &move->err);

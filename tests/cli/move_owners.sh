@@ -166,6 +166,21 @@ expect 0 move p/ --take-back --server "$url_a"
 complained 'never start that server'
 start b
 
+# ---- The target loses its disk while the source has the last copy ----
+renew b
+renew a
+ask 201 -X PUT -d last "$url_a/keys/p/1"
+step "$url_a" here "\"to\":\"$url_b\""
+step "$url_a" away "\"at\":\"$url_b\",\"move\":$tag,\"copied\":$tag"
+for prefix in p/ p/1; do
+	for force in '' --force; do
+		expect 3 move $prefix --server "$url_b" --to "$url_a" $force
+		complained "last copy of 'p/'.*--take-back --server $url_a"
+	done
+done
+expect 0 move p/ --take-back --server "$url_a"
+has "$url_a" last
+
 # ---- Tokens ----
 "$aryavarth" token root admin >tokens 2>root
 "$aryavarth" token ann write p/ann/ >>tokens 2>ann
