@@ -184,6 +184,23 @@ static enum ary_exit show(const struct ary_config *config, struct ary_bytes body
 	return ARY_EXIT_OK;
 }
 
+/* Healthy members may still serve no key, as after the restore of a shard. */
+static enum ary_exit check_ready(const struct ary_endpoint *server, struct ary_transfer *transfer)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
+	struct ary_error err;
+
+	if (ary_transfer_run(transfer, server, &request, &err) == ARY_OK)
+		return ARY_EXIT_OK;
+	/* A probe gives its reason as plain text. */
+	struct ary_bytes rest;
+	struct ary_bytes reason = ary_bytes_cut(ary_buf_view(&transfer->body), '\n', &rest);
+	if (transfer->status != 503 || reason.size == 0)
+		return ary_complain(ARY_EXIT_MISS, "%s", err.text);
+	return ary_complain(ARY_EXIT_MISS, "%s is not ready: %.*s", server->url.base,
+			    (int)reason.size, (const char *)reason.data);
+}
+
 /* Sends a request to the server, and prints the machines that its reply names. */
 static enum ary_exit ask(const struct ary_config *config, enum ary_method method, const char *path)
 {
@@ -198,6 +215,8 @@ static enum ary_exit ask(const struct ary_config *config, enum ary_method method
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	if (ary_transfer_run(&transfer, &server, &request, &err) == ARY_OK) {
 		code = show(config, ary_buf_view(&transfer.body));
+		if (code == ARY_EXIT_OK && config->cluster_check)
+			code = check_ready(&server, &transfer);
 	} else {
 		ary_transfer_blame(&transfer, &err);
 		code = ary_local_refused(&err);

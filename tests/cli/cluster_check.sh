@@ -59,4 +59,16 @@ check "all are healthy again" wait_for is_healthy "$lead_url"
 stop KILL "$other"
 stop KILL "$follower"
 check "there is no quorum" wait_for reports "$lead_url" 'no machine leads'
+
+# A cluster that was restored from a shard serves no key.
+stop KILL "$leader"
+rm -r "$work/store1"
+printf '%s\n' '{"cmd":"Set","key":"aryavarth:places","value":"{\"\":{\"state\":\"unknown\"}}"}' \
+	>"$work/shard"
+expect 0 import --dir "$work/store1" "$work/shard"
+peers=$host:7071
+start 1
+check "the shard is not ready" wait_for reports "$url1" 'is not ready: .*PUT /places'
+check "it is told its keys" ask 204 -X PUT -d '{"":{"state":"here"}}' "$url1/places"
+check "then it is healthy" wait_for is_healthy "$url1"
 finish
