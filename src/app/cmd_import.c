@@ -10,9 +10,11 @@
 #include "app/import.h"
 #include "app/import_source.h"
 #include "app/local.h"
+#include "app/site.h"
 #include "index/index.h"
 #include "log/name.h"
 #include "store/intake.h"
+#include "store/places.h"
 
 enum { READ_BYTES = 256 * 1024 };
 
@@ -171,6 +173,29 @@ enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store
 	return ARY_EXIT_OK;
 }
 
+/* Says what the input of a shard has made of STORE (NULL: the server). */
+static void tell_shard(const struct ary_config *config, struct ary_store *store)
+{
+	bool has_places = store == NULL || ary_places_exist(store);
+	bool is_unknown = has_places;
+	struct ary_site site;
+	struct ary_error err;
+
+	if (store == NULL && ary_site_open(config, config->server, NULL, &site, &err) == ARY_OK) {
+		has_places = site.places.count > 0;
+		is_unknown = has_places && site.places.all->state == ARY_PLACE_UNKNOWN;
+		ary_site_close(&site);
+	}
+	if (is_unknown)
+		ary_complain(ARY_EXIT_OK,
+			     "a shard was restored, and answers 503 until PUT /places tells it which "
+			     "keys it owns; to make it serve all keys, send {\"\":{\"state\":\"here\"}}");
+	else if (!has_places)
+		ary_complain(ARY_EXIT_OK,
+			     "the export of a shard was merged into this store, which owns all keys; "
+			     "to restore the shard instead, import into an empty store");
+}
+
 static enum ary_exit import(const struct ary_config *config, struct ary_intake_report *report)
 {
 	struct ary_store *store;
@@ -178,7 +203,10 @@ static enum ary_exit import(const struct ary_config *config, struct ary_intake_r
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	return ary_local_close(store, ary_import_lines(config, store, NULL, report));
+	code = ary_import_lines(config, store, NULL, report);
+	if (code == ARY_EXIT_OK && report->is_of_shard)
+		tell_shard(config, store);
+	return ary_local_close(store, code);
 }
 
 enum ary_exit ary_cmd_import(const struct ary_config *config)

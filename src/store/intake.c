@@ -52,6 +52,25 @@ void ary_intake_give_back(struct ary_intake *intake, uint64_t bytes)
 	intake->charged_bytes -= bytes;
 }
 
+static bool note_key(void *context, struct ary_bytes key, uint64_t seq)
+{
+	bool *is_found = context;
+	(void)seq;
+	*is_found = !ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY));
+	return !*is_found;
+}
+
+/* Whether STORE has a key of a client. Very many expired keys count as one. */
+static bool has_keys(struct ary_store *store)
+{
+	const struct ary_key_range range = {.reverse = false};
+	struct ary_scanned scanned = {.is_cut = false};
+	bool is_found = false;
+	enum ary_status status = ary_store_scan(store, &range, note_key, &is_found, &scanned);
+	ary_buf_release(&scanned.last);
+	return is_found || status != ARY_OK || scanned.is_cut;
+}
+
 enum ary_status ary_intake_open(const struct ary_intake_options *options, struct ary_intake **out,
 				struct ary_error *err)
 {
@@ -70,6 +89,7 @@ enum ary_status ary_intake_open(const struct ary_intake_options *options, struct
 		free(intake);
 		return status;
 	}
+	intake->had_keys = options->store != NULL && has_keys(options->store);
 	ary_mutex_init(&intake->answers.lock);
 	*out = intake;
 	return ARY_OK;
@@ -273,6 +293,18 @@ static enum ary_status end_state(struct ary_intake *intake, const struct ary_cha
 	return submit(intake, &write, err);
 }
 
+/* Whether LINE, which has the places of another store, restores that store. Only the first such
+ * line does. An export (no seq, no Reset) is merged into a store that has keys of its own. */
+static bool restores_shard(struct ary_intake *intake, const struct ary_change *line)
+{
+	bool is_merged = line->seq == 0 && intake->reset_line == 0 && intake->had_keys;
+	intake->report.is_of_shard = true;
+	if (is_merged || intake->has_restored_shard)
+		return false;
+	intake->has_restored_shard = true;
+	return true;
+}
+
 /* Carries out a Set, a removal or a Part. */
 static enum ary_status take_write(struct ary_intake *intake, const struct ary_change *line,
 				  struct ary_error *err)
@@ -286,7 +318,7 @@ static enum ary_status take_write(struct ary_intake *intake, const struct ary_ch
 		return ARY_OK;
 	bool has_no_shards;
 	if (tells_places(line, &has_no_shards))
-		return has_no_shards ? ARY_OK : take_places(intake, line, err);
+		return has_no_shards || !restores_shard(intake, line) ? ARY_OK : take_places(intake, line, err);
 	/* The store lets all lines pass while its places are unknown, so that a restore can end. */
 	if (!ary_intake_allows_all(intake) &&
 	    ary_places_check(intake->options.store, line->key) == ARY_UNPLACED)

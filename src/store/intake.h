@@ -83,6 +83,7 @@ struct ary_intake_report {
 	uint64_t skipped; /* lines that change nothing, such as blank ones */
 	uint64_t swept;	  /* keys that were removed at a Mark, because of a Reset */
 	bool is_partial;  /* a Mark said that its feed lacks keys that the reader could not see */
+	bool is_of_shard; /* a line had the places of another store */
 	uint64_t applied; /* Sets and removals that are done */
 	uint64_t conditions; /* lines with an `if_seq` */
 	uint64_t conflicts;  /* of these: they changed nothing, because the key did not have it */

@@ -117,6 +117,39 @@ is_shard of_past
 ask 200 "$url_a/changes?at=$now"
 mv body state
 is_shard state
+
+# ---- Exports are merged ----
+# serves_all: store c has the keys of both shards.
+serves_all() {
+	for key in cars/1 pens/1; do
+		ask 200 "$url_c/keys/$key"
+		is_body $key
+	done
+	stop c
+	rm -r storec
+}
+
+rm -r storec
+expect 0 import --dir storec of_server of_target
+complained 'PUT /places.*"state":"here"'
+start c
+ask 204 -X PUT -d '{"":{"state":"here"}}' "$url_c/places"
+serves_all
+# A key that comes before the places is no key of the store's own.
+echo '{"cmd":"Set","key":"a","value":"1"}' >early
+start c
+expect 0 import --server "$url_c" early of_server of_target
+complained 'PUT /places.*"state":"here"'
+ask 503 "$url_c/keys/a"
+ask 204 -X PUT -d '{"":{"state":"here"}}' "$url_c/places"
+serves_all
+start c
+ask 201 -X PUT -d mine "$url_c/keys/mine"
+expect 0 import --server "$url_c" of_server of_target
+complained 'was merged'
+ask 200 "$url_c/keys/mine"
+serves_all
+
 expect 0 export --server "$url_a" --prefix cars/
 check "the export of a moved prefix is complete" [ "$(grep -c cars/ out)$(cat err)" = 2 ]
 expect 0 export --server "$url_a" --prefix a
