@@ -187,13 +187,16 @@ static void tell_shard(const struct ary_config *config, struct ary_store *store)
 		ary_site_close(&site);
 	}
 	if (is_unknown)
-		ary_complain(ARY_EXIT_OK,
-			     "a shard was restored, and answers 503 until PUT /places tells it which "
-			     "keys it owns; to make it serve all keys, send {\"\":{\"state\":\"here\"}}");
+		ary_complain(
+			ARY_EXIT_OK,
+			"a shard was restored, and answers 503 until PUT /places tells it which "
+			"keys it owns; to make it serve all keys, send "
+			"{\"\":{\"state\":\"here\"}}");
 	else if (!has_places)
-		ary_complain(ARY_EXIT_OK,
-			     "the export of a shard was merged into this store, which owns all keys; "
-			     "to restore the shard instead, import into an empty store");
+		ary_complain(
+			ARY_EXIT_OK,
+			"the export of a shard was merged into this store, which owns all keys; "
+			"to restore the shard instead, import into an empty store");
 }
 
 static enum ary_exit import(const struct ary_config *config, struct ary_intake_report *report)

@@ -327,6 +327,14 @@ static enum ary_exit go_on(struct move *move, const struct ary_place *place)
 			ARY_EXIT_STORE,
 			"a move in the other direction was interrupted; complete it with --to %s",
 			owner_of(move)->server.url.base);
+	if (!is_owner && place->copied == 0)
+		return ary_complain(
+			ARY_EXIT_STORE,
+			"%s should have these keys, but does not, and %s has no copy; mount its "
+			"disk "
+			"or restore it. If it is empty and the keys are lost for good, move the "
+			"prefix from it to another shard with --force",
+			move->target.server.url.base, owner_of(move)->server.url.base);
 	if (!is_owner)
 		return ary_complain(
 			ARY_EXIT_STORE,
@@ -388,12 +396,12 @@ static enum ary_status check_last_copy(struct move *move)
 
 		if (place->state == ARY_PLACE_AWAY && place->copied > 0 &&
 		    (place == route || is_at(place, source)))
-			return ary_fail(&move->err, ARY_CONFLICT,
-					"the source has no places, and the target has the last copy "
-					"of '%s'; if the source's disk is lost, use --take-back "
-					"--server %s",
-					(const char *)place->prefix.data,
-					move->target.server.url.base);
+			return ary_fail(
+				&move->err, ARY_CONFLICT,
+				"the source has no places, and the target has the last copy "
+				"of '%s'; if the source's disk is lost, use --take-back "
+				"--server %s",
+				(const char *)place->prefix.data, move->target.server.url.base);
 	}
 	return ARY_OK;
 }

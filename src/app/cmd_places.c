@@ -215,7 +215,8 @@ static void tell(struct survey *survey, struct ary_bytes prefix)
 	(void)ary_console_flush();
 	ary_complain(ARY_EXIT_MISS,
 		     owners == 0
-			     ? "no store owns '%.*s'; if a move was interrupted, run it again"
+			     ? "no store owns '%.*s'; if its shard has lost its disk, restore "
+			       "that; if a move was interrupted, run it again"
 			     : "several stores own '%.*s'; was one of them restored from a backup?",
 		     (int)prefix.size, (const char *)prefix.data);
 }

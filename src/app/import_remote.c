@@ -2,6 +2,7 @@
 #include "app/import.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "api/answer.h"
 #include "app/console.h"
@@ -122,6 +123,26 @@ static bool goes_again(struct sending *sending, const struct ary_transfer *trans
 	return true;
 }
 
+/* Says which lines were applied if the server has refused LINE. */
+static const char *tell_applied(const struct sending *sending, const struct ary_transfer *transfer,
+				uint64_t line)
+{
+	static const char slug[] = "\"/problems/lives-elsewhere\"";
+	bool is_elsewhere =
+		transfer->status == 409 &&
+		memmem(transfer->body.data, transfer->body.size, slug, sizeof(slug) - 1) != NULL;
+
+	if (is_elsewhere && line == 1 && !sending->was_taken)
+		return "nothing was applied; use --server with the shard that owns the keys";
+	if (transfer->status == 400 && line == 1 && !sending->was_taken)
+		return "nothing was applied";
+	/* If a write fails, later ones may be in progress. */
+	if (transfer->status == 400)
+		return "the lines before it were applied";
+	return line == 1 ? "later lines may have been applied"
+			 : "the lines before it were applied, and perhaps some after the bad line";
+}
+
 /* Prints why the import has failed, and how much of it was applied. */
 static enum ary_exit complain(const struct sending *sending, const struct ary_transfer *transfer,
 			      struct ary_error *err)
@@ -132,11 +153,9 @@ static enum ary_exit complain(const struct sending *sending, const struct ary_tr
 		return ary_complain(ARY_EXIT_STORE, "%s; the lines before it were applied",
 				    sending->error.text);
 	if (line > 0) {
-		/* If a write fails, later ones may be in progress. */
 		ary_import_source_locate(&sending->source, line, err);
-		return ary_complain(
-			ARY_EXIT_STORE, "%s; the lines before it were applied%s", err->text,
-			transfer->status == 400 ? "" : ", and perhaps some after the bad line");
+		return ary_complain(ARY_EXIT_STORE, "%s; %s", err->text,
+				    tell_applied(sending, transfer, line));
 	}
 	if (ary_transfer_blame(transfer, err))
 		return ary_complain(ARY_EXIT_STORE, "%s", err->text);

@@ -318,7 +318,9 @@ static enum ary_status take_write(struct ary_intake *intake, const struct ary_ch
 		return ARY_OK;
 	bool has_no_shards;
 	if (tells_places(line, &has_no_shards))
-		return has_no_shards || !restores_shard(intake, line) ? ARY_OK : take_places(intake, line, err);
+		return has_no_shards || !restores_shard(intake, line)
+			       ? ARY_OK
+			       : take_places(intake, line, err);
 	/* The store lets all lines pass while its places are unknown, so that a restore can end. */
 	if (!ary_intake_allows_all(intake) &&
 	    ary_places_check(intake->options.store, line->key) == ARY_UNPLACED)

@@ -140,8 +140,8 @@ struct ary_intake {
 	size_t reset_bytes;	      /* that their lines may need in memory */
 	bool is_after_reset;	      /* only blank lines have come since the last one */
 	struct ary_scanned scanned;   /* how far the removal came, or the search before it */
-	bool has_restored_shard; /* the write that makes the places unknown was submitted */
-	bool had_keys; /* the store had keys when the intake was opened */
+	bool has_restored_shard;      /* the write that makes the places unknown was submitted */
+	bool had_keys;		      /* the store had keys when the intake was opened */
 	bool has_begun;		      /* a line has come that is no Reset */
 	bool is_first_row;	      /* `resets` came before that line */
 	struct ary_prefixes copied;   /* `resets` of the first row, in a later one: what is

@@ -34,6 +34,12 @@ ask 201 -X PUT -d first "$url_a/keys/p/1"
 
 # ---- The owner starts without its disk ----
 move p/ "$url_a" "$url_b"
+ask 200 "$url_b/changes?after=now"
+before=$(cut -d , -f 1 body | cut -d : -f 2)
+ask 204 -X PUT -d changed "$url_a/keys/p/1"
+expect 3 undo --at "$before" --prefix p/ --server "$url_a"
+complained 'nothing was applied; use --server'
+expect 0 undo --at "$before" --prefix p/ --server "$url_b"
 cp -r storea/logs logs_before
 stop b
 mv storeb disk
@@ -44,6 +50,10 @@ expect 3 move p/ --server "$url_a" --to "$url_c" --force
 expect 3 move p/ --server "$url_a" --to "$url_a"
 expect 3 move p/ --server "$url_b" --to "$url_a"
 complained 'has no places.*--force'
+expect 3 move p/ --server "$url_a" --to "$url_b"
+complained 'has no copy; mount its disk'
+expect 1 places --server "$url_a"
+complained 'no store owns.*restore that'
 check "the source is as it was" diff -r storea/logs logs_before
 for url in "$url_b" "$url_c"; do
 	ask 200 "$url/places"

@@ -231,7 +231,7 @@ TEST(an_import_does_not_wait_for_what_takes_too_long)
 
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, LINES, "import", "/dev/stdin", script.url);
-	script_expect(&program, 3, "", "Read-only: disk; the lines before it were applied");
+	script_expect(&program, 3, "", "Read-only: disk; later lines may have been applied");
 	assert_int_equal(stub_requests(script.stub), 1);
 	/* A single write does not wait at all. */
 	script.fields = "Retry-After: 1\r\n";
