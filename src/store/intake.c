@@ -52,25 +52,6 @@ void ary_intake_give_back(struct ary_intake *intake, uint64_t bytes)
 	intake->charged_bytes -= bytes;
 }
 
-static bool note_key(void *context, struct ary_bytes key, uint64_t seq)
-{
-	bool *is_found = context;
-	(void)seq;
-	*is_found = !ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY));
-	return !*is_found;
-}
-
-/* Whether STORE has a key of a client. Very many expired keys count as one. */
-static bool has_keys(struct ary_store *store)
-{
-	const struct ary_key_range range = {.reverse = false};
-	struct ary_scanned scanned = {.is_cut = false};
-	bool is_found = false;
-	enum ary_status status = ary_store_scan(store, &range, note_key, &is_found, &scanned);
-	ary_buf_release(&scanned.last);
-	return is_found || status != ARY_OK || scanned.is_cut;
-}
-
 enum ary_status ary_intake_open(const struct ary_intake_options *options, struct ary_intake **out,
 				struct ary_error *err)
 {
@@ -89,7 +70,7 @@ enum ary_status ary_intake_open(const struct ary_intake_options *options, struct
 		free(intake);
 		return status;
 	}
-	intake->had_keys = options->store != NULL && has_keys(options->store);
+	intake->had_keys = options->store != NULL && ary_intake_has_keys(options->store);
 	ary_mutex_init(&intake->answers.lock);
 	*out = intake;
 	return ARY_OK;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "log/place.h"
 #include "store/intake_private.h"
 
 void ary_intake_own_add(struct ary_intake_own *own, uint64_t seq)
@@ -56,4 +57,22 @@ enum ary_status ary_intake_check_reset(struct ary_intake *intake, struct ary_err
 			"this Reset comes after other changes, and would remove keys that are not "
 			"from them; restore to a new, empty server, or send the lines from here on "
 			"by themselves");
+}
+
+static bool note_key(void *context, struct ary_bytes key, uint64_t seq)
+{
+	bool *is_found = context;
+	(void)seq;
+	*is_found = !ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY));
+	return !*is_found;
+}
+
+bool ary_intake_has_keys(struct ary_store *store)
+{
+	const struct ary_key_range range = {.reverse = false};
+	struct ary_scanned scanned = {.is_cut = false};
+	bool is_found = false;
+	enum ary_status status = ary_store_scan(store, &range, note_key, &is_found, &scanned);
+	ary_buf_release(&scanned.last);
+	return is_found || status != ARY_OK || scanned.is_cut;
 }

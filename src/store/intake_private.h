@@ -247,6 +247,9 @@ bool ary_intake_order_end(struct ary_intake *intake);
 
 /* ---- intake_own.c ---- */
 
+/* Whether STORE has a key of a client. Very many expired keys count as one. */
+bool ary_intake_has_keys(struct ary_store *store);
+
 /* Adds the record SEQ. The seqs mostly rise. */
 void ary_intake_own_add(struct ary_intake_own *own, uint64_t seq);
 
