@@ -86,7 +86,9 @@ const isLater = ({status}) =>
  * @param {{meta?: Record<string, string>, expires?: number | string, time?: number}} entry
  * @returns {string[][]}
  */
-const keptOf = ({meta = {}, expires, time = Date.now()}) => [
-  ...Object.entries(meta).map(([name, text]) => ['Aryavarth-Meta-' + name, text]),
-  ...(expires ? [['Aryavarth-TTL', Math.max(1, new Date(expires).getTime() - time) + 'ms']] : [])
-]
+function keptOf({meta = {}, expires, time = Date.now()}) {
+  const headers = Object.entries(meta).map(([name, text]) => ['Aryavarth-Meta-' + name, text])
+  if (!expires) return headers
+  const seconds = Math.round((new Date(expires).getTime() - time) / 1000)
+  return [...headers, ['Aryavarth-TTL', String(Math.max(1, seconds))]]
+}

@@ -240,7 +240,7 @@ await check('a value that expires during the edit can be created again', async (
     const date = new Date(Date.now() + 2 * 864e5).toUTCString()
     await route.fulfill({response, headers: {...response.headers(), date}})
   })
-  await put('keys/brief?ttl=1ms', 'first')
+  await put('keys/brief?ttl=1', 'first')
   await button(page, 'Create it again').click()
   await seen(page, 'brief is saved.')
   assert.equal(await get('brief'), 'mine')
