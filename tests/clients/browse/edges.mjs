@@ -388,6 +388,14 @@ for (const status of [404, 408]) {
   })
 }
 
+await checkPage('a new key is sent while the change feed is full', {prefix: 'f/'}, async page => {
+  const full = {status: 503, json: {}, headers: {'Access-Control-Allow-Origin': '*'}}
+  await page.route(/changes\?after=now/, route => route.fulfill(full))
+  await page.evaluate(() => store.set('f/1', 'sent'))
+  await isSaved(page)
+  assert.deepEqual(await valuesBelow('f/'), ['sent'])
+})
+
 await server.kill()
 site.close()
 await finish()
