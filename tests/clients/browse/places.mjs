@@ -33,7 +33,8 @@ const get = async key => (await send(a, 'GET', `keys/${key}`)).text()
 const at = ({port}) => `at 127.0.0.1:${port}`
 
 // A stream that is passed on may break off while its keys move.
-const mayFail = /status of (409|412|503)|ERR_INCOMPLETE_CHUNKED_ENCODING/
+// A write that is tried again asks for the history of its key, which has not moved: 410.
+const mayFail = /status of (409|410|412|503)|ERR_INCOMPLETE_CHUNKED_ENCODING/
 
 function openAs(token, {url}, path) {
   const localStorage = [{name: `aryavarth ${url}/`, value: JSON.stringify({token})}]
