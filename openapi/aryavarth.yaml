@@ -899,6 +899,7 @@ paths:
         required: false
         description: |
           Only with `lock`: the text of the holder, up to 64 KiB. Without `lock`, a body gets 400 `unexpected-body`.
+        x-depends-on: whether `lock` is there
         content:
           application/octet-stream:
             schema:
@@ -1208,6 +1209,7 @@ paths:
         required: false
         description: |
           Only with `lock`: the text of the holder, up to 64 KiB. Without `lock`, a body gets 400 `unexpected-body`.
+        x-depends-on: whether `lock` is there
         content:
           application/octet-stream:
             schema:
@@ -3587,6 +3589,7 @@ components:
       schema:
         type: string
       example: photos/
+      x-depends-on: the places
     Consistency:
       name: consistency
       in: query

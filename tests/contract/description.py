@@ -12,7 +12,7 @@ x-tail                of a parameter in a path: it goes on over slashes
 x-optional-content    of a response: it may as well have no body
 x-prefix              of a header: it stands for every one whose name begins so
 x-item-schema         of lines of JSON, or of events: the schema of each
-x-depends-on          of a parameter: what else makes a value right or wrong
+x-depends-on          of a parameter or a body: what else makes a value right or wrong
 x-also                of a path: other paths that are the same
 x-endless             of a parameter: with it, the answer goes on until the client ends it
 x-generated           of a parameter: what generated requests send instead of its examples

@@ -71,7 +71,8 @@ class Maker:
             chosen = [random.choice(known)]
         for one in chosen:
             self.add(request, one, self.value(one, random))
-        self._give_body(request, operation, random)
+        if not self.description.resolve(operation.get("requestBody", {})).get("x-depends-on"):
+            self._give_body(request, operation, random)
         return request, parameters
 
     @staticmethod
