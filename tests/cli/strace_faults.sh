@@ -32,7 +32,8 @@ export ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0"
 # Exit statuses: of commands that read, that write, and of compaction. Where 0 stands beside 3, not
 # all such calls matter: the process id in LOCK, a new log that can wait, a closing mark on a full
 # disk, the look for more behind the end of a file, the name of WATERMARK, the lock of the folder
-# beside that of LOCK, and NODE, without which a new store has no number yet.
+# beside that of LOCK, NODE, without which a new store has no number yet, and the removal of caches
+# that nobody reads.
 exit_table='
 openat                  EIO,ENOSPC,EINTR+       3    0,3  3
 newfstatat,fstat,statx  EIO,ENOSPC,EINTR+       3    0,3  3
@@ -40,7 +41,7 @@ getdents64,fcntl        EIO,ENOSPC,EINTR+       3    3    3
 flock                   EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 mkdir,mkdirat           EIO,ENOSPC,EINTR+       -    3    -
 renameat                EIO,ENOSPC,EINTR+       -    0    3
-unlinkat                EIO,ENOSPC,EINTR+       3    0,3  0,3
+unlinkat                EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 ftruncate               EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 pread64                 EIO,ENOSPC,EINTR+       3    3    3
 pread64                 ZERO                    0,3  0,3  0,3
