@@ -33,9 +33,9 @@ export ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0"
 # all such calls matter: the process id in LOCK, a new log that can wait, a closing mark on a full
 # disk, the look for more behind the end of a file, the name of WATERMARK, the lock of the folder
 # beside that of LOCK, NODE, without which a new store has no number yet, and the removal of caches
-# that nobody reads.
+# that nobody reads. A command that only reads does without OPTIONS.
 exit_table='
-openat                  EIO,ENOSPC,EINTR+       3    0,3  3
+openat                  EIO,ENOSPC,EINTR+       0,3  0,3  3
 newfstatat,fstat,statx  EIO,ENOSPC,EINTR+       3    0,3  3
 getdents64,fcntl        EIO,ENOSPC,EINTR+       3    3    3
 flock                   EIO,ENOSPC,EINTR+       0,3  0,3  0,3
