@@ -28,6 +28,11 @@ base_sources = \
 	%D%/base/prefixes.h \
 	%D%/base/recode.c \
 	%D%/base/recode.h \
+	%D%/base/simd/base64_simd.c \
+	%D%/base/simd/cpu.c \
+	%D%/base/simd/cpu.h \
+	%D%/base/simd/lanes.h \
+	%D%/base/simd/simd.h \
 	%D%/base/status.c \
 	%D%/base/status.h \
 	%D%/base/tag.c \

@@ -1,67 +1,129 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/base64.h"
 
-#include <nettle/base64.h>
+#include "base/simd/simd.h"
+
+/* A group is 3 bytes, or the 4 digits that encode them. */
+
+struct alphabet {
+	char digits[65];
+	uint8_t values[256]; /* of each digit, plus 1; 0: the byte is no digit */
+};
+
+/* clang-format off */
+#define TWO(digit, value) [digit] = (value) + 1, [(digit) + 1] = (value) + 2
+#define TEN(digit, value) \
+	TWO(digit, value), TWO((digit) + 2, (value) + 2), TWO((digit) + 4, (value) + 4), \
+	TWO((digit) + 6, (value) + 6), TWO((digit) + 8, (value) + 8)
+#define LETTERS(digit, value) \
+	TEN(digit, value), TEN((digit) + 10, (value) + 10), TWO((digit) + 20, (value) + 20), \
+	TWO((digit) + 22, (value) + 22), TWO((digit) + 24, (value) + 24)
+#define COMMON_VALUES LETTERS('A', 0), LETTERS('a', 26), TEN('0', 52)
+#define COMMON_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+
+static const struct alphabet standard = {COMMON_DIGITS "+/",
+					 {COMMON_VALUES, ['+'] = 63, ['/'] = 64}};
+static const struct alphabet url = {COMMON_DIGITS "-_", {COMMON_VALUES, ['-'] = 63, ['_'] = 64}};
+/* clang-format on */
 
 size_t ary_base64_size(size_t size)
 {
 	return size / 3 * 4 + (size % 3 != 0 ? 4 : 0);
 }
 
+static inline void encode_group(const struct alphabet *alphabet, const uint8_t *bytes, uint8_t *out)
+{
+	uint32_t group = (uint32_t)bytes[0] << 16 | (uint32_t)bytes[1] << 8 | bytes[2];
+
+	out[0] = (uint8_t)alphabet->digits[group >> 18];
+	out[1] = (uint8_t)alphabet->digits[group >> 12 & 63];
+	out[2] = (uint8_t)alphabet->digits[group >> 6 & 63];
+	out[3] = (uint8_t)alphabet->digits[group & 63];
+}
+
+/* Writes ary_base64_size(BYTES.size) characters, padding included. */
+static void encode(const struct alphabet *alphabet, struct ary_bytes bytes, uint8_t *out)
+{
+	size_t done = 0;
+
+	if (ARY_CPU_HAS(ARY_CPU_VECTORS) && alphabet == &standard)
+		done = ary_simd_base64_encode(bytes, out);
+	for (out += done / 3 * 4; bytes.size - done >= 3; done += 3, out += 4)
+		encode_group(alphabet, bytes.data + done, out);
+	if (done == bytes.size)
+		return;
+	bool has_two = bytes.size - done == 2;
+	const uint8_t last[3] = {bytes.data[done], has_two ? bytes.data[done + 1] : 0, 0};
+
+	encode_group(alphabet, last, out);
+	if (!has_two)
+		out[2] = '=';
+	out[3] = '=';
+}
+
 void ary_base64_encode(struct ary_bytes bytes, uint8_t *out)
 {
-	base64_encode_raw((char *)out, bytes.size, bytes.data);
-}
-
-/* How many bytes TEXT encodes if it is canonical. */
-static size_t decoded_size(struct ary_bytes text)
-{
-	size_t size = text.size / 4 * 3;
-
-	if (text.size > 0 && text.data[text.size - 1] == '=')
-		size--;
-	if (text.size > 1 && text.data[text.size - 1] == '=' && text.data[text.size - 2] == '=')
-		size--;
-	return size;
-}
-
-enum ary_status ary_base64_decode(struct ary_bytes text, struct ary_buf *out)
-{
-	struct base64_decode_ctx context;
-	size_t size = 0;
-
-	if (text.size % 4 != 0)
-		return ARY_INVALID;
-	if (text.size == 0)
-		return ARY_OK;
-	if (!ary_buf_reserve(out, BASE64_DECODE_LENGTH(text.size)))
-		return ARY_NO_MEMORY;
-	base64_decode_init(&context);
-	if (!base64_decode_update(&context, &size, out->data + out->size, text.size,
-				  (const char *)text.data))
-		return ARY_INVALID;
-	/* The library skips white space, and the size is then less than it should be. */
-	if (!base64_decode_final(&context) || size != decoded_size(text))
-		return ARY_INVALID;
-	out->size += size;
-	return ARY_OK;
+	if (bytes.size > 0)
+		encode(&standard, bytes, out);
 }
 
 bool ary_base64url_encode(struct ary_bytes bytes, struct ary_buf *out)
 {
-	struct base64_encode_ctx context;
-	size_t written;
-
 	if (bytes.size == 0)
 		return true;
-	if (!ary_buf_reserve(out, ary_base64_size(bytes.size) + BASE64_ENCODE_FINAL_LENGTH))
+	if (!ary_buf_reserve(out, ary_base64_size(bytes.size)))
 		return false;
-	base64url_encode_init(&context);
-	written = base64_encode_update(&context, (char *)out->data + out->size, bytes.size,
-				       bytes.data);
-	(void)base64_encode_final(&context, (char *)out->data + out->size + written);
+	encode(&url, bytes, out->data + out->size);
 	out->size += (bytes.size * 8 + 5) / 6;
 	return true;
+}
+
+/* False: one of the four characters is no digit. Its value is then -1, which sets the high bits. */
+static inline bool decode_group(const struct alphabet *alphabet, const uint8_t *text, uint8_t *out)
+{
+	const uint8_t *values = alphabet->values;
+	uint32_t group = (values[text[0]] - 1U) << 18 | (values[text[1]] - 1U) << 12 |
+			 (values[text[2]] - 1U) << 6 | (values[text[3]] - 1U);
+
+	out[0] = (uint8_t)(group >> 16);
+	out[1] = (uint8_t)(group >> 8);
+	out[2] = (uint8_t)group;
+	return group >> 24 == 0;
+}
+
+/* Decodes the last 2 or 3 digits. In canonical text, the bits that make no whole byte are zero. */
+static bool decode_last(const struct alphabet *alphabet, struct ary_bytes text, uint8_t *out)
+{
+	const uint8_t group[4] = {text.data[0], text.data[1], text.size == 3 ? text.data[2] : 'A',
+				  'A'};
+
+	return decode_group(alphabet, group, out) && out[text.size - 1] == 0;
+}
+
+/* Decodes TEXT, which has no padding, and appends the bytes to OUT. */
+static enum ary_status decode(const struct alphabet *alphabet, struct ary_bytes text,
+			      struct ary_buf *out)
+{
+	size_t done = 0;
+
+	if (text.size % 4 == 1)
+		return ARY_INVALID;
+	if (text.size == 0)
+		return ARY_OK;
+	if (!ary_buf_reserve(out, (text.size + 3) / 4 * 3))
+		return ARY_NO_MEMORY;
+	uint8_t *at = out->data + out->size;
+
+	if (ARY_CPU_HAS(ARY_CPU_VECTORS) && alphabet == &standard)
+		done = ary_simd_base64_decode(text, at);
+	for (at += done / 4 * 3; text.size - done >= 4; done += 4, at += 3) {
+		if (!decode_group(alphabet, text.data + done, at))
+			return ARY_INVALID;
+	}
+	if (done < text.size && !decode_last(alphabet, ary_bytes_skip(text, done), at))
+		return ARY_INVALID;
+	out->size += text.size / 4 * 3 + text.size % 4 * 3 / 4;
+	return ARY_OK;
 }
 
 /* TEXT without its padding. The decoder refuses what is left of wrong padding. */
@@ -73,29 +135,12 @@ static struct ary_bytes without_padding(struct ary_bytes text)
 	return text;
 }
 
+enum ary_status ary_base64_decode(struct ary_bytes text, struct ary_buf *out)
+{
+	return text.size % 4 == 0 ? decode(&standard, without_padding(text), out) : ARY_INVALID;
+}
+
 enum ary_status ary_base64url_decode(struct ary_bytes text, struct ary_buf *out)
 {
-	struct base64_decode_ctx context;
-	size_t size = 0, none = 0;
-	bool valid;
-
-	text = without_padding(text);
-	if (text.size % 4 == 1)
-		return ARY_INVALID;
-	if (text.size == 0)
-		return ARY_OK;
-	if (!ary_buf_reserve(out, BASE64_DECODE_LENGTH(text.size + 2)))
-		return ARY_NO_MEMORY;
-	base64url_decode_init(&context);
-	valid = base64_decode_update(&context, &size, out->data + out->size, text.size,
-				     (const char *)text.data) &&
-		size == text.size * 3 / 4;
-	/* The library requires the padding, which encodes no byte. */
-	if (valid && text.size % 4 != 0)
-		valid = base64_decode_update(&context, &none, out->data + out->size + size,
-					     4 - text.size % 4, "==");
-	if (!valid || !base64_decode_final(&context))
-		return ARY_INVALID;
-	out->size += size;
-	return ARY_OK;
+	return decode(&url, without_padding(text), out);
 }

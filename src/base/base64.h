@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Base64 of RFC 4648: section 4 (padded, the standard alphabet), and section 5 for URLs. In src/,
- * only base may include <nettle/base64.h>. */
+/* Base64 of RFC 4648: section 4 (padded, the standard alphabet), and section 5 for URLs. */
 #ifndef ARY_BASE_BASE64_H
 #define ARY_BASE_BASE64_H
 
