@@ -98,33 +98,15 @@ plain_files = \
 	script/analyze \
 	script/analyze.d/cmocka.h \
 	script/bench \
-	script/bench.d/by-hand.md \
 	script/bench.d/callgrind.awk \
-	script/bench.d/cluster.sh \
-	script/bench.d/compaction.sh \
-	script/bench.d/connections.sh \
-	script/bench.d/contestants.sh \
-	script/bench.d/delay.sh \
-	script/bench.d/durable.sh \
-	script/bench.d/engine.awk \
-	script/bench.d/engine.sh \
+	script/bench.d/cold.sh \
+	script/bench.d/figures.sh \
 	script/bench.d/goals.sh \
-	script/bench.d/http.sh \
-	script/bench.d/instructions.sh \
-	script/bench.d/large.sh \
-	script/bench.d/list.sh \
-	script/bench.d/load.lua \
 	script/bench.d/measure.sh \
-	script/bench.d/medians.sh \
 	script/bench.d/peers.sh \
-	script/bench.d/plot.awk \
-	script/bench.d/plots.sh \
 	script/bench.d/processes.sh \
 	script/bench.d/report.sh \
-	script/bench.d/sections.sh \
 	script/bench.d/servers.sh \
-	script/bench.d/startup.sh \
-	script/bench.d/watchers.sh \
 	script/bootstrap \
 	script/check-arm64 \
 	script/check-package \
@@ -144,9 +126,13 @@ plain_files = \
 	script/valgrind \
 	tests/.clang-tidy
 test_files = \
-	tests/bench/engine/bench.h \
+	tests/bench/load/client.c \
+	tests/bench/load/data.c \
+	tests/bench/load/load.h \
+	tests/bench/load/main.c \
+	tests/bench/load/protocols.c \
+	tests/bench/slow_disk.c \
 	tests/bench/slow_sync.c \
-	tests/bench/watchers.c \
 	tests/bench/wrong_clock.c \
 	tests/cli/backup.sh \
 	tests/cli/by.sh \
@@ -267,6 +253,7 @@ test_files = \
 	tests/cluster/history.py \
 	tests/cluster/join \
 	tests/cluster/keep-up \
+	tests/cluster/load.lua \
 	tests/cluster/machines.py \
 	tests/cluster/network.py \
 	tests/cluster/pass-on \

@@ -1,20 +1,23 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
-# The programs that are measured beside ours: installed from Debian's packages, and what they are.
+# The programs of a run: ours and the benchmark's tools, which are built here, and the other
+# servers, which are installed from Debian's packages.
 
 # Which command shows that a package is there.
-declare -A command_of=([nginx]=nginx [redis-server]=redis-server [redis-tools]=redis-benchmark
-	[webdis]=webdis [etcd-server]=etcd [wrk]=wrk [curl]=curl [valgrind]=valgrind)
+declare -A command_of=([nginx]=nginx [redis-server]=redis-server [webdis]=webdis
+	[etcd-server]=etcd [valgrind]=valgrind [openssl]=openssl [e2fsprogs]=mkfs.ext4)
 policy=/usr/sbin/policy-rc.d
 made_policy=no
+as_root=()
+((EUID == 0)) || as_root=(sudo)
 
 has() {
-	command -v "${command_of[$1]}" >/dev/null
-}
-
-is_on_offer() {
-	[[ $(apt-cache policy "$1" 2>/dev/null | sed -n 's/^ *Candidate: //p') != @(|"(none)") ]]
+	if [[ $1 = libfuse3-dev ]]; then
+		pkg-config --exists fuse3
+	else
+		command -v "${command_of[$1]}" >/dev/null
+	fi
 }
 
 # Packages of servers start them at once; Debian's way to prevent that is a file that says no.
@@ -30,81 +33,93 @@ allow_services() {
 	made_policy=no
 }
 
-install_packages() {
-	local package wanted=()
-	as_root=()
-	(($(id -u) == 0)) || as_root=(sudo)
-	say "looking for: $*"
-	"${as_root[@]}" apt-get -qq update || say "apt-get update failed; trying with what is known"
+# Installs those of the packages that are missing, as far as they can be had.
+get_peers() {
+	local package
+	command -v apt-get >/dev/null || return 0
 	for package; do
-		is_on_offer "$package" && wanted+=("$package")
-	done
-	((${#wanted[@]} > 0)) || return 0
-	say "installing ${wanted[*]}"
-	forbid_services
-	for package in "${wanted[@]}"; do
-		"${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq \
-			-o=Dpkg::Use-Pty=0 install -y --no-install-recommends "$package" ||
-			say "$package could not be installed"
+		has "$package" && continue
+		forbid_services
+		need_packages "$package" || say "$package could not be installed"
 	done
 	allow_services
 }
 
-# Installs what is missing of the client and the peers. Without the client nothing can be measured.
-get_peers() {
-	local package missing=()
-	for package in "${!command_of[@]}"; do
-		has "$package" || missing+=("$package")
-	done
-	if ((${#missing[@]} > 0)); then
-		if command -v apt-get >/dev/null; then
-			install_packages "${missing[@]}"
-		else
-			say "without apt-get, not installed: ${missing[*]}"
-		fi
-	fi
-	has wrk || fail "wrk is missing, and cannot be installed"
-}
-
-# Whether all of the packages $2... are there; says that peer $1 is left out when not.
+# Whether all of the packages $2... are there; says that $1 is left out when not.
 can_have() {
-	local peer=$1 package
+	local what=$1 package
 	shift
 	for package; do
 		has "$package" && continue
-		skip "$peer" "$package is not installed"
+		skip "$what" "$package is not installed"
 		return 1
 	done
 }
 
 skip() {
 	say "SKIPPED: $1: $2"
-	skipped+=("$1: $2")
+	echo "- Skipped in \`$section\`: $1, because $2." >>"$work/about"
 }
 
-# The commit that is measured, if this is a clone of the project.
-commit() {
-	git -C "$root" describe --always --dirty 2>/dev/null || echo unknown
+# build_tool NAME 'LIBRARY...' SOURCE...: a program of tests/bench, unless it is up to date.
+build_tool() {
+	local tool=$tools/$1
+	[[ ! -x $tool || -n $(find "$root/tests/bench" -newer "$tool" -print -quit) ]] || return 0
+	mkdir -p "$tools"
+	# shellcheck disable=SC2046,SC2086 # lists of words
+	"${CC:-cc}" -O2 -g -Wall -Wextra -D_GNU_SOURCE -I"$root/tests" -pthread -o "$tool" \
+		"${@:3}" $(pkg-config --cflags --libs $2) -lm || fail "$1 cannot be built"
 }
 
-# One line for each program that takes part.
-print_versions() {
-	local version
-	version=$("$program" --version | awk '{ print $NF; exit }')
-	echo "- aryavarth $version, commit $(commit)"
-	echo "- libmicrohttpd $(pkg-config --modversion libmicrohttpd)"
-	# It tells its version and then fails.
-	echo "- $({ wrk -v || :; } 2>&1 | sed -n '1s/ \[.*//p')"
-	! has nginx || echo "- $(nginx -v 2>&1 | sed 's/.*: //')"
-	! has redis-server || echo "- redis $(redis-server --version | awk '{ print $3 }')"
-	! has webdis || echo "- webdis $(dpkg-query -W -f '${Version}' webdis)"
-	! has valgrind || echo "- $(valgrind --version)"
-	! has etcd-server || echo "- $(etcd --version 2>&1 | sed -n '1s/ Version: / /p')"
+build_tools() {
+	build_tool load 'gnutls nettle' "$root"/tests/bench/load/*.c
+	build_tool bare_http libmicrohttpd "$root/tests/bench/bare_http.c"
+	! has libfuse3-dev || build_tool slow_disk fuse3 "$root/tests/bench/slow_disk.c"
 }
 
-print_machine() {
-	local model
+# build_program TREE FOLDER: the program of that source tree, as FOLDER/aryavarth.
+build_program() {
+	root=$1 configure_tree "$2" 'CFLAGS=-O2 -g' && make -s -C "$2" -j"$jobs" aryavarth ||
+		fail "the build of $1 failed"
+}
+
+# Sets the programs that are measured. --before may name a commit, which is built once.
+find_programs() {
+	local hash tree
+	if [[ -z $program ]]; then
+		build_program "$root" "$root_of_build"
+		program=$root_of_build/aryavarth
+		origin="commit $(git -C "$root" describe --always --dirty 2>/dev/null || echo unknown)"
+	fi
+	program_of[aryavarth]=$(realpath "$program")
+	[[ -n $before ]] || return 0
+	if [[ ! -f $before ]]; then
+		hash=$(git -C "$root" rev-parse -q --verify "$before^{commit}") ||
+			fail "$before is neither a program nor a commit"
+		tree=$root_of_build/before/$hash
+		mkdir -p "$tree"
+		[[ -e $tree/configure ]] || git -C "$root" archive "$hash" | tar -x -C "$tree"
+		build_program "$tree" "$tree/build"
+		before=$tree/build/aryavarth
+	fi
+	program_of[before]=$(realpath "$before")
+	ours+=(before)
+}
+
+# The conditions of a section. The report shows each different line once.
+print_conditions() {
+	local model versions
 	model=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)
-	echo "- $(date -u '+%Y-%m-%d %H:%M UTC'), $(nproc) processors, ${model:-unknown model}"
-	echo "- Linux $(uname -r), data on $(file_system "$work")"
+	echo "- $(date -u +%F), $(nproc) processors (${model:-unknown model})," \
+		"$(awk '/^MemTotal/ { printf "%.0f", $2 / 2 ^ 20 }' /proc/meminfo) GiB of memory," \
+		"Linux $(uname -r | cut -d- -f1), $(findmnt -no FSTYPE -T "$work")."
+	versions="libmicrohttpd $(pkg-config --modversion libmicrohttpd)"
+	! has nginx || versions+=", nginx $(nginx -v 2>&1 | sed 's|.*/||')"
+	! has redis-server ||
+		versions+=", Redis $(redis-server --version | sed 's/.* v=\([^ ]*\).*/\1/')"
+	! has webdis || versions+=", webdis $(dpkg-query -W -f '${Version}' webdis | cut -d+ -f1)"
+	! has etcd-server || versions+=", etcd $(etcd --version 2>&1 | sed -n '1s/.*: //p')"
+	echo "- $versions."
+	echo "- Aryavarth $("$program" --version | awk 'NR == 1 { print $NF }'), $origin." \
+		"Rounds: $rounds, with turns of $seconds s."
 }

@@ -1,18 +1,17 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
-# shellcheck disable=SC2034 # the parts set variables for each other
+# shellcheck disable=SC2034,SC2154 # the parts set variables for each other
 # The processes of a run: each is started here, known by its pid, and stopped whatever happens.
 
-work=                     # the folder of this run: configurations, what servers say
-data=                     # a folder in it: what the servers of a section store
+work=                     # the folder of this section: configurations, server logs
+data=                     # a folder in it: what the servers store
 declare -A pid_of=()      # server -> its process
 declare -A served_by=()   # server -> its process and those behind it, all of which it costs
 client_pid=
-has_verdict=no
+ticks_a_second=$(getconf CLK_TCK)
 
 # What went wrong, as the last line.
 fail() {
-	has_verdict=yes
 	printf '%s: FAILED: %s\n' "${0##*/}" "$*" >&2
 	exit 1
 }
@@ -86,7 +85,6 @@ stop() {
 stop_all() {
 	[[ -z $client_pid ]] || kill "$client_pid" 2>/dev/null || :
 	stop "${!pid_of[@]}"
-	[[ -z $work ]] || rm -rf "$work"
 }
 
 # run_client OUT COMMAND...: waited for in a way that lets a signal in.
@@ -100,16 +98,36 @@ run_client() {
 	return $status
 }
 
-# Hundredths of a second (CLK_TCK) of processor that server $1 has used: its processes, with all
-# their threads, and their children.
-cpu_ticks() {
-	local pid child
+# Microseconds of processor time that server $1 has used: its processes with all their threads, and
+# their children, running or ended.
+cpu_us() {
+	local pid fields ticks=0 pids=()
 	for pid in ${served_by[$1]}; do
-		cat "/proc/$pid/stat" || return
-		for child in $(children_of "$pid"); do
-			cat "/proc/$child/stat" || return
-		done
-	done | awk '{ sub(/^.*\) /, ""); ticks += $12 + $13 } END { print ticks }'
+		read -ra fields <"/proc/$pid/stat" || return
+		# Counted from the end, because the name of a process may have spaces.
+		ticks=$((ticks + fields[-37] + fields[-36]))
+		# shellcheck disable=SC2207 # a list of numbers
+		pids+=("$pid" $(children_of "$pid"))
+	done
+	echo $(($("$tools/load" cpu "${pids[@]}") + ticks * 1000000 / ticks_a_second))
+}
+
+# await_idle NAME [SECONDS]: until the server has used less than 2 ms of processor time within
+# SECONDS, so that its background work is done. It gives up after 300 tries.
+await_idle() {
+	local tries earlier now
+	now=$(cpu_us "$1")
+	for ((tries = 0; tries < 300; tries++)); do
+		earlier=$now
+		sleep "${2-0.03}"
+		now=$(cpu_us "$1")
+		((now - earlier >= 2000)) || return 0
+	done
+}
+
+# memory_of NAME FIELD: KiB, from /proc/PID/status.
+memory_of() {
+	awk -v field="$2:" '$1 == field { print $2 }' "/proc/${pid_of[$1]}/status"
 }
 
 is_port_taken() {

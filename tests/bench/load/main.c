@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: MIT */
+/* The load generator of script/bench. It talks only to 127.0.0.1, and checks every reply.
+ *
+ *   load run SETTING...    requests for some time; prints their number, the microseconds that all
+ *                          took, and p50 and p99 in microseconds
+ *   load fill SETTING...   the same, but writes each key once
+ *   load print SETTING...  prints a write for each key, for POST /changes or `redis-cli --pipe`
+ *   load files SETTING...  writes a file for each key, below the current folder
+ *   load cpu PID...        prints the microseconds of processor time that the processes have used
+ *
+ * A SETTING is NAME=VALUE, and the last one of a name counts:
+ *   protocol      http, bare, resp, webdis, etcd; for `print` also lines
+ *   port, tls, token    where the server is; tls=1 for HTTPS; a bearer token
+ *   prefix, keys  the keys are PREFIX/123/0456123, up to ten million
+ *   kind, bytes   the values are json, hindi or binary, of 32 bytes or more
+ *   ttl           of writes, in seconds
+ *   distribution  uniform or zipfian; seed chooses the sequence
+ *   writes        percent of the requests
+ *   connections, ms, pause_us    how many, for how long, and the pause before each request */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "bench/load/load.h"
+
+struct load_settings load_settings = {
+	.protocol = "http",
+	.prefix = "user",
+	.kind = "json",
+	.distribution = "uniform",
+	.keys = 1,
+	.bytes = 100,
+	.connections = 64,
+	.ms = 1000,
+};
+
+static const struct setting {
+	const char *name;
+	const char **text;
+	uint64_t *number;
+	uint64_t min, max;
+} settings[] = {
+	{"protocol", &load_settings.protocol, NULL, 1, 16},
+	{"prefix", &load_settings.prefix, NULL, 1, 32},
+	{"kind", &load_settings.kind, NULL, 1, 16},
+	{"distribution", &load_settings.distribution, NULL, 1, 16},
+	{"token", &load_settings.token, NULL, 1, 1024},
+	{"port", NULL, &load_settings.port, 1, 65535},
+	{"tls", NULL, &load_settings.tls, 0, 1},
+	{"keys", NULL, &load_settings.keys, 1, 10000000},
+	{"bytes", NULL, &load_settings.bytes, 32, 1 << 26},
+	{"ttl", NULL, &load_settings.ttl, 0, UINT32_MAX},
+	{"connections", NULL, &load_settings.connections, 1, 1000},
+	{"ms", NULL, &load_settings.ms, 1, 3600000},
+	{"writes", NULL, &load_settings.writes, 0, 100},
+	{"pause_us", NULL, &load_settings.pause_us, 0, 999999},
+	{"seed", NULL, &load_settings.seed, 0, UINT32_MAX},
+};
+
+void load_die(const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	fputs("load: ", stderr);
+	vfprintf(stderr, format, arguments);
+	fputc('\n', stderr);
+	va_end(arguments);
+	exit(1);
+}
+
+void *load_alloc(size_t size)
+{
+	void *memory = calloc(1, size);
+
+	if (memory == NULL)
+		load_die("out of memory");
+	return memory;
+}
+
+size_t load_buffer_bytes(void)
+{
+	return 2 * load_settings.bytes + LOAD_HEAD_BYTES_MAX;
+}
+
+/* The limits of a text are those of its length. */
+static void set(const struct setting *setting, const char *value)
+{
+	char *end;
+	uint64_t number = strtoull(value, &end, 10);
+
+	if (setting->text != NULL)
+		number = strlen(value);
+	else if (end == value || *end != '\0')
+		load_die("%s must be a number", setting->name);
+	if (number < setting->min || number > setting->max)
+		load_die("%s is out of range", setting->name);
+	if (setting->text != NULL)
+		*setting->text = value;
+	else
+		*setting->number = number;
+}
+
+static void read_setting(const char *argument)
+{
+	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
+		size_t size = strlen(settings[i].name);
+
+		if (strncmp(argument, settings[i].name, size) == 0 && argument[size] == '=') {
+			set(&settings[i], argument + size + 1);
+			return;
+		}
+	}
+	load_die("%s is not a setting", argument);
+}
+
+static void print_writes(void)
+{
+	const struct load_protocol *protocol = load_find_protocol();
+	struct load_exchange exchange = {.is_write = true};
+
+	exchange.request = load_alloc(load_buffer_bytes());
+	for (uint64_t i = 0; i < load_settings.keys; i++) {
+		exchange.key = load_scatter(i);
+		exchange.request_size = 0;
+		protocol->format(&exchange);
+		if (fwrite(exchange.request, exchange.request_size, 1, stdout) != 1)
+			load_die("standard output: %s", strerror(errno));
+	}
+	free(exchange.request);
+}
+
+static void make_folders_of(char *name)
+{
+	for (char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		if (mkdir(name, 0755) != 0 && errno != EEXIST)
+			load_die("%s: %s", name, strerror(errno));
+		*slash = '/';
+	}
+}
+
+/* Folder by folder, which is faster. */
+static void write_files(void)
+{
+	char *value = load_alloc(load_settings.bytes);
+	char name[LOAD_KEY_BYTES_MAX];
+
+	for (uint64_t first = 0; first < 1000; first++) {
+		for (uint64_t key = first; key < load_settings.keys; key += 1000) {
+			int fd;
+
+			load_name(key, name);
+			load_value(key, value);
+			if (key == first)
+				make_folders_of(name);
+			fd = open(name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+			if (fd < 0 ||
+			    write(fd, value, load_settings.bytes) != (ssize_t)load_settings.bytes ||
+			    close(fd) != 0)
+				load_die("%s: %s", name, strerror(errno));
+		}
+	}
+	free(value);
+}
+
+/* /proc tells this only in hundredths of a second. A process that has ended counts as 0. */
+static void print_cpu(char **pids)
+{
+	uint64_t us = 0;
+
+	for (; *pids != NULL; pids++) {
+		struct timespec used;
+		clockid_t clock;
+
+		if (clock_getcpuclockid((pid_t)strtol(*pids, NULL, 10), &clock) == 0 &&
+		    clock_gettime(clock, &used) == 0)
+			us += (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
+	}
+	printf("%" PRIu64 "\n", us);
+}
+
+int main(int argc, char **argv)
+{
+	const char *action = argc > 1 ? argv[1] : "";
+
+	if (strcmp(action, "cpu") == 0) {
+		print_cpu(argv + 2);
+		return 0;
+	}
+	for (int i = 2; i < argc; i++)
+		read_setting(argv[i]);
+	load_init_data();
+	if (strcmp(action, "run") == 0 || strcmp(action, "fill") == 0)
+		load_run(strcmp(action, "fill") == 0);
+	else if (strcmp(action, "print") == 0)
+		print_writes();
+	else if (strcmp(action, "files") == 0)
+		write_files();
+	else
+		load_die("usage: load run|fill|print|files SETTING..., or load cpu PID...");
+	return fflush(stdout) == 0 ? 0 : 1;
+}

@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: MIT */
+/* How the load generator asks each server, and which replies it accepts. */
+#include <inttypes.h>
+#include <nettle/base64.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/load/load.h"
+
+struct http_reply {
+	long status;
+	const char *body;
+	size_t size;
+};
+
+__attribute__((format(printf, 2, 3))) static void add(struct load_exchange *exchange,
+						      const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	exchange->request_size += (size_t)vsnprintf(exchange->request + exchange->request_size,
+						    load_buffer_bytes() - exchange->request_size,
+						    format, arguments);
+	va_end(arguments);
+}
+
+static void add_value(struct load_exchange *exchange)
+{
+	load_value(exchange->key, exchange->request + exchange->request_size);
+	exchange->request_size += load_settings.bytes;
+}
+
+/* Returns the value of KEY, borrowed until the next call. */
+static const char *value_of(uint64_t key)
+{
+	static char *value;
+
+	if (value == NULL)
+		value = load_alloc(load_settings.bytes);
+	load_value(key, value);
+	return value;
+}
+
+static bool expect(const struct load_exchange *exchange, bool is_right)
+{
+	if (!is_right)
+		load_die("wrong reply for key %" PRIu64 ": %.600s", exchange->key, exchange->reply);
+	return true;
+}
+
+/* Ends the request line, and adds the header fields. */
+static void add_head(struct load_exchange *exchange, size_t body_size)
+{
+	add(exchange, " HTTP/1.1\r\nHost: 127.0.0.1\r\n");
+	if (load_settings.token != NULL)
+		add(exchange, "Authorization: Bearer %s\r\n", load_settings.token);
+	if (body_size > 0)
+		add(exchange, "Content-Length: %zu\r\n", body_size);
+	add(exchange, "\r\n");
+}
+
+/* Returns whether the reply is complete. */
+static bool parse_http(const struct load_exchange *exchange, struct http_reply *reply)
+{
+	static const char field[] = "\r\nContent-Length:";
+	const char *end = memmem(exchange->reply, exchange->reply_size, "\r\n\r\n", 4);
+	const char *length;
+	size_t head_size;
+
+	if (end == NULL)
+		return false;
+	reply->body = end + 4;
+	head_size = (size_t)(reply->body - exchange->reply);
+	reply->status = strtol(exchange->reply + strlen("HTTP/1.1"), NULL, 10);
+	length = memmem(exchange->reply, head_size, field, strlen(field));
+	expect(exchange, reply->status == 204 || (reply->status / 100 == 2 && length != NULL));
+	reply->size = length != NULL ? strtoul(length + strlen(field), NULL, 10) : 0;
+	return exchange->reply_size >= head_size + reply->size;
+}
+
+static void format_http(struct load_exchange *exchange)
+{
+	char name[LOAD_KEY_BYTES_MAX];
+
+	load_name(exchange->key, name);
+	add(exchange, "%s /keys/%s", exchange->is_write ? "PUT" : "GET", name);
+	if (exchange->is_write && load_settings.ttl > 0)
+		add(exchange, "?ttl=%" PRIu64, load_settings.ttl);
+	add_head(exchange, exchange->is_write ? load_settings.bytes : 0);
+	if (exchange->is_write)
+		add_value(exchange);
+}
+
+static bool check_http_value(const struct load_exchange *exchange, uint64_t key)
+{
+	struct http_reply reply;
+
+	return parse_http(exchange, &reply) &&
+	       expect(exchange, exchange->is_write || load_is_value(key, reply.body, reply.size));
+}
+
+static bool check_http(const struct load_exchange *exchange)
+{
+	return check_http_value(exchange, exchange->key);
+}
+
+/* bare_http has one reply for all keys. */
+static bool check_bare(const struct load_exchange *exchange)
+{
+	return check_http_value(exchange, 0);
+}
+
+static void format_resp(struct load_exchange *exchange)
+{
+	char name[LOAD_KEY_BYTES_MAX];
+	char ttl[24];
+
+	load_name(exchange->key, name);
+	if (!exchange->is_write) {
+		add(exchange, "*2\r\n$3\r\nGET\r\n$%zu\r\n%s\r\n", strlen(name), name);
+		return;
+	}
+	add(exchange, "*%d\r\n$3\r\nSET\r\n$%zu\r\n%s\r\n$%" PRIu64 "\r\n",
+	    load_settings.ttl > 0 ? 5 : 3, strlen(name), name, load_settings.bytes);
+	add_value(exchange);
+	add(exchange, "\r\n");
+	if (load_settings.ttl > 0) {
+		int size = snprintf(ttl, sizeof(ttl), "%" PRIu64, load_settings.ttl);
+
+		add(exchange, "$2\r\nEX\r\n$%d\r\n%s\r\n", size, ttl);
+	}
+}
+
+static bool check_resp(const struct load_exchange *exchange)
+{
+	const char *reply = exchange->reply;
+	const char *end = memchr(reply, '\n', exchange->reply_size);
+	size_t size = load_settings.bytes;
+
+	if (end == NULL)
+		return false;
+	if (exchange->is_write)
+		return expect(exchange, strcmp(reply, "+OK\r\n") == 0);
+	expect(exchange, reply[0] == '$' && strtoul(reply + 1, NULL, 10) == size);
+	return exchange->reply_size >= (size_t)(end + 1 - reply) + size + 2 &&
+	       expect(exchange, load_is_value(exchange->key, end + 1, size));
+}
+
+/* Only writes. A slash would end the key. */
+static void format_webdis(struct load_exchange *exchange)
+{
+	add(exchange, "PUT /SET/%s-%011" PRIu64, load_settings.prefix, exchange->key);
+	add_head(exchange, load_settings.bytes);
+	add_value(exchange);
+}
+
+static bool check_webdis(const struct load_exchange *exchange)
+{
+	struct http_reply reply;
+
+	return parse_http(exchange, &reply) &&
+	       expect(exchange, strstr(reply.body, "\"OK\"") != NULL);
+}
+
+static void add_base64(struct load_exchange *exchange, const char *bytes, size_t size)
+{
+	base64_encode_raw(exchange->request + exchange->request_size, size, (const uint8_t *)bytes);
+	exchange->request_size += BASE64_ENCODE_RAW_LENGTH(size);
+}
+
+/* The JSON gateway of etcd's API v3. */
+static void format_etcd(struct load_exchange *exchange)
+{
+	static const char value_member[] = "\",\"value\":\"";
+	char name[LOAD_KEY_BYTES_MAX];
+	size_t size;
+
+	load_name(exchange->key, name);
+	size = strlen("{\"key\":\"\"}") + BASE64_ENCODE_RAW_LENGTH(strlen(name));
+	if (exchange->is_write)
+		size += strlen(value_member) + BASE64_ENCODE_RAW_LENGTH(load_settings.bytes);
+	add(exchange, "POST /v3/kv/%s", exchange->is_write ? "put" : "range");
+	add_head(exchange, size);
+	add(exchange, "{\"key\":\"");
+	add_base64(exchange, name, strlen(name));
+	if (exchange->is_write) {
+		add(exchange, "%s", value_member);
+		add_base64(exchange, value_of(exchange->key), load_settings.bytes);
+	}
+	add(exchange, "\"}");
+}
+
+static bool check_etcd(const struct load_exchange *exchange)
+{
+	static char *encoded;
+	struct http_reply reply;
+
+	if (!parse_http(exchange, &reply))
+		return false;
+	if (exchange->is_write)
+		return expect(exchange, strstr(reply.body, "\"revision\"") != NULL);
+	if (encoded == NULL)
+		encoded = load_alloc(load_buffer_bytes());
+	base64_encode_raw(encoded, load_settings.bytes, (const uint8_t *)value_of(exchange->key));
+	return expect(exchange, strstr(reply.body, encoded) != NULL);
+}
+
+/* A line for POST /changes, of a value that is text. */
+static void format_line(struct load_exchange *exchange)
+{
+	const char *value = value_of(exchange->key);
+	char name[LOAD_KEY_BYTES_MAX];
+	char *end;
+
+	load_name(exchange->key, name);
+	add(exchange, "{\"cmd\":\"Set\",\"key\":\"%s\",\"value\":\"", name);
+	end = exchange->request + exchange->request_size;
+	for (size_t i = 0; i < load_settings.bytes; i++) {
+		if (value[i] == '"' || value[i] == '\n')
+			*end++ = '\\';
+		*end++ = (char)(value[i] == '\n' ? 'n' : value[i]);
+	}
+	exchange->request_size = (size_t)(end - exchange->request);
+	add(exchange, "\"}\n");
+}
+
+static bool check_line(const struct load_exchange *exchange)
+{
+	return expect(exchange, false);
+}
+
+const struct load_protocol *load_find_protocol(void)
+{
+	static const struct load_protocol protocols[] = {
+		{"http", format_http, check_http}, {"bare", format_http, check_bare},
+		{"resp", format_resp, check_resp}, {"webdis", format_webdis, check_webdis},
+		{"etcd", format_etcd, check_etcd}, {"lines", format_line, check_line},
+	};
+
+	for (size_t i = 0; i < sizeof(protocols) / sizeof(protocols[0]); i++) {
+		if (strcmp(protocols[i].name, load_settings.protocol) == 0)
+			return &protocols[i];
+	}
+	load_die("there is no protocol %s", load_settings.protocol);
+}
