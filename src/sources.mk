@@ -222,6 +222,8 @@ store_sources = \
 	%D%/store/purge.c \
 	%D%/store/purge.h \
 	%D%/store/read.c \
+	%D%/store/read_pool.c \
+	%D%/store/read_pool.h \
 	%D%/store/recover.c \
 	%D%/store/recover.h \
 	%D%/store/remains.c \
@@ -341,6 +343,8 @@ api_sources = \
 	%D%/api/changes_post.h \
 	%D%/api/cluster.c \
 	%D%/api/cluster_change.c \
+	%D%/api/cold.c \
+	%D%/api/cold.h \
 	%D%/api/condition.c \
 	%D%/api/condition.h \
 	%D%/api/consistency.c \

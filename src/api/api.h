@@ -31,20 +31,6 @@ struct ary_api_options {
 	bool is_encrypted; /* clients use https:// */
 };
 
-/* What http does next with a call. */
-enum ary_step {
-	ARY_STEP_GO_ON,	  /* The request is fine so far. Read the body, if there is one, up to
-			   * call->body_bytes_max. Pass it on in pieces if it is longer than one
-			   * piece. Then call ary_api_begin. */
-	ARY_STEP_RESPOND, /* send call->response */
-	ARY_STEP_PARK,	  /* park the request, then call ary_api_launch */
-	/* Send the head of call->response, and then the changes that call->changes describes, until
-	 * the client has what it wants. Then give back the place in ary_api_watchers. Only
-	 * ary_api_begin and ary_api_finish return this. If it cannot be done, give back the place
-	 * at once, and call ary_api_refuse_watcher. */
-	ARY_STEP_HAND_OVER,
-};
-
 /* The phase of its life that the server is in. */
 enum ary_phase { ARY_PHASE_STARTING, ARY_PHASE_SERVING, ARY_PHASE_DRAINING };
 
@@ -84,6 +70,10 @@ void ary_api_set_tokens(struct ary_api *api, struct ary_tokens *tokens);
 
 /* From now on readiness probes fail. Requests are still answered, with `Connection: close`. */
 void ary_api_set_draining(struct ary_api *api);
+
+/* From now on, requests that wait for a reader thread get 503, so that a stop does not take as long
+ * as all their reads. */
+void ary_api_cancel_reads(struct ary_api *api);
 
 /* Checks the head of CALL: its target, method, headers and limits. RESPOND: the request is refused,
  * and call->response says why. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* GET, PUT and DELETE of one key. A GET is answered at once. A write is parked until its commit is
- * done. */
+/* GET, PUT and DELETE of one key. A GET is answered at once if its value is in the page cache. A
+ * write is parked until its commit is done. */
 #include "api/access.h"
 #include "api/api_private.h"
+#include "api/cold.h"
 #include "api/condition.h"
 #include "api/digest.h"
 #include "api/form.h"
@@ -270,10 +271,10 @@ static enum ary_status read_value(struct ary_api *api, struct ary_call *call,
 	struct asker asker = {.call = call};
 	enum ary_status status;
 
-	if (call->find_kept == NULL || !is_plain_get(api, call))
-		return ary_store_get(store, call->tail, value, err);
+	if (call->find_kept == NULL || ary_cold_is_deferred(call) || !is_plain_get(api, call))
+		return ary_cold_get(store, call, call->tail, value, err);
 	asker.now_ms = ary_wall_ms(api->options.env);
-	status = ary_store_get_unless(store, call->tail, find_kept, &asker, value, err);
+	status = ary_store_get_cached(store, call->tail, find_kept, &asker, value, err);
 	if (status == ARY_OK && value->line.data == NULL) {
 		call->response.status = 200;
 		call->response.value_seq = value->seq;
@@ -306,6 +307,8 @@ enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
 	enum ary_status status;
 
 	status = read_value(api, call, &value, &err);
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, ary_kv_read);
 	enum ary_step step = ary_places_exist(ary_api_store(api)) ? ary_places_follow_key(api, call)
 								  : ARY_STEP_GO_ON;
 	if (step != ARY_STEP_GO_ON) {

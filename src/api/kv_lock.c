@@ -2,6 +2,7 @@
 #include "api/kv_lock.h"
 
 #include "api/api_private.h"
+#include "api/cold.h"
 #include "api/condition.h"
 #include "api/consistency.h"
 #include "api/kv_pin.h"
@@ -76,24 +77,22 @@ static bool is_repeated(const struct ary_call *call, const struct ary_value *val
 
 /* Somebody had the lock at the commit. CALL tries again if the lock was given back since, or is its
  * own. Writing it anew gives the holder the whole TTL and the durability that it asks for. */
-static void tell_holder(struct ary_api *api, struct ary_call *call)
+static enum ary_step tell_holder(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_pin_read(api, call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
 
-	if (status != ARY_OK && status != ARY_NOT_FOUND) {
-		(void)ary_problem_respond_status(call, status, &err);
-		return;
-	}
-	if (status == ARY_OK && !is_repeated(call, &value)) {
-		(void)respond_locked(call, &value);
-		return;
-	}
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, tell_holder);
+	if (status != ARY_OK && status != ARY_NOT_FOUND)
+		return ary_problem_respond_status(call, status, &err);
+	if (status == ARY_OK && !is_repeated(call, &value))
+		return respond_locked(call, &value);
 	pin(call, status == ARY_OK ? value.seq : 0);
 	if (status == ARY_OK)
 		ary_value_release(&value);
-	(void)count_try(call);
+	return count_try(call) == ARY_STEP_GO_ON ? ARY_STEP_PARK : ARY_STEP_RESPOND;
 }
 
 static void finish_take(struct ary_api *api, struct ary_call *call)
@@ -101,7 +100,7 @@ static void finish_take(struct ary_api *api, struct ary_call *call)
 	if (call->write.status != ARY_CONFLICT)
 		ary_kv_finish_put(api, call);
 	else if (!ary_consistency_renew(api, call))
-		tell_holder(api, call);
+		(void)tell_holder(api, call);
 }
 
 /* ---- Renewing a lock ---- */
@@ -149,8 +148,10 @@ static enum ary_step tie_renewal(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_pin_read(api, call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
 
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, tie_renewal);
 	if (status == ARY_NOT_FOUND)
 		return ary_problem_respond(call, ARY_PROBLEM_LOCK_LOST,
 					   "the lock has expired, or was released");
@@ -208,8 +209,10 @@ static enum ary_step tie(struct ary_api *api, struct ary_call *call)
 	struct ary_bytes text = ary_buf_view(&call->body);
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_pin_read(api, call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
 
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, tie);
 	if (status == ARY_NOT_FOUND)
 		return respond_released(call, "{\"deleted\":0}\n");
 	if (status != ARY_OK)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/api_private.h"
+#include "api/cold.h"
 #include "api/condition.h"
 #include "api/consistency.h"
 #include "api/lock_holder.h"
@@ -27,11 +28,11 @@ struct ary_fence {
 	uint8_t texts[];
 };
 
-enum ary_status ary_pin_read(struct ary_api *api, struct ary_bytes key, struct ary_value *out,
-			     struct ary_error *err)
+enum ary_status ary_pin_read(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
+			     struct ary_value *out, struct ary_error *err)
 {
 	struct ary_store *store = ary_api_store(api);
-	enum ary_status status = ary_store_get(store, key, out, err);
+	enum ary_status status = ary_cold_get(store, call, key, out, err);
 	enum ary_status owned = ary_places_check(store, key);
 
 	if (owned == ARY_OK)
@@ -131,11 +132,14 @@ static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
 	/* A lock with so long a key cannot be taken. */
 	if (fence->check.key.size > api->options.key_bytes_max)
 		return judge_fence(call, NULL);
-	if (fence->pins++ == PINS_MAX) {
+	if (fence->pins == PINS_MAX) {
 		(void)ary_fail(&err, ARY_BUSY, "the lock changes all the time");
 		return ary_problem_respond_status(call, ARY_BUSY, &err);
 	}
-	enum ary_status status = ary_pin_read(api, fence->check.key, &lock, &err);
+	enum ary_status status = ary_pin_read(api, call, fence->check.key, &lock, &err);
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, pin_lock);
+	fence->pins++;
 	if (status == ARY_MOVING && ary_places_check(ary_api_store(api), call->tail) == ARY_OK)
 		return ary_problem_respond(
 			call, ARY_PROBLEM_LIVES_ELSEWHERE,
@@ -207,9 +211,11 @@ static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 	bool is_for_mark = !compares_date(api, call) && !fences_itself(call);
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_pin_read(api, call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
 	enum ary_step step;
 
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, pin_key);
 	call->write.about.meta = ary_buf_view(&call->meta);
 	if (status == ARY_CORRUPT && is_for_mark) {
 		unpin_key(call);
@@ -245,6 +251,9 @@ enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call)
 
 	if (call->fence != NULL && !fences_itself(call))
 		step = pin_lock(api, call);
+	/* The event loop could not read the lock, and the key is still to be pinned after it. */
+	if (call->cold.resume == pin_lock)
+		return ary_cold_defer(call, ARY_READ_RECORD, ary_pin_begin);
 	return step == ARY_STEP_PARK && depends_on_key(api, call) ? pin_key(api, call) : step;
 }
 

@@ -30,10 +30,11 @@ enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call);
  * must return: the write is pinned anew, or CALL has a response. */
 bool ary_pin_again(struct ary_api *api, struct ary_call *call);
 
-/* As ary_store_get. MOVING, UNPLACED: another shard owns KEY by now, so what this store has or
+/* As ary_cold_get. MOVING, UNPLACED: another shard owns KEY by now, so what this store has or
  * lacks says nothing. */
-ARY_MUST_CHECK enum ary_status ary_pin_read(struct ary_api *api, struct ary_bytes key,
-					    struct ary_value *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_pin_read(struct ary_api *api, const struct ary_call *call,
+					    struct ary_bytes key, struct ary_value *out,
+					    struct ary_error *err);
 
 /* Lets WRITE happen only if its key has the revision *SEQ (borrowed by WRITE); 0: no value. */
 void ary_pin_to(struct ary_write *write, const uint64_t *seq);

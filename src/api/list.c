@@ -3,7 +3,8 @@
  *
  * A page is made in steps. A step copies some keys from the index, and then reads the line of each,
  * as a GET does. So a page does not show one moment's state, and no writer waits longer than one
- * step takes. But each key that exists all the time is listed exactly once.
+ * step takes. But each key that exists all the time is listed exactly once. If a line is
+ * not in the page cache, a reader thread makes the page again from its beginning.
  *
  * Programs that read text hardly ever ask for a second page. So they get all keys, unless they set
  * a limit. The first page is sent with its size. If there are more, http asks for one page after
@@ -17,6 +18,7 @@
 
 #include "api/access.h"
 #include "api/api_private.h"
+#include "api/cold.h"
 #include "api/host.h"
 #include "api/list_query.h"
 #include "api/list_writer.h"
@@ -59,6 +61,7 @@ struct item {
 
 struct page {
 	struct ary_store *store;
+	const struct ary_call *call;	 /* used only to read values, which a text never does */
 	const struct ary_prefixes *only; /* the keys that the client may read; NULL: all */
 	struct ary_list_query *query;
 	struct ary_list_writer writer;
@@ -149,7 +152,7 @@ static enum ary_status add_key(struct page *page, struct ary_bytes key, struct a
 		ary_list_writer_add_key(&page->writer, key, NULL);
 		return ARY_OK;
 	}
-	status = ary_store_get(page->store, key, &value, err);
+	status = ary_cold_get(page->store, page->call, key, &value, err);
 	if (status == ARY_NOT_FOUND)
 		return ARY_OK;
 	if (status != ARY_OK)
@@ -311,6 +314,7 @@ static struct page make_page(struct ary_api *api, struct ary_call *call,
 {
 	return (struct page){
 		.store = ary_api_store(api),
+		.call = call,
 		.only = ary_access_keys(call, ARY_RIGHT_READ),
 		.query = query,
 		.writer = {.form = ary_list_form_of(call),
@@ -336,12 +340,13 @@ static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 		add_link(api, call, page.writer.form, ary_buf_view(&next));
 	} else if (status == ARY_NO_MEMORY) {
 		(void)ary_problem_respond_status(call, status, NULL);
-	} else {
+	} else if (status != ARY_WOULD_BLOCK) {
 		(void)ary_problem_respond_about(call, status, key, &err);
 	}
 	ary_buf_release(&next);
 	release_page(&page);
-	return ARY_STEP_RESPOND;
+	return status == ARY_WOULD_BLOCK ? ary_cold_defer(call, ARY_READ_PAGE, ary_list_get)
+					 : ARY_STEP_RESPOND;
 }
 
 /* ---- All keys ---- */

@@ -77,6 +77,9 @@ static const struct {
 	{"aryavarth_history_early_drops_total", "counter",
 	 "Times that history was dropped before --history was over.",
 	 offsetof(struct ary_stats, history_early_drops)},
+	{"aryavarth_cold_reads_total", "counter",
+	 "Reads that missed the page cache and waited for the disk.",
+	 offsetof(struct ary_stats, cold_reads)},
 	{"aryavarth_syncs_total", "counter", "Syncs of logs.", offsetof(struct ary_stats, syncs)},
 };
 

@@ -8,19 +8,13 @@
 #include "api/route.h"
 #include "api/target.h"
 #include "api/when.h"
-#include "env/net.h"
-
-/* A client that has only closed its sending side looks like one that has left. It still gets an
- * answer that takes no longer than this. */
-enum { HALF_CLOSED_MS = 250 };
 
 static bool is_abandoned(void *context)
 {
 	const struct ary_past_request *request = context;
-	int fd = request->call->client_fd;
 
-	return fd > 0 && ary_monotonic_ms(request->env) - request->launched_ms > HALF_CLOSED_MS &&
-	       ary_net_is_at_end(fd);
+	return ary_call_is_abandoned(request->call,
+				     ary_monotonic_ms(request->env) - request->launched_ms);
 }
 
 /* Called on the thread of the past, unless that cannot answer. */

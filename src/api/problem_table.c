@@ -399,6 +399,7 @@ enum ary_problem_kind ary_problem_of(enum ary_status status)
 	case ARY_EXISTS:
 	case ARY_LOCKED:
 	case ARY_UNSUPPORTED:
+	case ARY_WOULD_BLOCK:
 		return ARY_PROBLEM_INTERNAL_ERROR;
 	}
 	return ARY_PROBLEM_INTERNAL_ERROR;

@@ -32,7 +32,8 @@
 	row(NOT_LEADER, "another machine decides on writes") \
 	row(FORGOTTEN, "not kept any more") \
 	row(MOVING, "the key is moving to another store") \
-	row(UNPLACED, "it is unknown where the keys of this store live")
+	row(UNPLACED, "it is unknown where the keys of this store live") \
+	row(WOULD_BLOCK, "the read would wait for the disk")
 
 enum ary_status {
 #define ARY_STATUS_ROW(name, text) ARY_##name,

@@ -113,6 +113,12 @@ enum ary_status ary_file_read_at(struct ary_file *file, uint64_t offset, void *d
 	return file->env->ops->file_read_at(file, offset, data, size, read_out, err);
 }
 
+enum ary_status ary_file_read_cached(struct ary_file *file, uint64_t offset, void *data,
+				     size_t size, size_t *read_out, struct ary_error *err)
+{
+	return file->env->ops->file_read_cached(file, offset, data, size, read_out, err);
+}
+
 enum ary_status ary_file_write_at(struct ary_file *file, uint64_t offset, const void *data,
 				  size_t size, size_t *written_out, struct ary_error *err)
 {

@@ -58,6 +58,8 @@ struct ary_env_ops {
 	enum ary_status (*file_size)(struct ary_file *file, uint64_t *out, struct ary_error *err);
 	enum ary_status (*file_read_at)(struct ary_file *file, uint64_t offset, void *data,
 					size_t size, size_t *read_out, struct ary_error *err);
+	enum ary_status (*file_read_cached)(struct ary_file *file, uint64_t offset, void *data,
+					    size_t size, size_t *read_out, struct ary_error *err);
 	enum ary_status (*file_write_at)(struct ary_file *file, uint64_t offset, const void *data,
 					 size_t size, size_t *written_out, struct ary_error *err);
 	enum ary_status (*file_truncate)(struct ary_file *file, uint64_t size,
@@ -166,6 +168,13 @@ ARY_MUST_CHECK enum ary_status ary_file_read_at(struct ary_file *file, uint64_t 
 						size_t size, size_t *read_out,
 						struct ary_error *err);
 
+/* As ary_file_read_at, for event loops: reads only from the page cache. WOULD_BLOCK: some of the
+ * bytes are not there, and DATA is undefined. The end of the file and errors may be reported in
+ * this way, too. ary_file_read_at then gives the real result. */
+ARY_MUST_CHECK enum ary_status ary_file_read_cached(struct ary_file *file, uint64_t offset,
+						    void *data, size_t size, size_t *read_out,
+						    struct ary_error *err);
+
 /* Writes all SIZE bytes at OFFSET, in as many calls as it takes. On failure *WRITTEN_OUT says how
  * many bytes the system had accepted before; more may have reached the file. */
 ARY_MUST_CHECK enum ary_status ary_file_write_at(struct ary_file *file, uint64_t offset,
@@ -181,7 +190,7 @@ ARY_MUST_CHECK enum ary_status ary_file_truncate(struct ary_file *file, uint64_t
 ARY_MUST_CHECK enum ary_status ary_file_sync(struct ary_file *file, struct ary_error *err);
 
 /* Maps the first BYTES of FILE into memory if the system can, including those that the file does
- * not have yet. Short reads there then need no system call if the system has the data in memory.
+ * not have yet. A short ary_file_read_at there then needs no system call if the data is in memory.
  * Nothing else changes: a read that would have failed still fails in the same way.
  * Call it at most once, right after the file was opened and before other threads use it. From then
  * on the file must be written only through FILE. */

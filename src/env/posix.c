@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -22,6 +23,9 @@ enum { TRIES_MAX = 100 };
  * bytes at once. A map would ask for one page after the other. What was read through a map also
  * counts as memory of the process, and large values would take much of it. */
 enum { MAPPED_READ_BYTES_MAX = 8 * 1024 };
+
+/* Scans of a log and the parts of large values are read in pieces of at least this size. */
+enum { SEQUENTIAL_BYTES_MIN = 128 * 1024 };
 
 _Static_assert(sizeof(off_t) == sizeof(uint64_t), "files grow past 2 GiB");
 
@@ -186,6 +190,17 @@ static bool read_mapped(struct posix_file *self, uint64_t offset, void *data, si
 	       ary_posix_map_read(self->map, offset, data, size);
 }
 
+/* Turns readahead off (IS_RANDOM) or on. In a file that is partly cached, Linux takes many random
+ * reads for sequential ones, and reads far more than they need. Both kinds of readers share the
+ * descriptor, so each sets the mode before it reads. A race only costs one read its best mode. */
+static void advise(struct posix_file *self, bool is_random)
+{
+	if (atomic_load_explicit(&self->is_random, memory_order_relaxed) == is_random)
+		return;
+	atomic_store(&self->is_random, is_random);
+	(void)posix_fadvise(self->fd, 0, 0, is_random ? POSIX_FADV_RANDOM : POSIX_FADV_NORMAL);
+}
+
 static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void *data, size_t size,
 				    size_t *read_out, struct ary_error *err)
 {
@@ -193,6 +208,8 @@ static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void
 	unsigned tries = 0;
 	size_t done = read_mapped(self, offset, data, size) ? size : 0;
 
+	if (size >= SEQUENTIAL_BYTES_MIN)
+		advise(self, false);
 	while (done < size) {
 		ssize_t got =
 			pread(self->fd, (char *)data + done, size - done, (off_t)(offset + done));
@@ -207,6 +224,38 @@ static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void
 	}
 	*read_out = done;
 	return ARY_OK;
+}
+
+/* Whether preadv2 has failed because the file system (FUSE, NFS), the kernel or a seccomp filter
+ * does not allow RWF_NOWAIT. */
+static bool is_nowait_refused(void)
+{
+	return errno == EOPNOTSUPP || errno == ENOSYS || errno == EPERM || errno == EINVAL;
+}
+
+/* Does not use the map, where a missing page would block the thread. Without RWF_NOWAIT it asks
+ * mincore first. Only a page that is evicted between that and the read can block then. */
+static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, void *data,
+					size_t size, size_t *read_out, struct ary_error *err)
+{
+	struct posix_file *self = file_of(file);
+
+	advise(self, size < SEQUENTIAL_BYTES_MIN);
+	if (!atomic_load_explicit(&self->lacks_nowait, memory_order_relaxed)) {
+		const struct iovec part = {data, size};
+		ssize_t got = preadv2(self->fd, &part, 1, (off_t)offset, RWF_NOWAIT);
+
+		if (got == (ssize_t)size) {
+			*read_out = size;
+			return ARY_OK;
+		}
+		if (got >= 0 || !is_nowait_refused())
+			return ary_fail(err, ARY_WOULD_BLOCK, "not in the page cache");
+		atomic_store(&self->lacks_nowait, true);
+	}
+	if (!ary_posix_map_is_resident(self->map, self->fd, offset, size))
+		return ary_fail(err, ARY_WOULD_BLOCK, "not in the page cache");
+	return file_read_at(file, offset, data, size, read_out, err);
 }
 
 /* Notes that the file has at least END bytes. Only one thread writes at a time. */
@@ -337,6 +386,7 @@ struct ary_env *ary_env_posix(void)
 		.file_close = file_close,
 		.file_size = file_size,
 		.file_read_at = file_read_at,
+		.file_read_cached = file_read_cached,
 		.file_write_at = file_write_at,
 		.file_truncate = file_truncate,
 		.file_sync = file_sync,

@@ -18,6 +18,7 @@
 #include "base/alloc.h"
 #include "base/budget.h"
 #include "base/check.h"
+#include "base/number.h"
 
 /* The handler may walk the list at any time, so no item is ever freed. An unused one has a `base`
  * of NULL, and the next map takes it. */
@@ -193,4 +194,41 @@ bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size
 	/* Keeps the processor from reading the mark before the copy. */
 	atomic_thread_fence(memory_order_acquire);
 	return !atomic_load_explicit(&map->is_broken, memory_order_relaxed);
+}
+
+/* Whether all pages of the BYTES at START, which begins a page, are in memory. */
+static bool are_resident(uint8_t *start, size_t bytes, size_t page)
+{
+	unsigned char states[256];
+
+	for (size_t done = 0; done < bytes; done += sizeof(states) * page) {
+		size_t size = (size_t)ary_min_u64(bytes - done, sizeof(states) * page);
+
+		if (mincore(start + done, size, states) != 0)
+			return false;
+		for (size_t i = 0; i * page < size; i++)
+			if ((states[i] & 1) == 0)
+				return false;
+	}
+	return true;
+}
+
+bool ary_posix_map_is_resident(struct posix_map *map, int fd, uint64_t offset, size_t size)
+{
+	size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	uint64_t first = offset - offset % page;
+	size_t bytes = (size_t)(offset - first) + size;
+
+	if (map != NULL && offset + size <= atomic_load(&map->bytes) &&
+	    !atomic_load(&map->is_broken))
+		return are_resident(atomic_load(&map->base) + first, bytes, page);
+	/* A map that is never touched reads nothing. */
+	void *start = mmap(NULL, bytes, PROT_READ, MAP_SHARED, fd, (off_t)first);
+
+	if (start == MAP_FAILED)
+		return false;
+	bool is_resident = are_resident(start, bytes, page);
+
+	ARY_CHECK(munmap(start, bytes) == 0);
+	return is_resident;
 }

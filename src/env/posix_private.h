@@ -2,8 +2,7 @@
 /* What the source files of the posix environment share: its handles and its operations. env/env.h
  * says what the operations do.
  *
- * Threads: handles do not change after they are opened, except for `mapped_size` of a mapped
- * file. */
+ * Threads: handles do not change after they are opened, except for the atomic fields of a file. */
 #ifndef ARY_ENV_POSIX_PRIVATE_H
 #define ARY_ENV_POSIX_PRIVATE_H
 
@@ -27,6 +26,8 @@ struct posix_file {
 	char *path;
 	struct posix_map *map;	      /* owned; NULL: it is read by system calls only */
 	_Atomic uint64_t mapped_size; /* bytes of the file that may be read through the map */
+	atomic_bool lacks_nowait;     /* the system has refused RWF_NOWAIT for it */
+	atomic_bool is_random;	      /* readahead is off */
 };
 
 /* Whether to retry a call that has just failed. Only interrupted calls (EINTR) are retried, and
@@ -54,6 +55,11 @@ void ary_posix_map_release(struct posix_map *map);
  * broken because the system could not provide a page. DATA is then undefined, and a read by system
  * call reports the cause. Threads: any. */
 bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size_t size);
+
+/* Whether the page cache has SIZE bytes at OFFSET of the file FD, whose map is MAP (may be NULL).
+ * False also if the system cannot tell. Linux always says yes for a file that the process neither
+ * owns nor may write. Threads: any. */
+bool ary_posix_map_is_resident(struct posix_map *map, int fd, uint64_t offset, size_t size);
 
 enum ary_status ary_posix_dir_open(struct ary_env *env, const char *path, bool create,
 				   struct ary_dir **out, struct ary_error *err);

@@ -11,6 +11,7 @@
 #include "base/diag.h"
 #include "env/env.h"
 #include "env/net.h"
+#include "store/read_pool.h"
 #include "store/upload.h"
 
 /* ---- Kept replies ---- */
@@ -112,7 +113,9 @@ struct held {
 	uint64_t body_offset;
 	struct ary_bytes part;
 	uint64_t part_offset;
-	bool is_preparing; /* another thread prepares the next part, or has done so */
+	bool is_preparing;	 /* another thread prepares the next part, or has done so */
+	bool is_part_lost;	 /* it cannot be read */
+	struct ary_read_job job; /* reads a part that is not in the page cache */
 	struct ary_reply_progress progress;
 };
 
@@ -210,20 +213,57 @@ static struct MHD_Response *make_plain_body(const struct ary_response *response)
 								      body.data, keep, NULL);
 }
 
-/* Reads the part of HELD's value that contains the byte at OFFSET, unless it is there already. */
-static bool bring_part(struct held *held, uint64_t offset)
+/* Reads the part at `part_offset` of HELD's value. False: only a reader thread may do that. */
+static bool read_part(struct held *held, bool may_block)
 {
 	struct ary_error err;
+	enum ary_status status =
+		may_block
+			? ary_value_read(&held->value, held->part_offset, &held->part, &err)
+			: ary_value_read_cached(&held->value, held->part_offset, &held->part, &err);
 
-	if (offset >= held->part_offset && offset - held->part_offset < held->part.size)
-		return true;
-	held->progress.next_part(held->progress.context);
-	held->part.size = 0;
-	if (ary_value_read(&held->value, offset, &held->part, &err) == ARY_OK) {
-		held->part_offset = offset;
+	if (status == ARY_WOULD_BLOCK)
+		return false;
+	held->is_part_lost = status != ARY_OK;
+	if (held->is_part_lost)
+		ary_diag_failure(ARY_DIAG_ERROR, "value_cut_off", &err);
+	return true;
+}
+
+/* Runs on a reader thread. The memory of the part was charged with the reply. */
+static void read_cold_part(void *context)
+{
+	struct held *held = context;
+
+	(void)read_part(held, true);
+	ary_read_job_finish(&held->job);
+	held->progress.wake(held->progress.context);
+}
+
+/* Reads the part of HELD's value that contains the byte at OFFSET, unless it is there already.
+ * False: the connection waits until a reader thread has done so. */
+static bool bring_part(struct held *held, uint64_t offset)
+{
+	const struct ary_reply_progress *progress = &held->progress;
+
+	if (held->is_preparing) {
+		held->is_preparing = false;
+		progress->next_part(progress->context);
 		return true;
 	}
-	ary_diag_failure(ARY_DIAG_ERROR, "value_cut_off", &err);
+	if (offset >= held->part_offset && offset - held->part_offset < held->part.size)
+		return true;
+	progress->next_part(progress->context);
+	held->part.size = 0;
+	held->part_offset = offset;
+	if (read_part(held, false))
+		return true;
+	held->is_preparing = true;
+	held->job = (struct ary_read_job){.run = read_cold_part,
+					  .context = held,
+					  .class = ARY_READ_RECORD};
+	progress->wait(progress->context);
+	ary_read_job_submit(ary_value_store(&held->value), &held->job);
 	return false;
 }
 
@@ -242,6 +282,8 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 	uint64_t offset = held->body_offset + position;
 
 	if (!bring_part(held, offset))
+		return 0;
+	if (held->is_part_lost)
 		return end_body(held, false);
 	ary_waiting_go_on(held->progress.waiting);
 	size_t skipped = (size_t)(offset - held->part_offset);

@@ -18,6 +18,7 @@ struct ary_server {
 	struct ary_flight flight;
 	struct ary_budget places; /* for the connections that are served */
 	int listen_fd;		  /* -1 after it was closed */
+	struct ary_api *api;	  /* borrowed */
 	struct ary_watchers *watchers;
 	struct ary_courier *courier;
 	struct ary_acceptor *acceptor;
@@ -119,6 +120,7 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 		return status;
 	server = ary_alloc(sizeof(*server) + options->loops * sizeof(server->loops[0]));
 	ary_flight_init(&server->flight);
+	server->api = api;
 	server->listen_fd = listen_fd;
 	ary_budget_init(&server->places, options->connections_max);
 	server->acceptor = ary_acceptor_create(options->identity != NULL ? -1 : listen_fd,
@@ -187,6 +189,7 @@ void ary_server_stop(struct ary_server *server)
 	if (server == NULL)
 		return;
 	ary_server_quiesce(server);
+	ary_api_cancel_reads(server->api);
 	if (server->courier != NULL)
 		ary_courier_end(server->courier, true);
 	if (server->watchers != NULL)

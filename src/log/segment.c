@@ -252,12 +252,14 @@ enum ary_status ary_segment_sync(struct ary_segment *segment, struct ary_error *
 }
 
 /* Reads exactly SIZE bytes. CORRUPT: the file ends before that. */
-static enum ary_status read_exactly(struct ary_segment *segment, uint64_t offset, void *data,
-				    size_t size, struct ary_error *err)
+static enum ary_status read_exactly(struct ary_segment *segment, bool may_block, uint64_t offset,
+				    void *data, size_t size, struct ary_error *err)
 {
 	size_t got = 0;
 
-	enum ary_status status = ary_file_read_at(segment->file, offset, data, size, &got, err);
+	enum ary_status status =
+		may_block ? ary_file_read_at(segment->file, offset, data, size, &got, err)
+			  : ary_file_read_cached(segment->file, offset, data, size, &got, err);
 	if (status != ARY_OK || got == size)
 		return status;
 	return ary_fail(err, ARY_CORRUPT,
@@ -274,7 +276,7 @@ static enum ary_status write_back(struct ary_segment *segment, uint64_t from, ui
 		size_t size = left < REPAIR_CHUNK_BYTES ? (size_t)left : REPAIR_CHUNK_BYTES;
 		size_t written;
 
-		enum ary_status status = read_exactly(segment, from, chunk, size, err);
+		enum ary_status status = read_exactly(segment, true, from, chunk, size, err);
 		if (status == ARY_OK)
 			status = ary_file_write_at(segment->file, from, chunk, size, &written, err);
 		if (status != ARY_OK)
@@ -301,14 +303,14 @@ enum ary_status ary_segment_repair(struct ary_segment *segment, uint64_t from, u
 	return status == ARY_OK ? cut(segment, end, err) : status;
 }
 
-enum ary_status ary_segment_read_line(struct ary_segment *segment, uint64_t offset, uint32_t size,
-				      struct ary_buf *out, struct ary_error *err)
+static enum ary_status read_line(struct ary_segment *segment, bool may_block, uint64_t offset,
+				 uint32_t size, struct ary_buf *out, struct ary_error *err)
 {
 	out->size = 0;
 	if (!ary_buf_reserve(out, size))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to read a line of %" PRIu32 " bytes",
 				size);
-	enum ary_status status = read_exactly(segment, offset, out->data, size, err);
+	enum ary_status status = read_exactly(segment, may_block, offset, out->data, size, err);
 	/* A disk that reports no space for a read is broken, not full. */
 	if (status == ARY_NO_SPACE)
 		return ary_fail(err, ARY_IO, "cannot read log %" PRIu64 ", offset %" PRIu64,
@@ -316,4 +318,17 @@ enum ary_status ary_segment_read_line(struct ary_segment *segment, uint64_t offs
 	if (status == ARY_OK)
 		out->size = size;
 	return status;
+}
+
+enum ary_status ary_segment_read_line(struct ary_segment *segment, uint64_t offset, uint32_t size,
+				      struct ary_buf *out, struct ary_error *err)
+{
+	return read_line(segment, true, offset, size, out, err);
+}
+
+enum ary_status ary_segment_read_cached_line(struct ary_segment *segment, uint64_t offset,
+					     uint32_t size, struct ary_buf *out,
+					     struct ary_error *err)
+{
+	return read_line(segment, false, offset, size, out, err);
 }

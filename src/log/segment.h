@@ -97,4 +97,10 @@ ARY_MUST_CHECK enum ary_status ary_segment_read_line(struct ary_segment *segment
 						     uint32_t size, struct ary_buf *out,
 						     struct ary_error *err);
 
+/* As ary_segment_read_line, but only from the page cache. WOULD_BLOCK: the line is not there. */
+ARY_MUST_CHECK enum ary_status ary_segment_read_cached_line(struct ary_segment *segment,
+							    uint64_t offset, uint32_t size,
+							    struct ary_buf *out,
+							    struct ary_error *err);
+
 #endif

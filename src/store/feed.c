@@ -344,8 +344,7 @@ static enum ary_status read_part(struct feed_large *large, struct ary_error *err
 	if (!ary_parts_open(large->upload, large->part, &place, &segment))
 		return ary_fail(err, ARY_CORRUPT, "part %" PRIu64 " of a value is missing",
 				large->part);
-	enum ary_status status =
-		ary_segment_read_line(segment, place.offset, place.size, &large->line, err);
+	enum ary_status status = ary_store_read_line(segment, &place, true, &large->line, err);
 	if (status == ARY_OK)
 		status = ary_record_decode_head(ary_buf_view(&large->line), &large->scratch, record,
 						err);

@@ -64,6 +64,11 @@ void ary_past_parts_release(struct ary_past_parts *parts)
 	free(parts);
 }
 
+struct ary_store *ary_past_parts_store(const struct ary_past_parts *parts)
+{
+	return parts->files->store;
+}
+
 enum ary_status ary_past_parts_read(struct ary_value *value, uint64_t number,
 				    struct ary_record *out, struct ary_error *err)
 {

@@ -26,6 +26,8 @@ ARY_MUST_CHECK enum ary_status ary_past_value_read(struct ary_past_files *files,
 /* Takes PARTS (NULL is fine). */
 void ary_past_parts_release(struct ary_past_parts *parts);
 
+struct ary_store *ary_past_parts_store(const struct ary_past_parts *parts);
+
 /* Reads part NUMBER into the buffers for parts of VALUE, which has PARTS. FORGOTTEN, CORRUPT,
  * IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_past_parts_read(struct ary_value *value, uint64_t number,

@@ -37,13 +37,21 @@ void ary_value_take_record(struct ary_value *value, const struct ary_record *rec
 	value->time_ms = record->time_ms;
 }
 
+enum ary_status ary_store_read_line(struct ary_segment *segment, const struct ary_location *place,
+				    bool may_block, struct ary_buf *out, struct ary_error *err)
+{
+	return may_block ? ary_segment_read_line(segment, place->offset, place->size, out, err)
+			 : ary_segment_read_cached_line(segment, place->offset, place->size, out,
+							err);
+}
+
 /* Reads the record of ENTRY into VALUE, and verifies that it is the one that the index means. */
 static enum ary_status read_value(struct ary_segment *segment, struct ary_bytes key,
-				  const struct ary_entry *entry, struct ary_value *value,
-				  struct ary_error *err)
+				  const struct ary_entry *entry, bool may_block,
+				  struct ary_value *value, struct ary_error *err)
 {
-	enum ary_status status = ary_segment_read_line(segment, entry->location.offset,
-						       entry->location.size, &value->line, err);
+	enum ary_status status =
+		ary_store_read_line(segment, &entry->location, may_block, &value->line, err);
 	if (status != ARY_OK)
 		return status;
 	struct ary_record record;
@@ -59,19 +67,6 @@ static enum ary_status read_value(struct ary_segment *segment, struct ary_bytes 
 	return ARY_OK;
 }
 
-static bool holds_nothing(void *context, uint64_t seq)
-{
-	(void)context;
-	(void)seq;
-	return false;
-}
-
-enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key, struct ary_value *out,
-			      struct ary_error *err)
-{
-	return ary_store_get_unless(store, key, holds_nothing, NULL, out, err);
-}
-
 uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 {
 	struct ary_entry entry;
@@ -79,8 +74,9 @@ uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 	return ary_index_get(store->index, key, &entry) ? entry.seq : 0;
 }
 
-/* Which value the caller already has; see ary_store_get_unless. */
+/* How to read, and which value the caller already has; see ary_store_get_cached. */
 struct asking {
+	bool may_block;
 	ary_store_holds holds;
 	void *context;
 };
@@ -97,7 +93,7 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 	if (!ary_index_get(store->index, key, &entry))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	/* A value that expires must be read, because it may have expired. */
-	if (!entry.ends && asking->holds(asking->context, entry.seq)) {
+	if (!entry.ends && asking->holds != NULL && asking->holds(asking->context, entry.seq)) {
 		ary_block_clear(out, sizeof(*out));
 		out->seq = entry.seq;
 		return ARY_OK;
@@ -106,7 +102,7 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	struct ary_value value;
 	ary_block_clear(&value, sizeof(value));
-	enum ary_status status = read_value(segment, key, &entry, &value, err);
+	enum ary_status status = read_value(segment, key, &entry, asking->may_block, &value, err);
 	ary_segment_unref(segment);
 	enum ary_end end = status == ARY_OK ? ary_expiry_judge_entry(store, &entry) : ARY_END_AHEAD;
 	if (end == ARY_END_EXPIRED)
@@ -123,22 +119,35 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 	return status;
 }
 
-enum ary_status ary_store_get_unless(struct ary_store *store, struct ary_bytes key,
-				     ary_store_holds holds, void *context, struct ary_value *out,
-				     struct ary_error *err)
+static enum ary_status get(struct ary_store *store, struct ary_bytes key,
+			   const struct asking *asking, struct ary_value *out,
+			   struct ary_error *err)
 {
-	const struct asking asking = {.holds = holds, .context = context};
 	enum ary_status status;
 	bool gone;
-	atomic_fetch_add_explicit(&store->counters.reads, 1, memory_order_relaxed);
 	ary_group_await_batch(store);
 	/* This ends: a value goes only after the index has the next state of the key. */
 	do
-		status = try_get(store, key, &asking, out, &gone, err);
+		status = try_get(store, key, asking, out, &gone, err);
 	while (status == ARY_OK && gone);
 	if (status == ARY_CORRUPT)
 		ary_order_tell_damage(store, err);
+	if (status != ARY_WOULD_BLOCK)
+		atomic_fetch_add_explicit(&store->counters.reads, 1, memory_order_relaxed);
 	return status;
+}
+
+enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key, struct ary_value *out,
+			      struct ary_error *err)
+{
+	return get(store, key, &(struct asking){.may_block = true}, out, err);
+}
+
+enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes key,
+				     ary_store_holds holds, void *context, struct ary_value *out,
+				     struct ary_error *err)
+{
+	return get(store, key, &(struct asking){.holds = holds, .context = context}, out, err);
 }
 
 bool ary_value_is_large(const struct ary_value *value)
@@ -167,7 +176,7 @@ static bool is_part(const struct ary_value *value, const struct ary_record *reco
 }
 
 /* Reads part NUMBER of VALUE, which its key still has. */
-static enum ary_status read_present_part(struct ary_value *value, uint64_t number,
+static enum ary_status read_present_part(struct ary_value *value, uint64_t number, bool may_block,
 					 struct ary_record *out, struct ary_error *err)
 {
 	struct ary_location place;
@@ -175,7 +184,7 @@ static enum ary_status read_present_part(struct ary_value *value, uint64_t numbe
 	/* The open has checked that all parts exist, and they stay as long as VALUE is held. */
 	ARY_CHECK(ary_parts_open(value->upload, number, &place, &segment));
 	enum ary_status status =
-		ary_segment_read_line(segment, place.offset, place.size, &value->part_line, err);
+		ary_store_read_line(segment, &place, may_block, &value->part_line, err);
 	if (status == ARY_OK)
 		status = ary_record_decode(ary_buf_view(&value->part_line), &value->part_scratch,
 					   out, err);
@@ -187,13 +196,16 @@ static enum ary_status read_present_part(struct ary_value *value, uint64_t numbe
 }
 
 /* Reads part NUMBER of VALUE, and verifies that it is that part. */
-static enum ary_status read_part(struct ary_value *value, uint64_t number, struct ary_bytes *out,
-				 struct ary_error *err)
+static enum ary_status read_part(struct ary_value *value, uint64_t number, bool may_block,
+				 struct ary_bytes *out, struct ary_error *err)
 {
 	struct ary_record record;
-	enum ary_status status = value->past != NULL
-					 ? ary_past_parts_read(value, number, &record, err)
-					 : read_present_part(value, number, &record, err);
+	/* A history file is opened for each part, and that may read the disk, too. */
+	if (value->past != NULL && !may_block)
+		return ary_fail(err, ARY_WOULD_BLOCK, "the part may be in a history file");
+	enum ary_status status =
+		value->past != NULL ? ary_past_parts_read(value, number, &record, err)
+				    : read_present_part(value, number, may_block, &record, err);
 	if (status == ARY_OK && !is_part(value, &record, number))
 		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
 	if (status != ARY_OK)
@@ -203,8 +215,8 @@ static enum ary_status read_part(struct ary_value *value, uint64_t number, struc
 	return ARY_OK;
 }
 
-enum ary_status ary_value_read(struct ary_value *value, uint64_t offset, struct ary_bytes *out,
-			       struct ary_error *err)
+static enum ary_status read_bytes(struct ary_value *value, uint64_t offset, bool may_block,
+				  struct ary_bytes *out, struct ary_error *err)
 {
 	ARY_CHECK(offset < value->size);
 	if (!ary_value_is_large(value)) {
@@ -212,12 +224,30 @@ enum ary_status ary_value_read(struct ary_value *value, uint64_t offset, struct 
 		return ARY_OK;
 	}
 	struct ary_bytes part = {0};
-	enum ary_status status = read_part(value, offset / value->large.part_bytes, &part, err);
+	enum ary_status status =
+		read_part(value, offset / value->large.part_bytes, may_block, &part, err);
 	if (status == ARY_CORRUPT && value->upload != NULL)
 		ary_order_tell_damage(value->upload->store, err);
 	if (status == ARY_OK)
 		*out = ary_bytes_skip(part, offset % value->large.part_bytes);
 	return status;
+}
+
+enum ary_status ary_value_read(struct ary_value *value, uint64_t offset, struct ary_bytes *out,
+			       struct ary_error *err)
+{
+	return read_bytes(value, offset, true, out, err);
+}
+
+enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
+				      struct ary_bytes *out, struct ary_error *err)
+{
+	return read_bytes(value, offset, false, out, err);
+}
+
+struct ary_store *ary_value_store(const struct ary_value *value)
+{
+	return value->past != NULL ? ary_past_parts_store(value->past) : value->upload->store;
 }
 
 void ary_value_release(struct ary_value *value)

@@ -209,6 +209,7 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	store->compactor.stopping = true;
 	ary_pacer_init(&store->scrubber.pacer);
 	ary_past_thread_init(&store->past);
+	ary_read_pool_init(&store->read_pool);
 	ary_mutex_init(&store->fault_lock);
 	ary_mutex_init(&store->news.lock);
 	ary_mutex_init(&store->places.lock);
@@ -219,6 +220,7 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 static void free_store(struct ary_store *store)
 {
 	ary_past_thread_release(&store->past);
+	ary_read_pool_release(&store->read_pool);
 	ary_places_close(store);
 	ary_index_destroy(store->index);
 	ary_expiry_release(&store->expiry);
@@ -391,6 +393,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.index_bytes = ary_index_memory_bytes(store->index) +
 			       ary_expiry_memory_bytes(&store->expiry),
 		.reads = atomic_load(&store->counters.reads),
+		.cold_reads = ary_read_pool_submitted(&store->read_pool),
 		.sets = atomic_load(&store->counters.sets),
 		.removes = atomic_load(&store->counters.removes),
 		.expired = atomic_load(&store->counters.expired),

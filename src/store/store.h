@@ -176,9 +176,10 @@ ARY_MUST_CHECK enum ary_status ary_store_get(struct ary_store *store, struct ary
  * call. */
 typedef bool (*ary_store_holds)(void *context, uint64_t seq);
 
-/* As ary_store_get, but reads nothing if HOLDS returns true: OUT then has the seq and no value.
- * HOLDS is not called for a value that has an expiry time. */
-ARY_MUST_CHECK enum ary_status ary_store_get_unless(struct ary_store *store, struct ary_bytes key,
+/* As ary_store_get, for event loops. WOULD_BLOCK: the record is not in the page cache.
+ * Reads nothing if HOLDS (may be NULL) returns true: OUT then has the seq and no value. HOLDS is
+ * not called for a value that has an expiry time. */
+ARY_MUST_CHECK enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes key,
 						    ary_store_holds holds, void *context,
 						    struct ary_value *out, struct ary_error *err);
 
@@ -470,6 +471,7 @@ struct ary_stats {
 	uint64_t seq;	      /* of the last record */
 	uint64_t index_bytes; /* of memory, including the expiry times */
 	uint64_t reads;
+	uint64_t cold_reads; /* jobs of the reader threads, see store/read_pool.h */
 	uint64_t sets;
 	uint64_t removes;
 	uint64_t expired; /* values for which an Expire record was written */

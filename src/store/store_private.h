@@ -19,6 +19,7 @@
 #include "store/order.h"
 #include "store/parts.h"
 #include "store/past_thread.h"
+#include "store/read_pool.h"
 #include "store/store.h"
 
 /* Work that only the commit thread may do. Another thread requests it and waits for it. */
@@ -310,6 +311,7 @@ struct ary_store {
 	struct ary_history_table history;
 	struct ary_scrubber scrubber;
 	struct ary_past_thread past;
+	struct ary_read_pool read_pool;
 	struct ary_places_state places;
 
 	struct ary_committer committer;
@@ -364,6 +366,11 @@ uint64_t ary_store_version(const struct ary_store *store);
 /* Fills VALUE with what RECORD says. The fields borrow from the buffers of VALUE, from which RECORD
  * was decoded. */
 void ary_value_take_record(struct ary_value *value, const struct ary_record *record);
+
+/* Reads the line at PLACE in SEGMENT into OUT. WOULD_BLOCK: only without MAY_BLOCK. */
+ARY_MUST_CHECK enum ary_status ary_store_read_line(struct ary_segment *segment,
+						   const struct ary_location *place, bool may_block,
+						   struct ary_buf *out, struct ary_error *err);
 
 /* Makes the store read-only for the reason in ERR. If it already is, the first reason stays.
  * Threads: any. */

@@ -58,4 +58,11 @@ uint64_t ary_value_memory_bytes(const struct ary_value *value);
 ARY_MUST_CHECK enum ary_status ary_value_read(struct ary_value *value, uint64_t offset,
 					      struct ary_bytes *out, struct ary_error *err);
 
+/* As ary_value_read, for event loops. WOULD_BLOCK: the read may have to wait for the disk. */
+ARY_MUST_CHECK enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
+						     struct ary_bytes *out, struct ary_error *err);
+
+/* The store of VALUE, which is large. Returns borrowed until that store is closed. */
+struct ary_store *ary_value_store(const struct ary_value *value);
+
 #endif

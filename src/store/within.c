@@ -78,6 +78,13 @@ enum ary_status ary_store_scan_within(struct ary_store *store, const struct ary_
 	return status;
 }
 
+static bool note_places(void *context, struct ary_bytes key, uint64_t seq)
+{
+	(void)seq;
+	*(bool *)context = ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY));
+	return false;
+}
+
 /* Whether a count of RANGE, which is below one prefix of ONLY, includes ARY_PLACES_KEY although
  * ONLY does not cover that key. */
 static bool counts_places(struct ary_store *store, const struct ary_prefixes *only,
@@ -85,14 +92,20 @@ static bool counts_places(struct ary_store *store, const struct ary_prefixes *on
 {
 	const struct ary_bytes key = ary_bytes_of(ARY_PLACES_KEY);
 	int order = ary_bytes_compare(range->from, key);
-	struct ary_value value;
+	bool exists = false;
 
 	if (order > 0 || (order == 0 && range->after) ||
 	    (range->to.size > 0 && ary_bytes_compare(range->to, key) <= 0) ||
-	    ary_store_key_within(only, key) || ary_store_get(store, key, &value, NULL) != ARY_OK)
+	    ary_store_key_within(only, key))
 		return false;
-	ary_value_release(&value);
-	return true;
+	/* Asks only the index, so that no event loop reads the log. KEY with its terminator
+	 * is the successor of KEY. */
+	const struct ary_key_range alone = {.from = key, .to = {key.data, key.size + 1}};
+	struct ary_scanned scanned = {.keys = 0};
+	enum ary_status status = ary_store_scan(store, &alone, note_places, &exists, &scanned);
+
+	ary_buf_release(&scanned.last);
+	return status == ARY_OK && exists;
 }
 
 enum ary_status ary_store_count_within(struct ary_store *store, const struct ary_prefixes *only,

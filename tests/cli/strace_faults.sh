@@ -55,7 +55,7 @@ close,fstatfs           EIO,ENOSPC,EINTR,EINTR+ 0    0    0
 # HTTP statuses of GET, PUT, DELETE and POST /compact, and the exit status of the server. 500 of a
 # write is an unknown outcome, or a write that is not stored; 503 is a store that takes no more. One
 # file that cannot be opened is WATERMARK, whose absence a compaction does not mind; one write that
-# does not matter is that of newlines behind the log.
+# does not matter is that of newlines behind the log. If preadv2 fails, a reader thread reads again.
 http_table='
 openat                        EIO,EINTR+             200     201         204         200,500     0
 openat                        ENOSPC                 200     201         204         200,507     0
@@ -73,6 +73,8 @@ fsync                         EIO,ENOSPC,EINTR,EINTR+ 200     201,503     204,50
 openat,newfstatat,fstat,statx EINTR                  200     201         204         200         0
 renameat,unlinkat             EINTR                  200     201         204         200         0
 pread64,pwrite64              EINTR                  200     201         204         200         0
+preadv2                       EIO,ENOSPC,EINTR,EINTR+,ZERO 200 201       204         200         0
+fadvise64,mmap                EIO,ENOSPC,EINTR,EINTR+ 200     201         204         200         0
 close,fstatfs,ftruncate       EIO,ENOSPC,EINTR,EINTR+ 200     201         204         200         0
 '
 
@@ -129,7 +131,7 @@ calls_made() {
 
 kinds_of() {
 	case $1 in
-	pread64 | pwrite64) echo EIO ENOSPC EINTR ZERO ;;
+	pread64 | preadv2 | pwrite64) echo EIO ENOSPC EINTR ZERO ;;
 	*) echo EIO ENOSPC EINTR ;;
 	esac
 }

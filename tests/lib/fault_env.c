@@ -18,6 +18,7 @@ struct rule {
 struct fault_env {
 	struct ary_env env; /* first: handles point here */
 	struct ary_env *inner;
+	atomic_bool is_cold;
 	struct ary_mutex mutex; /* guards all below */
 	struct rule rules[FAULT_RULES_MAX];
 	unsigned long calls[FAULT_COUNTS];
@@ -302,6 +303,15 @@ static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void
 	return ary_file_read_at(file_of(file)->inner, offset, data, size, read_out, err);
 }
 
+/* The page cache of the real machine does not decide what is cold. */
+static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, void *data,
+					size_t size, size_t *read_out, struct ary_error *err)
+{
+	if (atomic_load(&env_of(file->env)->is_cold))
+		return ary_fail(err, ARY_WOULD_BLOCK, "not in the page cache");
+	return file_read_at(file, offset, data, size, read_out, err);
+}
+
 static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, const void *data,
 				     size_t size, size_t *written_out, struct ary_error *err)
 {
@@ -377,6 +387,7 @@ static const struct ary_env_ops fault_ops = {
 	.file_close = file_close,
 	.file_size = file_size,
 	.file_read_at = file_read_at,
+	.file_read_cached = file_read_cached,
 	.file_write_at = file_write_at,
 	.file_truncate = file_truncate,
 	.file_sync = file_sync,
@@ -393,6 +404,11 @@ struct fault_env *fault_env_create(struct ary_env *inner)
 	self->inner = inner;
 	ary_mutex_init(&self->mutex);
 	return self;
+}
+
+void fault_env_set_cold(struct fault_env *self, bool is_cold)
+{
+	atomic_store(&self->is_cold, is_cold);
 }
 
 void fault_env_destroy(struct fault_env *self)

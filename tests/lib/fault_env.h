@@ -75,6 +75,10 @@ struct ary_env *fault_env_env(struct fault_env *fault_env);
  * no power away. To be called before anything is opened; the reset does not end it. */
 void fault_env_skip_syncs(struct fault_env *fault_env);
 
+/* Empties the page cache for good (IS_COLD), or ends that: each ary_file_read_cached says
+ * WOULD_BLOCK, and is not counted. Otherwise it is a FAULT_FILE_READ. The reset does not end it. */
+void fault_env_set_cold(struct fault_env *fault_env, bool is_cold);
+
 /* Adds FAULT to those that wait. */
 void fault_env_fail(struct fault_env *fault_env, struct fault fault);
 

@@ -27,8 +27,9 @@ struct fault_row {
 	unsigned verify; /* of the whole, or of one log */
 };
 
-/* Every operation has a row, except file_map, which may be NULL, and which the stand-in has not. */
-enum { FAULT_OPERATIONS = 20, FAULT_OPERATION_HINT = 16 };
+/* Every operation has a row, except file_map, which may be NULL, and which the stand-in has not.
+ * Only event loops call file_read_cached; it fails as file_read_at does. */
+enum { FAULT_OPERATIONS = 21, FAULT_OPERATION_CACHED = 13, FAULT_OPERATION_HINT = 17 };
 extern const struct fault_row fault_rows[];
 extern const size_t fault_row_count;
 

@@ -304,10 +304,9 @@ static enum ary_status file_size(struct ary_file *file, uint64_t *out, struct ar
 	return ARY_OK;
 }
 
-static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void *data, size_t size,
-				    size_t *read_out, struct ary_error *err)
+static enum ary_status copy_out(struct ary_file *file, uint64_t offset, void *data, size_t size,
+				size_t *read_out)
 {
-	(void)err;
 	ary_mutex_lock(&env_of(file->env)->lock);
 	const struct ary_buf *cache = &inode_of(file)->cache;
 	size_t left = offset < cache->size ? cache->size - offset : 0;
@@ -317,6 +316,25 @@ static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void
 	ary_mutex_unlock(&env_of(file->env)->lock);
 	*read_out = taken;
 	return ARY_OK;
+}
+
+static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void *data, size_t size,
+				    size_t *read_out, struct ary_error *err)
+{
+	const struct sim_cache *cache = env_of(file->env)->cache;
+	(void)err;
+	if (cache != NULL)
+		cache->on_blocking_read(cache->context);
+	return copy_out(file, offset, data, size, read_out);
+}
+
+static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, void *data,
+					size_t size, size_t *read_out, struct ary_error *err)
+{
+	const struct sim_cache *cache = env_of(file->env)->cache;
+	if (cache != NULL && !cache->has(cache->context, offset, size))
+		return ary_fail(err, ARY_WOULD_BLOCK, "not in the page cache");
+	return copy_out(file, offset, data, size, read_out);
 }
 
 static struct sim_call call_of(struct ary_file *file, enum sim_op op)
@@ -421,6 +439,7 @@ static const struct ary_env_ops sim_ops = {
 	.file_close = file_close,
 	.file_size = file_size,
 	.file_read_at = file_read_at,
+	.file_read_cached = file_read_cached,
 	.file_write_at = file_write_at,
 	.file_truncate = file_truncate,
 	.file_sync = file_sync,

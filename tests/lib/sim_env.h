@@ -52,12 +52,20 @@ enum sim_verdict {
 
 typedef enum sim_verdict (*sim_hook)(void *context, struct sim_call *call);
 
+/* The page cache, as a test wants it. Both are called with no lock held. */
+struct sim_cache {
+	bool (*has)(void *context, uint64_t offset, size_t size); /* of any file */
+	void (*on_blocking_read)(void *context); /* before each ary_file_read_at; may wait */
+	void *context;
+};
+
 struct sim_env {
 	struct ary_env env;
 	struct sim_disk disk;
 	struct ary_mutex lock; /* guards the disk while a call is carried out */
 	sim_hook hook;	       /* may be NULL; not to be changed during a call */
 	void *hook_context;
+	const struct sim_cache *_Atomic cache; /* borrowed; NULL: it has everything */
 	_Atomic bool frozen; /* the power is off: changes are answered OK and not made */
 	bool locked;
 	_Atomic bool recovering; /* said by the test: a store is being opened on it */
