@@ -120,10 +120,14 @@ index_sources = \
 	%D%/index/arena.c \
 	%D%/index/arena.h \
 	%D%/index/bulk.c \
+	%D%/index/expired.c \
+	%D%/index/expiry_queue.c \
+	%D%/index/expiry_queue.h \
 	%D%/index/index.c \
 	%D%/index/index.h \
 	%D%/index/index_private.h \
 	%D%/index/key_range.h \
+	%D%/index/moment.h \
 	%D%/index/range.c \
 	%D%/index/sort.c \
 	%D%/index/sort.h \

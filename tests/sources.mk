@@ -505,6 +505,11 @@ tests_unit_index_bulk_test_CPPFLAGS = $(test_cppflags)
 tests_unit_index_bulk_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_index_bulk_test_LDADD = libtestary.a $(upto_index) $(test_libs)
 
+check_PROGRAMS += %D%/unit/index/expiry_queue_test
+tests_unit_index_expiry_queue_test_CPPFLAGS = $(test_cppflags)
+tests_unit_index_expiry_queue_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_index_expiry_queue_test_LDADD = libtestary.a $(upto_index) $(test_libs)
+
 check_PROGRAMS += %D%/unit/index/index_test
 tests_unit_index_index_test_CPPFLAGS = $(test_cppflags)
 tests_unit_index_index_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -524,11 +529,6 @@ check_PROGRAMS += %D%/unit/index/range_test
 tests_unit_index_range_test_CPPFLAGS = $(test_cppflags)
 tests_unit_index_range_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_index_range_test_LDADD = libtestary.a $(upto_index) $(test_libs)
-
-check_PROGRAMS += %D%/unit/store/expiry_test
-tests_unit_store_expiry_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_expiry_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_expiry_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
 check_PROGRAMS += %D%/unit/store/group_test
 tests_unit_store_group_test_CPPFLAGS = $(test_cppflags)

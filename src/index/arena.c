@@ -38,7 +38,7 @@ void ary_arena_init(struct ary_arena *arena)
  * to learn where the page is. A growing index would ask the system for each small page, too. The
  * first chunk is ordinary memory and not zeroed, because a small index does not touch most of it. A
  * program that opens many stores would otherwise mostly wait for the system to map it. */
-static void *try_take_chunk(uint32_t number)
+void *ary_arena_try_take_chunk(uint32_t number)
 {
 	if (number == 0)
 		return ary_try_alloc(ARY_ARENA_CHUNK_BYTES);
@@ -49,7 +49,7 @@ static void *try_take_chunk(uint32_t number)
 	return chunk;
 }
 
-static void give_chunk(uint32_t number, void *chunk)
+void ary_arena_give_chunk(uint32_t number, void *chunk)
 {
 	if (number == 0)
 		free(chunk);
@@ -60,7 +60,7 @@ static void give_chunk(uint32_t number, void *chunk)
 void ary_arena_release(struct ary_arena *arena)
 {
 	for (uint32_t i = 0; i < arena->chunk_count; i++)
-		give_chunk(i, arena->chunks[i]);
+		ary_arena_give_chunk(i, arena->chunks[i]);
 	free(arena->chunks);
 	*arena = (struct ary_arena){0};
 }
@@ -161,7 +161,7 @@ static bool add_chunk(struct ary_arena *arena)
 
 	if (count == ARY_ARENA_CHUNKS_MAX)
 		return false;
-	arena->chunks[count] = try_take_chunk(count);
+	arena->chunks[count] = ary_arena_try_take_chunk(count);
 	if (arena->chunks[count] == NULL)
 		return false;
 	atomic_store_explicit(&arena->chunk_count, count + 1, memory_order_relaxed);
@@ -174,7 +174,7 @@ static void trim_to(struct ary_arena *arena, uint32_t keep)
 
 	while (count > keep) {
 		count--;
-		give_chunk(count, arena->chunks[count]);
+		ary_arena_give_chunk(count, arena->chunks[count]);
 		arena->chunks[count] = NULL;
 	}
 	atomic_store_explicit(&arena->chunk_count, count, memory_order_relaxed);
@@ -280,11 +280,12 @@ void ary_blob_destroy(struct ary_arena *arena, uint32_t handle)
 
 void ary_blob_read(const struct ary_blob *blob, struct ary_entry *out)
 {
-	out->seq = blob->seq_ends >> 1;
-	out->ends = (blob->seq_ends & 1) != 0;
+	out->seq = ary_blob_seq(blob);
+	out->ends = ary_blob_has_timer(blob);
 	out->location.offset = (uint64_t)blob->offset_high << 32 | blob->offset_low;
 	out->location.size = blob->size;
 	out->location.slot = blob->slot;
+	out->expiry = (struct ary_moment){{0, 0}};
 }
 
 void ary_blob_write(struct ary_blob *blob, const struct ary_entry *entry)

@@ -66,6 +66,11 @@ void ary_arena_give(struct ary_arena *arena, uint32_t handle, size_t size);
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena);
 
+/* Allocates ARY_ARENA_CHUNK_BYTES, not zeroed, for chunk NUMBER of a growing structure. Returns
+ * owned (ary_arena_give_chunk with the same NUMBER). NULL: out of memory. */
+ARY_MUST_CHECK void *ary_arena_try_take_chunk(uint32_t number);
+void ary_arena_give_chunk(uint32_t number, void *chunk);
+
 /* The block HANDLE; returns borrowed until it is given back. */
 static inline void *ary_arena_at(const struct ary_arena *arena, uint32_t handle)
 {
@@ -80,6 +85,8 @@ static inline void *ary_arena_at(const struct ary_arena *arena, uint32_t handle)
 struct ary_blob {
 	uint64_t seq_ends; /* the seq, and in the lowest bit whether the value has an expiry time */
 	uint32_t offset_low;
+	/* With an expiry time: the number of the timer, which has the size. So an entry gains and
+	 * loses a TTL in place, and one without a TTL pays nothing for it. */
 	uint32_t size;
 	uint32_t slot;
 	uint16_t offset_high;
@@ -97,6 +104,16 @@ static inline struct ary_blob *ary_blob_at(const struct ary_arena *arena, uint32
 	return ary_arena_at(arena, handle);
 }
 
+static inline uint64_t ary_blob_seq(const struct ary_blob *blob)
+{
+	return blob->seq_ends >> 1;
+}
+
+static inline bool ary_blob_has_timer(const struct ary_blob *blob)
+{
+	return (blob->seq_ends & 1) != 0;
+}
+
 /* The key of blob HANDLE; returns borrowed until it is given back. */
 static inline struct ary_bytes ary_blob_key(const struct ary_arena *arena, uint32_t handle)
 {
@@ -111,6 +128,7 @@ uint32_t ary_blob_create(struct ary_arena *arena, struct ary_bytes key,
 
 void ary_blob_destroy(struct ary_arena *arena, uint32_t handle);
 
+/* These two copy `size` as it is, and know no timers. */
 void ary_blob_read(const struct ary_blob *blob, struct ary_entry *out);
 void ary_blob_write(struct ary_blob *blob, const struct ary_entry *entry);
 

@@ -2,10 +2,10 @@
 /* Look-ups, puts and removals: a hash table of entries, and the tree that has the same entries in
  * order.
  *
- * Lock order: the tree's lock, then that of one shard. A new key appears in both while both are
- * held, and a removed key goes from both. Its entry is freed afterwards, when no reader can have
- * it. An entry that is overwritten changes in place under its shard's lock alone, so a page takes
- * that lock for each entry that it copies.
+ * Lock order: the tree's lock, then that of one shard, then the expiry queue's. A new key appears
+ * in tree and shard while both are held, and a removed key goes from both. Its entry and its timer
+ * are freed afterwards, when no reader can have them. An entry that is overwritten changes in place
+ * under its shard's lock alone, so a page takes that lock for each entry that it copies.
  *
  * The table uses open addressing with linear probing. It does not store the hashes: 8 bytes a slot
  * would be more than a tenth of the index, and a hash is needed again only if a shard grows or a
@@ -32,6 +32,7 @@ struct ary_index *ary_index_create(const struct ary_hash_secret *secret)
 		ary_rwlock_init(&index->shards[i].lock);
 	ary_rwlock_init(&index->tree_lock);
 	ary_tree_init(&index->tree, &index->arena);
+	ary_expiry_queue_init(&index->expiry_queue);
 	return index;
 }
 
@@ -39,6 +40,7 @@ void ary_index_destroy(struct ary_index *index)
 {
 	if (index == NULL)
 		return;
+	ary_expiry_queue_release(&index->expiry_queue);
 	ary_rwlock_release(&index->tree_lock);
 	ary_gather_drop(&index->gather);
 	for (unsigned i = 0; i < ARY_INDEX_SHARDS; i++) {
@@ -147,7 +149,7 @@ bool ary_index_get_own(struct ary_index *index, struct ary_bytes key, uint64_t h
 	uint32_t handle = find(index, key, hash);
 
 	if (handle != 0)
-		ary_blob_read(ary_blob_at(&index->arena, handle), out);
+		ary_index_copy(index, handle, out);
 	return handle != 0;
 }
 
@@ -172,7 +174,7 @@ void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes k
 	struct ary_shard *shard = shard_of(index, ary_hash(&index->secret, key));
 
 	ary_rwlock_read(&shard->lock);
-	ary_blob_read(ary_blob_at(&index->arena, handle), out);
+	ary_index_copy(index, handle, out);
 	ary_rwlock_unlock(&shard->lock);
 }
 
@@ -266,6 +268,14 @@ enum ary_status ary_index_reserve(struct ary_index *index, struct ary_bytes key,
 	return ARY_OK;
 }
 
+enum ary_status ary_index_reserve_timer(struct ary_index *index)
+{
+	if (!ary_expiry_queue_ensure(&index->expiry_queue, index->reserved_timers + 1))
+		return ARY_NO_MEMORY;
+	index->reserved_timers++;
+	return ARY_OK;
+}
+
 void ary_index_unreserve(struct ary_index *index)
 {
 	if (index->reserved_keys == 0)
@@ -273,6 +283,7 @@ void ary_index_unreserve(struct ary_index *index)
 	index->reserved_keys = 0;
 	index->reserved_units = 0;
 	index->unused_keys = 0;
+	index->reserved_timers = 0;
 	for (unsigned i = 0; i < ARY_INDEX_SHARDS; i++)
 		index->shards[i].reserved = 0;
 	ary_arena_trim(&index->arena);
@@ -291,6 +302,17 @@ static void insert_into_shard(struct ary_shard *shard, uint32_t handle, uint64_t
 	shard->count++;
 }
 
+/* Gives the entry HANDLE a timer, if ENTRY, which it has just been set to, has a TTL. */
+static void add_timer(struct ary_index *index, uint32_t handle, const struct ary_entry *entry)
+{
+	if (!entry->ends)
+		return;
+	const struct ary_expiry_timer timer = {entry->expiry, entry->location.size};
+
+	ary_blob_at(&index->arena, handle)->size =
+		ary_expiry_queue_add(&index->expiry_queue, handle, &timer);
+}
+
 /* Inserts the key of PUT, which does not exist yet, under the tree's lock unless in bulk. NEAR: its
  * place in the tree, and those of the LEFT puts after it. Room has been ensured, so nothing here
  * can fail. */
@@ -301,6 +323,7 @@ static void insert(struct ary_index *index, const struct ary_index_put *put,
 	struct ary_shard *shard = shard_of(index, put->hash);
 
 	count_by(index, 1);
+	add_timer(index, handle, &put->entry);
 	if (index->bulk) {
 		ary_gather_add(&index->gather, handle, put->key);
 		/* No other thread uses the index yet, so a lock would only cost time. */
@@ -313,13 +336,34 @@ static void insert(struct ary_index *index, const struct ary_index_put *put,
 	ary_rwlock_unlock(&shard->lock);
 }
 
-static void overwrite(struct ary_index *index, uint32_t handle, uint64_t hash,
-		      const struct ary_entry *entry)
+/* Sets BLOB to ENTRY, except for the number of its timer. Returns that number. */
+static uint32_t write_around_timer(struct ary_blob *blob, const struct ary_entry *entry)
 {
-	struct ary_shard *shard = shard_of(index, hash);
+	uint32_t number = blob->size;
+
+	ary_blob_write(blob, entry);
+	blob->size = number;
+	return number;
+}
+
+/* Replaces the entry HANDLE, which is the `old` of PUT. */
+static void overwrite(struct ary_index *index, uint32_t handle, const struct ary_index_put *put)
+{
+	struct ary_shard *shard = shard_of(index, put->hash);
+	struct ary_blob *blob = ary_blob_at(&index->arena, handle);
 
 	ary_rwlock_write(&shard->lock);
-	ary_blob_write(ary_blob_at(&index->arena, handle), entry);
+	if (put->old.ends && put->entry.ends) {
+		const struct ary_expiry_timer timer = {put->entry.expiry, put->entry.location.size};
+
+		ary_expiry_queue_set(&index->expiry_queue, write_around_timer(blob, &put->entry),
+				     &timer);
+	} else {
+		if (put->old.ends)
+			ary_expiry_queue_remove(&index->expiry_queue, blob->size);
+		ary_blob_write(blob, &put->entry);
+		add_timer(index, handle, &put->entry);
+	}
 	ary_rwlock_unlock(&shard->lock);
 }
 
@@ -332,12 +376,14 @@ static enum ary_status put_one(struct ary_index *index, struct ary_index_put *pu
 
 	if (handle == 0 && !reserved && !ensure(index, put->key, put->hash))
 		return ARY_NO_MEMORY;
+	if (put->entry.ends && !ary_expiry_queue_ensure(&index->expiry_queue, 1))
+		return ARY_NO_MEMORY;
 	if (reserved)
 		index->unused_keys--;
 	put->had = handle != 0;
 	if (put->had) {
-		ary_blob_read(ary_blob_at(&index->arena, handle), &put->old);
-		overwrite(index, handle, put->hash, &put->entry);
+		ary_index_copy(index, handle, &put->old);
+		overwrite(index, handle, put);
 	} else {
 		insert(index, put, near, left);
 	}
@@ -441,7 +487,7 @@ bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_
 		return false;
 	uint32_t handle = shard->handles[slot];
 
-	ary_blob_read(ary_blob_at(&index->arena, handle), old_out);
+	ary_index_copy(index, handle, old_out);
 	ary_rwlock_write(&index->tree_lock);
 	ary_rwlock_write(&shard->lock);
 	remove_from_shard(index, shard, slot);
@@ -451,6 +497,9 @@ bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_
 	else
 		ary_tree_remove(&index->tree, handle);
 	ary_rwlock_unlock(&index->tree_lock);
+	if (old_out->ends)
+		ary_expiry_queue_remove(&index->expiry_queue,
+					ary_blob_at(&index->arena, handle)->size);
 	ary_blob_destroy(&index->arena, handle);
 	count_by(index, UINT64_MAX);
 	return true;
@@ -465,12 +514,41 @@ bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t 
 
 	if (handle == 0)
 		return false;
-	ary_blob_read(ary_blob_at(&index->arena, handle), &entry);
+	struct ary_shard *shard = shard_of(index, hash);
+	struct ary_blob *blob = ary_blob_at(&index->arena, handle);
+
+	ary_blob_read(blob, &entry);
 	if (entry.seq != seq)
 		return false;
 	entry.location = *location;
-	overwrite(index, handle, hash, &entry);
+	ary_rwlock_write(&shard->lock);
+	if (entry.ends)
+		ary_expiry_queue_set_size(&index->expiry_queue, write_around_timer(blob, &entry),
+					  location->size);
+	else
+		ary_blob_write(blob, &entry);
+	ary_rwlock_unlock(&shard->lock);
 	return true;
+}
+
+enum ary_end ary_index_expire(struct ary_index *index, struct ary_bytes key, uint64_t seq,
+			      struct ary_moment now)
+{
+	uint64_t hash = ary_index_hash(index, key);
+	struct ary_shard *shard = shard_of(index, hash);
+	enum ary_end end = ARY_END_GONE;
+
+	ary_rwlock_read(&shard->lock);
+	uint32_t handle = find(index, key, hash);
+	const struct ary_blob *blob = handle != 0 ? ary_blob_at(&index->arena, handle) : NULL;
+
+	if (blob != NULL && ary_blob_seq(blob) == seq)
+		end = ary_blob_has_timer(blob) &&
+				      ary_expiry_queue_expire(&index->expiry_queue, blob->size, now)
+			      ? ARY_END_EXPIRED
+			      : ARY_END_AHEAD;
+	ary_rwlock_unlock(&shard->lock);
+	return end;
 }
 
 uint64_t ary_index_count(struct ary_index *index)

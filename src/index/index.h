@@ -8,7 +8,8 @@
  * together, and so does a removal. Nothing here does I/O.
  * Memory: a key takes its own bytes, 24 bytes of entry, a 4-byte handle and a byte of hash in the
  * table, and a 4-byte handle and 2 bytes in the tree. Free room in table and tree comes on top.
- * With a million keys, that is about 42 bytes for each key in addition to its own. */
+ * With a million keys, that is about 42 bytes for each key in addition to its own. A key
+ * with a TTL also takes a timer (expiry_queue.h), about 22 bytes. */
 #ifndef ARY_INDEX_INDEX_H
 #define ARY_INDEX_INDEX_H
 
@@ -19,8 +20,10 @@
 #include "base/status.h"
 #include "base/hash.h"
 #include "index/key_range.h"
+#include "index/moment.h"
 
 struct ary_index;
+struct ary_expiry_queue;
 
 enum { ARY_INDEX_KEY_BYTES_MAX = 65535, ARY_INDEX_PUTS_MAX = 16 };
 
@@ -34,7 +37,8 @@ struct ary_location {
 struct ary_entry {
 	uint64_t seq; /* below 2^63 */
 	struct ary_location location;
-	bool ends; /* for the caller: the value expires; the time is kept elsewhere */
+	bool ends;		  /* the value has a TTL */
+	struct ary_moment expiry; /* if `ends`. By the store's time, 0: expired for good */
 };
 
 /* Copies SECRET. Returns owned. Aborts if memory is out (the program chooses the size). */
@@ -55,6 +59,9 @@ uint64_t ary_index_hash(const struct ary_index *index, struct ary_bytes key);
 ARY_MUST_CHECK enum ary_status ary_index_reserve(struct ary_index *index, struct ary_bytes key,
 						 uint64_t hash);
 void ary_index_unreserve(struct ary_index *index);
+
+/* Called after ary_index_reserve if the entry will have a TTL. Fails in the same way. */
+ARY_MUST_CHECK enum ary_status ary_index_reserve_timer(struct ary_index *index);
 
 /* Between these two calls, puts and removals are cheaper: they update only the table, and the tree
  * is built from all keys at the end. INDEX must be new, and no other thread may use it.
@@ -110,11 +117,11 @@ bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t 
 
 uint64_t ary_index_count(struct ary_index *index);
 
-/* Bytes of memory held, keys included. */
+/* Bytes of memory held, keys included, timers not. */
 uint64_t ary_index_memory_bytes(struct ary_index *index);
 
-/* Called for each entry of a page; KEY is borrowed until it returns. It must not call the index.
- * Returns false to end the page. */
+/* Called for each entry of a page; KEY is borrowed until it returns. Of the index it may call only
+ * ary_index_get and ary_index_expire. Returns false to end the page. */
 typedef bool (*ary_index_visit)(void *context, struct ary_bytes key, const struct ary_entry *entry);
 
 /* Visits the keys of RANGE in byte order, or in reverse order. The writer cannot add or remove keys
@@ -133,5 +140,36 @@ void ary_index_page(struct ary_index *index, const struct ary_key_range *range,
 ARY_MUST_CHECK enum ary_status ary_index_count_some(struct ary_index *index,
 						    const struct ary_key_range *range,
 						    struct ary_buf *from, uint64_t *count);
+
+/* ---- Entries with a TTL ---- */
+
+/* The state of a value that has an expiry time. */
+enum ary_end {
+	ARY_END_AHEAD, /* it has not expired yet */
+	ARY_END_EXPIRED,
+	ARY_END_GONE, /* its key has another value by now, or none */
+};
+
+/* Whether the value of KEY with SEQ has expired at NOW. If so, it has expired for good
+ * (ary_expiry_queue_expire). Threads: any. */
+enum ary_end ary_index_expire(struct ary_index *index, struct ary_bytes key, uint64_t seq,
+			      struct ary_moment now);
+
+/* Returns the expiry queue, borrowed from INDEX: for its figures, and to put a timer back. */
+struct ary_expiry_queue *ary_index_expiry_queue(struct ary_index *index);
+
+struct ary_expired {
+	struct ary_bytes key; /* borrowed until it is removed */
+	uint64_t seq;
+	uint32_t timer;
+};
+
+/* Takes the entry that has expired first at NOW out of the expiry queue. Before the writer puts its
+ * key again, it must remove the key or put the timer back. False: none has expired. */
+bool ary_index_take_expired(struct ary_index *index, struct ary_moment now,
+			    struct ary_expired *out);
+
+/* As ary_expiry_queue_rebase, for the entries up to SEQ. For the writer. */
+void ary_index_rebase(struct ary_index *index, uint64_t seq, struct ary_moment now);
 
 #endif

@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "env/thread.h"
 #include "index/arena.h"
+#include "index/expiry_queue.h"
 #include "index/index.h"
 #include "index/sort.h"
 #include "index/tree.h"
@@ -50,14 +51,30 @@ struct ary_index {
 	_Atomic uint64_t shard_bytes; /* of the slots of all shards */
 	struct ary_rwlock tree_lock;
 	struct ary_tree tree;
+	struct ary_expiry_queue expiry_queue; /* of the entries with a TTL */
 	_Atomic uint64_t count;
 	/* Used only by the writer. */
 	uint64_t reserved_keys;
-	uint64_t reserved_units;  /* for the entries of these keys */
-	uint64_t unused_keys;	  /* reserved, but not put yet */
+	uint64_t reserved_units; /* for the entries of these keys */
+	uint64_t unused_keys;	 /* reserved, but not put yet */
+	uint64_t reserved_timers;
 	bool bulk;		  /* the tree is empty until ary_index_bulk_end */
 	struct ary_gather gather; /* in use while `bulk` is set */
 };
+
+/* Copies the entry HANDLE. The caller is the writer, or holds the lock of the entry's shard. */
+static inline void ary_index_copy(const struct ary_index *index, uint32_t handle,
+				  struct ary_entry *out)
+{
+	ary_blob_read(ary_blob_at(&index->arena, handle), out);
+	if (!out->ends)
+		return;
+	struct ary_expiry_timer timer =
+		ary_expiry_queue_read(&index->expiry_queue, out->location.size);
+
+	out->location.size = timer.record_size;
+	out->expiry = timer.expiry;
+}
 
 /* Copies the entry HANDLE, whose key is KEY. */
 void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes key,

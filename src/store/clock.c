@@ -46,6 +46,8 @@ struct ary_moment ary_clock_now(struct ary_store *store)
 
 struct ary_moment ary_clock_end(struct ary_store *store, uint64_t expires_ms, uint64_t now_ms)
 {
+	if (expires_ms == 0)
+		return (struct ary_moment){{0, 0}};
 	/* Parts of a millisecond may have passed already, and must not shorten a lifetime. */
 	uint64_t steady_ms = ary_monotonic_ms(store->options.env) + 1;
 	return (struct ary_moment){
@@ -56,7 +58,7 @@ bool ary_clock_is_held(struct ary_store *store)
 {
 	uint64_t last_ms = atomic_load(&store->last_ms);
 	return ary_clock_own_ms(store) < last_ms &&
-	       ary_expiry_next(&store->expiry).ms[ARY_CLOCK_STORE] <= last_ms;
+	       ary_expiry_next(store).ms[ARY_CLOCK_STORE] <= last_ms;
 }
 
 uint64_t ary_clock_take_ms(struct ary_store *store)
@@ -67,7 +69,7 @@ uint64_t ary_clock_take_ms(struct ary_store *store)
 		return last_ms;
 	if (own_ms >= last_ms)
 		return own_ms;
-	if (ary_expiry_next(&store->expiry).ms[ARY_CLOCK_STORE] <= last_ms)
+	if (ary_expiry_next(store).ms[ARY_CLOCK_STORE] <= last_ms)
 		return last_ms;
 	ary_diag(ARY_DIAG_WARN, "clock_set_back", "by_ms=%" PRIu64, last_ms - own_ms);
 	atomic_store(&store->last_ms, own_ms);

@@ -16,18 +16,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "index/moment.h"
+
 struct ary_store;
-
-enum ary_clock {
-	ARY_CLOCK_STORE,  /* the store's time */
-	ARY_CLOCK_STEADY, /* the monotonic clock */
-	ARY_CLOCKS,
-};
-
-/* A moment, in milliseconds by each clock. */
-struct ary_moment {
-	uint64_t ms[ARY_CLOCKS];
-};
 
 /* Returns the time of this machine's clock. If several machines share the store, see
  * ary_tail_set_clock. Threads: any. */
@@ -46,7 +37,8 @@ bool ary_clock_is_guessed(struct ary_store *store);
 struct ary_moment ary_clock_now(struct ary_store *store);
 
 /* Returns the end of a value that expires at EXPIRES_MS. Its lifetime counts from now on, which is
- * NOW_MS by the clock that EXPIRES_MS is meant by. Threads: any. */
+ * NOW_MS by the clock that EXPIRES_MS is meant by. All zero if EXPIRES_MS is 0, which stands for
+ * no TTL. Threads: any. */
 struct ary_moment ary_clock_end(struct ary_store *store, uint64_t expires_ms, uint64_t now_ms);
 
 /* Whether the clock was set back, and values that had expired before have no Expire records yet.

@@ -407,8 +407,7 @@ static void end_told(struct ary_store *store)
 {
 	static const struct taken none;
 	store->committer.expire_due_ns = 1;
-	while (ary_expiry_next(&store->expiry).ms[ARY_CLOCK_STORE] == 0 &&
-	       ary_expiry_wait_ms(store) == 0)
+	while (ary_expiry_next(store).ms[ARY_CLOCK_STORE] == 0 && ary_expiry_wait_ms(store) == 0)
 		commit_group(store, &none);
 }
 

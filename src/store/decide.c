@@ -6,7 +6,6 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
-#include "store/expiry.h"
 #include "store/places_private.h"
 
 /* The commit thread decides one write while the memory that it needs for the next ones is on its
@@ -163,8 +162,9 @@ struct ary_present ary_decide_present(struct ary_store *store, const struct ary_
 	const struct ary_pending *pending =
 		ary_group_find(&store->committer.group, write->key, write->key_hash);
 	if (pending != NULL) {
+		uint64_t expiry_ms = pending->expiry.ms[ARY_CLOCK_STORE];
 		bool exists = pending->write->op == ARY_WRITE_SET &&
-			      (pending->expires_ms == 0 || pending->expires_ms > now_ms);
+			      (expiry_ms == 0 || expiry_ms > now_ms);
 		return (struct ary_present){.exists = exists, .seq = exists ? pending->seq : 0};
 	}
 	struct ary_entry entry;
@@ -172,7 +172,8 @@ struct ary_present ary_decide_present(struct ary_store *store, const struct ary_
 		return (struct ary_present){.exists = false};
 	const struct ary_moment now = {
 		{now_ms, entry.ends ? ary_monotonic_ms(store->options.env) : 0}};
-	if (entry.ends && ary_expiry_judge(&store->expiry, entry.seq, now) == ARY_END_EXPIRED)
+	if (entry.ends && ary_moment_has_come(entry.expiry, now) &&
+	    ary_index_expire(store->index, write->key, entry.seq, now) == ARY_END_EXPIRED)
 		return (struct ary_present){.exists = false};
 	return (struct ary_present){.exists = true, .seq = entry.seq};
 }
@@ -247,29 +248,16 @@ static enum ary_status append_record(struct ary_store *store, struct ary_append 
 }
 
 /* Reserves the memory that applying WRITE will take, and then appends its RECORD. So a lack of
- * memory cannot lose a write that is already in the log. *ENDING_OUT (owned) is the expiry entry of
- * a value that expires. */
+ * memory cannot lose a write that is already in the log. */
 static enum ary_status reserve_and_append(struct ary_store *store, struct ary_append *append,
-					  const struct ary_write *write, struct ary_record *record,
-					  struct ary_ending **ending_out)
+					  const struct ary_write *write, struct ary_record *record)
 {
-	struct ary_ending *ending = NULL;
 	if (record->op == ARY_OP_SET &&
 	    ary_index_reserve(store->index, write->key, write->key_hash) != ARY_OK)
 		return ARY_NO_MEMORY;
-	if (record->about.expires_ms != 0) {
-		ending = ary_expiry_make(&store->expiry, record->key,
-					 ary_clock_end(store, record->about.expires_ms,
-						       append->time_ms));
-		if (ending == NULL)
-			return ARY_NO_MEMORY;
-	}
-	enum ary_status status = append_record(store, append, write, record);
-	if (status == ARY_OK)
-		*ending_out = ending;
-	else
-		ary_expiry_forget(&store->expiry, ending);
-	return status;
+	if (record->about.expires_ms != 0 && ary_index_reserve_timer(store->index) != ARY_OK)
+		return ARY_NO_MEMORY;
+	return append_record(store, append, write, record);
 }
 
 /* A write gets the durability that it asks for, or the store's if that is stronger. The whole group
@@ -294,8 +282,7 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 	struct ary_record record = record_of(append, write);
 	record.batch = batch;
 	size_t before = committer->lines.size;
-	struct ary_ending *ending = NULL;
-	enum ary_status status = reserve_and_append(store, append, write, &record, &ending);
+	enum ary_status status = reserve_and_append(store, append, write, &record);
 	if (status != ARY_OK)
 		return ary_fail(err, status, "the write cannot become a line of the log: %s",
 				ary_status_text(status));
@@ -309,8 +296,7 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 				.size = (uint32_t)(committer->lines.size - before),
 				.slot = ary_segment_slot(append->log->segment),
 			},
-		.expires_ms = record.about.expires_ms,
-		.ending = ending,
+		.expiry = ary_clock_end(store, record.about.expires_ms, append->time_ms),
 		.replaced = write->replaced,
 	};
 	ary_group_add(&committer->group, &pending);
@@ -536,9 +522,6 @@ static void undo(struct ary_store *store, struct ary_append *append,
 		 const struct ary_append *before, size_t bytes, size_t count)
 {
 	struct ary_committer *committer = &store->committer;
-	const struct ary_group *group = &committer->group;
-	for (size_t i = count; i < group->count; i++)
-		ary_expiry_forget(&store->expiry, group->pending[i].ending);
 	ary_group_cut(&committer->group, count);
 	committer->seq -= append->lines - before->lines;
 	committer->lines.size = bytes;

@@ -6,7 +6,6 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
-#include "store/expiry.h"
 #include "store/feed_logs.h"
 #include "store/places.h"
 #include "store/store_private.h"
@@ -289,7 +288,7 @@ static bool awaits_expire(struct ary_store *store, const struct ary_record *reco
 {
 	return record->about.expires_ms != 0 && atomic_load(&store->follows) &&
 	       !ary_clock_is_guessed(store) &&
-	       ary_expiry_judge(&store->expiry, record->seq, ary_clock_now(store)) ==
+	       ary_index_expire(store->index, record->key, record->seq, ary_clock_now(store)) ==
 		       ARY_END_EXPIRED;
 }
 

@@ -108,25 +108,18 @@ void ary_group_cut(struct ary_group *group, size_t count)
 
 /* ---- Applying the group to the index ---- */
 
-/* OLD is no longer its key's value. If it has parts or an expiry entry, they go too. */
+/* OLD is no longer its key's value. If it has parts, they go too. */
 static void drop(struct ary_store *store, const struct ary_entry *old)
 {
 	ary_logs_count_stale(&store->logs, old->location.slot, old->location.size);
 	/* Stores without large values are spared the search for parts. */
 	if (atomic_load_explicit(&store->parts.link_count, memory_order_relaxed) > 0)
 		ary_parts_retire(store, old->seq);
-	if (old->ends)
-		ary_expiry_remove(&store->expiry, old->seq);
 }
 
 enum ary_status ary_group_put_keys(struct ary_store *store, struct ary_index_put *puts,
-				   struct ary_ending *const *endings, size_t count)
+				   size_t count)
 {
-	/* These come first: a reader that finds an index entry which expires looks for its time. */
-	for (size_t i = 0; i < count; i++) {
-		if (endings[i] != NULL)
-			ary_expiry_add(&store->expiry, endings[i], puts[i].entry.seq);
-	}
 	enum ary_status status = ary_index_put_many(store->index, puts, count);
 	for (size_t i = 0; status == ARY_OK && i < count; i++) {
 		if (puts[i].had)
@@ -145,7 +138,6 @@ void ary_group_remove_key(struct ary_store *store, struct ary_bytes key)
 /* Sets that go into the index together. */
 struct sets {
 	struct ary_index_put puts[ARY_INDEX_PUTS_MAX];
-	struct ary_ending *endings[ARY_INDEX_PUTS_MAX];
 	size_t count;
 };
 
@@ -158,19 +150,19 @@ static void flush(struct ary_store *store, struct ary_log *log, struct sets *set
 	atomic_fetch_add(&log->live_bytes, bytes);
 	atomic_fetch_add(&store->counters.sets, sets->count);
 	/* This cannot fail: the decision has reserved the memory. */
-	ARY_CHECK(ary_group_put_keys(store, sets->puts, sets->endings, sets->count) == ARY_OK);
+	ARY_CHECK(ary_group_put_keys(store, sets->puts, sets->count) == ARY_OK);
 	sets->count = 0;
 }
 
 static void add_set(struct sets *sets, const struct ary_pending *pending)
 {
-	sets->endings[sets->count] = pending->ending;
 	sets->puts[sets->count++] = (struct ary_index_put){
 		.key = pending->write->key,
 		.hash = pending->write->key_hash,
 		.entry = {.seq = pending->seq,
 			  .location = pending->location,
-			  .ends = pending->ending != NULL},
+			  .ends = pending->expiry.ms[ARY_CLOCK_STORE] != 0,
+			  .expiry = pending->expiry},
 	};
 }
 
@@ -182,7 +174,7 @@ static void apply_write(struct ary_store *store, struct ary_log *log, struct set
 	bool is_set = write->op == ARY_WRITE_SET;
 	write->seq = pending->seq;
 	write->replaced = pending->replaced;
-	write->about.expires_ms = pending->expires_ms;
+	write->about.expires_ms = pending->expiry.ms[ARY_CLOCK_STORE];
 	if (!is_set || sets->count == ARY_INDEX_PUTS_MAX)
 		flush(store, log, sets);
 	if (write->op == ARY_WRITE_PART)
@@ -258,7 +250,6 @@ static bool abandon(struct ary_store *store, enum ary_status status)
 	const struct ary_group *group = &store->committer.group;
 	for (size_t i = 0; i < group->count; i++) {
 		const struct ary_write *write = group->pending[i].write;
-		ary_expiry_forget(&store->expiry, group->pending[i].ending);
 		if (write->upload == NULL)
 			continue;
 		ary_upload_undecided(write);

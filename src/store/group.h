@@ -15,8 +15,6 @@
 #include "index/index.h"
 #include "store/store.h"
 
-struct ary_ending;
-
 enum { ARY_GROUP_WRITES_MAX = 1024 };
 
 /* One write of the group that will be stored. */
@@ -24,9 +22,9 @@ struct ary_pending {
 	struct ary_write *write;
 	uint64_t seq;
 	struct ary_location location;
-	uint64_t expires_ms; /* of the value that it sets; 0: it never expires, or none is set */
-	struct ary_ending *ending; /* its expiry entry; owned until the group is stored or fails */
-	bool replaced;		   /* the key had a value before */
+	struct ary_moment expiry; /* of the value that it sets. By the store's time, 0: it never
+				   * expires, or none is set */
+	bool replaced;		  /* the key had a value before */
 };
 
 struct ary_group_slot {
@@ -59,15 +57,12 @@ void ary_group_commit(struct ary_store *store, struct ary_write *writes);
 
 /* ---- Changing the index ----
  * For the one thread that may do so at the time: the commit thread, or the one that opens the
- * store. The records that the index had before are counted as stale in their logs, and their expiry
- * entries are removed. */
+ * store. The records that the index had before are counted as stale in their logs. */
 
-/* Makes COUNT PUTS in their order. ENDINGS (taken) has the expiry entry of each put whose value
- * expires, and NULL for the others. The caller counts the records of PUTS themselves as live.
+/* Makes COUNT PUTS in their order. The caller counts the records of PUTS themselves as live.
  * NO_MEMORY: not all puts were made, and nothing was counted as stale. */
 ARY_MUST_CHECK enum ary_status ary_group_put_keys(struct ary_store *store,
-						  struct ary_index_put *puts,
-						  struct ary_ending *const *endings, size_t count);
+						  struct ary_index_put *puts, size_t count);
 
 /* Removes KEY, if the index has it. */
 void ary_group_remove_key(struct ary_store *store, struct ary_bytes key);

@@ -17,7 +17,7 @@ static bool visit_entry(void *context, struct ary_bytes key, const struct ary_en
 {
 	struct scan *scan = context;
 	/* What is gone here has another value by now. */
-	if (ary_expiry_judge_entry(scan->store, entry) == ARY_END_EXPIRED)
+	if (ary_expiry_judge_entry(scan->store, key, entry) == ARY_END_EXPIRED)
 		return true;
 	return scan->visit(scan->context, key, entry->seq);
 }
@@ -134,7 +134,7 @@ enum ary_status ary_store_count(struct ary_store *store, const struct ary_key_ra
 			rest.from = ary_buf_view(&counted->from);
 			rest.after = false;
 		}
-		status = ary_expiry_has_expired(&store->expiry, ary_clock_now(store))
+		status = ary_expiry_has_expired(store)
 				 ? count_present(store, &rest, counted)
 				 : ary_index_count_some(store->index, &rest, &counted->from,
 							&counted->keys);

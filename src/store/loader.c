@@ -15,7 +15,6 @@ enum { KEY_BYTES = 256 * 1024 };
 
 struct change {
 	struct ary_entry entry;
-	uint64_t expires_ms;
 	uint32_t key_offset; /* in the chunk's keys, which may move while they grow */
 	uint16_t key_size;
 	bool remove;
@@ -36,25 +35,12 @@ static struct ary_bytes key_of(const struct ary_load_chunk *chunk, const struct 
 	return (struct ary_bytes){chunk->keys.data + change->key_offset, change->key_size};
 }
 
-/* Makes the expiry entry of CHANGE, a put. NULL: its value does not expire. False: no memory. */
-static bool make_ending(struct ary_store *store, const struct ary_load_chunk *chunk,
-			const struct change *change, struct ary_ending **out)
-{
-	*out = NULL;
-	if (!change->entry.ends)
-		return true;
-	*out = ary_expiry_make(&store->expiry, key_of(chunk, change),
-			       ary_clock_end(store, change->expires_ms, ary_clock_own_ms(store)));
-	return *out != NULL;
-}
-
 /* Makes the changes from FIRST on up to the first removal, but at most ARY_INDEX_PUTS_MAX. Sets
  * *DONE_OUT to their number. */
 static enum ary_status put_some(struct ary_store *store, const struct ary_load_chunk *chunk,
 				size_t first, size_t *done_out)
 {
 	struct ary_index_put puts[ARY_INDEX_PUTS_MAX];
-	struct ary_ending *endings[ARY_INDEX_PUTS_MAX];
 	size_t count = 0;
 	for (size_t i = first; i < chunk->count && count < ARY_INDEX_PUTS_MAX; i++) {
 		const struct change *change = &chunk->changes[i];
@@ -63,15 +49,14 @@ static enum ary_status put_some(struct ary_store *store, const struct ary_load_c
 		puts[count].key = key_of(chunk, change);
 		puts[count].hash = ary_index_hash(store->index, puts[count].key);
 		puts[count].entry = change->entry;
-		if (!make_ending(store, chunk, change, &endings[count])) {
-			while (count > 0)
-				ary_expiry_forget(&store->expiry, endings[--count]);
-			return ARY_NO_MEMORY;
-		}
+		if (change->entry.ends)
+			puts[count].entry.expiry =
+				ary_clock_end(store, change->entry.expiry.ms[ARY_CLOCK_STORE],
+					      ary_clock_own_ms(store));
 		count++;
 	}
 	*done_out = count;
-	return ary_group_put_keys(store, puts, endings, count);
+	return ary_group_put_keys(store, puts, count);
 }
 
 /* Makes the changes of CHUNK, and empties it. */
@@ -165,7 +150,7 @@ static struct ary_load_chunk *filling(const struct ary_loader *loader)
 }
 
 enum ary_status ary_loader_add(struct ary_loader *loader, struct ary_bytes key,
-			       const struct ary_entry *entry, uint64_t expires_ms)
+			       const struct ary_entry *entry)
 {
 	if (loader->chunks == NULL)
 		loader->chunks = ary_alloc(sizeof(*loader->chunks));
@@ -174,7 +159,6 @@ enum ary_status ary_loader_add(struct ary_loader *loader, struct ary_bytes key,
 	change->key_offset = (uint32_t)chunk->keys.size;
 	change->key_size = (uint16_t)key.size;
 	change->remove = entry == NULL;
-	change->expires_ms = expires_ms;
 	if (entry != NULL)
 		change->entry = *entry;
 	if (!ary_buf_append(&chunk->keys, key))

@@ -35,11 +35,11 @@ struct ary_loader {
  * started. */
 void ary_loader_start(struct ary_loader *loader, struct ary_store *store, bool threaded);
 
-/* Puts ENTRY under KEY (copied), or removes KEY if ENTRY is NULL. EXPIRES_MS is when the value
- * expires, if ENTRY says that it does. The change is made at some time before ary_loader_drain
- * returns. NO_MEMORY: this change or an earlier one could not be made. */
+/* Puts ENTRY under KEY (copied), or removes KEY if ENTRY is NULL. Of its expiry ENTRY needs only
+ * the store's time. The change is made at some time before ary_loader_drain returns. NO_MEMORY:
+ * this change or an earlier one could not be made. */
 ARY_MUST_CHECK enum ary_status ary_loader_add(struct ary_loader *loader, struct ary_bytes key,
-					      const struct ary_entry *entry, uint64_t expires_ms);
+					      const struct ary_entry *entry);
 
 /* Waits until all changes are made. NO_MEMORY: not all of them could be made. */
 ARY_MUST_CHECK enum ary_status ary_loader_drain(struct ary_loader *loader);

@@ -294,7 +294,7 @@ static enum ary_status compare_bytes(struct ary_value *a, struct ary_value *b, b
 static enum ary_status read_value(struct ary_past_files *files, const struct ary_entry *entry,
 				  uint64_t time_ms, struct ary_value *out, struct ary_error *err)
 {
-	if (entry->ends)
+	if (entry->location.size == 0)
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	enum ary_status status = ary_past_value_read(files, &entry->location, out, err);
 	if (status != ARY_OK || exists(out->about.expires_ms, time_ms))

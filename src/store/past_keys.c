@@ -99,8 +99,8 @@ static enum ary_status put(struct ary_index *index, const struct ary_past_line *
 	const struct ary_record *record = line->record;
 	const struct ary_entry entry = {
 		.seq = record->seq,
-		.location = line->place,
-		.ends = record->op != ARY_OP_SET,
+		.location = record->op == ARY_OP_SET ? line->place
+						     : (struct ary_location){.size = 0},
 	};
 	struct ary_entry old;
 	bool had;

@@ -21,7 +21,7 @@ struct ary_past_keys {
 	/* What the keys need of the budget, and what is taken until the release. */
 	uint64_t bytes;
 	uint64_t taken_bytes;
-	/* The last change of each key, with its place. `ends` says that it is a removal. */
+	/* The last change of each key, with its place. A removal has a place of size 0. */
 	struct ary_index *now;
 	/* The last change of each of them up to the moment. A key that is missing had none. */
 	struct ary_index *then;

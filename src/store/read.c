@@ -104,7 +104,8 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 	ary_block_clear(&value, sizeof(value));
 	enum ary_status status = read_value(segment, key, &entry, asking->may_block, &value, err);
 	ary_segment_unref(segment);
-	enum ary_end end = status == ARY_OK ? ary_expiry_judge_entry(store, &entry) : ARY_END_AHEAD;
+	enum ary_end end = status == ARY_OK ? ary_expiry_judge_entry(store, key, &entry)
+					    : ARY_END_AHEAD;
 	if (end == ARY_END_EXPIRED)
 		status = ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	if (status == ARY_OK && value.large.count > 0)

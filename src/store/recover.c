@@ -124,6 +124,7 @@ static enum ary_status load_change(struct recovery *recovery, const struct ary_s
 		.seq = record->seq,
 		.location = place_of(recovery, line),
 		.ends = record->about.expires_ms != 0,
+		.expiry.ms[ARY_CLOCK_STORE] = record->about.expires_ms,
 	};
 	if (is_set) {
 		recovery->live_bytes += line->line.size;
@@ -131,8 +132,7 @@ static enum ary_status load_change(struct recovery *recovery, const struct ary_s
 		recovery->tombstone_bytes += line->line.size;
 		recovery->removed_ms = ary_max_u64(recovery->removed_ms, record->time_ms);
 	}
-	if (ary_loader_add(&recovery->loader, record->key, is_set ? &entry : NULL,
-			   record->about.expires_ms) != ARY_OK)
+	if (ary_loader_add(&recovery->loader, record->key, is_set ? &entry : NULL) != ARY_OK)
 		return fail_memory(err);
 	return ARY_OK;
 }

@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/number.h"
 #include "log/name.h"
 #include "store/append.h"
 #include "store/commit.h"
@@ -166,13 +167,10 @@ static void flush_block(struct writing *writing)
 
 static void add_key(struct writing *writing, struct ary_bytes key, const struct ary_entry *entry)
 {
-	struct ary_store *store = writing->store;
 	uint32_t place = place_of(writing, entry->location.slot);
-	uint64_t expires_ms = 0;
-	if (place != 0 && entry->ends)
-		expires_ms = ary_expiry_when_ms(&store->expiry, entry->seq);
-	/* A value whose time is not known any more has just been replaced. */
-	if (place == 0 || (entry->ends && expires_ms == 0))
+	/* In the file, a value that has expired for good expires at 1. */
+	uint64_t expires_ms = ary_max_u64(entry->expiry.ms[ARY_CLOCK_STORE], 1);
+	if (place == 0)
 		return;
 	const struct ary_snapshot_key item = {
 		.seq_ends = entry->seq << 1 | entry->ends,

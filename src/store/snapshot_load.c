@@ -309,10 +309,10 @@ static enum ary_status load_key(const struct ary_snapshot *snapshot, struct ary_
 		.location = {item.offset_key_bytes >> 16, item.size,
 			     ary_segment_slot(log->segment)},
 		.ends = has_end,
+		.expiry.ms[ARY_CLOCK_STORE] = expires_ms,
 	};
 	atomic_fetch_add(&log->live_bytes, item.size);
-	return ary_loader_add(loader, key, &entry, expires_ms) == ARY_OK ? ARY_OK
-									 : fail_memory(err);
+	return ary_loader_add(loader, key, &entry) == ARY_OK ? ARY_OK : fail_memory(err);
 }
 
 static enum ary_status load_keys(const struct ary_snapshot *snapshot, struct ary_log_reader *reader,

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "base/number.h"
+#include "index/expiry_queue.h"
 #include "log/name.h"
 #include "store/append.h"
 #include "store/commit.h"
@@ -195,7 +196,6 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	struct ary_store *store = ARY_NEW(struct ary_store);
 	store->options = *options;
 	ary_rwlock_init(&store->batch_lock);
-	ary_expiry_init(&store->expiry);
 	ary_logs_init(&store->logs);
 	ary_parts_init(&store->parts);
 	ary_mutex_init(&store->queue.lock);
@@ -223,7 +223,6 @@ static void free_store(struct ary_store *store)
 	ary_read_pool_release(&store->read_pool);
 	ary_places_close(store);
 	ary_index_destroy(store->index);
-	ary_expiry_release(&store->expiry);
 	ary_rwlock_release(&store->batch_lock);
 	ary_group_release(&store->committer.group);
 	ary_segment_unref(store->committer.next);
@@ -377,11 +376,11 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
 		free_bytes = 0;
 	uint64_t keys = ary_index_count(store->index);
-	uint64_t keys_with_expiry = ary_expiry_count(&store->expiry);
+	struct ary_expiry_queue *queue = ary_index_expiry_queue(store->index);
+	uint64_t keys_with_expiry = ary_expiry_queue_count(queue);
 	/* Values may expire, and get their records, between these calls. */
-	uint64_t expired =
-		ary_min_u64(keys_with_expiry,
-			    ary_expiry_count_expired(&store->expiry, ary_clock_now(store)));
+	uint64_t expired = ary_min_u64(keys_with_expiry,
+				       ary_expiry_queue_count_expired(queue, ary_clock_now(store)));
 	*out = (struct ary_stats){
 		.keys = keys - ary_min_u64(expired, keys),
 		.logs = sum.logs,
@@ -391,7 +390,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.seq = atomic_load(&store->counters.seq),
 		.keys_with_expiry = keys_with_expiry - expired,
 		.index_bytes = ary_index_memory_bytes(store->index) +
-			       ary_expiry_memory_bytes(&store->expiry),
+			       ary_expiry_queue_memory_bytes(queue),
 		.reads = atomic_load(&store->counters.reads),
 		.cold_reads = ary_read_pool_submitted(&store->read_pool),
 		.sets = atomic_load(&store->counters.sets),

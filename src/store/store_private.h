@@ -123,8 +123,7 @@ struct ary_committer {
 	struct ary_watermark_file watermark;
 	struct ary_tail tail;
 	uint64_t order_due_ns;			       /* when `run` of the order must be called */
-	struct ary_ending *ended[ARY_GROUP_ENDED_MAX]; /* the group has their Expire records;
-							* borrowed */
+	struct ary_expired ended[ARY_GROUP_ENDED_MAX]; /* the group has their Expire records */
 	size_t ended_count;
 	uint64_t expire_retry_ns; /* after a failure, no Expire records are written before
 				       * this */
@@ -303,7 +302,6 @@ struct ary_store {
 	struct ary_index *index;
 	_Atomic bool batch_applying;  /* a batch is going into the index */
 	struct ary_rwlock batch_lock; /* held for writing while `batch_applying` is true */
-	struct ary_expiry expiry;     /* when the values of keys in the index expire */
 	struct ary_logs logs;
 	struct ary_parts parts;
 	struct ary_queue queue;

@@ -11,7 +11,6 @@
 #include "base/number.h"
 #include "log/name.h"
 #include "log/scan.h"
-#include "store/expiry.h"
 #include "store/watermark_file.h"
 
 /* ---- Terms ---- */
@@ -452,9 +451,9 @@ void ary_tail_lead(struct ary_store *store)
 	uint64_t now_ms = ary_clock_is_guessed(store) ? ary_clock_own_ms(store)
 						      : ary_clock_now_ms(store);
 	if (tail->loaded_seq > 0)
-		ary_expiry_rebase(&store->expiry, tail->loaded_seq,
-				  (struct ary_moment){
-					  {now_ms, ary_monotonic_ms(store->options.env) + 1}});
+		ary_index_rebase(store->index, tail->loaded_seq,
+				 (struct ary_moment){
+					 {now_ms, ary_monotonic_ms(store->options.env) + 1}});
 	tail->loaded_seq = 0;
 	atomic_store(&store->follows, false);
 }

@@ -8,7 +8,6 @@
 #include "log/name.h"
 #include "log/scan.h"
 #include "store/compact.h"
-#include "store/expiry.h"
 #include "store/places_private.h"
 #include "store/rules.h"
 #include "store/tail.h"
@@ -177,22 +176,16 @@ static enum ary_status apply_part(struct ary_store *store, const struct ary_reco
 static enum ary_status apply_set(struct ary_store *store, const struct ary_record *record,
 				 const struct ary_location *place)
 {
-	struct ary_ending *ending = NULL;
 	struct ary_upload *upload = NULL;
 	struct ary_index_put put = {
 		.key = record->key,
 		.hash = ary_index_hash(store->index, record->key),
 		.entry = {.seq = record->seq,
 			  .location = *place,
-			  .ends = record->about.expires_ms != 0},
+			  .ends = record->about.expires_ms != 0,
+			  .expiry =
+				  ary_clock_end(store, record->about.expires_ms, record->time_ms)},
 	};
-	if (record->about.expires_ms != 0) {
-		ending = ary_expiry_make(&store->expiry, record->key,
-					 ary_clock_end(store, record->about.expires_ms,
-						       record->time_ms));
-		if (ending == NULL)
-			return ARY_NO_MEMORY;
-	}
 	if (record->large.count > 0) {
 		upload = ary_parts_find(&store->parts, record->large.upload);
 		if (upload == NULL)
@@ -201,7 +194,7 @@ static enum ary_status apply_set(struct ary_store *store, const struct ary_recor
 	}
 	atomic_fetch_add(&store->committer.active->live_bytes, place->size);
 	atomic_fetch_add(&store->counters.sets, 1);
-	enum ary_status status = ary_group_put_keys(store, &put, &ending, 1);
+	enum ary_status status = ary_group_put_keys(store, &put, 1);
 	end_upload(store, upload);
 	return status;
 }

@@ -60,7 +60,7 @@ static bool is_settled(struct script *script)
 {
 	struct ary_store *store = script->store;
 
-	return !ary_expiry_has_expired(&store->expiry, ary_clock_now(store));
+	return !ary_expiry_has_expired(store);
 }
 
 /* Lets the store end what is over. If that was refused, it tries again after a while, which must

@@ -16,6 +16,7 @@
 
 #include "base/diag.h"
 #include "env/thread.h"
+#include "index/expiry_queue.h"
 #include "lib/settings.h"
 #include "lib/sim_crash.h"
 #include "lib/store_files.h"
@@ -237,7 +238,7 @@ static struct ary_buf draw_store(const char *path, struct found *out)
 		draw_log(&portrait, store->logs.ordered[i]);
 	const uint64_t figures[] = {
 		ary_index_count(store->index),
-		ary_expiry_count(&store->expiry),
+		ary_expiry_queue_count(ary_index_expiry_queue(store->index)),
 		store->committer.seq,
 		store->committer.seq_stored,
 		store->last_ms,

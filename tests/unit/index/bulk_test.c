@@ -71,7 +71,9 @@ static void put(struct pair *pair, struct ary_bytes key)
 {
 	uint64_t number = random_next(&pair->random);
 	struct ary_location location = {number >> 8, (uint32_t)number, 7};
-	struct ary_entry entry = {number >> 1, location, number % 3 == 0};
+	struct ary_entry entry = {.seq = number >> 1,
+				  .location = location,
+				  .ends = number % 3 == 0};
 	struct ary_entry old[2];
 	bool had[2];
 
@@ -324,7 +326,7 @@ TEST(bulk_end_survives_an_allocation_that_fails)
 
 static void put_number(struct ary_index *index, uint64_t number)
 {
-	struct ary_entry entry = {number >> 1, {number >> 16, 10, 1}, false};
+	struct ary_entry entry = {.seq = number >> 1, .location = {number >> 16, 10, 1}};
 	struct ary_entry old;
 	bool had;
 
@@ -359,7 +361,7 @@ TEST(put_without_memory_leaves_the_bulk_as_it_was)
 {
 	struct ary_bytes *keys = make_keys(4, UNIVERSE);
 	struct pair pair = pair_create(4, keys, UNIVERSE);
-	struct ary_entry entry = {1, {2, 3, 4}, false};
+	struct ary_entry entry = {.seq = 1, .location = {2, 3, 4}};
 	size_t refused = 0;
 
 	ary_index_bulk_begin(pair.bulk, 0);

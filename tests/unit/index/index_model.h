@@ -77,9 +77,13 @@ static inline struct ary_location some_location(struct random *random)
 
 static inline struct ary_entry some_entry(struct random *random)
 {
-	return (struct ary_entry){.seq = random_next(random) >> 1,
+	struct ary_entry entry = {.seq = random_next(random) >> 1,
 				  .location = some_location(random),
 				  .ends = random_below(random, 2) == 0};
+
+	for (int clock = 0; entry.ends && clock < ARY_CLOCKS; clock++)
+		entry.expiry.ms[clock] = random_next(random) >> 5;
+	return entry;
 }
 
 static inline void assert_entry(const struct ary_entry *is, const struct ary_entry *should)
@@ -89,6 +93,7 @@ static inline void assert_entry(const struct ary_entry *is, const struct ary_ent
 	assert_int_equal(is->location.size, should->location.size);
 	assert_int_equal(is->location.slot, should->location.slot);
 	assert_int_equal(is->ends, should->ends);
+	assert_memory_equal(&is->expiry, &should->expiry, sizeof(is->expiry));
 }
 
 /* Puts KNOWN; false: no memory, and nothing has changed. */

@@ -40,8 +40,9 @@ static size_t put_many(struct model *model, size_t count, bool neighbours)
 		struct known *known = knowns[done];
 		struct ary_entry now;
 
-		if (status == ARY_NO_MEMORY && !known->present &&
-		    !ary_index_get(model->index, known->key, &now))
+		/* A key that exists needs memory too, if it gets a TTL. */
+		if (status == ARY_NO_MEMORY && (!ary_index_get(model->index, known->key, &now) ||
+						(known->present && now.seq == known->entry.seq)))
 			return done;
 		assert_int_equal(puts[done].had, known->present);
 		if (known->present)
@@ -233,6 +234,7 @@ TEST(reserved_puts_succeed_without_memory)
 		for (size_t i = 0; i < count; i++) {
 			group[i] = random_below(&model->random, model->size);
 			assert_int_equal(reserve(model->index, model->keys[group[i]].key), ARY_OK);
+			assert_int_equal(ary_index_reserve_timer(model->index), ARY_OK);
 		}
 		ary_alloc_fail_at(1, 1);
 		for (size_t i = 0; i < count; i++) {
@@ -258,7 +260,7 @@ static struct ary_bytes number_key(uint8_t out[16], uint64_t number)
 
 static void put_number(struct ary_index *index, uint64_t number)
 {
-	struct ary_entry entry = {number + 1, {number, 10, 1}, false};
+	struct ary_entry entry = {.seq = number + 1, .location = {number, 10, 1}};
 	struct ary_entry old;
 	uint8_t data[16];
 	bool had;
@@ -313,6 +315,8 @@ TEST(reserve_without_memory_leaves_all_as_it_was)
 		ary_alloc_fail_at(1 + i % 2, 1);
 		enum ary_status status = reserve(model->index, known->key);
 
+		if (status == ARY_OK)
+			status = ary_index_reserve_timer(model->index);
 		ary_alloc_fail_at(0, 0);
 		if (status == ARY_OK) {
 			ary_alloc_fail_at(1, 1);
@@ -334,7 +338,7 @@ TEST(reserve_without_memory_leaves_all_as_it_was)
 TEST(put_without_memory_leaves_all_as_it_was)
 {
 	struct model *model = model_create(6, UNIVERSE, make_key);
-	struct ary_entry entry = {1, {2, 3, 4}, false};
+	struct ary_entry entry = {.seq = 1, .location = {2, 3, 4}};
 	size_t refused = 0;
 
 	for (size_t i = 0; i < model->size; i++) {
@@ -418,7 +422,7 @@ TEST(a_million_keys_take_48_bytes_each_at_most)
 	const uint64_t all = 1000000 / one_in();
 	struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);
-	struct ary_entry entry = {1, {2, 3, 4}, false};
+	struct ary_entry entry = {.seq = 1, .location = {2, 3, 4}};
 	struct ary_entry old;
 	struct random random = {8};
 	bool had;

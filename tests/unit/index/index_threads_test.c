@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: readers see whole entries and whole pages, in order, while a writer puts, removes and
- * moves them. They always find keys that stay. Build it with --enable-tsan to find most. */
+ * moves them. They always find keys that stay. A value that one of them has found expired stays
+ * expired. Build it with --enable-tsan to find most. */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "env/thread.h"
+#include "index/expiry_queue.h"
 #include "index/index.h"
 #include "index_support.h"
 #include "lib/test.h"
@@ -47,12 +49,28 @@ static struct ary_location location_of(size_t number, uint32_t version)
 				     .slot = version};
 }
 
+/* Two values of three have a TTL, and expire at their revision by both clocks. */
+static bool has_ttl(uint64_t seq)
+{
+	return seq / KEYS % 3 != 0;
+}
+
+static bool is_expiry_whole(const struct ary_entry *entry)
+{
+	const uint64_t *ms = entry->expiry.ms;
+
+	if (!has_ttl(entry->seq))
+		return !entry->ends;
+	return entry->ends && ms[ARY_CLOCK_STEADY] == entry->seq &&
+	       (ms[ARY_CLOCK_STORE] == entry->seq || ms[ARY_CLOCK_STORE] == 0);
+}
+
 static bool is_whole(size_t number, const struct ary_entry *entry)
 {
 	struct ary_location should = location_of(number, entry->location.slot);
 
 	return entry->location.offset == should.offset && entry->location.size == should.size &&
-	       entry->seq % KEYS == number;
+	       entry->seq % KEYS == number && is_expiry_whole(entry);
 }
 
 static void expect(struct shared *shared, bool holds)
@@ -154,6 +172,25 @@ static void read_key(struct reader *reader)
 	expect(reader->shared, ary_index_memory_bytes(reader->shared->index) > 0);
 }
 
+static void expire_key(struct reader *reader)
+{
+	struct ary_index *index = reader->shared->index;
+	struct ary_entry entry;
+	struct ary_entry later;
+	char text[32];
+	struct ary_bytes key = key_of(text, random_below(&reader->random, KEYS));
+
+	if (!ary_index_get(index, key, &entry) || !entry.ends)
+		return;
+	enum ary_end end = ary_index_expire(index, key, entry.seq, entry.expiry);
+	bool is_same = ary_index_get(index, key, &later) && later.seq == entry.seq;
+
+	expect(reader->shared, end == ARY_END_EXPIRED || (end == ARY_END_GONE && !is_same));
+	expect(reader->shared, !is_same || later.expiry.ms[ARY_CLOCK_STORE] == 0);
+	expect(reader->shared,
+	       ary_expiry_queue_count_expired(ary_index_expiry_queue(index), entry.expiry) <= KEYS);
+}
+
 static void read_until_stopped(void *context)
 {
 	struct reader *reader = context;
@@ -161,6 +198,7 @@ static void read_until_stopped(void *context)
 	do {
 		for (unsigned i = 0; i < 50; i++)
 			read_key(reader);
+		expire_key(reader);
 		read_page(reader);
 		read_page_back(reader);
 		count_keys(reader);
@@ -170,8 +208,11 @@ static void read_until_stopped(void *context)
 
 static void put(struct ary_index *index, size_t number, uint32_t version)
 {
-	struct ary_entry entry = {(uint64_t)version * KEYS + number, location_of(number, version),
-				  false};
+	uint64_t seq = (uint64_t)version * KEYS + number;
+	struct ary_entry entry = {.seq = seq,
+				  .location = location_of(number, version),
+				  .ends = has_ttl(seq),
+				  .expiry = {{seq, seq}}};
 	struct ary_entry old;
 	char text[32];
 	bool had;
@@ -190,13 +231,27 @@ static void relocate(struct ary_index *index, size_t number, uint32_t version)
 		assert_true(ary_index_relocate(index, key_of(text, number), entry.seq, &location));
 }
 
+/* Takes the first key that a reader has found expired, and removes it unless it stays. */
+static void take_expired(struct ary_index *index)
+{
+	struct ary_expired expired;
+	struct ary_entry old;
+
+	if (!ary_index_take_expired(index, (struct ary_moment){{0, 0}}, &expired))
+		return;
+	if (stays(expired.seq % KEYS))
+		ary_expiry_queue_put_back(ary_index_expiry_queue(index), expired.timer);
+	else
+		assert_true(ary_index_remove(index, expired.key, &old));
+}
+
 /* Waves of puts and of removals, so that nodes split and join and tables grow under readers. */
 static void write_steps(struct ary_index *index, struct random *random)
 {
 	struct ary_entry old;
 	char text[32];
 
-	for (uint32_t version = 1; version <= STEPS; version++) {
+	for (uint32_t version = 2; version <= STEPS; version++) {
 		size_t number = random_below(random, KEYS);
 		size_t puts = version / (STEPS / 6) % 2 == 0 ? 6 : 1;
 		size_t what = random_below(random, 10);
@@ -207,6 +262,7 @@ static void write_steps(struct ary_index *index, struct random *random)
 			ary_index_remove(index, key_of(text, number), &old);
 		else
 			relocate(index, number, version);
+		take_expired(index);
 	}
 }
 

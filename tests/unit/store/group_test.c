@@ -77,7 +77,6 @@ static int setup(void **state)
 	store->options.env = ary_env_posix();
 	store->index = ary_index_create(&secret);
 	assert_true(ary_group_init(&store->committer.group, ARY_GROUP_WRITES_MAX));
-	ary_expiry_init(&store->expiry);
 	*state = store;
 	return 0;
 }
@@ -88,7 +87,6 @@ static int teardown(void **state)
 
 	ary_index_destroy(store->index);
 	ary_group_release(&store->committer.group);
-	ary_expiry_release(&store->expiry);
 	free(store);
 	return 0;
 }
@@ -165,22 +163,18 @@ TEST_WITH(value_that_is_over_is_none, setup, teardown)
 	struct ary_write set = write_of(store, ARY_WRITE_SET, "a");
 
 	for (uint64_t expires_ms = NOW_MS - 1; expires_ms <= NOW_MS + 1; expires_ms++) {
-		const struct ary_entry entry = {.seq = expires_ms, .ends = true};
-		struct ary_ending *ending =
-			ary_expiry_make(&store->expiry, set.key,
-					(struct ary_moment){{expires_ms, UINT64_MAX}});
+		const struct ary_entry entry = {.seq = expires_ms,
+						.ends = true,
+						.expiry = {{expires_ms, UINT64_MAX}}};
 		struct ary_entry old;
 		bool had;
-		assert_non_null(ending);
-		ary_expiry_add(&store->expiry, ending, entry.seq);
 		assert_int_equal(ary_index_put(store->index, set.key, &entry, &had, &old), ARY_OK);
 		expect_present(store, "a", expires_ms > NOW_MS ? expires_ms : 0);
 		ary_group_add(group, &(struct ary_pending){.write = &set,
 							   .seq = 20,
-							   .expires_ms = expires_ms});
+							   .expiry = entry.expiry});
 		expect_present(store, "a", expires_ms > NOW_MS ? 20 : 0);
 		ary_group_clear(group);
-		ary_expiry_remove(&store->expiry, entry.seq);
 	}
 }
 

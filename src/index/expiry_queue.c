@@ -1,0 +1,471 @@
+/* SPDX-License-Identifier: MIT */
+#include "index/expiry_queue.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/number.h"
+#include "index/arena.h"
+
+enum { BLOCK_TIMERS = 32 };
+
+/* A timer is a word for each clock, and a handle. A word has the expiry in its high bits, and a
+ * part of the record's size in so many low bits. */
+enum { STORE_SIZE_BITS = 11, STEADY_SIZE_BITS = 32 - STORE_SIZE_BITS };
+
+struct ary_expiry_block {
+	_Atomic uint64_t words[BLOCK_TIMERS][ARY_CLOCKS]; /* changed under the queue's lock */
+	uint32_t handles[BLOCK_TIMERS]; /* of a free timer: the number of the next free one */
+	uint32_t queued;		/* a bit for each timer that is neither free nor taken */
+};
+
+enum {
+	CHUNK_BLOCKS = ARY_ARENA_CHUNK_BYTES / sizeof(struct ary_expiry_block),
+	CHUNK_TIMERS = CHUNK_BLOCKS * BLOCK_TIMERS,
+	/* A timer is smaller than an entry with a key, so the arena is full first. */
+	CHUNKS_MAX = ARY_ARENA_CHUNKS_MAX,
+};
+
+_Static_assert(CHUNKS_MAX <= INT32_MAX / CHUNK_TIMERS, "numbers of timers and nodes fit");
+
+static const struct ary_moment NEVER = {{UINT64_MAX, UINT64_MAX}};
+
+void ary_expiry_queue_init(struct ary_expiry_queue *queue)
+{
+	*queue = (struct ary_expiry_queue){.chunks = NULL};
+	ary_mutex_init(&queue->lock);
+}
+
+void ary_expiry_queue_release(struct ary_expiry_queue *queue)
+{
+	for (uint32_t i = 0; i < queue->chunk_count; i++)
+		ary_arena_give_chunk(i, queue->chunks[i]);
+	free(queue->chunks);
+	free(queue->tree);
+	ary_mutex_release(&queue->lock);
+}
+
+/* ---- Blocks ---- */
+
+static struct ary_expiry_block *block_at(const struct ary_expiry_queue *queue, uint32_t block)
+{
+	return &queue->chunks[block / CHUNK_BLOCKS][block % CHUNK_BLOCKS];
+}
+
+static uint32_t *handle_at(const struct ary_expiry_queue *queue, uint32_t number)
+{
+	return &block_at(queue, number / BLOCK_TIMERS)->handles[number % BLOCK_TIMERS];
+}
+
+static uint32_t bit_of(uint32_t number)
+{
+	return UINT32_C(1) << (number % BLOCK_TIMERS);
+}
+
+static bool is_queued(const struct ary_expiry_queue *queue, uint32_t number)
+{
+	return (block_at(queue, number / BLOCK_TIMERS)->queued & bit_of(number)) != 0;
+}
+
+/* Returns a word with TIME_MS, or the latest time that fits, above the low BITS of SIZE. */
+static uint64_t pack(uint64_t time_ms, uint32_t size, unsigned bits)
+{
+	return ary_min_u64(time_ms, UINT64_MAX >> bits) << bits | (size & ((1U << bits) - 1));
+}
+
+static void write_timer(struct ary_expiry_queue *queue, uint32_t number,
+			const struct ary_expiry_timer *timer)
+{
+	_Atomic uint64_t *words =
+		block_at(queue, number / BLOCK_TIMERS)->words[number % BLOCK_TIMERS];
+	const uint64_t *ms = timer->expiry.ms;
+	uint64_t store = pack(ms[ARY_CLOCK_STORE], timer->record_size, STORE_SIZE_BITS);
+	uint64_t steady =
+		pack(ms[ARY_CLOCK_STEADY], timer->record_size >> STORE_SIZE_BITS, STEADY_SIZE_BITS);
+
+	atomic_store_explicit(&words[ARY_CLOCK_STORE], store, memory_order_relaxed);
+	atomic_store_explicit(&words[ARY_CLOCK_STEADY], steady, memory_order_relaxed);
+}
+
+static inline struct ary_expiry_timer read_timer(const struct ary_expiry_block *block,
+						 uint32_t index)
+{
+	const _Atomic uint64_t *words = block->words[index];
+	uint64_t store = atomic_load_explicit(&words[ARY_CLOCK_STORE], memory_order_relaxed);
+	uint64_t steady = atomic_load_explicit(&words[ARY_CLOCK_STEADY], memory_order_relaxed);
+
+	return (struct ary_expiry_timer){
+		.expiry = {{store >> STORE_SIZE_BITS, steady >> STEADY_SIZE_BITS}},
+		.record_size = (uint32_t)(steady << STORE_SIZE_BITS |
+					  (store & ((1U << STORE_SIZE_BITS) - 1))),
+	};
+}
+
+struct ary_expiry_timer ary_expiry_queue_read(const struct ary_expiry_queue *queue, uint32_t number)
+{
+	return read_timer(block_at(queue, number / BLOCK_TIMERS), number % BLOCK_TIMERS);
+}
+
+uint32_t ary_expiry_queue_handle(const struct ary_expiry_queue *queue, uint32_t number)
+{
+	return *handle_at(queue, number);
+}
+
+static struct ary_moment expiry_of(const struct ary_expiry_queue *queue, uint32_t number)
+{
+	return ary_expiry_queue_read(queue, number).expiry;
+}
+
+/* Returns the earlier of A and B, by each clock. */
+static struct ary_moment earlier(struct ary_moment a, struct ary_moment b)
+{
+	return (struct ary_moment){{ary_min_u64(a.ms[ARY_CLOCK_STORE], b.ms[ARY_CLOCK_STORE]),
+				    ary_min_u64(a.ms[ARY_CLOCK_STEADY], b.ms[ARY_CLOCK_STEADY])}};
+}
+
+static struct ary_moment earliest_of(const struct ary_expiry_block *block)
+{
+	struct ary_moment earliest = NEVER;
+
+	for (uint32_t bits = block->queued; bits != 0; bits &= bits - 1)
+		earliest =
+			earlier(earliest, read_timer(block, (uint32_t)__builtin_ctz(bits)).expiry);
+	return earliest;
+}
+
+/* Returns a bit for each queued timer of BLOCK that has expired at NOW. */
+static uint32_t expired_of(const struct ary_expiry_block *block, struct ary_moment now)
+{
+	uint32_t expired = 0;
+
+	for (uint32_t i = 0; i < BLOCK_TIMERS; i++) {
+		if ((block->queued & bit_of(i)) != 0 &&
+		    ary_moment_has_come(read_timer(block, i).expiry, now))
+			expired |= bit_of(i);
+	}
+	return expired;
+}
+
+/* ---- The tree. The caller of each function holds the lock. ---- */
+
+/* Sets the leaf of BLOCK to EARLIEST, and updates the nodes above it as far as they change. */
+static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_moment earliest)
+{
+	struct ary_moment *tree = queue->tree;
+
+	for (uint32_t node = queue->leaf_count + block; node > 0; node /= 2) {
+		if (tree[node].ms[ARY_CLOCK_STORE] == earliest.ms[ARY_CLOCK_STORE] &&
+		    tree[node].ms[ARY_CLOCK_STEADY] == earliest.ms[ARY_CLOCK_STEADY])
+			return;
+		tree[node] = earliest;
+		if (node > 1)
+			earliest = earlier(earliest, tree[node ^ 1]);
+	}
+}
+
+/* A timer of BLOCK has changed its expiry from BEFORE to AFTER; NEVER stands for not queued. Only
+ * if it was the block's earliest are the other timers read. */
+static void update_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_moment before,
+			struct ary_moment after)
+{
+	struct ary_moment leaf = queue->tree[queue->leaf_count + block];
+
+	set_leaf(queue, block,
+		 ary_moment_has_come(before, leaf) ? earliest_of(block_at(queue, block))
+						   : earlier(leaf, after));
+}
+
+static void enqueue(struct ary_expiry_queue *queue, uint32_t number)
+{
+	block_at(queue, number / BLOCK_TIMERS)->queued |= bit_of(number);
+	update_leaf(queue, number / BLOCK_TIMERS, NEVER, expiry_of(queue, number));
+}
+
+static void dequeue(struct ary_expiry_queue *queue, uint32_t number)
+{
+	block_at(queue, number / BLOCK_TIMERS)->queued &= ~bit_of(number);
+	update_leaf(queue, number / BLOCK_TIMERS, expiry_of(queue, number), NEVER);
+}
+
+static void change(struct ary_expiry_queue *queue, uint32_t number,
+		   const struct ary_expiry_timer *timer)
+{
+	struct ary_moment before = expiry_of(queue, number);
+
+	write_timer(queue, number, timer);
+	if (is_queued(queue, number))
+		update_leaf(queue, number / BLOCK_TIMERS, before, expiry_of(queue, number));
+}
+
+static struct ary_moment root_of(const struct ary_expiry_queue *queue)
+{
+	return queue->leaf_count > 0 ? queue->tree[1] : NEVER;
+}
+
+/* Returns the queued timer that expires first by CLOCK. The root must not have UINT64_MAX. */
+static uint32_t find_earliest(const struct ary_expiry_queue *queue, enum ary_clock clock)
+{
+	uint64_t earliest_ms = queue->tree[1].ms[clock];
+	size_t node = 1;
+
+	while (node < queue->leaf_count)
+		node = 2 * node + (queue->tree[2 * node].ms[clock] != earliest_ms);
+	uint32_t number = (uint32_t)(node - queue->leaf_count) * BLOCK_TIMERS;
+
+	while (!is_queued(queue, number) || expiry_of(queue, number).ms[clock] != earliest_ms)
+		number++;
+	return number;
+}
+
+/* ---- Room ---- */
+
+static bool add_chunk(struct ary_expiry_queue *queue)
+{
+	if (queue->chunks == NULL)
+		queue->chunks = ary_try_alloc(CHUNKS_MAX * sizeof(*queue->chunks));
+	if (queue->chunks == NULL || queue->chunk_count == CHUNKS_MAX)
+		return false;
+	queue->chunks[queue->chunk_count] = ary_arena_try_take_chunk(queue->chunk_count);
+	if (queue->chunks[queue->chunk_count] == NULL)
+		return false;
+	ary_mutex_lock(&queue->lock);
+	queue->chunk_count++;
+	ary_mutex_unlock(&queue->lock);
+	return true;
+}
+
+static bool double_tree(struct ary_expiry_queue *queue)
+{
+	size_t before = queue->leaf_count;
+	size_t leaves = before > 0 ? 2 * before : 1;
+	struct ary_moment *old = queue->tree;
+	struct ary_moment *tree = ary_try_alloc(2 * leaves * sizeof(*tree));
+
+	if (tree == NULL)
+		return false;
+	ary_mutex_lock(&queue->lock);
+	for (size_t i = 0; i < leaves; i++)
+		tree[leaves + i] = i < before ? old[before + i] : NEVER;
+	for (size_t node = leaves - 1; node > 0; node--)
+		tree[node] = earlier(tree[2 * node], tree[2 * node + 1]);
+	queue->tree = tree;
+	queue->leaf_count = (uint32_t)leaves;
+	ary_mutex_unlock(&queue->lock);
+	free(old);
+	return true;
+}
+
+bool ary_expiry_queue_ensure(struct ary_expiry_queue *queue, uint64_t more)
+{
+	uint64_t wanted = queue->count + more;
+
+	while ((uint64_t)queue->chunk_count * CHUNK_TIMERS < wanted) {
+		if (!add_chunk(queue))
+			return false;
+	}
+	while ((uint64_t)queue->leaf_count * BLOCK_TIMERS < wanted) {
+		if (!double_tree(queue))
+			return false;
+	}
+	return true;
+}
+
+/* Returns the number of a free timer, or else of an untouched one. */
+static uint32_t allocate_locked(struct ary_expiry_queue *queue) ARY_REQUIRES(&queue->lock)
+{
+	uint32_t number = queue->first_free;
+
+	if (queue->count < queue->used) {
+		queue->first_free = *handle_at(queue, number);
+		return number;
+	}
+	number = queue->used++;
+	ARY_CHECK(number / CHUNK_TIMERS < queue->chunk_count &&
+		  number / BLOCK_TIMERS < queue->leaf_count);
+	if (number % BLOCK_TIMERS == 0)
+		block_at(queue, number / BLOCK_TIMERS)->queued = 0;
+	return number;
+}
+
+/* ---- Timers ---- */
+
+uint32_t ary_expiry_queue_add(struct ary_expiry_queue *queue, uint32_t handle,
+			      const struct ary_expiry_timer *timer)
+{
+	ary_mutex_lock(&queue->lock);
+	uint32_t number = allocate_locked(queue);
+
+	*handle_at(queue, number) = handle;
+	write_timer(queue, number, timer);
+	enqueue(queue, number);
+	queue->count++;
+	ary_mutex_unlock(&queue->lock);
+	return number;
+}
+
+void ary_expiry_queue_set(struct ary_expiry_queue *queue, uint32_t number,
+			  const struct ary_expiry_timer *timer)
+{
+	ary_mutex_lock(&queue->lock);
+	change(queue, number, timer);
+	ary_mutex_unlock(&queue->lock);
+}
+
+void ary_expiry_queue_set_size(struct ary_expiry_queue *queue, uint32_t number,
+			       uint32_t record_size)
+{
+	ary_mutex_lock(&queue->lock);
+	const struct ary_expiry_timer timer = {expiry_of(queue, number), record_size};
+
+	write_timer(queue, number, &timer);
+	ary_mutex_unlock(&queue->lock);
+}
+
+void ary_expiry_queue_remove(struct ary_expiry_queue *queue, uint32_t number)
+{
+	ary_mutex_lock(&queue->lock);
+	if (is_queued(queue, number))
+		dequeue(queue, number);
+	else
+		queue->taken--;
+	*handle_at(queue, number) = queue->first_free;
+	queue->first_free = number;
+	queue->count--;
+	ary_mutex_unlock(&queue->lock);
+}
+
+bool ary_expiry_queue_expire(struct ary_expiry_queue *queue, uint32_t number, struct ary_moment now)
+{
+	ary_mutex_lock(&queue->lock);
+	struct ary_expiry_timer timer = ary_expiry_queue_read(queue, number);
+	bool has_expired = ary_moment_has_come(timer.expiry, now);
+
+	timer.expiry.ms[ARY_CLOCK_STORE] = 0;
+	if (has_expired)
+		change(queue, number, &timer);
+	ary_mutex_unlock(&queue->lock);
+	return has_expired;
+}
+
+bool ary_expiry_queue_take(struct ary_expiry_queue *queue, struct ary_moment now,
+			   uint32_t *number_out)
+{
+	bool found = false;
+
+	ary_mutex_lock(&queue->lock);
+	struct ary_moment next = root_of(queue);
+
+	for (enum ary_clock clock = 0; !found && clock < ARY_CLOCKS; clock++) {
+		found = next.ms[clock] <= now.ms[clock] && next.ms[clock] != UINT64_MAX;
+		if (found)
+			*number_out = find_earliest(queue, clock);
+	}
+	if (found) {
+		dequeue(queue, *number_out);
+		queue->taken++;
+	}
+	ary_mutex_unlock(&queue->lock);
+	return found;
+}
+
+void ary_expiry_queue_put_back(struct ary_expiry_queue *queue, uint32_t number)
+{
+	ary_mutex_lock(&queue->lock);
+	ARY_CHECK(!is_queued(queue, number));
+	enqueue(queue, number);
+	queue->taken--;
+	ary_mutex_unlock(&queue->lock);
+}
+
+void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_moment now,
+			     ary_expiry_queue_filter filter, void *context)
+{
+	ary_mutex_lock(&queue->lock);
+	for (uint32_t number = 0; number < queue->used; number++) {
+		if (!is_queued(queue, number) || !filter(context, *handle_at(queue, number)))
+			continue;
+		struct ary_expiry_timer timer = ary_expiry_queue_read(queue, number);
+		uint64_t *ms = timer.expiry.ms;
+		uint64_t now_ms = now.ms[ARY_CLOCK_STORE];
+		uint64_t left_ms = ary_max_u64(ms[ARY_CLOCK_STORE], now_ms) - now_ms;
+
+		ms[ARY_CLOCK_STEADY] = now.ms[ARY_CLOCK_STEADY] + left_ms;
+		change(queue, number, &timer);
+	}
+	ary_mutex_unlock(&queue->lock);
+}
+
+/* ---- Figures ---- */
+
+struct ary_moment ary_expiry_queue_next(struct ary_expiry_queue *queue)
+{
+	ary_mutex_lock(&queue->lock);
+	struct ary_moment next = root_of(queue);
+
+	ary_mutex_unlock(&queue->lock);
+	return next;
+}
+
+uint64_t ary_expiry_queue_count(struct ary_expiry_queue *queue)
+{
+	ary_mutex_lock(&queue->lock);
+	uint64_t count = queue->count;
+
+	ary_mutex_unlock(&queue->lock);
+	return count;
+}
+
+bool ary_expiry_queue_has_expired(struct ary_expiry_queue *queue, struct ary_moment now)
+{
+	ary_mutex_lock(&queue->lock);
+	bool has_expired = queue->taken > 0 || ary_moment_has_come(root_of(queue), now);
+
+	ary_mutex_unlock(&queue->lock);
+	return has_expired;
+}
+
+/* Returns the next node in pre-order that is not below NODE. 0: there is none. */
+static uint32_t node_beside(uint32_t node)
+{
+	while (node % 2 == 1)
+		node /= 2;
+	return node == 0 ? 0 : node + 1;
+}
+
+uint64_t ary_expiry_queue_count_expired(struct ary_expiry_queue *queue, struct ary_moment now)
+{
+	ary_mutex_lock(&queue->lock);
+	uint64_t count = queue->taken;
+	uint32_t node = queue->leaf_count > 0 ? 1 : 0;
+
+	while (node > 0) {
+		bool has_expired = ary_moment_has_come(queue->tree[node], now);
+
+		if (has_expired && node < queue->leaf_count) {
+			node *= 2;
+			continue;
+		}
+		uint32_t block = node - queue->leaf_count;
+
+		if (has_expired && block * BLOCK_TIMERS < queue->used)
+			count += (uint64_t)__builtin_popcount(
+				expired_of(block_at(queue, block), now));
+		node = node_beside(node);
+	}
+	ary_mutex_unlock(&queue->lock);
+	return count;
+}
+
+uint64_t ary_expiry_queue_memory_bytes(struct ary_expiry_queue *queue)
+{
+	ary_mutex_lock(&queue->lock);
+	uint64_t bytes = (uint64_t)queue->chunk_count * ARY_ARENA_CHUNK_BYTES +
+			 2 * sizeof(*queue->tree) * queue->leaf_count;
+
+	if (queue->chunk_count > 0)
+		bytes += CHUNKS_MAX * sizeof(*queue->chunks);
+	ary_mutex_unlock(&queue->lock);
+	return bytes;
+}
