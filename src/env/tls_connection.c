@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* One connection of a client, and its two sockets. Nothing here waits.
  *
- * There are no buffers of our own. Each side is read only when the other one has taken everything,
- * so a slow reader makes the writer slow. The system's buffers and at most one record in each
- * direction are in between. */
+ * Each side is read only when the other one has taken everything, so a slow reader makes the writer
+ * slow. In between are the system's buffers, one record from the client, and one burst to it. */
 #include <ctype.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -13,7 +12,6 @@
 #include <sys/socket.h>
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "env/net.h"
 #include "env/tls_private.h"
 
@@ -24,6 +22,12 @@ enum {
 	LONG_RECORD_BYTES = 4 * 1024,
 	/* After so many records, others have their turn. */
 	RECORDS_MAX = 8,
+	/* A burst: so much of a reply is read with one system call, and sent with one. */
+	BURST_BYTES = 4 * RECORD_BYTES_MAX,
+	/* After so many bursts, others have their turn. */
+	BURSTS_MAX = 4,
+	/* More than TLS adds to the bytes of a burst, if its records have the usual size. */
+	BURST_OVERHEAD_BYTES = 256,
 };
 
 struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_max)
@@ -107,7 +111,8 @@ static ssize_t push(gnutls_transport_ptr_t context, const void *data, size_t siz
 	struct ary_tls_connection *connection = context;
 	size_t sent = 0;
 
-	if (!is_owed(connection) && !ary_net_send_some(connection->client.fd, data, size, &sent)) {
+	if (!is_owed(connection) && !connection->is_corked &&
+	    !ary_net_send_some(connection->client.fd, data, size, &sent)) {
 		errno = EPIPE;
 		return -1;
 	}
@@ -290,20 +295,6 @@ static bool take_from_client(struct ary_tls_connection *connection)
 
 /* ---- From the server to the client ---- */
 
-/* Removes SIZE bytes from what the server has sent: GnuTLS has them. */
-static void drop_sent(const struct ary_tls_connection *connection, size_t size)
-{
-	unsigned char bytes[RECORD_BYTES_MAX];
-
-	while (size > 0) {
-		ssize_t got = recv(connection->server.fd, bytes, size, 0);
-
-		/* They are there, because they have been looked at. */
-		ARY_CHECK(got > 0 || (got < 0 && errno == EINTR));
-		size -= got > 0 ? (size_t)got : 0;
-	}
-}
-
 /* Changes the key if it has encrypted enough. Only TLS 1.3 can do that. */
 static bool renew_key(struct ary_tls_connection *connection)
 {
@@ -314,27 +305,44 @@ static bool renew_key(struct ary_tls_connection *connection)
 	return gnutls_session_key_update(connection->session, 0) == 0;
 }
 
-/* Sends the beginning of DATA as one record. The client may have asked for shorter records, so only
- * GnuTLS knows how many bytes that are. False: the connection is broken. */
-static bool send_record(struct ary_tls_connection *connection, const void *data, size_t size)
+/* Encrypts BYTES. The client may have asked for short records, so only GnuTLS knows how many bytes
+ * one takes. False: the connection is broken. */
+static bool send_records(struct ary_tls_connection *connection, struct ary_bytes bytes)
 {
-	ssize_t sent = renew_key(connection) ? gnutls_record_send(connection->session, data, size)
-					     : GNUTLS_E_PUSH_ERROR;
+	while (bytes.size > 0) {
+		ssize_t sent = renew_key(connection) ? gnutls_record_send(connection->session,
+									  bytes.data, bytes.size)
+						     : GNUTLS_E_PUSH_ERROR;
 
-	if (sent <= 0)
-		return false;
-	connection->key_bytes += (uint64_t)sent;
-	drop_sent(connection, (size_t)sent);
+		if (sent <= 0)
+			return false;
+		connection->key_bytes += (uint64_t)sent;
+		bytes = ary_bytes_skip(bytes, (size_t)sent);
+	}
 	return true;
+}
+
+/* Sends BYTES. Several records are collected first, because a system call costs more than a copy.
+ * False: the connection is broken. */
+static bool send_burst(struct ary_tls_connection *connection, struct ary_bytes bytes)
+{
+	connection->is_corked =
+		bytes.size > RECORD_BYTES_MAX &&
+		ary_buf_reserve(&connection->unsent, bytes.size + BURST_OVERHEAD_BYTES);
+	bool is_sent = send_records(connection, bytes) &&
+		       (!connection->is_corked || flush(connection));
+
+	connection->is_corked = false;
+	return is_sent;
 }
 
 /* False: the connection is broken. */
 static bool take_from_server(struct ary_tls_connection *connection)
 {
-	unsigned char record[RECORD_BYTES_MAX];
+	uint8_t burst[BURST_BYTES];
 
-	for (int i = 0; i < RECORDS_MAX && !is_owed(connection); i++) {
-		ssize_t got = recv(connection->server.fd, record, sizeof(record), MSG_PEEK);
+	for (int i = 0; i < BURSTS_MAX && !is_owed(connection); i++) {
+		ssize_t got = recv(connection->server.fd, burst, sizeof(burst), 0);
 
 		if (got < 0 && (errno == EAGAIN || errno == EINTR))
 			break;
@@ -344,9 +352,9 @@ static bool take_from_server(struct ary_tls_connection *connection)
 			connection->has_server_ended = true;
 			break;
 		}
-		if (!send_record(connection, record, (size_t)got))
+		if (!send_burst(connection, (struct ary_bytes){burst, (size_t)got}))
 			return false;
-		if ((size_t)got < sizeof(record))
+		if ((size_t)got < sizeof(burst))
 			break;
 	}
 	return true;

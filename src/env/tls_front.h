@@ -3,7 +3,7 @@
  *
  * A thread accepts the clients. After the handshake, the server gets a socket of its own for the
  * connection, and the thread passes bytes between the two sockets. It reads from one only if the
- * other one has taken everything, so it needs no buffers. Whatever clients do before and during the
+ * other one has taken everything, so it buffers little. Whatever clients do before and during the
  * handshake takes nothing from the server. If too many stop in the middle of it, the oldest one has
  * to go. With the TLS of the HTTP library, each such client would keep a processor busy.
  * Threads: start, quiesce and stop belong to one thread. */

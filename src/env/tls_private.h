@@ -53,6 +53,7 @@ struct ary_tls_connection {
 	size_t unsent_from;	/* what comes before that in `unsent` is sent */
 	uint64_t key_bytes;	/* sent with the present key */
 	uint64_t key_bytes_max; /* then there is a new one */
+	bool is_corked;		/* records go to `unsent`, although there may be room */
 	bool has_client_ended;	/* the client sends nothing more */
 	bool has_server_ended;	/* the server sends nothing more */
 	bool has_said_bye;	/* the client is being told that the server has ended */
