@@ -63,6 +63,15 @@ struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies,
 	return answer->made;
 }
 
+bool ary_reply_cache_admit(struct ary_reply_cache *replies, uint64_t seq)
+{
+	struct ary_reply_cache_answer *answer = place_of(replies, seq);
+	bool is_repeated = answer->candidate_seq == seq;
+
+	answer->candidate_seq = seq;
+	return is_repeated;
+}
+
 static void forget(struct ary_reply_cache_answer *answer)
 {
 	if (answer->made != NULL)
@@ -482,7 +491,7 @@ enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_re
 		.may_tell_modified = response->may_tell_modified,
 		.body_bytes = response->body.size,
 	};
-	bool keeps = is_to_be_kept(response, replies);
+	bool keeps = is_to_be_kept(response, replies) && ary_reply_cache_admit(replies, kept.seq);
 	struct held terms = {.flight_bytes = flight_bytes, .progress = progress};
 	struct MHD_Response *made;
 	enum MHD_Result result;

@@ -9,6 +9,9 @@
  * has the same seq, so a kept reply is never out of date. The index knows whether a key still has
  * that seq. Kept replies have a limit of their own and are not counted here. A replaced one stays
  * in memory until every client that gets it has taken it.
+ *
+ * Admission: a reply is cached on its second read. Most values of a large store are read once in a
+ * long time, and caching their replies would evict the hot ones and miss the processor's caches.
  * Threads: the loop's. */
 #ifndef ARY_HTTP_REPLY_H
 #define ARY_HTTP_REPLY_H
@@ -32,6 +35,7 @@ struct ary_reply_cache_answer {
 	bool may_tell_modified;
 	uint64_t body_bytes;
 	struct MHD_Response *made;
+	uint64_t candidate_seq; /* private: of the last reply that asked for this slot */
 };
 
 /* A reply is stored at its seq modulo `count`, and replaces the one that was there. */
@@ -53,6 +57,10 @@ bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes,
  * Returns borrowed until the next ary_reply_cache_keep. */
 struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies, uint64_t seq,
 					  uint64_t now_ms);
+
+/* Notes a read of the value with SEQ, whose reply fits. Returns whether to cache that reply: the
+ * last miss of its slot was the same value. */
+bool ary_reply_cache_admit(struct ary_reply_cache *replies, uint64_t seq);
 
 /* Copies KEPT, whose seq is not 0, and takes the reply in it. That must fit, see
  * ary_reply_cache_fits. */

@@ -244,17 +244,22 @@ static void damage_log(const struct rest *rest, const char *value)
 	assert_int_equal(fclose(file), 0);
 }
 
-/* Whether answers are kept at all: what was read before does not need the file any more, and what
- * was not does. */
+/* Whether answers are kept at all: a value that was read twice does not need the file any more, and
+ * one that was read once does. */
 TEST(what_was_sent_is_not_read_again)
 {
 	struct rest *rest = *state;
 
 	rest_expect_put(rest, "/keys/read", "was-read", 8, 201);
 	rest_expect_put(rest, "/keys/unread", "was-not-read", 12, 201);
+	rest_expect_put(rest, "/keys/once", "read-once", 9, 201);
+	rest_expect_value(rest, "/keys/read", "was-read", 8);
+	rest_expect_value(rest, "/keys/once", "read-once", 9);
 	rest_expect_value(rest, "/keys/read", "was-read", 8);
 	damage_log(rest, "was-read");
 	damage_log(rest, "was-not-read");
+	damage_log(rest, "read-once");
+	rest_expect(rest, "GET", "/keys/once", 500);
 	rest_expect_value(rest, "/keys/read", "was-read", 8);
 	rest_expect(rest, "GET", "/keys/unread", 500);
 	rest_expect(rest, "HEAD", "/keys/read", 500);
@@ -265,6 +270,7 @@ TEST_WITH(without_room_all_is_read_again, setup_none, rest_teardown)
 	struct rest *rest = *state;
 
 	rest_expect_put(rest, "/keys/read", "was-read", 8, 201);
+	rest_expect_value(rest, "/keys/read", "was-read", 8);
 	rest_expect_value(rest, "/keys/read", "was-read", 8);
 	damage_log(rest, "was-read");
 	rest_expect(rest, "GET", "/keys/read", 500);

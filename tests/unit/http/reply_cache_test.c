@@ -69,6 +69,23 @@ TEST(a_later_answer_takes_the_place)
 	ary_reply_cache_release(&replies);
 }
 
+TEST(a_value_is_admitted_on_its_second_read)
+{
+	struct MHD_Response *hot = make();
+	struct ary_reply_cache replies;
+
+	ary_reply_cache_init(&replies, PLACES * ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
+	assert_false(ary_reply_cache_admit(&replies, 5));
+	assert_false(ary_reply_cache_admit(&replies, 6));
+	assert_true(ary_reply_cache_admit(&replies, 5));
+	keep(&replies, 5, hot);
+	/* A scan does not evict it. */
+	for (uint64_t seq = 7; seq < 100; seq++)
+		assert_false(ary_reply_cache_admit(&replies, seq));
+	assert_ptr_equal(ary_reply_cache_find(&replies, 5, NOW_MS), hot);
+	ary_reply_cache_release(&replies);
+}
+
 /* Whatever is put in, no more than this many stay. */
 static unsigned answers_kept(uint64_t bytes_max)
 {
