@@ -12,6 +12,11 @@ enum { LINE_BYTES = 1024 };
 static enum ary_diag_level highest = ARY_DIAG_INFO;
 static void (*tell_time)(char out[ARY_DIAG_TIME_BYTES]);
 
+bool ary_diag_is_enabled(enum ary_diag_level level)
+{
+	return level <= highest;
+}
+
 void ary_diag_set_level(enum ary_diag_level level)
 {
 	highest = level;

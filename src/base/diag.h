@@ -20,6 +20,9 @@ enum ary_diag_level { ARY_DIAG_ERROR, ARY_DIAG_WARN, ARY_DIAG_INFO, ARY_DIAG_DEB
  * global and has no lock, so set it before threads start. */
 void ary_diag_set_level(enum ary_diag_level level);
 
+/* Whether messages of LEVEL are written. For callers whose text is expensive to make. */
+bool ary_diag_is_enabled(enum ary_diag_level level);
+
 enum { ARY_DIAG_TIME_BYTES = 25, ARY_DIAG_START_BYTES = 32 };
 
 /* Lets each line begin with the time, which CLOCK writes to OUT as `2026-12-20T08:49:37.123Z`. It

@@ -57,6 +57,8 @@ __attribute__((format(printf, 2, 0))) static void tell(void *context, const char
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 
 	(void)context;
+	if (!ary_diag_is_enabled(ARY_DIAG_DEBUG))
+		return;
 	vsnprintf(text, sizeof(text), format, values);
 	for (size_t i = 0; text[i]; i++) {
 		if (text[i] == '\n')
