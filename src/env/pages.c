@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "env/pages.h"
 
+#include <malloc.h>
 #include <stdint.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -50,4 +51,15 @@ void ary_pages_prefer_large(void *pages, size_t bytes)
 void ary_pages_give(void *pages, size_t bytes)
 {
 	give_back(pages, bytes);
+}
+
+/* Only the GNU C library has these settings. */
+void ary_pages_retain_freed(void)
+{
+#if defined(M_MMAP_THRESHOLD) && defined(M_TRIM_THRESHOLD)
+	enum { HEAP_BLOCK_BYTES_MAX = 4 << 20, RETAINED_BYTES_MAX = 16 << 20 };
+
+	(void)mallopt(M_MMAP_THRESHOLD, HEAP_BLOCK_BYTES_MAX);
+	(void)mallopt(M_TRIM_THRESHOLD, RETAINED_BYTES_MAX);
+#endif
 }

@@ -25,4 +25,9 @@ void ary_pages_prefer_large(void *pages, size_t bytes);
 /* Takes the BYTES at PAGES, and gives their memory back to the system. */
 void ary_pages_give(void *pages, size_t bytes);
 
+/* Tells malloc to keep a few MiB of freed memory for reuse. By default it returns the buffers of a
+ * large value to the system, and the next request pays a page fault for every 4 KiB. Call it before
+ * threads start. */
+void ary_pages_retain_freed(void);
+
 #endif
