@@ -270,7 +270,8 @@ TEST(lack_of_memory_leaves_nothing_of_it)
 		assert_int_equal(store_test_count(&store, 100), ran_out ? 1 : 40);
 		assert_int_equal(store_test_stats(&store).keys_with_expiry, ran_out ? 0 : 40);
 	}
-	assert_true(nth > 20);
+	/* The expiry queue alone allocates four times, last for the 33rd key. */
+	assert_true(nth > 4);
 	store_test_reopen(&store);
 	assert_int_equal(store_test_count(&store, 100), 40);
 }
