@@ -109,6 +109,7 @@ plain_files = \
 	script/bench.d/servers.sh \
 	script/bootstrap \
 	script/check-arm64 \
+	script/check-codecs \
 	script/check-package \
 	script/check-pages \
 	script/cluster \
@@ -287,6 +288,7 @@ test_files = \
 	tests/data/prefix-token/jumped/0.log \
 	tests/data/prefix-token/late-expiry.jsonl \
 	tests/fuzz/api.dict \
+	tests/fuzz/codec.dict \
 	tests/fuzz/corpus/api/bad-targets \
 	tests/fuzz/corpus/api/binary \
 	tests/fuzz/corpus/api/bodies \
@@ -337,6 +339,11 @@ test_files = \
 	tests/fuzz/corpus/api/starting \
 	tests/fuzz/corpus/api/starting-draining \
 	tests/fuzz/corpus/api/ttl \
+	tests/fuzz/corpus/codec/base64 \
+	tests/fuzz/corpus/codec/document \
+	tests/fuzz/corpus/codec/escaped \
+	tests/fuzz/corpus/codec/unicode \
+	tests/fuzz/corpus/codec/units \
 	tests/fuzz/corpus/http/00 \
 	tests/fuzz/corpus/http/2 \
 	tests/fuzz/corpus/http/a-length-with-a-fraction \
@@ -523,6 +530,9 @@ test_files = \
 	tests/fuzz/corpus/record/found-b3d9ab5c \
 	tests/fuzz/corpus/record/found-e9f234c3 \
 	tests/fuzz/corpus/record/log \
+	tests/fuzz/corpus/record/long-base64 \
+	tests/fuzz/corpus/record/long-document \
+	tests/fuzz/corpus/record/long-unicode \
 	tests/fuzz/corpus/record/mark \
 	tests/fuzz/corpus/record/mark-clean \
 	tests/fuzz/corpus/record/mark-false \
@@ -735,4 +745,5 @@ test_files = \
 	tests/together/writes.py \
 	tests/unit/api/list_support.h \
 	tests/unit/index/index_model.h \
-	tests/unit/index/index_support.h
+	tests/unit/index/index_support.h \
+	tests/unit/log/codec_main.c

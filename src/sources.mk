@@ -14,6 +14,7 @@ base_sources = \
 	%D%/base/characters.h \
 	%D%/base/check.c \
 	%D%/base/check.h \
+	%D%/base/crc32c.c \
 	%D%/base/diag.c \
 	%D%/base/diag.h \
 	%D%/base/gzip.c \
@@ -31,8 +32,12 @@ base_sources = \
 	%D%/base/simd/base64_simd.c \
 	%D%/base/simd/cpu.c \
 	%D%/base/simd/cpu.h \
+	%D%/base/simd/crc32c_simd.c \
+	%D%/base/simd/json_simd.c \
 	%D%/base/simd/lanes.h \
+	%D%/base/simd/portable.h \
 	%D%/base/simd/simd.h \
+	%D%/base/simd/utf8_simd.c \
 	%D%/base/status.c \
 	%D%/base/status.h \
 	%D%/base/tag.c \

@@ -13,6 +13,12 @@ testlib_sources = \
 	%D%/lib/changes.h \
 	%D%/lib/client.c \
 	%D%/lib/client.h \
+	%D%/lib/codec_cases.c \
+	%D%/lib/codec_cases.h \
+	%D%/lib/codec_check.c \
+	%D%/lib/codec_check.h \
+	%D%/lib/codec_oracle.c \
+	%D%/lib/codec_oracle.h \
 	%D%/lib/compaction.c \
 	%D%/lib/compaction.h \
 	%D%/lib/crash_bugs.c \
@@ -414,6 +420,11 @@ check_PROGRAMS += %D%/unit/log/change_refused_test
 tests_unit_log_change_refused_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_change_refused_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_change_refused_test_LDADD = libtestary.a $(upto_log) $(test_libs)
+
+check_PROGRAMS += %D%/unit/log/codec_test
+tests_unit_log_codec_test_CPPFLAGS = $(test_cppflags)
+tests_unit_log_codec_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_log_codec_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
 check_PROGRAMS += %D%/unit/log/decode_test
 tests_unit_log_decode_test_CPPFLAGS = $(test_cppflags)
@@ -1555,6 +1566,12 @@ tests_fuzz_api_fuzz_SOURCES = %D%/fuzz/api_fuzz.c %D%/fuzz/fuzz.h $(fuzz_main)
 tests_fuzz_api_fuzz_CPPFLAGS = $(test_cppflags)
 tests_fuzz_api_fuzz_LDFLAGS = $(AM_LDFLAGS) $(fuzz_ldflags)
 tests_fuzz_api_fuzz_LDADD = libtestary.a $(upto_http) $(test_libs)
+
+check_PROGRAMS += %D%/fuzz/codec_fuzz
+tests_fuzz_codec_fuzz_SOURCES = %D%/fuzz/codec_fuzz.c %D%/fuzz/fuzz.h $(fuzz_main)
+tests_fuzz_codec_fuzz_CPPFLAGS = $(test_cppflags)
+tests_fuzz_codec_fuzz_LDFLAGS = $(AM_LDFLAGS) $(fuzz_ldflags)
+tests_fuzz_codec_fuzz_LDADD = libtestary.a $(upto_http) $(test_libs)
 
 check_PROGRAMS += %D%/fuzz/http_fuzz
 tests_fuzz_http_fuzz_SOURCES = %D%/fuzz/http_fuzz.c %D%/fuzz/fuzz.h $(fuzz_main)

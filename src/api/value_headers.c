@@ -179,20 +179,10 @@ enum ary_step ary_value_headers_check(struct ary_call *call)
 	return step;
 }
 
-/* Whether BYTE is a control character that text does not have. Text has tabs, line feeds, form
- * feeds, carriage returns and escapes. */
-static bool is_control(uint8_t byte)
-{
-	const uint32_t in_text = 1U << '\t' | 1U << '\n' | 1U << '\f' | 1U << '\r' | 1U << 0x1b;
-
-	return byte < 0x20 && (in_text >> byte & 1) == 0;
-}
-
 static void look_at(struct ary_sniff *sniff, struct ary_bytes bytes)
 {
-	for (size_t i = 0; i < bytes.size && !sniff->is_binary; i++)
-		sniff->is_binary = is_control(bytes.data[i]) ||
-				   !ary_utf8_take(&sniff->utf8, bytes.data[i]);
+	if (!sniff->is_binary)
+		sniff->is_binary = !ary_utf8_take(&sniff->utf8, bytes, ARY_STOPS_BINARY);
 }
 
 /* Whether all bytes so far are text: UTF-8 without the control characters that browsers take for a

@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "base/simd/portable.h"
+#include "base/simd/simd.h"
+
 enum { WORD_BYTES = sizeof(uint64_t) };
 
 enum {
@@ -118,46 +121,99 @@ static size_t character_size(const uint8_t *at, size_t size)
 	return (size_t)lead.more + 1;
 }
 
-/* How many bytes at AT are ASCII for certain, in steps of eight. Most text is ASCII, and this is
- * quicker than looking at each byte. */
-static size_t skip_ascii(const uint8_t *at, size_t size)
+struct stops {
+	uint8_t set[16]; /* as for ary_simd_utf8_span */
+	/* A coarser test that needs no table: each stop is below `least`, or is one of `others`. */
+	int8_t least;
+	uint8_t others[2];
+};
+
+static const struct stops all_stops[] = {
+	[ARY_STOPS_NONE] = {{0}, 0, {0x80, 0x80}},
+	[ARY_STOPS_NUL] = {{1}, 1, {0, 0}},
+	[ARY_STOPS_BINARY] = {{3, 3, 3, 3, 3, 3, 3, 3, 3, 2, 2, 1, 2, 2, 3, 3}, 0x20, {0, 0}},
+	[ARY_STOPS_JSON] = {{3, 3, 7, 3, 3, 3, 3, 3, 3, 3, 3, 3, 35, 3, 3, 3}, 0x20, {'"', '\\'}},
+};
+
+static bool is_stop(const struct stops *stops, uint8_t byte)
 {
-	size_t done = 0;
+	return (stops->set[byte & 15] >> (byte >> 4) & 1) != 0;
+}
 
-	for (; size - done >= 8; done += 8) {
-		uint64_t word;
+/* Whether the chunk at AT is ASCII without STOPS for certain. Other bytes are negative. */
+static bool is_ascii_chunk(const struct stops *stops, const uint8_t *at)
+{
+	ary_chunk chunk = ary_chunk_load(at);
 
-		memcpy(&word, at + done, sizeof(word));
-		if ((word & UINT64_C(0x8080808080808080)) != 0)
-			break;
+	return !ary_chunk_any(
+		(ary_chunk)((ary_signed_chunk)chunk < stops->least) |
+		(ary_chunk)((chunk == stops->others[0]) | (chunk == stops->others[1])));
+}
+
+/* Goes on from DONE, where a character begins. */
+static size_t span_from(struct ary_bytes bytes, size_t done, const struct stops *stops)
+{
+	while (done < bytes.size) {
+		size_t end = bytes.size - done < ARY_CHUNK_BYTES ? bytes.size
+								 : done + ARY_CHUNK_BYTES;
+
+		/* The last chunk may overlap the one before it. */
+		if (end >= ARY_CHUNK_BYTES &&
+		    is_ascii_chunk(stops, bytes.data + end - ARY_CHUNK_BYTES))
+			done = end;
+		while (done < end) {
+			const uint8_t *at = bytes.data + done;
+			size_t size = *at < 0x80 ? !is_stop(stops, *at)
+						 : character_size(at, bytes.size - done);
+
+			if (size == 0)
+				return done;
+			done += size;
+		}
 	}
 	return done;
 }
 
-bool ary_utf8_valid(struct ary_bytes bytes)
+size_t ary_utf8_span(struct ary_bytes bytes, enum ary_stops stops)
 {
+	const struct stops *own = &all_stops[stops];
 	size_t done = 0;
 
-	while (done < bytes.size) {
-		size_t taken = skip_ascii(bytes.data + done, bytes.size - done);
+	if (bytes.size >= ARY_SIMD_BLOCK_BYTES && ARY_CPU_HAS(ARY_CPU_VECTORS)) {
+		done = ary_simd_utf8_span(bytes, own->set);
+		if (done == bytes.size || is_stop(own, bytes.data[done]))
+			return done;
+	}
+	return span_from(bytes, done, own);
+}
 
-		if (taken == 0)
-			taken = character_size(bytes.data + done, bytes.size - done);
-		if (taken == 0)
+bool ary_utf8_valid(struct ary_bytes bytes)
+{
+	return ary_utf8_span(bytes, ARY_STOPS_NONE) == bytes.size;
+}
+
+/* Takes bytes from the front of *BYTES until the current character is complete. */
+static bool continue_character(struct ary_utf8 *utf8, struct ary_bytes *bytes)
+{
+	for (; utf8->more > 0 && bytes->size > 0; *bytes = ary_bytes_skip(*bytes, 1)) {
+		if (bytes->data[0] < utf8->low || bytes->data[0] > utf8->high)
 			return false;
-		done += taken;
+		*utf8 = (struct ary_utf8){(uint8_t)(utf8->more - 1), 0x80, 0xbf};
 	}
 	return true;
 }
 
-bool ary_utf8_take(struct ary_utf8 *utf8, uint8_t byte)
+bool ary_utf8_take(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_stops stops)
 {
-	if (utf8->more == 0) {
-		*utf8 = lead_of(byte);
-		return utf8->low <= utf8->high;
-	}
-	if (byte < utf8->low || byte > utf8->high)
+	if (!continue_character(utf8, &bytes))
 		return false;
-	*utf8 = (struct ary_utf8){(uint8_t)(utf8->more - 1), 0x80, 0xbf};
-	return true;
+	size_t span = ary_utf8_span(bytes, stops);
+
+	if (span == bytes.size)
+		return true;
+	/* The rest is valid only as the beginning of a character that the next piece completes. */
+	*utf8 = lead_of(bytes.data[span]);
+	bytes = ary_bytes_skip(bytes, span + 1);
+	return utf8->low <= utf8->high && bytes.size < utf8->more &&
+	       continue_character(utf8, &bytes);
 }

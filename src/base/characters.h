@@ -54,15 +54,28 @@ bool ary_bytes_are_above(struct ary_bytes bytes, uint8_t least);
  * U+0000 counts as valid here. */
 bool ary_utf8_valid(struct ary_bytes bytes);
 
-/* Checks UTF-8 that comes one byte at a time. All zero at the start. */
+/* Sets of ASCII characters that end a text. */
+enum ary_stops {
+	ARY_STOPS_NONE,
+	ARY_STOPS_NUL,
+	/* The bytes below 0x20, except tab, line feed, form feed, carriage return and escape: the
+	 * "binary data bytes" of the MIME Sniffing standard. */
+	ARY_STOPS_BINARY,
+	ARY_STOPS_JSON, /* the bytes that a JSON string escapes: below 0x20, quote, backslash */
+};
+
+/* The size of the longest prefix of BYTES that is valid UTF-8 and has none of STOPS. */
+size_t ary_utf8_span(struct ary_bytes bytes, enum ary_stops stops);
+
+/* Checks UTF-8 that comes in pieces. All zero at the start. */
 struct ary_utf8 {
 	uint8_t more; /* bytes that the current character still needs; 0: it is complete */
 	uint8_t low;  /* the next of them must be from `low` to `high` */
 	uint8_t high;
 };
 
-/* Checks BYTE, the next one. False: it cannot be there in valid UTF-8, and UTF8 must not be
- * used any more. */
-bool ary_utf8_take(struct ary_utf8 *utf8, uint8_t byte);
+/* Checks BYTES, the next piece. False: it has one of STOPS, or cannot be there in valid UTF-8. UTF8
+ * must then not be used any more. */
+bool ary_utf8_take(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_stops stops);
 
 #endif

@@ -11,17 +11,12 @@
 #include "base/attr.h"
 #include "base/bytes.h"
 
-/* The CRC-32C (Castagnoli; RFC 3720 appendix B.4) of SIZE bytes at DATA. Uses the instruction of
- * x86-64 for it if the processor has that. */
+/* The CRC-32C (Castagnoli; RFC 3720 appendix B.4) of SIZE bytes at DATA. */
 uint32_t ary_crc32c(const void *data, size_t size);
 
 /* Continues from CRC, the checksum of the bytes before DATA. ary_crc32c(d, n) is
  * ary_crc32c_more(0, d, n). */
 uint32_t ary_crc32c_more(uint32_t crc, const void *data, size_t size);
-
-/* As ary_crc32c_more, but with tables, for processors without the instruction. It is declared here
- * so that tests can call it. */
-uint32_t ary_crc32c_portable(uint32_t crc, const void *data, size_t size);
 
 enum { ARY_HASH_SECRET_BYTES = 192 };
 

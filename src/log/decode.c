@@ -113,31 +113,43 @@ static inline bool take_number(struct cursor *cursor, uint64_t *out)
 	return true;
 }
 
-/* Reads a string whose opening quote has been read, and its closing quote. */
+static struct ary_bytes rest_of(const struct cursor *cursor)
+{
+	return (struct ary_bytes){cursor->at, (size_t)(cursor->end - cursor->at)};
+}
+
+/* Takes the next SIZE bytes as a string, and its closing quote. */
+static bool close_string(struct cursor *cursor, size_t size, struct text *out)
+{
+	if (size >= rest_of(cursor).size || cursor->at[size] != '"')
+		return false;
+	out->raw = (struct ary_bytes){cursor->at, size};
+	return skip(cursor, size + 1);
+}
+
+/* Reads a string whose opening quote has been read, and its closing quote. One pass finds the end
+ * of a string without escapes and validates it.
+ * IS_LAST: the string should end before the trailer. Its end is then not searched for after an
+ * escape: if the string ends earlier, ary_text_unescape refuses the quote. */
+static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
+{
+	struct ary_bytes rest = rest_of(cursor);
+	size_t plain = ary_utf8_span(rest, ARY_STOPS_JSON);
+
+	if (plain == rest.size || rest.data[plain] != '\\')
+		return close_string(cursor, plain, out);
+	rest = ary_bytes_skip(rest, plain);
+	rest.size = is_last ? rest.size - 1 : ary_text_string_span(rest);
+	/* Base64 and hexadecimal digits have no escapes: decoding refuses such a string. */
+	if (out->kind == PLAIN)
+		out->kind = ESCAPED;
+	/* Escapes are ASCII, so the text is UTF-8 if and only if the decoded text is. */
+	return close_string(cursor, plain + rest.size, out) && ary_utf8_valid(rest);
+}
+
 static bool take_string(struct cursor *cursor, struct text *out)
 {
-	const uint8_t *first = cursor->at;
-	const uint8_t *at = first;
-	bool escaped = false;
-
-	for (;;) {
-		at += ary_text_plain(at, (size_t)(cursor->end - at));
-		if (at == cursor->end)
-			return false;
-		if (*at == '"')
-			break;
-		if (*at != '\\' || cursor->end - at < 2)
-			return false;
-		escaped = true;
-		at += 2;
-	}
-	out->raw = (struct ary_bytes){first, (size_t)(at - first)};
-	/* Base64 and hexadecimal digits have no escapes: decoding refuses such a string. */
-	if (escaped && out->kind == PLAIN)
-		out->kind = ESCAPED;
-	cursor->at = at + 1;
-	/* Escapes are ASCII, so the text is UTF-8 if and only if the decoded text is. */
-	return ary_text_ascii(out->raw) || ary_utf8_valid(out->raw);
+	return take_text(cursor, false, out);
 }
 
 static bool take_key(struct cursor *cursor, struct parts *out)
@@ -153,8 +165,7 @@ static bool take_meta(struct cursor *cursor, struct parts *out)
 {
 	if (!TAKE(cursor, ",\"meta\":"))
 		return true;
-	const struct ary_bytes rest = {cursor->at, (size_t)(cursor->end - cursor->at)};
-	out->record.about.meta = (struct ary_bytes){cursor->at, ary_meta_span(rest)};
+	out->record.about.meta = (struct ary_bytes){cursor->at, ary_meta_span(rest_of(cursor))};
 	return out->record.about.meta.size > 0 && skip(cursor, out->record.about.meta.size);
 }
 
@@ -197,20 +208,12 @@ static bool take_by(struct cursor *cursor, struct parts *out)
 	return true;
 }
 
-/* Whether the string that begins at FIRST ends with the quote before END, where the trailer begins.
- * If it ends earlier, more fields follow the value, and they must be read. */
-static bool ends_at(const uint8_t *first, const uint8_t *end)
+/* Whether the string at the front of REST ends with the last byte, which is a quote. If it ends
+ * earlier, more fields follow the value, and they must be read. */
+static bool is_one_string(struct ary_bytes rest)
 {
-	const uint8_t *quote = memchr(first, '"', (size_t)(end - first));
-
-	if (quote == end - 1)
-		return true;
-	const uint8_t *at = first + ary_text_plain(first, (size_t)(end - first));
-	while (at < end - 1 && *at == '\\') {
-		at += 2;
-		at += at < end ? ary_text_plain(at, (size_t)(end - at)) : 0;
-	}
-	return at == end - 1;
+	return memchr(rest.data, '"', rest.size) == rest.data + rest.size - 1 ||
+	       ary_text_string_span(rest) == rest.size - 1;
 }
 
 /* The value is the last field before the trailer, so it can be skipped without decoding it. */
@@ -222,15 +225,15 @@ static bool take_value(struct cursor *cursor, bool with_value, struct parts *out
 	if (!TAKE(cursor, "\":\""))
 		return false;
 	if (with_value && !base64)
-		return take_string(cursor, &out->value);
-	const uint8_t *first = cursor->at;
-	if (first == cursor->end || cursor->end[-1] != '"' || !ends_at(first, cursor->end))
+		return take_text(cursor, true, &out->value);
+	const struct ary_bytes rest = rest_of(cursor);
+	if (rest.size == 0 || cursor->end[-1] != '"')
 		return false;
 	cursor->at = cursor->end;
-	if (with_value) {
-		out->value.kind = BASE64;
-		out->value.raw = (struct ary_bytes){first, (size_t)(cursor->end - 1 - first)};
-	}
+	if (!with_value)
+		return is_one_string(rest);
+	/* If the string ends earlier, ary_base64_decode refuses the quote. */
+	out->value = (struct text){{rest.data, rest.size - 1}, BASE64};
 	return true;
 }
 

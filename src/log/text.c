@@ -5,31 +5,17 @@
 
 #include "base/base64.h"
 #include "base/characters.h"
+#include "base/simd/portable.h"
+#include "base/simd/simd.h"
 
-/* How many bytes are examined at once. Most processors have registers of this size, and the
- * compiler emulates them for the others. */
-enum { LANES = 16 };
-typedef uint8_t ary_lanes __attribute__((vector_size(LANES)));
+/* A kernel does not pay for fewer bytes. */
+enum { KERNEL_BYTES_MIN = 24 };
 
-static ary_lanes load(const uint8_t *data)
+static bool is_plain_chunk(const uint8_t *data)
 {
-	ary_lanes lanes;
+	ary_chunk chunk = ary_chunk_load(data);
 
-	memcpy(&lanes, data, sizeof(lanes));
-	return lanes;
-}
-
-static bool any_bit(ary_lanes lanes)
-{
-	uint64_t halves[2];
-
-	memcpy(halves, &lanes, sizeof(halves));
-	return (halves[0] | halves[1]) != 0;
-}
-
-static bool are_plain(ary_lanes lanes)
-{
-	return !any_bit((ary_lanes)((lanes < 0x20) | (lanes == '"') | (lanes == '\\')));
+	return !ary_chunk_any((ary_chunk)((chunk < 0x20) | (chunk == '"') | (chunk == '\\')));
 }
 
 static bool is_plain(uint8_t byte)
@@ -41,31 +27,51 @@ size_t ary_text_plain(const uint8_t *data, size_t size)
 {
 	size_t i = 0;
 
-	while (size - i >= LANES && are_plain(load(data + i)))
-		i += LANES;
+	while (size - i >= ARY_CHUNK_BYTES && is_plain_chunk(data + i))
+		i += ARY_CHUNK_BYTES;
 	while (i < size && is_plain(data[i]))
 		i++;
 	return i;
 }
 
-bool ary_text_ascii(struct ary_bytes bytes)
+size_t ary_text_string_span(struct ary_bytes text)
 {
-	ary_lanes all = {0};
-	uint8_t rest = 0;
 	size_t i = 0;
 
-	for (; bytes.size - i >= LANES; i += LANES)
-		all |= load(bytes.data + i);
-	for (; i < bytes.size; i++)
-		rest |= bytes.data[i];
-	return rest < 0x80 && !any_bit(all & 0x80);
+	if (text.size >= KERNEL_BYTES_MIN && ARY_CPU_HAS(ARY_CPU_VECTORS))
+		i = ary_simd_string_span(text);
+	while (i < text.size) {
+		i += ary_text_plain(text.data + i, text.size - i);
+		if (i == text.size || text.data[i] != '\\')
+			return i;
+		i += 2;
+	}
+	return text.size;
 }
 
 bool ary_text_valid(struct ary_bytes bytes)
 {
-	if (bytes.size == 0)
-		return true;
-	return memchr(bytes.data, 0, bytes.size) == NULL && ary_utf8_valid(bytes);
+	return ary_utf8_span(bytes, ARY_STOPS_NUL) == bytes.size;
+}
+
+static bool suits_kernel(const struct ary_simd_pass *pass)
+{
+	return pass->end - pass->at >= KERNEL_BYTES_MIN && ARY_CPU_HAS(ARY_CPU_VECTORS);
+}
+
+/* Copies plain chunks. Returns up to where the caller must then go byte by byte. */
+static const uint8_t *copy_plain(struct ary_simd_pass *pass)
+{
+	for (; pass->end - pass->at >= ARY_CHUNK_BYTES; pass->at += ARY_CHUNK_BYTES) {
+		if (!is_plain_chunk(pass->at))
+			break;
+		memcpy(pass->out, pass->at, ARY_CHUNK_BYTES);
+		pass->out += ARY_CHUNK_BYTES;
+	}
+	/* A kernel is not tried again on the block at which it has stopped. */
+	size_t size = ARY_CPU_HAS(ARY_CPU_VECTORS) ? ARY_SIMD_BLOCK_BYTES : ARY_CHUNK_BYTES;
+
+	return (size_t)(pass->end - pass->at) > size ? pass->at + size : pass->end;
 }
 
 /* The letter of the two-byte escape of BYTE, or 0 if there is none. */
@@ -107,30 +113,37 @@ static uint8_t *escape_byte(uint8_t byte, uint8_t *out)
 	return out + 5;
 }
 
-uint8_t *ary_text_escape(struct ary_bytes bytes, uint8_t *out)
+static void escape_some(struct ary_simd_pass *pass)
 {
-	size_t i = 0;
+	const uint8_t *end = copy_plain(pass);
+	uint8_t *out = pass->out;
 
-	while (i < bytes.size) {
-		size_t plain = ary_text_plain(bytes.data + i, bytes.size - i);
-		memcpy(out, bytes.data + i, plain);
-		out += plain;
-		i += plain;
-		if (i < bytes.size)
-			out = escape_byte(bytes.data[i++], out);
+	for (const uint8_t *at = pass->at; at < end; at++) {
+		if (is_plain(*at))
+			*out++ = *at;
+		else
+			out = escape_byte(*at, out);
 	}
-	return out;
+	pass->at = end;
+	pass->out = out;
 }
 
-/* Text that is being decoded, and where the result goes. */
-struct reader {
-	const uint8_t *at;
-	const uint8_t *end;
-	uint8_t *out;
-};
+uint8_t *ary_text_escape(struct ary_bytes bytes, uint8_t *out)
+{
+	if (bytes.size == 0)
+		return out;
+	struct ary_simd_pass pass = {bytes.data, bytes.data + bytes.size, out};
+
+	while (pass.at < pass.end) {
+		if (suits_kernel(&pass))
+			ary_simd_escape(&pass);
+		escape_some(&pass);
+	}
+	return pass.out;
+}
 
 /* Reads four hexadecimal digits. */
-static bool read_unit(struct reader *reader, uint32_t *out)
+static bool read_unit(struct ary_simd_pass *reader, uint32_t *out)
 {
 	uint32_t unit = 0;
 
@@ -169,7 +182,7 @@ static uint8_t *put_utf8(uint32_t code, uint8_t *out)
 }
 
 /* Decodes the rest of an escape after `\u`: one unit, or a surrogate pair. */
-static bool unescape_unicode(struct reader *reader)
+static bool unescape_unicode(struct ary_simd_pass *reader)
 {
 	uint32_t code;
 	uint32_t low;
@@ -212,7 +225,7 @@ static char short_meaning(uint8_t letter)
 }
 
 /* Decodes the rest of an escape after the backslash. */
-static bool unescape_one(struct reader *reader)
+static bool unescape_one(struct ary_simd_pass *reader)
 {
 	if (reader->at == reader->end)
 		return false;
@@ -226,21 +239,35 @@ static bool unescape_one(struct reader *reader)
 	return true;
 }
 
-bool ary_text_unescape(struct ary_bytes text, uint8_t *out, size_t *size_out)
+/* Works on a copy of *PASS, which the compiler can keep in registers. */
+static bool unescape_some(struct ary_simd_pass *pass)
 {
-	struct reader reader = {.at = text.data, .end = text.data + text.size, .out = out};
+	const uint8_t *end = copy_plain(pass);
+	struct ary_simd_pass reader = *pass;
 
-	while (reader.at < reader.end) {
-		size_t plain = ary_text_plain(reader.at, (size_t)(reader.end - reader.at));
-		memcpy(reader.out, reader.at, plain);
-		reader.at += plain;
-		reader.out += plain;
-		if (reader.at == reader.end)
-			break;
-		if (*reader.at++ != '\\' || !unescape_one(&reader))
+	while (reader.at < end) {
+		uint8_t byte = *reader.at++;
+
+		if (is_plain(byte))
+			*reader.out++ = byte;
+		else if (byte != '\\' || !unescape_one(&reader))
 			return false;
 	}
-	*size_out = (size_t)(reader.out - out);
+	*pass = reader;
+	return true;
+}
+
+bool ary_text_unescape(struct ary_bytes text, uint8_t *out, size_t *size_out)
+{
+	struct ary_simd_pass pass = {text.data, text.data + text.size, out};
+
+	while (pass.at < pass.end) {
+		if (suits_kernel(&pass))
+			ary_simd_unescape(&pass);
+		if (!unescape_some(&pass))
+			return false;
+	}
+	*size_out = (size_t)(pass.out - out);
 	return true;
 }
 

@@ -19,14 +19,15 @@ enum { ARY_TEXT_ESCAPE_BYTES_MAX = 6 };
  * 0x20. */
 size_t ary_text_plain(const uint8_t *data, size_t size);
 
-/* Whether BYTES are all below 0x80. */
-bool ary_text_ascii(struct ary_bytes bytes);
+/* As ary_text_plain, but skips each backslash together with the byte after it. So it finds the
+ * closing quote of a string. It does not check the escapes. */
+size_t ary_text_string_span(struct ary_bytes text);
 
 /* Whether BYTES can be written as text: UTF-8 throughout, without U+0000. */
 bool ary_text_valid(struct ary_bytes bytes);
 
-/* Writes BYTES, escaped, to OUT, which has room for six times as many. Returns the position after
- * the last byte written. */
+/* Writes BYTES, escaped, to OUT, which has room for six times as many. Returns the end of the
+ * text. The rest of the room may be overwritten. */
 uint8_t *ary_text_escape(struct ary_bytes bytes, uint8_t *out);
 
 /* Appends the member `"NAME":"..."` with BYTES escaped. If BYTES cannot be text, it appends

@@ -36,6 +36,12 @@ ARY_INLINE void lanes_store(uint8_t *out, ary_lanes lanes)
 	memcpy(out, &lanes, sizeof(lanes));
 }
 
+/* A block is several registers. A mask has one bit for each of its bytes, the first one lowest. */
+enum { ARY_BLOCK_BYTES = ARY_SIMD_BLOCK_BYTES, ARY_BLOCK_PARTS = ARY_BLOCK_BYTES / ARY_LANES };
+
+/* A loop that is unrolled, so that its arrays stay in registers. */
+#define ARY_UNROLLED(i, count) _Pragma("GCC unroll 8") for (size_t i = 0; (i) < (count); (i)++)
+
 #if defined(__x86_64__)
 
 /* A table of 16 entries, for lanes_look_up. */
@@ -62,6 +68,29 @@ ARY_INLINE ary_lanes lanes_reduce(ary_lanes lanes, uint8_t amount)
 	return (ary_lanes)_mm256_subs_epu8((__m256i)lanes, _mm256_set1_epi8((char)amount));
 }
 
+/* The mask of a block of FLAGS. */
+ARY_INLINE uint64_t lanes_mask(const ary_lanes flags[ARY_BLOCK_PARTS])
+{
+	return (uint32_t)_mm256_movemask_epi8((__m256i)flags[0]) |
+	       (uint64_t)(uint32_t)_mm256_movemask_epi8((__m256i)flags[1]) << 32;
+}
+
+/* Writes the 8 bytes at DATA to OUT, in the ORDER of 8 indexes. */
+ARY_INLINE void lanes_shuffle_8(const uint8_t *data, const uint8_t *order, uint8_t *out)
+{
+	_mm_storel_epi64((void *)out, _mm_shuffle_epi8(_mm_loadl_epi64((const void *)data),
+						       _mm_loadl_epi64((const void *)order)));
+}
+
+/* The same with 16 indexes. Index 8 stands for FILLER. */
+ARY_INLINE void lanes_shuffle_16(const uint8_t *data, uint8_t filler, const uint8_t *order,
+				 uint8_t *out)
+{
+	__m128i both = _mm_loadl_epi64((const void *)data) | _mm_set_epi64x(filler, 0);
+
+	_mm_storeu_si128((void *)out, _mm_shuffle_epi8(both, _mm_loadu_si128((const void *)order)));
+}
+
 #else
 
 ARY_INLINE ary_lanes lanes_table(const uint8_t entries[16])
@@ -84,10 +113,36 @@ ARY_INLINE ary_lanes lanes_reduce(ary_lanes lanes, uint8_t amount)
 	return (ary_lanes)vqsubq_u8((uint8x16_t)lanes, vdupq_n_u8(amount));
 }
 
+/* Each flag keeps its own bit, and three rounds of pairwise sums join eight flags. */
+ARY_INLINE uint64_t lanes_mask(const ary_lanes flags[ARY_BLOCK_PARTS])
+{
+	const ary_lanes bits = {1, 2, 4, 8, 16, 32, 64, 128, 1, 2, 4, 8, 16, 32, 64, 128};
+	uint8x16_t sums = vpaddq_u8(vpaddq_u8(flags[0] & bits, flags[1] & bits),
+				    vpaddq_u8(flags[2] & bits, flags[3] & bits));
+
+	return vgetq_lane_u64((uint64x2_t)vpaddq_u8(sums, sums), 0);
+}
+
+ARY_INLINE void lanes_shuffle_8(const uint8_t *data, const uint8_t *order, uint8_t *out)
+{
+	vst1_u8(out, vtbl1_u8(vld1_u8(data), vld1_u8(order)));
+}
+
+ARY_INLINE void lanes_shuffle_16(const uint8_t *data, uint8_t filler, const uint8_t *order,
+				 uint8_t *out)
+{
+	vst1q_u8(out, vqtbl1q_u8(vcombine_u8(vld1_u8(data), vdup_n_u8(filler)), vld1q_u8(order)));
+}
+
 #endif
 
-/* Nonzero in the lanes whose byte is in SET. SET is a table of ASCII characters: bit H of entry L
- * stands for the byte 16 * H + L. */
+/* YES where FLAGS are set, and NO elsewhere. */
+ARY_INLINE ary_lanes lanes_choose(ary_lanes flags, ary_lanes yes, ary_lanes no)
+{
+	return (flags & yes) | (~flags & no);
+}
+
+/* Nonzero in the lanes whose byte is in SET, a table as for ary_simd_utf8_span. */
 ARY_INLINE ary_lanes lanes_in_set(ary_lanes lanes, ary_lanes set)
 {
 	static const uint8_t bits[16] = {1, 2, 4, 8, 16, 32, 64, 128};

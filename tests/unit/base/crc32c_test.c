@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/simd/cpu.h"
 #include "lib/test.h"
 
 enum { SIZE_MAX_TESTED = 300, LONG_BYTES = 7000, ROUNDS = 3000 };
@@ -27,10 +28,20 @@ static uint32_t next_random(uint32_t *state)
 	return *state >> 8;
 }
 
+static uint32_t by_tables(uint32_t crc, const void *data, size_t size)
+{
+	unsigned features = ary_cpu_features;
+
+	ary_cpu_features = 0;
+	crc = ary_crc32c_more(crc, data, size);
+	ary_cpu_features = features;
+	return crc;
+}
+
 static void assert_both(const void *data, size_t size, uint32_t expected)
 {
 	assert_int_equal(ary_crc32c(data, size), expected);
-	assert_int_equal(ary_crc32c_portable(0, data, size), expected);
+	assert_int_equal(by_tables(0, data, size), expected);
 }
 
 TEST(rfc3720_vectors_are_met)
@@ -54,7 +65,7 @@ TEST(nothing_has_checksum_zero)
 {
 	assert_both(NULL, 0, 0);
 	assert_int_equal(ary_crc32c_more(0xe3069283, NULL, 0), 0xe3069283);
-	assert_int_equal(ary_crc32c_portable(0xe3069283, NULL, 0), 0xe3069283);
+	assert_int_equal(by_tables(0xe3069283, NULL, 0), 0xe3069283);
 }
 
 TEST(every_size_and_alignment_agrees_with_the_definition)
@@ -85,7 +96,7 @@ TEST(pieces_give_the_checksum_of_the_whole)
 		uint32_t front = ary_crc32c(data, cut);
 
 		assert_int_equal(ary_crc32c_more(front, data + cut, sizeof(data) - cut), whole);
-		assert_int_equal(ary_crc32c_portable(front, data + cut, sizeof(data) - cut), whole);
+		assert_int_equal(by_tables(front, data + cut, sizeof(data) - cut), whole);
 	}
 }
 

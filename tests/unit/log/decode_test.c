@@ -375,6 +375,31 @@ TEST(head_does_not_look_at_the_value)
 	ary_buf_release(&scratch);
 }
 
+/* The reader first takes a value to reach up to the trailer. */
+TEST(fields_behind_a_value_of_any_length_are_read)
+{
+	static const char *const beginnings[] = {"value\":\"", "value\":\"\\\"", "value_b64\":\""};
+	struct reading reading = {0};
+	struct ary_record head;
+	char body[400];
+
+	for (size_t i = 0; i < sizeof(beginnings) / sizeof(beginnings[0]); i++) {
+		for (int digits = 4; digits <= 200; digits += 4) {
+			snprintf(body, sizeof(body),
+				 "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
+				 "\"%s%0*d\",\"type\":\"tt\"",
+				 beginnings[i], digits, 0);
+			read_ok(&reading, body);
+			assert_bytes(reading.record.about.type, BYTES("tt"));
+			assert_int_equal(ary_record_decode_head(ary_buf_view(&reading.line),
+								&reading.scratch, &head, NULL),
+					 ARY_OK);
+			assert_bytes(head.about.type, BYTES("tt"));
+		}
+	}
+	release(&reading);
+}
+
 /* A value that ends in escaped quotes and backslashes is one value; a field behind it counts. */
 TEST(head_sees_fields_behind_the_value)
 {

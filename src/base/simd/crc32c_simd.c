@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: MIT */
+/* CRC-32C with the processor's instructions (Gopal et al., Fast CRC Computation for iSCSI
+ * Polynomial Using CRC32 Instruction, Intel 2011; and Fast CRC Computation for Generic Polynomials
+ * Using PCLMULQDQ Instruction, Intel 2009).
+ *
+ * The CRC instruction takes up to three cycles, but a new one can start in each cycle. So three
+ * consecutive pieces are summed at the same time, and the sums are then joined.
+ *
+ * The "shift" for n bytes is x^(8n - 33) modulo the polynomial, bits reversed. The carry-less
+ * product of a checksum with it, reduced by the instruction, which multiplies by x^32 (and reversed
+ * products are one bit short), is that checksum when n zeroes follow. */
+#include "base/simd/simd.h"
+
+#if defined(__x86_64__)
+
+#include <immintrin.h>
+
+#define WITH_CRC __attribute__((target("sse4.2")))
+#define WITH_CLMUL __attribute__((target("sse4.2,pclmul")))
+#define WITH_VCLMUL __attribute__((target("sse4.2,pclmul,avx2,vpclmulqdq")))
+
+WITH_CRC static inline uint64_t add_8(uint64_t state, uint64_t word)
+{
+	return _mm_crc32_u64(state, word);
+}
+
+WITH_CRC static inline uint32_t add_4(uint32_t state, uint32_t word)
+{
+	return _mm_crc32_u32(state, word);
+}
+
+WITH_CRC static inline uint32_t add_1(uint32_t state, uint8_t byte)
+{
+	return _mm_crc32_u8(state, byte);
+}
+
+WITH_CLMUL static inline uint64_t multiply(uint64_t state, uint32_t shift)
+{
+	return (uint64_t)_mm_cvtsi128_si64(_mm_clmulepi64_si128(_mm_cvtsi64_si128((int64_t)state),
+								_mm_cvtsi64_si128(shift), 0));
+}
+
+#elif ARY_SIMD
+
+#define WITH_CRC
+#define WITH_CLMUL
+
+/* Not with <arm_acle.h>, where some compilers have these instructions only for processors that all
+ * have them. */
+static inline uint64_t add_8(uint64_t state, uint64_t word)
+{
+	__asm__(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1" : "+r"(state) : "r"(word));
+	return state;
+}
+
+static inline uint32_t add_4(uint32_t state, uint32_t word)
+{
+	__asm__(".arch_extension crc\n\tcrc32cw %w0, %w0, %w1" : "+r"(state) : "r"(word));
+	return state;
+}
+
+static inline uint32_t add_1(uint32_t state, uint8_t byte)
+{
+	__asm__(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1" : "+r"(state) : "r"((uint32_t)byte));
+	return state;
+}
+
+/* Not with PMULL, which a Raspberry Pi lacks. Only long pieces need it, twice in 3 KiB. */
+static inline uint64_t multiply(uint64_t state, uint32_t shift)
+{
+	uint64_t product = 0;
+
+	for (; shift != 0; shift &= shift - 1)
+		product ^= state << __builtin_ctz(shift);
+	return product;
+}
+
+#endif
+
+#if ARY_SIMD
+
+WITH_CRC static inline uint64_t add_word(uint64_t state, const uint8_t *bytes)
+{
+	uint64_t word;
+
+	memcpy(&word, bytes, sizeof(word));
+	return add_8(state, word);
+}
+
+WITH_CRC static uint32_t in_one_piece(uint32_t state, const uint8_t *bytes, size_t size)
+{
+	uint64_t wide = state;
+	uint32_t word;
+
+	for (; size >= 8; size -= 8, bytes += 8)
+		wide = add_word(wide, bytes);
+	state = (uint32_t)wide;
+	if (size >= sizeof(word)) {
+		memcpy(&word, bytes, sizeof(word));
+		state = add_4(state, word);
+		size -= sizeof(word);
+		bytes += sizeof(word);
+	}
+	for (; size > 0; size--, bytes++)
+		state = add_1(state, *bytes);
+	return state;
+}
+
+/* Three pieces of `bytes` each. */
+struct pieces {
+	size_t bytes;
+	uint32_t shift;	    /* for one piece */
+	uint32_t shift_two; /* for two */
+};
+
+struct sums {
+	uint64_t first;
+	uint64_t second;
+	uint64_t third;
+};
+
+/* Adds the word at AT of the first piece, and the same word of the two others. */
+WITH_CRC static inline void add_words(struct sums *sums, const uint8_t *at, struct pieces pieces)
+{
+	sums->first = add_word(sums->first, at);
+	sums->second = add_word(sums->second, at + pieces.bytes);
+	sums->third = add_word(sums->third, at + 2 * pieces.bytes);
+}
+
+WITH_CLMUL static inline uint32_t join(struct sums sums, struct pieces pieces)
+{
+	uint64_t both = multiply(sums.first, pieces.shift_two) ^
+			multiply(sums.second, pieces.shift);
+
+	return (uint32_t)(add_8(0, both) ^ sums.third);
+}
+
+WITH_CLMUL static inline uint32_t add_pieces(uint32_t state, const uint8_t *bytes,
+					     struct pieces pieces)
+{
+	struct sums sums = {state, 0, 0};
+
+	for (size_t at = 0; at < pieces.bytes; at += 8)
+		add_words(&sums, bytes + at, pieces);
+	return join(sums, pieces);
+}
+
+/* Short pieces are for lines with a small value. They pay only with an instruction to multiply. */
+WITH_CLMUL static inline uint32_t in_three_pieces(uint32_t state, const uint8_t *bytes, size_t size,
+						  bool also_short)
+{
+	const struct pieces longs = {1024, 0x170076fa, 0xa51b6135};
+	const struct pieces shorts = {56, 0x1c291d04, 0x47db8317};
+
+	for (; size >= 3 * longs.bytes; size -= 3 * longs.bytes, bytes += 3 * longs.bytes)
+		state = add_pieces(state, bytes, longs);
+	for (; also_short && size >= 3 * shorts.bytes;
+	     size -= 3 * shorts.bytes, bytes += 3 * shorts.bytes)
+		state = add_pieces(state, bytes, shorts);
+	return in_one_piece(state, bytes, size);
+}
+
+#endif
+
+#if defined(__x86_64__)
+
+/* Folding by VPCLMULQDQ and the CRC instruction use different units of the processor, so both run
+ * at once. A stretch is a part that four registers fold, and then three pieces. */
+enum {
+	ROUNDS = 7,
+	ROUND_FOLDED_BYTES = 4 * 32,
+	ROUND_PIECE_BYTES = 5 * 8,
+	FOLDED_BYTES = (1 + ROUNDS) * ROUND_FOLDED_BYTES,
+	PIECE_BYTES = ROUNDS * ROUND_PIECE_BYTES,
+	STRETCH_BYTES = FOLDED_BYTES + 3 * PIECE_BYTES,
+};
+
+/* Moves each 16 bytes of SUM forward by n bytes, and adds NEXT. SHIFT_LOW is the shift for n + 8
+ * bytes, SHIFT_HIGH for n. */
+WITH_VCLMUL static inline __m256i fold(__m256i sum, uint32_t shift_low, uint32_t shift_high,
+				       __m256i next)
+{
+	__m256i shifts = _mm256_setr_epi64x(shift_low, shift_high, shift_low, shift_high);
+
+	return _mm256_clmulepi64_epi128(sum, shifts, 0x00) ^
+	       (_mm256_clmulepi64_epi128(sum, shifts, 0x11) ^ next);
+}
+
+/* The checksum of the bytes that the four registers of FOLDED stand for. */
+WITH_VCLMUL static inline uint64_t reduce(const __m256i folded[4])
+{
+	__m256i front = fold(folded[0], 0x740eef02, 0x9e4addf8, folded[2]);
+	__m256i back = fold(folded[1], 0x740eef02, 0x9e4addf8, folded[3]);
+	__m256i last = fold(front, 0x3da6d0cb, 0xba4fc28e, back);
+	__m128i half = _mm256_castsi256_si128(
+		fold(last, 0xf20c0dfe, 0x493c7d27, _mm256_permute2x128_si256(last, last, 1)));
+
+	return add_8(add_8(0, (uint64_t)_mm_cvtsi128_si64(half)),
+		     (uint64_t)_mm_extract_epi64(half, 1));
+}
+
+/* STATE joins last, so that a stretch can begin before the one before it has ended. */
+WITH_VCLMUL static inline uint32_t add_stretch(uint32_t state, const uint8_t *bytes)
+{
+	const struct pieces pieces = {PIECE_BYTES, 0xf37c5aee, 0xc7a68855};
+	const uint32_t shift_pieces = 0xd8d26619, shift_stretch = 0x38edfaf3;
+	const __m256i_u *next = (const void *)bytes;
+	__m256i folded[4] = {next[0], next[1], next[2], next[3]};
+	struct sums sums = {0, 0, 0};
+
+	for (size_t at = FOLDED_BYTES; at < FOLDED_BYTES + PIECE_BYTES; at += ROUND_PIECE_BYTES) {
+		next += 4;
+#pragma GCC unroll 4
+		for (size_t i = 0; i < 4; i++)
+			folded[i] = fold(folded[i], 0x6992cea2, 0x0d3b6092, next[i]);
+#pragma GCC unroll 8
+		for (size_t i = 0; i < ROUND_PIECE_BYTES; i += 8)
+			add_words(&sums, bytes + at + i, pieces);
+	}
+	uint64_t before = multiply(state, shift_stretch) ^ multiply(reduce(folded), shift_pieces);
+
+	return (uint32_t)add_8(0, before) ^ join(sums, pieces);
+}
+
+WITH_CLMUL static uint32_t with_clmul(uint32_t state, const uint8_t *bytes, size_t size)
+{
+	return in_three_pieces(state, bytes, size, true);
+}
+
+WITH_VCLMUL static uint32_t with_vclmul(uint32_t state, const uint8_t *bytes, size_t size)
+{
+	for (; size >= STRETCH_BYTES; size -= STRETCH_BYTES, bytes += STRETCH_BYTES)
+		state = add_stretch(state, bytes);
+	/* Compilers may leave this out before a tail call, which would slow down SSE code. */
+	_mm256_zeroupper();
+	return with_clmul(state, bytes, size);
+}
+
+uint32_t ary_simd_crc32c(uint32_t state, const uint8_t *bytes, size_t size)
+{
+	if (size >= STRETCH_BYTES && ARY_CPU_HAS(ARY_CPU_VCLMUL))
+		return with_vclmul(state, bytes, size);
+	if (ARY_CPU_HAS(ARY_CPU_CLMUL))
+		return with_clmul(state, bytes, size);
+	return in_one_piece(state, bytes, size);
+}
+
+#elif ARY_SIMD
+
+uint32_t ary_simd_crc32c(uint32_t state, const uint8_t *bytes, size_t size)
+{
+	return in_three_pieces(state, bytes, size, false);
+}
+
+#endif

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: MIT */
+/* The escapes of JSON strings, a block at a time and without a branch for each escape: a stored
+ * JSON document has a quote every few bytes. Comparisons give masks of the block. Each 8 bits of a
+ * mask then select a shuffle that inserts or drops the backslashes of 8 bytes. */
+#include "base/simd/lanes.h"
+
+#if ARY_SIMD
+
+enum { GROUP_BYTES = 8, GROUPS = ARY_BLOCK_BYTES / GROUP_BYTES };
+
+/* By the mask of a group: the shuffle that puts index 8 before each marked byte, and the shuffle
+ * that keeps only the marked bytes. */
+static _Alignas(16) uint8_t insertions[256][2 * GROUP_BYTES];
+static _Alignas(8) uint8_t selections[256][GROUP_BYTES];
+
+__attribute__((constructor)) static void fill_shuffles(void)
+{
+	for (unsigned mask = 0; mask < 256; mask++) {
+		uint8_t *insertion = insertions[mask];
+		uint8_t *selection = selections[mask];
+
+		for (unsigned i = 0; i < GROUP_BYTES; i++) {
+			if ((mask >> i & 1) != 0) {
+				*insertion++ = GROUP_BYTES;
+				*selection++ = (uint8_t)i;
+			}
+			*insertion++ = (uint8_t)i;
+		}
+	}
+}
+
+ARY_INLINE uint64_t mask_equal(const uint8_t *block, uint8_t byte)
+{
+	ary_lanes flags[ARY_BLOCK_PARTS];
+
+	ARY_UNROLLED(i, ARY_BLOCK_PARTS)
+		flags[i] = (ary_lanes)(lanes_load(block + i * ARY_LANES) == byte);
+	return lanes_mask(flags);
+}
+
+/* The mask of the bytes below 0x20. */
+ARY_INLINE uint64_t mask_controls(const uint8_t *block)
+{
+	ary_lanes flags[ARY_BLOCK_PARTS];
+
+	ARY_UNROLLED(i, ARY_BLOCK_PARTS)
+		flags[i] = (ary_lanes)(lanes_reduce(lanes_load(block + i * ARY_LANES), 0x1f) == 0);
+	return lanes_mask(flags);
+}
+
+/* The flags for the lowest ARY_LANES bits of MASK. */
+ARY_INLINE ary_lanes flags_of(uint64_t mask)
+{
+	typedef uint32_t words __attribute__((vector_size(ARY_LANES)));
+	typedef uint64_t groups __attribute__((vector_size(ARY_LANES)));
+	static const uint8_t sources[32] = {0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1,
+					    2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3};
+	ary_lanes bits = (ary_lanes)((groups){0} + UINT64_C(0x8040201008040201));
+	ary_lanes copies = (ary_lanes)((words){0} + (uint32_t)mask);
+
+	return (ary_lanes)((lanes_look_up(copies, lanes_load(sources)) & bits) == bits);
+}
+
+/* Replaces bytes by their low nibble: a byte FROM[N] becomes TO[N]. */
+struct translation {
+	uint8_t from[16];
+	uint8_t to[16];
+};
+
+/* Entry 0 must not match the byte 0. */
+static const struct translation to_letters = {
+	{1, ['\b'] = '\b', ['\t'] = '\t', ['\n'] = '\n', ['\f'] = '\f', ['\r'] = '\r'},
+	{['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f', ['\r'] = 'r'},
+};
+
+/* Without 'b', which has the nibble of 'r'. */
+static const struct translation from_letters = {
+	{1, ['r' & 15] = 'r', ['t' & 15] = 't', ['f' & 15] = 'f', ['n' & 15] = 'n',
+	 ['/' & 15] = '/'},
+	{['r' & 15] = '\r',
+	 ['t' & 15] = '\t',
+	 ['f' & 15] = '\f',
+	 ['n' & 15] = '\n',
+	 ['/' & 15] = '/'},
+};
+
+/* Copies BLOCK to OUT, and translates the bytes in MASK. False: one of them has no translation. */
+ARY_INLINE bool translate(const uint8_t *block, uint64_t mask,
+			  const struct translation *translation, uint8_t *out)
+{
+	ary_lanes unknown = {0};
+
+	ARY_UNROLLED(i, ARY_BLOCK_PARTS) {
+		ary_lanes lanes = lanes_load(block + i * ARY_LANES);
+		ary_lanes flags = flags_of(mask >> i * ARY_LANES);
+		ary_lanes from = lanes_look_up(lanes_table(translation->from), lanes & 15);
+		ary_lanes to = lanes_look_up(lanes_table(translation->to), lanes & 15);
+
+		unknown |= flags & (from ^ lanes);
+		lanes_store(out + i * ARY_LANES, lanes_choose(flags, to, lanes));
+	}
+	return !lanes_any(unknown);
+}
+
+ARY_INLINE uint8_t *copy_block(const uint8_t *block, uint8_t *out)
+{
+	ARY_UNROLLED(i, ARY_BLOCK_PARTS)
+		lanes_store(out + i * ARY_LANES, lanes_load(block + i * ARY_LANES));
+	return out + ARY_BLOCK_BYTES;
+}
+
+/* Makes a block of the SIZE bytes at DATA and spaces, which stand for themselves in a string. */
+ARY_INLINE void pad(const uint8_t *data, size_t size, uint8_t *out)
+{
+	ARY_UNROLLED(i, ARY_BLOCK_PARTS)
+		lanes_store(out + i * ARY_LANES, (ary_lanes){0} + ' ');
+	memcpy(out, data, size);
+}
+
+/* Appends the output for a block that `pad` made of the rest of PASS, without the spaces. */
+ARY_INLINE void finish(struct ary_simd_pass *pass, const uint8_t *output, const uint8_t *output_end)
+{
+	size_t size = (size_t)((output_end - output) + (pass->end - pass->at) - ARY_BLOCK_BYTES);
+
+	memcpy(pass->out, output, size);
+	pass->out += size;
+	pass->at = pass->end;
+}
+
+/* Writes up to two blocks to OUT, and returns the end of the text. NULL: BLOCK needs a `\u`. */
+ARY_INLINE uint8_t *escape_block(const uint8_t *block, uint8_t *out)
+{
+	uint8_t translated[ARY_BLOCK_BYTES];
+	uint64_t controls = mask_controls(block);
+	uint64_t special = controls | mask_equal(block, '"') | mask_equal(block, '\\');
+
+	if (special == 0)
+		return copy_block(block, out);
+	if (controls != 0) {
+		if (!translate(block, controls, &to_letters, translated))
+			return NULL;
+		block = translated;
+	}
+	ARY_UNROLLED(i, GROUPS) {
+		uint8_t mask = (uint8_t)(special >> i * GROUP_BYTES);
+
+		lanes_shuffle_16(block + i * GROUP_BYTES, '\\', insertions[mask], out);
+		out += GROUP_BYTES + __builtin_popcount(mask);
+	}
+	return out;
+}
+
+ARY_KERNEL void ary_simd_escape(struct ary_simd_pass *pass)
+{
+	uint8_t last[ARY_BLOCK_BYTES], output[2 * ARY_BLOCK_BYTES];
+	struct ary_simd_pass own = *pass;
+	uint8_t *end;
+
+	for (; own.end - own.at >= ARY_BLOCK_BYTES; own.at += ARY_BLOCK_BYTES) {
+		end = escape_block(own.at, own.out);
+		if (end == NULL)
+			break;
+		own.out = end;
+	}
+	*pass = own;
+	if (own.at == own.end || own.end - own.at >= ARY_BLOCK_BYTES)
+		return;
+	pad(own.at, (size_t)(own.end - own.at), last);
+	end = escape_block(last, output);
+	if (end != NULL)
+		finish(pass, output, end);
+}
+
+/* Which of BACKSLASHES begin an escape: in each run the first, the third, and so on. CARRY is 1 if
+ * the block before ended with such a backslash. Adding its first bit clears a run, and so finds the
+ * runs that begin at an even position (Langdale and Lemire, Parsing Gigabytes of JSON per Second,
+ * 2019). */
+static inline uint64_t openers_of(uint64_t backslashes, uint64_t carry)
+{
+	const uint64_t even = UINT64_C(0x5555555555555555);
+	uint64_t runs = backslashes & ~carry;
+	uint64_t odd_runs = runs + (runs & ~(runs << 1) & even);
+
+	return runs & (odd_runs ^ even);
+}
+
+/* Writes up to one block to OUT, and returns the end of the text. NULL: BLOCK is left to the
+ * portable code, and *CARRY is unchanged. */
+ARY_INLINE uint8_t *unescape_block(const uint8_t *block, uint64_t *carry, uint8_t *out)
+{
+	uint8_t translated[ARY_BLOCK_BYTES];
+	uint64_t backslashes = mask_equal(block, '\\');
+	uint64_t quotes = mask_equal(block, '"');
+	uint64_t openers = openers_of(backslashes, *carry);
+	uint64_t escaped = openers << 1 | *carry;
+	uint64_t letters = escaped & ~(quotes | backslashes);
+
+	if ((mask_controls(block) | (quotes & ~escaped)) != 0)
+		return NULL;
+	if (letters != 0) {
+		if (!translate(block, letters, &from_letters, translated))
+			return NULL;
+		block = translated;
+	}
+	*carry = openers >> 63;
+	if (openers == 0)
+		return copy_block(block, out);
+	ARY_UNROLLED(i, GROUPS) {
+		uint8_t mask = (uint8_t)(~openers >> i * GROUP_BYTES);
+
+		lanes_shuffle_8(block + i * GROUP_BYTES, selections[mask], out);
+		out += __builtin_popcount(mask);
+	}
+	return out;
+}
+
+ARY_KERNEL void ary_simd_unescape(struct ary_simd_pass *pass)
+{
+	uint8_t last[ARY_BLOCK_BYTES], output[ARY_BLOCK_BYTES];
+	struct ary_simd_pass own = *pass;
+	uint64_t carry = 0;
+	uint8_t *end;
+
+	for (; own.end - own.at >= ARY_BLOCK_BYTES; own.at += ARY_BLOCK_BYTES) {
+		end = unescape_block(own.at, &carry, own.out);
+		if (end == NULL)
+			break;
+		own.out = end;
+	}
+	*pass = own;
+	if (own.at < own.end && own.end - own.at < ARY_BLOCK_BYTES) {
+		pad(own.at, (size_t)(own.end - own.at), last);
+		end = unescape_block(last, &carry, output);
+		if (end != NULL)
+			finish(pass, output, end);
+	}
+	/* An escape that has only begun is given back. */
+	pass->at -= carry;
+}
+
+/* The mask of the quotes and bytes below 0x20 that are not escaped. */
+ARY_INLINE uint64_t string_ends(const uint8_t *block, uint64_t *carry)
+{
+	uint64_t openers = openers_of(mask_equal(block, '\\'), *carry);
+	uint64_t escaped = openers << 1 | *carry;
+
+	*carry = openers >> 63;
+	return (mask_equal(block, '"') | mask_controls(block)) & ~escaped;
+}
+
+ARY_KERNEL size_t ary_simd_string_span(struct ary_bytes text)
+{
+	uint8_t last[ARY_BLOCK_BYTES];
+	uint64_t carry = 0, ends;
+	size_t done = 0;
+
+	for (; text.size - done >= ARY_BLOCK_BYTES; done += ARY_BLOCK_BYTES) {
+		ends = string_ends(text.data + done, &carry);
+		if (ends != 0)
+			return done + (size_t)__builtin_ctzll(ends);
+	}
+	size_t whole = done - carry;
+
+	pad(text.data + done, text.size - done, last);
+	ends = string_ends(last, &carry);
+	return ends != 0 ? done + (size_t)__builtin_ctzll(ends) : whole;
+}
+
+#endif

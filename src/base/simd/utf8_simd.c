@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: MIT */
+/* UTF-8 validation by table lookups (Keiser and Lemire, Validating UTF-8 In Less Than One
+ * Instruction Per Byte, 2021). Three nibbles of two adjacent bytes each select the errors that they
+ * allow. An error that all three select is real. */
+#include "base/simd/lanes.h"
+
+#if ARY_SIMD
+
+/* A byte is checked against this many bytes before it. */
+enum { BEHIND_BYTES = 3 };
+
+/* What can be wrong with two adjacent bytes. */
+enum {
+	CUT = 1,	  /* a lead byte, then no continuation byte */
+	STRAY = 2,	  /* ASCII, then a continuation byte */
+	OVERLONG_2 = 4,	  /* C0 or C1, then anything */
+	OVERLONG_3 = 8,	  /* E0, then 80 to 9F */
+	SURROGATE = 16,	  /* ED, then A0 to BF */
+	BAD_4_LOW = 32,	  /* F0 (overlong) or F5 to FF (too large), then 80 to 8F */
+	BAD_4_HIGH = 64,  /* F4 to FF (too large), then 90 to BF */
+	CONTINUED = 0x80, /* two continuation bytes: right only in a character of 3 or 4 bytes */
+
+	ANY_LOW = CUT | STRAY | CONTINUED,
+	BAD_4 = BAD_4_LOW | BAD_4_HIGH,
+	NO_TAIL = CUT | OVERLONG_2,
+	TAIL = STRAY | OVERLONG_2 | CONTINUED,
+};
+
+/* clang-format off */
+static const uint8_t by_first_high[16] = {
+	STRAY, STRAY, STRAY, STRAY, STRAY, STRAY, STRAY, STRAY,
+	CONTINUED, CONTINUED, CONTINUED, CONTINUED,
+	CUT | OVERLONG_2, CUT, CUT | OVERLONG_3 | SURROGATE, CUT | BAD_4,
+};
+static const uint8_t by_first_low[16] = {
+	ANY_LOW | OVERLONG_2 | OVERLONG_3 | BAD_4_LOW, ANY_LOW | OVERLONG_2, ANY_LOW, ANY_LOW,
+	ANY_LOW | BAD_4_HIGH, ANY_LOW | BAD_4, ANY_LOW | BAD_4, ANY_LOW | BAD_4,
+	ANY_LOW | BAD_4, ANY_LOW | BAD_4, ANY_LOW | BAD_4, ANY_LOW | BAD_4,
+	ANY_LOW | BAD_4, ANY_LOW | BAD_4 | SURROGATE, ANY_LOW | BAD_4, ANY_LOW | BAD_4,
+};
+static const uint8_t by_second_high[16] = {
+	NO_TAIL, NO_TAIL, NO_TAIL, NO_TAIL, NO_TAIL, NO_TAIL, NO_TAIL, NO_TAIL,
+	TAIL | OVERLONG_3 | BAD_4_LOW, TAIL | OVERLONG_3 | BAD_4_HIGH,
+	TAIL | SURROGATE | BAD_4_HIGH, TAIL | SURROGATE | BAD_4_HIGH,
+	NO_TAIL, NO_TAIL, NO_TAIL, NO_TAIL,
+};
+/* clang-format on */
+
+/* Nonzero in the lanes at AT whose byte cannot follow the BEHIND_BYTES before it. */
+ARY_INLINE ary_lanes errors_at(const uint8_t *at)
+{
+	ary_lanes first = lanes_load(at - 1);
+	ary_lanes errors = lanes_look_up(lanes_table(by_first_high), first >> 4) &
+			   lanes_look_up(lanes_table(by_first_low), first & 15) &
+			   lanes_look_up(lanes_table(by_second_high), lanes_load(at) >> 4);
+	/* The highest bit is set where the third or fourth byte of a character must be. */
+	ary_lanes late = lanes_reduce(lanes_load(at - 2), 0xe0 - CONTINUED) |
+			 lanes_reduce(lanes_load(at - 3), 0xf0 - CONTINUED);
+
+	return errors ^ (late & CONTINUED);
+}
+
+ARY_INLINE bool has_errors(const uint8_t *block)
+{
+	ary_lanes errors = {0};
+
+	ARY_UNROLLED(i, ARY_BLOCK_PARTS)
+		errors |= errors_at(block + i * ARY_LANES);
+	return lanes_any(errors);
+}
+
+/* As has_errors, for the block at OFFSET of DATA. Zeros stand in for the bytes before DATA. */
+ARY_INLINE bool has_errors_from(const uint8_t *data, size_t offset)
+{
+	if (offset >= BEHIND_BYTES)
+		return has_errors(data + offset);
+	uint8_t padded[2 * BEHIND_BYTES + ARY_BLOCK_BYTES] = {0};
+
+	memcpy(padded + BEHIND_BYTES, data, BEHIND_BYTES);
+	memcpy(padded + BEHIND_BYTES + offset, data + offset, ARY_BLOCK_BYTES);
+	return has_errors(padded + BEHIND_BYTES + offset);
+}
+
+/* The first SIZE bytes of DATA have no errors, but their last character may be incomplete. Returns
+ * their size without that character, unless it is ASCII. */
+static size_t whole_characters(const uint8_t *data, size_t size)
+{
+	while (size > 0 && (data[size - 1] & 0xc0) == 0x80)
+		size--;
+	return size > 0 && data[size - 1] >= 0xc0 ? size - 1 : size;
+}
+
+/* The masks of a block. */
+struct marks {
+	uint64_t stops;
+	uint64_t high; /* bytes that are not ASCII */
+};
+
+ARY_INLINE struct marks marks_of(const uint8_t *block, ary_lanes set)
+{
+	ary_lanes others[ARY_BLOCK_PARTS], high[ARY_BLOCK_PARTS];
+
+	ARY_UNROLLED(i, ARY_BLOCK_PARTS) {
+		ary_lanes lanes = lanes_load(block + i * ARY_LANES);
+
+		others[i] = (ary_lanes)(lanes_in_set(lanes, set) == 0);
+		high[i] = (ary_lanes)((ary_signed_lanes)lanes < 0);
+	}
+	return (struct marks){~lanes_mask(others), lanes_mask(high)};
+}
+
+/* The next two functions are the inner loops. Each goes on from OFFSET, which follows a block
+ * without errors, and returns the offset of the first block that it cannot pass. */
+
+ARY_INLINE size_t skip_ascii(struct ary_bytes bytes, size_t offset, ary_lanes set)
+{
+	for (; bytes.size - offset >= ARY_BLOCK_BYTES; offset += ARY_BLOCK_BYTES) {
+		ary_lanes found = {0}, all = {0};
+
+		ARY_UNROLLED(i, ARY_BLOCK_PARTS) {
+			ary_lanes lanes = lanes_load(bytes.data + offset + i * ARY_LANES);
+
+			found |= lanes_in_set(lanes, set);
+			all |= lanes;
+		}
+		if (lanes_any(found | (all & 0x80)))
+			break;
+	}
+	return offset;
+}
+
+/* Also returns after a block of ASCII, because skip_ascii is faster for more of them. */
+ARY_INLINE size_t skip_utf8(struct ary_bytes bytes, size_t offset, ary_lanes set)
+{
+	for (; bytes.size - offset >= ARY_BLOCK_BYTES; offset += ARY_BLOCK_BYTES) {
+		ary_lanes found = {0}, all = {0};
+
+		ARY_UNROLLED(i, ARY_BLOCK_PARTS) {
+			const uint8_t *at = bytes.data + offset + i * ARY_LANES;
+
+			found |= lanes_in_set(lanes_load(at), set) | errors_at(at);
+			all |= lanes_load(at);
+		}
+		if (lanes_any(found))
+			break;
+		if (!lanes_any(all & 0x80))
+			return offset + ARY_BLOCK_BYTES;
+	}
+	return offset;
+}
+
+ARY_KERNEL size_t ary_simd_utf8_span(struct ary_bytes bytes, const uint8_t stops[16])
+{
+	const ary_lanes set = lanes_table(stops);
+	size_t done = 0;
+
+	if (bytes.size < ARY_BLOCK_BYTES)
+		return 0;
+	while (done < bytes.size) {
+		/* The last block may overlap the one before it. */
+		size_t offset = bytes.size - done >= ARY_BLOCK_BYTES ? done
+								     : bytes.size - ARY_BLOCK_BYTES;
+		struct marks marks = marks_of(bytes.data + offset, set);
+		uint64_t up_to_stop = marks.stops ^ (marks.stops - 1);
+		bool is_ascii = (marks.high & up_to_stop) == 0 &&
+				(offset == 0 || bytes.data[offset - 1] < 0x80);
+
+		if (!is_ascii && has_errors_from(bytes.data, offset))
+			break;
+		if (marks.stops != 0)
+			return offset + (size_t)__builtin_ctzll(marks.stops);
+		done = offset + ARY_BLOCK_BYTES;
+		if (!is_ascii)
+			done = skip_utf8(bytes, done, set);
+		if (bytes.data[done - 1] < 0x80)
+			done = skip_ascii(bytes, done, set);
+	}
+	return whole_characters(bytes.data, done);
+}
+
+#endif

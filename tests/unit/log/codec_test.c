@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: every version of base64, UTF-8 validation, JSON escaping and CRC-32C that this processor
+ * can run gives the results of the standards, and stays inside its buffers. script/check-codecs
+ * runs the same cases on other processors. */
+#include "lib/codec_cases.h"
+#include "lib/codec_check.h"
+#include "lib/test.h"
+
+static int print_versions(void **state)
+{
+	(void)state;
+	codec_print_versions();
+	return 0;
+}
+
+GROUP(print_versions, NULL);
+
+TEST(versions_agree_at_every_length_and_alignment)
+{
+	codec_try_lengths();
+}
+
+TEST(versions_agree_on_a_defect_at_every_position)
+{
+	codec_try_defects();
+}
+
+TEST(versions_agree_on_every_byte)
+{
+	codec_try_bytes();
+}
+
+TEST(versions_agree_on_every_pair_of_bytes)
+{
+	codec_try_pairs();
+}
+
+TEST(checksums_agree_at_every_length)
+{
+	codec_try_checksums();
+}
+
+TEST(versions_agree_on_random_text)
+{
+	codec_try_random();
+}
