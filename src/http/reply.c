@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
+#include "base/number.h"
 #include "env/env.h"
 #include "env/net.h"
 #include "store/read_pool.h"
@@ -128,8 +129,14 @@ struct held {
 	struct ary_reply_progress progress;
 };
 
-/* How much of a large value the library asks for at a time; it has a buffer of this size. */
+/* How much of a streamed body the library asks for at a time; it has a buffer of this size. */
 enum { BLOCK_BYTES = 64 * 1024 };
+
+/* The same for a BODY from the large VALUE: a whole part, which takes one system call to send. */
+static size_t block_bytes_of(const struct ary_value *value, struct ary_bytes body)
+{
+	return (size_t)ary_max_u64(ary_min_u64(value->large.part_bytes, body.size), 1);
+}
 
 static void let_go(void *context)
 {
@@ -157,7 +164,7 @@ static uint64_t held_bytes(const struct ary_response *response)
 	if (response->has_value)
 		bytes += ary_value_memory_bytes(&response->value);
 	if (response->has_value && ary_value_is_large(&response->value))
-		bytes += BLOCK_BYTES;
+		bytes += block_bytes_of(&response->value, response->body);
 	return bytes;
 }
 
@@ -301,6 +308,11 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 	if (size > left)
 		size = left;
 	memcpy(data, held->part.data + skipped, size);
+	/* The next part, of any client, reuses these buffers while the processor's cache has them. */
+	if (size == left) {
+		held->part.size = 0;
+		ary_value_release_part(&held->value);
+	}
 	return (ssize_t)size;
 }
 
@@ -360,8 +372,9 @@ static struct MHD_Response *make_held_body(struct held *held, struct ary_bytes b
 							 read_source, held, let_go);
 	}
 	if (held->has_value && ary_value_is_large(&held->value))
-		return MHD_create_response_from_callback(body.size, BLOCK_BYTES, read_large, held,
-							 let_go);
+		return MHD_create_response_from_callback(body.size,
+							 block_bytes_of(&held->value, body),
+							 read_large, held, let_go);
 	return MHD_create_response_from_buffer_with_free_callback_cls(body.size, bytes.data, let_go,
 								      held);
 }

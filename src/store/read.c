@@ -251,6 +251,12 @@ struct ary_store *ary_value_store(const struct ary_value *value)
 	return value->past != NULL ? ary_past_parts_store(value->past) : value->upload->store;
 }
 
+void ary_value_release_part(struct ary_value *value)
+{
+	ary_buf_release(&value->part_line);
+	ary_buf_release(&value->part_scratch);
+}
+
 void ary_value_release(struct ary_value *value)
 {
 	if (value->upload != NULL)
@@ -258,7 +264,6 @@ void ary_value_release(struct ary_value *value)
 	ary_past_parts_release(value->past);
 	ary_buf_release(&value->line);
 	ary_buf_release(&value->scratch);
-	ary_buf_release(&value->part_line);
-	ary_buf_release(&value->part_scratch);
+	ary_value_release_part(value);
 	ary_block_clear(value, sizeof(*value));
 }

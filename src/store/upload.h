@@ -62,6 +62,9 @@ ARY_MUST_CHECK enum ary_status ary_value_read(struct ary_value *value, uint64_t 
 ARY_MUST_CHECK enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
 						     struct ary_bytes *out, struct ary_error *err);
 
+/* Frees the bytes that the last read of VALUE returned. */
+void ary_value_release_part(struct ary_value *value);
+
 /* The store of VALUE, which is large. Returns borrowed until that store is closed. */
 struct ary_store *ary_value_store(const struct ary_value *value);
 
