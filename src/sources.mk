@@ -465,6 +465,7 @@ http_sources = \
 	%D%/http/topics.h \
 	%D%/http/waiting.c \
 	%D%/http/waiting.h \
+	%D%/http/watcher_fetch.c \
 	%D%/http/watcher_live.c \
 	%D%/http/watcher_read.c \
 	%D%/http/watcher_send.c \

@@ -901,6 +901,11 @@ tests_unit_http_body_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_body_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_http_body_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
+check_PROGRAMS += %D%/unit/http/cold_test
+tests_unit_http_cold_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_cold_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_cold_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
 check_PROGRAMS += %D%/unit/http/courier_test
 tests_unit_http_courier_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_courier_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

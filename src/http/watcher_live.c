@@ -50,7 +50,8 @@ void ary_live_use(struct ary_watchers *watchers)
 
 static void close_live(struct ary_watchers *watchers)
 {
-	ary_feed_close(watchers->live);
+	ary_fetch_close_feed(watchers->live_fetch, watchers->live);
+	watchers->live_fetch = NULL;
 	watchers->live = NULL;
 	watchers->text_bytes = 0;
 }
@@ -155,6 +156,16 @@ void ary_live_note(struct ary_watchers *watchers, struct ary_topic *topic)
 	watchers->changed = topic;
 	if (!topic->kind.is_key && !ary_message_begin(&topic->text))
 		drop_text(topic);
+}
+
+/* While the live feed waits for the disk, it has passed changes, and has collected none for a topic
+ * without members. So the members of that topic read them from the log. */
+void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic)
+{
+	if (watchers->live_fetch == NULL || topic->members.first != NULL)
+		return;
+	ary_live_note(watchers, topic);
+	drop_text(topic);
 }
 
 struct found {
@@ -356,8 +367,14 @@ static bool take_item(struct ary_watchers *watchers)
 	if (watchers->live == NULL)
 		watchers->live = ary_feed_open(watchers->store, watchers->live_seq,
 					       (struct ary_bytes){NULL, 0}, false);
-	if (watchers->live == NULL || ary_feed_next(watchers->live, &item, &err) != ARY_OK) {
-		postpone(watchers, &err);
+	enum ary_status status = watchers->live != NULL
+					 ? ary_feed_next_cached(watchers->live, &item, &err)
+					 : ARY_NO_MEMORY;
+	if (status == ARY_WOULD_BLOCK)
+		watchers->live_fetch = ary_fetch_start(watchers, NULL, &err);
+	if (status != ARY_OK) {
+		if (watchers->live_fetch == NULL)
+			postpone(watchers, &err);
 		return false;
 	}
 	switch (item.kind) {
@@ -382,9 +399,29 @@ static bool take_item(struct ary_watchers *watchers)
 	return false;
 }
 
+/* Takes the items up to the next Mark, or until the disk is needed. */
+static void take_items(struct ary_watchers *watchers)
+{
+	watchers->look_ms = 0;
+	while (take_item(watchers))
+		continue;
+	if (watchers->look_ms == 0)
+		watchers->look_ms = watchers->now_ms +
+				    ary_min_u64(LOOK_MS_MIN + watchers->found, LOOK_MS_MAX);
+}
+
+void ary_live_take_fetched(struct ary_watchers *watchers, const struct ary_error *result)
+{
+	watchers->live_fetch = NULL;
+	if (result->status == ARY_OK)
+		take_items(watchers);
+	else
+		postpone(watchers, result);
+}
+
 void ary_live_follow(struct ary_watchers *watchers, bool is_urgent)
 {
-	if (watchers->live_users == 0)
+	if (watchers->live_users == 0 || watchers->live_fetch != NULL)
 		return;
 	if (atomic_exchange(&watchers->is_told, false)) {
 		watchers->is_awaiting = false;
@@ -401,17 +438,12 @@ void ary_live_follow(struct ary_watchers *watchers, bool is_urgent)
 		return;
 	watchers->is_awaiting = false;
 	watchers->found = 0;
-	watchers->look_ms = 0;
-	while (take_item(watchers))
-		continue;
-	if (watchers->look_ms == 0)
-		watchers->look_ms = watchers->now_ms +
-				    ary_min_u64(LOOK_MS_MIN + watchers->found, LOOK_MS_MAX);
+	take_items(watchers);
 }
 
 int64_t ary_live_wait_ms(const struct ary_watchers *watchers)
 {
-	if (watchers->live_users == 0 || watchers->is_awaiting)
+	if (watchers->live_users == 0 || watchers->is_awaiting || watchers->live_fetch != NULL)
 		return -1;
 	return watchers->look_ms > watchers->now_ms
 		       ? (int64_t)(watchers->look_ms - watchers->now_ms)
@@ -427,6 +459,13 @@ void ary_live_end(struct ary_watchers *watchers)
 {
 	if (watchers->live_users == 0)
 		return;
-	ary_topics_each(&watchers->topics, note_ending, watchers);
+	/* The texts are not complete while the feed waits for the disk. Then each client reads the
+	 * rest by itself. */
+	if (watchers->live_fetch != NULL) {
+		close_live(watchers);
+		ary_topics_each(&watchers->topics, note_lost, watchers);
+	} else {
+		ary_topics_each(&watchers->topics, note_ending, watchers);
+	}
 	pass_mark(watchers, watchers->live_seq);
 }

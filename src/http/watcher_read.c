@@ -43,7 +43,8 @@ static uint64_t wall_ms(void)
 
 void ary_watcher_close_feed(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
-	ary_feed_close(watcher->feed);
+	ary_fetch_close_feed(watcher->fetch, watcher->feed);
+	watcher->fetch = NULL;
 	watcher->feed = NULL;
 	watchers->warm_count -= watcher->is_warm;
 	watcher->is_warm = false;
@@ -142,6 +143,7 @@ void ary_watcher_expire(struct ary_watchers *watchers, struct ary_watcher *watch
 			beat(watchers, watcher);
 		break;
 	case ARY_WATCHER_READING:
+	case ARY_WATCHER_FETCHING:
 		beat(watchers, watcher);
 		break;
 	case ARY_WATCHER_BLOCKED:
@@ -195,6 +197,7 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 	}
 	/* A Mark that it has not had yet comes with the next changes. */
 	watcher->may_reset = false;
+	ary_live_admit(watchers, watcher->topic);
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_JOINED);
 	if (watcher->until_ms > 0)
 		ary_timer_set(&watchers->timers, &watcher->timer, watcher->until_ms);
@@ -222,6 +225,7 @@ enum piece {
 	PIECE_LIMIT, /* with this piece, it can join the live feed, and gets a Mark there */
 	PIECE_RESET, /* the client must not get what comes next */
 	PIECE_LEFT,  /* the keys live in another store now, so the piece is not sent */
+	PIECE_COLD,  /* the next line is not in the page cache */
 	PIECE_FAILED,
 };
 
@@ -292,8 +296,9 @@ static enum piece fill_piece(struct ary_watchers *watchers, struct ary_watcher *
 	for (unsigned lines = 1; watchers->text.size < PIECE_BYTES; lines++) {
 		if (lines % LINES_PER_LOOK == 0 && ary_monotonic_ms(ary_env_posix()) >= end_ms)
 			break;
-		if (ary_feed_next(watcher->feed, &item, err) != ARY_OK)
-			return PIECE_FAILED;
+		enum ary_status status = ary_feed_next_cached(watcher->feed, &item, err);
+		if (status != ARY_OK)
+			return status == ARY_WOULD_BLOCK ? PIECE_COLD : PIECE_FAILED;
 		if (item.kind == ARY_FEED_RESET && watcher->keeps_store && !watcher->may_reset)
 			return PIECE_RESET;
 		switch (item.kind) {
@@ -360,14 +365,36 @@ static void catch_up(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		ary_watcher_go_on(watchers, watcher);
 }
 
-static void read_next(struct ary_watchers *watchers)
+static void cut_off(struct ary_watchers *watchers, struct ary_watcher *watcher,
+		    const struct ary_error *err)
 {
-	struct ary_watcher *watcher = watchers->readers.first;
+	ary_diag_failure(ARY_DIAG_ERROR, "changes_cut_off", err);
+	ary_watcher_destroy(watchers, watcher, true);
+}
+
+/* Sends the piece so far, while a reader thread reads the next line. */
+static void fetch_next(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	struct ary_error err;
+
+	watcher->fetch = ary_fetch_start(watchers, watcher, &err);
+	if (watcher->fetch == NULL)
+		cut_off(watchers, watcher, &err);
+	else if (send_text(watchers, watcher, true, NEEDED) == ARY_SENT_ALL)
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_FETCHING);
+}
+
+static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
 	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a reader"};
 	enum piece piece = PIECE_FAILED;
 
 	if (ary_permit_is_over(watcher->topic->kind.permit)) {
 		ary_watcher_destroy(watchers, watcher, true);
+		return;
+	}
+	if (watcher->fetch != NULL) {
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_FETCHING);
 		return;
 	}
 	if (!has_room(watchers)) {
@@ -391,9 +418,11 @@ static void read_next(struct ary_watchers *watchers)
 		else
 			ary_watcher_destroy(watchers, watcher, true);
 		break;
+	case PIECE_COLD:
+		fetch_next(watchers, watcher);
+		break;
 	case PIECE_FAILED:
-		ary_diag_failure(ARY_DIAG_ERROR, "changes_cut_off", &err);
-		ary_watcher_destroy(watchers, watcher, true);
+		cut_off(watchers, watcher, &err);
 		break;
 	case PIECE_RESET: /* when it asks again, it learns why */
 		ary_watcher_destroy(watchers, watcher, true);
@@ -410,9 +439,34 @@ static void read_next(struct ary_watchers *watchers)
 	}
 }
 
-void ary_watchers_read(struct ary_watchers *watchers)
+static void trim_text(struct ary_watchers *watchers)
 {
-	read_next(watchers);
 	if (watchers->text.capacity > KEPT_BYTES_MAX)
 		ary_buf_release(&watchers->text);
+}
+
+void ary_watchers_read(struct ary_watchers *watchers)
+{
+	read_next(watchers, watchers->readers.first);
+	trim_text(watchers);
+}
+
+/* The line is used at once, so that few feeds hold one. */
+void ary_watcher_take_fetched(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			      const struct ary_error *result)
+{
+	bool is_waiting = watcher->state == ARY_WATCHER_FETCHING;
+
+	watcher->fetch = NULL;
+	if (result->status != ARY_OK) {
+		cut_off(watchers, watcher, result);
+		return;
+	}
+	if (is_waiting)
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+	if (is_waiting && has_room(watchers))
+		read_next(watchers, watcher);
+	else
+		cool_down(watchers, watcher);
+	trim_text(watchers);
 }

@@ -215,6 +215,7 @@ static void welcome(struct ary_watchers *watchers, struct ary_arrival *arrival)
 struct wishes {
 	struct ary_arrival *arrivals;
 	struct ary_key_wait *waits;
+	struct ary_fetch *fetched;
 	bool wants_end;
 	bool wants_cut;
 	bool wants_stop;
@@ -226,17 +227,20 @@ static struct wishes take_wishes(struct ary_watchers *watchers)
 	struct wishes wishes;
 
 	ary_mutex_lock(&watchers->lock);
-	wishes = (struct wishes){watchers->arrivals,  watchers->waits,	    watchers->wants_end,
-				 watchers->wants_cut, watchers->wants_stop, watchers->wants_review};
+	wishes = (struct wishes){watchers->arrivals,	watchers->waits,     watchers->fetched,
+				 watchers->wants_end,	watchers->wants_cut, watchers->wants_stop,
+				 watchers->wants_review};
 	watchers->wants_review = false;
 	watchers->arrivals = NULL;
 	watchers->waits = NULL;
+	watchers->fetched = NULL;
 	ary_mutex_unlock(&watchers->lock);
 	return wishes;
 }
 
 /* A client that begins "now" has the seq of the store's last change. The live feed was brought up
- * to date after the client arrived, so it is at that seq or beyond. */
+ * to date after the client arrived. So it is at that seq or beyond, unless it waits for the
+ * disk. */
 static void receive(struct ary_watchers *watchers, const struct wishes *wishes)
 {
 	struct ary_arrival *arrival = wishes->arrivals;
@@ -396,13 +400,14 @@ static bool turn(struct ary_watchers *watchers)
 	wishes = take_wishes(watchers);
 	if (wishes.wants_review)
 		review(watchers);
+	ary_fetch_end_all(watchers, wishes.fetched);
 	ary_live_follow(watchers, wishes.arrivals != NULL);
 	receive(watchers, &wishes);
 	heed(watchers, &wishes);
 	for (int i = 0; i < READS_MAX && watchers->readers.first != NULL; i++)
 		ary_watchers_read(watchers);
 	fire_timers(watchers);
-	return !wishes.wants_stop;
+	return !wishes.wants_stop || watchers->fetch_count > 0;
 }
 
 static void run(void *context)

@@ -8,6 +8,7 @@
  *   any -> BLOCKED        its socket is full; it goes on when there is room
  *   READING -> PAUSED     there is no memory for what it would have to keep, or it is ahead of the
  *                         live feed, which cannot read the log
+ *   READING -> FETCHING   its next line is not in the page cache; a reader thread has its feed
  *   any -> ENDING         everything is sent; its client closes the connection */
 #ifndef ARY_HTTP_WATCHERS_PRIVATE_H
 #define ARY_HTTP_WATCHERS_PRIVATE_H
@@ -25,8 +26,9 @@
 enum ary_watcher_state {
 	ARY_WATCHER_READING, /* gets the log at its own pace; in the list `readers` */
 	ARY_WATCHER_JOINED,  /* up to date; in the list of its topic */
-	ARY_WATCHER_BLOCKED, /* these three are in the list `others` */
+	ARY_WATCHER_BLOCKED, /* these four are in the list `others` */
 	ARY_WATCHER_PAUSED,
+	ARY_WATCHER_FETCHING,
 	ARY_WATCHER_ENDING,
 };
 
@@ -38,6 +40,8 @@ struct ary_piece {
 	uint64_t charged_bytes;
 };
 
+struct ary_fetch;
+
 struct ary_watcher {
 	bool is_key_wait; /* false. Events come for watchers and for requests that wait for a
 				  * key, and both begin with this member */
@@ -47,6 +51,7 @@ struct ary_watcher {
 	struct ary_timer timer;
 	struct ary_topic *topic;
 	struct ary_feed *feed;	 /* NULL: the client has all changes up to `seq` */
+	struct ary_fetch *fetch; /* has `feed`, which must not be used meanwhile; or NULL */
 	uint64_t seq;		 /* of the last change or Mark that was sent */
 	struct ary_piece *piece; /* NULL: the socket has taken everything */
 	struct ary_bytes rest;	 /* of `piece` */
@@ -77,6 +82,7 @@ struct ary_watchers {
 	struct ary_cond left;  /* signalled when the last watcher leaves, while it `is_ending` */
 	struct ary_arrival *arrivals;
 	struct ary_key_wait *waits;
+	struct ary_fetch *fetched; /* reader threads are done with these */
 	bool wants_end;
 	bool wants_cut; /* nobody is waited for any more */
 	bool wants_stop;
@@ -91,21 +97,23 @@ struct ary_watchers {
 	struct ary_watcher_list readers;
 	struct ary_watcher_list others;
 	size_t warm_count;
+	size_t fetch_count;  /* started and not ended */
 	struct ary_buf text; /* for the next piece */
 	bool is_ending;
 	bool is_cutting;
 
 	/* The feed for all that are up to date; see watcher_live.c. */
-	struct ary_store *store; /* NULL: nobody has come yet */
-	struct ary_feed *live;	 /* NULL: nobody follows */
-	size_t live_users;	 /* watchers that follow or wait, and waiting requests */
-	uint64_t live_seq;	 /* the joined watchers have all changes up to here */
-	uint64_t look_ms;	 /* when to look for news, unless the store tells of them */
-	uint64_t stuck_ms;	 /* since when the log after `live_seq` cannot be read; 0: it can */
-	uint64_t found;		 /* changes since the last look */
-	uint64_t text_bytes;	 /* that were collected for all topics since the last Mark */
-	bool is_awaiting;	 /* the store will tell of news */
-	atomic_bool is_told;	 /* it has; set by the commit thread */
+	struct ary_store *store;      /* NULL: nobody has come yet */
+	struct ary_feed *live;	      /* NULL: nobody follows */
+	struct ary_fetch *live_fetch; /* has `live`, between two Marks; or NULL */
+	size_t live_users;	      /* watchers that follow or wait, and waiting requests */
+	uint64_t live_seq;	      /* the joined watchers have all changes up to here */
+	uint64_t look_ms;	      /* when to look for news, unless the store tells of them */
+	uint64_t stuck_ms;   /* since when the log after `live_seq` cannot be read; 0: it can */
+	uint64_t found;	     /* changes since the last look */
+	uint64_t text_bytes; /* that were collected for all topics since the last Mark */
+	bool is_awaiting;    /* the store will tell of news */
+	atomic_bool is_told; /* it has; set by the commit thread */
 	struct ary_topic *changed; /* the topics whose members get a Mark with the next one. So
 				    * while a topic is in here, its members must get none */
 };
@@ -162,7 +170,24 @@ void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher
 void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			 bool is_broken);
 
+/* ---- watcher_fetch.c ---- */
+
+/* Lends the feed of WATCHER, which has said WOULD_BLOCK, to a reader thread. WATCHER NULL: the live
+ * feed. Returns borrowed until the fetch ends. NULL: no memory. */
+struct ary_fetch *ary_fetch_start(struct ary_watchers *watchers, struct ary_watcher *watcher,
+				  struct ary_error *err);
+
+/* Takes FEED (NULL is fine). If FETCH is not NULL, abandons it, and FEED is closed at its end. */
+void ary_fetch_close_feed(struct ary_fetch *fetch, struct ary_feed *feed);
+
+/* Ends the fetches from FIRST on, which were in `fetched`, and gives their feeds back. */
+void ary_fetch_end_all(struct ary_watchers *watchers, struct ary_fetch *first);
+
 /* ---- watcher_read.c ---- */
+
+/* The fetch of WATCHER has ended with RESULT. */
+void ary_watcher_take_fetched(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			      const struct ary_error *result);
 
 /* Lets WATCHER, which has sent everything so far, go on from where it is. */
 void ary_watcher_go_on(struct ary_watchers *watchers, struct ary_watcher *watcher);
@@ -209,6 +234,12 @@ void ary_live_scatter(struct ary_watchers *watchers, struct ary_topic *topic, ui
 /* Makes sure that the members of TOPIC get a Mark when the live feed has the next one. */
 void ary_live_note(struct ary_watchers *watchers, struct ary_topic *topic);
 
+/* A watcher is about to join TOPIC. */
+void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic);
+
+/* The fetch of the live feed has ended with RESULT. */
+void ary_live_take_fetched(struct ary_watchers *watchers, const struct ary_error *result);
+
 /* Whether WATCHER is to follow the live feed once it has caught up. */
 bool ary_watcher_is_live(const struct ary_watcher *watcher);
 
@@ -219,7 +250,7 @@ void ary_live_leave(struct ary_watchers *watchers);
 /* Brings the live feed up to date if it is time, or if IS_URGENT. */
 void ary_live_follow(struct ary_watchers *watchers, bool is_urgent);
 
-/* Milliseconds until ary_live_follow has something to do; -1: the store will wake the thread. */
+/* Milliseconds until ary_live_follow has something to do; -1: another thread will wake this one. */
 int64_t ary_live_wait_ms(const struct ary_watchers *watchers);
 
 /* Ends the replies to all who are up to date, and wakes all requests that wait for a key. */

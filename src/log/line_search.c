@@ -1,11 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include "log/line_search.h"
 
-#include "log/lines.h"
 #include "log/record.h"
 
 /* The search ends this close to the line. */
 enum { NEAR_BYTES = 64 * 1024 };
+
+enum ary_status ary_line_file_open(const struct ary_line_file *file, uint64_t offset,
+				   struct ary_lines *out, struct ary_error *err)
+{
+	return file->is_cached_only && offset <= file->end
+		       ? ary_lines_open_cached(out, file->file, file->name, offset, file->end, err)
+		       : ary_lines_open(out, file->file, file->name, offset, file->end, err);
+}
 
 /* Reads the first intact line that begins after OFFSET. *SEQ_OUT 0: there is none. */
 static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
@@ -17,8 +24,7 @@ static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
 	struct ary_record record;
 	struct ary_error why;
 	*seq_out = 0;
-	enum ary_status status =
-		ary_lines_open(&lines, file->file, file->name, offset, file->end, err);
+	enum ary_status status = ary_line_file_open(file, offset, &lines, err);
 	if (status != ARY_OK)
 		return status;
 	/* Most likely OFFSET is in the middle of a line. */

@@ -18,10 +18,13 @@ enum { END_BYTES = 4096 };
 static enum ary_status read_on(struct ary_lines *lines, uint64_t offset, size_t at, size_t size,
 			       struct ary_error *err)
 {
+	uint8_t *data = lines->data + at;
 	size_t got = 0;
 
 	enum ary_status status =
-		ary_file_read_at(lines->file, offset, lines->data + at, size, &got, err);
+		lines->is_cached_only
+			? ary_file_read_cached(lines->file, offset, data, size, &got, err)
+			: ary_file_read_at(lines->file, offset, data, size, &got, err);
 	if (status == ARY_OK && got < size)
 		return ary_fail(err, ARY_IO, "%s: became shorter while it was read", lines->name);
 	return status;
@@ -52,18 +55,10 @@ static enum ary_status find_end_of_lines(struct ary_lines *lines, struct ary_err
 	return ARY_OK;
 }
 
-enum ary_status ary_lines_open(struct ary_lines *lines, struct ary_file *file, const char *name,
-			       uint64_t offset, uint64_t end, struct ary_error *err)
+enum ary_status ary_lines_open_cached(struct ary_lines *lines, struct ary_file *file,
+				      const char *name, uint64_t offset, uint64_t end,
+				      struct ary_error *err)
 {
-	uint64_t file_bytes;
-
-	enum ary_status status = ary_file_size(file, &file_bytes, err);
-	uint64_t bytes = offset > end ? offset : end;
-
-	if (status == ARY_OK && file_bytes < bytes)
-		status = ary_fail(err, ARY_IO, "%s: ends before offset %" PRIu64, name, bytes);
-	if (status != ARY_OK)
-		return status;
 	/* A reader of a few new lines needs no more room than they take. */
 	size_t capacity = end > offset && end - offset < CHUNK_BYTES ? (size_t)(end - offset)
 								     : CHUNK_BYTES;
@@ -75,12 +70,34 @@ enum ary_status ary_lines_open(struct ary_lines *lines, struct ary_file *file, c
 	*lines = (struct ary_lines){
 		.file = file,
 		.name = name,
-		.file_bytes = end > 0 ? end : file_bytes,
+		.file_bytes = end,
 		.data_offset = offset,
 		.data = data,
 		.capacity = capacity,
+		.is_cached_only = true,
 	};
-	status = end > 0 ? ARY_OK : find_end_of_lines(lines, err);
+	return ARY_OK;
+}
+
+enum ary_status ary_lines_open(struct ary_lines *lines, struct ary_file *file, const char *name,
+			       uint64_t offset, uint64_t end, struct ary_error *err)
+{
+	uint64_t file_bytes;
+
+	enum ary_status status = ary_file_size(file, &file_bytes, err);
+	uint64_t bytes = offset > end ? offset : end;
+
+	if (status == ARY_OK && file_bytes < bytes)
+		status = ary_fail(err, ARY_IO, "%s: ends before offset %" PRIu64, name, bytes);
+	if (status == ARY_OK)
+		status = ary_lines_open_cached(lines, file, name, offset, end, err);
+	if (status != ARY_OK)
+		return status;
+	lines->is_cached_only = false;
+	if (end > 0)
+		return ARY_OK;
+	lines->file_bytes = file_bytes;
+	status = find_end_of_lines(lines, err);
 	if (status != ARY_OK)
 		ary_lines_close(lines);
 	return status;

@@ -7,6 +7,7 @@
 #ifndef ARY_LOG_LINES_H
 #define ARY_LOG_LINES_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -39,6 +40,7 @@ struct ary_lines {
 	size_t start;
 	size_t searched;
 	size_t size;
+	bool is_cached_only; /* reads only from the page cache; may be changed between calls */
 };
 
 /* Starts to read FILE at OFFSET, as if it ended at END. If END is 0, it ends after its last line:
@@ -49,7 +51,14 @@ ARY_MUST_CHECK enum ary_status ary_lines_open(struct ary_lines *lines, struct ar
 					      const char *name, uint64_t offset, uint64_t end,
 					      struct ary_error *err);
 
-/* Reads the next line. IO: reading failed, or the file has become shorter. NO_MEMORY. */
+/* As ary_lines_open, for event loops: sets `is_cached_only`, and does not ask the file system
+ * for the size of FILE. END must not be 0, or less than OFFSET. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_lines_open_cached(struct ary_lines *lines, struct ary_file *file,
+						     const char *name, uint64_t offset,
+						     uint64_t end, struct ary_error *err);
+
+/* Reads the next line. IO: reading failed, or the file has become shorter. NO_MEMORY.
+ * WOULD_BLOCK: only with `is_cached_only`. */
 ARY_MUST_CHECK enum ary_status ary_lines_next(struct ary_lines *lines, struct ary_line *out,
 					      struct ary_error *err);
 

@@ -41,6 +41,7 @@ enum feed_round {
 struct feed_large {
 	struct ary_upload *upload; /* held; NULL: there is none */
 	uint64_t part;		   /* the next one */
+	bool is_fetched;	   /* `line` and `record` have that part already */
 	struct ary_record_large large;
 	struct ary_buf set;  /* the line of the Set */
 	struct ary_buf line; /* of the part handed out last */
@@ -107,10 +108,12 @@ static void end_large(struct feed_large *large)
 	if (large->upload != NULL)
 		ary_parts_unhold(large->upload);
 	large->upload = NULL;
+	large->is_fetched = false;
 }
 
 static void release_large(struct feed_large *large)
 {
+	large->is_fetched = false;
 	ary_buf_release(&large->line);
 	ary_buf_release(&large->scratch);
 	if (large->upload == NULL)
@@ -334,7 +337,7 @@ static enum ary_status begin_large(struct ary_feed *feed, struct ary_bytes line,
 }
 
 /* Reads part `part` into `line`. */
-static enum ary_status read_part(struct feed_large *large, struct ary_error *err)
+static enum ary_status read_part(struct feed_large *large, bool may_block, struct ary_error *err)
 {
 	struct ary_location place;
 	struct ary_segment *segment;
@@ -343,7 +346,7 @@ static enum ary_status read_part(struct feed_large *large, struct ary_error *err
 	if (!ary_parts_open(large->upload, large->part, &place, &segment))
 		return ary_fail(err, ARY_CORRUPT, "part %" PRIu64 " of a value is missing",
 				large->part);
-	enum ary_status status = ary_store_read_line(segment, &place, true, &large->line, err);
+	enum ary_status status = ary_store_read_line(segment, &place, may_block, &large->line, err);
 	if (status == ARY_OK)
 		status = ary_record_decode_head(ary_buf_view(&large->line), &large->scratch, record,
 						err);
@@ -378,9 +381,11 @@ static enum ary_status next_of_large(struct ary_feed *feed, struct ary_feed_item
 	struct feed_large *large = &feed->large;
 	enum ary_status status;
 	if (large->part < large->large.count) {
-		status = read_part(large, err);
+		status = large->is_fetched ? ARY_OK
+					   : read_part(large, !feed->logs.is_cached_only, err);
 		if (status != ARY_OK)
 			return status;
+		large->is_fetched = false;
 		large->part++;
 		give_line(feed, ary_buf_view(&large->line), &large->record, out);
 		return ARY_OK;
@@ -455,8 +460,18 @@ static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, si
 	return read_line(feed, out, bytes, err);
 }
 
-enum ary_status ary_feed_next(struct ary_feed *feed, struct ary_feed_item *out,
-			      struct ary_error *err)
+/* Reading has failed with STATUS, which this returns. The next call tries again. */
+static enum ary_status give_up(struct ary_feed *feed, enum ary_status status,
+			       const struct ary_error *err)
+{
+	let_go(feed);
+	feed->logs.has_place = false;
+	if (status == ARY_CORRUPT)
+		ary_order_tell_damage(feed->store, err);
+	return status;
+}
+
+static enum ary_status next(struct ary_feed *feed, struct ary_feed_item *out, struct ary_error *err)
 {
 	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
 	enum ary_status status = ARY_OK;
@@ -469,11 +484,37 @@ enum ary_status ary_feed_next(struct ary_feed *feed, struct ary_feed_item *out,
 		*out = item;
 		return ARY_OK;
 	}
-	let_go(feed);
-	feed->logs.has_place = false;
-	if (status == ARY_CORRUPT)
-		ary_order_tell_damage(feed->store, err);
+	if (status != ARY_WOULD_BLOCK)
+		return give_up(feed, status, err);
+	/* Thousands of feeds may wait for a reader thread. */
+	ary_feed_logs_free_buffers(&feed->logs);
+	release_large(&feed->large);
 	return status;
+}
+
+enum ary_status ary_feed_next(struct ary_feed *feed, struct ary_feed_item *out,
+			      struct ary_error *err)
+{
+	feed->logs.is_cached_only = false;
+	return next(feed, out, err);
+}
+
+enum ary_status ary_feed_next_cached(struct ary_feed *feed, struct ary_feed_item *out,
+				     struct ary_error *err)
+{
+	feed->logs.is_cached_only = true;
+	return next(feed, out, err);
+}
+
+enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_error *err)
+{
+	struct feed_large *large = &feed->large;
+	feed->logs.is_cached_only = false;
+	enum ary_status status = large->upload != NULL
+					 ? read_part(large, true, err)
+					 : ary_feed_logs_peek(&feed->logs, feed->seq, err);
+	large->is_fetched = large->upload != NULL && status == ARY_OK;
+	return status == ARY_OK ? ARY_OK : give_up(feed, status, err);
 }
 
 /* ---- News ---- */

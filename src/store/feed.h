@@ -80,6 +80,16 @@ void ary_feed_close(struct ary_feed *feed);
 ARY_MUST_CHECK enum ary_status ary_feed_next(struct ary_feed *feed, struct ary_feed_item *out,
 					     struct ary_error *err);
 
+/* As ary_feed_next, for event loops. WOULD_BLOCK: the next line is not in the page cache. FEED has
+ * freed its buffers then, and ary_feed_fetch must be the next call, unless FEED is closed. */
+ARY_MUST_CHECK enum ary_status ary_feed_next_cached(struct ary_feed *feed,
+						    struct ary_feed_item *out,
+						    struct ary_error *err);
+
+/* Reads the line that ary_feed_next_cached has missed into the buffers of FEED, where it stays
+ * until ary_feed_rest. Does not use the prefixes that FEED borrows. Fails as ary_feed_next does. */
+ARY_MUST_CHECK enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_error *err);
+
 /* Lets FEED read no further than SEQ, which the store has reached. Then END comes once the feed is
  * there. There may be no MARK before it: a change that a later one after SEQ replaced may have been
  * left out. The reader has the state again at the next MARK of any feed that it follows from SEQ

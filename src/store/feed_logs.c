@@ -99,9 +99,10 @@ static enum ary_status begin_log(struct ary_feed_logs *logs, uint64_t seq, struc
 	uint32_t slot = ary_segment_slot(log->segment);
 	enum ary_status status = ARY_OK;
 	ary_name_log(ary_segment_log(log->segment), logs->name);
+	const struct ary_line_file file = {ary_segment_file(log->segment), logs->name, log->bytes,
+					   logs->is_cached_only};
 	if (!logs->has_place || logs->place_slot != slot) {
-		const struct ary_line_file file = {ary_segment_file(log->segment), logs->name,
-						   log->bytes};
+		logs->has_place = false;
 		logs->place_offset = 0;
 		if (log->seq_first <= seq)
 			status = ary_line_search(&file, seq, &logs->place_offset, err);
@@ -110,8 +111,7 @@ static enum ary_status begin_log(struct ary_feed_logs *logs, uint64_t seq, struc
 		return status;
 	logs->has_place = true;
 	logs->place_slot = slot;
-	status = ary_lines_open(&logs->lines, ary_segment_file(log->segment), logs->name,
-				logs->place_offset, log->bytes, err);
+	status = ary_line_file_open(&file, logs->place_offset, &logs->lines, err);
 	logs->is_reading = status == ARY_OK;
 	return status;
 }
@@ -148,6 +148,7 @@ enum ary_status ary_feed_logs_next(struct ary_feed_logs *logs, uint64_t seq, str
 		if (!logs->is_reading && logs->logs[logs->current].bytes > 0)
 			status = begin_log(logs, seq, err);
 		line.kind = ARY_LINE_NONE;
+		logs->lines.is_cached_only = logs->is_cached_only;
 		if (status == ARY_OK && logs->is_reading)
 			status = ary_lines_next(&logs->lines, &line, err);
 		if (status == ARY_OK && line.kind == ARY_LINE_NONE) {
@@ -170,18 +171,34 @@ enum ary_status ary_feed_logs_next(struct ary_feed_logs *logs, uint64_t seq, str
 	return ARY_OK;
 }
 
+enum ary_status ary_feed_logs_peek(struct ary_feed_logs *logs, uint64_t seq, struct ary_error *err)
+{
+	struct ary_bytes line = {.size = 0};
+	enum ary_status status = ary_feed_logs_next(logs, seq, &line, err);
+	if (status == ARY_OK && line.size > 0) {
+		ary_lines_go_back(&logs->lines, logs->line_offset);
+		ary_feed_logs_put_back(logs);
+	}
+	return status;
+}
+
 void ary_feed_logs_put_back(struct ary_feed_logs *logs)
 {
 	logs->place_offset = logs->line_offset;
 }
 
-void ary_feed_logs_release(struct ary_feed_logs *logs)
+void ary_feed_logs_free_buffers(struct ary_feed_logs *logs)
 {
 	end_log(logs);
+	ary_buf_release(&logs->scratch);
+}
+
+void ary_feed_logs_release(struct ary_feed_logs *logs)
+{
+	ary_feed_logs_free_buffers(logs);
 	for (size_t i = logs->current; i < logs->count; i++)
 		ary_segment_unref(logs->logs[i].segment);
 	free(logs->logs);
-	ary_buf_release(&logs->scratch);
 	logs->logs = NULL;
 	logs->count = 0;
 	logs->capacity = 0;

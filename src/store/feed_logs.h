@@ -33,9 +33,10 @@ struct ary_feed_logs {
 	struct ary_feed_log *logs; /* owned */
 	size_t count;
 	size_t capacity;
-	size_t current;	  /* the log that is being read */
-	uint64_t seq_end; /* that of the last of them */
-	bool is_reading;  /* `lines` is open */
+	size_t current;	     /* the log that is being read */
+	uint64_t seq_end;    /* that of the last of them */
+	bool is_reading;     /* `lines` is open */
+	bool is_cached_only; /* set by the owner: as in struct ary_lines */
 	struct ary_lines lines;
 	char name[ARY_NAME_BYTES]; /* of that log */
 	struct ary_buf scratch;
@@ -69,12 +70,21 @@ ARY_MUST_CHECK enum ary_status ary_feed_log_verify(const struct ary_feed_log *lo
 
 /* Reads the next line with a seq above SEQ, the one that was read last or at which reading begins.
  * Its contents are in `record`. *OUT borrows until the next call. An empty one: there is no such
- * line in the logs that are held. CORRUPT, IO, NO_MEMORY. */
+ * line in the logs that are held. CORRUPT, IO, NO_MEMORY.
+ * WOULD_BLOCK: only with `is_cached_only`. The call can be repeated. */
 ARY_MUST_CHECK enum ary_status ary_feed_logs_next(struct ary_feed_logs *logs, uint64_t seq,
 						  struct ary_bytes *out, struct ary_error *err);
 
+/* Reads what the next ary_feed_logs_next with SEQ returns, which then needs no I/O. CORRUPT, IO,
+ * NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_feed_logs_peek(struct ary_feed_logs *logs, uint64_t seq,
+						  struct ary_error *err);
+
 /* Makes the line that was read last the first one of the next reading. */
 void ary_feed_logs_put_back(struct ary_feed_logs *logs);
+
+/* Frees the memory for reading. Keeps the logs, and the place in them. */
+void ary_feed_logs_free_buffers(struct ary_feed_logs *logs);
 
 /* Lets go of the logs, and frees all memory. LOGS can be used again. */
 void ary_feed_logs_release(struct ary_feed_logs *logs);

@@ -19,7 +19,7 @@ static void add_history(struct ary_past_files *files)
 		const struct ary_history_file *from = &files->history.files[i];
 		struct ary_past_source *file = &files->files[files->count++];
 		ary_block_copy(file->name, from->name, sizeof(file->name));
-		file->lines = (struct ary_line_file){NULL, file->name, from->end};
+		file->lines = (struct ary_line_file){.name = file->name, .end = from->end};
 		file->seq_end = from->seq;
 	}
 }
@@ -33,8 +33,9 @@ static void add_logs(struct ary_past_files *files)
 			continue;
 		files->count++;
 		ary_name_log(ary_segment_log(log->segment), file->name);
-		file->lines = (struct ary_line_file){ary_segment_file(log->segment), file->name,
-						     log->bytes};
+		file->lines = (struct ary_line_file){.file = ary_segment_file(log->segment),
+						     .name = file->name,
+						     .end = log->bytes};
 		file->seq_first = log->seq_first;
 		file->seq_end = log->seq_end;
 	}

@@ -113,8 +113,9 @@ struct ary_store_options {
 					 * 0: it never waits */
 	uint64_t preallocate_bytes;	/* newlines written in advance after a log's end, so that
 					 * the next syncs need not store a new file size; 0: none */
-	uint64_t map_bytes_max;		/* of each log file are mapped into memory, so that reading
-					 * a short value takes no system call; 0: none */
+	uint64_t map_bytes_max;		/* of each log file are mapped into memory, so that
+					 * ary_store_get of a short value takes no system call;
+					 * 0: none */
 	uint64_t checkpoint_bytes_min;	/* SNAPSHOT is written only if an open would have to read at
 					 * least this much of the logs without it. 0: never, and it
 					 * is not used either */

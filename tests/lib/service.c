@@ -18,7 +18,7 @@ enum {
 	TIMEOUT_MS = 600000,
 };
 
-static void open_store(struct service *service)
+static void open_store(struct service *service, uint64_t part_bytes)
 {
 	struct ary_store_options options;
 
@@ -28,6 +28,8 @@ static void open_store(struct service *service)
 	options.create = true;
 	options.key_bytes_max = KEY_BYTES_MAX;
 	options.value_bytes_max = VALUE_BYTES_MAX;
+	if (part_bytes > 0)
+		options.part_bytes = part_bytes;
 	ARY_CHECK(ary_store_open(&options, &service->store, NULL) == ARY_OK);
 	service->replica = ary_replica_solo(service->store);
 }
@@ -66,7 +68,8 @@ static void open_loop(struct service *service, const struct service_options *cho
 {
 	struct ary_server_options server = {
 		.loops = 1,
-		.connections_max = CONNECTIONS_MAX,
+		.connections_max = chosen->connections_max > 0 ? chosen->connections_max
+							       : CONNECTIONS_MAX,
 		.hot_bytes_max = chosen->hot_bytes_max,
 		.header_timeout_ms = TIMEOUT_MS,
 		.body_timeout_ms = TIMEOUT_MS,
@@ -84,7 +87,7 @@ static void open_loop(struct service *service, const struct service_options *cho
 		.flight = &service->flight,
 		.places = &service->places,
 		.watchers = service->watchers,
-		.connections_max = CONNECTIONS_MAX,
+		.connections_max = server.connections_max,
 		.library_version = version,
 	};
 
@@ -98,7 +101,7 @@ void service_start(struct service *service, const struct service_options *option
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	memset(service, 0, sizeof(*service));
 	sim_env_init_durable(&service->machine);
-	open_store(service);
+	open_store(service, options->part_bytes);
 	open_api(service, options);
 	open_watchers(service, options->watchers_max);
 	ary_flight_init(&service->flight);

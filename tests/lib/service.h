@@ -20,6 +20,8 @@ struct service_options {
 	uint64_t flight_bytes_max; /* that may be in flight */
 	uint64_t hot_bytes_max;	   /* of kept answers; 0: none */
 	uint64_t watchers_max;	   /* clients that read changes; 0: nobody can */
+	unsigned connections_max;  /* that the loop takes; 0: four */
+	uint64_t part_bytes;	   /* of a large value; 0: as ever */
 	bool is_library_unknown;   /* the HTTP library is taken for a version that nobody tested */
 };
 

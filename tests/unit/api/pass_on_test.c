@@ -187,6 +187,29 @@ TEST(a_request_is_passed_on)
 	assert_int_equal(network.requests, 1);
 }
 
+static void move_once(void *context)
+{
+	if (network.api == NULL)
+		begin(context);
+}
+
+TEST(a_key_may_move_while_its_read_waits_for_the_disk)
+{
+	struct api_fixture *fixture = *state;
+	struct api_request request;
+
+	assert_int_equal(api_put(fixture, "/keys/photos/1", "stale"), 201);
+	fault_env_set_cold(fixture->faults, true);
+	network.api = NULL;
+	api_request_init(&request, "GET", "/keys/photos/1");
+	request.before_launch = move_once;
+	request.before_launch_context = fixture;
+	assert_int_equal(api_request_send(fixture, &request), 200);
+	assert_int_equal(network.requests, 1);
+	assert_int_equal(request.call.response.body.size, 3);
+	api_request_release(&request);
+}
+
 TEST(hop_by_hop_headers_stay_on_their_connection)
 {
 	struct api_request request;

@@ -2,13 +2,16 @@
 /* Promise: a read or write that the system cuts short is gone on with; one that a signal interrupts
  * is made again, but not for ever; one that takes nothing fails; and what a failed write says of
  * how much was taken is true. A sync is made once, whatever it answers; and of a
- * directory that is found, too, where it can be.
+ * directory that is found, too, where it can be. A read from the page cache never falls back to
+ * one that could wait, with RWF_NOWAIT or without it.
  *
  * The calls of the system are those of this file, which make the real ones, or do not. */
 #undef _FORTIFY_SOURCE /* which would give the calls other names */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -59,6 +62,34 @@ ssize_t pread(int fd, void *data, size_t size, off_t offset)
 	ssize_t result;
 
 	return fails(&result) ? result : preadv(fd, &part, 1, offset);
+}
+
+ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t offset, int flags)
+{
+	assert_int_equal(count, 1);
+	assert_int_equal(flags, RWF_NOWAIT);
+	return pread(fd, parts->iov_base, parts->iov_len, offset);
+}
+
+static bool is_evicted;
+
+int mincore(void *start, size_t bytes, unsigned char *states)
+{
+	int result = (int)syscall(SYS_mincore, start, bytes, states);
+
+	states[(bytes - 1) / (size_t)sysconf(_SC_PAGESIZE)] = !is_evicted;
+	return result;
+}
+
+static int last_advice;
+
+int posix_fadvise(int fd, off_t offset, off_t bytes, int advice)
+{
+	(void)fd;
+	(void)offset;
+	(void)bytes;
+	last_advice = advice;
+	return 0;
 }
 
 ssize_t pwrite(int fd, const void *data, size_t size, off_t offset)
@@ -147,6 +178,73 @@ TEST(short_reads_are_gone_on_with)
 		assert_int_equal(size, 8);
 		assert_memory_equal(got, "23456789", 8);
 	}
+}
+
+static enum ary_status read_cached(void)
+{
+	char got[4];
+	size_t size;
+	enum ary_status status = ary_file_read_cached(file, 2, got, sizeof(got), &size, NULL);
+
+	if (status == ARY_OK) {
+		assert_int_equal(size, sizeof(got));
+		assert_memory_equal(got, "2345", sizeof(got));
+	}
+	return status;
+}
+
+/* The map has the bytes, and is not asked. */
+TEST(cached_read_is_whole_or_would_block)
+{
+	const struct plan misses[] = {{.failures = 1, .os_errno = EAGAIN},
+				      {.failures = 1, .os_errno = EIO},
+				      {.failures = 1},
+				      {.bytes_max = 3}};
+
+	ary_file_map(file, 1 << 20);
+	for (size_t i = 0; i < sizeof(misses) / sizeof(misses[0]); i++) {
+		plan = misses[i];
+		assert_int_equal(read_cached(), ARY_WOULD_BLOCK);
+		assert_int_equal(plan.calls, 1);
+		plan = (struct plan){0};
+		assert_int_equal(read_cached(), ARY_OK);
+	}
+}
+
+TEST(cached_read_asks_mincore_without_nowait)
+{
+	const int refusals[] = {EOPNOTSUPP, ENOSYS, EPERM, EINVAL};
+
+	for (size_t i = 0; i < 2 * sizeof(refusals) / sizeof(refusals[0]); i++) {
+		bool is_mapped = i % 2 == 0;
+
+		assert_int_equal(ary_file_close(file, NULL), ARY_OK);
+		assert_int_equal(ary_file_open(dir, "file", ARY_OPEN_READ, &file, NULL), ARY_OK);
+		ary_file_map(file, is_mapped ? 1 << 20 : 0);
+		plan = (struct plan){.failures = 1, .os_errno = refusals[i / 2]};
+		is_evicted = true;
+		assert_int_equal(read_cached(), ARY_WOULD_BLOCK);
+		assert_int_equal(read_cached(), ARY_WOULD_BLOCK);
+		assert_int_equal(plan.calls, 1);
+		is_evicted = false;
+		assert_int_equal(read_cached(), ARY_OK);
+	}
+}
+
+TEST(only_long_reads_have_readahead)
+{
+	static char chunk[256 * 1024];
+	size_t size;
+
+	assert_int_equal(read_cached(), ARY_OK);
+	assert_int_equal(last_advice, POSIX_FADV_RANDOM);
+	assert_int_equal(ary_file_read_at(file, 0, chunk, sizeof(chunk), &size, NULL), ARY_OK);
+	assert_int_equal(last_advice, POSIX_FADV_NORMAL);
+	assert_int_equal(read_cached(), ARY_OK);
+	assert_int_equal(last_advice, POSIX_FADV_RANDOM);
+	assert_int_equal(ary_file_read_cached(file, 0, chunk, sizeof(chunk), &size, NULL),
+			 ARY_WOULD_BLOCK);
+	assert_int_equal(last_advice, POSIX_FADV_NORMAL);
 }
 
 TEST(short_writes_are_gone_on_with)

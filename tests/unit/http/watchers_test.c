@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: whatever clients that follow do, at each Mark they have exactly the keys and values that
  * the store had then. They may read slowly, leave and come back, be told to begin anew after a
- * compaction, and be cut off for lack of memory. A request that waits for a key is woken by each
- * change of it.
+ * compaction, and be cut off for lack of memory. The log may or may not be in the page cache. A
+ * request that waits for a key is woken by each change of it.
  *
  * What happens is drawn at random. The test prints the seed, and ARYAVARTH_SEED repeats it. */
 #include <stdio.h>
@@ -234,6 +234,8 @@ static void step(struct fixture *fixture)
 	struct client *client = &fixture->clients[draw(CLIENTS)];
 	unsigned what = draw(200);
 
+	if (draw(100) == 0)
+		fault_env_set_cold(fixture->store.faults, draw(2) == 0);
 	if (what < 60) {
 		write_some(fixture);
 	} else if (what < 190) {
