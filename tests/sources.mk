@@ -566,6 +566,11 @@ tests_unit_store_node_file_test_CPPFLAGS = $(test_cppflags)
 tests_unit_store_node_file_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_store_node_file_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
+check_PROGRAMS += %D%/unit/store/past_sort_test
+tests_unit_store_past_sort_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_past_sort_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_past_sort_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
 check_PROGRAMS += %D%/unit/store/plan_test
 tests_unit_store_plan_test_CPPFLAGS = $(test_cppflags)
 tests_unit_store_plan_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -18,6 +18,9 @@ static const uint64_t MAGIC = 0x6172792d6b657973;
 /* Only so much of a long line counts. It has more than the seq and the time. */
 enum { FIT_BYTES = 512 };
 
+/* Six digits cover a number. Fewer numbers than RADIX_COUNT_MIN are sorted faster by qsort. */
+enum { DIGIT_BITS = 11, DIGITS = 1 << DIGIT_BITS, RADIX_COUNT_MIN = 512 };
+
 static const struct ary_hash_secret secret;
 
 uint64_t ary_past_hash(struct ary_bytes key)
@@ -32,10 +35,37 @@ static int compare(const void *a, const void *b)
 	return *one < *other ? -1 : *one > *other;
 }
 
+/* Copies FROM to TO, stably sorted by the digit at bit SHIFT. */
+static void sort_by_digit(const uint64_t *from, uint64_t *to, size_t count, unsigned shift)
+{
+	size_t places[DIGITS] = {0};
+	size_t place = 0;
+	for (size_t i = 0; i < count; i++)
+		places[(from[i] >> shift) % DIGITS]++;
+	for (size_t digit = 0; digit < DIGITS; digit++) {
+		size_t digit_count = places[digit];
+		places[digit] = place;
+		place += digit_count;
+	}
+	for (size_t i = 0; i < count; i++)
+		to[places[(from[i] >> shift) % DIGITS]++] = from[i];
+}
+
+/* LSD radix sort: its time does not depend on how many lines have the same key. With qsort alone,
+ * sorting is half of the work for a table. */
 void ary_past_sort(uint64_t *numbers, size_t count)
 {
-	if (count > 0)
-		qsort(numbers, count, sizeof(*numbers), compare);
+	uint64_t *copy = count >= RADIX_COUNT_MIN ? ary_try_alloc(count * sizeof(*copy)) : NULL;
+	if (copy == NULL) {
+		if (count > 0)
+			qsort(numbers, count, sizeof(*numbers), compare);
+		return;
+	}
+	for (unsigned shift = 0; shift < 64; shift += 2 * DIGIT_BITS) {
+		sort_by_digit(numbers, copy, count, shift);
+		sort_by_digit(copy, numbers, count, shift + DIGIT_BITS);
+	}
+	free(copy);
 }
 
 /* ---- Heads ---- */
