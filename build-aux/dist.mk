@@ -99,14 +99,21 @@ plain_files = \
 	script/analyze.d/cmocka.h \
 	script/bench \
 	script/bench.d/callgrind.awk \
+	script/bench.d/cluster.sh \
 	script/bench.d/cold.sh \
+	script/bench.d/disk.sh \
+	script/bench.d/durable.sh \
 	script/bench.d/figures.sh \
 	script/bench.d/goals.sh \
+	script/bench.d/instructions.sh \
 	script/bench.d/measure.sh \
+	script/bench.d/memory.sh \
 	script/bench.d/peers.sh \
 	script/bench.d/processes.sh \
 	script/bench.d/report.sh \
 	script/bench.d/servers.sh \
+	script/bench.d/values.sh \
+	script/bench.d/ycsb.sh \
 	script/bootstrap \
 	script/check-arm64 \
 	script/check-codecs \

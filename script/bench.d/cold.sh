@@ -5,7 +5,6 @@
 
 packages_of[cold]='libfuse3-dev e2fsprogs'
 cold_case='cold GET'
-cold_cache_mib=32         # what the limit leaves for the page cache
 loop_device=
 cgroups=()
 
@@ -95,9 +94,10 @@ start_cold() {
 	await_ours "$name"
 	fill "$name" prefix=warm
 	fill "$name" "${cold_data[@]}"
-	await_idle "$name" 0.5
+	await_idle "$name" 500
 	sync -f "$data"
-	limit_mib=$(($(memory_of "$name" RssAnon) / 1024 + cold_cache_mib))
+	# That leaves about a twentieth of the store in the page cache.
+	limit_mib=$(($(memory_of "$name" RssAnon) / 1024 + 8 + 24 * keys / 1000000))
 	echo $((limit_mib << 20)) >"$(cgroup_of "$name")/$cgroup_limit_file"
 	sample "$cold_case" "$name" limit "$limit_mib"
 	sample "$cold_case" "$name" store "$(du -sm "$data/$name" | cut -f1)"
@@ -153,13 +153,14 @@ print_cold() {
 	paragraph <<-END
 		## A store larger than its memory (\`cold\`)
 
-		The server has default options and $(figure "$case" aryavarth keys) values of 1 KB, which
-		take $(figure "$case" aryavarth store) MiB. A memory cgroup limits it to
+		The server has default options and $(figure "$case" aryavarth keys) values of
+		1 KB, which take $(figure "$case" aryavarth store) MiB. A memory cgroup limits it to
 		$(figure "$case" aryavarth limit) MiB. The disk is ext4 on a loop device with direct
-		I/O, over a FUSE file that answers each read 1 ms late (\`tests/bench/slow_disk.c\`).
-		With \`dd\`, a read takes $(figure "$case" disk latency) ms, and 16 readers get
-		$(figure "$case" disk rate) a second. 16 connections read uniformly. One more reads a
-		key that is in memory, with a pause of 1 ms before each request.
+		I/O, over a FUSE file that answers each read 1 ms late
+		(\`tests/bench/slow_disk.c\`). With \`dd\`, a read takes
+		$(figure "$case" disk latency) ms, and 16 readers get $(figure "$case" disk rate) a
+		second. 16 connections read uniformly. One more reads a key that is in memory, with
+		a pause of 1 ms before each request.
 	END
 	begin_table '' "${shown[@]}"
 	figure_row 'cold GETs a second' "$case" rate

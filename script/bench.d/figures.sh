@@ -58,7 +58,7 @@ has_figure() {
 figure() {
 	has_figure "$@" || { echo -; return; }
 	awk -v x="${median_of[$1|$2|$3]}" 'BEGIN {
-		printf((x >= 100 ? "%.0f\n" : x >= 10 ? "%.1f\n" : "%.2f\n"), x)
+		printf((x >= 100 || x == int(x) ? "%.0f\n" : x >= 10 ? "%.1f\n" : "%.2f\n"), x)
 	}' | sed -E ':more; s/([0-9])([0-9]{3})(,|$)/\1,\2\3/; t more'
 }
 
@@ -89,4 +89,41 @@ figure_row() {
 		printf ' %s |' "$(figure "$2" "$name" "$3")"
 	done
 	echo
+}
+
+# The cases of the files $2... that have figure $1, in the order in which they were measured.
+list_cases() {
+	awk -F'\t' -v figure="$1" '$3 == figure && !seen[$1]++ { print $1 }' "${@:2}"
+}
+
+# cost_cell CASE SERVER: the processor time, and for another server ours divided by that.
+cost_cell() {
+	printf '%s' "$(figure "$1" "$2" cpu)"
+	! has_figure "$1" "aryavarth/$2" cpu || printf ' (%s)' "$(figure "$1" "aryavarth/$2" cpu)"
+}
+
+rate_cell() {
+	printf '%s' "$(figure "$1" "$2" rate)"
+	! has_figure "$1" "$2" p99 || printf ' (%s)' "$(figure "$1" "$2" p99)"
+}
+
+# print_rows SECTION CELL-FUNCTION
+print_rows() {
+	local case name
+	list_cases cpu "$kept/$1.samples" | while read -r case; do
+		printf '| %s |' "$case"
+		for name in "${columns[@]}"; do
+			printf ' %s |' "$("$2" "$case" "$name")"
+		done
+		echo
+	done
+}
+
+# print_costs SECTION PEER...: the two tables of a section whose servers took turns.
+print_costs() {
+	begin_table 'us per request (ours / theirs)' "${shown[@]}" "${@:2}"
+	print_rows "$1" cost_cell
+	echo
+	begin_table 'requests a second (p99, ms)' "${shown[@]}" "${@:2}"
+	print_rows "$1" rate_cell
 }

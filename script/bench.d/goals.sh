@@ -16,9 +16,35 @@ goal() {
 	echo " $verdict |"
 }
 
+# cost_goal CASE SERVER LIMIT
+cost_goal() {
+	goal "$1: processor time / $2" most "$3" "$1" cpu "$2"
+}
+
+print_read_goals() {
+	local kind
+	cost_goal 'GET 100 B, one key' libmicrohttpd 1.20
+	cost_goal 'GET 100 B' libmicrohttpd 1.5
+	cost_goal 'GET 1 KB JSON' nginx 1.0
+	for kind in JSON Hindi binary; do
+		cost_goal "GET 16 KB $kind" nginx 2.0
+	done
+	cost_goal 'GET 256 KB binary' nginx 2.0
+	cost_goal 'GET 4 MB binary' nginx 4.0
+	cost_goal 'HTTPS GET 256 KB binary' nginx 2.5
+}
+
 print_goals() {
 	printf '\n## Goals\n\n'
-	begin_table goal limit "${shown[@]}" ''
+	begin_table goal limit "${shown[@]}" verdict
+	print_read_goals
+	cost_goal 'PUT 256 KB binary' Redis 1.3
+	goal 'PUT 100 B: requests a second / inline-sync' least 5 'PUT 100 B' rate inline-sync
+	goal 'PUT 100 B: requests a second / webdis' least 1.2 'PUT 100 B' rate webdis
+	[[ ${shown[*]} != *before ]] || cost_goal 'PUT 100 B' before 1.05
 	goal 'p99 of a key in memory beside 16 cold readers, ms' most 1 'cold GET' 'warm p99'
 	goal 'cold GETs a second by 16 readers, on a disk of 1 ms' least 8,000 'cold GET' rate
+	goal 'bytes of memory per key, beside its name' most 48 'keys without TTL' memory
+	goal 'bytes of memory per key with a TTL, beside its name' most 80 'keys with TTL' memory
+	goal 'MiB of memory for a value of 1 GiB' most 64 'one large value' peak
 }

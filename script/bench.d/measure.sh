@@ -19,29 +19,65 @@ is_wanted() {
 
 # load ACTION SERVER SETTING...: sets $requests, $took_us, $p50_us and $p99_us.
 load() {
+	local out=$work/$2.load
 	# shellcheck disable=SC2086 # settings have no spaces
-	run_client "$work/client" "$tools/load" "$1" "seed=$round" "${@:3}" ${settings_of[$2]} || {
-		cat "$work/client" >&2
+	run_client "$out" "$tools/load" "$1" "seed=$round" "${@:3}" ${settings_of[$2]} || {
+		cat "$out" >&2
 		fail_server "$2" "did not answer as it should"
 	}
-	read -r requests took_us p50_us p99_us <"$work/client"
+	read -r requests took_us p50_us p99_us <"$out"
 }
 
 # fill SERVER SETTING...: stores each key once, in the fastest way that the server has.
 fill() {
-	local name=$1
+	local name=$1 url=${url_of[$1]} all="${*:2} ${settings_of[$1]}"
 	shift
-	if [[ ${settings_of[$name]} = *protocol=resp* ]]; then
+	if [[ $name = nginx ]]; then
+		(cd "$www/keys" && "$tools/load" files "$@")
+	elif [[ $all = *protocol=resp* ]]; then
 		"$tools/load" print "$@" protocol=resp |
-			redis-cli -h 127.0.0.1 -p "${url_of[$name]##*:}" --pipe
-	elif [[ $name = nginx ]]; then
-		(cd "$data/www/keys" && "$tools/load" files "$@")
-	elif [[ -n ${program_of[$name]-} && " $* " != *@( kind=binary | ttl=)* ]]; then
-		"$tools/load" print "$@" protocol=lines |
-			curl -sS --fail-with-body --noproxy '*' -X POST -T - "${url_of[$name]}/changes"
+			redis-cli -h 127.0.0.1 -p "${url##*:}" --pipe
+	elif [[ $all = *@(protocol=etcd|kind=binary|tls=1)* ]]; then
+		(load fill "$name" "$@")
 	else
-		load fill "$name" "$@"
-	fi >"$work/fill" 2>&1 || fail_showing "$work/fill" "$name cannot be filled"
+		"$tools/load" print "$@" protocol=lines |
+			curl -sS --fail-with-body --noproxy '*' -X POST -T - "$url/changes"
+	fi >"$work/$name.fill" 2>&1 || fail_showing "$work/$name.fill" "$name cannot be filled"
+}
+
+# list_running 'SERVER...': sets $running to those that run. The others are not installed.
+list_running() {
+	local name
+	running=()
+	for name in $1; do
+		[[ -z ${served_by[$name]-} ]] || running+=("$name")
+	done
+}
+
+# fill_all 'SERVER...' SETTING...: at the same time, and until they are idle.
+fill_all() {
+	local name running pid pids=() status=0
+	list_running "$1"
+	for name in "${running[@]}"; do
+		fill "$name" "${@:2}" &
+		pids+=($!)
+	done
+	for pid in "${pids[@]}"; do
+		wait "$pid" || status=1
+	done
+	((status == 0)) || exit 1
+	for name in "${running[@]}"; do
+		await_idle "$name" 100
+	done
+}
+
+# warm_up 'SERVER...' SETTING...: a short turn that does not count.
+warm_up() {
+	local name running
+	list_running "$1"
+	for name in "${running[@]}"; do
+		load run "$name" "${@:2}" ms=200 seed=0
+	done
 }
 
 # take_turn CASE SERVER SETTING...: the processor time includes what the server does after its last
@@ -50,7 +86,7 @@ take_turn() {
 	local case=$1 name=$2 begin_us cpu
 	begin_us=$(cpu_us "$name") || fail_server "$name" "has ended"
 	load run "$name" "ms=$((seconds * 1000))" "${@:3}"
-	await_idle "$name"
+	await_idle "$name" 30
 	cpu="($(cpu_us "$name") - $begin_us) / $requests"
 	sample "$case" "$name" cpu "$cpu"
 	sample "$case" "$name" rate "$requests * 1e6 / $took_us"
@@ -64,16 +100,13 @@ take_turn() {
 # of the servers that runs, in each round. A turn can leave work for the disk that slows the next
 # one, so every other round is in reverse order.
 in_rounds() {
-	local round name names reversed
+	local round i running
 	is_wanted "$2" || return 0
-	read -ra names <<<"$3"
+	list_running "$3"
 	for ((round = 1; round <= rounds; round++)); do
-		reversed=()
-		for name in "${names[@]}"; do
-			[[ -z ${served_by[$name]-} ]] || "$1" "$2" "$name" "${@:4}"
-			reversed=("$name" "${reversed[@]}")
+		for i in "${!running[@]}"; do
+			"$1" "$2" "${running[round % 2 ? i : -1 - i]}" "${@:4}"
 		done
-		names=("${reversed[@]}")
 	done
 }
 

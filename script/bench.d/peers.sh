@@ -89,7 +89,7 @@ find_programs() {
 	if [[ -z $program ]]; then
 		build_program "$root" "$root_of_build"
 		program=$root_of_build/aryavarth
-		origin="commit $(git -C "$root" describe --always --dirty 2>/dev/null || echo unknown)"
+		origin="commit $(git -C "$root" describe --always --dirty || echo unknown)"
 	fi
 	program_of[aryavarth]=$(realpath "$program")
 	[[ -n $before ]] || return 0

@@ -112,17 +112,18 @@ cpu_us() {
 	echo $(($("$tools/load" cpu "${pids[@]}") + ticks * 1000000 / ticks_a_second))
 }
 
-# await_idle NAME [SECONDS]: until the server has used less than 2 ms of processor time within
-# SECONDS, so that its background work is done. It gives up after 300 tries.
+# await_idle NAME MILLISECONDS: until the server has used at most a thirtieth of a processor for so
+# long, so that its background work is done.
 await_idle() {
-	local tries earlier now
+	local deadline=$((SECONDS + 60)) earlier now
 	now=$(cpu_us "$1")
-	for ((tries = 0; tries < 300; tries++)); do
+	while ((SECONDS < deadline)); do
 		earlier=$now
-		sleep "${2-0.03}"
+		sleep "$2e-3"
 		now=$(cpu_us "$1")
-		((now - earlier >= 2000)) || return 0
+		(((now - earlier) * 30 > $2 * 1000)) || return 0
 	done
+	fail_server "$1" "does not become idle"
 }
 
 # memory_of NAME FIELD: KiB, from /proc/PID/status.

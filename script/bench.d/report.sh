@@ -3,8 +3,47 @@
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
 # The report, from the samples that the sections have left in $kept.
 
+report_lines_max=250
+
+# print_loss PEER FIGURE more|fewer TEXT: a line, if we are worse by over a twentieth in any case.
+print_loss() {
+	local case
+	list_cases "$2" "$kept"/*.samples | while read -r case; do
+		! has_figure "$case" "aryavarth/$1" "$2" ||
+			printf '%s\t%s\n' "${median_of[$case|aryavarth/$1|$2]}" "$case"
+	done | awk -F'\t' -v peer="$1" -v sense="$3" -v text="$4" '
+	{ loss = sense == "more" ? $1 : 1 / $1 }
+	loss > 1.05 {
+		lost++
+		if (loss > worst) {
+			worst = loss
+			example = sprintf("%s: %.2f times", $2, $1)
+		}
+	}
+	END {
+		if (lost > 0)
+			printf "- %s than %s in %d of %d cases (worst: %s).\n", text, peer, lost,
+				NR, example
+	}'
+}
+
+print_losses() {
+	local peer
+	printf '\n## Where Aryavarth loses\n\n'
+	for peer in nginx Redis etcd; do
+		print_loss "$peer" cpu more 'More processor time per request'
+		print_loss "$peer" rate fewer 'Fewer requests a second'
+		print_loss "$peer" p99 more 'A higher p99'
+		print_loss "$peer" memory more 'More memory per key'
+		print_loss "$peer" start more 'A slower start'
+		print_loss "$peer" space more 'More disk space'
+		print_loss "$peer" written more 'More bytes written'
+	done | grep . || echo 'In none of the cases that were measured.'
+}
+
 print_results() {
 	local section
+	print_losses
 	print_goals
 	for section in "${all_sections[@]}"; do
 		[[ ! -s $kept/$section.samples ]] || "print_$section"
@@ -19,4 +58,73 @@ make_results() {
 	shown=(aryavarth)
 	! grep -q $'\tbefore\t' "$kept"/*.samples || shown+=(before)
 	print_results | cat -s >"$root_of_build/results.md"
+}
+
+# headline TEXT CASE PEER
+headline() {
+	printf '| %s | %s | %s | %s |\n' "$1" "$(figure "$2" aryavarth rate)" \
+		"$(figure "$2" aryavarth cpu)" "$(figure "$2" "$3" cpu) ($3)"
+}
+
+# The figures that README.md shows too.
+print_headlines() {
+	echo '| | requests a second | processor time, us | another server, us |'
+	echo '|---|--:|--:|--:|'
+	headline 'GET of 100 B, a million keys' 'GET 100 B' Redis
+	headline 'GET of 1 KB of JSON, a million keys' 'GET 1 KB JSON' nginx
+	headline 'GET of 256 KB, a thousand keys' 'GET 256 KB binary' nginx
+	headline 'durable PUT of 100 B, a million keys' 'PUT 100 B' Redis
+	headline 'durable PUT of 100 B on three nodes, 100,000 keys' 'three nodes, PUT 100 B' etcd
+}
+
+print_page() {
+	paragraph <<-'END'
+		# Benchmarks
+
+		`script/bench --report` writes this page; [Performance](PERFORMANCE.md) says how to
+		run it. Compare figures only within a table, because rates differ between runs and
+		machines.
+	END
+	print_headlines
+	paragraph <<-'END'
+		## Method
+
+		The servers of a case take turns on loopback, with the same client, keys and values
+		(`tests/bench/load`). The client is one thread, and checks every reply. Each
+		connection waits for a reply before its next request, so a p99 is that of a
+		saturated server. Figures are medians of the rounds, and a ratio is the median of
+		the ratios within each round. KB and MB are powers of 1024.
+
+		Processor time, in microseconds (us), is the steadiest figure. It includes all
+		threads and processes of a server, and their system calls, until the server is idle
+		again. The client shares the processors, and so limits the rates. Redis is asked in
+		its own protocol, without pipelining. etcd is asked through its JSON gateway, which
+		costs it more than gRPC. Options are the defaults unless a section names others.
+	END
+	print_results
+}
+
+# put_between MARK FILE: standard input takes the place of what FILE has between its two lines
+# "<!-- MARK: begin -->" and "<!-- MARK: end -->".
+put_between() {
+	local page
+	page=$(new=$(cat) awk -v mark="$1" '
+		$0 == "<!-- " mark ": end -->" { inside = 0 }
+		!inside
+		$0 == "<!-- " mark ": begin -->" { print ENVIRON["new"]; inside = 1 }' "$2")
+	printf '%s\n' "$page" >"$2"
+}
+
+publish_report() {
+	local section page=$root_of_build/BENCHMARKS.md
+	for section in "${all_sections[@]}"; do
+		[[ -e $kept/$section.samples ]] ||
+			fail "the report lacks a section: run script/bench --report $section"
+	done
+	shown=(aryavarth)
+	print_page | cat -s | sed 1d >"$page"
+	(($(wc -l <"$page") <= report_lines_max)) ||
+		fail "$page has more than $report_lines_max lines; shorten it, then use --rewrite"
+	cp "$page" "$root/docs/BENCHMARKS.md"
+	print_headlines | put_between figures "$root/README.md"
 }

@@ -40,3 +40,112 @@ start_ours() {
 		await_ours "$name"
 	done
 }
+
+# start_bare NAME CURL-ARGUMENT...: libmicrohttpd alone, which repeats our answer to that request.
+# As "inline-sync", it also appends and syncs each request.
+start_bare() {
+	local name=$1 log=()
+	[[ $name != inline-sync ]] || log=("$data/bare.log")
+	answers -fi "${@:2}" || fail_server aryavarth "does not answer"
+	mv "$work/answer" "$work/answer-of-ours"
+	start "$name" "${beneath[@]}" "$tools/bare_http" "$work/answer-of-ours" "$threads" \
+		"${log[@]}"
+	wait_until "$name" grep -qs '^port' "$work/$name.out"
+	reach "$name" bare "$(awk '{ print $2 }' "$work/$name.out")"
+}
+
+# start_nginx FOLDER [tls]: serves the files of FOLDER, with the settings of Debian's nginx.conf
+# that matter for speed, but without an access log.
+start_nginx() {
+	local tls=
+	can_have nginx nginx || return 0
+	choose_port
+	www=$1
+	mkdir -p "$work/nginx" "$www/keys"
+	[[ -z ${2-} ]] || tls="ssl_protocols TLSv1.3; ssl_certificate $work/tls.crt;
+		ssl_certificate_key $work/tls.key;"
+	cat >"$work/nginx.conf" <<-END
+		daemon off;
+		worker_processes $threads;
+		$( ((EUID != 0)) || echo 'user root;')
+		pid $work/nginx/pid;
+		error_log stderr;
+		events { worker_connections 4096; }
+		http {
+			access_log off;
+			sendfile on;
+			tcp_nopush on;
+			keepalive_requests 1000000000;
+			client_body_temp_path $work/nginx;
+			proxy_temp_path $work/nginx;
+			fastcgi_temp_path $work/nginx;
+			uwsgi_temp_path $work/nginx;
+			scgi_temp_path $work/nginx;
+			$tls
+			server { listen 127.0.0.1:$port ${2:+ssl}; root $www; }
+		}
+	END
+	start nginx nginx -p "$work/nginx" -c "$work/nginx.conf"
+	reach nginx http "$port"
+	wait_until nginx answers "${url_of[nginx]}/"
+}
+
+redis_durable=(--appendonly yes --appendfsync always)
+redis_no_rewrite=(--auto-aof-rewrite-percentage 0)
+
+# start_redis NAME OPTION...
+start_redis() {
+	can_have Redis redis-server || return 0
+	choose_port
+	mkdir -p "$data/$1"
+	start "$1" redis-server --bind 127.0.0.1 --port "$port" --dir "$data/$1" --save '' \
+		--daemonize no "${@:2}"
+	reach "$1" resp "$port"
+	wait_until "$1" grep -qs 'Ready to accept' "$work/$1.out"
+}
+
+# webdis in front of a Redis of its own. The processor time of both counts.
+start_webdis() {
+	can_have webdis webdis redis-server || return 0
+	start_redis behind-webdis "${redis_durable[@]}" "${redis_no_rewrite[@]}"
+	choose_port
+	cat >"$work/webdis.json" <<-END
+		{"redis_host": "127.0.0.1", "redis_port": ${url_of[behind-webdis]##*:},
+		"http_host": "127.0.0.1", "http_port": $port, "threads": $(nproc), "pool_size": 20,
+		"daemonize": false, "websockets": false, "database": 0,
+		"verbosity": 1, "logfile": "$work/webdis.log", "pidfile": "$work/webdis.pid"}
+	END
+	start webdis webdis "$work/webdis.json"
+	served_by[webdis]+=" ${pid_of[behind-webdis]}"
+	reach webdis webdis "$port"
+	wait_until webdis answers -f "${url_of[webdis]}/PING"
+}
+
+start_etcd() {
+	can_have etcd etcd-server || return 0
+	choose_port
+	begin_etcd etcd "http://127.0.0.1:$port" "etcd=http://127.0.0.1:$port"
+	wait_until etcd answers -f "${url_of[etcd]}/health"
+}
+
+# begin_etcd NAME PEER-URL MEMBERS: MEMBERS are all as NAME=PEER-URL,...
+begin_etcd() {
+	choose_port
+	reach "$1" etcd "$port"
+	start "$1" etcd --name "$1" --data-dir "$data/$1" --logger zap --log-level error \
+		--quota-backend-bytes 8589934592 \
+		--listen-client-urls "${url_of[$1]}" --advertise-client-urls "${url_of[$1]}" \
+		--listen-peer-urls "$2" --initial-advertise-peer-urls "$2" --initial-cluster "$3"
+}
+
+# Ends all servers, each of which must have lasted until now, and removes their data.
+stop_servers() {
+	local name
+	for name in "${!pid_of[@]}"; do
+		is_running "$name" || fail_server "$name" "has ended meanwhile"
+	done
+	stop "${!pid_of[@]}"
+	served_by=()
+	rm -rf "$data"
+	mkdir "$data"
+}

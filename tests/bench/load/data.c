@@ -36,9 +36,10 @@ static unsigned random_below(unsigned limit)
 
 static const char *random_word(void)
 {
-	static const char *const words[] = {"open", "paid",    "shipped",   "blue",   "kitchen",
-					    "lamp", "express", "north",	    "garden", "returned",
-					    "oak",  "small",   "warehouse", "gift"};
+	static const char *const words[] = {
+		"open",	   "paid",  "shipped", "blue", "kitchen", "lamp",
+		"express", "north", "garden",  "oak",  "small",	  "gift",
+	};
 
 	return words[random_below(sizeof(words) / sizeof(words[0]))];
 }

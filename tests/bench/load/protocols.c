@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "bench/load/load.h"
 
@@ -216,7 +217,12 @@ static void format_line(struct load_exchange *exchange)
 	char *end;
 
 	load_name(exchange->key, name);
-	add(exchange, "{\"cmd\":\"Set\",\"key\":\"%s\",\"value\":\"", name);
+	add(exchange, "{\"cmd\":\"Set\",\"key\":\"%s\",", name);
+	/* Each key expires in a millisecond of its own. */
+	if (load_settings.ttl > 0)
+		add(exchange, "\"expires\":%" PRIu64 ",",
+		    ((uint64_t)time(NULL) + load_settings.ttl) * 1000 + exchange->key);
+	add(exchange, "\"value\":\"");
 	end = exchange->request + exchange->request_size;
 	for (size_t i = 0; i < load_settings.bytes; i++) {
 		if (value[i] == '"' || value[i] == '\n')

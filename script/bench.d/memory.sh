@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: MIT
+# shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # the parts set variables for each other
+# Memory for many keys and for one large value, and the time to start after a crash.
+
+packages_of[memory]='redis-server'
+name_bytes=16
+
+# restart_killed CASE NAME
+restart_killed() {
+	local name=$2 begin
+	kill -9 "${pid_of[$name]}"
+	wait "${pid_of[$name]}" 2>/dev/null || :
+	begin=${EPOCHREALTIME/./}
+	if [[ $name = Redis ]]; then
+		start_redis Redis "${redis_durable[@]}"
+	else
+		begin_ours "$name" "${program_of[$name]}"
+		await_ours "$name"
+	fi
+	sample "$1" "$name" start "(${EPOCHREALTIME/./} - $begin) / 1e6"
+	load run "$name" "keys=$keys" ms=50
+}
+
+# measure_keys CASE SETTING...
+measure_keys() {
+	local case=$1 name running growth_kib
+	local -A empty_kib=()
+	is_wanted "$case" || return 0
+	start_ours
+	start_redis Redis "${redis_durable[@]}"
+	list_running "${ours[*]} Redis"
+	for name in "${running[@]}"; do
+		empty_kib[$name]=$(memory_of "$name" RssAnon)
+	done
+	fill_all "${running[*]}" "keys=$keys" "${@:2}"
+	for name in "${running[@]}"; do
+		await_idle "$name" 500
+		growth_kib=$(($(memory_of "$name" RssAnon) - ${empty_kib[$name]}))
+		sample "$case" "$name" memory "$growth_kib * 1024 / $keys - $name_bytes"
+	done
+	for name in "${running[@]}"; do
+		restart_killed "$case" "$name"
+	done
+	stop_servers
+}
+
+# The peak counts mapped files too.
+measure_large_value() {
+	local case='one large value' name peak_kib url
+	is_wanted "$case" || return 0
+	head -c "$((1024 * keys / 1000000))M" /dev/urandom >"$data/value"
+	start_ours --max-value-bytes 1GiB
+	for name in "${ours[@]}"; do
+		url=${url_of[$name]}/keys/large
+		peak_kib=$(memory_of "$name" VmHWM)
+		answers -f -T "$data/value" "$url" &&
+			curl -s --noproxy '*' "$url" | cmp - "$data/value" ||
+			fail_server "$name" "does not answer what was stored"
+		sample "$case" "$name" peak "($(memory_of "$name" VmHWM) - $peak_kib) / 1024"
+	done
+	stop_servers
+}
+
+section_memory() {
+	measure_keys 'keys without TTL'
+	measure_keys 'keys with TTL' ttl=86400
+	measure_large_value
+}
+
+print_memory() {
+	paragraph <<-END
+		## Memory and start (\`memory\`)
+
+		A running server gets a million keys of $name_bytes bytes, with values of 100 B.
+		Memory per key is the growth of its anonymous resident memory, less the key's name.
+		That includes the values in Redis. Ours are in the page cache, which the kernel can
+		reclaim. The start follows a \`kill -9\`, with the files in the page cache. These
+		figures are taken once.
+	END
+	begin_table '' "${shown[@]}" Redis
+	figure_row 'bytes per key' 'keys without TTL' memory
+	figure_row 'bytes per key with a TTL' 'keys with TTL' memory
+	figure_row 'seconds until it serves' 'keys without TTL' start
+	figure_row 'seconds until it serves, with TTLs' 'keys with TTL' start
+	figure_row 'MiB of peak memory to store and read a value of 1 GiB' 'one large value' peak
+}

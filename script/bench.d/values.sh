@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: MIT
+# shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # the parts set variables for each other
+# GET of values of several sizes and kinds, over HTTP and HTTPS.
+
+packages_of[values]='nginx redis-server openssl'
+first_key=keys/user/000/0000000
+in_memory=                # a folder in /dev/shm, while nginx has one
+
+# How many values of $1 bytes make 256 MiB, which no processor cache holds. Fewer with --keys.
+count_for() {
+	echo $(((256 << 20) / $1 * keys / 1000000 + 1))
+}
+
+# A disk needs minutes to write and remove a million files. So they are in memory, if there is room.
+start_nginx_for() {
+	local free_kib
+	free_kib=$(df --output=avail -k /dev/shm 2>/dev/null | tail -n 1) || free_kib=0
+	if (($1 < 100000)); then
+		start_nginx "$data/www"
+	elif ((free_kib > $1 * 5)); then
+		in_memory=$(mktemp -d /dev/shm/bench.XXXXXX)
+		start_nginx "$in_memory"
+	else
+		skip "nginx with $1 files" '/dev/shm is too small'
+	fi
+}
+
+clean_up_values() {
+	[[ -z $in_memory ]] || rm -rf "$in_memory"
+	in_memory=
+}
+
+# compare_gets CASE 'PEER...' KEYS SETTING...
+compare_gets() {
+	local case=$1 peers=$2 set=("keys=$3" "${@:4}")
+	is_wanted "$case" || return 0
+	start_ours
+	[[ $peers != *nginx* ]] || start_nginx_for "$3"
+	start_redis Redis
+	fill_all "${ours[*]} nginx Redis" "${set[@]}"
+	[[ $peers != *libmicrohttpd* ]] ||
+		start_bare libmicrohttpd "${url_of[aryavarth]}/$first_key"
+	warm_up "${ours[*]} $peers" "${set[@]}"
+	compare "$case" "${ours[*]} $peers" "${set[@]}"
+	stop_servers
+	clean_up_values
+}
+
+# compare_https CASE KEYS SETTING...
+compare_https() {
+	local case=$1 set=("keys=$2" "${@:3}") name
+	is_wanted "$case" && can_have HTTPS openssl || return 0
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 1 \
+		-subj /CN=localhost -keyout "$work/tls.key" -out "$work/tls.crt" 2>/dev/null
+	"$program" token bench write user/ >"$work/tokens" 2>"$work/token"
+	start_ours --tls-cert "$work/tls.crt" --tls-key "$work/tls.key" --tokens "$work/tokens"
+	start_nginx "$data/www" tls
+	for name in "${ours[@]}" nginx; do
+		settings_of[$name]+=" tls=1 token=$(<"$work/token")"
+	done
+	fill_all "${ours[*]} nginx" "${set[@]}"
+	warm_up "${ours[*]} nginx" "${set[@]}"
+	compare "$case" "${ours[*]} nginx" "${set[@]}"
+	stop_servers
+}
+
+section_values() {
+	local all='nginx Redis' count
+	compare_gets 'GET 100 B, one key' 'Redis libmicrohttpd' 1
+	compare_gets 'GET 100 B' "$all libmicrohttpd" "$keys"
+	compare_gets 'GET 1 KB JSON' "$all" "$keys" bytes=1024
+	count=$(count_for 16384)
+	compare_gets 'GET 16 KB JSON' "$all" "$count" bytes=16384
+	compare_gets 'GET 16 KB Hindi' "$all" "$count" bytes=16384 kind=hindi
+	compare_gets 'GET 16 KB binary' "$all" "$count" bytes=16384 kind=binary
+	count=$(count_for 262144)
+	compare_gets 'GET 256 KB binary' "$all" "$count" bytes=262144 kind=binary connections=16
+	compare_gets 'GET 4 MB binary' "$all" "$(count_for 4194304)" bytes=4194304 kind=binary \
+		connections=16
+	compare_https 'HTTPS GET 1 KB JSON' $((keys / 20)) bytes=1024 connections=16
+	compare_https 'HTTPS GET 256 KB binary' "$count" bytes=262144 kind=binary connections=16
+}
+
+print_values() {
+	paragraph <<-'END'
+		## Reads by size and kind of value (`values`)
+
+		Keys are chosen uniformly: from a million for 100 B and 1 KB, from 50,000 for 1 KB
+		over HTTPS, and otherwise from as many as make 256 MiB. All data is in the page
+		cache. There are 64 connections, or 16 for HTTPS and from 256 KB on. About a fifth
+		of the JSON is quotes. nginx serves a file for each key, with `sendfile` and
+		`tcp_nopush`, without `open_file_cache` or an access log, and with as many workers
+		as we have event loops. Its sets of a million files are on tmpfs. `libmicrohttpd` is
+		our HTTP library alone, which repeats one of our replies. HTTPS is TLS 1.3 with
+		AES-128-GCM on open connections. Aryavarth checks a token there, and nginx does not.
+	END
+	print_costs values nginx Redis libmicrohttpd
+}
