@@ -451,6 +451,8 @@ http_sources = \
 	%D%/http/probe_port.h \
 	%D%/http/reply.c \
 	%D%/http/reply.h \
+	%D%/http/reply_cache.c \
+	%D%/http/reply_cache.h \
 	%D%/http/request.c \
 	%D%/http/request.h \
 	%D%/http/request_check.c \

@@ -426,6 +426,11 @@ tests_unit_log_codec_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_codec_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_codec_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
+check_PROGRAMS += %D%/unit/log/decode_into_test
+tests_unit_log_decode_into_test_CPPFLAGS = $(test_cppflags)
+tests_unit_log_decode_into_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_log_decode_into_test_LDADD = libtestary.a $(upto_log) $(test_libs)
+
 check_PROGRAMS += %D%/unit/log/decode_test
 tests_unit_log_decode_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_decode_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/base64.h"
 
+#include <string.h>
+
 #include "base/simd/simd.h"
 
 /* A group is 3 bytes, or the 4 digits that encode them. */
@@ -96,33 +98,49 @@ static bool decode_last(const struct alphabet *alphabet, struct ary_bytes text, 
 {
 	const uint8_t group[4] = {text.data[0], text.data[1], text.size == 3 ? text.data[2] : 'A',
 				  'A'};
+	uint8_t bytes[3];
 
-	return decode_group(alphabet, group, out) && out[text.size - 1] == 0;
+	if (!decode_group(alphabet, group, bytes) || bytes[text.size - 1] != 0)
+		return false;
+	memcpy(out, bytes, text.size - 1);
+	return true;
+}
+
+/* How many bytes TEXT encodes, which has no padding. */
+static size_t decoded_size(struct ary_bytes text)
+{
+	return text.size / 4 * 3 + text.size % 4 * 3 / 4;
+}
+
+/* Decodes TEXT, which has no padding, to exactly decoded_size(TEXT) bytes at OUT. */
+static bool decode_to(const struct alphabet *alphabet, struct ary_bytes text, uint8_t *out)
+{
+	size_t done = 0;
+
+	if (text.size % 4 == 1)
+		return false;
+	if (ARY_CPU_HAS(ARY_CPU_VECTORS) && alphabet == &standard)
+		done = ary_simd_base64_decode((struct ary_bytes){text.data, text.size / 4 * 4}, out);
+	for (out += done / 4 * 3; text.size - done >= 4; done += 4, out += 3) {
+		if (!decode_group(alphabet, text.data + done, out))
+			return false;
+	}
+	return done == text.size || decode_last(alphabet, ary_bytes_skip(text, done), out);
 }
 
 /* Decodes TEXT, which has no padding, and appends the bytes to OUT. */
 static enum ary_status decode(const struct alphabet *alphabet, struct ary_bytes text,
 			      struct ary_buf *out)
 {
-	size_t done = 0;
-
 	if (text.size % 4 == 1)
 		return ARY_INVALID;
 	if (text.size == 0)
 		return ARY_OK;
-	if (!ary_buf_reserve(out, (text.size + 3) / 4 * 3))
+	if (!ary_buf_reserve(out, decoded_size(text)))
 		return ARY_NO_MEMORY;
-	uint8_t *at = out->data + out->size;
-
-	if (ARY_CPU_HAS(ARY_CPU_VECTORS) && alphabet == &standard)
-		done = ary_simd_base64_decode(text, at);
-	for (at += done / 4 * 3; text.size - done >= 4; done += 4, at += 3) {
-		if (!decode_group(alphabet, text.data + done, at))
-			return ARY_INVALID;
-	}
-	if (done < text.size && !decode_last(alphabet, ary_bytes_skip(text, done), at))
+	if (!decode_to(alphabet, text, out->data + out->size))
 		return ARY_INVALID;
-	out->size += text.size / 4 * 3 + text.size % 4 * 3 / 4;
+	out->size += decoded_size(text);
 	return ARY_OK;
 }
 
@@ -138,6 +156,14 @@ static struct ary_bytes without_padding(struct ary_bytes text)
 enum ary_status ary_base64_decode(struct ary_bytes text, struct ary_buf *out)
 {
 	return text.size % 4 == 0 ? decode(&standard, without_padding(text), out) : ARY_INVALID;
+}
+
+bool ary_base64_decode_exactly(struct ary_bytes text, struct ary_span out)
+{
+	const struct ary_bytes digits = without_padding(text);
+
+	return text.size % 4 == 0 && decoded_size(digits) == out.size &&
+	       (text.size == 0 || decode_to(&standard, digits, out.data));
 }
 
 enum ary_status ary_base64url_decode(struct ary_bytes text, struct ary_buf *out)

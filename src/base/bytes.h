@@ -17,6 +17,12 @@ struct ary_bytes {
 	size_t size;
 };
 
+/* As struct ary_bytes, but the borrower may write the bytes. */
+struct ary_span {
+	uint8_t *data;
+	size_t size;
+};
+
 /* A view of a C string without its terminator. */
 static inline struct ary_bytes ary_bytes_of(const char *text)
 {

@@ -15,95 +15,6 @@
 #include "store/read_pool.h"
 #include "store/upload.h"
 
-/* ---- Kept replies ---- */
-
-/* The memory of a reply apart from its body and its header values: the library's record of the
- * reply, and of each field with its name. */
-enum { NOTES_BYTES = 512, FIELD_NOTES_BYTES = 128 };
-
-/* A larger cache would be slower than reading the value again. */
-enum { COUNT_MAX = 1 << 20 };
-
-void ary_reply_cache_init(struct ary_reply_cache *replies, uint64_t bytes_max)
-{
-	uint64_t count_max = bytes_max / ARY_REPLY_CACHE_ANSWER_BYTES_MAX;
-	size_t count = 1;
-
-	*replies = (struct ary_reply_cache){0};
-	if (count_max == 0)
-		return;
-	while (count * 2 <= count_max && count < COUNT_MAX)
-		count *= 2;
-	replies->answers = ary_alloc(count * sizeof(replies->answers[0]));
-	replies->count = count;
-}
-
-bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes, size_t field_count)
-{
-	return replies->count > 0 && bytes <= ARY_REPLY_CACHE_ANSWER_BYTES_MAX &&
-	       bytes + NOTES_BYTES + field_count * FIELD_NOTES_BYTES <=
-		       ARY_REPLY_CACHE_ANSWER_BYTES_MAX;
-}
-
-static struct ary_reply_cache_answer *place_of(const struct ary_reply_cache *replies, uint64_t seq)
-{
-	return &replies->answers[seq & (replies->count - 1)];
-}
-
-struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies, uint64_t seq,
-					  uint64_t now_ms)
-{
-	const struct ary_reply_cache_answer *answer;
-
-	if (replies->count == 0)
-		return NULL;
-	answer = place_of(replies, seq);
-	if (answer->seq != seq ||
-	    answer->may_tell_modified != ary_date_may_tell(answer->modified_ms, now_ms))
-		return NULL;
-	return answer->made;
-}
-
-bool ary_reply_cache_admit(struct ary_reply_cache *replies, uint64_t seq)
-{
-	struct ary_reply_cache_answer *answer = place_of(replies, seq);
-	bool is_repeated = answer->candidate_seq == seq;
-
-	answer->candidate_seq = seq;
-	return is_repeated;
-}
-
-static void forget(struct ary_reply_cache_answer *answer)
-{
-	if (answer->made != NULL)
-		MHD_destroy_response(answer->made);
-	*answer = (struct ary_reply_cache_answer){0};
-}
-
-void ary_reply_cache_keep(struct ary_reply_cache *replies,
-			  const struct ary_reply_cache_answer *kept)
-{
-	struct ary_reply_cache_answer *answer;
-
-	ARY_CHECK(replies->count > 0 && kept->seq != 0);
-	answer = place_of(replies, kept->seq);
-	forget(answer);
-	*answer = *kept;
-}
-
-uint64_t ary_reply_cache_body_bytes(const struct ary_reply_cache *replies, uint64_t seq)
-{
-	return place_of(replies, seq)->body_bytes;
-}
-
-void ary_reply_cache_release(struct ary_reply_cache *replies)
-{
-	for (size_t i = 0; i < replies->count; i++)
-		forget(&replies->answers[i]);
-	free(replies->answers);
-	*replies = (struct ary_reply_cache){0};
-}
-
 /* ---- Replies ---- */
 
 /* A response that this server composed is refused for lack of room only if it takes more than
@@ -230,13 +141,13 @@ static struct MHD_Response *make_plain_body(const struct ary_response *response)
 }
 
 /* Reads the part at `part_offset` of HELD's value. False: only a reader thread may do that. */
-static bool read_part(struct held *held, bool may_block)
+static bool read_part(struct held *held, bool may_block, struct ary_span target)
 {
 	struct ary_error err;
 	enum ary_status status =
 		may_block
 			? ary_value_read(&held->value, held->part_offset, &held->part, &err)
-			: ary_value_read_cached(&held->value, held->part_offset, &held->part, &err);
+			: ary_value_read_cached(&held->value, held->part_offset, target, &held->part, &err);
 
 	if (status == ARY_WOULD_BLOCK)
 		return false;
@@ -251,14 +162,14 @@ static void read_cold_part(void *context)
 {
 	struct held *held = context;
 
-	(void)read_part(held, true);
+	(void)read_part(held, true, (struct ary_span){NULL, 0});
 	ary_read_job_finish(&held->job);
 	held->progress.wake(held->progress.context);
 }
 
 /* Reads the part of HELD's value that contains the byte at OFFSET, unless it is there already.
  * False: the connection waits until a reader thread has done so. */
-static bool bring_part(struct held *held, uint64_t offset)
+static bool bring_part(struct held *held, uint64_t offset, struct ary_span target)
 {
 	const struct ary_reply_progress *progress = &held->progress;
 
@@ -272,7 +183,7 @@ static bool bring_part(struct held *held, uint64_t offset)
 	progress->next_part(progress->context);
 	held->part.size = 0;
 	held->part_offset = offset;
-	if (read_part(held, false))
+	if (read_part(held, false, target))
 		return true;
 	held->is_preparing = true;
 	held->job = (struct ary_read_job){.run = read_cold_part,
@@ -297,7 +208,7 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 	struct held *held = context;
 	uint64_t offset = held->body_offset + position;
 
-	if (!bring_part(held, offset))
+	if (!bring_part(held, offset, (struct ary_span){(uint8_t *)data, size}))
 		return 0;
 	if (held->is_part_lost)
 		return end_body(held, false);
@@ -307,7 +218,8 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 
 	if (size > left)
 		size = left;
-	memcpy(data, held->part.data + skipped, size);
+	if (held->part.data != (uint8_t *)data)
+		memcpy(data, held->part.data + skipped, size);
 	/* The next part, of any client, reuses these buffers while the processor's cache has them. */
 	if (size == left) {
 		held->part.size = 0;

@@ -518,7 +518,7 @@ bool ary_record_intact(struct ary_bytes line)
 	return memcmp(trailer + 8, digits, sizeof(digits)) == 0;
 }
 
-static enum ary_status decode(struct ary_bytes line, bool with_value, struct ary_buf *scratch,
+static enum ary_status decode(struct ary_bytes line, bool with_value, struct ary_span target, struct ary_buf *scratch,
 			      struct ary_record *out, struct ary_error *err)
 {
 	struct parts parts;
@@ -528,6 +528,9 @@ static enum ary_status decode(struct ary_bytes line, bool with_value, struct ary
 	if (!ary_record_intact(line))
 		return ary_fail(err, ARY_CORRUPT, "the checksum does not match");
 	if (take_line(line, with_value, &parts)) {
+		if (target.size > 0 && parts.value.kind == BASE64 &&
+		    ary_base64_decode_exactly(parts.value.raw, target))
+			parts.value = (struct text){{target.data, target.size}, PLAIN};
 		enum ary_status status = resolve_parts(&parts, scratch);
 		if (status == ARY_OK) {
 			ary_block_copy(out, &parts.record, sizeof(*out));
@@ -543,11 +546,18 @@ static enum ary_status decode(struct ary_bytes line, bool with_value, struct ary
 enum ary_status ary_record_decode(struct ary_bytes line, struct ary_buf *scratch,
 				  struct ary_record *out, struct ary_error *err)
 {
-	return decode(line, true, scratch, out, err);
+	return decode(line, true, (struct ary_span){NULL, 0}, scratch, out, err);
+}
+
+enum ary_status ary_record_decode_into(struct ary_bytes line, struct ary_span target,
+				       struct ary_buf *scratch, struct ary_record *out,
+				       struct ary_error *err)
+{
+	return decode(line, true, target, scratch, out, err);
 }
 
 enum ary_status ary_record_decode_head(struct ary_bytes line, struct ary_buf *scratch,
 				       struct ary_record *out, struct ary_error *err)
 {
-	return decode(line, false, scratch, out, err);
+	return decode(line, false, (struct ary_span){NULL, 0}, scratch, out, err);
 }

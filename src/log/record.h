@@ -223,6 +223,13 @@ bool ary_record_intact(struct ary_bytes line);
 ARY_MUST_CHECK enum ary_status ary_record_decode(struct ary_bytes line, struct ary_buf *scratch,
 						 struct ary_record *out, struct ary_error *err);
 
+/* As ary_record_decode, but may decode a value of TARGET.size bytes straight into TARGET, which
+ * saves the caller a copy. If `value` is elsewhere, the bytes of TARGET are undefined. */
+ARY_MUST_CHECK enum ary_status ary_record_decode_into(struct ary_bytes line, struct ary_span target,
+						      struct ary_buf *scratch,
+						      struct ary_record *out,
+						      struct ary_error *err);
+
 /* As ary_record_decode, but leaves `value` empty: for replay, which does not need values. If the
  * line has the form that this program writes, the value is skipped without a check that it can be
  * decoded. Only ary_record_decode finds such damage. */

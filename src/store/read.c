@@ -177,7 +177,7 @@ static bool is_part(const struct ary_value *value, const struct ary_record *reco
 }
 
 /* Reads part NUMBER of VALUE, which its key still has. */
-static enum ary_status read_present_part(struct ary_value *value, uint64_t number, bool may_block,
+static enum ary_status read_present_part(struct ary_value *value, uint64_t number, bool may_block, struct ary_span target,
 					 struct ary_record *out, struct ary_error *err)
 {
 	struct ary_location place;
@@ -187,7 +187,7 @@ static enum ary_status read_present_part(struct ary_value *value, uint64_t numbe
 	enum ary_status status =
 		ary_store_read_line(segment, &place, may_block, &value->part_line, err);
 	if (status == ARY_OK)
-		status = ary_record_decode(ary_buf_view(&value->part_line), &value->part_scratch,
+		status = ary_record_decode_into(ary_buf_view(&value->part_line), target, &value->part_scratch,
 					   out, err);
 	if (status != ARY_OK)
 		status = ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64,
@@ -197,7 +197,7 @@ static enum ary_status read_present_part(struct ary_value *value, uint64_t numbe
 }
 
 /* Reads part NUMBER of VALUE, and verifies that it is that part. */
-static enum ary_status read_part(struct ary_value *value, uint64_t number, bool may_block,
+static enum ary_status read_part(struct ary_value *value, uint64_t number, bool may_block, struct ary_span target,
 				 struct ary_bytes *out, struct ary_error *err)
 {
 	struct ary_record record;
@@ -206,7 +206,7 @@ static enum ary_status read_part(struct ary_value *value, uint64_t number, bool 
 		return ary_fail(err, ARY_WOULD_BLOCK, "the part may be in a history file");
 	enum ary_status status =
 		value->past != NULL ? ary_past_parts_read(value, number, &record, err)
-				    : read_present_part(value, number, may_block, &record, err);
+				    : read_present_part(value, number, may_block, target, &record, err);
 	if (status == ARY_OK && !is_part(value, &record, number))
 		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
 	if (status != ARY_OK)
@@ -216,7 +216,7 @@ static enum ary_status read_part(struct ary_value *value, uint64_t number, bool 
 	return ARY_OK;
 }
 
-static enum ary_status read_bytes(struct ary_value *value, uint64_t offset, bool may_block,
+static enum ary_status read_bytes(struct ary_value *value, uint64_t offset, bool may_block, struct ary_span target,
 				  struct ary_bytes *out, struct ary_error *err)
 {
 	ARY_CHECK(offset < value->size);
@@ -225,8 +225,10 @@ static enum ary_status read_bytes(struct ary_value *value, uint64_t offset, bool
 		return ARY_OK;
 	}
 	struct ary_bytes part = {0};
+	if (offset % value->large.part_bytes != 0)
+		target.size = 0;
 	enum ary_status status =
-		read_part(value, offset / value->large.part_bytes, may_block, &part, err);
+		read_part(value, offset / value->large.part_bytes, may_block, target, &part, err);
 	if (status == ARY_CORRUPT && value->upload != NULL)
 		ary_order_tell_damage(value->upload->store, err);
 	if (status == ARY_OK)
@@ -237,13 +239,13 @@ static enum ary_status read_bytes(struct ary_value *value, uint64_t offset, bool
 enum ary_status ary_value_read(struct ary_value *value, uint64_t offset, struct ary_bytes *out,
 			       struct ary_error *err)
 {
-	return read_bytes(value, offset, true, out, err);
+	return read_bytes(value, offset, true, (struct ary_span){NULL, 0}, out, err);
 }
 
-enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
+enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset, struct ary_span target,
 				      struct ary_bytes *out, struct ary_error *err)
 {
-	return read_bytes(value, offset, false, out, err);
+	return read_bytes(value, offset, false, target, out, err);
 }
 
 struct ary_store *ary_value_store(const struct ary_value *value)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an answer is found by its own seq only, until another one takes its place; there are no
  * more of them than the bytes given allow, and none is lost. */
-#include "http/reply.h"
+#include "http/reply_cache.h"
 #include "lib/test.h"
 
 enum { PLACES = 8, MODIFIED_MS = 1000, NOW_MS = 2000 };
