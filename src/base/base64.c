@@ -120,7 +120,8 @@ static bool decode_to(const struct alphabet *alphabet, struct ary_bytes text, ui
 	if (text.size % 4 == 1)
 		return false;
 	if (ARY_CPU_HAS(ARY_CPU_VECTORS) && alphabet == &standard)
-		done = ary_simd_base64_decode((struct ary_bytes){text.data, text.size / 4 * 4}, out);
+		done = ary_simd_base64_decode((struct ary_bytes){text.data, text.size / 4 * 4},
+					      out);
 	for (out += done / 4 * 3; text.size - done >= 4; done += 4, out += 3) {
 		if (!decode_group(alphabet, text.data + done, out))
 			return false;

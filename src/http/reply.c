@@ -145,9 +145,9 @@ static bool read_part(struct held *held, bool may_block, struct ary_span target)
 {
 	struct ary_error err;
 	enum ary_status status =
-		may_block
-			? ary_value_read(&held->value, held->part_offset, &held->part, &err)
-			: ary_value_read_cached(&held->value, held->part_offset, target, &held->part, &err);
+		may_block ? ary_value_read(&held->value, held->part_offset, &held->part, &err)
+			  : ary_value_read_cached(&held->value, held->part_offset, target,
+						  &held->part, &err);
 
 	if (status == ARY_WOULD_BLOCK)
 		return false;

@@ -518,8 +518,9 @@ bool ary_record_intact(struct ary_bytes line)
 	return memcmp(trailer + 8, digits, sizeof(digits)) == 0;
 }
 
-static enum ary_status decode(struct ary_bytes line, bool with_value, struct ary_span target, struct ary_buf *scratch,
-			      struct ary_record *out, struct ary_error *err)
+static enum ary_status decode(struct ary_bytes line, bool with_value, struct ary_span target,
+			      struct ary_buf *scratch, struct ary_record *out,
+			      struct ary_error *err)
 {
 	struct parts parts;
 

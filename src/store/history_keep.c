@@ -115,11 +115,16 @@ enum ary_status ary_history_keep_add(struct ary_history_keep *keep,
 		keep->has_lost = true;
 		return ARY_OK;
 	}
-	if (keep->buffer.size + line->line.size > BUFFER_BYTES)
+	bool is_long = line->line.size >= ARY_MERGE_UNBUFFERED_BYTES_MIN;
+	if (is_long || keep->buffer.size + line->line.size > BUFFER_BYTES)
 		status = flush(keep, err);
+	if (is_long && status == ARY_OK)
+		status = append(keep, line->line, err);
 	if (status != ARY_OK)
 		return give_up(keep, status, err);
 	keep->lines++;
+	if (is_long)
+		return ARY_OK;
 	return ary_buf_reserve(&keep->buffer, BUFFER_BYTES - keep->buffer.size) &&
 			       ary_buf_append(&keep->buffer, line->line)
 		       ? ARY_OK

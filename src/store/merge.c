@@ -58,11 +58,10 @@ static enum ary_status output_failure(enum ary_status status)
 	return status == ARY_UNCERTAIN ? ARY_IO : status;
 }
 
-static enum ary_status flush(struct work *work, struct ary_error *err)
+static enum ary_status append(struct work *work, struct ary_bytes lines, struct ary_error *err)
 {
-	uint64_t bytes = work->buffer.size;
-	enum ary_status status = ary_segment_append(work->output, ary_buf_view(&work->buffer), err);
-	work->buffer.size = 0;
+	uint64_t bytes = lines.size;
+	enum ary_status status = ary_segment_append(work->output, lines, err);
 	work->write_failed = status != ARY_OK;
 	if (status != ARY_OK)
 		return output_failure(status);
@@ -70,6 +69,25 @@ static enum ary_status flush(struct work *work, struct ary_error *err)
 				  memory_order_relaxed);
 	ary_pace(work->store, &work->store->compactor.pacer, bytes);
 	return ARY_OK;
+}
+
+static enum ary_status flush(struct work *work, struct ary_error *err)
+{
+	enum ary_status status = append(work, ary_buf_view(&work->buffer), err);
+	work->buffer.size = 0;
+	return status;
+}
+
+/* Adds LINE to the output. */
+static enum ary_status put_line(struct work *work, struct ary_bytes line, struct ary_error *err)
+{
+	if (line.size >= ARY_MERGE_UNBUFFERED_BYTES_MIN) {
+		enum ary_status status = flush(work, err);
+		return status == ARY_OK ? append(work, line, err) : status;
+	}
+	if (!ary_buf_append(&work->buffer, line))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
+	return work->buffer.size >= COPY_BUFFER_BYTES ? flush(work, err) : ARY_OK;
 }
 
 static enum ary_status put_control_line(struct work *work, const struct ary_record *record,
@@ -195,8 +213,6 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 		return ary_history_keep_add(&work->history, line, err);
 	}
 	atomic_fetch_add_explicit(&compactor->records_kept, 1, memory_order_relaxed);
-	if (!ary_buf_append(&work->buffer, line->line))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
 	work->lines++;
 	if (is_tombstone(line->record)) {
 		work->tombstone_bytes += line->line.size;
@@ -205,7 +221,7 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 	/* Each store keeps the last ones. If they counted as stale, compactions would never end. */
 	if (line->record->op == ARY_OP_TERM || line->record->op == ARY_OP_MEMBERS)
 		work->overhead_bytes += line->line.size;
-	return work->buffer.size >= COPY_BUFFER_BYTES ? flush(work, err) : ARY_OK;
+	return put_line(work, line->line, err);
 }
 
 /* Copies the records of LOG that are needed. Verifies all of them by that. */

@@ -177,8 +177,9 @@ static bool is_part(const struct ary_value *value, const struct ary_record *reco
 }
 
 /* Reads part NUMBER of VALUE, which its key still has. */
-static enum ary_status read_present_part(struct ary_value *value, uint64_t number, bool may_block, struct ary_span target,
-					 struct ary_record *out, struct ary_error *err)
+static enum ary_status read_present_part(struct ary_value *value, uint64_t number, bool may_block,
+					 struct ary_span target, struct ary_record *out,
+					 struct ary_error *err)
 {
 	struct ary_location place;
 	struct ary_segment *segment;
@@ -187,8 +188,8 @@ static enum ary_status read_present_part(struct ary_value *value, uint64_t numbe
 	enum ary_status status =
 		ary_store_read_line(segment, &place, may_block, &value->part_line, err);
 	if (status == ARY_OK)
-		status = ary_record_decode_into(ary_buf_view(&value->part_line), target, &value->part_scratch,
-					   out, err);
+		status = ary_record_decode_into(ary_buf_view(&value->part_line), target,
+						&value->part_scratch, out, err);
 	if (status != ARY_OK)
 		status = ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64,
 					ary_segment_log(segment), place.offset);
@@ -197,16 +198,18 @@ static enum ary_status read_present_part(struct ary_value *value, uint64_t numbe
 }
 
 /* Reads part NUMBER of VALUE, and verifies that it is that part. */
-static enum ary_status read_part(struct ary_value *value, uint64_t number, bool may_block, struct ary_span target,
-				 struct ary_bytes *out, struct ary_error *err)
+static enum ary_status read_part(struct ary_value *value, uint64_t number, bool may_block,
+				 struct ary_span target, struct ary_bytes *out,
+				 struct ary_error *err)
 {
 	struct ary_record record;
 	/* A history file is opened for each part, and that may read the disk, too. */
 	if (value->past != NULL && !may_block)
 		return ary_fail(err, ARY_WOULD_BLOCK, "the part may be in a history file");
 	enum ary_status status =
-		value->past != NULL ? ary_past_parts_read(value, number, &record, err)
-				    : read_present_part(value, number, may_block, target, &record, err);
+		value->past != NULL
+			? ary_past_parts_read(value, number, &record, err)
+			: read_present_part(value, number, may_block, target, &record, err);
 	if (status == ARY_OK && !is_part(value, &record, number))
 		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
 	if (status != ARY_OK)
@@ -216,8 +219,9 @@ static enum ary_status read_part(struct ary_value *value, uint64_t number, bool 
 	return ARY_OK;
 }
 
-static enum ary_status read_bytes(struct ary_value *value, uint64_t offset, bool may_block, struct ary_span target,
-				  struct ary_bytes *out, struct ary_error *err)
+static enum ary_status read_bytes(struct ary_value *value, uint64_t offset, bool may_block,
+				  struct ary_span target, struct ary_bytes *out,
+				  struct ary_error *err)
 {
 	ARY_CHECK(offset < value->size);
 	if (!ary_value_is_large(value)) {
@@ -242,8 +246,9 @@ enum ary_status ary_value_read(struct ary_value *value, uint64_t offset, struct 
 	return read_bytes(value, offset, true, (struct ary_span){NULL, 0}, out, err);
 }
 
-enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset, struct ary_span target,
-				      struct ary_bytes *out, struct ary_error *err)
+enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
+				      struct ary_span target, struct ary_bytes *out,
+				      struct ary_error *err)
 {
 	return read_bytes(value, offset, false, target, out, err);
 }

@@ -61,8 +61,9 @@ ARY_MUST_CHECK enum ary_status ary_value_read(struct ary_value *value, uint64_t 
 /* As ary_value_read, for event loops. WOULD_BLOCK: the read may have to wait for the disk.
  * A part that begins at OFFSET and has the size of TARGET may be decoded there: *OUT is then
  * TARGET. */
-ARY_MUST_CHECK enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset, struct ary_span target,
-						     struct ary_bytes *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
+						     struct ary_span target, struct ary_bytes *out,
+						     struct ary_error *err);
 
 /* Frees the bytes that the last read of VALUE returned. */
 void ary_value_release_part(struct ary_value *value);

@@ -12,8 +12,10 @@ enum { VALUE_BYTES_MAX = 300, GUARD_BYTES = 64, GUARD = 0x5a };
  * is in the target. */
 static bool lands_in_target(struct ary_bytes value, size_t target_bytes)
 {
-	const struct ary_record record = {
-		.seq = 1, .op = ARY_OP_SET, .key = ary_bytes_of("a \"key\""), .value = value};
+	const struct ary_record record = {.seq = 1,
+					  .op = ARY_OP_SET,
+					  .key = ary_bytes_of("a \"key\""),
+					  .value = value};
 	uint8_t memory[VALUE_BYTES_MAX + GUARD_BYTES];
 	struct ary_buf line = {0}, scratch = {0};
 	struct ary_record got;
