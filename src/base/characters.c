@@ -141,7 +141,7 @@ static bool is_stop(const struct stops *stops, uint8_t byte)
 }
 
 /* Whether the chunk at AT is ASCII without STOPS for certain. Other bytes are negative. */
-static bool is_ascii_chunk(const struct stops *stops, const uint8_t *at)
+static inline bool is_ascii_chunk(const struct stops *stops, const uint8_t *at)
 {
 	ary_chunk chunk = ary_chunk_load(at);
 
@@ -154,13 +154,16 @@ static bool is_ascii_chunk(const struct stops *stops, const uint8_t *at)
 static size_t span_from(struct ary_bytes bytes, size_t done, const struct stops *stops)
 {
 	while (done < bytes.size) {
-		size_t end = bytes.size - done < ARY_CHUNK_BYTES ? bytes.size
-								 : done + ARY_CHUNK_BYTES;
+		while (bytes.size - done > ARY_CHUNK_BYTES &&
+		       is_ascii_chunk(stops, bytes.data + done))
+			done += ARY_CHUNK_BYTES;
+		bool is_last = bytes.size - done <= ARY_CHUNK_BYTES;
+		size_t end = is_last ? bytes.size : done + ARY_CHUNK_BYTES;
 
 		/* The last chunk may overlap the one before it. */
-		if (end >= ARY_CHUNK_BYTES &&
+		if (is_last && end >= ARY_CHUNK_BYTES &&
 		    is_ascii_chunk(stops, bytes.data + end - ARY_CHUNK_BYTES))
-			done = end;
+			return end;
 		while (done < end) {
 			const uint8_t *at = bytes.data + done;
 			size_t size = *at < 0x80 ? !is_stop(stops, *at)

@@ -130,18 +130,27 @@ static uint8_t *put_base64_field(uint8_t *out, const char *name, struct ary_byte
 	return out;
 }
 
+/* As put_text_field. NULL: BYTES cannot be text. */
+static inline uint8_t *try_text_field(uint8_t *out, const char *name, struct ary_bytes bytes)
+{
+	out = ary_text_escape_valid(bytes, put_text(out, name));
+	return out != NULL ? put_text(out, "\"") : NULL;
+}
+
 static uint8_t *put_key(uint8_t *out, struct ary_bytes key)
 {
-	if (ary_text_valid(key))
-		return put_text_field(out, ",\"key\":\"", key);
-	return put_base64_field(out, ",\"key_b64\":\"", key);
+	uint8_t *end = try_text_field(out, ",\"key\":\"", key);
+
+	return end != NULL ? end : put_base64_field(out, ",\"key_b64\":\"", key);
 }
 
 static uint8_t *put_value(uint8_t *out, struct ary_bytes value)
 {
-	if (value.size <= ARY_RECORD_TEXT_VALUE_BYTES_MAX && ary_text_valid(value))
-		return put_text_field(out, ",\"value\":\"", value);
-	return put_base64_field(out, ",\"value_b64\":\"", value);
+	uint8_t *end = NULL;
+
+	if (value.size <= ARY_RECORD_TEXT_VALUE_BYTES_MAX)
+		end = try_text_field(out, ",\"value\":\"", value);
+	return end != NULL ? end : put_base64_field(out, ",\"value_b64\":\"", value);
 }
 
 /* Writes the 32 bytes of SHA256 as 64 lower-case hexadecimal digits to OUT. */

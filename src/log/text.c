@@ -60,14 +60,17 @@ static bool suits_kernel(const struct ary_simd_pass *pass)
 }
 
 /* Copies plain chunks. Returns up to where the caller must then go byte by byte. */
-static const uint8_t *copy_plain(struct ary_simd_pass *pass)
+static inline const uint8_t *copy_plain(struct ary_simd_pass *pass)
 {
-	for (; pass->end - pass->at >= ARY_CHUNK_BYTES; pass->at += ARY_CHUNK_BYTES) {
-		if (!is_plain_chunk(pass->at))
-			break;
-		memcpy(pass->out, pass->at, ARY_CHUNK_BYTES);
-		pass->out += ARY_CHUNK_BYTES;
+	struct ary_simd_pass own = *pass;
+
+	while (own.end - own.at >= ARY_CHUNK_BYTES && is_plain_chunk(own.at)) {
+		memcpy(own.out, own.at, ARY_CHUNK_BYTES);
+		own.at += ARY_CHUNK_BYTES;
+		own.out += ARY_CHUNK_BYTES;
 	}
+	pass->at = own.at;
+	pass->out = own.out;
 	/* A kernel is not tried again on the block at which it has stopped. */
 	size_t size = ARY_CPU_HAS(ARY_CPU_VECTORS) ? ARY_SIMD_BLOCK_BYTES : ARY_CHUNK_BYTES;
 
@@ -140,6 +143,20 @@ uint8_t *ary_text_escape(struct ary_bytes bytes, uint8_t *out)
 		escape_some(&pass);
 	}
 	return pass.out;
+}
+
+uint8_t *ary_text_escape_valid(struct ary_bytes bytes, uint8_t *out)
+{
+	if (bytes.size == 0)
+		return out;
+	/* Up to the first escape, one pass validates and finds that a copy is enough. */
+	size_t plain = ary_utf8_span(bytes, ARY_STOPS_JSON);
+	struct ary_bytes rest = ary_bytes_skip(bytes, plain);
+
+	if (rest.size > 0 && !ary_text_valid(rest))
+		return NULL;
+	memcpy(out, bytes.data, plain);
+	return ary_text_escape(rest, out + plain);
 }
 
 /* Reads four hexadecimal digits. */

@@ -30,6 +30,9 @@ bool ary_text_valid(struct ary_bytes bytes);
  * text. The rest of the room may be overwritten. */
 uint8_t *ary_text_escape(struct ary_bytes bytes, uint8_t *out);
 
+/* As ary_text_escape if BYTES are ary_text_valid. Otherwise it writes nothing and returns NULL. */
+uint8_t *ary_text_escape_valid(struct ary_bytes bytes, uint8_t *out);
+
 /* Appends the member `"NAME":"..."` with BYTES escaped. If BYTES cannot be text, it appends
  * `"NAME_b64":"..."` with BYTES in base64. False: out of memory; part of it may have been
  * appended. */

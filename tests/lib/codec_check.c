@@ -154,6 +154,11 @@ static void check_escapes(void)
 	size_t size = (size_t)(ary_text_escape(placed, out) - out);
 
 	EXPECT(is_output(&expected.escaped, out, size));
+	out = room_for(placed.size * ARY_TEXT_ESCAPE_BYTES_MAX);
+	const uint8_t *end = ary_text_escape_valid(placed, out);
+
+	EXPECT((end != NULL) == (expected.spans[ARY_STOPS_NUL] == placed.size));
+	EXPECT(end == NULL || is_output(&expected.escaped, out, (size_t)(end - out)));
 	out = room_for(placed.size);
 	bool is_valid = ary_text_unescape(placed, out, &size);
 

@@ -9,20 +9,21 @@
 enum { GROUP_BYTES = 8, GROUPS = ARY_BLOCK_BYTES / GROUP_BYTES };
 
 /* By the mask of a group: the shuffle that puts index 8 before each marked byte, and the shuffle
- * that keeps only the marked bytes. */
+ * that keeps only the marked bytes. The latter is for the first and the second of two groups. */
 static _Alignas(16) uint8_t insertions[256][2 * GROUP_BYTES];
-static _Alignas(8) uint8_t selections[256][GROUP_BYTES];
+static _Alignas(8) uint8_t selections[2][256][GROUP_BYTES];
 
 __attribute__((constructor)) static void fill_shuffles(void)
 {
 	for (unsigned mask = 0; mask < 256; mask++) {
 		uint8_t *insertion = insertions[mask];
-		uint8_t *selection = selections[mask];
+		size_t count = 0;
 
 		for (unsigned i = 0; i < GROUP_BYTES; i++) {
 			if ((mask >> i & 1) != 0) {
 				*insertion++ = GROUP_BYTES;
-				*selection++ = (uint8_t)i;
+				selections[0][mask][count] = (uint8_t)i;
+				selections[1][mask][count++] = (uint8_t)(GROUP_BYTES + i);
 			}
 			*insertion++ = (uint8_t)i;
 		}
@@ -142,10 +143,10 @@ ARY_INLINE uint8_t *escape_block(const uint8_t *block, uint8_t *out)
 		block = translated;
 	}
 	ARY_UNROLLED(i, GROUPS) {
-		uint8_t mask = (uint8_t)(special >> i * GROUP_BYTES);
+		uint64_t mask = special >> i * GROUP_BYTES & 0xff;
 
-		lanes_shuffle_16(block + i * GROUP_BYTES, '\\', insertions[mask], out);
-		out += GROUP_BYTES + __builtin_popcount(mask);
+		lanes_insert(block + i * GROUP_BYTES, '\\', insertions[mask], out);
+		out += GROUP_BYTES + __builtin_popcountll(mask);
 	}
 	return out;
 }
@@ -205,11 +206,14 @@ ARY_INLINE uint8_t *unescape_block(const uint8_t *block, uint64_t *carry, uint8_
 	*carry = openers >> 63;
 	if (openers == 0)
 		return copy_block(block, out);
-	ARY_UNROLLED(i, GROUPS) {
-		uint8_t mask = (uint8_t)(~openers >> i * GROUP_BYTES);
+	ARY_UNROLLED(i, GROUPS / 2) {
+		uint64_t kept = ~openers >> i * 2 * GROUP_BYTES;
+		uint64_t low = kept & 0xff, high = kept >> GROUP_BYTES & 0xff;
+		size_t gap = (size_t)__builtin_popcountll(low);
 
-		lanes_shuffle_8(block + i * GROUP_BYTES, selections[mask], out);
-		out += __builtin_popcount(mask);
+		lanes_select(block + i * 2 * GROUP_BYTES, selections[0][low], selections[1][high],
+			     out, gap);
+		out += gap + (size_t)__builtin_popcountll(high);
 	}
 	return out;
 }

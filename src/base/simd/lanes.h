@@ -75,16 +75,23 @@ ARY_INLINE uint64_t lanes_mask(const ary_lanes flags[ARY_BLOCK_PARTS])
 	       (uint64_t)(uint32_t)_mm256_movemask_epi8((__m256i)flags[1]) << 32;
 }
 
-/* Writes the 8 bytes at DATA to OUT, in the ORDER of 8 indexes. */
-ARY_INLINE void lanes_shuffle_8(const uint8_t *data, const uint8_t *order, uint8_t *out)
+/* Shuffles the 16 bytes at DATA twice, each time by 8 indexes: by LOW to OUT, and then by HIGH to
+ * OUT + GAP. */
+ARY_INLINE void lanes_select(const uint8_t *data, const uint8_t *low, const uint8_t *high,
+			     uint8_t *out, size_t gap)
 {
-	_mm_storel_epi64((void *)out, _mm_shuffle_epi8(_mm_loadl_epi64((const void *)data),
-						       _mm_loadl_epi64((const void *)order)));
+	__m128i order = _mm_unpacklo_epi64(_mm_loadl_epi64((const void *)low),
+					   _mm_loadl_epi64((const void *)high));
+	__m128i both = _mm_shuffle_epi8(_mm_loadu_si128((const void *)data), order);
+
+	_mm_storel_epi64((void *)out, both);
+	memcpy(out + gap, (const uint8_t *)&both + 8, 8);
 }
 
-/* The same with 16 indexes. Index 8 stands for FILLER. */
-ARY_INLINE void lanes_shuffle_16(const uint8_t *data, uint8_t filler, const uint8_t *order,
-				 uint8_t *out)
+/* Writes 16 bytes to OUT, by the indexes in ORDER. Indexes below 8 stand for the bytes at DATA, and
+ * 8 for FILLER. */
+ARY_INLINE void lanes_insert(const uint8_t *data, uint8_t filler, const uint8_t *order,
+			     uint8_t *out)
 {
 	__m128i both = _mm_loadl_epi64((const void *)data) | _mm_set_epi64x(filler, 0);
 
@@ -123,13 +130,17 @@ ARY_INLINE uint64_t lanes_mask(const ary_lanes flags[ARY_BLOCK_PARTS])
 	return vgetq_lane_u64((uint64x2_t)vpaddq_u8(sums, sums), 0);
 }
 
-ARY_INLINE void lanes_shuffle_8(const uint8_t *data, const uint8_t *order, uint8_t *out)
+ARY_INLINE void lanes_select(const uint8_t *data, const uint8_t *low, const uint8_t *high,
+			     uint8_t *out, size_t gap)
 {
-	vst1_u8(out, vtbl1_u8(vld1_u8(data), vld1_u8(order)));
+	uint8x16_t both = vld1q_u8(data);
+
+	vst1_u8(out, vqtbl1_u8(both, vld1_u8(low)));
+	vst1_u8(out + gap, vqtbl1_u8(both, vld1_u8(high)));
 }
 
-ARY_INLINE void lanes_shuffle_16(const uint8_t *data, uint8_t filler, const uint8_t *order,
-				 uint8_t *out)
+ARY_INLINE void lanes_insert(const uint8_t *data, uint8_t filler, const uint8_t *order,
+			     uint8_t *out)
 {
 	vst1q_u8(out, vqtbl1q_u8(vcombine_u8(vld1_u8(data), vdup_n_u8(filler)), vld1q_u8(order)));
 }
