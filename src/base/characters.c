@@ -161,7 +161,7 @@ static size_t span_from(struct ary_bytes bytes, size_t done, const struct stops 
 		size_t end = is_last ? bytes.size : done + ARY_CHUNK_BYTES;
 
 		/* The last chunk may overlap the one before it. */
-		if (is_last && end >= ARY_CHUNK_BYTES &&
+		if (is_last && bytes.size >= ARY_CHUNK_BYTES &&
 		    is_ascii_chunk(stops, bytes.data + end - ARY_CHUNK_BYTES))
 			return end;
 		while (done < end) {

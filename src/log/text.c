@@ -54,11 +54,6 @@ bool ary_text_valid(struct ary_bytes bytes)
 	return ary_utf8_span(bytes, ARY_STOPS_NUL) == bytes.size;
 }
 
-static bool suits_kernel(const struct ary_simd_pass *pass)
-{
-	return pass->end - pass->at >= KERNEL_BYTES_MIN && ARY_CPU_HAS(ARY_CPU_VECTORS);
-}
-
 /* Copies plain chunks. Returns up to where the caller must then go byte by byte. */
 static inline const uint8_t *copy_plain(struct ary_simd_pass *pass)
 {
@@ -138,7 +133,7 @@ uint8_t *ary_text_escape(struct ary_bytes bytes, uint8_t *out)
 	struct ary_simd_pass pass = {bytes.data, bytes.data + bytes.size, out};
 
 	while (pass.at < pass.end) {
-		if (suits_kernel(&pass))
+		if (pass.end - pass.at >= KERNEL_BYTES_MIN && ARY_CPU_HAS(ARY_CPU_VECTORS))
 			ary_simd_escape(&pass);
 		escape_some(&pass);
 	}
@@ -279,7 +274,7 @@ bool ary_text_unescape(struct ary_bytes text, uint8_t *out, size_t *size_out)
 	struct ary_simd_pass pass = {text.data, text.data + text.size, out};
 
 	while (pass.at < pass.end) {
-		if (suits_kernel(&pass))
+		if (pass.end - pass.at >= KERNEL_BYTES_MIN && ARY_CPU_HAS(ARY_CPU_VECTORS))
 			ary_simd_unescape(&pass);
 		if (!unescape_some(&pass))
 			return false;

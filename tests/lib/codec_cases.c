@@ -32,7 +32,7 @@ static const char *const defects[] = {
 };
 /* clang-format on */
 
-static uint8_t text[CODEC_INPUT_BYTES_MAX + TOKEN_BYTES_MAX];
+static uint8_t sample[CODEC_INPUT_BYTES_MAX + TOKEN_BYTES_MAX];
 static uint64_t random_state;
 
 static uint32_t draw(size_t limit)
@@ -91,16 +91,16 @@ static size_t put_token(enum kind kind, uint8_t *out)
 	return put_one_of("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/", out);
 }
 
-/* Fills `text` from FROM up to SIZE with whole tokens of KIND, and returns all SIZE bytes. */
+/* Fills `sample` from FROM up to SIZE with whole tokens of KIND, and returns all SIZE bytes. */
 static struct ary_bytes fill(enum kind kind, size_t from, size_t size)
 {
 	while (from < size) {
-		size_t token = put_token(kind, text + from);
+		size_t token = put_token(kind, sample + from);
 
 		if (token <= size - from)
 			from += token;
 	}
-	return (struct ary_bytes){text, size};
+	return (struct ary_bytes){sample, size};
 }
 
 void codec_try_lengths(void)
@@ -119,7 +119,7 @@ static void try_defect(enum kind kind, size_t size, size_t at, struct ary_bytes 
 	if (!is_chosen())
 		return;
 	fill(kind, 0, at);
-	memcpy(text + at, defect.data, defect.size);
+	memcpy(sample + at, defect.data, defect.size);
 	codec_check_text(fill(kind, at + defect.size, size), 0, 0);
 }
 
@@ -161,11 +161,11 @@ void codec_try_pairs(void)
 
 		if (!is_chosen())
 			continue;
-		memset(text, 'a', SIZE);
-		text[at] = (uint8_t)(i >> 8);
-		text[at + 1] = (uint8_t)i;
-		memset(text + at + 2, 0x80, i >> 16);
-		codec_check_utf8((struct ary_bytes){text, SIZE});
+		memset(sample, 'a', SIZE);
+		sample[at] = (uint8_t)(i >> 8);
+		sample[at + 1] = (uint8_t)i;
+		memset(sample + at + 2, 0x80, i >> 16);
+		codec_check_utf8((struct ary_bytes){sample, SIZE});
 	}
 }
 
@@ -176,7 +176,7 @@ void codec_try_checksums(void)
 		size_t first = size < 400 ? 0 : size % CODEC_ALIGNMENTS;
 
 		if (is_chosen())
-			codec_check_crc((struct ary_bytes){text + draw(1024), size}, first,
+			codec_check_crc((struct ary_bytes){sample + draw(1024), size}, first,
 					size < 400 ? CODEC_ALIGNMENTS - 1 : first);
 	}
 }
@@ -192,11 +192,11 @@ static struct ary_bytes mix(void)
 		fill(kinds[draw(2)], from, to < size ? to : size);
 	}
 	for (uint32_t count = draw(2) * (1 + draw(2)); count > 0; count--) {
-		uint8_t *at = text + draw(size);
+		uint8_t *at = sample + draw(size);
 
 		put_string(defects[draw(COUNT(defects))], at);
 	}
-	return (struct ary_bytes){text, size};
+	return (struct ary_bytes){sample, size};
 }
 
 /* Also checks the encoded forms of each input, which are valid for the decoders. */

@@ -72,13 +72,14 @@ void oracle_escape(struct ary_bytes bytes, struct codec_output *out)
 	out->size = 0;
 	for (size_t i = 0; i < bytes.size; i++) {
 		uint8_t byte = bytes.data[i];
+		int letter = find(meanings, byte);
 		char text[8];
 
 		if (!needs_escape(byte)) {
 			put(out, byte);
-		} else if (find(meanings, byte) >= 0) {
+		} else if (letter >= 0) {
 			put(out, '\\');
-			put(out, (uint8_t)letters[find(meanings, byte)]);
+			put(out, (uint8_t)letters[letter]);
 		} else {
 			snprintf(text, sizeof(text), "\\u%04x", byte);
 			memcpy(out->data + out->size, text, 6);

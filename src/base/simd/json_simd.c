@@ -32,7 +32,7 @@ __attribute__((constructor)) static void fill_shuffles(void)
 
 ARY_INLINE uint64_t mask_equal(const uint8_t *block, uint8_t byte)
 {
-	ary_lanes flags[ARY_BLOCK_PARTS];
+	ary_lanes flags[ARY_BLOCK_PARTS] = {0};
 
 	ARY_UNROLLED(i, ARY_BLOCK_PARTS)
 		flags[i] = (ary_lanes)(lanes_load(block + i * ARY_LANES) == byte);
@@ -42,7 +42,7 @@ ARY_INLINE uint64_t mask_equal(const uint8_t *block, uint8_t byte)
 /* The mask of the bytes below 0x20. */
 ARY_INLINE uint64_t mask_controls(const uint8_t *block)
 {
-	ary_lanes flags[ARY_BLOCK_PARTS];
+	ary_lanes flags[ARY_BLOCK_PARTS] = {0};
 
 	ARY_UNROLLED(i, ARY_BLOCK_PARTS)
 		flags[i] = (ary_lanes)(lanes_reduce(lanes_load(block + i * ARY_LANES), 0x1f) == 0);

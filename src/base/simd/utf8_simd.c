@@ -69,16 +69,17 @@ ARY_INLINE bool has_errors(const uint8_t *block)
 	return lanes_any(errors);
 }
 
-/* As has_errors, for the block at OFFSET of DATA. Zeros stand in for the bytes before DATA. */
+/* As has_errors, for the block at OFFSET of DATA. Near the beginning, zeros stand in for the bytes
+ * before the block. At OFFSET 1 or 2 that can find a false error, but hides none: the block at 0
+ * has covered those bytes. */
 ARY_INLINE bool has_errors_from(const uint8_t *data, size_t offset)
 {
 	if (offset >= BEHIND_BYTES)
 		return has_errors(data + offset);
-	uint8_t padded[2 * BEHIND_BYTES + ARY_BLOCK_BYTES] = {0};
+	uint8_t padded[BEHIND_BYTES + ARY_BLOCK_BYTES] = {0};
 
-	memcpy(padded + BEHIND_BYTES, data, BEHIND_BYTES);
-	memcpy(padded + BEHIND_BYTES + offset, data + offset, ARY_BLOCK_BYTES);
-	return has_errors(padded + BEHIND_BYTES + offset);
+	memcpy(padded + BEHIND_BYTES, data + offset, ARY_BLOCK_BYTES);
+	return has_errors(padded + BEHIND_BYTES);
 }
 
 /* The first SIZE bytes of DATA have no errors, but their last character may be incomplete. Returns
@@ -98,7 +99,7 @@ struct marks {
 
 ARY_INLINE struct marks marks_of(const uint8_t *block, ary_lanes set)
 {
-	ary_lanes others[ARY_BLOCK_PARTS], high[ARY_BLOCK_PARTS];
+	ary_lanes others[ARY_BLOCK_PARTS] = {0}, high[ARY_BLOCK_PARTS] = {0};
 
 	ARY_UNROLLED(i, ARY_BLOCK_PARTS) {
 		ary_lanes lanes = lanes_load(block + i * ARY_LANES);
