@@ -185,6 +185,11 @@ static bool read_mapped(struct posix_file *self, uint64_t offset, void *data, si
 {
 	if (self->map == NULL || size > MAPPED_READ_BYTES_MAX)
 		return false;
+	/* If event loops use RWF_NOWAIT for short reads, only cold ones come here. A page fault and
+	 * the later unmapping cost more than a system call. */
+	if (atomic_load_explicit(&self->is_random, memory_order_relaxed) &&
+	    !atomic_load_explicit(&self->lacks_nowait, memory_order_relaxed))
+		return false;
 	uint64_t end = atomic_load_explicit(&self->mapped_size, memory_order_acquire);
 	return offset <= end && size <= end - offset &&
 	       ary_posix_map_read(self->map, offset, data, size);
