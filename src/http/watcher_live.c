@@ -158,11 +158,12 @@ void ary_live_note(struct ary_watchers *watchers, struct ary_topic *topic)
 		drop_text(topic);
 }
 
-/* While the live feed waits for the disk, it has passed changes, and has collected none for a topic
- * without members. So the members of that topic read them from the log. */
+/* A round of the live feed that waits for the disk is of no use to a new member. It has collected
+ * nothing for a topic without members. And its Mark may come before a change because of which the
+ * new member has skipped an earlier one. So the members read that round from the log. */
 void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic)
 {
-	if (watchers->live_fetch == NULL || topic->members.first != NULL)
+	if (watchers->live_fetch == NULL)
 		return;
 	ary_live_note(watchers, topic);
 	drop_text(topic);

@@ -158,6 +158,9 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	watcher->follows = changes->follows;
 	watcher->until_ms = changes->wait_ms > 0 ? watchers->now_ms + changes->wait_ms : 0;
 	watcher->owes_mark = true;
+	/* The client may have stopped between two Marks. If the live feed is behind, being at its
+	 * seq does not prove that the client has the state there. */
+	watcher->is_inexact = watchers->live_fetch != NULL || watchers->stuck_ms != 0;
 	watcher->keeps_store = changes->store_id > 0;
 	watcher->may_reset = changes->wants_all;
 	watcher->on_end = arrival->on_end;

@@ -465,7 +465,7 @@ static int interrupt_live_feed(uint64_t *after_out)
 	static char keys[WRITES][16];
 
 	disk.warm_to = WINDOW_BYTES;
-	put("PUT /keys/a", "1");
+	put("PUT /keys/late/399/twice", "old");
 	int fd = begin("GET /changes?after=now&follow&prefix=late/399", "", "");
 	follow(fd, "Mark");
 	*after_out = stats().seq;
@@ -484,6 +484,18 @@ static int interrupt_live_feed(uint64_t *after_out)
 	return fd;
 }
 
+/* Waits until the watcher on FD has read what it can. It must not have got a Mark. */
+static void await_join(int fd)
+{
+	follow(fd, "\r\n\r\n");
+	assert_null(strstr(reply, "Mark"));
+	/* Watchers are served in turn. */
+	finish(begin("GET /changes?after=now", "", ""), 200, "Mark");
+	reply_size = 0;
+	assert_true(receive(fd));
+	assert_null(strstr(reply, "Mark"));
+}
+
 TEST(a_watcher_may_join_while_the_live_feed_waits)
 {
 	char request[80];
@@ -493,11 +505,29 @@ TEST(a_watcher_may_join_while_the_live_feed_waits)
 	(void)snprintf(request, sizeof(request), "GET /changes?after=%llu&follow&prefix=early",
 		       (unsigned long long)after);
 	int early = begin(request, "", "");
-	follow(early, "Mark");
+	await_join(early);
 	hold_disk(false);
 	follow(early, "\"key\":\"early\"");
 	follow(late, "\"key\":\"late/399\"");
 	assert_int_equal(close(early), 0);
+	assert_int_equal(close(late), 0);
+}
+
+/* The new watcher skips a value that was replaced after the round of the live feed had begun. So it
+ * must not get the Mark of that round. */
+TEST(no_mark_comes_before_the_change_that_replaces_a_skipped_one)
+{
+	uint64_t after;
+	int late = interrupt_live_feed(&after);
+
+	finish(begin("PUT /keys/late/399/twice", "", "new"), 204, "");
+	int fresh = begin("GET /changes?after=0&follow&prefix=late/399", "", "");
+	await_join(fresh);
+	hold_disk(false);
+	follow(fresh, "Mark");
+	*strstr(reply, "Mark") = '\0';
+	assert_non_null(strstr(reply, "\"value\":\"new\""));
+	assert_int_equal(close(fresh), 0);
 	assert_int_equal(close(late), 0);
 }
 
