@@ -101,7 +101,7 @@ measure_cluster() {
 	fill_all etcd
 	compare 'three nodes, GET 100 B' "$servers" "keys=$((keys / 10))"
 	compare 'three nodes, PUT 100 B' "$servers" "keys=$((keys / 10))" writes=100
-	in_rounds take_failover_turn failover "${ours[*]}"
+	rounds=$((rounds < 3 ? rounds : 3)) in_rounds take_failover_turn failover "${ours[*]}"
 	stop_servers
 }
 

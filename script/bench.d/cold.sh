@@ -110,14 +110,14 @@ count_disk_reads() {
 }
 
 take_cold_turn() {
-	local case=$1 name=$2 reads sectors seconds=$((seconds * 2))
+	local case=$1 name=$2 reads sectors turn_ms=$((turn_ms * 3))
 	local warm=(prefix=warm connections=1 pause_us=1000)
 	load run "$name" "${warm[@]}" ms=300
 	sample "$case" "$name" 'warm p99 alone' "$p99_us / 1000"
 	count_disk_reads
 	reads=$disk_reads sectors=$disk_sectors
 	# shellcheck disable=SC2086 # settings have no spaces
-	start warm "$tools/load" run "${warm[@]}" "ms=$((seconds * 1000))" ${settings_of[$name]}
+	start warm "$tools/load" run "${warm[@]}" "ms=$turn_ms" ${settings_of[$name]}
 	take_turn "$case" "$name" "${cold_data[@]}" connections=16
 	count_disk_reads
 	sample "$case" "$name" 'disk reads' "($disk_reads - $reads) / $requests"
@@ -160,7 +160,7 @@ print_cold() {
 		(\`tests/bench/slow_disk.c\`). With \`dd\`, a read takes
 		$(figure "$case" disk latency) ms, and 16 readers get $(figure "$case" disk rate) a
 		second. 16 connections read uniformly. One more reads a key that is in memory, with
-		a pause of 1 ms before each request.
+		a pause of 1 ms before each request. Turns are three times as long as elsewhere.
 	END
 	begin_table '' "${shown[@]}"
 	figure_row 'cold GETs a second' "$case" rate

@@ -27,7 +27,8 @@ measure_disk() {
 	live=$((count * (16384 + name_bytes)))
 	start_ours
 	start_redis Redis "${redis_durable[@]}"
-	start_etcd
+	# etcd is slow to fill, and stores text as it stores any bytes.
+	[[ $2 != binary ]] || start_etcd
 	list_running "${ours[*]} Redis etcd"
 	for name in "${running[@]}"; do
 		load fill "$name" "${set[@]}"

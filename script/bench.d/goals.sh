@@ -46,5 +46,5 @@ print_goals() {
 	goal 'cold GETs a second by 16 readers, on a disk of 1 ms' least 8,000 'cold GET' rate
 	goal 'bytes of memory per key, beside its name' most 48 'keys without TTL' memory
 	goal 'bytes of memory per key with a TTL, beside its name' most 80 'keys with TTL' memory
-	goal 'MiB of memory for a value of 1 GiB' most 64 'one large value' peak
+	goal 'MiB of anonymous memory for a value of 1 GiB' most 64 'one large value' peak
 }

@@ -85,7 +85,7 @@ warm_up() {
 take_turn() {
 	local case=$1 name=$2 begin_us cpu
 	begin_us=$(cpu_us "$name") || fail_server "$name" "has ended"
-	load run "$name" "ms=$((seconds * 1000))" "${@:3}"
+	load run "$name" "ms=$turn_ms" "${@:3}"
 	await_idle "$name" 30
 	cpu="($(cpu_us "$name") - $begin_us) / $requests"
 	sample "$case" "$name" cpu "$cpu"

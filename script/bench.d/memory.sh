@@ -22,9 +22,15 @@ restart_killed() {
 	load run "$name" "keys=$keys" ms=50
 }
 
+# note_memory CASE SERVER FIGURE EMPTY-KIB
+note_memory() {
+	await_idle "$2" 300
+	sample "$1" "$2" "$3" "($(memory_of "$2" RssAnon) - $4) * 1024 / $keys - $name_bytes"
+}
+
 # measure_keys CASE SETTING...
 measure_keys() {
-	local case=$1 name running growth_kib
+	local case=$1 name running
 	local -A empty_kib=()
 	is_wanted "$case" || return 0
 	start_ours
@@ -35,29 +41,49 @@ measure_keys() {
 	done
 	fill_all "${running[*]}" "keys=$keys" "${@:2}"
 	for name in "${running[@]}"; do
-		await_idle "$name" 500
-		growth_kib=$(($(memory_of "$name" RssAnon) - ${empty_kib[$name]}))
-		sample "$case" "$name" memory "$growth_kib * 1024 / $keys - $name_bytes"
+		note_memory "$case" "$name" memory "${empty_kib[$name]}"
 	done
 	for name in "${running[@]}"; do
 		restart_killed "$case" "$name"
+		note_memory "$case" "$name" 'memory after a start' "${empty_kib[$name]}"
 	done
 	stop_servers
 }
 
-# The peak counts mapped files too.
+# store_and_read NAME: the file $data/value.
+store_and_read() {
+	local url=${url_of[$1]}/keys/large
+	answers -f -T "$data/value" "$url" && curl -s --noproxy '*' "$url" | cmp - "$data/value"
+}
+
+# The kernel notes only the peak of all resident pages, so that of anonymous ones is polled.
+measure_peak() {
+	local case=$1 name=$2 resident_kib begin_kib peak_kib kib client
+	resident_kib=$(memory_of "$name" VmHWM)
+	begin_kib=$(memory_of "$name" RssAnon)
+	peak_kib=$begin_kib
+	store_and_read "$name" &
+	client=$!
+	while kill -0 "$client" 2>/dev/null; do
+		sleep 0.05
+		kib=$(memory_of "$name" RssAnon)
+		peak_kib=$((kib > peak_kib ? kib : peak_kib))
+	done
+	wait "$client" || fail_server "$name" "does not answer what was stored"
+	sample "$case" "$name" peak "($peak_kib - $begin_kib) / 1024"
+	sample "$case" "$name" 'resident peak' "($(memory_of "$name" VmHWM) - $resident_kib) / 1024"
+}
+
 measure_large_value() {
-	local case='one large value' name peak_kib url
+	local case='one large value' name i
 	is_wanted "$case" || return 0
-	head -c "$((1024 * keys / 1000000))M" /dev/urandom >"$data/value"
+	head -c "$((64 * keys / 1000000))M" /dev/urandom >"$data/part"
+	for ((i = 0; i < 16; i++)); do
+		cat "$data/part"
+	done >"$data/value"
 	start_ours --max-value-bytes 1GiB
 	for name in "${ours[@]}"; do
-		url=${url_of[$name]}/keys/large
-		peak_kib=$(memory_of "$name" VmHWM)
-		answers -f -T "$data/value" "$url" &&
-			curl -s --noproxy '*' "$url" | cmp - "$data/value" ||
-			fail_server "$name" "does not answer what was stored"
-		sample "$case" "$name" peak "($(memory_of "$name" VmHWM) - $peak_kib) / 1024"
+		measure_peak "$case" "$name"
 	done
 	stop_servers
 }
@@ -80,8 +106,11 @@ print_memory() {
 	END
 	begin_table '' "${shown[@]}" Redis
 	figure_row 'bytes per key' 'keys without TTL' memory
+	figure_row '... after a restart' 'keys without TTL' 'memory after a start'
 	figure_row 'bytes per key with a TTL' 'keys with TTL' memory
+	figure_row '... after a restart' 'keys with TTL' 'memory after a start'
 	figure_row 'seconds until it serves' 'keys without TTL' start
 	figure_row 'seconds until it serves, with TTLs' 'keys with TTL' start
-	figure_row 'MiB of peak memory to store and read a value of 1 GiB' 'one large value' peak
+	figure_row 'MiB more at most, to store and read a value of 1 GiB' 'one large value' peak
+	figure_row '... with the mapped pages of the log' 'one large value' 'resident peak'
 }
