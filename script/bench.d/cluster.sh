@@ -99,6 +99,7 @@ measure_cluster() {
 	done
 	settings_of[etcd]+=" keys=$((keys / 200))"
 	fill_all etcd
+	warm_up "$servers" "keys=$((keys / 10))"
 	compare 'three nodes, GET 100 B' "$servers" "keys=$((keys / 10))"
 	compare 'three nodes, PUT 100 B' "$servers" "keys=$((keys / 10))" writes=100
 	rounds=$((rounds < 3 ? rounds : 3)) in_rounds take_failover_turn failover "${ours[*]}"
@@ -118,6 +119,7 @@ measure_proxying() {
 		fill "$name-owner" "keys=$((keys / 10))"
 		served_by[$name]+=" ${pid_of[$name-owner]}"
 	done
+	warm_up "${ours[*]}" "keys=$((keys / 10))"
 	compare "$case" "${ours[*]}" "keys=$((keys / 10))"
 	stop_servers
 }

@@ -38,15 +38,15 @@ make_cgroups() {
 	done
 }
 
-# ext4 on a loop device with direct I/O, over the one file of tests/bench/slow_disk.c.
+# ext4 on a loop device with direct I/O, over the one file of tests/bench/slow_disk.c. Its
+# image is on tmpfs, so that the real disk adds nothing.
 mount_slow_disk() {
-	local tries
-	truncate -s 8G "$work/image" && : >"$work/slow" &&
-		mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 "$work/image" ||
-		return
-	start slow_disk "$tools/slow_disk" "$work/image" "$work/slow" 1000
+	local tries image=$in_memory/image
+	truncate -s 8G "$image" && : >"$work/slow" &&
+		mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 "$image" || return
+	start slow_disk "$tools/slow_disk" "$image" "$work/slow" 1000
 	# The servers end before their disk does.
-	slow_disk_pid=${pid_of[slow_disk]}
+	lasting_pid=${pid_of[slow_disk]}
 	unset 'pid_of[slow_disk]'
 	for ((tries = 0; tries < 200; tries++)); do
 		[[ -s $work/slow ]] && break
@@ -60,7 +60,7 @@ mount_slow_disk() {
 clean_up_cold() {
 	! mountpoint -q "$data" || umount "$data" || umount -l "$data"
 	[[ -z $loop_device ]] || losetup -d "$loop_device"
-	pid_of[slow_disk]=${slow_disk_pid-}
+	pid_of[slow_disk]=$lasting_pid
 	stop slow_disk
 	! findmnt -M "$work/slow" >/dev/null || umount -l "$work/slow"
 	((${#cgroups[@]} == 0)) || rmdir "${cgroups[@]}"
@@ -136,6 +136,8 @@ section_cold() {
 		skip 'the section' 'only root can make the slow disk'
 	elif ! make_cgroups; then
 		skip 'the section' 'no memory cgroup can be made'
+	elif ! make_in_memory $((keys * 2)); then
+		skip 'the section' '/dev/shm is too small'
 	elif ! mount_slow_disk; then
 		skip 'the section' 'FUSE or the loop device cannot be mounted'
 	else

@@ -11,6 +11,7 @@ restart_killed() {
 	local name=$2 begin
 	kill -9 "${pid_of[$name]}"
 	wait "${pid_of[$name]}" 2>/dev/null || :
+	find "$data/$name" -type f -exec cat {} + >/dev/null
 	begin=${EPOCHREALTIME/./}
 	if [[ $name = Redis ]]; then
 		start_redis Redis "${redis_durable[@]}"

@@ -7,7 +7,7 @@ work=                     # the folder of this section: configurations, server l
 data=                     # a folder in it: what the servers store
 declare -A pid_of=()      # server -> its process
 declare -A served_by=()   # server -> its process and those behind it, all of which it costs
-client_pid=
+lasting_pid=              # a process that a section's clean_up_NAME stops, after the servers
 ticks_a_second=$(getconf CLK_TCK)
 
 # What went wrong, as the last line.
@@ -83,19 +83,19 @@ stop() {
 }
 
 stop_all() {
-	[[ -z $client_pid ]] || kill "$client_pid" 2>/dev/null || :
+	local job
+	for job in $(jobs -p); do
+		[[ " ${pid_of[*]} $lasting_pid " = *" $job "* ]] || pid_of[job-$job]=$job
+	done
 	stop "${!pid_of[@]}"
 }
 
 # run_client OUT COMMAND...: waited for in a way that lets a signal in.
 run_client() {
-	local out=$1 status=0
+	local out=$1
 	shift
 	setpriv --pdeathsig TERM "$@" >"$out" 2>&1 </dev/null &
-	client_pid=$!
-	wait "$client_pid" || status=$?
-	client_pid=
-	return $status
+	wait $!
 }
 
 # Microseconds of processor time that server $1 has used: its processes with all their threads, and

@@ -8,6 +8,7 @@ declare -A settings_of=()          # server -> how the load generator reaches it
 threads=$(($(nproc) - 1))          # as many as ours takes by default
 ((threads >= 1)) || threads=1
 ((threads <= 8)) || threads=8
+in_memory=                         # a folder on tmpfs, while a section has one
 beneath=()                         # a command that runs ours and the bare server, if any
 
 # answers CURL-ARGUMENT...: the answer, if there is one, is in $work/answer.
@@ -148,4 +149,17 @@ stop_servers() {
 	served_by=()
 	rm -rf "$data"
 	mkdir "$data"
+}
+
+# make_in_memory KIB: sets $in_memory to a folder on tmpfs with that much room, if it has none yet.
+make_in_memory() {
+	local free_kib
+	[[ -z $in_memory ]] || return 0
+	free_kib=$(df --output=avail -k /dev/shm 2>/dev/null | tail -n 1) && ((free_kib > $1)) &&
+		in_memory=$(mktemp -d /dev/shm/bench.XXXXXX)
+}
+
+remove_in_memory() {
+	[[ -z $in_memory ]] || rm -rf "$in_memory"
+	in_memory=
 }

@@ -5,30 +5,22 @@
 
 packages_of[values]='nginx redis-server openssl'
 first_key=keys/user/000/0000000
-in_memory=                # a folder in /dev/shm, while nginx has one
 
 # How many values of $1 bytes make 256 MiB, which no processor cache holds. Fewer with --keys.
 count_for() {
-	echo $(((256 << 20) / $1 * keys / 1000000 + 1))
+	echo $(((256 << 20) / $1 * keys / 1000000 + (keys < 1000000)))
 }
 
-# A disk needs minutes to write and remove a million files. So they are in memory, if there is room.
+# A disk needs minutes to write and remove a million files, so those are on tmpfs. The next case
+# overwrites them with longer values.
 start_nginx_for() {
-	local free_kib
-	free_kib=$(df --output=avail -k /dev/shm 2>/dev/null | tail -n 1) || free_kib=0
 	if (($1 < 100000)); then
 		start_nginx "$data/www"
-	elif ((free_kib > $1 * 5)); then
-		in_memory=$(mktemp -d /dev/shm/bench.XXXXXX)
+	elif make_in_memory $(($1 * 5)); then
 		start_nginx "$in_memory"
 	else
 		skip "nginx with $1 files" '/dev/shm is too small'
 	fi
-}
-
-clean_up_values() {
-	[[ -z $in_memory ]] || rm -rf "$in_memory"
-	in_memory=
 }
 
 # compare_gets CASE 'PEER...' KEYS SETTING...
@@ -44,7 +36,6 @@ compare_gets() {
 	warm_up "${ours[*]} $peers" "${set[@]}"
 	compare "$case" "${ours[*]} $peers" "${set[@]}"
 	stop_servers
-	clean_up_values
 }
 
 # compare_https CASE KEYS SETTING...
@@ -70,6 +61,7 @@ section_values() {
 	compare_gets 'GET 100 B, one key' 'Redis libmicrohttpd' 1
 	compare_gets 'GET 100 B' "$all libmicrohttpd" "$keys"
 	compare_gets 'GET 1 KB JSON' "$all" "$keys" bytes=1024
+	remove_in_memory
 	count=$(count_for 16384)
 	compare_gets 'GET 16 KB JSON' "$all" "$count" bytes=16384
 	compare_gets 'GET 16 KB Hindi' "$all" "$count" bytes=16384 kind=hindi
@@ -87,13 +79,14 @@ print_values() {
 		## Reads by size and kind of value (`values`)
 
 		Keys are chosen uniformly: from a million for 100 B and 1 KB, from 50,000 for 1 KB
-		over HTTPS, and otherwise from as many as make 256 MiB. All data is in the page
-		cache. There are 64 connections, or 16 for HTTPS and from 256 KB on. About a fifth
-		of the JSON is quotes. nginx serves a file for each key, with `sendfile` and
-		`tcp_nopush`, without `open_file_cache` or an access log, and with as many workers
-		as we have event loops. Its sets of a million files are on tmpfs. `libmicrohttpd` is
-		our HTTP library alone, which repeats one of our replies. HTTPS is TLS 1.3 with
-		AES-128-GCM on open connections. Aryavarth checks a token there, and nginx does not.
+		over HTTPS, and otherwise from as many as make 256 MiB. All data is locked in the
+		page cache. There are 64 connections, or 16 for HTTPS and from 256 KB on. About a
+		fifth of the JSON is quotes. nginx serves a file for each key, with `sendfile`
+		and `tcp_nopush`, without `open_file_cache` or an access log, and with as many
+		workers as we have event loops. Its sets of a million files are on tmpfs.
+		`libmicrohttpd` is our HTTP library alone, which repeats one of our replies. HTTPS
+		is TLS 1.3 with AES-128-GCM on open connections. Aryavarth checks a token there, and
+		nginx does not.
 	END
 	print_costs values nginx Redis libmicrohttpd
 }

@@ -6,6 +6,7 @@
  *   load fill SETTING...   the same, but writes each key once
  *   load print SETTING...  prints a write for each key, for POST /changes or `redis-cli --pipe`
  *   load files SETTING...  writes a file for each key, below the current folder
+ *   load hold FOLDER...    keeps their files in the page cache, from "held" until it is killed
  *   load cpu PID...        prints the microseconds of processor time that the processes have used
  *
  * A SETTING is NAME=VALUE, and the last one of a name counts:
@@ -19,11 +20,13 @@
  *   connections, ms, pause_us    how many, for how long, and the pause before each request */
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -147,7 +150,7 @@ static void make_folders_of(char *name)
 	}
 }
 
-/* Folder by folder, which is faster. */
+/* Folder by folder, which is faster. An existing file must not be longer than the value. */
 static void write_files(void)
 {
 	char *value = load_alloc(load_settings.bytes);
@@ -161,7 +164,7 @@ static void write_files(void)
 			load_value(key, value);
 			if (key == first)
 				make_folders_of(name);
-			fd = open(name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+			fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
 			if (fd < 0 ||
 			    write(fd, value, load_settings.bytes) != (ssize_t)load_settings.bytes ||
 			    close(fd) != 0)
@@ -169,6 +172,35 @@ static void write_files(void)
 		}
 	}
 	free(value);
+}
+
+/* A file that has gone meanwhile is no error. Without the permission to lock, it is only read. */
+static int hold_file(const char *path, const struct stat *status, int type, struct FTW *place)
+{
+	size_t size = type == FTW_F ? (size_t)status->st_size : 0;
+	int fd = size > 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	void *bytes;
+
+	(void)place;
+	if (fd < 0)
+		return 0;
+	bytes = mmap(NULL, size, PROT_READ, MAP_SHARED | MAP_POPULATE, fd, 0);
+	if (bytes == MAP_FAILED)
+		load_die("%s: %s", path, strerror(errno));
+	(void)mlock(bytes, size);
+	return close(fd);
+}
+
+/* Some virtual machines evict idle pages within seconds, although they have free memory. */
+static void hold_folders(char **folders)
+{
+	for (; *folders != NULL; folders++) {
+		if (nftw(*folders, hold_file, 16, FTW_PHYS) != 0)
+			load_die("%s: %s", *folders, strerror(errno));
+	}
+	puts("held");
+	fflush(stdout);
+	pause();
 }
 
 /* /proc tells this only in hundredths of a second. A process that has ended counts as 0. */
@@ -195,6 +227,10 @@ int main(int argc, char **argv)
 		print_cpu(argv + 2);
 		return 0;
 	}
+	if (strcmp(action, "hold") == 0) {
+		hold_folders(argv + 2);
+		return 0;
+	}
 	for (int i = 2; i < argc; i++)
 		read_setting(argv[i]);
 	load_init_data();
@@ -205,6 +241,7 @@ int main(int argc, char **argv)
 	else if (strcmp(action, "files") == 0)
 		write_files();
 	else
-		load_die("usage: load run|fill|print|files SETTING..., or load cpu PID...");
+		load_die("usage: load run|fill|print|files SETTING..., hold FOLDER... or cpu "
+			 "PID...");
 	return fflush(stdout) == 0 ? 0 : 1;
 }
