@@ -220,7 +220,7 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 		size = left;
 	if (held->part.data != (uint8_t *)data)
 		memcpy(data, held->part.data + skipped, size);
-	/* The next part, of any client, reuses these buffers while the processor's cache has them. */
+	/* The next part of any client reuses these buffers, which are in the processor's cache. */
 	if (size == left) {
 		held->part.size = 0;
 		ary_value_release_part(&held->value);

@@ -55,7 +55,7 @@ ARY_MUST_CHECK enum ary_status ary_merge_run(struct ary_store *store,
 					     struct ary_log **unreadable_out,
 					     struct ary_error *err);
 
-/* A line of this size is written from where it was read: its copy would cost more than the write. */
+/* A line of this size is written from where it was read: a copy would cost more than a write. */
 enum { ARY_MERGE_UNBUFFERED_BYTES_MIN = 128 * 1024 };
 
 #endif
