@@ -462,7 +462,7 @@ static int interrupt_live_feed(uint64_t *after_out)
 {
 	enum { WRITES = 400, WINDOW_BYTES = 300 * 1024 }; /* the batch is longer than one read */
 	static struct ary_write writes[WRITES];
-	static char keys[WRITES][16];
+	static char keys[WRITES][24];
 
 	disk.warm_to = WINDOW_BYTES;
 	put("PUT /keys/late/399/twice", "old");
