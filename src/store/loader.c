@@ -13,8 +13,11 @@ enum { CHANGES_MAX = 1024, CHUNKS = 16, WAKE_CHUNKS = CHUNKS / 4 };
 /* A chunk is also full if its keys have so many bytes, so that all chunks take a few MiB. */
 enum { KEY_BYTES = 256 * 1024 };
 
+/* Smaller than an index entry, because each change passes from one processor to another. */
 struct change {
-	struct ary_entry entry;
+	uint64_t seq;
+	struct ary_location location;
+	uint64_t expires_ms; /* 0: no TTL */
 	uint32_t key_offset; /* in the chunk's keys, which may move while they grow */
 	uint16_t key_size;
 	bool remove;
@@ -48,11 +51,12 @@ static enum ary_status put_some(struct ary_store *store, const struct ary_load_c
 			break;
 		puts[count].key = key_of(chunk, change);
 		puts[count].hash = ary_index_hash(store->index, puts[count].key);
-		puts[count].entry = change->entry;
-		if (change->entry.ends)
+		puts[count].entry = (struct ary_entry){.seq = change->seq,
+						       .location = change->location,
+						       .ends = change->expires_ms != 0};
+		if (change->expires_ms != 0)
 			puts[count].entry.expiry =
-				ary_clock_end(store, change->entry.expiry.ms[ARY_CLOCK_STORE],
-					      ary_clock_own_ms(store));
+				ary_clock_end(store, change->expires_ms, ary_clock_own_ms(store));
 		count++;
 	}
 	*done_out = count;
@@ -159,8 +163,11 @@ enum ary_status ary_loader_add(struct ary_loader *loader, struct ary_bytes key,
 	change->key_offset = (uint32_t)chunk->keys.size;
 	change->key_size = (uint16_t)key.size;
 	change->remove = entry == NULL;
-	if (entry != NULL)
-		change->entry = *entry;
+	if (entry != NULL) {
+		change->seq = entry->seq;
+		change->location = entry->location;
+		change->expires_ms = entry->expiry.ms[ARY_CLOCK_STORE];
+	}
 	if (!ary_buf_append(&chunk->keys, key))
 		return ARY_NO_MEMORY;
 	chunk->count++;

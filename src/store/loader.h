@@ -35,9 +35,9 @@ struct ary_loader {
  * started. */
 void ary_loader_start(struct ary_loader *loader, struct ary_store *store, bool threaded);
 
-/* Puts ENTRY under KEY (copied), or removes KEY if ENTRY is NULL. Of its expiry ENTRY needs only
- * the store's time. The change is made at some time before ary_loader_drain returns. NO_MEMORY:
- * this change or an earlier one could not be made. */
+/* Puts ENTRY under KEY (copied), or removes KEY if ENTRY is NULL. Of a TTL only the expiry by
+ * the store's time counts; 0: none. The change is made at some time before ary_loader_drain
+ * returns. NO_MEMORY: this change or an earlier one could not be made. */
 ARY_MUST_CHECK enum ary_status ary_loader_add(struct ary_loader *loader, struct ary_bytes key,
 					      const struct ary_entry *entry);
 
