@@ -11,13 +11,13 @@ count_for() {
 	echo $(((256 << 20) / $1 * keys / 1000000 + (keys < 1000000)))
 }
 
-# A disk needs minutes to write and remove a million files, so those are on tmpfs. The next case
-# overwrites them with longer values.
+# start_nginx_for KEYS [tls]: a disk can need minutes to remove many small files, so those are on
+# tmpfs. The next case may overwrite them with values that are not shorter.
 start_nginx_for() {
-	if (($1 < 100000)); then
-		start_nginx "$data/www"
-	elif make_in_memory $(($1 * 5)); then
-		start_nginx "$in_memory"
+	if (($1 < 2000)); then
+		start_nginx "$data/www" "${@:2}"
+	elif make_in_memory $(($1 * 5 + 262144)); then
+		start_nginx "$in_memory" "${@:2}"
 	else
 		skip "nginx with $1 files" '/dev/shm is too small'
 	fi
@@ -46,7 +46,7 @@ compare_https() {
 		-subj /CN=localhost -keyout "$work/tls.key" -out "$work/tls.crt" 2>/dev/null
 	"$program" token bench write user/ >"$work/tokens" 2>"$work/token"
 	start_ours --tls-cert "$work/tls.crt" --tls-key "$work/tls.key" --tokens "$work/tokens"
-	start_nginx "$data/www" tls
+	start_nginx_for "$2" tls
 	for name in "${ours[@]}" nginx; do
 		settings_of[$name]+=" tls=1 token=$(<"$work/token")"
 	done
@@ -66,6 +66,7 @@ section_values() {
 	compare_gets 'GET 16 KB JSON' "$all" "$count" bytes=16384
 	compare_gets 'GET 16 KB Hindi' "$all" "$count" bytes=16384 kind=hindi
 	compare_gets 'GET 16 KB binary' "$all" "$count" bytes=16384 kind=binary
+	remove_in_memory
 	count=$(count_for 262144)
 	compare_gets 'GET 256 KB binary' "$all" "$count" bytes=262144 kind=binary connections=16
 	compare_gets 'GET 4 MB binary' "$all" "$(count_for 4194304)" bytes=4194304 kind=binary \
@@ -83,7 +84,7 @@ print_values() {
 		page cache. There are 64 connections, or 16 for HTTPS and from 256 KB on. About a
 		fifth of the JSON is quotes. nginx serves a file for each key, with `sendfile`
 		and `tcp_nopush`, without `open_file_cache` or an access log, and with as many
-		workers as we have event loops. Its sets of a million files are on tmpfs.
+		workers as we have event loops. Its files of up to 16 KB are on tmpfs.
 		`libmicrohttpd` is our HTTP library alone, which repeats one of our replies. HTTPS
 		is TLS 1.3 with AES-128-GCM on open connections. Aryavarth checks a token there, and
 		nginx does not.
