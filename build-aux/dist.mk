@@ -31,10 +31,6 @@ doc_files = \
 	docs/monitoring-goaccess.conf \
 	docs/monitoring-rules.yaml \
 	docs/nginx.conf \
-	docs/plots/connections.svg \
-	docs/plots/durable.svg \
-	docs/plots/engine.svg \
-	docs/plots/http.svg \
 	docs/redis-export.lua \
 	docs/redis-export.sh \
 	docs/worker.sh \
