@@ -28,7 +28,8 @@ load() {
 	read -r requests took_us p50_us p99_us <"$out"
 }
 
-# fill SERVER SETTING...: stores each key once, in the fastest way that the server has.
+# fill SERVER SETTING...: stores each key once, in the fastest way that the server has. For ours,
+# that is /changes for text of less than 10,000 bytes, and otherwise PUT.
 fill() {
 	local name=$1 url=${url_of[$1]} all="${*:2} ${settings_of[$1]}"
 	shift
@@ -37,7 +38,7 @@ fill() {
 	elif [[ $all = *protocol=resp* ]]; then
 		"$tools/load" print "$@" protocol=resp |
 			redis-cli -h 127.0.0.1 -p "${url##*:}" --pipe
-	elif [[ $all = *@(protocol=etcd|kind=binary|tls=1)* ]]; then
+	elif [[ $all =~ protocol=etcd|kind=binary|tls=1|bytes=[0-9]{5} ]]; then
 		(load fill "$name" "$@")
 	else
 		"$tools/load" print "$@" protocol=lines |
