@@ -961,6 +961,11 @@ tests_unit_http_listener_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_listener_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_http_listener_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
+check_PROGRAMS += %D%/unit/http/reply_batch_test
+tests_unit_http_reply_batch_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_reply_batch_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_reply_batch_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
 check_PROGRAMS += %D%/unit/http/reply_cache_test
 tests_unit_http_reply_cache_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_reply_cache_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

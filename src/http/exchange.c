@@ -290,7 +290,12 @@ static enum MHD_Result begin(struct exchange *exchange)
 		ary_settle_refuse_head(exchange->shared, exchange->request);
 		return reply(exchange);
 	}
-	return take_step(exchange, ary_api_begin(exchange->shared->api, &exchange->request->call));
+	enum ary_step step = ary_api_begin(exchange->shared->api, &exchange->request->call);
+
+	if (step != ARY_STEP_RESPOND || !ary_settle_defer(exchange->shared, exchange->request))
+		return take_step(exchange, step);
+	exchange->state = STATE_DRAIN;
+	return MHD_YES;
 }
 
 static enum MHD_Result finish(struct exchange *exchange)
@@ -326,11 +331,10 @@ void *ary_exchange_on_target(void *context, const char *target, struct MHD_Conne
 static enum MHD_Result tell_at_once(struct exchange *exchange)
 {
 	struct ary_call *call = &exchange->request->call;
-	bool is_sent;
 
 	ary_settle_count(exchange->shared, exchange->request);
-	is_sent = ary_reply_send_early(exchange->deadline.fd, &call->response,
-				       ary_reply_is_size_only(call));
+	bool is_sent = ary_reply_send_early(exchange->deadline.fd, &call->response,
+					    ary_reply_is_size_only(call));
 	exchange->state = STATE_SPENT;
 	return is_sent && !call->is_surplus ? MHD_YES : MHD_NO;
 }
@@ -386,12 +390,8 @@ static enum MHD_Result admit(struct exchange *exchange, const struct ary_request
 static bool find_kept(struct ary_call *call, uint64_t seq, uint64_t now_ms)
 {
 	struct exchange *exchange = call->host;
-	struct ary_http_request *request = exchange->request;
 
-	if (request->room_bytes < ARY_REPLY_CACHE_ANSWER_BYTES_MAX + ARY_HEADER_SPACE_LIBRARY_BYTES)
-		return false;
-	request->kept = ary_reply_cache_find(exchange->shared->replies, seq, now_ms);
-	return request->kept != NULL;
+	return ary_settle_find_cached(exchange->shared, exchange->request, seq, now_ms);
 }
 
 static enum MHD_Result take_head(struct exchange *exchange, const char *method, const char *version)

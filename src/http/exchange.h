@@ -59,11 +59,12 @@ struct ary_exchanges {
 	struct ary_http_requests requests; /* free ones, to be used again */
 	size_t room_bytes; /* of each connection, for the heads of a request and its reply */
 	struct ary_deadlines deadlines;
-	uint64_t now_ns;    /* of this turn of the loop */
-	uint64_t now_ms;    /* the same, in milliseconds */
-	bool is_for_probes; /* answer nothing else */
-	bool is_closing;    /* the loop ends: requests that have not begun are dropped */
-	bool has_changed;   /* connections may have come or gone in this turn of the loop */
+	uint64_t now_ns;     /* of this turn of the loop */
+	uint64_t now_ms;     /* the same, in milliseconds */
+	bool is_for_probes;  /* answer nothing else */
+	bool is_closing;     /* the loop ends: requests that have not begun are dropped */
+	bool has_changed;    /* connections may have come or gone in this turn of the loop */
+	bool has_read_value; /* in this turn, see ary_settle_defer */
 	struct ary_waiting waiting;
 	struct ary_arrivals arrivals;
 	struct ary_traffic *traffic;	   /* borrowed from `api` */

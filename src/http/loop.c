@@ -175,6 +175,7 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	exchanges->now_ns = ary_monotonic_ns(ary_env_posix());
 	exchanges->now_ms = exchanges->now_ns / 1000000;
 	exchanges->has_changed = false;
+	exchanges->has_read_value = false;
 	take_connections(loop);
 	ary_deadlines_expire(&exchanges->deadlines, exchanges->now_ms);
 	ary_waiting_resume(&exchanges->waiting);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "env/env.h"
 #include "http/header_space.h"
+#include "store/upload.h"
 
 /* ---- Counting ---- */
 
@@ -98,6 +99,33 @@ static void mind_room(struct ary_exchanges *shared, struct ary_http_request *req
 	if (call->response.status < 400 && is_read(call) &&
 	    !ary_header_space_fits(&call->response, request->room_bytes))
 		ary_settle_refuse_head(shared, request);
+}
+
+bool ary_settle_find_cached(const struct ary_exchanges *shared, struct ary_http_request *request,
+			    uint64_t seq, uint64_t now_ms)
+{
+	if (request->room_bytes < ARY_REPLY_CACHE_ANSWER_BYTES_MAX + ARY_HEADER_SPACE_LIBRARY_BYTES)
+		return false;
+	request->kept = ary_reply_cache_find(shared->replies, seq, now_ms);
+	return request->kept != NULL;
+}
+
+/* A deferred value is not charged to the flight bytes yet. So it must be small beside the memory
+ * that its connection has anyway. Only tested versions of the library are known to ask again. */
+bool ary_settle_defer(struct ary_exchanges *shared, const struct ary_http_request *request)
+{
+	enum { DEFERRED_BYTES_MAX = 4096 };
+	const struct ary_response *response = &request->call.response;
+
+	if (!response->has_value || !shared->library.is_tested ||
+	    ary_value_memory_bytes(&response->value) > DEFERRED_BYTES_MAX)
+		return false;
+	if (!shared->has_read_value) {
+		shared->has_read_value = true;
+		return false;
+	}
+	ary_waiting_go_on(&shared->waiting);
+	return true;
 }
 
 void ary_settle_response(struct ary_exchanges *shared, struct ary_http_request *request)

@@ -21,6 +21,16 @@ ARY_MUST_CHECK bool ary_settle_trailers(const struct ary_exchanges *shared,
 /* Refuses REQUEST, whose head leaves no room for the head of the reply. */
 void ary_settle_refuse_head(struct ary_exchanges *shared, struct ary_http_request *request);
 
+/* Looks for a cached reply to REQUEST, as `find_kept` of struct ary_call. */
+bool ary_settle_find_cached(const struct ary_exchanges *shared, struct ary_http_request *request,
+			    uint64_t seq, uint64_t now_ms);
+
+/* Reply batching: whether REQUEST, which has its response, waits for the next run of the library.
+ * A busy loop first reads the small values of all its ready requests, and then sends their replies
+ * one after the other. So the code of each stage stays in the processor's caches, and a client with
+ * several connections is woken less often. The first read of a turn never waits. */
+bool ary_settle_defer(struct ary_exchanges *shared, const struct ary_http_request *request);
+
 /* Makes the response to REQUEST final, for the library to send, and counts REQUEST. A response that
  * does not fit into a limit is replaced. The memory of the body is charged to the api's flight
  * bytes, unless the response is a kept one. */
