@@ -25,6 +25,20 @@ void ary_waiting_release(struct ary_waiting *waiting)
 	ary_mutex_release(&waiting->lock);
 }
 
+/* After a suspension the library reads from the connection first. If the client has half-closed,
+ * it takes that for an abort, and drops the reply. But it asks for the reply first if the
+ * connection has a timeout of its own. So it gets one until then, which never expires. */
+static void suspend(struct ary_spot *spot)
+{
+	static const unsigned WEEK_SECONDS = 7 * 24 * 3600;
+
+	spot->state = ARY_SPOT_SUSPENDED;
+	spot->has_timeout = true;
+	(void)MHD_set_connection_option(spot->connection, MHD_CONNECTION_OPTION_TIMEOUT,
+					WEEK_SECONDS);
+	MHD_suspend_connection(spot->connection);
+}
+
 void ary_waiting_take(struct ary_waiting *waiting, struct ary_spot *spot,
 		      struct MHD_Connection *connection, bool briefly)
 {
@@ -37,13 +51,13 @@ void ary_waiting_take(struct ary_waiting *waiting, struct ary_spot *spot,
 		waiting->held++;
 		return;
 	}
-	spot->state = ARY_SPOT_SUSPENDED;
-	MHD_suspend_connection(connection);
+	suspend(spot);
 }
 
 static void set_free(struct ary_waiting *waiting, struct ary_spot *spot)
 {
 	spot->state = ARY_SPOT_FREE;
+	spot->has_timeout = false;
 	waiting->count--;
 }
 
@@ -53,11 +67,13 @@ bool ary_waiting_leave(struct ary_waiting *waiting, struct ary_spot *spot)
 	case ARY_SPOT_HELD:
 		if (waiting->turns - spot->turn >= TURNS_MAX) {
 			waiting->held--;
-			spot->state = ARY_SPOT_SUSPENDED;
-			MHD_suspend_connection(spot->connection);
+			suspend(spot);
 		}
 		return false;
 	case ARY_SPOT_ANSWERED:
+		if (spot->has_timeout)
+			(void)MHD_set_connection_option(spot->connection,
+							MHD_CONNECTION_OPTION_TIMEOUT, 0U);
 		set_free(waiting, spot);
 		return true;
 	default:
@@ -79,6 +95,8 @@ bool ary_waiting_abandon(struct ary_waiting *waiting, struct ary_spot *spot)
 	case ARY_SPOT_LEFT:
 		return true;
 	default:
+		/* The connection may be gone. */
+		spot->has_timeout = false;
 		return !ary_waiting_leave(waiting, spot);
 	}
 }

@@ -2,7 +2,7 @@
 /* The requests of a loop that wait while other threads prepare their replies.
  *
  * A waiting request is usually suspended: the library ignores its connection until it is resumed.
- * This costs two system calls and an empty read, which is a fifth of the time of a PUT. A request
+ * This costs two system calls, which is a large part of the time of a small PUT. A request
  * whose reply will be ready soon is held instead: its connection stays active, and the library asks
  * for the reply at each run. This costs less if there are only a few runs until the reply is ready.
  * So a request that was held for TURNS_MAX turns of the loop is suspended after all. It then costs
@@ -40,6 +40,7 @@ struct ary_spot {
 	struct ary_spot *next; /* guarded by the lock of struct ary_waiting */
 	uint64_t turn;	       /* turn of the loop in which it was held */
 	enum ary_spot_state state;
+	bool has_timeout; /* in the library, since it was suspended */
 };
 
 struct ary_waiting {

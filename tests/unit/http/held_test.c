@@ -201,6 +201,24 @@ TEST_TWICE(a_write_that_waits_for_long_is_answered)
 	turn(fixture);
 }
 
+/* The library treats its oldest connection differently, so another one is that. */
+TEST_TWICE(a_half_closed_client_learns_the_result_of_a_long_write)
+{
+	struct fixture *fixture = *state;
+	char reply[REPLY_BYTES];
+	int older = service_connect(&fixture->service);
+	int fd = put(fixture, PUT_OF("long", ""));
+
+	assert_int_equal(shutdown(fd, SHUT_WR), 0);
+	for (unsigned i = 0; i < 100; i++)
+		ary_loop_turn(fixture->service.loop, 1);
+	release(fixture);
+	expect(fixture, fd, "HTTP/1.1 201 ", reply);
+	close(fd);
+	close(older);
+	turn(fixture);
+}
+
 TEST_TWICE(one_answer_follows_the_other)
 {
 	struct fixture *fixture = *state;
