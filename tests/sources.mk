@@ -951,6 +951,11 @@ tests_unit_http_intake_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_intake_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_http_intake_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
+check_PROGRAMS += %D%/unit/http/large_reply_test
+tests_unit_http_large_reply_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_large_reply_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_large_reply_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
 check_PROGRAMS += %D%/unit/http/library_test
 tests_unit_http_library_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_library_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

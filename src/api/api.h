@@ -74,6 +74,7 @@ void ary_api_set_draining(struct ary_api *api);
 /* From now on, requests that wait for a reader thread get 503, so that a stop does not take as long
  * as all their reads. */
 void ary_api_cancel_reads(struct ary_api *api);
+bool ary_api_are_reads_cancelled(struct ary_api *api);
 
 /* Checks the head of CALL: its target, method, headers and limits. RESPOND: the request is refused,
  * and call->response says why. */

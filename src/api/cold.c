@@ -25,6 +25,16 @@ enum ary_step ary_cold_defer(struct ary_call *call, enum ary_read_class class,
 	return ARY_STEP_PARK;
 }
 
+/* A client that has only half-closed looks like one that has left. One record costs little, so it
+ * is read anyway. */
+static bool is_abandoned(const struct ary_call *call)
+{
+	const struct ary_cold *cold = &call->cold;
+	uint64_t waited_ms = ary_monotonic_ms(cold->api->options.env) - cold->launched_ms;
+
+	return cold->job.class != ARY_READ_RECORD && ary_call_is_abandoned(call, waited_ms);
+}
+
 /* Runs on a reader thread. */
 static void run(void *context)
 {
@@ -35,10 +45,9 @@ static void run(void *context)
 
 	cold->has_slot = true;
 	call->is_brief = cold->was_brief;
-	if (atomic_load(&api->cancels_reads))
+	if (ary_api_are_reads_cancelled(api))
 		(void)ary_problem_respond_status(call, ARY_SHUTDOWN, NULL);
-	else if (ary_call_is_abandoned(call,
-				       ary_monotonic_ms(api->options.env) - cold->launched_ms))
+	else if (is_abandoned(call))
 		(void)ary_problem_respond_status(call,
 						 ary_fail(&err, ARY_BUSY, "the client has left"),
 						 &err);

@@ -204,7 +204,7 @@ static enum MHD_Result reply(struct exchange *exchange)
 			       exchange->shared->replies,
 			       (struct ary_reply_progress){give_time, &exchange->shared->waiting,
 							   exchange, wait_for_part, end_wait,
-							   end_stream});
+							   end_stream, exchange->shared->api});
 }
 
 /* Replies without reading the body. This ends the connection, because the body would be taken for

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/api.h"
 #include "api/date.h"
 #include "base/alloc.h"
 #include "base/check.h"
@@ -162,7 +163,11 @@ static void read_cold_part(void *context)
 {
 	struct held *held = context;
 
-	(void)read_part(held, true, (struct ary_span){NULL, 0});
+	/* An event loop cannot end while one of its connections waits. */
+	if (ary_api_are_reads_cancelled(held->progress.api))
+		held->is_part_lost = true;
+	else
+		(void)read_part(held, true, (struct ary_span){NULL, 0});
 	ary_read_job_finish(&held->job);
 	held->progress.wake(held->progress.context);
 }
@@ -255,7 +260,8 @@ static ssize_t read_source(void *context, uint64_t position, char *data, size_t 
 		return 0;
 	if (held->part.size == 0) {
 		held->progress.next_part(held->progress.context);
-		if (!held->source.next(held->source.context, &held->owned, &is_end))
+		if (ary_api_are_reads_cancelled(held->progress.api) ||
+		    !held->source.next(held->source.context, &held->owned, &is_end))
 			return end_body(held, false);
 		held->part = ary_buf_view(&held->owned);
 	}
@@ -396,11 +402,12 @@ static struct MHD_Response *make(struct ary_response *response, const struct hel
 }
 
 /* A response that closes its connection says so in its head, so it cannot be sent on another
- * one. */
+ * one. The body of a large value is read for one connection. */
 static bool is_to_be_kept(const struct ary_response *response,
 			  const struct ary_reply_cache *replies)
 {
 	return response->value_seq != 0 && !response->close &&
+	       !(response->has_value && ary_value_is_large(&response->value)) &&
 	       ary_reply_cache_fits(replies, held_bytes(response) + response->text.size,
 				    response->field_count);
 }

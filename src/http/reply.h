@@ -44,6 +44,7 @@ struct ary_reply_progress {
 	void (*wake)(void *context); /* any thread may call this */
 	/* Before the library learns that the body has ended, or that the rest is lost. */
 	void (*end)(void *context, bool is_whole);
+	struct ary_api *api; /* borrowed; says when a stop ends such bodies */
 };
 
 /* Queues RESPONSE, which was charged to FLIGHT_BYTES, on CONNECTION. Takes the memory of RESPONSE,

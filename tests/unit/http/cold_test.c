@@ -409,6 +409,34 @@ TEST(listings_and_feeds_do_not_starve_a_get)
 	}
 }
 
+TEST(a_stop_ends_a_cold_download)
+{
+	put("PUT /keys/parts", large_value());
+	/* Only the last line, which names the parts, is in memory. */
+	disk.warm_from = stats().log_bytes - 300;
+	disk.warm_to = UINT64_MAX;
+	int fd = park("GET /keys/parts", "");
+	ary_api_cancel_reads(service.api);
+	hold_disk(false);
+	finish(fd, 200, "");
+	assert_int_equal(disk.reads, 1);
+}
+
+TEST(a_half_closed_client_gets_its_value_after_a_long_wait)
+{
+	int fds[ARY_READ_SLOTS + 1];
+
+	put("PUT /keys/a", "value");
+	hold_disk(true);
+	queue("GET /keys/a", fds, ARY_READ_SLOTS + 1);
+	for (size_t i = 0; i <= ARY_READ_SLOTS; i++)
+		assert_int_equal(shutdown(fds[i], SHUT_WR), 0);
+	service.machine.monotonic_ns += UINT64_C(1000000000);
+	hold_disk(false);
+	for (size_t i = 0; i <= ARY_READ_SLOTS; i++)
+		finish(fds[i], 200, "value");
+}
+
 /* No further value is read until the loop takes one. At a stop, none is read any more. */
 TEST(results_keep_their_slots)
 {
