@@ -392,8 +392,8 @@ paths:
         which has all of them. A `Link` longer than about three times `--max-key-bytes` is left out.
 
         Pages are not a snapshot, because writes continue while you read them. A key that exists all the time is listed
-        exactly once. A key that is removed meanwhile may be missing, and one that is replaced shows its value at that
-        moment. If a line of the log cannot be read, the reply is 500 and names the key. Use `after` with that key to
+        exactly once. A key that is removed meanwhile may be missing, and one that is replaced shows its old or its
+        new value. If a line of the log cannot be read, the reply is 500 and names the key. Use `after` with that key to
         continue.
 
         `Accept` selects the format: `application/json`, `application/x-ndjson`, or `text/plain` with one key per line.

@@ -186,6 +186,7 @@ store_sources = \
 	%D%/store/kept.c \
 	%D%/store/kept.h \
 	%D%/store/list.c \
+	%D%/store/listed.h \
 	%D%/store/loader.c \
 	%D%/store/loader.h \
 	%D%/store/log_reader.c \

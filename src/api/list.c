@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* GET /keys: a page of a listing, or all keys as text.
  *
- * A page is made in steps. A step copies some keys from the index, and then reads the line of each,
- * as a GET does. So a page does not show one moment's state, and no writer waits longer than one
- * step takes. But each key that exists all the time is listed exactly once. If a line is
- * not in the page cache, a reader thread makes the page again from its beginning.
+ * A page is made in steps. A step copies some entries from the index, and then reads the line of
+ * each (store/listed.h). So a long page does not show one moment's state, and no writer waits
+ * longer than one step takes. But each key that exists all the time is listed exactly once. If a
+ * line is not in the page cache, a reader thread makes the page again from its beginning.
  *
  * Programs that read text hardly ever ask for a second page. So they get all keys, unless they set
  * a limit. The first page is sent with its size. If there are more, http asks for one page after
@@ -34,6 +34,7 @@
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "log/text.h"
+#include "store/listed.h"
 #include "store/upload.h"
 #include "store/within.h"
 
@@ -57,6 +58,7 @@ enum {
 struct item {
 	size_t size; /* its bytes follow those of the items before it in `keys` */
 	bool is_prefix;
+	struct ary_entry entry;
 };
 
 struct page {
@@ -104,7 +106,7 @@ static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
 	(void)seq;
 	if (!ary_store_key_within(page->only, key))
 		return true;
-	*item = (struct item){folded > 0 ? folded : key.size, folded > 0};
+	*item = (struct item){folded > 0 ? folded : key.size, folded > 0, *page->scanned.entry};
 	page->failed = !ary_buf_append(&page->keys, (struct ary_bytes){key.data, item->size});
 	if (page->failed)
 		return false;
@@ -140,9 +142,10 @@ static bool is_full(const struct page *page)
 	       page->writer.text.size + page->writer.prefixes.size >= PAGE_TEXT_BYTES;
 }
 
-/* Reads KEY and writes it to the page. Leaves it out if it was removed in the meantime. If it was
- * replaced, writes the new value. Plain text has nothing of the value, so none is read. */
-static enum ary_status add_key(struct page *page, struct ary_bytes key, struct ary_error *err)
+/* Reads the value that KEY had in the step, and writes it to the page. Leaves it out if it is gone.
+ * Plain text has nothing of the value, so none is read. */
+static enum ary_status add_key(struct page *page, struct ary_bytes key,
+			       const struct ary_entry *entry, struct ary_error *err)
 {
 	struct ary_value value;
 	enum ary_status status;
@@ -152,7 +155,8 @@ static enum ary_status add_key(struct page *page, struct ary_bytes key, struct a
 		ary_list_writer_add_key(&page->writer, key, NULL);
 		return ARY_OK;
 	}
-	status = ary_cold_get(page->store, page->call, key, &value, err);
+	status = ary_store_get_listed(page->store, key, entry, page->call->cold.has_slot, &value,
+				      err);
 	if (status == ARY_NOT_FOUND)
 		return ARY_OK;
 	if (status != ARY_OK)
@@ -174,18 +178,18 @@ static enum ary_status pass(struct page *page, struct ary_bytes key, bool is_pre
 		       : ARY_NO_MEMORY;
 }
 
-static enum ary_status write_item(struct page *page, struct ary_bytes key, bool is_prefix,
+static enum ary_status write_item(struct page *page, struct ary_bytes key, const struct item *item,
 				  struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
-	if (is_prefix) {
+	if (item->is_prefix) {
 		page->items_left--;
 		ary_list_writer_add_prefix(&page->writer, key);
 	} else {
-		status = add_key(page, key, err);
+		status = add_key(page, key, &item->entry, err);
 	}
-	return status == ARY_OK ? pass(page, key, is_prefix) : status;
+	return status == ARY_OK ? pass(page, key, item->is_prefix) : status;
 }
 
 /* Writes the items of the step. If that fails, *KEY_OUT (borrowed from the step) is the key that
@@ -201,7 +205,7 @@ static enum ary_status write_step(struct page *page, struct ary_bytes *key_out,
 
 		*key_out = (struct ary_bytes){page->keys.data + offset, item->size};
 		offset += item->size;
-		status = write_item(page, *key_out, item->is_prefix, err);
+		status = write_item(page, *key_out, item, err);
 	}
 	/* The step looked at keys up to here, although it did not take all of them. */
 	if (status == ARY_OK && page->scanned.is_cut && !is_full(page))

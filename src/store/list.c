@@ -73,6 +73,7 @@ static bool visit_bounded(void *context, struct ary_bytes key, const struct ary_
 	struct bounded_scan *bounded = context;
 	struct ary_scanned *scanned = bounded->scanned;
 	scanned->keys++;
+	scanned->entry = entry;
 	if (!visit_entry(&bounded->scan, key, entry))
 		return false;
 	if (scanned->keys < ARY_SCAN_KEYS_MAX)

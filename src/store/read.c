@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "log/record.h"
+#include "store/listed.h"
 #include "store/order.h"
 #include "store/past_value.h"
 #include "store/store.h"
@@ -77,6 +78,7 @@ uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 /* How to read, and which value the caller already has; see ary_store_get_cached. */
 struct asking {
 	bool may_block;
+	const struct ary_entry *listed; /* for the first try; NULL: the index is asked */
 	ary_store_holds holds;
 	void *context;
 };
@@ -90,7 +92,9 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 	struct ary_entry entry;
 	struct ary_segment *segment;
 	*gone_out = false;
-	if (!ary_index_get(store->index, key, &entry))
+	if (asking->listed != NULL)
+		entry = *asking->listed;
+	else if (!ary_index_get(store->index, key, &entry))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	/* A value that expires must be read, because it may have expired. */
 	if (!entry.ends && asking->holds != NULL && asking->holds(asking->context, entry.seq)) {
@@ -120,17 +124,17 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 	return status;
 }
 
-static enum ary_status get(struct ary_store *store, struct ary_bytes key,
-			   const struct asking *asking, struct ary_value *out,
-			   struct ary_error *err)
+static enum ary_status get(struct ary_store *store, struct ary_bytes key, struct asking *asking,
+			   struct ary_value *out, struct ary_error *err)
 {
 	enum ary_status status;
 	bool gone;
 	ary_group_await_batch(store);
 	/* This ends: a value goes only after the index has the next state of the key. */
-	do
+	do {
 		status = try_get(store, key, asking, out, &gone, err);
-	while (status == ARY_OK && gone);
+		asking->listed = NULL;
+	} while (status == ARY_OK && gone);
 	if (status == ARY_CORRUPT)
 		ary_order_tell_damage(store, err);
 	if (status != ARY_WOULD_BLOCK)
@@ -149,6 +153,13 @@ enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes k
 				     struct ary_error *err)
 {
 	return get(store, key, &(struct asking){.holds = holds, .context = context}, out, err);
+}
+
+enum ary_status ary_store_get_listed(struct ary_store *store, struct ary_bytes key,
+				     const struct ary_entry *entry, bool may_block,
+				     struct ary_value *out, struct ary_error *err)
+{
+	return get(store, key, &(struct asking){.may_block = may_block, .listed = entry}, out, err);
 }
 
 bool ary_value_is_large(const struct ary_value *value)

@@ -204,12 +204,15 @@ void ary_store_list(struct ary_store *store, struct ary_bytes prefix, struct ary
  * the index, once the index is in memory. */
 enum { ARY_SCAN_KEYS_MAX = 1024 };
 
+struct ary_entry;
+
 /* How far a scan came. All zero before the first call; the caller releases `last`. */
 struct ary_scanned {
 	uint64_t keys;	     /* looked at, visited or not; 0 before each call, unless earlier scans
 			      * count towards its limit */
 	bool is_cut;	     /* the scan stopped at its limit: more keys may follow `last` */
 	struct ary_buf last; /* if `is_cut`: the last key that was looked at */
+	const struct ary_entry *entry; /* during a visit: of its key, for store/listed.h */
 };
 
 /* Visits the keys of RANGE in its order, and leaves out expired ones. The index may still hold any

@@ -409,6 +409,20 @@ TEST(listings_and_feeds_do_not_starve_a_get)
 	}
 }
 
+TEST(a_page_shows_nothing_of_a_batch_during_its_reads)
+{
+	put("PUT /keys/a", "old-a");
+	put("PUT /keys/b", "old-b");
+	int fd = park("GET /keys?include=value", "");
+	finish(begin("POST /changes", "Content-Type: application/json\r\n",
+		     "[{\"cmd\":\"Rm\",\"key\":\"a\"},"
+		     "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"new-b\"}]"),
+	       200, "");
+	hold_disk(false);
+	finish(fd, 200, "old-a");
+	assert_non_null(strstr(reply, "old-b"));
+}
+
 TEST(a_stop_ends_a_cold_download)
 {
 	put("PUT /keys/parts", large_value());
