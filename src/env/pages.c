@@ -8,6 +8,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
+#include "env/thread.h"
 
 /* A process that has reached its limit of maps cannot cut one in two. Then it keeps the addresses
  * and gives back only the memory. */
@@ -53,12 +55,16 @@ void ary_pages_give(void *pages, size_t bytes)
 	give_back(pages, bytes);
 }
 
-/* Only the GNU C library has these settings. */
+/* Only the GNU C library has these settings. It keeps freed memory in each of its arenas, and would
+ * give most reader threads an arena of their own. */
 void ary_pages_retain_freed(void)
 {
-#if defined(M_MMAP_THRESHOLD) && defined(M_TRIM_THRESHOLD)
-	enum { HEAP_BLOCK_BYTES_MAX = 4 << 20, RETAINED_BYTES_MAX = 16 << 20 };
+#if defined(M_MMAP_THRESHOLD) && defined(M_TRIM_THRESHOLD) && defined(M_ARENA_MAX)
+	enum { HEAP_BLOCK_BYTES_MAX = 4 << 20, RETAINED_BYTES_MAX = 8 << 20 };
+	/* One for each event loop that the server has by default, and three for other threads. */
+	int arenas = (int)ary_min_u64(ary_thread_cpu_count(), 9) + 2;
 
+	(void)mallopt(M_ARENA_MAX, arenas);
 	(void)mallopt(M_MMAP_THRESHOLD, HEAP_BLOCK_BYTES_MAX);
 	(void)mallopt(M_TRIM_THRESHOLD, RETAINED_BYTES_MAX);
 #endif
