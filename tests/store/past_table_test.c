@@ -18,6 +18,7 @@
 #include "lib/test.h"
 #include "env/thread.h"
 #include "log/name.h"
+#include "store/compact.h"
 #include "store/past.h"
 #include "store/past_files.h"
 #include "store/past_table.h"
@@ -343,6 +344,8 @@ TEST(only_the_lines_of_the_key_are_read)
 		assert_int_equal(ary_store_write(store, &write), ARY_OK);
 	}
 	assert_true(await_tables() > 3);
+	/* The compaction thread would find the damage, and make the tables anew. */
+	ary_compact_stop(store);
 	assert_int_equal(known_read(store, &known, NULL), ARY_OK);
 	expected.known = &known;
 	expected.next = known.count;
@@ -361,5 +364,6 @@ TEST(only_the_lines_of_the_key_are_read)
 	ary_past_close(past);
 	known_release(&known);
 	line[10] ^= 1;
+	assert_int_equal(ary_compact_start(store, NULL), ARY_OK);
 	assert_int_equal(ary_store_close(store, &err), ARY_OK);
 }
