@@ -64,8 +64,10 @@ void ary_pages_retain_freed(void)
 	/* One for each event loop that the server has by default, and three for other threads. */
 	int arenas = (int)ary_min_u64(ary_thread_cpu_count(), 9) + 2;
 
+	/* NOLINTBEGIN(concurrency-mt-unsafe): there is only one thread yet */
 	(void)mallopt(M_ARENA_MAX, arenas);
 	(void)mallopt(M_MMAP_THRESHOLD, HEAP_BLOCK_BYTES_MAX);
 	(void)mallopt(M_TRIM_THRESHOLD, RETAINED_BYTES_MAX);
+	/* NOLINTEND(concurrency-mt-unsafe) */
 #endif
 }
