@@ -14,6 +14,10 @@
  * replaces it in the processor's cache, so it is fetched again for each request. */
 #define ARY_COLD __attribute__((cold))
 
+/* Not checked by ThreadSanitizer, which takes very long for each vector that a codec loads. The
+ * copies and system calls that fill and send the same buffers are checked. */
+#define ARY_NO_RACE_CHECK __attribute__((no_sanitize("thread")))
+
 /* Lock contracts, which clang checks with -Wthread-safety. Other compilers ignore them. */
 #if defined(__clang__)
 #define ARY_CAPABILITY(name) __attribute__((capability(name)))

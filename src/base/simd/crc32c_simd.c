@@ -15,9 +15,9 @@
 
 #include <immintrin.h>
 
-#define WITH_CRC __attribute__((target("sse4.2")))
-#define WITH_CLMUL __attribute__((target("sse4.2,pclmul")))
-#define WITH_VCLMUL __attribute__((target("sse4.2,pclmul,avx2,vpclmulqdq")))
+#define WITH_CRC ARY_NO_RACE_CHECK __attribute__((target("sse4.2")))
+#define WITH_CLMUL ARY_NO_RACE_CHECK __attribute__((target("sse4.2,pclmul")))
+#define WITH_VCLMUL ARY_NO_RACE_CHECK __attribute__((target("sse4.2,pclmul,avx2,vpclmulqdq")))
 
 WITH_CRC static inline uint64_t add_8(uint64_t state, uint64_t word)
 {

@@ -8,11 +8,11 @@
 
 #if defined(__x86_64__)
 #include <immintrin.h>
-#define ARY_KERNEL __attribute__((target("avx2,bmi,popcnt")))
+#define ARY_KERNEL ARY_NO_RACE_CHECK __attribute__((target("avx2,bmi,popcnt")))
 enum { ARY_LANES = 32 };
 #elif ARY_SIMD
 #include <arm_neon.h>
-#define ARY_KERNEL
+#define ARY_KERNEL ARY_NO_RACE_CHECK
 enum { ARY_LANES = 16 };
 #endif
 
