@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # One makefile for everything. The lists of files are in src/sources.mk and tests/sources.mk;
-# after adding a file, run build-aux/sources.
+# after adding a file, run build-aux/update-file-lists.
 ACLOCAL_AMFLAGS = -I m4
 
 AM_CPPFLAGS = -I$(top_srcdir)/src $(ARY_CLUSTER_CPPFLAGS)

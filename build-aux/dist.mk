@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Written by build-aux/sources; run that after adding, moving or removing a file.
+# Written by build-aux/update-file-lists; run that after adding, moving or removing a file.
 doc_files = \
 	CHANGELOG.md \
 	LICENSE \
@@ -48,10 +48,10 @@ plain_files = \
 	build-aux/cppcheck.txt \
 	build-aux/describe \
 	build-aux/embed \
-	build-aux/sources \
 	build-aux/tidy \
 	build-aux/tidy-text.awk \
 	build-aux/tidy.awk \
+	build-aux/update-file-lists \
 	debian/aryavarth.default \
 	debian/aryavarth.postinst \
 	debian/aryavarth.postrm \
@@ -66,50 +66,9 @@ plain_files = \
 	docker/kubernetes.yaml \
 	openapi/aryavarth.json \
 	openapi/docs.html \
-	openapi/pages/aryavarth.d.ts \
-	openapi/pages/aryavarth.js \
-	openapi/pages/browse/body.html \
-	openapi/pages/browse/compare.js \
-	openapi/pages/browse/editor.js \
-	openapi/pages/browse/end.html \
-	openapi/pages/browse/files.js \
-	openapi/pages/browse/head.html \
-	openapi/pages/browse/list.js \
-	openapi/pages/browse/look.css \
-	openapi/pages/browse/main.js \
-	openapi/pages/browse/names.js \
-	openapi/pages/browse/parts.js \
-	openapi/pages/browse/place.js \
-	openapi/pages/browse/server.js \
-	openapi/pages/browse/stored.js \
-	openapi/pages/browse/text.js \
-	openapi/pages/browse/undo.js \
-	openapi/pages/browse/value.js \
-	openapi/pages/browse/versions.js \
-	openapi/pages/root.html \
-	openapi/pages/root.txt \
-	openapi/pages/style.css \
-	openapi/pages/try.js \
-	openapi/pages/values.js \
 	script/analyze \
 	script/analyze.d/cmocka.h \
 	script/bench \
-	script/bench.d/callgrind.awk \
-	script/bench.d/cluster.sh \
-	script/bench.d/cold.sh \
-	script/bench.d/disk.sh \
-	script/bench.d/durable.sh \
-	script/bench.d/figures.sh \
-	script/bench.d/goals.sh \
-	script/bench.d/instructions.sh \
-	script/bench.d/measure.sh \
-	script/bench.d/memory.sh \
-	script/bench.d/peers.sh \
-	script/bench.d/processes.sh \
-	script/bench.d/report.sh \
-	script/bench.d/servers.sh \
-	script/bench.d/values.sh \
-	script/bench.d/ycsb.sh \
 	script/bootstrap \
 	script/check-arm64 \
 	script/check-codecs \
@@ -119,106 +78,103 @@ plain_files = \
 	script/coverage \
 	script/format \
 	script/fuzz \
-	script/lib.sh \
+	script/lib/chroots.sh \
+	script/lib/common.sh \
+	script/lib/steps.sh \
 	script/package \
 	script/reach \
-	script/roots.sh \
 	script/server \
 	script/soak \
-	script/steps.sh \
 	script/test \
 	script/valgrind \
+	src/web/aryavarth.d.ts \
+	src/web/aryavarth.js \
+	src/web/browse/body.html \
+	src/web/browse/browse.css \
+	src/web/browse/compare.js \
+	src/web/browse/editor.js \
+	src/web/browse/end.html \
+	src/web/browse/files.js \
+	src/web/browse/head.html \
+	src/web/browse/list.js \
+	src/web/browse/main.js \
+	src/web/browse/names.js \
+	src/web/browse/parts.js \
+	src/web/browse/place.js \
+	src/web/browse/server.js \
+	src/web/browse/stored.js \
+	src/web/browse/text.js \
+	src/web/browse/undo.js \
+	src/web/browse/value.js \
+	src/web/browse/versions.js \
+	src/web/root.html \
+	src/web/root.txt \
+	src/web/style.css \
+	src/web/try.js \
+	src/web/values.js \
 	tests/.clang-tidy
 test_files = \
+	tests/bench/lib/callgrind.awk \
+	tests/bench/lib/figures.sh \
+	tests/bench/lib/goals.sh \
+	tests/bench/lib/measure.sh \
+	tests/bench/lib/peers.sh \
+	tests/bench/lib/processes.sh \
+	tests/bench/lib/report.sh \
+	tests/bench/lib/servers.sh \
 	tests/bench/load/client.c \
 	tests/bench/load/data.c \
 	tests/bench/load/load.h \
 	tests/bench/load/main.c \
 	tests/bench/load/protocols.c \
+	tests/bench/sections/cluster.sh \
+	tests/bench/sections/cold.sh \
+	tests/bench/sections/disk.sh \
+	tests/bench/sections/durable.sh \
+	tests/bench/sections/instructions.sh \
+	tests/bench/sections/memory.sh \
+	tests/bench/sections/values.sh \
+	tests/bench/sections/ycsb.sh \
 	tests/bench/slow_disk.c \
 	tests/bench/slow_sync.c \
 	tests/bench/wrong_clock.c \
-	tests/cli/backup.sh \
+	tests/cli/backup/backup.sh \
+	tests/cli/backup/export_import.sh \
+	tests/cli/backup/import_order.sh \
+	tests/cli/backup/import_recipes.sh \
+	tests/cli/backup/lost_disk.sh \
+	tests/cli/backup/refused_lines.sh \
+	tests/cli/backup/remote_import.sh \
+	tests/cli/backup/text_forms.sh \
+	tests/cli/backup/undo_restored.sh \
 	tests/cli/by.sh \
 	tests/cli/bytes.sh \
-	tests/cli/cluster.sh \
-	tests/cli/cluster_check.sh \
-	tests/cli/cluster_clocks.sh \
-	tests/cli/cluster_copy.sh \
-	tests/cli/cluster_faults.sh \
-	tests/cli/cluster_full.sh \
-	tests/cli/cluster_history.sh \
-	tests/cli/cluster_join.sh \
-	tests/cli/cluster_lead.sh \
-	tests/cli/cluster_locks.sh \
-	tests/cli/cluster_notices.sh \
-	tests/cli/cluster_places.sh \
-	tests/cli/cluster_purge.sh \
-	tests/cli/cluster_reader.sh \
-	tests/cli/cluster_slow.sh \
-	tests/cli/cluster_slow_clients.sh \
-	tests/cli/cluster_stop.sh \
-	tests/cli/cluster_upload.sh \
 	tests/cli/compact.sh \
 	tests/cli/completion.sh \
 	tests/cli/contract.sh \
-	tests/cli/damage.sh \
 	tests/cli/docs.sh \
 	tests/cli/environment.sh \
-	tests/cli/full.sh \
-	tests/cli/heal.sh \
-	tests/cli/heal_unread.sh \
 	tests/cli/help.sh \
 	tests/cli/history.sh \
-	tests/cli/history_full.sh \
-	tests/cli/import_order.sh \
-	tests/cli/import_recipes.sh \
 	tests/cli/large.sh \
 	tests/cli/list.sh \
 	tests/cli/list_all.sh \
 	tests/cli/lock.sh \
 	tests/cli/locks.sh \
-	tests/cli/lost_disk.sh \
-	tests/cli/lost_line.sh \
-	tests/cli/members.sh \
-	tests/cli/move.sh \
-	tests/cli/move_backups.sh \
-	tests/cli/move_clients.sh \
-	tests/cli/move_copies.sh \
-	tests/cli/move_owners.sh \
-	tests/cli/move_refused.sh \
 	tests/cli/output.sh \
-	tests/cli/pass_on.sh \
-	tests/cli/pass_on_large.sh \
-	tests/cli/pass_on_lists.sh \
-	tests/cli/peers.sh \
 	tests/cli/prefix_token.sh \
-	tests/cli/proxy_clients.sh \
-	tests/cli/proxy_tokens.sh \
-	tests/cli/refused_lines.sh \
 	tests/cli/remote.sh \
-	tests/cli/remote_import.sh \
-	tests/cli/renew.sh \
-	tests/cli/replace.sh \
 	tests/cli/salvage.sh \
-	tests/cli/script_cluster.sh \
 	tests/cli/script_server.sh \
 	tests/cli/serve.sh \
 	tests/cli/served_options.sh \
-	tests/cli/snapshot.sh \
-	tests/cli/strace_faults.sh \
-	tests/cli/strace_order.sh \
 	tests/cli/takeover.sh \
 	tests/cli/terraform.sh \
-	tests/cli/text_forms.sh \
 	tests/cli/tls.sh \
 	tests/cli/tls_ca.sh \
-	tests/cli/tmpfs.sh \
 	tests/cli/token.sh \
-	tests/cli/transfer.sh \
 	tests/cli/ttl.sh \
 	tests/cli/undo.sh \
-	tests/cli/undo_restored.sh \
 	tests/cli/usage.sh \
 	tests/cli/verify.sh \
 	tests/cli/watch.sh \
@@ -252,6 +208,30 @@ test_files = \
 	tests/cluster/checker.py \
 	tests/cluster/checker.sh \
 	tests/cluster/checker_test.py \
+	tests/cluster/cli/check.sh \
+	tests/cluster/cli/clocks.sh \
+	tests/cluster/cli/cluster.sh \
+	tests/cluster/cli/copy.sh \
+	tests/cluster/cli/disk_full.sh \
+	tests/cluster/cli/faults.sh \
+	tests/cluster/cli/heal.sh \
+	tests/cluster/cli/heal_unread.sh \
+	tests/cluster/cli/history.sh \
+	tests/cluster/cli/join.sh \
+	tests/cluster/cli/leader.sh \
+	tests/cluster/cli/learner.sh \
+	tests/cluster/cli/locks.sh \
+	tests/cluster/cli/members.sh \
+	tests/cluster/cli/peer_health.sh \
+	tests/cluster/cli/peers.sh \
+	tests/cluster/cli/purge.sh \
+	tests/cluster/cli/renew.sh \
+	tests/cluster/cli/replace.sh \
+	tests/cluster/cli/script_cluster.sh \
+	tests/cluster/cli/slow.sh \
+	tests/cluster/cli/slow_clients.sh \
+	tests/cluster/cli/stop.sh \
+	tests/cluster/cli/upload.sh \
 	tests/cluster/clients.py \
 	tests/cluster/faults.py \
 	tests/cluster/history.py \
@@ -260,7 +240,7 @@ test_files = \
 	tests/cluster/load.lua \
 	tests/cluster/machines.py \
 	tests/cluster/network.py \
-	tests/cluster/pass-on \
+	tests/cluster/proxy \
 	tests/cluster/run \
 	tests/cluster/states \
 	tests/cluster/twelve \
@@ -290,6 +270,14 @@ test_files = \
 	tests/data/prefix-token/high-seq.jsonl \
 	tests/data/prefix-token/jumped/0.log \
 	tests/data/prefix-token/late-expiry.jsonl \
+	tests/durability/damage.sh \
+	tests/durability/disk_full.sh \
+	tests/durability/history_full.sh \
+	tests/durability/lost_line.sh \
+	tests/durability/snapshot.sh \
+	tests/durability/strace_faults.sh \
+	tests/durability/strace_order.sh \
+	tests/durability/tmpfs.sh \
 	tests/fuzz/api.dict \
 	tests/fuzz/codec.dict \
 	tests/fuzz/corpus/api/bad-targets \
@@ -723,15 +711,23 @@ test_files = \
 	tests/lib/s3_mock.py \
 	tests/lib/shell.sh \
 	tests/lib/tour.sh \
-	tests/limit_test.sh \
-	tests/model/moves.py \
-	tests/model/moves_test.sh \
-	tests/model/places.py \
-	tests/model/places_test.sh \
-	tests/model/stores.py \
-	tests/reach_test.sh \
-	tests/seam_test.sh \
-	tests/tidy_test.sh \
+	tests/placement/cluster.sh \
+	tests/placement/model/moves.py \
+	tests/placement/model/moves_test.sh \
+	tests/placement/model/places.py \
+	tests/placement/model/places_test.sh \
+	tests/placement/model/stores.py \
+	tests/placement/move.sh \
+	tests/placement/move_backups.sh \
+	tests/placement/move_clients.sh \
+	tests/placement/move_copies.sh \
+	tests/placement/move_owners.sh \
+	tests/placement/move_refused.sh \
+	tests/placement/proxy.sh \
+	tests/placement/proxy_clients.sh \
+	tests/placement/proxy_large.sh \
+	tests/placement/proxy_lists.sh \
+	tests/placement/proxy_tokens.sh \
 	tests/together/case.py \
 	tests/together/changes_test.py \
 	tests/together/keys_test.py \
@@ -746,7 +742,10 @@ test_files = \
 	tests/together/topologies.py \
 	tests/together/world.py \
 	tests/together/writes.py \
-	tests/unit/api/list_support.h \
+	tests/tools/limit_test.sh \
+	tests/tools/reach_test.sh \
+	tests/tools/seam_test.sh \
+	tests/tools/tidy_test.sh \
 	tests/unit/index/index_model.h \
 	tests/unit/index/index_support.h \
 	tests/unit/log/codec_main.c

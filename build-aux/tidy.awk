@@ -24,6 +24,12 @@ function plan_row(   i) {
 	if ($1 == "layers")
 		for (i = 2; i <= NF; i++)
 			height[$i] = i - 2
+	else if ($1 == "folders")
+		for (i = 3; i <= NF; i++)
+			rank[$i == "." ? $2 : $2 "/" $i] = ++ranked[$2]
+	else if ($1 == "public")
+		for (i = 2; i <= NF; i++)
+			public[$i] = 1
 	else if ($1 == "door")
 		for (i = 3; i <= NF; i++)
 			door[$2, $i] = 1
@@ -40,6 +46,21 @@ function plan_row(   i) {
 			about["src/" $2, $i] = 1
 }
 
+function folder_of(name) {
+	sub(/^src\//, "", name)
+	sub(/\/[^\/]*$/, "", name)
+	return name
+}
+
+function look_at_folder() {
+	if (!(layer in height))
+		finding(1, "no such layer: " layer)
+	else if (layer in ranked && !(folder_of(path) in rank))
+		finding(1, "no such folder in LAYERS: " folder_of(path))
+	if (++files_in[folder_of(path)] == 31)
+		finding(1, "more than 30 files in src/" folder_of(path))
+}
+
 function file_begin(   part, parts) {
 	file_end()
 	path = FILENAME
@@ -47,8 +68,8 @@ function file_begin(   part, parts) {
 	in_src = part[1] == "src"
 	layer = in_src ? part[2] : ""
 	test_layer = part[1] == "tests" && part[2] == "unit" ? part[3] : ""
-	if (in_src && !(layer in height))
-		finding(1, "no such layer: " layer)
+	if (in_src)
+		look_at_folder()
 	is_header = path ~ /\.h$/
 	guard = ""
 	in_comment = in_function = 0
@@ -105,6 +126,9 @@ function look_at_include(   name, of) {
 	if (of in height) {
 		if (in_src && height[of] > height[layer])
 			finding(FNR, layer "/ includes " name ", of a higher layer")
+		if (of == layer && of in ranked && !(name in public) && folder_of(path) in rank &&
+		    folder_of(name) in rank && rank[folder_of(name)] > rank[folder_of(path)])
+			finding(FNR, folder_of(path) "/ includes " name ", of a higher folder")
 		if (test_layer in height && height[of] > height[test_layer])
 			finding(FNR, "a test of " test_layer "/ includes " name ", higher up")
 	} else if (in_src)
@@ -237,17 +261,18 @@ function look_at_declaration(code,   name) {
 	line_of[name] = FNR
 }
 
-# Whether NAME says what the header PATH is about: a word begins like one of the header's name, or
-# the name begins with a struct that it declares, or with what LAYERS adds.
+# Whether NAME says what the header PATH is about: a word begins like one of the name of the
+# header or of its folder in the layer, or the name begins with a struct that it declares, or with
+# what LAYERS adds.
 function fits(name, path,   i, j, count, parts, word, part, stem) {
 	sub(/^ary_/, "", name)
 	stem = path
-	sub(/.*\//, "", stem)
+	sub(/^src\/[^\/]*\//, "", stem)
 	sub(/[.]h$/, "", stem)
-	if (stem ~ /_private$/)
+	if (stem ~ /(_private|\/hooks)$/)
 		return 1
 	count = split(name, word, "_")
-	parts = split(stem, part, "_")
+	parts = split(stem, part, /[_\/]/)
 	for (i = 1; i <= count; i++)
 		for (j = 1; j <= parts; j++)
 			if (substr(word[i], 1, 4) == substr(part[j], 1, 4))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Written by build-aux/sources; run that after adding, moving or removing a file.
+# Written by build-aux/update-file-lists; run that after adding, moving or removing a file.
 base_sources = \
 	%D%/base/alloc.c \
 	%D%/base/alloc.h \
@@ -10,13 +10,15 @@ base_sources = \
 	%D%/base/budget.h \
 	%D%/base/bytes.c \
 	%D%/base/bytes.h \
-	%D%/base/characters.c \
-	%D%/base/characters.h \
+	%D%/base/charclass.c \
+	%D%/base/charclass.h \
 	%D%/base/check.c \
 	%D%/base/check.h \
 	%D%/base/crc32c.c \
 	%D%/base/diag.c \
 	%D%/base/diag.h \
+	%D%/base/etag.c \
+	%D%/base/etag.h \
 	%D%/base/gzip.c \
 	%D%/base/gzip.h \
 	%D%/base/hash.c \
@@ -25,10 +27,8 @@ base_sources = \
 	%D%/base/histogram.h \
 	%D%/base/number.c \
 	%D%/base/number.h \
-	%D%/base/prefixes.c \
-	%D%/base/prefixes.h \
-	%D%/base/recode.c \
-	%D%/base/recode.h \
+	%D%/base/prefix_set.c \
+	%D%/base/prefix_set.h \
 	%D%/base/simd/base64_simd.c \
 	%D%/base/simd/cpu.c \
 	%D%/base/simd/cpu.h \
@@ -39,24 +39,14 @@ base_sources = \
 	%D%/base/simd/simd.h \
 	%D%/base/simd/utf8_simd.c \
 	%D%/base/status.c \
-	%D%/base/status.h \
-	%D%/base/tag.c \
-	%D%/base/tag.h
+	%D%/base/status.h
 env_sources = \
-	%D%/env/client.c \
-	%D%/env/client.h \
 	%D%/env/env.c \
 	%D%/env/env.h \
 	%D%/env/input.c \
 	%D%/env/input.h \
 	%D%/env/latch.c \
 	%D%/env/latch.h \
-	%D%/env/link.c \
-	%D%/env/link.h \
-	%D%/env/net.c \
-	%D%/env/net.h \
-	%D%/env/notify.c \
-	%D%/env/notify.h \
 	%D%/env/pages.c \
 	%D%/env/pages.h \
 	%D%/env/posix.c \
@@ -66,64 +56,80 @@ env_sources = \
 	%D%/env/posix_private.h \
 	%D%/env/process.c \
 	%D%/env/process.h \
-	%D%/env/sockets.c \
-	%D%/env/sockets.h \
+	%D%/env/rusage.c \
+	%D%/env/rusage.h \
+	%D%/env/sd_notify.c \
+	%D%/env/sd_notify.h \
 	%D%/env/thread.c \
-	%D%/env/thread.h \
-	%D%/env/tls_connection.c \
-	%D%/env/tls_front.c \
-	%D%/env/tls_front.h \
-	%D%/env/tls_identity.c \
-	%D%/env/tls_identity.h \
-	%D%/env/tls_private.h \
-	%D%/env/usage.c \
-	%D%/env/usage.h
+	%D%/env/thread.h
+net_sources = \
+	%D%/net/peer_address.c \
+	%D%/net/peer_address.h \
+	%D%/net/poller.c \
+	%D%/net/poller.h \
+	%D%/net/psk_link.c \
+	%D%/net/psk_link.h \
+	%D%/net/socket.c \
+	%D%/net/socket.h \
+	%D%/net/tls_connection.c \
+	%D%/net/tls_credentials.c \
+	%D%/net/tls_credentials.h \
+	%D%/net/tls_private.h \
+	%D%/net/tls_terminator.c \
+	%D%/net/tls_terminator.h
 log_sources = \
-	%D%/log/change.h \
-	%D%/log/change_array.c \
-	%D%/log/change_array.h \
-	%D%/log/change_fields.c \
-	%D%/log/change_fields.h \
-	%D%/log/change_line.c \
 	%D%/log/decode.c \
+	%D%/log/decode_json.c \
+	%D%/log/decode_json.h \
 	%D%/log/encode.c \
-	%D%/log/feed_line.c \
-	%D%/log/feed_line.h \
-	%D%/log/field_check.c \
-	%D%/log/field_check.h \
-	%D%/log/fields.c \
-	%D%/log/fields.h \
+	%D%/log/filename.c \
+	%D%/log/filename.h \
+	%D%/log/json_string.c \
+	%D%/log/json_string.h \
+	%D%/log/line_reader.c \
+	%D%/log/line_reader.h \
 	%D%/log/line_search.c \
 	%D%/log/line_search.h \
-	%D%/log/lines.c \
-	%D%/log/lines.h \
 	%D%/log/lock_mark.c \
 	%D%/log/lock_mark.h \
 	%D%/log/members.c \
 	%D%/log/members.h \
 	%D%/log/meta.c \
 	%D%/log/meta.h \
-	%D%/log/name.c \
-	%D%/log/name.h \
-	%D%/log/object_scan.c \
-	%D%/log/object_scan.h \
-	%D%/log/other_text.c \
-	%D%/log/other_text.h \
-	%D%/log/place.c \
-	%D%/log/place.h \
+	%D%/log/placement_map.c \
+	%D%/log/placement_map.h \
 	%D%/log/record.h \
 	%D%/log/record_private.h \
 	%D%/log/scan.c \
 	%D%/log/scan.h \
 	%D%/log/segment.c \
 	%D%/log/segment.h \
-	%D%/log/text.c \
-	%D%/log/text.h \
 	%D%/log/watermark.c \
 	%D%/log/watermark.h
+change_sources = \
+	%D%/change/array.c \
+	%D%/change/array.h \
+	%D%/change/change.h \
+	%D%/change/feed_line.c \
+	%D%/change/feed_line.h \
+	%D%/change/field_check.c \
+	%D%/change/field_check.h \
+	%D%/change/fields.c \
+	%D%/change/fields.h \
+	%D%/change/format_hint.c \
+	%D%/change/format_hint.h \
+	%D%/change/line.c \
+	%D%/change/object_splitter.c \
+	%D%/change/object_splitter.h \
+	%D%/change/transcode.c \
+	%D%/change/transcode.h
 index_sources = \
 	%D%/index/arena.c \
 	%D%/index/arena.h \
+	%D%/index/btree.c \
+	%D%/index/btree.h \
+	%D%/index/btree_private.h \
+	%D%/index/btree_split.c \
 	%D%/index/bulk.c \
 	%D%/index/expired.c \
 	%D%/index/expiry_queue.c \
@@ -131,321 +137,315 @@ index_sources = \
 	%D%/index/index.c \
 	%D%/index/index.h \
 	%D%/index/index_private.h \
+	%D%/index/instant.h \
 	%D%/index/key_range.h \
-	%D%/index/moment.h \
-	%D%/index/range.c \
-	%D%/index/sort.c \
-	%D%/index/sort.h \
-	%D%/index/tree.c \
-	%D%/index/tree.h \
-	%D%/index/tree_change.c \
-	%D%/index/tree_private.h
+	%D%/index/radix_sort.c \
+	%D%/index/radix_sort.h \
+	%D%/index/range.c
 store_sources = \
-	%D%/store/append.c \
-	%D%/store/append.h \
-	%D%/store/clock.c \
-	%D%/store/clock.h \
-	%D%/store/commit.c \
-	%D%/store/commit.h \
-	%D%/store/compact.c \
-	%D%/store/compact.h \
-	%D%/store/decide.c \
-	%D%/store/decide.h \
-	%D%/store/expiry.c \
-	%D%/store/expiry.h \
-	%D%/store/feed.c \
-	%D%/store/feed.h \
-	%D%/store/feed_logs.c \
-	%D%/store/feed_logs.h \
-	%D%/store/group.c \
-	%D%/store/group.h \
-	%D%/store/history.c \
-	%D%/store/history.h \
-	%D%/store/history_check.c \
-	%D%/store/history_check.h \
-	%D%/store/history_early.c \
-	%D%/store/history_early.h \
-	%D%/store/history_keep.c \
-	%D%/store/history_keep.h \
-	%D%/store/history_table.c \
-	%D%/store/history_table.h \
-	%D%/store/history_trim.c \
-	%D%/store/history_trim.h \
-	%D%/store/identity.c \
-	%D%/store/identity.h \
-	%D%/store/intake.c \
-	%D%/store/intake.h \
-	%D%/store/intake_large.c \
-	%D%/store/intake_lines.c \
-	%D%/store/intake_order.c \
-	%D%/store/intake_own.c \
-	%D%/store/intake_private.h \
-	%D%/store/intake_writes.c \
-	%D%/store/inventory.c \
-	%D%/store/inventory.h \
-	%D%/store/kept.c \
-	%D%/store/kept.h \
-	%D%/store/list.c \
-	%D%/store/listed.h \
-	%D%/store/loader.c \
-	%D%/store/loader.h \
-	%D%/store/log_reader.c \
-	%D%/store/log_reader.h \
-	%D%/store/logs.c \
-	%D%/store/logs.h \
-	%D%/store/merge.c \
-	%D%/store/merge.h \
-	%D%/store/node_file.c \
-	%D%/store/node_file.h \
-	%D%/store/order.h \
-	%D%/store/pace.c \
-	%D%/store/pace.h \
-	%D%/store/parts.c \
-	%D%/store/parts.h \
-	%D%/store/past.c \
-	%D%/store/past.h \
-	%D%/store/past_changes.c \
-	%D%/store/past_changes.h \
-	%D%/store/past_files.c \
-	%D%/store/past_files.h \
-	%D%/store/past_jumps.c \
-	%D%/store/past_jumps.h \
-	%D%/store/past_keys.c \
-	%D%/store/past_keys.h \
-	%D%/store/past_make.c \
-	%D%/store/past_make.h \
-	%D%/store/past_private.h \
-	%D%/store/past_search.c \
-	%D%/store/past_search.h \
-	%D%/store/past_table.c \
-	%D%/store/past_table.h \
-	%D%/store/past_thread.c \
-	%D%/store/past_thread.h \
-	%D%/store/past_value.c \
-	%D%/store/past_value.h \
-	%D%/store/places.c \
-	%D%/store/places.h \
-	%D%/store/places_private.h \
-	%D%/store/places_steps.c \
-	%D%/store/plan.c \
-	%D%/store/plan.h \
-	%D%/store/purge.c \
-	%D%/store/purge.h \
-	%D%/store/read.c \
-	%D%/store/read_pool.c \
-	%D%/store/read_pool.h \
-	%D%/store/recover.c \
-	%D%/store/recover.h \
-	%D%/store/remains.c \
-	%D%/store/remains.h \
-	%D%/store/replace.c \
-	%D%/store/replace.h \
-	%D%/store/round.c \
-	%D%/store/round.h \
-	%D%/store/rules.c \
-	%D%/store/rules.h \
-	%D%/store/salvage.c \
-	%D%/store/salvage.h \
-	%D%/store/salvage_copy.c \
-	%D%/store/salvage_copy.h \
-	%D%/store/salvage_losses.c \
-	%D%/store/salvage_losses.h \
-	%D%/store/salvage_output.c \
-	%D%/store/salvage_output.h \
-	%D%/store/salvage_scan.c \
-	%D%/store/salvage_scan.h \
-	%D%/store/scrub.c \
-	%D%/store/scrub.h \
-	%D%/store/small_file.c \
-	%D%/store/small_file.h \
-	%D%/store/snapshot.c \
-	%D%/store/snapshot.h \
-	%D%/store/snapshot_file.c \
-	%D%/store/snapshot_file.h \
-	%D%/store/snapshot_load.c \
-	%D%/store/store.c \
-	%D%/store/store.h \
-	%D%/store/store_private.h \
-	%D%/store/tail.c \
-	%D%/store/tail.h \
-	%D%/store/tail_apply.c \
-	%D%/store/tail_open.c \
-	%D%/store/tail_read.c \
-	%D%/store/tail_read.h \
-	%D%/store/upload.c \
-	%D%/store/upload.h \
-	%D%/store/verify.c \
-	%D%/store/verify.h \
-	%D%/store/watermark_file.c \
-	%D%/store/watermark_file.h \
-	%D%/store/within.c \
-	%D%/store/within.h
-replica_sources = \
-	%D%/replica/clocks.c \
-	%D%/replica/clocks.h \
-	%D%/replica/cluster.c \
-	%D%/replica/cluster.h \
-	%D%/replica/cluster_order.c \
-	%D%/replica/cluster_private.h \
-	%D%/replica/cluster_send.c \
-	%D%/replica/cluster_state.c \
-	%D%/replica/cluster_view.c \
-	%D%/replica/consensus.c \
-	%D%/replica/consensus.h \
-	%D%/replica/consensus_none.c \
-	%D%/replica/copy.c \
-	%D%/replica/forward.c \
-	%D%/replica/forward.h \
-	%D%/replica/forward_guest.c \
-	%D%/replica/heal.c \
-	%D%/replica/inbox.c \
-	%D%/replica/inbox.h \
-	%D%/replica/join.c \
-	%D%/replica/membership.c \
-	%D%/replica/membership.h \
-	%D%/replica/notices.c \
-	%D%/replica/notices.h \
-	%D%/replica/outbox.c \
-	%D%/replica/outbox.h \
-	%D%/replica/peer_out.c \
-	%D%/replica/peer_out.h \
-	%D%/replica/peers.c \
-	%D%/replica/peers.h \
-	%D%/replica/raft_leader.c \
-	%D%/replica/raft_leader.h \
-	%D%/replica/raft_memory.c \
-	%D%/replica/raft_memory.h \
-	%D%/replica/raft_message.c \
-	%D%/replica/raft_message.h \
-	%D%/replica/reads.c \
-	%D%/replica/reads.h \
-	%D%/replica/replica.h \
-	%D%/replica/reset.c \
-	%D%/replica/reset.h \
-	%D%/replica/solo.c \
-	%D%/replica/wire.c \
-	%D%/replica/wire.h \
-	%D%/replica/write_text.c \
-	%D%/replica/write_text.h
+	%D%/store/archive/archive.c \
+	%D%/store/archive/archive.h \
+	%D%/store/archive/check.c \
+	%D%/store/archive/check.h \
+	%D%/store/archive/early_drop.c \
+	%D%/store/archive/early_drop.h \
+	%D%/store/archive/retention.c \
+	%D%/store/archive/retention.h \
+	%D%/store/archive/table.c \
+	%D%/store/archive/table.h \
+	%D%/store/archive/writer.c \
+	%D%/store/archive/writer.h \
+	%D%/store/commit/append.c \
+	%D%/store/commit/append.h \
+	%D%/store/commit/commit.c \
+	%D%/store/commit/commit.h \
+	%D%/store/commit/group.c \
+	%D%/store/commit/group.h \
+	%D%/store/commit/precondition.c \
+	%D%/store/commit/precondition.h \
+	%D%/store/commit/watermark_file.c \
+	%D%/store/commit/watermark_file.h \
+	%D%/store/compaction/compactor.c \
+	%D%/store/compaction/compactor.h \
+	%D%/store/compaction/merge.c \
+	%D%/store/compaction/merge.h \
+	%D%/store/compaction/picker.c \
+	%D%/store/compaction/picker.h \
+	%D%/store/compaction/purge.c \
+	%D%/store/compaction/purge.h \
+	%D%/store/compaction/run.c \
+	%D%/store/compaction/run.h \
+	%D%/store/core/clock.c \
+	%D%/store/core/clock.h \
+	%D%/store/core/expiry.c \
+	%D%/store/core/expiry.h \
+	%D%/store/core/listed.h \
+	%D%/store/core/log_cursor.c \
+	%D%/store/core/log_cursor.h \
+	%D%/store/core/parts.c \
+	%D%/store/core/parts.h \
+	%D%/store/core/rate_limit.c \
+	%D%/store/core/rate_limit.h \
+	%D%/store/core/read.c \
+	%D%/store/core/read_pool.c \
+	%D%/store/core/read_pool.h \
+	%D%/store/core/replicator.h \
+	%D%/store/core/scan.c \
+	%D%/store/core/scan_prefixes.c \
+	%D%/store/core/scan_prefixes.h \
+	%D%/store/core/segment_table.c \
+	%D%/store/core/segment_table.h \
+	%D%/store/core/state.h \
+	%D%/store/core/upload.c \
+	%D%/store/core/upload.h \
+	%D%/store/datadir/inventory.c \
+	%D%/store/datadir/inventory.h \
+	%D%/store/datadir/lenient_scan.c \
+	%D%/store/datadir/lenient_scan.h \
+	%D%/store/datadir/log_reader.c \
+	%D%/store/datadir/log_reader.h \
+	%D%/store/datadir/node_file.c \
+	%D%/store/datadir/node_file.h \
+	%D%/store/datadir/small_file.c \
+	%D%/store/datadir/small_file.h \
+	%D%/store/datadir/snapshot_file.c \
+	%D%/store/datadir/snapshot_file.h \
+	%D%/store/datadir/validate.c \
+	%D%/store/datadir/validate.h \
+	%D%/store/feed/feed.c \
+	%D%/store/feed/feed.h \
+	%D%/store/feed/store_id.c \
+	%D%/store/feed/store_id.h \
+	%D%/store/history/changed_keys.c \
+	%D%/store/history/changed_keys.h \
+	%D%/store/history/history.c \
+	%D%/store/history/history.h \
+	%D%/store/history/history_private.h \
+	%D%/store/history/jumps.c \
+	%D%/store/history/jumps.h \
+	%D%/store/history/key_index.c \
+	%D%/store/history/key_index.h \
+	%D%/store/history/key_index_builder.c \
+	%D%/store/history/key_index_builder.h \
+	%D%/store/history/search.c \
+	%D%/store/history/search.h \
+	%D%/store/history/sources.c \
+	%D%/store/history/sources.h \
+	%D%/store/history/undo.c \
+	%D%/store/history/undo.h \
+	%D%/store/history/value.c \
+	%D%/store/history/value.h \
+	%D%/store/history/worker.c \
+	%D%/store/history/worker.h \
+	%D%/store/import/importer.c \
+	%D%/store/import/importer.h \
+	%D%/store/import/importer_private.h \
+	%D%/store/import/large_values.c \
+	%D%/store/import/parse.c \
+	%D%/store/import/pipeline.c \
+	%D%/store/import/reset_guard.c \
+	%D%/store/import/seq_check.c \
+	%D%/store/open.c \
+	%D%/store/placement/migration.c \
+	%D%/store/placement/placement.c \
+	%D%/store/placement/placement.h \
+	%D%/store/placement/write_guard.h \
+	%D%/store/raftlog/apply.c \
+	%D%/store/raftlog/bootstrap.c \
+	%D%/store/raftlog/raft_log.c \
+	%D%/store/raftlog/raft_log.h \
+	%D%/store/raftlog/read.c \
+	%D%/store/raftlog/read.h \
+	%D%/store/recovery/loader.c \
+	%D%/store/recovery/loader.h \
+	%D%/store/recovery/recover.c \
+	%D%/store/recovery/recover.h \
+	%D%/store/recovery/scrub.c \
+	%D%/store/recovery/scrub.h \
+	%D%/store/recovery/snapshot.c \
+	%D%/store/recovery/snapshot.h \
+	%D%/store/recovery/snapshot_load.c \
+	%D%/store/salvage/copy.c \
+	%D%/store/salvage/copy.h \
+	%D%/store/salvage/losses.c \
+	%D%/store/salvage/losses.h \
+	%D%/store/salvage/output.c \
+	%D%/store/salvage/output.h \
+	%D%/store/salvage/salvage.c \
+	%D%/store/salvage/salvage.h \
+	%D%/store/salvage/verify.c \
+	%D%/store/salvage/verify.h \
+	%D%/store/store.h
+cluster_sources = \
+	%D%/cluster/clock_skew.c \
+	%D%/cluster/clock_skew.h \
+	%D%/cluster/cluster.c \
+	%D%/cluster/cluster.h \
+	%D%/cluster/cluster_private.h \
+	%D%/cluster/forward.c \
+	%D%/cluster/forward.h \
+	%D%/cluster/forward_leader.c \
+	%D%/cluster/heal.c \
+	%D%/cluster/join.c \
+	%D%/cluster/membership.c \
+	%D%/cluster/membership.h \
+	%D%/cluster/peer_health.c \
+	%D%/cluster/peer_health.h \
+	%D%/cluster/raft/leader_timeout.c \
+	%D%/cluster/raft/leader_timeout.h \
+	%D%/cluster/raft/raft.c \
+	%D%/cluster/raft/raft.h \
+	%D%/cluster/raft/raft_memory.c \
+	%D%/cluster/raft/raft_memory.h \
+	%D%/cluster/raft/raft_message.c \
+	%D%/cluster/raft/raft_message.h \
+	%D%/cluster/raft/raft_stub.c \
+	%D%/cluster/raft_driver.c \
+	%D%/cluster/read_index.c \
+	%D%/cluster/read_index.h \
+	%D%/cluster/repair/force_new_cluster.c \
+	%D%/cluster/repair/force_new_cluster.h \
+	%D%/cluster/repair/install_copy.c \
+	%D%/cluster/repair/install_copy.h \
+	%D%/cluster/repair/kept_file.c \
+	%D%/cluster/repair/kept_file.h \
+	%D%/cluster/repair/surviving_tail.c \
+	%D%/cluster/repair/surviving_tail.h \
+	%D%/cluster/replica.c \
+	%D%/cluster/replica.h \
+	%D%/cluster/replication.c \
+	%D%/cluster/state_transfer.c \
+	%D%/cluster/status.c \
+	%D%/cluster/transport/inbox.c \
+	%D%/cluster/transport/inbox.h \
+	%D%/cluster/transport/outbox.c \
+	%D%/cluster/transport/outbox.h \
+	%D%/cluster/transport/peer_sender.c \
+	%D%/cluster/transport/peer_sender.h \
+	%D%/cluster/transport/peers.c \
+	%D%/cluster/transport/peers.h \
+	%D%/cluster/transport/wire.c \
+	%D%/cluster/transport/wire.h \
+	%D%/cluster/view.c \
+	%D%/cluster/write_codec.c \
+	%D%/cluster/write_codec.h
 api_sources = \
-	%D%/api/access.c \
-	%D%/api/access.h \
-	%D%/api/access_log.c \
-	%D%/api/access_log.h \
-	%D%/api/admin.c \
-	%D%/api/advice.c \
-	%D%/api/advice.h \
-	%D%/api/answer.c \
-	%D%/api/answer.h \
-	%D%/api/api.c \
+	%D%/api/admin/access_log.c \
+	%D%/api/admin/access_log.h \
+	%D%/api/admin/admin.c \
+	%D%/api/admin/cluster.c \
+	%D%/api/admin/membership.c \
+	%D%/api/admin/metrics.c \
+	%D%/api/admin/pages.c \
+	%D%/api/admin/pages.h \
+	%D%/api/admin/problem_page.c \
+	%D%/api/admin/report.c \
+	%D%/api/admin/report.h \
+	%D%/api/admin/request_stats.c \
+	%D%/api/admin/request_stats.h \
 	%D%/api/api.h \
-	%D%/api/api_private.h \
-	%D%/api/batch.c \
-	%D%/api/batch.h \
-	%D%/api/call.c \
-	%D%/api/call.h \
-	%D%/api/change_text.c \
-	%D%/api/change_text.h \
-	%D%/api/changes.c \
-	%D%/api/changes.h \
-	%D%/api/changes_past.c \
-	%D%/api/changes_post.c \
-	%D%/api/changes_post.h \
-	%D%/api/cluster.c \
-	%D%/api/cluster_change.c \
-	%D%/api/cold.c \
-	%D%/api/cold.h \
-	%D%/api/condition.c \
-	%D%/api/condition.h \
-	%D%/api/consistency.c \
-	%D%/api/consistency.h \
-	%D%/api/cors.c \
-	%D%/api/cors.h \
-	%D%/api/date.c \
-	%D%/api/date.h \
-	%D%/api/digest.c \
-	%D%/api/digest.h \
-	%D%/api/encoding.c \
-	%D%/api/encoding.h \
-	%D%/api/form.c \
-	%D%/api/form.h \
-	%D%/api/host.c \
-	%D%/api/host.h \
-	%D%/api/kv.c \
-	%D%/api/kv_lock.c \
-	%D%/api/kv_lock.h \
-	%D%/api/kv_past.c \
-	%D%/api/kv_pin.c \
-	%D%/api/kv_pin.h \
-	%D%/api/kv_upload.c \
-	%D%/api/kv_upload.h \
-	%D%/api/kv_wait.c \
-	%D%/api/list.c \
-	%D%/api/list_add.c \
-	%D%/api/list_count.c \
-	%D%/api/list_query.c \
-	%D%/api/list_query.h \
-	%D%/api/list_writer.c \
-	%D%/api/list_writer.h \
-	%D%/api/lock_holder.c \
-	%D%/api/lock_holder.h \
-	%D%/api/media.c \
-	%D%/api/media.h \
-	%D%/api/metrics.c \
-	%D%/api/multipart.c \
-	%D%/api/multipart.h \
-	%D%/api/outgoing.h \
-	%D%/api/pages.c \
-	%D%/api/pages.h \
-	%D%/api/pass_on.c \
-	%D%/api/pass_on.h \
-	%D%/api/past.c \
-	%D%/api/past.h \
-	%D%/api/places.c \
-	%D%/api/prefer.c \
-	%D%/api/prefer.h \
-	%D%/api/problem.c \
-	%D%/api/problem.h \
-	%D%/api/problem_page.c \
-	%D%/api/problem_table.c \
-	%D%/api/proxy_access.c \
-	%D%/api/proxy_access.h \
-	%D%/api/proxy_headers.c \
-	%D%/api/proxy_headers.h \
-	%D%/api/respond.c \
-	%D%/api/respond.h \
-	%D%/api/route.c \
-	%D%/api/route.h \
-	%D%/api/target.c \
-	%D%/api/target.h \
-	%D%/api/tokens.c \
-	%D%/api/tokens.h \
-	%D%/api/trace.c \
-	%D%/api/trace.h \
-	%D%/api/traffic.c \
-	%D%/api/traffic.h \
-	%D%/api/value_headers.c \
-	%D%/api/value_headers.h \
-	%D%/api/when.c \
-	%D%/api/when.h \
-	%D%/api/whoami.c
+	%D%/api/auth/authorize.c \
+	%D%/api/auth/authorize.h \
+	%D%/api/auth/cors.c \
+	%D%/api/auth/cors.h \
+	%D%/api/auth/tokens.c \
+	%D%/api/auth/tokens.h \
+	%D%/api/auth/whoami.c \
+	%D%/api/changes/batch.c \
+	%D%/api/changes/batch.h \
+	%D%/api/changes/feed.c \
+	%D%/api/changes/feed.h \
+	%D%/api/changes/feed_format.c \
+	%D%/api/changes/feed_format.h \
+	%D%/api/changes/import.c \
+	%D%/api/changes/import.h \
+	%D%/api/dispatch.c \
+	%D%/api/history/point_in_time.c \
+	%D%/api/history/point_in_time.h \
+	%D%/api/history/query.c \
+	%D%/api/history/query.h \
+	%D%/api/history/undo.c \
+	%D%/api/history/versions.c \
+	%D%/api/keys/cold_read.c \
+	%D%/api/keys/cold_read.h \
+	%D%/api/keys/consistency.c \
+	%D%/api/keys/consistency.h \
+	%D%/api/keys/content_policy.c \
+	%D%/api/keys/content_policy.h \
+	%D%/api/keys/count.c \
+	%D%/api/keys/create.c \
+	%D%/api/keys/digest.c \
+	%D%/api/keys/digest.h \
+	%D%/api/keys/form.c \
+	%D%/api/keys/form.h \
+	%D%/api/keys/kv.c \
+	%D%/api/keys/list.c \
+	%D%/api/keys/list_query.c \
+	%D%/api/keys/list_query.h \
+	%D%/api/keys/list_writer.c \
+	%D%/api/keys/list_writer.h \
+	%D%/api/keys/long_poll.c \
+	%D%/api/keys/multipart.c \
+	%D%/api/keys/multipart.h \
+	%D%/api/keys/upload.c \
+	%D%/api/keys/upload.h \
+	%D%/api/keys/value_headers.c \
+	%D%/api/keys/value_headers.h \
+	%D%/api/lock/holder.c \
+	%D%/api/lock/holder.h \
+	%D%/api/lock/lock.c \
+	%D%/api/lock/lock.h \
+	%D%/api/lock/pin.c \
+	%D%/api/lock/pin.h \
+	%D%/api/message/call.c \
+	%D%/api/message/call.h \
+	%D%/api/message/compress.c \
+	%D%/api/message/compress.h \
+	%D%/api/message/conditional.c \
+	%D%/api/message/conditional.h \
+	%D%/api/message/context.h \
+	%D%/api/message/date.c \
+	%D%/api/message/date.h \
+	%D%/api/message/host.c \
+	%D%/api/message/host.h \
+	%D%/api/message/negotiate.c \
+	%D%/api/message/negotiate.h \
+	%D%/api/message/problem.c \
+	%D%/api/message/problem.h \
+	%D%/api/message/problem_hint.c \
+	%D%/api/message/problem_hint.h \
+	%D%/api/message/problem_table.c \
+	%D%/api/message/response.c \
+	%D%/api/message/response.h \
+	%D%/api/message/route.c \
+	%D%/api/message/route.h \
+	%D%/api/message/trace.c \
+	%D%/api/message/trace.h \
+	%D%/api/message/uri.c \
+	%D%/api/message/uri.h \
+	%D%/api/proxy/placement.c \
+	%D%/api/proxy/proxy.c \
+	%D%/api/proxy/proxy.h \
+	%D%/api/proxy/proxy_access.c \
+	%D%/api/proxy/proxy_access.h \
+	%D%/api/proxy/proxy_headers.c \
+	%D%/api/proxy/proxy_headers.h \
+	%D%/api/proxy/upstream.h
 http_sources = \
 	%D%/http/acceptor.c \
 	%D%/http/acceptor.h \
 	%D%/http/body.c \
 	%D%/http/body.h \
-	%D%/http/courier.c \
-	%D%/http/courier.h \
-	%D%/http/courier_errand.c \
-	%D%/http/courier_private.h \
 	%D%/http/deadline.c \
 	%D%/http/deadline.h \
 	%D%/http/exchange.c \
 	%D%/http/exchange.h \
-	%D%/http/hand_over.c \
-	%D%/http/hand_over.h \
+	%D%/http/finalize.c \
+	%D%/http/finalize.h \
 	%D%/http/header_space.c \
 	%D%/http/header_space.h \
+	%D%/http/hijack.c \
+	%D%/http/hijack.h \
 	%D%/http/loop.c \
 	%D%/http/loop.h \
 	%D%/http/probe_port.c \
@@ -460,93 +460,95 @@ http_sources = \
 	%D%/http/request_check.h \
 	%D%/http/server.c \
 	%D%/http/server.h \
-	%D%/http/settle.c \
-	%D%/http/settle.h \
-	%D%/http/timers.c \
-	%D%/http/timers.h \
-	%D%/http/topics.c \
-	%D%/http/topics.h \
-	%D%/http/waiting.c \
-	%D%/http/waiting.h \
-	%D%/http/watcher_fetch.c \
-	%D%/http/watcher_live.c \
-	%D%/http/watcher_read.c \
-	%D%/http/watcher_send.c \
-	%D%/http/watchers.c \
-	%D%/http/watchers.h \
-	%D%/http/watchers_private.h
+	%D%/http/suspend.c \
+	%D%/http/suspend.h \
+	%D%/http/upstream/client.c \
+	%D%/http/upstream/client.h \
+	%D%/http/upstream/client_private.h \
+	%D%/http/upstream/transfer.c \
+	%D%/http/watch/catch_up.c \
+	%D%/http/watch/cold_read.c \
+	%D%/http/watch/send.c \
+	%D%/http/watch/synced.c \
+	%D%/http/watch/timer_wheel.c \
+	%D%/http/watch/timer_wheel.h \
+	%D%/http/watch/topics.c \
+	%D%/http/watch/topics.h \
+	%D%/http/watch/watchers.c \
+	%D%/http/watch/watchers.h \
+	%D%/http/watch/watchers_private.h
 app_sources = \
-	%D%/app/certificate.c \
-	%D%/app/certificate.h \
-	%D%/app/change_stream.c \
-	%D%/app/change_stream.h \
-	%D%/app/cmd_admin.c \
-	%D%/app/cmd_cluster.c \
-	%D%/app/cmd_data.c \
-	%D%/app/cmd_export.c \
-	%D%/app/cmd_import.c \
-	%D%/app/cmd_move.c \
-	%D%/app/cmd_places.c \
-	%D%/app/cmd_salvage.c \
-	%D%/app/cmd_serve.c \
-	%D%/app/cmd_token.c \
-	%D%/app/cmd_undo.c \
-	%D%/app/cmd_watch.c \
+	%D%/app/client/change_stream.c \
+	%D%/app/client/change_stream.h \
+	%D%/app/client/copy_changes.c \
+	%D%/app/client/copy_changes.h \
+	%D%/app/client/history_lines.c \
+	%D%/app/client/history_lines.h \
+	%D%/app/client/local.c \
+	%D%/app/client/local.h \
+	%D%/app/client/remote.c \
+	%D%/app/client/remote.h \
+	%D%/app/client/shard.c \
+	%D%/app/client/shard.h \
+	%D%/app/client/temp_file.c \
+	%D%/app/client/temp_file.h \
+	%D%/app/client/transfer.c \
+	%D%/app/client/transfer.h \
 	%D%/app/command.c \
 	%D%/app/command.h \
 	%D%/app/command_table.c \
+	%D%/app/commands/admin.c \
+	%D%/app/commands/cluster.c \
+	%D%/app/commands/export.c \
+	%D%/app/commands/export.h \
+	%D%/app/commands/export_changes.c \
+	%D%/app/commands/export_sorted.c \
+	%D%/app/commands/import.c \
+	%D%/app/commands/import.h \
+	%D%/app/commands/import_remote.c \
+	%D%/app/commands/import_source.c \
+	%D%/app/commands/import_source.h \
+	%D%/app/commands/import_text.c \
+	%D%/app/commands/import_text.h \
+	%D%/app/commands/keys.c \
+	%D%/app/commands/move.c \
+	%D%/app/commands/move_check.c \
+	%D%/app/commands/move_check.h \
+	%D%/app/commands/places.c \
+	%D%/app/commands/salvage.c \
+	%D%/app/commands/token.c \
+	%D%/app/commands/undo.c \
+	%D%/app/commands/watch.c \
+	%D%/app/commands/watch_exec.c \
+	%D%/app/commands/watch_exec.h \
 	%D%/app/completion.c \
 	%D%/app/completion.h \
-	%D%/app/config.c \
-	%D%/app/config.def \
-	%D%/app/config.h \
-	%D%/app/console.c \
-	%D%/app/console.h \
-	%D%/app/copy_changes.c \
-	%D%/app/copy_changes.h \
-	%D%/app/export.h \
-	%D%/app/export_changes.c \
-	%D%/app/export_server.c \
 	%D%/app/help.c \
 	%D%/app/help.h \
-	%D%/app/import.h \
-	%D%/app/import_remote.c \
-	%D%/app/import_source.c \
-	%D%/app/import_source.h \
-	%D%/app/import_text.c \
-	%D%/app/import_text.h \
-	%D%/app/limits.c \
-	%D%/app/limits.h \
-	%D%/app/local.c \
-	%D%/app/local.h \
-	%D%/app/move_check.c \
-	%D%/app/move_check.h \
-	%D%/app/on_change.c \
-	%D%/app/on_change.h \
-	%D%/app/option.c \
-	%D%/app/past_lines.c \
-	%D%/app/past_lines.h \
-	%D%/app/peer_list.c \
-	%D%/app/peer_list.h \
-	%D%/app/remote.c \
-	%D%/app/remote.h \
-	%D%/app/scratch.c \
-	%D%/app/scratch.h \
-	%D%/app/serve_api.c \
-	%D%/app/serve_api.h \
-	%D%/app/served_options.c \
-	%D%/app/served_options.h \
-	%D%/app/server_url.c \
-	%D%/app/server_url.h \
-	%D%/app/signals.c \
-	%D%/app/signals.h \
-	%D%/app/site.c \
-	%D%/app/site.h \
-	%D%/app/suggest.c \
-	%D%/app/suggest.h \
-	%D%/app/token_file.c \
-	%D%/app/token_file.h \
-	%D%/app/transfer.c \
-	%D%/app/transfer.h \
-	%D%/app/watched_files.c \
-	%D%/app/watched_files.h
+	%D%/app/options/config.c \
+	%D%/app/options/config.def \
+	%D%/app/options/config.h \
+	%D%/app/options/console.c \
+	%D%/app/options/console.h \
+	%D%/app/options/option.c \
+	%D%/app/options/served_options.c \
+	%D%/app/options/served_options.h \
+	%D%/app/options/server_url.c \
+	%D%/app/options/server_url.h \
+	%D%/app/options/suggest.c \
+	%D%/app/options/suggest.h \
+	%D%/app/serve/api_options.c \
+	%D%/app/serve/api_options.h \
+	%D%/app/serve/certificate.c \
+	%D%/app/serve/certificate.h \
+	%D%/app/serve/cluster_options.c \
+	%D%/app/serve/cluster_options.h \
+	%D%/app/serve/fd_limits.c \
+	%D%/app/serve/fd_limits.h \
+	%D%/app/serve/file_watcher.c \
+	%D%/app/serve/file_watcher.h \
+	%D%/app/serve/serve.c \
+	%D%/app/serve/signals.c \
+	%D%/app/serve/signals.h \
+	%D%/app/serve/token_file.c \
+	%D%/app/serve/token_file.h

@@ -1,225 +1,226 @@
 # SPDX-License-Identifier: MIT
-# Written by build-aux/sources; run that after adding, moving or removing a file.
+# Written by build-aux/update-file-lists; run that after adding, moving or removing a file.
 testlib_sources = \
-	%D%/lib/api_fixture.c \
-	%D%/lib/api_fixture.h \
-	%D%/lib/api_rules.c \
-	%D%/lib/api_rules.h \
-	%D%/lib/certificates.c \
-	%D%/lib/certificates.h \
-	%D%/lib/change_writer.c \
-	%D%/lib/change_writer.h \
-	%D%/lib/changes.c \
-	%D%/lib/changes.h \
-	%D%/lib/client.c \
-	%D%/lib/client.h \
-	%D%/lib/codec_cases.c \
-	%D%/lib/codec_cases.h \
-	%D%/lib/codec_check.c \
-	%D%/lib/codec_check.h \
-	%D%/lib/codec_oracle.c \
-	%D%/lib/codec_oracle.h \
-	%D%/lib/compaction.c \
-	%D%/lib/compaction.h \
-	%D%/lib/crash_bugs.c \
-	%D%/lib/crash_bugs.h \
-	%D%/lib/crash_check.c \
-	%D%/lib/crash_check.h \
-	%D%/lib/crash_oracle.c \
-	%D%/lib/crash_oracle.h \
-	%D%/lib/crash_script.c \
-	%D%/lib/crash_script.h \
-	%D%/lib/crash_writes.c \
-	%D%/lib/crash_writes.h \
-	%D%/lib/damage.c \
-	%D%/lib/damage.h \
-	%D%/lib/damage_store.c \
-	%D%/lib/damage_store.h \
-	%D%/lib/exchange.c \
-	%D%/lib/exchange.h \
-	%D%/lib/fault_env.c \
-	%D%/lib/fault_env.h \
-	%D%/lib/fault_rows.c \
-	%D%/lib/fault_rows.h \
-	%D%/lib/follower.c \
-	%D%/lib/follower.h \
+	%D%/lib/cluster/heal.c \
+	%D%/lib/cluster/heal.h \
+	%D%/lib/cluster/model.c \
+	%D%/lib/cluster/model.h \
+	%D%/lib/cluster/node.c \
+	%D%/lib/cluster/node.h \
+	%D%/lib/cluster/script.c \
+	%D%/lib/cluster/script.h \
+	%D%/lib/cluster/sim_cluster.c \
+	%D%/lib/cluster/sim_cluster.h \
+	%D%/lib/cluster/sim_members.c \
+	%D%/lib/cluster/sim_members.h \
+	%D%/lib/cluster/sim_message.c \
+	%D%/lib/cluster/sim_message.h \
+	%D%/lib/cluster/sim_node.c \
+	%D%/lib/cluster/sim_node.h \
+	%D%/lib/cluster/sim_record.c \
+	%D%/lib/cluster/sim_record.h \
+	%D%/lib/cluster/writes.c \
+	%D%/lib/cluster/writes.h \
+	%D%/lib/codec/cases.c \
+	%D%/lib/codec/cases.h \
+	%D%/lib/codec/check.c \
+	%D%/lib/codec/check.h \
+	%D%/lib/codec/oracle.c \
+	%D%/lib/codec/oracle.h \
+	%D%/lib/crash/bugs.c \
+	%D%/lib/crash/bugs.h \
+	%D%/lib/crash/check.c \
+	%D%/lib/crash/check.h \
+	%D%/lib/crash/damage.c \
+	%D%/lib/crash/damage.h \
+	%D%/lib/crash/damage_store.c \
+	%D%/lib/crash/damage_store.h \
+	%D%/lib/crash/oracle.c \
+	%D%/lib/crash/oracle.h \
+	%D%/lib/crash/script.c \
+	%D%/lib/crash/script.h \
+	%D%/lib/crash/writes.c \
+	%D%/lib/crash/writes.h \
 	%D%/lib/gunzip.c \
 	%D%/lib/gunzip.h \
-	%D%/lib/heal.c \
-	%D%/lib/heal.h \
-	%D%/lib/hold.c \
-	%D%/lib/hold.h \
-	%D%/lib/intake.c \
-	%D%/lib/intake.h \
-	%D%/lib/known.c \
-	%D%/lib/known.h \
-	%D%/lib/large.c \
-	%D%/lib/large.h \
-	%D%/lib/life.c \
-	%D%/lib/life.h \
-	%D%/lib/lines.c \
-	%D%/lib/lines.h \
-	%D%/lib/load.c \
-	%D%/lib/load.h \
-	%D%/lib/log_keys.c \
-	%D%/lib/log_keys.h \
-	%D%/lib/machine.c \
-	%D%/lib/machine.h \
-	%D%/lib/node.c \
-	%D%/lib/node.h \
-	%D%/lib/probe.c \
-	%D%/lib/probe.h \
+	%D%/lib/http/api_fixture.c \
+	%D%/lib/http/api_fixture.h \
+	%D%/lib/http/api_rules.c \
+	%D%/lib/http/api_rules.h \
+	%D%/lib/http/certificates.c \
+	%D%/lib/http/certificates.h \
+	%D%/lib/http/changes.c \
+	%D%/lib/http/changes.h \
+	%D%/lib/http/client.c \
+	%D%/lib/http/client.h \
+	%D%/lib/http/exchange.c \
+	%D%/lib/http/exchange.h \
+	%D%/lib/http/load.c \
+	%D%/lib/http/load.h \
+	%D%/lib/http/probe.c \
+	%D%/lib/http/probe.h \
+	%D%/lib/http/rest.c \
+	%D%/lib/http/rest.h \
+	%D%/lib/http/scripted_server.c \
+	%D%/lib/http/scripted_server.h \
+	%D%/lib/http/service.c \
+	%D%/lib/http/service.h \
+	%D%/lib/http/stream.c \
+	%D%/lib/http/stream.h \
+	%D%/lib/http/stub.c \
+	%D%/lib/http/stub.h \
+	%D%/lib/http/ttl.c \
+	%D%/lib/http/ttl.h \
+	%D%/lib/http/wire.c \
+	%D%/lib/http/wire.h \
+	%D%/lib/list_support.h \
 	%D%/lib/program.c \
 	%D%/lib/program.h \
-	%D%/lib/recorder.c \
-	%D%/lib/recorder.h \
-	%D%/lib/rest.c \
-	%D%/lib/rest.h \
 	%D%/lib/sanitizer.h \
-	%D%/lib/script.c \
-	%D%/lib/script.h \
-	%D%/lib/service.c \
-	%D%/lib/service.h \
+	%D%/lib/server_process.c \
+	%D%/lib/server_process.h \
 	%D%/lib/settings.h \
-	%D%/lib/shared_machine.c \
-	%D%/lib/shared_machine.h \
-	%D%/lib/shared_model.c \
-	%D%/lib/shared_model.h \
-	%D%/lib/shared_script.c \
-	%D%/lib/shared_script.h \
-	%D%/lib/shared_writes.c \
-	%D%/lib/shared_writes.h \
-	%D%/lib/sim_cluster.c \
-	%D%/lib/sim_cluster.h \
-	%D%/lib/sim_crash.c \
-	%D%/lib/sim_crash.h \
-	%D%/lib/sim_disk.c \
-	%D%/lib/sim_disk.h \
-	%D%/lib/sim_env.c \
-	%D%/lib/sim_env.h \
-	%D%/lib/sim_members.c \
-	%D%/lib/sim_members.h \
-	%D%/lib/sim_message.c \
-	%D%/lib/sim_message.h \
-	%D%/lib/sim_record.c \
-	%D%/lib/sim_record.h \
-	%D%/lib/sim_thread.c \
-	%D%/lib/sim_thread.h \
-	%D%/lib/sim_thread_locks.h \
-	%D%/lib/sim_thread_use.h \
-	%D%/lib/store_files.c \
-	%D%/lib/store_files.h \
-	%D%/lib/store_helper.c \
-	%D%/lib/store_helper.h \
-	%D%/lib/stream.c \
-	%D%/lib/stream.h \
-	%D%/lib/stub.c \
-	%D%/lib/stub.h \
+	%D%/lib/sim/crash.c \
+	%D%/lib/sim/crash.h \
+	%D%/lib/sim/disk.c \
+	%D%/lib/sim/disk.h \
+	%D%/lib/sim/env.c \
+	%D%/lib/sim/env.h \
+	%D%/lib/sim/fault_env.c \
+	%D%/lib/sim/fault_env.h \
+	%D%/lib/sim/fault_rows.c \
+	%D%/lib/sim/fault_rows.h \
+	%D%/lib/sim/hold.c \
+	%D%/lib/sim/hold.h \
+	%D%/lib/sim/recorder.c \
+	%D%/lib/sim/recorder.h \
+	%D%/lib/sim/thread.c \
+	%D%/lib/sim/thread.h \
+	%D%/lib/sim/thread_locks.h \
+	%D%/lib/sim/thread_use.h \
+	%D%/lib/store/change_writer.c \
+	%D%/lib/store/change_writer.h \
+	%D%/lib/store/compaction.c \
+	%D%/lib/store/compaction.h \
+	%D%/lib/store/files.c \
+	%D%/lib/store/files.h \
+	%D%/lib/store/fixture.c \
+	%D%/lib/store/fixture.h \
+	%D%/lib/store/follower.c \
+	%D%/lib/store/follower.h \
+	%D%/lib/store/history.c \
+	%D%/lib/store/history.h \
+	%D%/lib/store/import.c \
+	%D%/lib/store/import.h \
+	%D%/lib/store/large.c \
+	%D%/lib/store/large.h \
+	%D%/lib/store/lines.c \
+	%D%/lib/store/lines.h \
+	%D%/lib/store/log_keys.c \
+	%D%/lib/store/log_keys.h \
+	%D%/lib/store/write_batch.c \
+	%D%/lib/store/write_batch.h \
 	%D%/lib/test.c \
 	%D%/lib/test.h \
 	%D%/lib/tmpdir.c \
-	%D%/lib/tmpdir.h \
-	%D%/lib/wire.c \
-	%D%/lib/wire.h \
-	%D%/lib/write_batch.c \
-	%D%/lib/write_batch.h
+	%D%/lib/tmpdir.h
 shell_tests = \
-	%D%/cli/backup.sh \
+	%D%/cli/backup/backup.sh \
+	%D%/cli/backup/export_import.sh \
+	%D%/cli/backup/import_order.sh \
+	%D%/cli/backup/import_recipes.sh \
+	%D%/cli/backup/lost_disk.sh \
+	%D%/cli/backup/refused_lines.sh \
+	%D%/cli/backup/remote_import.sh \
+	%D%/cli/backup/text_forms.sh \
+	%D%/cli/backup/undo_restored.sh \
 	%D%/cli/by.sh \
 	%D%/cli/bytes.sh \
-	%D%/cli/cluster.sh \
-	%D%/cli/cluster_check.sh \
-	%D%/cli/cluster_clocks.sh \
-	%D%/cli/cluster_copy.sh \
-	%D%/cli/cluster_faults.sh \
-	%D%/cli/cluster_full.sh \
-	%D%/cli/cluster_history.sh \
-	%D%/cli/cluster_join.sh \
-	%D%/cli/cluster_lead.sh \
-	%D%/cli/cluster_locks.sh \
-	%D%/cli/cluster_notices.sh \
-	%D%/cli/cluster_places.sh \
-	%D%/cli/cluster_purge.sh \
-	%D%/cli/cluster_reader.sh \
-	%D%/cli/cluster_slow.sh \
-	%D%/cli/cluster_slow_clients.sh \
-	%D%/cli/cluster_stop.sh \
-	%D%/cli/cluster_upload.sh \
 	%D%/cli/compact.sh \
 	%D%/cli/completion.sh \
 	%D%/cli/contract.sh \
-	%D%/cli/damage.sh \
 	%D%/cli/docs.sh \
 	%D%/cli/environment.sh \
-	%D%/cli/full.sh \
-	%D%/cli/heal.sh \
-	%D%/cli/heal_unread.sh \
 	%D%/cli/help.sh \
 	%D%/cli/history.sh \
-	%D%/cli/history_full.sh \
-	%D%/cli/import_order.sh \
-	%D%/cli/import_recipes.sh \
 	%D%/cli/large.sh \
 	%D%/cli/list.sh \
 	%D%/cli/list_all.sh \
 	%D%/cli/lock.sh \
 	%D%/cli/locks.sh \
-	%D%/cli/lost_disk.sh \
-	%D%/cli/lost_line.sh \
-	%D%/cli/members.sh \
-	%D%/cli/move.sh \
-	%D%/cli/move_backups.sh \
-	%D%/cli/move_clients.sh \
-	%D%/cli/move_copies.sh \
-	%D%/cli/move_owners.sh \
-	%D%/cli/move_refused.sh \
 	%D%/cli/output.sh \
-	%D%/cli/pass_on.sh \
-	%D%/cli/pass_on_large.sh \
-	%D%/cli/pass_on_lists.sh \
-	%D%/cli/peers.sh \
 	%D%/cli/prefix_token.sh \
-	%D%/cli/proxy_clients.sh \
-	%D%/cli/proxy_tokens.sh \
-	%D%/cli/refused_lines.sh \
 	%D%/cli/remote.sh \
-	%D%/cli/remote_import.sh \
-	%D%/cli/renew.sh \
-	%D%/cli/replace.sh \
 	%D%/cli/salvage.sh \
-	%D%/cli/script_cluster.sh \
 	%D%/cli/script_server.sh \
 	%D%/cli/serve.sh \
 	%D%/cli/served_options.sh \
-	%D%/cli/snapshot.sh \
-	%D%/cli/strace_faults.sh \
-	%D%/cli/strace_order.sh \
 	%D%/cli/takeover.sh \
 	%D%/cli/terraform.sh \
-	%D%/cli/text_forms.sh \
 	%D%/cli/tls.sh \
 	%D%/cli/tls_ca.sh \
-	%D%/cli/tmpfs.sh \
 	%D%/cli/token.sh \
-	%D%/cli/transfer.sh \
 	%D%/cli/ttl.sh \
 	%D%/cli/undo.sh \
-	%D%/cli/undo_restored.sh \
 	%D%/cli/usage.sh \
 	%D%/cli/verify.sh \
 	%D%/cli/watch.sh \
+	%D%/cluster/cli/check.sh \
+	%D%/cluster/cli/clocks.sh \
+	%D%/cluster/cli/cluster.sh \
+	%D%/cluster/cli/copy.sh \
+	%D%/cluster/cli/disk_full.sh \
+	%D%/cluster/cli/faults.sh \
+	%D%/cluster/cli/heal.sh \
+	%D%/cluster/cli/heal_unread.sh \
+	%D%/cluster/cli/history.sh \
+	%D%/cluster/cli/join.sh \
+	%D%/cluster/cli/leader.sh \
+	%D%/cluster/cli/learner.sh \
+	%D%/cluster/cli/locks.sh \
+	%D%/cluster/cli/members.sh \
+	%D%/cluster/cli/peer_health.sh \
+	%D%/cluster/cli/peers.sh \
+	%D%/cluster/cli/purge.sh \
+	%D%/cluster/cli/renew.sh \
+	%D%/cluster/cli/replace.sh \
+	%D%/cluster/cli/script_cluster.sh \
+	%D%/cluster/cli/slow.sh \
+	%D%/cluster/cli/slow_clients.sh \
+	%D%/cluster/cli/stop.sh \
+	%D%/cluster/cli/upload.sh \
 	%D%/contract/generated.sh \
 	%D%/contract/lint.sh \
 	%D%/contract/properties.sh \
 	%D%/contract/recorded.sh \
-	%D%/limit_test.sh \
-	%D%/model/moves_test.sh \
-	%D%/model/places_test.sh \
-	%D%/reach_test.sh \
-	%D%/seam_test.sh \
-	%D%/tidy_test.sh \
+	%D%/durability/damage.sh \
+	%D%/durability/disk_full.sh \
+	%D%/durability/history_full.sh \
+	%D%/durability/lost_line.sh \
+	%D%/durability/snapshot.sh \
+	%D%/durability/strace_faults.sh \
+	%D%/durability/strace_order.sh \
+	%D%/durability/tmpfs.sh \
+	%D%/placement/cluster.sh \
+	%D%/placement/model/moves_test.sh \
+	%D%/placement/model/places_test.sh \
+	%D%/placement/move.sh \
+	%D%/placement/move_backups.sh \
+	%D%/placement/move_clients.sh \
+	%D%/placement/move_copies.sh \
+	%D%/placement/move_owners.sh \
+	%D%/placement/move_refused.sh \
+	%D%/placement/proxy.sh \
+	%D%/placement/proxy_clients.sh \
+	%D%/placement/proxy_large.sh \
+	%D%/placement/proxy_lists.sh \
+	%D%/placement/proxy_tokens.sh \
 	%D%/together/random_test.sh \
-	%D%/together/suite_test.sh
+	%D%/together/suite_test.sh \
+	%D%/tools/limit_test.sh \
+	%D%/tools/reach_test.sh \
+	%D%/tools/seam_test.sh \
+	%D%/tools/tidy_test.sh
 
 check_PROGRAMS += %D%/unit/base/alloc_test
 tests_unit_base_alloc_test_CPPFLAGS = $(test_cppflags)
@@ -261,6 +262,11 @@ tests_unit_base_diag_test_CPPFLAGS = $(test_cppflags)
 tests_unit_base_diag_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_base_diag_test_LDADD = libtestary.a $(upto_base) $(test_libs)
 
+check_PROGRAMS += %D%/unit/base/etag_test
+tests_unit_base_etag_test_CPPFLAGS = $(test_cppflags)
+tests_unit_base_etag_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_base_etag_test_LDADD = libtestary.a $(upto_base) $(test_libs)
+
 check_PROGRAMS += %D%/unit/base/gzip_test
 tests_unit_base_gzip_test_CPPFLAGS = $(test_cppflags)
 tests_unit_base_gzip_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -281,10 +287,10 @@ tests_unit_base_number_test_CPPFLAGS = $(test_cppflags)
 tests_unit_base_number_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_base_number_test_LDADD = libtestary.a $(upto_base) $(test_libs)
 
-check_PROGRAMS += %D%/unit/base/prefixes_test
-tests_unit_base_prefixes_test_CPPFLAGS = $(test_cppflags)
-tests_unit_base_prefixes_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_base_prefixes_test_LDADD = libtestary.a $(upto_base) $(test_libs)
+check_PROGRAMS += %D%/unit/base/prefix_set_test
+tests_unit_base_prefix_set_test_CPPFLAGS = $(test_cppflags)
+tests_unit_base_prefix_set_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_base_prefix_set_test_LDADD = libtestary.a $(upto_base) $(test_libs)
 
 check_PROGRAMS += %D%/unit/base/sha2_test
 tests_unit_base_sha2_test_CPPFLAGS = $(test_cppflags)
@@ -296,20 +302,10 @@ tests_unit_base_status_test_CPPFLAGS = $(test_cppflags)
 tests_unit_base_status_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_base_status_test_LDADD = libtestary.a $(upto_base) $(test_libs)
 
-check_PROGRAMS += %D%/unit/base/tag_test
-tests_unit_base_tag_test_CPPFLAGS = $(test_cppflags)
-tests_unit_base_tag_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_base_tag_test_LDADD = libtestary.a $(upto_base) $(test_libs)
-
 check_PROGRAMS += %D%/unit/base/utf8_test
 tests_unit_base_utf8_test_CPPFLAGS = $(test_cppflags)
 tests_unit_base_utf8_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_base_utf8_test_LDADD = libtestary.a $(upto_base) $(test_libs)
-
-check_PROGRAMS += %D%/unit/env/client_test
-tests_unit_env_client_test_CPPFLAGS = $(test_cppflags)
-tests_unit_env_client_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_env_client_test_LDADD = libtestary.a $(upto_env) $(test_libs)
 
 check_PROGRAMS += %D%/unit/env/flight_test
 tests_unit_env_flight_test_CPPFLAGS = $(test_cppflags)
@@ -320,21 +316,6 @@ check_PROGRAMS += %D%/unit/env/input_test
 tests_unit_env_input_test_CPPFLAGS = $(test_cppflags)
 tests_unit_env_input_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_env_input_test_LDADD = libtestary.a $(upto_env) $(test_libs)
-
-check_PROGRAMS += %D%/unit/env/link_test
-tests_unit_env_link_test_CPPFLAGS = $(test_cppflags)
-tests_unit_env_link_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_env_link_test_LDADD = libtestary.a $(upto_env) $(test_libs)
-
-check_PROGRAMS += %D%/unit/env/net_test
-tests_unit_env_net_test_CPPFLAGS = $(test_cppflags)
-tests_unit_env_net_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_env_net_test_LDADD = libtestary.a $(upto_env) $(test_libs)
-
-check_PROGRAMS += %D%/unit/env/notify_test
-tests_unit_env_notify_test_CPPFLAGS = $(test_cppflags)
-tests_unit_env_notify_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_env_notify_test_LDADD = libtestary.a $(upto_env) $(test_libs)
 
 check_PROGRAMS += %D%/unit/env/pages_test
 tests_unit_env_pages_test_CPPFLAGS = $(test_cppflags)
@@ -381,45 +362,55 @@ tests_unit_env_process_test_CPPFLAGS = $(test_cppflags)
 tests_unit_env_process_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_env_process_test_LDADD = libtestary.a $(upto_env) $(test_libs)
 
-check_PROGRAMS += %D%/unit/env/sockets_test
-tests_unit_env_sockets_test_CPPFLAGS = $(test_cppflags)
-tests_unit_env_sockets_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_env_sockets_test_LDADD = libtestary.a $(upto_env) $(test_libs)
+check_PROGRAMS += %D%/unit/env/sd_notify_test
+tests_unit_env_sd_notify_test_CPPFLAGS = $(test_cppflags)
+tests_unit_env_sd_notify_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_env_sd_notify_test_LDADD = libtestary.a $(upto_env) $(test_libs)
 
 check_PROGRAMS += %D%/unit/env/thread_test
 tests_unit_env_thread_test_CPPFLAGS = $(test_cppflags)
 tests_unit_env_thread_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_env_thread_test_LDADD = libtestary.a $(upto_env) $(test_libs)
 
-check_PROGRAMS += %D%/unit/env/tls_front_test
-tests_unit_env_tls_front_test_CPPFLAGS = $(test_cppflags)
-tests_unit_env_tls_front_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_env_tls_front_test_LDADD = libtestary.a $(upto_env) $(test_libs)
+check_PROGRAMS += %D%/unit/net/peer_address_test
+tests_unit_net_peer_address_test_CPPFLAGS = $(test_cppflags)
+tests_unit_net_peer_address_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_net_peer_address_test_LDADD = libtestary.a $(upto_net) $(test_libs)
 
-check_PROGRAMS += %D%/unit/env/tls_identity_test
-tests_unit_env_tls_identity_test_CPPFLAGS = $(test_cppflags)
-tests_unit_env_tls_identity_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_env_tls_identity_test_LDADD = libtestary.a $(upto_env) $(test_libs)
+check_PROGRAMS += %D%/unit/net/poller_test
+tests_unit_net_poller_test_CPPFLAGS = $(test_cppflags)
+tests_unit_net_poller_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_net_poller_test_LDADD = libtestary.a $(upto_net) $(test_libs)
 
-check_PROGRAMS += %D%/unit/env/wake_test
-tests_unit_env_wake_test_CPPFLAGS = $(test_cppflags)
-tests_unit_env_wake_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_env_wake_test_LDADD = libtestary.a $(upto_env) $(test_libs)
+check_PROGRAMS += %D%/unit/net/psk_link_test
+tests_unit_net_psk_link_test_CPPFLAGS = $(test_cppflags)
+tests_unit_net_psk_link_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_net_psk_link_test_LDADD = libtestary.a $(upto_net) $(test_libs)
+
+check_PROGRAMS += %D%/unit/net/socket_test
+tests_unit_net_socket_test_CPPFLAGS = $(test_cppflags)
+tests_unit_net_socket_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_net_socket_test_LDADD = libtestary.a $(upto_net) $(test_libs)
+
+check_PROGRAMS += %D%/unit/net/tls_credentials_test
+tests_unit_net_tls_credentials_test_CPPFLAGS = $(test_cppflags)
+tests_unit_net_tls_credentials_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_net_tls_credentials_test_LDADD = libtestary.a $(upto_net) $(test_libs)
+
+check_PROGRAMS += %D%/unit/net/tls_terminator_test
+tests_unit_net_tls_terminator_test_CPPFLAGS = $(test_cppflags)
+tests_unit_net_tls_terminator_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_net_tls_terminator_test_LDADD = libtestary.a $(upto_net) $(test_libs)
+
+check_PROGRAMS += %D%/unit/net/wake_test
+tests_unit_net_wake_test_CPPFLAGS = $(test_cppflags)
+tests_unit_net_wake_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_net_wake_test_LDADD = libtestary.a $(upto_net) $(test_libs)
 
 check_PROGRAMS += %D%/unit/log/by_line_test
 tests_unit_log_by_line_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_by_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_by_line_test_LDADD = libtestary.a $(upto_log) $(test_libs)
-
-check_PROGRAMS += %D%/unit/log/change_line_test
-tests_unit_log_change_line_test_CPPFLAGS = $(test_cppflags)
-tests_unit_log_change_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_log_change_line_test_LDADD = libtestary.a $(upto_log) $(test_libs)
-
-check_PROGRAMS += %D%/unit/log/change_refused_test
-tests_unit_log_change_refused_test_CPPFLAGS = $(test_cppflags)
-tests_unit_log_change_refused_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_log_change_refused_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
 check_PROGRAMS += %D%/unit/log/codec_test
 tests_unit_log_codec_test_CPPFLAGS = $(test_cppflags)
@@ -446,15 +437,20 @@ tests_unit_log_fault_env_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_fault_env_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_fault_env_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
+check_PROGRAMS += %D%/unit/log/filename_test
+tests_unit_log_filename_test_CPPFLAGS = $(test_cppflags)
+tests_unit_log_filename_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_log_filename_test_LDADD = libtestary.a $(upto_log) $(test_libs)
+
 check_PROGRAMS += %D%/unit/log/intact_test
 tests_unit_log_intact_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_intact_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_intact_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
-check_PROGRAMS += %D%/unit/log/lines_test
-tests_unit_log_lines_test_CPPFLAGS = $(test_cppflags)
-tests_unit_log_lines_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_log_lines_test_LDADD = libtestary.a $(upto_log) $(test_libs)
+check_PROGRAMS += %D%/unit/log/line_reader_test
+tests_unit_log_line_reader_test_CPPFLAGS = $(test_cppflags)
+tests_unit_log_line_reader_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_log_line_reader_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
 check_PROGRAMS += %D%/unit/log/members_test
 tests_unit_log_members_test_CPPFLAGS = $(test_cppflags)
@@ -466,20 +462,15 @@ tests_unit_log_meta_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_meta_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_meta_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
-check_PROGRAMS += %D%/unit/log/name_test
-tests_unit_log_name_test_CPPFLAGS = $(test_cppflags)
-tests_unit_log_name_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_log_name_test_LDADD = libtestary.a $(upto_log) $(test_libs)
-
-check_PROGRAMS += %D%/unit/log/object_scan_test
-tests_unit_log_object_scan_test_CPPFLAGS = $(test_cppflags)
-tests_unit_log_object_scan_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_log_object_scan_test_LDADD = libtestary.a $(upto_log) $(test_libs)
-
 check_PROGRAMS += %D%/unit/log/parts_line_test
 tests_unit_log_parts_line_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_parts_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_parts_line_test_LDADD = libtestary.a $(upto_log) $(test_libs)
+
+check_PROGRAMS += %D%/unit/log/replicated_line_test
+tests_unit_log_replicated_line_test_CPPFLAGS = $(test_cppflags)
+tests_unit_log_replicated_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_log_replicated_line_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
 check_PROGRAMS += %D%/unit/log/scan_batch_test
 tests_unit_log_scan_batch_test_CPPFLAGS = $(test_cppflags)
@@ -496,11 +487,6 @@ tests_unit_log_segment_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_segment_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_segment_test_LDADD = libtestary.a $(upto_log) $(test_libs)
 
-check_PROGRAMS += %D%/unit/log/shared_line_test
-tests_unit_log_shared_line_test_CPPFLAGS = $(test_cppflags)
-tests_unit_log_shared_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_log_shared_line_test_LDADD = libtestary.a $(upto_log) $(test_libs)
-
 check_PROGRAMS += %D%/unit/log/spoilt_line_test
 tests_unit_log_spoilt_line_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_spoilt_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -510,6 +496,21 @@ check_PROGRAMS += %D%/unit/log/watermark_test
 tests_unit_log_watermark_test_CPPFLAGS = $(test_cppflags)
 tests_unit_log_watermark_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_log_watermark_test_LDADD = libtestary.a $(upto_log) $(test_libs)
+
+check_PROGRAMS += %D%/unit/change/line_test
+tests_unit_change_line_test_CPPFLAGS = $(test_cppflags)
+tests_unit_change_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_change_line_test_LDADD = libtestary.a $(upto_change) $(test_libs)
+
+check_PROGRAMS += %D%/unit/change/object_splitter_test
+tests_unit_change_object_splitter_test_CPPFLAGS = $(test_cppflags)
+tests_unit_change_object_splitter_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_change_object_splitter_test_LDADD = libtestary.a $(upto_change) $(test_libs)
+
+check_PROGRAMS += %D%/unit/change/refused_test
+tests_unit_change_refused_test_CPPFLAGS = $(test_cppflags)
+tests_unit_change_refused_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_change_refused_test_LDADD = libtestary.a $(upto_change) $(test_libs)
 
 check_PROGRAMS += %D%/unit/index/arena_test
 tests_unit_index_arena_test_CPPFLAGS = $(test_cppflags)
@@ -546,365 +547,725 @@ tests_unit_index_range_test_CPPFLAGS = $(test_cppflags)
 tests_unit_index_range_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_index_range_test_LDADD = libtestary.a $(upto_index) $(test_libs)
 
-check_PROGRAMS += %D%/unit/store/group_test
-tests_unit_store_group_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_group_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_group_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+check_PROGRAMS += %D%/unit/store/archive/archive_test
+tests_unit_store_archive_archive_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_archive_archive_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_archive_archive_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/store/inventory_test
-tests_unit_store_inventory_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_inventory_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_inventory_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+check_PROGRAMS += %D%/unit/store/archive/damage_test
+tests_unit_store_archive_damage_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_archive_damage_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_archive_damage_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/store/kept_test
-tests_unit_store_kept_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_kept_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_kept_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+check_PROGRAMS += %D%/unit/store/archive/random_test
+tests_unit_store_archive_random_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_archive_random_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_archive_random_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/store/logs_test
-tests_unit_store_logs_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_logs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_logs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/batch_test
+tests_unit_store_commit_batch_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_batch_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_batch_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/store/node_file_test
-tests_unit_store_node_file_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_node_file_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_node_file_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/durability_test
+tests_unit_store_commit_durability_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_durability_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_durability_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/store/past_sort_test
-tests_unit_store_past_sort_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_past_sort_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_past_sort_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/gather_test
+tests_unit_store_commit_gather_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_gather_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_gather_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/store/plan_test
-tests_unit_store_plan_test_CPPFLAGS = $(test_cppflags)
-tests_unit_store_plan_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_store_plan_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/group_test
+tests_unit_store_commit_group_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_group_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_group_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/clocks_test
-tests_unit_replica_clocks_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_clocks_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_clocks_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/parts_groups_test
+tests_unit_store_commit_parts_groups_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_parts_groups_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_parts_groups_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/consensus_test
-tests_unit_replica_consensus_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_consensus_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_consensus_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/preallocate_test
+tests_unit_store_commit_preallocate_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_preallocate_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_preallocate_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/inbox_test
-tests_unit_replica_inbox_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_inbox_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_inbox_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/seq_test
+tests_unit_store_commit_seq_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_seq_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_seq_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/peers_test
-tests_unit_replica_peers_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_peers_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_peers_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/states_test
+tests_unit_store_commit_states_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_states_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_states_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/raft_memory_test
-tests_unit_replica_raft_memory_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_raft_memory_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_raft_memory_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/watermark_file_test
+tests_unit_store_commit_watermark_file_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_watermark_file_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_watermark_file_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/raft_message_test
-tests_unit_replica_raft_message_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_raft_message_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_raft_message_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/commit/write_durability_test
+tests_unit_store_commit_write_durability_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_commit_write_durability_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_commit_write_durability_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/solo_test
-tests_unit_replica_solo_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_solo_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_solo_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/compaction/compact_test
+tests_unit_store_compaction_compact_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_compaction_compact_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_compaction_compact_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/term_test
-tests_unit_replica_term_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_term_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_term_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/compaction/concurrent_test
+tests_unit_store_compaction_concurrent_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_compaction_concurrent_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_compaction_concurrent_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/wire_test
-tests_unit_replica_wire_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_wire_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_wire_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/compaction/crash_test
+tests_unit_store_compaction_crash_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_compaction_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_compaction_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/replica/write_text_test
-tests_unit_replica_write_text_test_CPPFLAGS = $(test_cppflags)
-tests_unit_replica_write_text_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_replica_write_text_test_LDADD = libtestary.a $(upto_replica) $(test_libs)
+check_PROGRAMS += %D%/unit/store/compaction/long_lines_test
+tests_unit_store_compaction_long_lines_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_compaction_long_lines_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_compaction_long_lines_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/access_log_test
-tests_unit_api_access_log_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_access_log_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_access_log_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/store/compaction/partial_test
+tests_unit_store_compaction_partial_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_compaction_partial_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_compaction_partial_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/access_test
-tests_unit_api_access_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_access_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_access_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/store/compaction/picker_test
+tests_unit_store_compaction_picker_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_compaction_picker_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_compaction_picker_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/admin_test
-tests_unit_api_admin_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_admin_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_admin_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/store/compaction/purge_test
+tests_unit_store_compaction_purge_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_compaction_purge_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_compaction_purge_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/advice_test
-tests_unit_api_advice_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_advice_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_advice_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/store/compaction/request_test
+tests_unit_store_compaction_request_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_compaction_request_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_compaction_request_test_LDADD = libtestary.a $(upto_store) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/answer_test
-tests_unit_api_answer_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_answer_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_answer_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/store/copy_fault_test
+tests_unit_store_copy_fault_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_copy_fault_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_copy_fault_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/core/clock_test
+tests_unit_store_core_clock_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_core_clock_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_core_clock_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/core/concurrent_test
+tests_unit_store_core_concurrent_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_core_concurrent_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_core_concurrent_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/core/content_test
+tests_unit_store_core_content_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_core_content_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_core_content_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/core/expire_test
+tests_unit_store_core_expire_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_core_expire_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_core_expire_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/core/model_test
+tests_unit_store_core_model_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_core_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_core_model_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/core/parts_concurrent_test
+tests_unit_store_core_parts_concurrent_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_core_parts_concurrent_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_core_parts_concurrent_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/core/parts_test
+tests_unit_store_core_parts_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_core_parts_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_core_parts_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/core/scan_test
+tests_unit_store_core_scan_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_core_scan_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_core_scan_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/core/segment_table_test
+tests_unit_store_core_segment_table_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_core_segment_table_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_core_segment_table_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/crash_bugs_test
+tests_unit_store_crash_bugs_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_crash_bugs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_crash_bugs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/crash_test
+tests_unit_store_crash_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/datadir/inventory_test
+tests_unit_store_datadir_inventory_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_datadir_inventory_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_datadir_inventory_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/datadir/node_file_test
+tests_unit_store_datadir_node_file_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_datadir_node_file_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_datadir_node_file_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/datadir/validate_test
+tests_unit_store_datadir_validate_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_datadir_validate_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_datadir_validate_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/fault_test
+tests_unit_store_fault_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_fault_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_fault_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/feed/concurrent_test
+tests_unit_store_feed_concurrent_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_feed_concurrent_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_feed_concurrent_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/feed/feed_test
+tests_unit_store_feed_feed_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_feed_feed_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_feed_feed_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/feed/model_test
+tests_unit_store_feed_model_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_feed_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_feed_model_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/feed/store_id_test
+tests_unit_store_feed_store_id_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_feed_store_id_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_feed_store_id_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/feed/tombstone_gc_test
+tests_unit_store_feed_tombstone_gc_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_feed_tombstone_gc_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_feed_tombstone_gc_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/history/bounds_test
+tests_unit_store_history_bounds_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_history_bounds_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_history_bounds_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/history/clock_test
+tests_unit_store_history_clock_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_history_clock_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_history_clock_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/history/key_index_test
+tests_unit_store_history_key_index_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_history_key_index_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_history_key_index_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/history/model_test
+tests_unit_store_history_model_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_history_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_history_model_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/history/sort_test
+tests_unit_store_history_sort_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_history_sort_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_history_sort_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/import/importer_test
+tests_unit_store_import_importer_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_import_importer_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_import_importer_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/import/model_test
+tests_unit_store_import_model_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_import_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_import_model_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/import/reset_test
+tests_unit_store_import_reset_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_import_reset_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_import_reset_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/import/seq_check_test
+tests_unit_store_import_seq_check_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_import_seq_check_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_import_seq_check_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/import/text_forms_test
+tests_unit_store_import_text_forms_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_import_text_forms_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_import_text_forms_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/memory_test
+tests_unit_store_memory_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_memory_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_memory_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/mounts_test
+tests_unit_store_mounts_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_mounts_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_mounts_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/placement/crash_test
+tests_unit_store_placement_crash_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_placement_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_placement_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/placement/placement_test
+tests_unit_store_placement_placement_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_placement_placement_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_placement_placement_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/placement/replicated_test
+tests_unit_store_placement_replicated_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_placement_replicated_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_placement_replicated_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/raftlog/bugs_test
+tests_unit_store_raftlog_bugs_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_raftlog_bugs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_raftlog_bugs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/raftlog/crash_test
+tests_unit_store_raftlog_crash_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_raftlog_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_raftlog_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/raftlog/expiry_test
+tests_unit_store_raftlog_expiry_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_raftlog_expiry_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_raftlog_expiry_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/raftlog/fault_test
+tests_unit_store_raftlog_fault_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_raftlog_fault_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_raftlog_fault_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/raftlog/raft_log_test
+tests_unit_store_raftlog_raft_log_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_raftlog_raft_log_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_raftlog_raft_log_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/damage_random_test
+tests_unit_store_recovery_damage_random_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_damage_random_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_damage_random_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/damage_test
+tests_unit_store_recovery_damage_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_damage_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_damage_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/loader_test
+tests_unit_store_recovery_loader_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_loader_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_loader_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/recover_test
+tests_unit_store_recovery_recover_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_recover_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_recover_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/running_copy_test
+tests_unit_store_recovery_running_copy_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_running_copy_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_running_copy_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/scrub_test
+tests_unit_store_recovery_scrub_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_scrub_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_scrub_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/snapshot_logs_test
+tests_unit_store_recovery_snapshot_logs_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_snapshot_logs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_snapshot_logs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/snapshot_random_test
+tests_unit_store_recovery_snapshot_random_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_snapshot_random_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_snapshot_random_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/snapshot_replicated_test
+tests_unit_store_recovery_snapshot_replicated_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_snapshot_replicated_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_snapshot_replicated_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/recovery/snapshot_test
+tests_unit_store_recovery_snapshot_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_recovery_snapshot_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_recovery_snapshot_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/salvage/losses_test
+tests_unit_store_salvage_losses_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_salvage_losses_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_salvage_losses_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/salvage/salvage_test
+tests_unit_store_salvage_salvage_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_salvage_salvage_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_salvage_salvage_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/salvage/verify_test
+tests_unit_store_salvage_verify_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_salvage_verify_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_salvage_verify_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/store/seed_bugs_test
+tests_unit_store_seed_bugs_test_CPPFLAGS = $(test_cppflags)
+tests_unit_store_seed_bugs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_store_seed_bugs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/clock_skew_test
+tests_unit_cluster_clock_skew_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_clock_skew_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_clock_skew_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/raft/raft_memory_test
+tests_unit_cluster_raft_raft_memory_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_raft_raft_memory_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_raft_raft_memory_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/raft/raft_message_test
+tests_unit_cluster_raft_raft_message_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_raft_raft_message_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_raft_raft_message_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/raft/raft_test
+tests_unit_cluster_raft_raft_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_raft_raft_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_raft_raft_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/raft/term_test
+tests_unit_cluster_raft_term_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_raft_term_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_raft_term_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/repair/kept_file_test
+tests_unit_cluster_repair_kept_file_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_repair_kept_file_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_repair_kept_file_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/repair/surviving_tail_test
+tests_unit_cluster_repair_surviving_tail_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_repair_surviving_tail_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_repair_surviving_tail_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/replica_test
+tests_unit_cluster_replica_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_replica_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_replica_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/transport/inbox_test
+tests_unit_cluster_transport_inbox_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_transport_inbox_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_transport_inbox_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/transport/peers_test
+tests_unit_cluster_transport_peers_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_transport_peers_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_transport_peers_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/transport/wire_test
+tests_unit_cluster_transport_wire_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_transport_wire_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_transport_wire_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/cluster/write_codec_test
+tests_unit_cluster_write_codec_test_CPPFLAGS = $(test_cppflags)
+tests_unit_cluster_write_codec_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_cluster_write_codec_test_LDADD = libtestary.a $(upto_cluster) $(test_libs)
+
+check_PROGRAMS += %D%/unit/api/admin/access_log_test
+tests_unit_api_admin_access_log_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_admin_access_log_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_admin_access_log_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+
+check_PROGRAMS += %D%/unit/api/admin/admin_test
+tests_unit_api_admin_admin_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_admin_admin_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_admin_admin_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+
+check_PROGRAMS += %D%/unit/api/admin/health_test
+tests_unit_api_admin_health_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_admin_health_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_admin_health_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+
+check_PROGRAMS += %D%/unit/api/admin/metrics_test
+tests_unit_api_admin_metrics_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_admin_metrics_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_admin_metrics_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+
+check_PROGRAMS += %D%/unit/api/admin/pages_test
+tests_unit_api_admin_pages_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_admin_pages_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_admin_pages_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+
+check_PROGRAMS += %D%/unit/api/admin/report_test
+tests_unit_api_admin_report_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_admin_report_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_admin_report_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
 check_PROGRAMS += %D%/unit/api/api_test
 tests_unit_api_api_test_CPPFLAGS = $(test_cppflags)
 tests_unit_api_api_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_api_api_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/batch_test
-tests_unit_api_batch_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_batch_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_batch_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/auth/authorize_test
+tests_unit_api_auth_authorize_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_auth_authorize_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_auth_authorize_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/change_text_test
-tests_unit_api_change_text_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_change_text_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_change_text_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/auth/cors_test
+tests_unit_api_auth_cors_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_auth_cors_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_auth_cors_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/changes_test
-tests_unit_api_changes_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_changes_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_changes_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/auth/tokens_test
+tests_unit_api_auth_tokens_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_auth_tokens_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_auth_tokens_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/condition_test
-tests_unit_api_condition_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_condition_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_condition_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/changes/batch_test
+tests_unit_api_changes_batch_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_changes_batch_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_changes_batch_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/cors_test
-tests_unit_api_cors_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_cors_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_cors_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/changes/delete_prefix_test
+tests_unit_api_changes_delete_prefix_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_changes_delete_prefix_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_changes_delete_prefix_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/date_test
-tests_unit_api_date_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_date_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_date_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/changes/feed_format_test
+tests_unit_api_changes_feed_format_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_changes_feed_format_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_changes_feed_format_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/digest_test
-tests_unit_api_digest_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_digest_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_digest_test_LDADD = libtestary.a $(upto_api) $(test_libs)
-
-check_PROGRAMS += %D%/unit/api/durability_test
-tests_unit_api_durability_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_durability_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_durability_test_LDADD = libtestary.a $(upto_api) $(test_libs)
-
-check_PROGRAMS += %D%/unit/api/encoding_test
-tests_unit_api_encoding_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_encoding_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_encoding_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/changes/feed_test
+tests_unit_api_changes_feed_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_changes_feed_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_changes_feed_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
 check_PROGRAMS += %D%/unit/api/fault_test
 tests_unit_api_fault_test_CPPFLAGS = $(test_cppflags)
 tests_unit_api_fault_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_api_fault_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/field_test
-tests_unit_api_field_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_field_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_field_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/history/point_in_time_test
+tests_unit_api_history_point_in_time_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_history_point_in_time_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_history_point_in_time_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/form_test
-tests_unit_api_form_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_form_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_form_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/content_policy_test
+tests_unit_api_keys_content_policy_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_content_policy_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_content_policy_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/form_type_test
-tests_unit_api_form_type_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_form_type_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_form_type_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/count_test
+tests_unit_api_keys_count_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_count_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_count_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/forwarded_test
-tests_unit_api_forwarded_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_forwarded_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_forwarded_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/create_test
+tests_unit_api_keys_create_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_create_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_create_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/health_test
-tests_unit_api_health_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_health_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_health_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/digest_test
+tests_unit_api_keys_digest_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_digest_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_digest_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/host_test
-tests_unit_api_host_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_host_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_host_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/durability_test
+tests_unit_api_keys_durability_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_durability_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_durability_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/kept_test
-tests_unit_api_kept_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_kept_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_kept_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/form_test
+tests_unit_api_keys_form_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_form_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_form_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/keys_b64_test
-tests_unit_api_keys_b64_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_keys_b64_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_keys_b64_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/form_type_test
+tests_unit_api_keys_form_type_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_form_type_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_form_type_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/kv_date_test
-tests_unit_api_kv_date_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_kv_date_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_kv_date_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/keys_b64_test
+tests_unit_api_keys_keys_b64_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_keys_b64_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_keys_b64_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/kv_lock_test
-tests_unit_api_kv_lock_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_kv_lock_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_kv_lock_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/kv_date_test
+tests_unit_api_keys_kv_date_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_kv_date_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_kv_date_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/kv_pin_test
-tests_unit_api_kv_pin_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_kv_pin_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_kv_pin_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/kv_test
+tests_unit_api_keys_kv_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_kv_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_kv_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/kv_test
-tests_unit_api_kv_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_kv_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_kv_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/kv_ttl_test
+tests_unit_api_keys_kv_ttl_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_kv_ttl_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_kv_ttl_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/kv_ttl_test
-tests_unit_api_kv_ttl_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_kv_ttl_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_kv_ttl_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/list_model_test
+tests_unit_api_keys_list_model_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_list_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_list_model_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/kv_upload_test
-tests_unit_api_kv_upload_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_kv_upload_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_kv_upload_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/list_over_test
+tests_unit_api_keys_list_over_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_list_over_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_list_over_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/list_add_test
-tests_unit_api_list_add_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_list_add_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_list_add_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/list_pages_test
+tests_unit_api_keys_list_pages_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_list_pages_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_list_pages_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/list_count_test
-tests_unit_api_list_count_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_list_count_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_list_count_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/list_test
+tests_unit_api_keys_list_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_list_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_list_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/list_model_test
-tests_unit_api_list_model_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_list_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_list_model_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/multipart_test
+tests_unit_api_keys_multipart_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_multipart_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_multipart_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/list_over_test
-tests_unit_api_list_over_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_list_over_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_list_over_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/reply_cache_test
+tests_unit_api_keys_reply_cache_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_reply_cache_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_reply_cache_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/list_pages_test
-tests_unit_api_list_pages_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_list_pages_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_list_pages_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/upload_test
+tests_unit_api_keys_upload_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_upload_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_upload_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/list_remove_test
-tests_unit_api_list_remove_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_list_remove_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_list_remove_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/keys/value_headers_test
+tests_unit_api_keys_value_headers_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_keys_value_headers_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_keys_value_headers_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/list_test
-tests_unit_api_list_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_list_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_list_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/lock/lock_test
+tests_unit_api_lock_lock_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_lock_lock_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_lock_lock_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/media_test
-tests_unit_api_media_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_media_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_media_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/lock/pin_test
+tests_unit_api_lock_pin_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_lock_pin_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_lock_pin_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
 check_PROGRAMS += %D%/unit/api/memory_test
 tests_unit_api_memory_test_CPPFLAGS = $(test_cppflags)
 tests_unit_api_memory_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_api_memory_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/metrics_test
-tests_unit_api_metrics_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_metrics_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_metrics_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/compress_test
+tests_unit_api_message_compress_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_compress_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_compress_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/multipart_test
-tests_unit_api_multipart_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_multipart_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_multipart_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/conditional_test
+tests_unit_api_message_conditional_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_conditional_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_conditional_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/pages_test
-tests_unit_api_pages_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_pages_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_pages_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/date_test
+tests_unit_api_message_date_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_date_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_date_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/pass_on_test
-tests_unit_api_pass_on_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_pass_on_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_pass_on_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/field_test
+tests_unit_api_message_field_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_field_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_field_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/prefer_test
-tests_unit_api_prefer_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_prefer_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_prefer_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/forwarded_test
+tests_unit_api_message_forwarded_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_forwarded_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_forwarded_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/problem_test
-tests_unit_api_problem_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_problem_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_problem_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/host_test
+tests_unit_api_message_host_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_host_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_host_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/query_test
-tests_unit_api_query_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_query_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_query_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/negotiate_test
+tests_unit_api_message_negotiate_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_negotiate_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_negotiate_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/range_test
-tests_unit_api_range_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_range_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_range_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/problem_hint_test
+tests_unit_api_message_problem_hint_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_problem_hint_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_problem_hint_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/request_id_test
-tests_unit_api_request_id_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_request_id_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_request_id_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/problem_test
+tests_unit_api_message_problem_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_problem_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_problem_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/route_test
-tests_unit_api_route_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_route_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_route_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/query_test
+tests_unit_api_message_query_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_query_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_query_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/target_test
-tests_unit_api_target_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_target_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_target_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/range_test
+tests_unit_api_message_range_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_range_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_range_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/timing_test
-tests_unit_api_timing_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_timing_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_timing_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/request_id_test
+tests_unit_api_message_request_id_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_request_id_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_request_id_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/tokens_test
-tests_unit_api_tokens_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_tokens_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_tokens_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/route_test
+tests_unit_api_message_route_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_route_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_route_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/value_headers_test
-tests_unit_api_value_headers_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_value_headers_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_value_headers_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/timing_test
+tests_unit_api_message_timing_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_timing_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_timing_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
-check_PROGRAMS += %D%/unit/api/when_test
-tests_unit_api_when_test_CPPFLAGS = $(test_cppflags)
-tests_unit_api_when_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_api_when_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+check_PROGRAMS += %D%/unit/api/message/uri_test
+tests_unit_api_message_uri_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_message_uri_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_message_uri_test_LDADD = libtestary.a $(upto_api) $(test_libs)
+
+check_PROGRAMS += %D%/unit/api/proxy/proxy_test
+tests_unit_api_proxy_proxy_test_CPPFLAGS = $(test_cppflags)
+tests_unit_api_proxy_proxy_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_api_proxy_proxy_test_LDADD = libtestary.a $(upto_api) $(test_libs)
 
 check_PROGRAMS += %D%/unit/http/acceptor_test
 tests_unit_http_acceptor_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_acceptor_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_http_acceptor_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
+check_PROGRAMS += %D%/unit/http/body_chunks_test
+tests_unit_http_body_chunks_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_body_chunks_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_body_chunks_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
 check_PROGRAMS += %D%/unit/http/body_test
 tests_unit_http_body_test_CPPFLAGS = $(test_cppflags)
@@ -916,11 +1277,6 @@ tests_unit_http_cold_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_cold_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_http_cold_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
-check_PROGRAMS += %D%/unit/http/courier_test
-tests_unit_http_courier_test_CPPFLAGS = $(test_cppflags)
-tests_unit_http_courier_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_http_courier_test_LDADD = libtestary.a $(upto_http) $(test_libs)
-
 check_PROGRAMS += %D%/unit/http/deadline_test
 tests_unit_http_deadline_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_deadline_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -930,11 +1286,6 @@ check_PROGRAMS += %D%/unit/http/early_test
 tests_unit_http_early_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_early_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_http_early_test_LDADD = libtestary.a $(upto_http) $(test_libs)
-
-check_PROGRAMS += %D%/unit/http/hand_over_test
-tests_unit_http_hand_over_test_CPPFLAGS = $(test_cppflags)
-tests_unit_http_hand_over_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_http_hand_over_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
 check_PROGRAMS += %D%/unit/http/header_space_test
 tests_unit_http_header_space_test_CPPFLAGS = $(test_cppflags)
@@ -946,10 +1297,10 @@ tests_unit_http_held_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_held_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_http_held_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
-check_PROGRAMS += %D%/unit/http/intake_test
-tests_unit_http_intake_test_CPPFLAGS = $(test_cppflags)
-tests_unit_http_intake_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_http_intake_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+check_PROGRAMS += %D%/unit/http/hijack_test
+tests_unit_http_hijack_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_hijack_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_hijack_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
 check_PROGRAMS += %D%/unit/http/large_reply_test
 tests_unit_http_large_reply_test_CPPFLAGS = $(test_cppflags)
@@ -986,390 +1337,40 @@ tests_unit_http_request_test_CPPFLAGS = $(test_cppflags)
 tests_unit_http_request_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_http_request_test_LDADD = libtestary.a $(upto_http) $(test_libs)
 
-check_PROGRAMS += %D%/unit/http/timers_test
-tests_unit_http_timers_test_CPPFLAGS = $(test_cppflags)
-tests_unit_http_timers_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_http_timers_test_LDADD = libtestary.a $(upto_http) $(test_libs)
-
-check_PROGRAMS += %D%/unit/http/topics_test
-tests_unit_http_topics_test_CPPFLAGS = $(test_cppflags)
-tests_unit_http_topics_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_http_topics_test_LDADD = libtestary.a $(upto_http) $(test_libs)
-
-check_PROGRAMS += %D%/unit/http/waiting_test
-tests_unit_http_waiting_test_CPPFLAGS = $(test_cppflags)
-tests_unit_http_waiting_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_http_waiting_test_LDADD = libtestary.a $(upto_http) $(test_libs)
-
-check_PROGRAMS += %D%/unit/http/watchers_test
-tests_unit_http_watchers_test_CPPFLAGS = $(test_cppflags)
-tests_unit_http_watchers_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_http_watchers_test_LDADD = libtestary.a $(upto_http) $(test_libs)
-
-check_PROGRAMS += %D%/unit/app/config_test
-tests_unit_app_config_test_CPPFLAGS = $(test_cppflags)
-tests_unit_app_config_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_app_config_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/unit/app/server_url_test
-tests_unit_app_server_url_test_CPPFLAGS = $(test_cppflags)
-tests_unit_app_server_url_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_app_server_url_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/store/batch_test
-tests_store_batch_test_CPPFLAGS = $(test_cppflags)
-tests_store_batch_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_batch_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/clock_test
-tests_store_clock_test_CPPFLAGS = $(test_cppflags)
-tests_store_clock_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_clock_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/compact_beside_test
-tests_store_compact_beside_test_CPPFLAGS = $(test_cppflags)
-tests_store_compact_beside_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_compact_beside_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/compact_crash_test
-tests_store_compact_crash_test_CPPFLAGS = $(test_cppflags)
-tests_store_compact_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_compact_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/compact_test
-tests_store_compact_test_CPPFLAGS = $(test_cppflags)
-tests_store_compact_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_compact_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/compact_wish_test
-tests_store_compact_wish_test_CPPFLAGS = $(test_cppflags)
-tests_store_compact_wish_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_compact_wish_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/concurrent_test
-tests_store_concurrent_test_CPPFLAGS = $(test_cppflags)
-tests_store_concurrent_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_concurrent_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/content_test
-tests_store_content_test_CPPFLAGS = $(test_cppflags)
-tests_store_content_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_content_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/copy_fault_test
-tests_store_copy_fault_test_CPPFLAGS = $(test_cppflags)
-tests_store_copy_fault_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_copy_fault_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/crash_bugs_test
-tests_store_crash_bugs_test_CPPFLAGS = $(test_cppflags)
-tests_store_crash_bugs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_crash_bugs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/crash_test
-tests_store_crash_test_CPPFLAGS = $(test_cppflags)
-tests_store_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/damage_test
-tests_store_damage_test_CPPFLAGS = $(test_cppflags)
-tests_store_damage_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_damage_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/damages_test
-tests_store_damages_test_CPPFLAGS = $(test_cppflags)
-tests_store_damages_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_damages_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/durability_test
-tests_store_durability_test_CPPFLAGS = $(test_cppflags)
-tests_store_durability_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_durability_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/expire_test
-tests_store_expire_test_CPPFLAGS = $(test_cppflags)
-tests_store_expire_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_expire_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/fault_test
-tests_store_fault_test_CPPFLAGS = $(test_cppflags)
-tests_store_fault_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_fault_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/feed_beside_test
-tests_store_feed_beside_test_CPPFLAGS = $(test_cppflags)
-tests_store_feed_beside_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_feed_beside_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/feed_model_test
-tests_store_feed_model_test_CPPFLAGS = $(test_cppflags)
-tests_store_feed_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_feed_model_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/feed_test
-tests_store_feed_test_CPPFLAGS = $(test_cppflags)
-tests_store_feed_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_feed_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/forgotten_test
-tests_store_forgotten_test_CPPFLAGS = $(test_cppflags)
-tests_store_forgotten_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_forgotten_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/gather_test
-tests_store_gather_test_CPPFLAGS = $(test_cppflags)
-tests_store_gather_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_gather_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/history_damage_test
-tests_store_history_damage_test_CPPFLAGS = $(test_cppflags)
-tests_store_history_damage_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_history_damage_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/history_random_test
-tests_store_history_random_test_CPPFLAGS = $(test_cppflags)
-tests_store_history_random_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_history_random_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/history_test
-tests_store_history_test_CPPFLAGS = $(test_cppflags)
-tests_store_history_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_history_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/identity_test
-tests_store_identity_test_CPPFLAGS = $(test_cppflags)
-tests_store_identity_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_identity_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/intake_model_test
-tests_store_intake_model_test_CPPFLAGS = $(test_cppflags)
-tests_store_intake_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_intake_model_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/intake_order_test
-tests_store_intake_order_test_CPPFLAGS = $(test_cppflags)
-tests_store_intake_order_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_intake_order_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/intake_reset_test
-tests_store_intake_reset_test_CPPFLAGS = $(test_cppflags)
-tests_store_intake_reset_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_intake_reset_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/intake_test
-tests_store_intake_test_CPPFLAGS = $(test_cppflags)
-tests_store_intake_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_intake_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/loader_test
-tests_store_loader_test_CPPFLAGS = $(test_cppflags)
-tests_store_loader_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_loader_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/memory_test
-tests_store_memory_test_CPPFLAGS = $(test_cppflags)
-tests_store_memory_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_memory_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/merge_long_lines_test
-tests_store_merge_long_lines_test_CPPFLAGS = $(test_cppflags)
-tests_store_merge_long_lines_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_merge_long_lines_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/model_test
-tests_store_model_test_CPPFLAGS = $(test_cppflags)
-tests_store_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_model_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/mounts_test
-tests_store_mounts_test_CPPFLAGS = $(test_cppflags)
-tests_store_mounts_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_mounts_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/partial_test
-tests_store_partial_test_CPPFLAGS = $(test_cppflags)
-tests_store_partial_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_partial_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/parts_beside_test
-tests_store_parts_beside_test_CPPFLAGS = $(test_cppflags)
-tests_store_parts_beside_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_parts_beside_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/parts_groups_test
-tests_store_parts_groups_test_CPPFLAGS = $(test_cppflags)
-tests_store_parts_groups_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_parts_groups_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/parts_test
-tests_store_parts_test_CPPFLAGS = $(test_cppflags)
-tests_store_parts_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_parts_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/past_bounds_test
-tests_store_past_bounds_test_CPPFLAGS = $(test_cppflags)
-tests_store_past_bounds_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_past_bounds_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/past_clock_test
-tests_store_past_clock_test_CPPFLAGS = $(test_cppflags)
-tests_store_past_clock_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_past_clock_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/past_model_test
-tests_store_past_model_test_CPPFLAGS = $(test_cppflags)
-tests_store_past_model_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_past_model_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/past_table_test
-tests_store_past_table_test_CPPFLAGS = $(test_cppflags)
-tests_store_past_table_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_past_table_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/places_crash_test
-tests_store_places_crash_test_CPPFLAGS = $(test_cppflags)
-tests_store_places_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_places_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/places_shared_test
-tests_store_places_shared_test_CPPFLAGS = $(test_cppflags)
-tests_store_places_shared_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_places_shared_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/places_test
-tests_store_places_test_CPPFLAGS = $(test_cppflags)
-tests_store_places_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_places_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/preallocate_test
-tests_store_preallocate_test_CPPFLAGS = $(test_cppflags)
-tests_store_preallocate_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_preallocate_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/purge_test
-tests_store_purge_test_CPPFLAGS = $(test_cppflags)
-tests_store_purge_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_purge_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/recover_test
-tests_store_recover_test_CPPFLAGS = $(test_cppflags)
-tests_store_recover_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_recover_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/remains_test
-tests_store_remains_test_CPPFLAGS = $(test_cppflags)
-tests_store_remains_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_remains_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/rules_test
-tests_store_rules_test_CPPFLAGS = $(test_cppflags)
-tests_store_rules_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_rules_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/running_copy_test
-tests_store_running_copy_test_CPPFLAGS = $(test_cppflags)
-tests_store_running_copy_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_running_copy_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/salvage_list_test
-tests_store_salvage_list_test_CPPFLAGS = $(test_cppflags)
-tests_store_salvage_list_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_salvage_list_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/salvage_test
-tests_store_salvage_test_CPPFLAGS = $(test_cppflags)
-tests_store_salvage_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_salvage_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/scan_test
-tests_store_scan_test_CPPFLAGS = $(test_cppflags)
-tests_store_scan_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_scan_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/scrub_test
-tests_store_scrub_test_CPPFLAGS = $(test_cppflags)
-tests_store_scrub_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_scrub_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/seed_bugs_test
-tests_store_seed_bugs_test_CPPFLAGS = $(test_cppflags)
-tests_store_seed_bugs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_seed_bugs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/seq_test
-tests_store_seq_test_CPPFLAGS = $(test_cppflags)
-tests_store_seq_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_seq_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/shared_bugs_test
-tests_store_shared_bugs_test_CPPFLAGS = $(test_cppflags)
-tests_store_shared_bugs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_shared_bugs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/shared_crash_test
-tests_store_shared_crash_test_CPPFLAGS = $(test_cppflags)
-tests_store_shared_crash_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_shared_crash_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/shared_expiry_test
-tests_store_shared_expiry_test_CPPFLAGS = $(test_cppflags)
-tests_store_shared_expiry_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_shared_expiry_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/shared_fault_test
-tests_store_shared_fault_test_CPPFLAGS = $(test_cppflags)
-tests_store_shared_fault_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_shared_fault_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/shared_test
-tests_store_shared_test_CPPFLAGS = $(test_cppflags)
-tests_store_shared_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_shared_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/snapshot_logs_test
-tests_store_snapshot_logs_test_CPPFLAGS = $(test_cppflags)
-tests_store_snapshot_logs_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_snapshot_logs_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/snapshot_random_test
-tests_store_snapshot_random_test_CPPFLAGS = $(test_cppflags)
-tests_store_snapshot_random_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_snapshot_random_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/snapshot_shared_test
-tests_store_snapshot_shared_test_CPPFLAGS = $(test_cppflags)
-tests_store_snapshot_shared_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_snapshot_shared_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/snapshot_test
-tests_store_snapshot_test_CPPFLAGS = $(test_cppflags)
-tests_store_snapshot_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_snapshot_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/states_test
-tests_store_states_test_CPPFLAGS = $(test_cppflags)
-tests_store_states_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_states_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/text_forms_test
-tests_store_text_forms_test_CPPFLAGS = $(test_cppflags)
-tests_store_text_forms_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_text_forms_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/verify_test
-tests_store_verify_test_CPPFLAGS = $(test_cppflags)
-tests_store_verify_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_verify_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/watermark_file_test
-tests_store_watermark_file_test_CPPFLAGS = $(test_cppflags)
-tests_store_watermark_file_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_watermark_file_test_LDADD = libtestary.a $(upto_store) $(test_libs)
-
-check_PROGRAMS += %D%/store/wish_test
-tests_store_wish_test_CPPFLAGS = $(test_cppflags)
-tests_store_wish_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_store_wish_test_LDADD = libtestary.a $(upto_store) $(test_libs)
+check_PROGRAMS += %D%/unit/http/suspend_test
+tests_unit_http_suspend_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_suspend_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_suspend_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
+check_PROGRAMS += %D%/unit/http/upstream/client_test
+tests_unit_http_upstream_client_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_upstream_client_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_upstream_client_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
+check_PROGRAMS += %D%/unit/http/watch/timer_wheel_test
+tests_unit_http_watch_timer_wheel_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_watch_timer_wheel_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_watch_timer_wheel_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
+check_PROGRAMS += %D%/unit/http/watch/topics_test
+tests_unit_http_watch_topics_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_watch_topics_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_watch_topics_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
+check_PROGRAMS += %D%/unit/http/watch/watchers_test
+tests_unit_http_watch_watchers_test_CPPFLAGS = $(test_cppflags)
+tests_unit_http_watch_watchers_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_http_watch_watchers_test_LDADD = libtestary.a $(upto_http) $(test_libs)
+
+check_PROGRAMS += %D%/unit/app/options/config_test
+tests_unit_app_options_config_test_CPPFLAGS = $(test_cppflags)
+tests_unit_app_options_config_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_app_options_config_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/unit/app/options/server_url_test
+tests_unit_app_options_server_url_test_CPPFLAGS = $(test_cppflags)
+tests_unit_app_options_server_url_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_app_options_server_url_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
 check_PROGRAMS += %D%/cli/changes_test
 tests_cli_changes_test_CPPFLAGS = $(test_cppflags)
@@ -1416,6 +1417,56 @@ tests_rest_condition_test_CPPFLAGS = $(test_cppflags)
 tests_rest_condition_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_condition_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
+check_PROGRAMS += %D%/rest/connection/crowd_test
+tests_rest_connection_crowd_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_crowd_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_crowd_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/connection/download_test
+tests_rest_connection_download_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_download_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_download_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/connection/flight_test
+tests_rest_connection_flight_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_flight_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_flight_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/connection/header_space_test
+tests_rest_connection_header_space_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_header_space_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_header_space_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/connection/keepalive_test
+tests_rest_connection_keepalive_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_keepalive_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_keepalive_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/connection/limits_test
+tests_rest_connection_limits_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_limits_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_limits_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/connection/line_test
+tests_rest_connection_line_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_line_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/connection/request_check_test
+tests_rest_connection_request_check_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_request_check_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_request_check_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/connection/shutdown_test
+tests_rest_connection_shutdown_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_shutdown_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_shutdown_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
+check_PROGRAMS += %D%/rest/connection/slow_test
+tests_rest_connection_slow_test_CPPFLAGS = $(test_cppflags)
+tests_rest_connection_slow_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_rest_connection_slow_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+
 check_PROGRAMS += %D%/rest/cors_test
 tests_rest_cors_test_CPPFLAGS = $(test_cppflags)
 tests_rest_cors_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -1426,35 +1477,15 @@ tests_rest_counter_test_CPPFLAGS = $(test_cppflags)
 tests_rest_counter_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_counter_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
-check_PROGRAMS += %D%/rest/crowd_test
-tests_rest_crowd_test_CPPFLAGS = $(test_cppflags)
-tests_rest_crowd_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_crowd_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/rest/download_test
-tests_rest_download_test_CPPFLAGS = $(test_cppflags)
-tests_rest_download_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_download_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
 check_PROGRAMS += %D%/rest/durability_test
 tests_rest_durability_test_CPPFLAGS = $(test_cppflags)
 tests_rest_durability_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_durability_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
-check_PROGRAMS += %D%/rest/flight_test
-tests_rest_flight_test_CPPFLAGS = $(test_cppflags)
-tests_rest_flight_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_flight_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
 check_PROGRAMS += %D%/rest/gzip_test
 tests_rest_gzip_test_CPPFLAGS = $(test_cppflags)
 tests_rest_gzip_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_gzip_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/rest/header_space_test
-tests_rest_header_space_test_CPPFLAGS = $(test_cppflags)
-tests_rest_header_space_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_header_space_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
 check_PROGRAMS += %D%/rest/host_test
 tests_rest_host_test_CPPFLAGS = $(test_cppflags)
@@ -1466,11 +1497,6 @@ tests_rest_jq_test_CPPFLAGS = $(test_cppflags)
 tests_rest_jq_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_jq_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
-check_PROGRAMS += %D%/rest/keepalive_test
-tests_rest_keepalive_test_CPPFLAGS = $(test_cppflags)
-tests_rest_keepalive_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_keepalive_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
 check_PROGRAMS += %D%/rest/kv_test
 tests_rest_kv_test_CPPFLAGS = $(test_cppflags)
 tests_rest_kv_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -1480,16 +1506,6 @@ check_PROGRAMS += %D%/rest/large_test
 tests_rest_large_test_CPPFLAGS = $(test_cppflags)
 tests_rest_large_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_large_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/rest/limits_test
-tests_rest_limits_test_CPPFLAGS = $(test_cppflags)
-tests_rest_limits_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_limits_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/rest/line_test
-tests_rest_line_test_CPPFLAGS = $(test_cppflags)
-tests_rest_line_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_line_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
 check_PROGRAMS += %D%/rest/list_test
 tests_rest_list_test_CPPFLAGS = $(test_cppflags)
@@ -1516,11 +1532,6 @@ tests_rest_reply_cache_test_CPPFLAGS = $(test_cppflags)
 tests_rest_reply_cache_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_reply_cache_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
-check_PROGRAMS += %D%/rest/request_check_test
-tests_rest_request_check_test_CPPFLAGS = $(test_cppflags)
-tests_rest_request_check_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_request_check_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
 check_PROGRAMS += %D%/rest/request_id_test
 tests_rest_request_id_test_CPPFLAGS = $(test_cppflags)
 tests_rest_request_id_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -1530,16 +1541,6 @@ check_PROGRAMS += %D%/rest/resource_test
 tests_rest_resource_test_CPPFLAGS = $(test_cppflags)
 tests_rest_resource_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_resource_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/rest/shutdown_test
-tests_rest_shutdown_test_CPPFLAGS = $(test_cppflags)
-tests_rest_shutdown_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_shutdown_test_LDADD = libtestary.a $(upto_app) $(test_libs)
-
-check_PROGRAMS += %D%/rest/slow_test
-tests_rest_slow_test_CPPFLAGS = $(test_cppflags)
-tests_rest_slow_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_rest_slow_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
 check_PROGRAMS += %D%/rest/snapshot_damage_test
 tests_rest_snapshot_damage_test_CPPFLAGS = $(test_cppflags)
@@ -1576,20 +1577,20 @@ tests_rest_watch_test_CPPFLAGS = $(test_cppflags)
 tests_rest_watch_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_rest_watch_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
-check_PROGRAMS += %D%/kill/feed_kill_test
-tests_kill_feed_kill_test_CPPFLAGS = $(test_cppflags)
-tests_kill_feed_kill_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_kill_feed_kill_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+check_PROGRAMS += %D%/durability/feed_kill_test
+tests_durability_feed_kill_test_CPPFLAGS = $(test_cppflags)
+tests_durability_feed_kill_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_durability_feed_kill_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
-check_PROGRAMS += %D%/kill/kill_test
-tests_kill_kill_test_CPPFLAGS = $(test_cppflags)
-tests_kill_kill_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_kill_kill_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+check_PROGRAMS += %D%/durability/kill_test
+tests_durability_kill_test_CPPFLAGS = $(test_cppflags)
+tests_durability_kill_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_durability_kill_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
-check_PROGRAMS += %D%/kill/ttl_kill_test
-tests_kill_ttl_kill_test_CPPFLAGS = $(test_cppflags)
-tests_kill_ttl_kill_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_kill_ttl_kill_test_LDADD = libtestary.a $(upto_app) $(test_libs)
+check_PROGRAMS += %D%/durability/ttl_kill_test
+tests_durability_ttl_kill_test_CPPFLAGS = $(test_cppflags)
+tests_durability_ttl_kill_test_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_durability_ttl_kill_test_LDADD = libtestary.a $(upto_app) $(test_libs)
 
 check_PROGRAMS += %D%/fuzz/api_fuzz
 tests_fuzz_api_fuzz_SOURCES = %D%/fuzz/api_fuzz.c %D%/fuzz/fuzz.h $(fuzz_main)

@@ -8,12 +8,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "api/call.h"
+#include "api/message/call.h"
 #include "base/budget.h"
 #include "base/bytes.h"
 #include "base/status.h"
+#include "cluster/replica.h"
 #include "env/env.h"
-#include "replica/replica.h"
 
 struct ary_api_options {
 	struct ary_env *env;
@@ -26,7 +26,8 @@ struct ary_api_options {
 	uint64_t watchers_max;	    /* clients that read GET /changes at once */
 	uint64_t gzip_bytes_min;    /* smaller bodies of ours stay uncompressed; 0: all do */
 	const char *cors_origin;    /* NULL: none; "*"; or a comma-separated list of origins */
-	const char *host_names;	    /* names that clients may use for the server, see host.h */
+	const char
+		*host_names; /* names that clients may use for the server, see api/message/host.h */
 	const char *version;
 	bool is_encrypted; /* clients use https:// */
 };
@@ -140,7 +141,7 @@ void ary_api_launch(struct ary_api *api, struct ary_call *call);
  * and launch it once more. HAND_OVER: as from ary_api_begin. */
 ARY_MUST_CHECK enum ary_step ary_api_finish(struct ary_api *api, struct ary_call *call);
 
-/* Fills call->response for a request that http itself refuses, with problem SLUG of problem.h, its
+/* Fills call->response for a request that http itself refuses, with problem SLUG of api/message/problem.h, its
  * STATUS, and a DETAIL. The connection is closed after the response. */
 ARY_COLD void ary_api_refuse(struct ary_api *api, struct ary_call *call, unsigned status,
 			     const char *slug, const char *detail);

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "app/console.h"
 #include "app/help.h"
-#include "app/served_options.h"
-#include "app/suggest.h"
+#include "app/options/console.h"
+#include "app/options/served_options.h"
+#include "app/options/suggest.h"
 #include "base/alloc.h"
 
 const char *ary_version(void)

@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-#include "app/config.h"
+#include "app/options/config.h"
 #include "store/store.h"
 
 /* The exit statuses of the program. Scripts rely on these numbers. */

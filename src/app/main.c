@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "app/command.h"
-#include "app/console.h"
+#include "app/options/console.h"
 #include "env/input.h"
 #include "env/pages.h"
 

@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #include "base/alloc.h"
-#include "base/characters.h"
+#include "base/charclass.h"
 
 enum { FIRST_CAPACITY_BYTES = 64 };
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/characters.h"
+#include "base/charclass.h"
 #include "base/check.h"
 
 bool ary_parse_u64(struct ary_bytes text, uint64_t *out)

@@ -9,8 +9,8 @@
 #include "base/alloc.h"
 #include "base/budget.h"
 #include "base/bytes.h"
-#include "env/net.h"
 #include "env/thread.h"
+#include "net/socket.h"
 
 /* ---- All loops ---- */
 

@@ -15,7 +15,7 @@
 
 #include "base/attr.h"
 #include "base/status.h"
-#include "env/sockets.h"
+#include "net/poller.h"
 
 struct ary_acceptor;
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "env/net.h"
+#include "net/socket.h"
 
 /* How often the peers are checked. So the memory of a peer that has left is not held for long, and
  * one check per second costs next to nothing. */

@@ -12,12 +12,12 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "http/hand_over.h"
+#include "http/finalize.h"
 #include "http/header_space.h"
+#include "http/hijack.h"
 #include "http/reply.h"
 #include "http/request.h"
 #include "http/request_check.h"
-#include "http/settle.h"
 
 enum state {
 	STATE_IDLE,    /* between requests; the request line may have arrived */

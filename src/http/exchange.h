@@ -8,7 +8,7 @@
  *   IDLE -> REPLY                            refused without reading the body; the connection ends
  *   IDLE, BODY or DRAIN -> SPENT             refused; the reply is sent before the end of a long
  *                                            body, and the connection ends
- *   BODY -> SPENT                            another thread sends the reply (http/hand_over.h)
+ *   BODY -> SPENT                            another thread sends the reply (http/hijack.h)
  *
  * A connection has one exchange at a time, so the object lives as long as the connection. If the
  * connection ends while its request waits, the object lives until the reply is ready.
@@ -21,23 +21,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/access_log.h"
+#include "api/admin/access_log.h"
+#include "api/admin/request_stats.h"
 #include "api/api.h"
-#include "api/traffic.h"
 #include "base/budget.h"
 #include "http/body.h"
 #include "http/deadline.h"
 #include "http/reply.h"
 #include "http/request.h"
-#include "http/waiting.h"
-#include "http/watchers.h"
+#include "http/suspend.h"
+#include "http/watch/watchers.h"
 
 /* What to expect of the HTTP library in use, which can be newer than the one at build time.
  *
  * The http layer relies on three things that the library does but its manual does not promise: a
- * request can be held without a response (http/waiting.h), and a connection needs no more memory
+ * request can be held without a response (http/suspend.h), and a connection needs no more memory
  * than its heads take (http/header_space.h). It also relies on a suspended connection's socket
- * being in no list of events (http/hand_over.h). The layer relies on all this only with versions
+ * being in no list of events (http/hijack.h). The layer relies on all this only with versions
  * that were tested. With any other version, requests are suspended, connections have twice the
  * memory, and no socket is taken away from the library. */
 struct ary_library {
@@ -71,7 +71,7 @@ struct ary_exchanges {
 	struct ary_access_log *access_log; /* NULL: none is wanted */
 };
 
-/* The on_orphan callback of `waiting`, see http/waiting.h. */
+/* The on_orphan callback of `waiting`, see http/suspend.h. */
 void ary_exchange_on_orphan(struct ary_spot *spot);
 
 /* The library's callbacks; CONTEXT is the struct ary_exchanges. */

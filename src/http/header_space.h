@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "api/call.h"
+#include "api/message/call.h"
 #include "http/server.h"
 
 /* More than the library itself adds to the head of a reply. */

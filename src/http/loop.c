@@ -13,10 +13,10 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "env/env.h"
-#include "env/net.h"
 #include "http/acceptor.h"
 #include "http/exchange.h"
 #include "http/header_space.h"
+#include "net/socket.h"
 
 struct ary_loop {
 	struct ary_exchanges exchanges;

@@ -8,8 +8,8 @@
 
 #include "api/api.h"
 #include "base/status.h"
-#include "env/net.h"
 #include "http/server.h"
+#include "net/socket.h"
 
 enum { ARY_PROBE_CONNECTIONS_MAX = 64 };
 

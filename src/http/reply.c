@@ -6,15 +6,15 @@
 #include <string.h>
 
 #include "api/api.h"
-#include "api/date.h"
+#include "api/message/date.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
 #include "base/number.h"
 #include "env/env.h"
-#include "env/net.h"
-#include "store/read_pool.h"
-#include "store/upload.h"
+#include "net/socket.h"
+#include "store/core/read_pool.h"
+#include "store/core/upload.h"
 
 /* ---- Replies ---- */
 

@@ -12,10 +12,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/call.h"
+#include "api/message/call.h"
 #include "base/budget.h"
 #include "http/reply_cache.h"
-#include "http/waiting.h"
+#include "http/suspend.h"
 
 /* Whether only the size of the body is sent to CALL, and not the body. */
 bool ary_reply_is_size_only(const struct ary_call *call);

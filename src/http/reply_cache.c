@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "api/date.h"
+#include "api/message/date.h"
 #include "base/alloc.h"
 #include "base/check.h"
 

@@ -13,10 +13,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/call.h"
-#include "env/client.h"
+#include "api/message/call.h"
 #include "http/body.h"
-#include "http/watchers.h"
+#include "http/watch/watchers.h"
+#include "net/peer_address.h"
 
 struct ary_http_request {
 	struct ary_http_request *next; /* private */
@@ -25,7 +25,7 @@ struct ary_http_request {
 	const char *target_start;      /* where the library has the target; not to be read */
 	bool has_target;
 	bool has_call;		  /* `call` is initialised */
-	bool is_counted;	  /* see http/settle.h */
+	bool is_counted;	  /* see http/finalize.h */
 	unsigned told_status;	  /* of a reply after the end of the connection's input; or 0 */
 	uint64_t arrived_ns;	  /* when all of it had arrived, or it was refused; 0: not yet */
 	struct ary_field *fields; /* private: those of the call's request */

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "api/host.h"
-#include "base/characters.h"
+#include "api/message/host.h"
+#include "base/charclass.h"
 
 struct check {
 	const struct ary_request *request;

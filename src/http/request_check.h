@@ -9,13 +9,13 @@
 
 #include <stdbool.h>
 
-#include "api/call.h"
+#include "api/message/call.h"
 #include "base/bytes.h"
 
 /* Why a request is refused; the texts are borrowed for ever. */
 struct ary_request_finding {
 	unsigned status;
-	const char *slug; /* the name of a problem, see api/problem.h */
+	const char *slug; /* the name of a problem, see api/message/problem.h */
 	const char *detail;
 };
 

@@ -4,15 +4,15 @@
 #include <microhttpd.h>
 #include <stdlib.h>
 
-#include "api/access_log.h"
+#include "api/admin/access_log.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "env/env.h"
-#include "env/tls_front.h"
 #include "http/acceptor.h"
-#include "http/courier.h"
 #include "http/loop.h"
-#include "http/watchers.h"
+#include "http/upstream/client.h"
+#include "http/watch/watchers.h"
+#include "net/tls_terminator.h"
 
 struct ary_server {
 	struct ary_flight flight;

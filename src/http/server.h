@@ -9,7 +9,7 @@
  * closed after the reply. Probes are answered so that an overloaded server is not taken for a dead
  * one. When the surplus is used up too, new connections wait in the backlog until one ends.
  *
- * With TLS, a thread in front of the loops accepts the clients (env/tls_front.h). The loops get
+ * With TLS, a thread in front of the loops accepts the clients (net/tls_terminator.h). The loops get
  * plain sockets from it.
  *
  * To stop the server:
@@ -27,8 +27,8 @@
 
 #include "api/api.h"
 #include "base/status.h"
-#include "env/net.h"
-#include "env/tls_identity.h"
+#include "net/socket.h"
+#include "net/tls_credentials.h"
 
 struct ary_server;
 
@@ -50,7 +50,7 @@ struct ary_server_options {
 	bool has_access_log;	/* each request gets a line on standard error */
 	/* Borrowed until the start returns. NULL: HTTP without TLS. */
 	struct ary_tls_identity *identity;
-	const char *tls_ca;	      /* see http/courier.h; borrowed until the stop */
+	const char *tls_ca;	      /* see http/upstream/client.h; borrowed until the stop */
 	unsigned handshakes_max;      /* with `identity`: clients in a handshake at once */
 	unsigned tls_connections_max; /* with `identity`: clients after it, with those who follow
 				       * changes */

@@ -5,8 +5,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "index/btree_private.h"
 #include "index/index_private.h"
-#include "index/tree_private.h"
 
 enum {
 	FIRST_CAPACITY = 1024,

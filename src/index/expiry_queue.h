@@ -19,7 +19,7 @@
 
 #include "base/attr.h"
 #include "env/thread.h"
-#include "index/moment.h"
+#include "index/instant.h"
 
 /* What a timer holds for its entry. */
 struct ary_expiry_timer {

@@ -17,10 +17,10 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "base/status.h"
 #include "base/hash.h"
+#include "base/status.h"
+#include "index/instant.h"
 #include "index/key_range.h"
-#include "index/moment.h"
 
 struct ary_index;
 struct ary_expiry_queue;

@@ -9,10 +9,10 @@
 #include "base/hash.h"
 #include "env/thread.h"
 #include "index/arena.h"
+#include "index/btree.h"
 #include "index/expiry_queue.h"
 #include "index/index.h"
-#include "index/sort.h"
-#include "index/tree.h"
+#include "index/radix_sort.h"
 
 enum {
 	ARY_INDEX_SHARDS = 64,

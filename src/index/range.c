@@ -3,8 +3,8 @@
  * the one before it, because that would cost memory for every key. So going backwards takes one
  * more descent from the root for each leaf. */
 #include "base/check.h"
+#include "index/btree_private.h"
 #include "index/index_private.h"
-#include "index/tree_private.h"
 
 /* How many leaves one call counts at most, so that the writer never waits long: some 10,000 keys,
  * which take less than 100 us. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads lines in the form in which this program writes them, in one pass. Text without escapes is
- * not copied. Lines in any other form are left to fields.c. Only that code refuses a line, so that
+ * not copied. Lines in any other form are left to decode_json.c. Only that code refuses a line, so that
  * both ways agree on what is damage. */
 #include "log/record.h"
 
@@ -8,12 +8,12 @@
 
 #include "base/alloc.h"
 #include "base/base64.h"
-#include "base/characters.h"
+#include "base/charclass.h"
 #include "base/hash.h"
 #include "base/number.h"
+#include "log/json_string.h"
 #include "log/meta.h"
 #include "log/record_private.h"
-#include "log/text.h"
 
 struct cursor {
 	const uint8_t *at;

@@ -9,10 +9,10 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/number.h"
+#include "log/filename.h"
+#include "log/json_string.h"
 #include "log/meta.h"
-#include "log/name.h"
 #include "log/record_private.h"
-#include "log/text.h"
 
 /* More than all names, numbers, quotes and the trailer of any line. */
 enum { FRAME_BYTES = 512 };

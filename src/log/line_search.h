@@ -10,7 +10,7 @@
 
 #include "base/status.h"
 #include "env/env.h"
-#include "log/lines.h"
+#include "log/line_reader.h"
 
 /* A file whose lines end at `end`. All is borrowed. */
 struct ary_line_file {

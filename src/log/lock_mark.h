@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The mark that tells a lock (api/kv_lock.h) from an ordinary value such as Gemfile.lock.
+/* The mark that tells a lock (api/lock/lock.h) from an ordinary value such as Gemfile.lock.
  *
  * A lock is a value whose key ends with `.lock`, and whose metadata has the name `aryavarth-lock`.
  * Backups, moves and replication carry the mark like any other metadata.

@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/characters.h"
-#include "log/fields.h"
+#include "base/charclass.h"
+#include "log/decode_json.h"
+#include "log/json_string.h"
 #include "log/record.h"
-#include "log/text.h"
 
 static const char *const role_names[] = {
 	[ARY_MEMBER_VOTER] = "voter",

@@ -57,7 +57,7 @@ enum ary_op {
 	ARY_OP_TERM,	/* another machine leads from here on; unfinished uploads have ended */
 	ARY_OP_MEMBERS, /* the machines that have the store from here on */
 	ARY_OP_DROP,	/* an upload will never be named */
-	ARY_OP_PLACES,	/* keys may live in other stores from here on; see log/place.h */
+	ARY_OP_PLACES,	/* keys may live in other stores from here on; see log/placement_map.h */
 	ARY_OP_UNKNOWN, /* a valid line of a later version that this one does not understand */
 };
 
@@ -111,7 +111,7 @@ size_t ary_about_size(const struct ary_about *about);
 ARY_MUST_CHECK enum ary_status ary_about_check(const struct ary_about *about,
 					       struct ary_error *err);
 
-/* A file in the folder `history` (store/history_table.h). All zero: none. */
+/* A file in the folder `history` (store/archive/table.h). All zero: none. */
 struct ary_history_ref {
 	uint64_t seq; /* the two numbers in its name */
 	uint32_t id;

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "log/lines.h"
+#include "log/line_reader.h"
 
 /* The scan has two passes. The first goes to the first line that is not intact, and calls the
  * visitor. The second goes on to the end, and looks for a line that confirms that one as

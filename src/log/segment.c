@@ -8,7 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "log/name.h"
+#include "log/filename.h"
 #include "log/record.h"
 
 enum { REPAIR_CHUNK_BYTES = 1024 * 1024 };

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "log/fields.h"
+#include "log/decode_json.h"
 #include "log/record.h"
 
 /* The text of the field `cmd`. In a log, such a line would count as one of a later version. */

@@ -20,9 +20,9 @@
 #include "base/bytes.h"
 #include "base/histogram.h"
 #include "base/status.h"
+#include "change/change.h"
 #include "env/env.h"
 #include "index/key_range.h"
-#include "log/change.h"
 #include "log/record.h"
 
 struct ary_member_wish;
@@ -61,7 +61,7 @@ struct ary_store_options {
 	const struct ary_order *order; /* this machine shares the store with others, and this
 					 * decides with them what is committed; borrowed until the
 					 * close. NULL: the store is on this machine only. See
-					 * store/order.h */
+					 * store/core/replicator.h */
 	const struct ary_members *members; /* with `order`, if no other machine has the store
 					 * yet: these will share it; borrowed during the open */
 	enum ary_durability durability;
@@ -87,23 +87,23 @@ struct ary_store_options {
 	uint64_t compact_percent;     /* of a log must be stale for such a compaction to rewrite
 					 * it */
 	uint64_t purge_wait_ms; /* a full compaction waits so long for deleted values that it cannot
-				 * drop yet, and then is BUSY (store/purge.h); 0: it skips them */
+				 * drop yet, and then is BUSY (store/compaction/purge.h); 0: it skips them */
 	uint64_t compact_bytes_per_second; /* read and written by a compaction, and read by the
 					    * background verification; 0: no limit */
 	uint64_t tombstone_ms;		/* a compaction keeps the records of removals for this long,
-					 * so that followers can read them (store/feed.h); 0: it
+					 * so that followers can read them (store/feed/feed.h); 0: it
 					 * keeps none for them. On a full disk, and for a full
 					 * request, it drops them at once */
 	uint64_t merge_bytes_max;	/* of the log that results if several are merged */
 	uint64_t history_ms;		/* the folder `history` keeps lines for this long after a
-					 * compaction has dropped them (store/history.h); 0: it
+					 * compaction has dropped them (store/archive/archive.h); 0: it
 					 * keeps none */
 	uint64_t history_bytes_max;	/* of that folder, which also never takes more than half of
 					 * the free disk space. 0: as many as the logs had when they
 					 * were largest in this time, plus a margin */
 	uint64_t history_bytes_min;	/* that margin is a tenth of the disk, and at least this */
 	uint64_t past_block_bytes;	/* of a log, or of a file in that folder, share a table of
-					 * their keys (store/past_table.h); at most 16 MiB */
+					 * their keys (store/history/key_index.h); at most 16 MiB */
 	uint64_t batch_bytes_max;	/* of one group; parts of large values and other writes are
 					 * counted separately */
 	uint64_t gather_us_max;		/* how long the commit thread may wait for a group to have
@@ -149,7 +149,7 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err);
 
 /* A value as read. Owns its memory; views borrow until it is released. */
 struct ary_value {
-	struct ary_bytes value; /* empty if the value is large: store/upload.h reads it then */
+	struct ary_bytes value; /* empty if the value is large: store/core/upload.h reads it then */
 	uint64_t size;		/* of the value, large or not */
 	struct ary_about about; /* as given by the write */
 	uint64_t seq;
@@ -163,7 +163,7 @@ struct ary_value {
 	struct ary_buf part_scratch;
 };
 
-/* Longer values are written in parts, by store/upload.h. */
+/* Longer values are written in parts, by store/core/upload.h. */
 #define ARY_VALUE_INLINE_BYTES_MAX (UINT64_C(4) << 20)
 
 /* Reads KEY's value, unless it has expired. Of a large value, this reads everything but its bytes.
@@ -212,7 +212,7 @@ struct ary_scanned {
 			      * count towards its limit */
 	bool is_cut;	     /* the scan stopped at its limit: more keys may follow `last` */
 	struct ary_buf last; /* if `is_cut`: the last key that was looked at */
-	const struct ary_entry *entry; /* during a visit: of its key, for store/listed.h */
+	const struct ary_entry *entry; /* during a visit: of its key, for store/core/listed.h */
 };
 
 /* Visits the keys of RANGE in its order, and leaves out expired ones. The index may still hold any
@@ -264,7 +264,7 @@ enum ary_write_op {
 };
 
 /* The highest seq that a store jumps past. Only a move takes it so far, and then it still has seqs
- * for 250,000 jumps. A restore stops far below (store/decide.c). */
+ * for 250,000 jumps. A restore stops far below (store/commit/precondition.c). */
 #define ARY_SOURCE_SEQ_MAX (ARY_SEQ_MAX / 4 * 3)
 
 /* How many writes a batch may have. */
@@ -291,10 +291,10 @@ struct ary_write {
 	uint64_t ttl_ms;	/* not 0: the value expires so long after the commit, and
 				    * `about.expires_ms` must be 0 */
 	/* Part: the upload that it belongs to. Set: NULL, or the upload whose parts become the
-	 * value; `value` is empty then. See store/upload.h. */
+	 * value; `value` is empty then. See store/core/upload.h. */
 	struct ary_upload *upload;
 	uint64_t part;			    /* Part: its number, from 0 on */
-	const struct ary_member_wish *wish; /* see replica/membership.h */
+	const struct ary_member_wish *wish; /* see cluster/membership.h */
 	/* Set of ARY_PLACES_KEY: the step of a move that the write is, and the store makes its
 	 * `value`. Otherwise NULL. */
 	const struct ary_place_step *step;
@@ -344,7 +344,7 @@ struct ary_write {
 	 * READ_ONLY: the store accepts no writes, for example because a sync failed earlier.
 	 * UNCERTAIN: the write may or may not have been stored.
 	 * SHUTDOWN. CANCELLED: see `failed_place`.
-	 * MOVING, UNPLACED, DENIED: because of where the key lives; see store/places.h.
+	 * MOVING, UNPLACED, DENIED: because of where the key lives; see store/placement/placement.h.
 	 * The first write of a batch has the status of the whole batch; others have none. */
 	enum ary_status status;
 	struct ary_error error;
@@ -475,7 +475,7 @@ struct ary_stats {
 	uint64_t seq;	      /* of the last record */
 	uint64_t index_bytes; /* of memory, including the expiry times */
 	uint64_t reads;
-	uint64_t cold_reads; /* jobs of the reader threads, see store/read_pool.h */
+	uint64_t cold_reads; /* jobs of the reader threads, see store/core/read_pool.h */
 	uint64_t sets;
 	uint64_t removes;
 	uint64_t expired; /* values for which an Expire record was written */

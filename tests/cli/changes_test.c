@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/script.h"
+#include "lib/http/scripted_server.h"
 #include "lib/test.h"
 
 #define SET_B "{\"seq\":5,\"time\":1,\"cmd\":\"Set\",\"key\":\"b\",\"type\":\"text/plain\"," \

@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "lib/script.h"
+#include "lib/http/scripted_server.h"
 #include "lib/test.h"
 
 /* What an answer about a key has if it comes from Aryavarth. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/script.h"
+#include "lib/http/scripted_server.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"
 

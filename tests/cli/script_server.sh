@@ -8,7 +8,7 @@
 # The project without its sources. All that it builds is the program that is tested.
 mkdir -p "$work/a project/script"
 cd "$work/a project" || exit 1
-cp "$top/script/server" "$top/script/lib.sh" script
+cp "$top/script/server" "$top/script/lib/common.sh" script
 echo 'exit 0' >script/bootstrap
 cat >configure <<'END'
 #!/bin/sh

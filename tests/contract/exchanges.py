@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""What the tests recorded: the lines of tests/lib/exchange.c, and the traces of curl."""
+"""What the tests recorded: the lines of tests/lib/http/exchange.c, and the traces of curl."""
 import json
 import os
 import re

@@ -54,7 +54,7 @@ class Run:
         try:
             self.model.carry_out(request, plain)
         except Closed:
-            # What the HTTP library of Debian 13 does; see tests/rest/line_test.c.
+            # What the HTTP library of Debian 13 does; see tests/rest/connection/line_test.c.
             if request.method != "OPTIONS" or " " not in request.target:
                 raise
 

@@ -11,15 +11,15 @@
 #include <string.h>
 
 #include "api/api.h"
-#include "api/problem.h"
-#include "api/route.h"
+#include "api/message/problem.h"
+#include "api/message/route.h"
 #include "base/base64.h"
 #include "base/diag.h"
 #include "base/hash.h"
 #include "env/thread.h"
 #include "fuzz/fuzz.h"
-#include "lib/api_rules.h"
-#include "lib/sim_env.h"
+#include "lib/http/api_rules.h"
+#include "lib/sim/env.h"
 
 const char fuzz_name[] = "api";
 const unsigned long fuzz_runs = 2000;

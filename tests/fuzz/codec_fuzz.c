@@ -4,7 +4,7 @@
  *
  * The first byte is the alignment; the rest is the input. */
 #include "fuzz/fuzz.h"
-#include "lib/codec_check.h"
+#include "lib/codec/check.h"
 
 const char fuzz_name[] = "codec";
 const unsigned long fuzz_runs = 10000;

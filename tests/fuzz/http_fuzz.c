@@ -14,7 +14,7 @@
 
 #include "base/check.h"
 #include "fuzz/fuzz.h"
-#include "lib/service.h"
+#include "lib/http/service.h"
 
 const char fuzz_name[] = "http";
 const unsigned long fuzz_runs = 2000;

@@ -5,7 +5,7 @@
  * The first byte sets the size of the pieces; the rest is the form, whose boundary is `b`. */
 #include <string.h>
 
-#include "api/multipart.h"
+#include "api/keys/multipart.h"
 #include "fuzz/fuzz.h"
 
 const char fuzz_name[] = "multipart";

@@ -9,7 +9,7 @@
 
 #include "base/status.h"
 #include "fuzz/fuzz.h"
-#include "lib/lines.h"
+#include "lib/store/lines.h"
 #include "log/members.h"
 #include "log/meta.h"
 #include "log/record.h"

@@ -11,7 +11,7 @@
 #include "base/hash.h"
 #include "base/number.h"
 #include "fuzz/fuzz.h"
-#include "lib/sim_env.h"
+#include "lib/sim/env.h"
 #include "log/record.h"
 #include "log/scan.h"
 

@@ -8,9 +8,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "api/condition.h"
-#include "api/route.h"
-#include "api/target.h"
+#include "api/message/conditional.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
 #include "fuzz/fuzz.h"
 
 const char fuzz_name[] = "target";

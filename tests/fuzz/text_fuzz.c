@@ -5,10 +5,10 @@
  * The first byte says how long the pieces are; the rest is the text. */
 #include <string.h>
 
-#include "base/recode.h"
+#include "change/change.h"
+#include "change/object_splitter.h"
+#include "change/transcode.h"
 #include "fuzz/fuzz.h"
-#include "log/change.h"
-#include "log/object_scan.h"
 
 const char fuzz_name[] = "text";
 const unsigned long fuzz_runs = 20000;

@@ -9,7 +9,7 @@ aryavarth=${ARYAVARTH:-$PWD/aryavarth}
 	echo "set ARYAVARTH to the program to be tested; there is none at $aryavarth"
 	exit 1
 }
-top=${abs_top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
+top=${abs_top_srcdir:-$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)}
 work=$(mktemp -d "${TMPDIR:-/tmp}/aryavarth-cli.XXXXXX")
 failures=0
 server_pid=
@@ -122,8 +122,8 @@ stop_server() {
 	server_pid=
 }
 
-# As curl; what is asked and answered is kept for tests/contract, see tests/lib/exchange.h. Of what
-# is sent and received only the beginning is. Signed requests are not for our server.
+# As curl; what is asked and answered is kept for tests/contract, see tests/lib/http/exchange.h.
+# Of what is sent and received only the beginning is. Signed requests are not for our server.
 curl() {
 	case "${EXCHANGES-} $*" in
 	" "* | *--aws-sigv4*)

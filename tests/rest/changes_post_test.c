@@ -9,9 +9,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
-#include "lib/wire.h"
 
 #define HEAD "POST /changes HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
 

@@ -13,8 +13,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/life.h"
-#include "lib/rest.h"
+#include "lib/http/rest.h"
+#include "lib/http/ttl.h"
 #include "lib/sanitizer.h"
 #include "lib/settings.h"
 #include "lib/test.h"

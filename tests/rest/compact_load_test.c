@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/load.h"
-#include "lib/rest.h"
+#include "lib/http/load.h"
+#include "lib/http/rest.h"
 #include "lib/sanitizer.h"
 #include "lib/settings.h"
 #include "lib/test.h"

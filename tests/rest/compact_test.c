@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/load.h"
-#include "lib/rest.h"
+#include "lib/http/load.h"
+#include "lib/http/rest.h"
 #include "lib/test.h"
 
 enum { KEYS = 50, ROUNDS = 20, JOINERS = 6, ENOUGH_WRITES = 300 };

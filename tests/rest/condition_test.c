@@ -2,7 +2,7 @@
 /* Promise: if many clients create a key at once, each only if it has no value, one of them does. */
 #include <pthread.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
 #include "lib/test.h"
 
 GROUP(rest_setup, rest_teardown);

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
 #include "lib/test.h"
 
 GROUP(rest_setup, rest_teardown);

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
 #include "lib/test.h"
 
 static int setup(void **state)

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lib/gunzip.h"
-#include "lib/rest.h"
+#include "lib/http/rest.h"
 #include "lib/test.h"
 
 enum { KEYS = 100 };

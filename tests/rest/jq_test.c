@@ -9,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/load.h"
-#include "lib/rest.h"
+#include "lib/http/load.h"
+#include "lib/http/rest.h"
 #include "lib/test.h"
 
 enum { WRITERS = 8, ENOUGH_WRITES = 1500, GIVE_UP_MS = 60000 };

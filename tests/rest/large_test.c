@@ -9,11 +9,11 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
+#include "lib/http/wire.h"
 #include "lib/sanitizer.h"
 #include "lib/settings.h"
 #include "lib/test.h"
-#include "lib/wire.h"
 
 enum { MIB = 1024 * 1024, PIECE = MIB, PATIENCE_MS = 60000 };
 

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/rest.h"
-#include "lib/store_files.h"
+#include "lib/http/rest.h"
+#include "lib/store/files.h"
 #include "lib/test.h"
 
 EACH(rest_setup, rest_teardown);

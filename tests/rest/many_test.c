@@ -9,9 +9,9 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
-#include "lib/wire.h"
 
 enum { REQUESTS = 6, CONNECTIONS_MAX = 512, STALLED_AFTER_MS = 60000 };
 

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
-#include "lib/wire.h"
 
 static int setup(void **state)
 {

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
-#include "lib/wire.h"
 
 enum { KEYS = 40, STEPS = 4000 };
 

@@ -4,9 +4,9 @@
  * one too. */
 #include <string.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
-#include "lib/wire.h"
 
 EACH(rest_setup, rest_teardown);
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
 #include "lib/test.h"
 
 GROUP(rest_setup, rest_teardown);

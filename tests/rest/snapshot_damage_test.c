@@ -13,13 +13,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/http/rest.h"
 #include "lib/program.h"
-#include "lib/rest.h"
 #include "lib/settings.h"
-#include "lib/sim_crash.h"
-#include "lib/store_files.h"
+#include "lib/sim/crash.h"
+#include "lib/store/files.h"
 #include "lib/test.h"
-#include "log/name.h"
+#include "log/filename.h"
 
 /* Of each run: keys that are read, and keys that are set or removed. */
 enum { FLIPS = 20, LOG_FLIPS = 4, KEYS = 20000, READS = 300, WRITES = 60 };

@@ -3,7 +3,7 @@
  * and none is kept that does. */
 #include <string.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
 #include "lib/test.h"
 
 GROUP(rest_setup, rest_teardown);

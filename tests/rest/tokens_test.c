@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/tokens.h"
-#include "lib/changes.h"
+#include "api/auth/tokens.h"
+#include "lib/http/changes.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"
-#include "lib/wire.h"
 
 enum { TEXT_BYTES = 512, REMOVAL_MS = 10000 };
 

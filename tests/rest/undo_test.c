@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/rest.h"
+#include "lib/http/rest.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
-#include "lib/wire.h"
 
 /* Only the first half of the keys has writers. */
 enum { KEYS = 2000, WRITERS = 12, ENOUGH_WRITES = 100 };

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "env/thread.h"
-#include "lib/changes.h"
+#include "lib/http/changes.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
-#include "lib/wire.h"
 
 GROUP(rest_setup, rest_teardown);
 

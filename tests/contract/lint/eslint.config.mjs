@@ -16,8 +16,8 @@ export default [
     ignores: [
       'build/',
       'src/api/module.js',
-      ...pages.map(name => `openapi/pages/${name}.js`),
-      ...browse.map(name => `openapi/pages/browse/${name}.js`),
+      ...pages.map(name => `src/web/${name}.js`),
+      ...browse.map(name => `src/web/browse/${name}.js`),
       ...tests.map(name => `tests/clients/browse/${name}.mjs`),
       'tests/clients/events.mjs',
       'tests/clients/generated.mjs',
@@ -29,6 +29,6 @@ export default [
     languageOptions: {globals: globals.browser},
     rules: {eqeqeq: 'error', 'max-len': ['error', 100], 'max-lines': ['error', 600]}
   },
-  {files: ['openapi/**/*.js'], languageOptions: {sourceType: 'script'}},
+  {files: ['src/web/**/*.js'], languageOptions: {sourceType: 'script'}},
   {files: ['tests/**'], languageOptions: {globals: globals.node}}
 ]

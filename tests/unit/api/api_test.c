@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "lib/api_fixture.h"
+#include "lib/http/api_fixture.h"
 #include "lib/test.h"
 
 EACH(api_fixture_setup, api_fixture_teardown);

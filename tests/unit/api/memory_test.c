@@ -8,7 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
-#include "lib/api_fixture.h"
+#include "lib/http/api_fixture.h"
 #include "lib/test.h"
 
 #define ORIGIN "https://example.org"

@@ -2,7 +2,7 @@
 /* Promise: a byte is of a class exactly where the standards say so, wherever in a text it is. */
 #include <string.h>
 
-#include "base/characters.h"
+#include "base/charclass.h"
 #include "lib/test.h"
 
 static const char alphanumeric[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";

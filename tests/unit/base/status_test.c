@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "base/characters.h"
+#include "base/charclass.h"
 #include "base/status.h"
 #include "lib/test.h"
 

@@ -2,7 +2,7 @@
 /* Promise: what RFC 3629 calls UTF-8 is valid, and nothing else is. */
 #include <string.h>
 
-#include "base/characters.h"
+#include "base/charclass.h"
 #include "lib/test.h"
 
 struct sample {

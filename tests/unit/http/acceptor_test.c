@@ -5,10 +5,10 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "env/net.h"
 #include "http/acceptor.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
-#include "lib/wire.h"
+#include "net/socket.h"
 
 enum { LOOPS = 4, ROOM = 40, PATIENCE_MS = 20000 };
 

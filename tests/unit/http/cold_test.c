@@ -11,8 +11,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "api/tokens.h"
-#include "lib/service.h"
+#include "api/auth/tokens.h"
+#include "lib/http/service.h"
 #include "lib/test.h"
 
 enum { TURN_MS = 2, REPLY_BYTES = 16384, PART_BYTES = 100, CLIENTS_MAX = 48 };

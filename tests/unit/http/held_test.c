@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "lib/service.h"
+#include "lib/http/service.h"
 #include "lib/test.h"
 
 enum { TURN_MS = 20, REPLY_BYTES = 16384, STRANGERS = 3 };

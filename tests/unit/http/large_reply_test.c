@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "lib/service.h"
+#include "lib/http/service.h"
 #include "lib/test.h"
 
 #define VALUE "a value of more than four parts, each of which has sixteen bytes, or one less"

@@ -4,10 +4,10 @@
 #include <poll.h>
 #include <sys/resource.h>
 
-#include "env/net.h"
 #include "http/acceptor.h"
+#include "lib/http/wire.h"
 #include "lib/test.h"
-#include "lib/wire.h"
+#include "net/socket.h"
 
 enum { LOOPS = 1, ROOM = 2, PATIENCE_MS = 20000, NOW_MS = 5000 };
 

@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "lib/service.h"
+#include "lib/http/service.h"
 #include "lib/test.h"
 
 enum { CLIENTS = 6, TURN_MS = 2, REPLY_BYTES = 2048 };

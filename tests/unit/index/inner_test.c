@@ -3,8 +3,8 @@
  * and built; they lead where the keys lead, and nearly always do without them. */
 #include <stdlib.h>
 
-#include "index/sort.h"
-#include "index/tree_private.h"
+#include "index/btree_private.h"
+#include "index/radix_sort.h"
 #include "index_support.h"
 #include "lib/test.h"
 

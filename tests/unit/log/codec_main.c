@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The cases of codec_test.c without cmocka, for the cross compiler of script/check-codecs. */
-#include "lib/codec_cases.h"
-#include "lib/codec_check.h"
+#include "lib/codec/cases.h"
+#include "lib/codec/check.h"
 
 int main(void)
 {

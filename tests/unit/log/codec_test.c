@@ -2,8 +2,8 @@
 /* Promise: every version of base64, UTF-8 validation, JSON escaping and CRC-32C that this processor
  * can run gives the results of the standards, and stays inside its buffers. script/check-codecs
  * runs the same cases on other processors. */
-#include "lib/codec_cases.h"
-#include "lib/codec_check.h"
+#include "lib/codec/cases.h"
+#include "lib/codec/check.h"
 #include "lib/test.h"
 
 static int print_versions(void **state)

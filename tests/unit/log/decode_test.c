@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "lib/lines.h"
+#include "lib/store/lines.h"
 #include "lib/test.h"
 #include "log/record.h"
 #include "log/record_private.h"

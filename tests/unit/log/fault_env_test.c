@@ -7,7 +7,7 @@
 
 #include "base/alloc.h"
 #include "env/env.h"
-#include "lib/fault_env.h"
+#include "lib/sim/fault_env.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"
 

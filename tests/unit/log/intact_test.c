@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what is one bit away from a line, or has a byte more or less, is refused. */
-#include "lib/lines.h"
+#include "lib/store/lines.h"
 #include "lib/test.h"
 #include "log/record.h"
 

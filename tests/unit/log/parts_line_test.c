@@ -3,7 +3,7 @@
  * to their limits; numbers that no value has are refused. */
 #include <string.h>
 
-#include "lib/lines.h"
+#include "lib/store/lines.h"
 #include "lib/test.h"
 #include "log/record.h"
 #include "log/record_private.h"

@@ -3,8 +3,8 @@
  * ends before the first one, except in a merge, where the field means nothing. */
 #include <string.h>
 
-#include "lib/lines.h"
-#include "lib/sim_env.h"
+#include "lib/sim/env.h"
+#include "lib/store/lines.h"
 #include "lib/test.h"
 #include "log/scan.h"
 

@@ -8,8 +8,8 @@
 
 #include "base/alloc.h"
 #include "env/env.h"
-#include "lib/fault_env.h"
-#include "lib/lines.h"
+#include "lib/sim/fault_env.h"
+#include "lib/store/lines.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"
 #include "log/scan.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/lines.h"
+#include "lib/store/lines.h"
 #include "lib/test.h"
 #include "log/record.h"
 #include "log/record_private.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/lines.h"
+#include "lib/store/lines.h"
 #include "lib/test.h"
 #include "log/record.h"
 #include "log/watermark.h"

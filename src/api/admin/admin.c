@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: MIT */
+/* Operating a store: compaction, figures and probes. */
+#include <stdlib.h>
+
+#include "api/admin/report.h"
+#include "api/message/context.h"
+#include "api/message/host.h"
+#include "api/message/negotiate.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/uri.h"
+#include "store/placement/placement.h"
+
+/* ---- Compaction and figures ---- */
+
+enum ary_step ary_admin_compact_progress(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_compaction_report report;
+	uint64_t run = 0;
+	enum ary_step step = ary_query_number(call, "run", 1, UINT64_MAX, &run);
+
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	if (run == 0)
+		ary_store_compaction_report(ary_api_store(api), &report);
+	else if (!ary_store_compaction_find(ary_api_store(api), run, &report))
+		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
+					   "compaction %llu was cancelled before it began, or was "
+					   "long ago, or the server has restarted since",
+					   (unsigned long long)run);
+	ary_answer_with_compaction(&call->response, 200, &report);
+	return ARY_STEP_RESPOND;
+}
+
+static void wake(struct ary_compaction_request *request)
+{
+	struct ary_call *call = request->context;
+
+	call->wake(call);
+}
+
+/* The client only waits for the start, so this checks first whether the compaction can run. */
+static enum ary_step compact_async(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_store *store = ary_api_store(api);
+	struct ary_compaction_report report;
+	struct ary_error err = {0};
+	enum ary_status status = ary_store_ready(store, &err);
+	struct ary_bytes prefix = ary_forwarded_prefix(call);
+	uint64_t run;
+
+	if (ary_api_phase(api) == ARY_PHASE_DRAINING)
+		return ary_problem_respond_status(call, ARY_SHUTDOWN, NULL);
+	if (status == ARY_READ_ONLY)
+		return ary_problem_respond_status(call, status, &err);
+	run = ary_store_compact_start(store, call->compaction.full);
+	/* Another client may have cancelled it already. */
+	if (!ary_store_compaction_find(store, run, &report))
+		ary_store_compaction_report(store, &report);
+	ary_answer_with_compaction(&call->response, 202, &report);
+	ary_response_field(&call->response, "Location", "%.*s/compact?run=%llu", (int)prefix.size,
+			   (const char *)prefix.data, (unsigned long long)run);
+	ary_response_constant(&call->response, "Preference-Applied", "respond-async");
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_admin_compact_check(struct ary_api *api, struct ary_call *call)
+{
+	(void)api;
+	return ary_query_flag(call, "full", &call->compaction.full);
+}
+
+enum ary_step ary_admin_compact(struct ary_api *api, struct ary_call *call)
+{
+	if (ary_prefer_has(call, "respond-async"))
+		return compact_async(api, call);
+	call->compaction.done = wake;
+	call->compaction.context = call;
+	return ARY_STEP_PARK;
+}
+
+void ary_admin_compact_launch(struct ary_api *api, struct ary_call *call)
+{
+	ary_replica_compact(atomic_load(&api->replica), &call->compaction);
+}
+
+void ary_admin_compact_finish(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_compaction_report *report = &call->compaction.report;
+
+	(void)api;
+	if (report->status == ARY_OK)
+		ary_answer_with_compaction(&call->response, 200, report);
+	else
+		(void)ary_problem_respond_status(call, report->status, &report->error);
+}
+
+/* A running compaction may take a moment to stop. The merges that it has finished stay. */
+enum ary_step ary_admin_compact_cancel(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_store *store = ary_api_store(api);
+	bool runs = ary_store_compact_cancel(store);
+	struct ary_compaction_report report;
+
+	ary_store_compaction_report(store, &report);
+	ary_answer_with_compaction(&call->response, runs ? 202 : 200, &report);
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call)
+{
+	uint64_t flight_bytes = ary_budget_used(ary_api_flight_bytes(api));
+	struct ary_stats stats;
+
+	ary_store_stats(ary_api_store(api), &stats);
+	ary_answer_with_stats(&call->response, api->options.version, &stats, &flight_bytes);
+	return ARY_STEP_RESPOND;
+}
+
+/* ---- Probes ---- */
+
+/* A live server is one that replies. /livez checks nothing else, because a failure would restart
+ * the server. A ready server can serve requests now. */
+
+/* The body of the response to a probe. */
+struct report {
+	struct ary_buf text;
+	bool verbose;
+	bool failed;
+	bool incomplete; /* memory ran out */
+};
+
+static void append(struct report *report, const char *text)
+{
+	if (!ary_buf_append(&report->text, ary_bytes_of(text)))
+		report->incomplete = true;
+}
+
+/* Reports check NAME, which has failed if there is a REASON. Failures are always shown. */
+static void add_check(struct report *report, const char *name, const char *reason)
+{
+	if (reason == NULL && !report->verbose)
+		return;
+	append(report, reason == NULL ? "[+]" : "[-]");
+	append(report, name);
+	append(report, reason == NULL ? " ok" : " failed: ");
+	append(report, reason == NULL ? "" : reason);
+	append(report, "\n");
+	report->failed = report->failed || reason != NULL;
+}
+
+/* An empty report for CALL. No parameter may make a probe fail. */
+static struct report begin_report(const struct ary_call *call)
+{
+	return (struct report){.verbose = ary_query_is_set(call, "verbose")};
+}
+
+static enum ary_step respond(struct ary_call *call, struct report *report)
+{
+	struct ary_response *response = &call->response;
+
+	append(report, report->failed ? "not ready\n" : "ok\n");
+	ary_respond_owned(response, report->failed ? 503 : 200, ARY_TYPE_TEXT, &report->text);
+	response->incomplete = response->incomplete || report->incomplete;
+	ary_response_constant(response, "Cache-Control", "no-store");
+	if (report->failed)
+		ary_response_constant(response, "Retry-After", "1");
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_health_live(struct ary_api *api, struct ary_call *call)
+{
+	struct report report = begin_report(call);
+
+	(void)api;
+	add_check(&report, "process", NULL);
+	return respond(call, &report);
+}
+
+static void check_replay(struct ary_api *api, struct report *report)
+{
+	uint64_t done = atomic_load(&api->replay_done_bytes);
+	uint64_t total = atomic_load(&api->replay_total_bytes);
+	double percent = total > 0 ? 100.0 * (double)done / (double)total : 0.0;
+	struct ary_error reason;
+
+	if (atomic_load(&api->is_locked_out)) {
+		add_check(report, "replay", "another process has the directory open");
+		return;
+	}
+	/* `done` may be newer than `total`, because they are stored one after the other. */
+	if (percent > 100.0)
+		percent = 100.0;
+	(void)ary_fail(&reason, ARY_BUSY, "%.1f %% of %llu bytes are read", percent,
+		       (unsigned long long)total);
+	add_check(report, "replay", reason.text);
+}
+
+static void check_store(struct ary_api *api, struct report *report)
+{
+	struct ary_error err = {0};
+	enum ary_status status = ary_store_ready(ary_api_store(api), &err);
+
+	add_check(report, "replay", NULL);
+	add_check(report, "log", status == ARY_OK || status == ARY_NO_SPACE ? NULL : err.text);
+	add_check(report, "disk", status == ARY_NO_SPACE ? err.text : NULL);
+	if (ary_places_exist(ary_api_store(api)))
+		add_check(report, "places",
+			  ary_places_are_known(ary_api_store(api)) ? NULL : ARY_PLACES_HINT);
+}
+
+/* Reports the check of the other machines, if there are any. False: until they are there, this one
+ * has no log to read. */
+static bool check_cluster(struct ary_api *api, struct report *report)
+{
+	struct ary_error err;
+	bool is_ready = ary_cluster_ready(api, &err) == ARY_OK;
+
+	if (api->cluster != NULL)
+		add_check(report, "cluster", is_ready ? NULL : err.text);
+	return is_ready;
+}
+
+/* Names the machines whose clocks differ. This one is ready all the same. */
+static void add_clocks(struct ary_api *api, struct report *report)
+{
+	struct ary_cluster_state state;
+
+	if (api->cluster == NULL)
+		return;
+	ary_cluster_describe(api->cluster, &state);
+	for (size_t place = 0; place < state.count; place++) {
+		const struct ary_cluster_member *member = &state.members[place];
+
+		if (!ary_answer_clock_is_off(member))
+			continue;
+		if (!ary_buf_printf(&report->text,
+				    "[!]clock of %s is %.3f s %s that of this machine\n",
+				    member->address, (double)llabs(member->ahead_ms) / 1000,
+				    member->ahead_ms > 0 ? "ahead of" : "behind"))
+			report->incomplete = true;
+	}
+}
+
+enum ary_step ary_health_ready(struct ary_api *api, struct ary_call *call)
+{
+	bool draining = ary_api_phase(api) == ARY_PHASE_DRAINING;
+	struct report report = begin_report(call);
+	bool has_store = atomic_load(&api->replica) != NULL;
+	if (has_store)
+		check_store(api, &report);
+	if (check_cluster(api, &report) && !has_store)
+		check_replay(api, &report);
+	add_clocks(api, &report);
+	add_check(&report, "drain", draining ? "the server is stopping" : NULL);
+	return respond(call, &report);
+}

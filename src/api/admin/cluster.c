@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: MIT */
+/* GET /cluster: the machines that share the store, who leads, and how far each of them is. It also
+ * answers while the cluster is being formed, because then somebody wants to know who is missing. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/admin/report.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "log/decode_json.h"
+
+void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster)
+{
+	api->cluster = cluster;
+}
+
+/* ---- Writing ---- */
+
+static json_t *address_of(const struct ary_cluster_state *state, size_t place)
+{
+	return place < state->count ? json_string(state->members[place].address) : json_null();
+}
+
+int64_t ary_answer_lag(const struct ary_cluster_state *state, size_t place)
+{
+	uint64_t most = state->leader < state->count ? state->members[state->leader].seq : 0;
+	uint64_t seq = state->members[place].seq;
+
+	if (most == 0 || seq == 0)
+		return -1;
+	return most > seq ? (int64_t)(most - seq) : 0;
+}
+
+bool ary_answer_clock_is_off(const struct ary_cluster_member *member)
+{
+	return member->is_connected && member->has_clock &&
+	       llabs(member->ahead_ms) >= ARY_CLOCK_OFF_MS;
+}
+
+const char *ary_answer_role(const struct ary_cluster_state *state, size_t place)
+{
+	if (place == state->self && state->is_removed)
+		return "removed";
+	if (place == state->leader)
+		return "leader";
+	if (state->members[place].is_copy)
+		return "copy";
+	return state->members[place].is_voter || state->is_forming ? "follower" : "joining";
+}
+
+static json_t *describe(const struct ary_cluster_state *state, size_t place)
+{
+	const struct ary_cluster_member *member = &state->members[place];
+	int64_t lag = ary_answer_lag(state, place);
+	json_t *root = json_object();
+
+	ary_json_set(&root, "address", json_string(member->address));
+	ary_json_set(&root, "role", json_string(ary_answer_role(state, place)));
+	ary_json_set(&root, "connected", json_boolean(member->is_connected));
+	ary_json_set(&root, "seq",
+		     member->seq > 0 ? json_integer((json_int_t)member->seq) : json_null());
+	ary_json_set(&root, "lag", lag >= 0 ? json_integer(lag) : json_null());
+	ary_json_set(&root, "disk_full", json_boolean(member->is_full));
+	ary_json_set(&root, "data_lost", json_boolean(member->has_lost_data));
+	ary_json_set(&root, "lagging", json_boolean(member->is_lagging));
+	ary_json_set(&root, "version",
+		     *member->version != '\0' ? json_string(member->version) : json_null());
+	ary_json_set(&root, "clock_ahead_ms",
+		     member->has_clock ? json_integer(member->ahead_ms) : json_null());
+	return root;
+}
+
+void ary_answer_with_cluster(struct ary_response *response, const struct ary_cluster_state *state)
+{
+	json_t *root = json_object();
+	json_t *members = json_array();
+
+	for (size_t place = 0; place < state->count; place++) {
+		if (json_array_append_new(members, describe(state, place)) == 0)
+			continue;
+		json_decref(members);
+		members = NULL;
+	}
+	ary_json_set(&root, "leader", address_of(state, state->leader));
+	ary_json_set(&root, "self", address_of(state, state->self));
+	ary_json_number(&root, "term", state->term);
+	ary_json_set(&root, "members", members);
+	ary_respond_json(response, 200, ARY_TYPE_JSON, root);
+	ary_response_constant(response, "Cache-Control", "no-store");
+}
+
+enum ary_step ary_cluster_get(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_cluster_state state;
+
+	if (api->cluster == NULL)
+		return ary_problem_respond(
+			call, ARY_PROBLEM_NO_SUCH_RESOURCE,
+			"the store is on this machine only; with --peers, several share it");
+	ary_cluster_describe(api->cluster, &state);
+	ary_answer_with_cluster(&call->response, &state);
+	return ARY_STEP_RESPOND;
+}
+
+/* ---- Readiness ---- */
+
+/* A machine that has missed writes for longer is not ready. Reads wait as long for them by default,
+ * and then fail. */
+enum { LATE_MS_MAX = 2000 };
+
+/* Fails with TEXT, and names the machines that are not there. FULL: those whose disks are full. */
+static enum ary_status fail_naming(const struct ary_cluster_state *state, const char *text,
+				   bool full, struct ary_error *err)
+{
+	const char *label = full ? "; full disks:" : "; missing:";
+	char names[ARY_ERROR_TEXT_BYTES / 2] = "";
+	size_t size = 0;
+
+	for (size_t place = 0; place < state->count && size < sizeof(names); place++) {
+		const struct ary_cluster_member *member = &state->members[place];
+
+		if (full ? member->is_full : !member->is_connected)
+			size += (size_t)snprintf(names + size, sizeof(names) - size, " %s",
+						 member->address);
+	}
+	return ary_fail(err, ARY_BUSY, "%s%s%s", text, size > 0 ? label : "", names);
+}
+
+static bool has_full_disk(const struct ary_cluster_state *state)
+{
+	return state->self < state->count && state->members[state->self].is_full;
+}
+
+/* Says why this machine cannot take a write now, or answer a read in time. */
+static enum ary_status check_work(const struct ary_cluster_state *state, struct ary_error *err)
+{
+	/* The leader itself reports a full disk as its own. */
+	if (state->obstacle == ARY_OBSTACLE_LEADER_FULL && state->leader != state->self)
+		return ary_fail(err, ARY_BUSY,
+				"the disk of the leader, %s, is full; deletes are still taken",
+				state->members[state->leader].address);
+	/* After the next write, reads here would wait for it in vain. */
+	if (has_full_disk(state) && state->leader != state->self)
+		return ary_fail(err, ARY_BUSY,
+				"the disk of this machine is full, so it gets no more writes");
+	if (state->late_ms > LATE_MS_MAX)
+		return ary_fail(err, ARY_BUSY, "this machine lacks writes of %llu seconds ago",
+				(unsigned long long)state->late_ms / 1000);
+	return state->obstacle == ARY_OBSTACLE_UNCONFIRMED
+		       ? fail_naming(state, "most machines do not confirm writes", true, err)
+		       : ARY_OK;
+}
+
+enum ary_status ary_cluster_ready(struct ary_api *api, struct ary_error *err)
+{
+	struct ary_cluster_state state;
+
+	if (api->cluster == NULL)
+		return ARY_OK;
+	ary_cluster_describe(api->cluster, &state);
+	if (state.is_forming)
+		return fail_naming(&state, "a new cluster begins when all machines are there",
+				   false, err);
+	if (state.is_copying)
+		return ary_fail(err, ARY_BUSY, "the store is being copied from another machine");
+	if (state.is_removed)
+		return ary_fail(err, ARY_BUSY, "this machine was removed from the cluster");
+	/* While the log is read, nobody can lead this machine. */
+	if (atomic_load(&api->replica) == NULL)
+		return ARY_OK;
+	if (state.leader == SIZE_MAX)
+		return fail_naming(&state,
+				   has_full_disk(&state) ? "no machine leads, and this one cannot "
+							   "vote, because its disk is full"
+							 : "no machine leads",
+				   false, err);
+	return check_work(&state, err);
+}
+
+/* ---- Reading ---- */
+
+static uint64_t number_of(const json_t *object, const char *name)
+{
+	json_int_t number = json_integer_value(json_object_get(object, name));
+
+	return number > 0 ? (uint64_t)number : 0;
+}
+
+static const char *role_of(const json_t *object)
+{
+	const char *role = json_string_value(json_object_get(object, "role"));
+
+	return role != NULL ? role : "";
+}
+
+/* Fills MEMBER from OBJECT. False: it has no address that can be one. */
+static bool read_member(const json_t *object, struct ary_cluster_member *member)
+{
+	const char *address = json_string_value(json_object_get(object, "address"));
+
+	if (address == NULL || strlen(address) >= sizeof(member->address))
+		return false;
+	*member = (struct ary_cluster_member){
+		.seq = number_of(object, "seq"),
+		.is_connected = json_is_true(json_object_get(object, "connected")),
+		.has_clock = json_is_integer(json_object_get(object, "clock_ahead_ms")),
+		.ahead_ms = json_integer_value(json_object_get(object, "clock_ahead_ms")),
+		.is_full = json_is_true(json_object_get(object, "disk_full")),
+		.has_lost_data = json_is_true(json_object_get(object, "data_lost")),
+		.is_lagging = json_is_true(json_object_get(object, "lagging")),
+	};
+	const char *version = json_string_value(json_object_get(object, "version"));
+	if (version != NULL && strlen(version) < sizeof(member->version))
+		memcpy(member->version, version, strlen(version) + 1);
+	member->is_copy = strcmp(role_of(object), "copy") == 0;
+	member->is_voter = !member->is_copy && strcmp(role_of(object), "joining") != 0;
+	memcpy(member->address, address, strlen(address) + 1);
+	return true;
+}
+
+/* Returns the place of the member whose address ROOT has under NAME; SIZE_MAX: none. */
+static size_t place_of(const json_t *root, const char *name, const struct ary_cluster_state *state)
+{
+	const char *address = json_string_value(json_object_get(root, name));
+
+	for (size_t place = 0; address != NULL && place < state->count; place++) {
+		if (strcmp(state->members[place].address, address) == 0)
+			return place;
+	}
+	return SIZE_MAX;
+}
+
+enum ary_status ary_answer_cluster(struct ary_bytes body, struct ary_cluster_state *out,
+				   struct ary_error *err)
+{
+	json_t *root = ary_fields_load(body, JSON_REJECT_DUPLICATES, NULL);
+	const json_t *members = json_object_get(root, "members");
+	struct ary_cluster_state state = {.count = json_array_size(members)};
+	bool is_good = state.count > 0 && state.count <= ARY_MEMBERS_MAX;
+
+	for (size_t place = 0; is_good && place < state.count; place++)
+		is_good = read_member(json_array_get(members, place), &state.members[place]);
+	if (is_good) {
+		state.leader = place_of(root, "leader", &state);
+		state.self = place_of(root, "self", &state);
+		state.is_removed =
+			state.self != SIZE_MAX &&
+			strcmp(role_of(json_array_get(members, state.self)), "removed") == 0;
+		state.term = number_of(root, "term");
+		*out = state;
+	}
+	json_decref(root);
+	return is_good ? ARY_OK : ary_fail(err, ARY_CORRUPT, "the answer names no machines");
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT */
+/* POST /cluster: machines come, go, replace others, and lead. Whichever machine gets the request,
+ * the one that leads decides on it. */
+#include <stdlib.h>
+
+#include "api/admin/report.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/uri.h"
+#include "base/alloc.h"
+#include "cluster/membership.h"
+
+/* The parameters of the request. */
+struct change {
+	struct ary_member_wish wish;
+	struct ary_buf address;
+	struct ary_buf successor;
+};
+
+static const char *const names[ARY_MEMBER_ADD_COPY] = {
+	[ARY_MEMBER_ADD] = "add",
+	[ARY_MEMBER_REMOVE] = "remove",
+	[ARY_MEMBER_REPLACE] = "replace",
+	[ARY_MEMBER_LEAD] = "lead",
+};
+
+static void end_change(void *work)
+{
+	struct change *change = work;
+
+	ary_buf_release(&change->address);
+	ary_buf_release(&change->successor);
+	free(change);
+}
+
+/* What is to be changed. ARY_MEMBER_CHANGES: the parameters do not say exactly one thing. */
+static enum ary_member_change find_kind(struct ary_call *call)
+{
+	enum ary_member_change found = ARY_MEMBER_CHANGES;
+	unsigned count = 0;
+
+	for (unsigned kind = 0; kind < ARY_MEMBER_ADD_COPY; kind++) {
+		if (!ary_query_has(call, names[kind]))
+			continue;
+		found = (enum ary_member_change)kind;
+		count++;
+	}
+	return count == 1 && ary_query_has(call, "by") == (found == ARY_MEMBER_REPLACE) &&
+			       (found == ARY_MEMBER_ADD || !ary_query_has(call, "copy"))
+		       ? found
+		       : ARY_MEMBER_CHANGES;
+}
+
+static void wake(struct ary_write *write)
+{
+	struct ary_call *call = write->context;
+
+	call->wake(call);
+}
+
+enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_member_change kind = find_kind(call);
+	struct ary_write *write = &call->write;
+	bool is_copy;
+
+	if (api->cluster == NULL)
+		return ary_cluster_get(api, call);
+	if (atomic_load(&api->replica) == NULL)
+		return ary_problem_respond(call, ARY_PROBLEM_NO_LEADER,
+					   "this machine does not belong to a cluster yet");
+	if (kind == ARY_MEMBER_CHANGES)
+		return ary_problem_respond(
+			call, ARY_PROBLEM_INVALID_PARAMETER,
+			"the request needs one of ?add=HOST:PORT[&copy], ?remove=HOST:PORT, "
+			"?replace=HOST:PORT&by=HOST:PORT and ?lead=HOST:PORT");
+	enum ary_step step = ary_query_flag(call, "copy", &is_copy);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	struct change *change = ary_try_alloc_zeroed(sizeof(*change));
+	if (change == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	call->work = change;
+	call->end_work = end_change;
+	change->wish.change = is_copy ? ARY_MEMBER_ADD_COPY : kind;
+	*write = (struct ary_write){
+		.op = ARY_WRITE_MEMBERS,
+		.wish = &change->wish,
+		.done = wake,
+		.context = call,
+	};
+	step = ary_query_text(call, names[kind], &change->address, &change->wish.address);
+	if (step == ARY_STEP_GO_ON && kind == ARY_MEMBER_REPLACE)
+		step = ary_query_text(call, "by", &change->successor, &change->wish.successor);
+	return step == ARY_STEP_GO_ON ? ARY_STEP_PARK : step;
+}
+
+void ary_cluster_launch_change(struct ary_api *api, struct ary_call *call)
+{
+	ary_replica_propose(atomic_load(&api->replica), &call->write);
+}
+
+void ary_cluster_finish_change(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_write *write = &call->write;
+	struct ary_cluster_state state;
+
+	switch (write->status) {
+	case ARY_OK:
+		ary_cluster_describe(api->cluster, &state);
+		ary_answer_with_cluster(&call->response, &state);
+		call->response.status = 202;
+		return;
+	case ARY_CONFLICT:
+	case ARY_NOT_FOUND:
+	case ARY_BUSY:
+		(void)ary_problem_respond(call, ARY_PROBLEM_MEMBERS_UNCHANGED, "%s",
+					  write->error.text);
+		return;
+	default:
+		(void)ary_problem_respond_status(call, write->status, &write->error);
+	}
+}

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: MIT */
+/* GET /metrics: the figures of the server in the text format of Prometheus.
+ *
+ * It answers while the store is being opened, too. The figures of the store are then missing, and
+ * `aryavarth_ready` is 0. */
+#include <inttypes.h>
+#include <stddef.h>
+#include <string.h>
+
+#include "api/admin/report.h"
+#include "api/message/context.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "env/rusage.h"
+#include "store/placement/placement.h"
+
+#define TYPE_METRICS "text/plain; version=0.0.4; charset=utf-8"
+
+/* The text so far. If memory runs out, the response is a 503. */
+struct report {
+	struct ary_buf text;
+	bool incomplete;
+};
+
+#define PUT(report, ...) \
+	((report)->incomplete = !ary_buf_printf(&(report)->text, __VA_ARGS__) || \
+				(report)->incomplete)
+
+static void begin(struct report *report, const char *name, const char *type, const char *help)
+{
+	PUT(report, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
+static void add(struct report *report, const char *name, const char *type, const char *help,
+		uint64_t number)
+{
+	begin(report, name, type, help);
+	PUT(report, "%s %" PRIu64 "\n", name, number);
+}
+
+static void add_histogram(struct report *report, const char *name, const char *help,
+			  const struct ary_histogram *histogram)
+{
+	uint64_t count = 0;
+	uint64_t sum_ns = atomic_load(&histogram->sum_ns);
+
+	begin(report, name, "histogram", help);
+	for (size_t i = 0; i < ARY_HISTOGRAM_BOUNDS; i++) {
+		count += atomic_load(&histogram->counts[i]);
+		PUT(report, "%s_bucket{le=\"%s\"} %" PRIu64 "\n", name,
+		    ary_histogram_bounds[i].seconds, count);
+	}
+	count += atomic_load(&histogram->counts[ARY_HISTOGRAM_BOUNDS]);
+	PUT(report, "%s_bucket{le=\"+Inf\"} %" PRIu64 "\n", name, count);
+	PUT(report, "%s_sum %" PRIu64 ".%09" PRIu64 "\n%s_count %" PRIu64 "\n", name,
+	    sum_ns / 1000000000, sum_ns % 1000000000, name, count);
+}
+
+/* ---- The store ---- */
+
+static const struct {
+	const char *name;
+	const char *type;
+	const char *help;
+	size_t offset;
+} figures[] = {
+	{"aryavarth_keys", "gauge", "Keys that have a value.", offsetof(struct ary_stats, keys)},
+	{"aryavarth_seq", "gauge", "Number of the last write.", offsetof(struct ary_stats, seq)},
+	{"aryavarth_log_bytes", "gauge", "Size of all logs.",
+	 offsetof(struct ary_stats, log_bytes)},
+	{"aryavarth_log_stale_bytes", "gauge", "Bytes of the logs that a compaction could free.",
+	 offsetof(struct ary_stats, stale_bytes)},
+	{"aryavarth_disk_free_bytes", "gauge", "Space that is left for the logs.",
+	 offsetof(struct ary_stats, disk_free_bytes)},
+	{"aryavarth_history_bytes", "gauge", "Size of earlier values and removals that are kept.",
+	 offsetof(struct ary_stats, history_bytes)},
+	{"aryavarth_history_early_drops_total", "counter",
+	 "Times that history was dropped before --history was over.",
+	 offsetof(struct ary_stats, history_early_drops)},
+	{"aryavarth_cold_reads_total", "counter",
+	 "Reads that missed the page cache and waited for the disk.",
+	 offsetof(struct ary_stats, cold_reads)},
+	{"aryavarth_syncs_total", "counter", "Syncs of logs.", offsetof(struct ary_stats, syncs)},
+};
+
+static void add_store(struct report *report, struct ary_store *store)
+{
+	struct ary_stats stats;
+
+	ary_store_stats(store, &stats);
+	for (size_t i = 0; i < sizeof(figures) / sizeof(figures[0]); i++) {
+		uint64_t number;
+
+		memcpy(&number, (const char *)&stats + figures[i].offset, sizeof(number));
+		add(report, figures[i].name, figures[i].type, figures[i].help, number);
+	}
+	add(report, "aryavarth_read_only", "gauge",
+	    "1: the store takes no more writes until it is started again.", stats.read_only);
+	add(report, "aryavarth_history_since_timestamp_seconds", "gauge",
+	    "Since then all changes are known. 0: since the store began.",
+	    stats.history_since_ms / 1000);
+	begin(report, "aryavarth_writes_total", "counter", "Writes that changed a key.");
+	PUT(report, "aryavarth_writes_total{op=\"set\"} %" PRIu64 "\n", stats.sets);
+	PUT(report, "aryavarth_writes_total{op=\"remove\"} %" PRIu64 "\n", stats.removes);
+	PUT(report, "aryavarth_writes_total{op=\"expire\"} %" PRIu64 "\n", stats.expired);
+	begin(report, "aryavarth_compactions_total", "counter", "Compactions that have ended.");
+	PUT(report, "aryavarth_compactions_total{result=\"ok\"} %" PRIu64 "\n",
+	    stats.compactions_done);
+	PUT(report, "aryavarth_compactions_total{result=\"failed\"} %" PRIu64 "\n",
+	    stats.compactions_failed);
+	PUT(report, "aryavarth_compactions_total{result=\"cancelled\"} %" PRIu64 "\n",
+	    stats.compactions_cancelled);
+	add_histogram(report, "aryavarth_sync_duration_seconds", "How long syncs of logs took.",
+		      ary_store_sync_durations(store));
+}
+
+/* ---- The other machines ---- */
+
+/* Only the leader says how far the others are, so that sums over all machines count each once. */
+static void add_lags(struct report *report, const struct ary_cluster_state *state)
+{
+	begin(report, "aryavarth_cluster_lag_records", "gauge",
+	      "Records that a member lacks. Only the leader has this figure.");
+	for (size_t place = 0; place < state->count; place++) {
+		int64_t lag = ary_answer_lag(state, place);
+
+		if (lag >= 0 && place != state->self)
+			PUT(report, "aryavarth_cluster_lag_records{member=\"%s\"} %" PRId64 "\n",
+			    state->members[place].address, lag);
+	}
+}
+
+static void add_clocks(struct report *report, const struct ary_cluster_state *state)
+{
+	begin(report, "aryavarth_cluster_clock_ahead_seconds", "gauge",
+	      "By how much the clock of a member is ahead of this machine's.");
+	for (size_t place = 0; place < state->count; place++) {
+		const struct ary_cluster_member *member = &state->members[place];
+
+		if (member->has_clock && member->is_connected && place != state->self)
+			PUT(report, "aryavarth_cluster_clock_ahead_seconds{member=\"%s\"} %.3f\n",
+			    member->address, (double)member->ahead_ms / 1000);
+	}
+}
+
+static void add_cluster(struct report *report, struct ary_cluster *cluster)
+{
+	struct ary_cluster_state state;
+	uint64_t connected = 0;
+	uint64_t failing = 0;
+
+	ary_cluster_describe(cluster, &state);
+	for (size_t place = 0; place < state.count; place++) {
+		const struct ary_cluster_member *member = &state.members[place];
+
+		connected += place != state.self && member->is_connected;
+		failing += !member->is_connected || member->has_lost_data || member->is_lagging;
+	}
+	add(report, "aryavarth_cluster_has_leader", "gauge", "1: a machine leads.",
+	    state.leader != SIZE_MAX);
+	add(report, "aryavarth_cluster_is_leader", "gauge", "1: this machine leads.",
+	    state.leader == state.self);
+	add(report, "aryavarth_cluster_term", "gauge", "Number of the last election.", state.term);
+	add(report, "aryavarth_cluster_leader_changes_total", "counter",
+	    "How often a machine began to lead.", state.elections);
+	add(report, "aryavarth_cluster_peers", "gauge", "The other machines.", state.count - 1);
+	add(report, "aryavarth_cluster_peers_connected", "gauge",
+	    "Other machines that this one is connected to.", connected);
+	add(report, "aryavarth_cluster_members_failing", "gauge",
+	    "Members that are not connected, have lost their data, or lag.", failing);
+	add(report, "aryavarth_cluster_forwarded_writes_total", "counter",
+	    "Writes that this machine has sent to the leader.", state.forwarded);
+	begin(report, "aryavarth_cluster_lag_seconds", "gauge",
+	      "How long this machine has been behind the leader.");
+	PUT(report, "aryavarth_cluster_lag_seconds %" PRIu64 ".%03" PRIu64 "\n",
+	    state.late_ms / 1000, state.late_ms % 1000);
+	add_clocks(report, &state);
+	if (state.leader == state.self)
+		add_lags(report, &state);
+}
+
+/* ---- Requests ---- */
+
+static void add_requests(void *context, const struct ary_route *route, enum ary_method method,
+			 unsigned status, uint64_t count)
+{
+	struct report *report = context;
+	const char *tail = "";
+
+	if (route != NULL && route->has_key)
+		tail = route->is_base64 ? "{key64}" : "{key}";
+	else if (route != NULL && route->has_tail)
+		tail = "{slug}";
+	PUT(report,
+	    "aryavarth_http_requests_total{method=\"%s\",route=\"%s%s\",code=\"%u\"} %" PRIu64 "\n",
+	    ary_method_name(method), route != NULL ? route->path : "other", tail, status, count);
+}
+
+static void add_traffic(struct report *report, struct ary_api *api)
+{
+	const struct ary_traffic *first = atomic_load(&api->traffic);
+	struct ary_histogram durations = {0};
+
+	begin(report, "aryavarth_http_requests_total", "counter",
+	      "Requests that were answered. 499: the client went before that.");
+	ary_traffic_each(first, add_requests, report);
+	ary_traffic_durations(first, &durations);
+	add_histogram(report, "aryavarth_http_request_duration_seconds",
+		      "From the end of a request to the beginning of its reply.", &durations);
+	add(report, "aryavarth_connections", "gauge", "Open connections, without watchers.",
+	    ary_traffic_connections(first));
+	add(report, "aryavarth_watchers", "gauge", "Clients that read changes.",
+	    ary_budget_used(&api->watchers));
+}
+
+/* ---- The process ---- */
+
+static void add_process(struct report *report, const struct ary_api *api)
+{
+	struct ary_usage usage;
+
+	ary_usage_read(&usage);
+	begin(report, "process_cpu_seconds_total", "counter", "Processor time used.");
+	PUT(report, "process_cpu_seconds_total %" PRIu64 ".%06" PRIu64 "\n", usage.cpu_us / 1000000,
+	    usage.cpu_us % 1000000);
+	begin(report, "process_start_time_seconds", "gauge", "When the process started.");
+	PUT(report, "process_start_time_seconds %" PRIu64 ".%03" PRIu64 "\n",
+	    api->started_ms / 1000, api->started_ms % 1000);
+	add(report, "process_resident_memory_bytes", "gauge", "Memory in use.",
+	    usage.resident_bytes);
+	add(report, "process_virtual_memory_bytes", "gauge", "Size of the address space.",
+	    usage.virtual_bytes);
+	add(report, "process_open_fds", "gauge", "Open file descriptors.", usage.files);
+	add(report, "process_max_fds", "gauge", "Limit of open file descriptors.", usage.files_max);
+}
+
+static bool is_ready(struct ary_api *api)
+{
+	return ary_api_phase(api) == ARY_PHASE_SERVING &&
+	       ary_store_ready(ary_api_store(api), NULL) == ARY_OK &&
+	       ary_places_are_known(ary_api_store(api)) && ary_cluster_ready(api, NULL) == ARY_OK;
+}
+
+enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_response *response = &call->response;
+	struct report report = {.incomplete = false};
+
+	begin(&report, "aryavarth_build_info", "gauge", "The version that runs.");
+	PUT(&report, "aryavarth_build_info{version=\"%s\"} 1\n", api->options.version);
+	add(&report, "aryavarth_ready", "gauge", "1: /readyz answers 200.", is_ready(api));
+	if (atomic_load(&api->replica) != NULL)
+		add_store(&report, ary_api_store(api));
+	if (api->cluster != NULL)
+		add_cluster(&report, api->cluster);
+	add_traffic(&report, api);
+	add_process(&report, api);
+	ary_respond_owned(response, 200, TYPE_METRICS, &report.text);
+	response->incomplete = response->incomplete || report.incomplete;
+	ary_response_constant(response, "Cache-Control", "no-store");
+	return ARY_STEP_RESPOND;
+}

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: MIT */
+/* The API description, and pages for people. */
+#include "api/message/context.h"
+
+#include <string.h>
+
+#include "api/admin/pages.h"
+#include "api/message/conditional.h"
+#include "api/message/host.h"
+#include "api/message/negotiate.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "base/base64.h"
+#include "base/check.h"
+#include "base/hash.h"
+
+void ary_page_fields(struct ary_response *response, const char *caching, bool is_html)
+{
+	ary_response_constant(response, "Cache-Control", caching);
+	if (is_html)
+		ary_response_constant(response, "Content-Security-Policy", ARY_PAGE_POLICY);
+}
+
+/* Appends the digest of what is between BEGIN and END in FILE, in the form that a
+ * Content-Security-Policy has it. */
+static bool append_digest(const struct ary_embedded *file, const char *begin, const char *end,
+			  struct ary_buf *out)
+{
+	const uint8_t *from = memmem(file->data, file->size, begin, strlen(begin));
+	uint8_t digest[ARY_SHA256_BYTES];
+	uint8_t text[4 * (ARY_SHA256_BYTES + 2) / 3];
+	const uint8_t *to;
+
+	ARY_CHECK(from != NULL);
+	from += strlen(begin);
+	to = memmem(from, file->size - (size_t)(from - file->data), end, strlen(end));
+	ARY_CHECK(to != NULL);
+	ary_sha256((struct ary_bytes){from, (size_t)(to - from)}, digest);
+	ary_base64_encode((struct ary_bytes){digest, sizeof(digest)}, text);
+	return ary_buf_printf(out, "'sha256-%.*s'", (int)ary_base64_size(sizeof(digest)),
+			      (const char *)text);
+}
+
+static bool has_script(const struct ary_embedded *file)
+{
+	return file == &ary_browse_html || file == &ary_docs_html;
+}
+
+/* The policy of a page with a script. It may talk to this server, and run the script that it has.
+ * So nothing of a key or a value runs, even if it got into the page as markup. The page of the keys
+ * also has its style inside. */
+static void add_script_policy(struct ary_response *response, const struct ary_embedded *file)
+{
+	struct ary_buf *text = &response->text;
+	bool fits;
+
+	ary_response_begin_field(response, "Content-Security-Policy");
+	fits = ary_buf_append(text,
+			      ary_bytes_of("default-src 'none'; connect-src 'self'; img-src data: "
+					   "blob:; media-src blob:; base-uri 'none'; form-action "
+					   "'none'; frame-ancestors 'none'; style-src "));
+	if (file == &ary_browse_html)
+		fits = fits && append_digest(file, "<style>", "</style>", text);
+	else
+		fits = fits && ary_buf_append(text, ary_bytes_of("'self'"));
+	fits = fits && ary_buf_append(text, ary_bytes_of("; script-src ")) &&
+	       append_digest(file, "<script type=\"module\">", "</script>", text);
+	ary_response_end_field(response, fits);
+}
+
+/* A file, and what one client gets in it. */
+struct page {
+	const struct ary_embedded *file;
+	const char *type;
+	const char *caching; /* its Cache-Control; NULL: clients ask each time */
+	const char *mark;    /* a text in the file */
+	struct ary_buf own;  /* replaces the mark for this client; empty: the file is sent as it
+			     * is */
+};
+
+/* The checksum of the file, combined with that of the client's own text. */
+static uint64_t tag_of(const struct page *page)
+{
+	return page->file->sum ^ (uint64_t)ary_crc32c(page->own.data, page->own.size) << 32;
+}
+
+/* Appends the page. False: out of memory. */
+static bool write_page(const struct page *page, struct ary_buf *out)
+{
+	const struct ary_bytes mark = ary_bytes_of(page->mark);
+	struct ary_bytes rest = {page->file->data, page->file->size};
+	const uint8_t *at;
+	bool written = true;
+
+	while (written && (at = memmem(rest.data, rest.size, mark.data, mark.size)) != NULL) {
+		size_t before = (size_t)(at - rest.data);
+
+		written = ary_buf_append(out, (struct ary_bytes){rest.data, before}) &&
+			  ary_buf_append(out, ary_buf_view(&page->own));
+		rest = (struct ary_bytes){at + mark.size, rest.size - before - mark.size};
+	}
+	return written && ary_buf_append(out, rest);
+}
+
+static const char *caching_of(const struct page *page)
+{
+	return page->caching != NULL ? page->caching : ARY_ASK_EACH_TIME;
+}
+
+static void respond(struct ary_response *response, const struct page *page)
+{
+	struct ary_bytes body = {page->file->data, page->file->size};
+	struct ary_buf written = {0};
+	bool fits;
+
+	if (page->own.size == 0) {
+		ary_respond_literal(response, 200, page->type, body);
+	} else {
+		fits = write_page(page, &written);
+		ary_respond_owned(response, 200, page->type, &written);
+		response->incomplete = response->incomplete || !fits;
+	}
+	ary_page_fields(response, caching_of(page),
+			strcmp(page->type, ARY_TYPE_HTML) == 0 && !has_script(page->file));
+	if (has_script(page->file))
+		add_script_policy(response, page->file);
+}
+
+/* The response keeps the page although it is not sent: the Content-Length of a 304 must be that of
+ * the 200 (RFC 9110 section 8.6), and the HTTP library always sends one. */
+static void make_unchanged(struct ary_response *response, const struct page *page)
+{
+	response->status = 304;
+	response->field_count = 0;
+	ary_response_constant(response, "Cache-Control", caching_of(page));
+}
+
+/* Responds with PAGE if the conditions of CALL hold. False: it responded with a problem. */
+static bool respond_if(struct ary_call *call, const struct page *page)
+{
+	enum ary_verdict verdict;
+
+	if (ary_conditions_check(call) != ARY_STEP_GO_ON)
+		return false;
+	verdict = ary_conditions_judge(call, tag_of(page), 0, 0);
+	if (verdict == ARY_VERDICT_FAILED) {
+		(void)ary_problem_respond(call, ARY_PROBLEM_PRECONDITION_FAILED, "%s", "");
+		return false;
+	}
+	respond(&call->response, page);
+	if (verdict == ARY_VERDICT_UNCHANGED)
+		make_unchanged(&call->response, page);
+	ary_response_add_etag(&call->response, tag_of(page));
+	return true;
+}
+
+/* As respond_if, and frees the memory of PAGE. FITS: there was memory for its own text. */
+static bool respond_own(struct ary_call *call, struct page *page, bool fits)
+{
+	bool served = false;
+
+	if (fits)
+		served = respond_if(call, page);
+	else
+		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	ary_buf_release(&page->own);
+	return served;
+}
+
+/* As respond_if, for FILE of TYPE. In the examples, the server has the URL that the client
+ * knows. */
+static bool serve_with_url(const struct ary_api *api, struct ary_call *call,
+			   const struct ary_embedded *file, const char *type)
+{
+	struct page page = {.file = file, .type = type, .mark = "http://HOST"};
+
+	return respond_own(call, &page,
+			   ary_forwarded_append_url(call, api->options.is_encrypted, &page.own));
+}
+
+/* Responds with FILE, an API description of TYPE. MARK is the text that says where the server is.
+ * Its last byte is the path of the server. Behind a proxy that path is replaced. */
+static enum ary_step serve_description(struct ary_call *call, const struct ary_embedded *file,
+				       const char *type, const char *mark)
+{
+	struct ary_bytes prefix = ary_forwarded_prefix(call);
+	struct page page = {.file = file, .type = type, .mark = mark};
+	struct ary_bytes start = ary_bytes_of(mark);
+
+	start.size--;
+	(void)respond_own(call, &page,
+			  prefix.size == 0 || (ary_buf_append(&page.own, start) &&
+					       ary_buf_append(&page.own, prefix)));
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_pages_root(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_bytes prefix = ary_forwarded_prefix(call);
+	const char *at = (const char *)prefix.data;
+	bool as_html = ary_accept_html(call);
+
+	if (!serve_with_url(api, call, as_html ? &ary_root_html : &ary_root_text,
+			    as_html ? ARY_TYPE_HTML : ARY_TYPE_TEXT))
+		return ARY_STEP_RESPOND;
+	if (call->response.status == 200)
+		ary_response_field(&call->response, "Link",
+				   "<%.*s/openapi.json>; rel=\"service-desc\", <%.*s/docs>; "
+				   "rel=\"service-doc\"",
+				   (int)prefix.size, at, (int)prefix.size, at);
+	ary_response_constant(&call->response, "Vary", "Accept");
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_pages_openapi_yaml(struct ary_api *api, struct ary_call *call)
+{
+	(void)api;
+	return serve_description(call, &ary_openapi_yaml, "application/yaml", "- url: /");
+}
+
+enum ary_step ary_pages_openapi_json(struct ary_api *api, struct ary_call *call)
+{
+	(void)api;
+	return serve_description(call, &ary_openapi_json, ARY_TYPE_JSON, "\"url\":\"/");
+}
+
+enum ary_step ary_pages_docs(struct ary_api *api, struct ary_call *call)
+{
+	(void)serve_with_url(api, call, &ary_docs_html, ARY_TYPE_HTML);
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_pages_browse(struct ary_api *api, struct ary_call *call)
+{
+	const struct page page = {.file = &ary_browse_html, .type = ARY_TYPE_HTML};
+
+	(void)api;
+	(void)respond_if(call, &page);
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_pages_style(struct ary_api *api, struct ary_call *call)
+{
+	const struct page page = {.file = &ary_style_css, .type = "text/css; charset=utf-8"};
+
+	(void)api;
+	(void)respond_if(call, &page);
+	return ARY_STEP_RESPOND;
+}
+
+/* A browser may use an old copy while it asks for a new one. So a page that was open once also
+ * loads while the server is away. */
+enum ary_step ary_pages_module(struct ary_api *api, struct ary_call *call)
+{
+	const struct page page = {.file = &ary_module_js,
+				  .type = "text/javascript; charset=utf-8",
+				  .caching = "max-age=60, stale-while-revalidate=31536000"};
+
+	(void)api;
+	(void)respond_if(call, &page);
+	return ARY_STEP_RESPOND;
+}

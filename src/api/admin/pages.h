@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/* Pages for people, and the files of openapi/ that are built into the program. */
+#ifndef ARY_API_ADMIN_PAGES_H
+#define ARY_API_ADMIN_PAGES_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "api/message/response.h"
+
+#define ARY_TYPE_HTML "text/html; charset=utf-8"
+
+/* A page may load our style sheet, and images that it contains itself, but nothing else. No site
+ * may show it in a frame. /browse and /docs have a script, and policies of their own. */
+#define ARY_PAGE_POLICY                                                                            \
+	"default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; "                   \
+	"form-action 'none'; frame-ancestors 'none'"
+
+/* The Cache-Control of pages. */
+#define ARY_ASK_EACH_TIME "no-cache"
+
+/* Adds the header fields that all pages have to RESPONSE. CACHING is its Cache-Control. */
+void ary_page_fields(struct ary_response *response, const char *caching, bool is_html);
+
+/* A file of openapi/. build-aux/embed generates it. */
+struct ary_embedded {
+	const unsigned char *data; /* without a terminating NUL */
+	size_t size;
+	uint64_t sum; /* a checksum that changes when the file changes; never 0 */
+};
+
+extern const struct ary_embedded ary_openapi_yaml; /* the REST contract */
+extern const struct ary_embedded ary_openapi_json; /* the same as JSON */
+extern const struct ary_embedded ary_docs_html;	   /* a page that shows the contract */
+extern const struct ary_embedded ary_browse_html;  /* a page that shows and changes the keys */
+extern const struct ary_embedded ary_root_html;
+extern const struct ary_embedded ary_root_text;
+extern const struct ary_embedded ary_style_css; /* for all our pages */
+extern const struct ary_embedded ary_module_js; /* what pages of users import */
+
+#endif

@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/admin/report.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "api/message/date.h"
+#include "api/message/problem.h"
+#include "base/base64.h"
+#include "base/number.h"
+#include "log/decode_json.h"
+
+#define PROBLEMS_PATH "/problems/"
+
+/* A server never runs for this many milliseconds, and a double counts them exactly. */
+static const double MS_MAX = 1e15;
+
+/* A member of a report that is a number: its name in JSON, and its place in the struct. */
+struct figure {
+	const char *name;
+	size_t offset;
+};
+
+#define FIGURE(type, field) { #field, offsetof(struct type, field) }
+
+static const struct figure stats_figures[] = {
+	FIGURE(ary_stats, keys),
+	FIGURE(ary_stats, keys_with_expiry),
+	FIGURE(ary_stats, logs),
+	FIGURE(ary_stats, log_bytes),
+	FIGURE(ary_stats, live_bytes),
+	FIGURE(ary_stats, stale_bytes),
+	FIGURE(ary_stats, seq),
+	FIGURE(ary_stats, index_bytes),
+	FIGURE(ary_stats, disk_free_bytes),
+	FIGURE(ary_stats, history_bytes),
+	FIGURE(ary_stats, reads),
+	FIGURE(ary_stats, sets),
+	FIGURE(ary_stats, removes),
+	FIGURE(ary_stats, expired),
+	FIGURE(ary_stats, groups),
+	FIGURE(ary_stats, syncs),
+	FIGURE(ary_stats, appended_bytes),
+	FIGURE(ary_stats, queue_bytes),
+	FIGURE(ary_stats, recovered_records),
+	FIGURE(ary_stats, recovered_torn_bytes),
+	{NULL, 0},
+};
+
+static const struct figure compaction_figures[] = {
+	FIGURE(ary_compaction_report, logs_before),
+	FIGURE(ary_compaction_report, logs_after),
+	FIGURE(ary_compaction_report, bytes_before),
+	FIGURE(ary_compaction_report, bytes_after),
+	FIGURE(ary_compaction_report, selected_logs),
+	FIGURE(ary_compaction_report, selected_bytes),
+	FIGURE(ary_compaction_report, scanned_bytes),
+	FIGURE(ary_compaction_report, written_bytes),
+	FIGURE(ary_compaction_report, records_kept),
+	FIGURE(ary_compaction_report, records_dropped),
+	{NULL, 0},
+};
+
+/* ---- Writing ---- */
+
+static void add_figures(json_t **root, const struct figure *figure, const void *report)
+{
+	for (; figure->name != NULL; figure++) {
+		uint64_t number;
+
+		memcpy(&number, (const char *)report + figure->offset, sizeof(number));
+		ary_json_number(root, figure->name, number);
+	}
+}
+
+static void add_seconds(json_t **root, const char *name, uint64_t ms)
+{
+	ary_json_set(root, name, json_real((double)ms / 1000.0));
+}
+
+/* Adds the time since which all changes are known. Null: since the store began. */
+static void add_history_since(json_t **root, const struct ary_stats *stats)
+{
+	char text[ARY_DATE_INTERNET_BYTES];
+
+	ary_date_format_internet(ary_min_u64(stats->history_since_ms, ARY_DATE_MS_MAX), text);
+	ary_json_set(root, "history_since",
+		     stats->history_since > 0 ? json_string(text) : json_null());
+}
+
+void ary_answer_with_stats(struct ary_response *response, const char *version,
+			   const struct ary_stats *stats, const uint64_t *flight_bytes)
+{
+	json_t *root = json_object();
+
+	ary_json_set(&root, "version", json_string(version));
+	ary_json_set(&root, "durability", json_string(ary_durability_name(stats->durability)));
+	add_figures(&root, stats_figures, stats);
+	add_history_since(&root, stats);
+	add_seconds(&root, "recovery_seconds", stats->recovery_ms);
+	if (flight_bytes != NULL)
+		ary_json_number(&root, "flight_bytes", *flight_bytes);
+	ary_json_set(&root, "read_only", json_boolean(stats->read_only));
+	ary_json_set(&root, "disk_full", json_boolean(stats->disk_full));
+	if (stats->read_only)
+		ary_json_text(&root, "fault", stats->fault.text);
+	ary_respond_json(response, 200, ARY_TYPE_JSON, root);
+	ary_response_constant(response, "Cache-Control", "no-store");
+}
+
+static void add_outcome(json_t **root, const struct ary_compaction_report *report)
+{
+	uint64_t reclaimed = report->bytes_before > report->bytes_after
+				     ? report->bytes_before - report->bytes_after
+				     : 0;
+	const char *result = "ok";
+
+	if (report->status != ARY_OK) {
+		result = ary_problem(ary_problem_of(report->status))->slug;
+		ary_json_text(root, "error", report->error.text);
+	} else {
+		ary_json_number(root, "reclaimed_bytes", reclaimed);
+	}
+	ary_json_set(root, "result", json_string(result));
+}
+
+void ary_answer_with_compaction(struct ary_response *response, unsigned status,
+				const struct ary_compaction_report *report)
+{
+	bool running = report->state == ARY_COMPACTION_RUNNING;
+	json_t *root = json_object();
+
+	ary_json_set(&root, "state", json_string(running ? "running" : "idle"));
+	ary_json_number(&root, "run", report->run);
+	ary_json_number(&root, "runs", report->runs);
+	ary_json_set(&root, "full", json_boolean(report->full));
+	add_figures(&root, compaction_figures, report);
+	add_seconds(&root, "duration_seconds", report->duration_ms);
+	if (!running && report->runs > 0)
+		add_outcome(&root, report);
+	ary_respond_json(response, status, ARY_TYPE_JSON, root);
+	ary_response_constant(response, "Cache-Control", "no-store");
+}
+
+/* ---- Reading ---- */
+
+static json_t *load(struct ary_bytes body)
+{
+	json_t *root = ary_fields_load(body, JSON_REJECT_DUPLICATES, NULL);
+
+	if (json_is_object(root))
+		return root;
+	json_decref(root);
+	return NULL;
+}
+
+static enum ary_status load_report(struct ary_bytes body, json_t **out, struct ary_error *err)
+{
+	json_t *root = load(body);
+
+	if (root == NULL)
+		return ary_fail(err, ARY_CORRUPT, "the answer is not a JSON object");
+	*out = root;
+	return ARY_OK;
+}
+
+static uint64_t number_of(const json_t *root, const char *name)
+{
+	json_int_t number = json_integer_value(json_object_get(root, name));
+
+	return number > 0 ? (uint64_t)number : 0;
+}
+
+static void read_figures(const json_t *root, const struct figure *figure, void *report)
+{
+	for (; figure->name != NULL; figure++) {
+		uint64_t number = number_of(root, figure->name);
+
+		memcpy((char *)report + figure->offset, &number, sizeof(number));
+	}
+}
+
+/* Reads seconds with a fraction as milliseconds. */
+static uint64_t ms_of(const json_t *root, const char *name)
+{
+	double ms = json_number_value(json_object_get(root, name)) * 1000;
+
+	return ms > 0 && ms < MS_MAX ? (uint64_t)(ms + 0.5) : 0;
+}
+
+/* The string called NAME, or "". */
+static const char *text_of(const json_t *root, const char *name)
+{
+	const char *text = json_string_value(json_object_get(root, name));
+
+	return text != NULL ? text : "";
+}
+
+static bool find_problem(const char *type, enum ary_problem_kind *out)
+{
+	if (strncmp(type, PROBLEMS_PATH, strlen(PROBLEMS_PATH)) != 0)
+		return false;
+	return ary_problem_find(ary_bytes_of(type + strlen(PROBLEMS_PATH)), out);
+}
+
+/* The status for a response that Aryavarth did not send, but a proxy or another server. */
+static enum ary_status status_of_number(unsigned http_status, bool is_write)
+{
+	if (http_status == 503)
+		return ARY_BUSY;
+	return is_write && http_status >= 500 ? ARY_UNCERTAIN : ARY_IO;
+}
+
+enum ary_status ary_answer_failure(unsigned http_status, struct ary_bytes body, bool is_write,
+				   struct ary_error *err)
+{
+	json_t *root = load(body);
+	const char *title = text_of(root, "title");
+	const char *detail = text_of(root, "detail");
+	enum ary_status status = status_of_number(http_status, is_write);
+	enum ary_problem_kind kind;
+
+	if (find_problem(text_of(root, "type"), &kind))
+		status = ary_problem_status(kind);
+	if (*title == '\0')
+		(void)ary_fail(err, status, "the answer is %u, without a reason", http_status);
+	else
+		(void)ary_fail(err, status, "%s%s%s", title, *detail ? ": " : "", detail);
+	json_decref(root);
+	return status;
+}
+
+uint64_t ary_answer_line(struct ary_bytes body)
+{
+	json_t *root = load(body);
+	uint64_t line = number_of(root, "line");
+
+	json_decref(root);
+	return line;
+}
+
+bool ary_answer_is_import(struct ary_bytes body, uint64_t *conflicts_out)
+{
+	json_t *root = load(body);
+	bool is_import = json_is_integer(json_object_get(root, "sets")) &&
+			 json_is_integer(json_object_get(root, "removes")) &&
+			 json_is_integer(json_object_get(root, "seq"));
+
+	*conflicts_out = number_of(root, "conflicts");
+	json_decref(root);
+	return is_import;
+}
+
+/* Reads the result of the compaction that ROOT reports. A running one has none. */
+static void read_outcome(const json_t *root, struct ary_compaction_report *report)
+{
+	const char *result = text_of(root, "result");
+	const char *text = text_of(root, "error");
+	enum ary_problem_kind kind;
+
+	if (*result == '\0' || strcmp(result, "ok") == 0)
+		return;
+	report->status = ary_problem_find(ary_bytes_of(result), &kind) ? ary_problem_status(kind)
+								       : ARY_IO;
+	(void)ary_fail(&report->error, report->status, "%s", *text ? text : result);
+}
+
+enum ary_status ary_answer_compaction(struct ary_bytes body, struct ary_compaction_report *out,
+				      struct ary_error *err)
+{
+	json_t *root = NULL;
+	enum ary_status status = load_report(body, &root, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (*text_of(root, "state") == '\0') {
+		json_decref(root);
+		return ary_fail(err, ARY_CORRUPT, "the answer has no state");
+	}
+	bool running = strcmp(text_of(root, "state"), "running") == 0;
+	*out = (struct ary_compaction_report){
+		.state = running ? ARY_COMPACTION_RUNNING : ARY_COMPACTION_IDLE,
+		.run = number_of(root, "run"),
+		.runs = number_of(root, "runs"),
+		.full = json_is_true(json_object_get(root, "full")),
+		.duration_ms = ms_of(root, "duration_seconds"),
+	};
+	read_figures(root, compaction_figures, out);
+	read_outcome(root, out);
+	json_decref(root);
+	return ARY_OK;
+}
+
+enum ary_status ary_answer_stats(struct ary_bytes body, struct ary_stats *out,
+				 struct ary_error *err)
+{
+	json_t *root = NULL;
+	enum ary_status status = load_report(body, &root, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (json_object_get(root, "keys") == NULL) {
+		json_decref(root);
+		return ary_fail(err, ARY_CORRUPT, "the answer has no figures");
+	}
+	*out = (struct ary_stats){
+		.recovery_ms = ms_of(root, "recovery_seconds"),
+		.read_only = json_is_true(json_object_get(root, "read_only")),
+		.disk_full = json_is_true(json_object_get(root, "disk_full")),
+	};
+	read_figures(root, stats_figures, out);
+	json_decref(root);
+	return ARY_OK;
+}
+
+static struct ary_bytes bytes_of(const json_t *text)
+{
+	return (struct ary_bytes){(const uint8_t *)json_string_value(text),
+				  json_string_length(text)};
+}
+
+/* Writes the key of a listed OBJECT to KEY, which is emptied first. */
+static enum ary_status read_key(const json_t *object, struct ary_buf *key)
+{
+	const json_t *text = json_object_get(object, "key");
+	const json_t *base64 = json_object_get(object, "key_b64");
+
+	key->size = 0;
+	if (json_is_string(text))
+		return ary_buf_append(key, bytes_of(text)) ? ARY_OK : ARY_NO_MEMORY;
+	if (json_is_string(base64))
+		return ary_base64_decode(bytes_of(base64), key);
+	return ARY_INVALID;
+}
+
+/* Reads one LINE of a page. Sets *ENDED to whether it is the last one. */
+static enum ary_status read_line(const json_t *line, ary_store_visit visit, void *context,
+				 struct ary_buf *next, bool *ended)
+{
+	const json_t *token = json_object_get(line, "next");
+	struct ary_buf key = {0};
+	enum ary_status status;
+
+	*ended = token != NULL;
+	if (*ended && !json_is_string(token))
+		return json_is_null(token) ? ARY_OK : ARY_INVALID;
+	if (*ended)
+		return ary_buf_append(next, bytes_of(token)) ? ARY_OK : ARY_NO_MEMORY;
+	status = read_key(line, &key);
+	if (status == ARY_OK && key.size == 0)
+		status = ARY_INVALID;
+	if (status == ARY_OK && !visit(context, ary_buf_view(&key), number_of(line, "seq")))
+		status = ARY_CANCELLED;
+	ary_buf_release(&key);
+	return status;
+}
+
+enum ary_status ary_answer_page(struct ary_bytes body, ary_store_visit visit, void *context,
+				struct ary_buf *next_out, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	bool ended = false;
+
+	next_out->size = 0;
+	while (status == ARY_OK && !ended && body.size > 0) {
+		struct ary_bytes line = ary_bytes_cut(body, '\n', &body);
+		json_t *object = load(line);
+
+		status = object == NULL ? ARY_INVALID
+					: read_line(object, visit, context, next_out, &ended);
+		json_decref(object);
+	}
+	if (status == ARY_NO_MEMORY)
+		return ary_fail(err, status, "no memory for a page of keys");
+	if (status == ARY_CANCELLED)
+		return ary_fail(err, status, "no more keys are wanted");
+	if (status != ARY_OK || !ended || body.size > 0)
+		return ary_fail(err, ARY_CORRUPT, "the answer is not a whole page of keys");
+	return ARY_OK;
+}
+
+static bool append_json(struct ary_buf *out, const json_t *value)
+{
+	char *text = json_dumps(value, JSON_COMPACT);
+	bool fits = text != NULL && ary_buf_append(out, ary_bytes_of(text)) &&
+		    ary_buf_append(out, ary_bytes_of("\n"));
+
+	free(text);
+	return fits;
+}
+
+enum ary_status ary_answer_versions(struct ary_bytes body, struct ary_buf *out,
+				    struct ary_buf *next_out, struct ary_error *err)
+{
+	json_t *page = load(body);
+	const json_t *versions = json_object_get(page, "versions");
+	const json_t *next = json_object_get(page, "next");
+	bool is_page = json_is_array(versions) && (json_is_null(next) || json_is_string(next));
+	bool fits = true;
+
+	next_out->size = 0;
+	for (size_t i = 0; is_page && fits && i < json_array_size(versions); i++)
+		fits = append_json(out, json_array_get(versions, i));
+	if (fits && is_page && json_is_string(next))
+		fits = ary_buf_append(next_out, bytes_of(next));
+	json_decref(page);
+	if (!fits)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the versions of a key");
+	return is_page ? ARY_OK
+		       : ary_fail(err, ARY_CORRUPT, "the answer is not a page of versions");
+}

@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/admin/request_stats.h"
+
+#include <stdlib.h>
+
+#include "api/message/context.h"
+#include "api/message/route.h"
+#include "base/alloc.h"
+
+/* The requests of one method and route that ended with one status. Few statuses are ever used with
+ * one route, so a list finds them quickly. */
+struct tally {
+	_Atomic(struct tally *) next;
+	unsigned status;
+	_Atomic uint64_t count;
+};
+
+typedef _Atomic(struct tally *) tallies[ARY_METHOD_COUNT + 1];
+
+struct ary_traffic {
+	struct ary_traffic *next;
+	_Atomic uint64_t connections;
+	struct ary_histogram durations;
+	tallies routes[]; /* by ary_route_number */
+};
+
+struct ary_traffic *ary_api_add_traffic(struct ary_api *api)
+{
+	size_t size = sizeof(struct ary_traffic) + ary_route_count() * sizeof(tallies);
+	struct ary_traffic *traffic = ary_alloc(size);
+
+	traffic->next = atomic_load(&api->traffic);
+	atomic_store(&api->traffic, traffic);
+	return traffic;
+}
+
+/* The tally of STATUS in the list that begins at AT, or NULL. */
+static struct tally *find(const _Atomic(struct tally *) *at, unsigned status)
+{
+	struct tally *tally = atomic_load_explicit(at, memory_order_acquire);
+
+	while (tally != NULL && tally->status != status)
+		tally = atomic_load_explicit(&tally->next, memory_order_acquire);
+	return tally;
+}
+
+/* Appends a tally, so that the status that was there first, usually 200, is found first. */
+static struct tally *append(_Atomic(struct tally *) *at, unsigned status)
+{
+	struct tally *tally = ary_try_alloc(sizeof(*tally));
+
+	if (tally == NULL)
+		return NULL;
+	atomic_init(&tally->next, NULL);
+	atomic_init(&tally->count, 0);
+	tally->status = status;
+	while (atomic_load(at) != NULL)
+		at = &atomic_load(at)->next;
+	atomic_store_explicit(at, tally, memory_order_release);
+	return tally;
+}
+
+/* A client that waits for news decides itself how long that takes. */
+static bool is_measured(const struct ary_call *call)
+{
+	return call->patience.until_ms == 0;
+}
+
+void ary_traffic_count(struct ary_traffic *traffic, const struct ary_call *call,
+		       const struct ary_outcome *outcome)
+{
+	_Atomic(struct tally *) *at = &traffic->routes[ary_route_number(call->route)][call->method];
+	struct tally *tally = find(at, outcome->status);
+
+	if (tally == NULL)
+		tally = append(at, outcome->status);
+	/* If memory is out, this request is missing in the counts. */
+	if (tally != NULL)
+		ary_count_own(&tally->count, 1);
+	if (!outcome->is_partial && is_measured(call))
+		ary_histogram_add(&traffic->durations, outcome->duration_ns);
+}
+
+void ary_traffic_set_connections(struct ary_traffic *traffic, uint64_t connections)
+{
+	atomic_store_explicit(&traffic->connections, connections, memory_order_relaxed);
+}
+
+uint64_t ary_traffic_connections(const struct ary_traffic *first)
+{
+	uint64_t connections = 0;
+
+	for (; first != NULL; first = first->next)
+		connections += atomic_load_explicit(&first->connections, memory_order_relaxed);
+	return connections;
+}
+
+void ary_traffic_durations(const struct ary_traffic *first, struct ary_histogram *out)
+{
+	for (; first != NULL; first = first->next) {
+		for (size_t i = 0; i <= ARY_HISTOGRAM_BOUNDS; i++)
+			ary_count_own(&out->counts[i], atomic_load(&first->durations.counts[i]));
+		ary_count_own(&out->sum_ns, atomic_load(&first->durations.sum_ns));
+	}
+}
+
+/* Sums up what the threads from FIRST to before END have counted for STATUS of METHOD and ROUTE.
+ * False: they have no such requests. */
+static bool sum(const struct ary_traffic *first, const struct ary_traffic *end, size_t route,
+		enum ary_method method, unsigned status, uint64_t *out)
+{
+	bool is_there = false;
+
+	*out = 0;
+	for (; first != end; first = first->next) {
+		const struct tally *tally = find(&first->routes[route][method], status);
+
+		if (tally == NULL)
+			continue;
+		is_there = true;
+		*out += atomic_load(&tally->count);
+	}
+	return is_there;
+}
+
+/* Visits all statuses of METHOD and ROUTE. A status belongs to the first thread that has it. */
+static void visit_all(const struct ary_traffic *first, size_t route, enum ary_method method,
+		      ary_traffic_visit visit, void *context)
+{
+	for (const struct ary_traffic *own = first; own != NULL; own = own->next) {
+		const struct tally *tally = atomic_load(&own->routes[route][method]);
+
+		for (; tally != NULL; tally = atomic_load(&tally->next)) {
+			uint64_t count;
+
+			if (!sum(first, own, route, method, tally->status, &count) &&
+			    sum(own, NULL, route, method, tally->status, &count))
+				visit(context, ary_route_at(route), method, tally->status, count);
+		}
+	}
+}
+
+void ary_traffic_each(const struct ary_traffic *first, ary_traffic_visit visit, void *context)
+{
+	for (size_t route = 0; route < ary_route_count(); route++)
+		for (unsigned method = 0; method <= ARY_METHOD_COUNT; method++)
+			visit_all(first, route, (enum ary_method)method, visit, context);
+}
+
+static void free_tallies(tallies *route)
+{
+	for (size_t method = 0; method <= ARY_METHOD_COUNT; method++) {
+		struct tally *tally = atomic_load(&(*route)[method]);
+
+		while (tally != NULL) {
+			struct tally *next = atomic_load(&tally->next);
+
+			free(tally);
+			tally = next;
+		}
+	}
+}
+
+void ary_traffic_destroy(struct ary_traffic *first)
+{
+	while (first != NULL) {
+		struct ary_traffic *traffic = first;
+
+		first = traffic->next;
+		for (size_t i = 0; i < ary_route_count(); i++)
+			free_tallies(&traffic->routes[i]);
+		free(traffic);
+	}
+}

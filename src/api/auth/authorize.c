@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/auth/authorize.h"
+
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "api/proxy/proxy_access.h"
+#include "base/base64.h"
+#include "store/core/scan_prefixes.h"
+
+/* ---- The decision ---- */
+
+enum ary_access ary_access_decide(const struct ary_permit *permit, const struct ary_need *need)
+{
+	const struct ary_prefixes *keys;
+	bool is_within = false;
+
+	if (need->right == ARY_RIGHT_NONE)
+		return ARY_ACCESS_GRANTED;
+	keys = &permit->keys[need->right];
+	if (keys->count == 0)
+		return ARY_ACCESS_TOO_WEAK;
+	switch (need->reach) {
+	case ARY_REACH_ALL:
+		is_within = ary_prefixes_contain(keys, (struct ary_bytes){NULL, 0});
+		break;
+	case ARY_REACH_KEY:
+		is_within = ary_store_key_within(keys, need->name);
+		break;
+	case ARY_REACH_BELOW:
+		is_within = ary_prefixes_contain(keys, need->name);
+		break;
+	case ARY_REACH_SHOWN:
+		is_within = ary_prefixes_overlap(keys, need->name);
+		break;
+	case ARY_REACH_BODY:
+		is_within = true;
+		break;
+	}
+	return is_within ? ARY_ACCESS_GRANTED : ARY_ACCESS_OUTSIDE;
+}
+
+bool ary_access_has(const struct ary_call *call, enum ary_right right, struct ary_bytes key)
+{
+	return ary_store_key_within(ary_access_keys(call, right), key);
+}
+
+/* ---- Who sends a request ---- */
+
+static enum ary_step refuse_caller(struct ary_call *call, const char *detail)
+{
+	return ary_problem_respond(call, ARY_PROBLEM_TOKEN_REQUIRED, "%s", detail);
+}
+
+/* Writes the digest of the token in FIELD to OUT. The token is the value of the scheme Bearer, or
+ * the password of Basic, whose user does not matter. INVALID: there is no token. */
+static enum ary_status read_token(struct ary_bytes field, bool *is_password,
+				  uint8_t out[ARY_SHA256_BYTES])
+{
+	struct ary_buf decoded = {0};
+	struct ary_bytes token;
+	struct ary_bytes scheme = ary_bytes_cut(ary_bytes_trim(field), ' ', &token);
+	enum ary_status status = ARY_OK;
+
+	token = ary_bytes_trim(token);
+	*is_password = ary_bytes_are_caseless(scheme, "Basic");
+	if (*is_password) {
+		status = ary_base64_decode(token, &decoded);
+		(void)ary_bytes_cut(ary_buf_view(&decoded), ':', &token);
+	} else if (!ary_bytes_are_caseless(scheme, "Bearer")) {
+		status = ARY_INVALID;
+	}
+	if (status == ARY_OK && token.size == 0)
+		status = ARY_INVALID;
+	if (status == ARY_OK)
+		ary_sha256(token, out);
+	ary_buf_release(&decoded);
+	return status;
+}
+
+/* Finds the permit for DIGEST (NULL: the caller has no token), and holds it for CALL. */
+static bool take_permit(struct ary_api *api, struct ary_call *call, const uint8_t *digest)
+{
+	struct ary_permit *permit;
+
+	ary_mutex_lock(&api->tokens_lock);
+	permit = ary_tokens_find(api->tokens, digest);
+	if (permit != NULL)
+		(void)ary_permit_hold(permit);
+	ary_mutex_unlock(&api->tokens_lock);
+	if (permit == NULL)
+		return false;
+	ary_permit_leave(call->permit);
+	call->permit = permit;
+	return true;
+}
+
+static enum ary_step find_caller(struct ary_api *api, struct ary_call *call)
+{
+	uint8_t digest[ARY_SHA256_BYTES];
+	enum ary_status status;
+
+	if (!atomic_load_explicit(&api->has_tokens, memory_order_acquire))
+		return ARY_STEP_GO_ON;
+	if (!ary_call_has(call, ARY_FIELD_AUTHORIZATION)) {
+		(void)take_permit(api, call, NULL);
+		return ARY_STEP_GO_ON;
+	}
+	if (ary_call_field_count(call, ARY_FIELD_AUTHORIZATION) > 1)
+		return refuse_caller(call, "there is more than one Authorization");
+	status = read_token(*ary_call_field(call, ARY_FIELD_AUTHORIZATION), &call->has_password,
+			    digest);
+	if (status == ARY_NO_MEMORY)
+		return ary_problem_respond_status(call, status, NULL);
+	if (status != ARY_OK)
+		return refuse_caller(call, "Authorization has no token, neither as Bearer nor as "
+					   "the password of Basic");
+	if (!take_permit(api, call, digest))
+		return refuse_caller(call, "the server does not know the token");
+	return ARY_STEP_GO_ON;
+}
+
+enum ary_step ary_access_identify(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = find_caller(api, call);
+
+	return step == ARY_STEP_GO_ON && ary_call_has(call, ARY_FIELD_ARYAVARTH_PERMISSIONS)
+		       ? ary_proxy_access_narrow(call)
+		       : step;
+}
+
+/* Browsers open a box for a name and a password when they see this. */
+#define PASSWORD_CHALLENGE "Basic realm=\"aryavarth\", charset=\"UTF-8\""
+
+const char *ary_access_challenge(const struct ary_call *call)
+{
+	const struct ary_bytes *given = ary_call_field(call, ARY_FIELD_AUTHORIZATION);
+	const struct ary_bytes *mode = ary_call_field(call, ARY_FIELD_SEC_FETCH_MODE);
+	struct ary_bytes scheme = {NULL, 0}, rest;
+
+	if (given != NULL)
+		scheme = ary_bytes_cut(ary_bytes_trim(*given), ' ', &rest);
+	if (ary_whoami_signs_in(call))
+		return PASSWORD_CHALLENGE;
+	if (ary_bytes_are_caseless(scheme, "Bearer"))
+		return "Bearer error=\"invalid_token\"";
+	if (mode != NULL && !ary_bytes_equal(*mode, ary_bytes_of("navigate")))
+		return "Bearer";
+	return PASSWORD_CHALLENGE;
+}
+
+/* ---- The check of a request ---- */
+
+static enum ary_step refuse(struct ary_call *call, const struct ary_need *need,
+			    enum ary_access access)
+{
+	const char *right = ary_right_name(need->right);
+
+	if (call->permit->who.size == 0)
+		return refuse_caller(call, "this needs a token");
+	if (access == ARY_ACCESS_TOO_WEAK)
+		return ary_problem_respond(call, ARY_PROBLEM_NOT_ALLOWED,
+					   "this needs the right %s, which the token does not have",
+					   right);
+	return ary_problem_respond(call, ARY_PROBLEM_NOT_ALLOWED,
+				   need->reach == ARY_REACH_ALL
+					   ? "this is about all keys, and the token has the right "
+					     "%s only below a prefix"
+					   : "the token has the right %s only below other prefixes",
+				   right);
+}
+
+enum ary_problem_kind ary_access_problem(const struct ary_call *call)
+{
+	return call->permit != NULL && call->permit->who.size == 0 ? ARY_PROBLEM_TOKEN_REQUIRED
+								   : ARY_PROBLEM_NOT_ALLOWED;
+}
+
+enum ary_step ary_access_check(struct ary_call *call)
+{
+	const struct ary_action *action = ary_access_action(call);
+	struct ary_need need = {.right = action->right, .reach = action->reach};
+	struct ary_buf storage = {0};
+	enum ary_step step = ARY_STEP_GO_ON;
+	enum ary_access access;
+
+	if (call->permit == NULL || need.right == ARY_RIGHT_NONE)
+		return ARY_STEP_GO_ON;
+	if (need.reach == ARY_REACH_KEY)
+		need.name = call->tail;
+	else if (need.reach == ARY_REACH_BELOW || need.reach == ARY_REACH_SHOWN)
+		step = ary_query_text(call, "prefix", &storage, &need.name);
+	if (step == ARY_STEP_GO_ON) {
+		access = ary_access_decide(call->permit, &need);
+		if (access != ARY_ACCESS_GRANTED)
+			step = refuse(call, &need, access);
+	}
+	ary_buf_release(&storage);
+	return step;
+}
+
+enum ary_step ary_access_renew(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step;
+
+	if (!ary_permit_is_over(call->permit))
+		return ARY_STEP_GO_ON;
+	step = ary_access_identify(api, call);
+	return step == ARY_STEP_GO_ON ? ary_access_check(call) : step;
+}
+
+void ary_access_propose(struct ary_api *api, const struct ary_call *call, struct ary_write *write)
+{
+	struct ary_bytes who = ary_permit_who(call->permit);
+
+	for (struct ary_write *each = write; each != NULL; each = each->batch_next)
+		each->by = who;
+	ary_replica_propose(atomic_load(&api->replica), write);
+}
+
+/* ---- The table ---- */
+
+void ary_api_set_tokens(struct ary_api *api, struct ary_tokens *tokens)
+{
+	struct ary_tokens *before;
+
+	ary_mutex_lock(&api->tokens_lock);
+	before = api->tokens;
+	if (before != NULL)
+		ary_tokens_replace(before, tokens);
+	api->tokens = tokens;
+	ary_mutex_unlock(&api->tokens_lock);
+	atomic_store_explicit(&api->has_tokens, true, memory_order_release);
+	ary_tokens_destroy(before);
+}

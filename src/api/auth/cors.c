@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/auth/cors.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "api/message/context.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+
+/* The request headers that have a meaning here and that a page may not send without permission.
+ * They are always allowed, so that a browser that remembers the reply need not ask for each one. */
+#define REQUEST_HEADERS                                                                            \
+	"Aryavarth-Durability, Aryavarth-TTL, Content-Digest, Content-Encoding, Content-Type, "    \
+	"If-Match, If-Modified-Since, If-None-Match, If-Range, If-Unmodified-Since, Prefer, "      \
+	"Range, Repr-Digest, Want-Content-Digest, Want-Repr-Digest, X-Request-Id"
+
+/* All other headers that a page asks for are allowed, too: metadata can have any name, and
+ * libraries and proxies need headers of their own. The head of a reply has room for this many bytes
+ * of them. */
+enum { ASKED_BYTES_MAX = 512 };
+
+/* All response headers. `*` covers them if a request has no credentials, and this server allows
+ * none. The names are for browsers that do not know `*`, and for proxies that allow credentials. */
+#define RESPONSE_HEADERS                                                                           \
+	"*, Accept-Ranges, Allow, Aryavarth-Durability, Aryavarth-Expires, Aryavarth-Seq, "        \
+	"Content-Digest, Content-Encoding, Content-Location, Content-Range, Date, ETag, Link, "    \
+	"Location, Preference-Applied, Repr-Digest, Retry-After, Server-Timing, Vary, "            \
+	"X-Request-Id"
+
+/* The response to a preflight depends on these fields. */
+#define PREFLIGHT_VARY "Origin, Access-Control-Request-Method, Access-Control-Request-Headers"
+
+static bool ends_with(struct ary_bytes bytes, const char *end)
+{
+	size_t size = strlen(end);
+
+	return bytes.size >= size && memcmp(bytes.data + bytes.size - size, end, size) == 0;
+}
+
+/* Takes the next one of the comma-separated *ORIGINS. False: there are no more. Origins that people
+ * copy from an address bar may end with a slash, or have the default port of the scheme. Browsers
+ * send neither, so both are removed. */
+static bool take_origin(const char **origins, struct ary_bytes *out)
+{
+	*origins += strspn(*origins, ", ");
+	*out = (struct ary_bytes){(const uint8_t *)*origins, strcspn(*origins, ", ")};
+	*origins += out->size;
+	if (ends_with(*out, "/") && !ends_with(*out, "//"))
+		out->size--;
+	if (ary_bytes_start_with(*out, ary_bytes_of("https://")) && ends_with(*out, ":443"))
+		out->size -= strlen(":443");
+	else if (ary_bytes_start_with(*out, ary_bytes_of("http://")) && ends_with(*out, ":80"))
+		out->size -= strlen(":80");
+	return out->size > 0;
+}
+
+/* Whether ORIGIN is one of the comma-separated ORIGINS. They are compared as bytes, because
+ * browsers send each origin in one form only. */
+static bool is_listed(const char *origins, struct ary_bytes origin)
+{
+	struct ary_bytes listed;
+
+	while (take_origin(&origins, &listed))
+		if (ary_bytes_equal(listed, origin))
+			return true;
+	return false;
+}
+
+/* Whether ORIGIN, a part of a string, is a scheme, a host, and perhaps a port. */
+static bool is_origin(struct ary_bytes origin)
+{
+	static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789.-+_:[]";
+	const char *text = (const char *)origin.data;
+	size_t scheme = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789+.-");
+
+	if (scheme == 0 || scheme + 3 >= origin.size || memcmp(text + scheme, "://", 3) != 0)
+		return false;
+	return scheme + 3 + strspn(text + scheme + 3, allowed) >= origin.size;
+}
+
+bool ary_cors_are_origins(const char *text)
+{
+	struct ary_bytes origin;
+
+	if (strcmp(text, "*") == 0)
+		return true;
+	while (take_origin(&text, &origin))
+		if (!is_origin(origin) && !ary_bytes_equal(origin, ary_bytes_of("null")))
+			return false;
+	return true;
+}
+
+static bool is_allowed(const char *origins, struct ary_bytes origin)
+{
+	return origins != NULL && (strcmp(origins, "*") == 0 || is_listed(origins, origin));
+}
+
+/* Whether ORIGIN has the host that CALL asks for, as a browser writes both. The scheme is not known
+ * here, because a proxy in front of the server may speak TLS. */
+static bool is_own(const struct ary_call *call, struct ary_bytes origin)
+{
+	struct ary_bytes rest = origin;
+
+	(void)ary_bytes_cut(rest, ':', &rest);
+	if (rest.size < 2 || memcmp(rest.data, "//", 2) != 0)
+		return false;
+	rest.data += 2;
+	rest.size -= 2;
+	return rest.size > 0 && ary_bytes_equal(rest, call->authority);
+}
+
+/* Sec-Fetch-Site (Fetch Metadata) is right even if a proxy changes Host. Older browsers only send
+ * Origin. */
+bool ary_cors_is_foreign(const char *origins, const struct ary_call *call)
+{
+	const struct ary_bytes *origin, *site;
+
+	origin = ary_call_field(call, ARY_FIELD_ORIGIN);
+	site = ary_call_field(call, ARY_FIELD_SEC_FETCH_SITE);
+	if (origin == NULL && site == NULL)
+		return false;
+	if (origin != NULL && is_allowed(origins, *origin))
+		return false;
+	if (site != NULL)
+		return !ary_bytes_equal(*site, ary_bytes_of("same-origin")) &&
+		       !ary_bytes_equal(*site, ary_bytes_of("none"));
+	return !is_own(call, *origin);
+}
+
+/* Whether CALL is a preflight that was not refused. A preflight asks for permission for another
+ * request. */
+static bool is_preflight(const struct ary_call *call)
+{
+	return call->response.status == 204 && call->method == ARY_OPTIONS &&
+	       ary_call_has(call, ARY_FIELD_ORIGIN) &&
+	       ary_call_has(call, ARY_FIELD_ACCESS_CONTROL_REQUEST_METHOD);
+}
+
+static bool is_always_allowed(struct ary_bytes name)
+{
+	struct ary_bytes list = ary_bytes_of(REQUEST_HEADERS);
+
+	while (list.size > 0) {
+		struct ary_bytes one = ary_bytes_trim(ary_bytes_cut(list, ',', &list));
+
+		if (one.size == name.size &&
+		    strncasecmp((const char *)one.data, (const char *)name.data, one.size) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Appends the names in LIST after those that are there, as long as they fit in *LEFT bytes. */
+static bool allow_asked(struct ary_bytes list, size_t *left, struct ary_buf *text)
+{
+	while (list.size > 0) {
+		struct ary_bytes name = ary_bytes_trim(ary_bytes_cut(list, ',', &list));
+
+		if (!ary_field_is_token(name) || name.size + 2 > *left || is_always_allowed(name))
+			continue;
+		*left -= name.size + 2;
+		if (!ary_buf_append(text, ary_bytes_of(", ")) || !ary_buf_append(text, name))
+			return false;
+	}
+	return true;
+}
+
+static void allow_headers(struct ary_call *call)
+{
+	struct ary_response *response = &call->response;
+	size_t left = ASKED_BYTES_MAX;
+	bool written;
+
+	ary_response_begin_field(response, "Access-Control-Allow-Headers");
+	written = ary_buf_append(&response->text, ary_bytes_of(REQUEST_HEADERS));
+	for (size_t i = 0; i < call->request.field_count && written; i++) {
+		const struct ary_field *field = &call->request.fields[i];
+
+		if (field->id == ARY_FIELD_ACCESS_CONTROL_REQUEST_HEADERS)
+			written = allow_asked(field->value, &left, &response->text);
+	}
+	ary_response_end_field(response, written);
+}
+
+static void apply_preflight(struct ary_call *call)
+{
+	struct ary_response *response = &call->response;
+	char methods[ARY_ALLOW_BYTES];
+
+	ary_route_allow(call->route, methods);
+	ary_response_plain(response, "Access-Control-Allow-Methods", ary_bytes_of(methods));
+	allow_headers(call);
+	ary_response_constant(response, "Access-Control-Max-Age", "7200");
+}
+
+void ary_cors_apply(const char *origins, struct ary_call *call)
+{
+	struct ary_response *response = &call->response;
+	const struct ary_bytes *origin;
+	struct ary_bytes allowed;
+	bool any = strcmp(origins, "*") == 0;
+
+	if (call->method == ARY_OPTIONS)
+		ary_response_constant(response, "Vary", PREFLIGHT_VARY);
+	else if (!any)
+		ary_response_constant(response, "Vary", "Origin");
+	if (!ary_call_has(call, ARY_FIELD_ORIGIN))
+		return;
+	origin = ary_call_field(call, ARY_FIELD_ORIGIN);
+	if (!any && !is_listed(origins, *origin))
+		return;
+	allowed = any ? ary_bytes_of("*") : *origin;
+	ary_response_plain(response, "Access-Control-Allow-Origin", allowed);
+	if (call->begun_ns > 0)
+		ary_response_plain(response, "Timing-Allow-Origin", allowed);
+	if (is_preflight(call))
+		apply_preflight(call);
+	else
+		ary_response_constant(response, "Access-Control-Expose-Headers", RESPONSE_HEADERS);
+}
+
+enum ary_step ary_options_answer(struct ary_api *api, struct ary_call *call)
+{
+	char allow[ARY_ALLOW_BYTES];
+
+	(void)api;
+	ary_response_release(&call->response);
+	call->response.status = 204;
+	ary_route_allow(call->route, allow);
+	ary_response_plain(&call->response, "Allow", ary_bytes_of(allow));
+	return ARY_STEP_RESPOND;
+}

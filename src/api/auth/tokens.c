@@ -1,0 +1,512 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/auth/tokens.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/message/call.h"
+#include "api/message/uri.h"
+#include "base/alloc.h"
+#include "base/number.h"
+
+/* ---- Rights ---- */
+
+static const char *const right_names[ARY_RIGHT_COUNT] = {
+	[ARY_RIGHT_ADMIN] = "admin", [ARY_RIGHT_WRITE] = "write", [ARY_RIGHT_READ] = "read",
+	[ARY_RIGHT_GET] = "get",     [ARY_RIGHT_STATS] = "stats",
+};
+
+const char *ary_right_name(enum ary_right right)
+{
+	return right < ARY_RIGHT_COUNT ? right_names[right] : "none";
+}
+
+bool ary_right_find(struct ary_bytes name, enum ary_right *out)
+{
+	for (unsigned i = 0; i < ARY_RIGHT_COUNT; i++) {
+		if (ary_bytes_equal(name, ary_bytes_of(right_names[i]))) {
+			*out = (enum ary_right)i;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- Permits ---- */
+
+struct ary_permit *ary_permit_hold(struct ary_permit *permit)
+{
+	atomic_fetch_add_explicit(&permit->users, 1, memory_order_relaxed);
+	return permit;
+}
+
+void ary_permit_leave(struct ary_permit *permit)
+{
+	while (permit != NULL && atomic_fetch_sub(&permit->users, 1) == 1) {
+		struct ary_permit *parent = permit->parent;
+
+		for (unsigned i = 0; i < ARY_RIGHT_COUNT; i++)
+			ary_prefixes_release(&permit->keys[i]);
+		ary_buf_release(&permit->who);
+		free(permit);
+		permit = parent;
+	}
+}
+
+/* Whether A and B have the same name and may do the same. */
+static bool are_alike(const struct ary_permit *a, const struct ary_permit *b)
+{
+	bool alike = ary_bytes_equal(ary_buf_view(&a->who), ary_buf_view(&b->who));
+
+	for (unsigned i = 0; i < ARY_RIGHT_COUNT; i++)
+		alike = alike && ary_prefixes_equal(&a->keys[i], &b->keys[i]);
+	return alike;
+}
+
+/* ---- Lines ---- */
+
+enum { WORDS_MAX = 4, DIGEST_DIGITS = 2 * ARY_SHA256_BYTES };
+
+struct line {
+	uint64_t number;
+	bool is_for_anyone;
+	uint8_t digest[ARY_SHA256_BYTES];
+	struct ary_bytes who; /* borrows from the text */
+	enum ary_right right;
+	struct ary_buf prefix; /* decoded */
+};
+
+struct lines {
+	struct line *items;
+	size_t count;
+	size_t capacity;
+};
+
+static void release_lines(struct lines *lines)
+{
+	for (size_t i = 0; i < lines->count; i++)
+		ary_buf_release(&lines->items[i].prefix);
+	free(lines->items);
+}
+
+/* Takes the next word off *REST; empty: there is none. */
+static struct ary_bytes take_word(struct ary_bytes *rest)
+{
+	struct ary_bytes word = {NULL, 0};
+
+	while (rest->size > 0 && ary_byte_is_blank(rest->data[0])) {
+		rest->data++;
+		rest->size--;
+	}
+	word.data = rest->data;
+	while (word.size < rest->size && !ary_byte_is_blank(rest->data[word.size]))
+		word.size++;
+	rest->data += word.size;
+	rest->size -= word.size;
+	return word;
+}
+
+static bool read_digest(struct ary_bytes text, uint8_t out[ARY_SHA256_BYTES])
+{
+	if (text.size != DIGEST_DIGITS)
+		return false;
+	for (size_t i = 0; i < ARY_SHA256_BYTES; i++) {
+		int high = ary_byte_hex_value(text.data[2 * i]);
+		int low = ary_byte_hex_value(text.data[2 * i + 1]);
+
+		if (high < 0 || low < 0)
+			return false;
+		out[i] = (uint8_t)(high << 4 | low);
+	}
+	return true;
+}
+
+/* Scripts that lose the token on the way write the digest of nothing. */
+static bool is_of_nothing(const uint8_t digest[ARY_SHA256_BYTES])
+{
+	uint8_t nothing[ARY_SHA256_BYTES];
+
+	ary_sha256((struct ary_bytes){NULL, 0}, nothing);
+	return memcmp(digest, nothing, sizeof(nothing)) == 0;
+}
+
+bool ary_tokens_is_name(struct ary_bytes name)
+{
+	return ary_field_is_token(name) && name.data[0] != '#';
+}
+
+/* Returns what is wrong with the digest TEXT of LINE, or NULL. */
+static const char *read_who(struct line *line, struct ary_bytes text)
+{
+	line->is_for_anyone = ary_bytes_equal(line->who, ary_bytes_of(ARY_TOKENS_ANYONE));
+	if (line->is_for_anyone)
+		return ary_bytes_equal(text, ary_bytes_of("-"))
+			       ? NULL
+			       : "the third word must be - for anyone";
+	if (!read_digest(text, line->digest))
+		return "the third word must be the SHA-256 of the token, in 64 hexadecimal digits";
+	return is_of_nothing(line->digest) ? "the third word is the SHA-256 of an empty token"
+					   : NULL;
+}
+
+/* Returns what is wrong with the prefix TEXT, or NULL. */
+static const char *read_prefix(struct line *line, struct ary_bytes text, bool *has_memory)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes prefix = {NULL, 0};
+	enum ary_status status;
+
+	if (text.size > 0 && text.data[0] == '#')
+		return "a comment needs a line of its own, and a # in a prefix is written as %23";
+	if (ary_bytes_equal(text, ary_bytes_of("-")))
+		return "sha256sum has added a -, which must go; the prefix - is written as %2D";
+	status = ary_percent_decode(text, &storage, &prefix);
+	*has_memory = status != ARY_NO_MEMORY &&
+		      (status != ARY_OK || ary_buf_append(&line->prefix, prefix));
+	ary_buf_release(&storage);
+	return status == ARY_INVALID ? "a % in the prefix lacks its two hexadecimal digits" : NULL;
+}
+
+/* Reads TEXT, a line that is not empty, into LINE. */
+static enum ary_status read_line(struct line *line, struct ary_bytes text, struct ary_error *err)
+{
+	struct ary_bytes words[WORDS_MAX];
+	const char *fault = NULL;
+	bool has_memory = true;
+
+	for (size_t i = 0; i < WORDS_MAX; i++)
+		words[i] = take_word(&text);
+	line->who = words[0];
+	if (!ary_tokens_is_name(words[0]))
+		fault = "the name has a character that is not allowed";
+	else if (!ary_right_find(words[1], &line->right))
+		fault = "the second word must be stats, get, read, write or admin";
+	else
+		fault = read_who(line, words[2]);
+	if (fault == NULL)
+		fault = read_prefix(line, words[3], &has_memory);
+	if (fault == NULL && take_word(&text).size > 0)
+		fault = "there are more than four words; a space in a prefix is written as %20";
+	if (fault != NULL)
+		return ary_fail(err, ARY_INVALID, "line %" PRIu64 ": %s", line->number, fault);
+	return has_memory ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for the tokens");
+}
+
+static struct line *add_line(struct lines *lines)
+{
+	if (lines->count == lines->capacity) {
+		size_t capacity = lines->capacity > 0 ? 2 * lines->capacity : 16;
+		struct line *items = ary_try_realloc(lines->items, capacity * sizeof(*items));
+
+		if (items == NULL)
+			return NULL;
+		lines->items = items;
+		lines->capacity = capacity;
+	}
+	memset(&lines->items[lines->count], 0, sizeof(lines->items[0]));
+	return &lines->items[lines->count++];
+}
+
+/* Takes the next line off *REST, and returns it without its end: LF, CR LF or CR. */
+static struct ary_bytes take_line(struct ary_bytes *rest)
+{
+	struct ary_bytes line = {rest->data, 0};
+
+	while (line.size < rest->size && line.data[line.size] != '\n' &&
+	       line.data[line.size] != '\r')
+		line.size++;
+	*rest = ary_bytes_skip(*rest, line.size);
+	if (rest->size > 0)
+		*rest = ary_bytes_skip(*rest,
+				       ary_bytes_start_with(*rest, ary_bytes_of("\r\n")) ? 2 : 1);
+	return line;
+}
+
+static enum ary_status read_lines(struct ary_bytes text, struct lines *lines, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	text = ary_bytes_skip_mark(text);
+	for (uint64_t number = 1; text.size > 0 && status == ARY_OK; number++) {
+		size_t size = text.size;
+		struct ary_bytes rest = take_line(&text);
+		bool is_cut = rest.size == size;
+		struct line *line;
+
+		rest = ary_bytes_trim(rest);
+		if (rest.size == 0 || rest.data[0] == '#')
+			continue;
+		/* Without all of its prefix, the line would be for more keys. */
+		if (is_cut)
+			return ary_fail(err, ARY_INVALID,
+					"line %" PRIu64
+					": the newline at its end is missing, and maybe more",
+					number);
+		line = add_line(lines);
+		if (line == NULL)
+			return ary_fail(err, ARY_NO_MEMORY, "no memory for the tokens");
+		line->number = number;
+		status = read_line(line, rest, err);
+	}
+	return status;
+}
+
+/* The lines for anyone come first, and then those of each token. */
+static int compare_lines(const void *left, const void *right)
+{
+	const struct line *a = left, *b = right;
+	int order = (int)b->is_for_anyone - (int)a->is_for_anyone;
+
+	if (order == 0)
+		order = memcmp(a->digest, b->digest, sizeof(a->digest));
+	return order != 0 ? order : (a->number > b->number) - (a->number < b->number);
+}
+
+/* ---- The table ---- */
+
+struct ary_tokens {
+	struct ary_permit *anyone;
+	struct ary_permit **permits; /* in the order of their digests */
+	size_t count;
+	uint8_t fingerprint[ARY_SHA256_BYTES];
+};
+
+void ary_tokens_destroy(struct ary_tokens *tokens)
+{
+	if (tokens == NULL)
+		return;
+	for (size_t i = 0; i < tokens->count; i++)
+		ary_permit_leave(tokens->permits[i]);
+	ary_permit_leave(tokens->anyone);
+	free(tokens->permits);
+	free(tokens);
+}
+
+size_t ary_tokens_count(const struct ary_tokens *tokens)
+{
+	return tokens->count;
+}
+
+const uint8_t *ary_tokens_fingerprint(const struct ary_tokens *tokens)
+{
+	return tokens->fingerprint;
+}
+
+/* Adds NUMBER in the same way on every platform. */
+static void hash_number(struct ary_sha2 *hash, size_t number)
+{
+	uint8_t digits[ARY_HEX32_DIGITS];
+
+	ary_format_hex32((uint32_t)number, digits);
+	ary_sha2_add(hash, (struct ary_bytes){digits, sizeof(digits)});
+}
+
+static void hash_permit(struct ary_sha2 *hash, const struct ary_permit *permit)
+{
+	ary_sha2_add(hash, (struct ary_bytes){permit->digest, sizeof(permit->digest)});
+	for (unsigned right = 0; right < ARY_RIGHT_COUNT; right++) {
+		const struct ary_prefixes *keys = &permit->keys[right];
+
+		hash_number(hash, keys->count);
+		for (size_t i = 0; i < keys->count; i++) {
+			hash_number(hash, keys->items[i].text.size);
+			ary_sha2_add(hash, ary_buf_view(&keys->items[i].text));
+		}
+	}
+}
+
+/* False: out of memory. */
+static bool make_fingerprint(struct ary_tokens *tokens)
+{
+	struct ary_sha2 *hash = ary_sha2_create(ARY_SHA256_BYTES);
+
+	if (hash == NULL)
+		return false;
+	hash_permit(hash, tokens->anyone);
+	for (size_t i = 0; i < tokens->count; i++)
+		hash_permit(hash, tokens->permits[i]);
+	ary_sha2_digest(hash, tokens->fingerprint);
+	ary_sha2_destroy(hash);
+	return true;
+}
+
+/* Adds what COUNT LINES allow. */
+static bool add_rights(struct ary_permit *permit, const struct line *lines, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		struct ary_bytes prefix = ary_buf_view(&lines[i].prefix);
+
+		for (unsigned right = lines[i].right; right < ARY_RIGHT_COUNT; right++) {
+			if (!ary_prefixes_add(&permit->keys[right], prefix))
+				return false;
+		}
+	}
+	return true;
+}
+
+/* Makes the permit of the token that COUNT LINES are about (0: of callers without one), with what
+ * anyone may do. Returns owned. NULL: no memory. */
+static struct ary_permit *make_permit(const struct line *lines, size_t count,
+				      const struct lines *all, size_t anyone_count)
+{
+	struct ary_permit *permit = ary_try_alloc_zeroed(sizeof(*permit));
+	bool fits;
+
+	if (permit == NULL)
+		return NULL;
+	atomic_init(&permit->users, 1);
+	atomic_init(&permit->intake_bytes, 0);
+	atomic_init(&permit->is_over, false);
+	fits = add_rights(permit, all->items, anyone_count) && add_rights(permit, lines, count);
+	if (fits && count > 0) {
+		memcpy(permit->digest, lines->digest, sizeof(permit->digest));
+		fits = ary_buf_append(&permit->who, lines->who);
+	}
+	if (fits)
+		return permit;
+	ary_permit_leave(permit);
+	return NULL;
+}
+
+/* How many lines from AT on are about the same token. */
+static size_t count_same(const struct lines *lines, size_t at)
+{
+	const struct line *first = &lines->items[at];
+	size_t end = at + 1;
+
+	while (end < lines->count && lines->items[end].is_for_anyone == first->is_for_anyone &&
+	       memcmp(lines->items[end].digest, first->digest, sizeof(first->digest)) == 0)
+		end++;
+	return end - at;
+}
+
+/* False: out of memory. */
+static bool fill_table(struct ary_tokens *tokens, const struct lines *lines)
+{
+	bool has_anyone = lines->count > 0 && lines->items[0].is_for_anyone;
+	size_t anyone_count = has_anyone ? count_same(lines, 0) : 0;
+
+	tokens->anyone = make_permit(NULL, 0, lines, anyone_count);
+	tokens->permits = ary_try_alloc((lines->count + 1) * sizeof(struct ary_permit *));
+	if (tokens->anyone == NULL || tokens->permits == NULL)
+		return false;
+	for (size_t at = anyone_count; at < lines->count;) {
+		size_t count = count_same(lines, at);
+		struct ary_permit *permit =
+			make_permit(&lines->items[at], count, lines, anyone_count);
+
+		if (permit == NULL)
+			return false;
+		tokens->permits[tokens->count++] = permit;
+		at += count;
+	}
+	return true;
+}
+
+enum ary_status ary_tokens_parse(struct ary_bytes text, struct ary_tokens **out,
+				 struct ary_error *err)
+{
+	struct lines lines = {.count = 0};
+	enum ary_status status = read_lines(text, &lines, err);
+	struct ary_tokens *tokens = NULL;
+
+	if (status == ARY_OK) {
+		if (lines.count > 0)
+			qsort(lines.items, lines.count, sizeof(lines.items[0]), compare_lines);
+		tokens = ary_try_alloc_zeroed(sizeof(*tokens));
+		if (tokens == NULL || !fill_table(tokens, &lines) || !make_fingerprint(tokens))
+			status = ary_fail(err, ARY_NO_MEMORY, "no memory for the tokens");
+	}
+	release_lines(&lines);
+	if (status == ARY_OK)
+		*out = tokens;
+	else
+		ary_tokens_destroy(tokens);
+	return status;
+}
+
+/* Compares all bytes, however many are equal. */
+static bool is_digest(const struct ary_permit *permit, const uint8_t digest[ARY_SHA256_BYTES])
+{
+	unsigned differing = 0;
+
+	for (size_t i = 0; i < ARY_SHA256_BYTES; i++)
+		differing |= (unsigned)(permit->digest[i] ^ digest[i]);
+	return differing == 0;
+}
+
+/* The place of the token with DIGEST, or `count`. The search looks at the first bytes only. Whoever
+ * learns them from the time that it takes is no closer to the token, nor to the rest of the
+ * digest. */
+static size_t find_place(const struct ary_tokens *tokens, const uint8_t digest[ARY_SHA256_BYTES])
+{
+	size_t low = 0;
+	size_t high = tokens->count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (memcmp(tokens->permits[middle]->digest, digest, sizeof(uint64_t)) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	while (low < tokens->count && !is_digest(tokens->permits[low], digest) &&
+	       memcmp(tokens->permits[low]->digest, digest, sizeof(uint64_t)) == 0)
+		low++;
+	return low < tokens->count && is_digest(tokens->permits[low], digest) ? low : tokens->count;
+}
+
+struct ary_permit *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t *digest)
+{
+	size_t place;
+
+	if (digest == NULL)
+		return tokens->anyone;
+	place = find_place(tokens, digest);
+	return place < tokens->count ? tokens->permits[place] : NULL;
+}
+
+/* Puts OLD into *PLACE if it allows the same as the permit that is there. Otherwise ends OLD. */
+static void take_over(struct ary_permit *old, struct ary_permit **place)
+{
+	if (place == NULL || !are_alike(old, *place)) {
+		atomic_store(&old->is_over, true);
+		return;
+	}
+	ary_permit_leave(*place);
+	*place = ary_permit_hold(old);
+}
+
+void ary_tokens_replace(const struct ary_tokens *before, struct ary_tokens *next)
+{
+	take_over(before->anyone, &next->anyone);
+	for (size_t i = 0; i < before->count; i++) {
+		size_t place = find_place(next, before->permits[i]->digest);
+
+		take_over(before->permits[i], place < next->count ? &next->permits[place] : NULL);
+	}
+}
+
+/* ---- Writing ---- */
+
+bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name, enum ary_right right,
+			    const uint8_t *digest, struct ary_bytes prefix)
+{
+	bool fits = ary_buf_printf(out, "%-8.*s %-5s ", (int)name.size, (const char *)name.data,
+				   ary_right_name(right));
+
+	for (size_t i = 0; digest != NULL && i < ARY_SHA256_BYTES; i++)
+		fits = fits && ary_buf_printf(out, "%02x", digest[i]);
+	if (digest == NULL)
+		fits = fits && ary_buf_append(out, ary_bytes_of("-"));
+	if (prefix.size > 0)
+		fits = fits && ary_buf_append(out, ary_bytes_of(" "));
+	/* A - alone is what sha256sum prints behind a digest. */
+	if (ary_bytes_equal(prefix, ary_bytes_of("-")))
+		fits = fits && ary_buf_append(out, ary_bytes_of("%2D"));
+	else
+		fits = fits && ary_percent_encode(prefix, out);
+	return fits && ary_buf_append(out, ary_bytes_of("\n"));
+}

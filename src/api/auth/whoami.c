@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT */
+/* GET /whoami: the name of the caller, and what it may do, so that a page can leave out what the
+ * server would refuse. */
+#include "api/auth/authorize.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+
+/* Takes STRING. If memory runs out, *ARRAY is freed and stays NULL. */
+static void append(json_t **array, json_t *string)
+{
+	if (json_array_append_new(*array, string) == 0)
+		return;
+	json_decref(*array);
+	*array = NULL;
+}
+
+/* PREFIX, encoded as in the file of tokens. */
+static json_t *encode(struct ary_bytes prefix)
+{
+	struct ary_buf text = {0};
+	json_t *string = NULL;
+
+	if (prefix.size == 0)
+		return json_string("");
+	if (ary_percent_encode(prefix, &text))
+		string = json_stringn((const char *)text.data, text.size);
+	ary_buf_release(&text);
+	return string;
+}
+
+/* The prefixes of KEYS. NULL: all keys. */
+static json_t *describe(const struct ary_prefixes *keys)
+{
+	json_t *array = json_array();
+
+	if (keys == NULL)
+		append(&array, json_string(""));
+	for (size_t i = 0; keys != NULL && i < keys->count; i++)
+		append(&array, encode(ary_buf_view(&keys->items[i].text)));
+	return array;
+}
+
+static void respond(struct ary_call *call, struct ary_bytes who)
+{
+	json_t *root = json_object();
+
+	ary_json_set(&root, "name",
+		     who.size > 0 ? json_stringn((const char *)who.data, who.size) : json_null());
+	for (unsigned right = ARY_RIGHT_COUNT; right-- > 0;)
+		ary_json_set(&root, ary_right_name((enum ary_right)right),
+			     describe(ary_access_keys(call, (enum ary_right)right)));
+	ary_respond_json(&call->response, 200, ARY_TYPE_JSON, root);
+	ary_response_constant(&call->response, "Cache-Control", "no-store");
+}
+
+bool ary_whoami_signs_in(const struct ary_call *call)
+{
+	return call->route != NULL && call->route->actions[ARY_GET].begin == ary_whoami_get &&
+	       ary_query_is_set(call, "required");
+}
+
+enum ary_step ary_whoami_get(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_bytes who = ary_permit_who(call->permit);
+	bool is_required = false;
+
+	(void)api;
+	if (ary_query_flag(call, "required", &is_required) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	if (is_required && call->permit != NULL && who.size == 0)
+		return ary_problem_respond(call, ARY_PROBLEM_TOKEN_REQUIRED, "%s",
+					   "the request has no token");
+	respond(call, who);
+	return ARY_STEP_RESPOND;
+}

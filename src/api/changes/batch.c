@@ -1,0 +1,400 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/changes/batch.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/auth/authorize.h"
+#include "api/keys/value_headers.h"
+#include "api/message/conditional.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/uri.h"
+#include "api/proxy/proxy.h"
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/number.h"
+#include "change/array.h"
+
+enum {
+	/* So much of the array is read at a time. Then the loop serves other requests. */
+	STEP_BYTES = 128 * 1024,
+	/* The writes are allocated in pieces of this size. */
+	PIECE_WRITES = 16,
+	/* A seq and its comma, or null. */
+	SEQ_BYTES = 17,
+	FRAME_BYTES = 16,
+};
+
+struct member {
+	struct ary_write write;
+	uint64_t if_seq; /* `write` borrows it */
+};
+
+struct piece {
+	struct piece *next;
+	struct member members[PIECE_WRITES];
+};
+
+/* What the call keeps from step to step. */
+struct batch {
+	struct ary_api *api;
+	uint64_t key_bytes_max;
+	struct ary_budget *budget; /* of the server, borrowed */
+	uint64_t taken_bytes;	   /* from it */
+	struct ary_change_array text;
+	struct ary_buf scratch; /* has the decoded texts of all changes */
+	struct piece *pieces;	/* owned, the latest one first */
+	struct ary_write *first;
+	struct ary_write *last;
+	size_t count;
+	bool is_read;	      /* the whole array */
+	struct ary_buf reply; /* has room for the body of the response */
+};
+
+static void end_batch(void *work)
+{
+	struct batch *batch = work;
+
+	while (batch->pieces != NULL) {
+		struct piece *piece = batch->pieces;
+
+		batch->pieces = piece->next;
+		free(piece);
+	}
+	ary_budget_give(batch->budget, batch->taken_bytes);
+	ary_buf_release(&batch->scratch);
+	ary_buf_release(&batch->reply);
+	free(batch);
+}
+
+/* ---- Reading the array ---- */
+
+bool ary_batch_is_array(struct ary_bytes data)
+{
+	data = ary_bytes_skip_space(ary_bytes_skip_mark(data));
+	return data.size > 0 && data.data[0] == '[';
+}
+
+enum ary_step ary_batch_collect(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_request *request = &call->request;
+	uint64_t bytes_max = ary_store_batch_bytes_max(ary_api_store(api));
+
+	call->is_streamed = false;
+	call->body_bytes_max = bytes_max;
+	if (!request->has_length || request->length <= bytes_max)
+		return ARY_STEP_GO_ON;
+	return ary_problem_respond(call, ARY_PROBLEM_BATCH_TOO_LARGE,
+				   "the array has %" PRIu64 " bytes; the limit is %" PRIu64,
+				   request->length, bytes_max);
+}
+
+/* Refuses the change with number INDEX. KEY may be empty. It is left out if it is too long. */
+static enum ary_step refuse(struct ary_call *call, enum ary_problem_kind kind, size_t index,
+			    struct ary_bytes key, const char *detail)
+{
+	const struct batch *batch = call->work;
+	struct ary_problem_change change = {.index = index};
+
+	if (key.size <= batch->key_bytes_max)
+		change.key = key;
+	return ary_problem_respond_change(call, kind, &change, detail);
+}
+
+/* Takes BYTES from the budget for all requests. GO_ON or RESPOND. */
+static enum ary_step take_bytes(struct ary_call *call, uint64_t bytes)
+{
+	struct batch *batch = call->work;
+
+	if (!ary_budget_take(batch->budget, bytes))
+		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
+					   "%" PRIu64 " of %" PRIu64 " bytes are in use",
+					   ary_budget_used(batch->budget), batch->budget->max);
+	batch->taken_bytes += bytes;
+	return ARY_STEP_GO_ON;
+}
+
+/* Makes room for another write. *OUT is zeroed. GO_ON or RESPOND. */
+static enum ary_step add_member(struct ary_call *call, struct member **out)
+{
+	struct batch *batch = call->work;
+	size_t i = batch->count % PIECE_WRITES;
+	enum ary_step step;
+	struct piece *piece;
+
+	if (batch->count == ARY_BATCH_WRITES_MAX)
+		return ary_problem_respond(call, ARY_PROBLEM_BATCH_TOO_LARGE,
+					   "there are more than %d changes", ARY_BATCH_WRITES_MAX);
+	if (i == 0) {
+		step = take_bytes(call, sizeof(*piece));
+		if (step != ARY_STEP_GO_ON)
+			return step;
+		piece = ary_try_alloc_zeroed(sizeof(*piece));
+		if (piece == NULL)
+			return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+		piece->next = batch->pieces;
+		batch->pieces = piece;
+	}
+	*out = &batch->pieces->members[i];
+	batch->count++;
+	return ARY_STEP_GO_ON;
+}
+
+/* What the store does not check, because only this way of writing has it. NULL: it is fine. */
+static const char *find_fault(const struct ary_change *change)
+{
+	uint8_t sha256[ARY_SHA256_BYTES];
+
+	if (change->about.sha256.size == 0)
+		return NULL;
+	ary_sha256(change->value, sha256);
+	return memcmp(sha256, change->about.sha256.data, sizeof(sha256)) == 0
+		       ? NULL
+		       : "the value does not match its sha256";
+}
+
+/* Whether the caller may do CHANGE. A Check tells whether the key has a certain value. */
+static bool is_allowed(const struct ary_call *call, const struct ary_change *change)
+{
+	enum ary_right right = change->op == ARY_CHANGE_CHECK ? ARY_RIGHT_READ : ARY_RIGHT_WRITE;
+
+	return ary_access_has(call, right, change->key);
+}
+
+/* Fills MEMBER from CHANGE, and adds it to the chain. */
+static void add_write(struct batch *batch, struct member *member, const struct ary_change *change)
+{
+	struct ary_write *write = &member->write;
+
+	*write = ary_write_of(change);
+	member->if_seq = change->if_seq;
+	if (write->if_match.kind == ARY_MATCH_LIST)
+		write->if_match.seqs = &member->if_seq;
+	if (batch->last != NULL)
+		batch->last->batch_next = write;
+	else
+		batch->first = write;
+	batch->last = write;
+}
+
+/* Reads the next change, or finds the end of the array. GO_ON or RESPOND. */
+static enum ary_step read_change(struct ary_call *call)
+{
+	struct batch *batch = call->work;
+	size_t index = batch->count;
+	struct ary_change change;
+	struct member *member = NULL;
+	struct ary_error err = {0};
+	enum ary_status status =
+		ary_change_array_next(&batch->text, &change, &batch->is_read, &err);
+	const char *fault;
+	enum ary_step step;
+
+	if (status == ARY_CORRUPT)
+		return refuse(call, ARY_PROBLEM_BAD_CHANGE, index, (struct ary_bytes){NULL, 0},
+			      err.text);
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, &err);
+	if (batch->is_read)
+		return ARY_STEP_GO_ON;
+	fault = find_fault(&change);
+	if (fault != NULL)
+		return refuse(call, ARY_PROBLEM_BAD_CHANGE, index, change.key, fault);
+	if (!is_allowed(call, &change))
+		return refuse(call, ary_access_problem(call), index, change.key,
+			      "the caller has no right to this key");
+	if (!ary_pass_on_is_own(batch->api, call, change.key, &err))
+		return refuse(call, ARY_PROBLEM_LIVES_ELSEWHERE, index, change.key, err.text);
+	step = add_member(call, &member);
+	if (member != NULL)
+		add_write(batch, member, &change);
+	return step;
+}
+
+static void wake(struct ary_write *write)
+{
+	struct ary_call *call = write->context;
+
+	call->wake(call);
+}
+
+/* The array is read: prepares the write, and the memory for the response. PARK or RESPOND. */
+static enum ary_step prepare(struct ary_call *call)
+{
+	struct batch *batch = call->work;
+	struct ary_write *first = batch->first;
+
+	if (!ary_kv_reserve_headers(call) ||
+	    !ary_buf_reserve(&batch->reply, FRAME_BYTES + batch->count * SEQ_BYTES))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	first->is_batch = true;
+	first->durability = call->write.durability;
+	first->timing = call->begun_ns > 0 ? &call->write_timing : NULL;
+	first->done = wake;
+	first->context = call;
+	call->is_brief = true;
+	return ARY_STEP_PARK;
+}
+
+/* ---- The response ---- */
+
+/* Appends the seqs of the batch FIRST (NULL: it is empty). False: out of memory. */
+static bool append_seqs(const struct ary_write *first, struct ary_buf *out)
+{
+	bool done = ary_buf_append(out, ary_bytes_of("{\"seqs\":["));
+
+	for (const struct ary_write *write = first; write != NULL && done;
+	     write = write->batch_next) {
+		const char *comma = write->batch_next != NULL ? "," : "";
+
+		done = write->seq > 0 ? ary_buf_printf(out, "%" PRIu64 "%s", write->seq, comma)
+				      : ary_buf_printf(out, "null%s", comma);
+	}
+	return done && ary_buf_append(out, ary_bytes_of("]}\n"));
+}
+
+static void respond_done(struct ary_call *call)
+{
+	struct batch *batch = call->work;
+	struct ary_response *response = &call->response;
+
+	/* The memory is reserved. */
+	ARY_CHECK(append_seqs(batch->first, &batch->reply));
+	response->status = 200;
+	response->body = ary_buf_view(&batch->reply);
+	response->owned = batch->reply;
+	batch->reply = (struct ary_buf){0};
+	ary_response_constant(response, "Content-Type", ARY_TYPE_JSON);
+	ary_response_constant(response, "X-Content-Type-Options", "nosniff");
+	ary_response_constant(response, "Cache-Control", "no-store");
+}
+
+/* Reads the next step of the array. Sets no status if there is more to read, or something to
+ * commit. */
+static void read_on(struct ary_call *call)
+{
+	struct batch *batch = call->work;
+	size_t rest = batch->text.rest.size;
+	enum ary_step step = ARY_STEP_GO_ON;
+
+	while (step == ARY_STEP_GO_ON && !batch->is_read &&
+	       rest - batch->text.rest.size < STEP_BYTES)
+		step = read_change(call);
+	if (step != ARY_STEP_GO_ON || !batch->is_read)
+		return;
+	if (batch->count > 0)
+		(void)prepare(call);
+	else if (ary_buf_reserve(&batch->reply, FRAME_BYTES))
+		respond_done(call);
+	else
+		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+}
+
+enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call)
+{
+	struct batch *batch = ary_try_alloc_zeroed(sizeof(*batch));
+	enum ary_step step;
+
+	if (batch == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	batch->api = api;
+	batch->key_bytes_max = api->options.key_bytes_max;
+	batch->budget = ary_api_flight_bytes(api);
+	batch->text.rest = ary_bytes_skip_mark(ary_buf_view(&call->body));
+	batch->text.scratch = &batch->scratch;
+	call->work = batch;
+	call->end_work = end_batch;
+	step = take_bytes(call, call->body.size);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	if (!ary_buf_reserve(&batch->scratch, call->body.size))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	read_on(call);
+	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
+}
+
+/* If there is more to read, the loop serves other requests first. */
+void ary_batch_launch(struct ary_api *api, struct ary_call *call)
+{
+	struct batch *batch = call->work;
+
+	if (batch->is_read)
+		ary_access_propose(api, call, batch->first);
+	else
+		call->wake(call);
+}
+
+/* The number of WRITE in its batch. */
+static size_t index_of(const struct batch *batch, const struct ary_write *write)
+{
+	size_t index = 0;
+
+	for (const struct ary_write *at = batch->first; at != write; at = at->batch_next)
+		index++;
+	return index;
+}
+
+/* A condition of FAILED does not hold. */
+static void respond_conflict(struct ary_call *call, const struct ary_write *failed)
+{
+	const struct ary_problem_change change = {
+		.index = index_of(call->work, failed),
+		.key = failed->key,
+		.has_seq = true,
+		.seq = failed->seq,
+	};
+	char detail[ARY_CONDITION_TEXT_BYTES];
+
+	ary_conditions_explain(failed->seq, detail);
+	(void)ary_problem_respond_change(call, ARY_PROBLEM_PRECONDITION_FAILED, &change, detail);
+}
+
+/* The store has refused FAILED for what it says. */
+static void respond_refused(struct ary_call *call, const struct ary_write *failed)
+{
+	const struct batch *batch = call->work;
+	const struct ary_error *err = &batch->first->error;
+	bool is_long = err->status == ARY_TOO_LARGE && failed->key.size <= batch->key_bytes_max;
+
+	(void)refuse(call, is_long ? ARY_PROBLEM_VALUE_TOO_LARGE : ARY_PROBLEM_BAD_CHANGE,
+		     index_of(batch, failed), failed->key, err->text);
+}
+
+static void respond_failed(struct ary_call *call)
+{
+	const struct batch *batch = call->work;
+	const struct ary_write *first = batch->first;
+	const struct ary_write *failed = first->batch_failed;
+	bool is_bad = first->status == ARY_INVALID || first->status == ARY_TOO_LARGE;
+
+	if (failed != NULL && first->status == ARY_CONFLICT)
+		respond_conflict(call, failed);
+	else if (failed != NULL && is_bad)
+		respond_refused(call, failed);
+	else
+		(void)ary_problem_respond_status(call, first->status, &first->error);
+}
+
+void ary_batch_finish(struct ary_api *api, struct ary_call *call)
+{
+	struct batch *batch = call->work;
+
+	(void)api;
+	if (!batch->is_read) {
+		read_on(call);
+		return;
+	}
+	if (batch->first->status != ARY_OK) {
+		respond_failed(call);
+		return;
+	}
+	respond_done(call);
+	for (const struct ary_write *write = batch->first; write != NULL; write = write->batch_next)
+		call->write.seq = ary_max_u64(call->write.seq, write->seq);
+	call->write.durability = batch->first->durability;
+	ary_durability_tell(call);
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MIT */
+/* POST /changes with a JSON array: all of its changes happen, or none. For import.c, which
+ * serves bodies of lines.
+ *
+ * Limits: ARY_BATCH_WRITES_MAX changes, and ary_store_batch_bytes_max for the body. The memory for
+ * the writes is taken from ary_api_flight_bytes. */
+#ifndef ARY_API_CHANGES_BATCH_H
+#define ARY_API_CHANGES_BATCH_H
+
+#include "api/api.h"
+
+/* Whether a body that begins with DATA is an array. */
+bool ary_batch_is_array(struct ary_bytes data);
+
+/* Has the whole body of CALL, an array, collected. GO_ON. RESPOND: it is too long. */
+enum ary_step ary_batch_collect(struct ary_api *api, struct ary_call *call);
+
+/* The further steps of struct ary_action. */
+enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call);
+void ary_batch_launch(struct ary_api *api, struct ary_call *call);
+void ary_batch_finish(struct ary_api *api, struct ary_call *call);
+
+#endif

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/changes/feed.h"
+
+#include "api/message/context.h"
+#include "api/message/negotiate.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "base/number.h"
+#include "store/feed/feed.h"
+#include "store/feed/store_id.h"
+
+#define TYPE_LINES "application/x-ndjson"
+#define TYPE_EVENTS "text/event-stream"
+
+static bool asks_events(const struct ary_call *call)
+{
+	static const char *const types[] = {TYPE_LINES, TYPE_EVENTS, NULL};
+
+	return ary_call_has(call, ARY_FIELD_ACCEPT) && ary_accept_best(call, types) == 1;
+}
+
+/* Reads `after`, which is a seq or `now`. */
+static enum ary_step read_after(struct ary_call *call)
+{
+	struct ary_changes *changes = &call->changes;
+	struct ary_buf storage = {0};
+	struct ary_bytes text;
+	enum ary_step step = ary_query_text(call, "after", &storage, &text);
+
+	if (step == ARY_STEP_GO_ON) {
+		changes->begins_now = ary_bytes_equal(text, ary_bytes_of("now"));
+		if (!changes->begins_now &&
+		    (!ary_parse_u64(text, &changes->after) || changes->after > ARY_SEQ_MAX))
+			step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+						   "after must be the seq of a change, or now");
+	}
+	ary_buf_release(&storage);
+	return step;
+}
+
+/* A browser sends the last id that it got. An id that is no seq is not from this store. It counts
+ * as one that no store has reached, so that the client gets everything anew. */
+static void begin_after_id(struct ary_changes *changes, struct ary_bytes id)
+{
+	if (id.size == 0)
+		return;
+	changes->begins_now = false;
+	if (!ary_parse_u64(id, &changes->after) || changes->after > ARY_SEQ_MAX)
+		changes->after = ARY_SEQ_MAX;
+}
+
+/* Substitutes for EventSource cannot always send the header, so they add a parameter to the URL. */
+static enum ary_step read_last_id(struct ary_call *call)
+{
+	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_LAST_EVENT_ID);
+	struct ary_buf storage = {0};
+	struct ary_bytes id = {NULL, 0};
+	enum ary_step step = ARY_STEP_GO_ON;
+
+	if (field != NULL && field->size > 0)
+		id = *field;
+	else if (ary_query_has(call, "lastEventId"))
+		step = ary_query_text(call, "lastEventId", &storage, &id);
+	if (step == ARY_STEP_GO_ON)
+		begin_after_id(&call->changes, id);
+	ary_buf_release(&storage);
+	return step;
+}
+
+enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_changes *changes = &call->changes;
+	enum ary_step step = ARY_STEP_GO_ON;
+
+	if (ary_query_has(call, "after"))
+		step = read_after(call);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_query_text(call, "prefix", &call->key, &changes->prefix);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_query_flag(call, "follow", &changes->follows);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	if (changes->prefix.size > api->options.key_bytes_max)
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "prefix has %zu bytes; the limit is %llu",
+					   changes->prefix.size,
+					   (unsigned long long)api->options.key_bytes_max);
+	if (ary_query_has(call, "store")) {
+		step = ary_query_number(call, "store", 1, ARY_SEQ_MAX, &changes->store_id);
+		if (step != ARY_STEP_GO_ON)
+			return step;
+	}
+	step = read_last_id(call);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	changes->wants_all = changes->after == 0 || changes->after == ARY_SEQ_MAX;
+	changes->are_events = asks_events(call);
+	changes->follows = changes->follows || changes->are_events;
+	return ARY_STEP_GO_ON;
+}
+
+static void compose_head(struct ary_call *call)
+{
+	struct ary_response *response = &call->response;
+
+	ary_respond_literal(response, 200, call->changes.are_events ? TYPE_EVENTS : TYPE_LINES,
+			    (struct ary_bytes){NULL, ARY_BODY_SIZE_UNKNOWN});
+	ary_response_constant(response, "Cache-Control", "no-store");
+	/* Without this, nginx collects a stream before it passes it on. */
+	ary_response_constant(response, "X-Accel-Buffering", "no");
+}
+
+/* RESPOND: the client has changes of a store, and cannot go on with this one. */
+static enum ary_step check_store(struct ary_call *call)
+{
+	const struct ary_changes *changes = &call->changes;
+	struct ary_error err;
+	enum ary_status status = ARY_OK;
+
+	if (changes->store_id > 0)
+		status = ary_store_continues(changes->store, changes->store_id, changes->after,
+					     changes->prefix, &err);
+	if (status == ARY_OK)
+		return ARY_STEP_GO_ON;
+	return ary_problem_respond(call,
+				   status == ARY_CONFLICT ? ARY_PROBLEM_OTHER_STORE
+							  : ARY_PROBLEM_CHANGES_FORGOTTEN,
+				   "%s", err.text);
+}
+
+enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_changes *changes = &call->changes;
+	/* Not on arrival: a machine of a cluster may only just have heard of a move. */
+	enum ary_step step = ary_places_follow_prefix(api, call, changes->prefix);
+
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	changes->store = ary_api_store(api);
+	if (changes->begins_now)
+		changes->after = ary_feed_last_seq(changes->store);
+	if (check_store(call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	if (call->method == ARY_HEAD) {
+		compose_head(call);
+		/* The HTTP library sends the last chunk of a body that HEAD has not. */
+		call->response.close = true;
+		return ARY_STEP_RESPOND;
+	}
+	if (changes->follows && ary_api_phase(api) == ARY_PHASE_DRAINING)
+		return ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
+					   "the server follows no more changes");
+	if (!ary_budget_take(&api->watchers, 1))
+		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_WATCHERS,
+					   "%llu clients read changes, which is the limit",
+					   (unsigned long long)api->watchers.max);
+	changes->permit = call->permit;
+	changes->wait_ms = changes->follows ? 0 : ary_prefer_wait_ms(call);
+	compose_head(call);
+	return ARY_STEP_HAND_OVER;
+}
+
+bool ary_changes_are_meant(const struct ary_call *call)
+{
+	return call->route != NULL &&
+	       ary_bytes_equal(ary_bytes_of(call->route->path), ary_bytes_of(ARY_CHANGES_PATH));
+}
+
+void ary_changes_soften(struct ary_call *call)
+{
+	if (call->method != ARY_GET || !ary_changes_are_meant(call) || !asks_events(call))
+		return;
+	ary_respond_literal(&call->response, 200, TYPE_EVENTS, ary_bytes_of(ARY_CHANGES_RETRY));
+	ary_response_constant(&call->response, "Cache-Control", "no-store");
+	ary_response_constant(&call->response, "X-Accel-Buffering", "no");
+}

@@ -1,0 +1,600 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/api.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/auth/authorize.h"
+#include "api/auth/cors.h"
+#include "api/changes/feed.h"
+#include "api/history/query.h"
+#include "api/keys/cold_read.h"
+#include "api/keys/consistency.h"
+#include "api/keys/upload.h"
+#include "api/lock/lock.h"
+#include "api/message/context.h"
+#include "api/message/host.h"
+#include "api/message/problem.h"
+#include "api/message/problem_hint.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/trace.h"
+#include "api/message/uri.h"
+#include "api/proxy/proxy.h"
+#include "base/alloc.h"
+#include "base/base64.h"
+#include "base/check.h"
+
+struct ary_api *ary_api_create(const struct ary_api_options *options)
+{
+	struct ary_api *api = ARY_NEW(struct ary_api);
+
+	api->options = *options;
+	api->version = ary_strdup(options->version);
+	if (options->cors_origin != NULL)
+		api->cors_origin = ary_strdup(options->cors_origin);
+	if (options->host_names != NULL)
+		api->host_names = ary_strdup(options->host_names);
+	api->options.version = api->version;
+	api->options.cors_origin = api->cors_origin;
+	api->options.host_names = api->host_names;
+	ary_budget_init(&api->flight_bytes, options->flight_bytes_max);
+	ary_budget_init(&api->piece_bytes, options->flight_bytes_max / 2);
+	ary_budget_init(&api->watchers, options->watchers_max);
+	ary_request_ids_init(&api->request_ids, options->env);
+	ary_encoding_init(&api->encoding, options->gzip_bytes_min);
+	api->started_ms = ary_wall_ms(options->env);
+	ary_mutex_init(&api->tokens_lock);
+	return api;
+}
+
+void ary_api_destroy(struct ary_api *api)
+{
+	if (api == NULL)
+		return;
+	free(api->version);
+	free(api->cors_origin);
+	free(api->host_names);
+	ary_encoding_release(&api->encoding);
+	ary_traffic_destroy(atomic_load(&api->traffic));
+	ary_tokens_destroy(api->tokens);
+	ary_mutex_release(&api->tokens_lock);
+	free(api);
+}
+
+void ary_api_set_progress(struct ary_api *api, uint64_t done_bytes, uint64_t total_bytes)
+{
+	atomic_store(&api->replay_total_bytes, total_bytes);
+	atomic_store(&api->replay_done_bytes, done_bytes);
+}
+
+void ary_api_set_locked_out(struct ary_api *api, bool is_locked_out)
+{
+	atomic_store(&api->is_locked_out, is_locked_out);
+}
+
+void ary_api_set_serving(struct ary_api *api, struct ary_replica *replica)
+{
+	atomic_store(&api->replica, replica);
+}
+
+void ary_api_set_draining(struct ary_api *api)
+{
+	atomic_store(&api->draining, true);
+}
+
+void ary_api_cancel_reads(struct ary_api *api)
+{
+	atomic_store(&api->cancels_reads, true);
+}
+
+bool ary_api_are_reads_cancelled(struct ary_api *api)
+{
+	return atomic_load(&api->cancels_reads);
+}
+
+enum ary_phase ary_api_phase(struct ary_api *api)
+{
+	if (atomic_load(&api->draining))
+		return ARY_PHASE_DRAINING;
+	return atomic_load(&api->replica) != NULL ? ARY_PHASE_SERVING : ARY_PHASE_STARTING;
+}
+
+struct ary_budget *ary_api_flight_bytes(struct ary_api *api)
+{
+	return &api->flight_bytes;
+}
+
+struct ary_budget *ary_api_piece_bytes(struct ary_api *api)
+{
+	return &api->piece_bytes;
+}
+
+struct ary_budget *ary_api_watchers(struct ary_api *api)
+{
+	return &api->watchers;
+}
+
+struct ary_store *ary_api_store(struct ary_api *api)
+{
+	return ary_replica_store(atomic_load(&api->replica));
+}
+
+/* ---- The head of a request ---- */
+
+static enum ary_step check_method(struct ary_call *call)
+{
+	if (call->method != ARY_METHOD_COUNT)
+		return ARY_STEP_GO_ON;
+	return ary_problem_respond(call, ARY_PROBLEM_UNKNOWN_METHOD,
+				   "methods are GET, HEAD, PUT, POST, DELETE, OPTIONS");
+}
+
+static enum ary_step check_fields(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_request *request = &call->request;
+	uint64_t header_bytes = 0;
+
+	if (request->field_count > api->options.header_fields_max)
+		return ary_problem_respond(call, ARY_PROBLEM_HEADERS_TOO_LARGE,
+					   "there are %zu header fields; the limit is %llu",
+					   request->field_count,
+					   (unsigned long long)api->options.header_fields_max);
+	for (size_t i = 0; i < request->field_count; i++)
+		header_bytes += request->fields[i].name.size + request->fields[i].value.size;
+	if (header_bytes > api->options.header_bytes_max)
+		return ary_problem_respond(call, ARY_PROBLEM_HEADERS_TOO_LARGE,
+					   "the headers have %llu bytes; the limit is %llu",
+					   (unsigned long long)header_bytes,
+					   (unsigned long long)api->options.header_bytes_max);
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step check_sizes(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_request *request = &call->request;
+
+	if (request->target.size > api->options.target_bytes_max)
+		return ary_problem_respond(call, ARY_PROBLEM_TARGET_TOO_LONG,
+					   "the target has %zu bytes; the limit is %llu",
+					   request->target.size,
+					   (unsigned long long)api->options.target_bytes_max);
+	return check_fields(api, call);
+}
+
+/* Decodes the key if the route takes base64. Otherwise notes whether the path is in canonical
+ * form. */
+static enum ary_step take_key(struct ary_call *call, struct ary_bytes path)
+{
+	struct ary_bytes own = ary_bytes_of(ARY_KEYS_PATH);
+	struct ary_bytes text = call->tail;
+	enum ary_status status;
+
+	if (!call->route->has_key)
+		return ARY_STEP_GO_ON;
+	if (!call->route->is_base64) {
+		call->is_canonical =
+			ary_bytes_start_with(path, own) &&
+			ary_percent_is_canonical((struct ary_bytes){path.data + own.size,
+								    path.size - own.size},
+						 call->tail);
+		return ARY_STEP_GO_ON;
+	}
+	/* There is no valid key until this one is decoded. */
+	call->tail = (struct ary_bytes){NULL, 0};
+	status = ary_base64url_decode(text, &call->key);
+	if (status == ARY_INVALID)
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_KEY_ENCODING,
+					   "the key is not valid base64url");
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, NULL);
+	call->tail = ary_buf_view(&call->key);
+	return ARY_STEP_GO_ON;
+}
+
+/* Finds the route of CALL's target. The target `*` has none. */
+static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_target target;
+	struct ary_bytes path;
+	enum ary_status status;
+
+	if (ary_target_split(call->request.target, &target) != ARY_OK)
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_TARGET,
+					   "the target is not a path");
+	call->query = target.query;
+	if (ary_bytes_equal(target.path, ary_bytes_of("*")))
+		return call->method == ARY_OPTIONS
+			       ? ARY_STEP_GO_ON
+			       : ary_problem_respond(call, ARY_PROBLEM_BAD_TARGET,
+						     "only OPTIONS may have the target *");
+	status = ary_percent_decode(target.path, &call->path, &path);
+	if (status == ARY_INVALID)
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_PERCENT_ENCODING, "%s",
+					   "a % in the path lacks its two hexadecimal digits");
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, NULL);
+	call->route = ary_route_find(path, &call->tail);
+	if (call->route == NULL)
+		return ary_advise_path(api, call, path);
+	return take_key(call, target.path);
+}
+
+/* Finds out who sends CALL, and for what. A wrong token is refused whatever the target is. But the
+ * counts and the access log have the route of that request, too. */
+static enum ary_step identify(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step found = find_route(api, call);
+	enum ary_step known = ary_access_identify(api, call);
+
+	return known != ARY_STEP_GO_ON ? known : found;
+}
+
+/* Probes are always answered. Otherwise an orchestrator would restart a server that is only
+ * busy. */
+static enum ary_step check_connection(struct ary_call *call)
+{
+	if (call->route != NULL && call->route->is_probe)
+		return ARY_STEP_GO_ON;
+	if (call->is_for_probes)
+		return ary_problem_respond(call, ARY_PROBLEM_PORT_FOR_PROBES, "%s", "");
+	if (call->is_surplus)
+		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_CONNECTIONS,
+					   "this connection exceeds the limit");
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
+{
+	call->action = ary_route_action(call->route, call->method);
+	if (call->action == NULL)
+		return ary_advise_method(api, call);
+	return ary_past_choose(call) == ARY_STEP_GO_ON ? ary_lock_choose(call) : ARY_STEP_RESPOND;
+}
+
+static enum ary_step refuse_parameter(struct ary_call *call)
+{
+	char known[ARY_PARAMETERS_BYTES];
+
+	if (call->method == ARY_OPTIONS)
+		return ary_problem_respond(call, ARY_PROBLEM_UNKNOWN_PARAMETER,
+					   "no method of this resource takes it");
+	ary_route_parameters(call->action, known);
+	return ary_problem_respond(call, ARY_PROBLEM_UNKNOWN_PARAMETER, "%s%s",
+				   known[0] != '\0' ? "this resource accepts "
+						    : "this resource accepts no parameters",
+				   known);
+}
+
+/* An unknown parameter is an error where parameters matter. If a mistyped one were ignored, the
+ * client would get another result than it asked for. */
+static enum ary_step check_query(struct ary_call *call)
+{
+	struct ary_bytes query = call->query;
+	struct ary_bytes name, value;
+
+	if (ary_route_ignores_query(call->route, call->method))
+		return ARY_STEP_GO_ON;
+	while (ary_query_next(&query, &name, &value)) {
+		const char *known = ary_route_parameter(call->route, call->method, name);
+
+		if (known == NULL || (call->method != ARY_OPTIONS &&
+				      ary_action_parameter(call->action, name) == NULL))
+			return refuse_parameter(call);
+		if (ary_query_find(query, name, &value))
+			return ary_problem_respond(call, ARY_PROBLEM_REPEATED_PARAMETER,
+						   "%s was given more than once", known);
+	}
+	return ARY_STEP_GO_ON;
+}
+
+/* If pages of all origins may call the server, they still may not use the password that a person
+ * has given to the browser, which adds it to their requests. */
+static enum ary_step check_origin(struct ary_api *api, struct ary_call *call)
+{
+	const char *origins = api->options.cors_origin;
+
+	if (call->has_password && origins != NULL && strcmp(origins, "*") == 0)
+		origins = NULL;
+	if (call->method != ARY_POST || !ary_cors_is_foreign(origins, call))
+		return ARY_STEP_GO_ON;
+	return ary_problem_respond(call, ARY_PROBLEM_FOREIGN_ORIGIN,
+				   "web pages of its origin may not send a POST");
+}
+
+static enum ary_step refuse_any_body(struct ary_call *call)
+{
+	return ary_problem_respond(call, ARY_PROBLEM_UNEXPECTED_BODY,
+				   "only writes, and DELETE with lock, accept a body");
+}
+
+/* Gateways send requests without a body as chunked ones. Whether such a body is empty shows only
+ * when it arrives, and ary_api_refuse_body refuses its first bytes. */
+static enum ary_step check_body(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_request *request = &call->request;
+
+	if (!call->action->takes_body) {
+		call->body_bytes_max = 0;
+		return request->has_length && request->length > 0 ? refuse_any_body(call)
+								  : ARY_STEP_GO_ON;
+	}
+	if (call->action->take != NULL) {
+		call->body_bytes_max = UINT64_MAX;
+		return ARY_STEP_GO_ON;
+	}
+	call->body_bytes_max = call->action->body_bytes_max > 0 ? call->action->body_bytes_max
+								: api->options.value_bytes_max;
+	if (request->has_length && request->length > call->body_bytes_max)
+		return ary_problem_respond(call, ARY_PROBLEM_VALUE_TOO_LARGE,
+					   "the body has %llu bytes; the limit is %llu",
+					   (unsigned long long)request->length,
+					   (unsigned long long)call->body_bytes_max);
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step check_phase(struct ary_api *api, struct ary_call *call)
+{
+	if (call->route == NULL || !call->route->needs_store || call->method == ARY_OPTIONS ||
+	    atomic_load(&api->replica) != NULL)
+		return ARY_STEP_GO_ON;
+	if (ary_api_phase(api) == ARY_PHASE_DRAINING)
+		return ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
+					   "the server stops before it has read its log");
+	return ary_problem_respond(call, ARY_PROBLEM_STARTING, "the log is being read");
+}
+
+/* Checks the head of CALL, the cheapest checks first. What the caller may do is decided before
+ * anything else that depends on the route. */
+static enum ary_step admit(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step;
+
+	step = ary_host_check(api->options.host_names, call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_method(call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_sizes(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = identify(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_connection(call);
+	if (step == ARY_STEP_GO_ON)
+		step = find_action(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_access_check(call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_origin(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_query(call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_body(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_phase(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_pass_on_key(api, call);
+	if (step == ARY_STEP_GO_ON && call->action->check != NULL)
+		step = call->action->check(api, call);
+	return step;
+}
+
+/* ---- The steps of a request ---- */
+
+/* Notes the method and what the general header fields say. This must come before any response is
+ * composed. */
+static void enter(struct ary_api *api, struct ary_call *call)
+{
+	call->method = ary_method_parse(call->request.method);
+	ary_call_note_fields(call);
+	ary_request_id_take(&api->request_ids, call);
+	ary_timing_begin(api, call);
+}
+
+/* Adds the request id if the client sent one, or if the response is an error, so that the client
+ * can refer to it. If another store has passed the request on, that one adds it. */
+static void name_request(struct ary_call *call)
+{
+	struct ary_bytes id = call->request_id;
+
+	if (call->response.status >= 400)
+		id = ary_request_id(call);
+	else if (ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES))
+		return;
+	if (id.size > 0)
+		ary_response_plain(&call->response, "X-Request-Id", id);
+}
+
+static void add_common_fields(struct ary_api *api, struct ary_call *call)
+{
+	bool is_for_all = call->route != NULL && call->route->is_for_all_pages;
+	const char *origins = is_for_all ? "*" : api->options.cors_origin;
+
+	if (call->response.status == 401 && !call->is_passed_on)
+		ary_response_constant(&call->response, "WWW-Authenticate",
+				      ary_access_challenge(call));
+	if (call->method == ARY_GET || call->method == ARY_HEAD)
+		ary_encoding_apply(&api->encoding, call);
+	name_request(call);
+	ary_consistency_tell(api, call);
+	if (call->has_prefix)
+		ary_response_constant(&call->response, "Vary", "X-Forwarded-Prefix");
+	if (origins != NULL)
+		ary_cors_apply(origins, call);
+	if (call->begun_ns > 0)
+		ary_timing_tell(api, call);
+}
+
+/* Adds the headers that every response has. If memory runs out, the response is replaced by a short
+ * one, which gets these headers too, if there is memory for them. */
+static void compose_rest(struct ary_api *api, struct ary_call *call)
+{
+	ary_response_mend(&call->response);
+	add_common_fields(api, call);
+	if (call->response.incomplete) {
+		ary_response_mend(&call->response);
+		add_common_fields(api, call);
+		ary_response_mend(&call->response);
+	}
+}
+
+/* A kept response has these headers already. */
+static void complete(struct ary_api *api, struct ary_call *call)
+{
+	if (call->response.status == 503)
+		ary_changes_soften(call);
+	if (!call->response.is_kept)
+		compose_rest(api, call);
+	if (ary_api_phase(api) == ARY_PHASE_DRAINING || call->is_surplus)
+		call->response.close = true;
+}
+
+/* Completes the response to CALL if STEP sends it. */
+static enum ary_step complete_at(struct ary_api *api, struct ary_call *call, enum ary_step step)
+{
+	if (step == ARY_STEP_RESPOND || step == ARY_STEP_HAND_OVER)
+		complete(api, call);
+	return step;
+}
+
+enum ary_step ary_api_admit(struct ary_api *api, struct ary_call *call)
+{
+	enter(api, call);
+	return complete_at(api, call, admit(api, call));
+}
+
+/* Refuses a body because the budget for all bytes, or the one for long bodies, is used up. */
+static void refuse_bytes(struct ary_api *api, struct ary_call *call)
+{
+	bool is_long = call->piece_bytes > 0 &&
+		       !ary_budget_fits(&api->piece_bytes, call->piece_bytes);
+	const struct ary_budget *budget = is_long ? &api->piece_bytes : &api->flight_bytes;
+
+	(void)ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
+				  "%llu of %llu bytes%s are in use",
+				  (unsigned long long)ary_budget_used(budget),
+				  (unsigned long long)budget->max,
+				  is_long ? " for long bodies" : "");
+}
+
+void ary_api_refuse_body(struct ary_api *api, struct ary_call *call, enum ary_status status)
+{
+	enter(api, call);
+	if (status == ARY_TOO_LARGE && call->body_bytes_max == 0)
+		(void)refuse_any_body(call);
+	else if (status == ARY_TOO_LARGE)
+		(void)ary_problem_respond(call,
+					  call->action->take != NULL ? ARY_PROBLEM_BATCH_TOO_LARGE
+								     : ARY_PROBLEM_VALUE_TOO_LARGE,
+					  "the body has more than %llu bytes",
+					  (unsigned long long)call->body_bytes_max);
+	else if (status == ARY_BUSY)
+		refuse_bytes(api, call);
+	else
+		(void)ary_problem_respond_status(call, status, NULL);
+	complete(api, call);
+}
+
+void ary_api_refuse_rest(struct ary_api *api, struct ary_call *call)
+{
+	if (ary_api_phase(api) == ARY_PHASE_DRAINING)
+		(void)ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
+					  "the lines that came before are carried out");
+	else
+		(void)ary_problem_respond(call, ARY_PROBLEM_BAD_REQUEST,
+					  "the body broke off, or no line came in time; those that "
+					  "came before are carried out");
+	call->response.close = true;
+	complete(api, call);
+}
+
+void ary_api_refuse_watcher(struct ary_api *api, struct ary_call *call)
+{
+	(void)ary_problem_respond_status(call, ARY_BUSY, NULL);
+	complete(api, call);
+}
+
+enum ary_step ary_api_pass(struct ary_api *api, struct ary_call *call)
+{
+	return complete_at(api, call,
+			   ary_pass_on_has(call) ? ary_pass_on_piece(call)
+						 : ary_kv_pass(api, call));
+}
+
+enum ary_step ary_api_take(struct ary_api *api, struct ary_call *call, struct ary_bytes *data)
+{
+	enum ary_step step = ary_access_renew(api, call);
+
+	if (step == ARY_STEP_GO_ON)
+		step = call->action->take(api, call, data);
+	return complete_at(api, call, step);
+}
+
+enum ary_step ary_api_passed(struct ary_api *api, struct ary_call *call)
+{
+	if (call->is_streamed)
+		return ARY_STEP_GO_ON;
+	return complete_at(api, call,
+			   ary_pass_on_has(call) ? ary_pass_on_passed(call) : ary_kv_passed(call));
+}
+
+static enum ary_step act(struct ary_api *api, struct ary_call *call)
+{
+	ary_consistency_note(api, call);
+	return call->action->begin(api, call);
+}
+
+enum ary_step ary_api_begin(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_access_renew(api, call);
+
+	if (step == ARY_STEP_GO_ON)
+		step = ary_consistency_check(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = act(api, call);
+	return complete_at(api, call, step);
+}
+
+void ary_api_launch(struct ary_api *api, struct ary_call *call)
+{
+	if (call->is_confirming)
+		ary_consistency_confirm(api, call);
+	else if (ary_cold_is_deferred(call))
+		ary_cold_launch(api, call);
+	else
+		call->action->launch(api, call);
+}
+
+enum ary_step ary_api_finish(struct ary_api *api, struct ary_call *call)
+{
+	if (call->is_confirming) {
+		enum ary_step step = ary_consistency_end(api, call);
+
+		if (step == ARY_STEP_GO_ON && !call->is_renewed)
+			step = act(api, call);
+		if (step != ARY_STEP_GO_ON)
+			return complete_at(api, call, step);
+	}
+	if (ary_cold_is_deferred(call)) {
+		ary_cold_finish(api, call);
+	} else {
+		ary_consistency_note(api, call);
+		call->action->finish(api, call);
+	}
+	if (call->response.status == 0)
+		return ARY_STEP_PARK;
+	complete(api, call);
+	return ARY_STEP_RESPOND;
+}
+
+void ary_api_refuse(struct ary_api *api, struct ary_call *call, unsigned status, const char *slug,
+		    const char *detail)
+{
+	enum ary_problem_kind kind = ARY_PROBLEM_BAD_REQUEST;
+	bool known = ary_problem_find(ary_bytes_of(slug), &kind);
+
+	ARY_CHECK(known && ary_problem(kind)->status == status);
+	enter(api, call);
+	(void)ary_problem_respond(call, kind, "%s", detail);
+	call->response.close = true;
+	complete(api, call);
+}

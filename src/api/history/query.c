@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/history/query.h"
+
+#include "api/auth/authorize.h"
+#include "api/changes/feed.h"
+#include "api/history/point_in_time.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+
+static bool is_abandoned(void *context)
+{
+	const struct ary_past_request *request = context;
+
+	return ary_call_is_abandoned(request->call,
+				     ary_monotonic_ms(request->env) - request->launched_ms);
+}
+
+/* Called on the thread of the past, unless that cannot answer. */
+static void answer(struct ary_past_question *question, const atomic_bool *stopped,
+		   const struct ary_error *err)
+{
+	struct ary_past_request *request = (struct ary_past_request *)(void *)question;
+	struct ary_past *past = NULL;
+	enum ary_status status = err->status;
+
+	request->err = *err;
+	if (status == ARY_OK && is_abandoned(request))
+		status = ary_fail(&request->err, ARY_BUSY, "the client has left");
+	if (status == ARY_OK)
+		status = ary_past_open(request->store, stopped, &past, &request->err);
+	if (status == ARY_OK) {
+		ary_past_watch(past, is_abandoned, request);
+		status = request->find(request, past, &request->err);
+		ary_past_watch(past, NULL, NULL);
+		request->since = ary_past_since(past);
+	}
+	request->err.status = status;
+	ary_past_close(past);
+	request->call->wake(request->call);
+}
+
+void ary_past_launch(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_past_request *request = call->work;
+
+	request->question.answer = answer;
+	request->call = call;
+	request->env = api->options.env;
+	request->launched_ms = ary_monotonic_ms(request->env);
+	request->store = ary_api_store(api);
+	ary_past_ask(request->store, &request->question);
+}
+
+bool ary_past_has_found(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_past_request *request = call->work;
+
+	/* The token may have been removed meanwhile. */
+	if (ary_access_renew(api, call) != ARY_STEP_GO_ON)
+		return false;
+	if (request->err.status == ARY_OK)
+		return true;
+	if (request->err.status == ARY_FORGOTTEN)
+		(void)ary_problem_respond_past(call, request->since.time_ms, request->err.text);
+	else if (request->err.status == ARY_INVALID)
+		(void)ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s",
+					  request->err.text);
+	else
+		(void)ary_problem_respond_status(call, request->err.status, &request->err);
+	return false;
+}
+
+enum ary_step ary_past_read_when(struct ary_api *api, struct ary_call *call, const char *name,
+				 struct ary_when *out)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes text = {NULL, 0};
+	struct ary_error err;
+	enum ary_step step = ary_query_text(call, name, &storage, &text);
+
+	if (step == ARY_STEP_GO_ON &&
+	    ary_when_parse(text, ary_wall_ms(api->options.env), out, &err) != ARY_OK)
+		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s %s", name,
+					   err.text);
+	ary_buf_release(&storage);
+	return step;
+}
+
+static enum ary_step choose_for_key(struct ary_call *call)
+{
+	bool wants_history = false;
+	enum ary_step step = ary_query_flag(call, "history", &wants_history);
+
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	if (wants_history)
+		call->action = &ary_kv_history_action;
+	else if (ary_query_has(call, "at"))
+		call->action = &ary_kv_at_action;
+	else if (ary_query_has(call, "limit") || ary_query_has(call, "next"))
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "limit and next need history");
+	return step;
+}
+
+static enum ary_step choose_for_changes(struct ary_call *call)
+{
+	if (ary_query_has(call, "undo"))
+		call->action = &ary_changes_undo_action;
+	else if (ary_query_has(call, "limit") || ary_query_has(call, "next"))
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "limit and next need undo");
+	else if (ary_query_has(call, "at"))
+		call->action = &ary_changes_state_action;
+	return ARY_STEP_GO_ON;
+}
+
+enum ary_step ary_past_choose(struct ary_call *call)
+{
+	if (call->route == NULL || call->query.size == 0 ||
+	    (call->method != ARY_GET && call->method != ARY_HEAD))
+		return ARY_STEP_GO_ON;
+	if (call->route->has_key)
+		return choose_for_key(call);
+	return ary_changes_are_meant(call) ? choose_for_changes(call) : ARY_STEP_GO_ON;
+}

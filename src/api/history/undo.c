@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: MIT */
+/* GET /changes with `?undo=` sends the way back to an earlier state, and with `?at=` that whole
+ * state. The thread of the past makes one piece of the body at a time, whenever the client has
+ * taken the one before. */
+#include <stdlib.h>
+
+#include "api/auth/authorize.h"
+#include "api/auth/tokens.h"
+#include "api/history/query.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "store/history/undo.h"
+
+/* A page of an undo has at most so many keys. */
+enum { PAGE_KEYS_MAX = 1000000 };
+
+/* A reply whose body is made in pieces. It belongs to the call until the reply begins, and then to
+ * the reply. */
+struct stream {
+	struct ary_past_request request; /* must be first */
+	struct ary_past_changes_options options;
+	struct ary_buf prefix;
+	struct ary_buf next;
+	struct ary_permit *permit; /* held; NULL: the client may write all keys */
+	struct ary_past_changes *changes;
+	struct ary_buf piece;
+	bool is_end;			  /* it is the last one */
+	void (*wake)(void *wake_context); /* whoever waits for the piece */
+	void *wake_context;
+};
+
+static void end_stream(void *context)
+{
+	struct stream *stream = context;
+
+	ary_past_changes_close(stream->changes);
+	ary_permit_leave(stream->permit);
+	ary_buf_release(&stream->prefix);
+	ary_buf_release(&stream->next);
+	ary_buf_release(&stream->piece);
+	free(stream);
+}
+
+/* ---- The body ---- */
+
+/* Makes the next piece, on the thread of the past. */
+static void make_piece(struct ary_past_question *question, const atomic_bool *stopped,
+		       const struct ary_error *err)
+{
+	struct stream *stream = (struct stream *)(void *)question;
+
+	(void)stopped;
+	stream->request.err = *err;
+	if (err->status == ARY_OK)
+		stream->request.err.status = ary_past_changes_next(stream->changes, &stream->piece,
+								   &stream->is_end,
+								   &stream->request.err);
+	stream->wake(stream->wake_context);
+}
+
+static void prepare(void *context, void (*wake)(void *wake_context), void *wake_context)
+{
+	struct stream *stream = context;
+
+	stream->piece.size = 0;
+	if (stream->is_end) {
+		wake(wake_context);
+		return;
+	}
+	stream->wake = wake;
+	stream->wake_context = wake_context;
+	stream->request.question.answer = make_piece;
+	stream->request.question.goes_on = true;
+	ary_past_ask(stream->request.store, &stream->request.question);
+}
+
+/* Hands over the piece that was made last. Breaks off if the client may not write the same keys any
+ * more. */
+static bool take_piece(void *context, struct ary_buf *out, bool *is_end_out)
+{
+	struct stream *stream = context;
+	struct ary_buf before = *out;
+
+	if (ary_permit_is_over(stream->permit))
+		return false;
+	if (stream->request.err.status != ARY_OK) {
+		ary_diag_failure(ARY_DIAG_ERROR, "past_cut_off", &stream->request.err);
+		return false;
+	}
+	*out = stream->piece;
+	stream->piece = before;
+	*is_end_out = stream->is_end;
+	return true;
+}
+
+/* ---- The request ---- */
+
+/* Opens the files, and makes the first piece. */
+static enum ary_status begin_changes(struct ary_past_request *request, struct ary_past *past,
+				     struct ary_error *err)
+{
+	struct stream *stream = (struct stream *)(void *)request;
+	enum ary_status status =
+		ary_past_changes_open(past, &stream->options, &stream->changes, err);
+
+	if (status != ARY_OK)
+		return status;
+	return ary_past_changes_next(stream->changes, &stream->piece, &stream->is_end, err);
+}
+
+static enum ary_step read_options(struct ary_api *api, struct ary_call *call, struct stream *stream)
+{
+	struct ary_past_changes_options *options = &stream->options;
+	enum ary_step step;
+
+	options->is_undo = ary_query_has(call, "undo");
+	step = ary_past_read_when(api, call, options->is_undo ? "undo" : "at", &options->when);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_query_text(call, "prefix", &stream->prefix, &options->prefix);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_query_text(call, "next", &stream->next, &options->next);
+	options->is_page = ary_query_has(call, "limit");
+	if (step == ARY_STEP_GO_ON && options->is_page)
+		step = ary_query_number(call, "limit", 1, PAGE_KEYS_MAX, &options->keys_max);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	/* The reply may outlive the head of the request. */
+	if (options->prefix.size > 0 && stream->prefix.size == 0 &&
+	    !ary_buf_append(&stream->prefix, options->prefix))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	options->prefix = ary_buf_view(&stream->prefix);
+	return step;
+}
+
+static enum ary_step begin(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes prefix = {NULL, 0};
+	enum ary_step step = ary_query_text(call, "prefix", &storage, &prefix);
+
+	if (step == ARY_STEP_GO_ON)
+		step = ary_places_follow_prefix(api, call, prefix);
+	ary_buf_release(&storage);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	struct stream *stream = ary_try_alloc_zeroed(sizeof(*stream));
+	if (stream == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	call->work = stream;
+	call->end_work = end_stream;
+	stream->request.find = begin_changes;
+	stream->options.budget = ary_api_flight_bytes(api);
+	if (call->permit != NULL) {
+		stream->permit = ary_permit_hold(call->permit);
+		stream->options.only = &stream->permit->keys[ARY_RIGHT_WRITE];
+	}
+	step = read_options(api, call, stream);
+	return step == ARY_STEP_GO_ON ? ARY_STEP_PARK : step;
+}
+
+static void finish(struct ary_api *api, struct ary_call *call)
+{
+	struct stream *stream = call->work;
+	struct ary_response *response = &call->response;
+	struct ary_error err;
+
+	if (!ary_past_has_found(api, call))
+		return;
+	if (ary_permit_is_over(stream->permit)) {
+		(void)ary_fail(&err, ARY_BUSY, "the rights of the caller have just changed");
+		(void)ary_problem_respond_status(call, ARY_BUSY, &err);
+		return;
+	}
+	ary_respond_owned(response, 200, "application/x-ndjson", &stream->piece);
+	ary_response_constant(response, "Cache-Control", "no-store");
+	ary_response_constant(response, "X-Accel-Buffering", "no");
+	if (stream->is_end)
+		return;
+	call->work = NULL;
+	response->source = (struct ary_body_source){take_piece, end_stream, stream, prepare};
+	response->body.size = ARY_BODY_SIZE_UNKNOWN;
+	/* The HTTP library sends the last chunk of a body that HEAD has not. */
+	response->close = call->method == ARY_HEAD;
+}
+
+static const char *const undo_parameters[] = {"undo", "prefix",	     "limit",
+					      "next", "consistency", NULL};
+static const char *const state_parameters[] = {"at", "prefix", "consistency", NULL};
+
+const struct ary_action ary_changes_undo_action = {
+	.right = ARY_RIGHT_WRITE,
+	.reach = ARY_REACH_SHOWN,
+	.reads_first = true,
+	.parameters = undo_parameters,
+	.begin = begin,
+	.launch = ary_past_launch,
+	.finish = finish,
+};
+
+const struct ary_action ary_changes_state_action = {
+	.right = ARY_RIGHT_WRITE,
+	.reach = ARY_REACH_SHOWN,
+	.reads_first = true,
+	.parameters = state_parameters,
+	.begin = begin,
+	.launch = ary_past_launch,
+	.finish = finish,
+};

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: MIT */
+/* GET of a key with `?history` lists its earlier versions. With `?at=` it returns the value that
+ * the key had then. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "api/history/query.h"
+#include "api/keys/list_query.h"
+#include "api/keys/value_headers.h"
+#include "api/message/context.h"
+#include "api/message/date.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "base/alloc.h"
+#include "base/number.h"
+#include "log/json_string.h"
+
+/* ---- The versions of a key ---- */
+
+struct history {
+	struct ary_past_request request; /* must be first */
+	struct ary_past_page page;
+	struct ary_buf text; /* the versions, as elements of an array */
+	uint64_t last;	     /* the seq of the last one */
+};
+
+static void end_history(void *work)
+{
+	struct history *history = work;
+
+	ary_buf_release(&history->text);
+	free(history);
+}
+
+static const char *name_of(enum ary_op op)
+{
+	if (op == ARY_OP_SET)
+		return "Set";
+	return op == ARY_OP_RM ? "Rm" : "Expire";
+}
+
+bool ary_past_version_append(struct ary_buf *out, const struct ary_record *record)
+{
+	const struct ary_value value = {.time_ms = record->time_ms, .about = record->about};
+	uint64_t size = record->large.count > 0 ? record->large.size : record->value.size;
+
+	return ary_buf_printf(out, "{\"seq\":%" PRIu64 ",\"cmd\":\"%s\"", record->seq,
+			      name_of(record->op)) &&
+	       (record->op != ARY_OP_SET || ary_buf_printf(out, ",\"size\":%" PRIu64, size)) &&
+	       ary_value_headers_append(out, &value) &&
+	       (record->by.size == 0 || (ary_buf_append(out, ary_bytes_of(",")) &&
+					 ary_text_append_member(out, "by", record->by))) &&
+	       ary_buf_append(out, ary_bytes_of("}"));
+}
+
+static bool add_version(void *context, const struct ary_record *record)
+{
+	struct history *history = context;
+	struct ary_buf *text = &history->text;
+
+	history->last = record->seq;
+	return (text->size == 0 || ary_buf_append(text, ary_bytes_of(","))) &&
+	       ary_past_version_append(text, record);
+}
+
+static enum ary_status find_versions(struct ary_past_request *request, struct ary_past *past,
+				     struct ary_error *err)
+{
+	struct history *history = (struct history *)(void *)request;
+
+	return ary_past_versions(past, request->call->tail, &history->page, add_version, history,
+				 err);
+}
+
+/* Reads the parameter next, which an earlier page gave. */
+static enum ary_step read_next(struct ary_call *call, uint64_t *out)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes text = {NULL, 0};
+	enum ary_step step = ary_query_text(call, "next", &storage, &text);
+
+	if (step == ARY_STEP_GO_ON && text.size > 0 && (!ary_parse_u64(text, out) || *out == 0))
+		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "next must be what the previous page gave as its next");
+	ary_buf_release(&storage);
+	return step;
+}
+
+static enum ary_step begin_history(struct ary_api *api, struct ary_call *call)
+{
+	struct history *history;
+	uint64_t limit = ARY_LIST_LIMIT_DEFAULT;
+	uint64_t before = UINT64_MAX;
+	enum ary_step step =
+		ary_query_has(call, "limit")
+			? ary_query_number(call, "limit", 1, ARY_LIST_LIMIT_MAX, &limit)
+			: ARY_STEP_GO_ON;
+
+	(void)api;
+	if (step == ARY_STEP_GO_ON)
+		step = read_next(call, &before);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	history = ary_try_alloc_zeroed(sizeof(*history));
+	if (history == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	history->request.find = find_versions;
+	history->page = (struct ary_past_page){.before = before, .limit = (size_t)limit};
+	call->work = history;
+	call->end_work = end_history;
+	return ARY_STEP_PARK;
+}
+
+/* Writes the time since which all changes are known, or null if these are all that there ever
+ * were. */
+static bool append_since(struct ary_buf *out, const struct ary_past_moment *since)
+{
+	char date[ARY_DATE_INTERNET_BYTES];
+
+	if (since->seq == 0)
+		return ary_buf_append(out, ary_bytes_of(",\"since\":null"));
+	ary_date_format_internet(ary_min_u64(since->time_ms, ARY_DATE_MS_MAX), date);
+	return ary_buf_printf(out, ",\"since\":\"%s\"", date);
+}
+
+static void finish_history(struct ary_api *api, struct ary_call *call)
+{
+	const struct history *history = call->work;
+	struct ary_buf text = {0};
+	bool fits;
+
+	if (!ary_past_has_found(api, call))
+		return;
+	fits = ary_buf_append(&text, ary_bytes_of("{")) &&
+	       ary_text_append_member(&text, "key", call->tail) &&
+	       append_since(&text, &history->request.since) &&
+	       ary_buf_append(&text, ary_bytes_of(",\"versions\":[")) &&
+	       ary_buf_append(&text, ary_buf_view(&history->text)) &&
+	       ary_buf_append(&text, ary_bytes_of("],\"next\":"));
+	if (history->page.has_more)
+		fits = fits && ary_buf_printf(&text, "\"%" PRIu64 "\"}\n", history->last);
+	else
+		fits = fits && ary_buf_append(&text, ary_bytes_of("null}\n"));
+	ary_respond_owned(&call->response, 200, ARY_TYPE_JSON, &text);
+	ary_response_constant(&call->response, "Cache-Control", "no-store");
+	call->response.incomplete = call->response.incomplete || !fits;
+}
+
+/* ---- An earlier value ---- */
+
+struct earlier {
+	struct ary_past_request request; /* must be first */
+	struct ary_when when;
+	struct ary_value value;
+	bool has_value;
+};
+
+static void end_earlier(void *work)
+{
+	struct earlier *earlier = work;
+
+	if (earlier->has_value)
+		ary_value_release(&earlier->value);
+	free(earlier);
+}
+
+static enum ary_status find_value(struct ary_past_request *request, struct ary_past *past,
+				  struct ary_error *err)
+{
+	struct earlier *earlier = (struct earlier *)(void *)request;
+	struct ary_past_moment at;
+	enum ary_status status = ary_past_find(past, &earlier->when, &at, err);
+
+	if (status == ARY_OK)
+		status = ary_past_get(past, request->call->tail, &at, &earlier->value, err);
+	earlier->has_value = status == ARY_OK;
+	return status;
+}
+
+static enum ary_step begin_earlier(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_when when;
+	struct earlier *earlier;
+
+	if (ary_past_read_when(api, call, "at", &when) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	earlier = ary_try_alloc_zeroed(sizeof(*earlier));
+	if (earlier == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	earlier->request.find = find_value;
+	earlier->when = when;
+	call->work = earlier;
+	call->end_work = end_earlier;
+	return ARY_STEP_PARK;
+}
+
+static void finish_earlier(struct ary_api *api, struct ary_call *call)
+{
+	struct earlier *earlier = call->work;
+
+	if (!ary_past_has_found(api, call))
+		return;
+	earlier->has_value = false;
+	/* The reply is not what the plain path has now, so it must not name that. */
+	call->is_canonical = true;
+	ary_kv_respond(api, call, &earlier->value);
+}
+
+/* ---- The actions ---- */
+
+static const char *const history_parameters[] = {"history",	"limit", "next",
+						 "consistency", "fence", NULL};
+static const char *const at_parameters[] = {"at", "history", "consistency", "fence", NULL};
+
+const struct ary_action ary_kv_history_action = {
+	.right = ARY_RIGHT_WRITE,
+	.reach = ARY_REACH_KEY,
+	.reads_first = true,
+	.parameters = history_parameters,
+	.check = ary_kv_check,
+	.begin = begin_history,
+	.launch = ary_past_launch,
+	.finish = finish_history,
+};
+
+const struct ary_action ary_kv_at_action = {
+	.right = ARY_RIGHT_WRITE,
+	.reach = ARY_REACH_KEY,
+	.reads_first = true,
+	.parameters = at_parameters,
+	.check = ary_kv_check,
+	.begin = begin_earlier,
+	.launch = ary_past_launch,
+	.finish = finish_earlier,
+};

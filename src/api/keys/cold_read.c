@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/keys/cold_read.h"
+
+#include "api/auth/authorize.h"
+#include "api/auth/tokens.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+
+enum ary_status ary_cold_get(struct ary_store *store, const struct ary_call *call,
+			     struct ary_bytes key, struct ary_value *out, struct ary_error *err)
+{
+	return call->cold.has_slot ? ary_store_get(store, key, out, err)
+				   : ary_store_get_cached(store, key, NULL, NULL, out, err);
+}
+
+enum ary_step ary_cold_defer(struct ary_call *call, enum ary_read_class class,
+			     enum ary_step (*resume)(struct ary_api *api, struct ary_call *call))
+{
+	if (!ary_cold_is_deferred(call))
+		call->cold.was_brief = call->is_brief;
+	/* RESUME reads the request, so the connection must stay. */
+	call->is_brief = false;
+	call->cold.resume = resume;
+	call->cold.job.class = class;
+	return ARY_STEP_PARK;
+}
+
+/* A client that has only half-closed looks like one that has left. One record costs little, so it
+ * is read anyway. */
+static bool is_abandoned(const struct ary_call *call)
+{
+	const struct ary_cold *cold = &call->cold;
+	uint64_t waited_ms = ary_monotonic_ms(cold->api->options.env) - cold->launched_ms;
+
+	return cold->job.class != ARY_READ_RECORD && ary_call_is_abandoned(call, waited_ms);
+}
+
+/* Runs on a reader thread. */
+static void run(void *context)
+{
+	struct ary_call *call = context;
+	struct ary_cold *cold = &call->cold;
+	struct ary_api *api = cold->api;
+	struct ary_error err;
+
+	cold->has_slot = true;
+	call->is_brief = cold->was_brief;
+	if (ary_api_are_reads_cancelled(api))
+		(void)ary_problem_respond_status(call, ARY_SHUTDOWN, NULL);
+	else if (is_abandoned(call))
+		(void)ary_problem_respond_status(call,
+						 ary_fail(&err, ARY_BUSY, "the client has left"),
+						 &err);
+	else
+		(void)cold->resume(api, call);
+	call->wake(call);
+}
+
+void ary_cold_launch(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_cold *cold = &call->cold;
+
+	cold->api = api;
+	cold->launched_ms = ary_monotonic_ms(api->options.env);
+	cold->job.run = run;
+	cold->job.context = call;
+	ary_read_job_submit(ary_api_store(api), &cold->job);
+}
+
+void ary_cold_finish(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_cold cold = call->cold;
+
+	ary_read_job_finish(&call->cold.job);
+	call->cold = (struct ary_cold){.resume = NULL};
+	if (!ary_permit_is_over(call->permit) || ary_access_renew(api, call) != ARY_STEP_GO_ON ||
+	    call->response.status == 0)
+		return;
+	/* The response may show keys that the client may not read any more. */
+	ary_response_release(&call->response);
+	(void)cold.resume(api, call);
+}

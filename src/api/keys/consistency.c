@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/keys/consistency.h"
+
+#include <stdatomic.h>
+
+#include "api/auth/authorize.h"
+#include "api/lock/pin.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "base/number.h"
+#include "cluster/replica.h"
+#include "store/feed/feed.h"
+
+static bool is_shared(struct ary_api *api)
+{
+	struct ary_replica *replica = atomic_load(&api->replica);
+
+	return replica != NULL && ary_replica_cluster(replica) != NULL;
+}
+
+/* Reads the parameter, which is checked on one machine, too: a client must not notice only in the
+ * cluster that it is wrong. */
+static enum ary_step read_parameter(struct ary_call *call, bool *is_stale)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes value;
+	enum ary_step step = ary_query_text(call, "consistency", &storage, &value);
+
+	if (step == ARY_STEP_GO_ON) {
+		*is_stale = ary_bytes_equal(value, ary_bytes_of("stale"));
+		if (!*is_stale && !ary_bytes_equal(value, ary_bytes_of("linearizable")))
+			step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+						   "consistency must be linearizable or stale");
+	}
+	ary_buf_release(&storage);
+	return step;
+}
+
+/* Whether CALL wants the changes after one that this machine does not have yet. Then it waits until
+ * this one is as far as the others. */
+static bool is_ahead(struct ary_api *api, const struct ary_call *call)
+{
+	return call->changes.after > ary_feed_last_seq(ary_api_store(api));
+}
+
+enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_action *action = call->action;
+	/* A full compaction must know every delete that was acknowledged. */
+	bool reads_first = action->reads_first || call->compaction.full;
+	bool has_parameter = reads_first || action->begin == ary_admin_compact;
+	bool is_stale = false;
+
+	if (has_parameter && call->query.size > 0 && ary_query_has(call, "consistency")) {
+		enum ary_step step = read_parameter(call, &is_stale);
+
+		if (step != ARY_STEP_GO_ON)
+			return step;
+	}
+	if (!is_shared(api))
+		return ARY_STEP_GO_ON;
+	/* A kept reply has the Aryavarth-Seq of an earlier moment. */
+	call->find_kept = NULL;
+	call->is_confirming = reads_first ? !is_stale || is_ahead(api, call)
+					  : ary_pin_is_needed(api, call);
+	/* The answer mostly comes sooner than a commit. */
+	call->is_brief = call->is_confirming;
+	return call->is_confirming ? ARY_STEP_PARK : ARY_STEP_GO_ON;
+}
+
+static void wake_reader(struct ary_read *read)
+{
+	struct ary_call *call = read->context;
+
+	call->wake(call);
+}
+
+void ary_consistency_confirm(struct ary_api *api, struct ary_call *call)
+{
+	call->read.done = wake_reader;
+	call->read.context = call;
+	ary_replica_read(atomic_load(&api->replica), &call->read);
+}
+
+bool ary_consistency_renew(struct ary_api *api, struct ary_call *call)
+{
+	call->is_renewed = is_shared(api) && !call->is_renewed;
+	call->is_confirming = call->is_renewed;
+	return call->is_renewed;
+}
+
+enum ary_step ary_consistency_end(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_access_renew(api, call);
+	struct ary_error err;
+
+	call->is_confirming = false;
+	call->is_brief = call->is_renewed;
+	if (step != ARY_STEP_GO_ON || call->read.status == ARY_OK)
+		return step;
+	(void)ary_fail(&err, call->read.status,
+		       "this machine cannot find out whether it has the latest writes; "
+		       "?consistency=stale %s what it has",
+		       call->compaction.full ? "compacts" : "reads");
+	return ary_problem_respond_status(call, call->read.status, &err);
+}
+
+void ary_consistency_note(struct ary_api *api, struct ary_call *call)
+{
+	if (is_shared(api))
+		call->noted_seq = ary_feed_last_seq(ary_api_store(api));
+}
+
+/* Whether the response is proxied from another cluster, whose revision is the one that counts. */
+static bool has_owner_seq(const struct ary_call *call)
+{
+	const struct ary_response *response = &call->response;
+
+	for (size_t i = 0; call->is_passed_on && i < response->field_count; i++) {
+		const char *name = ary_response_name(response, ary_response_at(response, i));
+
+		if (ary_bytes_are_caseless(ary_bytes_of(name), "Aryavarth-Seq"))
+			return true;
+	}
+	return false;
+}
+
+void ary_consistency_tell(struct ary_api *api, struct ary_call *call)
+{
+	if (!is_shared(api) || has_owner_seq(call))
+		return;
+	if (call->noted_seq == 0)
+		ary_consistency_note(api, call);
+	/* Another machine may have made the write, and this one may not have it yet. */
+	ary_response_field(&call->response, "Aryavarth-Seq", "%llu",
+			   (unsigned long long)ary_max_u64(call->noted_seq, call->write.seq));
+	call->response.value_seq = 0;
+}

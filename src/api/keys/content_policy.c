@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/keys/content_policy.h"
+
+#include <string.h>
+
+/* Whether browsers play TYPE and never take it for a page. They take each `+xml` for one, and the
+ * last of several types. */
+static bool is_played(struct ary_bytes type)
+{
+	struct ary_bytes parameters, subtype;
+	struct ary_bytes essence = ary_bytes_trim(ary_bytes_cut(type, ';', &parameters));
+	struct ary_bytes main_type = ary_bytes_cut(essence, '/', &subtype);
+
+	return subtype.size > 0 &&
+	       (ary_bytes_are_caseless(main_type, "video") ||
+		ary_bytes_are_caseless(main_type, "audio") ||
+		ary_bytes_are_caseless(essence, "application/ogg")) &&
+	       memchr(type.data, ',', type.size) == NULL &&
+	       memchr(essence.data, '+', essence.size) == NULL;
+}
+
+const char *ary_media_policy(struct ary_bytes type)
+{
+	return is_played(type) ? "sandbox allow-same-origin" : "sandbox";
+}

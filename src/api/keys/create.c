@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT */
+/* POST /keys: stores a value under a key that the server chooses. The key is a UUID of version 7
+ * (RFC 9562 section 5.7). It begins with the time, and then a number within the millisecond, so
+ * keys are in the order in which they were made. 62 random bits follow. In addition, the write has
+ * the condition that the key does not exist. */
+#include "api/message/context.h"
+
+#include "api/message/conditional.h"
+#include "api/message/problem.h"
+#include "api/message/uri.h"
+#include "api/proxy/proxy.h"
+
+enum {
+	UUID_BYTES = 36,
+	NUMBER_BITS = 12, /* of the number within a millisecond */
+	CHANCE_BYTES = 8,
+	TRIES_MAX = 4,
+};
+
+/* The stamp after LAST. If this run has made none yet (0) and the clock is before the last line of
+ * the log, an earlier run may have made stamps up to the time of that line. */
+static uint64_t next_stamp(struct ary_api *api, uint64_t last)
+{
+	uint64_t line_ms = last == 0 ? ary_store_latest_ms(ary_api_store(api), 0) : 0;
+	uint64_t now_ms = ary_wall_ms(api->options.env);
+
+	if (line_ms > now_ms)
+		last = (line_ms + 1) << NUMBER_BITS;
+	return now_ms << NUMBER_BITS > last ? now_ms << NUMBER_BITS : last + 1;
+}
+
+/* Takes the time and the number for a new key, in one integer. It is higher than that of any
+ * earlier key, even if the clock was set back. The store notes it, so that the next run continues
+ * after it. */
+static uint64_t take_stamp(struct ary_api *api)
+{
+	uint64_t last = atomic_load(&api->last_stamp);
+	uint64_t stamp;
+
+	do
+		stamp = next_stamp(api, last);
+	while (!atomic_compare_exchange_weak(&api->last_stamp, &last, stamp));
+	(void)ary_store_latest_ms(ary_api_store(api), stamp >> NUMBER_BITS);
+	return stamp;
+}
+
+static enum ary_status append_uuid(struct ary_api *api, struct ary_buf *out, struct ary_error *err)
+{
+	uint64_t stamp = take_stamp(api);
+	uint64_t time_ms = stamp >> NUMBER_BITS;
+	uint64_t chance;
+	enum ary_status status = ary_random(api->options.env, &chance, CHANCE_BYTES, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (!ary_buf_printf(out, "%08llx-%04llx-7%03llx-%04llx-%012llx",
+			    (unsigned long long)(time_ms >> 16 & 0xffffffff),
+			    (unsigned long long)(time_ms & 0xffff),
+			    (unsigned long long)(stamp & ((1 << NUMBER_BITS) - 1)),
+			    (unsigned long long)(0x8000 | (chance >> 48 & 0x3fff)),
+			    (unsigned long long)(chance & UINT64_C(0xffffffffffff))))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a key");
+	return ARY_OK;
+}
+
+/* Gives CALL a new key that begins with its prefix. GO_ON or RESPOND. */
+static enum ary_step choose_key(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes prefix = {NULL, 0};
+	enum ary_step step = ary_query_text(call, "prefix", &storage, &prefix);
+	enum ary_status status = ARY_OK;
+	struct ary_error err;
+
+	call->key.size = 0;
+	if (step == ARY_STEP_GO_ON && !ary_buf_append(&call->key, prefix))
+		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for a key");
+	if (step == ARY_STEP_GO_ON && status == ARY_OK)
+		status = append_uuid(api, &call->key, &err);
+	ary_buf_release(&storage);
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, &err);
+	call->tail = ary_buf_view(&call->key);
+	return step;
+}
+
+/* Checks that the key will be valid, and everything that is checked for a PUT. */
+enum ary_step ary_list_check_add(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_conditions_refuse(call, "a new key has no value for a condition");
+
+	if (step == ARY_STEP_GO_ON)
+		step = choose_key(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_pass_on_key(api, call);
+	if (step == ARY_STEP_GO_ON && !ary_pass_on_has(call))
+		step = ary_kv_check_put(api, call);
+	return step;
+}
+
+/* Chooses the key anew. The check of the head only had to find out whether there can be one, and
+ * the body may have taken long to arrive. A client that reads keys as a queue continues after the
+ * last key, so it would miss a key from the time of the head. */
+enum ary_step ary_list_add(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = choose_key(api, call);
+
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	call->if_none_match.kind = ARY_MATCH_ANY;
+	return ary_kv_put(api, call);
+}
+
+void ary_list_finish_add(struct ary_api *api, struct ary_call *call)
+{
+	/* The key exists already. This hardly happens by chance, but it may if the clock was set
+	 * back. */
+	if (call->write.status == ARY_CONFLICT && call->tries++ < TRIES_MAX) {
+		if (choose_key(api, call) == ARY_STEP_GO_ON)
+			call->write.key = call->tail;
+		return;
+	}
+	ary_kv_finish_put(api, call);
+}

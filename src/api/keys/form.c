@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/keys/form.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/keys/multipart.h"
+#include "api/message/problem.h"
+#include "api/message/problem_hint.h"
+#include "base/alloc.h"
+#include "log/record.h"
+
+struct ary_form {
+	struct ary_multipart multipart;
+	size_t file_bytes;    /* at the beginning of the body; the rest was not understood yet */
+	size_t waiting_bytes; /* in the memory of the body, after those that are to be stored */
+};
+
+void ary_form_destroy(struct ary_form *form)
+{
+	if (form == NULL)
+		return;
+	ary_multipart_release(&form->multipart);
+	free(form);
+}
+
+static enum ary_step refuse(struct ary_api *api, struct ary_call *call, enum ary_status status,
+			    const struct ary_error *err)
+{
+	if (status == ARY_NO_MEMORY)
+		return ary_problem_respond_status(call, status, NULL);
+	return ary_advise(api, call,
+			  status == ARY_INVALID ? ARY_PROBLEM_BAD_FORM : ARY_PROBLEM_UNUSABLE_FORM,
+			  err->text, "curl -T FILE");
+}
+
+enum ary_step ary_form_check(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_error err;
+	enum ary_status status;
+
+	if (!ary_multipart_is_form(call->type))
+		return ARY_STEP_GO_ON;
+	if (call->encoding.size > 0) {
+		status = ary_fail(&err, ARY_UNSUPPORTED, "the form has a Content-Encoding");
+		return refuse(api, call, status, &err);
+	}
+	call->form = ary_try_alloc_zeroed(sizeof(*call->form));
+	if (call->form == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	status = ary_multipart_begin(&call->form->multipart, call->type, &err);
+	return status == ARY_OK ? ARY_STEP_GO_ON : refuse(api, call, status, &err);
+}
+
+static enum ary_status take_type(struct ary_call *call, struct ary_error *err)
+{
+	call->type = ary_buf_view(&call->form->multipart.type);
+	call->is_typed_by_bytes = call->type.size == 0;
+	if (!ary_record_type_valid(call->type))
+		return ary_fail(err, ARY_INVALID, "the Content-Type of the file is not valid");
+	return ARY_OK;
+}
+
+enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t part_bytes)
+{
+	struct ary_form *form = call->form;
+	struct ary_buf *body = &call->body;
+	struct ary_error err;
+	enum ary_status status;
+	size_t ready;
+
+	if (form == NULL)
+		return ARY_STEP_GO_ON;
+	status = ary_multipart_take(&form->multipart, body, &form->file_bytes, &err);
+	if (status == ARY_OK && part_bytes == 0)
+		status = ary_multipart_end(&form->multipart, &err);
+	if (status == ARY_OK)
+		status = take_type(call, &err);
+	ready = form->file_bytes;
+	if (part_bytes > 0)
+		ready -= ready % part_bytes;
+	/* The next piece needs room. */
+	if (status == ARY_OK && part_bytes > 0 && body->size - ready >= call->piece_bytes)
+		status = ary_fail(&err, ARY_INVALID, "a part of the form has a very long head");
+	if (status != ARY_OK)
+		return refuse(api, call, status, &err);
+	form->waiting_bytes = body->size - ready;
+	body->size = ready;
+	return ARY_STEP_GO_ON;
+}
+
+void ary_form_go_on(struct ary_call *call)
+{
+	struct ary_form *form = call->form;
+	struct ary_buf *body = &call->body;
+	size_t stored = body->size;
+
+	body->size = 0;
+	if (form == NULL || form->waiting_bytes == 0)
+		return;
+	memmove(body->data, body->data + stored, form->waiting_bytes);
+	body->size = form->waiting_bytes;
+	form->file_bytes -= stored;
+	form->waiting_bytes = 0;
+}
+
+enum ary_step ary_form_refuse(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_bytes *type = ary_call_field(call, ARY_FIELD_CONTENT_TYPE);
+
+	if (type == NULL || !ary_multipart_is_form(*type))
+		return ARY_STEP_GO_ON;
+	return ary_advise(api, call, ARY_PROBLEM_UNUSABLE_FORM, "changes cannot come in a form",
+			  "curl -X POST -T FILE");
+}

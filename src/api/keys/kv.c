@@ -1,0 +1,542 @@
+/* SPDX-License-Identifier: MIT */
+/* GET, PUT and DELETE of one key. A GET is answered at once if its value is in the page cache. A
+ * write is parked until its commit is done. */
+#include "api/auth/authorize.h"
+#include "api/keys/cold_read.h"
+#include "api/keys/content_policy.h"
+#include "api/keys/digest.h"
+#include "api/keys/form.h"
+#include "api/keys/upload.h"
+#include "api/keys/value_headers.h"
+#include "api/lock/pin.h"
+#include "api/message/conditional.h"
+#include "api/message/context.h"
+#include "api/message/host.h"
+#include "api/message/negotiate.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "log/json_string.h"
+#include "store/core/upload.h"
+#include "store/placement/placement.h"
+
+/* ---- Every request for a key ---- */
+
+enum ary_step ary_kv_check(struct ary_api *api, struct ary_call *call)
+{
+	uint64_t key_bytes_max = api->options.key_bytes_max;
+
+	if (call->tail.size > key_bytes_max)
+		return ary_problem_respond(call, ARY_PROBLEM_KEY_TOO_LONG,
+					   "the key has %zu bytes; the limit is %llu",
+					   call->tail.size, (unsigned long long)key_bytes_max);
+	/* Nobody removes a part of a key in base64url. */
+	if (!call->route->is_base64 && ary_path_has_dot_segment(call->tail))
+		return ary_problem_respond(call, ARY_PROBLEM_DOT_SEGMENT,
+					   "the key has a part that is '.' or '..'");
+	if (!ary_call_has_any(call, ARY_CONDITION_BITS))
+		return ARY_STEP_GO_ON;
+	return ary_conditions_check(call);
+}
+
+/* ---- Durability ---- */
+
+static enum ary_step refuse(struct ary_call *call, const char *detail)
+{
+	return ary_problem_respond(call, ARY_PROBLEM_BAD_DURABILITY, "%s", detail);
+}
+
+/* Notes the durability NAME. If it is given twice, both must be the same. */
+static enum ary_step take(struct ary_call *call, struct ary_bytes name)
+{
+	for (int i = ARY_DURABILITY_NEVER; i <= ARY_DURABILITY_ALWAYS; i++) {
+		enum ary_durability durability = (enum ary_durability)i;
+
+		if (!ary_bytes_equal(name, ary_bytes_of(ary_durability_name(durability))))
+			continue;
+		if (call->asks_durability && call->write.durability != durability)
+			return refuse(call, "durability is given twice with different values");
+		call->write.durability = durability;
+		call->asks_durability = true;
+		return ARY_STEP_GO_ON;
+	}
+	return refuse(call, "durability must be always, interval or never");
+}
+
+static enum ary_step take_parameter(struct ary_call *call)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes value;
+	enum ary_step step;
+
+	if (!ary_query_has(call, "durability"))
+		return ARY_STEP_GO_ON;
+	step = ary_query_text(call, "durability", &storage, &value);
+	if (step == ARY_STEP_GO_ON)
+		step = take(call, value);
+	ary_buf_release(&storage);
+	return step;
+}
+
+enum ary_step ary_durability_check(struct ary_call *call)
+{
+	enum ary_step step = take_parameter(call);
+
+	if (!ary_call_has(call, ARY_FIELD_ARYAVARTH_DURABILITY))
+		return step;
+	for (size_t i = 0; i < call->request.field_count && step == ARY_STEP_GO_ON; i++) {
+		const struct ary_field *field = &call->request.fields[i];
+
+		if (field->id == ARY_FIELD_ARYAVARTH_DURABILITY)
+			step = take(call, field->value);
+	}
+	return step;
+}
+
+void ary_durability_tell(struct ary_call *call)
+{
+	if (call->asks_durability)
+		ary_response_constant(&call->response, "Aryavarth-Durability",
+				      ary_durability_name(call->write.durability));
+}
+
+/* ---- Reading ---- */
+
+/* Whether the response depends only on the value. Every such GET then gets the same response,
+ * except that there is no Last-Modified at first. */
+static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
+{
+	/* A store that passes the request on answers with the id itself. */
+	bool has_id = ary_call_has(call, ARY_FIELD_X_REQUEST_ID) &&
+		      !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES);
+	const uint64_t variants = ARY_CONDITION_BITS | ARY_FIELD_BIT(ARY_FIELD_ORIGIN) |
+				  ARY_FIELD_BIT(ARY_FIELD_PREFER) | ARY_FIELD_BIT(ARY_FIELD_RANGE) |
+				  ARY_DIGEST_WANT_BITS;
+
+	return call->method == ARY_GET && call->is_canonical && !has_id &&
+	       !ary_call_has_any(call, variants) && !call->is_surplus &&
+	       ary_api_phase(api) == ARY_PHASE_SERVING;
+}
+
+/* Whether http may keep the response with VALUE. It may not if the value expires, because it would
+ * go on sending it. */
+static bool is_to_keep(struct ary_api *api, const struct ary_call *call,
+		       const struct ary_value *value)
+{
+	return is_plain_get(api, call) && value->about.expires_ms == 0;
+}
+
+/* Names the canonical path if the client used another one (RFC 9110 section 8.7), so that caches
+ * find the same response under both. */
+static void add_own_path(struct ary_call *call)
+{
+	if (!call->is_canonical)
+		ary_response_add_path(call, "Content-Location", false);
+}
+
+/* Moves VALUE into RESPONSE as its body. http reads the bytes of a large value. */
+static void hold_value(struct ary_response *response, const struct ary_value *value)
+{
+	response->body = (struct ary_bytes){value->value.data, (size_t)value->size};
+	response->value = *value;
+	response->has_value = true;
+}
+
+/* A stored value may be a page with scripts. `nosniff` and `sandbox` prevent it from acting on this
+ * origin. */
+void ary_kv_set_body(struct ary_response *response, const struct ary_value *value)
+{
+	struct ary_bytes type = value->about.type;
+
+	if (type.size == 0 || !ary_bytes_printable(type))
+		type = ary_bytes_of(ARY_TYPE_BYTES);
+	ary_response_plain(response, "Content-Type", type);
+	ary_response_constant(response, "X-Content-Type-Options", "nosniff");
+	ary_response_constant(response, "Content-Security-Policy", ary_media_policy(type));
+	ary_value_headers_add(response, value);
+	hold_value(response, value);
+}
+
+static void respond_value(struct ary_api *api, struct ary_call *call, struct ary_value *value)
+{
+	struct ary_response *response = &call->response;
+
+	ary_response_release(response);
+	response->status = 200;
+	response->value_seq = is_to_keep(api, call, value) ? value->seq : 0;
+	ary_response_add_etag(response, value->seq);
+	ary_response_add_last_modified(api, response, value->time_ms);
+	ary_response_constant(response, "Cache-Control", "no-cache");
+	ary_response_constant(response, "Accept-Ranges", "bytes");
+	add_own_path(call);
+	ary_kv_set_body(response, value);
+}
+
+/* Sends a part of VALUE. The whole line was read, so its checksum is verified. Of a large value,
+ * http reads only the parts that it needs. */
+static void respond_part(struct ary_api *api, struct ary_call *call, struct ary_value *value,
+			 const struct ary_range *range)
+{
+	struct ary_response *response = &call->response;
+	uint64_t value_bytes = value->size;
+
+	respond_value(api, call, value);
+	response->status = 206;
+	if (ary_value_is_large(&response->value))
+		response->body_offset = range->first;
+	else
+		response->body.data += range->first;
+	response->body.size = (size_t)range->size;
+	ary_response_field(response, "Content-Range", "bytes %llu-%llu/%llu",
+			   (unsigned long long)range->first,
+			   (unsigned long long)(range->first + range->size - 1),
+			   (unsigned long long)value_bytes);
+}
+
+static void refuse_range(struct ary_call *call, struct ary_value *value)
+{
+	unsigned long long value_bytes = value->size;
+
+	ary_value_release(value);
+	(void)ary_problem_respond(call, ARY_PROBLEM_RANGE_NOT_SATISFIABLE,
+				  "the value has %llu bytes", value_bytes);
+	ary_response_field(&call->response, "Content-Range", "bytes */%llu", value_bytes);
+	ary_response_constant(&call->response, "Accept-Ranges", "bytes");
+}
+
+/* Responds with VALUE (taken), or with the part of it that CALL asks for. */
+static void respond_found(struct ary_api *api, struct ary_call *call, struct ary_value *value)
+{
+	struct ary_range range;
+
+	switch (ary_range_of(call, value->seq, value->size, &range)) {
+	case ARY_RANGE_WHOLE:
+		respond_value(api, call, value);
+		break;
+	case ARY_RANGE_PART:
+		respond_part(api, call, value, &range);
+		break;
+	case ARY_RANGE_UNSATISFIABLE:
+		refuse_range(call, value);
+		return;
+	}
+	ary_digest_add(call, &call->response.value);
+}
+
+/* The response keeps the value although it is not sent: the Content-Length of a 304 must be that of
+ * the 200 (RFC 9110 section 8.6), and the HTTP library always sends one. */
+static void respond_not_modified(struct ary_api *api, struct ary_call *call,
+				 struct ary_value *value)
+{
+	struct ary_response *response = &call->response;
+
+	ary_response_release(response);
+	response->status = 304;
+	ary_response_add_etag(response, value->seq);
+	ary_response_add_last_modified(api, response, value->time_ms);
+	ary_response_constant(response, "Cache-Control", "no-cache");
+	add_own_path(call);
+	ary_value_headers_add_expires(response, value->about.expires_ms);
+	hold_value(response, value);
+}
+
+static enum ary_verdict judge(struct ary_api *api, const struct ary_call *call,
+			      const struct ary_value *value)
+{
+	if (!ary_call_has_any(call, ARY_CONDITION_BITS))
+		return ARY_VERDICT_GO_ON;
+	return ary_conditions_judge(call, value->seq, value->time_ms,
+				    ary_wall_ms(api->options.env));
+}
+
+struct asker {
+	struct ary_call *call;
+	uint64_t now_ms;
+};
+
+static bool find_kept(void *context, uint64_t seq)
+{
+	struct asker *asker = context;
+
+	return asker->call->find_kept(asker->call, seq, asker->now_ms);
+}
+
+/* Reads the value for CALL. If http has kept a response with it, does not read it, and notes in the
+ * response that there is a kept one. */
+static enum ary_status read_value(struct ary_api *api, struct ary_call *call,
+				  struct ary_value *value, struct ary_error *err)
+{
+	struct ary_store *store = ary_api_store(api);
+	struct asker asker = {.call = call};
+	enum ary_status status;
+
+	if (call->find_kept == NULL || ary_cold_is_deferred(call) || !is_plain_get(api, call))
+		return ary_cold_get(store, call, call->tail, value, err);
+	asker.now_ms = ary_wall_ms(api->options.env);
+	status = ary_store_get_cached(store, call->tail, find_kept, &asker, value, err);
+	if (status == ARY_OK && value->line.data == NULL) {
+		call->response.status = 200;
+		call->response.value_seq = value->seq;
+		call->response.is_kept = true;
+	}
+	return status;
+}
+
+void ary_kv_respond(struct ary_api *api, struct ary_call *call, struct ary_value *value)
+{
+	switch (judge(api, call, value)) {
+	case ARY_VERDICT_FAILED:
+		(void)ary_conditions_fail(call, value->seq);
+		ary_value_release(value);
+		break;
+	case ARY_VERDICT_UNCHANGED:
+		respond_not_modified(api, call, value);
+		break;
+	case ARY_VERDICT_GO_ON:
+		respond_found(api, call, value);
+		break;
+	}
+}
+
+/* Conditions are only checked if the key exists (RFC 9110 section 13.2.1). */
+enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_value value;
+	struct ary_error err;
+	enum ary_status status;
+
+	status = read_value(api, call, &value, &err);
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, ary_kv_read);
+	enum ary_step step = ary_places_exist(ary_api_store(api)) ? ary_places_follow_key(api, call)
+								  : ARY_STEP_GO_ON;
+	if (step != ARY_STEP_GO_ON) {
+		if (status == ARY_OK)
+			ary_value_release(&value);
+		return step;
+	}
+	if (status == ARY_OK && call->response.is_kept)
+		return ARY_STEP_RESPOND;
+	if (status == ARY_NOT_FOUND)
+		return ary_problem_respond_status(call, status, NULL);
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, &err);
+	ary_kv_respond(api, call, &value);
+	return ARY_STEP_RESPOND;
+}
+
+/* ---- Writing ---- */
+
+/* More than the bytes of ETag, Aryavarth-Expires, X-Request-Id, Server-Timing and the CORS headers,
+ * without the origin in them. */
+enum { FIXED_HEADER_BYTES = 512 };
+
+/* Notes that the body may come in pieces. If it is announced as longer than one piece, the store
+ * must accept writes already. */
+static enum ary_step check_pieces(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_store *store = ary_api_store(api);
+	struct ary_error err;
+	enum ary_status status;
+
+	call->piece_bytes = ARY_PIECE_PARTS * ary_upload_part_bytes(store);
+	if (!call->request.has_length || call->request.length <= call->piece_bytes)
+		return ARY_STEP_GO_ON;
+	status = ary_store_ready(store, &err);
+	return status == ARY_OK ? ARY_STEP_GO_ON : ary_problem_respond_status(call, status, &err);
+}
+
+enum ary_step ary_kv_check_put(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_kv_check(api, call);
+
+	if (step == ARY_STEP_GO_ON && ary_call_field(call, ARY_FIELD_CONTENT_RANGE) != NULL)
+		step = ary_problem_respond(call, ARY_PROBLEM_CONTENT_RANGE,
+					   "a value can only be replaced as a whole");
+	if (step == ARY_STEP_GO_ON)
+		step = ary_value_headers_check(call);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_form_check(api, call);
+	if (step == ARY_STEP_GO_ON && ary_call_has_any(call, ARY_DIGEST_BITS))
+		step = ary_digest_check(call);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_durability_check(call);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_pin_check(call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_pieces(api, call);
+	return step;
+}
+
+enum ary_step ary_kv_check_delete(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_kv_check(api, call);
+
+	return step == ARY_STEP_GO_ON ? ary_durability_check(call) : step;
+}
+
+static void wake(struct ary_write *write)
+{
+	struct ary_call *call = write->context;
+
+	call->wake(call);
+}
+
+bool ary_kv_reserve_headers(struct ary_call *call)
+{
+	const struct ary_bytes *origin = ary_call_field(call, ARY_FIELD_ORIGIN);
+	size_t location_bytes = ary_forwarded_prefix(call).size + sizeof(ARY_KEYS_BASE64_PATH) +
+				3 * call->tail.size;
+	size_t origin_bytes = origin != NULL ? 2 * origin->size : 0;
+
+	return ary_buf_reserve(&call->response.text,
+			       FIXED_HEADER_BYTES + location_bytes + origin_bytes);
+}
+
+/* Fills CALL's write, an OP, from its head. PARK: it can be launched. */
+static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ary_write_op op)
+{
+	if (!ary_kv_reserve_headers(call))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	call->write.op = op;
+	call->write.key = call->tail;
+	call->write.if_match = call->if_match;
+	call->write.if_none_match = call->if_none_match;
+	call->write.timing = call->begun_ns > 0 ? &call->write_timing : NULL;
+	call->write.done = wake;
+	call->write.context = call;
+	call->is_brief = true;
+	if (call->is_lock && op == ARY_WRITE_SET)
+		return ary_pin_mark(call, ary_buf_view(&call->meta));
+	return ary_pin_begin(api, call);
+}
+
+static enum ary_step put(struct ary_api *api, struct ary_call *call)
+{
+	if (!ary_value_headers_fill(call))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	return prepare(api, call, ARY_WRITE_SET);
+}
+
+enum ary_step ary_kv_put(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_form_take(api, call, 0);
+
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	ary_value_headers_see(call);
+	if (call->work != NULL)
+		return ary_kv_pass_last(call);
+	if (ary_call_has_any(call, ARY_DIGEST_BITS))
+		step = ary_digest_compare(call, NULL);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	call->write.value = ary_buf_view(&call->body);
+	return put(api, call);
+}
+
+enum ary_step ary_kv_delete(struct ary_api *api, struct ary_call *call)
+{
+	return prepare(api, call, ARY_WRITE_REMOVE);
+}
+
+void ary_kv_launch(struct ary_api *api, struct ary_call *call)
+{
+	if (call->work != NULL && ary_kv_is_passing(call))
+		ary_kv_propose_parts(atomic_load(&api->replica), call);
+	else
+		ary_access_propose(api, call, &call->write);
+}
+
+/* Composes the response if the write has failed. False: it was successful. */
+static bool respond_failed(struct ary_call *call)
+{
+	const struct ary_write *write = &call->write;
+
+	if (write->status == ARY_OK)
+		return false;
+	if (write->status == ARY_CONFLICT)
+		(void)ary_conditions_fail(call, write->seq);
+	else
+		(void)ary_problem_respond_status(call, write->status,
+						 write->status == ARY_NOT_FOUND ? NULL
+										: &write->error);
+	return true;
+}
+
+/* Appends a description of the new value. False: out of memory. */
+static bool describe(const struct ary_call *call, struct ary_buf *out)
+{
+	const struct ary_write *write = &call->write;
+	struct ary_value value = {
+		.about = write->about,
+		.time_ms = write->time_ms,
+	};
+	uint64_t size = write->upload != NULL ? ary_kv_body_bytes(call) : write->value.size;
+
+	return ary_buf_append(out, ary_bytes_of("{")) &&
+	       ary_text_append_member(out, "key", write->key) &&
+	       ary_buf_printf(out, ",\"seq\":%llu,\"size\":%llu", (unsigned long long)write->seq,
+			      (unsigned long long)size) &&
+	       ary_value_headers_append(out, &value) && ary_buf_append(out, ary_bytes_of("}\n"));
+}
+
+/* Describes the value in the response if the client prefers that (RFC 7240), or if it is a lock. If
+ * there is no memory for it, leaves it out, because the write is committed already. */
+static void add_description(struct ary_call *call)
+{
+	struct ary_response *response = &call->response;
+	bool is_preferred = ary_call_has(call, ARY_FIELD_PREFER) &&
+			    ary_prefer_is(call, "return", "representation");
+	struct ary_buf body = {0};
+
+	if (!is_preferred && !call->is_lock)
+		return;
+	if (!describe(call, &body)) {
+		ary_buf_release(&body);
+		return;
+	}
+	if (response->status == 204)
+		response->status = 200;
+	response->body = ary_buf_view(&body);
+	response->owned = body;
+	ary_response_constant(response, "Content-Type", ARY_TYPE_JSON);
+	ary_response_constant(response, "X-Content-Type-Options", "nosniff");
+	if (is_preferred)
+		ary_response_constant(response, "Preference-Applied", "return=representation");
+}
+
+/* All pieces are stored, unless the last one has failed. Prepares the write that names their
+ * parts. */
+static void finish_last_piece(struct ary_api *api, struct ary_call *call)
+{
+	if (ary_kv_passed(call) != ARY_STEP_GO_ON)
+		return;
+	(void)put(api, call);
+}
+
+void ary_kv_finish_put(struct ary_api *api, struct ary_call *call)
+{
+	if (call->work != NULL && ary_kv_is_passing(call)) {
+		finish_last_piece(api, call);
+		return;
+	}
+	if (ary_pin_again(api, call) || respond_failed(call))
+		return;
+	call->response.status = call->is_lock ? 200 : call->write.replaced ? 204 : 201;
+	ary_response_add_etag(&call->response, call->write.seq);
+	if (call->response.status == 201)
+		ary_response_add_path(call, "Location", true);
+	ary_value_headers_add_expires(&call->response, call->write.about.expires_ms);
+	add_description(call);
+	ary_durability_tell(call);
+}
+
+void ary_kv_finish_delete(struct ary_api *api, struct ary_call *call)
+{
+	if (ary_pin_again(api, call) || respond_failed(call))
+		return;
+	call->response.status = 204;
+	ary_durability_tell(call);
+}

@@ -1,0 +1,582 @@
+/* SPDX-License-Identifier: MIT */
+/* GET /keys: a page of a listing, or all keys as text.
+ *
+ * A page is made in steps. A step copies some entries from the index, and then reads the line of
+ * each (store/core/listed.h). So a long page does not show one moment's state, and no writer waits
+ * longer than one step takes. But each key that exists all the time is listed exactly once. If a
+ * line is not in the page cache, a reader thread makes the page again from its beginning.
+ *
+ * Programs that read text hardly ever ask for a second page. So they get all keys, unless they set
+ * a limit. The first page is sent with its size. If there are more, http asks for one page after
+ * the other while it sends the body.
+ *
+ * A page ends where the keys of another store begin, and its `next` goes on there. A text goes on
+ * with the pages of the other stores. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/auth/authorize.h"
+#include "api/auth/tokens.h"
+#include "api/keys/cold_read.h"
+#include "api/keys/list_query.h"
+#include "api/keys/list_writer.h"
+#include "api/keys/value_headers.h"
+#include "api/message/context.h"
+#include "api/message/host.h"
+#include "api/message/negotiate.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "api/proxy/proxy.h"
+#include "api/proxy/proxy_access.h"
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "log/json_string.h"
+#include "store/core/listed.h"
+#include "store/core/scan_prefixes.h"
+#include "store/core/upload.h"
+
+/* ---- Pages ---- */
+
+enum {
+	STEP_KEYS = 128,
+	/* A page ends when its text is this long, or when this much was read for it. Otherwise it
+	 * would keep the other requests of the loop waiting. Another thread could finish it, but
+	 * would hold the memory of clients that may have gone, and clients follow `next` anyway. */
+	PAGE_TEXT_BYTES = 1024 * 1024,
+	PAGE_READ_BYTES = 4 * 1024 * 1024,
+	/* It also ends after this many keys of the index, because it leaves out the expired ones
+	 * among them, and there may be very many. */
+	PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX,
+	/* The bytes of a link, in addition to three times those of a key. */
+	LINK_BYTES = 256,
+};
+
+/* A key from the index, or a prefix that stands for all keys that begin with it. */
+struct item {
+	size_t size; /* its bytes follow those of the items before it in `keys` */
+	bool is_prefix;
+	struct ary_entry entry;
+};
+
+struct page {
+	struct ary_store *store;
+	const struct ary_call *call;	 /* used only to read values, which a text never does */
+	const struct ary_prefixes *only; /* the keys that the client may read; NULL: all */
+	struct ary_list_query *query;
+	struct ary_list_writer writer;
+	uint64_t items_left;
+	uint64_t read_bytes;
+	uint64_t keys_seen;
+	/* The key or prefix up to which the page has come. */
+	struct ary_buf last;
+	bool last_is_prefix;
+	/* The present step. */
+	struct ary_scanned scanned;
+	struct ary_buf keys;
+	struct item items[STEP_KEYS];
+	size_t count;
+	size_t wanted;
+	bool failed;
+};
+
+/* The size of the prefix that is listed instead of KEY; 0: KEY itself is listed. */
+static size_t folded_size(const struct ary_list_query *query, struct ary_bytes key)
+{
+	struct ary_bytes delimiter = query->texts[ARY_LIST_DELIMITER];
+	size_t prefix_size = query->texts[ARY_LIST_PREFIX].size;
+	const uint8_t *at;
+
+	if (delimiter.size == 0 || key.size == prefix_size)
+		return 0;
+	at = memmem(key.data + prefix_size, key.size - prefix_size, delimiter.data, delimiter.size);
+	return at != NULL ? (size_t)(at - key.data) + delimiter.size : 0;
+}
+
+/* Takes one key of the step. The step ends after a prefix, so that the next one can skip the keys
+ * that begin with it. */
+static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
+{
+	struct page *page = context;
+	size_t folded = folded_size(page->query, key);
+	struct item *item = &page->items[page->count];
+
+	(void)seq;
+	if (!ary_store_key_within(page->only, key))
+		return true;
+	*item = (struct item){folded > 0 ? folded : key.size, folded > 0, *page->scanned.entry};
+	page->failed = !ary_buf_append(&page->keys, (struct ary_bytes){key.data, item->size});
+	if (page->failed)
+		return false;
+	return ++page->count < page->wanted && !item->is_prefix;
+}
+
+/* Copies the next keys from the index, at most WANTED. */
+static enum ary_status take_step(struct page *page, size_t wanted)
+{
+	enum ary_status status = ARY_OK;
+
+	page->keys.size = 0;
+	page->count = 0;
+	page->wanted = wanted < STEP_KEYS ? wanted : STEP_KEYS;
+	page->scanned.keys = 0;
+	page->scanned.is_cut = false;
+	if (!page->query->is_at_end)
+		status = ary_store_scan_within(page->store, page->only, &page->query->range,
+					       take_item, page, &page->scanned);
+	page->keys_seen += page->scanned.keys;
+	return page->failed ? ARY_NO_MEMORY : status;
+}
+
+/* Whether there may be more keys after those that the step took. */
+static bool has_more(const struct page *page)
+{
+	return page->count > 0 || page->scanned.is_cut;
+}
+
+static bool is_full(const struct page *page)
+{
+	return page->items_left == 0 || page->read_bytes >= PAGE_READ_BYTES ||
+	       page->writer.text.size + page->writer.prefixes.size >= PAGE_TEXT_BYTES;
+}
+
+/* Reads the value that KEY had in the step, and writes it to the page. Leaves it out if it is gone.
+ * Plain text has nothing of the value, so none is read. */
+static enum ary_status add_key(struct page *page, struct ary_bytes key,
+			       const struct ary_entry *entry, struct ary_error *err)
+{
+	struct ary_value value;
+	enum ary_status status;
+
+	if (page->writer.form == ARY_LIST_PLAIN) {
+		page->items_left--;
+		ary_list_writer_add_key(&page->writer, key, NULL);
+		return ARY_OK;
+	}
+	status = ary_store_get_listed(page->store, key, entry, page->call->cold.has_slot, &value,
+				      err);
+	if (status == ARY_NOT_FOUND)
+		return ARY_OK;
+	if (status != ARY_OK)
+		return status;
+	page->read_bytes += value.line.size;
+	page->items_left--;
+	ary_list_writer_add_key(&page->writer, key, &value);
+	ary_value_release(&value);
+	return ARY_OK;
+}
+
+/* Passes KEY: the next step or page begins after it. */
+static enum ary_status pass(struct page *page, struct ary_bytes key, bool is_prefix)
+{
+	page->last.size = 0;
+	page->last_is_prefix = is_prefix;
+	return ary_list_query_pass(page->query, key, is_prefix) && ary_buf_append(&page->last, key)
+		       ? ARY_OK
+		       : ARY_NO_MEMORY;
+}
+
+static enum ary_status write_item(struct page *page, struct ary_bytes key, const struct item *item,
+				  struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	if (item->is_prefix) {
+		page->items_left--;
+		ary_list_writer_add_prefix(&page->writer, key);
+	} else {
+		status = add_key(page, key, &item->entry, err);
+	}
+	return status == ARY_OK ? pass(page, key, item->is_prefix) : status;
+}
+
+/* Writes the items of the step. If that fails, *KEY_OUT (borrowed from the step) is the key that
+ * failed. */
+static enum ary_status write_step(struct page *page, struct ary_bytes *key_out,
+				  struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	size_t offset = 0;
+
+	for (size_t i = 0; i < page->count && status == ARY_OK && !is_full(page); i++) {
+		const struct item *item = &page->items[i];
+
+		*key_out = (struct ary_bytes){page->keys.data + offset, item->size};
+		offset += item->size;
+		status = write_item(page, *key_out, item, err);
+	}
+	/* The step looked at keys up to here, although it did not take all of them. */
+	if (status == ARY_OK && page->scanned.is_cut && !is_full(page))
+		status = pass(page, ary_buf_view(&page->scanned.last), false);
+	return status;
+}
+
+/* Whether the page must end here, even if there are more keys. */
+static bool is_over(const struct page *page)
+{
+	return is_full(page) || page->keys_seen >= PAGE_KEYS;
+}
+
+/* Ends the page. *NEXT_OUT gets the token of the next page, or stays empty if there is none.
+ * MOVING: some of the keys may have moved away while the page was made. */
+static enum ary_status end_page(struct page *page, struct ary_buf *next_out)
+{
+	/* Otherwise the page ended because there are no more keys. */
+	enum ary_status status = is_over(page) ? take_step(page, 1) : ARY_OK;
+	bool fits;
+
+	if (status == ARY_OK && !ary_list_query_is_current(page->query, page->store))
+		status = ARY_MOVING;
+	if (status != ARY_OK)
+		return status;
+	fits = has_more(page) ? ary_list_query_token(page->query, ary_buf_view(&page->last),
+						     page->last_is_prefix, next_out)
+			      : ary_list_query_edge_token(page->query, next_out);
+	if (!fits)
+		return ARY_NO_MEMORY;
+	ary_list_writer_end(&page->writer, ary_buf_view(next_out));
+	return page->writer.failed ? ARY_NO_MEMORY : ARY_OK;
+}
+
+static enum ary_status fill_page(struct page *page, struct ary_bytes *key_out,
+				 struct ary_error *err)
+{
+	enum ary_status status;
+
+	do {
+		status = take_step(page, page->items_left);
+		if (status == ARY_OK)
+			status = write_step(page, key_out, err);
+		if (page->writer.failed)
+			status = ARY_NO_MEMORY;
+	} while (status == ARY_OK && has_more(page) && !is_over(page));
+	return status;
+}
+
+/* Appends all parameters of CALL except `next`, and then `next` with NEXT. */
+static bool append_parameters(const struct ary_call *call, struct ary_bytes next,
+			      struct ary_buf *out)
+{
+	struct ary_bytes query = call->query;
+	struct ary_buf storage = {0};
+	struct ary_bytes name, value;
+	bool fits = true;
+
+	while (fits && ary_query_next(&query, &name, &value)) {
+		if (ary_bytes_equal(name, ary_bytes_of("next")))
+			continue;
+		/* Decodes and encodes each value, so that the result is a valid URL whatever the
+		 * client sent. */
+		fits = ary_form_decode(value, &storage, &value) == ARY_OK &&
+		       ary_buf_append(out, name) && ary_buf_append(out, ary_bytes_of("=")) &&
+		       ary_percent_encode(value, out) && ary_buf_append(out, ary_bytes_of("&"));
+	}
+	ary_buf_release(&storage);
+	return fits && ary_buf_append(out, ary_bytes_of("next=")) && ary_buf_append(out, next);
+}
+
+/* Adds a link to the next page. The head of a response only has room for a Location, so a longer
+ * link is left out, because the body has the token too. Plain text has no token, so there a longer
+ * link is an error: the page must not seem to be the last one. */
+static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_form form,
+		     struct ary_bytes next)
+{
+	struct ary_response *response = &call->response;
+	struct ary_buf link = {0};
+	struct ary_bytes prefix;
+	bool fits;
+
+	if (next.size == 0)
+		return;
+	prefix = ary_forwarded_prefix(call);
+	fits = ary_buf_append(&link, ary_bytes_of("<")) && ary_buf_append(&link, prefix) &&
+	       ary_buf_append(&link, ary_bytes_of("/keys?")) &&
+	       append_parameters(call, next, &link) &&
+	       ary_buf_append(&link, ary_bytes_of(">; rel=\"next\""));
+	if (!fits)
+		response->incomplete = true;
+	else if (link.size - prefix.size <= 3 * api->options.key_bytes_max + LINK_BYTES)
+		ary_response_plain(response, "Link", ary_buf_view(&link));
+	else if (form == ARY_LIST_PLAIN)
+		(void)ary_problem_respond(call, ARY_PROBLEM_TARGET_TOO_LONG,
+					  "the link to the next page would be too long");
+	ary_buf_release(&link);
+}
+
+static void release_page(struct page *page)
+{
+	ary_buf_release(&page->last);
+	ary_buf_release(&page->keys);
+	ary_buf_release(&page->scanned.last);
+	ary_list_writer_release(&page->writer);
+}
+
+static struct page make_page(struct ary_api *api, struct ary_call *call,
+			     struct ary_list_query *query)
+{
+	return (struct page){
+		.store = ary_api_store(api),
+		.call = call,
+		.only = ary_access_keys(call, ARY_RIGHT_READ),
+		.query = query,
+		.writer = {.form = ary_list_form_of(call),
+			   .with_meta = query->with_meta,
+			   .with_value = query->with_value},
+		.items_left = query->limit,
+	};
+}
+
+static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
+				  struct ary_list_query *query)
+{
+	struct page page = make_page(api, call, query);
+	struct ary_error err = {0};
+	struct ary_buf next = {0};
+	struct ary_bytes key = {0};
+	enum ary_status status = fill_page(&page, &key, &err);
+
+	if (status == ARY_OK)
+		status = end_page(&page, &next);
+	if (status == ARY_OK) {
+		ary_list_writer_respond(call, &page.writer);
+		add_link(api, call, page.writer.form, ary_buf_view(&next));
+	} else if (status == ARY_NO_MEMORY) {
+		(void)ary_problem_respond_status(call, status, NULL);
+	} else if (status != ARY_WOULD_BLOCK) {
+		(void)ary_problem_respond_about(call, status, key, &err);
+	}
+	ary_buf_release(&next);
+	release_page(&page);
+	return status == ARY_WOULD_BLOCK ? ary_cold_defer(call, ARY_READ_PAGE, ary_list_get)
+					 : ARY_STEP_RESPOND;
+}
+
+/* ---- All keys ---- */
+
+/* A text with all keys, of which http has a part. */
+struct whole {
+	struct ary_list_query query;
+	struct ary_permit *permit; /* held; NULL: the client may read all keys */
+	struct page page;
+	/* The rest is for a store with places. */
+	struct ary_courier *courier;   /* NULL: it had none */
+	struct ary_buf target;	       /* of the requests to other stores, up to the token */
+	struct ary_buf fields;	       /* of these requests */
+	struct ary_buf token;	       /* of the page that comes next */
+	struct ary_outgoing *outgoing; /* brings that page; NULL: this store has it */
+	bool is_end;
+};
+
+static void end_whole(void *context)
+{
+	struct whole *whole = context;
+
+	if (whole->outgoing != NULL)
+		whole->courier->destroy(whole->outgoing);
+	ary_buf_release(&whole->target);
+	ary_buf_release(&whole->fields);
+	ary_buf_release(&whole->token);
+	release_page(&whole->page);
+	ary_list_query_release(&whole->query);
+	ary_permit_leave(whole->permit);
+	free(whole);
+}
+
+/* Goes on with the page that begins at the token, in the store that has it. */
+static enum ary_status turn_page(struct whole *whole, struct ary_error *err)
+{
+	enum ary_status status = ary_list_query_resume(&whole->query, ary_buf_view(&whole->token));
+	const struct ary_place *place;
+	size_t size = whole->target.size;
+	struct ary_outgoing *outgoing;
+	bool fits;
+
+	if (status != ARY_OK)
+		return ary_fail(err, status, "the next page cannot be found");
+	place = ary_list_query_enter(&whole->query, whole->page.store);
+	if (place->state == ARY_PLACE_HERE)
+		return ARY_OK;
+	outgoing = whole->outgoing = whole->courier->create(whole->courier);
+	fits = outgoing != NULL && ary_buf_append(&whole->target, ary_buf_view(&whole->token)) &&
+	       ary_pass_on_address(outgoing, place, ary_buf_view(&whole->target)) &&
+	       ary_buf_append(&outgoing->fields, ary_buf_view(&whole->fields));
+	whole->target.size = size;
+	return fits ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for a listing");
+}
+
+/* Lets the courier bring more of the page of another store. */
+static void prepare_page(void *context, void (*wake)(void *wake_context), void *wake_context)
+{
+	struct whole *whole = context;
+
+	if (whole->outgoing == NULL) {
+		wake(wake_context);
+		return;
+	}
+	whole->outgoing->body.size = 0;
+	whole->outgoing->wake = wake;
+	whole->outgoing->wake_context = wake_context;
+	whole->courier->carry(whole->outgoing);
+}
+
+/* Takes what the courier has brought. The last part of a page says where the next one begins. */
+static enum ary_status take_page(struct whole *whole, struct ary_buf *out, struct ary_error *err)
+{
+	struct ary_outgoing *outgoing = whole->outgoing;
+	struct ary_buf before = *out;
+	struct ary_bytes link, rest;
+
+	if (outgoing->error.status == ARY_OK && outgoing->status != 200)
+		return ary_fail(err, ARY_IO, "the next store answers with %u", outgoing->status);
+	*err = outgoing->error;
+	if (err->status != ARY_OK)
+		return err->status;
+	*out = outgoing->body;
+	outgoing->body = before;
+	if (!outgoing->is_over)
+		return ARY_OK;
+	whole->token.size = 0;
+	link = ary_pass_on_field(outgoing, "Link");
+	while (link.size > 0 && !ary_bytes_start_with(link, ary_bytes_of("next=")))
+		link = ary_bytes_skip(link, 1);
+	(void)ary_bytes_cut(link, '=', &link);
+	if (!ary_buf_append(&whole->token, ary_bytes_cut(link, '>', &rest)))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a listing");
+	whole->courier->destroy(outgoing);
+	whole->outgoing = NULL;
+	return ARY_OK;
+}
+
+/* Writes a page of this store to OUT. If some of its keys have moved away meanwhile, forgets the
+ * page, so that it is made again. */
+static enum ary_status make_text(struct whole *whole, struct ary_buf *out, struct ary_error *err)
+{
+	struct page *page = &whole->page;
+	struct ary_buf next = {0};
+	struct ary_bytes key;
+	enum ary_status status;
+
+	page->writer.text = *out;
+	page->writer.text.size = 0;
+	page->keys_seen = 0;
+	status = fill_page(page, &key, err);
+	if (status == ARY_OK)
+		status = end_page(page, &next);
+	*out = page->writer.text;
+	page->writer.text = (struct ary_buf){0};
+	if (status == ARY_MOVING && whole->token.size > 0) {
+		out->size = 0;
+		return ARY_OK;
+	}
+	ary_buf_release(&whole->token);
+	whole->token = next;
+	return status;
+}
+
+/* Writes the next part of the text to OUT. Breaks off if the client may not read the same keys any
+ * more. */
+static bool next_part(void *context, struct ary_buf *out, bool *is_end_out)
+{
+	struct whole *whole = context;
+	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a listing"};
+	enum ary_status status;
+
+	if (ary_permit_is_over(whole->permit))
+		return false;
+	*is_end_out = whole->is_end;
+	if (whole->is_end) {
+		out->size = 0;
+		return true;
+	}
+	status = whole->outgoing != NULL ? take_page(whole, out, &err)
+					 : make_text(whole, out, &err);
+	whole->is_end = whole->outgoing == NULL && whole->token.size == 0;
+	*is_end_out = whole->is_end;
+	if (status == ARY_OK && whole->courier != NULL && whole->outgoing == NULL && !whole->is_end)
+		status = turn_page(whole, &err);
+	if (status != ARY_OK)
+		ary_diag_failure(ARY_DIAG_ERROR, "list_cut_off", &err);
+	return status == ARY_OK;
+}
+
+/* Prepares WHOLE, the response to CALL, for the pages of other stores. False: out of memory. */
+static bool prepare_requests(struct ary_api *api, struct ary_call *call, struct whole *whole)
+{
+	if (whole->query.places == NULL)
+		return true;
+	whole->courier = api->courier;
+	return ary_buf_printf(&whole->target, "/keys?%slimit=1000&",
+			      ary_proxy_access_is_limited(call) ? ARY_PROXY_LIMITED : "") &&
+	       append_parameters(call, (struct ary_bytes){NULL, 0}, &whole->target) &&
+	       ary_pass_on_fields(call, ARY_FIELD_BIT(ARY_FIELD_ACCEPT_ENCODING), &whole->fields);
+}
+
+/* Responds with all keys that QUERY (taken) selects, as text. */
+static enum ary_step respond_whole(struct ary_api *api, struct ary_call *call,
+				   struct ary_list_query *query)
+{
+	struct whole *whole = ary_try_alloc_zeroed(sizeof(*whole));
+	struct ary_list_writer writer = {.form = ARY_LIST_PLAIN};
+	bool is_end = false;
+
+	if (whole == NULL) {
+		ary_list_query_release(query);
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	}
+	whole->query = *query;
+	whole->page = make_page(api, call, &whole->query);
+	whole->page.items_left = UINT64_MAX;
+	if (call->permit != NULL)
+		whole->permit = ary_permit_hold(call->permit);
+	writer.failed = !prepare_requests(api, call, whole) ||
+			!next_part(whole, &writer.text, &is_end);
+	ary_list_writer_respond(call, &writer);
+	if (is_end || writer.failed) {
+		end_whole(whole);
+		return ARY_STEP_RESPOND;
+	}
+	call->response.source =
+		(struct ary_body_source){.next = next_part,
+					 .end = end_whole,
+					 .context = whole,
+					 .prepare = whole->courier != NULL ? prepare_page : NULL};
+	call->response.body.size = ARY_BODY_SIZE_UNKNOWN;
+	/* The HTTP library sends the last chunk of a body that HEAD has not. */
+	call->response.close = call->method == ARY_HEAD;
+	return ARY_STEP_RESPOND;
+}
+
+/* Begins with the keys of one store. PARK: that is another one, and CALL is passed on. */
+static enum ary_step enter(struct ary_api *api, struct ary_call *call, struct ary_list_query *query)
+{
+	const struct ary_place *place;
+	enum ary_step step;
+
+	if (!ary_places_exist(ary_api_store(api)))
+		return ARY_STEP_GO_ON;
+	place = ary_list_query_enter(query, ary_api_store(api));
+	if (query->count && query->edge.size > 0)
+		return ary_pass_on_refuse(call, query->places, query->texts[ARY_LIST_PREFIX]);
+	step = ary_pass_on_to(api, call, place);
+	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+}
+
+enum ary_step ary_list_get(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_list_query query;
+	enum ary_step step = ary_list_query_parse(call, api->options.key_bytes_max, &query);
+
+	if (step == ARY_STEP_GO_ON)
+		step = enter(api, call, &query);
+	if (step == ARY_STEP_GO_ON && query.count)
+		return ary_list_count(api, call, &query);
+	if (step == ARY_STEP_GO_ON && ary_list_form_of(call) == ARY_LIST_PLAIN &&
+	    !ary_query_has(call, "limit"))
+		return respond_whole(api, call, &query);
+	if (step == ARY_STEP_GO_ON)
+		step = respond_page(api, call, &query);
+	ary_list_query_release(&query);
+	return step;
+}

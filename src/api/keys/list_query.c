@@ -1,0 +1,350 @@
+/* SPDX-License-Identifier: MIT */
+/* The parameters of GET /keys.
+ *
+ * A token is a checksum (4 bytes, the lowest first), a letter, and a key, all of it in base64. The
+ * letter is 'k' if the key was passed last, 'p' if it is a prefix that was passed, and 's' if the
+ * listing begins with it. The checksum covers these, and the parameters that
+ * select and order the keys. It does not prevent anyone from making a token, which would do no
+ * harm. But it refuses the token of another listing, with which keys would be missing without
+ * notice. */
+#include "api/keys/list_query.h"
+
+#include <string.h>
+
+#include "api/message/problem.h"
+#include "api/message/uri.h"
+#include "base/base64.h"
+#include "base/hash.h"
+
+enum { CHECKSUM_BYTES = 4, TOKEN_HEAD_BYTES = CHECKSUM_BYTES + 1 };
+
+static const char *const text_names[ARY_LIST_TEXT_COUNT] = {
+	[ARY_LIST_PREFIX] = "prefix",	    [ARY_LIST_START] = "start",
+	[ARY_LIST_AFTER] = "after",	    [ARY_LIST_END] = "end",
+	[ARY_LIST_DELIMITER] = "delimiter", [ARY_LIST_NEXT] = "next",
+	[ARY_LIST_INCLUDE] = "include",
+};
+
+static enum ary_step refuse(struct ary_call *call, const char *detail)
+{
+	return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s", detail);
+}
+
+static enum ary_step out_of_memory(struct ary_call *call)
+{
+	return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+}
+
+static enum ary_step read_texts(struct ary_call *call, uint64_t key_bytes_max,
+				struct ary_list_query *query)
+{
+	for (unsigned i = 0; i < ARY_LIST_TEXT_COUNT; i++) {
+		struct ary_bytes *text = &query->texts[i];
+		enum ary_step step = ary_query_text(call, text_names[i], &query->storage[i], text);
+
+		if (step != ARY_STEP_GO_ON)
+			return step;
+		/* A long listing needs them after the call. */
+		if (text->size > 0 && query->storage[i].size == 0) {
+			if (!ary_buf_append(&query->storage[i], *text))
+				return out_of_memory(call);
+			*text = ary_buf_view(&query->storage[i]);
+		}
+		if (i < ARY_LIST_NEXT && text->size > key_bytes_max)
+			return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+						   "%s has %zu bytes; the limit is %llu",
+						   text_names[i], text->size,
+						   (unsigned long long)key_bytes_max);
+	}
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step read_include(struct ary_call *call, struct ary_list_query *query)
+{
+	struct ary_bytes rest = query->texts[ARY_LIST_INCLUDE];
+
+	while (rest.size > 0) {
+		struct ary_bytes word = ary_bytes_cut(rest, ',', &rest);
+
+		if (ary_bytes_equal(word, ary_bytes_of("meta")))
+			query->with_meta = true;
+		else if (ary_bytes_equal(word, ary_bytes_of("value")))
+			query->with_value = true;
+		else
+			return refuse(call, "include must be meta, value or meta,value");
+	}
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step read_flags(struct ary_call *call, struct ary_list_query *query)
+{
+	enum ary_step step = ary_query_flag(call, "reverse", &query->reverse);
+
+	if (step == ARY_STEP_GO_ON)
+		step = ary_query_flag(call, "count", &query->count);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_query_number(call, "limit", 1, ARY_LIST_LIMIT_MAX, &query->limit);
+	if (step == ARY_STEP_GO_ON)
+		step = read_include(call, query);
+	return step;
+}
+
+static bool is_page_only(const struct ary_call *call, const struct ary_list_query *query)
+{
+	return ary_query_has(call, "limit") || query->reverse ||
+	       query->texts[ARY_LIST_DELIMITER].size > 0 || query->texts[ARY_LIST_NEXT].size > 0 ||
+	       query->texts[ARY_LIST_INCLUDE].size > 0;
+}
+
+static enum ary_step check_together(struct ary_call *call, const struct ary_list_query *query)
+{
+	struct ary_bytes start = query->texts[ARY_LIST_START];
+	struct ary_bytes after = query->texts[ARY_LIST_AFTER];
+	struct ary_bytes end = query->texts[ARY_LIST_END];
+
+	if (ary_query_has(call, "delimiter") && query->texts[ARY_LIST_DELIMITER].size == 0)
+		return refuse(call, "delimiter must not be empty");
+	if (start.size > 0 && after.size > 0)
+		return refuse(call, "start and after both say where to begin; use one of them");
+	if (end.size > 0 && ary_bytes_compare(start, end) > 0)
+		return refuse(call, "end comes before start");
+	if (end.size > 0 && ary_bytes_compare(after, end) > 0)
+		return refuse(call, "end comes before after");
+	if (query->count && is_page_only(call, query))
+		return refuse(call, "count can be combined only with prefix, start, after and end");
+	return ARY_STEP_GO_ON;
+}
+
+/* False: out of memory. */
+static bool make_range(struct ary_list_query *query)
+{
+	struct ary_bytes prefix = query->texts[ARY_LIST_PREFIX];
+	struct ary_bytes after = query->texts[ARY_LIST_AFTER];
+	struct ary_key_range *range = &query->range;
+	struct ary_bytes behind;
+
+	if (!ary_bytes_behind_prefix(prefix, &query->behind_prefix))
+		return false;
+	*range = (struct ary_key_range){.from = query->texts[ARY_LIST_START],
+					.to = query->texts[ARY_LIST_END],
+					.reverse = query->reverse};
+	if (after.size > 0) {
+		range->from = after;
+		range->after = true;
+	}
+	if (ary_bytes_compare(range->from, prefix) < 0) {
+		range->from = prefix;
+		range->after = false;
+	}
+	behind = ary_buf_view(&query->behind_prefix);
+	if (range->to.size == 0 || (behind.size > 0 && ary_bytes_compare(behind, range->to) < 0))
+		range->to = behind;
+	query->whole = *range;
+	return true;
+}
+
+const struct ary_place *ary_list_query_enter(struct ary_list_query *query, struct ary_store *store)
+{
+	struct ary_key_range *range = &query->range;
+	struct ary_place_range reach;
+
+	ary_places_release(query->places);
+	query->places = ary_places_hold(store);
+	query->edge = (struct ary_bytes){NULL, 0};
+	ary_places_range(query->places, query->reverse ? range->to : range->from, query->reverse,
+			 &reach);
+	if (query->is_at_end) {
+		return reach.place;
+	} else if (query->reverse && ary_bytes_compare(reach.first, range->from) > 0) {
+		query->edge = range->from = reach.first;
+		range->after = false;
+	} else if (!query->reverse && reach.end.size > 0 &&
+		   (range->to.size == 0 || ary_bytes_compare(reach.end, range->to) < 0)) {
+		query->edge = range->to = reach.end;
+	}
+	return reach.place;
+}
+
+bool ary_list_query_pass(struct ary_list_query *query, struct ary_bytes key, bool is_prefix)
+{
+	struct ary_key_range *range = &query->range;
+	struct ary_buf *position = &query->position;
+	bool fits;
+
+	position->size = 0;
+	if (is_prefix && !query->reverse)
+		fits = ary_bytes_behind_prefix(key, position);
+	else
+		fits = ary_buf_append(position, key);
+	if (!fits)
+		return false;
+	if (position->size == 0)
+		query->is_at_end = true;
+	else if (query->reverse)
+		range->to = ary_buf_view(position);
+	else
+		range->from = ary_buf_view(position);
+	if (!query->reverse)
+		range->after = !is_prefix;
+	return true;
+}
+
+static uint32_t checksum(const struct ary_list_query *query, char kind, struct ary_bytes key)
+{
+	uint8_t head[2] = {(uint8_t)kind, query->reverse};
+	uint32_t crc = ary_crc32c(head, sizeof(head));
+
+	for (unsigned i = ARY_LIST_PREFIX; i <= ARY_LIST_DELIMITER; i++) {
+		struct ary_bytes text = query->texts[i];
+		uint8_t size[] = {(uint8_t)text.size, (uint8_t)(text.size >> 8),
+				  (uint8_t)(text.size >> 16)};
+
+		crc = ary_crc32c_more(crc, size, sizeof(size));
+		crc = ary_crc32c_more(crc, text.data, text.size);
+	}
+	return ary_crc32c_more(crc, key.data, key.size);
+}
+
+static void put_head(const struct ary_list_query *query, char kind, struct ary_bytes key,
+		     uint8_t out[TOKEN_HEAD_BYTES])
+{
+	uint32_t crc = checksum(query, kind, key);
+
+	for (unsigned i = 0; i < CHECKSUM_BYTES; i++)
+		out[i] = (uint8_t)(crc >> 8 * i);
+	out[CHECKSUM_BYTES] = (uint8_t)kind;
+}
+
+bool ary_list_query_is_current(const struct ary_list_query *query, struct ary_store *store)
+{
+	struct ary_places *places = ary_places_hold(store);
+	bool is_current = places == query->places;
+
+	ary_places_release(places);
+	return is_current;
+}
+
+static bool append_token(const struct ary_list_query *query, struct ary_bytes key, char kind,
+			 struct ary_buf *out)
+{
+	uint8_t head[TOKEN_HEAD_BYTES];
+	struct ary_buf plain = {0};
+	bool fits;
+
+	put_head(query, kind, key, head);
+	fits = ary_buf_append(&plain, (struct ary_bytes){head, sizeof(head)}) &&
+	       ary_buf_append(&plain, key) && ary_base64url_encode(ary_buf_view(&plain), out);
+	ary_buf_release(&plain);
+	return fits;
+}
+
+bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes key, bool is_prefix,
+			  struct ary_buf *out)
+{
+	return append_token(query, key, is_prefix ? 'p' : 'k', out);
+}
+
+/* A prefix that was listed last may have more keys behind the edge. */
+bool ary_list_query_edge_token(const struct ary_list_query *query, struct ary_buf *out)
+{
+	struct ary_bytes from = query->range.from, to = query->range.to;
+
+	if (query->edge.size == 0 || query->is_at_end)
+		return true;
+	if (query->reverse)
+		return append_token(query,
+				    to.size > 0 && ary_bytes_compare(to, query->edge) < 0
+					    ? to
+					    : query->edge,
+				    'k', out);
+	return append_token(query, ary_bytes_compare(from, query->edge) > 0 ? from : query->edge,
+			    's', out);
+}
+
+/* Whether ary_list_query_token has made PLAIN for a listing like QUERY. */
+static bool is_own(const struct ary_list_query *query, struct ary_bytes plain)
+{
+	uint8_t head[TOKEN_HEAD_BYTES];
+	struct ary_bytes key;
+
+	if (plain.size <= TOKEN_HEAD_BYTES)
+		return false;
+	key = (struct ary_bytes){plain.data + TOKEN_HEAD_BYTES, plain.size - TOKEN_HEAD_BYTES};
+	if (!ary_bytes_start_with(key, query->texts[ARY_LIST_PREFIX]))
+		return false;
+	put_head(query, (char)plain.data[CHECKSUM_BYTES], key, head);
+	return memcmp(plain.data, head, sizeof(head)) == 0 &&
+	       memchr("kps", head[CHECKSUM_BYTES], 3) != NULL;
+}
+
+/* Whether the last key of an earlier page is within the bounds. Only a forged token can have
+ * another key, and it must not list keys outside of the bounds. */
+static bool is_between(const struct ary_key_range *before, const struct ary_key_range *range)
+{
+	if (range->reverse)
+		return before->to.size == 0 || ary_bytes_compare(range->to, before->to) <= 0;
+	return ary_bytes_compare(range->from, before->from) >= 0;
+}
+
+enum ary_status ary_list_query_resume(struct ary_list_query *query, struct ary_bytes token)
+{
+	struct ary_buf plain = {0};
+	enum ary_status status = ary_base64url_decode(token, &plain);
+
+	query->range = query->whole;
+	query->is_at_end = false;
+	if (status == ARY_OK && is_own(query, ary_buf_view(&plain))) {
+		struct ary_bytes key = {plain.data + TOKEN_HEAD_BYTES,
+					plain.size - TOKEN_HEAD_BYTES};
+
+		if (!ary_list_query_pass(query, key, plain.data[CHECKSUM_BYTES] == 'p'))
+			status = ARY_NO_MEMORY;
+		else if (!is_between(&query->whole, &query->range))
+			status = ARY_INVALID;
+		if (plain.data[CHECKSUM_BYTES] == 's')
+			query->range.after = false;
+	} else if (status == ARY_OK) {
+		status = ARY_INVALID;
+	}
+	ary_buf_release(&plain);
+	return status;
+}
+
+static enum ary_step go_on(struct ary_call *call, struct ary_list_query *query)
+{
+	struct ary_bytes token = query->texts[ARY_LIST_NEXT];
+	enum ary_status status = token.size > 0 ? ary_list_query_resume(query, token) : ARY_OK;
+
+	if (status == ARY_NO_MEMORY)
+		return out_of_memory(call);
+	return status == ARY_OK ? ARY_STEP_GO_ON
+				: refuse(call, "next must be what the previous page gave as its "
+					       "next, with the same parameters");
+}
+
+enum ary_step ary_list_query_parse(struct ary_call *call, uint64_t key_bytes_max,
+				   struct ary_list_query *out)
+{
+	enum ary_step step;
+
+	*out = (struct ary_list_query){.limit = ARY_LIST_LIMIT_DEFAULT};
+	step = read_texts(call, key_bytes_max, out);
+	if (step == ARY_STEP_GO_ON)
+		step = read_flags(call, out);
+	if (step == ARY_STEP_GO_ON)
+		step = check_together(call, out);
+	if (step == ARY_STEP_GO_ON && !make_range(out))
+		step = out_of_memory(call);
+	if (step == ARY_STEP_GO_ON)
+		step = go_on(call, out);
+	return step;
+}
+
+void ary_list_query_release(struct ary_list_query *query)
+{
+	for (unsigned i = 0; i < ARY_LIST_TEXT_COUNT; i++)
+		ary_buf_release(&query->storage[i]);
+	ary_buf_release(&query->behind_prefix);
+	ary_buf_release(&query->position);
+	ary_places_release(query->places);
+}

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/keys/list_writer.h"
+
+#include <inttypes.h>
+
+#include "api/keys/value_headers.h"
+#include "api/message/negotiate.h"
+#include "api/message/response.h"
+#include "api/message/uri.h"
+#include "log/json_string.h"
+#include "store/core/upload.h"
+
+/* A listing leaves out the bytes of longer values, and of those that are stored in parts. */
+enum { VALUE_BYTES_MAX = 1024 * 1024 };
+
+static const char *const types[] = {
+	[ARY_LIST_JSON] = "application/json",
+	[ARY_LIST_NDJSON] = "application/x-ndjson",
+	[ARY_LIST_PLAIN] = "text/plain",
+	NULL,
+};
+
+static const char *type_of(enum ary_list_form form)
+{
+	/* The text is ASCII, but a browser needs to be told the character set. */
+	return form == ARY_LIST_PLAIN ? ARY_TYPE_TEXT : types[form];
+}
+
+enum ary_list_form ary_list_form_of(const struct ary_call *call)
+{
+	return (enum ary_list_form)ary_accept_best(call, types);
+}
+
+static void note(struct ary_list_writer *writer, bool fits)
+{
+	writer->failed = writer->failed || !fits;
+}
+
+static void append(struct ary_list_writer *writer, const char *text)
+{
+	note(writer, ary_buf_append(&writer->text, ary_bytes_of(text)));
+}
+
+static void append_line(struct ary_list_writer *writer, struct ary_bytes key)
+{
+	note(writer, ary_percent_encode(key, &writer->text));
+	append(writer, "\n");
+}
+
+static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
+			  const struct ary_value *value)
+{
+	append(writer, "{");
+	note(writer, ary_text_append_member(&writer->text, "key", key));
+	note(writer, ary_buf_printf(&writer->text, ",\"seq\":%" PRIu64 ",\"size\":%" PRIu64,
+				    value->seq, value->size));
+	if (writer->with_meta)
+		note(writer, ary_value_headers_append(&writer->text, value));
+	if (writer->with_value && !ary_value_is_large(value) && value->size <= VALUE_BYTES_MAX) {
+		append(writer, ",");
+		note(writer, ary_text_append_member(&writer->text, "value", value->value));
+	}
+	append(writer, "}");
+}
+
+void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,
+			     const struct ary_value *value)
+{
+	switch (writer->form) {
+	case ARY_LIST_JSON:
+		append(writer, writer->text.size == 0 ? "{\"keys\":[" : ",");
+		append_object(writer, key, value);
+		break;
+	case ARY_LIST_NDJSON:
+		append_object(writer, key, value);
+		append(writer, "\n");
+		break;
+	case ARY_LIST_PLAIN:
+		append_line(writer, key);
+	}
+}
+
+/* Appends PREFIX to the list of prefixes: as a string if it is valid text, or else as an object. */
+static void append_to_prefixes(struct ary_list_writer *writer, struct ary_bytes prefix)
+{
+	struct ary_buf *out = &writer->prefixes;
+	bool is_text = ary_text_valid(prefix);
+
+	note(writer, ary_buf_append(out, ary_bytes_of(out->size == 0 ? "" : ",")));
+	if (!is_text) {
+		note(writer, ary_buf_append(out, ary_bytes_of("{")) &&
+				     ary_text_append_member(out, "key", prefix) &&
+				     ary_buf_append(out, ary_bytes_of("}")));
+		return;
+	}
+	if (!ary_buf_reserve(out, ARY_TEXT_ESCAPE_BYTES_MAX * prefix.size + 2)) {
+		writer->failed = true;
+		return;
+	}
+	out->data[out->size++] = '"';
+	out->size = (size_t)(ary_text_escape(prefix, out->data + out->size) - out->data);
+	out->data[out->size++] = '"';
+}
+
+void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes prefix)
+{
+	switch (writer->form) {
+	case ARY_LIST_JSON:
+		append_to_prefixes(writer, prefix);
+		break;
+	case ARY_LIST_NDJSON:
+		append(writer, "{");
+		note(writer, ary_text_append_member(&writer->text, "prefix", prefix));
+		append(writer, "}\n");
+		break;
+	case ARY_LIST_PLAIN:
+		append_line(writer, prefix);
+	}
+}
+
+static void append_next(struct ary_list_writer *writer, struct ary_bytes next)
+{
+	append(writer, "\"next\":");
+	append(writer, next.size > 0 ? "\"" : "null");
+	note(writer, ary_buf_append(&writer->text, next));
+	append(writer, next.size > 0 ? "\"}\n" : "}\n");
+}
+
+void ary_list_writer_end(struct ary_list_writer *writer, struct ary_bytes next)
+{
+	switch (writer->form) {
+	case ARY_LIST_JSON:
+		append(writer, writer->text.size == 0 ? "{\"keys\":[" : "");
+		append(writer, "],\"prefixes\":[");
+		note(writer, ary_buf_append(&writer->text, ary_buf_view(&writer->prefixes)));
+		append(writer, "],");
+		append_next(writer, next);
+		break;
+	case ARY_LIST_NDJSON:
+		append(writer, "{");
+		append_next(writer, next);
+		break;
+	case ARY_LIST_PLAIN:
+		break;
+	}
+}
+
+void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count)
+{
+	bool is_json = writer->form != ARY_LIST_PLAIN;
+
+	note(writer,
+	     ary_buf_printf(&writer->text, is_json ? "{\"count\":%" PRIu64 "}\n" : "%" PRIu64 "\n",
+			    count));
+}
+
+void ary_list_writer_respond(struct ary_call *call, struct ary_list_writer *writer)
+{
+	struct ary_response *response = &call->response;
+
+	ary_respond_owned(response, 200, type_of(writer->form), &writer->text);
+	ary_response_constant(response, "Cache-Control", "no-store");
+	ary_response_constant(response, "Vary", "Accept");
+	response->incomplete = response->incomplete || writer->failed;
+}
+
+void ary_list_writer_release(struct ary_list_writer *writer)
+{
+	ary_buf_release(&writer->text);
+	ary_buf_release(&writer->prefixes);
+}

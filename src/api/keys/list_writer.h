@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+/* Writes what GET /keys sends: keys, prefixes or a count, as JSON, as lines of JSON, or as text. */
+#ifndef ARY_API_KEYS_LIST_WRITER_H
+#define ARY_API_KEYS_LIST_WRITER_H
+
+#include "api/api.h"
+
+enum ary_list_form { ARY_LIST_JSON, ARY_LIST_NDJSON, ARY_LIST_PLAIN };
+
+/* A page or a count. All zero at the beginning, except the first three members. If memory runs out,
+ * the functions below set `failed`. */
+struct ary_list_writer {
+	enum ary_list_form form;
+	bool with_meta;
+	bool with_value;
+	struct ary_buf text;
+	struct ary_buf prefixes; /* for JSON, in which they follow all keys */
+	bool failed;
+};
+
+/* The form that the client of CALL prefers. */
+enum ary_list_form ary_list_form_of(const struct ary_call *call);
+
+/* Adds KEY with its VALUE, of which plain text has nothing (NULL is fine there). */
+void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,
+			     const struct ary_value *value);
+
+/* Adds PREFIX, which stands for all keys that begin with it. */
+void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes prefix);
+
+/* Ends a page. NEXT is the token of the next one, or empty. */
+void ary_list_writer_end(struct ary_list_writer *writer, struct ary_bytes next);
+
+/* Writes COUNT instead of a page. */
+void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count);
+
+/* Makes the text of WRITER the response to CALL. */
+void ary_list_writer_respond(struct ary_call *call, struct ary_list_writer *writer);
+
+/* Frees what WRITER holds. */
+void ary_list_writer_release(struct ary_list_writer *writer);
+
+#endif

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: MIT */
+/* GET of a key with `Prefer: wait=SECONDS`: a reply that would say "nothing new" waits for a change
+ * of the key. With If-None-Match, that is a 304. Without it, it is a 404, so that a client can wait
+ * for a key that does not exist yet. */
+#include "api/auth/authorize.h"
+#include "api/message/context.h"
+#include "api/message/negotiate.h"
+
+static bool says_nothing_new(const struct ary_call *call)
+{
+	unsigned status = call->response.status;
+
+	return status == 304 || (status == 404 && !ary_call_has(call, ARY_FIELD_IF_NONE_MATCH));
+}
+
+/* Whether CALL may wait at all, and its time is not over. */
+static bool is_patient(struct ary_api *api, struct ary_call *call)
+{
+	uint64_t now_ms = ary_monotonic_ms(api->options.env);
+	uint64_t *until_ms = &call->patience.until_ms;
+
+	if (!ary_call_has(call, ARY_FIELD_PREFER) || call->await_key == NULL)
+		return false;
+	if (*until_ms == 0) {
+		uint64_t wait_ms = ary_prefer_wait_ms(call);
+
+		if (wait_ms == 0)
+			return false;
+		*until_ms = now_ms + wait_ms;
+	}
+	return now_ms < *until_ms && ary_api_phase(api) == ARY_PHASE_SERVING;
+}
+
+/* The seq comes before the value. So a change in between is noticed as soon as the call waits. */
+enum ary_step ary_kv_read(struct ary_api *api, struct ary_call *call)
+{
+	bool waits = is_patient(api, call);
+
+	if (waits) {
+		call->patience.store = ary_api_store(api);
+		call->patience.seq = ary_store_seq_of(call->patience.store, call->tail);
+	}
+	if (ary_kv_get(api, call) == ARY_STEP_PARK)
+		return ARY_STEP_PARK;
+	if (!waits || !says_nothing_new(call))
+		return ARY_STEP_RESPOND;
+	ary_response_release(&call->response);
+	return ARY_STEP_PARK;
+}
+
+void ary_kv_launch_wait(struct ary_api *api, struct ary_call *call)
+{
+	(void)api;
+	call->await_key(call);
+}
+
+/* The token may have been removed meanwhile. */
+void ary_kv_finish_wait(struct ary_api *api, struct ary_call *call)
+{
+	if (ary_access_renew(api, call) == ARY_STEP_GO_ON)
+		(void)ary_kv_read(api, call);
+}

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/keys/value_headers.h"
+
+#include "api/message/call.h"
+#include "api/message/date.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/uri.h"
+#include "base/number.h"
+#include "log/json_string.h"
+#include "log/meta.h"
+#include "log/record.h"
+
+static bool is_form(struct ary_bytes type)
+{
+	return ary_bytes_are_caseless(ary_bytes_trim(ary_bytes_cut(type, ';', &type)),
+				      "application/x-www-form-urlencoded");
+}
+
+/* Reads field ID, called NAME, into *OUT. It may be missing. RESPOND with problem KIND: there are
+ * several, or the log cannot hold it. */
+static enum ary_step read_text(struct ary_call *call, enum ary_field_id id, const char *name,
+			       enum ary_problem_kind kind, struct ary_bytes *out)
+{
+	const struct ary_bytes *field = ary_call_field(call, id);
+
+	if (field == NULL)
+		return ARY_STEP_GO_ON;
+	if (ary_call_field_count(call, id) > 1)
+		return ary_problem_respond(call, kind, "there is more than one %s", name);
+	*out = ary_bytes_trim(*field);
+	if (ary_record_type_valid(*out))
+		return ARY_STEP_GO_ON;
+	if (out->size > ARY_RECORD_TYPE_BYTES_MAX)
+		return ary_problem_respond(call, kind, "it has %zu bytes; the limit is %d",
+					   out->size, ARY_RECORD_TYPE_BYTES_MAX);
+	return ary_problem_respond(call, kind, "it holds a byte that is not printable ASCII");
+}
+
+static enum ary_step check_type(struct ary_call *call)
+{
+	enum ary_step step = read_text(call, ARY_FIELD_CONTENT_TYPE, "Content-Type",
+				       ARY_PROBLEM_BAD_CONTENT_TYPE, &call->type);
+
+	call->is_typed_by_bytes = is_form(call->type);
+	return step;
+}
+
+/* Whether TEXT is a list of codings. It may have empty elements. */
+static bool is_list_of_codings(struct ary_bytes text)
+{
+	while (text.size > 0) {
+		struct ary_bytes coding = ary_bytes_trim(ary_bytes_cut(text, ',', &text));
+
+		if (coding.size > 0 && !ary_field_is_token(coding))
+			return false;
+	}
+	return true;
+}
+
+static enum ary_step check_encoding(struct ary_call *call)
+{
+	struct ary_bytes encoding = {NULL, 0};
+	enum ary_step step = read_text(call, ARY_FIELD_CONTENT_ENCODING, "Content-Encoding",
+				       ARY_PROBLEM_BAD_CONTENT_ENCODING, &encoding);
+
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	if (!is_list_of_codings(encoding))
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_CONTENT_ENCODING,
+					   "it is not a list of codings");
+	if (!ary_bytes_are_caseless(encoding, "identity"))
+		call->encoding = encoding;
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step add_metadata(struct ary_call *call, const struct ary_field *field)
+{
+	const size_t prefix_bytes = sizeof(ARY_META_PREFIX) - 1;
+	struct ary_bytes name = {field->name.data + prefix_bytes, field->name.size - prefix_bytes};
+	struct ary_bytes value = ary_bytes_trim(field->value);
+	struct ary_error err;
+	enum ary_status status;
+
+	if (value.size == 0)
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_METADATA,
+					   "a field has no value, and HTTP could not return it");
+	status = ary_meta_add(&call->meta, 0, name, value, &err);
+	switch (status) {
+	case ARY_OK:
+		return ARY_STEP_GO_ON;
+	case ARY_INVALID:
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_METADATA, "%s", err.text);
+	case ARY_TOO_LARGE:
+		return ary_problem_respond(call, ARY_PROBLEM_METADATA_TOO_LARGE, "%s", err.text);
+	default:
+		return ary_problem_respond_status(call, status, NULL);
+	}
+}
+
+static enum ary_step check_metadata(struct ary_call *call)
+{
+	enum ary_step step = ARY_STEP_GO_ON;
+
+	if (!ary_call_has_any(call, ARY_FIELD_BIT(ARY_FIELD_META)))
+		return step;
+	for (size_t i = 0; i < call->request.field_count && step == ARY_STEP_GO_ON; i++)
+		if (call->request.fields[i].id == ARY_FIELD_META)
+			step = add_metadata(call, &call->request.fields[i]);
+	return step;
+}
+
+/* Reads how long a value lives, in seconds. */
+static bool parse_ttl(struct ary_bytes text, uint64_t *out)
+{
+	return ary_parse_duration(text, 1000, out) && *out > 0 && *out <= ARY_TTL_SECONDS_MAX;
+}
+
+#define TTL_RULE "must be 1 to %llu seconds, or a time with a unit: 90s, 15m, 12h, 7d"
+
+/* Reads the parameter ttl of CALL. */
+static enum ary_step read_ttl_parameter(struct ary_call *call, uint64_t *out)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes value = {0};
+	enum ary_step step = ary_query_text(call, "ttl", &storage, &value);
+
+	if (step == ARY_STEP_GO_ON && !parse_ttl(value, out))
+		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "ttl " TTL_RULE,
+					   (unsigned long long)ARY_TTL_SECONDS_MAX);
+	ary_buf_release(&storage);
+	return step;
+}
+
+/* Reads the field Aryavarth-TTL of CALL. */
+static enum ary_step read_ttl_field(struct ary_call *call, uint64_t *out)
+{
+	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_TTL);
+
+	if (ary_call_field_count(call, ARY_FIELD_TTL) > 1)
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_TTL,
+					   "there is more than one Aryavarth-TTL");
+	if (!parse_ttl(ary_bytes_trim(*field), out))
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_TTL, "Aryavarth-TTL " TTL_RULE,
+					   (unsigned long long)ARY_TTL_SECONDS_MAX);
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step check_ttl(struct ary_call *call)
+{
+	bool has_field = ary_call_has_any(call, ARY_FIELD_BIT(ARY_FIELD_TTL));
+	uint64_t by_query = 0;
+	uint64_t by_field = 0;
+	enum ary_step step = ARY_STEP_GO_ON;
+
+	if (ary_query_has(call, "ttl"))
+		step = read_ttl_parameter(call, &by_query);
+	if (step == ARY_STEP_GO_ON && has_field)
+		step = read_ttl_field(call, &by_field);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	if (by_query > 0 && by_field > 0 && by_query != by_field)
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_TTL,
+					   "ttl and Aryavarth-TTL are not the same");
+	call->write.ttl_ms = (by_query > 0 ? by_query : by_field) * 1000;
+	return step;
+}
+
+enum ary_step ary_value_headers_check(struct ary_call *call)
+{
+	enum ary_step step = check_type(call);
+
+	if (step == ARY_STEP_GO_ON)
+		step = check_encoding(call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_metadata(call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_ttl(call);
+	return step;
+}
+
+static void look_at(struct ary_sniff *sniff, struct ary_bytes bytes)
+{
+	if (!sniff->is_binary)
+		sniff->is_binary = !ary_utf8_take(&sniff->utf8, bytes, ARY_STOPS_BINARY);
+}
+
+/* Whether all bytes so far are text: UTF-8 without the control characters that browsers take for a
+ * sign of binary data (the MIME Sniffing standard, "binary data byte"). */
+static bool is_text_so_far(const struct ary_sniff *sniff)
+{
+	return !sniff->is_binary && sniff->utf8.more == 0;
+}
+
+void ary_value_headers_see(struct ary_call *call)
+{
+	if (call->is_typed_by_bytes)
+		look_at(&call->sniff, ary_buf_view(&call->body));
+}
+
+/* The type of a value for which the client gave none. Compressed bytes are never text. */
+static struct ary_bytes type_of_bytes(const struct ary_call *call)
+{
+	bool is_text = call->encoding.size == 0 && is_text_so_far(&call->sniff);
+
+	return ary_bytes_of(is_text ? ARY_TYPE_TEXT : ARY_TYPE_BYTES);
+}
+
+bool ary_value_headers_fill(struct ary_call *call)
+{
+	struct ary_write *write = &call->write;
+	struct ary_buf *kept = &call->kept;
+
+	if (call->is_typed_by_bytes)
+		call->type = type_of_bytes(call);
+	kept->size = 0;
+	if (!ary_buf_append(kept, call->type) || !ary_buf_append(kept, call->encoding))
+		return false;
+	write->about.type = (struct ary_bytes){kept->data, call->type.size};
+	write->about.encoding = (struct ary_bytes){NULL, 0};
+	if (call->encoding.size > 0)
+		write->about.encoding =
+			(struct ary_bytes){kept->data + call->type.size, call->encoding.size};
+	write->about.meta = ary_buf_view(&call->meta);
+	return true;
+}
+
+static void add_metadata_of(struct ary_response *response, struct ary_bytes meta)
+{
+	struct ary_meta_cursor cursor;
+	struct ary_bytes name, value;
+
+	ary_meta_begin(&cursor, meta);
+	/* The HTTP library cannot send an empty field. An imported value may have one. */
+	while (ary_meta_next(&cursor, &name, &value))
+		if (value.size > 0)
+			ary_response_named(response, ARY_META_PREFIX, name, value);
+}
+
+void ary_value_headers_add(struct ary_response *response, const struct ary_value *value)
+{
+	if (value->about.encoding.size > 0)
+		ary_response_plain(response, "Content-Encoding", value->about.encoding);
+	ary_value_headers_add_expires(response, value->about.expires_ms);
+	if (value->about.meta.size > 0)
+		add_metadata_of(response, value->about.meta);
+}
+
+void ary_value_headers_add_expires(struct ary_response *response, uint64_t expires_ms)
+{
+	char date[ARY_DATE_INTERNET_BYTES];
+
+	if (expires_ms == 0 || expires_ms > ARY_DATE_MS_MAX)
+		return;
+	ary_date_format_internet(expires_ms, date);
+	ary_response_plain(response, "Aryavarth-Expires", ary_bytes_of(date));
+}
+
+static bool append_text(struct ary_buf *out, const char *name, struct ary_bytes text)
+{
+	if (text.size == 0 || !ary_bytes_printable(text))
+		return true;
+	return ary_buf_append(out, ary_bytes_of(",")) && ary_text_append_member(out, name, text);
+}
+
+/* 0 means that the time is not known. A time after the year 9999 has no date. */
+static bool append_date(struct ary_buf *out, const char *name, uint64_t time_ms)
+{
+	char date[ARY_DATE_INTERNET_BYTES];
+
+	if (time_ms == 0 || time_ms > ARY_DATE_MS_MAX)
+		return true;
+	ary_date_format_internet(time_ms, date);
+	return append_text(out, name, ary_bytes_of(date));
+}
+
+bool ary_value_headers_append(struct ary_buf *out, const struct ary_value *value)
+{
+	if (!append_text(out, "type", value->about.type) ||
+	    !append_date(out, "modified", value->time_ms) ||
+	    !append_text(out, "encoding", value->about.encoding) ||
+	    !append_date(out, "expires", value->about.expires_ms))
+		return false;
+	/* Metadata is stored as JSON. */
+	return value->about.meta.size == 0 || (ary_buf_append(out, ary_bytes_of(",\"meta\":")) &&
+					       ary_buf_append(out, value->about.meta));
+}

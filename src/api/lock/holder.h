@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+/* Whether a value is a lock (lock.h), and who holds it.
+ *
+ * Threads: any. Limits: only a text of up to ARY_HOLDER_TEXT_BYTES_MAX has an ID. */
+#ifndef ARY_API_LOCK_HOLDER_H
+#define ARY_API_LOCK_HOLDER_H
+
+#include "store/store.h"
+
+enum { ARY_HOLDER_TEXT_BYTES_MAX = 64 * 1024 };
+
+/* Whether VALUE, that of KEY, is a lock. Earlier versions did not mark their locks. So an unmarked
+ * value counts if it has a TTL, or is a JSON object with an ID. */
+bool ary_holder_exists(struct ary_bytes key, const struct ary_value *value);
+
+/* Whether TEXT and VALUE are JSON objects with the same ID, as Terraform writes them. */
+bool ary_holder_has_same_id(const struct ary_value *value, struct ary_bytes text);
+
+/* Whether TEXT is the text of VALUE, or has the same ID. */
+bool ary_holder_is(const struct ary_value *value, struct ary_bytes text);
+
+/* Whether ID is the ID in VALUE, or is its whole text. */
+bool ary_holder_is_named(const struct ary_value *value, struct ary_bytes id);
+
+#endif

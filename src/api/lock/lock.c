@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/lock/lock.h"
+
+#include "api/keys/cold_read.h"
+#include "api/keys/consistency.h"
+#include "api/lock/holder.h"
+#include "api/lock/pin.h"
+#include "api/message/conditional.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "base/check.h"
+#include "log/lock_mark.h"
+
+/* How often a lock is tried again that others take and give back meanwhile. */
+enum { TRIES_MAX = 16 };
+
+/* ---- All requests for a lock ---- */
+
+static enum ary_step refuse_conditions(struct ary_call *call)
+{
+	return ary_conditions_refuse(call, "a lock has no other condition than who has it");
+}
+
+/* Responds with 423 and VALUE (taken), the text of the one who has the lock. */
+static enum ary_step respond_locked(struct ary_call *call, const struct ary_value *value)
+{
+	call->response.status = 423;
+	ary_response_add_etag(&call->response, value->seq);
+	ary_response_constant(&call->response, "Cache-Control", "no-store");
+	ary_response_add_path(call, "Content-Location", false);
+	ary_kv_set_body(&call->response, value);
+	return ARY_STEP_RESPOND;
+}
+
+/* Lets the write of CALL happen only while the lock has the revision SEQ; 0: it is free. */
+static void pin(struct ary_call *call, uint64_t seq)
+{
+	call->pinned_seq = seq;
+	ary_pin_to(&call->write, &call->pinned_seq);
+}
+
+/* Whether CALL may go on, although others were faster. RESPOND: they were too often. */
+static enum ary_step count_try(struct ary_call *call)
+{
+	struct ary_error err;
+
+	if (call->tries++ < TRIES_MAX)
+		return ARY_STEP_GO_ON;
+	(void)ary_fail(&err, ARY_BUSY, "others take and give back the lock all the time");
+	return ary_problem_respond_status(call, ARY_BUSY, &err);
+}
+
+/* ---- Taking a lock ---- */
+
+static enum ary_step check_take(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = refuse_conditions(call);
+
+	return step == ARY_STEP_GO_ON ? ary_kv_check_put(api, call) : step;
+}
+
+static enum ary_step take(struct ary_api *api, struct ary_call *call)
+{
+	call->if_none_match.kind = ARY_MATCH_ANY;
+	return ary_kv_put(api, call);
+}
+
+/* Whether CALL comes from the holder of VALUE, who did not get the reply to an earlier try. Only an
+ * ID proves that: two clients may send the same plain text. */
+static bool is_repeated(const struct ary_call *call, const struct ary_value *value)
+{
+	return call->write.upload == NULL && ary_holder_has_same_id(value, call->write.value);
+}
+
+/* Somebody had the lock at the commit. CALL tries again if the lock was given back since, or is its
+ * own. Writing it anew gives the holder the whole TTL and the durability that it asks for. */
+static enum ary_step tell_holder(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_value value;
+	struct ary_error err;
+	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
+
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, tell_holder);
+	if (status != ARY_OK && status != ARY_NOT_FOUND)
+		return ary_problem_respond_status(call, status, &err);
+	if (status == ARY_OK && !is_repeated(call, &value))
+		return respond_locked(call, &value);
+	pin(call, status == ARY_OK ? value.seq : 0);
+	if (status == ARY_OK)
+		ary_value_release(&value);
+	return count_try(call) == ARY_STEP_GO_ON ? ARY_STEP_PARK : ARY_STEP_RESPOND;
+}
+
+static void finish_take(struct ary_api *api, struct ary_call *call)
+{
+	if (call->write.status != ARY_CONFLICT)
+		ary_kv_finish_put(api, call);
+	else if (!ary_consistency_renew(api, call))
+		(void)tell_holder(api, call);
+}
+
+/* ---- Renewing a lock ---- */
+
+static enum ary_step check_renew(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = check_take(api, call);
+
+	/* The text is compared as a whole. */
+	call->piece_bytes = 0;
+	if (step == ARY_STEP_GO_ON && call->write.ttl_ms == 0)
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "renew needs ttl, the new TTL of the lock");
+	return step;
+}
+
+/* Appends TEXT to KEPT, which has room for it. Returns the copy. */
+static struct ary_bytes keep(struct ary_buf *kept, struct ary_bytes text)
+{
+	struct ary_bytes copy = {kept->data + kept->size, text.size};
+
+	ARY_CHECK(ary_buf_append(kept, text));
+	return copy;
+}
+
+/* Lets CALL write VALUE again, so that only its expiry changes. PARK or RESPOND. */
+static enum ary_step rewrite(struct ary_call *call, const struct ary_value *value)
+{
+	const struct ary_about *about = &value->about;
+	struct ary_write *write = &call->write;
+
+	call->kept.size = 0;
+	if (!ary_buf_reserve(&call->kept, value->value.size + ary_about_size(about) + 1))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	write->value = keep(&call->kept, value->value);
+	write->about = (struct ary_about){.type = keep(&call->kept, about->type)};
+	write->about.encoding = keep(&call->kept, about->encoding);
+	write->about.sha256 = keep(&call->kept, about->sha256);
+	pin(call, value->seq);
+	return ary_pin_mark(call, about->meta);
+}
+
+/* Ties the renewal to the present value, if that is the lock of CALL. PARK or RESPOND. */
+static enum ary_step tie_renewal(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_value value;
+	struct ary_error err;
+	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
+
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, tie_renewal);
+	if (status == ARY_NOT_FOUND)
+		return ary_problem_respond(call, ARY_PROBLEM_LOCK_LOST,
+					   "the lock has expired, or was released");
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, &err);
+	if (!ary_holder_is(&value, ary_buf_view(&call->body)))
+		return respond_locked(call, &value);
+	enum ary_step step = rewrite(call, &value);
+	ary_value_release(&value);
+	return step;
+}
+
+static enum ary_step renew(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_kv_put(api, call);
+
+	return step == ARY_STEP_PARK ? tie_renewal(api, call) : step;
+}
+
+static void finish_renew(struct ary_api *api, struct ary_call *call)
+{
+	if (call->write.status != ARY_CONFLICT)
+		ary_kv_finish_put(api, call);
+	else if (!ary_consistency_renew(api, call) && count_try(call) == ARY_STEP_GO_ON)
+		(void)tie_renewal(api, call);
+}
+
+/* ---- Giving a lock back ---- */
+
+static enum ary_step check_release(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = refuse_conditions(call);
+
+	return step == ARY_STEP_GO_ON ? ary_kv_check_delete(api, call) : step;
+}
+
+/* Allocates no memory, because the lock may have been removed. */
+static enum ary_step respond_released(struct ary_call *call, const char *body)
+{
+	struct ary_response *response = &call->response;
+
+	response->status = 200;
+	response->body = ary_bytes_of(body);
+	ary_response_constant(response, "Content-Type", ARY_TYPE_JSON);
+	ary_response_constant(response, "X-Content-Type-Options", "nosniff");
+	ary_response_constant(response, "Cache-Control", "no-store");
+	return ARY_STEP_RESPOND;
+}
+
+/* Ties the removal to the present value, if that is the lock of CALL. A lock that has expired, or
+ * that an earlier try has given back, is no error. `terraform force-unlock` sends no text, and
+ * means whoever has the lock. PARK or RESPOND. */
+static enum ary_step tie(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_bytes text = ary_buf_view(&call->body);
+	struct ary_value value;
+	struct ary_error err;
+	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
+
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, tie);
+	if (status == ARY_NOT_FOUND)
+		return respond_released(call, "{\"deleted\":0}\n");
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, &err);
+	bool is_holder = ary_holder_is(&value, text);
+	if (!is_holder && !ary_holder_exists(call->tail, &value)) {
+		ary_value_release(&value);
+		return ary_problem_respond(call, ARY_PROBLEM_NOT_A_LOCK,
+					   "this is an ordinary value; to remove it, send a plain "
+					   "DELETE of its key, without lock");
+	}
+	if (!is_holder && text.size > 0)
+		return respond_locked(call, &value);
+	pin(call, value.seq);
+	ary_value_release(&value);
+	return ARY_STEP_PARK;
+}
+
+static enum ary_step release(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_kv_delete(api, call);
+
+	return step == ARY_STEP_PARK ? tie(api, call) : step;
+}
+
+static void finish_release(struct ary_api *api, struct ary_call *call)
+{
+	if (call->write.status == ARY_CONFLICT) {
+		if (!ary_consistency_renew(api, call) && count_try(call) == ARY_STEP_GO_ON)
+			(void)tie(api, call);
+		return;
+	}
+	ary_kv_finish_delete(api, call);
+	if (call->response.status == 204)
+		(void)respond_released(call, "{\"deleted\":1}\n");
+}
+
+/* ---- The actions ---- */
+
+static const char *const take_parameters[] = {"lock", "renew", "ttl", "durability",
+					      "ID",   "fence", NULL};
+static const char *const release_parameters[] = {"lock", "durability", "fence", NULL};
+
+static const struct ary_action take_action = {
+	.right = ARY_RIGHT_WRITE,
+	.reach = ARY_REACH_KEY,
+	.takes_body = true,
+	.parameters = take_parameters,
+	.check = check_take,
+	.begin = take,
+	.launch = ary_kv_launch,
+	.finish = finish_take,
+};
+
+static const struct ary_action renew_action = {
+	.right = ARY_RIGHT_WRITE,
+	.reach = ARY_REACH_KEY,
+	.takes_body = true,
+	.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
+	.reads_first = true,
+	.parameters = take_parameters,
+	.check = check_renew,
+	.begin = renew,
+	.launch = ary_kv_launch,
+	.finish = finish_renew,
+};
+
+static const struct ary_action release_action = {
+	.right = ARY_RIGHT_WRITE,
+	.reach = ARY_REACH_KEY,
+	.takes_body = true,
+	.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
+	.reads_first = true,
+	.parameters = release_parameters,
+	.check = check_release,
+	.begin = release,
+	.launch = ary_kv_launch,
+	.finish = finish_release,
+};
+
+/* Makes KEY.lock the key of CALL, unless its key is a lock already. False: no memory. */
+static bool take_key(struct ary_call *call)
+{
+	const struct ary_bytes suffix = ary_bytes_of(ARY_LOCK_SUFFIX);
+	struct ary_bytes key = call->tail;
+
+	if (ary_lock_mark_fits(key))
+		return true;
+	/* A key that came in base64 is there already. */
+	if ((call->key.size == 0 && !ary_buf_append(&call->key, key)) ||
+	    !ary_buf_append(&call->key, suffix))
+		return false;
+	call->tail = ary_buf_view(&call->key);
+	call->is_canonical = false;
+	return true;
+}
+
+enum ary_step ary_lock_choose(struct ary_call *call)
+{
+	bool is_put = call->method == ARY_PUT;
+	bool is_renewal = false;
+	bool is_fenced = false;
+	enum ary_step step = ARY_STEP_GO_ON;
+
+	if (call->route == NULL || !call->route->has_key || call->query.size == 0 ||
+	    call->method == ARY_OPTIONS)
+		return step;
+	/* Only a PUT uses it (pin.h). A mistyped one should show at Terraform's first read. */
+	step = ary_query_flag(call, "fence", &is_fenced);
+	if (step != ARY_STEP_GO_ON || (!is_put && call->method != ARY_DELETE))
+		return step;
+	step = ary_query_flag(call, "lock", &call->is_lock);
+	if (step == ARY_STEP_GO_ON && is_put)
+		step = ary_query_flag(call, "renew", &is_renewal);
+	if (step == ARY_STEP_GO_ON && is_renewal && !call->is_lock)
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "renew is only for a lock; add the parameter lock");
+	if (step != ARY_STEP_GO_ON || !call->is_lock)
+		return step;
+	call->action = is_renewal ? &renew_action : is_put ? &take_action : &release_action;
+	return take_key(call) ? step : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+}

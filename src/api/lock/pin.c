@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/lock/pin.h"
+
+#include <string.h>
+
+#include "api/keys/cold_read.h"
+#include "api/keys/consistency.h"
+#include "api/lock/holder.h"
+#include "api/message/conditional.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "api/proxy/proxy.h"
+#include "base/alloc.h"
+#include "log/lock_mark.h"
+#include "store/placement/placement.h"
+
+/* How often a write is pinned while other writes change the value. */
+enum { PINS_MAX = 16 };
+
+struct ary_fence {
+	struct ary_write check; /* of the lock; its key borrows from `texts` */
+	uint64_t seq;		/* that the lock had when it was read; 0: it was free */
+	unsigned pins;
+	bool needs_lock;     /* a free lock refuses the write, too */
+	struct ary_bytes id; /* borrows from `texts` */
+	uint8_t texts[];
+};
+
+enum ary_status ary_pin_read(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
+			     struct ary_value *out, struct ary_error *err)
+{
+	struct ary_store *store = ary_api_store(api);
+	enum ary_status status = ary_cold_get(store, call, key, out, err);
+	enum ary_status owned = ary_places_check(store, key);
+
+	if (owned == ARY_OK)
+		return status;
+	if (status == ARY_OK)
+		ary_value_release(out);
+	return ary_fail(err, owned, "%s", ary_status_text(owned));
+}
+
+void ary_pin_to(struct ary_write *write, const uint64_t *seq)
+{
+	const struct ary_match_set none = {.kind = ARY_MATCH_NONE};
+
+	write->if_match = none;
+	write->if_none_match = none;
+	if (*seq == 0)
+		write->if_none_match.kind = ARY_MATCH_ANY;
+	else
+		write->if_match = (struct ary_match_set){ARY_MATCH_LIST, seq, 1};
+}
+
+enum ary_step ary_pin_mark(struct ary_call *call, struct ary_bytes meta)
+{
+	struct ary_error err;
+	enum ary_status status = ary_lock_mark_add(meta, &call->marked, &err);
+
+	if (status == ARY_TOO_LARGE)
+		return ary_problem_respond(call, ARY_PROBLEM_METADATA_TOO_LARGE,
+					   "with the mark of a lock, %s", err.text);
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, &err);
+	call->write.about.meta = ary_buf_view(&call->marked);
+	return ARY_STEP_PARK;
+}
+
+/* ---- Fencing ---- */
+
+/* Returns the fence of a write to KEY, owned. NULL: no memory. */
+static struct ary_fence *make_fence(struct ary_bytes key, struct ary_bytes id)
+{
+	struct ary_bytes suffix = ary_bytes_of(ary_lock_mark_fits(key) ? "" : ARY_LOCK_SUFFIX);
+	size_t lock_bytes = key.size + suffix.size;
+	struct ary_fence *fence = ary_try_alloc_zeroed(sizeof(*fence) + lock_bytes + id.size);
+
+	if (fence == NULL)
+		return NULL;
+	memcpy(fence->texts, key.data, key.size);
+	memcpy(fence->texts + key.size, suffix.data, suffix.size);
+	if (id.size > 0)
+		memcpy(fence->texts + lock_bytes, id.data, id.size);
+	fence->check.op = ARY_WRITE_CHECK;
+	fence->check.key = (struct ary_bytes){fence->texts, lock_bytes};
+	fence->id = (struct ary_bytes){fence->texts + lock_bytes, id.size};
+	return fence;
+}
+
+enum ary_step ary_pin_check(struct ary_call *call)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes id = {NULL, 0};
+
+	if (call->is_lock || call->query.size == 0 || !ary_query_has(call, "ID"))
+		return ARY_STEP_GO_ON;
+	enum ary_step step = ary_query_text(call, "ID", &storage, &id);
+	if (step == ARY_STEP_GO_ON)
+		call->fence = make_fence(call->tail, id);
+	ary_buf_release(&storage);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	if (call->fence == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	return ary_query_flag(call, "fence", &call->fence->needs_lock);
+}
+
+/* Judges the write of CALL by LOCK, the present value of the lock's key (NULL: none). */
+static enum ary_step judge_fence(struct ary_call *call, const struct ary_value *lock)
+{
+	const struct ary_fence *fence = call->fence;
+
+	if (lock != NULL && ary_holder_is_named(lock, fence->id))
+		return ARY_STEP_PARK;
+	if (lock != NULL && ary_holder_exists(fence->check.key, lock))
+		return ary_problem_respond(call, ARY_PROBLEM_LOCK_LOST,
+					   "somebody with another ID holds the lock");
+	if (fence->needs_lock)
+		return ary_problem_respond(call, ARY_PROBLEM_LOCK_LOST, "nobody holds the lock");
+	return ARY_STEP_PARK;
+}
+
+/* Adds a Check of the lock to the write of CALL, if that may happen now. */
+static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_fence *fence = call->fence;
+	struct ary_value lock;
+	struct ary_error err;
+
+	/* A lock with so long a key cannot be taken. */
+	if (fence->check.key.size > api->options.key_bytes_max)
+		return judge_fence(call, NULL);
+	if (fence->pins == PINS_MAX) {
+		(void)ary_fail(&err, ARY_BUSY, "the lock changes all the time");
+		return ary_problem_respond_status(call, ARY_BUSY, &err);
+	}
+	enum ary_status status = ary_pin_read(api, call, fence->check.key, &lock, &err);
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, pin_lock);
+	fence->pins++;
+	if (status == ARY_MOVING && ary_places_check(ary_api_store(api), call->tail) == ARY_OK)
+		return ary_problem_respond(
+			call, ARY_PROBLEM_LIVES_ELSEWHERE,
+			"another shard owns the lock of the key, so ID cannot be "
+			"checked; move both to one shard");
+	if (status != ARY_OK && status != ARY_NOT_FOUND)
+		return ary_problem_respond_status(call, status, &err);
+	enum ary_step step = judge_fence(call, status == ARY_OK ? &lock : NULL);
+	fence->seq = status == ARY_OK ? lock.seq : 0;
+	if (status == ARY_OK)
+		ary_value_release(&lock);
+	ary_pin_to(&fence->check, &fence->seq);
+	call->write.is_batch = true;
+	call->write.batch_next = &fence->check;
+	return step;
+}
+
+/* ---- The key that is written ---- */
+
+static bool compares_date(struct ary_api *api, const struct ary_call *call)
+{
+	return ary_call_has(call, ARY_FIELD_IF_UNMODIFIED_SINCE) &&
+	       ary_conditions_need_time(call, ary_wall_ms(api->options.env));
+}
+
+static bool may_replace_lock(const struct ary_call *call)
+{
+	return call->method == ARY_PUT && !call->is_lock && call->route->has_key &&
+	       ary_lock_mark_fits(call->tail);
+}
+
+/* A key that ends with `.lock` is its own lock, and a batch cannot have a key twice. */
+static bool fences_itself(const struct ary_call *call)
+{
+	return call->fence != NULL && ary_lock_mark_fits(call->tail);
+}
+
+/* Judges the write of CALL by VALUE, the present one of its key (NULL: none). A date does not count
+ * if there is no value. */
+static enum ary_step judge_key(struct ary_api *api, struct ary_call *call,
+			       const struct ary_value *value)
+{
+	uint64_t now_ms = ary_wall_ms(api->options.env);
+
+	if (fences_itself(call) && judge_fence(call, value) != ARY_STEP_PARK)
+		return ARY_STEP_RESPOND;
+	if (value == NULL)
+		return call->if_match.kind == ARY_MATCH_NONE ? ARY_STEP_PARK
+							     : ary_conditions_fail(call, 0);
+	if (ary_conditions_judge(call, value->seq, value->time_ms, now_ms) != ARY_VERDICT_GO_ON)
+		return ary_conditions_fail(call, value->seq);
+	if (may_replace_lock(call) && ary_lock_mark_is_on(call->tail, value->about.meta))
+		return ary_pin_mark(call, ary_buf_view(&call->meta));
+	return ARY_STEP_PARK;
+}
+
+/* Leaves the write of CALL with the conditions that its client has sent. */
+static void unpin_key(struct ary_call *call)
+{
+	call->write.if_match = call->if_match;
+	call->write.if_none_match = call->if_none_match;
+	call->pins = PINS_MAX;
+}
+
+/* The mark alone is no reason to refuse a write. So a damaged value can be replaced, and many
+ * clients can write one Gemfile.lock at once: the last try is not pinned. */
+static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
+{
+	bool is_for_mark = !compares_date(api, call) && !fences_itself(call);
+	struct ary_value value;
+	struct ary_error err;
+	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
+	enum ary_step step;
+
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_defer(call, ARY_READ_RECORD, pin_key);
+	call->write.about.meta = ary_buf_view(&call->meta);
+	if (status == ARY_CORRUPT && is_for_mark) {
+		unpin_key(call);
+		return ARY_STEP_PARK;
+	}
+	if (status != ARY_OK && status != ARY_NOT_FOUND)
+		return ary_problem_respond_status(call, status, &err);
+	step = judge_key(api, call, status == ARY_OK ? &value : NULL);
+	call->pinned_seq = status == ARY_OK ? value.seq : 0;
+	if (status == ARY_OK)
+		ary_value_release(&value);
+	ary_pin_to(&call->write, &call->pinned_seq);
+	if (++call->pins == PINS_MAX && is_for_mark)
+		unpin_key(call);
+	return step;
+}
+
+/* ---- The steps ---- */
+
+static bool depends_on_key(struct ary_api *api, const struct ary_call *call)
+{
+	return may_replace_lock(call) || compares_date(api, call);
+}
+
+bool ary_pin_is_needed(struct ary_api *api, const struct ary_call *call)
+{
+	return (call->fence != NULL || depends_on_key(api, call)) && !ary_pass_on_has(call);
+}
+
+enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ARY_STEP_PARK;
+
+	if (call->fence != NULL && !fences_itself(call))
+		step = pin_lock(api, call);
+	/* The event loop could not read the lock, and the key is still to be pinned after it. */
+	if (call->cold.resume == pin_lock)
+		return ary_cold_defer(call, ARY_READ_RECORD, ary_pin_begin);
+	return step == ARY_STEP_PARK && depends_on_key(api, call) ? pin_key(api, call) : step;
+}
+
+bool ary_pin_again(struct ary_api *api, struct ary_call *call)
+{
+	if (call->write.status != ARY_CONFLICT)
+		return false;
+	bool is_of_lock = call->fence != NULL && call->write.batch_failed == &call->fence->check;
+	if (!is_of_lock && (call->pins == 0 || call->pins >= PINS_MAX))
+		return false;
+	if (!ary_consistency_renew(api, call))
+		(void)(is_of_lock ? pin_lock(api, call) : pin_key(api, call));
+	return true;
+}

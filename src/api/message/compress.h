@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/* Compresses what this server composes, with gzip, if the client accepts it (RFC 9110 section
+ * 12.5.3). Stored values are sent as they were stored.
+ *
+ * Threads: any. Literal bodies are compressed once, under a lock. */
+#ifndef ARY_API_MESSAGE_COMPRESS_H
+#define ARY_API_MESSAGE_COMPRESS_H
+
+#include "api/message/call.h"
+#include "env/thread.h"
+
+enum { ARY_PACKED_LITERALS_MAX = 16 };
+
+/* A literal body and its compressed form. */
+struct ary_packed_literal {
+	const uint8_t *data; /* the literal; NULL: this entry is free */
+	struct ary_buf packed;
+};
+
+struct ary_encoding {
+	uint64_t bytes_min; /* shorter bodies are not compressed; 0: none is */
+	struct ary_mutex lock;
+	struct ary_packed_literal literals[ARY_PACKED_LITERALS_MAX]; /* under lock */
+};
+
+void ary_encoding_init(struct ary_encoding *encoding, uint64_t bytes_min);
+void ary_encoding_release(struct ary_encoding *encoding);
+
+/* Compresses the body of the response to CALL, a GET or HEAD, if that is worth it and CALL accepts
+ * gzip. Tells caches that the response depends on Accept-Encoding. If there is no memory for the
+ * compressed body, the original is sent. The compressed form of a literal borrows from ENCODING. */
+void ary_encoding_apply(struct ary_encoding *encoding, struct ary_call *call);
+
+#endif

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT */
+/* Writes and reads the dates of HTTP (RFC 9110 section 5.6.7), in English whatever the locale is,
+ * and writes those of RFC 3339. */
+#ifndef ARY_API_MESSAGE_DATE_H
+#define ARY_API_MESSAGE_DATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+enum { ARY_DATE_BYTES = 30, ARY_DATE_INTERNET_BYTES = 25 };
+
+/* The last millisecond that both formats can hold: the end of the year 9999. */
+#define ARY_DATE_MS_MAX UINT64_C(253402300799999)
+
+/* Writes TIME_MS (milliseconds since 1970, at most ARY_DATE_MS_MAX) as
+ * "Sun, 06 Nov 1994 08:49:37 GMT". */
+void ary_date_format(uint64_t time_ms, char out[ARY_DATE_BYTES]);
+
+/* Reads TEXT in any of HTTP's three formats: "Sun, 06 Nov 1994 08:49:37 GMT", and the obsolete
+ * "Sunday, 06-Nov-94 08:49:37 GMT" and "Sun Nov  6 08:49:37 1994". A date before 1970 counts as the
+ * beginning of 1970. A year of two digits is the latest one that is at most 50 years after NOW_MS.
+ * The weekday need not match the date. False: TEXT is not a date. */
+ARY_MUST_CHECK bool ary_date_parse(struct ary_bytes text, uint64_t now_ms, uint64_t *time_ms_out);
+
+/* As ary_date_format, in the form "1994-11-06T08:49:37.123Z". */
+void ary_date_format_internet(uint64_t time_ms, char out[ARY_DATE_INTERNET_BYTES]);
+
+/* Reads TEXT as a time of RFC 3339, such as "1994-11-06T08:49:37.123+01:00". The T may be a blank,
+ * the seconds may be missing, and the offset may be "+0100" or "+01". A date alone is midnight in
+ * UTC. False: TEXT is no such time since 1970. A time without an offset is none. */
+ARY_MUST_CHECK bool ary_date_parse_internet(struct ary_bytes text, uint64_t *time_ms_out);
+
+/* The Last-Modified of a value that was written at TIME_MS: the end of that second. 0: the time is
+ * not known. With its beginning, a client that read the key before the write, in the same second,
+ * would have a date that is not earlier, and would take its old value for this one. */
+uint64_t ary_date_modified_ms(uint64_t time_ms);
+
+/* Whether a response at NOW_MS may have the Last-Modified MODIFIED_MS. Before that, another value
+ * could still get the same one, and it would be later than the Date in the response (RFC 9110
+ * section 8.8.2.1). */
+bool ary_date_may_tell(uint64_t modified_ms, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/message/problem.h"
+
+#include <jansson.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/message/date.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/trace.h"
+#include "base/alloc.h"
+#include "base/base64.h"
+#include "base/charclass.h"
+#include "base/check.h"
+#include "base/diag.h"
+#include "base/number.h"
+
+/* JSON text cannot hold every byte. So a key goes as base64 if it is not UTF-8 or contains U+0000,
+ * at which many readers of JSON cut a string off. */
+static void add_key(json_t **root, struct ary_bytes key)
+{
+	size_t size = ary_base64_size(key.size);
+	uint8_t *encoded;
+
+	if (memchr(key.data, 0, key.size) == NULL && ary_utf8_valid(key)) {
+		ary_json_set(root, "key", json_stringn((const char *)key.data, key.size));
+		return;
+	}
+	encoded = ary_try_alloc(size);
+	if (encoded != NULL)
+		ary_base64_encode(key, encoded);
+	ary_json_set(root, "key_b64",
+		     encoded != NULL ? json_stringn((const char *)encoded, size) : NULL);
+	free(encoded);
+}
+
+/* The key of CALL, or nothing. A key that is too long is left out to keep the problem short. */
+static struct ary_bytes key_of(const struct ary_call *call, const struct ary_problem *problem)
+{
+	if (call->route != NULL && call->route->has_key &&
+	    problem != ary_problem(ARY_PROBLEM_KEY_TOO_LONG))
+		return call->tail;
+	return (struct ary_bytes){NULL, 0};
+}
+
+/* Logs a failure of the server under the id of its request, so that an operator finds the request
+ * that a client complains about. Errors of clients and temporary ones are not logged. */
+static void tell(const struct ary_problem *problem, struct ary_bytes id, const char *detail)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+
+	if (problem->status == 500)
+		ary_diag(ARY_DIAG_WARN, "request_failed", "request_id=%.*s problem=%s detail=%s",
+			 (int)id.size, (const char *)id.data, problem->slug,
+			 ary_diag_quote(detail, quoted));
+}
+
+static json_t *make(struct ary_call *call, const struct ary_problem *problem, const char *detail)
+{
+	struct ary_bytes id = ary_request_id(call);
+	json_t *root = json_pack("{s:s+, s:s, s:i}", "type", "/problems/", problem->slug, "title",
+				 problem->title, "status", (int)problem->status);
+
+	tell(problem, id, detail);
+	if (detail[0] != '\0')
+		ary_json_text(&root, "detail", detail);
+	if (id.size > 0)
+		ary_json_set(&root, "instance",
+			     json_sprintf("urn:request:%.*s", (int)id.size, (const char *)id.data));
+	return root;
+}
+
+/* Takes ROOT. */
+static void respond(struct ary_call *call, const struct ary_problem *problem, json_t *root)
+{
+	ary_respond_json(&call->response, problem->status, "application/problem+json", root);
+	ary_response_constant(&call->response, "Cache-Control", "no-store");
+	if (problem->retry_after_seconds > 0)
+		ary_response_field(&call->response, "Retry-After", "%u",
+				   problem->retry_after_seconds);
+}
+
+static void respond_about(struct ary_call *call, const struct ary_problem *problem,
+			  struct ary_bytes key, const char *detail)
+{
+	json_t *root = make(call, problem, detail);
+
+	if (key.size > 0)
+		add_key(&root, key);
+	respond(call, problem, root);
+}
+
+enum ary_step ary_problem_respond(struct ary_call *call, enum ary_problem_kind kind,
+				  const char *format, ...)
+{
+	char detail[ARY_ERROR_TEXT_BYTES];
+	va_list values;
+
+	va_start(values, format);
+	(void)vsnprintf(detail, sizeof(detail), format, values);
+	va_end(values);
+	return ary_problem_respond_text(call, kind, detail);
+}
+
+enum ary_step ary_problem_respond_text(struct ary_call *call, enum ary_problem_kind kind,
+				       const char *detail)
+{
+	const struct ary_problem *problem = ary_problem(kind);
+
+	respond_about(call, problem, key_of(call, problem), detail);
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_problem_respond_status(struct ary_call *call, enum ary_status status,
+					 const struct ary_error *err)
+{
+	const struct ary_problem *problem = ary_problem(ary_problem_of(status));
+
+	return ary_problem_respond_about(call, status, key_of(call, problem), err);
+}
+
+enum ary_step ary_problem_respond_about(struct ary_call *call, enum ary_status status,
+					struct ary_bytes key, const struct ary_error *err)
+{
+	respond_about(call, ary_problem(ary_problem_of(status)), key, err != NULL ? err->text : "");
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_problem_respond_past(struct ary_call *call, uint64_t since_ms, const char *detail)
+{
+	const struct ary_problem *problem = ary_problem(ARY_PROBLEM_PAST_NOT_KEPT);
+	json_t *root = make(call, problem, detail);
+	struct ary_bytes key = key_of(call, problem);
+	char date[ARY_DATE_INTERNET_BYTES];
+
+	if (key.size > 0)
+		add_key(&root, key);
+	ary_date_format_internet(ary_min_u64(since_ms, ARY_DATE_MS_MAX), date);
+	ary_json_text(&root, "since", date);
+	respond(call, problem, root);
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_problem_respond_deleted(struct ary_call *call, enum ary_status status,
+					  uint64_t deleted, const struct ary_error *err)
+{
+	const struct ary_problem *problem = ary_problem(ary_problem_of(status));
+	json_t *root = make(call, problem, err != NULL ? err->text : "");
+
+	ary_json_number(&root, "deleted", deleted);
+	respond(call, problem, root);
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_problem_respond_change(struct ary_call *call, enum ary_problem_kind kind,
+					 const struct ary_problem_change *change,
+					 const char *detail)
+{
+	const struct ary_problem *problem = ary_problem(kind);
+	json_t *root = make(call, problem, detail);
+
+	if (change->line > 0)
+		ary_json_number(&root, "line", change->line);
+	else
+		ary_json_number(&root, "index", change->index);
+	if (change->key.size > 0)
+		add_key(&root, change->key);
+	if (change->has_seq)
+		ary_json_number(&root, "seq", change->seq);
+	respond(call, problem, root);
+	return ARY_STEP_RESPOND;
+}

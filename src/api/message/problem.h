@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: MIT */
+/* Every error that this server reports: one table of slugs, statuses, titles and explanations, and
+ * one mapping from ary_status to it. The bodies are application/problem+json (RFC 9457), and
+ * /problems/{slug} explains each error from the same table.
+ *
+ * Threads: any. */
+#ifndef ARY_API_MESSAGE_PROBLEM_H
+#define ARY_API_MESSAGE_PROBLEM_H
+
+#include "api/api.h"
+
+enum ary_problem_kind {
+	/* 400 */
+	ARY_PROBLEM_BAD_REQUEST,
+	ARY_PROBLEM_BAD_TARGET,
+	ARY_PROBLEM_BAD_PERCENT_ENCODING,
+	ARY_PROBLEM_BAD_KEY_ENCODING,
+	ARY_PROBLEM_DOT_SEGMENT,
+	ARY_PROBLEM_UNKNOWN_PARAMETER,
+	ARY_PROBLEM_REPEATED_PARAMETER,
+	ARY_PROBLEM_INVALID_PARAMETER,
+	ARY_PROBLEM_UNEXPECTED_BODY,
+	ARY_PROBLEM_BAD_CONDITION,
+	ARY_PROBLEM_BAD_CONTENT_TYPE,
+	ARY_PROBLEM_BAD_CONTENT_ENCODING,
+	ARY_PROBLEM_BAD_METADATA,
+	ARY_PROBLEM_BAD_TTL,
+	ARY_PROBLEM_BAD_DURABILITY,
+	ARY_PROBLEM_CONTENT_RANGE,
+	ARY_PROBLEM_BAD_DIGEST,
+	ARY_PROBLEM_DIGEST_MISMATCH,
+	ARY_PROBLEM_BAD_CHANGE,
+	ARY_PROBLEM_BAD_FORM,
+	/* 401 to 431 */
+	ARY_PROBLEM_TOKEN_REQUIRED,
+	ARY_PROBLEM_NOT_ALLOWED,
+	ARY_PROBLEM_FOREIGN_ORIGIN,
+	ARY_PROBLEM_KEY_NOT_FOUND,
+	ARY_PROBLEM_NO_SUCH_RESOURCE,
+	ARY_PROBLEM_METHOD_NOT_ALLOWED,
+	ARY_PROBLEM_COMPACTION_CANCELLED,
+	ARY_PROBLEM_FOREIGN_BACKUP,
+	ARY_PROBLEM_OTHER_STORE,
+	ARY_PROBLEM_CHANGES_FORGOTTEN,
+	ARY_PROBLEM_MEMBERS_UNCHANGED,
+	ARY_PROBLEM_PLACE_UNCHANGED,
+	ARY_PROBLEM_NOT_COPIED,
+	ARY_PROBLEM_LIVES_ELSEWHERE,
+	ARY_PROBLEM_NOT_A_LOCK,
+	ARY_PROBLEM_LOCK_LOST,
+	ARY_PROBLEM_PAST_NOT_KEPT,
+	ARY_PROBLEM_PRECONDITION_FAILED,
+	ARY_PROBLEM_VALUE_TOO_LARGE,
+	ARY_PROBLEM_BATCH_TOO_LARGE,
+	ARY_PROBLEM_TARGET_TOO_LONG,
+	ARY_PROBLEM_KEY_TOO_LONG,
+	ARY_PROBLEM_UNUSABLE_FORM,
+	ARY_PROBLEM_RANGE_NOT_SATISFIABLE,
+	ARY_PROBLEM_EXPECTATION_FAILED,
+	ARY_PROBLEM_HOST_NOT_SERVED,
+	ARY_PROBLEM_PORT_FOR_PROBES,
+	ARY_PROBLEM_HEADERS_TOO_LARGE,
+	ARY_PROBLEM_METADATA_TOO_LARGE,
+	/* 500 and up */
+	ARY_PROBLEM_OUTCOME_UNKNOWN,
+	ARY_PROBLEM_RECORD_CORRUPT,
+	ARY_PROBLEM_IO_ERROR,
+	ARY_PROBLEM_INTERNAL_ERROR,
+	ARY_PROBLEM_UNKNOWN_METHOD,
+	ARY_PROBLEM_TRANSFER_CODING,
+	ARY_PROBLEM_STARTING,
+	ARY_PROBLEM_SHUTTING_DOWN,
+	ARY_PROBLEM_NO_LEADER,
+	ARY_PROBLEM_PLACE_MOVES,
+	ARY_PROBLEM_PLACE_UNKNOWN,
+	ARY_PROBLEM_PLACE_UNREACHABLE,
+	ARY_PROBLEM_OVERLOADED,
+	ARY_PROBLEM_TOO_MANY_BYTES,
+	ARY_PROBLEM_TOO_MANY_CONNECTIONS,
+	ARY_PROBLEM_TOO_MANY_WATCHERS,
+	ARY_PROBLEM_READ_ONLY,
+	ARY_PROBLEM_OUT_OF_MEMORY,
+	ARY_PROBLEM_NO_SPACE,
+	ARY_PROBLEM_COUNT,
+};
+
+/* One row of the table. All texts are literals. */
+struct ary_problem {
+	const char *slug;
+	unsigned status;
+	unsigned retry_after_seconds; /* 0: no Retry-After */
+	const char *title;
+	const char *cause; /* one sentence or a few */
+	const char *fix;   /* one sentence or a few */
+};
+
+/* The row of KIND. Returns borrowed until the program ends. */
+const struct ary_problem *ary_problem(enum ary_problem_kind kind);
+
+/* Finds the problem with SLUG. False: there is none. */
+ARY_MUST_CHECK bool ary_problem_find(struct ary_bytes slug, enum ary_problem_kind *out);
+
+/* The problem that tells an HTTP client about a STATUS of the store. */
+enum ary_problem_kind ary_problem_of(enum ary_status status);
+
+/* The status that a client program reports for problem KIND. Never OK. INVALID, TOO_LARGE: the
+ * client asked for something that is not possible. UNSUPPORTED: the server is not what the client
+ * takes it for. */
+enum ary_status ary_problem_status(enum ary_problem_kind kind);
+
+/* Makes problem KIND the response to CALL, with a detail made from FORMAT. If CALL is about a key,
+ * the problem names it, unless the key is too long. Returns ARY_STEP_RESPOND, so that `return
+ * ary_problem_respond(...)` is one statement. */
+ARY_COLD enum ary_step ary_problem_respond(struct ary_call *call, enum ary_problem_kind kind,
+					   const char *format, ...) ARY_PRINTF(3, 4);
+
+/* As ary_problem_respond, with a DETAIL of any length. */
+ARY_COLD enum ary_step ary_problem_respond_text(struct ary_call *call, enum ary_problem_kind kind,
+						const char *detail);
+
+/* As ary_problem_respond, for a STATUS of the store and the text of its ERR (may be NULL). */
+ARY_COLD enum ary_step ary_problem_respond_status(struct ary_call *call, enum ary_status status,
+						  const struct ary_error *err);
+
+/* As ary_problem_respond_status, for a problem with KEY, which it names. */
+enum ary_step ary_problem_respond_about(struct ary_call *call, enum ary_status status,
+					struct ary_bytes key, const struct ary_error *err);
+
+/* As ary_problem_respond, for a past that is known only since SINCE_MS. */
+enum ary_step ary_problem_respond_past(struct ary_call *call, uint64_t since_ms,
+				       const char *detail);
+
+/* As ary_problem_respond_status, for a removal of many keys that had removed DELETED keys when it
+ * failed. */
+enum ary_step ary_problem_respond_deleted(struct ary_call *call, enum ary_status status,
+					  uint64_t deleted, const struct ary_error *err);
+
+/* The change in the body of a request that a problem is about. */
+struct ary_problem_change {
+	uint64_t line;	      /* of a body of lines: counted from 1. 0: the body is an array */
+	uint64_t index;	      /* of an array: counted from 0 */
+	struct ary_bytes key; /* borrowed; empty: none */
+	bool has_seq;	      /* SEQ is known */
+	uint64_t seq;	      /* number of the key's current value; 0: it has none */
+};
+
+/* As ary_problem_respond, for one CHANGE of several. DETAIL may be empty. */
+ARY_COLD enum ary_step ary_problem_respond_change(struct ary_call *call, enum ary_problem_kind kind,
+						  const struct ary_problem_change *change,
+						  const char *detail);
+
+#endif

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/message/problem_hint.h"
+
+#include "api/changes/feed.h"
+#include "api/message/context.h"
+#include "api/message/host.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+
+static bool append_path(const struct ary_call *call, struct ary_buf *out)
+{
+	if (call->route == NULL || call->route->has_key)
+		return ary_path_put_key(call->tail, call->route != NULL && call->route->is_base64,
+					out);
+	if (ary_changes_are_meant(call))
+		return ary_buf_append(out, ary_bytes_of(ARY_CHANGES_PATH));
+	return ary_buf_append(out, ary_bytes_of(ARY_KEYS_PATH "NAME"));
+}
+
+enum ary_step ary_advise(struct ary_api *api, struct ary_call *call, enum ary_problem_kind kind,
+			 const char *cause, const char *command)
+{
+	struct ary_buf text = {0};
+	size_t before;
+	bool fits = ary_buf_printf(&text, "%s; use: %s ", cause, command);
+
+	before = text.size;
+	fits = fits && ary_forwarded_append_url(call, api->options.is_encrypted, &text);
+	if (fits && text.size == before)
+		fits = ary_buf_append(&text, ary_bytes_of("URL"));
+	fits = fits && append_path(call, &text) &&
+	       ary_buf_append(&text, (struct ary_bytes){(const uint8_t *)"", 1});
+	(void)ary_problem_respond_text(call, kind, fits ? (const char *)text.data : cause);
+	ary_buf_release(&text);
+	return ARY_STEP_RESPOND;
+}
+
+/* A request that people and programs send by mistake. */
+struct mistake {
+	const char *cause;
+	const char *command; /* NULL: none */
+};
+
+/* What was probably meant by CALL, whose method is not supported. */
+static struct mistake find_mistake(const struct ary_call *call)
+{
+	bool is_write = call->method == ARY_PUT || call->method == ARY_POST ||
+			call->method == ARY_PATCH;
+
+	if (call->route == NULL || !call->route->needs_store || !is_write)
+		return (struct mistake){0};
+	if (call->route->has_key)
+		return (struct mistake){"a value is stored with PUT",
+					"curl -X PUT --data-binary VALUE"};
+	if (ary_changes_are_meant(call))
+		return (struct mistake){"changes are sent with POST", "curl -X POST -T FILE"};
+	if (call->route->actions[ARY_POST].takes_body)
+		return (struct mistake){"the name of the key is missing", "curl -T FILE"};
+	return (struct mistake){0};
+}
+
+enum ary_step ary_advise_method(struct ary_api *api, struct ary_call *call)
+{
+	struct mistake mistake = find_mistake(call);
+	char allow[ARY_ALLOW_BYTES];
+
+	ary_route_allow(call->route, allow);
+	if (mistake.cause != NULL)
+		(void)ary_advise(api, call, ARY_PROBLEM_METHOD_NOT_ALLOWED, mistake.cause,
+				 mistake.command);
+	else
+		(void)ary_problem_respond(call, ARY_PROBLEM_METHOD_NOT_ALLOWED, "allowed: %s",
+					  allow);
+	ary_response_plain(&call->response, "Allow", ary_bytes_of(allow));
+	return ARY_STEP_RESPOND;
+}
+
+/* Many people leave out /keys/. `curl -T FILE URL/` sends a PUT of /FILE, and -d sends a POST. */
+enum ary_step ary_advise_path(struct ary_api *api, struct ary_call *call, struct ary_bytes path)
+{
+	static const char *const commands[ARY_METHOD_COUNT] = {
+		[ARY_GET] = "curl",
+		[ARY_PUT] = "curl -T FILE",
+		[ARY_POST] = "curl -X PUT -d VALUE",
+		[ARY_DELETE] = "curl -X DELETE",
+	};
+
+	/* A URL that ends with a slash was put before a path. */
+	if (ary_bytes_start_with(path, ary_bytes_of("//")))
+		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
+					   "the path begins with two slashes; leave out one");
+	call->tail = (struct ary_bytes){path.data + 1, path.size - 1};
+	if (call->method < ARY_METHOD_COUNT && commands[call->method] != NULL)
+		return ary_advise(api, call, ARY_PROBLEM_NO_SUCH_RESOURCE,
+				  "GET / lists the resources, and keys are below /keys/",
+				  commands[call->method]);
+	return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE, "GET / lists the resources");
+}

@@ -1,0 +1,471 @@
+/* SPDX-License-Identifier: MIT */
+/* All problems that the server knows, and the statuses that they stand for. */
+#include "api/message/problem.h"
+#include "base/check.h"
+
+#define RETRY "Send the request again after the time in Retry-After."
+
+/* clang-format off */
+static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
+	[ARY_PROBLEM_BAD_REQUEST] = {
+		"bad-request", 400, 0, "Bad request",
+		"The request breaks a rule of HTTP.",
+		"Correct what the detail names. A client or proxy on the way may have caused it."},
+	[ARY_PROBLEM_BAD_TARGET] = {
+		"bad-target", 400, 0, "Bad request target",
+		"The request target contains a space, a control character or a '#', or does not "
+		"begin with '/'.",
+		"Percent-encode the key in the URL."},
+	[ARY_PROBLEM_BAD_PERCENT_ENCODING] = {
+		"bad-percent-encoding", 400, 0, "Bad percent-encoding",
+		"A '%' in the request target is not followed by two hexadecimal digits.",
+		"Write a percent sign in a key as %25."},
+	[ARY_PROBLEM_BAD_KEY_ENCODING] = {
+		"bad-key-encoding", 400, 0, "Bad encoding of a key",
+		"The key after /keys-b64/ is not valid base64url (RFC 4648, section 5).",
+		"Use - instead of + and _ instead of /, and all of the padding or none."},
+	[ARY_PROBLEM_DOT_SEGMENT] = {
+		"dot-segment", 400, 0, "Dot segment in key",
+		"The key contains a segment '.' or '..' between slashes. Clients and proxies "
+		"remove such segments from a URL.",
+		"Write the key in base64url, under /keys-b64/."},
+	[ARY_PROBLEM_UNKNOWN_PARAMETER] = {
+		"unknown-parameter", 400, 0, "Unknown query parameter",
+		"This path does not support a query parameter of the request.",
+		"Remove or correct the parameter. Write a question mark in a key as %3F."},
+	[ARY_PROBLEM_REPEATED_PARAMETER] = {
+		"repeated-parameter", 400, 0, "Repeated query parameter",
+		"The request has the same query parameter twice.",
+		"Send it once."},
+	[ARY_PROBLEM_INVALID_PARAMETER] = {
+		"invalid-parameter", 400, 0, "Invalid query parameter",
+		"A query parameter has a value that is not allowed.",
+		"Use one of the values that the detail names."},
+	[ARY_PROBLEM_UNEXPECTED_BODY] = {
+		"unexpected-body", 400, 0, "Unexpected body",
+		"The request has a body, but only PUT, DELETE with lock, POST /keys and POST "
+		"/changes accept one.",
+		"Send the request without a body."},
+	[ARY_PROBLEM_BAD_CONDITION] = {
+		"bad-condition", 400, 0, "Malformed condition",
+		"If-Match or If-None-Match is neither '*' nor a list of entity tags in quotes; "
+		"or the request is for a lock, or a POST or DELETE of /keys, which cannot have "
+		"conditions.",
+		"Send the ETag exactly as you received it, with its quotes. For a lock, and for "
+		"POST and DELETE of /keys, leave the condition out."},
+	[ARY_PROBLEM_BAD_CONTENT_TYPE] = {
+		"bad-content-type", 400, 0, "Bad Content-Type",
+		"The Content-Type is longer than 255 bytes, occurs twice, or is not printable "
+		"ASCII.",
+		"Send one short Content-Type, or none."},
+	[ARY_PROBLEM_BAD_CONTENT_ENCODING] = {
+		"bad-content-encoding", 400, 0, "Bad Content-Encoding",
+		"The Content-Encoding is longer than 255 bytes, occurs twice, or is not a list "
+		"of codings.",
+		"Send one short list such as gzip, or none."},
+	[ARY_PROBLEM_BAD_METADATA] = {
+		"bad-metadata", 400, 0, "Bad metadata",
+		"An Aryavarth-Meta-NAME header occurs twice, is empty, or is not printable ASCII.",
+		"Send each name once, and encode values that are not ASCII."},
+	[ARY_PROBLEM_BAD_TTL] = {
+		"bad-ttl", 400, 0, "Bad time to live",
+		"Aryavarth-TTL is not an allowed time, occurs twice, or differs from the parameter "
+		"ttl.",
+		"Send the time to live once: in whole seconds, or with a unit, such as 15m."},
+	[ARY_PROBLEM_BAD_DURABILITY] = {
+		"bad-durability", 400, 0, "Bad durability",
+		"The parameter durability or the header Aryavarth-Durability is not always, "
+		"interval or never, or the two differ.",
+		"Send one of the three values, in one place."},
+	[ARY_PROBLEM_CONTENT_RANGE] = {
+		"content-range", 400, 0, "Partial PUT",
+		"The PUT has a Content-Range, but the server can only replace whole values.",
+		"Send the whole value without Content-Range."},
+	[ARY_PROBLEM_BAD_DIGEST] = {
+		"bad-digest", 400, 0, "Malformed digest",
+		"Content-Digest or Repr-Digest is malformed, or its sha-256 or sha-512 is not a "
+		"base64 digest between colons.",
+		"Write it like sha-256=:...:, or leave it out."},
+	[ARY_PROBLEM_DIGEST_MISMATCH] = {
+		"digest-mismatch", 400, 0, "Digest mismatch",
+		"The body does not match its Content-Digest or Repr-Digest. Nothing was changed.",
+		"Send the value again. If the error remains, the digest belongs to another value."},
+	[ARY_PROBLEM_BAD_CHANGE] = {
+		"bad-change", 400, 0, "Bad change",
+		"A change in the body is malformed, or has a member that is unknown or does not "
+		"belong there. The problem names its place: line counts from 1, index from 0.",
+		"Correct that change and send the body again."},
+	[ARY_PROBLEM_BAD_FORM] = {
+		"bad-form", 400, 0, "Bad form",
+		"The body should be a form with a file (multipart/form-data), but is incomplete, "
+		"or its Content-Type has no boundary. Nothing was stored.",
+		"Send the file itself, with the command in the detail. If a program makes the "
+		"form, let it also set the Content-Type."},
+	[ARY_PROBLEM_TOKEN_REQUIRED] = {
+		"token-required", 401, 0, "Token required",
+		"The server has a file of tokens (--tokens), and the request has no token that is "
+		"in it.",
+		"Send a token, as 'Authorization: Bearer TOKEN' or as the password of Basic."},
+	[ARY_PROBLEM_NOT_ALLOWED] = {
+		"not-allowed", 403, 0, "Not allowed",
+		"The token does not have the right that the request needs, or has it only for "
+		"other keys.",
+		"Use another token, or ask the operator of the server to change the file of "
+		"tokens."},
+	[ARY_PROBLEM_FOREIGN_ORIGIN] = {
+		"foreign-origin", 403, 0, "Page of another origin",
+		"A browser sent this POST for a web page of another origin. Browsers can "
+		"send such a POST without a CORS preflight, so the server refuses it.",
+		"If the page may use this server, add its origin to --cors-origin."},
+	[ARY_PROBLEM_KEY_NOT_FOUND] = {
+		"key-not-found", 404, 0, "Key not found",
+		"There is no value under this key.",
+		"Check the key and its percent-encoding, or store a value first."},
+	[ARY_PROBLEM_NO_SUCH_RESOURCE] = {
+		"no-such-resource", 404, 0, "No such resource",
+		"This server has nothing at this path.",
+		"See / for the available paths. Keys are below /keys/."},
+	[ARY_PROBLEM_METHOD_NOT_ALLOWED] = {
+		"method-not-allowed", 405, 0, "Method not allowed",
+		"This path does not support the method.",
+		"Use one of the methods in Allow."},
+	[ARY_PROBLEM_COMPACTION_CANCELLED] = {
+		"compaction-cancelled", 409, 0, "Compaction cancelled",
+		"A DELETE /compact request stopped this compaction. Logs that it had already "
+		"rewritten stay.",
+		"Send POST /compact to start another one."},
+	[ARY_PROBLEM_FOREIGN_BACKUP] = {
+		"foreign-backup", 409, 0, "Backup of another store",
+		"A line has a higher number than this cluster has reached, so the backup is from "
+		"another store. Clients that followed that store could miss later changes here. "
+		"The lines before it were applied.",
+		"Restore the backup to a server without --peers, and begin a new cluster with its "
+		"directory. Lines without numbers, as 'aryavarth export' prints them, can be "
+		"imported here."},
+	[ARY_PROBLEM_OTHER_STORE] = {
+		"other-store", 409, 0, "Another store",
+		"The request names with store= the store that your backup or copy is from, and "
+		"this server has another one. Perhaps its disk was lost and it began with an empty "
+		"one, or an older copy was put in its place.",
+		"Keep your backup. If keys are missing here, restore it. Then begin a new backup, "
+		"with the number of the present store."},
+	[ARY_PROBLEM_CHANGES_FORGOTTEN] = {
+		"changes-forgotten", 409, 0, "Changes forgotten",
+		"This is the store that the request names with store=, but it does not have all "
+		"changes after that number any more. A compaction has dropped removals that were "
+		"older than --tombstone-seconds, or a power failure took the last changes.",
+		"Keep your backup, and begin a new one: without after, everything is sent."},
+	[ARY_PROBLEM_MEMBERS_UNCHANGED] = {
+		"members-unchanged", 409, 0, "Members unchanged",
+		"The machines of the cluster stay as they are. The detail says why.",
+		"See GET /cluster for the machines that belong to it."},
+	[ARY_PROBLEM_PLACE_UNCHANGED] = {
+		"place-unchanged", 409, 0, "Place unchanged",
+		"The prefix stays where it is, for the reason in the detail.",
+		"See GET /places. 'aryavarth move' takes all steps of a move in their order."},
+	[ARY_PROBLEM_NOT_COPIED] = {
+		"not-copied", 409, 0, "Not copied",
+		"A key below the prefix has changed after the copy was made, so the prefix stays "
+		"here. Writes below it are refused for two seconds.",
+		"Copy the changes since then, and send the request again."},
+	[ARY_PROBLEM_LIVES_ELSEWHERE] = {
+		"lives-elsewhere", 409, 0, "Lives elsewhere",
+		"The request is about keys that live in several stores, and can be carried out "
+		"in one only. In a body of lines, those before the one that it names were stored.",
+		"Send a request for each prefix, or to the store that the detail names."},
+	[ARY_PROBLEM_NOT_A_LOCK] = {
+		"not-a-lock", 409, 0, "Not a lock",
+		"DELETE with lock has found an ordinary value whose key ends with .lock, such as "
+		"Gemfile.lock. Nothing was removed.",
+		"To remove that value, send a plain DELETE of KEY.lock, without lock."},
+	[ARY_PROBLEM_LOCK_LOST] = {
+		"lock-lost", 409, 0, "Lock lost",
+		"The request is for the holder of a lock, and the client does not hold that lock. "
+		"The lock has expired, or somebody has removed it. Nothing was stored.",
+		"Stop the work that the lock protects. Take the lock again, and read what others "
+		"have changed meanwhile."},
+	[ARY_PROBLEM_PAST_NOT_KEPT] = {
+		"past-not-kept", 410, 0, "Past not kept",
+		"The request is about a time of which the server does not know everything any "
+		"more. `since` is the earliest time that it knows completely.",
+		"Ask for a later time, or take the value from a backup. After a restore or a wrong "
+		"clock, ask for a revision. To keep more from now on, start the server with a "
+		"longer --history."},
+	[ARY_PROBLEM_PRECONDITION_FAILED] = {
+		"precondition-failed", 412, 0, "Precondition failed",
+		"The current value does not meet a condition of the request (If-Match, "
+		"If-Unmodified-Since, If-None-Match, or if_seq in a batch). Nothing was changed.",
+		"GET the current value and its ETag, then decide again."},
+	[ARY_PROBLEM_VALUE_TOO_LARGE] = {
+		"value-too-large", 413, 0, "Value too large",
+		"The body is longer than the maximum for values.",
+		"Send a shorter value, or start the server with a larger --max-value-bytes."},
+	[ARY_PROBLEM_BATCH_TOO_LARGE] = {
+		"batch-too-large", 413, 0, "Batch too large",
+		"The array has more than 10,000 changes, or is longer than --batch-bytes-max. "
+		"Nothing was changed.",
+		"Send fewer changes at once, or start the server with a larger --batch-bytes-max."},
+	[ARY_PROBLEM_TARGET_TOO_LONG] = {
+		"target-too-long", 414, 0, "Request target too long",
+		"The request target is longer than the server accepts.",
+		"Use a shorter key or query."},
+	[ARY_PROBLEM_KEY_TOO_LONG] = {
+		"key-too-long", 414, 0, "Key too long",
+		"The key is longer than the maximum for keys.",
+		"Use a shorter key, or start the server with a larger --max-key-bytes."},
+	[ARY_PROBLEM_UNUSABLE_FORM] = {
+		"unusable-form", 415, 0, "Unusable form",
+		"The body is a form (multipart/form-data). Of a form with exactly one file, the "
+		"server stores that file. This form has no file, or several, or an encoded one, or "
+		"it was sent to /changes. Nothing was changed.",
+		"Send the file itself, with the command in the detail."},
+	[ARY_PROBLEM_RANGE_NOT_SATISFIABLE] = {
+		"range-not-satisfiable", 416, 0, "Range not satisfiable",
+		"The range begins after the end of the value, or is empty. Content-Range has the "
+		"length of the value.",
+		"Request a range within the value, or the whole value."},
+	[ARY_PROBLEM_EXPECTATION_FAILED] = {
+		"expectation-failed", 417, 0, "Expectation failed",
+		"The Expect header is something other than 100-continue.",
+		"Send the request without Expect."},
+	[ARY_PROBLEM_HOST_NOT_SERVED] = {
+		"host-not-served", 421, 0, "Host not served",
+		"The server does not know the name in the request's Host as its own. This "
+		"protects it from DNS rebinding: a web page can make its own host name lead to "
+		"this machine.",
+		"Use the server's IP address or localhost, or add the name to --host-names."},
+	[ARY_PROBLEM_PORT_FOR_PROBES] = {
+		"port-for-probes", 421, 0, "Port for probes",
+		"This port has only /livez, /readyz and /healthz (--probe-listen).",
+		"Send the request to the port of --listen."},
+	[ARY_PROBLEM_HEADERS_TOO_LARGE] = {
+		"headers-too-large", 431, 0, "Request headers too large",
+		"The headers of the request are larger than the server accepts.",
+		"Send fewer or shorter headers. The server needs no cookies."},
+	[ARY_PROBLEM_METADATA_TOO_LARGE] = {
+		"metadata-too-large", 431, 0, "Metadata too large",
+		"There are more than 64 Aryavarth-Meta-NAME headers, or they have more than 4096 "
+		"bytes when stored: names, values, and 6 bytes for each.",
+		"Send fewer or shorter ones, or put the data into the value."},
+	[ARY_PROBLEM_OUTCOME_UNKNOWN] = {
+		"outcome-unknown", 500, 0, "Outcome unknown",
+		"The server does not know whether the write was stored. The disk reported an "
+		"error, or the cluster or the store where the key lives did not confirm the write "
+		"in time.",
+		"GET the key to see which value it has. If /readyz says that the log failed, check "
+		"the disk and restart the server first."},
+	[ARY_PROBLEM_RECORD_CORRUPT] = {
+		"record-corrupt", 500, 0, "Record damaged",
+		"The stored data does not match its checksum, so the server does not return it.",
+		"Check the disk, and restore the data from a backup."},
+	[ARY_PROBLEM_IO_ERROR] = {
+		"io-error", 500, 0, "Input/output error",
+		"The disk or the file system reported an error.",
+		"Check the disk and the messages of the server."},
+	[ARY_PROBLEM_INTERNAL_ERROR] = {
+		"internal-error", 500, 0, "Internal error",
+		"The server reached a state that should be impossible.",
+		"Report this with the detail and the messages of the server."},
+	[ARY_PROBLEM_UNKNOWN_METHOD] = {
+		"unknown-method", 501, 0, "Unknown method",
+		"The server does not know this method. Methods are written in capital letters.",
+		"Use GET, HEAD, PUT, POST, DELETE or OPTIONS."},
+	[ARY_PROBLEM_TRANSFER_CODING] = {
+		"transfer-coding", 501, 0, "Unknown transfer coding",
+		"The Transfer-Encoding is something other than chunked.",
+		"Send the body chunked or with a Content-Length."},
+	[ARY_PROBLEM_STARTING] = {
+		"starting", 503, 1, "Starting",
+		"The server is still reading its log. /readyz shows the progress.",
+		RETRY},
+	[ARY_PROBLEM_SHUTTING_DOWN] = {
+		"shutting-down", 503, 5, "Shutting down",
+		"The server is stopping and accepts no further writes. This one was not made.",
+		RETRY},
+	[ARY_PROBLEM_NO_LEADER] = {
+		"no-leader", 503, 1, "No leader",
+		"The cluster has no leader now: too few machines are running and connected, or "
+		"they are electing one. This request was not carried out.",
+		RETRY " If it goes on, GET /cluster shows which machines are missing. Reads with "
+		"?consistency=stale need no leader."},
+	[ARY_PROBLEM_PLACE_MOVES] = {
+		"place-moves", 503, 1, "Place moves",
+		"The key is moving to another store. This request was not carried out.",
+		RETRY},
+	[ARY_PROBLEM_PLACE_UNKNOWN] = {
+		"place-unknown", 503, 60, "Place unknown",
+		"Some keys of this store live in other stores, and it does not know which. It was "
+		"restored or salvaged, and has lost this record.",
+		"The operator must find out which prefixes live where, and store that with PUT "
+		"/places."},
+	[ARY_PROBLEM_PLACE_UNREACHABLE] = {
+		"place-unreachable", 503, 1, "Place unreachable",
+		"The key lives in another store, which cannot be reached or does not answer. "
+		"Nothing was stored.",
+		RETRY " If it goes on, check the store that the detail names."},
+	[ARY_PROBLEM_OVERLOADED] = {
+		"overloaded", 503, 1, "Overloaded",
+		"Too many writes are waiting. This request was not carried out.",
+		RETRY},
+	[ARY_PROBLEM_TOO_MANY_BYTES] = {
+		"too-many-bytes", 503, 1, "Too many bytes in flight",
+		"Requests and replies in progress use all of --flight-bytes-max. Bodies longer "
+		"than 1 MiB can use half of it.",
+		RETRY},
+	[ARY_PROBLEM_TOO_MANY_CONNECTIONS] = {
+		"too-many-connections", 503, 1, "Too many connections",
+		"The number of connections has reached --connections-max. Beyond it, only health "
+		"probes are answered.",
+		RETRY},
+	[ARY_PROBLEM_TOO_MANY_WATCHERS] = {
+		"too-many-watchers", 503, 5, "Too many watchers",
+		"The number of clients that wait for changes has reached its limit.",
+		RETRY},
+	[ARY_PROBLEM_READ_ONLY] = {
+		"read-only", 503, 60, "Read-only",
+		"The server accepts no further writes, because a write to the disk failed or "
+		"stored data is damaged. Reads still work.",
+		"Check the disk and the messages of the server. Restart it after a failed write. "
+		"If data is damaged, the next start would refuse the store, so save it first: "
+		"'aryavarth help salvage' says how."},
+	[ARY_PROBLEM_OUT_OF_MEMORY] = {
+		"out-of-memory", 503, 1, "Out of memory",
+		"The server has not enough memory for this request.",
+		RETRY},
+	[ARY_PROBLEM_NO_SPACE] = {
+		"no-space", 507, 0, "No space left",
+		"The disk is full or nearly full. Nothing was stored.",
+		"Remove keys and send POST /compact, or free space on the disk."},
+};
+/* clang-format on */
+
+const struct ary_problem *ary_problem(enum ary_problem_kind kind)
+{
+	ARY_CHECK(kind < ARY_PROBLEM_COUNT);
+	return &problems[kind];
+}
+
+bool ary_problem_find(struct ary_bytes slug, enum ary_problem_kind *out)
+{
+	for (unsigned kind = 0; kind < ARY_PROBLEM_COUNT; kind++) {
+		if (!ary_bytes_equal(slug, ary_bytes_of(problems[kind].slug)))
+			continue;
+		*out = (enum ary_problem_kind)kind;
+		return true;
+	}
+	return false;
+}
+
+enum ary_problem_kind ary_problem_of(enum ary_status status)
+{
+	switch (status) {
+	case ARY_NOT_FOUND:
+		return ARY_PROBLEM_KEY_NOT_FOUND;
+	case ARY_INVALID:
+		return ARY_PROBLEM_BAD_REQUEST;
+	case ARY_TOO_LARGE:
+		return ARY_PROBLEM_VALUE_TOO_LARGE;
+	case ARY_CONFLICT:
+		return ARY_PROBLEM_PRECONDITION_FAILED;
+	case ARY_BUSY:
+		return ARY_PROBLEM_OVERLOADED;
+	case ARY_NOT_LEADER:
+		return ARY_PROBLEM_NO_LEADER;
+	case ARY_READ_ONLY:
+		return ARY_PROBLEM_READ_ONLY;
+	case ARY_NO_SPACE:
+		return ARY_PROBLEM_NO_SPACE;
+	case ARY_NO_MEMORY:
+		return ARY_PROBLEM_OUT_OF_MEMORY;
+	case ARY_CORRUPT:
+		return ARY_PROBLEM_RECORD_CORRUPT;
+	case ARY_IO:
+		return ARY_PROBLEM_IO_ERROR;
+	case ARY_UNCERTAIN:
+		return ARY_PROBLEM_OUTCOME_UNKNOWN;
+	case ARY_CANCELLED:
+		return ARY_PROBLEM_COMPACTION_CANCELLED;
+	case ARY_SHUTDOWN:
+		return ARY_PROBLEM_SHUTTING_DOWN;
+	case ARY_DENIED:
+		return ARY_PROBLEM_NOT_ALLOWED;
+	case ARY_FORGOTTEN:
+		return ARY_PROBLEM_PAST_NOT_KEPT;
+	case ARY_MOVING:
+		return ARY_PROBLEM_PLACE_MOVES;
+	case ARY_UNPLACED:
+		return ARY_PROBLEM_PLACE_UNKNOWN;
+	case ARY_OK:
+	case ARY_EXISTS:
+	case ARY_LOCKED:
+	case ARY_UNSUPPORTED:
+	case ARY_WOULD_BLOCK:
+		return ARY_PROBLEM_INTERNAL_ERROR;
+	}
+	return ARY_PROBLEM_INTERNAL_ERROR;
+}
+
+enum ary_status ary_problem_status(enum ary_problem_kind kind)
+{
+	switch (kind) {
+	case ARY_PROBLEM_KEY_NOT_FOUND:
+		return ARY_NOT_FOUND;
+	case ARY_PROBLEM_TOKEN_REQUIRED:
+	case ARY_PROBLEM_NOT_ALLOWED:
+		return ARY_DENIED;
+	case ARY_PROBLEM_PRECONDITION_FAILED:
+		return ARY_CONFLICT;
+	case ARY_PROBLEM_VALUE_TOO_LARGE:
+	case ARY_PROBLEM_BATCH_TOO_LARGE:
+	case ARY_PROBLEM_TARGET_TOO_LONG:
+	case ARY_PROBLEM_KEY_TOO_LONG:
+	case ARY_PROBLEM_HEADERS_TOO_LARGE:
+	case ARY_PROBLEM_METADATA_TOO_LARGE:
+		return ARY_TOO_LARGE;
+	case ARY_PROBLEM_NO_SUCH_RESOURCE:
+	case ARY_PROBLEM_METHOD_NOT_ALLOWED:
+	case ARY_PROBLEM_UNKNOWN_METHOD:
+	case ARY_PROBLEM_TRANSFER_CODING:
+	case ARY_PROBLEM_HOST_NOT_SERVED:
+	case ARY_PROBLEM_PORT_FOR_PROBES:
+	case ARY_PROBLEM_EXPECTATION_FAILED:
+		return ARY_UNSUPPORTED;
+	/* This should be impossible, so it is unknown whether the request was carried out. */
+	case ARY_PROBLEM_INTERNAL_ERROR:
+	case ARY_PROBLEM_OUTCOME_UNKNOWN:
+		return ARY_UNCERTAIN;
+	case ARY_PROBLEM_RECORD_CORRUPT:
+		return ARY_CORRUPT;
+	case ARY_PROBLEM_IO_ERROR:
+		return ARY_IO;
+	case ARY_PROBLEM_STARTING:
+	case ARY_PROBLEM_TOO_MANY_BYTES:
+	case ARY_PROBLEM_TOO_MANY_CONNECTIONS:
+	case ARY_PROBLEM_TOO_MANY_WATCHERS:
+	case ARY_PROBLEM_OVERLOADED:
+		return ARY_BUSY;
+	case ARY_PROBLEM_NO_LEADER:
+		return ARY_NOT_LEADER;
+	case ARY_PROBLEM_COMPACTION_CANCELLED:
+		return ARY_CANCELLED;
+	case ARY_PROBLEM_SHUTTING_DOWN:
+		return ARY_SHUTDOWN;
+	case ARY_PROBLEM_PAST_NOT_KEPT:
+		return ARY_FORGOTTEN;
+	case ARY_PROBLEM_PLACE_UNREACHABLE:
+		return ARY_BUSY;
+	case ARY_PROBLEM_NOT_COPIED:
+	case ARY_PROBLEM_PLACE_MOVES:
+		return ARY_MOVING;
+	case ARY_PROBLEM_PLACE_UNKNOWN:
+		return ARY_UNPLACED;
+	case ARY_PROBLEM_READ_ONLY:
+		return ARY_READ_ONLY;
+	case ARY_PROBLEM_OUT_OF_MEMORY:
+		return ARY_NO_MEMORY;
+	case ARY_PROBLEM_NO_SPACE:
+		return ARY_NO_SPACE;
+	default:
+		return ary_problem(kind)->status == 409 ? ARY_CONFLICT : ARY_INVALID;
+	}
+}

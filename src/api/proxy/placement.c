@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: MIT */
+/* GET and PUT /places: where the keys of this store live, and the steps of a move. */
+#include <stdlib.h>
+
+#include "api/auth/authorize.h"
+#include "api/message/context.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "api/proxy/proxy.h"
+#include "base/alloc.h"
+#include "store/placement/placement.h"
+
+/* Lets a move compare the tokens of two stores. A weak token could be guessed from the fingerprint,
+ * so only an admin gets it. */
+static void add_tokens(struct ary_api *api, struct ary_call *call)
+{
+	uint8_t digits[2 * ARY_SHA256_BYTES];
+
+	if (call->permit == NULL) {
+		ary_response_constant(&call->response, "Aryavarth-Tokens", "none");
+		return;
+	}
+	if (!ary_access_has(call, ARY_RIGHT_ADMIN, (struct ary_bytes){NULL, 0}))
+		return;
+	ary_mutex_lock(&api->tokens_lock);
+	const uint8_t *fingerprint = ary_tokens_fingerprint(api->tokens);
+	for (size_t i = 0; i < sizeof(digits); i++)
+		digits[i] = (uint8_t)"0123456789abcdef"[fingerprint[i / 2] >> (i % 2 == 0 ? 4 : 0) &
+							15];
+	ary_mutex_unlock(&api->tokens_lock);
+	ary_response_plain(&call->response, "Aryavarth-Tokens",
+			   (struct ary_bytes){digits, sizeof(digits)});
+}
+
+/* Proxies CALL to the other store in the place of the prefix `peer`. So a move finds out whether
+ * proxied requests arrive there. */
+static enum ary_step ask_peer(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_bytes prefix = {NULL, 0};
+
+	if (ary_query_text(call, "peer", &call->key, &prefix) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	struct ary_places *places = ary_places_hold(ary_api_store(api));
+	const struct ary_place *place = ary_places_find(places, prefix);
+	const struct ary_place peer = {.state = ARY_PLACE_AWAY,
+				       .at = place->to.size > 0 ? place->to : place->at};
+	enum ary_step step =
+		peer.at.size > 0
+			? ary_pass_on_to(api, call, &peer)
+			: ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s",
+					      "peer is a prefix whose place names no other store");
+
+	ary_places_release(places);
+	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+}
+
+static enum ary_step tell_places(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_places *places = ary_places_hold(ary_api_store(api));
+	const struct ary_place *first = ary_places_at(places, 0);
+	struct ary_buf text = {0};
+	size_t count = 0;
+	bool done;
+
+	while (ary_places_at(places, count) != NULL)
+		count++;
+	done = ary_place_list_write(first, count, &text) &&
+	       ary_buf_append(&text, ary_bytes_of("\n"));
+	ary_places_release(places);
+	if (!done) {
+		ary_buf_release(&text);
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	}
+	ary_respond_owned(&call->response, 200, ARY_TYPE_JSON, &text);
+	ary_response_constant(&call->response, "Cache-Control", "no-store");
+	add_tokens(api, call);
+	return ARY_STEP_RESPOND;
+}
+
+enum ary_step ary_places_get(struct ary_api *api, struct ary_call *call)
+{
+	return ary_query_has(call, "peer") && !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES)
+		       ? ask_peer(api, call)
+		       : tell_places(api, call);
+}
+
+/* ---- Steps ---- */
+
+static void end_step(void *work)
+{
+	ary_place_step_release(work);
+	free(work);
+}
+
+/* A machine with an older program would stop at the first place, and the cluster perhaps with
+ * it. */
+static enum ary_step check_members(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_cluster_state state;
+
+	if (api->cluster == NULL || ary_places_exist(ary_api_store(api)))
+		return ARY_STEP_GO_ON;
+	ary_cluster_describe(api->cluster, &state);
+	for (size_t i = 0; i < state.count; i++)
+		if (!state.members[i].knows_places)
+			return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNCHANGED,
+						   "%s is missing, or its program knows no places; "
+						   "start it with this version",
+						   state.members[i].address);
+	return ARY_STEP_GO_ON;
+}
+
+static void wake(struct ary_write *write)
+{
+	struct ary_call *call = write->context;
+
+	call->wake(call);
+}
+
+enum ary_step ary_places_put(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_place_step *step = ary_try_alloc_zeroed(sizeof(*step));
+	struct ary_error err;
+	enum ary_status status;
+
+	if (step == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	call->work = step;
+	call->end_work = end_step;
+	status = ary_place_step_read(ary_buf_view(&call->body), step, &err);
+	if (status == ARY_CORRUPT)
+		return ary_problem_respond(call, ARY_PROBLEM_BAD_CHANGE, "%s", err.text);
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, &err);
+	if (check_members(api, call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	call->write = (struct ary_write){
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.about = {.type = ary_bytes_of(ARY_TYPE_JSON)},
+		.step = step,
+		.durability = ARY_DURABILITY_ALWAYS,
+		.done = wake,
+		.context = call,
+	};
+	return ARY_STEP_PARK;
+}
+
+void ary_places_launch_put(struct ary_api *api, struct ary_call *call)
+{
+	ary_access_propose(api, call, &call->write);
+}
+
+void ary_places_finish_put(struct ary_api *api, struct ary_call *call)
+{
+	const struct ary_write *write = &call->write;
+
+	(void)api;
+	if (write->status == ARY_CONFLICT) {
+		(void)ary_problem_respond(call,
+					  write->seq > 0 ? ARY_PROBLEM_NOT_COPIED
+							 : ARY_PROBLEM_PLACE_UNCHANGED,
+					  "%s", write->error.text);
+		return;
+	}
+	if (write->status != ARY_OK) {
+		(void)ary_problem_respond_status(call, write->status, &write->error);
+		return;
+	}
+	/* For a move that begins, this is its number. */
+	call->response.status = 204;
+	ary_response_add_etag(&call->response, write->seq);
+}
+
+/* ---- Other requests ---- */
+
+enum ary_step ary_places_follow_key(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_places *places = ary_places_hold(ary_api_store(api));
+	const struct ary_place *place = ary_places_find(places, call->tail);
+	enum ary_step step = ARY_STEP_GO_ON;
+
+	if (place->state != ARY_PLACE_HERE) {
+		ary_response_release(&call->response);
+		step = ary_pass_on_to(api, call, place);
+	}
+	ary_places_release(places);
+	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+}
+
+enum ary_step ary_places_follow_prefix(struct ary_api *api, struct ary_call *call,
+				       struct ary_bytes prefix)
+{
+	/* Without a prefix, a read is about this store only. */
+	if (prefix.size == 0 && call->method != ARY_DELETE)
+		return ARY_STEP_GO_ON;
+	enum ary_step step = ary_pass_on_prefix(api, call, prefix);
+	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+}
+
+/* Whether STORE gets a copy for MOVE, or has given its keys away in it. */
+static bool knows_move(struct ary_store *store, uint64_t move)
+{
+	struct ary_places *places = ary_places_hold(store);
+	const struct ary_place *place;
+	bool is_known = false;
+
+	for (size_t i = 0; !is_known && (place = ary_places_at(places, i)) != NULL; i++)
+		is_known = place->move == move && place->state != ARY_PLACE_HERE;
+	ary_places_release(places);
+	return is_known;
+}
+
+enum ary_step ary_places_check_move(struct ary_call *call)
+{
+	/* The writes of a move pass the checks that keep a copy equal to its source. */
+	if (ary_query_has(call, "move") && !ary_access_has_all(call, ARY_RIGHT_WRITE))
+		return ary_problem_respond(call, ary_access_problem(call),
+					   "move needs the right write without a prefix");
+	return ARY_STEP_GO_ON;
+}
+
+enum ary_step ary_places_read_move(struct ary_api *api, struct ary_call *call, uint64_t *out)
+{
+	if (!ary_query_has(call, "move"))
+		return ARY_STEP_GO_ON;
+	enum ary_step step = ary_query_number(call, "move", 1, ARY_SEQ_MAX, out);
+	/* A machine that is behind the others would not find all keys that a Reset must remove. */
+	if (step == ARY_STEP_GO_ON && !knows_move(ary_api_store(api), *out))
+		return ary_problem_respond(call, ARY_PROBLEM_PLACE_MOVES,
+					   "move %llu is over, or has not come so far",
+					   (unsigned long long)*out);
+	return step;
+}

@@ -1,0 +1,558 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/proxy/proxy.h"
+
+#include <string.h>
+
+#include "api/auth/authorize.h"
+#include "api/changes/feed.h"
+#include "api/keys/upload.h"
+#include "api/message/context.h"
+#include "api/message/negotiate.h"
+#include "api/message/problem.h"
+#include "api/message/response.h"
+#include "api/message/route.h"
+#include "api/message/trace.h"
+#include "api/message/uri.h"
+#include "api/proxy/proxy_access.h"
+#include "api/proxy/proxy_headers.h"
+#include "base/diag.h"
+#include "base/number.h"
+#include "store/core/upload.h"
+
+enum {
+	/* Two stores pass a request to each other while its key changes hands. */
+	PASSES_MAX = 4,
+	PATIENCE_MS = 5000,
+	/* The store that removes many keys says nothing until it has finished. */
+	REMOVAL_MS = 60000,
+	FIELDS_BYTES = 512, /* of most requests */
+};
+
+/* Headers that are about one connection, or that this server answers itself. */
+static const uint64_t own_fields =
+	ARY_FIELD_BIT(ARY_FIELD_HOST) | ARY_FIELD_BIT(ARY_FIELD_CONTENT_LENGTH) |
+	ARY_FIELD_BIT(ARY_FIELD_TRANSFER_ENCODING) | ARY_FIELD_BIT(ARY_FIELD_EXPECT) |
+	ARY_FIELD_BIT(ARY_FIELD_ORIGIN) | ARY_FIELD_BIT(ARY_FIELD_SEC_FETCH_SITE) |
+	ARY_FIELD_BIT(ARY_FIELD_ACCESS_CONTROL_REQUEST_HEADERS) |
+	ARY_FIELD_BIT(ARY_FIELD_ACCESS_CONTROL_REQUEST_METHOD) |
+	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_FIELD_BIT(ARY_FIELD_X_REQUEST_ID) |
+	ARY_FIELD_BIT(ARY_FIELD_X_FORWARDED_PREFIX) |
+	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PERMISSIONS);
+
+void ary_api_set_courier(struct ary_api *api, struct ary_courier *courier)
+{
+	api->courier = courier;
+}
+
+/* ---- The request ---- */
+
+static void destroy(void *context)
+{
+	struct ary_outgoing *outgoing = context;
+
+	outgoing->courier->destroy(outgoing);
+}
+
+/* Appends TEXT with a terminator. */
+static bool append_text(struct ary_buf *out, struct ary_bytes text)
+{
+	static const uint8_t terminator;
+
+	return ary_buf_append(out, text) && ary_buf_append(out, (struct ary_bytes){&terminator, 1});
+}
+
+static bool append_field(struct ary_buf *out, struct ary_bytes name, struct ary_bytes value)
+{
+	/* libcurl wants a semicolon for a header without a value. */
+	return ary_buf_append(out, name) &&
+	       ary_buf_append(out, ary_bytes_of(value.size > 0 ? ": " : ";")) &&
+	       append_text(out, value);
+}
+
+/* How often CALL was passed on already. */
+static uint64_t passes_of(const struct ary_call *call)
+{
+	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_ARYAVARTH_PASSES);
+	uint64_t passes = 0;
+
+	return field == NULL || ary_parse_u64(*field, &passes) ? passes : PASSES_MAX;
+}
+
+bool ary_pass_on_fields(struct ary_call *call, uint64_t skipped, struct ary_buf *out)
+{
+	uint8_t passes[ARY_U64_DIGITS_MAX];
+	size_t size;
+	bool fits = ary_buf_reserve(out, FIELDS_BYTES) &&
+		    append_field(out, ary_bytes_of("X-Request-Id"), ary_request_id(call));
+
+	for (size_t i = 0; i < call->request.field_count && fits; i++) {
+		const struct ary_field *field = &call->request.fields[i];
+
+		if (((own_fields | skipped) & ARY_FIELD_BIT(field->id)) == 0 &&
+		    !ary_proxy_headers_is_hop(call, field))
+			fits = append_field(out, field->name, field->value);
+	}
+	/* Without the last line, libcurl waits for the permission to send a long body. */
+	size = ary_format_u64(passes_of(call) + 1, passes);
+	return fits && ary_proxy_access_append(call, out) &&
+	       append_field(out, ary_bytes_of("Aryavarth-Passes"),
+			    (struct ary_bytes){passes, size}) &&
+	       append_text(out, ary_bytes_of("Expect:"));
+}
+
+/* The path that URL has after its host, without a slash at either end. */
+static struct ary_bytes path_of(struct ary_bytes url)
+{
+	(void)ary_bytes_cut(url, '/', &url);
+	(void)ary_bytes_cut(url, '/', &url);
+	(void)ary_bytes_cut(url, '/', &url);
+	return url;
+}
+
+bool ary_pass_on_address(struct ary_outgoing *outgoing, const struct ary_place *place,
+			 struct ary_bytes target)
+{
+	struct ary_bytes path = path_of(place->at);
+
+	outgoing->is_last = true;
+	outgoing->patience_ms = PATIENCE_MS;
+	return append_text(&outgoing->url, place->at) &&
+	       ary_buf_reserve(&outgoing->target, path.size + target.size + 2) &&
+	       ary_buf_append(&outgoing->target, ary_bytes_of(path.size > 0 ? "/" : "")) &&
+	       ary_buf_append(&outgoing->target, path) && append_text(&outgoing->target, target);
+}
+
+/* The target of CALL without its host. */
+static struct ary_bytes target_of(const struct ary_call *call)
+{
+	struct ary_bytes raw = call->request.target;
+	struct ary_target target;
+
+	/* It was split before, so this cannot fail. */
+	if (raw.data[0] == '/' || ary_target_split(raw, &target) != ARY_OK)
+		return raw;
+	return ary_bytes_skip(raw, (size_t)(target.path.data - raw.data));
+}
+
+/* As ary_pass_on_address, for the target of CALL. */
+static bool address(const struct ary_call *call, const struct ary_place *place,
+		    struct ary_outgoing *outgoing)
+{
+	struct ary_buf target = {0};
+	struct ary_bytes query;
+	bool fits;
+
+	if (!ary_proxy_access_is_limited(call))
+		return ary_pass_on_address(outgoing, place, target_of(call));
+	fits = ary_buf_append(&target, ary_bytes_cut(target_of(call), '?', &query)) &&
+	       ary_buf_append(&target, ary_bytes_of("?" ARY_PROXY_LIMITED)) &&
+	       ary_buf_append(&target, call->query) &&
+	       ary_pass_on_address(outgoing, place, ary_buf_view(&target));
+	ary_buf_release(&target);
+	return fits;
+}
+
+/* Whether a gateway in front of the owner could turn the path of CALL into that of another key. */
+static bool has_dot_segment(const struct ary_call *call)
+{
+	struct ary_bytes query;
+
+	return ary_path_has_dot_segment(call->path.size > 0
+						? ary_buf_view(&call->path)
+						: ary_bytes_cut(target_of(call), '?', &query));
+}
+
+/* As ary_pass_on_fields, for OUTGOING. Also tells the owner the path of its URL, as a gateway in
+ * front of it may do, so that the paths in the reply begin with it in either case. */
+static bool append_fields(struct ary_call *call, uint64_t skipped, struct ary_outgoing *outgoing)
+{
+	struct ary_bytes path = path_of(ary_bytes_of((const char *)outgoing->url.data));
+	struct ary_buf *out = &outgoing->fields;
+
+	if (path.size > 0 &&
+	    !(ary_buf_append(out, ary_bytes_of("X-Forwarded-Prefix: /")) && append_text(out, path)))
+		return false;
+	return ary_pass_on_fields(call, skipped, out);
+}
+
+static bool is_read(const struct ary_call *call)
+{
+	return call->method == ARY_GET || call->method == ARY_HEAD;
+}
+
+static void set_patience(const struct ary_call *call, struct ary_outgoing *outgoing)
+{
+	uint64_t wait_ms = ary_call_has(call, ARY_FIELD_PREFER) ? ary_prefer_wait_ms(call) : 0;
+	bool removes_many = call->method == ARY_DELETE && !call->route->has_key;
+
+	outgoing->patience_ms = removes_many ? REMOVAL_MS : PATIENCE_MS + wait_ms;
+	outgoing->is_endless = is_read(call) && (wait_ms > 0 || ary_changes_are_meant(call));
+	outgoing->client_fd = is_read(call) && wait_ms > 0 ? call->client_fd : 0;
+}
+
+/* Makes the request that passes CALL on to PLACE. */
+static enum ary_step compose(struct ary_api *api, struct ary_call *call,
+			     const struct ary_place *place)
+{
+	const struct ary_request *request = &call->request;
+	struct ary_outgoing *outgoing;
+
+	if (passes_of(call) >= PASSES_MAX)
+		return ary_problem_respond(call, ARY_PROBLEM_PLACE_MOVES,
+					   "the request was passed on %d times", PASSES_MAX);
+	if (has_dot_segment(call))
+		return ary_problem_respond(call, ARY_PROBLEM_DOT_SEGMENT,
+					   "the key has a part that is '.' or '..'");
+	outgoing = api->courier->create(api->courier);
+	if (outgoing == NULL)
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	call->work = outgoing;
+	call->end_work = destroy;
+	if (!address(call, place, outgoing) || !append_fields(call, 0, outgoing))
+		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	outgoing->method = call->method;
+	/* The empty chunked body of a read stays here: libcurl cannot retry with it. */
+	outgoing->has_body = call->action->takes_body &&
+			     (request->has_body || call->method != ARY_DELETE);
+	outgoing->body_bytes = request->has_length ? request->length : ARY_LENGTH_UNKNOWN;
+	outgoing->is_last = false;
+	set_patience(call, outgoing);
+	return ARY_STEP_GO_ON;
+}
+
+/* ---- Where the keys live ---- */
+
+static const struct ary_action pass_on_action;
+
+enum ary_step ary_pass_on_to(struct ary_api *api, struct ary_call *call,
+			     const struct ary_place *place)
+{
+	enum ary_step step;
+
+	if (place->state == ARY_PLACE_HERE)
+		return ARY_STEP_GO_ON;
+	if (place->state == ARY_PLACE_UNKNOWN)
+		return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNKNOWN, "%s", "");
+	step = compose(api, call, place);
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	call->proxied_action = call->action;
+	call->action = &pass_on_action;
+	call->piece_bytes = ARY_PIECE_PARTS * ary_upload_part_bytes(ary_api_store(api));
+	return ARY_STEP_GO_ON;
+}
+
+enum ary_step ary_pass_on_key(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_places *places;
+	enum ary_step step;
+
+	if (call->route == NULL || !call->route->needs_store || call->method == ARY_OPTIONS)
+		return ARY_STEP_GO_ON;
+	if (!ary_places_exist(ary_api_store(api)))
+		return !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES)
+			       ? ARY_STEP_GO_ON
+			       : ary_problem_respond(call, ARY_PROBLEM_PLACE_UNKNOWN,
+						     "another store has passed this on, but this "
+						     "one has no places; was its disk lost?");
+	if (call->tail.size == 0)
+		return ARY_STEP_GO_ON;
+	places = ary_places_hold(ary_api_store(api));
+	step = ary_pass_on_to(api, call, ary_places_find(places, call->tail));
+	ary_places_release(places);
+	return step;
+}
+
+/* What a message calls the keys of PLACE. */
+static struct ary_bytes name_of(const struct ary_place *place)
+{
+	return place->prefix.size > 0 ? place->prefix : ary_bytes_of("every other key");
+}
+
+bool ary_pass_on_is_own(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
+			struct ary_error *err)
+{
+	struct ary_places *places;
+	const struct ary_place *place;
+
+	if (!ary_places_exist(ary_api_store(api)) || ary_query_has(call, "move"))
+		return true;
+	places = ary_places_hold(ary_api_store(api));
+	place = ary_places_find(places, key);
+	/* The store itself says that it does not know. */
+	bool is_own = place->at.size == 0;
+	if (!is_own)
+		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)name_of(place).size,
+			       (const char *)name_of(place).data, (int)place->at.size,
+			       (const char *)place->at.data);
+	ary_places_release(places);
+	return is_own;
+}
+
+enum ary_step ary_pass_on_refuse(struct ary_call *call, const struct ary_places *places,
+				 struct ary_bytes prefix)
+{
+	struct ary_buf text = {0};
+	const struct ary_place *place;
+	enum ary_step step;
+	bool fits = true;
+
+	for (size_t i = 0; fits && (place = ary_places_at(places, i)) != NULL; i++)
+		if (place->at.size > 0 && (ary_bytes_start_with(place->prefix, prefix) ||
+					   place == ary_places_find(places, prefix)))
+			fits = ary_buf_printf(&text, "%s%.*s lives at %.*s",
+					      text.size > 0 ? ", " : "", (int)name_of(place).size,
+					      (const char *)name_of(place).data,
+					      (int)place->at.size, (const char *)place->at.data);
+	fits = fits && ary_buf_printf(&text, "%c", '\0');
+	step = fits ? ary_problem_respond_text(call, ARY_PROBLEM_LIVES_ELSEWHERE,
+					       (const char *)text.data)
+		    : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	ary_buf_release(&text);
+	return step;
+}
+
+enum ary_step ary_pass_on_prefix(struct ary_api *api, struct ary_call *call,
+				 struct ary_bytes prefix)
+{
+	struct ary_places *places = ary_places_hold(ary_api_store(api));
+	enum ary_step step = ARY_STEP_GO_ON;
+
+	if (ary_places_are_together(places, prefix))
+		step = ary_pass_on_to(api, call, ary_places_find(places, prefix));
+	else if (call->method == ARY_DELETE)
+		step = ary_pass_on_refuse(call, places, prefix);
+	ary_places_release(places);
+	return step;
+}
+
+bool ary_pass_on_has(const struct ary_call *call)
+{
+	return call->action == &pass_on_action;
+}
+
+/* ---- The reply ---- */
+
+struct ary_bytes ary_pass_on_field(const struct ary_outgoing *outgoing, const char *name)
+{
+	struct ary_bytes head = ary_buf_view(&outgoing->head), value;
+
+	while (head.size > 0)
+		if (ary_bytes_are_caseless(
+			    ary_bytes_cut(ary_bytes_cut(head, '\0', &head), ':', &value), name))
+			return ary_bytes_trim(value);
+	return head;
+}
+
+/* Lets the courier fetch the next part of the body. */
+static void prepare(void *context, void (*wake)(void *wake_context), void *wake_context)
+{
+	struct ary_outgoing *outgoing = context;
+
+	outgoing->body.size = 0;
+	outgoing->wake = wake;
+	outgoing->wake_context = wake_context;
+	if (outgoing->is_over)
+		wake(wake_context);
+	else
+		outgoing->courier->carry(outgoing);
+}
+
+static bool take_part(void *context, struct ary_buf *out, bool *is_end_out)
+{
+	struct ary_outgoing *outgoing = context;
+	struct ary_buf before = *out;
+
+	if (ary_permit_is_over(outgoing->permit))
+		return false;
+	if (outgoing->error.status != ARY_OK) {
+		if (outgoing->error.status != ARY_CANCELLED)
+			ary_diag_failure(ARY_DIAG_WARN, "reply_cut_off", &outgoing->error);
+		return false;
+	}
+	*out = outgoing->body;
+	outgoing->body = before;
+	*is_end_out = outgoing->is_over;
+	return true;
+}
+
+/* Makes the body of the reply that of RESPONSE. What has not come yet follows in parts. */
+static void set_body(struct ary_call *call, struct ary_outgoing *outgoing, uint64_t length)
+{
+	struct ary_response *response = &call->response;
+	bool has_length = length != ARY_LENGTH_UNKNOWN;
+
+	response->owned = outgoing->body;
+	response->body = ary_buf_view(&response->owned);
+	outgoing->body = (struct ary_buf){0};
+	if (outgoing->is_over && call->method != ARY_HEAD && response->status != 304)
+		return;
+	response->body.size = has_length ? (size_t)length : ARY_BODY_SIZE_UNKNOWN;
+	if (outgoing->is_over) {
+		/* The HTTP library sends the last chunk of a body that HEAD has not. */
+		response->close = !has_length;
+		return;
+	}
+	/* Other replies end by themselves, and a client that has only stopped sending reads on. */
+	if (!ary_changes_are_meant(call))
+		outgoing->client_fd = 0;
+	else if (call->changes.follows)
+		outgoing->client_fd = call->client_fd;
+	if (is_read(call) && call->proxied_action->reach == ARY_REACH_SHOWN)
+		outgoing->permit = call->permit;
+	response->source = (struct ary_body_source){.next = take_part,
+						    .end = destroy,
+						    .context = outgoing,
+						    .prepare = prepare};
+	call->work = NULL;
+}
+
+/* Whether the owner has refused ARY_PROXY_LIMITED. This store has checked the other parameters. */
+static bool has_refused_limit(const struct ary_call *call, const struct ary_outgoing *outgoing)
+{
+	static const char type[] = "/problems/unknown-parameter";
+
+	return outgoing->status == 400 && outgoing->body.size > 0 &&
+	       memmem(outgoing->body.data, outgoing->body.size, type, strlen(type)) != NULL &&
+	       ary_proxy_access_is_limited(call);
+}
+
+static void respond(struct ary_call *call, struct ary_outgoing *outgoing)
+{
+	struct ary_response *response = &call->response;
+	uint64_t length = ARY_LENGTH_UNKNOWN;
+	struct ary_error err = outgoing->error;
+	const char *url = (const char *)outgoing->url.data;
+
+	ary_response_release(response);
+	if (has_refused_limit(call, outgoing))
+		(void)ary_fail(&err, ARY_IO,
+			       "%s cannot limit a request to the prefixes of a token; upgrade it",
+			       url);
+	/* The owner has replied, so it may have carried out a write. */
+	if (err.status == ARY_OK &&
+	    !ary_proxy_headers_copy(call, outgoing, path_of(ary_bytes_of(url)), &length))
+		(void)ary_fail(&err, is_read(call) ? ARY_IO : ARY_UNCERTAIN,
+			       "%s: the reply has status %u, but too many headers", url,
+			       outgoing->status);
+	if (err.status == ARY_IO) {
+		(void)ary_problem_respond(call, ARY_PROBLEM_PLACE_UNREACHABLE, "%s", err.text);
+	} else if (err.status != ARY_OK) {
+		(void)ary_problem_respond_status(call, err.status, &err);
+	} else {
+		call->is_passed_on = true;
+		response->status = outgoing->status;
+		set_body(call, outgoing, length);
+	}
+}
+
+/* ---- The steps ---- */
+
+enum ary_step ary_pass_on_piece(struct ary_call *call)
+{
+	struct ary_outgoing *outgoing = call->work;
+
+	outgoing->piece = ary_buf_view(&call->body);
+	return ARY_STEP_PARK;
+}
+
+enum ary_step ary_pass_on_passed(struct ary_call *call)
+{
+	struct ary_outgoing *outgoing = call->work;
+
+	if (outgoing->is_over) {
+		respond(call, outgoing);
+		return ARY_STEP_RESPOND;
+	}
+	call->body.size = 0;
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step begin(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_outgoing *outgoing = call->work;
+
+	(void)api;
+	outgoing->is_last = true;
+	/* If pieces came before this one, the courier does not look at the size any more. */
+	if (outgoing->body_bytes == ARY_LENGTH_UNKNOWN)
+		outgoing->body_bytes = call->body.size;
+	return ary_pass_on_piece(call);
+}
+
+static void wake(void *context)
+{
+	struct ary_call *call = context;
+
+	call->wake(call);
+}
+
+static void launch(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_outgoing *outgoing = call->work;
+
+	(void)api;
+	outgoing->wake = wake;
+	outgoing->wake_context = call;
+	outgoing->courier->carry(outgoing);
+}
+
+/* The client of a long poll has stopped sending. It may still read, so as for a key of this store,
+ * the wait is over and the reply says what there is now. Prepares that request. */
+static void ask_without_wait(struct ary_call *call)
+{
+	struct ary_outgoing *before = call->work;
+	struct ary_outgoing *outgoing = before->courier->create(before->courier);
+
+	if (outgoing == NULL) {
+		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+		return;
+	}
+	call->work = outgoing;
+	outgoing->method = call->method;
+	outgoing->patience_ms = PATIENCE_MS;
+	outgoing->is_endless = true;
+	outgoing->is_last = true;
+	if (!ary_buf_append(&outgoing->url, ary_buf_view(&before->url)) ||
+	    !ary_buf_append(&outgoing->target, ary_buf_view(&before->target)) ||
+	    !append_fields(call, ARY_FIELD_BIT(ARY_FIELD_PREFER), outgoing))
+		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	destroy(before);
+}
+
+/* Whether the caller may still have the reply to its read. Its permissions may have changed while
+ * the owner waited. False: CALL is refused. */
+static bool may_read(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_error err;
+
+	if (!ary_permit_is_over(call->permit))
+		return true;
+	if (ary_access_renew(api, call) != ARY_STEP_GO_ON)
+		return false;
+	if (call->proxied_action->reach != ARY_REACH_SHOWN)
+		return true;
+	(void)ary_fail(&err, ARY_BUSY, "the permissions of the caller have just changed");
+	(void)ary_problem_respond_status(call, ARY_BUSY, &err);
+	return false;
+}
+
+static void finish(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_outgoing *outgoing = call->work;
+
+	if (is_read(call) && !may_read(api, call))
+		return;
+	if (outgoing->error.status == ARY_CANCELLED)
+		ask_without_wait(call);
+	else
+		respond(call, outgoing);
+}
+
+/* The permission is that of `proxied_action`. */
+static const struct ary_action pass_on_action = {
+	.takes_body = true,
+	.begin = begin,
+	.launch = launch,
+	.finish = finish,
+};

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/proxy/proxy_access.h"
+
+#include "api/auth/authorize.h"
+#include "api/changes/feed.h"
+#include "api/message/problem.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "base/alloc.h"
+
+/* ---- The proxying store ---- */
+
+/* Whether the reply to CALL may depend on permissions that its head does not decide. */
+static bool is_filtered(const struct ary_call *call)
+{
+	const struct ary_action *action = ary_access_action(call);
+
+	/* Only writers of a key learn from its changes who made them. */
+	return action->reach == ARY_REACH_SHOWN &&
+	       !ary_access_has_all(call,
+				   ary_changes_are_meant(call) ? ARY_RIGHT_WRITE : action->right);
+}
+
+/* The prefix that CALL asks for, which may borrow from STORAGE. If it cannot be decoded, the empty
+ * one, which covers it. */
+static struct ary_bytes prefix_of(const struct ary_call *call, struct ary_buf *storage)
+{
+	struct ary_bytes text, prefix;
+
+	if (ary_query_find(call->query, ary_bytes_of("prefix"), &text) &&
+	    ary_form_decode(text, storage, &prefix) == ARY_OK)
+		return prefix;
+	return ary_bytes_of("");
+}
+
+bool ary_proxy_access_is_limited(const struct ary_call *call)
+{
+	struct ary_buf storage = {0};
+	bool is_limited = is_filtered(call) && !ary_access_has(call, ary_access_action(call)->right,
+							       prefix_of(call, &storage));
+
+	ary_buf_release(&storage);
+	return is_limited;
+}
+
+/* Appends an item for each prefix that the caller has RIGHT for, and that overlaps with ASKED. */
+static bool append_items(const struct ary_call *call, enum ary_right right, struct ary_bytes asked,
+			 struct ary_buf *out)
+{
+	const struct ary_prefixes *keys = ary_access_keys(call, right);
+	bool fits = true;
+
+	for (size_t i = 0; fits && i < keys->count; i++) {
+		struct ary_bytes own = ary_buf_view(&keys->items[i].text);
+		bool is_implied = right != ARY_RIGHT_WRITE &&
+				  ary_access_has(call, ARY_RIGHT_WRITE, own);
+
+		/* NOLINTNEXTLINE(readability-suspicious-call-argument): both ways are meant */
+		if (!is_implied &&
+		    (ary_bytes_start_with(own, asked) || ary_bytes_start_with(asked, own)))
+			fits = ary_buf_printf(out, "%s%s=", out->size > 0 ? "," : "",
+					      ary_right_name(right)) &&
+			       ary_percent_encode(own, out);
+	}
+	return fits;
+}
+
+bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out)
+{
+	struct ary_buf storage = {0}, items = {0};
+	struct ary_bytes prefix;
+	bool fits;
+
+	if (!is_filtered(call))
+		return true;
+	prefix = prefix_of(call, &storage);
+	/* There is at least one item, because the caller was admitted. */
+	fits = append_items(call, ARY_RIGHT_WRITE, prefix, &items) &&
+	       append_items(call, ARY_RIGHT_READ, prefix, &items) &&
+	       ary_buf_append(out, ary_bytes_of("Aryavarth-Permissions: ")) &&
+	       ary_buf_append(out, ary_buf_view(&items)) && ary_buf_printf(out, "%c", '\0');
+	ary_buf_release(&items);
+	ary_buf_release(&storage);
+	return fits;
+}
+
+/* ---- The owner ---- */
+
+/* Gives PERMIT the right FIRST and all weaker ones below PREFIX, as far as its parent has them. */
+static bool grant(struct ary_permit *permit, enum ary_right first, struct ary_bytes prefix)
+{
+	const struct ary_permit *parent = permit->parent;
+	bool fits = true;
+
+	for (unsigned right = first; fits && right < ARY_RIGHT_COUNT; right++) {
+		struct ary_bytes part;
+		size_t at = 0;
+
+		if (parent == NULL)
+			fits = ary_prefixes_add(&permit->keys[right], prefix);
+		while (parent != NULL && fits &&
+		       ary_prefixes_next_below(&parent->keys[right], prefix, &at, &part))
+			fits = ary_prefixes_add(&permit->keys[right], part);
+	}
+	return fits;
+}
+
+/* Grants what the ITEMS of the header name. INVALID, NO_MEMORY. */
+static enum ary_status grant_all(struct ary_permit *permit, struct ary_bytes items)
+{
+	struct ary_buf storage = {0};
+	enum ary_status status = ARY_OK;
+
+	while (status == ARY_OK && items.size > 0) {
+		struct ary_bytes item = ary_bytes_trim(ary_bytes_cut(items, ',', &items)), prefix;
+		struct ary_bytes name = ary_bytes_cut(item, '=', &prefix);
+		enum ary_right right;
+
+		if (name.size == item.size || !ary_right_find(name, &right)) {
+			status = ARY_INVALID;
+			break;
+		}
+		status = ary_percent_decode(prefix, &storage, &prefix);
+		if (status == ARY_OK && !grant(permit, right, prefix))
+			status = ARY_NO_MEMORY;
+	}
+	ary_buf_release(&storage);
+	return status;
+}
+
+enum ary_step ary_proxy_access_narrow(struct ary_call *call)
+{
+	const enum ary_field_id id = ARY_FIELD_ARYAVARTH_PERMISSIONS;
+	const struct ary_bytes limited = ary_bytes_of(ARY_PROXY_LIMITED);
+	struct ary_permit *permit = ary_try_alloc_zeroed(sizeof(*permit));
+	enum ary_status status = ARY_NO_MEMORY;
+
+	if (permit == NULL)
+		return ary_problem_respond_status(call, status, NULL);
+	atomic_init(&permit->users, 1);
+	permit->parent = call->permit;
+	call->permit = permit;
+	if (ary_call_field_count(call, id) > 1)
+		status = ARY_INVALID;
+	else if (ary_buf_append(&permit->who, ary_permit_who(permit->parent)))
+		status = grant_all(permit, *ary_call_field(call, id));
+	if (status == ARY_INVALID)
+		return ary_problem_respond(
+			call, ARY_PROBLEM_BAD_REQUEST,
+			"Aryavarth-Permissions must be one list of RIGHT=PREFIX");
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, NULL);
+	if (ary_bytes_start_with(call->query, limited))
+		call->query = ary_bytes_skip(call->query, limited.size);
+	return ARY_STEP_GO_ON;
+}

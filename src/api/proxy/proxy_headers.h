@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* Which headers cross a proxying store, and how (RFC 9110 section 7.6).
+ *
+ * Hop-by-hop headers stay on their connection. Paths in a reply are rewritten, because the owner
+ * and this store may each be served below a path of a gateway. Threads: any. */
+#ifndef ARY_API_PROXY_PROXY_HEADERS_H
+#define ARY_API_PROXY_PROXY_HEADERS_H
+
+#include "api/proxy/upstream.h"
+
+/* Whether FIELD of CALL's request is hop-by-hop. A header that this program knows never is, even if
+ * Connection names it: without its If-Match, a write would be unconditional. */
+bool ary_proxy_headers_is_hop(const struct ary_call *call, const struct ary_field *field);
+
+/* Copies the headers of the reply to OUTGOING into the response to CALL. OWNER_PATH: the path of
+ * the owner's URL, without a slash at either end. *LENGTH is set to the Content-Length, if there is
+ * one. False: there are too many headers, or memory ran out. */
+ARY_MUST_CHECK bool ary_proxy_headers_copy(struct ary_call *call,
+					   const struct ary_outgoing *outgoing,
+					   struct ary_bytes owner_path, uint64_t *length);
+
+#endif

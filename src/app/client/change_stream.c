@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/client/change_stream.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "api/message/uri.h"
+#include "app/client/local.h"
+#include "app/options/console.h"
+#include "log/record.h"
+
+enum ary_status ary_change_stream_open(const struct ary_config *config, const char *url,
+				       uint64_t timeout_ms, struct ary_change_stream *out,
+				       struct ary_error *err)
+{
+	*out = (struct ary_change_stream){.lines = 0};
+	return ary_endpoint_open(config, url, timeout_ms, &out->server, err);
+}
+
+void ary_change_stream_close(struct ary_change_stream *changes)
+{
+	ary_transfer_release(&changes->transfer);
+	ary_buf_release(&changes->path);
+	ary_buf_release(&changes->rest);
+	ary_endpoint_close(&changes->server);
+}
+
+static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
+{
+	static const uint8_t terminator;
+	bool made;
+
+	out->size = 0;
+	if (query->past != NULL)
+		made = ary_buf_printf(out, "/changes?%s=", query->past) &&
+		       ary_percent_encode(query->when, out);
+	else if (query->after == ARY_CHANGE_NOW)
+		made = ary_buf_append(out, ary_bytes_of("/changes?after=now"));
+	else
+		made = ary_buf_printf(out, "/changes?after=%" PRIu64, query->after);
+	return made &&
+	       (query->prefix.size == 0 || (ary_buf_append(out, ary_bytes_of("&prefix=")) &&
+					    ary_percent_encode(query->prefix, out))) &&
+	       (query->store == 0 || ary_buf_printf(out, "&store=%" PRIu64, query->store)) &&
+	       (!query->follow || ary_buf_append(out, ary_bytes_of("&follow"))) &&
+	       ary_buf_append(out, (struct ary_bytes){&terminator, 1});
+}
+
+/* Whether LINE is a Mark, behind which a reply may end. */
+static bool is_mark(struct ary_bytes line)
+{
+	static const char text[] = ",\"cmd\":\"Mark\"";
+
+	return line.size < 200 && memmem(line.data, line.size, text, strlen(text)) != NULL;
+}
+
+static bool take_line(struct ary_change_stream *changes, struct ary_bytes line)
+{
+	static const char partial[] = ",\"partial\":true";
+	static const char elsewhere[] = ",\"elsewhere\":true";
+
+	/* The server sends an empty line if it finds nothing for a long time. */
+	if (line.size == 1)
+		return true;
+	/* Every line of a log has a checksum at its end. So has every one of this reply, and hardly
+	 * any of other servers. Of a reply about the past, only the Mark has one. */
+	if (changes->lines == 0 && !ary_record_intact(line) &&
+	    !(changes->is_past && ary_bytes_start_with(line, ary_bytes_of("{\"cmd\":")))) {
+		changes->stopped = ARY_CORRUPT;
+		return false;
+	}
+	changes->lines++;
+	changes->complete = is_mark(line);
+	changes->is_partial = changes->complete &&
+			      memmem(line.data, line.size, partial, strlen(partial)) != NULL;
+	changes->has_elsewhere = changes->complete &&
+				 memmem(line.data, line.size, elsewhere, strlen(elsewhere)) != NULL;
+	if (!changes->visit(changes->context, line))
+		changes->stopped = ARY_CANCELLED;
+	return changes->stopped == ARY_OK;
+}
+
+/* Keeps the beginning of a line. */
+static bool keep(struct ary_change_stream *changes, struct ary_bytes bytes)
+{
+	if (bytes.size > ARY_RECORD_LINE_BYTES_MAX - changes->rest.size)
+		changes->stopped = ARY_CORRUPT;
+	else if (!ary_buf_append(&changes->rest, bytes))
+		changes->stopped = ARY_NO_MEMORY;
+	return changes->stopped == ARY_OK;
+}
+
+/* Cuts the reply into lines. */
+static bool take_piece(void *context, struct ary_bytes bytes)
+{
+	struct ary_change_stream *changes = context;
+	bool wanted = true;
+
+	while (wanted && bytes.size > 0) {
+		const uint8_t *end = memchr(bytes.data, '\n', bytes.size);
+		struct ary_bytes line = bytes;
+
+		if (end != NULL)
+			line.size = (size_t)(end - bytes.data) + 1;
+		if (end == NULL || changes->rest.size > 0)
+			wanted = keep(changes, line);
+		if (wanted && end != NULL && changes->rest.size > 0) {
+			wanted = take_line(changes, ary_buf_view(&changes->rest));
+			changes->rest.size = 0;
+		} else if (wanted && end != NULL) {
+			wanted = take_line(changes, line);
+		}
+		bytes.data += line.size;
+		bytes.size -= line.size;
+	}
+	return wanted;
+}
+
+static bool is_over(void *context)
+{
+	struct ary_change_stream *changes = context;
+
+	if (changes->is_over == NULL || !changes->is_over())
+		return false;
+	changes->stopped = ARY_CANCELLED;
+	return true;
+}
+
+/* Why this side has ended the reply. */
+static enum ary_status explain(const struct ary_change_stream *changes, struct ary_error *err)
+{
+	switch (changes->stopped) {
+	case ARY_CORRUPT:
+		return ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER,
+				changes->server.url.base);
+	case ARY_NO_MEMORY:
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
+	default:
+		return changes->stopped;
+	}
+}
+
+enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
+				      const struct ary_change_query *query, ary_change_visit visit,
+				      void *context, struct ary_error *err)
+{
+	struct ary_transfer_request request = {
+		.method = ARY_GET,
+		.fields = {"Accept: application/x-ndjson"},
+		.sink = take_piece,
+		.sink_context = changes,
+		.is_over = is_over,
+	};
+	enum ary_status status;
+
+	if (!make_path(query, &changes->path))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for an HTTP request");
+	request.path = (const char *)changes->path.data;
+	changes->rest.size = 0;
+	changes->lines = 0;
+	changes->complete = false;
+	changes->stopped = ARY_OK;
+	changes->visit = visit;
+	changes->context = context;
+	changes->is_over = query->is_over;
+	changes->is_past = query->past != NULL;
+	status = ary_transfer_run(&changes->transfer, &changes->server, &request, err);
+	if (changes->stopped != ARY_OK)
+		return explain(changes, err);
+	if (status != ARY_OK)
+		ary_transfer_blame(&changes->transfer, err);
+	/* Version 0.1.0 has no changes. */
+	if (status == ARY_UNSUPPORTED)
+		return ary_fail(err, status, "%s; the server is older than this command",
+				err->text);
+	/* A proxy may hide that the server has broken off its reply. */
+	if (status == ARY_OK && (!changes->complete || changes->rest.size > 0))
+		return ary_fail(err, changes->lines > 0 ? ARY_IO : ARY_CORRUPT,
+				"%.100s: the reply broke off", changes->server.url.base);
+	return status;
+}
+
+enum ary_exit ary_change_stream_read(const struct ary_config *config,
+				     const struct ary_change_query *query, ary_change_visit visit,
+				     void *context)
+{
+	struct ary_change_stream changes;
+	struct ary_error err;
+	enum ary_status status =
+		ary_change_stream_open(config, config->server, config->timeout_ms, &changes, &err);
+
+	if (status != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	status = ary_change_stream_get(&changes, query, visit, context, &err);
+	if (status == ARY_OK && changes.is_partial)
+		(void)ary_complain(
+			ARY_EXIT_OK,
+			"this is not everything: the token may not read all of these keys");
+	if (status == ARY_OK && changes.has_elsewhere)
+		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING);
+	ary_change_stream_close(&changes);
+	if (status == ARY_CANCELLED)
+		return ARY_EXIT_STORE;
+	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err);
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/client/history_lines.h"
+
+#include "api/history/point_in_time.h"
+#include "app/client/local.h"
+#include "app/options/console.h"
+#include "store/history/undo.h"
+
+enum ary_exit ary_past_read_at(const struct ary_config *config, struct ary_when *out)
+{
+	struct ary_error err;
+
+	if (ary_when_parse(ary_bytes_of(config->at), ary_wall_ms(ary_env_posix()), out, &err) ==
+	    ARY_OK)
+		return ARY_EXIT_OK;
+	return ary_complain(ARY_EXIT_USAGE, "--at %s", err.text);
+}
+
+/* ---- From a server ---- */
+
+static enum ary_exit ask_server(const struct ary_config *config, bool is_undo,
+				ary_change_visit visit, void *context)
+{
+	const struct ary_change_query query = {
+		.prefix = ary_bytes_of(config->prefix),
+		.past = is_undo ? "undo" : "at",
+		.when = ary_bytes_of(config->at),
+	};
+
+	return ary_change_stream_read(config, &query, visit, context);
+}
+
+/* ---- From a directory ---- */
+
+/* Gives VISIT the lines in TEXT. */
+static bool visit_lines(struct ary_bytes text, ary_change_visit visit, void *context)
+{
+	while (text.size > 0) {
+		const uint8_t *end = memchr(text.data, '\n', text.size);
+		const struct ary_bytes line = {text.data, (size_t)(end - text.data) + 1};
+
+		if (!visit(context, line))
+			return false;
+		text = ary_bytes_skip(text, line.size);
+	}
+	return true;
+}
+
+static enum ary_status read_changes(struct ary_past_changes *changes, ary_change_visit visit,
+				    void *context, struct ary_error *err)
+{
+	struct ary_buf text = {.size = 0};
+	enum ary_status status = ARY_OK;
+	bool is_end = false;
+
+	while (status == ARY_OK && !is_end) {
+		text.size = 0;
+		status = ary_past_changes_next(changes, &text, &is_end, err);
+		if (status == ARY_OK && !visit_lines(ary_buf_view(&text), visit, context))
+			status = ARY_CANCELLED;
+	}
+	ary_buf_release(&text);
+	return status;
+}
+
+static enum ary_exit read_store(struct ary_store *store,
+				const struct ary_past_changes_options *options,
+				ary_change_visit visit, void *context)
+{
+	struct ary_past_changes *changes = NULL;
+	struct ary_past *past = NULL;
+	struct ary_error err;
+	enum ary_status status = ary_past_open(store, NULL, &past, &err);
+
+	if (status == ARY_OK)
+		status = ary_past_changes_open(past, options, &changes, &err);
+	if (status == ARY_OK)
+		status = read_changes(changes, visit, context, &err);
+	if (status == ARY_OK)
+		(void)ary_local_check_owner(store, options->prefix);
+	ary_past_changes_close(changes);
+	ary_past_close(past);
+	if (status == ARY_CANCELLED)
+		return ARY_EXIT_STORE;
+	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err);
+}
+
+enum ary_exit ary_past_lines(const struct ary_config *config, struct ary_store *store, bool is_undo,
+			     ary_change_visit visit, void *context)
+{
+	struct ary_past_changes_options options = {
+		.is_undo = is_undo,
+		.prefix = ary_bytes_of(config->prefix),
+	};
+	enum ary_exit code = ary_past_read_at(config, &options.when);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	return store == NULL ? ask_server(config, is_undo, visit, context)
+			     : read_store(store, &options, visit, context);
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/client/local.h"
+
+#include <inttypes.h>
+
+#include "app/options/console.h"
+#include "base/diag.h"
+#include "env/latch.h"
+#include "store/placement/placement.h"
+
+/* Longer than an election, and than most downloads of a large value. */
+enum { PURGE_WAIT_MS = 5000 };
+
+enum { PROGRESS_MS = 200 };
+
+void ary_local_options(const struct ary_config *config, struct ary_store_options *out)
+{
+	ary_store_options_default(out);
+	out->path = config->dir;
+	out->durability = config->durability;
+	out->sync_interval_ms = config->sync_interval_ms;
+	out->key_bytes_max = config->max_key_bytes;
+	out->value_bytes_max = config->max_value_bytes;
+	out->queue_bytes_max = config->queue_bytes_max;
+	out->disk_reserve_bytes = config->disk_reserve_bytes;
+	out->rotate_bytes = config->rotate_bytes;
+	out->compact_stale_bytes = config->compact_stale_bytes;
+	out->compact_percent = config->compact_percent;
+	out->purge_wait_ms = PURGE_WAIT_MS;
+	out->compact_bytes_per_second = config->compact_bytes_per_second;
+	out->tombstone_ms = config->tombstone_seconds * 1000;
+	out->merge_bytes_max = config->merge_bytes_max;
+	out->history_ms = config->history_seconds * 1000;
+	out->history_bytes_max = config->history_bytes_max;
+	out->batch_bytes_max = config->batch_bytes_max;
+	out->gather_us_max = config->gather_us_max;
+	out->preallocate_bytes = config->preallocate_bytes;
+	out->map_bytes_max = config->map_bytes_max;
+	out->checkpoint_bytes_min = config->checkpoint_bytes_min;
+}
+
+static void show_replay(void *context, uint64_t done_bytes, uint64_t total_bytes)
+{
+	(void)context;
+	ary_console_progress("reading the log", done_bytes, total_bytes);
+}
+
+/* The last writes in the directory of a cluster's machine may be on that machine only. */
+static void tell_uncommitted(const struct ary_config *config, struct ary_store *store)
+{
+	struct ary_stats stats;
+
+	ary_store_stats(store, &stats);
+	if (stats.recovered_uncommitted > 0)
+		ary_complain(ARY_EXIT_OK,
+			     "the last writes in %s are left out (%" PRIu64
+			     "): this machine does not know whether its cluster has stored them; "
+			     "start the cluster, and use --server",
+			     config->dir, stats.recovered_uncommitted);
+}
+
+enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use use,
+			     struct ary_store **out)
+{
+	struct ary_store_options options;
+	struct ary_error err;
+
+	*out = NULL;
+	if (config->on_server)
+		return ARY_EXIT_OK;
+	ary_local_options(config, &options);
+	options.create = use == ARY_LOCAL_CREATE;
+	options.progress = show_replay;
+	options.leave_ended = use == ARY_LOCAL_READ;
+	/* The command reads few values before it ends. */
+	options.map_bytes_max = 0;
+	options.prove_logs = false;
+	if (use == ARY_LOCAL_READ || use == ARY_LOCAL_COMPACT)
+		options.compact_stale_bytes = 0;
+	switch (ary_store_open(&options, out, &err)) {
+	case ARY_OK:
+		tell_uncommitted(config, *out);
+		return ARY_EXIT_OK;
+	case ARY_NOT_FOUND:
+		/* If the command may create the store, the folder around it is missing. */
+		if (options.create)
+			return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+		return ary_complain(ARY_EXIT_STORE,
+				    "no store at %s; --dir names another directory, and --server a "
+				    "running server",
+				    config->dir);
+	case ARY_LOCKED:
+		return ary_complain(ARY_EXIT_STORE,
+				    "%s; wait until it ends, or use --server URL if it is a server",
+				    err.text);
+	case ARY_CORRUPT:
+		return ary_complain(ARY_EXIT_STORE, "%s; " ARY_SALVAGE_HINT, err.text);
+	default:
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	}
+}
+
+enum ary_exit ary_local_close(struct ary_store *store, enum ary_exit code)
+{
+	struct ary_error err;
+
+	if (store == NULL || ary_store_close(store, &err) == ARY_OK)
+		return code;
+	return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+}
+
+bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix)
+{
+	struct ary_places *places = ary_places_hold(store);
+	bool is_owner = ary_places_are_here(places, prefix);
+
+	ary_places_release(places);
+	if (!is_owner)
+		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING);
+	return is_owner;
+}
+
+enum ary_exit ary_local_refused(const struct ary_error *err)
+{
+	bool asked_wrongly = err->status == ARY_INVALID || err->status == ARY_TOO_LARGE;
+
+	return ary_complain(asked_wrongly ? ARY_EXIT_USAGE : ARY_EXIT_STORE, "%s", err->text);
+}
+
+static void compaction_done(struct ary_compaction_request *request)
+{
+	ary_latch_open(request->context);
+}
+
+static void show_compaction(struct ary_store *store)
+{
+	struct ary_compaction_report report;
+
+	ary_store_compaction_report(store, &report);
+	if (report.state == ARY_COMPACTION_RUNNING)
+		ary_console_progress("compacting", report.scanned_bytes, report.selected_bytes);
+}
+
+enum ary_status ary_local_compact(struct ary_store *store, bool full,
+				  struct ary_compaction_report *out)
+{
+	struct ary_latch latch;
+	struct ary_compaction_request request = {.full = full,
+						 .done = compaction_done,
+						 .context = &latch};
+
+	ary_latch_init(&latch);
+	ary_store_compact(store, &request);
+	while (!ary_latch_wait_ms(&latch, PROGRESS_MS))
+		show_compaction(store);
+	ary_latch_pass(&latch);
+	ary_console_progress("compacting", request.report.selected_bytes,
+			     request.report.selected_bytes);
+	*out = request.report;
+	return out->status;
+}
+
+void ary_local_settle(struct ary_store *store, const struct ary_config *config)
+{
+	struct ary_compaction_report report;
+	struct ary_stats stats;
+
+	ary_store_compaction_report(store, &report);
+	ary_store_stats(store, &stats);
+	if (report.state != ARY_COMPACTION_RUNNING &&
+	    (config->compact_stale_bytes == 0 || stats.stale_bytes < config->compact_stale_bytes))
+		return;
+	if (ary_local_compact(store, false, &report) != ARY_OK)
+		ary_diag_failure(ARY_DIAG_WARN, "compaction_failed", &report.error);
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/client/temp_file.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { REST_BYTES_MAX = 256 * 1024, NAME_BYTES = 40 };
+
+/* The directory for temporary files. It may be a symbolic link, which ary_dir_open refuses without
+ * the dot. */
+static bool write_path(struct ary_buf *out)
+{
+	const char *path = getenv("TMPDIR"); /* NOLINT(concurrency-mt-unsafe): nobody changes it */
+
+	return ary_buf_printf(out, "%s/.%c", path != NULL && *path ? path : "/tmp", '\0');
+}
+
+/* Creates a file in DIR and removes its name. */
+static enum ary_status create(struct ary_dir *dir, struct ary_file **out, struct ary_error *err)
+{
+	char name[NAME_BYTES];
+	uint64_t number;
+	enum ary_status status = ary_random(ary_env_posix(), &number, sizeof(number), err);
+
+	if (status != ARY_OK)
+		return status;
+	(void)snprintf(name, sizeof(name), "aryavarth-%016" PRIx64, number);
+	status = ary_file_open(dir, name, ARY_OPEN_CREATE_NEW, out, err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_dir_unlink(dir, name, err);
+	if (status != ARY_OK)
+		(void)ary_file_close(*out, NULL);
+	return status;
+}
+
+enum ary_status ary_scratch_open(struct ary_scratch *out, struct ary_error *err)
+{
+	struct ary_buf path = {.size = 0};
+	struct ary_file *file = NULL;
+	struct ary_dir *dir = NULL;
+	enum ary_status status;
+
+	if (!write_path(&path))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a temporary file");
+	status = ary_dir_open(ary_env_posix(), (const char *)path.data, false, &dir, err);
+	if (status == ARY_OK)
+		status = create(dir, &file, err);
+	if (status == ARY_OK)
+		*out = (struct ary_scratch){.file = file};
+	else
+		ary_error_wrap(err, status, "a temporary file is needed (TMPDIR)");
+	ary_dir_close(dir);
+	ary_buf_release(&path);
+	return status;
+}
+
+/* Moves `rest` to the file. */
+static enum ary_status flush(struct ary_scratch *scratch, struct ary_error *err)
+{
+	size_t written;
+	enum ary_status status =
+		ary_file_write_at(scratch->file, scratch->size - scratch->rest.size,
+				  scratch->rest.data, scratch->rest.size, &written, err);
+
+	if (status == ARY_OK)
+		scratch->rest.size = 0;
+	else
+		ary_error_wrap(err, status, "a temporary file is too small (TMPDIR)");
+	return status;
+}
+
+enum ary_status ary_scratch_add(struct ary_scratch *scratch, struct ary_bytes bytes,
+				struct ary_error *err)
+{
+	if (!ary_buf_append(&scratch->rest, bytes))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a temporary file");
+	scratch->size += bytes.size;
+	return scratch->rest.size < REST_BYTES_MAX ? ARY_OK : flush(scratch, err);
+}
+
+enum ary_status ary_scratch_read(struct ary_scratch *scratch, uint64_t offset, size_t size,
+				 struct ary_buf *out, struct ary_error *err)
+{
+	size_t got = 0;
+	enum ary_status status = scratch->rest.size > 0 ? flush(scratch, err) : ARY_OK;
+
+	if (status != ARY_OK)
+		return status;
+	if (!ary_buf_reserve(out, size))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a temporary file");
+	status = ary_file_read_at(scratch->file, offset, out->data + out->size, size, &got, err);
+	if (status == ARY_OK && got < size)
+		status = ary_fail(err, ARY_IO, "a temporary file was cut off");
+	if (status == ARY_OK)
+		out->size += size;
+	return status;
+}
+
+enum ary_status ary_scratch_empty(struct ary_scratch *scratch, struct ary_error *err)
+{
+	scratch->rest.size = 0;
+	scratch->size = 0;
+	return ary_file_truncate(scratch->file, 0, err);
+}
+
+void ary_scratch_close(struct ary_scratch *scratch)
+{
+	(void)ary_file_close(scratch->file, NULL);
+	scratch->file = NULL;
+	ary_buf_release(&scratch->rest);
+}

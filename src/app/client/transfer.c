@@ -1,0 +1,482 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/client/transfer.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/admin/report.h"
+#include "app/command.h"
+#include "env/env.h"
+
+enum {
+	ANSWER_BYTES_MAX = 64 * 1024,
+	/* Larger bodies are sent only after the server has asked for them. If it refused one in the
+	 * middle, the client could lose the reply with the connection. */
+	EXPECT_BYTES_MIN = 16 * 1024,
+	/* A body of at most this size is sent at once, or not at all. */
+	SHORT_BYTES_MAX = 256 * 1024,
+	/* Servers and proxies close connections that are idle for longer. */
+	IDLE_SECONDS_MAX = 30,
+};
+
+enum ary_status ary_endpoint_open(const struct ary_config *config, const char *url,
+				  uint64_t timeout_ms, struct ary_endpoint *out,
+				  struct ary_error *err)
+{
+	enum ary_status status;
+
+	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "cannot prepare an HTTP request");
+	*out = (struct ary_endpoint){.timeout_ms = timeout_ms, .config = config};
+	status = ary_server_url_parse(url, &out->url, err);
+	if (status != ARY_OK)
+		curl_global_cleanup();
+	return status;
+}
+
+void ary_endpoint_close(struct ary_endpoint *server)
+{
+	ary_server_url_release(&server->url);
+	curl_global_cleanup();
+}
+
+/* ---- What libcurl calls ---- */
+
+static unsigned status_so_far(const struct ary_transfer *transfer)
+{
+	long status = 0;
+
+	curl_easy_getinfo(transfer->curl, CURLINFO_RESPONSE_CODE, &status);
+	return status > 0 ? (unsigned)status : 0;
+}
+
+static size_t sink(struct ary_transfer *transfer, struct ary_bytes bytes)
+{
+	bool is_wanted = transfer->request.sink(transfer->request.sink_context, bytes);
+
+	transfer->moved_ms = ary_monotonic_ms(ary_env_posix());
+	if (!is_wanted)
+		return 0;
+	transfer->sunk_bytes += bytes.size;
+	return bytes.size;
+}
+
+/* Takes the body of a reply. A body that is too long ends the transfer, because another server
+ * might send without end. */
+static size_t take_body(char *data, size_t size, size_t count, void *context)
+{
+	struct ary_transfer *transfer = context;
+	struct ary_bytes bytes = {(const uint8_t *)data, size * count};
+	size_t room = ANSWER_BYTES_MAX - transfer->body.size;
+
+	if (transfer->request.sink != NULL && status_so_far(transfer) == 200)
+		return sink(transfer, bytes);
+	transfer->cut = bytes.size > room;
+	if (transfer->cut)
+		bytes.size = room;
+	if (!ary_buf_append(&transfer->body, bytes))
+		transfer->cut = true;
+	return transfer->cut ? 0 : bytes.size;
+}
+
+/* Gives libcurl the request's `body` first, and then the bytes of its source. */
+static size_t give_body(char *out, size_t size, size_t count, void *context)
+{
+	struct ary_transfer *transfer = context;
+	const struct ary_transfer_request *request = &transfer->request;
+	size_t left = request->body.size - transfer->body_sent;
+	size_t given = size * count < left ? size * count : left;
+
+	if (given > 0) {
+		memcpy(out, request->body.data + transfer->body_sent, given);
+		transfer->body_sent += given;
+		return given;
+	}
+	bool is_given = request->source(request->source_context, out, size * count, &given);
+	transfer->moved_ms = ary_monotonic_ms(ary_env_posix());
+	if (is_given)
+		return given;
+	transfer->source_failed = true;
+	return CURL_READFUNC_ABORT;
+}
+
+/* libcurl calls this about once a second, except during calls of the source and the sink. Ends a
+ * transfer that nobody wants any more, or in which nothing moves. libcurl's own limit would count
+ * the time that source and sink take, and it takes one byte in several seconds for silence. */
+static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, curl_off_t put_total,
+			  curl_off_t put)
+{
+	struct ary_transfer *transfer = context;
+	const struct ary_transfer_request *request = &transfer->request;
+	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t bytes = (uint64_t)got + (uint64_t)put;
+
+	(void)get_total;
+	(void)put_total;
+	if (bytes != transfer->moved_bytes || transfer->moved_ms == 0)
+		transfer->moved_ms = now_ms;
+	transfer->moved_bytes = bytes;
+	transfer->has_stalled = now_ms - transfer->moved_ms > transfer->server->timeout_ms;
+	return transfer->has_stalled ||
+	       (request->is_over != NULL && request->is_over(request->sink_context));
+}
+
+static bool is_write(const struct ary_transfer *transfer)
+{
+	return transfer->request.method != ARY_GET;
+}
+
+/* libcurl calls this each time it is about to send the request on a connection. */
+static int count_sending(void *context, char *their_address, char *our_address, int their_port,
+			 int our_port)
+{
+	struct ary_transfer *transfer = context;
+
+	(void)their_address;
+	(void)our_address;
+	(void)their_port;
+	(void)our_port;
+	if (is_write(transfer) && transfer->times_sent > 0)
+		return CURL_PREREQFUNC_ABORT;
+	transfer->times_sent++;
+	return CURL_PREREQFUNC_OK;
+}
+
+/* ---- Before ---- */
+
+static bool add_field(struct ary_transfer *transfer, const char *line)
+{
+	struct curl_slist *fields = curl_slist_append(transfer->fields, line);
+
+	if (fields != NULL)
+		transfer->fields = fields;
+	return fields != NULL;
+}
+
+/* Without this field, libcurl would declare every body to be a form. */
+static bool add_type(struct ary_transfer *transfer, struct ary_bytes type)
+{
+	static const uint8_t terminator;
+	struct ary_buf line = {.size = 0};
+	bool added = ary_buf_append(&line, ary_bytes_of("Content-Type: ")) &&
+		     ary_buf_append(&line, type) &&
+		     ary_buf_append(&line, (struct ary_bytes){&terminator, 1}) &&
+		     add_field(transfer, (const char *)line.data);
+
+	ary_buf_release(&line);
+	return added;
+}
+
+static bool add_fields(struct ary_transfer *transfer)
+{
+	const struct ary_transfer_request *request = &transfer->request;
+
+	if (request->method != ARY_GET && request->method != ARY_DELETE &&
+	    !add_type(transfer, request->type))
+		return false;
+	if ((request->source != NULL || request->body.size >= EXPECT_BYTES_MIN) &&
+	    !add_field(transfer, "Expect: 100-continue"))
+		return false;
+	for (size_t i = 0; i < sizeof(request->fields) / sizeof(request->fields[0]); i++)
+		if (request->fields[i] != NULL && !add_field(transfer, request->fields[i]))
+			return false;
+	return true;
+}
+
+static bool set_url(struct ary_transfer *transfer)
+{
+	struct ary_buf url = {.size = 0};
+	bool set = ary_buf_printf(&url, "%s%s%c", transfer->server->url.base,
+				  transfer->request.path, '\0') &&
+		   curl_easy_setopt(transfer->curl, CURLOPT_URL, (const char *)url.data) ==
+			   CURLE_OK;
+
+	ary_buf_release(&url);
+	return set;
+}
+
+static void set_method(struct ary_transfer *transfer)
+{
+	const struct ary_transfer_request *request = &transfer->request;
+	CURL *curl = transfer->curl;
+
+	if (request->method == ARY_GET)
+		return;
+	if (request->method == ARY_DELETE) {
+		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "DELETE");
+		return;
+	}
+	if (request->source != NULL) {
+		curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
+		curl_easy_setopt(curl, CURLOPT_READFUNCTION, give_body);
+		curl_easy_setopt(curl, CURLOPT_READDATA, transfer);
+		if (request->method == ARY_POST)
+			curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "POST");
+		return;
+	}
+	curl_easy_setopt(curl, CURLOPT_POST, 1L);
+	curl_easy_setopt(curl, CURLOPT_POSTFIELDS,
+			 request->body.size > 0 ? (const char *)request->body.data : "");
+	curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.size);
+	if (request->method == ARY_PUT)
+		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "PUT");
+}
+
+/* Whether the request may take so long that only a time without progress can be limited. */
+static bool may_take_long(const struct ary_transfer_request *request)
+{
+	return request->source != NULL || request->sink != NULL ||
+	       request->body.size > SHORT_BYTES_MAX;
+}
+
+static void set_timeout(struct ary_transfer *transfer)
+{
+	long timeout_ms = (long)transfer->server->timeout_ms;
+
+	if (!may_take_long(&transfer->request)) {
+		curl_easy_setopt(transfer->curl, CURLOPT_TIMEOUT_MS, timeout_ms);
+		return;
+	}
+	curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS, timeout_ms);
+	curl_easy_setopt(transfer->curl, CURLOPT_NOPROGRESS, 0L);
+	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFOFUNCTION, watch_progress);
+	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFODATA, transfer);
+}
+
+/* libcurl checks the certificate of the server, and its name, unless it is told not to. */
+static void set_tls(const struct ary_transfer *transfer)
+{
+	const struct ary_config *config = transfer->server->config;
+	CURL *curl = transfer->curl;
+
+	if (*config->tls_ca) {
+		curl_easy_setopt(curl, CURLOPT_CAINFO, config->tls_ca);
+		/* libcurl would also trust the system's directory of authorities. */
+		curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
+	}
+	if (*config->client_cert)
+		curl_easy_setopt(curl, CURLOPT_SSLCERT, config->client_cert);
+	if (*config->client_key)
+		curl_easy_setopt(curl, CURLOPT_SSLKEY, config->client_key);
+}
+
+static void set_manners(struct ary_transfer *transfer)
+{
+	const struct ary_endpoint *server = transfer->server;
+	CURL *curl = transfer->curl;
+
+	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+	curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
+	set_timeout(transfer);
+	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
+	if (server->direct)
+		curl_easy_setopt(curl, CURLOPT_PROXY, "");
+	if (server->url.user != NULL)
+		curl_easy_setopt(curl, CURLOPT_USERNAME, server->url.user);
+	if (server->url.password != NULL)
+		curl_easy_setopt(curl, CURLOPT_PASSWORD, server->url.password);
+	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->reason);
+	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, transfer->fields);
+	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
+	curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
+	curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_sending);
+	curl_easy_setopt(curl, CURLOPT_PREREQDATA, transfer);
+}
+
+/* Forgets the last request. The handle keeps its connection. */
+static void forget(struct ary_transfer *transfer)
+{
+	if (transfer->curl != NULL)
+		curl_easy_reset(transfer->curl);
+	curl_slist_free_all(transfer->fields);
+	transfer->fields = NULL;
+	transfer->status = 0;
+	transfer->retry_after_seconds = 0;
+	transfer->body.size = 0;
+	transfer->sunk_bytes = 0;
+	transfer->times_sent = 0;
+	transfer->body_sent = 0;
+	transfer->source_failed = false;
+	transfer->cut = false;
+	transfer->moved_bytes = 0;
+	transfer->moved_ms = 0;
+	transfer->has_stalled = false;
+	transfer->reason[0] = '\0';
+}
+
+static enum ary_status begin(struct ary_transfer *transfer, const struct ary_endpoint *server,
+			     const struct ary_transfer_request *request, struct ary_error *err)
+{
+	forget(transfer);
+	if (transfer->curl == NULL)
+		transfer->curl = curl_easy_init();
+	transfer->server = server;
+	transfer->request = *request;
+	if (transfer->curl == NULL || !add_fields(transfer) || !set_url(transfer) ||
+	    curl_easy_setopt(transfer->curl, CURLOPT_USERAGENT, "aryavarth/" PACKAGE_VERSION) !=
+		    CURLE_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for an HTTP request");
+	set_method(transfer);
+	set_manners(transfer);
+	set_tls(transfer);
+	return ARY_OK;
+}
+
+/* ---- After ---- */
+
+static bool is_success(const struct ary_transfer *transfer)
+{
+	switch (transfer->request.method) {
+	case ARY_GET:
+		return transfer->status == 200;
+	case ARY_PUT:
+		return transfer->status == 201 || transfer->status == 204;
+	case ARY_DELETE:
+		return transfer->status == 204;
+	default:
+		return transfer->status == 200 || transfer->status == 202;
+	}
+}
+
+static enum ary_status judge(const struct ary_transfer *transfer, struct ary_error *err)
+{
+	unsigned status = transfer->status;
+
+	if (is_success(transfer))
+		return ARY_OK;
+	if (status >= 400)
+		return ary_answer_failure(status, ary_buf_view(&transfer->body), is_write(transfer),
+					  err);
+	if (status >= 300)
+		return ary_fail(err, ARY_IO, "the answer is %u: the server is somewhere else",
+				status);
+	return ary_fail(err, is_write(transfer) ? ARY_UNCERTAIN : ARY_IO,
+			"the answer is %u, which Aryavarth never sends", status);
+}
+
+static enum ary_status explain(const struct ary_transfer *transfer, CURLcode code,
+			       struct ary_error *err)
+{
+	const char *reason = transfer->reason[0] ? transfer->reason : curl_easy_strerror(code);
+	bool may_be_done = is_write(transfer) && transfer->times_sent > 0 &&
+			   !transfer->source_failed;
+
+	/* The second one: the system has no certificates, or --tls-ca names no file of them. */
+	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
+		return ary_fail(err, ARY_IO, "%s; --tls-ca FILE trusts other certificates", reason);
+	if (code == CURLE_ABORTED_BY_CALLBACK)
+		reason = "the connection was closed";
+	if (transfer->has_stalled ||
+	    (code == CURLE_OPERATION_TIMEDOUT && may_take_long(&transfer->request)))
+		reason = "it timed out, because there was no progress for so long";
+	return ary_fail(err, may_be_done ? ARY_UNCERTAIN : ARY_IO, "%s", reason);
+}
+
+/* Evaluates the result, which libcurl returned as CODE. */
+static enum ary_status end(struct ary_transfer *transfer, CURLcode code, struct ary_error *err)
+{
+	enum ary_status status;
+	curl_off_t retry_after = 0;
+	long os_errno = 0;
+
+	transfer->status = status_so_far(transfer);
+	curl_easy_getinfo(transfer->curl, CURLINFO_RETRY_AFTER, &retry_after);
+	transfer->retry_after_seconds = retry_after > 0 ? (uint64_t)retry_after : 0;
+	/* An error status counts even if its body did not arrive completely. */
+	if (code == CURLE_OK || transfer->cut || transfer->status >= 400)
+		status = judge(transfer, err);
+	else
+		status = explain(transfer, code, err);
+	if (code == CURLE_COULDNT_CONNECT && err != NULL &&
+	    curl_easy_getinfo(transfer->curl, CURLINFO_OS_ERRNO, &os_errno) == CURLE_OK)
+		err->os_errno = (int)os_errno;
+	if (status != ARY_OK)
+		ary_error_wrap(err, status, "%.100s", transfer->server->url.base);
+	if (status == ARY_UNCERTAIN)
+		ary_error_wrap(err, status, "it is unknown whether this was done");
+	return status;
+}
+
+enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary_endpoint *server,
+				 const struct ary_transfer_request *request, struct ary_error *err)
+{
+	enum ary_status status = begin(transfer, server, request, err);
+
+	if (status != ARY_OK)
+		return status;
+	return end(transfer, curl_easy_perform(transfer->curl), err);
+}
+
+const char *ary_transfer_header(const struct ary_transfer *transfer, const char *name)
+{
+	struct curl_header *header;
+
+	if (curl_easy_header(transfer->curl, name, 0, CURLH_HEADER, -1, &header) != CURLHE_OK)
+		return "";
+	return header->value;
+}
+
+/* Whether the entity tag of the reply is one of ours. *NUMBER_OUT is the number in it, or 0. */
+static bool read_tag(const struct ary_transfer *transfer, uint64_t *number_out)
+{
+	const char *tag = ary_transfer_header(transfer, "ETag");
+	size_t digits;
+
+	/* A proxy that compresses the body makes the tag weak. */
+	if (strncmp(tag, "W/", 2) == 0)
+		tag += 2;
+	digits = *tag == '"' ? strspn(tag + 1, "0123456789") : 0;
+	*number_out = digits > 0 ? strtoull(tag + 1, NULL, 10) : 0;
+	return digits > 0 && strcmp(tag + 1 + digits, "\"") == 0;
+}
+
+bool ary_transfer_is_ours(const struct ary_transfer *transfer)
+{
+	static const char problem[] = "\"/problems/";
+	uint64_t number;
+
+	if (read_tag(transfer, &number))
+		return true;
+	/* A proxy that removes the tag keeps this header. */
+	if (strcmp(ary_transfer_header(transfer, "Content-Security-Policy"), "sandbox") == 0)
+		return true;
+	return transfer->body.size > 0 &&
+	       memmem(transfer->body.data, transfer->body.size, problem, strlen(problem)) != NULL;
+}
+
+uint64_t ary_transfer_tag(const struct ary_transfer *transfer)
+{
+	uint64_t number;
+
+	(void)read_tag(transfer, &number);
+	return number;
+}
+
+bool ary_transfer_is_of_cluster(const struct ary_transfer *transfer)
+{
+	return *ary_transfer_header(transfer, "Aryavarth-Seq") != '\0';
+}
+
+bool ary_transfer_blame(const struct ary_transfer *transfer, struct ary_error *err)
+{
+	unsigned status = transfer->status;
+	bool is_odd = (status == 200 && err->status == ARY_CORRUPT) || status == 404 ||
+		      status == 405 || status == 501;
+
+	if (!is_odd || ary_transfer_is_ours(transfer))
+		return false;
+	(void)ary_fail(err, err->status, "%s; " ARY_OTHER_SERVER, err->text);
+	return true;
+}
+
+void ary_transfer_release(struct ary_transfer *transfer)
+{
+	curl_easy_cleanup(transfer->curl);
+	transfer->curl = NULL;
+	curl_slist_free_all(transfer->fields);
+	transfer->fields = NULL;
+	ary_buf_release(&transfer->body);
+}

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: MIT */
+/* The commands stats, compact, verify and health. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "api/admin/report.h"
+#include "app/client/local.h"
+#include "app/client/remote.h"
+#include "app/client/transfer.h"
+#include "app/command.h"
+#include "app/options/console.h"
+#include "store/salvage/verify.h"
+
+/* ---- stats ---- */
+
+static void print_number(const char *name, uint64_t value)
+{
+	printf("%s %" PRIu64 "\n", name, value);
+}
+
+static void print_stats(const struct ary_stats *stats)
+{
+	print_number("keys", stats->keys);
+	print_number("keys_with_expiry", stats->keys_with_expiry);
+	print_number("logs", stats->logs);
+	print_number("log_bytes", stats->log_bytes);
+	print_number("live_bytes", stats->live_bytes);
+	print_number("stale_bytes", stats->stale_bytes);
+	print_number("seq", stats->seq);
+	print_number("index_bytes", stats->index_bytes);
+	print_number("disk_free_bytes", stats->disk_free_bytes);
+	print_number("history_bytes", stats->history_bytes);
+	print_number("recovered_records", stats->recovered_records);
+	print_number("recovered_torn_bytes", stats->recovered_torn_bytes);
+	print_number("recovery_ms", stats->recovery_ms);
+	printf("read_only %s\n", stats->read_only ? "true" : "false");
+}
+
+static enum ary_exit print_json(const struct ary_stats *stats)
+{
+	struct ary_response response = {.status = 0};
+	bool lacks_memory;
+
+	ary_answer_with_stats(&response, ary_version(), stats, NULL);
+	lacks_memory = response.incomplete;
+	if (!lacks_memory)
+		ary_console_write(response.body);
+	ary_response_release(&response);
+	return lacks_memory ? ary_complain(ARY_EXIT_STORE, "out of memory") : ARY_EXIT_OK;
+}
+
+static enum ary_exit local_stats(const struct ary_config *config)
+{
+	struct ary_stats stats;
+	struct ary_store *store;
+	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	ary_store_stats(store, &stats);
+	code = ary_local_close(store, code);
+	if (code != ARY_EXIT_OK)
+		return code;
+	if (config->stats_json)
+		return print_json(&stats);
+	print_stats(&stats);
+	return ARY_EXIT_OK;
+}
+
+static enum ary_exit remote_stats(const struct ary_config *config)
+{
+	struct ary_stats stats;
+	struct ary_buf text = {.size = 0};
+	enum ary_exit code = ary_remote_stats(config, &stats, &text);
+
+	if (code == ARY_EXIT_OK && config->stats_json)
+		ary_console_write(ary_buf_view(&text));
+	else if (code == ARY_EXIT_OK)
+		print_stats(&stats);
+	ary_buf_release(&text);
+	return code;
+}
+
+enum ary_exit ary_cmd_stats(const struct ary_config *config)
+{
+	return config->on_server ? remote_stats(config) : local_stats(config);
+}
+
+/* ---- compact ---- */
+
+static void print_compaction(const struct ary_compaction_report *report)
+{
+	print_number("logs_before", report->logs_before);
+	print_number("logs_after", report->logs_after);
+	print_number("bytes_before", report->bytes_before);
+	print_number("bytes_after", report->bytes_after);
+	print_number("rewritten_logs", report->selected_logs);
+	print_number("rewritten_bytes", report->selected_bytes);
+	print_number("written_bytes", report->written_bytes);
+	print_number("records_kept", report->records_kept);
+	print_number("records_dropped", report->records_dropped);
+	print_number("duration_ms", report->duration_ms);
+}
+
+static enum ary_exit local_compact(const struct ary_config *config,
+				   struct ary_compaction_report *out)
+{
+	struct ary_store *store;
+	enum ary_exit code = ary_local_open(config, ARY_LOCAL_COMPACT, &store);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	if (ary_local_compact(store, config->full, out) != ARY_OK)
+		code = ary_local_refused(&out->error);
+	return ary_local_close(store, code);
+}
+
+enum ary_exit ary_cmd_compact(const struct ary_config *config)
+{
+	struct ary_compaction_report report;
+	enum ary_exit code = config->on_server ? ary_remote_compact(config, &report)
+					       : local_compact(config, &report);
+
+	if (code == ARY_EXIT_OK)
+		print_compaction(&report);
+	return code;
+}
+
+/* ---- verify ---- */
+
+/* The text of the log's error, without the name of the file at its beginning. */
+static const char *reason(const struct ary_log_report *log)
+{
+	const char *text = log->error.text;
+	size_t size = strlen(log->name);
+
+	if (strncmp(text, log->name, size) != 0)
+		return text;
+	text += size;
+	return strncmp(text, ": ", 2) == 0 ? text + 2 : text + strspn(text, " ");
+}
+
+static void print_log(void *context, const struct ary_log_report *log)
+{
+	(void)context;
+	ary_console_clear_progress();
+	printf("%s bytes %" PRIu64 " lines %" PRIu64 " sets %" PRIu64 " removes %" PRIu64 " ",
+	       log->name, log->bytes, log->lines, log->sets, log->removes);
+	if (log->status != ARY_OK)
+		printf("%s\n", reason(log));
+	else if (log->unused)
+		puts("unused (would be removed)");
+	else if (log->torn_bytes > 0)
+		printf("torn tail of %" PRIu64 " bytes at %" PRIu64 " (would be cut)\n",
+		       log->torn_bytes, log->end);
+	else
+		puts("ok");
+}
+
+static void print_totals(const struct ary_verify_report *report)
+{
+	print_number("logs", report->logs);
+	print_number("bytes", report->bytes);
+	print_number("lines", report->lines);
+	print_number("sets", report->sets);
+	print_number("removes", report->removes);
+	print_number("torn_bytes", report->torn_bytes);
+	print_number("leftover_files", report->leftover_files);
+	print_number("foreign_files", report->foreign_files);
+	print_number("history_files", report->history_files);
+	print_number("bad_history_files", report->bad_history_files);
+	print_number("bad_logs", report->bad_logs);
+	printf("verdict %s\n", report->bad_logs == 0 ? "ok" : "damaged");
+}
+
+static void show_progress(void *context, uint64_t done_bytes, uint64_t total_bytes)
+{
+	(void)context;
+	ary_console_progress("verifying", done_bytes, total_bytes);
+}
+
+enum ary_exit ary_cmd_verify(const struct ary_config *config)
+{
+	struct ary_verify_options options = {
+		.env = ary_env_posix(),
+		.path = config->dir,
+		.found = print_log,
+		.progress = show_progress,
+	};
+	struct ary_verify_report report;
+	struct ary_error err;
+
+	switch (ary_store_verify(&options, &report, &err)) {
+	case ARY_OK:
+		break;
+	case ARY_NOT_FOUND:
+		return ary_complain(ARY_EXIT_STORE, "no store at %s; --dir names another directory",
+				    config->dir);
+	default:
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	}
+	ary_console_progress("verifying", report.bytes, report.bytes);
+	print_totals(&report);
+	if (report.bad_logs == 0)
+		return ARY_EXIT_OK;
+	return ary_complain(ARY_EXIT_STORE, "%s; " ARY_SALVAGE_HINT, report.first.text);
+}
+
+/* ---- health, for the health checks of containers ---- */
+
+static enum ary_exit ask(const struct ary_endpoint *server)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_error err;
+	enum ary_exit code = ARY_EXIT_OK;
+
+	if (ary_transfer_run(&transfer, server, &request, &err) != ARY_OK) {
+		/* A probe gives its reason as plain text. ary_fail makes one line of it. */
+		if (transfer.body.size > 0)
+			(void)ary_fail(&err, err.status, "%.100s/readyz answers %u: %.*s",
+				       server->url.base, transfer.status, (int)transfer.body.size,
+				       (const char *)transfer.body.data);
+		code = ary_complain(ARY_EXIT_MISS, "not ready: %s", err.text);
+	}
+	ary_transfer_release(&transfer);
+	return code;
+}
+
+enum ary_exit ary_cmd_health(const struct ary_config *config)
+{
+	struct ary_endpoint server;
+	struct ary_error err;
+	enum ary_exit code;
+
+	if (ary_endpoint_open(config, config->running_server, config->health_timeout_ms, &server,
+			      &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_MISS, "not ready: %s", err.text);
+	/* The question is whether this server replies, not whether a proxy does. */
+	server.direct = true;
+	code = ask(&server);
+	ary_endpoint_close(&server);
+	return code;
+}

@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: MIT */
+/* The commands cluster and cluster-key, for machines that share a store. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "api/admin/report.h"
+#include "api/message/uri.h"
+#include "app/client/local.h"
+#include "app/client/transfer.h"
+#include "app/command.h"
+#include "app/options/console.h"
+#include "cluster/repair/force_new_cluster.h"
+#include "env/env.h"
+
+/* ---- cluster ---- */
+
+/* Writes a number that may be unknown, which is negative. */
+static void print_number(int width, int64_t number)
+{
+	if (number < 0)
+		printf("  %*s", width, "-");
+	else
+		printf("  %*" PRId64, width, number);
+}
+
+static const char *connection_of(const struct ary_cluster_state *state, size_t place)
+{
+	if (place == state->self)
+		return "self";
+	return state->members[place].is_connected ? "yes" : "no";
+}
+
+/* Whether the machines that are there have different versions, as during an upgrade. */
+static bool has_versions(const struct ary_cluster_state *state)
+{
+	const char *first = NULL;
+
+	for (size_t place = 0; place < state->count; place++) {
+		const struct ary_cluster_member *member = &state->members[place];
+
+		if (!member->is_connected)
+			continue;
+		if (first != NULL && strcmp(member->version, first) != 0)
+			return true;
+		first = member->version;
+	}
+	return false;
+}
+
+static bool has_clocks_off(const struct ary_cluster_state *state)
+{
+	size_t place = 0;
+
+	while (place < state->count && !ary_answer_clock_is_off(&state->members[place]))
+		place++;
+	return place < state->count;
+}
+
+/* Writes the last columns, which are there only if they say something. */
+static void print_rest(const struct ary_cluster_state *state, size_t place, bool has_clocks,
+		       bool has_mixed_versions)
+{
+	const struct ary_cluster_member *member = &state->members[place];
+
+	printf("  %-*s", has_clocks || has_mixed_versions ? 9 : 0, connection_of(state, place));
+	if (has_clocks && member->has_clock)
+		printf("  %+12.3f", (double)member->ahead_ms / 1000);
+	else if (has_clocks)
+		printf("  %12s", "-");
+	if (has_mixed_versions)
+		printf("  %s", *member->version != '\0' ? member->version : "-");
+	putchar('\n');
+}
+
+static void print_table(const struct ary_cluster_state *state)
+{
+	int width = (int)strlen("address");
+	bool is_mixed = has_versions(state);
+	bool has_clocks = has_clocks_off(state);
+
+	for (size_t place = 0; place < state->count; place++) {
+		int size = (int)strlen(state->members[place].address);
+
+		width = size > width ? size : width;
+	}
+	printf("%-*s  %-8s  %12s  %8s  connected%s%s\n", width, "address", "role", "seq", "lag",
+	       has_clocks ? "   clock ahead" : "", is_mixed ? "  version" : "");
+	for (size_t place = 0; place < state->count; place++) {
+		const struct ary_cluster_member *member = &state->members[place];
+
+		printf("%-*s  %-8s", width, member->address, ary_answer_role(state, place));
+		print_number(12, member->seq > 0 ? (int64_t)member->seq : -1);
+		print_number(8, ary_answer_lag(state, place));
+		print_rest(state, place, has_clocks, is_mixed);
+	}
+}
+
+/* Says whose disks are full, and what follows from that. Returns whether any is. */
+static bool tell_full_disks(const struct ary_cluster_state *state)
+{
+	size_t voters = 0;
+	size_t full = 0;
+	bool is_any = false;
+
+	for (size_t place = 0; place < state->count; place++) {
+		const struct ary_cluster_member *member = &state->members[place];
+
+		voters += member->is_voter;
+		full += member->is_voter && member->is_full;
+		is_any = is_any || member->is_full;
+		if (member->is_full)
+			ary_complain(ARY_EXIT_OK, "the disk of %s is full%s", member->address,
+				     place != state->leader
+					     ? ""
+					     : "; it leads, so only deletes are taken");
+	}
+	if (full > 0 && 2 * full >= voters)
+		ary_complain(ARY_EXIT_OK, "too few disks have room, so nothing can be written");
+	return is_any;
+}
+
+/* Says what is wrong with the member at PLACE, apart from a full disk, and returns whether anything
+ * is. Without IS_CHECK it leaves out what the table shows. */
+static bool tell_member(const struct ary_cluster_state *state, size_t place, bool is_check)
+{
+	const struct ary_cluster_member *member = &state->members[place];
+	const char *address = member->address;
+	const char *trouble = NULL;
+
+	if (member->has_lost_data) {
+		ary_complain(ARY_EXIT_OK,
+			     "%s has lost its data and does not count; run 'aryavarth cluster "
+			     "replace %s %s'",
+			     address, address, address);
+		return true;
+	}
+	if (!member->is_connected)
+		trouble = is_check ? "is not connected" : NULL;
+	else if (member->is_lagging)
+		trouble = "does not keep up with the leader; see its log messages";
+	else if (is_check && !member->is_voter && !member->is_copy)
+		trouble = "is still joining";
+	else if (is_check && ary_answer_clock_is_off(member))
+		trouble = "has a clock that differs from that of the node that has answered";
+	if (trouble != NULL)
+		ary_complain(ARY_EXIT_OK, "%s %s", address, trouble);
+	return trouble != NULL;
+}
+
+/* Says what is wrong with the cluster, and returns whether anything is. */
+static bool tell_troubles(const struct ary_cluster_state *state, bool is_check)
+{
+	bool has_trouble = false;
+
+	if (state->is_removed) {
+		ary_complain(ARY_EXIT_OK, "%s was removed from the cluster; ask another machine",
+			     state->members[state->self].address);
+		return true;
+	}
+	for (size_t place = 0; place < state->count; place++)
+		has_trouble = tell_member(state, place, is_check) || has_trouble;
+	if (state->leader != SIZE_MAX)
+		return tell_full_disks(state) || has_trouble;
+	ary_complain(ARY_EXIT_OK, "no machine leads, so nothing can be written");
+	return true;
+}
+
+static enum ary_exit show(const struct ary_config *config, struct ary_bytes body)
+{
+	struct ary_cluster_state state;
+	struct ary_error err;
+
+	if (ary_answer_cluster(body, &state, &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	if (config->cluster_json)
+		ary_console_write(body);
+	else
+		print_table(&state);
+	if (config->cluster_check)
+		return tell_troubles(&state, true) ? ARY_EXIT_MISS : ARY_EXIT_OK;
+	if (!config->cluster_json)
+		(void)tell_troubles(&state, false);
+	return ARY_EXIT_OK;
+}
+
+/* Healthy members may still serve no key, as after the restore of a shard. */
+static enum ary_exit check_ready(const struct ary_endpoint *server, struct ary_transfer *transfer)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
+	struct ary_error err;
+
+	if (ary_transfer_run(transfer, server, &request, &err) == ARY_OK)
+		return ARY_EXIT_OK;
+	/* A probe gives its reason as plain text. */
+	struct ary_bytes rest;
+	struct ary_bytes reason = ary_bytes_cut(ary_buf_view(&transfer->body), '\n', &rest);
+	if (transfer->status != 503 || reason.size == 0)
+		return ary_complain(ARY_EXIT_MISS, "%s", err.text);
+	return ary_complain(ARY_EXIT_MISS, "%s is not ready: %.*s", server->url.base,
+			    (int)reason.size, (const char *)reason.data);
+}
+
+/* Sends a request to the server, and prints the machines that its reply names. */
+static enum ary_exit ask(const struct ary_config *config, enum ary_method method, const char *path)
+{
+	const struct ary_transfer_request request = {.method = method, .path = path};
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_endpoint server;
+	struct ary_error err;
+	enum ary_exit code;
+
+	if (ary_endpoint_open(config, config->running_server, config->health_timeout_ms, &server,
+			      &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	if (ary_transfer_run(&transfer, &server, &request, &err) == ARY_OK) {
+		code = show(config, ary_buf_view(&transfer.body));
+		if (code == ARY_EXIT_OK && config->cluster_check)
+			code = check_ready(&server, &transfer);
+	} else {
+		ary_transfer_blame(&transfer, &err);
+		code = ary_local_refused(&err);
+	}
+	ary_transfer_release(&transfer);
+	ary_endpoint_close(&server);
+	return code;
+}
+
+/* ---- Changes ---- */
+
+/* Appends NAME=ADDRESS to the PATH of a request. False: no memory. */
+static bool add_parameter(struct ary_buf *path, const char *name, const char *address)
+{
+	return ary_buf_printf(path, "%s=", name) && ary_percent_encode(ary_bytes_of(address), path);
+}
+
+static enum ary_exit change(const struct ary_config *config)
+{
+	const char *const *words = config->arguments;
+	bool replaces = strcmp(words[0], "replace") == 0;
+	struct ary_buf path = {0};
+	enum ary_exit code = ARY_EXIT_STORE;
+
+	if (config->argument_count != (replaces ? 3 : 2))
+		return ary_complain(
+			ARY_EXIT_USAGE,
+			replaces ? "cluster replace needs two addresses: the old one and the new"
+				 : "cluster %s needs one address: HOST:PORT",
+			words[0]);
+	if (ary_buf_printf(&path, "/cluster?") && add_parameter(&path, words[0], words[1]) &&
+	    (!replaces || (ary_buf_printf(&path, "&") && add_parameter(&path, "by", words[2]))) &&
+	    (!config->cluster_copy || ary_buf_printf(&path, "&copy")) &&
+	    ary_buf_printf(&path, "%c", '\0'))
+		code = ask(config, ARY_POST, (const char *)path.data);
+	else
+		ary_complain(code, "no memory for an address");
+	ary_buf_release(&path);
+	return code;
+}
+
+/* Makes a directory the first of a new cluster. */
+static enum ary_exit recover(const struct ary_config *config)
+{
+	struct ary_store_options options;
+	struct ary_reset_report report;
+	struct ary_error err;
+
+	if (config->argument_count != 2)
+		return ary_complain(ARY_EXIT_USAGE, "cluster recover needs one directory: DIR");
+	ary_local_options(config, &options);
+	options.path = config->arguments[1];
+	options.compact_stale_bytes = 0;
+	if (ary_cluster_reset(&options, &report, &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	printf("%s can begin a new cluster now. It has all writes up to seq %" PRIu64 ".\n",
+	       options.path, report.last);
+	if (report.last > report.committed)
+		printf("It is unknown whether those after seq %" PRIu64
+		       " were acknowledged. They are kept.\n",
+		       report.committed);
+	printf("Later writes may have been acknowledged, and are lost then.\n"
+	       "Start it with 'aryavarth serve --peers ...'. The other machines of --peers need "
+	       "empty directories.\n");
+	return ARY_EXIT_OK;
+}
+
+enum ary_exit ary_cmd_cluster(const struct ary_config *config)
+{
+	static const char *const changes[] = {"add", "remove", "replace", "lead"};
+	const char *word = config->argument_count > 0 ? config->arguments[0] : NULL;
+
+	if (config->cluster_copy && (word == NULL || strcmp(word, "add") != 0))
+		return ary_complain(ARY_EXIT_USAGE, "--copy belongs to 'cluster add ADDRESS'");
+	if (config->cluster_check && word != NULL)
+		return ary_complain(ARY_EXIT_USAGE, "--check takes no change; run it afterwards");
+	if (word == NULL) {
+		enum ary_exit code = ask(config, ARY_GET, "/cluster");
+
+		/* A node that does not answer is not healthy. */
+		return config->cluster_check && code == ARY_EXIT_STORE ? ARY_EXIT_MISS : code;
+	}
+	if (strcmp(word, "recover") == 0)
+		return recover(config);
+	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+		if (strcmp(word, changes[i]) == 0)
+			return change(config);
+	}
+	return ary_complain(ARY_EXIT_USAGE,
+			    "cluster knows add, remove, replace, lead and recover, not '%s'", word);
+}
+
+/* ---- cluster-key ---- */
+
+enum { KEY_BYTES = 32 };
+
+enum ary_exit ary_cmd_cluster_key(const struct ary_config *config)
+{
+	uint8_t key[KEY_BYTES];
+	struct ary_error err;
+
+	(void)config;
+	if (ary_random(ary_env_posix(), key, sizeof(key), &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	for (size_t i = 0; i < sizeof(key); i++)
+		printf("%02x", key[i]);
+	putchar('\n');
+	return ARY_EXIT_OK;
+}

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: MIT */
+/* The command import. It reads files twice, and applies nothing unless every line of all files is
+ * valid. Input that can be read only once is applied as it arrives. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "app/commands/import.h"
+#include "app/client/local.h"
+#include "app/client/shard.h"
+#include "app/command.h"
+#include "app/commands/import_source.h"
+#include "app/options/console.h"
+#include "index/index.h"
+#include "log/filename.h"
+#include "store/import/importer.h"
+#include "store/placement/placement.h"
+
+enum { READ_BYTES = 256 * 1024 };
+
+static const char *name_of(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? slash + 1 : path;
+}
+
+/* Whether PATH is a log. If so, *OUT is its number. */
+static bool is_log(const char *path, uint64_t *out)
+{
+	return ary_name_parse(name_of(path), out) == ARY_NAME_LOG;
+}
+
+static const char *without_dot(const char *path)
+{
+	while (path[0] == '.' && path[1] == '/')
+		path += 2;
+	return path;
+}
+
+/* Whether both paths seem to be in the same folder. */
+static bool are_neighbours(const char *path, const char *other)
+{
+	path = without_dot(path);
+	other = without_dot(other);
+
+	size_t folder_size = (size_t)(name_of(path) - path);
+	return (size_t)(name_of(other) - other) == folder_size &&
+	       memcmp(path, other, folder_size) == 0;
+}
+
+/* Refuses logs in the wrong order. A shell expands *.log to 10.log 2.log, and old values would
+ * replace newer ones without notice. */
+static enum ary_exit check_order(const struct ary_config *config)
+{
+	const char *last = NULL;
+	uint64_t last_log = 0;
+	uint64_t log;
+
+	for (size_t i = 0; i < config->argument_count; i++) {
+		const char *path = config->arguments[i];
+
+		if (!is_log(path, &log))
+			continue;
+		if (last != NULL && log < last_log && are_neighbours(path, last))
+			return ary_complain(ARY_EXIT_USAGE,
+					    "%s is older than %s, and must come before it: give "
+					    "logs in the order of their numbers, as ls -v does",
+					    path, last);
+		last = path;
+		last_log = log;
+	}
+	return ARY_EXIT_OK;
+}
+
+/* The options of an intake that only checks lines. The server has limits of its own. */
+static struct ary_intake_options options_of(const struct ary_config *config)
+{
+	return (struct ary_intake_options){
+		.key_bytes_max = config->on_server ? ARY_INDEX_KEY_BYTES_MAX
+						   : config->max_key_bytes,
+		.value_bytes_max = config->on_server ? UINT64_MAX : config->max_value_bytes,
+		.durability = config->durability,
+	};
+}
+
+static uint64_t total_bytes(const struct ary_config *config)
+{
+	uint64_t total = 0;
+	uint64_t bytes;
+
+	for (size_t i = 0; i < config->argument_count; i++) {
+		if (ary_input_repeatable(config->arguments[i], &bytes))
+			total += bytes;
+	}
+	return total;
+}
+
+/* Gives INTAKE all that SOURCE has. FAILED: a line is wrong, or was not applied. If SOURCE cannot
+ * be read, ERR has the reason. */
+static enum ary_intake_state feed(struct ary_import_source *source, struct ary_intake *intake,
+				  const char *what, struct ary_error *err)
+{
+	static uint8_t buffer[READ_BYTES];
+	uint64_t total = total_bytes(source->config);
+	enum ary_intake_state state = ARY_INTAKE_TAKEN;
+	size_t got = 1;
+
+	while (got > 0 && state == ARY_INTAKE_TAKEN &&
+	       ary_import_source_read(source, buffer, sizeof(buffer), &got, err) == ARY_OK) {
+		struct ary_bytes bytes = {buffer, got};
+
+		while ((state = ary_intake_take(intake, &bytes)) == ARY_INTAKE_FULL)
+			ary_intake_wait(intake);
+		ary_console_progress(what, source->bytes, total);
+	}
+	while (state != ARY_INTAKE_FAILED && (state = ary_intake_end(intake)) == ARY_INTAKE_FULL)
+		ary_intake_wait(intake);
+	ary_console_progress(what, total, total);
+	return state;
+}
+
+/* The first of the two readings. */
+static enum ary_exit check_files(const struct ary_config *config)
+{
+	const struct ary_intake_options options = options_of(config);
+	struct ary_import_source source = {.config = config, .is_for_check = true};
+	struct ary_error err = {.status = ARY_OK};
+	struct ary_intake_report report;
+	struct ary_intake *intake;
+
+	if (ary_intake_open(&options, &intake, &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	if (feed(&source, intake, "checking", &err) == ARY_INTAKE_FAILED && err.status == ARY_OK) {
+		ary_intake_report(intake, &report);
+		err = report.error;
+		ary_import_source_locate(&source, report.line, &err);
+	}
+	ary_intake_close(intake);
+	ary_import_source_close(&source);
+	if (err.status == ARY_OK)
+		return ARY_EXIT_OK;
+	return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err.text);
+}
+
+enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store *store,
+			       struct ary_scratch *lines, struct ary_intake_report *report)
+{
+	struct ary_intake_options options = options_of(config);
+	struct ary_import_source source = {.config = config, .lines = lines};
+	struct ary_error err = {.status = ARY_OK};
+	struct ary_intake *intake;
+
+	if (store == NULL)
+		return ary_import_remote(config, lines, report);
+	options.store = store;
+	if (ary_intake_open(&options, &intake, &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	enum ary_intake_state state = feed(&source, intake, "importing", &err);
+	ary_intake_report(intake, report);
+	/* If the reading stopped in the middle of a line, that line fails only because of it. */
+	bool is_cut = err.status != ARY_OK && report->line == report->lines;
+	if (state == ARY_INTAKE_FAILED && !is_cut) {
+		err = report->error;
+		ary_import_source_locate(&source, report->line, &err);
+	}
+	ary_intake_close(intake);
+	ary_import_source_close(&source);
+	if (err.status != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s; %" PRIu64 " lines were applied", err.text,
+				    report->applied);
+	ary_local_settle(store, config);
+	return ARY_EXIT_OK;
+}
+
+/* Says what the input of a shard has made of STORE (NULL: the server). */
+static void tell_shard(const struct ary_config *config, struct ary_store *store)
+{
+	bool has_places = store == NULL || ary_places_exist(store);
+	bool is_unknown = has_places;
+	struct ary_site site;
+	struct ary_error err;
+
+	if (store == NULL && ary_site_open(config, config->server, NULL, &site, &err) == ARY_OK) {
+		has_places = site.places.count > 0;
+		is_unknown = has_places && site.places.all->state == ARY_PLACE_UNKNOWN;
+		ary_site_close(&site);
+	}
+	if (is_unknown)
+		ary_complain(
+			ARY_EXIT_OK,
+			"a shard was restored, and answers 503 until PUT /places tells it which "
+			"keys it owns; to make it serve all keys, send "
+			"{\"\":{\"state\":\"here\"}}");
+	else if (!has_places)
+		ary_complain(
+			ARY_EXIT_OK,
+			"the export of a shard was merged into this store, which owns all keys; "
+			"to restore the shard instead, import into an empty store");
+}
+
+static enum ary_exit import(const struct ary_config *config, struct ary_intake_report *report)
+{
+	struct ary_store *store;
+	enum ary_exit code = ary_local_open(config, ARY_LOCAL_CREATE, &store);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	code = ary_import_lines(config, store, NULL, report);
+	if (code == ARY_EXIT_OK && report->is_of_shard)
+		tell_shard(config, store);
+	return ary_local_close(store, code);
+}
+
+enum ary_exit ary_cmd_import(const struct ary_config *config)
+{
+	struct ary_intake_report report = {.lines = 0};
+	enum ary_exit code = check_order(config);
+
+	if (code == ARY_EXIT_OK)
+		code = check_files(config);
+	if (code == ARY_EXIT_OK)
+		code = import(config, &report);
+	if (code != ARY_EXIT_OK)
+		return code;
+	if (report.is_partial)
+		(void)ary_complain(code, "this backup is not complete: whoever made it may not "
+					 "read all keys, and the others are missing");
+	/* The source puts an empty line between two files. */
+	report.lines -= config->argument_count - 1;
+	report.skipped -= config->argument_count - 1;
+	printf("files %zu\n", config->argument_count);
+	printf("lines %" PRIu64 "\n", report.lines);
+	printf("sets %" PRIu64 "\n", report.sets);
+	printf("removes %" PRIu64 "\n", report.removes);
+	printf("skipped %" PRIu64 "\n", report.skipped);
+	if (report.conflicts > 0)
+		printf("conflicts %" PRIu64 "\n", report.conflicts);
+	return ARY_EXIT_OK;
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/commands/import.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "api/admin/report.h"
+#include "app/client/transfer.h"
+#include "app/commands/import_source.h"
+#include "app/options/console.h"
+#include "env/env.h"
+#include "env/thread.h"
+#include "index/index.h"
+
+enum {
+	/* If an input pauses, the server gets a blank line after this time, or after a third of the
+	 * time limit of the command. Otherwise it would take the client for dead. */
+	PAUSE_MS_MAX = 10000,
+	/* How long a server that is too busy, or restarts, is asked again; but no longer than the
+	 * time limit of the command. */
+	RETRY_MS_MAX = 30000,
+};
+
+struct sending {
+	struct ary_import_source source;
+	struct ary_intake *tally; /* checks the lines that are sent, only to count them */
+	struct ary_error error;	  /* of the source */
+	uint64_t begun_ms;	  /* when the present attempt began */
+	uint64_t waited_ms;	  /* between the attempts, and for connections */
+	bool was_busy;		  /* the server wanted to be asked again */
+	bool was_taken;		  /* an earlier attempt may have applied lines */
+};
+
+/* Gives the next lines to libcurl. What is wrong in them is told by the server, because it knows
+ * which lines were applied before. */
+static bool give(void *context, void *out, size_t size, size_t *size_out)
+{
+	struct sending *sending = context;
+	uint64_t bytes = sending->source.bytes;
+	uint64_t pause_ms = 1 + sending->source.config->timeout_ms / 3;
+
+	if (ary_import_source_read_live(&sending->source, out, size,
+					pause_ms < PAUSE_MS_MAX ? (int)pause_ms : PAUSE_MS_MAX,
+					size_out, &sending->error) != ARY_OK)
+		return false;
+	struct ary_bytes given = {out, *size_out};
+	/* A blank line that fills a pause belongs to no input. */
+	enum ary_intake_state state = ARY_INTAKE_TAKEN;
+	if (sending->source.bytes > bytes)
+		state = ary_intake_take(sending->tally, &given);
+	(void)state;
+	return true;
+}
+
+/* Whether all inputs can be sent more than once. The lines of an undo have conditions, which do not
+ * hold any more once they are applied. */
+static bool can_repeat(const struct ary_import_source *source)
+{
+	const struct ary_config *config = source->config;
+	uint64_t bytes;
+
+	if (source->lines != NULL)
+		return false;
+	for (size_t i = 0; i < config->argument_count; i++) {
+		if (!ary_input_repeatable(config->arguments[i], &bytes))
+			return false;
+	}
+	return true;
+}
+
+static enum ary_status begin(struct sending *sending, struct ary_error *err)
+{
+	const struct ary_intake_options options = {
+		.key_bytes_max = ARY_INDEX_KEY_BYTES_MAX,
+		.value_bytes_max = UINT64_MAX,
+	};
+
+	ary_import_source_close(&sending->source);
+	ary_intake_close(sending->tally);
+	sending->tally = NULL;
+	sending->error.status = ARY_OK;
+	sending->begun_ms = ary_monotonic_ms(ary_env_posix());
+	return ary_intake_open(&options, &sending->tally, err);
+}
+
+/* Sends everything once. */
+static enum ary_status send_all(struct sending *sending, const struct ary_endpoint *server,
+				struct ary_transfer *transfer, struct ary_error *err)
+{
+	const struct ary_transfer_request request = {
+		.method = ARY_POST,
+		.path = "/changes",
+		.source = give,
+		.source_context = sending,
+		.type = ary_bytes_of("application/x-ndjson"),
+	};
+	enum ary_status status = begin(sending, err);
+
+	return status == ARY_OK ? ary_transfer_run(transfer, server, &request, err) : status;
+}
+
+/* Waits if the server wants to be asked again. A server that was too busy has applied the lines
+ * before some place, and applying them again does no harm. A server that restarts replies like one
+ * that is too busy, and then takes no connections for a while. */
+static bool goes_again(struct sending *sending, const struct ary_transfer *transfer)
+{
+	uint64_t pause_ms = 1000;
+	uint64_t limit_ms = sending->source.config->timeout_ms;
+	bool is_away = sending->was_busy && transfer->times_sent == 0;
+
+	if (transfer->retry_after_seconds > 0)
+		pause_ms *= transfer->retry_after_seconds;
+	if (is_away)
+		sending->waited_ms += ary_monotonic_ms(ary_env_posix()) - sending->begun_ms;
+	if ((transfer->status != 503 && !is_away) ||
+	    (sending->source.bytes > 0 && !can_repeat(&sending->source)) ||
+	    sending->waited_ms + pause_ms > (limit_ms < RETRY_MS_MAX ? limit_ms : RETRY_MS_MAX))
+		return false;
+	sending->was_busy = true;
+	sending->was_taken = sending->was_taken || sending->source.bytes > 0;
+	sending->waited_ms += pause_ms;
+	ary_thread_pause(pause_ms);
+	return true;
+}
+
+/* Says which lines were applied if the server has refused LINE. */
+static const char *tell_applied(const struct sending *sending, const struct ary_transfer *transfer,
+				uint64_t line)
+{
+	static const char slug[] = "\"/problems/lives-elsewhere\"";
+	bool is_elsewhere =
+		transfer->status == 409 &&
+		memmem(transfer->body.data, transfer->body.size, slug, sizeof(slug) - 1) != NULL;
+
+	if (is_elsewhere && line == 1 && !sending->was_taken)
+		return "nothing was applied; use --server with the shard that owns the keys";
+	if (transfer->status == 400 && line == 1 && !sending->was_taken)
+		return "nothing was applied";
+	/* If a write fails, later ones may be in progress. */
+	if (transfer->status == 400)
+		return "the lines before it were applied";
+	return line == 1 ? "later lines may have been applied"
+			 : "the lines before it were applied, and perhaps some after the bad line";
+}
+
+/* Prints why the import has failed, and how much of it was applied. */
+static enum ary_exit complain(const struct sending *sending, const struct ary_transfer *transfer,
+			      struct ary_error *err)
+{
+	uint64_t line = ary_answer_line(ary_buf_view(&transfer->body));
+
+	if (sending->error.status != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s; the lines before it were applied",
+				    sending->error.text);
+	if (line > 0) {
+		ary_import_source_locate(&sending->source, line, err);
+		return ary_complain(ARY_EXIT_STORE, "%s; %s", err->text,
+				    tell_applied(sending, transfer, line));
+	}
+	if (ary_transfer_blame(transfer, err))
+		return ary_complain(ARY_EXIT_STORE, "%s", err->text);
+	/* Version 0.1.0 cannot take changes. */
+	if (err->status == ARY_UNSUPPORTED)
+		return ary_complain(ARY_EXIT_STORE, "%s; the server is older than this command",
+				    err->text);
+	if (sending->source.bytes == 0 && !sending->was_taken)
+		return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err->text);
+	return ary_complain(ARY_EXIT_STORE,
+			    "%s; some lines may have been applied, and it does no harm to run the "
+			    "command again",
+			    err->text);
+}
+
+enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_scratch *lines,
+				struct ary_intake_report *report)
+{
+	struct sending sending = {.source = {.config = config, .lines = lines}};
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_endpoint server;
+	struct ary_error err;
+	enum ary_exit code = ARY_EXIT_OK;
+	enum ary_status status;
+	uint64_t conflicts;
+
+	if (ary_endpoint_open(config, config->server, config->timeout_ms, &server, &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	do
+		status = send_all(&sending, &server, &transfer, &err);
+	while (status != ARY_OK && goes_again(&sending, &transfer));
+	if (status != ARY_OK) {
+		code = complain(&sending, &transfer, &err);
+	} else if (!ary_answer_is_import(ary_buf_view(&transfer.body), &conflicts)) {
+		code = ary_complain(ARY_EXIT_STORE, "%.100s: " ARY_OTHER_SERVER, server.url.base);
+	} else {
+		ary_intake_report(sending.tally, report);
+		report->conflicts = conflicts;
+	}
+	ary_intake_close(sending.tally);
+	ary_import_source_close(&sending.source);
+	ary_transfer_release(&transfer);
+	ary_endpoint_close(&server);
+	return code;
+}

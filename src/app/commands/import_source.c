@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/commands/import_source.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+
+enum { PIECES_KEPT = 1000 };
+
+/* Notes where the next line comes from. */
+static enum ary_status begin_piece(struct ary_import_source *source, struct ary_error *err)
+{
+	if (source->piece_count == source->piece_capacity) {
+		size_t capacity = 2 * source->piece_capacity + 16;
+		struct ary_import_piece *pieces =
+			ary_try_realloc(source->pieces, capacity * sizeof(*pieces));
+
+		if (pieces == NULL)
+			return ary_fail(err, ARY_NO_MEMORY, "no memory for the inputs");
+		source->pieces = pieces;
+		source->piece_capacity = capacity;
+	}
+	source->pieces[source->piece_count++] = (struct ary_import_piece){
+		.path = source->path,
+		.stream_line = source->stream_line + 1,
+		.line = source->line + 1,
+	};
+	return ARY_OK;
+}
+
+/* Opens the next input. OK without one: there are no more. */
+static enum ary_status open_next(struct ary_import_source *source, struct ary_error *err)
+{
+	const struct ary_config *config = source->config;
+	enum ary_status status;
+	uint64_t bytes;
+
+	while (source->next < config->argument_count && source->is_for_check &&
+	       !ary_input_repeatable(config->arguments[source->next], &bytes))
+		source->next++;
+	if (source->next == config->argument_count)
+		return ARY_OK;
+	source->path = config->arguments[source->next++];
+	source->line = 0;
+	status = begin_piece(source, err);
+	return status == ARY_OK ? ary_input_open(source->path, &source->input, err) : status;
+}
+
+static void close_input(struct ary_import_source *source)
+{
+	ary_import_text_release(&source->text);
+	ary_input_close(source->input);
+	source->input = NULL;
+}
+
+static void count_lines(struct ary_import_source *source, const uint8_t *bytes, size_t size)
+{
+	const uint8_t *end = bytes + size;
+	uint64_t lines = 0;
+
+	source->is_in_line = end[-1] != '\n';
+	for (; (bytes = memchr(bytes, '\n', (size_t)(end - bytes))) != NULL; bytes++)
+		lines++;
+	source->stream_line += lines;
+	source->line += lines;
+}
+
+/* As ary_import_source_read, but does not count what it reads. */
+static enum ary_status read_next(struct ary_import_source *source, void *out, size_t size,
+				 size_t *got_out, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	if (source->input == NULL)
+		status = open_next(source, err);
+	if (status != ARY_OK || source->input == NULL)
+		return status;
+	status = ary_import_text_read(&source->text, source->input, out, size, got_out, err);
+	if (status != ARY_OK)
+		return ary_error_wrap(err, status, "%s, line %" PRIu64, source->path,
+				      source->line + 1);
+	if (*got_out > 0)
+		return ARY_OK;
+	close_input(source);
+	/* The last line needs a newline, and another input comes after an empty line. */
+	*got_out = (size_t)source->is_in_line + (source->next < source->config->argument_count);
+	memcpy(out, "\n\n", *got_out);
+	return ARY_OK;
+}
+
+/* As read_next, from `lines`. */
+static enum ary_status read_lines(struct ary_import_source *source, void *out, size_t size,
+				  size_t *got_out, struct ary_error *err)
+{
+	struct ary_buf piece = {.size = 0};
+	enum ary_status status = ARY_OK;
+
+	size = (size_t)ary_min_u64(source->lines->size - source->bytes, size);
+	if (size > 0)
+		status = ary_scratch_read(source->lines, source->bytes, size, &piece, err);
+	if (piece.size > 0)
+		memcpy(out, piece.data, piece.size);
+	*got_out = piece.size;
+	ary_buf_release(&piece);
+	return status;
+}
+
+enum ary_status ary_import_source_read(struct ary_import_source *source, void *out, size_t size,
+				       size_t *got_out, struct ary_error *err)
+{
+	size_t got = 0;
+	enum ary_status status = source->lines != NULL ? read_lines(source, out, size, &got, err)
+						       : read_next(source, out, size, &got, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (got > 0)
+		count_lines(source, out, got);
+	source->bytes += got;
+	*got_out = got;
+	return ARY_OK;
+}
+
+/* A pipe may pause for years. Lines before so many pauses are not refused any more. */
+static void forget_old_pieces(struct ary_import_source *source)
+{
+	if (source->piece_count / 2 < PIECES_KEPT)
+		return;
+	memmove(source->pieces, source->pieces + source->piece_count - PIECES_KEPT,
+		PIECES_KEPT * sizeof(*source->pieces));
+	source->piece_count = PIECES_KEPT;
+}
+
+enum ary_status ary_import_source_read_live(struct ary_import_source *source, void *out,
+					    size_t size, int wait_ms, size_t *got_out,
+					    struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	*got_out = 0;
+	if (source->lines != NULL)
+		return ary_import_source_read(source, out, size, got_out, err);
+	if (source->input == NULL)
+		status = open_next(source, err);
+	if (status != ARY_OK || source->input == NULL)
+		return status;
+	/* Any input may pause before its first line, too. */
+	if (source->is_in_line || ary_import_text_has_more(&source->text) ||
+	    ary_input_has_more(source->input, wait_ms))
+		return ary_import_source_read(source, out, size, got_out, err);
+	*(uint8_t *)out = '\n';
+	*got_out = 1;
+	source->stream_line++;
+	forget_old_pieces(source);
+	return begin_piece(source, err);
+}
+
+void ary_import_source_locate(const struct ary_import_source *source, uint64_t stream_line,
+			      struct ary_error *err)
+{
+	size_t i = source->piece_count;
+
+	while (i > 0 && source->pieces[i - 1].stream_line > stream_line)
+		i--;
+	if (i == 0)
+		return;
+	const struct ary_import_piece *piece = &source->pieces[i - 1];
+	ary_error_wrap(err, err->status, "%s, line %" PRIu64, piece->path,
+		       piece->line + stream_line - piece->stream_line);
+}
+
+void ary_import_source_close(struct ary_import_source *source)
+{
+	close_input(source);
+	free(source->pieces);
+	*source = (struct ary_import_source){
+		.config = source->config,
+		.lines = source->lines,
+		.is_for_check = source->is_for_check,
+	};
+}

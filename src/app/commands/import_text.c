@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/commands/import_text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+
+enum { BUFFER_BYTES = 64 * 1024, MARK_BYTES = 3, MARK_FIRST = 0xef };
+
+/* Reads more of INPUT to the buffer; all of a byte order mark, if there is one. */
+static enum ary_status fill(struct ary_import_text *text, struct ary_input *input,
+			    struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	size_t size = 0;
+	size_t got;
+
+	if (text->buffer == NULL)
+		text->buffer = ary_try_alloc(BUFFER_BYTES);
+	if (text->buffer == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to read an input");
+	do {
+		got = 0;
+		status = ary_input_read(input, text->buffer + size, BUFFER_BYTES - size, &got, err);
+		size += got;
+	} while (status == ARY_OK && got > 0 && size < MARK_BYTES && text->buffer[0] == MARK_FIRST);
+	text->packed = (struct ary_bytes){text->buffer, size};
+	return status;
+}
+
+/* Makes the next piece of `text`. It is empty at the end of INPUT. */
+static enum ary_status recode(struct ary_import_text *text, struct ary_input *input,
+			      struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	while (status == ARY_OK && text->text.size == 0) {
+		if (text->packed.size == 0 && !text->has_more) {
+			status = fill(text, input, err);
+			if (status == ARY_OK && text->packed.size == 0)
+				return ary_recode_end(&text->recode, err);
+		}
+		if (status == ARY_OK)
+			status = ary_recode_take(&text->recode, &text->packed, &text->text, err);
+		text->has_more = text->text.size > 0;
+		if (text->has_more && !text->has_begun)
+			text->text = ary_bytes_skip_mark(text->text);
+		text->has_begun = text->has_begun || text->has_more;
+	}
+	return status;
+}
+
+/* Replaces what is not in an object of the array by spaces, from the front of the SIZE bytes at
+ * BYTES. Returns how many were examined. */
+static size_t unwrap_some(struct ary_import_text *text, uint8_t *bytes, size_t size)
+{
+	if (!text->is_in_object && bytes[0] == '{') {
+		text->is_in_object = true;
+		text->scan = (struct ary_object_scan){.has_ended = false};
+	}
+	if (text->is_in_object) {
+		size = ary_object_scan(&text->scan, (struct ary_bytes){bytes, size});
+		text->is_in_object = !text->scan.has_object && !text->scan.has_ended;
+		return size;
+	}
+	text->depth += bytes[0] == '[';
+	text->depth -= bytes[0] == ']' && text->depth > 0;
+	if (bytes[0] == '[' || bytes[0] == ',' || bytes[0] == ']')
+		bytes[0] = ' ';
+	return 1;
+}
+
+static void unwrap(struct ary_import_text *text, uint8_t *bytes, size_t size)
+{
+	const struct ary_bytes rest = ary_bytes_skip_space((struct ary_bytes){bytes, size});
+
+	if (!text->is_known && rest.size > 0) {
+		text->is_known = true;
+		text->is_array = rest.data[0] == '[';
+	}
+	while (text->is_array && size > 0) {
+		size_t taken = unwrap_some(text, bytes, size);
+
+		bytes += taken;
+		size -= taken;
+	}
+}
+
+enum ary_status ary_import_text_read(struct ary_import_text *text, struct ary_input *input,
+				     void *out, size_t size, size_t *got_out, struct ary_error *err)
+{
+	enum ary_status status;
+
+	if (ary_recode_is_plain(&text->recode) && !ary_import_text_has_more(text)) {
+		status = ary_input_read(input, out, size, got_out, err);
+	} else {
+		status = recode(text, input, err);
+		*got_out = ary_min_u64(text->text.size, size);
+		if (*got_out > 0)
+			memcpy(out, text->text.data, *got_out);
+		text->text = ary_bytes_skip(text->text, *got_out);
+	}
+	if (status != ARY_OK)
+		return status;
+	if (*got_out == 0 && text->depth > 0)
+		return ary_fail(err, ARY_CORRUPT, "the array has no end");
+	if (*got_out > 0 && (text->is_array || !text->is_known))
+		unwrap(text, out, *got_out);
+	return ARY_OK;
+}
+
+bool ary_import_text_has_more(const struct ary_import_text *text)
+{
+	return text->text.size > 0 || text->packed.size > 0 ||
+	       (text->has_more && !ary_recode_is_plain(&text->recode));
+}
+
+void ary_import_text_release(struct ary_import_text *text)
+{
+	ary_recode_release(&text->recode);
+	free(text->buffer);
+	*text = (struct ary_import_text){.has_begun = false};
+}

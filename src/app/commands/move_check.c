@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/commands/move_check.h"
+
+#include <string.h>
+
+#include "api/admin/report.h"
+#include "api/message/uri.h"
+#include "app/options/console.h"
+
+/* ---- The target ---- */
+
+/* Whether SITE was interrupted while it got its first place. Then it has a key that is no
+ * client's. */
+static bool has_attempt(struct ary_site *site)
+{
+	const struct ary_transfer_request request = {
+		.method = ARY_GET,
+		.path = "/keys/" ARY_PLACES_KEY,
+	};
+	struct ary_error err;
+
+	return ary_transfer_run(&site->transfer, &site->server, &request, &err) == ARY_OK &&
+	       ary_bytes_equal(ary_buf_view(&site->transfer.body), ary_bytes_of(ARY_PLACES_NONE));
+}
+
+/* Whether the target is one machine without keys. Only such a store can get its first prefix. */
+static enum ary_status check_empty(struct ary_site *target, struct ary_error *err)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
+	struct ary_stats stats;
+
+	if (target->places.count > 0)
+		return ARY_OK;
+	if (target->is_cluster)
+		return ary_fail(err, ARY_CONFLICT,
+				"%s is a cluster, which cannot jump to higher numbers; move the "
+				"prefix to one machine, and then make that a cluster",
+				target->server.url.base);
+	enum ary_status status =
+		ary_transfer_run(&target->transfer, &target->server, &request, err);
+	if (status == ARY_OK)
+		status = ary_answer_stats(ary_buf_view(&target->transfer.body), &stats, err);
+	if (status == ARY_OK && stats.keys > (has_attempt(target) ? 1 : 0))
+		status = ary_fail(err, ARY_CONFLICT,
+				  "%s has keys of its own; a store must be empty when it gets its "
+				  "first prefix",
+				  target->server.url.base);
+	return status;
+}
+
+enum ary_status ary_move_check_target(struct ary_site *target, struct ary_bytes prefix,
+				      struct ary_error *err)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
+	const char *base = target->server.url.base;
+	const struct ary_buf *body = &target->transfer.body;
+
+	for (size_t i = 0; i < target->places.count; i++)
+		if (ary_place_is_inside(&target->places.all[i], prefix))
+			return ary_fail(err, ARY_CONFLICT,
+					"at %s, the prefix has another place inside", base);
+	if (target->places.count > 0 && ary_site_owns(target, prefix))
+		return ary_fail(err, ARY_CONFLICT, "%s owns these keys, too", base);
+	enum ary_status status =
+		ary_transfer_run(&target->transfer, &target->server, &request, err);
+	/* A probe gives its reason as plain text. */
+	if (status != ARY_OK && body->size > 0)
+		return ary_fail(err, status, "%.100s is not ready: %.*s", base, (int)body->size,
+				(const char *)body->data);
+	return status == ARY_OK ? check_empty(target, err) : status;
+}
+
+/* ---- The source ---- */
+
+enum ary_status ary_move_check_source(const struct ary_site *source, const struct ary_site *target,
+				      struct ary_bytes prefix, struct ary_error *err)
+{
+	const struct ary_place *route = ary_site_place(target, prefix);
+
+	if (source->places.count > 0 || route == NULL || route->at.size == 0)
+		return ARY_OK;
+	return ary_fail(err, ARY_CONFLICT,
+			"%s has no places, and the target says that %s owns these keys; was a disk "
+			"lost? If the source has the right keys, use --force",
+			source->server.url.base, (const char *)route->at.data);
+}
+
+/* ---- Tokens ---- */
+
+/* Finds out whether the credentials of SOURCE mean the same at TARGET. */
+static enum ary_status compare_caller(struct ary_site *source, const struct ary_site *target,
+				      bool *is_same_out, struct ary_error *err)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/whoami"};
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_endpoint server;
+	enum ary_status status =
+		ary_transfer_run(&source->transfer, &source->server, &request, err);
+
+	if (status == ARY_OK)
+		status = ary_endpoint_open(source->server.config, target->server.url.base,
+					   target->server.timeout_ms, &server, err);
+	if (status != ARY_OK)
+		return status;
+	ary_server_url_lend(&source->server.url, &server.url);
+	status = ary_transfer_run(&transfer, &server, &request, err);
+	*is_same_out = status == ARY_OK && ary_bytes_equal(ary_buf_view(&transfer.body),
+							   ary_buf_view(&source->transfer.body));
+	if (transfer.status == 401)
+		status = ARY_OK;
+	ary_transfer_release(&transfer);
+	ary_endpoint_close(&server);
+	return status;
+}
+
+enum ary_status ary_move_check_tokens(struct ary_site *source, struct ary_site *target,
+				      struct ary_error *err)
+{
+	bool are_known = *source->tokens != '\0' && *target->tokens != '\0';
+	bool is_same = strcmp(source->tokens, target->tokens) == 0;
+	enum ary_status status = are_known ? ARY_OK : compare_caller(source, target, &is_same, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (!is_same)
+		return ary_fail(err, ARY_CONFLICT,
+				"%s and %s have different tokens; give both the same --tokens, or "
+				"use --force",
+				source->server.url.base, target->server.url.base);
+	if (!are_known && source->server.url.password != NULL)
+		(void)ary_complain(
+			ARY_EXIT_OK,
+			"only this token was compared, because %s is older than this command, or "
+			"the "
+			"token is no admin's; check that both servers have the same --tokens",
+			(*source->tokens == '\0' ? source : target)->server.url.base);
+	return ARY_OK;
+}
+
+/* ---- Routes ---- */
+
+/* Whether TEXT, the places of a store, has EXPECTED. */
+static bool has_place(struct ary_bytes text, const struct ary_place *expected)
+{
+	struct ary_place_list list = {.count = 0};
+
+	if (ary_place_list_read(text, &list, NULL) != ARY_OK)
+		return false;
+	const struct ary_place *place = ary_place_list_find(&list, expected->prefix);
+	bool has = place != NULL && place->state == expected->state &&
+		   place->move == expected->move;
+
+	ary_place_list_free(&list);
+	return has;
+}
+
+static bool is_unreachable(const struct ary_transfer *transfer)
+{
+	static const char type[] = "/problems/place-unreachable";
+
+	return memmem(transfer->body.data, transfer->body.size, type, strlen(type)) != NULL;
+}
+
+enum ary_status ary_move_check_route(struct ary_site *site, const struct ary_place *expected,
+				     struct ary_error *err)
+{
+	struct ary_transfer_request request = {.method = ARY_GET};
+	struct ary_buf path = {.size = 0};
+	enum ary_status status = ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
+
+	if (*site->tokens == '\0')
+		return ary_fail(err, ARY_UNSUPPORTED, "%s is older than this command",
+				site->server.url.base);
+	if (ary_buf_printf(&path, "/places?peer=") && ary_percent_encode(expected->prefix, &path) &&
+	    ary_buf_printf(&path, "%c", '\0')) {
+		request.path = (const char *)path.data;
+		status = ary_transfer_run(&site->transfer, &site->server, &request, err);
+	}
+	ary_buf_release(&path);
+	if (status == ARY_OK && !has_place(ary_buf_view(&site->transfer.body), expected))
+		return ary_fail(err, ARY_CONFLICT, "for %s, another store has that address",
+				site->server.url.base);
+	/* The peer's own 404 does not mean that SITE is old, nor its 503 that it is unreachable. */
+	if (status == ARY_UNSUPPORTED || (status == ARY_BUSY && !is_unreachable(&site->transfer)))
+		return ARY_IO;
+	return status;
+}

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: MIT */
+/* The command watch: prints the changes of a server, or runs a command for each. It goes on after a
+ * lost connection, and then misses nothing. */
+#include <inttypes.h>
+
+#include "app/client/change_stream.h"
+#include "app/client/local.h"
+#include "app/command.h"
+#include "app/commands/watch_exec.h"
+#include "app/options/console.h"
+#include "change/change.h"
+#include "env/input.h"
+#include "env/thread.h"
+
+enum {
+	/* The server sends something every 15 seconds. */
+	SILENCE_MS_MAX = 45000,
+	PAUSE_MS_MIN = 100,
+	PAUSE_MS_MAX = 5000,
+};
+
+struct watch {
+	const struct ary_config *config;
+	struct ary_change_stream changes;
+	struct ary_on_change on_change;
+	struct ary_buf scratch; /* what a line says */
+	struct ary_buf text;
+	uint64_t after;		/* number of the last change that was handled */
+	uint64_t left;		/* how many more to handle */
+	bool has_mark;		/* it had the state of the store once */
+	bool connected;		/* the present connection has brought a line */
+	bool found;		/* some connection has */
+	enum ary_status status; /* why a change could not be handled */
+	struct ary_error err;
+};
+
+static bool is_change(const struct ary_change *line)
+{
+	return line->op == ARY_CHANGE_SET || line->op == ARY_CHANGE_RM ||
+	       line->op == ARY_CHANGE_RESET;
+}
+
+static enum ary_status print(struct watch *watch, const struct ary_change *change,
+			     struct ary_bytes line)
+{
+	struct ary_buf *text = &watch->text;
+
+	text->size = 0;
+	if (watch->config->watch_json) {
+		ary_console_write(line);
+	} else if (is_change(change)) {
+		if (!ary_buf_printf(text, "%s ", ary_change_name(change)) ||
+		    !ary_buf_append(text, change->key) || !ary_buf_append(text, ary_bytes_of("\n")))
+			return ary_fail(&watch->err, ARY_NO_MEMORY, "no memory for a change");
+		ary_console_write(ary_buf_view(text));
+	}
+	/* Whoever reads this wants each change at once. */
+	return ary_console_flush() ? ARY_OK : ARY_CANCELLED;
+}
+
+static enum ary_status run_command(struct watch *watch, const struct ary_change *change)
+{
+	enum ary_status status = ARY_OK;
+
+	if (change->op == ARY_CHANGE_PART)
+		return ary_on_change_keep(&watch->on_change, change, &watch->err);
+	if (is_change(change))
+		status = ary_on_change_run(&watch->on_change, change, &watch->err);
+	if (status == ARY_CANCELLED && watch->after != ARY_CHANGE_NOW)
+		return ary_fail(&watch->err, status,
+				"%s; to go on with the same change: --after %" PRIu64,
+				watch->err.text, watch->after);
+	return status;
+}
+
+/* Whether the next request can go on after CHANGE. */
+static bool is_place(const struct watch *watch, const struct ary_change *change)
+{
+	/* A Part has a lower number than the changes that came before it. The number is 0 in the
+	 * Mark of an empty store, and in a Reset, behind which everything follows. */
+	if (change->op == ARY_CHANGE_PART || change->op == ARY_CHANGE_NONE)
+		return false;
+	/* A server that was asked for everything, with a Reset, may have forgotten removals that
+	 * came after the first of the changes. With --store, it would refuse to go on there. */
+	return watch->has_mark || watch->config->store_id == 0 ||
+	       watch->config->watch_after != ARY_SEQ_MAX;
+}
+
+static bool take_line(void *context, struct ary_bytes line)
+{
+	struct watch *watch = context;
+	struct ary_change change;
+
+	watch->connected = true;
+	watch->found = true;
+	watch->status = ary_change_decode(line, &watch->scratch, &change, &watch->err);
+	if (watch->status == ARY_OK)
+		watch->status = *watch->config->exec ? run_command(watch, &change)
+						     : print(watch, &change, line);
+	if (watch->status != ARY_OK)
+		return false;
+	watch->has_mark = watch->has_mark || change.op == ARY_CHANGE_MARK;
+	if (is_place(watch, &change))
+		watch->after = change.seq;
+	if (is_change(&change))
+		watch->left--;
+	return watch->left > 0;
+}
+
+/* Whether the server may have recovered from a failure with STATUS when it is asked again. */
+static bool is_temporary(const struct watch *watch, enum ary_status status)
+{
+	if (status == ARY_BUSY || status == ARY_SHUTDOWN || status == ARY_NO_MEMORY ||
+	    status == ARY_NOT_LEADER)
+		return true;
+	/* If there never was a connection, the address is probably wrong. */
+	return status == ARY_IO && watch->found;
+}
+
+/* Nobody reads the output any more, as after `watch | head`. */
+static bool is_unread(void)
+{
+	return ary_is_broken_pipe(1);
+}
+
+/* Waits before the next request. *PAUSE_MS doubles from one failure to the next. */
+static void pause_after(const struct ary_change_stream *changes, uint64_t *pause_ms)
+{
+	uint64_t asked_ms = changes->transfer.retry_after_seconds * 1000;
+
+	ary_thread_pause(asked_ms > *pause_ms && asked_ms <= PAUSE_MS_MAX ? asked_ms : *pause_ms);
+	*pause_ms = *pause_ms < PAUSE_MS_MAX / 2 ? 2 * *pause_ms : PAUSE_MS_MAX;
+}
+
+/* Follows the changes until as many have come as are wanted, or something fails for good. */
+static enum ary_status follow(struct watch *watch, struct ary_error *err)
+{
+	struct ary_change_query query = {
+		.follow = true,
+		.store = watch->config->store_id,
+		.is_over = *watch->config->exec ? NULL : is_unread,
+	};
+	uint64_t pause_ms = PAUSE_MS_MIN;
+	enum ary_status status;
+	bool told = false;
+
+	if (watch->config->argument_count > 0)
+		query.prefix = ary_bytes_of(watch->config->arguments[0]);
+	for (;;) {
+		query.after = watch->after;
+		watch->connected = false;
+		status = ary_change_stream_get(&watch->changes, &query, take_line, watch, err);
+		if (status == ARY_CANCELLED)
+			return status;
+		if (watch->connected) {
+			pause_ms = PAUSE_MS_MIN;
+			told = false;
+		}
+		if (status != ARY_OK && !is_temporary(watch, status))
+			return status;
+		if (status != ARY_OK && !told)
+			(void)ary_complain(ARY_EXIT_STORE, "%s; trying again", err->text);
+		told = told || status != ARY_OK;
+		pause_after(&watch->changes, &pause_ms);
+		if (query.is_over != NULL && query.is_over())
+			return ARY_CANCELLED;
+	}
+}
+
+static enum ary_exit end(struct watch *watch, enum ary_status status, const struct ary_error *err)
+{
+	if (status != ARY_CANCELLED)
+		return ary_local_refused(err);
+	if (watch->left == 0)
+		return ARY_EXIT_OK;
+	/* If the output failed, ary_console_finish prints the reason. */
+	if (watch->status == ARY_OK || !ary_console_good())
+		return ARY_EXIT_STORE;
+	return ary_complain(ARY_EXIT_STORE, "%s", watch->err.text);
+}
+
+enum ary_exit ary_cmd_watch(const struct ary_config *config)
+{
+	struct watch watch = {
+		.config = config,
+		.on_change = {.config = config},
+		.after = config->watch_after,
+		.left = config->watch_limit > 0 ? config->watch_limit : UINT64_MAX,
+	};
+	struct ary_error err;
+	enum ary_exit code;
+
+	if (config->watch_json && *config->exec)
+		return ary_complain(ARY_EXIT_USAGE, "--json and --exec exclude each other");
+	if (ary_change_stream_open(config, config->running_server, SILENCE_MS_MAX, &watch.changes,
+				   &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	code = end(&watch, follow(&watch, &err), &err);
+	ary_change_stream_close(&watch.changes);
+	ary_on_change_release(&watch.on_change);
+	ary_buf_release(&watch.scratch);
+	ary_buf_release(&watch.text);
+	return code;
+}

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/commands/watch_exec.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "env/process.h"
+
+enum { VARIABLES = 12, PIECE_BYTES = 256 * 1024 };
+
+const char *ary_change_name(const struct ary_change *change)
+{
+	if (change->op == ARY_CHANGE_RESET)
+		return "reset";
+	if (change->op == ARY_CHANGE_SET)
+		return "set";
+	return change->expired ? "expire" : "rm";
+}
+
+/* ---- The variables ---- */
+
+static bool put(struct ary_buf *text, const char *name, struct ary_bytes value)
+{
+	static const uint8_t terminator;
+
+	return ary_buf_printf(text, "ARYAVARTH_%s=", name) && ary_buf_append(text, value) &&
+	       ary_buf_append(text, (struct ary_bytes){&terminator, 1});
+}
+
+static bool put_number(struct ary_buf *text, const char *name, uint64_t number)
+{
+	return number == 0 ? put(text, name, ary_bytes_of(""))
+			   : ary_buf_printf(text, "ARYAVARTH_%s=%" PRIu64 "%c", name, number, '\0');
+}
+
+static bool put_key(struct ary_buf *text, struct ary_bytes key)
+{
+	bool fits = key.size == 0 || memchr(key.data, 0, key.size) == NULL;
+	size_t size = ary_base64_size(key.size);
+
+	if (!put(text, "KEY", fits ? key : ary_bytes_of("")) ||
+	    !ary_buf_append(text, ary_bytes_of("ARYAVARTH_KEY_B64=")) ||
+	    !ary_buf_reserve(text, size + 1))
+		return false;
+	ary_base64_encode(key, text->data + text->size);
+	text->size += size;
+	text->data[text->size++] = '\0';
+	return true;
+}
+
+/* Writes the VARIABLES for CHANGE to TEXT. */
+static bool describe(const struct ary_config *config, const struct ary_change *change,
+		     struct ary_buf *text)
+{
+	text->size = 0;
+	return put(text, "CHANGE", ary_bytes_of(ary_change_name(change))) &&
+	       put_key(text, change->key) && put_number(text, "SEQ", change->seq) &&
+	       put(text, "TYPE", change->about.type) &&
+	       put(text, "ENCODING", change->about.encoding) &&
+	       put_number(text, "EXPIRES", change->about.expires_ms) &&
+	       put(text, "META", change->about.meta) &&
+	       put(text, "SERVER", ary_bytes_of(config->running_server)) &&
+	       put(text, "TLS_CA", ary_bytes_of(config->tls_ca)) &&
+	       put(text, "CLIENT_CERT", ary_bytes_of(config->client_cert)) &&
+	       put(text, "CLIENT_KEY", ary_bytes_of(config->client_key));
+}
+
+/* ---- The value ---- */
+
+enum ary_status ary_on_change_keep(struct ary_on_change *on_change, const struct ary_change *part,
+				   struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	if (!on_change->has_parts) {
+		status = ary_scratch_open(&on_change->parts, err);
+		on_change->has_parts = status == ARY_OK;
+	} else if (part->part == 0) {
+		status = ary_scratch_empty(&on_change->parts, err);
+	}
+	return status == ARY_OK ? ary_scratch_add(&on_change->parts, part->value, err) : status;
+}
+
+/* Gives the value of CHANGE, whose parts were kept, to PROCESS. */
+static enum ary_status give_parts(struct ary_on_change *on_change, struct ary_process *process,
+				  const struct ary_change *change, struct ary_error *err)
+{
+	struct ary_buf piece = {.size = 0};
+	enum ary_status status = ARY_OK;
+
+	if (!on_change->has_parts || on_change->parts.size != change->large.size)
+		return ary_fail(err, ARY_CORRUPT, "a part of a value is missing");
+	for (uint64_t at = 0; status == ARY_OK && at < change->large.size; at += piece.size) {
+		uint64_t left = change->large.size - at;
+
+		piece.size = 0;
+		status = ary_scratch_read(&on_change->parts, at,
+					  left < PIECE_BYTES ? (size_t)left : PIECE_BYTES, &piece,
+					  err);
+		if (status == ARY_OK)
+			status = ary_process_write(process, ary_buf_view(&piece), err);
+	}
+	ary_buf_release(&piece);
+	return status;
+}
+
+enum ary_status ary_on_change_run(struct ary_on_change *on_change, const struct ary_change *change,
+				  struct ary_error *err)
+{
+	const char *variables[VARIABLES];
+	struct ary_process *process;
+	enum ary_status status;
+	size_t at = 0;
+	int code;
+
+	if (!describe(on_change->config, change, &on_change->text))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
+	for (size_t i = 0; i < VARIABLES; i++) {
+		variables[i] = (const char *)on_change->text.data + at;
+		at += strlen(variables[i]) + 1;
+	}
+	status = ary_process_start(on_change->config->exec, variables, VARIABLES, &process, err);
+	if (status != ARY_OK)
+		return status;
+	status = change->large.count > 0 ? give_parts(on_change, process, change, err)
+					 : ary_process_write(process, change->value, err);
+	code = ary_process_end(process);
+	if (status == ARY_OK && code != 0)
+		return ary_fail(err, ARY_CANCELLED, "the command ended with status %d", code);
+	return status;
+}
+
+void ary_on_change_release(struct ary_on_change *on_change)
+{
+	ary_buf_release(&on_change->text);
+	if (on_change->has_parts)
+		ary_scratch_close(&on_change->parts);
+	on_change->has_parts = false;
+}

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads the options. getopt is not used, because it cannot tell which command an option is for, and
+ * it prints its errors itself. */
+#include "app/options/config.h"
+
+#include <ctype.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/keys/value_headers.h"
+#include "app/options/suggest.h"
+#include "base/alloc.h"
+#include "base/bytes.h"
+#include "base/check.h"
+
+static const struct ary_option options[] = {
+/* NOLINTBEGIN(bugprone-macro-parentheses): each argument is all of an initializer */
+#define OPTION(field, text, kind_, argument_, fallback_, min_, max_, commands_, help_) \
+	{ \
+		.flag = text, \
+		.kind = ARY_KIND_##kind_, \
+		.argument = argument_, \
+		.fallback = fallback_, \
+		.min = min_, \
+		.max = max_, \
+		.commands = commands_, \
+		.help = help_, \
+		.offset = offsetof(struct ary_config, field), \
+	},
+/* NOLINTEND(bugprone-macro-parentheses) */
+#include "app/options/config.def"
+#undef OPTION
+};
+
+/* The words of one command line, and what they have set so far. */
+struct reader {
+	unsigned command;
+	int count;
+	char *const *words;
+	int next;
+	bool given[ARY_OPTION_COUNT];
+	struct ary_config *config;
+};
+
+const struct ary_option *ary_options(size_t *count_out)
+{
+	*count_out = ARY_OPTION_COUNT;
+	return options;
+}
+
+const char *ary_option_environment(const struct ary_option *option, char out[ARY_OPTION_TEXT_BYTES])
+{
+	size_t size;
+
+	out[0] = '\0';
+	if (option->commands & ARY_FOR_FLAG_ONLY)
+		return out;
+	size = (size_t)snprintf(out, ARY_OPTION_TEXT_BYTES, "ARYAVARTH_%s", option->flag);
+	ARY_CHECK(size < ARY_OPTION_TEXT_BYTES);
+	for (size_t i = 0; i < size; i++)
+		out[i] = (char)(out[i] == '-' ? '_' : toupper((unsigned char)out[i]));
+	return out;
+}
+
+/* As ary_option_parse. NAME is the flag or the variable, as the user knows it. */
+static enum ary_status assign(const struct ary_option *option, const char *name, const char *text,
+			      struct ary_config *out, struct ary_error *err)
+{
+	char range[ARY_OPTION_TEXT_BYTES];
+
+	if (ary_option_parse(option, text, out))
+		return ARY_OK;
+	/* The address of a server may contain a password, which must not appear on terminals or in
+	 * logs. */
+	if (option->kind == ARY_KIND_URL)
+		return ary_fail(err, ARY_INVALID, "%s takes %s", name,
+				ary_option_range(option, range));
+	return ary_fail(err, ARY_INVALID, "%s takes %s, not '%.64s'", name,
+			ary_option_range(option, range), text);
+}
+
+static bool flag_matches(const struct ary_option *option, const char *name, size_t size)
+{
+	return strlen(option->flag) == size && memcmp(option->flag, name, size) == 0;
+}
+
+/* Refuses WORD, an option that none of COMMANDS has. Its name is the SIZE bytes at NAME. */
+static enum ary_status refuse_option(unsigned commands, const char *word, const char *name,
+				     size_t size, struct ary_error *err)
+{
+	const struct ary_bytes bytes = {(const uint8_t *)name, size};
+	const char *meant = ary_suggest_option(commands, bytes);
+	int shown = size > 64 ? 64 : (int)size;
+	int dashes = (int)(name - word);
+
+	if (meant != NULL)
+		return ary_fail(err, ARY_INVALID, "unknown option '%.*s%.*s'; did you mean --%s?",
+				dashes, word, shown, name, meant);
+	return ary_fail(err, ARY_INVALID, "unknown option '%.*s%.*s'%s", dashes, word, shown, name,
+			dashes == 1 && commands != ARY_FOR_ANY
+				? "; to use it as an argument, type -- before it"
+				: "");
+}
+
+/* Finds the option called NAME, of SIZE bytes, among those of COMMANDS. Two commands may have
+ * different options with the same name. */
+static enum ary_status find_option(unsigned commands, const char *name, size_t size, size_t *out,
+				   struct ary_error *err)
+{
+	const struct ary_option *of_others = NULL;
+
+	for (size_t i = 0; i < ARY_OPTION_COUNT; i++) {
+		if (!flag_matches(&options[i], name, size))
+			continue;
+		if (options[i].commands & commands) {
+			*out = i;
+			return ARY_OK;
+		}
+		of_others = &options[i];
+	}
+	if (of_others != NULL)
+		return ary_fail(err, ARY_INVALID, "this command does not take the option --%s",
+				of_others->flag);
+	return refuse_option(commands, name - 2, name, size, err);
+}
+
+/* Reads the option at WORD (`--flag` or `--flag=value`). Its value may be the next word. */
+static enum ary_status read_option(struct reader *reader, const char *word, struct ary_error *err)
+{
+	const char *name = word + 2;
+	size_t size = strcspn(name, "=");
+	const char *value = name[size] == '=' ? name + size + 1 : NULL;
+	char flag[ARY_OPTION_TEXT_BYTES];
+	size_t at = 0;
+	enum ary_status status = find_option(reader->command, name, size, &at, err);
+
+	if (status != ARY_OK)
+		return status;
+	snprintf(flag, sizeof(flag), "--%s", options[at].flag);
+	if (value == NULL && options[at].kind == ARY_KIND_BOOLEAN)
+		value = "true";
+	else if (value == NULL && reader->next < reader->count)
+		value = reader->words[reader->next++];
+	/* `--tokens "$FILE"` must not do without tokens if FILE is not set. */
+	if (value == NULL ||
+	    (options[at].kind == ARY_KIND_STRING && strlen(value) < options[at].min))
+		return ary_fail(err, ARY_INVALID, "%s needs a value", flag);
+	reader->given[at] = true;
+	return assign(&options[at], flag, value, reader->config, err);
+}
+
+/* Reads all words. `-` alone is an argument, and so is every word after `--`. */
+static enum ary_status read_words(struct reader *reader, struct ary_error *err)
+{
+	struct ary_config *config = reader->config;
+	bool only_arguments = false;
+	enum ary_status status;
+
+	while (reader->next < reader->count) {
+		const char *word = reader->words[reader->next++];
+
+		if (only_arguments || word[0] != '-' || word[1] == '\0') {
+			config->arguments[config->argument_count++] = word;
+			continue;
+		}
+		if (strcmp(word, "--") == 0) {
+			only_arguments = true;
+			continue;
+		}
+		if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
+			config->help = true;
+			return ARY_OK;
+		}
+		if (word[1] != '-')
+			return refuse_option(reader->command, word, word + 1,
+					     strcspn(word + 1, "="), err);
+		status = read_option(reader, word, err);
+		if (status != ARY_OK)
+			return status;
+	}
+	return ARY_OK;
+}
+
+/* The value of OPTION's environment variable; NULL: it is not set, or empty. Writes the name of the
+ * variable to NAME. */
+static const char *variable_of(const struct ary_option *option, char name[ARY_OPTION_TEXT_BYTES])
+{
+	const char *text = NULL;
+
+	ary_option_environment(option, name);
+	if (name[0])
+		text = getenv(name); /* NOLINT(concurrency-mt-unsafe): nobody changes them */
+	return text != NULL && *text ? text : NULL;
+}
+
+/* The index of option --FLAG of the reader's command. ARY_OPTION_COUNT: it has none. */
+static size_t option_of(const struct reader *reader, const char *flag)
+{
+	for (size_t i = 0; i < ARY_OPTION_COUNT; i++)
+		if (options[i].commands & reader->command && strcmp(options[i].flag, flag) == 0)
+			return i;
+	return ARY_OPTION_COUNT;
+}
+
+/* The bit of the options that have no effect, because the command works on a server or on a
+ * directory. 0: it always works on the same. */
+static unsigned beside_the_point(const struct reader *reader)
+{
+	if (!(reader->command & ARY_FOR_DATA))
+		return 0;
+	return reader->config->on_server ? ARY_FOR_DIRECTORY : ARY_FOR_SERVER;
+}
+
+/* Refuses flags that have no effect, because the user expects one. */
+static enum ary_status check_flags(const struct reader *reader, struct ary_error *err)
+{
+	const char *what = reader->config->on_server ? "server" : "directory";
+
+	for (size_t i = 0; i < ARY_OPTION_COUNT; i++) {
+		if (reader->given[i] && options[i].commands & beside_the_point(reader))
+			return ary_fail(err, ARY_INVALID, "--%s means nothing to a %s",
+					options[i].flag, what);
+	}
+	return ARY_OK;
+}
+
+/* Decides between directory and server. If the environment names both, the command works on the
+ * server: ARYAVARTH_DIR is also meant for serve and verify, and while a server has a directory
+ * open, no command can work on that directory. */
+static enum ary_status choose_store(struct reader *reader, struct ary_error *err)
+{
+	char name[ARY_OPTION_TEXT_BYTES];
+	size_t server = option_of(reader, "server");
+	size_t dir = option_of(reader, "dir");
+
+	if (server == ARY_OPTION_COUNT || dir == ARY_OPTION_COUNT)
+		return ARY_OK;
+	if (reader->given[server] && reader->given[dir])
+		return ary_fail(err, ARY_INVALID, "--dir and --server exclude each other");
+	reader->config->on_server =
+		reader->given[server] ||
+		(!reader->given[dir] && variable_of(&options[server], name) != NULL);
+	return check_flags(reader, err);
+}
+
+/* Sets each option that no flag has set from the environment, or to its default, if it has one. */
+static enum ary_status fill_rest(struct reader *reader, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	for (size_t i = 0; i < ARY_OPTION_COUNT && status == ARY_OK; i++) {
+		const struct ary_option *option = &options[i];
+		char name[ARY_OPTION_TEXT_BYTES] = "";
+		const char *text = NULL;
+
+		reader->config->is_set[i] = reader->given[i];
+		if (reader->given[i])
+			continue;
+		if (option->commands & reader->command &&
+		    !(option->commands & beside_the_point(reader)))
+			text = variable_of(option, name);
+		reader->config->is_set[i] = text != NULL;
+		if (text == NULL)
+			text = option->fallback;
+		if (*text || (option->kind != ARY_KIND_URL && option->kind != ARY_KIND_ADDRESS))
+			status = assign(option, name, text, reader->config, err);
+	}
+	return status;
+}
+
+enum ary_status ary_option_skip(char *const *words, int count, int *at, struct ary_error *err)
+{
+	const char *word = words[*at];
+	size_t size = strcspn(word, "=");
+	size_t option = 0;
+	enum ary_status status;
+
+	if (strncmp(word, "--", 2) != 0 || word[2] == '\0')
+		return refuse_option(ARY_FOR_ANY, word, word + 1, size - 1, err);
+	status = find_option(ARY_FOR_ANY, word + 2, size - 2, &option, err);
+	if (status != ARY_OK)
+		return status;
+	*at += word[size] == '=' || options[option].kind == ARY_KIND_BOOLEAN ? 1 : 2;
+	if (*at > count)
+		return ary_fail(err, ARY_INVALID, "%s needs a value", word);
+	return ARY_OK;
+}
+
+enum ary_status ary_config_load(unsigned command, int count, char *const *words,
+				struct ary_config *out, struct ary_error *err)
+{
+	struct ary_config config = {.help = false};
+	struct reader reader = {
+		.command = command,
+		.count = count,
+		.words = words,
+		.config = &config,
+	};
+	enum ary_status status;
+
+	config.arguments = ary_alloc(((size_t)count + 1) * sizeof(*config.arguments));
+	status = read_words(&reader, err);
+	if (status == ARY_OK && !config.help)
+		status = choose_store(&reader, err);
+	if (status == ARY_OK && !config.help)
+		status = fill_rest(&reader, err);
+	if (status != ARY_OK) {
+		ary_config_release(&config);
+		return status;
+	}
+	*out = config;
+	return ARY_OK;
+}
+
+void ary_config_release(struct ary_config *config)
+{
+	free(config->arguments);
+	config->arguments = NULL;
+	config->argument_count = 0;
+}

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: MIT */
+/* The options of one run of the program. A flag overrides the environment variable ARYAVARTH_*, and
+ * that overrides the default. config.def lists the options. Nothing changes after the start.
+ *
+ * Threads: load on one, read on any. */
+#ifndef ARY_APP_OPTIONS_CONFIG_H
+#define ARY_APP_OPTIONS_CONFIG_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/diag.h"
+#include "base/number.h"
+#include "base/status.h"
+#include "net/socket.h"
+#include "store/store.h"
+
+#define ARY_KIB UINT64_C(1024)
+#define ARY_MIB (1024 * ARY_KIB)
+#define ARY_GIB (1024 * ARY_MIB)
+#define ARY_TIB (1024 * ARY_GIB)
+
+/* The commands that an option is for, as bits. */
+enum {
+	ARY_FOR_SERVE = 1 << 0,
+	ARY_FOR_SET = 1 << 1,
+	ARY_FOR_GET = 1 << 2,
+	ARY_FOR_RM = 1 << 3,
+	ARY_FOR_LIST = 1 << 4,
+	ARY_FOR_COMPACT = 1 << 5,
+	ARY_FOR_STATS = 1 << 6,
+	ARY_FOR_HEALTH = 1 << 7,
+	ARY_FOR_VERSION = 1 << 8,
+	ARY_FOR_HELP = 1 << 9,
+	ARY_FOR_VERIFY = 1 << 10,
+	ARY_FOR_EXPORT = 1 << 11,
+	ARY_FOR_IMPORT = 1 << 12,
+	ARY_FOR_WATCH = 1 << 13,
+	ARY_FOR_TOKEN = 1 << 14,
+	ARY_FOR_SALVAGE = 1 << 15,
+	ARY_FOR_CLUSTER = 1 << 16,
+	ARY_FOR_CLUSTER_KEY = 1 << 17,
+	ARY_FOR_UNDO = 1 << 18,
+	ARY_FOR_MOVE = 1 << 19,
+	ARY_FOR_PLACES = 1 << 20,
+	ARY_FOR_WRITE = ARY_FOR_SERVE | ARY_FOR_SET | ARY_FOR_RM | ARY_FOR_IMPORT | ARY_FOR_UNDO,
+	ARY_FOR_STORE = ARY_FOR_WRITE | ARY_FOR_GET | ARY_FOR_LIST | ARY_FOR_COMPACT |
+			ARY_FOR_STATS | ARY_FOR_EXPORT,
+	/* These commands work on a directory or on a server. */
+	ARY_FOR_DATA = ARY_FOR_SET | ARY_FOR_GET | ARY_FOR_RM | ARY_FOR_COMPACT | ARY_FOR_IMPORT |
+		       ARY_FOR_STATS | ARY_FOR_LIST | ARY_FOR_EXPORT | ARY_FOR_UNDO,
+	/* The option belongs to a single command line, not to a set-up, so it has no
+	 * environment variable. */
+	ARY_FOR_FLAG_ONLY = 1 << 21,
+	/* The option is only for a directory. A server got such options when it was started. */
+	ARY_FOR_DIRECTORY = 1 << 22,
+	/* The option is only for a server. */
+	ARY_FOR_SERVER = 1 << 23,
+	/* Most people never need the option; the help shows it after the others. */
+	ARY_FOR_TUNING = 1 << 24,
+	/* Every command. */
+	ARY_FOR_ANY = ARY_FOR_FLAG_ONLY - 1,
+};
+
+/* How the text of an option is read, and the type of its field. */
+enum ary_option_kind {
+	ARY_KIND_STRING,  /* any bytes */
+	ARY_KIND_LINE,	  /* printable ASCII, for an HTTP header */
+	ARY_KIND_ORIGINS, /* origins of web pages, separated by commas */
+	ARY_KIND_HOSTS,	  /* host names, separated by commas */
+	ARY_KIND_URL,	  /* the address of a server; NULL if it is not set and has no default */
+	ARY_KIND_SIZE,	  /* bytes: 4096, 64k, 4MiB */
+	ARY_KIND_COUNT,
+	ARY_KIND_DURATION, /* milliseconds: 500, 500ms, 5s */
+	ARY_KIND_SECONDS,  /* 30, 30s, 15m, 7d */
+	ARY_KIND_BOOLEAN,
+	ARY_KIND_DURABILITY,
+	ARY_KIND_LEVEL,
+	ARY_KIND_ADDRESS, /* `host` is empty if it is not set and has no default */
+	ARY_KIND_CHANGE,  /* the number of a change, or `now` for UINT64_MAX */
+};
+
+typedef const char *ary_field_STRING;
+typedef const char *ary_field_LINE;
+typedef const char *ary_field_ORIGINS;
+typedef const char *ary_field_HOSTS;
+typedef const char *ary_field_URL;
+typedef uint64_t ary_field_SIZE;
+typedef uint64_t ary_field_COUNT;
+typedef uint64_t ary_field_DURATION;
+typedef uint64_t ary_field_SECONDS;
+typedef bool ary_field_BOOLEAN;
+typedef enum ary_durability ary_field_DURABILITY;
+typedef enum ary_diag_level ary_field_LEVEL;
+typedef struct ary_address ary_field_ADDRESS;
+typedef uint64_t ary_field_CHANGE;
+
+/* The numbers of the rows of config.def. */
+enum ary_option_id {
+#define OPTION(field, flag, kind, argument, fallback, min, max, commands, help) ARY_OPTION_##field,
+#include "app/options/config.def"
+#undef OPTION
+	ARY_OPTION_COUNT
+};
+
+struct ary_config {
+#define OPTION(field, flag, kind, argument, fallback, min, max, commands, help) \
+	ary_field_##kind field;
+#include "app/options/config.def"
+#undef OPTION
+	bool is_set[ARY_OPTION_COUNT]; /* by a flag or a variable */
+	bool help;		       /* --help or -h was given: later words, variables and
+				   * defaults are ignored */
+	bool on_server;		/* a command of ARY_FOR_DATA works on `server`, not on `dir` */
+	const char **arguments; /* the words that are not options; the array is owned, the
+				   * words are borrowed */
+	size_t argument_count;
+};
+
+/* A row of config.def. */
+struct ary_option {
+	const char *flag; /* without the dashes */
+	enum ary_option_kind kind;
+	const char *argument; /* what the help calls its value; empty for a boolean */
+	const char *fallback; /* the default, as it would be typed */
+	uint64_t min;
+	uint64_t max;
+	unsigned commands;
+	const char *help;
+	size_t offset; /* of its field in struct ary_config */
+};
+
+/* Returns the rows, borrowed until the process ends. *COUNT_OUT is their number. */
+const struct ary_option *ary_options(size_t *count_out);
+
+/* Fills OUT for COMMAND (one ARY_FOR_ bit) from WORDS and from the environment, both borrowed as
+ * long as OUT is used. Release OUT after OK only.
+ *
+ * Some commands work on a directory or on a server. If a flag names one of the two, the command
+ * works on that. Otherwise it works on the server that the environment names, or else on the
+ * directory. Environment variables that are only for the other of the two are ignored.
+ *
+ * INVALID: an option is unknown or belongs to another command, or its value is missing,
+ * malformed or out of range. The text names the option and what it takes. Also INVALID: a flag
+ * is not for what the command works on, or flags name both a directory and a server. */
+ARY_MUST_CHECK enum ary_status ary_config_load(unsigned command, int count, char *const *words,
+					       struct ary_config *out, struct ary_error *err);
+
+void ary_config_release(struct ary_config *config);
+
+/* The word at *AT, of COUNT in WORDS, is an option of any command. Moves *AT past the option and
+ * its value. INVALID: no command has the option, or its value is missing. */
+ARY_MUST_CHECK enum ary_status ary_option_skip(char *const *words, int count, int *at,
+					       struct ary_error *err);
+
+enum { ARY_OPTION_TEXT_BYTES = 96 };
+
+/* Writes to OUT what OPTION takes ("a size from 512 to 1TiB", "true or false"). Returns OUT. */
+const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTION_TEXT_BYTES]);
+
+/* Writes the name of OPTION's environment variable to OUT, or an empty string if it has
+ * none. Returns OUT. */
+const char *ary_option_environment(const struct ary_option *option,
+				   char out[ARY_OPTION_TEXT_BYTES]);
+
+/* Parses TEXT into the field of OPTION in OUT, which borrows TEXT. False: OPTION does
+ * not take TEXT. */
+ARY_MUST_CHECK bool ary_option_parse(const struct ary_option *option, const char *text,
+				     struct ary_config *out);
+
+#endif

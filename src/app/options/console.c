@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/options/console.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/charclass.h"
+#include "env/input.h"
+
+enum { PROGRESS_BYTES_MIN = 64 * 1024 * 1024 };
+
+/* The width of the progress that is shown; 0: none is shown. */
+static int progress_columns;
+
+/* Why writing to standard output failed; 0: it did not fail, or the reason is not known. The stream
+ * itself only remembers that it failed. */
+static int write_errno;
+
+enum ary_exit ary_complain(enum ary_exit code, const char *format, ...)
+{
+	va_list values;
+
+	ary_console_clear_progress();
+	/* If both streams go to the same place, earlier output must come first. */
+	fflush(stdout);
+	fputs("aryavarth: ", stderr);
+	va_start(values, format);
+	vfprintf(stderr, format, values);
+	va_end(values);
+	fputc('\n', stderr);
+	return code;
+}
+
+/* Writes KEY to OUT. Bytes that could control a terminal become \xNN. */
+static void show(struct ary_bytes key, FILE *out)
+{
+	bool is_text = ary_utf8_valid(key);
+	uint8_t before = 0;
+
+	for (size_t i = 0; i < key.size; i++) {
+		uint8_t c = key.data[i];
+
+		/* In UTF-8, C2 and a byte below A0 are a control character, too. */
+		if (c < 0x20 || c == 0x7f || (c >= 0x80 && !is_text) ||
+		    (before == 0xc2 && c < 0xa0))
+			fprintf(out, "\\x%02x", c);
+		else
+			fputc(c, out);
+		before = c;
+	}
+}
+
+enum ary_exit ary_console_miss(const char *what, struct ary_bytes key)
+{
+	ary_console_clear_progress();
+	fprintf(stderr, "%s: ", what);
+	show(key, stderr);
+	fputc('\n', stderr);
+	return ARY_EXIT_MISS;
+}
+
+void ary_console_show(struct ary_bytes key)
+{
+	show(key, stdout);
+}
+
+void ary_console_write(struct ary_bytes bytes)
+{
+	if (bytes.size > 0 && fwrite(bytes.data, 1, bytes.size, stdout) < bytes.size &&
+	    write_errno == 0)
+		write_errno = errno;
+}
+
+bool ary_console_good(void)
+{
+	return !ferror(stdout);
+}
+
+bool ary_console_flush(void)
+{
+	if (fflush(stdout) != 0 && write_errno == 0)
+		write_errno = errno;
+	return ary_console_good();
+}
+
+void ary_console_end_line(void)
+{
+	if (ary_is_terminal(1))
+		ary_console_write(ary_bytes_of("\n"));
+}
+
+enum ary_status ary_console_read_some(size_t size, struct ary_buf *out, struct ary_error *err)
+{
+	out->size = 0;
+	if (!ary_buf_reserve(out, size))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for standard input");
+	out->size = fread(out->data, 1, size, stdin);
+	if (out->size < size && ferror(stdin))
+		return ary_fail_errno(err, errno, "cannot read standard input");
+	return ARY_OK;
+}
+
+void ary_console_progress(const char *what, uint64_t done_bytes, uint64_t total_bytes)
+{
+	if (total_bytes < PROGRESS_BYTES_MIN || !ary_is_terminal(2))
+		return;
+	if (done_bytes >= total_bytes)
+		ary_console_clear_progress();
+	else
+		progress_columns =
+			fprintf(stderr, "\r%s %3u%%", what,
+				(unsigned)((double)done_bytes * 100 / (double)total_bytes));
+}
+
+void ary_console_clear_progress(void)
+{
+	if (progress_columns > 0)
+		fprintf(stderr, "\r%*s\r", progress_columns, "");
+	progress_columns = 0;
+}
+
+enum ary_exit ary_console_finish(enum ary_exit code)
+{
+	bool failed = ferror(stdout);
+	int os_errno = fflush(stdout) == 0 ? ary_output_error(1) : errno;
+	struct ary_error err;
+
+	if (!failed && os_errno == 0)
+		return code;
+	if (write_errno != 0)
+		os_errno = write_errno;
+	if (os_errno == EPIPE)
+		return ARY_EXIT_STORE;
+	(void)ary_fail_errno(&err, os_errno ? os_errno : EIO, "cannot write to standard output");
+	return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+}

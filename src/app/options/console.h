@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: MIT */
+/* Standard input, output and error of the commands that people and scripts run.
+ *
+ * Output goes through stdio. Its failures are found at the end, by ary_console_finish.
+ * Threads: one. */
+#ifndef ARY_APP_OPTIONS_CONSOLE_H
+#define ARY_APP_OPTIONS_CONSOLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "app/command.h"
+#include "base/attr.h"
+#include "base/bytes.h"
+#include "base/status.h"
+
+/* Prints `aryavarth: ` and a line made from FORMAT to standard error. The line replaces the
+ * progress that is shown there. Returns CODE. */
+enum ary_exit ary_complain(enum ary_exit code, const char *format, ...) ARY_PRINTF(2, 3);
+
+/* Prints `WHAT: KEY` to standard error. Bytes that could control a terminal are shown as \xNN.
+ * Returns ARY_EXIT_MISS. */
+enum ary_exit ary_console_miss(const char *what, struct ary_bytes key);
+
+/* Writes KEY to standard output for people: bytes that could control a terminal become \xNN. */
+void ary_console_show(struct ary_bytes key);
+
+/* Writes BYTES to standard output as they are. */
+void ary_console_write(struct ary_bytes bytes);
+
+/* Whether all writes to standard output have succeeded so far. */
+bool ary_console_good(void);
+
+/* Writes everything to standard output now. Returns whether all writes have succeeded so far. */
+bool ary_console_flush(void);
+
+/* Adds a newline if standard output is a terminal, so that the shell's prompt begins a line. */
+void ary_console_end_line(void);
+
+/* Reads the next SIZE bytes of standard input into OUT, which is emptied first. Reads fewer only at
+ * the end of the input. IO, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_console_read_some(size_t size, struct ary_buf *out,
+						     struct ary_error *err);
+
+/* If standard error is a terminal, shows there which percentage of WHAT is done. At the end, this
+ * is removed. Nothing is shown if TOTAL_BYTES are less than 64 MiB. */
+void ary_console_progress(const char *what, uint64_t done_bytes, uint64_t total_bytes);
+
+/* Removes the progress that is shown. Call this before printing anything else during the work. */
+void ary_console_clear_progress(void);
+
+/* Flushes standard output. Returns CODE, or ARY_EXIT_STORE if some of the output was lost. In that
+ * case it also prints the reason, unless the reader has closed the pipe, as in `list | head`. */
+enum ary_exit ary_console_finish(enum ary_exit code);
+
+#endif

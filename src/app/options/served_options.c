@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/options/served_options.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "app/options/console.h"
+#include "log/filename.h"
+#include "log/record.h"
+#include "store/datadir/small_file.h"
+
+/* All of these are numbers. */
+static const struct {
+	enum ary_option_id id;
+	bool only_rises; /* a command accepts at least what it accepts by default */
+} inherited[] = {
+	{ARY_OPTION_history_seconds, false},   {ARY_OPTION_history_bytes_max, false},
+	{ARY_OPTION_tombstone_seconds, false}, {ARY_OPTION_compact_stale_bytes, false},
+	{ARY_OPTION_max_key_bytes, true},      {ARY_OPTION_max_value_bytes, true},
+};
+
+enum { INHERITED_COUNT = sizeof(inherited) / sizeof(inherited[0]) };
+
+static const struct ary_option *option_at(size_t i)
+{
+	size_t count;
+
+	return &ary_options(&count)[inherited[i].id];
+}
+
+static uint64_t number_of(const struct ary_config *config, const struct ary_option *option)
+{
+	uint64_t number;
+
+	memcpy(&number, (const char *)config + option->offset, sizeof(number));
+	return number;
+}
+
+/* ---- The server ---- */
+
+/* Prints the options that CONFIG sets, without the last brace. Returns the size; 0: it sets
+ * none. */
+static int print_options(const struct ary_config *config, char out[ARY_SMALL_FILE_BYTES_MAX])
+{
+	int size = 0;
+
+	for (size_t i = 0; i < INHERITED_COUNT; i++) {
+		if (config->is_set[inherited[i].id])
+			size += snprintf(out + size, (size_t)(ARY_SMALL_FILE_BYTES_MAX - size),
+					 "%c\"%s\":%" PRIu64, size == 0 ? '{' : ',',
+					 option_at(i)->flag, number_of(config, option_at(i)));
+	}
+	return size;
+}
+
+/* An unchanged file is left alone, so that a start on a full disk needs no space for it. */
+static enum ary_status write_options(struct ary_dir *root, const struct ary_config *config,
+				     struct ary_error *err)
+{
+	char line[ARY_SMALL_FILE_BYTES_MAX];
+	uint8_t old[ARY_SMALL_FILE_BYTES_MAX];
+	size_t old_size;
+	int size = print_options(config, line);
+	size_t file_size = size > 0 ? (size_t)size + ARY_RECORD_TRAILER_BYTES : 0;
+
+	if (ary_small_file_read(root, ARY_NAME_OPTIONS, old, &old_size, err) == ARY_OK &&
+	    old_size == file_size && memcmp(old, line, (size_t)size) == 0)
+		return ARY_OK;
+	if (size > 0)
+		return ary_small_file_replace(root, ARY_NAME_OPTIONS, line, size, err);
+	enum ary_status status = ary_dir_unlink_if_there(root, ARY_NAME_OPTIONS, err);
+	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
+}
+
+void ary_served_options_record(const struct ary_config *config)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+	struct ary_error err;
+	struct ary_dir *root;
+	enum ary_status status = ary_dir_open(ary_env_posix(), config->dir, false, &root, &err);
+
+	if (status == ARY_OK) {
+		status = write_options(root, config, &err);
+		ary_dir_close(root);
+	}
+	if (status != ARY_OK)
+		ary_diag(ARY_DIAG_WARN, "options_not_recorded",
+			 "error=%s hint=\"commands with --dir do not inherit this server's "
+			 "--history "
+			 "and limits; pass these to them, or restart the server\"",
+			 ary_diag_quote(err.text, quoted));
+}
+
+/* ---- Other commands ---- */
+
+static enum ary_status take_options(struct ary_bytes line, struct ary_config *config,
+				    struct ary_error *err)
+{
+	for (size_t i = 0; i < INHERITED_COUNT; i++) {
+		const struct ary_option *option = option_at(i);
+		struct ary_bytes text;
+		uint64_t number;
+
+		if (config->is_set[inherited[i].id] ||
+		    !ary_small_file_find(line, option->flag, &text))
+			continue;
+		if (!ary_parse_u64(text, &number) || number < option->min || number > option->max)
+			return ary_fail(err, ARY_CORRUPT, "%s is out of range", option->flag);
+		if (!inherited[i].only_rises || number > number_of(config, option))
+			memcpy((char *)config + option->offset, &number, sizeof(number));
+	}
+	return ARY_OK;
+}
+
+static enum ary_status read_options(struct ary_dir *root, struct ary_config *config,
+				    struct ary_error *err)
+{
+	uint8_t line[ARY_SMALL_FILE_BYTES_MAX];
+	size_t size;
+	enum ary_status status = ary_small_file_read(root, ARY_NAME_OPTIONS, line, &size, err);
+
+	if (status == ARY_OK && size > 0)
+		status = take_options((struct ary_bytes){line, size}, config, err);
+	if (status != ARY_CORRUPT)
+		return status;
+	return ary_error_wrap(
+		err, status,
+		"%s is damaged, so the server's --history is unknown; start the server "
+		"once, or remove this file",
+		ARY_NAME_OPTIONS);
+}
+
+enum ary_exit ary_served_options_inherit(unsigned command, struct ary_config *config)
+{
+	struct ary_error err;
+	struct ary_dir *root;
+
+	if (!(command & ARY_FOR_DATA) || config->on_server)
+		return ARY_EXIT_OK;
+	enum ary_status status = ary_dir_open(ary_env_posix(), config->dir, false, &root, &err);
+	/* No store is there, and the command says so or creates one. */
+	if (status == ARY_NOT_FOUND || (status != ARY_OK && err.os_errno == ENOTDIR))
+		return ARY_EXIT_OK;
+	if (status == ARY_OK) {
+		status = read_options(root, config, &err);
+		ary_dir_close(root);
+	}
+	if (status == ARY_OK || !(command & (ARY_FOR_WRITE | ARY_FOR_COMPACT)))
+		return ARY_EXIT_OK;
+	return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/options/suggest.h"
+
+#include <string.h>
+
+#include "app/command.h"
+#include "app/options/config.h"
+#include "base/number.h"
+
+/* All names are shorter. */
+enum { WORD_BYTES_MAX = 32 };
+
+/* A word from other programs, and the name here. */
+struct synonym {
+	const char *word;
+	const char *name;
+};
+
+static const struct synonym command_synonyms[] = {
+	{"ls", "list"},	       {"keys", "list"},     {"scan", "list"},	    {"del", "rm"},
+	{"delete", "rm"},      {"remove", "rm"},     {"unset", "rm"},	    {"put", "set"},
+	{"add", "set"},	       {"store", "set"},     {"write", "set"},	    {"save", "set"},
+	{"cat", "get"},	       {"read", "get"},	     {"fetch", "get"},	    {"show", "get"},
+	{"run", "serve"},      {"start", "serve"},   {"server", "serve"},   {"listen", "serve"},
+	{"info", "stats"},     {"status", "stats"},  {"ping", "health"},    {"ready", "health"},
+	{"check", "verify"},   {"fsck", "verify"},   {"repair", "salvage"}, {"recover", "salvage"},
+	{"rescue", "salvage"}, {"backup", "export"}, {"dump", "export"},    {"load", "import"},
+	{"restore", "import"}, {"gc", "compact"},    {"vacuum", "compact"}, {NULL, NULL},
+};
+
+/* clang-format off */
+static const struct synonym option_synonyms[] = {
+	{ "d", "dir" }, { "data", "dir" }, { "data-dir", "dir" }, { "db", "dir" },
+	{ "directory", "dir" }, { "folder", "dir" }, { "path", "dir" },
+	{ "p", "listen" }, { "port", "listen" }, { "host", "listen" }, { "bind", "listen" },
+	{ "addr", "listen" }, { "address", "listen" }, { "l", "listen" },
+	{ "s", "server" }, { "u", "server" }, { "url", "server" }, { "remote", "server" },
+	{ "host", "server" }, { "address", "server" }, { "p", "server" }, { "port", "server" },
+	{ "ex", "ttl" }, { "expire", "ttl" }, { "expires", "ttl" }, { "t", "ttl" },
+	{ "nx", "if-absent" }, { "if-not-exists", "if-absent" }, { "if-none-match", "if-absent" },
+	{ "content-type", "type" }, { "mime", "type" },
+	{ "n", "limit" }, { "count", "limit" }, { "max", "limit" }, { "j", "json" },
+	{ "v", "log-level" }, { "verbose", "log-level" }, { "debug", "log-level" },
+	{ "q", "log-level" }, { "quiet", "log-level" },
+	{ "cors", "cors-origin" }, { "origin", "cors-origin" }, { "hosts", "host-names" },
+	{ "fsync", "durability" }, { "sync", "durability" }, { "timeout", "timeout-ms" },
+	{ NULL, NULL },
+};
+/* clang-format on */
+
+/* The search for the name that is closest to `word`. */
+struct search {
+	struct ary_bytes word;
+	size_t distance; /* of `found`; only a smaller one replaces it */
+	const char *found;
+};
+
+static struct search begin(struct ary_bytes word)
+{
+	/* More errors would turn a short word into any other one. */
+	size_t errors_max = word.size < 5 ? word.size > 1 : 2;
+
+	return (struct search){.word = word, .distance = errors_max + 1};
+}
+
+static bool is_swapped(struct ary_bytes a, const char *b, size_t i, size_t j)
+{
+	return i > 1 && j > 1 && a.data[i - 1] == (uint8_t)b[j - 2] &&
+	       a.data[i - 2] == (uint8_t)b[j - 1];
+}
+
+/* How many letters must be added, removed, changed, or swapped with the next one, to turn A into B.
+ * Both have at most WORD_BYTES_MAX. */
+static size_t distance_of(struct ary_bytes a, const char *b)
+{
+	size_t steps[WORD_BYTES_MAX + 1][WORD_BYTES_MAX + 1];
+	size_t size = strlen(b);
+
+	for (size_t i = 0; i <= a.size; i++) {
+		for (size_t j = 0; j <= size; j++) {
+			if (i == 0 || j == 0) {
+				steps[i][j] = i + j;
+				continue;
+			}
+			steps[i][j] = steps[i - 1][j - 1] + (a.data[i - 1] != (uint8_t)b[j - 1]);
+			steps[i][j] = ary_min_u64(steps[i][j], steps[i - 1][j] + 1);
+			steps[i][j] = ary_min_u64(steps[i][j], steps[i][j - 1] + 1);
+			if (is_swapped(a, b, i, j))
+				steps[i][j] = ary_min_u64(steps[i][j], steps[i - 2][j - 2] + 1);
+		}
+	}
+	return steps[a.size][size];
+}
+
+/* Compares the word with WORD, which stands for NAME. */
+static void consider(struct search *search, const char *word, const char *name)
+{
+	size_t distance;
+
+	if (search->word.size > WORD_BYTES_MAX || strlen(word) > WORD_BYTES_MAX)
+		return;
+	distance = distance_of(search->word, word);
+	/* The beginning of a name: --max-value for --max-value-bytes. */
+	if (distance > 1 && search->word.size > 2 &&
+	    ary_bytes_start_with(ary_bytes_of(word), search->word))
+		distance = 1;
+	if (distance >= search->distance)
+		return;
+	search->distance = distance;
+	search->found = name;
+}
+
+const char *ary_suggest_command(const char *word)
+{
+	struct search search = begin(ary_bytes_of(word));
+	size_t count;
+	const struct ary_command *commands = ary_commands(&count);
+
+	for (size_t i = 0; i < count; i++)
+		consider(&search, commands[i].name, commands[i].name);
+	for (const struct synonym *synonym = command_synonyms; synonym->word != NULL; synonym++)
+		consider(&search, synonym->word, synonym->name);
+	return search.found;
+}
+
+static bool is_taken(unsigned commands, const char *flag)
+{
+	size_t count;
+	const struct ary_option *options = ary_options(&count);
+
+	for (size_t i = 0; i < count; i++)
+		if (options[i].commands & commands && strcmp(options[i].flag, flag) == 0)
+			return true;
+	return false;
+}
+
+const char *ary_suggest_option(unsigned commands, struct ary_bytes name)
+{
+	struct search search = begin(name);
+	size_t count;
+	const struct ary_option *options = ary_options(&count);
+
+	for (size_t i = 0; i < count; i++)
+		if (options[i].commands & commands)
+			consider(&search, options[i].flag, options[i].flag);
+	for (const struct synonym *synonym = option_synonyms; synonym->word != NULL; synonym++)
+		if (is_taken(commands, synonym->name))
+			consider(&search, synonym->word, synonym->name);
+	return search.found;
+}

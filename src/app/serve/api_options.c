@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/serve/api_options.h"
+
+#include "app/command.h"
+#include "net/socket.h"
+
+/* On a public address, any host name is served unless --host-names names some: in a network of
+ * containers, for example, others choose the names. NULL: any. */
+static const char *host_names(const struct ary_config *config)
+{
+	if (*config->host_names == '\0' && !ary_address_is_loopback(&config->listen))
+		return NULL;
+	return config->host_names;
+}
+
+struct ary_api *ary_serve_api(const struct ary_config *config, const struct ary_limits *limits)
+{
+	struct ary_api_options options = {
+		.env = ary_env_posix(),
+		.key_bytes_max = config->max_key_bytes,
+		.value_bytes_max = config->max_value_bytes,
+		.target_bytes_max = config->max_target_bytes,
+		.header_bytes_max = config->max_header_bytes,
+		.header_fields_max = config->max_header_fields,
+		.flight_bytes_max = config->flight_bytes_max,
+		.watchers_max = limits->watchers,
+		.gzip_bytes_min = config->gzip_bytes_min,
+		.cors_origin = *config->cors_origin ? config->cors_origin : NULL,
+		.host_names = host_names(config),
+		.version = ary_version(),
+		.is_encrypted = *config->tls_cert != '\0',
+	};
+
+	return ary_api_create(&options);
+}

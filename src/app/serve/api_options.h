@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: MIT */
+/* What the options of `serve` mean for the API. */
+#ifndef ARY_APP_SERVE_API_OPTIONS_H
+#define ARY_APP_SERVE_API_OPTIONS_H
+
+#include "api/api.h"
+#include "app/options/config.h"
+#include "app/serve/fd_limits.h"
+
+/* Returns owned. */
+struct ary_api *ary_serve_api(const struct ary_config *config, const struct ary_limits *limits);
+
+#endif

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/serve/cluster_options.h"
+
+#include <string.h>
+
+#include "base/hash.h"
+#include "env/input.h"
+
+/* A key has so many bytes of text at least. `aryavarth cluster-key` makes 64. */
+enum { KEY_TEXT_BYTES_MIN = 32, KEY_TEXT_BYTES_MAX = 4096 };
+
+/* Machines send a batch as a whole. With all its bytes escaped it is six times as long, which must
+ * be less than ARY_FRAME_BYTES_MAX. */
+enum { BATCH_BYTES_MAX = 10 << 20 };
+
+/* ---- The machines ---- */
+
+static enum ary_status add_name(struct ary_peers_options *peers, const char *name, size_t size,
+				struct ary_error *err)
+{
+	if (peers->count >= ARY_MEMBERS_MAX)
+		return ary_fail(err, ARY_INVALID, "--peers: a cluster has at most %d machines",
+				ARY_MEMBERS_MAX);
+	char *own = peers->names[peers->count];
+	if (size == 0 || size >= ARY_MEMBER_ADDRESS_BYTES)
+		return ary_fail(err, ARY_INVALID, "--peers: an address is empty or too long");
+	memcpy(own, name, size);
+	own[size] = '\0';
+	enum ary_status status = ary_address_parse(own, &peers->addresses[peers->count], err);
+	if (status == ARY_OK && peers->addresses[peers->count].port == 0)
+		status = ary_fail(err, status, "'%s' has no port", own);
+	if (status != ARY_OK || peers->addresses[peers->count].port == 0)
+		return ary_error_wrap(err, ARY_INVALID, "--peers");
+	for (size_t i = 0; i < peers->count; i++) {
+		if (strcmp(peers->names[i], own) == 0)
+			return ary_fail(err, ARY_INVALID, "--peers names %s twice", own);
+	}
+	peers->count++;
+	return ARY_OK;
+}
+
+static enum ary_status read_names(const char *text, struct ary_peers_options *peers,
+				  struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	while (status == ARY_OK && *text != '\0') {
+		size_t size = strcspn(text, ",");
+
+		status = add_name(peers, text, size, err);
+		text += size + (text[size] == ',');
+	}
+	return status;
+}
+
+/* Finds this machine in the list. */
+static enum ary_status find_self(const char *name, struct ary_peers_options *peers,
+				 struct ary_error *err)
+{
+	while (peers->self < peers->count && strcmp(peers->names[peers->self], name) != 0)
+		peers->self++;
+	if (peers->self == peers->count)
+		return ary_fail(err, ARY_INVALID,
+				"--peer-address must be the one of --peers that is this machine's; "
+				"'%s' is not among them",
+				name);
+	return ARY_OK;
+}
+
+/* ---- The key ---- */
+
+static enum ary_status read_text(const char *path, uint8_t *out, size_t *size_out,
+				 struct ary_error *err)
+{
+	struct ary_input *input;
+	size_t got = 1;
+	enum ary_status status = ary_input_open(path, &input, err);
+
+	if (status != ARY_OK)
+		return status;
+	*size_out = 0;
+	while (status == ARY_OK && got > 0 && *size_out < KEY_TEXT_BYTES_MAX) {
+		status = ary_input_read(input, out + *size_out, KEY_TEXT_BYTES_MAX - *size_out,
+					&got, err);
+		*size_out += status == ARY_OK ? got : 0;
+	}
+	ary_input_close(input);
+	return status;
+}
+
+/* The key is a hash of the file without the space at its ends. So it does not matter how an editor
+ * or a secret store ends the file. */
+static enum ary_status read_key(const char *path, struct ary_peers_options *peers,
+				struct ary_error *err)
+{
+	uint8_t text[KEY_TEXT_BYTES_MAX];
+	struct ary_bytes key = {text, 0};
+	enum ary_status status = read_text(path, text, &key.size, err);
+
+	if (status != ARY_OK)
+		return ary_error_wrap(err, status, "--peer-key %s", path);
+	bool is_whole = key.size < KEY_TEXT_BYTES_MAX;
+	while (key.size > 0 && key.data[key.size - 1] <= ' ')
+		key.size--;
+	while (key.size > 0 && key.data[0] <= ' ')
+		key = ary_bytes_skip(key, 1);
+	if (!is_whole || key.size < KEY_TEXT_BYTES_MIN)
+		return ary_fail(err, ARY_INVALID,
+				"--peer-key %s: the file must have %d to %d characters; 'aryavarth "
+				"cluster-key' makes one",
+				path, KEY_TEXT_BYTES_MIN, KEY_TEXT_BYTES_MAX - 1);
+	_Static_assert((int)ARY_LINK_KEY_BYTES == (int)ARY_SHA256_BYTES, "one hash is one key");
+	ary_sha256(key, peers->key.bytes);
+	peers->has_key = true;
+	return ARY_OK;
+}
+
+/* Without a key, anybody who reaches the port could change everything. */
+static enum ary_status check_loopback(const struct ary_peers_options *peers, struct ary_error *err)
+{
+	for (size_t i = 0; i < peers->count; i++) {
+		if (!ary_address_is_loopback(&peers->addresses[i]))
+			return ary_fail(
+				err, ARY_INVALID,
+				"--peers: other machines can reach %s, so add --peer-key FILE, the "
+				"same on all machines; 'aryavarth cluster-key >FILE' makes one",
+				peers->names[i]);
+	}
+	return ARY_OK;
+}
+
+#ifdef ARY_HAS_CLUSTER
+static const bool HAS_CLUSTER = true;
+#else
+static const bool HAS_CLUSTER = false;
+#endif
+
+enum ary_status ary_peer_list_read(const struct ary_config *config, struct ary_cluster_options *out,
+				   struct ary_error *err)
+{
+	struct ary_cluster_options options = {
+		.path = config->dir,
+		.election_ms = config->peer_election_ms,
+		.heartbeat_ms = config->peer_heartbeat_ms,
+	};
+	struct ary_peers_options *peers = &options.peers;
+
+	if (!HAS_CLUSTER)
+		return ary_fail(err, ARY_INVALID,
+				"--peers: this program was built without clusters; they need "
+				"libraft 0.22.1 and GnuTLS when it is built");
+	if (config->durability != ARY_DURABILITY_ALWAYS)
+		return ary_fail(err, ARY_INVALID,
+				"--peers needs --durability always: the machines rely on what each "
+				"of them has stored");
+	if (config->batch_bytes_max > BATCH_BYTES_MAX)
+		return ary_fail(err, ARY_INVALID,
+				"with --peers, --batch-bytes-max can be at most %d MiB",
+				BATCH_BYTES_MAX >> 20);
+	if (options.heartbeat_ms * 2 > options.election_ms)
+		return ary_fail(err, ARY_INVALID,
+				"--peer-election-ms must be at least twice --peer-heartbeat-ms");
+	enum ary_status status = read_names(config->peers, peers, err);
+	if (status == ARY_OK)
+		status = find_self(config->peer_address, peers, err);
+	if (status == ARY_OK)
+		status = *config->peer_key != '\0' ? read_key(config->peer_key, peers, err)
+						   : check_loopback(peers, err);
+	if (status == ARY_OK)
+		*out = options;
+	return status;
+}

@@ -1,0 +1,596 @@
+/* SPDX-License-Identifier: MIT */
+/* The command serve. It starts the layers in order, and stops them in reverse.
+ *
+ * The port listens before the store is open, so that probes are answered while a long log is read.
+ * At the end, no new connection is accepted, and the requests that are still arriving are answered.
+ * Then no write is accepted any more. Then the connections end, and then the store is closed. The
+ * HTTP library must not be stopped while a request waits for its write. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/api.h"
+#include "api/message/date.h"
+#include "app/client/local.h"
+#include "app/command.h"
+#include "app/options/console.h"
+#include "app/options/served_options.h"
+#include "app/serve/api_options.h"
+#include "app/serve/certificate.h"
+#include "app/serve/cluster_options.h"
+#include "app/serve/fd_limits.h"
+#include "app/serve/signals.h"
+#include "app/serve/token_file.h"
+#include "base/diag.h"
+#include "base/number.h"
+#include "cluster/replica.h"
+#include "env/sd_notify.h"
+#include "env/thread.h"
+#include "http/probe_port.h"
+#include "http/server.h"
+#include "net/socket.h"
+#include "store/store.h"
+
+enum {
+	THREADS_MAX = 8,
+	/* How often to check whether another process has released the port or the directory. */
+	POLL_MS = 50,
+	/* How long to wait until another machine leads. */
+	HAND_OVER_MS = 2000,
+	/* How long clients have at least to take the last replies. */
+	LAST_REPLIES_MS = 1000,
+	/* How long to wait until there is disk space, memory or a descriptor again. */
+	REST_MS = 1000,
+	REST_MS_MAX = 10000,
+};
+
+struct serve {
+	const struct ary_config *config;
+	struct ary_signals signals;
+	uint64_t deadline_ms; /* of --wait-lock */
+	struct ary_api *api;
+	struct ary_server *server;
+	struct ary_probe_port *probe_port;  /* NULL: there is none */
+	struct ary_token_file token_file;   /* all zero: there is none */
+	struct ary_certificate certificate; /* all zero: no TLS */
+	struct ary_thread opener;
+	enum ary_status opened; /* the result of the opener; read it after the opener has
+				        * posted */
+	struct ary_error open_error;
+	struct ary_store *store;
+	struct ary_replica *replica;
+	struct ary_cluster_options cluster_options; /* no machines: the store is on this one only */
+	struct ary_cluster *cluster;
+	enum ary_exit close_code;  /* how the store was closed */
+	bool has_joined;	   /* the store is there, and can be opened */
+	bool was_open;		   /* this process has served the store before */
+	_Atomic bool starts_again; /* this process is to open the store anew, or copy it from
+				        * another machine */
+	_Atomic bool must_rest;	   /* before that, because something is used up */
+	_Atomic bool has_failed;   /* this machine cannot go on as a part of the cluster */
+};
+
+static void tell_time(char out[ARY_DIAG_TIME_BYTES])
+{
+	_Static_assert((int)ARY_DIAG_TIME_BYTES == (int)ARY_DATE_INTERNET_BYTES, "the same form");
+	ary_date_format_internet(ary_min_u64(ary_wall_ms(ary_env_posix()), ARY_DATE_MS_MAX), out);
+}
+
+static enum ary_exit fail(const char *event, const struct ary_error *err)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+
+	ary_diag(ARY_DIAG_ERROR, event, "status=%s error=%s%s", ary_status_name(err->status),
+		 ary_diag_quote(err->text, quoted),
+		 err->status == ARY_CORRUPT ? " hint=\"" ARY_SALVAGE_HINT "\"" : "");
+	return ARY_EXIT_STORE;
+}
+
+/* Leaves one processor to the commit thread, to compaction, to the system's network code, and to
+ * clients on the same machine. */
+static unsigned thread_count(const struct ary_config *config)
+{
+	unsigned others = ary_thread_cpu_count() - 1;
+
+	if (config->threads > 0)
+		return (unsigned)config->threads;
+	if (others == 0)
+		return 1;
+	return others < THREADS_MAX ? others : THREADS_MAX;
+}
+
+/* Waits for PAUSE_MS because of ERR. False: a signal has come. *TOLD: the log has the reason
+ * already. */
+static bool rest_for(struct serve *serve, enum ary_diag_level level, const struct ary_error *err,
+		     uint64_t pause_ms, bool *told)
+{
+	if (!*told)
+		ary_diag_failure(level, "waiting", err);
+	*told = true;
+	return !ary_signals_wait_taken(&serve->signals, pause_ms);
+}
+
+/* Waits a moment for another process that uses what this one needs; ERR has the reason. False: the
+ * time of --wait-lock is over, or a signal has come. *TOLD: see rest_for. */
+static bool wait_for_other(struct serve *serve, const struct ary_error *err, bool *told)
+{
+	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+
+	if (now_ms >= serve->deadline_ms)
+		return false;
+	return rest_for(serve, ARY_DIAG_INFO, err,
+			ary_min_u64(POLL_MS, serve->deadline_ms - now_ms), told);
+}
+
+/* Starts the server, or the port for probes. During a rolling update, the old server may still have
+ * the port. */
+static enum ary_status start_when_free(struct serve *serve, bool is_for_probes,
+				       const struct ary_server_options *options,
+				       struct ary_error *err)
+{
+	const char *flag = is_for_probes ? "--probe-listen" : "--listen";
+	struct ary_address bound;
+	enum ary_status status;
+	bool told = false;
+
+	do
+		status = is_for_probes ? ary_probe_port_start(options, serve->api, &bound,
+							      &serve->probe_port, err)
+				       : ary_server_start(options, serve->api, &bound,
+							  &serve->server, err);
+	while (status != ARY_OK && err->os_errno == EADDRINUSE &&
+	       wait_for_other(serve, err, &told));
+	if (status != ARY_OK && err->os_errno == EADDRINUSE)
+		return ary_fail(err, status, "%s; choose another port with %s, such as %s %u",
+				err->text, flag, flag, options->listen.port % 65535 + 1U);
+	if (status != ARY_OK)
+		return status;
+	bool is_v6 = strchr(bound.host, ':') != NULL;
+	ary_diag(ARY_DIAG_INFO, is_for_probes ? "listening_for_probes" : "listening",
+		 "address=%s%s%s:%u threads=%u connections_max=%u tls=%s", is_v6 ? "[" : "",
+		 bound.host, is_v6 ? "]" : "", (unsigned)bound.port, options->loops,
+		 options->connections_max, options->identity != NULL ? "true" : "false");
+	return ARY_OK;
+}
+
+static enum ary_status start_server(struct serve *serve, const struct ary_limits *limits,
+				    struct ary_error *err)
+{
+	const struct ary_config *config = serve->config;
+	struct ary_server_options options = {
+		.listen = config->listen,
+		.loops = thread_count(config),
+		.connections_max = (unsigned)limits->connections,
+		.surplus_max = limits->surplus,
+		.hot_bytes_max = config->hot_bytes,
+		.header_timeout_ms = config->header_timeout_ms,
+		.body_timeout_ms = config->body_timeout_ms,
+		.reply_timeout_ms = config->reply_timeout_ms,
+		.idle_timeout_ms = config->idle_timeout_ms,
+		.target_bytes_max = config->max_target_bytes,
+		.header_bytes_max = config->max_header_bytes,
+		.key_bytes_max = config->max_key_bytes,
+		.header_fields_max = config->max_header_fields,
+		.has_access_log = config->access_log,
+		.identity = serve->certificate.identity,
+		.tls_ca = *config->tls_ca != '\0' ? config->tls_ca : NULL,
+		.handshakes_max = limits->handshakes,
+		.tls_connections_max = (unsigned)(limits->connections + limits->watchers) +
+				       limits->surplus,
+	};
+	enum ary_status status = start_when_free(serve, false, &options, err);
+
+	if (status != ARY_OK || *config->probe_listen.host == '\0')
+		return status;
+	options.listen = config->probe_listen;
+	options.identity = NULL;
+	options.loops = 1;
+	options.connections_max = ARY_PROBE_CONNECTIONS_MAX;
+	return start_when_free(serve, true, &options, err);
+}
+
+static void show_replay(void *context, uint64_t done_bytes, uint64_t total_bytes)
+{
+	struct serve *serve = context;
+
+	ary_api_set_progress(serve->api, done_bytes, total_bytes);
+}
+
+static void start_again(void *context)
+{
+	struct serve *serve = context;
+
+	atomic_store(&serve->starts_again, true);
+	ary_signals_post(&serve->signals);
+}
+
+/* A cluster's store heals when it is opened anew. If that finds no damage, the memory may be bad,
+ * and a start for each read would make it worse. */
+static void note_damage(void *context, const struct ary_error *err)
+{
+	static const uint64_t INTERVAL_MS = 600000;
+	static _Atomic uint64_t next_ms;
+	struct serve *serve = context;
+	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t due_ms = atomic_load(&next_ms);
+
+	if (now_ms < due_ms ||
+	    !atomic_compare_exchange_strong(&next_ms, &due_ms, now_ms + INTERVAL_MS))
+		return;
+	ary_diag_failure(ARY_DIAG_WARN, "damage_found", err);
+	start_again(serve);
+}
+
+static void note_failure(void *context, const struct ary_error *err)
+{
+	struct serve *serve = context;
+
+	ary_diag_failure(ARY_DIAG_ERROR, "cluster_failed", err);
+	atomic_store(ary_error_may_pass(err) ? &serve->must_rest : &serve->has_failed, true);
+	start_again(serve);
+}
+
+/* Waits until this machine belongs to a cluster, if it is to, and has a store. */
+static enum ary_status join_cluster(struct serve *serve, struct ary_store_options *options)
+{
+	enum ary_status status = ARY_OK;
+
+	if (serve->cluster == NULL)
+		return ARY_OK;
+	status = ary_cluster_join(serve->cluster, &serve->open_error);
+	if (status == ARY_OK)
+		ary_cluster_prepare(serve->cluster, options);
+	return status;
+}
+
+/* Waits a while before the next attempt, if this process has served the store before: what it
+ * lacks may come back. Longer attempts have longer pauses. False: a signal has come, or a person
+ * is needed. *TOLD: see rest_for. */
+static bool rest(struct serve *serve, const struct ary_error *err, uint64_t begun_ms, bool *told)
+{
+	uint64_t took_ms = ary_monotonic_ms(ary_env_posix()) - begun_ms;
+
+	if (!serve->was_open || (err->status != ARY_LOCKED && !ary_error_may_pass(err)))
+		return false;
+	return rest_for(serve, ARY_DIAG_WARN, err,
+			ary_min_u64(ary_max_u64(took_ms, REST_MS), REST_MS_MAX), told);
+}
+
+/* Whether what was in the way of the store may be gone now. *TOLD: see rest_for. */
+static bool can_open_again(struct serve *serve, uint64_t begun_ms, bool *told)
+{
+	/* If this machine could not join, a person must look at it. */
+	if (serve->has_joined && serve->opened == ARY_CORRUPT && serve->cluster != NULL) {
+		serve->opened = ary_cluster_heal(serve->cluster, &serve->open_error);
+		serve->has_joined = serve->opened == ARY_OK;
+		if (serve->has_joined)
+			return true;
+	}
+	if (serve->opened == ARY_OK || serve->opened == ARY_CANCELLED)
+		return false;
+	if (rest(serve, &serve->open_error, begun_ms, told))
+		return true;
+	return serve->opened == ARY_LOCKED && wait_for_other(serve, &serve->open_error, told);
+}
+
+/* Opens the store on a thread of its own, so that a signal can end the program while a long log is
+ * read. */
+static void open_store(void *context)
+{
+	struct serve *serve = context;
+	struct ary_store_options options;
+	uint64_t begun_ms;
+	bool told = false;
+
+	ary_local_options(serve->config, &options);
+	options.create = true;
+	options.progress = show_replay;
+	options.progress_context = serve;
+	do {
+		begun_ms = ary_monotonic_ms(ary_env_posix());
+		serve->opened = serve->has_joined ? ARY_OK : join_cluster(serve, &options);
+		serve->has_joined = serve->opened == ARY_OK;
+		if (serve->has_joined)
+			serve->opened = ary_store_open(&options, &serve->store, &serve->open_error);
+		ary_api_set_locked_out(serve->api, serve->opened == ARY_LOCKED);
+	} while (can_open_again(serve, begun_ms, &told));
+	if (serve->opened == ARY_OK)
+		ary_served_options_record(serve->config);
+	ary_signals_post(&serve->signals);
+}
+
+/* Lets systemd start the services that need this one. */
+static void tell_manager(void)
+{
+	struct ary_error err;
+
+	if (ary_notify("READY=1", &err) != ARY_OK)
+		ary_diag_failure(ARY_DIAG_WARN, "not_notified", &err);
+}
+
+static void tell_serving(const struct serve *serve)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+	struct ary_stats stats;
+
+	ary_store_stats(serve->store, &stats);
+	ary_diag(stats.recovered_torn_bytes > 0 ? ARY_DIAG_WARN : ARY_DIAG_INFO, "serving",
+		 "dir=%s keys=%" PRIu64 " logs=%" PRIu64 " records=%" PRIu64
+		 " torn_bytes_cut=%" PRIu64 " recovery_ms=%" PRIu64 " durability=%s",
+		 ary_diag_quote(serve->config->dir, quoted), stats.keys, stats.logs,
+		 stats.recovered_records, stats.recovered_torn_bytes, stats.recovery_ms,
+		 ary_durability_name(stats.durability));
+	tell_manager();
+}
+
+static enum ary_exit tell_stopped(const struct serve *serve, bool closed)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+
+	ary_diag(ARY_DIAG_INFO, "stopped", "dir=%s closed=%s",
+		 ary_diag_quote(serve->config->dir, quoted), closed ? "true" : "false");
+	return ARY_EXIT_OK;
+}
+
+/* Ends the connections after TIMEOUT_MS at most. No request may be parked. */
+static void stop_server(struct serve *serve, uint64_t timeout_ms)
+{
+	ary_token_file_close(&serve->token_file);
+	ary_certificate_close(&serve->certificate);
+	if (ary_server_drain(serve->server, timeout_ms) != ARY_OK)
+		ary_diag(ARY_DIAG_WARN, "requests_cut", "timeout_ms=%" PRIu64, timeout_ms);
+	ary_server_stop(serve->server);
+	serve->server = NULL;
+	ary_probe_port_stop(serve->probe_port);
+	serve->probe_port = NULL;
+}
+
+/* Lets clients do only what --tokens says. Tokens that cross a network can be read on the way. */
+static void obey_tokens(struct serve *serve)
+{
+	ary_token_file_apply(&serve->token_file, serve->api);
+	if (!ary_address_is_loopback(&serve->config->listen) && serve->certificate.identity == NULL)
+		ary_diag(ARY_DIAG_WARN, "tokens_unencrypted", "hint=\"%s\"",
+			 "use HTTPS with --tls-cert and --tls-key, or a proxy with TLS, unless you "
+			 "trust the network");
+}
+
+/* Handles a signal that came while the log was read. It is safe to exit in the middle, as after a
+ * crash, but the store is closed properly if that is possible in time. */
+static enum ary_exit stop_opening(struct serve *serve)
+{
+	struct ary_error err;
+
+	ary_api_set_draining(serve->api);
+	if (serve->cluster != NULL)
+		ary_cluster_cancel(serve->cluster);
+	ary_server_quiesce(serve->server);
+	stop_server(serve, serve->config->shutdown_timeout_ms);
+	if (!ary_signals_wait_post(&serve->signals, serve->config->shutdown_timeout_ms)) {
+		_Exit((int)tell_stopped(serve, false));
+	}
+	ary_thread_join(&serve->opener);
+	/* The opener was waiting for another process, or for what it lacks, so there is nothing to
+	 * close. */
+	if (serve->opened == ARY_LOCKED || serve->opened == ARY_CANCELLED ||
+	    (serve->opened != ARY_OK && serve->was_open && ary_error_may_pass(&serve->open_error)))
+		return tell_stopped(serve, true);
+	if (serve->opened != ARY_OK)
+		return fail("open_failed", &serve->open_error);
+	/* Other machines may use the store already. */
+	if (serve->cluster != NULL) {
+		serve->replica = ary_replica_shared(serve->store, serve->cluster);
+		ary_replica_close_gate(serve->replica);
+		ary_replica_leave_cluster(serve->replica);
+	}
+	enum ary_status status = ary_store_close(serve->store, &err);
+	ary_replica_destroy(serve->replica);
+	return status == ARY_OK ? tell_stopped(serve, true) : fail("close_failed", &err);
+}
+
+static enum ary_exit refuse_to_serve(struct serve *serve)
+{
+	enum ary_exit code = fail("open_failed", &serve->open_error);
+
+	ary_api_set_draining(serve->api);
+	ary_server_quiesce(serve->server);
+	stop_server(serve, serve->config->shutdown_timeout_ms);
+	return code;
+}
+
+static enum ary_exit stop_serving(struct serve *serve)
+{
+	uint64_t timeout_ms = serve->config->shutdown_timeout_ms;
+	struct ary_error err;
+	enum ary_status status;
+
+	ary_api_set_draining(serve->api);
+	ary_signals_pause(&serve->signals, serve->config->shutdown_delay_ms);
+	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + timeout_ms;
+	/* From now on each client can end what it has begun to send, and nothing else: each reply
+	 * closes its connection. This machine leads until then, because a large value that is
+	 * arriving does not survive a change of the leader. */
+	ary_server_quiesce(serve->server);
+	ary_server_await_bodies(serve->server, timeout_ms);
+	if (serve->cluster != NULL)
+		ary_cluster_hand_over(serve->cluster, HAND_OVER_MS);
+	ary_replica_close_gate(serve->replica);
+	/* Every write gets its result in the end. Until then its connection is parked. */
+	while (ary_replica_drain(serve->replica, timeout_ms) != ARY_OK)
+		ary_diag(ARY_DIAG_WARN, "drain_slow", "waited_ms=%" PRIu64, timeout_ms);
+	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	/* The last replies have been made just now. */
+	stop_server(serve, ary_max_u64(end_ms > now_ms ? end_ms - now_ms : 0,
+				       ary_min_u64(timeout_ms, LAST_REPLIES_MS)));
+	ary_replica_leave_cluster(serve->replica);
+	status = ary_store_close(serve->store, &err);
+	ary_replica_destroy(serve->replica);
+	if (status != ARY_OK)
+		return fail("close_failed", &err);
+	return tell_stopped(serve, true);
+}
+
+static enum ary_exit run_store(struct serve *serve)
+{
+	struct ary_error err;
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+
+	ary_diag(ARY_DIAG_INFO, "starting",
+		 "dir=%s hint=\"requests get 503 until the store is open\"",
+		 ary_diag_quote(serve->config->dir, quoted));
+	if ((*serve->config->tokens != '\0' &&
+	     ary_token_file_watch(&serve->token_file, serve->server, &err) != ARY_OK) ||
+	    ary_certificate_watch(&serve->certificate, serve->server, &err) != ARY_OK ||
+	    ary_thread_start(&serve->opener, "opener", open_store, serve, &err) != ARY_OK) {
+		ary_server_quiesce(serve->server);
+		stop_server(serve, serve->config->shutdown_timeout_ms);
+		return fail("open_failed", &err);
+	}
+	/* A new cluster waits for the other machines, and the start of this one must not. */
+	if (serve->cluster != NULL)
+		tell_manager();
+	if (ary_signals_wait(&serve->signals))
+		return stop_opening(serve);
+	ary_thread_join(&serve->opener);
+	if (serve->opened != ARY_OK)
+		return refuse_to_serve(serve);
+	serve->replica = serve->cluster != NULL ? ary_replica_shared(serve->store, serve->cluster)
+						: ary_replica_solo(serve->store);
+	ary_api_set_serving(serve->api, serve->replica);
+	tell_serving(serve);
+	bool is_signalled = false;
+	while (!is_signalled && !atomic_load(&serve->starts_again))
+		is_signalled = ary_signals_wait(&serve->signals);
+	if (!is_signalled && atomic_load(&serve->must_rest))
+		is_signalled = ary_signals_wait_taken(&serve->signals, REST_MS);
+	if (is_signalled || atomic_load(&serve->has_failed))
+		atomic_store(&serve->starts_again, false);
+	serve->close_code = stop_serving(serve);
+	return atomic_load(&serve->has_failed) ? ARY_EXIT_STORE : ARY_EXIT_OK;
+}
+
+/* Begins to talk to the other machines, if there are any. */
+static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
+{
+	struct ary_cluster_options *options = &serve->cluster_options;
+
+	if (options->peers.count == 0)
+		return ARY_OK;
+	options->env = ary_env_posix();
+	options->version = ary_version();
+	options->must_copy = start_again;
+	options->damaged = note_damage;
+	options->failed = note_failure;
+	options->context = serve;
+	enum ary_status status;
+	uint64_t begun_ms;
+	bool told = false;
+	/* Another process may still have this machine's port. */
+	do {
+		begun_ms = ary_monotonic_ms(ary_env_posix());
+		status = ary_cluster_start(options, &serve->cluster, err);
+	} while (status != ARY_OK &&
+		 (rest(serve, err, begun_ms, &told) ||
+		  (err->os_errno == EADDRINUSE && wait_for_other(serve, err, &told))));
+	if (status == ARY_OK)
+		ary_api_set_cluster(serve->api, serve->cluster);
+	return status;
+}
+
+static enum ary_exit run_server(struct serve *serve)
+{
+	struct ary_limits limits = ary_limits_find(serve->config);
+	struct ary_error err;
+	enum ary_exit code;
+
+	serve->api = ary_serve_api(serve->config, &limits);
+	if (*serve->config->tokens != '\0')
+		obey_tokens(serve);
+	bool is_connected = start_cluster(serve, &err) == ARY_OK;
+	if (is_connected && start_server(serve, &limits, &err) == ARY_OK)
+		code = run_store(serve);
+	else if (ary_signals_wait_taken(&serve->signals, 0))
+		code = tell_stopped(serve, true);
+	else
+		code = fail(is_connected ? "listen_failed" : "cluster_failed", &err);
+	ary_server_stop(serve->server);
+	ary_probe_port_stop(serve->probe_port);
+	ary_cluster_stop(serve->cluster);
+	serve->cluster = NULL;
+	ary_token_file_close(&serve->token_file);
+	ary_certificate_close(&serve->certificate);
+	ary_api_destroy(serve->api);
+	ary_signals_stop(&serve->signals);
+	/* It may have come only while this server stopped to begin anew. */
+	if (serve->signals.taken)
+		atomic_store(&serve->starts_again, false);
+	/* What could not be stored at the end does not matter to the next start. */
+	return code == ARY_EXIT_OK && !atomic_load(&serve->starts_again) ? serve->close_code : code;
+}
+
+/* Reads what --tls-cert, --tokens and --peer-key name. */
+static enum ary_status open_files(struct serve *serve, struct ary_error *err)
+{
+	const struct ary_config *config = serve->config;
+	enum ary_status status = ary_certificate_open(&serve->certificate, config, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (*config->tokens != '\0' &&
+	    ary_token_file_open(&serve->token_file, config->tokens, err) != ARY_OK)
+		status = ary_error_wrap(err, ARY_INVALID, "--tokens %s", config->tokens);
+	if (status == ARY_OK && *config->peers != '\0')
+		status = ary_peer_list_read(config, &serve->cluster_options, err);
+	if (status == ARY_OK)
+		return ARY_OK;
+	ary_token_file_close(&serve->token_file);
+	ary_certificate_close(&serve->certificate);
+	return status;
+}
+
+/* Serves until a signal comes. *AGAIN: before: this was called already; after: it must be called
+ * again, see `starts_again`. */
+static enum ary_exit serve_once(const struct ary_config *config, bool *again)
+{
+	struct serve serve = {
+		.config = config,
+		.was_open = *again,
+		.deadline_ms = ary_monotonic_ms(ary_env_posix()) + config->wait_lock_seconds * 1000,
+	};
+	struct ary_error err;
+	bool told = false;
+
+	*again = false;
+	if (ary_signals_start(&serve.signals, &err) != ARY_OK)
+		return fail("start_failed", &err);
+	while (open_files(&serve, &err) != ARY_OK) {
+		/* It has served with these files before. Somebody may be replacing them. */
+		if (serve.was_open && rest_for(&serve, ARY_DIAG_WARN, &err, REST_MS, &told))
+			continue;
+		ary_signals_stop(&serve.signals);
+		return serve.was_open ? tell_stopped(&serve, true)
+				      : ary_complain(ARY_EXIT_USAGE, "%s", err.text);
+	}
+	enum ary_exit code = run_server(&serve);
+	*again = code == ARY_EXIT_OK && atomic_load(&serve.starts_again);
+	return code;
+}
+
+enum ary_exit ary_cmd_serve(const struct ary_config *config)
+{
+	bool again = false;
+
+	if (!ary_address_is_loopback(&config->listen) && !config->insecure &&
+	    *config->tokens == '\0' && *config->tls_client_ca == '\0')
+		return ary_complain(ARY_EXIT_USAGE,
+				    "--listen %s: anyone who can reach this address could read and "
+				    "change everything; add --tokens FILE, --tls-client-ca FILE, "
+				    "or --insecure if you want that",
+				    config->listen.host);
+	ary_diag_set_clock(tell_time);
+	enum ary_exit code = serve_once(config, &again);
+	while (again)
+		code = serve_once(config, &again);
+	return code;
+}

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/serve/signals.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "app/command.h"
+#include "base/check.h"
+#include "base/diag.h"
+#include "env/env.h"
+#include "env/input.h"
+
+/* Sent only to the thread, to end it. */
+#define SIGNAL_END SIGUSR1
+
+/* `timeout` and others signal a process and its group, so the process gets the same signal twice at
+ * once. */
+enum { ECHO_MS = 200 };
+
+static void fill_set(sigset_t *set)
+{
+	struct sigaction hangup;
+
+	/* Without a terminal, it comes from logrotate and others who want the server to go on. */
+	if (!ary_has_terminal())
+		signal(SIGHUP, SIG_IGN);
+	sigemptyset(set);
+	sigaddset(set, SIGTERM);
+	sigaddset(set, SIGINT);
+	sigaddset(set, SIGNAL_END);
+	/* nohup ignores SIGHUP, so that the server survives the end of its terminal. */
+	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
+		sigaddset(set, SIGHUP);
+}
+
+/* Whether NUMBER, which is not the first signal, asks to stop at once. SIGHUP never does: when a
+ * terminal is closed, it sends one, and its shell sends another one later. */
+static bool insists_locked(const struct ary_signals *signals, int number, uint64_t now_ms)
+	ARY_REQUIRES(&signals->mutex)
+{
+	return number != SIGHUP && now_ms - signals->taken_ms >= ECHO_MS;
+}
+
+/* Notes signal NUMBER. Returns whether the thread goes on. It writes no messages: if nobody reads
+ * them, that would wait for ever, and so would the second signal. */
+static bool take(struct ary_signals *signals, int number)
+{
+	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	bool ending, first, insists;
+
+	ary_mutex_lock(&signals->mutex);
+	ending = signals->ending;
+	first = number != SIGNAL_END && !signals->taken;
+	insists = number != SIGNAL_END && !first && insists_locked(signals, number, now_ms);
+	if (first) {
+		signals->taken = true;
+		signals->taken_ms = now_ms;
+		signals->untold = number;
+		ary_cond_broadcast(&signals->cond);
+	}
+	ary_mutex_unlock(&signals->mutex);
+	if (insists)
+		_Exit(ARY_EXIT_MISS);
+	return !ending;
+}
+
+static void take_signals(void *context)
+{
+	struct ary_signals *signals = context;
+	int number = 0;
+
+	do
+		ARY_CHECK(sigwait(&signals->set, &number) == 0);
+	while (take(signals, number));
+}
+
+enum ary_status ary_signals_start(struct ary_signals *signals, struct ary_error *err)
+{
+	fill_set(&signals->set);
+	ARY_CHECK(pthread_sigmask(SIG_BLOCK, &signals->set, NULL) == 0);
+	/* A shell starts background processes with SIGINT ignored. sigwait is only sure to get
+	 * signals that are not ignored. */
+	signal(SIGINT, SIG_DFL);
+	signal(SIGTERM, SIG_DFL);
+	ary_mutex_init(&signals->mutex);
+	ary_cond_init(&signals->cond);
+	signals->taken = false;
+	signals->untold = 0;
+	signals->posted = false;
+	signals->ending = false;
+	return ary_thread_start(&signals->thread, "signals", take_signals, signals, err);
+}
+
+/* Reports the signal that has come, once. */
+static void tell(struct ary_signals *signals)
+{
+	int number;
+
+	ary_mutex_lock(&signals->mutex);
+	number = signals->untold;
+	signals->untold = 0;
+	ary_mutex_unlock(&signals->mutex);
+	if (number != 0)
+		ary_diag(ARY_DIAG_INFO, "stopping",
+			 "signal=SIG%s hint=\"requests under way are answered; a second signal "
+			 "ends them\"",
+			 sigabbrev_np(number));
+}
+
+void ary_signals_post(struct ary_signals *signals)
+{
+	ary_mutex_lock(&signals->mutex);
+	signals->posted = true;
+	ary_cond_broadcast(&signals->cond);
+	ary_mutex_unlock(&signals->mutex);
+}
+
+bool ary_signals_wait(struct ary_signals *signals)
+{
+	bool taken;
+
+	ary_mutex_lock(&signals->mutex);
+	while (!signals->taken && !signals->posted)
+		ary_cond_wait(&signals->cond, &signals->mutex);
+	taken = signals->taken;
+	if (!taken)
+		signals->posted = false;
+	ary_mutex_unlock(&signals->mutex);
+	if (taken)
+		tell(signals);
+	return taken;
+}
+
+/* Waits until *FLAG is set; NULL: nothing ends it. Other news do not make it longer. */
+static void wait_locked(struct ary_signals *signals, const bool *flag, uint64_t timeout_ms)
+	ARY_REQUIRES(&signals->mutex)
+{
+	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t end_ms = now_ms + timeout_ms;
+
+	while (now_ms < end_ms && (flag == NULL || !*flag)) {
+		(void)ary_cond_wait_ms(&signals->cond, &signals->mutex, end_ms - now_ms);
+		now_ms = ary_monotonic_ms(ary_env_posix());
+	}
+}
+
+bool ary_signals_wait_post(struct ary_signals *signals, uint64_t timeout_ms)
+{
+	bool posted;
+
+	ary_mutex_lock(&signals->mutex);
+	wait_locked(signals, &signals->posted, timeout_ms);
+	posted = signals->posted;
+	signals->posted = false;
+	ary_mutex_unlock(&signals->mutex);
+	return posted;
+}
+
+bool ary_signals_wait_taken(struct ary_signals *signals, uint64_t timeout_ms)
+{
+	bool taken;
+
+	ary_mutex_lock(&signals->mutex);
+	wait_locked(signals, &signals->taken, timeout_ms);
+	taken = signals->taken;
+	ary_mutex_unlock(&signals->mutex);
+	if (taken)
+		tell(signals);
+	return taken;
+}
+
+void ary_signals_pause(struct ary_signals *signals, uint64_t timeout_ms)
+{
+	ary_mutex_lock(&signals->mutex);
+	wait_locked(signals, NULL, timeout_ms);
+	ary_mutex_unlock(&signals->mutex);
+}
+
+void ary_signals_stop(struct ary_signals *signals)
+{
+	ary_mutex_lock(&signals->mutex);
+	signals->ending = true;
+	ary_mutex_unlock(&signals->mutex);
+	ARY_CHECK(pthread_kill(signals->thread.thread, SIGNAL_END) == 0);
+	ary_thread_join(&signals->thread);
+	ary_cond_release(&signals->cond);
+	ary_mutex_release(&signals->mutex);
+}

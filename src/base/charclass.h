@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: MIT */
+/* What text consists of: classes of bytes, and UTF-8. The classes come from a table, because the
+ * server looks up every byte of a request's head. */
+#ifndef ARY_BASE_CHARCLASS_H
+#define ARY_BASE_CHARCLASS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+enum {
+	ARY_BYTE_TOKEN = 1, /* RFC 9110 section 5.6.2: a method, the name of a field */
+	ARY_BYTE_HOST = 2,  /* RFC 3986 section 3.2.2: a name or an address, without brackets */
+	ARY_BYTE_PATH = 4,  /* needs no percent-encoding in a path that we write */
+};
+
+extern const uint8_t ary_byte_classes[256];
+
+/* Whether BYTE is of CLASS. */
+static inline bool ary_byte_is(uint8_t byte, unsigned class)
+{
+	return (ary_byte_classes[byte] & class) != 0;
+}
+
+/* An ASCII digit. */
+static inline bool ary_byte_is_digit(uint8_t byte)
+{
+	return byte >= '0' && byte <= '9';
+}
+
+/* A space or a tab, which may surround the parts of a field (RFC 9110 section 5.6.3). */
+static inline bool ary_byte_is_blank(uint8_t byte)
+{
+	return byte == ' ' || byte == '\t';
+}
+
+/* The value of a hexadecimal digit, or -1. */
+static inline int ary_byte_hex_value(uint8_t byte)
+{
+	if (ary_byte_is_digit(byte))
+		return byte - '0';
+	byte |= 0x20; /* lower case */
+	return byte >= 'a' && byte <= 'f' ? byte - 'a' + 10 : -1;
+}
+
+/* Whether all BYTES are of CLASS. */
+bool ary_bytes_are_all(struct ary_bytes bytes, unsigned class);
+
+/* Whether no byte of BYTES is less than LEAST (at most 0x80), and none is DEL. */
+bool ary_bytes_are_above(struct ary_bytes bytes, uint8_t least);
+
+/* Whether BYTES are valid UTF-8 (RFC 3629: no surrogates, no overlong forms, at most U+10FFFF).
+ * U+0000 counts as valid here. */
+bool ary_utf8_valid(struct ary_bytes bytes);
+
+/* Sets of ASCII characters that end a text. */
+enum ary_stops {
+	ARY_STOPS_NONE,
+	ARY_STOPS_NUL,
+	/* The bytes below 0x20, except tab, line feed, form feed, carriage return and escape: the
+	 * "binary data bytes" of the MIME Sniffing standard. */
+	ARY_STOPS_BINARY,
+	ARY_STOPS_JSON, /* the bytes that a JSON string escapes: below 0x20, quote, backslash */
+};
+
+/* The size of the longest prefix of BYTES that is valid UTF-8 and has none of STOPS. */
+size_t ary_utf8_span(struct ary_bytes bytes, enum ary_stops stops);
+
+/* Checks UTF-8 that comes in pieces. All zero at the start. */
+struct ary_utf8 {
+	uint8_t more; /* bytes that the current character still needs; 0: it is complete */
+	uint8_t low;  /* the next of them must be from `low` to `high` */
+	uint8_t high;
+};
+
+/* Checks BYTES, the next piece. False: it has one of STOPS, or cannot be there in valid UTF-8. UTF8
+ * must then not be used any more. */
+bool ary_utf8_take(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_stops stops);
+
+#endif

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: MIT */
+#include "change/array.h"
+
+#include <string.h>
+
+#include "change/fields.h"
+
+#define NAME_OF(name, bytes_max) #name,
+
+/* The members of a change; the first COMMON_COUNT are those of every command, and the others only
+ * those of a Set. */
+static const char *const members[] = {
+	"cmd",
+	"key",
+	"key_b64",
+	"if_seq",
+	"value",
+	"value_b64",
+	ARY_ABOUT_WORDS(NAME_OF) "expires",
+	"ttl",
+	"meta",
+	"sha256",
+};
+
+enum { COMMON_COUNT = 4, MEMBER_COUNT = sizeof(members) / sizeof(members[0]) };
+
+static const char *const commands[] = {
+	[ARY_CHANGE_SET] = "Set",
+	[ARY_CHANGE_RM] = "Rm",
+	[ARY_CHANGE_CHECK] = "Check",
+};
+
+enum { COMMAND_COUNT = sizeof(commands) / sizeof(commands[0]) };
+
+/* Skips white space, and returns the byte after it; 0: the text ends. */
+static uint8_t peek(struct ary_bytes *text)
+{
+	*text = ary_bytes_skip_space(*text);
+	return text->size > 0 ? text->data[0] : 0;
+}
+
+static enum ary_status read_command(const struct ary_fields *fields, enum ary_change_op *out)
+{
+	struct ary_bytes name;
+	enum ary_status status = ary_fields_string(fields, "cmd", &name);
+
+	if (status != ARY_OK)
+		return status;
+	for (unsigned i = 0; i < COMMAND_COUNT; i++) {
+		if (ary_bytes_equal(name, ary_bytes_of(commands[i]))) {
+			*out = (enum ary_change_op)i;
+			return ARY_OK;
+		}
+	}
+	return ary_fields_refuse(fields, "cmd", "is neither Set, Rm nor Check");
+}
+
+static enum ary_status check_members(const struct ary_fields *fields, enum ary_change_op op)
+{
+	const char *name;
+	const json_t *value;
+
+	if (ary_fields_has(fields, "seq") && ary_fields_has(fields, "crc"))
+		return ary_fail(fields->err, ARY_CORRUPT,
+				"this is a line of a backup; send the lines without an array: jq "
+				"-c '.[]' makes them from it");
+	json_object_foreach((json_t *)fields->object, name, value) {
+		unsigned i = 0;
+
+		while (i < MEMBER_COUNT && strcmp(name, members[i]) != 0)
+			i++;
+		if (i == MEMBER_COUNT)
+			return ary_fields_refuse(fields, name, "is unknown");
+		if (i >= COMMON_COUNT && op != ARY_CHANGE_SET)
+			return ary_fields_refuse(fields, name, "belongs to a Set only");
+	}
+	return ARY_OK;
+}
+
+static enum ary_status read_change(const struct ary_fields *fields, struct ary_change *out)
+{
+	enum ary_change_op op = ARY_CHANGE_NONE;
+	enum ary_status status = read_command(fields, &op);
+
+	if (status == ARY_OK)
+		status = check_members(fields, op);
+	return status == ARY_OK ? ary_change_read(fields, op, out) : status;
+}
+
+/* Goes to the next change: past the bracket that opens the array, or past a comma. */
+static enum ary_status go_to_next(struct ary_change_array *array, bool *end_out,
+				  struct ary_error *err)
+{
+	struct ary_bytes *rest = &array->rest;
+	uint8_t next = peek(rest);
+
+	*end_out = false;
+	if (!array->has_begun && next != '[')
+		return ary_fail(err, ARY_CORRUPT, "not a JSON array");
+	if (array->has_begun && next != ',' && next != ']')
+		return ary_fail(err, ARY_CORRUPT, "not JSON: a comma or ] is missing");
+	*rest = ary_bytes_skip(*rest, 1);
+	/* An array may be empty, and no comma may be at its end. */
+	*end_out = next == ']' || (!array->has_begun && peek(rest) == ']');
+	if (*end_out && next == '[')
+		*rest = ary_bytes_skip(*rest, 1);
+	array->has_begun = true;
+	(void)peek(rest);
+	if (*end_out && rest->size > 0)
+		return ary_fail(err, ARY_CORRUPT, "not JSON: something follows the array");
+	return ARY_OK;
+}
+
+enum ary_status ary_change_array_next(struct ary_change_array *array, struct ary_change *out,
+				      bool *end_out, struct ary_error *err)
+{
+	struct ary_fields fields = {.scratch = array->scratch, .err = err, .allow_nul = true};
+	enum ary_status status = go_to_next(array, end_out, err);
+	json_t *root = NULL;
+	size_t size = 0;
+
+	if (status != ARY_OK || *end_out)
+		return status;
+	status = ary_fields_parse_first(array->rest, &fields, &root, &size);
+	if (status != ARY_OK)
+		return status;
+	status = json_is_object(root) ? read_change(&fields, out)
+				      : ary_fail(err, ARY_CORRUPT, "not a JSON object");
+	json_decref(root);
+	array->rest = ary_bytes_skip(array->rest, size);
+	return status;
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: MIT */
+#include "change/feed_line.h"
+
+#include <inttypes.h>
+
+#include "base/hash.h"
+#include "log/json_string.h"
+
+static bool begin(struct ary_buf *out, uint64_t seq, uint64_t time_ms)
+{
+	return ary_buf_printf(out, "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64, seq, time_ms);
+}
+
+static bool put_flag(struct ary_buf *out, const char *name, bool is_set)
+{
+	return !is_set || ary_buf_printf(out, ",\"%s\":true", name);
+}
+
+/* Ends the line that begins at START with its checksum. Takes it back if it is not IS_WHOLE. */
+static bool end(struct ary_buf *out, size_t start, bool is_whole)
+{
+	if (is_whole && ary_buf_printf(out, ",\"crc\":\"%08" PRIx32 "\"}\n",
+				       ary_crc32c(out->data + start, out->size - start)))
+		return true;
+	out->size = start;
+	return false;
+}
+
+/* Backup scripts match `"Mark","store":N,"crc"` (docs/OPERATIONS.md). So only a member that makes a
+ * backup unusable may come after `cmd`. */
+bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out)
+{
+	size_t start = out->size;
+
+	return end(out, start,
+		   begin(out, mark->seq, mark->time_ms) &&
+			   put_flag(out, "elsewhere",
+				    mark->has_elsewhere && !mark->has_old_order) &&
+			   ary_buf_append(out, ary_bytes_of(",\"cmd\":\"Mark\"")) &&
+			   (mark->store == 0 ||
+			    ary_buf_printf(out, ",\"store\":%" PRIu64, mark->store)) &&
+			   put_flag(out, "partial", mark->is_partial) &&
+			   put_flag(out, "elsewhere", mark->has_elsewhere && mark->has_old_order) &&
+			   (mark->next.size == 0 ||
+			    ary_buf_printf(out, ",\"next\":\"%.*s\"", (int)mark->next.size,
+					   (const char *)mark->next.data)));
+}
+
+bool ary_feed_line_reset(struct ary_bytes prefix, uint64_t time_ms, struct ary_buf *out)
+{
+	size_t start = out->size;
+
+	return end(out, start,
+		   begin(out, 0, time_ms) &&
+			   ary_buf_append(out, ary_bytes_of(",\"cmd\":\"Reset\",")) &&
+			   ary_text_append_member(out, "prefix", prefix));
+}

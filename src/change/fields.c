@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MIT */
+#include "change/fields.h"
+
+#include "base/etag.h"
+#include "base/number.h"
+#include "change/field_check.h"
+
+/* The field ttl is a number of seconds, or a text such as "15m". */
+static enum ary_status read_ttl(const struct ary_fields *fields, uint64_t *out)
+{
+	const json_t *ttl = json_object_get(fields->object, "ttl");
+	struct ary_bytes text;
+
+	if (!json_is_string(ttl))
+		return ary_fields_number(fields, "ttl", 1, out);
+	text.data = (const uint8_t *)json_string_value(ttl);
+	text.size = json_string_length(ttl);
+	if (!ary_parse_duration(text, 1000, out) || *out == 0)
+		return ary_fields_refuse(fields, "ttl", "is not a time such as 90s, 15m or 12h");
+	return ARY_OK;
+}
+
+static enum ary_status read_set(const struct ary_fields *fields, struct ary_change *out)
+{
+	struct ary_record record = {0};
+	enum ary_status status = ary_fields_content(fields, true, &record);
+
+	if (status == ARY_OK && ary_fields_has(fields, "ttl"))
+		status = read_ttl(fields, &out->ttl_s);
+	if (status == ARY_OK && out->ttl_s > ARY_TTL_SECONDS_MAX)
+		return ary_fields_refuse(fields, "ttl", "is longer than 100 years");
+	if (status == ARY_OK && out->ttl_s > 0 && record.about.expires_ms > 0)
+		return ary_fields_refuse(fields, "ttl", "stands beside expires");
+	if (status == ARY_OK)
+		status = ary_field_check_expires(fields, record.about.expires_ms);
+	out->value = record.value;
+	out->about = record.about;
+	out->large = record.large;
+	return status;
+}
+
+/* Reads the number that the key must have. It may be a text: the ETag of a reply, with its quotes
+ * or without, as scripts put it into JSON. */
+static enum ary_status read_if_seq(const struct ary_fields *fields, uint64_t *out)
+{
+	struct ary_bytes tag;
+
+	if (!json_is_string(json_object_get(fields->object, "if_seq")))
+		return ary_fields_number(fields, "if_seq", 0, out);
+	enum ary_status status = ary_fields_string(fields, "if_seq", &tag);
+	if (status != ARY_OK)
+		return status;
+	if (ary_bytes_start_with(tag, ary_bytes_of("W/")))
+		tag = ary_bytes_skip(tag, 2);
+	if (tag.size >= 2 && tag.data[0] == '"' && tag.data[tag.size - 1] == '"')
+		tag = (struct ary_bytes){tag.data + 1, tag.size - 2};
+	return ary_tag_read(tag, out) ? ARY_OK
+				      : ary_fields_refuse(fields, "if_seq", "is not an ETag");
+}
+
+enum ary_status ary_change_read(const struct ary_fields *fields, enum ary_change_op op,
+				struct ary_change *out)
+{
+	struct ary_change change = {.op = op, .has_if_seq = ary_fields_has(fields, "if_seq")};
+	enum ary_status status = ary_fields_bytes(fields, ary_field_key, &change.key);
+
+	if (status == ARY_OK && change.key.size == 0)
+		status = ary_fields_refuse(fields, "key", "is empty");
+	if (status == ARY_OK && (change.has_if_seq || op == ARY_CHANGE_CHECK))
+		status = read_if_seq(fields, &change.if_seq);
+	if (status == ARY_OK && op == ARY_CHANGE_SET)
+		status = read_set(fields, &change);
+	if (status == ARY_OK)
+		*out = change;
+	return status;
+}

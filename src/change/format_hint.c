@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+#include "change/format_hint.h"
+
+#include "base/charclass.h"
+
+static const struct {
+	const char *start;
+	const char *advice;
+} forms[] = {
+	{"[", "an array; jq -c '.[]' makes lines of it"},
+	{"\x1f\x8b", "compressed with gzip from here on; unpack it first with gzip -d"},
+	{"\xff\xfe", "UTF-16 from here on; convert it first with iconv -f UTF-16 -t UTF-8"},
+	{"\xfd"
+	 "7zXZ",
+	 "compressed; unpack it first with xz -d"},
+	{"\x28\xb5\x2f\xfd", "compressed; unpack it first with zstd -d"},
+	{"BZh", "compressed; unpack it first with bzip2 -d"},
+	{"PK\x03\x04", "a zip archive; unpack it first"},
+	{"<", "a web page or XML"},
+	{"data:", "a stream of events; ask for changes without Accept: text/event-stream"},
+	{"id:", "a stream of events; ask for changes without Accept: text/event-stream"},
+};
+
+const char *ary_other_text_advice(struct ary_bytes line)
+{
+	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+		if (ary_bytes_start_with(line, ary_bytes_of(forms[i].start)))
+			return forms[i].advice;
+	}
+	return ary_utf8_valid(line) ? NULL : "text that is not UTF-8; convert it first with iconv";
+}

@@ -1,0 +1,410 @@
+/* SPDX-License-Identifier: MIT */
+#include "change/change.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/number.h"
+#include "change/feed_line.h"
+#include "change/field_check.h"
+#include "change/fields.h"
+#include "change/format_hint.h"
+#include "log/json_string.h"
+#include "log/record.h"
+#include "log/record_private.h"
+
+/* The commands by their names in foreign lines. */
+static const struct {
+	const char *name;
+	enum ary_change_op op;
+} commands[] = {
+	{"Set", ARY_CHANGE_SET},   {"set", ARY_CHANGE_SET},   {"Rm", ARY_CHANGE_RM},
+	{"rm", ARY_CHANGE_RM},	   {"Get", ARY_CHANGE_NONE},  {"get", ARY_CHANGE_NONE},
+	{"Expire", ARY_CHANGE_RM}, {"Part", ARY_CHANGE_PART}, {"Reset", ARY_CHANGE_RESET},
+	{"Mark", ARY_CHANGE_MARK},
+};
+
+/* How the lines begin that only a feed has. Lines of a log have a seq of at least 1. */
+static const char feed_start[] = "{\"seq\":0,";
+
+static const struct ary_field_names prefix_field = {"prefix", "prefix_b64"};
+
+static bool find_command(struct ary_bytes name, enum ary_change_op *out)
+{
+	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+		if (ary_bytes_equal(name, ary_bytes_of(commands[i].name))) {
+			*out = commands[i].op;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Returns the change OP with the fields of RECORD. */
+static struct ary_change change_of(const struct ary_record *record, enum ary_change_op op)
+{
+	return (struct ary_change){
+		.op = op,
+		.seq = record->seq,
+		.time_ms = record->time_ms,
+		.key = record->key,
+		.value = record->value,
+		.about = record->about,
+		.large = record->large,
+		.expired = record->op == ARY_OP_EXPIRE,
+		.upload = record->upload,
+		.part = record->part,
+	};
+}
+
+/* Reads RECORD, a line of our own log, as a command. */
+static enum ary_status read_own(const struct ary_record *record, struct ary_change *out,
+				struct ary_error *err)
+{
+	enum ary_change_op op = ARY_CHANGE_NONE;
+
+	if (record->op == ARY_OP_UNKNOWN || record->version > ARY_FORMAT_VERSION_MAX)
+		return ary_fail(err, ARY_UNSUPPORTED, "only a later version understands this");
+	if (record->op == ARY_OP_SET)
+		op = ARY_CHANGE_SET;
+	else if (record->op == ARY_OP_RM || record->op == ARY_OP_EXPIRE)
+		op = ARY_CHANGE_RM;
+	else if (record->op == ARY_OP_PART)
+		op = ARY_CHANGE_PART;
+	else if (record->op == ARY_OP_MARK)
+		op = ARY_CHANGE_MARK;
+	*out = change_of(record, op);
+	return ARY_OK;
+}
+
+/* Decodes a line of our own log. Its checksum is right. */
+static enum ary_status decode_own(struct ary_bytes line, struct ary_buf *scratch,
+				  struct ary_change *out, struct ary_error *err)
+{
+	struct ary_record record;
+	enum ary_status status = ary_record_decode(line, scratch, &record, err);
+
+	return status == ARY_OK ? read_own(&record, out, err) : status;
+}
+
+static enum ary_status decode_reset(const struct ary_fields *fields, struct ary_change *out)
+{
+	struct ary_change change = {.op = ARY_CHANGE_RESET};
+	enum ary_status status = ary_fields_bytes(fields, prefix_field, &change.key);
+
+	if (status == ARY_OK)
+		*out = change;
+	return status;
+}
+
+/* Reads the number NAME, if it is there. */
+static enum ary_status read_optional(const struct ary_fields *fields, const char *name,
+				     uint64_t *out)
+{
+	return ary_fields_has(fields, name) ? ary_fields_number(fields, name, 0, out) : ARY_OK;
+}
+
+/* Decodes the Mark of a feed or of a log. */
+static enum ary_status decode_mark(const struct ary_fields *fields, struct ary_change *out)
+{
+	struct ary_change change = {.op = ARY_CHANGE_MARK};
+	const json_t *partial = json_object_get(fields->object, "partial");
+	enum ary_status status = read_optional(fields, "seq", &change.seq);
+
+	if (status == ARY_OK)
+		status = read_optional(fields, "time", &change.time_ms);
+	if (status == ARY_OK)
+		status = read_optional(fields, "store", &change.store);
+	if (status == ARY_OK && partial != NULL && !json_is_boolean(partial))
+		status = ary_fields_refuse(fields, "partial", "is neither true nor false");
+	change.partial = json_is_true(partial);
+	change.elsewhere = json_is_true(json_object_get(fields->object, "elsewhere"));
+	if (status == ARY_OK)
+		*out = change;
+	return status;
+}
+
+/* Decodes a Reset or a Mark, whose checksum is right. */
+static enum ary_status decode_feed_line(const struct ary_fields *fields, struct ary_change *out)
+{
+	struct ary_bytes name;
+	enum ary_status status = ary_fields_string(fields, "cmd", &name);
+
+	if (status != ARY_OK)
+		return status;
+	if (ary_bytes_equal(name, ary_bytes_of("Reset")))
+		return decode_reset(fields, out);
+	if (ary_bytes_equal(name, ary_bytes_of("Mark")))
+		return decode_mark(fields, out);
+	return ary_fail(fields->err, ARY_UNSUPPORTED, "only a later version understands this");
+}
+
+static enum ary_status decode_part(const struct ary_fields *fields, struct ary_change *out)
+{
+	struct ary_change change = {.op = ARY_CHANGE_PART};
+	enum ary_status status = ary_fields_number(fields, "upload", 1, &change.upload);
+
+	if (status == ARY_OK)
+		status = ary_fields_number(fields, "part", 0, &change.part);
+	if (status == ARY_OK)
+		status = ary_fields_bytes(fields, ary_field_value, &change.value);
+	if (status == ARY_OK)
+		*out = change;
+	return status;
+}
+
+/* Decodes the fields of the command OP. */
+static enum ary_status decode_command(const struct ary_fields *fields, enum ary_change_op op,
+				      struct ary_change *out)
+{
+	if (op == ARY_CHANGE_PART)
+		return decode_part(fields, out);
+	if (op == ARY_CHANGE_RESET)
+		return decode_reset(fields, out);
+	if (op == ARY_CHANGE_MARK)
+		return decode_mark(fields, out);
+	if (op == ARY_CHANGE_NONE) {
+		*out = (struct ary_change){.op = op};
+		return ARY_OK;
+	}
+	enum ary_status status = ary_field_check_line(fields, op == ARY_CHANGE_SET);
+	return status == ARY_OK ? ary_change_read(fields, op, out) : status;
+}
+
+/* Decodes an object whose field `cmd` names the command. */
+static enum ary_status decode_flat(const struct ary_fields *fields, struct ary_change *out)
+{
+	struct ary_bytes name;
+	enum ary_change_op op = ARY_CHANGE_NONE;
+	enum ary_status status = ary_fields_string(fields, "cmd", &name);
+
+	if (status != ARY_OK)
+		return status;
+	/* A filter may have removed seq and checksum from lines of our own log, including control
+	 * lines. */
+	if (!find_command(name, &op) && ary_record_op_of(name) == ARY_OP_UNKNOWN)
+		return ary_fields_refuse(fields, "cmd",
+					 ary_bytes_equal(name, ary_bytes_of("Check"))
+						 ? "is a command that only a batch can have: put [ "
+						   "] around the changes"
+						 : "is an unknown command");
+	return decode_command(fields, op, out);
+}
+
+/* Decodes ROOT, an object with one member: the name of the command, with its fields. */
+static enum ary_status decode_tagged(struct ary_fields *fields, json_t *root,
+				     struct ary_change *out)
+{
+	enum ary_change_op op;
+	const char *name;
+	json_t *inner;
+
+	if (json_object_size(root) != 1)
+		return ary_fields_refuse(fields, "cmd", "is missing");
+	void *member = json_object_iter(root);
+	name = json_object_iter_key(member);
+	inner = json_object_iter_value(member);
+	if (!find_command(ary_bytes_of(name), &op))
+		return ary_fail(fields->err, ARY_CORRUPT, "an unknown command");
+	if (!json_is_object(inner))
+		return ary_fields_refuse(fields, name, "is not an object");
+	fields->object = inner;
+	return decode_command(fields, op, out);
+}
+
+/* Whether OWN, a line of ours, has the checksum that FIELDS state. */
+static bool has_their_checksum(const struct ary_fields *fields, const struct ary_buf *own)
+{
+	static const char before[] = ",\"crc\":\"";
+	const uint8_t *trailer = own->data + own->size - ARY_RECORD_TRAILER_BYTES;
+	const json_t *crc = json_object_get(fields->object, "crc");
+
+	return json_string_length(crc) == ARY_HEX32_DIGITS &&
+	       memcmp(trailer + sizeof(before) - 1, json_string_value(crc), ARY_HEX32_DIGITS) == 0;
+}
+
+/* Writes the line of a feed with FIELDS as the feed did. */
+static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct ary_buf *own,
+					 struct ary_change *out)
+{
+	enum ary_status status = decode_feed_line(fields, out);
+	struct ary_feed_mark mark = {.seq = 0};
+
+	if (status == ARY_OK)
+		status = ary_fields_number(fields, "time", 0, &mark.time_ms);
+	if (status == ARY_OK)
+		status = ary_fields_number(fields, "seq", 0, &mark.seq);
+	if (status != ARY_OK)
+		return status;
+	mark.store = out->store;
+	mark.is_partial = out->partial;
+	mark.has_elsewhere = out->elsewhere;
+	bool done = out->op == ARY_CHANGE_RESET ? ary_feed_line_reset(out->key, mark.time_ms, own)
+						: ary_feed_line_mark(&mark, own);
+	if (done && mark.has_elsewhere && !has_their_checksum(fields, own)) {
+		own->size = 0;
+		mark.has_old_order = true;
+		done = ary_feed_line_mark(&mark, own);
+	}
+	return done ? ARY_OK : ary_fail(fields->err, ARY_NO_MEMORY, "no memory to check a line");
+}
+
+/* Writes the LINE of a log as the log has it. */
+static enum ary_status rewrite_log_line(const struct ary_fields *fields, struct ary_bytes line,
+					struct ary_buf *own, struct ary_change *out)
+{
+	struct ary_record record;
+	enum ary_status status =
+		ary_record_decode_json(line, true, fields->scratch, &record, fields->err);
+
+	if (status == ARY_OK)
+		status = read_own(&record, out, fields->err);
+	return status == ARY_OK ? ary_record_encode(&record, own) : status;
+}
+
+/* Decodes LINE, whose checksum is not that of its bytes. Another program may have written a line of
+ * ours anew, with other spaces, escapes, numbers, or another order of the fields. Then the checksum
+ * is still that of the line as we write it. */
+static enum ary_status decode_rewritten(const struct ary_fields *fields, struct ary_bytes line,
+					struct ary_change *out)
+{
+	const json_t *seq = json_object_get(fields->object, "seq");
+	struct ary_change change;
+	struct ary_buf own = {0};
+	enum ary_status status;
+
+	fields->scratch->size = 0;
+	if (json_number_value(seq) == 0 || ary_fields_has(fields, "store") ||
+	    ary_fields_has(fields, "partial") || ary_fields_has(fields, "elsewhere"))
+		status = rewrite_feed_line(fields, &own, &change);
+	else
+		status = rewrite_log_line(fields, line, &own, &change);
+	if (status == ARY_OK && has_their_checksum(fields, &own))
+		*out = change;
+	else if (status != ARY_NO_MEMORY)
+		status = ary_fail(fields->err, ARY_CORRUPT,
+				  "the checksum does not match: the line was changed. If that was "
+				  "on purpose, remove its seq and crc");
+	ary_buf_release(&own);
+	return status;
+}
+
+/* Whether LINE is of a feed, and not of a log. */
+static bool is_feed_line(struct ary_bytes line)
+{
+	const size_t size = sizeof(feed_start) - 1;
+
+	return line.size > size && memcmp(line.data, feed_start, size) == 0;
+}
+
+/* Decodes ROOT, the object of LINE, which is not in a log. */
+static enum ary_status decode_object(struct ary_fields *fields, json_t *root, struct ary_bytes line,
+				     struct ary_change *out)
+{
+	if (ary_record_intact(line))
+		return decode_feed_line(fields, out);
+	if (ary_fields_has(fields, "crc"))
+		return decode_rewritten(fields, line, out);
+	if (ary_fields_has(fields, "seq"))
+		return ary_fail(fields->err, ARY_CORRUPT,
+				"a seq, and no checksum: remove the seq, too");
+	return ary_fields_has(fields, "cmd") ? decode_flat(fields, out)
+					     : decode_tagged(fields, root, out);
+}
+
+enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch,
+				  struct ary_change *out, struct ary_error *err)
+{
+	struct ary_fields fields = {.scratch = scratch, .err = err, .allow_nul = true};
+	const char *advice;
+	json_t *root = NULL;
+	enum ary_status status;
+
+	scratch->size = 0;
+	if (ary_bytes_skip_space(line).size == 0) {
+		*out = (struct ary_change){.op = ARY_CHANGE_NONE};
+		return ARY_OK;
+	}
+	if (!is_feed_line(line) && ary_record_intact(line)) {
+		status = decode_own(line, scratch, out, err);
+		/* The Mark of a feed has fields that no log has. */
+		if (status != ARY_OK || out->op != ARY_CHANGE_MARK)
+			return status;
+		scratch->size = 0;
+	}
+	if (!ary_buf_reserve(scratch, line.size))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to decode a line");
+	status = ary_fields_parse(line, &fields, &root);
+	if (status == ARY_OK && json_is_object(root)) {
+		status = decode_object(&fields, root, line, out);
+	} else if (status != ARY_NO_MEMORY) {
+		advice = ary_other_text_advice(line);
+		if (advice != NULL || status == ARY_OK)
+			status = ary_fail(err, ARY_CORRUPT, "not a JSON object%s%s",
+					  advice != NULL ? ", but " : "",
+					  advice != NULL ? advice : "");
+	}
+	json_decref(root);
+	return status;
+}
+
+static bool append_member(struct ary_buf *out, const char *name, struct ary_bytes bytes)
+{
+	return ary_buf_append(out, ary_bytes_of(",")) && ary_text_append_member(out, name, bytes);
+}
+
+static bool append_about(struct ary_buf *out, const struct ary_about *stored)
+{
+	struct ary_about about = *stored;
+
+	/* A line with a checksum can store any expiry, and the decoder must accept this line. */
+	about.expires_ms = ary_field_check_limit_expires(about.expires_ms);
+	if (!ary_buf_reserve(out, (size_t)ary_about_bytes_max(&about)))
+		return false;
+	out->size = (size_t)(ary_about_put(out->data + out->size, &about) - out->data);
+	return true;
+}
+
+static bool append_part(struct ary_buf *out, const struct ary_change *change)
+{
+	return ary_buf_printf(out, "{\"cmd\":\"Part\",\"upload\":%" PRIu64 ",\"part\":%" PRIu64,
+			      change->upload, change->part) &&
+	       append_member(out, "value", change->value) &&
+	       ary_buf_append(out, ary_bytes_of("}\n"));
+}
+
+static bool append_value(struct ary_buf *out, const struct ary_change *change)
+{
+	const struct ary_record_large *large = &change->large;
+
+	if (large->count == 0)
+		return append_member(out, "value", change->value);
+	return ary_buf_printf(out,
+			      ",\"parts\":{\"upload\":%" PRIu64 ",\"count\":%" PRIu64
+			      ",\"part_bytes\":%" PRIu64 ",\"size\":%" PRIu64 "}",
+			      large->upload, large->count, large->part_bytes, large->size);
+}
+
+static bool append_line(struct ary_buf *out, const struct ary_change *change)
+{
+	bool set = change->op == ARY_CHANGE_SET;
+
+	if (change->op == ARY_CHANGE_PART)
+		return append_part(out, change);
+	return ary_buf_printf(out, "{\"cmd\":\"%s\"", set ? "Set" : "Rm") &&
+	       append_member(out, "key", change->key) &&
+	       (!change->has_if_seq ||
+		ary_buf_printf(out, ",\"if_seq\":%" PRIu64, change->if_seq)) &&
+	       (!set || append_about(out, &change->about)) && (!set || append_value(out, change)) &&
+	       ary_buf_append(out, ary_bytes_of("}\n"));
+}
+
+bool ary_change_encode(const struct ary_change *change, struct ary_buf *out)
+{
+	size_t size = out->size;
+
+	if (append_line(out, change))
+		return true;
+	out->size = size;
+	return false;
+}

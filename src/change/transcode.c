@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: MIT */
+#include "change/transcode.h"
+
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "base/gzip.h"
+
+enum {
+	OUT_BYTES = 16384,
+	CHARACTER_BYTES_MAX = 4,
+	GZIP_FIRST = 0x1f,
+	SURROGATES = 0xd800,
+	LOW_SURROGATES = 0xdc00,
+	SURROGATES_END = 0xe000,
+};
+
+/* Finds out from the first bytes of TEXT what it is. JSON has no zero bytes, and begins with ASCII:
+ * so one of the first two bytes of UTF-16 is zero if they are no byte order mark. */
+static enum ary_status find_form(struct ary_recode *recode, struct ary_bytes *text,
+				 struct ary_error *err)
+{
+	const uint8_t first = text->data[0];
+	const bool is_second = recode->form == ARY_RECODE_BEGUN;
+
+	recode->form = ARY_RECODE_PLAIN;
+	if (!is_second && (first == 0xff || first == 0xfe || first == 0)) {
+		recode->form = ARY_RECODE_UTF16;
+		recode->high_at = first == 0xff;
+	} else if (is_second ? first == 0 : first < 0x80 && text->size > 1 && text->data[1] == 0) {
+		recode->form = ARY_RECODE_UTF16;
+		recode->high_at = 1;
+		/* The first byte was taken for a character, which it is with this one, too. */
+		*text = ary_bytes_skip(*text, is_second);
+	} else if (!is_second && first < 0x80 && text->size == 1) {
+		recode->form = ARY_RECODE_BEGUN;
+	}
+	if (recode->form != ARY_RECODE_UTF16)
+		return ARY_OK;
+	recode->out = ary_try_alloc(OUT_BYTES);
+	return recode->out != NULL ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for text");
+}
+
+/* Writes CHARACTER, which is no surrogate, to OUT. Returns how many bytes it has. */
+static size_t put_utf8(uint32_t character, uint8_t *out)
+{
+	unsigned more = character < 0x80 ? 0 : character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
+	static const uint8_t starts[] = {0, 0xc0, 0xe0, 0xf0};
+
+	out[0] = (uint8_t)(starts[more] | character >> 6 * more);
+	for (unsigned i = 1; i <= more; i++)
+		out[i] = (uint8_t)(0x80 | (character >> 6 * (more - i) & 0x3f));
+	return more + 1;
+}
+
+/* Takes UNIT, the next two bytes. *CHARACTER_OUT is 0 if it is the first half of a pair. False: it
+ * cannot be there. */
+static bool take_unit(struct ary_recode *recode, uint32_t unit, uint32_t *character_out)
+{
+	const bool is_low = unit >= LOW_SURROGATES && unit < SURROGATES_END;
+
+	*character_out = 0;
+	if (is_low != (recode->surrogate > 0) || unit == 0)
+		return false;
+	if (is_low)
+		*character_out = 0x10000 + ((recode->surrogate - SURROGATES) << 10) +
+				 (unit - LOW_SURROGATES);
+	recode->surrogate = unit >= SURROGATES && unit < LOW_SURROGATES ? unit : 0;
+	if (!is_low && recode->surrogate == 0)
+		*character_out = unit;
+	return true;
+}
+
+/* Decodes UTF-16 from the front of TEXT. */
+static enum ary_status take_utf16(struct ary_recode *recode, struct ary_bytes *text,
+				  struct ary_bytes *out, struct ary_error *err)
+{
+	size_t size = 0;
+
+	while (text->size > 0 && size <= OUT_BYTES - CHARACTER_BYTES_MAX) {
+		const uint8_t bytes[] = {recode->half, text->data[0]};
+		const unsigned high_at = recode->high_at;
+		uint32_t character;
+
+		*text = ary_bytes_skip(*text, 1);
+		recode->has_half = !recode->has_half;
+		recode->half = bytes[1];
+		if (recode->has_half)
+			continue;
+		if (!take_unit(recode, (uint32_t)bytes[high_at] << 8 | bytes[1 - high_at],
+			       &character))
+			return ary_fail(err, ARY_CORRUPT, "the text is neither UTF-8 nor UTF-16");
+		if (character > 0)
+			size += put_utf8(character, recode->out + size);
+	}
+	*out = (struct ary_bytes){recode->out, size};
+	return ARY_OK;
+}
+
+/* As ary_recode_take, for text that is not compressed. */
+static enum ary_status take_text(struct ary_recode *recode, struct ary_bytes *input,
+				 struct ary_bytes *out, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	if (recode->form <= ARY_RECODE_BEGUN && input->size > 0)
+		status = find_form(recode, input, err);
+	if (status != ARY_OK)
+		return status;
+	if (recode->form == ARY_RECODE_UTF16)
+		return take_utf16(recode, input, out, err);
+	*out = *input;
+	*input = ary_bytes_skip(*input, input->size);
+	return ARY_OK;
+}
+
+enum ary_status ary_recode_take(struct ary_recode *recode, struct ary_bytes *input,
+				struct ary_bytes *text, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	if (!recode->has_begun && input->size > 0 && input->data[0] == GZIP_FIRST) {
+		recode->gunzip = ary_gunzip_open();
+		if (recode->gunzip == NULL)
+			return ary_fail(err, ARY_NO_MEMORY, "no memory to unpack");
+	}
+	recode->has_begun = recode->has_begun || input->size > 0;
+	if (recode->gunzip == NULL)
+		return take_text(recode, input, text, err);
+	do {
+		if (recode->unpacked.size == 0)
+			status = ary_gunzip_take(recode->gunzip, input, &recode->unpacked, err);
+		if (status == ARY_OK)
+			status = take_text(recode, &recode->unpacked, text, err);
+	} while (status == ARY_OK && text->size == 0 && input->size > 0);
+	return status;
+}
+
+enum ary_status ary_recode_end(const struct ary_recode *recode, struct ary_error *err)
+{
+	if (recode->gunzip != NULL && !ary_gunzip_is_whole(recode->gunzip))
+		return ary_fail(err, ARY_CORRUPT, "the compressed data is cut off");
+	if (recode->has_half || recode->surrogate > 0)
+		return ary_fail(err, ARY_CORRUPT, "the text ends within a character of UTF-16");
+	return ARY_OK;
+}
+
+void ary_recode_release(struct ary_recode *recode)
+{
+	ary_gunzip_close(recode->gunzip);
+	free(recode->out);
+	*recode = (struct ary_recode){.form = ARY_RECODE_UNKNOWN};
+}

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/clock_skew.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/diag.h"
+#include "cluster/cluster_private.h"
+#include "log/record.h"
+#include "store/raftlog/raft_log.h"
+
+enum {
+	/* Shorter than most elections take, so that a machine that begins knows in time whether it
+	 * should lead. */
+	ASK_MS = 200,
+	/* A smaller difference after a report ends it. So one that wavers is not reported again and
+	 * again. */
+	RIGHT_MS_MAX = ARY_CLOCK_OFF_MS / 2,
+	/* A machine whose clock differs more from most others should not lead. */
+	LEADER_MS_MAX = 60000,
+	/* Two looks at the same clocks can differ by less. */
+	STEP_MS = 5,
+};
+
+/* ---- Asking ---- */
+
+static void ask(struct ary_cluster *cluster, size_t place, uint64_t now_ms)
+{
+	struct ary_buf frame = {0};
+
+	/* If it is lost, the next one is not. */
+	if (ary_wire_put_numbers(&frame, ARY_FRAME_CLOCK, &now_ms, 1))
+		(void)ary_peers_send(cluster->peers, place, ary_buf_view(&frame));
+	ary_buf_release(&frame);
+}
+
+bool ary_clocks_take_question(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+{
+	struct ary_wire wire = {.rest = body};
+	uint64_t asked_ms = ary_wire_number(&wire);
+	const uint64_t reply[] = {asked_ms, ary_wall_ms(cluster->options.env)};
+	struct ary_buf frame = {0};
+
+	if (!wire.is_bad && ary_wire_put_numbers(&frame, ARY_FRAME_CLOCK_DONE, reply, 2))
+		(void)ary_peers_send(cluster->peers, from, ary_buf_view(&frame));
+	ary_buf_release(&frame);
+	return !wire.is_bad;
+}
+
+bool ary_clocks_take_reply(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+{
+	struct ary_clocks *clocks = &cluster->clocks;
+	struct ary_wire wire = {.rest = body};
+	uint64_t asked_ms = ary_wire_number(&wire);
+	uint64_t told_ms = ary_wire_number(&wire);
+	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
+	int64_t *offset_ms = &clocks->offsets_ms[from];
+
+	if (wire.is_bad || told_ms > ARY_SEQ_MAX || asked_ms > now_ms)
+		return !wire.is_bad;
+	/* Each clock leaves out parts of a millisecond. */
+	int64_t least_ms = (int64_t)told_ms - (int64_t)now_ms - 1;
+	int64_t most_ms = (int64_t)told_ms - (int64_t)asked_ms + 1;
+	ary_mutex_lock(&cluster->lock);
+	/* What was known stays as far as the reply allows it. So a late one does no harm, and no
+	 * difference is assumed before one is certain. */
+	if ((clocks->known >> from & 1) == 0)
+		*offset_ms = clocks->offsets_ms[cluster->options.peers.self];
+	if (*offset_ms < least_ms)
+		*offset_ms = least_ms;
+	if (*offset_ms > most_ms)
+		*offset_ms = most_ms;
+	clocks->known |= UINT32_C(1) << from;
+	ary_mutex_unlock(&cluster->lock);
+	return true;
+}
+
+int64_t ary_clocks_ahead_ms(const struct ary_cluster *cluster, size_t place)
+{
+	const struct ary_clocks *clocks = &cluster->clocks;
+
+	return (clocks->known >> place & 1) != 0
+		       ? clocks->offsets_ms[place] - clocks->offsets_ms[cluster->options.peers.self]
+		       : 0;
+}
+
+/* ---- Who is right ---- */
+
+/* Returns how many clocks of VOTERS differ by more than a minute from that at PLACE. */
+static int count_apart(const int64_t offsets_ms[ARY_PLACES_MAX], uint32_t voters, size_t place)
+{
+	int count = 0;
+
+	for (size_t other = 0; other < ARY_PLACES_MAX; other++)
+		count += (voters >> other & 1) != 0 &&
+			 llabs(offsets_ms[place] - offsets_ms[other]) > LEADER_MS_MAX;
+	return count;
+}
+
+uint32_t ary_clocks_find_wrong(const int64_t offsets_ms[ARY_PLACES_MAX], uint32_t known,
+			       uint32_t voters, int voter_count)
+{
+	uint32_t wrong = 0;
+
+	for (size_t place = 0; place < ARY_PLACES_MAX; place++) {
+		if ((voters & known) >> place & 1 &&
+		    2 * count_apart(offsets_ms, voters & known, place) > voter_count - 1)
+			wrong |= UINT32_C(1) << place;
+	}
+	return wrong == voters ? 0 : wrong;
+}
+
+/* ---- This machine's clock ---- */
+
+static bool is_step(int64_t a_ms, int64_t b_ms)
+{
+	return llabs(a_ms - b_ms) >= STEP_MS;
+}
+
+/* Notes how this machine's wall clock is set now. */
+static void look_at_own(struct ary_cluster *cluster)
+{
+	struct ary_clocks *clocks = &cluster->clocks;
+	size_t self = cluster->options.peers.self;
+	int64_t before_ms = (int64_t)ary_monotonic_ms(cluster->options.env);
+	int64_t wall_ms = (int64_t)ary_wall_ms(cluster->options.env);
+	int64_t after_ms = (int64_t)ary_monotonic_ms(cluster->options.env);
+	bool is_known = (clocks->known >> self & 1) != 0;
+
+	/* If the thread was interrupted between the looks, they say little. */
+	if (is_known && (is_step(before_ms, after_ms) ||
+			 !is_step(wall_ms - after_ms, clocks->offsets_ms[self])))
+		return;
+	ary_mutex_lock(&cluster->lock);
+	clocks->offsets_ms[self] = wall_ms - after_ms;
+	clocks->known |= UINT32_C(1) << self;
+	ary_mutex_unlock(&cluster->lock);
+}
+
+/* Finds out whose clocks are wrong, and lets the store go by this machine's clock, or by a right
+ * one if this is wrong. */
+static void judge(struct ary_cluster *cluster, const struct ary_view *view)
+{
+	struct ary_clocks *clocks = &cluster->clocks;
+	size_t place = cluster->options.peers.self;
+
+	ary_mutex_lock(&cluster->lock);
+	clocks->wrong = ary_clocks_find_wrong(clocks->offsets_ms, clocks->known, view->voters,
+					      view->voter_count);
+	uint32_t right = clocks->known & view->voters & ~clocks->wrong;
+	if ((clocks->wrong >> place & 1) != 0 && right != 0) {
+		for (place = 0; (right >> place & 1) == 0;)
+			place++;
+	}
+	int64_t offset_ms = clocks->offsets_ms[place];
+	ary_mutex_unlock(&cluster->lock);
+	if (is_step(offset_ms, clocks->store_ms))
+		clocks->store_ms = offset_ms;
+	ary_tail_set_clock(atomic_load(&cluster->store), (uint64_t)clocks->store_ms);
+}
+
+/* ---- Reports ---- */
+
+static void report(struct ary_cluster *cluster, size_t place)
+{
+	struct ary_clocks *clocks = &cluster->clocks;
+	uint32_t bit = UINT32_C(1) << place;
+	const char *name = ary_peers_name(cluster->peers, place);
+
+	ary_mutex_lock(&cluster->lock);
+	int64_t ahead_ms = ary_clocks_ahead_ms(cluster, place);
+	ary_mutex_unlock(&cluster->lock);
+	if ((clocks->told & bit) == 0 && llabs(ahead_ms) >= ARY_CLOCK_OFF_MS) {
+		ary_diag(ARY_DIAG_WARN, "clock_differs",
+			 "address=%s ahead_ms=%" PRId64 " hint=\""
+			 "compared with this machine's clock; set the wrong one, for example with "
+			 "NTP, because values expire by the clock of the machine that leads\"",
+			 name, ahead_ms);
+		clocks->told |= bit;
+	} else if ((clocks->told & bit) != 0 && llabs(ahead_ms) <= RIGHT_MS_MAX) {
+		ary_diag(ARY_DIAG_INFO, "clock_agrees", "address=%s", name);
+		clocks->told &= ~bit;
+	}
+}
+
+/* BEFORE: the machines whose clocks were wrong at the last look. */
+static void report_own(const struct ary_cluster *cluster, uint32_t before)
+{
+	if ((cluster->clocks.wrong & ~before) >> cluster->options.peers.self & 1)
+		ary_diag(ARY_DIAG_WARN, "clock_wrong",
+			 "hint=\"the clock of this machine differs by more than a minute from "
+			 "those of most others, so one of those is to lead; set it, for example "
+			 "with NTP\"");
+}
+
+void ary_clocks_run(struct ary_cluster *cluster, uint64_t now_ms)
+{
+	struct ary_clocks *clocks = &cluster->clocks;
+	uint32_t before = clocks->wrong;
+	struct ary_view view;
+
+	if (now_ms < clocks->due_ms)
+		return;
+	clocks->due_ms = now_ms + ASK_MS;
+	look_at_own(cluster);
+	ary_cluster_view(cluster, &view);
+	for (size_t place = 0; place < ary_peers_count(cluster->peers); place++) {
+		if (view.ids[place] == 0 || place == cluster->options.peers.self)
+			continue;
+		report(cluster, place);
+		/* Without a connection from there, the reply would be lost. */
+		if (ary_cluster_is_there(cluster, place))
+			ask(cluster, place, now_ms);
+	}
+	judge(cluster, &view);
+	report_own(cluster, before);
+}

@@ -1,0 +1,438 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/cluster.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+#include "cluster/cluster_private.h"
+#include "log/filename.h"
+
+/* ---- What several threads use ---- */
+
+static uint64_t id_at_locked(const struct ary_cluster *cluster, size_t place)
+	ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_greeting *greeting = &cluster->greetings[place];
+
+	if (place == cluster->options.peers.self)
+		return cluster->node.id;
+	return greeting->cluster != 0 && greeting->cluster == cluster->node.cluster ? greeting->id
+										    : 0;
+}
+
+uint64_t ary_cluster_id_at(struct ary_cluster *cluster, size_t place)
+{
+	ary_mutex_lock(&cluster->lock);
+	uint64_t id = id_at_locked(cluster, place);
+	ary_mutex_unlock(&cluster->lock);
+	return id;
+}
+
+size_t ary_cluster_place_of(struct ary_cluster *cluster, uint64_t id)
+{
+	size_t place = 0;
+
+	if (id == 0)
+		return SIZE_MAX;
+	ary_mutex_lock(&cluster->lock);
+	while (place < ARY_PLACES_MAX && id_at_locked(cluster, place) != id)
+		place++;
+	ary_mutex_unlock(&cluster->lock);
+	return place < ARY_PLACES_MAX ? place : SIZE_MAX;
+}
+
+struct ary_store *ary_cluster_enter(struct ary_cluster *cluster)
+{
+	ary_flight_enter(&cluster->guests);
+	struct ary_store *store = atomic_load(&cluster->is_closed) ? NULL
+								   : atomic_load(&cluster->store);
+	if (store == NULL)
+		ary_flight_leave(&cluster->guests);
+	return store;
+}
+
+void ary_cluster_leave(struct ary_cluster *cluster)
+{
+	ary_flight_leave(&cluster->guests);
+}
+
+void ary_cluster_close_gate(struct ary_cluster *cluster)
+{
+	atomic_store(&cluster->is_closed, true);
+	/* A machine that takes a copy may have vanished. */
+	ary_peers_end_copies(cluster->peers);
+	while (!ary_flight_wait(&cluster->guests, 1000))
+		continue;
+	ary_forwards_end_uploads(&cluster->forwards);
+}
+
+void ary_cluster_view(struct ary_cluster *cluster, struct ary_view *out)
+{
+	ary_mutex_lock(&cluster->lock);
+	*out = cluster->view;
+	ary_mutex_unlock(&cluster->lock);
+}
+
+void ary_cluster_submit(struct ary_cluster *cluster, struct ary_store *store,
+			struct ary_write *write)
+{
+	if (write->op == ARY_WRITE_MEMBERS)
+		ary_membership_begin(&cluster->membership, write);
+	else
+		ary_store_submit(store, write);
+}
+
+void ary_cluster_push(struct ary_cluster *cluster, struct ary_arrival *arrival)
+{
+	struct ary_store *store = ary_cluster_enter(cluster);
+
+	if (store == NULL) {
+		ary_arrival_free(arrival);
+		return;
+	}
+	if (ary_inbox_put(&cluster->inbox, arrival))
+		ary_order_wake(store);
+	else
+		ary_arrival_free(arrival);
+	ary_cluster_leave(cluster);
+}
+
+/* ---- Messages ---- */
+
+/* Checks one of the records that ARRIVAL brings, with SEQ, and notes its term in *TERM. *BATCH is
+ * the last seq of its batch. */
+static bool check_record(struct ary_arrival *arrival, struct ary_bytes line,
+			 struct ary_buf *scratch, uint64_t seq, uint64_t *term, uint64_t *batch)
+{
+	struct ary_record record;
+
+	if (ary_record_decode_head(line, scratch, &record, NULL) != ARY_OK || record.seq != seq ||
+	    ary_record_is_own(record.op) || record.op == ARY_OP_UNKNOWN)
+		return false;
+	if (record.op == ARY_OP_TERM)
+		*term = record.term;
+	if (record.op == ARY_OP_MEMBERS) {
+		/* It comes alone: see struct ary_message. */
+		arrival->members = ARY_NEW(struct ary_members);
+		if (arrival->message.count != 1 ||
+		    ary_members_read(record.members, arrival->members, NULL) != ARY_OK)
+			return false;
+		arrival->message.members = arrival->members;
+	}
+	*batch = record.batch;
+	return ary_buf_append(&arrival->terms,
+			      (struct ary_bytes){(const uint8_t *)term, sizeof(*term)});
+}
+
+/* Checks the records that ARRIVAL brings: whole batches, with rising seqs. */
+static bool check_records(struct ary_arrival *arrival)
+{
+	const struct ary_message *message = &arrival->message;
+	struct ary_bytes rest = ary_buf_view(&arrival->lines);
+	struct ary_buf scratch = {0};
+	uint64_t term = message->seq_term;
+	uint64_t batch = 0;
+	uint64_t seq = message->seq;
+	bool is_good = true;
+
+	while (is_good && rest.size > 0) {
+		const uint8_t *end = memchr(rest.data, '\n', rest.size);
+		size_t size = end != NULL ? (size_t)(end - rest.data) + 1 : rest.size;
+
+		is_good = check_record(arrival, (struct ary_bytes){rest.data, size}, &scratch,
+				       ++seq, &term, &batch);
+		rest = (struct ary_bytes){rest.data + size, rest.size - size};
+	}
+	ary_buf_release(&scratch);
+	return is_good && seq == message->seq + message->count && batch <= seq;
+}
+
+static bool take_message(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+{
+	struct ary_arrival *arrival = ARY_NEW(struct ary_arrival);
+	struct ary_bytes lines;
+	bool is_good = ary_wire_read_message(body, &arrival->message, &lines) &&
+		       ary_buf_append(&arrival->lines, lines) && check_records(arrival);
+
+	if (is_good) {
+		arrival->message.peer = ary_cluster_id_at(cluster, from);
+		ary_cluster_push(cluster, arrival);
+		return true;
+	}
+	ary_arrival_free(arrival);
+	return false;
+}
+
+static bool take_frame(void *context, size_t from, enum ary_frame_kind kind, struct ary_bytes body)
+{
+	struct ary_cluster *cluster = context;
+
+	if (kind == ARY_FRAME_HELLO)
+		return ary_cluster_take_greeting(cluster, from, body);
+	if (ary_cluster_id_at(cluster, from) == 0)
+		return true;
+	switch (kind) {
+	case ARY_FRAME_MESSAGE:
+		return take_message(cluster, from, body);
+	case ARY_FRAME_CONFIRM:
+		return ary_reads_take_confirm(&cluster->reads, from, body);
+	case ARY_FRAME_CONFIRMED:
+		return ary_reads_take_confirmed(&cluster->reads, from, body);
+	case ARY_FRAME_READ:
+		return ary_reads_take_read(&cluster->reads, from, body);
+	case ARY_FRAME_READ_DONE:
+		return ary_reads_take_answer(&cluster->reads, from, body);
+	case ARY_FRAME_WRITE:
+		return ary_forwards_take_write(&cluster->forwards, from, body);
+	case ARY_FRAME_WRITE_DONE:
+		return ary_forwards_take_result(&cluster->forwards, from, body);
+	case ARY_FRAME_PROGRESS:
+		return ary_cluster_take_progress(cluster, from, body);
+	case ARY_FRAME_UPLOAD_END:
+		return ary_forwards_take_end(&cluster->forwards, from, body);
+	case ARY_FRAME_CLOCK:
+		return ary_clocks_take_question(cluster, from, body);
+	case ARY_FRAME_CLOCK_DONE:
+		return ary_clocks_take_reply(cluster, from, body);
+	case ARY_FRAME_LOST:
+		ary_forwards_lose(&cluster->forwards, from);
+		return true;
+	case ARY_FRAME_HELLO:
+	case ARY_FRAME_COPY:
+	case ARY_FRAME_COPY_HEAD:
+	case ARY_FRAME_FILE:
+	case ARY_FRAME_COPY_DONE:
+		break;
+	}
+	/* A later version may say more. */
+	return true;
+}
+
+static void lose(void *context, size_t to)
+{
+	struct ary_cluster *cluster = context;
+
+	ary_forwards_lose(&cluster->forwards, to);
+}
+
+/* ---- Start and stop ---- */
+
+/* Reads who this machine is. */
+static enum ary_status read_files(struct ary_cluster *cluster, struct ary_error *err)
+{
+	enum ary_status status = ary_dir_open(cluster->options.env, cluster->options.path, true,
+					      &cluster->root, err);
+
+	if (status == ARY_OK)
+		status = ary_node_read(cluster->root, &cluster->node, err);
+	return status == ARY_OK ? ary_vote_read(cluster->root, &cluster->vote, err) : status;
+}
+
+/* Makes this machine one that a cluster can tell from all others. Until now, its directory may have
+ * been copied to others, with NODE. The number of the store stays if it has data, so that backups
+ * go on with the cluster that it founds. */
+static enum ary_status become_somebody(struct ary_cluster *cluster, struct ary_error *err)
+{
+	struct ary_node *node = &cluster->node;
+	bool was_alone = node->id == node->store;
+	enum ary_status status = ARY_OK;
+
+	if (node->cluster != 0 || node->is_copying || (node->store != 0 && !was_alone))
+		return ARY_OK;
+	if (node->store == 0 || !cluster->has_data)
+		status = ary_node_draw_id(cluster->options.env, &node->store, err);
+	if (status == ARY_OK && was_alone)
+		status = ary_node_draw_id(cluster->options.env, &node->id, err);
+	return status == ARY_OK ? ary_node_write(cluster->root, node, err) : status;
+}
+
+enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
+				  struct ary_cluster **out, struct ary_error *err)
+{
+	struct ary_cluster *cluster = ARY_NEW(struct ary_cluster);
+
+	cluster->copied_from = SIZE_MAX;
+
+	cluster->options = *options;
+	cluster->options.peers.handler = (struct ary_peers_handler){
+		.context = cluster,
+		.greet = ary_cluster_greet,
+		.welcome = ary_cluster_welcome,
+		.take = take_frame,
+		.copy = ary_cluster_copy,
+		.lost = lose,
+	};
+	cluster->list_hash = ary_cluster_hash_list(&options->peers);
+	ary_mutex_init(&cluster->lock);
+	ary_cond_init(&cluster->changed);
+	ary_inbox_init(&cluster->inbox);
+	ary_flight_init(&cluster->guests);
+	ary_forwards_init(&cluster->forwards, cluster);
+	ary_reads_init(&cluster->reads, cluster);
+	ary_membership_init(&cluster->membership, cluster);
+	uint64_t session = 0;
+	enum ary_status status = read_files(cluster, err);
+	if (status == ARY_OK)
+		status = ary_random(options->env, &session, sizeof(session), err);
+	/* No answer to a process that was here before is taken for one to this. */
+	cluster->reads.number = session;
+	cluster->forwards.id = session;
+	cluster->forwards.start_id = session;
+	if (status == ARY_OK)
+		status = ary_cluster_look_at_logs(cluster, err);
+	if (status == ARY_OK)
+		status = become_somebody(cluster, err);
+	if (status == ARY_OK)
+		status = ary_peers_start(&cluster->options.peers, &cluster->peers, err);
+	if (status == ARY_OK)
+		*out = cluster;
+	else
+		ary_cluster_stop(cluster);
+	return status;
+}
+
+void ary_cluster_stop(struct ary_cluster *cluster)
+{
+	if (cluster == NULL)
+		return;
+	ary_peers_stop(cluster->peers);
+	ary_forwards_release(&cluster->forwards);
+	ary_reads_release(&cluster->reads);
+	ary_membership_release(&cluster->membership);
+	ary_flight_release(&cluster->guests);
+	ary_inbox_release(&cluster->inbox);
+	ary_cond_release(&cluster->changed);
+	ary_mutex_release(&cluster->lock);
+	ary_dir_close(cluster->root);
+	free(cluster);
+}
+
+enum ary_status ary_cluster_check_members(const struct ary_cluster *cluster,
+					  const struct ary_members *members, struct ary_error *err)
+{
+	const struct ary_peers_options *peers = &cluster->options.peers;
+	const struct ary_member *self = ary_members_find(members, cluster->node.id);
+
+	if (self != NULL && strcmp(self->address, peers->names[peers->self]) != 0)
+		return ary_fail(err, ARY_INVALID,
+				"this is the directory of the machine %s; start it with that "
+				"--peer-address",
+				self->address);
+	return ARY_OK;
+}
+
+void ary_cluster_prepare(struct ary_cluster *cluster, struct ary_store_options *options)
+{
+	cluster->order = ary_cluster_order;
+	cluster->order.context = cluster;
+	options->order = &cluster->order;
+	options->members = cluster->members.count > 0 ? &cluster->members : NULL;
+}
+
+/* If no other machine has been there for so long, none will lead. It takes a moment to renew a
+ * connection. */
+enum { ALONE_MS = 500 };
+
+/* Returns until when this machine waits for another one to lead, at most until END_MS. */
+static uint64_t hand_over_end_ms(const struct ary_cluster *cluster, uint64_t end_ms)
+{
+	uint64_t alone_ms = atomic_load(&cluster->alone_ms);
+
+	return alone_ms != 0 ? ary_min_u64(end_ms, alone_ms + ALONE_MS) : end_ms;
+}
+
+void ary_cluster_hand_over(struct ary_cluster *cluster, uint64_t timeout_ms)
+{
+	uint64_t end_ms = ary_monotonic_ms(cluster->options.env) + timeout_ms;
+	struct ary_store *store = ary_cluster_enter(cluster);
+	uint64_t now_ms = end_ms - timeout_ms;
+
+	if (store == NULL)
+		return;
+	atomic_store(&cluster->alone_ms, 0);
+	ary_mutex_lock(&cluster->lock);
+	bool leads = cluster->view.leads;
+	cluster->is_handing_over = leads;
+	ary_mutex_unlock(&cluster->lock);
+	ary_order_wake(store);
+	ary_mutex_lock(&cluster->lock);
+	/* The other machine leads as soon as this one has heard of it. */
+	uint64_t due_ms = end_ms;
+	while (leads && (cluster->view.leads || cluster->view.leader == 0) && now_ms < due_ms) {
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, due_ms - now_ms);
+		due_ms = hand_over_end_ms(cluster, end_ms);
+		now_ms = ary_monotonic_ms(cluster->options.env);
+	}
+	ary_mutex_unlock(&cluster->lock);
+	ary_cluster_leave(cluster);
+}
+
+/* ---- The end ---- */
+
+enum {
+	/* A leader that is there answers at once, unless its disk or the network is slow. */
+	CATCH_UP_MS = 1000,
+	CATCH_UP_LOOK_MS = 50,
+};
+
+/* The last read of this machine. It is its own, and no client's. */
+struct last_read {
+	struct ary_read read;
+	struct ary_cluster *cluster;
+	bool is_done; /* guarded by the lock of the cluster */
+};
+
+static void end_last_read(struct ary_read *read)
+{
+	struct last_read *last = read->context;
+	struct ary_cluster *cluster = last->cluster;
+
+	ary_mutex_lock(&cluster->lock);
+	last->is_done = true;
+	ary_cond_broadcast(&cluster->changed);
+	ary_mutex_unlock(&cluster->lock);
+}
+
+/* Waits a moment for LAST, and returns whether it is done. */
+static bool await_last_read(struct last_read *last)
+{
+	struct ary_cluster *cluster = last->cluster;
+
+	ary_mutex_lock(&cluster->lock);
+	if (!last->is_done)
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, CATCH_UP_LOOK_MS);
+	bool is_done = last->is_done;
+	ary_mutex_unlock(&cluster->lock);
+	return is_done;
+}
+
+/* Whether another machine leads, and this one takes records from it. */
+static bool is_led(struct ary_cluster *cluster)
+{
+	ary_mutex_lock(&cluster->lock);
+	uint64_t leader = cluster->view.leads || cluster->node.is_copying ? 0
+									  : cluster->view.leader;
+	ary_mutex_unlock(&cluster->lock);
+	return ary_cluster_is_there(cluster, ary_cluster_place_of(cluster, leader));
+}
+
+void ary_cluster_catch_up(struct ary_cluster *cluster)
+{
+	struct last_read last = {.read.done = end_last_read, .cluster = cluster};
+	uint64_t end_ms = ary_monotonic_ms(cluster->options.env) + CATCH_UP_MS;
+	bool is_done = false;
+
+	if (!is_led(cluster))
+		return;
+	last.read.context = &last;
+	ary_reads_begin(&cluster->reads, &last.read);
+	while (!is_done && is_led(cluster) && ary_monotonic_ms(cluster->options.env) < end_ms)
+		is_done = await_last_read(&last);
+	/* No client waits for a read any more. */
+	if (!is_done)
+		ary_reads_end(&cluster->reads);
+	while (!is_done)
+		is_done = await_last_read(&last);
+}

@@ -1,0 +1,430 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/forward.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/number.h"
+#include "cluster/cluster_private.h"
+#include "cluster/write_codec.h"
+#include "store/core/upload.h"
+
+enum {
+	/* A write waits so long for a leader. An election takes two of these at most, unless many
+	 * machines compete. */
+	PATIENCE_ELECTIONS = 4,
+	/* A leader that does not answer for so long is lost, although it seems to be there. */
+	REPLY_MS = 10000,
+	/* The leader gets more writes only when it has answered some of these. What waits here does
+	 * not hold up the messages by which machines know that the others are there. */
+	SENT_BYTES_MAX = 4 << 20,
+};
+
+/* A write of a client of this machine. */
+struct ary_forward {
+	struct ary_forward *next;
+	struct ary_forwards *forwards;
+	struct ary_write *write;
+	void (*done)(struct ary_write *write);
+	void *context;
+	uint64_t begun_ms;
+	/* If it was sent: */
+	uint64_t id;
+	size_t to; /* the place of the machine that has it */
+	uint64_t bytes;
+	uint64_t deadline_ms; /* for the reply */
+};
+
+void ary_forwards_init(struct ary_forwards *forwards, struct ary_cluster *cluster)
+{
+	*forwards = (struct ary_forwards){.cluster = cluster};
+	forwards->waiting.end = &forwards->waiting.first;
+	forwards->sent.end = &forwards->sent.first;
+	ary_mutex_init(&forwards->lock);
+}
+
+void ary_forwards_release(struct ary_forwards *forwards)
+{
+	ARY_CHECK(forwards->waiting.first == NULL && forwards->sent.first == NULL &&
+		  forwards->uploads == NULL);
+	ary_mutex_release(&forwards->lock);
+}
+
+uint64_t ary_forwards_count(struct ary_forwards *forwards)
+{
+	ary_mutex_lock(&forwards->lock);
+	uint64_t count = forwards->id - forwards->start_id;
+	ary_mutex_unlock(&forwards->lock);
+	return count;
+}
+
+static uint64_t now_ms(const struct ary_forwards *forwards)
+{
+	return ary_monotonic_ms(forwards->cluster->options.env);
+}
+
+/* ---- Writes of this machine's clients ---- */
+
+static void append(struct ary_forward_list *list, struct ary_forward *forward)
+{
+	forward->next = NULL;
+	*list->end = forward;
+	list->end = &forward->next;
+}
+
+static void put_first(struct ary_forward_list *list, struct ary_forward *forward)
+{
+	forward->next = list->first;
+	list->first = forward;
+	if (forward->next == NULL)
+		list->end = &forward->next;
+}
+
+/* Takes the write out of LIST to which AT points. */
+static struct ary_forward *take(struct ary_forward_list *list, struct ary_forward **at)
+{
+	struct ary_forward *forward = *at;
+
+	*at = forward->next;
+	if (*at == NULL)
+		list->end = at;
+	return forward;
+}
+
+/* Gives the write back to its owner. */
+static void finish(struct ary_forward *forward)
+{
+	struct ary_write *write = forward->write;
+
+	write->done = forward->done;
+	write->context = forward->context;
+	free(forward);
+	write->done(write);
+}
+
+static void fail(struct ary_forward *forward, enum ary_status status, const char *text)
+{
+	struct ary_write *write = forward->write;
+
+	write->status = ary_fail(&write->error, status, "%s", text);
+	write->batch_failed = NULL;
+	write->seq = 0;
+	finish(forward);
+}
+
+/* Nobody knows whether the write was stored. A part alone is no value, though. */
+static void fail_lost(struct ary_forward *forward)
+{
+	if (forward->write->op == ARY_WRITE_PART)
+		fail(forward, ARY_BUSY, "the leader was lost; send the value again");
+	else
+		fail(forward, ARY_UNCERTAIN,
+		     "the leader was lost before it answered; the write may or may not have been "
+		     "stored");
+}
+
+/* Handles the result of a write, which a store has decided. If that machine does not lead any more,
+ * the write waits for the one that does. But others of the same client may have come after it, and
+ * may have been stored by now. Then it must not follow them. */
+static void settle(struct ary_forward *forward)
+{
+	struct ary_forwards *forwards = forward->forwards;
+	const struct ary_write *write = forward->write;
+
+	if (write->op == ARY_WRITE_PART && write->status == ARY_UNCERTAIN) {
+		fail_lost(forward);
+	} else if (write->status != ARY_NOT_LEADER && write->status != ARY_CANCELLED) {
+		finish(forward);
+	} else if (write->upload != NULL || write->is_bounded) {
+		fail(forward, ARY_BUSY, "another machine leads now; nothing was stored");
+	} else {
+		ary_mutex_lock(&forwards->lock);
+		put_first(&forwards->waiting, forward);
+		ary_mutex_unlock(&forwards->lock);
+	}
+}
+
+static void local_done(struct ary_write *write)
+{
+	settle(write->context);
+}
+
+static void submit_here(struct ary_forward *forward)
+{
+	struct ary_cluster *cluster = forward->forwards->cluster;
+
+	forward->write->done = local_done;
+	forward->write->context = forward;
+	ary_cluster_submit(cluster, atomic_load(&cluster->store), forward->write);
+}
+
+/* An upload goes to one leader. A new one does not have its first parts. */
+static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
+{
+	if (write->upload == NULL)
+		return false;
+	if (write->op == ARY_WRITE_PART && write->part == 0)
+		ary_upload_set_tag(write->upload, term);
+	return ary_upload_tag(write->upload) != term;
+}
+
+/* Sends the first write that waits to the leader of TERM, which is at PLACE. False: it goes on
+ * waiting. A new leader refuses writes until it knows what was committed before. So it gets a
+ * single one at first, and no other can overtake that. */
+static bool send_first_locked(struct ary_forwards *forwards, size_t place, uint64_t term)
+	ARY_REQUIRES(&forwards->lock)
+{
+	struct ary_forward *forward = forwards->waiting.first;
+	struct ary_peers *peers = forwards->cluster->peers;
+	struct ary_buf frame = {0};
+	size_t start;
+
+	bool is_trial = term != forwards->known_term;
+	if (forwards->sent_bytes >= SENT_BYTES_MAX || !ary_peers_is_connected(peers, place) ||
+	    (is_trial && forwards->trial_id != 0 && forwards->trial_term == term))
+		return false;
+	bool done = ary_frame_begin(&frame, ARY_FRAME_WRITE, &start) &&
+		    ary_wire_put_number(&frame, forwards->id + 1) &&
+		    ary_write_put(&frame, forward->write, (uintptr_t)forward->write->upload);
+	if (done) {
+		ary_frame_end(&frame, start);
+		done = ary_peers_send(peers, place, ary_buf_view(&frame));
+	}
+	if (done) {
+		forward->id = ++forwards->id;
+		forward->to = place;
+		if (is_trial) {
+			forwards->trial_id = forward->id;
+			forwards->trial_term = term;
+		}
+		forward->bytes = frame.size;
+		forward->deadline_ms = now_ms(forwards) + REPLY_MS;
+		forwards->sent_bytes += frame.size;
+		append(&forwards->sent, take(&forwards->waiting, &forwards->waiting.first));
+	}
+	ary_buf_release(&frame);
+	return done;
+}
+
+/* Passes on the first write that waits. False: there is none, or it goes on waiting. */
+static bool pass_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&forwards->lock)
+{
+	struct ary_forward *forward = forwards->waiting.first;
+	struct ary_view view;
+
+	if (forward == NULL)
+		return false;
+	ary_cluster_view(forwards->cluster, &view);
+	size_t place = ary_cluster_place_of(forwards->cluster, view.leader);
+	bool is_old = place != SIZE_MAX && is_of_old_leader(forward->write, view.term);
+	if (!is_old && !view.leads)
+		return place != SIZE_MAX && place != forwards->cluster->options.peers.self &&
+		       send_first_locked(forwards, place, view.term);
+	(void)take(&forwards->waiting, &forwards->waiting.first);
+	/* This one may be stored before a write whose answer is still to come. */
+	if (!is_old)
+		forwards->trial_id = 0;
+	ary_mutex_unlock(&forwards->lock);
+	if (is_old)
+		fail(forward, ARY_BUSY, "another machine leads now; send the value again");
+	else
+		submit_here(forward);
+	ary_mutex_lock(&forwards->lock);
+	return true;
+}
+
+/* Passes on what waits, as far as possible. One thread at a time does so, to keep the order. It
+ * looks again before it ends, so the others need not wait for it. */
+static void pump(struct ary_forwards *forwards)
+{
+	ary_mutex_lock(&forwards->lock);
+	if (!forwards->is_pumping) {
+		forwards->is_pumping = true;
+		while (pass_first_locked(forwards))
+			continue;
+		forwards->is_pumping = false;
+	}
+	ary_mutex_unlock(&forwards->lock);
+}
+
+void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write)
+{
+	struct ary_forward *forward = ARY_NEW(struct ary_forward);
+	struct ary_view view;
+
+	forward->forwards = forwards;
+	forward->write = write;
+	forward->done = write->done;
+	forward->context = write->context;
+	forward->begun_ms = now_ms(forwards);
+	ary_mutex_lock(&forwards->lock);
+	ary_cluster_view(forwards->cluster, &view);
+	bool is_direct = view.leads && !forwards->is_pumping && forwards->waiting.first == NULL &&
+			 !is_of_old_leader(write, view.term);
+	if (is_direct)
+		forwards->trial_id = 0;
+	else
+		append(&forwards->waiting, forward);
+	ary_mutex_unlock(&forwards->lock);
+	if (is_direct)
+		submit_here(forward);
+	else
+		pump(forwards);
+	if (atomic_load(&forwards->cluster->is_broken))
+		ary_forwards_tick(forwards, UINT64_MAX);
+}
+
+void ary_forwards_end_upload(struct ary_forwards *forwards, const struct ary_upload *upload)
+{
+	struct ary_cluster *cluster = forwards->cluster;
+	struct ary_buf frame = {0};
+	struct ary_view view;
+	const uint64_t number = (uintptr_t)upload;
+
+	ary_cluster_view(cluster, &view);
+	size_t place = ary_cluster_place_of(cluster, view.leader);
+	/* A new term has ended the upload already. */
+	if (place == SIZE_MAX || place == cluster->options.peers.self ||
+	    ary_upload_tag(upload) != view.term)
+		return;
+	/* If this is lost, the leader drops the parts later. */
+	if (ary_wire_put_numbers(&frame, ARY_FRAME_UPLOAD_END, &number, 1))
+		(void)ary_peers_send(cluster->peers, place, ary_buf_view(&frame));
+	ary_buf_release(&frame);
+}
+
+/* Takes the write out to which AT points, one of those that were sent. */
+static struct ary_forward *take_sent_locked(struct ary_forwards *forwards, struct ary_forward **at)
+	ARY_REQUIRES(&forwards->lock)
+{
+	struct ary_forward *forward = take(&forwards->sent, at);
+
+	forwards->sent_bytes -= forward->bytes;
+	if (forward->id == forwards->trial_id)
+		forwards->trial_id = 0;
+	return forward;
+}
+
+/* Ends the writes that are with the machine at PLACE, or whose reply is late at NOW_MS. */
+static void lose(struct ary_forwards *forwards, size_t place, uint64_t now_ms)
+{
+	struct ary_forward_list lost = {.end = &lost.first};
+
+	ary_mutex_lock(&forwards->lock);
+	for (struct ary_forward **at = &forwards->sent.first; *at != NULL;) {
+		if ((*at)->to != place && (*at)->deadline_ms > now_ms) {
+			at = &(*at)->next;
+			continue;
+		}
+		append(&lost, take_sent_locked(forwards, at));
+	}
+	ary_mutex_unlock(&forwards->lock);
+	while (lost.first != NULL)
+		fail_lost(take(&lost, &lost.first));
+}
+
+void ary_forwards_lose(struct ary_forwards *forwards, size_t place)
+{
+	lose(forwards, place, 0);
+}
+
+/* Ends the writes that have waited for too long. While a leader answers others, they may wait. */
+static void give_up(struct ary_forwards *forwards, uint64_t now_ms)
+{
+	uint64_t patience_ms = PATIENCE_ELECTIONS * forwards->cluster->options.election_ms;
+	struct ary_forward_list late = {.end = &late.first};
+
+	ary_mutex_lock(&forwards->lock);
+	if (forwards->sent.first != NULL)
+		patience_ms = ary_max_u64(patience_ms, REPLY_MS);
+	for (struct ary_forward **at = &forwards->waiting.first; *at != NULL;) {
+		if (now_ms < ary_max_u64((*at)->begun_ms, forwards->heard_ms) + patience_ms)
+			at = &(*at)->next;
+		else
+			append(&late, take(&forwards->waiting, at));
+	}
+	ary_mutex_unlock(&forwards->lock);
+	const char *reason = late.first != NULL ? ary_cluster_explain(forwards->cluster) : NULL;
+	while (late.first != NULL)
+		fail(take(&late, &late.first), ARY_NOT_LEADER, reason);
+}
+
+void ary_forwards_renew(struct ary_forwards *forwards)
+{
+	uint64_t soon_ms = now_ms(forwards) + forwards->cluster->options.election_ms;
+	struct ary_view view;
+
+	ary_cluster_view(forwards->cluster, &view);
+	size_t leader = ary_cluster_place_of(forwards->cluster, view.leader);
+	/* The leader before may have sent its replies already. */
+	ary_mutex_lock(&forwards->lock);
+	for (struct ary_forward *forward = forwards->sent.first; forward != NULL;
+	     forward = forward->next) {
+		if (forward->to != leader)
+			forward->deadline_ms = ary_min_u64(forward->deadline_ms, soon_ms);
+	}
+	ary_mutex_unlock(&forwards->lock);
+	pump(forwards);
+}
+
+/* Returns whether the machine that had the write does not lead, and has not stored it. It may also
+ * be about to end, or its disk may have failed. Then another one will lead. */
+static bool is_refusal(enum ary_status status)
+{
+	return status == ARY_NOT_LEADER || status == ARY_CANCELLED || status == ARY_SHUTDOWN ||
+	       status == ARY_READ_ONLY;
+}
+
+bool ary_forwards_take_result(struct ary_forwards *forwards, size_t place, struct ary_bytes body)
+{
+	struct ary_wire wire = {.rest = body};
+	uint64_t id = ary_wire_number(&wire);
+	struct ary_forward *forward = NULL;
+
+	ary_mutex_lock(&forwards->lock);
+	struct ary_forward **at = &forwards->sent.first;
+	while (*at != NULL && ((*at)->id != id || (*at)->to != place))
+		at = &(*at)->next;
+	bool was_trial = id == forwards->trial_id;
+	if (*at != NULL)
+		forward = take_sent_locked(forwards, at);
+	bool is_read = forward != NULL && ary_result_read(&wire, forward->write);
+	bool is_refused = is_read && is_refusal(forward->write->status);
+	if (is_read && !is_refused) {
+		forwards->heard_ms = now_ms(forwards);
+		if (was_trial)
+			forwards->known_term = forwards->trial_term;
+	}
+	/* Nothing has been sent after it yet, and nothing may be. */
+	bool waits_again = is_refused && was_trial;
+	if (waits_again)
+		put_first(&forwards->waiting, forward);
+	ary_mutex_unlock(&forwards->lock);
+	/* It may have been given up. */
+	if (forward == NULL || waits_again)
+		return true;
+	if (!is_read) {
+		fail_lost(forward);
+		return false;
+	}
+	if (is_refused)
+		forward->write->status = ARY_NOT_LEADER;
+	settle(forward);
+	/* What was refused is not sent again at once. */
+	if (!is_refused)
+		pump(forwards);
+	if (atomic_load(&forwards->cluster->is_broken))
+		ary_forwards_tick(forwards, UINT64_MAX);
+	return true;
+}
+
+void ary_forwards_tick(struct ary_forwards *forwards, uint64_t now_ms)
+{
+	lose(forwards, SIZE_MAX, now_ms);
+	give_up(forwards, now_ms);
+	/* A new leader refuses writes until it knows what was committed before. */
+	pump(forwards);
+	ary_forwards_end_old_uploads(forwards, now_ms);
+}

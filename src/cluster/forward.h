@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT */
+/* Brings each write to the machine that leads, and its result back. Clients can use any machine.
+ *
+ * A write waits a moment if no machine leads. If none does in time, it gets NOT_LEADER, and nothing
+ * was stored. A write that was sent to a leader which then vanished gets UNCERTAIN.
+ *
+ * Threads: any. Memory: of the writes in progress, and of uploads from other machines. */
+#ifndef ARY_CLUSTER_FORWARD_H
+#define ARY_CLUSTER_FORWARD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "env/thread.h"
+#include "store/store.h"
+
+struct ary_cluster;
+struct ary_forward;
+struct ary_guest_upload;
+
+/* Writes in the order in which they came. */
+struct ary_forward_list {
+	struct ary_forward *first;
+	struct ary_forward **end;
+};
+
+struct ary_forwards {
+	struct ary_cluster *cluster;
+	struct ary_mutex lock;		 /* guards the rest */
+	struct ary_forward_list waiting; /* for a leader, or for room */
+	struct ary_forward_list sent;	 /* to the leader, which has not answered yet */
+	uint64_t sent_bytes;
+	uint64_t id;			  /* of the last write that was sent */
+	uint64_t start_id;		  /* `id` before the first one */
+	uint64_t heard_ms;		  /* when the leader has answered last */
+	uint64_t trial_id;		  /* the write that was sent as a trial; 0: none */
+	uint64_t trial_term;		  /* its leader's */
+	uint64_t known_term;		  /* the leader of this term takes writes */
+	bool is_pumping;		  /* a thread passes on what waits */
+	struct ary_guest_upload *uploads; /* of other machines' clients */
+};
+
+void ary_forwards_init(struct ary_forwards *forwards, struct ary_cluster *cluster);
+/* No write may be in progress. */
+void ary_forwards_release(struct ary_forwards *forwards);
+
+/* Returns how many writes were sent to other machines. Threads: any. */
+uint64_t ary_forwards_count(struct ary_forwards *forwards);
+
+/* As ary_store_submit, wherever the leader is. */
+void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write);
+
+/* Another machine leads, or none. */
+void ary_forwards_renew(struct ary_forwards *forwards);
+
+/* What was sent to the machine at PLACE may be lost. */
+void ary_forwards_lose(struct ary_forwards *forwards, size_t place);
+
+/* Passes on what waits, and ends what has waited for too long. */
+void ary_forwards_tick(struct ary_forwards *forwards, uint64_t now_ms);
+
+/* Ends uploads of other machines that have rested for too long. */
+void ary_forwards_end_old_uploads(struct ary_forwards *forwards, uint64_t now_ms);
+
+/* Ends all uploads of other machines. Call this before the store is closed. */
+void ary_forwards_end_uploads(struct ary_forwards *forwards);
+
+/* Tells the leader that UPLOAD has ended, in case that it has parts of it. */
+void ary_forwards_end_upload(struct ary_forwards *forwards, const struct ary_upload *upload);
+
+/* Take the bodies of the frames WRITE, WRITE_DONE and UPLOAD_END from the machine at PLACE. False:
+ * the body is not valid. */
+bool ary_forwards_take_write(struct ary_forwards *forwards, size_t place, struct ary_bytes body);
+bool ary_forwards_take_result(struct ary_forwards *forwards, size_t place, struct ary_bytes body);
+bool ary_forwards_take_end(struct ary_forwards *forwards, size_t place, struct ary_bytes body);
+
+#endif

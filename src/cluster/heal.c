@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: MIT */
+/* What a machine keeps of its own logs while it copies those of another one, because they are
+ * damaged, or lack too much. */
+#include <inttypes.h>
+
+#include "base/diag.h"
+#include "base/number.h"
+#include "cluster/cluster_private.h"
+#include "store/core/log_cursor.h"
+#include "store/raftlog/raft_log.h"
+
+/* Writes KEPT while the store is open. */
+static enum ary_status keep_end(struct ary_cluster *cluster, struct ary_dir *logs,
+				struct ary_error *err)
+{
+	struct ary_store *store = atomic_load(&cluster->store);
+	struct ary_feed_logs present = {0};
+	struct ary_ordered_log log;
+	uint64_t coming;
+
+	ary_tail_describe(store, &log);
+	struct ary_remains remains = {
+		.first = ary_min_u64(log.committed + 1, log.last),
+		.last = log.last,
+		.committed = log.committed,
+	};
+	enum ary_status status = ary_feed_logs_take(store, remains.first - 1, ARY_FEED_WITH_TAIL,
+						    &present, &coming, err);
+	if (status != ARY_OK)
+		return status;
+	remains.first_log = ary_segment_log(present.logs[0].segment);
+	status =
+		ary_remains_keep(cluster->root, logs, &remains, log.committed, &remains.first, err);
+	ary_feed_logs_release(&present);
+	return status;
+}
+
+enum ary_status ary_cluster_keep_end(struct ary_cluster *cluster, struct ary_error *err)
+{
+	struct ary_dir *logs = NULL;
+	enum ary_status status = ary_cluster_open_logs(cluster, &logs, NULL, err);
+
+	if (status == ARY_OK)
+		status = keep_end(cluster, logs, err);
+	ary_dir_close(logs);
+	if (status == ARY_OK)
+		return ARY_OK;
+	/* The disk is full. */
+	ary_diag(ARY_DIAG_INFO, "needs_leader",
+		 "hint=\"only the machine that leads can send its store\"");
+	/* If a file was left, it would be taken for what this copy may lack. */
+	return ary_kept_remove(cluster->root, err);
+}
+
+/* Finds out what is left of the store. */
+static enum ary_status find_remains(struct ary_cluster *cluster, struct ary_error *err)
+{
+	struct ary_dir *logs = NULL;
+	struct ary_file *lock_file = NULL;
+	enum ary_status status = ary_cluster_open_logs(cluster, &logs, &lock_file, err);
+
+	if (status == ARY_OK)
+		status = ary_cluster_check_node(cluster, err);
+	if (status == ARY_OK)
+		status = ary_remains_find(cluster->root, logs, &cluster->remains, err);
+	ary_dir_close(logs);
+	ary_file_close(lock_file, NULL);
+	return status;
+}
+
+/* Gives up the promises of this machine together with its id. The leader replaces the member that
+ * it was. */
+static enum ary_status begin_anew(struct ary_cluster *cluster, struct ary_error *err)
+{
+	struct ary_node node = {.is_copying = true, .has_own = true, .lost = cluster->node.id};
+
+	ary_diag(ARY_DIAG_WARN, "end_damaged",
+		 "hint=\"this machine may have lost records that it has confirmed, so it joins the "
+		 "cluster as a new one\"");
+	cluster->remains = (struct ary_remains){.first = 0};
+	/* An earlier attempt may have kept records, and they are the old member's. */
+	enum ary_status status = ary_kept_remove(cluster->root, err);
+	if (status == ARY_OK)
+		status = ary_node_draw_id(cluster->options.env, &node.id, err);
+	if (status == ARY_OK)
+		status = ary_cluster_set_node(cluster, &node, err);
+	if (status != ARY_OK)
+		return status;
+	for (size_t place = 0; place < ary_peers_count(cluster->peers); place++) {
+		if (place != cluster->options.peers.self)
+			ary_peers_greet_again(cluster->peers, place);
+	}
+	return ARY_OK;
+}
+
+enum ary_status ary_cluster_heal(struct ary_cluster *cluster, struct ary_error *err)
+{
+	if (cluster->node.cluster == 0)
+		return ARY_CORRUPT;
+	ary_diag_failure(ARY_DIAG_WARN, "store_damaged", err);
+	enum ary_status status = find_remains(cluster, err);
+	if (status == ARY_OK && !cluster->remains.has_end)
+		status = begin_anew(cluster, err);
+	else if (status == ARY_OK)
+		ary_diag(ARY_DIAG_INFO, "healing",
+			 "kept_first=%" PRIu64 " kept_last=%" PRIu64
+			 " hint=\"this machine copies the store of another one\"",
+			 cluster->remains.first, cluster->remains.last);
+	return status == ARY_OK ? ary_cluster_join(cluster, err) : status;
+}

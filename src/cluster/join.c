@@ -1,0 +1,460 @@
+/* SPDX-License-Identifier: MIT */
+/* How machines become a cluster, and how one of them gets the store.
+ *
+ * A new cluster forms only when all machines of the list are there. The one that has data founds
+ * it, or else the first of the list. The others copy its files. So does a machine that has
+ * fallen too far behind. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "base/hash.h"
+#include "base/number.h"
+#include "cluster/cluster_private.h"
+#include "log/filename.h"
+#include "log/segment.h"
+#include "store/core/log_cursor.h"
+#include "store/datadir/inventory.h"
+#include "store/feed/store_id.h"
+
+enum {
+	LOOK_MS = 50,
+	RETRY_MS = 200,
+	RETRY_MS_MAX = 10000,
+	/* After so many looks, a machine says for which others it waits. */
+	LOOKS_QUIET = 20,
+	/* At first, only the leader is asked for its store: for as long as so many elections take,
+	 * and until each machine was asked so often. */
+	LEADER_ELECTIONS = 4,
+	LEADER_ROUNDS = 2,
+	/* So many looks after it has found out that it cannot join, it ends. */
+	LOOKS_FAREWELL = 10,
+};
+
+/* ---- Greetings ---- */
+
+uint64_t ary_cluster_hash_list(const struct ary_peers_options *peers)
+{
+	uint64_t hash = 1;
+
+	for (size_t i = 0; i < peers->count; i++) {
+		const char *name = peers->names[i];
+
+		hash = hash << 7 ^ hash >> 57 ^ ary_crc32c((const uint8_t *)name, strlen(name));
+	}
+	return hash;
+}
+
+bool ary_cluster_greet(void *context, size_t to, struct ary_buf *out)
+{
+	struct ary_cluster *cluster = context;
+
+	ary_mutex_lock(&cluster->lock);
+	const struct ary_node node = cluster->node;
+	bool has_data = cluster->has_data && !node.is_copying;
+	uint64_t known_as = cluster->view.ids[to];
+	uint64_t committed = cluster->view.committed;
+	ary_mutex_unlock(&cluster->lock);
+	/* A machine whose copy is not complete has nothing to offer. */
+	return ary_wire_put_number(out, node.id) &&
+	       ary_wire_put_number(out, node.is_copying ? 0 : node.cluster) &&
+	       ary_wire_put_number(out, has_data ? 1 : 0) &&
+	       ary_wire_put_number(out, cluster->list_hash) && ary_wire_put_number(out, known_as) &&
+	       ary_wire_put_number(out, node.lost) &&
+	       ary_wire_put_text(out, ary_bytes_of(cluster->options.version)) &&
+	       ary_wire_put_number(out, committed) &&
+	       ary_wire_put_number(out, ARY_FORMAT_VERSION_MAX);
+}
+
+/* Reads what ary_cluster_greet has written. False: it has another form. */
+static bool read_greeting(struct ary_bytes body, struct ary_greeting *out)
+{
+	struct ary_wire wire = {.rest = body};
+
+	/* In an initializer, the order would be the compiler's. */
+	out->is_known = true;
+	out->id = ary_wire_number(&wire);
+	out->cluster = ary_wire_number(&wire);
+	out->has_data = ary_wire_number(&wire) != 0;
+	out->list_hash = ary_wire_number(&wire);
+	out->known_as = ary_wire_number(&wire);
+	bool is_good = !wire.is_bad;
+	/* Version 0.1.0 does not send the rest. */
+	out->lost = ary_wire_number(&wire);
+	struct ary_bytes version = ary_wire_text(&wire);
+	out->committed = ary_wire_number(&wire);
+	out->format = ary_wire_number(&wire);
+	/* People see it, so it must be plain text. */
+	if (version.size >= sizeof(out->version) || !ary_record_type_valid(version))
+		version.size = 0;
+	if (version.size > 0)
+		memcpy(out->version, version.data, version.size);
+	out->version[version.size] = '\0';
+	return is_good;
+}
+
+/* The cluster that this machine is to join may have got more members since its list was written. */
+bool ary_cluster_welcome(void *context, struct ary_bytes body)
+{
+	struct ary_cluster *cluster = context;
+	struct ary_greeting greeting;
+
+	ary_mutex_lock(&cluster->lock);
+	bool joins = cluster->node.cluster == 0 || cluster->node.is_copying;
+	uint64_t own = cluster->node.cluster;
+	ary_mutex_unlock(&cluster->lock);
+	/* A member may have come while this machine was away, and lead by now. */
+	return read_greeting(body, &greeting) && greeting.cluster != 0 &&
+	       (joins || greeting.cluster == own);
+}
+
+bool ary_cluster_take_greeting(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+{
+	struct ary_greeting greeting;
+
+	if (!read_greeting(body, &greeting))
+		return false;
+	ary_mutex_lock(&cluster->lock);
+	uint64_t own = cluster->node.cluster;
+	cluster->greetings[from] = greeting;
+	ary_cond_broadcast(&cluster->changed);
+	ary_mutex_unlock(&cluster->lock);
+	if (own == 0 || greeting.cluster == 0 || own == greeting.cluster)
+		return true;
+	ary_diag(ARY_DIAG_ERROR, "other_cluster",
+		 "address=%s hint=\"that machine belongs to another cluster; empty its directory "
+		 "if it is to join this one\"",
+		 ary_peers_name(cluster->peers, from));
+	return false;
+}
+
+enum ary_status ary_cluster_look_at_logs(struct ary_cluster *cluster, struct ary_error *err)
+{
+	struct ary_inventory inventory;
+	struct ary_dir *logs;
+	enum ary_status status = ary_cluster_open_logs(cluster, &logs, NULL, err);
+
+	if (status != ARY_OK)
+		return status;
+	status = ary_inventory_survey(logs, &inventory, err);
+	if (status == ARY_OK) {
+		cluster->has_data = inventory.bytes > 0;
+		ary_inventory_release(&inventory);
+	}
+	ary_dir_close(logs);
+	return status;
+}
+
+/* ---- Forming a cluster ---- */
+
+/* What the machines have said. */
+struct census {
+	size_t known;	   /* how many have said something, this one included */
+	size_t with_data;  /* the place of one that has data; SIZE_MAX: none */
+	size_t also_data;  /* the place of another one; SIZE_MAX: none */
+	size_t member;	   /* the place of one that belongs to a cluster; SIZE_MAX: none */
+	size_t other_list; /* the place of one with another list; SIZE_MAX: none */
+};
+
+static void count_data(struct census *census, size_t place)
+{
+	if (census->with_data == SIZE_MAX)
+		census->with_data = place;
+	else
+		census->also_data = place;
+}
+
+static bool has_greeted_locked(const struct ary_cluster *cluster, size_t place)
+	ARY_REQUIRES(&cluster->lock)
+{
+	return cluster->greetings[place].is_known && ary_peers_hears(cluster->peers, place);
+}
+
+static struct census take_census_locked(const struct ary_cluster *cluster)
+	ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_peers_options *peers = &cluster->options.peers;
+	size_t count = ary_peers_count(cluster->peers);
+	struct census census = {.with_data = SIZE_MAX,
+				.also_data = SIZE_MAX,
+				.member = SIZE_MAX,
+				.other_list = SIZE_MAX};
+
+	for (size_t place = 0; place < count; place++) {
+		const struct ary_greeting *greeting = &cluster->greetings[place];
+		bool is_self = place == peers->self;
+
+		/* One that has gone may come back with other data. */
+		if (!is_self && !has_greeted_locked(cluster, place))
+			continue;
+		census.known++;
+		if (is_self ? cluster->has_data && !cluster->node.is_copying : greeting->has_data)
+			count_data(&census, place);
+		/* One that knows this machine is the best. */
+		if (!is_self && greeting->cluster != 0 &&
+		    (census.member == SIZE_MAX || greeting->known_as == cluster->node.id))
+			census.member = place;
+		if (!is_self && greeting->list_hash != cluster->list_hash)
+			census.other_list = place;
+	}
+	return census;
+}
+
+/* Fills in the members: all machines of the list. */
+static void appoint_locked(struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_peers_options *peers = &cluster->options.peers;
+
+	cluster->members.count = peers->count;
+	for (size_t place = 0; place < peers->count; place++) {
+		struct ary_member *member = &cluster->members.all[place];
+
+		*member = (struct ary_member){
+			.id = place == peers->self ? cluster->node.id
+						   : cluster->greetings[place].id,
+			.role = ARY_MEMBER_VOTER,
+		};
+		memcpy(member->address, peers->names[place], sizeof(member->address));
+	}
+}
+
+/* Whether this machine has data that would be lost if it copied that of others. */
+static bool has_own_data_locked(const struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
+{
+	return cluster->has_data && cluster->node.cluster == 0 && !cluster->node.is_copying;
+}
+
+/* Finds what is in the way of a cluster. */
+static enum ary_status check_census_locked(const struct ary_cluster *cluster,
+					   const struct census *census, struct ary_error *err)
+	ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_peers_options *peers = &cluster->options.peers;
+
+	if (cluster->is_cancelled)
+		return ary_fail(err, ARY_CANCELLED, "stopped while waiting for others");
+	/* This machine only waits until one of the others has a store for it. */
+	if (cluster->node.cluster != 0)
+		return ARY_OK;
+	if (census->member != SIZE_MAX && has_own_data_locked(cluster))
+		return ary_fail(
+			err, ARY_INVALID,
+			"this machine has data of its own, and %s belongs to a cluster already; "
+			"empty the directory of this one, so that it can copy the cluster's data",
+			ary_peers_name(cluster->peers, census->member));
+	if (census->member != SIZE_MAX)
+		return ARY_OK;
+	if (census->other_list != SIZE_MAX)
+		return ary_fail(err, ARY_INVALID,
+				"%s was started with another list of --peers; it must be the same "
+				"everywhere",
+				peers->names[census->other_list]);
+	if (census->also_data != SIZE_MAX)
+		return ary_fail(err, ARY_INVALID,
+				"both %s and %s have data; a cluster can begin with one of them "
+				"only, so empty the directory of the other one",
+				peers->names[census->with_data], peers->names[census->also_data]);
+	return ARY_OK;
+}
+
+/* Returns the place of the machine that has the store, or founds the cluster. SIZE_MAX: nobody can
+ * say yet. */
+static size_t find_source_locked(const struct ary_cluster *cluster, const struct census *census)
+	ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_peers_options *peers = &cluster->options.peers;
+
+	if (census->member != SIZE_MAX)
+		return cluster->greetings[census->member].known_as == cluster->node.id
+			       ? census->member
+			       : SIZE_MAX;
+	/* The others wait until it says that it has founded the cluster. */
+	size_t founder = census->with_data != SIZE_MAX ? census->with_data : 0;
+	bool founds = founder == peers->self && census->known == peers->count &&
+		      cluster->node.cluster == 0;
+	return founds ? founder : SIZE_MAX;
+}
+
+/* Says for which machines this one waits. */
+static void tell_missing_locked(const struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_peers_options *peers = &cluster->options.peers;
+
+	for (size_t place = 0; place < peers->count; place++) {
+		if (place != peers->self && !has_greeted_locked(cluster, place))
+			ary_diag(ARY_DIAG_INFO, "waiting_for_machine",
+				 "address=%s hint=\"a new cluster needs all machines of --peers\"",
+				 peers->names[place]);
+	}
+}
+
+/* Says what this machine waits for, if the cluster to which MEMBER belongs does not know it. */
+static void tell_waiting_locked(const struct ary_cluster *cluster, size_t member)
+	ARY_REQUIRES(&cluster->lock)
+{
+	const char *self = cluster->options.peers.names[cluster->options.peers.self];
+
+	if (cluster->greetings[member].known_as != 0)
+		ary_diag(ARY_DIAG_WARN, "not_a_member",
+			 "hint=\"the member at this address had other data; if that is lost, run "
+			 "'aryavarth cluster replace %s %s'\"",
+			 self, self);
+	else
+		ary_diag(ARY_DIAG_WARN, "not_a_member", "hint=\"run 'aryavarth cluster add %s'\"",
+			 self);
+}
+
+/* Waits until it is clear what this machine does. OK: *FROM_OUT is the place of the machine that
+ * has the store. It is this one's if it has the store, or founds the cluster. */
+static enum ary_status await_cluster(struct ary_cluster *cluster, size_t *from_out,
+				     struct ary_error *err)
+{
+	size_t self = cluster->options.peers.self;
+	enum ary_status status = ARY_OK;
+	unsigned looks = 0;
+
+	ary_mutex_lock(&cluster->lock);
+	bool is_member = cluster->node.cluster != 0 && !cluster->node.is_copying &&
+			 cluster->remains.first == 0;
+	if (is_member && !cluster->has_data)
+		status = ary_fail(err, ARY_CORRUPT,
+				  "%s/%s is empty, but this machine is a member of a cluster, and "
+				  "has had data; put the logs back",
+				  cluster->options.path, ARY_NAME_LOGS);
+	*from_out = is_member ? self : SIZE_MAX;
+	while (status == ARY_OK && *from_out == SIZE_MAX) {
+		struct census census = take_census_locked(cluster);
+
+		status = check_census_locked(cluster, &census, err);
+		if (status == ARY_OK)
+			*from_out = find_source_locked(cluster, &census);
+		if (status != ARY_OK || *from_out != SIZE_MAX)
+			continue;
+		if (++looks == LOOKS_QUIET && census.member == SIZE_MAX)
+			tell_missing_locked(cluster);
+		else if (looks == LOOKS_QUIET)
+			tell_waiting_locked(cluster, census.member);
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, LOOK_MS);
+	}
+	/* The others are to hear what is wrong, too, before this machine ends. */
+	for (unsigned i = 0; status == ARY_INVALID && i < LOOKS_FAREWELL; i++)
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, LOOK_MS);
+	if (status == ARY_OK && !is_member && *from_out == self)
+		appoint_locked(cluster);
+	ary_mutex_unlock(&cluster->lock);
+	return status;
+}
+
+void ary_cluster_cancel(struct ary_cluster *cluster)
+{
+	ary_mutex_lock(&cluster->lock);
+	cluster->is_cancelled = true;
+	if (cluster->copy_link != NULL)
+		ary_link_break(cluster->copy_link);
+	ary_cond_broadcast(&cluster->changed);
+	ary_mutex_unlock(&cluster->lock);
+}
+
+/* ---- Joining ---- */
+
+/* Returns the next machine after FROM that belongs to the cluster. */
+static size_t next_member(struct ary_cluster *cluster, size_t from)
+{
+	size_t count = ary_peers_count(cluster->peers);
+
+	ary_mutex_lock(&cluster->lock);
+	for (size_t i = 1; i <= count; i++) {
+		size_t place = (from + i) % count;
+
+		if (cluster->greetings[place].cluster != 0) {
+			from = place;
+			break;
+		}
+	}
+	ary_mutex_unlock(&cluster->lock);
+	return from;
+}
+
+/* Waits a while before the next attempt, so that the other machines do not read their logs for this
+ * one all the time. False: ary_cluster_cancel was called. */
+static bool pause_copy(struct ary_cluster *cluster, uint64_t begun_ms)
+{
+	uint64_t took_ms = ary_monotonic_ms(cluster->options.env) - begun_ms;
+	uint64_t pause_ms = ary_min_u64(ary_max_u64(took_ms, RETRY_MS), RETRY_MS_MAX);
+
+	ary_mutex_lock(&cluster->lock);
+	if (!cluster->is_cancelled)
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, pause_ms);
+	bool goes_on = !cluster->is_cancelled;
+	ary_mutex_unlock(&cluster->lock);
+	return goes_on;
+}
+
+/* Finds the records that an interrupted copy has kept. After a complete one they are useless. */
+static enum ary_status look_at_kept(struct ary_cluster *cluster, struct ary_error *err)
+{
+	if (cluster->remains.first > 0)
+		return ARY_OK;
+	return cluster->node.is_copying ? ary_kept_find(cluster->root, &cluster->remains, err)
+					: ary_kept_remove(cluster->root, err);
+}
+
+enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *err)
+{
+	size_t self = cluster->options.peers.self;
+	size_t from = self;
+	size_t attempts = 0;
+	bool wants_leader = true;
+	bool is_told = false;
+	enum ary_status status = look_at_kept(cluster, err);
+
+	if (status == ARY_OK)
+		status = await_cluster(cluster, &from, err);
+	/* What came from there could not be opened: that machine may be damaged, too. */
+	if (status == ARY_OK && from != self && from == cluster->copied_from)
+		from = next_member(cluster, from);
+	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
+	/* Another machine may itself be far behind. But if none can lead, any will do. */
+	uint64_t patience_end_ms = begun_ms + LEADER_ELECTIONS * cluster->options.election_ms;
+	while (status == ARY_OK && from != self &&
+	       ary_cluster_copy_from(cluster, from, wants_leader, err) != ARY_OK) {
+		/* No machine leads yet, or the network broke. But a full disk needs a person. */
+		if (!is_told)
+			ary_diag_failure(ARY_DIAG_WARN, "copy_failed", err);
+		is_told = true;
+		if (err->status == ARY_LOCKED || err->status == ARY_NO_SPACE ||
+		    err->status == ARY_INVALID)
+			return err->status;
+		if (!pause_copy(cluster, begun_ms))
+			return ary_fail(err, ARY_CANCELLED, "stopped while copying the store");
+		begun_ms = ary_monotonic_ms(cluster->options.env);
+		wants_leader = ++attempts < LEADER_ROUNDS * ary_peers_count(cluster->peers) ||
+			       begun_ms < patience_end_ms;
+		from = next_member(cluster, from);
+	}
+	if (status == ARY_OK)
+		cluster->copied_from = from;
+	return status;
+}
+
+enum ary_status ary_cluster_found(struct ary_cluster *cluster, struct ary_store *store,
+				  struct ary_error *err)
+{
+	struct ary_node node = cluster->node;
+
+	enum ary_status status = ary_cluster_check_node(cluster, err);
+	if (status != ARY_OK || node.cluster != 0)
+		return status;
+	/* Backups of the store go on with the cluster. */
+	node.cluster = ary_store_id(store, NULL);
+	node.store = 0;
+	if (node.cluster == 0)
+		status = ary_node_draw_id(cluster->options.env, &node.cluster, err);
+	if (status == ARY_OK)
+		status = ary_cluster_set_node(cluster, &node, err);
+	if (status == ARY_OK)
+		ary_identity_take(store, node.cluster);
+	return status;
+}

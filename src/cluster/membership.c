@@ -1,0 +1,569 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/membership.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/diag.h"
+#include "cluster/cluster_private.h"
+
+enum {
+	/* A machine that is to be added must answer within this time. */
+	ANSWER_MS = 2000,
+	/* How long a change that is written may take until most machines have it. */
+	COMMIT_MS = 10000,
+	/* So often the leader looks for members that have lost records. */
+	LOST_MS = 1000,
+	/* A member that lacks at most so many records can vote. */
+	VOTER_LAG_MAX = 10000,
+};
+
+struct ary_member_request {
+	struct ary_member_request *next;
+	struct ary_write *write;
+	enum ary_member_change kind;
+	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* of a member; ADD: of the new machine */
+	char successor[ARY_MEMBER_ADDRESS_BYTES]; /* REPLACE */
+	uint64_t deadline_ms;
+	uint64_t seq; /* it is done when this record is committed; 0: not written yet */
+};
+
+void ary_membership_init(struct ary_membership *membership, struct ary_cluster *cluster)
+{
+	*membership = (struct ary_membership){.cluster = cluster, .wanted = SIZE_MAX};
+	ary_mutex_init(&membership->lock);
+}
+
+void ary_membership_release(struct ary_membership *membership)
+{
+	ARY_CHECK(membership->first == NULL);
+	ary_mutex_release(&membership->lock);
+}
+
+/* ---- Requests ---- */
+
+static void finish(struct ary_write *write, enum ary_status status)
+{
+	write->status = status;
+	write->seq = 0;
+	write->batch_failed = NULL;
+	write->done(write);
+}
+
+static bool copy_address(struct ary_bytes from, char out[ARY_MEMBER_ADDRESS_BYTES])
+{
+	if (from.size >= ARY_MEMBER_ADDRESS_BYTES)
+		return false;
+	if (from.size > 0)
+		memcpy(out, from.data, from.size);
+	out[from.size] = '\0';
+	return true;
+}
+
+void ary_membership_begin(struct ary_membership *membership, struct ary_write *write)
+{
+	struct ary_member_request *request = ARY_NEW(struct ary_member_request);
+	struct ary_member_request **at = &membership->first;
+	const struct ary_member_wish *wish = write->wish;
+
+	request->write = write;
+	request->kind = wish->change;
+	request->deadline_ms = ary_monotonic_ms(membership->cluster->options.env) + ANSWER_MS;
+	if (wish->change == ARY_MEMBER_CHANGES || !copy_address(wish->address, request->address) ||
+	    !copy_address(wish->successor, request->successor)) {
+		free(request);
+		finish(write, ary_fail(&write->error, ARY_INVALID, "an address is too long"));
+		return;
+	}
+	ary_mutex_lock(&membership->lock);
+	while (*at != NULL)
+		at = &(*at)->next;
+	*at = request;
+	ary_mutex_unlock(&membership->lock);
+	struct ary_store *store = ary_cluster_enter(membership->cluster);
+	if (store != NULL) {
+		ary_order_wake(store);
+		ary_cluster_leave(membership->cluster);
+	}
+	if (atomic_load(&membership->cluster->is_broken))
+		ary_membership_end(membership);
+}
+
+static struct ary_member_request *first_of(struct ary_membership *membership)
+{
+	ary_mutex_lock(&membership->lock);
+	struct ary_member_request *request = membership->first;
+	ary_mutex_unlock(&membership->lock);
+	return request;
+}
+
+/* Takes the first request off the list. NULL: there is none. */
+static struct ary_member_request *take_first(struct ary_membership *membership)
+{
+	ary_mutex_lock(&membership->lock);
+	struct ary_member_request *request = membership->first;
+	if (request != NULL)
+		membership->first = request->next;
+	ary_mutex_unlock(&membership->lock);
+	return request;
+}
+
+/* Ends REQUEST (taken). The text of a failure is in its write. */
+static void end(struct ary_membership *membership, struct ary_member_request *request,
+		enum ary_status status)
+{
+	membership->wanted = SIZE_MAX;
+	finish(request->write, status);
+	free(request);
+}
+
+static void end_first(struct ary_membership *membership, enum ary_status status)
+{
+	end(membership, take_first(membership), status);
+}
+
+/* Ends REQUEST (taken), which this machine cannot finish. */
+static void give_up(struct ary_membership *membership, struct ary_member_request *request)
+{
+	enum ary_status status = ARY_NOT_LEADER;
+
+	/* The next leader may have its record. */
+	if (request->seq != 0)
+		status = ary_fail(&request->write->error, ARY_UNCERTAIN,
+				  "most machines have not confirmed this in time, or another one "
+				  "leads now; the members may or may not change");
+	end(membership, request, status);
+}
+
+void ary_membership_end(struct ary_membership *membership)
+{
+	struct ary_member_request *request;
+
+	while ((request = take_first(membership)) != NULL)
+		give_up(membership, request);
+}
+
+bool ary_membership_want(const struct ary_membership *membership, size_t place)
+{
+	return membership->wanted == place;
+}
+
+/* ---- Members ---- */
+
+static struct ary_member *find_at(struct ary_members *members, const char *address)
+{
+	for (size_t i = 0; i < members->count; i++) {
+		if (strcmp(members->all[i].address, address) == 0)
+			return &members->all[i];
+	}
+	return NULL;
+}
+
+static void remove_member(struct ary_members *members, const struct ary_member *member)
+{
+	size_t i = (size_t)(member - members->all);
+
+	memmove(members->all + i, members->all + i + 1,
+		(--members->count - i) * sizeof(*members->all));
+}
+
+/* Whether the member itself is there, and not a machine that has its address only. */
+static bool is_present(const struct ary_membership *membership, const struct ary_member *member)
+{
+	struct ary_cluster *cluster = membership->cluster;
+
+	return member->id == cluster->node.id ||
+	       ary_cluster_is_there(cluster, ary_cluster_place_of(cluster, member->id));
+}
+
+static bool can_decide(const struct ary_membership *membership, const struct ary_member *member)
+{
+	struct ary_cluster *cluster = membership->cluster;
+
+	return member->id == cluster->node.id ||
+	       ary_cluster_can_decide(cluster, ary_cluster_place_of(cluster, member->id));
+}
+
+static bool has_wrong_clock(const struct ary_membership *membership,
+			    const struct ary_member *member)
+{
+	size_t place = ary_cluster_place_of(membership->cluster, member->id);
+
+	return place != SIZE_MAX && (membership->cluster->clocks.wrong >> place & 1) != 0;
+}
+
+/* Whether MEMBERS can decide with those that are there. */
+static bool has_majority(const struct ary_membership *membership, const struct ary_members *members)
+{
+	size_t voters = 0;
+	size_t present = 0;
+
+	for (size_t i = 0; i < members->count; i++) {
+		const struct ary_member *member = &members->all[i];
+
+		if (member->role != ARY_MEMBER_VOTER)
+			continue;
+		voters++;
+		present += can_decide(membership, member);
+	}
+	return present > voters / 2;
+}
+
+/* Writes MEMBERS to the log. *SEQ_OUT: the seq of that record. */
+static enum ary_status put(struct ary_membership *membership, const struct ary_members *members,
+			   uint64_t now_ms, uint64_t *seq_out, struct ary_error *err)
+{
+	struct ary_consensus *consensus = membership->cluster->consensus;
+	const struct ary_members *now = ary_consensus_members(consensus);
+	struct ary_consensus_view view;
+
+	/* libraft keeps the progress of members by their places, and sorts it anew only if their
+	 * number changes. */
+	for (size_t i = 0; members->count == now->count && i < now->count; i++)
+		ARY_CHECK(members->all[i].id == now->all[i].id);
+	enum ary_status status = ary_consensus_change(consensus, now_ms, members, err);
+	ary_consensus_view(consensus, &view);
+	*seq_out = view.last;
+	return status;
+}
+
+/* ---- One request ----
+ * Each function returns OK if the request goes on or has written its change, which *SEQ_OUT says
+ * then. Another status ends the request only. A failure of the log is in *BROKEN_OUT. */
+
+struct attempt {
+	struct ary_membership *membership;
+	struct ary_member_request *request;
+	struct ary_members members; /* as they are now */
+	uint64_t now_ms;
+	enum ary_status broken;
+	struct ary_error *err; /* of the log */
+};
+
+static enum ary_status write_change(struct attempt *attempt)
+{
+	attempt->broken = put(attempt->membership, &attempt->members, attempt->now_ms,
+			      &attempt->request->seq, attempt->err);
+	attempt->request->deadline_ms = attempt->now_ms + COMMIT_MS;
+	return ARY_OK;
+}
+
+/* Finds out who is at ADDRESS, and whether it can be let in. As long as nobody has said anything,
+ * OUT is not `is_known`. */
+static enum ary_status meet(struct attempt *attempt, const char *address, struct ary_greeting *out)
+{
+	struct ary_membership *membership = attempt->membership;
+	struct ary_cluster *cluster = membership->cluster;
+	struct ary_error *err = &attempt->request->write->error;
+
+	size_t place = ary_peers_add(cluster->peers, address);
+	if (place == SIZE_MAX)
+		return ary_fail(err, ARY_INVALID, "%s is not HOST:PORT", address);
+	membership->wanted = place;
+	bool answers = ary_cluster_is_there(cluster, place);
+	ary_mutex_lock(&cluster->lock);
+	*out = cluster->greetings[place];
+	uint64_t own = cluster->node.cluster;
+	ary_mutex_unlock(&cluster->lock);
+	out->is_known = out->is_known && answers;
+	/* A machine of another cluster may answer only while it starts. */
+	if (!out->is_known)
+		return attempt->now_ms < attempt->request->deadline_ms
+			       ? ARY_OK
+			       : ary_fail(err, ARY_BUSY,
+					  "%s does not answer; start it first, with an empty "
+					  "directory, and with this cluster's addresses and its "
+					  "own in --peers",
+					  address);
+	if (out->cluster != 0 && out->cluster != own)
+		return ary_fail(err, ARY_CONFLICT, "%s belongs to another cluster", address);
+	if (out->cluster == 0 && out->has_data)
+		return ary_fail(err, ARY_CONFLICT, "%s has data of its own; empty its directory",
+				address);
+	return ARY_OK;
+}
+
+/* Lets the machine at ADDRESS in, as soon as it says who it is. ROLE: standby or copy. */
+static enum ary_status add(struct attempt *attempt, const char *address, enum ary_member_role role,
+			   uint64_t replaces)
+{
+	struct ary_error *err = &attempt->request->write->error;
+	struct ary_members *members = &attempt->members;
+	struct ary_greeting greeting = {.is_known = false};
+
+	if (find_at(members, address) != NULL)
+		return ary_fail(err, ARY_CONFLICT, "%s is a member already", address);
+	if (members->count == ARY_MEMBERS_MAX)
+		return ary_fail(err, ARY_CONFLICT, "a cluster has at most %d machines",
+				ARY_MEMBERS_MAX);
+	enum ary_status status = meet(attempt, address, &greeting);
+	if (status != ARY_OK || !greeting.is_known)
+		return status;
+	const struct ary_member *same = ary_members_find(members, greeting.id);
+	if (same != NULL)
+		return ary_fail(err, ARY_CONFLICT, "%s has a copy of the directory of %s; empty it",
+				address, same->address);
+	struct ary_member *member = &members->all[members->count++];
+	*member = (struct ary_member){.id = greeting.id, .role = role, .replaces = replaces};
+	memcpy(member->address, address, strlen(address) + 1);
+	return write_change(attempt);
+}
+
+static enum ary_status remove_at(struct attempt *attempt, const char *address)
+{
+	struct ary_membership *membership = attempt->membership;
+	struct ary_error *err = &attempt->request->write->error;
+	struct ary_members *members = &attempt->members;
+	const struct ary_member *member = find_at(members, address);
+
+	if (member == NULL)
+		return ary_fail(err, ARY_NOT_FOUND, "%s is no member", address);
+	if (members->count == 1)
+		return ary_fail(err, ARY_CONFLICT, "%s is the only member", address);
+	if (member->id == membership->cluster->node.id) {
+		/* The next leader gets the request. */
+		attempt->broken = ary_cluster_let_lead(membership->cluster, attempt->err);
+		return attempt->now_ms < attempt->request->deadline_ms
+			       ? ARY_OK
+			       : ary_fail(err, ARY_CONFLICT, "%s leads, and no other member can",
+					  address);
+	}
+	remove_member(members, member);
+	if (!has_majority(membership, members))
+		return ary_fail(
+			err, ARY_CONFLICT,
+			"without %s, too few of the voters would be there to decide anything",
+			address);
+	return write_change(attempt);
+}
+
+static enum ary_status replace(struct attempt *attempt)
+{
+	struct ary_member_request *request = attempt->request;
+	struct ary_error *err = &request->write->error;
+	const struct ary_member *member = find_at(&attempt->members, request->address);
+	bool has_same_address = strcmp(request->address, request->successor) == 0;
+	struct ary_greeting greeting = {.is_known = false};
+
+	if (member == NULL && has_same_address)
+		return add(attempt, request->successor, ARY_MEMBER_STANDBY, 0);
+	if (member == NULL)
+		return ary_fail(err, ARY_NOT_FOUND, "%s is no member", request->address);
+	bool is_copy = member->role == ARY_MEMBER_COPY;
+	if (!has_same_address)
+		return add(attempt, request->successor,
+			   is_copy ? ARY_MEMBER_COPY : ARY_MEMBER_STANDBY, member->id);
+	bool is_back = is_present(attempt->membership, member);
+	enum ary_status status = is_back ? ARY_OK : meet(attempt, request->address, &greeting);
+	if (!is_back && (status != ARY_OK || !greeting.is_known))
+		return status;
+	if (is_back || greeting.id == member->id)
+		return ary_fail(err, ARY_CONFLICT,
+				"%s is there, with its data; nothing is to be replaced",
+				request->address);
+	/* The member is gone for good. Its successor is there, but can only come after it, as
+	 * libraft keeps the progress of members by their places in the list. */
+	status = remove_at(attempt, request->address);
+	if (request->seq != 0) {
+		request->kind = is_copy ? ARY_MEMBER_ADD_COPY : ARY_MEMBER_ADD;
+		request->seq = 0;
+	}
+	return status;
+}
+
+/* Lets the machine at ADDRESS lead. It gets the request then, and finds it done. */
+static enum ary_status let_lead(struct attempt *attempt, const char *address)
+{
+	struct ary_membership *membership = attempt->membership;
+	struct ary_consensus *consensus = membership->cluster->consensus;
+	struct ary_error *err = &attempt->request->write->error;
+	const struct ary_member *member = find_at(&attempt->members, address);
+	struct ary_consensus_view view;
+
+	if (member == NULL)
+		return ary_fail(err, ARY_NOT_FOUND, "%s is no member", address);
+	if (member->id == membership->cluster->node.id) {
+		ary_consensus_view(consensus, &view);
+		attempt->request->seq = view.committed;
+		return ARY_OK;
+	}
+	if (member->role != ARY_MEMBER_VOTER)
+		return ary_fail(err, ARY_CONFLICT,
+				member->role == ARY_MEMBER_COPY
+					? "%s is a copy, which never leads"
+					: "%s is still joining, and cannot lead yet",
+				address);
+	if (has_wrong_clock(membership, member))
+		return ary_fail(err, ARY_CONFLICT,
+				"the clock of %s differs by more than a minute from those of most "
+				"others; set it first",
+				address);
+	if (can_decide(membership, member))
+		attempt->broken = ary_consensus_hand_over(consensus, attempt->now_ms, member->id,
+							  attempt->err);
+	return attempt->now_ms < attempt->request->deadline_ms
+		       ? ARY_OK
+		       : ary_fail(
+				 err, ARY_BUSY,
+				 "%s is not there, or lacks the last writes, so it cannot lead now",
+				 address);
+}
+
+static enum ary_status try_request(struct attempt *attempt)
+{
+	switch (attempt->request->kind) {
+	case ARY_MEMBER_ADD:
+		return add(attempt, attempt->request->address, ARY_MEMBER_STANDBY, 0);
+	case ARY_MEMBER_ADD_COPY:
+		return add(attempt, attempt->request->address, ARY_MEMBER_COPY, 0);
+	case ARY_MEMBER_REMOVE:
+		return remove_at(attempt, attempt->request->address);
+	case ARY_MEMBER_REPLACE:
+		return replace(attempt);
+	case ARY_MEMBER_LEAD:
+		return let_lead(attempt, attempt->request->address);
+	case ARY_MEMBER_CHANGES:
+		break;
+	}
+	return ARY_INVALID;
+}
+
+/* ---- What follows from earlier requests ---- */
+
+/* Gives a vote to a member that has caught up, or removes one whose successor has caught up.
+ * *DONE_OUT: a change was written. */
+static enum ary_status tend(struct ary_membership *membership, uint64_t now_ms,
+			    struct ary_error *err)
+{
+	struct ary_cluster *cluster = membership->cluster;
+	struct ary_members members = *ary_consensus_members(cluster->consensus);
+	struct ary_consensus_view view;
+	uint64_t seq;
+
+	ary_consensus_view(cluster->consensus, &view);
+	for (size_t i = 0; i < members.count; i++) {
+		struct ary_member *member = &members.all[i];
+		uint64_t progress = ary_consensus_progress(cluster->consensus, member->id);
+		const struct ary_member *old = ary_members_find(&members, member->replaces);
+		bool is_late = progress == 0 || progress + VOTER_LAG_MAX < view.last ||
+			       !is_present(membership, member);
+
+		if (member->role == ARY_MEMBER_STANDBY) {
+			member->role = ARY_MEMBER_VOTER;
+			if (is_late || !has_majority(membership, &members)) {
+				member->role = ARY_MEMBER_STANDBY;
+				continue;
+			}
+			ary_diag(ARY_DIAG_INFO, "member_votes", "address=%s", member->address);
+			return put(membership, &members, now_ms, &seq, err);
+		}
+		if (old == NULL || (member->role == ARY_MEMBER_COPY && is_late))
+			continue;
+		if (old->id == cluster->node.id)
+			return ary_cluster_let_lead(cluster, err);
+		ary_diag(ARY_DIAG_INFO, "member_replaced", "address=%s by=%s", old->address,
+			 member->address);
+		member->replaces = 0;
+		remove_member(&members, old);
+		return put(membership, &members, now_ms, &seq, err);
+	}
+	return ARY_OK;
+}
+
+static void end_own(struct ary_write *write)
+{
+	if (write->status != ARY_OK && write->status != ARY_NOT_LEADER)
+		ary_diag_failure(ARY_DIAG_WARN, "member_not_replaced", &write->error);
+	free(write);
+}
+
+/* Replaces a member that has lost records by the machine that it is now. */
+static void replace_lost(struct ary_membership *membership, uint64_t now_ms)
+{
+	struct ary_cluster *cluster = membership->cluster;
+	const struct ary_members *members = ary_consensus_members(cluster->consensus);
+	const struct ary_member *member = NULL;
+
+	if (now_ms < membership->lost_due_ms)
+		return;
+	membership->lost_due_ms = now_ms + LOST_MS;
+	ary_mutex_lock(&cluster->lock);
+	for (size_t place = 0; place < ARY_PLACES_MAX && member == NULL; place++) {
+		if (cluster->greetings[place].lost != 0)
+			member = ary_members_find(members, cluster->greetings[place].lost);
+	}
+	ary_mutex_unlock(&cluster->lock);
+	if (member == NULL)
+		return;
+	struct ary_write *write = ARY_NEW(struct ary_write);
+	const struct ary_bytes address = ary_bytes_of(member->address);
+	const struct ary_member_wish wish = {ARY_MEMBER_REPLACE, address, address};
+	write->op = ARY_WRITE_MEMBERS;
+	write->wish = &wish;
+	write->done = end_own;
+	ary_membership_begin(membership, write);
+}
+
+static enum ary_status run_first(struct ary_membership *membership,
+				 struct ary_member_request *request, uint64_t now_ms,
+				 struct ary_error *err)
+{
+	struct attempt attempt = {
+		.membership = membership,
+		.request = request,
+		.now_ms = now_ms,
+		.err = err,
+		.members = *ary_consensus_members(membership->cluster->consensus),
+	};
+	enum ary_status status = try_request(&attempt);
+
+	if (attempt.broken != ARY_OK)
+		return attempt.broken;
+	if (status != ARY_OK)
+		end_first(membership, status);
+	return ARY_OK;
+}
+
+/* Answers the first request if its change is committed. */
+static void end_committed(struct ary_membership *membership)
+{
+	const struct ary_member_request *request = first_of(membership);
+	struct ary_consensus_view view;
+
+	ary_consensus_view(membership->cluster->consensus, &view);
+	if (request != NULL && request->seq != 0 && view.committed >= request->seq)
+		end_first(membership, ARY_OK);
+}
+
+enum ary_status ary_membership_run(struct ary_membership *membership, uint64_t now_ms,
+				   struct ary_error *err)
+{
+	struct ary_consensus *consensus = membership->cluster->consensus;
+	struct ary_consensus_view view;
+
+	ary_consensus_view(consensus, &view);
+	if (!view.is_settled) {
+		ary_membership_end(membership);
+		return ARY_OK;
+	}
+	end_committed(membership);
+	struct ary_member_request *request = first_of(membership);
+	if (!ary_consensus_may_write(consensus)) {
+		if (request != NULL && now_ms >= request->deadline_ms)
+			give_up(membership, take_first(membership));
+		return ARY_OK;
+	}
+	if (request == NULL) {
+		replace_lost(membership, now_ms);
+		return tend(membership, now_ms, err);
+	}
+	enum ary_status status = run_first(membership, request, now_ms, err);
+	/* If this machine is the only voter, it is committed already. Whoever goes gets the answer
+	 * before the connection ends. */
+	if (status == ARY_OK)
+		end_committed(membership);
+	return status;
+}

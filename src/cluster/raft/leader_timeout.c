@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/raft/leader_timeout.h"
+
+#ifdef ARY_HAS_CLUSTER
+
+#include <raft.h>
+
+#include "base/number.h"
+
+/* A node that defers to others waits for so many more election timeouts than they do. */
+enum { DEFERRED_ELECTIONS = 4 };
+
+/* A voter becomes a candidate after at most so many election timeouts. */
+enum { SILENT_ELECTIONS_MAX = 2 };
+
+static bool is_voter(const struct raft *raft)
+{
+	for (unsigned i = 0; i < raft->configuration.n; i++) {
+		if (raft->configuration.servers[i].id == raft->id)
+			return raft->configuration.servers[i].role == RAFT_VOTER;
+	}
+	return false;
+}
+
+/* Returns when the leader is to be forgotten. UINT64_MAX: there is none, or libraft does it. */
+static uint64_t forget_ms(const struct raft *raft, const struct ary_raft_watch *watch)
+{
+	if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0)
+		return UINT64_MAX;
+	if (!is_voter(raft))
+		return watch->heard_ms + (uint64_t)SILENT_ELECTIONS_MAX * raft->election_timeout;
+	/* No other node asks for its vote earlier. */
+	return watch->defers ? watch->heard_ms + raft->election_timeout : UINT64_MAX;
+}
+
+uint64_t ary_raft_due_ms(const struct raft *raft, const struct ary_raft_watch *watch)
+{
+	uint64_t due_ms = raft_timeout(raft);
+
+	if (watch->defers && raft->state != RAFT_LEADER)
+		due_ms += (uint64_t)DEFERRED_ELECTIONS * raft->election_timeout;
+	return ary_min_u64(due_ms, forget_ms(raft, watch));
+}
+
+void ary_raft_forget_leader(struct raft *raft, const struct ary_raft_watch *watch, uint64_t now_ms)
+{
+	/* libraft has no call for this. It still owns the address, and the leader's next message
+	 * sets the id again. */
+	if (now_ms >= forget_ms(raft, watch))
+		raft->follower_state.current_leader.id = 0;
+}
+
+#endif

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+/* When a node gives up on a silent leader. libraft forgets the leader only when the node becomes a
+ * candidate. Until then it reports that leader, and rejects all votes.
+ *
+ * Threads: one. Only for raft.c. */
+#ifndef ARY_CLUSTER_RAFT_LEADER_TIMEOUT_H
+#define ARY_CLUSTER_RAFT_LEADER_TIMEOUT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct raft;
+
+struct ary_raft_watch {
+	uint64_t heard_ms; /* when the leader's last message came */
+	bool defers;	   /* the other nodes are to stand for election first */
+};
+
+/* Returns when the next timeout is due: that of libraft, or that of ary_raft_forget_leader. */
+uint64_t ary_raft_due_ms(const struct raft *raft, const struct ary_raft_watch *watch);
+
+/* Forgets a leader that has been silent for too long at NOW_MS, if this node does not become a
+ * candidate in time: it defers, or it is no voter. */
+void ary_raft_forget_leader(struct raft *raft, const struct ary_raft_watch *watch, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/repair/force_new_cluster.h"
+
+#include "store/datadir/node_file.h"
+#include "store/feed/feed.h"
+#include "store/raftlog/raft_log.h"
+
+/* Makes the machine a new one, in no cluster. TERM stays: the next term is later than all that this
+ * machine knows. */
+static enum ary_status forget_cluster(struct ary_env *env, const char *path, struct ary_error *err)
+{
+	struct ary_dir *root;
+	struct ary_node node;
+	enum ary_status status = ary_dir_open(env, path, false, &root, err);
+
+	if (status != ARY_OK)
+		return status;
+	/* If NODE is damaged, nobody knows whether the logs are whole. */
+	status = ary_node_read(root, &node, err);
+	node = (struct ary_node){.id = 0};
+	if (status == ARY_OK)
+		status = ary_node_draw_id(env, &node.id, err);
+	if (status == ARY_OK)
+		status = ary_node_write(root, &node, err);
+	ary_dir_close(root);
+	return status;
+}
+
+enum ary_status ary_cluster_reset(const struct ary_store_options *options,
+				  struct ary_reset_report *out, struct ary_error *err)
+{
+	struct ary_store_options reading = *options;
+	struct ary_ordered_log log;
+	struct ary_store *store;
+
+	reading.leave_ended = true;
+	enum ary_status status = ary_store_open(&reading, &store, err);
+	if (status != ARY_OK)
+		return status;
+	ary_tail_describe(store, &log);
+	*out = (struct ary_reset_report){.committed = log.committed, .last = log.last};
+	/* The open store keeps other processes away. */
+	status = log.members->count == 0
+			 ? ary_fail(err, ARY_INVALID, "%s belongs to no cluster", options->path)
+			 : forget_cluster(options->env, options->path, err);
+	enum ary_status closed = ary_store_close(store, status == ARY_OK ? err : NULL);
+	return status == ARY_OK ? closed : status;
+}

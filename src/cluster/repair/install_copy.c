@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/repair/install_copy.h"
+
+#include "base/diag.h"
+#include "cluster/repair/kept_file.h"
+#include "log/filename.h"
+
+struct sweep {
+	struct ary_dir *dir;
+	enum ary_status status;
+	struct ary_error *err;
+};
+
+static bool remove_log(void *context, const char *name)
+{
+	struct sweep *sweep = context;
+	uint64_t number;
+	if (ary_name_parse(name, &number) != ARY_NAME_FOREIGN)
+		sweep->status = ary_dir_unlink(sweep->dir, name, sweep->err);
+	return sweep->status == ARY_OK;
+}
+
+/* Removes the logs, and what says something about them. */
+static enum ary_status clear(struct ary_dir *root, struct ary_dir *logs, struct ary_error *err)
+{
+	static const char *const names[] = {ARY_NAME_WATERMARK, ARY_NAME_CHECKPOINT};
+	struct sweep sweep = {.dir = logs, .err = err};
+	enum ary_status status = ary_dir_list(logs, remove_log, &sweep, err);
+	if (status == ARY_OK)
+		status = sweep.status;
+	for (size_t i = 0; status == ARY_OK && i < sizeof(names) / sizeof(*names); i++)
+		status = ary_dir_unlink_if_there(root, names[i], err);
+	/* If they came back after a power failure, the new logs would seem damaged. */
+	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
+}
+
+enum ary_status ary_replace_begin(struct ary_dir *root, struct ary_dir *logs, uint64_t head,
+				  struct ary_node *node, struct ary_remains *remains,
+				  struct ary_error *err)
+{
+	struct ary_node next = *node;
+	uint64_t first = remains->first;
+	enum ary_status status = ARY_OK;
+	if (!node->is_copying)
+		status = first > 0 ? ary_remains_keep(root, logs, remains, head, &first, err)
+				   : ary_kept_remove(root, err);
+	/* From here on, only a complete copy can be opened. NODE is written each time, because an
+	 * earlier attempt may have failed after it had said there that its copy was complete. */
+	next.is_copying = true;
+	next.has_own = false;
+	if (status == ARY_OK)
+		status = ary_node_write(root, &next, err);
+	if (status != ARY_OK)
+		return status;
+	*node = next;
+	remains->first = first;
+	return clear(root, logs, err);
+}
+
+enum ary_status ary_replace_end(struct ary_dir *root, struct ary_dir *logs, uint64_t cluster,
+				struct ary_node *node, struct ary_error *err)
+{
+	const struct ary_node next = {.id = node->id, .cluster = cluster};
+	struct ary_error own;
+	enum ary_status status = ary_kept_add(root, logs, err);
+	if (status == ARY_OK)
+		status = ary_node_write(root, &next, err);
+	if (status != ARY_OK)
+		return status;
+	*node = next;
+	/* The store is whole, and the next start removes it, too. */
+	if (ary_kept_remove(root, &own) != ARY_OK)
+		ary_diag_failure(ARY_DIAG_WARN, "kept_not_removed", &own);
+	return ARY_OK;
+}

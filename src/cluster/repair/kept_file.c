@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/repair/kept_file.h"
+
+#include <inttypes.h>
+
+#include "base/diag.h"
+#include "base/number.h"
+#include "log/filename.h"
+#include "log/line_reader.h"
+#include "log/scan.h"
+#include "log/segment.h"
+#include "store/core/replicator.h"
+#include "store/datadir/inventory.h"
+#include "store/store.h"
+
+enum { BUFFER_BYTES = 1 << 20 };
+
+/* ---- Reading KEPT ---- */
+
+struct reader {
+	struct ary_file *file; /* NULL: there is no KEPT */
+	struct ary_lines lines;
+	struct ary_buf scratch;
+	struct ary_record record;
+	struct ary_bytes line; /* empty at the end */
+	uint64_t seq;	       /* of the last line that was read */
+	uint64_t count;	       /* of the lines that were read */
+};
+
+static enum ary_status open_kept(struct ary_dir *root, struct reader *reader, struct ary_error *err)
+{
+	*reader = (struct reader){.seq = 0};
+	enum ary_status status =
+		ary_file_open(root, ARY_NAME_KEPT, ARY_OPEN_READ, &reader->file, err);
+	if (status == ARY_NOT_FOUND)
+		return ARY_OK;
+	if (status != ARY_OK)
+		return status;
+	status = ary_lines_open(&reader->lines, reader->file, ARY_NAME_KEPT, 0, 0, err);
+	if (status == ARY_OK)
+		return ARY_OK;
+	ary_file_close(reader->file, NULL);
+	reader->file = NULL;
+	return status;
+}
+
+static void close_kept(struct reader *reader)
+{
+	if (reader->file == NULL)
+		return;
+	ary_lines_close(&reader->lines);
+	ary_file_close(reader->file, NULL);
+	ary_buf_release(&reader->scratch);
+}
+
+/* Whether the line in READER, which is intact, is the next one. */
+static bool is_next(const struct reader *reader)
+{
+	const struct ary_record *record = &reader->record;
+	if (record->op == ARY_OP_SEAL)
+		return record->lines == reader->count &&
+		       (reader->count == 0 || record->seq == reader->seq);
+	return !ary_record_is_own(record->op) &&
+	       (reader->count == 0 || record->seq == reader->seq + 1);
+}
+
+/* Reads the next record. After the last one, `line` is empty. */
+static enum ary_status next_kept(struct reader *reader, struct ary_error *err)
+{
+	struct ary_line line;
+	enum ary_status status = ary_lines_next(&reader->lines, &line, err);
+	reader->line = (struct ary_bytes){NULL, 0};
+	if (status != ARY_OK)
+		return status;
+	status = ARY_CORRUPT;
+	if (line.kind == ARY_LINE_WHOLE)
+		status = ary_record_decode_head(line.bytes, &reader->scratch, &reader->record, err);
+	if (status == ARY_NO_MEMORY)
+		return status;
+	if (status != ARY_OK || !is_next(reader))
+		return ary_fail(err, ARY_CORRUPT,
+				ARY_NAME_KEPT
+				" is damaged, so this machine cannot know what it has promised to "
+				"the others; empty its directory, so that it joins as a new one");
+	if (reader->record.op == ARY_OP_SEAL)
+		return ARY_OK;
+	reader->seq = reader->record.seq;
+	reader->count++;
+	reader->line = line.bytes;
+	return ARY_OK;
+}
+
+enum ary_status ary_kept_find(struct ary_dir *root, struct ary_remains *out, struct ary_error *err)
+{
+	struct reader reader;
+	struct ary_remains found = {.has_end = true};
+	enum ary_status status = open_kept(root, &reader, err);
+	if (status != ARY_OK)
+		return status;
+	while (reader.file != NULL && (status = next_kept(&reader, err)) == ARY_OK &&
+	       reader.line.size > 0)
+		continue;
+	/* The Seal has the seq of the last record, also if that was not kept. */
+	if (status == ARY_OK && reader.file != NULL) {
+		found.last = reader.record.seq;
+		found.first = found.last + 1 - reader.count;
+	}
+	close_kept(&reader);
+	if (status == ARY_OK)
+		*out = found;
+	return status;
+}
+
+/* ---- The end of the copied logs ---- */
+
+struct end {
+	uint64_t kept_first; /* the first record in KEPT; 0: there is none */
+	uint64_t seq;	     /* of the last record, also if a merge has dropped it */
+	uint64_t time_ms;    /* of the last line */
+	uint64_t log;	     /* the last one */
+	bool is_sealed;
+	uint64_t term;		   /* of the last record, if the last log is sealed */
+	struct ary_term_run begun; /* the last term that begins at `kept_first` or later */
+	/* Of the log that is being read: */
+	bool is_last;	    /* it is `log` */
+	uint64_t log_first; /* the seq of its first line */
+	uint64_t log_term;  /* the last one that it states */
+};
+
+static enum ary_status look_at_end(void *context, const struct ary_scan_line *line,
+				   struct ary_error *err)
+{
+	struct end *end = context;
+	const struct ary_record *record = line->record;
+	(void)err;
+	if (line->offset == 0)
+		end->log_first = record->seq;
+	if (end->is_last) {
+		end->seq = record->seq;
+		end->time_ms = record->time_ms;
+		end->is_sealed = record->op == ARY_OP_SEAL;
+	}
+	if (record->term > 0)
+		end->log_term = record->term;
+	if (record->op == ARY_OP_TERM && record->seq >= end->kept_first &&
+	    record->seq > end->begun.first)
+		end->begun = (struct ary_term_run){.first = record->seq, .term = record->term};
+	return ARY_OK;
+}
+
+static enum ary_status read_end(struct ary_dir *logs, uint64_t log, struct end *end,
+				struct ary_error *err)
+{
+	struct ary_segment *segment;
+	struct ary_scan_report report;
+	char name[ARY_NAME_BYTES];
+	ary_name_log(log, name);
+	end->log_term = 0;
+	end->is_last = log == end->log;
+	enum ary_status status = ary_segment_open(logs, log, 0, &segment, err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_scan(ary_segment_file(segment), name, (struct ary_scan_start){0}, look_at_end,
+			  end, &report, err);
+	ary_segment_unref(segment);
+	if (end->term == 0)
+		end->term = end->log_term;
+	return status == ARY_OK && report.torn
+		       ? ary_fail(err, ARY_CORRUPT,
+				  "the copied store is damaged: %s, offset %" PRIu64, name,
+				  report.end)
+		       : status;
+}
+
+/* Reads the last log, and those before it if they may say what is still missing. */
+static enum ary_status find_end(struct ary_dir *logs, struct end *end, struct ary_error *err)
+{
+	struct ary_inventory inventory;
+	enum ary_status status = ary_inventory_take(logs, &inventory, err);
+	if (status != ARY_OK)
+		return status;
+	size_t i = inventory.log_count;
+	end->log = i > 0 ? inventory.logs[i - 1] : 0;
+	bool goes_on = i > 0;
+	while (status == ARY_OK && goes_on) {
+		status = read_end(logs, inventory.logs[--i], end, err);
+		goes_on = i > 0 && end->kept_first > 0 &&
+			  ((end->is_sealed && end->term == 0) || end->log_first >= end->kept_first);
+	}
+	ary_inventory_release(&inventory);
+	return status;
+}
+
+/* ---- Adding ---- */
+
+/* Appends LINE to LOG. */
+static enum ary_status append(struct ary_segment *log, struct ary_buf *buffer,
+			      struct ary_bytes line, struct ary_error *err)
+{
+	if (!ary_buf_append(buffer, line))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the records that were kept");
+	if (buffer->size < BUFFER_BYTES)
+		return ARY_OK;
+	enum ary_status status = ary_segment_append(log, ary_buf_view(buffer), err);
+	buffer->size = 0;
+	return status;
+}
+
+/* Puts into BUFFER what comes before the next records: the first line of a new log, or a Mark. All
+ * records of the copy are committed. The machine must know that, because a merge lacks what later
+ * records have replaced. */
+static enum ary_status put_own(const struct end *end, struct ary_buf *buffer, struct ary_error *err)
+{
+	struct ary_record record = {.seq = end->seq, .time_ms = end->time_ms, .op = ARY_OP_MARK};
+	if (end->is_sealed) {
+		record.op = ARY_OP_LOG;
+		record.version = ARY_FORMAT_VERSION_SHARED;
+		record.log = end->log + 1;
+		record.durability = ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS));
+		/* If nobody has led yet, no line says that this is the first term. */
+		record.term = ary_max_u64(end->term, 1);
+	} else {
+		record.has_committed = true;
+		record.committed = end->seq;
+	}
+	return ary_record_encode(&record, buffer) == ARY_OK
+		       ? ARY_OK
+		       : ary_fail(err, ARY_NO_MEMORY, "no memory for a log");
+}
+
+/* Opens the log that goes on after END. */
+static enum ary_status open_last(struct ary_dir *logs, const struct end *end,
+				 struct ary_segment **out, struct ary_error *err)
+{
+	if (end->is_sealed)
+		return ary_segment_create(logs, end->log + 1, false, 0, out, err);
+	enum ary_status status = ary_segment_open(logs, end->log, 0, out, err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_segment_make_writable(*out, logs, err);
+	if (status != ARY_OK)
+		ary_segment_unref(*out);
+	return status;
+}
+
+/* Reads KEPT, from its first record on, up to the first one that the copy lacks. *BEGUN_OUT is the
+ * last term that begins before that. */
+static enum ary_status find_joint(struct reader *reader, const struct end *end,
+				  struct ary_term_run *begun_out, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	while (status == ARY_OK && reader->line.size > 0 && reader->seq <= end->seq) {
+		if (reader->record.op == ARY_OP_TERM)
+			*begun_out = (struct ary_term_run){reader->seq, reader->record.term};
+		status = next_kept(reader, err);
+	}
+	/* The Seal, if that is the next line, has the seq of the last record. */
+	uint64_t next = reader->record.seq + (reader->line.size == 0);
+	return status == ARY_OK && next > end->seq + 1
+		       ? ary_fail(err, ARY_CONFLICT,
+				  "the copied store ends at seq %" PRIu64
+				  ", and this machine has only the records from %" PRIu64 " on",
+				  end->seq, next)
+		       : status;
+}
+
+/* Finds what follows END in KEPT. All records before KEPT are committed, so they are the same on
+ * all machines. If the same terms begin in the rest of the copy and in KEPT, the records there are
+ * the same, too. Otherwise another machine has led, and the cluster has committed other records in
+ * the place of those in KEPT. Behind the copy, these would seem to belong to a later term than
+ * theirs, and a leader could take them for its own. */
+static enum ary_status find_rest(struct reader *reader, const struct end *end,
+				 struct ary_error *err)
+{
+	struct ary_term_run begun = {0};
+	enum ary_status status = find_joint(reader, end, &begun, err);
+	if (status != ARY_OK || reader->line.size == 0 ||
+	    (begun.first == end->begun.first && begun.term == end->begun.term))
+		return status;
+	ary_diag(ARY_DIAG_INFO, "records_replaced",
+		 "seq_first=%" PRIu64
+		 " hint=\"another machine has led since, and did not have them\"",
+		 reader->seq);
+	reader->line.size = 0;
+	return ARY_OK;
+}
+
+/* Appends them to LOG. BUFFER has what comes before them. */
+static enum ary_status add_rest(struct ary_segment *log, struct ary_buf *buffer,
+				struct reader *reader, struct ary_error *err)
+{
+	uint64_t first = reader->seq;
+	bool has_some = reader->line.size > 0;
+	enum ary_status status = ARY_OK;
+	while (status == ARY_OK && reader->line.size > 0) {
+		status = append(log, buffer, reader->line, err);
+		if (status == ARY_OK)
+			status = next_kept(reader, err);
+	}
+	if (status == ARY_OK)
+		status = ary_segment_append(log, ary_buf_view(buffer), err);
+	if (status == ARY_OK)
+		status = ary_segment_sync(log, err);
+	if (status == ARY_OK && has_some)
+		ary_diag(ARY_DIAG_INFO, "records_kept", "seq_first=%" PRIu64 " seq_last=%" PRIu64,
+			 first, reader->seq);
+	return status;
+}
+
+static enum ary_status complete(struct ary_dir *logs, struct reader *reader, const struct end *end,
+				struct ary_error *err)
+{
+	struct ary_segment *log;
+	struct ary_buf buffer = {0};
+	if (end->is_sealed && reader->line.size == 0)
+		return ARY_OK;
+	enum ary_status status = put_own(end, &buffer, err);
+	if (status == ARY_OK)
+		status = open_last(logs, end, &log, err);
+	if (status == ARY_OK) {
+		status = add_rest(log, &buffer, reader, err);
+		ary_segment_unref(log);
+	}
+	ary_buf_release(&buffer);
+	return status == ARY_OK && end->is_sealed ? ary_dir_sync_if_able(logs, err) : status;
+}
+
+enum ary_status ary_kept_add(struct ary_dir *root, struct ary_dir *logs, struct ary_error *err)
+{
+	struct reader reader;
+	struct end end = {.seq = 0};
+	enum ary_status status = open_kept(root, &reader, err);
+	if (status != ARY_OK)
+		return status;
+	if (reader.file != NULL)
+		status = next_kept(&reader, err);
+	end.kept_first = reader.seq;
+	if (status == ARY_OK)
+		status = find_end(logs, &end, err);
+	if (status == ARY_OK)
+		status = find_rest(&reader, &end, err);
+	if (status == ARY_OK)
+		status = complete(logs, &reader, &end, err);
+	close_kept(&reader);
+	return status;
+}
+
+enum ary_status ary_kept_remove(struct ary_dir *root, struct ary_error *err)
+{
+	enum ary_status status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT_TEMPORARY, err);
+	if (status == ARY_OK)
+		status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT, err);
+	/* A process that was killed may have removed it, but not durably. */
+	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
+}

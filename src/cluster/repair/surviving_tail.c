@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/repair/surviving_tail.h"
+
+#include <inttypes.h>
+
+#include "base/number.h"
+#include "log/filename.h"
+#include "log/record.h"
+#include "log/segment.h"
+#include "store/commit/watermark_file.h"
+#include "store/datadir/inventory.h"
+#include "store/datadir/lenient_scan.h"
+
+enum { BUFFER_BYTES = 1 << 20 };
+
+/* ---- Reading damaged logs ---- */
+
+/* Takes one intact line of log LOG. */
+typedef enum ary_status (*line_visit)(void *context, uint64_t log,
+				      const struct ary_salvage_line *line, struct ary_error *err);
+
+static enum ary_status read_log(struct ary_dir *logs, uint64_t log, line_visit visit, void *context,
+				struct ary_error *err)
+{
+	/* What was lost shows in the seqs around it. */
+	struct ary_salvage_scan scan = {.piece = NULL};
+	enum ary_status status = ary_segment_open(logs, log, 0, &scan.segment, err);
+	bool found = true;
+	if (status != ARY_OK)
+		return status;
+	while (status == ARY_OK && found) {
+		struct ary_salvage_line line;
+		status = ary_salvage_next(&scan, &found, &line, err);
+		if (status == ARY_OK && found)
+			status = visit(context, log, &line, err);
+	}
+	ary_salvage_scan_release(&scan);
+	ary_segment_unref(scan.segment);
+	return status;
+}
+
+/* Reads the logs from number FIRST on. */
+static enum ary_status read_logs(struct ary_dir *logs, uint64_t first, line_visit visit,
+				 void *context, struct ary_error *err)
+{
+	struct ary_inventory inventory;
+	enum ary_status status = ary_inventory_salvage(logs, &inventory, err);
+	if (status != ARY_OK)
+		return status;
+	for (size_t i = 0; status == ARY_OK && i < inventory.log_count; i++) {
+		if (inventory.logs[i] >= first)
+			status = read_log(logs, inventory.logs[i], visit, context, err);
+	}
+	ary_inventory_release(&inventory);
+	return status;
+}
+
+/* ---- What is there ---- */
+
+struct survey {
+	struct ary_remains remains;
+	uint64_t seq;	 /* of the last record of data */
+	uint64_t stated; /* the highest seq that any other line knows */
+	uint64_t log;	 /* the last one, and where its last intact line ends */
+	uint64_t end;
+	bool is_sealed; /* that line is a Seal */
+	bool is_odd;	/* seqs do not rise */
+};
+
+/* Looks at a line without data. */
+static void look_at_own(struct survey *survey, const struct ary_record *record)
+{
+	/* A log is sealed only while all of its records are committed. So only a Mark can come
+	 * after others. */
+	uint64_t relied = ary_max_u64(record->cleaned, record->needs);
+	uint64_t committed = record->op == ARY_OP_MARK ? record->committed
+						       : ary_max_u64(record->seq, relied);
+	survey->remains.committed = ary_max_u64(survey->remains.committed, committed);
+	survey->stated = ary_max_u64(survey->stated, ary_max_u64(record->seq, committed));
+}
+
+static enum ary_status look_at_line(void *context, uint64_t log,
+				    const struct ary_salvage_line *line, struct ary_error *err)
+{
+	struct survey *survey = context;
+	const struct ary_record *record = &line->record;
+	(void)err;
+	survey->log = log;
+	survey->end = line->offset + line->size;
+	survey->is_sealed = record->op == ARY_OP_SEAL;
+	if (ary_record_is_own(record->op)) {
+		look_at_own(survey, record);
+		return ARY_OK;
+	}
+	survey->is_odd = survey->is_odd || record->seq <= survey->seq;
+	if (record->seq != survey->seq + 1) {
+		survey->remains.first = record->seq;
+		survey->remains.first_log = log;
+	}
+	survey->seq = record->seq;
+	/* A crash may have left a batch without its end. Nobody has confirmed it. */
+	if (record->batch <= record->seq)
+		survey->remains.last = record->seq;
+	return ARY_OK;
+}
+
+/* Whether WATERMARK, which states MARK, knows of bytes after the last intact line. */
+static bool ends_early(const struct survey *survey, const struct ary_watermark *mark)
+{
+	/* A compaction makes a sealed log shorter. */
+	return mark->log > survey->log || (mark->log == survey->log && !survey->is_sealed &&
+					   mark->durable_bytes > survey->end);
+}
+
+enum ary_status ary_remains_find(struct ary_dir *root, struct ary_dir *logs,
+				 struct ary_remains *out, struct ary_error *err)
+{
+	struct survey survey = {.seq = 0};
+	struct ary_watermark mark;
+	struct ary_remains *remains = &survey.remains;
+	enum ary_status status = ary_watermark_file_read(root, &mark, err);
+	if (status == ARY_OK)
+		status = read_logs(logs, 0, look_at_line, &survey, err);
+	if (status != ARY_OK)
+		return status;
+	remains->committed = ary_max_u64(remains->committed, mark.seq);
+	/* Other machines may have replaced records that are not committed. Only if all of them are
+	 * there, kept_file.c can find that out. */
+	remains->has_end = remains->last >= remains->first && remains->last > 0 &&
+			   remains->last >= survey.stated && remains->last >= mark.seq &&
+			   remains->first <= remains->committed + 1 &&
+			   !ends_early(&survey, &mark) && !survey.is_odd;
+	*out = *remains;
+	return ARY_OK;
+}
+
+/* ---- Keeping it ---- */
+
+struct keeper {
+	struct ary_file *file;
+	struct ary_buf buffer;
+	uint64_t bytes; /* in the file */
+	uint64_t first;
+	uint64_t next; /* the seq of the next record to keep */
+	uint64_t last;
+};
+
+static enum ary_status flush(struct keeper *keeper, struct ary_error *err)
+{
+	size_t written;
+	enum ary_status status = ary_file_write_at(keeper->file, keeper->bytes, keeper->buffer.data,
+						   keeper->buffer.size, &written, err);
+	keeper->bytes += keeper->buffer.size;
+	keeper->buffer.size = 0;
+	return status;
+}
+
+static enum ary_status add_line(struct keeper *keeper, struct ary_bytes line, struct ary_error *err)
+{
+	if (!ary_buf_append(&keeper->buffer, line))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to keep the last records");
+	return keeper->buffer.size < BUFFER_BYTES ? ARY_OK : flush(keeper, err);
+}
+
+static enum ary_status keep_line(void *context, uint64_t log, const struct ary_salvage_line *line,
+				 struct ary_error *err)
+{
+	struct keeper *keeper = context;
+	const struct ary_record *record = &line->record;
+	(void)log;
+	if (ary_record_is_own(record->op) || record->seq != keeper->next ||
+	    record->seq > keeper->last)
+		return ARY_OK;
+	keeper->next++;
+	return add_line(keeper, line->line, err);
+}
+
+/* Without this line, a file that was cut off would look whole. */
+static enum ary_status add_seal(struct keeper *keeper, struct ary_error *err)
+{
+	struct ary_record seal = ary_segment_seal(NULL, keeper->last - keeper->first + 1, 0);
+	/* A disk that is failing may have lost more since the logs were read for the first time. */
+	if (keeper->next != keeper->last + 1)
+		return ary_fail(err, ARY_IO,
+				"the record with seq %" PRIu64 " cannot be read any more",
+				keeper->next);
+	seal.seq = keeper->last;
+	if (ary_record_encode(&seal, &keeper->buffer) != ARY_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to keep the last records");
+	return flush(keeper, err);
+}
+
+enum ary_status ary_remains_keep(struct ary_dir *root, struct ary_dir *logs,
+				 const struct ary_remains *remains, uint64_t head,
+				 uint64_t *first_out, struct ary_error *err)
+{
+	uint64_t first = ary_min_u64(ary_min_u64(head, remains->committed) + 1, remains->last);
+	struct keeper keeper = {.first = ary_max_u64(first, remains->first), .last = remains->last};
+	keeper.next = keeper.first;
+	enum ary_status status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT_TEMPORARY, err);
+	if (status == ARY_OK)
+		status = ary_file_open(root, ARY_NAME_KEPT_TEMPORARY, ARY_OPEN_CREATE_NEW,
+				       &keeper.file, err);
+	if (status != ARY_OK)
+		return status;
+	status = read_logs(logs, remains->first_log, keep_line, &keeper, err);
+	/* A compaction has dropped the last record. */
+	if (keeper.first == keeper.last && keeper.next == keeper.last &&
+	    keeper.last <= ary_min_u64(head, remains->committed))
+		keeper.first = ++keeper.next;
+	if (status == ARY_OK)
+		status = add_seal(&keeper, err);
+	if (status == ARY_OK)
+		status = ary_file_sync(keeper.file, err);
+	enum ary_status closed = ary_file_close(keeper.file, status == ARY_OK ? err : NULL);
+	ary_buf_release(&keeper.buffer);
+	if (status == ARY_OK)
+		status = closed;
+	if (status == ARY_OK)
+		status = ary_dir_rename(root, ARY_NAME_KEPT_TEMPORARY, ARY_NAME_KEPT, err);
+	if (status == ARY_OK)
+		status = ary_dir_sync_if_able(root, err);
+	if (status == ARY_OK)
+		*first_out = keeper.first;
+	return status;
+}

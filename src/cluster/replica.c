@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: MIT */
+/* On one machine the store itself orders the writes. On several, the one that leads does
+ * (cluster/forward.h). */
+#include <stdbool.h>
+#include <stdlib.h>
+
+#include "cluster/replica.h"
+#include "base/alloc.h"
+#include "base/check.h"
+#include "cluster/cluster_private.h"
+#include "env/thread.h"
+#include "store/history/worker.h"
+
+struct ary_replica {
+	struct ary_store *store;
+	struct ary_cluster *cluster; /* NULL: the store is on this machine only */
+	struct ary_flight writes;
+	struct ary_mutex lock;
+	_Atomic bool closed; /* the gate; set under `lock` */
+};
+
+struct ary_replica *ary_replica_solo(struct ary_store *store)
+{
+	struct ary_replica *replica = ARY_NEW(struct ary_replica);
+	replica->store = store;
+	ary_flight_init(&replica->writes);
+	ary_mutex_init(&replica->lock);
+	return replica;
+}
+
+struct ary_replica *ary_replica_shared(struct ary_store *store, struct ary_cluster *cluster)
+{
+	struct ary_replica *replica = ary_replica_solo(store);
+	replica->cluster = cluster;
+	return replica;
+}
+
+struct ary_cluster *ary_replica_cluster(const struct ary_replica *replica)
+{
+	return replica->cluster;
+}
+
+void ary_replica_read(struct ary_replica *replica, struct ary_read *read)
+{
+	ary_reads_begin(&replica->cluster->reads, read);
+}
+
+void ary_replica_destroy(struct ary_replica *replica)
+{
+	if (replica == NULL)
+		return;
+	ARY_CHECK(ary_flight_wait(&replica->writes, 0));
+	ary_mutex_release(&replica->lock);
+	ary_flight_release(&replica->writes);
+	free(replica);
+}
+
+struct ary_store *ary_replica_store(struct ary_replica *replica)
+{
+	return replica->store;
+}
+
+/* The owner of WRITE gets the result before the write stops to count as in flight. So after a drain
+ * nobody waits for one. The owner may propose the write again, also from within its `done`, so
+ * `done` is restored first. */
+static void write_done(struct ary_write *write)
+{
+	struct ary_replica *replica = write->replica_context;
+	write->done = write->replica_done;
+	write->done(write);
+	ary_flight_leave(&replica->writes);
+}
+
+/* The write is counted before the gate is checked. So if a drain finds no write after the gate was
+ * closed, none can follow. */
+void ary_replica_propose(struct ary_replica *replica, struct ary_write *write)
+{
+	ary_flight_enter(&replica->writes);
+	if (atomic_load(&replica->closed)) {
+		write->status =
+			ary_fail(&write->error, ARY_SHUTDOWN, "the server is shutting down");
+		write->done(write);
+		ary_flight_leave(&replica->writes);
+		return;
+	}
+	write->replica_done = write->done;
+	write->replica_context = replica;
+	write->done = write_done;
+	if (replica->cluster != NULL)
+		ary_forwards_propose(&replica->cluster->forwards, write);
+	else
+		ary_store_submit(replica->store, write);
+}
+
+static void refuse_compaction(struct ary_compaction_request *request)
+{
+	request->report = (struct ary_compaction_report){.state = ARY_COMPACTION_IDLE};
+	request->report.status =
+		ary_fail(&request->report.error, ARY_SHUTDOWN, "the server is shutting down");
+	request->done(request);
+}
+
+/* This holds the lock while it asks the store, so that no request begins to wait after the gate was
+ * closed. */
+void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_request *request)
+{
+	ary_mutex_lock(&replica->lock);
+	bool open = !replica->closed;
+	if (open)
+		ary_store_compact(replica->store, request);
+	ary_mutex_unlock(&replica->lock);
+	if (!open)
+		refuse_compaction(request);
+}
+
+/* A compaction may take long, and so may a question about the past. So the requests that wait for
+ * them are answered here. Closing the store cancels the compaction itself. */
+void ary_replica_close_gate(struct ary_replica *replica)
+{
+	ary_mutex_lock(&replica->lock);
+	replica->closed = true;
+	ary_mutex_unlock(&replica->lock);
+	ary_store_compact_refuse(replica->store);
+	ary_past_refuse(replica->store);
+}
+
+void ary_replica_leave_cluster(struct ary_replica *replica)
+{
+	if (replica->cluster == NULL)
+		return;
+	ary_cluster_catch_up(replica->cluster);
+	ary_cluster_close_gate(replica->cluster);
+}
+
+enum ary_status ary_replica_drain(struct ary_replica *replica, uint64_t timeout_ms)
+{
+	return ary_flight_wait(&replica->writes, timeout_ms) ? ARY_OK : ARY_BUSY;
+}

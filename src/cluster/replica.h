@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: MIT */
+/* Decides the order of writes. The server writes through it, and does not know whether one machine
+ * decides or several. Commands that open a directory themselves write to the store directly.
+ *
+ * It is also the gate for a shutdown. After the gate is closed, no new write enters, and
+ * ary_replica_drain waits until the earlier writes have their replies.
+ *
+ * Threads: any, except for ary_replica_destroy. Call that after the drain, and after the store is
+ * closed. */
+#ifndef ARY_CLUSTER_REPLICA_H
+#define ARY_CLUSTER_REPLICA_H
+
+#include <stdint.h>
+
+#include "store/store.h"
+
+struct ary_cluster;
+struct ary_read;
+struct ary_replica;
+
+/* Creates a cluster of one machine over STORE. Borrows STORE. Returns owned. */
+struct ary_replica *ary_replica_solo(struct ary_store *store);
+
+/* Creates this machine's place in CLUSTER, over STORE. Borrows both. Returns owned. */
+struct ary_replica *ary_replica_shared(struct ary_store *store, struct ary_cluster *cluster);
+
+/* Returns the cluster, borrowed; NULL: the store is on this machine only. */
+struct ary_cluster *ary_replica_cluster(const struct ary_replica *replica);
+
+/* Waits until a read sees every write that was acknowledged before this call, on whichever machine;
+ * see cluster/read_index.h. Only for a cluster. */
+void ary_replica_read(struct ary_replica *replica, struct ary_read *read);
+
+/* Takes REPLICA (NULL is fine). No write may be in flight. */
+void ary_replica_destroy(struct ary_replica *replica);
+
+/* Proposes WRITE. Borrows it until its `done`. After the gate is closed, the write's status is
+ * SHUTDOWN. Only this directory and the store may use the private members of WRITE. */
+void ary_replica_propose(struct ary_replica *replica, struct ary_write *write);
+
+/* As ary_store_compact; `done` must not call the replica. A compaction does not count as in flight.
+ * When the gate closes, waiting requests get SHUTDOWN, and the compaction continues until the store
+ * closes. */
+void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_request *request);
+
+/* The store for reading. Returns borrowed until the store is closed. */
+struct ary_store *ary_replica_store(struct ary_replica *replica);
+
+/* Closes the gate. Everything that is proposed from now on gets SHUTDOWN. Requests that wait for a
+ * compaction get it, too, on this thread. */
+void ary_replica_close_gate(struct ary_replica *replica);
+
+/* Hears no other machine any more, and gives none anything from the store. Until then, reads and
+ * writes in progress need their answers. Before that, this machine hears what is committed, so that
+ * its directory has every acknowledged write. Call this before the store is closed. */
+void ary_replica_leave_cluster(struct ary_replica *replica);
+
+/* Waits until no write is in flight, for at most TIMEOUT_MS. OK. BUSY: the time was up. The gate
+ * must be closed. */
+ARY_MUST_CHECK enum ary_status ary_replica_drain(struct ary_replica *replica, uint64_t timeout_ms);
+
+#endif

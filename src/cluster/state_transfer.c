@@ -1,0 +1,430 @@
+/* SPDX-License-Identifier: MIT */
+/* How a machine gets the whole store of another one: as the files of its logs. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "base/number.h"
+#include "cluster/cluster_private.h"
+#include "cluster/repair/install_copy.h"
+#include "log/filename.h"
+#include "log/segment.h"
+#include "store/archive/retention.h"
+#include "store/core/log_cursor.h"
+#include "store/core/replicator.h"
+#include "store/datadir/inventory.h"
+#include "store/feed/feed.h"
+
+enum {
+	COPY_CHUNK_BYTES = 256 * 1024,
+	/* A copy is synced in pieces of this size. Otherwise the system would write much at once,
+	 * and others with data on the same disk would wait for it. */
+	SYNC_BYTES = 8 << 20,
+	CONNECT_TIMEOUT_MS = 2000,
+};
+
+/* ---- Sending the files ---- */
+
+static enum ary_status send_numbers(struct ary_link *link, enum ary_frame_kind kind,
+				    const uint64_t *numbers, size_t count, struct ary_error *err)
+{
+	struct ary_buf frame = {0};
+
+	enum ary_status status =
+		ary_wire_put_numbers(&frame, kind, numbers, count)
+			? ary_link_send(link, frame.data, frame.size, err)
+			: ary_fail(err, ARY_NO_MEMORY, "no memory to send the store");
+	ary_buf_release(&frame);
+	return status;
+}
+
+/* Says what comes next; see struct announcement. */
+static enum ary_status announce(struct ary_link *link, enum ary_frame_kind kind, uint64_t first,
+				uint64_t second, struct ary_error *err)
+{
+	const uint64_t numbers[] = {first, second};
+
+	return send_numbers(link, kind, numbers, 2, err);
+}
+
+/* Sends what LOG had when it was taken. */
+static enum ary_status send_log(struct ary_link *link, const struct ary_feed_log *log,
+				uint8_t *chunk, struct ary_error *err)
+{
+	enum ary_status status =
+		announce(link, ARY_FRAME_FILE, ary_segment_log(log->segment), log->bytes, err);
+	uint64_t offset = 0;
+
+	while (status == ARY_OK && offset < log->bytes) {
+		size_t size = (size_t)ary_min_u64(log->bytes - offset, COPY_CHUNK_BYTES);
+		size_t got;
+
+		status = ary_file_read_at(ary_segment_file(log->segment), offset, chunk, size, &got,
+					  err);
+		if (status == ARY_OK && got < size)
+			status = ary_fail(err, ARY_IO, "a log has become shorter");
+		if (status == ARY_OK)
+			status = ary_link_send(link, chunk, size, err);
+		offset += size;
+	}
+	return status;
+}
+
+struct verification {
+	const struct ary_link *link;
+	uint64_t bytes;
+};
+
+/* Ends the verification if nobody waits for it any more. */
+static enum ary_status pass_line(void *context, const struct ary_scan_line *line,
+				 struct ary_error *err)
+{
+	struct verification *work = context;
+	uint64_t before = work->bytes;
+
+	work->bytes += line->line.size;
+	if (before / SYNC_BYTES == work->bytes / SYNC_BYTES)
+		return ARY_OK;
+	return ary_link_has_ended(work->link)
+		       ? ary_fail(err, ARY_CANCELLED, "one of the two machines has ended")
+		       : ARY_OK;
+}
+
+/* The other machine gives up its own logs for these, and may have whole what is damaged here. */
+static enum ary_status verify_logs(struct ary_store *store, const struct ary_link *link,
+				   struct ary_error *err)
+{
+	struct verification work = {.link = link};
+	struct ary_feed_logs logs = {0};
+	uint64_t coming;
+	enum ary_status status =
+		ary_feed_logs_take(store, 0, ARY_FEED_ALL_LOGS, &logs, &coming, err);
+
+	for (size_t i = 0; status == ARY_OK && i < logs.count; i++)
+		status = ary_feed_log_verify(&logs.logs[i], pass_line, &work, err);
+	ary_feed_logs_release(&logs);
+	if (status == ARY_CORRUPT)
+		ary_order_tell_damage(store, err);
+	return status;
+}
+
+/* What another machine has asked for. */
+struct copy_request {
+	bool was_member;    /* it belongs to the cluster */
+	uint64_t term;	    /* the last one that it knows */
+	uint64_t kept_from; /* it has kept its records from this seq on; 0: none */
+	bool has_logs;	    /* which it will give up */
+	bool wants_leader;  /* others may be far behind */
+};
+
+static enum ary_status send_logs(struct ary_cluster *cluster, struct ary_store *store,
+				 struct ary_link *link, const struct copy_request *request,
+				 struct ary_error *err)
+{
+	struct ary_feed_logs logs = {0};
+	uint64_t coming;
+	uint8_t *chunk = ary_alloc(COPY_CHUNK_BYTES);
+	enum ary_status status = request->has_logs ? verify_logs(store, link, err) : ARY_OK;
+
+	if (status == ARY_OK && request->kept_from > 0)
+		status = announce(link, ARY_FRAME_COPY_HEAD, ary_feed_last_seq(store), 0, err);
+	if (status == ARY_OK)
+		status = ary_feed_logs_take(store, 0, ARY_FEED_ALL_LOGS, &logs, &coming, err);
+	for (size_t i = 0; status == ARY_OK && i < logs.count; i++) {
+		if (logs.logs[i].bytes > 0)
+			status = send_log(link, &logs.logs[i], chunk, err);
+	}
+	ary_feed_logs_release(&logs);
+	free(chunk);
+	return status == ARY_OK ? announce(link, ARY_FRAME_COPY_DONE, cluster->node.cluster, 0, err)
+				: status;
+}
+
+/* A machine that belonged to the cluster before may have helped to commit records that others lack.
+ * So it may only copy from the leader, of the last term that it knows or a later one. Or it has
+ * kept its records from a seq on, and copies from any machine that has all before them. */
+void ary_cluster_copy(void *context, struct ary_link *link, struct ary_bytes body)
+{
+	struct ary_cluster *cluster = context;
+	struct ary_wire wire = {.rest = body};
+	struct copy_request request;
+	struct ary_view view;
+	struct ary_error err;
+
+	/* In an initializer, the order would be the compiler's. */
+	request.was_member = ary_wire_number(&wire) != 0;
+	request.term = ary_wire_number(&wire);
+	/* Earlier versions do not send the rest, which is 0 then. */
+	request.kept_from = ary_wire_number(&wire);
+	request.has_logs = ary_wire_number(&wire) != 0;
+	request.wants_leader = ary_wire_number(&wire) != 0;
+	ary_cluster_view(cluster, &view);
+	struct ary_store *store = ary_cluster_enter(cluster);
+	if (store == NULL)
+		return;
+	/* The other machine takes nothing while it syncs what it has got. */
+	ary_link_allow_pauses(link);
+	bool may_send = request.kept_from > 0 && !request.wants_leader
+				? ary_feed_last_seq(store) + 1 >= request.kept_from
+				: !request.was_member || (view.leads && view.term >= request.term);
+	if (may_send && send_logs(cluster, store, link, &request, &err) != ARY_OK)
+		ary_diag_failure(ARY_DIAG_WARN, "copy_broke_off", &err);
+	ary_cluster_leave(cluster);
+}
+
+/* ---- Receiving the files ---- */
+
+/* A copy that is being made. */
+struct copy {
+	struct ary_cluster *cluster;
+	struct ary_link *link;
+	struct ary_dir *logs;
+	struct ary_file *lock_file;
+	uint8_t *chunk;
+	uint64_t bytes;
+	struct ary_error *err;
+};
+
+/* NODE says this now. */
+static void note_node(struct ary_cluster *cluster, const struct ary_node *node)
+{
+	ary_mutex_lock(&cluster->lock);
+	cluster->node = *node;
+	ary_mutex_unlock(&cluster->lock);
+}
+
+enum ary_status ary_cluster_set_node(struct ary_cluster *cluster, const struct ary_node *node,
+				     struct ary_error *err)
+{
+	enum ary_status status = ary_node_write(cluster->root, node, err);
+
+	if (status == ARY_OK)
+		note_node(cluster, node);
+	return status;
+}
+
+enum ary_status ary_cluster_check_node(struct ary_cluster *cluster, struct ary_error *err)
+{
+	const struct ary_node *node = &cluster->node;
+	struct ary_node stored;
+	enum ary_status status = ary_node_read(cluster->root, &stored, err);
+	/* Who empties the directory of a machine that is not a member yet takes nothing from it. */
+	bool is_same = stored.id == node->id || (stored.id == 0 && node->cluster == 0);
+
+	return status == ARY_OK && !is_same
+		       ? ary_fail(err, ARY_INVALID,
+				  "%s was emptied or given to a new cluster since this machine was "
+				  "started; start it again",
+				  cluster->options.path)
+		       : status;
+}
+
+static void note_data(struct ary_cluster *cluster, bool has_data)
+{
+	ary_mutex_lock(&cluster->lock);
+	cluster->has_data = has_data;
+	ary_mutex_unlock(&cluster->lock);
+}
+
+/* A frame with two numbers. */
+struct announcement {
+	enum ary_frame_kind kind;
+	uint64_t first;
+	uint64_t second;
+};
+
+static enum ary_status receive_numbers(struct copy *copy, struct announcement *out)
+{
+	enum { BODY_BYTES = 16 };
+	uint8_t bytes[ARY_FRAME_HEAD_BYTES + BODY_BYTES];
+	enum ary_status status = ary_link_receive(copy->link, bytes, sizeof(bytes), copy->err);
+
+	if (status != ARY_OK)
+		return status;
+	struct ary_frame_head head = ary_frame_read_head(bytes);
+	struct ary_wire wire = {.rest = {bytes + ARY_FRAME_HEAD_BYTES, BODY_BYTES}};
+	if (head.size != BODY_BYTES ||
+	    (head.kind != ARY_FRAME_FILE && head.kind != ARY_FRAME_COPY_DONE &&
+	     head.kind != ARY_FRAME_COPY_HEAD))
+		return ary_fail(copy->err, ARY_CORRUPT, "the other machine sends no files");
+	out->kind = (enum ary_frame_kind)head.kind;
+	out->first = ary_wire_number(&wire);
+	out->second = ary_wire_number(&wire);
+	return ARY_OK;
+}
+
+static enum ary_status receive_bytes(struct copy *copy, struct ary_file *file, uint64_t bytes)
+{
+	enum ary_status status = ARY_OK;
+	uint64_t offset = 0;
+
+	while (status == ARY_OK && offset < bytes) {
+		size_t size = (size_t)ary_min_u64(bytes - offset, COPY_CHUNK_BYTES);
+		size_t written;
+
+		status = ary_link_receive(copy->link, copy->chunk, size, copy->err);
+		if (status == ARY_OK)
+			status = ary_file_write_at(file, offset, copy->chunk, size, &written,
+						   copy->err);
+		offset += size;
+		if (status == ARY_OK && (offset % SYNC_BYTES == 0 || offset == bytes))
+			status = ary_file_sync(file, copy->err);
+	}
+	return status;
+}
+
+static enum ary_status receive_log(struct copy *copy, uint64_t number, uint64_t bytes)
+{
+	char name[ARY_NAME_BYTES];
+	struct ary_file *file;
+
+	ary_name_log(number, name);
+	enum ary_status status =
+		ary_file_open(copy->logs, name, ARY_OPEN_CREATE_NEW, &file, copy->err);
+	if (status != ARY_OK)
+		return status;
+	status = receive_bytes(copy, file, bytes);
+	enum ary_status closed = ary_file_close(file, status == ARY_OK ? copy->err : NULL);
+	copy->bytes += bytes;
+	return status == ARY_OK ? closed : status;
+}
+
+/* The other machine begins to send. Until then, this one keeps its old logs. */
+static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
+{
+	struct ary_cluster *cluster = copy->cluster;
+	struct ary_node node = cluster->node;
+	/* Earlier versions do not say how much they have, only that it is enough. */
+	uint64_t head = ary_max_u64(cluster->remains.first, 1) - 1;
+	enum ary_status status = receive_numbers(copy, next);
+
+	if (status == ARY_OK && next->kind == ARY_FRAME_COPY_HEAD) {
+		head = next->first;
+		status = receive_numbers(copy, next);
+	}
+	if (status != ARY_OK)
+		return status;
+	/* The logs that come do not lead to these files, and may need the space. */
+	status = ary_history_remove(cluster->options.env, cluster->options.path, copy->err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_replace_begin(cluster->root, copy->logs, head, &node, &cluster->remains,
+				   copy->err);
+	note_node(cluster, &node);
+	if (status == ARY_OK)
+		note_data(cluster, false);
+	return status;
+}
+
+static enum ary_status receive_logs(struct copy *copy)
+{
+	struct ary_cluster *cluster = copy->cluster;
+	struct announcement next = {0};
+	enum ary_status status = begin_copy(copy, &next);
+	struct ary_node node = cluster->node;
+
+	while (status == ARY_OK && next.kind == ARY_FRAME_FILE) {
+		status = receive_log(copy, next.first, next.second);
+		if (status == ARY_OK)
+			status = receive_numbers(copy, &next);
+	}
+	if (status == ARY_OK)
+		status = ary_dir_sync_if_able(copy->logs, copy->err);
+	if (status == ARY_OK)
+		status = ary_replace_end(cluster->root, copy->logs, next.first, &node, copy->err);
+	note_node(cluster, &node);
+	if (status == ARY_OK)
+		note_data(cluster, true);
+	return status;
+}
+
+enum ary_status ary_cluster_open_logs(struct ary_cluster *cluster, struct ary_dir **logs_out,
+				      struct ary_file **lock_out, struct ary_error *err)
+{
+	struct ary_buf path = {0};
+
+	if (!ary_buf_printf(&path, "%s/%s%c", cluster->options.path, ARY_NAME_LOGS, '\0'))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a path");
+	enum ary_status status =
+		ary_dir_open(cluster->options.env, (const char *)path.data, true, logs_out, err);
+	ary_buf_release(&path);
+	return status == ARY_OK && lock_out != NULL
+		       ? ary_dir_lock(cluster->root, ARY_NAME_LOCK, *logs_out, lock_out, err)
+		       : status;
+}
+
+static enum ary_status send_request(struct copy *copy, bool wants_leader)
+{
+	const struct ary_cluster *cluster = copy->cluster;
+	const uint64_t numbers[] = {cluster->node.cluster != 0, cluster->vote.term,
+				    cluster->remains.first, cluster->has_data, wants_leader};
+
+	return send_numbers(copy->link, ARY_FRAME_COPY, numbers, sizeof(numbers) / sizeof(*numbers),
+			    copy->err);
+}
+
+/* Lets ary_cluster_cancel break LINK; NULL: not any more. */
+static void show_link(struct ary_cluster *cluster, struct ary_link *link)
+{
+	ary_mutex_lock(&cluster->lock);
+	cluster->copy_link = link;
+	if (cluster->is_cancelled && link != NULL)
+		ary_link_break(link);
+	ary_mutex_unlock(&cluster->lock);
+}
+
+/* While this machine waited for the others, a command may have written to its directory. */
+static enum ary_status check_unused(struct copy *copy)
+{
+	const struct ary_node *node = &copy->cluster->node;
+	struct ary_inventory inventory;
+	enum ary_status status = ary_cluster_check_node(copy->cluster, copy->err);
+
+	if (status != ARY_OK || node->cluster != 0 || node->is_copying)
+		return status;
+	status = ary_inventory_survey(copy->logs, &inventory, copy->err);
+	if (status != ARY_OK)
+		return status;
+	bool has_data = inventory.bytes > 0;
+	ary_inventory_release(&inventory);
+	return has_data ? ary_fail(copy->err, ARY_INVALID,
+				   "%s has got data since this machine was started, and would lose "
+				   "it; empty it, so that it can copy the cluster's data",
+				   copy->cluster->options.path)
+			: ARY_OK;
+}
+
+enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, bool wants_leader,
+				      struct ary_error *err)
+{
+	const struct ary_peers_options *peers = &cluster->options.peers;
+	struct copy copy = {.cluster = cluster, .err = err};
+	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
+	enum ary_status status = ary_link_connect(ary_peers_address(cluster->peers, from),
+						  peers->has_key ? &peers->key : NULL,
+						  CONNECT_TIMEOUT_MS, &copy.link, err);
+
+	if (status != ARY_OK)
+		return status;
+	ary_link_allow_pauses(copy.link);
+	copy.chunk = ary_alloc(COPY_CHUNK_BYTES);
+	show_link(cluster, copy.link);
+	status = ary_cluster_open_logs(cluster, &copy.logs, &copy.lock_file, err);
+	if (status == ARY_OK)
+		status = check_unused(&copy);
+	if (status == ARY_OK)
+		status = send_request(&copy, wants_leader);
+	if (status == ARY_OK)
+		status = receive_logs(&copy);
+	show_link(cluster, NULL);
+	ary_link_close(copy.link);
+	ary_dir_close(copy.logs);
+	ary_file_close(copy.lock_file, NULL);
+	free(copy.chunk);
+	if (status == ARY_OK)
+		ary_diag(ARY_DIAG_INFO, "store_copied", "from=%s bytes=%" PRIu64 " ms=%" PRIu64,
+			 ary_peers_name(cluster->peers, from), copy.bytes,
+			 ary_monotonic_ms(cluster->options.env) - begun_ms);
+	return status;
+}

@@ -1,0 +1,492 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/transport/peers.h"
+
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "cluster/transport/peer_sender.h"
+#include "net/poller.h"
+
+enum {
+	HELLO_BYTES_MAX = 64 * 1024,
+	/* For connecting, and for the first frame of a connection. */
+	OPEN_TIMEOUT_MS = 2000,
+	BUSY_PAUSE_MS = 100,
+	/* Connections of strangers can take so many threads. */
+	INCOMING_MAX = 64,
+	/* Larger buffers are not kept. Most messages with records are smaller. */
+	BUFFER_KEPT_BYTES = 2 << 20,
+};
+
+/* A connection from another machine. */
+struct incoming {
+	struct ary_peers *peers;
+	int fd; /* the thread's own; taken by the link */
+	struct ary_thread thread;
+	struct incoming *next;
+	uint64_t number; /* later ones have higher numbers */
+	/* Guarded by the lock of the peers: */
+	struct ary_link *link;
+	size_t from;	  /* SIZE_MAX: not known yet */
+	bool has_greeted; /* and the handler knows it */
+	bool is_old;	  /* the same machine has a newer one */
+	bool has_ended;
+};
+
+struct ary_peers {
+	struct ary_peers_options options;
+	struct ary_peer_out outgoing[ARY_PLACES_MAX];
+	_Atomic size_t count; /* of places; what belongs to one does not change any more */
+	int listen_fd;
+	struct ary_sockets sockets;
+	struct ary_thread acceptor;
+	struct ary_mutex hello_lock; /* a HELLO is being handled; so the last one counts */
+	struct ary_mutex lock;	     /* guards the rest */
+	struct incoming *incoming;
+	size_t incoming_count;
+	uint64_t incoming_number;
+	char stranger[ARY_MEMBER_ADDRESS_BYTES]; /* the last one that was refused */
+	bool stopping;
+};
+
+static const struct ary_link_key *key_of(const struct ary_peers *peers)
+{
+	return peers->options.has_key ? &peers->options.key : NULL;
+}
+
+/* ---- Receiving ---- */
+
+/* Reads the next frame to BODY. False: the connection has ended, or the frame is not valid. */
+static bool read_frame(struct ary_link *link, uint32_t bytes_max, struct ary_frame_head *head,
+		       struct ary_buf *body)
+{
+	uint8_t bytes[ARY_FRAME_HEAD_BYTES];
+	struct ary_error err;
+
+	if (ary_link_receive(link, bytes, sizeof(bytes), &err) != ARY_OK)
+		return false;
+	*head = ary_frame_read_head(bytes);
+	body->size = 0;
+	if (head->size > bytes_max || head->group != 0 || !ary_buf_reserve(body, head->size + 1) ||
+	    ary_link_receive(link, body->data, head->size, &err) != ARY_OK)
+		return false;
+	body->size = head->size;
+	return true;
+}
+
+/* Says that a machine was refused, but not again and again. */
+static void tell_stranger(struct ary_peers *peers, const char *name)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+
+	ary_mutex_lock(&peers->lock);
+	bool is_told = strcmp(peers->stranger, name) == 0;
+	snprintf(peers->stranger, sizeof(peers->stranger), "%s", name);
+	ary_mutex_unlock(&peers->lock);
+	if (!is_told)
+		ary_diag(ARY_DIAG_WARN, "stranger",
+			 "name=%s hint=\"it is no member; see 'aryavarth help cluster'\"",
+			 ary_diag_quote(name, quoted));
+}
+
+/* Returns the place of the machine whose HELLO is WIRE. SIZE_MAX: it has none. */
+static size_t find_sender(struct ary_peers *peers, struct ary_wire *wire)
+{
+	const struct ary_peers_handler *handler = &peers->options.handler;
+	struct ary_bytes name = ary_wire_text(wire);
+	char text[ARY_MEMBER_ADDRESS_BYTES];
+	size_t count = ary_peers_count(peers);
+	size_t from = 0;
+
+	if (wire->is_bad || name.size >= sizeof(text))
+		return SIZE_MAX;
+	memcpy(text, name.data, name.size);
+	text[name.size] = '\0';
+	while (from < count && strcmp(text, peers->outgoing[from].name) != 0)
+		from++;
+	if (from == count)
+		from = handler->welcome(handler->context, wire->rest) ? ary_peers_add(peers, text)
+								      : SIZE_MAX;
+	if (from != SIZE_MAX && from != peers->options.self)
+		return from;
+	tell_stranger(peers, text);
+	return SIZE_MAX;
+}
+
+static bool is_current(struct incoming *incoming)
+{
+	ary_mutex_lock(&incoming->peers->lock);
+	bool is_current = !incoming->is_old && !incoming->peers->stopping;
+	ary_mutex_unlock(&incoming->peers->lock);
+	return is_current;
+}
+
+/* Finds out which machine BODY, a HELLO, is from. It has ended its older connections, but the last
+ * replies on them may still be on their way. */
+static bool take_hello(struct incoming *incoming, struct ary_bytes body)
+{
+	struct ary_peers *peers = incoming->peers;
+	const struct ary_peers_handler *handler = &peers->options.handler;
+	struct ary_wire wire = {.rest = body};
+	size_t from = find_sender(peers, &wire);
+
+	if (wire.is_bad || from == SIZE_MAX)
+		return false;
+	ary_mutex_lock(&peers->lock);
+	for (struct incoming *other = peers->incoming; other != NULL; other = other->next) {
+		if (other->from != from)
+			continue;
+		/* The thread of a later one may have been faster. */
+		if (other->number < incoming->number)
+			other->is_old = true;
+		else
+			incoming->is_old = true;
+	}
+	incoming->from = from;
+	ary_mutex_unlock(&peers->lock);
+	ary_peer_out_check(&peers->outgoing[from]);
+	ary_mutex_lock(&peers->hello_lock);
+	bool greets = is_current(incoming);
+	bool goes_on = !greets || handler->take(handler->context, from, ARY_FRAME_HELLO, wire.rest);
+	ary_mutex_lock(&peers->lock);
+	incoming->has_greeted = greets && goes_on;
+	ary_mutex_unlock(&peers->lock);
+	ary_mutex_unlock(&peers->hello_lock);
+	return goes_on;
+}
+
+static void serve_link(struct incoming *incoming, struct ary_link *link)
+{
+	const struct ary_peers_handler *handler = &incoming->peers->options.handler;
+	struct ary_frame_head head;
+	struct ary_buf body = {0};
+	bool goes_on = read_frame(link, HELLO_BYTES_MAX, &head, &body);
+
+	ary_link_be_patient(link);
+	if (goes_on && head.kind == ARY_FRAME_COPY)
+		handler->copy(handler->context, link, ary_buf_view(&body));
+	goes_on = goes_on && head.kind == ARY_FRAME_HELLO &&
+		  take_hello(incoming, ary_buf_view(&body));
+	while (goes_on && read_frame(link, ARY_FRAME_BYTES_MAX, &head, &body)) {
+		/* After a failure of the network, the other machine waits for answers. */
+		if (!ary_peers_is_connected(incoming->peers, incoming->from))
+			ary_peer_out_check(&incoming->peers->outgoing[incoming->from]);
+		/* The other machine may have renewed the connection right after a reply. What has
+		 * come on the old one ends soon. */
+		goes_on = (head.kind != ARY_FRAME_WRITE_DONE && !is_current(incoming)) ||
+			  handler->take(handler->context, incoming->from,
+					(enum ary_frame_kind)head.kind, ary_buf_view(&body));
+		if (body.capacity > BUFFER_KEPT_BYTES)
+			ary_buf_release(&body);
+	}
+	ary_buf_release(&body);
+	/* Mostly the other machine has ended, and will not answer what it was asked. */
+	if (incoming->from != SIZE_MAX && is_current(incoming))
+		handler->lost(handler->context, incoming->from);
+}
+
+static void run_receiver(void *context)
+{
+	struct incoming *incoming = context;
+	struct ary_peers *peers = incoming->peers;
+	struct ary_link *link = NULL;
+	struct ary_error err;
+
+	if (ary_link_accept(incoming->fd, key_of(peers), OPEN_TIMEOUT_MS, &link, &err) != ARY_OK) {
+		/* A machine that is lost is reported once, and not for each attempt. */
+		ary_diag_failure(err.status == ARY_IO ? ARY_DIAG_DEBUG : ARY_DIAG_WARN,
+				 "peer_refused", &err);
+		link = NULL;
+	}
+	ary_mutex_lock(&peers->lock);
+	incoming->link = link;
+	bool goes_on = link != NULL && !peers->stopping;
+	ary_mutex_unlock(&peers->lock);
+	if (goes_on)
+		serve_link(incoming, link);
+	ary_mutex_lock(&peers->lock);
+	incoming->link = NULL;
+	incoming->has_ended = true;
+	ary_mutex_unlock(&peers->lock);
+	ary_link_close(link);
+}
+
+/* Frees connections that have ended; ALL: waits for the others, too. */
+static void reap(struct ary_peers *peers, bool all)
+{
+	struct incoming *ended = NULL;
+
+	ary_mutex_lock(&peers->lock);
+	for (struct incoming **at = &peers->incoming; *at != NULL;) {
+		struct incoming *incoming = *at;
+
+		if (!all && !incoming->has_ended) {
+			at = &incoming->next;
+			continue;
+		}
+		*at = incoming->next;
+		incoming->next = ended;
+		ended = incoming;
+		peers->incoming_count--;
+	}
+	ary_mutex_unlock(&peers->lock);
+	while (ended != NULL) {
+		struct incoming *incoming = ended;
+
+		ended = incoming->next;
+		ary_thread_join(&incoming->thread);
+		free(incoming);
+	}
+}
+
+static void start_receiver(struct ary_peers *peers, int fd)
+{
+	struct incoming *incoming = ARY_NEW(struct incoming);
+
+	incoming->peers = peers;
+	incoming->fd = fd;
+	incoming->from = SIZE_MAX;
+	ary_mutex_lock(&peers->lock);
+	incoming->number = ++peers->incoming_number;
+	bool takes = peers->incoming_count < INCOMING_MAX &&
+		     ary_thread_start(&incoming->thread, "peer-in", run_receiver, incoming, NULL) ==
+			     ARY_OK;
+	if (takes) {
+		incoming->next = peers->incoming;
+		peers->incoming = incoming;
+		peers->incoming_count++;
+	}
+	ary_mutex_unlock(&peers->lock);
+	if (takes)
+		return;
+	ary_net_close(fd);
+	free(incoming);
+}
+
+static void run_acceptor(void *context)
+{
+	struct ary_peers *peers = context;
+	bool goes_on = true;
+
+	while (goes_on) {
+		enum ary_status status;
+		int fd;
+
+		(void)ary_sockets_wait_for(&peers->sockets, -1, peers);
+		while ((status = ary_net_accept(peers->listen_fd, &fd)) == ARY_OK)
+			start_receiver(peers, fd);
+		reap(peers, false);
+		/* Descriptors are used up. The connection that waits would wake this thread again
+		 * at once. */
+		if (status == ARY_BUSY) {
+			ary_sockets_remove(&peers->sockets, peers->listen_fd);
+			do
+				(void)ary_sockets_wait_for(&peers->sockets, BUSY_PAUSE_MS, peers);
+			while (!ary_sockets_want(&peers->sockets, peers->listen_fd, peers,
+						 ARY_WANT_BYTES, false));
+		}
+		ary_mutex_lock(&peers->lock);
+		goes_on = !peers->stopping;
+		ary_mutex_unlock(&peers->lock);
+	}
+}
+
+/* ---- Places ---- */
+
+size_t ary_peers_count(const struct ary_peers *peers)
+{
+	return atomic_load(&peers->count);
+}
+
+bool ary_peers_send(struct ary_peers *peers, size_t to, struct ary_bytes frames)
+{
+	return ary_peer_out_send(&peers->outgoing[to], frames, NULL);
+}
+
+bool ary_peers_send_parcel(struct ary_peers *peers, size_t to, struct ary_parcel *parcel)
+{
+	return ary_peer_out_send(&peers->outgoing[to], (struct ary_bytes){NULL, 0}, parcel);
+}
+
+void ary_peers_note_loss(struct ary_peers *peers, size_t to)
+{
+	ary_peer_out_note_loss(&peers->outgoing[to]);
+}
+
+uint64_t ary_peers_connection(struct ary_peers *peers, size_t to)
+{
+	return ary_peer_out_connection(&peers->outgoing[to]);
+}
+
+bool ary_peers_is_connected(struct ary_peers *peers, size_t to)
+{
+	return ary_peers_connection(peers, to) != 0;
+}
+
+void ary_peers_greet_again(struct ary_peers *peers, size_t to)
+{
+	ary_peer_out_greet_again(&peers->outgoing[to]);
+}
+
+void ary_peers_rest(struct ary_peers *peers, size_t place, bool rests)
+{
+	ary_peer_out_rest(&peers->outgoing[place], rests);
+}
+
+const struct ary_address *ary_peers_address(const struct ary_peers *peers, size_t place)
+{
+	return &peers->outgoing[place].address;
+}
+
+const char *ary_peers_name(const struct ary_peers *peers, size_t place)
+{
+	return peers->outgoing[place].name;
+}
+
+/* Gives a machine the next place. */
+static enum ary_status take_place(struct ary_peers *peers, const char *name,
+				  const struct ary_address *address, struct ary_error *err)
+{
+	size_t place = ary_peers_count(peers);
+	enum ary_status status = ary_peer_out_start(&peers->outgoing[place], &peers->options, place,
+						    name, address, err);
+
+	if (status == ARY_OK)
+		atomic_store(&peers->count, place + 1);
+	return status;
+}
+
+static size_t add_locked(struct ary_peers *peers, const char *name) ARY_REQUIRES(&peers->lock)
+{
+	size_t count = ary_peers_count(peers);
+	struct ary_address address;
+
+	for (size_t place = 0; place < count; place++) {
+		if (strcmp(peers->outgoing[place].name, name) == 0)
+			return place;
+	}
+	if (count == ARY_PLACES_MAX || strlen(name) >= ARY_MEMBER_ADDRESS_BYTES ||
+	    ary_address_parse(name, &address, NULL) != ARY_OK || address.port == 0 ||
+	    take_place(peers, name, &address, NULL) != ARY_OK)
+		return SIZE_MAX;
+	return count;
+}
+
+size_t ary_peers_add(struct ary_peers *peers, const char *name)
+{
+	ary_mutex_lock(&peers->lock);
+	size_t place = add_locked(peers, name);
+	ary_mutex_unlock(&peers->lock);
+	return place;
+}
+
+/* ---- Start and stop ---- */
+
+/* Listens at this machine's port, on all its network cards: its own name often means 127.0.1.1 to
+ * itself, and another address in a container. Only a loopback address is taken as it is. */
+static enum ary_status listen_to_all(struct ary_peers *peers, struct ary_error *err)
+{
+	const struct ary_address *self = &peers->options.addresses[peers->options.self];
+	struct ary_address bound;
+
+	return ary_address_is_loopback(self)
+		       ? ary_net_listen(self, &peers->listen_fd, &bound, err)
+		       : ary_net_listen_to_all(self->port, &peers->listen_fd, err);
+}
+
+static enum ary_status start_threads(struct ary_peers *peers, struct ary_error *err)
+{
+	const struct ary_peers_options *options = &peers->options;
+	enum ary_status status = ARY_OK;
+
+	for (size_t i = 0; status == ARY_OK && i < options->count; i++)
+		status = take_place(peers, options->names[i], &options->addresses[i], err);
+	return status == ARY_OK
+		       ? ary_thread_start(&peers->acceptor, "peers", run_acceptor, peers, err)
+		       : status;
+}
+
+enum ary_status ary_peers_start(const struct ary_peers_options *options, struct ary_peers **out,
+				struct ary_error *err)
+{
+	struct ary_peers *peers = ARY_NEW(struct ary_peers);
+
+	peers->options = *options;
+	ary_mutex_init(&peers->lock);
+	ary_mutex_init(&peers->hello_lock);
+	enum ary_status status = listen_to_all(peers, err);
+	if (status != ARY_OK) {
+		peers->listen_fd = -1;
+		peers->sockets.fd = -1;
+	} else {
+		status = ary_sockets_init(&peers->sockets, err);
+	}
+	if (status == ARY_OK &&
+	    !ary_sockets_want(&peers->sockets, peers->listen_fd, peers, ARY_WANT_BYTES, false))
+		status = ary_fail(err, ARY_BUSY, "no room to wait for other machines");
+	/* The threads may need it at once. */
+	*out = peers;
+	if (status == ARY_OK)
+		status = start_threads(peers, err);
+	if (status != ARY_OK) {
+		*out = NULL;
+		ary_peers_stop(peers);
+	}
+	return status;
+}
+
+bool ary_peers_hears(struct ary_peers *peers, size_t place)
+{
+	bool hears = false;
+
+	ary_mutex_lock(&peers->lock);
+	for (const struct incoming *incoming = peers->incoming; incoming != NULL && !hears;
+	     incoming = incoming->next)
+		hears = incoming->from == place && incoming->link != NULL &&
+			incoming->has_greeted && !incoming->is_old;
+	ary_mutex_unlock(&peers->lock);
+	return hears;
+}
+
+void ary_peers_end_copies(struct ary_peers *peers)
+{
+	ary_mutex_lock(&peers->lock);
+	/* On these no machine has greeted. One that is about to will come again. */
+	for (struct incoming *incoming = peers->incoming; incoming != NULL;
+	     incoming = incoming->next) {
+		if (incoming->link != NULL && incoming->from == SIZE_MAX)
+			ary_link_break(incoming->link);
+	}
+	ary_mutex_unlock(&peers->lock);
+}
+
+void ary_peers_stop(struct ary_peers *peers)
+{
+	if (peers == NULL)
+		return;
+	ary_mutex_lock(&peers->lock);
+	peers->stopping = true;
+	for (struct incoming *incoming = peers->incoming; incoming != NULL;
+	     incoming = incoming->next) {
+		if (incoming->link != NULL)
+			ary_link_break(incoming->link);
+	}
+	ary_mutex_unlock(&peers->lock);
+	if (peers->acceptor.running)
+		ary_wake_give(&peers->sockets.wake);
+	ary_thread_join(&peers->acceptor);
+	/* These threads send replies, so the others end after them. */
+	reap(peers, true);
+	for (size_t i = 0; i < ary_peers_count(peers); i++)
+		ary_peer_out_stop(&peers->outgoing[i]);
+	if (peers->sockets.fd >= 0)
+		ary_sockets_release(&peers->sockets);
+	ary_net_close(peers->listen_fd);
+	ary_mutex_release(&peers->hello_lock);
+	ary_mutex_release(&peers->lock);
+	free(peers);
+}

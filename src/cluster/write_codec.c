@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/write_codec.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+
+static bool put_set(struct ary_buf *out, const struct ary_match_set *set)
+{
+	bool done = ary_wire_put_number(out, (uint64_t)set->kind) &&
+		    ary_wire_put_number(out, set->count);
+
+	for (size_t i = 0; done && i < set->count; i++)
+		done = ary_wire_put_number(out, set->seqs[i]);
+	return done;
+}
+
+/* Added to the op of a write that belongs to a move. Its number and its step follow the write. An
+ * earlier version refuses such an op, and so it does not take the write for an ordinary one. */
+enum { OF_MOVE = 256 };
+
+static bool put_move(struct ary_buf *out, const struct ary_write *write)
+{
+	return ary_wire_put_number(out, write->move) &&
+	       ary_wire_put_text(out, write->step != NULL ? write->step->all : ary_bytes_of(""));
+}
+
+static bool put_one(struct ary_buf *out, const struct ary_write *write)
+{
+	bool is_of_move = write->move != 0 || write->step != NULL;
+	const uint64_t numbers[] = {(uint64_t)write->op + (is_of_move ? OF_MOVE : 0),
+				    write->about.expires_ms, write->ttl_ms, write->part,
+				    write->source_seq};
+	struct ary_about about = write->about;
+	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
+	bool done = true;
+
+	for (size_t i = 0; done && i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		done = ary_wire_put_number(out, numbers[i]);
+	done = done && ary_wire_put_text(out, write->key) && ary_wire_put_text(out, write->value);
+	ary_about_texts(&about, texts);
+	for (size_t i = 0; done && i < ARY_ABOUT_TEXTS; i++)
+		done = ary_wire_put_text(out, *texts[i]);
+	return done && put_set(out, &write->if_match) && put_set(out, &write->if_none_match) &&
+	       (!is_of_move || put_move(out, write));
+}
+
+static const struct ary_write *next_of(const struct ary_write *first, const struct ary_write *write)
+{
+	return first->is_batch ? write->batch_next : NULL;
+}
+
+static uint64_t count_of(const struct ary_write *first)
+{
+	uint64_t count = 0;
+
+	for (const struct ary_write *write = first; write != NULL; write = next_of(first, write))
+		count++;
+	return count;
+}
+
+/* ---- Wishes ----
+ * On the wire a wish is the number of a part, a key and a value. */
+
+static struct ary_write flatten(const struct ary_write *write)
+{
+	struct ary_write flat = *write;
+
+	flat.part = write->wish->change;
+	flat.key = write->wish->address;
+	flat.value = write->wish->successor;
+	return flat;
+}
+
+static void find_wish(struct ary_read_write *read)
+{
+	struct ary_write *write = &read->writes[0];
+
+	read->wish = (struct ary_member_wish){
+		.change = write->part < ARY_MEMBER_CHANGES ? (enum ary_member_change)write->part
+							   : ARY_MEMBER_CHANGES,
+		.address = write->key,
+		.successor = write->value,
+	};
+	write->wish = &read->wish;
+}
+
+/* ---- Writes ---- */
+
+bool ary_write_put(struct ary_buf *out, const struct ary_write *first, uint64_t upload)
+{
+	struct ary_write flat;
+
+	if (first->op == ARY_WRITE_MEMBERS) {
+		flat = flatten(first);
+		first = &flat;
+	}
+	bool done = ary_wire_put_number(out, first->is_batch ? 1 : 0) &&
+		    ary_wire_put_number(out, count_of(first)) && ary_wire_put_number(out, upload) &&
+		    ary_wire_put_number(out, first->timing != NULL ? 1 : 0);
+
+	for (const struct ary_write *write = first; done && write != NULL;
+	     write = next_of(first, write))
+		done = put_one(out, write);
+	return done && ary_wire_put_text(out, first->by);
+}
+
+/* Reads a set, whose seqs go to *SEQS, which moves on. There is room for them: each took 8 bytes of
+ * the frame. */
+static void read_set(struct ary_wire *wire, uint64_t **seqs, struct ary_match_set *out)
+{
+	uint64_t kind = ary_wire_number(wire);
+	uint64_t count = ary_wire_number(wire);
+
+	wire->is_bad = wire->is_bad || kind > ARY_MATCH_LIST || count > wire->rest.size / 8;
+	if (wire->is_bad)
+		return;
+	*out = (struct ary_match_set){.kind = (enum ary_match)kind,
+				      .seqs = *seqs,
+				      .count = (size_t)count};
+	for (uint64_t i = 0; i < count; i++)
+		*(*seqs)++ = ary_wire_number(wire);
+}
+
+/* Reads what put_move has written for WRITE, one of READ. A step comes alone. */
+static void read_move(struct ary_wire *wire, struct ary_read_write *read, struct ary_write *write)
+{
+	write->move = ary_wire_number(wire);
+	struct ary_bytes text = ary_wire_text(wire);
+
+	if (text.size == 0)
+		return;
+	wire->is_bad = read->count > 1 || ary_place_step_read(text, &read->step, NULL) != ARY_OK;
+	write->step = &read->step;
+}
+
+static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_read_write *read,
+		     struct ary_write *out)
+{
+	uint64_t op = ary_wire_number(wire);
+	bool is_of_move = op >= OF_MOVE;
+	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
+
+	op -= is_of_move ? OF_MOVE : 0;
+	wire->is_bad = wire->is_bad || op > ARY_WRITE_MEMBERS;
+	out->op = wire->is_bad ? ARY_WRITE_SET : (enum ary_write_op)op;
+	out->about.expires_ms = ary_wire_number(wire);
+	out->ttl_ms = ary_wire_number(wire);
+	out->part = ary_wire_number(wire);
+	out->source_seq = ary_wire_number(wire);
+	out->key = ary_wire_text(wire);
+	out->value = ary_wire_text(wire);
+	ary_about_texts(&out->about, texts);
+	for (size_t i = 0; i < ARY_ABOUT_TEXTS; i++)
+		*texts[i] = ary_wire_text(wire);
+	out->durability = ARY_DURABILITY_ALWAYS;
+	read_set(wire, seqs, &out->if_match);
+	read_set(wire, seqs, &out->if_none_match);
+	if (is_of_move)
+		read_move(wire, read, out);
+}
+
+/* Reads who wrote all of WRITE. That comes last, because earlier versions neither send nor expect
+ * it, and ignore what follows the writes. */
+static void read_by(struct ary_wire *wire, struct ary_read_write *write)
+{
+	if (wire->is_bad || wire->rest.size == 0)
+		return;
+	struct ary_bytes by = ary_wire_text(wire);
+	for (size_t i = 0; i < write->count; i++)
+		write->writes[i].by = by;
+}
+
+enum ary_status ary_write_read(struct ary_wire *wire, struct ary_read_write *out)
+{
+	bool is_batch = ary_wire_number(wire) != 0;
+	uint64_t count = ary_wire_number(wire);
+	uint64_t upload = ary_wire_number(wire);
+	bool is_timed = ary_wire_number(wire) != 0;
+
+	if (wire->is_bad || count == 0 || count > ARY_BATCH_WRITES_MAX || (!is_batch && count > 1))
+		return ARY_INVALID;
+	*out = (struct ary_read_write){
+		.writes = ary_try_alloc_zeroed((size_t)count * sizeof(*out->writes)),
+		.count = count,
+		.seqs = ary_try_alloc(wire->rest.size + 8),
+		.upload = upload,
+		.is_timed = is_timed,
+	};
+	if (out->writes == NULL || out->seqs == NULL) {
+		ary_write_release(out);
+		return ARY_NO_MEMORY;
+	}
+	uint64_t *seqs = out->seqs;
+	for (size_t i = 0; i < count; i++) {
+		read_one(wire, &seqs, out, &out->writes[i]);
+		if (i + 1 < count)
+			out->writes[i].batch_next = &out->writes[i + 1];
+	}
+	out->writes[0].is_batch = is_batch;
+	read_by(wire, out);
+	if (out->writes[0].op == ARY_WRITE_MEMBERS)
+		find_wish(out);
+	if (!wire->is_bad)
+		return ARY_OK;
+	ary_write_release(out);
+	return ARY_INVALID;
+}
+
+void ary_write_release(struct ary_read_write *write)
+{
+	free(write->writes);
+	free(write->seqs);
+	ary_place_step_release(&write->step);
+	*write = (struct ary_read_write){.count = 0};
+}
+
+/* ---- Results ---- */
+
+/* The number of the write that made the batch fail, from 1 on; 0: none did. */
+static uint64_t failed_of(const struct ary_write *first)
+{
+	uint64_t number = 1;
+
+	for (const struct ary_write *write = first; write != NULL; write = next_of(first, write)) {
+		if (write == first->batch_failed)
+			return number;
+		number++;
+	}
+	return 0;
+}
+
+static bool put_timing(struct ary_buf *out, const struct ary_write_timing *timing)
+{
+	static const struct ary_write_timing none;
+
+	if (timing == NULL)
+		timing = &none;
+	return ary_wire_put_number(out, timing->queue_ns) &&
+	       ary_wire_put_number(out, timing->append_ns) &&
+	       ary_wire_put_number(out, timing->sync_ns);
+}
+
+bool ary_result_put(struct ary_buf *out, const struct ary_write *first)
+{
+	bool done = ary_wire_put_number(out, (uint64_t)first->status) &&
+		    ary_wire_put_number(out, first->is_batch ? failed_of(first) : 0) &&
+		    ary_wire_put_text(out, ary_bytes_of(first->error.text)) &&
+		    put_timing(out, first->timing) && ary_wire_put_number(out, count_of(first));
+
+	for (const struct ary_write *write = first; done && write != NULL;
+	     write = next_of(first, write))
+		done = ary_wire_put_number(out, write->seq) &&
+		       ary_wire_put_number(out, write->time_ms) &&
+		       ary_wire_put_number(out, write->about.expires_ms) &&
+		       ary_wire_put_number(out, write->replaced ? 1 : 0);
+	return done;
+}
+
+bool ary_result_read(struct ary_wire *wire, struct ary_write *first)
+{
+	uint64_t status = ary_wire_number(wire);
+	uint64_t failed = ary_wire_number(wire);
+	struct ary_bytes text = ary_wire_text(wire);
+	struct ary_write_timing timing = {.queue_ns = ary_wire_number(wire)};
+	timing.append_ns = ary_wire_number(wire);
+	timing.sync_ns = ary_wire_number(wire);
+	uint64_t count = ary_wire_number(wire);
+	uint64_t number = 1;
+
+	if (wire->is_bad || status > ARY_UNPLACED || count != count_of(first))
+		return false;
+	first->status = (enum ary_status)status;
+	first->error = (struct ary_error){.status = first->status};
+	size_t size = text.size < sizeof(first->error.text) ? text.size
+							    : sizeof(first->error.text) - 1;
+	memcpy(first->error.text, text.data, size);
+	first->error.text[size] = '\0';
+	if (first->timing != NULL)
+		*first->timing = timing;
+	first->batch_failed = NULL;
+	first->durability = ARY_DURABILITY_ALWAYS;
+	for (struct ary_write *write = first; write != NULL;
+	     write = first->is_batch ? write->batch_next : NULL) {
+		uint64_t seq = ary_wire_number(wire);
+		uint64_t time_ms = ary_wire_number(wire);
+		uint64_t expires_ms = ary_wire_number(wire);
+		bool replaced = ary_wire_number(wire) != 0;
+
+		write->seq = seq;
+		write->replaced = replaced;
+		write->time_ms = time_ms;
+		/* A write that failed may be tried again, and must keep what it asks for. */
+		if (first->status == ARY_OK)
+			write->about.expires_ms = expires_ms;
+		if (number++ == failed)
+			first->batch_failed = write;
+	}
+	return !wire->is_bad;
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: MIT */
+#include "http/finalize.h"
+
+#include "base/check.h"
+#include "env/env.h"
+#include "http/header_space.h"
+#include "store/core/upload.h"
+
+/* ---- Counting ---- */
+
+void ary_settle_note_client(const struct ary_exchanges *shared, struct ary_http_request *request,
+			    int fd)
+{
+	const struct ary_request *head = &request->call.request;
+	struct ary_bytes forwarded = {NULL, 0};
+
+	if (shared->access_log == NULL)
+		return;
+	for (size_t i = 0; i < head->field_count; i++)
+		if (ary_bytes_are_caseless(head->fields[i].name, "X-Forwarded-For"))
+			forwarded = head->fields[i].value;
+	ary_client_find(fd, forwarded, request->client);
+}
+
+static void account(struct ary_exchanges *shared, struct ary_http_request *request,
+		    struct ary_outcome *outcome)
+{
+	request->is_counted = true;
+	outcome->client = request->client;
+	outcome->is_partial = request->arrived_ns == 0;
+	if (!outcome->is_partial)
+		outcome->duration_ns = ary_monotonic_ns(ary_env_posix()) - request->arrived_ns;
+	ary_traffic_count(shared->traffic, &request->call, outcome);
+	if (shared->access_log != NULL)
+		ary_access_log_add(shared->access_log, &request->call, outcome);
+}
+
+static uint64_t body_bytes(const struct ary_exchanges *shared, const struct ary_call *call)
+{
+	if (call->response.is_kept)
+		return ary_reply_cache_body_bytes(shared->replies, call->response.value_seq);
+	return ary_reply_is_size_only(call) ? 0 : call->response.body.size;
+}
+
+void ary_settle_count(struct ary_exchanges *shared, struct ary_http_request *request)
+{
+	struct ary_outcome outcome = {
+		.status = request->call.response.status,
+		.bytes = body_bytes(shared, &request->call),
+	};
+
+	account(shared, request, &outcome);
+}
+
+void ary_settle_end(struct ary_exchanges *shared, struct ary_http_request *request)
+{
+	struct ary_outcome outcome = {.status = ARY_STATUS_CLIENT_GONE};
+
+	if (request->is_counted)
+		return;
+	if (request->told_status > 0)
+		outcome.status = request->told_status;
+	/* The id may be in the memory of the connection, which is gone. */
+	request->call.request_id = (struct ary_bytes){NULL, 0};
+	account(shared, request, &outcome);
+}
+
+/* ---- Responses ---- */
+
+void ary_settle_refuse_head(struct ary_exchanges *shared, struct ary_http_request *request)
+{
+	ary_api_refuse(shared->api, &request->call, 431, "headers-too-large",
+		       "the head leaves no room for the head of the reply; a cookie counts twice");
+}
+
+bool ary_settle_trailers(const struct ary_exchanges *shared, struct ary_http_request *request,
+			 struct MHD_Connection *connection)
+{
+	const struct ary_request *head = &request->call.request;
+
+	if (!head->has_body || head->has_length)
+		return true;
+	request->room_bytes = ary_header_space_after_trailers(connection, shared->library.is_tested,
+							      request->room_bytes);
+	return ary_header_space_fits_write(&request->call, request->room_bytes);
+}
+
+static bool is_read(const struct ary_call *call)
+{
+	return call->method == ARY_GET || call->method == ARY_HEAD;
+}
+
+/* Replaces a response whose head does not fit. This is only done for reads: a write is already
+ * committed when its reply is built, so the room for its reply was checked before. */
+static void mind_room(struct ary_exchanges *shared, struct ary_http_request *request)
+{
+	const struct ary_call *call = &request->call;
+
+	if (call->response.status < 400 && is_read(call) &&
+	    !ary_header_space_fits(&call->response, request->room_bytes))
+		ary_settle_refuse_head(shared, request);
+}
+
+bool ary_settle_find_cached(const struct ary_exchanges *shared, struct ary_http_request *request,
+			    uint64_t seq, uint64_t now_ms)
+{
+	if (request->room_bytes < ARY_REPLY_CACHE_ANSWER_BYTES_MAX + ARY_HEADER_SPACE_LIBRARY_BYTES)
+		return false;
+	request->kept = ary_reply_cache_find(shared->replies, seq, now_ms);
+	return request->kept != NULL;
+}
+
+/* A deferred value is not charged to the flight bytes yet. So it must be small beside the memory
+ * that its connection has anyway. Only tested versions of the library are known to ask again. */
+bool ary_settle_defer(struct ary_exchanges *shared, const struct ary_http_request *request)
+{
+	enum { DEFERRED_BYTES_MAX = 4096 };
+	const struct ary_response *response = &request->call.response;
+
+	if (!response->has_value || !shared->library.is_tested ||
+	    ary_value_memory_bytes(&response->value) > DEFERRED_BYTES_MAX)
+		return false;
+	if (!shared->has_read_value) {
+		shared->has_read_value = true;
+		return false;
+	}
+	ary_waiting_go_on(&shared->waiting);
+	return true;
+}
+
+void ary_settle_response(struct ary_exchanges *shared, struct ary_http_request *request)
+{
+	struct ary_budget *flight_bytes = ary_api_flight_bytes(shared->api);
+	struct ary_call *call = &request->call;
+
+	if (!call->response.is_kept) {
+		mind_room(shared, request);
+		if (ary_reply_is_size_only(call))
+			ary_reply_drop_body(&call->response);
+		if (!ary_reply_charge(&call->response, is_read(call), flight_bytes)) {
+			ary_api_refuse_body(shared->api, call, ARY_BUSY);
+			ARY_CHECK(ary_reply_charge(&call->response, false, flight_bytes));
+		}
+	}
+	ary_settle_count(shared, request);
+}

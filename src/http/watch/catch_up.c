@@ -1,0 +1,472 @@
+/* SPDX-License-Identifier: MIT */
+/* Watchers that are behind: each reads the log at its own pace. */
+#include <stddef.h>
+
+#include "api/changes/feed_format.h"
+#include "base/diag.h"
+#include "base/number.h"
+#include "env/env.h"
+#include "http/watch/watchers_private.h"
+#include "store/feed/store_id.h"
+#include "store/placement/placement.h"
+
+enum {
+	/* A piece ends after the line with which it reaches this size. */
+	PIECE_BYTES = 64 * 1024,
+	/* And after this time, so that the others do not wait long. */
+	PIECE_MS = 2,
+	LINES_PER_LOOK = 16, /* at the clock */
+	/* Memory for longer lines is freed after use. */
+	KEPT_BYTES_MAX = 512 * 1024,
+	/* So many feeds keep their memory while others have their turn, or their client takes what
+	 * it got. */
+	WARM_MAX = 32,
+	/* How long to wait if the bytes in flight leave no room for a line, or if the live feed has
+	 * not come as far. */
+	PAUSE_MS = 50,
+	/* A silent connection gets a sign of life after this time: some proxies cut it after 30
+	 * seconds. */
+	BEAT_MS = 15000,
+	/* Signs of life are sent together, so that the thread wakes once a second at most. */
+	BEAT_GROUP_MS = 1024,
+};
+
+static bool are_events(const struct ary_watcher *watcher)
+{
+	return watcher->topic->kind.are_events;
+}
+
+static uint64_t wall_ms(void)
+{
+	return ary_wall_ms(ary_env_posix());
+}
+
+void ary_watcher_close_feed(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	ary_fetch_close_feed(watcher->fetch, watcher->feed);
+	watcher->fetch = NULL;
+	watcher->feed = NULL;
+	watchers->warm_count -= watcher->is_warm;
+	watcher->is_warm = false;
+}
+
+/* ---- Signs of life ---- */
+
+static void expect_beat(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			uint64_t from_ms)
+{
+	uint64_t at_ms = from_ms + BEAT_MS;
+
+	ary_timer_set(&watchers->timers, &watcher->timer,
+		      (at_ms + BEAT_GROUP_MS - 1) / BEAT_GROUP_MS * BEAT_GROUP_MS);
+}
+
+enum importance {
+	OPTIONAL, /* is forgotten if the socket takes nothing of it */
+	NEEDED,
+	LAST, /* and the reply ends with it */
+};
+
+/* Sends what the caller has written to `text`. */
+static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			       bool is_written, enum importance importance)
+{
+	bool is_last = importance == LAST;
+	struct ary_message message;
+	enum ary_sent sent;
+
+	if (!is_written ||
+	    !ary_message_end(&watchers->text, watcher->topic->kind.is_chunked, is_last, &message)) {
+		ary_watcher_destroy(watchers, watcher, true);
+		return ARY_SENT_GONE;
+	}
+	watcher->is_last = is_last;
+	message.is_optional = importance == OPTIONAL;
+	sent = ary_watcher_send(watchers, watcher, &message);
+	ary_message_release(&message);
+	return sent;
+}
+
+struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
+				       const struct ary_topic *topic, uint64_t seq)
+{
+	const struct ary_prefixes *keys = ary_topic_keys(topic);
+	struct ary_places *places = ary_places_hold(watchers->store);
+	bool are_here = ary_places_are_here(places, ary_topic_name(topic));
+
+	ary_places_release(places);
+	return (struct ary_feed_mark){
+		.seq = seq,
+		.time_ms = wall_ms(),
+		.store = ary_store_id(watchers->store, NULL),
+		.is_partial = keys != NULL && !ary_prefixes_contain(keys, ary_topic_name(topic)),
+		.has_elsewhere = !are_here,
+	};
+}
+
+static void beat(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	struct ary_buf *text = &watchers->text;
+	bool is_written = ary_message_begin(text);
+
+	if (watcher->sent_ms + BEAT_MS > watchers->now_ms) {
+		expect_beat(watchers, watcher, watcher->sent_ms);
+		return;
+	}
+	struct ary_feed_mark mark = ary_watchers_mark(watchers, watcher->topic, watchers->live_seq);
+	if (is_written && watcher->state == ARY_WATCHER_JOINED && !watcher->topic->has_changed)
+		is_written = ary_change_text_mark(are_events(watcher), &mark, text);
+	else if (is_written)
+		is_written = ary_change_text_blank(are_events(watcher), text);
+	if (send_text(watchers, watcher, is_written, OPTIONAL) == ARY_SENT_ALL)
+		expect_beat(watchers, watcher, watchers->now_ms);
+}
+
+/* No news came in time. If the client must not get a Mark at this moment, it soon will. */
+static void give_up_waiting(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	if (watcher->topic->has_changed) {
+		ary_timer_set(&watchers->timers, &watcher->timer, watchers->now_ms + PAUSE_MS);
+		return;
+	}
+	watcher->seq = watchers->live_seq;
+	ary_watcher_end(watchers, watcher, false);
+}
+
+void ary_watcher_expire(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	switch (watcher->state) {
+	case ARY_WATCHER_JOINED:
+		if (watcher->until_ms > 0)
+			give_up_waiting(watchers, watcher);
+		else
+			beat(watchers, watcher);
+		break;
+	case ARY_WATCHER_READING:
+	case ARY_WATCHER_FETCHING:
+		beat(watchers, watcher);
+		break;
+	case ARY_WATCHER_BLOCKED:
+		ary_watcher_destroy(watchers, watcher, true);
+		break;
+	case ARY_WATCHER_PAUSED:
+		ary_watcher_go_on(watchers, watcher);
+		break;
+	case ARY_WATCHER_ENDING:
+		ary_watcher_destroy(watchers, watcher, false);
+		break;
+	}
+}
+
+/* ---- Joining and ending ---- */
+
+/* Writes a Mark at `seq` of WATCHER. */
+static bool put_mark(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	struct ary_feed_mark mark = ary_watchers_mark(watchers, watcher->topic, watcher->seq);
+
+	watcher->owes_mark = false;
+	watcher->may_reset = false;
+	return ary_change_text_mark(are_events(watcher), &mark, &watchers->text);
+}
+
+void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool has_mark)
+{
+	bool is_written = ary_message_begin(&watchers->text) &&
+			  (has_mark || put_mark(watchers, watcher));
+
+	if (send_text(watchers, watcher, is_written, LAST) == ARY_SENT_ALL)
+		ary_watcher_finish(watchers, watcher);
+}
+
+static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	if (watcher->is_inexact) {
+		ary_live_note(watchers, watcher->topic);
+		watcher->is_inexact = false;
+		watcher->owes_mark = false;
+	}
+	if (watcher->follows && watcher->owes_mark) {
+		bool is_written = ary_message_begin(&watchers->text) && put_mark(watchers, watcher);
+		enum ary_sent sent = send_text(watchers, watcher, is_written, OPTIONAL);
+
+		if (sent == ARY_SENT_NONE)
+			watcher->owes_mark = true;
+		if (sent != ARY_SENT_ALL)
+			return;
+	}
+	/* A Mark that it has not had yet comes with the next changes. */
+	watcher->may_reset = false;
+	ary_live_admit(watchers, watcher->topic);
+	ary_watcher_move(watchers, watcher, ARY_WATCHER_JOINED);
+	if (watcher->until_ms > 0)
+		ary_timer_set(&watchers->timers, &watcher->timer, watcher->until_ms);
+	else
+		expect_beat(watchers, watcher, watchers->now_ms);
+}
+
+void ary_watcher_go_on(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	if (watcher->feed == NULL && watcher->seq == watchers->live_seq && !watchers->is_ending &&
+	    ary_watcher_is_live(watcher) && !ary_topic_has_left(watchers, watcher->topic)) {
+		join(watchers, watcher);
+		return;
+	}
+	ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+	expect_beat(watchers, watcher, watcher->sent_ms);
+}
+
+/* ---- Reading ---- */
+
+/* What became of a piece. */
+enum piece {
+	PIECE_FULL,  /* there is more to read */
+	PIECE_MARK,  /* with this piece, the client has exactly the state at `seq` */
+	PIECE_LIMIT, /* with this piece, it can join the live feed, and gets a Mark there */
+	PIECE_RESET, /* the client must not get what comes next */
+	PIECE_LEFT,  /* the keys live in another store now, so the piece is not sent */
+	PIECE_COLD,  /* the next line is not in the page cache */
+	PIECE_FAILED,
+};
+
+/* Whether there is room for a long line in case that the client does not take it. */
+static bool has_room(const struct ary_watchers *watchers)
+{
+	const struct ary_budget *flight_bytes = watchers->options.flight_bytes;
+
+	return ary_budget_used(flight_bytes) == 0 ||
+	       ary_budget_fits(flight_bytes,
+			       ary_min_u64(ARY_RECORD_LINE_BYTES_MAX, flight_bytes->max / 4));
+}
+
+/* A watcher that will join the live feed must not read beyond that, unless it is beyond it already,
+ * because its seq is from another store. */
+static uint64_t limit_of(const struct ary_watchers *watchers, const struct ary_watcher *watcher)
+{
+	if (watchers->is_ending || !ary_watcher_is_live(watcher) ||
+	    watcher->seq > watchers->live_seq)
+		return UINT64_MAX;
+	return watchers->live_seq;
+}
+
+/* Tells the client of WATCHER to forget all keys that it may have. */
+static bool put_resets(struct ary_watchers *watchers, const struct ary_watcher *watcher)
+{
+	const struct ary_prefixes *keys = ary_topic_keys(watcher->topic);
+	struct ary_bytes prefix = ary_topic_name(watcher->topic);
+	struct ary_bytes part;
+	bool is_written = true;
+	size_t at = 0;
+
+	if (keys == NULL)
+		return ary_change_text_reset(are_events(watcher), prefix, wall_ms(),
+					     &watchers->text);
+	while (is_written && ary_prefixes_next_below(keys, prefix, &at, &part))
+		is_written = ary_change_text_reset(are_events(watcher), part, wall_ms(),
+						   &watchers->text);
+	return is_written;
+}
+
+/* Writes what ITEM says. False: out of memory. */
+static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
+		     const struct ary_feed_item *item)
+{
+	bool as_event = are_events(watcher);
+
+	watcher->has_news = true;
+	watcher->owes_mark = true;
+	if (item->kind == ARY_FEED_RESET) {
+		watcher->seq = 0;
+		return put_resets(watchers, watcher);
+	}
+	if (item->record->op != ARY_OP_PART)
+		watcher->seq = item->seq;
+	return ary_change_text_line(as_event, ary_topic_shows_by(watcher->topic, item->record->key),
+				    item->line, item->record, &watchers->text);
+}
+
+static enum piece fill_piece(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			     struct ary_error *err)
+{
+	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + PIECE_MS;
+	uint64_t limit = limit_of(watchers, watcher);
+	struct ary_feed_item item;
+
+	ary_feed_set_limit(watcher->feed, limit);
+	for (unsigned lines = 1; watchers->text.size < PIECE_BYTES; lines++) {
+		if (lines % LINES_PER_LOOK == 0 && ary_monotonic_ms(ary_env_posix()) >= end_ms)
+			break;
+		enum ary_status status = ary_feed_next_cached(watcher->feed, &item, err);
+		if (status != ARY_OK)
+			return status == ARY_WOULD_BLOCK ? PIECE_COLD : PIECE_FAILED;
+		if (item.kind == ARY_FEED_RESET && watcher->keeps_store && !watcher->may_reset)
+			return PIECE_RESET;
+		switch (item.kind) {
+		case ARY_FEED_LINE:
+		case ARY_FEED_RESET:
+			if (!put_item(watchers, watcher, &item)) {
+				(void)ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
+				return PIECE_FAILED;
+			}
+			break;
+		case ARY_FEED_MARK:
+			watcher->seq = item.seq;
+			return PIECE_MARK;
+		case ARY_FEED_END:
+			watcher->seq = item.seq;
+			return limit == UINT64_MAX ? PIECE_MARK : PIECE_LIMIT;
+		case ARY_FEED_PAUSE:
+			return PIECE_FULL;
+		}
+	}
+	return PIECE_FULL;
+}
+
+/* Lets the feed of WATCHER keep its memory if few others do. */
+static void cool_down(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	if (watcher->is_warm)
+		return;
+	if (watchers->warm_count == WARM_MAX) {
+		ary_feed_rest(watcher->feed);
+		return;
+	}
+	watcher->is_warm = true;
+	watchers->warm_count++;
+}
+
+static void read_later(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	ary_watcher_move(watchers, watcher, ARY_WATCHER_PAUSED);
+	ary_timer_set(&watchers->timers, &watcher->timer, watchers->now_ms + PAUSE_MS);
+}
+
+/* WATCHER has caught up, or has reached its limit, where it is INEXACT. Its reply ends, unless it
+ * goes on to follow. */
+static void catch_up(struct ary_watchers *watchers, struct ary_watcher *watcher, bool inexact)
+{
+	bool goes_on = inexact || (!watchers->is_ending && ary_watcher_is_live(watcher));
+	bool is_written = true;
+
+	if (!goes_on || (!inexact && watcher->follows && watcher->owes_mark))
+		is_written = put_mark(watchers, watcher);
+	watcher->is_inexact = inexact;
+	if (goes_on && watcher->seq < watchers->live_seq)
+		cool_down(watchers, watcher);
+	else
+		ary_watcher_close_feed(watchers, watcher);
+	if (send_text(watchers, watcher, is_written, goes_on ? NEEDED : LAST) != ARY_SENT_ALL)
+		return;
+	if (!goes_on)
+		ary_watcher_finish(watchers, watcher);
+	else if (watcher->seq > watchers->live_seq)
+		read_later(watchers, watcher);
+	else
+		ary_watcher_go_on(watchers, watcher);
+}
+
+static void cut_off(struct ary_watchers *watchers, struct ary_watcher *watcher,
+		    const struct ary_error *err)
+{
+	ary_diag_failure(ARY_DIAG_ERROR, "changes_cut_off", err);
+	ary_watcher_destroy(watchers, watcher, true);
+}
+
+/* Sends the piece so far, while a reader thread reads the next line. */
+static void fetch_next(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	struct ary_error err;
+
+	watcher->fetch = ary_fetch_start(watchers, watcher, &err);
+	if (watcher->fetch == NULL)
+		cut_off(watchers, watcher, &err);
+	else if (send_text(watchers, watcher, true, NEEDED) == ARY_SENT_ALL)
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_FETCHING);
+}
+
+static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a reader"};
+	enum piece piece = PIECE_FAILED;
+
+	if (ary_permit_is_over(watcher->topic->kind.permit)) {
+		ary_watcher_destroy(watchers, watcher, true);
+		return;
+	}
+	if (watcher->fetch != NULL) {
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_FETCHING);
+		return;
+	}
+	if (!has_room(watchers)) {
+		read_later(watchers, watcher);
+		return;
+	}
+	if (watcher->feed == NULL)
+		watcher->feed = ary_feed_open(watchers->store, watcher->seq,
+					      ary_topic_name(watcher->topic), !are_events(watcher));
+	if (watcher->feed != NULL)
+		ary_feed_keep_within(watcher->feed, ary_topic_keys(watcher->topic));
+	if (watcher->feed != NULL && ary_message_begin(&watchers->text))
+		piece = fill_piece(watchers, watcher, &err);
+	if (ary_topic_has_left(watchers, watcher->topic))
+		piece = PIECE_LEFT;
+	switch (piece) {
+	case PIECE_LEFT:
+		/* A reply that must end with a Mark cannot be completed. */
+		if (watcher->follows)
+			ary_watcher_end(watchers, watcher, true);
+		else
+			ary_watcher_destroy(watchers, watcher, true);
+		break;
+	case PIECE_COLD:
+		fetch_next(watchers, watcher);
+		break;
+	case PIECE_FAILED:
+		cut_off(watchers, watcher, &err);
+		break;
+	case PIECE_RESET: /* when it asks again, it learns why */
+		ary_watcher_destroy(watchers, watcher, true);
+		break;
+	case PIECE_MARK:
+	case PIECE_LIMIT:
+		catch_up(watchers, watcher, piece == PIECE_LIMIT);
+		break;
+	case PIECE_FULL:
+		cool_down(watchers, watcher);
+		if (send_text(watchers, watcher, true, NEEDED) == ARY_SENT_ALL)
+			ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+		break;
+	}
+}
+
+static void trim_text(struct ary_watchers *watchers)
+{
+	if (watchers->text.capacity > KEPT_BYTES_MAX)
+		ary_buf_release(&watchers->text);
+}
+
+void ary_watchers_read(struct ary_watchers *watchers)
+{
+	read_next(watchers, watchers->readers.first);
+	trim_text(watchers);
+}
+
+/* The line is used at once, so that few feeds hold one. */
+void ary_watcher_take_fetched(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			      const struct ary_error *result)
+{
+	bool is_waiting = watcher->state == ARY_WATCHER_FETCHING;
+
+	watcher->fetch = NULL;
+	if (result->status != ARY_OK) {
+		cut_off(watchers, watcher, result);
+		return;
+	}
+	if (is_waiting)
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+	if (is_waiting && has_room(watchers))
+		read_next(watchers, watcher);
+	else
+		cool_down(watchers, watcher);
+	trim_text(watchers);
+}

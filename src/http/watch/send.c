@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: MIT */
+/* Sends text to watchers, and ends their connections. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "http/watch/watchers_private.h"
+#include "net/socket.h"
+
+/* Room for the size of a chunk, which is written before its text once that is complete. */
+enum { CHUNK_HEAD_BYTES = 18 };
+
+/* How long a client may take to close its connection after the end of the reply. */
+enum { CLOSE_MS = 5000 };
+
+/* ---- Messages ---- */
+
+bool ary_message_begin(struct ary_buf *out)
+{
+	out->size = 0;
+	if (!ary_buf_reserve(out, CHUNK_HEAD_BYTES))
+		return false;
+	out->size = CHUNK_HEAD_BYTES;
+	return true;
+}
+
+bool ary_message_end(struct ary_buf *text, bool is_chunked, bool is_last, struct ary_message *out)
+{
+	char head[CHUNK_HEAD_BYTES + 1];
+	size_t text_bytes = text->size - CHUNK_HEAD_BYTES;
+	size_t start = CHUNK_HEAD_BYTES;
+
+	if (is_chunked && text_bytes > 0) {
+		size_t head_bytes = (size_t)snprintf(head, sizeof(head), "%zx\r\n", text_bytes);
+
+		if (!ary_buf_append(text, ary_bytes_of("\r\n")))
+			return false;
+		start -= head_bytes;
+		memcpy(text->data + start, head, head_bytes);
+	}
+	if (is_chunked && is_last && !ary_buf_append(text, ary_bytes_of("0\r\n\r\n")))
+		return false;
+	*out = (struct ary_message){
+		.text = text,
+		.bytes = {text->data + start, text->size - start},
+	};
+	return true;
+}
+
+static void leave_piece(struct ary_piece *piece)
+{
+	if (piece == NULL || --piece->users > 0)
+		return;
+	ary_budget_give(piece->flight_bytes, piece->charged_bytes);
+	ary_buf_release(&piece->text);
+	free(piece);
+}
+
+void ary_message_release(struct ary_message *message)
+{
+	leave_piece(message->piece);
+	message->piece = NULL;
+}
+
+/* Moves the text of MESSAGE into a piece, which is counted among the bytes in flight. False: there
+ * is no memory for it. */
+static bool make_piece(struct ary_watchers *watchers, struct ary_message *message)
+{
+	struct ary_budget *flight_bytes = watchers->options.flight_bytes;
+	uint64_t bytes = message->text->capacity;
+	struct ary_piece *piece;
+
+	if (message->piece != NULL)
+		return true;
+	if (!ary_budget_take(flight_bytes, bytes) && !ary_budget_take_alone(flight_bytes, bytes))
+		return false;
+	piece = ary_try_alloc(sizeof(*piece));
+	if (piece == NULL) {
+		ary_budget_give(flight_bytes, bytes);
+		return false;
+	}
+	*piece = (struct ary_piece){1, *message->text, flight_bytes, bytes};
+	*message->text = (struct ary_buf){0};
+	message->piece = piece;
+	return true;
+}
+
+/* ---- Watchers ---- */
+
+static void block(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	ary_watcher_move(watchers, watcher, ARY_WATCHER_BLOCKED);
+	ary_timer_set(&watchers->timers, &watcher->timer,
+		      watchers->now_ms + watchers->options.reply_timeout_ms);
+}
+
+enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			       struct ary_message *message)
+{
+	struct ary_bytes bytes = message->bytes;
+	size_t sent = 0;
+
+	ARY_CHECK(!watcher->piece);
+	if (bytes.size > 0 && !ary_net_send_some(watcher->fd, bytes.data, bytes.size, &sent)) {
+		ary_watcher_destroy(watchers, watcher, false);
+		return ARY_SENT_GONE;
+	}
+	if (sent > 0)
+		watcher->sent_ms = watchers->now_ms;
+	if (sent == bytes.size)
+		return ARY_SENT_ALL;
+	if (sent == 0 && message->is_optional) {
+		block(watchers, watcher);
+		return ARY_SENT_NONE;
+	}
+	if (!make_piece(watchers, message)) {
+		ary_watcher_destroy(watchers, watcher, true);
+		return ARY_SENT_GONE;
+	}
+	message->piece->users++;
+	watcher->piece = message->piece;
+	watcher->rest = (struct ary_bytes){bytes.data + sent, bytes.size - sent};
+	block(watchers, watcher);
+	return ARY_SENT_LATER;
+}
+
+bool ary_watcher_send_rest(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	struct ary_bytes *rest = &watcher->rest;
+	size_t sent;
+
+	if (watcher->piece == NULL)
+		return true;
+	if (!ary_net_send_some(watcher->fd, rest->data, rest->size, &sent)) {
+		ary_watcher_destroy(watchers, watcher, false);
+		return false;
+	}
+	if (sent > 0) {
+		watcher->sent_ms = watchers->now_ms;
+		block(watchers, watcher);
+	}
+	*rest = (struct ary_bytes){rest->data + sent, rest->size - sent};
+	if (rest->size > 0)
+		return false;
+	leave_piece(watcher->piece);
+	watcher->piece = NULL;
+	return true;
+}
+
+static struct ary_watcher_list *list_of(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	switch (watcher->state) {
+	case ARY_WATCHER_READING:
+		return &watchers->readers;
+	case ARY_WATCHER_JOINED:
+		return &watcher->topic->members;
+	default:
+		return &watchers->others;
+	}
+}
+
+static void unlink_from(struct ary_watcher_list *list, struct ary_watcher *watcher)
+{
+	if (watcher->previous != NULL)
+		watcher->previous->next = watcher->next;
+	else
+		list->first = watcher->next;
+	if (watcher->next != NULL)
+		watcher->next->previous = watcher->previous;
+	else
+		list->last = watcher->previous;
+}
+
+static void append_to(struct ary_watcher_list *list, struct ary_watcher *watcher)
+{
+	watcher->next = NULL;
+	watcher->previous = list->last;
+	if (list->last != NULL)
+		list->last->next = watcher;
+	else
+		list->first = watcher;
+	list->last = watcher;
+}
+
+void ary_watcher_add(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	append_to(list_of(watchers, watcher), watcher);
+}
+
+void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher,
+		      enum ary_watcher_state state)
+{
+	if (watcher->state == ARY_WATCHER_JOINED)
+		watcher->seq = watchers->live_seq;
+	unlink_from(list_of(watchers, watcher), watcher);
+	watcher->state = state;
+	append_to(list_of(watchers, watcher), watcher);
+}
+
+void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watcher)
+{
+	ary_net_end(watcher->fd);
+	if (watcher->is_half_closed || watchers->is_ending) {
+		ary_watcher_destroy(watchers, watcher, false);
+		return;
+	}
+	ary_watcher_move(watchers, watcher, ARY_WATCHER_ENDING);
+	ary_watcher_close_feed(watchers, watcher);
+	ary_timer_set(&watchers->timers, &watcher->timer, watchers->now_ms + CLOSE_MS);
+}
+
+static void close_socket(struct ary_watchers *watchers, const struct ary_watcher *watcher,
+			 bool is_broken)
+{
+	ary_sockets_remove(&watchers->sockets, watcher->fd);
+	if (is_broken) {
+		ary_net_reset(watcher->fd);
+		return;
+	}
+	ary_net_discard(watcher->fd);
+	ary_net_close(watcher->fd);
+}
+
+void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watcher, bool is_broken)
+{
+	unlink_from(list_of(watchers, watcher), watcher);
+	ary_timer_clear(&watchers->timers, &watcher->timer);
+	ary_watcher_close_feed(watchers, watcher);
+	leave_piece(watcher->piece);
+	if (watcher->follows || watcher->until_ms > 0)
+		ary_live_leave(watchers);
+	ary_topics_leave(&watchers->topics, watcher->topic);
+	close_socket(watchers, watcher, is_broken);
+	if (watcher->on_end != NULL)
+		watcher->on_end(watcher->end_context);
+	free(watcher);
+	ary_watchers_forget(watchers);
+}

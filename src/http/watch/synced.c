@@ -1,0 +1,472 @@
+/* SPDX-License-Identifier: MIT */
+/* The live feed: follows the store for all watchers that are up to date, and for the requests that
+ * wait until a key changes.
+ *
+ * It reads the new changes up to the next Mark, and collects their text by topics. Then it sends
+ * each text to all members of its topic.
+ *
+ * If the thread was idle, the store wakes it for the next change. After that it looks for more by
+ * the clock, so that commits need not wake it each time. The more changes it found, the longer it
+ * waits: two clients that answer each other lose no time, and during thousands of writes a second,
+ * looking costs little. */
+#include <stddef.h>
+
+#include "api/changes/feed_format.h"
+#include "base/diag.h"
+#include "base/number.h"
+#include "env/env.h"
+#include "http/watch/watchers_private.h"
+#include "store/core/scan_prefixes.h"
+#include "store/placement/placement.h"
+
+enum {
+	LOOK_MS_MIN = 2,
+	LOOK_MS_MAX = 20,
+	/* After a failure to read the log. */
+	RETRY_MS = 1000,
+	/* If it fails for so long, all members read the log themselves. So those who need the place
+	 * that cannot be read are cut off, and notice. */
+	STUCK_MS_MAX = 3000,
+	/* If a topic gets more text at once, its members read the log, each at its own pace. */
+	TEXT_BYTES_MAX = 256 * 1024,
+	/* The same if all topics together get more: a change is copied for each followed prefix of
+	 * its key. */
+	TEXTS_BYTES_MAX = 4 * 1024 * 1024,
+};
+
+bool ary_watcher_is_live(const struct ary_watcher *watcher)
+{
+	return watcher->follows || (watcher->until_ms > 0 && !watcher->has_news);
+}
+
+void ary_live_use(struct ary_watchers *watchers)
+{
+	if (watchers->live_users++ > 0)
+		return;
+	watchers->live_seq = ary_feed_last_seq(watchers->store);
+	watchers->look_ms = 0;
+	watchers->is_awaiting = false;
+}
+
+static void close_live(struct ary_watchers *watchers)
+{
+	ary_fetch_close_feed(watchers->live_fetch, watchers->live);
+	watchers->live_fetch = NULL;
+	watchers->live = NULL;
+	watchers->text_bytes = 0;
+}
+
+void ary_live_leave(struct ary_watchers *watchers)
+{
+	if (--watchers->live_users > 0)
+		return;
+	close_live(watchers);
+	while (watchers->changed != NULL) {
+		struct ary_topic *topic = watchers->changed;
+
+		watchers->changed = topic->next_changed;
+		topic->has_changed = false;
+		topic->has_line = false;
+		ary_buf_release(&topic->text);
+		ary_topics_leave(&watchers->topics, topic);
+	}
+}
+
+/* A request that waits for a key is passed on. That waits until the old copy is about to go,
+ * because until then the other store may not have taken the key over. */
+bool ary_topic_has_left(const struct ary_watchers *watchers, const struct ary_topic *topic)
+{
+	struct ary_places *places = ary_places_hold(watchers->store);
+	struct ary_bytes name = ary_topic_name(topic);
+	const struct ary_place *place = ary_places_find(places, name);
+	bool has_left =
+		place->state != ARY_PLACE_HERE && name.size > 0 &&
+		(topic->kind.is_key ? place->copied == 0 : ary_places_are_together(places, name));
+
+	ary_places_release(places);
+	return has_left;
+}
+
+/* ---- Requests that wait for a key ---- */
+
+void ary_key_wait_end(struct ary_watchers *watchers, struct ary_key_wait *wait)
+{
+	ary_timer_clear(&watchers->key_timers, &wait->timer);
+	if (wait->has_events)
+		ary_sockets_remove(&watchers->sockets, wait->fd);
+	if (wait->topic != NULL) {
+		*wait->link = wait->next;
+		if (wait->next != NULL)
+			wait->next->link = wait->link;
+		ary_topics_leave(&watchers->topics, wait->topic);
+		ary_live_leave(watchers);
+	}
+	wait->call->wake(wait->call);
+}
+
+void ary_key_wait_abandon(struct ary_watchers *watchers, struct ary_key_wait *wait)
+{
+	wait->call->patience.until_ms = 1; /* 0 would begin the wait anew */
+	ary_key_wait_end(watchers, wait);
+}
+
+/* The live feed has to be in use before the key is looked up: then it will show each change that
+ * the look-up does not. */
+void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait)
+{
+	const struct ary_key_patience *patience = &wait->call->patience;
+	struct ary_bytes key = wait->call->tail;
+
+	if (!watchers->is_ending)
+		wait->topic = ary_topics_use(&watchers->topics,
+					     (struct ary_topic_kind){.is_key = true}, key);
+	if (wait->topic == NULL) {
+		ary_key_wait_abandon(watchers, wait);
+		return;
+	}
+	ary_live_use(watchers);
+	wait->next = wait->topic->waits;
+	wait->link = &wait->topic->waits;
+	if (wait->next != NULL)
+		wait->next->link = &wait->next;
+	wait->topic->waits = wait;
+	wait->has_events = ary_sockets_add(&watchers->sockets, wait->fd, wait);
+	ary_timer_set(&watchers->key_timers, &wait->timer, patience->until_ms);
+	if (ary_store_seq_of(patience->store, key) != patience->seq ||
+	    ary_topic_has_left(watchers, wait->topic))
+		ary_key_wait_end(watchers, wait);
+}
+
+/* ---- Collecting ---- */
+
+static void drop_text(struct ary_topic *topic)
+{
+	topic->is_too_long = true;
+	ary_buf_release(&topic->text);
+}
+
+void ary_live_note(struct ary_watchers *watchers, struct ary_topic *topic)
+{
+	if (topic->has_changed)
+		return;
+	ary_topic_hold(topic);
+	topic->has_changed = true;
+	topic->is_too_long = false;
+	topic->next_changed = watchers->changed;
+	watchers->changed = topic;
+	if (!topic->kind.is_key && !ary_message_begin(&topic->text))
+		drop_text(topic);
+}
+
+/* A round of the live feed that waits for the disk is of no use to a new member. It has collected
+ * nothing for a topic without members. And its Mark may come before a change because of which the
+ * new member has skipped an earlier one. So the members read that round from the log. */
+void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic)
+{
+	if (watchers->live_fetch == NULL)
+		return;
+	ary_live_note(watchers, topic);
+	drop_text(topic);
+}
+
+struct found {
+	struct ary_watchers *watchers;
+	const struct ary_feed_item *item;
+};
+
+/* Lines of JSON include the parts of a large value, which the live feed leaves out. */
+static void add_change(void *context, struct ary_topic *topic)
+{
+	const struct found *found = context;
+	struct ary_watchers *watchers = found->watchers;
+	const struct ary_feed_item *item = found->item;
+	const struct ary_prefixes *keys = ary_topic_keys(topic);
+	size_t before;
+
+	if (topic->members.first == NULL && topic->waits == NULL)
+		return;
+	if (!ary_store_key_within(keys, item->record->key))
+		return;
+	ary_live_note(watchers, topic);
+	topic->has_line = true;
+	if (topic->kind.is_key || topic->is_too_long)
+		return;
+	before = topic->text.size;
+	if ((item->record->large.count > 0 && !topic->kind.are_events) || before > TEXT_BYTES_MAX ||
+	    watchers->text_bytes + item->line.size > TEXTS_BYTES_MAX ||
+	    !ary_change_text_line(topic->kind.are_events,
+				  ary_topic_shows_by(topic, item->record->key), item->line,
+				  item->record, &topic->text))
+		drop_text(topic);
+	else
+		watchers->text_bytes += topic->text.size - before;
+}
+
+/* ---- Handing out ---- */
+
+/* Sends MESSAGE to WATCHER, a member of a topic, which had the state at FROM. */
+static void hand_out(struct ary_watchers *watchers, struct ary_watcher *watcher,
+		     struct ary_message *message, uint64_t from)
+{
+	watcher->is_last = watchers->is_ending;
+	switch (ary_watcher_send(watchers, watcher, message)) {
+	case ARY_SENT_ALL:
+		watcher->has_news = true;
+		if (watcher->is_last)
+			ary_watcher_finish(watchers, watcher);
+		else if (watcher->until_ms > 0)
+			ary_watcher_end(watchers, watcher, true);
+		break;
+	case ARY_SENT_LATER:
+		watcher->has_news = true;
+		break;
+	case ARY_SENT_NONE:
+		watcher->is_last = false;
+		watcher->owes_mark = true;
+		watcher->seq = from;
+		break;
+	case ARY_SENT_GONE:
+		break;
+	}
+}
+
+void ary_live_scatter(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
+{
+	while (topic->members.first != NULL) {
+		struct ary_watcher *watcher = topic->members.first;
+
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+		watcher->seq = from;
+	}
+}
+
+static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
+			struct ary_message *out)
+{
+	struct ary_feed_mark mark = ary_watchers_mark(watchers, topic, watchers->live_seq);
+
+	return !topic->is_too_long &&
+	       ary_change_text_mark(topic->kind.are_events, &mark, &topic->text) &&
+	       ary_message_end(&topic->text, topic->kind.is_chunked, watchers->is_ending, out);
+}
+
+/* Ends the replies to the members of TOPIC, who have the changes up to FROM. When they ask again,
+ * the store that has the keys now answers. */
+static void dismiss(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
+{
+	while (topic->members.first != NULL) {
+		struct ary_watcher *watcher = topic->members.first;
+
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+		watcher->seq = from;
+		ary_watcher_end(watchers, watcher, watcher->follows);
+	}
+}
+
+static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
+{
+	struct ary_message message = {0};
+	struct ary_watcher *next;
+
+	while (topic->waits != NULL)
+		ary_key_wait_end(watchers, topic->waits);
+	if (topic->members.first == NULL)
+		return;
+	if (ary_topic_has_left(watchers, topic)) {
+		dismiss(watchers, topic, from);
+		return;
+	}
+	if (ary_permit_is_over(topic->kind.permit) || !finish_text(watchers, topic, &message)) {
+		ary_live_scatter(watchers, topic, from);
+		return;
+	}
+	message.is_optional = true;
+	for (struct ary_watcher *watcher = topic->members.first; watcher != NULL; watcher = next) {
+		next = watcher->next;
+		/* This one waits for a change, and a Mark alone is none. */
+		if (watcher->until_ms > 0 && !topic->has_line && !watchers->is_ending)
+			continue;
+		hand_out(watchers, watcher, &message, from);
+	}
+	ary_message_release(&message);
+}
+
+/* The state of the store at TO is complete: sends what was collected since the last such
+ * moment. */
+static void pass_mark(struct ary_watchers *watchers, uint64_t to)
+{
+	uint64_t from = watchers->live_seq;
+	struct ary_topic *topic = watchers->changed;
+
+	watchers->live_seq = to;
+	watchers->stuck_ms = 0;
+	watchers->text_bytes = 0;
+	watchers->changed = NULL;
+	while (topic != NULL) {
+		struct ary_topic *next = topic->next_changed;
+
+		topic->has_changed = false;
+		hand_out_topic(watchers, topic, from);
+		topic->has_line = false;
+		ary_buf_release(&topic->text);
+		ary_topics_leave(&watchers->topics, topic);
+		topic = next;
+	}
+}
+
+/* ---- Reading ---- */
+
+static void note_lost(void *context, struct ary_topic *topic)
+{
+	ary_live_note(context, topic);
+	drop_text(topic);
+}
+
+/* The places have changed. The next Mark tells a client if some of its keys live elsewhere. */
+static void note_places(void *context, struct ary_topic *topic)
+{
+	if (!topic->kind.is_key || ary_topic_has_left(context, topic))
+		ary_live_note(context, topic);
+}
+
+/* The live feed cannot go on from `live_seq`. Lets everybody find out alone what to do, and begins
+ * anew at the present end. */
+static void begin_anew(struct ary_watchers *watchers)
+{
+	close_live(watchers);
+	ary_topics_each(&watchers->topics, note_lost, watchers);
+	pass_mark(watchers, ary_feed_last_seq(watchers->store));
+}
+
+/* Drops what was collected since the last Mark. Its topics stay among the changed ones. Later the
+ * feed goes on from the last Mark, and then their members read the log themselves. If it has failed
+ * for too long, begins anew. */
+static void postpone(struct ary_watchers *watchers, const struct ary_error *err)
+{
+	ary_diag_failure(ARY_DIAG_WARN, "changes_delayed", err);
+	if (watchers->stuck_ms == 0)
+		watchers->stuck_ms = watchers->now_ms;
+	if (watchers->now_ms - watchers->stuck_ms >= STUCK_MS_MAX) {
+		begin_anew(watchers);
+		return;
+	}
+	close_live(watchers);
+	watchers->look_ms = watchers->now_ms + RETRY_MS;
+	for (struct ary_topic *topic = watchers->changed; topic != NULL;
+	     topic = topic->next_changed)
+		drop_text(topic);
+}
+
+/* Takes the next item of the live feed. False: there is nothing more to take now. */
+static bool take_item(struct ary_watchers *watchers)
+{
+	uint64_t last_seq = ary_feed_last_seq(watchers->store);
+	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a reader"};
+	struct ary_feed_item item;
+	struct found found = {watchers, &item};
+
+	if (watchers->live == NULL)
+		watchers->live = ary_feed_open(watchers->store, watchers->live_seq,
+					       (struct ary_bytes){NULL, 0}, false);
+	enum ary_status status = watchers->live != NULL
+					 ? ary_feed_next_cached(watchers->live, &item, &err)
+					 : ARY_NO_MEMORY;
+	if (status == ARY_WOULD_BLOCK)
+		watchers->live_fetch = ary_fetch_start(watchers, NULL, &err);
+	if (status != ARY_OK) {
+		if (watchers->live_fetch == NULL)
+			postpone(watchers, &err);
+		return false;
+	}
+	switch (item.kind) {
+	case ARY_FEED_LINE:
+		watchers->found++;
+		ary_topics_visit(&watchers->topics, item.record->key, add_change, &found);
+		if (ary_bytes_equal(item.record->key, ary_bytes_of(ARY_PLACES_KEY)))
+			ary_topics_each(&watchers->topics, note_places, watchers);
+		return true;
+	case ARY_FEED_PAUSE:
+		return true;
+	case ARY_FEED_MARK:
+		pass_mark(watchers, item.seq);
+		return false;
+	case ARY_FEED_RESET:
+		begin_anew(watchers);
+		return false;
+	case ARY_FEED_END: /* what was appended since the last Mark is no change */
+		pass_mark(watchers, last_seq);
+		return false;
+	}
+	return false;
+}
+
+/* Takes the items up to the next Mark, or until the disk is needed. */
+static void take_items(struct ary_watchers *watchers)
+{
+	watchers->look_ms = 0;
+	while (take_item(watchers))
+		continue;
+	if (watchers->look_ms == 0)
+		watchers->look_ms = watchers->now_ms +
+				    ary_min_u64(LOOK_MS_MIN + watchers->found, LOOK_MS_MAX);
+}
+
+void ary_live_take_fetched(struct ary_watchers *watchers, const struct ary_error *result)
+{
+	watchers->live_fetch = NULL;
+	if (result->status == ARY_OK)
+		take_items(watchers);
+	else
+		postpone(watchers, result);
+}
+
+void ary_live_follow(struct ary_watchers *watchers, bool is_urgent)
+{
+	if (watchers->live_users == 0 || watchers->live_fetch != NULL)
+		return;
+	if (atomic_exchange(&watchers->is_told, false)) {
+		watchers->is_awaiting = false;
+		watchers->look_ms = 0;
+	}
+	if (!is_urgent && (watchers->is_awaiting || watchers->now_ms < watchers->look_ms))
+		return;
+	if (ary_feed_last_seq(watchers->store) == watchers->live_seq && !watchers->is_awaiting) {
+		if (watchers->live != NULL)
+			ary_feed_rest(watchers->live);
+		watchers->is_awaiting = ary_feed_await(watchers->store, watchers->live_seq);
+	}
+	if (ary_feed_last_seq(watchers->store) == watchers->live_seq)
+		return;
+	watchers->is_awaiting = false;
+	watchers->found = 0;
+	take_items(watchers);
+}
+
+int64_t ary_live_wait_ms(const struct ary_watchers *watchers)
+{
+	if (watchers->live_users == 0 || watchers->is_awaiting || watchers->live_fetch != NULL)
+		return -1;
+	return watchers->look_ms > watchers->now_ms
+		       ? (int64_t)(watchers->look_ms - watchers->now_ms)
+		       : 0;
+}
+
+static void note_ending(void *context, struct ary_topic *topic)
+{
+	ary_live_note(context, topic);
+}
+
+void ary_live_end(struct ary_watchers *watchers)
+{
+	if (watchers->live_users == 0)
+		return;
+	/* The texts are not complete while the feed waits for the disk. Then each client reads the
+	 * rest by itself. */
+	if (watchers->live_fetch != NULL) {
+		close_live(watchers);
+		ary_topics_each(&watchers->topics, note_lost, watchers);
+	} else {
+		ary_topics_each(&watchers->topics, note_ending, watchers);
+	}
+	pass_mark(watchers, watchers->live_seq);
+}

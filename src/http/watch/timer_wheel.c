@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: MIT */
+#include "http/watch/timer_wheel.h"
+
+#include <string.h>
+
+void ary_timers_init(struct ary_timers *timers, uint64_t now_ms)
+{
+	memset(timers, 0, sizeof(*timers));
+	timers->slot = now_ms / ARY_TIMER_SLOT_MS;
+}
+
+/* The slot in which all of its timers are due when it is looked at, which is at its end. */
+static uint64_t slot_of(uint64_t at_ms)
+{
+	return (at_ms + ARY_TIMER_SLOT_MS - 1) / ARY_TIMER_SLOT_MS;
+}
+
+void ary_timer_clear(struct ary_timers *timers, struct ary_timer *timer)
+{
+	if (timer->link == NULL)
+		return;
+	*timer->link = timer->next;
+	if (timer->next != NULL)
+		timer->next->link = timer->link;
+	timer->link = NULL;
+	timers->count--;
+}
+
+void ary_timer_set(struct ary_timers *timers, struct ary_timer *timer, uint64_t at_ms)
+{
+	uint64_t slot = slot_of(at_ms);
+	struct ary_timer **list;
+
+	ary_timer_clear(timers, timer);
+	if (slot < timers->slot)
+		slot = timers->slot;
+	list = &timers->slots[slot % ARY_TIMER_SLOTS];
+	timer->at_ms = at_ms;
+	timer->next = *list;
+	timer->link = list;
+	if (timer->next != NULL)
+		timer->next->link = &timer->next;
+	*list = timer;
+	timers->count++;
+}
+
+int64_t ary_timers_wait_ms(const struct ary_timers *timers, uint64_t now_ms)
+{
+	uint64_t slot = timers->slot;
+
+	if (timers->count == 0)
+		return -1;
+	while (timers->slots[slot % ARY_TIMER_SLOTS] == NULL)
+		slot++;
+	return slot * ARY_TIMER_SLOT_MS > now_ms ? (int64_t)(slot * ARY_TIMER_SLOT_MS - now_ms) : 0;
+}
+
+struct ary_timer *ary_timers_next(struct ary_timers *timers, uint64_t now_ms)
+{
+	/* After a long pause, one round is enough. */
+	if (timers->slot + ARY_TIMER_SLOTS < now_ms / ARY_TIMER_SLOT_MS)
+		timers->slot = now_ms / ARY_TIMER_SLOT_MS - ARY_TIMER_SLOTS;
+	for (; timers->slot * ARY_TIMER_SLOT_MS <= now_ms; timers->slot++) {
+		struct ary_timer *timer = timers->slots[timers->slot % ARY_TIMER_SLOTS];
+
+		while (timer != NULL && timer->at_ms > now_ms)
+			timer = timer->next;
+		if (timer != NULL) {
+			ary_timer_clear(timers, timer);
+			return timer;
+		}
+	}
+	return NULL;
+}

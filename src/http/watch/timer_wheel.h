@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MIT */
+/* Many timers of one thread, with any lengths.
+ *
+ * Time is cut into slots of 64 ms, and a timer is in the list of its slot. So setting and clearing
+ * one costs O(1), and timers that are due at about the same time wake the thread once. A timer may
+ * fire up to one slot late. The slots come round after 65 seconds; a timer that is due later is
+ * passed over until then.
+ * Threads: one. */
+#ifndef ARY_HTTP_WATCH_TIMER_WHEEL_H
+#define ARY_HTTP_WATCH_TIMER_WHEEL_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+enum { ARY_TIMER_SLOT_MS = 64, ARY_TIMER_SLOTS = 1024 };
+
+/* Contained in the object that it belongs to. All zero: it is not set. */
+struct ary_timer {
+	struct ary_timer *next;
+	struct ary_timer **link; /* what points to this timer; NULL: it is not set */
+	uint64_t at_ms;
+};
+
+struct ary_timers {
+	struct ary_timer *slots[ARY_TIMER_SLOTS];
+	size_t count;
+	uint64_t slot; /* the next one to look at, counted from the beginning of time */
+};
+
+void ary_timers_init(struct ary_timers *timers, uint64_t now_ms);
+
+/* Makes TIMER (borrowed until it fires or is cleared) fire at AT_MS, in place of an earlier
+ * time. */
+void ary_timer_set(struct ary_timers *timers, struct ary_timer *timer, uint64_t at_ms);
+
+void ary_timer_clear(struct ary_timers *timers, struct ary_timer *timer);
+
+/* Milliseconds from NOW_MS until a timer may be due; -1: none is set. */
+int64_t ary_timers_wait_ms(const struct ary_timers *timers, uint64_t now_ms);
+
+/* A timer that is due at NOW_MS, which is cleared; NULL: there is none. */
+struct ary_timer *ary_timers_next(struct ary_timers *timers, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,473 @@
+/* SPDX-License-Identifier: MIT */
+/* The thread of the watchers, and what other threads ask of it. */
+#include "http/watch/watchers.h"
+
+#include <limits.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/changes/feed.h"
+#include "base/alloc.h"
+#include "env/env.h"
+#include "http/watch/watchers_private.h"
+#include "net/socket.h"
+
+enum {
+	EVENTS_MAX = 64,
+	/* How many pieces readers get before the thread looks at everything else. */
+	READS_MAX = 8,
+	/* How many timers may fire before that. */
+	TIMERS_MAX = 256,
+};
+
+/* ---- Other threads ---- */
+
+struct ary_arrival *ary_arrival_create(const struct ary_changes *changes)
+{
+	struct ary_arrival *arrival = ary_try_alloc_zeroed(sizeof(*arrival) + changes->prefix.size);
+
+	if (arrival == NULL)
+		return NULL;
+	arrival->fd = -1;
+	arrival->changes = *changes;
+	if (changes->permit != NULL)
+		(void)ary_permit_hold(changes->permit);
+	arrival->changes.prefix.data = arrival->prefix;
+	if (changes->prefix.size > 0)
+		memcpy(arrival->prefix, changes->prefix.data, changes->prefix.size);
+	return arrival;
+}
+
+void ary_arrival_destroy(struct ary_arrival *arrival)
+{
+	if (arrival == NULL)
+		return;
+	ary_buf_release(&arrival->head);
+	ary_permit_leave(arrival->changes.permit);
+	free(arrival);
+}
+
+void ary_watchers_take(struct ary_watchers *watchers, struct ary_arrival *arrival)
+{
+	ary_mutex_lock(&watchers->lock);
+	arrival->next = watchers->arrivals;
+	watchers->arrivals = arrival;
+	watchers->count++;
+	ary_mutex_unlock(&watchers->lock);
+	ary_wake_give(&watchers->sockets.wake);
+}
+
+void ary_watchers_await(struct ary_watchers *watchers, struct ary_key_wait *wait,
+			struct ary_call *call, int fd)
+{
+	*wait = (struct ary_key_wait){.is_key_wait = true, .fd = fd, .call = call};
+	ary_mutex_lock(&watchers->lock);
+	wait->next = watchers->waits;
+	watchers->waits = wait;
+	ary_mutex_unlock(&watchers->lock);
+	ary_wake_give(&watchers->sockets.wake);
+}
+
+/* Waits until no watcher is left. False: TIMEOUT_MS have passed first. */
+static bool wait_for_last_locked(struct ary_watchers *watchers, uint64_t timeout_ms)
+	ARY_REQUIRES(&watchers->lock)
+{
+	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + timeout_ms;
+	uint64_t now_ms = end_ms - timeout_ms;
+
+	while (watchers->count > 0 && now_ms < end_ms) {
+		(void)ary_cond_wait_ms(&watchers->left, &watchers->lock, end_ms - now_ms);
+		now_ms = ary_monotonic_ms(ary_env_posix());
+	}
+	return watchers->count == 0;
+}
+
+void ary_watchers_review(struct ary_watchers *watchers)
+{
+	ary_mutex_lock(&watchers->lock);
+	watchers->wants_review = true;
+	ary_mutex_unlock(&watchers->lock);
+	ary_wake_give(&watchers->sockets.wake);
+}
+
+bool ary_watchers_end(struct ary_watchers *watchers, uint64_t timeout_ms)
+{
+	bool is_orderly;
+
+	ary_mutex_lock(&watchers->lock);
+	watchers->wants_end = true;
+	ary_wake_give(&watchers->sockets.wake);
+	is_orderly = wait_for_last_locked(watchers, timeout_ms);
+	watchers->wants_cut = true;
+	ary_wake_give(&watchers->sockets.wake);
+	ary_mutex_unlock(&watchers->lock);
+	return is_orderly;
+}
+
+void ary_watchers_forget(struct ary_watchers *watchers)
+{
+	ary_budget_give(watchers->options.places, 1);
+	ary_mutex_lock(&watchers->lock);
+	watchers->count--;
+	if (watchers->count == 0 && watchers->wants_end)
+		ary_cond_broadcast(&watchers->left);
+	ary_mutex_unlock(&watchers->lock);
+}
+
+/* ---- Arrivals ---- */
+
+/* Called on the commit thread. */
+static void tell(void *context)
+{
+	struct ary_watchers *watchers = context;
+
+	atomic_store(&watchers->is_told, true);
+	ary_wake_give(&watchers->sockets.wake);
+}
+
+static void know_store(struct ary_watchers *watchers, struct ary_store *store)
+{
+	if (watchers->store != NULL)
+		return;
+	watchers->store = store;
+	ary_feed_set_listener(store, (struct ary_feed_listener){tell, watchers});
+}
+
+/* Makes a watcher of ARRIVAL. NULL: there is no memory for it. */
+static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
+					  const struct ary_arrival *arrival)
+{
+	const struct ary_changes *changes = &arrival->changes;
+	const struct ary_topic_kind kind = {.are_events = changes->are_events,
+					    .is_chunked = arrival->is_chunked,
+					    .permit = changes->permit};
+	struct ary_watcher *watcher = ary_try_alloc_zeroed(sizeof(*watcher));
+
+	if (watcher == NULL)
+		return NULL;
+	watcher->topic = ary_topics_use(&watchers->topics, kind, changes->prefix);
+	if (watcher->topic == NULL || !ary_sockets_add(&watchers->sockets, arrival->fd, watcher)) {
+		if (watcher->topic != NULL)
+			ary_topics_leave(&watchers->topics, watcher->topic);
+		free(watcher);
+		return NULL;
+	}
+	watcher->fd = arrival->fd;
+	watcher->seq = changes->after;
+	watcher->follows = changes->follows;
+	watcher->until_ms = changes->wait_ms > 0 ? watchers->now_ms + changes->wait_ms : 0;
+	watcher->owes_mark = true;
+	/* The client may have stopped between two Marks. If the live feed is behind, being at its
+	 * seq does not prove that the client has the state there. */
+	watcher->is_inexact = watchers->live_fetch != NULL || watchers->stuck_ms != 0;
+	watcher->keeps_store = changes->store_id > 0;
+	watcher->may_reset = changes->wants_all;
+	watcher->on_end = arrival->on_end;
+	watcher->end_context = arrival->end_context;
+	if (watcher->follows || watcher->until_ms > 0)
+		ary_live_use(watchers);
+	return watcher;
+}
+
+static void refuse(struct ary_watchers *watchers, struct ary_arrival *arrival)
+{
+	ary_net_reset(arrival->fd);
+	if (arrival->on_end != NULL)
+		arrival->on_end(arrival->end_context);
+	ary_arrival_destroy(arrival);
+	ary_watchers_forget(watchers);
+}
+
+/* The head of the reply, and what an event stream begins with. */
+static bool write_beginning(struct ary_arrival *arrival)
+{
+	if (!arrival->changes.are_events)
+		return true;
+	if (!arrival->is_chunked)
+		return ary_buf_append(&arrival->head, ary_bytes_of(ARY_CHANGES_RETRY));
+	return ary_buf_printf(&arrival->head, "%zx\r\n%s\r\n", strlen(ARY_CHANGES_RETRY),
+			      ARY_CHANGES_RETRY);
+}
+
+/* Takes ARRIVAL. */
+static void welcome(struct ary_watchers *watchers, struct ary_arrival *arrival)
+{
+	struct ary_message message = {.text = &arrival->head};
+	struct ary_watcher *watcher = NULL;
+
+	know_store(watchers, arrival->changes.store);
+	if (!watchers->is_cutting && !ary_permit_is_over(arrival->changes.permit) &&
+	    write_beginning(arrival))
+		watcher = create_watcher(watchers, arrival);
+	if (watcher == NULL) {
+		refuse(watchers, arrival);
+		return;
+	}
+	ary_net_prepare_stream(watcher->fd, watchers->options.reply_timeout_ms);
+	message.bytes = ary_buf_view(&arrival->head);
+	watcher->state = ARY_WATCHER_READING;
+	ary_watcher_add(watchers, watcher);
+	if (ary_watcher_send(watchers, watcher, &message) == ARY_SENT_ALL)
+		ary_watcher_go_on(watchers, watcher);
+	ary_message_release(&message);
+	ary_arrival_destroy(arrival);
+}
+
+/* What other threads want, as of the beginning of a turn. */
+struct wishes {
+	struct ary_arrival *arrivals;
+	struct ary_key_wait *waits;
+	struct ary_fetch *fetched;
+	bool wants_end;
+	bool wants_cut;
+	bool wants_stop;
+	bool wants_review;
+};
+
+static struct wishes take_wishes(struct ary_watchers *watchers)
+{
+	struct wishes wishes;
+
+	ary_mutex_lock(&watchers->lock);
+	wishes = (struct wishes){watchers->arrivals,	watchers->waits,     watchers->fetched,
+				 watchers->wants_end,	watchers->wants_cut, watchers->wants_stop,
+				 watchers->wants_review};
+	watchers->wants_review = false;
+	watchers->arrivals = NULL;
+	watchers->waits = NULL;
+	watchers->fetched = NULL;
+	ary_mutex_unlock(&watchers->lock);
+	return wishes;
+}
+
+/* A client that begins "now" has the seq of the store's last change. The live feed was brought up
+ * to date after the client arrived. So it is at that seq or beyond, unless it waits for the
+ * disk. */
+static void receive(struct ary_watchers *watchers, const struct wishes *wishes)
+{
+	struct ary_arrival *arrival = wishes->arrivals;
+	struct ary_key_wait *wait = wishes->waits;
+
+	while (arrival != NULL) {
+		struct ary_arrival *next = arrival->next;
+
+		welcome(watchers, arrival);
+		arrival = next;
+	}
+	while (wait != NULL) {
+		struct ary_key_wait *next = wait->next;
+
+		know_store(watchers, wait->call->patience.store);
+		ary_key_wait_begin(watchers, wait);
+		wait = next;
+	}
+}
+
+/* ---- Permits that are over ---- */
+
+static void scatter_over(void *context, struct ary_topic *topic)
+{
+	struct ary_watchers *watchers = context;
+
+	if (ary_permit_is_over(topic->kind.permit))
+		ary_live_scatter(watchers, topic, watchers->live_seq);
+}
+
+/* Cuts off the clients whose permits are over: some now, and those that would read on when it is
+ * their turn. A client that comes later is refused. */
+static void review(struct ary_watchers *watchers)
+{
+	struct ary_watcher *next;
+
+	ary_topics_each(&watchers->topics, scatter_over, watchers);
+	for (struct ary_watcher *watcher = watchers->others.first; watcher != NULL;
+	     watcher = next) {
+		next = watcher->next;
+		if (ary_permit_is_over(watcher->topic->kind.permit))
+			ary_watcher_destroy(watchers, watcher, true);
+	}
+}
+
+/* ---- The end ---- */
+
+/* Closes the connections in LIST. */
+static void empty(struct ary_watchers *watchers, struct ary_watcher_list *list)
+{
+	while (list->first != NULL)
+		ary_watcher_destroy(watchers, list->first,
+				    list->first->state != ARY_WATCHER_ENDING);
+}
+
+static void drop_ended(struct ary_watchers *watchers)
+{
+	struct ary_watcher *next;
+
+	for (struct ary_watcher *watcher = watchers->others.first; watcher != NULL;
+	     watcher = next) {
+		next = watcher->next;
+		if (watcher->state == ARY_WATCHER_ENDING)
+			ary_watcher_destroy(watchers, watcher, false);
+	}
+}
+
+static void heed(struct ary_watchers *watchers, const struct wishes *wishes)
+{
+	if (wishes->wants_end && !watchers->is_ending) {
+		ary_live_follow(watchers, true);
+		watchers->is_ending = true;
+		ary_live_end(watchers);
+		drop_ended(watchers);
+	}
+	if (wishes->wants_cut) {
+		watchers->is_cutting = true;
+		empty(watchers, &watchers->readers);
+		empty(watchers, &watchers->others);
+	}
+}
+
+/* ---- The thread ---- */
+
+static void take_event(struct ary_watchers *watchers, const struct ary_socket_event *event)
+{
+	struct ary_watcher *watcher = event->context;
+
+	if (*(const bool *)event->context) {
+		if (event->is_gone || event->is_ended)
+			ary_key_wait_abandon(watchers, event->context);
+		return;
+	}
+	/* A client that waits for changes has gone if it sends no more. Another one may have sent
+	 * its request and closed that side, and still read. */
+	if (event->is_gone || (event->is_ended && (watcher->state == ARY_WATCHER_ENDING ||
+						   ary_watcher_is_live(watcher)))) {
+		ary_watcher_destroy(watchers, watcher, false);
+		return;
+	}
+	watcher->is_half_closed = watcher->is_half_closed || event->is_ended;
+	if (!event->has_room || watcher->state != ARY_WATCHER_BLOCKED ||
+	    !ary_watcher_send_rest(watchers, watcher))
+		return;
+	if (watcher->is_last)
+		ary_watcher_finish(watchers, watcher);
+	else
+		ary_watcher_go_on(watchers, watcher);
+}
+
+static void fire_timers(struct ary_watchers *watchers)
+{
+	struct ary_timer *timer;
+
+	for (int i = 0; i < TIMERS_MAX; i++) {
+		timer = ary_timers_next(&watchers->timers, watchers->now_ms);
+		if (timer == NULL)
+			break;
+		ary_watcher_expire(watchers,
+				   (struct ary_watcher *)(void *)((char *)timer -
+								  offsetof(struct ary_watcher,
+									   timer)));
+	}
+	while ((timer = ary_timers_next(&watchers->key_timers, watchers->now_ms)) != NULL)
+		ary_key_wait_end(watchers,
+				 (struct ary_key_wait *)(void *)((char *)timer -
+								 offsetof(struct ary_key_wait,
+									  timer)));
+}
+
+static int64_t sooner(int64_t a_ms, int64_t b_ms)
+{
+	return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
+}
+
+static int wait_ms(const struct ary_watchers *watchers)
+{
+	int64_t least_ms = ary_live_wait_ms(watchers);
+
+	if (watchers->readers.first != NULL)
+		return 0;
+	least_ms = sooner(least_ms, ary_timers_wait_ms(&watchers->timers, watchers->now_ms));
+	least_ms = sooner(least_ms, ary_timers_wait_ms(&watchers->key_timers, watchers->now_ms));
+	return least_ms < INT_MAX ? (int)least_ms : INT_MAX;
+}
+
+/* False: the thread must end. */
+static bool turn(struct ary_watchers *watchers)
+{
+	struct ary_socket_event events[EVENTS_MAX];
+	size_t count = ary_sockets_wait(&watchers->sockets, wait_ms(watchers), events, EVENTS_MAX);
+	struct wishes wishes;
+
+	watchers->now_ms = ary_monotonic_ms(ary_env_posix());
+	for (size_t i = 0; i < count; i++)
+		take_event(watchers, &events[i]);
+	wishes = take_wishes(watchers);
+	if (wishes.wants_review)
+		review(watchers);
+	ary_fetch_end_all(watchers, wishes.fetched);
+	ary_live_follow(watchers, wishes.arrivals != NULL);
+	receive(watchers, &wishes);
+	heed(watchers, &wishes);
+	for (int i = 0; i < READS_MAX && watchers->readers.first != NULL; i++)
+		ary_watchers_read(watchers);
+	fire_timers(watchers);
+	return !wishes.wants_stop || watchers->fetch_count > 0;
+}
+
+static void run(void *context)
+{
+	while (turn(context))
+		continue;
+}
+
+/* ---- Start and stop ---- */
+
+static void release(struct ary_watchers *watchers)
+{
+	ary_topics_release(&watchers->topics);
+	ary_buf_release(&watchers->text);
+	ary_sockets_release(&watchers->sockets);
+	ary_cond_release(&watchers->left);
+	ary_mutex_release(&watchers->lock);
+	free(watchers);
+}
+
+enum ary_status ary_watchers_start(const struct ary_watchers_options *options,
+				   struct ary_watchers **out, struct ary_error *err)
+{
+	struct ary_watchers *watchers = ARY_NEW(struct ary_watchers);
+	enum ary_status status = ary_sockets_init(&watchers->sockets, err);
+
+	if (status != ARY_OK) {
+		free(watchers);
+		return status;
+	}
+	watchers->options = *options;
+	ary_mutex_init(&watchers->lock);
+	ary_cond_init(&watchers->left);
+	watchers->now_ms = ary_monotonic_ms(ary_env_posix());
+	ary_timers_init(&watchers->timers, watchers->now_ms);
+	ary_timers_init(&watchers->key_timers, watchers->now_ms);
+	status = ary_topics_init(&watchers->topics, err);
+	if (status == ARY_OK)
+		status = ary_thread_start(&watchers->thread, "watchers", run, watchers, err);
+	if (status != ARY_OK) {
+		release(watchers);
+		return status;
+	}
+	*out = watchers;
+	return ARY_OK;
+}
+
+void ary_watchers_stop(struct ary_watchers *watchers)
+{
+	if (watchers == NULL)
+		return;
+	ary_mutex_lock(&watchers->lock);
+	watchers->wants_stop = true;
+	ary_mutex_unlock(&watchers->lock);
+	ary_wake_give(&watchers->sockets.wake);
+	ary_thread_join(&watchers->thread);
+	if (watchers->store != NULL)
+		ary_feed_set_listener(watchers->store, (struct ary_feed_listener){0});
+	release(watchers);
+}

@@ -1,0 +1,455 @@
+/* SPDX-License-Identifier: MIT */
+/* Searching, and inserting into leaves that have room. btree_split.c changes the shape of the
+ * tree. */
+#include "index/btree.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "index/btree_private.h"
+
+enum { CACHE_LINE_BYTES = 64 };
+
+/* ---- The keys of one node ---- */
+
+struct difference {
+	uint16_t position;
+	bool equal;
+	bool less; /* the first key comes before the second */
+};
+
+static size_t common_bytes(const uint8_t *a, const uint8_t *b, size_t size)
+{
+	size_t at = 0;
+
+	while (at + sizeof(uint64_t) <= size && memcmp(a + at, b + at, sizeof(uint64_t)) == 0)
+		at += sizeof(uint64_t);
+	while (at < size && a[at] == b[at])
+		at++;
+	return at;
+}
+
+static struct difference compare(struct ary_bytes a, struct ary_bytes b)
+{
+	size_t size = a.size < b.size ? a.size : b.size;
+	size_t at = common_bytes(a.data, b.data, size);
+	size_t position = at * ARY_RUN_POSITIONS_PER_BYTE;
+	struct difference difference = {.less = a.size < b.size};
+
+	if (at == size && a.size == b.size)
+		return (struct difference){.equal = true};
+	if (at < size) {
+		unsigned bits = (unsigned)(a.data[at] ^ b.data[at]);
+
+		/* The highest bit of the byte is position 1; clz counts from bit 31. */
+		position += (size_t)__builtin_clz(bits) - 23;
+		difference.less = a.data[at] < b.data[at];
+	}
+	difference.position = position < ARY_RUN_UNKNOWN ? (uint16_t)position : ARY_RUN_UNKNOWN;
+	return difference;
+}
+
+/* The bit of KEY, which must not be empty, at POSITION. INSIDE: the position is known to be in KEY.
+ * There are no branches, because half of the bits are 1 and no processor could predict which. */
+static inline unsigned bit_at(struct ary_bytes key, unsigned position, bool inside)
+{
+	size_t at = position / ARY_RUN_POSITIONS_PER_BYTE;
+	unsigned place = position % ARY_RUN_POSITIONS_PER_BYTE;
+	unsigned present = inside || at < key.size;
+	unsigned bits = present << 8 | (key.data[present ? at : 0] & (0U - present));
+
+	return bits << 7 >> (ARY_RUN_POSITIONS_PER_BYTE - 1 - place) & 1;
+}
+
+/* Walks the positions as if they were the branches of a binary trie. Only positions up to LIMIT
+ * count: after a bit of 0, larger ones belong to the other branch. Masks make the choices, because
+ * compilers turn conditional expressions into branches here. */
+static inline unsigned walk(const struct ary_run *run, struct ary_bytes key, bool inside)
+{
+	unsigned best = 0;
+	unsigned limit = ARY_RUN_UNKNOWN;
+
+	for (unsigned i = 1; i < run->count; i++) {
+		unsigned position = run->diffs[i];
+		unsigned ones = 0U - bit_at(key, position, inside);
+		unsigned next = (position | ones) & ARY_RUN_UNKNOWN;
+		unsigned counts = 0U - (position <= limit);
+
+		best ^= (best ^ i) & ones & counts;
+		limit ^= (limit ^ next) & counts;
+	}
+	return best;
+}
+
+unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key)
+{
+	if (key.size == 0 || run->farthest == ARY_RUN_UNKNOWN)
+		return 0;
+	if (run->farthest / ARY_RUN_POSITIONS_PER_BYTE < key.size)
+		return walk(run, key, true);
+	return walk(run, key, false);
+}
+
+/* Finds KEY's place from the key that shares most with it, which is at SPOT's index. All keys that
+ * share more with that key than KEY does are on the same side of KEY. */
+static void find_from(const struct ary_arena *arena, const struct ary_run *run,
+		      struct ary_bytes key, struct ary_run_place *spot)
+{
+	struct difference difference = compare(key, ary_blob_key(arena, run->handles[spot->index]));
+
+	spot->found = difference.equal;
+	if (spot->found)
+		return;
+	if (difference.less) {
+		while (spot->index > 0 && run->diffs[spot->index] > difference.position)
+			spot->index--;
+		spot->before = run->diffs[spot->index];
+		spot->after = difference.position;
+		return;
+	}
+	spot->index++;
+	while (spot->index < run->count && run->diffs[spot->index] > difference.position)
+		spot->index++;
+	spot->before = difference.position;
+	spot->after = spot->index < run->count ? run->diffs[spot->index] : 0;
+}
+
+static uint16_t position_between(const struct ary_arena *arena, struct ary_bytes key,
+				 const struct ary_run *run, unsigned index)
+{
+	return compare(key, ary_blob_key(arena, run->handles[index])).position;
+}
+
+/* Sets in SPOT where KEY, which belongs at its index, differs from its neighbours. */
+static void compare_neighbours(const struct ary_arena *arena, const struct ary_run *run,
+			       struct ary_bytes key, struct ary_run_place *spot)
+{
+	spot->before = 0;
+	spot->after = 0;
+	if (spot->index > 0)
+		spot->before = position_between(arena, key, run, spot->index - 1);
+	if (spot->index < run->count)
+		spot->after = position_between(arena, key, run, spot->index);
+}
+
+static void find_by_keys(const struct ary_arena *arena, const struct ary_run *run,
+			 struct ary_bytes key, struct ary_run_place *spot)
+{
+	unsigned low = 0;
+	unsigned high = run->count;
+
+	while (low < high) {
+		unsigned middle = (low + high) / 2;
+		struct difference difference =
+			compare(ary_blob_key(arena, run->handles[middle]), key);
+
+		if (difference.equal) {
+			spot->index = middle;
+			spot->found = true;
+			return;
+		}
+		if (difference.less)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	spot->index = low;
+	compare_neighbours(arena, run, key, spot);
+}
+
+/* As ary_run_find. GUESS is the result of ary_run_guess. */
+static void find_near(const struct ary_arena *arena, const struct ary_run *run,
+		      struct ary_bytes key, unsigned guess, struct ary_run_place *out)
+{
+	*out = (struct ary_run_place){.index = guess};
+	if (run->count == 0)
+		return;
+	if (run->farthest == ARY_RUN_UNKNOWN)
+		find_by_keys(arena, run, key, out);
+	else
+		find_from(arena, run, key, out);
+}
+
+void ary_run_find(const struct ary_arena *arena, const struct ary_run *run, struct ary_bytes key,
+		  struct ary_run_place *out)
+{
+	find_near(arena, run, key, ary_run_guess(run, key), out);
+}
+
+static void set_diff(struct ary_run *run, unsigned index, uint16_t position)
+{
+	run->diffs[index] = position;
+	if (position > run->farthest)
+		run->farthest = position;
+}
+
+void ary_run_insert(struct ary_run *run, const struct ary_run_place *spot, uint32_t handle)
+{
+	unsigned index = spot->index;
+	size_t behind = (size_t)run->count - index;
+
+	ARY_CHECK(run->count < ARY_RUN_KEYS_MAX && index <= run->count);
+	memmove(run->handles + index + 1, run->handles + index, behind * sizeof(run->handles[0]));
+	memmove(run->diffs + index + 1, run->diffs + index, behind * sizeof(run->diffs[0]));
+	run->handles[index] = handle;
+	set_diff(run, index, spot->before);
+	if (behind > 0)
+		set_diff(run, index + 1, spot->after);
+	run->count++;
+}
+
+void ary_run_insert_at(const struct ary_arena *arena, struct ary_run *run, unsigned index,
+		       uint32_t handle)
+{
+	struct ary_run_place spot = {.index = index};
+
+	compare_neighbours(arena, run, ary_blob_key(arena, handle), &spot);
+	ary_run_insert(run, &spot, handle);
+}
+
+/* ---- The children of an inner node ---- */
+
+/* The highest bit is inverted, so that signed numbers compare like the bytes: processors can
+ * compare several signed numbers at once. */
+int32_t ary_inner_word(struct ary_bytes key, size_t skip)
+{
+	uint32_t word = 0;
+
+	for (size_t i = skip; i < skip + sizeof(word); i++)
+		word = word << 8 | (i < key.size ? key.data[i] : 0U);
+	return (int32_t)(word ^ UINT32_C(0x80000000));
+}
+
+/* Prefetches the beginning of node HANDLE, an inner node or a leaf. */
+static void prefetch_node(const struct ary_tree *tree, uint32_t handle)
+{
+	const char *node = ary_arena_at(tree->arena, handle);
+
+	__asm__ volatile(""); /* gcc drops calls of functions that only prefetch */
+	for (size_t at = 0; at < sizeof(struct ary_leaf); at += CACHE_LINE_BYTES)
+		__builtin_prefetch(node + at);
+}
+
+/* Whether KEY begins with the bytes that all keys of NODE share and that its words leave out.
+ * SHARED: how many of these bytes are known to be equal. */
+static bool has_skipped(const struct ary_tree *tree, const struct ary_inner *node,
+			struct ary_bytes key, size_t shared)
+{
+	if (node->skip <= shared)
+		return true;
+	const uint8_t *bytes = ary_blob_at(tree->arena, node->run.handles[0])->key;
+
+	return key.size >= node->skip &&
+	       memcmp(key.data + shared, bytes + shared, node->skip - shared) == 0;
+}
+
+/* Updates *SHARED for the descent to CHILD: a key between two others has all bytes that they
+ * share. */
+static void note_shared(const struct ary_inner *node, unsigned child, size_t *shared)
+{
+	if (child > 0 && child < node->run.count)
+		*shared = node->run.diffs[child] / ARY_RUN_POSITIONS_PER_BYTE;
+}
+
+bool ary_inner_child_by_words(const struct ary_tree *tree, const struct ary_inner *node,
+			      struct ary_bytes key, size_t *shared, unsigned *child_out)
+{
+	unsigned less = 0;
+
+	if (!has_skipped(tree, node, key, *shared))
+		return false;
+	int32_t word = ary_inner_word(key, node->skip);
+
+	for (unsigned i = 0; i < ARY_RUN_KEYS_MAX; i++)
+		less += node->words[i] < word;
+	if (less < node->run.count && node->words[less] == word)
+		return false;
+	note_shared(node, less, shared);
+	*child_out = less;
+	return true;
+}
+
+unsigned ary_inner_child_near(const struct ary_tree *tree, const struct ary_inner *node,
+			      struct ary_bytes key, unsigned guess, size_t *shared)
+{
+	struct ary_run_place spot;
+
+	find_near(tree->arena, &node->run, key, guess, &spot);
+	unsigned child = spot.found ? spot.index + 1 : spot.index;
+
+	note_shared(node, child, shared);
+	return child;
+}
+
+/* If the words do not decide, the child is mostly one of the two next to the guess. Both are
+ * prefetched before the key of the guess is compared, so that the processor waits for key and child
+ * at the same time. */
+unsigned ary_inner_child_of(const struct ary_tree *tree, const struct ary_inner *node,
+			    struct ary_bytes key, size_t *shared)
+{
+	unsigned child;
+
+	if (ary_inner_child_by_words(tree, node, key, shared, &child))
+		return child;
+	unsigned guess = ary_run_guess(&node->run, key);
+
+	prefetch_node(tree, node->children[guess]);
+	prefetch_node(tree, node->children[guess + 1]);
+	return ary_inner_child_near(tree, node, key, guess, shared);
+}
+
+/* ---- The tree ---- */
+
+void ary_tree_init(struct ary_tree *tree, struct ary_arena *arena)
+{
+	*tree = (struct ary_tree){.arena = arena};
+}
+
+/* Each key may split a leaf. There are two bounds for the inner nodes, and the lower one counts.
+ * Each key may split a node on every level and add a root. But a node that was just split or joined
+ * takes a quarter of its room in keys before it is full again. So many keys together need at most
+ * as many nodes as there are, and for each level one more per quarter of a node. */
+uint64_t ary_tree_insert_units(const struct ary_tree *tree, uint64_t keys)
+{
+	uint64_t levels = tree->height + UINT64_C(1);
+	uint64_t singly = keys * levels;
+	uint64_t jointly = tree->inner_count + (levels + 1) * (keys / (ARY_RUN_KEYS_MAX / 4) + 2);
+	uint64_t inner = singly < jointly ? singly : jointly;
+
+	return keys * ary_arena_block_units(tree->arena, sizeof(struct ary_leaf)) +
+	       inner * ary_arena_block_units(tree->arena, sizeof(struct ary_inner));
+}
+
+struct ary_cursor ary_tree_seek(const struct ary_tree *tree, struct ary_bytes from, bool after)
+{
+	struct ary_run_place spot;
+	uint32_t handle = tree->root;
+	size_t shared = 0;
+
+	if (handle == 0)
+		return (struct ary_cursor){0};
+	for (uint32_t level = tree->height; level > 0; level--) {
+		const struct ary_inner *node = ary_arena_at(tree->arena, handle);
+
+		handle = node->children[ary_inner_child_of(tree, node, from, &shared)];
+	}
+	const struct ary_leaf *leaf = ary_arena_at(tree->arena, handle);
+
+	ary_run_find(tree->arena, &leaf->run, from, &spot);
+	return (struct ary_cursor){leaf, spot.index + (spot.found && after)};
+}
+
+uint32_t ary_tree_next(const struct ary_tree *tree, struct ary_cursor *cursor)
+{
+	while (cursor->leaf != NULL && cursor->index >= cursor->leaf->run.count) {
+		uint32_t next = cursor->leaf->next;
+
+		cursor->leaf = next != 0 ? ary_arena_at(tree->arena, next) : NULL;
+		cursor->index = 0;
+	}
+	return cursor->leaf != NULL ? cursor->leaf->run.handles[cursor->index++] : 0;
+}
+
+/* Guesses where KEY belongs in RUN, and prefetches the key to compare it with. */
+static unsigned guess_ahead(const struct ary_tree *tree, const struct ary_run *run,
+			    struct ary_bytes key)
+{
+	unsigned guess = ary_run_guess(run, key);
+
+	if (run->count > 0)
+		__builtin_prefetch(ary_blob_at(tree->arena, run->handles[guess]));
+	return guess;
+}
+
+/* Moves NEAR from an inner node to the child for KEY, if the node's words decide. Otherwise it
+ * prefetches the key to compare, for step_by_guess. */
+static void step_by_words(const struct ary_tree *tree, struct ary_bytes key,
+			  struct ary_tree_near *near, size_t *shared)
+{
+	const struct ary_inner *node = ary_arena_at(tree->arena, near->leaf);
+	unsigned child;
+
+	near->guessed = !ary_inner_child_by_words(tree, node, key, shared, &child);
+	if (near->guessed) {
+		near->guess = guess_ahead(tree, &node->run, key);
+		return;
+	}
+	near->leaf = node->children[child];
+	prefetch_node(tree, near->leaf);
+}
+
+/* Moves NEAR to the child for KEY by comparing keys. */
+static void step_by_guess(const struct ary_tree *tree, struct ary_bytes key,
+			  struct ary_tree_near *near, size_t *shared)
+{
+	const struct ary_inner *node = ary_arena_at(tree->arena, near->leaf);
+
+	near->leaf = node->children[ary_inner_child_near(tree, node, key, near->guess, shared)];
+	prefetch_node(tree, near->leaf);
+}
+
+void ary_tree_find_leaves(const struct ary_tree *tree, const struct ary_bytes *keys, size_t count,
+			  struct ary_tree_near *near_out)
+{
+	size_t shared[ARY_TREE_SIDE_BY_SIDE_MAX] = {0};
+
+	ARY_CHECK(count <= ARY_TREE_SIDE_BY_SIDE_MAX);
+	for (size_t i = 0; i < count; i++)
+		near_out[i] = (struct ary_tree_near){.leaf = tree->root};
+	if (tree->root == 0)
+		return;
+	for (uint32_t level = tree->height; level > 0; level--) {
+		for (size_t i = 0; i < count; i++)
+			step_by_words(tree, keys[i], &near_out[i], &shared[i]);
+		for (size_t i = 0; i < count; i++) {
+			if (near_out[i].guessed)
+				step_by_guess(tree, keys[i], &near_out[i], &shared[i]);
+		}
+	}
+	for (size_t i = 0; i < count; i++) {
+		struct ary_tree_near *near = &near_out[i];
+		const struct ary_leaf *leaf = ary_arena_at(tree->arena, near->leaf);
+
+		near->guess = guess_ahead(tree, &leaf->run, keys[i]);
+		near->guessed = true;
+	}
+}
+
+/* Inserts HANDLE into the leaf of NEAR. False: the leaf is full, and nothing changed. */
+static bool insert_near(struct ary_tree *tree, const struct ary_tree_near *near, uint32_t handle)
+{
+	struct ary_leaf *leaf = ary_arena_at(tree->arena, near->leaf);
+	struct ary_bytes key = ary_blob_key(tree->arena, handle);
+	struct ary_run_place spot;
+
+	if (leaf->run.count == ARY_RUN_KEYS_MAX)
+		return false;
+	find_near(tree->arena, &leaf->run, key,
+		  near->guessed ? near->guess : ary_run_guess(&leaf->run, key), &spot);
+	ARY_CHECK(!spot.found);
+	ary_run_insert(&leaf->run, &spot, handle);
+	return true;
+}
+
+/* LEAF has changed, so the guesses for it are not valid any more. If it was split (IN_TWO), it is
+ * not known either which half a key belongs to. */
+static void forget_leaf(struct ary_tree_near *near, size_t count, uint32_t leaf, bool in_two)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (near[i].leaf == leaf)
+			near[i] = (struct ary_tree_near){.leaf = in_two ? 0 : leaf};
+	}
+}
+
+void ary_tree_insert_next(struct ary_tree *tree, struct ary_tree_near *near, size_t more,
+			  uint32_t handle)
+{
+	if (near->leaf != 0 && insert_near(tree, near, handle)) {
+		forget_leaf(near + 1, more, near->leaf, false);
+		return;
+	}
+	uint32_t split = ary_tree_insert(tree, handle);
+
+	if (split != 0)
+		forget_leaf(near + 1, more, split, true);
+}

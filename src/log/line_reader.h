@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT */
+/* Splits one file into lines, whatever bytes it holds. Bytes without a newline for more than
+ * ARY_RECORD_LINE_BYTES_MAX are reported as a LONG line, which ends at the next newline.
+ *
+ * Threads: one for each struct.
+ * Limits: a buffer, which grows with the longest line, up to 16 MiB. */
+#ifndef ARY_LOG_LINE_READER_H
+#define ARY_LOG_LINE_READER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/status.h"
+#include "env/env.h"
+
+enum ary_line_kind {
+	ARY_LINE_WHOLE, /* with its newline */
+	ARY_LINE_LONG,	/* longer than any line may be */
+	ARY_LINE_CUT,	/* the file ends before a newline */
+	ARY_LINE_NONE,	/* the file ends here */
+};
+
+struct ary_line {
+	enum ary_line_kind kind;
+	uint64_t offset;
+	struct ary_bytes bytes; /* only of a WHOLE line; borrows until the next call */
+};
+
+/* A window of the file. [start, size) of DATA has not been returned yet, and [start, searched) of
+ * it has no newline. */
+struct ary_lines {
+	struct ary_file *file;
+	const char *name;
+	uint64_t file_bytes; /* where reading ends; set at open, so later appends are not seen */
+	uint64_t data_offset;
+	uint8_t *data;
+	size_t capacity;
+	size_t start;
+	size_t searched;
+	size_t size;
+	bool is_cached_only; /* reads only from the page cache; may be changed between calls */
+};
+
+/* Starts to read FILE at OFFSET, as if it ended at END. If END is 0, it ends after its last line:
+ * newlines that were preallocated after that line are ignored. Borrows FILE and NAME (for messages)
+ * until close. IO: also if the file ends before OFFSET or END. NO_MEMORY. After a failure there is
+ * nothing to close. */
+ARY_MUST_CHECK enum ary_status ary_lines_open(struct ary_lines *lines, struct ary_file *file,
+					      const char *name, uint64_t offset, uint64_t end,
+					      struct ary_error *err);
+
+/* As ary_lines_open, for event loops: sets `is_cached_only`, and does not ask the file system
+ * for the size of FILE. END must not be 0, or less than OFFSET. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_lines_open_cached(struct ary_lines *lines, struct ary_file *file,
+						     const char *name, uint64_t offset,
+						     uint64_t end, struct ary_error *err);
+
+/* Reads the next line. IO: reading failed, or the file has become shorter. NO_MEMORY.
+ * WOULD_BLOCK: only with `is_cached_only`. */
+ARY_MUST_CHECK enum ary_status ary_lines_next(struct ary_lines *lines, struct ary_line *out,
+					      struct ary_error *err);
+
+/* Lets the next call return the line at OFFSET, which an earlier call has returned. */
+void ary_lines_go_back(struct ary_lines *lines, uint64_t offset);
+
+void ary_lines_close(struct ary_lines *lines);
+
+#endif

@@ -1,0 +1,378 @@
+/* SPDX-License-Identifier: MIT */
+#include "net/psk_link.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+
+#ifdef ARY_HAS_CLUSTER
+#include <gnutls/gnutls.h>
+#endif
+
+/* A machine that takes nothing for so long counts as gone. */
+enum { SEND_TIMEOUT_MS = 5000 };
+
+/* So does one that confirms nothing for so long. Otherwise the system would wait ever longer
+ * between its attempts, and notice late that the network works again. */
+enum { CONFIRM_TIMEOUT_MS = 3000 };
+
+/* After so many seconds without a sign, the system asks whether the other machine is there, and
+ * then as often again. It gives up after CONFIRM_TIMEOUT_MS, so one lost question does no harm. */
+enum { KEEPALIVE_S = 1 };
+
+/* The other side may need so long for its disk. */
+enum { PAUSE_MS_MAX = 30000 };
+
+struct ary_link {
+	int fd;
+#ifdef ARY_HAS_CLUSTER
+	gnutls_session_t session; /* NULL: not encrypted */
+	gnutls_psk_client_credentials_t client;
+	gnutls_psk_server_credentials_t server;
+	struct ary_link_key key;
+#endif
+};
+
+/* ---- Sockets ---- */
+
+/* 0: for ever. */
+static void set_timeout(int fd, int option, uint64_t timeout_ms)
+{
+	const struct timeval time = {.tv_sec = (time_t)(timeout_ms / 1000),
+				     .tv_usec = (suseconds_t)(timeout_ms % 1000 * 1000)};
+
+	(void)setsockopt(fd, SOL_SOCKET, option, &time, sizeof(time));
+}
+
+static void set_options(int fd)
+{
+	static const struct {
+		int level;
+		int option;
+		int value;
+	} rows[] = {
+		{IPPROTO_TCP, TCP_NODELAY, 1},
+		{IPPROTO_TCP, TCP_USER_TIMEOUT, CONFIRM_TIMEOUT_MS},
+		{SOL_SOCKET, SO_KEEPALIVE, 1},
+		{IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_S},
+		{IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_S},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		(void)setsockopt(fd, rows[i].level, rows[i].option, &rows[i].value,
+				 sizeof(rows[i].value));
+}
+
+/* Connects to the first address of INFO that answers. Returns the descriptor, or the negative
+ * errno. */
+static int connect_any(const struct addrinfo *info, uint64_t timeout_ms)
+{
+	int os_errno = EADDRNOTAVAIL;
+
+	for (; info != NULL; info = info->ai_next) {
+		int fd = socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+		if (fd < 0)
+			return -errno;
+		/* This limits connect(2), too. */
+		set_timeout(fd, SO_SNDTIMEO, timeout_ms);
+		if (connect(fd, info->ai_addr, info->ai_addrlen) == 0)
+			return fd;
+		os_errno = errno == EINPROGRESS ? ETIMEDOUT : errno;
+		ary_net_close(fd);
+	}
+	return -os_errno;
+}
+
+static enum ary_status open_socket(const struct ary_address *address, uint64_t timeout_ms, int *out,
+				   struct ary_error *err)
+{
+	const struct addrinfo hints = {.ai_family = AF_UNSPEC,
+				       .ai_socktype = SOCK_STREAM,
+				       .ai_flags = AI_NUMERICSERV};
+	struct addrinfo *found;
+	char port[sizeof("65535")];
+
+	snprintf(port, sizeof(port), "%u", (unsigned)address->port);
+	int result = getaddrinfo(address->host, port, &hints, &found);
+	if (result != 0)
+		return ary_fail(err, ARY_IO, "cannot find %s: %s", address->host,
+				gai_strerror(result));
+	int fd = connect_any(found, timeout_ms);
+	freeaddrinfo(found);
+	if (fd < 0)
+		return ary_fail_errno(err, -fd, "cannot connect to %s:%s", address->host, port);
+	*out = fd;
+	return ARY_OK;
+}
+
+/* ---- Encryption ---- */
+
+#ifdef ARY_HAS_CLUSTER
+
+/* With a pre-shared key there are no certificates, and both sides prove that they have the key. The
+ * exchange makes a new key for each connection, so that a stolen one does not open old ones. GnuTLS
+ * would choose ChaCha20, and most processors encrypt many times as fast with AES. */
+static const char priority[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:+DHE-PSK:"
+			       "-CIPHER-ALL:+AES-128-GCM:+CHACHA20-POLY1305";
+
+static const char user[] = "aryavarth";
+
+static int find_key(gnutls_session_t session, const char *name, gnutls_datum_t *key)
+{
+	const struct ary_link *link = gnutls_session_get_ptr(session);
+
+	(void)name;
+	key->data = gnutls_malloc(sizeof(link->key.bytes));
+	if (key->data == NULL)
+		return GNUTLS_E_MEMORY_ERROR;
+	memcpy(key->data, link->key.bytes, sizeof(link->key.bytes));
+	key->size = sizeof(link->key.bytes);
+	return 0;
+}
+
+static int set_credentials(struct ary_link *link, bool is_client)
+{
+	const gnutls_datum_t key = {link->key.bytes, sizeof(link->key.bytes)};
+	int code;
+
+	if (!is_client) {
+		code = gnutls_psk_allocate_server_credentials(&link->server);
+		if (code != 0)
+			return code;
+		gnutls_psk_set_server_credentials_function(link->server, find_key);
+		return gnutls_credentials_set(link->session, GNUTLS_CRD_PSK, link->server);
+	}
+	code = gnutls_psk_allocate_client_credentials(&link->client);
+	if (code == 0)
+		code = gnutls_psk_set_client_credentials(link->client, user, &key,
+							 GNUTLS_PSK_KEY_RAW);
+	return code == 0 ? gnutls_credentials_set(link->session, GNUTLS_CRD_PSK, link->client)
+			 : code;
+}
+
+static enum ary_status begin_encryption(struct ary_link *link, const struct ary_link_key *key,
+					bool is_client, uint64_t timeout_ms, struct ary_error *err)
+{
+	unsigned role = is_client ? GNUTLS_CLIENT : GNUTLS_SERVER;
+	int code = gnutls_init(&link->session, role | GNUTLS_NO_TICKETS | GNUTLS_NO_SIGNAL);
+
+	link->key = *key;
+	if (code == 0)
+		code = gnutls_priority_set_direct(link->session, priority, NULL);
+	if (code == 0)
+		code = set_credentials(link, is_client);
+	if (code != 0)
+		return ary_fail(err, ARY_NO_MEMORY, "cannot encrypt: %s", gnutls_strerror(code));
+	gnutls_session_set_ptr(link->session, link);
+	gnutls_transport_set_int(link->session, link->fd);
+	gnutls_handshake_set_timeout(link->session, (unsigned)timeout_ms);
+	do
+		code = gnutls_handshake(link->session);
+	while (code < 0 && gnutls_error_is_fatal(code) == 0);
+	if (code == 0)
+		return ARY_OK;
+	/* This says nothing about the key. GnuTLS has many codes for half a message. */
+	if (code == GNUTLS_E_TIMEDOUT || ary_link_has_ended(link))
+		return ary_fail(err, ARY_IO, "the connection broke off before it was encrypted: %s",
+				gnutls_strerror(code));
+	if (code == GNUTLS_E_MEMORY_ERROR)
+		return ary_fail(err, ARY_NO_MEMORY, "cannot encrypt: %s", gnutls_strerror(code));
+	return ary_fail(err, ARY_DENIED, "the other side has another --peer-key, or none: %s",
+			gnutls_strerror(code));
+}
+
+static void release(struct ary_link *link)
+{
+	if (link->session != NULL)
+		gnutls_deinit(link->session);
+	if (link->client != NULL)
+		gnutls_psk_free_client_credentials(link->client);
+	if (link->server != NULL)
+		gnutls_psk_free_server_credentials(link->server);
+}
+
+/* Whether RESULT only means that GnuTLS wants to be called again. It does so after each side has
+ * changed its keys, and then the socket has not set errno. */
+static bool wants_again(ssize_t result)
+{
+	return result == GNUTLS_E_INTERRUPTED || (result == GNUTLS_E_AGAIN && errno != EAGAIN);
+}
+
+static ssize_t send_some(struct ary_link *link, const void *data, size_t size)
+{
+	ssize_t sent;
+
+	if (link->session == NULL)
+		return send(link->fd, data, size, MSG_NOSIGNAL);
+	do {
+		errno = 0;
+		sent = gnutls_record_send(link->session, data, size);
+	} while (wants_again(sent));
+	/* GnuTLS does not set it each time, and callers look at it. */
+	if (sent < 0)
+		errno = EIO;
+	return sent;
+}
+
+static ssize_t receive_some(struct ary_link *link, void *data, size_t size)
+{
+	ssize_t got;
+
+	if (link->session == NULL)
+		return recv(link->fd, data, size, 0);
+	do {
+		errno = 0;
+		got = gnutls_record_recv(link->session, data, size);
+	} while (wants_again(got));
+	if (got < 0)
+		errno = EIO;
+	return got;
+}
+
+#else
+
+static enum ary_status begin_encryption(struct ary_link *link, const struct ary_link_key *key,
+					bool is_client, uint64_t timeout_ms, struct ary_error *err)
+{
+	(void)link;
+	(void)key;
+	(void)is_client;
+	(void)timeout_ms;
+	return ary_fail(err, ARY_UNSUPPORTED, "this program was built without GnuTLS");
+}
+
+static void release(struct ary_link *link)
+{
+	(void)link;
+}
+
+static ssize_t send_some(struct ary_link *link, const void *data, size_t size)
+{
+	return send(link->fd, data, size, MSG_NOSIGNAL);
+}
+
+static ssize_t receive_some(struct ary_link *link, void *data, size_t size)
+{
+	return recv(link->fd, data, size, 0);
+}
+
+#endif
+
+/* ---- Links ---- */
+
+static enum ary_status make_link(int fd, const struct ary_link_key *key, bool is_client,
+				 uint64_t timeout_ms, struct ary_link **out, struct ary_error *err)
+{
+	struct ary_link *link = ARY_NEW(struct ary_link);
+	enum ary_status status = ARY_OK;
+
+	link->fd = fd;
+	set_options(fd);
+	if (key != NULL)
+		status = begin_encryption(link, key, is_client, timeout_ms, err);
+	if (status != ARY_OK) {
+		ary_link_close(link);
+		return status;
+	}
+	set_timeout(fd, SO_SNDTIMEO, SEND_TIMEOUT_MS);
+	*out = link;
+	return ARY_OK;
+}
+
+enum ary_status ary_link_connect(const struct ary_address *address, const struct ary_link_key *key,
+				 uint64_t timeout_ms, struct ary_link **out, struct ary_error *err)
+{
+	int fd = -1;
+	enum ary_status status = open_socket(address, timeout_ms, &fd, err);
+
+	return status == ARY_OK ? make_link(fd, key, true, timeout_ms, out, err) : status;
+}
+
+enum ary_status ary_link_accept(int fd, const struct ary_link_key *key, uint64_t timeout_ms,
+				struct ary_link **out, struct ary_error *err)
+{
+	ary_net_block(fd);
+	set_timeout(fd, SO_RCVTIMEO, timeout_ms);
+	return make_link(fd, key, false, timeout_ms, out, err);
+}
+
+enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t size,
+			      struct ary_error *err)
+{
+	const uint8_t *rest = data;
+
+	while (size > 0) {
+		ssize_t sent = send_some(link, rest, size);
+
+		if (sent < 0 && errno == EINTR)
+			continue;
+		if (sent <= 0)
+			return ary_fail(err, ARY_IO, "the connection to another machine broke off");
+		rest += sent;
+		size -= (size_t)sent;
+	}
+	return ARY_OK;
+}
+
+enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,
+				 struct ary_error *err)
+{
+	uint8_t *rest = data;
+
+	while (size > 0) {
+		ssize_t got = receive_some(link, rest, size);
+
+		if (got < 0 && errno == EINTR)
+			continue;
+		if (got <= 0)
+			return ary_fail(err, ARY_IO, "the connection to another machine broke off");
+		rest += got;
+		size -= (size_t)got;
+	}
+	return ARY_OK;
+}
+
+void ary_link_allow_pauses(struct ary_link *link)
+{
+	const int pause_ms = PAUSE_MS_MAX;
+
+	set_timeout(link->fd, SO_SNDTIMEO, PAUSE_MS_MAX);
+	(void)setsockopt(link->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &pause_ms, sizeof(pause_ms));
+}
+
+void ary_link_be_patient(struct ary_link *link)
+{
+	set_timeout(link->fd, SO_RCVTIMEO, 0);
+}
+
+bool ary_link_has_ended(const struct ary_link *link)
+{
+	struct pollfd state = {.fd = link->fd, .events = POLLRDHUP};
+
+	return poll(&state, 1, 0) > 0;
+}
+
+void ary_link_break(struct ary_link *link)
+{
+	ary_net_shutdown(link->fd);
+}
+
+void ary_link_close(struct ary_link *link)
+{
+	if (link == NULL)
+		return;
+	release(link);
+	ary_net_close(link->fd);
+	free(link);
+}

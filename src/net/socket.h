@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MIT */
+/* Sockets: what src/http needs from the system in addition to its HTTP library. Other folders of
+ * src/ use this header instead of <sys/socket.h> and <netdb.h>. */
+#ifndef ARY_NET_SOCKET_H
+#define ARY_NET_SOCKET_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/status.h"
+
+enum { ARY_ADDRESS_BYTES = 64 };
+
+/* An address to listen on, from HOST:PORT, [HOST]:PORT or PORT. */
+struct ary_address {
+	char host[ARY_ADDRESS_BYTES]; /* numeric or a name, without brackets; never empty */
+	uint16_t port;		      /* 0: the system chooses */
+};
+
+/* Parses TEXT; PORT or :PORT alone means 127.0.0.1. INVALID: the error text says what is wrong. */
+ARY_MUST_CHECK enum ary_status ary_address_parse(const char *text, struct ary_address *out,
+						 struct ary_error *err);
+
+/* Whether ADDRESS is a loopback address (127.0.0.0/8, ::1, localhost). */
+bool ary_address_is_loopback(const struct ary_address *address);
+
+/* Opens a non-blocking, close-on-exec TCP socket that listens on ADDRESS, with SO_REUSEADDR and a
+ * backlog of 1024. *FD_OUT is its descriptor; returns owned. *BOUND_OUT is the address that it is
+ * bound to (numeric, with the real port). IO: the text names the address and the reason. BUSY: no
+ * more descriptors. */
+ARY_MUST_CHECK enum ary_status ary_net_listen(const struct ary_address *address, int *fd_out,
+					      struct ary_address *bound_out, struct ary_error *err);
+
+/* As ary_net_listen, on PORT of all addresses that this machine has, of IPv4 and IPv6. */
+ARY_MUST_CHECK enum ary_status ary_net_listen_to_all(uint16_t port, int *fd_out,
+						     struct ary_error *err);
+
+/* Accepts the next waiting connection of LISTEN_FD, as a non-blocking, close-on-exec socket.
+ * Returns owned. NOT_FOUND: no connection is waiting. BUSY: the system cannot accept one now, for
+ * example because descriptors or memory are used up. */
+ARY_MUST_CHECK enum ary_status ary_net_accept(int listen_fd, int *fd_out);
+
+void ary_net_close(int fd);
+
+/* Makes the calls for socket FD, which was accepted, wait from now on. */
+void ary_net_block(int fd);
+
+/* Ends both directions of socket FD without closing it. Whoever reads from it gets the end of the
+ * data. */
+void ary_net_shutdown(int fd);
+
+/* As ary_net_shutdown, for the direction from the peer only. */
+void ary_net_stop_reading(int fd);
+
+/* Ends the sending direction of socket FD. Its peer sees the end, and may go on sending. */
+void ary_net_end(int fd);
+
+/* Sends as many of the SIZE bytes at DATA as socket FD takes without waiting. *SENT_OUT is their
+ * number, which may be 0. False: the connection is broken. */
+ARY_MUST_CHECK bool ary_net_send_some(int fd, const void *data, size_t size, size_t *sent_out);
+
+/* Reads and discards what has arrived on socket FD, up to some MiB. If bytes are left unread when a
+ * socket is closed, the peer can lose the last bytes that were sent to it. */
+void ary_net_discard(int fd);
+
+/* Closes socket FD at once, and drops what its peer has not received. The peer sees that the
+ * connection broke off. */
+void ary_net_reset(int fd);
+
+/* Prepares socket FD for a stream that may last for hours. Bytes are sent at once, and the system
+ * keeps only some of those that the peer does not take. If the peer has confirmed nothing for
+ * TIMEOUT_MS although something was sent, the connection breaks off. */
+void ary_net_prepare_stream(int fd, uint64_t timeout_ms);
+
+/* A second descriptor of socket FD. Returns owned. -1: no more descriptors. */
+int ary_net_duplicate(int fd);
+
+/* Makes descriptor FD stand for the socket of WITH_FD, and no more for its own. False: the system
+ * could not do it. */
+ARY_MUST_CHECK bool ary_net_replace(int fd, int with_fd);
+
+/* A socket that is at its end: nothing comes from it, and it takes nothing. *FD_OUT returns owned.
+ * BUSY: no more descriptors. */
+ARY_MUST_CHECK enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *err);
+
+/* Whether nothing more will come from socket FD: its peer has ended its sending direction and all
+ * that it sent was read, or the connection is broken. Does not block. */
+bool ary_net_is_at_end(int fd);
+
+/* Raises the limit of file descriptors of this process to the hard limit, and returns the limit
+ * that it then has. */
+uint64_t ary_net_raise_fd_limit(void);
+
+#endif

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/archive/retention.h"
+
+#include <string.h>
+
+#include "base/diag.h"
+#include "base/number.h"
+#include "log/filename.h"
+#include "store/archive/table.h"
+
+/* The folder may take this part of the free space. */
+enum { FREE_PART = 2 };
+
+/* By default the folder may exceed the logs by this part of the file system. */
+enum { MARGIN_PART = 10 };
+
+/* ---- Removing ---- */
+
+struct sweep {
+	struct ary_dir *dir;
+	struct ary_store *store; /* the files in its table stay; NULL: none does */
+	enum ary_status status;	 /* of the last failure */
+	struct ary_error *err;
+};
+
+/* Whether NAME is of a file in the table, or of one that belongs to it. */
+static bool is_listed(struct ary_store *store, uint64_t seq, uint32_t id)
+{
+	const struct ary_history_table *table = &store->history;
+	bool is_found = false;
+	ary_history_table_lock(store);
+	for (size_t i = 0; i < table->count && !is_found; i++)
+		is_found = table->entries[i].past.seq == seq && table->entries[i].past.id == id;
+	ary_mutex_unlock(&store->history.lock);
+	return is_found;
+}
+
+static bool sweep_file(void *context, const char *name)
+{
+	struct sweep *sweep = context;
+	uint64_t seq;
+	uint32_t id;
+	bool is_ours = ary_name_parse_history(name, &seq, &id);
+	if (is_ours && sweep->store != NULL && is_listed(sweep->store, seq, id))
+		return true;
+	if (!is_ours && strcmp(name, ARY_NAME_HISTORY_TEMPORARY) != 0)
+		return true;
+	enum ary_status status = ary_dir_unlink_if_there(sweep->dir, name, sweep->err);
+	if (status != ARY_OK)
+		sweep->status = status;
+	return true;
+}
+
+/* Removes the files in DIR that the table of STORE does not have. NULL: all. */
+static enum ary_status sweep_dir(struct ary_dir *dir, struct ary_store *store,
+				 struct ary_error *err)
+{
+	struct sweep sweep = {.dir = dir, .store = store, .err = err};
+	enum ary_status status = ary_dir_list(dir, sweep_file, &sweep, err);
+	return status == ARY_OK ? sweep.status : status;
+}
+
+enum ary_status ary_history_remove(struct ary_env *env, const char *path, struct ary_error *err)
+{
+	struct ary_dir *dir;
+	enum ary_status status = ary_history_dir_open(env, path, false, &dir, err);
+	if (status != ARY_OK)
+		return status == ARY_NOT_FOUND ? ARY_OK : status;
+	status = sweep_dir(dir, NULL, err);
+	ary_dir_close(dir);
+	return status;
+}
+
+/* Removes the files that STORE has no use for. */
+static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_dir *dir;
+	ary_history_table_lock(store);
+	bool is_due = store->history.has_leftovers;
+	store->history.has_leftovers = false;
+	ary_mutex_unlock(&store->history.lock);
+	if (!is_due)
+		return ARY_OK;
+	enum ary_status status = ary_history_dir(store, false, &dir, err);
+	if (status == ARY_OK)
+		status = sweep_dir(dir, store, err);
+	return status == ARY_NOT_FOUND ? ARY_OK : status;
+}
+
+/* ---- What goes ---- */
+
+/* How much room there is. */
+struct room {
+	uint64_t bytes_max; /* of the folder */
+	uint64_t free_bytes;
+	uint64_t kept_bytes; /* of these: for others */
+};
+
+/* Returns how many bytes the folder may have without `history_bytes_max`. All values may just have
+ * been removed by accident, so it is not their present size that counts, but that of the logs when
+ * they were largest. The margin is for the writes that follow, until somebody notices the accident.
+ * TOTAL_BYTES is the size of the file system. */
+static uint64_t default_bytes_max(struct ary_store *store, uint64_t total_bytes)
+{
+	const struct ary_history_table *table = &store->history;
+	struct ary_logs_sum sum;
+	ary_logs_sum(&store->logs, UINT64_MAX, &sum);
+	uint64_t bytes = sum.bytes;
+	ary_history_table_lock(store);
+	for (size_t i = 0; i < table->count; i++)
+		bytes = ary_max_u64(bytes, table->entries[i].log_bytes);
+	ary_mutex_unlock(&store->history.lock);
+	return bytes + ary_max_u64(total_bytes / MARGIN_PART, store->options.history_bytes_min);
+}
+
+static struct room find_room(struct ary_store *store)
+{
+	struct room room = {
+		.bytes_max = store->options.history_bytes_max,
+		.free_bytes = UINT64_MAX,
+		.kept_bytes = store->options.disk_reserve_bytes,
+	};
+	uint64_t total_bytes = 0;
+	/* If the system cannot tell the free space, a merge finds out. */
+	if (ary_dir_space_exact(store->dir, &room.free_bytes, &total_bytes, NULL) != ARY_OK)
+		room.free_bytes = UINT64_MAX;
+	if (room.bytes_max == 0)
+		room.bytes_max = default_bytes_max(store, total_bytes);
+	if (atomic_load(&store->disk_full) || store->options.history_ms == 0)
+		room.bytes_max = 0;
+	return room;
+}
+
+/* Whether the folder may have BYTES, while COMING bytes are written. */
+static bool has_room(const struct room *room, uint64_t bytes, uint64_t coming)
+{
+	uint64_t usable = room->free_bytes - ary_min_u64(room->free_bytes, room->kept_bytes);
+	return bytes <= ary_min_u64(room->bytes_max, room->free_bytes / FREE_PART) &&
+	       (coming == 0 || coming <= usable);
+}
+
+/* Returns why ROOM is too small for BYTES. */
+static enum ary_early_reason find_reason(const struct room *room, uint64_t bytes)
+{
+	return room->bytes_max > 0 && bytes > room->bytes_max ? ARY_EARLY_SIZE_LIMIT
+							      : ARY_EARLY_FREE_SPACE;
+}
+
+/* Whether ENTRY is older than the options allow. */
+static bool is_old(const struct ary_store *store, const struct ary_history_entry *entry)
+{
+	uint64_t now_ms = ary_wall_ms(store->options.env);
+	return now_ms - ary_min_u64(now_ms, entry->made_ms) >= store->options.history_ms;
+}
+
+bool ary_history_trim_for_merge(struct ary_store *store, uint64_t more, uint64_t beside,
+				enum ary_early_reason *reason_out)
+{
+	const struct ary_history_table *table = &store->history;
+	struct room room = find_room(store);
+	struct ary_history_ref last = {.seq = 0};
+	struct ary_error err;
+	uint64_t bytes = more;
+	size_t gone = 0;
+	bool is_early = false;
+	*reason_out = ARY_EARLY_FREE_SPACE;
+	ary_history_table_lock(store);
+	for (size_t i = 0; i < table->count; i++)
+		bytes += table->entries[i].bytes;
+	for (; gone < table->count; gone++) {
+		const struct ary_history_entry *entry = &table->entries[gone];
+		bool is_due = is_old(store, entry);
+		if (has_room(&room, bytes, more + beside) && !is_due)
+			break;
+		is_early = is_early || !is_due;
+		*reason_out = find_reason(&room, bytes);
+		bytes -= entry->bytes;
+		room.free_bytes += ary_min_u64(entry->bytes, UINT64_MAX - room.free_bytes);
+	}
+	bool fits = has_room(&room, bytes, more + beside);
+	if (fits && gone > 0)
+		last = table->entries[gone - 1].past;
+	ary_mutex_unlock(&store->history.lock);
+	if (!fits)
+		*reason_out = find_reason(&room, bytes);
+	if (is_early)
+		ary_history_early_drop(store, last, *reason_out);
+	else
+		ary_history_table_lose(store, last.seq, last.time_ms);
+	if (remove_unlisted(store, &err) != ARY_OK)
+		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+	return fits;
+}
+
+void ary_history_trim(struct ary_store *store)
+{
+	enum ary_early_reason reason;
+	(void)ary_history_trim_for_merge(store, 0, 0, &reason);
+}
+
+enum ary_status ary_history_clear(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_history_table *table = &store->history;
+	struct ary_history_ref last = ary_history_table_newest(store);
+	ary_history_table_lock(store);
+	table->has_leftovers = true;
+	ary_mutex_unlock(&store->history.lock);
+	ary_history_table_lose(store, last.seq, last.time_ms);
+	enum ary_status status = remove_unlisted(store, err);
+	/* After a power failure they would be back. */
+	if (status == ARY_OK && table->dir != NULL)
+		status = ary_store_sync_names(store, table->dir, err);
+	return status;
+}
+
+uint64_t ary_history_wait_ms(struct ary_store *store)
+{
+	const struct ary_history_table *table = &store->history;
+	uint64_t wait_ms = UINT64_MAX;
+	ary_history_table_lock(store);
+	if (table->count > 0) {
+		uint64_t now_ms = ary_wall_ms(store->options.env);
+		uint64_t end_ms = table->entries[0].made_ms + store->options.history_ms;
+		wait_ms = end_ms - ary_min_u64(end_ms, now_ms);
+	}
+	ary_mutex_unlock(&store->history.lock);
+	return wait_ms;
+}

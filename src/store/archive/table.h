@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT */
+/* The files in the folder `history`, and what is known of the past.
+ *
+ * A merge writes the lines that it drops to one file, and makes that durable under its name before
+ * it replaces its logs (writer.h). Each file ends with a Seal, which names the file before
+ * it. The Seal of the merge names the newest file, and states `since`. So the last merge leads to
+ * all files. A file to which it does not lead does not count, and the next compaction removes it.
+ *
+ * `since` is the highest seq up to which something may be missing. If a merge keeps nothing, that
+ * is the last seq that it has taken into account. If a file is removed, by a compaction
+ * (retention.h) or by anybody else, it is the first number in its name: all of its lines were
+ * replaced up to that seq. A merge by an earlier version does not say what it dropped. Then it is
+ * the last seq at the open, or what that merge `needs`.
+ *
+ * An open does not read the folder. The first function here that needs it does.
+ *
+ * Threads: any, except for note and release. */
+#ifndef ARY_STORE_ARCHIVE_TABLE_H
+#define ARY_STORE_ARCHIVE_TABLE_H
+
+#include "store/core/state.h"
+
+struct ary_inventory;
+
+/* Notes which Seal says what is known. For the open, after the logs were read. */
+void ary_history_table_note(struct ary_store *store, const struct ary_inventory *inventory);
+
+void ary_history_table_release(struct ary_history_table *table);
+
+/* Locks the table, and loads it if that was not done yet. */
+void ary_history_table_lock(struct ary_store *store) ARY_ACQUIRES(&store->history.lock);
+
+/* Returns the newest file. Its seq is 0 if there is none. */
+struct ary_history_ref ary_history_table_newest(struct ary_store *store);
+
+/* Adds the newest file. */
+void ary_history_table_add(struct ary_store *store, const struct ary_history_entry *entry);
+
+/* From now on, changes up to SEQ may be missing. TIME_MS is the time of that record. Returns
+ * whether `since` has risen. */
+bool ary_history_table_lose(struct ary_store *store, uint64_t seq, uint64_t time_ms);
+
+/* Opens the folder of the store in PATH. NOT_FOUND: it is missing, and CREATE is false. IO,
+ * NO_SPACE, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_history_dir_open(struct ary_env *env, const char *path,
+						    bool create, struct ary_dir **out,
+						    struct ary_error *err);
+
+/* As above, for a store that is open. *OUT is borrowed until its close. */
+ARY_MUST_CHECK enum ary_status ary_history_dir(struct ary_store *store, bool create,
+					       struct ary_dir **out, struct ary_error *err);
+
+#endif

@@ -1,0 +1,600 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/commit/append.h"
+
+#include <inttypes.h>
+
+#include "base/diag.h"
+#include "base/number.h"
+#include "store/commit/watermark_file.h"
+#include "store/compaction/compactor.h"
+#include "store/core/expiry.h"
+#include "store/raftlog/raft_log.h"
+
+/* ---- Free space ---- */
+
+/* Free space is looked at no more often than this. */
+static const uint64_t SPACE_AGE_NS_MAX = 50000000;
+
+/* The file system may not have counted this many bytes yet when the store first looks. */
+static const uint64_t SPACE_LATE_BYTES = UINT64_C(1) << 30;
+
+/* Returns how much of FREE_BYTES writes may take. The rest is kept for deletes and compaction. */
+static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
+{
+	return free_bytes - ary_min_u64(free_bytes, store->options.disk_reserve_bytes);
+}
+
+/* Returns the free space if the file system says FREE_BYTES. Some file systems (btrfs) count late
+ * what was written. Writes that rely on such a figure would fill the reserve, and a disk that is
+ * full to its last byte takes neither deletes nor a compaction. So this starts from the last exact
+ * count, and subtracts what was appended since. If that leaves writes less than half of what
+ * FREE_BYTES does, or too little, the file system has to count exactly. */
+static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
+{
+	struct ary_committer *committer = &store->committer;
+	uint64_t appended = atomic_load(&store->counters.appended_bytes);
+	uint64_t more = store->options.batch_bytes_max;
+	uint64_t total_bytes;
+	if (committer->space_checked_ns == 0)
+		committer->space_exact_bytes = free_bytes -
+					       ary_min_u64(free_bytes, SPACE_LATE_BYTES);
+	uint64_t left = committer->space_exact_bytes;
+	left -= ary_min_u64(left, appended - committer->space_exact_at);
+	uint64_t usable_bytes = usable(store, free_bytes);
+	bool is_too_little = usable(store, left) < more && usable_bytes >= more;
+	if (usable(store, left) >= usable_bytes / 2 && !is_too_little)
+		return ary_min_u64(left, free_bytes);
+	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
+		return free_bytes;
+	committer->space_exact_bytes = free_bytes;
+	committer->space_exact_at = appended;
+	return free_bytes;
+}
+
+void ary_append_look_at_space(struct ary_store *store, uint64_t now_ns)
+{
+	struct ary_committer *committer = &store->committer;
+	if (committer->space_checked_ns != 0 &&
+	    now_ns - committer->space_checked_ns <= SPACE_AGE_NS_MAX)
+		return;
+	uint64_t free_bytes = UINT64_MAX;
+	uint64_t total_bytes;
+	/* If the system cannot tell the free space, writes go on until one of them fails. */
+	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
+		free_bytes = UINT64_MAX;
+	else
+		free_bytes = correct_space(store, free_bytes);
+	committer->space_free_bytes = free_bytes;
+	committer->space_checked_ns = now_ns;
+}
+
+static bool is_space_low(const struct ary_store *store, uint64_t more)
+{
+	return usable(store, store->committer.space_free_bytes) < more;
+}
+
+enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
+				       struct ary_error *err)
+{
+	if (!is_space_low(store, store->committer.lines.size + more))
+		return ARY_OK;
+	ary_append_note_full(store);
+	return ary_fail(err, ARY_NO_SPACE,
+			"less than %" PRIu64 " bytes are free, which are kept for deletes",
+			store->options.disk_reserve_bytes + more);
+}
+
+void ary_append_note_full(struct ary_store *store)
+{
+	struct ary_committer *committer = &store->committer;
+	/* If a quota is full, the free space of the disk does not show it. So the next check waits
+	 * a while. */
+	committer->space_probe_ns = ary_monotonic_ns(store->options.env) +
+				    ARY_SPACE_PROBE_MS * UINT64_C(1000000);
+	/* The folder `history` goes, also if the disk is full again before it was said to have
+	 * room. */
+	if (!atomic_exchange(&store->disk_full, true))
+		ary_compact_wake(store);
+	if (committer->full_told)
+		return;
+	committer->full_told = true;
+	/* Logs that were left alone are worth a compaction now. */
+	store->compactor.quiet_stale_bytes = 0;
+	ary_diag(ARY_DIAG_ERROR, "disk_full",
+		 "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64
+		 " hint=\"writes are refused, deletes are accepted; free some space, or delete "
+		 "keys and compact\"",
+		 committer->space_free_bytes, store->options.disk_reserve_bytes);
+}
+
+bool ary_append_has_room(struct ary_store *store)
+{
+	static const uint64_t SHORT_BYTES = 4096;
+	ary_append_look_at_space(store, ary_monotonic_ns(store->options.env));
+	if (is_space_low(store, SHORT_BYTES))
+		ary_append_note_full(store);
+	return !atomic_load(&store->disk_full);
+}
+
+/* A nearly full disk takes short values and refuses long ones. The messages treat this as one
+ * state, which ends if no write was refused for a while. */
+void ary_append_probe_space(struct ary_store *store)
+{
+	struct ary_committer *committer = &store->committer;
+	uint64_t now_ns = ary_monotonic_ns(store->options.env);
+	if (now_ns < committer->space_probe_ns)
+		return;
+	ary_append_look_at_space(store, now_ns);
+	if (!is_space_low(store, store->options.batch_bytes_max))
+		atomic_store(&store->disk_full, false);
+	if (atomic_load(&store->disk_full))
+		return;
+	committer->full_told = false;
+	ary_diag(ARY_DIAG_INFO, "disk_has_room",
+		 "free_bytes=%" PRIu64 " hint=\"writes are accepted again\"",
+		 committer->space_free_bytes);
+}
+
+/* ---- The next log ----
+ * Its file is created, and its name synced, before the active log is sealed. So if the next log
+ * cannot be created, writing continues in the active one. */
+
+/* A log takes at most this part of the free space of the disk, because a compaction needs room for
+ * a copy of it, on a full disk too. But no log is sealed for that below LOG_BYTES_MIN. */
+enum { LOG_PART_MAX = 4 };
+static const uint64_t LOG_BYTES_MIN = 1 << 20;
+
+/* Returns the slot for the next log. Slots are few, and never used again. So if the log cannot be
+ * created, its slot is kept for the next attempt. */
+static uint32_t next_slot(struct ary_store *store)
+{
+	struct ary_committer *committer = &store->committer;
+	if (!committer->has_slot)
+		committer->slot = ary_logs_slot(&store->logs);
+	committer->has_slot = true;
+	return committer->slot;
+}
+
+/* Creates the file that follows the last log, durably. */
+static enum ary_status create_log(struct ary_store *store, struct ary_segment **out,
+				  struct ary_error *err)
+{
+	const struct ary_log *last = ary_logs_last(&store->logs);
+	uint64_t number = last == NULL ? 0 : ary_segment_log(last->segment) + 1;
+	struct ary_segment *segment;
+	enum ary_status status =
+		ary_segment_create(store->dir, number, false, next_slot(store), &segment, err);
+	if (status != ARY_OK)
+		return status;
+	store->committer.has_slot = false;
+	ary_store_map(store, segment);
+	status = ary_store_sync_names(store, store->dir, err);
+	if (status != ARY_OK) {
+		ary_segment_unref(segment);
+		ary_store_latch(store, err);
+		(void)ary_store_ready(store, err);
+		return ARY_READ_ONLY;
+	}
+	*out = segment;
+	return ARY_OK;
+}
+
+/* Creates the next log if there is none yet. Logs the first of several failures. */
+static enum ary_status prepare_next(struct ary_store *store, struct ary_error *err)
+{
+	if (store->committer.next != NULL)
+		return ARY_OK;
+	bool was_postponed = store->committer.rotation_postponed;
+	enum ary_status status = create_log(store, &store->committer.next, err);
+	store->committer.rotation_postponed = status != ARY_OK;
+	if (status == ARY_OK || was_postponed)
+		return status;
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+	ary_diag(ARY_DIAG_WARN, "rotation_postponed", "log=%" PRIu64 " error=%s",
+		 ary_segment_log(store->committer.active->segment),
+		 ary_diag_quote(err->text, quoted));
+	return status;
+}
+
+static enum ary_status put_seal(struct ary_store *store, struct ary_append *append)
+{
+	struct ary_record record = ary_segment_seal(NULL, append->log->lines + append->lines, 0);
+	enum ary_status status = ary_append_line(store, append, &record);
+	if (status == ARY_OK)
+		append->sync = append->is_last = append->has_seal = true;
+	return status;
+}
+
+/* Whether the log is full with BYTES bytes. */
+static bool is_full(const struct ary_store *store, uint64_t bytes)
+{
+	const struct ary_committer *committer = &store->committer;
+	uint64_t bytes_max = store->options.rotate_bytes;
+	if (committer->space_checked_ns != 0)
+		bytes_max = ary_min_u64(bytes_max,
+					ary_max_u64(committer->space_free_bytes / LOG_PART_MAX,
+						    LOG_BYTES_MIN));
+	return bytes >= bytes_max;
+}
+
+void ary_append_begin_next(struct ary_store *store)
+{
+	struct ary_committer *committer = &store->committer;
+	committer->active->sealed = true;
+	committer->active = ary_logs_append(&store->logs, committer->next);
+	committer->next = NULL;
+	committer->tail.offset = 0;
+	committer->tail.wants_seal = false;
+}
+
+enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
+{
+	if (store->committer.active == NULL || store->committer.active->lines == 0)
+		return ARY_OK;
+	enum ary_status status = prepare_next(store, err);
+	if (status != ARY_OK)
+		return ary_error_wrap(err, status,
+				      "cannot begin a new log to compact the present one");
+	struct ary_append append;
+	status = ary_append_begin(store, &append, err);
+	if (status != ARY_OK)
+		return status;
+	status = put_seal(store, &append);
+	if (status != ARY_OK) {
+		ary_append_forget(store, &append);
+		return ary_fail(err, status, "cannot seal the log");
+	}
+	status = ary_append_commit(store, &append, err);
+	/* A merge of this log states a jump that was in the group, so the store must know it. */
+	if (status == ARY_OK)
+		ary_feed_publish(store);
+	return status;
+}
+
+bool ary_append_is_full(const struct ary_store *store)
+{
+	const struct ary_log *active = store->committer.active;
+	return active != NULL && (store->committer.tail.wants_seal ||
+				  is_full(store, ary_segment_bytes(active->segment)));
+}
+
+void ary_append_seal_if_full(struct ary_store *store)
+{
+	struct ary_error err;
+	if (!ary_append_is_full(store) || !ary_tail_is_empty(store))
+		return;
+	if (ary_append_seal(store, &err) != ARY_OK && !store->committer.rotation_postponed)
+		ary_diag_failure(ARY_DIAG_WARN, "rotation_failed", &err);
+}
+
+/* ---- The group ---- */
+
+/* Adds a record that states the durability mode of this run: the first one of a log (OP is LOG), or
+ * the first one of the run (MARK). Both are synced in any mode. */
+static enum ary_status put_mode(struct ary_store *store, struct ary_append *append, enum ary_op op)
+{
+	struct ary_record record = {
+		.op = op,
+		.durability = ary_bytes_of(ary_durability_name(store->options.durability)),
+	};
+	append->sync = true;
+	if (op != ARY_OP_LOG)
+		return ary_append_line(store, append, &record);
+	record.version = ary_store_version(store);
+	record.log = ary_segment_log(append->log->segment);
+	return store->is_shared ? ary_tail_put_first_line(store, append, &record)
+				: ary_append_line(store, append, &record);
+}
+
+enum ary_status ary_append_jump_past(struct ary_store *store, struct ary_append *append,
+				     uint64_t source_seq)
+{
+	struct ary_committer *committer = &store->committer;
+	uint64_t before = committer->seq;
+	uint32_t more;
+	/* On several machines there are no gaps. */
+	if (store->is_shared || before > source_seq + ARY_SEQ_JUMP_MIN)
+		return ARY_OK;
+	/* Two stores that are restored from the same backup must not use the same seqs: a client or
+	 * a follower of the first one may come to the second one. */
+	enum ary_status status = ary_random(store->options.env, &more, sizeof(more), NULL);
+	if (status != ARY_OK)
+		return status;
+	/* The gap must not look like that of a crash. */
+	if ((source_seq + more - before + ARY_SEQ_JUMP_SLACK) % ARY_SEQ_JUMP <
+	    2 * ARY_SEQ_JUMP_SLACK)
+		more ^= (uint32_t)ARY_SEQ_JUMP_MIN;
+	committer->seq = source_seq + ARY_SEQ_JUMP + more - 1;
+	status = put_mode(store, append, ARY_OP_MARK);
+	if (status != ARY_OK)
+		committer->seq = before;
+	return status;
+}
+
+/* The server has made a key for a later time than any record has, because the clock was set back
+ * before. The next run must know that time. */
+static enum ary_status put_latest(struct ary_store *store, struct ary_append *append)
+{
+	struct ary_record record = {
+		.op = ARY_OP_MARK,
+		.time_ms = atomic_load(&store->latest_ms),
+	};
+	append->latest_ms = record.time_ms;
+	return ary_append_line(store, append, &record);
+}
+
+enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *append,
+				 struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	enum ary_status status = ARY_OK;
+	struct ary_segment *segment;
+	if (committer->active == NULL) {
+		status = create_log(store, &segment, err);
+		if (status != ARY_OK)
+			return status;
+		committer->active = ary_logs_append(&store->logs, segment);
+	}
+	*append = (struct ary_append){
+		.log = committer->active,
+		.offset = ary_segment_bytes(committer->active->segment),
+		.time_ms = ary_clock_take_ms(store),
+		.seq_before = committer->seq,
+		/* Lines that a start has cut off have raised `seq`. Followers have not heard of
+		 * those, so the next line may be far above what they know. */
+		.seq_last = ary_max_u64(committer->seq_stored, atomic_load(&store->news.seq)),
+		.durability = store->options.durability,
+	};
+	committer->lines.size = 0;
+	if (append->offset == 0)
+		status = put_mode(store, append, ARY_OP_LOG);
+	if (status == ARY_OK && committer->mark_due)
+		status = put_mode(store, append, ARY_OP_MARK);
+	if (status == ARY_OK &&
+	    atomic_load(&store->latest_ms) > ary_max_u64(committer->stated_ms, append->time_ms))
+		status = put_latest(store, append);
+	if (status == ARY_OK && store->is_shared && append->lines == 0)
+		status = ary_tail_put_mark(store, append);
+	if (status == ARY_OK)
+		return ARY_OK;
+	ary_append_forget(store, append);
+	return ary_fail(err, status, "no memory for a group of writes");
+}
+
+/* Counts SIZE bytes of a record of OP as what they are, unless they belong to a value. */
+static void count_line(struct ary_append *append, enum ary_op op, uint64_t size)
+{
+	if (op == ARY_OP_RM || op == ARY_OP_EXPIRE)
+		append->tombstone_bytes += size;
+	else if (op == ARY_OP_MARK)
+		append->mark_bytes += size;
+	else if (op == ARY_OP_LOG || op == ARY_OP_SEAL)
+		append->overhead_bytes += size;
+}
+
+enum ary_status ary_append_line(struct ary_store *store, struct ary_append *append,
+				struct ary_record *record)
+{
+	struct ary_committer *committer = &store->committer;
+	bool is_own = ary_record_is_own(record->op);
+	/* On several machines, records without data repeat the seq before them. */
+	bool repeats = store->is_shared && is_own && committer->seq > 0;
+	record->seq = committer->seq + (repeats ? 0 : 1);
+	if (record->time_ms == 0)
+		record->time_ms = append->time_ms;
+	if (append->lines == 0) {
+		record->durable_bytes = ary_segment_durable_bytes(append->log->segment);
+		record->has_durable = record->durable_bytes > 0;
+	}
+	/* A Mark also says which records no other machine can cut off. */
+	record->has_committed = store->is_shared && record->op == ARY_OP_MARK;
+	record->committed = record->has_committed ? committer->seq_stored : 0;
+	size_t before = committer->lines.size;
+	enum ary_status status = ary_record_encode(record, &committer->lines);
+	if (status != ARY_OK)
+		return status;
+	count_line(append, record->op, committer->lines.size - before);
+	append->data_bytes += is_own ? 0 : committer->lines.size - before;
+	committer->seq = record->seq;
+	if (record->seq - append->seq_last >= ARY_SEQ_JUMP_MIN)
+		append->seq_jumped = record->seq;
+	append->seq_last = record->seq;
+	append->lines++;
+	return ARY_OK;
+}
+
+void ary_append_forget(struct ary_store *store, const struct ary_append *append)
+{
+	store->committer.seq = append->seq_before;
+	store->committer.lines.size = 0;
+}
+
+void ary_append_account(struct ary_store *store, const struct ary_append *append)
+{
+	struct ary_committer *committer = &store->committer;
+	struct ary_log *log = append->log;
+	uint64_t size = committer->lines.size;
+	if (log->lines == 0) {
+		log->seq_first = append->seq_before + 1;
+		/* The log before it is sealed. */
+		ary_compact_wake(store);
+	}
+	log->is_shared = store->is_shared;
+	log->lines += append->lines;
+	/* This comes first, so that no other thread takes dead bytes for something else. */
+	atomic_fetch_add(&log->bytes, size);
+	atomic_fetch_add(&log->tombstone_bytes, append->tombstone_bytes);
+	if (append->tombstone_bytes > 0)
+		atomic_store(&log->removed_ms,
+			     ary_max_u64(atomic_load(&log->removed_ms), append->time_ms));
+	atomic_fetch_add(&log->mark_bytes, append->mark_bytes);
+	atomic_fetch_add(&log->overhead_bytes, append->overhead_bytes);
+	atomic_fetch_add(&store->counters.appended_bytes, size);
+	committer->seq_stored = committer->seq;
+	committer->seq_jumped = ary_max_u64(committer->seq_jumped, append->seq_jumped);
+	ary_clock_note_stated(store, append->latest_ms);
+	ary_clock_note_last(store, append->time_ms);
+	atomic_store(&store->counters.seq, committer->seq);
+	committer->space_free_bytes -= ary_min_u64(size, committer->space_free_bytes);
+	committer->mark_due = false;
+	committer->wrote = true;
+}
+
+/* The group is in the file, and not synced yet. In mode `interval` its sync has a deadline. */
+static void set_dirty(struct ary_store *store, const struct ary_append *append)
+{
+	struct ary_committer *committer = &store->committer;
+	committer->dirty = true;
+	if (append->durability != ARY_DURABILITY_INTERVAL || committer->sync_promised)
+		return;
+	committer->sync_promised = true;
+	committer->sync_due_ns = ary_monotonic_ns(store->options.env) +
+				 store->options.sync_interval_ms * 1000000;
+}
+
+enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_segment *segment = store->committer.active->segment;
+	uint64_t begun_ns = ary_monotonic_ns(store->options.env);
+	enum ary_status status = ary_segment_sync(segment, err);
+	/* A failed sync is never repeated: the system may have dropped the data, and would then
+	 * report success. */
+	store->committer.dirty = false;
+	store->committer.sync_promised = false;
+	if (status != ARY_OK) {
+		ary_feed_retract(store);
+		ary_store_latch(store, err);
+		return status;
+	}
+	ary_watermark_file_note(store, ary_segment_log(segment), ary_segment_durable_bytes(segment),
+				atomic_load(&store->counters.seq));
+	atomic_fetch_add(&store->counters.syncs, 1);
+	ary_histogram_add(&store->counters.sync_durations,
+			  ary_monotonic_ns(store->options.env) - begun_ns);
+	return ARY_OK;
+}
+
+enum ary_status ary_append_secure(struct ary_store *store, struct ary_error *err)
+{
+	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, err)
+								: ARY_OK;
+	if (status == ARY_OK && store->committer.dirty)
+		status = ary_append_sync(store, err);
+	if (status == ARY_OK && store->is_shared)
+		status = ary_tail_state_committed(store, err);
+	/* WATERMARK states these records then, so that damage to them cannot look like a torn
+	 * tail. */
+	if (status == ARY_OK)
+		ary_watermark_file_settle(store);
+	return status;
+}
+
+/* For groups of up to this size it costs less to write their bytes twice than to sync a changed
+ * file size. */
+enum { PREALLOCATE_GROUP_BYTES_MAX = 64 * 1024 };
+
+/* Preallocation takes at most this part of the free space. */
+enum { PREALLOCATE_FREE_PARTS = 16 };
+
+/* Returns how many bytes the file may have beyond its records: none beyond the size of a full
+ * log. */
+static uint64_t bytes_to_preallocate(const struct ary_store *store)
+{
+	const struct ary_committer *committer = &store->committer;
+	const struct ary_store_options *options = &store->options;
+	uint64_t bytes = ary_segment_bytes(committer->active->segment);
+	if (committer->lines.size > PREALLOCATE_GROUP_BYTES_MAX || bytes >= options->rotate_bytes ||
+	    usable(store, committer->space_free_bytes) / PREALLOCATE_FREE_PARTS <
+		    options->preallocate_bytes)
+		return 0;
+	return ary_min_u64(options->rotate_bytes - bytes, options->preallocate_bytes);
+}
+
+/* The group is in the file, and may have changed the file's size. A sync stores a changed size,
+ * which costs time. So this makes the file longer for the next groups too. It does not do so for
+ * the first group of a run, which may stay the only one. */
+static void set_file_end(struct ary_store *store, const struct ary_append *append)
+{
+	struct ary_segment *segment = append->log->segment;
+	if (append->is_last)
+		ary_segment_trim(segment);
+	else if (store->committer.wrote && append->durability == ARY_DURABILITY_ALWAYS)
+		ary_segment_preallocate(segment, (size_t)bytes_to_preallocate(store));
+}
+
+enum ary_status ary_append_write(struct ary_store *store, const struct ary_append *append,
+				 struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	enum ary_status status =
+		ary_segment_append(append->log->segment, ary_buf_view(&committer->lines), err);
+	if (status != ARY_OK) {
+		/* A full disk may have room again later. Any other error may mean a failing
+		 * disk. */
+		if (status != ARY_NO_SPACE)
+			ary_store_latch(store, err);
+		return status;
+	}
+	set_file_end(store, append);
+	committer->times.written_ns = ary_monotonic_ns(store->options.env);
+	return ARY_OK;
+}
+
+enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *append,
+				  struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	struct ary_error own;
+	if (store->is_shared)
+		return ary_tail_commit_group(store, append, err);
+	/* If the next log cannot be created, or if there is no memory, the log grows further. */
+	if (!append->is_last && is_full(store, append->offset + committer->lines.size) &&
+	    prepare_next(store, &own) == ARY_OK)
+		(void)put_seal(store, append);
+	enum ary_status status = ary_append_write(store, append, err);
+	/* Nothing of the group is in the log. A jump in it must be made again. */
+	if (status == ARY_NO_SPACE)
+		ary_append_forget(store, append);
+	if (status != ARY_OK)
+		return status;
+	ary_append_account(store, append);
+	set_dirty(store, append);
+	if (append->sync || append->durability == ARY_DURABILITY_ALWAYS) {
+		status = ary_append_sync(store, err);
+		if (status != ARY_OK)
+			return status;
+		committer->times.synced_ns = ary_monotonic_ns(store->options.env);
+	}
+	if (append->has_seal)
+		ary_append_begin_next(store);
+	return ARY_OK;
+}
+
+enum ary_status ary_append_close(struct ary_store *store, bool *marked_out, struct ary_error *err)
+{
+	bool read_only = atomic_load(&store->read_only);
+	enum ary_status status = ARY_OK;
+	if (store->committer.dirty)
+		status = ary_append_sync(store, err);
+	if (status != ARY_OK)
+		return status;
+	if (!store->committer.wrote || read_only)
+		return ary_store_ready(store, err) == ARY_READ_ONLY ? ARY_READ_ONLY : ARY_OK;
+	struct ary_append append;
+	struct ary_record record = {.op = ARY_OP_MARK, .clean = true};
+	status = ary_append_begin(store, &append, err);
+	if (status != ARY_OK)
+		return status;
+	if (ary_append_line(store, &append, &record) != ARY_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a closing mark");
+	append.sync = true;
+	append.is_last = true;
+	status = ary_append_commit(store, &append, err);
+	if (status == ARY_OK) {
+		/* SNAPSHOT states a jump that was in the group. */
+		ary_feed_publish(store);
+		*marked_out = true;
+	}
+	/* On a full disk the store stays without its mark. Nothing else is wrong with it. */
+	return status == ARY_NO_SPACE ? ARY_OK : status;
+}

@@ -1,0 +1,556 @@
+/* SPDX-License-Identifier: MIT */
+/* The way of one write:
+ *
+ * 1. Any thread calls ary_store_submit. That checks the write's sizes and texts, and puts it in the
+ *    queue.
+ * 2. The commit thread takes the waiting writes as one group, because one sync then serves them
+ *    all. It may wait a moment for more writes first.
+ * 3. It decides each write in the order of the queue: do the preconditions hold, and is there room
+ *    on the disk? It encodes the records of those that may happen (precondition.c).
+ * 4. It appends the records of the group to the active log with one write, and syncs them if the
+ *    durability asks for it (append.c).
+ * 5. It puts the group into the index. Only now can readers see it (group.c).
+ * 6. It calls `done` of each write. The client gets its reply.
+ *
+ * A batch is several writes that happen together. It goes this way as one write: it has one place
+ * in the queue, all its records are in one group, and it has one reply. Each of its records names
+ * the last one, so that a crash cannot leave a part of it (log/scan.h). While a batch goes into the
+ * index, readers wait, so that they never see half of it either.
+ *
+ * How a write can fail:
+ *
+ * INVALID, TOO_LARGE   in step 1 (precondition.c).
+ * BUSY, SHUTDOWN       in step 1: the queue is full, or the store is closing.
+ * CONFLICT, NOT_FOUND  in step 3: a precondition does not hold, or there is no key to remove.
+ * NO_SPACE             in step 3 for this write alone: the disk has only its reserve left, which is
+ *                      kept for removes. Or in step 4 for the whole group: the disk is full.
+ * NO_MEMORY            in step 3, or in step 1 for a batch. The index needs no more
+ *                      memory in step 5, because step 3 reserves it. So a write that is on disk
+ *                      always gets into the index.
+ * BUSY, EXISTS         before step 3 for the whole group, if it needs the first file of a new log.
+ * IO                   in step 4 for the whole group: it could not be written.
+ * UNCERTAIN            in step 4 for the whole group: the sync failed, and nobody knows whether the
+ *                      records are on disk. The next open shows it.
+ * READ_ONLY            a write or a sync has failed before, and not for lack of space. The store
+ *                      accepts no more writes until it is opened again, because a sync must not be
+ *                      repeated after a failure: the system may have dropped the data, and would
+ *                      report success.
+ *
+ * A write that fails changes nothing, except that UNCERTAIN may turn out to have happened. If one
+ * write of a batch fails, the whole batch fails, and the rest of its group goes on. If a whole
+ * group fails, all its writes get the same result, because some were decided by the effect of
+ * others.
+ *
+ * If the machine crashes before the end of step 4, the write may be stored or not, and no client
+ * was told that it is. After step 4 it is as durable as was promised. */
+#include "store/commit/commit.h"
+
+#include <inttypes.h>
+
+#include "base/diag.h"
+#include "base/number.h"
+#include "env/latch.h"
+#include "store/commit/append.h"
+#include "store/commit/group.h"
+#include "store/commit/precondition.h"
+#include "store/commit/watermark_file.h"
+#include "store/compaction/compactor.h"
+#include "store/core/expiry.h"
+#include "store/core/upload.h"
+#include "store/recovery/snapshot.h"
+
+/* ---- Submitting a write ---- */
+
+uint64_t ary_upload_part_bytes(const struct ary_store *store)
+{
+	return store->options.part_bytes;
+}
+
+static bool is_part(const struct ary_write *write)
+{
+	return write->op == ARY_WRITE_PART;
+}
+
+static void push(struct ary_write_list *list, struct ary_write *write)
+{
+	write->next = NULL;
+	if (list->last != NULL)
+		list->last->next = write;
+	else
+		list->first = write;
+	list->last = write;
+	list->count++;
+}
+
+static struct ary_write *pop(struct ary_write_list *list)
+{
+	struct ary_write *write = list->first;
+	list->first = write->next;
+	if (list->first == NULL)
+		list->last = NULL;
+	list->count--;
+	return write;
+}
+
+static bool is_empty_locked(const struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
+{
+	return store->queue.writes.count + store->queue.parts.count == 0;
+}
+
+/* Whether the commit thread has what it waits for: any write, or enough for a group. */
+static bool is_enough_locked(const struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
+{
+	const struct ary_queue *queue = &store->queue;
+	uint64_t bytes_max = store->options.batch_bytes_max;
+	/* A write that is no part ends a wait for parts: they will not share a group with it. */
+	if (queue->wants_parts)
+		return queue->writes.count > 0 || queue->parts.count >= queue->wanted ||
+		       queue->part_bytes >= bytes_max;
+	return queue->writes.count >= queue->wanted || queue->bytes >= bytes_max;
+}
+
+/* Adds WRITE to the queue. SHUTDOWN. BUSY: the queue is full. The writes of an upload never get
+ * BUSY, because their client may already have sent a GiB. The caller accounts for their memory, as
+ * it does for writes that are `is_bounded`. */
+static enum ary_status enqueue_locked(struct ary_store *store, struct ary_write *write)
+	ARY_REQUIRES(&store->queue.lock)
+{
+	struct ary_queue *queue = &store->queue;
+	uint64_t bytes = write->queue_bytes;
+	if (queue->stopping)
+		return ARY_SHUTDOWN;
+	if (write->upload == NULL && !write->is_bounded && queue->bytes > 0 &&
+	    queue->bytes + bytes > store->options.queue_bytes_max)
+		return ARY_BUSY;
+	*(is_part(write) ? &queue->part_bytes : &queue->bytes) += bytes;
+	push(is_part(write) ? &queue->parts : &queue->writes, write);
+	if (is_enough_locked(store))
+		ary_cond_signal(&queue->work);
+	return ARY_OK;
+}
+
+void ary_store_submit(struct ary_store *store, struct ary_write *write)
+{
+	/* Field by field, because the text is long, and only its first byte matters. */
+	write->error.status = ARY_OK;
+	write->error.os_errno = 0;
+	write->error.text[0] = '\0';
+	enum ary_status status = ary_decide_form(store, write);
+	if (status == ARY_OK) {
+		if (write->timing != NULL)
+			*write->timing = (struct ary_write_timing){
+				.queued_at_ns = ary_monotonic_ns(store->options.env)};
+		ary_mutex_lock(&store->queue.lock);
+		status = enqueue_locked(store, write);
+		ary_mutex_unlock(&store->queue.lock);
+		/* The text is made without the lock, because the commit thread needs that too. */
+		if (status != ARY_OK)
+			ary_fail(&write->error, status,
+				 status == ARY_BUSY ? "too many writes are waiting"
+						    : "the store is closing");
+	}
+	/* Once WRITE is queued, it may already be answered and gone. */
+	if (status != ARY_OK) {
+		write->status = status;
+		write->done(write);
+	}
+}
+
+static void open_latch(struct ary_write *write)
+{
+	ary_latch_open(write->context);
+}
+
+enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write)
+{
+	struct ary_latch latch;
+	ary_latch_init(&latch);
+	write->done = open_latch;
+	/* cppcheck-suppress autoVariables ; nobody looks at it after open_latch, awaited below */
+	write->context = &latch;
+	ary_store_submit(store, write);
+	ary_latch_pass(&latch);
+	return write->status;
+}
+
+/* ---- Choosing the writes of a group ---- */
+
+/* The writes of one group. */
+struct taken {
+	struct ary_write_list writes; /* a batch is one of them */
+	size_t all;		      /* each write of a batch counts */
+	size_t parts;
+	size_t others;	     /* writes that belong to no upload */
+	uint64_t bytes;	     /* as the queue counts them, without parts */
+	uint64_t part_bytes; /* the same, of parts only */
+};
+
+/* Returns the time from one moment to a later one; 0 if either of them is 0. */
+static uint64_t between_ns(uint64_t from_ns, uint64_t to_ns)
+{
+	return from_ns != 0 && to_ns > from_ns ? to_ns - from_ns : 0;
+}
+
+/* Moves writes from LIST to TAKEN, as many as BYTES_MAX and the size of a group allow, but at least
+ * one if TAKEN is empty. So a batch that is larger than a group has a group for itself. BYTES is
+ * the sum in TAKEN that counts those of LIST. */
+static void take_from(struct ary_write_list *list, struct taken *taken, uint64_t *bytes,
+		      uint64_t bytes_max)
+{
+	while (list->count > 0) {
+		uint64_t more = list->first->queue_bytes;
+		size_t all = taken->all + list->first->batch_count;
+		if ((*bytes > 0 && *bytes + more > bytes_max) ||
+		    (taken->all > 0 && all > ARY_GROUP_WRITES_MAX))
+			break;
+		*bytes += more;
+		taken->all = all;
+		taken->parts += is_part(list->first);
+		taken->others += list->first->upload == NULL;
+		push(&taken->writes, pop(list));
+	}
+}
+
+/* Whether small writes are rare: none is waiting, and the last one came long before the last
+ * group. */
+static bool is_quiet_locked(const struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
+{
+	static const uint64_t QUIET_NS_MIN = 100000000;
+	const struct ary_committer *committer = &store->committer;
+	uint64_t since_ns = between_ns(committer->writes_ns, committer->times.begun_ns);
+	return store->queue.writes.count == 0 &&
+	       (committer->writes_ns == 0 || since_ns > QUIET_NS_MIN);
+}
+
+/* Returns how many bytes of parts the next group may have; one part is always allowed. Small writes
+ * wait for the parts in their group and in the group before. So if there are small writes, the
+ * parts may take about as long as a sync without parts, on a disk that writes 100 MB/s. */
+static uint64_t part_bytes_max_locked(const struct ary_store *store)
+	ARY_REQUIRES(&store->queue.lock)
+{
+	static const uint64_t NS_A_BYTE = 10;
+	uint64_t bytes_max = store->options.batch_bytes_max;
+	if (is_quiet_locked(store))
+		return bytes_max;
+	return ary_min_u64(store->committer.plain_sync_ns / NS_A_BYTE, bytes_max);
+}
+
+/* Takes the writes of the next group off the queue. While other writes are waiting, at most every
+ * second group has parts. So a small write waits for the parts of one group only: the current
+ * group, or its own. Uploads still make progress. */
+static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
+{
+	struct ary_queue *queue = &store->queue;
+	struct ary_committer *committer = &store->committer;
+	struct taken taken = {.parts = 0};
+	if (queue->writes.count == 0 || committer->group_parts == 0)
+		take_from(&queue->parts, &taken, &taken.part_bytes, part_bytes_max_locked(store));
+	take_from(&queue->writes, &taken, &taken.bytes, store->options.batch_bytes_max);
+	if (taken.writes.count > 0) {
+		committer->group_parts = taken.parts;
+		committer->group_writes = taken.others;
+	}
+	return taken;
+}
+
+/* Learns from a group that is finished, for the choice of the next ones. */
+static void note_times(struct ary_committer *committer)
+{
+	enum { SLOWNESS = 16 };
+	const struct ary_group_times *times = &committer->times;
+	uint64_t before_ns = committer->plain_sync_ns;
+	uint64_t sync_ns = between_ns(times->written_ns, times->synced_ns);
+	if (committer->group_writes > 0)
+		committer->writes_ns = times->begun_ns;
+	/* A group that was not written says nothing about syncs. */
+	if (committer->group_parts > 0 || times->written_ns == 0)
+		return;
+	/* A shorter time counts at once, and a longer one only slowly: the sync after a group with
+	 * parts takes longer because of them. */
+	if (sync_ns > before_ns)
+		sync_ns = before_ns + (sync_ns - before_ns) / SLOWNESS;
+	committer->plain_sync_ns = sync_ns;
+}
+
+/* A group of this many writes is a crowd, and the next group waits for it for this many syncs. */
+enum { CROWD_WRITES = 16, CROWD_SYNCS = 5 };
+
+/* Waits for more writes. The clients that were just answered may send their next writes soon. If
+ * the group began with the first few of them, all others would wait for its sync and for another
+ * one. So this waits for as many writes as the last group had. If these do not come, the wait is in
+ * vain, so it takes no longer than a sync. For a crowd it takes longer: the processors are busy
+ * with its requests meanwhile, and each late write would cost all others a sync. Parts count only
+ * if the last group had nothing else, because not every group has parts. A client that writes alone
+ * never waits here: the last group had one write, and that one is there. */
+static void gather_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
+{
+	const struct ary_committer *committer = &store->committer;
+	const struct ary_group_times *times = &committer->times;
+	struct ary_queue *queue = &store->queue;
+	uint64_t sync_ns = between_ns(times->written_ns, times->synced_ns);
+	uint64_t due_ns = times->synced_ns +
+			  (committer->group_writes >= CROWD_WRITES ? CROWD_SYNCS : 1) * sync_ns;
+	uint64_t now_ns = ary_monotonic_ns(store->options.env);
+	uint64_t wait_us =
+		ary_min_u64(between_ns(now_ns, due_ns) / 1000, store->options.gather_us_max);
+	if (wait_us == 0 || is_empty_locked(store))
+		return;
+	queue->wants_parts = committer->group_writes == 0;
+	queue->wanted = queue->wants_parts ? committer->group_parts : committer->group_writes;
+	bool in_time = true;
+	while (in_time && !is_enough_locked(store) && queue->jobs == NULL && !queue->parts_due &&
+	       !queue->order_due && !queue->stopping)
+		in_time = ary_cond_wait_us(&queue->work, &store->queue.lock, wait_us);
+	queue->wanted = 0;
+}
+
+/* ---- The commit thread ---- */
+
+/* Returns how long the thread may wait for work. UINT64_MAX: for ever. */
+static uint64_t wait_ms(struct ary_store *store)
+{
+	const struct ary_committer *committer = &store->committer;
+	uint64_t due_ns = committer->sync_promised ? committer->sync_due_ns : UINT64_MAX;
+	if (ary_watermark_file_pending(store))
+		due_ns = ary_min_u64(due_ns, committer->watermark.due_ns);
+	uint64_t ms = ary_expiry_wait_ms(store);
+	if (committer->full_told)
+		ms = ary_min_u64(ms, ARY_SPACE_PROBE_MS);
+	if (store->options.order != NULL)
+		due_ns = ary_min_u64(due_ns, committer->order_due_ns);
+	if (due_ns == UINT64_MAX)
+		return ms;
+	uint64_t now = ary_monotonic_ns(store->options.env);
+	return ary_min_u64(ms, now >= due_ns ? 1 : 1 + (due_ns - now) / 1000000);
+}
+
+static void wait_for_work_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
+{
+	struct ary_queue *queue = &store->queue;
+	while (is_empty_locked(store) && queue->jobs == NULL && !queue->parts_due &&
+	       !queue->order_due && !queue->stopping) {
+		uint64_t timeout_ms = wait_ms(store);
+		if (timeout_ms == UINT64_MAX)
+			ary_cond_wait(&queue->work, &store->queue.lock);
+		else if (timeout_ms == 0 ||
+			 !ary_cond_wait_ms(&queue->work, &store->queue.lock, timeout_ms))
+			break;
+	}
+}
+
+static void run_jobs(struct ary_store *store, struct ary_job *jobs)
+{
+	while (jobs != NULL) {
+		struct ary_job *job = jobs;
+		jobs = job->next;
+		job->run(store, job);
+		ary_mutex_lock(&store->queue.lock);
+		job->finished = true;
+		ary_cond_broadcast(&store->queue.job_done);
+		ary_mutex_unlock(&store->queue.lock);
+	}
+}
+
+/* Fills in the timing of the WRITES that ask for it, and calls `done` of each. */
+static void answer(const struct ary_group_times *times, struct ary_write *writes)
+{
+	while (writes != NULL) {
+		/* After `done` the write belongs to its owner again, and may be gone. */
+		struct ary_write *write = writes;
+		struct ary_write_timing *timing = write->timing;
+		writes = write->next;
+		if (timing != NULL) {
+			timing->queue_ns = between_ns(timing->queued_at_ns, times->begun_ns);
+			timing->append_ns = between_ns(times->begun_ns, times->written_ns);
+			timing->sync_ns = between_ns(times->written_ns, times->synced_ns);
+		}
+		write->done(write);
+	}
+}
+
+/* Commits and answers the writes of TAKEN. If there are none, the group has Expire records only. */
+static void commit_group(struct ary_store *store, const struct taken *taken)
+{
+	struct ary_committer *committer = &store->committer;
+	committer->times =
+		(struct ary_group_times){.begun_ns = ary_monotonic_ns(store->options.env)};
+	ary_group_commit(store, taken->writes.first);
+	if (taken->writes.count > 0)
+		note_times(committer);
+	ary_mutex_lock(&store->queue.lock);
+	store->queue.bytes -= taken->bytes;
+	store->queue.part_bytes -= taken->part_bytes;
+	ary_mutex_unlock(&store->queue.lock);
+	answer(&committer->times, taken->writes.first);
+	ary_compact_consider(store);
+}
+
+/* Syncs what has a deadline. A read-only store does so too, because it promised that before. */
+static void sync_if_due(struct ary_store *store)
+{
+	const struct ary_committer *committer = &store->committer;
+	if (!committer->sync_promised ||
+	    ary_monotonic_ns(store->options.env) < committer->sync_due_ns)
+		return;
+	struct ary_error err;
+	/* A failure makes the store read-only, which is logged. If it already was, this logs it. */
+	bool was_latched = atomic_load(&store->read_only);
+	if (ary_append_sync(store, &err) == ARY_OK)
+		ary_feed_publish(store);
+	else if (was_latched)
+		ary_diag_failure(ARY_DIAG_ERROR, "sync_failed", &err);
+}
+
+/* Readers were told that some values have expired. The next run knows that only by their Expire
+ * records. */
+static void end_told(struct ary_store *store)
+{
+	static const struct taken none;
+	store->committer.expire_due_ns = 1;
+	while (ary_expiry_next(store).ms[ARY_CLOCK_STORE] == 0 && ary_expiry_wait_ms(store) == 0)
+		commit_group(store, &none);
+}
+
+/* ---- The order of several machines ---- */
+
+bool ary_order_may_write(const struct ary_store *store)
+{
+	const struct ary_order *order = store->options.order;
+	return order == NULL || order->may_write(order->context);
+}
+
+void ary_order_wake(struct ary_store *store)
+{
+	ary_mutex_lock(&store->queue.lock);
+	store->queue.order_due = true;
+	ary_cond_signal(&store->queue.work);
+	ary_mutex_unlock(&store->queue.lock);
+}
+
+void ary_order_tell_damage(struct ary_store *store, const struct ary_error *err)
+{
+	static const struct ary_error unknown = {.status = ARY_CORRUPT,
+						 .text = "a line that was read is damaged"};
+	const struct ary_order *order = store->options.order;
+	ary_snapshot_give_up(store);
+	if (order != NULL && order->damaged != NULL)
+		order->damaged(order->context, err != NULL ? err : &unknown);
+}
+
+void ary_order_fail(struct ary_store *store, const struct ary_error *err)
+{
+	ary_store_latch(store, err);
+}
+
+void ary_order_wait(struct ary_store *store, uint64_t timeout_ms)
+{
+	struct ary_queue *queue = &store->queue;
+	ary_mutex_lock(&queue->lock);
+	if (!queue->order_due && timeout_ms > 0)
+		(void)ary_cond_wait_ms(&queue->work, &queue->lock, timeout_ms);
+	queue->order_due = false;
+	ary_mutex_unlock(&queue->lock);
+}
+
+/* Calls the owner of the order if it was woken, or if its time has come. So it also learns that the
+ * store is read-only, whatever the reason is. */
+static void run_order(struct ary_store *store, bool is_woken)
+{
+	const struct ary_order *order = store->options.order;
+	struct ary_committer *committer = &store->committer;
+	uint64_t now_ns = ary_monotonic_ns(store->options.env);
+	if (order == NULL || (!is_woken && now_ns < committer->order_due_ns))
+		return;
+	uint64_t rest_ms = order->run(order->context);
+	committer->order_due_ns = now_ns + rest_ms * UINT64_C(1000000);
+}
+
+static void run(void *context)
+{
+	struct ary_store *store = context;
+	struct ary_queue *queue = &store->queue;
+	const struct ary_order *order = store->options.order;
+	bool more = true;
+	if (order != NULL)
+		order->start(order->context, store);
+	while (more) {
+		ary_mutex_lock(&store->queue.lock);
+		wait_for_work_locked(store);
+		gather_locked(store);
+		struct ary_job *jobs = queue->jobs;
+		queue->jobs = NULL;
+		bool parts_due = queue->parts_due;
+		bool order_due = queue->order_due;
+		queue->parts_due = false;
+		queue->order_due = false;
+		struct taken taken = take_locked(store);
+		more = !queue->stopping || jobs != NULL || taken.writes.count > 0;
+		ary_mutex_unlock(&store->queue.lock);
+		if (parts_due && ary_parts_drop_due(store))
+			ary_compact_consider(store);
+		run_jobs(store, jobs);
+		run_order(store, order_due);
+		if (taken.writes.count > 0 || ary_expiry_wait_ms(store) == 0)
+			commit_group(store, &taken);
+		if (store->is_shared)
+			ary_append_seal_if_full(store);
+		sync_if_due(store);
+		ary_watermark_file_write_if_due(store);
+		if (store->committer.full_told) {
+			ary_append_probe_space(store);
+			/* If nothing can be stored, nothing else starts one. */
+			ary_compact_consider(store);
+		}
+	}
+	end_told(store);
+	if (order != NULL)
+		order->stop(order->context);
+}
+
+enum ary_status ary_commit_start(struct ary_store *store, struct ary_error *err)
+{
+	/* Values that expired before the open need not wait for others. */
+	store->committer.expire_due_ns = 1;
+	return ary_thread_start(&store->committer.thread, "commit", run, store, err);
+}
+
+void ary_commit_stop(struct ary_store *store)
+{
+	ary_mutex_lock(&store->queue.lock);
+	store->queue.stopping = true;
+	ary_cond_signal(&store->queue.work);
+	ary_mutex_unlock(&store->queue.lock);
+	ary_thread_join(&store->committer.thread);
+}
+
+/* ---- For other threads ---- */
+
+void ary_commit_run_job(struct ary_store *store, struct ary_job *job)
+{
+	struct ary_queue *queue = &store->queue;
+	job->finished = false;
+	ary_mutex_lock(&queue->lock);
+	job->next = queue->jobs;
+	queue->jobs = job;
+	ary_cond_signal(&queue->work);
+	while (!job->finished)
+		ary_cond_wait(&queue->job_done, &queue->lock);
+	ary_mutex_unlock(&queue->lock);
+}
+
+void ary_commit_wake(struct ary_store *store)
+{
+	struct ary_queue *queue = &store->queue;
+	ary_mutex_lock(&queue->lock);
+	queue->parts_due = true;
+	ary_cond_signal(&queue->work);
+	ary_mutex_unlock(&queue->lock);
+}
+
+uint64_t ary_commit_queue_bytes(struct ary_store *store)
+{
+	ary_mutex_lock(&store->queue.lock);
+	uint64_t bytes = store->queue.bytes + store->queue.part_bytes;
+	ary_mutex_unlock(&store->queue.lock);
+	return bytes;
+}

@@ -1,0 +1,476 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/commit/group.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "store/commit/append.h"
+#include "store/commit/precondition.h"
+#include "store/core/expiry.h"
+#include "store/placement/write_guard.h"
+#include "store/raftlog/raft_log.h"
+
+/* ---- The writes of the group ---- */
+
+/* The table is at most a quarter full, so a search ends soon. */
+enum { SLOTS_PER_WRITE = 4 };
+
+bool ary_group_init(struct ary_group *group, size_t writes_max)
+{
+	size_t slots = 1;
+	while (slots < writes_max * SLOTS_PER_WRITE)
+		slots *= 2;
+	*group = (struct ary_group){
+		.slots = ary_try_alloc_zeroed(slots * sizeof(*group->slots)),
+		.pending = ary_try_alloc(writes_max * sizeof(*group->pending)),
+		.slot_mask = (uint32_t)(slots - 1),
+		.generation = 1,
+		.writes_max = writes_max,
+	};
+	if (group->slots != NULL && group->pending != NULL)
+		return true;
+	ary_group_release(group);
+	return false;
+}
+
+void ary_group_release(struct ary_group *group)
+{
+	free(group->slots);
+	free(group->pending);
+	*group = (struct ary_group){.count = 0};
+}
+
+/* Empties all slots. */
+static void clear_slots(struct ary_group *group)
+{
+	if (++group->generation != 0)
+		return;
+	memset(group->slots, 0, (group->slot_mask + (size_t)1) * sizeof(*group->slots));
+	group->generation = 1;
+}
+
+void ary_group_clear(struct ary_group *group)
+{
+	group->count = 0;
+	group->has_batch = false;
+	clear_slots(group);
+}
+
+/* Returns the slot of KEY: the one that has it, or the empty one where it belongs. */
+static struct ary_group_slot *find_slot(const struct ary_group *group, uint64_t hash,
+					struct ary_bytes key)
+{
+	size_t i = hash & group->slot_mask;
+	while (group->slots[i].generation == group->generation) {
+		const struct ary_write *there = group->pending[group->slots[i].pending].write;
+		if (there->key_hash == hash && ary_bytes_equal(there->key, key))
+			break;
+		i = (i + 1) & group->slot_mask;
+	}
+	return &group->slots[i];
+}
+
+const struct ary_pending *ary_group_find(const struct ary_group *group, struct ary_bytes key,
+					 uint64_t hash)
+{
+	if (group->count == 0)
+		return NULL;
+	const struct ary_group_slot *slot = find_slot(group, hash, key);
+	return slot->generation == group->generation ? &group->pending[slot->pending] : NULL;
+}
+
+/* Lets the table find the write with number I, which is the latest of its key. */
+static void fill_slot(struct ary_group *group, size_t i)
+{
+	const struct ary_write *write = group->pending[i].write;
+	*find_slot(group, write->key_hash, write->key) = (struct ary_group_slot){
+		.generation = group->generation,
+		.pending = (uint32_t)i,
+	};
+}
+
+void ary_group_add(struct ary_group *group, const struct ary_pending *pending)
+{
+	ARY_CHECK(group->count < group->writes_max);
+	group->pending[group->count] = *pending;
+	fill_slot(group, group->count++);
+}
+
+void ary_group_cut(struct ary_group *group, size_t count)
+{
+	clear_slots(group);
+	group->count = count;
+	for (size_t i = 0; i < count; i++)
+		fill_slot(group, i);
+}
+
+/* ---- Applying the group to the index ---- */
+
+/* OLD is no longer its key's value. If it has parts, they go too. */
+static void drop(struct ary_store *store, const struct ary_entry *old)
+{
+	ary_logs_count_stale(&store->logs, old->location.slot, old->location.size);
+	/* Stores without large values are spared the search for parts. */
+	if (atomic_load_explicit(&store->parts.link_count, memory_order_relaxed) > 0)
+		ary_parts_retire(store, old->seq);
+}
+
+enum ary_status ary_group_put_keys(struct ary_store *store, struct ary_index_put *puts,
+				   size_t count)
+{
+	enum ary_status status = ary_index_put_many(store->index, puts, count);
+	for (size_t i = 0; status == ARY_OK && i < count; i++) {
+		if (puts[i].had)
+			drop(store, &puts[i].old);
+	}
+	return status;
+}
+
+void ary_group_remove_key(struct ary_store *store, struct ary_bytes key)
+{
+	struct ary_entry old;
+	if (ary_index_remove(store->index, key, &old))
+		drop(store, &old);
+}
+
+/* Sets that go into the index together. */
+struct sets {
+	struct ary_index_put puts[ARY_INDEX_PUTS_MAX];
+	size_t count;
+};
+
+static void flush(struct ary_store *store, struct ary_log *log, struct sets *sets)
+{
+	uint64_t bytes = 0;
+	for (size_t i = 0; i < sets->count; i++)
+		bytes += sets->puts[i].entry.location.size;
+	/* All of them count as live first, because one of them may replace another one. */
+	atomic_fetch_add(&log->live_bytes, bytes);
+	atomic_fetch_add(&store->counters.sets, sets->count);
+	/* This cannot fail: the decision has reserved the memory. */
+	ARY_CHECK(ary_group_put_keys(store, sets->puts, sets->count) == ARY_OK);
+	sets->count = 0;
+}
+
+static void add_set(struct sets *sets, const struct ary_pending *pending)
+{
+	sets->puts[sets->count++] = (struct ary_index_put){
+		.key = pending->write->key,
+		.hash = pending->write->key_hash,
+		.entry = {.seq = pending->seq,
+			  .location = pending->location,
+			  .ends = pending->expiry.ms[ARY_CLOCK_STORE] != 0,
+			  .expiry = pending->expiry},
+	};
+}
+
+/* Applies PENDING, which is stored in LOG. A Set goes to SETS first. */
+static void apply_write(struct ary_store *store, struct ary_log *log, struct sets *sets,
+			const struct ary_pending *pending)
+{
+	struct ary_write *write = pending->write;
+	bool is_set = write->op == ARY_WRITE_SET;
+	write->seq = pending->seq;
+	write->replaced = pending->replaced;
+	write->about.expires_ms = pending->expiry.ms[ARY_CLOCK_STORE];
+	if (!is_set || sets->count == ARY_INDEX_PUTS_MAX)
+		flush(store, log, sets);
+	if (write->op == ARY_WRITE_PART)
+		atomic_fetch_add(&log->live_bytes, pending->location.size);
+	/* This comes before a reader can find the Set that names the upload. */
+	if (write->upload != NULL)
+		ary_upload_stored(store, write, pending->seq, &pending->location);
+	if (is_set) {
+		add_set(sets, pending);
+	} else if (write->op == ARY_WRITE_REMOVE) {
+		atomic_fetch_add(&store->counters.removes, 1);
+		ary_group_remove_key(store, write->key);
+	}
+}
+
+void ary_group_await_batch(struct ary_store *store)
+{
+	if (!atomic_load_explicit(&store->batch_applying, memory_order_acquire))
+		return;
+	ary_rwlock_read(&store->batch_lock);
+	ary_rwlock_unlock(&store->batch_lock);
+}
+
+void ary_group_begin_batch(struct ary_store *store)
+{
+	ary_rwlock_write(&store->batch_lock);
+	atomic_store(&store->batch_applying, true);
+}
+
+void ary_group_end_batch(struct ary_store *store)
+{
+	atomic_store(&store->batch_applying, false);
+	ary_rwlock_unlock(&store->batch_lock);
+}
+
+/* Puts the writes of the group, which is stored in LOG, into the index. Returns whether one of them
+ * is no removal. */
+static bool apply_writes(struct ary_store *store, struct ary_log *log)
+{
+	const struct ary_group *group = &store->committer.group;
+	bool has_value = false;
+	struct sets sets;
+	sets.count = 0;
+	for (size_t i = 0; i < group->count; i++) {
+		apply_write(store, log, &sets, &group->pending[i]);
+		has_value = has_value || group->pending[i].write->op != ARY_WRITE_REMOVE;
+	}
+	flush(store, log, &sets);
+	return has_value;
+}
+
+/* The group is stored in LOG: makes it visible to readers, and fills in the results. */
+static void apply(struct ary_store *store, struct ary_log *log)
+{
+	bool has_batch = store->committer.group.has_batch;
+	ary_expiry_stored(store);
+	ary_places_apply(store);
+	if (has_batch)
+		ary_group_begin_batch(store);
+	bool has_value = apply_writes(store, log);
+	if (has_batch)
+		ary_group_end_batch(store);
+	if (has_value)
+		atomic_store(&store->disk_full, false);
+	atomic_fetch_add(&store->counters.groups, 1);
+}
+
+/* ---- The group ---- */
+
+/* The group is not stored, says STATUS, or nobody knows. Returns whether it had Expire records. */
+static bool abandon(struct ary_store *store, enum ary_status status)
+{
+	const struct ary_group *group = &store->committer.group;
+	for (size_t i = 0; i < group->count; i++) {
+		const struct ary_write *write = group->pending[i].write;
+		if (write->upload == NULL)
+			continue;
+		ary_upload_undecided(write);
+		if (store->is_shared && status == ARY_UNCERTAIN)
+			ary_tail_keep_upload(store, write->upload);
+	}
+	return ary_expiry_failed(store);
+}
+
+/* Lets followers see the group, which is in the index. In mode `always` no seq may leave the
+ * program before its record is on disk, so a group that was not synced waits for the next sync,
+ * which comes soon. */
+static void publish(struct ary_store *store)
+{
+	struct ary_committer *committer = &store->committer;
+	if (store->options.durability != ARY_DURABILITY_ALWAYS || !committer->dirty) {
+		ary_feed_publish(store);
+		return;
+	}
+	committer->sync_promised = true;
+	committer->sync_due_ns = committer->times.written_ns;
+}
+
+/* Decides WRITES and stores the group. *ENDED_OUT: it failed, and had Expire records. */
+static enum ary_status try_group(struct ary_store *store, struct ary_write *writes, bool *ended_out,
+				 struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	struct ary_append append;
+	*ended_out = false;
+	enum ary_status status = ary_append_begin(store, &append, err);
+	if (status != ARY_OK)
+		return status;
+	/* There may be a million such values, so their Expire records are not synced here. If the
+	 * records are lost, the values are still expired. The first group with an earlier time
+	 * syncs them too. */
+	if (writes == NULL && ary_clock_is_held(store))
+		append.durability = ARY_DURABILITY_NEVER;
+	ary_group_clear(&committer->group);
+	ary_places_begin_group(store);
+	if (store->is_shared)
+		ary_tail_put_drops(store, &append);
+	ary_expiry_append(store, &append);
+	ary_append_look_at_space(store, committer->times.begun_ns);
+	ary_decide_writes(store, &append, writes);
+	if (append.data_bytes == 0) {
+		ary_append_forget(store, &append);
+		/* A batch that changes nothing is a promise, too: what it found stays so. That may
+		 * be the work of an earlier write, which did not ask for a sync. */
+		if (append.durability == ARY_DURABILITY_ALWAYS && committer->dirty &&
+		    !store->is_shared) {
+			status = ary_append_sync(store, err);
+			if (status == ARY_OK)
+				ary_feed_publish(store);
+		}
+	} else {
+		status = ary_append_commit(store, &append, err);
+		if (status == ARY_OK) {
+			if (store->is_shared)
+				ary_tail_end_drops(store);
+			ary_feed_announce(store);
+			apply(store, append.log);
+			publish(store);
+		} else {
+			*ended_out = abandon(store, status);
+		}
+	}
+	ary_index_unreserve(store->index);
+	return status;
+}
+
+/* After the clock was set back, writes may get an earlier time than the records before them. But
+ * first all values that had expired get their Expire records. If the disk has no room for those,
+ * the store's time stands still. */
+static enum ary_status release_clock(struct ary_store *store, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	uint64_t expired = UINT64_MAX;
+	while (status == ARY_OK && ary_clock_is_held(store) &&
+	       atomic_load(&store->counters.expired) != expired) {
+		bool ended;
+		expired = atomic_load(&store->counters.expired);
+		status = try_group(store, NULL, &ended, err);
+	}
+	return status == ARY_NO_SPACE ? ARY_OK : status;
+}
+
+static enum ary_status check_lead(const struct ary_store *store, struct ary_error *err)
+{
+	return ary_order_may_write(store)
+		       ? ARY_OK
+		       : ary_fail(err, ARY_NOT_LEADER, "%s", ary_status_text(ARY_NOT_LEADER));
+}
+
+/* Tells all machines that the store can have places. */
+static enum ary_status announce_places(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_record record = {.op = ARY_OP_PLACES};
+	struct ary_append append;
+	enum ary_status status = check_lead(store, err);
+	if (status == ARY_OK)
+		status = ary_append_begin(store, &append, err);
+	if (status != ARY_OK)
+		return status;
+	if (ary_append_line(store, &append, &record) != ARY_OK) {
+		ary_append_forget(store, &append);
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for places");
+	}
+	status = ary_append_commit(store, &append, err);
+	if (status != ARY_OK)
+		return status;
+	ary_feed_publish(store);
+	/* The others have places now, so this machine must not go on without them. */
+	status = ary_places_found(store, err);
+	if (status != ARY_OK)
+		ary_store_latch(store, err);
+	return status;
+}
+
+/* Makes STORE one that can have places. First the value says that there are none. Then a log with
+ * the new format version begins, or a record says it. */
+static enum ary_status found_places(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_write first = {
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.value = ary_bytes_of(ARY_PLACES_NONE),
+		.about = {.type = ary_bytes_of("application/json")},
+		.durability = ARY_DURABILITY_ALWAYS,
+	};
+	bool ended;
+	enum ary_status status = ary_decide_form(store, &first);
+	if (status == ARY_OK)
+		status = try_group(store, &first, &ended, err);
+	if (status != ARY_OK)
+		return status;
+	if (first.status != ARY_OK) {
+		*err = first.error;
+		return first.status;
+	}
+	if (store->is_shared)
+		return announce_places(store, err);
+	status = ary_append_seal(store, err);
+	return status == ARY_OK ? ary_places_found(store, err) : status;
+}
+
+/* As found_places, if the first step among WRITES, of which there may be none, allows that. Returns
+ * whether this machine may still write. */
+static enum ary_status found_places_for(struct ary_store *store, const struct ary_write *writes,
+					struct ary_error *err)
+{
+	struct ary_error *why = &store->places.error;
+	while (writes != NULL && writes->step == NULL)
+		writes = writes->next;
+	if (store->places.table != NULL)
+		atomic_store(&store->places.are_wanted, false);
+	else if (writes != NULL && ary_places_may_found(store, &writes->step->place, why))
+		why->status = found_places(store, why);
+	return check_lead(store, err);
+}
+
+/* The group is not stored, or nobody knows. This also replaces the results of writes that were
+ * refused, because another write of the group may have been the reason. */
+static void fail_all(struct ary_write *writes, const struct ary_error *err)
+{
+	for (struct ary_write *write = writes; write != NULL; write = write->next) {
+		write->status = err->status;
+		write->error = *err;
+		write->batch_failed = NULL;
+	}
+}
+
+static void commit(struct ary_store *store, struct ary_write *writes)
+{
+	struct ary_error err = {.status = ARY_OK};
+	bool ended = false;
+	uint64_t expired = atomic_load(&store->counters.expired);
+	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, &err)
+								: ARY_OK;
+	if (status == ARY_OK)
+		status = check_lead(store, &err);
+	if (status == ARY_OK && writes != NULL)
+		status = release_clock(store, &err);
+	if (status == ARY_OK && atomic_load(&store->places.are_wanted))
+		status = found_places_for(store, writes, &err);
+	if (status == ARY_OK)
+		status = try_group(store, writes, &ended, &err);
+	/* On a full disk the writes may fit without the Expire records. */
+	if (status == ARY_NO_SPACE && ended && writes != NULL)
+		status = try_group(store, writes, &ended, &err);
+	if (writes == NULL && atomic_load(&store->counters.expired) == expired)
+		ary_expiry_rest(store);
+	if (status == ARY_OK)
+		return;
+	if (status == ARY_NO_SPACE)
+		ary_append_note_full(store);
+	/* What went wrong may have another status than the group: one that was sent to other
+	 * machines can be committed although this one has no space to go on. */
+	err.status = status;
+	fail_all(writes, &err);
+}
+
+/* Commits WRITES, one batch that is larger than other groups. Its table is made for it alone, so
+ * that theirs stays small enough for the processor's cache. */
+static void commit_large(struct ary_store *store, struct ary_write *writes)
+{
+	struct ary_committer *committer = &store->committer;
+	const struct ary_group usual = committer->group;
+	if (ary_group_init(&committer->group, writes->batch_count)) {
+		commit(store, writes);
+		ary_group_release(&committer->group);
+	} else {
+		writes->status = ary_fail(&writes->error, ARY_NO_MEMORY, "no memory for a batch");
+	}
+	committer->group = usual;
+}
+
+void ary_group_commit(struct ary_store *store, struct ary_write *writes)
+{
+	if (writes != NULL && writes->batch_count > ARY_GROUP_WRITES_MAX)
+		commit_large(store, writes);
+	else
+		commit(store, writes);
+}

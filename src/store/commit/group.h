@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: MIT */
+/* Commits one group of writes: decides each write (precondition.h), appends the records of those that may
+ * happen, makes them durable, and updates the index, in this order. So whatever a reader can see is
+ * already as durable as promised.
+ *
+ * Limits: ARY_GROUP_WRITES_MAX writes, or one batch of up to ARY_BATCH_WRITES_MAX. Threads: the
+ * commit thread's. */
+#ifndef ARY_STORE_COMMIT_GROUP_H
+#define ARY_STORE_COMMIT_GROUP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "index/index.h"
+#include "store/store.h"
+
+enum { ARY_GROUP_WRITES_MAX = 1024 };
+
+/* One write of the group that will be stored. */
+struct ary_pending {
+	struct ary_write *write;
+	uint64_t seq;
+	struct ary_location location;
+	struct ary_moment expiry; /* of the value that it sets. By the store's time, 0: it never
+				   * expires, or none is set */
+	bool replaced;		  /* the key had a value before */
+};
+
+struct ary_group_slot {
+	uint32_t generation; /* of the group that filled it; an older slot is empty */
+	uint32_t pending;    /* the latest write of its key */
+};
+
+/* The writes decided so far, and a hash table that finds the latest write of a key. A later write
+ * of the group is decided by their effect, which is not in the index yet. */
+struct ary_group {
+	struct ary_group_slot *slots;
+	struct ary_pending *pending;
+	uint32_t slot_mask;  /* the number of slots, a power of two, less 1 */
+	uint32_t generation; /* of the present group */
+	size_t writes_max;
+	size_t count;
+	bool has_batch; /* some of its writes must become visible together */
+};
+
+/* Makes GROUP an empty one with room for WRITES_MAX writes. False: no memory; then there is nothing
+ * to release. */
+ARY_MUST_CHECK bool ary_group_init(struct ary_group *group, size_t writes_max);
+void ary_group_release(struct ary_group *group);
+
+/* Commits WRITES, a list in their order, which may be empty. It has at most ARY_GROUP_WRITES_MAX
+ * writes, counting each write of a batch, or one larger batch alone. Fills in the result of each;
+ * the caller then calls each `done`. The group also gets the Expire records
+ * that are due. */
+void ary_group_commit(struct ary_store *store, struct ary_write *writes);
+
+/* ---- Changing the index ----
+ * For the one thread that may do so at the time: the commit thread, or the one that opens the
+ * store. The records that the index had before are counted as stale in their logs. */
+
+/* Makes COUNT PUTS in their order. The caller counts the records of PUTS themselves as live.
+ * NO_MEMORY: not all puts were made, and nothing was counted as stale. */
+ARY_MUST_CHECK enum ary_status ary_group_put_keys(struct ary_store *store,
+						  struct ary_index_put *puts, size_t count);
+
+/* Removes KEY, if the index has it. */
+void ary_group_remove_key(struct ary_store *store, struct ary_bytes key);
+
+/* Waits until no batch is going into the index. A reader that calls this first sees a whole batch
+ * once anybody has seen a part of it. Costs next to nothing if there is no batch. Threads: any. */
+void ary_group_await_batch(struct ary_store *store);
+
+/* Keeps readers out while a batch goes into the index. For the thread that changes it. */
+void ary_group_begin_batch(struct ary_store *store);
+void ary_group_end_batch(struct ary_store *store);
+
+/* ---- The writes decided so far ---- */
+
+/* Begins a new, empty group. */
+void ary_group_clear(struct ary_group *group);
+
+/* Returns the group's latest write of KEY, borrowed until clear, or NULL. HASH is the hash of KEY
+ * that such a write has in `key_hash`. */
+const struct ary_pending *ary_group_find(const struct ary_group *group, struct ary_bytes key,
+					 uint64_t hash);
+
+/* Adds PENDING (copied). There must be room for it. */
+void ary_group_add(struct ary_group *group, const struct ary_pending *pending);
+
+/* Removes all writes but the first COUNT. */
+void ary_group_cut(struct ary_group *group, size_t count);
+
+#endif

@@ -1,0 +1,570 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/commit/precondition.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+#include "store/placement/write_guard.h"
+
+/* The commit thread decides one write while the memory that it needs for the next ones is on its
+ * way. This is how many writes ahead it asks for it. */
+enum { PREFETCH_WRITES = 8 };
+
+/* ---- The form of a write ---- */
+
+uint64_t ary_store_batch_bytes_max(const struct ary_store *store)
+{
+	return store->options.batch_bytes_max;
+}
+
+/* Checks what WRITE says about its value. */
+static enum ary_status check_about(const struct ary_write *write, struct ary_error *err)
+{
+	enum ary_status status = ary_about_check(&write->about, err);
+	if (status != ARY_OK)
+		return status;
+	if (write->about.expires_ms > 0 && write->ttl_ms > 0)
+		return ary_fail(err, ARY_INVALID, "a value has an end or a lifetime, not both");
+	if (write->about.expires_ms > ARY_SEQ_MAX || write->ttl_ms > ARY_SEQ_MAX)
+		return ary_fail(err, ARY_INVALID, "the end of a value is out of range");
+	return ARY_OK;
+}
+
+/* Checks WRITE without the others of its batch. */
+static enum ary_status check_form(const struct ary_store_options *options,
+				  const struct ary_write *write, struct ary_error *err)
+{
+	uint64_t value_max = ary_min_u64(options->value_bytes_max, ARY_VALUE_INLINE_BYTES_MAX);
+	if (write->op == ARY_WRITE_PART) {
+		if (write->value.size > 0 && write->value.size <= options->part_bytes)
+			return ARY_OK;
+		return ary_fail(err, ARY_INVALID, "a part has 1 to %" PRIu64 " bytes",
+				options->part_bytes);
+	}
+	if (write->key.size == 0)
+		return ary_fail(err, ARY_INVALID, "the key is empty");
+	if (write->key.size > options->key_bytes_max)
+		return ary_fail(err, ARY_TOO_LARGE, "the key has %zu bytes, more than %" PRIu64,
+				write->key.size, options->key_bytes_max);
+	if (write->value.size > value_max)
+		return ary_fail(err, ARY_TOO_LARGE, "the value has %zu bytes, more than %" PRIu64,
+				write->value.size, value_max);
+	return check_about(write, err);
+}
+
+static uint64_t bytes_of(const struct ary_write *write)
+{
+	return write->key.size + write->value.size + ary_about_size(&write->about);
+}
+
+/* Returns the first write of the batch FIRST that has the key of an earlier one, or NULL. HEADS has
+ * one list for each of COUNT hashes (a power of two), linked by `next`. */
+static struct ary_write *find_double(struct ary_write *first, struct ary_write **heads,
+				     size_t count)
+{
+	for (struct ary_write *write = first; write != NULL; write = write->batch_next) {
+		struct ary_write **head = &heads[write->key_hash & (count - 1)];
+		for (const struct ary_write *other = *head; other != NULL; other = other->next) {
+			if (other->key_hash == write->key_hash &&
+			    ary_bytes_equal(other->key, write->key))
+				return write;
+		}
+		write->next = *head;
+		*head = write;
+	}
+	return NULL;
+}
+
+static enum ary_status check_doubles(struct ary_write *first)
+{
+	size_t count = 1;
+	while (count < first->batch_count)
+		count *= 2;
+	struct ary_write **heads = ary_try_alloc_zeroed(count * sizeof(struct ary_write *));
+	if (heads == NULL)
+		return ary_fail(&first->error, ARY_NO_MEMORY, "no memory for a batch");
+	first->batch_failed = find_double(first, heads, count);
+	free(heads);
+	return first->batch_failed == NULL
+		       ? ARY_OK
+		       : ary_fail(&first->error, ARY_INVALID,
+				  "an earlier change of the batch has the same key");
+}
+
+/* Whether the batch FIRST is one Set with a condition on another key. It has a single record. */
+static bool is_fenced_set(const struct ary_write *first)
+{
+	const struct ary_write *second = first->batch_next;
+	return first->op == ARY_WRITE_SET && second != NULL && second->op == ARY_WRITE_CHECK &&
+	       second->upload == NULL && second->batch_next == NULL;
+}
+
+static enum ary_status check_batch_form(struct ary_store *store, struct ary_write *first)
+{
+	const struct ary_store_options *options = &store->options;
+	struct ary_error *err = &first->error;
+	uint64_t bytes = 0;
+	uint32_t count = 0;
+	struct ary_write *write = first;
+	bool is_fenced = is_fenced_set(first);
+	do {
+		enum ary_status status = check_form(options, write, err);
+		bytes += bytes_of(write);
+		if (status == ARY_OK && (write->op == ARY_WRITE_PART || write->source_seq != 0 ||
+					 (write->upload != NULL && !is_fenced)))
+			status = ary_fail(err, ARY_INVALID,
+					  "a batch has no values in parts, and restores nothing");
+		if (status == ARY_OK && ++count > ARY_BATCH_WRITES_MAX)
+			status = ary_fail(err, ARY_TOO_LARGE, "a batch has at most %d changes",
+					  ARY_BATCH_WRITES_MAX);
+		if (status == ARY_OK && bytes > options->batch_bytes_max && !is_fenced)
+			status = ary_fail(err, ARY_TOO_LARGE,
+					  "the batch has more than %" PRIu64 " bytes",
+					  options->batch_bytes_max);
+		if (status != ARY_OK) {
+			first->batch_failed = write;
+			return status;
+		}
+		write->key_hash = ary_index_hash(store->index, write->key);
+		write = write->batch_next;
+	} while (write != NULL);
+	first->batch_count = count;
+	first->queue_bytes = bytes + count * (uint64_t)ARY_QUEUE_OVERHEAD_BYTES;
+	return check_doubles(first);
+}
+
+enum ary_status ary_decide_form(struct ary_store *store, struct ary_write *write)
+{
+	write->batch_failed = NULL;
+	if (write->is_batch)
+		return check_batch_form(store, write);
+	enum ary_status status = check_form(&store->options, write, &write->error);
+	if (status == ARY_OK && (write->op == ARY_WRITE_CHECK || write->batch_next != NULL))
+		status = ary_fail(&write->error, ARY_INVALID, "only a batch has such a write");
+	if (status != ARY_OK)
+		return status;
+	if (write->step != NULL && !atomic_load(&store->has_places))
+		atomic_store(&store->places.are_wanted, true);
+	write->batch_count = 1;
+	write->queue_bytes = bytes_of(write) + ARY_QUEUE_OVERHEAD_BYTES;
+	if (write->op != ARY_WRITE_PART)
+		write->key_hash = ary_index_hash(store->index, write->key);
+	return ARY_OK;
+}
+
+/* ---- The state of a key ---- */
+
+struct ary_present ary_decide_present(struct ary_store *store, const struct ary_write *write,
+				      uint64_t now_ms)
+{
+	const struct ary_pending *pending =
+		ary_group_find(&store->committer.group, write->key, write->key_hash);
+	if (pending != NULL) {
+		uint64_t expiry_ms = pending->expiry.ms[ARY_CLOCK_STORE];
+		bool exists = pending->write->op == ARY_WRITE_SET &&
+			      (expiry_ms == 0 || expiry_ms > now_ms);
+		return (struct ary_present){.exists = exists, .seq = exists ? pending->seq : 0};
+	}
+	struct ary_entry entry;
+	if (!ary_index_get_own(store->index, write->key, write->key_hash, &entry))
+		return (struct ary_present){.exists = false};
+	const struct ary_moment now = {
+		{now_ms, entry.ends ? ary_monotonic_ms(store->options.env) : 0}};
+	if (entry.ends && ary_moment_has_come(entry.expiry, now) &&
+	    ary_index_expire(store->index, write->key, entry.seq, now) == ARY_END_EXPIRED)
+		return (struct ary_present){.exists = false};
+	return (struct ary_present){.exists = true, .seq = entry.seq};
+}
+
+bool ary_match_set_has(const struct ary_match_set *set, uint64_t seq)
+{
+	if (set->kind == ARY_MATCH_ANY)
+		return true;
+	for (size_t i = 0; i < set->count; i++) {
+		if (set->seqs[i] == seq)
+			return true;
+	}
+	return false;
+}
+
+static bool is_in(const struct ary_match_set *set, struct ary_present present)
+{
+	return present.exists && ary_match_set_has(set, present.seq);
+}
+
+enum ary_status ary_decide_check(const struct ary_write *write, struct ary_present present)
+{
+	if (write->if_match.kind != ARY_MATCH_NONE && !is_in(&write->if_match, present))
+		return ARY_CONFLICT;
+	if (write->if_none_match.kind != ARY_MATCH_NONE && is_in(&write->if_none_match, present))
+		return ARY_CONFLICT;
+	if (write->op == ARY_WRITE_REMOVE && !present.exists)
+		return ARY_NOT_FOUND;
+	return ARY_OK;
+}
+
+/* ---- Encoding a write ---- */
+
+/* Returns when the value of WRITE expires if it is written at TIME_MS. */
+static uint64_t expires_ms(const struct ary_write *write, uint64_t time_ms)
+{
+	if (write->ttl_ms == 0)
+		return write->about.expires_ms;
+	return time_ms < ARY_SEQ_MAX - write->ttl_ms ? time_ms + write->ttl_ms : ARY_SEQ_MAX;
+}
+
+/* Returns the record of WRITE, without the fields that describe its upload. */
+static struct ary_record record_of(const struct ary_append *append, const struct ary_write *write)
+{
+	if (write->op == ARY_WRITE_REMOVE)
+		return (struct ary_record){.op = ARY_OP_RM, .key = write->key, .by = write->by};
+	if (write->op == ARY_WRITE_PART)
+		return (struct ary_record){.op = ARY_OP_PART, .value = write->value};
+	struct ary_record record = {
+		.op = ARY_OP_SET,
+		.key = write->key,
+		.value = write->value,
+		.about = write->about,
+		.by = write->by,
+	};
+	record.about.expires_ms = expires_ms(write, append->time_ms);
+	return record;
+}
+
+static enum ary_status append_record(struct ary_store *store, struct ary_append *append,
+				     const struct ary_write *write, struct ary_record *record)
+{
+	if (write->upload == NULL)
+		return ary_append_line(store, append, record);
+	uint64_t seq = store->committer.seq + 1;
+	enum ary_status status = ary_upload_fill(store, write, seq, record);
+	if (status == ARY_OK)
+		status = ary_append_line(store, append, record);
+	if (status == ARY_OK)
+		ary_upload_decided(store, write, seq);
+	return status;
+}
+
+/* Reserves the memory that applying WRITE will take, and then appends its RECORD. So a lack of
+ * memory cannot lose a write that is already in the log. */
+static enum ary_status reserve_and_append(struct ary_store *store, struct ary_append *append,
+					  const struct ary_write *write, struct ary_record *record)
+{
+	if (record->op == ARY_OP_SET &&
+	    ary_index_reserve(store->index, write->key, write->key_hash) != ARY_OK)
+		return ARY_NO_MEMORY;
+	if (record->about.expires_ms != 0 && ary_index_reserve_timer(store->index) != ARY_OK)
+		return ARY_NO_MEMORY;
+	return append_record(store, append, write, record);
+}
+
+/* A write gets the durability that it asks for, or the store's if that is stronger. The whole group
+ * gets the strongest of its writes. */
+static void promise(const struct ary_store *store, struct ary_append *append,
+		    struct ary_write *write)
+{
+	if (write->durability < store->options.durability)
+		write->durability = store->options.durability;
+	if (append->durability < write->durability)
+		append->durability = write->durability;
+}
+
+/* ---- Deciding ---- */
+
+/* Encodes WRITE, which may happen, and adds it to the group. `replaced` says whether its key has a
+ * value. BATCH is the seq of the last record of its batch; 0: it has no batch, or one record. */
+static enum ary_status put_write(struct ary_store *store, struct ary_append *append,
+				 struct ary_write *write, uint64_t batch, struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	struct ary_record record = record_of(append, write);
+	record.batch = batch;
+	size_t before = committer->lines.size;
+	enum ary_status status = reserve_and_append(store, append, write, &record);
+	if (status != ARY_OK)
+		return ary_fail(err, status, "the write cannot become a line of the log: %s",
+				ary_status_text(status));
+	const struct ary_pending pending = {
+		.write = write,
+		.seq = committer->seq,
+		.location =
+			{
+				.offset = append->offset + before,
+				/* cppcheck-suppress duplicateExpression ; `lines` has grown */
+				.size = (uint32_t)(committer->lines.size - before),
+				.slot = ary_segment_slot(append->log->segment),
+			},
+		.expiry = ary_clock_end(store, record.about.expires_ms, append->time_ms),
+		.replaced = write->replaced,
+	};
+	ary_group_add(&committer->group, &pending);
+	write->time_ms = append->time_ms;
+	if (ary_places_matter(store, write))
+		ary_places_note(store, write);
+	return ARY_OK;
+}
+
+/* Whether WRITE may happen after the group's writes so far. NOT_FOUND: it removes a missing key.
+ * Fills in what its key has now. */
+static enum ary_status check_key(struct ary_store *store, const struct ary_append *append,
+				 struct ary_write *write, struct ary_error *err)
+{
+	struct ary_present present = ary_decide_present(store, write, append->time_ms);
+	write->replaced = present.exists;
+	write->seq = present.seq;
+	enum ary_status status = ary_decide_check(write, present);
+	return status == ARY_CONFLICT ? ary_fail(err, status, "%s", ary_status_text(status))
+				      : status;
+}
+
+/* How many bytes the record of WRITE may take of the space that is kept for removals. */
+static uint64_t space_of(const struct ary_append *append, const struct ary_write *write)
+{
+	if (write->op != ARY_WRITE_SET && write->op != ARY_WRITE_PART)
+		return 0;
+	const struct ary_record record = record_of(append, write);
+	return ary_record_line_bytes_max(&record);
+}
+
+/* Returns the seq that the store must jump past before WRITE.
+ *
+ * No store counts up to RESTORED_MAX, so a higher seq comes from a forged line. Following it would
+ * use up the seqs, and refusing it would refuse every backup of the store that took that line. The
+ * store jumps into the gap that the forged line has left instead. A move needs the real seq. */
+static uint64_t jump_base(const struct ary_write *write)
+{
+	static const uint64_t RESTORED_MAX = ARY_SEQ_MAX / 4;
+	bool is_move = write->step != NULL && write->step->place.state != ARY_PLACE_UNKNOWN;
+	if (write->source_seq <= (is_move ? ARY_SOURCE_SEQ_MAX : RESTORED_MAX))
+		return write->source_seq;
+	return RESTORED_MAX / 2;
+}
+
+/* Makes sure that a WRITE which is restored from another store gets a seq that the other one has
+ * not used. In a log that several machines share, seqs have no gaps, so that is only so if it has
+ * come as far already. */
+static enum ary_status pass_source(struct ary_store *store, struct ary_append *append,
+				   const struct ary_write *write, struct ary_error *err)
+{
+	uint64_t seq = store->committer.seq;
+	if (write->source_seq == 0)
+		return ARY_OK;
+	if (store->is_shared && write->source_seq > seq)
+		return ary_fail(err, ARY_CONFLICT,
+				"the line has the number %" PRIu64
+				", and the cluster has come to %" PRIu64
+				", so this is the backup of another store",
+				write->source_seq, seq);
+	if (ary_append_jump_past(store, append, jump_base(write)) != ARY_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a jump of the seq");
+	return ARY_OK;
+}
+
+/* Decides WRITE and, if it may happen, adds it to the group. */
+static enum ary_status take_write(struct ary_store *store, struct ary_append *append,
+				  struct ary_write *write)
+{
+	struct ary_error *err = &write->error;
+	enum ary_status status = ARY_OK;
+	write->replaced = false;
+	if (ary_places_matter(store, write))
+		status = ary_places_allow(store, write, err);
+	if (status != ARY_OK)
+		return status;
+	if (write->op != ARY_WRITE_PART)
+		status = check_key(store, append, write, err);
+	if (status == ARY_NOT_FOUND && ary_decide_is_restore_end(write))
+		status = ARY_OK;
+	if (status == ARY_NOT_FOUND) {
+		write->seq = store->committer.seq;
+		return ary_fail(err, status, "%s", ary_status_text(status));
+	}
+	if (status == ARY_OK && write->upload != NULL)
+		status = ary_upload_check(store, write, err);
+	if (status == ARY_OK && write->op != ARY_WRITE_REMOVE)
+		status = ary_append_check_space(store, space_of(append, write), err);
+	if (status == ARY_OK)
+		status = pass_source(store, append, write, err);
+	if (status == ARY_OK && write->step != NULL)
+		status = ary_places_fill(store, write, err);
+	if (status == ARY_OK)
+		status = put_write(store, append, write, 0, err);
+	if (status == ARY_OK)
+		promise(store, append, write);
+	return status;
+}
+
+void ary_decide_note_failure(_Atomic uint64_t *failed_place, uint64_t place)
+{
+	uint64_t lowest = atomic_load(failed_place);
+	while ((lowest == 0 || place < lowest) &&
+	       !atomic_compare_exchange_weak(failed_place, &lowest, place))
+		continue;
+}
+
+struct ary_write ary_write_of(const struct ary_change *change)
+{
+	static const enum ary_write_op ops[] = {
+		[ARY_CHANGE_SET] = ARY_WRITE_SET,
+		[ARY_CHANGE_RM] = ARY_WRITE_REMOVE,
+		[ARY_CHANGE_CHECK] = ARY_WRITE_CHECK,
+	};
+	struct ary_write write = {
+		.op = ops[change->op],
+		.key = change->key,
+		.value = change->value,
+		.about = change->about,
+		.ttl_ms = change->ttl_s * 1000,
+		.source_seq = change->seq,
+	};
+	write.about.type = ary_bytes_trim(write.about.type);
+	if (change->has_if_seq && change->if_seq == 0)
+		write.if_none_match.kind = ARY_MATCH_ANY;
+	else if (change->has_if_seq)
+		write.if_match = (struct ary_match_set){ARY_MATCH_LIST, &change->if_seq, 1};
+	return write;
+}
+
+struct ary_write ary_decide_restore_end(uint64_t source_seq)
+{
+	return (struct ary_write){
+		.op = ARY_WRITE_REMOVE,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.if_none_match = {.kind = ARY_MATCH_ANY},
+		.source_seq = source_seq,
+	};
+}
+
+bool ary_decide_is_restore_end(const struct ary_write *write)
+{
+	return write->op == ARY_WRITE_REMOVE && write->source_seq > 0 &&
+	       write->if_none_match.kind == ARY_MATCH_ANY &&
+	       ary_bytes_equal(write->key, ary_bytes_of(ARY_PLACES_KEY));
+}
+
+bool ary_decide_is_skip(const struct ary_write *write, enum ary_status status)
+{
+	bool has_condition = write->if_match.kind != ARY_MATCH_NONE ||
+			     write->if_none_match.kind != ARY_MATCH_NONE;
+	return status == ARY_CONFLICT && has_condition;
+}
+
+/* As take_write, unless a write before WRITE has failed on which it depends. */
+static enum ary_status take_next(struct ary_store *store, struct ary_append *append,
+				 struct ary_write *write)
+{
+	if (write->failed_place == NULL)
+		return take_write(store, append, write);
+	uint64_t failed = atomic_load(write->failed_place);
+	if (failed > 0 && failed < write->place)
+		return ary_fail(&write->error, ARY_CANCELLED, "a change before it has failed");
+	enum ary_status status = take_write(store, append, write);
+	if (status != ARY_OK && status != ARY_NOT_FOUND && !ary_decide_is_skip(write, status))
+		ary_decide_note_failure(write->failed_place, write->place);
+	else if (failed == write->place)
+		/* On a full disk, a group is decided twice. */
+		(void)atomic_compare_exchange_strong(write->failed_place, &failed, 0);
+	return status;
+}
+
+static void prefetch(const struct ary_store *store, const struct ary_write *write)
+{
+	if (write != NULL)
+		ary_index_prefetch(store->index, write->key_hash);
+}
+
+/* ---- Batches ----
+ * All records of a batch name the last one. So their number must be known before the first one is
+ * encoded, and the batch is gone through twice: no key comes twice in it, so each write can be
+ * decided by the state before the batch. */
+
+/* Whether WRITE, which was decided, changes its key. */
+static bool has_record(const struct ary_write *write)
+{
+	return write->op == ARY_WRITE_SET || (write->op == ARY_WRITE_REMOVE && write->replaced);
+}
+
+/* Decides all writes of the batch FIRST. *RECORDS_OUT: how many of them change something. */
+static enum ary_status check_batch(struct ary_store *store, const struct ary_append *append,
+				   struct ary_write *first, uint64_t *records_out)
+{
+	const struct ary_write *ahead = first;
+	uint64_t space = 0;
+	*records_out = 0;
+	for (unsigned i = 0; ahead != NULL && i < PREFETCH_WRITES; i++, ahead = ahead->batch_next)
+		prefetch(store, ahead);
+	for (struct ary_write *write = first; write != NULL; write = write->batch_next) {
+		prefetch(store, ahead);
+		ahead = ahead != NULL ? ahead->batch_next : NULL;
+		enum ary_status status = ARY_OK;
+		if (ary_places_matter(store, write))
+			status = ary_places_allow(store, write, &first->error);
+		if (status == ARY_OK)
+			status = check_key(store, append, write, &first->error);
+		if (status == ARY_OK && write->upload != NULL)
+			status = ary_upload_check(store, write, &first->error);
+		if (status != ARY_OK && status != ARY_NOT_FOUND) {
+			first->batch_failed = write;
+			return status;
+		}
+		write->seq = 0;
+		*records_out += has_record(write);
+		space += space_of(append, write);
+	}
+	return space == 0 ? ARY_OK : ary_append_check_space(store, space, &first->error);
+}
+
+/* Takes back the records of a batch that cannot be stored as a whole. BEFORE, BYTES and COUNT say
+ * how the group was without it. */
+static void undo(struct ary_store *store, struct ary_append *append,
+		 const struct ary_append *before, size_t bytes, size_t count)
+{
+	struct ary_committer *committer = &store->committer;
+	ary_group_cut(&committer->group, count);
+	committer->seq -= append->lines - before->lines;
+	committer->lines.size = bytes;
+	*append = *before;
+}
+
+/* Decides the batch FIRST and, if all of it may happen, adds it to the group. */
+static enum ary_status take_batch(struct ary_store *store, struct ary_append *append,
+				  struct ary_write *first)
+{
+	struct ary_committer *committer = &store->committer;
+	const struct ary_append before = *append;
+	size_t bytes = committer->lines.size;
+	size_t count = committer->group.count;
+	uint64_t records;
+	enum ary_status status = check_batch(store, append, first, &records);
+	if (status != ARY_OK)
+		return status;
+	uint64_t last = records > 1 ? committer->seq + records : 0;
+	for (struct ary_write *write = first; write != NULL; write = write->batch_next) {
+		if (!has_record(write))
+			continue;
+		status = put_write(store, append, write, last, &first->error);
+		if (status != ARY_OK) {
+			undo(store, append, &before, bytes, count);
+			return status;
+		}
+	}
+	promise(store, append, first);
+	committer->group.has_batch = committer->group.has_batch || records > 1;
+	return ARY_OK;
+}
+
+void ary_decide_writes(struct ary_store *store, struct ary_append *append, struct ary_write *writes)
+{
+	const struct ary_write *ahead = writes;
+	for (unsigned i = 0; ahead != NULL && i < PREFETCH_WRITES; i++, ahead = ahead->next)
+		prefetch(store, ahead);
+	for (struct ary_write *write = writes; write != NULL; write = write->next) {
+		prefetch(store, ahead);
+		ahead = ahead != NULL ? ahead->next : NULL;
+		write->batch_failed = NULL;
+		write->status = write->is_batch ? take_batch(store, append, write)
+						: take_next(store, append, write);
+	}
+}

@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/commit/watermark_file.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/diag.h"
+#include "log/filename.h"
+
+/* The way out for a person who changed the logs on purpose. */
+#define REMEDY " (if logs were cut or replaced on purpose, remove " ARY_NAME_WATERMARK ")"
+
+/* Decodes the contents of the file. If they are not intact, they count as missing: a crash may have
+ * torn them, and the records have watermarks of their own. */
+static enum ary_status decode(struct ary_bytes bytes, struct ary_watermark *out,
+			      struct ary_error *err)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+	struct ary_error why;
+	enum ary_status status = ary_watermark_decode(bytes, out, &why);
+
+	if (status == ARY_NO_MEMORY)
+		return ary_fail(err, status, "%s: %s", ARY_NAME_WATERMARK, why.text);
+	if (status != ARY_OK)
+		ary_diag(ARY_DIAG_INFO, "watermark_ignored", "reason=%s",
+			 ary_diag_quote(why.text, quoted));
+	return ARY_OK;
+}
+
+enum ary_status ary_watermark_file_read(struct ary_dir *root, struct ary_watermark *out,
+					struct ary_error *err)
+{
+	uint8_t bytes[ARY_WATERMARK_BYTES];
+	struct ary_file *file;
+	size_t size = 0;
+
+	*out = (struct ary_watermark){.durable_bytes = 0};
+	enum ary_status status = ary_file_open(root, ARY_NAME_WATERMARK, ARY_OPEN_READ, &file, err);
+	if (status == ARY_NOT_FOUND)
+		return ARY_OK;
+	if (status != ARY_OK)
+		return status;
+	status = ary_file_read_at(file, 0, bytes, sizeof(bytes), &size, err);
+	ary_file_close(file, NULL);
+	return status == ARY_OK ? decode((struct ary_bytes){bytes, size}, out, err) : status;
+}
+
+enum ary_status ary_watermark_file_check_log(const struct ary_watermark *mark,
+					     const uint64_t *highest, struct ary_error *err)
+{
+	if (mark->durable_bytes == 0 || (highest != NULL && mark->log <= *highest))
+		return ARY_OK;
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log is missing: %" PRIu64 " bytes of it, up to seq %" PRIu64
+			", are confirmed by " ARY_NAME_WATERMARK REMEDY,
+			mark->log, mark->durable_bytes, mark->seq);
+}
+
+enum ary_status ary_watermark_file_check_end(const struct ary_watermark *mark, uint64_t log,
+					     uint64_t end, uint64_t seq_last, struct ary_error *err)
+{
+	if (mark->log != log || mark->durable_bytes <= end)
+		return ARY_OK;
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", after seq %" PRIu64
+			": %" PRIu64 " bytes, up to seq %" PRIu64
+			", are confirmed by " ARY_NAME_WATERMARK REMEDY,
+			log, end, seq_last, mark->durable_bytes, mark->seq);
+}
+
+/* Writing the file after each sync would cost a client that writes alone a tenth of its speed. */
+static void set_due(struct ary_store *store)
+{
+	store->committer.watermark.due_ns = ary_monotonic_ns(store->options.env) +
+					    store->options.watermark_interval_ms * 1000000;
+}
+
+void ary_watermark_file_start(struct ary_store *store, const struct ary_watermark *mark)
+{
+	store->committer.watermark.stated = *mark;
+	set_due(store);
+}
+
+void ary_watermark_file_note(struct ary_store *store, uint64_t log, uint64_t bytes, uint64_t seq)
+{
+	/* An empty log needs no watermark, and the one before it does. */
+	if (bytes == 0)
+		return;
+	store->committer.watermark.known =
+		(struct ary_watermark){.seq = seq, .log = log, .durable_bytes = bytes};
+}
+
+/* On one machine the file never states less than before, because what it stated stays true:
+ * confirmed bytes of a log are never cut off, and the number of a log is never used again. */
+bool ary_watermark_file_pending(const struct ary_store *store)
+{
+	const struct ary_watermark *known = &store->committer.watermark.known;
+	const struct ary_watermark *stated = &store->committer.watermark.stated;
+
+	if (atomic_load(&store->read_only))
+		return false;
+	return known->log > stated->log ||
+	       (known->log == stated->log && known->durable_bytes > stated->durable_bytes);
+}
+
+static enum ary_status open_file(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_watermark_file *watermark = &store->committer.watermark;
+
+	if (watermark->file != NULL)
+		return ARY_OK;
+	enum ary_status status = ary_file_open(store->root, ARY_NAME_WATERMARK, ARY_OPEN_WRITE,
+					       &watermark->file, err);
+	if (status != ARY_NOT_FOUND)
+		return status;
+	watermark->created = true;
+	return ary_file_open(store->root, ARY_NAME_WATERMARK, ARY_OPEN_CREATE_NEW, &watermark->file,
+			     err);
+}
+
+static enum ary_status write_known(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_watermark_file *watermark = &store->committer.watermark;
+	uint8_t bytes[ARY_WATERMARK_BYTES];
+	size_t written;
+
+	/* This comes first: if the write fails, it is tried again only after the next sync. */
+	watermark->stated = watermark->known;
+	enum ary_status status = open_file(store, err);
+	if (status != ARY_OK)
+		return status;
+	watermark->known.time_ms = ary_wall_ms(store->options.env);
+	ary_watermark_encode(&watermark->known, bytes);
+	watermark->dirty = true;
+	return ary_file_write_at(watermark->file, 0, bytes, sizeof(bytes), &written, err);
+}
+
+enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t log, uint64_t bytes,
+					 struct ary_error *err)
+{
+	struct ary_watermark_file *watermark = &store->committer.watermark;
+
+	watermark->known = (struct ary_watermark){.seq = store->committer.seq_stored,
+						  .log = log,
+						  .durable_bytes = bytes};
+	enum ary_status status = write_known(store, err);
+	if (status == ARY_OK)
+		status = ary_file_sync(watermark->file, err);
+	if (status == ARY_OK && watermark->created)
+		status = ary_store_sync_names(store, store->root, err);
+	watermark->created = false;
+	watermark->dirty = false;
+	return status;
+}
+
+/* Logs the first failure. The store goes on, also after a failed sync, because no reply depends on
+ * this file. On disk is an older statement, which is still true, or none, or a torn one, which
+ * counts as none. */
+static void tell_failure(struct ary_watermark_file *watermark, const struct ary_error *err)
+{
+	if (!watermark->failed)
+		ary_diag_failure(ARY_DIAG_WARN, "watermark_not_written", err);
+	watermark->failed = true;
+}
+
+void ary_watermark_file_write_if_due(struct ary_store *store)
+{
+	struct ary_error err;
+
+	if (!ary_watermark_file_pending(store) ||
+	    ary_monotonic_ns(store->options.env) < store->committer.watermark.due_ns)
+		return;
+	if (write_known(store, &err) != ARY_OK)
+		tell_failure(&store->committer.watermark, &err);
+	set_due(store);
+}
+
+void ary_watermark_file_settle(struct ary_store *store)
+{
+	struct ary_watermark_file *watermark = &store->committer.watermark;
+	enum ary_status status = ARY_OK;
+	struct ary_error err;
+
+	if (atomic_load(&store->read_only))
+		return;
+	if (ary_watermark_file_pending(store))
+		status = write_known(store, &err);
+	/* A failed sync is not repeated, so both flags are cleared first. */
+	if (status == ARY_OK && watermark->dirty) {
+		watermark->dirty = false;
+		status = ary_file_sync(watermark->file, &err);
+	}
+	if (status == ARY_OK && watermark->created) {
+		watermark->created = false;
+		status = ary_store_sync_names(store, store->root, &err);
+	}
+	if (status != ARY_OK)
+		tell_failure(watermark, &err);
+}

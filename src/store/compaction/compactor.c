@@ -1,0 +1,540 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/compaction/compactor.h"
+
+#include <inttypes.h>
+
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "base/number.h"
+#include "store/archive/retention.h"
+#include "store/commit/commit.h"
+#include "store/compaction/run.h"
+#include "store/core/rate_limit.h"
+#include "store/history/key_index_builder.h"
+#include "store/recovery/snapshot.h"
+
+/* If half of all bytes are stale, a compaction pays, but only if they are at least this many. */
+static const uint64_t HALF_STALE_BYTES_MIN = 4 << 20;
+/* On a full disk this many stale bytes are enough. */
+static const uint64_t FULL_STALE_BYTES_MIN = 1 << 20;
+/* After a failure, no compaction starts by itself for this long. */
+static const uint64_t RETRY_NS = UINT64_C(30000000000);
+/* If no log was worth a compaction, the next check waits until the stale bytes have grown by this
+ * part. */
+enum { QUIET_PART = 8 };
+/* The machine's clock may be set, so the folder `history` is looked at after this time at the
+ * latest. */
+static const uint64_t HISTORY_LOOK_MS = 3600000;
+/* This many requests may wait for a compaction at the same time. */
+enum { WAITING_MAX = 64 };
+
+/* A full disk needs the space more than followers need the removals: these can begin anew. */
+uint64_t ary_compact_kept_ms(struct ary_store *store, enum ary_compaction_effort effort)
+{
+	uint64_t kept_for_ms = store->options.tombstone_ms;
+	if (kept_for_ms == 0 || effort == ARY_EFFORT_FULL || atomic_load(&store->disk_full))
+		return UINT64_MAX;
+	uint64_t now_ms = ary_wall_ms(store->options.env);
+	return now_ms - ary_min_u64(now_ms, kept_for_ms);
+}
+
+static void sum_logs(struct ary_store *store, struct ary_logs_sum *out)
+{
+	ary_logs_sum(&store->logs, ary_compact_kept_ms(store, ARY_EFFORT_AUTOMATIC), out);
+}
+
+/* Whether there are enough stale bytes for a compaction. */
+static bool is_due(struct ary_store *store, uint64_t *stale_bytes_out)
+{
+	uint64_t threshold = store->options.compact_stale_bytes;
+	struct ary_logs_sum sum;
+	if (threshold == 0)
+		return false;
+	sum_logs(store, &sum);
+	*stale_bytes_out = sum.stale_bytes;
+	if (sum.stale_bytes >= threshold)
+		return true;
+	if (atomic_load(&store->disk_full) && sum.stale_bytes >= FULL_STALE_BYTES_MIN)
+		return true;
+	return sum.stale_bytes >= HALF_STALE_BYTES_MIN && sum.stale_bytes >= sum.bytes / 2;
+}
+
+/* Returns the effort of a compaction on request. */
+static enum ary_compaction_effort effort_of(bool full)
+{
+	return full ? ARY_EFFORT_FULL : ARY_EFFORT_ASKED;
+}
+
+/* Begins a run: from now on the report says RUNNING, and the thread has work. */
+static void begin_report_locked(struct ary_store *store, enum ary_compaction_effort effort,
+				const struct ary_logs_sum *sum) ARY_REQUIRES(&store->compactor.lock)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	const struct ary_compaction_report *last = &compactor->report;
+	if (compactor->past == NULL && last->run > 0)
+		compactor->past = ary_try_alloc_zeroed(ARY_COMPACTIONS_PAST_MAX * sizeof(*last));
+	if (compactor->past != NULL)
+		compactor->past[last->run % ARY_COMPACTIONS_PAST_MAX] = *last;
+	compactor->effort = effort;
+	compactor->wanted = ARY_EFFORT_NONE;
+	compactor->cancelled = false;
+	if (!compactor->stopping)
+		ary_pacer_start(&compactor->pacer);
+	atomic_store(&compactor->scanned_bytes, 0);
+	atomic_store(&compactor->written_bytes, 0);
+	atomic_store(&compactor->records_kept, 0);
+	atomic_store(&compactor->records_dropped, 0);
+	compactor->report = (struct ary_compaction_report){
+		.state = ARY_COMPACTION_RUNNING,
+		.run = last->run + 1,
+		.runs = last->runs,
+		.full = effort == ARY_EFFORT_FULL,
+		.status = last->status,
+		.logs_before = sum->logs,
+		.bytes_before = sum->bytes,
+	};
+	compactor->started_seq = atomic_load(&store->counters.seq);
+	compactor->started_ns = ary_monotonic_ns(store->options.env);
+	ary_cond_signal(&compactor->work);
+}
+
+/* Begins a run. If one is running, it may be enough; otherwise another one follows it. Returns the
+ * number of the run that satisfies EFFORT. */
+static uint64_t want_locked(struct ary_store *store, enum ary_compaction_effort effort,
+			    const struct ary_logs_sum *sum) ARY_REQUIRES(&store->compactor.lock)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	uint64_t seq = atomic_load(&store->counters.seq);
+	if (compactor->report.state != ARY_COMPACTION_RUNNING)
+		begin_report_locked(store, effort, sum);
+	/* The running one may have copied a value that was deleted since. */
+	bool is_outdated = effort == ARY_EFFORT_FULL && compactor->started_seq < seq;
+	if (!compactor->cancelled && compactor->effort >= effort && !is_outdated)
+		return compactor->report.run;
+	if (compactor->wanted < effort)
+		compactor->wanted = effort;
+	return compactor->report.run + 1;
+}
+
+static uint64_t want(struct ary_store *store, enum ary_compaction_effort effort)
+{
+	struct ary_logs_sum sum;
+	sum_logs(store, &sum);
+	ary_mutex_lock(&store->compactor.lock);
+	uint64_t number = want_locked(store, effort, &sum);
+	ary_mutex_unlock(&store->compactor.lock);
+	return number;
+}
+
+/* Whether no log was worth a compaction at the last check, and STALE_BYTES have hardly grown since.
+ * On a full disk a smaller growth is enough for the next check. */
+static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
+{
+	uint64_t quiet_bytes = store->compactor.quiet_stale_bytes;
+	uint64_t more = quiet_bytes / QUIET_PART;
+	if (atomic_load(&store->disk_full) && more > FULL_STALE_BYTES_MIN)
+		more = FULL_STALE_BYTES_MIN;
+	return quiet_bytes > 0 && stale_bytes <= quiet_bytes + more;
+}
+
+/* Lets the compaction thread make a table for each block of the active log that is complete. */
+static void note_blocks(struct ary_store *store)
+{
+	const struct ary_log *active = store->committer.active;
+	if (active == NULL)
+		return;
+	uint64_t block = ary_segment_log(active->segment) << 32 |
+			 atomic_load(&active->bytes) / store->options.past_block_bytes;
+	if (block != store->compactor.active_block && ary_past_make_pays(store))
+		ary_compact_wake(store);
+	store->compactor.active_block = block;
+}
+
+void ary_compact_consider(struct ary_store *store)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	uint64_t stale_bytes;
+	note_blocks(store);
+	if (atomic_load(&store->read_only) || !is_due(store, &stale_bytes) ||
+	    is_quiet(store, stale_bytes))
+		return;
+	uint64_t now = ary_monotonic_ns(store->options.env);
+	ary_mutex_lock(&compactor->lock);
+	bool may_start = compactor->report.state != ARY_COMPACTION_RUNNING &&
+			 !compactor->stopping &&
+			 (compactor->report.status == ARY_OK || now >= compactor->retry_ns);
+	ary_mutex_unlock(&compactor->lock);
+	if (!may_start)
+		return;
+	if (ary_round_pays(store))
+		(void)want(store, ARY_EFFORT_AUTOMATIC);
+	else
+		compactor->quiet_stale_bytes = stale_bytes;
+}
+
+static void answer(struct ary_compaction_request *request, enum ary_status status, const char *why)
+{
+	request->report = (struct ary_compaction_report){.state = ARY_COMPACTION_IDLE};
+	request->report.status = ary_fail(&request->report.error, status, "%s", why);
+	request->done(request);
+}
+
+static void answer_shutdown(struct ary_compaction_request *requests)
+{
+	while (requests != NULL) {
+		struct ary_compaction_request *request = requests;
+		requests = request->next;
+		answer(request, ARY_SHUTDOWN, "the store is closing");
+	}
+}
+
+void ary_store_compact(struct ary_store *store, struct ary_compaction_request *request)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	struct ary_logs_sum sum;
+	sum_logs(store, &sum);
+	ary_mutex_lock(&store->compactor.lock);
+	bool stopping = compactor->stopping;
+	bool crowded = compactor->waiting_count >= WAITING_MAX;
+	if (!stopping && !crowded) {
+		request->next = compactor->waiting;
+		compactor->waiting = request;
+		compactor->waiting_count++;
+		request->run = want_locked(store, effort_of(request->full), &sum);
+	}
+	ary_mutex_unlock(&store->compactor.lock);
+	if (stopping)
+		answer(request, ARY_SHUTDOWN, "the store is closing");
+	else if (crowded)
+		answer(request, ARY_BUSY, "too many wait for a compaction");
+}
+
+uint64_t ary_store_compact_start(struct ary_store *store, bool full)
+{
+	return want(store, effort_of(full));
+}
+
+/* Moves all requests of LIST to the front of *TO. */
+static void move(struct ary_compaction_request **list, struct ary_compaction_request **to)
+{
+	while (*list != NULL) {
+		struct ary_compaction_request *request = *list;
+		*list = request->next;
+		request->next = *to;
+		*to = request;
+	}
+}
+
+void ary_store_compact_refuse(struct ary_store *store)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compaction_request *requests = NULL;
+	ary_mutex_lock(&compactor->lock);
+	move(&compactor->waiting, &requests);
+	move(&compactor->leaving, &requests);
+	compactor->waiting_count = 0;
+	ary_mutex_unlock(&compactor->lock);
+	answer_shutdown(requests);
+}
+
+/* The requests that wait now are answered when this run ends. Later ones wait for the next run. */
+bool ary_store_compact_cancel(struct ary_store *store)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	ary_mutex_lock(&compactor->lock);
+	bool running = compactor->report.state == ARY_COMPACTION_RUNNING;
+	if (running) {
+		compactor->cancelled = true;
+		compactor->wanted = ARY_EFFORT_NONE;
+		ary_pacer_stop(&compactor->pacer);
+		move(&compactor->waiting, &compactor->leaving);
+	}
+	ary_mutex_unlock(&compactor->lock);
+	return running;
+}
+
+static void copy_report_locked(struct ary_store *store, struct ary_compaction_report *out)
+	ARY_REQUIRES(&store->compactor.lock)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	*out = compactor->report;
+	if (out->state == ARY_COMPACTION_RUNNING) {
+		out->scanned_bytes = atomic_load(&compactor->scanned_bytes);
+		out->written_bytes = atomic_load(&compactor->written_bytes);
+		out->records_kept = atomic_load(&compactor->records_kept);
+		out->records_dropped = atomic_load(&compactor->records_dropped);
+		out->duration_ms = (ary_monotonic_ns(store->options.env) - compactor->started_ns) /
+				   1000000;
+	}
+}
+
+void ary_store_compaction_report(struct ary_store *store, struct ary_compaction_report *out)
+{
+	ary_mutex_lock(&store->compactor.lock);
+	copy_report_locked(store, out);
+	ary_mutex_unlock(&store->compactor.lock);
+}
+
+bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
+			       struct ary_compaction_report *out)
+{
+	const struct ary_compactor *compactor = &store->compactor;
+	ary_mutex_lock(&store->compactor.lock);
+	uint64_t last = compactor->report.run;
+	bool is_past = compactor->past != NULL && run > 0 && run < last &&
+		       compactor->past[run % ARY_COMPACTIONS_PAST_MAX].run == run;
+	bool is_to_come = run == last + 1 && compactor->wanted != ARY_EFFORT_NONE;
+	if (is_past)
+		*out = compactor->past[run % ARY_COMPACTIONS_PAST_MAX];
+	else if (is_to_come)
+		*out = (struct ary_compaction_report){
+			.state = ARY_COMPACTION_RUNNING,
+			.run = run,
+			.runs = compactor->report.runs,
+			.full = compactor->wanted == ARY_EFFORT_FULL,
+		};
+	else if (run == last)
+		copy_report_locked(store, out);
+	ary_mutex_unlock(&store->compactor.lock);
+	return is_past || is_to_come || run == last;
+}
+
+static void count_result(struct ary_store *store, enum ary_status status)
+{
+	struct ary_counters *counters = &store->counters;
+
+	if (status == ARY_OK)
+		atomic_fetch_add(&counters->compactions_done, 1);
+	else if (status == ARY_CANCELLED)
+		atomic_fetch_add(&counters->compactions_cancelled, 1);
+	else
+		atomic_fetch_add(&counters->compactions_failed, 1);
+}
+
+static void say_how_it_went(const struct ary_compaction_report *report)
+{
+	if (report->status == ARY_OK)
+		ary_diag(ARY_DIAG_INFO, "compacted",
+			 "logs_before=%" PRIu64 " logs_after=%" PRIu64 " bytes_before=%" PRIu64
+			 " bytes_after=%" PRIu64 " ms=%" PRIu64,
+			 report->logs_before, report->logs_after, report->bytes_before,
+			 report->bytes_after, report->duration_ms);
+	else if (report->status != ARY_CANCELLED)
+		ary_diag_failure(ARY_DIAG_ERROR, "compaction_failed", &report->error);
+}
+
+static void finish_report_locked(struct ary_store *store, const struct ary_logs_sum *sum,
+				 const struct ary_error *err) ARY_REQUIRES(&store->compactor.lock)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compaction_report *report = &compactor->report;
+	uint64_t now = ary_monotonic_ns(store->options.env);
+	report->state = ARY_COMPACTION_IDLE;
+	report->runs++;
+	report->status = err->status;
+	report->error = *err;
+	report->logs_after = sum->logs;
+	report->bytes_after = sum->bytes;
+	report->scanned_bytes = atomic_load(&compactor->scanned_bytes);
+	report->written_bytes = atomic_load(&compactor->written_bytes);
+	report->records_kept = atomic_load(&compactor->records_kept);
+	report->records_dropped = atomic_load(&compactor->records_dropped);
+	report->duration_ms = (now - compactor->started_ns) / 1000000;
+	compactor->retry_ns = now + RETRY_NS;
+}
+
+/* Takes the requests that the finished run answers. If it was cancelled, these are the ones that
+ * waited at that time. Otherwise these are the ones that wait for no later run. */
+static struct ary_compaction_request *take_answered_locked(struct ary_store *store)
+	ARY_REQUIRES(&store->compactor.lock)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compaction_request *answered = NULL;
+	struct ary_compaction_request **at = &compactor->waiting;
+	while (*at != NULL && !compactor->cancelled) {
+		struct ary_compaction_request *request = *at;
+		if (request->run > compactor->report.run) {
+			at = &request->next;
+			continue;
+		}
+		*at = request->next;
+		request->next = answered;
+		answered = request;
+	}
+	move(&compactor->leaving, &answered);
+	for (const struct ary_compaction_request *request = answered; request != NULL;
+	     request = request->next)
+		compactor->waiting_count--;
+	return answered;
+}
+
+/* Gives REPORT to the requests in the list ANSWERED. */
+static void tell_answered(struct ary_compaction_request *answered,
+			  const struct ary_compaction_report *report)
+{
+	while (answered != NULL) {
+		struct ary_compaction_request *request = answered;
+		answered = request->next;
+		request->report = *report;
+		if (report->status == ARY_OK && request->run > report->run)
+			request->report.status =
+				ary_fail(&request->report.error, ARY_CANCELLED,
+					 "the compaction was cancelled before it began");
+		request->done(request);
+	}
+}
+
+/* Ends the run, answers its requests, and begins the next run if one is wanted. */
+static void end_report(struct ary_store *store, const struct ary_error *err)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	struct ary_logs_sum sum;
+	sum_logs(store, &sum);
+	ary_mutex_lock(&store->compactor.lock);
+	finish_report_locked(store, &sum, err);
+	struct ary_compaction_report copy = compactor->report;
+	struct ary_compaction_request *answered = take_answered_locked(store);
+	bool stopping = compactor->stopping;
+	if (compactor->wanted != ARY_EFFORT_NONE && !stopping)
+		begin_report_locked(store, compactor->wanted, &sum);
+	ary_mutex_unlock(&store->compactor.lock);
+	count_result(store, copy.status);
+	say_how_it_went(&copy);
+	if (copy.status == ARY_CANCELLED && stopping)
+		copy.status = ary_fail(&copy.error, ARY_SHUTDOWN, "the store is closing");
+	tell_answered(answered, &copy);
+}
+
+/* A long-running process removes files of the folder `history` in time, also if nobody writes. */
+static uint64_t history_wait_ms(struct ary_store *store)
+{
+	if (!store->options.prove_logs || atomic_load(&store->read_only))
+		return UINT64_MAX;
+	uint64_t wait_ms = ary_history_wait_ms(store);
+	return wait_ms == UINT64_MAX ? wait_ms : ary_min_u64(wait_ms + 1, HISTORY_LOOK_MS);
+}
+
+/* Waits until a run begins, a log is sealed, or a file of the folder `history` is too old. False:
+ * the thread must end. */
+static bool wait_for_work(struct ary_store *store, bool *is_run_out)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	uint64_t wait_ms = history_wait_ms(store);
+	bool is_late = false;
+	ary_mutex_lock(&compactor->lock);
+	while (compactor->report.state != ARY_COMPACTION_RUNNING && !compactor->stopping &&
+	       !atomic_load(&store->snapshot_due) && !is_late) {
+		if (wait_ms == UINT64_MAX)
+			ary_cond_wait(&compactor->work, &compactor->lock);
+		else
+			is_late = !ary_cond_wait_ms(&compactor->work, &compactor->lock, wait_ms);
+	}
+	bool goes_on = !compactor->stopping;
+	*is_run_out = compactor->report.state == ARY_COMPACTION_RUNNING;
+	/* A run begins with a pacer that is not stopped, and SNAPSHOT needs one, too. */
+	if (goes_on && !*is_run_out)
+		ary_pacer_start(&compactor->pacer);
+	ary_mutex_unlock(&compactor->lock);
+	return goes_on;
+}
+
+void ary_compact_wake(struct ary_store *store)
+{
+	ary_mutex_lock(&store->compactor.lock);
+	atomic_store(&store->snapshot_due, true);
+	ary_cond_signal(&store->compactor.work);
+	ary_mutex_unlock(&store->compactor.lock);
+}
+
+/* Job: checks the bytes that became stale during the run. If the run found no log worth a merge,
+ * the next one would start at once and find none either, so the present figure counts as
+ * checked. */
+static void consider_again(struct ary_store *store, struct ary_job *job)
+{
+	struct ary_logs_sum sum;
+	const bool *selected = job->context;
+	store->compactor.quiet_stale_bytes = 0;
+	if (!*selected) {
+		sum_logs(store, &sum);
+		store->compactor.quiet_stale_bytes = sum.stale_bytes;
+	}
+	ary_compact_consider(store);
+}
+
+/* Before a run: a full one gets rid of all that is not present. Others need the space of files that
+ * are too old, and on a full disk that of all. */
+static enum ary_status free_history(struct ary_store *store, struct ary_error *err)
+{
+	if (atomic_load(&store->read_only))
+		return ARY_OK;
+	if (store->compactor.effort == ARY_EFFORT_FULL)
+		return ary_history_clear(store, err);
+	ary_history_trim(store);
+	return ARY_OK;
+}
+
+static void run_compaction(struct ary_store *store)
+{
+	struct ary_error err = {.status = ARY_OK};
+	bool selected = false;
+	err.status = free_history(store, &err);
+	if (err.status == ARY_OK)
+		err.status = ary_round_run(store, store->compactor.effort, &selected, &err);
+	if (!atomic_load(&store->read_only))
+		ary_history_trim(store);
+	/* SNAPSHOT has the names of keys that were removed since. */
+	if (err.status == ARY_OK && store->compactor.effort == ARY_EFFORT_FULL)
+		err.status = ary_snapshot_drop(store, &err);
+	end_report(store, &err);
+	struct ary_job job = {.run = consider_again, .context = &selected};
+	ary_commit_run_job(store, &job);
+}
+
+/* Makes tables for readers of the past, until there is something else to do. */
+static void make_tables(struct ary_store *store)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	bool goes_on = true;
+	while (goes_on && ary_past_make_table(store)) {
+		ary_mutex_lock(&compactor->lock);
+		goes_on = compactor->report.state != ARY_COMPACTION_RUNNING &&
+			  !compactor->stopping && !atomic_load(&store->snapshot_due);
+		ary_mutex_unlock(&compactor->lock);
+	}
+}
+
+static void run(void *context)
+{
+	struct ary_store *store = context;
+	bool is_run;
+	make_tables(store);
+	while (wait_for_work(store, &is_run)) {
+		if (is_run)
+			run_compaction(store);
+		atomic_store(&store->snapshot_due, false);
+		/* Also after a run, because the disk may have become full at its end. */
+		if (history_wait_ms(store) != UINT64_MAX)
+			ary_history_trim(store);
+		if (!atomic_load(&store->disk_full))
+			ary_snapshot_consider(store);
+		make_tables(store);
+	}
+	ary_store_compact_refuse(store);
+}
+
+enum ary_status ary_compact_start(struct ary_store *store, struct ary_error *err)
+{
+	store->compactor.stopping = false;
+	return ary_thread_start(&store->compactor.thread, "compaction", run, store, err);
+}
+
+void ary_compact_stop(struct ary_store *store)
+{
+	struct ary_compactor *compactor = &store->compactor;
+	ary_mutex_lock(&compactor->lock);
+	compactor->stopping = true;
+	ary_pacer_stop(&compactor->pacer);
+	ary_cond_signal(&compactor->work);
+	ary_mutex_unlock(&compactor->lock);
+	ary_thread_join(&compactor->thread);
+}

@@ -1,0 +1,529 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/compaction/merge.h"
+
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "base/hash.h"
+#include "base/number.h"
+#include "log/filename.h"
+#include "log/record.h"
+#include "store/archive/writer.h"
+#include "store/commit/append.h"
+#include "store/commit/commit.h"
+#include "store/commit/watermark_file.h"
+#include "store/core/rate_limit.h"
+#include "store/datadir/log_reader.h"
+#include "store/feed/feed.h"
+#include "store/raftlog/raft_log.h"
+
+enum { COPY_BUFFER_BYTES = 1 << 20 };
+
+/* The index is moved by so many records at a time, and the commit thread does nothing else
+ * meanwhile. */
+enum { MOVE_LINES = 512 };
+
+/* A merge under way. */
+struct work {
+	struct ary_store *store;
+	const struct ary_merge *merge;
+	struct ary_segment *output;
+	struct ary_buf buffer;		 /* lines that are not yet in the output */
+	uint64_t lines;			 /* in the output and the buffer */
+	uint64_t tombstone_bytes;	 /* of them */
+	uint64_t removed_ms;		 /* the latest time of these tombstones */
+	uint64_t forgotten;		 /* the seq of the last removal that was dropped although a
+					* follower may need it; 0: there is none */
+	uint64_t overhead_bytes;	 /* of the first line and the Seal */
+	uint64_t seal_seq;		 /* of the last line read; at the end, the last Seal */
+	uint64_t needed_seq;		 /* lines may have been dropped because of those up to it */
+	uint64_t needed_ms;		 /* the time of that line */
+	struct ary_history_keep history; /* the lines that are dropped */
+	uint64_t digits;		 /* of the first line */
+	bool write_failed;		 /* of the output */
+	struct ary_log *unreadable;	 /* the log that made the merge fail */
+	enum ary_status status;		 /* of the job */
+	struct ary_error *err;
+};
+
+static uint64_t newest_number(const struct work *work)
+{
+	return ary_segment_log(work->merge->logs[work->merge->count - 1]->segment);
+}
+
+/* After a failed write it is unknown what is in the output, but the store does not depend on it. */
+static enum ary_status output_failure(enum ary_status status)
+{
+	return status == ARY_UNCERTAIN ? ARY_IO : status;
+}
+
+static enum ary_status append(struct work *work, struct ary_bytes lines, struct ary_error *err)
+{
+	uint64_t bytes = lines.size;
+	enum ary_status status = ary_segment_append(work->output, lines, err);
+	work->write_failed = status != ARY_OK;
+	if (status != ARY_OK)
+		return output_failure(status);
+	atomic_fetch_add_explicit(&work->store->compactor.written_bytes, bytes,
+				  memory_order_relaxed);
+	ary_pace(work->store, &work->store->compactor.pacer, bytes);
+	return ARY_OK;
+}
+
+static enum ary_status flush(struct work *work, struct ary_error *err)
+{
+	enum ary_status status = append(work, ary_buf_view(&work->buffer), err);
+	work->buffer.size = 0;
+	return status;
+}
+
+/* Adds LINE to the output. */
+static enum ary_status put_line(struct work *work, struct ary_bytes line, struct ary_error *err)
+{
+	if (line.size >= ARY_MERGE_UNBUFFERED_BYTES_MIN) {
+		enum ary_status status = flush(work, err);
+		return status == ARY_OK ? append(work, line, err) : status;
+	}
+	if (!ary_buf_append(&work->buffer, line))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
+	return work->buffer.size >= COPY_BUFFER_BYTES ? flush(work, err) : ARY_OK;
+}
+
+static enum ary_status put_control_line(struct work *work, const struct ary_record *record,
+					struct ary_error *err)
+{
+	size_t before = work->buffer.size;
+	if (ary_record_encode(record, &work->buffer) != ARY_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
+	work->overhead_bytes += work->buffer.size - before;
+	work->lines++;
+	return ARY_OK;
+}
+
+/* Returns the checksum over the merges in use that this one does not replace. Only this thread
+ * makes them, so it holds until the next merge. */
+static uint32_t sum_others(struct work *work)
+{
+	struct ary_logs *logs = &work->store->logs;
+	const struct ary_merge *merge = work->merge;
+	uint64_t last = newest_number(work);
+	uint32_t sum = 0;
+	ary_rwlock_read(&logs->lock);
+	for (size_t i = 0; i < logs->count; i++) {
+		const struct ary_log *log = logs->ordered[i];
+		uint64_t number = ary_segment_log(log->segment);
+		if (log->digits != 0 && (number < merge->logs[0]->base || number > last))
+			sum = ary_crc32c_more(sum, &log->digits, sizeof(log->digits));
+	}
+	ary_rwlock_unlock(&logs->lock);
+	return sum;
+}
+
+/* The first line states the latest time of all, because the line that had it may be dropped. */
+static enum ary_status put_first_line(struct work *work, struct ary_error *err)
+{
+	bool is_shared = work->store->is_shared;
+	uint64_t first = work->merge->logs[0]->seq_first;
+	const struct ary_record record = {
+		.seq = is_shared ? ary_max_u64(first - 1, 1) : first,
+		.time_ms = atomic_load(&work->store->latest_ms),
+		.op = work->merge->lowest ? ARY_OP_BASE : ARY_OP_MERGE,
+		.version = ary_store_version(work->store),
+		.log = newest_number(work),
+		.base = work->merge->logs[0]->base,
+		.cleaned = work->merge->seq,
+		.merges = work->store->compactor.merges + 1,
+		.others = sum_others(work),
+	};
+	enum ary_status status = put_control_line(work, &record, err);
+	if (status == ARY_OK)
+		work->digits = ary_record_digits(ary_buf_view(&work->buffer));
+	return status;
+}
+
+/* The Seal has the time of the store's last line, because it may become that line. It also states
+ * which removals are forgotten in the whole store, because the lines that showed it may be among
+ * those that this merge drops. */
+static enum ary_status put_seal_line(struct work *work, struct ary_error *err)
+{
+	struct ary_record_past past;
+	enum ary_status status = ary_history_keep_seal(&work->history, work->needed_seq,
+						       work->needed_ms, &past, err);
+	if (status != ARY_OK)
+		return status;
+	uint64_t forgotten = ary_max_u64(work->forgotten, atomic_load(&work->store->forgotten));
+	struct ary_record seal = ary_segment_seal(work->output, work->lines, forgotten);
+	seal.seq = work->seal_seq;
+	seal.time_ms = atomic_load(&work->store->last_ms);
+	seal.needs = work->needed_seq;
+	seal.past = &past;
+	return put_control_line(work, &seal, err);
+}
+
+/* Whether RECORD hides values of its key in lower logs. */
+static bool is_tombstone(const struct ary_record *record)
+{
+	return record->op == ARY_OP_RM || record->op == ARY_OP_EXPIRE;
+}
+
+/* Whether the merged log needs RECORD, a tombstone. */
+static bool is_tombstone_needed(struct work *work, const struct ary_record *record)
+{
+	const struct ary_merge *merge = work->merge;
+	struct ary_entry entry;
+	/* If its key has a later value, that hides the older ones, and followers get it. */
+	if (ary_index_get(work->store->index, record->key, &entry) && entry.seq > record->seq)
+		return false;
+	bool may_hide = !merge->lowest && record->seq > merge->clean_seq;
+	if (may_hide || record->time_ms >= merge->kept_ms)
+		return true;
+	work->forgotten = record->seq;
+	return false;
+}
+
+/* Whether the merged log needs RECORD. Every record that a merge meets is decided here. */
+static bool is_needed(struct work *work, const struct ary_record *record)
+{
+	struct ary_entry entry;
+	if (is_tombstone(record))
+		return is_tombstone_needed(work, record);
+	if (record->op == ARY_OP_PART)
+		return ary_parts_counts(&work->store->parts, record->upload, record->part);
+	if (record->op == ARY_OP_TERM)
+		return record->seq >= atomic_load(&work->store->term_seq);
+	if (record->op == ARY_OP_MEMBERS)
+		return record->seq >= atomic_load(&work->store->members_seq);
+	return record->op == ARY_OP_SET && ary_index_get(work->store->index, record->key, &entry) &&
+	       entry.seq == record->seq;
+}
+
+static enum ary_status copy_line(void *context, const struct ary_scan_line *line,
+				 struct ary_error *err)
+{
+	struct work *work = context;
+	struct ary_compactor *compactor = &work->store->compactor;
+	if (ary_pacer_is_stopped(&compactor->pacer))
+		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
+	atomic_fetch_add_explicit(&compactor->scanned_bytes, line->line.size, memory_order_relaxed);
+	ary_pace(work->store, &compactor->pacer, line->line.size);
+	work->seal_seq = line->record->seq;
+	if (!is_needed(work, line->record)) {
+		atomic_fetch_add_explicit(&compactor->records_dropped, 1, memory_order_relaxed);
+		return ary_history_keep_add(&work->history, line, err);
+	}
+	atomic_fetch_add_explicit(&compactor->records_kept, 1, memory_order_relaxed);
+	work->lines++;
+	if (is_tombstone(line->record)) {
+		work->tombstone_bytes += line->line.size;
+		work->removed_ms = ary_max_u64(work->removed_ms, line->record->time_ms);
+	}
+	/* Each store keeps the last ones. If they counted as stale, compactions would never end. */
+	if (line->record->op == ARY_OP_TERM || line->record->op == ARY_OP_MEMBERS)
+		work->overhead_bytes += line->line.size;
+	return put_line(work, line->line, err);
+}
+
+/* Copies the records of LOG that are needed. Verifies all of them by that. */
+static enum ary_status copy_log(struct work *work, struct ary_log *log, struct ary_error *err)
+{
+	const struct ary_scan_start all = {.seq = log->seq_first - 1};
+	enum ary_status status =
+		ary_log_reader_read_log(log->segment, all, log->lines, copy_line, work, err);
+	if (status == ARY_CORRUPT || (status == ARY_IO && !work->write_failed))
+		work->unreadable = log;
+	if (status == ARY_CORRUPT)
+		ary_order_tell_damage(work->store, err);
+	return status;
+}
+
+static enum ary_status flush_and_sync(struct work *work, struct ary_error *err)
+{
+	enum ary_status status = flush(work, err);
+	return status == ARY_OK ? output_failure(ary_segment_sync(work->output, err)) : status;
+}
+
+/* Writes all of the output except its Seal, and makes it durable. */
+static enum ary_status write_lines(struct work *work, struct ary_error *err)
+{
+	enum ary_status status = put_first_line(work, err);
+	for (size_t i = 0; status == ARY_OK && i < work->merge->count; i++)
+		status = copy_log(work, work->merge->logs[i], err);
+	return status == ARY_OK ? flush_and_sync(work, err) : status;
+}
+
+/* Ends the output. The Seal confirms everything before it, so that no damage can look like a torn
+ * tail. */
+static enum ary_status write_seal(struct work *work, struct ary_error *err)
+{
+	enum ary_status status = put_seal_line(work, err);
+	return status == ARY_OK ? flush_and_sync(work, err) : status;
+}
+
+/* Job: makes the writes durable because of which the merge dropped lines. If a power failure took
+ * them back, their keys would have neither value. */
+static void secure(struct ary_store *store, struct ary_job *job)
+{
+	struct work *work = job->context;
+	work->needed_seq = store->committer.seq_stored;
+	work->needed_ms = atomic_load(&store->last_ms);
+	work->status = ary_append_secure(store, work->err);
+}
+
+static void drop_output(struct work *work)
+{
+	char name[ARY_NAME_BYTES];
+	ary_name_temporary(newest_number(work), name);
+	struct ary_error err;
+	enum ary_status status = ary_dir_unlink(work->store->dir, name, &err);
+	if (status != ARY_OK && status != ARY_NOT_FOUND)
+		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+}
+
+/* Gives the output the name of the newest log that it replaces. This commits the merge. */
+static enum ary_status commit_output(struct work *work, struct ary_error *err)
+{
+	char from[ARY_NAME_BYTES];
+	char to[ARY_NAME_BYTES];
+	ary_name_temporary(newest_number(work), from);
+	ary_name_log(newest_number(work), to);
+	struct ary_dir *dir = work->store->dir;
+	enum ary_status status = ary_dir_rename(dir, from, to, err);
+	/* For these reasons a system refuses before it changes anything. A full disk needs deletes
+	 * and compactions, so the store must go on. */
+	if (status == ARY_NO_SPACE || status == ARY_NO_MEMORY) {
+		drop_output(work);
+		return status;
+	}
+	if (status == ARY_OK)
+		status = ary_store_sync_names(work->store, dir, err);
+	if (status == ARY_OK)
+		return ARY_OK;
+	/* Now it is unknown which name is durable. The store is whole with either, but further
+	 * writes would depend on one of them. */
+	ary_store_latch(work->store, err);
+	return ARY_READ_ONLY;
+}
+
+/* Removes the files of the COUNT logs MERGED, which are obsolete. If this fails, they only take
+ * space until the next open removes them. */
+static void remove_files(struct ary_store *store, struct ary_segment *const *merged, size_t count)
+{
+	struct ary_error err;
+	for (size_t i = 0; i < count; i++) {
+		char name[ARY_NAME_BYTES];
+		ary_name_log(ary_segment_log(merged[i]), name);
+		if (ary_dir_unlink(store->dir, name, &err) != ARY_OK)
+			ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+	}
+	if (ary_store_sync_names(store, store->dir, &err) != ARY_OK)
+		ary_store_latch(store, &err);
+}
+
+/* ---- Moving the index to the new log ---- */
+
+/* The new place of one record. Its key, if it has one, is in `keys` below. */
+struct moved {
+	uint64_t seq;
+	uint64_t upload; /* of a part; 0: it is a Set */
+	uint64_t part;
+	size_t key_offset;
+	size_t key_size;
+	struct ary_location location;
+};
+
+/* The records that one job moves. */
+struct move {
+	struct work *work;
+	struct ary_log *log; /* the new one */
+	struct moved moved[MOVE_LINES];
+	size_t count;
+	struct ary_buf keys;
+};
+
+/* Returns the output as a log for the table. */
+static struct ary_log *make_log(const struct work *work)
+{
+	struct ary_log *log = ARY_NEW(struct ary_log);
+	log->segment = ary_segment_ref(work->output);
+	log->sealed = true;
+	log->merged = true;
+	log->is_shared = work->store->is_shared;
+	log->base = work->merge->logs[0]->base;
+	log->seq_first = work->merge->logs[0]->seq_first;
+	log->cleaned = work->merge->seq;
+	log->digits = work->digits;
+	log->lines = work->lines;
+	atomic_store(&log->tombstone_bytes, work->tombstone_bytes);
+	atomic_store(&log->removed_ms, work->removed_ms);
+	atomic_store(&log->overhead_bytes, work->overhead_bytes);
+	atomic_store(&log->bytes, ary_segment_bytes(work->output));
+	return log;
+}
+
+/* Job: makes the new log available by its slot. Followers hear before that which removals it
+ * lacks. */
+static void announce(struct ary_store *store, struct ary_job *job)
+{
+	const struct move *move = job->context;
+	ary_feed_forget(store, move->work->forgotten);
+	ary_logs_announce(&store->logs, move->log);
+}
+
+/* Job: moves the records that were collected, except those that were replaced or dropped
+ * meanwhile. */
+static void relocate(struct ary_store *store, struct ary_job *job)
+{
+	struct move *move = job->context;
+	for (size_t i = 0; i < move->count; i++) {
+		const struct moved *moved = &move->moved[i];
+		const struct ary_bytes key = {move->keys.data + moved->key_offset, moved->key_size};
+		bool is_live = moved->upload > 0 ? ary_parts_relocate(&store->parts, moved->upload,
+								      moved->part, &moved->location)
+						 : ary_index_relocate(store->index, key, moved->seq,
+								      &moved->location);
+		if (is_live)
+			atomic_fetch_add(&move->log->live_bytes, moved->location.size);
+	}
+	move->count = 0;
+	move->keys.size = 0;
+}
+
+/* Job: puts the new log in the place of the merged ones. The index no longer points to those. */
+static void replace(struct ary_store *store, struct ary_job *job)
+{
+	const struct move *move = job->context;
+	const struct ary_merge *merge = move->work->merge;
+	ary_logs_replace(&store->logs, merge->logs[0], merge->count, move->log);
+}
+
+static void run_job(struct move *move, void (*run)(struct ary_store *, struct ary_job *))
+{
+	struct ary_job job = {.run = run, .context = move};
+	ary_commit_run_job(move->work->store, &job);
+}
+
+static enum ary_status move_line(void *context, const struct ary_scan_line *line,
+				 struct ary_error *err)
+{
+	struct move *move = context;
+	struct ary_store *store = move->work->store;
+	const struct ary_record *record = line->record;
+	ary_pace(store, &store->compactor.pacer, line->line.size);
+	if (record->op != ARY_OP_SET && record->op != ARY_OP_PART)
+		return ARY_OK;
+	move->moved[move->count] = (struct moved){
+		.seq = record->seq,
+		.upload = record->upload,
+		.part = record->part,
+		.key_offset = move->keys.size,
+		.key_size = record->key.size,
+		.location = {.offset = line->offset,
+			     .size = (uint32_t)line->line.size,
+			     .slot = ary_segment_slot(move->log->segment)},
+	};
+	if (!ary_buf_append(&move->keys, record->key))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to take a compaction over");
+	if (++move->count == MOVE_LINES)
+		run_job(move, relocate);
+	return ARY_OK;
+}
+
+/* Moves the index to the committed output, by reading that again, and puts it in the place of the
+ * merged logs. If this fails, all of them stay open. Index entries may then point to either, and
+ * both have the right records. */
+static enum ary_status move_index(struct work *work, struct ary_error *err)
+{
+	struct move move = {.work = work, .log = make_log(work)};
+	const struct ary_scan_start all = {.seq = move.log->seq_first - 1};
+	run_job(&move, announce);
+	enum ary_status status =
+		ary_log_reader_read_log(work->output, all, work->lines, move_line, &move, err);
+	if (status == ARY_OK) {
+		run_job(&move, relocate);
+		run_job(&move, replace);
+	}
+	ary_buf_release(&move.keys);
+	return status;
+}
+
+/* Makes the committed output part of the store, and removes the merged logs. */
+static enum ary_status take_over(struct work *work, struct ary_error *err)
+{
+	size_t count = work->merge->count;
+	struct ary_segment **merged = ary_alloc(count * sizeof(*merged));
+	/* Closing a log frees its disk space and its addresses, which may take long. With these
+	 * references that is not done on the commit thread. */
+	for (size_t i = 0; i < count; i++)
+		merged[i] = ary_segment_ref(work->merge->logs[i]->segment);
+	enum ary_status status = move_index(work, err);
+	/* The name of the newest one is the output's by now. */
+	if (status == ARY_OK)
+		remove_files(work->store, merged, count - 1);
+	else
+		work->store->compactor.broken = true;
+	for (size_t i = 0; i < count; i++)
+		ary_segment_unref(merged[i]);
+	free(merged);
+	return status;
+}
+
+/* ---- One merge ---- */
+
+static enum ary_status create_output(struct work *work, struct ary_error *err)
+{
+	struct ary_store *store = work->store;
+	uint32_t slot = ary_logs_slot(&store->logs);
+	enum ary_status status =
+		ary_segment_create(store->dir, newest_number(work), true, slot, &work->output, err);
+	if (status == ARY_EXISTS) {
+		/* A compaction that failed could not remove it. */
+		drop_output(work);
+		status = ary_segment_create(store->dir, newest_number(work), true, slot,
+					    &work->output, err);
+	}
+	if (status == ARY_OK)
+		ary_store_map(store, work->output);
+	return status;
+}
+
+static enum ary_status merge_logs(struct work *work, struct ary_error *err)
+{
+	enum ary_status status = create_output(work, err);
+	if (status != ARY_OK)
+		return status;
+	status = write_lines(work, err);
+	if (status == ARY_OK) {
+		struct ary_job job = {.run = secure, .context = work};
+		ary_commit_run_job(work->store, &job);
+		status = work->status;
+	}
+	if (status == ARY_OK)
+		status = write_seal(work, err);
+	if (status != ARY_OK) {
+		drop_output(work);
+		return status;
+	}
+	status = commit_output(work, err);
+	/* Whoever finds the new log must also find what it lacks. READ_ONLY: it may be durable. */
+	if (status == ARY_OK || status == ARY_READ_ONLY)
+		ary_history_keep_commit(&work->history);
+	if (status != ARY_OK)
+		return status;
+	work->store->compactor.merges++;
+	return take_over(work, err);
+}
+
+enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *wanted,
+			      struct ary_log **unreadable_out, struct ary_error *err)
+{
+	struct work work = {.store = store, .merge = wanted, .err = err};
+	ary_history_keep_begin(&work.history, store, wanted);
+	enum ary_status status = merge_logs(&work, err);
+	if (work.unreadable != NULL)
+		*unreadable_out = work.unreadable;
+	ary_history_keep_release(&work.history);
+	ary_segment_unref(work.output);
+	ary_buf_release(&work.buffer);
+	return status;
+}

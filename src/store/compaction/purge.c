@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/compaction/purge.h"
+
+#include "store/commit/append.h"
+#include "store/commit/commit.h"
+#include "store/core/rate_limit.h"
+#include "store/raftlog/raft_log.h"
+
+enum { POLL_MS = 10 };
+
+struct purge {
+	uint64_t seq;
+	uint64_t end_ms;
+	const struct ary_log *log; /* the active log of the first poll; NULL: none yet */
+	bool is_over;
+	enum ary_status status;
+	struct ary_error *err;
+};
+
+/* Seals the log that was active at the first poll. BUSY: it ends with uncommitted records. Under
+ * load a follower's log always does, except just before it appends the next ones. */
+static enum ary_status seal(struct ary_store *store, struct purge *purge)
+{
+	struct ary_committer *committer = &store->committer;
+	if (purge->log == NULL)
+		purge->log = committer->active;
+	if (!store->is_shared || purge->log == NULL || purge->log->sealed ||
+	    ary_log_stale_bytes(purge->log, UINT64_MAX) == 0)
+		return ARY_OK;
+	if (ary_tail_is_empty(store))
+		return ary_append_seal(store, purge->err);
+	committer->tail.wants_seal = true;
+	return ary_fail(purge->err, ARY_BUSY,
+			"deleted values may remain in the active log, because its last records are "
+			"not committed; compact again when the cluster has a leader");
+}
+
+/* Job: polls for obstacles. */
+static void check_obstacles(struct ary_store *store, struct ary_job *job)
+{
+	struct purge *purge = job->context;
+	if (atomic_load(&store->read_only))
+		purge->status = ary_store_ready(store, purge->err);
+	else if (ary_pacer_is_stopped(&store->compactor.pacer))
+		purge->status = ary_fail(purge->err, ARY_CANCELLED, "the compaction was cancelled");
+	else if (ary_parts_has_retired(&store->parts, purge->seq))
+		purge->status =
+			ary_fail(purge->err, ARY_BUSY,
+				 "a large value that was deleted or replaced remains in the "
+				 "logs, because a client is still reading it; compact again "
+				 "later");
+	else
+		purge->status = seal(store, purge);
+	purge->is_over = purge->status != ARY_BUSY ||
+			 ary_monotonic_ms(store->options.env) >= purge->end_ms;
+	if (purge->is_over)
+		store->committer.tail.wants_seal = false;
+}
+
+enum ary_status ary_purge_prepare(struct ary_store *store, uint64_t seq, struct ary_error *err)
+{
+	if (store->options.purge_wait_ms == 0)
+		return ARY_OK;
+	struct purge purge = {
+		.seq = seq,
+		.end_ms = ary_monotonic_ms(store->options.env) + store->options.purge_wait_ms,
+		.err = err,
+	};
+	struct ary_job job = {.run = check_obstacles, .context = &purge};
+	ary_commit_run_job(store, &job);
+	while (!purge.is_over) {
+		ary_thread_pause(POLL_MS);
+		ary_commit_run_job(store, &job);
+	}
+	return purge.status;
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: MIT */
+/* Limits a background thread's reads and writes to `compact_bytes_per_second`, until it is told to
+ * stop.
+ *
+ * Threads: one thread uses a pacer; any thread may stop it. */
+#ifndef ARY_STORE_CORE_RATE_LIMIT_H
+#define ARY_STORE_CORE_RATE_LIMIT_H
+
+#include "store/core/state.h"
+
+void ary_pacer_init(struct ary_pacer *pacer);
+void ary_pacer_release(struct ary_pacer *pacer);
+
+/* Begins new work, for which nothing was read or written yet. */
+void ary_pacer_start(struct ary_pacer *pacer);
+
+/* Tells the thread to stop its work. It no longer waits in ary_pace. */
+void ary_pacer_stop(struct ary_pacer *pacer);
+
+/* Whether the thread was told to stop. */
+static inline bool ary_pacer_is_stopped(const struct ary_pacer *pacer)
+{
+	return atomic_load_explicit(&pacer->stopped, memory_order_relaxed);
+}
+
+/* Call this after BYTES were read or written. Waits as long as the limit requires, or until the
+ * thread is told to stop. */
+void ary_pace(struct ary_store *store, struct ary_pacer *pacer, uint64_t bytes);
+
+#endif

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads values: finds the record in the index, reads it from its log, and verifies its checksum. */
+#include <inttypes.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "log/record.h"
+#include "store/core/listed.h"
+#include "store/core/replicator.h"
+#include "store/core/state.h"
+#include "store/core/upload.h"
+#include "store/history/value.h"
+#include "store/store.h"
+
+/* Finds the segment (owned) of ENTRY, which the index has for KEY. If KEY has a newer entry by now,
+ * ENTRY becomes that one. False: KEY is gone. */
+static bool take_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
+			 struct ary_segment **segment)
+{
+	/* If the segment is gone, a compaction has merged it. The index got the new place before
+	 * that, so looking again finds it. */
+	for (;;) {
+		*segment = ary_logs_ref(&store->logs, entry->location.slot);
+		if (*segment != NULL)
+			return true;
+		if (!ary_index_get(store->index, key, entry))
+			return false;
+	}
+}
+
+void ary_value_take_record(struct ary_value *value, const struct ary_record *record)
+{
+	value->value = record->value;
+	value->large = record->large;
+	value->size = record->large.count > 0 ? record->large.size : record->value.size;
+	value->about = record->about;
+	value->seq = record->seq;
+	value->time_ms = record->time_ms;
+}
+
+enum ary_status ary_store_read_line(struct ary_segment *segment, const struct ary_location *place,
+				    bool may_block, struct ary_buf *out, struct ary_error *err)
+{
+	return may_block ? ary_segment_read_line(segment, place->offset, place->size, out, err)
+			 : ary_segment_read_cached_line(segment, place->offset, place->size, out,
+							err);
+}
+
+/* Reads the record of ENTRY into VALUE, and verifies that it is the one that the index means. */
+static enum ary_status read_value(struct ary_segment *segment, struct ary_bytes key,
+				  const struct ary_entry *entry, bool may_block,
+				  struct ary_value *value, struct ary_error *err)
+{
+	enum ary_status status =
+		ary_store_read_line(segment, &entry->location, may_block, &value->line, err);
+	if (status != ARY_OK)
+		return status;
+	struct ary_record record;
+	status = ary_record_decode(ary_buf_view(&value->line), &value->scratch, &record, err);
+	if (status == ARY_OK && (record.op != ARY_OP_SET || record.seq != entry->seq ||
+				 !ary_bytes_equal(record.key, key)))
+		status = ary_fail(err, ARY_CORRUPT, "the line is another write's");
+	if (status != ARY_OK)
+		return ary_error_wrap(err, status,
+				      "%" PRIu64 ".log, offset %" PRIu64 ", seq %" PRIu64,
+				      ary_segment_log(segment), entry->location.offset, entry->seq);
+	ary_value_take_record(value, &record);
+	return ARY_OK;
+}
+
+uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
+{
+	struct ary_entry entry;
+
+	return ary_index_get(store->index, key, &entry) ? entry.seq : 0;
+}
+
+/* How to read, and which value the caller already has; see ary_store_get_cached. */
+struct asking {
+	bool may_block;
+	const struct ary_entry *listed; /* for the first try; NULL: the index is asked */
+	ary_store_holds holds;
+	void *context;
+};
+
+/* Reads the value of KEY. *GONE_OUT: it expires or is large, and KEY got another value meanwhile,
+ * or none. Then the caller tries again. */
+static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
+			       const struct asking *asking, struct ary_value *out, bool *gone_out,
+			       struct ary_error *err)
+{
+	struct ary_entry entry;
+	struct ary_segment *segment;
+	*gone_out = false;
+	if (asking->listed != NULL)
+		entry = *asking->listed;
+	else if (!ary_index_get(store->index, key, &entry))
+		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
+	/* A value that expires must be read, because it may have expired. */
+	if (!entry.ends && asking->holds != NULL && asking->holds(asking->context, entry.seq)) {
+		ary_block_clear(out, sizeof(*out));
+		out->seq = entry.seq;
+		return ARY_OK;
+	}
+	if (!take_segment(store, key, &entry, &segment))
+		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
+	struct ary_value value;
+	ary_block_clear(&value, sizeof(value));
+	enum ary_status status = read_value(segment, key, &entry, asking->may_block, &value, err);
+	ary_segment_unref(segment);
+	enum ary_end end = status == ARY_OK ? ary_expiry_judge_entry(store, key, &entry)
+					    : ARY_END_AHEAD;
+	if (end == ARY_END_EXPIRED)
+		status = ary_fail(err, ARY_NOT_FOUND, "Key not found");
+	if (status == ARY_OK && value.large.count > 0)
+		value.upload = ary_parts_hold(&store->parts, value.seq);
+	bool gone = status == ARY_OK &&
+		    (end == ARY_END_GONE || (value.large.count > 0 && value.upload == NULL));
+	if (status != ARY_OK || gone)
+		ary_value_release(&value);
+	else
+		ary_block_copy(out, &value, sizeof(value));
+	*gone_out = gone;
+	return status;
+}
+
+static enum ary_status get(struct ary_store *store, struct ary_bytes key, struct asking *asking,
+			   struct ary_value *out, struct ary_error *err)
+{
+	enum ary_status status;
+	bool gone;
+	ary_group_await_batch(store);
+	/* This ends: a value goes only after the index has the next state of the key. */
+	do {
+		status = try_get(store, key, asking, out, &gone, err);
+		asking->listed = NULL;
+	} while (status == ARY_OK && gone);
+	if (status == ARY_CORRUPT)
+		ary_order_tell_damage(store, err);
+	if (status != ARY_WOULD_BLOCK)
+		atomic_fetch_add_explicit(&store->counters.reads, 1, memory_order_relaxed);
+	return status;
+}
+
+enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key, struct ary_value *out,
+			      struct ary_error *err)
+{
+	return get(store, key, &(struct asking){.may_block = true}, out, err);
+}
+
+enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes key,
+				     ary_store_holds holds, void *context, struct ary_value *out,
+				     struct ary_error *err)
+{
+	return get(store, key, &(struct asking){.holds = holds, .context = context}, out, err);
+}
+
+enum ary_status ary_store_get_listed(struct ary_store *store, struct ary_bytes key,
+				     const struct ary_entry *entry, bool may_block,
+				     struct ary_value *out, struct ary_error *err)
+{
+	return get(store, key, &(struct asking){.may_block = may_block, .listed = entry}, out, err);
+}
+
+bool ary_value_is_large(const struct ary_value *value)
+{
+	return value->upload != NULL || value->past != NULL;
+}
+
+uint64_t ary_value_memory_bytes(const struct ary_value *value)
+{
+	uint64_t bytes = value->line.capacity + value->scratch.capacity;
+	if (!ary_value_is_large(value))
+		return bytes;
+	const struct ary_record part = {
+		.op = ARY_OP_PART,
+		.value = {.size = (size_t)value->large.part_bytes},
+	};
+	return bytes + ary_record_line_bytes_max(&part) + value->large.part_bytes;
+}
+
+/* Whether RECORD is part NUMBER of VALUE. */
+static bool is_part(const struct ary_value *value, const struct ary_record *record, uint64_t number)
+{
+	return record->op == ARY_OP_PART && record->upload == value->large.upload &&
+	       record->part == number &&
+	       record->value.size == ary_record_part_bytes(&value->large, number);
+}
+
+/* Reads part NUMBER of VALUE, which its key still has. */
+static enum ary_status read_present_part(struct ary_value *value, uint64_t number, bool may_block,
+					 struct ary_span target, struct ary_record *out,
+					 struct ary_error *err)
+{
+	struct ary_location place;
+	struct ary_segment *segment;
+	/* The open has checked that all parts exist, and they stay as long as VALUE is held. */
+	ARY_CHECK(ary_parts_open(value->upload, number, &place, &segment));
+	enum ary_status status =
+		ary_store_read_line(segment, &place, may_block, &value->part_line, err);
+	if (status == ARY_OK)
+		status = ary_record_decode_into(ary_buf_view(&value->part_line), target,
+						&value->part_scratch, out, err);
+	if (status != ARY_OK)
+		status = ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64,
+					ary_segment_log(segment), place.offset);
+	ary_segment_unref(segment);
+	return status;
+}
+
+/* Reads part NUMBER of VALUE, and verifies that it is that part. */
+static enum ary_status read_part(struct ary_value *value, uint64_t number, bool may_block,
+				 struct ary_span target, struct ary_bytes *out,
+				 struct ary_error *err)
+{
+	struct ary_record record;
+	/* A history file is opened for each part, and that may read the disk, too. */
+	if (value->past != NULL && !may_block)
+		return ary_fail(err, ARY_WOULD_BLOCK, "the part may be in a history file");
+	enum ary_status status =
+		value->past != NULL
+			? ary_past_parts_read(value, number, &record, err)
+			: read_present_part(value, number, may_block, target, &record, err);
+	if (status == ARY_OK && !is_part(value, &record, number))
+		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
+	if (status != ARY_OK)
+		return ary_error_wrap(err, status, "part %" PRIu64 " of seq %" PRIu64, number,
+				      value->seq);
+	*out = record.value;
+	return ARY_OK;
+}
+
+static enum ary_status read_bytes(struct ary_value *value, uint64_t offset, bool may_block,
+				  struct ary_span target, struct ary_bytes *out,
+				  struct ary_error *err)
+{
+	ARY_CHECK(offset < value->size);
+	if (!ary_value_is_large(value)) {
+		*out = (struct ary_bytes){value->value.data + offset, value->size - offset};
+		return ARY_OK;
+	}
+	struct ary_bytes part = {0};
+	if (offset % value->large.part_bytes != 0)
+		target.size = 0;
+	enum ary_status status =
+		read_part(value, offset / value->large.part_bytes, may_block, target, &part, err);
+	if (status == ARY_CORRUPT && value->upload != NULL)
+		ary_order_tell_damage(value->upload->store, err);
+	if (status == ARY_OK)
+		*out = ary_bytes_skip(part, offset % value->large.part_bytes);
+	return status;
+}
+
+enum ary_status ary_value_read(struct ary_value *value, uint64_t offset, struct ary_bytes *out,
+			       struct ary_error *err)
+{
+	return read_bytes(value, offset, true, (struct ary_span){NULL, 0}, out, err);
+}
+
+enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
+				      struct ary_span target, struct ary_bytes *out,
+				      struct ary_error *err)
+{
+	return read_bytes(value, offset, false, target, out, err);
+}
+
+struct ary_store *ary_value_store(const struct ary_value *value)
+{
+	return value->past != NULL ? ary_past_parts_store(value->past) : value->upload->store;
+}
+
+void ary_value_release_part(struct ary_value *value)
+{
+	ary_buf_release(&value->part_line);
+	ary_buf_release(&value->part_scratch);
+}
+
+void ary_value_release(struct ary_value *value)
+{
+	if (value->upload != NULL)
+		ary_parts_unhold(value->upload);
+	ary_past_parts_release(value->past);
+	ary_buf_release(&value->line);
+	ary_buf_release(&value->scratch);
+	ary_value_release_part(value);
+	ary_block_clear(value, sizeof(*value));
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/core/read_pool.h"
+
+#include "base/number.h"
+#include "store/core/state.h"
+
+void ary_read_pool_init(struct ary_read_pool *pool)
+{
+	ary_mutex_init(&pool->lock);
+	ary_cond_init(&pool->work);
+}
+
+void ary_read_pool_release(struct ary_read_pool *pool)
+{
+	ary_mutex_lock(&pool->lock);
+	pool->is_stopping = true;
+	size_t count = pool->thread_count;
+	ary_cond_broadcast(&pool->work);
+	ary_mutex_unlock(&pool->lock);
+	for (size_t i = 0; i < count; i++)
+		ary_thread_join(&pool->threads[i]);
+	ary_cond_release(&pool->work);
+	ary_mutex_release(&pool->lock);
+}
+
+uint64_t ary_read_pool_submitted(struct ary_read_pool *pool)
+{
+	ary_mutex_lock(&pool->lock);
+	uint64_t submitted = pool->submitted;
+	ary_mutex_unlock(&pool->lock);
+	return submitted;
+}
+
+static size_t slots_max(size_t class)
+{
+	return class == ARY_READ_RECORD ? ARY_READ_SLOTS : ARY_READ_BULK_SLOTS;
+}
+
+/* The queue whose first job may start now. NULL: there is none. */
+static struct ary_read_queue *find_ready_locked(struct ary_read_pool *pool)
+	ARY_REQUIRES(&pool->lock)
+{
+	for (size_t i = 0; i < ARY_READ_CLASSES && pool->slots < ARY_READ_SLOTS; i++)
+		if (pool->queues[i].first != NULL && pool->queues[i].slots < slots_max(i))
+			return &pool->queues[i];
+	return NULL;
+}
+
+/* Gives the first job of QUEUE a slot, and returns that job. */
+static struct ary_read_job *take_locked(struct ary_read_pool *pool, struct ary_read_queue *queue)
+	ARY_REQUIRES(&pool->lock)
+{
+	struct ary_read_job *job = queue->first;
+	queue->first = job->next;
+	queue->waiting--;
+	queue->slots++;
+	pool->slots++;
+	return job;
+}
+
+/* Waits for a job that may start. NULL: the thread must end. */
+static struct ary_read_job *next_job(struct ary_read_pool *pool)
+{
+	struct ary_read_queue *queue;
+	ary_mutex_lock(&pool->lock);
+	while ((queue = find_ready_locked(pool)) == NULL && !pool->is_stopping)
+		ary_cond_wait(&pool->work, &pool->lock);
+	struct ary_read_job *job = queue != NULL ? take_locked(pool, queue) : NULL;
+	ary_mutex_unlock(&pool->lock);
+	return job;
+}
+
+static void run(void *context)
+{
+	for (struct ary_read_job *job = next_job(context); job != NULL; job = next_job(context))
+		job->run(job->context);
+}
+
+/* Starts a thread if more jobs could have a slot than there are threads. */
+static void grow_locked(struct ary_read_pool *pool) ARY_REQUIRES(&pool->lock)
+{
+	uint64_t wanted = 0;
+	for (size_t i = 0; i < ARY_READ_CLASSES; i++)
+		wanted +=
+			ary_min_u64(pool->queues[i].waiting + pool->queues[i].slots, slots_max(i));
+	if (pool->thread_count < ary_min_u64(wanted, ARY_READ_SLOTS) &&
+	    ary_thread_start(&pool->threads[pool->thread_count], "reader", run, pool, NULL) ==
+		    ARY_OK)
+		pool->thread_count++;
+}
+
+void ary_read_job_submit(struct ary_store *store, struct ary_read_job *job)
+{
+	struct ary_read_pool *pool = &store->read_pool;
+	struct ary_read_queue *queue = &pool->queues[job->class];
+	job->store = store;
+	job->next = NULL;
+	ary_mutex_lock(&pool->lock);
+	if (queue->first == NULL)
+		queue->first = job;
+	else
+		queue->last->next = job;
+	queue->last = job;
+	queue->waiting++;
+	pool->submitted++;
+	grow_locked(pool);
+	struct ary_read_job *own = pool->thread_count == 0 ? take_locked(pool, queue) : NULL;
+	ary_mutex_unlock(&pool->lock);
+	if (own != NULL)
+		own->run(own->context);
+	else
+		ary_cond_signal(&pool->work);
+}
+
+void ary_read_job_finish(struct ary_read_job *job)
+{
+	struct ary_read_pool *pool = &job->store->read_pool;
+	ary_mutex_lock(&pool->lock);
+	pool->queues[job->class].slots--;
+	pool->slots--;
+	if (find_ready_locked(pool) != NULL)
+		ary_cond_signal(&pool->work);
+	ary_mutex_unlock(&pool->lock);
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MIT */
+/* The reader threads: a thread pool for cold reads, so that no event loop waits for the disk. An
+ * event loop reads only from the page cache, and submits a job if that says WOULD_BLOCK.
+ *
+ * A job holds a slot from the start of its run until its owner has taken the result. So the slots
+ * also limit the memory of results. Threads start when they are first needed.
+ *
+ * Threads: any. */
+#ifndef ARY_STORE_CORE_READ_POOL_H
+#define ARY_STORE_CORE_READ_POOL_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "env/thread.h"
+
+struct ary_store;
+
+/* Each class has a queue of its own. Pages and feeds have few slots, so they cannot starve reads of
+ * one record. They go first within these slots, so they do not starve either. */
+enum ary_read_class {
+	ARY_READ_PAGE,	 /* reads the records of a page of a listing */
+	ARY_READ_FEED,	 /* reads the log for a watcher that is behind */
+	ARY_READ_RECORD, /* reads a value or a part, or the latest changes */
+	ARY_READ_CLASSES,
+};
+
+enum {
+	ARY_READ_SLOTS = 32,	 /* of all classes together; as many threads may start */
+	ARY_READ_BULK_SLOTS = 8, /* for pages, and as many for feeds */
+};
+
+/* Allocated by the caller, and borrowed until ary_read_job_finish. */
+struct ary_read_job {
+	void (*run)(void *context); /* called once, on a reader thread */
+	void *context;
+	enum ary_read_class class;
+	struct ary_store *store;   /* private */
+	struct ary_read_job *next; /* private */
+};
+
+/* Private to read_pool.c. */
+struct ary_read_queue {
+	struct ary_read_job *first;
+	struct ary_read_job *last;
+	size_t waiting;
+	size_t slots; /* in use */
+};
+
+/* Part of the store. */
+struct ary_read_pool {
+	struct ary_mutex lock; /* guards all that follows */
+	struct ary_cond work;
+	struct ary_read_queue queues[ARY_READ_CLASSES];
+	size_t slots; /* in use */
+	uint64_t submitted;
+	bool is_stopping;
+	size_t thread_count;
+	struct ary_thread threads[ARY_READ_SLOTS];
+};
+
+void ary_read_pool_init(struct ary_read_pool *pool);
+
+/* Ends the threads. All jobs must be finished. */
+void ary_read_pool_release(struct ary_read_pool *pool);
+
+/* How many jobs were submitted so far. */
+uint64_t ary_read_pool_submitted(struct ary_read_pool *pool);
+
+/* Queues JOB. If the system cannot start even one thread, JOB runs before this returns. */
+void ary_read_job_submit(struct ary_store *store, struct ary_read_job *job);
+
+/* Frees the slot of JOB. Call this once: during `run` or after it. */
+void ary_read_job_finish(struct ary_read_job *job);
+
+#endif

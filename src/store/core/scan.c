@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: MIT */
+/* Which keys there are, in their order, and how many: as the index has it, no line is read. */
+#include "store/core/state.h"
+#include "store/store.h"
+
+/* How often a count takes the lock of the index in one call. */
+enum { COUNT_TURNS = 4 };
+
+/* The keys whose time is over are passed over. */
+struct scan {
+	struct ary_store *store;
+	ary_store_visit visit;
+	void *context;
+};
+
+static bool visit_entry(void *context, struct ary_bytes key, const struct ary_entry *entry)
+{
+	struct scan *scan = context;
+	/* What is gone here has another value by now. */
+	if (ary_expiry_judge_entry(scan->store, key, entry) == ARY_END_EXPIRED)
+		return true;
+	return scan->visit(scan->context, key, entry->seq);
+}
+
+/* Visits a page of the index that has all of a batch, or nothing of it. */
+static void read_page(struct ary_store *store, const struct ary_key_range *range,
+		      ary_index_visit visit, void *context)
+{
+	ary_rwlock_read(&store->batch_lock);
+	ary_index_page(store->index, range, visit, context);
+	ary_rwlock_unlock(&store->batch_lock);
+}
+
+struct listing {
+	struct ary_bytes prefix;
+	uint64_t left;
+	ary_store_visit visit;
+	void *context;
+};
+
+static bool visit_within(void *context, struct ary_bytes key, uint64_t seq)
+{
+	struct listing *listing = context;
+	if (listing->left == 0 || !ary_bytes_start_with(key, listing->prefix))
+		return false;
+	listing->left--;
+	return listing->visit(listing->context, key, seq);
+}
+
+void ary_store_list(struct ary_store *store, struct ary_bytes prefix, struct ary_bytes after,
+		    uint64_t limit, ary_store_visit visit, void *context)
+{
+	struct listing listing = {
+		.prefix = prefix,
+		.left = limit,
+		.visit = visit,
+		.context = context,
+	};
+	bool from_prefix = ary_bytes_compare(after, prefix) < 0;
+	struct ary_key_range range = {.from = from_prefix ? prefix : after, .after = !from_prefix};
+	struct scan scan = {.store = store, .visit = visit_within, .context = &listing};
+	read_page(store, &range, visit_entry, &scan);
+}
+
+struct bounded_scan {
+	struct scan scan;
+	struct ary_scanned *scanned;
+	bool failed;
+};
+
+static bool visit_bounded(void *context, struct ary_bytes key, const struct ary_entry *entry)
+{
+	struct bounded_scan *bounded = context;
+	struct ary_scanned *scanned = bounded->scanned;
+	scanned->keys++;
+	scanned->entry = entry;
+	if (!visit_entry(&bounded->scan, key, entry))
+		return false;
+	if (scanned->keys < ARY_SCAN_KEYS_MAX)
+		return true;
+	scanned->is_cut = true;
+	bounded->failed = !ary_buf_append(&scanned->last, key);
+	return false;
+}
+
+enum ary_status ary_store_scan(struct ary_store *store, const struct ary_key_range *range,
+			       ary_store_visit visit, void *context, struct ary_scanned *scanned)
+{
+	struct bounded_scan bounded = {
+		.scan = {.store = store, .visit = visit, .context = context},
+		.scanned = scanned,
+	};
+	scanned->is_cut = false;
+	scanned->last.size = 0;
+	read_page(store, range, visit_bounded, &bounded);
+	return bounded.failed ? ARY_NO_MEMORY : ARY_OK;
+}
+
+static bool count_key(void *context, struct ary_bytes key, uint64_t seq)
+{
+	(void)key;
+	(void)seq;
+	++*(uint64_t *)context;
+	return true;
+}
+
+/* Counts the next keys of RANGE one by one, because some may have expired. */
+static enum ary_status count_present(struct ary_store *store, const struct ary_key_range *range,
+				     struct ary_counted *counted)
+{
+	struct ary_scanned scanned = {.keys = 0};
+	uint64_t keys = 0;
+	enum ary_status status = ary_store_scan(store, range, count_key, &keys, &scanned);
+	/* No key is between this one and its successor, which has one more byte, a 0. */
+	if (status == ARY_OK && scanned.is_cut &&
+	    !ary_buf_append(&scanned.last, (struct ary_bytes){(const uint8_t *)"", 1}))
+		status = ARY_NO_MEMORY;
+	if (status != ARY_OK) {
+		ary_buf_release(&scanned.last);
+		return status;
+	}
+	ary_buf_release(&counted->from);
+	counted->from = scanned.last;
+	counted->keys += keys;
+	return ARY_OK;
+}
+
+enum ary_status ary_store_count(struct ary_store *store, const struct ary_key_range *range,
+				struct ary_counted *counted)
+{
+	enum ary_status status = ARY_OK;
+	for (int i = 0; status == ARY_OK && !counted->is_done && i < COUNT_TURNS; i++) {
+		struct ary_key_range rest = *range;
+		if (counted->from.size > 0) {
+			rest.from = ary_buf_view(&counted->from);
+			rest.after = false;
+		}
+		status = ary_expiry_has_expired(store)
+				 ? count_present(store, &rest, counted)
+				 : ary_index_count_some(store->index, &rest, &counted->from,
+							&counted->keys);
+		counted->is_done = status == ARY_OK && counted->from.size == 0;
+	}
+	return status;
+}

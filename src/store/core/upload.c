@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/core/upload.h"
+
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "base/number.h"
+#include "store/core/state.h"
+
+enum ary_status ary_upload_begin(struct ary_store *store, struct ary_upload **out,
+				 struct ary_error *err)
+{
+	struct ary_upload *upload = ary_parts_new(store, 0);
+	if (upload == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for an upload");
+	*out = upload;
+	return ARY_OK;
+}
+
+void ary_upload_set_tag(struct ary_upload *upload, uint64_t tag)
+{
+	upload->tag = tag;
+}
+
+uint64_t ary_upload_tag(const struct ary_upload *upload)
+{
+	return upload->tag;
+}
+
+struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *bytes)
+{
+	const uint64_t part_bytes = ary_upload_part_bytes(upload->store);
+	const struct ary_write part = {
+		.op = ARY_WRITE_PART,
+		.value = {bytes->data, (size_t)ary_min_u64(part_bytes, bytes->size)},
+		.upload = upload,
+		.part = upload->cut_count++,
+	};
+	*bytes = ary_bytes_skip(*bytes, part.value.size);
+	return part;
+}
+
+void ary_upload_close(struct ary_upload *upload)
+{
+	if (upload != NULL)
+		ary_parts_unhold(upload);
+}
+
+/* ---- The writes of an upload in a group ---- */
+
+static enum ary_status check_part(const struct ary_store *store, const struct ary_write *write,
+				  struct ary_error *err)
+{
+	const struct ary_upload_state *state = &write->upload->decided;
+	uint64_t size = state->size + write->value.size;
+	if (state->ended)
+		return ary_fail(err, ARY_INVALID, "nothing can follow the last part");
+	if (write->part != state->count)
+		return ary_fail(err, ARY_INVALID,
+				"part %" PRIu64 " of a value comes after %" PRIu64 " parts",
+				write->part, state->count);
+	if (size > store->options.value_bytes_max)
+		return ary_fail(err, ARY_TOO_LARGE, "the value has more than %" PRIu64 " bytes",
+				store->options.value_bytes_max);
+	if (state->count == ARY_RECORD_PARTS_MAX)
+		return ary_fail(err, ARY_TOO_LARGE, "the value has more than %d parts",
+				ARY_RECORD_PARTS_MAX);
+	return ARY_OK;
+}
+
+enum ary_status ary_upload_check(const struct ary_store *store, const struct ary_write *write,
+				 struct ary_error *err)
+{
+	const struct ary_upload_state *state = &write->upload->decided;
+	/* Another machine has led since the first part, or this one leads again. All machines have
+	 * given up the upload then. */
+	if (state->count > 0 && state->upload < atomic_load(&store->term_seq))
+		return ary_fail(err, ARY_BUSY, "another machine leads now; send the value again");
+	if (write->op == ARY_WRITE_PART)
+		return check_part(store, write, err);
+	if (state->named)
+		return ary_fail(err, ARY_INVALID, "what was uploaded is a value already");
+	if (state->count == 0)
+		return ary_fail(err, ARY_INVALID, "nothing was uploaded");
+	return ARY_OK;
+}
+
+/* Returns how a Set describes an upload in state STATE. */
+static struct ary_record_large large_of(const struct ary_store *store,
+					const struct ary_upload_state *state)
+{
+	return (struct ary_record_large){
+		.upload = state->upload,
+		.count = state->count,
+		.part_bytes = store->options.part_bytes,
+		.size = state->size,
+	};
+}
+
+enum ary_status ary_upload_fill(const struct ary_store *store, const struct ary_write *write,
+				uint64_t seq, struct ary_record *record)
+{
+	const struct ary_upload_state *state = &write->upload->decided;
+	if (write->op == ARY_WRITE_SET) {
+		record->large = large_of(store, state);
+		return ARY_OK;
+	}
+	record->value = write->value;
+	record->part = state->count;
+	record->upload = state->count == 0 ? seq : state->upload;
+	return ary_parts_reserve(write->upload, state->count);
+}
+
+/* Changes STATE as WRITE does, whose record has SEQ. */
+static void advance(const struct ary_store *store, const struct ary_write *write, uint64_t seq,
+		    struct ary_upload_state *state)
+{
+	if (write->op == ARY_WRITE_SET) {
+		state->named = true;
+		state->ended = true;
+		return;
+	}
+	if (state->count == 0)
+		state->upload = seq;
+	state->count++;
+	state->size += write->value.size;
+	state->ended = write->value.size < store->options.part_bytes;
+}
+
+void ary_upload_decided(const struct ary_store *store, const struct ary_write *write, uint64_t seq)
+{
+	advance(store, write, seq, &write->upload->decided);
+}
+
+void ary_upload_undecided(const struct ary_write *write)
+{
+	write->upload->decided = write->upload->stored;
+}
+
+void ary_upload_stored(const struct ary_store *store, const struct ary_write *write, uint64_t seq,
+		       const struct ary_location *location)
+{
+	struct ary_upload *upload = write->upload;
+	const struct ary_upload_state *state = &upload->stored;
+	advance(store, write, seq, &upload->stored);
+	if (write->op == ARY_WRITE_SET) {
+		const struct ary_record_large large = large_of(store, state);
+		ary_parts_name(upload, seq, &large);
+	} else {
+		ARY_CHECK(ary_parts_put(upload, state->upload, state->count - 1, location));
+	}
+}

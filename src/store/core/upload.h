@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: MIT */
+/* Large values: written and read in parts, so that no more than one part of a value is in memory.
+ *
+ * Use:
+ * 1. ary_upload_begin.
+ * 2. Any number of ARY_WRITE_PART with `upload`, in the order of their numbers, as ary_upload_next
+ *    makes them.
+ * 3. When they are done, ARY_WRITE_SET with `upload`: all parts together become the key's value.
+ * 4. ary_upload_close.
+ *
+ * Each of these writes is queued and answered like any other write of the store, and can fail like
+ * one. A write that failed has changed nothing and may be tried again. The parts that were queued
+ * after it are not stored either. Until the Set is OK, no reader can see anything of the upload. An
+ * upload that is closed without a Set becomes stale, and so does one that a crash interrupts.
+ *
+ * Parts wait in a list of their own. `queue_bytes_max` does not limit it, because the caller
+ * accounts for their memory. Other writes do not wait for the parts in that list. The writes of an
+ * upload never get BUSY because the queue is full.
+ *
+ * Every part except the last has exactly ary_upload_part_bytes bytes.
+ *
+ * Threads: any, but only one at a time for the same upload or the same value. */
+#ifndef ARY_STORE_CORE_UPLOAD_H
+#define ARY_STORE_CORE_UPLOAD_H
+
+#include "store/store.h"
+
+/* Returns how many bytes each part has. The last part may have fewer, but at least 1. */
+uint64_t ary_upload_part_bytes(const struct ary_store *store);
+
+/* Begins an upload, which at first takes only memory. Returns owned; close it before the store.
+ * NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_upload_begin(struct ary_store *store, struct ary_upload **out,
+						struct ary_error *err);
+
+/* A number that the caller can keep with UPLOAD; 0 at first. */
+void ary_upload_set_tag(struct ary_upload *upload, uint64_t tag);
+uint64_t ary_upload_tag(const struct ary_upload *upload);
+
+/* Cuts the next part of UPLOAD from the front of BYTES, which have one: all of them, if they do not
+ * fill a part. Returns its write, which borrows from BYTES, for the caller to submit. */
+struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *bytes);
+
+/* Takes UPLOAD (NULL is fine). None of its writes may be unfinished. */
+void ary_upload_close(struct ary_upload *upload);
+
+/* Whether VALUE is large: `value` is empty then, and ary_value_read reads its bytes. */
+bool ary_value_is_large(const struct ary_value *value);
+
+/* Bytes of memory that VALUE holds, or may hold while it is read. */
+uint64_t ary_value_memory_bytes(const struct ary_value *value);
+
+/* Reads bytes of VALUE, large or not, from OFFSET on, which must be below its size. *OUT has the
+ * rest of the part at OFFSET, or of a value that is not large: at least one byte. It borrows until
+ * the next call or the release. The bytes are verified by checksum. They are this value's, even if
+ * its key has another value by now, or none.
+ * CORRUPT, IO, NO_MEMORY: VALUE must still be released. */
+ARY_MUST_CHECK enum ary_status ary_value_read(struct ary_value *value, uint64_t offset,
+					      struct ary_bytes *out, struct ary_error *err);
+
+/* As ary_value_read, for event loops. WOULD_BLOCK: the read may have to wait for the disk.
+ * A part that begins at OFFSET and has the size of TARGET may be decoded there: *OUT is then
+ * TARGET. */
+ARY_MUST_CHECK enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
+						     struct ary_span target, struct ary_bytes *out,
+						     struct ary_error *err);
+
+/* Frees the bytes that the last read of VALUE returned. */
+void ary_value_release_part(struct ary_value *value);
+
+/* The store of VALUE, which is large. Returns borrowed until that store is closed. */
+struct ary_store *ary_value_store(const struct ary_value *value);
+
+#endif

@@ -1,0 +1,331 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/datadir/inventory.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/hash.h"
+#include "log/filename.h"
+#include "log/record.h"
+
+/* The first line of a log is shorter than this. */
+enum { FIRST_LINE_BYTES_MAX = 4096 };
+
+/* The files of a folder. The two lists hold numbers of 8 bytes each. */
+struct listing {
+	struct ary_buf logs;
+	struct ary_buf temporary;
+	size_t foreign_count;
+	bool out_of_memory;
+	bool skip_unreadable; /* see ary_inventory_salvage */
+};
+
+static bool note_name(void *context, const char *name)
+{
+	struct listing *listing = context;
+	uint64_t number;
+	enum ary_name_kind kind = ary_name_parse(name, &number);
+	const struct ary_bytes bytes = {(const uint8_t *)&number, sizeof(number)};
+	if (kind == ARY_NAME_CACHE)
+		return true;
+	if (kind == ARY_NAME_FOREIGN)
+		listing->foreign_count++;
+	else if (!ary_buf_append(kind == ARY_NAME_LOG ? &listing->logs : &listing->temporary,
+				 bytes))
+		listing->out_of_memory = true;
+	return !listing->out_of_memory;
+}
+
+static int compare_numbers(const void *a, const void *b)
+{
+	uint64_t left = *(const uint64_t *)a;
+	uint64_t right = *(const uint64_t *)b;
+	return (left > right) - (left < right);
+}
+
+/* What the first line of a log says. */
+struct first_line {
+	bool is_base;
+	uint64_t version; /* of its format */
+	bool is_damaged;
+	uint64_t base; /* the lowest number that the log replaces; its own if it is not merged */
+	struct ary_inventory_merge merge;
+};
+
+/* Decodes LINE, the first of log NUMBER. A damaged one is taken as that of a log that is not
+ * merged, because the reader of logs will report the damage. */
+static enum ary_status read_first_line(uint64_t number, struct ary_bytes line,
+				       struct first_line *out, struct ary_error *err)
+{
+	struct ary_buf scratch = {0};
+	struct ary_record record;
+	enum ary_status status = ary_record_decode_head(line, &scratch, &record, err);
+	*out = (struct first_line){.base = number, .is_damaged = true};
+	if (status == ARY_OK && record.log == number && record.base <= number) {
+		out->is_damaged = false;
+		out->version = record.version;
+		out->is_base = record.op == ARY_OP_BASE;
+		if (out->is_base || record.op == ARY_OP_MERGE) {
+			out->base = record.base;
+			out->merge = (struct ary_inventory_merge){
+				.digits = ary_record_digits(line),
+				.cleaned = record.cleaned,
+				.merges = record.merges,
+				.others = record.others,
+			};
+		}
+	}
+	ary_buf_release(&scratch);
+	return status == ARY_NO_MEMORY ? status : ARY_OK;
+}
+
+/* Reads the first line of log NUMBER, and sets *BYTES_OUT to the size of its file. */
+static enum ary_status look_at_log(struct ary_dir *dir, uint64_t number, struct first_line *out,
+				   uint64_t *bytes_out, struct ary_error *err)
+{
+	char name[ARY_NAME_BYTES];
+	ary_name_log(number, name);
+	struct ary_file *file;
+	enum ary_status status = ary_file_open(dir, name, ARY_OPEN_READ, &file, err);
+	if (status != ARY_OK)
+		return status;
+	uint8_t bytes[FIRST_LINE_BYTES_MAX];
+	size_t size = 0;
+	status = ary_file_size(file, bytes_out, err);
+	if (status == ARY_OK)
+		status = ary_file_read_at(file, 0, bytes, sizeof(bytes), &size, err);
+	ary_file_close(file, NULL);
+	/* If a Base line were missed, the logs below it would be in use again. */
+	if (status == ARY_OK && size < sizeof(bytes) && size < *bytes_out)
+		status = ary_fail(err, ARY_IO, "%s: became shorter while it was read", name);
+	if (status != ARY_OK)
+		return status;
+	const uint8_t *newline = memchr(bytes, '\n', size);
+	size_t line_bytes = newline == NULL ? 0 : (size_t)(newline - bytes) + 1;
+	return read_first_line(number, (struct ary_bytes){bytes, line_bytes}, out, err);
+}
+
+/* Goes through the logs of LISTING, which rise, from the highest downwards. Puts those in use and
+ * those that are obsolete into OUT, in that order. */
+static enum ary_status walk_down(struct ary_dir *dir, const struct listing *listing,
+				 struct ary_inventory *out, struct ary_error *err)
+{
+	const uint64_t *all = (const void *)listing->logs.data;
+	size_t count = listing->logs.size / sizeof(*all);
+	uint64_t bound = UINT64_MAX; /* only lower logs are in use */
+	for (size_t i = count; i > 0; i--) {
+		uint64_t number = all[i - 1];
+		struct first_line first = {.base = number, .is_damaged = true};
+		uint64_t bytes = 0;
+		if (out->based || number >= bound) {
+			out->obsolete[out->obsolete_count++] = number;
+			continue;
+		}
+		enum ary_status status = look_at_log(dir, number, &first, &bytes, err);
+		if (status != ARY_OK && !(status == ARY_IO && listing->skip_unreadable))
+			return status;
+		out->logs[out->log_count] = number;
+		out->merges[out->log_count] = first.merge;
+		out->bases[out->log_count++] = first.base;
+		out->has_damaged = out->has_damaged || (first.is_damaged && i < count);
+		out->bytes += bytes;
+		out->last_empty = out->last_empty || (i == count && i > 1 && bytes == 0);
+		out->based = first.is_base;
+		out->is_shared = out->is_shared || ary_record_version_is_shared(first.version);
+		out->has_places = out->has_places || ary_record_version_has_places(first.version);
+		bound = first.base;
+	}
+	return ARY_OK;
+}
+
+/* Puts what walk_down found into the order of the logs. */
+static void turn_round(struct ary_inventory *inventory)
+{
+	for (size_t i = 0; i < inventory->log_count / 2; i++) {
+		size_t j = inventory->log_count - 1 - i;
+		uint64_t log = inventory->logs[i];
+		uint64_t base = inventory->bases[i];
+		struct ary_inventory_merge merge = inventory->merges[i];
+		inventory->logs[i] = inventory->logs[j];
+		inventory->bases[i] = inventory->bases[j];
+		inventory->merges[i] = inventory->merges[j];
+		inventory->logs[j] = log;
+		inventory->bases[j] = base;
+		inventory->merges[j] = merge;
+	}
+}
+
+static void sort(uint64_t *numbers, size_t count)
+{
+	if (count > 0)
+		qsort(numbers, count, sizeof(*numbers), compare_numbers);
+}
+
+/* Finds out which of the listed logs are in use. */
+static enum ary_status sort_out(struct ary_dir *dir, struct listing *listing,
+				struct ary_inventory *out, struct ary_error *err)
+{
+	uint64_t *all = (void *)listing->logs.data;
+	size_t count = listing->logs.size / sizeof(*all);
+	struct ary_inventory inventory = {
+		.logs = ary_try_alloc(count * sizeof(*all)),
+		.bases = ary_try_alloc(count * sizeof(*all)),
+		.merges = ary_try_alloc(count * sizeof(*inventory.merges)),
+		.obsolete = ary_try_alloc(count * sizeof(*all)),
+		.foreign_count = listing->foreign_count,
+	};
+	enum ary_status status;
+	sort(all, count);
+	if (inventory.logs == NULL || inventory.bases == NULL || inventory.merges == NULL ||
+	    inventory.obsolete == NULL)
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory to list the logs");
+	else
+		status = walk_down(dir, listing, &inventory, err);
+	if (status != ARY_OK) {
+		ary_inventory_release(&inventory);
+		return status;
+	}
+	turn_round(&inventory);
+	sort(inventory.obsolete, inventory.obsolete_count);
+	inventory.temporary = (void *)listing->temporary.data;
+	inventory.temporary_count = listing->temporary.size / sizeof(*all);
+	listing->temporary = (struct ary_buf){.size = 0};
+	*out = inventory;
+	return ARY_OK;
+}
+
+static enum ary_status survey(struct ary_dir *dir, bool skip_unreadable, struct ary_inventory *out,
+			      struct ary_error *err)
+{
+	struct listing listing = {.skip_unreadable = skip_unreadable};
+	enum ary_status status = ary_dir_list(dir, note_name, &listing, err);
+	if (status == ARY_OK && listing.out_of_memory)
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory to list the logs");
+	if (status == ARY_OK)
+		status = sort_out(dir, &listing, out, err);
+	ary_buf_release(&listing.logs);
+	ary_buf_release(&listing.temporary);
+	return status;
+}
+
+enum ary_status ary_inventory_survey(struct ary_dir *dir, struct ary_inventory *out,
+				     struct ary_error *err)
+{
+	return survey(dir, false, out, err);
+}
+
+enum ary_status ary_inventory_salvage(struct ary_dir *dir, struct ary_inventory *out,
+				      struct ary_error *err)
+{
+	return survey(dir, true, out, err);
+}
+
+enum ary_status ary_inventory_check(const struct ary_inventory *inventory, size_t i,
+				    struct ary_error *err)
+{
+	const uint64_t *logs = inventory->logs;
+	uint64_t base = inventory->bases[i];
+	if (i == 0 && !inventory->based && base != 0)
+		return ary_fail(err, ARY_CORRUPT,
+				"0.log is missing: the logs begin with %" PRIu64
+				".log, which is not a merge of all those before it",
+				logs[0]);
+	if (i > 0 && base != logs[i - 1] + 1)
+		return ary_fail(err, ARY_CORRUPT,
+				"%" PRIu64 ".log is missing: %" PRIu64
+				".log does not say that it stands for it",
+				logs[i - 1] + 1, logs[i]);
+	return ARY_OK;
+}
+
+size_t ary_inventory_last_merge(const struct ary_inventory *inventory)
+{
+	size_t last = inventory->log_count;
+	for (size_t i = 0; i < inventory->log_count; i++) {
+		uint64_t merges = inventory->merges[i].merges;
+		if (merges > 0 &&
+		    (last == inventory->log_count || merges > inventory->merges[last].merges))
+			last = i;
+	}
+	return last;
+}
+
+uint32_t ary_inventory_sum_others(const struct ary_inventory *inventory, size_t i)
+{
+	uint32_t sum = 0;
+	for (size_t j = 0; j < inventory->log_count; j++) {
+		uint64_t digits = inventory->merges[j].digits;
+		if (digits != 0 && j != i)
+			sum = ary_crc32c_more(sum, &digits, sizeof(digits));
+	}
+	return sum;
+}
+
+enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory, size_t i,
+					   struct ary_error *err)
+{
+	const struct ary_inventory_merge *last = &inventory->merges[i];
+	bool is_known = !inventory->has_damaged;
+	for (size_t j = 0; j < inventory->log_count; j++) {
+		const struct ary_inventory_merge *merge = &inventory->merges[j];
+		/* The log that is missing before this one may be a merge. */
+		is_known = is_known && ary_inventory_check(inventory, j, NULL) == ARY_OK;
+		if (merge->digits == 0 || j == i)
+			continue;
+		/* An earlier version of the program may have made this one later. */
+		if (merge->merges == 0 && (merge->cleaned == 0 || merge->cleaned >= last->cleaned))
+			is_known = false;
+	}
+	if (!is_known || ary_inventory_sum_others(inventory, i) == last->others)
+		return ARY_OK;
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64
+			".log: the other logs are older or newer, as if a server had compacted "
+			"them during a copy, so removed keys could be back; copy them again from a "
+			"stopped server or a file system snapshot, or save /changes",
+			inventory->logs[i]);
+}
+
+enum ary_status ary_inventory_take(struct ary_dir *dir, struct ary_inventory *out,
+				   struct ary_error *err)
+{
+	struct ary_inventory inventory;
+	enum ary_status status = survey(dir, false, &inventory, err);
+	if (status != ARY_OK)
+		return status;
+	for (size_t i = 0; status == ARY_OK && i < inventory.log_count; i++)
+		status = ary_inventory_check(&inventory, i, err);
+	if (status == ARY_OK)
+		*out = inventory;
+	else
+		ary_inventory_release(&inventory);
+	return status;
+}
+
+void ary_inventory_release(struct ary_inventory *inventory)
+{
+	free(inventory->logs);
+	free(inventory->bases);
+	free(inventory->merges);
+	free(inventory->obsolete);
+	free(inventory->temporary);
+}
+
+enum ary_status ary_inventory_clean(struct ary_dir *dir, const struct ary_inventory *inventory,
+				    struct ary_error *err)
+{
+	char name[ARY_NAME_BYTES];
+	enum ary_status status = ARY_OK;
+	for (size_t i = 0; status == ARY_OK && i < inventory->temporary_count; i++) {
+		ary_name_temporary(inventory->temporary[i], name);
+		status = ary_dir_unlink(dir, name, err);
+	}
+	/* The lowest comes first, so that a crash in between leaves no gap. */
+	for (size_t i = 0; status == ARY_OK && i < inventory->obsolete_count; i++) {
+		ary_name_log(inventory->obsolete[i], name);
+		status = ary_dir_unlink(dir, name, err);
+	}
+	return status;
+}

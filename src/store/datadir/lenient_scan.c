@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/datadir/lenient_scan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/number.h"
+
+enum { WINDOW_BYTES = 2 * ARY_RECORD_LINE_BYTES_MAX };
+
+/* A disk fails to read at least so much at once. */
+enum { BLOCK_BYTES = 4096 };
+
+/* How this program begins lines, and how it ends them. */
+static const char start_text[] = "{\"seq\":";
+static const char crc_text[] = ",\"crc\":\"";
+
+enum {
+	START_BYTES = sizeof(start_text) - 1,
+	CRC_BYTES = sizeof(crc_text) - 1,
+	/* Metadata may contain the text of the trailer, so the first one found may not be it. */
+	TRAILERS_MAX = 4,
+};
+
+static uint64_t end_of(const struct ary_salvage_scan *scan)
+{
+	return scan->end > 0 ? scan->end : ary_segment_bytes(scan->segment);
+}
+
+/* What is left of the window, from `at` on. */
+static struct ary_bytes rest_of(const struct ary_salvage_scan *scan)
+{
+	size_t used = (size_t)(scan->at - scan->data_offset);
+	return (struct ary_bytes){scan->data + used, scan->size - used};
+}
+
+/* Reads SIZE bytes at OFFSET, which are within the file. If that fails, it reads them block by
+ * block, and zeros take the place of those that cannot be read. */
+static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_t *out, size_t size,
+				  struct ary_error *err)
+{
+	size_t got = 0;
+	enum ary_status status = ary_file_read_at(file, offset, out, size, &got, err);
+	if (status == ARY_OK && got < size)
+		return ary_fail(err, ARY_IO, "a log became shorter while it was read");
+	for (size_t at = 0; status == ARY_IO && at < size; at += got) {
+		size_t block = BLOCK_BYTES - (size_t)((offset + at) % BLOCK_BYTES);
+		block = block < size - at ? block : size - at;
+		enum ary_status read =
+			ary_file_read_at(file, offset + at, out + at, block, &got, err);
+		if (read != ARY_OK && read != ARY_IO)
+			return read;
+		if (read != ARY_OK || got < block)
+			memset(out + at, 0, block);
+		got = block;
+	}
+	return status == ARY_IO ? ARY_OK : status;
+}
+
+/* Makes sure that the window holds the longest line from `at` on, or all of the file. */
+static enum ary_status fill(struct ary_salvage_scan *scan, struct ary_error *err)
+{
+	uint64_t file_bytes = end_of(scan);
+	if (scan->data == NULL)
+		scan->data = ary_try_alloc(WINDOW_BYTES);
+	if (scan->data == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to read a log");
+	struct ary_bytes rest = rest_of(scan);
+	uint64_t left = file_bytes - scan->at - rest.size;
+	if (rest.size >= ARY_RECORD_LINE_BYTES_MAX || left == 0)
+		return ARY_OK;
+	memmove(scan->data, rest.data, rest.size);
+	scan->data_offset = scan->at;
+	scan->size = rest.size;
+	size_t wanted = (size_t)ary_min_u64(left, WINDOW_BYTES - rest.size);
+	enum ary_status status = read_bytes(ary_segment_file(scan->segment), scan->at + rest.size,
+					    scan->data + rest.size, wanted, err);
+	if (status == ARY_OK)
+		scan->size += wanted;
+	return status;
+}
+
+/* Reads LINE, which has its newline. CORRUPT: it is not intact. */
+static enum ary_status decode(struct ary_salvage_scan *scan, struct ary_bytes line,
+			      struct ary_salvage_line *out)
+{
+	struct ary_record record;
+	enum ary_status status = ary_record_decode(line, &scan->scratch, &record, NULL);
+	if (status != ARY_OK)
+		return status;
+	*out = (struct ary_salvage_line){scan->at, (uint32_t)line.size, line, record};
+	return ARY_OK;
+}
+
+/* Looks for a line at the start of BYTES that is intact except for its newline. */
+static enum ary_status decode_unended(struct ary_salvage_scan *scan, struct ary_bytes bytes,
+				      struct ary_salvage_line *out)
+{
+	size_t from = 0;
+	for (int i = 0; i < TRAILERS_MAX; i++) {
+		const uint8_t *crc =
+			bytes.size < from
+				? NULL
+				: memmem(bytes.data + from, bytes.size - from, crc_text, CRC_BYTES);
+		if (crc == NULL)
+			return ARY_CORRUPT;
+		from = (size_t)(crc - bytes.data) + ARY_RECORD_TRAILER_BYTES - 1;
+		if (from > bytes.size)
+			return ARY_CORRUPT;
+		scan->line.size = 0;
+		if (!ary_buf_append(&scan->line, (struct ary_bytes){bytes.data, from}) ||
+		    !ary_buf_append(&scan->line, ary_bytes_of("\n")))
+			return ARY_NO_MEMORY;
+		enum ary_status status = decode(scan, ary_buf_view(&scan->line), out);
+		if (status != ARY_CORRUPT)
+			return status;
+	}
+	return ARY_CORRUPT;
+}
+
+/* Reads the line at the start of REST, and moves on behind it. CORRUPT: there is none. */
+static enum ary_status take_line(struct ary_salvage_scan *scan, struct ary_bytes rest,
+				 struct ary_salvage_line *out)
+{
+	if (rest.data[0] != '{')
+		return ARY_CORRUPT;
+	if (rest.size > ARY_RECORD_LINE_BYTES_MAX)
+		rest.size = ARY_RECORD_LINE_BYTES_MAX;
+	const uint8_t *newline = memchr(rest.data, '\n', rest.size);
+	enum ary_status status = ARY_CORRUPT;
+	if (newline != NULL) {
+		rest.size = (size_t)(newline - rest.data) + 1;
+		status = decode(scan, rest, out);
+		if (status == ARY_OK)
+			scan->at += rest.size;
+	}
+	if (status != ARY_CORRUPT)
+		return status;
+	status = decode_unended(scan, rest, out);
+	if (status != ARY_OK)
+		return status;
+	size_t size = out->size - 1;
+	/* Another byte is in the place of the newline, unless the next line begins there. */
+	scan->at += size < rest.size && rest.data[size] != '{' ? size + 1 : size;
+	return ARY_OK;
+}
+
+/* Returns how many bytes of REST, which is not empty, come before the next place where a line may
+ * begin. IS_ALL: the file ends after REST. */
+static size_t piece_size(struct ary_bytes rest, bool is_all)
+{
+	size_t size = 0;
+	while (size < rest.size && rest.data[size] == '\n')
+		size++;
+	if (size > 0)
+		return size;
+	const uint8_t *newline = memchr(rest.data, '\n', rest.size);
+	size_t end = newline == NULL ? rest.size : (size_t)(newline - rest.data) + 1;
+	if (end <= START_BYTES)
+		return end;
+	const uint8_t *start = memmem(rest.data + 1, end - 1, start_text, START_BYTES);
+	if (start != NULL)
+		return (size_t)(start - rest.data);
+	/* A line may begin with the last bytes of the window. */
+	return newline != NULL || is_all ? end : end - START_BYTES;
+}
+
+enum ary_status ary_salvage_next(struct ary_salvage_scan *scan, bool *found_out,
+				 struct ary_salvage_line *out, struct ary_error *err)
+{
+	uint64_t file_bytes = end_of(scan);
+	*found_out = false;
+	while (scan->at < file_bytes) {
+		enum ary_status status = fill(scan, err);
+		if (status != ARY_OK)
+			return status;
+		struct ary_bytes rest = rest_of(scan);
+		ARY_CHECK(rest.data != NULL && rest.size > 0);
+		status = take_line(scan, rest, out);
+		*found_out = status == ARY_OK;
+		if (status == ARY_OK)
+			return ARY_OK;
+		rest.size = piece_size(rest, scan->at + rest.size == file_bytes);
+		bool goes_on = status == ARY_CORRUPT &&
+			       (scan->piece == NULL || scan->piece(scan->context, scan->at, rest));
+		if (!goes_on)
+			return ary_fail(err, ARY_NO_MEMORY, "no memory to read a log");
+		scan->at += rest.size;
+	}
+	return ARY_OK;
+}
+
+void ary_salvage_scan_ahead(const struct ary_salvage_scan *scan, struct ary_salvage_scan *out)
+{
+	*out = (struct ary_salvage_scan){
+		.segment = scan->segment,
+		.at = scan->at,
+		.end = scan->data_offset + scan->size,
+		.data_offset = scan->data_offset,
+		.data = scan->data,
+		.size = scan->size,
+	};
+}
+
+void ary_salvage_scan_release(struct ary_salvage_scan *scan)
+{
+	/* Only a scan of the memory of another one has an end. */
+	if (scan->end == 0)
+		free(scan->data);
+	ary_buf_release(&scan->line);
+	ary_buf_release(&scan->scratch);
+}

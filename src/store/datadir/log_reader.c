@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/datadir/log_reader.h"
+
+#include <inttypes.h>
+
+#include "log/record.h"
+#include "store/commit/watermark_file.h"
+
+/* Progress is reported once per this many bytes. */
+enum { PROGRESS_BYTES = 1 << 20 };
+
+void ary_log_reader_tell_progress(struct ary_log_reader *reader, size_t bytes)
+{
+	reader->done_bytes += bytes;
+	if (reader->progress == NULL || reader->done_bytes - reader->told_bytes < PROGRESS_BYTES)
+		return;
+	reader->told_bytes = reader->done_bytes;
+	reader->progress(reader->progress_context, reader->done_bytes, reader->total_bytes);
+}
+
+/* Decodes LINE again, to `whole`, now with its value. */
+static enum ary_status read_value(struct ary_log_reader *reader, const struct ary_scan_line *line,
+				  struct ary_error *err)
+{
+	reader->whole = (struct ary_scan_line){line->offset, line->line, &reader->record};
+	enum ary_status status =
+		ary_record_decode(line->line, &reader->scratch, &reader->record, err);
+	if (status == ARY_OK || status == ARY_NO_MEMORY)
+		return status;
+	return ary_error_wrap(err, status, "%s: damaged at offset %" PRIu64 ", seq %" PRIu64,
+			      reader->log.name, line->offset, line->record->seq);
+}
+
+static enum ary_status take_line(void *context, const struct ary_scan_line *line,
+				 struct ary_error *err)
+{
+	struct ary_log_reader *reader = context;
+	enum ary_op op = line->record->op;
+	enum ary_status status = ary_rules_line(&reader->rules, line, err);
+	if (status == ARY_OK && reader->with_values && (op == ARY_OP_SET || op == ARY_OP_PART)) {
+		status = read_value(reader, line, err);
+		line = &reader->whole;
+	}
+	if (status == ARY_OK)
+		status = ary_rules_parts_line(&reader->parts, &reader->rules, line, err);
+	if (status == ARY_OK && reader->take != NULL)
+		status = reader->take(reader->context, line, err);
+	if (status != ARY_OK)
+		return status;
+	reader->log.sets += op == ARY_OP_SET;
+	reader->log.removes += op == ARY_OP_RM || op == ARY_OP_EXPIRE;
+	ary_log_reader_tell_progress(reader, line->line.size);
+	return ARY_OK;
+}
+
+/* Checks that the log ends as it must. MAY_TEAR: it may be the log that was written to last, whose
+ * end a crash may have torn. */
+static enum ary_status check_end(const struct ary_log_reader *reader,
+				 const struct ary_scan_report *scan, bool may_tear,
+				 struct ary_error *err)
+{
+	enum ary_status status = ary_rules_end(&reader->rules, scan, may_tear, err);
+	if (status != ARY_OK || reader->rules.sealed)
+		return status;
+	return ary_watermark_file_check_end(&reader->watermark, reader->rules.number, scan->end,
+					    scan->seq_last, err);
+}
+
+static enum ary_status read_log(struct ary_log_reader *reader, uint64_t number, bool may_tear,
+				struct ary_error *err)
+{
+	struct ary_log_report *log = &reader->log;
+	struct ary_segment *segment;
+	struct ary_scan_report scan = {.lines = 0};
+	const struct ary_scan_start start = {.seq = reader->seq};
+	enum ary_status status = reader->open(reader->context, number, &segment, err);
+	if (status != ARY_OK)
+		return status;
+	log->bytes = ary_segment_bytes(segment);
+	status = ary_scan(ary_segment_file(segment), log->name, start, take_line, reader, &scan,
+			  err);
+	ary_segment_unref(segment);
+	log->lines = scan.lines;
+	log->end = scan.end;
+	log->seq_last = scan.seq_last;
+	log->durable_bytes = scan.durable_bytes;
+	/* Records after the damage have used their seqs, too. */
+	if (scan.seq_seen > reader->seq)
+		reader->seq = scan.seq_seen;
+	if (status != ARY_OK)
+		return status;
+	log->bytes = scan.bytes;
+	status = check_end(reader, &scan, may_tear, err);
+	if (status == ARY_OK)
+		log->torn_bytes = scan.bytes - scan.end;
+	return status;
+}
+
+/* Hands the report about one log to the caller. */
+static enum ary_status tell(struct ary_log_reader *reader, struct ary_error *err)
+{
+	reader->damaged = reader->damaged || reader->log.status != ARY_OK;
+	return reader->found(reader->context, &reader->log, err);
+}
+
+/* If STATUS is not OK, reports the damage in log->error, which concerns log NUMBER. */
+static enum ary_status tell_damage(struct ary_log_reader *reader, enum ary_status status,
+				   uint64_t number, struct ary_error *err)
+{
+	struct ary_log_report *log = &reader->log;
+	if (status == ARY_OK)
+		return ARY_OK;
+	log->status = status;
+	ary_name_log(number, log->name);
+	return tell(reader, err);
+}
+
+/* Forgets the log before, and returns where the next error belongs. */
+static struct ary_error *begin_report(struct ary_log_reader *reader)
+{
+	reader->log = (struct ary_log_report){.status = ARY_OK};
+	return &reader->log.error;
+}
+
+/* Reports a log that is missing before the I-th in use. */
+static enum ary_status check_gap(struct ary_log_reader *reader, size_t i, struct ary_error *err)
+{
+	const struct ary_inventory *inventory = reader->inventory;
+	enum ary_status status = ary_inventory_check(inventory, i, begin_report(reader));
+	return tell_damage(reader, status, i == 0 ? 0 : inventory->logs[i - 1] + 1, err);
+}
+
+/* Reads the I-th log in use, and reports it. */
+static enum ary_status check_log(struct ary_log_reader *reader, size_t i, struct ary_error *err)
+{
+	const struct ary_inventory *inventory = reader->inventory;
+	struct ary_log_report *log = &reader->log;
+	struct ary_error *why = begin_report(reader);
+	uint64_t number = inventory->logs[i];
+	size_t after = inventory->log_count - i - 1;
+	ary_name_log(number, log->name);
+	if (after == 0 && inventory->last_empty && !reader->rules.sealed) {
+		log->unused = true;
+		log->status = ary_watermark_file_check_end(&reader->watermark, number, 0,
+							   reader->seq, why);
+		return tell(reader, err);
+	}
+	ary_rules_begin(&reader->rules, number);
+	log->status =
+		read_log(reader, number, after == 0 || (after == 1 && inventory->last_empty), why);
+	return tell(reader, err);
+}
+
+/* Goes on after the I-th log without reading it. */
+static void pass_log(struct ary_log_reader *reader, size_t i)
+{
+	ary_rules_begin(&reader->rules, reader->inventory->logs[i]);
+	reader->rules.sealed = true;
+	reader->rules.clean = false;
+	reader->rules.seq_last = reader->known_seqs[i];
+	reader->seq = reader->known_seqs[i];
+}
+
+/* Reports a log that WATERMARK knows, and that is missing after the last one. */
+static enum ary_status check_highest(struct ary_log_reader *reader, struct ary_error *err)
+{
+	const struct ary_inventory *inventory = reader->inventory;
+	size_t count = inventory->log_count;
+	const uint64_t *highest = count > 0 ? &inventory->logs[count - 1] : NULL;
+	enum ary_status status =
+		ary_watermark_file_check_log(&reader->watermark, highest, begin_report(reader));
+	return tell_damage(reader, status, reader->watermark.log, err);
+}
+
+/* Reports present values that lack parts. */
+static enum ary_status check_parts(struct ary_log_reader *reader, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	for (size_t i = 0; status == ARY_OK && i < reader->parts.suspect_count; i++) {
+		enum ary_status found =
+			ary_rules_parts_end(&reader->parts, i, begin_report(reader));
+		status = tell_damage(reader, found, reader->parts.suspects[i].log, err);
+	}
+	return status;
+}
+
+/* Reports logs that do not belong together. */
+static enum ary_status check_merges(struct ary_log_reader *reader, struct ary_error *err)
+{
+	const struct ary_inventory *inventory = reader->inventory;
+	size_t last = ary_inventory_last_merge(inventory);
+	if (last == inventory->log_count)
+		return ARY_OK;
+	enum ary_status status = ary_inventory_check_merges(inventory, last, begin_report(reader));
+	return tell_damage(reader, status, inventory->logs[last], err);
+}
+
+/* Reports what only all logs together show. Records that a damaged log hides may explain it, so
+ * this is done only if there is none. Missing records come first, because they may have replaced a
+ * value that lacks parts. */
+static enum ary_status check_all(struct ary_log_reader *reader, struct ary_error *err)
+{
+	if (reader->damaged)
+		return ARY_OK;
+	enum ary_status status = check_merges(reader, err);
+	if (status != ARY_OK || reader->damaged)
+		return status;
+	status = ary_rules_end_all(&reader->rules, begin_report(reader));
+	status = tell_damage(reader, status, reader->rules.heeded_by, err);
+	return status == ARY_OK && !reader->damaged ? check_parts(reader, err) : status;
+}
+
+enum ary_status ary_log_reader_read_all(struct ary_log_reader *reader, struct ary_error *err)
+{
+	reader->rules = (struct ary_rules){.strict = true};
+	reader->parts.with_values = reader->with_values;
+	enum ary_status status = ary_random(reader->env, reader->parts.secret.bytes,
+					    sizeof(reader->parts.secret.bytes), err);
+	if (status == ARY_OK)
+		status = ary_watermark_file_read(reader->root, &reader->watermark, err);
+	for (size_t i = 0; status == ARY_OK && i < reader->inventory->log_count; i++) {
+		status = check_gap(reader, i, err);
+		if (status == ARY_OK && reader->known_seqs != NULL && reader->known_seqs[i] > 0)
+			pass_log(reader, i);
+		else if (status == ARY_OK)
+			status = check_log(reader, i, err);
+	}
+	if (status == ARY_OK)
+		status = check_highest(reader, err);
+	return status == ARY_OK ? check_all(reader, err) : status;
+}
+
+void ary_log_reader_release(struct ary_log_reader *reader)
+{
+	ary_buf_release(&reader->scratch);
+	ary_rules_parts_release(&reader->parts);
+}
+
+enum ary_status ary_log_reader_read_log(struct ary_segment *segment, struct ary_scan_start range,
+					uint64_t lines, ary_scan_visit take, void *context,
+					struct ary_error *err)
+{
+	char name[ARY_NAME_BYTES];
+	struct ary_scan_report scan;
+	ary_name_log(ary_segment_log(segment), name);
+	enum ary_status status =
+		ary_scan(ary_segment_file(segment), name, range, take, context, &scan, err);
+	if (status != ARY_OK || (!scan.torn && scan.lines == lines))
+		return status;
+	/* A file that has become shorter since is damaged, too. */
+	return ary_fail(err, ARY_CORRUPT, "%s: damaged at offset %" PRIu64 ", after seq %" PRIu64,
+			name, scan.end, scan.seq_last);
+}

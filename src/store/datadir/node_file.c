@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/datadir/node_file.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/number.h"
+#include "log/filename.h"
+#include "log/record.h"
+#include "store/datadir/small_file.h"
+
+/* Says what a person can do if file NAME cannot be used. */
+static enum ary_status explain(enum ary_status status, const char *name, struct ary_error *err)
+{
+	if (status != ARY_CORRUPT)
+		return status;
+	return ary_error_wrap(err, status,
+			      "%s is damaged, so this machine cannot know what it has promised to "
+			      "others; if it belongs to a cluster, empty its directory, so that it "
+			      "joins as a new one; otherwise remove this file",
+			      name);
+}
+
+static bool is_true(struct ary_bytes line, const char *name)
+{
+	struct ary_bytes value;
+
+	return ary_small_file_find(line, name, &value) &&
+	       ary_bytes_equal(value, ary_bytes_of("true"));
+}
+
+/* Reads the member NAME, a number of at least MIN. */
+static enum ary_status read_number(struct ary_bytes line, const char *name, uint64_t min,
+				   uint64_t *out, struct ary_error *err)
+{
+	struct ary_bytes value;
+
+	if (ary_small_file_find(line, name, &value) && ary_parse_u64(value, out) && *out >= min &&
+	    *out <= ARY_SEQ_MAX)
+		return ARY_OK;
+	return ary_fail(err, ARY_CORRUPT, "%s is missing, or not such a number", name);
+}
+
+/* ---- NODE ---- */
+
+enum ary_status ary_node_write(struct ary_dir *root, const struct ary_node *node,
+			       struct ary_error *err)
+{
+	char line[ARY_SMALL_FILE_BYTES_MAX];
+	int printed = snprintf(line, sizeof(line),
+			       "{\"node\":%" PRIu64 ",\"cluster\":%" PRIu64
+			       ",\"copying\":%s,\"own\":%s,\"lost\":%" PRIu64 ",\"store\":%" PRIu64,
+			       node->id, node->cluster, node->is_copying ? "true" : "false",
+			       node->has_own ? "true" : "false", node->lost, node->store);
+
+	return ary_small_file_replace(root, ARY_NAME_NODE, line, printed, err);
+}
+
+static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, struct ary_error *err)
+{
+	struct ary_bytes value;
+	struct ary_node node = {
+		.is_copying = is_true(line, "copying"),
+		.has_own = is_true(line, "own"),
+	};
+
+	enum ary_status status = read_number(line, "node", 1, &node.id, err);
+	if (status == ARY_OK)
+		status = read_number(line, "cluster", 0, &node.cluster, err);
+	/* Earlier versions write none of `own`, `lost` and `store`. */
+	if (status == ARY_OK && ary_small_file_find(line, "lost", &value))
+		status = read_number(line, "lost", 0, &node.lost, err);
+	if (status == ARY_OK && ary_small_file_find(line, "store", &value))
+		status = read_number(line, "store", 0, &node.store, err);
+	if (status == ARY_OK)
+		*out = node;
+	return status;
+}
+
+enum ary_status ary_node_read(struct ary_dir *root, struct ary_node *out, struct ary_error *err)
+{
+	uint8_t bytes[ARY_SMALL_FILE_BYTES_MAX];
+	size_t size;
+
+	*out = (struct ary_node){0};
+	enum ary_status status = ary_small_file_read(root, ARY_NAME_NODE, bytes, &size, err);
+	if (status == ARY_OK && size > 0)
+		status = read_node((struct ary_bytes){bytes, size}, out, err);
+	return explain(status, ARY_NAME_NODE, err);
+}
+
+enum ary_status ary_node_draw_id(struct ary_env *env, uint64_t *out, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	*out = 0;
+	while (status == ARY_OK && *out == 0) {
+		status = ary_random(env, out, sizeof(*out), err);
+		*out &= ARY_SEQ_MAX;
+	}
+	return status;
+}
+
+/* ---- TERM ---- */
+
+enum ary_status ary_vote_write(struct ary_dir *root, const struct ary_vote *vote,
+			       struct ary_error *err)
+{
+	char line[ARY_SMALL_FILE_BYTES_MAX];
+	int printed = snprintf(line, sizeof(line), "{\"term\":%" PRIu64 ",\"vote\":%" PRIu64,
+			       vote->term, vote->member);
+
+	return ary_small_file_replace(root, ARY_NAME_TERM, line, printed, err);
+}
+
+static enum ary_status read_vote(struct ary_bytes line, struct ary_vote *out, struct ary_error *err)
+{
+	struct ary_vote vote = {0};
+
+	enum ary_status status = read_number(line, "term", 1, &vote.term, err);
+	if (status == ARY_OK)
+		status = read_number(line, "vote", 0, &vote.member, err);
+	if (status == ARY_OK)
+		*out = vote;
+	return status;
+}
+
+enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vote *out, struct ary_error *err)
+{
+	uint8_t bytes[ARY_SMALL_FILE_BYTES_MAX];
+	size_t size = 0;
+
+	*out = (struct ary_vote){0};
+	/* A process that was killed may have left the name of the file in the system's memory only.
+	 * This one tells the others what it reads, so no power failure may take it back. */
+	enum ary_status status = ary_dir_sync_if_able(root, err);
+	if (status == ARY_OK)
+		status = ary_small_file_read(root, ARY_NAME_TERM, bytes, &size, err);
+	if (status == ARY_OK && size > 0)
+		status = read_vote((struct ary_bytes){bytes, size}, out, err);
+	return explain(status, ARY_NAME_TERM, err);
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+/* Files of one line beside the logs: a flat JSON object with a checksum, replaced atomically.
+ *
+ * Threads: one at a time for each file. */
+#ifndef ARY_STORE_DATADIR_SMALL_FILE_H
+#define ARY_STORE_DATADIR_SMALL_FILE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/status.h"
+#include "env/env.h"
+
+enum { ARY_SMALL_FILE_BYTES_MAX = 512 };
+
+/* Replaces file NAME by one with LINE, of which PRINTED bytes are an object without its last
+ * brace. After a failure, the file may be the old or the new one. */
+ARY_MUST_CHECK enum ary_status ary_small_file_replace(struct ary_dir *root, const char *name,
+						      char line[ARY_SMALL_FILE_BYTES_MAX],
+						      int printed, struct ary_error *err);
+
+/* Reads file NAME. *SIZE_OUT 0: there is none. CORRUPT, IO. */
+ARY_MUST_CHECK enum ary_status ary_small_file_read(struct ary_dir *root, const char *name,
+						   uint8_t out[ARY_SMALL_FILE_BYTES_MAX],
+						   size_t *size_out, struct ary_error *err);
+
+/* Finds the member NAME of LINE, whose checksum is right. No version writes a name twice, or in a
+ * string. *OUT borrows from LINE. */
+bool ary_small_file_find(struct ary_bytes line, const char *name, struct ary_bytes *out);
+
+#endif

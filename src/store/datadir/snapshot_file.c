@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/datadir/snapshot_file.h"
+
+#include <stddef.h>
+#include <string.h>
+
+/* It has the version of the program, because another version may use another layout. */
+static const char magic[ARY_SNAPSHOT_MAGIC_BYTES] = "aryavarth " PACKAGE_VERSION " snapshot 1\n";
+
+/* So many bytes at the end of a log distinguish it from any other log. */
+enum { TAIL_BYTES = 4096 };
+
+static uint64_t head_hash(const struct ary_snapshot_head *head)
+{
+	const struct ary_bytes bytes = {(const uint8_t *)head,
+					offsetof(struct ary_snapshot_head, hash)};
+	return ary_hash(&head->secret, bytes);
+}
+
+void ary_snapshot_sign(struct ary_snapshot_head *head)
+{
+	memcpy(head->magic, magic, sizeof(magic));
+	head->hash = head_hash(head);
+}
+
+bool ary_snapshot_is_signed(const struct ary_snapshot_head *head)
+{
+	return memcmp(head->magic, magic, sizeof(magic)) == 0 && head->hash == head_hash(head);
+}
+
+enum ary_status ary_snapshot_tail_hash(struct ary_segment *segment, uint64_t bytes,
+				       const struct ary_hash_secret *secret, uint64_t *out,
+				       struct ary_error *err)
+{
+	uint8_t tail[TAIL_BYTES];
+	size_t wanted = bytes < sizeof(tail) ? (size_t)bytes : sizeof(tail);
+	size_t size = 0;
+	enum ary_status status = ary_file_read_at(ary_segment_file(segment), bytes - wanted, tail,
+						  wanted, &size, err);
+	if (status == ARY_OK)
+		*out = ary_hash(secret, (struct ary_bytes){tail, size});
+	return status;
+}

@@ -1,0 +1,419 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/datadir/validate.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+#include "log/members.h"
+#include "store/store.h"
+
+uint64_t ary_rules_seq_first(const struct ary_record *record)
+{
+	return ary_record_version_is_shared(record->version) ? record->seq + 1 : record->seq;
+}
+
+void ary_rules_begin(struct ary_rules *rules, uint64_t number)
+{
+	*rules = (struct ary_rules){
+		.number = number,
+		.base = number,
+		.clean = rules->clean,
+		.strict = rules->strict,
+		.seq_last = rules->seq_last,
+		.heeded = rules->heeded,
+		.heeded_by = rules->heeded_by,
+	};
+}
+
+enum ary_status ary_rules_fail(const struct ary_rules *rules, const struct ary_scan_line *line,
+			       const char *what, struct ary_error *err)
+{
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", seq %" PRIu64 ": %s",
+			rules->number, line->offset, line->record->seq, what);
+}
+
+static enum ary_status fail_unknown(const struct ary_rules *rules, const struct ary_scan_line *line,
+				    struct ary_error *err)
+{
+	return ary_fail(err, ARY_UNSUPPORTED,
+			"%" PRIu64 ".log: offset %" PRIu64 ", seq %" PRIu64
+			": a command that only a later version understands",
+			rules->number, line->offset, line->record->seq);
+}
+
+static void note_mode(struct ary_rules *rules, struct ary_bytes durability)
+{
+	rules->strict = ary_bytes_equal(durability,
+					ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS)));
+}
+
+/* The merge in this log relies on all lines up to SEQ. */
+static void heed(struct ary_rules *rules, uint64_t seq)
+{
+	if (seq <= rules->heeded)
+		return;
+	rules->heeded = seq;
+	rules->heeded_by = rules->number;
+}
+
+/* The first line of a log says which it is. */
+static enum ary_status begin_log(struct ary_rules *rules, const struct ary_scan_line *line,
+				 struct ary_error *err)
+{
+	const struct ary_record *record = line->record;
+
+	if (record->op == ARY_OP_UNKNOWN)
+		return fail_unknown(rules, line, err);
+	bool merged = record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE;
+	if (record->op != ARY_OP_LOG && !merged)
+		return ary_rules_fail(rules, line, "not the first line of a log", err);
+	if (record->version > ARY_FORMAT_VERSION_MAX)
+		return ary_fail(err, ARY_UNSUPPORTED,
+				"%" PRIu64 ".log: format version %" PRIu64
+				" is later than this program's, %d",
+				rules->number, record->version, ARY_FORMAT_VERSION_MAX);
+	if (record->log != rules->number)
+		return ary_rules_fail(rules, line, "this is another log's first line", err);
+	if (record->op == ARY_OP_LOG)
+		note_mode(rules, record->durability);
+	else
+		/* All lines were on disk before the merge got its name, whatever the mode. */
+		rules->strict = true;
+	if (merged && record->base > record->log)
+		return ary_rules_fail(rules, line, "a merge of logs that come after it", err);
+	rules->merged = merged;
+	rules->base = merged ? record->base : record->log;
+	rules->cleaned = record->cleaned;
+	heed(rules, record->cleaned);
+	rules->version = record->version;
+	rules->seq_first = ary_rules_seq_first(record);
+	return ARY_OK;
+}
+
+/* Whether whole lines are gone before LINE. A merge leaves out lines, and only its Seal can tell.
+ * A cluster skips no seq. A single node may, but no line confirms bytes that come after it. */
+static bool has_gap(const struct ary_rules *rules, const struct ary_scan_line *line)
+{
+	const struct ary_record *record = line->record;
+	if (rules->merged || record->op == ARY_OP_UNKNOWN)
+		return false;
+	if (!ary_record_version_is_shared(rules->version))
+		return record->has_durable && record->durable_bytes > line->offset;
+	return record->seq > rules->seq_last + !ary_record_is_own(record->op);
+}
+
+/* Checks a line that only a store on several machines has. */
+static enum ary_status check_shared(const struct ary_rules *rules, const struct ary_scan_line *line,
+				    struct ary_error *err)
+{
+	struct ary_members members;
+
+	if (!ary_record_version_is_shared(rules->version))
+		return ary_rules_fail(rules, line, "only a cluster has such a line", err);
+	if (line->record->op != ARY_OP_MEMBERS)
+		return ARY_OK;
+	enum ary_status status = ary_members_read(line->record->members, &members, err);
+	return status == ARY_CORRUPT ? ary_rules_fail(rules, line, "it names no members", err)
+				     : status;
+}
+
+/* Any line but the first. */
+static enum ary_status go_on(struct ary_rules *rules, const struct ary_scan_line *line,
+			     struct ary_error *err)
+{
+	const struct ary_record *record = line->record;
+
+	if (has_gap(rules, line))
+		return ary_rules_fail(rules, line, "lines are missing before it", err);
+	switch (record->op) {
+	case ARY_OP_PART:
+		break;
+	case ARY_OP_TERM:
+	case ARY_OP_MEMBERS:
+	case ARY_OP_DROP:
+	case ARY_OP_PLACES:
+		return check_shared(rules, line, err);
+	case ARY_OP_SET:
+	case ARY_OP_RM:
+	case ARY_OP_EXPIRE:
+		if (record->key.size > ARY_INDEX_KEY_BYTES_MAX)
+			return ary_rules_fail(rules, line, "the key is too long", err);
+		break;
+	case ARY_OP_SEAL:
+		if (record->lines != rules->lines)
+			return ary_rules_fail(rules, line, "lines are missing before this Seal",
+					      err);
+		rules->sealed = true;
+		heed(rules, record->needs);
+		break;
+	case ARY_OP_MARK:
+		rules->clean = record->clean;
+		if (record->durability.size > 0)
+			note_mode(rules, record->durability);
+		break;
+	case ARY_OP_LOG:
+	case ARY_OP_BASE:
+	case ARY_OP_MERGE:
+		return ary_rules_fail(rules, line, "a first line in the middle", err);
+	case ARY_OP_UNKNOWN:
+		return fail_unknown(rules, line, err);
+	}
+	return ARY_OK;
+}
+
+enum ary_status ary_rules_line(struct ary_rules *rules, const struct ary_scan_line *line,
+			       struct ary_error *err)
+{
+	if (rules->sealed)
+		return ary_rules_fail(rules, line, "a line follows the Seal", err);
+	rules->clean = false;
+	enum ary_status status = rules->lines == 0 ? begin_log(rules, line, err)
+						   : go_on(rules, line, err);
+	rules->lines++;
+	rules->seq_last = line->record->seq;
+	return status;
+}
+
+enum ary_status ary_rules_end(const struct ary_rules *rules, const struct ary_scan_report *scan,
+			      bool may_tear, struct ary_error *err)
+{
+	const char *what;
+
+	/* A merge was whole and durable before it got its name. */
+	if (may_tear && !rules->merged)
+		return ARY_OK;
+	if (scan->torn)
+		what = "a sealed log may not end here";
+	else if (!rules->sealed)
+		what = "the Seal line is missing";
+	else
+		return ARY_OK;
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", after seq %" PRIu64 ": %s",
+			rules->number, scan->end, scan->seq_last, what);
+}
+
+enum ary_status ary_rules_end_all(const struct ary_rules *rules, struct ary_error *err)
+{
+	if (rules->heeded <= rules->seq_last)
+		return ARY_OK;
+	return ary_fail(err, ARY_CORRUPT,
+			"the last line of the logs is seq %" PRIu64
+			", and lines after it are gone: %" PRIu64
+			".log took those up to seq %" PRIu64 " into account",
+			rules->seq_last, rules->heeded_by, rules->heeded);
+}
+
+/* ---- Large values ---- */
+
+static enum ary_status fail_memory(struct ary_error *err)
+{
+	return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of values");
+}
+
+/* Makes room in ARRAY, which has COUNT elements of SIZE bytes, for one more. Returns the array, or
+ * NULL: no memory. */
+static void *grow(void *array, size_t *capacity, size_t count, size_t size)
+{
+	if (count < *capacity)
+		return array;
+	size_t wanted = *capacity == 0 ? 16 : *capacity * 2;
+	void *grown = ary_try_realloc(array, wanted * size);
+	if (grown != NULL)
+		*capacity = wanted;
+	return grown;
+}
+
+/* Returns where upload SEQ is in the array, or belongs. */
+static size_t place_of(const struct ary_rules_parts *parts, uint64_t seq)
+{
+	size_t low = 0;
+	size_t high = parts->upload_count;
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		if (parts->uploads[middle].upload < seq)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+/* Returns the upload with SEQ, a new one if there is none. NULL: no memory. */
+static struct ary_read_upload *upload_of(struct ary_rules_parts *parts, uint64_t seq)
+{
+	size_t place = place_of(parts, seq);
+	if (place < parts->upload_count && parts->uploads[place].upload == seq)
+		return &parts->uploads[place];
+	struct ary_read_upload *grown =
+		grow(parts->uploads, &parts->upload_capacity, parts->upload_count, sizeof(*grown));
+	if (grown == NULL)
+		return NULL;
+	parts->uploads = grown;
+	memmove(grown + place + 1, grown + place, (parts->upload_count - place) * sizeof(*grown));
+	parts->upload_count++;
+	grown[place] = (struct ary_read_upload){.upload = seq};
+	return &grown[place];
+}
+
+/* Makes room in UPLOAD for part NUMBER; false: no memory. */
+static bool reserve(struct ary_read_upload *upload, uint64_t number)
+{
+	if (number < upload->capacity)
+		return true;
+	uint64_t capacity = upload->capacity * 2 > number ? upload->capacity * 2 : number + 4;
+	uint32_t *sizes = ary_try_realloc(upload->sizes, (size_t)capacity * sizeof(*sizes));
+	if (sizes == NULL)
+		return false;
+	memset(sizes + upload->capacity, 0, (size_t)(capacity - upload->capacity) * sizeof(*sizes));
+	upload->sizes = sizes;
+	upload->capacity = capacity;
+	return true;
+}
+
+static enum ary_status note_part(struct ary_rules_parts *parts, const struct ary_rules *log,
+				 const struct ary_scan_line *line, struct ary_error *err)
+{
+	const struct ary_record *record = line->record;
+	size_t size = parts->with_values ? record->value.size : 1;
+	struct ary_read_upload *upload = upload_of(parts, record->upload);
+	if (upload == NULL || !reserve(upload, record->part))
+		return fail_memory(err);
+	if (upload->named)
+		return ary_rules_fail(log, line, "a part behind the Set that names it", err);
+	if (upload->sizes[record->part] > 0)
+		return ary_rules_fail(log, line, "the same part twice", err);
+	if (size == 0)
+		return ary_rules_fail(log, line, "a part without bytes", err);
+	upload->sizes[record->part] = (uint32_t)size;
+	if (upload->count <= record->part)
+		upload->count = record->part + 1;
+	return ARY_OK;
+}
+
+/* Returns the first part of LARGE that UPLOAD lacks or has in another size. `count`: it has them
+ * all. */
+static uint64_t missing(const struct ary_rules_parts *parts, const struct ary_read_upload *upload,
+			const struct ary_record_large *large)
+{
+	uint64_t part = 0;
+	while (part < large->count && part < upload->count &&
+	       upload->sizes[part] == (parts->with_values ? ary_record_part_bytes(large, part) : 1))
+		part++;
+	return part;
+}
+
+static enum ary_status suspect(struct ary_rules_parts *parts, const struct ary_rules *log,
+			       const struct ary_scan_line *line, uint64_t part,
+			       struct ary_error *err)
+{
+	struct ary_suspect *grown = grow(parts->suspects, &parts->suspect_capacity,
+					 parts->suspect_count, sizeof(*grown));
+	if (grown == NULL)
+		return fail_memory(err);
+	parts->suspects = grown;
+	struct ary_suspect *own = &grown[parts->suspect_count];
+	*own = (struct ary_suspect){
+		.log = log->number,
+		.offset = line->offset,
+		.seq = line->record->seq,
+		.part = part,
+	};
+	if (parts->keys == NULL)
+		parts->keys = ary_index_create(&parts->secret);
+	const struct ary_entry entry = {.seq = parts->suspect_count};
+	struct ary_entry old;
+	bool had;
+	if (ary_index_put(parts->keys, line->record->key, &entry, &had, &old) != ARY_OK)
+		return fail_memory(err);
+	parts->suspect_count++;
+	return ARY_OK;
+}
+
+/* A Set names UPLOAD, so it gets no more parts. */
+static void end_upload(struct ary_read_upload *upload)
+{
+	upload->named = true;
+	free(upload->sizes);
+	upload->sizes = NULL;
+	upload->capacity = 0;
+}
+
+static enum ary_status note_large(struct ary_rules_parts *parts, const struct ary_rules *log,
+				  const struct ary_scan_line *line, struct ary_error *err)
+{
+	const struct ary_record_large *large = &line->record->large;
+	struct ary_read_upload *upload = upload_of(parts, large->upload);
+	if (upload == NULL)
+		return fail_memory(err);
+	if (upload->named)
+		return ary_rules_fail(log, line, "its parts are another value's", err);
+	if (upload->count > large->count)
+		return ary_rules_fail(log, line, "there are more parts than it names", err);
+	uint64_t part = missing(parts, upload, large);
+	end_upload(upload);
+	return part == large->count ? ARY_OK : suspect(parts, log, line, part, err);
+}
+
+/* KEY has another value now, or none, so the parts of its old value need not be there. */
+static void clear(struct ary_rules_parts *parts, struct ary_bytes key)
+{
+	struct ary_entry entry;
+	if (!ary_index_remove(parts->keys, key, &entry))
+		return;
+	parts->suspects[entry.seq].cleared = true;
+	parts->cleared_count++;
+}
+
+enum ary_status ary_rules_parts_line(struct ary_rules_parts *parts, const struct ary_rules *log,
+				     const struct ary_scan_line *line, struct ary_error *err)
+{
+	const struct ary_record *record = line->record;
+	if (record->op == ARY_OP_PART)
+		return note_part(parts, log, line, err);
+	if (record->key.size > 0 && parts->cleared_count < parts->suspect_count)
+		clear(parts, record->key);
+	return record->large.count > 0 ? note_large(parts, log, line, err) : ARY_OK;
+}
+
+enum ary_status ary_rules_parts_know(struct ary_rules_parts *parts, uint64_t upload,
+				     uint64_t number, struct ary_error *err)
+{
+	struct ary_read_upload *own = upload_of(parts, upload);
+	if (own == NULL || !reserve(own, number))
+		return fail_memory(err);
+	own->sizes[number] = 1;
+	own->count = ary_max_u64(own->count, number + 1);
+	return ARY_OK;
+}
+
+void ary_rules_parts_end_upload(struct ary_rules_parts *parts, uint64_t upload)
+{
+	end_upload(&parts->uploads[place_of(parts, upload)]);
+}
+
+enum ary_status ary_rules_parts_end(const struct ary_rules_parts *parts, size_t number,
+				    struct ary_error *err)
+{
+	const struct ary_suspect *own = &parts->suspects[number];
+	if (own->cleared)
+		return ARY_OK;
+	return ary_fail(err, ARY_CORRUPT,
+			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", seq %" PRIu64
+			": the value lacks part %" PRIu64,
+			own->log, own->offset, own->seq, own->part);
+}
+
+void ary_rules_parts_release(struct ary_rules_parts *parts)
+{
+	for (size_t i = 0; i < parts->upload_count; i++)
+		free(parts->uploads[i].sizes);
+	ary_index_destroy(parts->keys);
+	free(parts->uploads);
+	free(parts->suspects);
+	*parts = (struct ary_rules_parts){.upload_count = 0};
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/history/changed_keys.h"
+
+#include "store/core/scan_prefixes.h"
+#include "store/history/search.h"
+
+static void empty(struct ary_past_keys *keys)
+{
+	ary_index_destroy(keys->now);
+	ary_index_destroy(keys->then);
+	keys->now = NULL;
+	keys->then = NULL;
+}
+
+enum ary_status ary_past_keys_begin(struct ary_past_keys *keys, struct ary_env *env,
+				    struct ary_error *err)
+{
+	struct ary_hash_secret secret;
+	enum ary_status status = ary_random(env, secret.bytes, sizeof(secret.bytes), err);
+	if (status != ARY_OK)
+		return status;
+	empty(keys);
+	ary_buf_release(&keys->from);
+	keys->from = keys->to;
+	keys->to = (struct ary_buf){0};
+	keys->bytes = 0;
+	keys->now = ary_index_create(&secret);
+	keys->then = ary_index_create(&secret);
+	return ARY_OK;
+}
+
+void ary_past_keys_release(struct ary_past_keys *keys)
+{
+	empty(keys);
+	ary_buf_release(&keys->from);
+	ary_buf_release(&keys->to);
+	if (keys->budget != NULL)
+		ary_budget_give(keys->budget, keys->taken_bytes);
+}
+
+/* ---- Collecting ---- */
+
+static bool is_wanted(const struct ary_past_keys *keys, struct ary_bytes key)
+{
+	return ary_bytes_start_with(key, keys->prefix) && ary_store_key_within(keys->only, key) &&
+	       ary_bytes_compare(key, ary_buf_view(&keys->from)) >= 0 &&
+	       (keys->to.size == 0 || ary_bytes_compare(key, ary_buf_view(&keys->to)) < 0);
+}
+
+/* What a page of an index has first. */
+struct first {
+	struct ary_buf *key;
+	struct ary_entry entry;
+	bool has_found;
+	bool has_failed;
+};
+
+static bool take_first(void *context, struct ary_bytes key, const struct ary_entry *entry)
+{
+	struct first *first = context;
+	first->key->size = 0;
+	first->has_failed = !ary_buf_append(first->key, key);
+	first->entry = *entry;
+	first->has_found = true;
+	return false;
+}
+
+/* What a key takes besides twice its own bytes, and how much of the budget is taken at once. */
+enum { KEY_BYTES = 85, STEP_BYTES = 256 * 1024 };
+
+/* Whether the budget covers the keys. Half of it stays for other requests. */
+static bool is_covered(struct ary_past_keys *keys)
+{
+	struct ary_budget *budget = keys->budget;
+	while (budget != NULL && keys->taken_bytes < keys->bytes) {
+		if (!ary_budget_fits(budget, budget->max / 2 + STEP_BYTES) ||
+		    !ary_budget_take(budget, STEP_BYTES))
+			return false;
+		keys->taken_bytes += STEP_BYTES;
+	}
+	return true;
+}
+
+/* Leaves out the last key, because there are too many. */
+static bool drop_last(struct ary_past_keys *keys)
+{
+	const struct ary_key_range all = {.reverse = true};
+	struct first last = {.key = &keys->to};
+	struct ary_entry old;
+	ary_index_page(keys->now, &all, take_first, &last);
+	keys->bytes -= KEY_BYTES + 2 * keys->to.size;
+	return !last.has_failed && ary_index_remove(keys->now, ary_buf_view(&keys->to), &old);
+}
+
+/* Puts the change of LINE into INDEX, unless that has a later one of the same key. */
+static enum ary_status put(struct ary_index *index, const struct ary_past_line *line,
+			   struct ary_error *err)
+{
+	const struct ary_record *record = line->record;
+	const struct ary_entry entry = {
+		.seq = record->seq,
+		.location = record->op == ARY_OP_SET ? line->place
+						     : (struct ary_location){.size = 0},
+	};
+	struct ary_entry old;
+	bool had;
+	if (ary_index_get(index, record->key, &old) && old.seq >= record->seq)
+		return ARY_OK;
+	if (ary_index_put(index, record->key, &entry, &had, &old) != ARY_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the keys that have changed");
+	return ARY_OK;
+}
+
+static enum ary_status take_now(void *context, const struct ary_past_line *line,
+				struct ary_error *err)
+{
+	struct ary_past_keys *keys = context;
+	if (line->record->op == ARY_OP_PART || !is_wanted(keys, line->record->key))
+		return ARY_OK;
+	uint64_t count = ary_index_count(keys->now);
+	enum ary_status status = put(keys->now, line, err);
+	if (status != ARY_OK || ary_index_count(keys->now) == count)
+		return status;
+	keys->bytes += KEY_BYTES + 2 * line->record->key.size;
+	while (ary_index_count(keys->now) > keys->max || !is_covered(keys)) {
+		/* With a small share, all changes would be read too many times. */
+		if (ary_index_count(keys->now) <= keys->max &&
+		    keys->taken_bytes < keys->budget->max / 8)
+			return ary_fail(err, ARY_BUSY,
+					"other requests use the memory for the changed keys");
+		if (!drop_last(keys))
+			return ary_fail(err, ARY_NO_MEMORY, "no memory for a key");
+	}
+	return ARY_OK;
+}
+
+enum ary_status ary_past_keys_add(struct ary_past_keys *keys, struct ary_past_files *files,
+				  uint64_t first, uint64_t last, struct ary_error *err)
+{
+	return ary_past_files_scan_seqs(files, first, last, take_now, keys, err);
+}
+
+static enum ary_status take_then(void *context, const struct ary_past_line *line,
+				 struct ary_error *err)
+{
+	struct ary_past_keys *keys = context;
+	return put(keys->then, line, err);
+}
+
+enum ary_status ary_past_keys_look_back(struct ary_past_keys *keys, struct ary_past_files *files,
+					uint64_t seq, struct ary_error *err)
+{
+	if (ary_index_count(keys->now) == 0)
+		return ARY_OK;
+	return ary_past_search(files, keys->now, seq, 1, take_then, keys, err);
+}
+
+enum ary_status ary_past_keys_next(struct ary_past_keys *keys, struct ary_buf *key,
+				   struct ary_entry *now_out, struct ary_error *err)
+{
+	struct ary_buf before = *key;
+	const struct ary_key_range rest = {.from = ary_buf_view(&before), .after = before.size > 0};
+	struct first next = {.key = key};
+	*key = (struct ary_buf){0};
+	ary_index_page(keys->now, &rest, take_first, &next);
+	ary_buf_release(&before);
+	if (next.has_failed)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a key");
+	if (!next.has_found)
+		return ary_fail(err, ARY_NOT_FOUND, "no key follows");
+	*now_out = next.entry;
+	return ARY_OK;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds the jumps of the revisions (store/commit/append.h) in the files of the past.
+ *
+ * A compaction drops the Mark of a jump, but the gap between the changes around it stays. So jumps
+ * are found by their gaps, also in a store that an earlier version restored, and on every node of a
+ * cluster. The gap of a crash is a multiple of ARY_SEQ_JUMP and a few lines. The gap of a move
+ * comes with a change of the places, or while a prefix is copied. Any other gap is a restore.
+ *
+ * Threads: one at a time for each reader. */
+#ifndef ARY_STORE_HISTORY_JUMPS_H
+#define ARY_STORE_HISTORY_JUMPS_H
+
+#include "store/history/search.h"
+
+/* Finds the first change of the last restore after the `since` of FILES. All zero: there is none.
+ * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ARY_MUST_CHECK enum ary_status ary_past_jumps_find_restore(struct ary_past_files *files,
+							   struct ary_past_change *out,
+							   struct ary_error *err);
+
+/* Checks that the store may have had the revision SEQ. BEFORE is the last change up to SEQ, or 0.
+ * INVALID: SEQ is inside a jump. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ARY_MUST_CHECK enum ary_status ary_past_jumps_check(struct ary_past_files *files, uint64_t seq,
+						    uint64_t before, struct ary_error *err);
+
+#endif

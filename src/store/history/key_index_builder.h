@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/* Makes the tables with which readers of the past find a key (key_index.h), and removes those that
+ * belong to no file any more.
+ *
+ * Threads: the compaction thread's. Memory: 8 bytes for each line of a block. */
+#ifndef ARY_STORE_HISTORY_KEY_INDEX_BUILDER_H
+#define ARY_STORE_HISTORY_KEY_INDEX_BUILDER_H
+
+#include <stdbool.h>
+
+struct ary_store;
+
+/* Whether the store has enough bytes for a table. Threads: any. */
+bool ary_past_make_pays(struct ary_store *store);
+
+/* Makes one table. False: no complete block lacks one, or it cannot be made now. Failures are
+ * logged. */
+bool ary_past_make_table(struct ary_store *store);
+
+#endif

@@ -1,0 +1,421 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/history/search.h"
+
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+#include "store/core/state.h"
+#include "store/history/key_index.h"
+
+/* Enters file NUMBER, and opens its tables. */
+static enum ary_status enter(struct ary_past_files *files, size_t number,
+			     struct ary_past_table *table, struct ary_error *err)
+{
+	enum ary_status status = ary_past_files_enter(files, number, err);
+	if (status == ARY_OK)
+		ary_past_table_open(files->store, &files->files[number].lines, table);
+	return status;
+}
+
+static void leave(struct ary_past_files *files, size_t number, struct ary_past_table *table)
+{
+	ary_past_table_close(table);
+	ary_past_files_leave(files, number);
+}
+
+/* ---- Keys ---- */
+
+struct search {
+	struct ary_past_files *files;
+	struct ary_index *keys;
+	uint64_t last;
+	size_t wanted;
+	ary_past_visit visit;
+	void *context;
+	uint64_t *hashes; /* of the keys, sorted; owned */
+	size_t count;
+	struct ary_past_table table; /* of the file that is being searched */
+	/* What was read last: */
+	struct ary_past_part part;
+	struct ary_buf text;
+	struct ary_buf scratch;
+	struct ary_record record;
+	struct ary_past_line line;
+};
+
+static enum ary_status take_line(void *context, const struct ary_past_line *line,
+				 struct ary_error *err)
+{
+	const struct search *search = context;
+	struct ary_entry entry;
+	if (line->record->op == ARY_OP_PART ||
+	    !ary_index_get(search->keys, line->record->key, &entry))
+		return ARY_OK;
+	return search->visit(search->context, line, err);
+}
+
+/* Reads the line of entry NUMBER, which the table of BLOCK has for file FILE. */
+static enum ary_status read_entry(struct search *search, const struct ary_past_extent *block,
+				  size_t number, struct ary_error *err)
+{
+	struct ary_location *place = &search->line.place;
+	*place = (struct ary_location){
+		.offset = block->from + ary_past_part_place(&search->part, number),
+		.slot = (uint32_t)block->file,
+	};
+	search->line.record = &search->record;
+	enum ary_status status = ary_past_files_read(search->files, place, &search->text,
+						     &search->scratch, &search->record, err);
+	place->size = (uint32_t)search->text.size;
+	return status;
+}
+
+/* Visits the newest lines of the entries that were found, at least WANTED of each key. */
+static enum ary_status visit_entries(struct search *search, const struct ary_past_extent *block,
+				     size_t wanted, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	size_t low = search->part.first;
+	size_t high = search->part.end;
+	/* Seqs rise with the places. */
+	while (status == ARY_OK && low < high) {
+		size_t middle = low + (high - low) / 2;
+		status = read_entry(search, block, middle, err);
+		if (search->record.seq <= search->last)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	for (; status == ARY_OK && low > search->part.first && wanted > 0; low--) {
+		struct ary_entry entry;
+		status = read_entry(search, block, low - 1, err);
+		if (status != ARY_OK || !ary_index_get(search->keys, search->record.key, &entry))
+			continue;
+		wanted--;
+		status = search->visit(search->context, &search->line, err);
+	}
+	return status;
+}
+
+/* Searches BLOCK, which has number NUMBER in its file, with its table. */
+static enum ary_status search_table(struct search *search, const struct ary_past_extent *block,
+				    size_t number, struct ary_error *err)
+{
+	const struct ary_past_table *table = &search->table;
+	const atomic_bool *stopped = search->files->stopped;
+	enum ary_status status = ARY_OK;
+	size_t next;
+	for (size_t i = 0; status == ARY_OK && i < search->count; i = next) {
+		uint64_t hash = search->hashes[i];
+		next = i + 1;
+		while (next < search->count &&
+		       ary_past_entry(search->hashes[next], 0) == ary_past_entry(hash, 0))
+			next++;
+		if (stopped != NULL && atomic_load(stopped))
+			return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
+		status = ary_past_table_find(table, number, hash, &search->part, err);
+		/* If keys have the same hash, it is not known whose lines come first. */
+		if (status == ARY_OK)
+			status = visit_entries(search, block,
+					       next == i + 1 ? search->wanted : SIZE_MAX, err);
+	}
+	return status;
+}
+
+/* For as many keys as a block has short lines, it is quicker to read them all. */
+enum { SHORT_BYTES = 128 };
+
+/* Searches file FILE. If a table is of no use, the lines of the block are read. */
+static enum ary_status search_file(struct search *search, size_t file, struct ary_error *err)
+{
+	const struct ary_past_source *source = &search->files->files[file];
+	struct ary_past_extent block = {.file = file, .last = search->last};
+	enum ary_status status = enter(search->files, file, &search->table, err);
+	if (status != ARY_OK)
+		return status;
+	search->part.block = NULL;
+	for (size_t i = 0; status == ARY_OK && block.to < source->lines.end; i++) {
+		block.from = block.to;
+		block.to = ary_past_block_end(search->files->store, &source->lines, i);
+		bool is_found = i < search->table.count &&
+				search->count < (block.to - block.from) / SHORT_BYTES;
+		if (is_found)
+			status = search_table(search, &block, i, err);
+		if (status == ARY_CORRUPT || status == ARY_IO) {
+			ary_past_table_drop(search->files->store, &source->lines);
+			is_found = false;
+		}
+		if (!is_found)
+			status = ary_past_files_scan(search->files, &block, take_line, search, err);
+	}
+	leave(search->files, file, &search->table);
+	/* The file is damaged, and `since` says so. */
+	return status == ARY_FORGOTTEN ? ARY_OK : status;
+}
+
+static bool take_hash(void *context, struct ary_bytes key, const struct ary_entry *entry)
+{
+	struct search *search = context;
+	(void)entry;
+	search->hashes[search->count++] = ary_past_hash(key);
+	return true;
+}
+
+enum ary_status ary_past_search(struct ary_past_files *files, struct ary_index *keys, uint64_t last,
+				size_t wanted, ary_past_visit visit, void *context,
+				struct ary_error *err)
+{
+	static const struct ary_key_range all;
+	struct search search = {
+		.files = files,
+		.keys = keys,
+		.last = ary_min_u64(last, files->last),
+		.wanted = wanted,
+		.visit = visit,
+		.context = context,
+		.hashes = ary_try_alloc(ary_index_count(keys) * sizeof(uint64_t)),
+	};
+	enum ary_status status = ARY_OK;
+	if (search.hashes == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to search for keys");
+	ary_index_page(keys, &all, take_hash, &search);
+	ary_past_sort(search.hashes, search.count);
+	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
+		/* All lines of such a history file were replaced by LAST. If it is damaged, half
+		 * of it could bring back a value without its removal. */
+		bool is_replaced = wanted == 1 && i <= files->history.count &&
+				   files->files[i - 1].seq_end <= last;
+		if (files->files[i - 1].seq_first <= last && !is_replaced)
+			status = search_file(&search, i - 1, err);
+	}
+	free(search.hashes);
+	ary_buf_release(&search.part.entries);
+	ary_buf_release(&search.text);
+	ary_buf_release(&search.scratch);
+	return status;
+}
+
+/* ---- Moments ---- */
+
+struct latest {
+	uint64_t time_max;
+	bool is_ordered; /* after a line with a later time, there is none with an earlier one */
+	struct ary_past_change change;
+};
+
+/* NOT_FOUND: no later line of the block can count. */
+static enum ary_status take_latest(void *context, const struct ary_past_line *line,
+				   struct ary_error *err)
+{
+	struct latest *latest = context;
+	const struct ary_record *record = line->record;
+	if (record->time_ms > latest->time_max)
+		return latest->is_ordered ? ary_fail(err, ARY_NOT_FOUND, "later lines") : ARY_OK;
+	if (record->seq > latest->change.seq)
+		latest->change =
+			(struct ary_past_change){record->seq, record->time_ms, record->batch};
+	return ARY_OK;
+}
+
+/* Looks for a better change in file NUMBER, beginning with its last block. */
+static enum ary_status search_latest(struct ary_past_files *files, size_t number,
+				     struct latest *latest, struct ary_error *err)
+{
+	const struct ary_past_source *file = &files->files[number];
+	uint64_t bytes = files->store->options.past_block_bytes;
+	uint64_t before = latest->change.seq;
+	uint64_t start = 0;
+	struct ary_past_table table;
+	enum ary_status status = enter(files, number, &table, err);
+	if (status != ARY_OK)
+		return status;
+	status = ary_past_files_seek(files, number, before, &start, err);
+	for (size_t i = (size_t)(file->lines.end / bytes + 1);
+	     status == ARY_OK && i > start / bytes && latest->change.seq == before; i--) {
+		const struct ary_past_block *block = i <= table.count ? &table.blocks[i - 1] : NULL;
+		const struct ary_past_extent lines = {
+			.file = number,
+			.from = ary_max_u64(start, (i - 1) * bytes),
+			.to = i * bytes,
+			.first = before + 1,
+			.last = UINT64_MAX,
+		};
+		latest->is_ordered = block != NULL && block->is_ordered;
+		if (block == NULL || block->time_min <= latest->time_max)
+			status = ary_past_files_scan(files, &lines, take_latest, latest, err);
+		if (status == ARY_NOT_FOUND)
+			status = ARY_OK;
+	}
+	leave(files, number, &table);
+	return status;
+}
+
+/* Begins with the newest file. Of the others, only lines after what was found can be better. */
+enum ary_status ary_past_search_time(struct ary_past_files *files, uint64_t time_ms,
+				     struct ary_past_change *out, struct ary_error *err)
+{
+	struct latest latest = {.time_max = time_ms};
+	enum ary_status status = ARY_OK;
+	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
+		if (files->files[i - 1].seq_end > latest.change.seq)
+			status = search_latest(files, i - 1, &latest, err);
+	}
+	*out = latest.change;
+	return status;
+}
+
+/* The search for disorder in one file. */
+struct disorder_scan {
+	struct ary_past_disorder *disorder;
+	uint64_t block_ms; /* the last time of the block, if it is in order; otherwise 0 */
+	bool is_over;	   /* the other lines of the file are after `last` */
+	struct ary_buf text;
+	struct ary_buf scratch;
+};
+
+/* NOT_FOUND: no later line of the block can change the result. */
+static enum ary_status take_disorder(void *context, const struct ary_past_line *line,
+				     struct ary_error *err)
+{
+	struct disorder_scan *scan = context;
+	struct ary_past_disorder *disorder = scan->disorder;
+	const struct ary_record *record = line->record;
+	scan->is_over = record->seq > disorder->last;
+	if (scan->is_over)
+		return ary_fail(err, ARY_NOT_FOUND, "later lines");
+	if (record->time_ms <= disorder->after_ms || record->time_ms > disorder->until_ms)
+		return ARY_OK;
+	if (disorder->first == 0 || record->seq < disorder->first)
+		disorder->first = record->seq;
+	uint64_t time_ms =
+		ary_min_u64(ary_max_u64(record->time_ms, scan->block_ms), disorder->until_ms);
+	disorder->latest_ms = ary_max_u64(disorder->latest_ms, time_ms);
+	return scan->block_ms > 0 ? ary_fail(err, ARY_NOT_FOUND, "later lines") : ARY_OK;
+}
+
+/* Searches LINES, which are those of BLOCK. NULL: they have no table. */
+static enum ary_status search_block_disorder(struct ary_past_files *files,
+					     const struct ary_past_extent *lines,
+					     const struct ary_past_block *block,
+					     struct disorder_scan *scan, struct ary_error *err)
+{
+	enum ary_status status;
+	scan->block_ms = 0;
+	if (block != NULL && block->time_min > scan->disorder->until_ms)
+		return ARY_OK;
+	if (block != NULL && block->is_ordered) {
+		const struct ary_location place = {.offset = block->last,
+						   .slot = (uint32_t)lines->file};
+		struct ary_record last;
+		status =
+			ary_past_files_read(files, &place, &scan->text, &scan->scratch, &last, err);
+		if (status != ARY_OK || last.time_ms <= scan->disorder->after_ms)
+			return status;
+		scan->block_ms = last.time_ms;
+	}
+	status = ary_past_files_scan(files, lines, take_disorder, scan, err);
+	return status == ARY_NOT_FOUND ? ARY_OK : status;
+}
+
+static enum ary_status search_file_disorder(struct ary_past_files *files, size_t number,
+					    struct disorder_scan *scan, struct ary_error *err)
+{
+	const struct ary_line_file *file = &files->files[number].lines;
+	struct ary_past_extent lines = {.file = number, .last = UINT64_MAX};
+	struct ary_past_table table;
+	enum ary_status status = enter(files, number, &table, err);
+	if (status != ARY_OK)
+		return status;
+	scan->is_over = false;
+	for (size_t i = 0; status == ARY_OK && !scan->is_over && lines.to < file->end; i++) {
+		lines.from = lines.to;
+		lines.to = ary_past_block_end(files->store, file, i);
+		status = search_block_disorder(files, &lines,
+					       i < table.count ? &table.blocks[i] : NULL, scan,
+					       err);
+	}
+	leave(files, number, &table);
+	return status;
+}
+
+enum ary_status ary_past_search_disorder(struct ary_past_files *files,
+					 struct ary_past_disorder *disorder, struct ary_error *err)
+{
+	struct disorder_scan scan = {.disorder = disorder};
+	enum ary_status status = ARY_OK;
+	for (size_t i = 0; status == ARY_OK && i < files->count; i++) {
+		if (files->files[i].seq_first <= disorder->last)
+			status = search_file_disorder(files, i, &scan, err);
+	}
+	ary_buf_release(&scan.text);
+	ary_buf_release(&scan.scratch);
+	return status;
+}
+
+/* Finds the last change up to SEQ in file NUMBER. */
+static enum ary_status search_near(struct ary_past_files *files, size_t number, uint64_t seq,
+				   struct ary_past_change *out, struct ary_error *err)
+{
+	struct latest latest = {.time_max = UINT64_MAX};
+	struct ary_past_extent near = {.file = number, .to = UINT64_MAX, .last = seq};
+	enum ary_status status = ary_past_files_seek(files, number, seq, &near.from, err);
+	/* The lines from there on may all be without data. Then the change comes before them. */
+	for (uint64_t back = 4096; status == ARY_OK && latest.change.seq == 0 && near.to > 0;
+	     back *= 2) {
+		status = ary_past_files_scan(files, &near, take_latest, &latest, err);
+		near.to = near.from;
+		near.from -= ary_min_u64(near.from, back);
+	}
+	*out = latest.change;
+	return status;
+}
+
+enum ary_status ary_past_search_seq(struct ary_past_files *files, uint64_t seq,
+				    struct ary_past_change *out, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	*out = (struct ary_past_change){.seq = 0};
+	for (size_t i = files->count; status == ARY_OK && i > 0 && out->seq < seq; i--) {
+		const struct ary_past_source *file = &files->files[i - 1];
+		struct ary_past_change found;
+		if (file->seq_first > seq || file->seq_end <= out->seq)
+			continue;
+		status = search_near(files, i - 1, seq, &found, err);
+		if (found.seq > out->seq)
+			*out = found;
+	}
+	return status;
+}
+
+/* NOT_FOUND: the other lines of the file come later. */
+static enum ary_status take_first(void *context, const struct ary_past_line *line,
+				  struct ary_error *err)
+{
+	struct ary_past_change *first = context;
+	const struct ary_record *record = line->record;
+	*first = (struct ary_past_change){record->seq, record->time_ms, record->batch};
+	return ary_fail(err, ARY_NOT_FOUND, "later lines");
+}
+
+enum ary_status ary_past_search_after(struct ary_past_files *files, uint64_t seq,
+				      struct ary_past_change *out, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	*out = (struct ary_past_change){.seq = 0};
+	for (size_t i = 0; status == ARY_OK && i < files->count; i++) {
+		const struct ary_past_source *file = &files->files[i];
+		struct ary_past_extent rest = {.file = i,
+					       .to = UINT64_MAX,
+					       .first = seq + 1,
+					       .last = out->seq > 0 ? out->seq : UINT64_MAX};
+		if (file->seq_end <= seq || file->seq_first > rest.last)
+			continue;
+		status = ary_past_files_seek(files, i, seq, &rest.from, err);
+		if (status == ARY_OK)
+			status = ary_past_files_scan(files, &rest, take_first, out, err);
+		if (status == ARY_NOT_FOUND)
+			status = ARY_OK;
+	}
+	return status;
+}

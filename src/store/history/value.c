@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/history/value.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "store/core/state.h"
+
+struct ary_past_parts {
+	struct ary_past_files *files; /* one use */
+	uint64_t upload;
+	uint64_t count;
+	uint64_t found;
+	struct ary_location places[];
+};
+
+static enum ary_status take_part(void *context, const struct ary_past_line *line,
+				 struct ary_error *err)
+{
+	struct ary_past_parts *parts = context;
+	const struct ary_record *record = line->record;
+	(void)err;
+	if (record->op != ARY_OP_PART || record->upload != parts->upload ||
+	    record->part >= parts->count)
+		return ARY_OK;
+	parts->found += parts->places[record->part].size == 0;
+	parts->places[record->part] = line->place;
+	return ARY_OK;
+}
+
+/* Finds the parts that SET names. CORRUPT: one is missing. */
+static enum ary_status find_parts(struct ary_past_files *files, const struct ary_record *set,
+				  struct ary_past_parts **out, struct ary_error *err)
+{
+	const struct ary_record_large *large = &set->large;
+	struct ary_past_parts *parts =
+		ary_try_alloc_zeroed(sizeof(*parts) + large->count * sizeof(parts->places[0]));
+	if (parts == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of a value");
+	parts->files = ary_past_files_ref(files);
+	parts->upload = large->upload;
+	parts->count = large->count;
+	enum ary_status status =
+		ary_past_files_scan_seqs(files, large->upload, set->seq, take_part, parts, err);
+	if (status == ARY_OK && parts->found < parts->count && set->seq <= files->history.since)
+		status = ary_fail(err, ARY_FORGOTTEN, "the parts of the value are no longer kept");
+	if (status == ARY_OK && parts->found < parts->count)
+		status = ary_fail(err, ARY_CORRUPT,
+				  "%" PRIu64 " parts of seq %" PRIu64 " are missing",
+				  parts->count - parts->found, set->seq);
+	if (status == ARY_OK)
+		*out = parts;
+	else
+		ary_past_parts_release(parts);
+	return status;
+}
+
+void ary_past_parts_release(struct ary_past_parts *parts)
+{
+	if (parts == NULL)
+		return;
+	ary_past_files_unref(parts->files);
+	free(parts);
+}
+
+struct ary_store *ary_past_parts_store(const struct ary_past_parts *parts)
+{
+	return parts->files->store;
+}
+
+enum ary_status ary_past_parts_read(struct ary_value *value, uint64_t number,
+				    struct ary_record *out, struct ary_error *err)
+{
+	struct ary_past_parts *parts = value->past;
+	return ary_past_files_read(parts->files, &parts->places[number], &value->part_line,
+				   &value->part_scratch, out, err);
+}
+
+enum ary_status ary_past_value_read(struct ary_past_files *files, const struct ary_location *place,
+				    struct ary_value *out, struct ary_error *err)
+{
+	struct ary_record record;
+	struct ary_value value;
+	ary_block_clear(&value, sizeof(value));
+	enum ary_status status =
+		ary_past_files_read(files, place, &value.line, &value.scratch, &record, err);
+	if (status == ARY_OK && record.op != ARY_OP_SET)
+		status = ary_fail(err, ARY_NOT_FOUND, "Key not found");
+	if (status == ARY_OK)
+		ary_value_take_record(&value, &record);
+	if (status == ARY_OK && record.large.count > 0)
+		status = find_parts(files, &record, &value.past, err);
+	if (status == ARY_OK)
+		ary_block_copy(out, &value, sizeof(value));
+	else
+		ary_value_release(&value);
+	return status;
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/history/worker.h"
+
+#include "store/core/state.h"
+
+void ary_past_thread_init(struct ary_past_thread *thread)
+{
+	ary_mutex_init(&thread->lock);
+	ary_cond_init(&thread->work);
+}
+
+/* Takes the next question, and waits for one if there is none. NULL: the thread must end. */
+static struct ary_past_question *next_question(struct ary_past_thread *thread)
+{
+	ary_mutex_lock(&thread->lock);
+	while (thread->first == NULL && !atomic_load(&thread->stopped))
+		ary_cond_wait(&thread->work, &thread->lock);
+	struct ary_past_question *question = thread->first;
+	if (question != NULL) {
+		thread->first = question->next;
+		thread->count--;
+	}
+	ary_mutex_unlock(&thread->lock);
+	return question;
+}
+
+static void run(void *context)
+{
+	static const struct ary_error none = {.status = ARY_OK};
+	struct ary_past_thread *thread = context;
+	struct ary_past_question *question = next_question(thread);
+	while (question != NULL) {
+		question->answer(question, &thread->stopped, &none);
+		question = next_question(thread);
+	}
+}
+
+/* Puts QUESTION into the queue, if that is possible. */
+static enum ary_status add_locked(struct ary_past_thread *thread,
+				  struct ary_past_question *question, struct ary_error *err)
+	ARY_REQUIRES(&thread->lock)
+{
+	enum ary_status status = ARY_OK;
+	if (atomic_load(&thread->stopped))
+		return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
+	if (thread->count >= ARY_PAST_QUESTIONS_MAX && !question->goes_on)
+		return ary_fail(err, ARY_BUSY, "%d requests about the past wait already",
+				ARY_PAST_QUESTIONS_MAX);
+	if (!thread->has_started)
+		status = ary_thread_start(&thread->thread, "past", run, thread, err);
+	if (status != ARY_OK)
+		return status;
+	thread->has_started = true;
+	question->next = NULL;
+	if (thread->first == NULL)
+		thread->first = question;
+	else
+		thread->last->next = question;
+	thread->last = question;
+	thread->count++;
+	ary_cond_signal(&thread->work);
+	return ARY_OK;
+}
+
+void ary_past_ask(struct ary_store *store, struct ary_past_question *question)
+{
+	struct ary_past_thread *thread = &store->past;
+	struct ary_error err;
+	ary_mutex_lock(&thread->lock);
+	enum ary_status status = add_locked(thread, question, &err);
+	ary_mutex_unlock(&thread->lock);
+	if (status != ARY_OK)
+		question->answer(question, &thread->stopped, &err);
+}
+
+void ary_past_refuse(struct ary_store *store)
+{
+	struct ary_past_thread *thread = &store->past;
+	struct ary_error err;
+	ary_mutex_lock(&thread->lock);
+	atomic_store(&thread->stopped, true);
+	struct ary_past_question *question = thread->first;
+	thread->first = NULL;
+	thread->count = 0;
+	ary_cond_signal(&thread->work);
+	ary_mutex_unlock(&thread->lock);
+	(void)ary_fail(&err, ARY_SHUTDOWN, "the server is shutting down");
+	while (question != NULL) {
+		struct ary_past_question *next = question->next;
+		question->answer(question, &thread->stopped, &err);
+		question = next;
+	}
+}
+
+void ary_past_thread_release(struct ary_past_thread *thread)
+{
+	ary_thread_join(&thread->thread);
+	ary_mutex_release(&thread->lock);
+	ary_cond_release(&thread->work);
+}

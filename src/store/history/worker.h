@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+/* The thread that answers all questions about the past. They may have to read many logs, and the
+ * threads that serve other requests must not wait for that. It starts with the first question.
+ *
+ * Threads: any may ask. */
+#ifndef ARY_STORE_HISTORY_WORKER_H
+#define ARY_STORE_HISTORY_WORKER_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+
+#include "base/status.h"
+#include "env/thread.h"
+#include "store/store.h"
+
+/* So many questions may wait at once. */
+enum { ARY_PAST_QUESTIONS_MAX = 64 };
+
+/* One question, allocated by the caller, borrowed until `answer` is called. */
+struct ary_past_question {
+	/* Called once. STATUS is OK on the thread of the past, which does nothing else until this
+	 * returns. It should return soon when *STOPPED is true. Otherwise there will be no answer,
+	 * for the reason in ERR: BUSY (too many questions wait, or there are no more threads) or
+	 * SHUTDOWN. Then this may be called before ary_past_ask returns. */
+	void (*answer)(struct ary_past_question *question, const atomic_bool *stopped,
+		       const struct ary_error *err);
+	bool goes_on; /* it continues one that was answered, so it is never too many */
+	struct ary_past_question *next; /* private */
+};
+
+/* What readers have found out about restores (jumps.h), so that the next one need not. */
+struct ary_past_restore {
+	uint64_t searched; /* the jumps up to this seq were looked at */
+	uint64_t seq;	   /* the first change of the last restore among them; 0: there is none */
+	uint64_t time_ms;  /* of that change */
+};
+
+/* Part of the store. */
+struct ary_past_thread {
+	struct ary_thread thread;
+	struct ary_mutex lock; /* guards what follows, except `stopped` */
+	struct ary_cond work;
+	struct ary_past_question *first;
+	struct ary_past_question *last;
+	size_t count;
+	bool has_started;
+	struct ary_past_restore restore;
+	atomic_bool stopped;
+};
+
+void ary_past_thread_init(struct ary_past_thread *thread);
+
+void ary_past_ask(struct ary_store *store, struct ary_past_question *question);
+
+/* Ends the present question soon, and gives SHUTDOWN to those that wait and to all later ones. */
+void ary_past_refuse(struct ary_store *store);
+
+/* Waits for the end of the thread, after ary_past_refuse. Nobody may ask any more. */
+void ary_past_thread_release(struct ary_past_thread *thread);
+
+#endif

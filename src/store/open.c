@@ -1,0 +1,424 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/store.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "base/number.h"
+#include "index/expiry_queue.h"
+#include "log/filename.h"
+#include "store/archive/archive.h"
+#include "store/archive/table.h"
+#include "store/commit/append.h"
+#include "store/commit/commit.h"
+#include "store/commit/watermark_file.h"
+#include "store/compaction/compactor.h"
+#include "store/core/rate_limit.h"
+#include "store/core/state.h"
+#include "store/feed/store_id.h"
+#include "store/placement/write_guard.h"
+#include "store/raftlog/raft_log.h"
+#include "store/recovery/recover.h"
+#include "store/recovery/scrub.h"
+#include "store/recovery/snapshot.h"
+
+const char *ary_durability_name(enum ary_durability durability)
+{
+	switch (durability) {
+	case ARY_DURABILITY_ALWAYS:
+		return "always";
+	case ARY_DURABILITY_INTERVAL:
+		return "interval";
+	case ARY_DURABILITY_NEVER:
+		break;
+	}
+	return "never";
+}
+
+void ary_store_options_default(struct ary_store_options *out)
+{
+	*out = (struct ary_store_options){
+		.env = ary_env_posix(),
+		.durability = ARY_DURABILITY_ALWAYS,
+		.prove_logs = true,
+		.sync_interval_ms = 100,
+		.key_bytes_max = 1024,
+		.value_bytes_max = UINT64_C(64) << 20,
+		.part_bytes = UINT64_C(256) << 10,
+		.queue_bytes_max = UINT64_C(64) << 20,
+		.disk_reserve_bytes = UINT64_C(8) << 20,
+		.rotate_bytes = UINT64_C(1) << 30,
+		.compact_stale_bytes = UINT64_C(256) << 20,
+		.compact_percent = 25,
+		.tombstone_ms = UINT64_C(86400000),
+		.merge_bytes_max = UINT64_C(1) << 30,
+		.history_ms = UINT64_C(7) * 86400000,
+		.history_bytes_min = UINT64_C(256) << 20,
+		.past_block_bytes = UINT64_C(16) << 20,
+		.batch_bytes_max = UINT64_C(4) << 20,
+		.gather_us_max = 1000,
+		.preallocate_bytes = UINT64_C(256) << 10,
+		.map_bytes_max = UINT64_C(64) << 30,
+		.checkpoint_bytes_min = UINT64_C(64) << 20,
+		.snapshot_ratio = 8,
+		.watermark_interval_ms = 10,
+	};
+}
+
+uint64_t ary_store_version(const struct ary_store *store)
+{
+	if (store->is_shared)
+		return store->has_places ? ARY_FORMAT_VERSION_SHARED_PLACES
+					 : ARY_FORMAT_VERSION_SHARED;
+	return store->has_places ? ARY_FORMAT_VERSION_PLACES : ARY_FORMAT_VERSION;
+}
+
+/* Maps as much as a log may grow to. Only a log with a single long value may grow beyond that, so
+ * more would waste addresses. */
+void ary_store_map(struct ary_store *store, struct ary_segment *segment)
+{
+	const struct ary_store_options *options = &store->options;
+	uint64_t grown = ary_max_u64(options->rotate_bytes, options->merge_bytes_max) +
+			 options->batch_bytes_max;
+	uint64_t wanted = ary_max_u64(ary_segment_bytes(segment), grown);
+	ary_segment_map(segment, wanted < options->map_bytes_max ? wanted : options->map_bytes_max);
+}
+
+/* Whether the store cannot be opened again after FAULT. In a cluster, the other machines have what
+ * is damaged. */
+static bool cannot_start(const struct ary_store *store, const struct ary_error *fault)
+{
+	return fault->status == ARY_CORRUPT && store->options.order == NULL;
+}
+
+void ary_store_latch(struct ary_store *store, const struct ary_error *err)
+{
+	ary_mutex_lock(&store->fault_lock);
+	bool first = !atomic_load(&store->read_only);
+	if (first)
+		store->fault = *err;
+	atomic_store(&store->read_only, true);
+	ary_mutex_unlock(&store->fault_lock);
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+	if (first)
+		ary_diag(ARY_DIAG_ERROR, "read_only",
+			 "error=%s hint=\"no more writes are accepted; %s\"",
+			 ary_diag_quote(err->text, quoted),
+			 cannot_start(store, err)
+				 ? "reads still work, but the next start will refuse the damaged "
+				   "store; 'aryavarth help salvage' says how to get what is intact"
+				 : "check the disk, then restart");
+}
+
+enum ary_status ary_store_sync_names(struct ary_store *store, struct ary_dir *dir,
+				     struct ary_error *err)
+{
+	struct ary_error own;
+	enum ary_status status = ary_dir_sync(dir, err != NULL ? err : &own);
+	if (status != ARY_UNSUPPORTED)
+		return status;
+	if (!atomic_exchange(&store->names_unsynced, true)) {
+		char quoted[ARY_DIAG_QUOTED_BYTES];
+		ary_diag(ARY_DIAG_WARN, "directory_not_synced",
+			 "error=%s hint=\"a power failure may remove a new log file; for data that "
+			 "must last, use another file system\"",
+			 ary_diag_quote(err != NULL ? err->text : own.text, quoted));
+	}
+	return ARY_OK;
+}
+
+enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
+{
+	if (atomic_load(&store->read_only)) {
+		ary_mutex_lock(&store->fault_lock);
+		struct ary_error fault = store->fault;
+		ary_mutex_unlock(&store->fault_lock);
+		ary_fail(err, ARY_READ_ONLY, "the store is read-only%s, because: %s",
+			 cannot_start(store, &fault) ? "" : " until it is restarted", fault.text);
+		if (err != NULL)
+			err->os_errno = fault.os_errno;
+		return ARY_READ_ONLY;
+	}
+	/* If another machine leads, writes go there. */
+	if (atomic_load(&store->disk_full) && !atomic_load(&store->follows))
+		return ary_fail(err, ARY_NO_SPACE, "the disk is full; deletes are still taken");
+	return ARY_OK;
+}
+
+/* This locks the inner folder, because scripts may lock the outer one themselves, with flock(1). */
+static enum ary_status lock_dirs(struct ary_store *store, struct ary_error *err)
+{
+	if (!store->only_reads)
+		return ary_dir_lock(store->root, ARY_NAME_LOCK, store->dir, &store->lock_file, err);
+	enum ary_status status =
+		ary_dir_lock_shared(store->root, ARY_NAME_LOCK, store->dir, &store->lock_file, err);
+	/* A copy of a store may lack the lock file. */
+	return status == ARY_NOT_FOUND ? ARY_OK : status;
+}
+
+enum ary_status ary_store_open_dirs(struct ary_store *store, struct ary_error *err)
+{
+	const struct ary_store_options *options = &store->options;
+	struct ary_buf path = {0};
+	if (!ary_buf_printf(&path, "%s/%s%c", options->path, ARY_NAME_LOGS, '\0'))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to open %s", options->path);
+	const char *logs_path = (const char *)path.data;
+	enum ary_status status =
+		ary_dir_open(options->env, options->path, options->create, &store->root, err);
+	/* If there is no logs folder, this is no store. Then nothing is created in it, not even the
+	 * lock file. */
+	if (status == ARY_OK)
+		status = ary_dir_open(options->env, logs_path, options->create, &store->dir, err);
+	if (status == ARY_OK)
+		status = lock_dirs(store, err);
+	ary_buf_release(&path);
+	return status;
+}
+
+static enum ary_status init_index(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_hash_secret secret;
+	enum ary_status status =
+		ary_random(store->options.env, secret.bytes, sizeof(secret.bytes), err);
+	if (status != ARY_OK)
+		return status;
+	store->index = ary_index_create(&secret);
+	if (!ary_group_init(&store->committer.group, ARY_GROUP_WRITES_MAX))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a group of writes");
+	return ARY_OK;
+}
+
+static struct ary_store *new_store(const struct ary_store_options *options)
+{
+	struct ary_store *store = ARY_NEW(struct ary_store);
+	store->options = *options;
+	ary_rwlock_init(&store->batch_lock);
+	ary_logs_init(&store->logs);
+	ary_parts_init(&store->parts);
+	ary_mutex_init(&store->queue.lock);
+	ary_cond_init(&store->queue.work);
+	ary_cond_init(&store->queue.job_done);
+	ary_mutex_init(&store->compactor.lock);
+	ary_cond_init(&store->compactor.work);
+	ary_pacer_init(&store->compactor.pacer);
+	ary_mutex_init(&store->history.lock);
+	/* Until its thread runs, none may begin. */
+	store->compactor.stopping = true;
+	ary_pacer_init(&store->scrubber.pacer);
+	ary_past_thread_init(&store->past);
+	ary_read_pool_init(&store->read_pool);
+	ary_mutex_init(&store->fault_lock);
+	ary_mutex_init(&store->news.lock);
+	ary_mutex_init(&store->places.lock);
+	return store;
+}
+
+/* Frees everything that open created. The threads must have ended. */
+static void free_store(struct ary_store *store)
+{
+	ary_past_thread_release(&store->past);
+	ary_read_pool_release(&store->read_pool);
+	ary_places_close(store);
+	ary_index_destroy(store->index);
+	ary_rwlock_release(&store->batch_lock);
+	ary_group_release(&store->committer.group);
+	ary_segment_unref(store->committer.next);
+	ary_buf_release(&store->committer.lines);
+	ary_buf_release(&store->committer.tail.terms);
+	ary_buf_release(&store->committer.tail.dropped);
+	ary_logs_release(&store->logs);
+	ary_parts_release(&store->parts);
+	ary_file_close(store->committer.watermark.file, NULL);
+	ary_dir_close(store->dir);
+	ary_file_close(store->lock_file, NULL);
+	ary_dir_close(store->root);
+	ary_mutex_release(&store->queue.lock);
+	ary_cond_release(&store->queue.work);
+	ary_cond_release(&store->queue.job_done);
+	free(store->compactor.past);
+	ary_mutex_release(&store->compactor.lock);
+	ary_cond_release(&store->compactor.work);
+	ary_pacer_release(&store->compactor.pacer);
+	ary_history_table_release(&store->history);
+	ary_pacer_release(&store->scrubber.pacer);
+	ary_mutex_release(&store->fault_lock);
+	ary_mutex_release(&store->news.lock);
+	free(store);
+}
+
+/* From now on the store takes no writes, and changes no file. */
+static void set_only_reads(struct ary_store *store)
+{
+	store->only_reads = true;
+	store->read_only = true;
+	(void)ary_fail(&store->fault, ARY_READ_ONLY, "nothing can be written in its directory");
+}
+
+static bool is_same(const struct ary_members *a, const struct ary_members *b)
+{
+	size_t i = 0;
+	while (i < a->count && i < b->count && a->all[i].id == b->all[i].id)
+		i++;
+	return i == a->count && i == b->count;
+}
+
+/* Several machines share the store, or will from now on. Until it leads, this one follows. */
+static enum ary_status join_order(struct ary_store *store, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	const struct ary_members *members = &store->committer.tail.members;
+	if (members->count == 0 && store->options.members == NULL)
+		return ary_fail(err, ARY_INVALID, "%s belongs to no cluster", store->options.path);
+	if (store->options.members != NULL && !is_same(store->options.members, members))
+		status = ary_tail_found(store, store->options.members, err);
+	store->opened_offset_ms = ary_wall_ms(store->options.env) -
+				  ary_monotonic_ms(store->options.env);
+	store->committer.tail.loaded_seq = store->committer.seq_stored;
+	ary_tail_follow(store, 0);
+	return status;
+}
+
+/* As ary_store_open. ONLY_READS: see set_only_reads. */
+static enum ary_status open_store(const struct ary_store_options *options, bool only_reads,
+				  struct ary_store **out, struct ary_error *err)
+{
+	struct ary_store *store = new_store(options);
+	struct ary_node node;
+	if (only_reads)
+		set_only_reads(store);
+	uint64_t start_ns = ary_monotonic_ns(options->env);
+	enum ary_status status = ary_store_open_dirs(store, err);
+	if (status == ARY_OK)
+		status = ary_identity_read(store, &node, err);
+	if (status == ARY_OK)
+		status = init_index(store, err);
+	if (status == ARY_OK)
+		status = ary_recover(store, err);
+	if (status == ARY_OK)
+		status = ary_places_open(store, err);
+	if (status == ARY_OK)
+		ary_identity_settle(store, &node);
+	if (status == ARY_OK && options->order != NULL)
+		status = join_order(store, err);
+	if (status == ARY_OK) {
+		ary_scrub_start(store);
+		status = ary_compact_start(store, err);
+	}
+	/* As soon as this thread runs, other machines may use the store. So it must be the last
+	 * that can fail. */
+	if (status == ARY_OK)
+		status = ary_commit_start(store, err);
+	if (status != ARY_OK) {
+		ary_scrub_stop(store);
+		ary_compact_stop(store);
+		free_store(store);
+		return status;
+	}
+	store->recovery_ms = (ary_monotonic_ns(options->env) - start_ns) / 1000000;
+	*out = store;
+	return ARY_OK;
+}
+
+/* Whether ERR says that this process may not write in the directory, or that nobody may. */
+static bool is_denied(const struct ary_error *err)
+{
+	return err->os_errno == EROFS || err->os_errno == EACCES || err->os_errno == EPERM;
+}
+
+enum ary_status ary_store_open(const struct ary_store_options *options, struct ary_store **out,
+			       struct ary_error *err)
+{
+	struct ary_error own = {.os_errno = 0};
+	enum ary_status status = open_store(options, false, out, err != NULL ? err : &own);
+	/* The files cannot be written, or several machines share the store. */
+	if (options->leave_ended &&
+	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
+		return open_store(options, true, out, err);
+	return status;
+}
+
+enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
+{
+	if (store == NULL)
+		return ARY_OK;
+	struct ary_error own;
+	ary_past_refuse(store);
+	ary_scrub_stop(store);
+	ary_compact_stop(store);
+	ary_commit_stop(store);
+	if (store->only_reads) {
+		free_store(store);
+		return ARY_OK;
+	}
+	ary_snapshot_seal(store);
+	/* If this run has written nothing, the log still ends as the last run left it. */
+	bool marked = !store->committer.wrote && store->recovered_clean;
+	/* A failure also becomes the store's fault, so there must be a text. */
+	enum ary_status status = ary_append_close(store, &marked, err != NULL ? err : &own);
+	if (status == ARY_OK)
+		ary_watermark_file_settle(store);
+	if (status == ARY_OK && marked)
+		ary_snapshot_leave(store);
+	free_store(store);
+	return status;
+}
+
+void ary_store_stats(struct ary_store *store, struct ary_stats *out)
+{
+	struct ary_logs_sum sum;
+	ary_logs_sum(&store->logs, ary_compact_kept_ms(store, ARY_EFFORT_AUTOMATIC), &sum);
+	uint64_t free_bytes = 0;
+	uint64_t total_bytes;
+	/* If the free space is unknown, the figure is 0. */
+	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
+		free_bytes = 0;
+	uint64_t keys = ary_index_count(store->index);
+	struct ary_expiry_queue *queue = ary_index_expiry_queue(store->index);
+	uint64_t keys_with_expiry = ary_expiry_queue_count(queue);
+	/* Values may expire, and get their records, between these calls. */
+	uint64_t expired = ary_min_u64(keys_with_expiry,
+				       ary_expiry_queue_count_expired(queue, ary_clock_now(store)));
+	*out = (struct ary_stats){
+		.keys = keys - ary_min_u64(expired, keys),
+		.logs = sum.logs,
+		.log_bytes = sum.bytes,
+		.live_bytes = sum.live_bytes,
+		.stale_bytes = sum.stale_bytes,
+		.seq = atomic_load(&store->counters.seq),
+		.keys_with_expiry = keys_with_expiry - expired,
+		.index_bytes = ary_index_memory_bytes(store->index) +
+			       ary_expiry_queue_memory_bytes(queue),
+		.reads = atomic_load(&store->counters.reads),
+		.cold_reads = ary_read_pool_submitted(&store->read_pool),
+		.sets = atomic_load(&store->counters.sets),
+		.removes = atomic_load(&store->counters.removes),
+		.expired = atomic_load(&store->counters.expired),
+		.groups = atomic_load(&store->counters.groups),
+		.syncs = atomic_load(&store->counters.syncs),
+		.appended_bytes = atomic_load(&store->counters.appended_bytes),
+		.compactions_done = atomic_load(&store->counters.compactions_done),
+		.compactions_failed = atomic_load(&store->counters.compactions_failed),
+		.compactions_cancelled = atomic_load(&store->counters.compactions_cancelled),
+		.queue_bytes = ary_commit_queue_bytes(store),
+		.disk_free_bytes = free_bytes,
+		.recovered_records = store->recovered_records,
+		.recovered_torn_bytes = store->recovered_torn_bytes,
+		.recovered_uncommitted = store->recovered_uncommitted,
+		.recovery_ms = store->recovery_ms,
+		.durability = store->options.durability,
+		.read_only = atomic_load(&store->read_only),
+		.disk_full = atomic_load(&store->disk_full),
+	};
+	ary_history_stats(store, out);
+	ary_mutex_lock(&store->fault_lock);
+	out->fault = store->fault;
+	ary_mutex_unlock(&store->fault_lock);
+}
+
+const struct ary_histogram *ary_store_sync_durations(const struct ary_store *store)
+{
+	return &store->counters.sync_durations;
+}

@@ -1,0 +1,466 @@
+/* SPDX-License-Identifier: MIT */
+/* Which step of a move is possible when. A prefix has one owner at most, because the old one gives
+ * it away before the new one takes it over, and the new one takes it over only with the move and
+ * the copy that the old one has named. docs/PLACES.md lists the steps. */
+#include <inttypes.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+#include "store/commit/append.h"
+#include "store/placement/write_guard.h"
+
+/* How long writes below a prefix are refused after a change has come too late for the copy. */
+static const uint64_t HOLD_NS = 2000000000;
+
+#define NOT_EMPTY "cannot come here: a store must be empty when it gets its first prefix"
+#define NO_JUMP "cannot come here: a cluster cannot jump to higher numbers; move it to one machine"
+
+/* For texts: the prefix or URL TEXT, for "%.*s". */
+#define SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
+
+/* Returns the table that counts after the steps of the group so far. */
+static struct ary_places *decided(const struct ary_store *store)
+{
+	return store->places.next != NULL ? store->places.next : store->places.table;
+}
+
+/* Returns the place with exactly PREFIX, or NULL. */
+static const struct ary_place *find_exact(const struct ary_places *places, struct ary_bytes prefix)
+{
+	const struct ary_place *place;
+
+	for (size_t i = 0; (place = ary_places_at(places, i)) != NULL; i++)
+		if (ary_bytes_equal(place->prefix, prefix))
+			return place;
+	return NULL;
+}
+
+static struct ary_place_note *note_of(const struct ary_places *places,
+				      const struct ary_place *place)
+{
+	return &places->notes[place - places->list.all];
+}
+
+/* ---- Steps ---- */
+
+/* A step that is being decided. */
+struct step {
+	struct ary_store *store;
+	struct ary_write *write;
+	const struct ary_place *wanted;
+	const struct ary_place *around; /* the place that counts for the prefix now */
+	const struct ary_place *exact;	/* that of this very prefix, or NULL */
+	struct ary_error *err;
+};
+
+static enum ary_status refuse(const struct step *step, const char *why)
+{
+	return ary_fail(step->err, ARY_CONFLICT, "'%.*s' %s", SHOW(step->wanted->prefix), why);
+}
+
+/* Whether the prefix has the state and the move that the step is about. */
+static bool is_at(const struct step *step, enum ary_place_state state)
+{
+	return step->exact != NULL && step->exact->state == state &&
+	       step->exact->move == step->wanted->move;
+}
+
+/* The owner says that a move to `to` begins. The number of the move must be above `move`. */
+static enum ary_status begin(const struct step *step)
+{
+	if (step->around->state != ARY_PLACE_HERE)
+		return ary_fail(step->err, ARY_CONFLICT, "'%.*s' lives at %.*s",
+				SHOW(step->wanted->prefix), SHOW(step->around->at));
+	if (step->store->committer.seq < step->wanted->move)
+		step->write->source_seq = step->wanted->move;
+	return ARY_OK;
+}
+
+/* The owner gives the move up. So the prefix can no longer be given away in it. */
+static enum ary_status cancel(const struct step *step)
+{
+	return is_at(step, ARY_PLACE_HERE) ? ARY_OK : refuse(step, "has another move");
+}
+
+#define OLD_COPY "is a part of a prefix whose old copy is still here; complete that move first"
+
+/* Whether a new place would be inside an old copy. It would keep that from being removed. */
+static bool is_in_old_copy(const struct step *step)
+{
+	return step->exact == NULL && step->around->state == ARY_PLACE_AWAY &&
+	       step->around->copied > 0;
+}
+
+/* The new store gets ready for a copy. */
+static enum ary_status claim(const struct step *step)
+{
+	const struct ary_store *store = step->store;
+	bool is_new = ary_places_at(decided(store), 0) == NULL;
+
+	/* The value of ARY_PLACES_KEY is there already. */
+	if (is_new && (store->committer.group.count > 0 || ary_index_count(store->index) > 1))
+		return refuse(step, NOT_EMPTY);
+	if (!is_new && step->around->state == ARY_PLACE_HERE)
+		return refuse(step, "lives here already");
+	if (is_in_old_copy(step))
+		return refuse(step, OLD_COPY);
+	if (step->wanted->move <= step->around->move)
+		return refuse(step, "has a later move");
+	/* A single machine would jump now. Without that, the old owner's numbers would count. */
+	if (store->is_shared && store->committer.seq <= step->wanted->move + ARY_SEQ_JUMP_MIN)
+		return refuse(step, NO_JUMP);
+	return ARY_OK;
+}
+
+/* The copy has all changes up to `copied`. As after a restore, the numbers of this store go on
+ * above that, so that no entity tag of the old owner gets another meaning. */
+static enum ary_status mark(const struct step *step)
+{
+	if (!is_at(step, ARY_PLACE_COPYING) || step->wanted->copied < step->exact->copied)
+		return refuse(step, "has another move");
+	step->write->source_seq = step->wanted->copied;
+	return ARY_OK;
+}
+
+/* The old owner gives the prefix away. */
+static enum ary_status give(const struct step *step)
+{
+	if (!is_at(step, ARY_PLACE_HERE) || !ary_bytes_equal(step->exact->to, step->wanted->at))
+		return refuse(step, "has another move");
+	if (step->wanted->copied > step->store->committer.seq)
+		return refuse(step, "has a copy of changes that this store has lost");
+	struct ary_place_note *note = note_of(decided(step->store), step->exact);
+	if (note->changed <= step->wanted->copied)
+		return ARY_OK;
+	note->held_ns = ary_monotonic_ns(step->store->options.env) + HOLD_NS;
+	step->write->seq = note->changed;
+	return ary_fail(step->err, ARY_CONFLICT,
+			"'%.*s' has changed up to %" PRIu64
+			", and the copy has changes up to %" PRIu64,
+			SHOW(step->wanted->prefix), note->changed, step->wanted->copied);
+}
+
+/* The new owner takes the prefix over. Or the old one takes it back, because an operator knows that
+ * the new one has lost it. */
+static enum ary_status take_over(const struct step *step)
+{
+	if ((!is_at(step, ARY_PLACE_COPYING) && !is_at(step, ARY_PLACE_AWAY)) ||
+	    step->exact->copied != step->wanted->copied)
+		return refuse(step, "has another move, or the copy is another one");
+	return ARY_OK;
+}
+
+/* The old owner is about to remove its copy, so `copied` goes. */
+static enum ary_status drop(const struct step *step)
+{
+	return is_at(step, ARY_PLACE_AWAY) ? ARY_OK : refuse(step, "has another move");
+}
+
+/* A store that is not the owner hears where the prefix lives. */
+static enum ary_status correct(const struct step *step)
+{
+	if (is_in_old_copy(step))
+		return refuse(step, OLD_COPY);
+	return step->around->state == ARY_PLACE_HERE ? refuse(step, "lives here") : ARY_OK;
+}
+
+/* The store was restored from a backup of one that had places. */
+static enum ary_status forget(const struct step *step)
+{
+	return ary_places_at(decided(step->store), 0) != NULL ? refuse(step, "has a place")
+							      : ARY_OK;
+}
+
+/* A restored store is told all of its places. They may name revisions of the lost store that this
+ * one has not reached. It jumps past those, or its next changes would count as part of a copy. */
+static enum ary_status learn(const struct step *step)
+{
+	const struct ary_place_step *told = step->write->step;
+	uint64_t since = 0;
+
+	if (told->all.size == 0)
+		return ary_fail(step->err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
+	for (size_t i = 0; i < told->list.count; i++)
+		since = ary_max_u64(since, told->list.all[i].since);
+	if (since > ARY_SOURCE_SEQ_MAX)
+		return ary_fail(step->err, ARY_INVALID, "the number of a change is out of range");
+	if (!step->store->is_shared && since > step->store->committer.seq)
+		step->write->source_seq = since;
+	return ARY_OK;
+}
+
+/* Whether another place is inside the prefix of WANTED. A move would not take that along. If its
+ * keys live here and do not move, it goes when the move begins. */
+static bool has_inside(const struct ary_places *places, const struct ary_place *wanted)
+{
+	const struct ary_place *place;
+
+	for (size_t i = 0; (place = ary_places_at(places, i)) != NULL; i++)
+		if (ary_place_is_inside(place, wanted->prefix) &&
+		    (wanted->to.size == 0 || place->state != ARY_PLACE_HERE || place->to.size > 0))
+			return true;
+	return false;
+}
+
+static enum ary_status allow_place(const struct step *step)
+{
+	const struct ary_place *wanted = step->wanted;
+	bool has_copy = wanted->copied > 0;
+
+	if (wanted->state == ARY_PLACE_UNKNOWN)
+		return forget(step);
+	if (wanted->state == ARY_PLACE_AWAY && wanted->move == 0 && !has_copy)
+		return correct(step);
+	/* These two give nobody any keys, so a place inside does not matter. */
+	if (wanted->state == ARY_PLACE_HERE && wanted->to.size == 0 && wanted->move > 0 &&
+	    !has_copy)
+		return cancel(step);
+	if (wanted->state == ARY_PLACE_AWAY && wanted->move > 0 && !has_copy)
+		return drop(step);
+	if (has_inside(decided(step->store), wanted))
+		return refuse(step, "has another place inside");
+	if (wanted->state == ARY_PLACE_HERE && wanted->to.size > 0)
+		return begin(step);
+	if (wanted->state == ARY_PLACE_HERE && wanted->move > 0)
+		return take_over(step);
+	if (wanted->state == ARY_PLACE_COPYING && wanted->move > 0)
+		return has_copy ? mark(step) : claim(step);
+	if (wanted->state == ARY_PLACE_AWAY && wanted->move > 0)
+		return give(step);
+	return ary_fail(step->err, ARY_INVALID, "this is no step of a move");
+}
+
+static enum ary_status allow_step(struct ary_store *store, struct ary_write *write,
+				  struct ary_error *err)
+{
+	const struct ary_places *places = decided(store);
+	const struct ary_place *wanted = &write->step->place;
+	const struct step step = {
+		.store = store,
+		.write = write,
+		.wanted = wanted,
+		.around = ary_places_find(places, wanted->prefix),
+		.exact = find_exact(places, wanted->prefix),
+		.err = err,
+	};
+
+	write->seq = 0;
+	if (wanted->move > ARY_SOURCE_SEQ_MAX || wanted->copied > ARY_SOURCE_SEQ_MAX)
+		return ary_fail(err, ARY_INVALID, "the number of a change is out of range");
+	if (places == NULL)
+		return ary_fail(err, store->places.error.status, "%s", store->places.error.text);
+	if (step.around->state == ARY_PLACE_UNKNOWN)
+		return learn(&step);
+	if (write->step->count != 1)
+		return ary_fail(err, ARY_CONFLICT,
+				"the places are known, so one at a time can change");
+	return allow_place(&step);
+}
+
+/* ---- Every write ---- */
+
+enum ary_status ary_places_allow(struct ary_store *store, struct ary_write *write,
+				 struct ary_error *err)
+{
+	const struct ary_places *places = decided(store);
+
+	if (write->step != NULL)
+		return allow_step(store, write, err);
+	if (ary_bytes_equal(write->key, ary_bytes_of(ARY_PLACES_KEY)))
+		return ary_fail(err, ARY_DENIED, "only moves change this value");
+	const struct ary_place *place = ary_places_find(places, write->key);
+	switch (place->state) {
+	case ARY_PLACE_HERE:
+		if (write->move != 0)
+			break;
+		if (place->move == 0 || note_of(places, place)->held_ns == 0 ||
+		    note_of(places, place)->held_ns <= ary_monotonic_ns(store->options.env))
+			return ARY_OK;
+		return ary_fail(err, ARY_MOVING, "'%.*s' is about to move", SHOW(place->prefix));
+	case ARY_PLACE_COPYING:
+	case ARY_PLACE_AWAY:
+		if (write->move == 0)
+			return ary_fail(err, ARY_MOVING, "'%.*s' lives at %.*s",
+					SHOW(place->prefix), SHOW(place->at));
+		/* What was given away can only be removed, once nobody needs the copy. */
+		if (write->move == place->move &&
+		    (place->state == ARY_PLACE_COPYING ||
+		     (write->op == ARY_WRITE_REMOVE && place->copied == 0)))
+			return ARY_OK;
+		break;
+	case ARY_PLACE_UNKNOWN:
+		/* The lines of a restore go on. */
+		if (write->failed_place != NULL)
+			return ARY_OK;
+		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
+	}
+	return ary_fail(err, ARY_MOVING, "move %" PRIu64 " of '%.*s' is over", write->move,
+			SHOW(place->prefix));
+}
+
+/* ---- The new value ---- */
+
+/* Returns what WANTED, which is allowed, makes of its place among PLACES. SEQ is that of the
+ * step. */
+static struct ary_place place_after(const struct ary_places *places, const struct ary_place *wanted,
+				    uint64_t seq)
+{
+	const struct ary_place *exact = find_exact(places, wanted->prefix);
+	const struct ary_place *around = ary_places_find(places, wanted->prefix);
+	struct ary_place after = *wanted;
+
+	after.since = wanted->to.size > 0 ? ary_places_since(places, wanted->prefix)
+					  : around->since;
+	/* A later `since` is that of a place inside, whose copy may have begun at any time. */
+	after.claimed = after.since == around->since ? around->claimed : 0;
+	if (wanted->state == ARY_PLACE_COPYING && around->state != ARY_PLACE_COPYING)
+		after.claimed = seq;
+	if (wanted->state == ARY_PLACE_HERE) {
+		after.copied = 0;
+		if (around->state == ARY_PLACE_COPYING)
+			after.since = seq;
+		if (wanted->to.size > 0)
+			after.move = seq;
+	} else if (wanted->move == 0 && exact != NULL) {
+		/* Only the URL is corrected. */
+		after = *exact;
+		after.at = wanted->at;
+	}
+	return after;
+}
+
+/* Writes the value with all places after the step of WRITE. */
+static bool write_places(const struct ary_store *store, const struct ary_place *wanted,
+			 struct ary_buf *out)
+{
+	const struct ary_places *places = decided(store);
+	const struct ary_place *exact = find_exact(places, wanted->prefix);
+	size_t count = places->list.count;
+	struct ary_place *all = ary_try_alloc((count + 2) * sizeof(*all));
+	size_t i = 0;
+
+	if (all == NULL)
+		return false;
+	/* The rest of a new store lives where its first prefix comes from. */
+	if (count == 0 && wanted->state == ARY_PLACE_COPYING && wanted->prefix.size > 0)
+		all[i++] = (struct ary_place){.state = ARY_PLACE_AWAY, .at = wanted->at};
+	for (size_t j = 0; j < count; j++)
+		if (&places->list.all[j] != exact &&
+		    (wanted->to.size == 0 ||
+		     !ary_place_is_inside(&places->list.all[j], wanted->prefix)))
+			all[i++] = places->list.all[j];
+	all[i++] = place_after(places, wanted, store->committer.seq + 1);
+	bool done = ary_place_list_write(all, i, out);
+	free(all);
+	return done;
+}
+
+enum ary_status ary_places_fill(struct ary_store *store, struct ary_write *write,
+				struct ary_error *err)
+{
+	struct ary_places_state *state = &store->places;
+	const struct ary_place *first = ary_places_at(decided(store), 0);
+	bool are_unknown = first != NULL && first->state == ARY_PLACE_UNKNOWN;
+
+	state->text.size = 0;
+	if (are_unknown ? !ary_buf_append(&state->text, write->step->all)
+			: !write_places(store, &write->step->place, &state->text))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for places");
+	ary_places_release(state->made);
+	state->made = NULL;
+	write->value = ary_buf_view(&state->text);
+	return ary_places_make(write->value, &state->made, err);
+}
+
+/* Copies what is known of the places of OLD that are in PLACES, too. Of others, nobody knows what
+ * changed last; it was not after SEQ. */
+static void copy_notes(const struct ary_places *old, struct ary_places *places, uint64_t seq)
+{
+	for (size_t i = 0; i < places->list.count; i++) {
+		const struct ary_place *before = find_exact(old, places->list.all[i].prefix);
+
+		places->notes[i].changed = before != NULL ? note_of(old, before)->changed : seq;
+		places->notes[i].held_ns = before != NULL ? note_of(old, before)->held_ns : 0;
+	}
+}
+
+void ary_places_note(struct ary_store *store, const struct ary_write *write)
+{
+	struct ary_places_state *state = &store->places;
+	uint64_t seq = store->committer.seq;
+	const struct ary_place *place;
+
+	if (write->step == NULL) {
+		place = ary_places_find(decided(store), write->key);
+		/* Before a prefix can be given away, a move must have begun. */
+		if (place->move > 0)
+			note_of(decided(store), place)->changed = seq;
+		return;
+	}
+	copy_notes(decided(store), state->made, seq);
+	ary_places_release(state->next);
+	state->next = state->made;
+	state->made = NULL;
+	/* All changes before a move begins are in its copy. */
+	place = find_exact(state->next, write->step->place.prefix);
+	if (place != NULL) {
+		note_of(state->next, place)->changed = seq;
+		note_of(state->next, place)->held_ns = 0;
+	}
+}
+
+void ary_places_begin_group(struct ary_store *store)
+{
+	struct ary_places_state *state = &store->places;
+
+	ary_places_release(state->made);
+	ary_places_release(state->next);
+	state->made = state->next = NULL;
+}
+
+void ary_places_apply(struct ary_store *store)
+{
+	struct ary_places *next = store->places.next;
+
+	store->places.next = NULL;
+	if (next != NULL)
+		ary_places_set(store, next);
+}
+
+/* ---- The first place ---- */
+
+/* Finds out whether an attempt that a crash has interrupted has left its value. CONFLICT: somebody
+ * uses the key for another one. */
+static enum ary_status find_attempt(struct ary_store *store, bool *is_there_out,
+				    struct ary_error *err)
+{
+	struct ary_value value;
+	enum ary_status status = ary_store_get(store, ary_bytes_of(ARY_PLACES_KEY), &value, err);
+
+	if (status != ARY_OK)
+		return status == ARY_NOT_FOUND ? ARY_OK : status;
+	*is_there_out = ary_bytes_equal(value.value, ary_bytes_of(ARY_PLACES_NONE));
+	ary_value_release(&value);
+	return *is_there_out ? ARY_OK
+			     : ary_fail(err, ARY_CONFLICT,
+					"places need the key " ARY_PLACES_KEY
+					", which has another value; remove that first");
+}
+
+bool ary_places_may_found(struct ary_store *store, const struct ary_place *first,
+			  struct ary_error *err)
+{
+	bool is_claim = first->state == ARY_PLACE_COPYING;
+	bool has_attempt = false;
+	enum ary_status status = find_attempt(store, &has_attempt, err);
+
+	if (status != ARY_OK)
+		return false;
+	if (is_claim && store->is_shared)
+		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NO_JUMP, SHOW(first->prefix));
+	else if (is_claim && ary_index_count(store->index) > (has_attempt ? 1 : 0))
+		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NOT_EMPTY, SHOW(first->prefix));
+	else if (!is_claim && first->to.size == 0 && first->state != ARY_PLACE_UNKNOWN)
+		status = ary_fail(err, ARY_CONFLICT, "the store has no places");
+	return status == ARY_OK;
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: MIT */
+/* Where keys live, for the commit thread. It decides each write by the places, and makes a new
+ * table for each step of a move.
+ *
+ * A step is a Set of ARY_PLACES_KEY whose value the commit thread makes. The new table counts for
+ * the writes behind it in the group, and readers get it together with the group.
+ *
+ * Threads: the commit thread's; also open, before that thread runs. */
+#ifndef ARY_STORE_PLACEMENT_WRITE_GUARD_H
+#define ARY_STORE_PLACEMENT_WRITE_GUARD_H
+
+#include <stdatomic.h>
+
+#include "log/scan.h"
+#include "store/core/state.h"
+#include "store/placement/placement.h"
+
+/* What the commit thread knows of a place, and what is not stored. */
+struct ary_place_note {
+	struct ary_buf behind; /* see ary_bytes_behind_prefix; constant */
+	uint64_t changed;      /* HERE: no change below the prefix has a higher seq */
+	uint64_t held_ns;      /* HERE: writes are refused until this time; 0: they are not */
+};
+
+struct ary_places {
+	atomic_size_t holds;
+	struct ary_place_list list;   /* constant */
+	struct ary_place_note *notes; /* of each place; owned */
+};
+
+/* Makes the table for the value TEXT; returns owned. CORRUPT, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_places_make(struct ary_bytes text, struct ary_places **out,
+					       struct ary_error *err);
+
+/* Makes PLACES (taken) the table of STORE. */
+void ary_places_set(struct ary_store *store, struct ary_places *places);
+
+/* Reads the table of a store that was just opened. If the value is missing or damaged, all places
+ * are unknown. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_places_open(struct ary_store *store, struct ary_error *err);
+
+/* Frees what the commit thread has, and the table. */
+void ary_places_close(struct ary_store *store);
+
+/* ---- The first place ----
+ * Older programs must not open a store that has places, because they would take all keys for its
+ * own. So its logs have a format version of their own from then on. The value is there before the
+ * first of these logs, so that it is never missing because of a crash.
+ *
+ * Each machine of a cluster begins its logs when it likes. So there a record says it to all of them
+ * at the same seq. Older programs refuse that record, in a log and from another machine. */
+
+/* STORE can have places from now on. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_places_found(struct ary_store *store, struct ary_error *err);
+
+/* Whether FIRST, the first step in a store without places, can make it one with places. CONFLICT:
+ * the text says why not. */
+bool ary_places_may_found(struct ary_store *store, const struct ary_place *first,
+			  struct ary_error *err);
+
+/* ---- For records that another machine has decided ---- */
+
+/* LINE is about to go into the index. If it is a step, the store gets its table. CORRUPT,
+ * NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_places_take_line(struct ary_store *store,
+						    const struct ary_scan_line *line,
+						    struct ary_error *err);
+
+/* Any record so far may have changed a key that is being copied. */
+void ary_places_forget_changes(struct ary_store *store);
+
+/* ---- For each write ---- */
+
+/* Whether WRITE must be decided by places. */
+static inline bool ary_places_matter(const struct ary_store *store, const struct ary_write *write)
+{
+	return (store->places.table != NULL || write->step != NULL || write->move != 0) &&
+	       write->op != ARY_WRITE_PART;
+}
+
+/* Whether WRITE may happen after the writes of the group so far.
+ * MOVING: its key lives elsewhere, or is about to, or the write belongs to an earlier move.
+ * UNPLACED. DENIED: it would change the places, and is no step.
+ * CONFLICT: this step is not possible now. If `seq` of WRITE is not 0, the copy lacks changes up to
+ * that one. */
+ARY_MUST_CHECK enum ary_status ary_places_allow(struct ary_store *store, struct ary_write *write,
+						struct ary_error *err);
+
+/* Gives WRITE, a step that is allowed, its value. It borrows until the next step. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_places_fill(struct ary_store *store, struct ary_write *write,
+					       struct ary_error *err);
+
+/* WRITE is in the group, with the last seq of the store. */
+void ary_places_note(struct ary_store *store, const struct ary_write *write);
+
+/* A group begins. The steps of the one before it have counted, or have failed. */
+void ary_places_begin_group(struct ary_store *store);
+
+/* The group is stored, and readers are about to see it. */
+void ary_places_apply(struct ary_store *store);
+
+#endif

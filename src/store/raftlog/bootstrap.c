@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: MIT */
+/* What an open needs to know of a log that several machines share, and how a store becomes one. */
+#include <inttypes.h>
+
+#include "base/number.h"
+#include "log/filename.h"
+#include "log/line_reader.h"
+#include "store/commit/watermark_file.h"
+#include "store/raftlog/raft_log.h"
+
+/* ---- What is committed ---- */
+
+/* So much of the end of a log is read first. Mostly it has the last Mark. */
+static const uint64_t END_BYTES = UINT64_C(256) << 10;
+
+/* What the end of a log says. */
+struct end {
+	bool is_known; /* a Mark was found, or all of the log was read */
+	bool is_sealed;
+	uint64_t committed;
+};
+
+static void note_line(struct end *end, const struct ary_record *record)
+{
+	end->is_sealed = record->op == ARY_OP_SEAL;
+	if (record->op == ARY_OP_MARK && record->has_committed) {
+		end->committed = ary_max_u64(end->committed, record->committed);
+		end->is_known = true;
+	}
+	/* Nothing before the first line of a log is part of a tail. Logs from the time before the
+	 * machines shared the store have none at all. */
+	if (record->op == ARY_OP_LOG)
+		end->committed = ary_record_version_is_shared(record->version) ? record->seq
+									       : UINT64_MAX;
+}
+
+/* Reads the log from OFFSET on. Lines that are not intact are passed over: the scan judges them. */
+static enum ary_status read_end(struct ary_segment *segment, uint64_t offset, struct end *out,
+				struct ary_error *err)
+{
+	char name[ARY_NAME_BYTES];
+	struct ary_lines lines;
+	struct ary_line line;
+	struct ary_buf scratch = {0};
+	ary_name_log(ary_segment_log(segment), name);
+	enum ary_status status =
+		ary_lines_open(&lines, ary_segment_file(segment), name, offset, 0, err);
+	if (status != ARY_OK)
+		return status;
+	while ((status = ary_lines_next(&lines, &line, err)) == ARY_OK &&
+	       line.kind != ARY_LINE_NONE) {
+		struct ary_record record;
+		enum ary_status decoded = ARY_CORRUPT;
+		if (line.kind == ARY_LINE_WHOLE)
+			decoded = ary_record_decode_head(line.bytes, &scratch, &record, err);
+		if (decoded == ARY_OK)
+			note_line(out, &record);
+		if (decoded != ARY_NO_MEMORY)
+			continue;
+		status = decoded;
+		break;
+	}
+	ary_lines_close(&lines);
+	ary_buf_release(&scratch);
+	return status;
+}
+
+enum ary_status ary_tail_find_committed(struct ary_segment *segment, uint64_t *out,
+					struct ary_error *err)
+{
+	uint64_t bytes = ary_segment_bytes(segment);
+	uint64_t window = END_BYTES;
+	struct end end = {.is_known = false};
+	enum ary_status status = ARY_OK;
+	while (status == ARY_OK && !end.is_known && !end.is_sealed) {
+		uint64_t offset = bytes - ary_min_u64(bytes, window);
+		end = (struct end){.is_known = offset == 0};
+		status = read_end(segment, offset, &end, err);
+		window *= 16;
+	}
+	if (status == ARY_OK)
+		*out = end.is_sealed ? UINT64_MAX : end.committed;
+	return status;
+}
+
+/* ---- The first machine ---- */
+
+/* Stores the group in APPEND. No other machine has the store yet, so it is committed. */
+static enum ary_status store_alone(struct ary_store *store, struct ary_append *append,
+				   struct ary_error *err)
+{
+	enum ary_status status = ary_append_write(store, append, err);
+	if (status == ARY_OK)
+		status = ary_append_sync(store, err);
+	if (status != ARY_OK)
+		return status;
+	ary_append_account(store, append);
+	store->committer.tail.offset = ary_segment_bytes(append->log->segment);
+	return ARY_OK;
+}
+
+/* Makes the store a shared one, all of whose records are committed. */
+static enum ary_status begin_founding(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	enum ary_status status = ARY_OK;
+	/* A crash has ended an earlier attempt. No other machine knows what that has written. */
+	if (store->is_shared && committer->tail.members.count == 0)
+		return committer->seq > committer->seq_stored
+			       ? ary_tail_cut(store, committer->seq_stored + 1, err)
+			       : ARY_OK;
+	/* A store that belonged to another cluster can have records whose fate was open. They are
+	 * kept: one of them may have been acknowledged. */
+	if (store->is_shared)
+		status = ary_tail_commit(store, UINT64_MAX, err);
+	if (status == ARY_OK)
+		status = ary_append_seal(store, err);
+	if (status != ARY_OK)
+		return status;
+	store->is_shared = true;
+	committer->tail.offset = 0;
+	return ARY_OK;
+}
+
+enum ary_status ary_tail_found(struct ary_store *store, const struct ary_members *members,
+			       struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	struct ary_buf text = {0};
+	struct ary_append append;
+	enum ary_status status = begin_founding(store, err);
+	if (status != ARY_OK)
+		return status;
+	committer->tail.members = *members;
+	committer->tail.next_seq = 0;
+	if (committer->tail.terms.size == 0)
+		ary_tail_note_term(store, ary_max_u64(committer->seq, 1), 1);
+	if (!ary_members_write(members, &text)) {
+		ary_buf_release(&text);
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
+	}
+	struct ary_record record = {.op = ARY_OP_MEMBERS, .members = ary_buf_view(&text)};
+	status = ary_append_begin(store, &append, err);
+	if (status == ARY_OK && ary_append_line(store, &append, &record) != ARY_OK)
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
+	ary_buf_release(&text);
+	if (status == ARY_OK)
+		status = store_alone(store, &append, err);
+	atomic_store(&store->members_seq, record.seq);
+	/* The Mark of an empty group says that the Members record is committed. */
+	if (status == ARY_OK)
+		status = ary_append_begin(store, &append, err);
+	if (status == ARY_OK)
+		status = store_alone(store, &append, err);
+	ary_feed_publish(store);
+	return status;
+}

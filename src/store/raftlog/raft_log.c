@@ -1,0 +1,459 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/raftlog/raft_log.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/diag.h"
+#include "base/number.h"
+#include "log/filename.h"
+#include "log/scan.h"
+#include "store/commit/watermark_file.h"
+
+/* ---- Terms ---- */
+
+uint64_t ary_order_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq)
+{
+	size_t low = 0;
+	while (count > 0) {
+		size_t half = count / 2;
+		if (terms[low + half].first <= seq) {
+			low += half + 1;
+			count -= half + 1;
+		} else {
+			count = half;
+		}
+	}
+	return low == 0 ? 0 : terms[low - 1].term;
+}
+
+static struct ary_term_run *terms_of(const struct ary_store *store)
+{
+	return (void *)store->committer.tail.terms.data;
+}
+
+static size_t term_count(const struct ary_store *store)
+{
+	return store->committer.tail.terms.size / sizeof(struct ary_term_run);
+}
+
+/* Makes room for another run in TERMS. A run has 16 bytes, and terms are few, so this aborts if
+ * memory is out. */
+static void make_room(struct ary_buf *terms)
+{
+	if (terms->capacity - terms->size >= sizeof(struct ary_term_run))
+		return;
+	size_t capacity = 2 * terms->capacity + 16 * sizeof(struct ary_term_run);
+	uint8_t *data = ary_alloc(capacity);
+	if (terms->size > 0)
+		memcpy(data, terms->data, terms->size);
+	free(terms->data);
+	terms->data = data;
+	terms->capacity = capacity;
+}
+
+void ary_tail_note_term(struct ary_store *store, uint64_t seq, uint64_t term)
+{
+	const struct ary_term_run run = {.first = seq, .term = term};
+	size_t count = term_count(store);
+	if (count > 0 && terms_of(store)[count - 1].term == term)
+		return;
+	make_room(&store->committer.tail.terms);
+	terms_of(store)[count] = run;
+	store->committer.tail.terms.size += sizeof(run);
+}
+
+static void forget_terms(struct ary_store *store, uint64_t seq)
+{
+	size_t count = term_count(store);
+	while (count > 0 && terms_of(store)[count - 1].first >= seq)
+		count--;
+	store->committer.tail.terms.size = count * sizeof(struct ary_term_run);
+}
+
+/* ---- What the log has ---- */
+
+bool ary_tail_is_empty(const struct ary_store *store)
+{
+	const struct ary_committer *committer = &store->committer;
+	return committer->active == NULL ||
+	       committer->tail.offset == ary_segment_bytes(committer->active->segment);
+}
+
+void ary_tail_describe(const struct ary_store *store, struct ary_ordered_log *out)
+{
+	const struct ary_committer *committer = &store->committer;
+	const struct ary_logs *logs = &store->logs;
+	*out = (struct ary_ordered_log){
+		.committed = committer->seq_stored,
+		.last = committer->seq,
+		.members = &committer->tail.members,
+		.next = &committer->tail.next,
+		.next_seq = committer->tail.next_seq,
+		.terms = terms_of(store),
+		.term_count = term_count(store),
+	};
+	/* A merge lacks records, and so does a log from the time before the machines shared the
+	 * store. */
+	size_t i = logs->count;
+	while (i > 0 && !logs->ordered[i - 1]->merged && logs->ordered[i - 1]->is_shared)
+		i--;
+	out->base = i == logs->count ? out->committed : logs->ordered[i]->seq_first - 1;
+	if (out->term_count > 0)
+		out->base = ary_max_u64(out->base, out->terms[0].first);
+}
+
+/* ---- Appending ---- */
+
+enum ary_status ary_tail_put_first_line(struct ary_store *store, struct ary_append *append,
+					struct ary_record *record)
+{
+	record->term = ary_order_term_of(terms_of(store), term_count(store),
+					 ary_max_u64(store->committer.seq, 1));
+	return ary_append_line(store, append, record);
+}
+
+enum ary_status ary_tail_put_mark(struct ary_store *store, struct ary_append *append)
+{
+	struct ary_record record = {.op = ARY_OP_MARK};
+	return ary_append_line(store, append, &record);
+}
+
+/* Writes the group in APPEND, which becomes a part of the tail. */
+static enum ary_status write_tail(struct ary_store *store, const struct ary_append *append,
+				  struct ary_error *err)
+{
+	enum ary_status status = ary_append_write(store, append, err);
+	if (status != ARY_OK) {
+		ary_append_forget(store, append);
+		return status;
+	}
+	store->committer.dirty = true;
+	store->committer.wrote = true;
+	return ARY_OK;
+}
+
+enum ary_status ary_tail_take(struct ary_store *store, struct ary_bytes lines, uint64_t last,
+			      uint64_t committed, struct ary_error *err)
+{
+	struct ary_append append;
+	enum ary_status status = ARY_OK;
+	/* While records arrive all the time, the log has no tail only here, and only a log without
+	 * one can be sealed. */
+	if (ary_append_is_full(store))
+		status = ary_tail_commit(store, committed, err);
+	if (status != ARY_OK)
+		return status;
+	ary_append_seal_if_full(store);
+	status = ary_append_begin(store, &append, err);
+	if (status != ARY_OK)
+		return status;
+	if (!ary_buf_append(&store->committer.lines, lines)) {
+		ary_append_forget(store, &append);
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the records of another machine");
+	}
+	status = write_tail(store, &append, err);
+	if (status == ARY_OK)
+		store->committer.seq = last;
+	return status;
+}
+
+/* Appends RECORD, which this machine adds by itself as the leader. */
+static enum ary_status append_alone(struct ary_store *store, struct ary_record *record,
+				    struct ary_error *err)
+{
+	struct ary_append append;
+	ary_append_seal_if_full(store);
+	enum ary_status status = ary_append_begin(store, &append, err);
+	if (status != ARY_OK)
+		return status;
+	if (ary_append_line(store, &append, record) != ARY_OK) {
+		ary_append_forget(store, &append);
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to lead");
+	}
+	return write_tail(store, &append, err);
+}
+
+enum ary_status ary_tail_begin_term(struct ary_store *store, uint64_t term, struct ary_error *err)
+{
+	struct ary_record record = {.op = ARY_OP_TERM, .term = term};
+	enum ary_status status = append_alone(store, &record, err);
+	if (status == ARY_OK)
+		ary_tail_note_term(store, record.seq, term);
+	return status;
+}
+
+enum ary_status ary_tail_put_members(struct ary_store *store, const struct ary_members *members,
+				     struct ary_error *err)
+{
+	struct ary_buf text = {0};
+	if (!ary_members_write(members, &text)) {
+		ary_buf_release(&text);
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
+	}
+	struct ary_record record = {.op = ARY_OP_MEMBERS, .members = ary_buf_view(&text)};
+	enum ary_status status = append_alone(store, &record, err);
+	ary_buf_release(&text);
+	return status;
+}
+
+enum ary_status ary_tail_sync(struct ary_store *store, struct ary_error *err)
+{
+	return store->committer.dirty ? ary_append_sync(store, err) : ARY_OK;
+}
+
+/* Waits until the group in APPEND, which is written, is committed. */
+static enum ary_status settle(struct ary_store *store, const struct ary_append *append,
+			      struct ary_error *err)
+{
+	const struct ary_order *order = store->options.order;
+	const struct ary_buf *lines = &store->committer.lines;
+	const struct ary_order_group group = {
+		.last = store->committer.seq,
+		.lines = {lines->data + lines->size - append->data_bytes, append->data_bytes},
+		.has_batch = store->committer.group.has_batch,
+	};
+	struct ary_error own;
+	enum ary_status status = order->submit(order->context, &group, err);
+	/* If the group stays in the log, it may still be committed after the next start. */
+	if (status == ARY_CANCELLED && ary_tail_cut(store, append->seq_before + 1, &own) != ARY_OK)
+		return ary_fail(err, ARY_UNCERTAIN, "%s", own.text);
+	if (status == ARY_OK)
+		status = ary_append_sync(store, err);
+	return status == ARY_OK ? order->settle(order->context, err) : status;
+}
+
+enum ary_status ary_tail_commit_group(struct ary_store *store, struct ary_append *append,
+				      struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	/* Only the Mark of a close can come after a tail. */
+	bool had_tail = !ary_tail_is_empty(store);
+	enum ary_status status = write_tail(store, append, err);
+	if (status != ARY_OK)
+		return status;
+	status = append->data_bytes > 0 ? settle(store, append, err) : ary_append_sync(store, err);
+	if (status != ARY_OK || had_tail)
+		return status;
+	committer->times.synced_ns = ary_monotonic_ns(store->options.env);
+	ary_append_account(store, append);
+	committer->tail.offset = ary_segment_bytes(append->log->segment);
+	if (append->has_seal)
+		ary_append_begin_next(store);
+	return ARY_OK;
+}
+
+enum ary_status ary_tail_state_committed(struct ary_store *store, struct ary_error *err)
+{
+	struct ary_append append;
+	enum ary_status status = ary_append_begin(store, &append, err);
+	if (status == ARY_OK)
+		status = ary_append_commit(store, &append, err);
+	return status == ARY_NO_SPACE ? ARY_OK : status;
+}
+
+/* ---- Abandoned uploads ---- */
+
+void ary_tail_note_drop(struct ary_store *store, uint64_t seq)
+{
+	struct ary_buf *dropped = &store->committer.tail.dropped;
+	/* A new term ends all uploads anyway. Without memory, the parts stay until then. */
+	if (!atomic_load(&store->follows) && ary_buf_reserve(dropped, sizeof(seq)))
+		ARY_CHECK(ary_buf_append(dropped,
+					 (struct ary_bytes){(const uint8_t *)&seq, sizeof(seq)}));
+}
+
+void ary_tail_put_drops(struct ary_store *store, struct ary_append *append)
+{
+	struct ary_buf *dropped = &store->committer.tail.dropped;
+	const uint64_t *seqs = (const void *)dropped->data;
+	size_t count = dropped->size / sizeof(*seqs);
+	enum ary_status status = ARY_OK;
+	for (size_t i = 0; status == ARY_OK && i < count; i++) {
+		struct ary_record record = {.op = ARY_OP_DROP, .upload = seqs[i]};
+		status = ary_append_line(store, append, &record);
+	}
+	store->committer.tail.dropped_in_group = dropped->size;
+}
+
+void ary_tail_end_drops(struct ary_store *store)
+{
+	struct ary_tail *tail = &store->committer.tail;
+	tail->dropped.size -= tail->dropped_in_group;
+	if (tail->dropped.size > 0)
+		memmove(tail->dropped.data, tail->dropped.data + tail->dropped_in_group,
+			tail->dropped.size);
+	tail->dropped_in_group = 0;
+}
+
+/* ---- Cutting ---- */
+
+/* The first record with `seq` or a higher one, and what follows it. */
+struct search {
+	uint64_t seq;
+	uint64_t offset;
+	uint64_t claim; /* the offset of the last line behind it that says what is durable; 0: there
+			 * is none */
+	bool is_found;
+};
+
+static enum ary_status look_at_line(void *context, const struct ary_scan_line *line,
+				    struct ary_error *err)
+{
+	struct search *search = context;
+	(void)err;
+	if (search->is_found && line->record->has_durable)
+		search->claim = line->offset;
+	if (search->is_found || ary_record_is_own(line->record->op) ||
+	    line->record->seq < search->seq)
+		return ARY_OK;
+	search->offset = line->offset;
+	search->is_found = true;
+	return ARY_OK;
+}
+
+/* Finds where the tail is to be cut. */
+static enum ary_status find_cut(struct ary_store *store, struct search *search,
+				struct ary_error *err)
+{
+	const struct ary_committer *committer = &store->committer;
+	struct ary_segment *segment = committer->active->segment;
+	const struct ary_scan_start range = {
+		.offset = committer->tail.offset,
+		.seq = committer->seq_stored,
+		.end = ary_segment_bytes(segment),
+	};
+	char name[ARY_NAME_BYTES];
+	struct ary_scan_report report;
+	ary_name_log(ary_segment_log(segment), name);
+	enum ary_status status = ary_scan(ary_segment_file(segment), name, range, look_at_line,
+					  search, &report, err);
+	return status != ARY_OK || search->is_found
+		       ? status
+		       : ary_fail(err, ARY_CORRUPT, "%s: seq %" PRIu64 " is missing", name,
+				  search->seq);
+}
+
+/* Cuts off the records from SEQ on. A power failure may leave the end of the file as it was, and a
+ * hole where the cut was to be. A line behind the hole that says that these bytes were durable
+ * would turn it into damage. So such lines are cut off first, the last one first, each durably.
+ * There are few: a leader sends no more before a group is committed. */
+static enum ary_status cut_file(struct ary_store *store, uint64_t seq, struct ary_error *err)
+{
+	struct ary_segment *segment = store->committer.active->segment;
+	struct search search = {.seq = seq};
+	enum ary_status status = ary_tail_sync(store, err);
+	if (status == ARY_OK)
+		status = find_cut(store, &search, err);
+	/* WATERMARK must not state what is cut off, not even after a power failure. And it says
+	 * what is committed, because a Mark that does may be cut off, too. */
+	if (status == ARY_OK)
+		status = ary_watermark_file_lower(store, ary_segment_log(segment), search.offset,
+						  err);
+	while (status == ARY_OK && search.claim > 0) {
+		status = ary_segment_repair(segment, search.claim, search.claim, err);
+		search = (struct search){.seq = seq};
+		if (status == ARY_OK)
+			status = find_cut(store, &search, err);
+	}
+	return status == ARY_OK ? ary_segment_repair(segment, search.offset, search.offset, err)
+				: status;
+}
+
+/* The cut is durable before anything is written in the place of these records. Otherwise a power
+ * failure could leave some of the old records behind the new ones. */
+enum ary_status ary_tail_cut(struct ary_store *store, uint64_t seq, struct ary_error *err)
+{
+	struct ary_committer *committer = &store->committer;
+	ARY_CHECK(seq > committer->seq_stored && seq <= committer->seq && committer->active);
+	enum ary_status status = cut_file(store, seq, err);
+	if (status != ARY_OK) {
+		ary_store_latch(store, err);
+		return status;
+	}
+	ary_diag(ARY_DIAG_INFO, "records_cut",
+		 "seq_first=%" PRIu64 " seq_last=%" PRIu64
+		 " hint=\"another machine leads and does not have them\"",
+		 seq, committer->seq);
+	committer->dirty = false;
+	committer->seq = seq - 1;
+	forget_terms(store, seq);
+	/* Lines without data may be left. They must not count as a tail: a leader has none. */
+	return ary_tail_commit(store, committer->seq_stored, err);
+}
+
+/* ---- Time ---- */
+
+void ary_tail_note_time(struct ary_store *store, uint64_t time_ms)
+{
+	uint64_t told_ms = atomic_load(&store->told_ms);
+	/* Both clocks leave out parts of a millisecond, which must not put this one ahead. */
+	uint64_t offset_ms = time_ms - ary_monotonic_ms(store->options.env) - 1;
+	/* The latest message counts, not the highest offset, so that no drift adds up. */
+	atomic_store(&store->told_offset_ms, offset_ms != 0 ? offset_ms : UINT64_MAX);
+	while (time_ms > told_ms &&
+	       !atomic_compare_exchange_weak(&store->told_ms, &told_ms, time_ms))
+		;
+}
+
+void ary_tail_follow(struct ary_store *store, uint64_t time_ms)
+{
+	/* Messages can be late, but not by so much. So the leader's clock was ahead before, and is
+	 * right now. If this machine stayed ahead, later values would expire too early. */
+	static const uint64_t LATE_MS_MAX = 10000;
+	if (time_ms != 0 && time_ms + LATE_MS_MAX < atomic_load(&store->told_ms))
+		atomic_store(&store->told_ms, time_ms);
+	if (time_ms != 0)
+		ary_tail_note_time(store, time_ms);
+	atomic_store(&store->follows, true);
+}
+
+uint64_t ary_tail_now_ms(struct ary_store *store)
+{
+	return ary_clock_is_guessed(store) ? atomic_load(&store->last_ms) : ary_clock_now_ms(store);
+}
+
+void ary_tail_set_clock(struct ary_store *store, uint64_t offset_ms)
+{
+	atomic_store(&store->offset_ms, offset_ms);
+}
+
+bool ary_tail_has_room(struct ary_store *store, uint64_t bytes)
+{
+	/* A log needs a little more than the records, and a new one may have to be begun. */
+	static const uint64_t MORE_BYTES = 1 << 20;
+	const struct ary_committer *committer = &store->committer;
+	ary_append_look_at_space(store, ary_monotonic_ns(store->options.env));
+	if (committer->space_free_bytes >= bytes + MORE_BYTES)
+		return true;
+	ary_append_note_full(store);
+	return false;
+}
+
+bool ary_tail_can_write(struct ary_store *store)
+{
+	return atomic_load(&store->follows) ? ary_tail_has_room(store, 0)
+					    : ary_append_has_room(store);
+}
+
+void ary_tail_lead(struct ary_store *store)
+{
+	struct ary_tail *tail = &store->committer.tail;
+	if (!atomic_load(&store->follows))
+		return;
+	/* From here on this goes as after a clock that was set back. */
+	ary_clock_note_last(store, ary_max_u64(atomic_load(&store->last_ms),
+					       atomic_load(&store->told_ms)));
+	/* The open has derived these ends from a wall clock that may have been wrong. */
+	uint64_t now_ms = ary_clock_is_guessed(store) ? ary_clock_own_ms(store)
+						      : ary_clock_now_ms(store);
+	if (tail->loaded_seq > 0)
+		ary_index_rebase(store->index, tail->loaded_seq,
+				 (struct ary_moment){
+					 {now_ms, ary_monotonic_ms(store->options.env) + 1}});
+	tail->loaded_seq = 0;
+	atomic_store(&store->follows, false);
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/recovery/loader.h"
+
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "store/commit/group.h"
+
+/* Waking a thread takes as long as a hundred changes. So each thread wakes the other only if there
+ * are WAKE_CHUNKS chunks to fill or to apply. */
+enum { CHANGES_MAX = 1024, CHUNKS = 16, WAKE_CHUNKS = CHUNKS / 4 };
+
+/* A chunk is also full if its keys have so many bytes, so that all chunks take a few MiB. */
+enum { KEY_BYTES = 256 * 1024 };
+
+/* Smaller than an index entry, because each change passes from one processor to another. */
+struct change {
+	uint64_t seq;
+	struct ary_location location;
+	uint64_t expires_ms; /* 0: no TTL */
+	uint32_t key_offset; /* in the chunk's keys, which may move while they grow */
+	uint16_t key_size;
+	bool remove;
+};
+
+_Static_assert((uint64_t)CHANGES_MAX *ARY_INDEX_KEY_BYTES_MAX <= UINT32_MAX,
+	       "a chunk's keys are all within reach");
+_Static_assert(ARY_INDEX_KEY_BYTES_MAX <= UINT16_MAX, "a key's size fits");
+
+struct ary_load_chunk {
+	struct ary_buf keys;
+	size_t count;
+	struct change changes[CHANGES_MAX];
+};
+
+static struct ary_bytes key_of(const struct ary_load_chunk *chunk, const struct change *change)
+{
+	return (struct ary_bytes){chunk->keys.data + change->key_offset, change->key_size};
+}
+
+/* Makes the changes from FIRST on up to the first removal, but at most ARY_INDEX_PUTS_MAX. Sets
+ * *DONE_OUT to their number. */
+static enum ary_status put_some(struct ary_store *store, const struct ary_load_chunk *chunk,
+				size_t first, size_t *done_out)
+{
+	struct ary_index_put puts[ARY_INDEX_PUTS_MAX];
+	size_t count = 0;
+	for (size_t i = first; i < chunk->count && count < ARY_INDEX_PUTS_MAX; i++) {
+		const struct change *change = &chunk->changes[i];
+		if (change->remove)
+			break;
+		puts[count].key = key_of(chunk, change);
+		puts[count].hash = ary_index_hash(store->index, puts[count].key);
+		puts[count].entry = (struct ary_entry){.seq = change->seq,
+						       .location = change->location,
+						       .ends = change->expires_ms != 0};
+		if (change->expires_ms != 0)
+			puts[count].entry.expiry =
+				ary_clock_end(store, change->expires_ms, ary_clock_own_ms(store));
+		count++;
+	}
+	*done_out = count;
+	return ary_group_put_keys(store, puts, count);
+}
+
+/* Makes the changes of CHUNK, and empties it. */
+static enum ary_status apply(struct ary_store *store, struct ary_load_chunk *chunk)
+{
+	enum ary_status status = ARY_OK;
+	size_t done = 1;
+	for (size_t i = 0; status == ARY_OK && i < chunk->count; i += done) {
+		status = put_some(store, chunk, i, &done);
+		if (done > 0)
+			continue;
+		ary_group_remove_key(store, key_of(chunk, &chunk->changes[i]));
+		done = 1;
+	}
+	chunk->count = 0;
+	chunk->keys.size = 0;
+	return status;
+}
+
+static void run(void *context)
+{
+	struct ary_loader *loader = context;
+	ary_mutex_lock(&loader->lock);
+	for (;;) {
+		while (loader->applied == loader->given && !loader->ending)
+			ary_cond_wait(&loader->changed, &loader->lock);
+		if (loader->ending)
+			break;
+		struct ary_load_chunk *chunk = &loader->chunks[loader->applied % CHUNKS];
+		enum ary_status status = loader->status;
+		ary_mutex_unlock(&loader->lock);
+		if (status == ARY_OK)
+			status = apply(loader->store, chunk);
+		ary_mutex_lock(&loader->lock);
+		loader->status = status;
+		loader->applied++;
+		if (loader->given - loader->applied == loader->awaited)
+			ary_cond_signal(&loader->changed);
+	}
+	ary_mutex_unlock(&loader->lock);
+}
+
+void ary_loader_start(struct ary_loader *loader, struct ary_store *store, bool threaded)
+{
+	*loader = (struct ary_loader){.store = store};
+	if (!threaded)
+		return;
+	loader->chunks = ary_alloc(CHUNKS * sizeof(*loader->chunks));
+	ary_mutex_init(&loader->lock);
+	ary_cond_init(&loader->changed);
+	loader->threaded = ary_thread_start(&loader->thread, "loader", run, loader, NULL) == ARY_OK;
+	if (loader->threaded)
+		return;
+	/* If the thread cannot be started, the caller applies the changes, which takes longer. */
+	ary_cond_release(&loader->changed);
+	ary_mutex_release(&loader->lock);
+}
+
+/* Gives the filled chunks to the thread. If it has more than LEFT_MAX then, waits until only LEFT
+ * of them are not applied. */
+static enum ary_status give(struct ary_loader *loader, uint64_t left_max, uint64_t left)
+{
+	ary_mutex_lock(&loader->lock);
+	loader->given = loader->filled;
+	ary_cond_signal(&loader->changed);
+	loader->awaited = left;
+	if (loader->given - loader->applied > left_max) {
+		while (loader->given - loader->applied > left)
+			ary_cond_wait(&loader->changed, &loader->lock);
+	}
+	enum ary_status status = loader->status;
+	ary_mutex_unlock(&loader->lock);
+	return status;
+}
+
+/* Applies CHUNK, which is full, or gives it to the thread. */
+static enum ary_status pass_on(struct ary_loader *loader, struct ary_load_chunk *chunk)
+{
+	if (!loader->threaded)
+		return apply(loader->store, chunk);
+	loader->filled++;
+	if (loader->filled % WAKE_CHUNKS != 0)
+		return ARY_OK;
+	/* After this, WAKE_CHUNKS chunks can be filled without a look at how many are free. */
+	return give(loader, CHUNKS - WAKE_CHUNKS, CHUNKS / 2);
+}
+
+static struct ary_load_chunk *filling(const struct ary_loader *loader)
+{
+	return &loader->chunks[loader->filled % CHUNKS];
+}
+
+enum ary_status ary_loader_add(struct ary_loader *loader, struct ary_bytes key,
+			       const struct ary_entry *entry)
+{
+	if (loader->chunks == NULL)
+		loader->chunks = ary_alloc(sizeof(*loader->chunks));
+	struct ary_load_chunk *chunk = filling(loader);
+	struct change *change = &chunk->changes[chunk->count];
+	change->key_offset = (uint32_t)chunk->keys.size;
+	change->key_size = (uint16_t)key.size;
+	change->remove = entry == NULL;
+	if (entry != NULL) {
+		change->seq = entry->seq;
+		change->location = entry->location;
+		change->expires_ms = entry->expiry.ms[ARY_CLOCK_STORE];
+	}
+	if (!ary_buf_append(&chunk->keys, key))
+		return ARY_NO_MEMORY;
+	chunk->count++;
+	if (chunk->count < CHANGES_MAX && chunk->keys.size < KEY_BYTES)
+		return ARY_OK;
+	return pass_on(loader, chunk);
+}
+
+enum ary_status ary_loader_drain(struct ary_loader *loader)
+{
+	if (loader->chunks == NULL)
+		return ARY_OK;
+	if (!loader->threaded)
+		return apply(loader->store, filling(loader));
+	loader->filled++;
+	return give(loader, 0, 0);
+}
+
+void ary_loader_stop(struct ary_loader *loader)
+{
+	if (loader->threaded) {
+		ary_mutex_lock(&loader->lock);
+		loader->ending = true;
+		ary_cond_signal(&loader->changed);
+		ary_mutex_unlock(&loader->lock);
+		ary_thread_join(&loader->thread);
+		ary_cond_release(&loader->changed);
+		ary_mutex_release(&loader->lock);
+	}
+	for (size_t i = 0; loader->chunks != NULL && i < (loader->threaded ? CHUNKS : 1); i++)
+		ary_buf_release(&loader->chunks[i].keys);
+	free(loader->chunks);
+}

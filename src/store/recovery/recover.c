@@ -1,0 +1,592 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/recovery/recover.h"
+
+#include <inttypes.h>
+
+#include "base/diag.h"
+#include "base/number.h"
+#include "log/filename.h"
+#include "store/archive/table.h"
+#include "store/commit/append.h"
+#include "store/commit/watermark_file.h"
+#include "store/datadir/log_reader.h"
+#include "store/feed/feed.h"
+#include "store/raftlog/raft_log.h"
+#include "store/recovery/loader.h"
+#include "store/recovery/snapshot.h"
+
+/* How many keys the index is told to expect: short values make lines of this length. If lines are
+ * longer, or many are stale, it gives the room back. The bound keeps that room small. */
+enum { LINE_BYTES_EXPECTED = 160, KEYS_EXPECTED_MAX = 16 << 20 };
+
+/* With so many bytes to read, a thread saves more time than it takes to start. */
+static const uint64_t THREAD_BYTES_MIN = 8 << 20;
+
+struct recovery {
+	struct ary_store *store;
+	struct ary_inventory inventory;
+	struct ary_log_reader reader;
+	struct ary_snapshot snapshot;
+	struct ary_loader loader;   /* applies Set, Rm and Expire records to the index */
+	struct ary_upload *uploads; /* held until the end; linked by due_next */
+	bool unused;		    /* the last log is for a rotation that did not happen, and
+					 * not in the table */
+	uint64_t last_ms;	    /* as in the store, which gets both after each log */
+	uint64_t latest_ms;
+	uint64_t seq_last; /* of the last record read */
+	/* If several machines share the store: */
+	uint64_t committed; /* records of the present log after this seq are its tail */
+	bool in_tail;	    /* the tail has begun */
+	uint64_t tail_offset;
+	uint64_t tail_seq;   /* of the record before the tail */
+	uint64_t tail_lines; /* how many records come before it in its log */
+	/* Of the log being read, or read last. The bytes are added to its counters at its end. */
+	struct ary_log *log;
+	uint64_t live_bytes;
+	uint64_t tombstone_bytes;
+	uint64_t removed_ms;		/* the latest time of its tombstones */
+	struct ary_log_report report;	/* set when the log is read */
+	struct ary_log_report previous; /* of the log before it */
+};
+
+static enum ary_status fail_memory(struct ary_error *err)
+{
+	return ary_fail(err, ARY_NO_MEMORY, "no memory for the index");
+}
+
+/* ---- What the reader of logs calls ---- */
+
+/* Finds out which records of SEGMENT (taken after a failure) are committed. */
+static enum ary_status find_tail(struct recovery *recovery, struct ary_segment *segment,
+				 struct ary_error *err)
+{
+	enum ary_status status = ary_tail_find_committed(segment, &recovery->committed, err);
+	/* What a merge or SNAPSHOT has taken into account was committed. WATERMARK knows what Marks
+	 * said that were cut off. */
+	recovery->committed = ary_max_u64(recovery->committed, recovery->reader.rules.heeded);
+	recovery->committed = ary_max_u64(recovery->committed, recovery->snapshot.head.seq);
+	recovery->committed = ary_max_u64(recovery->committed, recovery->reader.watermark.seq);
+	if (status != ARY_OK)
+		ary_segment_unref(segment);
+	return status;
+}
+
+/* Returns log NUMBER, which is in the table already thanks to SNAPSHOT, or NULL. */
+static struct ary_log *find_log(const struct ary_logs *logs, uint64_t number)
+{
+	size_t i = logs->count;
+	while (i > 0 && ary_segment_log(logs->ordered[i - 1]->segment) > number)
+		i--;
+	bool is_there = i > 0 && ary_segment_log(logs->ordered[i - 1]->segment) == number;
+	return is_there ? logs->ordered[i - 1] : NULL;
+}
+
+/* Opens log NUMBER, and adds it to the table. */
+static enum ary_status open_log(void *context, uint64_t number, struct ary_segment **out,
+				struct ary_error *err)
+{
+	struct recovery *recovery = context;
+	struct ary_store *store = recovery->store;
+	/* There may have been logs before this one that are not read. */
+	recovery->seq_last = ary_max_u64(recovery->seq_last, recovery->reader.rules.seq_last);
+	recovery->log = find_log(&store->logs, number);
+	if (recovery->log == NULL) {
+		enum ary_status status =
+			ary_segment_open(store->dir, number, ary_logs_slot(&store->logs), out, err);
+		if (status != ARY_OK)
+			return status;
+		ary_store_map(store, *out);
+		recovery->log = ary_logs_append(&store->logs, *out);
+	}
+	*out = ary_segment_ref(recovery->log->segment);
+	recovery->committed = UINT64_MAX;
+	return store->is_shared && ary_segment_bytes(*out) > 0 ? find_tail(recovery, *out, err)
+							       : ARY_OK;
+}
+
+static struct ary_location place_of(const struct recovery *recovery,
+				    const struct ary_scan_line *line)
+{
+	return (struct ary_location){
+		.offset = line->offset,
+		.size = (uint32_t)line->line.size,
+		.slot = ary_segment_slot(recovery->log->segment),
+	};
+}
+
+/* Gives the loader the change that LINE, a Set, Rm or Expire record, makes to the index. */
+static enum ary_status load_change(struct recovery *recovery, const struct ary_scan_line *line,
+				   struct ary_error *err)
+{
+	const struct ary_record *record = line->record;
+	bool is_set = record->op == ARY_OP_SET;
+	const struct ary_entry entry = {
+		.seq = record->seq,
+		.location = place_of(recovery, line),
+		.ends = record->about.expires_ms != 0,
+		.expiry.ms[ARY_CLOCK_STORE] = record->about.expires_ms,
+	};
+	if (is_set) {
+		recovery->live_bytes += line->line.size;
+	} else {
+		recovery->tombstone_bytes += line->line.size;
+		recovery->removed_ms = ary_max_u64(recovery->removed_ms, record->time_ms);
+	}
+	if (ary_loader_add(&recovery->loader, record->key, is_set ? &entry : NULL) != ARY_OK)
+		return fail_memory(err);
+	return ARY_OK;
+}
+
+/* Adds the part in LINE, or the Set in LINE that names parts. The loader must get the Set after
+ * this, because it may retire it at once. The reader of logs has checked both. */
+static enum ary_status load_parts(struct recovery *recovery, const struct ary_scan_line *line,
+				  struct ary_error *err)
+{
+	const struct ary_record *record = line->record;
+	const struct ary_location place = place_of(recovery, line);
+	bool is_part = record->op == ARY_OP_PART;
+	struct ary_upload *upload =
+		ary_parts_hold_new(recovery->store, &recovery->uploads,
+				   is_part ? record->upload : record->large.upload);
+	/* One of SNAPSHOT, which the reader does not know. */
+	if (upload != NULL && !is_part && upload->large.count > 0)
+		return ary_rules_fail(&recovery->reader.rules, line,
+				      "its parts are another value's", err);
+	if (upload == NULL || (is_part && ary_parts_reserve(upload, record->part) != ARY_OK))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of a value");
+	if (is_part) {
+		atomic_fetch_add(&recovery->log->live_bytes, line->line.size);
+		(void)ary_parts_put(upload, record->upload, record->part, &place);
+	} else {
+		ary_parts_name(upload, record->seq, &record->large);
+	}
+	return ARY_OK;
+}
+
+static void note_time(struct recovery *recovery, const struct ary_record *record)
+{
+	bool is_plain_mark = record->op == ARY_OP_MARK && !record->clean &&
+			     record->durability.size == 0;
+	if (!is_plain_mark)
+		recovery->last_ms = record->time_ms;
+	if (record->time_ms > recovery->latest_ms)
+		recovery->latest_ms = record->time_ms;
+}
+
+/* Finds out below which seq followers cannot rely on the removals in the logs. It is the highest
+ * of these:
+ * - `forgotten` of every merge. A merge without the field is by a version that keeps no tombstones
+ *   for followers, so the seq of its Seal counts.
+ * - The seq of every line after a jump. Inside a merge, its Seal covers them. */
+static void note_forgotten(struct recovery *recovery, const struct ary_record *record)
+{
+	const struct ary_rules *rules = &recovery->reader.rules;
+	uint64_t before = recovery->seq_last;
+	recovery->seq_last = record->seq;
+	if (rules->merged && record->op == ARY_OP_SEAL)
+		ary_feed_forget(recovery->store,
+				record->has_forgotten ? record->forgotten : record->seq);
+	else if (record->seq - before >= ARY_SEQ_JUMP_MIN && (!rules->merged || rules->lines == 1))
+		ary_feed_forget(recovery->store, record->seq);
+}
+
+/* Ends uploads as ary_parts_end_held does. */
+static enum ary_status end_uploads(struct recovery *recovery, uint64_t first, uint64_t last,
+				   struct ary_error *err)
+{
+	/* The loader may be counting stale bytes, too. */
+	if (ary_loader_drain(&recovery->loader) != ARY_OK)
+		return fail_memory(err);
+	ary_parts_end_held(&recovery->uploads, first, last);
+	return ARY_OK;
+}
+
+/* Takes a record that only a store on several machines has. */
+static enum ary_status load_shared(struct recovery *recovery, const struct ary_record *record,
+				   struct ary_error *err)
+{
+	struct ary_store *store = recovery->store;
+	switch (record->op) {
+	case ARY_OP_LOG:
+		if (record->term > 0)
+			ary_tail_note_term(store, record->seq, record->term);
+		return ARY_OK;
+	case ARY_OP_TERM:
+		ary_tail_note_term(store, record->seq, record->term);
+		if (recovery->in_tail)
+			return ARY_OK;
+		atomic_store(&store->term_seq, record->seq);
+		/* Another machine leads, or leads again. SNAPSHOT may have later uploads. */
+		return end_uploads(recovery, 0, record->seq, err);
+	case ARY_OP_DROP:
+		if (recovery->in_tail)
+			return ARY_OK;
+		return end_uploads(recovery, record->upload, record->upload, err);
+	case ARY_OP_PLACES:
+		if (!recovery->in_tail)
+			atomic_store(&store->has_places, true);
+		return ARY_OK;
+	case ARY_OP_MEMBERS:
+		/* The first machine may merge its logs before anybody has led. */
+		if (store->committer.tail.terms.size == 0)
+			ary_tail_note_term(store, record->seq, 1);
+		if (recovery->in_tail) {
+			store->committer.tail.next_seq = record->seq;
+			return ary_members_read(record->members, &store->committer.tail.next, err);
+		}
+		atomic_store(&store->members_seq, record->seq);
+		return ary_members_read(record->members, &store->committer.tail.members, err);
+	default:
+		return ARY_OK;
+	}
+}
+
+/* Whether LINE belongs to the tail. The index does not get such a record before it is
+ * committed. */
+static bool is_in_tail(struct recovery *recovery, const struct ary_scan_line *line)
+{
+	const struct ary_record *record = line->record;
+	if (recovery->in_tail)
+		return true;
+	if (record->seq <= recovery->committed && record->batch <= recovery->committed)
+		return false;
+	recovery->in_tail = true;
+	recovery->tail_offset = line->offset;
+	recovery->tail_seq = recovery->seq_last;
+	recovery->tail_lines = recovery->reader.rules.lines - 1;
+	return true;
+}
+
+static enum ary_status load_line(void *context, const struct ary_scan_line *line,
+				 struct ary_error *err)
+{
+	struct recovery *recovery = context;
+	enum ary_status status = ARY_OK;
+	bool is_held_back = is_in_tail(recovery, line);
+	if (is_held_back && (line->record->op == ARY_OP_SET || line->record->op == ARY_OP_RM))
+		recovery->store->recovered_uncommitted++;
+	if (recovery->store->is_shared)
+		status = load_shared(recovery, line->record, err);
+	if (status != ARY_OK || is_held_back)
+		return status;
+	switch (line->record->op) {
+	case ARY_OP_SET:
+		if (line->record->large.count > 0)
+			status = load_parts(recovery, line, err);
+		if (status == ARY_OK)
+			status = load_change(recovery, line, err);
+		break;
+	case ARY_OP_RM:
+	case ARY_OP_EXPIRE:
+		status = load_change(recovery, line, err);
+		break;
+	case ARY_OP_PART:
+		status = load_parts(recovery, line, err);
+		break;
+	case ARY_OP_LOG:
+	case ARY_OP_BASE:
+	case ARY_OP_MERGE:
+	case ARY_OP_SEAL:
+		atomic_fetch_add(&recovery->log->overhead_bytes, line->line.size);
+		break;
+	case ARY_OP_MARK:
+		atomic_fetch_add(&recovery->log->mark_bytes, line->line.size);
+		break;
+	case ARY_OP_TERM:
+	case ARY_OP_MEMBERS:
+		/* As the merge has counted those that it kept. */
+		if (recovery->reader.rules.merged)
+			atomic_fetch_add(&recovery->log->overhead_bytes, line->line.size);
+		break;
+	case ARY_OP_DROP:
+	case ARY_OP_PLACES:
+	case ARY_OP_UNKNOWN:
+		break;
+	}
+	note_time(recovery, line->record);
+	note_forgotten(recovery, line->record);
+	recovery->store->recovered_records++;
+	return status;
+}
+
+/* The log is read: takes what its records said of it as a whole. Ends the open if it is damaged. */
+static enum ary_status end_log(void *context, const struct ary_log_report *report,
+			       struct ary_error *err)
+{
+	struct recovery *recovery = context;
+	const struct ary_rules *rules = &recovery->reader.rules;
+	struct ary_log *log = recovery->log;
+	if (report->status != ARY_OK) {
+		if (err != NULL)
+			*err = report->error;
+		return report->status;
+	}
+	recovery->unused = report->unused;
+	if (report->unused)
+		return ARY_OK;
+	/* The table of logs may change only while the loader rests. */
+	if (ary_loader_drain(&recovery->loader) != ARY_OK)
+		return fail_memory(err);
+	ary_clock_note_last(recovery->store, recovery->last_ms);
+	ary_clock_note_stated(recovery->store, recovery->latest_ms);
+	recovery->previous = recovery->report;
+	recovery->report = *report;
+	log->merged = rules->merged;
+	log->base = rules->base;
+	log->cleaned = rules->cleaned;
+	log->sealed = rules->sealed;
+	log->is_shared = ary_record_version_is_shared(rules->version);
+	log->seq_first = rules->seq_first;
+	log->lines = recovery->in_tail ? recovery->tail_lines : rules->lines;
+	atomic_store(&log->bytes, recovery->in_tail ? recovery->tail_offset : report->end);
+	/* The loader may have counted records of this log as stale already. Then the counter has
+	 * wrapped around below 0, and is right again now. */
+	atomic_fetch_add(&log->live_bytes, recovery->live_bytes);
+	atomic_fetch_add(&log->tombstone_bytes, recovery->tombstone_bytes);
+	atomic_store(&log->removed_ms,
+		     ary_max_u64(atomic_load(&log->removed_ms), recovery->removed_ms));
+	recovery->live_bytes = 0;
+	recovery->tombstone_bytes = 0;
+	recovery->removed_ms = 0;
+	return ARY_OK;
+}
+
+/* Fills the index from SNAPSHOT, if it can be used, and from the logs that it does not list. */
+static enum ary_status read_logs(struct recovery *recovery, struct ary_error *err)
+{
+	struct ary_store *store = recovery->store;
+	struct ary_log_reader *reader = &recovery->reader;
+	struct ary_snapshot *snapshot = &recovery->snapshot;
+	uint64_t keys = snapshot->head.keys +
+			(recovery->inventory.bytes - snapshot->bytes) / LINE_BYTES_EXPECTED;
+	enum ary_status status = ARY_OK;
+	ary_index_bulk_begin(store->index, ary_min_u64(keys, KEYS_EXPECTED_MAX));
+	ary_loader_start(&recovery->loader, store, reader->total_bytes >= THREAD_BYTES_MIN);
+	if (snapshot->file != NULL)
+		status = ary_snapshot_load(store, snapshot, reader, &recovery->loader,
+					   &recovery->uploads, err);
+	recovery->last_ms = atomic_load(&store->last_ms);
+	if (status == ARY_OK)
+		status = ary_log_reader_read_all(reader, err);
+	ary_loader_stop(&recovery->loader);
+	ary_log_reader_release(reader);
+	if (status == ARY_OK && ary_index_bulk_end(store->index) != ARY_OK)
+		return fail_memory(err);
+	return status == ARY_OK ? ary_parts_settle_held(store, &recovery->uploads, err) : status;
+}
+
+/* ---- What follows from it ---- */
+
+/* Cuts LOG after the records in REPORT, durably. Writes its end back over itself, except what was
+ * confirmed as durable. If that leaves it unknown what is on disk, it fails like any other write:
+ * nothing was served from the log, and the next open reads it again. */
+static enum ary_status repair(const struct recovery *recovery, const struct ary_log *log,
+			      const struct ary_log_report *report, struct ary_error *err)
+{
+	struct ary_store *store = recovery->store;
+	struct ary_segment *segment = log->segment;
+	enum ary_status status = ary_segment_make_writable(segment, store->dir, err);
+	if (status != ARY_OK)
+		return status;
+	ary_store_map(store, segment);
+	status = ary_segment_repair(segment, report->durable_bytes, report->end, err);
+	if (status == ARY_UNCERTAIN) {
+		err->status = ARY_IO;
+		return ARY_IO;
+	}
+	if (status == ARY_OK)
+		ary_watermark_file_note(store, ary_segment_log(segment), report->end,
+					recovery->in_tail ? recovery->tail_seq : report->seq_last);
+	return status;
+}
+
+/* Whether the log before the last one may not be on disk. It was sealed just before a crash, and
+ * only the first record of its successor confirms that it was synced. A merge was synced before it
+ * got its name. */
+static bool is_previous_unsure(const struct ary_logs *logs)
+{
+	return logs->count > 1 && logs->ordered[logs->count - 1]->lines == 0 &&
+	       !logs->ordered[logs->count - 2]->merged;
+}
+
+/* Makes the end of the logs what was read, before anything is served from them. This is necessary
+ * after a clean close, too. A later write may have been refused and cut off, and the process killed
+ * before the cut was synced. Then the write could come back. */
+static enum ary_status repair_end(struct recovery *recovery, struct ary_error *err)
+{
+	struct ary_store *store = recovery->store;
+	const struct ary_logs *logs = &store->logs;
+	const struct ary_log_report *report = &recovery->report;
+	enum ary_status status = ARY_OK;
+	if (logs->count == 0)
+		return ARY_OK;
+	struct ary_log *last = logs->ordered[logs->count - 1];
+	if (!last->sealed)
+		store->committer.active = last;
+	store->recovered_torn_bytes = report->torn_bytes;
+	if (report->torn_bytes > 0)
+		ary_diag(ARY_DIAG_WARN, "torn_tail_cut",
+			 "log=%s offset=%" PRIu64 " bytes=%" PRIu64 " seq_last=%" PRIu64
+			 " hint=\"an incomplete last line is normal after a crash\"",
+			 report->name, report->end, report->torn_bytes, report->seq_last);
+	if (is_previous_unsure(logs))
+		status = repair(recovery, logs->ordered[logs->count - 2], &recovery->previous, err);
+	return status == ARY_OK ? repair(recovery, last, report, err) : status;
+}
+
+/* On several machines there are no gaps: the next record follows the last one that was kept. */
+static void settle_shared(struct recovery *recovery)
+{
+	struct ary_store *store = recovery->store;
+	struct ary_committer *committer = &store->committer;
+	const struct ary_rules *rules = &recovery->reader.rules;
+	committer->seq = rules->seq_last;
+	committer->seq_stored = recovery->in_tail ? recovery->tail_seq : rules->seq_last;
+	committer->tail.offset = committer->active == NULL ? 0
+							   : atomic_load(&committer->active->bytes);
+	committer->mark_due = !rules->strict;
+	store->recovered_clean = rules->clean;
+	store->recovered_strict = true;
+	atomic_store(&store->counters.seq, committer->seq_stored);
+	ary_feed_publish(store);
+}
+
+/* Decides which seq comes next, and whether this run must begin with a Mark. */
+static void settle_seq(struct recovery *recovery)
+{
+	struct ary_store *store = recovery->store;
+	struct ary_committer *committer = &store->committer;
+	const struct ary_rules *rules = &recovery->reader.rules;
+	if (store->is_shared) {
+		settle_shared(recovery);
+		return;
+	}
+	bool fresh = store->logs.count == 0;
+	bool strict = store->options.durability == ARY_DURABILITY_ALWAYS;
+	bool has_lost = !fresh && !rules->clean && !rules->strict;
+	/* Followers are told this one. It depends only on lines that the next start finds, too, and
+	 * not on those that were cut off: if nothing is written until then, that tells it again. A
+	 * merge may have stated a jump that no line has. */
+	uint64_t told = ary_max_u64(rules->seq_last + (has_lost ? ARY_SEQ_JUMP : 0),
+				    atomic_load(&store->forgotten));
+	bool jump = told > rules->seq_last;
+	committer->seq = ary_max_u64(recovery->reader.seq, told);
+	committer->seq_stored = rules->seq_last;
+	store->recovered_clean = rules->clean;
+	store->recovered_strict = rules->strict;
+	committer->mark_due = jump || (!fresh && !(strict && rules->strict));
+	atomic_store(&store->counters.seq, recovery->reader.seq);
+	ary_feed_publish(store);
+	if (jump)
+		ary_feed_jump(store, told);
+}
+
+/* The next merge must know all earlier ones. */
+static void note_merges(struct recovery *recovery)
+{
+	struct ary_store *store = recovery->store;
+	const struct ary_inventory *inventory = &recovery->inventory;
+	size_t last = ary_inventory_last_merge(inventory);
+	for (size_t i = 0; i < store->logs.count; i++)
+		store->logs.ordered[i]->digits = inventory->merges[i].digits;
+	if (last < inventory->log_count)
+		store->compactor.merges = inventory->merges[last].merges;
+}
+
+/* Makes the names of the logs durable, and then removes the files that are not in use. */
+static enum ary_status remove_files(struct recovery *recovery, struct ary_error *err)
+{
+	struct ary_store *store = recovery->store;
+	struct ary_inventory *inventory = &recovery->inventory;
+	enum ary_status status = ARY_OK;
+	/* If SNAPSHOT does not belong to these logs, they must not grow past its end. */
+	if (recovery->snapshot.file == NULL)
+		status = ary_snapshot_drop(store, err);
+	(void)ary_dir_unlink_if_there(store->dir, ARY_NAME_SNAPSHOT_TEMPORARY, NULL);
+	(void)ary_dir_unlink_if_there(store->root, ARY_NAME_CHECKPOINT, NULL);
+	/* A process that was killed may have left a name in the system's memory only. Until it is
+	 * on disk, no new log may be written to, and no log that a merge replaced be removed. */
+	if (status == ARY_OK && inventory->log_count > 0)
+		status = ary_store_sync_names(store, store->dir, err);
+	if (recovery->unused)
+		inventory->obsolete[inventory->obsolete_count++] =
+			inventory->logs[--inventory->log_count];
+	if (status == ARY_OK)
+		status = ary_inventory_clean(store->dir, inventory, err);
+	if (status == ARY_OK && inventory->temporary_count + inventory->obsolete_count > 0)
+		status = ary_store_sync_names(store, store->dir, err);
+	return status;
+}
+
+static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
+{
+	struct ary_store *store = recovery->store;
+	struct ary_log_reader *reader = &recovery->reader;
+	const struct ary_inventory *inventory = &recovery->inventory;
+	ary_snapshot_open(store, inventory, &recovery->snapshot);
+	reader->known_seqs = recovery->snapshot.seqs;
+	reader->total_bytes = inventory->bytes - recovery->snapshot.bytes +
+			      recovery->snapshot.head.keys_bytes;
+	enum ary_status status = read_logs(recovery, err);
+	if (status != ARY_OK)
+		return status;
+	note_merges(recovery);
+	if (reader->watermark.durable_bytes == 0 && inventory->log_count > 0)
+		ary_diag(ARY_DIAG_INFO, "no_watermark", "log=%" PRIu64,
+			 inventory->logs[inventory->log_count - 1]);
+	/* The tail is cut only after it was compared with WATERMARK, so that this never states
+	 * something that was cut. */
+	ary_watermark_file_start(store, &reader->watermark);
+	if (!store->only_reads)
+		status = remove_files(recovery, err);
+	if (status == ARY_OK && !store->only_reads)
+		status = repair_end(recovery, err);
+	if (status != ARY_OK)
+		return status;
+	settle_seq(recovery);
+	ary_history_table_note(store, inventory);
+	if (inventory->foreign_count > 0)
+		ary_diag(ARY_DIAG_WARN, "foreign_files",
+			 "count=%zu hint=\"files that do not belong to the store are ignored\"",
+			 inventory->foreign_count);
+	return ARY_OK;
+}
+
+/* Only the owner of the order may write to a store that several machines share. */
+static enum ary_status check_shared(struct ary_store *store, struct ary_error *err)
+{
+	if (!store->is_shared)
+		return ARY_OK;
+	if (store->options.order != NULL || store->only_reads)
+		return ARY_OK;
+	return ary_fail(err, ARY_READ_ONLY,
+			"%s belongs to a cluster; use --server URL, or start it with serve --peers",
+			store->options.path);
+}
+
+enum ary_status ary_recover(struct ary_store *store, struct ary_error *err)
+{
+	struct recovery recovery = {.store = store};
+	enum ary_status status = ary_inventory_take(store->dir, &recovery.inventory, err);
+	if (status != ARY_OK)
+		return status;
+	recovery.reader = (struct ary_log_reader){
+		.env = store->options.env,
+		.root = store->root,
+		.inventory = &recovery.inventory,
+		.open = open_log,
+		.take = load_line,
+		.found = end_log,
+		.context = &recovery,
+		.progress = store->options.progress,
+		.progress_context = store->options.progress_context,
+	};
+	store->is_shared = recovery.inventory.is_shared;
+	store->has_places = recovery.inventory.has_places;
+	status = check_shared(store, err);
+	if (status == ARY_OK)
+		status = recover(&recovery, err);
+	ary_snapshot_close(&recovery.snapshot);
+	ary_inventory_release(&recovery.inventory);
+	return status;
+}

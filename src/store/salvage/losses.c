@@ -1,0 +1,425 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/salvage/losses.h"
+
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/number.h"
+#include "log/json_string.h"
+#include "store/commit/append.h"
+
+struct entry {
+	struct ary_loss loss;
+	size_t key_offset; /* in `keys` */
+	bool is_blank;	   /* all bytes so far were newlines, which may have been preallocated */
+	bool lacks_seal;   /* the log ends there, without its Seal */
+	bool is_harmless;  /* nothing was there */
+	bool is_unproved;  /* it belongs to a gap, and counts only if its log has lost lines */
+};
+
+static struct entry *entries_of(const struct ary_losses *losses)
+{
+	return (void *)losses->entries.data;
+}
+
+static size_t count_of(const struct ary_losses *losses)
+{
+	return losses->entries.size / sizeof(struct entry);
+}
+
+/* Finds out from now on whether KEY is written again. False: no memory. */
+static bool watch(struct ary_losses *losses, struct ary_bytes key)
+{
+	const struct ary_entry entry = {.seq = 0};
+	struct ary_entry old;
+	bool had;
+	if (key.size == 0 || key.size > ARY_INDEX_KEY_BYTES_MAX)
+		return true;
+	if (losses->later == NULL)
+		losses->later = ary_index_create(&losses->secret);
+	return ary_index_get(losses->later, key, &old) ||
+	       ary_index_put(losses->later, key, &entry, &had, &old) == ARY_OK;
+}
+
+static struct entry *add(struct ary_losses *losses, const struct ary_loss *loss)
+{
+	struct entry entry = {.loss = *loss, .key_offset = losses->keys.size};
+	entry.loss.key.data = NULL;
+	if (!watch(losses, loss->key) || !ary_buf_append(&losses->keys, loss->key) ||
+	    !ary_buf_append(&losses->entries,
+			    (struct ary_bytes){(const uint8_t *)&entry, sizeof(entry)})) {
+		losses->lacks_memory = true;
+		return NULL;
+	}
+	return &entries_of(losses)[count_of(losses) - 1];
+}
+
+void ary_losses_add(struct ary_losses *losses, const struct ary_loss *loss)
+{
+	(void)add(losses, loss);
+	losses->open = count_of(losses);
+}
+
+void ary_losses_add_strange(struct ary_losses *losses, const struct ary_salvage_line *line)
+{
+	size_t count = count_of(losses);
+	struct ary_loss *last = count > 0 ? &entries_of(losses)[count - 1].loss : NULL;
+	if (last != NULL && last->kind == ARY_LOSS_STRANGE && last->log == losses->log &&
+	    last->offset + last->size == line->offset) {
+		last->size += line->size;
+		return;
+	}
+	ary_losses_add(losses, &(struct ary_loss){
+				       .kind = ARY_LOSS_STRANGE,
+				       .log = losses->log,
+				       .offset = line->offset,
+				       .size = line->size,
+			       });
+}
+
+void ary_losses_note_copied(struct ary_losses *losses, const struct ary_record *record)
+{
+	const struct ary_entry entry = {.seq = record->seq};
+	struct ary_entry old;
+	bool had;
+	if (losses->later == NULL || record->key.size == 0 ||
+	    !ary_index_get(losses->later, record->key, &old))
+		return;
+	if (ary_index_put(losses->later, record->key, &entry, &had, &old) != ARY_OK)
+		losses->lacks_memory = true;
+}
+
+void ary_losses_begin_log(struct ary_losses *losses, uint64_t log)
+{
+	losses->log = log;
+	losses->is_merged = false;
+	losses->is_plain = false;
+	losses->log_first = count_of(losses);
+	losses->lines = 0;
+	losses->proof_offset = 0;
+	losses->has_jump = false;
+	losses->is_growing = false;
+}
+
+void ary_losses_add_logs(struct ary_losses *losses, uint64_t first, uint64_t last)
+{
+	(void)add(losses, &(struct ary_loss){
+				  .kind = ARY_LOSS_LOGS,
+				  .log = first,
+				  .log_last = last,
+				  .seq_after = losses->seq,
+			  });
+}
+
+/* ---- What can still be read of a damaged line ---- */
+
+/* Returns the text between NAME and the next quote; empty: there is none. */
+static struct ary_bytes text_after(struct ary_bytes bytes, const char *name)
+{
+	const uint8_t *at = memmem(bytes.data, bytes.size, name, strlen(name));
+	if (at == NULL)
+		return (struct ary_bytes){NULL, 0};
+	at += strlen(name);
+	const uint8_t *end = bytes.data + bytes.size;
+	size_t size = 0;
+	while (at + size < end && at[size] != '"')
+		size += at[size] == '\\' ? 2 : 1;
+	if (at + size >= end)
+		return (struct ary_bytes){NULL, 0};
+	return (struct ary_bytes){at, size};
+}
+
+/* Decodes the key in BYTES to OUT, which stays empty if there is none. */
+static bool read_key(struct ary_bytes bytes, struct ary_buf *out)
+{
+	struct ary_bytes text = text_after(bytes, ",\"key\":\"");
+	struct ary_bytes base64 = text_after(bytes, ",\"key_b64\":\"");
+	if (text.size == 0)
+		return base64.size == 0 || ary_base64_decode(base64, out) != ARY_NO_MEMORY;
+	if (!ary_buf_reserve(out, text.size))
+		return false;
+	if (!ary_text_unescape(text, out->data, &out->size))
+		out->size = 0;
+	return true;
+}
+
+static uint64_t read_seq(struct ary_bytes bytes)
+{
+	static const char name[] = "{\"seq\":";
+	uint64_t seq = 0;
+	if (!ary_bytes_start_with(bytes, ary_bytes_of(name)))
+		return 0;
+	bytes = ary_bytes_skip(bytes, strlen(name));
+	return ary_parse_u64(ary_cut_digits(bytes, &bytes), &seq) ? seq : 0;
+}
+
+/* Notes what BYTES, a damaged line, still say. */
+static void add_line(struct ary_losses *losses, uint64_t offset, struct ary_bytes bytes)
+{
+	struct ary_buf key = {0};
+	struct ary_bytes command = text_after(bytes, ",\"cmd\":\"");
+	struct ary_loss loss = {
+		.kind = ARY_LOSS_LINE,
+		.log = losses->log,
+		.offset = offset,
+		.size = bytes.size,
+		.seq = read_seq(bytes),
+	};
+	if (command.size > 0 && command.size < sizeof(loss.command) && ary_bytes_printable(command))
+		memcpy(loss.command, command.data, command.size);
+	if (!read_key(bytes, &key))
+		losses->lacks_memory = true;
+	loss.key = ary_buf_view(&key);
+	if (loss.command[0] != '\0' || loss.key.size > 0)
+		(void)add(losses, &loss);
+	ary_buf_release(&key);
+}
+
+/* ---- Places ---- */
+
+/* The first line of the log is damaged, so it may be a merge of the logs that are missing. */
+static void doubt_missing_logs(struct ary_losses *losses)
+{
+	for (size_t i = losses->open; i < count_of(losses); i++)
+		entries_of(losses)[i].loss.is_unsure = true;
+}
+
+/* Returns the place that grows, or a new one at OFFSET. NULL: no memory. */
+static struct entry *place_at(struct ary_losses *losses, uint64_t offset)
+{
+	struct entry *place;
+	if (losses->is_growing) {
+		place = &entries_of(losses)[count_of(losses) - 1];
+		while (place->loss.kind != ARY_LOSS_BYTES)
+			place--;
+		return place;
+	}
+	if (offset == 0)
+		doubt_missing_logs(losses);
+	place = add(losses, &(struct ary_loss){
+				    .kind = ARY_LOSS_BYTES,
+				    .log = losses->log,
+				    .offset = offset,
+				    .seq_after = losses->seq,
+			    });
+	if (place == NULL)
+		return NULL;
+	losses->is_growing = true;
+	place->is_blank = true;
+	return place;
+}
+
+void ary_losses_add_end(struct ary_losses *losses, uint64_t end)
+{
+	struct entry *place = place_at(losses, end);
+	if (place != NULL)
+		place->lacks_seal = true;
+}
+
+bool ary_losses_add_piece(void *context, uint64_t offset, struct ary_bytes bytes)
+{
+	struct ary_losses *losses = context;
+	struct entry *place = place_at(losses, offset);
+	if (place == NULL)
+		return false;
+	place->loss.size = offset + bytes.size - place->loss.offset;
+	if (bytes.data[0] != '\n') {
+		place->is_blank = false;
+		add_line(losses, offset, bytes);
+	}
+	return !losses->lacks_memory;
+}
+
+/* How many lines without data may be missing at PLACE: the first line of a log, and its Seal. */
+static uint64_t frames_at(const struct entry *place)
+{
+	if (place->loss.kind != ARY_LOSS_BYTES)
+		return 0;
+	return (uint64_t)(place->loss.offset == 0) + place->lacks_seal;
+}
+
+/* Whether no data can be lost at PLACE, because the line after it has the seq BEFORE. Up to FRAMES
+ * lines without data are missing there and at its neighbours. */
+static bool is_harmless(const struct entry *place, uint64_t before, uint64_t frames)
+{
+	uint64_t after = place->loss.seq_after;
+	if (before <= after)
+		return place->loss.kind == ARY_LOSS_BYTES && place->is_blank;
+	return before - after <= frames + 1;
+}
+
+/* The next intact line after all places so far has the seq BEFORE; 0: it is not known. Returns
+ * whether any of them is a loss. */
+static bool close_places(struct ary_losses *losses, uint64_t before)
+{
+	struct entry *entries = entries_of(losses);
+	size_t count = count_of(losses);
+	uint64_t frames = 0;
+	bool is_loss = false;
+	for (size_t i = losses->open; i < count && !losses->is_shared; i++)
+		frames += frames_at(&entries[i]);
+	for (size_t i = losses->open; i < count; i++) {
+		if (entries[i].loss.kind != ARY_LOSS_BYTES && entries[i].loss.kind != ARY_LOSS_LOGS)
+			continue;
+		entries[i].loss.seq_before = before;
+		entries[i].is_harmless = is_harmless(&entries[i], before, frames);
+		is_loss = is_loss || !entries[i].is_harmless;
+	}
+	losses->open = count;
+	losses->is_growing = false;
+	return is_loss;
+}
+
+/* Notes once that the batch that ends with SEQ may lack lines. */
+static void add_batch(struct ary_losses *losses, uint64_t seq)
+{
+	if (losses->batch_told == seq)
+		return;
+	losses->batch_told = seq;
+	ary_losses_add(losses, &(struct ary_loss){
+				       .kind = ARY_LOSS_BATCH,
+				       .log = losses->log,
+				       .seq = seq,
+			       });
+}
+
+/* ---- Whole lines that are gone ---- */
+
+/* Whether DURABLE_BYTES exceed the BYTES that are there by more than a lost newline explains. */
+static bool lacks_line(uint64_t bytes, uint64_t durable_bytes)
+{
+	return durable_bytes > bytes + ARY_RECORD_TRAILER_BYTES;
+}
+
+static void note_proof(struct ary_losses *losses, const struct ary_salvage_line *line)
+{
+	const struct ary_record *record = &line->record;
+	bool lacks_bytes = losses->is_plain && record->has_durable &&
+			   lacks_line(line->offset, record->durable_bytes);
+	bool lacks_lines = record->op == ARY_OP_SEAL && record->lines > losses->lines;
+	if (losses->proof_offset == 0 && (lacks_bytes || lacks_lines))
+		losses->proof_offset = line->offset;
+}
+
+/* Adds a place if lines may be missing right before LINE, although no byte is damaged there. The
+ * missing lines have seqs below BEFORE. Returns whether that loss still needs a proof. */
+static bool note_gap(struct ary_losses *losses, const struct ary_salvage_line *line,
+		     uint64_t before)
+{
+	enum ary_op op = line->record.op;
+	bool is_first = op == ARY_OP_LOG || op == ARY_OP_BASE || op == ARY_OP_MERGE;
+	bool has_gap = losses->is_plain && before > losses->seq + 1;
+	bool is_certain = line->offset == 0 || losses->is_shared || losses->batch != 0;
+	if (is_first || losses->is_growing || (!has_gap && line->offset > 0))
+		return false;
+	if (!is_certain && before - losses->seq >= ARY_SEQ_JUMP_MIN) {
+		losses->has_jump = true;
+		return false;
+	}
+	struct entry *place = place_at(losses, line->offset);
+	if (place != NULL)
+		place->loss.is_gap = true;
+	return !is_certain;
+}
+
+void ary_losses_end_log(struct ary_losses *losses, uint64_t durable_bytes, uint64_t seq)
+{
+	bool is_explained = false;
+	if (losses->proof_offset == 0 && losses->is_plain && seq <= losses->seq &&
+	    lacks_line(losses->end, durable_bytes))
+		losses->proof_offset = losses->end;
+	if (losses->proof_offset == 0)
+		return;
+	for (size_t i = losses->log_first; i < count_of(losses); i++) {
+		struct entry *entry = &entries_of(losses)[i];
+		entry->is_unproved = false;
+		is_explained = is_explained || entry->loss.kind == ARY_LOSS_BYTES;
+	}
+	if (!is_explained && (losses->is_merged || losses->has_jump))
+		ary_losses_add(losses, &(struct ary_loss){
+					       .kind = ARY_LOSS_BYTES,
+					       .log = losses->log,
+					       .is_gap = true,
+					       .offset = losses->proof_offset,
+					       .seq_after = losses->seq,
+					       .seq_before = losses->seq,
+				       });
+}
+
+/* ---- Intact lines ---- */
+
+void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_line *line)
+{
+	const struct ary_record *record = &line->record;
+	/* The logs from the time before come first. */
+	losses->is_shared = losses->is_shared || record->term > 0 || record->has_committed ||
+			    ary_record_version_is_shared(record->version);
+	bool repeats_seq = losses->is_shared && ary_record_is_own(record->op);
+	size_t first = count_of(losses);
+	bool is_unproved = note_gap(losses, line, record->seq + repeats_seq);
+	bool is_loss = close_places(losses, record->seq + repeats_seq);
+	note_proof(losses, line);
+	if (losses->lines++ == 0)
+		losses->is_plain = record->op == ARY_OP_LOG && record->log == losses->log;
+	if (record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE)
+		losses->is_merged = true;
+	uint64_t batch = losses->is_merged ? 0 : record->batch;
+	if (losses->batch != 0 && losses->batch != batch)
+		add_batch(losses, losses->batch);
+	if (is_loss && batch != 0)
+		add_batch(losses, batch);
+	for (size_t i = first; i < count_of(losses); i++)
+		entries_of(losses)[i].is_unproved = is_unproved;
+	losses->batch = batch > record->seq ? batch : 0;
+	losses->seq = record->seq;
+	losses->end = line->offset + line->size;
+}
+
+void ary_losses_finish(struct ary_losses *losses, uint64_t seq)
+{
+	bool is_short = seq > losses->seq;
+	if (is_short && losses->open == count_of(losses))
+		(void)place_at(losses, losses->end);
+	(void)close_places(losses, is_short ? seq + 1 : 0);
+	if (losses->batch != 0)
+		add_batch(losses, losses->batch);
+}
+
+/* ---- The list ---- */
+
+static void look_up(const struct ary_losses *losses, struct ary_store *store, struct ary_loss *loss)
+{
+	struct ary_entry later;
+	if (losses->later == NULL || !ary_index_get(losses->later, loss->key, &later))
+		return;
+	loss->seq_now = ary_store_seq_of(store, loss->key);
+	loss->has_later = loss->seq > 0 && later.seq > loss->seq;
+}
+
+uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_store *store,
+			 ary_salvage_lost lost, void *context)
+{
+	uint64_t told = 0;
+	bool is_left_out = false; /* the last place */
+	for (size_t i = 0; i < count_of(losses); i++) {
+		const struct entry *entry = &entries_of(losses)[i];
+		struct ary_loss loss = entry->loss;
+		if (loss.kind != ARY_LOSS_LINE)
+			is_left_out = entry->is_harmless || entry->is_unproved;
+		loss.key.data = losses->keys.data + entry->key_offset;
+		look_up(losses, store, &loss);
+		/* Compactions drop the parts of values that were replaced. */
+		if (is_left_out || (loss.kind == ARY_LOSS_VALUE && loss.has_later))
+			continue;
+		lost(context, &loss);
+		told += loss.kind != ARY_LOSS_LINE && loss.kind != ARY_LOSS_BATCH;
+	}
+	return told;
+}
+
+void ary_losses_release(struct ary_losses *losses)
+{
+	ary_index_destroy(losses->later);
+	ary_buf_release(&losses->entries);
+	ary_buf_release(&losses->keys);
+}

@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: MIT
+# shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # the parts set variables for each other
+# Instructions of a request, counted by valgrind: the same on a busy machine as on an idle one, so
+# that a change of a hundredth is seen. Only what runs in the process counts, not the kernel.
+
+packages_of[instructions]=valgrind
+counted_requests=200
+
+# What is behind # is not sent, and makes curl repeat itself.
+send_requests() {
+	answers -f "${@:2}" "${url_of[$1]}/keys/bench#[1-$counted_requests]" ||
+		fail_server "$1" "does not answer"
+}
+
+# tell_valgrind SERVER OPTION
+tell_valgrind() {
+	callgrind_control "$2" "${pid_of[$1]}" >"$work/control" 2>&1 &&
+		grep -q OK "$work/control" ||
+		fail_showing "$work/control" "valgrind does not do as it is told"
+}
+
+# count_requests CASE SERVER CURL-ARGUMENT...: the lines "PLACE FUNCTION INSTRUCTIONS" of a request
+# stay in build/bench/functions, most first. The place is the program or a library.
+count_requests() {
+	local case=$1 name=$2 functions=$root_of_build/functions/$1-$2.tsv
+	# The first requests make what is made only once.
+	send_requests "${@:2}"
+	tell_valgrind "$name" --zero
+	send_requests "${@:2}"
+	tell_valgrind "$name" --dump
+	awk -v requests="$counted_requests" -f "$here/lib/callgrind.awk" \
+		"$work/callgrind.${pid_of[$name]}.1" | sort -t $'\t' -k 3,3gr >"$functions"
+	sample "$case" "$name" instructions "$(sum_instructions '' "$functions")"
+	sample "$case" "$name" 'own instructions' "$(grep -vE '^(lib|ld-)' "$functions" |
+		sum_instructions '' -)"
+	sample "$case" "$name" 'memset instructions' "$(sum_instructions memset "$functions")"
+}
+
+sum_instructions() {
+	awk -F'\t' -v pattern="$1" '$0 ~ pattern { sum += $3 } END { print sum + 0 }' "$2"
+}
+
+# count_method CASE BARE-SERVER CURL-ARGUMENT...
+count_method() {
+	local beneath=(valgrind -q --tool=callgrind --compress-strings=no --compress-pos=no
+		"--callgrind-out-file=$work/callgrind.%p") threads=1 name
+	is_wanted "$1" || return 0
+	start_ours --threads 1
+	for name in "${ours[@]}"; do
+		answers -f "${small_put[@]}" "${url_of[$name]}/keys/bench"
+	done
+	start_bare "$2" "${@:3}" "${url_of[aryavarth]}/keys/bench"
+	for name in "${ours[@]}" "$2"; do
+		count_requests "$1" "$name" "${@:3}"
+	done
+	stop_servers
+}
+
+section_instructions() {
+	local small_put=(-X PUT -H 'Content-Type:' -d "$(printf %0100d 7)")
+	can_have 'the section' valgrind || return 0
+	mkdir -p "$root_of_build/functions"
+	count_method GET libmicrohttpd
+	count_method PUT inline-sync "${small_put[@]}"
+}
+
+print_instructions() {
+	local method
+	paragraph <<-END
+		## Instructions per request (\`instructions\`)
+
+		Callgrind counts $counted_requests requests for one key of 100 B on one connection,
+		without the kernel. The count hardly depends on other load, so it shows small
+		changes of the code. \`memset\` counts once for each byte that it fills.
+		\`build/bench/functions\` gets the count of each function.
+	END
+	begin_table '' "${shown[@]}" libmicrohttpd inline-sync
+	for method in GET PUT; do
+		figure_row "$method" "$method" instructions
+		figure_row '... in the program itself' "$method" 'own instructions'
+		figure_row '... in `memset`' "$method" 'memset instructions'
+	done
+}

@@ -1,0 +1,58 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: if the export in a recipe of docs/IMPORT.md fails, the recipe fails and imports nothing.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/recipe.sh
+. "$(dirname "$0")/../../lib/recipe.sh"
+
+cd "$work" || exit 1
+unset http_proxy https_proxy
+mkdir bin
+ln -s "$aryavarth" bin/aryavarth
+cp "$top/docs/redis-export.sh" .
+serve --dir store
+
+# imports HEADING: runs that recipe without its example file, and without the look at its result.
+imports() {
+	recipe IMPORT.md "$1" sh | grep -v -e '>table.csv$' -e '^aryavarth get' >recipe.sh
+	grep -q 'aryavarth import' recipe.sh || fail "there is no recipe for $1"
+	PATH=$work/bin:$PATH ARYAVARTH_SERVER=$server_url sh recipe.sh >said 2>&1
+}
+
+# refuses HEADING WHY
+refuses() {
+	! imports "$1" || fail "$1 succeeds although $2"
+	[ "$(curl -qsS "$server_url/keys?count" | jq .count)" = 0 ] ||
+		fail "$1 imports keys although $2"
+}
+
+printf '#!/bin/sh\necho "connection refused" >&2\nexit 1\n' >bin/etcdctl
+chmod +x bin/etcdctl
+cp bin/etcdctl bin/consul
+cp bin/etcdctl bin/redis-cli
+for store in etcd Consul Redis; do
+	refuses "$store" "its server is down"
+done
+
+cat >bin/redis-cli <<'END'
+#!/bin/sh
+case $* in
+*' 0') printf '%s\n' 'next 7 0' '{"cmd":"Set","key":"a","value":"1"}' ;;
+*) echo 'LOADING Redis is loading the dataset in memory' ;;
+esac
+END
+refuses Redis "the second page is an error"
+
+for row in 'b,\0344' 'b,1,2' 'b' 'b,"open'; do
+	printf 'key,value\na,1\n%b\n' "$row" >table.csv
+	refuses 'A CSV file' "it has the row $row"
+done
+printf 'name,value\na,1\n' >table.csv
+refuses 'A CSV file' "it has no column of keys"
+
+{ printf 'key,value\nlong,' && head -c 200000 /dev/zero | tr '\0' x; } >table.csv
+check "a long field is imported" imports 'A CSV file'
+check "as a whole" [ "$(curl -qsS "$server_url/keys/long" | wc -c)" -eq 200000 ]
+stop_server TERM
+finish

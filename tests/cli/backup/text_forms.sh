@@ -1,0 +1,87 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a backup can be restored as people have saved it: compressed, as UTF-16 from Windows,
+# formatted or joined by jq, and without its newlines. Whatever cannot be read is named.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+
+cd "$work" || exit 1
+printf 'line "1"\n\303\244 \\ \177 }{' >text
+printf '\377\000\001' >binary
+for name in text binary; do
+	"$aryavarth" set --dir store "$name" - <"$name" || fail "set $name"
+done
+"$aryavarth" set --dir store --ttl 1h --type a/b 'k/{"' v || fail "set k"
+"$aryavarth" export --dir store --changes >plain || fail "export"
+"$aryavarth" export --dir store >wanted || fail "export"
+
+gzip -c plain >gzip
+cat gzip gzip >gzip-twice
+{ printf '\377\376' && sed 's/$/\r/' plain | iconv -f UTF-8 -t UTF-16LE; } >utf16
+iconv -f UTF-8 -t UTF-16BE plain >utf16-big
+{ printf '\357\273\277' && cat plain && printf '\357\273\277' && cat plain; } >marks
+tr -d '\n' <plain >joined
+jq -c . plain >compact
+jq . plain >pretty
+jq -S . plain >sorted
+jq -s . plain >array
+jq -sc . plain >array-line
+
+# same DIR FORM: the store in DIR has what the backup had.
+same() {
+	"$aryavarth" export --dir "$1" >got || fail "export of $1"
+	cmp -s wanted got || fail "$2 makes another store"
+}
+
+for form in plain gzip gzip-twice utf16 utf16-big marks joined compact pretty sorted array \
+	array-line; do
+	expect 0 import --dir "new-$form" "$form"
+	same "new-$form" "$form"
+done
+expect 0 import --dir all array gzip utf16 pretty
+same all "all at once"
+
+# As curl sends them, and import --server.
+for form in gzip utf16 pretty joined; do
+	serve --dir "sent-$form"
+	curl -sf -o answer --data-binary "@$form" "$server_url/changes" || fail "POST of $form"
+	stop_server TERM
+	same "sent-$form" "$form over HTTP"
+done
+serve --dir sent-all
+curl -sf -o answer -H 'Content-Encoding: gzip' -T gzip -X POST "$server_url/changes" ||
+	fail "POST with Content-Encoding"
+curl -sf -o answer -d @pretty "$server_url/changes" || fail "POST without newlines"
+expect 0 import --server "$server_url" array gzip utf16 pretty
+
+# An array is a batch for a server: all or nothing. The lines of a backup are none.
+code=$(curl -s -o answer -w '%{http_code}' --data-binary @array "$server_url/changes")
+check "an array of lines is refused" [ "$code" = 400 ]
+check "and it says what to do" grep -q 'jq -c' answer
+{ printf '\357\273\277' && echo '[{"cmd":"Set","key":"text","value":"x","if_seq":0}]'; } >changes
+code=$(curl -s -o answer -w '%{http_code}' --data-binary @changes "$server_url/changes")
+check "a batch with a byte order mark is a batch" [ "$code" = 412 ]
+gzip -c changes >changes.gz
+code=$(curl -s -o answer -w '%{http_code}' --data-binary @changes.gz "$server_url/changes")
+check "a compressed batch is not taken for lines" [ "$code" = 400 ]
+stop_server TERM
+same sent-all "all over HTTP"
+
+# refused FORM PATTERN: FORM is not imported, and the message has PATTERN.
+refused() {
+	expect 3 import --dir refused "$1"
+	complained "$2"
+}
+sed 's/line /lime /' pretty >changed
+refused changed 'changed, line 1: the checksum does not match'
+head -c 100 gzip >part
+refused part 'cut off'
+sed '$d' array >part
+refused part 'the array has no end'
+printf 'PK\003\004' >zip
+refused zip 'line 1: .*zip'
+jq -c . plain | sed '2s/^{/{"note":"x" /' >edited
+refused edited 'edited, line 2: not JSON'
+check "nothing was made of them" [ ! -e refused ]
+
+finish

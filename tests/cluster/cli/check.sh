@@ -1,0 +1,74 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: `cluster --check` exits with 0 only if there is a leader and every node is healthy.
+# Whichever node is asked, it names one that is paused, is down, or has lost its data.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+is_healthy() {
+	run cluster --check --server "$1"
+	[ "$status" -eq 0 ] && [ ! -s "$work/err" ]
+}
+
+# reports URL PATTERN: the check of that node fails, and says so.
+reports() {
+	run cluster --check --server "$1"
+	[ "$status" -eq 1 ] && grep -q -e "$2" "$work/err"
+}
+
+start_all
+know_roles
+for url in "$url1" "$url2" "$url3"; do
+	check "$url finds all healthy" wait_for is_healthy "$url"
+done
+expect 2 cluster --check lead "$host:7071" --server "$url1"
+complained 'takes no change'
+failing=$host:707$other
+
+# Its connections stay open, and nothing is written that it could lack.
+eval "kill -s STOP \$pid$other"
+for url in "$lead_url" "$follow_url"; do
+	check "$url names the paused node" wait_for reports "$url" "$failing does not keep up"
+done
+eval "kill -s CONT \$pid$other"
+check "it has caught up" wait_for is_healthy "$follow_url"
+
+stop KILL "$other"
+check "a node is down" wait_for reports "$lead_url" "$failing is not connected"
+expect 1 cluster --check --server "$other_url"
+
+rm -r "$work/store$other"
+start "$other"
+for url in "$lead_url" "$follow_url" "$(url_of "$other")"; do
+	check "$url names the wiped node" \
+		wait_for reports "$url" "$failing has lost its data.*replace $failing $failing"
+done
+expect 0 cluster --server "$lead_url"
+complained "$failing has lost its data"
+check "the table has no revision for it" has out "^$failing  *follower  *-  *- "
+expect 1 cluster --check --json --server "$lead_url"
+check "the JSON says it" has out '"data_lost":true'
+check "the metrics" ask 200 "$lead_url/metrics"
+check "count it" has body '^aryavarth_cluster_members_failing [12]$'
+check "it is replaced" wait_for change_members replace "$failing" "$failing" --server "$lead_url"
+check "all are healthy again" wait_for is_healthy "$lead_url"
+
+stop KILL "$other"
+stop KILL "$follower"
+check "there is no quorum" wait_for reports "$lead_url" 'no machine leads'
+
+# A cluster that was restored from a shard serves no key.
+stop KILL "$leader"
+rm -r "$work/store1"
+printf '%s\n' '{"cmd":"Set","key":"aryavarth:places","value":"{\"\":{\"state\":\"unknown\"}}"}' \
+	>"$work/shard"
+expect 0 import --dir "$work/store1" "$work/shard"
+peers=$host:7071
+start 1
+check "the shard is not ready" wait_for reports "$url1" 'is not ready: .*PUT /places'
+check "it is told its keys" ask 204 -X PUT -d '{"":{"state":"here"}}' "$url1/places"
+check "then it is healthy" wait_for is_healthy "$url1"
+finish

@@ -1,0 +1,155 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a machine whose clock is wrong is reported everywhere, and does not lead. So values live
+# as long as they should. If no clocks agree, a machine leads all the same.
+
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+# Only the wall clock is set. The file says how, and is read at each look at the clock.
+# libfaketime's "monotonic fix" is off: it ends every timed wait at once. Threads then spin with
+# their mutexes, and on a busy machine they starve the heartbeats for seconds.
+library=$(find /usr/lib /usr/local/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
+cat >"$work/clocked" <<END
+#!/bin/sh
+exec env LD_PRELOAD="$library" FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1 \\
+	DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 FAKETIME_FORCE_MONOTONIC_FIX=0 "$aryavarth" "\$@"
+END
+chmod +x "$work/clocked"
+
+# set_clock N SECONDS: the clock of machine N is ahead by so much.
+set_clock() {
+	printf '%+d\n' "$2" >"$work/clock$1.new"
+	mv "$work/clock$1.new" "$work/clock$1"
+}
+
+begin() {
+	FAKETIME_TIMESTAMP_FILE=$work/clock$1
+	export FAKETIME_TIMESTAMP_FILE
+	plain=$aryavarth
+	aryavarth=$work/clocked
+	start "$@" --peer-election-ms 1000
+	aryavarth=$plain
+	unset FAKETIME_TIMESTAMP_FILE
+}
+
+for number in 1 2 3; do
+	set_clock $number 0
+done
+if [ -z "$library" ] ||
+	! FAKETIME_TIMESTAMP_FILE=$work/clock1 "$work/clocked" --version >/dev/null 2>&1; then
+	echo "skipped: no libfaketime here, or it does not go with this build"
+	exit 77
+fi
+
+# answers PATTERN URL: the body has a line that matches.
+answers() {
+	command curl -sf "$2" | grep -q -e "$1"
+}
+
+# sees N M PATTERN: the last log message of node N about the clock of node M matches.
+sees() {
+	grep "event=clock_[a-z]* address=$host:707$2" "$work/log$1" | tail -n 1 | grep -q -e "$3"
+}
+
+has_another_leader() {
+	find_leader && [ "$leader" -ne "$wrong" ]
+}
+
+# The first machine begins the cluster. Its clock is wrong from the start.
+wrong=1
+set_clock 1 18000
+for number in 1 2 3; do
+	begin $number
+done
+check "all are ready" wait_for answers '^ok$' "$url1/readyz"
+# On a busy machine it may lead for a moment, until it has heard the clocks of both others.
+check "the wrong one does not lead" wait_for has_another_leader
+set_clock 1 0
+is_silent() {
+	[ "$(command curl -s "$1/readyz")" = ok ]
+}
+# A node judges its own clock by what it has last heard of the others.
+await_agreement() {
+	for url in "$url1" "$url2" "$url3"; do
+		check "$url reports no clock any more" wait_for is_silent "$url"
+	done
+}
+await_agreement
+know_roles
+check "a lock" ask 201 -X PUT -d me "$lead_url/keys/lock?ttl=3600"
+
+# The clock of the leader is set five hours ahead.
+wrong=$leader
+wrong_url=$lead_url
+# set_wrong: the clock of node $wrong jumps ahead, and the node reports it.
+set_wrong() {
+	reports=$(grep -c event=clock_wrong "$work/log$wrong")
+	set_clock "$wrong" 18000
+	check "node $wrong says so" wait_for has_new_report
+}
+has_new_report() {
+	[ "$(grep -c event=clock_wrong "$work/log$wrong")" -gt "$reports" ]
+}
+set_wrong
+check "another one leads" wait_for has_another_leader
+know_roles
+check "not the wrong one" [ "$leader" -ne "$wrong" ]
+for number in "$leader" $((6 - wrong - leader)); do
+	check "node $number reports it" wait_for sees "$number" "$wrong" 'ahead_ms=1[78]'
+done
+check "it is ready" ask 200 "$wrong_url/readyz"
+check "and warns" has body '^\[!\]clock of .* is 1[78][0-9.]* s behind that of this machine' '^ok$'
+check "the metrics" ask 200 "$lead_url/metrics"
+check "have the difference" \
+	has body "^aryavarth_cluster_clock_ahead_seconds{member=\"$host:707$wrong\"} 1[78]"
+expect 0 cluster --server "$lead_url"
+check "the table has a column for it" grep -q "^$host:707$wrong .* +1[78][0-9.]*$" "$work/out"
+expect 1 cluster --check --server "$lead_url"
+complained "$host:707$wrong has a clock that differs"
+expect 3 cluster lead "$host:707$wrong" --server "$lead_url" --timeout-ms 20000
+complained 'differs by more than a minute'
+check "the lock lives" ask 200 "$lead_url/keys/lock"
+
+# It is right again, and then that of the next leader is wrong.
+set_clock "$wrong" 0
+await_agreement
+know_roles
+wrong=$leader
+set_wrong
+check "another one leads again" wait_for has_another_leader
+know_roles
+check "the lock still lives" ask 200 "$lead_url/keys/lock"
+
+# The one that leads now is lost. The wrong one and a right one are left.
+stop KILL "$leader"
+lost=$leader
+right=$((6 - wrong - lost))
+: >"$work/log$lost"
+check "the right one leads" wait_for knows_leader "$right"
+check "and has the lock" ask 200 "$(url_of "$right")/keys/lock"
+
+# Each has another time, so any may lead. A lock ends in time, although the next leader's clock is
+# hours behind.
+set_clock "$lost" 36000
+begin "$lost"
+check "the lost one is back" wait_for answers '^ok$' "$(url_of "$lost")/readyz"
+for number in "$right" "$wrong"; do
+	check "node $number knows its clock" wait_for answers \
+		"clock_ahead_seconds{member=\"$host:707$lost\"} [0-9]\{5\}" \
+		"$(url_of "$number")/metrics"
+done
+expect 0 cluster lead "$host:707$lost" --server "$(url_of "$right")" --timeout-ms 20000
+check "a short lock" ask 201 -X PUT -d you "$(url_of "$lost")/keys/short?ttl=2"
+stop KILL "$lost"
+: >"$work/log$lost"
+know_roles
+check "a write" ask 201 -X PUT -d 1 "$lead_url/keys/new"
+check "the lock has ended" wait_for ask 404 "$lead_url/keys/short"
+
+set_clock "$wrong" 0
+check "the clocks agree" wait_for sees "$right" "$wrong" clock_agrees
+finish

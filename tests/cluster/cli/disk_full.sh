@@ -1,0 +1,93 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: if the disks of most machines of a cluster are full, no write waits without an end, and
+# nobody is told that it was stored, or that it was not. The machines say what is wrong, to probes
+# too. They go on by themselves when there is space.
+# Skipped (77) where nothing can be mounted.
+
+# shellcheck source=tests/lib/mounts.sh
+. "$(dirname "$0")/../../lib/mounts.sh"
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+for number in 1 2 3; do
+	mkdir "$work/store$number"
+	mount -t tmpfs -o size=40m tmpfs "$work/store$number" || exit 1
+done
+# Another machine cannot begin to lead with a full disk, so none must try to.
+start_all --disk-reserve-bytes 4MiB --peer-election-ms 3000
+know_roles
+check "a write" ask 201 -X PUT --data-binary 1 "$lead_url/keys/one"
+
+# Something else fills the disks of the others.
+for number in $follower $other; do
+	head -c 100000000 /dev/zero >"$work/store$number/filler" 2>/dev/null
+done
+# not_ready URL REASON: that machine says it to probes.
+not_ready() {
+	[ "$(curl -s -o "$work/body" -w '%{http_code}' "$1/readyz")" -eq 503 ] &&
+		grep -q "$2" "$work/body"
+}
+check "none is ready, although nobody has written yet" \
+	wait_for not_ready "$lead_url" "do not confirm writes; full disks: .*707$follower"
+expect 0 cluster --server "$lead_url"
+complained "the disk of .*707$follower is full"
+complained 'nothing can be written'
+expect 1 cluster --check --server "$lead_url"
+check "a write gets an answer" ask 500 -m 30 -X PUT --data-binary 2 "$lead_url/keys/two"
+check "it says that the outcome is unknown" grep -q outcome-unknown "$work/body"
+check "a machine says that its disk is full" grep -q event=disk_full "$work/log$follower"
+check "it is not ready" wait_for not_ready "$lead_url" 'do not confirm writes'
+check "nor is one with a full disk" wait_for not_ready "$follow_url" 'disk of this machine is full'
+curl -s -m 30 -o "$work/body" -X PUT --data-binary 3 "$follow_url/keys/two"
+check "a refused write names the same reason" has body 'no-leader' 'do not confirm writes'
+check "reads still work" ask 200 "$lead_url/keys/one?consistency=stale"
+
+rm "$work/store$follower/filler" "$work/store$other/filler"
+has_value() {
+	[ "$(curl -s "$lead_url/keys/$1")" = "$2" ]
+}
+check "the write is stored when there is space" wait_for has_value two 2
+check "others, too" ask 201 -X PUT --data-binary 3 "$lead_url/keys/three"
+check "the machine says that it has space" \
+	wait_for grep -q event=disk_has_room "$work/log$follower"
+
+check "the leader is ready" wait_for "$aryavarth" health --server "$lead_url"
+check "so is the other" wait_for "$aryavarth" health --server "$follow_url"
+
+# Only the leader's disk is full.
+head -c 100000000 /dev/zero >"$work/store$leader/filler" 2>/dev/null
+# A machine looks at its space some times a second, and until then a short value may find room.
+check "the leader says why" wait_for not_ready "$lead_url" 'disk is full'
+check "no write" ask 507 -X PUT --data-binary 4 "$follow_url/keys/four"
+check "so does another" wait_for not_ready "$follow_url" "disk of the leader, .*707$leader, is full"
+rm "$work/store$leader/filler"
+check "a write after that" wait_for ask 201 -X PUT --data-binary 4 "$follow_url/keys/four"
+check "all are ready" wait_for "$aryavarth" health --server "$follow_url"
+
+# One key is written again and again. Compactions must make room for it, on all machines.
+head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"
+put() {
+	# A machine that had no room for long may have copied the store, and listen somewhere else.
+	find_url "$leader"
+	curl -s -f -m 30 -T "$work/value" "$(url_of "$leader")/keys/large"
+}
+for count in $(seq 100); do
+	put || wait_for put || { fail "write $count has no room"; break; }
+done
+has_large() {
+	find_url "$1"
+	curl -s -f "$(url_of "$1")/keys/large" | cmp -s - "$work/value"
+}
+check "a machine that follows has it" wait_for has_large "$follower"
+check "the other one, too" wait_for has_large "$other"
+
+for number in 1 2 3; do
+	stop TERM "$number"
+	check "machine $number ends in order" [ "$status" -eq 0 ]
+	umount "$work/store$number"
+done
+finish

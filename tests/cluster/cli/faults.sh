@@ -1,0 +1,153 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a machine of a cluster whose disk fails ends, so that it can be started again, and the
+# others go on. One that has no disk space for its vote waits until it has.
+# strace makes the calls fail. Skipped (77) where processes cannot be traced.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+command -v strace >/dev/null || { echo "skipped: no strace here"; exit 77; }
+strace -o /dev/null true 2>/dev/null || { echo "skipped: no tracing here"; exit 77; }
+# A leak checker traces too, and two tracers are one too many.
+ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0"
+export ASAN_OPTIONS
+
+# inject N ARGUMENT...: calls of machine N fail from now on, as the arguments say.
+inject() {
+	eval "pid=\$pid$1"
+	shift
+	: >"$work/attached"
+	strace -f -p "$pid" -o "$work/trace" "$@" 2>"$work/attached" &
+	tracer=$!
+	pids="$pids $tracer"
+	check "strace watches process $pid" wait_for grep -q attached "$work/attached"
+}
+
+# ends N: machine N says why, and ends by itself with the status of a store that fails.
+ends() {
+	wait_for grep -q 'event=cluster_failed.*Input/output error' "$work/log$1" || return 1
+	await_end "$1"
+	[ "$status" -eq 3 ]
+}
+
+# put N KEY VALUE: machine N stores it. While another machine begins to lead, that can fail.
+put() {
+	curl -s -f -o "$work/body" -X PUT --data-binary "$3" "$(url_of "$1")/keys/$2"
+}
+
+# has_value N KEY VALUE: machine N has it. It may have begun anew, and listen somewhere else.
+has_value() {
+	find_url "$1"
+	[ "$(curl -s "$(url_of "$1")/keys/$2")" = "$3" ]
+}
+
+start_all
+know_roles
+check "a write" ask 201 -X PUT --data-binary 1 "$lead_url/keys/one"
+
+# The disk of a machine that follows.
+failing=$follower
+inject "$failing" -e trace=fdatasync -e inject=fdatasync:error=EIO
+check "the others take a write" wait_for put "$leader" two 2
+check "the machine ends" ends "$failing"
+start "$failing"
+check "it has everything after a new start" wait_for has_value "$failing" two 2
+
+# The disk of the machine that leads.
+fail_leader() {
+	know_roles
+	before=$(elections)
+	failing=$leader
+	inject "$failing" -e trace=fdatasync -e inject=fdatasync:error=EIO
+	got=$(curl -s -o "$work/body" -w '%{http_code}' -X PUT --data-binary 3 \
+		"$lead_url/keys/three")
+}
+fail_leader
+# It is slow under strace, so another one may have begun to lead before.
+while [ "$got" != 500 ] && [ "$(elections)" -ne "$before" ]; do
+	check "the machine that led before ends" ends "$failing"
+	start "$failing"
+	fail_leader
+done
+# The others may have stored the write.
+check "nobody says that nothing was stored ($got)" [ "$got" = 500 ]
+check "the reply says so" grep -q outcome-unknown "$work/body"
+check "the machine that led ends" ends "$failing"
+check "the others go on" wait_for put "$follower" two 4
+start "$failing"
+check "it follows after a new start" wait_for has_value "$failing" two 4
+
+# A disk says only in a sync that it is full.
+waits_again() {
+	[ "$(grep -c 'event=waiting.*No space left' "$work/log$failing")" -gt "$waits" ]
+}
+# lack_space ROLE: $failing is the machine with that role, which waits for space now.
+lack_space() {
+	know_roles
+	eval "failing=\$$1"
+	waits=$(grep -c 'event=waiting.*No space left' "$work/log$failing")
+	inject "$failing" -e trace=fdatasync,fsync -e inject=fdatasync,fsync:error=ENOSPC
+	put "$leader" two 5
+	check "the $1 waits for space" wait_for waits_again
+}
+for role in follower leader; do
+	lack_space "$role"
+	check "writes go on" wait_for put "$other" two "$role"
+	kill "$tracer"
+	wait "$tracer"
+	check "it goes on when it has space" wait_for has_value "$failing" two "$role"
+done
+lack_space follower
+stop TERM "$failing"
+check "it ends in order while it waits" [ "$status" -eq 0 ]
+start "$failing"
+
+# A signal comes while it stops to begin anew. Its exit status says that it could not close.
+know_roles
+failing=$follower
+stop TERM "$failing"
+start "$failing" --shutdown-delay-ms 3000
+check "it follows" wait_for put "$failing" two 8
+inject "$failing" -e trace=fdatasync,fsync -e inject=fdatasync,fsync:error=ENOSPC
+put "$leader" two 5 &
+stops() {
+	curl -s "$(url_of "$failing")/readyz" | grep -q 'the server is stopping'
+}
+check "it stops" wait_for stops
+stop TERM "$failing"
+check "it ends with 3, not $status" [ "$status" -eq 3 ]
+start "$failing"
+
+# It begins anew while somebody replaces its file of tokens.
+know_roles
+failing=$follower
+stop TERM "$failing"
+echo 'anyone admin -' >"$work/tokens"
+start "$failing" --tokens "$work/tokens"
+check "the others take a write" wait_for put "$leader" two 6
+check "it serves with tokens" wait_for has_value "$failing" two 6
+echo 'half of a li' >"$work/tokens"
+inject "$failing" -e trace=fdatasync -e inject=fdatasync:error=ENOSPC
+put "$leader" two 7
+check "it waits for the right file" wait_for grep -q 'event=waiting.*--tokens' "$work/log$failing"
+kill "$tracer"
+wait "$tracer"
+echo 'anyone admin -' >"$work/tokens"
+check "it goes on with that" wait_for has_value "$failing" two 7
+
+# There is no space for a vote, and without it no machine can lead.
+know_roles
+inject "$follower" -P TERM.tmp -e trace=openat -e inject=openat:error=ENOSPC
+stop KILL "$leader"
+check "the machine says why it cannot vote" \
+	wait_for grep -q 'event=cluster_failed.*No space left' "$work/log$follower"
+kill "$tracer"
+wait "$tracer"
+check "it votes when it has space" \
+	wait_for grep -q 'event=leader .*this=' "$work/log$other"
+check "writes go on" wait_for put "$other" two 5
+check "on both machines" wait_for has_value "$follower" two 5
+finish

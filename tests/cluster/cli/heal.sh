@@ -1,0 +1,105 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a machine whose logs are damaged gets what is missing from the others, also if most of
+# them are damaged. If it may have lost records that it has confirmed, it joins as a new one.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+
+# fill FIRST LAST: writes these keys, each with its number.
+fill() {
+	seq "$1" "$2" | sed 's/.*/{"cmd":"Set","key":"key&","value":"&"}/' >"$work/lines"
+	check "keys $1 to $2" wait_for "$aryavarth" import --server "$url1" "$work/lines"
+}
+
+# has_all N COUNT: machine N has that many keys, with their values. It may have begun anew, and
+# listen somewhere else.
+has_all() {
+	find_url "$1"
+	"$aryavarth" export --server "$(url_of "$1")" 2>/dev/null |
+		sed -n 's/.*"key":"key\([0-9]*\)".*"value":"\([0-9]*\)".*/\1 \2/p' |
+		awk -v count="$2" '$1 != $2 { exit 1 } END { exit NR != count }'
+}
+
+start_all
+fill 1 2000
+
+# One machine is damaged, and the others go on.
+check "it has what it will lose" wait_for has_all 3 2000
+stop TERM 3
+flip 3 '"key":"key700"'
+expect 3 verify --dir "$work/store3"
+fill 2001 2100
+start 3
+check "it says that it is damaged" wait_for grep -q 'event=store_damaged.*offset' "$work/log3"
+check "it has everything again" wait_for has_all 3 2100
+check "its logs are whole" grep -q event=store_copied "$work/log3"
+
+# A machine that serves reads a damaged line.
+copies=$(grep -c event=store_copied "$work/log2")
+has_copied() {
+	[ "$(grep -c event=store_copied "$work/log2")" -gt "$copies" ]
+}
+flip 2 '"key":"key1500"'
+curl -s "$url2/keys/key1500?consistency=stale" >"$work/body"
+check "it says so" grep -q record-corrupt "$work/body"
+check "it copies the store" wait_for has_copied
+check "and has everything again" wait_for has_all 2 2100
+
+# Two machines are damaged in different places. The third one lacks the last records: without these
+# two, nobody has them.
+stop KILL 3
+fill 2101 2200
+stop KILL 1
+stop KILL 2
+flip 1 '"key":"key300"'
+flip 2 '"key":"key1900"'
+start_all
+check "the first one heals" wait_for has_all 1 2200
+check "the second one, too" wait_for has_all 2 2200
+check "the third one has what they kept" wait_for has_all 3 2200
+check "that was necessary" grep -q 'event=records_kept' "$work/log1" "$work/log2"
+
+# Two machines are damaged in different places, and nobody else is there. Neither gives up for the
+# other one's logs what only it has.
+stop KILL 3
+stop KILL 1
+flip 2 '"key":"key1600"'
+flip 1 '"key":"key400"'
+start 1
+check "the second one finds its own damage" \
+	wait_for grep -q 'event=copy_broke_off.*damaged' "$work/log2"
+stop KILL 1
+stop KILL 2
+"$aryavarth" salvage "$work/store1" "$work/saved" >"$work/out"
+expect 0 get --dir "$work/saved" key1600
+rm -r "$work/saved"
+start_all
+for machine in 1 2 3; do
+	check "machine $machine heals when all are there" wait_for has_all $machine 2200
+done
+
+# The end is damaged.
+stop TERM 2
+flip 2 '"cmd":"\(Set\|Term\)"'
+start 2
+check "it gives up its old name" wait_for grep -q event=end_damaged "$work/log2"
+check "and comes back" wait_for has_all 2 2200
+fill 2201 2300
+check "as a full member" wait_for has_all 2 2300
+
+# The others are gone, so nobody can heal this machine.
+stop TERM 1
+stop TERM 2
+stop TERM 3
+flip 1 '"key":"key1234"'
+flip 1 '"committed":[2-9],'
+expect 1 salvage "$work/store1" "$work/new"
+check "one write is lost" grep -q 'seq [0-9]* is lost$' "$work/out"
+check "and nothing else" [ "$(grep -c ' lost$' "$work/out")" -eq 1 ]
+expect 0 list --dir "$work/new"
+check "the others are there" [ "$(wc -l <"$work/out")" -eq 2299 ]
+expect 0 get --dir "$work/new" key1233
+expect 0 set --dir "$work/new" key1234 again
+finish

@@ -1,0 +1,87 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: each machine of a cluster compacts for itself, and each has all changes in its logs and
+# its folder `history`, with the names of those who made them. One that copies the store begins its
+# history then.
+#
+# It prints its seed; ARYAVARTH_SEED repeats a run.
+# shellcheck source=tests/lib/shell.sh
+seed=${ARYAVARTH_SEED:-$(date +%s)}
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+echo "ARYAVARTH_SEED=$seed"
+
+options="--rotate-bytes 16k --compact-stale-bytes 0 --tombstone-seconds 0"
+# shellcheck disable=SC2086 # these are words
+start_all $options
+check "a first value" ask 201 -X PUT -d 0 "$url1/keys/first"
+
+# Which machine is asked for what: PUT, DELETE or a compaction.
+awk -v seed="$seed" 'BEGIN {
+	srand(seed)
+	for (n = 1; n <= 300; n++) {
+		what = n % 60 == 0 ? "POST" : rand() < 0.8 ? "PUT" : "DELETE"
+		print what, 1 + int(3 * rand()), "k" int(20 * rand())
+	}
+}' >"$work/plan"
+
+# The numbers of all values that were written, with the values.
+n=0
+: >"$work/written"
+while read -r what machine key; do
+	n=$((n + 1))
+	url=$(url_of "$machine")
+	case $what in
+	PUT)
+		value=$(printf "%0$((n % 90 + 10))d" $n)
+		seq=$(command curl -s -D - -o /dev/null -X PUT -d "$value" "$url/keys/$key" |
+			tr -d '\r"' | sed -n 's/^[Ee][Tt][Aa][Gg]: //p')
+		[ -n "$seq" ] && echo "$seq $value" >>"$work/written"
+		;;
+	DELETE) command curl -s -o /dev/null -X DELETE "$url/keys/$key" ;;
+	POST)
+		for machine in 1 2 3; do
+			check "compaction $n" ask 200 -X POST "$(url_of "$machine")/compact"
+		done
+		;;
+	esac
+done <"$work/plan"
+check "most were written" [ "$(wc -l <"$work/written")" -gt 150 ]
+
+# known N: the values that machine N knows, as in $work/written.
+known() {
+	cat "$work/store$1"/logs/*.log "$work/store$1"/history/*.log |
+		grep '"cmd":"Set".*"key":"k' |
+		sed 's/^{"seq":\([0-9]*\),.*"value":"\([0-9]*\)".*/\1 \2/' | sort -nu
+}
+sort -n "$work/written" >"$work/wanted"
+for machine in 1 2 3; do
+	has_all() {
+		known $machine >"$work/known" && cmp -s "$work/known" "$work/wanted"
+	}
+	check "machine $machine has all values" wait_for has_all
+	check "some only in its history" ls "$work/store$machine/history/"*.log >"$work/files"
+done
+
+# The others forget what machine 3 lacks, so it copies the store.
+stop TERM 3
+: >"$work/store3/history/1-00000000.log"
+for machine in 1 2; do
+	for value in 1 2 3; do
+		check "a value" ask 204 -X PUT -d $value "$(url_of $machine)/keys/first"
+	done
+	check "a full compaction" ask 200 -X POST "$(url_of $machine)/compact?full"
+done
+check "a last value" ask 204 -X PUT -d 4 "$url1/keys/first"
+# shellcheck disable=SC2086 # these are words
+start 3 $options
+check "machine 3 copies the store" wait_for grep -q event=store_copied "$work/log3"
+check "its old history is gone" [ -z "$(ls "$work/store3/history")" ]
+says_since() {
+	find_url 3
+	ask 200 "$url3/stats" && grep -q '"history_since":"20' "$work/body"
+}
+check "it says since when it knows all" wait_for says_since
+
+finish

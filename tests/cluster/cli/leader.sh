@@ -1,0 +1,45 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: `cluster lead` lets another machine lead, whichever machine is asked, and no write fails
+# because of it. What cannot lead is refused with the reason.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+start_steady
+
+# Somebody writes all the time.
+while [ ! -e "$work/enough" ]; do
+	curl -s -o /dev/null -w '%{http_code}\n' -X PUT -d 1 "$follow_url/keys/hot"
+done >"$work/statuses" &
+writer=$!
+
+# lets N URL: machine N leads when the command is done.
+lets() {
+	expect 0 cluster lead "$host:707$1" --server "$2" --timeout-ms 20000
+	check "machine $1 leads" has out "^$host:707$1 *leader "
+}
+lets "$follower" "$lead_url"
+lets "$other" "$other_url"
+lets "$leader" "$follow_url"
+lets "$leader" "$other_url"
+: >"$work/enough"
+wait "$writer"
+check "no write has failed" [ "$(grep -c -v '^20[14]$' "$work/statuses")" -eq 0 ]
+
+expect 3 cluster lead "$host:7079" --server "$lead_url" --timeout-ms 20000
+complained "$host:7079 is no member"
+expect 2 cluster lead --server "$lead_url"
+complained 'needs one address'
+check "one change at a time" ask 400 -X POST "$lead_url/cluster?lead=a:1&remove=a:1"
+stop KILL "$other"
+is_missed() {
+	"$aryavarth" cluster --server "$lead_url" | grep -q "^$host:707$other .* no\b"
+}
+check "the leader has lost the connection" wait_for is_missed
+expect 3 cluster lead "$host:707$other" --server "$lead_url" --timeout-ms 20000
+complained "$host:707$other is not there"
+check "writes go on" ask 204 -X PUT -d 2 "$lead_url/keys/hot"
+finish

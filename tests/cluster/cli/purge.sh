@@ -1,0 +1,54 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: after a DELETE and a successful full compaction on a node, the value is in none of its
+# files. A node that cannot learn of the latest deletes refuses a full compaction.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+# lacks N TEXT: no file of node N has TEXT.
+lacks() {
+	! grep -rls "$2" "$work/store$1"
+}
+
+start_steady
+# A follower learns that the delete is committed only with the leader's next message.
+for node in "$follower" "$other" "$leader"; do
+	check "a secret" ask 201 -X PUT -d "hunter-$node" "$lead_url/keys/password"
+	check "it is deleted" ask 204 -X DELETE "$lead_url/keys/password"
+	# A follower that lacks records which the leader compacts would copy the store again.
+	if [ "$node" = "$leader" ]; then
+		check "one follower has the delete" ask 404 "$follow_url/keys/password"
+		check "and the other" ask 404 "$other_url/keys/password"
+	fi
+	check "node $node compacts" ask 200 -X POST "$(url_of "$node")/compact?full"
+	check "and has dropped it" lacks "$node" "hunter-$node"
+done
+
+# The command does not wait in the request, and a large value is in parts.
+head -c 1200000 /dev/urandom >"$work/large"
+check "a large secret" ask 201 -T "$work/large" "$follow_url/keys/large"
+check "it is deleted" ask 204 -X DELETE "$other_url/keys/large"
+for node in "$follower" "$other" "$leader"; do
+	expect 0 compact --full --server "$(url_of "$node")"
+	check "node $node has dropped all" lacks "$node" 'hunter-\|"cmd":"Part"'
+done
+
+# A request waits some election timeouts for a leader. The follower gets a short one while the
+# others still run, so that it loses a leader that it has known.
+stop TERM "$follower"
+election_ms=200
+start "$follower"
+follow_url=$(url_of "$follower")
+check "the follower is back" wait_for "$aryavarth" health --server "$follow_url"
+stop KILL "$leader"
+stop KILL "$other"
+check "alone, a node refuses" \
+	[ "$(curl -s -o "$work/body" -w '%{http_code}' -X POST "$follow_url/compact?full")" = 503 ]
+check "and says what works" has body no-leader 'consistency=stale compacts'
+check "it compacts what it has" ask 200 -X POST "$follow_url/compact?full&consistency=stale"
+check "a plain compaction needs no leader" ask 200 -X POST "$follow_url/compact"
+check "the parameter is checked" ask 400 -X POST "$follow_url/compact?consistency=old"
+finish

@@ -1,0 +1,59 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: all machines of a cluster can be replaced, one after the other, while clients write. In
+# the end none of the first ones is left, and no key is missing.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+
+url4=
+url5=
+url6=
+start_all
+seq 2000 | sed 's/.*/{"cmd":"Set","key":"old&","value":"&"}/' >"$work/lines"
+expect 0 import --server "$url1" "$work/lines"
+
+# write URL...: writes one key after the other, whichever of these machines takes it, until
+# $work/done is there. $work/written has those that were acknowledged.
+write() {
+	number=0
+	while [ ! -e "$work/done" ]; do
+		number=$((number + 1))
+		for url; do
+			command curl -s -f -m 5 -o /dev/null -X PUT -d 1 \
+				"$url/keys/new$number" && echo "new$number" && break
+		done
+	done >"$work/written"
+}
+is_new() {
+	"$aryavarth" cluster --server "$1" >"$work/table" 2>/dev/null &&
+		grep -q "^$host:707$2 *\(leader\|follower\) " "$work/table" &&
+		! grep -q "^$host:707$3 " "$work/table"
+}
+
+for old in 1 2 3; do
+	new=$((old + 3))
+	peers=$peers,$host:707$new
+	start $new
+done
+write "$url1" "$url2" "$url3" "$url4" "$url5" "$url6" &
+writer=$!
+for old in 1 2 3; do
+	new=$((old + 3))
+	check "machine $new is let in" wait_for change_members replace "$host:707$old" \
+		"$host:707$new" --server "$(url_of $((old + 1)))"
+	check "machine $new takes the place of $old" wait_for is_new "$(url_of $new)" $new $old
+	stop TERM $old
+	check "machine $old ends" [ "$status" -eq 0 ]
+done
+touch "$work/done"
+wait "$writer"
+check "clients could write" [ -s "$work/written" ]
+for machine in 4 5 6; do
+	expect 0 list --server "$(url_of $machine)"
+	sort "$work/out" >"$work/keys"
+	{ seq 2000 | sed 's/^/old/'; cat "$work/written"; } | sort >"$work/expected"
+	check "machine $machine has all keys" [ -z "$(comm -13 "$work/keys" "$work/expected")" ]
+done
+finish

@@ -1,0 +1,32 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a machine whose disk is slow keeps up with the leader. So if the other one is lost, it
+# can help to decide at once.
+
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+
+make_slow 100
+# No other machine is to lead, however busy the processors are.
+patient="--peer-election-ms 5000"
+# shellcheck disable=SC2086 # two words
+start_all $patient
+know_roles
+ask 201 -X PUT --data-binary first "$lead_url/keys/first"
+stop TERM "$follower"
+slow=$follower
+fast=$aryavarth
+aryavarth=$work/slow
+# shellcheck disable=SC2086
+start "$slow" $patient
+aryavarth=$fast
+check "the slow one is ready" wait_for curl -sf "$(url_of "$slow")/readyz"
+# One sync for each would take a minute.
+curl -sf -X PUT --data-binary value "$lead_url/keys/[1-600]" >"$work/body" ||
+	fail "a write failed while all were there"
+stop KILL "$other"
+status=$(curl -s -o "$work/body" -w '%{http_code}' -X PUT --data-binary last "$lead_url/keys/last")
+[ "$status" = 201 ] || { fail "the next write got $status:"; show body; }
+finish

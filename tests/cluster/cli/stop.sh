@@ -1,0 +1,89 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: in whichever order the machines of a cluster are stopped, the directory of each has every
+# write that was acknowledged before its end. If one was killed, commands that read its directory
+# say that the last writes are left out.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+# The others mostly hear what is committed with the next sign of the leader, which comes late here.
+start_slowly() {
+	start_all --peer-election-ms 2000 --peer-heartbeat-ms 1000
+	know_roles
+	check "all are ready" wait_for all_ready
+}
+all_ready() {
+	for url in "$url1" "$url2" "$url3"; do
+		"$aryavarth" health --server "$url" || return 1
+	done
+}
+
+# put VALUE: the machine that leads stores it.
+put() {
+	check "a write of '$1'" wait_for curl -s -f -X PUT --data-binary "$1" "$lead_url/keys/last"
+}
+
+# has_last N VALUE: that is what the directory of machine N has, and nothing is left out.
+has_last() {
+	expect 0 get last --dir "$work/store$1"
+	printed "$2"
+	[ ! -s "$work/err" ] || { fail "machine $1 has more:"; sed 's/^/  | /' "$work/err"; }
+}
+
+# ends N: machine N has been told to stop.
+ends() {
+	await_end "$1"
+	check "machine $1 ends in order" [ "$status" -eq 0 ]
+}
+
+start_slowly
+put together
+# shellcheck disable=SC2154 # tests/lib/cluster.sh sets them, by their numbers
+kill -s TERM "$pid1" "$pid2" "$pid3"
+for number in 1 2 3; do
+	ends $number
+done
+for number in 1 2 3; do
+	has_last $number together
+done
+
+for order in 'leader follower other' 'follower other leader' 'follower leader other'; do
+	start_slowly
+	put "$order"
+	for role in $order; do
+		eval "number=\$$role"
+		eval "kill -s TERM \"\$pid$number\""
+		ends "$number"
+		has_last "$number" "$order"
+	done
+done
+
+# One is killed before it hears that the last write is committed. On a busy machine the leader may
+# be faster. It may also not have put down yet that the write before is committed. So this is tried
+# again.
+start_slowly
+leaves_out() {
+	put before
+	# A read makes the machine ask what is committed.
+	check "it is everywhere" ask 200 "$(url_of "$follower")/keys/last"
+	put after
+	stop KILL "$follower"
+	run get last --dir "$work/store$follower"
+	has out before && grep -q 'the last writes in .* are left out (1)' "$work/err"
+}
+attempts=1
+until leaves_out || [ $attempts -eq 5 ]; do
+	attempts=$((attempts + 1))
+	start "$follower" --peer-election-ms 2000 --peer-heartbeat-ms 1000
+	check "it is ready" wait_for "$aryavarth" health --server "$(url_of "$follower")"
+done
+complained 'the last writes in .* are left out'
+check "it ends as ever, and not with $status" [ "$status" -eq 0 ]
+printed before
+expect 0 export --dir "$work/store$follower"
+complained 'are left out'
+check "the value is the one before" has out '"key":"last".*"value":"before"'
+finish

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT */
+/* A seeded script of what happens to one machine in a cluster: it leads or follows, takes records,
+ * commits them or cuts them off, votes, rotates its logs, compacts, and starts again. Before every
+ * call that changes the disk, its power is cut: the store is opened on what the disk may then hold,
+ * compared with what the machine has promised, and goes on with new records.
+ *
+ * Threads: one. */
+#ifndef ARY_TESTS_LIB_CLUSTER_SCRIPT_H
+#define ARY_TESTS_LIB_CLUSTER_SCRIPT_H
+
+#include "lib/cluster/sim_node.h"
+#include "lib/crash/check.h"
+
+/* What was done, over many scripts. */
+struct shared_figures {
+	uint64_t scripts;
+	uint64_t points;	 /* calls before which the power was cut */
+	uint64_t cuts;		 /* of them, while the end of the log was cut off */
+	uint64_t votes;		 /* of them, while TERM was written */
+	struct crash_set images; /* distinct states of the disk */
+	struct crash_set checks; /* distinct states, each with what it had to hold */
+};
+
+/* Runs script SEED. False: WHY says what was wrong. */
+bool shared_script_run(uint64_t seed, shared_bug bug, struct shared_figures *figures,
+		       char why[MODEL_WHY_BYTES]);
+
+/* Called after each step. The store of MACHINE is open, and has nothing to do. LEFT: so many steps
+ * will follow. False: something was wrong, and `why` of the machine says what. */
+typedef bool (*shared_script_visit)(void *context, struct shared_machine *machine, uint64_t left);
+
+/* Runs script SEED, and cuts no power while a call is made. False: WHY says what was wrong. */
+bool shared_script_play(uint64_t seed, shared_script_visit visit, void *context,
+			char why[MODEL_WHY_BYTES]);
+
+#endif

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+#include "lib/cluster/sim_members.h"
+
+#include <stdio.h>
+
+unsigned sim_role(uint64_t members, unsigned id)
+{
+	return members >> (2 * id) & 3;
+}
+
+uint64_t sim_with_role(uint64_t members, unsigned id, uint64_t role)
+{
+	return (members & ~(UINT64_C(3) << (2 * id))) | role << (2 * id);
+}
+
+struct ary_members sim_members(uint64_t members)
+{
+	struct ary_members out = {.count = 0};
+
+	for (unsigned id = 1; id <= SIM_MACHINES_MAX; id++) {
+		struct ary_member *member = &out.all[out.count];
+
+		if (sim_role(members, id) == SIM_ABSENT)
+			continue;
+		out.count++;
+		member->id = id;
+		member->role = sim_role(members, id) == SIM_VOTER ? ARY_MEMBER_VOTER
+								  : ARY_MEMBER_STANDBY;
+		snprintf(member->address, sizeof(member->address), "m%u:1", id);
+	}
+	return out;
+}
+
+uint64_t sim_roles(const struct ary_members *members)
+{
+	uint64_t out = 0;
+
+	for (size_t i = 0; i < members->count; i++)
+		out = sim_with_role(out, (unsigned)members->all[i].id,
+				    members->all[i].role == ARY_MEMBER_VOTER ? SIM_VOTER
+									     : SIM_STANDBY);
+	return out;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MIT */
+/* Messages between the simulated machines that agree on one log, and those on their way. */
+#ifndef ARY_TESTS_LIB_CLUSTER_SIM_MESSAGE_H
+#define ARY_TESTS_LIB_CLUSTER_SIM_MESSAGE_H
+
+#include <stddef.h>
+
+#include "cluster/raft/raft.h"
+#include "lib/cluster/sim_record.h"
+
+enum { SIM_MESSAGES_MAX = 512, SIM_MESSAGE_RECORDS_MAX = 64 };
+
+struct sim_message {
+	struct ary_message head;
+	unsigned from;
+	unsigned to;
+	size_t size;		     /* with the records */
+	struct sim_record records[]; /* head.count, at most SIM_MESSAGE_RECORDS_MAX */
+};
+
+struct sim_mail {
+	struct sim_message *all[SIM_MESSAGES_MAX]; /* oldest first; owned */
+	size_t count;
+};
+
+/* Sends HEAD with its records, which are in LOG by seq. It is lost if there is no room. */
+void sim_mail_put(struct sim_mail *mail, const struct ary_message *head, unsigned from,
+		  const struct sim_record *log);
+
+/* Returns owned: message I. STAYS: a double of it is still on its way. */
+struct sim_message *sim_mail_take(struct sim_mail *mail, size_t i, bool stays);
+
+/* Returns MESSAGE (taken) together with those on their way that the real program handles as one
+ * with it. Without COMPARES, also with others, which is a mistake. */
+struct sim_message *sim_mail_join(struct sim_mail *mail, struct sim_message *message,
+				  bool compares);
+
+void sim_mail_clear(struct sim_mail *mail);
+
+#endif

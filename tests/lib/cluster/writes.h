@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+/* Random records: as the leader of a cluster sends them to a machine, and as clients write them to
+ * a machine that leads.
+ *
+ * Threads: one, apart from the store's own. */
+#ifndef ARY_TESTS_LIB_CLUSTER_WRITES_H
+#define ARY_TESTS_LIB_CLUSTER_WRITES_H
+
+#include "lib/cluster/sim_node.h"
+
+/* Appends to OUT some records that may follow the log of MACHINE: values, removals, batches, and
+ * parts of large values. TERM: the first of them begins this term; 0: none does. */
+void shared_writes_make(struct shared_machine *machine, uint64_t term, struct ary_buf *out);
+
+/* Lets clients write something to MACHINE, which leads. What becomes of it is `fate`. False: a
+ * write was answered wrongly. */
+bool shared_writes_send(struct shared_machine *machine);
+
+#endif

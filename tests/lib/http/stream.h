@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/* A client of GET /changes that reads line by line, while the reply goes on.
+ *
+ * Threads: any, each with its own stream. Nothing here fails a test: answers say what happened. */
+#ifndef TESTS_LIB_HTTP_STREAM_H
+#define TESTS_LIB_HTTP_STREAM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct stream {
+	int fd;
+	char *head; /* of the reply, terminated; NULL: none came */
+	int status; /* 0: as above */
+	bool is_chunked;
+	size_t chunk_left; /* bytes of the present chunk that were not read yet */
+	bool is_complete;  /* the last chunk came, or without chunks the end of the connection */
+	char *line;
+	size_t line_capacity;
+	char bytes[4096]; /* received, and not read yet */
+	size_t from;
+	size_t to;
+};
+
+/* Connects to PORT, and asks by HTTP/1.1 for TARGET. HEADERS: whole lines, or "". Reads the head of
+ * the reply. Close STREAM in any case. */
+void stream_open(struct stream *stream, int port, const char *target, const char *headers);
+
+/* As stream_open; sends REQUEST as it is. */
+void stream_open_with(struct stream *stream, int port, const char *request);
+
+/* As stream_open_with; then ends the sending side of the connection. */
+void stream_open_half(struct stream *stream, int port, const char *request);
+
+void stream_close(struct stream *stream);
+
+/* The next line of the body, without its newline; it is there until the next call. NULL: the reply
+ * has ended, or nothing came within TIMEOUT_MS. */
+const char *stream_next(struct stream *stream, int timeout_ms);
+
+#endif

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: MIT */
+/* A compaction that a test asks for and waits for.
+ *
+ * Threads: any. */
+#ifndef ARY_TESTS_LIB_STORE_COMPACTION_H
+#define ARY_TESTS_LIB_STORE_COMPACTION_H
+
+#include <stdbool.h>
+
+#include "env/thread.h"
+#include "store/store.h"
+
+struct compaction {
+	struct ary_compaction_request request; /* to be handed to a store or a replica */
+	struct ary_mutex lock;
+	struct ary_cond cond;
+	bool done;
+};
+
+void compaction_init(struct compaction *compaction, bool full);
+/* No answer may be due. */
+void compaction_release(struct compaction *compaction);
+
+/* Waits for the answer. After that the same request can be made again. */
+struct ary_compaction_report compaction_await(struct compaction *compaction);
+
+/* Compacts STORE and waits for the answer. */
+struct ary_compaction_report compaction_run(struct ary_store *store, bool full);
+
+#endif

@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Promise: whatever happens while a prefix moves between stores, it has one owner at most, with the
+# last acknowledged value. The model that shows this finds each planted bug. ARYAVARTH_MODEL=all
+# explores all cases.
+set -euo pipefail
+
+# shellcheck source=tests/lib/python.sh
+. "$(dirname "$0")/../../lib/python.sh"
+need_python collections
+size=--small
+[[ ${ARYAVARTH_MODEL-} != all ]] || size=
+
+# shellcheck disable=SC2086 # it may be no word at all
+"$python" "$top/tests/placement/model/places.py" $size -
+while read -r bug _; do
+	status=0
+	# shellcheck disable=SC2086
+	"$python" "$top/tests/placement/model/places.py" $size "$bug" >/dev/null || status=$?
+	[[ $status = 1 ]] || { echo "FAILED: the model does not find '$bug' ($status)"; exit 1; }
+done < <("$python" "$top/tests/placement/model/places.py" --list)
+echo "ok"

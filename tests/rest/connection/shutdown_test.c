@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: SIGTERM under load ends the server with exit code 0 and in order, and every write that
+ * it acknowledged is there when it is started again; from the signal on it is not ready. Uploads
+ * that are arriving then are finished. */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/http/load.h"
+#include "lib/http/rest.h"
+#include "lib/http/wire.h"
+#include "lib/test.h"
+
+enum { ROUNDS = 4, WRITERS = 16, ENOUGH_WRITES = 200, GIVE_UP_MS = 60000 };
+
+TEST(orderly_end_under_load_loses_nothing)
+{
+	static const char *const options[] = {"--rotate-bytes", "65536", "--compact-stale-bytes",
+					      "65536", NULL};
+
+	for (int round = 0; round < ROUNDS; round++) {
+		struct rest *rest = rest_start(options);
+		struct load *load = load_start(rest->node->port, WRITERS);
+
+		load_await(load, ENOUGH_WRITES);
+		assert_int_equal(node_stop(rest->node), 0);
+		load_stop(load);
+		node_restart(rest->node);
+		load_check(load, rest->node->port);
+		load_destroy(load);
+		assert_int_equal(node_stop(rest->node), 0);
+		rest_end(rest);
+	}
+}
+
+TEST(readiness_fails_before_the_end)
+{
+	static const char *const options[] = {"--shutdown-delay-ms", "1500", NULL};
+	static const char ask[] = "GET /readyz HTTP/1.1\r\nHost: h\r\n\r\n";
+	struct rest *rest = rest_start(options);
+	long long end = node_now_ms() + GIVE_UP_MS;
+	int status;
+
+	node_terminate(rest->node);
+	do {
+		struct wire_reply reply;
+
+		status = wire_ask(rest->node->port, ask, sizeof(ask) - 1, &reply);
+		wire_reply_release(&reply);
+		assert_true(node_now_ms() < end);
+	} while (status == 200);
+	/* Not ready, or no longer listening when the machine was too slow to see that. */
+	assert_true(status == 503 || status == 0);
+	assert_int_equal(node_wait(rest->node), 0);
+	rest_end(rest);
+}
+
+TEST(open_connections_do_not_hold_it_up)
+{
+	struct rest *rest = rest_start(NULL);
+	int idle = wire_open(rest->node->port);
+	int half = wire_open(rest->node->port);
+
+	assert_true(idle >= 0 && half >= 0);
+	assert_true(wire_send(half, "PUT /keys/ha", 12));
+	rest_expect(rest, "GET", "/livez", 200);
+	assert_int_equal(node_stop(rest->node), 0);
+	assert_true(wire_is_closed_within(idle, WIRE_TIMEOUT_MS));
+	assert_true(wire_is_closed_within(half, WIRE_TIMEOUT_MS));
+	wire_close(idle);
+	wire_close(half);
+	rest_end(rest);
+}
+
+/* They leave with their bodies half sent; the time for requests under way is not for those. */
+TEST(unfinished_bodies_do_not_hold_it_up)
+{
+	static const char *const options[] = {"--shutdown-timeout-ms", "600000", NULL};
+	static const char head[] =
+		"PUT /keys/left HTTP/1.1\r\nHost: h\r\nContent-Length: 4\r\n\r\nle";
+	struct rest *rest = rest_start(options);
+
+	for (int i = 0; i < 50; i++) {
+		int fd = wire_open(rest->node->port);
+
+		assert_true(fd >= 0);
+		assert_true(wire_send(fd, head, sizeof(head) - 1));
+		wire_close(fd);
+	}
+	rest_expect(rest, "GET", "/keys/left", 404);
+	assert_int_equal(node_stop(rest->node), 0);
+	rest_end(rest);
+}
+
+/* ---- Uploads that arrive while the server stops ---- */
+
+enum { PIECES = 8, PIECE_BYTES = 300 * 1024, PIECE_MS = 100 };
+
+/* Begins a request, and returns its socket when the server has admitted it. */
+static int begin_upload(struct rest *rest, const char *line, const char *framing)
+{
+	struct wire_reply reply;
+	char head[200];
+	int fd = wire_open(rest->node->port);
+
+	assert_true(fd >= 0);
+	snprintf(head, sizeof(head), "%s HTTP/1.1\r\nHost: h\r\n%s\r\nExpect: 100-continue\r\n\r\n",
+		 line, framing);
+	assert_true(wire_send(fd, head, strlen(head)));
+	assert_int_equal(wire_receive(fd, true, WIRE_TIMEOUT_MS, &reply), 100);
+	wire_reply_release(&reply);
+	return fd;
+}
+
+/* Sends SIGTERM, and waits until the port is closed. */
+static void begin_stop(struct rest *rest)
+{
+	int fd;
+
+	node_terminate(rest->node);
+	while ((fd = wire_open(rest->node->port)) >= 0) {
+		wire_close(fd);
+		usleep(1000);
+	}
+}
+
+static void expect_reply(int fd, int status)
+{
+	struct wire_reply reply;
+
+	assert_int_equal(wire_receive(fd, true, WIRE_TIMEOUT_MS, &reply), status);
+	wire_reply_release(&reply);
+	wire_close(fd);
+}
+
+/* They arrive piece by piece: a short value, a long one, one of unknown length, and lines. */
+TEST(uploads_that_are_arriving_are_stored)
+{
+	static char piece[PIECE_BYTES];
+	static const char line[] = "{\"cmd\":\"Set\",\"key\":\"line\",\"value\":\"v\"}\n";
+	struct rest *rest = rest_start(NULL);
+	char text[100];
+
+	memset(piece, 'v', sizeof(piece));
+	int small = begin_upload(rest, "PUT /keys/small", "Content-Length: 8");
+	snprintf(text, sizeof(text), "Content-Length: %d", PIECES * PIECE_BYTES);
+	int large = begin_upload(rest, "PUT /keys/large", text);
+	int chunked = begin_upload(rest, "PUT /keys/chunked", "Transfer-Encoding: chunked");
+	snprintf(text, sizeof(text), "Content-Length: %zu", PIECES * (sizeof(line) - 1));
+	int lines = begin_upload(rest, "POST /changes", text);
+	begin_stop(rest);
+	for (int i = 0; i < PIECES; i++) {
+		assert_true(wire_send(small, "v", 1));
+		assert_true(wire_send(large, piece, sizeof(piece)));
+		assert_true(wire_send(chunked, "1\r\nv\r\n", 6));
+		assert_true(wire_send(lines, line, sizeof(line) - 1));
+		usleep(PIECE_MS * 1000);
+	}
+	assert_true(wire_send(chunked, "0\r\n\r\n", 5));
+	expect_reply(small, 201);
+	expect_reply(large, 201);
+	expect_reply(chunked, 201);
+	expect_reply(lines, 200);
+	assert_int_equal(node_wait(rest->node), 0);
+	node_restart(rest->node);
+	rest_reconnect(rest);
+	rest_expect(rest, "GET", "/keys/small", 200);
+	rest_expect(rest, "GET", "/keys/large", 200);
+	rest_expect(rest, "GET", "/keys/chunked", 200);
+	rest_expect(rest, "GET", "/keys/line", 200);
+	assert_int_equal(node_stop(rest->node), 0);
+	rest_end(rest);
+}
+
+/* It is told so, and nothing of it is stored. */
+TEST(upload_that_takes_too_long_is_refused)
+{
+	static const char *const options[] = {"--shutdown-timeout-ms", "300", NULL};
+	struct rest *rest = rest_start(options);
+	int fd = begin_upload(rest, "PUT /keys/late", "Content-Length: 8");
+
+	assert_true(wire_send(fd, "v", 1));
+	node_terminate(rest->node);
+	expect_reply(fd, 503);
+	assert_int_equal(node_wait(rest->node), 0);
+	node_restart(rest->node);
+	rest_reconnect(rest);
+	rest_expect(rest, "GET", "/keys/late", 404);
+	assert_int_equal(node_stop(rest->node), 0);
+	rest_end(rest);
+}
+
+/* Each loop has some. They are given up together, not one loop after the other. */
+TEST(uploads_that_stand_still_do_not_hold_it_up)
+{
+	static const char *const options[] = {"--threads", "64", "--shutdown-timeout-ms", "600000",
+					      NULL};
+	struct rest *rest = rest_start(options);
+	int fds[64];
+
+	for (size_t i = 0; i < 64; i++)
+		fds[i] = begin_upload(rest, "PUT /keys/still", "Content-Length: 8");
+	node_terminate(rest->node);
+	for (size_t i = 0; i < 64; i++)
+		expect_reply(fds[i], 503);
+	assert_int_equal(node_wait(rest->node), 0);
+	rest_end(rest);
+}

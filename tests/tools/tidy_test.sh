@@ -1,0 +1,154 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Promise: build-aux/tidy lets a tidy tree pass, and finds each sin that it is there to find.
+set -euo pipefail
+
+top=${abs_top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
+work=$(mktemp -d "${TMPDIR:-/tmp}/tidy-test.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+failures=0
+sins=0
+wanted=()
+spdx='/* SPDX-License-Identifier: MIT */'
+
+# A small tidy tree in $work/seed, with its lists.
+make_seed() {
+	mkdir -p "$work/seed/src/base" "$work/seed/src/env" "$work/seed/src/app" \
+		"$work/seed/tests/unit/base" "$work/seed/build-aux"
+	cd "$work/seed"
+	cp "$top/build-aux/LAYERS" build-aux/
+	printf '%s\n' "$spdx" '#ifndef ARY_BASE_ROOM_H' '#define ARY_BASE_ROOM_H' '' \
+		'#include <stddef.h>' '' 'size_t ary_room_size(void);' '' '#endif' >src/base/room.h
+	printf '%s\n' "$spdx" '#include "base/room.h"' '' \
+		'/* open("x") is only talk, and so is a string. */' \
+		'size_t ary_room_size(void)' '{' '	return sizeof("strcpy(a, b)");' '}' \
+		>src/base/room.c
+	printf '%s\n' "$spdx" '#ifndef ARY_ENV_DOOR_H' '#define ARY_ENV_DOOR_H' '#endif' \
+		>src/env/door.h
+	printf '%s\n' "$spdx" '#include <unistd.h>' '' 'int ary_door_sync(int fd)' '{' \
+		'	return fsync(fd);' '}' >src/env/door.c
+	printf '%s\n' "$spdx" '/* Promise: a room has a size. */' '#include "base/room.h"' '' \
+		'static size_t (*const size)(void) = ary_room_size;' >tests/unit/base/room_test.c
+	"$top/build-aux/update-file-lists" "$work/seed" >/dev/null
+}
+
+plant_tree() {
+	cd "$work"
+	rm -rf tree
+	cp -R seed tree
+	cd tree
+}
+
+# Runs tidy on the tree, which must fail and say each finding in $wanted: "FILE FINDING", where
+# FINDING is a basic regular expression.
+expect_findings() {
+	local file finding
+	if abs_top_srcdir='' TIDY_CPPFLAGS='' "$top/build-aux/tidy" "$work/tree" \
+		>"$work/out" 2>&1; then
+		echo "not ok: it passes a tree with ${#wanted[@]} sins"
+		failures=$((failures + 1))
+	fi
+	for want in "${wanted[@]}"; do
+		file=${want%% *} finding=${want#* }
+		if grep -q -e "^$file:[0-9]*: .*$finding" "$work/out"; then
+			echo "ok: $finding"
+		else
+			echo "not ok: should say of $file: $finding; it says:"
+			grep -F "$file" "$work/out" || :
+			failures=$((failures + 1))
+		fi
+	done
+	wanted=()
+}
+
+# sin FINDING FILE LINE...: adds a file to the tree with these lines, which tidy must find. If the
+# seed has FILE, the new one has another name, and begins like FILE.
+sin() {
+	local finding=$1 file=$2 like=$work/seed/$2
+	shift 2
+	if [[ -e $like ]]; then
+		sins=$((sins + 1))
+		file=${file%/*}/sin$sins.c
+		cp "$like" "$work/tree/$file"
+	fi
+	printf '%s\n' "$@" >>"$work/tree/$file"
+	wanted+=("$file $finding")
+}
+
+many() {
+	local i
+	for ((i = 0; i < $1; i++)); do
+		printf '%s\n' "$2"
+	done
+}
+
+make_seed
+plant_tree
+if ! "$top/build-aux/tidy" "$work/tree" >"$work/out" 2>&1; then
+	echo "not ok: a tidy tree does not pass:"
+	cat "$work/out"
+	failures=1
+fi
+
+plant_tree
+sin 'base/ includes env/door.h, of a higher layer' src/base/room.c '#include "env/door.h"'
+sin 'a test of base/ includes env/door.h' tests/unit/base/room_test.c '#include "env/door.h"'
+sin 'is not "layer/file"' src/base/room.c '#include "room.h"'
+sin 'base/ is no door for <unistd.h>' src/base/room.c '#include <unistd.h>'
+sin 'base/ is no door for <sys/\*>' src/base/room.c '#include <sys/stat.h>'
+sin 'env/ is no door for <jansson.h>' src/env/door.c '#include <jansson.h>'
+sin 'no door for <ncurses.h>' src/base/room.c '#include <ncurses.h>'
+sin 'function of 71 lines' src/base/room.c 'void f(void)' '{' "$(many 69 '	f();')" '}'
+sin 'file of 60[1-9] lines' src/base/room.c "$(many 593 'int x;')"
+sin 'line of more than 100 columns' src/base/room.c "	/* $(printf '%090d' 0) */"
+sin 'white space at the end' src/base/room.c 'int x; '
+sin 'indented by spaces' src/base/room.c 'void f(void)' '{' '        f();' '}'
+sin 'the brace of a function' src/base/room.c 'void f(void) {' '}'
+sin 'the brace of a function' tests/unit/base/room_test.c 'TEST(room) {' '}'
+sin 'a test file has no main' tests/unit/base/main_test.c "$spdx" 'int main(void)' '{' '}'
+sin 'leftover' src/base/room.c "/* TO""DO: later */"
+sin 'leftover' tests/note.sh '# SPDX-License-Identifier: MIT' "# XX""X"
+sin 'the first line is not the SPDX line' src/base/bare.c 'int x;'
+sin 'no SPDX line' tests/bare.sh 'true'
+sin 'does not begin with the promise' tests/unit/base/silent_test.c "$spdx" 'int x;'
+sin 'no header guard' src/base/bare.h "$spdx" 'int x;'
+sin 'header guard ARY_WRONG_H should be ARY_BASE_BAD_H' src/base/bad.h "$spdx" \
+	'#ifndef ARY_WRONG_H' '#define ARY_WRONG_H' '#endif'
+printf '%s\n' "$spdx" '#ifndef ARY_BASE_LEANING_H' '#define ARY_BASE_LEANING_H' \
+	'uint64_t ary_leaning(void);' '#endif' >src/base/leaning.h
+wanted+=('build-aux/tidy a header does not stand alone')
+sin 'ary_cellar_size() has another name than its header' src/base/hall.h "$spdx" \
+	'#ifndef ARY_BASE_HALL_H' '#define ARY_BASE_HALL_H' 'int ary_cellar_size(void);' '#endif'
+wanted+=('src/base/hall.h no other file calls ary_cellar_size()')
+sin 'it includes itself' src/base/mirror.h "$spdx" '#ifndef ARY_BASE_MIRROR_H' \
+	'#define ARY_BASE_MIRROR_H' '#include "base/mirror.h"' '#endif'
+sin 'there is no ary_attic_size' src/base/room.c '/* As ary_attic_size. */'
+for name in strcpy strcat sprintf gets strtok atoi system json_load_file; do
+	sin "banned: $name()" src/env/door.c 'void f(void)' '{' "	$name(x);" '}'
+done
+sin 'banned: atoi()' tests/unit/base/room_test.c 'int x = atoi("1");'
+for name in open read write fsync rename unlink clock_gettime pthread_create; do
+	sin "$name() belongs to env/" src/base/room.c 'void f(void)' '{' "	$name(x);" '}'
+done
+for name in malloc realloc strdup; do
+	sin "$name() belongs to base/" src/env/door.c 'void f(void)' '{' "	$name(x);" '}'
+done
+
+"$top/build-aux/update-file-lists" "$work/tree" >/dev/null
+expect_findings
+
+plant_tree
+echo "$spdx" >src/base/forgotten.c
+echo "$spdx" >tests/unit/base/forgotten_test.c
+wanted=('src/sources.mk not what the tree holds' 'tests/sources.mk not what the tree holds')
+expect_findings
+
+plant_tree
+printf '%s\n' 'int f(struct x *x)' '{' '	return x->read(x->open(1));' '}' >>src/base/room.c
+if ! "$top/build-aux/tidy" "$work/tree" >"$work/out" 2>&1; then
+	echo "not ok: a member's name is not a call of the system's:"
+	cat "$work/out"
+	failures=$((failures + 1))
+fi
+
+exit $((failures > 0))

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: the file of tokens is read as documented. A wrong line is refused with its number, and
+ * nothing of it is repeated. When the file changes, only those permits end that are different. */
+#include <stdio.h>
+#include <string.h>
+
+#include "api/auth/tokens.h"
+#include "base/alloc.h"
+#include "lib/test.h"
+
+/* A digest, and that of nothing. */
+#define WEB "5ee0edd3fcff46a85d0e51a3d2dfee9d9bdb15a34e4aefb1d6a4e1f3e5a4a2a0"
+#define EMPTY "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+
+/* Appends a line for the token TOKEN. */
+static void add_line(struct ary_buf *text, const char *name, enum ary_right right,
+		     const char *token, const char *prefix)
+{
+	uint8_t digest[ARY_SHA256_BYTES];
+
+	if (token != NULL)
+		ary_sha256(ary_bytes_of(token), digest);
+	assert_true(ary_tokens_append_line(text, ary_bytes_of(name), right,
+					   token != NULL ? digest : NULL, ary_bytes_of(prefix)));
+}
+
+static struct ary_tokens *parse(const struct ary_buf *text)
+{
+	struct ary_tokens *tokens = NULL;
+	struct ary_error err = {0};
+
+	if (ary_tokens_parse(ary_buf_view(text), &tokens, &err) != ARY_OK)
+		fail_msg("%s", err.text);
+	return tokens;
+}
+
+static struct ary_permit *find(const struct ary_tokens *tokens, const char *token)
+{
+	uint8_t digest[ARY_SHA256_BYTES];
+
+	ary_sha256(ary_bytes_of(token), digest);
+	return ary_tokens_find(tokens, digest);
+}
+
+static bool may(const struct ary_permit *permit, enum ary_right right, const char *key)
+{
+	return ary_prefixes_contain(&permit->keys[right], ary_bytes_of(key));
+}
+
+TEST(lines_add_up)
+{
+	struct ary_buf text = {0};
+	struct ary_tokens *tokens;
+	const struct ary_permit *web;
+
+	assert_true(ary_buf_append(&text, ary_bytes_of("\xef\xbb\xbf# who\r\n\n \t\n")));
+	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "shop/");
+	add_line(&text, "anyone", ARY_RIGHT_READ, NULL, "public/");
+	add_line(&text, "prom", ARY_RIGHT_STATS, "p", "");
+	add_line(&text, "again", ARY_RIGHT_READ, "w", "two words/#");
+	add_line(&text, "again", ARY_RIGHT_READ, "w", "-");
+	tokens = parse(&text);
+	web = find(tokens, "w");
+	assert_int_equal(ary_tokens_count(tokens), 2);
+	assert_true(ary_bytes_equal(ary_buf_view(&web->who), ary_bytes_of("web")));
+	assert_true(may(web, ARY_RIGHT_WRITE, "shop/1"));
+	assert_true(may(web, ARY_RIGHT_READ, "shop/1"));
+	assert_true(may(web, ARY_RIGHT_STATS, "shop/1"));
+	assert_false(may(web, ARY_RIGHT_ADMIN, "shop/1"));
+	assert_true(may(web, ARY_RIGHT_READ, "two words/#1"));
+	assert_false(may(web, ARY_RIGHT_WRITE, "two words/#1"));
+	assert_true(may(web, ARY_RIGHT_READ, "-1"));
+	assert_true(may(web, ARY_RIGHT_READ, "public/a"));
+	assert_false(may(web, ARY_RIGHT_READ, "sho"));
+	assert_true(may(find(tokens, "p"), ARY_RIGHT_STATS, ""));
+	assert_false(may(find(tokens, "p"), ARY_RIGHT_READ, "shop/1"));
+	assert_true(may(ary_tokens_find(tokens, NULL), ARY_RIGHT_READ, "public/a"));
+	assert_int_equal(ary_permit_who(ary_tokens_find(tokens, NULL)).size, 0);
+	assert_null(find(tokens, "x"));
+	assert_null(find(tokens, ""));
+	ary_tokens_destroy(tokens);
+	ary_buf_release(&text);
+}
+
+TEST(lines_end_with_lf_cr_or_both)
+{
+	static const char *const ends[] = {"\n", "\r\n", "\r"};
+
+	for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+		struct ary_buf text = {0};
+		struct ary_error err = {0};
+		struct ary_tokens *tokens;
+
+		assert_true(ary_buf_printf(&text, "# who%sweb read " WEB "%sanyone get - a/%s",
+					   ends[i], ends[i], ends[i]));
+		tokens = parse(&text);
+		assert_int_equal(ary_tokens_count(tokens), 1);
+		assert_true(may(ary_tokens_find(tokens, NULL), ARY_RIGHT_GET, "a/1"));
+		ary_tokens_destroy(tokens);
+		assert_true(ary_buf_printf(&text, "wrong%s", ends[i]));
+		assert_int_equal(ary_tokens_parse(ary_buf_view(&text), &tokens, &err), ARY_INVALID);
+		assert_non_null(strstr(err.text, "line 4:"));
+		ary_buf_release(&text);
+	}
+}
+
+TEST(wrong_lines_are_refused_and_not_repeated)
+{
+	static const char *const lines[] = {
+		"SECRET",
+		"SECRET read",
+		"web SECRET " WEB,
+		"web read SECRET",
+		"web read " WEB "0",
+		"web read -",
+		"web read " EMPTY,
+		"web read " WEB " SECRET more",
+		"web read " WEB " SECRET%2",
+		"web read " WEB " #SECRET",
+		"anyone read " WEB,
+		"anyone read",
+		"web read",
+		"w\x01"
+		"b read " WEB,
+		"web Read " WEB,
+		"web read g" WEB,
+		"web read " WEB "  -",
+	};
+
+	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+		struct ary_tokens *tokens;
+		struct ary_buf text = {0};
+		struct ary_error err;
+
+		assert_true(ary_buf_printf(&text, "\n# a comment\n%s\n", lines[i]));
+		if (ary_tokens_parse(ary_buf_view(&text), &tokens, &err) != ARY_INVALID)
+			fail_msg("'%s' is taken", lines[i]);
+		assert_memory_equal(err.text, "line 3: ", 8);
+		assert_null(strstr(err.text, "SECRET"));
+		assert_null(strstr(err.text, WEB));
+		ary_buf_release(&text);
+	}
+}
+
+/* Whoever writes the file may not be done, or the disk may be full. */
+TEST(unfinished_line_is_refused)
+{
+	struct ary_buf text = {0};
+	struct ary_tokens *tokens;
+
+	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "shop/");
+	for (size_t size = 1; size < text.size; size++)
+		assert_int_equal(ary_tokens_parse((struct ary_bytes){text.data, size}, &tokens,
+						  NULL),
+				 ARY_INVALID);
+	assert_true(ary_buf_append(&text, ary_bytes_of("# a comment")));
+	ary_tokens_destroy(parse(&text));
+	ary_buf_release(&text);
+}
+
+TEST(many_tokens_are_found)
+{
+	struct ary_buf text = {0};
+	struct ary_tokens *tokens;
+	char name[20];
+
+	for (int i = 0; i < 1000; i++) {
+		(void)snprintf(name, sizeof(name), "t%d", i);
+		add_line(&text, name, ARY_RIGHT_READ, name, name);
+	}
+	tokens = parse(&text);
+	assert_int_equal(ary_tokens_count(tokens), 1000);
+	for (int i = 0; i < 1000; i++) {
+		(void)snprintf(name, sizeof(name), "t%d", i);
+		assert_true(may(find(tokens, name), ARY_RIGHT_READ, name));
+	}
+	assert_null(find(tokens, "t1000"));
+	ary_tokens_destroy(tokens);
+	ary_buf_release(&text);
+}
+
+TEST(only_changed_permits_end)
+{
+	struct ary_buf first = {0}, second = {0};
+	struct ary_tokens *before, *next;
+	struct ary_permit *same, *weaker, *gone;
+
+	add_line(&first, "same", ARY_RIGHT_READ, "same", "a/");
+	add_line(&first, "weaker", ARY_RIGHT_WRITE, "weaker", "a/");
+	add_line(&first, "gone", ARY_RIGHT_READ, "gone", "a/");
+	add_line(&second, "new", ARY_RIGHT_READ, "new", "a/");
+	add_line(&second, "weaker", ARY_RIGHT_READ, "weaker", "a/");
+	add_line(&second, "same", ARY_RIGHT_READ, "same", "a/");
+	before = parse(&first);
+	next = parse(&second);
+	same = ary_permit_hold(find(before, "same"));
+	weaker = ary_permit_hold(find(before, "weaker"));
+	gone = ary_permit_hold(find(before, "gone"));
+	ary_tokens_replace(before, next);
+	ary_tokens_destroy(before);
+	assert_ptr_equal(find(next, "same"), same);
+	assert_false(ary_permit_is_over(same));
+	assert_true(ary_permit_is_over(weaker));
+	assert_true(ary_permit_is_over(gone));
+	assert_false(ary_permit_is_over(find(next, "weaker")));
+	assert_null(find(next, "gone"));
+	ary_permit_leave(same);
+	ary_permit_leave(weaker);
+	ary_permit_leave(gone);
+	ary_tokens_destroy(next);
+	ary_buf_release(&first);
+	ary_buf_release(&second);
+}
+
+TEST(memory_that_runs_out)
+{
+	struct ary_buf text = {0};
+	struct ary_tokens *tokens;
+	enum ary_status status = ARY_NO_MEMORY;
+
+	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "two words/");
+	add_line(&text, "anyone", ARY_RIGHT_READ, NULL, "public/");
+	for (unsigned long n = 1; status != ARY_OK; n++) {
+		ary_alloc_fail_at(n, 0);
+		status = ary_tokens_parse(ary_buf_view(&text), &tokens, NULL);
+		ary_alloc_fail_at(0, 0);
+		assert_true(status == ARY_OK || status == ARY_NO_MEMORY);
+	}
+	ary_tokens_destroy(tokens);
+	ary_buf_release(&text);
+}

@@ -1,0 +1,433 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a request for a key that lives in another store goes there as the client sent it, except
+ * for what is between the client and this store. The reply comes back the same way, and an error
+ * says what became of the request. */
+#include "api/proxy/proxy.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/auth/tokens.h"
+#include "lib/http/api_fixture.h"
+#include "lib/test.h"
+
+/* The replies of the other store are made up, so tests/contract must not get them. */
+static int record_nothing(void **state)
+{
+	(void)state;
+	return unsetenv("EXCHANGES");
+}
+
+GROUP(record_nothing, NULL);
+EACH(api_fixture_setup, api_fixture_teardown);
+
+enum { MANY_FIELDS = 200 };
+
+/* Stands in for the network: takes the whole request, and has one reply. */
+struct network {
+	struct ary_courier courier;
+	unsigned status;
+	const char *head; /* lines, each ended by a newline */
+	const char *body;
+	enum ary_status failure;
+	unsigned requests;
+	enum ary_method method;
+	bool has_body;
+	char target[300];
+	char fields[3000]; /* lines, as above */
+	char sent[3000];
+	unsigned destroyed;
+	struct ary_api *api;
+	const char *next_tokens; /* the store gets these during the next turn */
+};
+
+static struct network network;
+
+static struct ary_outgoing *create(struct ary_courier *courier)
+{
+	struct ary_outgoing *outgoing = calloc(1, sizeof(*outgoing));
+
+	assert_non_null(outgoing);
+	outgoing->courier = courier;
+	return outgoing;
+}
+
+static void destroy(struct ary_outgoing *outgoing)
+{
+	network.destroyed++;
+	ary_buf_release(&outgoing->url);
+	ary_buf_release(&outgoing->target);
+	ary_buf_release(&outgoing->fields);
+	ary_buf_release(&outgoing->head);
+	ary_buf_release(&outgoing->body);
+	free(outgoing);
+}
+
+static void put_lines(const char *lines, struct ary_buf *out)
+{
+	assert_true(ary_buf_append(out, ary_bytes_of(lines)));
+	for (size_t i = 0; i < out->size; i++)
+		if (out->data[i] == '\n')
+			out->data[i] = '\0';
+}
+
+static void reply(struct ary_outgoing *outgoing)
+{
+	outgoing->is_over = true;
+	if (network.failure != ARY_OK) {
+		(void)ary_fail(&outgoing->error, network.failure, "%s: it broke",
+			       (const char *)outgoing->url.data);
+		return;
+	}
+	outgoing->status = network.status;
+	put_lines(network.head, &outgoing->head);
+	assert_true(ary_buf_append(&outgoing->body, ary_bytes_of(network.body)));
+}
+
+static void set_tokens(const char *text)
+{
+	struct ary_tokens *tokens;
+
+	assert_int_equal(ary_tokens_parse(ary_bytes_of(text), &tokens, NULL), ARY_OK);
+	ary_api_set_tokens(network.api, tokens);
+}
+
+static void carry(struct ary_outgoing *outgoing)
+{
+	size_t sent = strlen(network.sent);
+
+	if (network.next_tokens != NULL)
+		set_tokens(network.next_tokens);
+	network.next_tokens = NULL;
+	network.method = outgoing->method;
+	network.has_body = outgoing->has_body;
+	snprintf(network.target, sizeof(network.target), "%s %s", (const char *)outgoing->url.data,
+		 (const char *)outgoing->target.data);
+	assert_true(outgoing->fields.size < sizeof(network.fields));
+	for (size_t i = 0; i < outgoing->fields.size; i++)
+		network.fields[i] =
+			(char)(outgoing->fields.data[i] != 0 ? outgoing->fields.data[i] : '\n');
+	snprintf(network.sent + sent, sizeof(network.sent) - sent, "%.*s",
+		 (int)outgoing->piece.size, (const char *)outgoing->piece.data);
+	network.requests += outgoing->is_last;
+	if (outgoing->is_last)
+		reply(outgoing);
+	outgoing->wake(outgoing->wake_context);
+}
+
+/* Takes a step of a move. Returns its number. */
+static unsigned long step(struct api_fixture *fixture, const char *body)
+{
+	struct api_request request;
+	unsigned long number;
+
+	api_request_init(&request, "PUT", "/places");
+	api_request_body(&request, ary_bytes_of(body));
+	assert_int_equal(api_request_send(fixture, &request), 204);
+	number = strtoul(api_request_field(&request, "ETag") + 1, NULL, 10);
+	api_request_release(&request);
+	return number;
+}
+
+/* Moves photos/ to another store. */
+static void begin(struct api_fixture *fixture)
+{
+	unsigned long move =
+		step(fixture, "{\"photos/\":{\"state\":\"here\",\"to\":\"http://b:1/kv\"}}");
+	char body[200];
+
+	snprintf(body, sizeof(body),
+		 "{\"photos/\":{\"state\":\"away\",\"at\":\"http://b:1/kv\","
+		 "\"move\":%lu,\"copied\":%lu}}",
+		 move, move);
+	(void)step(fixture, body);
+	network = (struct network){
+		.courier = {create, carry, destroy},
+		.api = fixture->api,
+		.status = 200,
+		.head = "Content-Length: 3\nX-Content-Type-Options: nosniff\n",
+		.body = "abc",
+	};
+	ary_api_set_courier(fixture->api, &network.courier);
+}
+
+TEST(a_request_is_passed_on)
+{
+	struct api_request request;
+
+	begin(*state);
+	network.head = "ETag: \"7\"\nContent-Length: 3\nConnection: keep-alive\nDate: now\n"
+		       "X-Request-Id: theirs\nAccess-Control-Allow-Origin: *\nX-Empty:\n"
+		       "X-Content-Type-Options: nosniff\n";
+	api_request_init(&request, "GET", "http://a:2/keys/photos%2f%C3%A4?at=1h");
+	api_request_header(&request, "Host", "a:2");
+	api_request_header(&request, "Authorization", "Bearer x");
+	api_request_header(&request, "Connection", "close");
+	api_request_header(&request, "Origin", "http://page");
+	api_request_header(&request, "Range", "");
+	api_request_header(&request, "X-Request-Id", "mine");
+	assert_int_equal(api_request_send(*state, &request), 200);
+	assert_int_equal(network.method, ARY_GET);
+	assert_string_equal(network.target, "http://b:1/kv /kv/keys/photos%2f%C3%A4?at=1h");
+	assert_string_equal(network.fields, "X-Forwarded-Prefix: /kv\nX-Request-Id: mine\n"
+					    "Authorization: Bearer x\nRange;\n"
+					    "Aryavarth-Passes: 1\nExpect:\n");
+	assert_string_equal(api_request_field(&request, "ETag"), "\"7\"");
+	assert_string_equal(api_request_field(&request, "X-Empty"), "");
+	assert_string_equal(api_request_field(&request, "X-Request-Id"), "mine");
+	assert_null(api_request_field(&request, "Connection"));
+	assert_null(api_request_field(&request, "Date"));
+	assert_null(api_request_field(&request, "Content-Length"));
+	assert_null(api_request_field(&request, "Access-Control-Allow-Origin"));
+	assert_int_equal(request.call.response.body.size, 3);
+	api_request_release(&request);
+	assert_int_equal(network.destroyed, 1);
+	assert_int_equal(api_put(*state, "/keys/other", "1"), 201);
+	assert_int_equal(network.requests, 1);
+}
+
+static void move_once(void *context)
+{
+	if (network.api == NULL)
+		begin(context);
+}
+
+TEST(a_key_may_move_while_its_read_waits_for_the_disk)
+{
+	struct api_fixture *fixture = *state;
+	struct api_request request;
+
+	assert_int_equal(api_put(fixture, "/keys/photos/1", "stale"), 201);
+	fault_env_set_cold(fixture->faults, true);
+	network.api = NULL;
+	api_request_init(&request, "GET", "/keys/photos/1");
+	request.before_launch = move_once;
+	request.before_launch_context = fixture;
+	assert_int_equal(api_request_send(fixture, &request), 200);
+	assert_int_equal(network.requests, 1);
+	assert_int_equal(request.call.response.body.size, 3);
+	api_request_release(&request);
+}
+
+TEST(hop_by_hop_headers_stay_on_their_connection)
+{
+	struct api_request request;
+
+	begin(*state);
+	network.body = "";
+	network.head = "X-First: 1\nConnection: x-first\nConnection: close , X-Second\n"
+		       "X-Second: 2\nX-Third: 3\nProxy-Authenticate: Basic\nAlt-Svc: clear\n";
+	api_request_init(&request, "GET", "/keys/photos/1");
+	api_request_header(&request, "X-Early", "1");
+	api_request_header(&request, "Connection", "x-early,If-Match");
+	api_request_header(&request, "Connection", "keep-alive, X-Late");
+	api_request_header(&request, "X-Late", "2");
+	api_request_header(&request, "X-Later", "3");
+	api_request_header(&request, "If-Match", "*");
+	api_request_header(&request, "Proxy-Authorization", "Bearer gateway");
+	api_request_header(&request, "X-Request-Id", "mine");
+	request.call.request.has_body = true;
+	assert_int_equal(api_request_send(*state, &request), 200);
+	assert_false(network.has_body);
+	assert_string_equal(network.fields, "X-Forwarded-Prefix: /kv\nX-Request-Id: mine\n"
+					    "X-Later: 3\nIf-Match: *\n"
+					    "Aryavarth-Passes: 1\nExpect:\n");
+	assert_null(api_request_field(&request, "X-First"));
+	assert_null(api_request_field(&request, "X-Second"));
+	assert_null(api_request_field(&request, "Proxy-Authenticate"));
+	assert_null(api_request_field(&request, "Alt-Svc"));
+	assert_string_equal(api_request_field(&request, "X-Third"), "3");
+	api_request_release(&request);
+}
+
+TEST(paths_in_a_reply_are_those_of_this_store)
+{
+	struct api_request request;
+
+	begin(*state);
+	network.body = "";
+	network.head = "Location: /kv/keys/photos/1\ncontent-location: /kv/keys/kv/1\n"
+		       "Link: </kv/keys?next=a>; rel=\"next\"\n"
+		       "Vary: origin, X-Forwarded-Prefix\n";
+	api_request_init(&request, "GET", "/keys/photos/1");
+	assert_int_equal(api_request_send(*state, &request), 200);
+	assert_string_equal(api_request_field(&request, "Location"), "/keys/photos/1");
+	assert_string_equal(api_request_field(&request, "Content-Location"), "/keys/kv/1");
+	assert_null(api_request_field(&request, "Vary"));
+	api_request_release(&request);
+
+	api_request_init(&request, "GET", "/keys/photos/1");
+	api_request_header(&request, "X-Forwarded-Prefix", "/front");
+	assert_int_equal(api_request_send(*state, &request), 200);
+	assert_null(strstr(network.fields, "/front"));
+	assert_string_equal(api_request_field(&request, "Location"), "/front/keys/photos/1");
+	assert_string_equal(api_request_field(&request, "Link"),
+			    "</front/keys?next=a>; rel=\"next\"");
+	assert_string_equal(api_request_field(&request, "Vary"), "X-Forwarded-Prefix");
+	api_request_release(&request);
+}
+
+TEST(a_size_alone_is_passed_on)
+{
+	struct api_request request;
+
+	begin(*state);
+	network.body = "";
+	network.head = "Content-Length: 1073741824\nX-Content-Type-Options: nosniff\n";
+	api_request_init(&request, "HEAD", "/keys/photos/1");
+	assert_int_equal(api_request_send(*state, &request), 200);
+	assert_true(request.call.response.body.size == 1 << 30);
+	api_request_release(&request);
+	network.status = 304;
+	network.head = "Content-Length: 5\n";
+	api_request_init(&request, "GET", "/keys/photos/1");
+	assert_int_equal(api_request_send(*state, &request), 304);
+	assert_int_equal(request.call.response.body.size, 5);
+	api_request_release(&request);
+}
+
+/* Sends a PUT, which gets problem SLUG. */
+static void expect_problem(struct api_fixture *fixture, const char *passes, const char *slug)
+{
+	struct api_request request;
+
+	api_request_init(&request, "PUT", "/keys/photos/1");
+	if (passes != NULL)
+		api_request_header(&request, "aryavarth-passes", passes);
+	api_request_body(&request, ary_bytes_of("value"));
+	(void)api_request_send(fixture, &request);
+	api_request_expect_problem(&request, slug);
+	api_request_release(&request);
+}
+
+TEST(errors_say_what_happened)
+{
+	char many[MANY_FIELDS * 5 + 1];
+
+	begin(*state);
+	network.failure = ARY_IO;
+	expect_problem(*state, NULL, "place-unreachable");
+	assert_string_equal(network.sent, "value");
+	network.failure = ARY_UNCERTAIN;
+	expect_problem(*state, "3", "outcome-unknown");
+	network.failure = ARY_SHUTDOWN;
+	expect_problem(*state, NULL, "shutting-down");
+	network.failure = ARY_OK;
+	assert_int_equal(network.requests, 3);
+	expect_problem(*state, "4", "place-moves");
+	assert_int_equal(network.requests, 3);
+	for (int i = 0; i < MANY_FIELDS; i++)
+		memcpy(many + i * 5, "A: b\n", 6);
+	network.head = many;
+	expect_problem(*state, NULL, "outcome-unknown");
+	assert_int_equal(api_send(*state, "GET", "/keys/photos/1"), 503);
+	assert_int_equal(network.destroyed, network.requests);
+}
+
+TEST(keys_in_several_stores)
+{
+	struct api_request request;
+
+	begin(*state);
+	api_request_init(&request, "DELETE", "/keys?prefix=photo");
+	assert_int_equal(api_request_send(*state, &request), 409);
+	api_request_expect_problem(&request, "lives-elsewhere");
+	assert_non_null(memmem(request.call.response.body.data, request.call.response.body.size,
+			       "photos/ lives at http://b:1/kv", 30));
+	api_request_release(&request);
+	assert_int_equal(network.requests, 0);
+	assert_int_equal(api_send(*state, "GET", "/keys?count&prefix=photo"), 409);
+	assert_int_equal(api_send(*state, "GET", "/keys?count&prefix=photos/2"), 200);
+	assert_int_equal(network.requests, 1);
+	assert_int_equal(api_send(*state, "DELETE", "/keys?prefix=photos/2"), 200);
+	assert_int_equal(network.requests, 2);
+	api_request_init(&request, "POST", "/changes");
+	api_request_body(&request, ary_bytes_of("[{\"cmd\":\"Set\",\"key\":\"photos/1\","
+						"\"value\":\"1\"}]"));
+	assert_int_equal(api_request_send(*state, &request), 409);
+	api_request_expect_problem(&request, "lives-elsewhere");
+	api_request_release(&request);
+	assert_int_equal(api_send(*state, "GET", "/changes?prefix=photos/2"), 200);
+	assert_int_equal(network.requests, 3);
+}
+
+TEST(an_owner_that_cannot_limit_a_request_is_not_used)
+{
+	struct api_request request;
+
+	begin(*state);
+	set_tokens("anyone write - photos/a%2C/\nanyone read - photos/b/\nanyone read - other/\n");
+	assert_int_equal(api_send(*state, "GET", "/keys?prefix=photos/b/1"), 200);
+	assert_string_equal(network.target, "http://b:1/kv /kv/keys?prefix=photos/b/1");
+	network.status = 400;
+	network.body = "{\"type\":\"/problems/unknown-parameter\"}";
+	api_request_init(&request, "DELETE", "/keys?prefix=photos/");
+	assert_int_equal(api_request_send(*state, &request), 503);
+	api_request_expect_problem(&request, "place-unreachable");
+	api_request_release(&request);
+	assert_string_equal(network.target, "http://b:1/kv /kv/keys?limited&prefix=photos/");
+	assert_non_null(strstr(network.fields,
+			       "\nAryavarth-Permissions: write=photos/a%2C/,read=photos/b/\n"));
+}
+
+/* Sends a GET of TARGET with PERMISSIONS, as a proxying store does. Returns the status. */
+static unsigned get_with(struct api_fixture *fixture, const char *target, const char *permissions)
+{
+	struct api_request request;
+	unsigned status;
+
+	api_request_init(&request, "GET", target);
+	api_request_header(&request, "Aryavarth-Permissions", permissions);
+	status = api_request_send(fixture, &request);
+	api_request_release(&request);
+	return status;
+}
+
+TEST(an_owner_needs_the_permissions_of_a_limited_request)
+{
+	assert_int_equal(get_with(*state, "/keys?limited&prefix=a", "read=a/, write=b"), 200);
+	assert_int_equal(get_with(*state, "/keys?limited&prefix=c", "read=a/, write=b"), 401);
+	assert_int_equal(get_with(*state, "/keys?limited&", "read"), 400);
+	assert_int_equal(get_with(*state, "/keys?limited&", "all=a"), 400);
+	assert_int_equal(get_with(*state, "/keys?limited&", "read=%"), 400);
+	assert_int_equal(api_send(*state, "GET", "/keys?limited&prefix=a"), 400);
+}
+
+TEST(a_dot_segment_does_not_reach_a_gateway)
+{
+	begin(*state);
+	assert_int_equal(api_send(*state, "GET", "/keys/photos/a/../b/1"), 400);
+	assert_int_equal(api_send(*state, "DELETE", "/keys/photos/a/%2e%2E/b/1"), 400);
+	assert_int_equal(api_send(*state, "PUT", "/keys/photos/a/..?lock"), 400);
+	assert_int_equal(network.requests, 0);
+	assert_int_equal(api_send(*state, "GET", "/keys?prefix=photos/../"), 200);
+}
+
+TEST(a_read_needs_its_permission_when_the_owner_replies)
+{
+	begin(*state);
+	set_tokens("anyone read - photos/\n");
+	network.next_tokens = "anyone read - photos/a/\n";
+	assert_int_equal(api_send(*state, "GET", "/keys/photos/b/1"), 401);
+	network.next_tokens = "anyone read - photos/\n";
+	assert_int_equal(api_send(*state, "GET", "/keys/photos/a/1"), 200);
+	network.next_tokens = "anyone read - photos/a/\n";
+	assert_int_equal(api_send(*state, "GET", "/changes?prefix=photos/"), 503);
+}
+
+TEST(a_write_needs_its_permission_when_its_body_has_arrived)
+{
+	struct api_request request;
+	struct ary_call *call = &request.call;
+
+	begin(*state);
+	set_tokens("anyone write - photos/\n");
+	api_request_init(&request, "PUT", "/keys/photos/1");
+	assert_int_equal(ary_api_admit(network.api, call), ARY_STEP_GO_ON);
+	set_tokens("anyone read - photos/\n");
+	assert_int_equal(ary_api_begin(network.api, call), ARY_STEP_RESPOND);
+	assert_int_equal(call->response.status, 401);
+	api_request_release(&request);
+	assert_int_equal(network.requests, 0);
+}

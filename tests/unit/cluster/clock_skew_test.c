@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a machine knows how its clock differs from others as exactly as their replies allow, and
+ * which clocks are wrong, as long as most agree. */
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "cluster/cluster_private.h"
+#include "lib/sim/env.h"
+#include "lib/test.h"
+
+enum { OTHER = 1, HOUR_MS = 3600000 };
+
+/* ---- Differences ---- */
+
+struct machine {
+	struct sim_env sim;
+	struct ary_cluster *cluster;
+};
+
+static int setup(void **state)
+{
+	struct machine *machine = ARY_NEW(struct machine);
+
+	sim_env_init(&machine->sim);
+	machine->cluster = ARY_NEW(struct ary_cluster);
+	machine->cluster->options.env = &machine->sim.env;
+	ary_mutex_init(&machine->cluster->lock);
+	machine->cluster->clocks.known = 1;
+	machine->cluster->clocks.offsets_ms[0] =
+		(int64_t)(ary_wall_ms(&machine->sim.env) - ary_monotonic_ms(&machine->sim.env));
+	*state = machine;
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	struct machine *machine = *state;
+
+	ary_mutex_release(&machine->cluster->lock);
+	free(machine->cluster);
+	sim_env_release(&machine->sim);
+	free(machine);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+/* The clock of OTHER is ahead by AHEAD_MS. Its reply takes TRIP_MS in all, of which BACK_MS is the
+ * way back. */
+static void reply(struct machine *machine, int64_t ahead_ms, uint64_t trip_ms, uint64_t back_ms)
+{
+	uint64_t asked_ms = ary_monotonic_ms(&machine->sim.env);
+	struct ary_buf body = {0};
+
+	atomic_fetch_add(&machine->sim.monotonic_ns, trip_ms * 1000000);
+	atomic_fetch_add(&machine->sim.wall_ms, trip_ms);
+	uint64_t told_ms = ary_wall_ms(&machine->sim.env) - back_ms + (uint64_t)ahead_ms;
+	assert_true(ary_wire_put_number(&body, asked_ms) && ary_wire_put_number(&body, told_ms));
+	assert_true(ary_clocks_take_reply(machine->cluster, OTHER, ary_buf_view(&body)));
+	body.size--;
+	assert_false(ary_clocks_take_reply(machine->cluster, OTHER, ary_buf_view(&body)));
+	ary_buf_release(&body);
+}
+
+static void expect_ahead(const struct machine *machine, int64_t least_ms, int64_t most_ms)
+{
+	int64_t ahead_ms = ary_clocks_ahead_ms(machine->cluster, OTHER);
+
+	if (ahead_ms < least_ms || ahead_ms > most_ms)
+		fail_msg("%lld is not from %lld to %lld", (long long)ahead_ms, (long long)least_ms,
+			 (long long)most_ms);
+}
+
+TEST(the_way_of_a_reply_makes_no_difference)
+{
+	struct machine *machine = *state;
+
+	/* All of it on the way there, or all on the way back. */
+	reply(machine, 0, 900, 0);
+	expect_ahead(machine, 0, 0);
+	reply(machine, 0, 900, 900);
+	expect_ahead(machine, 0, 0);
+	assert_int_equal(machine->cluster->clocks.known, 1 | 1 << OTHER);
+}
+
+TEST(a_difference_is_as_exact_as_the_best_reply)
+{
+	struct machine *machine = *state;
+
+	for (int sign = -1; sign <= 1; sign += 2) {
+		int64_t ahead_ms = sign * 5 * HOUR_MS;
+
+		reply(machine, ahead_ms, 100, 50);
+		expect_ahead(machine, ahead_ms - 52, ahead_ms + 52);
+		reply(machine, ahead_ms, 2, 1);
+		expect_ahead(machine, ahead_ms - 3, ahead_ms + 3);
+		/* One that was long on its way takes nothing back. */
+		reply(machine, ahead_ms, 20 * HOUR_MS, HOUR_MS);
+		expect_ahead(machine, ahead_ms - 3, ahead_ms + 3);
+	}
+	reply(machine, 0, 2, 1);
+	expect_ahead(machine, -3, 3);
+}
+
+/* The machine has begun anew since it asked, or the other one says nonsense. */
+TEST(impossible_replies_change_nothing)
+{
+	struct machine *machine = *state;
+	uint64_t now_ms = ary_monotonic_ms(&machine->sim.env);
+	const uint64_t replies[][2] = {{now_ms + 1, 5}, {now_ms, UINT64_MAX}, {UINT64_MAX, 0}};
+
+	for (size_t i = 0; i < sizeof(replies) / sizeof(replies[0]); i++) {
+		struct ary_buf body = {0};
+
+		assert_true(ary_wire_put_number(&body, replies[i][0]) &&
+			    ary_wire_put_number(&body, replies[i][1]));
+		assert_true(ary_clocks_take_reply(machine->cluster, OTHER, ary_buf_view(&body)));
+		ary_buf_release(&body);
+		expect_ahead(machine, 0, 0);
+		assert_int_equal(machine->cluster->clocks.known, 1);
+	}
+}
+
+/* ---- Who is right ---- */
+
+TEST_WITH(most_clocks_are_right, NULL, NULL)
+{
+	static const struct {
+		int64_t hours[5];
+		uint32_t known;
+		int voters;
+		uint32_t wrong;
+	} rows[] = {
+		{{0, 0, 0}, 7, 3, 0},
+		{{0, 5, 0}, 7, 3, 2},
+		{{0, 5, 5}, 7, 3, 1},
+		{{0, -5, 0}, 7, 3, 2},
+		/* Nobody knows the time. */
+		{{0, 5, 10}, 7, 3, 0},
+		{{0, 5}, 3, 2, 0},
+		{{0, 0, 5, 5}, 15, 4, 0},
+		{{0, 0, 5, 5, 10}, 31, 5, 0},
+		{{0}, 1, 1, 0},
+		/* Most agree. */
+		{{0, 0, 0, 5, 5}, 31, 5, 24},
+		{{5, 0, 0, 0, 10}, 31, 5, 17},
+		/* A clock that is not known differs from none. */
+		{{0, 5, 0}, 3, 3, 0},
+		{{0, 5, 0, 0, 0}, 15, 5, 2},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		int64_t ahead_ms[ARY_PLACES_MAX] = {0};
+
+		for (int place = 0; place < 5; place++)
+			ahead_ms[place] = rows[i].hours[place] * HOUR_MS;
+		uint32_t voters = (UINT32_C(1) << rows[i].voters) - 1;
+		uint32_t wrong =
+			ary_clocks_find_wrong(ahead_ms, rows[i].known, voters, rows[i].voters);
+		if (wrong != rows[i].wrong)
+			fail_msg("row %zu: %x", i, (unsigned)wrong);
+	}
+}
+
+TEST_WITH(a_minute_is_allowed, NULL, NULL)
+{
+	int64_t ahead_ms[ARY_PLACES_MAX] = {60000};
+
+	assert_int_equal(ary_clocks_find_wrong(ahead_ms, 7, 7, 3), 0);
+	ahead_ms[0]++;
+	assert_int_equal(ary_clocks_find_wrong(ahead_ms, 7, 7, 3), 1);
+}

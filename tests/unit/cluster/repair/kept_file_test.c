@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a machine whose logs are damaged keeps the records that the copy of another machine's
+ * logs may lack, and adds them behind it only if they belong there. */
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/diag.h"
+#include "cluster/repair/kept_file.h"
+#include "lib/store/files.h"
+#include "lib/store/lines.h"
+#include "lib/test.h"
+#include "lib/tmpdir.h"
+
+GROUP(test_print_errors_only, NULL);
+
+enum { TRIES_MAX = 100, LINES_MAX = 10 };
+
+/* Lines without their trailers. */
+#define SET(seq) "{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"v\""
+#define BATCH(seq, last) \
+	"{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Rm\",\"key\":\"k\",\"batch\":" #last
+#define TERM(seq, term) "{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Term\",\"term\":" #term
+#define MARK(seq, committed) \
+	"{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Mark\",\"committed\":" #committed
+#define SEAL(seq, lines) "{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Seal\",\"lines\":" #lines
+#define BASE(seq, cleaned) \
+	"{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Base\",\"version\":2,\"log\":0,\"base\":0," \
+	"\"cleaned\":" #cleaned
+#define LOG(seq, log, term) \
+	"{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Log\",\"version\":2,\"log\":" #log \
+	",\"durability\":\"always\",\"term\":" #term
+
+static struct tmpdir tmpdir;
+static char path[TMPDIR_PATH_BYTES];
+static struct ary_dir *root;
+static struct ary_dir *logs;
+
+static int setup(void **state)
+{
+	char logs_path[TMPDIR_PATH_BYTES];
+
+	(void)state;
+	tmpdir_create(&tmpdir);
+	tmpdir_join(&tmpdir, "store", path);
+	assert_int_equal(ary_dir_open(ary_env_posix(), path, true, &root, NULL), ARY_OK);
+	tmpdir_join(&tmpdir, "store/logs", logs_path);
+	assert_int_equal(ary_dir_open(ary_env_posix(), logs_path, true, &logs, NULL), ARY_OK);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	ary_dir_close(logs);
+	ary_dir_close(root);
+	tmpdir_remove(&tmpdir);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+/* Makes the log NAME of BODIES, which end with NULL. */
+static void put_log(const char *name, const char *const bodies[LINES_MAX])
+{
+	struct ary_buf lines = {0};
+
+	for (size_t i = 0; i < LINES_MAX && bodies[i] != NULL; i++)
+		lines_seal(&lines, ary_bytes_of(bodies[i]));
+	file_write(path, name, ary_buf_view(&lines));
+	ary_buf_release(&lines);
+}
+
+#define PUT_LOG(name, ...) put_log(name, (const char *const[LINES_MAX]){__VA_ARGS__})
+
+static void assert_log(const char *name, const char *const bodies[LINES_MAX])
+{
+	struct ary_buf expected = {0};
+	struct ary_buf found = file_read(path, name);
+
+	for (size_t i = 0; i < LINES_MAX && bodies[i] != NULL; i++)
+		lines_seal(&expected, ary_bytes_of(bodies[i]));
+	assert_int_equal(found.size, expected.size);
+	assert_memory_equal(found.data, expected.data, expected.size);
+	ary_buf_release(&expected);
+	ary_buf_release(&found);
+}
+
+#define ASSERT_LOG(name, ...) assert_log(name, (const char *const[LINES_MAX]){__VA_ARGS__})
+
+/* Keeps what a copy up to seq HEAD may lack. Returns the seq of the first record in KEPT. */
+static uint64_t keep(uint64_t head)
+{
+	struct ary_remains remains;
+	struct ary_remains kept;
+	uint64_t first;
+
+	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
+	assert_true(remains.has_end);
+	assert_int_equal(ary_remains_keep(root, logs, &remains, head, &first, NULL), ARY_OK);
+	assert_int_equal(ary_kept_find(root, &kept, NULL), ARY_OK);
+	assert_int_equal(kept.first, first);
+	assert_int_equal(kept.last, remains.last);
+	return first;
+}
+
+/* A machine that knows that seq 3 is committed, and has confirmed two records more. */
+static void put_machine(void)
+{
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(4), SET(5));
+}
+
+TEST(a_new_log_follows_a_sealed_one)
+{
+	put_machine();
+	assert_int_equal(keep(3), 4);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SEAL(3, 3));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("1.log", LOG(3, 1, 2), SET(4), SET(5));
+}
+
+/* The first machine of a cluster may merge its logs before anybody has led. */
+TEST(the_first_term_needs_no_line)
+{
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), SET(3));
+	assert_int_equal(keep(2), 3);
+	PUT_LOG("0.log", BASE(1, 2), SET(2), SEAL(2, 2));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("1.log", LOG(2, 1, 1), SET(3));
+}
+
+TEST(a_copy_may_have_more)
+{
+	put_machine();
+	/* What is not known to be committed stays, because it shows who has led. */
+	assert_int_equal(keep(6), 4);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), SET(6));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), SET(6), MARK(6, 6));
+}
+
+TEST(the_last_record_says_how_much_a_copy_needs)
+{
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), MARK(5, 5));
+	assert_int_equal(keep(9), 5);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_CONFLICT);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), MARK(4, 4), SET(5));
+}
+
+/* A compaction has dropped seq 5. */
+TEST(a_dropped_last_record_says_it_too)
+{
+	const struct ary_remains remains = {.first = 5, .last = 5, .committed = 5};
+	struct ary_remains kept;
+	uint64_t first;
+
+	PUT_LOG("0.log", BASE(1, 5), SET(2), SEAL(5, 2));
+	/* A copy that lacks it would need it. */
+	assert_int_equal(ary_remains_keep(root, logs, &remains, 4, &first, NULL), ARY_IO);
+	assert_int_equal(ary_remains_keep(root, logs, &remains, 5, &first, NULL), ARY_OK);
+	assert_int_equal(first, 6);
+	assert_int_equal(ary_kept_find(root, &kept, NULL), ARY_OK);
+	assert_int_equal(kept.first, 6);
+	assert_int_equal(kept.last, 5);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_CONFLICT);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), MARK(5, 5));
+}
+
+/* Another machine has led since, and did not have seq 4. Behind its records, seq 5 would seem to be
+ * of its term. */
+TEST(replaced_records_are_not_added)
+{
+	put_machine();
+	assert_int_equal(keep(4), 4);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3), MARK(4, 4));
+}
+
+TEST(an_unfinished_batch_is_not_kept)
+{
+	struct ary_remains remains;
+
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), BATCH(3, 4), BATCH(4, 4), BATCH(5, 6));
+	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
+	assert_true(remains.has_end);
+	assert_int_equal(remains.last, 4);
+	assert_int_equal(keep(2), 3);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), BATCH(3, 4), BATCH(4, 4));
+}
+
+/* In the logs from before, lines without data have seqs of their own. */
+TEST(a_store_from_before_the_cluster_is_no_damage)
+{
+	PUT_LOG("0.log",
+		"{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,"
+		"\"durability\":\"always\"",
+		SET(2), SEAL(3, 2));
+	PUT_LOG("1.log", LOG(3, 1, 1), SET(4), MARK(4, 4), SET(5));
+	assert_int_equal(keep(4), 5);
+	PUT_LOG("1.log", LOG(3, 1, 1), SET(4));
+	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("1.log", LOG(3, 1, 1), SET(4), MARK(4, 4), SET(5));
+}
+
+/* Nobody can tell whether seq 5 follows what the others have now. */
+TEST(a_gap_after_what_is_committed_loses_the_end)
+{
+	struct ary_remains remains;
+
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(5));
+	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
+	assert_false(remains.has_end);
+}
+
+/* A compaction makes a log shorter than WATERMARK says. */
+TEST(a_merge_at_the_end_is_no_damage)
+{
+	struct ary_remains remains;
+
+	PUT_LOG("0.log", BASE(1, 2), SET(2), SEAL(2, 2));
+	PUT_LOG("../WATERMARK", "{\"seq\":2,\"time\":1,\"cmd\":\"Watermark\",\"log\":0,"
+				"\"durable\":9000");
+	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
+	assert_true(remains.has_end);
+}
+
+/* Each bit is flipped, and the file is cut off at each byte, also between two lines. */
+TEST(damage_of_kept_is_found)
+{
+	struct ary_remains kept;
+
+	put_machine();
+	assert_int_equal(keep(3), 4);
+	uint64_t bytes = file_bytes(path, "../KEPT");
+	for (uint64_t bit = 0; bit < 8 * bytes; bit++) {
+		file_flip(path, "../KEPT", bit / 8, (uint8_t)(1 << bit % 8));
+		assert_int_equal(ary_kept_find(root, &kept, NULL), ARY_CORRUPT);
+		file_flip(path, "../KEPT", bit / 8, (uint8_t)(1 << bit % 8));
+	}
+	while (bytes > 0) {
+		file_truncate(path, "../KEPT", --bytes);
+		assert_int_equal(ary_kept_find(root, &kept, NULL), ARY_CORRUPT);
+	}
+}
+
+/* Keeps records, finds them again, and adds them to a copy. Try number N to get memory for that
+ * fails. */
+static enum ary_status keep_and_add(unsigned long n, bool *has_failed_out)
+{
+	struct ary_remains remains;
+	struct ary_error err;
+	uint64_t first;
+
+	put_machine();
+	ary_alloc_fail_at(n, 0);
+	enum ary_status status = ary_remains_find(root, logs, &remains, &err);
+	if (status == ARY_OK)
+		status = ary_remains_keep(root, logs, &remains, 3, &first, &err);
+	if (status == ARY_OK)
+		status = ary_kept_find(root, &remains, &err);
+	/* The machine's own logs serve as a copy that has all. */
+	if (status == ARY_OK)
+		status = ary_kept_add(root, logs, &err);
+	*has_failed_out = ary_alloc_failed();
+	ary_alloc_fail_at(0, 0);
+	return status;
+}
+
+TEST(no_memory_is_told)
+{
+	unsigned long n = 0;
+	bool has_failed = true;
+
+	while (has_failed) {
+		assert_true(++n < TRIES_MAX);
+		enum ary_status status = keep_and_add(n, &has_failed);
+		assert_int_equal(status, has_failed ? ARY_NO_MEMORY : ARY_OK);
+	}
+	assert_true(n > 5);
+}

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: messages that wait together are handled as one if that means the same, and in their
+ * order otherwise. */
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cluster/transport/inbox.h"
+#include "lib/test.h"
+
+enum { LEADER = 1, TERM = 3, LARGE_BYTES = 5 << 20 };
+
+static struct ary_inbox inbox;
+
+static int set_up(void **state)
+{
+	(void)state;
+	ary_inbox_init(&inbox);
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	ary_inbox_release(&inbox);
+	return 0;
+}
+
+EACH(set_up, tear_down);
+
+static struct ary_arrival *make(uint64_t seq, uint64_t count, uint64_t committed)
+{
+	struct ary_arrival *arrival = ARY_NEW(struct ary_arrival);
+	const uint64_t term = TERM;
+
+	arrival->message = (struct ary_message){.kind = ARY_MESSAGE_APPEND,
+						.peer = LEADER,
+						.term = TERM,
+						.seq = seq,
+						.seq_term = TERM,
+						.count = count,
+						.committed = committed};
+	for (uint64_t i = 1; i <= count; i++) {
+		assert_true(ary_buf_printf(&arrival->lines, "%u\n", (unsigned)(seq + i)));
+		assert_true(ary_buf_append(&arrival->terms,
+					   (struct ary_bytes){(const uint8_t *)&term, 8}));
+	}
+	return arrival;
+}
+
+static void put(struct ary_arrival *arrival)
+{
+	assert_true(ary_inbox_put(&inbox, arrival));
+}
+
+/* The next message has these records, and says this. */
+static void expect(uint64_t seq, const char *lines, uint64_t committed)
+{
+	struct ary_arrival *arrival = ary_inbox_take(&inbox);
+
+	assert_non_null(arrival);
+	assert_int_equal(arrival->message.seq, seq);
+	assert_int_equal(arrival->message.committed, committed);
+	assert_int_equal(arrival->lines.size, strlen(lines));
+	assert_memory_equal(arrival->lines.data != NULL ? (const char *)arrival->lines.data : "",
+			    lines, strlen(lines));
+	assert_int_equal(arrival->terms.size, 8 * arrival->message.count);
+	ary_arrival_free(arrival);
+}
+
+TEST(records_in_a_row_are_taken_together)
+{
+	put(make(4, 2, 3));
+	put(make(6, 1, 6));
+	put(make(7, 0, 7)); /* a sign that the leader is there */
+	put(make(7, 2, 7));
+	expect(4, "5\n6\n7\n8\n9\n", 7);
+	assert_null(ary_inbox_take(&inbox));
+}
+
+TEST(a_gap_stays_one)
+{
+	put(make(4, 1, 3));
+	put(make(6, 1, 3));
+	put(make(6, 1, 3)); /* again */
+	expect(4, "5\n", 3);
+	expect(6, "7\n", 3);
+	expect(6, "7\n", 3);
+}
+
+TEST(other_messages_keep_their_place)
+{
+	struct ary_arrival *vote = make(9, 0, 0);
+	struct ary_arrival *next_term = make(6, 1, 3);
+	struct ary_arrival *members = make(7, 1, 3);
+
+	vote->message.kind = ARY_MESSAGE_VOTE;
+	next_term->message.term++;
+	members->message.term++;
+	members->members = ARY_NEW(struct ary_members);
+	members->message.members = members->members;
+	put(make(4, 1, 3));
+	put(vote);
+	put(make(5, 1, 3));
+	put(next_term);
+	put(members);
+	expect(4, "5\n", 3);
+	expect(9, "", 0);
+	expect(5, "6\n", 3);
+	expect(6, "7\n", 3);
+	expect(7, "8\n", 3);
+}
+
+/* This machine makes a hint when it hears what is committed in another way. */
+TEST(a_hint_beyond_the_records_loses_none)
+{
+	struct ary_arrival *hint = make(20, 0, 20);
+
+	hint->is_hint = true;
+	put(make(4, 1, 3));
+	put(hint);
+	put(make(5, 1, 3));
+	expect(4, "5\n6\n", 20);
+}
+
+TEST(what_is_taken_together_has_a_limit)
+{
+	for (uint64_t seq = 1; seq <= 2; seq++) {
+		struct ary_arrival *arrival = make(seq, 1, 0);
+
+		assert_true(ary_buf_reserve(&arrival->lines, LARGE_BYTES));
+		memset(arrival->lines.data, 'x', LARGE_BYTES);
+		arrival->lines.size = LARGE_BYTES;
+		put(arrival);
+	}
+	for (uint64_t seq = 1; seq <= 2; seq++) {
+		struct ary_arrival *arrival = ary_inbox_take(&inbox);
+
+		assert_int_equal(arrival->message.seq, seq);
+		assert_int_equal(arrival->lines.size, LARGE_BYTES);
+		ary_arrival_free(arrival);
+	}
+}
+
+TEST(what_is_put_back_comes_next)
+{
+	put(make(4, 1, 3));
+	ary_inbox_put_back(&inbox, ary_inbox_take(&inbox));
+	put(make(9, 1, 3));
+	expect(4, "5\n", 3);
+	expect(9, "10\n", 3);
+	assert_null(ary_inbox_take(&inbox));
+}

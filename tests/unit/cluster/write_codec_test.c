@@ -1,0 +1,370 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a leader gets the writes of other machines' clients as these were made, and they get its
+ * results. Whatever else arrives is refused without harm.
+ *
+ * ARYAVARTH_SEED repeats a run. */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "cluster/write_codec.h"
+#include "lib/settings.h"
+#include "lib/sim/crash.h"
+#include "lib/test.h"
+
+enum { RUNS = 3000, WRITES_MAX = 5, SEQS_MAX = 4, TEXT_BYTES_MAX = 40 };
+
+/* A write, or a batch, and all that it borrows. */
+struct made {
+	struct ary_write writes[WRITES_MAX];
+	uint64_t seqs[WRITES_MAX][2][SEQS_MAX];
+	uint8_t texts[WRITES_MAX][6][TEXT_BYTES_MAX];
+	uint8_t by[TEXT_BYTES_MAX];
+	size_t count;
+	uint64_t upload;
+};
+
+static struct sim_random chance;
+
+static uint64_t draw(uint64_t below)
+{
+	return sim_draw(&chance, below);
+}
+
+static int read_seed(void **state)
+{
+	(void)state;
+	chance.state = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
+	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)chance.state);
+	return 0;
+}
+
+GROUP(read_seed, NULL);
+
+static uint64_t draw_number(void)
+{
+	return draw(3) == 0 ? 0 : draw(UINT64_MAX) >> draw(64);
+}
+
+static struct ary_bytes draw_text(uint8_t out[TEXT_BYTES_MAX])
+{
+	size_t size = draw(3) == 0 ? 0 : (size_t)draw(TEXT_BYTES_MAX);
+
+	for (size_t i = 0; i < size; i++)
+		out[i] = (uint8_t)draw(256);
+	return (struct ary_bytes){out, size};
+}
+
+static struct ary_match_set draw_set(uint64_t seqs[SEQS_MAX])
+{
+	struct ary_match_set set = {.kind = (enum ary_match)draw(3), .seqs = seqs};
+
+	if (set.kind == ARY_MATCH_LIST)
+		set.count = (size_t)draw(SEQS_MAX + 1);
+	for (size_t i = 0; i < set.count; i++)
+		seqs[i] = draw_number();
+	return set;
+}
+
+static void make(struct made *out)
+{
+	bool is_batch = draw(2) == 0;
+
+	out->count = is_batch ? 1 + (size_t)draw(WRITES_MAX) : 1;
+	out->upload = draw_number();
+	struct ary_bytes by = draw_text(out->by);
+	for (size_t i = 0; i < out->count; i++) {
+		out->writes[i] = (struct ary_write){
+			.op = (enum ary_write_op)draw(4),
+			.about.expires_ms = draw_number(),
+			.ttl_ms = draw_number(),
+			.part = draw_number(),
+			.source_seq = draw_number(),
+			.key = draw_text(out->texts[i][0]),
+			.value = draw_text(out->texts[i][1]),
+			.about.type = draw_text(out->texts[i][2]),
+			.about.encoding = draw_text(out->texts[i][3]),
+			.about.meta = draw_text(out->texts[i][4]),
+			.about.sha256 = draw_text(out->texts[i][5]),
+			.by = by,
+			.if_match = draw_set(out->seqs[i][0]),
+			.if_none_match = draw_set(out->seqs[i][1]),
+			.batch_next = i + 1 < out->count ? &out->writes[i + 1] : NULL,
+		};
+	}
+	out->writes[0].is_batch = is_batch;
+}
+
+static void expect_text(struct ary_bytes actual, struct ary_bytes expected)
+{
+	assert_true(ary_bytes_equal(actual, expected));
+}
+
+static void expect_set(const struct ary_match_set *actual, const struct ary_match_set *expected)
+{
+	assert_int_equal(actual->kind, expected->kind);
+	assert_int_equal(actual->count, expected->count);
+	if (actual->count > 0)
+		assert_memory_equal(actual->seqs, expected->seqs, actual->count * sizeof(uint64_t));
+}
+
+static void expect_write(const struct ary_write *actual, const struct ary_write *expected)
+{
+	assert_int_equal(actual->op, expected->op);
+	assert_int_equal(actual->is_batch, expected->is_batch);
+	assert_int_equal(actual->batch_next != NULL, expected->batch_next != NULL);
+	assert_int_equal(actual->about.expires_ms, expected->about.expires_ms);
+	assert_int_equal(actual->ttl_ms, expected->ttl_ms);
+	assert_int_equal(actual->part, expected->part);
+	assert_int_equal(actual->source_seq, expected->source_seq);
+	expect_text(actual->key, expected->key);
+	expect_text(actual->value, expected->value);
+	expect_text(actual->about.type, expected->about.type);
+	expect_text(actual->about.encoding, expected->about.encoding);
+	expect_text(actual->about.meta, expected->about.meta);
+	expect_text(actual->about.sha256, expected->about.sha256);
+	expect_text(actual->by, expected->by);
+	expect_set(&actual->if_match, &expected->if_match);
+	expect_set(&actual->if_none_match, &expected->if_none_match);
+}
+
+TEST(writes_come_back)
+{
+	static struct made made;
+
+	for (int run = 0; run < RUNS; run++) {
+		struct ary_buf text = {0};
+		struct ary_read_write read;
+
+		make(&made);
+		assert_true(ary_write_put(&text, &made.writes[0], made.upload));
+		struct ary_wire wire = {.rest = ary_buf_view(&text)};
+		assert_int_equal(ary_write_read(&wire, &read), ARY_OK);
+		assert_int_equal(wire.rest.size, 0);
+		assert_int_equal(read.count, made.count);
+		assert_int_equal(read.upload, made.upload);
+		for (size_t i = 0; i < made.count; i++)
+			expect_write(&read.writes[i], &made.writes[i]);
+		ary_write_release(&read);
+		ary_buf_release(&text);
+	}
+}
+
+TEST(wishes_come_back)
+{
+	const struct ary_member_wish wish = {
+		ARY_MEMBER_REPLACE,
+		ary_bytes_of("old:1"),
+		ary_bytes_of("new:1"),
+	};
+	const struct ary_write write = {.op = ARY_WRITE_MEMBERS, .wish = &wish};
+	struct ary_buf text = {0};
+	struct ary_read_write read;
+
+	assert_true(ary_write_put(&text, &write, 0));
+	struct ary_wire wire = {.rest = ary_buf_view(&text)};
+	assert_int_equal(ary_write_read(&wire, &read), ARY_OK);
+	assert_int_equal(read.writes[0].op, ARY_WRITE_MEMBERS);
+	assert_int_equal(read.writes[0].wish->change, wish.change);
+	expect_text(read.writes[0].wish->address, wish.address);
+	expect_text(read.writes[0].wish->successor, wish.successor);
+	ary_write_release(&read);
+	ary_buf_release(&text);
+}
+
+/* An earlier version refuses ops that it does not know, and ignores what follows a write. */
+TEST(writes_of_a_move_come_back_and_have_another_op)
+{
+	static const char text_of_step[] = "{\"p/\":{\"state\":\"here\",\"to\":\"http://b\"}}";
+	struct ary_place_step step;
+
+	assert_int_equal(ary_place_step_read(ary_bytes_of(text_of_step), &step, NULL), ARY_OK);
+	const struct ary_write writes[] = {
+		{.op = ARY_WRITE_SET, .step = &step},
+		{.op = ARY_WRITE_REMOVE, .move = 7},
+	};
+	for (size_t i = 0; i < 2; i++) {
+		struct ary_buf text = {0};
+		struct ary_read_write read;
+
+		assert_true(ary_write_put(&text, &writes[i], 0));
+		struct ary_wire wire = {.rest = ary_bytes_skip(ary_buf_view(&text), 32)};
+		assert_true(ary_wire_number(&wire) > ARY_WRITE_MEMBERS);
+		wire.rest = ary_buf_view(&text);
+		assert_int_equal(ary_write_read(&wire, &read), ARY_OK);
+		assert_int_equal(read.writes[0].op, writes[i].op);
+		assert_int_equal(read.writes[0].move, writes[i].move);
+		assert_int_equal(read.writes[0].step != NULL, writes[i].step != NULL);
+		if (writes[i].step != NULL)
+			expect_text(read.writes[0].step->place.to, step.place.to);
+		ary_write_release(&read);
+		ary_buf_release(&text);
+	}
+	ary_place_step_release(&step);
+}
+
+/* Machines with an earlier version do not say who wrote. */
+TEST(half_a_write_is_refused)
+{
+	static struct made made;
+	struct ary_buf text = {0};
+	struct ary_read_write read;
+
+	make(&made);
+	assert_true(ary_write_put(&text, &made.writes[0], made.upload));
+	size_t earlier_size = text.size - made.writes[0].by.size - 8;
+	while (text.size > 0) {
+		text.size--;
+		struct ary_wire wire = {.rest = ary_buf_view(&text)};
+		bool is_whole = text.size == earlier_size;
+		assert_int_equal(ary_write_read(&wire, &read), is_whole ? ARY_OK : ARY_INVALID);
+		if (!is_whole)
+			continue;
+		assert_int_equal(read.writes[0].by.size, 0);
+		ary_write_release(&read);
+	}
+	ary_buf_release(&text);
+}
+
+/* Changes some bytes. What can be read then is a write that could have been sent. */
+TEST(other_bytes_do_no_harm)
+{
+	static const uint64_t odd[] = {0, 1, 255, UINT64_C(1) << 32, UINT64_MAX, UINT64_MAX / 8};
+	static struct made made;
+	uint64_t refused = 0;
+
+	for (int run = 0; run < RUNS; run++) {
+		struct ary_buf text = {0};
+		struct ary_buf again = {0};
+		struct ary_read_write read;
+
+		make(&made);
+		assert_true(ary_write_put(&text, &made.writes[0], made.upload));
+		for (uint64_t changes = 1 + draw(3); changes > 0; changes--)
+			memcpy(text.data + draw(text.size - 7), &odd[draw(6)], 8);
+		struct ary_wire wire = {.rest = ary_buf_view(&text)};
+		enum ary_status status = ary_write_read(&wire, &read);
+		refused += status != ARY_OK;
+		if (status == ARY_OK) {
+			assert_in_range(read.count, 1, ARY_BATCH_WRITES_MAX);
+			assert_true(ary_write_put(&again, &read.writes[0], read.upload));
+			/* The name of who wrote may have been missing. */
+			assert_true(again.size <= text.size + 8);
+			ary_write_release(&read);
+		}
+		ary_buf_release(&again);
+		ary_buf_release(&text);
+	}
+	assert_in_range(refused, RUNS / 10, RUNS - 1);
+}
+
+TEST(too_many_writes_are_refused)
+{
+	static const uint64_t counts[][2] = {{1, 0},
+					     {0, 2},
+					     {1, ARY_BATCH_WRITES_MAX + 1},
+					     {1, UINT64_MAX}};
+	struct ary_read_write read;
+
+	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+		struct ary_buf text = {0};
+
+		assert_true(ary_wire_put_number(&text, counts[i][0]));
+		assert_true(ary_wire_put_number(&text, counts[i][1]));
+		for (int number = 0; number < 1000; number++)
+			assert_true(ary_wire_put_number(&text, 0));
+		struct ary_wire wire = {.rest = ary_buf_view(&text)};
+		assert_int_equal(ary_write_read(&wire, &read), ARY_INVALID);
+		ary_buf_release(&text);
+	}
+}
+
+/* ---- Results ---- */
+
+/* What the leader answers to MADE. */
+static void answer(struct made *made)
+{
+	struct ary_write *first = &made->writes[0];
+
+	first->status = (enum ary_status)draw(ARY_UNPLACED + 1);
+	first->error.status = first->status;
+	snprintf(first->error.text, sizeof(first->error.text), "%s",
+		 draw(2) == 0 ? "" : "a reason");
+	first->batch_failed = first->is_batch && draw(2) == 0 ? &made->writes[draw(made->count)]
+							      : NULL;
+	for (size_t i = 0; i < made->count; i++) {
+		made->writes[i].seq = draw_number();
+		made->writes[i].time_ms = draw_number();
+		made->writes[i].about.expires_ms = draw_number();
+		made->writes[i].replaced = draw(2) == 0;
+	}
+}
+
+static void expect_result(const struct made *actual, const struct made *expected)
+{
+	const struct ary_write *first = &actual->writes[0];
+	const struct ary_write *failed = expected->writes[0].batch_failed;
+
+	assert_int_equal(first->status, expected->writes[0].status);
+	assert_int_equal(first->error.status, first->status);
+	assert_string_equal(first->error.text, expected->writes[0].error.text);
+	assert_int_equal(first->batch_failed != NULL, failed != NULL);
+	if (failed != NULL)
+		assert_int_equal(first->batch_failed - actual->writes, failed - expected->writes);
+	for (size_t i = 0; i < actual->count; i++) {
+		assert_int_equal(actual->writes[i].seq, expected->writes[i].seq);
+		assert_int_equal(actual->writes[i].time_ms, expected->writes[i].time_ms);
+		assert_int_equal(actual->writes[i].replaced, expected->writes[i].replaced);
+		if (first->status == ARY_OK)
+			assert_int_equal(actual->writes[i].about.expires_ms,
+					 expected->writes[i].about.expires_ms);
+	}
+}
+
+/* Makes ASKED the same write as MADE, without a result. */
+static void copy_question(const struct made *made, struct made *asked)
+{
+	*asked = *made;
+	for (size_t i = 0; i + 1 < made->count; i++)
+		asked->writes[i].batch_next = &asked->writes[i + 1];
+}
+
+TEST(results_come_back)
+{
+	static struct made asked;
+	static struct made answered;
+
+	for (int run = 0; run < RUNS; run++) {
+		struct ary_buf text = {0};
+
+		make(&answered);
+		copy_question(&answered, &asked);
+		answer(&answered);
+		assert_true(ary_result_put(&text, &answered.writes[0]));
+		struct ary_wire wire = {.rest = ary_buf_view(&text)};
+		assert_true(ary_result_read(&wire, &asked.writes[0]));
+		assert_int_equal(wire.rest.size, 0);
+		expect_result(&asked, &answered);
+		/* Part of a result is none. */
+		text.size = (size_t)draw(text.size);
+		wire = (struct ary_wire){.rest = ary_buf_view(&text)};
+		assert_false(ary_result_read(&wire, &asked.writes[0]));
+		ary_buf_release(&text);
+	}
+}
+
+TEST(results_of_other_writes_are_refused)
+{
+	struct ary_write second = {.op = ARY_WRITE_SET};
+	struct ary_write batch = {.is_batch = true, .batch_next = &second};
+	struct ary_write single = {.op = ARY_WRITE_SET};
+	struct ary_buf text = {0};
+
+	assert_true(ary_result_put(&text, &batch));
+	struct ary_wire wire = {.rest = ary_buf_view(&text)};
+	assert_false(ary_result_read(&wire, &single));
+	text.data[0] = ARY_UNPLACED + 1;
+	wire = (struct ary_wire){.rest = ary_buf_view(&text)};
+	assert_false(ary_result_read(&wire, &batch));
+	ary_buf_release(&text);
+}

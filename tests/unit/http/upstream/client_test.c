@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a request to another store arrives as it was composed, and its reply comes back,
+ * whatever their size. A write is sent once. If it fails, the result says whether it may have been
+ * carried out. */
+#include "http/upstream/client.h"
+
+#include <dlfcn.h>
+#include <netdb.h>
+#include <semaphore.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "env/thread.h"
+#include "lib/http/stub.h"
+#include "lib/test.h"
+
+enum { PATIENCE_MS = 20000, LONG_BYTES = 3000000 };
+
+/* What the test says about the other store, and what that has got. */
+struct scene {
+	struct ary_courier *courier;
+	struct stub *stub;
+	struct ary_mutex lock;
+	struct ary_cond woken;
+	bool is_awake;
+	struct stub_reply reply;
+	unsigned closes_from; /* request number from which there is no reply; 0: there always is */
+	bool closes_reused;   /* only the first request of each connection gets a reply */
+	char head[STUB_HEAD_BYTES];
+	char body[100]; /* its beginning */
+};
+
+static void answer(void *context, const struct stub_request *request, struct stub_reply *reply)
+{
+	struct scene *scene = context;
+
+	*reply = scene->reply;
+	if ((scene->closes_from > 0 && request->number >= scene->closes_from) ||
+	    (scene->closes_reused && request->on_connection > 1))
+		*reply = (struct stub_reply){.closes = true};
+	memcpy(scene->head, request->head, sizeof(scene->head));
+	memcpy(scene->body, request->body, sizeof(scene->body));
+}
+
+static void begin(struct scene *scene)
+{
+	*scene = (struct scene){.is_awake = false};
+	ary_mutex_init(&scene->lock);
+	ary_cond_init(&scene->woken);
+	scene->stub = stub_start(answer, scene);
+	assert_int_equal(ary_courier_start(NULL, &scene->courier, NULL), ARY_OK);
+}
+
+static void end(struct scene *scene)
+{
+	ary_courier_stop(scene->courier);
+	stub_end(scene->stub);
+	ary_cond_release(&scene->woken);
+	ary_mutex_release(&scene->lock);
+}
+
+static void wake(void *context)
+{
+	struct scene *scene = context;
+
+	ary_mutex_lock(&scene->lock);
+	assert_false(scene->is_awake);
+	scene->is_awake = true;
+	ary_cond_signal(&scene->woken);
+	ary_mutex_unlock(&scene->lock);
+}
+
+static void put(struct ary_buf *out, const char *text)
+{
+	assert_true(
+		ary_buf_append(out, (struct ary_bytes){(const uint8_t *)text, strlen(text) + 1}));
+}
+
+static struct ary_outgoing *compose(struct scene *scene, enum ary_method method)
+{
+	struct ary_outgoing *outgoing = scene->courier->create(scene->courier);
+	char url[64];
+
+	assert_non_null(outgoing);
+	snprintf(url, sizeof(url), "http://127.0.0.1:%d", stub_port(scene->stub));
+	put(&outgoing->url, url);
+	put(&outgoing->target, "/keys/a%2fb?x=%20");
+	put(&outgoing->fields, "X-One: 1");
+	put(&outgoing->fields, "X-Empty;");
+	put(&outgoing->fields, "Expect:");
+	outgoing->method = method;
+	outgoing->patience_ms = PATIENCE_MS;
+	outgoing->wake = wake;
+	outgoing->wake_context = scene;
+	outgoing->is_last = true;
+	return outgoing;
+}
+
+static void carry(struct scene *scene, struct ary_outgoing *outgoing)
+{
+	scene->is_awake = false;
+	stub_sync(scene->stub);
+	scene->courier->carry(outgoing);
+	ary_mutex_lock(&scene->lock);
+	while (!scene->is_awake)
+		assert_true(ary_cond_wait_ms(&scene->woken, &scene->lock, PATIENCE_MS));
+	ary_mutex_unlock(&scene->lock);
+	stub_sync(scene->stub);
+}
+
+/* Sends a request with METHOD and, unless that is NULL, with BODY. It must end with STATUS. */
+static void ask(struct scene *scene, enum ary_method method, const char *body,
+		enum ary_status status)
+{
+	struct ary_outgoing *outgoing = compose(scene, method);
+
+	outgoing->has_body = body != NULL;
+	if (body != NULL)
+		outgoing->piece = ary_bytes_of(body);
+	outgoing->body_bytes = outgoing->piece.size;
+	carry(scene, outgoing);
+	assert_true(outgoing->is_over);
+	assert_int_equal(outgoing->error.status, status);
+	scene->courier->destroy(outgoing);
+}
+
+TEST(a_request_arrives_as_it_is)
+{
+	struct scene scene;
+	struct ary_outgoing *outgoing;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "404 Not Found", "X-Two:  2 \r\n", "gone");
+	outgoing = compose(&scene, ARY_GET);
+	carry(&scene, outgoing);
+	assert_true(outgoing->is_over);
+	assert_int_equal(outgoing->status, 404);
+	assert_int_equal(outgoing->body.size, 4);
+	assert_memory_equal(outgoing->body.data, "gone", 4);
+	assert_non_null(memmem(outgoing->head.data, outgoing->head.size, "X-Two: ", 7));
+	scene.courier->destroy(outgoing);
+	assert_ptr_equal(strstr(scene.head, "GET /keys/a%2fb?x=%20 HTTP/1.1\r\n"), scene.head);
+	assert_non_null(strstr(scene.head, "\r\nX-One: 1\r\n"));
+	assert_non_null(strstr(scene.head, "\r\nX-Empty:\r\n"));
+	assert_null(strstr(scene.head, "Expect"));
+	ask(&scene, ARY_PUT, "value", ARY_OK);
+	assert_string_equal(scene.body, "value");
+	ask(&scene, ARY_PUT, "", ARY_OK);
+	assert_non_null(strstr(scene.head, "Content-Length: 0\r\n"));
+	ask(&scene, ARY_DELETE, NULL, ARY_OK);
+	assert_ptr_equal(strstr(scene.head, "DELETE "), scene.head);
+	end(&scene);
+}
+
+TEST(a_body_does_not_change_the_method)
+{
+	static const char *const lines[] = {
+		[ARY_GET] = "GET /",   [ARY_HEAD] = "HEAD /",	  [ARY_PUT] = "PUT /",
+		[ARY_POST] = "POST /", [ARY_DELETE] = "DELETE /",
+	};
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "200 OK", "", "");
+	for (enum ary_method method = ARY_GET; method <= ARY_DELETE; method++) {
+		ask(&scene, method, "", ARY_OK);
+		assert_ptr_equal(strstr(scene.head, lines[method]), scene.head);
+		ask(&scene, method, NULL, ARY_OK);
+		assert_ptr_equal(strstr(scene.head, lines[method]), scene.head);
+	}
+	end(&scene);
+}
+
+TEST(bodies_go_in_pieces)
+{
+	struct scene scene;
+	struct ary_outgoing *outgoing;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "201 Created", "", "");
+	outgoing = compose(&scene, ARY_PUT);
+	outgoing->has_body = true;
+	outgoing->body_bytes = ARY_LENGTH_UNKNOWN;
+	outgoing->is_last = false;
+	for (const char *piece = "abc"; *piece != '\0'; piece++) {
+		outgoing->piece = (struct ary_bytes){(const uint8_t *)piece, 1};
+		outgoing->is_last = piece[1] == '\0';
+		carry(&scene, outgoing);
+		assert_int_equal(outgoing->is_over, outgoing->is_last);
+	}
+	assert_int_equal(outgoing->status, 201);
+	assert_string_equal(scene.body, "abc");
+	scene.courier->destroy(outgoing);
+
+	/* The other store gets no end of a body that is broken off. */
+	outgoing = compose(&scene, ARY_PUT);
+	outgoing->has_body = true;
+	outgoing->body_bytes = ARY_LENGTH_UNKNOWN;
+	outgoing->is_last = false;
+	outgoing->piece = ary_bytes_of("half");
+	carry(&scene, outgoing);
+	scene.courier->destroy(outgoing);
+	ask(&scene, ARY_PUT, "whole", ARY_OK);
+	assert_int_equal(stub_requests(scene.stub), 2);
+	end(&scene);
+}
+
+TEST(long_replies_come_in_parts)
+{
+	struct scene scene;
+	struct ary_outgoing *outgoing;
+	size_t size = 0;
+
+	begin(&scene);
+	snprintf(scene.reply.text, sizeof(scene.reply.text),
+		 "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n", LONG_BYTES);
+	scene.reply.filler_bytes = LONG_BYTES;
+	outgoing = compose(&scene, ARY_GET);
+	do {
+		outgoing->body.size = 0;
+		carry(&scene, outgoing);
+		assert_int_equal(outgoing->status, 200);
+		assert_true(outgoing->body.size < LONG_BYTES / 2);
+		size += outgoing->body.size;
+	} while (!outgoing->is_over);
+	assert_int_equal(outgoing->error.status, ARY_OK);
+	assert_int_equal(size, LONG_BYTES);
+	scene.courier->destroy(outgoing);
+	end(&scene);
+}
+
+TEST(a_write_is_sent_once)
+{
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "204 No Content", "", "");
+	ask(&scene, ARY_PUT, "1", ARY_OK);
+	/* libcurl would send it again, because the connection is an old one. */
+	scene.closes_from = 2;
+	ask(&scene, ARY_PUT, "2", ARY_UNCERTAIN);
+	assert_int_equal(stub_requests(scene.stub), 2);
+	ask(&scene, ARY_DELETE, NULL, ARY_UNCERTAIN);
+	ask(&scene, ARY_GET, NULL, ARY_IO);
+	end(&scene);
+}
+
+TEST(a_broken_write_does_not_harm_later_requests)
+{
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "204 No Content", "", "");
+	ask(&scene, ARY_PUT, "1", ARY_OK);
+	scene.closes_from = 2;
+	ask(&scene, ARY_PUT, "2", ARY_UNCERTAIN);
+	scene.closes_from = 0;
+	ask(&scene, ARY_GET, NULL, ARY_OK);
+	ask(&scene, ARY_PUT, "3", ARY_OK);
+	assert_string_equal(scene.body, "3");
+	end(&scene);
+}
+
+/* libcurl gives up when it has retried five times with one handle. */
+TEST(each_read_is_retried_on_a_dead_connection)
+{
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "200 OK", "", "value");
+	scene.closes_reused = true;
+	for (int i = 0; i < 20; i++)
+		ask(&scene, ARY_GET, NULL, ARY_OK);
+	end(&scene);
+}
+
+TEST(nobody_listens)
+{
+	struct scene scene;
+	struct ary_outgoing *outgoing;
+
+	begin(&scene);
+	outgoing = compose(&scene, ARY_PUT);
+	outgoing->url.size = 0;
+	/* No server can have this port. */
+	put(&outgoing->url, "http://127.0.0.1:0");
+	outgoing->has_body = true;
+	carry(&scene, outgoing);
+	assert_true(outgoing->is_over);
+	assert_int_equal(outgoing->error.status, ARY_IO);
+	assert_non_null(strstr(outgoing->error.text, "http://127.0.0.1:0: "));
+	scene.courier->destroy(outgoing);
+	end(&scene);
+}
+
+TEST(silence_ends)
+{
+	struct scene scene;
+	struct ary_outgoing *outgoing;
+
+	begin(&scene);
+	scene.reply.hangs = true;
+	outgoing = compose(&scene, ARY_GET);
+	outgoing->patience_ms = 1;
+	carry(&scene, outgoing);
+	assert_int_equal(outgoing->error.status, ARY_IO);
+	scene.courier->destroy(outgoing);
+	/* When the server stops, what may last for ever ends first. */
+	outgoing = compose(&scene, ARY_GET);
+	outgoing->is_endless = true;
+	ary_courier_end(scene.courier, false);
+	carry(&scene, outgoing);
+	assert_int_equal(outgoing->error.status, ARY_SHUTDOWN);
+	scene.courier->destroy(outgoing);
+	ary_courier_end(scene.courier, true);
+	ask(&scene, ARY_GET, NULL, ARY_SHUTDOWN);
+	end(&scene);
+}
+
+#define SLOW_NAME "slow.invalid"
+
+static sem_t lookup_begun, lookup_released;
+
+/* Replaces the resolver of the C library. A lookup of SLOW_NAME lasts until the test ends it. */
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
+		struct addrinfo **out)
+{
+	union {
+		void *symbol;
+		int (*call)(const char *, const char *, const struct addrinfo *,
+			    struct addrinfo **);
+	} real = {.symbol = dlsym(RTLD_NEXT, "getaddrinfo")};
+
+	if (name == NULL || strcmp(name, SLOW_NAME) != 0)
+		return real.call(name, service, hints, out);
+	sem_post(&lookup_begun);
+	sem_wait(&lookup_released);
+	return EAI_AGAIN;
+}
+
+TEST(a_slow_host_name_holds_up_no_other_request)
+{
+	struct scene scene;
+	struct ary_outgoing *outgoing;
+
+	sem_init(&lookup_begun, 0, 0);
+	sem_init(&lookup_released, 0, 0);
+	begin(&scene);
+	stub_respond(&scene.reply, "200 OK", "", "value");
+	outgoing = compose(&scene, ARY_GET);
+	outgoing->url.size = 0;
+	put(&outgoing->url, "http://" SLOW_NAME);
+	outgoing->patience_ms = 1;
+	carry(&scene, outgoing);
+	assert_int_equal(outgoing->error.status, ARY_IO);
+	scene.courier->destroy(outgoing);
+	sem_wait(&lookup_begun);
+	ask(&scene, ARY_GET, NULL, ARY_OK);
+	/* The stop does not wait for the lookup either. */
+	end(&scene);
+	sem_post(&lookup_released);
+}

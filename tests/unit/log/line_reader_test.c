@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a file ends behind its last line for who reads it, however many newlines follow; an
+ * empty line between others is one. */
+#include <string.h>
+
+#include "lib/sim/env.h"
+#include "lib/test.h"
+#include "log/line_reader.h"
+
+enum { FILE_BYTES_MAX = 20000 };
+
+struct fixture {
+	struct sim_env machine;
+	struct ary_dir *dir;
+	struct ary_file *file;
+};
+
+static struct fixture fixture;
+
+static int setup(void **state)
+{
+	(void)state;
+	sim_env_init_durable(&fixture.machine);
+	assert_int_equal(ary_dir_open(&fixture.machine.env, "logs", true, &fixture.dir, NULL),
+			 ARY_OK);
+	assert_int_equal(ary_file_open(fixture.dir, "0.log", ARY_OPEN_CREATE_NEW, &fixture.file,
+				       NULL),
+			 ARY_OK);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	assert_int_equal(ary_file_close(fixture.file, NULL), ARY_OK);
+	ary_dir_close(fixture.dir);
+	sim_env_release(&fixture.machine);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+/* Makes the file TEXT and NEWLINES newlines. */
+static void make_file(const char *text, size_t newlines)
+{
+	static uint8_t bytes[FILE_BYTES_MAX];
+	size_t size = strlen(text);
+	size_t written;
+
+	assert_true(size + newlines <= sizeof(bytes));
+	memcpy(bytes, text, size);
+	memset(bytes + size, '\n', newlines);
+	assert_int_equal(ary_file_truncate(fixture.file, 0, NULL), ARY_OK);
+	if (size + newlines > 0)
+		assert_int_equal(ary_file_write_at(fixture.file, 0, bytes, size + newlines,
+						   &written, NULL),
+				 ARY_OK);
+}
+
+/* That from OFFSET on (to END, if it is not 0) there are COUNT lines, and LAST_KIND behind them. */
+static void expect_lines(uint64_t offset, uint64_t end, unsigned count,
+			 enum ary_line_kind last_kind)
+{
+	struct ary_lines lines;
+	struct ary_line line;
+
+	assert_int_equal(ary_lines_open(&lines, fixture.file, "0.log", offset, end, NULL), ARY_OK);
+	for (unsigned i = 0; i <= count; i++) {
+		assert_int_equal(ary_lines_next(&lines, &line, NULL), ARY_OK);
+		assert_int_equal(line.kind, i < count ? ARY_LINE_WHOLE : last_kind);
+	}
+	ary_lines_close(&lines);
+}
+
+TEST(newlines_at_the_end_are_nothing)
+{
+	static const size_t counts[] = {0, 1, 4093, 4094, 4095, 4096, 8190, 8191, 8192, 19000};
+
+	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+		make_file("first\nsecond\n", counts[i]);
+		expect_lines(0, 0, 2, ARY_LINE_NONE);
+		expect_lines(6, 0, 1, ARY_LINE_NONE);
+		expect_lines(13, 0, 0, ARY_LINE_NONE);
+		make_file("", counts[i]);
+		expect_lines(0, 0, 0, ARY_LINE_NONE);
+	}
+}
+
+/* One of them ends a line that was cut off. */
+TEST(what_comes_before_them_is_a_line)
+{
+	make_file("first\nsec", 0);
+	expect_lines(0, 0, 1, ARY_LINE_CUT);
+	make_file("first\nsec", 1);
+	expect_lines(0, 0, 2, ARY_LINE_NONE);
+	make_file("first\nsec", 5000);
+	expect_lines(0, 0, 2, ARY_LINE_NONE);
+}
+
+TEST(an_empty_line_between_others_is_one)
+{
+	make_file("\n\nfirst\n\nsecond", 3);
+	expect_lines(0, 0, 5, ARY_LINE_NONE);
+	/* So is any that is asked for. */
+	expect_lines(0, 17, 6, ARY_LINE_NONE);
+}

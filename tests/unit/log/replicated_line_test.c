@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: the lines that only a store on several machines has are read in whatever form they are
+ * written. */
+#include "lib/store/lines.h"
+#include "lib/test.h"
+#include "log/record.h"
+
+static struct ary_buf line;
+static struct ary_buf scratch;
+
+/* Reads the line of BODY. What it returns borrows until the next call. */
+static struct ary_record read_line(const char *body)
+{
+	struct ary_record record;
+
+	line.size = 0;
+	lines_seal(&line, ary_bytes_of(body));
+	assert_int_equal(ary_record_decode(ary_buf_view(&line), &scratch, &record, NULL), ARY_OK);
+	return record;
+}
+
+TEST(fields_are_read_in_any_order)
+{
+	struct ary_record record =
+		read_line("{\"term\":7,\"cmd\":\"Term\",\"more\":1,\"time\":4,\"seq\":3");
+	assert_int_equal(record.op, ARY_OP_TERM);
+	assert_int_equal(record.term, 7);
+	record = read_line("{\"upload\":2,\"cmd\":\"Drop\",\"time\":4,\"seq\":3");
+	assert_int_equal(record.op, ARY_OP_DROP);
+	assert_int_equal(record.upload, 2);
+	record = read_line("{\"committed\":2,\"cmd\":\"Mark\",\"time\":4,\"seq\":3,"
+			   "\"clean\":true");
+	assert_true(record.clean && record.has_committed);
+	assert_int_equal(record.committed, 2);
+}
+
+TEST(members_lose_their_spaces)
+{
+	struct ary_record record = read_line("{\"seq\":3,\"time\":4,\"cmd\":\"Members\","
+					     "\"members\": [ {\"id\" : 7 } ]");
+	assert_true(ary_bytes_equal(record.members, ary_bytes_of("[{\"id\":7}]")));
+}
+
+/* The rules refuse the log, so that the message can say why. */
+TEST(a_later_version_may_say_other_things)
+{
+	struct ary_record record = read_line("{\"seq\":3,\"time\":4,\"cmd\":\"Log\",\"version\":3,"
+					     "\"log\":1,\"durability\":\"always\",\"term\":[]");
+	assert_int_equal(record.version, 3);
+	assert_int_equal(record.term, 0);
+}
+
+static int release(void **state)
+{
+	(void)state;
+	ary_buf_release(&line);
+	ary_buf_release(&scratch);
+	return 0;
+}
+
+GROUP(NULL, release);

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a thread hears once of each socket that has room again, or whose peer has ended or gone,
+ * and of a wake-up. What it wants to know of a socket it hears as long as that lasts. A socket can
+ * change hands without an end for its peer. */
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "lib/test.h"
+#include "net/poller.h"
+#include "net/socket.h"
+
+enum { PATIENCE_MS = 20000 };
+
+static void connect_pair(int ends[2])
+{
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+}
+
+static struct ary_socket_event next(struct ary_sockets *sockets)
+{
+	struct ary_socket_event event;
+
+	assert_int_equal(ary_sockets_wait(sockets, PATIENCE_MS, &event, 1), 1);
+	return event;
+}
+
+static void expect_nothing(struct ary_sockets *sockets)
+{
+	struct ary_socket_event event;
+
+	assert_int_equal(ary_sockets_wait(sockets, 0, &event, 1), 0);
+}
+
+static void fill(int fd)
+{
+	static const char bytes[4096];
+	size_t sent;
+
+	do
+		assert_true(ary_net_send_some(fd, bytes, sizeof(bytes), &sent));
+	while (sent == sizeof(bytes));
+}
+
+TEST(each_event_is_reported_once)
+{
+	struct ary_sockets sockets;
+	struct ary_socket_event event;
+	int ends[2];
+
+	connect_pair(ends);
+	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
+	expect_nothing(&sockets);
+	assert_true(ary_sockets_add(&sockets, ends[0], ends));
+	event = next(&sockets);
+	assert_ptr_equal(event.context, ends);
+	assert_true(event.has_room && !event.is_ended && !event.is_gone);
+	expect_nothing(&sockets);
+	fill(ends[0]);
+	expect_nothing(&sockets);
+	ary_net_discard(ends[1]);
+	assert_true(next(&sockets).has_room);
+	expect_nothing(&sockets);
+	ary_net_end(ends[1]);
+	event = next(&sockets);
+	assert_true(event.is_ended && !event.is_gone);
+	ary_wake_give(&sockets.wake);
+	assert_int_equal(ary_sockets_wait(&sockets, PATIENCE_MS, &event, 1), 0);
+	ary_net_close(ends[1]);
+	assert_true(next(&sockets).is_gone);
+	ary_sockets_remove(&sockets, ends[0]);
+	ary_net_close(ends[0]);
+	ary_sockets_release(&sockets);
+}
+
+TEST(what_is_wanted_is_reported_while_it_lasts)
+{
+	struct ary_sockets sockets;
+	struct ary_socket_event event;
+	int ends[2];
+
+	connect_pair(ends);
+	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
+	assert_true(ary_sockets_want(&sockets, ends[0], ends, ARY_WANT_BYTES, false));
+	expect_nothing(&sockets);
+	assert_int_equal(write(ends[1], "x", 1), 1);
+	for (int i = 0; i < 2; i++) {
+		event = next(&sockets);
+		assert_ptr_equal(event.context, ends);
+		assert_true(event.has_bytes && !event.has_room && !event.is_gone);
+	}
+	assert_true(ary_sockets_want(&sockets, ends[0], ends, ARY_WANT_ROOM, true));
+	event = next(&sockets);
+	assert_true(event.has_room && !event.has_bytes);
+	assert_true(ary_sockets_want(&sockets, ends[0], ends, 0, true));
+	expect_nothing(&sockets);
+	ary_net_close(ends[1]);
+	assert_true(next(&sockets).is_gone);
+	ary_sockets_remove(&sockets, ends[0]);
+	expect_nothing(&sockets);
+	ary_net_close(ends[0]);
+	ary_sockets_release(&sockets);
+}
+
+/* As http/hijack.c does it. */
+TEST(socket_changes_hands)
+{
+	int ends[2];
+	int dead, own;
+	size_t sent;
+	char byte;
+
+	connect_pair(ends);
+	assert_int_equal(ary_net_open_dead(&dead, NULL), ARY_OK);
+	own = ary_net_duplicate(ends[0]);
+	assert_true(own >= 0);
+	assert_true(ary_net_replace(ends[0], dead));
+	assert_true(ary_net_is_at_end(ends[0]));
+	ary_net_shutdown(ends[0]);
+	ary_net_close(ends[0]);
+	assert_false(ary_net_is_at_end(ends[1]));
+	assert_true(ary_net_send_some(own, "x", 1, &sent));
+	assert_int_equal(recv(ends[1], &byte, 1, 0), 1);
+	ary_net_close(ends[1]);
+	assert_false(ary_net_send_some(own, "x", 1, &sent));
+	assert_int_equal(sent, 0);
+	ary_net_close(own);
+	ary_net_close(dead);
+}

@@ -1,0 +1,567 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: what a compaction drops is in the folder `history`, until it is too old or has too many
+ * bytes. The store always knows since when it has every change, whatever happens to that folder.
+ * After a full compaction nothing is left of values that were removed. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "env/thread.h"
+#include "lib/store/files.h"
+#include "lib/store/fixture.h"
+#include "lib/store/history.h"
+#include "lib/store/lines.h"
+#include "lib/test.h"
+#include "log/filename.h"
+#include "store/archive/retention.h"
+#include "store/compaction/compactor.h"
+#include "store/core/state.h"
+
+EACH(store_test_setup, store_test_teardown);
+
+static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+static const uint64_t DAY_MS = 86400000;
+
+enum { FILES_MAX = 4 };
+
+#define FOLDER "../" ARY_NAME_HISTORY "/"
+
+/* Opens a store with small logs, and with a value that stays. */
+static void begin(struct store_test *test)
+{
+	test->options.rotate_bytes = 600;
+	fault_env_set_wall_ms(test->faults, NOW_MS);
+	store_test_open(test);
+	store_test_set(test, "stays", "for ever");
+}
+
+/* What the open store of TEST knows. */
+static struct known read_past(struct store_test *test)
+{
+	struct known known;
+	struct ary_error err;
+
+	if (known_read(test->store, &known, &err) != ARY_OK)
+		fail_msg("%s", err.text);
+	return known;
+}
+
+/* Writes KEY twice and removes it. Returns the seq of the removal. */
+static uint64_t come_and_go(struct store_test *test, const char *key)
+{
+	store_test_set(test, key, "the first value, which somebody may want back some day");
+	store_test_set(test, key, "the second value");
+	return store_test_remove(test, key);
+}
+
+/* The store must know everything after SINCE, and SEQ with it if that is later. */
+static void expect_since(struct store_test *test, uint64_t since, uint64_t seq)
+{
+	struct known known = read_past(test);
+
+	assert_int_equal(known.since, since);
+	assert_int_equal(known_find(&known, seq) != NULL, seq > since);
+	assert_int_equal(store_test_stats(test).history_since, since);
+	known_release(&known);
+}
+
+/* File number I of the folder; the oldest one is 0. */
+static struct ary_history_entry file_at(struct store_test *test, size_t i)
+{
+	struct ary_history_entry entries[FILES_MAX];
+
+	assert_true(i < FILES_MAX && i < known_files(test->store, entries, FILES_MAX));
+	return entries[i];
+}
+
+/* The names of the files in the folder, the oldest first. Returns how many there are. */
+static size_t list_files(struct store_test *test, char names[][ARY_NAME_BYTES], size_t max)
+{
+	struct ary_history_entry entries[FILES_MAX];
+	size_t count = known_files(test->store, entries, FILES_MAX);
+
+	assert_true(count <= max && max <= FILES_MAX);
+	for (size_t i = 0; i < count; i++)
+		ary_name_history(entries[i].past.seq, entries[i].past.id, names[i]);
+	return count;
+}
+
+/* Changes OPTION of the open store. The compaction thread reads options also after it has reported
+ * a run, so it is stopped meanwhile. */
+static void set_option(struct store_test *test, uint64_t *option, uint64_t value)
+{
+	ary_compact_stop(test->store);
+	*option = value;
+	assert_int_equal(ary_compact_start(test->store, NULL), ARY_OK);
+}
+
+static bool has_file(struct store_test *test, const char *name)
+{
+	char path[TMPDIR_PATH_BYTES];
+
+	snprintf(path, sizeof(path), FOLDER "%s", name);
+	return file_exists(test->path, path);
+}
+
+static void remove_file(struct store_test *test, const char *name)
+{
+	char path[TMPDIR_PATH_BYTES];
+
+	snprintf(path, sizeof(path), FOLDER "%s", name);
+	file_remove(test->path, path);
+}
+
+/* ---- What is kept ---- */
+
+TEST(dropped_lines_are_kept_byte_for_byte)
+{
+	struct store_test *test = *state;
+
+	begin(test);
+	come_and_go(test, "k");
+	struct known before = read_past(test);
+	assert_int_equal(before.moved, 0);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	for (int opened = 0; opened < 2; opened++) {
+		struct known after = read_past(test);
+		assert_true(after.moved >= 2);
+		assert_int_equal(after.since, before.since);
+		for (size_t i = 0; i < before.count; i++) {
+			const struct known_line *line = before.lines[i];
+			const struct known_line *same = known_find(&after, line->record.seq);
+			assert_non_null(same);
+			assert_true(ary_bytes_equal(ary_buf_view(&same->line),
+						    ary_buf_view(&line->line)));
+		}
+		known_release(&after);
+		store_test_reopen(test);
+	}
+	known_release(&before);
+}
+
+TEST(each_removal_is_kept)
+{
+	struct store_test *test = *state;
+	uint64_t seqs[20];
+
+	begin(test);
+	test->options.rotate_bytes = 1 << 20;
+	store_test_reopen(test);
+	for (size_t i = 0; i < 20; i++)
+		seqs[i] = come_and_go(test, "lock");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	struct known known = read_past(test);
+	assert_int_equal(known.since, 0);
+	for (size_t i = 0; i < 20; i++)
+		assert_non_null(known_find(&known, seqs[i]));
+	known_release(&known);
+}
+
+/* Returns the seq of the first Expire that the store knows; 0: there is none. */
+static uint64_t find_expiry(struct store_test *test)
+{
+	struct known known = read_past(test);
+	uint64_t seq = 0;
+
+	for (size_t i = 0; i < known.count && seq == 0; i++)
+		if (known.lines[i]->record.op == ARY_OP_EXPIRE)
+			seq = known.lines[i]->record.seq;
+	known_release(&known);
+	return seq;
+}
+
+TEST(an_expiry_is_kept)
+{
+	struct store_test *test = *state;
+	uint64_t seq;
+
+	begin(test);
+	store_test_set_until(test, "k", NOW_MS + 1000);
+	fault_env_set_wall_ms(test->faults, NOW_MS + 2000);
+	while ((seq = find_expiry(test)) == 0)
+		store_test_set(test, "other", "value");
+	store_test_set(test, "k", "later");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_true(store_test_stats(test).history_bytes > 0);
+	assert_int_equal(find_expiry(test), seq);
+}
+
+/* ---- What goes ---- */
+
+TEST(after_a_full_compaction_no_file_has_the_value)
+{
+	struct store_test *test = *state;
+
+	begin(test);
+	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
+	store_test_set(test, "key-of-secret", "a secret that must go");
+	store_test_remove(test, "key-of-secret");
+	store_test_fill(test, 20);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	come_and_go(test, "k1");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	store_test_reopen(test);
+	assert_true(store_has_text(test->path, "a secret that must go"));
+	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
+	assert_false(store_has_text(test->path, "a secret that must go"));
+	assert_false(store_has_text(test->path, "key-of-secret"));
+	assert_int_equal(store_test_stats(test).history_bytes, 0);
+	/* Also if there is nothing to rewrite. */
+	store_test_set(test, "key-of-secret", "a secret that must go");
+	store_test_remove(test, "key-of-secret");
+	set_option(test, &test->store->options.tombstone_ms, 0);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_true(store_has_text(test->path, "a secret that must go"));
+	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
+	assert_false(store_has_text(test->path, "a secret that must go"));
+	store_test_reopen(test);
+	store_test_expect(test, "stays", "for ever");
+}
+
+TEST(files_go_when_they_are_too_old)
+{
+	struct store_test *test = *state;
+	char names[3][ARY_NAME_BYTES];
+
+	test->options.history_ms = 3 * DAY_MS;
+	begin(test);
+	uint64_t first = come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	fault_env_set_wall_ms(test->faults, NOW_MS + 2 * DAY_MS);
+	uint64_t second = come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_int_equal(list_files(test, names, 3), 2);
+	uint64_t seq = file_at(test, 0).past.seq;
+	fault_env_set_wall_ms(test->faults, NOW_MS + 3 * DAY_MS - 1);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	expect_since(test, 0, first);
+	fault_env_set_wall_ms(test->faults, NOW_MS + 3 * DAY_MS + 1);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_true(seq >= first && seq < second);
+	assert_int_equal(store_test_stats(test).history_early_drops, 0);
+	for (int opened = 0; opened < 2; opened++) {
+		expect_since(test, seq, second);
+		assert_false(has_file(test, names[0]));
+		store_test_reopen(test);
+	}
+}
+
+/* What people want back may have been written years ago. */
+TEST(the_age_of_a_value_does_not_count)
+{
+	struct store_test *test = *state;
+
+	begin(test);
+	uint64_t gone = come_and_go(test, "k");
+	fault_env_set_wall_ms(test->faults, NOW_MS + 400 * DAY_MS);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	expect_since(test, 0, gone);
+}
+
+TEST(the_oldest_file_goes_when_there_are_too_many_bytes)
+{
+	struct store_test *test = *state;
+	uint64_t seqs[4];
+
+	begin(test);
+	for (size_t i = 0; i < 4; i++) {
+		seqs[i] = come_and_go(test, "k");
+		assert_int_equal(store_test_compact(test).status, ARY_OK);
+	}
+	expect_since(test, 0, seqs[0]);
+	assert_int_equal(known_files(test->store, NULL, 0), 4);
+	uint64_t seq = file_at(test, 1).past.seq;
+	set_option(test, &test->store->options.history_bytes_max,
+		   file_at(test, 2).bytes + file_at(test, 3).bytes);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	expect_since(test, seq, seqs[3]);
+	assert_int_equal(store_test_stats(test).history_early_drops, 1);
+	/* All files may take half of the free space. */
+	set_option(test, &test->store->options.history_bytes_max, 0);
+	uint64_t bytes = store_test_stats(test).history_bytes;
+	fault_env_set_space(test->faults, 2 * bytes, 1 << 30);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	expect_since(test, seq, seqs[3]);
+	fault_env_set_space(test->faults, 2 * bytes - 2, 1 << 30);
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_int_equal(known_files(test->store, NULL, 0), 1);
+	assert_true(store_test_stats(test).history_since > seq);
+	assert_int_equal(store_test_stats(test).history_early_drops, 2);
+}
+
+/* The folder may be as large as the store was, and not only as large as what is left of it. */
+TEST(a_store_of_which_all_was_removed_can_be_had_back)
+{
+	struct store_test *test = *state;
+	char key[16];
+	uint64_t last = 0;
+
+	test->options.history_bytes_min = 1;
+	begin(test);
+	for (int i = 0; i < 200; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		last = store_test_set(test, key, "a value that somebody wants back");
+	}
+	for (int i = 0; i < 200; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		store_test_remove(test, key);
+	}
+	/* Later compactions begin with small logs, also after a restart. */
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(store_test_compact(test).status, ARY_OK);
+		expect_since(test, 0, last);
+		(void)come_and_go(test, "other");
+		store_test_reopen(test);
+	}
+}
+
+/* The writes after an accident have a tenth of the file system, however large the store was. */
+TEST(an_accident_stays_undoable_while_writes_go_on)
+{
+	enum { MARGIN_BYTES = 20000 };
+	struct store_test *test = *state;
+	uint64_t last = 0;
+
+	test->options.history_bytes_min = 1;
+	begin(test);
+	fault_env_set_space(test->faults, 1 << 30, UINT64_C(10) * MARGIN_BYTES);
+	for (int i = 0; i < 100; i++)
+		last = come_and_go(test, "accident");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	uint64_t accident_bytes = store_test_stats(test).history_bytes;
+	uint64_t bytes = accident_bytes;
+	assert_true(accident_bytes > MARGIN_BYTES);
+	for (int i = 0; i < 100 && store_test_stats(test).history_since < last; i++) {
+		bytes = store_test_stats(test).history_bytes;
+		for (int j = 0; j < 5; j++)
+			(void)come_and_go(test, "other");
+		assert_int_equal(store_test_compact(test).status, ARY_OK);
+	}
+	assert_true(bytes > accident_bytes + MARGIN_BYTES * 3 / 4);
+	assert_true(store_test_stats(test).history_since >= last);
+	assert_true(store_test_stats(test).history_early_drops > 0);
+}
+
+TEST(none_is_kept_if_nobody_wants_it)
+{
+	struct store_test *test = *state;
+
+	test->options.history_ms = 0;
+	begin(test);
+	uint64_t gone = come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_false(store_has_text(test->path, "the first value"));
+	assert_int_equal(store_test_stats(test).history_early_drops, 0);
+	struct known known = read_past(test);
+	assert_true(known.since >= gone);
+	assert_int_equal(known.moved, 0);
+	known_release(&known);
+}
+
+/* ---- What may go wrong ---- */
+
+/* Without room for the file, a compaction is still made. It is more important. */
+TEST(a_full_disk_is_compacted_without_history)
+{
+	struct store_test *test = *state;
+
+	begin(test);
+	come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	expect_since(test, 0, 0);
+	uint64_t gone = come_and_go(test, "k");
+	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE,
+						    .name = ARY_NAME_HISTORY_TEMPORARY,
+						    .nth = 1,
+						    .os_errno = ENOSPC});
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_int_equal(fault_env_fired(test->faults), 1);
+	assert_true(store_test_stats(test).history_early_drops > 0);
+	assert_false(store_has_text(test->path, "the first value"));
+	for (int opened = 0; opened < 2; opened++) {
+		struct known known = read_past(test);
+		assert_true(known.since >= gone);
+		known_release(&known);
+		store_test_expect(test, "stays", "for ever");
+		store_test_reopen(test);
+	}
+	/* The next ones are kept again. */
+	uint64_t since = store_test_stats(test).history_since;
+	gone = come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	expect_since(test, since, gone);
+}
+
+/* If a quota is full, the free space of the disk does not show it. */
+TEST(a_full_disk_keeps_none)
+{
+	struct store_test *test = *state;
+
+	begin(test);
+	come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_true(store_test_stats(test).history_bytes > 0);
+	atomic_store(&test->store->disk_full, true);
+	/* The next merge may be far away. */
+	ary_compact_wake(test->store);
+	while (store_test_stats(test).history_bytes > 0)
+		ary_thread_pause(1);
+}
+
+/* Without a write in between, a second merge may name its file after the seq up to which the first
+ * one lost its lines. */
+TEST(a_file_that_is_lost_already_goes)
+{
+	struct store_test *test = *state;
+	char names[1][ARY_NAME_BYTES];
+
+	begin(test);
+	come_and_go(test, "goes");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_int_equal(list_files(test, names, 1), 1);
+	assert_true(has_file(test, names[0]));
+	ary_compact_stop(test->store);
+	test->store->history.since = file_at(test, 0).past.seq;
+	ary_history_trim(test->store);
+	assert_int_equal(list_files(test, names, 1), 0);
+	assert_false(has_file(test, names[0]));
+}
+
+/* Whoever removes files, of any number, gets no wrong answer. */
+TEST(files_that_are_missing_are_noticed)
+{
+	struct store_test *test = *state;
+	char names[4][ARY_NAME_BYTES];
+	uint64_t seqs[4];
+
+	begin(test);
+	for (size_t i = 0; i < 4; i++) {
+		seqs[i] = come_and_go(test, "k");
+		assert_int_equal(store_test_compact(test).status, ARY_OK);
+	}
+	assert_int_equal(list_files(test, names, 4), 4);
+	uint64_t first = file_at(test, 0).past.seq;
+	uint64_t third = file_at(test, 2).past.seq;
+	/* While the store is open, and before an open. */
+	remove_file(test, names[0]);
+	expect_since(test, first, seqs[1]);
+	store_test_close(test);
+	remove_file(test, names[2]);
+	store_test_open(test);
+	expect_since(test, third, seqs[3]);
+	assert_true(third >= seqs[2] && third < seqs[3]);
+	/* The next compaction removes what nobody can use any more. */
+	come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	expect_since(test, third, seqs[3]);
+	assert_false(has_file(test, names[0]));
+	store_test_close(test);
+	store_erase(test->path);
+}
+
+/* A file that was cut off has lost its Seal. */
+TEST(damaged_files_do_not_count)
+{
+	struct store_test *test = *state;
+	char names[2][ARY_NAME_BYTES];
+	char path[TMPDIR_PATH_BYTES];
+
+	begin(test);
+	come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	uint64_t second = come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_int_equal(list_files(test, names, 2), 2);
+	uint64_t first = file_at(test, 0).past.seq;
+	store_test_close(test);
+	snprintf(path, sizeof(path), FOLDER "%s", names[0]);
+	file_truncate(test->path, path, file_bytes(test->path, path) - 1);
+	store_test_open(test);
+	expect_since(test, first, second);
+}
+
+/* Takes the fields from LAST on out of the Seal of log NAME, and those from FIRST on out of its
+ * first line (NULL: none), as if an earlier version had made it. */
+static void forget_fields(struct store_test *test, const char *name, const char *first,
+			  const char *last)
+{
+	struct ary_buf old = file_read(test->path, name);
+	struct ary_buf made = {.size = 0};
+	uint64_t count = line_count(ary_buf_view(&old));
+
+	for (uint64_t i = 0; i < count; i++) {
+		uint64_t start = line_start(ary_buf_view(&old), i);
+		struct ary_bytes line = {old.data + start,
+					 line_start(ary_buf_view(&old), i + 1) - start};
+		const char *field = i == 0 && first != NULL ? first
+				    : i == count - 1	    ? last
+							    : ",\"crc\":";
+		const uint8_t *at = memmem(line.data, line.size, field, strlen(field));
+		assert_non_null(at);
+		lines_seal(&made, (struct ary_bytes){line.data, (size_t)(at - line.data)});
+	}
+	file_write(test->path, name, ary_buf_view(&made));
+	ary_buf_release(&old);
+	ary_buf_release(&made);
+}
+
+/* Such a merge has dropped lines, and does not say which. */
+TEST(a_merge_by_an_earlier_version_is_noticed)
+{
+	struct store_test *test = *state;
+
+	for (int is_older = 0; is_older < 2; is_older++) {
+		test->options.rotate_bytes = 1 << 20;
+		store_test_open(test);
+		uint64_t gone = come_and_go(test, "k");
+		assert_int_equal(store_test_compact(test).status, ARY_OK);
+		store_test_set(test, "k", "later");
+		store_test_close(test);
+		forget_fields(test, "0.log", is_older ? ",\"merges\":" : NULL,
+			      is_older ? ",\"needs\":" : ",\"since\":");
+		store_test_open(test);
+		struct known known = read_past(test);
+		assert_true(known.since >= gone);
+		assert_int_equal(known.moved, 0);
+		known_release(&known);
+		/* From here on this version knows again. */
+		gone = come_and_go(test, "k");
+		assert_int_equal(store_test_compact(test).status, ARY_OK);
+		uint64_t since = store_test_stats(test).history_since;
+		assert_true(since < gone);
+		store_test_reopen(test);
+		expect_since(test, since, gone);
+		store_test_close(test);
+		store_erase(test->path);
+	}
+}
+
+/* It need not be the merge with the highest number. */
+TEST(an_earlier_version_may_have_merged_another_log)
+{
+	struct store_test *test = *state;
+
+	test->options.rotate_bytes = 600;
+	test->options.merge_bytes_max = 600;
+	store_test_open(test);
+	store_test_fill(test, 20);
+	store_test_set(test, "k0", "later");
+	store_test_set(test, "k19", "later");
+	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
+	uint64_t gone = come_and_go(test, "k");
+	assert_int_equal(store_test_compact(test).status, ARY_OK);
+	assert_true(store_test_stats(test).history_since < gone);
+	const struct ary_log *first = test->store->logs.ordered[0];
+	size_t merged = 0;
+	for (size_t i = 0; i < test->store->logs.count; i++)
+		merged += test->store->logs.ordered[i]->merged;
+	assert_true(first->merged && merged > 1);
+	char name[ARY_NAME_BYTES];
+	ary_name_log(ary_segment_log(first->segment), name);
+	store_test_close(test);
+	forget_fields(test, name, ",\"cleaned\":", ",\"forgotten\":");
+	store_test_open(test);
+	assert_true(store_test_stats(test).history_since >= gone);
+}

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: if a sync is slow enough that it pays, a group waits for as many writes as the last one
+ * had. It never waits longer than allowed, or while there is other work. */
+#include <stdio.h>
+#include <string.h>
+
+#include "env/thread.h"
+#include "lib/sim/recorder.h"
+#include "lib/store/large.h"
+#include "lib/test.h"
+#include "store/compaction/compactor.h"
+
+enum { PEERS = 4, CROWD = 16, LONG_BYTES = 5000, AT_ONCE_MS = 30000 };
+
+/* By the store's clock each sync takes so long; who then waits in vain does for as long. */
+static const uint64_t SYNC_NS = UINT64_C(7200) * 1000000000;
+static const uint64_t FOR_EVER_US = UINT64_C(3600) * 1000000;
+
+static struct store_test store;
+static struct recorder recorder;
+static struct write_batch *batch;
+
+static void take_time(void *context, enum fault_kind kind, const char *name)
+{
+	recorder_hook(context, kind, name);
+	if (kind == FAULT_FILE_SYNC)
+		fault_env_pass_time(store.faults, SYNC_NS);
+}
+
+static int setup(void **state)
+{
+	(void)state;
+	batch = recorder_begin(&recorder, &store);
+	store.options.gather_us_max = FOR_EVER_US;
+	fault_env_set_hook(store.faults, take_time, &recorder);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	recorder_end(&recorder, &store, batch);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+/* Opens the store and stores two groups: one write, and COUNT that waited for its sync. The
+ * first line of a log wakes the compaction thread, whose job could end a wait at any later moment.
+ * So that thread is stopped. */
+static void store_behind_one(int count)
+{
+	store_test_open(&store);
+	ary_compact_stop(store.store);
+	for (int i = 0; i < 1 + count; i++)
+		write_batch_add(batch, "k", "value");
+	recorder_submit_behind(&recorder, store.store, batch, 0);
+	assert_int_equal(store_test_stats(&store).groups, 2);
+}
+
+static void store_peers(void)
+{
+	store_behind_one(PEERS);
+}
+
+static struct ary_write *submit_one(void)
+{
+	struct ary_write *write = write_batch_add(batch, "k", "value");
+
+	ary_store_submit(store.store, write);
+	return write;
+}
+
+/* Stores VALUE. The answer must come long before FOR_EVER_US has passed: the write waited for no
+ * other one. */
+static void expect_no_wait(const char *value)
+{
+	struct ary_write *write = write_batch_add(batch, "alone", "");
+
+	write->value = ary_bytes_of(value);
+	ary_store_submit(store.store, write);
+	assert_true(write_batch_wait_ms(batch, AT_ONCE_MS));
+	store_test_expect(&store, "alone", value);
+}
+
+TEST(as_many_as_before_are_waited_for)
+{
+	store_peers();
+	for (int i = 0; i < PEERS; i++) {
+		ary_thread_pause(20);
+		assert_int_equal(store_test_stats(&store).groups, 2);
+		(void)submit_one();
+	}
+	assert_true(write_batch_wait_ms(batch, AT_ONCE_MS));
+	assert_int_equal(store_test_stats(&store).groups, 3);
+	assert_int_equal(store_test_stats(&store).sets, 1 + 2 * PEERS);
+}
+
+TEST(a_few_are_waited_for_as_long_as_a_sync_takes)
+{
+	store_peers();
+	fault_env_pass_time(store.faults, SYNC_NS);
+	expect_no_wait("alone");
+	assert_int_equal(store_test_stats(&store).groups, 3);
+}
+
+TEST(a_crowd_is_waited_for_five_times_as_long)
+{
+	store_behind_one(CROWD);
+	fault_env_pass_time(store.faults, 4 * SYNC_NS);
+	(void)submit_one();
+	ary_thread_pause(20);
+	assert_int_equal(store_test_stats(&store).groups, 2);
+	for (int i = 1; i < CROWD; i++)
+		(void)submit_one();
+	assert_true(write_batch_wait_ms(batch, AT_ONCE_MS));
+	assert_int_equal(store_test_stats(&store).groups, 3);
+}
+
+TEST(nor_is_a_crowd_waited_for_longer)
+{
+	store_behind_one(CROWD);
+	fault_env_pass_time(store.faults, 5 * SYNC_NS);
+	expect_no_wait("alone");
+	assert_int_equal(store_test_stats(&store).groups, 3);
+}
+
+TEST(a_lone_writer_never_waits)
+{
+	store_test_open(&store);
+	for (int i = 0; i < 3; i++)
+		expect_no_wait("value");
+	assert_int_equal(store_test_stats(&store).groups, 3);
+}
+
+TEST(a_wait_in_vain_ends)
+{
+	store.options.gather_us_max = 1000;
+	store_peers();
+	expect_no_wait("alone");
+	assert_int_equal(store_test_stats(&store).groups, 3);
+}
+
+TEST(no_more_is_waited_for_than_a_group_takes)
+{
+	char value[LONG_BYTES + 1];
+
+	store.options.batch_bytes_max = LONG_BYTES;
+	store_peers();
+	memset(value, 'v', LONG_BYTES);
+	value[LONG_BYTES] = '\0';
+	expect_no_wait(value);
+}
+
+TEST(a_job_ends_the_wait)
+{
+	store_peers();
+	const struct ary_write *write = submit_one();
+	assert_int_equal(ary_compact_start(store.store, NULL), ARY_OK);
+	assert_int_equal(store_test_compact(&store).status, ARY_OK);
+	assert_true(write_batch_wait_ms(batch, AT_ONCE_MS));
+	assert_int_equal(write->status, ARY_OK);
+}
+
+TEST(a_close_ends_the_wait)
+{
+	store_peers();
+	const struct ary_write *write = submit_one();
+	store_test_close(&store);
+	assert_true(write_batch_wait_ms(batch, AT_ONCE_MS));
+	assert_int_equal(write->status, ARY_OK);
+	store_test_open(&store);
+	assert_int_equal(store_test_seq(&store, "k"), write->seq);
+}
+
+/* They would not be in its group. */
+TEST(no_write_waits_for_parts)
+{
+	static const uint8_t part[4] = "part";
+
+	store.options.part_bytes = sizeof(part);
+	store_test_open(&store);
+	struct ary_upload *upload = large_begin(store.store);
+	for (uint64_t i = 0; i < 1 + PEERS; i++)
+		write_batch_add_part(batch, upload, i, (struct ary_bytes){part, sizeof(part)});
+	recorder_submit_behind(&recorder, store.store, batch, 0);
+	assert_int_equal(store_test_stats(&store).groups, 2);
+	assert_int_equal(large_name(store.store, upload, "large"), ARY_OK);
+	ary_upload_close(upload);
+	expect_no_wait("value");
+	assert_int_equal(store_test_stats(&store).groups, 4);
+}
+
+TEST(what_is_not_synced_is_not_waited_with)
+{
+	store.options.durability = ARY_DURABILITY_NEVER;
+	store_peers();
+	expect_no_wait("alone");
+}
+
+TEST(nothing_is_waited_for_where_that_is_off)
+{
+	store.options.gather_us_max = 0;
+	store_peers();
+	expect_no_wait("alone");
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a store that begins to refuse writes reports that once, with what to do, and reports
+ * once that it accepts them again. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "env/thread.h"
+#include "lib/store/files.h"
+#include "lib/store/fixture.h"
+#include "lib/test.h"
+
+enum { WAITS_MAX = 2000 };
+
+static struct store_test store;
+static int saved; /* standard error as it was */
+
+/* What is said goes to a file. */
+static int setup(void **state)
+{
+	char path[TMPDIR_PATH_BYTES];
+
+	(void)state;
+	store_test_begin(&store);
+	saved = dup(STDERR_FILENO);
+	int file =
+		open(tmpdir_join(&store.tmpdir, "said", path), O_CREAT | O_WRONLY | O_APPEND, 0600);
+	assert_true(saved >= 0 && file >= 0);
+	assert_int_equal(dup2(file, STDERR_FILENO), STDERR_FILENO);
+	close(file);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	assert_int_equal(dup2(saved, STDERR_FILENO), STDERR_FILENO);
+	close(saved);
+	store_test_end(&store);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+/* All that was said, as a text. */
+static struct ary_buf read_said(void)
+{
+	struct ary_buf said = file_read(store.path, "../../said");
+
+	assert_true(ary_buf_append(&said, (struct ary_bytes){(const uint8_t *)"", 1}));
+	return said;
+}
+
+/* How often EVENT was told; each time with what to do. */
+static int times_told(const char *event)
+{
+	struct ary_buf said = read_said();
+	int times = 0;
+
+	for (const char *at = (const char *)said.data; (at = strstr(at, event)) != NULL; times++) {
+		const char *hint = strstr(at, "hint=\"");
+
+		assert_true(hint != NULL && hint < strchr(at, '\n'));
+		at = hint;
+	}
+	ary_buf_release(&said);
+	return times;
+}
+
+static void wait_for(const char *event, int times)
+{
+	for (int i = 0; i < WAITS_MAX && times_told(event) < times; i++)
+		ary_thread_pause(10);
+	assert_int_equal(times_told(event), times);
+}
+
+TEST(full_disk_is_told_once_and_its_end_once)
+{
+	store_test_open(&store);
+	store_test_set(&store, "k", "v");
+	for (int round = 1; round <= 2; round++) {
+		/* Between two that are refused, one may fit. That is only told after a second. */
+		fault_env_hold_clock(store.faults, true);
+		for (int i = 0; i < 5; i++) {
+			fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+								    .nth = 1,
+								    .os_errno = ENOSPC});
+			assert_int_equal(store_test_write(&store, "k", "long"), ARY_NO_SPACE);
+			assert_int_equal(ary_store_ready(store.store, NULL), ARY_NO_SPACE);
+			store_test_set(&store, "k", "v");
+			assert_int_equal(ary_store_ready(store.store, NULL), ARY_OK);
+		}
+		fault_env_hold_clock(store.faults, false);
+		assert_int_equal(times_told("event=disk_full "), round);
+		wait_for("event=disk_has_room ", round);
+	}
+	assert_int_equal(times_told("event=disk_full "), 2);
+}
+
+TEST(store_that_became_read_only_says_so_once)
+{
+	store_test_open(&store);
+	store_test_set(&store, "k", "v");
+	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1});
+	assert_int_equal(store_test_write(&store, "k", "new"), ARY_UNCERTAIN);
+	for (int i = 0; i < 5; i++)
+		assert_int_equal(store_test_write(&store, "k", "new"), ARY_READ_ONLY);
+	assert_int_equal(times_told("event=read_only "), 1);
+}
+
+/* A restart would only end the reads, too. */
+TEST(damage_is_told_with_a_way_out)
+{
+	store.options.checkpoint_bytes_min = LISTED_BYTES_MIN;
+	store_test_open(&store);
+	store_test_fill(&store, 300);
+	store_test_close(&store);
+	file_flip(store.path, "0.log", 200, 1);
+	store_test_open(&store);
+	wait_for("event=read_only ", 1);
+	struct ary_buf said = read_said();
+
+	assert_non_null(strstr((const char *)said.data, "'aryavarth help salvage'"));
+	assert_null(strstr((const char *)said.data, "restart"));
+	ary_buf_release(&said);
+}

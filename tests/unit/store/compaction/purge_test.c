@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: after a successful full compaction, no file has a value that was deleted before the
+ * request. A full compaction that cannot drop such a value fails. */
+#include "lib/cluster/node.h"
+#include "lib/sim/hold.h"
+#include "lib/store/compaction.h"
+#include "lib/store/files.h"
+#include "lib/store/large.h"
+#include "lib/test.h"
+
+enum { SHORT_WAIT_MS = 1, ENDLESS_WAIT_MS = 3600000 };
+
+static const char SECRET[] = "correct-horse";
+static struct machine leader;
+static struct machine follower;
+
+static int setup(void **state)
+{
+	(void)state;
+	machine_begin(&leader);
+	machine_begin(&follower);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	machine_end(&leader);
+	machine_end(&follower);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+TEST(full_request_does_not_join_a_compaction_that_began_before_the_delete)
+{
+	struct store_test *test = &leader.test;
+	struct compaction late;
+	struct hold rename;
+
+	store_test_open(test);
+	store_test_set(test, "password", SECRET);
+	store_test_set(test, "other", "1");
+	store_test_set(test, "other", "2");
+	hold_init(&rename, FAULT_DIR_RENAME, ".log.tmp");
+	hold_set(&rename, true);
+	fault_env_set_hook(test->faults, hold_hook, &rename);
+	(void)ary_store_compact_start(test->store, true);
+	hold_await(&rename);
+	store_test_remove(test, "password");
+	compaction_init(&late, true);
+	ary_store_compact(test->store, &late.request);
+	hold_set(&rename, false);
+	assert_int_equal(compaction_await(&late).status, ARY_OK);
+	store_test_close(test);
+	fault_env_reset(test->faults);
+	compaction_release(&late);
+	hold_release(&rename);
+	assert_false(store_has_text(test->path, SECRET));
+}
+
+TEST(large_value_that_is_still_read_fails_the_compaction)
+{
+	struct store_test *test = &leader.test;
+	struct ary_value value;
+
+	test->options.purge_wait_ms = SHORT_WAIT_MS;
+	store_test_open(test);
+	struct ary_upload *upload = large_begin(test->store);
+	struct ary_write part = {.op = ARY_WRITE_PART,
+				 .value = ary_bytes_of(SECRET),
+				 .upload = upload};
+	assert_int_equal(ary_store_write(test->store, &part), ARY_OK);
+	assert_int_equal(large_name(test->store, upload, "large"), ARY_OK);
+	ary_upload_close(upload);
+	assert_int_equal(ary_store_get(test->store, ary_bytes_of("large"), &value, NULL), ARY_OK);
+	/* A reader of a present value is no obstacle. */
+	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
+	store_test_remove(test, "large");
+	assert_int_equal(store_test_compact_full(test).status, ARY_BUSY);
+	assert_true(store_has_text(test->path, "\"cmd\":\"Part\""));
+	ary_value_release(&value);
+	/* The commit thread drops the parts before it takes the next write. */
+	store_test_set(test, "other", "1");
+	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
+	store_test_close(test);
+	assert_false(store_has_text(test->path, "\"cmd\":\"Part\""));
+}
+
+/* The follower has applied the delete of the secret, and its log ends with an uncommitted write. */
+static void delete_before_uncommitted_write(uint64_t wait_ms)
+{
+	follower.test.options.purge_wait_ms = wait_ms;
+	machine_open(&leader);
+	store_test_close(&leader.test);
+	machine_copy(&leader, &follower);
+	machine_open(&leader);
+	machine_open(&follower);
+	machine_lead(&leader, 2);
+	store_test_set(&leader.test, "password", SECRET);
+	uint64_t seq = store_test_remove(&leader.test, "password");
+	store_test_set(&leader.test, "other", "1");
+	machine_deliver(&leader, &follower);
+	machine_commit(&follower, seq);
+}
+
+TEST(log_that_cannot_be_sealed_fails_the_compaction)
+{
+	delete_before_uncommitted_write(SHORT_WAIT_MS);
+	assert_int_equal(store_test_compact_full(&follower.test).status, ARY_BUSY);
+	machine_commit(&follower, UINT64_MAX);
+	assert_int_equal(store_test_compact_full(&follower.test).status, ARY_OK);
+	store_test_expect(&follower.test, "other", "1");
+	store_test_close(&follower.test);
+	assert_false(store_has_text(follower.test.path, SECRET));
+}
+
+TEST(follower_under_load_drops_the_value)
+{
+	struct ary_compaction_report report;
+
+	delete_before_uncommitted_write(ENDLESS_WAIT_MS);
+	(void)ary_store_compact_start(follower.test.store, true);
+	/* Each delivery commits the one before, so the log always ends with an uncommitted one. */
+	do {
+		store_test_set(&leader.test, "other", "2");
+		machine_deliver(&leader, &follower);
+		ary_store_compaction_report(follower.test.store, &report);
+	} while (report.state == ARY_COMPACTION_RUNNING);
+	assert_int_equal(report.status, ARY_OK);
+	machine_commit(&follower, UINT64_MAX);
+	machine_reopen(&follower);
+	machine_commit(&follower, UINT64_MAX);
+	store_test_expect(&follower.test, "other", "2");
+	store_test_close(&follower.test);
+	assert_false(store_has_text(follower.test.path, SECRET));
+}
+
+TEST(waiting_compaction_can_be_cancelled)
+{
+	struct compaction compaction;
+
+	delete_before_uncommitted_write(ENDLESS_WAIT_MS);
+	compaction_init(&compaction, true);
+	ary_store_compact(follower.test.store, &compaction.request);
+	assert_true(ary_store_compact_cancel(follower.test.store));
+	assert_int_equal(compaction_await(&compaction).status, ARY_CANCELLED);
+	compaction_release(&compaction);
+}

@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a feed gives the changes of a store in the order of their seqs, from the beginning or
+ * after any seq, and a Mark after them. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "lib/store/fixture.h"
+#include "lib/store/large.h"
+#include "lib/test.h"
+#include "store/feed/feed.h"
+
+enum { TEXT_BYTES = 4096 };
+
+static struct store_test store;
+
+static int setup(void **state)
+{
+	store_test_begin(&store);
+	store_test_open(&store);
+	*state = &store;
+	return 0;
+}
+
+EACH(setup, store_test_teardown);
+
+static struct ary_feed *open_feed(uint64_t after, const char *prefix)
+{
+	struct ary_feed *feed = ary_feed_open(store.store, after, ary_bytes_of(prefix), true);
+
+	assert_non_null(feed);
+	return feed;
+}
+
+static struct ary_feed_item next(struct ary_feed *feed)
+{
+	struct ary_feed_item item;
+	struct ary_error err;
+
+	do {
+		if (ary_feed_next(feed, &item, &err) != ARY_OK)
+			fail_msg("%s", err.text);
+	} while (item.kind == ARY_FEED_PAUSE);
+	return item;
+}
+
+/* Appends what ITEM is to TEXT: "+key=value ", "-key ", "part ", "reset ", "mark ". */
+static void describe(const struct ary_feed_item *item, char text[TEXT_BYTES])
+{
+	size_t size = strlen(text);
+	struct ary_buf scratch = {0};
+	struct ary_record record;
+
+	if (item->kind == ARY_FEED_RESET) {
+		snprintf(text + size, TEXT_BYTES - size, "reset ");
+	} else if (item->kind == ARY_FEED_MARK) {
+		assert_int_equal(item->seq, ary_feed_last_seq(store.store));
+		snprintf(text + size, TEXT_BYTES - size, "mark ");
+	} else {
+		assert_int_equal(item->kind, ARY_FEED_LINE);
+		assert_int_equal(ary_record_decode(item->line, &scratch, &record, NULL), ARY_OK);
+		assert_int_equal(record.seq, item->seq);
+		assert_int_equal(record.seq, item->record->seq);
+		assert_int_equal(record.op, item->record->op);
+		if (record.op == ARY_OP_PART)
+			snprintf(text + size, TEXT_BYTES - size, "part ");
+		else if (record.op == ARY_OP_SET)
+			snprintf(text + size, TEXT_BYTES - size, "+%.*s=%.*s ",
+				 (int)record.key.size, (const char *)record.key.data,
+				 (int)record.value.size, (const char *)record.value.data);
+		else
+			snprintf(text + size, TEXT_BYTES - size, "-%.*s ", (int)record.key.size,
+				 (const char *)record.key.data);
+		ary_buf_release(&scratch);
+	}
+}
+
+/* Reads FEED to its END, which must be what EXPECTED says. */
+static void expect_all(struct ary_feed *feed, const char *expected)
+{
+	char text[TEXT_BYTES] = "";
+	struct ary_feed_item item = next(feed);
+
+	while (item.kind != ARY_FEED_END) {
+		describe(&item, text);
+		item = next(feed);
+	}
+	assert_string_equal(text, expected);
+}
+
+static void expect(uint64_t after, const char *prefix, const char *expected)
+{
+	struct ary_feed *feed = open_feed(after, prefix);
+
+	expect_all(feed, expected);
+	ary_feed_close(feed);
+}
+
+TEST(empty_store_has_a_mark)
+{
+	expect(0, "", "mark ");
+}
+
+TEST(new_reader_gets_what_exists)
+{
+	store_test_set(&store, "a", "1");
+	store_test_set(&store, "b", "1");
+	store_test_set(&store, "a", "2");
+	store_test_set(&store, "ab", "3");
+	store_test_remove(&store, "b");
+	expect(0, "", "+a=2 +ab=3 mark ");
+	expect(0, "ab", "+ab=3 mark ");
+	expect(0, "c", "mark ");
+	store_test_reopen(&store);
+	expect(0, "", "+a=2 +ab=3 mark ");
+}
+
+TEST(reader_goes_on_where_it_was)
+{
+	store_test_set(&store, "a", "1");
+	uint64_t after = store_test_set(&store, "b", "1");
+	struct ary_feed *feed = open_feed(after, "");
+	expect_all(feed, "mark ");
+	expect_all(feed, "");
+	store_test_set(&store, "c", "1");
+	store_test_remove(&store, "a");
+	ary_feed_rest(feed);
+	expect_all(feed, "+c=1 -a mark ");
+	expect_all(feed, "");
+	ary_feed_close(feed);
+	expect(after, "", "+c=1 -a mark ");
+	expect(after, "a", "-a mark ");
+	store_test_reopen(&store);
+	expect(after, "", "+c=1 -a mark ");
+}
+
+TEST(unknown_seq_begins_again)
+{
+	uint64_t last = store_test_set(&store, "a", "1");
+	expect(last + 1, "", "reset +a=1 mark ");
+}
+
+TEST(parts_come_before_their_set)
+{
+	store_test_close(&store);
+	store.options.part_bytes = 100;
+	store_test_open(&store);
+	large_set(store.store, "gone", 1, 250);
+	uint64_t after = store_test_set(&store, "gone", "small");
+	large_set(store.store, "large", 2, 250);
+	store_test_set(&store, "z", "1");
+	expect(0, "", "+gone=small part part part +large= +z=1 mark ");
+	expect(after, "l", "part part part +large= mark ");
+	expect(after, "z", "+z=1 mark ");
+}
+
+TEST(feed_ends_at_its_limit)
+{
+	store_test_set(&store, "a", "1");
+	uint64_t limit = store_test_set(&store, "b", "1");
+	struct ary_feed *feed = open_feed(0, "");
+	ary_feed_set_limit(feed, limit);
+	store_test_set(&store, "c", "1");
+	expect_all(feed, "+a=1 +b=1 ");
+	struct ary_feed_item item = next(feed);
+	assert_int_equal(item.kind, ARY_FEED_END);
+	assert_int_equal(item.seq, limit);
+	ary_feed_set_limit(feed, UINT64_MAX);
+	expect_all(feed, "+c=1 mark ");
+	ary_feed_close(feed);
+}
+
+/* The reader has to search for its place in the log. Some lines are longer than what it reads at
+ * once. */
+TEST(any_seq_is_found_in_a_long_log)
+{
+	enum { COUNT = 6000, LONG_EVERY = 1000, LONG_BYTES = 300 * 1024 };
+	static uint64_t seqs[COUNT];
+	char *value = ary_alloc(LONG_BYTES + 1);
+	char key[16];
+
+	store_test_close(&store);
+	store.options.durability = ARY_DURABILITY_NEVER;
+	store_test_open(&store);
+	memset(value, 'x', LONG_BYTES);
+	for (int i = 0; i < COUNT; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		seqs[i] = store_test_set(&store, key, i % LONG_EVERY == 7 ? value : "short");
+	}
+	for (int i = 0; i + 1 < COUNT; i += i % 97 == 0 ? 1 : 13) {
+		struct ary_feed *feed = open_feed(seqs[i], "");
+		struct ary_feed_item item = next(feed);
+		assert_int_equal(item.kind, ARY_FEED_LINE);
+		assert_int_equal(item.seq, seqs[i + 1]);
+		ary_feed_close(feed);
+	}
+	free(value);
+}
+
+/* Takes the next item of FEED in spite of a failure, which must have a text. Answers whether there
+ * was one. */
+static bool next_or_again(struct ary_feed *feed, struct ary_feed_item *out)
+{
+	struct ary_error err = {.text = ""};
+	bool has_failed = ary_feed_next(feed, out, &err) != ARY_OK;
+
+	ary_alloc_fail_at(0, 0);
+	assert_true(!has_failed || strlen(err.text) > 0);
+	if (has_failed || out->kind == ARY_FEED_PAUSE)
+		*out = next(feed);
+	return has_failed;
+}
+
+static void write_a_bit_of_all(void)
+{
+	store_test_close(&store);
+	store.options.part_bytes = 100;
+	store.options.rotate_bytes = 600;
+	store_test_open(&store);
+	store_test_fill(&store, 6);
+	large_set(store.store, "large", 2, 250);
+	store_test_remove(&store, "k3");
+	store_test_set(&store, "z", "1");
+}
+
+static const char all[] = "+k0=k0 +k1=k1 +k2=k2 +k4=k4 +k5=k5 part part part +large= +z=1 mark ";
+
+/* Reads everything. Before call number CALL, BREAK_ONE makes the NTH try of something fail. Answers
+ * whether that made the call fail. */
+static bool read_with_failure(int call, unsigned long nth, void (*break_one)(unsigned long nth))
+{
+	char text[TEXT_BYTES] = "";
+	struct ary_feed *feed = open_feed(0, "");
+	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
+	bool has_failed = false;
+
+	for (int i = 0; item.kind != ARY_FEED_END; i++) {
+		if (i == call)
+			break_one(nth);
+		has_failed = next_or_again(feed, &item) || has_failed;
+		fault_env_reset(store.faults);
+		if (item.kind != ARY_FEED_END)
+			describe(&item, text);
+	}
+	ary_feed_close(feed);
+	assert_string_equal(text, all);
+	return has_failed;
+}
+
+/* Tries all failures in each of the first calls. */
+static void try_failures(void (*break_one)(unsigned long nth))
+{
+	enum { CALLS = 12 };
+	int failures = 0;
+
+	write_a_bit_of_all();
+	for (int call = 0; call < CALLS; call++) {
+		unsigned long nth = 1;
+		while (read_with_failure(call, nth, break_one))
+			nth++;
+		failures += (int)nth - 1;
+	}
+	assert_true(failures >= CALLS / 2);
+}
+
+static void fail_memory(unsigned long nth)
+{
+	ary_alloc_fail_at(nth, 0);
+}
+
+static void fail_read(unsigned long nth)
+{
+	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_READ, .nth = nth});
+}
+
+TEST(reader_goes_on_after_a_lack_of_memory)
+{
+	try_failures(fail_memory);
+}
+
+TEST(reader_goes_on_after_a_failed_read)
+{
+	store.options.map_bytes_max = 0;
+	try_failures(fail_read);
+}
+
+/* ---- While a merge moves the records of a log ---- */
+
+static int merged_reads;
+static bool was_gone;
+
+/* The merge reads what it has written: first its end, then one piece after the other. By the third
+ * read, the first records have moved. */
+static void remove_moved_key(void *context, enum fault_kind kind, const char *name)
+{
+	(void)context;
+	if (kind != FAULT_FILE_READ || name == NULL || strstr(name, ".tmp") == NULL ||
+	    ++merged_reads != 3)
+		return;
+	store_test_remove(&store, "k0");
+	struct ary_feed *feed = open_feed(0, "k0");
+	was_gone = next(feed).kind == ARY_FEED_MARK;
+	ary_feed_close(feed);
+}
+
+TEST(key_removed_during_a_merge_is_gone)
+{
+	store_test_close(&store);
+	store.options.durability = ARY_DURABILITY_NEVER;
+	store.options.rotate_bytes = 400 * 1024;
+	store_test_open(&store);
+	store_test_fill(&store, 6000);
+	assert_true(store_test_stats(&store).logs > 1);
+	/* Only the last log has something to drop. */
+	store_test_set(&store, "other", "1");
+	store_test_set(&store, "other", "2");
+	merged_reads = 0;
+	fault_env_set_hook(store.faults, remove_moved_key, NULL);
+	(void)store_test_compact_full(&store);
+	fault_env_reset(store.faults);
+	assert_true(merged_reads >= 3);
+	assert_true(was_gone);
+}

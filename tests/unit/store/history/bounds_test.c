@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a reader of the past needs few descriptors, however many history files there are. If a
+ * file is removed while it reads, its answer is right or FORGOTTEN. Its keys count in a budget, and
+ * it ends when its answer is no longer wanted. */
+#include <dirent.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+
+#include "lib/store/fixture.h"
+#include "lib/test.h"
+#include "store/history/undo.h"
+
+static void open_store(struct store_test *test)
+{
+	test->options.durability = ARY_DURABILITY_NEVER;
+	test->options.history_ms = UINT64_C(1000000000000);
+	store_test_open(test);
+}
+
+static struct ary_past *open_past(struct store_test *test)
+{
+	struct ary_past *past;
+	struct ary_error err;
+
+	if (ary_past_open(test->store, NULL, &past, &err) != ARY_OK)
+		fail_msg("%s", err.text);
+	return past;
+}
+
+/* Appends all lines of CHANGES to OUT, with a 0 after them, and closes it. */
+static enum ary_status drain(struct ary_past_changes *changes, struct ary_buf *out)
+{
+	enum ary_status status = ARY_OK;
+	bool is_end = false;
+
+	while (status == ARY_OK && !is_end) {
+		struct ary_buf piece = {0};
+
+		status = ary_past_changes_next(changes, &piece, &is_end, NULL);
+		assert_true(ary_buf_append(out, ary_buf_view(&piece)));
+		ary_buf_release(&piece);
+	}
+	assert_true(ary_buf_printf(out, "%c", 0));
+	ary_past_changes_close(changes);
+	return status;
+}
+
+static struct ary_past_changes *open_undo(struct ary_past *past, uint64_t seq)
+{
+	const struct ary_past_changes_options options = {.when = {true, seq}, .is_undo = true};
+	struct ary_past_changes *changes;
+
+	assert_int_equal(ary_past_changes_open(past, &options, &changes, NULL), ARY_OK);
+	return changes;
+}
+
+static size_t count_descriptors(void)
+{
+	DIR *dir = opendir("/proc/self/fd");
+	size_t count = 0;
+
+	assert_non_null(dir);
+	while (readdir(dir) != NULL)
+		count++;
+	closedir(dir);
+	return count;
+}
+
+TEST_WITH(many_files_need_few_descriptors, store_test_setup, store_test_teardown)
+{
+	struct store_test *test = *state;
+	struct ary_buf lines = {0};
+	struct rlimit before;
+
+	open_store(test);
+	uint64_t first = store_test_set(test, "k", "first");
+	for (int i = 0; i < 40; i++) {
+		store_test_set(test, "k", "later");
+		store_test_compact(test);
+	}
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+	const struct rlimit few = {count_descriptors() + 12, before.rlim_max};
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &few), 0);
+	struct ary_past *past = open_past(test);
+	enum ary_status status = drain(open_undo(past, first), &lines);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+	assert_int_equal(status, ARY_OK);
+	assert_non_null(strstr((const char *)lines.data, "\"value\":\"first\""));
+	ary_past_close(past);
+	ary_buf_release(&lines);
+}
+
+TEST_WITH(a_file_that_goes_meanwhile_is_not_taken_for_nothing, store_test_setup,
+	  store_test_teardown)
+{
+	struct store_test *test = *state;
+	struct ary_past_moment at = {.seq = 0};
+	struct ary_buf lines = {0};
+	struct ary_value value;
+
+	open_store(test);
+	at.seq = store_test_set(test, "k", "first");
+	store_test_set(test, "k", "second");
+	store_test_compact(test);
+	uint64_t third = store_test_set(test, "k", "third");
+	store_test_set(test, "k", "fourth");
+	struct ary_past *pasts[] = {open_past(test), open_past(test), open_past(test)};
+	struct ary_past_changes *needs_file = open_undo(pasts[0], at.seq);
+	struct ary_past_changes *needs_log = open_undo(pasts[1], third);
+	store_test_compact_full(test);
+
+	assert_int_equal(drain(needs_log, &lines), ARY_OK);
+	assert_non_null(strstr((const char *)lines.data, "\"value\":\"third\""));
+	assert_int_equal(drain(needs_file, &lines), ARY_FORGOTTEN);
+	assert_int_equal(ary_past_get(pasts[2], ary_bytes_of("k"), &at, &value, NULL),
+			 ARY_FORGOTTEN);
+	assert_true(ary_past_since(pasts[2]).seq > at.seq);
+	for (size_t i = 0; i < 3; i++)
+		ary_past_close(pasts[i]);
+	ary_buf_release(&lines);
+}
+
+static bool always(void *context)
+{
+	(void)context;
+	return true;
+}
+
+TEST_WITH(an_undo_is_bounded_by_budget_and_client, store_test_setup, store_test_teardown)
+{
+	struct store_test *test = *state;
+	struct ary_budget budget;
+	const struct ary_past_changes_options options = {.when = {true, 0},
+							 .is_undo = true,
+							 .budget = &budget};
+	struct ary_past_changes *changes;
+	struct ary_buf lines = {0};
+	size_t count = 0;
+
+	open_store(test);
+	store_test_fill(test, 4000);
+	struct ary_past *past = open_past(test);
+	/* Half of it does not cover all keys at once. */
+	ary_budget_init(&budget, 600 * 1024);
+	assert_int_equal(ary_past_changes_open(past, &options, &changes, NULL), ARY_OK);
+	assert_int_equal(drain(changes, &lines), ARY_OK);
+	for (size_t i = 0; i < lines.size; i++)
+		count += lines.data[i] == '\n';
+	assert_int_equal(count, 4001);
+	assert_int_equal(ary_budget_used(&budget), 0);
+
+	ary_budget_charge(&budget, budget.max / 2);
+	assert_int_equal(ary_past_changes_open(past, &options, &changes, NULL), ARY_OK);
+	assert_int_equal(drain(changes, &lines), ARY_BUSY);
+
+	changes = open_undo(past, 0);
+	ary_past_watch(past, always, NULL);
+	assert_int_equal(drain(changes, &lines), ARY_BUSY);
+	ary_past_close(past);
+	ary_buf_release(&lines);
+}

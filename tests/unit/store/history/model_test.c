@@ -1,0 +1,330 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: the present state, changed by the lines of an undo, is the state of that moment, for
+ * random moments and prefixes, with compactions between any two steps of the reader. What others
+ * write meanwhile stays. The lines of a whole state make a copy of it. What is not known is never
+ * taken for nothing. ARYAVARTH_SEED repeats a run. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "lib/settings.h"
+#include "lib/store/fixture.h"
+#include "lib/store/import.h"
+#include "lib/store/large.h"
+#include "lib/test.h"
+#include "store/feed/feed.h"
+#include "store/history/undo.h"
+
+enum { KEYS = 24, MOMENTS_MAX = 6000, ROUNDS = 200, TEXT_BYTES = 64 };
+
+/* What a key has. All zero: nothing. */
+struct held {
+	unsigned value;
+	uint64_t expires_ms;
+};
+
+/* The state after a write. */
+struct moment {
+	uint64_t seq;
+	uint64_t time_ms;
+	struct held keys[KEYS];
+};
+
+static struct moment moments[MOMENTS_MAX];
+static size_t count;
+static uint64_t now_ms;
+static bool has_compacted;
+static bool is_reading; /* no time passes, so that no value expires meanwhile */
+static unsigned seed;
+
+static unsigned pick(unsigned below)
+{
+	return (unsigned)rand_r(&seed) % below;
+}
+
+static const char *name_of(unsigned key)
+{
+	static char name[16];
+
+	snprintf(name, sizeof(name), "%c/%u", 'a' + (char)(key % 3), key / 3);
+	return name;
+}
+
+/* Every third value is stored in parts. */
+static const char *text_of(unsigned value)
+{
+	static char text[TEXT_BYTES];
+
+	snprintf(text, sizeof(text), value % 3 == 0 ? "%u has more bytes than one part" : "%u",
+		 value);
+	return text;
+}
+
+static bool exists(const struct held *held, uint64_t time_ms)
+{
+	return held->value > 0 && (held->expires_ms == 0 || held->expires_ms > time_ms);
+}
+
+/* ---- Writing ---- */
+
+static void set(struct store_test *test, unsigned key, const struct held *held,
+		struct ary_write *write)
+{
+	const char *text = text_of(held->value);
+
+	*write = (struct ary_write){.op = ARY_WRITE_SET,
+				    .key = ary_bytes_of(name_of(key)),
+				    .about.expires_ms = held->expires_ms};
+	if (held->value % 3 == 0) {
+		write->upload = large_begin(test->store);
+		assert_int_equal(large_cut(test->store, write->upload, ary_bytes_of(text)), ARY_OK);
+	} else {
+		write->value = ary_bytes_of(text);
+	}
+	assert_int_equal(ary_store_write(test->store, write), ARY_OK);
+	ary_upload_close(write->upload);
+}
+
+/* Changes KEY, and notes the state after that. False: it was to be removed, and had no value. */
+static bool write_key(struct store_test *test, unsigned key)
+{
+	struct moment *moment = &moments[count];
+	struct held *held = &moment->keys[key];
+	struct ary_write write;
+
+	assert_true(count < MOMENTS_MAX);
+	now_ms += is_reading ? 0 : pick(3);
+	fault_env_set_wall_ms(test->faults, now_ms);
+	if (count > 0)
+		memcpy(moment->keys, moments[count - 1].keys, sizeof(moment->keys));
+	if (pick(4) == 0) {
+		if (!exists(held, now_ms))
+			return false;
+		moment->seq = store_test_remove(test, name_of(key));
+		*held = (struct held){.value = 0};
+	} else {
+		*held = (struct held){.value = 1 + pick(6),
+				      .expires_ms = pick(5) == 0 ? now_ms + 1 + pick(30) : 0};
+		set(test, key, held, &write);
+		moment->seq = write.seq;
+	}
+	moment->time_ms = now_ms;
+	count++;
+	return true;
+}
+
+static void compact(struct store_test *test)
+{
+	has_compacted = true;
+	store_test_compact(test);
+}
+
+/* ---- Reading ---- */
+
+/* The value that KEY must have after the way back to AT, or in a copy of it. */
+static const char *expected(const struct moment *at, uint64_t time_ms, unsigned key)
+{
+	return exists(&at->keys[key], time_ms) ? text_of(at->keys[key].value) : NULL;
+}
+
+static void must_have(struct ary_store *store, unsigned key, const char *text)
+{
+	struct ary_value value;
+	struct ary_bytes part;
+	enum ary_status status = ary_store_get(store, ary_bytes_of(name_of(key)), &value, NULL);
+
+	if (text == NULL) {
+		if (status != ARY_NOT_FOUND)
+			fail_msg("%s has a value: %s", name_of(key), ary_status_name(status));
+		return;
+	}
+	if (status != ARY_OK)
+		fail_msg("%s has no value, and not %s", name_of(key), text);
+	assert_int_equal(value.size, strlen(text));
+	for (uint64_t at = 0; at < value.size; at += part.size) {
+		assert_int_equal(ary_value_read(&value, at, &part, NULL), ARY_OK);
+		assert_memory_equal(part.data, text + at, part.size);
+	}
+	ary_value_release(&value);
+}
+
+/* Reads what OPTIONS ask for. Between the steps, others write the keys that *WRITTEN notes, and
+ * compactions run. False: not everything is known about that time. */
+static bool read_lines(struct store_test *test, const struct ary_past_changes_options *options,
+		       bool written[KEYS], struct ary_buf *out)
+{
+	struct ary_past_changes *changes;
+	struct ary_past *past;
+	struct ary_error err;
+	bool is_end = false;
+
+	if (ary_past_open(test->store, NULL, &past, &err) != ARY_OK)
+		fail_msg("%s", err.text);
+	enum ary_status status = ary_past_changes_open(past, options, &changes, &err);
+	ary_past_close(past);
+	if (status == ARY_FORGOTTEN)
+		return false;
+	if (status != ARY_OK)
+		fail_msg("%s", err.text);
+	while (status == ARY_OK && !is_end) {
+		unsigned key = pick(KEYS);
+
+		/* A page undoes what was written after the one before it. */
+		if (!options->is_page && pick(3) == 0 && write_key(test, key))
+			written[key] = true;
+		if (pick(10) == 0)
+			compact(test);
+		status = ary_past_changes_next(changes, out, &is_end, &err);
+	}
+	ary_past_changes_close(changes);
+	/* Only the whole state needs what is written while it is read. */
+	if (status == ARY_FORGOTTEN && !options->is_undo)
+		return false;
+	if (status != ARY_OK)
+		fail_msg("%s", err.text);
+	return true;
+}
+
+/* As read_lines, for all pages. */
+static bool read_pages(struct store_test *test, struct ary_past_changes_options options,
+		       bool written[KEYS], struct ary_buf *out)
+{
+	static const char name[] = ",\"next\":\"";
+
+	for (;;) {
+		size_t start = out->size;
+		if (!read_lines(test, &options, written, out))
+			return false;
+		const uint8_t *next =
+			out->size == start
+				? NULL
+				: memmem(out->data + start, out->size - start, name, strlen(name));
+		if (next == NULL)
+			return true;
+		assert_true(options.is_page);
+		next += strlen(name);
+		options.next = (struct ary_bytes){next, strcspn((const char *)next, "\"")};
+	}
+}
+
+/* Applies the way back to AT, of the keys that begin with PREFIX. */
+static void go_back(struct store_test *test, const struct moment *at, const char *prefix,
+		    struct ary_bytes lines, const bool written[KEYS])
+{
+	struct moment before = moments[count - 1];
+	struct ary_intake_report report = intake_run(test, lines, 1 + pick(200));
+
+	if (report.error.status != ARY_OK)
+		fail_msg("%s in %.*s", report.error.text, (int)lines.size, lines.data);
+	for (unsigned key = 0; key < KEYS; key++) {
+		bool is_meant = strncmp(name_of(key), prefix, strlen(prefix)) == 0;
+		const struct moment *source = is_meant && !written[key] ? at : &before;
+
+		must_have(test->store, key, expected(source, now_ms, key));
+		moments[count].keys[key] = source->keys[key];
+	}
+	moments[count].seq = ary_feed_last_seq(test->store);
+	moments[count++].time_ms = now_ms;
+}
+
+/* A new store gets LINES, and must then have the state of AT. */
+static void make_copy(const struct moment *at, uint64_t time_ms, const char *prefix,
+		      struct ary_bytes lines)
+{
+	struct store_test copy;
+
+	store_test_begin(&copy);
+	copy.options.durability = ARY_DURABILITY_NEVER;
+	fault_env_hold_clock(copy.faults, true);
+	fault_env_set_wall_ms(copy.faults, time_ms);
+	store_test_open(&copy);
+	struct ary_intake_report report = intake_run(&copy, lines, 1 + pick(200));
+	if (report.error.status != ARY_OK)
+		fail_msg("%s in %.*s", report.error.text, (int)lines.size, lines.data);
+	for (unsigned key = 0; key < KEYS; key++)
+		must_have(copy.store, key,
+			  strncmp(name_of(key), prefix, strlen(prefix)) == 0
+				  ? expected(at, time_ms, key)
+				  : NULL);
+	store_test_end(&copy);
+}
+
+/* Tries one moment. False: not everything is known about it. */
+static bool try_moment(struct store_test *test)
+{
+	static const char *const prefixes[] = {"", "a/", "b/", "c/1", "d"};
+	/* Most of the last ones are after the last compaction. */
+	unsigned range = count > 60 && pick(4) > 0 ? 60 : (unsigned)count;
+	struct moment at = moments[count - 1 - pick(range)];
+	const char *prefix = prefixes[pick(5)];
+	struct ary_past_changes_options options = {
+		.when = {.is_seq = pick(2) == 0},
+		.is_undo = pick(3) > 0,
+		.prefix = ary_bytes_of(prefix),
+		.keys_max = 1 + pick(8),
+	};
+	options.is_page = options.is_undo && pick(3) == 0;
+	bool written[KEYS] = {false};
+	struct ary_buf lines = {0};
+
+	options.when.number = options.when.is_seq ? at.seq : at.time_ms;
+	/* Several changes may have this time. */
+	for (size_t i = 0; !options.when.is_seq && i < count; i++)
+		if (moments[i].time_ms <= options.when.number)
+			at = moments[i];
+	is_reading = true;
+	bool is_known = read_pages(test, options, written, &lines);
+	is_reading = false;
+	if (!is_known)
+		assert_true(has_compacted);
+	else if (options.is_undo)
+		go_back(test, &at, prefix, ary_buf_view(&lines), written);
+	else
+		make_copy(&at, at.time_ms, prefix, ary_buf_view(&lines));
+	ary_buf_release(&lines);
+	return is_known;
+}
+
+/* Returns of how many moments everything was known. */
+static unsigned try_moments(struct store_test *test, uint64_t history_ms)
+{
+	unsigned known = 0;
+
+	seed = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
+	print_message("ARYAVARTH_SEED=%u\n", seed);
+	memset(moments, 0, sizeof(moments));
+	count = 0;
+	has_compacted = false;
+	test->options.durability = ARY_DURABILITY_NEVER;
+	test->options.part_bytes = 16;
+	test->options.rotate_bytes = 1500;
+	test->options.history_ms = history_ms;
+	test->options.past_block_bytes = 2000;
+	fault_env_hold_clock(test->faults, true);
+	now_ms = UINT64_C(1800000000000);
+	fault_env_set_wall_ms(test->faults, now_ms);
+	store_test_open(test);
+	for (int round = 0; round < ROUNDS; round++) {
+		for (unsigned i = 1 + pick(6); i > 0 || count == 0; i -= i > 0)
+			(void)write_key(test, pick(KEYS));
+		if (pick(30) == 0)
+			compact(test);
+		known += try_moment(test);
+	}
+	return known;
+}
+
+TEST_WITH(the_way_back_leads_to_every_state, store_test_setup, store_test_teardown)
+{
+	assert_int_equal(try_moments(*state, UINT64_C(1000000000000)), ROUNDS);
+}
+
+TEST_WITH(without_a_history_it_leads_as_far_as_possible, store_test_setup, store_test_teardown)
+{
+	unsigned known = try_moments(*state, 0);
+
+	print_message("%u of %d moments were known\n", known, ROUNDS);
+	assert_true(known > ROUNDS / 4);
+}

@@ -1,0 +1,575 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: changes that come as lines, in any pieces, leave the store as they say. A wrong line
+ * ends them and undoes nothing. After a Reset, the next Mark removes what was not written again,
+ * and nothing else. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/prefix_set.h"
+#include "change/change.h"
+#include "lib/store/files.h"
+#include "lib/store/import.h"
+#include "lib/store/lines.h"
+#include "lib/test.h"
+#include "store/core/upload.h"
+
+EACH(store_test_setup, store_test_teardown);
+
+static unsigned random_state;
+
+/* Takes in TEXT, which must be fine. */
+static struct ary_intake_report take(struct store_test *test, struct ary_bytes text, size_t piece)
+{
+	struct ary_intake_report report = intake_run(test, text, piece);
+	if (report.error.status != ARY_OK)
+		fail_msg("line %llu: %s", (unsigned long long)report.line, report.error.text);
+	return report;
+}
+
+TEST(lines_may_be_cut_anywhere)
+{
+	static const char text[] = "\xef\xbb\xbf{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\r\n"
+				   "\n"
+				   "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"2\"}\n"
+				   "{\"cmd\":\"Rm\",\"key\":\"a\"}\n"
+				   "{\"cmd\":\"Rm\",\"key\":\"never there\"}\n"
+				   "{\"cmd\":\"Mark\"}\n"
+				   "{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"3\"}";
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	for (size_t piece = 1; piece < sizeof(text); piece += 1 + piece / 8) {
+		struct ary_intake_report report = take(test, ary_bytes_of(text), piece);
+		assert_int_equal(report.lines, 7);
+		assert_int_equal(report.sets, 3);
+		assert_int_equal(report.removes, 2);
+		assert_int_equal(report.skipped, 2);
+		assert_int_equal(report.applied, 5);
+		assert_int_equal(report.seq, store_test_seq(test, "c"));
+		store_test_expect(test, "a", NULL);
+		store_test_expect(test, "b", "2");
+		store_test_expect(test, "c", "3");
+		store_test_remove(test, "b");
+	}
+	struct ary_intake_report report = take(test, ary_bytes_of(""), 1);
+	assert_int_equal(report.lines, 0);
+	assert_int_equal(report.seq, 0);
+}
+
+TEST(a_line_of_a_log_keeps_its_checksum_on_windows)
+{
+	struct store_test *test = *state;
+	struct ary_buf line = {0};
+
+	store_test_open(test);
+	lines_set(&line, 5, -1, "key", "value");
+	line.data[line.size - 1] = '\r';
+	assert_true(ary_buf_append(&line, ary_bytes_of("\n")));
+	for (size_t piece = 1; piece <= line.size; piece++)
+		assert_int_equal(take(test, ary_buf_view(&line), piece).sets, 1);
+	store_test_expect(test, "key", "value");
+	/* Entity tags of the other store do not come back. */
+	assert_true(store_test_seq(test, "key") > UINT64_C(1) << 31);
+	ary_buf_release(&line);
+}
+
+TEST(a_wrong_line_undoes_nothing)
+{
+	struct store_test *test = *state;
+	struct ary_buf line = {0};
+
+	store_test_open(test);
+	intake_refuse(test,
+		      "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\n{\"cmd\":\"Set\"\n"
+		      "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"1\"}\n",
+		      ARY_CORRUPT, 2, "JSON");
+	store_test_expect(test, "a", "1");
+	store_test_expect(test, "b", NULL);
+	intake_refuse(test, "\n{\"cmd\":\"Set\",\"key\":\"a\",\"value\"", ARY_CORRUPT, 2, "JSON");
+	store_test_expect(test, "a", "1");
+	intake_refuse(test,
+		      "{\"cmd\":\"Set\",\"value\":\"\",\"key\":\"0123456789012345678901234"
+		      "5678901234567890123456789012345678901234567890123456789012345"
+		      "678901234567890\"}",
+		      ARY_TOO_LARGE, 1, "--max-key-bytes");
+	assert_true(ary_buf_append(&line, ary_bytes_of("\n")));
+	lines_fill(&line, 'x', ARY_CHANGE_LINE_BYTES_MAX + 1);
+	assert_true(ary_buf_append(&line, (struct ary_bytes){(const uint8_t *)"", 1}));
+	intake_refuse(test, (const char *)line.data, ARY_TOO_LARGE, 2, "longer than");
+	ary_buf_release(&line);
+}
+
+/* A line has the same conditions and lifetimes as a change of a batch. One whose condition does not
+ * hold changes nothing, and the others happen. */
+TEST(a_line_has_conditions)
+{
+	struct store_test *test = *state;
+	char text[1000];
+
+	store_test_open(test);
+	unsigned long long seq = store_test_set(test, "a", "old");
+	store_test_set(test, "b", "old");
+	snprintf(text, sizeof(text),
+		 "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"new\",\"if_seq\":%llu}\n"
+		 "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"new\",\"if_seq\":0}\n"
+		 "{\"cmd\":\"Rm\",\"key\":\"b\",\"if_seq\":%llu}\n"
+		 "{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"new\",\"if_seq\":0,\"ttl\":\"1h\"}\n",
+		 seq, seq);
+	struct ary_intake_report report = intake_take(test, text);
+
+	assert_int_equal(report.conflicts, 2);
+	assert_int_equal(report.applied, 2);
+	store_test_expect(test, "a", "new");
+	store_test_expect(test, "b", "old");
+	store_test_expect(test, "c", "new");
+	assert_int_equal(store_test_stats(test).keys_with_expiry, 1);
+}
+
+/* What a failed write says is told as of its line, and later lines do no harm. */
+TEST(a_write_that_fails_ends_it)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	store_test_set(test, "k", "v");
+	store_test_close(test);
+	test->options.disk_reserve_bytes = UINT64_MAX / 2;
+	store_test_open(test);
+	intake_refuse(test,
+		      "{\"cmd\":\"Rm\",\"key\":\"k\"}\n{\"cmd\":\"Set\",\"key\":\"a\","
+		      "\"value\":\"1\"}\n",
+		      ARY_NO_SPACE, 2, "");
+	store_test_expect(test, "k", NULL);
+}
+
+TEST(a_mark_removes_what_was_not_written_since_the_reset)
+{
+	struct store_test *test = *state;
+	char key[16];
+
+	store_test_open(test);
+	/* More than one step of the removal. */
+	store_test_fill(test, 2500);
+	store_test_set(test, "other", "1");
+	struct ary_intake_report report =
+		take(test,
+		     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"k\"}\n"
+				  "{\"cmd\":\"Set\",\"key\":\"k7\",\"value\":\"again\"}\n"
+				  "{\"cmd\":\"Set\",\"key\":\"new\",\"value\":\"1\"}\n"
+				  "{\"cmd\":\"Mark\"}\n"
+				  "{\"cmd\":\"Set\",\"key\":\"k8\",\"value\":\"later\"}\n"
+				  "{\"cmd\":\"Mark\"}"),
+		     7);
+	assert_int_equal(report.swept, 2499);
+	assert_int_equal(report.removes, 0);
+	for (int i = 0; i < 2500; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		store_test_expect(test, key, i == 7 ? "again" : i == 8 ? "later" : NULL);
+	}
+	store_test_expect(test, "other", "1");
+	store_test_expect(test, "new", "1");
+}
+
+TEST(resets_in_a_row_add_up)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	for (const char *key = "abcd"; *key != '\0'; key++) {
+		const char name[] = {*key, '\0'};
+		(void)store_test_set(test, name, "old");
+	}
+	struct ary_intake_report report =
+		take(test,
+		     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"d\"}\n"
+				  "{\"cmd\":\"Reset\",\"prefix\":\"c\"}\n\n"
+				  "{\"cmd\":\"Reset\",\n\"prefix\":\"a\"}\n"
+				  "{\"cmd\":\"Mark\"}\n"),
+		     SIZE_MAX);
+	assert_int_equal(report.swept, 3);
+	store_test_expect(test, "b", "old");
+	store_test_expect(test, "d", NULL);
+}
+
+/* Appends COUNT Resets, the last one first, with another change after each GROUP of them. */
+static void add_resets(struct ary_buf *out, int count, int group)
+{
+	static const char change[] = "{\"cmd\":\"Rm\",\"key\":\"-\"}\n";
+
+	for (int i = count; i > 0; i--)
+		assert_true(ary_buf_printf(out, "{\"cmd\":\"Reset\",\"prefix\":\"%05d\"}\n%s", i,
+					   i % group == 0 ? change : ""));
+	assert_true(ary_buf_append(out, ary_bytes_of("{\"cmd\":\"Mark\"}\n")));
+}
+
+TEST(resets_in_a_row_are_limited)
+{
+	enum { MANY = 20000, ROW_BYTES = 256 * 1024 };
+	const size_t each = sizeof(struct ary_prefix) + 2 * strlen("00001");
+	struct store_test *test = *state;
+	struct ary_buf text = {0};
+	char reset[200];
+
+	store_test_open(test);
+	/* A key may have 100 bytes. */
+	snprintf(reset, sizeof(reset), "{\"cmd\":\"Reset\",\"prefix\":\"%0101d\"}\n", 0);
+	intake_refuse(test, reset, ARY_TOO_LARGE, 1, "max-key-bytes");
+	add_resets(&text, MANY, 1000);
+	take(test, ary_buf_view(&text), SIZE_MAX);
+	text.size = 0;
+	add_resets(&text, MANY, MANY + 1);
+	assert_true(ary_buf_append(&text, (struct ary_bytes){(const uint8_t *)"", 1}));
+	intake_refuse(test, (const char *)text.data, ARY_TOO_LARGE, ROW_BYTES / each + 1, "Resets");
+	ary_buf_release(&text);
+}
+
+static bool allows_below_k(void *context, struct ary_bytes key)
+{
+	(void)context;
+	return ary_bytes_start_with(key, ary_bytes_of("k/"));
+}
+
+TEST(other_keys_are_denied)
+{
+	static const char *const texts[] = {
+		("{\"cmd\":\"Set\",\"key\":\"k/a\",\"value\":\"1\"}\n"
+		 "{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"1\"}\n"),
+		"\n{\"cmd\":\"Rm\",\"key\":\"other\"}\n",
+		"\n{\"cmd\":\"Reset\",\"prefix\":\"\"}\n",
+	};
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		const struct ary_intake_options options = {
+			.store = test->store,
+			.allows = allows_below_k,
+			.key_bytes_max = 100,
+			.value_bytes_max = test->options.value_bytes_max,
+		};
+		struct ary_intake_report report;
+		struct ary_intake *intake;
+		assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
+		if (intake_give(intake, ary_bytes_of(texts[i]), SIZE_MAX) == ARY_INTAKE_TAKEN)
+			assert_int_equal(intake_end(intake), ARY_INTAKE_FAILED);
+		ary_intake_report(intake, &report);
+		ary_intake_close(intake);
+		assert_int_equal(report.error.status, ARY_DENIED);
+		assert_int_equal(report.line, 2);
+	}
+	store_test_expect(test, "k/a", "1");
+}
+
+static bool allows_all(void *context, struct ary_bytes key)
+{
+	const bool *is_allowed = context;
+
+	(void)key;
+	return *is_allowed;
+}
+
+TEST(a_mark_needs_the_right_as_well)
+{
+	struct store_test *test = *state;
+	bool is_allowed = true;
+	const struct ary_intake_options options = {
+		.store = test->store,
+		.allows = allows_all,
+		.allows_context = &is_allowed,
+		.key_bytes_max = 100,
+	};
+	struct ary_intake_report report;
+	struct ary_intake *intake;
+
+	store_test_open(test);
+	store_test_set(test, "a", "1");
+	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
+	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"),
+				     100),
+			 ARY_INTAKE_TAKEN);
+	is_allowed = false;
+	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Mark\"}\n"), 100),
+			 ARY_INTAKE_FAILED);
+	ary_intake_report(intake, &report);
+	ary_intake_close(intake);
+	assert_int_equal(report.error.status, ARY_DENIED);
+	assert_int_equal(report.line, 2);
+	store_test_expect(test, "a", "1");
+}
+
+TEST(what_others_write_meanwhile_stays)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	store_test_set(test, "a", "1");
+	store_test_set(test, "b", "1");
+	struct ary_intake *intake = intake_open(test);
+	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"),
+				     100),
+			 ARY_INTAKE_TAKEN);
+	store_test_set(test, "b", "2");
+	/* The removal happens although nothing comes after the Mark. */
+	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Mark\"}\n"), 100),
+			 ARY_INTAKE_TAKEN);
+	/* The store takes this write after those of the intake. */
+	store_test_set(test, "c", "1");
+	store_test_expect(test, "a", NULL);
+	store_test_expect(test, "b", "2");
+	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
+	ary_intake_close(intake);
+}
+
+TEST(what_others_write_between_two_resets_stays)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	store_test_set(test, "a1", "1");
+	struct ary_intake *intake = intake_open(test);
+	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"a\"}\n"),
+				     100),
+			 ARY_INTAKE_TAKEN);
+	/* The intake does what a line asks for when the next one begins. */
+	assert_int_equal(intake_give(intake, ary_bytes_of("{"), 1), ARY_INTAKE_TAKEN);
+	store_test_set(test, "a2", "1");
+	assert_int_equal(intake_give(intake,
+				     ary_bytes_of("\"cmd\":\"Reset\",\"prefix\":\"b\"}\n"
+						  "{\"cmd\":\"Mark\"}\n"),
+				     100),
+			 ARY_INTAKE_TAKEN);
+	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
+	ary_intake_close(intake);
+	store_test_expect(test, "a1", NULL);
+	store_test_expect(test, "a2", "1");
+}
+
+TEST(a_reset_without_a_mark_removes_nothing)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	store_test_set(test, "a", "1");
+	intake_refuse(test,
+		      "\n{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Set\",\"key\":\"b\","
+		      "\"value\":\"1\"}\n",
+		      ARY_CORRUPT, 2, "Mark");
+	store_test_expect(test, "a", "1");
+	store_test_expect(test, "b", "1");
+}
+
+/* Appends a Set of SIZE bytes in one line. */
+static void add_long(struct ary_buf *out, const char *key, size_t size)
+{
+	struct ary_buf value = {0};
+	lines_fill(&value, 0xff, size);
+	const struct ary_change set = {
+		.op = ARY_CHANGE_SET,
+		.key = ary_bytes_of(key),
+		.value = ary_buf_view(&value),
+	};
+	assert_true(ary_change_encode(&set, out));
+	ary_buf_release(&value);
+}
+
+TEST(large_values_are_stored_in_parts)
+{
+	struct store_test *test = *state;
+	struct ary_buf text = {0};
+
+	/* Parts of another size than those that come. */
+	test->options.part_bytes = 5;
+	store_test_open(test);
+	assert_int_equal(
+		take(test,
+		     ary_bytes_of(
+			     "{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"abcdefg\"}\n"
+			     "{\"cmd\":\"Part\",\"upload\":2,\"part\":0,\"value\":\"left "
+			     "behind\"}\n"
+			     "{\"cmd\":\"Part\",\"upload\":1,\"part\":1,\"value\":\"hijklm\"}\n"
+			     "{\"cmd\":\"Set\",\"key\":\"p\",\"parts\":"
+			     "{\"upload\":1,\"count\":2,\"part_bytes\":7,\"size\":13}}\n"
+			     "{\"cmd\":\"Set\",\"key\":\"after\",\"value\":\"1\"}\n"),
+		     11)
+			.applied,
+		2);
+	struct ary_value value;
+	struct ary_bytes part;
+	assert_int_equal(ary_store_get(test->store, ary_bytes_of("p"), &value, NULL), ARY_OK);
+	assert_int_equal(value.size, 13);
+	assert_int_equal(ary_value_read(&value, 5, &part, NULL), ARY_OK);
+	assert_true(ary_bytes_equal(part, ary_bytes_of("fghij")));
+	ary_value_release(&value);
+	store_test_close(test);
+	test->options.part_bytes = 256 * 1024;
+	store_test_open(test);
+	add_long(&text, "long", 9000000);
+	add_long(&text, "short", 100);
+	assert_int_equal(take(test, ary_buf_view(&text), 30000).applied, 2);
+	assert_int_equal(ary_store_get(test->store, ary_bytes_of("long"), &value, NULL), ARY_OK);
+	assert_int_equal(value.size, 9000000);
+	assert_true(ary_value_is_large(&value));
+	ary_value_release(&value);
+	ary_buf_release(&text);
+}
+
+TEST(a_set_without_its_parts_needs_a_later_line)
+{
+	static const char lacking[] = "{\"cmd\":\"Part\",\"upload\":7,\"part\":2,\"value\":\"c\"}\n"
+				      "{\"cmd\":\"Set\",\"key\":\"k\",\"parts\":"
+				      "{\"upload\":7,\"count\":3,\"part_bytes\":1,\"size\":3}}\n";
+	struct store_test *test = *state;
+	char text[sizeof(lacking) + 64];
+
+	store_test_open(test);
+	store_test_set(test, "k", "old");
+	intake_refuse(test, lacking, ARY_CORRUPT, 2, "parts");
+	store_test_expect(test, "k", "old");
+	/* Nor does the Mark after a Reset remove it. */
+	snprintf(text, sizeof(text), "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n%s{\"cmd\":\"Mark\"}",
+		 lacking);
+	intake_refuse(test, text, ARY_CORRUPT, 3, "parts");
+	store_test_expect(test, "k", "old");
+	snprintf(text, sizeof(text), "%s{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"new\"}",
+		 lacking);
+	take(test, ary_bytes_of(text), 50);
+	store_test_expect(test, "k", "new");
+}
+
+/* The whole log of a store with odd contents is taken in: the result is the same. */
+TEST(a_log_makes_the_same_store)
+{
+	struct store_test *test = *state;
+	char key[16];
+	char value[32];
+
+	random_state = 5;
+	test->options.queue_bytes_max = 4096;
+	store_test_open(test);
+	for (int i = 0; i < 6000; i++) {
+		snprintf(key, sizeof(key), "k%d", rand_r(&random_state) % 500);
+		snprintf(value, sizeof(value), "%d", i);
+		(void)store_test_write(test, key, rand_r(&random_state) % 4 > 0 ? value : NULL);
+	}
+	store_test_close(test);
+	struct ary_buf log = file_read(test->path, "0.log");
+	store_test_open(test);
+	char values[500][32] = {""};
+	for (int i = 0; i < 500; i++) {
+		struct ary_value got;
+		snprintf(key, sizeof(key), "k%d", i);
+		if (ary_store_get(test->store, ary_bytes_of(key), &got, NULL) != ARY_OK)
+			continue;
+		memcpy(values[i], got.value.data, got.value.size);
+		ary_value_release(&got);
+	}
+	store_test_close(test);
+	store_erase(test->path);
+	test->options.create = true;
+	store_test_open(test);
+	take(test, ary_buf_view(&log), 1 + (size_t)(rand_r(&random_state) % 100000));
+	for (int i = 0; i < 500; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		store_test_expect(test, key, values[i][0] != '\0' ? values[i] : NULL);
+	}
+	ary_buf_release(&log);
+}
+
+/* An intake that is closed early still does what it has begun, and gives all memory back. */
+TEST(writes_in_progress_outlive_the_intake)
+{
+	struct store_test *test = *state;
+	struct ary_budget budget;
+	struct ary_buf text = {0};
+
+	ary_budget_init(&budget, 64 * 1024 * 1024);
+	store_test_open(test);
+	struct ary_intake_options options = {
+		.store = test->store,
+		.budget = &budget,
+		.key_bytes_max = 100,
+		.value_bytes_max = test->options.value_bytes_max,
+	};
+	struct ary_intake *intake;
+	add_long(&text, "large", 3000000);
+	for (int i = 0; i < 1000; i++)
+		assert_true(ary_buf_printf(&text,
+					   "{\"cmd\":\"Set\",\"key\":\"k%d\","
+					   "\"value\":\"k%d\"}\n",
+					   i, i));
+	assert_true(ary_buf_append(&text, ary_bytes_of("{\"cmd\":\"Part\",\"upload\":1,"
+						       "\"part\":0,\"value\":\"a\"}\n{\"cmd\"")));
+	for (int i = 0; i < 5; i++) {
+		assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
+		assert_true(ary_budget_used(&budget) > 0);
+		assert_int_equal(intake_give(intake, ary_buf_view(&text), SIZE_MAX),
+				 ARY_INTAKE_TAKEN);
+		ary_intake_close(intake);
+	}
+	store_test_expect(test, "k0", "k0");
+	store_test_close(test);
+	assert_int_equal(ary_budget_used(&budget), 0);
+	store_test_open(test);
+	store_test_expect_filled(test, 1000);
+	/* Too little memory is told before anything is taken. */
+	ary_budget_init(&budget, 1024);
+	options.store = test->store;
+	intake = NULL;
+	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_BUSY);
+	assert_null(intake);
+	ary_buf_release(&text);
+}
+
+static void hold_write(void *context, struct ary_write *write)
+{
+	*(struct ary_write **)context = write;
+}
+
+TEST(abandoned_values_do_not_pile_up_behind_a_slow_write)
+{
+	struct store_test *test = *state;
+	struct ary_write *held = NULL;
+	struct ary_buf text = {0};
+	struct ary_intake *intake;
+
+	store_test_open(test);
+	const struct ary_intake_options options = {
+		.store = test->store,
+		.submit = hold_write,
+		.submit_context = &held,
+		.key_bytes_max = 100,
+		.value_bytes_max = 100,
+	};
+	assert_true(ary_buf_printf(&text, "{\"cmd\":\"Rm\",\"key\":\"a\"}\n"));
+	for (int i = 0; i < 1000; i++)
+		assert_true(ary_buf_printf(&text, "{\"cmd\":\"Part\",\"upload\":1,\"part\":0,"
+						  "\"value\":\"v\"}\n"));
+	struct ary_bytes rest = ary_buf_view(&text);
+	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
+	assert_int_equal(ary_intake_take(intake, &rest), ARY_INTAKE_FULL);
+	ary_store_submit(test->store, held);
+	assert_int_equal(intake_give(intake, rest, SIZE_MAX), ARY_INTAKE_TAKEN);
+	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
+	ary_intake_close(intake);
+	ary_buf_release(&text);
+}
+
+TEST_WITH(lines_can_be_checked_without_a_store, NULL, NULL)
+{
+	struct store_test test = {.options = {.value_bytes_max = 2}};
+
+	struct ary_intake_report report =
+		take(&test,
+		     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"
+				  "{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"ab\"}\n"
+				  "{\"cmd\":\"Set\",\"key\":\"p\",\"parts\":"
+				  "{\"upload\":1,\"count\":1,\"part_bytes\":2,\"size\":2}}\n"
+				  "{\"cmd\":\"Mark\"}\n"),
+		     3);
+	assert_int_equal(report.sets, 1);
+	assert_int_equal(report.applied, 0);
+	intake_refuse(&test, "{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"abc\"}\n", ARY_TOO_LARGE,
+		      1, "--max-value-bytes");
+	intake_refuse(&test, "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n", ARY_CORRUPT, 1, "Mark");
+}

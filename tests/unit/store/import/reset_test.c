@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a Reset removes only what it should. If lines begin with one, they make a copy. One that
+ * comes later removes nothing that the lines before it did not write. */
+#include <stdio.h>
+
+#include "lib/store/import.h"
+#include "lib/test.h"
+
+EACH(store_test_setup, store_test_teardown);
+
+#define SET(key, value) "{\"cmd\":\"Set\",\"key\":\"" key "\",\"value\":\"" value "\"}\n"
+#define RM(key) "{\"cmd\":\"Rm\",\"key\":\"" key "\"}\n"
+#define RESET(prefix) "{\"cmd\":\"Reset\",\"prefix\":\"" prefix "\"}\n"
+#define MARK "{\"cmd\":\"Mark\"}\n"
+
+TEST(a_later_reset_removes_only_what_the_lines_wrote)
+{
+	static const char text[] = SET("k/1", "1") MARK RESET("k/") SET("k/2", "1") MARK;
+	struct store_test *test = *state;
+	char key[16];
+
+	store_test_open(test);
+	store_test_set(test, "other", "1");
+	assert_int_equal(intake_take(test, text).swept, 1);
+	store_test_expect(test, "k/1", NULL);
+	store_test_expect(test, "k/2", "1");
+	/* Now there is one that is not from these lines. More than one step of the search. */
+	for (int i = 0; i < 2500; i++) {
+		snprintf(key, sizeof(key), "j/%d", i);
+		store_test_set(test, key, "1");
+	}
+	intake_refuse(test, text, ARY_INVALID, 3, "new, empty server");
+	store_test_expect(test, "k/1", "1");
+	store_test_expect(test, "k/2", "1");
+	intake_refuse(test, MARK RESET(""), ARY_INVALID, 2, "keys");
+}
+
+TEST(another_change_ends_a_row_of_resets)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	struct ary_intake_report report = intake_take(test,
+						      SET("d", "1") SET("a", "1") RESET("d")
+							      RM("never there") RESET("a") MARK);
+	assert_int_equal(report.swept, 1);
+	store_test_expect(test, "d", "1");
+}
+
+TEST(what_others_write_before_a_later_reset_stays)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	struct ary_intake *intake = intake_open(test);
+	assert_int_equal(intake_give(intake, ary_bytes_of(RM("a")), 100), ARY_INTAKE_TAKEN);
+	store_test_set(test, "b", "1");
+	assert_int_equal(intake_give(intake, ary_bytes_of(SET("a", "1") RESET("")), 100),
+			 ARY_INTAKE_FAILED);
+	ary_intake_close(intake);
+	store_test_expect(test, "b", "1");
+}
+
+/* A follower gets a Reset at any time. */
+TEST(a_copy_goes_on_at_a_later_reset)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	store_test_set(test, "c/old", "1");
+	struct ary_intake *intake = intake_open(test);
+	assert_int_equal(intake_give(intake, ary_bytes_of("\n" RESET("c/") SET("c/1", "1") MARK),
+				     100),
+			 ARY_INTAKE_TAKEN);
+	store_test_set(test, "c/stray", "1");
+	assert_int_equal(
+		intake_give(intake,
+			    ary_bytes_of(RESET("c/") SET("c/2", "1") MARK RESET("c/3") MARK), 100),
+		ARY_INTAKE_TAKEN);
+	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
+	ary_intake_close(intake);
+	store_test_expect(test, "c/old", NULL);
+	store_test_expect(test, "c/1", NULL);
+	store_test_expect(test, "c/stray", NULL);
+	store_test_expect(test, "c/2", "1");
+}

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: if the power fails while a store gets its first place, or gives a prefix away, it opens
+ * again and knows where its keys live, with every step that was acknowledged. */
+#include <string.h>
+
+#include "lib/sim/crash.h"
+#include "lib/sim/env.h"
+#include "lib/test.h"
+#include "store/placement/write_guard.h"
+
+GROUP(test_print_errors_only, NULL);
+
+#define B "http://b.example:8080"
+
+static struct sim_random chance = {.state = 1};
+static unsigned opened;
+/* How many steps were acknowledged. */
+static _Atomic int steps;
+
+static struct ary_store *open_on(struct sim_env *sim)
+{
+	struct ary_store_options options;
+	struct ary_store *store;
+	struct ary_error err;
+
+	ary_store_options_default(&options);
+	options.env = &sim->env;
+	options.path = "store";
+	options.create = true;
+	options.disk_reserve_bytes = 0;
+	options.preallocate_bytes = 0;
+	options.compact_stale_bytes = 0;
+	if (ary_store_open(&options, &store, &err) != ARY_OK)
+		fail_msg("%s", err.text);
+	return store;
+}
+
+static struct ary_write take(struct ary_store *store, const struct ary_place *place)
+{
+	const struct ary_place_step step = {.place = *place, .count = 1};
+	struct ary_write write = {
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.durability = ARY_DURABILITY_ALWAYS,
+		.step = &step,
+	};
+
+	(void)ary_store_write(store, &write);
+	write.step = NULL;
+	return write;
+}
+
+static const struct ary_place first = {.prefix = {(const uint8_t *)"p/", 2},
+				       .to = {(const uint8_t *)B, sizeof(B) - 1}};
+
+/* What the power failure has left must open, and know at least what was acknowledged. */
+static bool check_state(void *context, struct sim_disk *state)
+{
+	int least = steps;
+	struct sim_env sim;
+	struct ary_value value;
+
+	(void)context;
+	sim_env_init(&sim);
+	sim_disk_copy(state, &sim.disk);
+	struct ary_store *store = open_on(&sim);
+	struct ary_places *places = ary_places_hold(store);
+	const struct ary_place *place = ary_places_find(places, ary_bytes_of("p/1"));
+	assert_int_not_equal(place->state, ARY_PLACE_UNKNOWN);
+	if (least == 1)
+		assert_true(place->move > 0);
+	if (least == 2)
+		assert_int_equal(place->state, ARY_PLACE_AWAY);
+	bool is_here = place->state == ARY_PLACE_HERE;
+	ary_places_release(places);
+	assert_int_equal(ary_store_get(store, ary_bytes_of("x"), &value, NULL), ARY_OK);
+	ary_value_release(&value);
+	/* A store that did not get its first place can still get it. */
+	assert_int_equal(take(store, &first).status, is_here ? ARY_OK : ARY_CONFLICT);
+	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
+	sim_env_release(&sim);
+	opened++;
+	return true;
+}
+
+static enum sim_verdict cut_power(void *context, struct sim_call *call)
+{
+	const struct sim_crash_options options = {
+		.exhaustive_max = 100,
+		.mixes = 20,
+		.random = &chance,
+	};
+
+	(void)sim_crash_states(call->disk, &options, check_state, context);
+	return SIM_DO;
+}
+
+TEST(power_failure_leaves_no_store_that_does_not_know_its_places)
+{
+	struct sim_env sim;
+
+	sim_env_init(&sim);
+	struct ary_store *store = open_on(&sim);
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("x"),
+				  .value = ary_bytes_of("1")};
+	assert_int_equal(ary_store_write(store, &write), ARY_OK);
+	sim.hook = cut_power;
+	struct ary_write begun = take(store, &first);
+	assert_int_equal(begun.status, ARY_OK);
+	steps = 1;
+	const struct ary_place given = {
+		.prefix = first.prefix,
+		.state = ARY_PLACE_AWAY,
+		.at = first.to,
+		.move = begun.seq,
+		.copied = begun.seq,
+	};
+	assert_int_equal(take(store, &given).status, ARY_OK);
+	steps = 2;
+	assert_int_equal(ary_store_write(store, &write), ARY_OK);
+	/* cppcheck-suppress redundantAssignment ; the machine has called it meanwhile */
+	sim.hook = NULL;
+	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
+	sim_env_release(&sim);
+	assert_true(opened > 10);
+}

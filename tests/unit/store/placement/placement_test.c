@@ -1,0 +1,499 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a prefix has one owner at most, which has the last acknowledged value of each key. Only
+ * the steps of a move change the owner, and each only when it is its turn. A store that had places
+ * and has lost their value owns nothing. */
+#include <string.h>
+
+#include "lib/store/files.h"
+#include "lib/store/fixture.h"
+#include "lib/store/import.h"
+#include "lib/store/lines.h"
+#include "lib/test.h"
+#include "store/feed/feed.h"
+#include "store/placement/write_guard.h"
+
+#define A "http://a.example:8080"
+#define B "http://b.example:8080"
+#define C "http://c.example:8080"
+
+static struct store_test a, b;
+
+static int begin(void **state)
+{
+	(void)state;
+	store_test_begin(&a);
+	store_test_begin(&b);
+	store_test_open(&a);
+	store_test_open(&b);
+	return 0;
+}
+
+static int end(void **state)
+{
+	(void)state;
+	store_test_end(&a);
+	store_test_end(&b);
+	return 0;
+}
+
+EACH(begin, end);
+
+/* ---- Words for steps ---- */
+
+static struct ary_write take(struct store_test *test, const struct ary_place *place)
+{
+	const struct ary_place_step wanted = {.place = *place, .count = 1};
+	struct ary_write write = {
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.about = {.type = ary_bytes_of("application/json")},
+		.durability = ARY_DURABILITY_ALWAYS,
+		.step = &wanted,
+	};
+
+	(void)ary_store_write(test->store, &write);
+	write.step = NULL;
+	return write;
+}
+
+static struct ary_write take_step(struct store_test *test, enum ary_place_state state,
+				  const char *prefix, const char *url, uint64_t move,
+				  uint64_t copied)
+{
+	struct ary_place place = {
+		.prefix = ary_bytes_of(prefix),
+		.state = state,
+		.move = move,
+		.copied = copied,
+	};
+
+	*(state == ARY_PLACE_HERE ? &place.to : &place.at) = ary_bytes_of(url);
+	return take(test, &place);
+}
+
+/* As take_step; it must be possible. Returns the seq. */
+static uint64_t step(struct store_test *test, enum ary_place_state state, const char *prefix,
+		     const char *url, uint64_t move, uint64_t copied)
+{
+	struct ary_write write = take_step(test, state, prefix, url, move, copied);
+
+	if (write.status != ARY_OK)
+		print_error("%s\n", write.error.text);
+	assert_int_equal(write.status, ARY_OK);
+	return write.seq;
+}
+
+static void refuse(struct store_test *test, enum ary_place_state state, const char *prefix,
+		   const char *url, uint64_t move, uint64_t copied)
+{
+	assert_int_equal(take_step(test, state, prefix, url, move, copied).status, ARY_CONFLICT);
+}
+
+/* Writes KEY for MOVE. VALUE NULL: a removal. */
+static enum ary_status write_for(struct store_test *test, const char *key, const char *value,
+				 uint64_t move)
+{
+	struct ary_write write = {
+		.op = value != NULL ? ARY_WRITE_SET : ARY_WRITE_REMOVE,
+		.key = ary_bytes_of(key),
+		.value = ary_bytes_of(value != NULL ? value : ""),
+		.move = move,
+	};
+
+	return ary_store_write(test->store, &write);
+}
+
+static enum ary_place_state state_of(struct store_test *test, const char *key)
+{
+	struct ary_places *places = ary_places_hold(test->store);
+	enum ary_place_state state = ary_places_find(places, ary_bytes_of(key))->state;
+
+	ary_places_release(places);
+	return state;
+}
+
+/* Moves p/ from a to b up to the step before the last two, and returns its number. */
+static uint64_t copy(uint64_t *copied_out)
+{
+	uint64_t move = step(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
+
+	step(&b, ARY_PLACE_COPYING, "p/", A, move, 0);
+	assert_int_equal(write_for(&b, "p/1", "one", move), ARY_OK);
+	*copied_out = ary_feed_last_seq(a.store);
+	step(&b, ARY_PLACE_COPYING, "p/", A, move, *copied_out);
+	return move;
+}
+
+/* ---- A move ---- */
+
+TEST(prefix_has_one_owner_at_each_step_of_a_move)
+{
+	uint64_t copied;
+
+	store_test_set(&a, "p/1", "one");
+	store_test_set(&a, "q", "other");
+	uint64_t move = copy(&copied);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_HERE);
+	assert_int_equal(state_of(&b, "p/1"), ARY_PLACE_COPYING);
+	assert_int_equal(store_test_write(&b, "p/1", "x"), ARY_MOVING);
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_AWAY);
+	assert_int_equal(state_of(&b, "p/1"), ARY_PLACE_COPYING);
+	assert_int_equal(store_test_write(&a, "p/1", "x"), ARY_MOVING);
+	assert_int_equal(store_test_write(&b, "p/1", "x"), ARY_MOVING);
+	struct ary_place last = {.prefix = ary_bytes_of("p/"), .move = move, .copied = copied};
+	assert_int_equal(take(&b, &last).status, ARY_OK);
+	assert_int_equal(state_of(&b, "p/1"), ARY_PLACE_HERE);
+	store_test_set(&b, "p/1", "two");
+	/* The others stay, and b knows where they are. */
+	store_test_set(&a, "q", "still");
+	assert_int_equal(state_of(&b, "q"), ARY_PLACE_AWAY);
+	assert_int_equal(store_test_write(&b, "q", "x"), ARY_MOVING);
+	/* What was given away can only be removed, and only for this move. */
+	assert_int_equal(write_for(&a, "p/1", NULL, move), ARY_MOVING);
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, 0);
+	assert_int_equal(write_for(&a, "p/1", NULL, move - 1), ARY_MOVING);
+	assert_int_equal(write_for(&a, "p/1", "x", move), ARY_MOVING);
+	assert_int_equal(write_for(&a, "p/1", NULL, move), ARY_OK);
+	/* After that, it cannot be taken back. */
+	assert_int_equal(take(&a, &last).status, ARY_CONFLICT);
+	store_test_reopen(&a);
+	store_test_reopen(&b);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_AWAY);
+	store_test_expect(&b, "p/1", "two");
+	assert_int_equal(store_test_write(&b, "p/1", "three"), ARY_OK);
+}
+
+TEST(prefix_stays_until_the_copy_has_its_last_change)
+{
+	uint64_t copied;
+	uint64_t move = copy(&copied);
+	uint64_t late = store_test_set(&a, "p/2", "late");
+	struct ary_write write = take_step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+
+	assert_int_equal(write.status, ARY_CONFLICT);
+	assert_int_equal(write.seq, late);
+	/* Writes below it pause, so that the copy can catch up; others do not. */
+	assert_int_equal(store_test_write(&a, "p/3", "x"), ARY_MOVING);
+	store_test_set(&a, "q", "1");
+	store_test_remove(&a, "q");
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, late);
+}
+
+TEST(prefix_stays_after_a_restart_until_everything_is_copied)
+{
+	uint64_t copied;
+	uint64_t move = copy(&copied);
+
+	store_test_set(&a, "p/2", "late");
+	store_test_kill(&a);
+	store_test_open(&a);
+	refuse(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, ary_feed_last_seq(a.store));
+}
+
+TEST(prefix_can_be_taken_back_while_the_old_copy_is_there)
+{
+	uint64_t copied;
+
+	store_test_set(&a, "p/1", "one");
+	uint64_t move = copy(&copied);
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	struct ary_place back = {.prefix = ary_bytes_of("p/"), .move = move, .copied = copied};
+	assert_int_equal(take(&a, &back).status, ARY_OK);
+	store_test_expect(&a, "p/1", "one");
+	store_test_set(&a, "p/1", "two");
+}
+
+TEST(steps_of_an_earlier_move_are_refused)
+{
+	uint64_t copied;
+	uint64_t first = copy(&copied);
+	uint64_t second = step(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
+
+	step(&b, ARY_PLACE_COPYING, "p/", A, second, 0);
+	assert_int_equal(write_for(&b, "p/1", "old", first), ARY_MOVING);
+	refuse(&b, ARY_PLACE_COPYING, "p/", A, first, 0);
+	refuse(&b, ARY_PLACE_COPYING, "p/", A, first, copied);
+	refuse(&a, ARY_PLACE_AWAY, "p/", B, first, ary_feed_last_seq(a.store));
+	refuse(&a, ARY_PLACE_AWAY, "p/", C, second, ary_feed_last_seq(a.store));
+	struct ary_place last = {.prefix = ary_bytes_of("p/"), .move = second, .copied = copied};
+	/* The copy began anew, so it has nothing yet. */
+	assert_int_equal(take(&b, &last).status, ARY_CONFLICT);
+}
+
+TEST(move_number_is_above_the_one_that_the_target_has)
+{
+	uint64_t move = step(&a, ARY_PLACE_HERE, "p/", B, 1000000, 0);
+
+	assert_true(move > 1000000);
+}
+
+TEST(numbers_of_the_new_store_go_on_above_the_old_ones)
+{
+	uint64_t copied;
+
+	for (int i = 0; i < 20; i++)
+		store_test_set(&a, "q", "x");
+	(void)copy(&copied);
+	assert_true(ary_feed_last_seq(b.store) > copied);
+}
+
+/* ---- What is refused ---- */
+
+TEST(store_that_has_keys_gets_no_first_prefix_and_stays_as_it_was)
+{
+	store_test_set(&b, "mine", "1");
+	refuse(&b, ARY_PLACE_COPYING, "p/", A, 5, 0);
+	store_test_expect(&b, ARY_PLACES_KEY, NULL);
+	store_test_set(&b, "p/1", "1");
+	store_test_set(&b, ARY_PLACES_KEY, "any value, as before");
+}
+
+TEST(first_place_does_not_replace_a_value_of_a_client)
+{
+	store_test_set(&a, ARY_PLACES_KEY, "mine");
+	refuse(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
+	store_test_expect(&a, ARY_PLACES_KEY, "mine");
+}
+
+TEST(store_without_places_refuses_what_belongs_to_a_move)
+{
+	assert_int_equal(write_for(&b, "p/1", "x", 5), ARY_MOVING);
+	refuse(&b, ARY_PLACE_AWAY, "p/", A, 0, 0);
+	refuse(&b, ARY_PLACE_AWAY, "p/", A, 5, 5);
+	store_test_expect(&b, ARY_PLACES_KEY, NULL);
+}
+
+TEST(move_that_was_given_up_cannot_be_completed)
+{
+	uint64_t copied;
+	uint64_t move = copy(&copied);
+
+	refuse(&a, ARY_PLACE_HERE, "p/", "", move + 1, 0);
+	step(&a, ARY_PLACE_HERE, "p/", "", move, 0);
+	refuse(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	assert_int_equal(write_for(&b, "p/1", NULL, move), ARY_OK);
+}
+
+TEST(place_that_is_here_and_does_not_move_goes_with_a_wider_prefix)
+{
+	uint64_t inner = step(&a, ARY_PLACE_HERE, "p/x/", B, 0, 0);
+
+	refuse(&a, ARY_PLACE_HERE, "p/", C, 0, 0);
+	step(&a, ARY_PLACE_HERE, "p/x/", "", inner, 0);
+	uint64_t move = step(&a, ARY_PLACE_HERE, "p/", C, 0, 0);
+	uint64_t seq = store_test_set(&a, "p/x/1", "late");
+	refuse(&a, ARY_PLACE_AWAY, "p/", C, move, move);
+	step(&a, ARY_PLACE_AWAY, "p/", C, move, seq);
+	assert_int_equal(state_of(&a, "p/x/1"), ARY_PLACE_AWAY);
+	step(&a, ARY_PLACE_AWAY, "p/", C, move, 0);
+	/* A request of an earlier move comes late. */
+	refuse(&a, ARY_PLACE_COPYING, "p/x/", B, inner, 0);
+}
+
+TEST(no_place_keeps_an_old_copy_from_being_removed)
+{
+	uint64_t copied;
+	uint64_t move = copy(&copied);
+
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	refuse(&a, ARY_PLACE_AWAY, "p/x/", C, 0, 0);
+	refuse(&a, ARY_PLACE_COPYING, "p/x/", B, move + 100, 0);
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, 0);
+	step(&a, ARY_PLACE_AWAY, "p/x/", C, 0, 0);
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, 0);
+}
+
+TEST(prefix_with_another_place_inside_does_not_move)
+{
+	uint64_t copied;
+	uint64_t move = copy(&copied);
+
+	step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	refuse(&a, ARY_PLACE_HERE, "p", C, 0, 0);
+	refuse(&a, ARY_PLACE_HERE, "", C, 0, 0);
+	refuse(&a, ARY_PLACE_HERE, "p/2", C, 0, 0);
+	/* Only where it lives can be corrected. */
+	step(&a, ARY_PLACE_AWAY, "p/", C, 0, 0);
+	refuse(&a, ARY_PLACE_AWAY, "q/", C, 0, 0);
+	step(&a, ARY_PLACE_AWAY, "p/", C, move, 0);
+	assert_int_equal(write_for(&a, "p/1", NULL, move), ARY_NOT_FOUND);
+}
+
+TEST(value_with_the_places_changes_only_with_a_move)
+{
+	step(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
+	assert_int_equal(store_test_write(&a, ARY_PLACES_KEY, "{}"), ARY_DENIED);
+	assert_int_equal(store_test_write(&a, ARY_PLACES_KEY, NULL), ARY_DENIED);
+	assert_int_equal(state_of(&a, ARY_PLACES_KEY), ARY_PLACE_HERE);
+}
+
+/* ---- Logs ---- */
+
+static bool has_version(const char *log, const char *version)
+{
+	struct ary_buf text = file_read(a.path, log);
+	bool has_it = memmem(text.data, text.size < 200 ? text.size : 200, version,
+			     strlen(version)) != NULL;
+
+	ary_buf_release(&text);
+	return has_it;
+}
+
+TEST(older_programs_refuse_all_logs_from_the_first_place_on)
+{
+	store_test_set(&a, "x", "1");
+	step(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
+	assert_true(has_version("0.log", "\"version\":1,"));
+	assert_true(has_version("1.log", "\"version\":3,"));
+	store_test_set(&a, "x", "2");
+	(void)store_test_compact_full(&a);
+	assert_true(has_version("1.log", "\"version\":3,"));
+	store_test_reopen(&a);
+	store_test_expect(&a, "x", "2");
+}
+
+/* Appends all changes of b to OUT, as a backup has them. */
+static void back_up(struct ary_buf *out)
+{
+	struct ary_feed *feed = ary_feed_open(b.store, 0, ary_bytes_of(""), true);
+	struct ary_feed_item item;
+
+	assert_non_null(feed);
+	do {
+		assert_int_equal(ary_feed_next(feed, &item, NULL), ARY_OK);
+		if (item.kind == ARY_FEED_LINE)
+			assert_true(ary_buf_append(out, item.line));
+	} while (item.kind != ARY_FEED_END);
+	ary_feed_close(feed);
+	assert_true(ary_buf_append(out, (struct ary_bytes){(const uint8_t *)"", 1}));
+}
+
+TEST(store_restored_from_one_with_places_owns_nothing_until_somebody_says_so)
+{
+	static const char all[] = "{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
+				  "\"r/\":{\"state\":\"away\",\"at\":\"" C "\"}}";
+	const struct ary_place_step answer = {
+		.place = {.prefix = ary_bytes_of("p/"),
+			  .state = ARY_PLACE_AWAY,
+			  .at = ary_bytes_of(B)},
+		.all = ary_bytes_of(all),
+		.count = 2,
+	};
+	struct ary_write write = {
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.step = &answer,
+	};
+	struct ary_buf lines = {0};
+
+	store_test_set(&b, "x", "1");
+	step(&b, ARY_PLACE_HERE, "p/", C, 0, 0);
+	store_test_set(&b, "y", "2");
+	back_up(&lines);
+	(void)intake_take(&a, (const char *)lines.data);
+	ary_buf_release(&lines);
+	assert_int_equal(state_of(&a, "x"), ARY_PLACE_UNKNOWN);
+	assert_int_equal(store_test_write(&a, "x", "2"), ARY_UNPLACED);
+	store_test_reopen(&a);
+	assert_int_equal(state_of(&a, "x"), ARY_PLACE_UNKNOWN);
+	store_test_expect(&a, "y", "2");
+	assert_int_equal(ary_store_write(a.store, &write), ARY_OK);
+	assert_int_equal(state_of(&a, "x"), ARY_PLACE_HERE);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_AWAY);
+	/* Once is enough. */
+	assert_int_equal(ary_store_write(a.store, &write), ARY_CONFLICT);
+	/* A Reset removes only what lives here. */
+	(void)intake_take(&a, "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Mark\"}\n");
+	store_test_expect(&a, "x", NULL);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_AWAY);
+}
+
+/* ---- Looking up ---- */
+
+static struct ary_places *make(const char *text)
+{
+	struct ary_places *places;
+
+	assert_int_equal(ary_places_make(ary_bytes_of(text), &places, NULL), ARY_OK);
+	return places;
+}
+
+static void expect_range(const struct ary_places *places, const char *key, bool is_before,
+			 const char *first, const char *last)
+{
+	struct ary_place_range range;
+
+	ary_places_range(places, ary_bytes_of(key), is_before, &range);
+	assert_int_equal(range.first.size, strlen(first));
+	assert_memory_equal(range.first.data, first, strlen(first));
+	assert_int_equal(range.end.size, strlen(last));
+	assert_memory_equal(range.end.data, last, strlen(last));
+}
+
+TEST(longest_prefix_counts)
+{
+	struct ary_places *places = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
+					 "\"p/x/\":{\"state\":\"here\"},"
+					 "\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
+					 "\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
+
+	assert_int_equal(ary_places_find(places, ary_bytes_of("p"))->state, ARY_PLACE_HERE);
+	assert_int_equal(ary_places_find(places, ary_bytes_of("p/"))->state, ARY_PLACE_AWAY);
+	assert_int_equal(ary_places_find(places, ary_bytes_of("p/x"))->state, ARY_PLACE_AWAY);
+	assert_int_equal(ary_places_find(places, ary_bytes_of("p/x/1"))->state, ARY_PLACE_HERE);
+	assert_int_equal(ary_places_find(places, ary_bytes_of("p/z"))->state, ARY_PLACE_AWAY);
+	assert_string_equal(ary_places_find(places, ary_bytes_of("r1"))->at.data, C);
+	assert_int_equal(ary_places_find(NULL, ary_bytes_of("p/"))->state, ARY_PLACE_HERE);
+	assert_false(ary_places_are_together(places, ary_bytes_of("")));
+	assert_false(ary_places_are_together(places, ary_bytes_of("p/x")));
+	assert_true(ary_places_are_together(places, ary_bytes_of("p/x/")));
+	assert_true(ary_places_are_together(places, ary_bytes_of("p/y")));
+	assert_true(ary_places_are_together(places, ary_bytes_of("q")));
+	ary_places_release(places);
+}
+
+TEST(ranges_cover_all_keys_forwards_and_backwards)
+{
+	struct ary_places *places = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
+					 "\"p/x/\":{\"state\":\"here\"},"
+					 "\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
+					 "\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
+	static const char *const edges[] = {"", "p/", "p/x/", "p/x0", "p0", "r", "s", ""};
+
+	for (int i = 0; i < 7; i++) {
+		expect_range(places, edges[i], false, edges[i], edges[i + 1]);
+		expect_range(places, edges[i + 1], true, edges[i], edges[i + 1]);
+	}
+	expect_range(places, "p/w", true, "p/", "p/x/");
+	expect_range(places, "p/x/5", true, "p/x/", "p/x0");
+	expect_range(NULL, "x", false, "", "");
+	expect_range(NULL, "", true, "", "");
+	ary_places_release(places);
+}
+
+TEST(bad_places_are_refused)
+{
+	static const char *const bad[] = {
+		"",
+		"[]",
+		"{\"p\":1}",
+		"{\"p\":{}}",
+		"{\"p\":{\"state\":\"there\"}}",
+		"{\"p\":{\"state\":\"away\"}}",
+		"{\"p\":{\"state\":\"here\",\"at\":\"" B "\"}}",
+		"{\"p\":{\"state\":\"away\",\"at\":\"" B "/\"}}",
+		"{\"p\":{\"state\":\"away\",\"at\":\"b.example:8080\"}}",
+		"{\"p\":{\"state\":\"away\",\"at\":\"http://me:secret@b.example\"}}",
+		"{\"p\":{\"state\":\"away\",\"at\":\"" B "\",\"to\":\"" C "\"}}",
+		"{\"p\":{\"state\":\"here\",\"move\":-1}}",
+		"{\"p\":{\"state\":\"here\"}} {}",
+		"{\"p\":{\"state\":\"here\"},\"p\":{\"state\":\"here\"}}",
+	};
+	struct ary_place_list list;
+
+	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+		if (ary_place_list_read(ary_bytes_of(bad[i]), &list, NULL) != ARY_CORRUPT)
+			fail_msg("accepted: %s", bad[i]);
+}

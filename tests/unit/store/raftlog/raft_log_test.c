@@ -1,0 +1,357 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: several machines have the same store. The others have what the leader writes, nobody
+ * sees what is not committed, and records that another leader does not have are cut off. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/cluster/node.h"
+#include "lib/store/files.h"
+#include "lib/store/large.h"
+#include "lib/test.h"
+#include "store/core/upload.h"
+#include "store/raftlog/raft_log.h"
+
+static struct machine leader;
+static struct machine other;
+
+static int setup(void **state)
+{
+	(void)state;
+	machine_begin(&leader);
+	machine_begin(&other);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	machine_end(&leader);
+	machine_end(&other);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+/* LEADER leads, with some keys from the time before, and OTHER has a copy. */
+static void found(void)
+{
+	store_test_open(&leader.test);
+	store_test_fill(&leader.test, 10);
+	store_test_close(&leader.test);
+	machine_open(&leader);
+	store_test_close(&leader.test);
+	machine_copy(&leader, &other);
+	machine_open(&leader);
+	machine_open(&other);
+	machine_lead(&leader, 2);
+}
+
+static void expect_same(void)
+{
+	struct ary_buf ours = store_portrait(leader.test.store);
+	struct ary_buf theirs = store_portrait(other.test.store);
+
+	/* The last line has the figures of the logs. They differ, as each machine writes its own
+	 * Marks. */
+	*strrchr((char *)ours.data, '\n') = '\0';
+	*strrchr((char *)theirs.data, '\n') = '\0';
+	assert_string_equal((char *)ours.data, (char *)theirs.data);
+	ary_buf_release(&ours);
+	ary_buf_release(&theirs);
+}
+
+TEST(a_store_is_shared_with_all_it_holds)
+{
+	struct ary_ordered_log log;
+
+	found();
+	store_test_expect_filled(&leader.test, 10);
+	store_test_expect_filled(&other.test, 10);
+	machine_describe(&other, &log);
+	assert_int_equal(log.members->count, 2);
+	assert_string_equal(log.members->all[1].address, "b:1");
+	assert_int_equal(log.committed, log.last);
+}
+
+TEST(others_see_what_is_committed)
+{
+	found();
+	uint64_t seq = store_test_set(&leader.test, "new", "1");
+	store_test_remove(&leader.test, "k3");
+	machine_deliver(&leader, &other);
+	store_test_expect(&other.test, "new", NULL);
+	machine_commit(&other, seq);
+	store_test_expect(&other.test, "new", "1");
+	store_test_expect(&other.test, "k3", "k3");
+	machine_commit(&other, seq + 1);
+	store_test_expect(&other.test, "k3", NULL);
+	expect_same();
+	machine_reopen(&other);
+	machine_commit(&other, seq + 1);
+	expect_same();
+}
+
+TEST(a_start_shows_nothing_that_may_be_cut)
+{
+	struct ary_ordered_log log;
+	struct ary_stats stats;
+
+	found();
+	uint64_t first = store_test_set(&leader.test, "a", "1");
+	machine_deliver(&leader, &other);
+	machine_commit(&other, first);
+	uint64_t second = store_test_set(&leader.test, "a", "2");
+	store_test_set(&leader.test, "b", "2");
+	machine_deliver(&leader, &other);
+	machine_reopen(&other);
+	store_test_expect(&other.test, "a", "1");
+	store_test_expect(&other.test, "b", NULL);
+	ary_store_stats(other.test.store, &stats);
+	assert_int_equal(stats.recovered_uncommitted, 2);
+	machine_describe(&other, &log);
+	assert_int_equal(log.committed, first);
+	assert_int_equal(log.last, second + 1);
+	machine_cut(&other, second);
+	machine_reopen(&other);
+	machine_describe(&other, &log);
+	assert_int_equal(log.last, first);
+	machine_lead(&other, 3);
+	assert_int_equal(store_test_set(&other.test, "b", "3"), second + 1);
+	machine_reopen(&other);
+	machine_commit(&other, second + 1);
+	store_test_expect(&other.test, "a", "1");
+	store_test_expect(&other.test, "b", "3");
+}
+
+TEST(a_leader_that_was_replaced_goes_on_with_its_tail)
+{
+	found();
+	leader.loses = true;
+	assert_int_equal(store_test_write(&leader.test, "x", "1"), ARY_UNCERTAIN);
+	store_test_expect(&leader.test, "x", NULL);
+	machine_follow(&leader);
+	assert_int_equal(store_test_write(&leader.test, "y", "1"), ARY_NOT_LEADER);
+	machine_commit(&leader, UINT64_MAX);
+	store_test_expect(&leader.test, "x", "1");
+	machine_deliver(&leader, &other);
+	machine_commit(&other, UINT64_MAX);
+	expect_same();
+}
+
+TEST(logs_are_sealed_and_merged_on_each_machine)
+{
+	char value[200];
+
+	leader.test.options.rotate_bytes = 4096;
+	other.test.options.rotate_bytes = 3000;
+	found();
+	memset(value, 'v', sizeof(value) - 1);
+	value[sizeof(value) - 1] = '\0';
+	for (int i = 0; i < 200; i++) {
+		char key[16];
+
+		snprintf(key, sizeof(key), "k%d", i % 20);
+		uint64_t seq = store_test_set(&leader.test, key, value);
+		machine_deliver(&leader, &other);
+		machine_commit(&other, seq);
+		if (i % 50 == 49)
+			assert_int_equal(store_test_compact_full(&leader.test).status, ARY_OK);
+		if (i % 70 == 69)
+			assert_int_equal(store_test_compact_full(&other.test).status, ARY_OK);
+	}
+	expect_same();
+	machine_reopen(&other);
+	expect_same();
+	store_test_compact_full(&other.test);
+	machine_reopen(&other);
+	expect_same();
+	machine_reopen(&leader);
+	expect_same();
+	store_test_close(&leader.test);
+	struct ary_verify_report report;
+	assert_int_equal(store_test_verify(&leader.test, &report, NULL), ARY_OK);
+}
+
+/* Most machines are gone. The one that is left begins a new cluster with all that it has. */
+TEST(a_machine_that_is_left_founds_a_new_cluster)
+{
+	struct ary_ordered_log log;
+
+	found();
+	store_test_set(&leader.test, "committed", "1");
+	machine_deliver(&leader, &other);
+	machine_commit(&other, UINT64_MAX);
+	store_test_set(&leader.test, "open", "1");
+	machine_deliver(&leader, &other);
+	store_test_close(&other.test);
+	other.has_joined = false;
+	other.members.count = 1;
+	machine_open(&other);
+	store_test_expect(&other.test, "committed", "1");
+	store_test_expect(&other.test, "open", "1");
+	machine_describe(&other, &log);
+	assert_int_equal(log.members->count, 1);
+	assert_int_equal(log.committed, log.last);
+	machine_lead(&other, 5);
+	store_test_set(&other.test, "new", "1");
+	machine_reopen(&other);
+	machine_commit(&other, UINT64_MAX);
+	store_test_expect(&other.test, "new", "1");
+	store_test_expect(&other.test, "open", "1");
+}
+
+TEST(logs_are_sealed_while_records_arrive_all_the_time)
+{
+	struct ary_stats stats;
+
+	other.test.options.rotate_bytes = 3000;
+	found();
+	for (int i = 0; i < 100; i++) {
+		store_test_set(&leader.test, "key", "value");
+		machine_deliver(&leader, &other);
+	}
+	ary_store_stats(other.test.store, &stats);
+	assert_in_range(stats.logs, 3, 30);
+	machine_commit(&other, UINT64_MAX);
+	expect_same();
+}
+
+/* Sends the first part of a value that has all its bytes in it. */
+static struct ary_upload *upload_part(struct ary_bytes bytes)
+{
+	struct ary_write write = {.op = ARY_WRITE_PART, .value = bytes};
+
+	assert_int_equal(ary_upload_begin(leader.test.store, &write.upload, NULL), ARY_OK);
+	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_OK);
+	return write.upload;
+}
+
+TEST(a_follower_goes_back_with_the_clock_of_its_leader)
+{
+	const uint64_t now_ms = ary_wall_ms(other.test.options.env);
+
+	found();
+	ary_tail_follow(other.test.store, now_ms + 3600000);
+	/* This message was sent before. */
+	ary_tail_follow(other.test.store, now_ms + 3599000);
+	assert_int_equal(ary_tail_now_ms(other.test.store), now_ms + 3600000);
+	ary_tail_follow(other.test.store, now_ms);
+	store_test_set_until(&leader.test, "ends", now_ms + 1800000);
+	machine_deliver(&leader, &other);
+	machine_commit(&other, UINT64_MAX);
+	store_test_expect(&other.test, "ends", "ends");
+	machine_lead(&other, 3);
+	store_test_set(&other.test, "new", "1");
+	store_test_expect(&other.test, "ends", "ends");
+}
+
+TEST(a_new_term_ends_uploads)
+{
+	found();
+	struct ary_upload *upload = upload_part(ary_bytes_of("all of it"));
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("large"),
+				  .upload = upload};
+	/* The other machines have given up the part. */
+	machine_lead(&leader, 3);
+	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_BUSY);
+	ary_upload_close(upload);
+	machine_reopen(&leader);
+	store_test_expect(&leader.test, "large", NULL);
+}
+
+TEST(an_upload_in_a_group_that_took_too_long_is_dropped)
+{
+	static const char drop[] = "\"cmd\":\"Drop\"";
+
+	leader.test.options.part_bytes = 5;
+	found();
+	struct ary_upload *upload = upload_part(ary_bytes_of("first"));
+	struct ary_write write = {.op = ARY_WRITE_PART,
+				  .value = ary_bytes_of("next"),
+				  .upload = upload,
+				  .part = 1};
+	leader.loses = true;
+	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_UNCERTAIN);
+	ary_upload_close(upload);
+	/* It leads all the time. */
+	leader.loses = false;
+	machine_commit(&leader, UINT64_MAX);
+	store_test_set(&leader.test, "a", "1");
+	store_test_set(&leader.test, "b", "1");
+	assert_non_null(memmem(leader.sent.data, leader.sent.size, drop, sizeof(drop) - 1));
+	machine_deliver(&leader, &other);
+	machine_commit(&other, UINT64_MAX);
+	expect_same();
+}
+
+TEST(a_drop_that_had_no_space_comes_later)
+{
+	static const char drop[] = "\"cmd\":\"Drop\"";
+
+	found();
+	struct ary_upload *upload = upload_part(ary_bytes_of("first"));
+	fault_env_fail(leader.test.faults,
+		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
+	ary_upload_close(upload);
+	/* The group with the Drop fails, be it this one or an earlier one. */
+	(void)store_test_write(&leader.test, "a", "1");
+	store_test_set(&leader.test, "b", "1");
+	assert_non_null(memmem(leader.sent.data, leader.sent.size, drop, sizeof(drop) - 1));
+	machine_deliver(&leader, &other);
+	machine_commit(&other, UINT64_MAX);
+	expect_same();
+}
+
+TEST(a_large_value_outlives_the_lead_of_its_machine)
+{
+	struct ary_value value;
+	struct ary_bytes bytes;
+
+	found();
+	struct ary_upload *upload = upload_part(ary_bytes_of("all of it"));
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("large"),
+				  .upload = upload};
+	leader.loses = true;
+	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_UNCERTAIN);
+	ary_upload_close(upload);
+	machine_follow(&leader);
+	store_test_compact_full(&leader.test);
+	machine_commit(&leader, UINT64_MAX);
+	assert_int_equal(ary_store_get(leader.test.store, write.key, &value, NULL), ARY_OK);
+	assert_int_equal(ary_value_read(&value, 0, &bytes, NULL), ARY_OK);
+	assert_true(ary_bytes_equal(bytes, ary_bytes_of("all of it")));
+	ary_value_release(&value);
+}
+
+TEST(the_first_machine_may_compact_before_it_leads)
+{
+	store_test_open(&leader.test);
+	store_test_fill(&leader.test, 10);
+	store_test_close(&leader.test);
+	machine_open(&leader);
+	assert_int_equal(store_test_compact_full(&leader.test).status, ARY_OK);
+	machine_reopen(&leader);
+	machine_lead(&leader, 2);
+	store_test_set(&leader.test, "k1", "new");
+	machine_reopen(&leader);
+	machine_commit(&leader, UINT64_MAX);
+	store_test_expect(&leader.test, "k1", "new");
+}
+
+TEST(only_the_cluster_may_write)
+{
+	struct ary_error err;
+
+	found();
+	store_test_close(&leader.test);
+	leader.test.options.order = NULL;
+	assert_int_equal(store_test_try_open(&leader.test, &err), ARY_READ_ONLY);
+	assert_non_null(strstr(err.text, "belongs to a cluster"));
+	leader.test.options.leave_ended = true;
+	store_test_open(&leader.test);
+	store_test_expect_filled(&leader.test, 10);
+	assert_int_equal(store_test_write(&leader.test, "x", "1"), ARY_READ_ONLY);
+}

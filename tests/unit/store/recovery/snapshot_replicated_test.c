@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a machine that shares its store with others starts by its SNAPSHOT as without one. Some
+ * of the listed logs may have been merged since. The start reads these after it has taken the rest
+ * from SNAPSHOT, so it meets records that are older than what it knows. */
+#include <errno.h>
+#include <string.h>
+
+#include "env/thread.h"
+#include "lib/cluster/node.h"
+#include "lib/store/files.h"
+#include "lib/store/large.h"
+#include "lib/test.h"
+#include "log/filename.h"
+#include "store/compaction/compactor.h"
+#include "store/core/state.h"
+#include "store/datadir/snapshot_file.h"
+#include "store/placement/placement.h"
+#include "store/recovery/snapshot.h"
+
+/* A log of parts is stale by half, because of its Marks. A quarter of this must be. */
+enum { STALE_PERCENT = 300 };
+
+enum { LARGE_BYTES = 3000, STALE = 30, WRITES_MAX = 2000 };
+
+static struct machine machine;
+static _Atomic unsigned damages; /* how often the store has told of damage */
+
+static void note_damage(void *context, const struct ary_error *err)
+{
+	(void)context;
+	assert_int_equal(err->status, ARY_CORRUPT);
+	atomic_fetch_add(&damages, 1);
+}
+
+static int setup(void **state)
+{
+	(void)state;
+	machine_begin(&machine);
+	machine.order.damaged = note_damage;
+	atomic_store(&damages, 0);
+	machine.test.options.rotate_bytes = 2000;
+	machine.test.options.merge_bytes_max = 512;
+	machine.test.options.part_bytes = 100;
+	machine.test.options.compact_percent = STALE_PERCENT;
+	machine.test.options.checkpoint_bytes_min = UINT64_MAX;
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	machine_end(&machine);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+/* Fills more than a log with values that are replaced at once. */
+static void write_stale(void)
+{
+	static const char value[] =
+		"a value that is longer than its key, so that a few of them fill a log";
+
+	for (int i = 0; i < STALE; i++)
+		store_test_set(&machine.test, "stale", value);
+}
+
+/* Lists all logs but the last one. The thread that does so in a running store is stopped before. */
+static void write_snapshot(void)
+{
+	struct ary_store *store = machine.test.store;
+
+	ary_compact_stop(store);
+	store->options.checkpoint_bytes_min = 1;
+	ary_snapshot_consider(store);
+	assert_true(file_exists(machine.test.path, ARY_NAME_SNAPSHOT));
+}
+
+/* Merges the logs that have stale values. SNAPSHOT stays as it is. */
+static void merge_stale(void)
+{
+	machine_reopen(&machine);
+	uint64_t bytes = store_test_stats(&machine.test).log_bytes;
+
+	assert_int_equal(store_test_compact(&machine.test).status, ARY_OK);
+	assert_true(store_test_stats(&machine.test).log_bytes < bytes);
+}
+
+TEST(an_older_term_ends_no_upload)
+{
+	machine_open(&machine);
+	machine_lead(&machine, 2);
+	write_stale();
+	struct ary_upload *upload = large_begin(machine.test.store);
+
+	assert_int_equal(large_parts(machine.test.store, upload, 1, LARGE_BYTES), ARY_OK);
+	write_stale();
+	assert_int_equal(large_name(machine.test.store, upload, "large"), ARY_OK);
+	ary_upload_close(upload);
+	write_stale();
+	write_snapshot();
+	merge_stale();
+	store_test_kill(&machine.test);
+	machine_open(&machine);
+	assert_true(machine.test.store->has_snapshot);
+	large_expect(machine.test.store, "large", 1, LARGE_BYTES);
+}
+
+/* SNAPSHOT lacks a value because of a later one. The later one is committed, but there was no room
+ * for the Mark that says so, and WATERMARK is gone. */
+TEST(a_start_knows_what_was_committed)
+{
+	char last[ARY_NAME_BYTES];
+
+	machine_open(&machine);
+	machine_lead(&machine, 2);
+	store_test_set(&machine.test, "key", "old");
+	write_stale();
+	store_test_set(&machine.test, "key", "new");
+	ary_name_log(ary_segment_log(ary_logs_last(&machine.test.store->logs)->segment), last);
+	fault_env_fail(machine.test.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+							   .name = last,
+							   .nth = 1,
+							   .os_errno = ENOSPC});
+	write_snapshot();
+	assert_int_equal(fault_env_fired(machine.test.faults), 1);
+	store_test_kill(&machine.test);
+	machine_open(&machine);
+	assert_true(machine.test.store->has_snapshot);
+	store_test_expect(&machine.test, "key", "new");
+}
+
+/* Damages the log that has KEY, which SNAPSHOT lists, and opens the store. */
+static void open_damaged(const char *key)
+{
+	/* An open verifies the last 4096 bytes. */
+	machine.test.options.rotate_bytes = 10000;
+	machine_open(&machine);
+	machine_lead(&machine, 2);
+	store_test_set(&machine.test, key, key);
+	while (store_test_stats(&machine.test).logs < 2)
+		write_stale();
+	write_snapshot();
+	store_test_close(&machine.test);
+	struct ary_buf log = file_read(machine.test.path, "0.log");
+	const uint8_t *found = memmem(log.data, log.size, key, strlen(key));
+
+	assert_non_null(found);
+	file_flip(machine.test.path, "0.log", (uint64_t)(found - log.data), 1);
+	ary_buf_release(&log);
+	machine_open(&machine);
+	assert_int_equal(store_test_stats(&machine.test).recovered_torn_bytes, 0);
+}
+
+/* A cluster's store gets from the other machines what an open finds damaged. */
+static void expect_open_finds_damage(void)
+{
+	assert_false(file_exists(machine.test.path, ARY_NAME_SNAPSHOT));
+	store_test_close(&machine.test);
+	assert_false(file_exists(machine.test.path, ARY_NAME_SNAPSHOT));
+	assert_int_equal(machine_try_open(&machine), ARY_CORRUPT);
+}
+
+TEST(damage_found_in_the_background_heals)
+{
+	open_damaged("damaged");
+	while (atomic_load(&damages) == 0)
+		ary_thread_pause(1);
+	/* It serves until then. */
+	machine_lead(&machine, 3);
+	store_test_set(&machine.test, "new", "1");
+	expect_open_finds_damage();
+}
+
+TEST(damage_found_by_a_read_heals)
+{
+	struct ary_value value;
+
+	machine.test.options.prove_logs = false;
+	open_damaged("damaged");
+	assert_int_equal(ary_store_get(machine.test.store, ary_bytes_of("damaged"), &value, NULL),
+			 ARY_CORRUPT);
+	assert_int_equal(atomic_load(&damages), 1);
+	expect_open_finds_damage();
+}
+
+/* While the store runs, and without a compaction. */
+TEST(a_follower_writes_one_too)
+{
+	static struct machine other;
+	int writes = 0;
+
+	machine_open(&machine);
+	store_test_close(&machine.test);
+	machine_begin(&other);
+	other.test.options.rotate_bytes = 2000;
+	other.test.options.checkpoint_bytes_min = 1;
+	machine_copy(&machine, &other);
+	machine_open(&machine);
+	machine_open(&other);
+	machine_lead(&machine, 2);
+	while (!file_exists(other.test.path, ARY_NAME_SNAPSHOT) && writes++ < WRITES_MAX) {
+		store_test_set(&machine.test, "key", "value");
+		machine_deliver(&machine, &other);
+		machine_commit(&other, UINT64_MAX);
+	}
+	assert_true(file_exists(other.test.path, ARY_NAME_SNAPSHOT));
+	machine_end(&other);
+}
+
+/* The record that says so is in a listed log. After a copy from another machine, the next log may
+ * lack the version, so SNAPSHOT has it, too. */
+TEST(a_start_knows_that_the_cluster_has_places)
+{
+	const struct ary_place_step step = {
+		.place = {.prefix = ary_bytes_of("p/"), .to = ary_bytes_of("http://b")},
+		.count = 1,
+	};
+	struct ary_write write = {
+		.op = ARY_WRITE_SET,
+		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.step = &step,
+	};
+	struct ary_snapshot_head head;
+
+	machine_open(&machine);
+	machine_lead(&machine, 2);
+	assert_int_equal(ary_store_write(machine.test.store, &write), ARY_OK);
+	write_stale();
+	write_snapshot();
+	struct ary_buf file = file_read(machine.test.path, ARY_NAME_SNAPSHOT);
+	memcpy(&head, file.data, sizeof(head));
+	ary_buf_release(&file);
+	assert_true(head.has_places);
+	store_test_kill(&machine.test);
+	machine_open(&machine);
+	assert_true(machine.test.store->has_snapshot);
+	assert_true(ary_places_exist(machine.test.store));
+}
