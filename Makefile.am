@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# One makefile for everything. The lists of files are in src/sources.mk and tests/sources.mk;
-# after adding a file, run build-aux/update-file-lists.
+# One makefile for everything. build-aux/update-file-lists writes the lists of files:
+# src/sources.mk, tests/sources.mk and build-aux/dist.mk.
 ACLOCAL_AMFLAGS = -I m4
 
 AM_CPPFLAGS = -I$(top_srcdir)/src $(ARY_CLUSTER_CPPFLAGS)

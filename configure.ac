@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: MIT
 AC_PREREQ([2.71])
+dnl The lists of files, which automake reads next, are not in git.
+m4_syscmd([build-aux/update-file-lists >/dev/null])dnl
+m4_assert(m4_sysval == 0)dnl
 AC_INIT([Aryavarth], [0.2.0], [], [aryavarth])
 AC_CONFIG_SRCDIR([build-aux/LAYERS])
 AC_CONFIG_AUX_DIR([build-aux])

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
-# The tests. A unit test links its own layer and those below; tests in rest/, cli/ and kill/ drive
-# the built program.
+# The tests. A unit test links its own layer and those below; tests in rest/, cli/ and
+# durability/ drive the built program.
 check_LIBRARIES += libtestary.a
 libtestary_a_SOURCES = $(testlib_sources)
-libtestary_a_CPPFLAGS = $(test_cppflags)
-libtestary_a_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 
-test_cppflags = $(AM_CPPFLAGS) -I$(top_srcdir)/%D%
+# Flags of single programs would make automake write two rules for each file.
+AM_CPPFLAGS += -I$(top_srcdir)/%D%
+AM_CFLAGS += $(CMOCKA_CFLAGS)
 test_libs = $(JANSSON_LIBS) $(CURL_LIBS) $(CMOCKA_LIBS)
 
 # A fuzz target is a test with a main of ours, or a program of libFuzzer's (script/fuzz).

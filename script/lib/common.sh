@@ -91,6 +91,7 @@ install_packages() {
 make_configure() {
 	[[ ! -e $root/config.status ]] ||
 		die "the source folder itself is configured; run 'make distclean' in it first"
+	[[ ! -w $root ]] || "$root/build-aux/update-file-lists" >/dev/null || return
 	if [[ ! -x $root/configure || -n $(find "$root/configure.ac" "$root/Makefile.am" \
 		"$root/m4" "$root/build-aux/dist.mk" "$root/src/local.mk" "$root/src/sources.mk" \
 		"$root/tests/local.mk" "$root/tests/sources.mk" \

@@ -11,7 +11,7 @@ sins=0
 wanted=()
 spdx='/* SPDX-License-Identifier: MIT */'
 
-# A small tidy tree in $work/seed, with its lists.
+# A small tidy tree in $work/seed.
 make_seed() {
 	mkdir -p "$work/seed/src/base" "$work/seed/src/env" "$work/seed/src/app" \
 		"$work/seed/tests/unit/base" "$work/seed/build-aux"
@@ -29,7 +29,6 @@ make_seed() {
 		'	return fsync(fd);' '}' >src/env/door.c
 	printf '%s\n' "$spdx" '/* Promise: a room has a size. */' '#include "base/room.h"' '' \
 		'static size_t (*const size)(void) = ary_room_size;' >tests/unit/base/room_test.c
-	"$top/build-aux/update-file-lists" "$work/seed" >/dev/null
 }
 
 plant_tree() {
@@ -134,13 +133,6 @@ for name in malloc realloc strdup; do
 	sin "$name() belongs to base/" src/env/door.c 'void f(void)' '{' "	$name(x);" '}'
 done
 
-"$top/build-aux/update-file-lists" "$work/tree" >/dev/null
-expect_findings
-
-plant_tree
-echo "$spdx" >src/base/forgotten.c
-echo "$spdx" >tests/unit/base/forgotten_test.c
-wanted=('src/sources.mk not what the tree holds' 'tests/sources.mk not what the tree holds')
 expect_findings
 
 plant_tree
