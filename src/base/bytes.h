@@ -83,6 +83,12 @@ ARY_MUST_CHECK bool ary_buf_reserve(struct ary_buf *buf, size_t more);
 /* Copies BYTES to the end. False: out of memory, the buffer is as it was. */
 ARY_MUST_CHECK bool ary_buf_append(struct ary_buf *buf, struct ary_bytes bytes);
 
+/* Appends a NUL byte, which counts in `size`. False: out of memory, the buffer is as it was. */
+ARY_MUST_CHECK static inline bool ary_buf_append_nul(struct ary_buf *buf)
+{
+	return ary_buf_append(buf, (struct ary_bytes){.data = (const uint8_t *)"", .size = 1});
+}
+
 /* Appends text made from FORMAT, without a terminator. False: out of memory, or the text cannot be
  * formatted; the buffer is as it was. */
 ARY_MUST_CHECK bool ary_buf_printf(struct ary_buf *buf, const char *format, ...) ARY_PRINTF(2, 3);

@@ -27,7 +27,6 @@ void ary_change_stream_close(struct ary_change_stream *changes)
 
 static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 {
-	static const uint8_t terminator;
 	bool made;
 
 	out->size = 0;
@@ -43,7 +42,7 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 					    ary_percent_encode(query->prefix, out))) &&
 	       (query->store == 0 || ary_buf_printf(out, "&store=%" PRIu64, query->store)) &&
 	       (!query->follow || ary_buf_append(out, ary_bytes_of("&follow"))) &&
-	       ary_buf_append(out, (struct ary_bytes){&terminator, 1});
+	       ary_buf_append_nul(out);
 }
 
 /* Whether LINE is a Mark, behind which a reply may end. */

@@ -52,7 +52,6 @@ static void disconnect(struct remote *remote)
 static enum ary_status ask_for_key(struct remote *remote, struct ary_bytes key,
 				   struct ary_transfer_request *request, struct ary_error *err)
 {
-	static const uint8_t terminator;
 	enum ary_status status;
 
 	/* The path of an empty key would be that of the whole collection. */
@@ -63,7 +62,7 @@ static enum ary_status ask_for_key(struct remote *remote, struct ary_bytes key,
 		return status;
 	remote->path.size--;
 	if (!ary_buf_append(&remote->path, ary_buf_view(&remote->query)) ||
-	    !ary_buf_append(&remote->path, (struct ary_bytes){&terminator, 1}))
+	    !ary_buf_append_nul(&remote->path))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the path of a key");
 	request->path = (const char *)remote->path.data;
 	return ary_transfer_run(&remote->transfer, &remote->server, request, err);
@@ -320,14 +319,11 @@ static bool count_key(void *context, struct ary_bytes key, uint64_t seq)
 static bool make_list_path(const struct ary_config *config, uint64_t limit,
 			   const struct ary_buf *next, struct ary_buf *path)
 {
-	static const uint8_t terminator;
-
 	path->size = 0;
 	return ary_buf_printf(path, "/keys?limit=%" PRIu64 "&prefix=", limit) &&
 	       ary_percent_encode(ary_bytes_of(config->prefix), path) &&
 	       ary_buf_append(path, ary_bytes_of("&next=")) &&
-	       ary_percent_encode(ary_buf_view(next), path) &&
-	       ary_buf_append(path, (struct ary_bytes){&terminator, 1});
+	       ary_percent_encode(ary_buf_view(next), path) && ary_buf_append_nul(path);
 }
 
 static enum ary_status list_page(const struct ary_config *config, struct listing *listing,

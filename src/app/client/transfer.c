@@ -157,11 +157,9 @@ static bool add_field(struct ary_transfer *transfer, const char *line)
 /* Without this field, libcurl would declare every body to be a form. */
 static bool add_type(struct ary_transfer *transfer, struct ary_bytes type)
 {
-	static const uint8_t terminator;
 	struct ary_buf line = {.size = 0};
 	bool added = ary_buf_append(&line, ary_bytes_of("Content-Type: ")) &&
-		     ary_buf_append(&line, type) &&
-		     ary_buf_append(&line, (struct ary_bytes){&terminator, 1}) &&
+		     ary_buf_append(&line, type) && ary_buf_append_nul(&line) &&
 		     add_field(transfer, (const char *)line.data);
 
 	ary_buf_release(&line);

@@ -249,8 +249,7 @@ static enum ary_exit change(const struct ary_config *config)
 			words[0]);
 	if (ary_buf_printf(&path, "/cluster?") && add_parameter(&path, words[0], words[1]) &&
 	    (!replaces || (ary_buf_printf(&path, "&") && add_parameter(&path, "by", words[2]))) &&
-	    (!config->cluster_copy || ary_buf_printf(&path, "&copy")) &&
-	    ary_buf_printf(&path, "%c", '\0'))
+	    (!config->cluster_copy || ary_buf_printf(&path, "&copy")) && ary_buf_append_nul(&path))
 		code = ask(config, ARY_POST, (const char *)path.data);
 	else
 		ary_complain(code, "no memory for an address");

@@ -172,7 +172,7 @@ enum ary_status ary_move_check_route(struct ary_site *site, const struct ary_pla
 		return ary_fail(err, ARY_UNSUPPORTED, "%s is older than this command",
 				site->server.url.base);
 	if (ary_buf_printf(&path, "/places?peer=") && ary_percent_encode(expected->prefix, &path) &&
-	    ary_buf_printf(&path, "%c", '\0')) {
+	    ary_buf_append_nul(&path)) {
 		request.path = (const char *)path.data;
 		status = ary_transfer_run(&site->transfer, &site->server, &request, err);
 	}

@@ -137,7 +137,7 @@ static bool count_part(struct ary_site *site, struct ary_bytes prefix, struct ar
 	uint64_t part = 0;
 	bool done = ary_buf_printf(&path, "/keys?count") && add_text(&path, "prefix", prefix) &&
 		    add_text(&path, "start", start) && add_text(&path, "end", end) &&
-		    ary_buf_printf(&path, "%c", '\0');
+		    ary_buf_append_nul(&path);
 
 	request.path = (const char *)path.data;
 	done = done && ary_transfer_run(&site->transfer, &site->server, &request, &err) == ARY_OK &&

@@ -23,10 +23,8 @@ const char *ary_change_name(const struct ary_change *change)
 
 static bool put(struct ary_buf *text, const char *name, struct ary_bytes value)
 {
-	static const uint8_t terminator;
-
 	return ary_buf_printf(text, "ARYAVARTH_%s=", name) && ary_buf_append(text, value) &&
-	       ary_buf_append(text, (struct ary_bytes){&terminator, 1});
+	       ary_buf_append_nul(text);
 }
 
 static bool put_number(struct ary_buf *text, const char *name, uint64_t number)

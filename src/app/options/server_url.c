@@ -144,11 +144,8 @@ void ary_server_url_lend(const struct ary_server_url *from, struct ary_server_ur
 enum ary_status ary_server_url_key_path(struct ary_bytes key, struct ary_buf *out,
 					struct ary_error *err)
 {
-	static const uint8_t terminator;
-
 	out->size = 0;
-	if (ary_path_put_key(key, false, out) &&
-	    ary_buf_append(out, (struct ary_bytes){&terminator, 1}))
+	if (ary_path_put_key(key, false, out) && ary_buf_append_nul(out))
 		return ARY_OK;
 	return ary_fail(err, ARY_NO_MEMORY, "no memory for the path of a key");
 }

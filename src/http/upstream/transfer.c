@@ -73,7 +73,6 @@ static void end_head(struct ary_errand *errand)
 /* Takes a line of the head, except for the first one. Ignores trailers. */
 static size_t take_line(char *data, size_t size, size_t count, void *context)
 {
-	static const uint8_t terminator;
 	struct ary_errand *errand = context;
 	struct ary_buf *head = &errand->outgoing.head;
 	struct ary_bytes line = {(const uint8_t *)data, size * count};
@@ -86,7 +85,7 @@ static size_t take_line(char *data, size_t size, size_t count, void *context)
 	if (line.size == 0)
 		end_head(errand);
 	else if (head->size + line.size > HEAD_BYTES_MAX || !ary_buf_append(head, line) ||
-		 !ary_buf_append(head, (struct ary_bytes){&terminator, 1}))
+		 !ary_buf_append_nul(head))
 		return 0;
 	return size * count;
 }

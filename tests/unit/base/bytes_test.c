@@ -189,6 +189,21 @@ TEST(bytes_are_cut_at_the_first_separator)
 	assert_int_equal(rest.size, 0);
 }
 
+TEST(append_nul_ends_a_string_and_counts_in_the_size)
+{
+	struct ary_buf buf = {0};
+
+	ary_alloc_fail_at(1, 1);
+	assert_false(ary_buf_append_nul(&buf));
+	ary_alloc_fail_at(0, 0);
+	assert_int_equal(buf.size, 0);
+	assert_true(ary_buf_append(&buf, bytes("ab")) && ary_buf_append_nul(&buf));
+	assert_true(ary_buf_append(&buf, bytes("c")) && ary_buf_append_nul(&buf));
+	assert_int_equal(buf.size, 5);
+	assert_memory_equal(buf.data, "ab\0c", 5);
+	ary_buf_release(&buf);
+}
+
 TEST(behind_a_prefix_is_the_least_that_does_not_begin_so)
 {
 	static const char *const rows[][2] = {
