@@ -84,26 +84,26 @@ void ary_cluster_submit(struct ary_cluster *cluster, struct ary_store *store,
 		ary_store_submit(store, write);
 }
 
-void ary_cluster_push(struct ary_cluster *cluster, struct ary_arrival *arrival)
+void ary_cluster_push(struct ary_cluster *cluster, struct ary_inbound_message *inbound)
 {
 	struct ary_store *store = ary_cluster_enter(cluster);
 
 	if (store == NULL) {
-		ary_arrival_free(arrival);
+		ary_inbound_message_free(inbound);
 		return;
 	}
-	if (ary_inbox_put(&cluster->inbox, arrival))
+	if (ary_inbox_put(&cluster->inbox, inbound))
 		ary_order_wake(store);
 	else
-		ary_arrival_free(arrival);
+		ary_inbound_message_free(inbound);
 	ary_cluster_leave(cluster);
 }
 
 /* ---- Messages ---- */
 
-/* Checks one of the records that ARRIVAL brings, with SEQ, and notes its term in *TERM. *BATCH is
+/* Checks one of the records that INBOUND brings, with SEQ, and notes its term in *TERM. *BATCH is
  * the last seq of its batch. */
-static bool check_record(struct ary_arrival *arrival, struct ary_bytes line,
+static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes line,
 			 struct ary_buf *scratch, uint64_t seq, uint64_t *term, uint64_t *batch)
 {
 	struct ary_record record;
@@ -114,23 +114,23 @@ static bool check_record(struct ary_arrival *arrival, struct ary_bytes line,
 	if (record.op == ARY_OP_TERM)
 		*term = record.term;
 	if (record.op == ARY_OP_MEMBERS) {
-		/* It comes alone: see struct ary_message. */
-		arrival->members = ARY_NEW(struct ary_members);
-		if (arrival->message.count != 1 ||
-		    ary_members_read(record.members, arrival->members, NULL) != ARY_OK)
+		/* It comes alone: see struct ary_raft_message. */
+		inbound->members = ARY_NEW(struct ary_members);
+		if (inbound->message.count != 1 ||
+		    ary_members_read(record.members, inbound->members, NULL) != ARY_OK)
 			return false;
-		arrival->message.members = arrival->members;
+		inbound->message.members = inbound->members;
 	}
 	*batch = record.batch;
-	return ary_buf_append(&arrival->terms,
+	return ary_buf_append(&inbound->terms,
 			      (struct ary_bytes){(const uint8_t *)term, sizeof(*term)});
 }
 
-/* Checks the records that ARRIVAL brings: whole batches, with rising seqs. */
-static bool check_records(struct ary_arrival *arrival)
+/* Checks the records that INBOUND brings: whole batches, with rising seqs. */
+static bool check_records(struct ary_inbound_message *inbound)
 {
-	const struct ary_message *message = &arrival->message;
-	struct ary_bytes rest = ary_buf_view(&arrival->lines);
+	const struct ary_raft_message *message = &inbound->message;
+	struct ary_bytes rest = ary_buf_view(&inbound->lines);
 	struct ary_buf scratch = {0};
 	uint64_t term = message->seq_term;
 	uint64_t batch = 0;
@@ -141,7 +141,7 @@ static bool check_records(struct ary_arrival *arrival)
 		const uint8_t *end = memchr(rest.data, '\n', rest.size);
 		size_t size = end != NULL ? (size_t)(end - rest.data) + 1 : rest.size;
 
-		is_good = check_record(arrival, (struct ary_bytes){rest.data, size}, &scratch,
+		is_good = check_record(inbound, (struct ary_bytes){rest.data, size}, &scratch,
 				       ++seq, &term, &batch);
 		rest = (struct ary_bytes){rest.data + size, rest.size - size};
 	}
@@ -151,17 +151,17 @@ static bool check_records(struct ary_arrival *arrival)
 
 static bool take_message(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
 {
-	struct ary_arrival *arrival = ARY_NEW(struct ary_arrival);
+	struct ary_inbound_message *inbound = ARY_NEW(struct ary_inbound_message);
 	struct ary_bytes lines;
-	bool is_good = ary_wire_read_message(body, &arrival->message, &lines) &&
-		       ary_buf_append(&arrival->lines, lines) && check_records(arrival);
+	bool is_good = ary_wire_read_message(body, &inbound->message, &lines) &&
+		       ary_buf_append(&inbound->lines, lines) && check_records(inbound);
 
 	if (is_good) {
-		arrival->message.peer = ary_cluster_id_at(cluster, from);
-		ary_cluster_push(cluster, arrival);
+		inbound->message.peer = ary_cluster_id_at(cluster, from);
+		ary_cluster_push(cluster, inbound);
 		return true;
 	}
-	ary_arrival_free(arrival);
+	ary_inbound_message_free(inbound);
 	return false;
 }
 

@@ -69,8 +69,9 @@ enum { ARY_FLIGHT_MAX = 32 };
 
 /* What is sent to a machine while this one leads. */
 struct ary_sending {
-	struct ary_message wanted; /* the last one with records that the agreement wants to send */
-	uint64_t connection;	   /* over which they go; 0: none go */
+	struct ary_raft_message
+		wanted;	     /* the last one with records that the agreement wants to send */
+	uint64_t connection; /* over which they go; 0: none go */
 	uint64_t begun_ms;
 	uint64_t first;	    /* the seq of the record before the first one that was sent */
 	uint64_t last;	    /* of the last one */
@@ -151,10 +152,10 @@ struct ary_cluster {
 	struct ary_order_group group;		    /* in progress; `last` 0: none */
 	uint64_t group_first;
 	uint64_t group_term;
-	struct ary_parcel *group_parcel;   /* its messages; NULL: not made yet */
-	const struct ary_arrival *arrival; /* the one that is being handled */
-	uint64_t forget_seq;		   /* the others must copy what comes before; 0: nothing */
-	struct ary_buf frame;		   /* what is sent next */
+	struct ary_parcel *group_parcel;	   /* its messages; NULL: not made yet */
+	const struct ary_inbound_message *inbound; /* the one that is being handled */
+	uint64_t forget_seq;  /* the others must copy what comes before; 0: nothing */
+	struct ary_buf frame; /* what is sent next */
 };
 
 /* The id of the machine at PLACE, by its own word; 0: it has not said it, or does not belong to
@@ -200,11 +201,11 @@ const char *ary_cluster_explain(struct ary_cluster *cluster);
 void ary_cluster_submit(struct ary_cluster *cluster, struct ary_store *store,
 			struct ary_write *write);
 
-/* Takes ARRIVAL for the commit thread. */
-void ary_cluster_push(struct ary_cluster *cluster, struct ary_arrival *arrival);
+/* Takes INBOUND for the commit thread. */
+void ary_cluster_push(struct ary_cluster *cluster, struct ary_inbound_message *inbound);
 
 /* Sends MESSAGE; see struct ary_consensus_owner. Threads: the commit thread, as the next two. */
-void ary_cluster_send(void *context, const struct ary_message *message);
+void ary_cluster_send(void *context, const struct ary_raft_message *message);
 
 /* If this machine leads, tells the others at once what is committed. They would hear it only with
  * the next message, which may never come. Threads: commit. */
@@ -212,8 +213,8 @@ void ary_cluster_tell_committed(struct ary_cluster *cluster);
 
 /* A machine answers records, or a sign of this one, with RESULT. Call the first one before the
  * agreement takes it, and the second one afterwards: it sends what had to wait. */
-void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_message *result);
-void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_message *result);
+void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_message *result);
+void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_raft_message *result);
 
 uint64_t ary_cluster_hash_list(const struct ary_peers_options *peers);
 

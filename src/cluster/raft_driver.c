@@ -56,12 +56,12 @@ static enum ary_status cut(void *context, uint64_t seq, struct ary_error *err)
 	return ary_tail_cut(store_of(cluster), seq, err);
 }
 
-static enum ary_status take(void *context, const struct ary_message *message, uint64_t first,
+static enum ary_status take(void *context, const struct ary_raft_message *message, uint64_t first,
 			    struct ary_error *err)
 {
 	struct ary_cluster *cluster = context;
 	struct ary_store *store = store_of(cluster);
-	struct ary_bytes lines = ary_buf_view(&cluster->arrival->lines);
+	struct ary_bytes lines = ary_buf_view(&cluster->inbound->lines);
 
 	for (uint64_t seq = message->seq + 1; seq < first; seq++) {
 		const uint8_t *end = memchr(lines.data, '\n', lines.size);
@@ -144,25 +144,25 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, st
 
 /* Returns the time in MESSAGE, an APPEND; 0: it may be long ago. A new leader goes by its own clock
  * only after it has committed a record of its term. */
-static uint64_t leader_time_ms(const struct ary_message *message)
+static uint64_t leader_time_ms(const struct ary_raft_message *message)
 {
 	bool is_settled = message->seq_term == message->term && message->committed >= message->seq;
 
 	return is_settled ? message->time_ms : 0;
 }
 
-static enum ary_status receive(struct ary_cluster *cluster, struct ary_arrival *arrival,
+static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_message *inbound,
 			       struct ary_error *err)
 {
 	struct ary_store *store = store_of(cluster);
-	struct ary_message *message = &arrival->message;
+	struct ary_raft_message *message = &inbound->message;
 	struct ary_ordered_log log;
 
 	/* What this machine confirmed now would not be in the copy. */
 	if (cluster->node.is_copying)
 		return ARY_OK;
 	ary_tail_describe(store, &log);
-	if (message->kind == ARY_MESSAGE_TOO_FAR) {
+	if (message->kind == ARY_RAFT_TOO_FAR) {
 		if (message->term < cluster->vote.term)
 			return ARY_OK;
 		/* It may also have other records there, which were never committed. */
@@ -173,36 +173,36 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_arrival *
 			return begin_copy(cluster, message->term, err);
 		/* It was sent before this machine had copied the store. The answer to an empty
 		 * message tells the leader that this is done. */
-		message->kind = ARY_MESSAGE_APPEND;
+		message->kind = ARY_RAFT_APPEND;
 	}
 	/* All records up to the base are committed, so the leader has the same ones. libraft does
 	 * not know their terms any more. It would refuse the message, and the leader would try
 	 * lower and lower ones. */
-	if (message->kind == ARY_MESSAGE_APPEND && message->seq < log.base) {
+	if (message->kind == ARY_RAFT_APPEND && message->seq < log.base) {
 		message->seq = log.base;
 		message->seq_term = ary_order_term_of(log.terms, log.term_count, log.base);
 		message->count = 0;
 	}
 	/* The records may still be on their way, and the leader would send them again. */
-	if (arrival->is_hint && message->seq > log.last)
+	if (inbound->is_hint && message->seq > log.last)
 		return ARY_OK;
 	/* A machine whose disk is full falls behind, and goes on when it has room. */
-	if (message->count > 0 && !ary_tail_has_room(store, arrival->lines.size))
+	if (message->count > 0 && !ary_tail_has_room(store, inbound->lines.size))
 		message->count = 0;
 	/* What this machine has after these records may be of an earlier leader. */
-	if (message->kind == ARY_MESSAGE_APPEND)
+	if (message->kind == ARY_RAFT_APPEND)
 		message->committed = ary_min_u64(message->committed, message->seq + message->count);
-	message->terms = (const void *)arrival->terms.data;
+	message->terms = (const void *)inbound->terms.data;
 	if (message->count == 0)
 		message->members = NULL;
-	if (message->kind == ARY_MESSAGE_APPEND && message->term >= cluster->vote.term)
+	if (message->kind == ARY_RAFT_APPEND && message->term >= cluster->vote.term)
 		ary_tail_follow(store, leader_time_ms(message));
-	cluster->arrival = arrival;
-	if (message->kind == ARY_MESSAGE_APPEND_RESULT)
+	cluster->inbound = inbound;
+	if (message->kind == ARY_RAFT_APPEND_RESULT)
 		ary_cluster_note_result(cluster, message);
 	enum ary_status status =
 		ary_consensus_receive(cluster->consensus, now_ms(cluster), message, err);
-	if (status == ARY_OK && message->kind == ARY_MESSAGE_APPEND_RESULT)
+	if (status == ARY_OK && message->kind == ARY_RAFT_APPEND_RESULT)
 		ary_cluster_send_more(cluster, message);
 	return status;
 }
@@ -213,19 +213,19 @@ static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group, u
 				   bool *has_left_out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
-	struct ary_arrival *arrival;
+	struct ary_inbound_message *inbound;
 
 	*has_left_out = false;
-	while (status == ARY_OK && (arrival = ary_inbox_take(&cluster->inbox)) != NULL) {
-		bool is_replaced = in_group && arrival->message.kind == ARY_MESSAGE_APPEND &&
-				   arrival->message.term > cluster->group_term;
+	while (status == ARY_OK && (inbound = ary_inbox_take(&cluster->inbox)) != NULL) {
+		bool is_replaced = in_group && inbound->message.kind == ARY_RAFT_APPEND &&
+				   inbound->message.term > cluster->group_term;
 		if (is_replaced || now_ms(cluster) >= end_ms) {
-			ary_inbox_put_back(&cluster->inbox, arrival);
+			ary_inbox_put_back(&cluster->inbox, inbound);
 			*has_left_out = true;
 			return ARY_OK;
 		}
-		status = receive(cluster, arrival, err);
-		ary_arrival_free(arrival);
+		status = receive(cluster, inbound, err);
+		ary_inbound_message_free(inbound);
 	}
 	return status;
 }
@@ -521,9 +521,9 @@ static void stop(void *context)
 	ary_membership_end(&cluster->membership);
 	ary_consensus_stop(cluster->consensus);
 	cluster->consensus = NULL;
-	struct ary_arrival *arrival;
-	while ((arrival = ary_inbox_take(&cluster->inbox)) != NULL)
-		ary_arrival_free(arrival);
+	struct ary_inbound_message *inbound;
+	while ((inbound = ary_inbox_take(&cluster->inbox)) != NULL)
+		ary_inbound_message_free(inbound);
 	ary_buf_release(&cluster->frame);
 }
 

@@ -326,11 +326,11 @@ bool ary_reads_take_read(struct ary_reads *reads, size_t place, struct ary_bytes
 static void push_commit(struct ary_cluster *cluster, size_t place, uint64_t term, uint64_t seq,
 			uint64_t time_ms)
 {
-	struct ary_arrival *arrival = ARY_NEW(struct ary_arrival);
+	struct ary_inbound_message *inbound = ARY_NEW(struct ary_inbound_message);
 
-	arrival->is_hint = true;
-	arrival->message = (struct ary_message){
-		.kind = ARY_MESSAGE_APPEND,
+	inbound->is_hint = true;
+	inbound->message = (struct ary_raft_message){
+		.kind = ARY_RAFT_APPEND,
 		.peer = ary_cluster_id_at(cluster, place),
 		.term = term,
 		.seq = seq,
@@ -338,7 +338,7 @@ static void push_commit(struct ary_cluster *cluster, size_t place, uint64_t term
 		.committed = seq,
 		.time_ms = time_ms,
 	};
-	ary_cluster_push(cluster, arrival);
+	ary_cluster_push(cluster, inbound);
 }
 
 bool ary_reads_take_answer(struct ary_reads *reads, size_t place, struct ary_bytes body)

@@ -51,7 +51,7 @@ static bool has_room(const struct ary_sending *sending)
 /* Whether what was sent to a machine before MESSAGE is still on its way over CONNECTION. A machine
  * that refuses records may have no space for them, so it does not get them again at once. */
 static bool is_on_its_way(const struct ary_cluster *cluster, const struct ary_sending *sending,
-			  const struct ary_message *message, uint64_t connection)
+			  const struct ary_raft_message *message, uint64_t connection)
 {
 	return sending->connection == connection && sending->wanted.term == message->term &&
 	       message->seq >= sending->first &&
@@ -77,7 +77,7 @@ static size_t piece_bytes(struct ary_bytes lines, uint64_t *count)
 
 /* Returns borrowed: the group that was just written, in messages like MESSAGE, whose `seq` is that
  * before the group. NULL: no memory. */
-static struct ary_parcel *pack_group(struct ary_cluster *cluster, struct ary_message *message)
+static struct ary_parcel *pack_group(struct ary_cluster *cluster, struct ary_raft_message *message)
 {
 	struct ary_bytes rest = cluster->group.lines;
 	struct ary_buf frames = {0};
@@ -126,7 +126,7 @@ static bool read_records(struct ary_cluster *cluster, size_t to, uint64_t seq,
 /* Returns owned: a message like MESSAGE with records after its `seq`, up to LAST. NULL: there is
  * none. */
 static struct ary_parcel *pack_records(struct ary_cluster *cluster, size_t to,
-				       struct ary_message *message, uint64_t last)
+				       struct ary_raft_message *message, uint64_t last)
 {
 	struct ary_tail_chunk chunk = {.count_max = last - message->seq,
 				       .bytes_max = MESSAGE_BYTES};
@@ -150,7 +150,7 @@ static bool send_records(struct ary_cluster *cluster, size_t to, uint64_t last)
 {
 	struct ary_sending *sending = &cluster->sending[to];
 	const struct ary_order_group *group = &cluster->group;
-	struct ary_message message = sending->wanted;
+	struct ary_raft_message message = sending->wanted;
 	struct ary_parcel *made = NULL;
 	struct ary_parcel *parcel;
 
@@ -177,7 +177,8 @@ static bool send_records(struct ary_cluster *cluster, size_t to, uint64_t last)
 
 /* ---- Messages ---- */
 
-static void send_alone(struct ary_cluster *cluster, size_t to, const struct ary_message *message)
+static void send_alone(struct ary_cluster *cluster, size_t to,
+		       const struct ary_raft_message *message)
 {
 	struct ary_buf *frame = &cluster->frame;
 
@@ -200,7 +201,7 @@ static bool send_wanted(struct ary_cluster *cluster, size_t to)
 }
 
 /* Sends MESSAGE, an APPEND, and the records that it announces, unless they are on their way. */
-static void append(struct ary_cluster *cluster, size_t to, struct ary_message *message,
+static void append(struct ary_cluster *cluster, size_t to, struct ary_raft_message *message,
 		   uint64_t connection)
 {
 	struct ary_sending *sending = &cluster->sending[to];
@@ -227,23 +228,23 @@ static void append(struct ary_cluster *cluster, size_t to, struct ary_message *m
 	send_alone(cluster, to, message);
 }
 
-static void send_message(struct ary_cluster *cluster, const struct ary_message *message)
+static void send_message(struct ary_cluster *cluster, const struct ary_raft_message *message)
 {
 	size_t to = ary_cluster_place_of(cluster, message->peer);
 	uint64_t connection = to != SIZE_MAX ? ary_peers_connection(cluster->peers, to) : 0;
-	struct ary_message copy = *message;
+	struct ary_raft_message copy = *message;
 
 	if (connection == 0)
 		return;
 	copy.time_ms = ary_tail_now_ms(store_of(cluster));
-	copy.is_full = message->kind == ARY_MESSAGE_APPEND_RESULT &&
+	copy.is_full = message->kind == ARY_RAFT_APPEND_RESULT &&
 		       !ary_tail_can_write(store_of(cluster));
-	if (message->kind == ARY_MESSAGE_APPEND) {
+	if (message->kind == ARY_RAFT_APPEND) {
 		append(cluster, to, &copy, connection);
 		return;
 	}
 	/* It gets the files, and then what comes after them. */
-	if (message->kind == ARY_MESSAGE_TOO_FAR)
+	if (message->kind == ARY_RAFT_TOO_FAR)
 		cluster->sending[to].connection = 0;
 	send_alone(cluster, to, &copy);
 }
@@ -261,8 +262,8 @@ void ary_cluster_tell_committed(struct ary_cluster *cluster)
 		uint64_t id = cluster->view.ids[place];
 		uint64_t seq =
 			id != cluster->node.id ? ary_consensus_progress(cluster->consensus, id) : 0;
-		const struct ary_message message = {
-			.kind = ARY_MESSAGE_APPEND,
+		const struct ary_raft_message message = {
+			.kind = ARY_RAFT_APPEND,
 			.peer = id,
 			.term = view.term,
 			.seq = seq,
@@ -275,19 +276,19 @@ void ary_cluster_tell_committed(struct ary_cluster *cluster)
 	}
 }
 
-void ary_cluster_send(void *context, const struct ary_message *message)
+void ary_cluster_send(void *context, const struct ary_raft_message *message)
 {
 	struct ary_cluster *cluster = context;
 
 	/* The machine that is to lead may be about to end, too. */
-	if (message->kind == ARY_MESSAGE_TAKE_OVER)
+	if (message->kind == ARY_RAFT_TAKE_OVER)
 		ary_cluster_tell_committed(cluster);
 	send_message(cluster, message);
 }
 
 /* Returns what was sent to the machine that answers with RESULT. NULL: that is over. */
-static struct ary_sending *sending_of(struct ary_cluster *cluster, const struct ary_message *result,
-				      size_t *to)
+static struct ary_sending *sending_of(struct ary_cluster *cluster,
+				      const struct ary_raft_message *result, size_t *to)
 {
 	*to = ary_cluster_place_of(cluster, result->peer);
 	return *to != SIZE_MAX && cluster->sending[*to].connection != 0 &&
@@ -296,7 +297,7 @@ static struct ary_sending *sending_of(struct ary_cluster *cluster, const struct 
 		       : NULL;
 }
 
-void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_message *result)
+void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_message *result)
 {
 	size_t to;
 	struct ary_sending *sending = sending_of(cluster, result, &to);
@@ -309,7 +310,7 @@ void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_messa
 		sending->is_refused = true;
 }
 
-void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_message *result)
+void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_raft_message *result)
 {
 	size_t to;
 	const struct ary_sending *sending = sending_of(cluster, result, &to);

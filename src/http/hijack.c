@@ -20,41 +20,42 @@ static void resume(void *context)
 	ary_waiting_wake(leash.waiting, leash.spot);
 }
 
-/* Makes the arrival complete, except for its socket. */
-static struct ary_arrival *prepare(const struct ary_hand_over *what, const struct ary_call *call)
+/* Makes the subscription complete, except for its socket. */
+static struct ary_subscription *prepare(const struct ary_hand_over *what,
+					const struct ary_call *call)
 {
-	struct ary_arrival *arrival = ary_arrival_create(&call->changes);
+	struct ary_subscription *subscription = ary_subscription_create(&call->changes);
 
-	if (arrival == NULL)
+	if (subscription == NULL)
 		return NULL;
-	arrival->is_chunked = what->is_chunked;
-	if (ary_reply_write_stream_head(&call->response, what->is_chunked, &arrival->head))
-		return arrival;
-	ary_arrival_destroy(arrival);
+	subscription->is_chunked = what->is_chunked;
+	if (ary_reply_write_stream_head(&call->response, what->is_chunked, &subscription->head))
+		return subscription;
+	ary_subscription_destroy(subscription);
 	return NULL;
 }
 
 bool ary_hand_over(const struct ary_hand_over *what, const struct ary_call *call)
 {
 	struct ary_exchanges *shared = what->shared;
-	struct ary_arrival *arrival = prepare(what, call);
+	struct ary_subscription *subscription = prepare(what, call);
 	struct leash *leash = ary_try_alloc(sizeof(*leash));
-	int fd = arrival != NULL && leash != NULL ? ary_net_duplicate(what->fd) : -1;
+	int fd = subscription != NULL && leash != NULL ? ary_net_duplicate(what->fd) : -1;
 
 	if (fd < 0) {
-		ary_arrival_destroy(arrival);
+		ary_subscription_destroy(subscription);
 		free(leash);
 		return false;
 	}
 	*leash = (struct leash){&shared->waiting, what->spot};
-	arrival->fd = fd;
+	subscription->fd = fd;
 	ary_waiting_take(&shared->waiting, what->spot, what->connection, false);
 	if (shared->library.is_tested && ary_net_replace(what->fd, shared->dead_fd)) {
 		resume(leash);
 	} else {
-		arrival->on_end = resume;
-		arrival->end_context = leash;
+		subscription->on_end = resume;
+		subscription->end_context = leash;
 	}
-	ary_watchers_take(shared->watchers, arrival);
+	ary_watchers_take(shared->watchers, subscription);
 	return true;
 }

@@ -49,9 +49,9 @@ struct ary_consensus {
 /* What a call of raft_step is about. */
 struct step {
 	struct raft_event event;
-	const struct ary_message *received; /* NULL: no message */
-	const struct ary_members *change;   /* NULL: this member changes no members */
-	bool is_group;			    /* the owner has appended the entries already */
+	const struct ary_raft_message *received; /* NULL: no message */
+	const struct ary_members *change;	 /* NULL: this member changes no members */
+	bool is_group;				 /* the owner has appended the entries already */
 };
 
 /* ---- Members ---- */
@@ -78,14 +78,14 @@ static bool is_only_voter(const struct ary_consensus *consensus)
 
 /* Sends the messages of UPDATE, which RECEIVED led to; NULL: something else did. */
 static void send_all(struct ary_consensus *consensus, const struct raft_update *update,
-		     const struct ary_message *received)
+		     const struct ary_raft_message *received)
 {
 	for (unsigned i = 0; i < update->messages.n; i++) {
-		struct ary_message message;
+		struct ary_raft_message message;
 
 		ary_raft_take_message(&update->messages.batch[i], &message);
 		/* libraft does not set the end of the log in its reply to an earlier leader. */
-		if (message.kind == ARY_MESSAGE_APPEND_RESULT && received != NULL &&
+		if (message.kind == ARY_RAFT_APPEND_RESULT && received != NULL &&
 		    received->term < message.term)
 			message.seq = consensus->last;
 		/* After a restart libraft knows less, but a change of members needs to know that
@@ -128,7 +128,7 @@ static enum ary_status store_entries(struct ary_consensus *consensus, const stru
 	enum ary_status status = ARY_OK;
 
 	*sync_out = !step->is_group;
-	if (step->received != NULL && step->received->kind == ARY_MESSAGE_APPEND) {
+	if (step->received != NULL && step->received->kind == ARY_RAFT_APPEND) {
 		if (first <= consensus->last)
 			status = cut_records(consensus, first, err);
 		if (status == ARY_OK)
@@ -373,24 +373,23 @@ enum ary_status ary_consensus_tick(struct ary_consensus *consensus, uint64_t now
 	return take_step(consensus, &step, err);
 }
 
-static enum ary_status receive(struct ary_consensus *consensus, const struct ary_message *message,
-			       struct ary_error *err)
+static enum ary_status receive(struct ary_consensus *consensus,
+			       const struct ary_raft_message *message, struct ary_error *err)
 {
 	const struct ary_member *sender = ary_members_find(&consensus->members, message->peer);
 	struct raft_message given = {.type = (enum raft_message_type)message->kind,
 				     .server_id = message->peer};
 	struct step step = {.event = {.type = RAFT_RECEIVE}, .received = message};
 
-	if (message->peer == consensus->id || message->kind == ARY_MESSAGE_TOO_FAR)
+	if (message->peer == consensus->id || message->kind == ARY_RAFT_TOO_FAR)
 		return ARY_OK;
 	/* libraft looks at what only a candidate has, whatever the state is. So late answers could
 	 * raise the term of a follower, and end the lead of a healthy leader. */
-	if (message->kind == ARY_MESSAGE_VOTE_RESULT &&
-	    raft_state(&consensus->raft) != RAFT_CANDIDATE)
+	if (message->kind == ARY_RAFT_VOTE_RESULT && raft_state(&consensus->raft) != RAFT_CANDIDATE)
 		return ARY_OK;
 	/* A member that has come since may lead. This one learns of it from its records. */
 	given.server_address = sender != NULL ? sender->address : "?";
-	if (message->kind != ARY_MESSAGE_APPEND)
+	if (message->kind != ARY_RAFT_APPEND)
 		ary_raft_give_message(message, &given);
 	else if (!ary_raft_give_entries(message, &ary_raft_batch, &given.append_entries))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a message");
@@ -401,18 +400,18 @@ static enum ary_status receive(struct ary_consensus *consensus, const struct ary
 	}
 	step.event.receive.message = &given;
 	enum ary_status status = take_step(consensus, &step, err);
-	if (message->kind == ARY_MESSAGE_APPEND &&
+	if (message->kind == ARY_RAFT_APPEND &&
 	    message->term == raft_current_term(&consensus->raft))
 		consensus->watch.heard_ms = consensus->now_ms;
 	if (change != NULL)
 		raft_free(change->buf.base);
-	if (message->kind == ARY_MESSAGE_APPEND)
+	if (message->kind == ARY_RAFT_APPEND)
 		free(given.append_entries.entries);
 	return status;
 }
 
 enum ary_status ary_consensus_receive(struct ary_consensus *consensus, uint64_t now_ms,
-				      const struct ary_message *message, struct ary_error *err)
+				      const struct ary_raft_message *message, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
@@ -420,7 +419,7 @@ enum ary_status ary_consensus_receive(struct ary_consensus *consensus, uint64_t 
 	/* The leader has committed the change before. This member must know that first, because it
 	 * goes back to the last committed members if the new change is cut off. */
 	if (message->members != NULL) {
-		struct ary_message empty = *message;
+		struct ary_raft_message empty = *message;
 		empty.members = NULL;
 		empty.count = 0;
 		status = receive(consensus, &empty, err);

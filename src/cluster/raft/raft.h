@@ -21,19 +21,19 @@
 
 struct ary_consensus;
 
-enum ary_message_kind {
-	ARY_MESSAGE_APPEND = 1, /* records, or only a sign that the leader is there */
-	ARY_MESSAGE_APPEND_RESULT,
-	ARY_MESSAGE_VOTE,
-	ARY_MESSAGE_VOTE_RESULT,
-	ARY_MESSAGE_TOO_FAR,   /* the leader no longer has what the receiver lacks */
-	ARY_MESSAGE_TAKE_OVER, /* the receiver is to lead */
-	ARY_MESSAGE_KINDS,
+enum ary_raft_message_kind {
+	ARY_RAFT_APPEND = 1, /* records, or only a sign that the leader is there */
+	ARY_RAFT_APPEND_RESULT,
+	ARY_RAFT_VOTE,
+	ARY_RAFT_VOTE_RESULT,
+	ARY_RAFT_TOO_FAR,   /* the leader no longer has what the receiver lacks */
+	ARY_RAFT_TAKE_OVER, /* the receiver is to lead */
+	ARY_RAFT_MESSAGE_KINDS,
 };
 
 /* A message between two machines. Its owner sends all fields, except `peer` and `terms`. */
-struct ary_message {
-	enum ary_message_kind kind;
+struct ary_raft_message {
+	enum ary_raft_message_kind kind;
 	uint64_t peer;	    /* the receiver; of a message that was received: the sender */
 	uint64_t term;	    /* of the sender */
 	uint64_t seq;	    /* APPEND: of the record before the first one; VOTE, TOO_FAR and
@@ -67,8 +67,8 @@ struct ary_consensus_owner {
 	/* Removes all records from SEQ on, durably. */
 	enum ary_status (*cut)(void *context, uint64_t seq, struct ary_error *err);
 	/* Appends the records of MESSAGE, which is being received, from FIRST on. */
-	enum ary_status (*take)(void *context, const struct ary_message *message, uint64_t first,
-				struct ary_error *err);
+	enum ary_status (*take)(void *context, const struct ary_raft_message *message,
+				uint64_t first, struct ary_error *err);
 	/* This member leads: appends the record that begins TERM, with SEQ. */
 	enum ary_status (*begin_term)(void *context, uint64_t term, uint64_t seq,
 				      struct ary_error *err);
@@ -80,7 +80,7 @@ struct ary_consensus_owner {
 	/* All records up to SEQ are committed. Not called while a group is open. */
 	enum ary_status (*commit)(void *context, uint64_t seq, struct ary_error *err);
 	/* Sends MESSAGE, or loses it. */
-	void (*send)(void *context, const struct ary_message *message);
+	void (*send)(void *context, const struct ary_raft_message *message);
 };
 
 struct ary_consensus_options {
@@ -114,7 +114,7 @@ ARY_MUST_CHECK enum ary_status ary_consensus_tick(struct ary_consensus *consensu
 /* Takes MESSAGE (borrowed), which has arrived. */
 ARY_MUST_CHECK enum ary_status ary_consensus_receive(struct ary_consensus *consensus,
 						     uint64_t now_ms,
-						     const struct ary_message *message,
+						     const struct ary_raft_message *message,
 						     struct ary_error *err);
 
 /* ---- Adding records ----

@@ -46,10 +46,10 @@ bool ary_raft_fill_change(const struct ary_members *members, struct raft_entry *
 	return code == 0;
 }
 
-void ary_raft_take_message(const struct raft_message *from, struct ary_message *out)
+void ary_raft_take_message(const struct raft_message *from, struct ary_raft_message *out)
 {
-	*out = (struct ary_message){.kind = (enum ary_message_kind)from->type,
-				    .peer = from->server_id};
+	*out = (struct ary_raft_message){.kind = (enum ary_raft_message_kind)from->type,
+					 .peer = from->server_id};
 	switch (from->type) {
 	case RAFT_APPEND_ENTRIES:
 		out->version = from->append_entries.version;
@@ -98,7 +98,7 @@ void ary_raft_take_message(const struct raft_message *from, struct ary_message *
 	}
 }
 
-bool ary_raft_give_entries(const struct ary_message *message, void *batch,
+bool ary_raft_give_entries(const struct ary_raft_message *message, void *batch,
 			   struct raft_append_entries *out)
 {
 	*out = (struct raft_append_entries){
@@ -119,10 +119,10 @@ bool ary_raft_give_entries(const struct ary_message *message, void *batch,
 	return out->entries != NULL;
 }
 
-void ary_raft_give_message(const struct ary_message *message, struct raft_message *out)
+void ary_raft_give_message(const struct ary_raft_message *message, struct raft_message *out)
 {
 	switch (message->kind) {
-	case ARY_MESSAGE_APPEND_RESULT:
+	case ARY_RAFT_APPEND_RESULT:
 		out->append_entries_result = (struct raft_append_entries_result){
 			.version = (unsigned char)message->version,
 			.term = message->term,
@@ -132,7 +132,7 @@ void ary_raft_give_message(const struct ary_message *message, struct raft_messag
 			.capacity = (unsigned short)message->capacity,
 		};
 		break;
-	case ARY_MESSAGE_VOTE:
+	case ARY_RAFT_VOTE:
 		out->request_vote = (struct raft_request_vote){
 			.version = (unsigned char)message->version,
 			.term = message->term,
@@ -143,7 +143,7 @@ void ary_raft_give_message(const struct ary_message *message, struct raft_messag
 			.pre_vote = message->is_trial,
 		};
 		break;
-	case ARY_MESSAGE_VOTE_RESULT:
+	case ARY_RAFT_VOTE_RESULT:
 		out->request_vote_result = (struct raft_request_vote_result){
 			.version = (unsigned char)message->version,
 			.term = message->term,
@@ -153,7 +153,7 @@ void ary_raft_give_message(const struct ary_message *message, struct raft_messag
 			.capacity = (unsigned short)message->capacity,
 		};
 		break;
-	case ARY_MESSAGE_TAKE_OVER:
+	case ARY_RAFT_TAKE_OVER:
 		out->timeout_now = (struct raft_timeout_now){
 			.version = (unsigned char)message->version,
 			.term = message->term,
@@ -161,9 +161,9 @@ void ary_raft_give_message(const struct ary_message *message, struct raft_messag
 			.last_log_term = message->seq_term,
 		};
 		break;
-	case ARY_MESSAGE_APPEND:
-	case ARY_MESSAGE_TOO_FAR:
-	case ARY_MESSAGE_KINDS:
+	case ARY_RAFT_APPEND:
+	case ARY_RAFT_TOO_FAR:
+	case ARY_RAFT_MESSAGE_KINDS:
 		break;
 	}
 }

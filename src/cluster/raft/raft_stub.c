@@ -47,7 +47,7 @@ enum ary_status ary_consensus_tick(struct ary_consensus *consensus, uint64_t now
 }
 
 enum ary_status ary_consensus_receive(struct ary_consensus *consensus, uint64_t now_ms,
-				      const struct ary_message *message, struct ary_error *err)
+				      const struct ary_raft_message *message, struct ary_error *err)
 {
 	(void)consensus;
 	(void)now_ms;

@@ -21,42 +21,42 @@ void ary_inbox_init(struct ary_inbox *inbox)
 void ary_inbox_release(struct ary_inbox *inbox)
 {
 	while (inbox->first != NULL) {
-		struct ary_arrival *arrival = inbox->first;
+		struct ary_inbound_message *inbound = inbox->first;
 
-		inbox->first = arrival->next;
-		ary_arrival_free(arrival);
+		inbox->first = inbound->next;
+		ary_inbound_message_free(inbound);
 	}
 	ary_mutex_release(&inbox->lock);
 }
 
-void ary_arrival_free(struct ary_arrival *arrival)
+void ary_inbound_message_free(struct ary_inbound_message *inbound)
 {
-	ary_buf_release(&arrival->lines);
-	ary_buf_release(&arrival->terms);
-	free(arrival->members);
-	free(arrival);
+	ary_buf_release(&inbound->lines);
+	ary_buf_release(&inbound->terms);
+	free(inbound->members);
+	free(inbound);
 }
 
-bool ary_inbox_put(struct ary_inbox *inbox, struct ary_arrival *arrival)
+bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 {
 	ary_mutex_lock(&inbox->lock);
 	bool has_room = inbox->bytes <= INBOX_BYTES_MAX;
 	if (has_room) {
-		*inbox->end = arrival;
-		inbox->end = &arrival->next;
-		inbox->bytes += arrival->lines.size;
+		*inbox->end = inbound;
+		inbox->end = &inbound->next;
+		inbox->bytes += inbound->lines.size;
 	}
 	ary_mutex_unlock(&inbox->lock);
 	return has_room;
 }
 
 /* Both are from one leader in one term, so what MESSAGE says still holds when NEXT comes. */
-bool ary_inbox_join(struct ary_message *message, const struct ary_message *next)
+bool ary_inbox_join(struct ary_raft_message *message, const struct ary_raft_message *next)
 {
 	uint64_t last = message->seq + message->count;
 	uint64_t committed = ary_max_u64(message->committed, next->committed);
 
-	if (message->kind != ARY_MESSAGE_APPEND || next->kind != ARY_MESSAGE_APPEND ||
+	if (message->kind != ARY_RAFT_APPEND || next->kind != ARY_RAFT_APPEND ||
 	    message->peer != next->peer || message->term != next->term ||
 	    message->members != NULL || next->members != NULL)
 		return false;
@@ -71,56 +71,57 @@ bool ary_inbox_join(struct ary_message *message, const struct ary_message *next)
 	return true;
 }
 
-/* Adds NEXT to ARRIVAL. False: both are as they were. */
-static bool join(struct ary_arrival *arrival, struct ary_arrival *next)
+/* Adds NEXT to INBOUND. False: both are as they were. */
+static bool join(struct ary_inbound_message *inbound, struct ary_inbound_message *next)
 {
-	struct ary_message message = arrival->message;
-	struct ary_message last = next->message;
+	struct ary_raft_message message = inbound->message;
+	struct ary_raft_message last = next->message;
 
 	/* The records up to there may still be on their way. */
 	if (next->is_hint)
 		last.seq = ary_min_u64(last.seq, message.seq + message.count);
-	if (arrival->lines.size + next->lines.size > JOINED_BYTES_MAX ||
+	if (inbound->lines.size + next->lines.size > JOINED_BYTES_MAX ||
 	    !ary_inbox_join(&message, &last) ||
-	    !ary_buf_reserve(&arrival->lines, next->lines.size) ||
-	    !ary_buf_reserve(&arrival->terms, next->terms.size))
+	    !ary_buf_reserve(&inbound->lines, next->lines.size) ||
+	    !ary_buf_reserve(&inbound->terms, next->terms.size))
 		return false;
-	arrival->message = message;
-	arrival->is_hint = arrival->is_hint && next->is_hint;
-	return ary_buf_append(&arrival->lines, ary_buf_view(&next->lines)) &&
-	       ary_buf_append(&arrival->terms, ary_buf_view(&next->terms));
+	inbound->message = message;
+	inbound->is_hint = inbound->is_hint && next->is_hint;
+	return ary_buf_append(&inbound->lines, ary_buf_view(&next->lines)) &&
+	       ary_buf_append(&inbound->terms, ary_buf_view(&next->terms));
 }
 
-static struct ary_arrival *take_first_locked(struct ary_inbox *inbox) ARY_REQUIRES(&inbox->lock)
+static struct ary_inbound_message *take_first_locked(struct ary_inbox *inbox)
+	ARY_REQUIRES(&inbox->lock)
 {
-	struct ary_arrival *arrival = inbox->first;
+	struct ary_inbound_message *inbound = inbox->first;
 
-	if (arrival == NULL)
+	if (inbound == NULL)
 		return NULL;
-	inbox->first = arrival->next;
-	inbox->bytes -= arrival->lines.size;
+	inbox->first = inbound->next;
+	inbox->bytes -= inbound->lines.size;
 	if (inbox->first == NULL)
 		inbox->end = &inbox->first;
-	return arrival;
+	return inbound;
 }
 
-struct ary_arrival *ary_inbox_take(struct ary_inbox *inbox)
+struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox)
 {
 	ary_mutex_lock(&inbox->lock);
-	struct ary_arrival *arrival = take_first_locked(inbox);
-	while (arrival != NULL && inbox->first != NULL && join(arrival, inbox->first))
-		ary_arrival_free(take_first_locked(inbox));
+	struct ary_inbound_message *inbound = take_first_locked(inbox);
+	while (inbound != NULL && inbox->first != NULL && join(inbound, inbox->first))
+		ary_inbound_message_free(take_first_locked(inbox));
 	ary_mutex_unlock(&inbox->lock);
-	return arrival;
+	return inbound;
 }
 
-void ary_inbox_put_back(struct ary_inbox *inbox, struct ary_arrival *arrival)
+void ary_inbox_put_back(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 {
 	ary_mutex_lock(&inbox->lock);
-	arrival->next = inbox->first;
+	inbound->next = inbox->first;
 	if (inbox->first == NULL)
-		inbox->end = &arrival->next;
-	inbox->first = arrival;
-	inbox->bytes += arrival->lines.size;
+		inbox->end = &inbound->next;
+	inbox->first = inbound;
+	inbox->bytes += inbound->lines.size;
 	ary_mutex_unlock(&inbox->lock);
 }

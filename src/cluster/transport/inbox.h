@@ -11,9 +11,9 @@
 #include "cluster/raft/raft.h"
 #include "env/thread.h"
 
-struct ary_arrival {
-	struct ary_arrival *next;
-	struct ary_message message;
+struct ary_inbound_message {
+	struct ary_inbound_message *next;
+	struct ary_raft_message message;
 	struct ary_buf lines;	     /* the records that it brings */
 	struct ary_buf terms;	     /* of each record, 8 bytes */
 	struct ary_members *members; /* that its only record names; owned; NULL: none */
@@ -22,28 +22,28 @@ struct ary_arrival {
 
 struct ary_inbox {
 	struct ary_mutex lock;
-	struct ary_arrival *first;
-	struct ary_arrival **end;
+	struct ary_inbound_message *first;
+	struct ary_inbound_message **end;
 	uint64_t bytes;
 };
 
 void ary_inbox_init(struct ary_inbox *inbox);
 void ary_inbox_release(struct ary_inbox *inbox);
 
-/* Takes ARRIVAL. False: there is no room, and it stays the caller's. */
-ARY_MUST_CHECK bool ary_inbox_put(struct ary_inbox *inbox, struct ary_arrival *arrival);
+/* Takes INBOUND. False: there is no room, and it stays the caller's. */
+ARY_MUST_CHECK bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound);
 
 /* Returns owned: the first message, with those after it that can be handled together with it.
  * NULL: there is none. */
-struct ary_arrival *ary_inbox_take(struct ary_inbox *inbox);
+struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox);
 
-/* Puts back ARRIVAL (taken), which is the next one then. */
-void ary_inbox_put_back(struct ary_inbox *inbox, struct ary_arrival *arrival);
+/* Puts back INBOUND (taken), which is the next one then. */
+void ary_inbox_put_back(struct ary_inbox *inbox, struct ary_inbound_message *inbound);
 
-void ary_arrival_free(struct ary_arrival *arrival);
+void ary_inbound_message_free(struct ary_inbound_message *inbound);
 
 /* NEXT has come after MESSAGE. If both can be handled as one APPEND, makes MESSAGE that one. The
  * records of NEXT then follow those of MESSAGE. */
-bool ary_inbox_join(struct ary_message *message, const struct ary_message *next);
+bool ary_inbox_join(struct ary_raft_message *message, const struct ary_raft_message *next);
 
 #endif

@@ -100,7 +100,7 @@ enum { FLAG_GRANTED = 1, FLAG_TRIAL = 2, FLAG_PLANNED = 4, FLAG_FULL = 8 };
 /* The numbers of a message, in their order on the wire. */
 enum { NUMBERS = 12 };
 
-static void list_numbers(const struct ary_message *message, uint64_t out[NUMBERS])
+static void list_numbers(const struct ary_raft_message *message, uint64_t out[NUMBERS])
 {
 	const uint64_t flags = (message->is_granted ? FLAG_GRANTED : 0) |
 			       (message->is_trial ? FLAG_TRIAL : 0) |
@@ -124,7 +124,7 @@ static void list_numbers(const struct ary_message *message, uint64_t out[NUMBERS
 	memcpy(out, numbers, sizeof(numbers));
 }
 
-bool ary_wire_put_message(struct ary_buf *out, const struct ary_message *message,
+bool ary_wire_put_message(struct ary_buf *out, const struct ary_raft_message *message,
 			  struct ary_bytes lines)
 {
 	uint64_t numbers[NUMBERS];
@@ -142,7 +142,7 @@ bool ary_wire_put_message(struct ary_buf *out, const struct ary_message *message
 	return done;
 }
 
-bool ary_wire_read_message(struct ary_bytes body, struct ary_message *out,
+bool ary_wire_read_message(struct ary_bytes body, struct ary_raft_message *out,
 			   struct ary_bytes *lines_out)
 {
 	struct ary_wire wire = {.rest = body};
@@ -150,10 +150,10 @@ bool ary_wire_read_message(struct ary_bytes body, struct ary_message *out,
 
 	for (size_t i = 0; i < NUMBERS; i++)
 		numbers[i] = ary_wire_number(&wire);
-	if (wire.is_bad || numbers[0] == 0 || numbers[0] >= ARY_MESSAGE_KINDS)
+	if (wire.is_bad || numbers[0] == 0 || numbers[0] >= ARY_RAFT_MESSAGE_KINDS)
 		return false;
-	*out = (struct ary_message){
-		.kind = (enum ary_message_kind)numbers[0],
+	*out = (struct ary_raft_message){
+		.kind = (enum ary_raft_message_kind)numbers[0],
 		.term = numbers[1],
 		.seq = numbers[2],
 		.seq_term = numbers[3],

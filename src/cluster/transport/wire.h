@@ -69,7 +69,8 @@ ARY_MUST_CHECK bool ary_wire_put_numbers(struct ary_buf *out, enum ary_frame_kin
 					 const uint64_t *numbers, size_t count);
 
 /* Appends a frame with MESSAGE and LINES, the records that it brings. */
-ARY_MUST_CHECK bool ary_wire_put_message(struct ary_buf *out, const struct ary_message *message,
+ARY_MUST_CHECK bool ary_wire_put_message(struct ary_buf *out,
+					 const struct ary_raft_message *message,
 					 struct ary_bytes lines);
 
 /* ---- Reading ---- */
@@ -88,7 +89,7 @@ struct ary_bytes ary_wire_text(struct ary_wire *wire);
 
 /* Reads BODY. *LINES_OUT borrows from it. False: it has another form. The caller sets `peer` and
  * `terms`. */
-ARY_MUST_CHECK bool ary_wire_read_message(struct ary_bytes body, struct ary_message *out,
+ARY_MUST_CHECK bool ary_wire_read_message(struct ary_bytes body, struct ary_raft_message *out,
 					  struct ary_bytes *lines_out);
 
 #endif

@@ -72,18 +72,18 @@ static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher
 			       bool is_written, enum importance importance)
 {
 	bool is_last = importance == LAST;
-	struct ary_message message;
+	struct ary_watch_frame frame;
 	enum ary_sent sent;
 
-	if (!is_written ||
-	    !ary_message_end(&watchers->text, watcher->topic->kind.is_chunked, is_last, &message)) {
+	if (!is_written || !ary_watch_frame_end(&watchers->text, watcher->topic->kind.is_chunked,
+						is_last, &frame)) {
 		ary_watcher_destroy(watchers, watcher, true);
 		return ARY_SENT_GONE;
 	}
 	watcher->is_last = is_last;
-	message.is_optional = importance == OPTIONAL;
-	sent = ary_watcher_send(watchers, watcher, &message);
-	ary_message_release(&message);
+	frame.is_optional = importance == OPTIONAL;
+	sent = ary_watcher_send(watchers, watcher, &frame);
+	ary_watch_frame_release(&frame);
 	return sent;
 }
 
@@ -107,7 +107,7 @@ struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 static void beat(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	struct ary_buf *text = &watchers->text;
-	bool is_written = ary_message_begin(text);
+	bool is_written = ary_watch_frame_begin(text);
 
 	if (watcher->sent_ms + BEAT_MS > watchers->now_ms) {
 		expect_beat(watchers, watcher, watcher->sent_ms);
@@ -172,7 +172,7 @@ static bool put_mark(struct ary_watchers *watchers, struct ary_watcher *watcher)
 
 void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool has_mark)
 {
-	bool is_written = ary_message_begin(&watchers->text) &&
+	bool is_written = ary_watch_frame_begin(&watchers->text) &&
 			  (has_mark || put_mark(watchers, watcher));
 
 	if (send_text(watchers, watcher, is_written, LAST) == ARY_SENT_ALL)
@@ -187,7 +187,8 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 		watcher->owes_mark = false;
 	}
 	if (watcher->follows && watcher->owes_mark) {
-		bool is_written = ary_message_begin(&watchers->text) && put_mark(watchers, watcher);
+		bool is_written = ary_watch_frame_begin(&watchers->text) &&
+				  put_mark(watchers, watcher);
 		enum ary_sent sent = send_text(watchers, watcher, is_written, OPTIONAL);
 
 		if (sent == ARY_SENT_NONE)
@@ -406,7 +407,7 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 					      ary_topic_name(watcher->topic), !are_events(watcher));
 	if (watcher->feed != NULL)
 		ary_feed_keep_within(watcher->feed, ary_topic_keys(watcher->topic));
-	if (watcher->feed != NULL && ary_message_begin(&watchers->text))
+	if (watcher->feed != NULL && ary_watch_frame_begin(&watchers->text))
 		piece = fill_piece(watchers, watcher, &err);
 	if (ary_topic_has_left(watchers, watcher->topic))
 		piece = PIECE_LEFT;

@@ -15,9 +15,9 @@ enum { CHUNK_HEAD_BYTES = 18 };
 /* How long a client may take to close its connection after the end of the reply. */
 enum { CLOSE_MS = 5000 };
 
-/* ---- Messages ---- */
+/* ---- Frames ---- */
 
-bool ary_message_begin(struct ary_buf *out)
+bool ary_watch_frame_begin(struct ary_buf *out)
 {
 	out->size = 0;
 	if (!ary_buf_reserve(out, CHUNK_HEAD_BYTES))
@@ -26,7 +26,8 @@ bool ary_message_begin(struct ary_buf *out)
 	return true;
 }
 
-bool ary_message_end(struct ary_buf *text, bool is_chunked, bool is_last, struct ary_message *out)
+bool ary_watch_frame_end(struct ary_buf *text, bool is_chunked, bool is_last,
+			 struct ary_watch_frame *out)
 {
 	char head[CHUNK_HEAD_BYTES + 1];
 	size_t text_bytes = text->size - CHUNK_HEAD_BYTES;
@@ -42,7 +43,7 @@ bool ary_message_end(struct ary_buf *text, bool is_chunked, bool is_last, struct
 	}
 	if (is_chunked && is_last && !ary_buf_append(text, ary_bytes_of("0\r\n\r\n")))
 		return false;
-	*out = (struct ary_message){
+	*out = (struct ary_watch_frame){
 		.text = text,
 		.bytes = {text->data + start, text->size - start},
 	};
@@ -58,21 +59,21 @@ static void leave_piece(struct ary_piece *piece)
 	free(piece);
 }
 
-void ary_message_release(struct ary_message *message)
+void ary_watch_frame_release(struct ary_watch_frame *frame)
 {
-	leave_piece(message->piece);
-	message->piece = NULL;
+	leave_piece(frame->piece);
+	frame->piece = NULL;
 }
 
-/* Moves the text of MESSAGE into a piece, which is counted among the bytes in flight. False: there
+/* Moves the text of FRAME into a piece, which is counted among the bytes in flight. False: there
  * is no memory for it. */
-static bool make_piece(struct ary_watchers *watchers, struct ary_message *message)
+static bool make_piece(struct ary_watchers *watchers, struct ary_watch_frame *frame)
 {
 	struct ary_budget *flight_bytes = watchers->options.flight_bytes;
-	uint64_t bytes = message->text->capacity;
+	uint64_t bytes = frame->text->capacity;
 	struct ary_piece *piece;
 
-	if (message->piece != NULL)
+	if (frame->piece != NULL)
 		return true;
 	if (!ary_budget_take(flight_bytes, bytes) && !ary_budget_take_alone(flight_bytes, bytes))
 		return false;
@@ -81,9 +82,9 @@ static bool make_piece(struct ary_watchers *watchers, struct ary_message *messag
 		ary_budget_give(flight_bytes, bytes);
 		return false;
 	}
-	*piece = (struct ary_piece){1, *message->text, flight_bytes, bytes};
-	*message->text = (struct ary_buf){0};
-	message->piece = piece;
+	*piece = (struct ary_piece){1, *frame->text, flight_bytes, bytes};
+	*frame->text = (struct ary_buf){0};
+	frame->piece = piece;
 	return true;
 }
 
@@ -97,9 +98,9 @@ static void block(struct ary_watchers *watchers, struct ary_watcher *watcher)
 }
 
 enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,
-			       struct ary_message *message)
+			       struct ary_watch_frame *frame)
 {
-	struct ary_bytes bytes = message->bytes;
+	struct ary_bytes bytes = frame->bytes;
 	size_t sent = 0;
 
 	ARY_CHECK(!watcher->piece);
@@ -111,16 +112,16 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 		watcher->sent_ms = watchers->now_ms;
 	if (sent == bytes.size)
 		return ARY_SENT_ALL;
-	if (sent == 0 && message->is_optional) {
+	if (sent == 0 && frame->is_optional) {
 		block(watchers, watcher);
 		return ARY_SENT_NONE;
 	}
-	if (!make_piece(watchers, message)) {
+	if (!make_piece(watchers, frame)) {
 		ary_watcher_destroy(watchers, watcher, true);
 		return ARY_SENT_GONE;
 	}
-	message->piece->users++;
-	watcher->piece = message->piece;
+	frame->piece->users++;
+	watcher->piece = frame->piece;
 	watcher->rest = (struct ary_bytes){bytes.data + sent, bytes.size - sent};
 	block(watchers, watcher);
 	return ARY_SENT_LATER;

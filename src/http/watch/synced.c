@@ -154,7 +154,7 @@ void ary_live_note(struct ary_watchers *watchers, struct ary_topic *topic)
 	topic->is_too_long = false;
 	topic->next_changed = watchers->changed;
 	watchers->changed = topic;
-	if (!topic->kind.is_key && !ary_message_begin(&topic->text))
+	if (!topic->kind.is_key && !ary_watch_frame_begin(&topic->text))
 		drop_text(topic);
 }
 
@@ -204,12 +204,12 @@ static void add_change(void *context, struct ary_topic *topic)
 
 /* ---- Handing out ---- */
 
-/* Sends MESSAGE to WATCHER, a member of a topic, which had the state at FROM. */
+/* Sends FRAME to WATCHER, a member of a topic, which had the state at FROM. */
 static void hand_out(struct ary_watchers *watchers, struct ary_watcher *watcher,
-		     struct ary_message *message, uint64_t from)
+		     struct ary_watch_frame *frame, uint64_t from)
 {
 	watcher->is_last = watchers->is_ending;
-	switch (ary_watcher_send(watchers, watcher, message)) {
+	switch (ary_watcher_send(watchers, watcher, frame)) {
 	case ARY_SENT_ALL:
 		watcher->has_news = true;
 		if (watcher->is_last)
@@ -241,13 +241,13 @@ void ary_live_scatter(struct ary_watchers *watchers, struct ary_topic *topic, ui
 }
 
 static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
-			struct ary_message *out)
+			struct ary_watch_frame *out)
 {
 	struct ary_feed_mark mark = ary_watchers_mark(watchers, topic, watchers->live_seq);
 
 	return !topic->is_too_long &&
 	       ary_change_text_mark(topic->kind.are_events, &mark, &topic->text) &&
-	       ary_message_end(&topic->text, topic->kind.is_chunked, watchers->is_ending, out);
+	       ary_watch_frame_end(&topic->text, topic->kind.is_chunked, watchers->is_ending, out);
 }
 
 /* Ends the replies to the members of TOPIC, who have the changes up to FROM. When they ask again,
@@ -265,7 +265,7 @@ static void dismiss(struct ary_watchers *watchers, struct ary_topic *topic, uint
 
 static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
-	struct ary_message message = {0};
+	struct ary_watch_frame frame = {0};
 	struct ary_watcher *next;
 
 	while (topic->waits != NULL)
@@ -276,19 +276,19 @@ static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topi
 		dismiss(watchers, topic, from);
 		return;
 	}
-	if (ary_permit_is_over(topic->kind.permit) || !finish_text(watchers, topic, &message)) {
+	if (ary_permit_is_over(topic->kind.permit) || !finish_text(watchers, topic, &frame)) {
 		ary_live_scatter(watchers, topic, from);
 		return;
 	}
-	message.is_optional = true;
+	frame.is_optional = true;
 	for (struct ary_watcher *watcher = topic->members.first; watcher != NULL; watcher = next) {
 		next = watcher->next;
 		/* This one waits for a change, and a Mark alone is none. */
 		if (watcher->until_ms > 0 && !topic->has_line && !watchers->is_ending)
 			continue;
-		hand_out(watchers, watcher, &message, from);
+		hand_out(watchers, watcher, &frame, from);
 	}
-	ary_message_release(&message);
+	ary_watch_frame_release(&frame);
 }
 
 /* The state of the store at TO is complete: sends what was collected since the last such

@@ -23,36 +23,37 @@ enum {
 
 /* ---- Other threads ---- */
 
-struct ary_arrival *ary_arrival_create(const struct ary_changes *changes)
+struct ary_subscription *ary_subscription_create(const struct ary_changes *changes)
 {
-	struct ary_arrival *arrival = ary_try_alloc_zeroed(sizeof(*arrival) + changes->prefix.size);
+	struct ary_subscription *subscription =
+		ary_try_alloc_zeroed(sizeof(*subscription) + changes->prefix.size);
 
-	if (arrival == NULL)
+	if (subscription == NULL)
 		return NULL;
-	arrival->fd = -1;
-	arrival->changes = *changes;
+	subscription->fd = -1;
+	subscription->changes = *changes;
 	if (changes->permit != NULL)
 		(void)ary_permit_hold(changes->permit);
-	arrival->changes.prefix.data = arrival->prefix;
+	subscription->changes.prefix.data = subscription->prefix;
 	if (changes->prefix.size > 0)
-		memcpy(arrival->prefix, changes->prefix.data, changes->prefix.size);
-	return arrival;
+		memcpy(subscription->prefix, changes->prefix.data, changes->prefix.size);
+	return subscription;
 }
 
-void ary_arrival_destroy(struct ary_arrival *arrival)
+void ary_subscription_destroy(struct ary_subscription *subscription)
 {
-	if (arrival == NULL)
+	if (subscription == NULL)
 		return;
-	ary_buf_release(&arrival->head);
-	ary_permit_leave(arrival->changes.permit);
-	free(arrival);
+	ary_buf_release(&subscription->head);
+	ary_permit_leave(subscription->changes.permit);
+	free(subscription);
 }
 
-void ary_watchers_take(struct ary_watchers *watchers, struct ary_arrival *arrival)
+void ary_watchers_take(struct ary_watchers *watchers, struct ary_subscription *subscription)
 {
 	ary_mutex_lock(&watchers->lock);
-	arrival->next = watchers->arrivals;
-	watchers->arrivals = arrival;
+	subscription->next = watchers->subscriptions;
+	watchers->subscriptions = subscription;
 	watchers->count++;
 	ary_mutex_unlock(&watchers->lock);
 	ary_wake_give(&watchers->sockets.wake);
@@ -115,7 +116,7 @@ void ary_watchers_forget(struct ary_watchers *watchers)
 	ary_mutex_unlock(&watchers->lock);
 }
 
-/* ---- Arrivals ---- */
+/* ---- Subscriptions ---- */
 
 /* Called on the commit thread. */
 static void tell(void *context)
@@ -134,26 +135,27 @@ static void know_store(struct ary_watchers *watchers, struct ary_store *store)
 	ary_feed_set_listener(store, (struct ary_feed_listener){tell, watchers});
 }
 
-/* Makes a watcher of ARRIVAL. NULL: there is no memory for it. */
+/* Makes a watcher of SUBSCRIPTION. NULL: there is no memory for it. */
 static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
-					  const struct ary_arrival *arrival)
+					  const struct ary_subscription *subscription)
 {
-	const struct ary_changes *changes = &arrival->changes;
+	const struct ary_changes *changes = &subscription->changes;
 	const struct ary_topic_kind kind = {.are_events = changes->are_events,
-					    .is_chunked = arrival->is_chunked,
+					    .is_chunked = subscription->is_chunked,
 					    .permit = changes->permit};
 	struct ary_watcher *watcher = ary_try_alloc_zeroed(sizeof(*watcher));
 
 	if (watcher == NULL)
 		return NULL;
 	watcher->topic = ary_topics_use(&watchers->topics, kind, changes->prefix);
-	if (watcher->topic == NULL || !ary_sockets_add(&watchers->sockets, arrival->fd, watcher)) {
+	if (watcher->topic == NULL ||
+	    !ary_sockets_add(&watchers->sockets, subscription->fd, watcher)) {
 		if (watcher->topic != NULL)
 			ary_topics_leave(&watchers->topics, watcher->topic);
 		free(watcher);
 		return NULL;
 	}
-	watcher->fd = arrival->fd;
+	watcher->fd = subscription->fd;
 	watcher->seq = changes->after;
 	watcher->follows = changes->follows;
 	watcher->until_ms = changes->wait_ms > 0 ? watchers->now_ms + changes->wait_ms : 0;
@@ -163,60 +165,60 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	watcher->is_inexact = watchers->live_fetch != NULL || watchers->stuck_ms != 0;
 	watcher->keeps_store = changes->store_id > 0;
 	watcher->may_reset = changes->wants_all;
-	watcher->on_end = arrival->on_end;
-	watcher->end_context = arrival->end_context;
+	watcher->on_end = subscription->on_end;
+	watcher->end_context = subscription->end_context;
 	if (watcher->follows || watcher->until_ms > 0)
 		ary_live_use(watchers);
 	return watcher;
 }
 
-static void refuse(struct ary_watchers *watchers, struct ary_arrival *arrival)
+static void refuse(struct ary_watchers *watchers, struct ary_subscription *subscription)
 {
-	ary_net_reset(arrival->fd);
-	if (arrival->on_end != NULL)
-		arrival->on_end(arrival->end_context);
-	ary_arrival_destroy(arrival);
+	ary_net_reset(subscription->fd);
+	if (subscription->on_end != NULL)
+		subscription->on_end(subscription->end_context);
+	ary_subscription_destroy(subscription);
 	ary_watchers_forget(watchers);
 }
 
 /* The head of the reply, and what an event stream begins with. */
-static bool write_beginning(struct ary_arrival *arrival)
+static bool write_beginning(struct ary_subscription *subscription)
 {
-	if (!arrival->changes.are_events)
+	if (!subscription->changes.are_events)
 		return true;
-	if (!arrival->is_chunked)
-		return ary_buf_append(&arrival->head, ary_bytes_of(ARY_CHANGES_RETRY));
-	return ary_buf_printf(&arrival->head, "%zx\r\n%s\r\n", strlen(ARY_CHANGES_RETRY),
+	if (!subscription->is_chunked)
+		return ary_buf_append(&subscription->head, ary_bytes_of(ARY_CHANGES_RETRY));
+	return ary_buf_printf(&subscription->head, "%zx\r\n%s\r\n", strlen(ARY_CHANGES_RETRY),
 			      ARY_CHANGES_RETRY);
 }
 
-/* Takes ARRIVAL. */
-static void welcome(struct ary_watchers *watchers, struct ary_arrival *arrival)
+/* Takes SUBSCRIPTION. */
+static void welcome(struct ary_watchers *watchers, struct ary_subscription *subscription)
 {
-	struct ary_message message = {.text = &arrival->head};
+	struct ary_watch_frame frame = {.text = &subscription->head};
 	struct ary_watcher *watcher = NULL;
 
-	know_store(watchers, arrival->changes.store);
-	if (!watchers->is_cutting && !ary_permit_is_over(arrival->changes.permit) &&
-	    write_beginning(arrival))
-		watcher = create_watcher(watchers, arrival);
+	know_store(watchers, subscription->changes.store);
+	if (!watchers->is_cutting && !ary_permit_is_over(subscription->changes.permit) &&
+	    write_beginning(subscription))
+		watcher = create_watcher(watchers, subscription);
 	if (watcher == NULL) {
-		refuse(watchers, arrival);
+		refuse(watchers, subscription);
 		return;
 	}
 	ary_net_prepare_stream(watcher->fd, watchers->options.reply_timeout_ms);
-	message.bytes = ary_buf_view(&arrival->head);
+	frame.bytes = ary_buf_view(&subscription->head);
 	watcher->state = ARY_WATCHER_READING;
 	ary_watcher_add(watchers, watcher);
-	if (ary_watcher_send(watchers, watcher, &message) == ARY_SENT_ALL)
+	if (ary_watcher_send(watchers, watcher, &frame) == ARY_SENT_ALL)
 		ary_watcher_go_on(watchers, watcher);
-	ary_message_release(&message);
-	ary_arrival_destroy(arrival);
+	ary_watch_frame_release(&frame);
+	ary_subscription_destroy(subscription);
 }
 
 /* What other threads want, as of the beginning of a turn. */
 struct wishes {
-	struct ary_arrival *arrivals;
+	struct ary_subscription *subscriptions;
 	struct ary_key_wait *waits;
 	struct ary_fetch *fetched;
 	bool wants_end;
@@ -230,11 +232,11 @@ static struct wishes take_wishes(struct ary_watchers *watchers)
 	struct wishes wishes;
 
 	ary_mutex_lock(&watchers->lock);
-	wishes = (struct wishes){watchers->arrivals,	watchers->waits,     watchers->fetched,
-				 watchers->wants_end,	watchers->wants_cut, watchers->wants_stop,
+	wishes = (struct wishes){watchers->subscriptions, watchers->waits,     watchers->fetched,
+				 watchers->wants_end,	  watchers->wants_cut, watchers->wants_stop,
 				 watchers->wants_review};
 	watchers->wants_review = false;
-	watchers->arrivals = NULL;
+	watchers->subscriptions = NULL;
 	watchers->waits = NULL;
 	watchers->fetched = NULL;
 	ary_mutex_unlock(&watchers->lock);
@@ -246,14 +248,14 @@ static struct wishes take_wishes(struct ary_watchers *watchers)
  * disk. */
 static void receive(struct ary_watchers *watchers, const struct wishes *wishes)
 {
-	struct ary_arrival *arrival = wishes->arrivals;
+	struct ary_subscription *subscription = wishes->subscriptions;
 	struct ary_key_wait *wait = wishes->waits;
 
-	while (arrival != NULL) {
-		struct ary_arrival *next = arrival->next;
+	while (subscription != NULL) {
+		struct ary_subscription *next = subscription->next;
 
-		welcome(watchers, arrival);
-		arrival = next;
+		welcome(watchers, subscription);
+		subscription = next;
 	}
 	while (wait != NULL) {
 		struct ary_key_wait *next = wait->next;
@@ -404,7 +406,7 @@ static bool turn(struct ary_watchers *watchers)
 	if (wishes.wants_review)
 		review(watchers);
 	ary_fetch_end_all(watchers, wishes.fetched);
-	ary_live_follow(watchers, wishes.arrivals != NULL);
+	ary_live_follow(watchers, wishes.subscriptions != NULL);
 	receive(watchers, &wishes);
 	heed(watchers, &wishes);
 	for (int i = 0; i < READS_MAX && watchers->readers.first != NULL; i++)

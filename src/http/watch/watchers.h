@@ -35,27 +35,27 @@ struct ary_watchers_options {
 ARY_MUST_CHECK enum ary_status ary_watchers_start(const struct ary_watchers_options *options,
 						  struct ary_watchers **out, struct ary_error *err);
 
-/* A connection that changes hands. */
-struct ary_arrival {
-	struct ary_arrival *next;   /* private */
-	int fd;			    /* taken: the socket; nothing of the reply was sent */
-	bool is_chunked;	    /* else the end of the connection ends the reply */
-	struct ary_changes changes; /* `store` is borrowed until stop, `permit` is held */
-	struct ary_buf head;	    /* taken: of the reply */
+/* A request for changes, with its hijacked connection, on its way to the watchers thread. */
+struct ary_subscription {
+	struct ary_subscription *next; /* private */
+	int fd;			       /* taken: the socket; nothing of the reply was sent */
+	bool is_chunked;	       /* else the end of the connection ends the reply */
+	struct ary_changes changes;    /* `store` is borrowed until stop, `permit` is held */
+	struct ary_buf head;	       /* taken: of the reply */
 	/* Called when the connection is not used any more, after `fd` was closed. NULL: nothing. */
 	void (*on_end)(void *context);
 	void *end_context;
 	uint8_t prefix[]; /* private: what `changes` borrows */
 };
 
-/* Makes an arrival for what CHANGES describes, without a socket. Returns owned. NULL: no memory. */
-ARY_MUST_CHECK struct ary_arrival *ary_arrival_create(const struct ary_changes *changes);
+/* Makes a subscription to CHANGES, without a socket. Returns owned. NULL: no memory. */
+ARY_MUST_CHECK struct ary_subscription *ary_subscription_create(const struct ary_changes *changes);
 
-/* Takes ARRIVAL (NULL is fine), which was not passed on. Does not close its socket. */
-void ary_arrival_destroy(struct ary_arrival *arrival);
+/* Takes SUBSCRIPTION (NULL is fine), which was not passed on. Does not close its socket. */
+void ary_subscription_destroy(struct ary_subscription *subscription);
 
-/* Takes ARRIVAL, and sends what it wants. */
-void ary_watchers_take(struct ary_watchers *watchers, struct ary_arrival *arrival);
+/* Takes SUBSCRIPTION, and sends what it wants. */
+void ary_watchers_take(struct ary_watchers *watchers, struct ary_subscription *subscription);
 
 /* A request that waits until a key changes. Its memory belongs to the caller; all fields are
  * private. */

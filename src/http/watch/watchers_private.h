@@ -80,14 +80,14 @@ struct ary_watchers {
 
 	struct ary_mutex lock; /* protects what follows */
 	struct ary_cond left;  /* signalled when the last watcher leaves, while it `is_ending` */
-	struct ary_arrival *arrivals;
+	struct ary_subscription *subscriptions;
 	struct ary_key_wait *waits;
 	struct ary_fetch *fetched; /* reader threads are done with these */
 	bool wants_end;
 	bool wants_cut; /* nobody is waited for any more */
 	bool wants_stop;
 	bool wants_review; /* some permits are over */
-	size_t count;	   /* of watchers, including arrivals */
+	size_t count;	   /* of watchers, including subscriptions */
 
 	/* The thread's own. */
 	uint64_t now_ms;
@@ -123,8 +123,8 @@ void ary_watchers_forget(struct ary_watchers *watchers);
 
 /* ---- send.c ---- */
 
-/* A text for one or many watchers. */
-struct ary_message {
+/* Events or JSON lines for one or many watchers, framed as one HTTP chunk if they take chunks. */
+struct ary_watch_frame {
 	struct ary_buf *text;	/* moved into a piece if somebody must take it later */
 	struct ary_bytes bytes; /* what is to be sent of `text` */
 	struct ary_piece *piece;
@@ -134,20 +134,20 @@ struct ary_message {
 enum ary_sent {
 	ARY_SENT_ALL,
 	ARY_SENT_LATER, /* BLOCKED: the rest is kept */
-	ARY_SENT_NONE,	/* BLOCKED: nothing is kept, because the message is optional */
+	ARY_SENT_NONE,	/* BLOCKED: nothing is kept, because the frame is optional */
 	ARY_SENT_GONE,	/* the connection was broken: the watcher is destroyed */
 };
 
 /* Empties OUT, for the text of one chunk. False: out of memory. */
-ARY_MUST_CHECK bool ary_message_begin(struct ary_buf *out);
+ARY_MUST_CHECK bool ary_watch_frame_begin(struct ary_buf *out);
 
 /* Frames what was appended to TEXT. IS_LAST: the reply ends with it. False: out of memory. */
-ARY_MUST_CHECK bool ary_message_end(struct ary_buf *text, bool is_chunked, bool is_last,
-				    struct ary_message *out);
-void ary_message_release(struct ary_message *message);
+ARY_MUST_CHECK bool ary_watch_frame_end(struct ary_buf *text, bool is_chunked, bool is_last,
+					struct ary_watch_frame *out);
+void ary_watch_frame_release(struct ary_watch_frame *frame);
 
 enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,
-			       struct ary_message *message);
+			       struct ary_watch_frame *frame);
 
 /* Sends more of what is kept, because the socket has room. True: all of it is sent. False: WATCHER
  * is still blocked, or is destroyed. */

@@ -115,7 +115,7 @@ static void append(struct machine *machine, struct sim_record record)
 
 static const struct sim_message *received; /* by the call that runs */
 
-static enum ary_status take(void *context, const struct ary_message *message, uint64_t first,
+static enum ary_status take(void *context, const struct ary_raft_message *message, uint64_t first,
 			    struct ary_error *err)
 {
 	struct machine *machine = self_of(context);
@@ -184,7 +184,7 @@ static enum ary_status commit(void *context, uint64_t seq, struct ary_error *err
 	return ARY_OK;
 }
 
-static void send_message(void *context, const struct ary_message *head)
+static void send_message(void *context, const struct ary_raft_message *head)
 {
 	struct cluster *cluster = context;
 
@@ -448,7 +448,7 @@ static void deliver(struct cluster *cluster)
 	received = message;
 	enum ary_status status = ARY_OK;
 	/* The real program gives its group up before it takes records of another leader. */
-	if (message->head.kind == ARY_MESSAGE_APPEND)
+	if (message->head.kind == ARY_RAFT_APPEND)
 		status = look_at_group(cluster, message->to, true);
 	if (status == ARY_OK && message->head.count == 1 && message->records[0].members != 0) {
 		members = sim_members(message->records[0].members);

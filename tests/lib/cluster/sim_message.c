@@ -7,7 +7,7 @@
 #include "base/alloc.h"
 #include "cluster/transport/inbox.h"
 
-void sim_mail_put(struct sim_mail *mail, const struct ary_message *head, unsigned from,
+void sim_mail_put(struct sim_mail *mail, const struct ary_raft_message *head, unsigned from,
 		  const struct sim_record *log)
 {
 	/* Long messages are cut, as those of the real program are. */
@@ -47,16 +47,17 @@ static bool has_members(const struct sim_message *message)
 	return message->head.count > 0 && message->records[0].members != 0;
 }
 
-static bool join_heads(struct ary_message *head, const struct ary_message *next, bool compares)
+static bool join_heads(struct ary_raft_message *head, const struct ary_raft_message *next,
+		       bool compares)
 {
 	if (compares || next->count == 0)
 		return ary_inbox_join(head, next);
 	head->count += next->count;
-	return head->kind == ARY_MESSAGE_APPEND;
+	return head->kind == ARY_RAFT_APPEND;
 }
 
 /* Returns MESSAGE (taken) with HEAD, and the records of NEXT behind its own. */
-static struct sim_message *append(struct sim_message *message, const struct ary_message *head,
+static struct sim_message *append(struct sim_message *message, const struct ary_raft_message *head,
 				  const struct sim_message *next)
 {
 	size_t before = message->head.count * sizeof(struct sim_record);
@@ -80,7 +81,7 @@ struct sim_message *sim_mail_join(struct sim_mail *mail, struct sim_message *mes
 
 	while (i < mail->count) {
 		const struct sim_message *next = mail->all[i];
-		struct ary_message head = message->head;
+		struct ary_raft_message head = message->head;
 
 		if (next->from != message->from || next->to != message->to ||
 		    has_members(message) || has_members(next) ||

@@ -11,7 +11,7 @@
 enum { SIM_MESSAGES_MAX = 512, SIM_MESSAGE_RECORDS_MAX = 64 };
 
 struct sim_message {
-	struct ary_message head;
+	struct ary_raft_message head;
 	unsigned from;
 	unsigned to;
 	size_t size;		     /* with the records */
@@ -24,7 +24,7 @@ struct sim_mail {
 };
 
 /* Sends HEAD with its records, which are in LOG by seq. It is lost if there is no room. */
-void sim_mail_put(struct sim_mail *mail, const struct ary_message *head, unsigned from,
+void sim_mail_put(struct sim_mail *mail, const struct ary_raft_message *head, unsigned from,
 		  const struct sim_record *log);
 
 /* Returns owned: message I. STAYS: a double of it is still on its way. */

@@ -10,10 +10,10 @@
 #ifdef ARY_HAS_CLUSTER
 
 /* Sends FROM over the wire; PEER is its sender. */
-static struct ary_message carry(const struct raft_message *from, uint64_t peer)
+static struct ary_raft_message carry(const struct raft_message *from, uint64_t peer)
 {
-	struct ary_message message;
-	struct ary_message arrived;
+	struct ary_raft_message message;
+	struct ary_raft_message arrived;
 	struct ary_buf frame = {0};
 	struct ary_bytes lines;
 
@@ -41,7 +41,7 @@ TEST(votes_arrive)
 							   .pre_vote = true}};
 	struct raft_message got = {.type = RAFT_REQUEST_VOTE};
 
-	const struct ary_message message = carry(&sent, 4);
+	const struct ary_raft_message message = carry(&sent, 4);
 	ary_raft_give_message(&message, &got);
 	assert_int_equal(got.request_vote.version, 2);
 	assert_int_equal(got.request_vote.term, 3);
@@ -71,7 +71,7 @@ TEST(results_arrive)
 								      .capacity = 6}};
 	struct raft_message got = {.type = RAFT_REQUEST_VOTE_RESULT};
 
-	struct ary_message message = carry(&vote, 4);
+	struct ary_raft_message message = carry(&vote, 4);
 	ary_raft_give_message(&message, &got);
 	assert_int_equal(got.request_vote_result.term, 3);
 	assert_true(got.request_vote_result.vote_granted && got.request_vote_result.pre_vote);
@@ -96,7 +96,7 @@ TEST(a_hand_over_arrives)
 		.timeout_now = {.version = 1, .term = 3, .last_log_index = 6, .last_log_term = 7}};
 	struct raft_message got = {.type = RAFT_TIMEOUT_NOW};
 
-	const struct ary_message message = carry(&sent, 4);
+	const struct ary_raft_message message = carry(&sent, 4);
 	ary_raft_give_message(&message, &got);
 	assert_int_equal(got.timeout_now.version, 1);
 	assert_int_equal(got.timeout_now.term, 3);
@@ -118,7 +118,7 @@ TEST(records_arrive_with_their_terms)
 	struct raft_append_entries got;
 	char batch;
 
-	struct ary_message message = carry(&sent, 4);
+	struct ary_raft_message message = carry(&sent, 4);
 	message.terms = terms;
 	assert_true(ary_raft_give_entries(&message, &batch, &got));
 	assert_int_equal(got.version, 1);

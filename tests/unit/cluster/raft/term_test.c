@@ -18,9 +18,9 @@ struct machine {
 	uint64_t term;
 	uint64_t last;
 	uint64_t committed;
-	struct ary_message vote;   /* for OTHER; `kind` 0: none was sent */
-	struct ary_message result; /* of records that OTHER has sent */
-	struct ary_message ballot; /* the reply to OTHER's request for a vote */
+	struct ary_raft_message vote;	/* for OTHER; `kind` 0: none was sent */
+	struct ary_raft_message result; /* of records that OTHER has sent */
+	struct ary_raft_message ballot; /* the reply to OTHER's request for a vote */
 };
 
 static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
@@ -42,7 +42,7 @@ static enum ary_status cut(void *context, uint64_t seq, struct ary_error *err)
 	return ARY_OK;
 }
 
-static enum ary_status take(void *context, const struct ary_message *message, uint64_t first,
+static enum ary_status take(void *context, const struct ary_raft_message *message, uint64_t first,
 			    struct ary_error *err)
 {
 	(void)context;
@@ -89,15 +89,15 @@ static enum ary_status commit(void *context, uint64_t seq, struct ary_error *err
 	return ARY_OK;
 }
 
-static void send_message(void *context, const struct ary_message *message)
+static void send_message(void *context, const struct ary_raft_message *message)
 {
 	struct machine *machine = context;
 
-	if (message->kind == ARY_MESSAGE_VOTE && message->peer == OTHER)
+	if (message->kind == ARY_RAFT_VOTE && message->peer == OTHER)
 		machine->vote = *message;
-	if (message->kind == ARY_MESSAGE_APPEND_RESULT && message->peer == OTHER)
+	if (message->kind == ARY_RAFT_APPEND_RESULT && message->peer == OTHER)
 		machine->result = *message;
-	if (message->kind == ARY_MESSAGE_VOTE_RESULT && message->peer == OTHER)
+	if (message->kind == ARY_RAFT_VOTE_RESULT && message->peer == OTHER)
 		machine->ballot = *message;
 }
 
@@ -159,9 +159,9 @@ static uint64_t elect(struct machine *machine, struct ary_consensus *consensus)
 	while (view.leader != SELF && now_ms < 20 * ELECTION_MS) {
 		now_ms += 50;
 		assert_int_equal(ary_consensus_tick(consensus, now_ms, NULL), ARY_OK);
-		if (machine->vote.kind == ARY_MESSAGE_VOTE) {
-			const struct ary_message result = {
-				.kind = ARY_MESSAGE_VOTE_RESULT,
+		if (machine->vote.kind == ARY_RAFT_VOTE) {
+			const struct ary_raft_message result = {
+				.kind = ARY_RAFT_VOTE_RESULT,
 				.peer = OTHER,
 				.term = machine->vote.term,
 				.is_granted = true,
@@ -189,10 +189,10 @@ TEST(new_leader_waits_until_its_term_has_begun)
 	assert_int_equal(machine.committed, 1);
 	assert_false(ary_consensus_may_write(consensus));
 
-	const struct ary_message result = {.kind = ARY_MESSAGE_APPEND_RESULT,
-					   .peer = OTHER,
-					   .term = machine.term,
-					   .seq = 2};
+	const struct ary_raft_message result = {.kind = ARY_RAFT_APPEND_RESULT,
+						.peer = OTHER,
+						.term = machine.term,
+						.seq = 2};
 	assert_int_equal(ary_consensus_receive(consensus, now_ms, &result, NULL), ARY_OK);
 	assert_int_equal(machine.committed, 2);
 	assert_true(ary_consensus_may_write(consensus));
@@ -209,11 +209,11 @@ TEST(earlier_leader_learns_where_the_log_ends)
 	struct machine machine = {.term = 1, .last = 1, .committed = 1};
 	struct ary_consensus *consensus = start(&machine);
 	uint64_t now_ms = elect(&machine, consensus);
-	const struct ary_message old = {.kind = ARY_MESSAGE_APPEND,
-					.peer = OTHER,
-					.term = 1,
-					.seq = 9,
-					.seq_term = 1};
+	const struct ary_raft_message old = {.kind = ARY_RAFT_APPEND,
+					     .peer = OTHER,
+					     .term = 1,
+					     .seq = 9,
+					     .seq_term = 1};
 
 	assert_int_equal(ary_consensus_receive(consensus, now_ms, &old, NULL), ARY_OK);
 	assert_int_equal(machine.result.term, machine.term);
@@ -227,12 +227,12 @@ TEST(late_votes_begin_no_term)
 {
 	struct machine machine = {.term = 1, .last = 1, .committed = 1};
 	struct ary_consensus *consensus = start(&machine);
-	const struct ary_message vote = {.kind = ARY_MESSAGE_VOTE_RESULT,
-					 .peer = OTHER,
-					 .term = 2,
-					 .is_granted = true,
-					 .is_trial = true,
-					 .version = 2};
+	const struct ary_raft_message vote = {.kind = ARY_RAFT_VOTE_RESULT,
+					      .peer = OTHER,
+					      .term = 2,
+					      .is_granted = true,
+					      .is_trial = true,
+					      .version = 2};
 
 	assert_int_equal(ary_consensus_receive(consensus, 1, &vote, NULL), ARY_OK);
 	assert_int_equal(machine.term, 1);
@@ -260,11 +260,11 @@ TEST(who_defers_leads_last)
 
 static void hear_leader(struct ary_consensus *consensus, uint64_t now_ms)
 {
-	const struct ary_message heartbeat = {.kind = ARY_MESSAGE_APPEND,
-					      .peer = 3,
-					      .term = 1,
-					      .seq = 1,
-					      .seq_term = 1};
+	const struct ary_raft_message heartbeat = {.kind = ARY_RAFT_APPEND,
+						   .peer = 3,
+						   .term = 1,
+						   .seq = 1,
+						   .seq_term = 1};
 
 	assert_int_equal(ary_consensus_receive(consensus, now_ms, &heartbeat, NULL), ARY_OK);
 }
@@ -281,17 +281,17 @@ static uint64_t leader_at(struct ary_consensus *consensus, uint64_t now_ms)
 
 static bool grants_vote(struct machine *machine, struct ary_consensus *consensus, uint64_t now_ms)
 {
-	const struct ary_message request = {.kind = ARY_MESSAGE_VOTE,
-					    .peer = OTHER,
-					    .term = 2,
-					    .seq = 1,
-					    .seq_term = 1,
-					    .is_trial = true,
-					    .version = 2};
+	const struct ary_raft_message request = {.kind = ARY_RAFT_VOTE,
+						 .peer = OTHER,
+						 .term = 2,
+						 .seq = 1,
+						 .seq_term = 1,
+						 .is_trial = true,
+						 .version = 2};
 
 	machine->ballot.kind = 0;
 	assert_int_equal(ary_consensus_receive(consensus, now_ms, &request, NULL), ARY_OK);
-	assert_int_equal(machine->ballot.kind, ARY_MESSAGE_VOTE_RESULT);
+	assert_int_equal(machine->ballot.kind, ARY_RAFT_VOTE_RESULT);
 	return machine->ballot.is_granted;
 }
 

@@ -27,44 +27,44 @@ static int tear_down(void **state)
 
 EACH(set_up, tear_down);
 
-static struct ary_arrival *make(uint64_t seq, uint64_t count, uint64_t committed)
+static struct ary_inbound_message *make(uint64_t seq, uint64_t count, uint64_t committed)
 {
-	struct ary_arrival *arrival = ARY_NEW(struct ary_arrival);
+	struct ary_inbound_message *inbound = ARY_NEW(struct ary_inbound_message);
 	const uint64_t term = TERM;
 
-	arrival->message = (struct ary_message){.kind = ARY_MESSAGE_APPEND,
-						.peer = LEADER,
-						.term = TERM,
-						.seq = seq,
-						.seq_term = TERM,
-						.count = count,
-						.committed = committed};
+	inbound->message = (struct ary_raft_message){.kind = ARY_RAFT_APPEND,
+						     .peer = LEADER,
+						     .term = TERM,
+						     .seq = seq,
+						     .seq_term = TERM,
+						     .count = count,
+						     .committed = committed};
 	for (uint64_t i = 1; i <= count; i++) {
-		assert_true(ary_buf_printf(&arrival->lines, "%u\n", (unsigned)(seq + i)));
-		assert_true(ary_buf_append(&arrival->terms,
+		assert_true(ary_buf_printf(&inbound->lines, "%u\n", (unsigned)(seq + i)));
+		assert_true(ary_buf_append(&inbound->terms,
 					   (struct ary_bytes){(const uint8_t *)&term, 8}));
 	}
-	return arrival;
+	return inbound;
 }
 
-static void put(struct ary_arrival *arrival)
+static void put(struct ary_inbound_message *inbound)
 {
-	assert_true(ary_inbox_put(&inbox, arrival));
+	assert_true(ary_inbox_put(&inbox, inbound));
 }
 
 /* The next message has these records, and says this. */
 static void expect(uint64_t seq, const char *lines, uint64_t committed)
 {
-	struct ary_arrival *arrival = ary_inbox_take(&inbox);
+	struct ary_inbound_message *inbound = ary_inbox_take(&inbox);
 
-	assert_non_null(arrival);
-	assert_int_equal(arrival->message.seq, seq);
-	assert_int_equal(arrival->message.committed, committed);
-	assert_int_equal(arrival->lines.size, strlen(lines));
-	assert_memory_equal(arrival->lines.data != NULL ? (const char *)arrival->lines.data : "",
+	assert_non_null(inbound);
+	assert_int_equal(inbound->message.seq, seq);
+	assert_int_equal(inbound->message.committed, committed);
+	assert_int_equal(inbound->lines.size, strlen(lines));
+	assert_memory_equal(inbound->lines.data != NULL ? (const char *)inbound->lines.data : "",
 			    lines, strlen(lines));
-	assert_int_equal(arrival->terms.size, 8 * arrival->message.count);
-	ary_arrival_free(arrival);
+	assert_int_equal(inbound->terms.size, 8 * inbound->message.count);
+	ary_inbound_message_free(inbound);
 }
 
 TEST(records_in_a_row_are_taken_together)
@@ -89,11 +89,11 @@ TEST(a_gap_stays_one)
 
 TEST(other_messages_keep_their_place)
 {
-	struct ary_arrival *vote = make(9, 0, 0);
-	struct ary_arrival *next_term = make(6, 1, 3);
-	struct ary_arrival *members = make(7, 1, 3);
+	struct ary_inbound_message *vote = make(9, 0, 0);
+	struct ary_inbound_message *next_term = make(6, 1, 3);
+	struct ary_inbound_message *members = make(7, 1, 3);
 
-	vote->message.kind = ARY_MESSAGE_VOTE;
+	vote->message.kind = ARY_RAFT_VOTE;
 	next_term->message.term++;
 	members->message.term++;
 	members->members = ARY_NEW(struct ary_members);
@@ -113,7 +113,7 @@ TEST(other_messages_keep_their_place)
 /* This machine makes a hint when it hears what is committed in another way. */
 TEST(a_hint_beyond_the_records_loses_none)
 {
-	struct ary_arrival *hint = make(20, 0, 20);
+	struct ary_inbound_message *hint = make(20, 0, 20);
 
 	hint->is_hint = true;
 	put(make(4, 1, 3));
@@ -125,19 +125,19 @@ TEST(a_hint_beyond_the_records_loses_none)
 TEST(what_is_taken_together_has_a_limit)
 {
 	for (uint64_t seq = 1; seq <= 2; seq++) {
-		struct ary_arrival *arrival = make(seq, 1, 0);
+		struct ary_inbound_message *inbound = make(seq, 1, 0);
 
-		assert_true(ary_buf_reserve(&arrival->lines, LARGE_BYTES));
-		memset(arrival->lines.data, 'x', LARGE_BYTES);
-		arrival->lines.size = LARGE_BYTES;
-		put(arrival);
+		assert_true(ary_buf_reserve(&inbound->lines, LARGE_BYTES));
+		memset(inbound->lines.data, 'x', LARGE_BYTES);
+		inbound->lines.size = LARGE_BYTES;
+		put(inbound);
 	}
 	for (uint64_t seq = 1; seq <= 2; seq++) {
-		struct ary_arrival *arrival = ary_inbox_take(&inbox);
+		struct ary_inbound_message *inbound = ary_inbox_take(&inbox);
 
-		assert_int_equal(arrival->message.seq, seq);
-		assert_int_equal(arrival->lines.size, LARGE_BYTES);
-		ary_arrival_free(arrival);
+		assert_int_equal(inbound->message.seq, seq);
+		assert_int_equal(inbound->lines.size, LARGE_BYTES);
+		ary_inbound_message_free(inbound);
 	}
 }
 

@@ -13,8 +13,8 @@ static struct ary_bytes body_of(const struct ary_buf *frame)
 				  frame->size - ARY_FRAME_HEAD_BYTES};
 }
 
-static const struct ary_message full_message = {
-	.kind = ARY_MESSAGE_APPEND,
+static const struct ary_raft_message full_message = {
+	.kind = ARY_RAFT_APPEND,
 	.term = 1,
 	.seq = UINT64_MAX,
 	.seq_term = 3,
@@ -53,7 +53,7 @@ TEST(frames_have_the_documented_bytes)
 }
 
 /* Field by field, as the bytes between them may differ. */
-static void assert_same(const struct ary_message *a, const struct ary_message *b)
+static void assert_same(const struct ary_raft_message *a, const struct ary_raft_message *b)
 {
 	assert_int_equal(a->kind, b->kind);
 	assert_int_equal(a->peer, b->peer);
@@ -78,13 +78,13 @@ static void assert_same(const struct ary_message *a, const struct ary_message *b
 TEST(messages_come_back)
 {
 	struct ary_buf frame = {0};
-	struct ary_message message;
+	struct ary_raft_message message;
 	struct ary_bytes lines;
 
-	for (int kind = 1; kind < ARY_MESSAGE_KINDS; kind++) {
-		struct ary_message sent = full_message;
+	for (int kind = 1; kind < ARY_RAFT_MESSAGE_KINDS; kind++) {
+		struct ary_raft_message sent = full_message;
 
-		sent.kind = (enum ary_message_kind)kind;
+		sent.kind = (enum ary_raft_message_kind)kind;
 		sent.is_trial = kind % 2 == 0;
 		frame.size = 0;
 		assert_true(ary_wire_put_message(&frame, &sent, ary_bytes_of("a line\n")));
@@ -98,7 +98,7 @@ TEST(messages_come_back)
 TEST(half_a_message_is_refused)
 {
 	struct ary_buf frame = {0};
-	struct ary_message message;
+	struct ary_raft_message message;
 	struct ary_bytes lines;
 
 	assert_true(ary_wire_put_message(&frame, &full_message, (struct ary_bytes){NULL, 0}));
@@ -112,8 +112,9 @@ TEST(half_a_message_is_refused)
 
 TEST(unknown_kinds_are_refused)
 {
-	static const uint64_t kinds[] = {0, ARY_MESSAGE_KINDS, UINT64_C(1) << 32 | 1, UINT64_MAX};
-	struct ary_message message;
+	static const uint64_t kinds[] = {0, ARY_RAFT_MESSAGE_KINDS, UINT64_C(1) << 32 | 1,
+					 UINT64_MAX};
+	struct ary_raft_message message;
 	struct ary_bytes lines;
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {

@@ -93,18 +93,18 @@ static void enter(struct fixture *fixture, struct client *client)
 				      .after = client->seq,
 				      .prefix = ary_bytes_of(client->prefix),
 				      .follows = true};
-	struct ary_arrival *arrival = ary_arrival_create(&changes);
+	struct ary_subscription *subscription = ary_subscription_create(&changes);
 	const int bytes = SOCKET_BYTES;
 	int ends[2];
 
-	assert_non_null(arrival);
+	assert_non_null(subscription);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
 	assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes)), 0);
 	assert_true(ary_budget_take(&fixture->places, 1));
-	arrival->fd = ends[0];
+	subscription->fd = ends[0];
 	client->fd = ends[1];
 	client->size = 0;
-	ary_watchers_take(fixture->watchers, arrival);
+	ary_watchers_take(fixture->watchers, subscription);
 }
 
 /* What KEY had at SEQ. */
