@@ -11,15 +11,10 @@
 #include "app/options/suggest.h"
 #include "base/alloc.h"
 
-const char *ary_version(void)
-{
-	return PACKAGE_VERSION;
-}
-
 enum ary_exit ary_cmd_version(const struct ary_config *config)
 {
 	(void)config;
-	printf("aryavarth %s\n", ary_version());
+	printf("aryavarth %s\n", PACKAGE_VERSION);
 	return ARY_EXIT_OK;
 }
 
@@ -57,7 +52,9 @@ static enum ary_exit refuse_count(const struct ary_command *command, const char 
 
 enum ary_exit ary_command_unknown(const char *word)
 {
-	const char *meant = ary_suggest_command(word);
+	size_t count;
+	const struct ary_command *commands = ary_commands(&count);
+	const char *meant = ary_suggest_command(word, commands, count);
 	struct ary_error err;
 
 	/* ary_fail makes the word safe to print on a terminal. */

@@ -48,9 +48,6 @@ enum ary_exit ary_command_unknown(const char *word);
  * the exit status. */
 enum ary_exit ary_command_run(int count, char *const *words);
 
-/* The version of the program; returns borrowed until the process ends. */
-const char *ary_version(void);
-
 enum ary_exit ary_cmd_serve(const struct ary_config *config);
 enum ary_exit ary_cmd_set(const struct ary_config *config);
 enum ary_exit ary_cmd_get(const struct ary_config *config);

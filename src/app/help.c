@@ -172,7 +172,7 @@ static void roff_line(FILE *out, const char *text)
 static void man_head(FILE *out)
 {
 	fputs(".TH ARYAVARTH 1 \"\" \"Aryavarth ", out);
-	roff(out, ary_version());
+	roff(out, PACKAGE_VERSION);
 	fputs("\" \"User Commands\"\n"
 	      ".SH NAME\n"
 	      "aryavarth \\- a key\\-value store that anyone can talk to with curl\n"

@@ -42,7 +42,7 @@ static enum ary_exit print_json(const struct ary_stats *stats)
 	struct ary_response response = {.status = 0};
 	bool lacks_memory;
 
-	ary_answer_with_stats(&response, ary_version(), stats, NULL);
+	ary_answer_with_stats(&response, PACKAGE_VERSION, stats, NULL);
 	lacks_memory = response.incomplete;
 	if (!lacks_memory)
 		ary_console_write(response.body);

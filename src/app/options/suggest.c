@@ -110,11 +110,9 @@ static void consider(struct search *search, const char *word, const char *name)
 	search->found = name;
 }
 
-const char *ary_suggest_command(const char *word)
+const char *ary_suggest_command(const char *word, const struct ary_command *commands, size_t count)
 {
 	struct search search = begin(ary_bytes_of(word));
-	size_t count;
-	const struct ary_command *commands = ary_commands(&count);
 
 	for (size_t i = 0; i < count; i++)
 		consider(&search, commands[i].name, commands[i].name);

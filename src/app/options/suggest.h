@@ -8,9 +8,11 @@
 
 #include "base/bytes.h"
 
-/* Returns the name of the command that WORD probably means, borrowed until the process ends. NULL:
- * nothing is close. */
-const char *ary_suggest_command(const char *word);
+struct ary_command;
+
+/* Returns the name that WORD probably means, among the COUNT COMMANDS and their synonyms. The name
+ * is borrowed as long as COMMANDS. NULL: nothing is close. */
+const char *ary_suggest_command(const char *word, const struct ary_command *commands, size_t count);
 
 /* Returns the flag, without dashes, that NAME probably means, among the options that one of
  * COMMANDS (ARY_FOR_ bits) takes. It is borrowed until the process ends. NULL: nothing is close. */

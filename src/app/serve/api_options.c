@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/serve/api_options.h"
 
-#include "app/command.h"
 #include "net/socket.h"
 
 /* On a public address, any host name is served unless --host-names names some: in a network of
@@ -27,7 +26,7 @@ struct ary_api *ary_serve_api(const struct ary_config *config, const struct ary_
 		.gzip_bytes_min = config->gzip_bytes_min,
 		.cors_origin = *config->cors_origin ? config->cors_origin : NULL,
 		.host_names = host_names(config),
-		.version = ary_version(),
+		.version = PACKAGE_VERSION,
 		.is_encrypted = *config->tls_cert != '\0',
 	};
 

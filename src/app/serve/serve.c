@@ -478,7 +478,7 @@ static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 	if (options->peers.count == 0)
 		return ARY_OK;
 	options->env = ary_env_posix();
-	options->version = ary_version();
+	options->version = PACKAGE_VERSION;
 	options->must_copy = start_again;
 	options->damaged = note_damage;
 	options->failed = note_failure;
