@@ -24,7 +24,7 @@ enum {
 
 /* A write of a client of this machine. */
 struct ary_forward {
-	struct ary_forward *next;
+	TAILQ_ENTRY(ary_forward) link;
 	struct ary_forwards *forwards;
 	struct ary_write *write;
 	void (*done)(struct ary_write *write);
@@ -40,15 +40,15 @@ struct ary_forward {
 void ary_forwards_init(struct ary_forwards *forwards, struct ary_cluster *cluster)
 {
 	*forwards = (struct ary_forwards){.cluster = cluster};
-	forwards->waiting.end = &forwards->waiting.first;
-	forwards->sent.end = &forwards->sent.first;
+	TAILQ_INIT(&forwards->waiting);
+	TAILQ_INIT(&forwards->sent);
 	ary_mutex_init(&forwards->lock);
 }
 
 void ary_forwards_release(struct ary_forwards *forwards)
 {
-	ARY_CHECK(forwards->waiting.first == NULL && forwards->sent.first == NULL &&
-		  forwards->uploads == NULL);
+	ARY_CHECK(TAILQ_EMPTY(&forwards->waiting) && TAILQ_EMPTY(&forwards->sent) &&
+		  SLIST_EMPTY(&forwards->uploads));
 	ary_mutex_release(&forwards->lock);
 }
 
@@ -66,32 +66,6 @@ static uint64_t now_ms(const struct ary_forwards *forwards)
 }
 
 /* ---- Writes of this machine's clients ---- */
-
-static void append(struct ary_forward_list *list, struct ary_forward *forward)
-{
-	forward->next = NULL;
-	*list->end = forward;
-	list->end = &forward->next;
-}
-
-static void put_first(struct ary_forward_list *list, struct ary_forward *forward)
-{
-	forward->next = list->first;
-	list->first = forward;
-	if (forward->next == NULL)
-		list->end = &forward->next;
-}
-
-/* Takes the write out of LIST to which AT points. */
-static struct ary_forward *take(struct ary_forward_list *list, struct ary_forward **at)
-{
-	struct ary_forward *forward = *at;
-
-	*at = forward->next;
-	if (*at == NULL)
-		list->end = at;
-	return forward;
-}
 
 /* Gives the write back to its owner. */
 static void finish(struct ary_forward *forward)
@@ -141,7 +115,7 @@ static void settle(struct ary_forward *forward)
 		fail(forward, ARY_BUSY, "another machine leads now; nothing was stored");
 	} else {
 		ary_mutex_lock(&forwards->lock);
-		put_first(&forwards->waiting, forward);
+		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
 		ary_mutex_unlock(&forwards->lock);
 	}
 }
@@ -176,7 +150,7 @@ static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
 static bool send_first_locked(struct ary_forwards *forwards, size_t place, uint64_t term)
 	ARY_REQUIRES(&forwards->lock)
 {
-	struct ary_forward *forward = forwards->waiting.first;
+	struct ary_forward *forward = TAILQ_FIRST(&forwards->waiting);
 	struct ary_peers *peers = forwards->cluster->peers;
 	struct ary_buf frame = {0};
 	size_t start;
@@ -202,7 +176,8 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t place, uint6
 		forward->bytes = frame.size;
 		forward->deadline_ms = now_ms(forwards) + REPLY_MS;
 		forwards->sent_bytes += frame.size;
-		append(&forwards->sent, take(&forwards->waiting, &forwards->waiting.first));
+		TAILQ_REMOVE(&forwards->waiting, forward, link);
+		TAILQ_INSERT_TAIL(&forwards->sent, forward, link);
 	}
 	ary_buf_release(&frame);
 	return done;
@@ -211,7 +186,7 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t place, uint6
 /* Passes on the first write that waits. False: there is none, or it goes on waiting. */
 static bool pass_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&forwards->lock)
 {
-	struct ary_forward *forward = forwards->waiting.first;
+	struct ary_forward *forward = TAILQ_FIRST(&forwards->waiting);
 	struct ary_view view;
 
 	if (forward == NULL)
@@ -222,7 +197,7 @@ static bool pass_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&forwa
 	if (!is_old && !view.leads)
 		return place != SIZE_MAX && place != forwards->cluster->options.peers.self &&
 		       send_first_locked(forwards, place, view.term);
-	(void)take(&forwards->waiting, &forwards->waiting.first);
+	TAILQ_REMOVE(&forwards->waiting, forward, link);
 	/* This one may be stored before a write whose answer is still to come. */
 	if (!is_old)
 		forwards->trial_id = 0;
@@ -261,12 +236,12 @@ void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write
 	forward->begun_ms = now_ms(forwards);
 	ary_mutex_lock(&forwards->lock);
 	ary_cluster_view(forwards->cluster, &view);
-	bool is_direct = view.leads && !forwards->is_pumping && forwards->waiting.first == NULL &&
+	bool is_direct = view.leads && !forwards->is_pumping && TAILQ_EMPTY(&forwards->waiting) &&
 			 !is_of_old_leader(write, view.term);
 	if (is_direct)
 		forwards->trial_id = 0;
 	else
-		append(&forwards->waiting, forward);
+		TAILQ_INSERT_TAIL(&forwards->waiting, forward, link);
 	ary_mutex_unlock(&forwards->lock);
 	if (is_direct)
 		submit_here(forward);
@@ -295,34 +270,35 @@ void ary_forwards_end_upload(struct ary_forwards *forwards, const struct ary_upl
 	ary_buf_release(&frame);
 }
 
-/* Takes the write out to which AT points, one of those that were sent. */
-static struct ary_forward *take_sent_locked(struct ary_forwards *forwards, struct ary_forward **at)
+/* Removes FORWARD from the writes that were sent. */
+static void take_sent_locked(struct ary_forwards *forwards, struct ary_forward *forward)
 	ARY_REQUIRES(&forwards->lock)
 {
-	struct ary_forward *forward = take(&forwards->sent, at);
-
+	TAILQ_REMOVE(&forwards->sent, forward, link);
 	forwards->sent_bytes -= forward->bytes;
 	if (forward->id == forwards->trial_id)
 		forwards->trial_id = 0;
-	return forward;
 }
 
 /* Ends the writes that are with the machine at PLACE, or whose reply is late at NOW_MS. */
 static void lose(struct ary_forwards *forwards, size_t place, uint64_t now_ms)
 {
-	struct ary_forward_list lost = {.end = &lost.first};
+	struct ary_forward_list lost = TAILQ_HEAD_INITIALIZER(lost);
+	struct ary_forward *forward, *next;
 
 	ary_mutex_lock(&forwards->lock);
-	for (struct ary_forward **at = &forwards->sent.first; *at != NULL;) {
-		if ((*at)->to != place && (*at)->deadline_ms > now_ms) {
-			at = &(*at)->next;
+	for (forward = TAILQ_FIRST(&forwards->sent); forward != NULL; forward = next) {
+		next = TAILQ_NEXT(forward, link);
+		if (forward->to != place && forward->deadline_ms > now_ms)
 			continue;
-		}
-		append(&lost, take_sent_locked(forwards, at));
+		take_sent_locked(forwards, forward);
+		TAILQ_INSERT_TAIL(&lost, forward, link);
 	}
 	ary_mutex_unlock(&forwards->lock);
-	while (lost.first != NULL)
-		fail_lost(take(&lost, &lost.first));
+	for (forward = TAILQ_FIRST(&lost); forward != NULL; forward = next) {
+		next = TAILQ_NEXT(forward, link);
+		fail_lost(forward);
+	}
 }
 
 void ary_forwards_lose(struct ary_forwards *forwards, size_t place)
@@ -334,21 +310,25 @@ void ary_forwards_lose(struct ary_forwards *forwards, size_t place)
 static void give_up(struct ary_forwards *forwards, uint64_t now_ms)
 {
 	uint64_t patience_ms = PATIENCE_ELECTIONS * forwards->cluster->options.election_ms;
-	struct ary_forward_list late = {.end = &late.first};
+	struct ary_forward_list late = TAILQ_HEAD_INITIALIZER(late);
+	struct ary_forward *forward, *next;
 
 	ary_mutex_lock(&forwards->lock);
-	if (forwards->sent.first != NULL)
+	if (!TAILQ_EMPTY(&forwards->sent))
 		patience_ms = ary_max_u64(patience_ms, REPLY_MS);
-	for (struct ary_forward **at = &forwards->waiting.first; *at != NULL;) {
-		if (now_ms < ary_max_u64((*at)->begun_ms, forwards->heard_ms) + patience_ms)
-			at = &(*at)->next;
-		else
-			append(&late, take(&forwards->waiting, at));
+	for (forward = TAILQ_FIRST(&forwards->waiting); forward != NULL; forward = next) {
+		next = TAILQ_NEXT(forward, link);
+		if (now_ms < ary_max_u64(forward->begun_ms, forwards->heard_ms) + patience_ms)
+			continue;
+		TAILQ_REMOVE(&forwards->waiting, forward, link);
+		TAILQ_INSERT_TAIL(&late, forward, link);
 	}
 	ary_mutex_unlock(&forwards->lock);
-	const char *reason = late.first != NULL ? ary_cluster_explain(forwards->cluster) : NULL;
-	while (late.first != NULL)
-		fail(take(&late, &late.first), ARY_NOT_LEADER, reason);
+	const char *reason = TAILQ_EMPTY(&late) ? NULL : ary_cluster_explain(forwards->cluster);
+	for (forward = TAILQ_FIRST(&late); forward != NULL; forward = next) {
+		next = TAILQ_NEXT(forward, link);
+		fail(forward, ARY_NOT_LEADER, reason);
+	}
 }
 
 void ary_forwards_renew(struct ary_forwards *forwards)
@@ -360,8 +340,8 @@ void ary_forwards_renew(struct ary_forwards *forwards)
 	size_t leader = ary_cluster_place_of(forwards->cluster, view.leader);
 	/* The leader before may have sent its replies already. */
 	ary_mutex_lock(&forwards->lock);
-	for (struct ary_forward *forward = forwards->sent.first; forward != NULL;
-	     forward = forward->next) {
+	for (struct ary_forward *forward = TAILQ_FIRST(&forwards->sent); forward != NULL;
+	     forward = TAILQ_NEXT(forward, link)) {
 		if (forward->to != leader)
 			forward->deadline_ms = ary_min_u64(forward->deadline_ms, soon_ms);
 	}
@@ -381,15 +361,14 @@ bool ary_forwards_take_result(struct ary_forwards *forwards, size_t place, struc
 {
 	struct ary_wire wire = {.rest = body};
 	uint64_t id = ary_wire_number(&wire);
-	struct ary_forward *forward = NULL;
 
 	ary_mutex_lock(&forwards->lock);
-	struct ary_forward **at = &forwards->sent.first;
-	while (*at != NULL && ((*at)->id != id || (*at)->to != place))
-		at = &(*at)->next;
+	struct ary_forward *forward = TAILQ_FIRST(&forwards->sent);
+	while (forward != NULL && (forward->id != id || forward->to != place))
+		forward = TAILQ_NEXT(forward, link);
 	bool was_trial = id == forwards->trial_id;
-	if (*at != NULL)
-		forward = take_sent_locked(forwards, at);
+	if (forward != NULL)
+		take_sent_locked(forwards, forward);
 	bool is_read = forward != NULL && ary_result_read(&wire, forward->write);
 	bool is_refused = is_read && is_refusal(forward->write->status);
 	if (is_read && !is_refused) {
@@ -400,7 +379,7 @@ bool ary_forwards_take_result(struct ary_forwards *forwards, size_t place, struc
 	/* Nothing has been sent after it yet, and nothing may be. */
 	bool waits_again = is_refused && was_trial;
 	if (waits_again)
-		put_first(&forwards->waiting, forward);
+		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
 	ary_mutex_unlock(&forwards->lock);
 	/* It may have been given up. */
 	if (forward == NULL || waits_again)

@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "base/bytes.h"
 #include "env/thread.h"
@@ -20,10 +21,9 @@ struct ary_forward;
 struct ary_guest_upload;
 
 /* Writes in the order in which they came. */
-struct ary_forward_list {
-	struct ary_forward *first;
-	struct ary_forward **end;
-};
+TAILQ_HEAD(ary_forward_list, ary_forward);
+
+SLIST_HEAD(ary_guest_upload_list, ary_guest_upload);
 
 struct ary_forwards {
 	struct ary_cluster *cluster;
@@ -31,14 +31,14 @@ struct ary_forwards {
 	struct ary_forward_list waiting; /* for a leader, or for room */
 	struct ary_forward_list sent;	 /* to the leader, which has not answered yet */
 	uint64_t sent_bytes;
-	uint64_t id;			  /* of the last write that was sent */
-	uint64_t start_id;		  /* `id` before the first one */
-	uint64_t heard_ms;		  /* when the leader has answered last */
-	uint64_t trial_id;		  /* the write that was sent as a trial; 0: none */
-	uint64_t trial_term;		  /* its leader's */
-	uint64_t known_term;		  /* the leader of this term takes writes */
-	bool is_pumping;		  /* a thread passes on what waits */
-	struct ary_guest_upload *uploads; /* of other machines' clients */
+	uint64_t id;			      /* of the last write that was sent */
+	uint64_t start_id;		      /* `id` before the first one */
+	uint64_t heard_ms;		      /* when the leader has answered last */
+	uint64_t trial_id;		      /* the write that was sent as a trial; 0: none */
+	uint64_t trial_term;		      /* its leader's */
+	uint64_t known_term;		      /* the leader of this term takes writes */
+	bool is_pumping;		      /* a thread passes on what waits */
+	struct ary_guest_upload_list uploads; /* of other machines' clients */
 };
 
 void ary_forwards_init(struct ary_forwards *forwards, struct ary_cluster *cluster);

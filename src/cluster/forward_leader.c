@@ -12,7 +12,7 @@ enum { UPLOAD_REST_MS = 600000 };
 
 /* An upload of a client of another machine. */
 struct ary_guest_upload {
-	struct ary_guest_upload *next;
+	SLIST_ENTRY(ary_guest_upload) link;
 	struct ary_upload *upload;
 	size_t from;
 	uint64_t number;
@@ -37,13 +37,9 @@ struct guest {
 static void free_if_unused_locked(struct ary_forwards *forwards, struct ary_guest_upload *upload)
 	ARY_REQUIRES(&forwards->lock)
 {
-	struct ary_guest_upload **at = &forwards->uploads;
-
 	if (!upload->is_old || upload->writes > 0)
 		return;
-	while (*at != upload)
-		at = &(*at)->next;
-	*at = upload->next;
+	SLIST_REMOVE(&forwards->uploads, upload, ary_guest_upload, link);
 	ary_upload_close(upload->upload);
 	free(upload);
 }
@@ -51,11 +47,11 @@ static void free_if_unused_locked(struct ary_forwards *forwards, struct ary_gues
 static struct ary_guest_upload *find_upload_locked(const struct ary_forwards *forwards, size_t from,
 						   uint64_t number) ARY_REQUIRES(&forwards->lock)
 {
-	struct ary_guest_upload *upload = forwards->uploads;
+	struct ary_guest_upload *upload = SLIST_FIRST(&forwards->uploads);
 
 	while (upload != NULL &&
 	       (upload->is_old || upload->from != from || upload->number != number))
-		upload = upload->next;
+		upload = SLIST_NEXT(upload, link);
 	return upload;
 }
 
@@ -79,11 +75,10 @@ static struct ary_guest_upload *find_upload(const struct guest *guest, struct ar
 			free_if_unused_locked(forwards, upload);
 		}
 		upload = ARY_NEW(struct ary_guest_upload);
-		*upload = (struct ary_guest_upload){.next = forwards->uploads,
-						    .upload = made,
+		*upload = (struct ary_guest_upload){.upload = made,
 						    .from = guest->from,
 						    .number = guest->read.upload};
-		forwards->uploads = upload;
+		SLIST_INSERT_HEAD(&forwards->uploads, upload, link);
 	}
 	if (upload != NULL) {
 		upload->writes++;
@@ -124,8 +119,9 @@ static void end_uploads(struct ary_forwards *forwards, uint64_t before_ms)
 	struct ary_guest_upload *next;
 
 	ary_mutex_lock(&forwards->lock);
-	for (struct ary_guest_upload *upload = forwards->uploads; upload != NULL; upload = next) {
-		next = upload->next;
+	for (struct ary_guest_upload *upload = SLIST_FIRST(&forwards->uploads); upload != NULL;
+	     upload = next) {
+		next = SLIST_NEXT(upload, link);
 		upload->is_old = upload->is_old || upload->used_ms <= before_ms;
 		free_if_unused_locked(forwards, upload);
 	}

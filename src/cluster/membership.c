@@ -22,7 +22,7 @@ enum {
 };
 
 struct ary_member_request {
-	struct ary_member_request *next;
+	STAILQ_ENTRY(ary_member_request) link;
 	struct ary_write *write;
 	enum ary_member_change kind;
 	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* of a member; ADD: of the new machine */
@@ -34,12 +34,13 @@ struct ary_member_request {
 void ary_membership_init(struct ary_membership *membership, struct ary_cluster *cluster)
 {
 	*membership = (struct ary_membership){.cluster = cluster, .wanted = SIZE_MAX};
+	STAILQ_INIT(&membership->requests);
 	ary_mutex_init(&membership->lock);
 }
 
 void ary_membership_release(struct ary_membership *membership)
 {
-	ARY_CHECK(membership->first == NULL);
+	ARY_CHECK(STAILQ_EMPTY(&membership->requests));
 	ary_mutex_release(&membership->lock);
 }
 
@@ -66,7 +67,6 @@ static bool copy_address(struct ary_bytes from, char out[ARY_MEMBER_ADDRESS_BYTE
 void ary_membership_begin(struct ary_membership *membership, struct ary_write *write)
 {
 	struct ary_member_request *request = ARY_NEW(struct ary_member_request);
-	struct ary_member_request **at = &membership->first;
 	const struct ary_member_wish *wish = write->wish;
 
 	request->write = write;
@@ -79,9 +79,7 @@ void ary_membership_begin(struct ary_membership *membership, struct ary_write *w
 		return;
 	}
 	ary_mutex_lock(&membership->lock);
-	while (*at != NULL)
-		at = &(*at)->next;
-	*at = request;
+	STAILQ_INSERT_TAIL(&membership->requests, request, link);
 	ary_mutex_unlock(&membership->lock);
 	struct ary_store *store = ary_cluster_enter(membership->cluster);
 	if (store != NULL) {
@@ -95,7 +93,7 @@ void ary_membership_begin(struct ary_membership *membership, struct ary_write *w
 static struct ary_member_request *first_of(struct ary_membership *membership)
 {
 	ary_mutex_lock(&membership->lock);
-	struct ary_member_request *request = membership->first;
+	struct ary_member_request *request = STAILQ_FIRST(&membership->requests);
 	ary_mutex_unlock(&membership->lock);
 	return request;
 }
@@ -104,9 +102,9 @@ static struct ary_member_request *first_of(struct ary_membership *membership)
 static struct ary_member_request *take_first(struct ary_membership *membership)
 {
 	ary_mutex_lock(&membership->lock);
-	struct ary_member_request *request = membership->first;
+	struct ary_member_request *request = STAILQ_FIRST(&membership->requests);
 	if (request != NULL)
-		membership->first = request->next;
+		STAILQ_REMOVE_HEAD(&membership->requests, link);
 	ary_mutex_unlock(&membership->lock);
 	return request;
 }

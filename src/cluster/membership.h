@@ -19,12 +19,13 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/queue.h>
 
 #include "env/thread.h"
 #include "store/store.h"
 
 struct ary_cluster;
-struct ary_member_request;
+STAILQ_HEAD(ary_member_request_list, ary_member_request);
 
 enum ary_member_change {
 	ARY_MEMBER_ADD,
@@ -44,10 +45,10 @@ struct ary_member_wish {
 
 struct ary_membership {
 	struct ary_cluster *cluster;
-	struct ary_mutex lock;		  /* guards `first` */
-	struct ary_member_request *first; /* the only one that is handled */
-	size_t wanted;			  /* the place of a machine that is to come, or SIZE_MAX */
-	uint64_t lost_due_ms;		  /* when to look again for members that lost records */
+	struct ary_mutex lock;			 /* guards `requests` */
+	struct ary_member_request_list requests; /* only the first one is handled */
+	size_t wanted;	      /* the place of a machine that is to come, or SIZE_MAX */
+	uint64_t lost_due_ms; /* when to look again for members that lost records */
 };
 
 void ary_membership_init(struct ary_membership *membership, struct ary_cluster *cluster);

@@ -16,6 +16,8 @@ static const enum ary_deadline_kind waiting_kinds[] = {ARY_DEADLINE_HEADER, ARY_
 void ary_deadlines_init(struct ary_deadlines *deadlines, const struct ary_server_options *options)
 {
 	memset(deadlines, 0, sizeof(*deadlines));
+	for (int kind = 0; kind < ARY_DEADLINE_KINDS; kind++)
+		TAILQ_INIT(&deadlines->queues[kind].list);
 	deadlines->queues[ARY_DEADLINE_HEADER].length_ms = options->header_timeout_ms;
 	deadlines->queues[ARY_DEADLINE_BODY].length_ms = options->body_timeout_ms;
 	deadlines->queues[ARY_DEADLINE_REPLY].length_ms = options->reply_timeout_ms;
@@ -38,38 +40,21 @@ void ary_deadline_set(struct ary_deadlines *deadlines, struct ary_deadline *dead
 	deadline->kind = kind;
 	deadline->was_at_end = false;
 	deadline->at_ms = now_ms + queue->length_ms;
-	deadline->previous = queue->last;
-	if (queue->last != NULL)
-		queue->last->next = deadline;
-	else
-		queue->first = deadline;
-	queue->last = deadline;
+	TAILQ_INSERT_TAIL(&queue->list, deadline, link);
 }
 
 void ary_deadline_clear(struct ary_deadlines *deadlines, struct ary_deadline *deadline)
 {
-	struct ary_deadline_queue *queue;
-
 	if (deadline->kind == ARY_DEADLINE_KINDS)
 		return;
-	queue = &deadlines->queues[deadline->kind];
-	if (deadline->previous != NULL)
-		deadline->previous->next = deadline->next;
-	else
-		queue->first = deadline->next;
-	if (deadline->next != NULL)
-		deadline->next->previous = deadline->previous;
-	else
-		queue->last = deadline->previous;
-	deadline->previous = NULL;
-	deadline->next = NULL;
+	TAILQ_REMOVE(&deadlines->queues[deadline->kind].list, deadline, link);
 	deadline->kind = ARY_DEADLINE_KINDS;
 }
 
 static bool has_waiting(const struct ary_deadlines *deadlines)
 {
 	for (size_t i = 0; i < sizeof(waiting_kinds) / sizeof(waiting_kinds[0]); i++)
-		if (deadlines->queues[waiting_kinds[i]].first != NULL)
+		if (!TAILQ_EMPTY(&deadlines->queues[waiting_kinds[i]].list))
 			return true;
 	return false;
 }
@@ -90,7 +75,7 @@ int64_t ary_deadlines_wait_ms(const struct ary_deadlines *deadlines, uint64_t no
 	int64_t wait_ms = -1;
 
 	for (int kind = 0; kind < ARY_DEADLINE_KINDS; kind++) {
-		const struct ary_deadline *first = deadlines->queues[kind].first;
+		const struct ary_deadline *first = TAILQ_FIRST(&deadlines->queues[kind].list);
 
 		if (first != NULL && (wait_ms < 0 || rest_ms(first->at_ms, now_ms) < wait_ms))
 			wait_ms = rest_ms(first->at_ms, now_ms);
@@ -102,10 +87,10 @@ int64_t ary_deadlines_wait_ms(const struct ary_deadlines *deadlines, uint64_t no
 
 bool ary_deadlines_break_off(struct ary_deadlines *deadlines)
 {
-	struct ary_deadline *deadline = deadlines->queues[ARY_DEADLINE_BODY].first;
+	struct ary_deadline *deadline = TAILQ_FIRST(&deadlines->queues[ARY_DEADLINE_BODY].list);
 	bool is_any = false;
 
-	for (; deadline != NULL; deadline = deadline->next) {
+	for (; deadline != NULL; deadline = TAILQ_NEXT(deadline, link)) {
 		deadline->keeps_output = true;
 		ary_net_stop_reading(deadline->fd);
 		is_any = true;
@@ -117,10 +102,10 @@ void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms)
 {
 	for (int kind = 0; kind < ARY_DEADLINE_KINDS; kind++) {
 		struct ary_deadline_queue *queue = &deadlines->queues[kind];
+		struct ary_deadline *deadline;
 
-		while (queue->first != NULL && queue->first->at_ms <= now_ms) {
-			struct ary_deadline *deadline = queue->first;
-
+		while ((deadline = TAILQ_FIRST(&queue->list)) != NULL &&
+		       deadline->at_ms <= now_ms) {
 			ary_deadline_clear(deadlines, deadline);
 			if (deadline->keeps_output)
 				ary_net_stop_reading(deadline->fd);
@@ -132,13 +117,13 @@ void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms)
 
 static void drop_gone_of(struct ary_deadlines *deadlines, enum ary_deadline_kind kind)
 {
-	struct ary_deadline *next = deadlines->queues[kind].first;
+	struct ary_deadline *next = TAILQ_FIRST(&deadlines->queues[kind].list);
 
 	while (next != NULL) {
 		struct ary_deadline *deadline = next;
 		bool was_at_end = deadline->was_at_end;
 
-		next = deadline->next;
+		next = TAILQ_NEXT(deadline, link);
 		deadline->was_at_end = ary_net_is_at_end(deadline->fd);
 		if (!deadline->was_at_end || !was_at_end)
 			continue;

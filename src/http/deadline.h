@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "http/server.h"
 
@@ -24,8 +25,7 @@ enum ary_deadline_kind {
 /* The deadline of one connection, embedded in the connection's own struct. A new one is unset: all
  * fields are zero except `kind` and `fd`. */
 struct ary_deadline {
-	struct ary_deadline *previous;
-	struct ary_deadline *next;
+	TAILQ_ENTRY(ary_deadline) link;
 	enum ary_deadline_kind kind; /* ARY_DEADLINE_KINDS: none is set */
 	uint64_t at_ms;
 	int fd;		   /* shut down when the deadline expires */
@@ -34,8 +34,7 @@ struct ary_deadline {
 };
 
 struct ary_deadline_queue {
-	struct ary_deadline *first;
-	struct ary_deadline *last;
+	TAILQ_HEAD(ary_deadline_list, ary_deadline) list;
 	uint64_t length_ms;
 };
 

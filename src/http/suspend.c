@@ -15,6 +15,7 @@ void ary_waiting_init(struct ary_waiting *waiting, struct ary_wake *wake,
 		      void (*on_orphan)(struct ary_spot *spot))
 {
 	*waiting = (struct ary_waiting){.wake = wake, .on_orphan = on_orphan};
+	STAILQ_INIT(&waiting->answered);
 	ary_mutex_init(&waiting->lock);
 	ary_mutex_init(&waiting->wake_lock);
 }
@@ -103,21 +104,10 @@ bool ary_waiting_abandon(struct ary_waiting *waiting, struct ary_spot *spot)
 
 /* ---- Answers ---- */
 
-static void append_answered_locked(struct ary_waiting *waiting, struct ary_spot *spot)
-	ARY_REQUIRES(&waiting->lock)
-{
-	spot->next = NULL;
-	if (waiting->first_answered != NULL)
-		waiting->last_answered->next = spot;
-	else
-		waiting->first_answered = spot;
-	waiting->last_answered = spot;
-}
-
 void ary_waiting_wake(struct ary_waiting *waiting, struct ary_spot *spot)
 {
 	ary_mutex_lock(&waiting->lock);
-	append_answered_locked(waiting, spot);
+	STAILQ_INSERT_TAIL(&waiting->answered, spot, link);
 	if (!waiting->is_waiting) {
 		ary_mutex_unlock(&waiting->lock);
 		return;
@@ -158,11 +148,11 @@ void ary_waiting_resume(struct ary_waiting *waiting)
 		waiting->runs_due--;
 	ary_mutex_lock(&waiting->lock);
 	waiting->is_waiting = false;
-	spot = waiting->first_answered;
-	waiting->first_answered = NULL;
+	spot = STAILQ_FIRST(&waiting->answered);
+	STAILQ_INIT(&waiting->answered);
 	ary_mutex_unlock(&waiting->lock);
 	while (spot != NULL) {
-		struct ary_spot *next = spot->next;
+		struct ary_spot *next = STAILQ_NEXT(spot, link);
 
 		resume(waiting, spot);
 		spot = next;
@@ -197,7 +187,7 @@ bool ary_waiting_may_wait(struct ary_waiting *waiting)
 	bool may_wait;
 
 	ary_mutex_lock(&waiting->lock);
-	may_wait = waiting->first_answered == NULL && !waiting->must_reap;
+	may_wait = STAILQ_EMPTY(&waiting->answered) && !waiting->must_reap;
 	waiting->is_waiting = may_wait;
 	ary_mutex_unlock(&waiting->lock);
 	return may_wait;

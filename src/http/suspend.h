@@ -23,6 +23,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "env/thread.h"
 
@@ -37,8 +38,8 @@ enum ary_spot_state {
 /* The place of one waiting request, contained in the object that it belongs to. All zero: free. */
 struct ary_spot {
 	struct MHD_Connection *connection;
-	struct ary_spot *next; /* guarded by the lock of struct ary_waiting */
-	uint64_t turn;	       /* turn of the loop in which it was held */
+	STAILQ_ENTRY(ary_spot) link; /* guarded by the lock of struct ary_waiting */
+	uint64_t turn;		     /* turn of the loop in which it was held */
 	enum ary_spot_state state;
 	bool has_timeout; /* in the library, since it was suspended */
 };
@@ -52,8 +53,7 @@ struct ary_waiting {
 	unsigned runs_due;     /* runs in which the library may still have work */
 	bool must_reap;	       /* the next run frees a connection, and must not wait for an event */
 	struct ary_mutex lock; /* guards what follows */
-	struct ary_spot *first_answered; /* in the order in which replies got ready */
-	struct ary_spot *last_answered;
+	STAILQ_HEAD(ary_spot_list, ary_spot) answered; /* in the order in which replies got ready */
 	bool is_waiting; /* the loop waits, and no thread has woken it yet */
 	/* A thread that wakes the loop locks this before it unlocks `lock`, and holds it until the
 	 * loop is woken. It cannot hold `lock` so long, because the loop needs that at once. When

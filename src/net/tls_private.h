@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "base/attr.h"
 #include "base/bytes.h"
@@ -38,8 +39,7 @@ struct ary_tls_end {
 };
 
 struct ary_tls_connection {
-	struct ary_tls_connection *previous;
-	struct ary_tls_connection *next;
+	TAILQ_ENTRY(ary_tls_connection) link; /* in the list of its state */
 	enum ary_tls_state state;
 	uint64_t deadline_ms;		   /* of `state`; 0: none */
 	struct ary_tls_end client;	   /* encrypted */

@@ -25,8 +25,7 @@ enum {
 
 /* The connections in one state. All have the same time, so the first one is the first to expire. */
 struct list {
-	struct ary_tls_connection *first;
-	struct ary_tls_connection *last;
+	TAILQ_HEAD(ary_tls_connection_list, ary_tls_connection) connections;
 	unsigned count;
 	uint64_t timeout_ms; /* 0: none */
 };
@@ -56,28 +55,20 @@ struct ary_tls_front {
 
 /* ---- Lists ---- */
 
+static struct ary_tls_connection *first_of(const struct list *list)
+{
+	return TAILQ_FIRST(&list->connections);
+}
+
 static void unlink_from(struct list *list, struct ary_tls_connection *connection)
 {
-	if (connection->previous != NULL)
-		connection->previous->next = connection->next;
-	else
-		list->first = connection->next;
-	if (connection->next != NULL)
-		connection->next->previous = connection->previous;
-	else
-		list->last = connection->previous;
+	TAILQ_REMOVE(&list->connections, connection, link);
 	list->count--;
 }
 
 static void append_to(struct list *list, struct ary_tls_connection *connection)
 {
-	connection->next = NULL;
-	connection->previous = list->last;
-	if (list->last != NULL)
-		list->last->next = connection;
-	else
-		list->first = connection;
-	list->last = connection;
+	TAILQ_INSERT_TAIL(&list->connections, connection, link);
 	list->count++;
 }
 
@@ -126,8 +117,8 @@ static void go_on(struct ary_tls_front *front, struct ary_tls_connection *connec
 
 static void drop_all(struct ary_tls_front *front, enum ary_tls_state state)
 {
-	while (front->lists[state].first != NULL)
-		move(front, front->lists[state].first, ARY_TLS_GONE);
+	while (front->lists[state].count > 0)
+		move(front, first_of(&front->lists[state]), ARY_TLS_GONE);
 }
 
 /* Events that were reported together may still point to these connections, until the thread has
@@ -136,8 +127,8 @@ static void free_gone(struct ary_tls_front *front)
 {
 	struct list *gone = &front->lists[ARY_TLS_GONE];
 
-	while (gone->first != NULL) {
-		struct ary_tls_connection *connection = gone->first;
+	while (gone->count > 0) {
+		struct ary_tls_connection *connection = first_of(gone);
 
 		unlink_from(gone, connection);
 		ary_tls_connection_destroy(connection);
@@ -155,7 +146,7 @@ static void welcome(struct ary_tls_front *front, int fd)
 	if (connection == NULL)
 		return;
 	if (greeting->count >= front->options.handshakes_max)
-		move(front, greeting->first, ARY_TLS_GONE);
+		move(front, first_of(greeting), ARY_TLS_GONE);
 	ary_net_prepare_stream(fd, front->options.reply_timeout_ms);
 	append_to(greeting, connection);
 	go_on(front, connection, ARY_TLS_GREETING, true);
@@ -224,7 +215,7 @@ static void open_ready(struct ary_tls_front *front)
 {
 	struct list *ready = &front->lists[ARY_TLS_READY];
 
-	while (ready->first != NULL && open_connection(front, ready->first))
+	while (ready->count > 0 && open_connection(front, first_of(ready)))
 		continue;
 }
 
@@ -276,9 +267,9 @@ static void expire(struct ary_tls_front *front)
 	for (int state = 0; state < ARY_TLS_GONE; state++) {
 		struct list *list = &front->lists[state];
 
-		while (list->timeout_ms > 0 && list->first != NULL &&
-		       list->first->deadline_ms <= front->now_ms)
-			move(front, list->first, ARY_TLS_GONE);
+		while (list->timeout_ms > 0 && list->count > 0 &&
+		       first_of(list)->deadline_ms <= front->now_ms)
+			move(front, first_of(list), ARY_TLS_GONE);
 	}
 }
 
@@ -313,8 +304,8 @@ static bool heed(struct ary_tls_front *front)
 		drop_all(front, ARY_TLS_CLOSING);
 		front->ends_ms = front->stop_ms;
 		goes_on = front->now_ms < front->ends_ms &&
-			  (front->lists[ARY_TLS_OPEN].first != NULL ||
-			   front->lists[ARY_TLS_BLOCKED].first != NULL);
+			  (front->lists[ARY_TLS_OPEN].count > 0 ||
+			   front->lists[ARY_TLS_BLOCKED].count > 0);
 	}
 	ary_mutex_unlock(&front->mutex);
 	ary_tls_identity_unref(before);
@@ -328,11 +319,11 @@ static int wait_ms(const struct ary_tls_front *front)
 	for (int state = 0; state < ARY_TLS_GONE; state++) {
 		const struct list *list = &front->lists[state];
 
-		if (list->timeout_ms > 0 && list->first != NULL &&
-		    list->first->deadline_ms < until_ms)
-			until_ms = list->first->deadline_ms;
+		if (list->timeout_ms > 0 && list->count > 0 &&
+		    first_of(list)->deadline_ms < until_ms)
+			until_ms = first_of(list)->deadline_ms;
 	}
-	if (front->lists[ARY_TLS_READY].first != NULL || front->now_ms < front->listens_from_ms)
+	if (front->lists[ARY_TLS_READY].count > 0 || front->now_ms < front->listens_from_ms)
 		until_ms = ary_min_u64(until_ms, front->now_ms + PAUSE_MS);
 	if (front->ends_ms > 0)
 		until_ms = ary_min_u64(until_ms, front->ends_ms);
@@ -389,6 +380,8 @@ enum ary_status ary_tls_front_start(const struct ary_tls_front_options *options,
 	}
 	front->options = *options;
 	front->identity = ary_tls_identity_ref(options->identity);
+	for (int state = 0; state < ARY_TLS_STATES; state++)
+		TAILQ_INIT(&front->lists[state].connections);
 	front->lists[ARY_TLS_GREETING].timeout_ms = options->handshake_timeout_ms;
 	front->lists[ARY_TLS_READY].timeout_ms = options->handshake_timeout_ms;
 	front->lists[ARY_TLS_BLOCKED].timeout_ms = options->reply_timeout_ms;

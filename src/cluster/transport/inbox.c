@@ -13,17 +13,17 @@ static const uint64_t JOINED_BYTES_MAX = 8 << 20;
 
 void ary_inbox_init(struct ary_inbox *inbox)
 {
-	*inbox = (struct ary_inbox){.first = NULL};
-	inbox->end = &inbox->first;
+	*inbox = (struct ary_inbox){.bytes = 0};
+	STAILQ_INIT(&inbox->messages);
 	ary_mutex_init(&inbox->lock);
 }
 
 void ary_inbox_release(struct ary_inbox *inbox)
 {
-	while (inbox->first != NULL) {
-		struct ary_inbound_message *inbound = inbox->first;
+	struct ary_inbound_message *inbound;
 
-		inbox->first = inbound->next;
+	while ((inbound = STAILQ_FIRST(&inbox->messages)) != NULL) {
+		STAILQ_REMOVE_HEAD(&inbox->messages, link);
 		ary_inbound_message_free(inbound);
 	}
 	ary_mutex_release(&inbox->lock);
@@ -42,8 +42,7 @@ bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 	ary_mutex_lock(&inbox->lock);
 	bool has_room = inbox->bytes <= INBOX_BYTES_MAX;
 	if (has_room) {
-		*inbox->end = inbound;
-		inbox->end = &inbound->next;
+		STAILQ_INSERT_TAIL(&inbox->messages, inbound, link);
 		inbox->bytes += inbound->lines.size;
 	}
 	ary_mutex_unlock(&inbox->lock);
@@ -91,25 +90,24 @@ static bool join(struct ary_inbound_message *inbound, struct ary_inbound_message
 	       ary_buf_append(&inbound->terms, ary_buf_view(&next->terms));
 }
 
+/* INBOX must not be empty. */
 static struct ary_inbound_message *take_first_locked(struct ary_inbox *inbox)
 	ARY_REQUIRES(&inbox->lock)
 {
-	struct ary_inbound_message *inbound = inbox->first;
+	struct ary_inbound_message *inbound = STAILQ_FIRST(&inbox->messages);
 
-	if (inbound == NULL)
-		return NULL;
-	inbox->first = inbound->next;
+	STAILQ_REMOVE_HEAD(&inbox->messages, link);
 	inbox->bytes -= inbound->lines.size;
-	if (inbox->first == NULL)
-		inbox->end = &inbox->first;
 	return inbound;
 }
 
 struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox)
 {
 	ary_mutex_lock(&inbox->lock);
-	struct ary_inbound_message *inbound = take_first_locked(inbox);
-	while (inbound != NULL && inbox->first != NULL && join(inbound, inbox->first))
+	struct ary_inbound_message *inbound =
+		STAILQ_EMPTY(&inbox->messages) ? NULL : take_first_locked(inbox);
+	while (inbound != NULL && !STAILQ_EMPTY(&inbox->messages) &&
+	       join(inbound, STAILQ_FIRST(&inbox->messages)))
 		ary_inbound_message_free(take_first_locked(inbox));
 	ary_mutex_unlock(&inbox->lock);
 	return inbound;
@@ -118,10 +116,7 @@ struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox)
 void ary_inbox_put_back(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 {
 	ary_mutex_lock(&inbox->lock);
-	inbound->next = inbox->first;
-	if (inbox->first == NULL)
-		inbox->end = &inbound->next;
-	inbox->first = inbound;
+	STAILQ_INSERT_HEAD(&inbox->messages, inbound, link);
 	inbox->bytes += inbound->lines.size;
 	ary_mutex_unlock(&inbox->lock);
 }

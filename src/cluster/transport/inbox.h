@@ -7,12 +7,14 @@
 #ifndef ARY_CLUSTER_TRANSPORT_INBOX_H
 #define ARY_CLUSTER_TRANSPORT_INBOX_H
 
+#include <sys/queue.h>
+
 #include "base/bytes.h"
 #include "cluster/raft/raft.h"
 #include "env/thread.h"
 
 struct ary_inbound_message {
-	struct ary_inbound_message *next;
+	STAILQ_ENTRY(ary_inbound_message) link;
 	struct ary_raft_message message;
 	struct ary_buf lines;	     /* the records that it brings */
 	struct ary_buf terms;	     /* of each record, 8 bytes */
@@ -22,8 +24,7 @@ struct ary_inbound_message {
 
 struct ary_inbox {
 	struct ary_mutex lock;
-	struct ary_inbound_message *first;
-	struct ary_inbound_message **end;
+	STAILQ_HEAD(ary_inbound_message_list, ary_inbound_message) messages;
 	uint64_t bytes;
 };
 

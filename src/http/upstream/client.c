@@ -47,11 +47,8 @@ static void begin_turn(struct ary_errand *errand)
 	}
 	if (errand->lines != NULL)
 		return;
-	errand->next = loop->first;
-	errand->link = &loop->first;
-	if (loop->first != NULL)
-		loop->first->link = &errand->next;
-	loop->first = errand;
+	LIST_INSERT_HEAD(&loop->errands, errand, link);
+	errand->is_listed = true;
 	if (!ary_errand_launch(errand))
 		ary_errand_end(errand, ARY_NO_MEMORY, "no memory for a request");
 }
@@ -149,8 +146,9 @@ static void review(struct ary_courier_loop *loop, bool wants_end, bool wants_cut
 {
 	struct ary_errand *next;
 
-	for (struct ary_errand *errand = loop->first; errand != NULL; errand = next) {
-		next = errand->next;
+	for (struct ary_errand *errand = LIST_FIRST(&loop->errands); errand != NULL;
+	     errand = next) {
+		next = LIST_NEXT(errand, link);
 		if (wants_cut || (wants_end && errand->outgoing.is_endless))
 			ary_errand_end(errand, ARY_SHUTDOWN, "this server stops");
 		else if (errand->turn == ARY_TURN_COURIER &&
@@ -166,8 +164,8 @@ static void review(struct ary_courier_loop *loop, bool wants_end, bool wants_cut
 
 static int wait_ms(struct ary_courier_loop *loop)
 {
-	uint64_t until_ms =
-		ary_min_u64(loop->library_ms, loop->first != NULL ? loop->review_ms : UINT64_MAX);
+	uint64_t until_ms = ary_min_u64(loop->library_ms,
+					LIST_EMPTY(&loop->errands) ? UINT64_MAX : loop->review_ms);
 	bool may_wait;
 
 	ary_mutex_lock(&loop->lock);

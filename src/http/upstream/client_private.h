@@ -7,6 +7,7 @@
 #define ARY_HTTP_UPSTREAM_CLIENT_PRIVATE_H
 
 #include <curl/curl.h>
+#include <sys/queue.h>
 
 #include "env/thread.h"
 #include "http/upstream/client.h"
@@ -32,9 +33,9 @@ struct ary_errand {
 	bool is_destroyed;
 	bool is_known; /* api's: the thread has it, or had it */
 	enum ary_errand_turn turn;
-	struct ary_errand *next; /* in the list of all; `link` points to this one */
-	struct ary_errand **link;
+	LIST_ENTRY(ary_errand) link; /* in `errands` of the loop, while `is_listed` */
 	struct ary_errand *next_touched;
+	bool is_listed;
 	bool is_touched;
 	struct ary_courier_socket client; /* watched while it names this errand */
 	CURL *curl;			  /* NULL: it has ended */
@@ -72,7 +73,7 @@ struct ary_courier_loop {
 	/* Handles for later requests, because they are expensive to make. */
 	CURL *spare[ARY_COURIER_SPARE_MAX];
 	size_t spare_count;
-	struct ary_errand *first;
+	LIST_HEAD(ary_errand_list, ary_errand) errands;
 	struct ary_courier_socket *gone; /* events of this turn may still name these */
 	struct ary_errand *touched; /* something has happened to these in this turn of the loop */
 	uint64_t now_ms;

@@ -263,12 +263,9 @@ void ary_errand_let_go(struct ary_errand *errand)
 {
 	struct ary_courier_loop *loop = errand->loop;
 
-	if (errand->link != NULL) {
-		*errand->link = errand->next;
-		if (errand->next != NULL)
-			errand->next->link = errand->link;
-		errand->link = NULL;
-	}
+	if (errand->is_listed)
+		LIST_REMOVE(errand, link);
+	errand->is_listed = false;
 	if (errand->curl != NULL) {
 		curl_multi_remove_handle(loop->multi, errand->curl);
 		curl_easy_setopt(errand->curl, CURLOPT_ERRORBUFFER, NULL);

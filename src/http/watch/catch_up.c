@@ -448,7 +448,7 @@ static void trim_text(struct ary_watchers *watchers)
 
 void ary_watchers_read(struct ary_watchers *watchers)
 {
-	read_next(watchers, watchers->readers.first);
+	read_next(watchers, TAILQ_FIRST(&watchers->readers));
 	trim_text(watchers);
 }
 

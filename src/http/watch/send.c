@@ -162,32 +162,11 @@ static struct ary_watcher_list *list_of(struct ary_watchers *watchers, struct ar
 	}
 }
 
-static void unlink_from(struct ary_watcher_list *list, struct ary_watcher *watcher)
-{
-	if (watcher->previous != NULL)
-		watcher->previous->next = watcher->next;
-	else
-		list->first = watcher->next;
-	if (watcher->next != NULL)
-		watcher->next->previous = watcher->previous;
-	else
-		list->last = watcher->previous;
-}
-
-static void append_to(struct ary_watcher_list *list, struct ary_watcher *watcher)
-{
-	watcher->next = NULL;
-	watcher->previous = list->last;
-	if (list->last != NULL)
-		list->last->next = watcher;
-	else
-		list->first = watcher;
-	list->last = watcher;
-}
-
 void ary_watcher_add(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
-	append_to(list_of(watchers, watcher), watcher);
+	struct ary_watcher_list *list = list_of(watchers, watcher);
+
+	TAILQ_INSERT_TAIL(list, watcher, link);
 }
 
 void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher,
@@ -195,9 +174,9 @@ void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher
 {
 	if (watcher->state == ARY_WATCHER_JOINED)
 		watcher->seq = watchers->live_seq;
-	unlink_from(list_of(watchers, watcher), watcher);
+	TAILQ_REMOVE(list_of(watchers, watcher), watcher, link);
 	watcher->state = state;
-	append_to(list_of(watchers, watcher), watcher);
+	ary_watcher_add(watchers, watcher);
 }
 
 void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watcher)
@@ -226,7 +205,7 @@ static void close_socket(struct ary_watchers *watchers, const struct ary_watcher
 
 void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watcher, bool is_broken)
 {
-	unlink_from(list_of(watchers, watcher), watcher);
+	TAILQ_REMOVE(list_of(watchers, watcher), watcher, link);
 	ary_timer_clear(&watchers->timers, &watcher->timer);
 	ary_watcher_close_feed(watchers, watcher);
 	leave_piece(watcher->piece);

@@ -95,9 +95,7 @@ void ary_key_wait_end(struct ary_watchers *watchers, struct ary_key_wait *wait)
 	if (wait->has_events)
 		ary_sockets_remove(&watchers->sockets, wait->fd);
 	if (wait->topic != NULL) {
-		*wait->link = wait->next;
-		if (wait->next != NULL)
-			wait->next->link = wait->link;
+		LIST_REMOVE(wait, link);
 		ary_topics_leave(&watchers->topics, wait->topic);
 		ary_live_leave(watchers);
 	}
@@ -125,11 +123,7 @@ void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait
 		return;
 	}
 	ary_live_use(watchers);
-	wait->next = wait->topic->waits;
-	wait->link = &wait->topic->waits;
-	if (wait->next != NULL)
-		wait->next->link = &wait->next;
-	wait->topic->waits = wait;
+	LIST_INSERT_HEAD(&wait->topic->waits, wait, link);
 	wait->has_events = ary_sockets_add(&watchers->sockets, wait->fd, wait);
 	ary_timer_set(&watchers->key_timers, &wait->timer, patience->until_ms);
 	if (ary_store_seq_of(patience->store, key) != patience->seq ||
@@ -183,7 +177,7 @@ static void add_change(void *context, struct ary_topic *topic)
 	const struct ary_prefixes *keys = ary_topic_keys(topic);
 	size_t before;
 
-	if (topic->members.first == NULL && topic->waits == NULL)
+	if (TAILQ_EMPTY(&topic->members) && LIST_EMPTY(&topic->waits))
 		return;
 	if (!ary_store_key_within(keys, item->record->key))
 		return;
@@ -232,8 +226,8 @@ static void hand_out(struct ary_watchers *watchers, struct ary_watcher *watcher,
 
 void ary_live_scatter(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
-	while (topic->members.first != NULL) {
-		struct ary_watcher *watcher = topic->members.first;
+	while (!TAILQ_EMPTY(&topic->members)) {
+		struct ary_watcher *watcher = TAILQ_FIRST(&topic->members);
 
 		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
 		watcher->seq = from;
@@ -254,8 +248,8 @@ static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
  * the store that has the keys now answers. */
 static void dismiss(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
-	while (topic->members.first != NULL) {
-		struct ary_watcher *watcher = topic->members.first;
+	while (!TAILQ_EMPTY(&topic->members)) {
+		struct ary_watcher *watcher = TAILQ_FIRST(&topic->members);
 
 		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
 		watcher->seq = from;
@@ -268,9 +262,9 @@ static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topi
 	struct ary_watch_frame frame = {0};
 	struct ary_watcher *next;
 
-	while (topic->waits != NULL)
-		ary_key_wait_end(watchers, topic->waits);
-	if (topic->members.first == NULL)
+	while (!LIST_EMPTY(&topic->waits))
+		ary_key_wait_end(watchers, LIST_FIRST(&topic->waits));
+	if (TAILQ_EMPTY(&topic->members))
 		return;
 	if (ary_topic_has_left(watchers, topic)) {
 		dismiss(watchers, topic, from);
@@ -281,8 +275,9 @@ static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topi
 		return;
 	}
 	frame.is_optional = true;
-	for (struct ary_watcher *watcher = topic->members.first; watcher != NULL; watcher = next) {
-		next = watcher->next;
+	for (struct ary_watcher *watcher = TAILQ_FIRST(&topic->members); watcher != NULL;
+	     watcher = next) {
+		next = TAILQ_NEXT(watcher, link);
 		/* This one waits for a change, and a Mark alone is none. */
 		if (watcher->until_ms > 0 && !topic->has_line && !watchers->is_ending)
 			continue;

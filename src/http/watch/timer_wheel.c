@@ -17,30 +17,23 @@ static uint64_t slot_of(uint64_t at_ms)
 
 void ary_timer_clear(struct ary_timers *timers, struct ary_timer *timer)
 {
-	if (timer->link == NULL)
+	if (!timer->is_set)
 		return;
-	*timer->link = timer->next;
-	if (timer->next != NULL)
-		timer->next->link = timer->link;
-	timer->link = NULL;
+	LIST_REMOVE(timer, link);
+	timer->is_set = false;
 	timers->count--;
 }
 
 void ary_timer_set(struct ary_timers *timers, struct ary_timer *timer, uint64_t at_ms)
 {
 	uint64_t slot = slot_of(at_ms);
-	struct ary_timer **list;
 
 	ary_timer_clear(timers, timer);
 	if (slot < timers->slot)
 		slot = timers->slot;
-	list = &timers->slots[slot % ARY_TIMER_SLOTS];
 	timer->at_ms = at_ms;
-	timer->next = *list;
-	timer->link = list;
-	if (timer->next != NULL)
-		timer->next->link = &timer->next;
-	*list = timer;
+	timer->is_set = true;
+	LIST_INSERT_HEAD(&timers->slots[slot % ARY_TIMER_SLOTS], timer, link);
 	timers->count++;
 }
 
@@ -50,7 +43,7 @@ int64_t ary_timers_wait_ms(const struct ary_timers *timers, uint64_t now_ms)
 
 	if (timers->count == 0)
 		return -1;
-	while (timers->slots[slot % ARY_TIMER_SLOTS] == NULL)
+	while (LIST_EMPTY(&timers->slots[slot % ARY_TIMER_SLOTS]))
 		slot++;
 	return slot * ARY_TIMER_SLOT_MS > now_ms ? (int64_t)(slot * ARY_TIMER_SLOT_MS - now_ms) : 0;
 }
@@ -61,10 +54,11 @@ struct ary_timer *ary_timers_next(struct ary_timers *timers, uint64_t now_ms)
 	if (timers->slot + ARY_TIMER_SLOTS < now_ms / ARY_TIMER_SLOT_MS)
 		timers->slot = now_ms / ARY_TIMER_SLOT_MS - ARY_TIMER_SLOTS;
 	for (; timers->slot * ARY_TIMER_SLOT_MS <= now_ms; timers->slot++) {
-		struct ary_timer *timer = timers->slots[timers->slot % ARY_TIMER_SLOTS];
+		struct ary_timer *timer =
+			LIST_FIRST(&timers->slots[timers->slot % ARY_TIMER_SLOTS]);
 
 		while (timer != NULL && timer->at_ms > now_ms)
-			timer = timer->next;
+			timer = LIST_NEXT(timer, link);
 		if (timer != NULL) {
 			ary_timer_clear(timers, timer);
 			return timer;

@@ -9,20 +9,22 @@
 #ifndef ARY_HTTP_WATCH_TIMER_WHEEL_H
 #define ARY_HTTP_WATCH_TIMER_WHEEL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 enum { ARY_TIMER_SLOT_MS = 64, ARY_TIMER_SLOTS = 1024 };
 
 /* Contained in the object that it belongs to. All zero: it is not set. */
 struct ary_timer {
-	struct ary_timer *next;
-	struct ary_timer **link; /* what points to this timer; NULL: it is not set */
+	LIST_ENTRY(ary_timer) link; /* in its slot, while `is_set` */
 	uint64_t at_ms;
+	bool is_set;
 };
 
 struct ary_timers {
-	struct ary_timer *slots[ARY_TIMER_SLOTS];
+	LIST_HEAD(ary_timer_list, ary_timer) slots[ARY_TIMER_SLOTS];
 	size_t count;
 	uint64_t slot; /* the next one to look at, counted from the beginning of time */
 };

@@ -149,6 +149,7 @@ static struct ary_topic *create(struct ary_topics *topics, uint64_t hash, struct
 	topic = ary_try_alloc_zeroed(sizeof(*topic) + name.size);
 	if (topic == NULL)
 		return NULL;
+	TAILQ_INIT(&topic->members);
 	topic->hash = hash;
 	topic->size = name.size;
 	if (name.size > 0)
@@ -190,7 +191,7 @@ void ary_topics_leave(struct ary_topics *topics, struct ary_topic *topic)
 
 	if (--topic->users > 0)
 		return;
-	ARY_CHECK(!topic->members.first && !topic->waits && !topic->has_changed);
+	ARY_CHECK(TAILQ_EMPTY(&topic->members) && LIST_EMPTY(&topic->waits) && !topic->has_changed);
 	while (*link != topic)
 		link = &(*link)->next;
 	*link = topic->next;

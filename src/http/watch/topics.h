@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "base/attr.h"
 #include "base/bytes.h"
@@ -21,10 +22,8 @@ struct ary_permit;
 struct ary_watcher;
 struct ary_key_wait;
 
-struct ary_watcher_list {
-	struct ary_watcher *first;
-	struct ary_watcher *last;
-};
+TAILQ_HEAD(ary_watcher_list, ary_watcher);
+LIST_HEAD(ary_key_wait_list, ary_key_wait);
 
 struct ary_topic_kind {
 	bool is_key;	 /* the name is a whole key, for requests that wait for its change */
@@ -40,7 +39,7 @@ struct ary_topic {
 	size_t users;		/* private */
 	struct ary_topic_kind kind;
 	struct ary_watcher_list members; /* those that are up to date */
-	struct ary_key_wait *waits;	 /* of a key: the requests */
+	struct ary_key_wait_list waits;	 /* of a key: the requests */
 	/* Since the last Mark of the live feed: */
 	struct ary_topic *next_changed;
 	bool has_changed; /* it is in the list of changed topics */

@@ -64,8 +64,7 @@ void ary_watchers_await(struct ary_watchers *watchers, struct ary_key_wait *wait
 {
 	*wait = (struct ary_key_wait){.is_key_wait = true, .fd = fd, .call = call};
 	ary_mutex_lock(&watchers->lock);
-	wait->next = watchers->waits;
-	watchers->waits = wait;
+	LIST_INSERT_HEAD(&watchers->waits, wait, link);
 	ary_mutex_unlock(&watchers->lock);
 	ary_wake_give(&watchers->sockets.wake);
 }
@@ -232,12 +231,16 @@ static struct wishes take_wishes(struct ary_watchers *watchers)
 	struct wishes wishes;
 
 	ary_mutex_lock(&watchers->lock);
-	wishes = (struct wishes){watchers->subscriptions, watchers->waits,     watchers->fetched,
-				 watchers->wants_end,	  watchers->wants_cut, watchers->wants_stop,
-				 watchers->wants_review};
+	wishes = (struct wishes){.subscriptions = watchers->subscriptions,
+				 .waits = LIST_FIRST(&watchers->waits),
+				 .fetched = watchers->fetched,
+				 .wants_end = watchers->wants_end,
+				 .wants_cut = watchers->wants_cut,
+				 .wants_stop = watchers->wants_stop,
+				 .wants_review = watchers->wants_review};
 	watchers->wants_review = false;
 	watchers->subscriptions = NULL;
-	watchers->waits = NULL;
+	LIST_INIT(&watchers->waits);
 	watchers->fetched = NULL;
 	ary_mutex_unlock(&watchers->lock);
 	return wishes;
@@ -258,7 +261,7 @@ static void receive(struct ary_watchers *watchers, const struct wishes *wishes)
 		subscription = next;
 	}
 	while (wait != NULL) {
-		struct ary_key_wait *next = wait->next;
+		struct ary_key_wait *next = LIST_NEXT(wait, link);
 
 		know_store(watchers, wait->call->patience.store);
 		ary_key_wait_begin(watchers, wait);
@@ -283,9 +286,9 @@ static void review(struct ary_watchers *watchers)
 	struct ary_watcher *next;
 
 	ary_topics_each(&watchers->topics, scatter_over, watchers);
-	for (struct ary_watcher *watcher = watchers->others.first; watcher != NULL;
+	for (struct ary_watcher *watcher = TAILQ_FIRST(&watchers->others); watcher != NULL;
 	     watcher = next) {
-		next = watcher->next;
+		next = TAILQ_NEXT(watcher, link);
 		if (ary_permit_is_over(watcher->topic->kind.permit))
 			ary_watcher_destroy(watchers, watcher, true);
 	}
@@ -296,18 +299,19 @@ static void review(struct ary_watchers *watchers)
 /* Closes the connections in LIST. */
 static void empty(struct ary_watchers *watchers, struct ary_watcher_list *list)
 {
-	while (list->first != NULL)
-		ary_watcher_destroy(watchers, list->first,
-				    list->first->state != ARY_WATCHER_ENDING);
+	struct ary_watcher *watcher;
+
+	while ((watcher = TAILQ_FIRST(list)) != NULL)
+		ary_watcher_destroy(watchers, watcher, watcher->state != ARY_WATCHER_ENDING);
 }
 
 static void drop_ended(struct ary_watchers *watchers)
 {
 	struct ary_watcher *next;
 
-	for (struct ary_watcher *watcher = watchers->others.first; watcher != NULL;
+	for (struct ary_watcher *watcher = TAILQ_FIRST(&watchers->others); watcher != NULL;
 	     watcher = next) {
-		next = watcher->next;
+		next = TAILQ_NEXT(watcher, link);
 		if (watcher->state == ARY_WATCHER_ENDING)
 			ary_watcher_destroy(watchers, watcher, false);
 	}
@@ -385,7 +389,7 @@ static int wait_ms(const struct ary_watchers *watchers)
 {
 	int64_t least_ms = ary_live_wait_ms(watchers);
 
-	if (watchers->readers.first != NULL)
+	if (!TAILQ_EMPTY(&watchers->readers))
 		return 0;
 	least_ms = sooner(least_ms, ary_timers_wait_ms(&watchers->timers, watchers->now_ms));
 	least_ms = sooner(least_ms, ary_timers_wait_ms(&watchers->key_timers, watchers->now_ms));
@@ -409,7 +413,7 @@ static bool turn(struct ary_watchers *watchers)
 	ary_live_follow(watchers, wishes.subscriptions != NULL);
 	receive(watchers, &wishes);
 	heed(watchers, &wishes);
-	for (int i = 0; i < READS_MAX && watchers->readers.first != NULL; i++)
+	for (int i = 0; i < READS_MAX && !TAILQ_EMPTY(&watchers->readers); i++)
 		ary_watchers_read(watchers);
 	fire_timers(watchers);
 	return !wishes.wants_stop || watchers->fetch_count > 0;
@@ -444,6 +448,8 @@ enum ary_status ary_watchers_start(const struct ary_watchers_options *options,
 		return status;
 	}
 	watchers->options = *options;
+	TAILQ_INIT(&watchers->readers);
+	TAILQ_INIT(&watchers->others);
 	ary_mutex_init(&watchers->lock);
 	ary_cond_init(&watchers->left);
 	watchers->now_ms = ary_monotonic_ms(ary_env_posix());

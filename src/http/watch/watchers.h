@@ -15,6 +15,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "api/message/call.h"
 #include "base/budget.h"
@@ -63,8 +64,7 @@ struct ary_key_wait {
 	bool is_key_wait; /* true: see struct ary_watcher */
 	bool has_events;  /* the thread is told if the client leaves */
 	int fd;
-	struct ary_key_wait *next;
-	struct ary_key_wait **link;
+	LIST_ENTRY(ary_key_wait) link; /* in `waits` of the watchers, then of its topic */
 	struct ary_timer timer;
 	struct ary_topic *topic;
 	struct ary_call *call;

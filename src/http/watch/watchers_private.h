@@ -14,6 +14,7 @@
 #define ARY_HTTP_WATCH_WATCHERS_PRIVATE_H
 
 #include <stdatomic.h>
+#include <sys/queue.h>
 
 #include "api/auth/tokens.h"
 #include "env/thread.h"
@@ -45,8 +46,7 @@ struct ary_fetch;
 struct ary_watcher {
 	bool is_key_wait; /* false. Events come for watchers and for requests that wait for a
 				  * key, and both begin with this member */
-	struct ary_watcher *previous; /* in the list of its state */
-	struct ary_watcher *next;
+	TAILQ_ENTRY(ary_watcher) link; /* in the list of its state */
 	/* When the client gets a sign of life; when it is cut off; when its wait ends. */
 	struct ary_timer timer;
 	struct ary_topic *topic;
@@ -81,7 +81,7 @@ struct ary_watchers {
 	struct ary_mutex lock; /* protects what follows */
 	struct ary_cond left;  /* signalled when the last watcher leaves, while it `is_ending` */
 	struct ary_subscription *subscriptions;
-	struct ary_key_wait *waits;
+	struct ary_key_wait_list waits;
 	struct ary_fetch *fetched; /* reader threads are done with these */
 	bool wants_end;
 	bool wants_cut; /* nobody is waited for any more */
