@@ -146,4 +146,7 @@ ARY_MUST_CHECK enum ary_step ary_api_finish(struct ary_api *api, struct ary_call
 ARY_COLD void ary_api_refuse(struct ary_api *api, struct ary_call *call, unsigned status,
 			     const char *slug, const char *detail);
 
+/* Frees all that CALL holds, including the state that handlers have attached to it. */
+void ary_call_release(struct ary_call *call);
+
 #endif

@@ -4,12 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/admin/request_stats.h"
 #include "api/auth/authorize.h"
 #include "api/auth/cors.h"
+#include "api/auth/tokens.h"
 #include "api/changes/feed.h"
 #include "api/history/query.h"
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
+#include "api/keys/form.h"
 #include "api/keys/upload.h"
 #include "api/lock/lock.h"
 #include "api/message/context.h"
@@ -62,62 +65,23 @@ void ary_api_destroy(struct ary_api *api)
 	free(api);
 }
 
-void ary_api_set_progress(struct ary_api *api, uint64_t done_bytes, uint64_t total_bytes)
+void ary_call_release(struct ary_call *call)
 {
-	atomic_store(&api->replay_total_bytes, total_bytes);
-	atomic_store(&api->replay_done_bytes, done_bytes);
-}
-
-void ary_api_set_locked_out(struct ary_api *api, bool is_locked_out)
-{
-	atomic_store(&api->is_locked_out, is_locked_out);
-}
-
-void ary_api_set_serving(struct ary_api *api, struct ary_replica *replica)
-{
-	atomic_store(&api->replica, replica);
-}
-
-void ary_api_set_draining(struct ary_api *api)
-{
-	atomic_store(&api->draining, true);
-}
-
-void ary_api_cancel_reads(struct ary_api *api)
-{
-	atomic_store(&api->cancels_reads, true);
-}
-
-bool ary_api_are_reads_cancelled(struct ary_api *api)
-{
-	return atomic_load(&api->cancels_reads);
-}
-
-enum ary_phase ary_api_phase(struct ary_api *api)
-{
-	if (atomic_load(&api->draining))
-		return ARY_PHASE_DRAINING;
-	return atomic_load(&api->replica) != NULL ? ARY_PHASE_SERVING : ARY_PHASE_STARTING;
-}
-
-struct ary_budget *ary_api_flight_bytes(struct ary_api *api)
-{
-	return &api->flight_bytes;
-}
-
-struct ary_budget *ary_api_piece_bytes(struct ary_api *api)
-{
-	return &api->piece_bytes;
-}
-
-struct ary_budget *ary_api_watchers(struct ary_api *api)
-{
-	return &api->watchers;
-}
-
-struct ary_store *ary_api_store(struct ary_api *api)
-{
-	return ary_replica_store(atomic_load(&api->replica));
+	ary_buf_release(&call->body);
+	ary_buf_release(&call->path);
+	ary_buf_release(&call->key);
+	ary_buf_release(&call->meta);
+	ary_buf_release(&call->marked);
+	ary_buf_release(&call->kept);
+	if (call->work != NULL)
+		call->end_work(call->work);
+	ary_response_release(&call->response);
+	ary_form_destroy(call->form);
+	free(call->match_seqs);
+	free(call->fence);
+	ary_permit_leave(call->permit);
+	if (call->cold.has_slot)
+		ary_read_job_finish(&call->cold.job);
 }
 
 /* ---- The head of a request ---- */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "api/admin/report.h"
+#include "api/admin/request_stats.h"
 #include "api/message/context.h"
 #include "api/message/response.h"
 #include "api/message/route.h"

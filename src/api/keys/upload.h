@@ -9,10 +9,6 @@
 
 #include "api/api.h"
 
-/* The number of parts in a piece. A value that fits in one piece is stored as one line. So it takes
- * one write, listings show it, and clients can ask for its digest. */
-enum { ARY_PIECE_PARTS = 4 };
-
 /* The body of CALL is a piece. ary_kv_pass: more pieces follow. ary_kv_pass_last: it is the last
  * one, after others. PARK: launch the piece. RESPOND: it is refused, by ary_kv_pass_last also with
  * digest-mismatch. */

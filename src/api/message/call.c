@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/message/call.h"
 
-#include <stdlib.h>
-
-#include "api/auth/tokens.h"
-#include "api/keys/form.h"
 #include "base/alloc.h"
 #include "base/charclass.h"
 #include "net/socket.h"
@@ -18,25 +14,6 @@ void ary_call_init(struct ary_call *call)
 	/* The fields of the response need not be cleared, because their count is 0. They are a
 	 * quarter of the struct. */
 	ary_block_clear(call, offsetof(struct ary_call, response.fields));
-}
-
-void ary_call_release(struct ary_call *call)
-{
-	ary_buf_release(&call->body);
-	ary_buf_release(&call->path);
-	ary_buf_release(&call->key);
-	ary_buf_release(&call->meta);
-	ary_buf_release(&call->marked);
-	ary_buf_release(&call->kept);
-	if (call->work != NULL)
-		call->end_work(call->work);
-	ary_response_release(&call->response);
-	ary_form_destroy(call->form);
-	free(call->match_seqs);
-	free(call->fence);
-	ary_permit_leave(call->permit);
-	if (call->cold.has_slot)
-		ary_read_job_finish(&call->cold.job);
 }
 
 bool ary_call_is_abandoned(const struct ary_call *call, uint64_t waited_ms)

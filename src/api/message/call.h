@@ -311,9 +311,8 @@ struct ary_call {
 	struct ary_response response; /* public again; last: init skips its `fields` */
 };
 
-/* Makes CALL empty. Release it at its end, and init it again before you reuse it. */
+/* Makes CALL empty. Release it at its end (api/api.h), and init it again before you reuse it. */
 void ary_call_init(struct ary_call *call);
-void ary_call_release(struct ary_call *call);
 
 /* Whether the client of CALL, which has been parked for WAITED_MS, has left. */
 bool ary_call_is_abandoned(const struct ary_call *call, uint64_t waited_ms);

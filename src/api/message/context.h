@@ -8,12 +8,17 @@
 
 #include <stdatomic.h>
 
-#include "api/admin/request_stats.h"
 #include "api/api.h"
 #include "api/message/compress.h"
 #include "api/message/trace.h"
 #include "cluster/cluster.h"
 #include "env/thread.h"
+
+/* The number of parts in a piece. A value that fits in one piece is stored as one line. So it takes
+ * one write, listings show it, and clients can ask for its digest. */
+enum { ARY_PIECE_PARTS = 4 };
+
+struct ary_traffic;
 
 struct ary_api {
 	struct ary_api_options options; /* its strings are the three below */
@@ -42,11 +47,19 @@ struct ary_api {
 	struct ary_tokens *tokens; /* owned */
 };
 
-enum ary_phase ary_api_phase(struct ary_api *api);
+static inline enum ary_phase ary_api_phase(struct ary_api *api)
+{
+	if (atomic_load(&api->draining))
+		return ARY_PHASE_DRAINING;
+	return atomic_load(&api->replica) != NULL ? ARY_PHASE_SERVING : ARY_PHASE_STARTING;
+}
 
 /* The store. Only routes that need the store may call this. Returns borrowed until the store is
  * closed. */
-struct ary_store *ary_api_store(struct ary_api *api);
+static inline struct ary_store *ary_api_store(struct ary_api *api)
+{
+	return ary_replica_store(atomic_load(&api->replica));
+}
 
 /* The handlers that the route table names. struct ary_action says what each of them must do. */
 

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/message/context.h"
+
+void ary_api_set_progress(struct ary_api *api, uint64_t done_bytes, uint64_t total_bytes)
+{
+	atomic_store(&api->replay_total_bytes, total_bytes);
+	atomic_store(&api->replay_done_bytes, done_bytes);
+}
+
+void ary_api_set_locked_out(struct ary_api *api, bool is_locked_out)
+{
+	atomic_store(&api->is_locked_out, is_locked_out);
+}
+
+void ary_api_set_serving(struct ary_api *api, struct ary_replica *replica)
+{
+	atomic_store(&api->replica, replica);
+}
+
+void ary_api_set_draining(struct ary_api *api)
+{
+	atomic_store(&api->draining, true);
+}
+
+void ary_api_cancel_reads(struct ary_api *api)
+{
+	atomic_store(&api->cancels_reads, true);
+}
+
+bool ary_api_are_reads_cancelled(struct ary_api *api)
+{
+	return atomic_load(&api->cancels_reads);
+}
+
+struct ary_budget *ary_api_flight_bytes(struct ary_api *api)
+{
+	return &api->flight_bytes;
+}
+
+struct ary_budget *ary_api_piece_bytes(struct ary_api *api)
+{
+	return &api->piece_bytes;
+}
+
+struct ary_budget *ary_api_watchers(struct ary_api *api)
+{
+	return &api->watchers;
+}
