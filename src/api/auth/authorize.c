@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/auth/authorize.h"
 
+#include "api/auth/proxy_access.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
-#include "api/proxy/proxy_access.h"
 #include "base/base64.h"
 #include "store/core/scan_prefixes.h"
 

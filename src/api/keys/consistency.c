@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 
 #include "api/auth/authorize.h"
-#include "api/lock/pin.h"
+#include "api/keys/pin.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"

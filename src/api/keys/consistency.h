@@ -4,7 +4,7 @@
  * one machine there is nothing to wait for.
  *
  * The machine that leads decides about writes and their conditions, so they need not wait. Only a
- * write that depends on what a value holds reads first (api/lock/pin.h). */
+ * write that depends on what a value holds reads first (api/keys/pin.h). */
 #ifndef ARY_API_KEYS_CONSISTENCY_H
 #define ARY_API_KEYS_CONSISTENCY_H
 

@@ -3,8 +3,8 @@
 
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
-#include "api/lock/holder.h"
-#include "api/lock/pin.h"
+#include "api/keys/holder.h"
+#include "api/keys/pin.h"
 #include "api/message/conditional.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
@@ -320,7 +320,8 @@ enum ary_step ary_lock_choose(struct ary_call *call)
 	if (call->route == NULL || !call->route->has_key || call->query.size == 0 ||
 	    call->method == ARY_OPTIONS)
 		return step;
-	/* Only a PUT uses it (pin.h). A mistyped one should show at Terraform's first read. */
+	/* Only a PUT uses it (api/keys/pin.h). A mistyped one should show at Terraform's first
+	 * read. */
 	step = ary_query_flag(call, "fence", &is_fenced);
 	if (step != ARY_STEP_GO_ON || (!is_put && call->method != ARY_DELETE))
 		return step;

@@ -33,7 +33,7 @@ enum ary_field_id {
 	ARY_FIELD_ACCESS_CONTROL_REQUEST_METHOD,
 	ARY_FIELD_ARYAVARTH_DURABILITY,
 	ARY_FIELD_ARYAVARTH_PASSES, /* how often the request was passed on, see api/proxy/proxy.h */
-	ARY_FIELD_ARYAVARTH_PERMISSIONS, /* see api/proxy/proxy_access.h */
+	ARY_FIELD_ARYAVARTH_PERMISSIONS, /* see api/auth/proxy_access.h */
 	ARY_FIELD_AUTHORIZATION,
 	ARY_FIELD_CONTENT_DIGEST,
 	ARY_FIELD_CONTENT_ENCODING,
@@ -291,9 +291,9 @@ struct ary_call {
 	struct ary_match_set if_match;
 	struct ary_match_set if_none_match;
 	uint64_t *match_seqs; /* owned; both sets borrow from it */
-	unsigned pins;	      /* how often `write` was tied to one value, see api/lock/pin.h */
+	unsigned pins;	      /* how often `write` was tied to one value, see api/keys/pin.h */
 	uint64_t pinned_seq;
-	struct ary_fence *fence; /* owned: of a PUT with the ID of a lock, see api/lock/pin.h */
+	struct ary_fence *fence; /* owned: of a PUT with the ID of a lock, see api/keys/pin.h */
 	unsigned tries; /* how often others were faster: api/keys/create.c, api/lock/lock.c */
 	/* What an action keeps from step to step, and what frees it; NULL: nothing. */
 	void *work;

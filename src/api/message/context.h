@@ -97,7 +97,7 @@ enum ary_step ary_durability_check(struct ary_call *call);
  * succeeded. Allocates no memory. */
 void ary_durability_tell(struct ary_call *call);
 
-/* api/keys/list.c, api/keys/count.c, api/keys/create.c */
+/* api/list/list.c, api/list/count.c, api/keys/create.c */
 enum ary_step ary_list_get(struct ary_api *api, struct ary_call *call);
 
 struct ary_list_query;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/auth/authorize.h"
+#include "api/auth/proxy_access.h"
 #include "api/changes/feed.h"
 #include "api/message/context.h"
 #include "api/message/negotiate.h"
@@ -12,7 +13,6 @@
 #include "api/message/route.h"
 #include "api/message/trace.h"
 #include "api/message/uri.h"
-#include "api/proxy/proxy_access.h"
 #include "api/proxy/proxy_headers.h"
 #include "base/diag.h"
 #include "base/number.h"

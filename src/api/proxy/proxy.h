@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Passes requests on to the store where their keys live (store/placement/placement.h), and their replies back.
  *
- * Both stores check the request (api/proxy/proxy_access.h). The client's connection stays open, and the
+ * Both stores check the request (api/auth/proxy_access.h). The client's connection stays open, and the
  * body and a long reply go through piece by piece. This store sends its own X-Request-Id, and the
  * headers for pages of other origins.
  *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "api/lock/holder.h"
+#include "api/keys/holder.h"
 
 #include <jansson.h>
 

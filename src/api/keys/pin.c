@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-#include "api/lock/pin.h"
+#include "api/keys/pin.h"
 
 #include <string.h>
 
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
-#include "api/lock/holder.h"
+#include "api/keys/holder.h"
 #include "api/message/conditional.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"

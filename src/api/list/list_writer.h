@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes what GET /keys sends: keys, prefixes or a count, as JSON, as lines of JSON, or as text. */
-#ifndef ARY_API_KEYS_LIST_WRITER_H
-#define ARY_API_KEYS_LIST_WRITER_H
+#ifndef ARY_API_LIST_LIST_WRITER_H
+#define ARY_API_LIST_LIST_WRITER_H
 
 #include "api/api.h"
 

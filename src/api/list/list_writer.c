@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "api/keys/list_writer.h"
+#include "api/list/list_writer.h"
 
 #include <inttypes.h>
 

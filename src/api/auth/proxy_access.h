@@ -11,8 +11,8 @@
  * If the prefix has keys that the caller must not touch, the query also begins with `limited&`. An
  * owner that does not know the header, or did not get it, refuses that as an unknown parameter.
  * Threads: any. */
-#ifndef ARY_API_PROXY_PROXY_ACCESS_H
-#define ARY_API_PROXY_PROXY_ACCESS_H
+#ifndef ARY_API_AUTH_PROXY_ACCESS_H
+#define ARY_API_AUTH_PROXY_ACCESS_H
 
 #include "api/api.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Whether a value is a lock (lock.h), and who holds it.
+/* Whether a value is a lock (api/lock/lock.h), and who holds it.
  *
  * Threads: any. Limits: only a text of up to ARY_HOLDER_TEXT_BYTES_MAX has an ID. */
-#ifndef ARY_API_LOCK_HOLDER_H
-#define ARY_API_LOCK_HOLDER_H
+#ifndef ARY_API_KEYS_HOLDER_H
+#define ARY_API_KEYS_HOLDER_H
 
 #include "store/store.h"
 

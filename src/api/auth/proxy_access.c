@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "api/proxy/proxy_access.h"
+#include "api/auth/proxy_access.h"
 
 #include "api/auth/authorize.h"
 #include "api/changes/feed.h"

@@ -17,11 +17,12 @@
 #include <string.h>
 
 #include "api/auth/authorize.h"
+#include "api/auth/proxy_access.h"
 #include "api/auth/tokens.h"
 #include "api/keys/cold_read.h"
-#include "api/keys/list_query.h"
-#include "api/keys/list_writer.h"
 #include "api/keys/value_headers.h"
+#include "api/list/list_query.h"
+#include "api/list/list_writer.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
 #include "api/message/negotiate.h"
@@ -30,7 +31,6 @@
 #include "api/message/route.h"
 #include "api/message/uri.h"
 #include "api/proxy/proxy.h"
-#include "api/proxy/proxy_access.h"
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "log/json_string.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What a listing asks for: the parameters of GET /keys, and where an earlier page ended. */
-#ifndef ARY_API_KEYS_LIST_QUERY_H
-#define ARY_API_KEYS_LIST_QUERY_H
+#ifndef ARY_API_LIST_LIST_QUERY_H
+#define ARY_API_LIST_LIST_QUERY_H
 
 #include "api/api.h"
 #include "store/placement/placement.h"

@@ -10,8 +10,8 @@
  *   of the lock, so both are one decision.
  *
  * Threads: any. */
-#ifndef ARY_API_LOCK_PIN_H
-#define ARY_API_LOCK_PIN_H
+#ifndef ARY_API_KEYS_PIN_H
+#define ARY_API_KEYS_PIN_H
 
 #include "api/api.h"
 

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 #include "api/auth/authorize.h"
-#include "api/keys/list_query.h"
-#include "api/keys/list_writer.h"
+#include "api/list/list_query.h"
+#include "api/list/list_writer.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "base/alloc.h"

@@ -7,7 +7,7 @@
  * select and order the keys. It does not prevent anyone from making a token, which would do no
  * harm. But it refuses the token of another listing, with which keys would be missing without
  * notice. */
-#include "api/keys/list_query.h"
+#include "api/list/list_query.h"
 
 #include <string.h>
 
