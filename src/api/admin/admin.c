@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Operating a store: compaction, figures and probes. */
+#include "api/admin/admin.h"
+
 #include <stdlib.h>
 
+#include "api/admin/cluster.h"
 #include "api/admin/report.h"
 #include "api/message/context.h"
 #include "api/message/host.h"

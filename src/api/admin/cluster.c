@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /cluster: the machines that share the store, who leads, and how far each of them is. It also
- * answers while the cluster is being formed, because then somebody wants to know who is missing. */
+#include "api/admin/cluster.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* POST /cluster: machines come, go, replace others, and lead. Whichever machine gets the request,
- * the one that leads decides on it. */
+#include "api/admin/membership.h"
+
 #include <stdlib.h>
 
+#include "api/admin/cluster.h"
 #include "api/admin/report.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"

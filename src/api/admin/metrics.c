@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /metrics: the figures of the server in the text format of Prometheus.
- *
- * It answers while the store is being opened, too. The figures of the store are then missing, and
- * `aryavarth_ready` is 0. */
+#include "api/admin/metrics.h"
+
 #include <inttypes.h>
 #include <stddef.h>
 #include <string.h>
 
+#include "api/admin/cluster.h"
 #include "api/admin/report.h"
 #include "api/admin/request_stats.h"
 #include "api/message/context.h"

@@ -38,4 +38,15 @@ extern const struct ary_embedded ary_root_text;
 extern const struct ary_embedded ary_style_css; /* for all our pages */
 extern const struct ary_embedded ary_module_js; /* what pages of users import */
 
+/* Handlers; see struct ary_action. */
+enum ary_step ary_pages_root(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_pages_openapi_yaml(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_pages_openapi_json(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_pages_docs(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_pages_browse(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_pages_style(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_pages_module(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_pages_problem(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_pages_problems(struct ary_api *api, struct ary_call *call);
+
 #endif

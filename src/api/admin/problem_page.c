@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* /problems and /problems/{slug}: every error with its cause and remedy, as text, as a page, or as
  * JSON. */
-#include "api/message/context.h"
 
 #include "api/admin/pages.h"
 #include "api/message/negotiate.h"

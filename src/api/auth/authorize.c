@@ -2,6 +2,7 @@
 #include "api/auth/authorize.h"
 
 #include "api/auth/proxy_access.h"
+#include "api/auth/whoami.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "api/message/context.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
 

@@ -20,4 +20,7 @@ void ary_cors_apply(const char *origins, struct ary_call *call);
  * requests are never foreign. */
 bool ary_cors_is_foreign(const char *origins, const struct ary_call *call);
 
+/* The handler of OPTIONS, for every target; see struct ary_action. */
+enum ary_step ary_options_answer(struct ary_api *api, struct ary_call *call);
+
 #endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /whoami: the name of the caller, and what it may do, so that a page can leave out what the
- * server would refuse. */
+#include "api/auth/whoami.h"
+
 #include "api/auth/authorize.h"
-#include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/route.h"

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/auth/authorize.h"
+#include "api/keys/kv.h"
 #include "api/keys/value_headers.h"
 #include "api/message/conditional.h"
 #include "api/message/context.h"

@@ -7,6 +7,7 @@
 #include "api/message/response.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
+#include "api/proxy/placement.h"
 #include "base/number.h"
 #include "store/feed/feed.h"
 #include "store/feed/store_id.h"

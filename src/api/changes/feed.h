@@ -26,4 +26,8 @@ bool ary_changes_are_meant(const struct ary_call *call);
 /* CALL has got a 503. If it asks for an event stream, replaces that by an empty stream. */
 void ary_changes_soften(struct ary_call *call);
 
+/* Handlers; see struct ary_action. */
+enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call);
+
 #endif

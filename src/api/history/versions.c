@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "api/history/query.h"
+#include "api/keys/kv.h"
 #include "api/keys/value_headers.h"
 #include "api/list/list_query.h"
-#include "api/message/context.h"
 #include "api/message/date.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"

@@ -3,6 +3,7 @@
 
 #include <stdatomic.h>
 
+#include "api/admin/admin.h"
 #include "api/auth/authorize.h"
 #include "api/keys/pin.h"
 #include "api/message/context.h"

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* POST /keys: stores a value under a key that the server chooses. The key is a UUID of version 7
- * (RFC 9562 section 5.7). It begins with the time, and then a number within the millisecond, so
- * keys are in the order in which they were made. 62 random bits follow. In addition, the write has
- * the condition that the key does not exist. */
-#include "api/message/context.h"
+#include "api/keys/create.h"
 
+#include "api/keys/kv.h"
 #include "api/message/conditional.h"
+#include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/uri.h"
 #include "api/proxy/proxy.h"

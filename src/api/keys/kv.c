@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* GET, PUT and DELETE of one key. A GET is answered at once if its value is in the page cache. A
- * write is parked until its commit is done. */
+#include "api/keys/kv.h"
+
 #include "api/auth/authorize.h"
 #include "api/keys/cold_read.h"
 #include "api/keys/content_policy.h"
 #include "api/keys/digest.h"
 #include "api/keys/form.h"
+#include "api/keys/long_poll.h"
 #include "api/keys/pin.h"
 #include "api/keys/upload.h"
 #include "api/keys/value_headers.h"
@@ -17,6 +18,7 @@
 #include "api/message/response.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
+#include "api/proxy/placement.h"
 #include "log/json_string.h"
 #include "store/core/upload.h"
 #include "store/placement/placement.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* GET of a key with `Prefer: wait=SECONDS`: a reply that would say "nothing new" waits for a change
- * of the key. With If-None-Match, that is a 304. Without it, it is a 404, so that a client can wait
- * for a key that does not exist yet. */
+#include "api/keys/long_poll.h"
+
 #include "api/auth/authorize.h"
+#include "api/keys/kv.h"
 #include "api/message/context.h"
 #include "api/message/negotiate.h"
 

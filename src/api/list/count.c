@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /keys with `count`: the number of keys.
- *
- * A count is made in steps, because a loop that counted ten million keys at once would keep its
- * other requests waiting. After each step the call is parked and woken at once, so that the loop
- * can serve them. */
+#include "api/list/count.h"
+
 #include <stdlib.h>
 
 #include "api/auth/authorize.h"

@@ -3,9 +3,21 @@
 
 #include <stdio.h>
 
+#include "api/admin/admin.h"
+#include "api/admin/cluster.h"
+#include "api/admin/membership.h"
+#include "api/admin/metrics.h"
+#include "api/admin/pages.h"
+#include "api/auth/cors.h"
+#include "api/auth/whoami.h"
 #include "api/changes/feed.h"
 #include "api/changes/import.h"
-#include "api/message/context.h"
+#include "api/keys/create.h"
+#include "api/keys/kv.h"
+#include "api/keys/long_poll.h"
+#include "api/list/count.h"
+#include "api/list/list.h"
+#include "api/proxy/placement.h"
 #include "base/check.h"
 
 static const char *const method_names[ARY_METHOD_COUNT] = {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* GET and PUT /places: where the keys of this store live, and the steps of a move. */
+#include "api/proxy/placement.h"
+
 #include <stdlib.h>
 
 #include "api/auth/authorize.h"

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+/* Operating a store: compaction, figures and probes. */
+#ifndef ARY_API_ADMIN_ADMIN_H
+#define ARY_API_ADMIN_ADMIN_H
+
+#include "api/api.h"
+
+/* Handlers; see struct ary_action. */
+enum ary_step ary_admin_compact_check(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_admin_compact(struct ary_api *api, struct ary_call *call);
+void ary_admin_compact_launch(struct ary_api *api, struct ary_call *call);
+void ary_admin_compact_finish(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_admin_compact_cancel(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_admin_compact_progress(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_health_live(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_health_ready(struct ary_api *api, struct ary_call *call);
+
+#endif

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT */
+/* POST /cluster: machines come, go, replace others, and lead. Whichever machine gets the request,
+ * the one that leads decides on it. */
+#ifndef ARY_API_ADMIN_MEMBERSHIP_H
+#define ARY_API_ADMIN_MEMBERSHIP_H
+
+#include "api/api.h"
+
+/* Handlers; see struct ary_action. */
+enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call);
+void ary_cluster_launch_change(struct ary_api *api, struct ary_call *call);
+void ary_cluster_finish_change(struct ary_api *api, struct ary_call *call);
+
+#endif

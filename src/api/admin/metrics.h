@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT */
+/* GET /metrics: the figures of the server in the text format of Prometheus.
+ *
+ * It answers while the store is being opened, too. The figures of the store are then missing, and
+ * `aryavarth_ready` is 0. */
+#ifndef ARY_API_ADMIN_METRICS_H
+#define ARY_API_ADMIN_METRICS_H
+
+#include "api/api.h"
+
+/* The handler; see struct ary_action. */
+enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call);
+
+#endif

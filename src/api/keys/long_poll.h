@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* GET of a key with `Prefer: wait=SECONDS`: a reply that would say "nothing new" waits for a change
+ * of the key. With If-None-Match, that is a 304. Without it, it is a 404, so that a client can wait
+ * for a key that does not exist yet. */
+#ifndef ARY_API_KEYS_LONG_POLL_H
+#define ARY_API_KEYS_LONG_POLL_H
+
+#include "api/api.h"
+
+/* Handlers; see struct ary_action. ary_kv_read is ary_kv_get for clients that may want to wait. */
+enum ary_step ary_kv_read(struct ary_api *api, struct ary_call *call);
+void ary_kv_launch_wait(struct ary_api *api, struct ary_call *call);
+void ary_kv_finish_wait(struct ary_api *api, struct ary_call *call);
+
+#endif
