@@ -24,6 +24,7 @@
 #include "api/message/trace.h"
 #include "api/message/uri.h"
 #include "api/proxy/proxy.h"
+#include "api/routes.h"
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/check.h"
@@ -41,6 +42,7 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	api->options.version = api->version;
 	api->options.cors_origin = api->cors_origin;
 	api->options.host_names = api->host_names;
+	api->routes = &ary_routes;
 	ary_budget_init(&api->flight_bytes, options->flight_bytes_max);
 	ary_budget_init(&api->piece_bytes, options->flight_bytes_max / 2);
 	ary_budget_init(&api->watchers, options->watchers_max);
@@ -178,7 +180,7 @@ static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
 					   "a % in the path lacks its two hexadecimal digits");
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, NULL);
-	call->route = ary_route_find(path, &call->tail);
+	call->route = ary_route_find(api->routes, path, &call->tail);
 	if (call->route == NULL)
 		return ary_advise_path(api, call, path);
 	return take_key(call, target.path);
@@ -210,7 +212,8 @@ static enum ary_step check_connection(struct ary_call *call)
 
 static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
 {
-	call->action = ary_route_action(call->route, call->method);
+	call->action = call->method == ARY_OPTIONS ? &api->routes->options
+						   : ary_route_action(call->route, call->method);
 	if (call->action == NULL)
 		return ary_advise_method(api, call);
 	return ary_past_choose(call) == ARY_STEP_GO_ON ? ary_lock_choose(call) : ARY_STEP_RESPOND;
@@ -383,7 +386,7 @@ static void add_common_fields(struct ary_api *api, struct ary_call *call)
 	if (call->has_prefix)
 		ary_response_constant(&call->response, "Vary", "X-Forwarded-Prefix");
 	if (origins != NULL)
-		ary_cors_apply(origins, call);
+		ary_cors_apply(api, origins, call);
 	if (call->begun_ns > 0)
 		ary_timing_tell(api, call);
 }

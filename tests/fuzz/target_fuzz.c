@@ -11,6 +11,7 @@
 #include "api/message/conditional.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
+#include "api/routes.h"
 #include "fuzz/fuzz.h"
 
 const char fuzz_name[] = "target";
@@ -80,7 +81,7 @@ static void check_dots(struct ary_bytes path)
 static void check_route(struct ary_bytes path)
 {
 	struct ary_bytes tail = {NULL, 0};
-	const struct ary_route *route = ary_route_find(path, &tail);
+	const struct ary_route *route = ary_route_find(&ary_routes, path, &tail);
 	char allow[ARY_ALLOW_BYTES];
 
 	if (route == NULL)
@@ -88,7 +89,7 @@ static void check_route(struct ary_bytes path)
 	ARY_CHECK(lies_in(tail, path) && route->has_tail == (tail.size > 0));
 	ARY_CHECK(path.size == strlen(route->path) + tail.size);
 	ARY_CHECK(ary_bytes_start_with(path, ary_bytes_of(route->path)));
-	ary_route_allow(route, allow);
+	ary_route_allow(&ary_routes, route, allow);
 	ARY_CHECK(strstr(allow, "OPTIONS"));
 }
 

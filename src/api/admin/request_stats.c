@@ -19,6 +19,7 @@ typedef _Atomic(struct tally *) tallies[ARY_METHOD_COUNT + 1];
 
 struct ary_traffic {
 	struct ary_traffic *next;
+	const struct ary_route_table *table;
 	_Atomic uint64_t connections;
 	struct ary_histogram durations;
 	tallies routes[]; /* by ary_route_number */
@@ -26,9 +27,10 @@ struct ary_traffic {
 
 struct ary_traffic *ary_api_add_traffic(struct ary_api *api)
 {
-	size_t size = sizeof(struct ary_traffic) + ary_route_count() * sizeof(tallies);
+	size_t size = sizeof(struct ary_traffic) + ary_route_count(api->routes) * sizeof(tallies);
 	struct ary_traffic *traffic = ary_alloc(size);
 
+	traffic->table = api->routes;
 	traffic->next = atomic_load(&api->traffic);
 	atomic_store(&api->traffic, traffic);
 	return traffic;
@@ -69,7 +71,8 @@ static bool is_measured(const struct ary_call *call)
 void ary_traffic_count(struct ary_traffic *traffic, const struct ary_call *call,
 		       const struct ary_outcome *outcome)
 {
-	_Atomic(struct tally *) *at = &traffic->routes[ary_route_number(call->route)][call->method];
+	size_t route = ary_route_number(traffic->table, call->route);
+	_Atomic(struct tally *) *at = &traffic->routes[route][call->method];
 	struct tally *tally = find(at, outcome->status);
 
 	if (tally == NULL)
@@ -135,14 +138,15 @@ static void visit_all(const struct ary_traffic *first, size_t route, enum ary_me
 
 			if (!sum(first, own, route, method, tally->status, &count) &&
 			    sum(own, NULL, route, method, tally->status, &count))
-				visit(context, ary_route_at(route), method, tally->status, count);
+				visit(context, ary_route_at(own->table, route), method,
+				      tally->status, count);
 		}
 	}
 }
 
 void ary_traffic_each(const struct ary_traffic *first, ary_traffic_visit visit, void *context)
 {
-	for (size_t route = 0; route < ary_route_count(); route++)
+	for (size_t route = 0; first != NULL && route < ary_route_count(first->table); route++)
 		for (unsigned method = 0; method <= ARY_METHOD_COUNT; method++)
 			visit_all(first, route, (enum ary_method)method, visit, context);
 }
@@ -167,7 +171,7 @@ void ary_traffic_destroy(struct ary_traffic *first)
 		struct ary_traffic *traffic = first;
 
 		first = traffic->next;
-		for (size_t i = 0; i < ary_route_count(); i++)
+		for (size_t i = 0; i < ary_route_count(traffic->table); i++)
 			free_tallies(&traffic->routes[i]);
 		free(traffic);
 	}

@@ -9,17 +9,8 @@
 
 #include "api/api.h"
 #include "api/auth/tokens.h"
+#include "api/message/permission.h"
 #include "api/message/problem.h"
-
-/* The keys for which a request needs its right. The widest comes first, so that a route that says
- * nothing needs the right for all keys. */
-enum ary_reach {
-	ARY_REACH_ALL,	 /* every key */
-	ARY_REACH_KEY,	 /* the key in the path */
-	ARY_REACH_BELOW, /* every key below `prefix` */
-	ARY_REACH_SHOWN, /* those below `prefix` for which the caller has it; there could be some */
-	ARY_REACH_BODY,	 /* those in the body, which the handler checks */
-};
 
 struct ary_need {
 	enum ary_right right;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/message/context.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
 
@@ -182,18 +183,18 @@ static void allow_headers(struct ary_call *call)
 	ary_response_end_field(response, written);
 }
 
-static void apply_preflight(struct ary_call *call)
+static void apply_preflight(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_response *response = &call->response;
 	char methods[ARY_ALLOW_BYTES];
 
-	ary_route_allow(call->route, methods);
+	ary_route_allow(api->routes, call->route, methods);
 	ary_response_plain(response, "Access-Control-Allow-Methods", ary_bytes_of(methods));
 	allow_headers(call);
 	ary_response_constant(response, "Access-Control-Max-Age", "7200");
 }
 
-void ary_cors_apply(const char *origins, struct ary_call *call)
+void ary_cors_apply(struct ary_api *api, const char *origins, struct ary_call *call)
 {
 	struct ary_response *response = &call->response;
 	const struct ary_bytes *origin;
@@ -214,7 +215,7 @@ void ary_cors_apply(const char *origins, struct ary_call *call)
 	if (call->begun_ns > 0)
 		ary_response_plain(response, "Timing-Allow-Origin", allowed);
 	if (is_preflight(call))
-		apply_preflight(call);
+		apply_preflight(api, call);
 	else
 		ary_response_constant(response, "Access-Control-Expose-Headers", RESPONSE_HEADERS);
 }
@@ -223,10 +224,9 @@ enum ary_step ary_options_answer(struct ary_api *api, struct ary_call *call)
 {
 	char allow[ARY_ALLOW_BYTES];
 
-	(void)api;
 	ary_response_release(&call->response);
 	call->response.status = 204;
-	ary_route_allow(call->route, allow);
+	ary_route_allow(api->routes, call->route, allow);
 	ary_response_plain(&call->response, "Allow", ary_bytes_of(allow));
 	return ARY_STEP_RESPOND;
 }

@@ -11,7 +11,7 @@ bool ary_cors_are_origins(const char *text);
 
 /* Adds the headers to CALL's response that let a browser pass it to a page from one of ORIGINS
  * ("*", or a comma-separated list). */
-void ary_cors_apply(const char *origins, struct ary_call *call);
+void ary_cors_apply(struct ary_api *api, const char *origins, struct ary_call *call);
 
 /* Whether a browser sends CALL, a POST, for a page from a foreign origin: one that is neither the
  * server's own nor one of ORIGINS (NULL: none). Before any other write from such a page, the

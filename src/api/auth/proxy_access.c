@@ -2,7 +2,6 @@
 #include "api/auth/proxy_access.h"
 
 #include "api/auth/authorize.h"
-#include "api/changes/feed.h"
 #include "api/message/problem.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"

@@ -15,22 +15,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "api/message/permission.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/prefix_set.h"
 #include "base/status.h"
-
-/* Each right includes those after it. The strongest comes first, so that whatever names no right
- * needs that one. */
-enum ary_right {
-	ARY_RIGHT_ADMIN,
-	ARY_RIGHT_WRITE,
-	ARY_RIGHT_READ,
-	ARY_RIGHT_GET, /* of keys whose names the client knows */
-	ARY_RIGHT_STATS,
-	ARY_RIGHT_COUNT,
-	ARY_RIGHT_NONE = ARY_RIGHT_COUNT, /* whoever may reach the server has it */
-};
 
 /* The word for RIGHT in the file, such as "write". Returns borrowed for ever. */
 const char *ary_right_name(enum ary_right right);

@@ -163,12 +163,6 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_HAND_OVER;
 }
 
-bool ary_changes_are_meant(const struct ary_call *call)
-{
-	return call->route != NULL &&
-	       ary_bytes_equal(ary_bytes_of(call->route->path), ary_bytes_of(ARY_CHANGES_PATH));
-}
-
 void ary_changes_soften(struct ary_call *call)
 {
 	if (call->method != ARY_GET || !ary_changes_are_meant(call) || !asks_events(call))

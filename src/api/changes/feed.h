@@ -13,15 +13,10 @@
 
 #include "api/api.h"
 
-#define ARY_CHANGES_PATH "/changes"
-
 /* What an event stream begins with: how many milliseconds a browser waits until it connects again.
  * This line belongs to the first event, because some clients take every empty line for the end of
  * an event, and fail if that has no data. */
 #define ARY_CHANGES_RETRY "retry: 2000\n"
-
-/* Whether CALL is for /changes. */
-bool ary_changes_are_meant(const struct ary_call *call);
 
 /* CALL has got a 503. If it asks for an event stream, replaces that by an empty stream. */
 void ary_changes_soften(struct ary_call *call);

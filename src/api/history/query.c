@@ -2,7 +2,6 @@
 #include "api/history/query.h"
 
 #include "api/auth/authorize.h"
-#include "api/changes/feed.h"
 #include "api/history/point_in_time.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"

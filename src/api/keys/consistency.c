@@ -3,7 +3,6 @@
 
 #include <stdatomic.h>
 
-#include "api/admin/admin.h"
 #include "api/auth/authorize.h"
 #include "api/keys/pin.h"
 #include "api/message/context.h"
@@ -20,6 +19,14 @@ static bool is_shared(struct ary_api *api)
 	struct ary_replica *replica = atomic_load(&api->replica);
 
 	return replica != NULL && ary_replica_cluster(replica) != NULL;
+}
+
+/* Whether CALL has `?consistency`, and its action uses that parameter. */
+static bool has_parameter(const struct ary_call *call)
+{
+	return ary_query_has(call, "consistency") &&
+	       (call->action->reads_first ||
+		ary_action_parameter(call->action, ary_bytes_of("consistency")) != NULL);
 }
 
 /* Reads the parameter, which is checked on one machine, too: a client must not notice only in the
@@ -49,13 +56,11 @@ static bool is_ahead(struct ary_api *api, const struct ary_call *call)
 
 enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 {
-	const struct ary_action *action = call->action;
 	/* A full compaction must know every delete that was acknowledged. */
-	bool reads_first = action->reads_first || call->compaction.full;
-	bool has_parameter = reads_first || action->begin == ary_admin_compact;
+	bool reads_first = call->action->reads_first || call->compaction.full;
 	bool is_stale = false;
 
-	if (has_parameter && call->query.size > 0 && ary_query_has(call, "consistency")) {
+	if (call->query.size > 0 && has_parameter(call)) {
 		enum ary_step step = read_parameter(call, &is_stale);
 
 		if (step != ARY_STEP_GO_ON)

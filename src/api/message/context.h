@@ -18,6 +18,7 @@
  * one write, listings show it, and clients can ask for its digest. */
 enum { ARY_PIECE_PARTS = 4 };
 
+struct ary_route_table;
 struct ary_traffic;
 
 struct ary_api {
@@ -25,6 +26,7 @@ struct ary_api {
 	char *version;
 	char *cors_origin;
 	char *host_names;
+	const struct ary_route_table *routes;
 	_Atomic(struct ary_replica *) replica; /* NULL until the store is open */
 	struct ary_cluster *cluster;	       /* NULL: the store is on this machine only */
 	atomic_bool draining;

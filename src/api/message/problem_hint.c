@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/message/problem_hint.h"
 
-#include "api/changes/feed.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
 #include "api/message/response.h"
@@ -65,7 +64,7 @@ enum ary_step ary_advise_method(struct ary_api *api, struct ary_call *call)
 	struct mistake mistake = find_mistake(call);
 	char allow[ARY_ALLOW_BYTES];
 
-	ary_route_allow(call->route, allow);
+	ary_route_allow(api->routes, call->route, allow);
 	if (mistake.cause != NULL)
 		(void)ary_advise(api, call, ARY_PROBLEM_METHOD_NOT_ALLOWED, mistake.cause,
 				 mistake.command);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* The route table: which handler serves which method of which target. */
+/* The types of the route table, and look-ups in it. The table itself is api/routes.c. */
 #ifndef ARY_API_MESSAGE_ROUTE_H
 #define ARY_API_MESSAGE_ROUTE_H
 
 #include "api/api.h"
-#include "api/auth/authorize.h"
+#include "api/message/permission.h"
 
 #define ARY_KEYS_PATH "/keys/"
 #define ARY_KEYS_BASE64_PATH "/keys-b64/"
+#define ARY_CHANGES_PATH "/changes"
 
 /* How the server handles one method of one target. */
 struct ary_action {
@@ -42,6 +43,12 @@ struct ary_route {
 	struct ary_action actions[ARY_METHOD_COUNT];
 };
 
+struct ary_route_table {
+	const struct ary_route *routes; /* the first one that matches a path serves it */
+	size_t count;
+	struct ary_action options; /* serves OPTIONS of every route, and of the target `*` */
+};
+
 /* The method called NAME, or ARY_METHOD_COUNT. */
 enum ary_method ary_method_parse(struct ary_bytes name);
 
@@ -50,15 +57,17 @@ const char *ary_method_name(enum ary_method method);
 
 /* All routes have numbers from 0 to ary_route_count() - 1. Number 0 is that of a missing route
  * (NULL). */
-size_t ary_route_count(void);
-size_t ary_route_number(const struct ary_route *route);
-const struct ary_route *ary_route_at(size_t number);
+size_t ary_route_count(const struct ary_route_table *table);
+size_t ary_route_number(const struct ary_route_table *table, const struct ary_route *route);
+const struct ary_route *ary_route_at(const struct ary_route_table *table, size_t number);
 
 /* The route of PATH, which is decoded, or NULL. *TAIL_OUT is what follows the route's own path; it
  * may be empty. */
-const struct ary_route *ary_route_find(struct ary_bytes path, struct ary_bytes *tail_out);
+const struct ary_route *ary_route_find(const struct ary_route_table *table, struct ary_bytes path,
+				       struct ary_bytes *tail_out);
 
-/* The action of METHOD on ROUTE (NULL: the target `*`), or NULL. */
+/* The action of METHOD on ROUTE (NULL: the target `*`), or NULL. The action of OPTIONS belongs to
+ * the table, so this is NULL for OPTIONS. */
 const struct ary_action *ary_route_action(const struct ary_route *route, enum ary_method method);
 
 /* The name of the query parameter NAME (still encoded), if ACTION knows it, or NULL. */
@@ -81,6 +90,10 @@ enum { ARY_ALLOW_BYTES = 64, ARY_PARAMETERS_BYTES = 160 };
 void ary_route_parameters(const struct ary_action *action, char out[ARY_PARAMETERS_BYTES]);
 
 /* Writes the methods of ROUTE (NULL: those of all routes) as `Allow` lists them. */
-void ary_route_allow(const struct ary_route *route, char out[ARY_ALLOW_BYTES]);
+void ary_route_allow(const struct ary_route_table *table, const struct ary_route *route,
+		     char out[ARY_ALLOW_BYTES]);
+
+/* Whether CALL is for /changes. */
+bool ary_changes_are_meant(const struct ary_call *call);
 
 #endif

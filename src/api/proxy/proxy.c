@@ -5,7 +5,6 @@
 
 #include "api/auth/authorize.h"
 #include "api/auth/proxy_access.h"
-#include "api/changes/feed.h"
 #include "api/message/context.h"
 #include "api/message/negotiate.h"
 #include "api/message/problem.h"

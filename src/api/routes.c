@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/routes.h"
+
+#include "api/admin/admin.h"
+#include "api/admin/cluster.h"
+#include "api/admin/membership.h"
+#include "api/admin/metrics.h"
+#include "api/admin/pages.h"
+#include "api/auth/cors.h"
+#include "api/auth/whoami.h"
+#include "api/changes/feed.h"
+#include "api/changes/import.h"
+#include "api/keys/create.h"
+#include "api/keys/kv.h"
+#include "api/keys/long_poll.h"
+#include "api/list/count.h"
+#include "api/list/list.h"
+#include "api/message/route.h"
+#include "api/proxy/placement.h"
+
+static const char *const list_parameters[] = {
+	"prefix", "start",     "after",	  "end",   "limit",	  "reverse",
+	"next",	  "delimiter", "include", "count", "consistency", NULL,
+};
+/* Terraform sends the address of a state, with its `fence`, in all methods. */
+static const char *const get_parameters[] = {"at",	    "history", "limit", "next",
+					     "consistency", "fence",   NULL};
+static const char *const add_parameters[] = {"prefix", "ttl", "durability", NULL};
+static const char *const remove_parameters[] = {"prefix", "confirm", "durability", "move", NULL};
+static const char *const put_parameters[] = {"ttl", "durability", "lock", "renew",
+					     "ID",  "fence",	  NULL};
+static const char *const delete_parameters[] = {"durability", "lock", "fence", NULL};
+static const char *const full_parameters[] = {"full", "consistency", NULL};
+static const char *const change_parameters[] = {"add",	"remove", "replace", "by",
+						"lead", "copy",	  NULL};
+static const char *const run_parameters[] = {"run", NULL};
+static const char *const lines_parameters[] = {"durability", "move", NULL};
+static const char *const changes_parameters[] = {"after", "prefix",	 "follow",	"store",
+						 "undo",  "at",		 "lastEventId", "limit",
+						 "next",  "consistency", NULL};
+static const char *const whoami_parameters[] = {"required", NULL};
+
+/* All keys together. The path may end with a slash. */
+#define COLLECTION(target) \
+	{ \
+		.path = (target), \
+		.needs_store = true, \
+		.actions = { \
+			[ARY_GET] = {.right = ARY_RIGHT_READ, \
+				     .reach = ARY_REACH_SHOWN, \
+				     .reads_first = true, \
+				     .parameters = list_parameters, \
+				     .begin = ary_list_get, \
+				     .launch = ary_list_launch_count, \
+				     .finish = ary_list_finish_count}, \
+			[ARY_POST] = {.right = ARY_RIGHT_WRITE, \
+				      .reach = ARY_REACH_BELOW, \
+				      .takes_body = true, \
+				      .parameters = add_parameters, \
+				      .check = ary_list_check_add, \
+				      .begin = ary_list_add, \
+				      .launch = ary_kv_launch, \
+				      .finish = ary_list_finish_add}, \
+			[ARY_DELETE] = {.right = ARY_RIGHT_WRITE, \
+					.reach = ARY_REACH_SHOWN, \
+					.reads_first = true, \
+					.parameters = remove_parameters, \
+					.check = ary_changes_check_remove, \
+					.begin = ary_changes_remove, \
+					.launch = ary_changes_launch_remove, \
+					.finish = ary_changes_finish_remove}, \
+		}, \
+	}
+
+/* One key, as bytes or in base64. */
+#define KEY(target, in_base64) \
+	{ \
+		.path = (target), \
+		.has_tail = true, \
+		.has_key = true, \
+		.is_base64 = (in_base64), \
+		.needs_store = true, \
+		.actions = { \
+			[ARY_GET] = {.right = ARY_RIGHT_GET, \
+				     .reach = ARY_REACH_KEY, \
+				     .reads_first = true, \
+				     .parameters = get_parameters, \
+				     .check = ary_kv_check, \
+				     .begin = ary_kv_read, \
+				     .launch = ary_kv_launch_wait, \
+				     .finish = ary_kv_finish_wait}, \
+			[ARY_PUT] = {.right = ARY_RIGHT_WRITE, \
+				     .reach = ARY_REACH_KEY, \
+				     .takes_body = true, \
+				     .parameters = put_parameters, \
+				     .check = ary_kv_check_put, \
+				     .begin = ary_kv_put, \
+				     .launch = ary_kv_launch, \
+				     .finish = ary_kv_finish_put}, \
+			[ARY_DELETE] = {.right = ARY_RIGHT_WRITE, \
+					.reach = ARY_REACH_KEY, \
+					.parameters = delete_parameters, \
+					.check = ary_kv_check_delete, \
+					.begin = ary_kv_delete, \
+					.launch = ary_kv_launch, \
+					.finish = ary_kv_finish_delete}, \
+		}, \
+	}
+
+/* What people and monitors read. */
+#define REPORT(needed, answer) \
+	[ARY_GET] = {.right = (needed), .ignores_query = true, .begin = (answer)}
+
+static const struct ary_route routes[] = {
+	KEY(ARY_KEYS_PATH, false),
+	KEY(ARY_KEYS_BASE64_PATH, true),
+	COLLECTION("/keys"),
+	COLLECTION("/keys/"),
+	{
+		.path = ARY_CHANGES_PATH,
+		.needs_store = true,
+		.actions =
+			{
+				[ARY_GET] = {.right = ARY_RIGHT_READ,
+					     .reach = ARY_REACH_SHOWN,
+					     .reads_first = true,
+					     .parameters = changes_parameters,
+					     .check = ary_changes_check,
+					     .begin = ary_changes_get},
+				[ARY_POST] = {.right = ARY_RIGHT_WRITE,
+					      .reach = ARY_REACH_BODY,
+					      .takes_body = true,
+					      .parameters = lines_parameters,
+					      .check = ary_changes_check_post,
+					      .take = ary_changes_take,
+					      .begin = ary_changes_post,
+					      .launch = ary_changes_launch_post,
+					      .finish = ary_changes_finish_post},
+			},
+	},
+	{
+		.path = "/compact",
+		.needs_store = true,
+		.actions =
+			{
+				[ARY_GET] = {.right = ARY_RIGHT_ADMIN,
+					     .parameters = run_parameters,
+					     .begin = ary_admin_compact_progress},
+				[ARY_POST] = {.right = ARY_RIGHT_ADMIN,
+					      .parameters = full_parameters,
+					      .check = ary_admin_compact_check,
+					      .begin = ary_admin_compact,
+					      .launch = ary_admin_compact_launch,
+					      .finish = ary_admin_compact_finish},
+				[ARY_DELETE] = {.right = ARY_RIGHT_ADMIN,
+						.begin = ary_admin_compact_cancel},
+			},
+	},
+	{
+		.path = "/stats",
+		.needs_store = true,
+		.actions = {REPORT(ARY_RIGHT_STATS, ary_admin_stats)},
+	},
+	{
+		.path = "/cluster",
+		.actions =
+			{
+				REPORT(ARY_RIGHT_STATS, ary_cluster_get),
+				[ARY_POST] = {.right = ARY_RIGHT_ADMIN,
+					      .parameters = change_parameters,
+					      .begin = ary_cluster_change,
+					      .launch = ary_cluster_launch_change,
+					      .finish = ary_cluster_finish_change},
+			},
+	},
+	{
+		.path = "/places",
+		.needs_store = true,
+		.actions =
+			{
+				[ARY_GET] = {.right = ARY_RIGHT_STATS,
+					     .ignores_query = true,
+					     .reads_first = true,
+					     .begin = ary_places_get},
+				[ARY_PUT] = {.right = ARY_RIGHT_ADMIN,
+					     .takes_body = true,
+					     .body_bytes_max = UINT64_C(1) << 20,
+					     .begin = ary_places_put,
+					     .launch = ary_places_launch_put,
+					     .finish = ary_places_finish_put},
+			},
+	},
+	{
+		.path = "/metrics",
+		.actions = {REPORT(ARY_RIGHT_STATS, ary_metrics_get)},
+	},
+	{
+		.path = "/whoami",
+		.actions = {[ARY_GET] = {.right = ARY_RIGHT_NONE,
+					 .parameters = whoami_parameters,
+					 .begin = ary_whoami_get}},
+	},
+	{
+		.path = "/livez",
+		.is_probe = true,
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_health_live)},
+	},
+	{
+		.path = "/readyz",
+		.is_probe = true,
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_health_ready)},
+	},
+	{
+		.path = "/healthz",
+		.is_probe = true,
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_health_ready)},
+	},
+	{
+		.path = "/",
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_root)},
+	},
+	{
+		.path = "/openapi.yaml",
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_openapi_yaml)},
+	},
+	{
+		.path = "/openapi.json",
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_openapi_json)},
+	},
+	{
+		.path = "/docs",
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_docs)},
+	},
+	{
+		.path = "/browse",
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_browse)},
+	},
+	{
+		.path = "/style.css",
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_style)},
+	},
+	{
+		.path = "/aryavarth.js",
+		.is_for_all_pages = true,
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_module)},
+	},
+	{
+		.path = "/problems",
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_problems)},
+	},
+	{
+		.path = "/problems/",
+		.has_tail = true,
+		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_problem)},
+	},
+};
+
+const struct ary_route_table ary_routes = {
+	.routes = routes,
+	.count = sizeof(routes) / sizeof(routes[0]),
+	.options = {.right = ARY_RIGHT_NONE, .begin = ary_options_answer},
+};
