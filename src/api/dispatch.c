@@ -9,12 +9,10 @@
 #include "api/auth/cors.h"
 #include "api/auth/tokens.h"
 #include "api/changes/feed.h"
-#include "api/history/query.h"
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
 #include "api/keys/form.h"
 #include "api/keys/upload.h"
-#include "api/lock/lock.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
 #include "api/message/problem.h"
@@ -210,13 +208,36 @@ static enum ary_step check_connection(struct ary_call *call)
 	return ARY_STEP_GO_ON;
 }
 
+/* Replaces the action of CALL by the first of its variants that the query selects, if any. */
+static enum ary_step select_variant(struct ary_call *call)
+{
+	const struct ary_action *variant = call->action->variants;
+	enum ary_step step = call->action->check_selectors(call);
+
+	for (; step == ARY_STEP_GO_ON && variant->selector != NULL; variant++) {
+		bool is_selected = false;
+
+		if (variant->selector_is_flag)
+			step = ary_query_flag(call, variant->selector, &is_selected);
+		else
+			is_selected = ary_query_has(call, variant->selector);
+		if (is_selected) {
+			call->action = variant;
+			break;
+		}
+	}
+	return step;
+}
+
 static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
 {
 	call->action = call->method == ARY_OPTIONS ? &api->routes->options
 						   : ary_route_action(call->route, call->method);
 	if (call->action == NULL)
 		return ary_advise_method(api, call);
-	return ary_past_choose(call) == ARY_STEP_GO_ON ? ary_lock_choose(call) : ARY_STEP_RESPOND;
+	if (call->query.size == 0 || call->action->variants == NULL)
+		return ARY_STEP_GO_ON;
+	return select_variant(call);
 }
 
 static enum ary_step refuse_parameter(struct ary_call *call)

@@ -10,11 +10,16 @@
 #include "api/auth/whoami.h"
 #include "api/changes/feed.h"
 #include "api/changes/import.h"
+#include "api/history/query.h"
+#include "api/history/undo.h"
+#include "api/history/versions.h"
 #include "api/keys/create.h"
+#include "api/keys/holder.h"
 #include "api/keys/kv.h"
 #include "api/keys/long_poll.h"
 #include "api/list/count.h"
 #include "api/list/list.h"
+#include "api/lock/lock.h"
 #include "api/message/route.h"
 #include "api/proxy/placement.h"
 
@@ -39,6 +44,118 @@ static const char *const changes_parameters[] = {"after", "prefix",	 "follow",	"
 						 "undo",  "at",		 "lastEventId", "limit",
 						 "next",  "consistency", NULL};
 static const char *const whoami_parameters[] = {"required", NULL};
+static const char *const history_parameters[] = {"history",	"limit", "next",
+						 "consistency", "fence", NULL};
+static const char *const at_parameters[] = {"at", "history", "consistency", "fence", NULL};
+static const char *const take_parameters[] = {"lock", "renew", "ttl", "durability",
+					      "ID",   "fence", NULL};
+static const char *const release_parameters[] = {"lock", "durability", "fence", NULL};
+static const char *const undo_parameters[] = {"undo", "prefix",	     "limit",
+					      "next", "consistency", NULL};
+static const char *const state_parameters[] = {"at", "prefix", "consistency", NULL};
+
+/* GET /keys/KEY?history and GET /keys/KEY?at= */
+static const struct ary_action get_variants[] = {
+	{
+		.selector = "history",
+		.selector_is_flag = true,
+		.right = ARY_RIGHT_WRITE,
+		.reach = ARY_REACH_KEY,
+		.reads_first = true,
+		.parameters = history_parameters,
+		.check = ary_kv_check,
+		.begin = ary_versions_list,
+		.launch = ary_past_launch,
+		.finish = ary_versions_finish_list,
+	},
+	{
+		.selector = "at",
+		.right = ARY_RIGHT_WRITE,
+		.reach = ARY_REACH_KEY,
+		.reads_first = true,
+		.parameters = at_parameters,
+		.check = ary_kv_check,
+		.begin = ary_versions_get,
+		.launch = ary_past_launch,
+		.finish = ary_versions_finish_get,
+	},
+	{.selector = NULL},
+};
+
+/* PUT /keys/KEY?lock&renew and PUT /keys/KEY?lock */
+static const struct ary_action put_variants[] = {
+	{
+		.selector = "renew",
+		.selector_is_flag = true,
+		.right = ARY_RIGHT_WRITE,
+		.reach = ARY_REACH_KEY,
+		.takes_body = true,
+		.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
+		.reads_first = true,
+		.parameters = take_parameters,
+		.check = ary_lock_check_renew,
+		.begin = ary_lock_renew,
+		.launch = ary_kv_launch,
+		.finish = ary_lock_finish_renew,
+	},
+	{
+		.selector = "lock",
+		.selector_is_flag = true,
+		.right = ARY_RIGHT_WRITE,
+		.reach = ARY_REACH_KEY,
+		.takes_body = true,
+		.parameters = take_parameters,
+		.check = ary_lock_check_acquire,
+		.begin = ary_lock_acquire,
+		.launch = ary_kv_launch,
+		.finish = ary_lock_finish_acquire,
+	},
+	{.selector = NULL},
+};
+
+/* DELETE /keys/KEY?lock */
+static const struct ary_action delete_variants[] = {
+	{
+		.selector = "lock",
+		.selector_is_flag = true,
+		.right = ARY_RIGHT_WRITE,
+		.reach = ARY_REACH_KEY,
+		.takes_body = true,
+		.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
+		.reads_first = true,
+		.parameters = release_parameters,
+		.check = ary_lock_check_release,
+		.begin = ary_lock_release,
+		.launch = ary_kv_launch,
+		.finish = ary_lock_finish_release,
+	},
+	{.selector = NULL},
+};
+
+/* GET /changes?undo= and GET /changes?at= */
+static const struct ary_action changes_variants[] = {
+	{
+		.selector = "undo",
+		.right = ARY_RIGHT_WRITE,
+		.reach = ARY_REACH_SHOWN,
+		.reads_first = true,
+		.parameters = undo_parameters,
+		.begin = ary_undo_begin,
+		.launch = ary_past_launch,
+		.finish = ary_undo_finish,
+	},
+	{
+		.selector = "at",
+		.right = ARY_RIGHT_WRITE,
+		.reach = ARY_REACH_SHOWN,
+		.reads_first = true,
+		.parameters = state_parameters,
+		.begin = ary_undo_begin,
+		.launch = ary_past_launch,
+		.finish = ary_undo_finish,
+	},
+	{.selector = NULL},
+};
 
 /* All keys together. The path may end with a slash. */
 #define COLLECTION(target) \
@@ -85,6 +202,8 @@ static const char *const whoami_parameters[] = {"required", NULL};
 				     .reach = ARY_REACH_KEY, \
 				     .reads_first = true, \
 				     .parameters = get_parameters, \
+				     .variants = get_variants, \
+				     .check_selectors = ary_versions_check_selectors, \
 				     .check = ary_kv_check, \
 				     .begin = ary_kv_read, \
 				     .launch = ary_kv_launch_wait, \
@@ -93,6 +212,8 @@ static const char *const whoami_parameters[] = {"required", NULL};
 				     .reach = ARY_REACH_KEY, \
 				     .takes_body = true, \
 				     .parameters = put_parameters, \
+				     .variants = put_variants, \
+				     .check_selectors = ary_lock_check_selectors, \
 				     .check = ary_kv_check_put, \
 				     .begin = ary_kv_put, \
 				     .launch = ary_kv_launch, \
@@ -100,6 +221,8 @@ static const char *const whoami_parameters[] = {"required", NULL};
 			[ARY_DELETE] = {.right = ARY_RIGHT_WRITE, \
 					.reach = ARY_REACH_KEY, \
 					.parameters = delete_parameters, \
+					.variants = delete_variants, \
+					.check_selectors = ary_lock_check_selectors, \
 					.check = ary_kv_check_delete, \
 					.begin = ary_kv_delete, \
 					.launch = ary_kv_launch, \
@@ -125,6 +248,8 @@ static const struct ary_route routes[] = {
 					     .reach = ARY_REACH_SHOWN,
 					     .reads_first = true,
 					     .parameters = changes_parameters,
+					     .variants = changes_variants,
+					     .check_selectors = ary_undo_check_selectors,
 					     .check = ary_changes_check,
 					     .begin = ary_changes_get},
 				[ARY_POST] = {.right = ARY_RIGHT_WRITE,

@@ -5,7 +5,6 @@
 #include "api/history/point_in_time.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
-#include "api/message/route.h"
 #include "api/message/uri.h"
 
 static bool is_abandoned(void *context)
@@ -85,43 +84,4 @@ enum ary_step ary_past_read_when(struct ary_api *api, struct ary_call *call, con
 					   err.text);
 	ary_buf_release(&storage);
 	return step;
-}
-
-static enum ary_step choose_for_key(struct ary_call *call)
-{
-	bool wants_history = false;
-	enum ary_step step = ary_query_flag(call, "history", &wants_history);
-
-	if (step != ARY_STEP_GO_ON)
-		return step;
-	if (wants_history)
-		call->action = &ary_kv_history_action;
-	else if (ary_query_has(call, "at"))
-		call->action = &ary_kv_at_action;
-	else if (ary_query_has(call, "limit") || ary_query_has(call, "next"))
-		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-					   "limit and next need history");
-	return step;
-}
-
-static enum ary_step choose_for_changes(struct ary_call *call)
-{
-	if (ary_query_has(call, "undo"))
-		call->action = &ary_changes_undo_action;
-	else if (ary_query_has(call, "limit") || ary_query_has(call, "next"))
-		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-					   "limit and next need undo");
-	else if (ary_query_has(call, "at"))
-		call->action = &ary_changes_state_action;
-	return ARY_STEP_GO_ON;
-}
-
-enum ary_step ary_past_choose(struct ary_call *call)
-{
-	if (call->route == NULL || call->query.size == 0 ||
-	    (call->method != ARY_GET && call->method != ARY_HEAD))
-		return ARY_STEP_GO_ON;
-	if (call->route->has_key)
-		return choose_for_key(call);
-	return ary_changes_are_meant(call) ? choose_for_changes(call) : ARY_STEP_GO_ON;
 }

@@ -23,10 +23,6 @@ struct ary_past_request {
 	struct ary_error err;	      /* the result of `find`; its status may be OK */
 };
 
-/* If CALL is about the past of a key or of a prefix, gives it the action for that. Call this before
- * any check that depends on the action. GO_ON. RESPOND: a parameter is wrong. */
-enum ary_step ary_past_choose(struct ary_call *call);
-
 /* Begins to find out what the `work` of CALL, a struct ary_past_request, asks for. */
 void ary_past_launch(struct ary_api *api, struct ary_call *call);
 
@@ -41,13 +37,5 @@ enum ary_step ary_past_read_when(struct ary_api *api, struct ary_call *call, con
 /* Appends what RECORD, a version of a key, did, as a JSON object. False: out of memory; a part may
  * have been appended. */
 ARY_MUST_CHECK bool ary_past_version_append(struct ary_buf *out, const struct ary_record *record);
-
-/* versions.c: the actions for `?history` and `?at=` of a key. */
-extern const struct ary_action ary_kv_history_action;
-extern const struct ary_action ary_kv_at_action;
-
-/* undo.c: the actions for `?undo=` and `?at=` of /changes. */
-extern const struct ary_action ary_changes_undo_action;
-extern const struct ary_action ary_changes_state_action;
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /changes with `?undo=` sends the way back to an earlier state, and with `?at=` that whole
- * state. The thread of the past makes one piece of the body at a time, whenever the client has
- * taken the one before. */
+#include "api/history/undo.h"
+
 #include <stdlib.h>
 
 #include "api/auth/authorize.h"
@@ -9,7 +8,6 @@
 #include "api/history/query.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
-#include "api/message/route.h"
 #include "api/message/uri.h"
 #include "api/proxy/placement.h"
 #include "base/alloc.h"
@@ -100,6 +98,15 @@ static bool take_piece(void *context, struct ary_buf *out, bool *is_end_out)
 
 /* ---- The request ---- */
 
+enum ary_step ary_undo_check_selectors(struct ary_call *call)
+{
+	if (!ary_query_has(call, "undo") &&
+	    (ary_query_has(call, "limit") || ary_query_has(call, "next")))
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "limit and next need undo");
+	return ARY_STEP_GO_ON;
+}
+
 /* Opens the files, and makes the first piece. */
 static enum ary_status begin_changes(struct ary_past_request *request, struct ary_past *past,
 				     struct ary_error *err)
@@ -137,7 +144,7 @@ static enum ary_step read_options(struct ary_api *api, struct ary_call *call, st
 	return step;
 }
 
-static enum ary_step begin(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_buf storage = {0};
 	struct ary_bytes prefix = {NULL, 0};
@@ -163,7 +170,7 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? ARY_STEP_PARK : step;
 }
 
-static void finish(struct ary_api *api, struct ary_call *call)
+void ary_undo_finish(struct ary_api *api, struct ary_call *call)
 {
 	struct stream *stream = call->work;
 	struct ary_response *response = &call->response;
@@ -187,27 +194,3 @@ static void finish(struct ary_api *api, struct ary_call *call)
 	/* The HTTP library sends the last chunk of a body that HEAD has not. */
 	response->close = call->method == ARY_HEAD;
 }
-
-static const char *const undo_parameters[] = {"undo", "prefix",	     "limit",
-					      "next", "consistency", NULL};
-static const char *const state_parameters[] = {"at", "prefix", "consistency", NULL};
-
-const struct ary_action ary_changes_undo_action = {
-	.right = ARY_RIGHT_WRITE,
-	.reach = ARY_REACH_SHOWN,
-	.reads_first = true,
-	.parameters = undo_parameters,
-	.begin = begin,
-	.launch = ary_past_launch,
-	.finish = finish,
-};
-
-const struct ary_action ary_changes_state_action = {
-	.right = ARY_RIGHT_WRITE,
-	.reach = ARY_REACH_SHOWN,
-	.reads_first = true,
-	.parameters = state_parameters,
-	.begin = begin,
-	.launch = ary_past_launch,
-	.finish = finish,
-};

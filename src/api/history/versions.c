@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* GET of a key with `?history` lists its earlier versions. With `?at=` it returns the value that
- * the key had then. */
+#include "api/history/versions.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -8,10 +8,10 @@
 #include "api/keys/kv.h"
 #include "api/keys/value_headers.h"
 #include "api/list/list_query.h"
+#include "api/lock/lock.h"
 #include "api/message/date.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
-#include "api/message/route.h"
 #include "api/message/uri.h"
 #include "base/alloc.h"
 #include "base/number.h"
@@ -88,7 +88,7 @@ static enum ary_step read_next(struct ary_call *call, uint64_t *out)
 	return step;
 }
 
-static enum ary_step begin_history(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_versions_list(struct ary_api *api, struct ary_call *call)
 {
 	struct history *history;
 	uint64_t limit = ARY_LIST_LIMIT_DEFAULT;
@@ -125,7 +125,7 @@ static bool append_since(struct ary_buf *out, const struct ary_past_moment *sinc
 	return ary_buf_printf(out, ",\"since\":\"%s\"", date);
 }
 
-static void finish_history(struct ary_api *api, struct ary_call *call)
+void ary_versions_finish_list(struct ary_api *api, struct ary_call *call)
 {
 	const struct history *history = call->work;
 	struct ary_buf text = {0};
@@ -179,7 +179,7 @@ static enum ary_status find_value(struct ary_past_request *request, struct ary_p
 	return status;
 }
 
-static enum ary_step begin_earlier(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_versions_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_when when;
 	struct earlier *earlier;
@@ -196,7 +196,7 @@ static enum ary_step begin_earlier(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_PARK;
 }
 
-static void finish_earlier(struct ary_api *api, struct ary_call *call)
+void ary_versions_finish_get(struct ary_api *api, struct ary_call *call)
 {
 	struct earlier *earlier = call->work;
 
@@ -208,30 +208,18 @@ static void finish_earlier(struct ary_api *api, struct ary_call *call)
 	ary_kv_respond(api, call, &earlier->value);
 }
 
-/* ---- The actions ---- */
+/* ---- The query ---- */
 
-static const char *const history_parameters[] = {"history",	"limit", "next",
-						 "consistency", "fence", NULL};
-static const char *const at_parameters[] = {"at", "history", "consistency", "fence", NULL};
+enum ary_step ary_versions_check_selectors(struct ary_call *call)
+{
+	bool wants_history = false;
+	enum ary_step step = ary_query_flag(call, "history", &wants_history);
 
-const struct ary_action ary_kv_history_action = {
-	.right = ARY_RIGHT_WRITE,
-	.reach = ARY_REACH_KEY,
-	.reads_first = true,
-	.parameters = history_parameters,
-	.check = ary_kv_check,
-	.begin = begin_history,
-	.launch = ary_past_launch,
-	.finish = finish_history,
-};
-
-const struct ary_action ary_kv_at_action = {
-	.right = ARY_RIGHT_WRITE,
-	.reach = ARY_REACH_KEY,
-	.reads_first = true,
-	.parameters = at_parameters,
-	.check = ary_kv_check,
-	.begin = begin_earlier,
-	.launch = ary_past_launch,
-	.finish = finish_earlier,
-};
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	if (!wants_history && !ary_query_has(call, "at") &&
+	    (ary_query_has(call, "limit") || ary_query_has(call, "next")))
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "limit and next need history");
+	return ary_lock_check_selectors(call);
+}

@@ -9,7 +9,6 @@
 #include "api/message/conditional.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
-#include "api/message/route.h"
 #include "api/message/uri.h"
 #include "base/check.h"
 #include "log/lock_mark.h"
@@ -55,14 +54,14 @@ static enum ary_step count_try(struct ary_call *call)
 
 /* ---- Taking a lock ---- */
 
-static enum ary_step check_take(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_lock_check_acquire(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = refuse_conditions(call);
 
 	return step == ARY_STEP_GO_ON ? ary_kv_check_put(api, call) : step;
 }
 
-static enum ary_step take(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_lock_acquire(struct ary_api *api, struct ary_call *call)
 {
 	call->if_none_match.kind = ARY_MATCH_ANY;
 	return ary_kv_put(api, call);
@@ -95,7 +94,7 @@ static enum ary_step tell_holder(struct ary_api *api, struct ary_call *call)
 	return count_try(call) == ARY_STEP_GO_ON ? ARY_STEP_PARK : ARY_STEP_RESPOND;
 }
 
-static void finish_take(struct ary_api *api, struct ary_call *call)
+void ary_lock_finish_acquire(struct ary_api *api, struct ary_call *call)
 {
 	if (call->write.status != ARY_CONFLICT)
 		ary_kv_finish_put(api, call);
@@ -105,9 +104,9 @@ static void finish_take(struct ary_api *api, struct ary_call *call)
 
 /* ---- Renewing a lock ---- */
 
-static enum ary_step check_renew(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_lock_check_renew(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step = check_take(api, call);
+	enum ary_step step = ary_lock_check_acquire(api, call);
 
 	/* The text is compared as a whole. */
 	call->piece_bytes = 0;
@@ -164,14 +163,14 @@ static enum ary_step tie_renewal(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-static enum ary_step renew(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_lock_renew(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_kv_put(api, call);
 
 	return step == ARY_STEP_PARK ? tie_renewal(api, call) : step;
 }
 
-static void finish_renew(struct ary_api *api, struct ary_call *call)
+void ary_lock_finish_renew(struct ary_api *api, struct ary_call *call)
 {
 	if (call->write.status != ARY_CONFLICT)
 		ary_kv_finish_put(api, call);
@@ -181,7 +180,7 @@ static void finish_renew(struct ary_api *api, struct ary_call *call)
 
 /* ---- Giving a lock back ---- */
 
-static enum ary_step check_release(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_lock_check_release(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = refuse_conditions(call);
 
@@ -231,14 +230,14 @@ static enum ary_step tie(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_PARK;
 }
 
-static enum ary_step release(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_lock_release(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_kv_delete(api, call);
 
 	return step == ARY_STEP_PARK ? tie(api, call) : step;
 }
 
-static void finish_release(struct ary_api *api, struct ary_call *call)
+void ary_lock_finish_release(struct ary_api *api, struct ary_call *call)
 {
 	if (call->write.status == ARY_CONFLICT) {
 		if (!ary_consistency_renew(api, call) && count_try(call) == ARY_STEP_GO_ON)
@@ -250,48 +249,7 @@ static void finish_release(struct ary_api *api, struct ary_call *call)
 		(void)respond_released(call, "{\"deleted\":1}\n");
 }
 
-/* ---- The actions ---- */
-
-static const char *const take_parameters[] = {"lock", "renew", "ttl", "durability",
-					      "ID",   "fence", NULL};
-static const char *const release_parameters[] = {"lock", "durability", "fence", NULL};
-
-static const struct ary_action take_action = {
-	.right = ARY_RIGHT_WRITE,
-	.reach = ARY_REACH_KEY,
-	.takes_body = true,
-	.parameters = take_parameters,
-	.check = check_take,
-	.begin = take,
-	.launch = ary_kv_launch,
-	.finish = finish_take,
-};
-
-static const struct ary_action renew_action = {
-	.right = ARY_RIGHT_WRITE,
-	.reach = ARY_REACH_KEY,
-	.takes_body = true,
-	.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
-	.reads_first = true,
-	.parameters = take_parameters,
-	.check = check_renew,
-	.begin = renew,
-	.launch = ary_kv_launch,
-	.finish = finish_renew,
-};
-
-static const struct ary_action release_action = {
-	.right = ARY_RIGHT_WRITE,
-	.reach = ARY_REACH_KEY,
-	.takes_body = true,
-	.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
-	.reads_first = true,
-	.parameters = release_parameters,
-	.check = check_release,
-	.begin = release,
-	.launch = ary_kv_launch,
-	.finish = finish_release,
-};
+/* ---- The query ---- */
 
 /* Makes KEY.lock the key of CALL, unless its key is a lock already. False: no memory. */
 static bool take_key(struct ary_call *call)
@@ -310,16 +268,13 @@ static bool take_key(struct ary_call *call)
 	return true;
 }
 
-enum ary_step ary_lock_choose(struct ary_call *call)
+enum ary_step ary_lock_check_selectors(struct ary_call *call)
 {
 	bool is_put = call->method == ARY_PUT;
 	bool is_renewal = false;
 	bool is_fenced = false;
-	enum ary_step step = ARY_STEP_GO_ON;
+	enum ary_step step;
 
-	if (call->route == NULL || !call->route->has_key || call->query.size == 0 ||
-	    call->method == ARY_OPTIONS)
-		return step;
 	/* Only a PUT uses it (api/keys/pin.h). A mistyped one should show at Terraform's first
 	 * read. */
 	step = ary_query_flag(call, "fence", &is_fenced);
@@ -333,6 +288,5 @@ enum ary_step ary_lock_choose(struct ary_call *call)
 					   "renew is only for a lock; add the parameter lock");
 	if (step != ARY_STEP_GO_ON || !call->is_lock)
 		return step;
-	call->action = is_renewal ? &renew_action : is_put ? &take_action : &release_action;
 	return take_key(call) ? step : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 }

@@ -14,8 +14,22 @@
 
 #include "api/api.h"
 
-/* If CALL, a request for a key, is for its lock, makes that key the one of CALL, and gives CALL the
- * action for it. Call this before any check that depends on either. GO_ON. RESPOND: no memory. */
-enum ary_step ary_lock_choose(struct ary_call *call);
+/* Checks the parameters fence, lock and renew of CALL, a request for a key. If CALL is for the lock
+ * of that key, makes the lock's key the key of CALL. RESPOND: a parameter is wrong, or memory ran
+ * out. */
+enum ary_step ary_lock_check_selectors(struct ary_call *call);
+
+/* Handlers; see struct ary_action. */
+enum ary_step ary_lock_check_acquire(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_lock_acquire(struct ary_api *api, struct ary_call *call);
+void ary_lock_finish_acquire(struct ary_api *api, struct ary_call *call);
+
+enum ary_step ary_lock_check_renew(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_lock_renew(struct ary_api *api, struct ary_call *call);
+void ary_lock_finish_renew(struct ary_api *api, struct ary_call *call);
+
+enum ary_step ary_lock_check_release(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_lock_release(struct ary_api *api, struct ary_call *call);
+void ary_lock_finish_release(struct ary_api *api, struct ary_call *call);
 
 #endif

@@ -12,6 +12,15 @@
 
 /* How the server handles one method of one target. */
 struct ary_action {
+	/* Actions that a query parameter selects in place of this one. The first match wins. A row
+	 * without a `selector` ends them. NULL: none. */
+	const struct ary_action *variants;
+	/* Set if there are `variants`: checks the query before one is selected, and so before
+	 * authorization. May change the key of CALL. GO_ON or RESPOND. */
+	enum ary_step (*check_selectors)(struct ary_call *call);
+	const char *selector;  /* of a variant: the query parameter that selects it */
+	bool selector_is_flag; /* `selector` must be true; otherwise any value selects */
+
 	enum ary_right right; /* what the caller needs, and for which keys */
 	enum ary_reach reach;
 	bool takes_body;

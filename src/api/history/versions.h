@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+/* GET of a key with `?history` lists its earlier versions. With `?at=` it returns the value that
+ * the key had then. */
+#ifndef ARY_API_HISTORY_VERSIONS_H
+#define ARY_API_HISTORY_VERSIONS_H
+
+#include "api/api.h"
+
+/* Checks the parameters history, limit, next and fence of CALL, a GET of a key. RESPOND: one is
+ * wrong. */
+enum ary_step ary_versions_check_selectors(struct ary_call *call);
+
+/* Handlers of `?history` (list) and of `?at=` (get); see struct ary_action. */
+enum ary_step ary_versions_list(struct ary_api *api, struct ary_call *call);
+void ary_versions_finish_list(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_versions_get(struct ary_api *api, struct ary_call *call);
+void ary_versions_finish_get(struct ary_api *api, struct ary_call *call);
+
+#endif
