@@ -12,7 +12,6 @@
 #include "api/keys/cold_read.h"
 #include "api/keys/consistency.h"
 #include "api/keys/form.h"
-#include "api/keys/upload.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
 #include "api/message/problem.h"
@@ -503,9 +502,7 @@ void ary_api_refuse_watcher(struct ary_api *api, struct ary_call *call)
 
 enum ary_step ary_api_pass(struct ary_api *api, struct ary_call *call)
 {
-	return complete_at(api, call,
-			   ary_pass_on_has(call) ? ary_pass_on_piece(call)
-						 : ary_kv_pass(api, call));
+	return complete_at(api, call, call->action->begin_chunk(api, call));
 }
 
 enum ary_step ary_api_take(struct ary_api *api, struct ary_call *call, struct ary_bytes *data)
@@ -521,8 +518,7 @@ enum ary_step ary_api_passed(struct ary_api *api, struct ary_call *call)
 {
 	if (call->is_streamed)
 		return ARY_STEP_GO_ON;
-	return complete_at(api, call,
-			   ary_pass_on_has(call) ? ary_pass_on_passed(call) : ary_kv_passed(call));
+	return complete_at(api, call, call->action->finish_chunk(call));
 }
 
 static enum ary_step act(struct ary_api *api, struct ary_call *call)

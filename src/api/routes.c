@@ -17,6 +17,7 @@
 #include "api/keys/holder.h"
 #include "api/keys/kv.h"
 #include "api/keys/long_poll.h"
+#include "api/keys/upload.h"
 #include "api/list/count.h"
 #include "api/list/list.h"
 #include "api/lock/lock.h"
@@ -106,6 +107,8 @@ static const struct ary_action put_variants[] = {
 		.takes_body = true,
 		.parameters = take_parameters,
 		.check = ary_lock_check_acquire,
+		.begin_chunk = ary_kv_pass,
+		.finish_chunk = ary_kv_passed,
 		.begin = ary_lock_acquire,
 		.launch = ary_kv_launch,
 		.finish = ary_lock_finish_acquire,
@@ -175,6 +178,8 @@ static const struct ary_action changes_variants[] = {
 				      .takes_body = true, \
 				      .parameters = add_parameters, \
 				      .check = ary_list_check_add, \
+				      .begin_chunk = ary_kv_pass, \
+				      .finish_chunk = ary_kv_passed, \
 				      .begin = ary_list_add, \
 				      .launch = ary_kv_launch, \
 				      .finish = ary_list_finish_add}, \
@@ -215,6 +220,8 @@ static const struct ary_action changes_variants[] = {
 				     .variants = put_variants, \
 				     .check_selectors = ary_lock_check_selectors, \
 				     .check = ary_kv_check_put, \
+				     .begin_chunk = ary_kv_pass, \
+				     .finish_chunk = ary_kv_passed, \
 				     .begin = ary_kv_put, \
 				     .launch = ary_kv_launch, \
 				     .finish = ary_kv_finish_put}, \

@@ -32,6 +32,10 @@ struct ary_action {
 	enum ary_step (*check)(struct ary_api *api, struct ary_call *call);
 	/* Takes the body of a call that `is_streamed`; see ary_api_take. */
 	enum ary_step (*take)(struct ary_api *api, struct ary_call *call, struct ary_bytes *data);
+	/* Store or proxy one chunk of a long body; see ary_api_pass and ary_api_passed. Both are
+	 * needed only if `piece_bytes` of the call may be set. */
+	enum ary_step (*begin_chunk)(struct ary_api *api, struct ary_call *call);
+	enum ary_step (*finish_chunk)(struct ary_call *call);
 	/* Returns RESPOND, PARK or HAND_OVER. */
 	enum ary_step (*begin)(struct ary_api *api, struct ary_call *call);
 	/* Both are needed only if `begin` may park. If `finish` sets no status, the call parks

@@ -446,15 +446,16 @@ static void respond(struct ary_call *call, struct ary_outgoing *outgoing)
 
 /* ---- The steps ---- */
 
-enum ary_step ary_pass_on_piece(struct ary_call *call)
+static enum ary_step begin_chunk(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_outgoing *outgoing = call->work;
 
+	(void)api;
 	outgoing->piece = ary_buf_view(&call->body);
 	return ARY_STEP_PARK;
 }
 
-enum ary_step ary_pass_on_passed(struct ary_call *call)
+static enum ary_step finish_chunk(struct ary_call *call)
 {
 	struct ary_outgoing *outgoing = call->work;
 
@@ -470,12 +471,11 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_outgoing *outgoing = call->work;
 
-	(void)api;
 	outgoing->is_last = true;
 	/* If pieces came before this one, the courier does not look at the size any more. */
 	if (outgoing->body_bytes == ARY_LENGTH_UNKNOWN)
 		outgoing->body_bytes = call->body.size;
-	return ary_pass_on_piece(call);
+	return begin_chunk(api, call);
 }
 
 static void wake(void *context)
@@ -550,6 +550,8 @@ static void finish(struct ary_api *api, struct ary_call *call)
 /* The permission is that of `proxied_action`. */
 static const struct ary_action pass_on_action = {
 	.takes_body = true,
+	.begin_chunk = begin_chunk,
+	.finish_chunk = finish_chunk,
 	.begin = begin,
 	.launch = launch,
 	.finish = finish,

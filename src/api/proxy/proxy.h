@@ -54,8 +54,4 @@ ARY_MUST_CHECK bool ary_pass_on_address(struct ary_outgoing *outgoing,
  * none. */
 struct ary_bytes ary_pass_on_field(const struct ary_outgoing *outgoing, const char *name);
 
-/* As ary_api_pass and ary_api_passed, for a CALL that is passed on. */
-enum ary_step ary_pass_on_piece(struct ary_call *call);
-enum ary_step ary_pass_on_passed(struct ary_call *call);
-
 #endif
