@@ -53,13 +53,6 @@ static enum ary_member_change find_kind(struct ary_call *call)
 		       : ARY_MEMBER_CHANGES;
 }
 
-static void wake(struct ary_write *write)
-{
-	struct ary_call *call = write->context;
-
-	call->wake(call);
-}
-
 enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_member_change kind = find_kind(call);
@@ -88,7 +81,7 @@ enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call)
 	*write = (struct ary_write){
 		.op = ARY_WRITE_MEMBERS,
 		.wish = &change->wish,
-		.done = wake,
+		.done = ary_call_wake_on_write,
 		.context = call,
 	};
 	step = ary_query_text(call, names[kind], &change->address, &change->wish.address);

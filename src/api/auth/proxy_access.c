@@ -77,7 +77,7 @@ bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out)
 	fits = append_items(call, ARY_RIGHT_WRITE, prefix, &items) &&
 	       append_items(call, ARY_RIGHT_READ, prefix, &items) &&
 	       ary_buf_append(out, ary_bytes_of("Aryavarth-Permissions: ")) &&
-	       ary_buf_append(out, ary_buf_view(&items)) && ary_buf_printf(out, "%c", '\0');
+	       ary_buf_append(out, ary_buf_view(&items)) && ary_buf_append_nul(out);
 	ary_buf_release(&items);
 	ary_buf_release(&storage);
 	return fits;

@@ -216,13 +216,6 @@ static enum ary_step read_change(struct ary_call *call)
 	return step;
 }
 
-static void wake(struct ary_write *write)
-{
-	struct ary_call *call = write->context;
-
-	call->wake(call);
-}
-
 /* The array is read: prepares the write, and the memory for the response. PARK or RESPOND. */
 static enum ary_step prepare(struct ary_call *call)
 {
@@ -235,7 +228,7 @@ static enum ary_step prepare(struct ary_call *call)
 	first->is_batch = true;
 	first->durability = call->write.durability;
 	first->timing = call->begun_ns > 0 ? &call->write_timing : NULL;
-	first->done = wake;
+	first->done = ary_call_wake_on_write;
 	first->context = call;
 	call->is_brief = true;
 	return ARY_STEP_PARK;

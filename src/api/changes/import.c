@@ -283,13 +283,6 @@ enum ary_step ary_changes_post(struct ary_api *api, struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? end(api, call) : step;
 }
 
-static void wake(void *context)
-{
-	struct ary_call *call = context;
-
-	call->wake(call);
-}
-
 void ary_changes_launch_post(struct ary_api *api, struct ary_call *call)
 {
 	const struct changes *changes = call->work;
@@ -297,7 +290,7 @@ void ary_changes_launch_post(struct ary_api *api, struct ary_call *call)
 	if (is_batch(call))
 		ary_batch_launch(api, call);
 	else
-		ary_intake_await(changes->intake, wake, call);
+		ary_intake_await(changes->intake, ary_call_wake, call);
 }
 
 /* If writes are still in progress, there is no response yet, and the call parks again. */
@@ -406,7 +399,7 @@ void ary_changes_launch_remove(struct ary_api *api, struct ary_call *call)
 	const struct changes *changes = call->work;
 
 	(void)api;
-	ary_intake_await(changes->intake, wake, call);
+	ary_intake_await(changes->intake, ary_call_wake, call);
 }
 
 /* If there are keys left, there is no response yet, and the call parks again. */

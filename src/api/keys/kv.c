@@ -378,13 +378,6 @@ enum ary_step ary_kv_check_delete(struct ary_api *api, struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? ary_durability_check(call) : step;
 }
 
-static void wake(struct ary_write *write)
-{
-	struct ary_call *call = write->context;
-
-	call->wake(call);
-}
-
 bool ary_kv_reserve_headers(struct ary_call *call)
 {
 	const struct ary_bytes *origin = ary_call_field(call, ARY_FIELD_ORIGIN);
@@ -406,7 +399,7 @@ static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ar
 	call->write.if_match = call->if_match;
 	call->write.if_none_match = call->if_none_match;
 	call->write.timing = call->begun_ns > 0 ? &call->write_timing : NULL;
-	call->write.done = wake;
+	call->write.done = ary_call_wake_on_write;
 	call->write.context = call;
 	call->is_brief = true;
 	if (call->is_lock && op == ARY_WRITE_SET)

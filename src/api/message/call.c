@@ -16,6 +16,18 @@ void ary_call_init(struct ary_call *call)
 	ary_block_clear(call, offsetof(struct ary_call, response.fields));
 }
 
+void ary_call_wake(void *context)
+{
+	struct ary_call *call = context;
+
+	call->wake(call);
+}
+
+void ary_call_wake_on_write(struct ary_write *write)
+{
+	ary_call_wake(write->context);
+}
+
 bool ary_call_is_abandoned(const struct ary_call *call, uint64_t waited_ms)
 {
 	return call->client_fd > 0 && waited_ms > HALF_CLOSED_MS &&

@@ -314,6 +314,10 @@ struct ary_call {
 /* Makes CALL empty. Release it at its end (api/api.h), and init it again before you reuse it. */
 void ary_call_init(struct ary_call *call);
 
+/* Completion callbacks that wake a parked call. The call is CONTEXT, or the `context` of WRITE. */
+void ary_call_wake(void *context);
+void ary_call_wake_on_write(struct ary_write *write);
+
 /* Whether the client of CALL, which has been parked for WAITED_MS, has left. */
 bool ary_call_is_abandoned(const struct ary_call *call, uint64_t waited_ms);
 

@@ -28,8 +28,7 @@ enum ary_step ary_advise(struct ary_api *api, struct ary_call *call, enum ary_pr
 	fits = fits && ary_forwarded_append_url(call, api->options.is_encrypted, &text);
 	if (fits && text.size == before)
 		fits = ary_buf_append(&text, ary_bytes_of("URL"));
-	fits = fits && append_path(call, &text) &&
-	       ary_buf_append(&text, (struct ary_bytes){(const uint8_t *)"", 1});
+	fits = fits && append_path(call, &text) && ary_buf_append_nul(&text);
 	(void)ary_problem_respond_text(call, kind, fits ? (const char *)text.data : cause);
 	ary_buf_release(&text);
 	return ARY_STEP_RESPOND;

@@ -51,9 +51,7 @@ void ary_response_begin_field(struct ary_response *response, const char *name)
 
 void ary_response_end_field(struct ary_response *response, bool written)
 {
-	static const uint8_t terminator;
-
-	if (written && ary_buf_append(&response->text, (struct ary_bytes){&terminator, 1}))
+	if (written && ary_buf_append_nul(&response->text))
 		response->field_count += !response->incomplete;
 	else
 		response->incomplete = true;
@@ -78,15 +76,13 @@ void ary_response_constant(struct ary_response *response, const char *name, cons
 void ary_response_named(struct ary_response *response, const char *prefix, struct ary_bytes name,
 			struct ary_bytes value)
 {
-	static const uint8_t terminator;
 	struct ary_buf *text = &response->text;
 
 	ary_response_begin_field(response, NULL);
-	ary_response_end_field(response,
-			       ary_buf_append(text, ary_bytes_of(prefix)) &&
-				       ary_buf_append(text, name) &&
-				       ary_buf_append(text, (struct ary_bytes){&terminator, 1}) &&
-				       ary_buf_append(text, value));
+	ary_response_end_field(response, ary_buf_append(text, ary_bytes_of(prefix)) &&
+						 ary_buf_append(text, name) &&
+						 ary_buf_append_nul(text) &&
+						 ary_buf_append(text, value));
 }
 
 /* Formats directly into TEXT. Measures first, so that a long value, such as a Location, needs no

@@ -113,13 +113,6 @@ static enum ary_step check_members(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_GO_ON;
 }
 
-static void wake(struct ary_write *write)
-{
-	struct ary_call *call = write->context;
-
-	call->wake(call);
-}
-
 enum ary_step ary_places_put(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_place_step *step = ary_try_alloc_zeroed(sizeof(*step));
@@ -143,7 +136,7 @@ enum ary_step ary_places_put(struct ary_api *api, struct ary_call *call)
 		.about = {.type = ary_bytes_of(ARY_TYPE_JSON)},
 		.step = step,
 		.durability = ARY_DURABILITY_ALWAYS,
-		.done = wake,
+		.done = ary_call_wake_on_write,
 		.context = call,
 	};
 	return ARY_STEP_PARK;

@@ -54,9 +54,7 @@ static void destroy(void *context)
 /* Appends TEXT with a terminator. */
 static bool append_text(struct ary_buf *out, struct ary_bytes text)
 {
-	static const uint8_t terminator;
-
-	return ary_buf_append(out, text) && ary_buf_append(out, (struct ary_bytes){&terminator, 1});
+	return ary_buf_append(out, text) && ary_buf_append_nul(out);
 }
 
 static bool append_field(struct ary_buf *out, struct ary_bytes name, struct ary_bytes value)
@@ -302,7 +300,7 @@ enum ary_step ary_pass_on_refuse(struct ary_call *call, const struct ary_places 
 					      text.size > 0 ? ", " : "", (int)name_of(place).size,
 					      (const char *)name_of(place).data,
 					      (int)place->at.size, (const char *)place->at.data);
-	fits = fits && ary_buf_printf(&text, "%c", '\0');
+	fits = fits && ary_buf_append_nul(&text);
 	step = fits ? ary_problem_respond_text(call, ARY_PROBLEM_LIVES_ELSEWHERE,
 					       (const char *)text.data)
 		    : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
@@ -478,19 +476,12 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	return begin_chunk(api, call);
 }
 
-static void wake(void *context)
-{
-	struct ary_call *call = context;
-
-	call->wake(call);
-}
-
 static void launch(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_outgoing *outgoing = call->work;
 
 	(void)api;
-	outgoing->wake = wake;
+	outgoing->wake = ary_call_wake;
 	outgoing->wake_context = call;
 	outgoing->courier->carry(outgoing);
 }
