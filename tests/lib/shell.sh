@@ -9,7 +9,7 @@ aryavarth=${ARYAVARTH:-$PWD/aryavarth}
 	echo "set ARYAVARTH to the program to be tested; there is none at $aryavarth"
 	exit 1
 }
-top=${abs_top_srcdir:-$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)}
+top=${abs_top_srcdir:-$(cd "$(dirname "$0")" && echo "${PWD%/tests/*}")}
 work=$(mktemp -d "${TMPDIR:-/tmp}/aryavarth-cli.XXXXXX")
 failures=0
 server_pid=
