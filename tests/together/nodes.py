@@ -18,8 +18,7 @@ PATIENCE_SECONDS = 120
 ADMIN, LIMITED, PREFIX = "admin", "limited", "a"
 PLACES_KEY = "aryavarth:places"
 
-with open(os.path.join(TOP, "openapi", "aryavarth.json"), encoding="utf-8") as described:
-    DESCRIPTION = Description(json.load(described))
+DESCRIPTION = Description.load(os.path.join(TOP, "openapi", "aryavarth.yaml"))
 
 
 def json_lines(changes):
