@@ -23,6 +23,7 @@
 #include "change/change.h"
 #include "env/env.h"
 #include "index/key_range.h"
+#include "log/durability.h"
 #include "log/record.h"
 
 struct ary_member_wish;
@@ -32,16 +33,6 @@ struct ary_past_parts;
 struct ary_place_step;
 struct ary_store;
 struct ary_upload;
-
-/* When a write is acknowledged, from the weakest to the strongest. */
-enum ary_durability {
-	ARY_DURABILITY_NEVER,	 /* after write(2); the system decides when it reaches the disk */
-	ARY_DURABILITY_INTERVAL, /* after write(2); synced at most `sync_interval_ms` later */
-	ARY_DURABILITY_ALWAYS,	 /* after it is on disk (fdatasync); a group shares one sync */
-};
-
-/* "always", "interval" or "never". Returns borrowed for ever: the string is constant. */
-const char *ary_durability_name(enum ary_durability durability);
 
 /* Reports the progress of recovery, for readiness checks: DONE_BYTES of TOTAL_BYTES are
  * replayed. */

@@ -7,8 +7,8 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "log/durability.h"
 #include "log/members.h"
-#include "store/store.h"
 
 uint64_t ary_rules_seq_first(const struct ary_record *record)
 {

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/core/state.h"
+
+#include "base/diag.h"
+#include "base/number.h"
+#include "log/filename.h"
+
+uint64_t ary_store_version(const struct ary_store *store)
+{
+	if (store->is_shared)
+		return store->has_places ? ARY_FORMAT_VERSION_SHARED_PLACES
+					 : ARY_FORMAT_VERSION_SHARED;
+	return store->has_places ? ARY_FORMAT_VERSION_PLACES : ARY_FORMAT_VERSION;
+}
+
+/* Maps as much as a log may grow to. Only a log with a single long value may grow beyond that, so
+ * more would waste addresses. */
+void ary_store_map(struct ary_store *store, struct ary_segment *segment)
+{
+	const struct ary_store_options *options = &store->options;
+	uint64_t grown = ary_max_u64(options->rotate_bytes, options->merge_bytes_max) +
+			 options->batch_bytes_max;
+	uint64_t wanted = ary_max_u64(ary_segment_bytes(segment), grown);
+	ary_segment_map(segment, wanted < options->map_bytes_max ? wanted : options->map_bytes_max);
+}
+
+/* Whether the store cannot be opened again after FAULT. In a cluster, the other machines have what
+ * is damaged. */
+static bool cannot_start(const struct ary_store *store, const struct ary_error *fault)
+{
+	return fault->status == ARY_CORRUPT && store->options.order == NULL;
+}
+
+void ary_store_latch(struct ary_store *store, const struct ary_error *err)
+{
+	ary_mutex_lock(&store->fault_lock);
+	bool first = !atomic_load(&store->read_only);
+	if (first)
+		store->fault = *err;
+	atomic_store(&store->read_only, true);
+	ary_mutex_unlock(&store->fault_lock);
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+	if (first)
+		ary_diag(ARY_DIAG_ERROR, "read_only",
+			 "error=%s hint=\"no more writes are accepted; %s\"",
+			 ary_diag_quote(err->text, quoted),
+			 cannot_start(store, err)
+				 ? "reads still work, but the next start will refuse the damaged "
+				   "store; 'aryavarth help salvage' says how to get what is intact"
+				 : "check the disk, then restart");
+}
+
+enum ary_status ary_store_sync_names(struct ary_store *store, struct ary_dir *dir,
+				     struct ary_error *err)
+{
+	struct ary_error own;
+	enum ary_status status = ary_dir_sync(dir, err != NULL ? err : &own);
+	if (status != ARY_UNSUPPORTED)
+		return status;
+	if (!atomic_exchange(&store->names_unsynced, true)) {
+		char quoted[ARY_DIAG_QUOTED_BYTES];
+		ary_diag(ARY_DIAG_WARN, "directory_not_synced",
+			 "error=%s hint=\"a power failure may remove a new log file; for data that "
+			 "must last, use another file system\"",
+			 ary_diag_quote(err != NULL ? err->text : own.text, quoted));
+	}
+	return ARY_OK;
+}
+
+enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
+{
+	if (atomic_load(&store->read_only)) {
+		ary_mutex_lock(&store->fault_lock);
+		struct ary_error fault = store->fault;
+		ary_mutex_unlock(&store->fault_lock);
+		ary_fail(err, ARY_READ_ONLY, "the store is read-only%s, because: %s",
+			 cannot_start(store, &fault) ? "" : " until it is restarted", fault.text);
+		if (err != NULL)
+			err->os_errno = fault.os_errno;
+		return ARY_READ_ONLY;
+	}
+	/* If another machine leads, writes go there. */
+	if (atomic_load(&store->disk_full) && !atomic_load(&store->follows))
+		return ary_fail(err, ARY_NO_SPACE, "the disk is full; deletes are still taken");
+	return ARY_OK;
+}
+
+/* This locks the inner folder, because scripts may lock the outer one themselves, with flock(1). */
+static enum ary_status lock_dirs(struct ary_store *store, struct ary_error *err)
+{
+	if (!store->only_reads)
+		return ary_dir_lock(store->root, ARY_NAME_LOCK, store->dir, &store->lock_file, err);
+	enum ary_status status =
+		ary_dir_lock_shared(store->root, ARY_NAME_LOCK, store->dir, &store->lock_file, err);
+	/* A copy of a store may lack the lock file. */
+	return status == ARY_NOT_FOUND ? ARY_OK : status;
+}
+
+enum ary_status ary_store_open_dirs(struct ary_store *store, struct ary_error *err)
+{
+	const struct ary_store_options *options = &store->options;
+	struct ary_buf path = {0};
+	if (!ary_buf_printf(&path, "%s/%s%c", options->path, ARY_NAME_LOGS, '\0'))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to open %s", options->path);
+	const char *logs_path = (const char *)path.data;
+	enum ary_status status =
+		ary_dir_open(options->env, options->path, options->create, &store->root, err);
+	/* If there is no logs folder, this is no store. Then nothing is created in it, not even the
+	 * lock file. */
+	if (status == ARY_OK)
+		status = ary_dir_open(options->env, logs_path, options->create, &store->dir, err);
+	if (status == ARY_OK)
+		status = lock_dirs(store, err);
+	ary_buf_release(&path);
+	return status;
+}
