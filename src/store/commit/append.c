@@ -8,6 +8,7 @@
 #include "store/commit/watermark_file.h"
 #include "store/compaction/compactor.h"
 #include "store/core/expiry.h"
+#include "store/core/visibility.h"
 #include "store/raftlog/raft_log.h"
 
 /* ---- Free space ---- */

@@ -57,6 +57,7 @@
 #include "store/compaction/compactor.h"
 #include "store/core/expiry.h"
 #include "store/core/upload.h"
+#include "store/core/visibility.h"
 #include "store/recovery/snapshot.h"
 
 /* ---- Submitting a write ---- */

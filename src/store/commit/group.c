@@ -9,6 +9,7 @@
 #include "store/commit/append.h"
 #include "store/commit/precondition.h"
 #include "store/core/expiry.h"
+#include "store/core/visibility.h"
 #include "store/placement/write_guard.h"
 #include "store/raftlog/raft_log.h"
 

@@ -14,8 +14,8 @@
 #include "store/commit/commit.h"
 #include "store/commit/watermark_file.h"
 #include "store/core/rate_limit.h"
+#include "store/core/visibility.h"
 #include "store/datadir/log_reader.h"
-#include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
 
 enum { COPY_BUFFER_BYTES = 1 << 20 };

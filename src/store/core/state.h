@@ -18,7 +18,7 @@
 #include "store/core/read_pool.h"
 #include "store/core/replicator.h"
 #include "store/core/segment_table.h"
-#include "store/feed/feed.h"
+#include "store/core/visibility.h"
 #include "store/history/worker.h"
 #include "store/store.h"
 
@@ -244,7 +244,7 @@ struct ary_history_table {
 	uint64_t since_ms;
 };
 
-/* How far readers can see, and who is told of it; see store/feed/feed.h. */
+/* How far readers can see, and who is told of it; see visibility.h. */
 struct ary_news {
 	_Atomic uint64_t seq;	 /* of the last record whose change is in the index */
 	_Atomic uint64_t coming; /* of the last record whose change may be in the index: that

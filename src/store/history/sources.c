@@ -10,6 +10,7 @@
 #include "log/scan.h"
 #include "store/archive/check.h"
 #include "store/core/state.h"
+#include "store/core/visibility.h"
 
 /* ---- Holding files ---- */
 

@@ -6,6 +6,7 @@
 #include "log/filename.h"
 #include "log/line_reader.h"
 #include "store/commit/watermark_file.h"
+#include "store/core/visibility.h"
 #include "store/raftlog/raft_log.h"
 
 /* ---- What is committed ---- */

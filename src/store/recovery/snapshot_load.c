@@ -6,7 +6,7 @@
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "log/filename.h"
-#include "store/feed/feed.h"
+#include "store/core/visibility.h"
 #include "store/raftlog/raft_log.h"
 #include "store/recovery/snapshot.h"
 
