@@ -7,9 +7,9 @@
 #include "log/filename.h"
 #include "log/record.h"
 #include "log/segment.h"
-#include "store/commit/watermark_file.h"
 #include "store/datadir/inventory.h"
 #include "store/datadir/lenient_scan.h"
+#include "store/datadir/watermark_check.h"
 
 enum { BUFFER_BYTES = 1 << 20 };
 

@@ -17,33 +17,14 @@
  *
  * If the file cannot be written, that is reported, and no write fails because of it.
  *
- * Threads: open and verify call read and the checks. The commit thread calls the others, and so do
- * open before that thread runs and close after it. */
+ * store/datadir/watermark_check.h reads the file.
+ *
+ * Threads: the commit thread's; also open before that thread runs, and close after it. */
 #ifndef ARY_STORE_COMMIT_WATERMARK_FILE_H
 #define ARY_STORE_COMMIT_WATERMARK_FILE_H
 
 #include "log/watermark.h"
 #include "store/core/state.h"
-
-/* Reads the file in ROOT. *OUT is all zero if there is none, or if it is not intact.
- * IO, NO_MEMORY: the file could not be read, so what it states is unknown. */
-ARY_MUST_CHECK enum ary_status ary_watermark_file_read(struct ary_dir *root,
-						       struct ary_watermark *out,
-						       struct ary_error *err);
-
-/* Checks MARK against HIGHEST, the number of the last log; NULL: there is no log. CORRUPT: MARK
- * names a higher log, which is missing. The text begins with the name of that log. */
-ARY_MUST_CHECK enum ary_status ary_watermark_file_check_log(const struct ary_watermark *mark,
-							    const uint64_t *highest,
-							    struct ary_error *err);
-
-/* Checks MARK against log LOG, which does not end in a Seal record. The log ends at END, and its
- * last record has SEQ_LAST. CORRUPT: MARK says that LOG had more than END bytes. If MARK is about
- * another log, the result is OK. */
-ARY_MUST_CHECK enum ary_status ary_watermark_file_check_end(const struct ary_watermark *mark,
-							    uint64_t log, uint64_t end,
-							    uint64_t seq_last,
-							    struct ary_error *err);
 
 /* Notes that the file states MARK. */
 void ary_watermark_file_start(struct ary_store *store, const struct ary_watermark *mark);

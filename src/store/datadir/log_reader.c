@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "log/record.h"
-#include "store/commit/watermark_file.h"
+#include "store/datadir/watermark_check.h"
 
 /* Progress is reported once per this many bytes. */
 enum { PROGRESS_BYTES = 1 << 20 };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/salvage/salvage.h"
 
-#include "store/commit/watermark_file.h"
 #include "store/core/state.h"
+#include "store/datadir/watermark_check.h"
 #include "store/salvage/copy.h"
 
 /* Of the two stores only the folders are opened and locked. */
