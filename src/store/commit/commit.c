@@ -51,21 +51,16 @@
 #include "base/number.h"
 #include "env/latch.h"
 #include "store/commit/append.h"
+#include "store/commit/expire.h"
 #include "store/commit/group.h"
 #include "store/commit/precondition.h"
 #include "store/commit/watermark_file.h"
 #include "store/compaction/compactor.h"
 #include "store/core/expiry.h"
-#include "store/core/upload.h"
 #include "store/core/visibility.h"
 #include "store/recovery/snapshot.h"
 
 /* ---- Submitting a write ---- */
-
-uint64_t ary_upload_part_bytes(const struct ary_store *store)
-{
-	return store->options.part_bytes;
-}
 
 static bool is_part(const struct ary_write *write)
 {
@@ -414,20 +409,6 @@ static void end_told(struct ary_store *store)
 
 /* ---- The order of several machines ---- */
 
-bool ary_order_may_write(const struct ary_store *store)
-{
-	const struct ary_order *order = store->options.order;
-	return order == NULL || order->may_write(order->context);
-}
-
-void ary_order_wake(struct ary_store *store)
-{
-	ary_mutex_lock(&store->queue.lock);
-	store->queue.order_due = true;
-	ary_cond_signal(&store->queue.work);
-	ary_mutex_unlock(&store->queue.lock);
-}
-
 void ary_order_tell_damage(struct ary_store *store, const struct ary_error *err)
 {
 	static const struct ary_error unknown = {.status = ARY_CORRUPT,
@@ -436,21 +417,6 @@ void ary_order_tell_damage(struct ary_store *store, const struct ary_error *err)
 	ary_snapshot_give_up(store);
 	if (order != NULL && order->damaged != NULL)
 		order->damaged(order->context, err != NULL ? err : &unknown);
-}
-
-void ary_order_fail(struct ary_store *store, const struct ary_error *err)
-{
-	ary_store_latch(store, err);
-}
-
-void ary_order_wait(struct ary_store *store, uint64_t timeout_ms)
-{
-	struct ary_queue *queue = &store->queue;
-	ary_mutex_lock(&queue->lock);
-	if (!queue->order_due && timeout_ms > 0)
-		(void)ary_cond_wait_ms(&queue->work, &queue->lock, timeout_ms);
-	queue->order_due = false;
-	ary_mutex_unlock(&queue->lock);
 }
 
 /* Calls the owner of the order if it was woken, or if its time has come. So it also learns that the
@@ -536,15 +502,6 @@ void ary_commit_run_job(struct ary_store *store, struct ary_job *job)
 	ary_cond_signal(&queue->work);
 	while (!job->finished)
 		ary_cond_wait(&queue->job_done, &queue->lock);
-	ary_mutex_unlock(&queue->lock);
-}
-
-void ary_commit_wake(struct ary_store *store)
-{
-	struct ary_queue *queue = &store->queue;
-	ary_mutex_lock(&queue->lock);
-	queue->parts_due = true;
-	ary_cond_signal(&queue->work);
 	ary_mutex_unlock(&queue->lock);
 }
 

@@ -18,9 +18,6 @@ void ary_commit_stop(struct ary_store *store);
 /* Runs JOB on the commit thread, and waits until it has finished. */
 void ary_commit_run_job(struct ary_store *store, struct ary_job *job);
 
-/* Tells the commit thread that there are uploads to drop. */
-void ary_commit_wake(struct ary_store *store);
-
 /* Bytes of the writes that wait or are being committed. */
 uint64_t ary_commit_queue_bytes(struct ary_store *store);
 

@@ -55,26 +55,6 @@ void ary_group_release(struct ary_group *group);
  * that are due. */
 void ary_group_commit(struct ary_store *store, struct ary_write *writes);
 
-/* ---- Changing the index ----
- * For the one thread that may do so at the time: the commit thread, or the one that opens the
- * store. The records that the index had before are counted as stale in their logs. */
-
-/* Makes COUNT PUTS in their order. The caller counts the records of PUTS themselves as live.
- * NO_MEMORY: not all puts were made, and nothing was counted as stale. */
-ARY_MUST_CHECK enum ary_status ary_group_put_keys(struct ary_store *store,
-						  struct ary_index_put *puts, size_t count);
-
-/* Removes KEY, if the index has it. */
-void ary_group_remove_key(struct ary_store *store, struct ary_bytes key);
-
-/* Waits until no batch is going into the index. A reader that calls this first sees a whole batch
- * once anybody has seen a part of it. Costs next to nothing if there is no batch. Threads: any. */
-void ary_group_await_batch(struct ary_store *store);
-
-/* Keeps readers out while a batch goes into the index. For the thread that changes it. */
-void ary_group_begin_batch(struct ary_store *store);
-void ary_group_end_batch(struct ary_store *store);
-
 /* ---- The writes decided so far ---- */
 
 /* Begins a new, empty group. */

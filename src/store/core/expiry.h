@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Values that expire: the time that decides it, and the Expire records that end them in the log.
+/* Values that expire: the time that decides it. store/commit/expire.h writes their Expire records.
  *
  * Life of a value that expires:
  * 1. Its Set is committed, and its index entry gets a timer (index/expiry_queue.h).
@@ -23,7 +23,6 @@
 #include "index/index.h"
 #include "store/core/clock.h"
 
-struct ary_append;
 struct ary_store;
 
 /* Whether the value of KEY, whose index entry was ENTRY, has expired. If so, it stays expired, even
@@ -37,24 +36,5 @@ struct ary_moment ary_expiry_next(struct ary_store *store);
 
 /* Whether the index may still have a value that has expired by now. Threads: any. */
 bool ary_expiry_has_expired(struct ary_store *store);
-
-/* Adds Expire records to APPEND for the values that have expired at its time, as many as one group
- * may have. After the group, call ary_expiry_stored or ary_expiry_failed. */
-void ary_expiry_append(struct ary_store *store, struct ary_append *append);
-
-/* The group is stored: removes the keys of its Expire records from the index. */
-void ary_expiry_stored(struct ary_store *store);
-
-/* The group is not stored: its Expire records are tried again after a second. Returns whether there
- * were any. */
-bool ary_expiry_failed(struct ary_store *store);
-
-/* No Expire record could be written, for whatever reason: those that are due are tried again after
- * a second. */
-void ary_expiry_rest(struct ary_store *store);
-
-/* Returns for how long no Expire record needs a group of its own. 0: one needs it now. UINT64_MAX:
- * for ever. */
-uint64_t ary_expiry_wait_ms(struct ary_store *store);
 
 #endif

@@ -7,7 +7,6 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "store/commit/commit.h"
 #include "store/core/state.h"
 #include "store/raftlog/raft_log.h"
 
@@ -300,6 +299,16 @@ bool ary_parts_drop_due(struct ary_store *store)
 	return any;
 }
 
+/* Tells the commit thread that there are uploads to drop. */
+static void wake_committer(struct ary_store *store)
+{
+	struct ary_queue *queue = &store->queue;
+	ary_mutex_lock(&queue->lock);
+	queue->parts_due = true;
+	ary_cond_signal(&queue->work);
+	ary_mutex_unlock(&queue->lock);
+}
+
 void ary_parts_unhold(struct ary_upload *upload)
 {
 	struct ary_store *store = upload->store;
@@ -314,7 +323,7 @@ void ary_parts_unhold(struct ary_upload *upload)
 	}
 	ary_mutex_unlock(&parts->lock);
 	if (last)
-		ary_commit_wake(store);
+		wake_committer(store);
 }
 
 static const struct ary_location *place_locked(const struct ary_upload *upload, uint64_t number)

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "log/record.h"
+#include "store/core/apply.h"
 #include "store/core/listed.h"
 #include "store/core/replicator.h"
 #include "store/core/state.h"

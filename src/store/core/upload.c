@@ -7,6 +7,11 @@
 #include "base/number.h"
 #include "store/core/state.h"
 
+uint64_t ary_upload_part_bytes(const struct ary_store *store)
+{
+	return store->options.part_bytes;
+}
+
 enum ary_status ary_upload_begin(struct ary_store *store, struct ary_upload **out,
 				 struct ary_error *err)
 {

@@ -8,6 +8,7 @@
 #include "log/filename.h"
 #include "log/scan.h"
 #include "store/compaction/compactor.h"
+#include "store/core/apply.h"
 #include "store/core/visibility.h"
 #include "store/datadir/validate.h"
 #include "store/placement/write_guard.h"

@@ -15,21 +15,6 @@
 
 /* ---- Terms ---- */
 
-uint64_t ary_order_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq)
-{
-	size_t low = 0;
-	while (count > 0) {
-		size_t half = count / 2;
-		if (terms[low + half].first <= seq) {
-			low += half + 1;
-			count -= half + 1;
-		} else {
-			count = half;
-		}
-	}
-	return low == 0 ? 0 : terms[low - 1].term;
-}
-
 static struct ary_term_run *terms_of(const struct ary_store *store)
 {
 	return (void *)store->committer.tail.terms.data;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "store/commit/group.h"
+#include "store/core/apply.h"
 
 /* Waking a thread takes as long as a hundred changes. So each thread wakes the other only if there
  * are WAKE_CHUNKS chunks to fill or to apply. */

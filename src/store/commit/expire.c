@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/commit/expire.h"
+
+#include "base/number.h"
+#include "index/expiry_queue.h"
+#include "store/core/apply.h"
+#include "store/core/expiry.h"
+
+/* After a failure, Expire records are tried again this much later. */
+static const uint64_t RETRY_NS = 1000000000;
+
+/* If no write comes, Expire records wait this long for others, because each group costs a sync. */
+static const uint64_t GATHER_NS = 100000000;
+
+/* The commit thread looks at the clock at least this often, because somebody may set it. */
+static const uint64_t LOOK_MS = 1000;
+
+/* Adds the Expire record of EXPIRED. False: out of memory. */
+static bool append_record(struct ary_store *store, struct ary_append *append,
+			  const struct ary_expired *expired)
+{
+	struct ary_record record = {
+		.op = ARY_OP_EXPIRE,
+		.key = expired->key,
+		.prev = expired->seq,
+	};
+	return ary_append_line(store, append, &record) == ARY_OK;
+}
+
+void ary_expiry_append(struct ary_store *store, struct ary_append *append)
+{
+	struct ary_committer *committer = &store->committer;
+	struct ary_expiry_queue *queue = ary_index_expiry_queue(store->index);
+	committer->ended_count = 0;
+	if (store->options.leave_ended)
+		return;
+	/* This comes first: if no value expires, the clock need not be read. */
+	if (ary_expiry_queue_count(queue) == 0) {
+		committer->expire_due_ns = 0;
+		return;
+	}
+	uint64_t steady_ns = ary_monotonic_ns(store->options.env);
+	const struct ary_moment now = {{append->time_ms, steady_ns / 1000000}};
+	if (steady_ns < committer->expire_retry_ns && ary_expiry_queue_has_expired(queue, now))
+		return;
+	while (committer->ended_count < ARY_GROUP_ENDED_MAX) {
+		struct ary_expired expired;
+		if (!ary_index_take_expired(store->index, now, &expired)) {
+			/* None is left. The next value to expire waits for others again. */
+			committer->expire_due_ns = 0;
+			return;
+		}
+		if (!append_record(store, append, &expired)) {
+			ary_expiry_queue_put_back(queue, expired.timer);
+			return;
+		}
+		committer->ended[committer->ended_count++] = expired;
+	}
+}
+
+void ary_expiry_stored(struct ary_store *store)
+{
+	struct ary_committer *committer = &store->committer;
+	for (size_t i = 0; i < committer->ended_count; i++)
+		ary_group_remove_key(store, committer->ended[i].key);
+	atomic_fetch_add(&store->counters.expired, committer->ended_count);
+	committer->ended_count = 0;
+}
+
+static void set_retry(struct ary_store *store)
+{
+	store->committer.expire_retry_ns = ary_monotonic_ns(store->options.env) + RETRY_NS;
+}
+
+bool ary_expiry_failed(struct ary_store *store)
+{
+	struct ary_committer *committer = &store->committer;
+	size_t count = committer->ended_count;
+	for (size_t i = 0; i < count; i++)
+		ary_expiry_queue_put_back(ary_index_expiry_queue(store->index),
+					  committer->ended[i].timer);
+	committer->ended_count = 0;
+	if (count > 0)
+		set_retry(store);
+	return count > 0;
+}
+
+void ary_expiry_rest(struct ary_store *store)
+{
+	if (ary_expiry_has_expired(store))
+		set_retry(store);
+}
+
+/* A value has expired. Returns for how long its Expire record waits for others. This goes by the
+ * monotonic clock, because the store's time may stand still. */
+static uint64_t gather_ms(struct ary_store *store)
+{
+	struct ary_committer *committer = &store->committer;
+	uint64_t now_ns = ary_monotonic_ns(store->options.env);
+	if (committer->expire_due_ns == 0)
+		committer->expire_due_ns = now_ns + GATHER_NS;
+	uint64_t due_ns = ary_max_u64(committer->expire_due_ns, committer->expire_retry_ns);
+	return now_ns < due_ns ? 1 + (due_ns - now_ns) / 1000000 : 0;
+}
+
+uint64_t ary_expiry_wait_ms(struct ary_store *store)
+{
+	struct ary_moment next = ary_expiry_next(store);
+	if (store->options.leave_ended || atomic_load(&store->read_only) ||
+	    !ary_order_may_write(store))
+		return UINT64_MAX;
+	if (next.ms[ARY_CLOCK_STORE] == UINT64_MAX) {
+		store->committer.expire_due_ns = 0;
+		return UINT64_MAX;
+	}
+	struct ary_moment now = ary_clock_now(store);
+	if (ary_moment_has_come(next, now))
+		return gather_ms(store);
+	store->committer.expire_due_ns = 0;
+	/* The machine's clock may be far behind the store's time, or may have just passed the
+	 * end. */
+	uint64_t own_ms = ary_clock_own_ms(store);
+	uint64_t wait_ms = next.ms[ARY_CLOCK_STEADY] - now.ms[ARY_CLOCK_STEADY];
+	if (next.ms[ARY_CLOCK_STORE] <= own_ms)
+		return 0;
+	return ary_min_u64(ary_min_u64(next.ms[ARY_CLOCK_STORE] - own_ms, wait_ms), LOOK_MS);
+}
