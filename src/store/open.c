@@ -69,6 +69,11 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 {
 	struct ary_store *store = ARY_NEW(struct ary_store);
 	store->options = *options;
+	store->callbacks = (struct ary_store_callbacks){
+		.consider_compaction = ary_compact_consider,
+		.wake_compactor = ary_compact_wake,
+		.give_up_snapshot = ary_snapshot_give_up,
+	};
 	ary_rwlock_init(&store->batch_lock);
 	ary_logs_init(&store->logs);
 	ary_parts_init(&store->parts);

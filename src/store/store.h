@@ -29,7 +29,7 @@
 struct ary_member_wish;
 struct ary_members;
 struct ary_order;
-struct ary_past_parts;
+struct ary_part_source;
 struct ary_place_step;
 struct ary_store;
 struct ary_upload;
@@ -149,7 +149,7 @@ struct ary_value {
 	struct ary_buf scratch;	       /* private: unescaped fields */
 	struct ary_record_large large; /* private: of a large value */
 	struct ary_upload *upload;     /* private: of a large value that is its key's */
-	struct ary_past_parts *past;   /* private: of a large value that its key had earlier */
+	struct ary_part_source *past;  /* private: of a large value that its key had earlier */
 	struct ary_buf part_line;      /* private: as `line` and `scratch`, of the part read last */
 	struct ary_buf part_scratch;
 };

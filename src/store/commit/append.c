@@ -6,7 +6,6 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "store/commit/watermark_file.h"
-#include "store/compaction/compactor.h"
 #include "store/core/expiry.h"
 #include "store/core/visibility.h"
 #include "store/raftlog/raft_log.h"
@@ -95,7 +94,7 @@ void ary_append_note_full(struct ary_store *store)
 	/* The folder `history` goes, also if the disk is full again before it was said to have
 	 * room. */
 	if (!atomic_exchange(&store->disk_full, true))
-		ary_compact_wake(store);
+		store->callbacks.wake_compactor(store);
 	if (committer->full_told)
 		return;
 	committer->full_told = true;
@@ -418,7 +417,7 @@ void ary_append_account(struct ary_store *store, const struct ary_append *append
 	if (log->lines == 0) {
 		log->seq_first = append->seq_before + 1;
 		/* The log before it is sealed. */
-		ary_compact_wake(store);
+		store->callbacks.wake_compactor(store);
 	}
 	log->is_shared = store->is_shared;
 	log->lines += append->lines;

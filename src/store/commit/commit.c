@@ -55,10 +55,8 @@
 #include "store/commit/group.h"
 #include "store/commit/precondition.h"
 #include "store/commit/watermark_file.h"
-#include "store/compaction/compactor.h"
 #include "store/core/expiry.h"
 #include "store/core/visibility.h"
-#include "store/recovery/snapshot.h"
 
 /* ---- Submitting a write ---- */
 
@@ -378,7 +376,7 @@ static void commit_group(struct ary_store *store, const struct taken *taken)
 	store->queue.part_bytes -= taken->part_bytes;
 	ary_mutex_unlock(&store->queue.lock);
 	answer(&committer->times, taken->writes.first);
-	ary_compact_consider(store);
+	store->callbacks.consider_compaction(store);
 }
 
 /* Syncs what has a deadline. A read-only store does so too, because it promised that before. */
@@ -408,16 +406,6 @@ static void end_told(struct ary_store *store)
 }
 
 /* ---- The order of several machines ---- */
-
-void ary_order_tell_damage(struct ary_store *store, const struct ary_error *err)
-{
-	static const struct ary_error unknown = {.status = ARY_CORRUPT,
-						 .text = "a line that was read is damaged"};
-	const struct ary_order *order = store->options.order;
-	ary_snapshot_give_up(store);
-	if (order != NULL && order->damaged != NULL)
-		order->damaged(order->context, err != NULL ? err : &unknown);
-}
 
 /* Calls the owner of the order if it was woken, or if its time has come. So it also learns that the
  * store is read-only, whatever the reason is. */
@@ -454,7 +442,7 @@ static void run(void *context)
 		more = !queue->stopping || jobs != NULL || taken.writes.count > 0;
 		ary_mutex_unlock(&store->queue.lock);
 		if (parts_due && ary_parts_drop_due(store))
-			ary_compact_consider(store);
+			store->callbacks.consider_compaction(store);
 		run_jobs(store, jobs);
 		run_order(store, order_due);
 		if (taken.writes.count > 0 || ary_expiry_wait_ms(store) == 0)
@@ -466,7 +454,7 @@ static void run(void *context)
 		if (store->committer.full_told) {
 			ary_append_probe_space(store);
 			/* If nothing can be stored, nothing else starts one. */
-			ary_compact_consider(store);
+			store->callbacks.consider_compaction(store);
 		}
 	}
 	end_told(store);

@@ -10,7 +10,6 @@
 #include "store/core/replicator.h"
 #include "store/core/state.h"
 #include "store/core/upload.h"
-#include "store/history/value.h"
 #include "store/store.h"
 
 /* Finds the segment (owned) of ENTRY, which the index has for KEY. If KEY has a newer entry by now,
@@ -220,7 +219,7 @@ static enum ary_status read_part(struct ary_value *value, uint64_t number, bool 
 		return ary_fail(err, ARY_WOULD_BLOCK, "the part may be in a history file");
 	enum ary_status status =
 		value->past != NULL
-			? ary_past_parts_read(value, number, &record, err)
+			? value->past->read_part(value, number, &record, err)
 			: read_present_part(value, number, may_block, target, &record, err);
 	if (status == ARY_OK && !is_part(value, &record, number))
 		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
@@ -267,7 +266,7 @@ enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
 
 struct ary_store *ary_value_store(const struct ary_value *value)
 {
-	return value->past != NULL ? ary_past_parts_store(value->past) : value->upload->store;
+	return value->past != NULL ? value->past->store : value->upload->store;
 }
 
 void ary_value_release_part(struct ary_value *value)
@@ -280,7 +279,8 @@ void ary_value_release(struct ary_value *value)
 {
 	if (value->upload != NULL)
 		ary_parts_unhold(value->upload);
-	ary_past_parts_release(value->past);
+	if (value->past != NULL)
+		value->past->release(value->past);
 	ary_buf_release(&value->line);
 	ary_buf_release(&value->scratch);
 	ary_value_release_part(value);

@@ -32,6 +32,16 @@ void ary_order_wake(struct ary_store *store)
 	ary_mutex_unlock(&store->queue.lock);
 }
 
+void ary_order_tell_damage(struct ary_store *store, const struct ary_error *err)
+{
+	static const struct ary_error unknown = {.status = ARY_CORRUPT,
+						 .text = "a line that was read is damaged"};
+	const struct ary_order *order = store->options.order;
+	store->callbacks.give_up_snapshot(store);
+	if (order != NULL && order->damaged != NULL)
+		order->damaged(order->context, err != NULL ? err : &unknown);
+}
+
 void ary_order_fail(struct ary_store *store, const struct ary_error *err)
 {
 	ary_store_latch(store, err);

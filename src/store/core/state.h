@@ -267,6 +267,13 @@ struct ary_places_state {
 	struct ary_error error;	 /* why the store still has no table */
 };
 
+/* How the lower folders notify the background features above them. open.c sets the functions. */
+struct ary_store_callbacks {
+	void (*consider_compaction)(struct ary_store *store); /* ary_compact_consider */
+	void (*wake_compactor)(struct ary_store *store);      /* ary_compact_wake */
+	void (*give_up_snapshot)(struct ary_store *store);    /* ary_snapshot_give_up */
+};
+
 struct ary_counters {
 	_Atomic uint64_t reads;
 	_Atomic uint64_t sets;
@@ -285,6 +292,7 @@ struct ary_counters {
 struct ary_store {
 	/* Constant after open. */
 	struct ary_store_options options;
+	struct ary_store_callbacks callbacks;
 	struct ary_dir *root;
 	struct ary_dir *dir; /* the folder of the logs */
 	struct ary_file *lock_file;

@@ -44,6 +44,17 @@ struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *by
 /* Takes UPLOAD (NULL is fine). None of its writes may be unfinished. */
 void ary_upload_close(struct ary_upload *upload);
 
+/* Reads the parts of a large value that the index does not know: one from the history. */
+struct ary_part_source {
+	struct ary_store *store;
+	/* Reads part NUMBER into the buffers for parts of VALUE, whose `past` is this source. May
+	 * block. FORGOTTEN, CORRUPT, IO, NO_MEMORY. */
+	enum ary_status (*read_part)(struct ary_value *value, uint64_t number,
+				     struct ary_record *out, struct ary_error *err);
+	/* Takes SOURCE. */
+	void (*release)(struct ary_part_source *source);
+};
+
 /* Whether VALUE is large: `value` is empty then, and ary_value_read reads its bytes. */
 bool ary_value_is_large(const struct ary_value *value);
 

@@ -9,7 +9,6 @@
 #include "base/number.h"
 #include "log/filename.h"
 #include "store/archive/table.h"
-#include "store/compaction/compactor.h"
 #include "store/core/state.h"
 
 /* "ary keys", as a number in the byte order of the machine. */
@@ -188,7 +187,7 @@ void ary_past_table_drop(struct ary_store *store, const struct ary_line_file *fi
 	ary_name_keys(file->name, name);
 	if (ary_history_dir(store, false, &dir, NULL) == ARY_OK)
 		(void)ary_dir_unlink_if_there(dir, name, NULL);
-	ary_compact_wake(store);
+	store->callbacks.wake_compactor(store);
 }
 
 /* ---- Entries ---- */

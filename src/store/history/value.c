@@ -6,14 +6,31 @@
 
 #include "base/alloc.h"
 #include "store/core/state.h"
+#include "store/core/upload.h"
 
 struct ary_past_parts {
-	struct ary_past_files *files; /* one use */
+	struct ary_part_source source; /* first, so that a pointer to it converts back */
+	struct ary_past_files *files;  /* one use */
 	uint64_t upload;
 	uint64_t count;
 	uint64_t found;
 	struct ary_location places[];
 };
+
+static enum ary_status read_part(struct ary_value *value, uint64_t number, struct ary_record *out,
+				 struct ary_error *err)
+{
+	struct ary_past_parts *parts = (struct ary_past_parts *)value->past;
+	return ary_past_files_read(parts->files, &parts->places[number], &value->part_line,
+				   &value->part_scratch, out, err);
+}
+
+static void release_parts(struct ary_part_source *source)
+{
+	struct ary_past_parts *parts = (struct ary_past_parts *)source;
+	ary_past_files_unref(parts->files);
+	free(parts);
+}
 
 static enum ary_status take_part(void *context, const struct ary_past_line *line,
 				 struct ary_error *err)
@@ -31,13 +48,18 @@ static enum ary_status take_part(void *context, const struct ary_past_line *line
 
 /* Finds the parts that SET names. CORRUPT: one is missing. */
 static enum ary_status find_parts(struct ary_past_files *files, const struct ary_record *set,
-				  struct ary_past_parts **out, struct ary_error *err)
+				  struct ary_part_source **out, struct ary_error *err)
 {
 	const struct ary_record_large *large = &set->large;
 	struct ary_past_parts *parts =
 		ary_try_alloc_zeroed(sizeof(*parts) + large->count * sizeof(parts->places[0]));
 	if (parts == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of a value");
+	parts->source = (struct ary_part_source){
+		.store = files->store,
+		.read_part = read_part,
+		.release = release_parts,
+	};
 	parts->files = ary_past_files_ref(files);
 	parts->upload = large->upload;
 	parts->count = large->count;
@@ -50,31 +72,10 @@ static enum ary_status find_parts(struct ary_past_files *files, const struct ary
 				  "%" PRIu64 " parts of seq %" PRIu64 " are missing",
 				  parts->count - parts->found, set->seq);
 	if (status == ARY_OK)
-		*out = parts;
+		*out = &parts->source;
 	else
-		ary_past_parts_release(parts);
+		release_parts(&parts->source);
 	return status;
-}
-
-void ary_past_parts_release(struct ary_past_parts *parts)
-{
-	if (parts == NULL)
-		return;
-	ary_past_files_unref(parts->files);
-	free(parts);
-}
-
-struct ary_store *ary_past_parts_store(const struct ary_past_parts *parts)
-{
-	return parts->files->store;
-}
-
-enum ary_status ary_past_parts_read(struct ary_value *value, uint64_t number,
-				    struct ary_record *out, struct ary_error *err)
-{
-	struct ary_past_parts *parts = value->past;
-	return ary_past_files_read(parts->files, &parts->places[number], &value->part_line,
-				   &value->part_scratch, out, err);
 }
 
 enum ary_status ary_past_value_read(struct ary_past_files *files, const struct ary_location *place,

@@ -7,7 +7,6 @@
 #include "base/number.h"
 #include "log/filename.h"
 #include "log/scan.h"
-#include "store/compaction/compactor.h"
 #include "store/core/apply.h"
 #include "store/core/visibility.h"
 #include "store/datadir/validate.h"
@@ -87,7 +86,7 @@ static void account(struct ary_store *store, const struct extent *extent)
 	if (extent->seq_first > 0) {
 		log->seq_first = extent->seq_first;
 		/* The log before it is sealed. */
-		ary_compact_wake(store);
+		store->callbacks.wake_compactor(store);
 	}
 	log->is_shared = true;
 	log->lines += extent->lines;
@@ -297,6 +296,6 @@ enum ary_status ary_tail_commit(struct ary_store *store, uint64_t seq, struct ar
 	}
 	if (!atomic_load(&store->follows) && ary_tail_is_empty(store))
 		give_up_uploads(store);
-	ary_compact_consider(store);
+	store->callbacks.consider_compaction(store);
 	return ARY_OK;
 }
