@@ -11,6 +11,7 @@
 #include "store/archive/table.h"
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
+#include "store/commit/group.h"
 #include "store/commit/watermark_file.h"
 #include "store/compaction/compactor.h"
 #include "store/core/rate_limit.h"

@@ -1,112 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/commit/group.h"
 
-#include <stdlib.h>
-#include <string.h>
-
-#include "base/alloc.h"
 #include "base/check.h"
 #include "store/commit/append.h"
 #include "store/commit/expire.h"
+#include "store/commit/pending.h"
 #include "store/commit/precondition.h"
 #include "store/core/apply.h"
 #include "store/core/visibility.h"
 #include "store/placement/write_guard.h"
 #include "store/raftlog/raft_log.h"
-
-/* ---- The writes of the group ---- */
-
-/* The table is at most a quarter full, so a search ends soon. */
-enum { SLOTS_PER_WRITE = 4 };
-
-bool ary_group_init(struct ary_group *group, size_t writes_max)
-{
-	size_t slots = 1;
-	while (slots < writes_max * SLOTS_PER_WRITE)
-		slots *= 2;
-	*group = (struct ary_group){
-		.slots = ary_try_alloc_zeroed(slots * sizeof(*group->slots)),
-		.pending = ary_try_alloc(writes_max * sizeof(*group->pending)),
-		.slot_mask = (uint32_t)(slots - 1),
-		.generation = 1,
-		.writes_max = writes_max,
-	};
-	if (group->slots != NULL && group->pending != NULL)
-		return true;
-	ary_group_release(group);
-	return false;
-}
-
-void ary_group_release(struct ary_group *group)
-{
-	free(group->slots);
-	free(group->pending);
-	*group = (struct ary_group){.count = 0};
-}
-
-/* Empties all slots. */
-static void clear_slots(struct ary_group *group)
-{
-	if (++group->generation != 0)
-		return;
-	memset(group->slots, 0, (group->slot_mask + (size_t)1) * sizeof(*group->slots));
-	group->generation = 1;
-}
-
-void ary_group_clear(struct ary_group *group)
-{
-	group->count = 0;
-	group->has_batch = false;
-	clear_slots(group);
-}
-
-/* Returns the slot of KEY: the one that has it, or the empty one where it belongs. */
-static struct ary_group_slot *find_slot(const struct ary_group *group, uint64_t hash,
-					struct ary_bytes key)
-{
-	size_t i = hash & group->slot_mask;
-	while (group->slots[i].generation == group->generation) {
-		const struct ary_write *there = group->pending[group->slots[i].pending].write;
-		if (there->key_hash == hash && ary_bytes_equal(there->key, key))
-			break;
-		i = (i + 1) & group->slot_mask;
-	}
-	return &group->slots[i];
-}
-
-const struct ary_pending *ary_group_find(const struct ary_group *group, struct ary_bytes key,
-					 uint64_t hash)
-{
-	if (group->count == 0)
-		return NULL;
-	const struct ary_group_slot *slot = find_slot(group, hash, key);
-	return slot->generation == group->generation ? &group->pending[slot->pending] : NULL;
-}
-
-/* Lets the table find the write with number I, which is the latest of its key. */
-static void fill_slot(struct ary_group *group, size_t i)
-{
-	const struct ary_write *write = group->pending[i].write;
-	*find_slot(group, write->key_hash, write->key) = (struct ary_group_slot){
-		.generation = group->generation,
-		.pending = (uint32_t)i,
-	};
-}
-
-void ary_group_add(struct ary_group *group, const struct ary_pending *pending)
-{
-	ARY_CHECK(group->count < group->writes_max);
-	group->pending[group->count] = *pending;
-	fill_slot(group, group->count++);
-}
-
-void ary_group_cut(struct ary_group *group, size_t count)
-{
-	clear_slots(group);
-	group->count = count;
-	for (size_t i = 0; i < count; i++)
-		fill_slot(group, i);
-}
 
 /* ---- Applying the group to the index ---- */
 
@@ -228,9 +131,8 @@ static void publish(struct ary_store *store)
 	committer->sync_due_ns = committer->times.written_ns;
 }
 
-/* Decides WRITES and stores the group. *ENDED_OUT: it failed, and had Expire records. */
-static enum ary_status try_group(struct ary_store *store, struct ary_write *writes, bool *ended_out,
-				 struct ary_error *err)
+enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes, bool *ended_out,
+			      struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_append append;
@@ -287,83 +189,9 @@ static enum ary_status release_clock(struct ary_store *store, struct ary_error *
 	       atomic_load(&store->counters.expired) != expired) {
 		bool ended;
 		expired = atomic_load(&store->counters.expired);
-		status = try_group(store, NULL, &ended, err);
+		status = ary_group_try(store, NULL, &ended, err);
 	}
 	return status == ARY_NO_SPACE ? ARY_OK : status;
-}
-
-static enum ary_status check_lead(const struct ary_store *store, struct ary_error *err)
-{
-	return ary_order_may_write(store)
-		       ? ARY_OK
-		       : ary_fail(err, ARY_NOT_LEADER, "%s", ary_status_text(ARY_NOT_LEADER));
-}
-
-/* Tells all machines that the store can have places. */
-static enum ary_status announce_places(struct ary_store *store, struct ary_error *err)
-{
-	struct ary_record record = {.op = ARY_OP_PLACES};
-	struct ary_append append;
-	enum ary_status status = check_lead(store, err);
-	if (status == ARY_OK)
-		status = ary_append_begin(store, &append, err);
-	if (status != ARY_OK)
-		return status;
-	if (ary_append_line(store, &append, &record) != ARY_OK) {
-		ary_append_forget(store, &append);
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for places");
-	}
-	status = ary_append_commit(store, &append, err);
-	if (status != ARY_OK)
-		return status;
-	ary_feed_publish(store);
-	/* The others have places now, so this machine must not go on without them. */
-	status = ary_places_found(store, err);
-	if (status != ARY_OK)
-		ary_store_latch(store, err);
-	return status;
-}
-
-/* Makes STORE one that can have places. First the value says that there are none. Then a log with
- * the new format version begins, or a record says it. */
-static enum ary_status found_places(struct ary_store *store, struct ary_error *err)
-{
-	struct ary_write first = {
-		.op = ARY_WRITE_SET,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
-		.value = ary_bytes_of(ARY_PLACES_NONE),
-		.about = {.type = ary_bytes_of("application/json")},
-		.durability = ARY_DURABILITY_ALWAYS,
-	};
-	bool ended;
-	enum ary_status status = ary_decide_form(store, &first);
-	if (status == ARY_OK)
-		status = try_group(store, &first, &ended, err);
-	if (status != ARY_OK)
-		return status;
-	if (first.status != ARY_OK) {
-		*err = first.error;
-		return first.status;
-	}
-	if (store->is_shared)
-		return announce_places(store, err);
-	status = ary_append_seal(store, err);
-	return status == ARY_OK ? ary_places_found(store, err) : status;
-}
-
-/* As found_places, if the first step among WRITES, of which there may be none, allows that. Returns
- * whether this machine may still write. */
-static enum ary_status found_places_for(struct ary_store *store, const struct ary_write *writes,
-					struct ary_error *err)
-{
-	struct ary_error *why = &store->places.error;
-	while (writes != NULL && writes->step == NULL)
-		writes = writes->next;
-	if (store->places.table != NULL)
-		atomic_store(&store->places.are_wanted, false);
-	else if (writes != NULL && ary_places_may_found(store, &writes->step->place, why))
-		why->status = found_places(store, why);
-	return check_lead(store, err);
 }
 
 /* The group is not stored, or nobody knows. This also replaces the results of writes that were
@@ -385,16 +213,16 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, &err)
 								: ARY_OK;
 	if (status == ARY_OK)
-		status = check_lead(store, &err);
+		status = ary_order_check_leader(store, &err);
 	if (status == ARY_OK && writes != NULL)
 		status = release_clock(store, &err);
 	if (status == ARY_OK && atomic_load(&store->places.are_wanted))
-		status = found_places_for(store, writes, &err);
+		status = ary_places_found_for(store, writes, &err);
 	if (status == ARY_OK)
-		status = try_group(store, writes, &ended, &err);
+		status = ary_group_try(store, writes, &ended, &err);
 	/* On a full disk the writes may fit without the Expire records. */
 	if (status == ARY_NO_SPACE && ended && writes != NULL)
-		status = try_group(store, writes, &ended, &err);
+		status = ary_group_try(store, writes, &ended, &err);
 	if (writes == NULL && atomic_load(&store->counters.expired) == expired)
 		ary_expiry_rest(store);
 	if (status == ARY_OK)

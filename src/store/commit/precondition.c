@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "store/commit/pending.h"
 #include "store/placement/write_guard.h"
 
 /* The commit thread decides one write while the memory that it needs for the next ones is on its

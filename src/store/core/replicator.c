@@ -24,6 +24,13 @@ bool ary_order_may_write(const struct ary_store *store)
 	return order == NULL || order->may_write(order->context);
 }
 
+enum ary_status ary_order_check_leader(const struct ary_store *store, struct ary_error *err)
+{
+	return ary_order_may_write(store)
+		       ? ARY_OK
+		       : ary_fail(err, ARY_NOT_LEADER, "%s", ary_status_text(ARY_NOT_LEADER));
+}
+
 void ary_order_wake(struct ary_store *store)
 {
 	ary_mutex_lock(&store->queue.lock);

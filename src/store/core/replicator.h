@@ -86,6 +86,10 @@ struct ary_order {
 /* Whether this machine may write: it is the only one, or it leads. */
 bool ary_order_may_write(const struct ary_store *store);
 
+/* As ary_order_may_write. NOT_LEADER: this node may not write. */
+ARY_MUST_CHECK enum ary_status ary_order_check_leader(const struct ary_store *store,
+						      struct ary_error *err);
+
 /* Makes the commit thread call `run` soon. Threads: any. */
 void ary_order_wake(struct ary_store *store);
 

@@ -12,7 +12,7 @@
 #include "env/thread.h"
 #include "index/index.h"
 #include "log/watermark.h"
-#include "store/commit/group.h"
+#include "store/commit/pending.h"
 #include "store/core/expiry.h"
 #include "store/core/parts.h"
 #include "store/core/read_pool.h"

@@ -58,6 +58,12 @@ ARY_MUST_CHECK enum ary_status ary_places_found(struct ary_store *store, struct 
 bool ary_places_may_found(struct ary_store *store, const struct ary_place *first,
 			  struct ary_error *err);
 
+/* Turns on sharding, if the first migration step among WRITES allows that. WRITES may have no step.
+ * NOT_LEADER: this node may no longer write. */
+ARY_MUST_CHECK enum ary_status ary_places_found_for(struct ary_store *store,
+						    const struct ary_write *writes,
+						    struct ary_error *err);
+
 /* ---- For records that another machine has decided ---- */
 
 /* LINE is about to go into the index. If it is a step, the store gets its table. CORRUPT,

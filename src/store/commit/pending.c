@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/commit/pending.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+
+/* The table is at most a quarter full, so a search ends soon. */
+enum { SLOTS_PER_WRITE = 4 };
+
+bool ary_group_init(struct ary_group *group, size_t writes_max)
+{
+	size_t slots = 1;
+	while (slots < writes_max * SLOTS_PER_WRITE)
+		slots *= 2;
+	*group = (struct ary_group){
+		.slots = ary_try_alloc_zeroed(slots * sizeof(*group->slots)),
+		.pending = ary_try_alloc(writes_max * sizeof(*group->pending)),
+		.slot_mask = (uint32_t)(slots - 1),
+		.generation = 1,
+		.writes_max = writes_max,
+	};
+	if (group->slots != NULL && group->pending != NULL)
+		return true;
+	ary_group_release(group);
+	return false;
+}
+
+void ary_group_release(struct ary_group *group)
+{
+	free(group->slots);
+	free(group->pending);
+	*group = (struct ary_group){.count = 0};
+}
+
+/* Empties all slots. */
+static void clear_slots(struct ary_group *group)
+{
+	if (++group->generation != 0)
+		return;
+	memset(group->slots, 0, (group->slot_mask + (size_t)1) * sizeof(*group->slots));
+	group->generation = 1;
+}
+
+void ary_group_clear(struct ary_group *group)
+{
+	group->count = 0;
+	group->has_batch = false;
+	clear_slots(group);
+}
+
+/* Returns the slot of KEY: the one that has it, or the empty one where it belongs. */
+static struct ary_group_slot *find_slot(const struct ary_group *group, uint64_t hash,
+					struct ary_bytes key)
+{
+	size_t i = hash & group->slot_mask;
+	while (group->slots[i].generation == group->generation) {
+		const struct ary_write *there = group->pending[group->slots[i].pending].write;
+		if (there->key_hash == hash && ary_bytes_equal(there->key, key))
+			break;
+		i = (i + 1) & group->slot_mask;
+	}
+	return &group->slots[i];
+}
+
+const struct ary_pending *ary_group_find(const struct ary_group *group, struct ary_bytes key,
+					 uint64_t hash)
+{
+	if (group->count == 0)
+		return NULL;
+	const struct ary_group_slot *slot = find_slot(group, hash, key);
+	return slot->generation == group->generation ? &group->pending[slot->pending] : NULL;
+}
+
+/* Lets the table find the write with number I, which is the latest of its key. */
+static void fill_slot(struct ary_group *group, size_t i)
+{
+	const struct ary_write *write = group->pending[i].write;
+	*find_slot(group, write->key_hash, write->key) = (struct ary_group_slot){
+		.generation = group->generation,
+		.pending = (uint32_t)i,
+	};
+}
+
+void ary_group_add(struct ary_group *group, const struct ary_pending *pending)
+{
+	ARY_CHECK(group->count < group->writes_max);
+	group->pending[group->count] = *pending;
+	fill_slot(group, group->count++);
+}
+
+void ary_group_cut(struct ary_group *group, size_t count)
+{
+	clear_slots(group);
+	group->count = count;
+	for (size_t i = 0; i < count; i++)
+		fill_slot(group, i);
+}
