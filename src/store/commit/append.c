@@ -7,8 +7,8 @@
 #include "base/number.h"
 #include "store/commit/watermark_file.h"
 #include "store/core/expiry.h"
+#include "store/core/hooks.h"
 #include "store/core/visibility.h"
-#include "store/raftlog/raft_log.h"
 
 /* ---- Free space ---- */
 

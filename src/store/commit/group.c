@@ -7,9 +7,8 @@
 #include "store/commit/pending.h"
 #include "store/commit/precondition.h"
 #include "store/core/apply.h"
+#include "store/core/hooks.h"
 #include "store/core/visibility.h"
-#include "store/placement/write_guard.h"
-#include "store/raftlog/raft_log.h"
 
 /* ---- Applying the group to the index ---- */
 

@@ -6,8 +6,9 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "log/placement_map.h"
 #include "store/commit/pending.h"
-#include "store/placement/write_guard.h"
+#include "store/core/hooks.h"
 
 /* The commit thread decides one write while the memory that it needs for the next ones is on its
  * way. This is how many writes ahead it asks for it. */
@@ -157,6 +158,13 @@ enum ary_status ary_decide_form(struct ary_store *store, struct ary_write *write
 
 /* ---- The state of a key ---- */
 
+/* Whether WRITE must be decided by places. */
+static bool places_matter(const struct ary_store *store, const struct ary_write *write)
+{
+	return (store->places.table != NULL || write->step != NULL || write->move != 0) &&
+	       write->op != ARY_WRITE_PART;
+}
+
 struct ary_present ary_decide_present(struct ary_store *store, const struct ary_write *write,
 				      uint64_t now_ms)
 {
@@ -302,7 +310,7 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 	};
 	ary_group_add(&committer->group, &pending);
 	write->time_ms = append->time_ms;
-	if (ary_places_matter(store, write))
+	if (places_matter(store, write))
 		ary_places_note(store, write);
 	return ARY_OK;
 }
@@ -370,7 +378,7 @@ static enum ary_status take_write(struct ary_store *store, struct ary_append *ap
 	struct ary_error *err = &write->error;
 	enum ary_status status = ARY_OK;
 	write->replaced = false;
-	if (ary_places_matter(store, write))
+	if (places_matter(store, write))
 		status = ary_places_allow(store, write, err);
 	if (status != ARY_OK)
 		return status;
@@ -500,7 +508,7 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 		prefetch(store, ahead);
 		ahead = ahead != NULL ? ahead->batch_next : NULL;
 		enum ary_status status = ARY_OK;
-		if (ary_places_matter(store, write))
+		if (places_matter(store, write))
 			status = ary_places_allow(store, write, &first->error);
 		if (status == ARY_OK)
 			status = check_key(store, append, write, &first->error);

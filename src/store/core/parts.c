@@ -7,8 +7,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "store/core/hooks.h"
 #include "store/core/state.h"
-#include "store/raftlog/raft_log.h"
 
 enum { BUCKETS_MIN = 16, PLACES_MIN = 4 };
 

@@ -12,6 +12,7 @@
 #include <stdatomic.h>
 
 #include "log/scan.h"
+#include "store/core/hooks.h"
 #include "store/core/state.h"
 #include "store/placement/placement.h"
 
@@ -58,12 +59,6 @@ ARY_MUST_CHECK enum ary_status ary_places_found(struct ary_store *store, struct 
 bool ary_places_may_found(struct ary_store *store, const struct ary_place *first,
 			  struct ary_error *err);
 
-/* Turns on sharding, if the first migration step among WRITES allows that. WRITES may have no step.
- * NOT_LEADER: this node may no longer write. */
-ARY_MUST_CHECK enum ary_status ary_places_found_for(struct ary_store *store,
-						    const struct ary_write *writes,
-						    struct ary_error *err);
-
 /* ---- For records that another machine has decided ---- */
 
 /* LINE is about to go into the index. If it is a step, the store gets its table. CORRUPT,
@@ -74,35 +69,5 @@ ARY_MUST_CHECK enum ary_status ary_places_take_line(struct ary_store *store,
 
 /* Any record so far may have changed a key that is being copied. */
 void ary_places_forget_changes(struct ary_store *store);
-
-/* ---- For each write ---- */
-
-/* Whether WRITE must be decided by places. */
-static inline bool ary_places_matter(const struct ary_store *store, const struct ary_write *write)
-{
-	return (store->places.table != NULL || write->step != NULL || write->move != 0) &&
-	       write->op != ARY_WRITE_PART;
-}
-
-/* Whether WRITE may happen after the writes of the group so far.
- * MOVING: its key lives elsewhere, or is about to, or the write belongs to an earlier move.
- * UNPLACED. DENIED: it would change the places, and is no step.
- * CONFLICT: this step is not possible now. If `seq` of WRITE is not 0, the copy lacks changes up to
- * that one. */
-ARY_MUST_CHECK enum ary_status ary_places_allow(struct ary_store *store, struct ary_write *write,
-						struct ary_error *err);
-
-/* Gives WRITE, a step that is allowed, its value. It borrows until the next step. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_places_fill(struct ary_store *store, struct ary_write *write,
-					       struct ary_error *err);
-
-/* WRITE is in the group, with the last seq of the store. */
-void ary_places_note(struct ary_store *store, const struct ary_write *write);
-
-/* A group begins. The steps of the one before it have counted, or have failed. */
-void ary_places_begin_group(struct ary_store *store);
-
-/* The group is stored, and readers are about to see it. */
-void ary_places_apply(struct ary_store *store);
 
 #endif

@@ -14,10 +14,9 @@
 #define ARY_STORE_RAFTLOG_RAFT_LOG_H
 
 #include "store/commit/append.h"
+#include "store/core/hooks.h"
 #include "store/core/replicator.h"
 #include "store/core/state.h"
-
-bool ary_tail_is_empty(const struct ary_store *store);
 
 /* ---- For the owner of the order ----
  * If one of these functions fails, the store is read-only, except after NO_SPACE. ERR must not be
@@ -82,40 +81,6 @@ bool ary_tail_can_write(struct ary_store *store);
 /* This machine leads. Values expire by its own clock from now on, but not earlier than they already
  * have. */
 void ary_tail_lead(struct ary_store *store);
-
-/* ---- For the store ---- */
-
-/* Adds RECORD, the first one of a log, with the present term. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_tail_put_first_line(struct ary_store *store,
-						       struct ary_append *append,
-						       struct ary_record *record);
-
-/* Adds the Mark that comes before the data of a group. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_tail_put_mark(struct ary_store *store,
-						 struct ary_append *append);
-
-/* Makes the next start count the records as committed that are in the index now. On a full disk it
- * may do so only when it hears it again. */
-ARY_MUST_CHECK enum ary_status ary_tail_state_committed(struct ary_store *store,
-							struct ary_error *err);
-
-/* Does what ary_append_commit does: stores a group of this machine, and waits until it is
- * committed. UNCERTAIN: another machine leads, and nobody knows what will become of the group. */
-ARY_MUST_CHECK enum ary_status ary_tail_commit_group(struct ary_store *store,
-						     struct ary_append *append,
-						     struct ary_error *err);
-
-/* Nobody knows what will become of a group with records of UPLOAD. Keeps its parts until these
- * records are committed, or a new term begins. */
-void ary_tail_keep_upload(struct ary_store *store, struct ary_upload *upload);
-
-/* An upload of this machine, whose first part has SEQ, will never be named. The others hear it with
- * the next group. */
-void ary_tail_note_drop(struct ary_store *store, uint64_t seq);
-
-/* Adds the Drop records that are due. They stay due until the group is stored. */
-void ary_tail_put_drops(struct ary_store *store, struct ary_append *append);
-void ary_tail_end_drops(struct ary_store *store);
 
 /* ---- For opening a store ---- */
 
