@@ -12,11 +12,12 @@
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/commit/group.h"
+#include "store/commit/pending.h"
 #include "store/commit/watermark_file.h"
 #include "store/compaction/compactor.h"
-#include "store/core/rate_limit.h"
 #include "store/core/state.h"
 #include "store/feed/store_id.h"
+#include "store/history/worker.h"
 #include "store/placement/write_guard.h"
 #include "store/raftlog/raft_log.h"
 #include "store/recovery/recover.h"
@@ -61,7 +62,8 @@ static enum ary_status init_index(struct ary_store *store, struct ary_error *err
 	if (status != ARY_OK)
 		return status;
 	store->index = ary_index_create(&secret);
-	if (!ary_group_init(&store->committer.group, ARY_GROUP_WRITES_MAX))
+	store->committer.group = ary_group_create(ARY_GROUP_WRITES_MAX);
+	if (store->committer.group == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a group of writes");
 	return ARY_OK;
 }
@@ -81,34 +83,30 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	ary_mutex_init(&store->queue.lock);
 	ary_cond_init(&store->queue.work);
 	ary_cond_init(&store->queue.job_done);
-	ary_mutex_init(&store->compactor.lock);
-	ary_cond_init(&store->compactor.work);
-	ary_pacer_init(&store->compactor.pacer);
-	ary_mutex_init(&store->history.lock);
-	/* Until its thread runs, none may begin. */
-	store->compactor.stopping = true;
-	ary_pacer_init(&store->scrubber.pacer);
-	ary_past_thread_init(&store->past);
 	ary_read_pool_init(&store->read_pool);
 	ary_mutex_init(&store->fault_lock);
 	ary_mutex_init(&store->news.lock);
-	ary_mutex_init(&store->places.lock);
+	store->committer.tail = ary_tail_create();
+	store->places = ary_places_state_create();
+	store->history = ary_history_table_create();
+	store->past = ary_past_thread_create();
+	store->scrubber = ary_scrubber_create();
+	store->compactor = ary_compactor_create();
 	return store;
 }
 
 /* Frees everything that open created. The threads must have ended. */
 static void free_store(struct ary_store *store)
 {
-	ary_past_thread_release(&store->past);
+	ary_past_thread_destroy(store->past);
 	ary_read_pool_release(&store->read_pool);
-	ary_places_close(store);
+	ary_places_state_destroy(store->places);
 	ary_index_destroy(store->index);
 	ary_rwlock_release(&store->batch_lock);
-	ary_group_release(&store->committer.group);
+	ary_group_destroy(store->committer.group);
 	ary_segment_unref(store->committer.next);
 	ary_buf_release(&store->committer.lines);
-	ary_buf_release(&store->committer.tail.terms);
-	ary_buf_release(&store->committer.tail.dropped);
+	ary_tail_destroy(store->committer.tail);
 	ary_logs_release(&store->logs);
 	ary_parts_release(&store->parts);
 	ary_file_close(store->committer.watermark.file, NULL);
@@ -118,12 +116,9 @@ static void free_store(struct ary_store *store)
 	ary_mutex_release(&store->queue.lock);
 	ary_cond_release(&store->queue.work);
 	ary_cond_release(&store->queue.job_done);
-	free(store->compactor.past);
-	ary_mutex_release(&store->compactor.lock);
-	ary_cond_release(&store->compactor.work);
-	ary_pacer_release(&store->compactor.pacer);
-	ary_history_table_release(&store->history);
-	ary_pacer_release(&store->scrubber.pacer);
+	ary_compactor_destroy(store->compactor);
+	ary_history_table_destroy(store->history);
+	ary_scrubber_destroy(store->scrubber);
 	ary_mutex_release(&store->fault_lock);
 	ary_mutex_release(&store->news.lock);
 	free(store);
@@ -135,30 +130,6 @@ static void set_only_reads(struct ary_store *store)
 	store->only_reads = true;
 	store->read_only = true;
 	(void)ary_fail(&store->fault, ARY_READ_ONLY, "nothing can be written in its directory");
-}
-
-static bool is_same(const struct ary_members *a, const struct ary_members *b)
-{
-	size_t i = 0;
-	while (i < a->count && i < b->count && a->all[i].id == b->all[i].id)
-		i++;
-	return i == a->count && i == b->count;
-}
-
-/* Several machines share the store, or will from now on. Until it leads, this one follows. */
-static enum ary_status join_order(struct ary_store *store, struct ary_error *err)
-{
-	enum ary_status status = ARY_OK;
-	const struct ary_members *members = &store->committer.tail.members;
-	if (members->count == 0 && store->options.members == NULL)
-		return ary_fail(err, ARY_INVALID, "%s belongs to no cluster", store->options.path);
-	if (store->options.members != NULL && !is_same(store->options.members, members))
-		status = ary_tail_found(store, store->options.members, err);
-	store->opened_offset_ms = ary_wall_ms(store->options.env) -
-				  ary_monotonic_ms(store->options.env);
-	store->committer.tail.loaded_seq = store->committer.seq_stored;
-	ary_tail_follow(store, 0);
-	return status;
 }
 
 /* As ary_store_open. ONLY_READS: see set_only_reads. */
@@ -182,7 +153,7 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	if (status == ARY_OK)
 		ary_identity_settle(store, &node);
 	if (status == ARY_OK && options->order != NULL)
-		status = join_order(store, err);
+		status = ary_tail_join(store, err);
 	if (status == ARY_OK) {
 		ary_scrub_start(store);
 		status = ary_compact_start(store, err);

@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "store/archive/table.h"
+#include "store/archive/table_private.h"
 
 /* Lists the entries with a seq above AFTER in OUT. */
 static void list_files(struct ary_store *store, uint64_t after, struct ary_history *out)
 {
-	const struct ary_history_table *table = &store->history;
+	const struct ary_history_table *table = store->history;
 	ary_history_table_lock(store);
 	out->files = ary_alloc((table->count + 1) * sizeof(*out->files));
 	for (size_t i = 0; i < table->count; i++) {
@@ -26,7 +26,7 @@ static void list_files(struct ary_store *store, uint64_t after, struct ary_histo
 		file->has_all_lines = entry->has_all_lines;
 		ary_name_history(entry->past.seq, entry->past.id, file->name);
 	}
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 }
 
 /* A compaction raises `since` before it removes a file, so that is not reported. */
@@ -78,7 +78,7 @@ static enum ary_status find_missing(struct ary_store *store, struct ary_history 
 	struct roll_call call = {history, ary_try_alloc_zeroed(history->count * sizeof(bool))};
 	if (call.is_there == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to list the history");
-	enum ary_status status = ary_dir_list(store->history.dir, note_file, &call, err);
+	enum ary_status status = ary_dir_list(store->history->dir, note_file, &call, err);
 	if (status == ARY_NOT_FOUND)
 		status = ARY_OK;
 	/* The newest first, so that one warning covers all. */
@@ -113,9 +113,9 @@ enum ary_status ary_history_open(struct ary_store *store, uint64_t after, struct
 	}
 	/* Files that were removed meanwhile count as missing. */
 	ary_history_table_lock(store);
-	history.since = store->history.since;
-	history.since_ms = store->history.since_ms;
-	ary_mutex_unlock(&store->history.lock);
+	history.since = store->history->since;
+	history.since_ms = store->history->since_ms;
+	ary_mutex_unlock(&store->history->lock);
 	drop_old(&history);
 	*out = history;
 	return ARY_OK;
@@ -126,7 +126,7 @@ enum ary_status ary_history_open_file(struct ary_store *store, struct ary_histor
 {
 	const struct ary_history_file *file = &history->files[number];
 	enum ary_status status =
-		ary_file_open(store->history.dir, file->name, ARY_OPEN_READ, out, err);
+		ary_file_open(store->history->dir, file->name, ARY_OPEN_READ, out, err);
 	if (status == ARY_NOT_FOUND)
 		ary_history_lose_file(store, history, number, ARY_EARLY_FILE_MISSING);
 	return status;
@@ -140,12 +140,12 @@ void ary_history_close(struct ary_history *history)
 
 void ary_history_stats(struct ary_store *store, struct ary_stats *out)
 {
-	const struct ary_history_table *table = &store->history;
+	const struct ary_history_table *table = store->history;
 	ary_history_table_lock(store);
 	for (size_t i = 0; i < table->count; i++)
 		out->history_bytes += table->entries[i].bytes;
 	out->history_early_drops = atomic_load(&table->early_drops);
 	out->history_since = table->since;
 	out->history_since_ms = table->since_ms;
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 }

@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "log/line_reader.h"
-#include "store/archive/table.h"
+#include "store/archive/table_private.h"
 
 enum ary_status ary_history_check_lines(struct ary_file *file, const atomic_bool *stopped,
 					struct ary_log_report *log, struct ary_error *err)
@@ -60,14 +60,14 @@ static enum ary_status read_whole(const struct ary_history_file *listed, struct 
 /* Spares later readers the check of the file PAST. */
 static void note_whole(struct ary_store *store, struct ary_history_ref past)
 {
-	struct ary_history_table *table = &store->history;
+	struct ary_history_table *table = store->history;
 	ary_history_table_lock(store);
 	for (size_t i = 0; i < table->count; i++) {
 		struct ary_history_entry *entry = &table->entries[i];
 		if (entry->past.seq == past.seq && entry->past.id == past.id)
 			entry->has_all_lines = true;
 	}
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 }
 
 enum ary_status ary_history_check(struct ary_store *store, struct ary_history *history,

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "base/diag.h"
-#include "store/archive/table.h"
+#include "store/archive/table_private.h"
 
 static const struct {
 	const char *name;
@@ -19,7 +19,7 @@ static const struct {
 
 void ary_history_early_report(struct ary_store *store, uint64_t seq, enum ary_early_reason reason)
 {
-	atomic_fetch_add(&store->history.early_drops, 1);
+	atomic_fetch_add(&store->history->early_drops, 1);
 	ary_diag(ARY_DIAG_WARN, "history_dropped_early",
 		 "reason=%s since_seq=%" PRIu64
 		 " hint=\"changes up to this revision can no longer be undone; %s\"",

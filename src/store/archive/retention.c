@@ -6,7 +6,7 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "log/filename.h"
-#include "store/archive/table.h"
+#include "store/archive/table_private.h"
 
 /* The folder may take this part of the free space. */
 enum { FREE_PART = 2 };
@@ -26,12 +26,12 @@ struct sweep {
 /* Whether NAME is of a file in the table, or of one that belongs to it. */
 static bool is_listed(struct ary_store *store, uint64_t seq, uint32_t id)
 {
-	const struct ary_history_table *table = &store->history;
+	const struct ary_history_table *table = store->history;
 	bool is_found = false;
 	ary_history_table_lock(store);
 	for (size_t i = 0; i < table->count && !is_found; i++)
 		is_found = table->entries[i].past.seq == seq && table->entries[i].past.id == id;
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 	return is_found;
 }
 
@@ -76,9 +76,9 @@ static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error
 {
 	struct ary_dir *dir;
 	ary_history_table_lock(store);
-	bool is_due = store->history.has_leftovers;
-	store->history.has_leftovers = false;
-	ary_mutex_unlock(&store->history.lock);
+	bool is_due = store->history->has_leftovers;
+	store->history->has_leftovers = false;
+	ary_mutex_unlock(&store->history->lock);
 	if (!is_due)
 		return ARY_OK;
 	enum ary_status status = ary_history_dir(store, false, &dir, err);
@@ -102,14 +102,14 @@ struct room {
  * TOTAL_BYTES is the size of the file system. */
 static uint64_t default_bytes_max(struct ary_store *store, uint64_t total_bytes)
 {
-	const struct ary_history_table *table = &store->history;
+	const struct ary_history_table *table = store->history;
 	struct ary_logs_sum sum;
 	ary_logs_sum(&store->logs, UINT64_MAX, &sum);
 	uint64_t bytes = sum.bytes;
 	ary_history_table_lock(store);
 	for (size_t i = 0; i < table->count; i++)
 		bytes = ary_max_u64(bytes, table->entries[i].log_bytes);
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 	return bytes + ary_max_u64(total_bytes / MARGIN_PART, store->options.history_bytes_min);
 }
 
@@ -156,7 +156,7 @@ static bool is_old(const struct ary_store *store, const struct ary_history_entry
 bool ary_history_trim_for_merge(struct ary_store *store, uint64_t more, uint64_t beside,
 				enum ary_early_reason *reason_out)
 {
-	const struct ary_history_table *table = &store->history;
+	const struct ary_history_table *table = store->history;
 	struct room room = find_room(store);
 	struct ary_history_ref last = {.seq = 0};
 	struct ary_error err;
@@ -180,7 +180,7 @@ bool ary_history_trim_for_merge(struct ary_store *store, uint64_t more, uint64_t
 	bool fits = has_room(&room, bytes, more + beside);
 	if (fits && gone > 0)
 		last = table->entries[gone - 1].past;
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 	if (!fits)
 		*reason_out = find_reason(&room, bytes);
 	if (is_early)
@@ -200,11 +200,11 @@ void ary_history_trim(struct ary_store *store)
 
 enum ary_status ary_history_clear(struct ary_store *store, struct ary_error *err)
 {
-	struct ary_history_table *table = &store->history;
+	struct ary_history_table *table = store->history;
 	struct ary_history_ref last = ary_history_table_newest(store);
 	ary_history_table_lock(store);
 	table->has_leftovers = true;
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 	ary_history_table_lose(store, last.seq, last.time_ms);
 	enum ary_status status = remove_unlisted(store, err);
 	/* After a power failure they would be back. */
@@ -215,7 +215,7 @@ enum ary_status ary_history_clear(struct ary_store *store, struct ary_error *err
 
 uint64_t ary_history_wait_ms(struct ary_store *store)
 {
-	const struct ary_history_table *table = &store->history;
+	const struct ary_history_table *table = store->history;
 	uint64_t wait_ms = UINT64_MAX;
 	ary_history_table_lock(store);
 	if (table->count > 0) {
@@ -223,6 +223,6 @@ uint64_t ary_history_wait_ms(struct ary_store *store)
 		uint64_t end_ms = table->entries[0].made_ms + store->options.history_ms;
 		wait_ms = end_ms - ary_min_u64(end_ms, now_ms);
 	}
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 	return wait_ms;
 }

@@ -8,6 +8,7 @@
 #include "base/number.h"
 #include "log/filename.h"
 #include "store/archive/early_drop.h"
+#include "store/archive/table_private.h"
 #include "store/datadir/inventory.h"
 
 /* A Seal is not longer. */
@@ -25,9 +26,9 @@ enum ary_status ary_history_dir_open(struct ary_env *env, const char *path, bool
 }
 
 static enum ary_status open_dir_locked(struct ary_store *store, bool create, struct ary_error *err)
-	ARY_REQUIRES(&store->history.lock)
+	ARY_REQUIRES(&store->history->lock)
 {
-	struct ary_dir **dir = &store->history.dir;
+	struct ary_dir **dir = &store->history->dir;
 	if (*dir != NULL)
 		return ARY_OK;
 	return ary_history_dir_open(store->options.env, store->options.path, create, dir, err);
@@ -36,9 +37,9 @@ static enum ary_status open_dir_locked(struct ary_store *store, bool create, str
 /* ---- Entries ---- */
 
 static void add_locked(struct ary_store *store, const struct ary_history_entry *entry)
-	ARY_REQUIRES(&store->history.lock)
+	ARY_REQUIRES(&store->history->lock)
 {
-	struct ary_history_table *table = &store->history;
+	struct ary_history_table *table = store->history;
 	if (table->count == table->capacity) {
 		struct ary_history_entry *entries = table->entries;
 		table->capacity = table->capacity * 2 + 8;
@@ -52,9 +53,9 @@ static void add_locked(struct ary_store *store, const struct ary_history_entry *
 
 /* Entries with a seq that is not above `since` are of no use any more. */
 static void lose_locked(struct ary_store *store, uint64_t seq, uint64_t time_ms)
-	ARY_REQUIRES(&store->history.lock)
+	ARY_REQUIRES(&store->history->lock)
 {
-	struct ary_history_table *table = &store->history;
+	struct ary_history_table *table = store->history;
 	size_t gone = 0;
 	if (seq > table->since) {
 		table->since = seq;
@@ -128,10 +129,10 @@ static enum ary_status read_seal(struct ary_file *file, struct seal *out)
 
 /* Finds out what the last merge has stated: sets `since`, and returns the newest file. */
 static struct ary_history_ref read_last_merge(struct ary_store *store)
-	ARY_REQUIRES(&store->history.lock)
+	ARY_REQUIRES(&store->history->lock)
 {
 	static const struct ary_history_ref none = {.seq = 0};
-	struct ary_history_table *table = &store->history;
+	struct ary_history_table *table = store->history;
 	struct seal seal = {.start = 0};
 	if (table->is_whole)
 		return none;
@@ -181,9 +182,9 @@ static enum ary_status read_entry(struct ary_dir *dir, struct ary_history_entry 
 }
 
 /* Follows the Seals from the newest file to the oldest one. */
-static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->history.lock)
+static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->history->lock)
 {
-	struct ary_history_table *table = &store->history;
+	struct ary_history_table *table = store->history;
 	struct ary_history_ref next = read_last_merge(store);
 	struct ary_history_ref missing = {.seq = 0};
 	while (next.seq > table->since) {
@@ -210,7 +211,7 @@ static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->history.lo
 
 void ary_history_table_note(struct ary_store *store, const struct ary_inventory *inventory)
 {
-	struct ary_history_table *table = &store->history;
+	struct ary_history_table *table = store->history;
 	size_t last = ary_inventory_last_merge(inventory);
 	table->is_whole = true;
 	for (size_t i = 0; i < inventory->log_count; i++)
@@ -224,29 +225,37 @@ void ary_history_table_note(struct ary_store *store, const struct ary_inventory 
 	table->opened_ms = atomic_load(&store->last_ms);
 }
 
-void ary_history_table_release(struct ary_history_table *table)
+struct ary_history_table *ary_history_table_create(void)
+{
+	struct ary_history_table *table = ARY_NEW(struct ary_history_table);
+	ary_mutex_init(&table->lock);
+	return table;
+}
+
+void ary_history_table_destroy(struct ary_history_table *table)
 {
 	ary_dir_close(table->dir);
 	free(table->entries);
 	ary_mutex_release(&table->lock);
+	free(table);
 }
 
 void ary_history_table_lock(struct ary_store *store)
 {
-	ary_mutex_lock(&store->history.lock);
-	if (!store->history.is_loaded)
+	ary_mutex_lock(&store->history->lock);
+	if (!store->history->is_loaded)
 		load_locked(store);
-	store->history.is_loaded = true;
+	store->history->is_loaded = true;
 }
 
 struct ary_history_ref ary_history_table_newest(struct ary_store *store)
 {
-	const struct ary_history_table *table = &store->history;
+	const struct ary_history_table *table = store->history;
 	struct ary_history_ref newest = {.seq = 0};
 	ary_history_table_lock(store);
 	if (table->count > 0)
 		newest = table->entries[table->count - 1].past;
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 	return newest;
 }
 
@@ -254,15 +263,15 @@ void ary_history_table_add(struct ary_store *store, const struct ary_history_ent
 {
 	ary_history_table_lock(store);
 	add_locked(store, entry);
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 }
 
 bool ary_history_table_lose(struct ary_store *store, uint64_t seq, uint64_t time_ms)
 {
 	ary_history_table_lock(store);
-	bool has_risen = seq > store->history.since;
+	bool has_risen = seq > store->history->since;
 	lose_locked(store, seq, time_ms);
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 	return has_risen;
 }
 
@@ -271,7 +280,7 @@ enum ary_status ary_history_dir(struct ary_store *store, bool create, struct ary
 {
 	ary_history_table_lock(store);
 	enum ary_status status = open_dir_locked(store, create, err);
-	*out = store->history.dir;
-	ary_mutex_unlock(&store->history.lock);
+	*out = store->history->dir;
+	ary_mutex_unlock(&store->history->lock);
 	return status;
 }

@@ -14,7 +14,7 @@
  *
  * An open does not read the folder. The first function here that needs it does.
  *
- * Threads: any, except for note and release. */
+ * Threads: any, except for create, note and destroy. */
 #ifndef ARY_STORE_ARCHIVE_TABLE_H
 #define ARY_STORE_ARCHIVE_TABLE_H
 
@@ -22,23 +22,22 @@
 
 struct ary_inventory;
 
+/* A file in the folder `history` to which a Seal leads. */
+struct ary_history_entry {
+	struct ary_history_ref past;
+	uint64_t made_ms; /* when it was made, by the machine's clock */
+	uint64_t end;	  /* of its lines; its Seal follows */
+	uint64_t bytes;
+	uint64_t log_bytes; /* the size of all logs before that merge */
+	bool has_all_lines; /* proved, as long as the file has `bytes`; see check.h */
+};
+
+/* Makes a table that is not loaded yet. Returns owned. */
+struct ary_history_table *ary_history_table_create(void);
+void ary_history_table_destroy(struct ary_history_table *table);
+
 /* Notes which Seal says what is known. For the open, after the logs were read. */
 void ary_history_table_note(struct ary_store *store, const struct ary_inventory *inventory);
-
-void ary_history_table_release(struct ary_history_table *table);
-
-/* Locks the table, and loads it if that was not done yet. */
-void ary_history_table_lock(struct ary_store *store) ARY_ACQUIRES(&store->history.lock);
-
-/* Returns the newest file. Its seq is 0 if there is none. */
-struct ary_history_ref ary_history_table_newest(struct ary_store *store);
-
-/* Adds the newest file. */
-void ary_history_table_add(struct ary_store *store, const struct ary_history_entry *entry);
-
-/* From now on, changes up to SEQ may be missing. TIME_MS is the time of that record. Returns
- * whether `since` has risen. */
-bool ary_history_table_lose(struct ary_store *store, uint64_t seq, uint64_t time_ms);
 
 /* Opens the folder of the store in PATH. NOT_FOUND: it is missing, and CREATE is false. IO,
  * NO_SPACE, NO_MEMORY. */

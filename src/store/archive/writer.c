@@ -3,12 +3,10 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
-#include "base/number.h"
 #include "log/filename.h"
 #include "log/segment.h"
 #include "store/archive/retention.h"
-#include "store/archive/table.h"
-#include "store/core/rate_limit.h"
+#include "store/archive/table_private.h"
 
 enum { BUFFER_BYTES = 1 << 20 };
 
@@ -73,7 +71,7 @@ static enum ary_status append(struct ary_history_keep *keep, struct ary_bytes by
 	if (status != ARY_OK)
 		return status;
 	keep->entry.bytes += bytes.size;
-	ary_pace(keep->store, &keep->store->compactor.pacer, bytes.size);
+	ary_pace(keep->store, keep->pacer, bytes.size);
 	return ARY_OK;
 }
 
@@ -87,21 +85,20 @@ static enum ary_status flush(struct ary_history_keep *keep, struct ary_error *er
 }
 
 void ary_history_keep_begin(struct ary_history_keep *keep, struct ary_store *store,
-			    const struct ary_merge *merge)
+			    struct ary_pacer *pacer, bool is_wanted,
+			    struct ary_history_estimate estimate)
 {
 	struct ary_logs_sum sum;
-	uint64_t bytes = 0;
 	ary_logs_sum(&store->logs, UINT64_MAX, &sum);
 	*keep = (struct ary_history_keep){.store = store,
-					  .is_wanted = merge->wants_history,
+					  .pacer = pacer,
+					  .is_wanted = is_wanted,
 					  .reason = ARY_EARLY_FREE_SPACE,
 					  .entry.log_bytes = sum.bytes};
 	if (!keep->is_wanted || atomic_load(&store->disk_full))
 		return;
-	for (size_t i = 0; i < merge->count; i++)
-		bytes += atomic_load(&merge->logs[i]->bytes);
-	bytes -= ary_min_u64(bytes, merge->kept_bytes);
-	keep->keeps = ary_history_trim_for_merge(store, bytes, merge->kept_bytes, &keep->reason);
+	keep->keeps = ary_history_trim_for_merge(store, estimate.dropped_bytes, estimate.kept_bytes,
+						 &keep->reason);
 }
 
 enum ary_status ary_history_keep_add(struct ary_history_keep *keep,
@@ -173,7 +170,7 @@ enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t se
 				      struct ary_record_past *out, struct ary_error *err)
 {
 	struct ary_store *store = keep->store;
-	const struct ary_history_table *table = &store->history;
+	const struct ary_history_table *table = store->history;
 	enum ary_status status = ARY_OK;
 	keep->seq = seq;
 	keep->time_ms = time_ms;
@@ -183,7 +180,7 @@ enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t se
 					.since_ms = table->since_ms};
 	if (table->count > 0)
 		out->newest = table->entries[table->count - 1].past;
-	ary_mutex_unlock(&store->history.lock);
+	ary_mutex_unlock(&store->history->lock);
 	if (keep->keeps && keep->lines > 0)
 		status = finish_file(keep, out->newest, err);
 	if (status != ARY_OK)

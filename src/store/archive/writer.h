@@ -11,12 +11,22 @@
 
 #include "log/scan.h"
 #include "store/archive/early_drop.h"
-#include "store/compaction/merge.h"
-#include "store/core/state.h"
+#include "store/archive/table.h"
+#include "store/core/rate_limit.h"
+
+/* A line of this size is written from where it was read: a copy would cost more than a write. */
+enum { ARY_MERGE_UNBUFFERED_BYTES_MIN = 128 * 1024 };
+
+/* What a merge expects to write. */
+struct ary_history_estimate {
+	uint64_t dropped_bytes; /* to the archive */
+	uint64_t kept_bytes;	/* to its new log */
+};
 
 struct ary_history_keep {
 	struct ary_store *store;
-	bool is_wanted; /* if the merge keeps nothing all the same, `reason` says why */
+	struct ary_pacer *pacer; /* borrowed */
+	bool is_wanted;		 /* if the merge keeps nothing all the same, `reason` says why */
 	enum ary_early_reason reason;
 	bool keeps;    /* otherwise what the merge drops is lost */
 	bool has_lost; /* something was dropped that is not kept */
@@ -30,10 +40,11 @@ struct ary_history_keep {
 	uint64_t time_ms;		/* of that record */
 };
 
-/* Begins, and makes room for the lines that MERGE will drop. The caller releases KEEP in any
- * case. */
+/* Begins. If the dropped lines are wanted, makes room for them. PACER limits the speed of writing.
+ * The caller releases KEEP in any case. */
 void ary_history_keep_begin(struct ary_history_keep *keep, struct ary_store *store,
-			    const struct ary_merge *merge);
+			    struct ary_pacer *pacer, bool is_wanted,
+			    struct ary_history_estimate estimate);
 
 /* Takes LINE, which the merge drops. NO_MEMORY, BUSY: the merge must fail, and can be tried
  * again. */

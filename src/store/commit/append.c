@@ -99,7 +99,7 @@ void ary_append_note_full(struct ary_store *store)
 		return;
 	committer->full_told = true;
 	/* Logs that were left alone are worth a compaction now. */
-	store->compactor.quiet_stale_bytes = 0;
+	store->committer.quiet_stale_bytes = 0;
 	ary_diag(ARY_DIAG_ERROR, "disk_full",
 		 "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64
 		 " hint=\"writes are refused, deletes are accepted; free some space, or delete "
@@ -223,8 +223,7 @@ void ary_append_begin_next(struct ary_store *store)
 	committer->active->sealed = true;
 	committer->active = ary_logs_append(&store->logs, committer->next);
 	committer->next = NULL;
-	committer->tail.offset = 0;
-	committer->tail.wants_seal = false;
+	committer->wants_seal = false;
 }
 
 enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
@@ -254,8 +253,8 @@ enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
 bool ary_append_is_full(const struct ary_store *store)
 {
 	const struct ary_log *active = store->committer.active;
-	return active != NULL && (store->committer.tail.wants_seal ||
-				  is_full(store, ary_segment_bytes(active->segment)));
+	return active != NULL &&
+	       (store->committer.wants_seal || is_full(store, ary_segment_bytes(active->segment)));
 }
 
 void ary_append_seal_if_full(struct ary_store *store)

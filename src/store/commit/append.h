@@ -53,6 +53,7 @@ struct ary_append {
 	uint64_t overhead_bytes;  /* of Log and Seal records */
 	enum ary_durability durability; /* the store's, or a stronger one that a write asks for */
 	bool sync;			/* must be synced in any mode */
+	bool has_batch;			/* some of its writes must become visible together */
 	bool has_seal;			/* the next log becomes the active one after this group */
 	bool is_last; /* this run appends nothing more to the log after this group */
 };

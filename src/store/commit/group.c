@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "store/commit/append.h"
 #include "store/commit/expire.h"
-#include "store/commit/pending.h"
+#include "store/commit/pending_private.h"
 #include "store/commit/precondition.h"
 #include "store/core/apply.h"
 #include "store/core/hooks.h"
@@ -71,7 +71,7 @@ static void apply_write(struct ary_store *store, struct ary_log *log, struct set
  * is no removal. */
 static bool apply_writes(struct ary_store *store, struct ary_log *log)
 {
-	const struct ary_group *group = &store->committer.group;
+	const struct ary_group *group = store->committer.group;
 	bool has_value = false;
 	struct sets sets;
 	sets.count = 0;
@@ -83,16 +83,15 @@ static bool apply_writes(struct ary_store *store, struct ary_log *log)
 	return has_value;
 }
 
-/* The group is stored in LOG: makes it visible to readers, and fills in the results. */
-static void apply(struct ary_store *store, struct ary_log *log)
+/* The group of APPEND is stored: makes it visible to readers, and fills in the results. */
+static void apply(struct ary_store *store, const struct ary_append *append)
 {
-	bool has_batch = store->committer.group.has_batch;
 	ary_expiry_stored(store);
 	ary_places_apply(store);
-	if (has_batch)
+	if (append->has_batch)
 		ary_group_begin_batch(store);
-	bool has_value = apply_writes(store, log);
-	if (has_batch)
+	bool has_value = apply_writes(store, append->log);
+	if (append->has_batch)
 		ary_group_end_batch(store);
 	if (has_value)
 		atomic_store(&store->disk_full, false);
@@ -104,7 +103,7 @@ static void apply(struct ary_store *store, struct ary_log *log)
 /* The group is not stored, says STATUS, or nobody knows. Returns whether it had Expire records. */
 static bool abandon(struct ary_store *store, enum ary_status status)
 {
-	const struct ary_group *group = &store->committer.group;
+	const struct ary_group *group = store->committer.group;
 	for (size_t i = 0; i < group->count; i++) {
 		const struct ary_write *write = group->pending[i].write;
 		if (write->upload == NULL)
@@ -144,7 +143,7 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	 * syncs them too. */
 	if (writes == NULL && ary_clock_is_held(store))
 		append.durability = ARY_DURABILITY_NEVER;
-	ary_group_clear(&committer->group);
+	ary_group_clear(committer->group);
 	ary_places_begin_group(store);
 	if (store->is_shared)
 		ary_tail_put_drops(store, &append);
@@ -167,7 +166,7 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 			if (store->is_shared)
 				ary_tail_end_drops(store);
 			ary_feed_announce(store);
-			apply(store, append.log);
+			apply(store, &append);
 			publish(store);
 		} else {
 			*ended_out = abandon(store, status);
@@ -215,7 +214,7 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 		status = ary_order_check_leader(store, &err);
 	if (status == ARY_OK && writes != NULL)
 		status = release_clock(store, &err);
-	if (status == ARY_OK && atomic_load(&store->places.are_wanted))
+	if (status == ARY_OK && atomic_load(&store->wants_places))
 		status = ary_places_found_for(store, writes, &err);
 	if (status == ARY_OK)
 		status = ary_group_try(store, writes, &ended, &err);
@@ -239,13 +238,13 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 static void commit_large(struct ary_store *store, struct ary_write *writes)
 {
 	struct ary_committer *committer = &store->committer;
-	const struct ary_group usual = committer->group;
-	if (ary_group_init(&committer->group, writes->batch_count)) {
+	struct ary_group *usual = committer->group;
+	committer->group = ary_group_create(writes->batch_count);
+	if (committer->group != NULL)
 		commit(store, writes);
-		ary_group_release(&committer->group);
-	} else {
+	else
 		writes->status = ary_fail(&writes->error, ARY_NO_MEMORY, "no memory for a batch");
-	}
+	ary_group_destroy(committer->group);
 	committer->group = usual;
 }
 

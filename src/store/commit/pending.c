@@ -6,33 +6,43 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "store/commit/pending_private.h"
 
 /* The table is at most a quarter full, so a search ends soon. */
 enum { SLOTS_PER_WRITE = 4 };
 
-bool ary_group_init(struct ary_group *group, size_t writes_max)
+struct ary_group *ary_group_create(size_t writes_max)
 {
-	size_t slots = 1;
-	while (slots < writes_max * SLOTS_PER_WRITE)
-		slots *= 2;
+	size_t slot_count = 1;
+	while (slot_count < writes_max * SLOTS_PER_WRITE)
+		slot_count *= 2;
+	struct ary_group_slot *slots = ary_try_alloc_zeroed(slot_count * sizeof(*slots));
+	struct ary_group *group =
+		ary_try_alloc(sizeof(*group) + writes_max * sizeof(group->pending[0]));
+	if (slots == NULL || group == NULL) {
+		free(slots);
+		free(group);
+		return NULL;
+	}
 	*group = (struct ary_group){
-		.slots = ary_try_alloc_zeroed(slots * sizeof(*group->slots)),
-		.pending = ary_try_alloc(writes_max * sizeof(*group->pending)),
-		.slot_mask = (uint32_t)(slots - 1),
+		.slots = slots,
+		.slot_mask = (uint32_t)(slot_count - 1),
 		.generation = 1,
 		.writes_max = writes_max,
 	};
-	if (group->slots != NULL && group->pending != NULL)
-		return true;
-	ary_group_release(group);
-	return false;
+	return group;
 }
 
-void ary_group_release(struct ary_group *group)
+void ary_group_destroy(struct ary_group *group)
 {
-	free(group->slots);
-	free(group->pending);
-	*group = (struct ary_group){.count = 0};
+	if (group != NULL)
+		free(group->slots);
+	free(group);
+}
+
+bool ary_group_is_empty(const struct ary_group *group)
+{
+	return group->count == 0;
 }
 
 /* Empties all slots. */
@@ -47,7 +57,6 @@ static void clear_slots(struct ary_group *group)
 void ary_group_clear(struct ary_group *group)
 {
 	group->count = 0;
-	group->has_batch = false;
 	clear_slots(group);
 }
 

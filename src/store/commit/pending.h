@@ -22,27 +22,15 @@ struct ary_pending {
 	bool replaced;		  /* the key had a value before */
 };
 
-struct ary_group_slot {
-	uint32_t generation; /* of the group that filled it; an older slot is empty */
-	uint32_t pending;    /* the latest write of its key */
-};
+struct ary_group;
 
-/* The writes decided so far, and a hash table that finds the latest write of a key. A later write
- * of the group is decided by their effect, which is not in the index yet. */
-struct ary_group {
-	struct ary_group_slot *slots;
-	struct ary_pending *pending;
-	uint32_t slot_mask;  /* the number of slots, a power of two, less 1 */
-	uint32_t generation; /* of the present group */
-	size_t writes_max;
-	size_t count;
-	bool has_batch; /* some of its writes must become visible together */
-};
+/* Makes an empty group with room for WRITES_MAX writes. Returns owned. NULL: no memory. */
+ARY_MUST_CHECK struct ary_group *ary_group_create(size_t writes_max);
 
-/* Makes GROUP an empty one with room for WRITES_MAX writes. False: no memory; then there is nothing
- * to release. */
-ARY_MUST_CHECK bool ary_group_init(struct ary_group *group, size_t writes_max);
-void ary_group_release(struct ary_group *group);
+/* Takes GROUP (NULL is fine). */
+void ary_group_destroy(struct ary_group *group);
+
+bool ary_group_is_empty(const struct ary_group *group);
 
 /* Begins a new, empty group. */
 void ary_group_clear(struct ary_group *group);

@@ -7,7 +7,7 @@
 #include "base/alloc.h"
 #include "base/number.h"
 #include "log/placement_map.h"
-#include "store/commit/pending.h"
+#include "store/commit/pending_private.h"
 #include "store/core/hooks.h"
 
 /* The commit thread decides one write while the memory that it needs for the next ones is on its
@@ -148,7 +148,7 @@ enum ary_status ary_decide_form(struct ary_store *store, struct ary_write *write
 	if (status != ARY_OK)
 		return status;
 	if (write->step != NULL && !atomic_load(&store->has_places))
-		atomic_store(&store->places.are_wanted, true);
+		atomic_store(&store->wants_places, true);
 	write->batch_count = 1;
 	write->queue_bytes = bytes_of(write) + ARY_QUEUE_OVERHEAD_BYTES;
 	if (write->op != ARY_WRITE_PART)
@@ -161,7 +161,8 @@ enum ary_status ary_decide_form(struct ary_store *store, struct ary_write *write
 /* Whether WRITE must be decided by places. */
 static bool places_matter(const struct ary_store *store, const struct ary_write *write)
 {
-	return (store->places.table != NULL || write->step != NULL || write->move != 0) &&
+	return (atomic_load_explicit(&store->has_places, memory_order_relaxed) ||
+		write->step != NULL || write->move != 0) &&
 	       write->op != ARY_WRITE_PART;
 }
 
@@ -169,7 +170,7 @@ struct ary_present ary_decide_present(struct ary_store *store, const struct ary_
 				      uint64_t now_ms)
 {
 	const struct ary_pending *pending =
-		ary_group_find(&store->committer.group, write->key, write->key_hash);
+		ary_group_find(store->committer.group, write->key, write->key_hash);
 	if (pending != NULL) {
 		uint64_t expiry_ms = pending->expiry.ms[ARY_CLOCK_STORE];
 		bool exists = pending->write->op == ARY_WRITE_SET &&
@@ -308,7 +309,7 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 		.expiry = ary_clock_end(store, record.about.expires_ms, append->time_ms),
 		.replaced = write->replaced,
 	};
-	ary_group_add(&committer->group, &pending);
+	ary_group_add(committer->group, &pending);
 	write->time_ms = append->time_ms;
 	if (places_matter(store, write))
 		ary_places_note(store, write);
@@ -531,7 +532,7 @@ static void undo(struct ary_store *store, struct ary_append *append,
 		 const struct ary_append *before, size_t bytes, size_t count)
 {
 	struct ary_committer *committer = &store->committer;
-	ary_group_cut(&committer->group, count);
+	ary_group_cut(committer->group, count);
 	committer->seq -= append->lines - before->lines;
 	committer->lines.size = bytes;
 	*append = *before;
@@ -544,7 +545,7 @@ static enum ary_status take_batch(struct ary_store *store, struct ary_append *ap
 	struct ary_committer *committer = &store->committer;
 	const struct ary_append before = *append;
 	size_t bytes = committer->lines.size;
-	size_t count = committer->group.count;
+	size_t count = committer->group->count;
 	uint64_t records;
 	enum ary_status status = check_batch(store, append, first, &records);
 	if (status != ARY_OK)
@@ -560,7 +561,7 @@ static enum ary_status take_batch(struct ary_store *store, struct ary_append *ap
 		}
 	}
 	promise(store, append, first);
-	committer->group.has_batch = committer->group.has_batch || records > 1;
+	append->has_batch = append->has_batch || records > 1;
 	return ARY_OK;
 }
 

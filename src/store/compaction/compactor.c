@@ -2,12 +2,14 @@
 #include "store/compaction/compactor.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "base/number.h"
 #include "store/archive/retention.h"
 #include "store/commit/commit.h"
+#include "store/compaction/compactor_private.h"
 #include "store/compaction/run.h"
 #include "store/core/rate_limit.h"
 #include "store/history/key_index_builder.h"
@@ -67,9 +69,10 @@ static enum ary_compaction_effort effort_of(bool full)
 
 /* Begins a run: from now on the report says RUNNING, and the thread has work. */
 static void begin_report_locked(struct ary_store *store, enum ary_compaction_effort effort,
-				const struct ary_logs_sum *sum) ARY_REQUIRES(&store->compactor.lock)
+				const struct ary_logs_sum *sum)
+	ARY_REQUIRES(&store->compactor->lock)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	const struct ary_compaction_report *last = &compactor->report;
 	if (compactor->past == NULL && last->run > 0)
 		compactor->past = ary_try_alloc_zeroed(ARY_COMPACTIONS_PAST_MAX * sizeof(*last));
@@ -101,9 +104,9 @@ static void begin_report_locked(struct ary_store *store, enum ary_compaction_eff
 /* Begins a run. If one is running, it may be enough; otherwise another one follows it. Returns the
  * number of the run that satisfies EFFORT. */
 static uint64_t want_locked(struct ary_store *store, enum ary_compaction_effort effort,
-			    const struct ary_logs_sum *sum) ARY_REQUIRES(&store->compactor.lock)
+			    const struct ary_logs_sum *sum) ARY_REQUIRES(&store->compactor->lock)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	uint64_t seq = atomic_load(&store->counters.seq);
 	if (compactor->report.state != ARY_COMPACTION_RUNNING)
 		begin_report_locked(store, effort, sum);
@@ -120,9 +123,9 @@ static uint64_t want(struct ary_store *store, enum ary_compaction_effort effort)
 {
 	struct ary_logs_sum sum;
 	sum_logs(store, &sum);
-	ary_mutex_lock(&store->compactor.lock);
+	ary_mutex_lock(&store->compactor->lock);
 	uint64_t number = want_locked(store, effort, &sum);
-	ary_mutex_unlock(&store->compactor.lock);
+	ary_mutex_unlock(&store->compactor->lock);
 	return number;
 }
 
@@ -130,7 +133,7 @@ static uint64_t want(struct ary_store *store, enum ary_compaction_effort effort)
  * On a full disk a smaller growth is enough for the next check. */
 static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
 {
-	uint64_t quiet_bytes = store->compactor.quiet_stale_bytes;
+	uint64_t quiet_bytes = store->committer.quiet_stale_bytes;
 	uint64_t more = quiet_bytes / QUIET_PART;
 	if (atomic_load(&store->disk_full) && more > FULL_STALE_BYTES_MIN)
 		more = FULL_STALE_BYTES_MIN;
@@ -145,14 +148,14 @@ static void note_blocks(struct ary_store *store)
 		return;
 	uint64_t block = ary_segment_log(active->segment) << 32 |
 			 atomic_load(&active->bytes) / store->options.past_block_bytes;
-	if (block != store->compactor.active_block && ary_past_make_pays(store))
+	if (block != store->compactor->active_block && ary_past_make_pays(store))
 		ary_compact_wake(store);
-	store->compactor.active_block = block;
+	store->compactor->active_block = block;
 }
 
 void ary_compact_consider(struct ary_store *store)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	uint64_t stale_bytes;
 	note_blocks(store);
 	if (atomic_load(&store->read_only) || !is_due(store, &stale_bytes) ||
@@ -169,7 +172,7 @@ void ary_compact_consider(struct ary_store *store)
 	if (ary_round_pays(store))
 		(void)want(store, ARY_EFFORT_AUTOMATIC);
 	else
-		compactor->quiet_stale_bytes = stale_bytes;
+		store->committer.quiet_stale_bytes = stale_bytes;
 }
 
 static void answer(struct ary_compaction_request *request, enum ary_status status, const char *why)
@@ -190,10 +193,10 @@ static void answer_shutdown(struct ary_compaction_request *requests)
 
 void ary_store_compact(struct ary_store *store, struct ary_compaction_request *request)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	struct ary_logs_sum sum;
 	sum_logs(store, &sum);
-	ary_mutex_lock(&store->compactor.lock);
+	ary_mutex_lock(&store->compactor->lock);
 	bool stopping = compactor->stopping;
 	bool crowded = compactor->waiting_count >= WAITING_MAX;
 	if (!stopping && !crowded) {
@@ -202,7 +205,7 @@ void ary_store_compact(struct ary_store *store, struct ary_compaction_request *r
 		compactor->waiting_count++;
 		request->run = want_locked(store, effort_of(request->full), &sum);
 	}
-	ary_mutex_unlock(&store->compactor.lock);
+	ary_mutex_unlock(&store->compactor->lock);
 	if (stopping)
 		answer(request, ARY_SHUTDOWN, "the store is closing");
 	else if (crowded)
@@ -227,7 +230,7 @@ static void move(struct ary_compaction_request **list, struct ary_compaction_req
 
 void ary_store_compact_refuse(struct ary_store *store)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	struct ary_compaction_request *requests = NULL;
 	ary_mutex_lock(&compactor->lock);
 	move(&compactor->waiting, &requests);
@@ -240,7 +243,7 @@ void ary_store_compact_refuse(struct ary_store *store)
 /* The requests that wait now are answered when this run ends. Later ones wait for the next run. */
 bool ary_store_compact_cancel(struct ary_store *store)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	ary_mutex_lock(&compactor->lock);
 	bool running = compactor->report.state == ARY_COMPACTION_RUNNING;
 	if (running) {
@@ -254,9 +257,9 @@ bool ary_store_compact_cancel(struct ary_store *store)
 }
 
 static void copy_report_locked(struct ary_store *store, struct ary_compaction_report *out)
-	ARY_REQUIRES(&store->compactor.lock)
+	ARY_REQUIRES(&store->compactor->lock)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	*out = compactor->report;
 	if (out->state == ARY_COMPACTION_RUNNING) {
 		out->scanned_bytes = atomic_load(&compactor->scanned_bytes);
@@ -270,16 +273,16 @@ static void copy_report_locked(struct ary_store *store, struct ary_compaction_re
 
 void ary_store_compaction_report(struct ary_store *store, struct ary_compaction_report *out)
 {
-	ary_mutex_lock(&store->compactor.lock);
+	ary_mutex_lock(&store->compactor->lock);
 	copy_report_locked(store, out);
-	ary_mutex_unlock(&store->compactor.lock);
+	ary_mutex_unlock(&store->compactor->lock);
 }
 
 bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 			       struct ary_compaction_report *out)
 {
-	const struct ary_compactor *compactor = &store->compactor;
-	ary_mutex_lock(&store->compactor.lock);
+	const struct ary_compactor *compactor = store->compactor;
+	ary_mutex_lock(&store->compactor->lock);
 	uint64_t last = compactor->report.run;
 	bool is_past = compactor->past != NULL && run > 0 && run < last &&
 		       compactor->past[run % ARY_COMPACTIONS_PAST_MAX].run == run;
@@ -295,7 +298,7 @@ bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 		};
 	else if (run == last)
 		copy_report_locked(store, out);
-	ary_mutex_unlock(&store->compactor.lock);
+	ary_mutex_unlock(&store->compactor->lock);
 	return is_past || is_to_come || run == last;
 }
 
@@ -324,9 +327,9 @@ static void say_how_it_went(const struct ary_compaction_report *report)
 }
 
 static void finish_report_locked(struct ary_store *store, const struct ary_logs_sum *sum,
-				 const struct ary_error *err) ARY_REQUIRES(&store->compactor.lock)
+				 const struct ary_error *err) ARY_REQUIRES(&store->compactor->lock)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	struct ary_compaction_report *report = &compactor->report;
 	uint64_t now = ary_monotonic_ns(store->options.env);
 	report->state = ARY_COMPACTION_IDLE;
@@ -346,9 +349,9 @@ static void finish_report_locked(struct ary_store *store, const struct ary_logs_
 /* Takes the requests that the finished run answers. If it was cancelled, these are the ones that
  * waited at that time. Otherwise these are the ones that wait for no later run. */
 static struct ary_compaction_request *take_answered_locked(struct ary_store *store)
-	ARY_REQUIRES(&store->compactor.lock)
+	ARY_REQUIRES(&store->compactor->lock)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	struct ary_compaction_request *answered = NULL;
 	struct ary_compaction_request **at = &compactor->waiting;
 	while (*at != NULL && !compactor->cancelled) {
@@ -387,17 +390,17 @@ static void tell_answered(struct ary_compaction_request *answered,
 /* Ends the run, answers its requests, and begins the next run if one is wanted. */
 static void end_report(struct ary_store *store, const struct ary_error *err)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	struct ary_logs_sum sum;
 	sum_logs(store, &sum);
-	ary_mutex_lock(&store->compactor.lock);
+	ary_mutex_lock(&store->compactor->lock);
 	finish_report_locked(store, &sum, err);
 	struct ary_compaction_report copy = compactor->report;
 	struct ary_compaction_request *answered = take_answered_locked(store);
 	bool stopping = compactor->stopping;
 	if (compactor->wanted != ARY_EFFORT_NONE && !stopping)
 		begin_report_locked(store, compactor->wanted, &sum);
-	ary_mutex_unlock(&store->compactor.lock);
+	ary_mutex_unlock(&store->compactor->lock);
 	count_result(store, copy.status);
 	say_how_it_went(&copy);
 	if (copy.status == ARY_CANCELLED && stopping)
@@ -418,7 +421,7 @@ static uint64_t history_wait_ms(struct ary_store *store)
  * the thread must end. */
 static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	uint64_t wait_ms = history_wait_ms(store);
 	bool is_late = false;
 	ary_mutex_lock(&compactor->lock);
@@ -440,10 +443,10 @@ static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 
 void ary_compact_wake(struct ary_store *store)
 {
-	ary_mutex_lock(&store->compactor.lock);
+	ary_mutex_lock(&store->compactor->lock);
 	atomic_store(&store->snapshot_due, true);
-	ary_cond_signal(&store->compactor.work);
-	ary_mutex_unlock(&store->compactor.lock);
+	ary_cond_signal(&store->compactor->work);
+	ary_mutex_unlock(&store->compactor->lock);
 }
 
 /* Job: checks the bytes that became stale during the run. If the run found no log worth a merge,
@@ -453,10 +456,10 @@ static void consider_again(struct ary_store *store, struct ary_job *job)
 {
 	struct ary_logs_sum sum;
 	const bool *selected = job->context;
-	store->compactor.quiet_stale_bytes = 0;
+	store->committer.quiet_stale_bytes = 0;
 	if (!*selected) {
 		sum_logs(store, &sum);
-		store->compactor.quiet_stale_bytes = sum.stale_bytes;
+		store->committer.quiet_stale_bytes = sum.stale_bytes;
 	}
 	ary_compact_consider(store);
 }
@@ -467,7 +470,7 @@ static enum ary_status free_history(struct ary_store *store, struct ary_error *e
 {
 	if (atomic_load(&store->read_only))
 		return ARY_OK;
-	if (store->compactor.effort == ARY_EFFORT_FULL)
+	if (store->compactor->effort == ARY_EFFORT_FULL)
 		return ary_history_clear(store, err);
 	ary_history_trim(store);
 	return ARY_OK;
@@ -479,11 +482,11 @@ static void run_compaction(struct ary_store *store)
 	bool selected = false;
 	err.status = free_history(store, &err);
 	if (err.status == ARY_OK)
-		err.status = ary_round_run(store, store->compactor.effort, &selected, &err);
+		err.status = ary_round_run(store, store->compactor->effort, &selected, &err);
 	if (!atomic_load(&store->read_only))
 		ary_history_trim(store);
 	/* SNAPSHOT has the names of keys that were removed since. */
-	if (err.status == ARY_OK && store->compactor.effort == ARY_EFFORT_FULL)
+	if (err.status == ARY_OK && store->compactor->effort == ARY_EFFORT_FULL)
 		err.status = ary_snapshot_drop(store, &err);
 	end_report(store, &err);
 	struct ary_job job = {.run = consider_again, .context = &selected};
@@ -493,9 +496,9 @@ static void run_compaction(struct ary_store *store)
 /* Makes tables for readers of the past, until there is something else to do. */
 static void make_tables(struct ary_store *store)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	bool goes_on = true;
-	while (goes_on && ary_past_make_table(store)) {
+	while (goes_on && ary_past_make_table(store, &compactor->pacer)) {
 		ary_mutex_lock(&compactor->lock);
 		goes_on = compactor->report.state != ARY_COMPACTION_RUNNING &&
 			  !compactor->stopping && !atomic_load(&store->snapshot_due);
@@ -506,6 +509,7 @@ static void make_tables(struct ary_store *store)
 static void run(void *context)
 {
 	struct ary_store *store = context;
+	struct ary_compactor *compactor = store->compactor;
 	bool is_run;
 	make_tables(store);
 	while (wait_for_work(store, &is_run)) {
@@ -516,21 +520,41 @@ static void run(void *context)
 		if (history_wait_ms(store) != UINT64_MAX)
 			ary_history_trim(store);
 		if (!atomic_load(&store->disk_full))
-			ary_snapshot_consider(store);
+			ary_snapshot_consider(store, &compactor->pacer, &compactor->stopping);
 		make_tables(store);
 	}
 	ary_store_compact_refuse(store);
 }
 
+struct ary_compactor *ary_compactor_create(void)
+{
+	struct ary_compactor *compactor = ARY_NEW(struct ary_compactor);
+	ary_mutex_init(&compactor->lock);
+	ary_cond_init(&compactor->work);
+	ary_pacer_init(&compactor->pacer);
+	/* Until its thread runs, no compaction may begin. */
+	compactor->stopping = true;
+	return compactor;
+}
+
+void ary_compactor_destroy(struct ary_compactor *compactor)
+{
+	free(compactor->past);
+	ary_mutex_release(&compactor->lock);
+	ary_cond_release(&compactor->work);
+	ary_pacer_release(&compactor->pacer);
+	free(compactor);
+}
+
 enum ary_status ary_compact_start(struct ary_store *store, struct ary_error *err)
 {
-	store->compactor.stopping = false;
-	return ary_thread_start(&store->compactor.thread, "compaction", run, store, err);
+	store->compactor->stopping = false;
+	return ary_thread_start(&store->compactor->thread, "compaction", run, store, err);
 }
 
 void ary_compact_stop(struct ary_store *store)
 {
-	struct ary_compactor *compactor = &store->compactor;
+	struct ary_compactor *compactor = store->compactor;
 	ary_mutex_lock(&compactor->lock);
 	compactor->stopping = true;
 	ary_pacer_stop(&compactor->pacer);

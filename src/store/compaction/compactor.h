@@ -8,6 +8,20 @@
 
 #include "store/core/state.h"
 
+/* How much a compaction rewrites. Each rewrites what the one before it does, and more. */
+enum ary_compaction_effort {
+	ARY_EFFORT_NONE,
+	ARY_EFFORT_AUTOMATIC,
+	ARY_EFFORT_ASKED,
+	ARY_EFFORT_FULL,
+};
+
+/* Makes a compactor whose thread does not run yet. Returns owned. */
+struct ary_compactor *ary_compactor_create(void);
+
+/* Takes COMPACTOR, whose thread must have ended. */
+void ary_compactor_destroy(struct ary_compactor *compactor);
+
 ARY_MUST_CHECK enum ary_status ary_compact_start(struct ary_store *store, struct ary_error *err);
 
 /* Cancels the current merge and ends the thread. Waiting requests are answered with SHUTDOWN. Does

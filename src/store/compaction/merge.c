@@ -13,10 +13,10 @@
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/commit/watermark_file.h"
+#include "store/compaction/compactor_private.h"
 #include "store/core/rate_limit.h"
 #include "store/core/visibility.h"
 #include "store/datadir/log_reader.h"
-#include "store/raftlog/raft_log.h"
 
 enum { COPY_BUFFER_BYTES = 1 << 20 };
 
@@ -65,9 +65,9 @@ static enum ary_status append(struct work *work, struct ary_bytes lines, struct 
 	work->write_failed = status != ARY_OK;
 	if (status != ARY_OK)
 		return output_failure(status);
-	atomic_fetch_add_explicit(&work->store->compactor.written_bytes, bytes,
+	atomic_fetch_add_explicit(&work->store->compactor->written_bytes, bytes,
 				  memory_order_relaxed);
-	ary_pace(work->store, &work->store->compactor.pacer, bytes);
+	ary_pace(work->store, &work->store->compactor->pacer, bytes);
 	return ARY_OK;
 }
 
@@ -133,7 +133,7 @@ static enum ary_status put_first_line(struct work *work, struct ary_error *err)
 		.log = newest_number(work),
 		.base = work->merge->logs[0]->base,
 		.cleaned = work->merge->seq,
-		.merges = work->store->compactor.merges + 1,
+		.merges = work->store->logs.merges + 1,
 		.others = sum_others(work),
 	};
 	enum ary_status status = put_control_line(work, &record, err);
@@ -202,7 +202,7 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 				 struct ary_error *err)
 {
 	struct work *work = context;
-	struct ary_compactor *compactor = &work->store->compactor;
+	struct ary_compactor *compactor = work->store->compactor;
 	if (ary_pacer_is_stopped(&compactor->pacer))
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
 	atomic_fetch_add_explicit(&compactor->scanned_bytes, line->line.size, memory_order_relaxed);
@@ -409,7 +409,7 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
 	struct move *move = context;
 	struct ary_store *store = move->work->store;
 	const struct ary_record *record = line->record;
-	ary_pace(store, &store->compactor.pacer, line->line.size);
+	ary_pace(store, &store->compactor->pacer, line->line.size);
 	if (record->op != ARY_OP_SET && record->op != ARY_OP_PART)
 		return ARY_OK;
 	move->moved[move->count] = (struct moved){
@@ -461,7 +461,7 @@ static enum ary_status take_over(struct work *work, struct ary_error *err)
 	if (status == ARY_OK)
 		remove_files(work->store, merged, count - 1);
 	else
-		work->store->compactor.broken = true;
+		work->store->logs.broken = true;
 	for (size_t i = 0; i < count; i++)
 		ary_segment_unref(merged[i]);
 	free(merged);
@@ -510,15 +510,27 @@ static enum ary_status merge_logs(struct work *work, struct ary_error *err)
 		ary_history_keep_commit(&work->history);
 	if (status != ARY_OK)
 		return status;
-	work->store->compactor.merges++;
+	work->store->logs.merges++;
 	return take_over(work, err);
+}
+
+static struct ary_history_estimate estimate(const struct ary_merge *merge)
+{
+	uint64_t bytes = 0;
+	for (size_t i = 0; i < merge->count; i++)
+		bytes += atomic_load(&merge->logs[i]->bytes);
+	return (struct ary_history_estimate){
+		.dropped_bytes = bytes - ary_min_u64(bytes, merge->kept_bytes),
+		.kept_bytes = merge->kept_bytes,
+	};
 }
 
 enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *wanted,
 			      struct ary_log **unreadable_out, struct ary_error *err)
 {
 	struct work work = {.store = store, .merge = wanted, .err = err};
-	ary_history_keep_begin(&work.history, store, wanted);
+	ary_history_keep_begin(&work.history, store, &store->compactor->pacer,
+			       wanted->wants_history, estimate(wanted));
 	enum ary_status status = merge_logs(&work, err);
 	if (work.unreadable != NULL)
 		*unreadable_out = work.unreadable;

@@ -47,15 +47,12 @@ struct ary_merge {
 /* Merges the logs of WANTED. Afterwards one log is in their place.
  * NO_SPACE, IO, NO_MEMORY, BUSY, CORRUPT, CANCELLED: the store's contents and files are unchanged.
  * There is one exception: the new log was committed, but reading it back failed. Then the old logs
- * and the new one stay open, the compactor is `broken`, and no further merge may run.
+ * and the new one stay open, the segment table is `broken`, and no further merge may run.
  * READ_ONLY, UNCERTAIN: the store is read-only, or has become so.
  * If the merge failed because a log cannot be read, *UNREADABLE_OUT is set to that log. */
 ARY_MUST_CHECK enum ary_status ary_merge_run(struct ary_store *store,
 					     const struct ary_merge *wanted,
 					     struct ary_log **unreadable_out,
 					     struct ary_error *err);
-
-/* A line of this size is written from where it was read: a copy would cost more than a write. */
-enum { ARY_MERGE_UNBUFFERED_BYTES_MIN = 128 * 1024 };
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
+#include "store/compaction/compactor_private.h"
 #include "store/core/rate_limit.h"
 #include "store/raftlog/raft_log.h"
 
@@ -29,7 +30,7 @@ static enum ary_status seal(struct ary_store *store, struct purge *purge)
 		return ARY_OK;
 	if (ary_tail_is_empty(store))
 		return ary_append_seal(store, purge->err);
-	committer->tail.wants_seal = true;
+	committer->wants_seal = true;
 	return ary_fail(purge->err, ARY_BUSY,
 			"deleted values may remain in the active log, because its last records are "
 			"not committed; compact again when the cluster has a leader");
@@ -41,7 +42,7 @@ static void check_obstacles(struct ary_store *store, struct ary_job *job)
 	struct purge *purge = job->context;
 	if (atomic_load(&store->read_only))
 		purge->status = ary_store_ready(store, purge->err);
-	else if (ary_pacer_is_stopped(&store->compactor.pacer))
+	else if (ary_pacer_is_stopped(&store->compactor->pacer))
 		purge->status = ary_fail(purge->err, ARY_CANCELLED, "the compaction was cancelled");
 	else if (ary_parts_has_retired(&store->parts, purge->seq))
 		purge->status =
@@ -54,7 +55,7 @@ static void check_obstacles(struct ary_store *store, struct ary_job *job)
 	purge->is_over = purge->status != ARY_BUSY ||
 			 ary_monotonic_ms(store->options.env) >= purge->end_ms;
 	if (purge->is_over)
-		store->committer.tail.wants_seal = false;
+		store->committer.wants_seal = false;
 }
 
 enum ary_status ary_purge_prepare(struct ary_store *store, uint64_t seq, struct ary_error *err)

@@ -7,7 +7,7 @@
 #include "base/number.h"
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
-#include "store/compaction/compactor.h"
+#include "store/compaction/compactor_private.h"
 #include "store/compaction/merge.h"
 #include "store/compaction/picker.h"
 #include "store/compaction/purge.h"
@@ -103,7 +103,7 @@ static void make_plan(struct round *round)
 		round->figures[i] = ary_plan_log_of(round->logs[i], round->kept_ms);
 		round->figures[i].unreadable =
 			round->spares_unreadable &&
-			was_unreadable(&round->store->compactor, round->logs[i]);
+			was_unreadable(round->store->compactor, round->logs[i]);
 	}
 	if (round->store->is_shared)
 		spare_recent(round);
@@ -177,7 +177,7 @@ static uint64_t find_room(struct ary_store *store)
 
 static void tell_selection(const struct round *round)
 {
-	struct ary_compactor *compactor = &round->store->compactor;
+	struct ary_compactor *compactor = round->store->compactor;
 	uint64_t logs = 0;
 	uint64_t bytes = 0;
 	for (size_t i = 0; i < round->plan.count; i++) {
@@ -211,7 +211,7 @@ static void lower_clean(const struct round *round, size_t first, size_t end, uin
 /* Whether the failure STATUS concerns only one merge, so that the next merges can go on. */
 static bool is_its_own(const struct round *round, enum ary_status status)
 {
-	return !round->store->compactor.broken &&
+	return !round->store->logs.broken &&
 	       (status == ARY_NO_SPACE || status == ARY_CORRUPT || status == ARY_IO);
 }
 
@@ -255,7 +255,7 @@ static enum ary_status run_plan(struct round *round, struct ary_error *err)
 		next = end;
 	}
 	if (unreadable != NULL)
-		note_unreadable(&round->store->compactor, unreadable);
+		note_unreadable(round->store->compactor, unreadable);
 	if (status != ARY_OK || failure.status == ARY_OK)
 		return status;
 	*err = failure;
@@ -265,10 +265,10 @@ static enum ary_status run_plan(struct round *round, struct ary_error *err)
 /* Chooses logs once, and merges them. */
 static enum ary_status run_pass(struct round *round, struct ary_error *err)
 {
-	if (ary_pacer_is_stopped(&round->store->compactor.pacer))
+	if (ary_pacer_is_stopped(&round->store->compactor->pacer))
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
 	/* This comes before a log is sealed in vain. */
-	if (round->store->compactor.broken)
+	if (round->store->logs.broken)
 		return ary_fail(
 			err, ARY_IO,
 			"an earlier compaction could not be taken over; restart to compact again");
@@ -309,11 +309,11 @@ enum ary_status ary_round_run(struct ary_store *store, enum ary_compaction_effor
 			      bool *selected_out, struct ary_error *err)
 {
 	struct round round = {.store = store, .effort = effort, .err = err};
-	size_t *unreadable_count = &store->compactor.unreadable_count;
+	size_t *unreadable_count = &store->compactor->unreadable_count;
 	struct ary_error obstacle;
 	enum ary_status prepared =
 		effort == ARY_EFFORT_FULL
-			? ary_purge_prepare(store, store->compactor.started_seq, &obstacle)
+			? ary_purge_prepare(store, store->compactor->started_seq, &obstacle)
 			: ARY_OK;
 	/* The merges that are possible still free space. */
 	enum ary_status status = prepared == ARY_BUSY || prepared == ARY_NO_SPACE ? ARY_OK

@@ -6,7 +6,7 @@
 #ifndef ARY_STORE_COMPACTION_RUN_H
 #define ARY_STORE_COMPACTION_RUN_H
 
-#include "store/core/state.h"
+#include "store/compaction/compactor.h"
 
 /* Whether a compaction that starts by itself would find logs that are worth it. Does not access the
  * disk. Threads: the commit thread's. */
@@ -15,7 +15,7 @@ bool ary_round_pays(struct ary_store *store);
 /* Runs a compaction that rewrites as much as EFFORT says. It seals the active log first if that log
  * is worth it. OK also if no log is worth it. *SELECTED_OUT is set to true if one is.
  * NO_SPACE, IO, CORRUPT: some logs did not fit on the disk, or could not be read or written. The
- * others are merged, now or by the next compaction, unless the compactor is `broken`.
+ * others are merged, now or by the next compaction, unless the segment table is `broken`.
  * NO_MEMORY, BUSY, CANCELLED: finished merges stay, and the store's contents are unchanged.
  * READ_ONLY, UNCERTAIN: the store is read-only, or has become so. */
 ARY_MUST_CHECK enum ary_status ary_round_run(struct ary_store *store,

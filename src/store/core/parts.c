@@ -459,6 +459,7 @@ static enum ary_status check_whole(const struct ary_upload *upload, struct ary_e
 enum ary_status ary_parts_settle_held(struct ary_store *store, struct ary_upload **held,
 				      struct ary_error *err)
 {
+	struct ary_upload *unfinished = NULL;
 	while (*held != NULL) {
 		struct ary_upload *upload = *held;
 		enum ary_status status = check_whole(upload, err);
@@ -467,11 +468,12 @@ enum ary_status ary_parts_settle_held(struct ary_store *store, struct ary_upload
 		*held = upload->due_next;
 		upload->due_next = NULL;
 		if (store->is_shared && upload->large.count == 0) {
-			upload->due_next = store->committer.tail.uploads;
-			store->committer.tail.uploads = upload;
+			upload->due_next = unfinished;
+			unfinished = upload;
 		} else {
 			ary_parts_let_go(upload);
 		}
 	}
+	*held = unfinished;
 	return ARY_OK;
 }

@@ -151,9 +151,9 @@ struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload
 /* Lets go of the uploads with seqs from FIRST to LAST, which will never be named. */
 void ary_parts_end_held(struct ary_upload **held, uint64_t first, uint64_t last);
 
-/* Lets go of all, so that the parts that a present value names are left. If several machines share
- * the store, the others may go on with those that have no value yet. CORRUPT: a present value lacks
- * a part. */
+/* Lets go of all, so that the parts that a present value names are left. In a replicated store,
+ * uploads without a value stay in HELD, because the leader may go on with them. CORRUPT: a present
+ * value lacks a part. */
 ARY_MUST_CHECK enum ary_status ary_parts_settle_held(struct ary_store *store,
 						     struct ary_upload **held,
 						     struct ary_error *err);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/core/rate_limit.h"
 
+#include "store/core/state.h"
+
 /* Time that was not used is saved up for so long, and waits shorter than that are put off. */
 static const uint64_t SLACK_NS = 20000000;
 

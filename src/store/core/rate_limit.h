@@ -6,7 +6,20 @@
 #ifndef ARY_STORE_CORE_RATE_LIMIT_H
 #define ARY_STORE_CORE_RATE_LIMIT_H
 
-#include "store/core/state.h"
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "env/thread.h"
+
+struct ary_store;
+
+struct ary_pacer {
+	uint64_t due_ns; /* the thread's own: when it may read or write more */
+	_Atomic bool stopped;
+	struct ary_mutex lock; /* held while `stopped` is set to true */
+	struct ary_cond changed;
+};
 
 void ary_pacer_init(struct ary_pacer *pacer);
 void ary_pacer_release(struct ary_pacer *pacer);

@@ -55,6 +55,9 @@ struct ary_logs {
 	const struct ary_log *announced; /* a merged log that has no place in the order yet; or
 					  * NULL. Records that have moved to it still count as live
 					  * in the logs that it replaces */
+	/* Only the open and the compaction thread change these, without the lock: */
+	uint64_t merges; /* how many this store has made */
+	bool broken; /* the index could not be moved to a merged log: no further merge may run */
 };
 
 /* The sums over all logs. */

@@ -12,14 +12,12 @@
 #include "env/thread.h"
 #include "index/index.h"
 #include "log/watermark.h"
-#include "store/commit/pending.h"
 #include "store/core/expiry.h"
 #include "store/core/parts.h"
 #include "store/core/read_pool.h"
 #include "store/core/replicator.h"
 #include "store/core/segment_table.h"
 #include "store/core/visibility.h"
-#include "store/history/worker.h"
 #include "store/store.h"
 
 /* Work that only the commit thread may do. Another thread requests it and waits for it. */
@@ -74,22 +72,6 @@ struct ary_watermark_file {
 /* How many Expire records one group may have. */
 enum { ARY_GROUP_ENDED_MAX = 256 };
 
-/* The end of the log of a store that several machines share; see store/raftlog/raft_log.h. */
-struct ary_tail {
-	uint64_t offset;      /* in the active log: records from here on are not in the index */
-	struct ary_buf terms; /* of struct ary_term_run, in order */
-	struct ary_members members;
-	struct ary_members
-		next; /* found after the committed records by the open; see replicator.h */
-	uint64_t next_seq;
-	struct ary_upload *uploads; /* that records to come may name; held, and linked by
-				     * due_next */
-	struct ary_buf dropped;	    /* seqs of uploads whose Drop records are still to be written */
-	size_t dropped_in_group; /* so many bytes of it have their records in the present group */
-	uint64_t loaded_seq; /* the last one that the open applied; 0: this node has led since */
-	bool wants_seal;     /* the active log counts as full, for a full compaction */
-};
-
 /* When the current group, or else the last one, was begun, written and synced. 0: it was not. */
 struct ary_group_times {
 	uint64_t begun_ns;
@@ -109,6 +91,7 @@ struct ary_committer {
 	uint32_t slot;		  /* of the log to be created, if `has_slot` */
 	bool has_slot;
 	bool rotation_postponed;    /* the next log could not be created, and that was logged */
+	bool wants_seal;	    /* the active log counts as full, for a full compaction */
 	bool mark_due;		    /* the run's first group begins with a Mark, and is synced */
 	bool wrote;		    /* this run has appended something */
 	bool dirty;		    /* some appended data is not synced */
@@ -121,8 +104,10 @@ struct ary_committer {
 	bool full_told;		    /* it was logged that the disk is full, and not yet that it
 				       * has room again */
 	uint64_t space_probe_ns;    /* a full disk is not checked again before this */
+	uint64_t quiet_stale_bytes; /* there were this many stale bytes when no log was worth a
+				     * compaction; 0: unknown */
 	struct ary_watermark_file watermark;
-	struct ary_tail tail;
+	struct ary_tail *tail;			       /* owned; see store/raftlog/raft_log.h */
 	uint64_t order_due_ns;			       /* when `run` of the order must be called */
 	struct ary_expired ended[ARY_GROUP_ENDED_MAX]; /* the group has their Expire records */
 	size_t ended_count;
@@ -131,117 +116,12 @@ struct ary_committer {
 	uint64_t expire_due_ns;	  /* before this, Expire records get no group of their own.
 				       * 0: no expired value is known */
 	struct ary_group_times times;
-	size_t group_writes;	/* writes in the last group that belong to no upload */
-	size_t group_parts;	/* parts in the last group */
-	uint64_t writes_ns;	/* when the last group with `group_writes` began; 0: never */
-	uint64_t plain_sync_ns; /* an estimate of how long a group without parts syncs */
-	struct ary_buf lines;	/* the encoded records of one group */
-	struct ary_group group; /* the writes decided so far */
-};
-
-/* A log that the open did not read, and that is still to be verified. */
-struct ary_unread_log {
-	uint32_t slot;
-	uint64_t seq_first;
-	uint64_t bytes;
-	uint64_t lines;
-};
-
-/* Limits the speed of one thread's background work, and tells it to stop; see store/core/rate_limit.h. */
-struct ary_pacer {
-	uint64_t due_ns; /* the thread's own: when it may read or write more */
-	_Atomic bool stopped;
-	struct ary_mutex lock; /* held while `stopped` is set to true */
-	struct ary_cond changed;
-};
-
-/* The thread that verifies unread records in the background; see store/recovery/scrub.h. */
-struct ary_scrubber {
-	struct ary_thread thread;
-	struct ary_pacer pacer;
-	struct ary_unread_log *logs; /* owned */
-	size_t log_count;
-	uint64_t bytes; /* the thread's own: verified so far */
-};
-
-/* How much a compaction rewrites. Each rewrites what the one before it does, and more. */
-enum ary_compaction_effort {
-	ARY_EFFORT_NONE,
-	ARY_EFFORT_AUTOMATIC,
-	ARY_EFFORT_ASKED,
-	ARY_EFFORT_FULL,
-};
-
-/* How many unreadable logs are remembered. */
-enum { ARY_UNREADABLE_MAX = 16 };
-
-/* The compaction thread, and the requests that wait for it. */
-struct ary_compactor {
-	struct ary_thread thread;
-	struct ary_pacer pacer; /* stopped: the current run is cancelled */
-	bool broken;		/* the thread's own: the index could not be moved to a merged
-				    * log, and no further merge may run */
-	uint32_t unreadable[ARY_UNREADABLE_MAX]; /* the thread's own: slots of logs that a merge
-						  * could not read */
-	size_t unreadable_count;
-	uint64_t merges;	    /* the thread's own: how many this store has made */
-	uint64_t quiet_stale_bytes; /* the commit thread's own: there were this many stale bytes
-				     * when no log was worth a compaction; 0: unknown */
-	uint64_t active_block; /* the commit thread's own: the number of the active log, and how
-				    * many blocks it has for readers of the past */
-	struct ary_mutex lock; /* guards all that follows, except the atomic counters */
-	struct ary_cond work;  /* signalled when a run begins, and to end the thread */
-	struct ary_compaction_request *waiting; /* for the current run, or for the next one */
-	struct ary_compaction_request *leaving; /* were waiting when the current run was
-						 * cancelled */
-	size_t waiting_count;			/* of both lists */
-	enum ary_compaction_effort effort;	/* of the current run, if the report is RUNNING */
-	enum ary_compaction_effort wanted;	/* of the run that follows it, or NONE */
-	bool cancelled;				/* the current run was cancelled by a request */
-	bool stopping;
-	struct ary_compaction_report report;
-	struct ary_compaction_report *past; /* a ring, by run number; NULL: none, or no memory */
-	uint64_t started_seq;		    /* of the last record when the current run began */
-	uint64_t started_ns;		    /* when the current run began */
-	uint64_t retry_ns;		    /* after a failure, no compaction starts by itself
-						 * before this */
-	_Atomic uint64_t scanned_bytes;
-	_Atomic uint64_t written_bytes;
-	_Atomic uint64_t records_kept;
-	_Atomic uint64_t records_dropped;
-};
-
-/* A file in the folder `history` to which a Seal leads. */
-struct ary_history_entry {
-	struct ary_history_ref past;
-	uint64_t made_ms; /* when it was made, by the machine's clock */
-	uint64_t end;	  /* of its lines; its Seal follows */
-	uint64_t bytes;
-	uint64_t log_bytes; /* the size of all logs before that merge */
-	bool has_all_lines; /* proved, as long as the file has `bytes`; see store/archive/check.h */
-};
-
-/* Where the lines are that compactions have dropped; see store/archive/table.h. */
-struct ary_history_table {
-	/* Constant after open: */
-	bool is_whole; /* no compaction has dropped anything */
-	bool has_seal; /* the log with `seal_slot` is the last merge, and its Seal knows
-				    * all others. Otherwise an earlier version may have dropped
-				    * anything up to `opened_seq` */
-	uint32_t seal_slot;
-	uint64_t opened_seq;
-	uint64_t opened_ms;
-	/* Not constant: */
-	_Atomic uint64_t early_drops; /* see store/archive/early_drop.h */
-	struct ary_mutex lock;	      /* guards all that follows */
-	bool is_loaded;
-	bool has_leftovers;		   /* the folder may have files that no entry is about */
-	struct ary_dir *dir;		   /* NULL: there is no folder, or it was not needed yet */
-	struct ary_history_entry *entries; /* the oldest first; owned */
-	size_t count;
-	size_t capacity;
-	uint64_t since; /* no entry has a seq that is not above it */
-	uint64_t since_ms;
+	size_t group_writes;	 /* writes in the last group that belong to no upload */
+	size_t group_parts;	 /* parts in the last group */
+	uint64_t writes_ns;	 /* when the last group with `group_writes` began; 0: never */
+	uint64_t plain_sync_ns;	 /* an estimate of how long a group without parts syncs */
+	struct ary_buf lines;	 /* the encoded records of one group */
+	struct ary_group *group; /* the writes decided so far; owned */
 };
 
 /* How far readers can see, and who is told of it; see visibility.h. */
@@ -252,19 +132,6 @@ struct ary_news {
 	_Atomic bool is_awaited; /* the listener is to be called */
 	struct ary_mutex lock;	 /* guards `listener`, also while it is called */
 	struct ary_feed_listener listener;
-};
-
-/* Where keys live; see store/placement/write_guard.h. */
-struct ary_places_state {
-	_Atomic bool exist;	  /* there is a place */
-	_Atomic bool are_wanted;  /* a step was submitted, and the store has no table */
-	struct ary_mutex lock;	  /* held while `table` is changed, and while others read it */
-	struct ary_places *table; /* held; NULL: the store never had places */
-	/* The commit thread's own: */
-	struct ary_places *next; /* after the steps in the group; held. NULL: it has none */
-	struct ary_places *made; /* for the step that is being decided; held */
-	struct ary_buf text;	 /* the value of that step */
-	struct ary_error error;	 /* why the store still has no table */
 };
 
 /* How the lower folders notify the background features above them. open.c sets the functions. */
@@ -314,12 +181,14 @@ struct ary_store {
 	struct ary_logs logs;
 	struct ary_parts parts;
 	struct ary_queue queue;
-	struct ary_compactor compactor;
-	struct ary_history_table history;
-	struct ary_scrubber scrubber;
-	struct ary_past_thread past;
 	struct ary_read_pool read_pool;
-	struct ary_places_state places;
+
+	/* The features. Each struct is private to its folder; open.c creates and destroys them. */
+	struct ary_places_state *places;   /* placement */
+	struct ary_history_table *history; /* archive */
+	struct ary_past_thread *past;	   /* history */
+	struct ary_scrubber *scrubber;	   /* recovery */
+	struct ary_compactor *compactor;   /* compaction */
 
 	struct ary_committer committer;
 
@@ -341,6 +210,7 @@ struct ary_store {
 	_Atomic uint64_t members_seq;	 /* of the last Members record; merges keep it */
 
 	_Atomic bool has_places;     /* it has format version 3 or 4, because it had a place */
+	_Atomic bool wants_places;   /* a migration step was submitted without `has_places` */
 	_Atomic bool has_snapshot;   /* SNAPSHOT may exist */
 	_Atomic bool is_damaged;     /* a damaged line was read, so there must be no SNAPSHOT */
 	_Atomic bool snapshot_due;   /* a log was sealed since the compaction thread last considered

@@ -5,7 +5,9 @@
 
 #include "base/number.h"
 #include "store/commit/append.h"
+#include "store/core/state.h"
 #include "store/history/history_private.h"
+#include "store/history/worker_private.h"
 #include "store/placement/placement.h"
 
 /* Lines without data have revisions, too, and clients get them in Marks. So many of them may follow
@@ -90,7 +92,7 @@ static enum ary_status step(struct ary_past_files *files, struct ary_past_restor
 enum ary_status ary_past_jumps_find_restore(struct ary_past_files *files,
 					    struct ary_past_change *out, struct ary_error *err)
 {
-	struct ary_past_thread *shared = &files->store->past;
+	struct ary_past_thread *shared = files->store->past;
 	enum ary_status status = ARY_OK;
 	ary_mutex_lock(&shared->lock);
 	struct ary_past_restore known = shared->restore;

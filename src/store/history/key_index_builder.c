@@ -31,6 +31,7 @@ struct progress {
 
 struct making {
 	struct ary_store *store;
+	struct ary_pacer *pacer;
 	const struct ary_past_source *file;
 	const struct progress *done;
 	uint64_t start; /* of the block */
@@ -45,7 +46,7 @@ static enum ary_status take_line(void *context, const struct ary_past_line *line
 	struct making *making = context;
 	struct ary_past_head *head = &making->head;
 	uint64_t time_ms = line->record->time_ms;
-	ary_pace(making->store, &making->store->compactor.pacer, line->place.size);
+	ary_pace(making->store, making->pacer, line->place.size);
 	head->last = line->place.offset;
 	head->time_min = ary_min_u64(head->time_min, time_ms);
 	head->is_ordered = head->is_ordered != 0 && time_ms >= making->time_last;
@@ -111,12 +112,14 @@ static enum ary_status write_table(struct making *making, struct ary_error *err)
 }
 
 /* Makes the table after the last one of file NUMBER, which was entered. */
-static enum ary_status make_next(struct ary_store *store, struct ary_past_files *files,
+static enum ary_status make_next(struct ary_past_files *files, struct ary_pacer *pacer,
 				 size_t number, const struct progress *done, struct ary_error *err)
 {
+	struct ary_store *store = files->store;
 	const struct ary_past_source *file = &files->files[number];
 	struct making making = {
 		.store = store,
+		.pacer = pacer,
 		.file = file,
 		.done = done,
 		.start = done->count * store->options.past_block_bytes,
@@ -233,17 +236,17 @@ static bool find_progress(struct ary_past_files *files, struct progress *done)
 }
 
 /* As ary_past_make_table, for the files that FILES hold. */
-static bool make_table(struct ary_store *store, struct ary_past_files *files,
+static bool make_table(struct ary_past_files *files, struct ary_pacer *pacer,
 		       const struct progress *done)
 {
 	struct ary_error err = {.status = ARY_OK};
 	for (size_t i = 0; i < files->count; i++) {
-		if (!lacks_table(store, &files->files[i], &done[i]) ||
+		if (!lacks_table(files->store, &files->files[i], &done[i]) ||
 		    ary_past_files_enter(files, i, NULL) != ARY_OK)
 			continue;
 		/* The file may be gone by now. */
 		enum ary_status status = files->files[i].lines.end > 0
-						 ? make_next(store, files, i, &done[i], &err)
+						 ? make_next(files, pacer, i, &done[i], &err)
 						 : ARY_OK;
 		ary_past_files_leave(files, i);
 		if (status == ARY_OK || status == ARY_SHUTDOWN)
@@ -254,7 +257,7 @@ static bool make_table(struct ary_store *store, struct ary_past_files *files,
 	return false;
 }
 
-bool ary_past_make_table(struct ary_store *store)
+bool ary_past_make_table(struct ary_store *store, struct ary_pacer *pacer)
 {
 	struct ary_past_files *files;
 	if (!store->options.prove_logs || atomic_load(&store->read_only))
@@ -263,7 +266,7 @@ bool ary_past_make_table(struct ary_store *store)
 	if (atomic_load(&store->disk_full))
 		sweep_tables(store, NULL, NULL);
 	if (atomic_load(&store->disk_full) || !may_make(store) ||
-	    ary_past_files_open(store, &store->compactor.pacer.stopped, &files, NULL) != ARY_OK)
+	    ary_past_files_open(store, &pacer->stopped, &files, NULL) != ARY_OK)
 		return false;
 	/* All lines of a complete block are committed, so they all count. */
 	files->last = UINT64_MAX;
@@ -271,7 +274,7 @@ bool ary_past_make_table(struct ary_store *store)
 	bool is_made = false;
 	if (done != NULL && find_progress(files, done)) {
 		sweep_tables(store, files, done);
-		is_made = make_table(store, files, done);
+		is_made = make_table(files, pacer, done);
 	}
 	free(done);
 	ary_past_files_unref(files);

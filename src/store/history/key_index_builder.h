@@ -8,13 +8,14 @@
 
 #include <stdbool.h>
 
+struct ary_pacer;
 struct ary_store;
 
 /* Whether the store has enough bytes for a table. Threads: any. */
 bool ary_past_make_pays(struct ary_store *store);
 
-/* Makes one table. False: no complete block lacks one, or it cannot be made now. Failures are
- * logged. */
-bool ary_past_make_table(struct ary_store *store);
+/* Makes one table, as fast as PACER allows. False: no complete block lacks one, or it cannot be
+ * made now, or PACER was stopped. Failures are logged. */
+bool ary_past_make_table(struct ary_store *store, struct ary_pacer *pacer);
 
 #endif

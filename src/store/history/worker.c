@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/history/worker.h"
 
-#include "store/core/state.h"
+#include <stdlib.h>
 
-void ary_past_thread_init(struct ary_past_thread *thread)
+#include "base/alloc.h"
+#include "store/core/state.h"
+#include "store/history/worker_private.h"
+
+struct ary_past_thread *ary_past_thread_create(void)
 {
+	struct ary_past_thread *thread = ARY_NEW(struct ary_past_thread);
 	ary_mutex_init(&thread->lock);
 	ary_cond_init(&thread->work);
+	return thread;
 }
 
 /* Takes the next question, and waits for one if there is none. NULL: the thread must end. */
@@ -64,7 +70,7 @@ static enum ary_status add_locked(struct ary_past_thread *thread,
 
 void ary_past_ask(struct ary_store *store, struct ary_past_question *question)
 {
-	struct ary_past_thread *thread = &store->past;
+	struct ary_past_thread *thread = store->past;
 	struct ary_error err;
 	ary_mutex_lock(&thread->lock);
 	enum ary_status status = add_locked(thread, question, &err);
@@ -75,7 +81,7 @@ void ary_past_ask(struct ary_store *store, struct ary_past_question *question)
 
 void ary_past_refuse(struct ary_store *store)
 {
-	struct ary_past_thread *thread = &store->past;
+	struct ary_past_thread *thread = store->past;
 	struct ary_error err;
 	ary_mutex_lock(&thread->lock);
 	atomic_store(&thread->stopped, true);
@@ -92,9 +98,10 @@ void ary_past_refuse(struct ary_store *store)
 	}
 }
 
-void ary_past_thread_release(struct ary_past_thread *thread)
+void ary_past_thread_destroy(struct ary_past_thread *thread)
 {
 	ary_thread_join(&thread->thread);
 	ary_mutex_release(&thread->lock);
 	ary_cond_release(&thread->work);
+	free(thread);
 }

@@ -10,7 +10,6 @@
 #include <stdbool.h>
 
 #include "base/status.h"
-#include "env/thread.h"
 #include "store/store.h"
 
 /* So many questions may wait at once. */
@@ -28,34 +27,15 @@ struct ary_past_question {
 	struct ary_past_question *next; /* private */
 };
 
-/* What readers have found out about restores (jumps.h), so that the next one need not. */
-struct ary_past_restore {
-	uint64_t searched; /* the jumps up to this seq were looked at */
-	uint64_t seq;	   /* the first change of the last restore among them; 0: there is none */
-	uint64_t time_ms;  /* of that change */
-};
-
-/* Part of the store. */
-struct ary_past_thread {
-	struct ary_thread thread;
-	struct ary_mutex lock; /* guards what follows, except `stopped` */
-	struct ary_cond work;
-	struct ary_past_question *first;
-	struct ary_past_question *last;
-	size_t count;
-	bool has_started;
-	struct ary_past_restore restore;
-	atomic_bool stopped;
-};
-
-void ary_past_thread_init(struct ary_past_thread *thread);
+/* Makes a worker whose thread does not run yet. Returns owned. */
+struct ary_past_thread *ary_past_thread_create(void);
 
 void ary_past_ask(struct ary_store *store, struct ary_past_question *question);
 
 /* Ends the present question soon, and gives SHUTDOWN to those that wait and to all later ones. */
 void ary_past_refuse(struct ary_store *store);
 
-/* Waits for the end of the thread, after ary_past_refuse. Nobody may ask any more. */
-void ary_past_thread_release(struct ary_past_thread *thread);
+/* Takes THREAD, after ary_past_refuse, and waits for its end. Nobody may ask any more. */
+void ary_past_thread_destroy(struct ary_past_thread *thread);
 
 #endif

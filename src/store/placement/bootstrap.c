@@ -4,7 +4,7 @@
 #include "store/commit/group.h"
 #include "store/commit/precondition.h"
 #include "store/core/visibility.h"
-#include "store/placement/write_guard.h"
+#include "store/placement/placement_private.h"
 
 /* Tells all machines that the store can have places. */
 static enum ary_status announce_places(struct ary_store *store, struct ary_error *err)
@@ -61,11 +61,11 @@ static enum ary_status found_places(struct ary_store *store, struct ary_error *e
 enum ary_status ary_places_found_for(struct ary_store *store, const struct ary_write *writes,
 				     struct ary_error *err)
 {
-	struct ary_error *why = &store->places.error;
+	struct ary_error *why = &store->places->error;
 	while (writes != NULL && writes->step == NULL)
 		writes = writes->next;
-	if (store->places.table != NULL)
-		atomic_store(&store->places.are_wanted, false);
+	if (store->places->table != NULL)
+		atomic_store(&store->wants_places, false);
 	else if (writes != NULL && ary_places_may_found(store, &writes->step->place, why))
 		why->status = found_places(store, why);
 	return ary_order_check_leader(store, err);

@@ -7,7 +7,8 @@
 #include "base/alloc.h"
 #include "base/number.h"
 #include "store/commit/append.h"
-#include "store/placement/write_guard.h"
+#include "store/commit/pending.h"
+#include "store/placement/placement_private.h"
 
 /* How long writes below a prefix are refused after a change has come too late for the copy. */
 static const uint64_t HOLD_NS = 2000000000;
@@ -21,7 +22,7 @@ static const uint64_t HOLD_NS = 2000000000;
 /* Returns the table that counts after the steps of the group so far. */
 static struct ary_places *decided(const struct ary_store *store)
 {
-	return store->places.next != NULL ? store->places.next : store->places.table;
+	return store->places->next != NULL ? store->places->next : store->places->table;
 }
 
 /* Returns the place with exactly PREFIX, or NULL. */
@@ -98,7 +99,8 @@ static enum ary_status claim(const struct step *step)
 	bool is_new = ary_places_at(decided(store), 0) == NULL;
 
 	/* The value of ARY_PLACES_KEY is there already. */
-	if (is_new && (store->committer.group.count > 0 || ary_index_count(store->index) > 1))
+	if (is_new &&
+	    (!ary_group_is_empty(store->committer.group) || ary_index_count(store->index) > 1))
 		return refuse(step, NOT_EMPTY);
 	if (!is_new && step->around->state == ARY_PLACE_HERE)
 		return refuse(step, "lives here already");
@@ -248,7 +250,7 @@ static enum ary_status allow_step(struct ary_store *store, struct ary_write *wri
 	if (wanted->move > ARY_SOURCE_SEQ_MAX || wanted->copied > ARY_SOURCE_SEQ_MAX)
 		return ary_fail(err, ARY_INVALID, "the number of a change is out of range");
 	if (places == NULL)
-		return ary_fail(err, store->places.error.status, "%s", store->places.error.text);
+		return ary_fail(err, store->places->error.status, "%s", store->places->error.text);
 	if (step.around->state == ARY_PLACE_UNKNOWN)
 		return learn(&step);
 	if (write->step->count != 1)
@@ -358,7 +360,7 @@ static bool write_places(const struct ary_store *store, const struct ary_place *
 enum ary_status ary_places_fill(struct ary_store *store, struct ary_write *write,
 				struct ary_error *err)
 {
-	struct ary_places_state *state = &store->places;
+	struct ary_places_state *state = store->places;
 	const struct ary_place *first = ary_places_at(decided(store), 0);
 	bool are_unknown = first != NULL && first->state == ARY_PLACE_UNKNOWN;
 
@@ -386,7 +388,7 @@ static void copy_notes(const struct ary_places *old, struct ary_places *places, 
 
 void ary_places_note(struct ary_store *store, const struct ary_write *write)
 {
-	struct ary_places_state *state = &store->places;
+	struct ary_places_state *state = store->places;
 	uint64_t seq = store->committer.seq;
 	const struct ary_place *place;
 
@@ -411,7 +413,7 @@ void ary_places_note(struct ary_store *store, const struct ary_write *write)
 
 void ary_places_begin_group(struct ary_store *store)
 {
-	struct ary_places_state *state = &store->places;
+	struct ary_places_state *state = store->places;
 
 	ary_places_release(state->made);
 	ary_places_release(state->next);
@@ -420,9 +422,9 @@ void ary_places_begin_group(struct ary_store *store)
 
 void ary_places_apply(struct ary_store *store)
 {
-	struct ary_places *next = store->places.next;
+	struct ary_places *next = store->places->next;
 
-	store->places.next = NULL;
+	store->places->next = NULL;
 	if (next != NULL)
 		ary_places_set(store, next);
 }

@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/diag.h"
-#include "store/placement/write_guard.h"
+#include "store/placement/placement_private.h"
 
 static const struct ary_place all_here = {.state = ARY_PLACE_HERE};
 
@@ -52,9 +52,27 @@ void ary_places_release(struct ary_places *places)
 		free_places(places);
 }
 
+struct ary_places_state *ary_places_state_create(void)
+{
+	struct ary_places_state *state = ARY_NEW(struct ary_places_state);
+
+	ary_mutex_init(&state->lock);
+	return state;
+}
+
+void ary_places_state_destroy(struct ary_places_state *state)
+{
+	ary_places_release(state->made);
+	ary_places_release(state->next);
+	ary_places_release(state->table);
+	ary_buf_release(&state->text);
+	ary_mutex_release(&state->lock);
+	free(state);
+}
+
 bool ary_places_exist(const struct ary_store *store)
 {
-	return store->places.exist;
+	return store->places->exist;
 }
 
 struct ary_places *ary_places_hold(struct ary_store *store)
@@ -63,10 +81,10 @@ struct ary_places *ary_places_hold(struct ary_store *store)
 
 	if (!ary_places_exist(store))
 		return NULL;
-	ary_mutex_lock(&store->places.lock);
-	places = store->places.table;
+	ary_mutex_lock(&store->places->lock);
+	places = store->places->table;
 	atomic_fetch_add(&places->holds, 1);
-	ary_mutex_unlock(&store->places.lock);
+	ary_mutex_unlock(&store->places->lock);
 	return places;
 }
 
@@ -89,7 +107,7 @@ bool ary_places_are_known(struct ary_store *store)
 
 void ary_places_set(struct ary_store *store, struct ary_places *places)
 {
-	struct ary_places_state *state = &store->places;
+	struct ary_places_state *state = store->places;
 
 	ary_mutex_lock(&state->lock);
 	struct ary_places *before = state->table;
@@ -266,7 +284,7 @@ enum ary_status ary_places_open(struct ary_store *store, struct ary_error *err)
 
 void ary_places_forget_changes(struct ary_store *store)
 {
-	struct ary_places *places = store->places.table;
+	struct ary_places *places = store->places->table;
 
 	for (size_t i = 0; places != NULL && i < places->list.count; i++)
 		places->notes[i].changed = store->committer.seq;
@@ -299,7 +317,7 @@ enum ary_status ary_places_take_line(struct ary_store *store, const struct ary_s
 	struct ary_buf scratch = {0};
 	struct ary_record record;
 
-	if (store->places.table == NULL || line->record->op != ARY_OP_SET ||
+	if (store->places->table == NULL || line->record->op != ARY_OP_SET ||
 	    !ary_bytes_equal(line->record->key, ary_bytes_of(ARY_PLACES_KEY)))
 		return ARY_OK;
 	enum ary_status status = ary_record_decode(line->line, &scratch, &record, err);
@@ -307,12 +325,4 @@ enum ary_status ary_places_take_line(struct ary_store *store, const struct ary_s
 		status = set_text(store, record.value, err);
 	ary_buf_release(&scratch);
 	return status;
-}
-
-void ary_places_close(struct ary_store *store)
-{
-	ary_places_begin_group(store);
-	ary_places_release(store->places.table);
-	ary_buf_release(&store->places.text);
-	ary_mutex_release(&store->places.lock);
 }

@@ -9,39 +9,22 @@
 #ifndef ARY_STORE_PLACEMENT_WRITE_GUARD_H
 #define ARY_STORE_PLACEMENT_WRITE_GUARD_H
 
-#include <stdatomic.h>
-
 #include "log/scan.h"
 #include "store/core/hooks.h"
 #include "store/core/state.h"
 #include "store/placement/placement.h"
 
-/* What the commit thread knows of a place, and what is not stored. */
-struct ary_place_note {
-	struct ary_buf behind; /* see ary_bytes_behind_prefix; constant */
-	uint64_t changed;      /* HERE: no change below the prefix has a higher seq */
-	uint64_t held_ns;      /* HERE: writes are refused until this time; 0: they are not */
-};
-
-struct ary_places {
-	atomic_size_t holds;
-	struct ary_place_list list;   /* constant */
-	struct ary_place_note *notes; /* of each place; owned */
-};
+/* Makes the state of a store without places. Returns owned. */
+struct ary_places_state *ary_places_state_create(void);
+void ary_places_state_destroy(struct ary_places_state *state);
 
 /* Makes the table for the value TEXT; returns owned. CORRUPT, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_places_make(struct ary_bytes text, struct ary_places **out,
 					       struct ary_error *err);
 
-/* Makes PLACES (taken) the table of STORE. */
-void ary_places_set(struct ary_store *store, struct ary_places *places);
-
 /* Reads the table of a store that was just opened. If the value is missing or damaged, all places
  * are unknown. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_places_open(struct ary_store *store, struct ary_error *err);
-
-/* Frees what the commit thread has, and the table. */
-void ary_places_close(struct ary_store *store);
 
 /* ---- The first place ----
  * Older programs must not open a store that has places, because they would take all keys for its
@@ -53,11 +36,6 @@ void ary_places_close(struct ary_store *store);
 
 /* STORE can have places from now on. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_places_found(struct ary_store *store, struct ary_error *err);
-
-/* Whether FIRST, the first step in a store without places, can make it one with places. CONFLICT:
- * the text says why not. */
-bool ary_places_may_found(struct ary_store *store, const struct ary_place *first,
-			  struct ary_error *err);
 
 /* ---- For records that another machine has decided ---- */
 

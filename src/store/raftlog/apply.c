@@ -11,7 +11,7 @@
 #include "store/core/visibility.h"
 #include "store/datadir/validate.h"
 #include "store/placement/write_guard.h"
-#include "store/raftlog/raft_log.h"
+#include "store/raftlog/raft_log_private.h"
 
 /* ---- How far the tail is committed ---- */
 
@@ -63,7 +63,7 @@ static enum ary_status read_tail(struct ary_store *store, uint64_t before, uint6
 				 ary_scan_visit visit, void *context, struct ary_error *err)
 {
 	struct ary_segment *segment = store->committer.active->segment;
-	const struct ary_scan_start range = {.offset = store->committer.tail.offset,
+	const struct ary_scan_start range = {.offset = store->committer.tail->offset,
 					     .seq = before,
 					     .end = end};
 	char name[ARY_NAME_BYTES];
@@ -90,7 +90,7 @@ static void account(struct ary_store *store, const struct extent *extent)
 	}
 	log->is_shared = true;
 	log->lines += extent->lines;
-	atomic_fetch_add(&log->bytes, extent->end - committer->tail.offset);
+	atomic_fetch_add(&log->bytes, extent->end - committer->tail->offset);
 	atomic_fetch_add(&log->tombstone_bytes, extent->tombstone_bytes);
 	atomic_store(&log->removed_ms,
 		     ary_max_u64(atomic_load(&log->removed_ms), extent->removed_ms));
@@ -118,13 +118,13 @@ static bool unlink_upload(struct ary_tail *tail, const struct ary_upload *upload
 
 static void end_upload(struct ary_store *store, struct ary_upload *upload)
 {
-	if (upload != NULL && unlink_upload(&store->committer.tail, upload))
+	if (upload != NULL && unlink_upload(store->committer.tail, upload))
 		ary_parts_let_go(upload);
 }
 
 void ary_tail_keep_upload(struct ary_store *store, struct ary_upload *upload)
 {
-	struct ary_tail *tail = &store->committer.tail;
+	struct ary_tail *tail = store->committer.tail;
 	const struct ary_upload *kept = tail->uploads;
 	while (kept != NULL && kept != upload)
 		kept = kept->due_next;
@@ -138,15 +138,15 @@ void ary_tail_keep_upload(struct ary_store *store, struct ary_upload *upload)
 
 static void end_all_uploads(struct ary_store *store)
 {
-	while (store->committer.tail.uploads != NULL)
-		end_upload(store, store->committer.tail.uploads);
+	while (store->committer.tail->uploads != NULL)
+		end_upload(store, store->committer.tail->uploads);
 }
 
 /* A leader has a tail only after a group that took too long. The clients of the uploads in it were
  * told so, and will not name them. The next group tells the other machines. */
 static void give_up_uploads(struct ary_store *store)
 {
-	struct ary_tail *tail = &store->committer.tail;
+	struct ary_tail *tail = store->committer.tail;
 	struct ary_upload *upload;
 	while ((upload = tail->uploads) != NULL) {
 		tail->uploads = upload->due_next;
@@ -157,7 +157,7 @@ static void give_up_uploads(struct ary_store *store)
 static enum ary_status apply_part(struct ary_store *store, const struct ary_record *record,
 				  const struct ary_location *place)
 {
-	struct ary_tail *tail = &store->committer.tail;
+	struct ary_tail *tail = store->committer.tail;
 	struct ary_upload *upload = ary_parts_find(&store->parts, record->upload);
 	if (upload == NULL) {
 		upload = ary_parts_new(store, record->upload);
@@ -203,7 +203,7 @@ static enum ary_status apply_set(struct ary_store *store, const struct ary_recor
 static enum ary_status apply_record(struct ary_store *store, const struct ary_record *record,
 				    const struct ary_location *place, struct ary_error *err)
 {
-	struct ary_tail *tail = &store->committer.tail;
+	struct ary_tail *tail = store->committer.tail;
 	switch (record->op) {
 	case ARY_OP_SET:
 		return apply_set(store, record, place);
@@ -271,7 +271,7 @@ static enum ary_status apply(struct ary_store *store, const struct extent *exten
 	enum ary_status status = read_tail(store, before, extent->end, apply_line, store, err);
 	if (extent->has_batch)
 		ary_group_end_batch(store);
-	store->committer.tail.offset = extent->end;
+	store->committer.tail->offset = extent->end;
 	ary_places_forget_changes(store);
 	ary_feed_publish(store);
 	return status;

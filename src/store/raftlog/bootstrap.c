@@ -7,7 +7,7 @@
 #include "log/line_reader.h"
 #include "store/commit/watermark_file.h"
 #include "store/core/visibility.h"
-#include "store/raftlog/raft_log.h"
+#include "store/raftlog/raft_log_private.h"
 
 /* ---- What is committed ---- */
 
@@ -84,6 +84,35 @@ enum ary_status ary_tail_find_committed(struct ary_segment *segment, uint64_t *o
 	return status;
 }
 
+/* ---- Replay ---- */
+
+enum ary_status ary_tail_load_members(struct ary_store *store, const struct ary_record *record,
+				      bool is_committed, struct ary_error *err)
+{
+	struct ary_tail *tail = store->committer.tail;
+	/* The first machine may merge its logs before anybody has led. */
+	if (tail->terms.size == 0)
+		ary_tail_note_term(store, record->seq, 1);
+	if (!is_committed) {
+		tail->next_seq = record->seq;
+		return ary_members_read(record->members, &tail->next, err);
+	}
+	atomic_store(&store->members_seq, record->seq);
+	return ary_members_read(record->members, &tail->members, err);
+}
+
+void ary_tail_set_members(struct ary_store *store, const struct ary_members *members)
+{
+	store->committer.tail->members = *members;
+}
+
+void ary_tail_resume(struct ary_store *store, struct ary_upload *uploads)
+{
+	const struct ary_log *active = store->committer.active;
+	store->committer.tail->offset = active == NULL ? 0 : atomic_load(&active->bytes);
+	store->committer.tail->uploads = uploads;
+}
+
 /* ---- The first machine ---- */
 
 /* Stores the group in APPEND. No other machine has the store yet, so it is committed. */
@@ -96,7 +125,7 @@ static enum ary_status store_alone(struct ary_store *store, struct ary_append *a
 	if (status != ARY_OK)
 		return status;
 	ary_append_account(store, append);
-	store->committer.tail.offset = ary_segment_bytes(append->log->segment);
+	store->committer.tail->offset = ary_segment_bytes(append->log->segment);
 	return ARY_OK;
 }
 
@@ -106,7 +135,7 @@ static enum ary_status begin_founding(struct ary_store *store, struct ary_error 
 	struct ary_committer *committer = &store->committer;
 	enum ary_status status = ARY_OK;
 	/* A crash has ended an earlier attempt. No other machine knows what that has written. */
-	if (store->is_shared && committer->tail.members.count == 0)
+	if (store->is_shared && committer->tail->members.count == 0)
 		return committer->seq > committer->seq_stored
 			       ? ary_tail_cut(store, committer->seq_stored + 1, err)
 			       : ARY_OK;
@@ -119,12 +148,15 @@ static enum ary_status begin_founding(struct ary_store *store, struct ary_error 
 	if (status != ARY_OK)
 		return status;
 	store->is_shared = true;
-	committer->tail.offset = 0;
+	committer->tail->offset = 0;
 	return ARY_OK;
 }
 
-enum ary_status ary_tail_found(struct ary_store *store, const struct ary_members *members,
-			       struct ary_error *err)
+/* Makes the store one that MEMBERS share, of which this machine is the first: seals the active log,
+ * and begins one of format version 2. All records are committed. If a crash has interrupted that,
+ * this completes it. */
+static enum ary_status found_cluster(struct ary_store *store, const struct ary_members *members,
+				     struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_buf text = {0};
@@ -132,9 +164,9 @@ enum ary_status ary_tail_found(struct ary_store *store, const struct ary_members
 	enum ary_status status = begin_founding(store, err);
 	if (status != ARY_OK)
 		return status;
-	committer->tail.members = *members;
-	committer->tail.next_seq = 0;
-	if (committer->tail.terms.size == 0)
+	committer->tail->members = *members;
+	committer->tail->next_seq = 0;
+	if (committer->tail->terms.size == 0)
 		ary_tail_note_term(store, ary_max_u64(committer->seq, 1), 1);
 	if (!ary_members_write(members, &text)) {
 		ary_buf_release(&text);
@@ -154,5 +186,28 @@ enum ary_status ary_tail_found(struct ary_store *store, const struct ary_members
 	if (status == ARY_OK)
 		status = store_alone(store, &append, err);
 	ary_feed_publish(store);
+	return status;
+}
+
+static bool is_same(const struct ary_members *a, const struct ary_members *b)
+{
+	size_t i = 0;
+	while (i < a->count && i < b->count && a->all[i].id == b->all[i].id)
+		i++;
+	return i == a->count && i == b->count;
+}
+
+enum ary_status ary_tail_join(struct ary_store *store, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	const struct ary_members *members = &store->committer.tail->members;
+	if (members->count == 0 && store->options.members == NULL)
+		return ary_fail(err, ARY_INVALID, "%s belongs to no cluster", store->options.path);
+	if (store->options.members != NULL && !is_same(store->options.members, members))
+		status = found_cluster(store, store->options.members, err);
+	store->opened_offset_ms = ary_wall_ms(store->options.env) -
+				  ary_monotonic_ms(store->options.env);
+	store->committer.tail->loaded_seq = store->committer.seq_stored;
+	ary_tail_follow(store, 0);
 	return status;
 }

@@ -12,17 +12,18 @@
 #include "log/filename.h"
 #include "log/scan.h"
 #include "store/commit/watermark_file.h"
+#include "store/raftlog/raft_log_private.h"
 
 /* ---- Terms ---- */
 
 static struct ary_term_run *terms_of(const struct ary_store *store)
 {
-	return (void *)store->committer.tail.terms.data;
+	return (void *)store->committer.tail->terms.data;
 }
 
 static size_t term_count(const struct ary_store *store)
 {
-	return store->committer.tail.terms.size / sizeof(struct ary_term_run);
+	return store->committer.tail->terms.size / sizeof(struct ary_term_run);
 }
 
 /* Makes room for another run in TERMS. A run has 16 bytes, and terms are few, so this aborts if
@@ -46,9 +47,9 @@ void ary_tail_note_term(struct ary_store *store, uint64_t seq, uint64_t term)
 	size_t count = term_count(store);
 	if (count > 0 && terms_of(store)[count - 1].term == term)
 		return;
-	make_room(&store->committer.tail.terms);
+	make_room(&store->committer.tail->terms);
 	terms_of(store)[count] = run;
-	store->committer.tail.terms.size += sizeof(run);
+	store->committer.tail->terms.size += sizeof(run);
 }
 
 static void forget_terms(struct ary_store *store, uint64_t seq)
@@ -56,7 +57,7 @@ static void forget_terms(struct ary_store *store, uint64_t seq)
 	size_t count = term_count(store);
 	while (count > 0 && terms_of(store)[count - 1].first >= seq)
 		count--;
-	store->committer.tail.terms.size = count * sizeof(struct ary_term_run);
+	store->committer.tail->terms.size = count * sizeof(struct ary_term_run);
 }
 
 /* ---- What the log has ---- */
@@ -65,7 +66,7 @@ bool ary_tail_is_empty(const struct ary_store *store)
 {
 	const struct ary_committer *committer = &store->committer;
 	return committer->active == NULL ||
-	       committer->tail.offset == ary_segment_bytes(committer->active->segment);
+	       committer->tail->offset == ary_segment_bytes(committer->active->segment);
 }
 
 void ary_tail_describe(const struct ary_store *store, struct ary_ordered_log *out)
@@ -75,9 +76,9 @@ void ary_tail_describe(const struct ary_store *store, struct ary_ordered_log *ou
 	*out = (struct ary_ordered_log){
 		.committed = committer->seq_stored,
 		.last = committer->seq,
-		.members = &committer->tail.members,
-		.next = &committer->tail.next,
-		.next_seq = committer->tail.next_seq,
+		.members = &committer->tail->members,
+		.next = &committer->tail->next,
+		.next_seq = committer->tail->next_seq,
 		.terms = terms_of(store),
 		.term_count = term_count(store),
 	};
@@ -199,7 +200,7 @@ static enum ary_status settle(struct ary_store *store, const struct ary_append *
 	const struct ary_order_group group = {
 		.last = store->committer.seq,
 		.lines = {lines->data + lines->size - append->data_bytes, append->data_bytes},
-		.has_batch = store->committer.group.has_batch,
+		.has_batch = append->has_batch,
 	};
 	struct ary_error own;
 	enum ary_status status = order->submit(order->context, &group, err);
@@ -225,7 +226,7 @@ enum ary_status ary_tail_commit_group(struct ary_store *store, struct ary_append
 		return status;
 	committer->times.synced_ns = ary_monotonic_ns(store->options.env);
 	ary_append_account(store, append);
-	committer->tail.offset = ary_segment_bytes(append->log->segment);
+	committer->tail->offset = append->has_seal ? 0 : ary_segment_bytes(append->log->segment);
 	if (append->has_seal)
 		ary_append_begin_next(store);
 	return ARY_OK;
@@ -242,18 +243,9 @@ enum ary_status ary_tail_state_committed(struct ary_store *store, struct ary_err
 
 /* ---- Abandoned uploads ---- */
 
-void ary_tail_note_drop(struct ary_store *store, uint64_t seq)
-{
-	struct ary_buf *dropped = &store->committer.tail.dropped;
-	/* A new term ends all uploads anyway. Without memory, the parts stay until then. */
-	if (!atomic_load(&store->follows) && ary_buf_reserve(dropped, sizeof(seq)))
-		ARY_CHECK(ary_buf_append(dropped,
-					 (struct ary_bytes){(const uint8_t *)&seq, sizeof(seq)}));
-}
-
 void ary_tail_put_drops(struct ary_store *store, struct ary_append *append)
 {
-	struct ary_buf *dropped = &store->committer.tail.dropped;
+	struct ary_buf *dropped = &store->committer.tail->dropped;
 	const uint64_t *seqs = (const void *)dropped->data;
 	size_t count = dropped->size / sizeof(*seqs);
 	enum ary_status status = ARY_OK;
@@ -261,12 +253,12 @@ void ary_tail_put_drops(struct ary_store *store, struct ary_append *append)
 		struct ary_record record = {.op = ARY_OP_DROP, .upload = seqs[i]};
 		status = ary_append_line(store, append, &record);
 	}
-	store->committer.tail.dropped_in_group = dropped->size;
+	store->committer.tail->dropped_in_group = dropped->size;
 }
 
 void ary_tail_end_drops(struct ary_store *store)
 {
-	struct ary_tail *tail = &store->committer.tail;
+	struct ary_tail *tail = store->committer.tail;
 	tail->dropped.size -= tail->dropped_in_group;
 	if (tail->dropped.size > 0)
 		memmove(tail->dropped.data, tail->dropped.data + tail->dropped_in_group,
@@ -307,7 +299,7 @@ static enum ary_status find_cut(struct ary_store *store, struct search *search,
 	const struct ary_committer *committer = &store->committer;
 	struct ary_segment *segment = committer->active->segment;
 	const struct ary_scan_start range = {
-		.offset = committer->tail.offset,
+		.offset = committer->tail->offset,
 		.seq = committer->seq_stored,
 		.end = ary_segment_bytes(segment),
 	};
@@ -426,7 +418,7 @@ bool ary_tail_can_write(struct ary_store *store)
 
 void ary_tail_lead(struct ary_store *store)
 {
-	struct ary_tail *tail = &store->committer.tail;
+	struct ary_tail *tail = store->committer.tail;
 	if (!atomic_load(&store->follows))
 		return;
 	/* From here on this goes as after a clock that was set back. */

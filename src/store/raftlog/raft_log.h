@@ -13,10 +13,13 @@
 #ifndef ARY_STORE_RAFTLOG_RAFT_LOG_H
 #define ARY_STORE_RAFTLOG_RAFT_LOG_H
 
-#include "store/commit/append.h"
 #include "store/core/hooks.h"
 #include "store/core/replicator.h"
 #include "store/core/state.h"
+
+/* Makes the state of an empty Raft log. Returns owned. */
+struct ary_tail *ary_tail_create(void);
+void ary_tail_destroy(struct ary_tail *tail);
 
 /* ---- For the owner of the order ----
  * If one of these functions fails, the store is read-only, except after NO_SPACE. ERR must not be
@@ -90,11 +93,20 @@ void ary_tail_lead(struct ary_store *store);
 ARY_MUST_CHECK enum ary_status ary_tail_find_committed(struct ary_segment *segment, uint64_t *out,
 						       struct ary_error *err);
 
-/* Makes the store one that MEMBERS share, of which this machine is the first: seals the active log,
- * and begins one of format version 2. All records are committed. If a crash has interrupted that,
- * this completes it. */
-ARY_MUST_CHECK enum ary_status ary_tail_found(struct ary_store *store,
-					      const struct ary_members *members,
-					      struct ary_error *err);
+/* Notes the Members RECORD that the replay has found. CORRUPT, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_tail_load_members(struct ary_store *store,
+						     const struct ary_record *record,
+						     bool is_committed, struct ary_error *err);
+
+/* Notes the committed MEMBERS (copied) that SNAPSHOT names. */
+void ary_tail_set_members(struct ary_store *store, const struct ary_members *members);
+
+/* Ends the replay: the tail begins after the records that the active log counts. Takes the list of
+ * UPLOADS, which records to come may name. */
+void ary_tail_resume(struct ary_store *store, struct ary_upload *uploads);
+
+/* Makes the store a follower in its cluster. If the options name other members than the log does,
+ * this founds a new cluster first. INVALID: neither names any. */
+ARY_MUST_CHECK enum ary_status ary_tail_join(struct ary_store *store, struct ary_error *err);
 
 #endif

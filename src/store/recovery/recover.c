@@ -227,15 +227,7 @@ static enum ary_status load_shared(struct recovery *recovery, const struct ary_r
 			atomic_store(&store->has_places, true);
 		return ARY_OK;
 	case ARY_OP_MEMBERS:
-		/* The first machine may merge its logs before anybody has led. */
-		if (store->committer.tail.terms.size == 0)
-			ary_tail_note_term(store, record->seq, 1);
-		if (recovery->in_tail) {
-			store->committer.tail.next_seq = record->seq;
-			return ary_members_read(record->members, &store->committer.tail.next, err);
-		}
-		atomic_store(&store->members_seq, record->seq);
-		return ary_members_read(record->members, &store->committer.tail.members, err);
+		return ary_tail_load_members(store, record, !recovery->in_tail, err);
 	default:
 		return ARY_OK;
 	}
@@ -442,8 +434,7 @@ static void settle_shared(struct recovery *recovery)
 	const struct ary_rules *rules = &recovery->reader.rules;
 	committer->seq = rules->seq_last;
 	committer->seq_stored = recovery->in_tail ? recovery->tail_seq : rules->seq_last;
-	committer->tail.offset = committer->active == NULL ? 0
-							   : atomic_load(&committer->active->bytes);
+	ary_tail_resume(store, recovery->uploads);
 	committer->mark_due = !rules->strict;
 	store->recovered_clean = rules->clean;
 	store->recovered_strict = true;
@@ -490,7 +481,7 @@ static void note_merges(struct recovery *recovery)
 	for (size_t i = 0; i < store->logs.count; i++)
 		store->logs.ordered[i]->digits = inventory->merges[i].digits;
 	if (last < inventory->log_count)
-		store->compactor.merges = inventory->merges[last].merges;
+		store->logs.merges = inventory->merges[last].merges;
 }
 
 /* Makes the names of the logs durable, and then removes the files that are not in use. */

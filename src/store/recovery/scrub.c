@@ -10,12 +10,42 @@
 #include "store/datadir/log_reader.h"
 #include "store/recovery/snapshot.h"
 
+/* A log that the open did not read, and that is still to be verified. */
+struct ary_unread_log {
+	uint32_t slot;
+	uint64_t seq_first;
+	uint64_t bytes;
+	uint64_t lines;
+};
+
+/* The thread that verifies unread records in the background. */
+struct ary_scrubber {
+	struct ary_thread thread;
+	struct ary_pacer pacer;
+	struct ary_unread_log *logs; /* owned */
+	size_t log_count;
+	uint64_t bytes; /* the thread's own: verified so far */
+};
+
+struct ary_scrubber *ary_scrubber_create(void)
+{
+	struct ary_scrubber *scrubber = ARY_NEW(struct ary_scrubber);
+	ary_pacer_init(&scrubber->pacer);
+	return scrubber;
+}
+
+void ary_scrubber_destroy(struct ary_scrubber *scrubber)
+{
+	ary_pacer_release(&scrubber->pacer);
+	free(scrubber);
+}
+
 /* The reader has already verified LINE. */
 static enum ary_status pass_line(void *context, const struct ary_scan_line *line,
 				 struct ary_error *err)
 {
 	struct ary_store *store = context;
-	struct ary_scrubber *scrubber = &store->scrubber;
+	struct ary_scrubber *scrubber = store->scrubber;
 	if (ary_pacer_is_stopped(&scrubber->pacer))
 		return ary_fail(err, ARY_CANCELLED, "the store is closing");
 	scrubber->bytes += line->line.size;
@@ -56,7 +86,7 @@ static enum ary_status verify_log(struct ary_store *store, const struct ary_unre
 static void run(void *context)
 {
 	struct ary_store *store = context;
-	struct ary_scrubber *scrubber = &store->scrubber;
+	struct ary_scrubber *scrubber = store->scrubber;
 	size_t verified = 0;
 	for (size_t i = 0; i < scrubber->log_count; i++) {
 		enum ary_status status = verify_log(store, &scrubber->logs[i]);
@@ -72,7 +102,7 @@ static void run(void *context)
 
 void ary_scrub_start(struct ary_store *store)
 {
-	struct ary_scrubber *scrubber = &store->scrubber;
+	struct ary_scrubber *scrubber = store->scrubber;
 	struct ary_error err;
 	if (store->logs.count == 0 || !store->options.prove_logs)
 		return;
@@ -95,7 +125,7 @@ void ary_scrub_start(struct ary_store *store)
 
 void ary_scrub_stop(struct ary_store *store)
 {
-	struct ary_scrubber *scrubber = &store->scrubber;
+	struct ary_scrubber *scrubber = store->scrubber;
 	ary_pacer_stop(&scrubber->pacer);
 	ary_thread_join(&scrubber->thread);
 	free(scrubber->logs);

@@ -13,6 +13,12 @@
 
 #include "store/core/state.h"
 
+/* Makes a scrubber whose thread does not run yet. Returns owned. */
+struct ary_scrubber *ary_scrubber_create(void);
+
+/* Takes SCRUBBER, after ary_scrub_stop. */
+void ary_scrubber_destroy(struct ary_scrubber *scrubber);
+
 /* Starts the thread if the options ask for it, and there is anything to verify. If it cannot be
  * started, that is logged, and nothing is verified. Call this before any other thread runs. */
 void ary_scrub_start(struct ary_store *store);

@@ -11,7 +11,7 @@
 #include "log/filename.h"
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
-#include "store/core/rate_limit.h"
+#include "store/raftlog/raft_log.h"
 
 /* Adding or removing a key waits for a page, so pages are short. */
 enum { PAGE_KEYS = 256, BLOCK_BYTES = 1 << 16 };
@@ -21,7 +21,9 @@ enum { CLOSING_PART = 8 };
 
 struct writing {
 	struct ary_store *store;
-	bool is_closing; /* no other thread runs */
+	bool is_closing; /* no other thread runs, and the next two are NULL */
+	struct ary_pacer *pacer;
+	const atomic_bool *cancelled;
 	struct ary_file *file;
 	struct ary_snapshot_head head;
 	struct ary_buf logs;  /* of struct ary_snapshot_log */
@@ -117,7 +119,7 @@ static void choose_logs(struct ary_store *store, struct ary_job *job)
 	const struct ary_logs *logs = &store->logs;
 	size_t count = count_sealed(store);
 	/* If the index could not be moved to a merged log, the table does not match the files. */
-	if (count == 0 || store->compactor.broken || atomic_load(&store->read_only) ||
+	if (count == 0 || store->logs.broken || atomic_load(&store->read_only) ||
 	    atomic_load(&store->is_damaged) ||
 	    !pays(store, unlisted_bytes(store, count), writing->is_closing))
 		return;
@@ -196,14 +198,6 @@ static bool visit_key(void *context, struct ary_bytes key, const struct ary_entr
 	return false;
 }
 
-static bool is_stopping(struct ary_store *store)
-{
-	ary_mutex_lock(&store->compactor.lock);
-	bool stopping = store->compactor.stopping;
-	ary_mutex_unlock(&store->compactor.lock);
-	return stopping;
-}
-
 /* Lets other work go first, as a compaction does. What is not on disk yet would delay the sync of a
  * client's write, so it never grows beyond a block. */
 static void pause_after(struct writing *writing, uint64_t bytes)
@@ -212,8 +206,8 @@ static void pause_after(struct writing *writing, uint64_t bytes)
 		return;
 	if (writing->status == ARY_OK)
 		writing->status = ary_file_sync(writing->file, &writing->err);
-	ary_pace(writing->store, &writing->store->compactor.pacer, bytes);
-	if (writing->status == ARY_OK && is_stopping(writing->store))
+	ary_pace(writing->store, writing->pacer, bytes);
+	if (writing->status == ARY_OK && atomic_load(writing->cancelled))
 		writing->status = ARY_CANCELLED;
 }
 
@@ -287,11 +281,8 @@ static bool add_upload(void *context, const struct ary_upload *upload)
 }
 
 /* Adds the terms that began in listed logs. */
-static void add_terms(struct writing *writing)
+static void add_terms(struct writing *writing, const struct ary_term_run *runs, size_t count)
 {
-	const struct ary_buf *terms = &writing->store->committer.tail.terms;
-	const struct ary_term_run *runs = (const void *)terms->data;
-	size_t count = terms->size / sizeof(*runs);
 	while (count > 0 && runs[count - 1].first > writing->seq_last)
 		count--;
 	append(writing, &writing->terms, runs, count * sizeof(*runs));
@@ -312,7 +303,9 @@ static void note_facts(struct ary_store *store, struct ary_job *job)
 		if (store->logs.ordered[i]->lines > 0)
 			add_log(writing, store->logs.ordered[i], 0);
 	}
-	add_terms(writing);
+	struct ary_ordered_log raft_log;
+	ary_tail_describe(store, &raft_log);
+	add_terms(writing, raft_log.terms, raft_log.term_count);
 	(void)ary_parts_visit(&store->parts, add_upload, writing);
 	head->seq = store->committer.seq_stored;
 	head->forgotten = atomic_load(&store->forgotten);
@@ -321,7 +314,7 @@ static void note_facts(struct ary_store *store, struct ary_job *job)
 	head->has_places = atomic_load(&store->has_places);
 	head->term_seq = atomic_load(&store->term_seq);
 	head->members_seq = atomic_load(&store->members_seq);
-	head->members = store->committer.tail.members;
+	head->members = *raft_log.members;
 }
 
 /* Hashes the end of each log. None is merged meanwhile, and later records come after that. */
@@ -434,12 +427,15 @@ static void commit_file(struct writing *writing)
 		writing->status = ary_snapshot_drop(store, &writing->err);
 }
 
-static void consider(struct ary_store *store, bool is_closing)
+void ary_snapshot_consider(struct ary_store *store, struct ary_pacer *pacer,
+			   const atomic_bool *cancelled)
 {
 	struct writing *writing = ARY_NEW(struct writing);
 	uint64_t begun_ns = ary_monotonic_ns(store->options.env);
 	writing->store = store;
-	writing->is_closing = is_closing;
+	writing->is_closing = pacer == NULL;
+	writing->pacer = pacer;
+	writing->cancelled = cancelled;
 	run_job(writing, choose_logs);
 	if (writing->head.listed_count > 0) {
 		if (writing->status == ARY_OK)
@@ -464,11 +460,6 @@ static void consider(struct ary_store *store, bool is_closing)
 	free(writing);
 }
 
-void ary_snapshot_consider(struct ary_store *store)
-{
-	consider(store, false);
-}
-
 void ary_snapshot_seal(struct ary_store *store)
 {
 	const struct ary_log *active = store->committer.active;
@@ -485,7 +476,7 @@ void ary_snapshot_seal(struct ary_store *store)
 void ary_snapshot_leave(struct ary_store *store)
 {
 	if (!store->is_shared)
-		consider(store, true);
+		ary_snapshot_consider(store, NULL, NULL);
 }
 
 enum ary_status ary_snapshot_drop(struct ary_store *store, struct ary_error *err)

@@ -30,6 +30,7 @@
 #ifndef ARY_STORE_RECOVERY_SNAPSHOT_H
 #define ARY_STORE_RECOVERY_SNAPSHOT_H
 
+#include "store/core/rate_limit.h"
 #include "store/core/state.h"
 #include "store/datadir/inventory.h"
 #include "store/datadir/log_reader.h"
@@ -39,8 +40,10 @@
 /* ---- Writing it ---- */
 
 /* Writes a new one if the next start would otherwise read much more than that takes to write.
- * Failures are logged and otherwise ignored. */
-void ary_snapshot_consider(struct ary_store *store);
+ * PACER limits the speed, and the writing ends early once *CANCELLED is true. Both are NULL only at
+ * a close. Failures are logged and otherwise ignored. */
+void ary_snapshot_consider(struct ary_store *store, struct ary_pacer *pacer,
+			   const atomic_bool *cancelled);
 
 /* As ary_snapshot_consider, but for a close, when all other threads have ended. Call
  * ary_snapshot_seal before the closing Mark, so that the file can list the active log, too. */

@@ -419,7 +419,7 @@ enum ary_status ary_snapshot_load(struct ary_store *store, struct ary_snapshot *
 		atomic_store(&store->has_places, true);
 	atomic_store(&store->term_seq, head->term_seq);
 	atomic_store(&store->members_seq, head->members_seq);
-	store->committer.tail.members = head->members;
+	ary_tail_set_members(store, &head->members);
 	enum ary_status status = load_uploads(store, snapshot, reader, rest, held, err);
 	if (status != ARY_OK)
 		return status;

@@ -9,6 +9,7 @@
 #include "lib/cluster/writes.h"
 #include "lib/store/compaction.h"
 #include "log/filename.h"
+#include "store/compaction/compactor_private.h"
 #include "store/recovery/snapshot.h"
 
 enum {
@@ -236,7 +237,8 @@ static bool write_snapshot(struct shared_machine *machine)
 {
 	atomic_store(&machine->store->snapshot_due, false);
 	machine->store->options.snapshot_ratio = 0;
-	ary_snapshot_consider(machine->store);
+	ary_snapshot_consider(machine->store, &machine->store->compactor->pacer,
+			      &machine->store->compactor->stopping);
 	machine->store->options.snapshot_ratio = UINT32_MAX;
 	return !machine->failed;
 }

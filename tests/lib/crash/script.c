@@ -10,6 +10,7 @@
 #include "lib/crash/writes.h"
 #include "lib/store/compaction.h"
 #include "store/commit/commit.h"
+#include "store/compaction/compactor_private.h"
 #include "store/core/state.h"
 #include "store/feed/store_id.h"
 #include "store/recovery/snapshot.h"
@@ -352,7 +353,8 @@ static void write_snapshot(struct script *script)
 {
 	atomic_store(&script->store->snapshot_due, false);
 	script->store->options.snapshot_ratio = 0;
-	ary_snapshot_consider(script->store);
+	ary_snapshot_consider(script->store, &script->store->compactor->pacer,
+			      &script->store->compactor->stopping);
 	script->store->options.snapshot_ratio = SNAPSHOT_NEVER;
 }
 

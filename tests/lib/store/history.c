@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "log/line_reader.h"
 #include "store/archive/archive.h"
-#include "store/archive/table.h"
+#include "store/archive/table_private.h"
 #include "store/core/state.h"
 
 static void free_line(struct known_line *line)
@@ -167,9 +167,9 @@ bool known_value(const struct known *known, const struct known_line *line, struc
 size_t known_files(struct ary_store *store, struct ary_history_entry *out, size_t max)
 {
 	ary_history_table_lock(store);
-	size_t count = store->history.count;
+	size_t count = store->history->count;
 	for (size_t i = 0; i < count && i < max; i++)
-		out[i] = store->history.entries[i];
-	ary_mutex_unlock(&store->history.lock);
+		out[i] = store->history->entries[i];
+	ary_mutex_unlock(&store->history->lock);
 	return count;
 }

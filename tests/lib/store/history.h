@@ -6,6 +6,7 @@
 #define ARY_TESTS_LIB_STORE_HISTORY_H
 
 #include "log/record.h"
+#include "store/archive/table.h"
 #include "store/core/state.h"
 
 struct known_line {

@@ -15,6 +15,7 @@
 #include "lib/test.h"
 #include "log/filename.h"
 #include "store/archive/retention.h"
+#include "store/archive/table_private.h"
 #include "store/compaction/compactor.h"
 #include "store/core/state.h"
 
@@ -423,7 +424,7 @@ TEST(a_file_that_is_lost_already_goes)
 	assert_int_equal(list_files(test, names, 1), 1);
 	assert_true(has_file(test, names[0]));
 	ary_compact_stop(test->store);
-	test->store->history.since = file_at(test, 0).past.seq;
+	test->store->history->since = file_at(test, 0).past.seq;
 	ary_history_trim(test->store);
 	assert_int_equal(list_files(test, names, 1), 0);
 	assert_false(has_file(test, names[0]));

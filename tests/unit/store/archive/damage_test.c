@@ -11,6 +11,7 @@
 #include "lib/store/lines.h"
 #include "lib/test.h"
 #include "store/compaction/compactor.h"
+#include "store/compaction/compactor_private.h"
 #include "store/core/rate_limit.h"
 #include "store/core/state.h"
 #include "store/history/history.h"
@@ -233,8 +234,9 @@ TEST(later_versions_are_listed)
 		struct ary_error err;
 		size_t count = 0;
 		test->store->options.prove_logs = true;
-		ary_pacer_start(&test->store->compactor.pacer);
-		while (has_table && ary_past_make_table(test->store))
+		ary_pacer_start(&test->store->compactor->pacer);
+		while (has_table &&
+		       ary_past_make_table(test->store, &test->store->compactor->pacer))
 			count++;
 		assert_true(!has_table || count > 0);
 		count = 0;
@@ -258,9 +260,9 @@ TEST(a_damaged_file_gets_no_table)
 	struct story story = tell_story(test);
 	flip_in_line(test, &story, 1);
 	test->store->options.prove_logs = true;
-	ary_pacer_start(&test->store->compactor.pacer);
+	ary_pacer_start(&test->store->compactor->pacer);
 	while (store_test_stats(test).history_since == 0)
-		assert_true(ary_past_make_table(test->store) ||
+		assert_true(ary_past_make_table(test->store, &test->store->compactor->pacer) ||
 			    store_test_stats(test).history_since > 0);
 	store_test_reopen(test);
 	expect_missing(test, &story);

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "lib/test.h"
 #include "store/commit/group.h"
+#include "store/commit/pending_private.h"
 #include "store/commit/precondition.h"
 #include "store/core/state.h"
 
@@ -76,7 +77,8 @@ static int setup(void **state)
 
 	store->options.env = ary_env_posix();
 	store->index = ary_index_create(&secret);
-	assert_true(ary_group_init(&store->committer.group, ARY_GROUP_WRITES_MAX));
+	store->committer.group = ary_group_create(ARY_GROUP_WRITES_MAX);
+	assert_non_null(store->committer.group);
 	*state = store;
 	return 0;
 }
@@ -86,7 +88,7 @@ static int teardown(void **state)
 	struct ary_store *store = *state;
 
 	ary_index_destroy(store->index);
-	ary_group_release(&store->committer.group);
+	ary_group_destroy(store->committer.group);
 	free(store);
 	return 0;
 }
@@ -134,7 +136,7 @@ TEST_WITH(present_is_what_the_index_says, setup, teardown)
 TEST_WITH(group_counts_before_the_index, setup, teardown)
 {
 	struct ary_store *store = *state;
-	struct ary_group *group = &store->committer.group;
+	struct ary_group *group = store->committer.group;
 	struct ary_write set = write_of(store, ARY_WRITE_SET, "a");
 	struct ary_write create = write_of(store, ARY_WRITE_SET, "b");
 	struct ary_write remove = write_of(store, ARY_WRITE_REMOVE, "a");
@@ -159,7 +161,7 @@ TEST_WITH(group_counts_before_the_index, setup, teardown)
 TEST_WITH(value_that_is_over_is_none, setup, teardown)
 {
 	struct ary_store *store = *state;
-	struct ary_group *group = &store->committer.group;
+	struct ary_group *group = store->committer.group;
 	struct ary_write set = write_of(store, ARY_WRITE_SET, "a");
 
 	for (uint64_t expires_ms = NOW_MS - 1; expires_ms <= NOW_MS + 1; expires_ms++) {
@@ -180,21 +182,22 @@ TEST_WITH(value_that_is_over_is_none, setup, teardown)
 
 /* ---- The writes of a group ---- */
 
-static struct ary_group lone_group;
+static struct ary_group *lone_group;
 static struct ary_write writes[ARY_GROUP_WRITES_MAX];
 static char keys[ARY_GROUP_WRITES_MAX][16];
 
 static int setup_group(void **state)
 {
 	(void)state;
-	assert_true(ary_group_init(&lone_group, ARY_GROUP_WRITES_MAX));
+	lone_group = ary_group_create(ARY_GROUP_WRITES_MAX);
+	assert_non_null(lone_group);
 	return 0;
 }
 
 static int teardown_group(void **state)
 {
 	(void)state;
-	ary_group_release(&lone_group);
+	ary_group_destroy(lone_group);
 	return 0;
 }
 
@@ -215,13 +218,13 @@ static void add(size_t i, const char *key)
 		.key = ary_bytes_of(keys[i]),
 		.key_hash = hash_of(key),
 	};
-	ary_group_add(&lone_group, &(struct ary_pending){.write = &writes[i], .seq = 1000 + i});
+	ary_group_add(lone_group, &(struct ary_pending){.write = &writes[i], .seq = 1000 + i});
 }
 
 static uint64_t find(const char *key)
 {
 	const struct ary_pending *pending =
-		ary_group_find(&lone_group, ary_bytes_of(key), hash_of(key));
+		ary_group_find(lone_group, ary_bytes_of(key), hash_of(key));
 
 	return pending != NULL ? pending->seq : 0;
 }
@@ -240,7 +243,7 @@ TEST(latest_write_is_found)
 	assert_int_equal(find("a"), 1002);
 	assert_int_equal(find("b"), 1001);
 	assert_int_equal(find("c"), 0);
-	assert_int_equal(lone_group.count, 3);
+	assert_int_equal(lone_group->count, 3);
 }
 
 TEST(full_group_is_found_whole)
@@ -266,8 +269,8 @@ TEST(cut_restores_earlier_writes)
 	add(1, "b");
 	add(2, "a");
 	add(3, "c");
-	ary_group_cut(&lone_group, 2);
-	assert_int_equal(lone_group.count, 2);
+	ary_group_cut(lone_group, 2);
+	assert_int_equal(lone_group->count, 2);
 	assert_int_equal(find("a"), 1000);
 	assert_int_equal(find("b"), 1001);
 	assert_int_equal(find("c"), 0);
@@ -278,7 +281,7 @@ TEST(cut_restores_earlier_writes)
 TEST(clear_forgets_everything)
 {
 	add(0, "a");
-	ary_group_clear(&lone_group);
+	ary_group_clear(lone_group);
 	assert_int_equal(find("a"), 0);
 	add(0, "b");
 	assert_int_equal(find("a"), 0);
@@ -288,13 +291,13 @@ TEST(clear_forgets_everything)
 /* The count of the groups begins again after 2^32 of them. */
 TEST(groups_are_told_apart_for_ever)
 {
-	lone_group.generation = UINT32_MAX - 1;
-	ary_group_clear(&lone_group);
+	lone_group->generation = UINT32_MAX - 1;
+	ary_group_clear(lone_group);
 	add(0, "last before");
-	ary_group_clear(&lone_group);
+	ary_group_clear(lone_group);
 	assert_int_equal(find("last before"), 0);
 	add(0, "first after");
 	assert_int_equal(find("last before"), 0);
 	assert_int_equal(find("first after"), 1000);
-	assert_true(lone_group.generation > 0);
+	assert_true(lone_group->generation > 0);
 }

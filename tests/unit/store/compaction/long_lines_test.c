@@ -6,7 +6,7 @@
 #include "lib/store/fixture.h"
 #include "lib/store/history.h"
 #include "lib/test.h"
-#include "store/compaction/merge.h"
+#include "store/archive/writer.h"
 
 EACH(store_test_setup, store_test_teardown);
 

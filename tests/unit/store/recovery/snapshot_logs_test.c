@@ -6,6 +6,7 @@
 #include "lib/test.h"
 #include "log/filename.h"
 #include "store/compaction/compactor.h"
+#include "store/compaction/compactor_private.h"
 #include "store/core/state.h"
 #include "store/recovery/snapshot.h"
 
@@ -16,7 +17,8 @@ static struct ary_buf write_snapshot(struct store_test *test)
 {
 	ary_compact_stop(test->store);
 	test->store->options.checkpoint_bytes_min = 1;
-	ary_snapshot_consider(test->store);
+	ary_snapshot_consider(test->store, &test->store->compactor->pacer,
+			      &test->store->compactor->stopping);
 	return file_read(test->path, ARY_NAME_SNAPSHOT);
 }
 

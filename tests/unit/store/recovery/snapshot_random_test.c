@@ -246,7 +246,7 @@ static struct ary_buf draw_store(const char *path, struct found *out)
 		store->parts.link_count,
 		store->recovered_clean,
 		store->recovered_strict,
-		store->compactor.merges,
+		store->logs.merges,
 	};
 
 	for (size_t i = 0; i < sizeof(figures) / sizeof(figures[0]); i++)

@@ -12,6 +12,7 @@
 #include "lib/test.h"
 #include "log/filename.h"
 #include "store/compaction/compactor.h"
+#include "store/compaction/compactor_private.h"
 #include "store/core/state.h"
 #include "store/datadir/snapshot_file.h"
 #include "store/placement/placement.h"
@@ -72,7 +73,7 @@ static void write_snapshot(void)
 
 	ary_compact_stop(store);
 	store->options.checkpoint_bytes_min = 1;
-	ary_snapshot_consider(store);
+	ary_snapshot_consider(store, &store->compactor->pacer, &store->compactor->stopping);
 	assert_true(file_exists(machine.test.path, ARY_NAME_SNAPSHOT));
 }
 

@@ -14,6 +14,7 @@
 #include "lib/test.h"
 #include "log/filename.h"
 #include "store/compaction/compactor.h"
+#include "store/compaction/compactor_private.h"
 #include "store/core/state.h"
 #include "store/recovery/snapshot.h"
 
@@ -311,7 +312,8 @@ TEST(later_log_is_synced_first)
 	fault_env_set_hook(test->faults, watch_call, &watch);
 	store_test_set(test, "k1", "later");
 	assert_true(atomic_load(&watch.is_dirty));
-	ary_snapshot_consider(test->store);
+	ary_snapshot_consider(test->store, &test->store->compactor->pacer,
+			      &test->store->compactor->stopping);
 	assert_true(atomic_load(&watch.has_name));
 	assert_false(atomic_load(&watch.was_dirty));
 	fault_env_set_hook(test->faults, NULL, NULL);
@@ -329,7 +331,8 @@ TEST(unsynced_name_ends_writing)
 	test->store->options.checkpoint_bytes_min = 1;
 	store_test_write_until(test, "100.log", "k1", "again");
 	fault_env_fail(test->faults, (struct fault){.kind = FAULT_DIR_SYNC, .nth = 1});
-	ary_snapshot_consider(test->store);
+	ary_snapshot_consider(test->store, &test->store->compactor->pacer,
+			      &test->store->compactor->stopping);
 	assert_int_equal(fault_env_fired(test->faults), 1);
 	assert_int_equal(store_test_write(test, "k1", "more"), ARY_READ_ONLY);
 	ary_buf_release(&expected);

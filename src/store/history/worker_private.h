@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: MIT */
+/* The state of the history worker, for the files of this folder. */
+#ifndef ARY_STORE_HISTORY_WORKER_PRIVATE_H
+#define ARY_STORE_HISTORY_WORKER_PRIVATE_H
+
+#include <stdint.h>
+
+#include "env/thread.h"
+#include "store/history/worker.h"
+
+/* What readers have found out about restores (jumps.h), so that the next one need not. */
+struct ary_past_restore {
+	uint64_t searched; /* the jumps up to this seq were looked at */
+	uint64_t seq;	   /* the first change of the last restore among them; 0: there is none */
+	uint64_t time_ms;  /* of that change */
+};
+
+struct ary_past_thread {
+	struct ary_thread thread;
+	struct ary_mutex lock; /* guards what follows, except `stopped` */
+	struct ary_cond work;
+	struct ary_past_question *first;
+	struct ary_past_question *last;
+	size_t count;
+	bool has_started;
+	struct ary_past_restore restore;
+	atomic_bool stopped;
+};
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT */
+/* The parts of the Raft log that only touch its memory. The read path depends on this file, through
+ * store/core/parts.c, so nothing here may call the write path. */
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "store/raftlog/raft_log_private.h"
+
+struct ary_tail *ary_tail_create(void)
+{
+	return ARY_NEW(struct ary_tail);
+}
+
+void ary_tail_destroy(struct ary_tail *tail)
+{
+	ary_buf_release(&tail->terms);
+	ary_buf_release(&tail->dropped);
+	free(tail);
+}
+
+void ary_tail_note_drop(struct ary_store *store, uint64_t seq)
+{
+	struct ary_buf *dropped = &store->committer.tail->dropped;
+	/* A new term ends all uploads anyway. Without memory, the parts stay until then. */
+	if (!atomic_load(&store->follows) && ary_buf_reserve(dropped, sizeof(seq)))
+		ARY_CHECK(ary_buf_append(dropped,
+					 (struct ary_bytes){(const uint8_t *)&seq, sizeof(seq)}));
+}
