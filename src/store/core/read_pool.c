@@ -8,6 +8,8 @@ void ary_read_pool_init(struct ary_read_pool *pool)
 {
 	ary_mutex_init(&pool->lock);
 	ary_cond_init(&pool->work);
+	for (size_t i = 0; i < ARY_READ_CLASSES; i++)
+		STAILQ_INIT(&pool->queues[i].jobs);
 }
 
 void ary_read_pool_release(struct ary_read_pool *pool)
@@ -41,7 +43,7 @@ static struct ary_read_queue *find_ready_locked(struct ary_read_pool *pool)
 	ARY_REQUIRES(&pool->lock)
 {
 	for (size_t i = 0; i < ARY_READ_CLASSES && pool->slots < ARY_READ_SLOTS; i++)
-		if (pool->queues[i].first != NULL && pool->queues[i].slots < slots_max(i))
+		if (!STAILQ_EMPTY(&pool->queues[i].jobs) && pool->queues[i].slots < slots_max(i))
 			return &pool->queues[i];
 	return NULL;
 }
@@ -50,8 +52,8 @@ static struct ary_read_queue *find_ready_locked(struct ary_read_pool *pool)
 static struct ary_read_job *take_locked(struct ary_read_pool *pool, struct ary_read_queue *queue)
 	ARY_REQUIRES(&pool->lock)
 {
-	struct ary_read_job *job = queue->first;
-	queue->first = job->next;
+	struct ary_read_job *job = STAILQ_FIRST(&queue->jobs);
+	STAILQ_REMOVE_HEAD(&queue->jobs, link);
 	queue->waiting--;
 	queue->slots++;
 	pool->slots++;
@@ -94,13 +96,8 @@ void ary_read_job_submit(struct ary_store *store, struct ary_read_job *job)
 	struct ary_read_pool *pool = &store->read_pool;
 	struct ary_read_queue *queue = &pool->queues[job->class];
 	job->store = store;
-	job->next = NULL;
 	ary_mutex_lock(&pool->lock);
-	if (queue->first == NULL)
-		queue->first = job;
-	else
-		queue->last->next = job;
-	queue->last = job;
+	STAILQ_INSERT_TAIL(&queue->jobs, job, link);
 	queue->waiting++;
 	pool->submitted++;
 	grow_locked(pool);

@@ -11,6 +11,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "env/thread.h"
 
@@ -35,14 +36,13 @@ struct ary_read_job {
 	void (*run)(void *context); /* called once, on a reader thread */
 	void *context;
 	enum ary_read_class class;
-	struct ary_store *store;   /* private */
-	struct ary_read_job *next; /* private */
+	struct ary_store *store;	 /* private */
+	STAILQ_ENTRY(ary_read_job) link; /* private */
 };
 
 /* Private to read_pool.c. */
 struct ary_read_queue {
-	struct ary_read_job *first;
-	struct ary_read_job *last;
+	STAILQ_HEAD(, ary_read_job) jobs;
 	size_t waiting;
 	size_t slots; /* in use */
 };

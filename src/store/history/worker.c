@@ -12,6 +12,7 @@ struct ary_past_thread *ary_past_thread_create(void)
 	struct ary_past_thread *thread = ARY_NEW(struct ary_past_thread);
 	ary_mutex_init(&thread->lock);
 	ary_cond_init(&thread->work);
+	STAILQ_INIT(&thread->waiting);
 	return thread;
 }
 
@@ -19,11 +20,11 @@ struct ary_past_thread *ary_past_thread_create(void)
 static struct ary_past_question *next_question(struct ary_past_thread *thread)
 {
 	ary_mutex_lock(&thread->lock);
-	while (thread->first == NULL && !atomic_load(&thread->stopped))
+	while (STAILQ_EMPTY(&thread->waiting) && !atomic_load(&thread->stopped))
 		ary_cond_wait(&thread->work, &thread->lock);
-	struct ary_past_question *question = thread->first;
+	struct ary_past_question *question = STAILQ_FIRST(&thread->waiting);
 	if (question != NULL) {
-		thread->first = question->next;
+		STAILQ_REMOVE_HEAD(&thread->waiting, link);
 		thread->count--;
 	}
 	ary_mutex_unlock(&thread->lock);
@@ -57,12 +58,7 @@ static enum ary_status add_locked(struct ary_past_thread *thread,
 	if (status != ARY_OK)
 		return status;
 	thread->has_started = true;
-	question->next = NULL;
-	if (thread->first == NULL)
-		thread->first = question;
-	else
-		thread->last->next = question;
-	thread->last = question;
+	STAILQ_INSERT_TAIL(&thread->waiting, question, link);
 	thread->count++;
 	ary_cond_signal(&thread->work);
 	return ARY_OK;
@@ -82,19 +78,19 @@ void ary_past_ask(struct ary_store *store, struct ary_past_question *question)
 void ary_past_refuse(struct ary_store *store)
 {
 	struct ary_past_thread *thread = store->past;
+	struct ary_past_queue refused = STAILQ_HEAD_INITIALIZER(refused);
 	struct ary_error err;
 	ary_mutex_lock(&thread->lock);
 	atomic_store(&thread->stopped, true);
-	struct ary_past_question *question = thread->first;
-	thread->first = NULL;
+	STAILQ_CONCAT(&refused, &thread->waiting);
 	thread->count = 0;
 	ary_cond_signal(&thread->work);
 	ary_mutex_unlock(&thread->lock);
 	(void)ary_fail(&err, ARY_SHUTDOWN, "the server is shutting down");
-	while (question != NULL) {
-		struct ary_past_question *next = question->next;
+	while (!STAILQ_EMPTY(&refused)) {
+		struct ary_past_question *question = STAILQ_FIRST(&refused);
+		STAILQ_REMOVE_HEAD(&refused, link);
 		question->answer(question, &thread->stopped, &err);
-		question = next;
 	}
 }
 

@@ -8,6 +8,7 @@
 
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <sys/queue.h>
 
 #include "base/status.h"
 #include "store/store.h"
@@ -24,7 +25,7 @@ struct ary_past_question {
 	void (*answer)(struct ary_past_question *question, const atomic_bool *stopped,
 		       const struct ary_error *err);
 	bool goes_on; /* it continues one that was answered, so it is never too many */
-	struct ary_past_question *next; /* private */
+	STAILQ_ENTRY(ary_past_question) link; /* private */
 };
 
 /* Makes a worker whose thread does not run yet. Returns owned. */

@@ -15,12 +15,13 @@ struct ary_past_restore {
 	uint64_t time_ms;  /* of that change */
 };
 
+STAILQ_HEAD(ary_past_queue, ary_past_question);
+
 struct ary_past_thread {
 	struct ary_thread thread;
 	struct ary_mutex lock; /* guards what follows, except `stopped` */
 	struct ary_cond work;
-	struct ary_past_question *first;
-	struct ary_past_question *last;
+	struct ary_past_queue waiting;
 	size_t count;
 	bool has_started;
 	struct ary_past_restore restore;
