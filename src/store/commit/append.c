@@ -10,131 +10,6 @@
 #include "store/core/hooks.h"
 #include "store/core/visibility.h"
 
-/* ---- Free space ---- */
-
-/* Free space is looked at no more often than this. */
-static const uint64_t SPACE_AGE_NS_MAX = 50000000;
-
-/* The file system may not have counted this many bytes yet when the store first looks. */
-static const uint64_t SPACE_LATE_BYTES = UINT64_C(1) << 30;
-
-/* Returns how much of FREE_BYTES writes may take. The rest is kept for deletes and compaction. */
-static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
-{
-	return free_bytes - ary_min_u64(free_bytes, store->options.disk_reserve_bytes);
-}
-
-/* Returns the free space if the file system says FREE_BYTES. Some file systems (btrfs) count late
- * what was written. Writes that rely on such a figure would fill the reserve, and a disk that is
- * full to its last byte takes neither deletes nor a compaction. So this starts from the last exact
- * count, and subtracts what was appended since. If that leaves writes less than half of what
- * FREE_BYTES does, or too little, the file system has to count exactly. */
-static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
-{
-	struct ary_committer *committer = &store->committer;
-	uint64_t appended = atomic_load(&store->counters.appended_bytes);
-	uint64_t more = store->options.batch_bytes_max;
-	uint64_t total_bytes;
-	if (committer->space_checked_ns == 0)
-		committer->space_exact_bytes = free_bytes -
-					       ary_min_u64(free_bytes, SPACE_LATE_BYTES);
-	uint64_t left = committer->space_exact_bytes;
-	left -= ary_min_u64(left, appended - committer->space_exact_at);
-	uint64_t usable_bytes = usable(store, free_bytes);
-	bool is_too_little = usable(store, left) < more && usable_bytes >= more;
-	if (usable(store, left) >= usable_bytes / 2 && !is_too_little)
-		return ary_min_u64(left, free_bytes);
-	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
-		return free_bytes;
-	committer->space_exact_bytes = free_bytes;
-	committer->space_exact_at = appended;
-	return free_bytes;
-}
-
-void ary_append_look_at_space(struct ary_store *store, uint64_t now_ns)
-{
-	struct ary_committer *committer = &store->committer;
-	if (committer->space_checked_ns != 0 &&
-	    now_ns - committer->space_checked_ns <= SPACE_AGE_NS_MAX)
-		return;
-	uint64_t free_bytes = UINT64_MAX;
-	uint64_t total_bytes;
-	/* If the system cannot tell the free space, writes go on until one of them fails. */
-	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
-		free_bytes = UINT64_MAX;
-	else
-		free_bytes = correct_space(store, free_bytes);
-	committer->space_free_bytes = free_bytes;
-	committer->space_checked_ns = now_ns;
-}
-
-static bool is_space_low(const struct ary_store *store, uint64_t more)
-{
-	return usable(store, store->committer.space_free_bytes) < more;
-}
-
-enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
-				       struct ary_error *err)
-{
-	if (!is_space_low(store, store->committer.lines.size + more))
-		return ARY_OK;
-	ary_append_note_full(store);
-	return ary_fail(err, ARY_NO_SPACE,
-			"less than %" PRIu64 " bytes are free, which are kept for deletes",
-			store->options.disk_reserve_bytes + more);
-}
-
-void ary_append_note_full(struct ary_store *store)
-{
-	struct ary_committer *committer = &store->committer;
-	/* If a quota is full, the free space of the disk does not show it. So the next check waits
-	 * a while. */
-	committer->space_probe_ns = ary_monotonic_ns(store->options.env) +
-				    ARY_SPACE_PROBE_MS * UINT64_C(1000000);
-	/* The folder `history` goes, also if the disk is full again before it was said to have
-	 * room. */
-	if (!atomic_exchange(&store->disk_full, true))
-		store->callbacks.wake_compactor(store);
-	if (committer->full_told)
-		return;
-	committer->full_told = true;
-	/* Logs that were left alone are worth a compaction now. */
-	store->committer.quiet_stale_bytes = 0;
-	ary_diag(ARY_DIAG_ERROR, "disk_full",
-		 "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64
-		 " hint=\"writes are refused, deletes are accepted; free some space, or delete "
-		 "keys and compact\"",
-		 committer->space_free_bytes, store->options.disk_reserve_bytes);
-}
-
-bool ary_append_has_room(struct ary_store *store)
-{
-	static const uint64_t SHORT_BYTES = 4096;
-	ary_append_look_at_space(store, ary_monotonic_ns(store->options.env));
-	if (is_space_low(store, SHORT_BYTES))
-		ary_append_note_full(store);
-	return !atomic_load(&store->disk_full);
-}
-
-/* A nearly full disk takes short values and refuses long ones. The messages treat this as one
- * state, which ends if no write was refused for a while. */
-void ary_append_probe_space(struct ary_store *store)
-{
-	struct ary_committer *committer = &store->committer;
-	uint64_t now_ns = ary_monotonic_ns(store->options.env);
-	if (now_ns < committer->space_probe_ns)
-		return;
-	ary_append_look_at_space(store, now_ns);
-	if (!is_space_low(store, store->options.batch_bytes_max))
-		atomic_store(&store->disk_full, false);
-	if (atomic_load(&store->disk_full))
-		return;
-	committer->full_told = false;
-	ary_diag(ARY_DIAG_INFO, "disk_has_room",
-		 "free_bytes=%" PRIu64 " hint=\"writes are accepted again\"",
-		 committer->space_free_bytes);
-}
-
 /* ---- The next log ----
  * Its file is created, and its name synced, before the active log is sealed. So if the next log
  * cannot be created, writing continues in the active one. */
@@ -503,8 +378,7 @@ static uint64_t bytes_to_preallocate(const struct ary_store *store)
 	const struct ary_store_options *options = &store->options;
 	uint64_t bytes = ary_segment_bytes(committer->active->segment);
 	if (committer->lines.size > PREALLOCATE_GROUP_BYTES_MAX || bytes >= options->rotate_bytes ||
-	    usable(store, committer->space_free_bytes) / PREALLOCATE_FREE_PARTS <
-		    options->preallocate_bytes)
+	    ary_append_usable_bytes(store) / PREALLOCATE_FREE_PARTS < options->preallocate_bytes)
 		return 0;
 	return ary_min_u64(options->rotate_bytes - bytes, options->preallocate_bytes);
 }

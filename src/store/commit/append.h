@@ -133,6 +133,9 @@ enum { ARY_SPACE_PROBE_MS = 1000 };
 /* Looks at the free space at NOW_NS, unless that was done a moment before. */
 void ary_append_look_at_space(struct ary_store *store, uint64_t now_ns);
 
+/* Returns how many bytes writes may still take, as of the last look. */
+uint64_t ary_append_usable_bytes(const struct ary_store *store);
+
 /* Whether the group may grow by MORE bytes of values. NO_SPACE: it may not, and the disk counts as
  * full. */
 ARY_MUST_CHECK enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,

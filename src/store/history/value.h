@@ -8,7 +8,6 @@
 
 #include "base/bytes.h"
 #include "base/status.h"
-#include "log/record.h"
 #include "store/history/sources.h"
 #include "store/store.h"
 
