@@ -157,7 +157,7 @@ TEST(impossible_batches_are_refused)
 }
 
 /* COUNT writes of key "kI" and value "I", linked. Returns owned. */
-static struct ary_write *make_large(size_t count, char (*keys)[8])
+static struct ary_write *make_large(size_t count, char (*keys)[24])
 {
 	struct ary_write *large = ary_alloc(count * sizeof(*large));
 
@@ -172,7 +172,7 @@ static struct ary_write *make_large(size_t count, char (*keys)[8])
 
 TEST(large_batch_is_one_group)
 {
-	static char keys[ARY_BATCH_WRITES_MAX + 1][8];
+	static char keys[ARY_BATCH_WRITES_MAX + 1][24];
 	struct ary_write *large = make_large(ARY_BATCH_WRITES_MAX + 1, keys);
 
 	assert_int_equal(ary_store_write(store.store, large), ARY_TOO_LARGE);
