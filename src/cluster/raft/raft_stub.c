@@ -93,6 +93,22 @@ void ary_consensus_close_group(struct ary_consensus *consensus)
 	refuse();
 }
 
+const struct ary_members *ary_consensus_members(const struct ary_consensus *consensus)
+{
+	(void)consensus;
+	refuse();
+}
+
+enum ary_status ary_consensus_change(struct ary_consensus *consensus, uint64_t now_ms,
+				     const struct ary_members *members, struct ary_error *err)
+{
+	(void)consensus;
+	(void)now_ms;
+	(void)members;
+	(void)err;
+	refuse();
+}
+
 enum ary_status ary_consensus_hand_over(struct ary_consensus *consensus, uint64_t now_ms,
 					uint64_t to, struct ary_error *err)
 {
