@@ -127,7 +127,7 @@ for name in strcpy strcat sprintf gets strtok atoi system json_load_file; do
 done
 sin 'banned: atoi()' tests/unit/base/room_test.c 'int x = atoi("1");'
 for name in open read write fsync rename unlink clock_gettime pthread_create; do
-	sin "$name() belongs to env/" src/base/room.c 'void f(void)' '{' "	$name(x);" '}'
+	sin "$name() belongs to env[/,]" src/base/room.c 'void f(void)' '{' "	$name(x);" '}'
 done
 for name in malloc realloc strdup; do
 	sin "$name() belongs to base/" src/env/door.c 'void f(void)' '{' "	$name(x);" '}'
