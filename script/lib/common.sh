@@ -91,7 +91,10 @@ install_packages() {
 make_configure() {
 	[[ ! -e $root/config.status ]] ||
 		die "the source folder itself is configured; run 'make distclean' in it first"
-	[[ ! -w $root ]] || "$root/build-aux/update-file-lists" >/dev/null || return
+	# script/bench also builds old commits, which have their lists in git.
+	if [[ -w $root && -e $root/build-aux/update-file-lists ]]; then
+		"$root/build-aux/update-file-lists" >/dev/null || return
+	fi
 	if [[ ! -x $root/configure || -n $(find "$root/configure.ac" "$root/Makefile.am" \
 		"$root/m4" "$root/build-aux/dist.mk" "$root/src/local.mk" "$root/src/sources.mk" \
 		"$root/tests/local.mk" "$root/tests/sources.mk" \
@@ -128,7 +131,7 @@ configure_folder() {
 # `set -e` is off wherever somebody looks at the answer.
 configure_tree() {
 	need_folder "$1"
-	in_turn "$root/script/lib/common.sh" make_configure && in_turn "$1" configure_folder "$@"
+	in_turn "$root/configure.ac" make_configure && in_turn "$1" configure_folder "$@"
 }
 
 # build_tree DIR CONFIGURE-ARGUMENT...: builds in DIR, configuring only when something changed.
