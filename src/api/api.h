@@ -56,11 +56,11 @@ void ary_api_set_serving(struct ary_api *api, struct ary_replica *replica);
  * any requests. */
 void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster);
 
-struct ary_courier;
+struct ary_upstream;
 
-/* Requests for keys that live in other stores go there with COURIER (borrowed). Call this before
+/* Requests for keys that live in other stores go there with UPSTREAM (borrowed). Call this before
  * there are any requests. */
-void ary_api_set_courier(struct ary_api *api, struct ary_courier *courier);
+void ary_api_set_upstream(struct ary_api *api, struct ary_upstream *upstream);
 
 struct ary_tokens;
 
@@ -90,7 +90,7 @@ struct ary_budget *ary_api_flight_bytes(struct ary_api *api);
  * most half of flight_bytes_max can be reserved, so that clients that only announce long bodies
  * leave the rest to others. http takes and gives back these bytes, too. Returns borrowed until API
  * is destroyed. */
-struct ary_budget *ary_api_piece_bytes(struct ary_api *api);
+struct ary_budget *ary_api_chunk_bytes(struct ary_api *api);
 
 /* The places for clients that read changes. Each HAND_OVER has taken one. Returns borrowed until
  * API is destroyed. */
@@ -109,23 +109,23 @@ ARY_COLD void ary_api_refuse_body(struct ary_api *api, struct ary_call *call,
 
 /* Fills call->response for a body that is streamed and breaks off, because nothing has come for too
  * long (400), or because the server stops (503). */
-ARY_COLD void ary_api_refuse_rest(struct ary_api *api, struct ary_call *call);
+ARY_COLD void ary_api_abort_body(struct ary_api *api, struct ary_call *call);
 
-/* Stores a piece of a body that has more to come. call->body holds the piece, which has piece_bytes
+/* Stores a piece of a body that has more to come. call->body holds the piece, which has chunk_bytes
  * bytes. Pieces are stored one by one, so that no more of the body has to be in memory. PARK: park,
- * call ary_api_launch, and call ary_api_passed after `wake`. RESPOND: the piece is refused, and so
- * is the rest of the body. */
-enum ary_step ary_api_pass(struct ary_api *api, struct ary_call *call);
+ * call ary_api_launch, and call ary_api_finish_chunk after `wake`. RESPOND: the piece is refused,
+ * and so is the rest of the body. */
+enum ary_step ary_api_begin_chunk(struct ary_api *api, struct ary_call *call);
 
 /* Call this after the wake for a piece. GO_ON: the piece is stored, and call->body is empty and may
- * be filled again. RESPOND: as for ary_api_pass. */
-enum ary_step ary_api_passed(struct ary_api *api, struct ary_call *call);
+ * be filled again. RESPOND: as for ary_api_begin_chunk. */
+enum ary_step ary_api_finish_chunk(struct ary_api *api, struct ary_call *call);
 
 /* Takes the next bytes of the body of a call that `is_streamed`, from the front of DATA.
  * GO_ON: go on reading. If DATA is not empty, the call is not streamed any more. Collect the rest,
  * including DATA.
- * PARK: at least one byte is left in DATA. Park, call ary_api_launch, and call ary_api_passed after
- * `wake`. Then take the rest.
+ * PARK: at least one byte is left in DATA. Park, call ary_api_launch, and call ary_api_finish_chunk
+ * after `wake`. Then take the rest.
  * RESPOND: the rest of the body is refused. */
 enum ary_step ary_api_take(struct ary_api *api, struct ary_call *call, struct ary_bytes *data);
 
@@ -136,17 +136,17 @@ enum ary_step ary_api_begin(struct ary_api *api, struct ary_call *call);
  * before this returns. */
 void ary_api_launch(struct ary_api *api, struct ary_call *call);
 
-/* Call this after `wake`, unless ary_api_pass parked CALL. RESPOND: call->response is complete.
- * PARK: CALL needs another step, for example because the value has changed in the meantime. Park
- * and launch it once more. HAND_OVER: as from ary_api_begin. */
+/* Call this after `wake`, unless ary_api_begin_chunk parked CALL. RESPOND: call->response is
+ * complete. PARK: CALL needs another step, for example because the value has changed in the
+ * meantime. Park and launch it once more. HAND_OVER: as from ary_api_begin. */
 ARY_MUST_CHECK enum ary_step ary_api_finish(struct ary_api *api, struct ary_call *call);
 
-/* Fills call->response for a request that http itself refuses, with problem SLUG of api/message/problem.h, its
- * STATUS, and a DETAIL. The connection is closed after the response. */
+/* Fills call->response for a request that http itself refuses, with problem SLUG of
+ * api/message/problem.h, its STATUS, and a DETAIL. The connection is closed after the response. */
 ARY_COLD void ary_api_refuse(struct ary_api *api, struct ary_call *call, unsigned status,
 			     const char *slug, const char *detail);
 
 /* Frees all that CALL holds, including the state that handlers have attached to it. */
-void ary_call_release(struct ary_call *call);
+void ary_api_release_call(struct ary_call *call);
 
 #endif

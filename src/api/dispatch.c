@@ -41,10 +41,10 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	api->options.host_names = api->host_names;
 	api->routes = &ary_routes;
 	ary_budget_init(&api->flight_bytes, options->flight_bytes_max);
-	ary_budget_init(&api->piece_bytes, options->flight_bytes_max / 2);
+	ary_budget_init(&api->chunk_bytes, options->flight_bytes_max / 2);
 	ary_budget_init(&api->watchers, options->watchers_max);
 	ary_request_ids_init(&api->request_ids, options->env);
-	ary_encoding_init(&api->encoding, options->gzip_bytes_min);
+	ary_compressor_init(&api->compressor, options->gzip_bytes_min);
 	api->started_ms = ary_wall_ms(options->env);
 	ary_mutex_init(&api->tokens_lock);
 	return api;
@@ -57,28 +57,28 @@ void ary_api_destroy(struct ary_api *api)
 	free(api->version);
 	free(api->cors_origin);
 	free(api->host_names);
-	ary_encoding_release(&api->encoding);
-	ary_traffic_destroy(atomic_load(&api->traffic));
+	ary_compressor_release(&api->compressor);
+	ary_request_stats_destroy(atomic_load(&api->traffic));
 	ary_tokens_destroy(api->tokens);
 	ary_mutex_release(&api->tokens_lock);
 	free(api);
 }
 
-void ary_call_release(struct ary_call *call)
+void ary_api_release_call(struct ary_call *call)
 {
 	ary_buf_release(&call->body);
 	ary_buf_release(&call->path);
-	ary_buf_release(&call->key);
+	ary_buf_release(&call->key_storage);
 	ary_buf_release(&call->meta);
-	ary_buf_release(&call->marked);
-	ary_buf_release(&call->kept);
+	ary_buf_release(&call->marked_meta);
+	ary_buf_release(&call->copies);
 	if (call->work != NULL)
-		call->end_work(call->work);
+		call->free_work(call->work);
 	ary_response_release(&call->response);
 	ary_form_destroy(call->form);
 	free(call->match_seqs);
 	free(call->fence);
-	ary_permit_leave(call->permit);
+	ary_grant_unref(call->grant);
 	if (call->cold.has_slot)
 		ary_read_job_finish(&call->cold.job);
 }
@@ -127,10 +127,10 @@ static enum ary_step check_sizes(struct ary_api *api, struct ary_call *call)
 
 /* Decodes the key if the route takes base64. Otherwise notes whether the path is in canonical
  * form. */
-static enum ary_step take_key(struct ary_call *call, struct ary_bytes path)
+static enum ary_step decode_key(struct ary_call *call, struct ary_bytes path)
 {
 	struct ary_bytes own = ary_bytes_of(ARY_KEYS_PATH);
-	struct ary_bytes text = call->tail;
+	struct ary_bytes text = call->key;
 	enum ary_status status;
 
 	if (!call->route->has_key)
@@ -140,18 +140,18 @@ static enum ary_step take_key(struct ary_call *call, struct ary_bytes path)
 			ary_bytes_start_with(path, own) &&
 			ary_percent_is_canonical((struct ary_bytes){path.data + own.size,
 								    path.size - own.size},
-						 call->tail);
+						 call->key);
 		return ARY_STEP_GO_ON;
 	}
 	/* There is no valid key until this one is decoded. */
-	call->tail = (struct ary_bytes){NULL, 0};
-	status = ary_base64url_decode(text, &call->key);
+	call->key = (struct ary_bytes){NULL, 0};
+	status = ary_base64url_decode(text, &call->key_storage);
 	if (status == ARY_INVALID)
 		return ary_problem_respond(call, ARY_PROBLEM_BAD_KEY_ENCODING,
 					   "the key is not valid base64url");
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, NULL);
-	call->tail = ary_buf_view(&call->key);
+	call->key = ary_buf_view(&call->key_storage);
 	return ARY_STEP_GO_ON;
 }
 
@@ -177,10 +177,10 @@ static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
 					   "a % in the path lacks its two hexadecimal digits");
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, NULL);
-	call->route = ary_route_find(api->routes, path, &call->tail);
+	call->route = ary_route_find(api->routes, path, &call->key);
 	if (call->route == NULL)
-		return ary_advise_path(api, call, path);
-	return take_key(call, target.path);
+		return ary_problem_hint_path(api, call, path);
+	return decode_key(call, target.path);
 }
 
 /* Finds out who sends CALL, and for what. A wrong token is refused whatever the target is. But the
@@ -188,7 +188,7 @@ static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
 static enum ary_step identify(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step found = find_route(api, call);
-	enum ary_step known = ary_access_identify(api, call);
+	enum ary_step known = ary_access_authenticate(api, call);
 
 	return known != ARY_STEP_GO_ON ? known : found;
 }
@@ -201,7 +201,7 @@ static enum ary_step check_connection(struct ary_call *call)
 		return ARY_STEP_GO_ON;
 	if (call->is_for_probes)
 		return ary_problem_respond(call, ARY_PROBLEM_PORT_FOR_PROBES, "%s", "");
-	if (call->is_surplus)
+	if (call->is_over_limit)
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_CONNECTIONS,
 					   "this connection exceeds the limit");
 	return ARY_STEP_GO_ON;
@@ -233,7 +233,7 @@ static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
 	call->action = call->method == ARY_OPTIONS ? &api->routes->options
 						   : ary_route_action(call->route, call->method);
 	if (call->action == NULL)
-		return ary_advise_method(api, call);
+		return ary_problem_hint_method(api, call);
 	if (call->query.size == 0 || call->action->variants == NULL)
 		return ARY_STEP_GO_ON;
 	return select_variant(call);
@@ -359,7 +359,7 @@ static enum ary_step admit(struct ary_api *api, struct ary_call *call)
 	if (step == ARY_STEP_GO_ON)
 		step = check_phase(api, call);
 	if (step == ARY_STEP_GO_ON)
-		step = ary_pass_on_key(api, call);
+		step = ary_proxy_key(api, call);
 	if (step == ARY_STEP_GO_ON && call->action->check != NULL)
 		step = call->action->check(api, call);
 	return step;
@@ -379,7 +379,7 @@ static void enter(struct ary_api *api, struct ary_call *call)
 
 /* Adds the request id if the client sent one, or if the response is an error, so that the client
  * can refer to it. If another store has passed the request on, that one adds it. */
-static void name_request(struct ary_call *call)
+static void add_request_id(struct ary_call *call)
 {
 	struct ary_bytes id = call->request_id;
 
@@ -393,34 +393,34 @@ static void name_request(struct ary_call *call)
 
 static void add_common_fields(struct ary_api *api, struct ary_call *call)
 {
-	bool is_for_all = call->route != NULL && call->route->is_for_all_pages;
+	bool is_for_all = call->route != NULL && call->route->allows_any_origin;
 	const char *origins = is_for_all ? "*" : api->options.cors_origin;
 
-	if (call->response.status == 401 && !call->is_passed_on)
+	if (call->response.status == 401 && !call->is_proxied)
 		ary_response_constant(&call->response, "WWW-Authenticate",
 				      ary_access_challenge(call));
 	if (call->method == ARY_GET || call->method == ARY_HEAD)
-		ary_encoding_apply(&api->encoding, call);
-	name_request(call);
-	ary_consistency_tell(api, call);
-	if (call->has_prefix)
+		ary_compressor_apply(&api->compressor, call);
+	add_request_id(call);
+	ary_consistency_add_seq(api, call);
+	if (call->has_forwarded_prefix)
 		ary_response_constant(&call->response, "Vary", "X-Forwarded-Prefix");
 	if (origins != NULL)
 		ary_cors_apply(api, origins, call);
 	if (call->begun_ns > 0)
-		ary_timing_tell(api, call);
+		ary_timing_add_field(api, call);
 }
 
 /* Adds the headers that every response has. If memory runs out, the response is replaced by a short
  * one, which gets these headers too, if there is memory for them. */
-static void compose_rest(struct ary_api *api, struct ary_call *call)
+static void finish_fields(struct ary_api *api, struct ary_call *call)
 {
-	ary_response_mend(&call->response);
+	ary_response_handle_oom(&call->response);
 	add_common_fields(api, call);
 	if (call->response.incomplete) {
-		ary_response_mend(&call->response);
+		ary_response_handle_oom(&call->response);
 		add_common_fields(api, call);
-		ary_response_mend(&call->response);
+		ary_response_handle_oom(&call->response);
 	}
 }
 
@@ -428,17 +428,18 @@ static void compose_rest(struct ary_api *api, struct ary_call *call)
 static void complete(struct ary_api *api, struct ary_call *call)
 {
 	if (call->response.status == 503)
-		ary_changes_soften(call);
-	if (!call->response.is_kept)
-		compose_rest(api, call);
-	if (ary_api_phase(api) == ARY_PHASE_DRAINING || call->is_surplus)
+		ary_changes_replace_503(call);
+	if (!call->response.is_cached)
+		finish_fields(api, call);
+	if (ary_api_phase(api) == ARY_PHASE_DRAINING || call->is_over_limit)
 		call->response.close = true;
 }
 
 /* Completes the response to CALL if STEP sends it. */
-static enum ary_step complete_at(struct ary_api *api, struct ary_call *call, enum ary_step step)
+static enum ary_step complete_if_final(struct ary_api *api, struct ary_call *call,
+				       enum ary_step step)
 {
-	if (step == ARY_STEP_RESPOND || step == ARY_STEP_HAND_OVER)
+	if (step == ARY_STEP_RESPOND || step == ARY_STEP_HIJACK)
 		complete(api, call);
 	return step;
 }
@@ -446,15 +447,15 @@ static enum ary_step complete_at(struct ary_api *api, struct ary_call *call, enu
 enum ary_step ary_api_admit(struct ary_api *api, struct ary_call *call)
 {
 	enter(api, call);
-	return complete_at(api, call, admit(api, call));
+	return complete_if_final(api, call, admit(api, call));
 }
 
 /* Refuses a body because the budget for all bytes, or the one for long bodies, is used up. */
 static void refuse_bytes(struct ary_api *api, struct ary_call *call)
 {
-	bool is_long = call->piece_bytes > 0 &&
-		       !ary_budget_fits(&api->piece_bytes, call->piece_bytes);
-	const struct ary_budget *budget = is_long ? &api->piece_bytes : &api->flight_bytes;
+	bool is_long = call->chunk_bytes > 0 &&
+		       !ary_budget_fits(&api->chunk_bytes, call->chunk_bytes);
+	const struct ary_budget *budget = is_long ? &api->chunk_bytes : &api->flight_bytes;
 
 	(void)ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
 				  "%llu of %llu bytes%s are in use",
@@ -481,7 +482,7 @@ void ary_api_refuse_body(struct ary_api *api, struct ary_call *call, enum ary_st
 	complete(api, call);
 }
 
-void ary_api_refuse_rest(struct ary_api *api, struct ary_call *call)
+void ary_api_abort_body(struct ary_api *api, struct ary_call *call)
 {
 	if (ary_api_phase(api) == ARY_PHASE_DRAINING)
 		(void)ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
@@ -500,68 +501,68 @@ void ary_api_refuse_watcher(struct ary_api *api, struct ary_call *call)
 	complete(api, call);
 }
 
-enum ary_step ary_api_pass(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_api_begin_chunk(struct ary_api *api, struct ary_call *call)
 {
-	return complete_at(api, call, call->action->begin_chunk(api, call));
+	return complete_if_final(api, call, call->action->begin_chunk(api, call));
 }
 
 enum ary_step ary_api_take(struct ary_api *api, struct ary_call *call, struct ary_bytes *data)
 {
-	enum ary_step step = ary_access_renew(api, call);
+	enum ary_step step = ary_access_recheck(api, call);
 
 	if (step == ARY_STEP_GO_ON)
 		step = call->action->take(api, call, data);
-	return complete_at(api, call, step);
+	return complete_if_final(api, call, step);
 }
 
-enum ary_step ary_api_passed(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_api_finish_chunk(struct ary_api *api, struct ary_call *call)
 {
 	if (call->is_streamed)
 		return ARY_STEP_GO_ON;
-	return complete_at(api, call, call->action->finish_chunk(call));
+	return complete_if_final(api, call, call->action->finish_chunk(call));
 }
 
-static enum ary_step act(struct ary_api *api, struct ary_call *call)
+static enum ary_step run_action(struct ary_api *api, struct ary_call *call)
 {
-	ary_consistency_note(api, call);
+	ary_consistency_note_seq(api, call);
 	return call->action->begin(api, call);
 }
 
 enum ary_step ary_api_begin(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step = ary_access_renew(api, call);
+	enum ary_step step = ary_access_recheck(api, call);
 
 	if (step == ARY_STEP_GO_ON)
 		step = ary_consistency_check(api, call);
 	if (step == ARY_STEP_GO_ON)
-		step = act(api, call);
-	return complete_at(api, call, step);
+		step = run_action(api, call);
+	return complete_if_final(api, call, step);
 }
 
 void ary_api_launch(struct ary_api *api, struct ary_call *call)
 {
-	if (call->is_confirming)
-		ary_consistency_confirm(api, call);
-	else if (ary_cold_is_deferred(call))
-		ary_cold_launch(api, call);
+	if (call->awaits_read_index)
+		ary_consistency_launch(api, call);
+	else if (ary_cold_read_is_deferred(call))
+		ary_cold_read_launch(api, call);
 	else
 		call->action->launch(api, call);
 }
 
 enum ary_step ary_api_finish(struct ary_api *api, struct ary_call *call)
 {
-	if (call->is_confirming) {
-		enum ary_step step = ary_consistency_end(api, call);
+	if (call->awaits_read_index) {
+		enum ary_step step = ary_consistency_finish(api, call);
 
-		if (step == ARY_STEP_GO_ON && !call->is_renewed)
-			step = act(api, call);
+		if (step == ARY_STEP_GO_ON && !call->is_second_read_index)
+			step = run_action(api, call);
 		if (step != ARY_STEP_GO_ON)
-			return complete_at(api, call, step);
+			return complete_if_final(api, call, step);
 	}
-	if (ary_cold_is_deferred(call)) {
-		ary_cold_finish(api, call);
+	if (ary_cold_read_is_deferred(call)) {
+		ary_cold_read_finish(api, call);
 	} else {
-		ary_consistency_note(api, call);
+		ary_consistency_note_seq(api, call);
 		call->action->finish(api, call);
 	}
 	if (call->response.status == 0)

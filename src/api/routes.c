@@ -48,8 +48,8 @@ static const char *const whoami_parameters[] = {"required", NULL};
 static const char *const history_parameters[] = {"history",	"limit", "next",
 						 "consistency", "fence", NULL};
 static const char *const at_parameters[] = {"at", "history", "consistency", "fence", NULL};
-static const char *const take_parameters[] = {"lock", "renew", "ttl", "durability",
-					      "ID",   "fence", NULL};
+static const char *const acquire_parameters[] = {"lock", "renew", "ttl", "durability",
+						 "ID",	 "fence", NULL};
 static const char *const release_parameters[] = {"lock", "durability", "fence", NULL};
 static const char *const undo_parameters[] = {"undo", "prefix",	     "limit",
 					      "next", "consistency", NULL};
@@ -60,24 +60,24 @@ static const struct ary_action get_variants[] = {
 	{
 		.selector = "history",
 		.selector_is_flag = true,
-		.right = ARY_RIGHT_WRITE,
-		.reach = ARY_REACH_KEY,
+		.permission = ARY_PERMISSION_WRITE,
+		.scope = ARY_SCOPE_KEY,
 		.reads_first = true,
 		.parameters = history_parameters,
 		.check = ary_kv_check,
 		.begin = ary_versions_list,
-		.launch = ary_past_launch,
+		.launch = ary_history_request_launch,
 		.finish = ary_versions_finish_list,
 	},
 	{
 		.selector = "at",
-		.right = ARY_RIGHT_WRITE,
-		.reach = ARY_REACH_KEY,
+		.permission = ARY_PERMISSION_WRITE,
+		.scope = ARY_SCOPE_KEY,
 		.reads_first = true,
 		.parameters = at_parameters,
 		.check = ary_kv_check,
 		.begin = ary_versions_get,
-		.launch = ary_past_launch,
+		.launch = ary_history_request_launch,
 		.finish = ary_versions_finish_get,
 	},
 	{.selector = NULL},
@@ -88,12 +88,12 @@ static const struct ary_action put_variants[] = {
 	{
 		.selector = "renew",
 		.selector_is_flag = true,
-		.right = ARY_RIGHT_WRITE,
-		.reach = ARY_REACH_KEY,
+		.permission = ARY_PERMISSION_WRITE,
+		.scope = ARY_SCOPE_KEY,
 		.takes_body = true,
 		.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
 		.reads_first = true,
-		.parameters = take_parameters,
+		.parameters = acquire_parameters,
 		.check = ary_lock_check_renew,
 		.begin = ary_lock_renew,
 		.launch = ary_kv_launch,
@@ -102,13 +102,13 @@ static const struct ary_action put_variants[] = {
 	{
 		.selector = "lock",
 		.selector_is_flag = true,
-		.right = ARY_RIGHT_WRITE,
-		.reach = ARY_REACH_KEY,
+		.permission = ARY_PERMISSION_WRITE,
+		.scope = ARY_SCOPE_KEY,
 		.takes_body = true,
-		.parameters = take_parameters,
+		.parameters = acquire_parameters,
 		.check = ary_lock_check_acquire,
-		.begin_chunk = ary_kv_pass,
-		.finish_chunk = ary_kv_passed,
+		.begin_chunk = ary_keys_begin_chunk,
+		.finish_chunk = ary_keys_finish_chunk,
 		.begin = ary_lock_acquire,
 		.launch = ary_kv_launch,
 		.finish = ary_lock_finish_acquire,
@@ -121,8 +121,8 @@ static const struct ary_action delete_variants[] = {
 	{
 		.selector = "lock",
 		.selector_is_flag = true,
-		.right = ARY_RIGHT_WRITE,
-		.reach = ARY_REACH_KEY,
+		.permission = ARY_PERMISSION_WRITE,
+		.scope = ARY_SCOPE_KEY,
 		.takes_body = true,
 		.body_bytes_max = ARY_HOLDER_TEXT_BYTES_MAX,
 		.reads_first = true,
@@ -139,22 +139,22 @@ static const struct ary_action delete_variants[] = {
 static const struct ary_action changes_variants[] = {
 	{
 		.selector = "undo",
-		.right = ARY_RIGHT_WRITE,
-		.reach = ARY_REACH_SHOWN,
+		.permission = ARY_PERMISSION_WRITE,
+		.scope = ARY_SCOPE_FILTERED,
 		.reads_first = true,
 		.parameters = undo_parameters,
 		.begin = ary_undo_begin,
-		.launch = ary_past_launch,
+		.launch = ary_history_request_launch,
 		.finish = ary_undo_finish,
 	},
 	{
 		.selector = "at",
-		.right = ARY_RIGHT_WRITE,
-		.reach = ARY_REACH_SHOWN,
+		.permission = ARY_PERMISSION_WRITE,
+		.scope = ARY_SCOPE_FILTERED,
 		.reads_first = true,
 		.parameters = state_parameters,
 		.begin = ary_undo_begin,
-		.launch = ary_past_launch,
+		.launch = ary_history_request_launch,
 		.finish = ary_undo_finish,
 	},
 	{.selector = NULL},
@@ -166,25 +166,25 @@ static const struct ary_action changes_variants[] = {
 		.path = (target), \
 		.needs_store = true, \
 		.actions = { \
-			[ARY_GET] = {.right = ARY_RIGHT_READ, \
-				     .reach = ARY_REACH_SHOWN, \
+			[ARY_GET] = {.permission = ARY_PERMISSION_READ, \
+				     .scope = ARY_SCOPE_FILTERED, \
 				     .reads_first = true, \
 				     .parameters = list_parameters, \
 				     .begin = ary_list_get, \
 				     .launch = ary_list_launch_count, \
 				     .finish = ary_list_finish_count}, \
-			[ARY_POST] = {.right = ARY_RIGHT_WRITE, \
-				      .reach = ARY_REACH_BELOW, \
+			[ARY_POST] = {.permission = ARY_PERMISSION_WRITE, \
+				      .scope = ARY_SCOPE_PREFIX, \
 				      .takes_body = true, \
 				      .parameters = add_parameters, \
-				      .check = ary_list_check_add, \
-				      .begin_chunk = ary_kv_pass, \
-				      .finish_chunk = ary_kv_passed, \
-				      .begin = ary_list_add, \
+				      .check = ary_keys_create_check, \
+				      .begin_chunk = ary_keys_begin_chunk, \
+				      .finish_chunk = ary_keys_finish_chunk, \
+				      .begin = ary_keys_create, \
 				      .launch = ary_kv_launch, \
-				      .finish = ary_list_finish_add}, \
-			[ARY_DELETE] = {.right = ARY_RIGHT_WRITE, \
-					.reach = ARY_REACH_SHOWN, \
+				      .finish = ary_keys_create_finish}, \
+			[ARY_DELETE] = {.permission = ARY_PERMISSION_WRITE, \
+					.scope = ARY_SCOPE_FILTERED, \
 					.reads_first = true, \
 					.parameters = remove_parameters, \
 					.check = ary_changes_check_remove, \
@@ -198,35 +198,35 @@ static const struct ary_action changes_variants[] = {
 #define KEY(target, in_base64) \
 	{ \
 		.path = (target), \
-		.has_tail = true, \
+		.has_suffix = true, \
 		.has_key = true, \
 		.is_base64 = (in_base64), \
 		.needs_store = true, \
 		.actions = { \
-			[ARY_GET] = {.right = ARY_RIGHT_GET, \
-				     .reach = ARY_REACH_KEY, \
+			[ARY_GET] = {.permission = ARY_PERMISSION_GET, \
+				     .scope = ARY_SCOPE_KEY, \
 				     .reads_first = true, \
 				     .parameters = get_parameters, \
 				     .variants = get_variants, \
 				     .check_selectors = ary_versions_check_selectors, \
 				     .check = ary_kv_check, \
-				     .begin = ary_kv_read, \
-				     .launch = ary_kv_launch_wait, \
-				     .finish = ary_kv_finish_wait}, \
-			[ARY_PUT] = {.right = ARY_RIGHT_WRITE, \
-				     .reach = ARY_REACH_KEY, \
+				     .begin = ary_long_poll_get, \
+				     .launch = ary_long_poll_launch, \
+				     .finish = ary_long_poll_finish}, \
+			[ARY_PUT] = {.permission = ARY_PERMISSION_WRITE, \
+				     .scope = ARY_SCOPE_KEY, \
 				     .takes_body = true, \
 				     .parameters = put_parameters, \
 				     .variants = put_variants, \
 				     .check_selectors = ary_lock_check_selectors, \
 				     .check = ary_kv_check_put, \
-				     .begin_chunk = ary_kv_pass, \
-				     .finish_chunk = ary_kv_passed, \
+				     .begin_chunk = ary_keys_begin_chunk, \
+				     .finish_chunk = ary_keys_finish_chunk, \
 				     .begin = ary_kv_put, \
 				     .launch = ary_kv_launch, \
 				     .finish = ary_kv_finish_put}, \
-			[ARY_DELETE] = {.right = ARY_RIGHT_WRITE, \
-					.reach = ARY_REACH_KEY, \
+			[ARY_DELETE] = {.permission = ARY_PERMISSION_WRITE, \
+					.scope = ARY_SCOPE_KEY, \
 					.parameters = delete_parameters, \
 					.variants = delete_variants, \
 					.check_selectors = ary_lock_check_selectors, \
@@ -239,7 +239,7 @@ static const struct ary_action changes_variants[] = {
 
 /* What people and monitors read. */
 #define REPORT(needed, answer) \
-	[ARY_GET] = {.right = (needed), .ignores_query = true, .begin = (answer)}
+	[ARY_GET] = {.permission = (needed), .ignores_query = true, .begin = (answer)}
 
 static const struct ary_route routes[] = {
 	KEY(ARY_KEYS_PATH, false),
@@ -251,16 +251,16 @@ static const struct ary_route routes[] = {
 		.needs_store = true,
 		.actions =
 			{
-				[ARY_GET] = {.right = ARY_RIGHT_READ,
-					     .reach = ARY_REACH_SHOWN,
+				[ARY_GET] = {.permission = ARY_PERMISSION_READ,
+					     .scope = ARY_SCOPE_FILTERED,
 					     .reads_first = true,
 					     .parameters = changes_parameters,
 					     .variants = changes_variants,
 					     .check_selectors = ary_undo_check_selectors,
 					     .check = ary_changes_check,
 					     .begin = ary_changes_get},
-				[ARY_POST] = {.right = ARY_RIGHT_WRITE,
-					      .reach = ARY_REACH_BODY,
+				[ARY_POST] = {.permission = ARY_PERMISSION_WRITE,
+					      .scope = ARY_SCOPE_BODY,
 					      .takes_body = true,
 					      .parameters = lines_parameters,
 					      .check = ary_changes_check_post,
@@ -275,34 +275,34 @@ static const struct ary_route routes[] = {
 		.needs_store = true,
 		.actions =
 			{
-				[ARY_GET] = {.right = ARY_RIGHT_ADMIN,
+				[ARY_GET] = {.permission = ARY_PERMISSION_ADMIN,
 					     .parameters = run_parameters,
 					     .begin = ary_admin_compact_progress},
-				[ARY_POST] = {.right = ARY_RIGHT_ADMIN,
+				[ARY_POST] = {.permission = ARY_PERMISSION_ADMIN,
 					      .parameters = full_parameters,
 					      .check = ary_admin_compact_check,
 					      .begin = ary_admin_compact,
 					      .launch = ary_admin_compact_launch,
 					      .finish = ary_admin_compact_finish},
-				[ARY_DELETE] = {.right = ARY_RIGHT_ADMIN,
+				[ARY_DELETE] = {.permission = ARY_PERMISSION_ADMIN,
 						.begin = ary_admin_compact_cancel},
 			},
 	},
 	{
 		.path = "/stats",
 		.needs_store = true,
-		.actions = {REPORT(ARY_RIGHT_STATS, ary_admin_stats)},
+		.actions = {REPORT(ARY_PERMISSION_STATS, ary_admin_stats)},
 	},
 	{
 		.path = "/cluster",
 		.actions =
 			{
-				REPORT(ARY_RIGHT_STATS, ary_cluster_get),
-				[ARY_POST] = {.right = ARY_RIGHT_ADMIN,
+				REPORT(ARY_PERMISSION_STATS, ary_admin_cluster),
+				[ARY_POST] = {.permission = ARY_PERMISSION_ADMIN,
 					      .parameters = change_parameters,
-					      .begin = ary_cluster_change,
-					      .launch = ary_cluster_launch_change,
-					      .finish = ary_cluster_finish_change},
+					      .begin = ary_admin_membership,
+					      .launch = ary_admin_membership_launch,
+					      .finish = ary_admin_membership_finish},
 			},
 	},
 	{
@@ -310,85 +310,85 @@ static const struct ary_route routes[] = {
 		.needs_store = true,
 		.actions =
 			{
-				[ARY_GET] = {.right = ARY_RIGHT_STATS,
+				[ARY_GET] = {.permission = ARY_PERMISSION_STATS,
 					     .ignores_query = true,
 					     .reads_first = true,
-					     .begin = ary_places_get},
-				[ARY_PUT] = {.right = ARY_RIGHT_ADMIN,
+					     .begin = ary_placement_get},
+				[ARY_PUT] = {.permission = ARY_PERMISSION_ADMIN,
 					     .takes_body = true,
 					     .body_bytes_max = UINT64_C(1) << 20,
-					     .begin = ary_places_put,
-					     .launch = ary_places_launch_put,
-					     .finish = ary_places_finish_put},
+					     .begin = ary_placement_put,
+					     .launch = ary_placement_launch_put,
+					     .finish = ary_placement_finish_put},
 			},
 	},
 	{
 		.path = "/metrics",
-		.actions = {REPORT(ARY_RIGHT_STATS, ary_metrics_get)},
+		.actions = {REPORT(ARY_PERMISSION_STATS, ary_metrics_get)},
 	},
 	{
 		.path = "/whoami",
-		.actions = {[ARY_GET] = {.right = ARY_RIGHT_NONE,
+		.actions = {[ARY_GET] = {.permission = ARY_PERMISSION_NONE,
 					 .parameters = whoami_parameters,
 					 .begin = ary_whoami_get}},
 	},
 	{
 		.path = "/livez",
 		.is_probe = true,
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_health_live)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_admin_livez)},
 	},
 	{
 		.path = "/readyz",
 		.is_probe = true,
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_health_ready)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_admin_readyz)},
 	},
 	{
 		.path = "/healthz",
 		.is_probe = true,
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_health_ready)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_admin_readyz)},
 	},
 	{
 		.path = "/",
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_root)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_root)},
 	},
 	{
 		.path = "/openapi.yaml",
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_openapi_yaml)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_openapi_yaml)},
 	},
 	{
 		.path = "/openapi.json",
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_openapi_json)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_openapi_json)},
 	},
 	{
 		.path = "/docs",
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_docs)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_docs)},
 	},
 	{
 		.path = "/browse",
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_browse)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_browse)},
 	},
 	{
 		.path = "/style.css",
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_style)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_style)},
 	},
 	{
 		.path = "/aryavarth.js",
-		.is_for_all_pages = true,
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_module)},
+		.allows_any_origin = true,
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_module)},
 	},
 	{
 		.path = "/problems",
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_problems)},
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_problems)},
 	},
 	{
 		.path = "/problems/",
-		.has_tail = true,
-		.actions = {REPORT(ARY_RIGHT_NONE, ary_pages_problem)},
+		.has_suffix = true,
+		.actions = {REPORT(ARY_PERMISSION_NONE, ary_pages_problem)},
 	},
 };
 
 const struct ary_route_table ary_routes = {
 	.routes = routes,
 	.count = sizeof(routes) / sizeof(routes[0]),
-	.options = {.right = ARY_RIGHT_NONE, .begin = ary_options_answer},
+	.options = {.permission = ARY_PERMISSION_NONE, .begin = ary_cors_options},
 };

@@ -65,7 +65,7 @@ enum ary_exit ary_cmd_health(const struct ary_config *config);
 enum ary_exit ary_cmd_cluster(const struct ary_config *config);
 enum ary_exit ary_cmd_cluster_key(const struct ary_config *config);
 enum ary_exit ary_cmd_move(const struct ary_config *config);
-enum ary_exit ary_cmd_places(const struct ary_config *config);
+enum ary_exit ary_cmd_placement(const struct ary_config *config);
 enum ary_exit ary_cmd_token(const struct ary_config *config);
 enum ary_exit ary_cmd_version(const struct ary_config *config);
 enum ary_exit ary_cmd_help(const struct ary_config *config);

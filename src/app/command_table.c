@@ -184,7 +184,7 @@ static const struct ary_command commands[] = {
 	  .if_missing = "Give the beginning of the keys: aryavarth move PREFIX --to URL",
 	  .if_too_many = "move takes one prefix. One with spaces needs quotes: "
 			 "aryavarth move 'two words' --to URL" },
-	{ .name = "places", .bit = ARY_FOR_PLACES, .arguments = "", .run = ary_cmd_places,
+	{ .name = "places", .bit = ARY_FOR_PLACEMENT, .arguments = "", .run = ary_cmd_placement,
 	  .help = "print which server has which keys",
 	  .more = "Asks every server that another one names. Exits with 1 if two of them own the "
 	    "same prefix, if none does, or if one does not reply. Run it after you have restored "

@@ -44,11 +44,11 @@ struct ary_bytes ary_bytes_skip_space(struct ary_bytes bytes)
 	return bytes;
 }
 
-struct ary_bytes ary_bytes_skip_mark(struct ary_bytes bytes)
+struct ary_bytes ary_bytes_skip_bom(struct ary_bytes bytes)
 {
-	const struct ary_bytes mark = {(const uint8_t *)"\xef\xbb\xbf", 3};
+	const struct ary_bytes bom = {(const uint8_t *)"\xef\xbb\xbf", 3};
 
-	return ary_bytes_start_with(bytes, mark) ? ary_bytes_skip(bytes, mark.size) : bytes;
+	return ary_bytes_start_with(bytes, bom) ? ary_bytes_skip(bytes, bom.size) : bytes;
 }
 
 struct ary_bytes ary_bytes_cut(struct ary_bytes bytes, char separator, struct ary_bytes *rest_out)
@@ -151,7 +151,7 @@ bool ary_buf_printf(struct ary_buf *buf, const char *format, ...)
 	return done;
 }
 
-bool ary_bytes_behind_prefix(struct ary_bytes prefix, struct ary_buf *out)
+bool ary_bytes_prefix_end(struct ary_bytes prefix, struct ary_buf *out)
 {
 	while (prefix.size > 0 && prefix.data[prefix.size - 1] == 0xff)
 		prefix.size--;

@@ -58,7 +58,7 @@ struct ary_bytes ary_bytes_skip_space(struct ary_bytes bytes);
 
 /* Returns BYTES without the byte order mark (U+FEFF) that some editors write before the first line.
  * The result borrows from BYTES. */
-struct ary_bytes ary_bytes_skip_mark(struct ary_bytes bytes);
+struct ary_bytes ary_bytes_skip_bom(struct ary_bytes bytes);
 
 /* Returns the part of BYTES before the first SEPARATOR, or all of BYTES if there is none. *REST_OUT
  * is the part after the SEPARATOR, or empty. Both borrow from BYTES. */
@@ -95,7 +95,7 @@ ARY_MUST_CHECK bool ary_buf_printf(struct ary_buf *buf, const char *format, ...)
 
 /* Sets OUT to the smallest byte string that is greater than all strings that begin with PREFIX. OUT
  * is empty if there is no such string. False: out of memory. */
-ARY_MUST_CHECK bool ary_bytes_behind_prefix(struct ary_bytes prefix, struct ary_buf *out);
+ARY_MUST_CHECK bool ary_bytes_prefix_end(struct ary_bytes prefix, struct ary_buf *out);
 
 /* Returns a view of the bytes in BUF, borrowed until BUF changes. */
 struct ary_bytes ary_buf_view(const struct ary_buf *buf);

@@ -206,7 +206,7 @@ static bool continue_character(struct ary_utf8 *utf8, struct ary_bytes *bytes)
 	return true;
 }
 
-bool ary_utf8_take(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_stops stops)
+bool ary_utf8_update(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_stops stops)
 {
 	if (!continue_character(utf8, &bytes))
 		return false;

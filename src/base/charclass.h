@@ -76,6 +76,6 @@ struct ary_utf8 {
 
 /* Checks BYTES, the next piece. False: it has one of STOPS, or cannot be there in valid UTF-8. UTF8
  * must then not be used any more. */
-bool ary_utf8_take(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_stops stops);
+bool ary_utf8_update(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_stops stops);
 
 #endif

@@ -9,26 +9,26 @@
 
 enum { LINE_BYTES = 1024 };
 
-static enum ary_diag_level highest = ARY_DIAG_INFO;
-static void (*tell_time)(char out[ARY_DIAG_TIME_BYTES]);
+static enum ary_diag_level level_max = ARY_DIAG_INFO;
+static void (*format_time)(char out[ARY_DIAG_TIME_BYTES]);
 
 bool ary_diag_is_enabled(enum ary_diag_level level)
 {
-	return level <= highest;
+	return level <= level_max;
 }
 
 void ary_diag_set_level(enum ary_diag_level level)
 {
-	highest = level;
+	level_max = level;
 }
 
 void ary_diag_set_clock(void (*clock)(char out[ARY_DIAG_TIME_BYTES]))
 {
-	tell_time = clock;
+	format_time = clock;
 }
 
 /* How many characters snprintf, which returned MADE, has written to SIZE bytes. */
-static size_t kept(int made, size_t size)
+static size_t written_size(int made, size_t size)
 {
 	if (made < 0)
 		return 0;
@@ -40,10 +40,10 @@ size_t ary_diag_start(char out[ARY_DIAG_START_BYTES])
 	size_t size = 5;
 
 	out[0] = '\0';
-	if (tell_time == NULL)
+	if (format_time == NULL)
 		return 0;
 	memcpy(out, "time=", size);
-	tell_time(out + size);
+	format_time(out + size);
 	size += ARY_DIAG_TIME_BYTES - 1;
 	memcpy(out + size, " ", 2);
 	return size + 1;
@@ -61,15 +61,15 @@ void ary_diag(enum ary_diag_level level, const char *event, const char *format, 
 	va_list values;
 	size_t size;
 
-	if (level > highest)
+	if (level > level_max)
 		return;
 	size = ary_diag_start(line);
-	size += kept(snprintf(line + size, sizeof(line) - size, "level=%s event=%s ", names[level],
-			      event),
-		     sizeof(line) - size);
+	size += written_size(snprintf(line + size, sizeof(line) - size, "level=%s event=%s ",
+				      names[level], event),
+			     sizeof(line) - size);
 	va_start(values, format);
-	size += kept(vsnprintf(line + size, sizeof(line) - size, format, values),
-		     sizeof(line) - size);
+	size += written_size(vsnprintf(line + size, sizeof(line) - size, format, values),
+			     sizeof(line) - size);
 	va_end(values);
 	if (line[size - 1] == ' ')
 		size--;

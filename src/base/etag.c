@@ -27,7 +27,7 @@ static bool is_suffix(struct ary_bytes text)
 	return false;
 }
 
-bool ary_tag_read(struct ary_bytes text, uint64_t *out)
+bool ary_etag_read(struct ary_bytes text, uint64_t *out)
 {
 	struct ary_bytes rest;
 	struct ary_bytes digits = ary_cut_digits(text, &rest);

@@ -13,6 +13,6 @@
  * Proxies that compress a reply append the name of the coding: "2-gzip" (Apache, Caddy), "2--gzip"
  * (Jetty), "2;gzip" or "2/gzip". The number still identifies the value. False: TEXT is something
  * else; OUT is untouched. */
-ARY_MUST_CHECK bool ary_tag_read(struct ary_bytes text, uint64_t *out);
+ARY_MUST_CHECK bool ary_etag_read(struct ary_bytes text, uint64_t *out);
 
 #endif

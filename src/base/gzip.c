@@ -14,13 +14,13 @@
 /* The largest window, and the gzip format. */
 enum { WINDOW_BITS = 15 + 16, MEMORY_LEVEL = 8, STEP_BYTES = 4096, UNPACKED_BYTES = 16384 };
 
-static void *take_memory(void *context, unsigned count, unsigned size)
+static void *zlib_alloc(void *context, unsigned count, unsigned size)
 {
 	(void)context;
 	return ary_try_alloc((size_t)count * size);
 }
 
-static void give_memory(void *context, void *memory)
+static void zlib_free(void *context, void *memory)
 {
 	(void)context;
 	free(memory);
@@ -28,7 +28,7 @@ static void give_memory(void *context, void *memory)
 
 bool ary_gzip(struct ary_bytes bytes, enum ary_gzip_effort effort, struct ary_buf *out)
 {
-	z_stream stream = {.zalloc = take_memory, .zfree = give_memory};
+	z_stream stream = {.zalloc = zlib_alloc, .zfree = zlib_free};
 	size_t size_before = out->size;
 	int status = Z_OK;
 
@@ -52,7 +52,7 @@ bool ary_gzip(struct ary_bytes bytes, enum ary_gzip_effort effort, struct ary_bu
 
 struct ary_gunzip {
 	z_stream stream;
-	bool is_whole; /* nothing has come since the end of a file */
+	bool is_complete; /* nothing has come since the end of a file */
 	uint8_t out[UNPACKED_BYTES];
 };
 
@@ -62,8 +62,8 @@ struct ary_gunzip *ary_gunzip_open(void)
 
 	if (gunzip == NULL)
 		return NULL;
-	gunzip->stream.zalloc = take_memory;
-	gunzip->stream.zfree = give_memory;
+	gunzip->stream.zalloc = zlib_alloc;
+	gunzip->stream.zfree = zlib_free;
 	if (inflateInit2(&gunzip->stream, WINDOW_BITS) == Z_OK)
 		return gunzip;
 	free(gunzip);
@@ -88,21 +88,22 @@ static int inflate_some(z_stream *stream, struct ary_bytes *packed)
 	return status;
 }
 
-enum ary_status ary_gunzip_take(struct ary_gunzip *gunzip, struct ary_bytes *packed,
-				struct ary_bytes *out, struct ary_error *err)
+enum ary_status ary_gunzip_inflate(struct ary_gunzip *gunzip, struct ary_bytes *packed,
+				   struct ary_bytes *out, struct ary_error *err)
 {
 	z_stream *stream = &gunzip->stream;
 	int status = Z_OK;
 
 	stream->next_out = gunzip->out;
 	stream->avail_out = UNPACKED_BYTES;
-	while (status == Z_OK && stream->avail_out > 0 && (packed->size > 0 || !gunzip->is_whole)) {
+	while (status == Z_OK && stream->avail_out > 0 &&
+	       (packed->size > 0 || !gunzip->is_complete)) {
 		/* Files that were compressed one by one may follow each other. */
-		if (gunzip->is_whole)
+		if (gunzip->is_complete)
 			(void)inflateReset(stream);
 		status = inflate_some(stream, packed);
-		gunzip->is_whole = status == Z_STREAM_END;
-		if (gunzip->is_whole)
+		gunzip->is_complete = status == Z_STREAM_END;
+		if (gunzip->is_complete)
 			status = Z_OK;
 	}
 	if (status == Z_MEM_ERROR)
@@ -115,7 +116,7 @@ enum ary_status ary_gunzip_take(struct ary_gunzip *gunzip, struct ary_bytes *pac
 	return ARY_OK;
 }
 
-bool ary_gunzip_is_whole(const struct ary_gunzip *gunzip)
+bool ary_gunzip_is_complete(const struct ary_gunzip *gunzip)
 {
-	return gunzip->is_whole;
+	return gunzip->is_complete;
 }

@@ -29,10 +29,11 @@ void ary_gunzip_close(struct ary_gunzip *gunzip);
 /* Takes bytes from the front of PACKED, and sets *OUT to what they unpack to; returns borrowed
  * until the next call. *OUT is empty only if all of PACKED was taken and nothing more comes of it.
  * CORRUPT: these are no such bytes. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_gunzip_take(struct ary_gunzip *gunzip, struct ary_bytes *packed,
-					       struct ary_bytes *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_gunzip_inflate(struct ary_gunzip *gunzip,
+						  struct ary_bytes *packed, struct ary_bytes *out,
+						  struct ary_error *err);
 
 /* Whether the compressed bytes may end here. */
-bool ary_gunzip_is_whole(const struct ary_gunzip *gunzip);
+bool ary_gunzip_is_complete(const struct ary_gunzip *gunzip);
 
 #endif

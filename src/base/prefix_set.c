@@ -65,7 +65,7 @@ bool ary_prefixes_next_below(const struct ary_prefixes *set, struct ary_bytes pr
 static void release_item(struct ary_prefix *item)
 {
 	ary_buf_release(&item->text);
-	ary_buf_release(&item->behind);
+	ary_buf_release(&item->range_end);
 }
 
 void ary_prefixes_release(struct ary_prefixes *set)
@@ -112,7 +112,7 @@ bool ary_prefixes_add(struct ary_prefixes *set, struct ary_bytes prefix)
 	if (ary_prefixes_contain(set, prefix))
 		return true;
 	if (!reserve(set) || !ary_buf_append(&item.text, prefix) ||
-	    !ary_bytes_behind_prefix(prefix, &item.behind)) {
+	    !ary_bytes_prefix_end(prefix, &item.range_end)) {
 		release_item(&item);
 		return false;
 	}

@@ -14,7 +14,7 @@
 
 struct ary_prefix {
 	struct ary_buf text;
-	struct ary_buf behind; /* see ary_bytes_behind_prefix */
+	struct ary_buf range_end; /* see ary_bytes_prefix_end */
 };
 
 /* All zero is the empty set. */

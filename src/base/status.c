@@ -122,7 +122,7 @@ static enum ary_status status_of_errno(int os_errno)
 	}
 }
 
-bool ary_error_may_pass(const struct ary_error *err)
+bool ary_error_is_transient(const struct ary_error *err)
 {
 	return err->status == ARY_NO_SPACE || err->status == ARY_NO_MEMORY ||
 	       err->status == ARY_BUSY || err->os_errno == ENOSPC || err->os_errno == EDQUOT;

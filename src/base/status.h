@@ -70,7 +70,7 @@ ARY_COLD enum ary_status ary_fail_errno(struct ary_error *err, int os_errno, con
 /* Whether ERR is a lack of disk space, memory or descriptors, which may pass. A machine that ended
  * for that might be started too often, and stay down. Some file systems find out only in a sync
  * that there is no space, and the outcome of the writes before it is unknown then. */
-bool ary_error_may_pass(const struct ary_error *err);
+bool ary_error_is_transient(const struct ary_error *err);
 
 /* Puts a context made from FORMAT and ": " before the text of ERR (may be NULL). Returns ERR's
  * status, or OTHERWISE if ERR is NULL. */

@@ -16,7 +16,7 @@ static const char *const members[] = {
 	"if_seq",
 	"value",
 	"value_b64",
-	ARY_ABOUT_WORDS(NAME_OF) "expires",
+	ARY_ATTRIBUTE_WORDS(NAME_OF) "expires",
 	"ttl",
 	"meta",
 	"sha256",

@@ -48,7 +48,7 @@ struct ary_change {
 	uint64_t ttl_s;	 /* Set: the value expires so many seconds after the commit; or 0 */
 	/* Set, Part: */
 	struct ary_bytes value; /* any bytes */
-	struct ary_about about;
+	struct ary_attributes attributes;
 	struct ary_record_large large; /* where the value is, if it is in Part lines */
 	uint64_t upload;	       /* Part: the upload that it belongs to */
 	uint64_t part;		       /* Part: its number in the upload, from 0 on */

@@ -53,5 +53,5 @@ bool ary_feed_line_reset(struct ary_bytes prefix, uint64_t time_ms, struct ary_b
 	return end(out, start,
 		   begin(out, 0, time_ms) &&
 			   ary_buf_append(out, ary_bytes_of(",\"cmd\":\"Reset\",")) &&
-			   ary_text_append_member(out, "prefix", prefix));
+			   ary_json_string_append_member(out, "prefix", prefix));
 }

@@ -24,7 +24,7 @@ static const struct {
 	{"expireat", "expires"}, {"expiresms", "expires"}, {"keyb64", "key_b64"},
 	{"keybase64", "key_b64"}, {"valueb64", "value_b64"}, {"valuebase64", "value_b64"},
 	{"contenttype", "type"}, {"contentencoding", "encoding"}, {"meta", "meta"},
-	{"metadata", "meta"}, {"sha256", "sha256"}, ARY_ABOUT_WORDS(ITSELF)
+	{"metadata", "meta"}, {"sha256", "sha256"}, ARY_ATTRIBUTE_WORDS(ITSELF)
 };
 /* clang-format on */
 

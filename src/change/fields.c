@@ -29,12 +29,12 @@ static enum ary_status read_set(const struct ary_fields *fields, struct ary_chan
 		status = read_ttl(fields, &out->ttl_s);
 	if (status == ARY_OK && out->ttl_s > ARY_TTL_SECONDS_MAX)
 		return ary_fields_refuse(fields, "ttl", "is longer than 100 years");
-	if (status == ARY_OK && out->ttl_s > 0 && record.about.expires_ms > 0)
+	if (status == ARY_OK && out->ttl_s > 0 && record.attributes.expires_ms > 0)
 		return ary_fields_refuse(fields, "ttl", "stands beside expires");
 	if (status == ARY_OK)
-		status = ary_field_check_expires(fields, record.about.expires_ms);
+		status = ary_field_check_expires(fields, record.attributes.expires_ms);
 	out->value = record.value;
-	out->about = record.about;
+	out->attributes = record.attributes;
 	out->large = record.large;
 	return status;
 }
@@ -54,8 +54,8 @@ static enum ary_status read_if_seq(const struct ary_fields *fields, uint64_t *ou
 		tag = ary_bytes_skip(tag, 2);
 	if (tag.size >= 2 && tag.data[0] == '"' && tag.data[tag.size - 1] == '"')
 		tag = (struct ary_bytes){tag.data + 1, tag.size - 2};
-	return ary_tag_read(tag, out) ? ARY_OK
-				      : ary_fields_refuse(fields, "if_seq", "is not an ETag");
+	return ary_etag_read(tag, out) ? ARY_OK
+				       : ary_fields_refuse(fields, "if_seq", "is not an ETag");
 }
 
 enum ary_status ary_change_read(const struct ary_fields *fields, enum ary_change_op op,

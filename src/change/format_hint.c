@@ -5,7 +5,7 @@
 
 static const struct {
 	const char *start;
-	const char *advice;
+	const char *hint;
 } forms[] = {
 	{"[", "an array; jq -c '.[]' makes lines of it"},
 	{"\x1f\x8b", "compressed with gzip from here on; unpack it first with gzip -d"},
@@ -21,11 +21,11 @@ static const struct {
 	{"id:", "a stream of events; ask for changes without Accept: text/event-stream"},
 };
 
-const char *ary_other_text_advice(struct ary_bytes line)
+const char *ary_format_hint(struct ary_bytes line)
 {
 	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
 		if (ary_bytes_start_with(line, ary_bytes_of(forms[i].start)))
-			return forms[i].advice;
+			return forms[i].hint;
 	}
 	return ary_utf8_valid(line) ? NULL : "text that is not UTF-8; convert it first with iconv";
 }

@@ -10,6 +10,6 @@
 
 /* Says what LINE, which is not a JSON object, is instead, and what to do. Returns NULL if this is
  * unknown. */
-const char *ary_other_text_advice(struct ary_bytes line);
+const char *ary_format_hint(struct ary_bytes line);
 
 #endif

@@ -49,7 +49,7 @@ static struct ary_change change_of(const struct ary_record *record, enum ary_cha
 		.time_ms = record->time_ms,
 		.key = record->key,
 		.value = record->value,
-		.about = record->about,
+		.attributes = record->attributes,
 		.large = record->large,
 		.expired = record->op == ARY_OP_EXPIRE,
 		.upload = record->upload,
@@ -58,8 +58,8 @@ static struct ary_change change_of(const struct ary_record *record, enum ary_cha
 }
 
 /* Reads RECORD, a line of our own log, as a command. */
-static enum ary_status read_own(const struct ary_record *record, struct ary_change *out,
-				struct ary_error *err)
+static enum ary_status read_record(const struct ary_record *record, struct ary_change *out,
+				   struct ary_error *err)
 {
 	enum ary_change_op op = ARY_CHANGE_NONE;
 
@@ -78,13 +78,13 @@ static enum ary_status read_own(const struct ary_record *record, struct ary_chan
 }
 
 /* Decodes a line of our own log. Its checksum is right. */
-static enum ary_status decode_own(struct ary_bytes line, struct ary_buf *scratch,
-				  struct ary_change *out, struct ary_error *err)
+static enum ary_status decode_log_line(struct ary_bytes line, struct ary_buf *scratch,
+				       struct ary_change *out, struct ary_error *err)
 {
 	struct ary_record record;
 	enum ary_status status = ary_record_decode(line, scratch, &record, err);
 
-	return status == ARY_OK ? read_own(&record, out, err) : status;
+	return status == ARY_OK ? read_record(&record, out, err) : status;
 }
 
 static enum ary_status decode_reset(const struct ary_fields *fields, struct ary_change *out)
@@ -258,7 +258,7 @@ static enum ary_status rewrite_log_line(const struct ary_fields *fields, struct 
 		ary_record_decode_json(line, true, fields->scratch, &record, fields->err);
 
 	if (status == ARY_OK)
-		status = read_own(&record, out, fields->err);
+		status = read_record(&record, out, fields->err);
 	return status == ARY_OK ? ary_record_encode(&record, own) : status;
 }
 
@@ -316,7 +316,7 @@ enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch
 				  struct ary_change *out, struct ary_error *err)
 {
 	struct ary_fields fields = {.scratch = scratch, .err = err, .allow_nul = true};
-	const char *advice;
+	const char *hint;
 	json_t *root = NULL;
 	enum ary_status status;
 
@@ -326,7 +326,7 @@ enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch
 		return ARY_OK;
 	}
 	if (!is_feed_line(line) && ary_record_intact(line)) {
-		status = decode_own(line, scratch, out, err);
+		status = decode_log_line(line, scratch, out, err);
 		/* The Mark of a feed has fields that no log has. */
 		if (status != ARY_OK || out->op != ARY_CHANGE_MARK)
 			return status;
@@ -338,11 +338,10 @@ enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch
 	if (status == ARY_OK && json_is_object(root)) {
 		status = decode_object(&fields, root, line, out);
 	} else if (status != ARY_NO_MEMORY) {
-		advice = ary_other_text_advice(line);
-		if (advice != NULL || status == ARY_OK)
+		hint = ary_format_hint(line);
+		if (hint != NULL || status == ARY_OK)
 			status = ary_fail(err, ARY_CORRUPT, "not a JSON object%s%s",
-					  advice != NULL ? ", but " : "",
-					  advice != NULL ? advice : "");
+					  hint != NULL ? ", but " : "", hint != NULL ? hint : "");
 	}
 	json_decref(root);
 	return status;
@@ -350,18 +349,19 @@ enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch
 
 static bool append_member(struct ary_buf *out, const char *name, struct ary_bytes bytes)
 {
-	return ary_buf_append(out, ary_bytes_of(",")) && ary_text_append_member(out, name, bytes);
+	return ary_buf_append(out, ary_bytes_of(",")) &&
+	       ary_json_string_append_member(out, name, bytes);
 }
 
-static bool append_about(struct ary_buf *out, const struct ary_about *stored)
+static bool append_attributes(struct ary_buf *out, const struct ary_attributes *stored)
 {
-	struct ary_about about = *stored;
+	struct ary_attributes attributes = *stored;
 
 	/* A line with a checksum can store any expiry, and the decoder must accept this line. */
-	about.expires_ms = ary_field_check_limit_expires(about.expires_ms);
-	if (!ary_buf_reserve(out, (size_t)ary_about_bytes_max(&about)))
+	attributes.expires_ms = ary_field_check_limit_expires(attributes.expires_ms);
+	if (!ary_buf_reserve(out, (size_t)ary_attributes_bytes_max(&attributes)))
 		return false;
-	out->size = (size_t)(ary_about_put(out->data + out->size, &about) - out->data);
+	out->size = (size_t)(ary_attributes_put(out->data + out->size, &attributes) - out->data);
 	return true;
 }
 
@@ -395,8 +395,8 @@ static bool append_line(struct ary_buf *out, const struct ary_change *change)
 	       append_member(out, "key", change->key) &&
 	       (!change->has_if_seq ||
 		ary_buf_printf(out, ",\"if_seq\":%" PRIu64, change->if_seq)) &&
-	       (!set || append_about(out, &change->about)) && (!set || append_value(out, change)) &&
-	       ary_buf_append(out, ary_bytes_of("}\n"));
+	       (!set || append_attributes(out, &change->attributes)) &&
+	       (!set || append_value(out, change)) && ary_buf_append(out, ary_bytes_of("}\n"));
 }
 
 bool ary_change_encode(const struct ary_change *change, struct ary_buf *out)

@@ -3,7 +3,7 @@
 
 #include "log/json_string.h"
 
-enum { MARK_FIRST = 0xef /* of a byte order mark */ };
+enum { BOM_FIRST = 0xef /* of a byte order mark */ };
 
 /* Returns how many bytes at the front of TEXT belong to the string. */
 static size_t scan_string(struct ary_object_scan *scan, struct ary_bytes text)
@@ -11,7 +11,7 @@ static size_t scan_string(struct ary_object_scan *scan, struct ary_bytes text)
 	size_t size = scan->is_escaped && text.data[0] != '\n';
 
 	scan->is_escaped = false;
-	size += ary_text_plain(text.data + size, text.size - size);
+	size += ary_json_string_plain_span(text.data + size, text.size - size);
 	if (size == text.size)
 		return size;
 	scan->is_escaped = text.data[size] == '\\';
@@ -41,7 +41,7 @@ static bool take_byte(struct ary_object_scan *scan, uint8_t byte)
 	case '\t':
 	case '\r':
 		return true;
-	case MARK_FIRST:
+	case BOM_FIRST:
 		scan->has_ended = scan->depth == 0 && scan->has_object;
 		break;
 	case '{':

@@ -17,28 +17,29 @@ enum {
 
 /* Finds out from the first bytes of TEXT what it is. JSON has no zero bytes, and begins with ASCII:
  * so one of the first two bytes of UTF-16 is zero if they are no byte order mark. */
-static enum ary_status find_form(struct ary_recode *recode, struct ary_bytes *text,
+static enum ary_status find_form(struct ary_transcoder *transcoder, struct ary_bytes *text,
 				 struct ary_error *err)
 {
 	const uint8_t first = text->data[0];
-	const bool is_second = recode->form == ARY_RECODE_BEGUN;
+	const bool is_second = transcoder->form == ARY_TRANSCODE_BEGUN;
 
-	recode->form = ARY_RECODE_PLAIN;
+	transcoder->form = ARY_TRANSCODE_PLAIN;
 	if (!is_second && (first == 0xff || first == 0xfe || first == 0)) {
-		recode->form = ARY_RECODE_UTF16;
-		recode->high_at = first == 0xff;
+		transcoder->form = ARY_TRANSCODE_UTF16;
+		transcoder->high_at = first == 0xff;
 	} else if (is_second ? first == 0 : first < 0x80 && text->size > 1 && text->data[1] == 0) {
-		recode->form = ARY_RECODE_UTF16;
-		recode->high_at = 1;
+		transcoder->form = ARY_TRANSCODE_UTF16;
+		transcoder->high_at = 1;
 		/* The first byte was taken for a character, which it is with this one, too. */
 		*text = ary_bytes_skip(*text, is_second);
 	} else if (!is_second && first < 0x80 && text->size == 1) {
-		recode->form = ARY_RECODE_BEGUN;
+		transcoder->form = ARY_TRANSCODE_BEGUN;
 	}
-	if (recode->form != ARY_RECODE_UTF16)
+	if (transcoder->form != ARY_TRANSCODE_UTF16)
 		return ARY_OK;
-	recode->out = ary_try_alloc(OUT_BYTES);
-	return recode->out != NULL ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for text");
+	transcoder->out = ary_try_alloc(OUT_BYTES);
+	return transcoder->out != NULL ? ARY_OK
+				       : ary_fail(err, ARY_NO_MEMORY, "no memory for text");
 }
 
 /* Writes CHARACTER, which is no surrogate, to OUT. Returns how many bytes it has. */
@@ -55,99 +56,100 @@ static size_t put_utf8(uint32_t character, uint8_t *out)
 
 /* Takes UNIT, the next two bytes. *CHARACTER_OUT is 0 if it is the first half of a pair. False: it
  * cannot be there. */
-static bool take_unit(struct ary_recode *recode, uint32_t unit, uint32_t *character_out)
+static bool take_unit(struct ary_transcoder *transcoder, uint32_t unit, uint32_t *character_out)
 {
 	const bool is_low = unit >= LOW_SURROGATES && unit < SURROGATES_END;
 
 	*character_out = 0;
-	if (is_low != (recode->surrogate > 0) || unit == 0)
+	if (is_low != (transcoder->surrogate > 0) || unit == 0)
 		return false;
 	if (is_low)
-		*character_out = 0x10000 + ((recode->surrogate - SURROGATES) << 10) +
+		*character_out = 0x10000 + ((transcoder->surrogate - SURROGATES) << 10) +
 				 (unit - LOW_SURROGATES);
-	recode->surrogate = unit >= SURROGATES && unit < LOW_SURROGATES ? unit : 0;
-	if (!is_low && recode->surrogate == 0)
+	transcoder->surrogate = unit >= SURROGATES && unit < LOW_SURROGATES ? unit : 0;
+	if (!is_low && transcoder->surrogate == 0)
 		*character_out = unit;
 	return true;
 }
 
 /* Decodes UTF-16 from the front of TEXT. */
-static enum ary_status take_utf16(struct ary_recode *recode, struct ary_bytes *text,
+static enum ary_status take_utf16(struct ary_transcoder *transcoder, struct ary_bytes *text,
 				  struct ary_bytes *out, struct ary_error *err)
 {
 	size_t size = 0;
 
 	while (text->size > 0 && size <= OUT_BYTES - CHARACTER_BYTES_MAX) {
-		const uint8_t bytes[] = {recode->half, text->data[0]};
-		const unsigned high_at = recode->high_at;
+		const uint8_t bytes[] = {transcoder->half, text->data[0]};
+		const unsigned high_at = transcoder->high_at;
 		uint32_t character;
 
 		*text = ary_bytes_skip(*text, 1);
-		recode->has_half = !recode->has_half;
-		recode->half = bytes[1];
-		if (recode->has_half)
+		transcoder->has_half = !transcoder->has_half;
+		transcoder->half = bytes[1];
+		if (transcoder->has_half)
 			continue;
-		if (!take_unit(recode, (uint32_t)bytes[high_at] << 8 | bytes[1 - high_at],
+		if (!take_unit(transcoder, (uint32_t)bytes[high_at] << 8 | bytes[1 - high_at],
 			       &character))
 			return ary_fail(err, ARY_CORRUPT, "the text is neither UTF-8 nor UTF-16");
 		if (character > 0)
-			size += put_utf8(character, recode->out + size);
+			size += put_utf8(character, transcoder->out + size);
 	}
-	*out = (struct ary_bytes){recode->out, size};
+	*out = (struct ary_bytes){transcoder->out, size};
 	return ARY_OK;
 }
 
-/* As ary_recode_take, for text that is not compressed. */
-static enum ary_status take_text(struct ary_recode *recode, struct ary_bytes *input,
+/* As ary_transcode_next, for text that is not compressed. */
+static enum ary_status take_text(struct ary_transcoder *transcoder, struct ary_bytes *input,
 				 struct ary_bytes *out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
-	if (recode->form <= ARY_RECODE_BEGUN && input->size > 0)
-		status = find_form(recode, input, err);
+	if (transcoder->form <= ARY_TRANSCODE_BEGUN && input->size > 0)
+		status = find_form(transcoder, input, err);
 	if (status != ARY_OK)
 		return status;
-	if (recode->form == ARY_RECODE_UTF16)
-		return take_utf16(recode, input, out, err);
+	if (transcoder->form == ARY_TRANSCODE_UTF16)
+		return take_utf16(transcoder, input, out, err);
 	*out = *input;
 	*input = ary_bytes_skip(*input, input->size);
 	return ARY_OK;
 }
 
-enum ary_status ary_recode_take(struct ary_recode *recode, struct ary_bytes *input,
-				struct ary_bytes *text, struct ary_error *err)
+enum ary_status ary_transcode_next(struct ary_transcoder *transcoder, struct ary_bytes *input,
+				   struct ary_bytes *text, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
-	if (!recode->has_begun && input->size > 0 && input->data[0] == GZIP_FIRST) {
-		recode->gunzip = ary_gunzip_open();
-		if (recode->gunzip == NULL)
+	if (!transcoder->has_begun && input->size > 0 && input->data[0] == GZIP_FIRST) {
+		transcoder->gunzip = ary_gunzip_open();
+		if (transcoder->gunzip == NULL)
 			return ary_fail(err, ARY_NO_MEMORY, "no memory to unpack");
 	}
-	recode->has_begun = recode->has_begun || input->size > 0;
-	if (recode->gunzip == NULL)
-		return take_text(recode, input, text, err);
+	transcoder->has_begun = transcoder->has_begun || input->size > 0;
+	if (transcoder->gunzip == NULL)
+		return take_text(transcoder, input, text, err);
 	do {
-		if (recode->unpacked.size == 0)
-			status = ary_gunzip_take(recode->gunzip, input, &recode->unpacked, err);
+		if (transcoder->unpacked.size == 0)
+			status = ary_gunzip_inflate(transcoder->gunzip, input,
+						    &transcoder->unpacked, err);
 		if (status == ARY_OK)
-			status = take_text(recode, &recode->unpacked, text, err);
+			status = take_text(transcoder, &transcoder->unpacked, text, err);
 	} while (status == ARY_OK && text->size == 0 && input->size > 0);
 	return status;
 }
 
-enum ary_status ary_recode_end(const struct ary_recode *recode, struct ary_error *err)
+enum ary_status ary_transcode_finish(const struct ary_transcoder *transcoder, struct ary_error *err)
 {
-	if (recode->gunzip != NULL && !ary_gunzip_is_whole(recode->gunzip))
+	if (transcoder->gunzip != NULL && !ary_gunzip_is_complete(transcoder->gunzip))
 		return ary_fail(err, ARY_CORRUPT, "the compressed data is cut off");
-	if (recode->has_half || recode->surrogate > 0)
+	if (transcoder->has_half || transcoder->surrogate > 0)
 		return ary_fail(err, ARY_CORRUPT, "the text ends within a character of UTF-16");
 	return ARY_OK;
 }
 
-void ary_recode_release(struct ary_recode *recode)
+void ary_transcode_release(struct ary_transcoder *transcoder)
 {
-	ary_gunzip_close(recode->gunzip);
-	free(recode->out);
-	*recode = (struct ary_recode){.form = ARY_RECODE_UNKNOWN};
+	ary_gunzip_close(transcoder->gunzip);
+	free(transcoder->out);
+	*transcoder = (struct ary_transcoder){.form = ARY_TRANSCODE_UNKNOWN};
 }

@@ -16,16 +16,16 @@
 
 struct ary_gunzip;
 
-enum ary_recode_form {
-	ARY_RECODE_UNKNOWN, /* no byte has come */
-	ARY_RECODE_BEGUN,   /* one byte has come; it may be half a character */
-	ARY_RECODE_PLAIN,
-	ARY_RECODE_UTF16,
+enum ary_transcode_form {
+	ARY_TRANSCODE_UNKNOWN, /* no byte has come */
+	ARY_TRANSCODE_BEGUN,   /* one byte has come; it may be half a character */
+	ARY_TRANSCODE_PLAIN,
+	ARY_TRANSCODE_UTF16,
 };
 
 /* All zero at the start, and all private. */
-struct ary_recode {
-	enum ary_recode_form form;
+struct ary_transcoder {
+	enum ary_transcode_form form;
 	struct ary_gunzip *gunzip; /* owned; NULL: the text is not compressed */
 	struct ary_bytes unpacked; /* borrowed from it */
 	bool has_begun;
@@ -38,23 +38,24 @@ struct ary_recode {
 };
 
 /* Whether the rest of the text is plain and need not be recoded. */
-static inline bool ary_recode_is_plain(const struct ary_recode *recode)
+static inline bool ary_transcode_is_plain(const struct ary_transcoder *transcoder)
 {
-	return recode->form == ARY_RECODE_PLAIN && recode->gunzip == NULL;
+	return transcoder->form == ARY_TRANSCODE_PLAIN && transcoder->gunzip == NULL;
 }
 
 /* Takes bytes from the front of INPUT, and sets *TEXT to what they say; returns borrowed from INPUT
  * or until the next call. *TEXT is empty only if all of INPUT was taken and nothing more comes of
  * it.
  * CORRUPT: the text is not what its first bytes say. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_recode_take(struct ary_recode *recode, struct ary_bytes *input,
-					       struct ary_bytes *text, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_transcode_next(struct ary_transcoder *transcoder,
+						  struct ary_bytes *input, struct ary_bytes *text,
+						  struct ary_error *err);
 
 /* Checks that the text may end here. CORRUPT: it may not. */
-ARY_MUST_CHECK enum ary_status ary_recode_end(const struct ary_recode *recode,
-					      struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_transcode_finish(const struct ary_transcoder *transcoder,
+						    struct ary_error *err);
 
-/* Frees what RECODE owns, which may then take another text. */
-void ary_recode_release(struct ary_recode *recode);
+/* Frees what TRANSCODER owns, which may then take another text. */
+void ary_transcode_release(struct ary_transcoder *transcoder);
 
 #endif

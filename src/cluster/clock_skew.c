@@ -12,33 +12,33 @@
 enum {
 	/* Shorter than most elections take, so that a machine that begins knows in time whether it
 	 * should lead. */
-	ASK_MS = 200,
+	PROBE_MS = 200,
 	/* A smaller difference after a report ends it. So one that wavers is not reported again and
 	 * again. */
-	RIGHT_MS_MAX = ARY_CLOCK_OFF_MS / 2,
+	AGREE_MS_MAX = ARY_CLOCK_OFF_MS / 2,
 	/* A machine whose clock differs more from most others should not lead. */
-	LEADER_MS_MAX = 60000,
+	SKEW_MS_MAX = 60000,
 	/* Two looks at the same clocks can differ by less. */
 	STEP_MS = 5,
 };
 
 /* ---- Asking ---- */
 
-static void ask(struct ary_cluster *cluster, size_t place, uint64_t now_ms)
+static void send_probe(struct ary_cluster *cluster, size_t peer, uint64_t now_ms)
 {
 	struct ary_buf frame = {0};
 
 	/* If it is lost, the next one is not. */
 	if (ary_wire_put_numbers(&frame, ARY_FRAME_CLOCK, &now_ms, 1))
-		(void)ary_peers_send(cluster->peers, place, ary_buf_view(&frame));
+		(void)ary_peers_send(cluster->peers, peer, ary_buf_view(&frame));
 	ary_buf_release(&frame);
 }
 
-bool ary_clocks_take_question(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+bool ary_clock_skew_handle_probe(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
 {
 	struct ary_wire wire = {.rest = body};
-	uint64_t asked_ms = ary_wire_number(&wire);
-	const uint64_t reply[] = {asked_ms, ary_wall_ms(cluster->options.env)};
+	uint64_t sent_ms = ary_wire_number(&wire);
+	const uint64_t reply[] = {sent_ms, ary_wall_ms(cluster->options.env)};
 	struct ary_buf frame = {0};
 
 	if (!wire.is_bad && ary_wire_put_numbers(&frame, ARY_FRAME_CLOCK_DONE, reply, 2))
@@ -47,65 +47,65 @@ bool ary_clocks_take_question(struct ary_cluster *cluster, size_t from, struct a
 	return !wire.is_bad;
 }
 
-bool ary_clocks_take_reply(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+bool ary_clock_skew_handle_reply(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
 {
-	struct ary_clocks *clocks = &cluster->clocks;
+	struct ary_clock_skew *clocks = &cluster->clocks;
 	struct ary_wire wire = {.rest = body};
-	uint64_t asked_ms = ary_wire_number(&wire);
-	uint64_t told_ms = ary_wire_number(&wire);
+	uint64_t sent_ms = ary_wire_number(&wire);
+	uint64_t peer_ms = ary_wire_number(&wire);
 	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
 	int64_t *offset_ms = &clocks->offsets_ms[from];
 
-	if (wire.is_bad || told_ms > ARY_SEQ_MAX || asked_ms > now_ms)
+	if (wire.is_bad || peer_ms > ARY_SEQ_MAX || sent_ms > now_ms)
 		return !wire.is_bad;
 	/* Each clock leaves out parts of a millisecond. */
-	int64_t least_ms = (int64_t)told_ms - (int64_t)now_ms - 1;
-	int64_t most_ms = (int64_t)told_ms - (int64_t)asked_ms + 1;
+	int64_t min_ms = (int64_t)peer_ms - (int64_t)now_ms - 1;
+	int64_t max_ms = (int64_t)peer_ms - (int64_t)sent_ms + 1;
 	ary_mutex_lock(&cluster->lock);
 	/* What was known stays as far as the reply allows it. So a late one does no harm, and no
 	 * difference is assumed before one is certain. */
 	if ((clocks->known >> from & 1) == 0)
 		*offset_ms = clocks->offsets_ms[cluster->options.peers.self];
-	if (*offset_ms < least_ms)
-		*offset_ms = least_ms;
-	if (*offset_ms > most_ms)
-		*offset_ms = most_ms;
+	if (*offset_ms < min_ms)
+		*offset_ms = min_ms;
+	if (*offset_ms > max_ms)
+		*offset_ms = max_ms;
 	clocks->known |= UINT32_C(1) << from;
 	ary_mutex_unlock(&cluster->lock);
 	return true;
 }
 
-int64_t ary_clocks_ahead_ms(const struct ary_cluster *cluster, size_t place)
+int64_t ary_clock_skew_ahead_ms(const struct ary_cluster *cluster, size_t peer)
 {
-	const struct ary_clocks *clocks = &cluster->clocks;
+	const struct ary_clock_skew *clocks = &cluster->clocks;
 
-	return (clocks->known >> place & 1) != 0
-		       ? clocks->offsets_ms[place] - clocks->offsets_ms[cluster->options.peers.self]
+	return (clocks->known >> peer & 1) != 0
+		       ? clocks->offsets_ms[peer] - clocks->offsets_ms[cluster->options.peers.self]
 		       : 0;
 }
 
 /* ---- Who is right ---- */
 
-/* Returns how many clocks of VOTERS differ by more than a minute from that at PLACE. */
-static int count_apart(const int64_t offsets_ms[ARY_PLACES_MAX], uint32_t voters, size_t place)
+/* Returns how many clocks of VOTERS differ by more than a minute from that at PEER. */
+static int count_apart(const int64_t offsets_ms[ARY_PEERS_MAX], uint32_t voters, size_t peer)
 {
 	int count = 0;
 
-	for (size_t other = 0; other < ARY_PLACES_MAX; other++)
+	for (size_t other = 0; other < ARY_PEERS_MAX; other++)
 		count += (voters >> other & 1) != 0 &&
-			 llabs(offsets_ms[place] - offsets_ms[other]) > LEADER_MS_MAX;
+			 llabs(offsets_ms[peer] - offsets_ms[other]) > SKEW_MS_MAX;
 	return count;
 }
 
-uint32_t ary_clocks_find_wrong(const int64_t offsets_ms[ARY_PLACES_MAX], uint32_t known,
-			       uint32_t voters, int voter_count)
+uint32_t ary_clock_skew_find_wrong(const int64_t offsets_ms[ARY_PEERS_MAX], uint32_t known,
+				   uint32_t voters, int voter_count)
 {
 	uint32_t wrong = 0;
 
-	for (size_t place = 0; place < ARY_PLACES_MAX; place++) {
-		if ((voters & known) >> place & 1 &&
-		    2 * count_apart(offsets_ms, voters & known, place) > voter_count - 1)
-			wrong |= UINT32_C(1) << place;
+	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
+		if ((voters & known) >> peer & 1 &&
+		    2 * count_apart(offsets_ms, voters & known, peer) > voter_count - 1)
+			wrong |= UINT32_C(1) << peer;
 	}
 	return wrong == voters ? 0 : wrong;
 }
@@ -118,9 +118,9 @@ static bool is_step(int64_t a_ms, int64_t b_ms)
 }
 
 /* Notes how this machine's wall clock is set now. */
-static void look_at_own(struct ary_cluster *cluster)
+static void sample_own_clock(struct ary_cluster *cluster)
 {
-	struct ary_clocks *clocks = &cluster->clocks;
+	struct ary_clock_skew *clocks = &cluster->clocks;
 	size_t self = cluster->options.peers.self;
 	int64_t before_ms = (int64_t)ary_monotonic_ms(cluster->options.env);
 	int64_t wall_ms = (int64_t)ary_wall_ms(cluster->options.env);
@@ -139,47 +139,47 @@ static void look_at_own(struct ary_cluster *cluster)
 
 /* Finds out whose clocks are wrong, and lets the store go by this machine's clock, or by a right
  * one if this is wrong. */
-static void judge(struct ary_cluster *cluster, const struct ary_view *view)
+static void choose_store_clock(struct ary_cluster *cluster, const struct ary_view *view)
 {
-	struct ary_clocks *clocks = &cluster->clocks;
-	size_t place = cluster->options.peers.self;
+	struct ary_clock_skew *clocks = &cluster->clocks;
+	size_t peer = cluster->options.peers.self;
 
 	ary_mutex_lock(&cluster->lock);
-	clocks->wrong = ary_clocks_find_wrong(clocks->offsets_ms, clocks->known, view->voters,
-					      view->voter_count);
-	uint32_t right = clocks->known & view->voters & ~clocks->wrong;
-	if ((clocks->wrong >> place & 1) != 0 && right != 0) {
-		for (place = 0; (right >> place & 1) == 0;)
-			place++;
+	clocks->wrong = ary_clock_skew_find_wrong(clocks->offsets_ms, clocks->known, view->voters,
+						  view->voter_count);
+	uint32_t good = clocks->known & view->voters & ~clocks->wrong;
+	if ((clocks->wrong >> peer & 1) != 0 && good != 0) {
+		for (peer = 0; (good >> peer & 1) == 0;)
+			peer++;
 	}
-	int64_t offset_ms = clocks->offsets_ms[place];
+	int64_t offset_ms = clocks->offsets_ms[peer];
 	ary_mutex_unlock(&cluster->lock);
-	if (is_step(offset_ms, clocks->store_ms))
-		clocks->store_ms = offset_ms;
-	ary_tail_set_clock(atomic_load(&cluster->store), (uint64_t)clocks->store_ms);
+	if (is_step(offset_ms, clocks->store_offset_ms))
+		clocks->store_offset_ms = offset_ms;
+	ary_raft_log_set_clock(atomic_load(&cluster->store), (uint64_t)clocks->store_offset_ms);
 }
 
 /* ---- Reports ---- */
 
-static void report(struct ary_cluster *cluster, size_t place)
+static void report(struct ary_cluster *cluster, size_t peer)
 {
-	struct ary_clocks *clocks = &cluster->clocks;
-	uint32_t bit = UINT32_C(1) << place;
-	const char *name = ary_peers_name(cluster->peers, place);
+	struct ary_clock_skew *clocks = &cluster->clocks;
+	uint32_t bit = UINT32_C(1) << peer;
+	const char *name = ary_peers_name(cluster->peers, peer);
 
 	ary_mutex_lock(&cluster->lock);
-	int64_t ahead_ms = ary_clocks_ahead_ms(cluster, place);
+	int64_t ahead_ms = ary_clock_skew_ahead_ms(cluster, peer);
 	ary_mutex_unlock(&cluster->lock);
-	if ((clocks->told & bit) == 0 && llabs(ahead_ms) >= ARY_CLOCK_OFF_MS) {
+	if ((clocks->reported & bit) == 0 && llabs(ahead_ms) >= ARY_CLOCK_OFF_MS) {
 		ary_diag(ARY_DIAG_WARN, "clock_differs",
 			 "address=%s ahead_ms=%" PRId64 " hint=\""
 			 "compared with this machine's clock; set the wrong one, for example with "
 			 "NTP, because values expire by the clock of the machine that leads\"",
 			 name, ahead_ms);
-		clocks->told |= bit;
-	} else if ((clocks->told & bit) != 0 && llabs(ahead_ms) <= RIGHT_MS_MAX) {
+		clocks->reported |= bit;
+	} else if ((clocks->reported & bit) != 0 && llabs(ahead_ms) <= AGREE_MS_MAX) {
 		ary_diag(ARY_DIAG_INFO, "clock_agrees", "address=%s", name);
-		clocks->told &= ~bit;
+		clocks->reported &= ~bit;
 	}
 }
 
@@ -193,25 +193,25 @@ static void report_own(const struct ary_cluster *cluster, uint32_t before)
 			 "with NTP\"");
 }
 
-void ary_clocks_run(struct ary_cluster *cluster, uint64_t now_ms)
+void ary_clock_skew_tick(struct ary_cluster *cluster, uint64_t now_ms)
 {
-	struct ary_clocks *clocks = &cluster->clocks;
+	struct ary_clock_skew *clocks = &cluster->clocks;
 	uint32_t before = clocks->wrong;
 	struct ary_view view;
 
 	if (now_ms < clocks->due_ms)
 		return;
-	clocks->due_ms = now_ms + ASK_MS;
-	look_at_own(cluster);
+	clocks->due_ms = now_ms + PROBE_MS;
+	sample_own_clock(cluster);
 	ary_cluster_view(cluster, &view);
-	for (size_t place = 0; place < ary_peers_count(cluster->peers); place++) {
-		if (view.ids[place] == 0 || place == cluster->options.peers.self)
+	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
+		if (view.ids[peer] == 0 || peer == cluster->options.peers.self)
 			continue;
-		report(cluster, place);
+		report(cluster, peer);
 		/* Without a connection from there, the reply would be lost. */
-		if (ary_cluster_is_there(cluster, place))
-			ask(cluster, place, now_ms);
+		if (ary_cluster_is_reachable(cluster, peer))
+			send_probe(cluster, peer, now_ms);
 	}
-	judge(cluster, &view);
+	choose_store_clock(cluster, &view);
 	report_own(cluster, before);
 }

@@ -11,61 +11,60 @@
 
 /* ---- What several threads use ---- */
 
-static uint64_t id_at_locked(const struct ary_cluster *cluster, size_t place)
+static uint64_t id_at_locked(const struct ary_cluster *cluster, size_t peer)
 	ARY_REQUIRES(&cluster->lock)
 {
-	const struct ary_greeting *greeting = &cluster->greetings[place];
+	const struct ary_hello *hello = &cluster->hellos[peer];
 
-	if (place == cluster->options.peers.self)
+	if (peer == cluster->options.peers.self)
 		return cluster->node.id;
-	return greeting->cluster != 0 && greeting->cluster == cluster->node.cluster ? greeting->id
-										    : 0;
+	return hello->cluster != 0 && hello->cluster == cluster->node.cluster ? hello->id : 0;
 }
 
-uint64_t ary_cluster_id_at(struct ary_cluster *cluster, size_t place)
+uint64_t ary_cluster_id_at(struct ary_cluster *cluster, size_t peer)
 {
 	ary_mutex_lock(&cluster->lock);
-	uint64_t id = id_at_locked(cluster, place);
+	uint64_t id = id_at_locked(cluster, peer);
 	ary_mutex_unlock(&cluster->lock);
 	return id;
 }
 
-size_t ary_cluster_place_of(struct ary_cluster *cluster, uint64_t id)
+size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id)
 {
-	size_t place = 0;
+	size_t peer = 0;
 
 	if (id == 0)
 		return SIZE_MAX;
 	ary_mutex_lock(&cluster->lock);
-	while (place < ARY_PLACES_MAX && id_at_locked(cluster, place) != id)
-		place++;
+	while (peer < ARY_PEERS_MAX && id_at_locked(cluster, peer) != id)
+		peer++;
 	ary_mutex_unlock(&cluster->lock);
-	return place < ARY_PLACES_MAX ? place : SIZE_MAX;
+	return peer < ARY_PEERS_MAX ? peer : SIZE_MAX;
 }
 
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster)
 {
-	ary_flight_enter(&cluster->guests);
+	ary_flight_enter(&cluster->peer_requests);
 	struct ary_store *store = atomic_load(&cluster->is_closed) ? NULL
 								   : atomic_load(&cluster->store);
 	if (store == NULL)
-		ary_flight_leave(&cluster->guests);
+		ary_flight_leave(&cluster->peer_requests);
 	return store;
 }
 
 void ary_cluster_leave(struct ary_cluster *cluster)
 {
-	ary_flight_leave(&cluster->guests);
+	ary_flight_leave(&cluster->peer_requests);
 }
 
 void ary_cluster_close_gate(struct ary_cluster *cluster)
 {
 	atomic_store(&cluster->is_closed, true);
 	/* A machine that takes a copy may have vanished. */
-	ary_peers_end_copies(cluster->peers);
-	while (!ary_flight_wait(&cluster->guests, 1000))
+	ary_peers_abort_copies(cluster->peers);
+	while (!ary_flight_wait(&cluster->peer_requests, 1000))
 		continue;
-	ary_forwards_end_uploads(&cluster->forwards);
+	ary_forwards_close_uploads(&cluster->forwards);
 }
 
 void ary_cluster_view(struct ary_cluster *cluster, struct ary_view *out)
@@ -84,7 +83,7 @@ void ary_cluster_submit(struct ary_cluster *cluster, struct ary_store *store,
 		ary_store_submit(store, write);
 }
 
-void ary_cluster_push(struct ary_cluster *cluster, struct ary_inbound_message *inbound)
+void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message *inbound)
 {
 	struct ary_store *store = ary_cluster_enter(cluster);
 
@@ -93,7 +92,7 @@ void ary_cluster_push(struct ary_cluster *cluster, struct ary_inbound_message *i
 		return;
 	}
 	if (ary_inbox_put(&cluster->inbox, inbound))
-		ary_order_wake(store);
+		ary_replicator_wake(store);
 	else
 		ary_inbound_message_free(inbound);
 	ary_cluster_leave(cluster);
@@ -109,7 +108,7 @@ static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes l
 	struct ary_record record;
 
 	if (ary_record_decode_head(line, scratch, &record, NULL) != ARY_OK || record.seq != seq ||
-	    ary_record_is_own(record.op) || record.op == ARY_OP_UNKNOWN)
+	    ary_record_is_local(record.op) || record.op == ARY_OP_UNKNOWN)
 		return false;
 	if (record.op == ARY_OP_TERM)
 		*term = record.term;
@@ -149,7 +148,7 @@ static bool check_records(struct ary_inbound_message *inbound)
 	return is_good && seq == message->seq + message->count && batch <= seq;
 }
 
-static bool take_message(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+static bool handle_raft_message(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
 {
 	struct ary_inbound_message *inbound = ARY_NEW(struct ary_inbound_message);
 	struct ary_bytes lines;
@@ -157,47 +156,48 @@ static bool take_message(struct ary_cluster *cluster, size_t from, struct ary_by
 		       ary_buf_append(&inbound->lines, lines) && check_records(inbound);
 
 	if (is_good) {
-		inbound->message.peer = ary_cluster_id_at(cluster, from);
-		ary_cluster_push(cluster, inbound);
+		inbound->message.peer_id = ary_cluster_id_at(cluster, from);
+		ary_cluster_enqueue(cluster, inbound);
 		return true;
 	}
 	ary_inbound_message_free(inbound);
 	return false;
 }
 
-static bool take_frame(void *context, size_t from, enum ary_frame_kind kind, struct ary_bytes body)
+static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
+			 struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
 
 	if (kind == ARY_FRAME_HELLO)
-		return ary_cluster_take_greeting(cluster, from, body);
+		return ary_cluster_handle_hello(cluster, from, body);
 	if (ary_cluster_id_at(cluster, from) == 0)
 		return true;
 	switch (kind) {
-	case ARY_FRAME_MESSAGE:
-		return take_message(cluster, from, body);
-	case ARY_FRAME_CONFIRM:
-		return ary_reads_take_confirm(&cluster->reads, from, body);
-	case ARY_FRAME_CONFIRMED:
-		return ary_reads_take_confirmed(&cluster->reads, from, body);
-	case ARY_FRAME_READ:
-		return ary_reads_take_read(&cluster->reads, from, body);
-	case ARY_FRAME_READ_DONE:
-		return ary_reads_take_answer(&cluster->reads, from, body);
+	case ARY_FRAME_RAFT:
+		return handle_raft_message(cluster, from, body);
+	case ARY_FRAME_CONFIRM_TERM:
+		return ary_read_index_handle_confirm(&cluster->read_index, from, body);
+	case ARY_FRAME_TERM_CONFIRMED:
+		return ary_read_index_handle_confirmed(&cluster->read_index, from, body);
+	case ARY_FRAME_READ_INDEX:
+		return ary_read_index_handle_request(&cluster->read_index, from, body);
+	case ARY_FRAME_READ_INDEX_DONE:
+		return ary_read_index_handle_reply(&cluster->read_index, from, body);
 	case ARY_FRAME_WRITE:
-		return ary_forwards_take_write(&cluster->forwards, from, body);
+		return ary_forwards_handle_write(&cluster->forwards, from, body);
 	case ARY_FRAME_WRITE_DONE:
-		return ary_forwards_take_result(&cluster->forwards, from, body);
+		return ary_forwards_handle_result(&cluster->forwards, from, body);
 	case ARY_FRAME_PROGRESS:
-		return ary_cluster_take_progress(cluster, from, body);
+		return ary_cluster_handle_progress(cluster, from, body);
 	case ARY_FRAME_UPLOAD_END:
-		return ary_forwards_take_end(&cluster->forwards, from, body);
+		return ary_forwards_handle_upload_end(&cluster->forwards, from, body);
 	case ARY_FRAME_CLOCK:
-		return ary_clocks_take_question(cluster, from, body);
+		return ary_clock_skew_handle_probe(cluster, from, body);
 	case ARY_FRAME_CLOCK_DONE:
-		return ary_clocks_take_reply(cluster, from, body);
+		return ary_clock_skew_handle_reply(cluster, from, body);
 	case ARY_FRAME_LOST:
-		ary_forwards_lose(&cluster->forwards, from);
+		ary_forwards_peer_lost(&cluster->forwards, from);
 		return true;
 	case ARY_FRAME_HELLO:
 	case ARY_FRAME_COPY:
@@ -210,11 +210,11 @@ static bool take_frame(void *context, size_t from, enum ary_frame_kind kind, str
 	return true;
 }
 
-static void lose(void *context, size_t to)
+static void handle_lost(void *context, size_t to)
 {
 	struct ary_cluster *cluster = context;
 
-	ary_forwards_lose(&cluster->forwards, to);
+	ary_forwards_peer_lost(&cluster->forwards, to);
 }
 
 /* ---- Start and stop ---- */
@@ -233,18 +233,18 @@ static enum ary_status read_files(struct ary_cluster *cluster, struct ary_error 
 /* Makes this machine one that a cluster can tell from all others. Until now, its directory may have
  * been copied to others, with NODE. The number of the store stays if it has data, so that backups
  * go on with the cluster that it founds. */
-static enum ary_status become_somebody(struct ary_cluster *cluster, struct ary_error *err)
+static enum ary_status ensure_unique_id(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_node *node = &cluster->node;
-	bool was_alone = node->id == node->store;
+	bool was_alone = node->id == node->store_id;
 	enum ary_status status = ARY_OK;
 
-	if (node->cluster != 0 || node->is_copying || (node->store != 0 && !was_alone))
+	if (node->cluster != 0 || node->is_copying || (node->store_id != 0 && !was_alone))
 		return ARY_OK;
-	if (node->store == 0 || !cluster->has_data)
-		status = ary_node_draw_id(cluster->options.env, &node->store, err);
+	if (node->store_id == 0 || !cluster->has_data)
+		status = ary_node_random_id(cluster->options.env, &node->store_id, err);
 	if (status == ARY_OK && was_alone)
-		status = ary_node_draw_id(cluster->options.env, &node->id, err);
+		status = ary_node_random_id(cluster->options.env, &node->id, err);
 	return status == ARY_OK ? ary_node_write(cluster->root, node, err) : status;
 }
 
@@ -258,32 +258,32 @@ enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
 	cluster->options = *options;
 	cluster->options.peers.handler = (struct ary_peers_handler){
 		.context = cluster,
-		.greet = ary_cluster_greet,
-		.welcome = ary_cluster_welcome,
-		.take = take_frame,
-		.copy = ary_cluster_copy,
-		.lost = lose,
+		.put_hello = ary_cluster_put_hello,
+		.admit = ary_cluster_admit_peer,
+		.on_frame = handle_frame,
+		.serve_copy = ary_cluster_serve_copy,
+		.on_lost = handle_lost,
 	};
-	cluster->list_hash = ary_cluster_hash_list(&options->peers);
+	cluster->peers_hash = ary_cluster_hash_peers(&options->peers);
 	ary_mutex_init(&cluster->lock);
 	ary_cond_init(&cluster->changed);
 	ary_inbox_init(&cluster->inbox);
-	ary_flight_init(&cluster->guests);
+	ary_flight_init(&cluster->peer_requests);
 	ary_forwards_init(&cluster->forwards, cluster);
-	ary_reads_init(&cluster->reads, cluster);
+	ary_read_index_init(&cluster->read_index, cluster);
 	ary_membership_init(&cluster->membership, cluster);
 	uint64_t session = 0;
 	enum ary_status status = read_files(cluster, err);
 	if (status == ARY_OK)
 		status = ary_random(options->env, &session, sizeof(session), err);
 	/* No answer to a process that was here before is taken for one to this. */
-	cluster->reads.number = session;
+	cluster->read_index.number = session;
 	cluster->forwards.id = session;
 	cluster->forwards.start_id = session;
 	if (status == ARY_OK)
-		status = ary_cluster_look_at_logs(cluster, err);
+		status = ary_cluster_detect_data(cluster, err);
 	if (status == ARY_OK)
-		status = become_somebody(cluster, err);
+		status = ensure_unique_id(cluster, err);
 	if (status == ARY_OK)
 		status = ary_peers_start(&cluster->options.peers, &cluster->peers, err);
 	if (status == ARY_OK)
@@ -299,9 +299,9 @@ void ary_cluster_stop(struct ary_cluster *cluster)
 		return;
 	ary_peers_stop(cluster->peers);
 	ary_forwards_release(&cluster->forwards);
-	ary_reads_release(&cluster->reads);
+	ary_read_index_release(&cluster->read_index);
 	ary_membership_release(&cluster->membership);
-	ary_flight_release(&cluster->guests);
+	ary_flight_release(&cluster->peer_requests);
 	ary_inbox_release(&cluster->inbox);
 	ary_cond_release(&cluster->changed);
 	ary_mutex_release(&cluster->lock);
@@ -325,9 +325,9 @@ enum ary_status ary_cluster_check_members(const struct ary_cluster *cluster,
 
 void ary_cluster_prepare(struct ary_cluster *cluster, struct ary_store_options *options)
 {
-	cluster->order = ary_cluster_order;
-	cluster->order.context = cluster;
-	options->order = &cluster->order;
+	cluster->replicator = ary_cluster_replicator;
+	cluster->replicator.context = cluster;
+	options->replicator = &cluster->replicator;
 	options->members = cluster->members.count > 0 ? &cluster->members : NULL;
 }
 
@@ -336,14 +336,14 @@ void ary_cluster_prepare(struct ary_cluster *cluster, struct ary_store_options *
 enum { ALONE_MS = 500 };
 
 /* Returns until when this machine waits for another one to lead, at most until END_MS. */
-static uint64_t hand_over_end_ms(const struct ary_cluster *cluster, uint64_t end_ms)
+static uint64_t transfer_deadline_ms(const struct ary_cluster *cluster, uint64_t end_ms)
 {
 	uint64_t alone_ms = atomic_load(&cluster->alone_ms);
 
 	return alone_ms != 0 ? ary_min_u64(end_ms, alone_ms + ALONE_MS) : end_ms;
 }
 
-void ary_cluster_hand_over(struct ary_cluster *cluster, uint64_t timeout_ms)
+void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms)
 {
 	uint64_t end_ms = ary_monotonic_ms(cluster->options.env) + timeout_ms;
 	struct ary_store *store = ary_cluster_enter(cluster);
@@ -353,16 +353,17 @@ void ary_cluster_hand_over(struct ary_cluster *cluster, uint64_t timeout_ms)
 		return;
 	atomic_store(&cluster->alone_ms, 0);
 	ary_mutex_lock(&cluster->lock);
-	bool leads = cluster->view.leads;
-	cluster->is_handing_over = leads;
+	bool is_leader = cluster->view.is_leader;
+	cluster->is_stepping_down = is_leader;
 	ary_mutex_unlock(&cluster->lock);
-	ary_order_wake(store);
+	ary_replicator_wake(store);
 	ary_mutex_lock(&cluster->lock);
 	/* The other machine leads as soon as this one has heard of it. */
 	uint64_t due_ms = end_ms;
-	while (leads && (cluster->view.leads || cluster->view.leader == 0) && now_ms < due_ms) {
+	while (is_leader && (cluster->view.is_leader || cluster->view.leader == 0) &&
+	       now_ms < due_ms) {
 		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, due_ms - now_ms);
-		due_ms = hand_over_end_ms(cluster, end_ms);
+		due_ms = transfer_deadline_ms(cluster, end_ms);
 		now_ms = ary_monotonic_ms(cluster->options.env);
 	}
 	ary_mutex_unlock(&cluster->lock);
@@ -374,7 +375,7 @@ void ary_cluster_hand_over(struct ary_cluster *cluster, uint64_t timeout_ms)
 enum {
 	/* A leader that is there answers at once, unless its disk or the network is slow. */
 	CATCH_UP_MS = 1000,
-	CATCH_UP_LOOK_MS = 50,
+	CATCH_UP_POLL_MS = 50,
 };
 
 /* The last read of this machine. It is its own, and no client's. */
@@ -402,20 +403,20 @@ static bool await_last_read(struct last_read *last)
 
 	ary_mutex_lock(&cluster->lock);
 	if (!last->is_done)
-		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, CATCH_UP_LOOK_MS);
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, CATCH_UP_POLL_MS);
 	bool is_done = last->is_done;
 	ary_mutex_unlock(&cluster->lock);
 	return is_done;
 }
 
 /* Whether another machine leads, and this one takes records from it. */
-static bool is_led(struct ary_cluster *cluster)
+static bool is_following(struct ary_cluster *cluster)
 {
 	ary_mutex_lock(&cluster->lock);
-	uint64_t leader = cluster->view.leads || cluster->node.is_copying ? 0
-									  : cluster->view.leader;
+	uint64_t leader =
+		cluster->view.is_leader || cluster->node.is_copying ? 0 : cluster->view.leader;
 	ary_mutex_unlock(&cluster->lock);
-	return ary_cluster_is_there(cluster, ary_cluster_place_of(cluster, leader));
+	return ary_cluster_is_reachable(cluster, ary_cluster_peer_of(cluster, leader));
 }
 
 void ary_cluster_catch_up(struct ary_cluster *cluster)
@@ -424,15 +425,15 @@ void ary_cluster_catch_up(struct ary_cluster *cluster)
 	uint64_t end_ms = ary_monotonic_ms(cluster->options.env) + CATCH_UP_MS;
 	bool is_done = false;
 
-	if (!is_led(cluster))
+	if (!is_following(cluster))
 		return;
 	last.read.context = &last;
-	ary_reads_begin(&cluster->reads, &last.read);
-	while (!is_done && is_led(cluster) && ary_monotonic_ms(cluster->options.env) < end_ms)
+	ary_read_index_begin(&cluster->read_index, &last.read);
+	while (!is_done && is_following(cluster) && ary_monotonic_ms(cluster->options.env) < end_ms)
 		is_done = await_last_read(&last);
 	/* No client waits for a read any more. */
 	if (!is_done)
-		ary_reads_end(&cluster->reads);
+		ary_read_index_abort_all(&cluster->read_index);
 	while (!is_done)
 		is_done = await_last_read(&last);
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* This machine as one of several that share a store. It connects the agreement (cluster/raft/raft.h), the
- * log (store/raftlog/raft_log.h) and the other machines (cluster/transport/peers.h).
+/* This machine as one of several that share a store. It connects the agreement
+ * (cluster/raft/raft.h), the log (store/raftlog/raft_log.h) and the other machines
+ * (cluster/transport/peers.h).
  *
  * Use:
  * 1. ary_cluster_start. The machine now talks to the others.
  * 2. ary_cluster_join waits until it belongs to a cluster, and copies the store if it has to.
  * 3. ary_cluster_prepare fills in the options with which the store is opened.
- * 4. ary_replica_shared (replica.h).
+ * 4. ary_replica_clustered (replica.h).
  * 5. After the store is closed: ary_cluster_stop.
  *
  * Threads: the agreement runs on the commit thread. */
@@ -76,24 +77,24 @@ enum {
 
 struct ary_cluster_member {
 	char address[ARY_MEMBER_ADDRESS_BYTES];
-	uint64_t seq;  /* the last record that it has, as the leader knows it; 0: unknown */
-	bool is_voter; /* false: it has joined, and is still catching up, or it is a copy */
-	bool is_copy;  /* it never votes */
+	uint64_t seq;	 /* the last record that it has, as the leader knows it; 0: unknown */
+	bool is_voter;	 /* false: it has joined, and is still catching up, or it is a copy */
+	bool is_learner; /* it never votes */
 	bool is_connected;
 	bool is_full;	    /* its disk takes no records */
 	bool has_lost_data; /* the node at its address is not this member any more */
 	bool is_lagging;    /* it has not answered the leader, or not caught up, for some time */
 	char version[ARY_VERSION_BYTES]; /* of its program; empty: unknown */
-	bool knows_places;		 /* it has said that its program does */
+	bool knows_placement;		 /* it has said that its program does */
 	bool has_clock;			 /* the next one is known */
 	int64_t ahead_ms; /* by how much its clock is ahead of that of the machine that says so */
 };
 
 /* Why writes fail although a machine leads. */
-enum ary_obstacle {
-	ARY_OBSTACLE_NONE,
-	ARY_OBSTACLE_LEADER_FULL, /* the disk of the leader is full */
-	ARY_OBSTACLE_UNCONFIRMED, /* most machines do not confirm the last write */
+enum ary_cluster_stall {
+	ARY_STALL_NONE,
+	ARY_STALL_LEADER_FULL, /* the disk of the leader is full */
+	ARY_STALL_NO_QUORUM,   /* most machines do not confirm the last write */
 };
 
 struct ary_cluster_state {
@@ -104,8 +105,8 @@ struct ary_cluster_state {
 	bool is_removed; /* the others have removed this machine */
 	uint64_t term;
 	uint64_t seq; /* of the last record in this machine's index */
-	enum ary_obstacle obstacle;
-	uint64_t late_ms;   /* for so long this machine has not had what the leader has */
+	enum ary_cluster_stall stall;
+	uint64_t lag_ms;    /* for so long this machine has not had what the leader has */
 	uint64_t elections; /* that this machine has seen since its start */
 	uint64_t forwarded; /* writes that it has sent to the leader */
 	struct ary_cluster_member members[ARY_MEMBERS_MAX];
@@ -116,6 +117,6 @@ struct ary_cluster_state {
 void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state *out);
 
 /* Lets another machine lead, and waits until one does, for at most TIMEOUT_MS. */
-void ary_cluster_hand_over(struct ary_cluster *cluster, uint64_t timeout_ms);
+void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms);
 
 #endif

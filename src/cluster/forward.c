@@ -14,9 +14,9 @@
 enum {
 	/* A write waits so long for a leader. An election takes two of these at most, unless many
 	 * machines compete. */
-	PATIENCE_ELECTIONS = 4,
+	TIMEOUT_ELECTIONS = 4,
 	/* A leader that does not answer for so long is lost, although it seems to be there. */
-	REPLY_MS = 10000,
+	REPLY_TIMEOUT_MS = 10000,
 	/* The leader gets more writes only when it has answered some of these. What waits here does
 	 * not hold up the messages by which machines know that the others are there. */
 	SENT_BYTES_MAX = 4 << 20,
@@ -102,7 +102,7 @@ static void fail_lost(struct ary_forward *forward)
 /* Handles the result of a write, which a store has decided. If that machine does not lead any more,
  * the write waits for the one that does. But others of the same client may have come after it, and
  * may have been stored by now. Then it must not follow them. */
-static void settle(struct ary_forward *forward)
+static void finalize(struct ary_forward *forward)
 {
 	struct ary_forwards *forwards = forward->forwards;
 	const struct ary_write *write = forward->write;
@@ -122,10 +122,10 @@ static void settle(struct ary_forward *forward)
 
 static void local_done(struct ary_write *write)
 {
-	settle(write->context);
+	finalize(write->context);
 }
 
-static void submit_here(struct ary_forward *forward)
+static void submit_locally(struct ary_forward *forward)
 {
 	struct ary_cluster *cluster = forward->forwards->cluster;
 
@@ -144,10 +144,10 @@ static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
 	return ary_upload_tag(write->upload) != term;
 }
 
-/* Sends the first write that waits to the leader of TERM, which is at PLACE. False: it goes on
+/* Sends the first write that waits to the leader of TERM, which is at PEER. False: it goes on
  * waiting. A new leader refuses writes until it knows what was committed before. So it gets a
  * single one at first, and no other can overtake that. */
-static bool send_first_locked(struct ary_forwards *forwards, size_t place, uint64_t term)
+static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64_t term)
 	ARY_REQUIRES(&forwards->lock)
 {
 	struct ary_forward *forward = TAILQ_FIRST(&forwards->waiting);
@@ -155,26 +155,26 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t place, uint6
 	struct ary_buf frame = {0};
 	size_t start;
 
-	bool is_trial = term != forwards->known_term;
-	if (forwards->sent_bytes >= SENT_BYTES_MAX || !ary_peers_is_connected(peers, place) ||
-	    (is_trial && forwards->trial_id != 0 && forwards->trial_term == term))
+	bool is_probe = term != forwards->ready_term;
+	if (forwards->sent_bytes >= SENT_BYTES_MAX || !ary_peers_is_connected(peers, peer) ||
+	    (is_probe && forwards->probe_id != 0 && forwards->probe_term == term))
 		return false;
 	bool done = ary_frame_begin(&frame, ARY_FRAME_WRITE, &start) &&
 		    ary_wire_put_number(&frame, forwards->id + 1) &&
-		    ary_write_put(&frame, forward->write, (uintptr_t)forward->write->upload);
+		    ary_write_codec_put(&frame, forward->write, (uintptr_t)forward->write->upload);
 	if (done) {
 		ary_frame_end(&frame, start);
-		done = ary_peers_send(peers, place, ary_buf_view(&frame));
+		done = ary_peers_send(peers, peer, ary_buf_view(&frame));
 	}
 	if (done) {
 		forward->id = ++forwards->id;
-		forward->to = place;
-		if (is_trial) {
-			forwards->trial_id = forward->id;
-			forwards->trial_term = term;
+		forward->to = peer;
+		if (is_probe) {
+			forwards->probe_id = forward->id;
+			forwards->probe_term = term;
 		}
 		forward->bytes = frame.size;
-		forward->deadline_ms = now_ms(forwards) + REPLY_MS;
+		forward->deadline_ms = now_ms(forwards) + REPLY_TIMEOUT_MS;
 		forwards->sent_bytes += frame.size;
 		TAILQ_REMOVE(&forwards->waiting, forward, link);
 		TAILQ_INSERT_TAIL(&forwards->sent, forward, link);
@@ -184,7 +184,7 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t place, uint6
 }
 
 /* Passes on the first write that waits. False: there is none, or it goes on waiting. */
-static bool pass_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&forwards->lock)
+static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&forwards->lock)
 {
 	struct ary_forward *forward = TAILQ_FIRST(&forwards->waiting);
 	struct ary_view view;
@@ -192,20 +192,20 @@ static bool pass_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&forwa
 	if (forward == NULL)
 		return false;
 	ary_cluster_view(forwards->cluster, &view);
-	size_t place = ary_cluster_place_of(forwards->cluster, view.leader);
-	bool is_old = place != SIZE_MAX && is_of_old_leader(forward->write, view.term);
-	if (!is_old && !view.leads)
-		return place != SIZE_MAX && place != forwards->cluster->options.peers.self &&
-		       send_first_locked(forwards, place, view.term);
+	size_t peer = ary_cluster_peer_of(forwards->cluster, view.leader);
+	bool is_old = peer != SIZE_MAX && is_of_old_leader(forward->write, view.term);
+	if (!is_old && !view.is_leader)
+		return peer != SIZE_MAX && peer != forwards->cluster->options.peers.self &&
+		       send_first_locked(forwards, peer, view.term);
 	TAILQ_REMOVE(&forwards->waiting, forward, link);
 	/* This one may be stored before a write whose answer is still to come. */
 	if (!is_old)
-		forwards->trial_id = 0;
+		forwards->probe_id = 0;
 	ary_mutex_unlock(&forwards->lock);
 	if (is_old)
 		fail(forward, ARY_BUSY, "another machine leads now; send the value again");
 	else
-		submit_here(forward);
+		submit_locally(forward);
 	ary_mutex_lock(&forwards->lock);
 	return true;
 }
@@ -217,7 +217,7 @@ static void pump(struct ary_forwards *forwards)
 	ary_mutex_lock(&forwards->lock);
 	if (!forwards->is_pumping) {
 		forwards->is_pumping = true;
-		while (pass_first_locked(forwards))
+		while (dispatch_first_locked(forwards))
 			continue;
 		forwards->is_pumping = false;
 	}
@@ -236,15 +236,15 @@ void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write
 	forward->begun_ms = now_ms(forwards);
 	ary_mutex_lock(&forwards->lock);
 	ary_cluster_view(forwards->cluster, &view);
-	bool is_direct = view.leads && !forwards->is_pumping && TAILQ_EMPTY(&forwards->waiting) &&
-			 !is_of_old_leader(write, view.term);
+	bool is_direct = view.is_leader && !forwards->is_pumping &&
+			 TAILQ_EMPTY(&forwards->waiting) && !is_of_old_leader(write, view.term);
 	if (is_direct)
-		forwards->trial_id = 0;
+		forwards->probe_id = 0;
 	else
 		TAILQ_INSERT_TAIL(&forwards->waiting, forward, link);
 	ary_mutex_unlock(&forwards->lock);
 	if (is_direct)
-		submit_here(forward);
+		submit_locally(forward);
 	else
 		pump(forwards);
 	if (atomic_load(&forwards->cluster->is_broken))
@@ -259,14 +259,14 @@ void ary_forwards_end_upload(struct ary_forwards *forwards, const struct ary_upl
 	const uint64_t number = (uintptr_t)upload;
 
 	ary_cluster_view(cluster, &view);
-	size_t place = ary_cluster_place_of(cluster, view.leader);
+	size_t peer = ary_cluster_peer_of(cluster, view.leader);
 	/* A new term has ended the upload already. */
-	if (place == SIZE_MAX || place == cluster->options.peers.self ||
+	if (peer == SIZE_MAX || peer == cluster->options.peers.self ||
 	    ary_upload_tag(upload) != view.term)
 		return;
 	/* If this is lost, the leader drops the parts later. */
 	if (ary_wire_put_numbers(&frame, ARY_FRAME_UPLOAD_END, &number, 1))
-		(void)ary_peers_send(cluster->peers, place, ary_buf_view(&frame));
+		(void)ary_peers_send(cluster->peers, peer, ary_buf_view(&frame));
 	ary_buf_release(&frame);
 }
 
@@ -276,12 +276,12 @@ static void take_sent_locked(struct ary_forwards *forwards, struct ary_forward *
 {
 	TAILQ_REMOVE(&forwards->sent, forward, link);
 	forwards->sent_bytes -= forward->bytes;
-	if (forward->id == forwards->trial_id)
-		forwards->trial_id = 0;
+	if (forward->id == forwards->probe_id)
+		forwards->probe_id = 0;
 }
 
-/* Ends the writes that are with the machine at PLACE, or whose reply is late at NOW_MS. */
-static void lose(struct ary_forwards *forwards, size_t place, uint64_t now_ms)
+/* Ends the writes that are with the machine at PEER, or whose reply is late at NOW_MS. */
+static void fail_sent(struct ary_forwards *forwards, size_t peer, uint64_t now_ms)
 {
 	struct ary_forward_list lost = TAILQ_HEAD_INITIALIZER(lost);
 	struct ary_forward *forward, *next;
@@ -289,7 +289,7 @@ static void lose(struct ary_forwards *forwards, size_t place, uint64_t now_ms)
 	ary_mutex_lock(&forwards->lock);
 	for (forward = TAILQ_FIRST(&forwards->sent); forward != NULL; forward = next) {
 		next = TAILQ_NEXT(forward, link);
-		if (forward->to != place && forward->deadline_ms > now_ms)
+		if (forward->to != peer && forward->deadline_ms > now_ms)
 			continue;
 		take_sent_locked(forwards, forward);
 		TAILQ_INSERT_TAIL(&lost, forward, link);
@@ -301,43 +301,44 @@ static void lose(struct ary_forwards *forwards, size_t place, uint64_t now_ms)
 	}
 }
 
-void ary_forwards_lose(struct ary_forwards *forwards, size_t place)
+void ary_forwards_peer_lost(struct ary_forwards *forwards, size_t peer)
 {
-	lose(forwards, place, 0);
+	fail_sent(forwards, peer, 0);
 }
 
 /* Ends the writes that have waited for too long. While a leader answers others, they may wait. */
-static void give_up(struct ary_forwards *forwards, uint64_t now_ms)
+static void expire_waiting(struct ary_forwards *forwards, uint64_t now_ms)
 {
-	uint64_t patience_ms = PATIENCE_ELECTIONS * forwards->cluster->options.election_ms;
+	uint64_t timeout_ms = TIMEOUT_ELECTIONS * forwards->cluster->options.election_ms;
 	struct ary_forward_list late = TAILQ_HEAD_INITIALIZER(late);
 	struct ary_forward *forward, *next;
 
 	ary_mutex_lock(&forwards->lock);
 	if (!TAILQ_EMPTY(&forwards->sent))
-		patience_ms = ary_max_u64(patience_ms, REPLY_MS);
+		timeout_ms = ary_max_u64(timeout_ms, REPLY_TIMEOUT_MS);
 	for (forward = TAILQ_FIRST(&forwards->waiting); forward != NULL; forward = next) {
 		next = TAILQ_NEXT(forward, link);
-		if (now_ms < ary_max_u64(forward->begun_ms, forwards->heard_ms) + patience_ms)
+		if (now_ms < ary_max_u64(forward->begun_ms, forwards->heard_ms) + timeout_ms)
 			continue;
 		TAILQ_REMOVE(&forwards->waiting, forward, link);
 		TAILQ_INSERT_TAIL(&late, forward, link);
 	}
 	ary_mutex_unlock(&forwards->lock);
-	const char *reason = TAILQ_EMPTY(&late) ? NULL : ary_cluster_explain(forwards->cluster);
+	const char *reason = TAILQ_EMPTY(&late) ? NULL
+						: ary_cluster_unavailable_reason(forwards->cluster);
 	for (forward = TAILQ_FIRST(&late); forward != NULL; forward = next) {
 		next = TAILQ_NEXT(forward, link);
 		fail(forward, ARY_NOT_LEADER, reason);
 	}
 }
 
-void ary_forwards_renew(struct ary_forwards *forwards)
+void ary_forwards_leader_changed(struct ary_forwards *forwards)
 {
 	uint64_t soon_ms = now_ms(forwards) + forwards->cluster->options.election_ms;
 	struct ary_view view;
 
 	ary_cluster_view(forwards->cluster, &view);
-	size_t leader = ary_cluster_place_of(forwards->cluster, view.leader);
+	size_t leader = ary_cluster_peer_of(forwards->cluster, view.leader);
 	/* The leader before may have sent its replies already. */
 	ary_mutex_lock(&forwards->lock);
 	for (struct ary_forward *forward = TAILQ_FIRST(&forwards->sent); forward != NULL;
@@ -357,27 +358,27 @@ static bool is_refusal(enum ary_status status)
 	       status == ARY_READ_ONLY;
 }
 
-bool ary_forwards_take_result(struct ary_forwards *forwards, size_t place, struct ary_bytes body)
+bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, struct ary_bytes body)
 {
 	struct ary_wire wire = {.rest = body};
 	uint64_t id = ary_wire_number(&wire);
 
 	ary_mutex_lock(&forwards->lock);
 	struct ary_forward *forward = TAILQ_FIRST(&forwards->sent);
-	while (forward != NULL && (forward->id != id || forward->to != place))
+	while (forward != NULL && (forward->id != id || forward->to != peer))
 		forward = TAILQ_NEXT(forward, link);
-	bool was_trial = id == forwards->trial_id;
+	bool was_probe = id == forwards->probe_id;
 	if (forward != NULL)
 		take_sent_locked(forwards, forward);
-	bool is_read = forward != NULL && ary_result_read(&wire, forward->write);
+	bool is_read = forward != NULL && ary_write_codec_read_result(&wire, forward->write);
 	bool is_refused = is_read && is_refusal(forward->write->status);
 	if (is_read && !is_refused) {
 		forwards->heard_ms = now_ms(forwards);
-		if (was_trial)
-			forwards->known_term = forwards->trial_term;
+		if (was_probe)
+			forwards->ready_term = forwards->probe_term;
 	}
 	/* Nothing has been sent after it yet, and nothing may be. */
-	bool waits_again = is_refused && was_trial;
+	bool waits_again = is_refused && was_probe;
 	if (waits_again)
 		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
 	ary_mutex_unlock(&forwards->lock);
@@ -390,7 +391,7 @@ bool ary_forwards_take_result(struct ary_forwards *forwards, size_t place, struc
 	}
 	if (is_refused)
 		forward->write->status = ARY_NOT_LEADER;
-	settle(forward);
+	finalize(forward);
 	/* What was refused is not sent again at once. */
 	if (!is_refused)
 		pump(forwards);
@@ -401,9 +402,9 @@ bool ary_forwards_take_result(struct ary_forwards *forwards, size_t place, struc
 
 void ary_forwards_tick(struct ary_forwards *forwards, uint64_t now_ms)
 {
-	lose(forwards, SIZE_MAX, now_ms);
-	give_up(forwards, now_ms);
+	fail_sent(forwards, SIZE_MAX, now_ms);
+	expire_waiting(forwards, now_ms);
 	/* A new leader refuses writes until it knows what was committed before. */
 	pump(forwards);
-	ary_forwards_end_old_uploads(forwards, now_ms);
+	ary_forwards_close_idle_uploads(forwards, now_ms);
 }

@@ -10,38 +10,39 @@
 #include "store/raftlog/raft_log.h"
 
 /* Writes KEPT while the store is open. */
-static enum ary_status keep_end(struct ary_cluster *cluster, struct ary_dir *logs,
-				struct ary_error *err)
+static enum ary_status keep_tail(struct ary_cluster *cluster, struct ary_dir *logs,
+				 struct ary_error *err)
 {
 	struct ary_store *store = atomic_load(&cluster->store);
-	struct ary_feed_logs present = {0};
-	struct ary_ordered_log log;
+	struct ary_log_cursor present = {0};
+	struct ary_replicated_log log;
 	uint64_t coming;
 
-	ary_tail_describe(store, &log);
-	struct ary_remains remains = {
+	ary_raft_log_describe(store, &log);
+	struct ary_surviving_tail tail = {
 		.first = ary_min_u64(log.committed + 1, log.last),
 		.last = log.last,
 		.committed = log.committed,
 	};
-	enum ary_status status = ary_feed_logs_take(store, remains.first - 1, ARY_FEED_WITH_TAIL,
-						    &present, &coming, err);
+	enum ary_status status = ary_log_cursor_pin(store, tail.first - 1,
+						    ARY_CURSOR_WITH_UNCOMMITTED, &present, &coming,
+						    err);
 	if (status != ARY_OK)
 		return status;
-	remains.first_log = ary_segment_log(present.logs[0].segment);
-	status =
-		ary_remains_keep(cluster->root, logs, &remains, log.committed, &remains.first, err);
-	ary_feed_logs_release(&present);
+	tail.first_segment = ary_segment_number(present.segments[0].segment);
+	status = ary_surviving_tail_keep(cluster->root, logs, &tail, log.committed, &tail.first,
+					 err);
+	ary_log_cursor_release(&present);
 	return status;
 }
 
-enum ary_status ary_cluster_keep_end(struct ary_cluster *cluster, struct ary_error *err)
+enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_dir *logs = NULL;
 	enum ary_status status = ary_cluster_open_logs(cluster, &logs, NULL, err);
 
 	if (status == ARY_OK)
-		status = keep_end(cluster, logs, err);
+		status = keep_tail(cluster, logs, err);
 	ary_dir_close(logs);
 	if (status == ARY_OK)
 		return ARY_OK;
@@ -49,11 +50,11 @@ enum ary_status ary_cluster_keep_end(struct ary_cluster *cluster, struct ary_err
 	ary_diag(ARY_DIAG_INFO, "needs_leader",
 		 "hint=\"only the machine that leads can send its store\"");
 	/* If a file was left, it would be taken for what this copy may lack. */
-	return ary_kept_remove(cluster->root, err);
+	return ary_kept_file_remove(cluster->root, err);
 }
 
 /* Finds out what is left of the store. */
-static enum ary_status find_remains(struct ary_cluster *cluster, struct ary_error *err)
+static enum ary_status find_surviving_tail(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_dir *logs = NULL;
 	struct ary_file *lock_file = NULL;
@@ -62,7 +63,8 @@ static enum ary_status find_remains(struct ary_cluster *cluster, struct ary_erro
 	if (status == ARY_OK)
 		status = ary_cluster_check_node(cluster, err);
 	if (status == ARY_OK)
-		status = ary_remains_find(cluster->root, logs, &cluster->remains, err);
+		status =
+			ary_surviving_tail_find(cluster->root, logs, &cluster->surviving_tail, err);
 	ary_dir_close(logs);
 	ary_file_close(lock_file, NULL);
 	return status;
@@ -70,25 +72,27 @@ static enum ary_status find_remains(struct ary_cluster *cluster, struct ary_erro
 
 /* Gives up the promises of this machine together with its id. The leader replaces the member that
  * it was. */
-static enum ary_status begin_anew(struct ary_cluster *cluster, struct ary_error *err)
+static enum ary_status rejoin_as_new_node(struct ary_cluster *cluster, struct ary_error *err)
 {
-	struct ary_node node = {.is_copying = true, .has_own = true, .lost = cluster->node.id};
+	struct ary_node node = {.is_copying = true,
+				.has_own_log = true,
+				.lost_id = cluster->node.id};
 
 	ary_diag(ARY_DIAG_WARN, "end_damaged",
 		 "hint=\"this machine may have lost records that it has confirmed, so it joins the "
 		 "cluster as a new one\"");
-	cluster->remains = (struct ary_remains){.first = 0};
+	cluster->surviving_tail = (struct ary_surviving_tail){.first = 0};
 	/* An earlier attempt may have kept records, and they are the old member's. */
-	enum ary_status status = ary_kept_remove(cluster->root, err);
+	enum ary_status status = ary_kept_file_remove(cluster->root, err);
 	if (status == ARY_OK)
-		status = ary_node_draw_id(cluster->options.env, &node.id, err);
+		status = ary_node_random_id(cluster->options.env, &node.id, err);
 	if (status == ARY_OK)
 		status = ary_cluster_set_node(cluster, &node, err);
 	if (status != ARY_OK)
 		return status;
-	for (size_t place = 0; place < ary_peers_count(cluster->peers); place++) {
-		if (place != cluster->options.peers.self)
-			ary_peers_greet_again(cluster->peers, place);
+	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
+		if (peer != cluster->options.peers.self)
+			ary_peers_resend_hello(cluster->peers, peer);
 	}
 	return ARY_OK;
 }
@@ -98,13 +102,13 @@ enum ary_status ary_cluster_heal(struct ary_cluster *cluster, struct ary_error *
 	if (cluster->node.cluster == 0)
 		return ARY_CORRUPT;
 	ary_diag_failure(ARY_DIAG_WARN, "store_damaged", err);
-	enum ary_status status = find_remains(cluster, err);
-	if (status == ARY_OK && !cluster->remains.has_end)
-		status = begin_anew(cluster, err);
+	enum ary_status status = find_surviving_tail(cluster, err);
+	if (status == ARY_OK && !cluster->surviving_tail.is_complete)
+		status = rejoin_as_new_node(cluster, err);
 	else if (status == ARY_OK)
 		ary_diag(ARY_DIAG_INFO, "healing",
 			 "kept_first=%" PRIu64 " kept_last=%" PRIu64
 			 " hint=\"this machine copies the store of another one\"",
-			 cluster->remains.first, cluster->remains.last);
+			 cluster->surviving_tail.first, cluster->surviving_tail.last);
 	return status == ARY_OK ? ary_cluster_join(cluster, err) : status;
 }

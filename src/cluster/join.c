@@ -20,22 +20,22 @@
 #include "store/feed/store_id.h"
 
 enum {
-	LOOK_MS = 50,
+	POLL_MS = 50,
 	RETRY_MS = 200,
 	RETRY_MS_MAX = 10000,
 	/* After so many looks, a machine says for which others it waits. */
-	LOOKS_QUIET = 20,
+	QUIET_POLLS = 20,
 	/* At first, only the leader is asked for its store: for as long as so many elections take,
 	 * and until each machine was asked so often. */
 	LEADER_ELECTIONS = 4,
 	LEADER_ROUNDS = 2,
 	/* So many looks after it has found out that it cannot join, it ends. */
-	LOOKS_FAREWELL = 10,
+	LINGER_POLLS = 10,
 };
 
 /* ---- Greetings ---- */
 
-uint64_t ary_cluster_hash_list(const struct ary_peers_options *peers)
+uint64_t ary_cluster_hash_peers(const struct ary_peers_options *peers)
 {
 	uint64_t hash = 1;
 
@@ -47,7 +47,7 @@ uint64_t ary_cluster_hash_list(const struct ary_peers_options *peers)
 	return hash;
 }
 
-bool ary_cluster_greet(void *context, size_t to, struct ary_buf *out)
+bool ary_cluster_put_hello(void *context, size_t to, struct ary_buf *out)
 {
 	struct ary_cluster *cluster = context;
 
@@ -61,15 +61,15 @@ bool ary_cluster_greet(void *context, size_t to, struct ary_buf *out)
 	return ary_wire_put_number(out, node.id) &&
 	       ary_wire_put_number(out, node.is_copying ? 0 : node.cluster) &&
 	       ary_wire_put_number(out, has_data ? 1 : 0) &&
-	       ary_wire_put_number(out, cluster->list_hash) && ary_wire_put_number(out, known_as) &&
-	       ary_wire_put_number(out, node.lost) &&
+	       ary_wire_put_number(out, cluster->peers_hash) &&
+	       ary_wire_put_number(out, known_as) && ary_wire_put_number(out, node.lost_id) &&
 	       ary_wire_put_text(out, ary_bytes_of(cluster->options.version)) &&
 	       ary_wire_put_number(out, committed) &&
 	       ary_wire_put_number(out, ARY_FORMAT_VERSION_MAX);
 }
 
-/* Reads what ary_cluster_greet has written. False: it has another form. */
-static bool read_greeting(struct ary_bytes body, struct ary_greeting *out)
+/* Reads what ary_cluster_put_hello has written. False: it has another form. */
+static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 {
 	struct ary_wire wire = {.rest = body};
 
@@ -78,11 +78,11 @@ static bool read_greeting(struct ary_bytes body, struct ary_greeting *out)
 	out->id = ary_wire_number(&wire);
 	out->cluster = ary_wire_number(&wire);
 	out->has_data = ary_wire_number(&wire) != 0;
-	out->list_hash = ary_wire_number(&wire);
+	out->peers_hash = ary_wire_number(&wire);
 	out->known_as = ary_wire_number(&wire);
 	bool is_good = !wire.is_bad;
 	/* Version 0.1.0 does not send the rest. */
-	out->lost = ary_wire_number(&wire);
+	out->lost_id = ary_wire_number(&wire);
 	struct ary_bytes version = ary_wire_text(&wire);
 	out->committed = ary_wire_number(&wire);
 	out->format = ary_wire_number(&wire);
@@ -96,32 +96,31 @@ static bool read_greeting(struct ary_bytes body, struct ary_greeting *out)
 }
 
 /* The cluster that this machine is to join may have got more members since its list was written. */
-bool ary_cluster_welcome(void *context, struct ary_bytes body)
+bool ary_cluster_admit_peer(void *context, struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
-	struct ary_greeting greeting;
+	struct ary_hello hello;
 
 	ary_mutex_lock(&cluster->lock);
 	bool joins = cluster->node.cluster == 0 || cluster->node.is_copying;
 	uint64_t own = cluster->node.cluster;
 	ary_mutex_unlock(&cluster->lock);
 	/* A member may have come while this machine was away, and lead by now. */
-	return read_greeting(body, &greeting) && greeting.cluster != 0 &&
-	       (joins || greeting.cluster == own);
+	return read_hello(body, &hello) && hello.cluster != 0 && (joins || hello.cluster == own);
 }
 
-bool ary_cluster_take_greeting(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+bool ary_cluster_handle_hello(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
 {
-	struct ary_greeting greeting;
+	struct ary_hello hello;
 
-	if (!read_greeting(body, &greeting))
+	if (!read_hello(body, &hello))
 		return false;
 	ary_mutex_lock(&cluster->lock);
 	uint64_t own = cluster->node.cluster;
-	cluster->greetings[from] = greeting;
+	cluster->hellos[from] = hello;
 	ary_cond_broadcast(&cluster->changed);
 	ary_mutex_unlock(&cluster->lock);
-	if (own == 0 || greeting.cluster == 0 || own == greeting.cluster)
+	if (own == 0 || hello.cluster == 0 || own == hello.cluster)
 		return true;
 	ary_diag(ARY_DIAG_ERROR, "other_cluster",
 		 "address=%s hint=\"that machine belongs to another cluster; empty its directory "
@@ -130,7 +129,7 @@ bool ary_cluster_take_greeting(struct ary_cluster *cluster, size_t from, struct 
 	return false;
 }
 
-enum ary_status ary_cluster_look_at_logs(struct ary_cluster *cluster, struct ary_error *err)
+enum ary_status ary_cluster_detect_data(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_inventory inventory;
 	struct ary_dir *logs;
@@ -138,7 +137,7 @@ enum ary_status ary_cluster_look_at_logs(struct ary_cluster *cluster, struct ary
 
 	if (status != ARY_OK)
 		return status;
-	status = ary_inventory_survey(logs, &inventory, err);
+	status = ary_inventory_load_unchecked(logs, &inventory, err);
 	if (status == ARY_OK) {
 		cluster->has_data = inventory.bytes > 0;
 		ary_inventory_release(&inventory);
@@ -158,18 +157,18 @@ struct census {
 	size_t other_list; /* the place of one with another list; SIZE_MAX: none */
 };
 
-static void count_data(struct census *census, size_t place)
+static void count_data(struct census *census, size_t peer)
 {
 	if (census->with_data == SIZE_MAX)
-		census->with_data = place;
+		census->with_data = peer;
 	else
-		census->also_data = place;
+		census->also_data = peer;
 }
 
-static bool has_greeted_locked(const struct ary_cluster *cluster, size_t place)
+static bool has_hello_locked(const struct ary_cluster *cluster, size_t peer)
 	ARY_REQUIRES(&cluster->lock)
 {
-	return cluster->greetings[place].is_known && ary_peers_hears(cluster->peers, place);
+	return cluster->hellos[peer].is_known && ary_peers_has_incoming(cluster->peers, peer);
 }
 
 static struct census take_census_locked(const struct ary_cluster *cluster)
@@ -182,41 +181,40 @@ static struct census take_census_locked(const struct ary_cluster *cluster)
 				.member = SIZE_MAX,
 				.other_list = SIZE_MAX};
 
-	for (size_t place = 0; place < count; place++) {
-		const struct ary_greeting *greeting = &cluster->greetings[place];
-		bool is_self = place == peers->self;
+	for (size_t peer = 0; peer < count; peer++) {
+		const struct ary_hello *hello = &cluster->hellos[peer];
+		bool is_self = peer == peers->self;
 
 		/* One that has gone may come back with other data. */
-		if (!is_self && !has_greeted_locked(cluster, place))
+		if (!is_self && !has_hello_locked(cluster, peer))
 			continue;
 		census.known++;
-		if (is_self ? cluster->has_data && !cluster->node.is_copying : greeting->has_data)
-			count_data(&census, place);
+		if (is_self ? cluster->has_data && !cluster->node.is_copying : hello->has_data)
+			count_data(&census, peer);
 		/* One that knows this machine is the best. */
-		if (!is_self && greeting->cluster != 0 &&
-		    (census.member == SIZE_MAX || greeting->known_as == cluster->node.id))
-			census.member = place;
-		if (!is_self && greeting->list_hash != cluster->list_hash)
-			census.other_list = place;
+		if (!is_self && hello->cluster != 0 &&
+		    (census.member == SIZE_MAX || hello->known_as == cluster->node.id))
+			census.member = peer;
+		if (!is_self && hello->peers_hash != cluster->peers_hash)
+			census.other_list = peer;
 	}
 	return census;
 }
 
 /* Fills in the members: all machines of the list. */
-static void appoint_locked(struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
+static void set_initial_members_locked(struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
 {
 	const struct ary_peers_options *peers = &cluster->options.peers;
 
 	cluster->members.count = peers->count;
-	for (size_t place = 0; place < peers->count; place++) {
-		struct ary_member *member = &cluster->members.all[place];
+	for (size_t peer = 0; peer < peers->count; peer++) {
+		struct ary_member *member = &cluster->members.all[peer];
 
 		*member = (struct ary_member){
-			.id = place == peers->self ? cluster->node.id
-						   : cluster->greetings[place].id,
+			.id = peer == peers->self ? cluster->node.id : cluster->hellos[peer].id,
 			.role = ARY_MEMBER_VOTER,
 		};
-		memcpy(member->address, peers->names[place], sizeof(member->address));
+		memcpy(member->address, peers->names[peer], sizeof(member->address));
 	}
 }
 
@@ -267,36 +265,35 @@ static size_t find_source_locked(const struct ary_cluster *cluster, const struct
 	const struct ary_peers_options *peers = &cluster->options.peers;
 
 	if (census->member != SIZE_MAX)
-		return cluster->greetings[census->member].known_as == cluster->node.id
-			       ? census->member
-			       : SIZE_MAX;
+		return cluster->hellos[census->member].known_as == cluster->node.id ? census->member
+										    : SIZE_MAX;
 	/* The others wait until it says that it has founded the cluster. */
 	size_t founder = census->with_data != SIZE_MAX ? census->with_data : 0;
-	bool founds = founder == peers->self && census->known == peers->count &&
-		      cluster->node.cluster == 0;
-	return founds ? founder : SIZE_MAX;
+	bool bootstraps = founder == peers->self && census->known == peers->count &&
+			  cluster->node.cluster == 0;
+	return bootstraps ? founder : SIZE_MAX;
 }
 
 /* Says for which machines this one waits. */
-static void tell_missing_locked(const struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
+static void report_missing_locked(const struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
 {
 	const struct ary_peers_options *peers = &cluster->options.peers;
 
-	for (size_t place = 0; place < peers->count; place++) {
-		if (place != peers->self && !has_greeted_locked(cluster, place))
+	for (size_t peer = 0; peer < peers->count; peer++) {
+		if (peer != peers->self && !has_hello_locked(cluster, peer))
 			ary_diag(ARY_DIAG_INFO, "waiting_for_machine",
 				 "address=%s hint=\"a new cluster needs all machines of --peers\"",
-				 peers->names[place]);
+				 peers->names[peer]);
 	}
 }
 
 /* Says what this machine waits for, if the cluster to which MEMBER belongs does not know it. */
-static void tell_waiting_locked(const struct ary_cluster *cluster, size_t member)
+static void report_not_member_locked(const struct ary_cluster *cluster, size_t member)
 	ARY_REQUIRES(&cluster->lock)
 {
 	const char *self = cluster->options.peers.names[cluster->options.peers.self];
 
-	if (cluster->greetings[member].known_as != 0)
+	if (cluster->hellos[member].known_as != 0)
 		ary_diag(ARY_DIAG_WARN, "not_a_member",
 			 "hint=\"the member at this address had other data; if that is lost, run "
 			 "'aryavarth cluster replace %s %s'\"",
@@ -313,16 +310,16 @@ static enum ary_status await_cluster(struct ary_cluster *cluster, size_t *from_o
 {
 	size_t self = cluster->options.peers.self;
 	enum ary_status status = ARY_OK;
-	unsigned looks = 0;
+	unsigned polls = 0;
 
 	ary_mutex_lock(&cluster->lock);
 	bool is_member = cluster->node.cluster != 0 && !cluster->node.is_copying &&
-			 cluster->remains.first == 0;
+			 cluster->surviving_tail.first == 0;
 	if (is_member && !cluster->has_data)
 		status = ary_fail(err, ARY_CORRUPT,
 				  "%s/%s is empty, but this machine is a member of a cluster, and "
 				  "has had data; put the logs back",
-				  cluster->options.path, ARY_NAME_LOGS);
+				  cluster->options.path, ARY_FILENAME_LOGS);
 	*from_out = is_member ? self : SIZE_MAX;
 	while (status == ARY_OK && *from_out == SIZE_MAX) {
 		struct census census = take_census_locked(cluster);
@@ -332,17 +329,17 @@ static enum ary_status await_cluster(struct ary_cluster *cluster, size_t *from_o
 			*from_out = find_source_locked(cluster, &census);
 		if (status != ARY_OK || *from_out != SIZE_MAX)
 			continue;
-		if (++looks == LOOKS_QUIET && census.member == SIZE_MAX)
-			tell_missing_locked(cluster);
-		else if (looks == LOOKS_QUIET)
-			tell_waiting_locked(cluster, census.member);
-		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, LOOK_MS);
+		if (++polls == QUIET_POLLS && census.member == SIZE_MAX)
+			report_missing_locked(cluster);
+		else if (polls == QUIET_POLLS)
+			report_not_member_locked(cluster, census.member);
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, POLL_MS);
 	}
 	/* The others are to hear what is wrong, too, before this machine ends. */
-	for (unsigned i = 0; status == ARY_INVALID && i < LOOKS_FAREWELL; i++)
-		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, LOOK_MS);
+	for (unsigned i = 0; status == ARY_INVALID && i < LINGER_POLLS; i++)
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, POLL_MS);
 	if (status == ARY_OK && !is_member && *from_out == self)
-		appoint_locked(cluster);
+		set_initial_members_locked(cluster);
 	ary_mutex_unlock(&cluster->lock);
 	return status;
 }
@@ -352,7 +349,7 @@ void ary_cluster_cancel(struct ary_cluster *cluster)
 	ary_mutex_lock(&cluster->lock);
 	cluster->is_cancelled = true;
 	if (cluster->copy_link != NULL)
-		ary_link_break(cluster->copy_link);
+		ary_link_shutdown(cluster->copy_link);
 	ary_cond_broadcast(&cluster->changed);
 	ary_mutex_unlock(&cluster->lock);
 }
@@ -366,10 +363,10 @@ static size_t next_member(struct ary_cluster *cluster, size_t from)
 
 	ary_mutex_lock(&cluster->lock);
 	for (size_t i = 1; i <= count; i++) {
-		size_t place = (from + i) % count;
+		size_t peer = (from + i) % count;
 
-		if (cluster->greetings[place].cluster != 0) {
-			from = place;
+		if (cluster->hellos[peer].cluster != 0) {
+			from = peer;
 			break;
 		}
 	}
@@ -393,12 +390,13 @@ static bool pause_copy(struct ary_cluster *cluster, uint64_t begun_ms)
 }
 
 /* Finds the records that an interrupted copy has kept. After a complete one they are useless. */
-static enum ary_status look_at_kept(struct ary_cluster *cluster, struct ary_error *err)
+static enum ary_status load_kept_file(struct ary_cluster *cluster, struct ary_error *err)
 {
-	if (cluster->remains.first > 0)
+	if (cluster->surviving_tail.first > 0)
 		return ARY_OK;
-	return cluster->node.is_copying ? ary_kept_find(cluster->root, &cluster->remains, err)
-					: ary_kept_remove(cluster->root, err);
+	return cluster->node.is_copying
+		       ? ary_kept_file_find(cluster->root, &cluster->surviving_tail, err)
+		       : ary_kept_file_remove(cluster->root, err);
 }
 
 enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *err)
@@ -407,8 +405,8 @@ enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *
 	size_t from = self;
 	size_t attempts = 0;
 	bool wants_leader = true;
-	bool is_told = false;
-	enum ary_status status = look_at_kept(cluster, err);
+	bool is_reported = false;
+	enum ary_status status = load_kept_file(cluster, err);
 
 	if (status == ARY_OK)
 		status = await_cluster(cluster, &from, err);
@@ -417,13 +415,13 @@ enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *
 		from = next_member(cluster, from);
 	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
 	/* Another machine may itself be far behind. But if none can lead, any will do. */
-	uint64_t patience_end_ms = begun_ms + LEADER_ELECTIONS * cluster->options.election_ms;
+	uint64_t leader_only_end_ms = begun_ms + LEADER_ELECTIONS * cluster->options.election_ms;
 	while (status == ARY_OK && from != self &&
 	       ary_cluster_copy_from(cluster, from, wants_leader, err) != ARY_OK) {
 		/* No machine leads yet, or the network broke. But a full disk needs a person. */
-		if (!is_told)
+		if (!is_reported)
 			ary_diag_failure(ARY_DIAG_WARN, "copy_failed", err);
-		is_told = true;
+		is_reported = true;
 		if (err->status == ARY_LOCKED || err->status == ARY_NO_SPACE ||
 		    err->status == ARY_INVALID)
 			return err->status;
@@ -431,7 +429,7 @@ enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *
 			return ary_fail(err, ARY_CANCELLED, "stopped while copying the store");
 		begun_ms = ary_monotonic_ms(cluster->options.env);
 		wants_leader = ++attempts < LEADER_ROUNDS * ary_peers_count(cluster->peers) ||
-			       begun_ms < patience_end_ms;
+			       begun_ms < leader_only_end_ms;
 		from = next_member(cluster, from);
 	}
 	if (status == ARY_OK)
@@ -439,8 +437,8 @@ enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *
 	return status;
 }
 
-enum ary_status ary_cluster_found(struct ary_cluster *cluster, struct ary_store *store,
-				  struct ary_error *err)
+enum ary_status ary_cluster_bootstrap(struct ary_cluster *cluster, struct ary_store *store,
+				      struct ary_error *err)
 {
 	struct ary_node node = cluster->node;
 
@@ -449,12 +447,12 @@ enum ary_status ary_cluster_found(struct ary_cluster *cluster, struct ary_store 
 		return status;
 	/* Backups of the store go on with the cluster. */
 	node.cluster = ary_store_id(store, NULL);
-	node.store = 0;
+	node.store_id = 0;
 	if (node.cluster == 0)
-		status = ary_node_draw_id(cluster->options.env, &node.cluster, err);
+		status = ary_node_random_id(cluster->options.env, &node.cluster, err);
 	if (status == ARY_OK)
 		status = ary_cluster_set_node(cluster, &node, err);
 	if (status == ARY_OK)
-		ary_identity_take(store, node.cluster);
+		ary_store_id_set(store, node.cluster);
 	return status;
 }

@@ -12,11 +12,11 @@
 
 enum {
 	/* A machine that is to be added must answer within this time. */
-	ANSWER_MS = 2000,
+	HELLO_TIMEOUT_MS = 2000,
 	/* How long a change that is written may take until most machines have it. */
-	COMMIT_MS = 10000,
+	COMMIT_TIMEOUT_MS = 10000,
 	/* So often the leader looks for members that have lost records. */
-	LOST_MS = 1000,
+	LOST_CHECK_MS = 1000,
 	/* A member that lacks at most so many records can vote. */
 	VOTER_LAG_MAX = 10000,
 };
@@ -24,7 +24,7 @@ enum {
 struct ary_member_request {
 	STAILQ_ENTRY(ary_member_request) link;
 	struct ary_write *write;
-	enum ary_member_change kind;
+	enum ary_member_op op;
 	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* of a member; ADD: of the new machine */
 	char successor[ARY_MEMBER_ADDRESS_BYTES]; /* REPLACE */
 	uint64_t deadline_ms;
@@ -33,7 +33,7 @@ struct ary_member_request {
 
 void ary_membership_init(struct ary_membership *membership, struct ary_cluster *cluster)
 {
-	*membership = (struct ary_membership){.cluster = cluster, .wanted = SIZE_MAX};
+	*membership = (struct ary_membership){.cluster = cluster, .adding = SIZE_MAX};
 	STAILQ_INIT(&membership->requests);
 	ary_mutex_init(&membership->lock);
 }
@@ -67,13 +67,14 @@ static bool copy_address(struct ary_bytes from, char out[ARY_MEMBER_ADDRESS_BYTE
 void ary_membership_begin(struct ary_membership *membership, struct ary_write *write)
 {
 	struct ary_member_request *request = ARY_NEW(struct ary_member_request);
-	const struct ary_member_wish *wish = write->wish;
+	const struct ary_membership_request *change = write->membership;
 
 	request->write = write;
-	request->kind = wish->change;
-	request->deadline_ms = ary_monotonic_ms(membership->cluster->options.env) + ANSWER_MS;
-	if (wish->change == ARY_MEMBER_CHANGES || !copy_address(wish->address, request->address) ||
-	    !copy_address(wish->successor, request->successor)) {
+	request->op = change->op;
+	request->deadline_ms = ary_monotonic_ms(membership->cluster->options.env) +
+			       HELLO_TIMEOUT_MS;
+	if (change->op == ARY_MEMBER_OPS || !copy_address(change->address, request->address) ||
+	    !copy_address(change->successor, request->successor)) {
 		free(request);
 		finish(write, ary_fail(&write->error, ARY_INVALID, "an address is too long"));
 		return;
@@ -83,11 +84,11 @@ void ary_membership_begin(struct ary_membership *membership, struct ary_write *w
 	ary_mutex_unlock(&membership->lock);
 	struct ary_store *store = ary_cluster_enter(membership->cluster);
 	if (store != NULL) {
-		ary_order_wake(store);
+		ary_replicator_wake(store);
 		ary_cluster_leave(membership->cluster);
 	}
 	if (atomic_load(&membership->cluster->is_broken))
-		ary_membership_end(membership);
+		ary_membership_abort_all(membership);
 }
 
 static struct ary_member_request *first_of(struct ary_membership *membership)
@@ -110,17 +111,17 @@ static struct ary_member_request *take_first(struct ary_membership *membership)
 }
 
 /* Ends REQUEST (taken). The text of a failure is in its write. */
-static void end(struct ary_membership *membership, struct ary_member_request *request,
-		enum ary_status status)
+static void finish_request(struct ary_membership *membership, struct ary_member_request *request,
+			   enum ary_status status)
 {
-	membership->wanted = SIZE_MAX;
+	membership->adding = SIZE_MAX;
 	finish(request->write, status);
 	free(request);
 }
 
-static void end_first(struct ary_membership *membership, enum ary_status status)
+static void finish_first(struct ary_membership *membership, enum ary_status status)
 {
-	end(membership, take_first(membership), status);
+	finish_request(membership, take_first(membership), status);
 }
 
 /* Ends REQUEST (taken), which this machine cannot finish. */
@@ -133,10 +134,10 @@ static void give_up(struct ary_membership *membership, struct ary_member_request
 		status = ary_fail(&request->write->error, ARY_UNCERTAIN,
 				  "most machines have not confirmed this in time, or another one "
 				  "leads now; the members may or may not change");
-	end(membership, request, status);
+	finish_request(membership, request, status);
 }
 
-void ary_membership_end(struct ary_membership *membership)
+void ary_membership_abort_all(struct ary_membership *membership)
 {
 	struct ary_member_request *request;
 
@@ -144,9 +145,9 @@ void ary_membership_end(struct ary_membership *membership)
 		give_up(membership, request);
 }
 
-bool ary_membership_want(const struct ary_membership *membership, size_t place)
+bool ary_membership_is_adding(const struct ary_membership *membership, size_t peer)
 {
-	return membership->wanted == place;
+	return membership->adding == peer;
 }
 
 /* ---- Members ---- */
@@ -174,27 +175,28 @@ static bool is_present(const struct ary_membership *membership, const struct ary
 	struct ary_cluster *cluster = membership->cluster;
 
 	return member->id == cluster->node.id ||
-	       ary_cluster_is_there(cluster, ary_cluster_place_of(cluster, member->id));
+	       ary_cluster_is_reachable(cluster, ary_cluster_peer_of(cluster, member->id));
 }
 
-static bool can_decide(const struct ary_membership *membership, const struct ary_member *member)
+static bool can_participate(const struct ary_membership *membership,
+			    const struct ary_member *member)
 {
 	struct ary_cluster *cluster = membership->cluster;
 
 	return member->id == cluster->node.id ||
-	       ary_cluster_can_decide(cluster, ary_cluster_place_of(cluster, member->id));
+	       ary_cluster_can_participate(cluster, ary_cluster_peer_of(cluster, member->id));
 }
 
 static bool has_wrong_clock(const struct ary_membership *membership,
 			    const struct ary_member *member)
 {
-	size_t place = ary_cluster_place_of(membership->cluster, member->id);
+	size_t peer = ary_cluster_peer_of(membership->cluster, member->id);
 
-	return place != SIZE_MAX && (membership->cluster->clocks.wrong >> place & 1) != 0;
+	return peer != SIZE_MAX && (membership->cluster->clocks.wrong >> peer & 1) != 0;
 }
 
 /* Whether MEMBERS can decide with those that are there. */
-static bool has_majority(const struct ary_membership *membership, const struct ary_members *members)
+static bool has_quorum(const struct ary_membership *membership, const struct ary_members *members)
 {
 	size_t voters = 0;
 	size_t present = 0;
@@ -205,25 +207,25 @@ static bool has_majority(const struct ary_membership *membership, const struct a
 		if (member->role != ARY_MEMBER_VOTER)
 			continue;
 		voters++;
-		present += can_decide(membership, member);
+		present += can_participate(membership, member);
 	}
 	return present > voters / 2;
 }
 
 /* Writes MEMBERS to the log. *SEQ_OUT: the seq of that record. */
-static enum ary_status put(struct ary_membership *membership, const struct ary_members *members,
-			   uint64_t now_ms, uint64_t *seq_out, struct ary_error *err)
+static enum ary_status propose(struct ary_membership *membership, const struct ary_members *members,
+			       uint64_t now_ms, uint64_t *seq_out, struct ary_error *err)
 {
-	struct ary_consensus *consensus = membership->cluster->consensus;
-	const struct ary_members *now = ary_consensus_members(consensus);
-	struct ary_consensus_view view;
+	struct ary_raft *raft = membership->cluster->raft;
+	const struct ary_members *current = ary_raft_members(raft);
+	struct ary_raft_view view;
 
 	/* libraft keeps the progress of members by their places, and sorts it anew only if their
 	 * number changes. */
-	for (size_t i = 0; members->count == now->count && i < now->count; i++)
-		ARY_CHECK(members->all[i].id == now->all[i].id);
-	enum ary_status status = ary_consensus_change(consensus, now_ms, members, err);
-	ary_consensus_view(consensus, &view);
+	for (size_t i = 0; members->count == current->count && i < current->count; i++)
+		ARY_CHECK(members->all[i].id == current->all[i].id);
+	enum ary_status status = ary_raft_change_members(raft, now_ms, members, err);
+	ary_raft_view(raft, &view);
 	*seq_out = view.last;
 	return status;
 }
@@ -237,36 +239,37 @@ struct attempt {
 	struct ary_member_request *request;
 	struct ary_members members; /* as they are now */
 	uint64_t now_ms;
-	enum ary_status broken;
+	enum ary_status raft_status;
 	struct ary_error *err; /* of the log */
 };
 
 static enum ary_status write_change(struct attempt *attempt)
 {
-	attempt->broken = put(attempt->membership, &attempt->members, attempt->now_ms,
-			      &attempt->request->seq, attempt->err);
-	attempt->request->deadline_ms = attempt->now_ms + COMMIT_MS;
+	attempt->raft_status = propose(attempt->membership, &attempt->members, attempt->now_ms,
+				       &attempt->request->seq, attempt->err);
+	attempt->request->deadline_ms = attempt->now_ms + COMMIT_TIMEOUT_MS;
 	return ARY_OK;
 }
 
 /* Finds out who is at ADDRESS, and whether it can be let in. As long as nobody has said anything,
  * OUT is not `is_known`. */
-static enum ary_status meet(struct attempt *attempt, const char *address, struct ary_greeting *out)
+static enum ary_status check_new_node(struct attempt *attempt, const char *address,
+				      struct ary_hello *out)
 {
 	struct ary_membership *membership = attempt->membership;
 	struct ary_cluster *cluster = membership->cluster;
 	struct ary_error *err = &attempt->request->write->error;
 
-	size_t place = ary_peers_add(cluster->peers, address);
-	if (place == SIZE_MAX)
+	size_t peer = ary_peers_add(cluster->peers, address);
+	if (peer == SIZE_MAX)
 		return ary_fail(err, ARY_INVALID, "%s is not HOST:PORT", address);
-	membership->wanted = place;
-	bool answers = ary_cluster_is_there(cluster, place);
+	membership->adding = peer;
+	bool is_reachable = ary_cluster_is_reachable(cluster, peer);
 	ary_mutex_lock(&cluster->lock);
-	*out = cluster->greetings[place];
+	*out = cluster->hellos[peer];
 	uint64_t own = cluster->node.cluster;
 	ary_mutex_unlock(&cluster->lock);
-	out->is_known = out->is_known && answers;
+	out->is_known = out->is_known && is_reachable;
 	/* A machine of another cluster may answer only while it starts. */
 	if (!out->is_known)
 		return attempt->now_ms < attempt->request->deadline_ms
@@ -290,22 +293,22 @@ static enum ary_status add(struct attempt *attempt, const char *address, enum ar
 {
 	struct ary_error *err = &attempt->request->write->error;
 	struct ary_members *members = &attempt->members;
-	struct ary_greeting greeting = {.is_known = false};
+	struct ary_hello hello = {.is_known = false};
 
 	if (find_at(members, address) != NULL)
 		return ary_fail(err, ARY_CONFLICT, "%s is a member already", address);
 	if (members->count == ARY_MEMBERS_MAX)
 		return ary_fail(err, ARY_CONFLICT, "a cluster has at most %d machines",
 				ARY_MEMBERS_MAX);
-	enum ary_status status = meet(attempt, address, &greeting);
-	if (status != ARY_OK || !greeting.is_known)
+	enum ary_status status = check_new_node(attempt, address, &hello);
+	if (status != ARY_OK || !hello.is_known)
 		return status;
-	const struct ary_member *same = ary_members_find(members, greeting.id);
+	const struct ary_member *same = ary_members_find(members, hello.id);
 	if (same != NULL)
 		return ary_fail(err, ARY_CONFLICT, "%s has a copy of the directory of %s; empty it",
 				address, same->address);
 	struct ary_member *member = &members->all[members->count++];
-	*member = (struct ary_member){.id = greeting.id, .role = role, .replaces = replaces};
+	*member = (struct ary_member){.id = hello.id, .role = role, .replaces = replaces};
 	memcpy(member->address, address, strlen(address) + 1);
 	return write_change(attempt);
 }
@@ -323,14 +326,15 @@ static enum ary_status remove_at(struct attempt *attempt, const char *address)
 		return ary_fail(err, ARY_CONFLICT, "%s is the only member", address);
 	if (member->id == membership->cluster->node.id) {
 		/* The next leader gets the request. */
-		attempt->broken = ary_cluster_let_lead(membership->cluster, attempt->err);
+		attempt->raft_status =
+			ary_cluster_yield_leadership(membership->cluster, attempt->err);
 		return attempt->now_ms < attempt->request->deadline_ms
 			       ? ARY_OK
 			       : ary_fail(err, ARY_CONFLICT, "%s leads, and no other member can",
 					  address);
 	}
 	remove_member(members, member);
-	if (!has_majority(membership, members))
+	if (!has_quorum(membership, members))
 		return ary_fail(
 			err, ARY_CONFLICT,
 			"without %s, too few of the voters would be there to decide anything",
@@ -344,21 +348,22 @@ static enum ary_status replace(struct attempt *attempt)
 	struct ary_error *err = &request->write->error;
 	const struct ary_member *member = find_at(&attempt->members, request->address);
 	bool has_same_address = strcmp(request->address, request->successor) == 0;
-	struct ary_greeting greeting = {.is_known = false};
+	struct ary_hello hello = {.is_known = false};
 
 	if (member == NULL && has_same_address)
 		return add(attempt, request->successor, ARY_MEMBER_STANDBY, 0);
 	if (member == NULL)
 		return ary_fail(err, ARY_NOT_FOUND, "%s is no member", request->address);
-	bool is_copy = member->role == ARY_MEMBER_COPY;
+	bool is_learner = member->role == ARY_MEMBER_LEARNER;
 	if (!has_same_address)
 		return add(attempt, request->successor,
-			   is_copy ? ARY_MEMBER_COPY : ARY_MEMBER_STANDBY, member->id);
+			   is_learner ? ARY_MEMBER_LEARNER : ARY_MEMBER_STANDBY, member->id);
 	bool is_back = is_present(attempt->membership, member);
-	enum ary_status status = is_back ? ARY_OK : meet(attempt, request->address, &greeting);
-	if (!is_back && (status != ARY_OK || !greeting.is_known))
+	enum ary_status status = is_back ? ARY_OK
+					 : check_new_node(attempt, request->address, &hello);
+	if (!is_back && (status != ARY_OK || !hello.is_known))
 		return status;
-	if (is_back || greeting.id == member->id)
+	if (is_back || hello.id == member->id)
 		return ary_fail(err, ARY_CONFLICT,
 				"%s is there, with its data; nothing is to be replaced",
 				request->address);
@@ -366,31 +371,31 @@ static enum ary_status replace(struct attempt *attempt)
 	 * libraft keeps the progress of members by their places in the list. */
 	status = remove_at(attempt, request->address);
 	if (request->seq != 0) {
-		request->kind = is_copy ? ARY_MEMBER_ADD_COPY : ARY_MEMBER_ADD;
+		request->op = is_learner ? ARY_MEMBER_ADD_LEARNER : ARY_MEMBER_ADD;
 		request->seq = 0;
 	}
 	return status;
 }
 
 /* Lets the machine at ADDRESS lead. It gets the request then, and finds it done. */
-static enum ary_status let_lead(struct attempt *attempt, const char *address)
+static enum ary_status transfer_leadership(struct attempt *attempt, const char *address)
 {
 	struct ary_membership *membership = attempt->membership;
-	struct ary_consensus *consensus = membership->cluster->consensus;
+	struct ary_raft *raft = membership->cluster->raft;
 	struct ary_error *err = &attempt->request->write->error;
 	const struct ary_member *member = find_at(&attempt->members, address);
-	struct ary_consensus_view view;
+	struct ary_raft_view view;
 
 	if (member == NULL)
 		return ary_fail(err, ARY_NOT_FOUND, "%s is no member", address);
 	if (member->id == membership->cluster->node.id) {
-		ary_consensus_view(consensus, &view);
+		ary_raft_view(raft, &view);
 		attempt->request->seq = view.committed;
 		return ARY_OK;
 	}
 	if (member->role != ARY_MEMBER_VOTER)
 		return ary_fail(err, ARY_CONFLICT,
-				member->role == ARY_MEMBER_COPY
+				member->role == ARY_MEMBER_LEARNER
 					? "%s is a copy, which never leads"
 					: "%s is still joining, and cannot lead yet",
 				address);
@@ -399,9 +404,9 @@ static enum ary_status let_lead(struct attempt *attempt, const char *address)
 				"the clock of %s differs by more than a minute from those of most "
 				"others; set it first",
 				address);
-	if (can_decide(membership, member))
-		attempt->broken = ary_consensus_hand_over(consensus, attempt->now_ms, member->id,
-							  attempt->err);
+	if (can_participate(membership, member))
+		attempt->raft_status = ary_raft_transfer_leadership(raft, attempt->now_ms,
+								    member->id, attempt->err);
 	return attempt->now_ms < attempt->request->deadline_ms
 		       ? ARY_OK
 		       : ary_fail(
@@ -412,18 +417,18 @@ static enum ary_status let_lead(struct attempt *attempt, const char *address)
 
 static enum ary_status try_request(struct attempt *attempt)
 {
-	switch (attempt->request->kind) {
+	switch (attempt->request->op) {
 	case ARY_MEMBER_ADD:
 		return add(attempt, attempt->request->address, ARY_MEMBER_STANDBY, 0);
-	case ARY_MEMBER_ADD_COPY:
-		return add(attempt, attempt->request->address, ARY_MEMBER_COPY, 0);
+	case ARY_MEMBER_ADD_LEARNER:
+		return add(attempt, attempt->request->address, ARY_MEMBER_LEARNER, 0);
 	case ARY_MEMBER_REMOVE:
 		return remove_at(attempt, attempt->request->address);
 	case ARY_MEMBER_REPLACE:
 		return replace(attempt);
-	case ARY_MEMBER_LEAD:
-		return let_lead(attempt, attempt->request->address);
-	case ARY_MEMBER_CHANGES:
+	case ARY_MEMBER_TRANSFER_LEADER:
+		return transfer_leadership(attempt, attempt->request->address);
+	case ARY_MEMBER_OPS:
 		break;
 	}
 	return ARY_INVALID;
@@ -433,45 +438,45 @@ static enum ary_status try_request(struct attempt *attempt)
 
 /* Gives a vote to a member that has caught up, or removes one whose successor has caught up.
  * *DONE_OUT: a change was written. */
-static enum ary_status tend(struct ary_membership *membership, uint64_t now_ms,
-			    struct ary_error *err)
+static enum ary_status promote_or_retire(struct ary_membership *membership, uint64_t now_ms,
+					 struct ary_error *err)
 {
 	struct ary_cluster *cluster = membership->cluster;
-	struct ary_members members = *ary_consensus_members(cluster->consensus);
-	struct ary_consensus_view view;
+	struct ary_members members = *ary_raft_members(cluster->raft);
+	struct ary_raft_view view;
 	uint64_t seq;
 
-	ary_consensus_view(cluster->consensus, &view);
+	ary_raft_view(cluster->raft, &view);
 	for (size_t i = 0; i < members.count; i++) {
 		struct ary_member *member = &members.all[i];
-		uint64_t progress = ary_consensus_progress(cluster->consensus, member->id);
+		uint64_t match_seq = ary_raft_match_seq(cluster->raft, member->id);
 		const struct ary_member *old = ary_members_find(&members, member->replaces);
-		bool is_late = progress == 0 || progress + VOTER_LAG_MAX < view.last ||
-			       !is_present(membership, member);
+		bool is_lagging = match_seq == 0 || match_seq + VOTER_LAG_MAX < view.last ||
+				  !is_present(membership, member);
 
 		if (member->role == ARY_MEMBER_STANDBY) {
 			member->role = ARY_MEMBER_VOTER;
-			if (is_late || !has_majority(membership, &members)) {
+			if (is_lagging || !has_quorum(membership, &members)) {
 				member->role = ARY_MEMBER_STANDBY;
 				continue;
 			}
 			ary_diag(ARY_DIAG_INFO, "member_votes", "address=%s", member->address);
-			return put(membership, &members, now_ms, &seq, err);
+			return propose(membership, &members, now_ms, &seq, err);
 		}
-		if (old == NULL || (member->role == ARY_MEMBER_COPY && is_late))
+		if (old == NULL || (member->role == ARY_MEMBER_LEARNER && is_lagging))
 			continue;
 		if (old->id == cluster->node.id)
-			return ary_cluster_let_lead(cluster, err);
+			return ary_cluster_yield_leadership(cluster, err);
 		ary_diag(ARY_DIAG_INFO, "member_replaced", "address=%s by=%s", old->address,
 			 member->address);
 		member->replaces = 0;
 		remove_member(&members, old);
-		return put(membership, &members, now_ms, &seq, err);
+		return propose(membership, &members, now_ms, &seq, err);
 	}
 	return ARY_OK;
 }
 
-static void end_own(struct ary_write *write)
+static void replace_lost_done(struct ary_write *write)
 {
 	if (write->status != ARY_OK && write->status != ARY_NOT_LEADER)
 		ary_diag_failure(ARY_DIAG_WARN, "member_not_replaced", &write->error);
@@ -482,26 +487,26 @@ static void end_own(struct ary_write *write)
 static void replace_lost(struct ary_membership *membership, uint64_t now_ms)
 {
 	struct ary_cluster *cluster = membership->cluster;
-	const struct ary_members *members = ary_consensus_members(cluster->consensus);
+	const struct ary_members *members = ary_raft_members(cluster->raft);
 	const struct ary_member *member = NULL;
 
 	if (now_ms < membership->lost_due_ms)
 		return;
-	membership->lost_due_ms = now_ms + LOST_MS;
+	membership->lost_due_ms = now_ms + LOST_CHECK_MS;
 	ary_mutex_lock(&cluster->lock);
-	for (size_t place = 0; place < ARY_PLACES_MAX && member == NULL; place++) {
-		if (cluster->greetings[place].lost != 0)
-			member = ary_members_find(members, cluster->greetings[place].lost);
+	for (size_t peer = 0; peer < ARY_PEERS_MAX && member == NULL; peer++) {
+		if (cluster->hellos[peer].lost_id != 0)
+			member = ary_members_find(members, cluster->hellos[peer].lost_id);
 	}
 	ary_mutex_unlock(&cluster->lock);
 	if (member == NULL)
 		return;
 	struct ary_write *write = ARY_NEW(struct ary_write);
 	const struct ary_bytes address = ary_bytes_of(member->address);
-	const struct ary_member_wish wish = {ARY_MEMBER_REPLACE, address, address};
+	const struct ary_membership_request change = {ARY_MEMBER_REPLACE, address, address};
 	write->op = ARY_WRITE_MEMBERS;
-	write->wish = &wish;
-	write->done = end_own;
+	write->membership = &change;
+	write->done = replace_lost_done;
 	ary_membership_begin(membership, write);
 }
 
@@ -514,54 +519,54 @@ static enum ary_status run_first(struct ary_membership *membership,
 		.request = request,
 		.now_ms = now_ms,
 		.err = err,
-		.members = *ary_consensus_members(membership->cluster->consensus),
+		.members = *ary_raft_members(membership->cluster->raft),
 	};
 	enum ary_status status = try_request(&attempt);
 
-	if (attempt.broken != ARY_OK)
-		return attempt.broken;
+	if (attempt.raft_status != ARY_OK)
+		return attempt.raft_status;
 	if (status != ARY_OK)
-		end_first(membership, status);
+		finish_first(membership, status);
 	return ARY_OK;
 }
 
 /* Answers the first request if its change is committed. */
-static void end_committed(struct ary_membership *membership)
+static void finish_committed(struct ary_membership *membership)
 {
 	const struct ary_member_request *request = first_of(membership);
-	struct ary_consensus_view view;
+	struct ary_raft_view view;
 
-	ary_consensus_view(membership->cluster->consensus, &view);
+	ary_raft_view(membership->cluster->raft, &view);
 	if (request != NULL && request->seq != 0 && view.committed >= request->seq)
-		end_first(membership, ARY_OK);
+		finish_first(membership, ARY_OK);
 }
 
 enum ary_status ary_membership_run(struct ary_membership *membership, uint64_t now_ms,
 				   struct ary_error *err)
 {
-	struct ary_consensus *consensus = membership->cluster->consensus;
-	struct ary_consensus_view view;
+	struct ary_raft *raft = membership->cluster->raft;
+	struct ary_raft_view view;
 
-	ary_consensus_view(consensus, &view);
-	if (!view.is_settled) {
-		ary_membership_end(membership);
+	ary_raft_view(raft, &view);
+	if (!view.is_ready_leader) {
+		ary_membership_abort_all(membership);
 		return ARY_OK;
 	}
-	end_committed(membership);
+	finish_committed(membership);
 	struct ary_member_request *request = first_of(membership);
-	if (!ary_consensus_may_write(consensus)) {
+	if (!ary_raft_may_write(raft)) {
 		if (request != NULL && now_ms >= request->deadline_ms)
 			give_up(membership, take_first(membership));
 		return ARY_OK;
 	}
 	if (request == NULL) {
 		replace_lost(membership, now_ms);
-		return tend(membership, now_ms, err);
+		return promote_or_retire(membership, now_ms, err);
 	}
 	enum ary_status status = run_first(membership, request, now_ms, err);
 	/* If this machine is the only voter, it is committed already. Whoever goes gets the answer
 	 * before the connection ends. */
 	if (status == ARY_OK)
-		end_committed(membership);
+		finish_committed(membership);
 	return status;
 }

@@ -27,18 +27,18 @@
 struct ary_cluster;
 STAILQ_HEAD(ary_member_request_list, ary_member_request);
 
-enum ary_member_change {
+enum ary_member_op {
 	ARY_MEMBER_ADD,
 	ARY_MEMBER_REMOVE,
 	ARY_MEMBER_REPLACE,
-	ARY_MEMBER_LEAD,
-	ARY_MEMBER_ADD_COPY,
-	ARY_MEMBER_CHANGES,
+	ARY_MEMBER_TRANSFER_LEADER,
+	ARY_MEMBER_ADD_LEARNER,
+	ARY_MEMBER_OPS,
 };
 
 /* What is to be changed. */
-struct ary_member_wish {
-	enum ary_member_change change;
+struct ary_membership_request {
+	enum ary_member_op op;
 	struct ary_bytes address;   /* of a member; ADD: of the new machine */
 	struct ary_bytes successor; /* REPLACE */
 };
@@ -47,7 +47,7 @@ struct ary_membership {
 	struct ary_cluster *cluster;
 	struct ary_mutex lock;			 /* guards `requests` */
 	struct ary_member_request_list requests; /* only the first one is handled */
-	size_t wanted;	      /* the place of a machine that is to come, or SIZE_MAX */
+	size_t adding;	      /* the place of a machine that is to come, or SIZE_MAX */
 	uint64_t lost_due_ms; /* when to look again for members that lost records */
 };
 
@@ -64,9 +64,9 @@ ARY_MUST_CHECK enum ary_status ary_membership_run(struct ary_membership *members
 						  uint64_t now_ms, struct ary_error *err);
 
 /* Ends all requests with NOT_LEADER. Threads: any. */
-void ary_membership_end(struct ary_membership *membership);
+void ary_membership_abort_all(struct ary_membership *membership);
 
-/* Whether the machine at PLACE is to become a member. */
-bool ary_membership_want(const struct ary_membership *membership, size_t place);
+/* Whether the machine at PEER is to become a member. */
+bool ary_membership_is_adding(const struct ary_membership *membership, size_t peer);
 
 #endif

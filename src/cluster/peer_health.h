@@ -13,18 +13,18 @@
 
 struct ary_cluster;
 
-struct ary_notices {
-	uint64_t due_ms;		   /* when to look again */
-	uint64_t there_ms[ARY_PLACES_MAX]; /* when the member was there last; 0: it is none */
-	bool is_lost[ARY_PLACES_MAX];	   /* and that was reported */
-	bool has_too_few;		   /* so was that */
+struct ary_peer_health {
+	uint64_t due_ms;		 /* when to look again */
+	uint64_t seen_ms[ARY_PEERS_MAX]; /* when the member was there last; 0: it is none */
+	bool is_lost[ARY_PEERS_MAX];	 /* and that was reported */
+	bool lacks_quorum;		 /* so was that */
 };
 
 /* Looks whether there is something to tell. */
-void ary_notices_tell(struct ary_cluster *cluster, uint64_t now_ms);
+void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms);
 
 /* The store is closed. If this machine was removed, says so again: the last messages are those that
  * people read. */
-void ary_notices_end(const struct ary_cluster *cluster);
+void ary_peer_health_report_removal(const struct ary_cluster *cluster);
 
 #endif

@@ -37,47 +37,50 @@ struct ary_read {
 };
 
 /* What is being asked. */
-struct ary_question {
+struct ary_read_round {
 	struct ary_read *reads; /* that it is for */
 	uint64_t number;
 	uint64_t term;
-	uint64_t asked_ms;
-	unsigned answers; /* a bit for each machine, by its place */
+	uint64_t sent_ms;
+	unsigned acks; /* a bit for each machine, by its place */
 	bool is_open;
 };
 
-struct ary_reads {
+struct ary_read_index {
 	struct ary_cluster *cluster;
 	struct ary_mutex lock; /* guards the rest */
-	struct ary_question question;
-	uint64_t number;	  /* of the last question */
-	struct ary_read *waiting; /* for the next question */
-	struct ary_read *behind;  /* until this machine is as far as the leader was */
+	struct ary_read_round round;
+	uint64_t number;	    /* of the last question */
+	struct ary_read *waiting;   /* for the next question */
+	struct ary_read *unapplied; /* until this machine is as far as the leader was */
 };
 
-void ary_reads_init(struct ary_reads *reads, struct ary_cluster *cluster);
-void ary_reads_release(struct ary_reads *reads);
+void ary_read_index_init(struct ary_read_index *reads, struct ary_cluster *cluster);
+void ary_read_index_release(struct ary_read_index *reads);
 
 /* Begins READ (borrowed until its `done`, which may be called before this returns). */
-void ary_reads_begin(struct ary_reads *reads, struct ary_read *read);
+void ary_read_index_begin(struct ary_read_index *reads, struct ary_read *read);
 
 /* Another machine leads, or none. */
-void ary_reads_renew(struct ary_reads *reads);
+void ary_read_index_leader_changed(struct ary_read_index *reads);
 
 /* This machine's index has all records up to SEQ. */
-void ary_reads_applied(struct ary_reads *reads, uint64_t seq);
+void ary_read_index_applied(struct ary_read_index *reads, uint64_t seq);
 
 /* Asks again what was not answered, and ends reads that have waited for too long. */
-void ary_reads_tick(struct ary_reads *reads, uint64_t now_ms);
+void ary_read_index_tick(struct ary_read_index *reads, uint64_t now_ms);
 
 /* Ends all reads, when the store is about to close. Those of this machine's clients have ended, and
  * none of other machines' follow. */
-void ary_reads_end(struct ary_reads *reads);
+void ary_read_index_abort_all(struct ary_read_index *reads);
 
-/* Take the bodies of frames from the machine at PLACE. False: the body is not valid. */
-bool ary_reads_take_confirm(struct ary_reads *reads, size_t place, struct ary_bytes body);
-bool ary_reads_take_confirmed(struct ary_reads *reads, size_t place, struct ary_bytes body);
-bool ary_reads_take_read(struct ary_reads *reads, size_t place, struct ary_bytes body);
-bool ary_reads_take_answer(struct ary_reads *reads, size_t place, struct ary_bytes body);
+/* Take the bodies of frames from the machine at PEER. False: the body is not valid. */
+bool ary_read_index_handle_confirm(struct ary_read_index *reads, size_t peer,
+				   struct ary_bytes body);
+bool ary_read_index_handle_confirmed(struct ary_read_index *reads, size_t peer,
+				     struct ary_bytes body);
+bool ary_read_index_handle_request(struct ary_read_index *reads, size_t peer,
+				   struct ary_bytes body);
+bool ary_read_index_handle_reply(struct ary_read_index *reads, size_t peer, struct ary_bytes body);
 
 #endif

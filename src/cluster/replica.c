@@ -28,7 +28,7 @@ struct ary_replica *ary_replica_solo(struct ary_store *store)
 	return replica;
 }
 
-struct ary_replica *ary_replica_shared(struct ary_store *store, struct ary_cluster *cluster)
+struct ary_replica *ary_replica_clustered(struct ary_store *store, struct ary_cluster *cluster)
 {
 	struct ary_replica *replica = ary_replica_solo(store);
 	replica->cluster = cluster;
@@ -42,7 +42,7 @@ struct ary_cluster *ary_replica_cluster(const struct ary_replica *replica)
 
 void ary_replica_read(struct ary_replica *replica, struct ary_read *read)
 {
-	ary_reads_begin(&replica->cluster->reads, read);
+	ary_read_index_begin(&replica->cluster->read_index, read);
 }
 
 void ary_replica_destroy(struct ary_replica *replica)
@@ -121,7 +121,7 @@ void ary_replica_close_gate(struct ary_replica *replica)
 	replica->closed = true;
 	ary_mutex_unlock(&replica->lock);
 	ary_store_compact_refuse(replica->store);
-	ary_past_refuse(replica->store);
+	ary_history_worker_stop(replica->store);
 }
 
 void ary_replica_leave_cluster(struct ary_replica *replica)

@@ -22,7 +22,7 @@ struct ary_replica;
 struct ary_replica *ary_replica_solo(struct ary_store *store);
 
 /* Creates this machine's place in CLUSTER, over STORE. Borrows both. Returns owned. */
-struct ary_replica *ary_replica_shared(struct ary_store *store, struct ary_cluster *cluster);
+struct ary_replica *ary_replica_clustered(struct ary_store *store, struct ary_cluster *cluster);
 
 /* Returns the cluster, borrowed; NULL: the store is on this machine only. */
 struct ary_cluster *ary_replica_cluster(const struct ary_replica *replica);

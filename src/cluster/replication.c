@@ -17,7 +17,7 @@ enum {
 	 * from this machine with each message. */
 	MESSAGE_BYTES = 1 << 20,
 	/* If so much is on its way to a machine, the rest waits until it has some of that. */
-	FLIGHT_BYTES_MAX = 8 << 20,
+	INFLIGHT_BYTES_MAX = 8 << 20,
 };
 
 static struct ary_store *store_of(const struct ary_cluster *cluster)
@@ -27,43 +27,44 @@ static struct ary_store *store_of(const struct ary_cluster *cluster)
 
 /* ---- What is on its way ---- */
 
-/* Notes which records the machine of SENDING has. */
-static void note_progress(struct ary_cluster *cluster, struct ary_sending *sending)
+/* Notes which records the machine of PIPELINE has. */
+static void drop_acked(struct ary_cluster *cluster, struct ary_pipeline *pipeline)
 {
-	uint64_t seq = ary_consensus_progress(cluster->consensus, sending->wanted.peer);
+	uint64_t seq = ary_raft_match_seq(cluster->raft, pipeline->wanted.peer_id);
 	size_t count = 0;
 
-	while (count < sending->count && sending->flight[count].last <= seq)
-		sending->bytes -= sending->flight[count++].bytes;
+	while (count < pipeline->count && pipeline->inflight[count].last <= seq)
+		pipeline->bytes -= pipeline->inflight[count++].bytes;
 	if (count == 0)
 		return;
-	sending->count -= count;
-	memmove(sending->flight, sending->flight + count,
-		sending->count * sizeof(*sending->flight));
-	sending->is_refused = false;
+	pipeline->count -= count;
+	memmove(pipeline->inflight, pipeline->inflight + count,
+		pipeline->count * sizeof(*pipeline->inflight));
+	pipeline->is_rejected = false;
 }
 
-static bool has_room(const struct ary_sending *sending)
+static bool has_room(const struct ary_pipeline *pipeline)
 {
-	return sending->count < ARY_FLIGHT_MAX && sending->bytes < FLIGHT_BYTES_MAX;
+	return pipeline->count < ARY_INFLIGHT_MAX && pipeline->bytes < INFLIGHT_BYTES_MAX;
 }
 
 /* Whether what was sent to a machine before MESSAGE is still on its way over CONNECTION. A machine
  * that refuses records may have no space for them, so it does not get them again at once. */
-static bool is_on_its_way(const struct ary_cluster *cluster, const struct ary_sending *sending,
-			  const struct ary_raft_message *message, uint64_t connection)
+static bool is_in_flight(const struct ary_cluster *cluster, const struct ary_pipeline *pipeline,
+			 const struct ary_raft_message *message, uint64_t connection)
 {
-	return sending->connection == connection && sending->wanted.term == message->term &&
-	       message->seq >= sending->first &&
-	       message->seq <= sending->wanted.seq + sending->wanted.count &&
-	       (!sending->is_refused || ary_monotonic_ms(cluster->options.env) <
-						sending->begun_ms + cluster->options.election_ms);
+	return pipeline->connection == connection && pipeline->wanted.term == message->term &&
+	       message->seq >= pipeline->first &&
+	       message->seq <= pipeline->wanted.seq + pipeline->wanted.count &&
+	       (!pipeline->is_rejected ||
+		ary_monotonic_ms(cluster->options.env) <
+			pipeline->begun_ms + cluster->options.election_ms);
 }
 
 /* ---- Records ---- */
 
 /* Returns how many bytes of LINES go into one message, and counts them in *COUNT. */
-static size_t piece_bytes(struct ary_bytes lines, uint64_t *count)
+static size_t chunk_bytes(struct ary_bytes lines, uint64_t *count)
 {
 	size_t size = 0;
 
@@ -77,17 +78,18 @@ static size_t piece_bytes(struct ary_bytes lines, uint64_t *count)
 
 /* Returns borrowed: the group that was just written, in messages like MESSAGE, whose `seq` is that
  * before the group. NULL: no memory. */
-static struct ary_parcel *pack_group(struct ary_cluster *cluster, struct ary_raft_message *message)
+static struct ary_shared_frames *pack_group(struct ary_cluster *cluster,
+					    struct ary_raft_message *message)
 {
 	struct ary_bytes rest = cluster->group.lines;
 	struct ary_buf frames = {0};
 
-	while (cluster->group_parcel == NULL && rest.size > 0) {
+	while (cluster->group_frames == NULL && rest.size > 0) {
 		size_t size = rest.size;
 
 		message->count = cluster->group.last - message->seq;
 		if (size > MESSAGE_BYTES && !cluster->group.has_batch)
-			size = piece_bytes(rest, &message->count);
+			size = chunk_bytes(rest, &message->count);
 		if (!ary_wire_put_message(&frames, message, (struct ary_bytes){rest.data, size})) {
 			ary_buf_release(&frames);
 			return NULL;
@@ -96,89 +98,89 @@ static struct ary_parcel *pack_group(struct ary_cluster *cluster, struct ary_raf
 		message->seq += message->count;
 		message->seq_term = cluster->group_term;
 	}
-	if (cluster->group_parcel == NULL)
-		cluster->group_parcel = ary_parcel_create(&frames);
+	if (cluster->group_frames == NULL)
+		cluster->group_frames = ary_shared_frames_create(&frames);
 	message->seq = cluster->group.last;
 	message->seq_term = cluster->group_term;
-	return cluster->group_parcel;
+	return cluster->group_frames;
 }
 
 /* Reads records from the log. CHUNK gets at most its own count. False: there are none to send. */
-static bool read_records(struct ary_cluster *cluster, size_t to, uint64_t seq,
-			 struct ary_tail_chunk *chunk)
+static bool read_entries(struct ary_cluster *cluster, size_t to, uint64_t seq,
+			 struct ary_raft_log_chunk *chunk)
 {
 	struct ary_store *store = store_of(cluster);
-	struct ary_ordered_log log;
+	struct ary_replicated_log log;
 	struct ary_error err;
-	enum ary_status status = ary_tail_read(store, &cluster->readers[to], seq, chunk, &err);
+	enum ary_status status = ary_raft_log_read(store, &cluster->readers[to], seq, chunk, &err);
 
 	if (status == ARY_NOT_FOUND) {
-		ary_tail_describe(store, &log);
-		cluster->forget_seq = ary_max_u64(log.base, seq + 1);
+		ary_raft_log_describe(store, &log);
+		cluster->trim_seq = ary_max_u64(log.base, seq + 1);
 	} else if (status != ARY_OK) {
 		ary_diag_failure(ARY_DIAG_ERROR, "records_not_sent", &err);
 		if (status == ARY_CORRUPT)
-			ary_order_tell_damage(store, &err);
+			ary_replicator_report_damage(store, &err);
 	}
 	return status == ARY_OK && chunk->count > 0;
 }
 
 /* Returns owned: a message like MESSAGE with records after its `seq`, up to LAST. NULL: there is
  * none. */
-static struct ary_parcel *pack_records(struct ary_cluster *cluster, size_t to,
-				       struct ary_raft_message *message, uint64_t last)
+static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_t to,
+					      struct ary_raft_message *message, uint64_t last)
 {
-	struct ary_tail_chunk chunk = {.count_max = last - message->seq,
-				       .bytes_max = MESSAGE_BYTES};
+	struct ary_raft_log_chunk chunk = {.count_max = last - message->seq,
+					   .bytes_max = MESSAGE_BYTES};
 	struct ary_buf frame = {0};
-	struct ary_ordered_log log;
-	bool done = read_records(cluster, to, message->seq, &chunk);
+	struct ary_replicated_log log;
+	bool done = read_entries(cluster, to, message->seq, &chunk);
 
 	message->count = chunk.count;
 	done = done && ary_wire_put_message(&frame, message, ary_buf_view(&chunk.lines));
 	ary_buf_release(&chunk.lines);
 	if (!done)
 		return NULL;
-	ary_tail_describe(store_of(cluster), &log);
+	ary_raft_log_describe(store_of(cluster), &log);
 	message->seq += chunk.count;
-	message->seq_term = ary_order_term_of(log.terms, log.term_count, message->seq);
-	return ary_parcel_create(&frame);
+	message->seq_term = ary_replicator_term_of(log.terms, log.term_count, message->seq);
+	return ary_shared_frames_create(&frame);
 }
 
 /* Sends the next records that machine TO lacks, up to LAST. False: none were sent. */
-static bool send_records(struct ary_cluster *cluster, size_t to, uint64_t last)
+static bool send_entries(struct ary_cluster *cluster, size_t to, uint64_t last)
 {
-	struct ary_sending *sending = &cluster->sending[to];
-	const struct ary_order_group *group = &cluster->group;
-	struct ary_raft_message message = sending->wanted;
-	struct ary_parcel *made = NULL;
-	struct ary_parcel *parcel;
+	struct ary_pipeline *pipeline = &cluster->pipelines[to];
+	const struct ary_replicator_group *group = &cluster->group;
+	struct ary_raft_message message = pipeline->wanted;
+	struct ary_shared_frames *made = NULL;
+	struct ary_shared_frames *shared;
 
-	message.seq = sending->last;
-	message.seq_term = sending->last_term;
+	message.seq = pipeline->last;
+	message.seq_term = pipeline->last_term;
 	/* Mostly the group that was just written is what the others lack. If it is large and has
 	 * batches, the log is read, because only records have their limits. */
 	if (group->last > 0 && group->last <= last && message.seq + 1 == cluster->group_first &&
-	    (!group->has_batch || group->lines.size <= FLIGHT_BYTES_MAX))
-		parcel = pack_group(cluster, &message);
+	    (!group->has_batch || group->lines.size <= INFLIGHT_BYTES_MAX))
+		shared = pack_group(cluster, &message);
 	else
-		parcel = made = pack_records(cluster, to, &message, last);
-	bool is_sent = parcel != NULL && ary_peers_send_parcel(cluster->peers, to, parcel);
+		shared = made = pack_entries(cluster, to, &message, last);
+	bool is_sent = shared != NULL && ary_peers_send_shared(cluster->peers, to, shared);
 	if (is_sent) {
-		sending->last = message.seq;
-		sending->last_term = message.seq_term;
-		sending->flight[sending->count].last = message.seq;
-		sending->flight[sending->count++].bytes = parcel->frames.size;
-		sending->bytes += parcel->frames.size;
+		pipeline->last = message.seq;
+		pipeline->last_term = message.seq_term;
+		pipeline->inflight[pipeline->count].last = message.seq;
+		pipeline->inflight[pipeline->count++].bytes = shared->frames.size;
+		pipeline->bytes += shared->frames.size;
 	}
-	ary_parcel_unref(made);
+	ary_shared_frames_unref(made);
 	return is_sent;
 }
 
 /* ---- Messages ---- */
 
-static void send_alone(struct ary_cluster *cluster, size_t to,
-		       const struct ary_raft_message *message)
+static void send_without_entries(struct ary_cluster *cluster, size_t to,
+				 const struct ary_raft_message *message)
 {
 	struct ary_buf *frame = &cluster->frame;
 
@@ -190,84 +192,85 @@ static void send_alone(struct ary_cluster *cluster, size_t to,
 /* Sends what machine TO lacks, as far as there is room. False: nothing was sent. */
 static bool send_wanted(struct ary_cluster *cluster, size_t to)
 {
-	struct ary_sending *sending = &cluster->sending[to];
-	uint64_t last = sending->wanted.seq + sending->wanted.count;
+	struct ary_pipeline *pipeline = &cluster->pipelines[to];
+	uint64_t last = pipeline->wanted.seq + pipeline->wanted.count;
 	bool is_sent = false;
 
-	note_progress(cluster, sending);
-	while (sending->last < last && has_room(sending) && send_records(cluster, to, last))
+	drop_acked(cluster, pipeline);
+	while (pipeline->last < last && has_room(pipeline) && send_entries(cluster, to, last))
 		is_sent = true;
 	return is_sent;
 }
 
-/* Sends MESSAGE, an APPEND, and the records that it announces, unless they are on their way. */
-static void append(struct ary_cluster *cluster, size_t to, struct ary_raft_message *message,
-		   uint64_t connection)
+/* Sends MESSAGE, an SEND_APPEND_ENTRIES, and the records that it announces, unless they are on
+ * their way. */
+static void send_append_entries(struct ary_cluster *cluster, size_t to,
+				struct ary_raft_message *message, uint64_t connection)
 {
-	struct ary_sending *sending = &cluster->sending[to];
+	struct ary_pipeline *pipeline = &cluster->pipelines[to];
 
-	if (!is_on_its_way(cluster, sending, message, connection))
-		*sending = (struct ary_sending){.wanted = *message,
-						.connection = connection,
-						.first = message->seq,
-						.last = message->seq,
-						.last_term = message->seq_term,
-						.begun_ms = ary_monotonic_ms(cluster->options.env)};
+	if (!is_in_flight(cluster, pipeline, message, connection))
+		*pipeline =
+			(struct ary_pipeline){.wanted = *message,
+					      .connection = connection,
+					      .first = message->seq,
+					      .last = message->seq,
+					      .last_term = message->seq_term,
+					      .begun_ms = ary_monotonic_ms(cluster->options.env)};
 	else if (message->count > 0)
-		sending->wanted = *message;
-	uint64_t last = sending->wanted.seq + sending->wanted.count;
+		pipeline->wanted = *message;
+	uint64_t last = pipeline->wanted.seq + pipeline->wanted.count;
 	if (send_wanted(cluster, to))
 		return;
 	message->count = 0;
 	/* The answer says whether all that was sent has come. If the log does not have the rest any
 	 * more, the machine must refuse the message, so that it gets the files. */
-	if (sending->last == last || !has_room(sending)) {
-		message->seq = sending->last;
-		message->seq_term = sending->last_term;
+	if (pipeline->last == last || !has_room(pipeline)) {
+		message->seq = pipeline->last;
+		message->seq_term = pipeline->last_term;
 	}
-	send_alone(cluster, to, message);
+	send_without_entries(cluster, to, message);
 }
 
 static void send_message(struct ary_cluster *cluster, const struct ary_raft_message *message)
 {
-	size_t to = ary_cluster_place_of(cluster, message->peer);
+	size_t to = ary_cluster_peer_of(cluster, message->peer_id);
 	uint64_t connection = to != SIZE_MAX ? ary_peers_connection(cluster->peers, to) : 0;
 	struct ary_raft_message copy = *message;
 
 	if (connection == 0)
 		return;
-	copy.time_ms = ary_tail_now_ms(store_of(cluster));
-	copy.is_full = message->kind == ARY_RAFT_APPEND_RESULT &&
-		       !ary_tail_can_write(store_of(cluster));
-	if (message->kind == ARY_RAFT_APPEND) {
-		append(cluster, to, &copy, connection);
+	copy.time_ms = ary_raft_log_now_ms(store_of(cluster));
+	copy.is_full = message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT &&
+		       !ary_raft_log_can_write(store_of(cluster));
+	if (message->kind == ARY_RAFT_APPEND_ENTRIES) {
+		send_append_entries(cluster, to, &copy, connection);
 		return;
 	}
 	/* It gets the files, and then what comes after them. */
-	if (message->kind == ARY_RAFT_TOO_FAR)
-		cluster->sending[to].connection = 0;
-	send_alone(cluster, to, &copy);
+	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT)
+		cluster->pipelines[to].connection = 0;
+	send_without_entries(cluster, to, &copy);
 }
 
-void ary_cluster_tell_committed(struct ary_cluster *cluster)
+void ary_cluster_broadcast_commit(struct ary_cluster *cluster)
 {
-	struct ary_consensus_view view;
-	struct ary_ordered_log log;
+	struct ary_raft_view view;
+	struct ary_replicated_log log;
 
-	ary_consensus_view(cluster->consensus, &view);
-	if (!view.is_settled)
+	ary_raft_view(cluster->raft, &view);
+	if (!view.is_ready_leader)
 		return;
-	ary_tail_describe(store_of(cluster), &log);
-	for (size_t place = 0; place < ARY_PLACES_MAX; place++) {
-		uint64_t id = cluster->view.ids[place];
-		uint64_t seq =
-			id != cluster->node.id ? ary_consensus_progress(cluster->consensus, id) : 0;
+	ary_raft_log_describe(store_of(cluster), &log);
+	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
+		uint64_t id = cluster->view.ids[peer];
+		uint64_t seq = id != cluster->node.id ? ary_raft_match_seq(cluster->raft, id) : 0;
 		const struct ary_raft_message message = {
-			.kind = ARY_RAFT_APPEND,
-			.peer = id,
+			.kind = ARY_RAFT_APPEND_ENTRIES,
+			.peer_id = id,
 			.term = view.term,
 			.seq = seq,
-			.seq_term = ary_order_term_of(log.terms, log.term_count, seq),
+			.seq_term = ary_replicator_term_of(log.terms, log.term_count, seq),
 			.committed = log.committed,
 		};
 
@@ -281,40 +284,40 @@ void ary_cluster_send(void *context, const struct ary_raft_message *message)
 	struct ary_cluster *cluster = context;
 
 	/* The machine that is to lead may be about to end, too. */
-	if (message->kind == ARY_RAFT_TAKE_OVER)
-		ary_cluster_tell_committed(cluster);
+	if (message->kind == ARY_RAFT_TIMEOUT_NOW)
+		ary_cluster_broadcast_commit(cluster);
 	send_message(cluster, message);
 }
 
 /* Returns what was sent to the machine that answers with RESULT. NULL: that is over. */
-static struct ary_sending *sending_of(struct ary_cluster *cluster,
-				      const struct ary_raft_message *result, size_t *to)
+static struct ary_pipeline *pipeline_of(struct ary_cluster *cluster,
+					const struct ary_raft_message *result, size_t *to)
 {
-	*to = ary_cluster_place_of(cluster, result->peer);
-	return *to != SIZE_MAX && cluster->sending[*to].connection != 0 &&
-			       cluster->sending[*to].wanted.term == result->term
-		       ? &cluster->sending[*to]
+	*to = ary_cluster_peer_of(cluster, result->peer_id);
+	return *to != SIZE_MAX && cluster->pipelines[*to].connection != 0 &&
+			       cluster->pipelines[*to].wanted.term == result->term
+		       ? &cluster->pipelines[*to]
 		       : NULL;
 }
 
 void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_message *result)
 {
 	size_t to;
-	struct ary_sending *sending = sending_of(cluster, result, &to);
+	struct ary_pipeline *pipeline = pipeline_of(cluster, result, &to);
 
 	if (to != SIZE_MAX)
-		cluster->answers[to] =
-			(struct ary_answer){.heard_ms = ary_monotonic_ms(cluster->options.env),
-					    .is_full = result->is_full};
-	if (sending != NULL && result->rejected > 0)
-		sending->is_refused = true;
+		cluster->replies[to] = (struct ary_follower_reply){.heard_ms = ary_monotonic_ms(
+									   cluster->options.env),
+								   .is_full = result->is_full};
+	if (pipeline != NULL && result->rejected > 0)
+		pipeline->is_rejected = true;
 }
 
 void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_raft_message *result)
 {
 	size_t to;
-	const struct ary_sending *sending = sending_of(cluster, result, &to);
+	const struct ary_pipeline *pipeline = pipeline_of(cluster, result, &to);
 
-	if (sending != NULL && sending->connection == ary_peers_connection(cluster->peers, to))
+	if (pipeline != NULL && pipeline->connection == ary_peers_connection(cluster->peers, to))
 		(void)send_wanted(cluster, to);
 }

@@ -48,20 +48,21 @@ static enum ary_status announce(struct ary_link *link, enum ary_frame_kind kind,
 	return send_numbers(link, kind, numbers, 2, err);
 }
 
-/* Sends what LOG had when it was taken. */
-static enum ary_status send_log(struct ary_link *link, const struct ary_feed_log *log,
-				uint8_t *chunk, struct ary_error *err)
+/* Sends what SEGMENT had when it was taken. */
+static enum ary_status send_segment(struct ary_link *link, const struct ary_pinned_segment *segment,
+				    uint8_t *chunk, struct ary_error *err)
 {
-	enum ary_status status =
-		announce(link, ARY_FRAME_FILE, ary_segment_log(log->segment), log->bytes, err);
+	enum ary_status status = announce(link, ARY_FRAME_FILE,
+					  ary_segment_number(segment->segment), segment->bytes,
+					  err);
 	uint64_t offset = 0;
 
-	while (status == ARY_OK && offset < log->bytes) {
-		size_t size = (size_t)ary_min_u64(log->bytes - offset, COPY_CHUNK_BYTES);
+	while (status == ARY_OK && offset < segment->bytes) {
+		size_t size = (size_t)ary_min_u64(segment->bytes - offset, COPY_CHUNK_BYTES);
 		size_t got;
 
-		status = ary_file_read_at(ary_segment_file(log->segment), offset, chunk, size, &got,
-					  err);
+		status = ary_file_read_at(ary_segment_file(segment->segment), offset, chunk, size,
+					  &got, err);
 		if (status == ARY_OK && got < size)
 			status = ary_fail(err, ARY_IO, "a log has become shorter");
 		if (status == ARY_OK)
@@ -77,8 +78,8 @@ struct verification {
 };
 
 /* Ends the verification if nobody waits for it any more. */
-static enum ary_status pass_line(void *context, const struct ary_scan_line *line,
-				 struct ary_error *err)
+static enum ary_status check_cancelled(void *context, const struct ary_scan_line *line,
+				       struct ary_error *err)
 {
 	struct verification *work = context;
 	uint64_t before = work->bytes;
@@ -86,26 +87,26 @@ static enum ary_status pass_line(void *context, const struct ary_scan_line *line
 	work->bytes += line->line.size;
 	if (before / SYNC_BYTES == work->bytes / SYNC_BYTES)
 		return ARY_OK;
-	return ary_link_has_ended(work->link)
+	return ary_link_is_closed(work->link)
 		       ? ary_fail(err, ARY_CANCELLED, "one of the two machines has ended")
 		       : ARY_OK;
 }
 
 /* The other machine gives up its own logs for these, and may have whole what is damaged here. */
-static enum ary_status verify_logs(struct ary_store *store, const struct ary_link *link,
-				   struct ary_error *err)
+static enum ary_status verify_segments(struct ary_store *store, const struct ary_link *link,
+				       struct ary_error *err)
 {
 	struct verification work = {.link = link};
-	struct ary_feed_logs logs = {0};
+	struct ary_log_cursor logs = {0};
 	uint64_t coming;
 	enum ary_status status =
-		ary_feed_logs_take(store, 0, ARY_FEED_ALL_LOGS, &logs, &coming, err);
+		ary_log_cursor_pin(store, 0, ARY_CURSOR_ALL_SEGMENTS, &logs, &coming, err);
 
 	for (size_t i = 0; status == ARY_OK && i < logs.count; i++)
-		status = ary_feed_log_verify(&logs.logs[i], pass_line, &work, err);
-	ary_feed_logs_release(&logs);
+		status = ary_pinned_segment_verify(&logs.segments[i], check_cancelled, &work, err);
+	ary_log_cursor_release(&logs);
 	if (status == ARY_CORRUPT)
-		ary_order_tell_damage(store, err);
+		ary_replicator_report_damage(store, err);
 	return status;
 }
 
@@ -114,28 +115,28 @@ struct copy_request {
 	bool was_member;    /* it belongs to the cluster */
 	uint64_t term;	    /* the last one that it knows */
 	uint64_t kept_from; /* it has kept its records from this seq on; 0: none */
-	bool has_logs;	    /* which it will give up */
+	bool has_data;	    /* which it will give up */
 	bool wants_leader;  /* others may be far behind */
 };
 
-static enum ary_status send_logs(struct ary_cluster *cluster, struct ary_store *store,
-				 struct ary_link *link, const struct copy_request *request,
-				 struct ary_error *err)
+static enum ary_status send_segments(struct ary_cluster *cluster, struct ary_store *store,
+				     struct ary_link *link, const struct copy_request *request,
+				     struct ary_error *err)
 {
-	struct ary_feed_logs logs = {0};
+	struct ary_log_cursor logs = {0};
 	uint64_t coming;
 	uint8_t *chunk = ary_alloc(COPY_CHUNK_BYTES);
-	enum ary_status status = request->has_logs ? verify_logs(store, link, err) : ARY_OK;
+	enum ary_status status = request->has_data ? verify_segments(store, link, err) : ARY_OK;
 
 	if (status == ARY_OK && request->kept_from > 0)
-		status = announce(link, ARY_FRAME_COPY_HEAD, ary_feed_last_seq(store), 0, err);
+		status = announce(link, ARY_FRAME_COPY_HEAD, ary_visibility_seq(store), 0, err);
 	if (status == ARY_OK)
-		status = ary_feed_logs_take(store, 0, ARY_FEED_ALL_LOGS, &logs, &coming, err);
+		status = ary_log_cursor_pin(store, 0, ARY_CURSOR_ALL_SEGMENTS, &logs, &coming, err);
 	for (size_t i = 0; status == ARY_OK && i < logs.count; i++) {
-		if (logs.logs[i].bytes > 0)
-			status = send_log(link, &logs.logs[i], chunk, err);
+		if (logs.segments[i].bytes > 0)
+			status = send_segment(link, &logs.segments[i], chunk, err);
 	}
-	ary_feed_logs_release(&logs);
+	ary_log_cursor_release(&logs);
 	free(chunk);
 	return status == ARY_OK ? announce(link, ARY_FRAME_COPY_DONE, cluster->node.cluster, 0, err)
 				: status;
@@ -144,7 +145,7 @@ static enum ary_status send_logs(struct ary_cluster *cluster, struct ary_store *
 /* A machine that belonged to the cluster before may have helped to commit records that others lack.
  * So it may only copy from the leader, of the last term that it knows or a later one. Or it has
  * kept its records from a seq on, and copies from any machine that has all before them. */
-void ary_cluster_copy(void *context, struct ary_link *link, struct ary_bytes body)
+void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
 	struct ary_wire wire = {.rest = body};
@@ -157,7 +158,7 @@ void ary_cluster_copy(void *context, struct ary_link *link, struct ary_bytes bod
 	request.term = ary_wire_number(&wire);
 	/* Earlier versions do not send the rest, which is 0 then. */
 	request.kept_from = ary_wire_number(&wire);
-	request.has_logs = ary_wire_number(&wire) != 0;
+	request.has_data = ary_wire_number(&wire) != 0;
 	request.wants_leader = ary_wire_number(&wire) != 0;
 	ary_cluster_view(cluster, &view);
 	struct ary_store *store = ary_cluster_enter(cluster);
@@ -166,9 +167,10 @@ void ary_cluster_copy(void *context, struct ary_link *link, struct ary_bytes bod
 	/* The other machine takes nothing while it syncs what it has got. */
 	ary_link_allow_pauses(link);
 	bool may_send = request.kept_from > 0 && !request.wants_leader
-				? ary_feed_last_seq(store) + 1 >= request.kept_from
-				: !request.was_member || (view.leads && view.term >= request.term);
-	if (may_send && send_logs(cluster, store, link, &request, &err) != ARY_OK)
+				? ary_visibility_seq(store) + 1 >= request.kept_from
+				: !request.was_member ||
+					  (view.is_leader && view.term >= request.term);
+	if (may_send && send_segments(cluster, store, link, &request, &err) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "copy_broke_off", &err);
 	ary_cluster_leave(cluster);
 }
@@ -274,12 +276,12 @@ static enum ary_status receive_bytes(struct copy *copy, struct ary_file *file, u
 	return status;
 }
 
-static enum ary_status receive_log(struct copy *copy, uint64_t number, uint64_t bytes)
+static enum ary_status receive_segment(struct copy *copy, uint64_t number, uint64_t bytes)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	struct ary_file *file;
 
-	ary_name_log(number, name);
+	ary_filename_segment(number, name);
 	enum ary_status status =
 		ary_file_open(copy->logs, name, ARY_OPEN_CREATE_NEW, &file, copy->err);
 	if (status != ARY_OK)
@@ -296,7 +298,7 @@ static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 	struct ary_cluster *cluster = copy->cluster;
 	struct ary_node node = cluster->node;
 	/* Earlier versions do not say how much they have, only that it is enough. */
-	uint64_t head = ary_max_u64(cluster->remains.first, 1) - 1;
+	uint64_t head = ary_max_u64(cluster->surviving_tail.first, 1) - 1;
 	enum ary_status status = receive_numbers(copy, next);
 
 	if (status == ARY_OK && next->kind == ARY_FRAME_COPY_HEAD) {
@@ -306,18 +308,18 @@ static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 	if (status != ARY_OK)
 		return status;
 	/* The logs that come do not lead to these files, and may need the space. */
-	status = ary_history_remove(cluster->options.env, cluster->options.path, copy->err);
+	status = ary_archive_remove(cluster->options.env, cluster->options.path, copy->err);
 	if (status != ARY_OK)
 		return status;
-	status = ary_replace_begin(cluster->root, copy->logs, head, &node, &cluster->remains,
-				   copy->err);
+	status = ary_install_copy_begin(cluster->root, copy->logs, head, &node,
+					&cluster->surviving_tail, copy->err);
 	note_node(cluster, &node);
 	if (status == ARY_OK)
 		note_data(cluster, false);
 	return status;
 }
 
-static enum ary_status receive_logs(struct copy *copy)
+static enum ary_status receive_segments(struct copy *copy)
 {
 	struct ary_cluster *cluster = copy->cluster;
 	struct announcement next = {0};
@@ -325,14 +327,15 @@ static enum ary_status receive_logs(struct copy *copy)
 	struct ary_node node = cluster->node;
 
 	while (status == ARY_OK && next.kind == ARY_FRAME_FILE) {
-		status = receive_log(copy, next.first, next.second);
+		status = receive_segment(copy, next.first, next.second);
 		if (status == ARY_OK)
 			status = receive_numbers(copy, &next);
 	}
 	if (status == ARY_OK)
 		status = ary_dir_sync_if_able(copy->logs, copy->err);
 	if (status == ARY_OK)
-		status = ary_replace_end(cluster->root, copy->logs, next.first, &node, copy->err);
+		status = ary_install_copy_finish(cluster->root, copy->logs, next.first, &node,
+						 copy->err);
 	note_node(cluster, &node);
 	if (status == ARY_OK)
 		note_data(cluster, true);
@@ -344,13 +347,13 @@ enum ary_status ary_cluster_open_logs(struct ary_cluster *cluster, struct ary_di
 {
 	struct ary_buf path = {0};
 
-	if (!ary_buf_printf(&path, "%s/%s%c", cluster->options.path, ARY_NAME_LOGS, '\0'))
+	if (!ary_buf_printf(&path, "%s/%s%c", cluster->options.path, ARY_FILENAME_LOGS, '\0'))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a path");
 	enum ary_status status =
 		ary_dir_open(cluster->options.env, (const char *)path.data, true, logs_out, err);
 	ary_buf_release(&path);
 	return status == ARY_OK && lock_out != NULL
-		       ? ary_dir_lock(cluster->root, ARY_NAME_LOCK, *logs_out, lock_out, err)
+		       ? ary_dir_lock(cluster->root, ARY_FILENAME_LOCK, *logs_out, lock_out, err)
 		       : status;
 }
 
@@ -358,19 +361,19 @@ static enum ary_status send_request(struct copy *copy, bool wants_leader)
 {
 	const struct ary_cluster *cluster = copy->cluster;
 	const uint64_t numbers[] = {cluster->node.cluster != 0, cluster->vote.term,
-				    cluster->remains.first, cluster->has_data, wants_leader};
+				    cluster->surviving_tail.first, cluster->has_data, wants_leader};
 
 	return send_numbers(copy->link, ARY_FRAME_COPY, numbers, sizeof(numbers) / sizeof(*numbers),
 			    copy->err);
 }
 
 /* Lets ary_cluster_cancel break LINK; NULL: not any more. */
-static void show_link(struct ary_cluster *cluster, struct ary_link *link)
+static void set_copy_link(struct ary_cluster *cluster, struct ary_link *link)
 {
 	ary_mutex_lock(&cluster->lock);
 	cluster->copy_link = link;
 	if (cluster->is_cancelled && link != NULL)
-		ary_link_break(link);
+		ary_link_shutdown(link);
 	ary_mutex_unlock(&cluster->lock);
 }
 
@@ -383,7 +386,7 @@ static enum ary_status check_unused(struct copy *copy)
 
 	if (status != ARY_OK || node->cluster != 0 || node->is_copying)
 		return status;
-	status = ary_inventory_survey(copy->logs, &inventory, copy->err);
+	status = ary_inventory_load_unchecked(copy->logs, &inventory, copy->err);
 	if (status != ARY_OK)
 		return status;
 	bool has_data = inventory.bytes > 0;
@@ -409,15 +412,15 @@ enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, 
 		return status;
 	ary_link_allow_pauses(copy.link);
 	copy.chunk = ary_alloc(COPY_CHUNK_BYTES);
-	show_link(cluster, copy.link);
+	set_copy_link(cluster, copy.link);
 	status = ary_cluster_open_logs(cluster, &copy.logs, &copy.lock_file, err);
 	if (status == ARY_OK)
 		status = check_unused(&copy);
 	if (status == ARY_OK)
 		status = send_request(&copy, wants_leader);
 	if (status == ARY_OK)
-		status = receive_logs(&copy);
-	show_link(cluster, NULL);
+		status = receive_segments(&copy);
+	set_copy_link(cluster, NULL);
 	ary_link_close(copy.link);
 	ary_dir_close(copy.logs);
 	ary_file_close(copy.lock_file, NULL);

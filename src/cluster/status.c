@@ -9,9 +9,9 @@
 
 enum {
 	/* How often the leader tells it. */
-	TELL_MS = 200,
+	BROADCAST_MS = 200,
 	/* A write that waits longer for the other machines is reported. */
-	CONFIRM_MS_MAX = 2000,
+	COMMIT_MS_MAX = 2000,
 };
 
 /* In the place of an id: the next number is the id of a member that lags. No member has this id, so
@@ -19,68 +19,68 @@ enum {
 static const uint64_t LAGGING_TAG = UINT64_MAX;
 
 /* What is in the way of writes, if this machine leads. STORE: open. */
-static enum ary_obstacle find_obstacle(struct ary_cluster *cluster, struct ary_store *store,
-				       uint64_t now_ms)
+static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary_store *store,
+					 uint64_t now_ms)
 {
-	uint64_t since_ms = atomic_load(&cluster->unconfirmed_ms);
+	uint64_t since_ms = atomic_load(&cluster->uncommitted_ms);
 	struct ary_view view;
 
 	ary_cluster_view(cluster, &view);
 	if (ary_store_ready(store, NULL) == ARY_NO_SPACE)
-		return ARY_OBSTACLE_LEADER_FULL;
-	bool is_waiting = since_ms != 0 && now_ms >= since_ms + CONFIRM_MS_MAX;
-	return is_waiting || 2 * view.able_count <= view.voter_count ? ARY_OBSTACLE_UNCONFIRMED
-								     : ARY_OBSTACLE_NONE;
+		return ARY_STALL_LEADER_FULL;
+	bool is_waiting = since_ms != 0 && now_ms >= since_ms + COMMIT_MS_MAX;
+	return is_waiting || 2 * view.writable_voters <= view.voter_count ? ARY_STALL_NO_QUORUM
+									  : ARY_STALL_NONE;
 }
 
 /* Appends what is in the way of writes, and then whose disks are full and who lags. Older programs
  * take that for another progress of these machines, and ignore it. */
-static bool put_obstacle(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
-			 struct ary_buf *frame)
+static bool put_stall(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
+		      struct ary_buf *frame)
 {
 	struct ary_store *store = atomic_load(&cluster->store);
 	/* No member has the id 0. */
 	bool fits = ary_wire_put_number(frame, 0) &&
-		    ary_wire_put_number(frame, find_obstacle(cluster, store, now_ms));
+		    ary_wire_put_number(frame, find_stall(cluster, store, now_ms));
 
-	for (size_t place = 0; fits && place < ARY_PLACES_MAX; place++) {
+	for (size_t peer = 0; fits && peer < ARY_PEERS_MAX; peer++) {
 		/* The obstacle says it of this machine. */
-		if ((view->full >> place & 1) != 0 && place != cluster->options.peers.self)
-			fits = ary_wire_put_number(frame, view->ids[place]) &&
+		if ((view->full >> peer & 1) != 0 && peer != cluster->options.peers.self)
+			fits = ary_wire_put_number(frame, view->ids[peer]) &&
 			       ary_wire_put_number(frame, 0);
-		if (fits && (view->lagging >> place & 1) != 0)
+		if (fits && (view->lagging >> peer & 1) != 0)
 			fits = ary_wire_put_number(frame, LAGGING_TAG) &&
-			       ary_wire_put_number(frame, view->ids[place]);
+			       ary_wire_put_number(frame, view->ids[peer]);
 	}
 	return fits;
 }
 
-void ary_cluster_tell_progress(struct ary_cluster *cluster, uint64_t now_ms)
+void ary_cluster_broadcast_progress(struct ary_cluster *cluster, uint64_t now_ms)
 {
 	size_t self = cluster->options.peers.self;
 	struct ary_buf frame = {0};
 	struct ary_view view;
 	size_t start;
 
-	if (now_ms < cluster->progress.told_ms + TELL_MS)
+	if (now_ms < cluster->progress.broadcast_ms + BROADCAST_MS)
 		return;
 	ary_cluster_view(cluster, &view);
-	if (!view.leads)
+	if (!view.is_leader)
 		return;
-	cluster->progress.told_ms = now_ms;
-	view.progress[self] = ary_feed_last_seq(atomic_load(&cluster->store));
+	cluster->progress.broadcast_ms = now_ms;
+	view.match_seqs[self] = ary_visibility_seq(atomic_load(&cluster->store));
 	bool fits = ary_frame_begin(&frame, ARY_FRAME_PROGRESS, &start);
-	for (size_t place = 0; fits && place < ARY_PLACES_MAX; place++) {
-		if (view.ids[place] != 0)
-			fits = ary_wire_put_number(&frame, view.ids[place]) &&
-			       ary_wire_put_number(&frame, view.progress[place]);
+	for (size_t peer = 0; fits && peer < ARY_PEERS_MAX; peer++) {
+		if (view.ids[peer] != 0)
+			fits = ary_wire_put_number(&frame, view.ids[peer]) &&
+			       ary_wire_put_number(&frame, view.match_seqs[peer]);
 	}
-	if (fits && put_obstacle(cluster, &view, now_ms, &frame)) {
+	if (fits && put_stall(cluster, &view, now_ms, &frame)) {
 		ary_frame_end(&frame, start);
 		/* What is lost comes again. */
-		for (size_t place = 0; place < ARY_PLACES_MAX; place++) {
-			if (place != self && view.ids[place] != 0)
-				(void)ary_peers_send(cluster->peers, place, ary_buf_view(&frame));
+		for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
+			if (peer != self && view.ids[peer] != 0)
+				(void)ary_peers_send(cluster->peers, peer, ary_buf_view(&frame));
 		}
 	}
 	ary_buf_release(&frame);
@@ -96,11 +96,11 @@ static size_t find_member(const struct ary_progress *progress, uint64_t id)
 	return i;
 }
 
-/* Reads what ary_cluster_tell_progress has written. False: it has another form. */
+/* Reads what ary_cluster_broadcast_progress has written. False: it has another form. */
 static bool read_progress(struct ary_bytes body, struct ary_progress *out)
 {
 	struct ary_wire wire = {.rest = body};
-	bool has_obstacle = false;
+	bool has_stall = false;
 	size_t count = 0;
 
 	while (wire.rest.size > 0 && !wire.is_bad) {
@@ -109,13 +109,13 @@ static bool read_progress(struct ary_bytes body, struct ary_progress *out)
 		size_t known = find_member(out, id == LAGGING_TAG ? number : id);
 
 		if (id == 0) {
-			out->obstacle = (enum ary_obstacle)number;
-			has_obstacle = true;
+			out->stall = (enum ary_cluster_stall)number;
+			has_stall = true;
 		} else if (id == LAGGING_TAG && known < ARY_MEMBERS_MAX) {
 			out->are_lagging[known] = true;
-		} else if (has_obstacle && known < ARY_MEMBERS_MAX) {
+		} else if (has_stall && known < ARY_MEMBERS_MAX) {
 			out->are_full[known] = true;
-		} else if (!has_obstacle && count < ARY_MEMBERS_MAX) {
+		} else if (!has_stall && count < ARY_MEMBERS_MAX) {
 			out->ids[count] = id;
 			out->seqs[count++] = number;
 		}
@@ -123,26 +123,26 @@ static bool read_progress(struct ary_bytes body, struct ary_progress *out)
 	return !wire.is_bad;
 }
 
-bool ary_cluster_take_progress(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
+bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struct ary_bytes body)
 {
-	struct ary_progress told = {.told_ms = 0};
+	struct ary_progress received = {.broadcast_ms = 0};
 	uint64_t leader = ary_cluster_id_at(cluster, from);
 	struct ary_store *store = ary_cluster_enter(cluster);
-	uint64_t seq = store != NULL ? ary_feed_last_seq(store) : 0;
+	uint64_t seq = store != NULL ? ary_visibility_seq(store) : 0;
 
 	if (store != NULL)
 		ary_cluster_leave(cluster);
-	if (!read_progress(body, &told))
+	if (!read_progress(body, &received))
 		return false;
-	size_t place = find_member(&told, leader);
-	uint64_t goal = place < ARY_MEMBERS_MAX ? told.seqs[place] : 0;
+	size_t position = find_member(&received, leader);
+	uint64_t goal = position < ARY_MEMBERS_MAX ? received.seqs[position] : 0;
 	ary_mutex_lock(&cluster->lock);
 	struct ary_progress *progress = &cluster->progress;
-	memcpy(progress->ids, told.ids, sizeof(told.ids));
-	memcpy(progress->seqs, told.seqs, sizeof(told.seqs));
-	memcpy(progress->are_full, told.are_full, sizeof(told.are_full));
-	memcpy(progress->are_lagging, told.are_lagging, sizeof(told.are_lagging));
-	progress->obstacle = told.obstacle;
+	memcpy(progress->ids, received.ids, sizeof(received.ids));
+	memcpy(progress->seqs, received.seqs, sizeof(received.seqs));
+	memcpy(progress->are_full, received.are_full, sizeof(received.are_full));
+	memcpy(progress->are_lagging, received.are_lagging, sizeof(received.are_lagging));
+	progress->stall = received.stall;
 	/* Until it has reached the goal, this machine keeps it, so that the time counts. */
 	if (seq >= progress->goal_seq) {
 		progress->goal_seq = goal;
@@ -154,65 +154,66 @@ bool ary_cluster_take_progress(struct ary_cluster *cluster, size_t from, struct 
 
 /* Notes in OUT how far the member at PLACE is, and whether its disk is full, as far as this machine
  * knows. */
-static void add_progress_locked(const struct ary_cluster *cluster, size_t place,
+static void add_progress_locked(const struct ary_cluster *cluster, size_t peer,
 				struct ary_cluster_member *out) ARY_REQUIRES(&cluster->lock)
 {
 	const struct ary_progress *progress = &cluster->progress;
 	const struct ary_view *view = &cluster->view;
-	size_t told = find_member(progress, view->ids[place]);
+	size_t position = find_member(progress, view->ids[peer]);
 
-	out->is_full = (view->full >> place & 1) != 0;
-	if (view->leads) {
-		out->seq = view->progress[place];
-		out->is_lagging = (view->lagging >> place & 1) != 0;
-	} else if (told < ARY_MEMBERS_MAX) {
-		out->seq = progress->seqs[told];
-		out->is_lagging = progress->are_lagging[told] && view->leader != 0;
-		if (place != cluster->options.peers.self)
-			out->is_full = progress->are_full[told] ||
-				       (view->ids[place] == view->leader &&
-					progress->obstacle == ARY_OBSTACLE_LEADER_FULL);
+	out->is_full = (view->full >> peer & 1) != 0;
+	if (view->is_leader) {
+		out->seq = view->match_seqs[peer];
+		out->is_lagging = (view->lagging >> peer & 1) != 0;
+	} else if (position < ARY_MEMBERS_MAX) {
+		out->seq = progress->seqs[position];
+		out->is_lagging = progress->are_lagging[position] && view->leader != 0;
+		if (peer != cluster->options.peers.self)
+			out->is_full = progress->are_full[position] ||
+				       (view->ids[peer] == view->leader &&
+					progress->stall == ARY_STALL_LEADER_FULL);
 	}
 }
 
 /* Whether the node at PLACE has another id than the member there. It draws a new one if its
  * directory is empty, or if it may have lost records that it had confirmed. */
-static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t place)
+static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t peer)
 	ARY_REQUIRES(&cluster->lock)
 {
-	const struct ary_greeting *greeting = &cluster->greetings[place];
-	uint64_t id = cluster->view.ids[place];
+	const struct ary_hello *hello = &cluster->hellos[peer];
+	uint64_t id = cluster->view.ids[peer];
 
-	if (place != cluster->options.peers.self)
-		return id != 0 && greeting->is_known && id != greeting->id;
+	if (peer != cluster->options.peers.self)
+		return id != 0 && hello->is_known && id != hello->id;
 	/* Without a store, this node knows only from the others whom they expect here. */
-	for (size_t other = 0; id == 0 && other < ARY_PLACES_MAX; other++)
-		id = cluster->greetings[other].known_as;
+	for (size_t other = 0; id == 0 && other < ARY_PEERS_MAX; other++)
+		id = cluster->hellos[other].known_as;
 	return id != 0 && id != cluster->node.id;
 }
 
 /* Adds the machine at PLACE to OUT. */
-static void add_member_locked(struct ary_cluster *cluster, size_t place,
+static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 			      struct ary_cluster_state *out) ARY_REQUIRES(&cluster->lock)
 {
 	struct ary_cluster_member *member = &out->members[out->count];
 	const struct ary_view *view = &cluster->view;
-	uint64_t id = view->ids[place];
+	uint64_t id = view->ids[peer];
 
-	member->is_voter = (view->voters >> place & 1) != 0;
-	member->is_copy = (view->copies >> place & 1) != 0;
-	member->has_lost_data = has_lost_data_locked(cluster, place);
+	member->is_voter = (view->voters >> peer & 1) != 0;
+	member->is_learner = (view->learners >> peer & 1) != 0;
+	member->has_lost_data = has_lost_data_locked(cluster, peer);
 	/* What the leader remembers of such a member is not true any more. */
 	if (!member->has_lost_data)
-		add_progress_locked(cluster, place, member);
+		add_progress_locked(cluster, peer, member);
 	snprintf(member->version, sizeof(member->version), "%s",
-		 place == cluster->options.peers.self ? cluster->options.version
-						      : cluster->greetings[place].version);
-	member->knows_places = place == cluster->options.peers.self ||
-			       cluster->greetings[place].format >= ARY_FORMAT_VERSION_SHARED_PLACES;
-	member->has_clock = (cluster->clocks.known >> place & 1) != 0;
-	member->ahead_ms = ary_clocks_ahead_ms(cluster, place);
-	if (place == cluster->options.peers.self) {
+		 peer == cluster->options.peers.self ? cluster->options.version
+						     : cluster->hellos[peer].version);
+	member->knows_placement = peer == cluster->options.peers.self ||
+				  cluster->hellos[peer].format >=
+					  ARY_FORMAT_VERSION_REPLICATED_SHARDED;
+	member->has_clock = (cluster->clocks.known >> peer & 1) != 0;
+	member->ahead_ms = ary_clock_skew_ahead_ms(cluster, peer);
+	if (peer == cluster->options.peers.self) {
 		out->self = out->count;
 		if (member->seq < out->seq)
 			member->seq = out->seq;
@@ -227,14 +228,14 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 	const struct ary_progress *progress = &cluster->progress;
 	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
 	struct ary_store *store = ary_cluster_enter(cluster);
-	enum ary_obstacle own = store != NULL ? find_obstacle(cluster, store, now_ms)
-					      : ARY_OBSTACLE_NONE;
-	size_t places[ARY_MEMBERS_MAX] = {0};
+	enum ary_cluster_stall own = store != NULL ? find_stall(cluster, store, now_ms)
+						   : ARY_STALL_NONE;
+	size_t member_peers[ARY_MEMBERS_MAX] = {0};
 
 	*out = (struct ary_cluster_state){
 		.self = SIZE_MAX,
 		.leader = SIZE_MAX,
-		.seq = store != NULL ? ary_feed_last_seq(store) : 0,
+		.seq = store != NULL ? ary_visibility_seq(store) : 0,
 		.forwarded = ary_forwards_count(&cluster->forwards),
 	};
 	if (store != NULL)
@@ -244,38 +245,37 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 	out->is_copying = cluster->node.is_copying;
 	out->is_forming = cluster->node.cluster == 0 && !out->is_copying;
 	out->is_removed = cluster->is_removed;
-	out->obstacle = cluster->view.leads ? own : progress->obstacle;
+	out->stall = cluster->view.is_leader ? own : progress->stall;
 	out->elections = cluster->elections;
-	if (!cluster->view.leads && out->seq < progress->goal_seq)
-		out->late_ms = now_ms - progress->goal_ms;
+	if (!cluster->view.is_leader && out->seq < progress->goal_seq)
+		out->lag_ms = now_ms - progress->goal_ms;
 	/* Until the members are known, those of --peers are expected. */
 	bool is_known = store != NULL && cluster->view.term != 0;
-	for (size_t place = 0; place < ARY_PLACES_MAX && out->count < ARY_MEMBERS_MAX; place++) {
-		if (is_known ? cluster->view.ids[place] == 0
-			     : place >= cluster->options.peers.count)
+	for (size_t peer = 0; peer < ARY_PEERS_MAX && out->count < ARY_MEMBERS_MAX; peer++) {
+		if (is_known ? cluster->view.ids[peer] == 0 : peer >= cluster->options.peers.count)
 			continue;
-		places[out->count] = place;
-		add_member_locked(cluster, place, out);
+		member_peers[out->count] = peer;
+		add_member_locked(cluster, peer, out);
 	}
 	ary_mutex_unlock(&cluster->lock);
 	for (size_t i = 0; i < out->count; i++) {
 		struct ary_cluster_member *member = &out->members[i];
 
 		snprintf(member->address, sizeof(member->address), "%s",
-			 ary_peers_name(cluster->peers, places[i]));
+			 ary_peers_name(cluster->peers, member_peers[i]));
 		member->is_connected = i == out->self ||
-				       ary_peers_is_connected(cluster->peers, places[i]);
+				       ary_peers_is_connected(cluster->peers, member_peers[i]);
 	}
 }
 
-const char *ary_cluster_explain(struct ary_cluster *cluster)
+const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster)
 {
 	struct ary_cluster_state state;
 
 	ary_cluster_describe(cluster, &state);
 	if (state.is_removed)
 		return "this machine was removed from the cluster; nothing was stored";
-	if (state.leader != SIZE_MAX && state.obstacle == ARY_OBSTACLE_UNCONFIRMED)
+	if (state.leader != SIZE_MAX && state.stall == ARY_STALL_NO_QUORUM)
 		return "most machines do not confirm writes; see whether their disks are full; "
 		       "nothing was stored";
 	return "no machine leads, or too few are there; nothing was stored";

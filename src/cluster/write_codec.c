@@ -30,17 +30,17 @@ static bool put_one(struct ary_buf *out, const struct ary_write *write)
 {
 	bool is_of_move = write->move != 0 || write->step != NULL;
 	const uint64_t numbers[] = {(uint64_t)write->op + (is_of_move ? OF_MOVE : 0),
-				    write->about.expires_ms, write->ttl_ms, write->part,
+				    write->attributes.expires_ms, write->ttl_ms, write->part,
 				    write->source_seq};
-	struct ary_about about = write->about;
-	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
+	struct ary_attributes attributes = write->attributes;
+	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS];
 	bool done = true;
 
 	for (size_t i = 0; done && i < sizeof(numbers) / sizeof(numbers[0]); i++)
 		done = ary_wire_put_number(out, numbers[i]);
 	done = done && ary_wire_put_text(out, write->key) && ary_wire_put_text(out, write->value);
-	ary_about_texts(&about, texts);
-	for (size_t i = 0; done && i < ARY_ABOUT_TEXTS; i++)
+	ary_attributes_texts(&attributes, texts);
+	for (size_t i = 0; done && i < ARY_ATTRIBUTE_TEXTS; i++)
 		done = ary_wire_put_text(out, *texts[i]);
 	return done && put_set(out, &write->if_match) && put_set(out, &write->if_none_match) &&
 	       (!is_of_move || put_move(out, write));
@@ -67,28 +67,28 @@ static struct ary_write flatten(const struct ary_write *write)
 {
 	struct ary_write flat = *write;
 
-	flat.part = write->wish->change;
-	flat.key = write->wish->address;
-	flat.value = write->wish->successor;
+	flat.part = write->membership->op;
+	flat.key = write->membership->address;
+	flat.value = write->membership->successor;
 	return flat;
 }
 
-static void find_wish(struct ary_read_write *read)
+static void unflatten(struct ary_decoded_write *decoded)
 {
-	struct ary_write *write = &read->writes[0];
+	struct ary_write *write = &decoded->writes[0];
 
-	read->wish = (struct ary_member_wish){
-		.change = write->part < ARY_MEMBER_CHANGES ? (enum ary_member_change)write->part
-							   : ARY_MEMBER_CHANGES,
+	decoded->change = (struct ary_membership_request){
+		.op = write->part < ARY_MEMBER_OPS ? (enum ary_member_op)write->part
+						   : ARY_MEMBER_OPS,
 		.address = write->key,
 		.successor = write->value,
 	};
-	write->wish = &read->wish;
+	write->membership = &decoded->change;
 }
 
 /* ---- Writes ---- */
 
-bool ary_write_put(struct ary_buf *out, const struct ary_write *first, uint64_t upload)
+bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first, uint64_t upload)
 {
 	struct ary_write flat;
 
@@ -123,47 +123,49 @@ static void read_set(struct ary_wire *wire, uint64_t **seqs, struct ary_match_se
 		*(*seqs)++ = ary_wire_number(wire);
 }
 
-/* Reads what put_move has written for WRITE, one of READ. A step comes alone. */
-static void read_move(struct ary_wire *wire, struct ary_read_write *read, struct ary_write *write)
+/* Reads what put_move has written for WRITE, one of DECODED. A step comes alone. */
+static void read_move(struct ary_wire *wire, struct ary_decoded_write *decoded,
+		      struct ary_write *write)
 {
 	write->move = ary_wire_number(wire);
 	struct ary_bytes text = ary_wire_text(wire);
 
 	if (text.size == 0)
 		return;
-	wire->is_bad = read->count > 1 || ary_place_step_read(text, &read->step, NULL) != ARY_OK;
-	write->step = &read->step;
+	wire->is_bad = decoded->count > 1 ||
+		       ary_placement_step_read(text, &decoded->step, NULL) != ARY_OK;
+	write->step = &decoded->step;
 }
 
-static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_read_write *read,
+static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_decoded_write *decoded,
 		     struct ary_write *out)
 {
 	uint64_t op = ary_wire_number(wire);
 	bool is_of_move = op >= OF_MOVE;
-	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
+	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS];
 
 	op -= is_of_move ? OF_MOVE : 0;
 	wire->is_bad = wire->is_bad || op > ARY_WRITE_MEMBERS;
 	out->op = wire->is_bad ? ARY_WRITE_SET : (enum ary_write_op)op;
-	out->about.expires_ms = ary_wire_number(wire);
+	out->attributes.expires_ms = ary_wire_number(wire);
 	out->ttl_ms = ary_wire_number(wire);
 	out->part = ary_wire_number(wire);
 	out->source_seq = ary_wire_number(wire);
 	out->key = ary_wire_text(wire);
 	out->value = ary_wire_text(wire);
-	ary_about_texts(&out->about, texts);
-	for (size_t i = 0; i < ARY_ABOUT_TEXTS; i++)
+	ary_attributes_texts(&out->attributes, texts);
+	for (size_t i = 0; i < ARY_ATTRIBUTE_TEXTS; i++)
 		*texts[i] = ary_wire_text(wire);
 	out->durability = ARY_DURABILITY_ALWAYS;
 	read_set(wire, seqs, &out->if_match);
 	read_set(wire, seqs, &out->if_none_match);
 	if (is_of_move)
-		read_move(wire, read, out);
+		read_move(wire, decoded, out);
 }
 
 /* Reads who wrote all of WRITE. That comes last, because earlier versions neither send nor expect
  * it, and ignore what follows the writes. */
-static void read_by(struct ary_wire *wire, struct ary_read_write *write)
+static void read_by(struct ary_wire *wire, struct ary_decoded_write *write)
 {
 	if (wire->is_bad || wire->rest.size == 0)
 		return;
@@ -172,7 +174,7 @@ static void read_by(struct ary_wire *wire, struct ary_read_write *write)
 		write->writes[i].by = by;
 }
 
-enum ary_status ary_write_read(struct ary_wire *wire, struct ary_read_write *out)
+enum ary_status ary_write_codec_read(struct ary_wire *wire, struct ary_decoded_write *out)
 {
 	bool is_batch = ary_wire_number(wire) != 0;
 	uint64_t count = ary_wire_number(wire);
@@ -181,7 +183,7 @@ enum ary_status ary_write_read(struct ary_wire *wire, struct ary_read_write *out
 
 	if (wire->is_bad || count == 0 || count > ARY_BATCH_WRITES_MAX || (!is_batch && count > 1))
 		return ARY_INVALID;
-	*out = (struct ary_read_write){
+	*out = (struct ary_decoded_write){
 		.writes = ary_try_alloc_zeroed((size_t)count * sizeof(*out->writes)),
 		.count = count,
 		.seqs = ary_try_alloc(wire->rest.size + 8),
@@ -189,7 +191,7 @@ enum ary_status ary_write_read(struct ary_wire *wire, struct ary_read_write *out
 		.is_timed = is_timed,
 	};
 	if (out->writes == NULL || out->seqs == NULL) {
-		ary_write_release(out);
+		ary_write_codec_release(out);
 		return ARY_NO_MEMORY;
 	}
 	uint64_t *seqs = out->seqs;
@@ -201,19 +203,19 @@ enum ary_status ary_write_read(struct ary_wire *wire, struct ary_read_write *out
 	out->writes[0].is_batch = is_batch;
 	read_by(wire, out);
 	if (out->writes[0].op == ARY_WRITE_MEMBERS)
-		find_wish(out);
+		unflatten(out);
 	if (!wire->is_bad)
 		return ARY_OK;
-	ary_write_release(out);
+	ary_write_codec_release(out);
 	return ARY_INVALID;
 }
 
-void ary_write_release(struct ary_read_write *write)
+void ary_write_codec_release(struct ary_decoded_write *write)
 {
 	free(write->writes);
 	free(write->seqs);
-	ary_place_step_release(&write->step);
-	*write = (struct ary_read_write){.count = 0};
+	ary_placement_step_release(&write->step);
+	*write = (struct ary_decoded_write){.count = 0};
 }
 
 /* ---- Results ---- */
@@ -242,7 +244,7 @@ static bool put_timing(struct ary_buf *out, const struct ary_write_timing *timin
 	       ary_wire_put_number(out, timing->sync_ns);
 }
 
-bool ary_result_put(struct ary_buf *out, const struct ary_write *first)
+bool ary_write_codec_put_result(struct ary_buf *out, const struct ary_write *first)
 {
 	bool done = ary_wire_put_number(out, (uint64_t)first->status) &&
 		    ary_wire_put_number(out, first->is_batch ? failed_of(first) : 0) &&
@@ -253,12 +255,12 @@ bool ary_result_put(struct ary_buf *out, const struct ary_write *first)
 	     write = next_of(first, write))
 		done = ary_wire_put_number(out, write->seq) &&
 		       ary_wire_put_number(out, write->time_ms) &&
-		       ary_wire_put_number(out, write->about.expires_ms) &&
+		       ary_wire_put_number(out, write->attributes.expires_ms) &&
 		       ary_wire_put_number(out, write->replaced ? 1 : 0);
 	return done;
 }
 
-bool ary_result_read(struct ary_wire *wire, struct ary_write *first)
+bool ary_write_codec_read_result(struct ary_wire *wire, struct ary_write *first)
 {
 	uint64_t status = ary_wire_number(wire);
 	uint64_t failed = ary_wire_number(wire);
@@ -293,7 +295,7 @@ bool ary_result_read(struct ary_wire *wire, struct ary_write *first)
 		write->time_ms = time_ms;
 		/* A write that failed may be tried again, and must keep what it asks for. */
 		if (first->status == ARY_OK)
-			write->about.expires_ms = expires_ms;
+			write->attributes.expires_ms = expires_ms;
 		if (number++ == failed)
 			first->batch_failed = write;
 	}

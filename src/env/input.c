@@ -47,14 +47,14 @@ int ary_output_error(int fd)
 void ary_standard_streams_secure(void)
 {
 	/* These stay open as long as the process runs. */
-	static int stand_ins[3];
+	static int substitutes[3];
 
 	for (int fd = 0; fd <= 2; fd++) {
 		if (fcntl(fd, F_GETFD) != -1 || errno != EBADF)
 			continue;
 		/* The new file gets number FD, because all lower numbers are in use now. */
-		stand_ins[fd] = open("/dev/null", fd == 0 ? O_WRONLY : O_RDONLY);
-		ARY_CHECK(stand_ins[fd] == fd);
+		substitutes[fd] = open("/dev/null", fd == 0 ? O_WRONLY : O_RDONLY);
+		ARY_CHECK(substitutes[fd] == fd);
 	}
 }
 

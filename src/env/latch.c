@@ -26,7 +26,7 @@ bool ary_latch_wait_ms(struct ary_latch *latch, uint64_t limit_ms)
 	return is_open;
 }
 
-void ary_latch_pass(struct ary_latch *latch)
+void ary_latch_wait_and_release(struct ary_latch *latch)
 {
 	ary_mutex_lock(&latch->lock);
 	while (!latch->is_open)

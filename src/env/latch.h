@@ -25,6 +25,6 @@ void ary_latch_open(struct ary_latch *latch);
 bool ary_latch_wait_ms(struct ary_latch *latch, uint64_t limit_ms);
 
 /* Waits until LATCH is open, and releases it. */
-void ary_latch_pass(struct ary_latch *latch);
+void ary_latch_wait_and_release(struct ary_latch *latch);
 
 #endif

@@ -13,17 +13,17 @@
 
 /* A process that has reached its limit of maps cannot cut one in two. Then it keeps the addresses
  * and gives back only the memory. */
-static void give_back(uint8_t *from, size_t bytes)
+static void unmap(uint8_t *from, size_t bytes)
 {
 	if (bytes > 0 && munmap(from, bytes) != 0)
 		(void)madvise(from, bytes, MADV_DONTNEED);
 }
 
-void *ary_pages_try_take(size_t bytes)
+void *ary_pages_try_alloc(size_t bytes)
 {
-	size_t room = bytes + ARY_PAGES_LARGE_BYTES;
+	size_t room = bytes + ARY_PAGES_HUGE_BYTES;
 
-	ARY_CHECK(bytes > 0 && bytes % ARY_PAGES_LARGE_BYTES == 0);
+	ARY_CHECK(bytes > 0 && bytes % ARY_PAGES_HUGE_BYTES == 0);
 	if (ary_alloc_try_fails())
 		return NULL;
 	uint8_t *base =
@@ -31,16 +31,16 @@ void *ary_pages_try_take(size_t bytes)
 
 	if (base == MAP_FAILED)
 		return NULL;
-	size_t before = (ARY_PAGES_LARGE_BYTES - (uintptr_t)base % ARY_PAGES_LARGE_BYTES) %
-			ARY_PAGES_LARGE_BYTES;
+	size_t before = (ARY_PAGES_HUGE_BYTES - (uintptr_t)base % ARY_PAGES_HUGE_BYTES) %
+			ARY_PAGES_HUGE_BYTES;
 
-	give_back(base, before);
-	give_back(base + before + bytes, room - before - bytes);
+	unmap(base, before);
+	unmap(base + before + bytes, room - before - bytes);
 	return base + before;
 }
 
 /* This is only advice, and not every system knows it. */
-void ary_pages_prefer_large(void *pages, size_t bytes)
+void ary_pages_prefer_huge(void *pages, size_t bytes)
 {
 #if defined(MADV_HUGEPAGE)
 	(void)madvise(pages, bytes, MADV_HUGEPAGE);
@@ -50,9 +50,9 @@ void ary_pages_prefer_large(void *pages, size_t bytes)
 #endif
 }
 
-void ary_pages_give(void *pages, size_t bytes)
+void ary_pages_free(void *pages, size_t bytes)
 {
-	give_back(pages, bytes);
+	unmap(pages, bytes);
 }
 
 /* Only the GNU C library has these settings. It keeps freed memory in each of its arenas, and would

@@ -29,7 +29,7 @@ enum { SEQUENTIAL_BYTES_MIN = 128 * 1024 };
 
 _Static_assert(sizeof(off_t) == sizeof(uint64_t), "files grow past 2 GiB");
 
-bool ary_posix_again(unsigned *tries)
+bool ary_posix_retry(unsigned *tries)
 {
 	return errno == EINTR && ++*tries < TRIES_MAX;
 }
@@ -48,14 +48,14 @@ static char *join(const char *path, const char *name)
 	return joined;
 }
 
-static int look_at(int fd, struct stat *out)
+static int stat_fd(int fd, struct stat *out)
 {
 	unsigned tries = 0;
 	int result;
 
 	do {
 		result = fstat(fd, out);
-	} while (result != 0 && ary_posix_again(&tries));
+	} while (result != 0 && ary_posix_retry(&tries));
 	return result;
 }
 
@@ -64,7 +64,7 @@ static enum ary_status check_regular(int fd, const struct posix_dir *dir, const 
 {
 	struct stat status;
 
-	if (look_at(fd, &status) != 0)
+	if (stat_fd(fd, &status) != 0)
 		return ary_fail_errno(err, errno, "cannot look at %s/%s", dir->path, name);
 	if (!S_ISREG(status.st_mode))
 		return ary_fail(err, ARY_IO, "%s/%s is not a regular file", dir->path, name);
@@ -78,7 +78,7 @@ static int try_open(int at, const char *name, int flags)
 
 	do {
 		fd = openat(at, name, flags, 0600);
-	} while (fd < 0 && ary_posix_again(&tries));
+	} while (fd < 0 && ary_posix_retry(&tries));
 	return fd;
 }
 
@@ -173,7 +173,7 @@ static enum ary_status file_size(struct ary_file *file, uint64_t *out, struct ar
 	struct posix_file *self = file_of(file);
 	struct stat status;
 
-	if (look_at(self->fd, &status) != 0)
+	if (stat_fd(self->fd, &status) != 0)
 		return ary_fail_errno(err, errno, "cannot look at %s", self->path);
 	*out = (uint64_t)status.st_size;
 	return ARY_OK;
@@ -223,7 +223,7 @@ static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void
 			break;
 		if (got > 0)
 			done += (size_t)got;
-		else if (!ary_posix_again(&tries))
+		else if (!ary_posix_retry(&tries))
 			return ary_fail_errno(err, errno, "cannot read %s at byte %llu", self->path,
 					      (unsigned long long)offset + done);
 	}
@@ -264,7 +264,7 @@ static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, 
 }
 
 /* Notes that the file has at least END bytes. Only one thread writes at a time. */
-static void note_end(struct posix_file *self, uint64_t end)
+static void grow_mapped_size(struct posix_file *self, uint64_t end)
 {
 	if (self->map != NULL && atomic_load(&self->mapped_size) < end)
 		atomic_store(&self->mapped_size, end);
@@ -284,14 +284,14 @@ static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, con
 
 		if (put > 0)
 			done += (size_t)put;
-		else if (put == 0 || !ary_posix_again(&tries)) /* 0: it would never end */
+		else if (put == 0 || !ary_posix_retry(&tries)) /* 0: it would never end */
 			status = ary_fail_errno(err, put == 0 ? EIO : errno,
 						"cannot write %s at byte %llu", self->path,
 						(unsigned long long)offset + done);
 	}
 	*written_out = done;
 	if (done > 0)
-		note_end(self, offset + done);
+		grow_mapped_size(self, offset + done);
 	return status;
 }
 
@@ -306,7 +306,7 @@ static enum ary_status file_truncate(struct ary_file *file, uint64_t size, struc
 		atomic_store(&self->mapped_size, size);
 	do {
 		result = ftruncate(self->fd, (off_t)size);
-	} while (result != 0 && ary_posix_again(&tries));
+	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0)
 		return ary_fail_errno(err, errno, "cannot set the size of %s", self->path);
 	return ARY_OK;
@@ -327,7 +327,7 @@ static void file_map(struct ary_file *file, uint64_t bytes)
 	struct stat status;
 
 	ARY_CHECK(self->map == NULL);
-	if (bytes == 0 || bytes > SIZE_MAX / 2 || look_at(self->fd, &status) != 0)
+	if (bytes == 0 || bytes > SIZE_MAX / 2 || stat_fd(self->fd, &status) != 0)
 		return;
 	atomic_store(&self->mapped_size, (uint64_t)status.st_size);
 	self->map = ary_posix_map_create(self->fd, (size_t)bytes);
@@ -369,7 +369,7 @@ static enum ary_status fill_random(struct ary_env *env, void *data, size_t size,
 
 		if (got >= 0)
 			done += (size_t)got;
-		else if (!ary_posix_again(&tries))
+		else if (!ary_posix_retry(&tries))
 			return ary_fail_errno(err, errno, "cannot get random bytes");
 	}
 	return ARY_OK;

@@ -16,7 +16,7 @@
 
 /* The space that is reported if the file system reports none: the largest number that every JSON
  * reader can hold. */
-static const uint64_t UNTOLD_BYTES = (UINT64_C(1) << 53) - 1;
+static const uint64_t UNKNOWN_BYTES = (UINT64_C(1) << 53) - 1;
 
 /* What statfs(2) calls BTRFS_SUPER_MAGIC. */
 static const uint32_t BTRFS_TYPE = 0x9123683e;
@@ -60,7 +60,7 @@ static int open_directory(int at, const char *path, int more_flags)
 
 	do {
 		fd = openat(at, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | more_flags);
-	} while (fd < 0 && ary_posix_again(&tries));
+	} while (fd < 0 && ary_posix_retry(&tries));
 	return fd;
 }
 
@@ -102,7 +102,7 @@ static enum ary_status create_directory(const char *path, struct ary_error *err)
 
 	do {
 		result = mkdir(path, 0700);
-	} while (result != 0 && ary_posix_again(&tries));
+	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0 && errno != EEXIST)
 		return ary_fail_errno(err, errno, "cannot create directory %s", path);
 	parent = parent_of(path);
@@ -184,7 +184,7 @@ static int visit_names(DIR *stream, ary_name_visit visit, void *context)
 
 		errno = 0;
 		entry = readdir(stream); /* NOLINT(concurrency-mt-unsafe): not shared */
-		if (entry == NULL && ary_posix_again(&tries))
+		if (entry == NULL && ary_posix_retry(&tries))
 			continue;
 		if (entry == NULL)
 			return errno;
@@ -209,7 +209,7 @@ enum ary_status ary_posix_dir_list(struct ary_dir *dir, ary_name_visit visit, vo
 		return ary_fail_errno(err, errno, "cannot open directory %s", self->path);
 	do {
 		stream = fdopendir(fd);
-	} while (stream == NULL && ary_posix_again(&tries));
+	} while (stream == NULL && ary_posix_retry(&tries));
 	if (stream == NULL) {
 		os_errno = errno;
 		(void)close(fd);
@@ -236,7 +236,7 @@ enum ary_status ary_posix_dir_rename(struct ary_dir *dir, const char *from, cons
 
 	do {
 		result = renameat(self->fd, from, self->fd, to);
-	} while (result != 0 && ary_posix_again(&tries));
+	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0)
 		return ary_fail_errno(err, errno, "cannot rename %s/%s to %s", self->path, from,
 				      to);
@@ -251,7 +251,7 @@ enum ary_status ary_posix_dir_unlink(struct ary_dir *dir, const char *name, stru
 
 	do {
 		result = unlinkat(self->fd, name, 0);
-	} while (result != 0 && ary_posix_again(&tries));
+	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0)
 		return ary_fail_errno(err, errno, "cannot remove %s/%s", self->path, name);
 	return ARY_OK;
@@ -278,12 +278,12 @@ enum ary_status ary_posix_dir_space(struct ary_dir *dir, bool exact, uint64_t *f
 		(void)syncfs(self->fd);
 	do {
 		result = fstatvfs(self->fd, &space);
-	} while (result != 0 && ary_posix_again(&tries));
+	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0)
 		return ary_fail_errno(err, errno, "cannot see the space of %s", self->path);
 	/* A file system that reports no size is not treated as full: a write will tell. */
-	bool is_told = space.f_blocks > 0;
-	*free_bytes_out = is_told ? (uint64_t)space.f_bavail * space.f_frsize : UNTOLD_BYTES;
-	*total_bytes_out = is_told ? (uint64_t)space.f_blocks * space.f_frsize : UNTOLD_BYTES;
+	bool is_known = space.f_blocks > 0;
+	*free_bytes_out = is_known ? (uint64_t)space.f_bavail * space.f_frsize : UNKNOWN_BYTES;
+	*total_bytes_out = is_known ? (uint64_t)space.f_blocks * space.f_frsize : UNKNOWN_BYTES;
 	return ARY_OK;
 }

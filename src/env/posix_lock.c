@@ -25,7 +25,7 @@ static enum ary_status take_lock(int fd, int how)
 
 	do {
 		result = flock(fd, how | LOCK_NB);
-	} while (result != 0 && ary_posix_again(&tries));
+	} while (result != 0 && ary_posix_retry(&tries));
 	if (result == 0)
 		return ARY_OK;
 	return errno == EWOULDBLOCK ? ARY_LOCKED : ARY_IO;
@@ -48,7 +48,7 @@ static bool read_lock_line(char *line, const char *id, uint64_t *out)
 /* Asks the system which process has the exclusive lock on the file or directory FD. False: unknown.
  * The system may list the locks of some file systems (btrfs) under another device, and does not
  * list those of processes in other containers. */
-static bool ask_system(int fd, uint64_t *out)
+static bool find_holder(int fd, uint64_t *out)
 {
 	char line[LOCK_LINE_BYTES];
 	struct stat status;
@@ -90,8 +90,8 @@ static bool read_pid(struct posix_dir *dir, const char *name, uint64_t *out)
 }
 
 /* Reports who has the lock on FD, which is file NAME of DIR or the folder next to it. */
-static enum ary_status refuse(struct posix_dir *dir, const char *name, int fd,
-			      struct ary_error *err)
+static enum ary_status fail_locked(struct posix_dir *dir, const char *name, int fd,
+				   struct ary_error *err)
 {
 	uint64_t pid;
 
@@ -103,7 +103,7 @@ static enum ary_status refuse(struct posix_dir *dir, const char *name, int fd,
 				name);
 	}
 	/* The file may have been removed or replaced since the holder wrote its id. */
-	if (ask_system(fd, &pid) || read_pid(dir, name, &pid))
+	if (find_holder(fd, &pid) || read_pid(dir, name, &pid))
 		return ary_fail(err, ARY_LOCKED, "locked by process %" PRIu64 " (%s/%s)", pid,
 				dir->path, name);
 	return ary_fail(err, ARY_LOCKED,
@@ -140,7 +140,7 @@ static enum ary_status lock_file(struct posix_dir *dir, const char *name, int fl
 		return ARY_OK;
 	}
 	if (status == ARY_LOCKED)
-		status = refuse(dir, name, file->fd, err);
+		status = fail_locked(dir, name, file->fd, err);
 	else
 		status = ary_fail_errno(err, errno, "cannot lock %s", file->path);
 	(void)ary_file_close(&file->file, NULL);
@@ -153,7 +153,7 @@ static enum ary_status lock_folder(struct posix_dir *dir, const char *name,
 {
 	if (take_lock(folder->fd, how) != ARY_LOCKED)
 		return ARY_OK;
-	return refuse(dir, name, folder->fd, err);
+	return fail_locked(dir, name, folder->fd, err);
 }
 
 enum ary_status ary_posix_dir_lock(struct ary_dir *dir, const char *name, struct ary_dir *folder,

@@ -30,9 +30,9 @@ struct posix_map {
 };
 
 static struct posix_map *_Atomic maps;
-static pthread_mutex_t places_lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t maps_lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_once_t prepare_once = PTHREAD_ONCE_INIT;
-static struct ary_budget addresses; /* how many bytes all maps together may take */
+static struct ary_budget address_space; /* how many bytes all maps together may take */
 static struct sigaction action_before;
 static size_t page_bytes;
 
@@ -66,7 +66,7 @@ static bool replace_page(uintptr_t address)
 
 /* A signal that is not about a map from here goes to the earlier handler: a missing page causes it
  * again after the return, and a signal that a process has sent is sent again. */
-static void handle_missing_page(int number, siginfo_t *info, void *context)
+static void handle_sigbus(int number, siginfo_t *info, void *context)
 {
 	int errno_before = errno;
 	bool is_sent = info->si_code <= 0;
@@ -84,7 +84,7 @@ static void install_handler(void)
 	struct sigaction action;
 
 	memset(&action, 0, sizeof(action));
-	action.sa_sigaction = handle_missing_page;
+	action.sa_sigaction = handle_sigbus;
 	action.sa_flags = SA_SIGINFO;
 	sigemptyset(&action.sa_mask);
 	page_bytes = (size_t)sysconf(_SC_PAGESIZE);
@@ -93,7 +93,7 @@ static void install_handler(void)
 
 /* Half of the addresses of the process, which end at its first stack. The other half is for memory.
  * A map is as long as its file may become, and some kernels give a process only 256 GiB. */
-static uint64_t count_addresses(void)
+static uint64_t address_space_bytes(void)
 {
 	uint64_t last = getauxval(AT_RANDOM);
 
@@ -102,7 +102,7 @@ static uint64_t count_addresses(void)
 
 static void prepare(void)
 {
-	ary_budget_init(&addresses, count_addresses());
+	ary_budget_init(&address_space, address_space_bytes());
 	install_handler();
 }
 
@@ -116,9 +116,9 @@ static struct posix_map *find_free_locked(void)
 }
 
 /* Takes an item of the list for [BASE, BASE + BYTES). */
-static struct posix_map *take_place(uint8_t *base, size_t bytes)
+static struct posix_map *register_map(uint8_t *base, size_t bytes)
 {
-	ARY_CHECK(pthread_mutex_lock(&places_lock) == 0);
+	ARY_CHECK(pthread_mutex_lock(&maps_lock) == 0);
 	struct posix_map *map = find_free_locked();
 	bool is_new = map == NULL;
 
@@ -131,12 +131,12 @@ static struct posix_map *take_place(uint8_t *base, size_t bytes)
 	atomic_store(&map->base, base);
 	if (is_new)
 		atomic_store(&maps, map);
-	ARY_CHECK(pthread_mutex_unlock(&places_lock) == 0);
+	ARY_CHECK(pthread_mutex_unlock(&maps_lock) == 0);
 	return map;
 }
 
 /* Whether there are enough addresses, so that maps do not take those that memory needs. */
-static bool has_addresses(void)
+static bool has_address_space(void)
 {
 	struct rlimit limit;
 
@@ -146,27 +146,27 @@ static bool has_addresses(void)
 
 struct posix_map *ary_posix_map_create(int fd, size_t bytes)
 {
-	if (!has_addresses())
+	if (!has_address_space())
 		return NULL;
 	ARY_CHECK(pthread_once(&prepare_once, prepare) == 0);
-	if (!ary_budget_take(&addresses, bytes))
+	if (!ary_budget_take(&address_space, bytes))
 		return NULL;
 	void *base = mmap(NULL, bytes, PROT_READ, MAP_SHARED, fd, 0);
 
 	if (base == MAP_FAILED) {
-		ary_budget_give(&addresses, bytes);
+		ary_budget_give(&address_space, bytes);
 		return NULL;
 	}
 	/* Reads are scattered, so the system need not read ahead. This is only advice. */
 	(void)madvise(base, bytes, MADV_RANDOM);
-	return take_place(base, bytes);
+	return register_map(base, bytes);
 }
 
-static void give_place(struct posix_map *map)
+static void unregister_map(struct posix_map *map)
 {
-	ARY_CHECK(pthread_mutex_lock(&places_lock) == 0);
+	ARY_CHECK(pthread_mutex_lock(&maps_lock) == 0);
 	atomic_store(&map->base, NULL);
-	ARY_CHECK(pthread_mutex_unlock(&places_lock) == 0);
+	ARY_CHECK(pthread_mutex_unlock(&maps_lock) == 0);
 }
 
 void ary_posix_map_release(struct posix_map *map)
@@ -177,9 +177,9 @@ void ary_posix_map_release(struct posix_map *map)
 	size_t bytes = atomic_load(&map->bytes);
 
 	/* The item goes first, because freed addresses may be used for something else at once. */
-	give_place(map);
+	unregister_map(map);
 	ARY_CHECK(munmap(base, bytes) == 0);
-	ary_budget_give(&addresses, bytes);
+	ary_budget_give(&address_space, bytes);
 }
 
 bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size_t size)

@@ -33,7 +33,7 @@ struct posix_file {
 /* Whether to retry a call that has just failed. Only interrupted calls (EINTR) are retried, and
  * only until the hundredth interruption in one operation: so many cannot be chance, and the caller
  * must not wait any longer. TRIES begins with 0. */
-bool ary_posix_again(unsigned *tries);
+bool ary_posix_retry(unsigned *tries);
 
 /* Opens NAME in DIR with FLAGS of open(2), in addition to those that every file gets, and checks
  * that it is a regular file. Returns owned. */

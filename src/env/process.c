@@ -15,8 +15,8 @@
 
 struct ary_process {
 	pid_t pid;
-	int input;     /* the end of a pipe that leads to the command */
-	bool unwanted; /* the command has closed its standard input */
+	int input;	      /* the end of a pipe that leads to the command */
+	bool is_input_closed; /* the command has closed its standard input */
 };
 
 /* Whether VARIABLE (`NAME=value`) has the same name as one of the COUNT texts in VARIABLES. */
@@ -119,14 +119,14 @@ enum ary_status ary_process_start(const char *command, const char *const *variab
 enum ary_status ary_process_write(struct ary_process *process, struct ary_bytes bytes,
 				  struct ary_error *err)
 {
-	while (bytes.size > 0 && !process->unwanted) {
+	while (bytes.size > 0 && !process->is_input_closed) {
 		ssize_t written = write(process->input, bytes.data, bytes.size);
 
 		if (written >= 0) {
 			bytes.data += written;
 			bytes.size -= (size_t)written;
 		} else if (errno == EPIPE) {
-			process->unwanted = true;
+			process->is_input_closed = true;
 		} else if (errno != EINTR) {
 			return ary_fail_errno(err, errno, "cannot write to a command");
 		}
@@ -134,7 +134,7 @@ enum ary_status ary_process_write(struct ary_process *process, struct ary_bytes 
 	return ARY_OK;
 }
 
-int ary_process_end(struct ary_process *process)
+int ary_process_wait(struct ary_process *process)
 {
 	int status = 0;
 	pid_t ended;

@@ -25,6 +25,6 @@ ARY_MUST_CHECK enum ary_status ary_process_write(struct ary_process *process,
 
 /* Takes PROCESS: ends its standard input and waits until it has ended. Returns its exit status; for
  * a command that a signal ended, 128 and the number of the signal, as the shell does. */
-int ary_process_end(struct ary_process *process);
+int ary_process_wait(struct ary_process *process);
 
 #endif

@@ -17,7 +17,7 @@ static uint64_t microseconds(struct timeval time)
 }
 
 /* /proc/self/statm begins with the pages of the address space, and those in memory. */
-static void read_memory(struct ary_usage *out)
+static void read_memory(struct ary_rusage *out)
 {
 	char text[128];
 	int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
@@ -54,12 +54,12 @@ static uint64_t count_files(void)
 	return count > 3 ? count - 3 : 0; /* without "." and "..", and the folder itself */
 }
 
-void ary_usage_read(struct ary_usage *out)
+void ary_rusage_read(struct ary_rusage *out)
 {
 	struct rusage usage;
 	struct rlimit limit;
 
-	*out = (struct ary_usage){0};
+	*out = (struct ary_rusage){0};
 	if (getrusage(RUSAGE_SELF, &usage) == 0)
 		out->cpu_us = microseconds(usage.ru_utime) + microseconds(usage.ru_stime);
 	if (getrlimit(RLIMIT_NOFILE, &limit) == 0)

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 /* A figure that the system does not tell is 0. */
-struct ary_usage {
+struct ary_rusage {
 	uint64_t cpu_us;
 	uint64_t resident_bytes;
 	uint64_t virtual_bytes;
@@ -14,6 +14,6 @@ struct ary_usage {
 	uint64_t files_max;
 };
 
-void ary_usage_read(struct ary_usage *out);
+void ary_rusage_read(struct ary_rusage *out);
 
 #endif

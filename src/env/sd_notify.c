@@ -9,7 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum ary_status ary_notify(const char *state, struct ary_error *err)
+enum ary_status ary_sd_notify(const char *state, struct ary_error *err)
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	const char *name = getenv("NOTIFY_SOCKET"); /* NOLINT(concurrency-mt-unsafe): nobody

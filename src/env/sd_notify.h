@@ -7,6 +7,6 @@
 
 /* Sends STATE, such as "READY=1", to the socket that NOTIFY_SOCKET names. Does nothing if there is
  * no such variable. INVALID: the variable names no socket. */
-enum ary_status ary_notify(const char *state, struct ary_error *err);
+enum ary_status ary_sd_notify(const char *state, struct ary_error *err);
 
 #endif

@@ -13,7 +13,7 @@
 enum { THREAD_NAME_BYTES = 16 }; /* the kernel's limit, with the terminator */
 
 /* See struct ary_flight. */
-static const size_t WATCHED = ~(SIZE_MAX >> 1);
+static const size_t AWAITED = ~(SIZE_MAX >> 1);
 
 void ary_mutex_init(struct ary_mutex *mutex)
 {
@@ -167,7 +167,7 @@ void ary_flight_leave(struct ary_flight *flight)
 	bool is_last;
 
 	do
-		is_last = before == (WATCHED | 1);
+		is_last = before == (AWAITED | 1);
 	while (!atomic_compare_exchange_weak(&flight->count, &before, is_last ? 0 : before - 1));
 	if (!is_last)
 		return;
@@ -178,12 +178,12 @@ void ary_flight_leave(struct ary_flight *flight)
 }
 
 /* Asks the last one to signal. False: nothing is in progress. */
-static bool watch(struct ary_flight *flight)
+static bool set_awaited(struct ary_flight *flight)
 {
 	size_t count = atomic_load(&flight->count);
 
 	flight->has_emptied = false;
-	while (count != 0 && !atomic_compare_exchange_weak(&flight->count, &count, count | WATCHED))
+	while (count != 0 && !atomic_compare_exchange_weak(&flight->count, &count, count | AWAITED))
 		continue;
 	return count != 0;
 }
@@ -196,12 +196,12 @@ bool ary_flight_wait(struct ary_flight *flight, uint64_t timeout_ms)
 
 	ary_mutex_lock(&flight->mutex);
 	/* Somebody may enter as soon as it is empty. */
-	while (in_time && is_empty && watch(flight)) {
+	while (in_time && is_empty && set_awaited(flight)) {
 		while (in_time && !flight->has_emptied)
 			in_time = wait_until(&flight->empty, &flight->mutex, deadline);
 		/* Without WATCHED, the last one is about to signal. */
 		is_empty = flight->has_emptied ||
-			   (atomic_fetch_and(&flight->count, ~WATCHED) & WATCHED) == 0;
+			   (atomic_fetch_and(&flight->count, ~AWAITED) & AWAITED) == 0;
 		while (is_empty && !flight->has_emptied)
 			ary_cond_wait(&flight->empty, &flight->mutex);
 	}
@@ -237,7 +237,7 @@ enum ary_status ary_thread_start(struct ary_thread *thread, const char *name,
 				 void (*function)(void *context), void *context,
 				 struct ary_error *err)
 {
-	char kept[THREAD_NAME_BYTES];
+	char short_name[THREAD_NAME_BYTES];
 	int result;
 
 	thread->function = function;
@@ -250,8 +250,8 @@ enum ary_status ary_thread_start(struct ary_thread *thread, const char *name,
 		return ary_fail_errno(err, result, "cannot start thread %s", name);
 	thread->running = true;
 	/* The name only helps people who look at the process, so a failure does not matter. */
-	(void)snprintf(kept, sizeof(kept), "%s", name);
-	(void)pthread_setname_np(thread->thread, kept);
+	(void)snprintf(short_name, sizeof(short_name), "%s", name);
+	(void)pthread_setname_np(thread->thread, short_name);
 	return ARY_OK;
 }
 
@@ -263,7 +263,7 @@ void ary_thread_join(struct ary_thread *thread)
 	thread->running = false;
 }
 
-void ary_thread_pause(uint64_t timeout_ms)
+void ary_thread_sleep(uint64_t timeout_ms)
 {
 	struct timespec deadline = deadline_in(timeout_ms, 1000);
 	int result;
@@ -285,7 +285,7 @@ unsigned ary_thread_cpu_count(void)
 	return online > 0 ? (unsigned)online : 1;
 }
 
-void ary_wake_give(struct ary_wake *wake)
+void ary_wake_signal(struct ary_wake *wake)
 {
 	const uint64_t one = 1;
 	int errno_before = errno; /* a signal handler may run this in any other function */

@@ -91,17 +91,17 @@ ARY_MUST_CHECK enum ary_status ary_thread_start(struct ary_thread *thread, const
 void ary_thread_join(struct ary_thread *thread);
 
 /* Makes the calling thread wait for TIMEOUT_MS, even if signals arrive. */
-void ary_thread_pause(uint64_t timeout_ms);
+void ary_thread_sleep(uint64_t timeout_ms);
 
 /* How many processors this process may use; at least 1. */
 unsigned ary_thread_cpu_count(void);
 
-/* Ends the wait of an ary_sockets. An eventfd, which counts what is given. */
+/* Ends the wait of an ary_poller. An eventfd, which counts what is given. */
 struct ary_wake {
 	int fd;
 };
 
 /* Wakes the thread that waits. Threads: any, and signal handlers, too. */
-void ary_wake_give(struct ary_wake *wake);
+void ary_wake_signal(struct ary_wake *wake);
 
 #endif

@@ -74,7 +74,7 @@ void ary_acceptor_set_wake(struct ary_acceptor *acceptor, unsigned loop, struct 
 	ary_mutex_lock(&inbox->lock);
 	inbox->wake = wake;
 	if (wake != NULL && inbox->fds.size > 0)
-		ary_wake_give(wake);
+		ary_wake_signal(wake);
 	ary_mutex_unlock(&inbox->lock);
 }
 
@@ -113,7 +113,7 @@ static bool put(struct inbox *inbox, int fd, bool is_own)
 		atomic_fetch_add(&inbox->connections, 1);
 		atomic_store(&inbox->is_filled, true);
 		if (!is_own && inbox->wake != NULL)
-			ary_wake_give(inbox->wake);
+			ary_wake_signal(inbox->wake);
 	}
 	ary_mutex_unlock(&inbox->lock);
 	return done;
@@ -188,11 +188,11 @@ void ary_acceptor_leave(struct ary_acceptor *acceptor, unsigned loop, unsigned c
 enum { PAUSE_MS = 100 };
 
 void ary_listener_init(struct ary_listener *listener, struct ary_acceptor *acceptor, unsigned loop,
-		       struct ary_sockets *sockets)
+		       struct ary_poller *poller)
 {
-	*listener = (struct ary_listener){.acceptor = acceptor, .loop = loop, .sockets = sockets};
+	*listener = (struct ary_listener){.acceptor = acceptor, .loop = loop, .poller = poller};
 	if (acceptor != NULL)
-		ary_acceptor_set_wake(acceptor, loop, &sockets->wake);
+		ary_acceptor_set_wake(acceptor, loop, &poller->wake);
 }
 
 void ary_listener_release(struct ary_listener *listener)
@@ -204,7 +204,7 @@ void ary_listener_release(struct ary_listener *listener)
 static void stop_listening(struct ary_listener *listener)
 {
 	if (listener->is_listening)
-		ary_sockets_remove(listener->sockets, fd_of(listener->acceptor));
+		ary_poller_remove(listener->poller, fd_of(listener->acceptor));
 	listener->is_listening = false;
 }
 
@@ -222,7 +222,7 @@ static void pause_listening(struct ary_listener *listener, uint64_t now_ms)
 
 /* While there is no room, the loop must not listen: a waiting connection would end each wait at
  * once. */
-static void listen_or_not(struct ary_listener *listener, uint64_t now_ms)
+static void update_listening(struct ary_listener *listener, uint64_t now_ms)
 {
 	if (listener->acceptor == NULL || fd_of(listener->acceptor) < 0)
 		return;
@@ -232,8 +232,9 @@ static void listen_or_not(struct ary_listener *listener, uint64_t now_ms)
 	}
 	if (listener->is_listening || listener->is_closed || now_ms < listener->listens_from_ms)
 		return;
-	listener->is_listening = ary_sockets_want(listener->sockets, fd_of(listener->acceptor),
-						  listener, ARY_WANT_BYTES | ARY_WANT_ONE, false);
+	listener->is_listening = ary_poller_want(listener->poller, fd_of(listener->acceptor),
+						 listener, ARY_WANT_READ | ARY_WANT_EXCLUSIVE,
+						 false);
 	if (!listener->is_listening)
 		pause_listening(listener, now_ms);
 }
@@ -246,11 +247,11 @@ int64_t ary_listener_wait_ms(const struct ary_listener *listener, uint64_t now_m
 
 void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t now_ms)
 {
-	listen_or_not(listener, now_ms);
-	if (timeout_ms == 0 && (!listener->is_listening || listener->looked_ms == now_ms))
+	update_listening(listener, now_ms);
+	if (timeout_ms == 0 && (!listener->is_listening || listener->checked_ms == now_ms))
 		return;
-	listener->looked_ms = now_ms;
-	if (ary_sockets_wait_for(listener->sockets, timeout_ms, listener) &&
+	listener->checked_ms = now_ms;
+	if (ary_poller_wait_for(listener->poller, timeout_ms, listener) &&
 	    ary_acceptor_accept(listener->acceptor, listener->loop) == ARY_BUSY)
 		pause_listening(listener, now_ms);
 }

@@ -55,18 +55,18 @@ void ary_acceptor_leave(struct ary_acceptor *acceptor, unsigned loop, unsigned c
 struct ary_listener {
 	struct ary_acceptor *acceptor; /* NULL: the loop does not listen, and gets no connections */
 	unsigned loop;		       /* its number in the acceptor */
-	struct ary_sockets *sockets;
+	struct ary_poller *poller;
 	unsigned connections; /* taken, and not known to have ended */
 	bool is_closed;
 	bool is_listening;
 	uint64_t listens_from_ms; /* later than now if the system had no room */
-	uint64_t looked_ms;
+	uint64_t checked_ms;
 };
 
 /* Initializes LISTENER, which listens through WATCH from its first wait on. Borrows ACCEPTOR and
  * WATCH. */
 void ary_listener_init(struct ary_listener *listener, struct ary_acceptor *acceptor, unsigned loop,
-		       struct ary_sockets *sockets);
+		       struct ary_poller *poller);
 
 /* Ends the wake-ups for connections that other loops accept for this one. LISTENER must have been
  * closed, or never have waited. */

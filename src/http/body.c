@@ -71,42 +71,42 @@ void ary_body_memory_release(struct ary_buf *body, struct ary_budget *flight_byt
 enum { DRAIN_BYTES_MIN = 64 * 1024, DRAIN_BYTES_MAX = 8 * 1024 * 1024 };
 
 /* The largest --max-value-bytes. */
-enum { TOLD_BYTES_MAX = 1024 * 1024 * 1024 };
+enum { LINGER_BYTES_MAX = 1024 * 1024 * 1024 };
 
 void ary_body_begin(struct ary_body *body, struct ary_api *api, struct ary_call *call)
 {
 	*body = (struct ary_body){.api = api, .call = call};
 }
 
-void ary_body_await(struct ary_body *body, struct ary_arrivals *arrivals)
+void ary_body_track(struct ary_body *body, struct ary_inbound_bodies *inbound)
 {
 	if (!body->call->request.has_body)
 		return;
-	ary_flight_enter(&arrivals->bodies);
-	body->arrivals = arrivals;
+	ary_flight_enter(&inbound->bodies);
+	body->inbound = inbound;
 }
 
-static void note_piece(const struct ary_body *body)
+static void note_progress(const struct ary_body *body)
 {
-	if (body->arrivals != NULL)
-		atomic_store_explicit(&body->arrivals->last_ms, ary_monotonic_ms(ary_env_posix()),
+	if (body->inbound != NULL)
+		atomic_store_explicit(&body->inbound->last_ms, ary_monotonic_ms(ary_env_posix()),
 				      memory_order_relaxed);
 }
 
 static bool is_long(const struct ary_call *call)
 {
-	return call->piece_bytes > 0 && call->request.has_length &&
-	       call->request.length > call->piece_bytes;
+	return call->chunk_bytes > 0 && call->request.has_length &&
+	       call->request.length > call->chunk_bytes;
 }
 
-static enum ary_status set_aside(struct ary_body *body)
+static enum ary_status reserve_chunk(struct ary_body *body)
 {
 	struct ary_call *call = body->call;
 
-	if (!ary_budget_take(ary_api_piece_bytes(body->api), call->piece_bytes))
+	if (!ary_budget_take(ary_api_chunk_bytes(body->api), call->chunk_bytes))
 		return ARY_BUSY;
-	body->set_aside_bytes = call->piece_bytes;
-	return ary_body_memory_reserve(&call->body, (size_t)call->piece_bytes,
+	body->reserved_bytes = call->chunk_bytes;
+	return ary_body_memory_reserve(&call->body, (size_t)call->chunk_bytes,
 				       ary_api_flight_bytes(body->api));
 }
 
@@ -118,25 +118,25 @@ enum ary_status ary_body_make_room(struct ary_body *body)
 	if (!request->has_body || body->call->body_bytes_max == 0 || body->call->is_streamed)
 		return ARY_OK;
 	if (is_long(body->call))
-		return set_aside(body);
+		return reserve_chunk(body);
 	return ary_budget_fits(ary_api_flight_bytes(body->api), bytes_min) ? ARY_OK : ARY_BUSY;
 }
 
-void ary_body_let_go(struct ary_body *body)
+void ary_body_release(struct ary_body *body)
 {
 	ary_body_memory_release(&body->call->body, ary_api_flight_bytes(body->api));
-	ary_budget_give(ary_api_piece_bytes(body->api), body->set_aside_bytes);
-	body->set_aside_bytes = 0;
+	ary_budget_give(ary_api_chunk_bytes(body->api), body->reserved_bytes);
+	body->reserved_bytes = 0;
 	body->drained_bytes = 0;
-	if (body->arrivals != NULL)
-		ary_flight_leave(&body->arrivals->bodies);
-	body->arrivals = NULL;
+	if (body->inbound != NULL)
+		ary_flight_leave(&body->inbound->bodies);
+	body->inbound = NULL;
 }
 
 void ary_body_end(struct ary_body *body)
 {
 	if (body->call != NULL)
-		ary_body_let_go(body);
+		ary_body_release(body);
 	memset(body, 0, sizeof(*body));
 }
 
@@ -145,15 +145,15 @@ enum ary_step ary_body_stream(struct ary_body *body, struct ary_bytes *data)
 	size_t size = data->size;
 	enum ary_step step = ary_api_take(body->api, body->call, data);
 
-	note_piece(body);
+	note_progress(body);
 	body->received_bytes += size - data->size;
 	return step;
 }
 
-unsigned ary_body_break_off(struct ary_body *body, int fd)
+unsigned ary_body_abort(struct ary_body *body, int fd)
 {
 	if (body->call->is_streamed)
-		ary_api_refuse_rest(body->api, body->call);
+		ary_api_abort_body(body->api, body->call);
 	else
 		ary_api_refuse_body(body->api, body->call, ARY_SHUTDOWN);
 	unsigned status = body->call->response.status;
@@ -169,31 +169,31 @@ static uint64_t body_bytes_max(const struct ary_call *call)
 	return call->request.has_length ? call->request.length : call->body_bytes_max;
 }
 
-static uint64_t kept_bytes_max(const struct ary_call *call)
+static uint64_t buffer_bytes_max(const struct ary_call *call)
 {
 	uint64_t bytes_max = body_bytes_max(call);
 
-	return call->piece_bytes > 0 ? ary_min_u64(bytes_max, call->piece_bytes) : bytes_max;
+	return call->chunk_bytes > 0 ? ary_min_u64(bytes_max, call->chunk_bytes) : bytes_max;
 }
 
-enum ary_status ary_body_keep(struct ary_body *body, struct ary_bytes *data)
+enum ary_status ary_body_buffer(struct ary_body *body, struct ary_bytes *data)
 {
 	struct ary_call *call = body->call;
 	uint64_t bytes_max = body_bytes_max(call);
-	struct ary_bytes front = *data;
+	struct ary_bytes tls = *data;
 	enum ary_status status;
 
-	note_piece(body);
+	note_progress(body);
 	/* What was passed on before, as it arrived, had no limit. */
 	if (body->received_bytes > bytes_max || data->size > bytes_max - body->received_bytes)
 		return ARY_TOO_LARGE;
-	front.size = (size_t)ary_min_u64(front.size, kept_bytes_max(call) - call->body.size);
-	status = ary_body_memory_add(&call->body, front, kept_bytes_max(call),
+	tls.size = (size_t)ary_min_u64(tls.size, buffer_bytes_max(call) - call->body.size);
+	status = ary_body_memory_add(&call->body, tls, buffer_bytes_max(call),
 				     ary_api_flight_bytes(body->api));
 	if (status != ARY_OK)
 		return status;
-	body->received_bytes += front.size;
-	*data = (struct ary_bytes){data->data + front.size, data->size - front.size};
+	body->received_bytes += tls.size;
+	*data = (struct ary_bytes){data->data + tls.size, data->size - tls.size};
 	return ARY_OK;
 }
 
@@ -204,10 +204,11 @@ static uint64_t drain_bytes_max(const struct ary_call *call)
 	return 2 * limit > DRAIN_BYTES_MIN ? 2 * limit : DRAIN_BYTES_MIN;
 }
 
-bool ary_body_drain(struct ary_body *body, struct ary_bytes data, bool is_told)
+bool ary_body_drain(struct ary_body *body, struct ary_bytes data, bool has_replied)
 {
 	body->drained_bytes += data.size;
-	return body->drained_bytes <= (is_told ? TOLD_BYTES_MAX : drain_bytes_max(body->call));
+	return body->drained_bytes <=
+	       (has_replied ? LINGER_BYTES_MAX : drain_bytes_max(body->call));
 }
 
 bool ary_body_is_last(const struct ary_body *body, struct ary_bytes data)

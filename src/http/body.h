@@ -19,7 +19,7 @@
 #include "env/thread.h"
 
 /* The bodies that are arriving at one loop. */
-struct ary_arrivals {
+struct ary_inbound_bodies {
 	struct ary_flight bodies;
 	_Atomic uint64_t last_ms; /* when the last piece of any of them came */
 };
@@ -28,10 +28,10 @@ struct ary_arrivals {
 struct ary_body {
 	struct ary_api *api;
 	struct ary_call *call;
-	uint64_t received_bytes;       /* bytes of the body that were kept */
-	uint64_t drained_bytes;	       /* bytes of it that were discarded */
-	uint64_t set_aside_bytes;      /* taken from the budget for pieces */
-	struct ary_arrivals *arrivals; /* the body counts there; NULL: nowhere */
+	uint64_t received_bytes;	    /* bytes of the body that were kept */
+	uint64_t drained_bytes;		    /* bytes of it that were discarded */
+	uint64_t reserved_bytes;	    /* taken from the budget for pieces */
+	struct ary_inbound_bodies *inbound; /* the body counts there; NULL: nowhere */
 };
 
 /* Begins the body of CALL, which may have been refused already. Borrows CALL until
@@ -44,34 +44,34 @@ void ary_body_begin(struct ary_body *body, struct ary_api *api, struct ary_call 
  * BUSY, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_body_make_room(struct ary_body *body);
 
-/* Counts the body in ARRIVALS (borrowed), until its request has a reply, or the body is refused. */
-void ary_body_await(struct ary_body *body, struct ary_arrivals *arrivals);
+/* Counts the body in INBOUND (borrowed), until its request has a reply, or the body is refused. */
+void ary_body_track(struct ary_body *body, struct ary_inbound_bodies *inbound);
 
 /* Frees the memory of the body and gives back what was reserved. The rest of the body is not kept;
  * the count of discarded bytes starts again at 0. */
-void ary_body_let_go(struct ary_body *body);
+void ary_body_release(struct ary_body *body);
 
-/* As ary_body_let_go, whatever became of the body, and forgets the call. */
+/* As ary_body_release, whatever became of the body, and forgets the call. */
 void ary_body_end(struct ary_body *body);
 
 /* Keeps the front of DATA, the next bytes of the body, and removes it from DATA. If DATA is not
  * empty afterwards, the call's body is a whole piece, and more of the body follows. OK; TOO_LARGE;
  * BUSY or NO_MEMORY, only for a body that was not announced as longer than a piece. */
-ARY_MUST_CHECK enum ary_status ary_body_keep(struct ary_body *body, struct ary_bytes *data);
+ARY_MUST_CHECK enum ary_status ary_body_buffer(struct ary_body *body, struct ary_bytes *data);
 
 /* As ary_api_take, for DATA, the next bytes of the body. */
 enum ary_step ary_body_stream(struct ary_body *body, struct ary_bytes *data);
 
 /* Tells the client at the other end of socket FD why the body ends before its time. The connection
  * ends with this reply. Returns its status. */
-unsigned ary_body_break_off(struct ary_body *body, int fd);
+unsigned ary_body_abort(struct ary_body *body, int fd);
 
 /* Discards DATA, the next bytes of the body. False: the discard limit is exceeded.
  *
- * The limit is low while the reply waits for the end of the body. IS_TOLD: the reply was sent
+ * The limit is low while the reply waits for the end of the body. HAS_REPLIED: the reply was sent
  * already. The limit is then the largest value that any server accepts, because many clients send
  * all of a body before they read the reply. Beyond it, the connection must be ended. */
-ARY_MUST_CHECK bool ary_body_drain(struct ary_body *body, struct ary_bytes data, bool is_told);
+ARY_MUST_CHECK bool ary_body_drain(struct ary_body *body, struct ary_bytes data, bool has_replied);
 
 /* Whether DATA, the next bytes of the body, are known to be its last ones. */
 bool ary_body_is_last(const struct ary_body *body, struct ary_bytes data);

@@ -7,7 +7,7 @@
 
 /* How often the peers are checked. So the memory of a peer that has left is not held for long, and
  * one check per second costs next to nothing. */
-enum { LOOK_MS = 1000 };
+enum { CHECK_MS = 1000 };
 
 /* The kinds in which the connection waits for bytes from the peer. */
 static const enum ary_deadline_kind waiting_kinds[] = {ARY_DEADLINE_HEADER, ARY_DEADLINE_BODY,
@@ -38,7 +38,7 @@ void ary_deadline_set(struct ary_deadlines *deadlines, struct ary_deadline *dead
 
 	ary_deadline_clear(deadlines, deadline);
 	deadline->kind = kind;
-	deadline->was_at_end = false;
+	deadline->was_at_eof = false;
 	deadline->at_ms = now_ms + queue->length_ms;
 	TAILQ_INSERT_TAIL(&queue->list, deadline, link);
 }
@@ -60,9 +60,9 @@ static bool has_waiting(const struct ary_deadlines *deadlines)
 }
 
 /* When to check the peers next, if any connection waits for bytes. */
-static uint64_t next_look_ms(const struct ary_deadlines *deadlines)
+static uint64_t next_check_ms(const struct ary_deadlines *deadlines)
 {
-	return deadlines->looked_ms + LOOK_MS;
+	return deadlines->checked_ms + CHECK_MS;
 }
 
 static int64_t rest_ms(uint64_t at_ms, uint64_t now_ms)
@@ -80,19 +80,19 @@ int64_t ary_deadlines_wait_ms(const struct ary_deadlines *deadlines, uint64_t no
 		if (first != NULL && (wait_ms < 0 || rest_ms(first->at_ms, now_ms) < wait_ms))
 			wait_ms = rest_ms(first->at_ms, now_ms);
 	}
-	if (has_waiting(deadlines) && rest_ms(next_look_ms(deadlines), now_ms) < wait_ms)
-		wait_ms = rest_ms(next_look_ms(deadlines), now_ms);
+	if (has_waiting(deadlines) && rest_ms(next_check_ms(deadlines), now_ms) < wait_ms)
+		wait_ms = rest_ms(next_check_ms(deadlines), now_ms);
 	return wait_ms;
 }
 
-bool ary_deadlines_break_off(struct ary_deadlines *deadlines)
+bool ary_deadlines_abort_bodies(struct ary_deadlines *deadlines)
 {
 	struct ary_deadline *deadline = TAILQ_FIRST(&deadlines->queues[ARY_DEADLINE_BODY].list);
 	bool is_any = false;
 
 	for (; deadline != NULL; deadline = TAILQ_NEXT(deadline, link)) {
 		deadline->keeps_output = true;
-		ary_net_stop_reading(deadline->fd);
+		ary_net_shutdown_read(deadline->fd);
 		is_any = true;
 	}
 	return is_any;
@@ -108,7 +108,7 @@ void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms)
 		       deadline->at_ms <= now_ms) {
 			ary_deadline_clear(deadlines, deadline);
 			if (deadline->keeps_output)
-				ary_net_stop_reading(deadline->fd);
+				ary_net_shutdown_read(deadline->fd);
 			else
 				ary_net_shutdown(deadline->fd);
 		}
@@ -121,11 +121,11 @@ static void drop_gone_of(struct ary_deadlines *deadlines, enum ary_deadline_kind
 
 	while (next != NULL) {
 		struct ary_deadline *deadline = next;
-		bool was_at_end = deadline->was_at_end;
+		bool was_at_eof = deadline->was_at_eof;
 
 		next = TAILQ_NEXT(deadline, link);
-		deadline->was_at_end = ary_net_is_at_end(deadline->fd);
-		if (!deadline->was_at_end || !was_at_end)
+		deadline->was_at_eof = ary_net_is_at_eof(deadline->fd);
+		if (!deadline->was_at_eof || !was_at_eof)
 			continue;
 		ary_deadline_clear(deadlines, deadline);
 		ary_net_shutdown(deadline->fd);
@@ -134,9 +134,9 @@ static void drop_gone_of(struct ary_deadlines *deadlines, enum ary_deadline_kind
 
 void ary_deadlines_drop_gone(struct ary_deadlines *deadlines, uint64_t now_ms)
 {
-	if (now_ms < next_look_ms(deadlines))
+	if (now_ms < next_check_ms(deadlines))
 		return;
-	deadlines->looked_ms = now_ms;
+	deadlines->checked_ms = now_ms;
 	for (size_t i = 0; i < sizeof(waiting_kinds) / sizeof(waiting_kinds[0]); i++)
 		drop_gone_of(deadlines, waiting_kinds[i]);
 }

@@ -29,7 +29,7 @@ struct ary_deadline {
 	enum ary_deadline_kind kind; /* ARY_DEADLINE_KINDS: none is set */
 	uint64_t at_ms;
 	int fd;		   /* shut down when the deadline expires */
-	bool was_at_end;   /* the last check found that the peer had gone */
+	bool was_at_eof;   /* the last check found that the peer had gone */
 	bool keeps_output; /* only reading ends, so that the peer can be told why */
 };
 
@@ -40,7 +40,7 @@ struct ary_deadline_queue {
 
 struct ary_deadlines {
 	struct ary_deadline_queue queues[ARY_DEADLINE_KINDS];
-	uint64_t looked_ms; /* when the peers were last checked */
+	uint64_t checked_ms; /* when the peers were last checked */
 };
 
 /* Initializes DEADLINES: none is set, and their lengths come from OPTIONS. */
@@ -65,7 +65,7 @@ void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms);
 
 /* Ends the reading from all sockets that wait for a body, so that their peers can be told why it
  * ends. False: there are none. */
-bool ary_deadlines_break_off(struct ary_deadlines *deadlines);
+bool ary_deadlines_abort_bodies(struct ary_deadlines *deadlines);
 
 /* Shuts down the sockets that wait for bytes (of a head, a body or the next request) from a peer
  * that has gone, and clears their deadlines. All that the peer sent must have been read.

@@ -22,9 +22,9 @@
 enum state {
 	STATE_IDLE,    /* between requests; the request line may have arrived */
 	STATE_BODY,    /* receives the body, then begins the call */
-	STATE_PASSING, /* waits in the middle of the body until a piece of it is stored */
+	STATE_STORING, /* waits in the middle of the body until a piece of it is stored */
 	STATE_DRAIN,   /* the response is set; discards the rest of the body, then replies */
-	STATE_SPENT,   /* replied in the middle of the body; discards some of the rest, then ends */
+	STATE_REPLIED, /* replied in the middle of the body; discards some of the rest, then ends */
 	STATE_PARKED,  /* waits for its reply */
 	STATE_REPLY,   /* the library sends the response */
 };
@@ -34,11 +34,11 @@ struct exchange {
 	struct MHD_Connection *connection;
 	struct ary_deadline deadline;
 	enum state state;
-	bool has_place;	   /* counts among the served connections; else it is surplus */
-	bool is_under_way; /* counted in the flight */
+	bool has_slot;	   /* counts among the served connections; else it is surplus */
+	bool is_in_flight; /* counted in the flight */
 	bool is_gone;	   /* the connection has ended before its reply was ready */
 	struct ary_http_request *request; /* NULL between two requests */
-	struct ary_spot spot;
+	struct ary_waiter waiter;
 };
 
 static void set_deadline(struct exchange *exchange, enum ary_deadline_kind kind)
@@ -50,10 +50,10 @@ static void set_deadline(struct exchange *exchange, enum ary_deadline_kind kind)
 /* ---- Connections ---- */
 
 /* A surplus connection becomes a normal one as soon as there is a place. */
-static void take_place(struct exchange *exchange)
+static void take_slot(struct exchange *exchange)
 {
-	if (!exchange->has_place)
-		exchange->has_place = ary_budget_take(exchange->shared->places, 1);
+	if (!exchange->has_slot)
+		exchange->has_slot = ary_budget_take(exchange->shared->slots, 1);
 }
 
 static struct exchange *create(struct ary_exchanges *shared, struct MHD_Connection *connection)
@@ -69,22 +69,22 @@ static struct exchange *create(struct ary_exchanges *shared, struct MHD_Connecti
 	exchange->connection = connection;
 	ary_deadline_init(&exchange->deadline, info->connect_fd);
 	set_deadline(exchange, ARY_DEADLINE_HEADER);
-	take_place(exchange);
+	take_slot(exchange);
 	return exchange;
 }
 
 static void reset(struct exchange *exchange)
 {
 	if (exchange->request != NULL && exchange->request->has_call) {
-		ary_settle_end(exchange->shared, exchange->request);
+		ary_finalize_end(exchange->shared, exchange->request);
 		ary_body_end(&exchange->request->body);
-		ary_call_release(&exchange->request->call);
+		ary_api_release_call(&exchange->request->call);
 	}
-	if (exchange->is_under_way) {
-		exchange->is_under_way = false;
+	if (exchange->is_in_flight) {
+		exchange->is_in_flight = false;
 		ary_flight_leave(exchange->shared->flight);
 	}
-	ary_http_requests_give(&exchange->shared->requests, exchange->request);
+	ary_request_pool_put(&exchange->shared->pool, exchange->request);
 	exchange->request = NULL;
 	exchange->state = STATE_IDLE;
 }
@@ -92,28 +92,28 @@ static void reset(struct exchange *exchange)
 static void destroy(struct exchange *exchange)
 {
 	reset(exchange);
-	if (exchange->has_place)
-		ary_budget_give(exchange->shared->places, 1);
+	if (exchange->has_slot)
+		ary_budget_give(exchange->shared->slots, 1);
 	free(exchange);
 }
 
 /* Handles the end of the connection. Destroys EXCHANGE (NULL is fine), unless its reply is not
  * ready yet. In that case EXCHANGE keeps its place, so that there are never more exchanges than
  * places. */
-static void leave(struct exchange *exchange)
+static void disconnect(struct exchange *exchange)
 {
 	if (exchange == NULL)
 		return;
 	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
-	exchange->is_gone = ary_waiting_abandon(&exchange->shared->waiting, &exchange->spot);
+	exchange->is_gone = ary_waiters_abandon(&exchange->shared->waiters, &exchange->waiter);
 	if (!exchange->is_gone)
 		destroy(exchange);
 }
 
-void ary_exchange_on_orphan(struct ary_spot *spot)
+void ary_exchange_on_orphan(struct ary_waiter *waiter)
 {
 	struct exchange *exchange =
-		(struct exchange *)(void *)((char *)spot - offsetof(struct exchange, spot));
+		(struct exchange *)(void *)((char *)waiter - offsetof(struct exchange, waiter));
 
 	if (exchange->is_gone)
 		destroy(exchange);
@@ -128,7 +128,7 @@ void ary_exchange_on_connection(void *context, struct MHD_Connection *connection
 		*socket = create(context, connection);
 		return;
 	}
-	leave(*socket);
+	disconnect(*socket);
 	*socket = NULL;
 	((struct ary_exchanges *)context)->has_changed = true;
 }
@@ -139,20 +139,20 @@ void ary_exchange_on_connection(void *context, struct MHD_Connection *connection
  * counts among the arrivals. A shutdown waits for both. */
 static void enter_flight(struct exchange *exchange)
 {
-	if (exchange->is_under_way)
+	if (exchange->is_in_flight)
 		return;
-	exchange->is_under_way = true;
+	exchange->is_in_flight = true;
 	exchange->request->arrived_ns = exchange->shared->now_ns;
 	ary_flight_enter(exchange->shared->flight);
 }
 
 /* Each part of a body may take as long as a whole reply. */
-static void give_time(void *context)
+static void begin_part(void *context)
 {
 	struct exchange *exchange = context;
 
 	/* The connection may have waited for this part. */
-	ARY_CHECK(ary_waiting_leave(&exchange->shared->waiting, &exchange->spot));
+	ARY_CHECK(ary_waiters_poll(&exchange->shared->waiters, &exchange->waiter));
 	set_deadline(exchange, ARY_DEADLINE_REPLY);
 }
 
@@ -162,7 +162,7 @@ static void wait_for_part(void *context)
 	struct exchange *exchange = context;
 
 	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
-	ary_waiting_take(&exchange->shared->waiting, &exchange->spot, exchange->connection, false);
+	ary_waiters_add(&exchange->shared->waiters, &exchange->waiter, exchange->connection, false);
 }
 
 /* Called on any thread. The exchange must not be touched afterwards. */
@@ -170,7 +170,7 @@ static void end_wait(void *context)
 {
 	struct exchange *exchange = context;
 
-	ary_waiting_wake(&exchange->shared->waiting, &exchange->spot);
+	ary_waiters_wake(&exchange->shared->waiters, &exchange->waiter);
 }
 
 /* The connection outlives a streamed body only if its last chunk is sent. */
@@ -178,8 +178,8 @@ static void end_stream(void *context, bool is_whole)
 {
 	struct exchange *exchange = context;
 
-	if (!is_whole || !exchange->request->takes_chunks)
-		ary_waiting_reap(&exchange->shared->waiting, exchange->connection);
+	if (!is_whole || !exchange->request->accepts_chunked)
+		ary_waiters_reap(&exchange->shared->waiters, exchange->connection);
 }
 
 /* Nothing else is left to do with the body of the request, so only the reply stays in memory while
@@ -191,18 +191,18 @@ static enum MHD_Result reply(struct exchange *exchange)
 	struct ary_call *call = &exchange->request->call;
 
 	enter_flight(exchange);
-	ary_waiting_go_on(&exchange->shared->waiting);
+	ary_waiters_note_work(&exchange->shared->waiters);
 	exchange->state = STATE_REPLY;
 	exchange->deadline.keeps_output = false;
 	set_deadline(exchange, ARY_DEADLINE_REPLY);
 	ary_body_end(&exchange->request->body);
-	ary_settle_response(exchange->shared, exchange->request);
-	if (call->response.is_kept)
-		return ary_reply_queue_kept(exchange->connection, &call->response,
-					    exchange->request->kept);
+	ary_finalize_response(exchange->shared, exchange->request);
+	if (call->response.is_cached)
+		return ary_reply_queue_cached(exchange->connection, &call->response,
+					      exchange->request->cached);
 	return ary_reply_queue(exchange->connection, &call->response, flight_bytes,
 			       exchange->shared->replies,
-			       (struct ary_reply_progress){give_time, &exchange->shared->waiting,
+			       (struct ary_reply_progress){begin_part, &exchange->shared->waiters,
 							   exchange, wait_for_part, end_wait,
 							   end_stream, exchange->shared->api});
 }
@@ -218,16 +218,16 @@ static enum MHD_Result reply_early(struct exchange *exchange)
 /* api calls this when the reply to a parked call is ready. */
 static void wake(struct ary_call *call)
 {
-	end_wait(call->host);
+	end_wait(call->http_context);
 }
 
 /* As wake: api calls this when a parked call waits for a key. */
 static void await_key(struct ary_call *call)
 {
-	struct exchange *exchange = call->host;
+	struct exchange *exchange = call->http_context;
 
-	ary_watchers_await(exchange->shared->watchers, &exchange->request->key_wait, call,
-			   exchange->deadline.fd);
+	ary_watchers_await_key(exchange->shared->watchers, &exchange->request->key_wait, call,
+			       exchange->deadline.fd);
 }
 
 /* Parks the request until its result is there; the library reads no more of it in the meantime. In
@@ -242,58 +242,58 @@ static enum MHD_Result park(struct exchange *exchange, enum state state)
 	exchange->state = state;
 	ary_deadline_clear(&exchange->shared->deadlines, &exchange->deadline);
 	call->wake = wake;
-	ary_waiting_take(&exchange->shared->waiting, &exchange->spot, exchange->connection,
-			 briefly);
+	ary_waiters_add(&exchange->shared->waiters, &exchange->waiter, exchange->connection,
+			briefly);
 	ary_api_launch(exchange->shared->api, call);
 	return MHD_YES;
 }
 
 /* Lets another thread send the reply, or refuses the request if that is not possible. */
-static enum MHD_Result hand_over(struct exchange *exchange)
+static enum MHD_Result hijack(struct exchange *exchange)
 {
 	struct ary_exchanges *shared = exchange->shared;
-	const struct ary_hand_over what = {
+	const struct ary_hijack args = {
 		.shared = shared,
 		.connection = exchange->connection,
 		.fd = exchange->deadline.fd,
-		.spot = &exchange->spot,
-		.is_chunked = exchange->request->takes_chunks,
+		.waiter = &exchange->waiter,
+		.is_chunked = exchange->request->accepts_chunked,
 	};
 
 	/* Without memory for the head, the response is an error by now. */
 	if (exchange->request->call.response.status != 200 ||
-	    !ary_hand_over(&what, &exchange->request->call)) {
+	    !ary_hijack(&args, &exchange->request->call)) {
 		ary_budget_give(ary_api_watchers(shared->api), 1);
 		ary_api_refuse_watcher(shared->api, &exchange->request->call);
 		return reply(exchange);
 	}
-	ary_settle_count(shared, exchange->request);
+	ary_finalize_count(shared, exchange->request);
 	ary_deadline_clear(&shared->deadlines, &exchange->deadline);
-	ary_waiting_go_on(&shared->waiting);
-	exchange->state = STATE_SPENT;
+	ary_waiters_note_work(&shared->waiters);
+	exchange->state = STATE_REPLIED;
 	return MHD_YES;
 }
 
-static enum MHD_Result take_step(struct exchange *exchange, enum ary_step step)
+static enum MHD_Result handle_step(struct exchange *exchange, enum ary_step step)
 {
 	if (step == ARY_STEP_PARK)
 		return park(exchange, STATE_PARKED);
-	if (step == ARY_STEP_HAND_OVER)
-		return hand_over(exchange);
+	if (step == ARY_STEP_HIJACK)
+		return hijack(exchange);
 	return reply(exchange);
 }
 
 static enum MHD_Result begin(struct exchange *exchange)
 {
 	enter_flight(exchange);
-	if (!ary_settle_trailers(exchange->shared, exchange->request, exchange->connection)) {
-		ary_settle_refuse_head(exchange->shared, exchange->request);
+	if (!ary_finalize_trailers(exchange->shared, exchange->request, exchange->connection)) {
+		ary_finalize_refuse_head(exchange->shared, exchange->request);
 		return reply(exchange);
 	}
 	enum ary_step step = ary_api_begin(exchange->shared->api, &exchange->request->call);
 
-	if (step != ARY_STEP_RESPOND || !ary_settle_defer(exchange->shared, exchange->request))
-		return take_step(exchange, step);
+	if (step != ARY_STEP_RESPOND || !ary_finalize_defer(exchange->shared, exchange->request))
+		return handle_step(exchange, step);
 	exchange->state = STATE_DRAIN;
 	return MHD_YES;
 }
@@ -301,7 +301,8 @@ static enum MHD_Result begin(struct exchange *exchange)
 static enum MHD_Result finish(struct exchange *exchange)
 {
 	exchange->state = STATE_REPLY;
-	return take_step(exchange, ary_api_finish(exchange->shared->api, &exchange->request->call));
+	return handle_step(exchange,
+			   ary_api_finish(exchange->shared->api, &exchange->request->call));
 }
 
 /* ---- The head ---- */
@@ -318,9 +319,9 @@ void *ary_exchange_on_target(void *context, const char *target, struct MHD_Conne
 	if (exchange->deadline.kind != ARY_DEADLINE_HEADER)
 		set_deadline(exchange, ARY_DEADLINE_HEADER);
 	if (exchange->request == NULL)
-		exchange->request = ary_http_requests_take(&exchange->shared->requests);
+		exchange->request = ary_request_pool_get(&exchange->shared->pool);
 	if (exchange->request != NULL)
-		ary_http_request_take_target(exchange->request, target != NULL ? target : "");
+		ary_http_request_set_target(exchange->request, target != NULL ? target : "");
 	return exchange;
 }
 
@@ -328,15 +329,15 @@ void *ary_exchange_on_target(void *context, const char *target, struct MHD_Conne
  * ends with this reply, but some more of the body is discarded first: closing a socket with unread
  * data resets the connection, and the client could lose the reply. A surplus connection ends at
  * once, because probes need its place. */
-static enum MHD_Result tell_at_once(struct exchange *exchange)
+static enum MHD_Result reply_directly(struct exchange *exchange)
 {
 	struct ary_call *call = &exchange->request->call;
 
-	ary_settle_count(exchange->shared, exchange->request);
+	ary_finalize_count(exchange->shared, exchange->request);
 	bool is_sent = ary_reply_send_early(exchange->deadline.fd, &call->response,
 					    ary_reply_is_size_only(call));
-	exchange->state = STATE_SPENT;
-	return is_sent && !call->is_surplus ? MHD_YES : MHD_NO;
+	exchange->state = STATE_REPLIED;
+	return is_sent && !call->is_over_limit ? MHD_YES : MHD_NO;
 }
 
 /* A client that waits for `100 Continue` sends no body after a refusal. Otherwise a body that is
@@ -346,11 +347,12 @@ static enum MHD_Result refuse(struct exchange *exchange, const struct ary_reques
 	const struct ary_call *call = &exchange->request->call;
 	bool is_long = call->request.has_length && !ary_body_is_short(&exchange->request->body);
 
-	ary_body_let_go(&exchange->request->body);
-	if (call->request.has_body && (framing->expects_continue || (is_long && call->is_surplus)))
+	ary_body_release(&exchange->request->body);
+	if (call->request.has_body &&
+	    (framing->expects_continue || (is_long && call->is_over_limit)))
 		return reply_early(exchange);
 	if (is_long)
-		return tell_at_once(exchange);
+		return reply_directly(exchange);
 	exchange->state = STATE_DRAIN;
 	return MHD_YES;
 }
@@ -370,7 +372,7 @@ static enum MHD_Result admit(struct exchange *exchange, const struct ary_request
 	if (call->request.has_body)
 		set_deadline(exchange, ARY_DEADLINE_BODY);
 	if (framing->expects_continue)
-		ary_waiting_go_on(&exchange->shared->waiting);
+		ary_waiters_note_work(&exchange->shared->waiters);
 	if (step != ARY_STEP_GO_ON)
 		return refuse(exchange, framing);
 	status = ary_body_make_room(&exchange->request->body);
@@ -379,25 +381,26 @@ static enum MHD_Result admit(struct exchange *exchange, const struct ary_request
 		return refuse(exchange, framing);
 	}
 	if (!ary_header_space_fits_write(call, exchange->request->room_bytes)) {
-		ary_settle_refuse_head(exchange->shared, exchange->request);
+		ary_finalize_refuse_head(exchange->shared, exchange->request);
 		return refuse(exchange, framing);
 	}
-	ary_body_await(&exchange->request->body, &exchange->shared->arrivals);
+	ary_body_track(&exchange->request->body, &exchange->shared->inbound);
 	exchange->state = STATE_BODY;
 	return MHD_YES;
 }
 
-static bool find_kept(struct ary_call *call, uint64_t seq, uint64_t now_ms)
+static bool find_cached(struct ary_call *call, uint64_t seq, uint64_t now_ms)
 {
-	struct exchange *exchange = call->host;
+	struct exchange *exchange = call->http_context;
 
-	return ary_settle_find_cached(exchange->shared, exchange->request, seq, now_ms);
+	return ary_finalize_find_cached(exchange->shared, exchange->request, seq, now_ms);
 }
 
-static enum MHD_Result take_head(struct exchange *exchange, const char *method, const char *version)
+static enum MHD_Result handle_head(struct exchange *exchange, const char *method,
+				   const char *version)
 {
 	struct ary_request_framing framing;
-	struct ary_request_finding finding;
+	struct ary_request_error error;
 	struct ary_request_layout layout;
 	struct ary_http_request *request = exchange->request;
 	struct ary_call *call;
@@ -406,32 +409,32 @@ static enum MHD_Result take_head(struct exchange *exchange, const char *method, 
 		return MHD_NO;
 	call = &request->call;
 	ary_call_init(call);
-	call->host = exchange;
+	call->http_context = exchange;
 	call->client_fd = exchange->deadline.fd;
-	call->find_kept = find_kept;
+	call->find_cached = find_cached;
 	call->await_key = exchange->shared->watchers != NULL ? await_key : NULL;
 	request->has_call = true;
-	request->takes_chunks = strcmp(version, MHD_HTTP_VERSION_1_0) != 0;
-	take_place(exchange);
-	call->is_surplus = !exchange->has_place;
+	request->accepts_chunked = strcmp(version, MHD_HTTP_VERSION_1_0) != 0;
+	take_slot(exchange);
+	call->is_over_limit = !exchange->has_slot;
 	call->is_for_probes = exchange->shared->is_for_probes;
 	call->request.method = ary_bytes_of(method);
 	call->request.target = ary_buf_view(&request->target);
-	bool has_fields = ary_http_request_take_fields(request, exchange->connection,
-						       exchange->shared->room_bytes);
-	ary_settle_note_client(exchange->shared, request, exchange->deadline.fd);
+	bool has_fields = ary_http_request_set_fields(request, exchange->connection,
+						      exchange->shared->room_bytes);
+	ary_finalize_note_client(exchange->shared, request, exchange->deadline.fd);
 	if (!has_fields) {
 		ary_api_refuse_body(exchange->shared->api, call, ARY_NO_MEMORY);
 		return reply_early(exchange);
 	}
 	layout = (struct ary_request_layout){&call->request, request->target_start,
 					     ary_bytes_of(version)};
-	if (ary_request_check(&call->request, layout.version, &framing, &finding) &&
-	    (exchange->shared->library.is_strict || ary_request_check_layout(&layout, &finding))) {
+	if (ary_request_check(&call->request, layout.version, &framing, &error) &&
+	    (exchange->shared->library.is_strict || ary_request_check_layout(&layout, &error))) {
 		ary_http_request_trim_fields(request);
 		return admit(exchange, &framing);
 	}
-	ary_api_refuse(exchange->shared->api, call, finding.status, finding.slug, finding.detail);
+	ary_api_refuse(exchange->shared->api, call, error.status, error.slug, error.detail);
 	return reply_early(exchange);
 }
 
@@ -439,26 +442,26 @@ static enum MHD_Result take_head(struct exchange *exchange, const char *method, 
 
 /* The response was set in the middle of the body. If the rest is known to be short, it is read to
  * its end, and the connection stays open. */
-static enum MHD_Result answer_in_body(struct exchange *exchange)
+static enum MHD_Result reply_in_body(struct exchange *exchange)
 {
-	ary_body_let_go(&exchange->request->body);
+	ary_body_release(&exchange->request->body);
 	if (ary_body_is_short(&exchange->request->body)) {
 		exchange->state = STATE_DRAIN;
 		return MHD_YES;
 	}
-	return tell_at_once(exchange);
+	return reply_directly(exchange);
 }
 
 /* Has a piece of the body stored. The library keeps the bytes of the next piece, and passes them on
  * after the suspension. There must be some: otherwise nothing would happen until the client sends
  * more. */
-static enum MHD_Result pass(struct exchange *exchange)
+static enum MHD_Result store_chunk(struct exchange *exchange)
 {
 	if (exchange->shared->is_closing)
 		return MHD_NO;
-	if (ary_api_pass(exchange->shared->api, &exchange->request->call) == ARY_STEP_PARK)
-		return park(exchange, STATE_PASSING);
-	return answer_in_body(exchange);
+	if (ary_api_begin_chunk(exchange->shared->api, &exchange->request->call) == ARY_STEP_PARK)
+		return park(exchange, STATE_STORING);
+	return reply_in_body(exchange);
 }
 
 /* Passes on what has come. Each line may take as long as a whole body. */
@@ -471,25 +474,25 @@ static enum MHD_Result stream(struct exchange *exchange, struct ary_bytes *data)
 	if (memchr(before.data, '\n', before.size - data->size) != NULL)
 		set_deadline(exchange, ARY_DEADLINE_BODY);
 	if (step == ARY_STEP_PARK)
-		return park(exchange, STATE_PASSING);
-	return step == ARY_STEP_RESPOND ? answer_in_body(exchange) : MHD_YES;
+		return park(exchange, STATE_STORING);
+	return step == ARY_STEP_RESPOND ? reply_in_body(exchange) : MHD_YES;
 }
 
 /* Each MiB may take as long as a short body. */
-static enum MHD_Result keep(struct exchange *exchange, struct ary_bytes *data)
+static enum MHD_Result buffer_body(struct exchange *exchange, struct ary_bytes *data)
 {
 	struct ary_call *call = &exchange->request->call;
 	struct ary_body *body = &exchange->request->body;
 	uint64_t before = body->received_bytes >> 20;
-	enum ary_status status = ary_body_keep(body, data);
+	enum ary_status status = ary_body_buffer(body, data);
 
 	if (body->received_bytes >> 20 != before)
 		set_deadline(exchange, ARY_DEADLINE_BODY);
 	if (status == ARY_OK)
-		return data->size > 0 ? pass(exchange) : MHD_YES;
+		return data->size > 0 ? store_chunk(exchange) : MHD_YES;
 	ary_api_refuse_body(exchange->shared->api, call, status);
 	if (call->body_bytes_max > 0)
-		return answer_in_body(exchange);
+		return reply_in_body(exchange);
 	/* The request may not have a body. Discards it as if the head had been refused. */
 	exchange->state = STATE_DRAIN;
 	return MHD_YES;
@@ -501,30 +504,30 @@ static enum MHD_Result keep(struct exchange *exchange, struct ary_bytes *data)
 static enum MHD_Result drain(struct exchange *exchange, struct ary_bytes *data)
 {
 	struct ary_body *body = &exchange->request->body;
-	bool is_told = exchange->state == STATE_SPENT;
+	bool has_replied = exchange->state == STATE_REPLIED;
 	uint64_t before = body->drained_bytes >> 20;
-	bool goes_on = ary_body_drain(body, *data, is_told);
+	bool goes_on = ary_body_drain(body, *data, has_replied);
 
 	data->size = 0;
-	if (is_told && body->drained_bytes >> 20 != before)
+	if (has_replied && body->drained_bytes >> 20 != before)
 		set_deadline(exchange, ARY_DEADLINE_BODY);
 	if (goes_on)
 		return MHD_YES;
-	return is_told ? MHD_NO : answer_in_body(exchange);
+	return has_replied ? MHD_NO : reply_in_body(exchange);
 }
 
 /* The library will pass on the rest of DATA again, and more bytes may have arrived by then. */
-static enum MHD_Result take_body(struct exchange *exchange, struct ary_bytes *data)
+static enum MHD_Result handle_body(struct exchange *exchange, struct ary_bytes *data)
 {
 	enum MHD_Result result = MHD_YES;
 
 	if (!ary_body_is_last(&exchange->request->body, *data))
-		ary_waiting_go_on(&exchange->shared->waiting);
+		ary_waiters_note_work(&exchange->shared->waiters);
 	if (exchange->request->call.is_streamed && exchange->state == STATE_BODY)
 		result = stream(exchange, data);
 	if (exchange->state == STATE_BODY && data->size > 0)
-		result = keep(exchange, data);
-	if (result == MHD_YES && exchange->state != STATE_BODY && exchange->state != STATE_PASSING)
+		result = buffer_body(exchange, data);
+	if (result == MHD_YES && exchange->state != STATE_BODY && exchange->state != STATE_STORING)
 		result = drain(exchange, data);
 	return result;
 }
@@ -534,16 +537,16 @@ static enum MHD_Result resume_body(struct exchange *exchange)
 {
 	exchange->state = STATE_BODY;
 	set_deadline(exchange, ARY_DEADLINE_BODY);
-	if (ary_api_passed(exchange->shared->api, &exchange->request->call) == ARY_STEP_GO_ON)
+	if (ary_api_finish_chunk(exchange->shared->api, &exchange->request->call) == ARY_STEP_GO_ON)
 		return MHD_YES;
-	return answer_in_body(exchange);
+	return reply_in_body(exchange);
 }
 
 static enum MHD_Result end_body(struct exchange *exchange)
 {
 	if (exchange->state == STATE_DRAIN)
 		return reply(exchange);
-	if (exchange->state == STATE_SPENT || exchange->shared->is_closing)
+	if (exchange->state == STATE_REPLIED || exchange->shared->is_closing)
 		return MHD_NO;
 	ARY_CHECK(exchange->state == STATE_BODY);
 	return begin(exchange);
@@ -554,7 +557,7 @@ enum MHD_Result ary_exchange_on_request(void *context, struct MHD_Connection *co
 					const char *data, size_t *data_size, void **request)
 {
 	struct exchange *exchange = *request;
-	struct ary_bytes piece = {(const uint8_t *)data, *data_size};
+	struct ary_bytes input = {(const uint8_t *)data, *data_size};
 	enum MHD_Result result;
 
 	(void)context;
@@ -562,18 +565,18 @@ enum MHD_Result ary_exchange_on_request(void *context, struct MHD_Connection *co
 	(void)url;
 	if (exchange == NULL)
 		return MHD_NO;
-	if (!ary_waiting_leave(&exchange->shared->waiting, &exchange->spot))
+	if (!ary_waiters_poll(&exchange->shared->waiters, &exchange->waiter))
 		return MHD_YES;
 	if (exchange->state == STATE_IDLE)
-		return take_head(exchange, method, version);
+		return handle_head(exchange, method, version);
 	if (exchange->state == STATE_PARKED)
 		return finish(exchange);
-	if (exchange->state == STATE_PASSING && resume_body(exchange) != MHD_YES)
+	if (exchange->state == STATE_STORING && resume_body(exchange) != MHD_YES)
 		return MHD_NO;
-	if (piece.size == 0)
+	if (input.size == 0)
 		return end_body(exchange);
-	result = take_body(exchange, &piece);
-	*data_size = piece.size;
+	result = handle_body(exchange, &input);
+	*data_size = input.size;
 	return result;
 }
 
@@ -588,12 +591,12 @@ void ary_exchange_on_completed(void *context, struct MHD_Connection *connection,
 	*request = NULL;
 	if (exchange == NULL)
 		return;
-	ary_waiting_go_on(&exchange->shared->waiting);
-	if (ary_waiting_abandon(&exchange->shared->waiting, &exchange->spot))
+	ary_waiters_note_work(&exchange->shared->waiters);
+	if (ary_waiters_abandon(&exchange->shared->waiters, &exchange->waiter))
 		return;
 	if (exchange->state == STATE_BODY && exchange->deadline.keeps_output)
-		exchange->request->told_status =
-			ary_body_break_off(&exchange->request->body, exchange->deadline.fd);
+		exchange->request->abort_status =
+			ary_body_abort(&exchange->request->body, exchange->deadline.fd);
 	exchange->deadline.keeps_output = false;
 	reset(exchange);
 	set_deadline(exchange, ARY_DEADLINE_IDLE);

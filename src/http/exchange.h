@@ -51,12 +51,12 @@ struct ary_library {
 struct ary_exchanges {
 	struct ary_api *api;
 	struct ary_flight *flight;
-	struct ary_budget *places;
+	struct ary_budget *slots;
 	struct ary_reply_cache *replies;
 	struct ary_library library;
-	struct ary_watchers *watchers;	   /* borrowed; NULL: no client can read changes */
-	int dead_fd;			   /* takes the place of sockets that change hands */
-	struct ary_http_requests requests; /* free ones, to be used again */
+	struct ary_watchers *watchers; /* borrowed; NULL: no client can read changes */
+	int dead_fd;		       /* takes the place of sockets that change hands */
+	struct ary_request_pool pool;  /* free ones, to be used again */
 	size_t room_bytes; /* of each connection, for the heads of a request and its reply */
 	struct ary_deadlines deadlines;
 	uint64_t now_ns;     /* of this turn of the loop */
@@ -64,15 +64,15 @@ struct ary_exchanges {
 	bool is_for_probes;  /* answer nothing else */
 	bool is_closing;     /* the loop ends: requests that have not begun are dropped */
 	bool has_changed;    /* connections may have come or gone in this turn of the loop */
-	bool has_read_value; /* in this turn, see ary_settle_defer */
-	struct ary_waiting waiting;
-	struct ary_arrivals arrivals;
-	struct ary_traffic *traffic;	   /* borrowed from `api` */
+	bool has_read_value; /* in this turn, see ary_finalize_defer */
+	struct ary_waiters waiters;
+	struct ary_inbound_bodies inbound;
+	struct ary_request_stats *traffic; /* borrowed from `api` */
 	struct ary_access_log *access_log; /* NULL: none is wanted */
 };
 
-/* The on_orphan callback of `waiting`, see http/suspend.h. */
-void ary_exchange_on_orphan(struct ary_spot *spot);
+/* The on_orphan callback of `waiters`, see http/suspend.h. */
+void ary_exchange_on_orphan(struct ary_waiter *waiter);
 
 /* The library's callbacks; CONTEXT is the struct ary_exchanges. */
 void ary_exchange_on_connection(void *context, struct MHD_Connection *connection, void **socket,

@@ -8,8 +8,8 @@
 
 /* ---- Counting ---- */
 
-void ary_settle_note_client(const struct ary_exchanges *shared, struct ary_http_request *request,
-			    int fd)
+void ary_finalize_note_client(const struct ary_exchanges *shared, struct ary_http_request *request,
+			      int fd)
 {
 	const struct ary_request *head = &request->call.request;
 	struct ary_bytes forwarded = {NULL, 0};
@@ -19,7 +19,7 @@ void ary_settle_note_client(const struct ary_exchanges *shared, struct ary_http_
 	for (size_t i = 0; i < head->field_count; i++)
 		if (ary_bytes_are_caseless(head->fields[i].name, "X-Forwarded-For"))
 			forwarded = head->fields[i].value;
-	ary_client_find(fd, forwarded, request->client);
+	ary_peer_address_get(fd, forwarded, request->client);
 }
 
 static void account(struct ary_exchanges *shared, struct ary_http_request *request,
@@ -30,19 +30,19 @@ static void account(struct ary_exchanges *shared, struct ary_http_request *reque
 	outcome->is_partial = request->arrived_ns == 0;
 	if (!outcome->is_partial)
 		outcome->duration_ns = ary_monotonic_ns(ary_env_posix()) - request->arrived_ns;
-	ary_traffic_count(shared->traffic, &request->call, outcome);
+	ary_request_stats_count(shared->traffic, &request->call, outcome);
 	if (shared->access_log != NULL)
 		ary_access_log_add(shared->access_log, &request->call, outcome);
 }
 
 static uint64_t body_bytes(const struct ary_exchanges *shared, const struct ary_call *call)
 {
-	if (call->response.is_kept)
+	if (call->response.is_cached)
 		return ary_reply_cache_body_bytes(shared->replies, call->response.value_seq);
 	return ary_reply_is_size_only(call) ? 0 : call->response.body.size;
 }
 
-void ary_settle_count(struct ary_exchanges *shared, struct ary_http_request *request)
+void ary_finalize_count(struct ary_exchanges *shared, struct ary_http_request *request)
 {
 	struct ary_outcome outcome = {
 		.status = request->call.response.status,
@@ -52,14 +52,14 @@ void ary_settle_count(struct ary_exchanges *shared, struct ary_http_request *req
 	account(shared, request, &outcome);
 }
 
-void ary_settle_end(struct ary_exchanges *shared, struct ary_http_request *request)
+void ary_finalize_end(struct ary_exchanges *shared, struct ary_http_request *request)
 {
 	struct ary_outcome outcome = {.status = ARY_STATUS_CLIENT_GONE};
 
 	if (request->is_counted)
 		return;
-	if (request->told_status > 0)
-		outcome.status = request->told_status;
+	if (request->abort_status > 0)
+		outcome.status = request->abort_status;
 	/* The id may be in the memory of the connection, which is gone. */
 	request->call.request_id = (struct ary_bytes){NULL, 0};
 	account(shared, request, &outcome);
@@ -67,14 +67,14 @@ void ary_settle_end(struct ary_exchanges *shared, struct ary_http_request *reque
 
 /* ---- Responses ---- */
 
-void ary_settle_refuse_head(struct ary_exchanges *shared, struct ary_http_request *request)
+void ary_finalize_refuse_head(struct ary_exchanges *shared, struct ary_http_request *request)
 {
 	ary_api_refuse(shared->api, &request->call, 431, "headers-too-large",
 		       "the head leaves no room for the head of the reply; a cookie counts twice");
 }
 
-bool ary_settle_trailers(const struct ary_exchanges *shared, struct ary_http_request *request,
-			 struct MHD_Connection *connection)
+bool ary_finalize_trailers(const struct ary_exchanges *shared, struct ary_http_request *request,
+			   struct MHD_Connection *connection)
 {
 	const struct ary_request *head = &request->call.request;
 
@@ -92,27 +92,27 @@ static bool is_read(const struct ary_call *call)
 
 /* Replaces a response whose head does not fit. This is only done for reads: a write is already
  * committed when its reply is built, so the room for its reply was checked before. */
-static void mind_room(struct ary_exchanges *shared, struct ary_http_request *request)
+static void check_header_space(struct ary_exchanges *shared, struct ary_http_request *request)
 {
 	const struct ary_call *call = &request->call;
 
 	if (call->response.status < 400 && is_read(call) &&
 	    !ary_header_space_fits(&call->response, request->room_bytes))
-		ary_settle_refuse_head(shared, request);
+		ary_finalize_refuse_head(shared, request);
 }
 
-bool ary_settle_find_cached(const struct ary_exchanges *shared, struct ary_http_request *request,
-			    uint64_t seq, uint64_t now_ms)
+bool ary_finalize_find_cached(const struct ary_exchanges *shared, struct ary_http_request *request,
+			      uint64_t seq, uint64_t now_ms)
 {
-	if (request->room_bytes < ARY_REPLY_CACHE_ANSWER_BYTES_MAX + ARY_HEADER_SPACE_LIBRARY_BYTES)
+	if (request->room_bytes < ARY_REPLY_CACHE_ENTRY_BYTES_MAX + ARY_HEADER_SPACE_LIBRARY_BYTES)
 		return false;
-	request->kept = ary_reply_cache_find(shared->replies, seq, now_ms);
-	return request->kept != NULL;
+	request->cached = ary_reply_cache_find(shared->replies, seq, now_ms);
+	return request->cached != NULL;
 }
 
 /* A deferred value is not charged to the flight bytes yet. So it must be small beside the memory
  * that its connection has anyway. Only tested versions of the library are known to ask again. */
-bool ary_settle_defer(struct ary_exchanges *shared, const struct ary_http_request *request)
+bool ary_finalize_defer(struct ary_exchanges *shared, const struct ary_http_request *request)
 {
 	enum { DEFERRED_BYTES_MAX = 4096 };
 	const struct ary_response *response = &request->call.response;
@@ -124,17 +124,17 @@ bool ary_settle_defer(struct ary_exchanges *shared, const struct ary_http_reques
 		shared->has_read_value = true;
 		return false;
 	}
-	ary_waiting_go_on(&shared->waiting);
+	ary_waiters_note_work(&shared->waiters);
 	return true;
 }
 
-void ary_settle_response(struct ary_exchanges *shared, struct ary_http_request *request)
+void ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request *request)
 {
 	struct ary_budget *flight_bytes = ary_api_flight_bytes(shared->api);
 	struct ary_call *call = &request->call;
 
-	if (!call->response.is_kept) {
-		mind_room(shared, request);
+	if (!call->response.is_cached) {
+		check_header_space(shared, request);
 		if (ary_reply_is_size_only(call))
 			ary_reply_drop_body(&call->response);
 		if (!ary_reply_charge(&call->response, is_read(call), flight_bytes)) {
@@ -142,5 +142,5 @@ void ary_settle_response(struct ary_exchanges *shared, struct ary_http_request *
 			ARY_CHECK(ary_reply_charge(&call->response, false, flight_bytes));
 		}
 	}
-	ary_settle_count(shared, request);
+	ary_finalize_count(shared, request);
 }

@@ -6,7 +6,7 @@
 
 enum {
 	/* The library's record of a field, a parameter or a cookie. */
-	NOTE_BYTES = 64,
+	ENTRY_BYTES = 64,
 	/* The same, the bytes between a name and its value, the end of the line, and a little white
 	 * space. */
 	FIELD_BYTES = 72,
@@ -22,7 +22,7 @@ enum {
 	 * in addition as a field. */
 	METADATA_BYTES = 4096 + 64 * 16,
 	/* The head of a reply, without a Location and without metadata. */
-	ANSWER_BYTES = 2048,
+	REPLY_HEAD_BYTES = 2048,
 };
 
 static size_t larger(size_t a, size_t b)
@@ -50,7 +50,7 @@ size_t ary_header_space_total(const struct ary_server_options *options)
 		larger((size_t)options->target_bytes_max, key + larger(key, METADATA_BYTES));
 
 	return target + (size_t)options->header_bytes_max +
-	       (size_t)options->header_fields_max * FIELD_BYTES + LINE_BYTES + ANSWER_BYTES;
+	       (size_t)options->header_fields_max * FIELD_BYTES + LINE_BYTES + REPLY_HEAD_BYTES;
 }
 
 static size_t left_of(size_t room, size_t bytes)
@@ -68,13 +68,13 @@ static size_t cookie_bytes(const struct ary_request *request)
 
 		if (field->name.size == strlen(MHD_HTTP_HEADER_COOKIE) &&
 		    ary_bytes_are_caseless(field->name, MHD_HTTP_HEADER_COOKIE))
-			bytes += field->value.size + NOTE_BYTES;
+			bytes += field->value.size + ENTRY_BYTES;
 	}
 	return bytes;
 }
 
 size_t ary_header_space_after_head(struct MHD_Connection *connection,
-				   const struct ary_request *request, size_t note_count,
+				   const struct ary_request *request, size_t entry_count,
 				   size_t total)
 {
 	const union MHD_ConnectionInfo *info =
@@ -82,8 +82,8 @@ size_t ary_header_space_after_head(struct MHD_Connection *connection,
 
 	if (info == NULL)
 		return 0;
-	return left_of(total, info->header_size + note_count * NOTE_BYTES + cookie_bytes(request) +
-				      ROUNDING_BYTES);
+	return left_of(total, info->header_size + entry_count * ENTRY_BYTES +
+				      cookie_bytes(request) + ROUNDING_BYTES);
 }
 
 /* The addresses and the number of the trailers. */
@@ -121,16 +121,16 @@ size_t ary_header_space_after_trailers(struct MHD_Connection *connection, bool i
 	if (!is_tested)
 		return left_of(bytes, trailers.bytes + trailers.count * FIELD_BYTES);
 	return left_of(bytes,
-		       (size_t)(trailers.end - trailers.start) + trailers.count * NOTE_BYTES);
+		       (size_t)(trailers.end - trailers.start) + trailers.count * ENTRY_BYTES);
 }
 
 bool ary_header_space_fits_write(const struct ary_call *call, size_t bytes)
 {
 	if (call->method == ARY_DELETE)
-		return bytes >= ANSWER_BYTES;
+		return bytes >= REPLY_HEAD_BYTES;
 	if (call->method != ARY_PUT && call->method != ARY_POST)
 		return true;
-	return bytes >= ANSWER_BYTES + PATH_BYTES + call->tail.size * ENCODED_BYTES;
+	return bytes >= REPLY_HEAD_BYTES + PATH_BYTES + call->key.size * ENCODED_BYTES;
 }
 
 bool ary_header_space_fits(const struct ary_response *response, size_t bytes)

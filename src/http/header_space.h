@@ -25,10 +25,10 @@ enum { ARY_HEADER_SPACE_LIBRARY_BYTES = 256 };
 size_t ary_header_space_total(const struct ary_server_options *options);
 
 /* How many of TOTAL bytes remain for the head of the reply after the head of REQUEST, which
- * CONNECTION has just received. NOTE_COUNT: how many fields, parameters and cookies the library has
- * noted. */
+ * CONNECTION has just received. ENTRY_COUNT: how many fields, parameters and cookies the library
+ * has noted. */
 size_t ary_header_space_after_head(struct MHD_Connection *connection,
-				   const struct ary_request *request, size_t note_count,
+				   const struct ary_request *request, size_t entry_count,
 				   size_t total);
 
 /* How many of BYTES remain after the trailers of the body that CONNECTION has just received.

@@ -20,17 +20,17 @@
 #include "http/exchange.h"
 #include "http/suspend.h"
 
-struct ary_hand_over {
+struct ary_hijack {
 	struct ary_exchanges *shared;
 	struct MHD_Connection *connection;
-	int fd;		       /* of the connection */
-	struct ary_spot *spot; /* must be free, and live until its turn comes */
+	int fd;			   /* of the connection */
+	struct ary_waiter *waiter; /* must be free, and live until its turn comes */
 	bool is_chunked;
 };
 
-/* Hands over the connection in WHAT, with the response to CALL. The library's callback for the
+/* Hands over the connection in ARGS, with the response to CALL. The library's callback for the
  * request is called once more afterwards, and must end the connection. False: there is no memory or
  * no descriptor for it, and nothing has changed. */
-ARY_MUST_CHECK bool ary_hand_over(const struct ary_hand_over *what, const struct ary_call *call);
+ARY_MUST_CHECK bool ary_hijack(const struct ary_hijack *args, const struct ary_call *call);
 
 #endif

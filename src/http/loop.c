@@ -22,7 +22,7 @@ struct ary_loop {
 	struct ary_exchanges exchanges;
 	struct ary_reply_cache replies;
 	struct MHD_Daemon *daemon;
-	struct ary_sockets sockets;
+	struct ary_poller poller;
 	struct ary_thread thread;
 	bool has_thread;
 	struct ary_listener listener;
@@ -50,8 +50,8 @@ static size_t leave_escaped(void *context, struct MHD_Connection *connection, ch
 }
 
 /* Clients cause most of the library's messages, so they are only for debugging. */
-__attribute__((format(printf, 2, 0))) static void tell(void *context, const char *format,
-						       va_list values)
+__attribute__((format(printf, 2, 0))) static void log_message(void *context, const char *format,
+							      va_list values)
 {
 	char text[ARY_ERROR_TEXT_BYTES];
 	char quoted[ARY_DIAG_QUOTED_BYTES];
@@ -77,8 +77,8 @@ static enum ary_status start_daemon(struct ary_loop *loop, const struct ary_loop
 	loop->daemon = MHD_start_daemon(
 		MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG |
 			MHD_USE_NO_LISTEN_SOCKET,
-		0, NULL, NULL, ary_exchange_on_request, exchanges, MHD_OPTION_EXTERNAL_LOGGER, tell,
-		NULL, MHD_OPTION_CONNECTION_LIMIT, options->connections_max,
+		0, NULL, NULL, ary_exchange_on_request, exchanges, MHD_OPTION_EXTERNAL_LOGGER,
+		log_message, NULL, MHD_OPTION_CONNECTION_LIMIT, options->connections_max,
 		MHD_OPTION_CONNECTION_TIMEOUT, 0U, MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory_bytes,
 		MHD_OPTION_STRICT_FOR_CLIENT, exchanges->library.is_strict ? 1 : 0,
 		MHD_OPTION_UNESCAPE_CALLBACK, leave_escaped, NULL, MHD_OPTION_URI_LOG_CALLBACK,
@@ -89,7 +89,7 @@ static enum ary_status start_daemon(struct ary_loop *loop, const struct ary_loop
 		return ary_fail(err, ARY_IO, "cannot start the HTTP library");
 	info = MHD_get_daemon_info(loop->daemon, MHD_DAEMON_INFO_EPOLL_FD);
 	ARY_CHECK(info);
-	if (ary_sockets_want(&loop->sockets, info->epoll_fd, loop, ARY_WANT_BYTES, false))
+	if (ary_poller_want(&loop->poller, info->epoll_fd, loop, ARY_WANT_READ, false))
 		return ARY_OK;
 	MHD_stop_daemon(loop->daemon);
 	return ary_fail(err, ARY_NO_MEMORY, "cannot wait for the HTTP library");
@@ -97,11 +97,11 @@ static enum ary_status start_daemon(struct ary_loop *loop, const struct ary_loop
 
 static void stop_daemon(struct ary_loop *loop)
 {
-	ary_waiting_settle(&loop->exchanges.waiting);
+	ary_waiters_quiesce(&loop->exchanges.waiters);
 	MHD_stop_daemon(loop->daemon);
 	if (loop->exchanges.access_log != NULL)
 		ary_access_log_flush(loop->exchanges.access_log);
-	ary_traffic_set_connections(loop->exchanges.traffic, 0);
+	ary_request_stats_set_connections(loop->exchanges.traffic, 0);
 }
 
 /* ---- The thread ---- */
@@ -120,14 +120,14 @@ static int wait_ms(struct ary_loop *loop)
 				  ary_listener_wait_ms(&loop->listener, now_ms));
 
 	if (MHD_get_timeout(loop->daemon, &library_ms) == MHD_YES) {
-		library_ms = ary_waiting_wait_ms(&loop->exchanges.waiting, library_ms);
+		library_ms = ary_waiters_wait_ms(&loop->exchanges.waiters, library_ms);
 		least_ms = sooner(least_ms, library_ms < INT_MAX ? (int64_t)library_ms : INT_MAX);
 	}
 	return least_ms < INT_MAX ? (int)least_ms : INT_MAX;
 }
 
 /* Does what other threads have requested. False: the loop must end. */
-static bool heed(struct ary_loop *loop)
+static bool handle_commands(struct ary_loop *loop)
 {
 	bool goes_on;
 
@@ -138,7 +138,7 @@ static bool heed(struct ary_loop *loop)
 		ary_cond_broadcast(&loop->changed);
 	}
 	loop->exchanges.is_closing = loop->wants_stop;
-	goes_on = !loop->wants_stop || loop->exchanges.waiting.count > 0;
+	goes_on = !loop->wants_stop || loop->exchanges.waiters.count > 0;
 	ary_mutex_unlock(&loop->mutex);
 	return goes_on;
 }
@@ -152,7 +152,7 @@ static void count_connections(struct ary_loop *loop)
 
 	ARY_CHECK(info);
 	ary_listener_count(&loop->listener, info->num_connections);
-	ary_traffic_set_connections(loop->exchanges.traffic, info->num_connections);
+	ary_request_stats_set_connections(loop->exchanges.traffic, info->num_connections);
 }
 
 static void take_connections(struct ary_loop *loop)
@@ -169,7 +169,7 @@ static void take_connections(struct ary_loop *loop)
 static void turn(struct ary_loop *loop, int wait_ms)
 {
 	struct ary_exchanges *exchanges = &loop->exchanges;
-	bool may_wait = wait_ms != 0 && ary_waiting_may_wait(&exchanges->waiting);
+	bool may_wait = wait_ms != 0 && ary_waiters_may_wait(&exchanges->waiters);
 
 	ary_listener_wait(&loop->listener, may_wait ? wait_ms : 0, exchanges->now_ms);
 	exchanges->now_ns = ary_monotonic_ns(ary_env_posix());
@@ -178,7 +178,7 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	exchanges->has_read_value = false;
 	take_connections(loop);
 	ary_deadlines_expire(&exchanges->deadlines, exchanges->now_ms);
-	ary_waiting_resume(&exchanges->waiting);
+	ary_waiters_resume(&exchanges->waiters);
 	ARY_CHECK(MHD_run(loop->daemon) == MHD_YES);
 	ary_deadlines_drop_gone(&exchanges->deadlines, exchanges->now_ms);
 	if (exchanges->has_changed)
@@ -191,15 +191,15 @@ static void run(void *context)
 {
 	struct ary_loop *loop = context;
 
-	while (heed(loop))
+	while (handle_commands(loop))
 		turn(loop, wait_ms(loop));
 	/* Clients that may send changes for ever are told that this ends. The library would close
 	 * their sockets first. */
-	if (!ary_deadlines_break_off(&loop->exchanges.deadlines))
+	if (!ary_deadlines_abort_bodies(&loop->exchanges.deadlines))
 		return;
-	for (int i = 0; i < ARY_WAITING_RUNS; i++)
+	for (int i = 0; i < ARY_WAITERS_RUNS; i++)
 		turn(loop, 0);
-	while (heed(loop))
+	while (handle_commands(loop))
 		turn(loop, wait_ms(loop));
 }
 
@@ -209,11 +209,11 @@ static void release(struct ary_loop *loop)
 {
 	ary_cond_release(&loop->changed);
 	ary_mutex_release(&loop->mutex);
-	ary_waiting_release(&loop->exchanges.waiting);
-	ary_flight_release(&loop->exchanges.arrivals.bodies);
-	ary_sockets_release(&loop->sockets);
+	ary_waiters_release(&loop->exchanges.waiters);
+	ary_flight_release(&loop->exchanges.inbound.bodies);
+	ary_poller_release(&loop->poller);
 	ary_reply_cache_release(&loop->replies);
-	ary_http_requests_release(&loop->exchanges.requests);
+	ary_request_pool_release(&loop->exchanges.pool);
 	ary_net_close(loop->exchanges.dead_fd);
 	free(loop->exchanges.access_log);
 	free(loop);
@@ -223,7 +223,7 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 				struct ary_error *err)
 {
 	struct ary_loop *loop = ARY_NEW(struct ary_loop);
-	enum ary_status status = ary_sockets_init(&loop->sockets, err);
+	enum ary_status status = ary_poller_init(&loop->poller, err);
 
 	if (status != ARY_OK) {
 		free(loop);
@@ -232,20 +232,20 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 	loop->exchanges.dead_fd = -1;
 	loop->exchanges.api = options->api;
 	loop->exchanges.flight = options->flight;
-	loop->exchanges.places = options->places;
+	loop->exchanges.slots = options->slots;
 	loop->exchanges.replies = &loop->replies;
 	loop->exchanges.is_for_probes = options->is_for_probes;
 	loop->exchanges.library = ary_loop_library_of(options->library_version);
 	loop->exchanges.room_bytes = ary_header_space_total(options->server);
-	ary_reply_cache_init(&loop->replies, options->server->hot_bytes_max);
+	ary_reply_cache_init(&loop->replies, options->server->cache_bytes_max);
 	loop->exchanges.now_ns = ary_monotonic_ns(ary_env_posix());
 	loop->exchanges.now_ms = loop->exchanges.now_ns / 1000000;
-	loop->exchanges.traffic = ary_api_add_traffic(options->api);
+	loop->exchanges.traffic = ary_request_stats_add_thread(options->api);
 	if (options->server->has_access_log)
 		loop->exchanges.access_log = ARY_NEW(struct ary_access_log);
 	ary_deadlines_init(&loop->exchanges.deadlines, options->server);
-	ary_flight_init(&loop->exchanges.arrivals.bodies);
-	ary_waiting_init(&loop->exchanges.waiting, &loop->sockets.wake, ary_exchange_on_orphan);
+	ary_flight_init(&loop->exchanges.inbound.bodies);
+	ary_waiters_init(&loop->exchanges.waiters, &loop->poller.wake, ary_exchange_on_orphan);
 	ary_mutex_init(&loop->mutex);
 	ary_cond_init(&loop->changed);
 	loop->exchanges.watchers = options->watchers;
@@ -256,7 +256,7 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 		release(loop);
 		return status;
 	}
-	ary_listener_init(&loop->listener, options->acceptor, options->index, &loop->sockets);
+	ary_listener_init(&loop->listener, options->acceptor, options->index, &loop->poller);
 	*out = loop;
 	return ARY_OK;
 }
@@ -288,10 +288,10 @@ void ary_loop_quiesce(struct ary_loop *loop)
 	ary_mutex_lock(&loop->mutex);
 	loop->wants_quiesce = true;
 	ary_mutex_unlock(&loop->mutex);
-	ary_wake_give(&loop->sockets.wake);
+	ary_wake_signal(&loop->poller.wake);
 }
 
-void ary_loop_quiesced(struct ary_loop *loop)
+void ary_loop_await_quiesced(struct ary_loop *loop)
 {
 	ary_mutex_lock(&loop->mutex);
 	while (!loop->is_quiesced)
@@ -302,14 +302,14 @@ void ary_loop_quiesced(struct ary_loop *loop)
 void ary_loop_await_bodies(struct ary_loop *loop, uint64_t begin_ms, uint64_t end_ms)
 {
 	enum { STALL_MS = 2000 };
-	struct ary_arrivals *arrivals = &loop->exchanges.arrivals;
+	struct ary_inbound_bodies *inbound = &loop->exchanges.inbound;
 	uint64_t now_ms, until_ms;
 
 	do {
 		now_ms = ary_monotonic_ms(ary_env_posix());
-		until_ms = ary_max_u64(atomic_load(&arrivals->last_ms), begin_ms) + STALL_MS;
+		until_ms = ary_max_u64(atomic_load(&inbound->last_ms), begin_ms) + STALL_MS;
 		until_ms = ary_min_u64(until_ms, end_ms);
-	} while (now_ms < until_ms && !ary_flight_wait(&arrivals->bodies, until_ms - now_ms));
+	} while (now_ms < until_ms && !ary_flight_wait(&inbound->bodies, until_ms - now_ms));
 }
 
 void ary_loop_stop(struct ary_loop *loop)
@@ -319,7 +319,7 @@ void ary_loop_stop(struct ary_loop *loop)
 	ary_mutex_lock(&loop->mutex);
 	loop->wants_stop = true;
 	ary_mutex_unlock(&loop->mutex);
-	ary_wake_give(&loop->sockets.wake);
+	ary_wake_signal(&loop->poller.wake);
 	if (loop->has_thread)
 		ary_thread_join(&loop->thread);
 	ary_listener_release(&loop->listener);

@@ -19,7 +19,7 @@ struct ary_loop_options {
 	const struct ary_server_options *server;
 	struct ary_api *api;	       /* borrowed until stop */
 	struct ary_flight *flight;     /* borrowed until stop */
-	struct ary_budget *places;     /* borrowed until stop */
+	struct ary_budget *slots;      /* borrowed until stop */
 	struct ary_watchers *watchers; /* borrowed until stop; NULL: no client can read changes */
 	struct ary_acceptor *acceptor; /* borrowed until stop; NULL: the loop does not listen */
 	unsigned index;		       /* this loop's number in the acceptor */
@@ -45,10 +45,10 @@ bool ary_loop_take(struct ary_loop *loop, int fd);
 /* For tests, with a loop that has no thread: waits at most WAIT_MS_MAX for work, and does it. */
 void ary_loop_turn(struct ary_loop *loop, int wait_ms_max);
 
-/* Asks LOOP to accept no more connections. ary_loop_quiesced waits until LOOP no longer uses the
- * listening socket. */
+/* Asks LOOP to accept no more connections. ary_loop_await_quiesced waits until LOOP no longer uses
+ * the listening socket. */
 void ary_loop_quiesce(struct ary_loop *loop);
-void ary_loop_quiesced(struct ary_loop *loop);
+void ary_loop_await_quiesced(struct ary_loop *loop);
 
 /* Waits until no body is arriving at LOOP any more, and the requests with these bodies have their
  * replies. Also returns at END_MS, by the monotonic clock, or if nothing of any body has come for

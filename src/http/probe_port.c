@@ -13,7 +13,7 @@ enum { CONNECTIONS_MAX = ARY_PROBE_CONNECTIONS_MAX };
 struct ary_probe_port {
 	int listen_fd;
 	struct ary_flight flight;
-	struct ary_budget places;
+	struct ary_budget slots;
 	struct ary_acceptor *acceptor;
 	struct ary_loop *loop;
 };
@@ -26,7 +26,7 @@ static enum ary_status start_loop(struct ary_probe_port *port,
 		.server = options,
 		.api = api,
 		.flight = &port->flight,
-		.places = &port->places,
+		.slots = &port->slots,
 		.acceptor = port->acceptor,
 		.connections_max = CONNECTIONS_MAX,
 		.is_for_probes = true,
@@ -58,7 +58,7 @@ enum ary_status ary_probe_port_start(const struct ary_server_options *options, s
 	port = ARY_NEW(struct ary_probe_port);
 	port->listen_fd = listen_fd;
 	ary_flight_init(&port->flight);
-	ary_budget_init(&port->places, CONNECTIONS_MAX);
+	ary_budget_init(&port->slots, CONNECTIONS_MAX);
 	port->acceptor = ary_acceptor_create(listen_fd, 1, CONNECTIONS_MAX);
 	status = start_loop(port, options, api, err);
 	if (status != ARY_OK) {
@@ -75,7 +75,7 @@ void ary_probe_port_stop(struct ary_probe_port *port)
 		return;
 	if (port->loop != NULL) {
 		ary_loop_quiesce(port->loop);
-		ary_loop_quiesced(port->loop);
+		ary_loop_await_quiesced(port->loop);
 	}
 	ary_loop_stop(port->loop);
 	ary_net_close(port->listen_fd);

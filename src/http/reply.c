@@ -50,20 +50,20 @@ static size_t block_bytes_of(const struct ary_value *value, struct ary_bytes bod
 	return (size_t)ary_max_u64(ary_min_u64(value->large.part_bytes, body.size), 1);
 }
 
-static void let_go(void *context)
+static void release_held(void *context)
 {
 	struct held *held = context;
 
 	if (held->has_value)
 		ary_value_release(&held->value);
-	if (held->source.end != NULL)
-		held->source.end(held->source.context);
+	if (held->source.destroy != NULL)
+		held->source.destroy(held->source.context);
 	ary_buf_release(&held->owned);
 	ary_budget_give(held->flight_bytes, held->charged_bytes);
 	free(held);
 }
 
-static void keep(void *context)
+static void free_nothing(void *context)
 {
 	(void)context;
 }
@@ -89,8 +89,8 @@ void ary_reply_drop_body(struct ary_response *response)
 {
 	if (!response->has_value && response->owned.data == NULL && response->source.next == NULL)
 		return;
-	if (response->source.end != NULL)
-		response->source.end(response->source.context);
+	if (response->source.destroy != NULL)
+		response->source.destroy(response->source.context);
 	response->source = (struct ary_body_source){0};
 	if (response->has_value)
 		ary_value_release(&response->value);
@@ -138,7 +138,8 @@ static struct MHD_Response *make_plain_body(const struct ary_response *response)
 		return MHD_create_response_from_callback(library_size(response->body.size), 1,
 							 refuse_to_read, NULL, NULL);
 	return MHD_create_response_from_buffer_with_free_callback_cls(response->body.size,
-								      body.data, keep, NULL);
+								      body.data, free_nothing,
+								      NULL);
 }
 
 /* Reads the part at `part_offset` of HELD's value. False: only a reader thread may do that. */
@@ -174,7 +175,7 @@ static void read_cold_part(void *context)
 
 /* Reads the part of HELD's value that contains the byte at OFFSET, unless it is there already.
  * False: the connection waits until a reader thread has done so. */
-static bool bring_part(struct held *held, uint64_t offset, struct ary_span target)
+static bool load_part(struct held *held, uint64_t offset, struct ary_span target)
 {
 	const struct ary_reply_progress *progress = &held->progress;
 
@@ -213,11 +214,11 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 	struct held *held = context;
 	uint64_t offset = held->body_offset + position;
 
-	if (!bring_part(held, offset, (struct ary_span){(uint8_t *)data, size}))
+	if (!load_part(held, offset, (struct ary_span){(uint8_t *)data, size}))
 		return 0;
 	if (held->is_part_lost)
 		return end_body(held, false);
-	ary_waiting_go_on(held->progress.waiting);
+	ary_waiters_note_work(held->progress.waiters);
 	size_t skipped = (size_t)(offset - held->part_offset);
 	size_t left = held->part.size - skipped;
 
@@ -267,7 +268,7 @@ static ssize_t read_source(void *context, uint64_t position, char *data, size_t 
 	}
 	if (held->part.size == 0 && is_end)
 		return end_body(held, true);
-	ary_waiting_go_on(held->progress.waiting);
+	ary_waiters_note_work(held->progress.waiters);
 	if (size > held->part.size)
 		size = held->part.size;
 	if (size > 0)
@@ -287,14 +288,14 @@ static struct MHD_Response *make_held_body(struct held *held, struct ary_bytes b
 	if (held->source.next != NULL) {
 		held->part = ary_buf_view(&held->owned);
 		return MHD_create_response_from_callback(library_size(body.size), BLOCK_BYTES,
-							 read_source, held, let_go);
+							 read_source, held, release_held);
 	}
 	if (held->has_value && ary_value_is_large(&held->value))
 		return MHD_create_response_from_callback(body.size,
 							 block_bytes_of(&held->value, body),
-							 read_large, held, let_go);
-	return MHD_create_response_from_buffer_with_free_callback_cls(body.size, bytes.data, let_go,
-								      held);
+							 read_large, held, release_held);
+	return MHD_create_response_from_buffer_with_free_callback_cls(body.size, bytes.data,
+								      release_held, held);
 }
 
 /* Moves what must outlive RESPONSE to *OUT. */
@@ -311,8 +312,8 @@ static void hold(struct ary_response *response, struct held *out)
 }
 
 /* Makes a body of the library from RESPONSE's, and moves the memory that holds it there. The charge
- * in TERMS is given back when that memory is freed. */
-static struct MHD_Response *make_body(struct ary_response *response, const struct held *terms)
+ * in INITIAL is given back when that memory is freed. */
+static struct MHD_Response *make_body(struct ary_response *response, const struct held *initial)
 {
 	struct MHD_Response *made;
 	struct held *held;
@@ -322,11 +323,11 @@ static struct MHD_Response *make_body(struct ary_response *response, const struc
 	held = ary_try_alloc(sizeof(*held));
 	if (held == NULL)
 		return NULL;
-	*held = *terms;
+	*held = *initial;
 	hold(response, held);
 	made = make_held_body(held, response->body);
 	if (made == NULL)
-		let_go(held);
+		release_held(held);
 	return made;
 }
 
@@ -357,7 +358,7 @@ static enum MHD_Result queue_made(struct MHD_Connection *connection, unsigned st
 static enum MHD_Result queue_bare(struct MHD_Connection *connection)
 {
 	struct MHD_Response *made =
-		MHD_create_response_from_buffer_with_free_callback_cls(0, NULL, keep, NULL);
+		MHD_create_response_from_buffer_with_free_callback_cls(0, NULL, free_nothing, NULL);
 
 	if (made == NULL)
 		return MHD_NO;
@@ -381,15 +382,15 @@ static const char *request_id(const struct ary_response *response)
 }
 
 /* Makes a response of the library from RESPONSE, which is empty afterwards. NULL: this failed. */
-static struct MHD_Response *make(struct ary_response *response, const struct held *terms)
+static struct MHD_Response *make(struct ary_response *response, const struct held *initial)
 {
 	struct MHD_Response *made = NULL;
 
 	if (response->status)
-		made = make_body(response, terms);
+		made = make_body(response, initial);
 	/* Frees what has not moved into the library's response. */
-	if (terms->charged_bytes > 0)
-		ary_budget_give(terms->flight_bytes, held_bytes(response));
+	if (initial->charged_bytes > 0)
+		ary_budget_give(initial->flight_bytes, held_bytes(response));
 	if (made != NULL && !add_fields(made, response)) {
 		MHD_destroy_response(made);
 		made = NULL;
@@ -403,8 +404,7 @@ static struct MHD_Response *make(struct ary_response *response, const struct hel
 
 /* A response that closes its connection says so in its head, so it cannot be sent on another
  * one. The body of a large value is read for one connection. */
-static bool is_to_be_kept(const struct ary_response *response,
-			  const struct ary_reply_cache *replies)
+static bool is_cacheable(const struct ary_response *response, const struct ary_reply_cache *replies)
 {
 	return response->value_seq != 0 && !response->close &&
 	       !(response->has_value && ary_value_is_large(&response->value)) &&
@@ -417,35 +417,35 @@ enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_re
 				struct ary_reply_progress progress)
 {
 	unsigned status = response->status;
-	struct ary_reply_cache_answer kept = {
+	struct ary_reply_cache_entry cached = {
 		.seq = response->value_seq,
 		.modified_ms = response->modified_ms,
-		.may_tell_modified = response->may_tell_modified,
+		.has_last_modified = response->has_last_modified,
 		.body_bytes = response->body.size,
 	};
-	bool keeps = is_to_be_kept(response, replies) && ary_reply_cache_admit(replies, kept.seq);
-	struct held terms = {.flight_bytes = flight_bytes, .progress = progress};
+	bool caches = is_cacheable(response, replies) && ary_reply_cache_admit(replies, cached.seq);
+	struct held initial = {.flight_bytes = flight_bytes, .progress = progress};
 	struct MHD_Response *made;
 	enum MHD_Result result;
 
-	if (keeps)
+	if (caches)
 		ary_budget_give(flight_bytes, held_bytes(response));
-	terms.charged_bytes = keeps ? 0 : held_bytes(response);
-	made = make(response, &terms);
+	initial.charged_bytes = caches ? 0 : held_bytes(response);
+	made = make(response, &initial);
 	if (made == NULL)
 		return queue_bare(connection);
-	if (!keeps)
+	if (!caches)
 		return queue_made(connection, status, made);
 	result = MHD_queue_response(connection, status, made);
-	kept.made = made;
-	ary_reply_cache_keep(replies, &kept);
+	cached.made = made;
+	ary_reply_cache_put(replies, &cached);
 	return result;
 }
 
-enum MHD_Result ary_reply_queue_kept(struct MHD_Connection *connection,
-				     struct ary_response *response, struct MHD_Response *kept)
+enum MHD_Result ary_reply_queue_cached(struct MHD_Connection *connection,
+				       struct ary_response *response, struct MHD_Response *cached)
 {
-	return MHD_queue_response(connection, response->status, kept);
+	return MHD_queue_response(connection, response->status, cached);
 }
 
 /* ---- Replies that this program sends itself ---- */
@@ -503,6 +503,6 @@ bool ary_reply_send_early(int fd, struct ary_response *response, bool is_size_on
 	ary_response_release(response);
 	ary_buf_release(&text);
 	if (is_sent)
-		ary_net_end(fd);
+		ary_net_shutdown_write(fd);
 	return is_sent;
 }

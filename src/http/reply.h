@@ -36,7 +36,7 @@ ARY_MUST_CHECK bool ary_reply_charge(const struct ary_response *response, bool i
  * read in parts: each one when the client has taken the one before. */
 struct ary_reply_progress {
 	void (*next_part)(void *context); /* before the next part is read */
-	struct ary_waiting *waiting; /* borrowed; is told when the library gets more of a part */
+	struct ary_waiters *waiters; /* borrowed; is told when the library gets more of a part */
 	void *context;		     /* borrowed until the connection ends */
 	/* Makes the connection wait until `wake` is called. Needed for a body that another thread
 	 * prepares. */
@@ -59,8 +59,8 @@ enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_re
 /* Queues KEPT (borrowed), the cached reply that RESPONSE stands for. RESPONSE is not changed.
  * MHD_NO: as above. KEPT never says `Connection: close`, even if the program has begun to end
  * meanwhile. */
-enum MHD_Result ary_reply_queue_kept(struct MHD_Connection *connection,
-				     struct ary_response *response, struct MHD_Response *kept);
+enum MHD_Result ary_reply_queue_cached(struct MHD_Connection *connection,
+				       struct ary_response *response, struct MHD_Response *cached);
 
 /* Sends RESPONSE before the end of a request's body, which the library cannot do. A client that
  * sends 1 GiB should learn at once that the server does not want it (RFC 9110 section 10.1.1, RFC

@@ -19,12 +19,12 @@
 
 /* The most memory that a cached reply may take, including its head and the record that holds its
  * body. Larger replies are not kept. */
-enum { ARY_REPLY_CACHE_ANSWER_BYTES_MAX = 4096 };
+enum { ARY_REPLY_CACHE_ENTRY_BYTES_MAX = 4096 };
 
-struct ary_reply_cache_answer {
+struct ary_reply_cache_entry {
 	uint64_t seq;	      /* 0: none */
 	uint64_t modified_ms; /* as in struct ary_response */
-	bool may_tell_modified;
+	bool has_last_modified;
 	uint64_t body_bytes;
 	struct MHD_Response *made;
 	uint64_t candidate_seq; /* private: of the last reply that asked for this slot */
@@ -32,7 +32,7 @@ struct ary_reply_cache_answer {
 
 /* A reply is stored at its seq modulo `count`, and replaces the one that was there. */
 struct ary_reply_cache {
-	struct ary_reply_cache_answer *answers;
+	struct ary_reply_cache_entry *entries;
 	size_t count; /* a power of two, or 0 */
 };
 
@@ -46,7 +46,7 @@ bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes,
 
 /* The cached reply for the value with SEQ. NULL: there is none, or at NOW_MS the value has a
  * Last-Modified and the reply has none, or the other way round, after the clock was set back.
- * Returns borrowed until the next ary_reply_cache_keep. */
+ * Returns borrowed until the next ary_reply_cache_put. */
 struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies, uint64_t seq,
 					  uint64_t now_ms);
 
@@ -56,8 +56,8 @@ bool ary_reply_cache_admit(struct ary_reply_cache *replies, uint64_t seq);
 
 /* Copies KEPT, whose seq is not 0, and takes the reply in it. That must fit, see
  * ary_reply_cache_fits. */
-void ary_reply_cache_keep(struct ary_reply_cache *replies,
-			  const struct ary_reply_cache_answer *kept);
+void ary_reply_cache_put(struct ary_reply_cache *replies,
+			 const struct ary_reply_cache_entry *cached);
 
 /* The size of the body of the cached reply for the value with SEQ, which must be there. */
 uint64_t ary_reply_cache_body_bytes(const struct ary_reply_cache *replies, uint64_t seq);

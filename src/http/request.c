@@ -28,37 +28,37 @@ static struct ary_http_request *create(void)
 	return request;
 }
 
-struct ary_http_request *ary_http_requests_take(struct ary_http_requests *requests)
+struct ary_http_request *ary_request_pool_get(struct ary_request_pool *pool)
 {
-	struct ary_http_request *request = requests->first;
+	struct ary_http_request *request = pool->first;
 
 	if (request == NULL)
 		return create();
-	requests->first = request->next;
-	requests->count--;
+	pool->first = request->next;
+	pool->count--;
 	request->target.size = 0;
 	request->has_target = false;
 	request->has_call = false;
 	request->is_counted = false;
-	request->told_status = 0;
+	request->abort_status = 0;
 	request->arrived_ns = 0;
 	return request;
 }
 
-void ary_http_requests_give(struct ary_http_requests *requests, struct ary_http_request *request)
+void ary_request_pool_put(struct ary_request_pool *pool, struct ary_http_request *request)
 {
 	if (request == NULL)
 		return;
-	if (requests->count == FREE_MAX) {
+	if (pool->count == FREE_MAX) {
 		destroy(request);
 		return;
 	}
-	request->next = requests->first;
-	requests->first = request;
-	requests->count++;
+	request->next = pool->first;
+	pool->first = request;
+	pool->count++;
 }
 
-void ary_http_request_take_target(struct ary_http_request *request, const char *target)
+void ary_http_request_set_target(struct ary_http_request *request, const char *target)
 {
 	request->target.size = 0;
 	request->target_start = target;
@@ -68,7 +68,7 @@ void ary_http_request_take_target(struct ary_http_request *request, const char *
 /* A head that is being read. */
 struct reading {
 	struct ary_http_request *request;
-	size_t note_count; /* of fields, parameters and cookies */
+	size_t entry_count; /* of fields, parameters and cookies */
 	bool failed;
 };
 
@@ -91,7 +91,7 @@ static enum MHD_Result add_field(void *context, enum MHD_ValueKind kind, const c
 	struct ary_http_request *request = reading->request;
 	struct ary_request *head = &request->call.request;
 
-	reading->note_count++;
+	reading->entry_count++;
 	if (kind != MHD_HEADER_KIND)
 		return MHD_YES;
 	if (head->field_count == request->field_capacity && !grow_fields(request)) {
@@ -104,8 +104,8 @@ static enum MHD_Result add_field(void *context, enum MHD_ValueKind kind, const c
 	return MHD_YES;
 }
 
-bool ary_http_request_take_fields(struct ary_http_request *request,
-				  struct MHD_Connection *connection, size_t room_bytes)
+bool ary_http_request_set_fields(struct ary_http_request *request,
+				 struct MHD_Connection *connection, size_t room_bytes)
 {
 	struct reading reading = {.request = request};
 
@@ -114,7 +114,7 @@ bool ary_http_request_take_fields(struct ary_http_request *request,
 				    add_field, &reading);
 	request->call.request.fields = request->fields;
 	request->room_bytes = ary_header_space_after_head(connection, &request->call.request,
-							  reading.note_count, room_bytes);
+							  reading.entry_count, room_bytes);
 	return !reading.failed;
 }
 
@@ -124,15 +124,15 @@ void ary_http_request_trim_fields(struct ary_http_request *request)
 		request->fields[i].value = ary_bytes_trim(request->fields[i].value);
 }
 
-void ary_http_requests_release(struct ary_http_requests *requests)
+void ary_request_pool_release(struct ary_request_pool *pool)
 {
-	while (requests->first != NULL) {
-		struct ary_http_request *request = requests->first;
+	while (pool->first != NULL) {
+		struct ary_http_request *request = pool->first;
 
-		requests->first = request->next;
+		pool->first = request->next;
 		destroy(request);
 	}
-	requests->count = 0;
+	pool->count = 0;
 }
 
 /* ---- Requests in progress ---- */

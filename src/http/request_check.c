@@ -12,21 +12,21 @@ struct check {
 	uint64_t repeated; /* a bit for each that is present more than once */
 	bool is_http_1_0;
 	struct ary_request_framing *framing;
-	struct ary_request_finding *finding;
+	struct ary_request_error *error;
 };
 
 enum kind { BAD, CODING, EXPECTATION };
 
 ARY_COLD static bool refuse(struct check *check, enum kind kind, const char *detail)
 {
-	static const struct ary_request_finding kinds[] = {
+	static const struct ary_request_error kinds[] = {
 		[BAD] = {.status = 400, .slug = "bad-request"},
 		[CODING] = {.status = 501, .slug = "transfer-coding"},
 		[EXPECTATION] = {.status = 417, .slug = "expectation-failed"},
 	};
 
-	*check->finding = kinds[kind];
-	check->finding->detail = detail;
+	*check->error = kinds[kind];
+	check->error->detail = detail;
 	return false;
 }
 
@@ -193,9 +193,9 @@ static bool check_expect(struct check *check)
 }
 
 bool ary_request_check(const struct ary_request *request, struct ary_bytes version,
-		       struct ary_request_framing *framing, struct ary_request_finding *finding)
+		       struct ary_request_framing *framing, struct ary_request_error *error)
 {
-	struct check check = {.request = request, .framing = framing, .finding = finding};
+	struct check check = {.request = request, .framing = framing, .error = error};
 
 	memset(framing, 0, sizeof(*framing));
 	note_fields(&check);
@@ -260,14 +260,14 @@ static bool are_fields_whole(const struct ary_request *request, struct ary_bytes
 }
 
 bool ary_request_check_layout(const struct ary_request_layout *layout,
-			      struct ary_request_finding *finding)
+			      struct ary_request_error *error)
 {
-	*finding = (struct ary_request_finding){400, "bad-request", NULL};
+	*error = (struct ary_request_error){400, "bad-request", NULL};
 	if (!is_line_whole(layout))
-		finding->detail = "the request line has a NUL or an extra space";
+		error->detail = "the request line has a NUL or an extra space";
 	else if (has_folded_field(layout->request))
-		finding->detail = "a field is folded over several lines";
+		error->detail = "a field is folded over several lines";
 	else if (!are_fields_whole(layout->request, layout->version))
-		finding->detail = "a field holds a NUL, has no name, or ends in another way";
-	return finding->detail == NULL;
+		error->detail = "a field holds a NUL, has no name, or ends in another way";
+	return error->detail == NULL;
 }

@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 
 /* Why a request is refused; the texts are borrowed for ever. */
-struct ary_request_finding {
+struct ary_request_error {
 	unsigned status;
 	const char *slug; /* the name of a problem, see api/message/problem.h */
 	const char *detail;
@@ -28,9 +28,9 @@ struct ary_request_framing {
 };
 
 /* Checks the head REQUEST (method, target, fields) of a message of VERSION ("HTTP/1.1"). True:
- * *FRAMING is filled. False: *FINDING says what is wrong. */
+ * *FRAMING is filled. False: *ERROR says what is wrong. */
 bool ary_request_check(const struct ary_request *request, struct ary_bytes version,
-		       struct ary_request_framing *framing, struct ary_request_finding *finding);
+		       struct ary_request_framing *framing, struct ary_request_error *error);
 
 /* A head as the library hands it out; the strings are where they were received. */
 struct ary_request_layout {
@@ -40,9 +40,9 @@ struct ary_request_layout {
 };
 
 /* Checks LAYOUT, of a head that ary_request_check has accepted. The addresses of the strings show
- * what the library hides: a NUL, a folded field, a field without a name. False: *FINDING says what
+ * what the library hides: a NUL, a folded field, a field without a name. False: *ERROR says what
  * is wrong. */
 bool ary_request_check_layout(const struct ary_request_layout *layout,
-			      struct ary_request_finding *finding);
+			      struct ary_request_error *error);
 
 #endif

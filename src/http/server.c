@@ -16,14 +16,14 @@
 
 struct ary_server {
 	struct ary_flight flight;
-	struct ary_budget places; /* for the connections that are served */
-	int listen_fd;		  /* -1 after it was closed */
-	struct ary_api *api;	  /* borrowed */
+	struct ary_budget slots; /* for the connections that are served */
+	int listen_fd;		 /* -1 after it was closed */
+	struct ary_api *api;	 /* borrowed */
 	struct ary_watchers *watchers;
-	struct ary_courier *courier;
+	struct ary_upstream *upstream;
 	struct ary_acceptor *acceptor;
-	struct ary_tls_front *front; /* NULL: no TLS */
-	uint64_t drained_ms;	     /* until when ary_server_drain could wait; 0: not called */
+	struct ary_tls_terminator *tls; /* NULL: no TLS */
+	uint64_t drained_ms;		/* until when ary_server_drain could wait; 0: not called */
 	unsigned loop_count;
 	struct ary_loop *loops[];
 };
@@ -45,7 +45,7 @@ static enum ary_status start_loops(struct ary_server *server, struct ary_loop_op
 				   struct ary_error *err)
 {
 	const struct ary_watchers_options watchers = {
-		.places = ary_api_watchers(options->api),
+		.slots = ary_api_watchers(options->api),
 		.flight_bytes = ary_api_flight_bytes(options->api),
 		.reply_timeout_ms = options->server->reply_timeout_ms,
 	};
@@ -77,14 +77,14 @@ static bool give(void *context, int fd)
 	return ary_acceptor_give(context, fd);
 }
 
-static enum ary_status start_front(struct ary_server *server,
-				   const struct ary_server_options *options, struct ary_error *err)
+static enum ary_status start_tls(struct ary_server *server,
+				 const struct ary_server_options *options, struct ary_error *err)
 {
-	const struct ary_tls_front_options front = {
+	const struct ary_tls_terminator_options tls = {
 		.listen_fd = server->listen_fd,
-		.identity = options->identity,
+		.credentials = options->credentials,
 		.take = give,
-		.refused = options->has_access_log ? ary_access_log_refuse : NULL,
+		.refused = options->has_access_log ? ary_access_log_refusal : NULL,
 		.context = server->acceptor,
 		.plain_reply = ary_bytes_of(plain_reply),
 		.handshakes_max = options->handshakes_max,
@@ -93,13 +93,13 @@ static enum ary_status start_front(struct ary_server *server,
 		.reply_timeout_ms = options->reply_timeout_ms,
 	};
 
-	return options->identity != NULL ? ary_tls_front_start(&front, &server->front, err)
-					 : ARY_OK;
+	return options->credentials != NULL ? ary_tls_terminator_start(&tls, &server->tls, err)
+					    : ARY_OK;
 }
 
-void ary_server_set_identity(struct ary_server *server, struct ary_tls_identity *identity)
+void ary_server_set_credentials(struct ary_server *server, struct ary_tls_credentials *credentials)
 {
-	ary_tls_front_set_identity(server->front, identity);
+	ary_tls_terminator_set_credentials(server->tls, credentials);
 }
 
 /* ---- Start and stop ---- */
@@ -122,20 +122,20 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	ary_flight_init(&server->flight);
 	server->api = api;
 	server->listen_fd = listen_fd;
-	ary_budget_init(&server->places, options->connections_max);
-	server->acceptor = ary_acceptor_create(options->identity != NULL ? -1 : listen_fd,
+	ary_budget_init(&server->slots, options->connections_max);
+	server->acceptor = ary_acceptor_create(options->credentials != NULL ? -1 : listen_fd,
 					       options->loops, connections_max);
 	loop_options.flight = &server->flight;
-	loop_options.places = &server->places;
+	loop_options.slots = &server->slots;
 	loop_options.acceptor = server->acceptor;
 	loop_options.connections_max = connections_max;
 	loop_options.library_version = MHD_get_version();
-	status = ary_courier_start(options->tls_ca, &server->courier, err);
-	ary_api_set_courier(api, server->courier);
+	status = ary_upstream_start(options->tls_ca, &server->upstream, err);
+	ary_api_set_upstream(api, server->upstream);
 	if (status == ARY_OK)
 		status = start_loops(server, &loop_options, err);
 	if (status == ARY_OK)
-		status = start_front(server, options, err);
+		status = start_tls(server, options, err);
 	if (status != ARY_OK) {
 		ary_server_stop(server);
 		return status;
@@ -148,12 +148,12 @@ void ary_server_quiesce(struct ary_server *server)
 {
 	if (server->listen_fd < 0)
 		return;
-	if (server->front != NULL)
-		ary_tls_front_quiesce(server->front);
+	if (server->tls != NULL)
+		ary_tls_terminator_quiesce(server->tls);
 	for (unsigned i = 0; i < server->loop_count; i++)
 		ary_loop_quiesce(server->loops[i]);
 	for (unsigned i = 0; i < server->loop_count; i++)
-		ary_loop_quiesced(server->loops[i]);
+		ary_loop_await_quiesced(server->loops[i]);
 	ary_net_close(server->listen_fd);
 	server->listen_fd = -1;
 }
@@ -166,16 +166,16 @@ void ary_server_await_bodies(struct ary_server *server, uint64_t timeout_ms)
 		ary_loop_await_bodies(server->loops[i], begin_ms, begin_ms + timeout_ms);
 }
 
-void ary_server_review(struct ary_server *server)
+void ary_server_check_grants(struct ary_server *server)
 {
-	ary_watchers_review(server->watchers);
+	ary_watchers_check_grants(server->watchers);
 }
 
 enum ary_status ary_server_drain(struct ary_server *server, uint64_t timeout_ms)
 {
 	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + timeout_ms;
-	ary_courier_end(server->courier, false);
-	bool is_orderly = ary_watchers_end(server->watchers, timeout_ms);
+	ary_upstream_cancel(server->upstream, false);
+	bool is_orderly = ary_watchers_drain(server->watchers, timeout_ms);
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
 
 	server->drained_ms = end_ms;
@@ -190,18 +190,18 @@ void ary_server_stop(struct ary_server *server)
 		return;
 	ary_server_quiesce(server);
 	ary_api_cancel_reads(server->api);
-	if (server->courier != NULL)
-		ary_courier_end(server->courier, true);
+	if (server->upstream != NULL)
+		ary_upstream_cancel(server->upstream, true);
 	if (server->watchers != NULL)
-		(void)ary_watchers_end(server->watchers, 0);
+		(void)ary_watchers_drain(server->watchers, 0);
 	for (unsigned i = 0; i < server->loop_count; i++)
 		ary_loop_stop(server->loops[i]);
 	ary_watchers_stop(server->watchers);
-	ary_courier_stop(server->courier);
+	ary_upstream_stop(server->upstream);
 	ary_acceptor_destroy(server->acceptor);
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
-	ary_tls_front_stop(server->front,
-			   server->drained_ms > now_ms ? server->drained_ms - now_ms : 0);
+	ary_tls_terminator_stop(server->tls,
+				server->drained_ms > now_ms ? server->drained_ms - now_ms : 0);
 	ary_flight_release(&server->flight);
 	free(server);
 }

@@ -9,8 +9,8 @@
  * closed after the reply. Probes are answered so that an overloaded server is not taken for a dead
  * one. When the surplus is used up too, new connections wait in the backlog until one ends.
  *
- * With TLS, a thread in front of the loops accepts the clients (net/tls_terminator.h). The loops get
- * plain sockets from it.
+ * With TLS, a thread in front of the loops accepts the clients (net/tls_terminator.h). The loops
+ * get plain sockets from it.
  *
  * To stop the server:
  *   1. ary_server_quiesce: no new connections.
@@ -37,7 +37,7 @@ struct ary_server_options {
 	unsigned loops;		    /* threads; at least 1 */
 	unsigned connections_max;   /* served at once, by all loops together */
 	unsigned surplus_max;	    /* accepted beyond those; only probes are answered on them */
-	uint64_t hot_bytes_max;	    /* of replies that each loop keeps, to send them again */
+	uint64_t cache_bytes_max;   /* of replies that each loop keeps, to send them again */
 	uint64_t header_timeout_ms; /* from accept, or the request line, to the end of the head */
 	uint64_t body_timeout_ms;   /* for a body, or each piece of a long one, to arrive */
 	uint64_t reply_timeout_ms;  /* for the client to take a reply, or a part of a large one */
@@ -49,10 +49,10 @@ struct ary_server_options {
 	uint64_t key_bytes_max; /* of a key that a reply may have to repeat */
 	bool has_access_log;	/* each request gets a line on standard error */
 	/* Borrowed until the start returns. NULL: HTTP without TLS. */
-	struct ary_tls_identity *identity;
+	struct ary_tls_credentials *credentials;
 	const char *tls_ca;	      /* see http/upstream/client.h; borrowed until the stop */
-	unsigned handshakes_max;      /* with `identity`: clients in a handshake at once */
-	unsigned tls_connections_max; /* with `identity`: clients after it, with those who follow
+	unsigned handshakes_max;      /* with `credentials`: clients in a handshake at once */
+	unsigned tls_connections_max; /* with `credentials`: clients after it, with those who follow
 				       * changes */
 };
 
@@ -61,8 +61,8 @@ ARY_MUST_CHECK enum ary_status ary_server_start(const struct ary_server_options 
 						struct ary_api *api, struct ary_address *bound_out,
 						struct ary_server **out, struct ary_error *err);
 
-/* New connections use IDENTITY (taken). The server must have been started with another one. */
-void ary_server_set_identity(struct ary_server *server, struct ary_tls_identity *identity);
+/* New connections use CREDENTIALS (taken). The server must have been started with another one. */
+void ary_server_set_credentials(struct ary_server *server, struct ary_tls_credentials *credentials);
 
 /* Accepts no further connection; requests on open ones are still answered. */
 void ary_server_quiesce(struct ary_server *server);
@@ -72,7 +72,7 @@ void ary_server_quiesce(struct ary_server *server);
 void ary_server_await_bodies(struct ary_server *server, uint64_t timeout_ms);
 
 /* Cuts off the streams of clients who may not read what they did, after ary_api_set_tokens. */
-void ary_server_review(struct ary_server *server);
+void ary_server_check_grants(struct ary_server *server);
 
 /* Ends the streams of changes, and waits until every request that has arrived completely is
  * answered, for at most TIMEOUT_MS. OK or BUSY. */

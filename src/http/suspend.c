@@ -9,195 +9,195 @@ enum { TURNS_MAX = 64 };
 
 /* The library can have work that this module does not know of, for example while a head arrives in
  * several pieces. That work must not wait until the next reply is ready. */
-enum { PATIENCE_MS = 1 };
+enum { HELD_POLL_MS = 1 };
 
-void ary_waiting_init(struct ary_waiting *waiting, struct ary_wake *wake,
-		      void (*on_orphan)(struct ary_spot *spot))
+void ary_waiters_init(struct ary_waiters *waiters, struct ary_wake *wake,
+		      void (*on_orphan)(struct ary_waiter *waiter))
 {
-	*waiting = (struct ary_waiting){.wake = wake, .on_orphan = on_orphan};
-	STAILQ_INIT(&waiting->answered);
-	ary_mutex_init(&waiting->lock);
-	ary_mutex_init(&waiting->wake_lock);
+	*waiters = (struct ary_waiters){.wake = wake, .on_orphan = on_orphan};
+	STAILQ_INIT(&waiters->ready);
+	ary_mutex_init(&waiters->lock);
+	ary_mutex_init(&waiters->wake_lock);
 }
 
-void ary_waiting_release(struct ary_waiting *waiting)
+void ary_waiters_release(struct ary_waiters *waiters)
 {
-	ary_mutex_release(&waiting->wake_lock);
-	ary_mutex_release(&waiting->lock);
+	ary_mutex_release(&waiters->wake_lock);
+	ary_mutex_release(&waiters->lock);
 }
 
 /* After a suspension the library reads from the connection first. If the client has half-closed,
  * it takes that for an abort, and drops the reply. But it asks for the reply first if the
  * connection has a timeout of its own. So it gets one until then, which never expires. */
-static void suspend(struct ary_spot *spot)
+static void suspend(struct ary_waiter *waiter)
 {
 	static const unsigned WEEK_SECONDS = 7 * 24 * 3600;
 
-	spot->state = ARY_SPOT_SUSPENDED;
-	spot->has_timeout = true;
-	(void)MHD_set_connection_option(spot->connection, MHD_CONNECTION_OPTION_TIMEOUT,
+	waiter->state = ARY_WAITER_SUSPENDED;
+	waiter->has_timeout = true;
+	(void)MHD_set_connection_option(waiter->connection, MHD_CONNECTION_OPTION_TIMEOUT,
 					WEEK_SECONDS);
-	MHD_suspend_connection(spot->connection);
+	MHD_suspend_connection(waiter->connection);
 }
 
-void ary_waiting_take(struct ary_waiting *waiting, struct ary_spot *spot,
-		      struct MHD_Connection *connection, bool briefly)
+void ary_waiters_add(struct ary_waiters *waiters, struct ary_waiter *waiter,
+		     struct MHD_Connection *connection, bool briefly)
 {
-	ARY_CHECK(spot->state == ARY_SPOT_FREE);
-	waiting->count++;
-	spot->connection = connection;
+	ARY_CHECK(waiter->state == ARY_WAITER_FREE);
+	waiters->count++;
+	waiter->connection = connection;
 	if (briefly) {
-		spot->state = ARY_SPOT_HELD;
-		spot->turn = waiting->turns;
-		waiting->held++;
+		waiter->state = ARY_WAITER_HELD;
+		waiter->turn = waiters->turns;
+		waiters->held++;
 		return;
 	}
-	suspend(spot);
+	suspend(waiter);
 }
 
-static void set_free(struct ary_waiting *waiting, struct ary_spot *spot)
+static void set_free(struct ary_waiters *waiters, struct ary_waiter *waiter)
 {
-	spot->state = ARY_SPOT_FREE;
-	spot->has_timeout = false;
-	waiting->count--;
+	waiter->state = ARY_WAITER_FREE;
+	waiter->has_timeout = false;
+	waiters->count--;
 }
 
-bool ary_waiting_leave(struct ary_waiting *waiting, struct ary_spot *spot)
+bool ary_waiters_poll(struct ary_waiters *waiters, struct ary_waiter *waiter)
 {
-	switch (spot->state) {
-	case ARY_SPOT_HELD:
-		if (waiting->turns - spot->turn >= TURNS_MAX) {
-			waiting->held--;
-			suspend(spot);
+	switch (waiter->state) {
+	case ARY_WAITER_HELD:
+		if (waiters->turns - waiter->turn >= TURNS_MAX) {
+			waiters->held--;
+			suspend(waiter);
 		}
 		return false;
-	case ARY_SPOT_ANSWERED:
-		if (spot->has_timeout)
-			(void)MHD_set_connection_option(spot->connection,
+	case ARY_WAITER_READY:
+		if (waiter->has_timeout)
+			(void)MHD_set_connection_option(waiter->connection,
 							MHD_CONNECTION_OPTION_TIMEOUT, 0U);
-		set_free(waiting, spot);
+		set_free(waiters, waiter);
 		return true;
 	default:
-		ARY_CHECK(spot->state == ARY_SPOT_FREE);
+		ARY_CHECK(waiter->state == ARY_WAITER_FREE);
 		return true;
 	}
 }
 
-bool ary_waiting_abandon(struct ary_waiting *waiting, struct ary_spot *spot)
+bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter)
 {
-	switch (spot->state) {
-	case ARY_SPOT_HELD:
-		waiting->held--;
-		spot->state = ARY_SPOT_LEFT;
+	switch (waiter->state) {
+	case ARY_WAITER_HELD:
+		waiters->held--;
+		waiter->state = ARY_WAITER_ORPHANED;
 		return true;
-	case ARY_SPOT_SUSPENDED: /* the library should not end it while it is suspended */
-		spot->state = ARY_SPOT_LEFT;
+	case ARY_WAITER_SUSPENDED: /* the library should not end it while it is suspended */
+		waiter->state = ARY_WAITER_ORPHANED;
 		return true;
-	case ARY_SPOT_LEFT:
+	case ARY_WAITER_ORPHANED:
 		return true;
 	default:
 		/* The connection may be gone. */
-		spot->has_timeout = false;
-		return !ary_waiting_leave(waiting, spot);
+		waiter->has_timeout = false;
+		return !ary_waiters_poll(waiters, waiter);
 	}
 }
 
 /* ---- Answers ---- */
 
-void ary_waiting_wake(struct ary_waiting *waiting, struct ary_spot *spot)
+void ary_waiters_wake(struct ary_waiters *waiters, struct ary_waiter *waiter)
 {
-	ary_mutex_lock(&waiting->lock);
-	STAILQ_INSERT_TAIL(&waiting->answered, spot, link);
-	if (!waiting->is_waiting) {
-		ary_mutex_unlock(&waiting->lock);
+	ary_mutex_lock(&waiters->lock);
+	STAILQ_INSERT_TAIL(&waiters->ready, waiter, link);
+	if (!waiters->is_waiting) {
+		ary_mutex_unlock(&waiters->lock);
 		return;
 	}
-	waiting->is_waiting = false;
-	ary_mutex_lock(&waiting->wake_lock);
-	ary_mutex_unlock(&waiting->lock);
-	ary_wake_give(waiting->wake);
-	ary_mutex_unlock(&waiting->wake_lock);
+	waiters->is_waiting = false;
+	ary_mutex_lock(&waiters->wake_lock);
+	ary_mutex_unlock(&waiters->lock);
+	ary_wake_signal(waiters->wake);
+	ary_mutex_unlock(&waiters->wake_lock);
 }
 
-static void resume(struct ary_waiting *waiting, struct ary_spot *spot)
+static void resume(struct ary_waiters *waiters, struct ary_waiter *waiter)
 {
-	switch (spot->state) {
-	case ARY_SPOT_HELD:
-		waiting->held--;
-		spot->state = ARY_SPOT_ANSWERED;
+	switch (waiter->state) {
+	case ARY_WAITER_HELD:
+		waiters->held--;
+		waiter->state = ARY_WAITER_READY;
 		break;
-	case ARY_SPOT_LEFT:
-		set_free(waiting, spot);
-		waiting->on_orphan(spot);
+	case ARY_WAITER_ORPHANED:
+		set_free(waiters, waiter);
+		waiters->on_orphan(waiter);
 		break;
 	default:
-		ARY_CHECK(spot->state == ARY_SPOT_SUSPENDED);
-		spot->state = ARY_SPOT_ANSWERED;
-		MHD_resume_connection(spot->connection);
+		ARY_CHECK(waiter->state == ARY_WAITER_SUSPENDED);
+		waiter->state = ARY_WAITER_READY;
+		MHD_resume_connection(waiter->connection);
 		break;
 	}
 }
 
-void ary_waiting_resume(struct ary_waiting *waiting)
+void ary_waiters_resume(struct ary_waiters *waiters)
 {
-	struct ary_spot *spot;
+	struct ary_waiter *waiter;
 
-	waiting->turns++;
-	waiting->must_reap = false;
-	if (waiting->runs_due > 0)
-		waiting->runs_due--;
-	ary_mutex_lock(&waiting->lock);
-	waiting->is_waiting = false;
-	spot = STAILQ_FIRST(&waiting->answered);
-	STAILQ_INIT(&waiting->answered);
-	ary_mutex_unlock(&waiting->lock);
-	while (spot != NULL) {
-		struct ary_spot *next = STAILQ_NEXT(spot, link);
+	waiters->turns++;
+	waiters->must_reap = false;
+	if (waiters->runs_due > 0)
+		waiters->runs_due--;
+	ary_mutex_lock(&waiters->lock);
+	waiters->is_waiting = false;
+	waiter = STAILQ_FIRST(&waiters->ready);
+	STAILQ_INIT(&waiters->ready);
+	ary_mutex_unlock(&waiters->lock);
+	while (waiter != NULL) {
+		struct ary_waiter *next = STAILQ_NEXT(waiter, link);
 
-		resume(waiting, spot);
-		spot = next;
+		resume(waiters, waiter);
+		waiter = next;
 	}
 }
 
 /* ---- The loop ---- */
 
-void ary_waiting_go_on(struct ary_waiting *waiting)
+void ary_waiters_note_work(struct ary_waiters *waiters)
 {
-	waiting->runs_due = ARY_WAITING_RUNS;
+	waiters->runs_due = ARY_WAITERS_RUNS;
 }
 
 /* The library frees a connection that a body reader has closed only when it next looks at it. A
  * resumed connection gets no more events, and the search for timeouts stops at the oldest open
  * connection. But the library looks at each connection with a timeout of its own in every run. */
-void ary_waiting_reap(struct ary_waiting *waiting, struct MHD_Connection *connection)
+void ary_waiters_reap(struct ary_waiters *waiters, struct MHD_Connection *connection)
 {
 	(void)MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, 1U);
-	waiting->must_reap = true;
+	waiters->must_reap = true;
 }
 
-uint64_t ary_waiting_wait_ms(const struct ary_waiting *waiting, uint64_t library_ms)
+uint64_t ary_waiters_wait_ms(const struct ary_waiters *waiters, uint64_t library_ms)
 {
-	if (library_ms == 0 && waiting->held > 0 && waiting->runs_due == 0)
-		return PATIENCE_MS;
+	if (library_ms == 0 && waiters->held > 0 && waiters->runs_due == 0)
+		return HELD_POLL_MS;
 	return library_ms;
 }
 
-bool ary_waiting_may_wait(struct ary_waiting *waiting)
+bool ary_waiters_may_wait(struct ary_waiters *waiters)
 {
 	bool may_wait;
 
-	ary_mutex_lock(&waiting->lock);
-	may_wait = STAILQ_EMPTY(&waiting->answered) && !waiting->must_reap;
-	waiting->is_waiting = may_wait;
-	ary_mutex_unlock(&waiting->lock);
+	ary_mutex_lock(&waiters->lock);
+	may_wait = STAILQ_EMPTY(&waiters->ready) && !waiters->must_reap;
+	waiters->is_waiting = may_wait;
+	ary_mutex_unlock(&waiters->lock);
 	return may_wait;
 }
 
-void ary_waiting_settle(struct ary_waiting *waiting)
+void ary_waiters_quiesce(struct ary_waiters *waiters)
 {
-	ARY_CHECK(waiting->count == 0);
-	ary_mutex_lock(&waiting->lock);
-	ary_mutex_lock(&waiting->wake_lock);
-	ary_mutex_unlock(&waiting->wake_lock);
-	ary_mutex_unlock(&waiting->lock);
+	ARY_CHECK(waiters->count == 0);
+	ary_mutex_lock(&waiters->lock);
+	ary_mutex_lock(&waiters->wake_lock);
+	ary_mutex_unlock(&waiters->wake_lock);
+	ary_mutex_unlock(&waiters->lock);
 }

@@ -10,12 +10,12 @@
  *
  * While a request is held, the library always wants to run again at once, because it cannot know
  * that the reply is not ready yet. Code that gives the library something to do calls
- * ary_waiting_go_on. Otherwise the loop may wait.
+ * ary_waiters_note_work. Otherwise the loop may wait.
  *
  * A suspended connection does not end when its peer leaves. A held one may end. Its spot is then
- * left (ARY_SPOT_LEFT), and must live until the reply is ready. The same is true for a request that
- * was held first and suspended later.
- * Threads: the loop's, except for ary_waiting_wake. */
+ * left (ARY_WAITER_ORPHANED), and must live until the reply is ready. The same is true for a
+ * request that was held first and suspended later.
+ * Threads: the loop's, except for ary_waiters_wake. */
 #ifndef ARY_HTTP_SUSPEND_H
 #define ARY_HTTP_SUSPEND_H
 
@@ -27,33 +27,34 @@
 
 #include "env/thread.h"
 
-enum ary_spot_state {
-	ARY_SPOT_FREE,
-	ARY_SPOT_SUSPENDED,
-	ARY_SPOT_HELD,
-	ARY_SPOT_ANSWERED, /* of either kind: its reply is ready, and the library will ask for it */
-	ARY_SPOT_LEFT,	   /* its connection ended before its reply was ready */
+enum ary_waiter_state {
+	ARY_WAITER_FREE,
+	ARY_WAITER_SUSPENDED,
+	ARY_WAITER_HELD,
+	ARY_WAITER_READY, /* of either kind: its reply is ready, and the library will ask for it */
+	ARY_WAITER_ORPHANED, /* its connection ended before its reply was ready */
 };
 
 /* The place of one waiting request, contained in the object that it belongs to. All zero: free. */
-struct ary_spot {
+struct ary_waiter {
 	struct MHD_Connection *connection;
-	STAILQ_ENTRY(ary_spot) link; /* guarded by the lock of struct ary_waiting */
-	uint64_t turn;		     /* turn of the loop in which it was held */
-	enum ary_spot_state state;
+	STAILQ_ENTRY(ary_waiter) link; /* guarded by the lock of struct ary_waiters */
+	uint64_t turn;		       /* turn of the loop in which it was held */
+	enum ary_waiter_state state;
 	bool has_timeout; /* in the library, since it was suspended */
 };
 
-struct ary_waiting {
+struct ary_waiters {
 	struct ary_wake *wake; /* wakes the loop; the library cannot, as it has no thread */
-	void (*on_orphan)(struct ary_spot *spot);
+	void (*on_orphan)(struct ary_waiter *waiter);
 	size_t count;	       /* of spots that are not free */
 	size_t held;	       /* of these: the library asks for their replies at each run */
 	uint64_t turns;	       /* of the loop */
 	unsigned runs_due;     /* runs in which the library may still have work */
 	bool must_reap;	       /* the next run frees a connection, and must not wait for an event */
 	struct ary_mutex lock; /* guards what follows */
-	STAILQ_HEAD(ary_spot_list, ary_spot) answered; /* in the order in which replies got ready */
+	/* in the order in which replies got ready */
+	STAILQ_HEAD(ary_waiter_list, ary_waiter) ready;
 	bool is_waiting; /* the loop waits, and no thread has woken it yet */
 	/* A thread that wakes the loop locks this before it unlocks `lock`, and holds it until the
 	 * loop is woken. It cannot hold `lock` so long, because the loop needs that at once. When
@@ -62,54 +63,54 @@ struct ary_waiting {
 	struct ary_mutex wake_lock;
 };
 
-/* Initializes WAITING, without requests, for a loop that waits for WAKE (borrowed). ON_ORPHAN is
+/* Initializes WAITERS, without requests, for a loop that waits for WAKE (borrowed). ON_ORPHAN is
  * called when the reply for a spot that was left is ready; the spot is free then. */
-void ary_waiting_init(struct ary_waiting *waiting, struct ary_wake *wake,
-		      void (*on_orphan)(struct ary_spot *spot));
-void ary_waiting_release(struct ary_waiting *waiting);
+void ary_waiters_init(struct ary_waiters *waiters, struct ary_wake *wake,
+		      void (*on_orphan)(struct ary_waiter *waiter));
+void ary_waiters_release(struct ary_waiters *waiters);
 
-/* Makes the request of CONNECTION wait at SPOT. Called in the library's callback for the request.
- * BRIEFLY: the reply will be ready soon, and SPOT can outlive the connection, so the request is
+/* Makes the request of CONNECTION wait at WAITER. Called in the library's callback for the request.
+ * BRIEFLY: the reply will be ready soon, and WAITER can outlive the connection, so the request is
  * held. */
-void ary_waiting_take(struct ary_waiting *waiting, struct ary_spot *spot,
-		      struct MHD_Connection *connection, bool briefly);
+void ary_waiters_add(struct ary_waiters *waiters, struct ary_waiter *waiter,
+		     struct MHD_Connection *connection, bool briefly);
 
 /* Called first in the library's callback for a request. True: the request does not wait, or its
- * reply is ready; SPOT is free. False: it still waits, and the callback must do nothing. */
-bool ary_waiting_leave(struct ary_waiting *waiting, struct ary_spot *spot);
+ * reply is ready; WAITER is free. False: it still waits, and the callback must do nothing. */
+bool ary_waiters_poll(struct ary_waiters *waiters, struct ary_waiter *waiter);
 
-/* Called when the request at SPOT has ended, whether or not it waits. False: SPOT is free. True:
- * the reply is not ready yet, and SPOT must live until on_orphan. */
-bool ary_waiting_abandon(struct ary_waiting *waiting, struct ary_spot *spot);
+/* Called when the request at WAITER has ended, whether or not it waits. False: WAITER is free.
+ * True: the reply is not ready yet, and WAITER must live until on_orphan. */
+bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter);
 
-/* Reports that the reply for SPOT is ready, and wakes the loop if it waits. Of several replies that
- * the loop will find together, only the first one wakes it, because a wake-up costs a system call
- * on both sides. SPOT may be gone when this returns. Threads: any. */
-void ary_waiting_wake(struct ary_waiting *waiting, struct ary_spot *spot);
+/* Reports that the reply for WAITER is ready, and wakes the loop if it waits. Of several replies
+ * that the loop will find together, only the first one wakes it, because a wake-up costs a system
+ * call on both sides. WAITER may be gone when this returns. Threads: any. */
+void ary_waiters_wake(struct ary_waiters *waiters, struct ary_waiter *waiter);
 
 /* How many runs the library may need until it waits for an event or calls one of our callbacks. For
  * example, it sends head and body of a reply in one run, and ends the request in the next. */
-enum { ARY_WAITING_RUNS = 3 };
+enum { ARY_WAITERS_RUNS = 3 };
 
 /* Notes that the library may have work in its next runs. */
-void ary_waiting_go_on(struct ary_waiting *waiting);
+void ary_waiters_note_work(struct ary_waiters *waiters);
 
 /* Makes the library free CONNECTION in its next run. Called in a body reader whose result closes
  * CONNECTION. */
-void ary_waiting_reap(struct ary_waiting *waiting, struct MHD_Connection *connection);
+void ary_waiters_reap(struct ary_waiters *waiters, struct MHD_Connection *connection);
 
 /* How many milliseconds the loop may wait if the library allows LIBRARY_MS. */
-uint64_t ary_waiting_wait_ms(const struct ary_waiting *waiting, uint64_t library_ms);
+uint64_t ary_waiters_wait_ms(const struct ary_waiters *waiters, uint64_t library_ms);
 
 /* Whether the loop may wait for events. True: it is woken when the reply for a waiting request is
  * ready. False: such a reply is ready already, or a connection must be freed. */
-bool ary_waiting_may_wait(struct ary_waiting *waiting);
+bool ary_waiters_may_wait(struct ary_waiters *waiters);
 
 /* Resumes the requests whose replies are ready. The loop calls this before it runs the library. */
-void ary_waiting_resume(struct ary_waiting *waiting);
+void ary_waiters_resume(struct ary_waiters *waiters);
 
-/* Waits until the thread that gave the last wake-up has finished with WAITING. No spot may be in
+/* Waits until the thread that gave the last wake-up has finished with WAITERS. No spot may be in
  * use, now or later. */
-void ary_waiting_settle(struct ary_waiting *waiting);
+void ary_waiters_quiesce(struct ary_waiters *waiters);
 
 #endif

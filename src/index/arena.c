@@ -20,7 +20,7 @@ static uint32_t next_class_units(uint32_t units)
 	return units < ARY_ARENA_BLOCK_UNITS_MAX ? units : ARY_ARENA_BLOCK_UNITS_MAX;
 }
 
-_Static_assert((int)ARY_ARENA_CHUNK_BYTES % (int)ARY_PAGES_LARGE_BYTES == 0,
+_Static_assert((int)ARY_ARENA_CHUNK_BYTES % (int)ARY_PAGES_HUGE_BYTES == 0,
 	       "chunks are made of large pages");
 
 void ary_arena_init(struct ary_arena *arena)
@@ -38,29 +38,29 @@ void ary_arena_init(struct ary_arena *arena)
  * to learn where the page is. A growing index would ask the system for each small page, too. The
  * first chunk is ordinary memory and not zeroed, because a small index does not touch most of it. A
  * program that opens many stores would otherwise mostly wait for the system to map it. */
-void *ary_arena_try_take_chunk(uint32_t number)
+void *ary_arena_try_alloc_chunk(uint32_t number)
 {
 	if (number == 0)
 		return ary_try_alloc(ARY_ARENA_CHUNK_BYTES);
-	void *chunk = ary_pages_try_take(ARY_ARENA_CHUNK_BYTES);
+	void *chunk = ary_pages_try_alloc(ARY_ARENA_CHUNK_BYTES);
 
 	if (chunk != NULL)
-		ary_pages_prefer_large(chunk, ARY_ARENA_CHUNK_BYTES);
+		ary_pages_prefer_huge(chunk, ARY_ARENA_CHUNK_BYTES);
 	return chunk;
 }
 
-void ary_arena_give_chunk(uint32_t number, void *chunk)
+void ary_arena_free_chunk(uint32_t number, void *chunk)
 {
 	if (number == 0)
 		free(chunk);
 	else
-		ary_pages_give(chunk, ARY_ARENA_CHUNK_BYTES);
+		ary_pages_free(chunk, ARY_ARENA_CHUNK_BYTES);
 }
 
 void ary_arena_release(struct ary_arena *arena)
 {
 	for (uint32_t i = 0; i < arena->chunk_count; i++)
-		ary_arena_give_chunk(i, arena->chunks[i]);
+		ary_arena_free_chunk(i, arena->chunks[i]);
 	free(arena->chunks);
 	*arena = (struct ary_arena){0};
 }
@@ -161,7 +161,7 @@ static bool add_chunk(struct ary_arena *arena)
 
 	if (count == ARY_ARENA_CHUNKS_MAX)
 		return false;
-	arena->chunks[count] = ary_arena_try_take_chunk(count);
+	arena->chunks[count] = ary_arena_try_alloc_chunk(count);
 	if (arena->chunks[count] == NULL)
 		return false;
 	atomic_store_explicit(&arena->chunk_count, count + 1, memory_order_relaxed);
@@ -174,7 +174,7 @@ static void trim_to(struct ary_arena *arena, uint32_t keep)
 
 	while (count > keep) {
 		count--;
-		ary_arena_give_chunk(count, arena->chunks[count]);
+		ary_arena_free_chunk(count, arena->chunks[count]);
 		arena->chunks[count] = NULL;
 	}
 	atomic_store_explicit(&arena->chunk_count, count, memory_order_relaxed);
@@ -224,7 +224,7 @@ static void begin_chunk(struct ary_arena *arena)
 	arena->chunk_used++;
 }
 
-uint32_t ary_arena_take(struct ary_arena *arena, size_t size)
+uint32_t ary_arena_alloc(struct ary_arena *arena, size_t size)
 {
 	uint32_t class = class_of_size(arena, size);
 	uint32_t units = arena->class_units[class];
@@ -244,7 +244,7 @@ uint32_t ary_arena_take(struct ary_arena *arena, size_t size)
 	return handle;
 }
 
-void ary_arena_give(struct ary_arena *arena, uint32_t handle, size_t size)
+void ary_arena_free(struct ary_arena *arena, uint32_t handle, size_t size)
 {
 	push(arena, class_of_size(arena, size), handle);
 }
@@ -263,7 +263,7 @@ _Static_assert(sizeof(struct ary_blob) + ARY_INDEX_KEY_BYTES_MAX <= ARY_ARENA_BL
 uint32_t ary_blob_create(struct ary_arena *arena, struct ary_bytes key,
 			 const struct ary_entry *entry)
 {
-	uint32_t handle = ary_arena_take(arena, ary_blob_bytes(key.size));
+	uint32_t handle = ary_arena_alloc(arena, ary_blob_bytes(key.size));
 	struct ary_blob *blob = ary_blob_at(arena, handle);
 
 	blob->key_size = (uint16_t)key.size;
@@ -275,23 +275,23 @@ uint32_t ary_blob_create(struct ary_arena *arena, struct ary_bytes key,
 
 void ary_blob_destroy(struct ary_arena *arena, uint32_t handle)
 {
-	ary_arena_give(arena, handle, ary_blob_bytes(ary_blob_at(arena, handle)->key_size));
+	ary_arena_free(arena, handle, ary_blob_bytes(ary_blob_at(arena, handle)->key_size));
 }
 
 void ary_blob_read(const struct ary_blob *blob, struct ary_entry *out)
 {
 	out->seq = ary_blob_seq(blob);
-	out->ends = ary_blob_has_timer(blob);
+	out->has_ttl = ary_blob_has_timer(blob);
 	out->location.offset = (uint64_t)blob->offset_high << 32 | blob->offset_low;
 	out->location.size = blob->size;
 	out->location.slot = blob->slot;
-	out->expiry = (struct ary_moment){{0, 0}};
+	out->expiry = (struct ary_instant){{0, 0}};
 }
 
 void ary_blob_write(struct ary_blob *blob, const struct ary_entry *entry)
 {
 	ARY_CHECK(entry->location.offset >> 48 == 0 && entry->seq >> 63 == 0);
-	blob->seq_ends = entry->seq << 1 | (entry->ends ? 1 : 0);
+	blob->seq_and_flag = entry->seq << 1 | (entry->has_ttl ? 1 : 0);
 	blob->offset_low = (uint32_t)entry->location.offset;
 	blob->offset_high = (uint16_t)(entry->location.offset >> 32);
 	blob->size = entry->location.size;

@@ -59,17 +59,17 @@ ARY_MUST_CHECK bool ary_arena_ensure(struct ary_arena *arena, uint64_t units);
 void ary_arena_trim(struct ary_arena *arena);
 
 /* Takes a block of SIZE bytes, not zeroed, aligned to 8. Room must have been ensured. */
-uint32_t ary_arena_take(struct ary_arena *arena, size_t size);
+uint32_t ary_arena_alloc(struct ary_arena *arena, size_t size);
 
 /* Frees the block HANDLE, which was taken with SIZE. No reader may still see it. */
-void ary_arena_give(struct ary_arena *arena, uint32_t handle, size_t size);
+void ary_arena_free(struct ary_arena *arena, uint32_t handle, size_t size);
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena);
 
 /* Allocates ARY_ARENA_CHUNK_BYTES, not zeroed, for chunk NUMBER of a growing structure. Returns
- * owned (ary_arena_give_chunk with the same NUMBER). NULL: out of memory. */
-ARY_MUST_CHECK void *ary_arena_try_take_chunk(uint32_t number);
-void ary_arena_give_chunk(uint32_t number, void *chunk);
+ * owned (ary_arena_free_chunk with the same NUMBER). NULL: out of memory. */
+ARY_MUST_CHECK void *ary_arena_try_alloc_chunk(uint32_t number);
+void ary_arena_free_chunk(uint32_t number, void *chunk);
 
 /* The block HANDLE; returns borrowed until it is given back. */
 static inline void *ary_arena_at(const struct ary_arena *arena, uint32_t handle)
@@ -83,7 +83,8 @@ static inline void *ary_arena_at(const struct ary_arena *arena, uint32_t handle)
  * alive, by the lock of the tree or of the shard, can read them freely. The other fields need the
  * shard's lock. That is why `key_size` shares no field with a part of the location. */
 struct ary_blob {
-	uint64_t seq_ends; /* the seq, and in the lowest bit whether the value has an expiry time */
+	/* the seq, and in the lowest bit whether the value has an expiry time */
+	uint64_t seq_and_flag;
 	uint32_t offset_low;
 	/* With an expiry time: the number of the timer, which has the size. So an entry gains and
 	 * loses a TTL in place, and one without a TTL pays nothing for it. */
@@ -106,12 +107,12 @@ static inline struct ary_blob *ary_blob_at(const struct ary_arena *arena, uint32
 
 static inline uint64_t ary_blob_seq(const struct ary_blob *blob)
 {
-	return blob->seq_ends >> 1;
+	return blob->seq_and_flag >> 1;
 }
 
 static inline bool ary_blob_has_timer(const struct ary_blob *blob)
 {
-	return (blob->seq_ends & 1) != 0;
+	return (blob->seq_and_flag & 1) != 0;
 }
 
 /* The key of blob HANDLE; returns borrowed until it is given back. */

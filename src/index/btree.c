@@ -54,11 +54,11 @@ static struct difference compare(struct ary_bytes a, struct ary_bytes b)
 static inline unsigned bit_at(struct ary_bytes key, unsigned position, bool inside)
 {
 	size_t at = position / ARY_RUN_POSITIONS_PER_BYTE;
-	unsigned place = position % ARY_RUN_POSITIONS_PER_BYTE;
+	unsigned in_byte = position % ARY_RUN_POSITIONS_PER_BYTE;
 	unsigned present = inside || at < key.size;
 	unsigned bits = present << 8 | (key.data[present ? at : 0] & (0U - present));
 
-	return bits << 7 >> (ARY_RUN_POSITIONS_PER_BYTE - 1 - place) & 1;
+	return bits << 7 >> (ARY_RUN_POSITIONS_PER_BYTE - 1 - in_byte) & 1;
 }
 
 /* Walks the positions as if they were the branches of a binary trie. Only positions up to LIMIT
@@ -90,28 +90,28 @@ unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key)
 	return walk(run, key, false);
 }
 
-/* Finds KEY's place from the key that shares most with it, which is at SPOT's index. All keys that
+/* Finds KEY's place from the key that shares most with it, which is at SLOT's index. All keys that
  * share more with that key than KEY does are on the same side of KEY. */
 static void find_from(const struct ary_arena *arena, const struct ary_run *run,
-		      struct ary_bytes key, struct ary_run_place *spot)
+		      struct ary_bytes key, struct ary_run_slot *slot)
 {
-	struct difference difference = compare(key, ary_blob_key(arena, run->handles[spot->index]));
+	struct difference difference = compare(key, ary_blob_key(arena, run->handles[slot->index]));
 
-	spot->found = difference.equal;
-	if (spot->found)
+	slot->found = difference.equal;
+	if (slot->found)
 		return;
 	if (difference.less) {
-		while (spot->index > 0 && run->diffs[spot->index] > difference.position)
-			spot->index--;
-		spot->before = run->diffs[spot->index];
-		spot->after = difference.position;
+		while (slot->index > 0 && run->diffs[slot->index] > difference.position)
+			slot->index--;
+		slot->before = run->diffs[slot->index];
+		slot->after = difference.position;
 		return;
 	}
-	spot->index++;
-	while (spot->index < run->count && run->diffs[spot->index] > difference.position)
-		spot->index++;
-	spot->before = difference.position;
-	spot->after = spot->index < run->count ? run->diffs[spot->index] : 0;
+	slot->index++;
+	while (slot->index < run->count && run->diffs[slot->index] > difference.position)
+		slot->index++;
+	slot->before = difference.position;
+	slot->after = slot->index < run->count ? run->diffs[slot->index] : 0;
 }
 
 static uint16_t position_between(const struct ary_arena *arena, struct ary_bytes key,
@@ -120,20 +120,20 @@ static uint16_t position_between(const struct ary_arena *arena, struct ary_bytes
 	return compare(key, ary_blob_key(arena, run->handles[index])).position;
 }
 
-/* Sets in SPOT where KEY, which belongs at its index, differs from its neighbours. */
+/* Sets in SLOT where KEY, which belongs at its index, differs from its neighbours. */
 static void compare_neighbours(const struct ary_arena *arena, const struct ary_run *run,
-			       struct ary_bytes key, struct ary_run_place *spot)
+			       struct ary_bytes key, struct ary_run_slot *slot)
 {
-	spot->before = 0;
-	spot->after = 0;
-	if (spot->index > 0)
-		spot->before = position_between(arena, key, run, spot->index - 1);
-	if (spot->index < run->count)
-		spot->after = position_between(arena, key, run, spot->index);
+	slot->before = 0;
+	slot->after = 0;
+	if (slot->index > 0)
+		slot->before = position_between(arena, key, run, slot->index - 1);
+	if (slot->index < run->count)
+		slot->after = position_between(arena, key, run, slot->index);
 }
 
 static void find_by_keys(const struct ary_arena *arena, const struct ary_run *run,
-			 struct ary_bytes key, struct ary_run_place *spot)
+			 struct ary_bytes key, struct ary_run_slot *slot)
 {
 	unsigned low = 0;
 	unsigned high = run->count;
@@ -144,8 +144,8 @@ static void find_by_keys(const struct ary_arena *arena, const struct ary_run *ru
 			compare(ary_blob_key(arena, run->handles[middle]), key);
 
 		if (difference.equal) {
-			spot->index = middle;
-			spot->found = true;
+			slot->index = middle;
+			slot->found = true;
 			return;
 		}
 		if (difference.less)
@@ -153,15 +153,15 @@ static void find_by_keys(const struct ary_arena *arena, const struct ary_run *ru
 		else
 			high = middle;
 	}
-	spot->index = low;
-	compare_neighbours(arena, run, key, spot);
+	slot->index = low;
+	compare_neighbours(arena, run, key, slot);
 }
 
 /* As ary_run_find. GUESS is the result of ary_run_guess. */
 static void find_near(const struct ary_arena *arena, const struct ary_run *run,
-		      struct ary_bytes key, unsigned guess, struct ary_run_place *out)
+		      struct ary_bytes key, unsigned guess, struct ary_run_slot *out)
 {
-	*out = (struct ary_run_place){.index = guess};
+	*out = (struct ary_run_slot){.index = guess};
 	if (run->count == 0)
 		return;
 	if (run->farthest == ARY_RUN_UNKNOWN)
@@ -171,7 +171,7 @@ static void find_near(const struct ary_arena *arena, const struct ary_run *run,
 }
 
 void ary_run_find(const struct ary_arena *arena, const struct ary_run *run, struct ary_bytes key,
-		  struct ary_run_place *out)
+		  struct ary_run_slot *out)
 {
 	find_near(arena, run, key, ary_run_guess(run, key), out);
 }
@@ -183,28 +183,28 @@ static void set_diff(struct ary_run *run, unsigned index, uint16_t position)
 		run->farthest = position;
 }
 
-void ary_run_insert(struct ary_run *run, const struct ary_run_place *spot, uint32_t handle)
+void ary_run_insert(struct ary_run *run, const struct ary_run_slot *slot, uint32_t handle)
 {
-	unsigned index = spot->index;
+	unsigned index = slot->index;
 	size_t behind = (size_t)run->count - index;
 
 	ARY_CHECK(run->count < ARY_RUN_KEYS_MAX && index <= run->count);
 	memmove(run->handles + index + 1, run->handles + index, behind * sizeof(run->handles[0]));
 	memmove(run->diffs + index + 1, run->diffs + index, behind * sizeof(run->diffs[0]));
 	run->handles[index] = handle;
-	set_diff(run, index, spot->before);
+	set_diff(run, index, slot->before);
 	if (behind > 0)
-		set_diff(run, index + 1, spot->after);
+		set_diff(run, index + 1, slot->after);
 	run->count++;
 }
 
 void ary_run_insert_at(const struct ary_arena *arena, struct ary_run *run, unsigned index,
 		       uint32_t handle)
 {
-	struct ary_run_place spot = {.index = index};
+	struct ary_run_slot slot = {.index = index};
 
-	compare_neighbours(arena, run, ary_blob_key(arena, handle), &spot);
-	ary_run_insert(run, &spot, handle);
+	compare_neighbours(arena, run, ary_blob_key(arena, handle), &slot);
+	ary_run_insert(run, &slot, handle);
 }
 
 /* ---- The children of an inner node ---- */
@@ -272,10 +272,10 @@ bool ary_inner_child_by_words(const struct ary_tree *tree, const struct ary_inne
 unsigned ary_inner_child_near(const struct ary_tree *tree, const struct ary_inner *node,
 			      struct ary_bytes key, unsigned guess, size_t *shared)
 {
-	struct ary_run_place spot;
+	struct ary_run_slot slot;
 
-	find_near(tree->arena, &node->run, key, guess, &spot);
-	unsigned child = spot.found ? spot.index + 1 : spot.index;
+	find_near(tree->arena, &node->run, key, guess, &slot);
+	unsigned child = slot.found ? slot.index + 1 : slot.index;
 
 	note_shared(node, child, shared);
 	return child;
@@ -322,7 +322,7 @@ uint64_t ary_tree_insert_units(const struct ary_tree *tree, uint64_t keys)
 
 struct ary_cursor ary_tree_seek(const struct ary_tree *tree, struct ary_bytes from, bool after)
 {
-	struct ary_run_place spot;
+	struct ary_run_slot slot;
 	uint32_t handle = tree->root;
 	size_t shared = 0;
 
@@ -335,8 +335,8 @@ struct ary_cursor ary_tree_seek(const struct ary_tree *tree, struct ary_bytes fr
 	}
 	const struct ary_leaf *leaf = ary_arena_at(tree->arena, handle);
 
-	ary_run_find(tree->arena, &leaf->run, from, &spot);
-	return (struct ary_cursor){leaf, spot.index + (spot.found && after)};
+	ary_run_find(tree->arena, &leaf->run, from, &slot);
+	return (struct ary_cursor){leaf, slot.index + (slot.found && after)};
 }
 
 uint32_t ary_tree_next(const struct ary_tree *tree, struct ary_cursor *cursor)
@@ -361,95 +361,96 @@ static unsigned guess_ahead(const struct ary_tree *tree, const struct ary_run *r
 	return guess;
 }
 
-/* Moves NEAR from an inner node to the child for KEY, if the node's words decide. Otherwise it
+/* Moves HINT from an inner node to the child for KEY, if the node's words decide. Otherwise it
  * prefetches the key to compare, for step_by_guess. */
 static void step_by_words(const struct ary_tree *tree, struct ary_bytes key,
-			  struct ary_tree_near *near, size_t *shared)
+			  struct ary_tree_hint *hint, size_t *shared)
 {
-	const struct ary_inner *node = ary_arena_at(tree->arena, near->leaf);
+	const struct ary_inner *node = ary_arena_at(tree->arena, hint->leaf);
 	unsigned child;
 
-	near->guessed = !ary_inner_child_by_words(tree, node, key, shared, &child);
-	if (near->guessed) {
-		near->guess = guess_ahead(tree, &node->run, key);
+	hint->guessed = !ary_inner_child_by_words(tree, node, key, shared, &child);
+	if (hint->guessed) {
+		hint->guess = guess_ahead(tree, &node->run, key);
 		return;
 	}
-	near->leaf = node->children[child];
-	prefetch_node(tree, near->leaf);
+	hint->leaf = node->children[child];
+	prefetch_node(tree, hint->leaf);
 }
 
-/* Moves NEAR to the child for KEY by comparing keys. */
+/* Moves HINT to the child for KEY by comparing keys. */
 static void step_by_guess(const struct ary_tree *tree, struct ary_bytes key,
-			  struct ary_tree_near *near, size_t *shared)
+			  struct ary_tree_hint *hint, size_t *shared)
 {
-	const struct ary_inner *node = ary_arena_at(tree->arena, near->leaf);
+	const struct ary_inner *node = ary_arena_at(tree->arena, hint->leaf);
 
-	near->leaf = node->children[ary_inner_child_near(tree, node, key, near->guess, shared)];
-	prefetch_node(tree, near->leaf);
+	hint->leaf = node->children[ary_inner_child_near(tree, node, key, hint->guess, shared)];
+	prefetch_node(tree, hint->leaf);
 }
 
 void ary_tree_find_leaves(const struct ary_tree *tree, const struct ary_bytes *keys, size_t count,
-			  struct ary_tree_near *near_out)
+			  struct ary_tree_hint *hints_out)
 {
-	size_t shared[ARY_TREE_SIDE_BY_SIDE_MAX] = {0};
+	size_t shared[ARY_TREE_BATCH_MAX] = {0};
 
-	ARY_CHECK(count <= ARY_TREE_SIDE_BY_SIDE_MAX);
+	ARY_CHECK(count <= ARY_TREE_BATCH_MAX);
 	for (size_t i = 0; i < count; i++)
-		near_out[i] = (struct ary_tree_near){.leaf = tree->root};
+		hints_out[i] = (struct ary_tree_hint){.leaf = tree->root};
 	if (tree->root == 0)
 		return;
 	for (uint32_t level = tree->height; level > 0; level--) {
 		for (size_t i = 0; i < count; i++)
-			step_by_words(tree, keys[i], &near_out[i], &shared[i]);
+			step_by_words(tree, keys[i], &hints_out[i], &shared[i]);
 		for (size_t i = 0; i < count; i++) {
-			if (near_out[i].guessed)
-				step_by_guess(tree, keys[i], &near_out[i], &shared[i]);
+			if (hints_out[i].guessed)
+				step_by_guess(tree, keys[i], &hints_out[i], &shared[i]);
 		}
 	}
 	for (size_t i = 0; i < count; i++) {
-		struct ary_tree_near *near = &near_out[i];
-		const struct ary_leaf *leaf = ary_arena_at(tree->arena, near->leaf);
+		struct ary_tree_hint *hint = &hints_out[i];
+		const struct ary_leaf *leaf = ary_arena_at(tree->arena, hint->leaf);
 
-		near->guess = guess_ahead(tree, &leaf->run, keys[i]);
-		near->guessed = true;
+		hint->guess = guess_ahead(tree, &leaf->run, keys[i]);
+		hint->guessed = true;
 	}
 }
 
-/* Inserts HANDLE into the leaf of NEAR. False: the leaf is full, and nothing changed. */
-static bool insert_near(struct ary_tree *tree, const struct ary_tree_near *near, uint32_t handle)
+/* Inserts HANDLE into the leaf of HINT. False: the leaf is full, and nothing changed. */
+static bool insert_at_hint(struct ary_tree *tree, const struct ary_tree_hint *hint, uint32_t handle)
 {
-	struct ary_leaf *leaf = ary_arena_at(tree->arena, near->leaf);
+	struct ary_leaf *leaf = ary_arena_at(tree->arena, hint->leaf);
 	struct ary_bytes key = ary_blob_key(tree->arena, handle);
-	struct ary_run_place spot;
+	struct ary_run_slot slot;
 
 	if (leaf->run.count == ARY_RUN_KEYS_MAX)
 		return false;
 	find_near(tree->arena, &leaf->run, key,
-		  near->guessed ? near->guess : ary_run_guess(&leaf->run, key), &spot);
-	ARY_CHECK(!spot.found);
-	ary_run_insert(&leaf->run, &spot, handle);
+		  hint->guessed ? hint->guess : ary_run_guess(&leaf->run, key), &slot);
+	ARY_CHECK(!slot.found);
+	ary_run_insert(&leaf->run, &slot, handle);
 	return true;
 }
 
-/* LEAF has changed, so the guesses for it are not valid any more. If it was split (IN_TWO), it is
- * not known either which half a key belongs to. */
-static void forget_leaf(struct ary_tree_near *near, size_t count, uint32_t leaf, bool in_two)
+/* LEAF has changed, so the guesses for it are not valid any more. If it was split (WAS_SPLIT), it
+ * is not known either which half a key belongs to. */
+static void invalidate_hints(struct ary_tree_hint *hint, size_t count, uint32_t leaf,
+			     bool was_split)
 {
 	for (size_t i = 0; i < count; i++) {
-		if (near[i].leaf == leaf)
-			near[i] = (struct ary_tree_near){.leaf = in_two ? 0 : leaf};
+		if (hint[i].leaf == leaf)
+			hint[i] = (struct ary_tree_hint){.leaf = was_split ? 0 : leaf};
 	}
 }
 
-void ary_tree_insert_next(struct ary_tree *tree, struct ary_tree_near *near, size_t more,
+void ary_tree_insert_next(struct ary_tree *tree, struct ary_tree_hint *hint, size_t more,
 			  uint32_t handle)
 {
-	if (near->leaf != 0 && insert_near(tree, near, handle)) {
-		forget_leaf(near + 1, more, near->leaf, false);
+	if (hint->leaf != 0 && insert_at_hint(tree, hint, handle)) {
+		invalidate_hints(hint + 1, more, hint->leaf, false);
 		return;
 	}
 	uint32_t split = ary_tree_insert(tree, handle);
 
 	if (split != 0)
-		forget_leaf(near + 1, more, split, true);
+		invalidate_hints(hint + 1, more, split, true);
 }

@@ -15,7 +15,7 @@
 #include "index/radix_sort.h"
 
 /* How many keys ary_tree_find_leaves takes at most. */
-enum { ARY_TREE_SIDE_BY_SIDE_MAX = 16 };
+enum { ARY_TREE_BATCH_MAX = 16 };
 
 struct ary_tree {
 	struct ary_arena *arena;
@@ -43,7 +43,7 @@ uint64_t ary_tree_insert_units(const struct ary_tree *tree, uint64_t keys);
 uint32_t ary_tree_insert(struct ary_tree *tree, uint32_t handle);
 
 /* Where a key belongs that is not in the tree. All zero: unknown. */
-struct ary_tree_near {
+struct ary_tree_hint {
 	uint32_t leaf; /* valid until it is split or any key is removed; 0: unknown */
 	bool guessed;
 	unsigned guess; /* if GUESSED: the likely place in the leaf, valid until that changes */
@@ -52,11 +52,11 @@ struct ary_tree_near {
 /* Finds where each of COUNT KEYS belongs; unknown while the tree is empty. The searches go down the
  * tree side by side, so that the processor waits for the nodes of all of them at the same time. */
 void ary_tree_find_leaves(const struct ary_tree *tree, const struct ary_bytes *keys, size_t count,
-			  struct ary_tree_near *near_out);
+			  struct ary_tree_hint *hints_out);
 
-/* As ary_tree_insert, for a key that belongs at NEAR[0]. The places of MORE keys follow it.
+/* As ary_tree_insert, for a key that belongs at HINT[0]. The places of MORE keys follow it.
  * The call updates them, so that they can be used next. */
-void ary_tree_insert_next(struct ary_tree *tree, struct ary_tree_near *near, size_t more,
+void ary_tree_insert_next(struct ary_tree *tree, struct ary_tree_hint *hint, size_t more,
 			  uint32_t handle);
 
 /* Builds TREE, which must be empty, from ITEMS that ary_sort_items has sorted. It overwrites ITEMS.

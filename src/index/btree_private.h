@@ -55,10 +55,10 @@ struct ary_inner {
 };
 
 /* Creates an empty leaf. Room must have been ensured. */
-uint32_t ary_tree_take_leaf(struct ary_tree *tree);
+uint32_t ary_tree_new_leaf(struct ary_tree *tree);
 
 /* Where a key is or belongs, and where it differs from its neighbours there. */
-struct ary_run_place {
+struct ary_run_slot {
 	unsigned index; /* of the key, or of the first larger one */
 	bool found;
 	uint16_t before; /* these two are set only if not found */
@@ -67,27 +67,27 @@ struct ary_run_place {
 
 /* Finds KEY in RUN. */
 void ary_run_find(const struct ary_arena *arena, const struct ary_run *run, struct ary_bytes key,
-		  struct ary_run_place *out);
+		  struct ary_run_slot *out);
 
 /* The index in RUN of the key that shares most with KEY, found without looking at any key. 0 if
  * only the keys can tell. */
 unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key);
 
-/* Inserts HANDLE at SPOT; RUN must not be full. */
-void ary_run_insert(struct ary_run *run, const struct ary_run_place *spot, uint32_t handle);
+/* Inserts HANDLE at SLOT; RUN must not be full. */
+void ary_run_insert(struct ary_run *run, const struct ary_run_slot *slot, uint32_t handle);
 
 /* As ary_run_insert, at INDEX. Compares HANDLE's key with its neighbours. */
 void ary_run_insert_at(const struct ary_arena *arena, struct ary_run *run, unsigned index,
 		       uint32_t handle);
 
 /* Creates an empty inner node. Room must have been ensured. */
-uint32_t ary_inner_take(struct ary_tree *tree);
+uint32_t ary_inner_new(struct ary_tree *tree);
 
 /* The word of KEY after SKIP bytes, which KEY has, as if zeros followed it. */
 int32_t ary_inner_word(struct ary_bytes key, size_t skip);
 
 /* Computes the words of NODE again. Needed after a direct change of its run. */
-void ary_inner_note_words(const struct ary_tree *tree, struct ary_inner *node);
+void ary_inner_update_words(const struct ary_tree *tree, struct ary_inner *node);
 
 /* Inserts the key of HANDLE at INDEX, where it must belong. The caller must update the children. */
 void ary_inner_insert_key(const struct ary_tree *tree, struct ary_inner *node, unsigned index,

@@ -14,10 +14,10 @@ enum {
 	HALF = ARY_RUN_KEYS_MAX / 2,
 	/* Splitting the last leaf for a key after all others leaves it nearly full. Otherwise keys
 	 * that come in order would leave every leaf half empty. */
-	TAIL = ARY_RUN_KEYS_MAX - ARY_RUN_KEYS_MAX / 16,
+	APPEND_SPLIT = ARY_RUN_KEYS_MAX - ARY_RUN_KEYS_MAX / 16,
 	KEYS_MIN = ARY_RUN_KEYS_MAX / 4,
 	/* Joined nodes keep some room, so that the next insertion does not split them again. */
-	JOINED_MAX = ARY_RUN_KEYS_MAX / 4 * 3,
+	MERGED_MAX = ARY_RUN_KEYS_MAX / 4 * 3,
 	/* 2^32 keys in nodes of at least 8 children need 11 levels. */
 	LEVELS_MAX = 12,
 };
@@ -66,9 +66,9 @@ static void clear_words(struct ary_inner *node, unsigned from)
 		node->words[i] = INT32_MAX;
 }
 
-uint32_t ary_inner_take(struct ary_tree *tree)
+uint32_t ary_inner_new(struct ary_tree *tree)
 {
-	uint32_t handle = ary_arena_take(tree->arena, sizeof(struct ary_inner));
+	uint32_t handle = ary_arena_alloc(tree->arena, sizeof(struct ary_inner));
 	struct ary_inner *node = ary_arena_at(tree->arena, handle);
 
 	memset(node, 0, sizeof(*node));
@@ -77,7 +77,7 @@ uint32_t ary_inner_take(struct ary_tree *tree)
 	return handle;
 }
 
-void ary_inner_note_words(const struct ary_tree *tree, struct ary_inner *node)
+void ary_inner_update_words(const struct ary_tree *tree, struct ary_inner *node)
 {
 	node->skip = (uint32_t)shared_bytes(node);
 	for (unsigned i = 0; i < node->run.count; i++)
@@ -93,7 +93,7 @@ void ary_inner_insert_key(const struct ary_tree *tree, struct ary_inner *node, u
 
 	ary_run_insert_at(tree->arena, &node->run, index, handle);
 	if (shared_bytes(node) != node->skip) {
-		ary_inner_note_words(tree, node);
+		ary_inner_update_words(tree, node);
 		return;
 	}
 	memmove(node->words + index + 1, node->words + index, behind * sizeof(node->words[0]));
@@ -108,9 +108,9 @@ void ary_inner_remove_key(struct ary_inner *node, unsigned index)
 	clear_words(node, node->run.count);
 }
 
-uint32_t ary_tree_take_leaf(struct ary_tree *tree)
+uint32_t ary_tree_new_leaf(struct ary_tree *tree)
 {
-	uint32_t handle = ary_arena_take(tree->arena, sizeof(struct ary_leaf));
+	uint32_t handle = ary_arena_alloc(tree->arena, sizeof(struct ary_leaf));
 
 	memset(ary_arena_at(tree->arena, handle), 0, sizeof(struct ary_leaf));
 	return handle;
@@ -119,43 +119,43 @@ uint32_t ary_tree_take_leaf(struct ary_tree *tree)
 /* ---- Inserting ---- */
 
 /* A place during a descent: child INDEX of PARENT. PARENT is NULL at the root. */
-struct place {
+struct edge {
 	struct ary_inner *parent;
 	unsigned index;
 };
 
 /* Puts a new root above the root, so that it can be split like any other node. */
-static void grow_root(struct ary_tree *tree, struct place *place)
+static void grow_root(struct ary_tree *tree, struct edge *edge)
 {
-	uint32_t handle = ary_inner_take(tree);
+	uint32_t handle = ary_inner_new(tree);
 
-	place->parent = ary_arena_at(tree->arena, handle);
-	place->parent->children[0] = tree->root;
-	place->index = 0;
+	edge->parent = ary_arena_at(tree->arena, handle);
+	edge->parent->children[0] = tree->root;
+	edge->index = 0;
 	tree->root = handle;
 	tree->height++;
 }
 
-/* Links RIGHT, whose first key is that of FIRST, after the node at PLACE. */
-static void link_right(struct ary_tree *tree, const struct place *place, uint32_t first,
+/* Links RIGHT, whose first key is that of FIRST, after the node at EDGE. */
+static void link_right(struct ary_tree *tree, const struct edge *edge, uint32_t first,
 		       uint32_t right)
 {
-	struct ary_inner *parent = place->parent;
-	size_t behind = (size_t)parent->run.count - place->index;
-	uint32_t *children = parent->children + place->index + 1;
+	struct ary_inner *parent = edge->parent;
+	size_t behind = (size_t)parent->run.count - edge->index;
+	uint32_t *children = parent->children + edge->index + 1;
 
 	memmove(children + 1, children, behind * sizeof(*children));
 	*children = right;
-	ary_inner_insert_key(tree, parent, place->index, first);
+	ary_inner_insert_key(tree, parent, edge->index, first);
 }
 
-/* Splits the full NODE at PLACE into halves. Returns the right one. */
-static struct ary_inner *split_inner(struct ary_tree *tree, struct place *place,
+/* Splits the full NODE at EDGE into halves. Returns the right one. */
+static struct ary_inner *split_inner(struct ary_tree *tree, struct edge *edge,
 				     struct ary_inner *node)
 {
-	if (place->parent == NULL)
-		grow_root(tree, place);
-	uint32_t handle = ary_inner_take(tree);
+	if (edge->parent == NULL)
+		grow_root(tree, edge);
+	uint32_t handle = ary_inner_new(tree);
 	struct ary_inner *right = ary_arena_at(tree->arena, handle);
 
 	split_run(&node->run, HALF + 1, &right->run);
@@ -164,63 +164,63 @@ static struct ary_inner *split_inner(struct ary_tree *tree, struct place *place,
 	uint32_t middle = node->run.handles[HALF];
 
 	node->run.count--;
-	ary_inner_note_words(tree, node);
-	ary_inner_note_words(tree, right);
-	link_right(tree, place, middle, handle);
+	ary_inner_update_words(tree, node);
+	ary_inner_update_words(tree, right);
+	link_right(tree, edge, middle, handle);
 	return right;
 }
 
-static void split_leaf(struct ary_tree *tree, struct place *place, struct ary_leaf *leaf,
+static void split_leaf(struct ary_tree *tree, struct edge *edge, struct ary_leaf *leaf,
 		       unsigned index)
 {
-	if (place->parent == NULL)
-		grow_root(tree, place);
-	uint32_t handle = ary_tree_take_leaf(tree);
+	if (edge->parent == NULL)
+		grow_root(tree, edge);
+	uint32_t handle = ary_tree_new_leaf(tree);
 	struct ary_leaf *right = ary_arena_at(tree->arena, handle);
 
 	split_run(&leaf->run, index, &right->run);
 	right->next = leaf->next;
 	leaf->next = handle;
-	link_right(tree, place, right->run.handles[0], handle);
+	link_right(tree, edge, right->run.handles[0], handle);
 }
 
 static void find_in_leaf(const struct ary_tree *tree, const struct ary_leaf *leaf, uint32_t handle,
-			 struct ary_run_place *out)
+			 struct ary_run_slot *out)
 {
 	ary_run_find(tree->arena, &leaf->run, ary_blob_key(tree->arena, handle), out);
 	ARY_CHECK(!out->found);
 }
 
 /* Returns whether LEAF had to be split. */
-static bool insert_into_leaf(struct ary_tree *tree, struct place *place, struct ary_leaf *leaf,
+static bool insert_into_leaf(struct ary_tree *tree, struct edge *edge, struct ary_leaf *leaf,
 			     uint32_t handle)
 {
-	struct ary_run_place spot;
+	struct ary_run_slot slot;
 	bool full = leaf->run.count == ARY_RUN_KEYS_MAX;
 
-	find_in_leaf(tree, leaf, handle, &spot);
+	find_in_leaf(tree, leaf, handle, &slot);
 	if (full) {
-		bool last = spot.index == ARY_RUN_KEYS_MAX && leaf->next == 0;
-		unsigned split = last ? TAIL : HALF;
+		bool last = slot.index == ARY_RUN_KEYS_MAX && leaf->next == 0;
+		unsigned split = last ? APPEND_SPLIT : HALF;
 
-		split_leaf(tree, place, leaf, split);
-		if (spot.index > split) {
+		split_leaf(tree, edge, leaf, split);
+		if (slot.index > split) {
 			leaf = ary_arena_at(tree->arena, leaf->next);
-			spot.index -= split;
+			slot.index -= split;
 		}
 	}
-	ary_run_insert(&leaf->run, &spot, handle);
+	ary_run_insert(&leaf->run, &slot, handle);
 	return full;
 }
 
 uint32_t ary_tree_insert(struct ary_tree *tree, uint32_t handle)
 {
 	struct ary_bytes key = ary_blob_key(tree->arena, handle);
-	struct place place = {0};
+	struct edge edge = {0};
 	size_t shared = 0;
 
 	if (tree->root == 0)
-		tree->root = ary_tree_take_leaf(tree);
+		tree->root = ary_tree_new_leaf(tree);
 	uint32_t node_handle = tree->root;
 
 	for (uint32_t level = tree->height; level > 0; level--) {
@@ -228,17 +228,17 @@ uint32_t ary_tree_insert(struct ary_tree *tree, uint32_t handle)
 		unsigned child = ary_inner_child_of(tree, node, key, &shared);
 
 		if (node->run.count == ARY_RUN_KEYS_MAX) {
-			struct ary_inner *right = split_inner(tree, &place, node);
+			struct ary_inner *right = split_inner(tree, &edge, node);
 
 			if (child > HALF) {
 				node = right;
 				child -= HALF + 1;
 			}
 		}
-		place = (struct place){node, child};
+		edge = (struct edge){node, child};
 		node_handle = node->children[child];
 	}
-	bool split = insert_into_leaf(tree, &place, ary_arena_at(tree->arena, node_handle), handle);
+	bool split = insert_into_leaf(tree, &edge, ary_arena_at(tree->arena, node_handle), handle);
 
 	return split ? node_handle : 0;
 }
@@ -361,7 +361,7 @@ static void to_right(const struct ary_tree *tree, const struct pair *pair)
 		inner_to_right(tree, pair);
 }
 
-static void share(const struct ary_tree *tree, const struct pair *pair)
+static void redistribute(const struct ary_tree *tree, const struct pair *pair)
 {
 	while (pair->left_run->count + 1 < pair->right_run->count)
 		to_left(tree, pair);
@@ -373,8 +373,8 @@ static void share(const struct ary_tree *tree, const struct pair *pair)
 	replace_key(tree, pair->parent, pair->index, first);
 	if (pair->leaves)
 		return;
-	ary_inner_note_words(tree, (struct ary_inner *)pair->left_run);
-	ary_inner_note_words(tree, (struct ary_inner *)pair->right_run);
+	ary_inner_update_words(tree, (struct ary_inner *)pair->left_run);
+	ary_inner_update_words(tree, (struct ary_inner *)pair->right_run);
 }
 
 /* Frees the right node of PAIR, which has no more keys. */
@@ -390,14 +390,14 @@ static void drop_right(struct ary_tree *tree, const struct pair *pair)
 	if (pair->leaves) {
 		((struct ary_leaf *)pair->left_run)->next =
 			((struct ary_leaf *)pair->right_run)->next;
-		ary_arena_give(tree->arena, right, sizeof(struct ary_leaf));
+		ary_arena_free(tree->arena, right, sizeof(struct ary_leaf));
 		return;
 	}
-	ary_arena_give(tree->arena, right, sizeof(struct ary_inner));
+	ary_arena_free(tree->arena, right, sizeof(struct ary_inner));
 	tree->inner_count--;
 }
 
-static void join(struct ary_tree *tree, const struct pair *pair)
+static void merge(struct ary_tree *tree, const struct pair *pair)
 {
 	while (pair->right_run->count > 0)
 		to_left(tree, pair);
@@ -407,13 +407,13 @@ static void join(struct ary_tree *tree, const struct pair *pair)
 
 		append(tree, &left->run, pair->parent->run.handles[pair->index]);
 		left->children[left->run.count] = right->children[0];
-		ary_inner_note_words(tree, left);
+		ary_inner_update_words(tree, left);
 	}
 	drop_right(tree, pair);
 }
 
 /* If child CHILD of PARENT has too few keys, joins it with a neighbour or moves some keys there. */
-static void refill(struct ary_tree *tree, struct ary_inner *parent, unsigned child, bool leaves)
+static void rebalance(struct ary_tree *tree, struct ary_inner *parent, unsigned child, bool leaves)
 {
 	/* A node of either kind begins with its run. */
 	const struct ary_run *run = ary_arena_at(tree->arena, parent->children[child]);
@@ -429,10 +429,10 @@ static void refill(struct ary_tree *tree, struct ary_inner *parent, unsigned chi
 		.right_run = ary_arena_at(tree->arena, parent->children[index + 1]),
 	};
 
-	if (pair.left_run->count + pair.right_run->count < JOINED_MAX)
-		join(tree, &pair);
+	if (pair.left_run->count + pair.right_run->count < MERGED_MAX)
+		merge(tree, &pair);
 	else
-		share(tree, &pair);
+		redistribute(tree, &pair);
 }
 
 static void shrink_root(struct ary_tree *tree)
@@ -443,7 +443,7 @@ static void shrink_root(struct ary_tree *tree)
 		return;
 	uint32_t child = root->children[0];
 
-	ary_arena_give(tree->arena, tree->root, sizeof(struct ary_inner));
+	ary_arena_free(tree->arena, tree->root, sizeof(struct ary_inner));
 	tree->root = child;
 	tree->height--;
 	tree->inner_count--;
@@ -453,15 +453,15 @@ void ary_tree_remove(struct ary_tree *tree, uint32_t handle)
 {
 	struct ary_bytes key = ary_blob_key(tree->arena, handle);
 	struct path path = {0};
-	struct ary_run_place spot;
+	struct ary_run_slot slot;
 	struct ary_leaf *leaf = ary_arena_at(tree->arena, walk_down(tree, key, &path));
 
-	ary_run_find(tree->arena, &leaf->run, key, &spot);
-	ARY_CHECK(spot.found && leaf->run.handles[spot.index] == handle);
-	remove_from_run(&leaf->run, spot.index);
-	if (spot.index == 0 && leaf->run.count > 0)
+	ary_run_find(tree->arena, &leaf->run, key, &slot);
+	ARY_CHECK(slot.found && leaf->run.handles[slot.index] == handle);
+	remove_from_run(&leaf->run, slot.index);
+	if (slot.index == 0 && leaf->run.count > 0)
 		replace_first(tree, &path, leaf->run.handles[0]);
 	for (uint32_t i = tree->height; i-- > 0;)
-		refill(tree, path.nodes[i], path.children[i], i + 1 == tree->height);
+		rebalance(tree, path.nodes[i], path.children[i], i + 1 == tree->height);
 	shrink_root(tree);
 }

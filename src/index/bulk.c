@@ -82,7 +82,7 @@ static void fill_run(struct ary_run *run, const struct ary_sort_item *items, siz
 
 static uint32_t make_leaf(struct ary_tree *tree, const struct ary_sort_item *items, size_t count)
 {
-	uint32_t handle = ary_tree_take_leaf(tree);
+	uint32_t handle = ary_tree_new_leaf(tree);
 	struct ary_leaf *leaf = ary_arena_at(tree->arena, handle);
 
 	fill_run(&leaf->run, items, count);
@@ -92,13 +92,13 @@ static uint32_t make_leaf(struct ary_tree *tree, const struct ary_sort_item *ite
 /* The children are the words of ITEMS. */
 static uint32_t make_inner(struct ary_tree *tree, const struct ary_sort_item *items, size_t count)
 {
-	uint32_t handle = ary_inner_take(tree);
+	uint32_t handle = ary_inner_new(tree);
 	struct ary_inner *node = ary_arena_at(tree->arena, handle);
 
 	fill_run(&node->run, items + 1, count - 1);
 	for (size_t i = 0; i < count; i++)
 		node->children[i] = (uint32_t)items[i].word;
-	ary_inner_note_words(tree, node);
+	ary_inner_update_words(tree, node);
 	return handle;
 }
 
@@ -160,30 +160,30 @@ void ary_tree_build(struct ary_tree *tree, struct ary_sort_item *items, size_t c
 /* Makes room for KEYS keys in shards that have none. This is a hint: it stops if memory is out. */
 static void expect_keys(struct ary_index *index, uint64_t keys)
 {
-	uint64_t each = keys / ARY_INDEX_SHARDS;
+	uint64_t each = keys / ARY_INDEX_STRIPES;
 	/* A sixteenth more, because some shards get more keys than others. Otherwise these would
 	 * grow shortly before the end. */
 	uint64_t capacity = (each + each / 16) * 5 / 4 + SPARE_SLOTS;
 
 	if (keys == 0 || capacity > UINT32_MAX)
 		return;
-	for (unsigned i = 0; i < ARY_INDEX_SHARDS; i++) {
-		if (!ary_index_resize(index, &index->shards[i], (uint32_t)capacity))
+	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
+		if (!ary_index_resize(index, &index->stripes[i], (uint32_t)capacity))
 			return;
 	}
 }
 
 /* Gives back memory of shards that use less than half of their slots, as far as there is memory to
  * move the slots. */
-static void shrink_shards(struct ary_index *index)
+static void shrink_stripes(struct ary_index *index)
 {
-	for (unsigned i = 0; i < ARY_INDEX_SHARDS; i++) {
-		struct ary_shard *shard = &index->shards[i];
-		uint32_t needed = shard->count + shard->count / 2 + SPARE_SLOTS;
+	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
+		struct ary_stripe *stripe = &index->stripes[i];
+		uint32_t needed = stripe->count + stripe->count / 2 + SPARE_SLOTS;
 
-		if (shard->capacity / 2 <= shard->count || needed >= shard->capacity)
+		if (stripe->capacity / 2 <= stripe->count || needed >= stripe->capacity)
 			continue;
-		if (!ary_index_resize(index, shard, needed))
+		if (!ary_index_resize(index, stripe, needed))
 			return;
 	}
 }
@@ -198,7 +198,7 @@ void ary_index_bulk_begin(struct ary_index *index, uint64_t keys_expected)
 
 /* A walk through all slots. */
 struct slot_cursor {
-	uint32_t shard;
+	uint32_t stripe;
 	uint32_t slot;
 };
 
@@ -206,14 +206,14 @@ struct slot_cursor {
  * last one. */
 static uint32_t next_handle(const struct ary_index *index, struct slot_cursor *cursor)
 {
-	for (; cursor->shard < ARY_INDEX_SHARDS; cursor->shard++) {
-		const struct ary_shard *shard = &index->shards[cursor->shard];
+	for (; cursor->stripe < ARY_INDEX_STRIPES; cursor->stripe++) {
+		const struct ary_stripe *stripe = &index->stripes[cursor->stripe];
 
-		while (cursor->slot < shard->capacity) {
+		while (cursor->slot < stripe->capacity) {
 			uint32_t slot = cursor->slot++;
 
-			if (shard->tags[slot] != 0)
-				return shard->handles[slot];
+			if (stripe->tags[slot] != 0)
+				return stripe->handles[slot];
 		}
 		cursor->slot = 0;
 	}
@@ -273,7 +273,7 @@ enum ary_status ary_index_bulk_end(struct ary_index *index)
 	if (!built && !insert_all(index))
 		return ARY_NO_MEMORY;
 	ary_arena_trim(&index->arena);
-	shrink_shards(index);
+	shrink_stripes(index);
 	index->bulk = false;
 	return ARY_OK;
 }

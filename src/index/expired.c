@@ -7,7 +7,8 @@ struct ary_expiry_queue *ary_index_expiry_queue(struct ary_index *index)
 	return &index->expiry_queue;
 }
 
-bool ary_index_take_expired(struct ary_index *index, struct ary_moment now, struct ary_expired *out)
+bool ary_index_take_expired(struct ary_index *index, struct ary_instant now,
+			    struct ary_expired *out)
 {
 	uint32_t number;
 
@@ -35,7 +36,7 @@ static bool is_within_limit(void *context, uint32_t handle)
 	return ary_blob_seq(ary_blob_at(limit->arena, handle)) <= limit->seq_max;
 }
 
-void ary_index_rebase(struct ary_index *index, uint64_t seq, struct ary_moment now)
+void ary_index_rebase(struct ary_index *index, uint64_t seq, struct ary_instant now)
 {
 	struct seq_limit limit = {.arena = &index->arena, .seq_max = seq};
 

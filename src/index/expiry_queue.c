@@ -30,7 +30,7 @@ enum {
 
 _Static_assert(CHUNKS_MAX <= INT32_MAX / CHUNK_TIMERS, "numbers of timers and nodes fit");
 
-static const struct ary_moment NEVER = {{UINT64_MAX, UINT64_MAX}};
+static const struct ary_instant NEVER = {{UINT64_MAX, UINT64_MAX}};
 
 void ary_expiry_queue_init(struct ary_expiry_queue *queue)
 {
@@ -41,7 +41,7 @@ void ary_expiry_queue_init(struct ary_expiry_queue *queue)
 void ary_expiry_queue_release(struct ary_expiry_queue *queue)
 {
 	for (uint32_t i = 0; i < queue->chunk_count; i++)
-		ary_arena_give_chunk(i, queue->chunks[i]);
+		ary_arena_free_chunk(i, queue->chunks[i]);
 	free(queue->chunks);
 	free(queue->tree);
 	ary_mutex_release(&queue->lock);
@@ -113,21 +113,21 @@ uint32_t ary_expiry_queue_handle(const struct ary_expiry_queue *queue, uint32_t 
 	return *handle_at(queue, number);
 }
 
-static struct ary_moment expiry_of(const struct ary_expiry_queue *queue, uint32_t number)
+static struct ary_instant expiry_of(const struct ary_expiry_queue *queue, uint32_t number)
 {
 	return ary_expiry_queue_read(queue, number).expiry;
 }
 
 /* Returns the earlier of A and B, by each clock. */
-static struct ary_moment earlier(struct ary_moment a, struct ary_moment b)
+static struct ary_instant earlier(struct ary_instant a, struct ary_instant b)
 {
-	return (struct ary_moment){{ary_min_u64(a.ms[ARY_CLOCK_STORE], b.ms[ARY_CLOCK_STORE]),
-				    ary_min_u64(a.ms[ARY_CLOCK_STEADY], b.ms[ARY_CLOCK_STEADY])}};
+	return (struct ary_instant){{ary_min_u64(a.ms[ARY_CLOCK_STORE], b.ms[ARY_CLOCK_STORE]),
+				     ary_min_u64(a.ms[ARY_CLOCK_STEADY], b.ms[ARY_CLOCK_STEADY])}};
 }
 
-static struct ary_moment earliest_of(const struct ary_expiry_block *block)
+static struct ary_instant earliest_of(const struct ary_expiry_block *block)
 {
-	struct ary_moment earliest = NEVER;
+	struct ary_instant earliest = NEVER;
 
 	for (uint32_t bits = block->queued; bits != 0; bits &= bits - 1)
 		earliest =
@@ -136,13 +136,13 @@ static struct ary_moment earliest_of(const struct ary_expiry_block *block)
 }
 
 /* Returns a bit for each queued timer of BLOCK that has expired at NOW. */
-static uint32_t expired_of(const struct ary_expiry_block *block, struct ary_moment now)
+static uint32_t expired_of(const struct ary_expiry_block *block, struct ary_instant now)
 {
 	uint32_t expired = 0;
 
 	for (uint32_t i = 0; i < BLOCK_TIMERS; i++) {
 		if ((block->queued & bit_of(i)) != 0 &&
-		    ary_moment_has_come(read_timer(block, i).expiry, now))
+		    ary_instant_is_reached(read_timer(block, i).expiry, now))
 			expired |= bit_of(i);
 	}
 	return expired;
@@ -151,9 +151,9 @@ static uint32_t expired_of(const struct ary_expiry_block *block, struct ary_mome
 /* ---- The tree. The caller of each function holds the lock. ---- */
 
 /* Sets the leaf of BLOCK to EARLIEST, and updates the nodes above it as far as they change. */
-static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_moment earliest)
+static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_instant earliest)
 {
-	struct ary_moment *tree = queue->tree;
+	struct ary_instant *tree = queue->tree;
 
 	for (uint32_t node = queue->leaf_count + block; node > 0; node /= 2) {
 		if (tree[node].ms[ARY_CLOCK_STORE] == earliest.ms[ARY_CLOCK_STORE] &&
@@ -167,14 +167,14 @@ static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_
 
 /* A timer of BLOCK has changed its expiry from BEFORE to AFTER; NEVER stands for not queued. Only
  * if it was the block's earliest are the other timers read. */
-static void update_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_moment before,
-			struct ary_moment after)
+static void update_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_instant before,
+			struct ary_instant after)
 {
-	struct ary_moment leaf = queue->tree[queue->leaf_count + block];
+	struct ary_instant leaf = queue->tree[queue->leaf_count + block];
 
 	set_leaf(queue, block,
-		 ary_moment_has_come(before, leaf) ? earliest_of(block_at(queue, block))
-						   : earlier(leaf, after));
+		 ary_instant_is_reached(before, leaf) ? earliest_of(block_at(queue, block))
+						      : earlier(leaf, after));
 }
 
 static void enqueue(struct ary_expiry_queue *queue, uint32_t number)
@@ -192,14 +192,14 @@ static void dequeue(struct ary_expiry_queue *queue, uint32_t number)
 static void change(struct ary_expiry_queue *queue, uint32_t number,
 		   const struct ary_expiry_timer *timer)
 {
-	struct ary_moment before = expiry_of(queue, number);
+	struct ary_instant before = expiry_of(queue, number);
 
 	write_timer(queue, number, timer);
 	if (is_queued(queue, number))
 		update_leaf(queue, number / BLOCK_TIMERS, before, expiry_of(queue, number));
 }
 
-static struct ary_moment root_of(const struct ary_expiry_queue *queue)
+static struct ary_instant root_of(const struct ary_expiry_queue *queue)
 {
 	return queue->leaf_count > 0 ? queue->tree[1] : NEVER;
 }
@@ -227,7 +227,7 @@ static bool add_chunk(struct ary_expiry_queue *queue)
 		queue->chunks = ary_try_alloc(CHUNKS_MAX * sizeof(*queue->chunks));
 	if (queue->chunks == NULL || queue->chunk_count == CHUNKS_MAX)
 		return false;
-	queue->chunks[queue->chunk_count] = ary_arena_try_take_chunk(queue->chunk_count);
+	queue->chunks[queue->chunk_count] = ary_arena_try_alloc_chunk(queue->chunk_count);
 	if (queue->chunks[queue->chunk_count] == NULL)
 		return false;
 	ary_mutex_lock(&queue->lock);
@@ -240,8 +240,8 @@ static bool double_tree(struct ary_expiry_queue *queue)
 {
 	size_t before = queue->leaf_count;
 	size_t leaves = before > 0 ? 2 * before : 1;
-	struct ary_moment *old = queue->tree;
-	struct ary_moment *tree = ary_try_alloc(2 * leaves * sizeof(*tree));
+	struct ary_instant *old = queue->tree;
+	struct ary_instant *tree = ary_try_alloc(2 * leaves * sizeof(*tree));
 
 	if (tree == NULL)
 		return false;
@@ -336,11 +336,12 @@ void ary_expiry_queue_remove(struct ary_expiry_queue *queue, uint32_t number)
 	ary_mutex_unlock(&queue->lock);
 }
 
-bool ary_expiry_queue_expire(struct ary_expiry_queue *queue, uint32_t number, struct ary_moment now)
+bool ary_expiry_queue_expire(struct ary_expiry_queue *queue, uint32_t number,
+			     struct ary_instant now)
 {
 	ary_mutex_lock(&queue->lock);
 	struct ary_expiry_timer timer = ary_expiry_queue_read(queue, number);
-	bool has_expired = ary_moment_has_come(timer.expiry, now);
+	bool has_expired = ary_instant_is_reached(timer.expiry, now);
 
 	timer.expiry.ms[ARY_CLOCK_STORE] = 0;
 	if (has_expired)
@@ -349,13 +350,13 @@ bool ary_expiry_queue_expire(struct ary_expiry_queue *queue, uint32_t number, st
 	return has_expired;
 }
 
-bool ary_expiry_queue_take(struct ary_expiry_queue *queue, struct ary_moment now,
+bool ary_expiry_queue_take(struct ary_expiry_queue *queue, struct ary_instant now,
 			   uint32_t *number_out)
 {
 	bool found = false;
 
 	ary_mutex_lock(&queue->lock);
-	struct ary_moment next = root_of(queue);
+	struct ary_instant next = root_of(queue);
 
 	for (enum ary_clock clock = 0; !found && clock < ARY_CLOCKS; clock++) {
 		found = next.ms[clock] <= now.ms[clock] && next.ms[clock] != UINT64_MAX;
@@ -379,7 +380,7 @@ void ary_expiry_queue_put_back(struct ary_expiry_queue *queue, uint32_t number)
 	ary_mutex_unlock(&queue->lock);
 }
 
-void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_moment now,
+void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_instant now,
 			     ary_expiry_queue_filter filter, void *context)
 {
 	ary_mutex_lock(&queue->lock);
@@ -399,10 +400,10 @@ void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_moment n
 
 /* ---- Figures ---- */
 
-struct ary_moment ary_expiry_queue_next(struct ary_expiry_queue *queue)
+struct ary_instant ary_expiry_queue_next(struct ary_expiry_queue *queue)
 {
 	ary_mutex_lock(&queue->lock);
-	struct ary_moment next = root_of(queue);
+	struct ary_instant next = root_of(queue);
 
 	ary_mutex_unlock(&queue->lock);
 	return next;
@@ -417,10 +418,10 @@ uint64_t ary_expiry_queue_count(struct ary_expiry_queue *queue)
 	return count;
 }
 
-bool ary_expiry_queue_has_expired(struct ary_expiry_queue *queue, struct ary_moment now)
+bool ary_expiry_queue_has_expired(struct ary_expiry_queue *queue, struct ary_instant now)
 {
 	ary_mutex_lock(&queue->lock);
-	bool has_expired = queue->taken > 0 || ary_moment_has_come(root_of(queue), now);
+	bool has_expired = queue->taken > 0 || ary_instant_is_reached(root_of(queue), now);
 
 	ary_mutex_unlock(&queue->lock);
 	return has_expired;
@@ -434,14 +435,14 @@ static uint32_t node_beside(uint32_t node)
 	return node == 0 ? 0 : node + 1;
 }
 
-uint64_t ary_expiry_queue_count_expired(struct ary_expiry_queue *queue, struct ary_moment now)
+uint64_t ary_expiry_queue_count_expired(struct ary_expiry_queue *queue, struct ary_instant now)
 {
 	ary_mutex_lock(&queue->lock);
 	uint64_t count = queue->taken;
 	uint32_t node = queue->leaf_count > 0 ? 1 : 0;
 
 	while (node > 0) {
-		bool has_expired = ary_moment_has_come(queue->tree[node], now);
+		bool has_expired = ary_instant_is_reached(queue->tree[node], now);
 
 		if (has_expired && node < queue->leaf_count) {
 			node *= 2;

@@ -23,8 +23,8 @@
 
 /* What a timer holds for its entry. */
 struct ary_expiry_timer {
-	struct ary_moment expiry; /* by the store's time, 0: expired for good */
-	uint32_t record_size;	  /* the entry has the timer's number in the place of this */
+	struct ary_instant expiry; /* by the store's time, 0: expired for good */
+	uint32_t record_size;	   /* the entry has the timer's number in the place of this */
 };
 
 struct ary_expiry_block;
@@ -35,7 +35,7 @@ struct ary_expiry_queue {
 	uint32_t chunk_count;
 	/* The root is node 1, the children of node N are 2 N and 2 N + 1, and the leaf of block B
 	 * is node `leaf_count` + B. A node without queued timers has UINT64_MAX. */
-	struct ary_moment *tree;
+	struct ary_instant *tree;
 	uint32_t leaf_count; /* a power of two, or 0 */
 	uint32_t count;	     /* of timers in use */
 	uint32_t taken;	     /* of these, how many are not in the queue */
@@ -75,11 +75,11 @@ uint32_t ary_expiry_queue_handle(const struct ary_expiry_queue *queue, uint32_t 
  * and it is taken before the timers that nobody has found expired.
  * Threads: as ary_expiry_queue_read. */
 bool ary_expiry_queue_expire(struct ary_expiry_queue *queue, uint32_t number,
-			     struct ary_moment now);
+			     struct ary_instant now);
 
 /* Takes the earliest timer that has expired at NOW out of the queue. It stays readable, and must be
  * removed or put back. False: there is none. */
-bool ary_expiry_queue_take(struct ary_expiry_queue *queue, struct ary_moment now,
+bool ary_expiry_queue_take(struct ary_expiry_queue *queue, struct ary_instant now,
 			   uint32_t *number_out);
 void ary_expiry_queue_put_back(struct ary_expiry_queue *queue, uint32_t number);
 
@@ -88,22 +88,22 @@ typedef bool (*ary_expiry_queue_filter)(void *context, uint32_t handle);
 
 /* Derives the expiry by the monotonic clock anew from the two clocks of NOW, for each queued timer
  * that FILTER accepts. It visits all timers. */
-void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_moment now,
+void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_instant now,
 			     ary_expiry_queue_filter filter, void *context);
 
 /* ---- Figures. Threads: any. ---- */
 
 /* Returns the earliest expiry in the queue, by each clock. By the store's time, 0: a timer has
  * expired for good. UINT64_MAX: the queue is empty. */
-struct ary_moment ary_expiry_queue_next(struct ary_expiry_queue *queue);
+struct ary_instant ary_expiry_queue_next(struct ary_expiry_queue *queue);
 
 uint64_t ary_expiry_queue_count(struct ary_expiry_queue *queue);
 
 /* Whether a timer is taken, or has expired at NOW. */
-bool ary_expiry_queue_has_expired(struct ary_expiry_queue *queue, struct ary_moment now);
+bool ary_expiry_queue_has_expired(struct ary_expiry_queue *queue, struct ary_instant now);
 
 /* Returns how many timers are taken, or have expired at NOW. It visits only their blocks. */
-uint64_t ary_expiry_queue_count_expired(struct ary_expiry_queue *queue, struct ary_moment now);
+uint64_t ary_expiry_queue_count_expired(struct ary_expiry_queue *queue, struct ary_instant now);
 
 uint64_t ary_expiry_queue_memory_bytes(struct ary_expiry_queue *queue);
 

@@ -28,8 +28,8 @@ struct ary_index *ary_index_create(const struct ary_hash_secret *secret)
 
 	index->secret = *secret;
 	ary_arena_init(&index->arena);
-	for (unsigned i = 0; i < ARY_INDEX_SHARDS; i++)
-		ary_rwlock_init(&index->shards[i].lock);
+	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++)
+		ary_rwlock_init(&index->stripes[i].lock);
 	ary_rwlock_init(&index->tree_lock);
 	ary_tree_init(&index->tree, &index->arena);
 	ary_expiry_queue_init(&index->expiry_queue);
@@ -43,9 +43,9 @@ void ary_index_destroy(struct ary_index *index)
 	ary_expiry_queue_release(&index->expiry_queue);
 	ary_rwlock_release(&index->tree_lock);
 	ary_gather_drop(&index->gather);
-	for (unsigned i = 0; i < ARY_INDEX_SHARDS; i++) {
-		ary_rwlock_release(&index->shards[i].lock);
-		free(index->shards[i].handles);
+	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
+		ary_rwlock_release(&index->stripes[i].lock);
+		free(index->stripes[i].handles);
 	}
 	ary_arena_release(&index->arena);
 	free(index);
@@ -57,9 +57,9 @@ uint64_t ary_index_hash(const struct ary_index *index, struct ary_bytes key)
 	return ary_hash(&index->secret, key);
 }
 
-static struct ary_shard *shard_of(struct ary_index *index, uint64_t hash)
+static struct ary_stripe *stripe_of(struct ary_index *index, uint64_t hash)
 {
-	return &index->shards[hash >> 58];
+	return &index->stripes[hash >> 58];
 }
 
 /* Where the search for HASH starts: its low half, scaled to the capacity. That need not be a power
@@ -89,62 +89,62 @@ static uint64_t hash_of(const struct ary_index *index, uint32_t handle)
 /* The slot of KEY; the shard's capacity if KEY does not exist. */
 static uint32_t find_slot(const struct ary_index *index, struct ary_bytes key, uint64_t hash)
 {
-	const struct ary_shard *shard = &index->shards[hash >> 58];
+	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
 	uint8_t tag = tag_of(hash);
 
-	if (shard->capacity == 0)
+	if (stripe->capacity == 0)
 		return 0;
-	__builtin_prefetch(&shard->handles[home_of(hash, shard->capacity)]);
-	for (uint32_t slot = home_of(hash, shard->capacity); shard->tags[slot] != 0;
-	     slot = slot_after(slot, shard->capacity)) {
-		if (shard->tags[slot] == tag &&
-		    ary_bytes_equal(ary_blob_key(&index->arena, shard->handles[slot]), key))
+	__builtin_prefetch(&stripe->handles[home_of(hash, stripe->capacity)]);
+	for (uint32_t slot = home_of(hash, stripe->capacity); stripe->tags[slot] != 0;
+	     slot = slot_after(slot, stripe->capacity)) {
+		if (stripe->tags[slot] == tag &&
+		    ary_bytes_equal(ary_blob_key(&index->arena, stripe->handles[slot]), key))
 			return slot;
 	}
-	return shard->capacity;
+	return stripe->capacity;
 }
 
 /* The handle of KEY's entry; 0 if KEY does not exist. */
 static uint32_t find(const struct ary_index *index, struct ary_bytes key, uint64_t hash)
 {
-	const struct ary_shard *shard = &index->shards[hash >> 58];
+	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
 	uint32_t slot = find_slot(index, key, hash);
 
-	return slot < shard->capacity ? shard->handles[slot] : 0;
+	return slot < stripe->capacity ? stripe->handles[slot] : 0;
 }
 
 void ary_index_prefetch(const struct ary_index *index, uint64_t hash)
 {
-	const struct ary_shard *shard = &index->shards[hash >> 58];
+	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
 
 	__asm__ volatile(""); /* gcc drops calls of functions that only prefetch */
-	if (shard->capacity == 0)
+	if (stripe->capacity == 0)
 		return;
-	__builtin_prefetch(&shard->tags[home_of(hash, shard->capacity)]);
-	__builtin_prefetch(&shard->handles[home_of(hash, shard->capacity)]);
+	__builtin_prefetch(&stripe->tags[home_of(hash, stripe->capacity)]);
+	__builtin_prefetch(&stripe->handles[home_of(hash, stripe->capacity)]);
 }
 
 /* Prefetches the entry that HASH most likely belongs to. Call it when the memory that
  * ary_index_prefetch asked for has arrived. */
 static void prefetch_entry(const struct ary_index *index, uint64_t hash)
 {
-	const struct ary_shard *shard = &index->shards[hash >> 58];
+	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
 	uint8_t tag = tag_of(hash);
 
 	__asm__ volatile(""); /* gcc drops calls of functions that only prefetch */
-	if (shard->capacity == 0)
+	if (stripe->capacity == 0)
 		return;
-	for (uint32_t slot = home_of(hash, shard->capacity); shard->tags[slot] != 0;
-	     slot = slot_after(slot, shard->capacity)) {
-		if (shard->tags[slot] != tag)
+	for (uint32_t slot = home_of(hash, stripe->capacity); stripe->tags[slot] != 0;
+	     slot = slot_after(slot, stripe->capacity)) {
+		if (stripe->tags[slot] != tag)
 			continue;
-		__builtin_prefetch(ary_blob_at(&index->arena, shard->handles[slot]));
+		__builtin_prefetch(ary_blob_at(&index->arena, stripe->handles[slot]));
 		return;
 	}
 }
 
-bool ary_index_get_own(struct ary_index *index, struct ary_bytes key, uint64_t hash,
-		       struct ary_entry *out)
+bool ary_index_get_unlocked(struct ary_index *index, struct ary_bytes key, uint64_t hash,
+			    struct ary_entry *out)
 {
 	uint32_t handle = find(index, key, hash);
 
@@ -159,37 +159,37 @@ bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_ent
 	if (key.size > ARY_INDEX_KEY_BYTES_MAX)
 		return false;
 	uint64_t hash = ary_index_hash(index, key);
-	struct ary_shard *shard = shard_of(index, hash);
+	struct ary_stripe *stripe = stripe_of(index, hash);
 
-	ary_rwlock_read(&shard->lock);
-	bool found = ary_index_get_own(index, key, hash, out);
+	ary_rwlock_read(&stripe->lock);
+	bool found = ary_index_get_unlocked(index, key, hash, out);
 
-	ary_rwlock_unlock(&shard->lock);
+	ary_rwlock_unlock(&stripe->lock);
 	return found;
 }
 
 void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes key,
 		    struct ary_entry *out)
 {
-	struct ary_shard *shard = shard_of(index, ary_hash(&index->secret, key));
+	struct ary_stripe *stripe = stripe_of(index, ary_hash(&index->secret, key));
 
-	ary_rwlock_read(&shard->lock);
+	ary_rwlock_read(&stripe->lock);
 	ary_index_copy(index, handle, out);
-	ary_rwlock_unlock(&shard->lock);
+	ary_rwlock_unlock(&stripe->lock);
 }
 
-static void place(struct ary_shard *shard, uint32_t handle, uint64_t hash)
+static void fill_slot(struct ary_stripe *stripe, uint32_t handle, uint64_t hash)
 {
-	uint32_t slot = home_of(hash, shard->capacity);
+	uint32_t slot = home_of(hash, stripe->capacity);
 
-	while (shard->tags[slot] != 0)
-		slot = slot_after(slot, shard->capacity);
-	shard->tags[slot] = tag_of(hash);
-	shard->handles[slot] = handle;
+	while (stripe->tags[slot] != 0)
+		slot = slot_after(slot, stripe->capacity);
+	stripe->tags[slot] = tag_of(hash);
+	stripe->handles[slot] = handle;
 }
 
-static void place_all(const struct ary_index *index, const struct ary_shard *from,
-		      struct ary_shard *to)
+static void rehash(const struct ary_index *index, const struct ary_stripe *from,
+		   struct ary_stripe *to)
 {
 	for (uint32_t slot = 0; slot < from->capacity; slot++) {
 		uint32_t ahead = slot + PREFETCH_SLOTS;
@@ -197,43 +197,43 @@ static void place_all(const struct ary_index *index, const struct ary_shard *fro
 		if (ahead < from->capacity && from->tags[ahead] != 0)
 			__builtin_prefetch(ary_blob_at(&index->arena, from->handles[ahead]));
 		if (from->tags[slot] != 0)
-			place(to, from->handles[slot], hash_of(index, from->handles[slot]));
+			fill_slot(to, from->handles[slot], hash_of(index, from->handles[slot]));
 	}
 }
 
 /* Only the writer changes a shard, so it fills the new slots while readers still use the old ones,
  * and takes the lock only to exchange them. */
-bool ary_index_resize(struct ary_index *index, struct ary_shard *shard, uint32_t capacity)
+bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe, uint32_t capacity)
 {
-	struct ary_shard other = {.capacity = capacity};
+	struct ary_stripe other = {.capacity = capacity};
 
-	other.handles = ary_try_alloc_zeroed((size_t)capacity * ARY_SHARD_SLOT_BYTES);
+	other.handles = ary_try_alloc_zeroed((size_t)capacity * ARY_STRIPE_SLOT_BYTES);
 	if (other.handles == NULL)
 		return false;
 	other.tags = (uint8_t *)(other.handles + capacity);
-	place_all(index, shard, &other);
+	rehash(index, stripe, &other);
 
-	uint32_t *old = shard->handles;
-	uint64_t old_bytes = (uint64_t)shard->capacity * ARY_SHARD_SLOT_BYTES;
+	uint32_t *old = stripe->handles;
+	uint64_t old_bytes = (uint64_t)stripe->capacity * ARY_STRIPE_SLOT_BYTES;
 
-	ary_rwlock_write(&shard->lock);
-	shard->handles = other.handles;
-	shard->tags = other.tags;
-	shard->capacity = capacity;
-	ary_rwlock_unlock(&shard->lock);
+	ary_rwlock_write(&stripe->lock);
+	stripe->handles = other.handles;
+	stripe->tags = other.tags;
+	stripe->capacity = capacity;
+	ary_rwlock_unlock(&stripe->lock);
 	/* The difference may be negative; unsigned numbers wrap, and so does the sum. */
-	atomic_fetch_add_explicit(&index->shard_bytes,
-				  (uint64_t)capacity * ARY_SHARD_SLOT_BYTES - old_bytes,
+	atomic_fetch_add_explicit(&index->stripe_bytes,
+				  (uint64_t)capacity * ARY_STRIPE_SLOT_BYTES - old_bytes,
 				  memory_order_relaxed);
 	free(old);
 	return true;
 }
 
-/* Makes room in SHARD for one more key, in addition to those that exist or are reserved. */
-static bool ensure_slot(struct ary_index *index, struct ary_shard *shard)
+/* Makes room in STRIPE for one more key, in addition to those that exist or are reserved. */
+static bool ensure_slot(struct ary_index *index, struct ary_stripe *stripe)
 {
-	uint64_t wanted = (uint64_t)shard->count + shard->reserved + 1;
-	uint64_t capacity = shard->capacity;
+	uint64_t wanted = (uint64_t)stripe->count + stripe->reserved + 1;
+	uint64_t capacity = stripe->capacity;
 
 	if (wanted * 5 <= capacity * 4)
 		return true;
@@ -242,7 +242,7 @@ static bool ensure_slot(struct ary_index *index, struct ary_shard *shard)
 		capacity = CAPACITY_MIN;
 	if (capacity * 4 < wanted * 5)
 		capacity = wanted * 5 / 4 + 1;
-	return capacity <= UINT32_MAX && ary_index_resize(index, shard, (uint32_t)capacity);
+	return capacity <= UINT32_MAX && ary_index_resize(index, stripe, (uint32_t)capacity);
 }
 
 /* Makes room for KEY in addition to everything reserved. */
@@ -253,7 +253,7 @@ static bool ensure(struct ary_index *index, struct ary_bytes key, uint64_t hash)
 
 	if (!index->bulk)
 		units += ary_tree_insert_units(&index->tree, index->reserved_keys + 1);
-	return ensure_slot(index, shard_of(index, hash)) && ary_arena_ensure(&index->arena, units);
+	return ensure_slot(index, stripe_of(index, hash)) && ary_arena_ensure(&index->arena, units);
 }
 
 enum ary_status ary_index_reserve(struct ary_index *index, struct ary_bytes key, uint64_t hash)
@@ -261,7 +261,7 @@ enum ary_status ary_index_reserve(struct ary_index *index, struct ary_bytes key,
 	ARY_CHECK(!index->bulk);
 	if (!ensure(index, key, hash))
 		return ARY_NO_MEMORY;
-	shard_of(index, hash)->reserved++;
+	stripe_of(index, hash)->reserved++;
 	index->reserved_units += ary_arena_block_units(&index->arena, ary_blob_bytes(key.size));
 	index->reserved_keys++;
 	index->unused_keys++;
@@ -284,8 +284,8 @@ void ary_index_unreserve(struct ary_index *index)
 	index->reserved_units = 0;
 	index->unused_keys = 0;
 	index->reserved_timers = 0;
-	for (unsigned i = 0; i < ARY_INDEX_SHARDS; i++)
-		index->shards[i].reserved = 0;
+	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++)
+		index->stripes[i].reserved = 0;
 	ary_arena_trim(&index->arena);
 }
 
@@ -294,18 +294,18 @@ static void count_by(struct ary_index *index, uint64_t difference)
 	atomic_fetch_add_explicit(&index->count, difference, memory_order_relaxed);
 }
 
-static void insert_into_shard(struct ary_shard *shard, uint32_t handle, uint64_t hash)
+static void insert_into_stripe(struct ary_stripe *stripe, uint32_t handle, uint64_t hash)
 {
 	/* One slot must stay empty, or a search would never end. */
-	ARY_CHECK(shard->count + 1 < shard->capacity);
-	place(shard, handle, hash);
-	shard->count++;
+	ARY_CHECK(stripe->count + 1 < stripe->capacity);
+	fill_slot(stripe, handle, hash);
+	stripe->count++;
 }
 
 /* Gives the entry HANDLE a timer, if ENTRY, which it has just been set to, has a TTL. */
 static void add_timer(struct ary_index *index, uint32_t handle, const struct ary_entry *entry)
 {
-	if (!entry->ends)
+	if (!entry->has_ttl)
 		return;
 	const struct ary_expiry_timer timer = {entry->expiry, entry->location.size};
 
@@ -313,27 +313,27 @@ static void add_timer(struct ary_index *index, uint32_t handle, const struct ary
 		ary_expiry_queue_add(&index->expiry_queue, handle, &timer);
 }
 
-/* Inserts the key of PUT, which does not exist yet, under the tree's lock unless in bulk. NEAR: its
+/* Inserts the key of PUT, which does not exist yet, under the tree's lock unless in bulk. HINT: its
  * place in the tree, and those of the LEFT puts after it. Room has been ensured, so nothing here
  * can fail. */
 static void insert(struct ary_index *index, const struct ary_index_put *put,
-		   struct ary_tree_near *near, size_t left)
+		   struct ary_tree_hint *hint, size_t left)
 {
 	uint32_t handle = ary_blob_create(&index->arena, put->key, &put->entry);
-	struct ary_shard *shard = shard_of(index, put->hash);
+	struct ary_stripe *stripe = stripe_of(index, put->hash);
 
 	count_by(index, 1);
 	add_timer(index, handle, &put->entry);
 	if (index->bulk) {
 		ary_gather_add(&index->gather, handle, put->key);
 		/* No other thread uses the index yet, so a lock would only cost time. */
-		insert_into_shard(shard, handle, put->hash);
+		insert_into_stripe(stripe, handle, put->hash);
 		return;
 	}
-	ary_tree_insert_next(&index->tree, near, left, handle);
-	ary_rwlock_write(&shard->lock);
-	insert_into_shard(shard, handle, put->hash);
-	ary_rwlock_unlock(&shard->lock);
+	ary_tree_insert_next(&index->tree, hint, left, handle);
+	ary_rwlock_write(&stripe->lock);
+	insert_into_stripe(stripe, handle, put->hash);
+	ary_rwlock_unlock(&stripe->lock);
 }
 
 /* Sets BLOB to ENTRY, except for the number of its timer. Returns that number. */
@@ -349,34 +349,34 @@ static uint32_t write_around_timer(struct ary_blob *blob, const struct ary_entry
 /* Replaces the entry HANDLE, which is the `old` of PUT. */
 static void overwrite(struct ary_index *index, uint32_t handle, const struct ary_index_put *put)
 {
-	struct ary_shard *shard = shard_of(index, put->hash);
+	struct ary_stripe *stripe = stripe_of(index, put->hash);
 	struct ary_blob *blob = ary_blob_at(&index->arena, handle);
 
-	ary_rwlock_write(&shard->lock);
-	if (put->old.ends && put->entry.ends) {
+	ary_rwlock_write(&stripe->lock);
+	if (put->old.has_ttl && put->entry.has_ttl) {
 		const struct ary_expiry_timer timer = {put->entry.expiry, put->entry.location.size};
 
 		ary_expiry_queue_set(&index->expiry_queue, write_around_timer(blob, &put->entry),
 				     &timer);
 	} else {
-		if (put->old.ends)
+		if (put->old.has_ttl)
 			ary_expiry_queue_remove(&index->expiry_queue, blob->size);
 		ary_blob_write(blob, &put->entry);
 		add_timer(index, handle, &put->entry);
 	}
-	ary_rwlock_unlock(&shard->lock);
+	ary_rwlock_unlock(&stripe->lock);
 }
 
-/* NEAR and LEFT as for insert. */
+/* HINT and LEFT as for insert. */
 static enum ary_status put_one(struct ary_index *index, struct ary_index_put *put,
-			       struct ary_tree_near *near, size_t left)
+			       struct ary_tree_hint *hint, size_t left)
 {
 	uint32_t handle = find(index, put->key, put->hash);
 	bool reserved = index->unused_keys > 0;
 
 	if (handle == 0 && !reserved && !ensure(index, put->key, put->hash))
 		return ARY_NO_MEMORY;
-	if (put->entry.ends && !ary_expiry_queue_ensure(&index->expiry_queue, 1))
+	if (put->entry.has_ttl && !ary_expiry_queue_ensure(&index->expiry_queue, 1))
 		return ARY_NO_MEMORY;
 	if (reserved)
 		index->unused_keys--;
@@ -385,18 +385,18 @@ static enum ary_status put_one(struct ary_index *index, struct ary_index_put *pu
 		ary_index_copy(index, handle, &put->old);
 		overwrite(index, handle, put);
 	} else {
-		insert(index, put, near, left);
+		insert(index, put, hint, left);
 	}
 	return ARY_OK;
 }
 
 /* Finds where in the tree the keys of PUTS belong that do not exist yet. Returns whether there are
  * any. */
-static bool find_places(const struct ary_index *index, const struct ary_index_put *puts,
-			size_t count, struct ary_tree_near *near_out)
+static bool find_hints(const struct ary_index *index, const struct ary_index_put *puts,
+		       size_t count, struct ary_tree_hint *hints_out)
 {
 	struct ary_bytes keys[ARY_INDEX_PUTS_MAX] = {{0}};
-	struct ary_tree_near near[ARY_INDEX_PUTS_MAX];
+	struct ary_tree_hint hint[ARY_INDEX_PUTS_MAX];
 	size_t numbers[ARY_INDEX_PUTS_MAX];
 	size_t new_count = 0;
 
@@ -406,19 +406,19 @@ static bool find_places(const struct ary_index *index, const struct ary_index_pu
 		numbers[new_count] = i;
 		keys[new_count++] = puts[i].key;
 	}
-	ary_tree_find_leaves(&index->tree, keys, new_count, near);
+	ary_tree_find_leaves(&index->tree, keys, new_count, hint);
 	for (size_t i = 0; i < new_count; i++)
-		near_out[numbers[i]] = near[i];
+		hints_out[numbers[i]] = hint[i];
 	return new_count > 0;
 }
 
-_Static_assert((int)ARY_INDEX_PUTS_MAX <= (int)ARY_TREE_SIDE_BY_SIDE_MAX,
+_Static_assert((int)ARY_INDEX_PUTS_MAX <= (int)ARY_TREE_BATCH_MAX,
 	       "the tree finds the places of all puts at once");
 
 enum ary_status ary_index_put_many(struct ary_index *index, struct ary_index_put *puts,
 				   size_t count)
 {
-	struct ary_tree_near near[ARY_INDEX_PUTS_MAX] = {{0}};
+	struct ary_tree_hint hint[ARY_INDEX_PUTS_MAX] = {{0}};
 	enum ary_status status = ARY_OK;
 
 	ARY_CHECK(count <= ARY_INDEX_PUTS_MAX);
@@ -426,12 +426,12 @@ enum ary_status ary_index_put_many(struct ary_index *index, struct ary_index_put
 		ary_index_prefetch(index, puts[i].hash);
 	for (size_t i = 0; i < count; i++)
 		prefetch_entry(index, puts[i].hash);
-	bool grows = !index->bulk && find_places(index, puts, count, near);
+	bool grows = !index->bulk && find_hints(index, puts, count, hint);
 
 	if (grows)
 		ary_rwlock_write(&index->tree_lock);
 	for (size_t i = 0; status == ARY_OK && i < count; i++)
-		status = put_one(index, &puts[i], &near[i], count - i - 1);
+		status = put_one(index, &puts[i], &hint[i], count - i - 1);
 	if (grows)
 		ary_rwlock_unlock(&index->tree_lock);
 	return status;
@@ -458,46 +458,47 @@ enum ary_status ary_index_put(struct ary_index *index, struct ary_bytes key,
 
 /* Empties SLOT. The next key of its chain that may be there moves into it, and so on. So no slot is
  * ever marked as deleted, and searches do not get longer with each removed key. */
-static void remove_from_shard(const struct ary_index *index, struct ary_shard *shard, uint32_t hole)
+static void remove_from_stripe(const struct ary_index *index, struct ary_stripe *stripe,
+			       uint32_t hole)
 {
-	ARY_CHECK(hole < shard->capacity);
-	for (uint32_t slot = slot_after(hole, shard->capacity); shard->tags[slot] != 0;
-	     slot = slot_after(slot, shard->capacity)) {
-		uint32_t home = home_of(hash_of(index, shard->handles[slot]), shard->capacity);
+	ARY_CHECK(hole < stripe->capacity);
+	for (uint32_t slot = slot_after(hole, stripe->capacity); stripe->tags[slot] != 0;
+	     slot = slot_after(slot, stripe->capacity)) {
+		uint32_t home = home_of(hash_of(index, stripe->handles[slot]), stripe->capacity);
 		bool stays = hole < slot ? hole < home && home <= slot
 					 : hole < home || home <= slot;
 
 		if (stays)
 			continue;
-		shard->tags[hole] = shard->tags[slot];
-		shard->handles[hole] = shard->handles[slot];
+		stripe->tags[hole] = stripe->tags[slot];
+		stripe->handles[hole] = stripe->handles[slot];
 		hole = slot;
 	}
-	shard->tags[hole] = 0;
-	shard->count--;
+	stripe->tags[hole] = 0;
+	stripe->count--;
 }
 
 bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_entry *old_out)
 {
 	uint64_t hash = ary_index_hash(index, key);
-	struct ary_shard *shard = shard_of(index, hash);
+	struct ary_stripe *stripe = stripe_of(index, hash);
 	uint32_t slot = find_slot(index, key, hash);
 
-	if (slot == shard->capacity)
+	if (slot == stripe->capacity)
 		return false;
-	uint32_t handle = shard->handles[slot];
+	uint32_t handle = stripe->handles[slot];
 
 	ary_index_copy(index, handle, old_out);
 	ary_rwlock_write(&index->tree_lock);
-	ary_rwlock_write(&shard->lock);
-	remove_from_shard(index, shard, slot);
-	ary_rwlock_unlock(&shard->lock);
+	ary_rwlock_write(&stripe->lock);
+	remove_from_stripe(index, stripe, slot);
+	ary_rwlock_unlock(&stripe->lock);
 	if (index->bulk)
 		ary_gather_drop(&index->gather);
 	else
 		ary_tree_remove(&index->tree, handle);
 	ary_rwlock_unlock(&index->tree_lock);
-	if (old_out->ends)
+	if (old_out->has_ttl)
 		ary_expiry_queue_remove(&index->expiry_queue,
 					ary_blob_at(&index->arena, handle)->size);
 	ary_blob_destroy(&index->arena, handle);
@@ -514,41 +515,41 @@ bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t 
 
 	if (handle == 0)
 		return false;
-	struct ary_shard *shard = shard_of(index, hash);
+	struct ary_stripe *stripe = stripe_of(index, hash);
 	struct ary_blob *blob = ary_blob_at(&index->arena, handle);
 
 	ary_blob_read(blob, &entry);
 	if (entry.seq != seq)
 		return false;
 	entry.location = *location;
-	ary_rwlock_write(&shard->lock);
-	if (entry.ends)
+	ary_rwlock_write(&stripe->lock);
+	if (entry.has_ttl)
 		ary_expiry_queue_set_size(&index->expiry_queue, write_around_timer(blob, &entry),
 					  location->size);
 	else
 		ary_blob_write(blob, &entry);
-	ary_rwlock_unlock(&shard->lock);
+	ary_rwlock_unlock(&stripe->lock);
 	return true;
 }
 
-enum ary_end ary_index_expire(struct ary_index *index, struct ary_bytes key, uint64_t seq,
-			      struct ary_moment now)
+enum ary_ttl_state ary_index_expire(struct ary_index *index, struct ary_bytes key, uint64_t seq,
+				    struct ary_instant now)
 {
 	uint64_t hash = ary_index_hash(index, key);
-	struct ary_shard *shard = shard_of(index, hash);
-	enum ary_end end = ARY_END_GONE;
+	struct ary_stripe *stripe = stripe_of(index, hash);
+	enum ary_ttl_state state = ARY_TTL_SUPERSEDED;
 
-	ary_rwlock_read(&shard->lock);
+	ary_rwlock_read(&stripe->lock);
 	uint32_t handle = find(index, key, hash);
 	const struct ary_blob *blob = handle != 0 ? ary_blob_at(&index->arena, handle) : NULL;
 
 	if (blob != NULL && ary_blob_seq(blob) == seq)
-		end = ary_blob_has_timer(blob) &&
-				      ary_expiry_queue_expire(&index->expiry_queue, blob->size, now)
-			      ? ARY_END_EXPIRED
-			      : ARY_END_AHEAD;
-	ary_rwlock_unlock(&shard->lock);
-	return end;
+		state = ary_blob_has_timer(blob) && ary_expiry_queue_expire(&index->expiry_queue,
+									    blob->size, now)
+				? ARY_TTL_EXPIRED
+				: ARY_TTL_LIVE;
+	ary_rwlock_unlock(&stripe->lock);
+	return state;
 }
 
 uint64_t ary_index_count(struct ary_index *index)
@@ -559,5 +560,5 @@ uint64_t ary_index_count(struct ary_index *index)
 uint64_t ary_index_memory_bytes(struct ary_index *index)
 {
 	return sizeof(*index) + ary_arena_memory_bytes(&index->arena) +
-	       atomic_load_explicit(&index->shard_bytes, memory_order_relaxed);
+	       atomic_load_explicit(&index->stripe_bytes, memory_order_relaxed);
 }

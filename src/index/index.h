@@ -37,8 +37,8 @@ struct ary_location {
 struct ary_entry {
 	uint64_t seq; /* below 2^63 */
 	struct ary_location location;
-	bool ends;		  /* the value has a TTL */
-	struct ary_moment expiry; /* if `ends`. By the store's time, 0: expired for good */
+	bool has_ttl;		   /* the value has a TTL */
+	struct ary_instant expiry; /* if `has_ttl`. By the store's time, 0: expired for good */
 };
 
 /* Copies SECRET. Returns owned. Aborts if memory is out (the program chooses the size). */
@@ -77,8 +77,8 @@ ARY_MUST_CHECK enum ary_status ary_index_bulk_end(struct ary_index *index);
 bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_entry *out);
 
 /* As ary_index_get, for KEY with HASH. Only for the writer, which needs no lock for this. */
-bool ary_index_get_own(struct ary_index *index, struct ary_bytes key, uint64_t hash,
-		       struct ary_entry *out);
+bool ary_index_get_unlocked(struct ary_index *index, struct ary_bytes key, uint64_t hash,
+			    struct ary_entry *out);
 
 /* Sets KEY's entry; copies KEY. *HAD_OUT: whether there was an entry, which is then copied to
  * *OLD_OUT. NO_MEMORY: only without an ary_index_reserve for this put; the index is unchanged. */
@@ -144,16 +144,16 @@ ARY_MUST_CHECK enum ary_status ary_index_count_some(struct ary_index *index,
 /* ---- Entries with a TTL ---- */
 
 /* The state of a value that has an expiry time. */
-enum ary_end {
-	ARY_END_AHEAD, /* it has not expired yet */
-	ARY_END_EXPIRED,
-	ARY_END_GONE, /* its key has another value by now, or none */
+enum ary_ttl_state {
+	ARY_TTL_LIVE, /* it has not expired yet */
+	ARY_TTL_EXPIRED,
+	ARY_TTL_SUPERSEDED, /* its key has another value by now, or none */
 };
 
 /* Whether the value of KEY with SEQ has expired at NOW. If so, it has expired for good
  * (ary_expiry_queue_expire). Threads: any. */
-enum ary_end ary_index_expire(struct ary_index *index, struct ary_bytes key, uint64_t seq,
-			      struct ary_moment now);
+enum ary_ttl_state ary_index_expire(struct ary_index *index, struct ary_bytes key, uint64_t seq,
+				    struct ary_instant now);
 
 /* Returns the expiry queue, borrowed from INDEX: for its figures, and to put a timer back. */
 struct ary_expiry_queue *ary_index_expiry_queue(struct ary_index *index);
@@ -166,10 +166,10 @@ struct ary_expired {
 
 /* Takes the entry that has expired first at NOW out of the expiry queue. Before the writer puts its
  * key again, it must remove the key or put the timer back. False: none has expired. */
-bool ary_index_take_expired(struct ary_index *index, struct ary_moment now,
+bool ary_index_take_expired(struct ary_index *index, struct ary_instant now,
 			    struct ary_expired *out);
 
 /* As ary_expiry_queue_rebase, for the entries up to SEQ. For the writer. */
-void ary_index_rebase(struct ary_index *index, uint64_t seq, struct ary_moment now);
+void ary_index_rebase(struct ary_index *index, uint64_t seq, struct ary_instant now);
 
 #endif

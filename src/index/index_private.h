@@ -15,15 +15,15 @@
 #include "index/radix_sort.h"
 
 enum {
-	ARY_INDEX_SHARDS = 64,
+	ARY_INDEX_STRIPES = 64,
 	/* A slot of a shard: a handle and a tag. */
-	ARY_SHARD_SLOT_BYTES = sizeof(uint32_t) + sizeof(uint8_t),
+	ARY_STRIPE_SLOT_BYTES = sizeof(uint32_t) + sizeof(uint8_t),
 };
 
 /* A part of the hash table, with a lock of its own, so that readers rarely wait for the writer. The
  * writer changes it only under the write lock, but may read it without a lock. Other threads hold
  * the read lock while they search and while they use the entry. */
-struct ary_shard {
+struct ary_stripe {
 	struct ary_rwlock lock;
 	/* One allocation: `capacity` handles, then as many tags. A tag is 8 bits of the key's
 	 * hash, never 0; tag 0 is an empty slot. */
@@ -47,8 +47,8 @@ struct ary_gather {
 struct ary_index {
 	struct ary_hash_secret secret;
 	struct ary_arena arena; /* the entries, and the nodes of the tree */
-	struct ary_shard shards[ARY_INDEX_SHARDS];
-	_Atomic uint64_t shard_bytes; /* of the slots of all shards */
+	struct ary_stripe stripes[ARY_INDEX_STRIPES];
+	_Atomic uint64_t stripe_bytes; /* of the slots of all shards */
 	struct ary_rwlock tree_lock;
 	struct ary_tree tree;
 	struct ary_expiry_queue expiry_queue; /* of the entries with a TTL */
@@ -67,7 +67,7 @@ static inline void ary_index_copy(const struct ary_index *index, uint32_t handle
 				  struct ary_entry *out)
 {
 	ary_blob_read(ary_blob_at(&index->arena, handle), out);
-	if (!out->ends)
+	if (!out->has_ttl)
 		return;
 	struct ary_expiry_timer timer =
 		ary_expiry_queue_read(&index->expiry_queue, out->location.size);
@@ -80,9 +80,9 @@ static inline void ary_index_copy(const struct ary_index *index, uint32_t handle
 void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes key,
 		    struct ary_entry *out);
 
-/* Changes SHARD to have CAPACITY slots, which must be more than it has keys. Readers go on
+/* Changes STRIPE to have CAPACITY slots, which must be more than it has keys. Readers go on
  * meanwhile. False: out of memory, nothing changed. */
-ARY_MUST_CHECK bool ary_index_resize(struct ary_index *index, struct ary_shard *shard,
+ARY_MUST_CHECK bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe,
 				     uint32_t capacity);
 
 /* Notes HANDLE, whose key KEY is new, while the index is filled in bulk. If there is no memory for

@@ -14,15 +14,15 @@ enum ary_clock {
 };
 
 /* A moment, in milliseconds by each clock. */
-struct ary_moment {
+struct ary_instant {
 	uint64_t ms[ARY_CLOCKS];
 };
 
-/* Whether MOMENT has come at NOW, by either clock. */
-static inline bool ary_moment_has_come(struct ary_moment moment, struct ary_moment now)
+/* Whether INSTANT has come at NOW, by either clock. */
+static inline bool ary_instant_is_reached(struct ary_instant instant, struct ary_instant now)
 {
-	return moment.ms[ARY_CLOCK_STORE] <= now.ms[ARY_CLOCK_STORE] ||
-	       moment.ms[ARY_CLOCK_STEADY] <= now.ms[ARY_CLOCK_STEADY];
+	return instant.ms[ARY_CLOCK_STORE] <= now.ms[ARY_CLOCK_STORE] ||
+	       instant.ms[ARY_CLOCK_STEADY] <= now.ms[ARY_CLOCK_STEADY];
 }
 
 #endif

@@ -170,7 +170,7 @@ static uint16_t diff_of(size_t depth, uint64_t a, uint64_t b)
 
 /* Sorts the keys of TIES, which all have the same word, that end in this word or right after it.
  * They come before the others, the shorter ones first. The others are the group to sort next. */
-static struct group settle_ended(struct group ties)
+static struct group sort_short_keys(struct group ties)
 {
 	struct ary_sort_item *items = ties.items;
 	size_t depth = ties.depth + WORD_BYTES;
@@ -186,7 +186,7 @@ static struct group settle_ended(struct group ties)
 	}
 	for (size_t i = 0; i < ended; i++) {
 		items[i].diff = ties.diff;
-		/* settle_ends sets the next position: it depends only on the size of this key. */
+		/* fix_diffs sets the next position: it depends only on the size of this key. */
 		ties.diff = ARY_RUN_UNKNOWN;
 	}
 	return (struct group){items + ended, ties.count - ended, depth, ties.diff};
@@ -215,7 +215,7 @@ static struct group sort_ties(const struct ary_arena *arena, struct group group)
 			ties.items->diff = ties.diff;
 			continue;
 		}
-		ties = settle_ended(ties);
+		ties = sort_short_keys(ties);
 		if (ties.count > largest.count) {
 			struct group smaller = largest;
 
@@ -322,7 +322,7 @@ static void sort_in_halves(const struct ary_arena *arena, struct ary_sort_item *
 
 /* If the key ends before the bit in which the words differ, it differs from the next one where it
  * ends. */
-static void settle_ends(struct ary_sort_item *items, size_t count)
+static void fix_diffs(struct ary_sort_item *items, size_t count)
 {
 	for (size_t i = 1; i < count; i++) {
 		size_t position = (size_t)items[i - 1].key_size * ARY_RUN_POSITIONS_PER_BYTE;
@@ -361,5 +361,5 @@ void ary_sort_items(const struct ary_arena *arena, struct ary_sort_item *items, 
 		sort_loaded(arena, (struct group){items, count, 0, 0});
 	else
 		sort_in_halves(arena, items, count);
-	settle_ends(items, count);
+	fix_diffs(items, count);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads lines in the form in which this program writes them, in one pass. Text without escapes is
- * not copied. Lines in any other form are left to decode_json.c. Only that code refuses a line, so that
- * both ways agree on what is damage. */
+ * not copied. Lines in any other form are left to decode_json.c. Only that code refuses a line, so
+ * that both ways agree on what is damage. */
 #include "log/record.h"
 
 #include <string.h>
@@ -40,7 +40,7 @@ struct text {
 struct parts {
 	struct ary_record record;
 	struct text key;
-	ARY_ABOUT_WORDS(TEXT_MEMBER)
+	ARY_ATTRIBUTE_WORDS(TEXT_MEMBER)
 	struct text sha256;
 	struct text value;
 	struct text durability;
@@ -130,7 +130,7 @@ static bool close_string(struct cursor *cursor, size_t size, struct text *out)
 /* Reads a string whose opening quote has been read, and its closing quote. One pass finds the end
  * of a string without escapes and validates it.
  * IS_LAST: the string should end before the trailer. Its end is then not searched for after an
- * escape: if the string ends earlier, ary_text_unescape refuses the quote. */
+ * escape: if the string ends earlier, ary_json_string_unescape refuses the quote. */
 static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
 {
 	struct ary_bytes rest = rest_of(cursor);
@@ -139,7 +139,7 @@ static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
 	if (plain == rest.size || rest.data[plain] != '\\')
 		return close_string(cursor, plain, out);
 	rest = ary_bytes_skip(rest, plain);
-	rest.size = is_last ? rest.size - 1 : ary_text_string_span(rest);
+	rest.size = is_last ? rest.size - 1 : ary_json_string_span(rest);
 	/* Base64 and hexadecimal digits have no escapes: decoding refuses such a string. */
 	if (out->kind == PLAIN)
 		out->kind = ESCAPED;
@@ -165,8 +165,10 @@ static bool take_meta(struct cursor *cursor, struct parts *out)
 {
 	if (!TAKE(cursor, ",\"meta\":"))
 		return true;
-	out->record.about.meta = (struct ary_bytes){cursor->at, ary_meta_span(rest_of(cursor))};
-	return out->record.about.meta.size > 0 && skip(cursor, out->record.about.meta.size);
+	out->record.attributes.meta =
+		(struct ary_bytes){cursor->at, ary_meta_span(rest_of(cursor))};
+	return out->record.attributes.meta.size > 0 &&
+	       skip(cursor, out->record.attributes.meta.size);
 }
 
 #define TAKE_WORD(name, bytes_max) \
@@ -174,11 +176,12 @@ static bool take_meta(struct cursor *cursor, struct parts *out)
 		return false;
 
 /* Reads what a Set says about its value. */
-static bool take_about(struct cursor *cursor, struct parts *out)
+static bool take_attributes(struct cursor *cursor, struct parts *out)
 {
-	ARY_ABOUT_WORDS(TAKE_WORD)
-	if (TAKE(cursor, ",\"expires\":") && (!take_number(cursor, &out->record.about.expires_ms) ||
-					      out->record.about.expires_ms == 0))
+	ARY_ATTRIBUTE_WORDS(TAKE_WORD)
+	if (TAKE(cursor, ",\"expires\":") &&
+	    (!take_number(cursor, &out->record.attributes.expires_ms) ||
+	     out->record.attributes.expires_ms == 0))
 		return false;
 	if (!take_meta(cursor, out))
 		return false;
@@ -213,7 +216,7 @@ static bool take_by(struct cursor *cursor, struct parts *out)
 static bool is_one_string(struct ary_bytes rest)
 {
 	return memchr(rest.data, '"', rest.size) == rest.data + rest.size - 1 ||
-	       ary_text_string_span(rest) == rest.size - 1;
+	       ary_json_string_span(rest) == rest.size - 1;
 }
 
 /* The value is the last field before the trailer, so it can be skipped without decoding it. */
@@ -263,7 +266,7 @@ static bool take_set(struct cursor *cursor, bool with_value, struct parts *out)
 	/* Most lines say nothing about their value: then one comparison does the work of six. */
 	if (FOLLOWS(cursor, ",\"value"))
 		return take_value(cursor, with_value, out);
-	if (!take_about(cursor, out) || !take_prev(cursor, out) || !take_by(cursor, out) ||
+	if (!take_attributes(cursor, out) || !take_prev(cursor, out) || !take_by(cursor, out) ||
 	    !take_batch(cursor, out))
 		return false;
 	if (TAKE(cursor, ",\"parts\":{\"upload\":"))
@@ -291,7 +294,7 @@ static bool take_log(struct cursor *cursor, struct parts *out)
 	       TAKE(cursor, ",\"log\":") && take_number(cursor, &out->record.log) &&
 	       TAKE(cursor, ",\"durability\":\"") && take_string(cursor, &out->durability) &&
 	       out->durability.raw.size > 0 &&
-	       (!ary_record_version_is_shared(out->record.version) ||
+	       (!ary_record_version_is_replicated(out->record.version) ||
 		(TAKE(cursor, ",\"term\":") && take_number(cursor, &out->record.term) &&
 		 out->record.term > 0));
 }
@@ -325,8 +328,8 @@ static bool take_seal(struct cursor *cursor, struct parts *out)
 	out->record.op = ARY_OP_SEAL;
 	if (!TAKE(cursor, ",\"lines\":") || !take_number(cursor, &out->record.lines))
 		return false;
-	out->record.has_forgotten = TAKE(cursor, ",\"forgotten\":");
-	if (out->record.has_forgotten && !take_number(cursor, &out->record.forgotten))
+	out->record.has_purged_seq = TAKE(cursor, ",\"forgotten\":");
+	if (out->record.has_purged_seq && !take_number(cursor, &out->record.purged_seq))
 		return false;
 	return !TAKE(cursor, ",\"needs\":") ||
 	       (take_number(cursor, &out->record.needs) && out->record.needs > 0);
@@ -391,7 +394,7 @@ static bool take_line(struct ary_bytes line, bool with_value, struct parts *out)
 	       take_command(&cursor, with_value, out) && cursor.at == cursor.end;
 }
 
-bool ary_record_take_sha256(struct ary_bytes digits, uint8_t *out)
+bool ary_record_parse_sha256(struct ary_bytes digits, uint8_t *out)
 {
 	uint32_t number;
 
@@ -428,12 +431,12 @@ static enum ary_status resolve(const struct text *text, struct ary_buf *scratch,
 		if (status != ARY_OK)
 			return status;
 	} else if (text->kind == HEX) {
-		if (!ary_record_take_sha256(text->raw, scratch->data + start))
+		if (!ary_record_parse_sha256(text->raw, scratch->data + start))
 			return ARY_INVALID;
 		scratch->size += ARY_RECORD_SHA256_BYTES;
 	} else {
 		size_t size;
-		if (!ary_text_unescape(text->raw, scratch->data + start, &size))
+		if (!ary_json_string_unescape(text->raw, scratch->data + start, &size))
 			return ARY_INVALID;
 		scratch->size += size;
 	}
@@ -441,15 +444,15 @@ static enum ary_status resolve(const struct text *text, struct ary_buf *scratch,
 	return ARY_OK;
 }
 
-#define IS_EMPTY(name, bytes_max) &&record->about.name.size == 0
-#define IS_VALID(name, bytes_max) ary_record_word_valid(record->about.name, bytes_max) &&
+#define IS_EMPTY(name, bytes_max) &&record->attributes.name.size == 0
+#define IS_VALID(name, bytes_max) ary_record_word_valid(record->attributes.name, bytes_max) &&
 
 static enum ary_status check_sizes(const struct ary_record *record)
 {
 	/* This is so in most lines. */
-	if (record->op == ARY_OP_SET ARY_ABOUT_WORDS(IS_EMPTY))
+	if (record->op == ARY_OP_SET ARY_ATTRIBUTE_WORDS(IS_EMPTY))
 		return ARY_OK;
-	bool fits = ARY_ABOUT_WORDS(IS_VALID) ary_record_type_valid(record->durability) &&
+	bool fits = ARY_ATTRIBUTE_WORDS(IS_VALID) ary_record_type_valid(record->durability) &&
 		    (record->op != ARY_OP_PART || record->value.size <= ARY_RECORD_PART_BYTES_MAX);
 	return fits ? ARY_OK : ARY_INVALID;
 }
@@ -459,33 +462,34 @@ static enum ary_status check_sizes(const struct ary_record *record)
 static bool are_plain(const struct parts *parts)
 {
 	return (parts->key.kind | parts->sha256.kind | parts->value.kind |
-		parts->durability.kind ARY_ABOUT_WORDS(OR_KIND)) == PLAIN;
+		parts->durability.kind ARY_ATTRIBUTE_WORDS(OR_KIND)) == PLAIN;
 }
 
-#define KEEP_RAW(name, bytes_max) parts->record.about.name = parts->name.raw;
+#define KEEP_RAW(name, bytes_max) parts->record.attributes.name = parts->name.raw;
 
 /* As resolve_parts, if all strings are plain, as in most lines. */
 static enum ary_status resolve_plain(struct parts *parts)
 {
 	parts->record.key = parts->key.raw;
-	ARY_ABOUT_WORDS(KEEP_RAW)
+	ARY_ATTRIBUTE_WORDS(KEEP_RAW)
 	parts->record.durability = parts->durability.raw;
 	parts->record.value = parts->value.raw;
 	return check_sizes(&parts->record);
 }
 
 #define TEXT_OF(name, bytes_max) &parts->name,
-#define VIEW_OF(name, bytes_max) &record->about.name,
+#define VIEW_OF(name, bytes_max) &record->attributes.name,
 
 /* Decodes the strings of PARTS into its record. All memory is reserved first, because SCRATCH must
  * not move while views borrow from it. */
 static enum ary_status resolve_parts(struct parts *parts, struct ary_buf *scratch)
 {
 	struct ary_record *record = &parts->record;
-	const struct text *texts[] = {ARY_ABOUT_WORDS(TEXT_OF) & parts->key, &parts->sha256,
+	const struct text *texts[] = {ARY_ATTRIBUTE_WORDS(TEXT_OF) & parts->key, &parts->sha256,
 				      &parts->value, &parts->durability};
-	struct ary_bytes *views[] = {ARY_ABOUT_WORDS(VIEW_OF) & record->key, &record->about.sha256,
-				     &record->value, &record->durability};
+	struct ary_bytes *views[] = {ARY_ATTRIBUTE_WORDS(VIEW_OF) & record->key,
+				     &record->attributes.sha256, &record->value,
+				     &record->durability};
 	enum { TEXT_COUNT = sizeof(texts) / sizeof(texts[0]) };
 	size_t room = 0;
 

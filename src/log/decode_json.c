@@ -27,7 +27,7 @@ static void *alloc_for_json(size_t size)
 }
 
 /* Runs before main, because the library must know this before any thread uses it. */
-__attribute__((constructor)) static void lend_memory(void)
+__attribute__((constructor)) static void set_allocator(void)
 {
 	json_set_alloc_funcs(alloc_for_json, free);
 }
@@ -261,7 +261,7 @@ static enum ary_status read_sha256(const struct ary_fields *fields, struct ary_b
 	enum ary_status status = ary_fields_string(fields, "sha256", &digits);
 	if (status != ARY_OK)
 		return status;
-	if (!ary_record_take_sha256(digits, start))
+	if (!ary_record_parse_sha256(digits, start))
 		return ary_fields_refuse(fields, "sha256", "is not 64 hexadecimal digits");
 	fields->scratch->size += ARY_RECORD_SHA256_BYTES;
 	*out = (struct ary_bytes){start, ARY_RECORD_SHA256_BYTES};
@@ -316,20 +316,20 @@ static enum ary_status read_large(const struct ary_fields *fields, struct ary_re
 
 #define READ_WORD(name, bytes_max) \
 	if (status == ARY_OK && ary_fields_has(fields, #name)) \
-		status = read_word(fields, #name, bytes_max, &out->about.name);
+		status = read_word(fields, #name, bytes_max, &out->attributes.name);
 
 enum ary_status ary_fields_content(const struct ary_fields *fields, bool with_value,
 				   struct ary_record *out)
 {
 	enum ary_status status = ARY_OK;
 
-	ARY_ABOUT_WORDS(READ_WORD)
+	ARY_ATTRIBUTE_WORDS(READ_WORD)
 	if (status == ARY_OK && ary_fields_has(fields, "expires"))
-		status = ary_fields_number(fields, "expires", 1, &out->about.expires_ms);
+		status = ary_fields_number(fields, "expires", 1, &out->attributes.expires_ms);
 	if (status == ARY_OK)
-		status = read_meta(fields, &out->about.meta);
+		status = read_meta(fields, &out->attributes.meta);
 	if (status == ARY_OK)
-		status = read_sha256(fields, &out->about.sha256);
+		status = read_sha256(fields, &out->attributes.sha256);
 	if (status != ARY_OK)
 		return status;
 	if (ary_fields_has(fields, "parts"))
@@ -441,13 +441,14 @@ static enum ary_status read_first_line(const struct ary_fields *fields, struct a
 	if (record->op != ARY_OP_LOG)
 		return read_merged(fields, record);
 	status = read_durability(fields, record);
-	if (status == ARY_OK && ary_record_version_is_shared(record->version))
+	if (status == ARY_OK && ary_record_version_is_replicated(record->version))
 		status = ary_fields_number(fields, "term", 1, &record->term);
 	return status;
 }
 
 /* Reads the name of a file in `history`, and its time. */
-static enum ary_status read_past_file(const struct ary_fields *fields, struct ary_history_ref *out)
+static enum ary_status read_archive_ref(const struct ary_fields *fields,
+					struct ary_archive_ref *out)
 {
 	struct ary_bytes name;
 
@@ -456,7 +457,7 @@ static enum ary_status read_past_file(const struct ary_fields *fields, struct ar
 	enum ary_status status = ary_fields_string(fields, "history", &name);
 	/* The JSON library ends each string with a zero. */
 	if (status == ARY_OK &&
-	    !ary_name_parse_history((const char *)name.data, &out->seq, &out->id))
+	    !ary_filename_parse_archive((const char *)name.data, &out->seq, &out->id))
 		return ary_fields_refuse(fields, "history", "is not the name of a file there");
 	return status == ARY_OK ? ary_fields_number(fields, "history_time", 0, &out->time_ms)
 				: status;
@@ -464,28 +465,29 @@ static enum ary_status read_past_file(const struct ary_fields *fields, struct ar
 
 /* Reads what a Seal says about `history`. No view borrows from the scratch buffer yet, because a
  * Seal has no texts, so the struct can be at its beginning. */
-static enum ary_status read_past(const struct ary_fields *fields, struct ary_record *record)
+static enum ary_status read_archive(const struct ary_fields *fields, struct ary_record *record)
 {
-	struct ary_record_past past = {.has_since = ary_fields_has(fields, "since")};
+	struct ary_record_archive archive = {.has_since = ary_fields_has(fields, "since")};
 	enum ary_status status = ARY_OK;
 
-	if (!past.has_since && !ary_fields_has(fields, "history") &&
+	if (!archive.has_since && !ary_fields_has(fields, "history") &&
 	    !ary_fields_has(fields, "log_bytes"))
 		return ARY_OK;
-	if (past.has_since)
-		status = ary_fields_number(fields, "since", 0, &past.since);
-	if (status == ARY_OK && past.has_since)
-		status = ary_fields_number(fields, "since_time", 0, &past.since_ms);
+	if (archive.has_since)
+		status = ary_fields_number(fields, "since", 0, &archive.since);
+	if (status == ARY_OK && archive.has_since)
+		status = ary_fields_number(fields, "since_time", 0, &archive.since_ms);
 	if (status == ARY_OK && ary_fields_has(fields, "log_bytes"))
-		status = ary_fields_number(fields, "log_bytes", 1, &past.log_bytes);
+		status = ary_fields_number(fields, "log_bytes", 1, &archive.log_bytes);
 	if (status == ARY_OK)
-		status = read_past_file(fields, &past.newest);
+		status = read_archive_ref(fields, &archive.newest);
 	if (status != ARY_OK)
 		return status;
 	fields->scratch->size = 0;
-	if (!ary_buf_append(fields->scratch, (struct ary_bytes){(uint8_t *)&past, sizeof(past)}))
+	if (!ary_buf_append(fields->scratch,
+			    (struct ary_bytes){(uint8_t *)&archive, sizeof(archive)}))
 		return ary_fail(fields->err, ARY_NO_MEMORY, "no memory to decode a line");
-	record->past = (const void *)fields->scratch->data;
+	record->archive = (const void *)fields->scratch->data;
 	return ARY_OK;
 }
 
@@ -493,12 +495,12 @@ static enum ary_status read_seal(const struct ary_fields *fields, struct ary_rec
 {
 	enum ary_status status = ary_fields_number(fields, "lines", 0, &record->lines);
 
-	record->has_forgotten = ary_fields_has(fields, "forgotten");
-	if (status == ARY_OK && record->has_forgotten)
-		status = ary_fields_number(fields, "forgotten", 0, &record->forgotten);
+	record->has_purged_seq = ary_fields_has(fields, "forgotten");
+	if (status == ARY_OK && record->has_purged_seq)
+		status = ary_fields_number(fields, "forgotten", 0, &record->purged_seq);
 	if (status == ARY_OK && ary_fields_has(fields, "needs"))
 		status = ary_fields_number(fields, "needs", 1, &record->needs);
-	return status == ARY_OK ? read_past(fields, record) : status;
+	return status == ARY_OK ? read_archive(fields, record) : status;
 }
 
 static enum ary_status read_mark(const struct ary_fields *fields, struct ary_record *record)
@@ -519,8 +521,8 @@ static enum ary_status read_mark(const struct ary_fields *fields, struct ary_rec
 }
 
 /* Reads the fields that belong to the op. */
-static enum ary_status read_own(const struct ary_fields *fields, bool with_value,
-				struct ary_record *record)
+static enum ary_status read_op_fields(const struct ary_fields *fields, bool with_value,
+				      struct ary_record *record)
 {
 	switch (record->op) {
 	case ARY_OP_SET:
@@ -543,7 +545,7 @@ static enum ary_status read_own(const struct ary_fields *fields, bool with_value
 		return read_members(fields, record);
 	case ARY_OP_DROP:
 		return ary_fields_number(fields, "upload", 1, &record->upload);
-	case ARY_OP_PLACES:
+	case ARY_OP_PLACEMENT:
 	case ARY_OP_UNKNOWN:
 		break;
 	}
@@ -566,7 +568,7 @@ static enum ary_status read_object(const struct ary_fields *fields, bool with_va
 	record->has_durable = ary_fields_has(fields, "durable");
 	if (record->has_durable)
 		status = ary_fields_number(fields, "durable", 0, &record->durable_bytes);
-	return status == ARY_OK ? read_own(fields, with_value, record) : status;
+	return status == ARY_OK ? read_op_fields(fields, with_value, record) : status;
 }
 
 enum ary_status ary_record_decode_json(struct ary_bytes line, bool with_value,

@@ -18,15 +18,15 @@
 enum { FRAME_BYTES = 512 };
 
 /* More than the names, numbers and quotes of what a Set says about its value, with its digest. */
-enum { ABOUT_FRAME_BYTES = 192 };
+enum { ATTRIBUTES_FRAME_BYTES = 192 };
 
 /* The text of the field `cmd`. */
 static const char *const cmds[ARY_OP_UNKNOWN] = {
-	[ARY_OP_SET] = "Set",	    [ARY_OP_RM] = "Rm",		  [ARY_OP_LOG] = "Log",
-	[ARY_OP_BASE] = "Base",	    [ARY_OP_MERGE] = "Merge",	  [ARY_OP_SEAL] = "Seal",
-	[ARY_OP_MARK] = "Mark",	    [ARY_OP_EXPIRE] = "Expire",	  [ARY_OP_PART] = "Part",
-	[ARY_OP_TERM] = "Term",	    [ARY_OP_MEMBERS] = "Members", [ARY_OP_DROP] = "Drop",
-	[ARY_OP_PLACES] = "Places",
+	[ARY_OP_SET] = "Set",	       [ARY_OP_RM] = "Rm",	     [ARY_OP_LOG] = "Log",
+	[ARY_OP_BASE] = "Base",	       [ARY_OP_MERGE] = "Merge",     [ARY_OP_SEAL] = "Seal",
+	[ARY_OP_MARK] = "Mark",	       [ARY_OP_EXPIRE] = "Expire",   [ARY_OP_PART] = "Part",
+	[ARY_OP_TERM] = "Term",	       [ARY_OP_MEMBERS] = "Members", [ARY_OP_DROP] = "Drop",
+	[ARY_OP_PLACEMENT] = "Places",
 };
 
 enum ary_op ary_record_op_of(struct ary_bytes cmd)
@@ -59,13 +59,13 @@ bool ary_record_large_valid(const struct ary_record_large *large, uint64_t seq)
 	       large->size <= large->count * large->part_bytes;
 }
 
-bool ary_record_is_own(enum ary_op op)
+bool ary_record_is_local(enum ary_op op)
 {
 	return op == ARY_OP_LOG || op == ARY_OP_BASE || op == ARY_OP_MERGE || op == ARY_OP_SEAL ||
 	       op == ARY_OP_MARK;
 }
 
-uint64_t ary_record_digits(struct ary_bytes line)
+uint64_t ary_record_crc_digits(struct ary_bytes line)
 {
 	enum { CRC_END_BYTES = 3 }; /* `"}` and the newline */
 	uint64_t digits;
@@ -115,7 +115,7 @@ static uint8_t *put_time_field(uint8_t *out, const char *name, uint64_t time_ms)
 
 static uint8_t *put_text_field(uint8_t *out, const char *name, struct ary_bytes text)
 {
-	out = ary_text_escape(text, put_text(out, name));
+	out = ary_json_string_escape(text, put_text(out, name));
 	*out++ = '"';
 	return out;
 }
@@ -133,7 +133,7 @@ static uint8_t *put_base64_field(uint8_t *out, const char *name, struct ary_byte
 /* As put_text_field. NULL: BYTES cannot be text. */
 static inline uint8_t *try_text_field(uint8_t *out, const char *name, struct ary_bytes bytes)
 {
-	out = ary_text_escape_valid(bytes, put_text(out, name));
+	out = ary_json_string_try_escape(bytes, put_text(out, name));
 	return out != NULL ? put_text(out, "\"") : NULL;
 }
 
@@ -165,73 +165,74 @@ static void put_sha256(const uint8_t *sha256, uint8_t *out)
 	}
 }
 
-#define POINT_TO(name, bytes_max) texts[ARY_ABOUT_TEXT_##name] = &about->name;
+#define POINT_TO(name, bytes_max) texts[ARY_ATTRIBUTE_TEXT_##name] = &attributes->name;
 
-void ary_about_texts(struct ary_about *about, struct ary_bytes *texts[ARY_ABOUT_TEXTS])
+void ary_attributes_texts(struct ary_attributes *attributes,
+			  struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS])
 {
-	ARY_ABOUT_WORDS(POINT_TO)
-	texts[ARY_ABOUT_TEXT_meta] = &about->meta;
-	texts[ARY_ABOUT_TEXT_sha256] = &about->sha256;
+	ARY_ATTRIBUTE_WORDS(POINT_TO)
+	texts[ARY_ATTRIBUTE_TEXT_meta] = &attributes->meta;
+	texts[ARY_ATTRIBUTE_TEXT_sha256] = &attributes->sha256;
 }
 
-#define ADD_SIZE(name, bytes_max) size += about->name.size;
+#define ADD_SIZE(name, bytes_max) size += attributes->name.size;
 
-size_t ary_about_size(const struct ary_about *about)
+size_t ary_attributes_size(const struct ary_attributes *attributes)
 {
-	size_t size = about->meta.size + about->sha256.size;
+	size_t size = attributes->meta.size + attributes->sha256.size;
 
-	ARY_ABOUT_WORDS(ADD_SIZE)
+	ARY_ATTRIBUTE_WORDS(ADD_SIZE)
 	return size;
 }
 
 #define CHECK_WORD(name, bytes_max) \
-	if (!ary_record_word_valid(about->name, bytes_max)) \
+	if (!ary_record_word_valid(attributes->name, bytes_max)) \
 		return ary_fail(err, ARY_INVALID, "the %s of a value is not at most %d printable " \
 				"ASCII characters", #name, bytes_max);
 
-enum ary_status ary_about_check(const struct ary_about *about, struct ary_error *err)
+enum ary_status ary_attributes_check(const struct ary_attributes *attributes, struct ary_error *err)
 {
-	ARY_ABOUT_WORDS(CHECK_WORD)
-	if (about->meta.size > ARY_META_BYTES_MAX)
+	ARY_ATTRIBUTE_WORDS(CHECK_WORD)
+	if (attributes->meta.size > ARY_META_BYTES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the metadata has %zu bytes, more than %d",
-				about->meta.size, ARY_META_BYTES_MAX);
-	if (about->meta.size > 0 && !ary_meta_valid(about->meta))
+				attributes->meta.size, ARY_META_BYTES_MAX);
+	if (attributes->meta.size > 0 && !ary_meta_valid(attributes->meta))
 		return ary_fail(err, ARY_INVALID, "the metadata is not in its canonical form");
-	if (about->sha256.size != 0 && about->sha256.size != ARY_RECORD_SHA256_BYTES)
+	if (attributes->sha256.size != 0 && attributes->sha256.size != ARY_RECORD_SHA256_BYTES)
 		return ary_fail(err, ARY_INVALID, "a SHA-256 has %d bytes, not %zu",
-				ARY_RECORD_SHA256_BYTES, about->sha256.size);
+				ARY_RECORD_SHA256_BYTES, attributes->sha256.size);
 	return ARY_OK;
 }
 
 #define PUT_WORD(name, bytes_max) \
-	if (about->name.size > 0) \
-		out = put_text_field(out, ",\"" #name "\":\"", about->name);
+	if (attributes->name.size > 0) \
+		out = put_text_field(out, ",\"" #name "\":\"", attributes->name);
 
 /* Most values have none of these fields. */
-uint8_t *ary_about_put(uint8_t *out, const struct ary_about *about)
+uint8_t *ary_attributes_put(uint8_t *out, const struct ary_attributes *attributes)
 {
-	ARY_ABOUT_WORDS(PUT_WORD)
-	if (about->expires_ms > 0)
-		out = put_number_field(out, ",\"expires\":", about->expires_ms);
-	if (about->meta.size > 0) {
+	ARY_ATTRIBUTE_WORDS(PUT_WORD)
+	if (attributes->expires_ms > 0)
+		out = put_number_field(out, ",\"expires\":", attributes->expires_ms);
+	if (attributes->meta.size > 0) {
 		out = put_text(out, ",\"meta\":");
-		memcpy(out, about->meta.data, about->meta.size);
-		out += about->meta.size;
+		memcpy(out, attributes->meta.data, attributes->meta.size);
+		out += attributes->meta.size;
 	}
-	if (about->sha256.size > 0) {
+	if (attributes->sha256.size > 0) {
 		out = put_text(out, ",\"sha256\":\"");
-		put_sha256(about->sha256.data, out);
+		put_sha256(attributes->sha256.data, out);
 		out = put_text(out + ARY_RECORD_SHA256_DIGITS, "\"");
 	}
 	return out;
 }
 
-uint64_t ary_about_bytes_max(const struct ary_about *about)
+uint64_t ary_attributes_bytes_max(const struct ary_attributes *attributes)
 {
 	uint64_t size = 0; /* of the words */
 
-	ARY_ABOUT_WORDS(ADD_SIZE)
-	return ABOUT_FRAME_BYTES + about->meta.size + size * ARY_TEXT_ESCAPE_BYTES_MAX;
+	ARY_ATTRIBUTE_WORDS(ADD_SIZE)
+	return ATTRIBUTES_FRAME_BYTES + attributes->meta.size + size * ARY_JSON_ESCAPE_BYTES_MAX;
 }
 
 /* Writes what a Set has instead of a value that is stored in parts. */
@@ -248,7 +249,7 @@ static uint8_t *put_command(uint8_t *out, const struct ary_record *record)
 {
 	out = put_key(out, record->key);
 	if (record->op == ARY_OP_SET)
-		out = ary_about_put(out, &record->about);
+		out = ary_attributes_put(out, &record->attributes);
 	if (record->prev > 0)
 		out = put_number_field(out, ",\"prev\":", record->prev);
 	if (record->by.size > 0)
@@ -293,7 +294,7 @@ static uint8_t *put_first_line(uint8_t *out, const struct ary_record *record)
 	if (record->op != ARY_OP_LOG)
 		return put_merged(out, record);
 	out = put_text_field(out, ",\"durability\":\"", record->durability);
-	return ary_record_version_is_shared(record->version)
+	return ary_record_version_is_replicated(record->version)
 		       ? put_number_field(out, ",\"term\":", record->term)
 		       : out;
 }
@@ -310,35 +311,35 @@ static uint8_t *put_mark(uint8_t *out, const struct ary_record *record)
 }
 
 /* Writes where the lines are that merges have dropped. */
-static uint8_t *put_past(uint8_t *out, const struct ary_record_past *past)
+static uint8_t *put_archive(uint8_t *out, const struct ary_record_archive *archive)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 
-	if (past->has_since) {
-		out = put_number_field(out, ",\"since\":", past->since);
-		out = put_time_field(out, ",\"since_time\":", past->since_ms);
+	if (archive->has_since) {
+		out = put_number_field(out, ",\"since\":", archive->since);
+		out = put_time_field(out, ",\"since_time\":", archive->since_ms);
 	}
-	if (past->log_bytes > 0)
-		out = put_number_field(out, ",\"log_bytes\":", past->log_bytes);
-	if (past->newest.seq == 0)
+	if (archive->log_bytes > 0)
+		out = put_number_field(out, ",\"log_bytes\":", archive->log_bytes);
+	if (archive->newest.seq == 0)
 		return out;
-	ary_name_history(past->newest.seq, past->newest.id, name);
+	ary_filename_archive(archive->newest.seq, archive->newest.id, name);
 	out = put_text_field(out, ",\"history\":\"", ary_bytes_of(name));
-	return put_time_field(out, ",\"history_time\":", past->newest.time_ms);
+	return put_time_field(out, ",\"history_time\":", archive->newest.time_ms);
 }
 
 static uint8_t *put_seal(uint8_t *out, const struct ary_record *record)
 {
 	out = put_number_field(out, ",\"lines\":", record->lines);
-	if (record->has_forgotten)
-		out = put_number_field(out, ",\"forgotten\":", record->forgotten);
+	if (record->has_purged_seq)
+		out = put_number_field(out, ",\"forgotten\":", record->purged_seq);
 	if (record->needs > 0)
 		out = put_number_field(out, ",\"needs\":", record->needs);
-	return record->past != NULL ? put_past(out, record->past) : out;
+	return record->archive != NULL ? put_archive(out, record->archive) : out;
 }
 
 /* Writes the fields that belong to the op. */
-static uint8_t *put_own(uint8_t *out, const struct ary_record *record)
+static uint8_t *put_op_fields(uint8_t *out, const struct ary_record *record)
 {
 	switch (record->op) {
 	case ARY_OP_SET:
@@ -361,7 +362,7 @@ static uint8_t *put_own(uint8_t *out, const struct ary_record *record)
 		return put_members(out, record->members);
 	case ARY_OP_DROP:
 		return put_number_field(out, ",\"upload\":", record->upload);
-	case ARY_OP_PLACES:
+	case ARY_OP_PLACEMENT:
 		return out;
 	case ARY_OP_UNKNOWN:
 		break;
@@ -385,7 +386,7 @@ static uint8_t *put_line(uint8_t *line, const struct ary_record *record)
 	out = put_text_field(out, ",\"cmd\":\"", ary_bytes_of(cmds[record->op]));
 	if (record->has_durable)
 		out = put_number_field(out, ",\"durable\":", record->durable_bytes);
-	return ary_record_put_trailer(put_own(out, record), line);
+	return ary_record_put_trailer(put_op_fields(out, record), line);
 }
 
 static uint64_t value_bytes_max(uint64_t size)
@@ -393,15 +394,15 @@ static uint64_t value_bytes_max(uint64_t size)
 	/* Base64 of one byte takes four, its escape six. */
 	if (size > ARY_RECORD_TEXT_VALUE_BYTES_MAX)
 		return size / 3 * 4 + 4;
-	return size * ARY_TEXT_ESCAPE_BYTES_MAX;
+	return size * ARY_JSON_ESCAPE_BYTES_MAX;
 }
 
 uint64_t ary_record_line_bytes_max(const struct ary_record *record)
 {
 	uint64_t texts = (uint64_t)record->key.size + record->durability.size + record->by.size;
 
-	return FRAME_BYTES + texts * ARY_TEXT_ESCAPE_BYTES_MAX +
-	       ary_about_bytes_max(&record->about) + record->members.size +
+	return FRAME_BYTES + texts * ARY_JSON_ESCAPE_BYTES_MAX +
+	       ary_attributes_bytes_max(&record->attributes) + record->members.size +
 	       value_bytes_max(record->value.size);
 }
 
@@ -412,23 +413,23 @@ static void check_record(const struct ary_record *record)
 	ARY_CHECK(record->seq > 0 && record->seq <= ARY_SEQ_MAX);
 	ARY_CHECK(record->durable_bytes <= ARY_SEQ_MAX && record->prev <= ARY_SEQ_MAX);
 	ARY_CHECK(record->log <= ARY_SEQ_MAX && record->base <= ARY_SEQ_MAX);
-	ARY_CHECK(record->cleaned <= ARY_SEQ_MAX && record->forgotten <= ARY_SEQ_MAX);
+	ARY_CHECK(record->cleaned <= ARY_SEQ_MAX && record->purged_seq <= ARY_SEQ_MAX);
 	ARY_CHECK(record->merges <= ARY_SEQ_MAX && record->others <= ARY_SEQ_MAX);
 	ARY_CHECK(record->needs <= ARY_SEQ_MAX);
-	ARY_CHECK(record->past == NULL ||
-		  (record->past->since <= ARY_SEQ_MAX && record->past->newest.seq <= ARY_SEQ_MAX));
+	ARY_CHECK(record->archive == NULL || (record->archive->since <= ARY_SEQ_MAX &&
+					      record->archive->newest.seq <= ARY_SEQ_MAX));
 	ARY_CHECK(record->batch == 0 ||
 		  (record->batch >= record->seq && record->batch <= ARY_SEQ_MAX));
 	ARY_CHECK(record->version <= ARY_SEQ_MAX && record->lines <= ARY_SEQ_MAX);
 	ARY_CHECK(record->term <= ARY_SEQ_MAX && record->committed <= ARY_SEQ_MAX);
 	ARY_CHECK(record->members.size > 0 || record->op != ARY_OP_MEMBERS);
-	ARY_CHECK(record->term > 0 ||
-		  (record->op != ARY_OP_TERM &&
-		   (record->op != ARY_OP_LOG || !ary_record_version_is_shared(record->version))));
+	ARY_CHECK(record->term > 0 || (record->op != ARY_OP_TERM &&
+				       (record->op != ARY_OP_LOG ||
+					!ary_record_version_is_replicated(record->version))));
 	ARY_CHECK(record->upload > 0 || record->op != ARY_OP_DROP);
 	ARY_CHECK(ary_record_type_valid(record->durability));
-	ARY_CHECK(ary_about_check(&record->about, NULL) == ARY_OK);
-	ARY_CHECK(record->about.expires_ms <= ARY_SEQ_MAX);
+	ARY_CHECK(ary_attributes_check(&record->attributes, NULL) == ARY_OK);
+	ARY_CHECK(record->attributes.expires_ms <= ARY_SEQ_MAX);
 	ARY_CHECK(record->key.size > 0 || record->op > ARY_OP_EXPIRE);
 	ARY_CHECK(record->prev > 0 || record->op != ARY_OP_EXPIRE);
 	ARY_CHECK(record->durability.size > 0 || record->op != ARY_OP_LOG);

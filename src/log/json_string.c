@@ -23,7 +23,7 @@ static bool is_plain(uint8_t byte)
 	return byte >= 0x20 && byte != '"' && byte != '\\';
 }
 
-size_t ary_text_plain(const uint8_t *data, size_t size)
+size_t ary_json_string_plain_span(const uint8_t *data, size_t size)
 {
 	size_t i = 0;
 
@@ -34,14 +34,14 @@ size_t ary_text_plain(const uint8_t *data, size_t size)
 	return i;
 }
 
-size_t ary_text_string_span(struct ary_bytes text)
+size_t ary_json_string_span(struct ary_bytes text)
 {
 	size_t i = 0;
 
 	if (text.size >= KERNEL_BYTES_MIN && ARY_CPU_HAS(ARY_CPU_VECTORS))
 		i = ary_simd_string_span(text);
 	while (i < text.size) {
-		i += ary_text_plain(text.data + i, text.size - i);
+		i += ary_json_string_plain_span(text.data + i, text.size - i);
 		if (i == text.size || text.data[i] != '\\')
 			return i;
 		i += 2;
@@ -49,7 +49,7 @@ size_t ary_text_string_span(struct ary_bytes text)
 	return text.size;
 }
 
-bool ary_text_valid(struct ary_bytes bytes)
+bool ary_json_string_valid(struct ary_bytes bytes)
 {
 	return ary_utf8_span(bytes, ARY_STOPS_NUL) == bytes.size;
 }
@@ -126,7 +126,7 @@ static void escape_some(struct ary_simd_pass *pass)
 	pass->out = out;
 }
 
-uint8_t *ary_text_escape(struct ary_bytes bytes, uint8_t *out)
+uint8_t *ary_json_string_escape(struct ary_bytes bytes, uint8_t *out)
 {
 	if (bytes.size == 0)
 		return out;
@@ -140,7 +140,7 @@ uint8_t *ary_text_escape(struct ary_bytes bytes, uint8_t *out)
 	return pass.out;
 }
 
-uint8_t *ary_text_escape_valid(struct ary_bytes bytes, uint8_t *out)
+uint8_t *ary_json_string_try_escape(struct ary_bytes bytes, uint8_t *out)
 {
 	if (bytes.size == 0)
 		return out;
@@ -148,10 +148,10 @@ uint8_t *ary_text_escape_valid(struct ary_bytes bytes, uint8_t *out)
 	size_t plain = ary_utf8_span(bytes, ARY_STOPS_JSON);
 	struct ary_bytes rest = ary_bytes_skip(bytes, plain);
 
-	if (rest.size > 0 && !ary_text_valid(rest))
+	if (rest.size > 0 && !ary_json_string_valid(rest))
 		return NULL;
 	memcpy(out, bytes.data, plain);
-	return ary_text_escape(rest, out + plain);
+	return ary_json_string_escape(rest, out + plain);
 }
 
 /* Reads four hexadecimal digits. */
@@ -269,7 +269,7 @@ static bool unescape_some(struct ary_simd_pass *pass)
 	return true;
 }
 
-bool ary_text_unescape(struct ary_bytes text, uint8_t *out, size_t *size_out)
+bool ary_json_string_unescape(struct ary_bytes text, uint8_t *out, size_t *size_out)
 {
 	struct ary_simd_pass pass = {text.data, text.data + text.size, out};
 
@@ -283,17 +283,18 @@ bool ary_text_unescape(struct ary_bytes text, uint8_t *out, size_t *size_out)
 	return true;
 }
 
-bool ary_text_append_member(struct ary_buf *out, const char *name, struct ary_bytes bytes)
+bool ary_json_string_append_member(struct ary_buf *out, const char *name, struct ary_bytes bytes)
 {
-	bool text = ary_text_valid(bytes);
-	size_t size_max = text ? bytes.size * ARY_TEXT_ESCAPE_BYTES_MAX
+	bool text = ary_json_string_valid(bytes);
+	size_t size_max = text ? bytes.size * ARY_JSON_ESCAPE_BYTES_MAX
 			       : ary_base64_size(bytes.size);
 
 	if (!ary_buf_printf(out, "\"%s%s\":\"", name, text ? "" : "_b64") ||
 	    !ary_buf_reserve(out, size_max))
 		return false;
 	if (text) {
-		out->size = (size_t)(ary_text_escape(bytes, out->data + out->size) - out->data);
+		out->size =
+			(size_t)(ary_json_string_escape(bytes, out->data + out->size) - out->data);
 	} else {
 		ary_base64_encode(bytes, out->data + out->size);
 		out->size += size_max;

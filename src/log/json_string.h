@@ -13,35 +13,36 @@
 #include "base/bytes.h"
 
 /* The longest escape: `\u00xx`. */
-enum { ARY_TEXT_ESCAPE_BYTES_MAX = 6 };
+enum { ARY_JSON_ESCAPE_BYTES_MAX = 6 };
 
 /* The number of bytes at DATA, at most SIZE, before the first quote, backslash or byte below
  * 0x20. */
-size_t ary_text_plain(const uint8_t *data, size_t size);
+size_t ary_json_string_plain_span(const uint8_t *data, size_t size);
 
-/* As ary_text_plain, but skips each backslash together with the byte after it. So it finds the
- * closing quote of a string. It does not check the escapes. */
-size_t ary_text_string_span(struct ary_bytes text);
+/* As ary_json_string_plain_span, but skips each backslash together with the byte after it. So it
+ * finds the closing quote of a string. It does not check the escapes. */
+size_t ary_json_string_span(struct ary_bytes text);
 
 /* Whether BYTES can be written as text: UTF-8 throughout, without U+0000. */
-bool ary_text_valid(struct ary_bytes bytes);
+bool ary_json_string_valid(struct ary_bytes bytes);
 
 /* Writes BYTES, escaped, to OUT, which has room for six times as many. Returns the end of the
  * text. The rest of the room may be overwritten. */
-uint8_t *ary_text_escape(struct ary_bytes bytes, uint8_t *out);
+uint8_t *ary_json_string_escape(struct ary_bytes bytes, uint8_t *out);
 
-/* As ary_text_escape if BYTES are ary_text_valid. Otherwise it writes nothing and returns NULL. */
-uint8_t *ary_text_escape_valid(struct ary_bytes bytes, uint8_t *out);
+/* As ary_json_string_escape if BYTES are ary_json_string_valid. Otherwise it writes nothing and
+ * returns NULL. */
+uint8_t *ary_json_string_try_escape(struct ary_bytes bytes, uint8_t *out);
 
 /* Appends the member `"NAME":"..."` with BYTES escaped. If BYTES cannot be text, it appends
  * `"NAME_b64":"..."` with BYTES in base64. False: out of memory; part of it may have been
  * appended. */
-ARY_MUST_CHECK bool ary_text_append_member(struct ary_buf *out, const char *name,
-					   struct ary_bytes bytes);
+ARY_MUST_CHECK bool ary_json_string_append_member(struct ary_buf *out, const char *name,
+						  struct ary_bytes bytes);
 
 /* Decodes the escapes in TEXT (without its quotes) to OUT, which has room for TEXT.size bytes.
  * False: a bad escape, a lone surrogate, U+0000, or a byte that must be escaped and is not; the
  * bytes at OUT are then undefined. Does not check that TEXT is UTF-8. */
-ARY_MUST_CHECK bool ary_text_unescape(struct ary_bytes text, uint8_t *out, size_t *size_out);
+ARY_MUST_CHECK bool ary_json_string_unescape(struct ary_bytes text, uint8_t *out, size_t *size_out);
 
 #endif

@@ -15,49 +15,49 @@ enum { CHUNK_BYTES = 256 * 1024 };
 enum { END_BYTES = 4096 };
 
 /* Reads SIZE bytes at OFFSET, which are within the file, to position AT of the window. */
-static enum ary_status read_on(struct ary_lines *lines, uint64_t offset, size_t at, size_t size,
-			       struct ary_error *err)
+static enum ary_status read_into_window(struct ary_line_reader *reader, uint64_t offset, size_t at,
+					size_t size, struct ary_error *err)
 {
-	uint8_t *data = lines->data + at;
+	uint8_t *data = reader->data + at;
 	size_t got = 0;
 
 	enum ary_status status =
-		lines->is_cached_only
-			? ary_file_read_cached(lines->file, offset, data, size, &got, err)
-			: ary_file_read_at(lines->file, offset, data, size, &got, err);
+		reader->is_cached_only
+			? ary_file_read_cached(reader->file, offset, data, size, &got, err)
+			: ary_file_read_at(reader->file, offset, data, size, &got, err);
 	if (status == ARY_OK && got < size)
-		return ary_fail(err, ARY_IO, "%s: became shorter while it was read", lines->name);
+		return ary_fail(err, ARY_IO, "%s: became shorter while it was read", reader->name);
 	return status;
 }
 
 /* Sets the end after the last line. Its newline is the first of those at the end of the file. The
  * others were preallocated. */
-static enum ary_status find_end_of_lines(struct ary_lines *lines, struct ary_error *err)
+static enum ary_status find_end_of_lines(struct ary_line_reader *reader, struct ary_error *err)
 {
-	uint64_t end = lines->file_bytes;
-	size_t kept = 0; /* size of the last block without its newlines at the end */
+	uint64_t end = reader->file_bytes;
+	size_t length = 0; /* size of the last block without its newlines at the end */
 
-	while (end > lines->data_offset && kept == 0) {
-		uint64_t left = end - lines->data_offset;
+	while (end > reader->data_offset && length == 0) {
+		uint64_t left = end - reader->data_offset;
 
-		kept = left < END_BYTES ? (size_t)left : END_BYTES;
-		end -= kept;
-		enum ary_status status = read_on(lines, end, 0, kept, err);
+		length = left < END_BYTES ? (size_t)left : END_BYTES;
+		end -= length;
+		enum ary_status status = read_into_window(reader, end, 0, length, err);
 		if (status != ARY_OK)
 			return status;
-		while (kept > 0 && lines->data[kept - 1] == '\n')
-			kept--;
+		while (length > 0 && reader->data[length - 1] == '\n')
+			length--;
 	}
-	end += kept;
-	if (kept > 0 && end < lines->file_bytes)
+	end += length;
+	if (length > 0 && end < reader->file_bytes)
 		end++;
-	lines->file_bytes = end;
+	reader->file_bytes = end;
 	return ARY_OK;
 }
 
-enum ary_status ary_lines_open_cached(struct ary_lines *lines, struct ary_file *file,
-				      const char *name, uint64_t offset, uint64_t end,
-				      struct ary_error *err)
+enum ary_status ary_line_reader_open_cached(struct ary_line_reader *reader, struct ary_file *file,
+					    const char *name, uint64_t offset, uint64_t end,
+					    struct ary_error *err)
 {
 	/* A reader of a few new lines needs no more room than they take. */
 	size_t capacity = end > offset && end - offset < CHUNK_BYTES ? (size_t)(end - offset)
@@ -67,7 +67,7 @@ enum ary_status ary_lines_open_cached(struct ary_lines *lines, struct ary_file *
 		ary_fail(err, ARY_NO_MEMORY, "%s: no memory to read it", name);
 		return ARY_NO_MEMORY;
 	}
-	*lines = (struct ary_lines){
+	*reader = (struct ary_line_reader){
 		.file = file,
 		.name = name,
 		.file_bytes = end,
@@ -79,8 +79,9 @@ enum ary_status ary_lines_open_cached(struct ary_lines *lines, struct ary_file *
 	return ARY_OK;
 }
 
-enum ary_status ary_lines_open(struct ary_lines *lines, struct ary_file *file, const char *name,
-			       uint64_t offset, uint64_t end, struct ary_error *err)
+enum ary_status ary_line_reader_open(struct ary_line_reader *reader, struct ary_file *file,
+				     const char *name, uint64_t offset, uint64_t end,
+				     struct ary_error *err)
 {
 	uint64_t file_bytes;
 
@@ -90,102 +91,103 @@ enum ary_status ary_lines_open(struct ary_lines *lines, struct ary_file *file, c
 	if (status == ARY_OK && file_bytes < bytes)
 		status = ary_fail(err, ARY_IO, "%s: ends before offset %" PRIu64, name, bytes);
 	if (status == ARY_OK)
-		status = ary_lines_open_cached(lines, file, name, offset, end, err);
+		status = ary_line_reader_open_cached(reader, file, name, offset, end, err);
 	if (status != ARY_OK)
 		return status;
-	lines->is_cached_only = false;
+	reader->is_cached_only = false;
 	if (end > 0)
 		return ARY_OK;
-	lines->file_bytes = file_bytes;
-	status = find_end_of_lines(lines, err);
+	reader->file_bytes = file_bytes;
+	status = find_end_of_lines(reader, err);
 	if (status != ARY_OK)
-		ary_lines_close(lines);
+		ary_line_reader_close(reader);
 	return status;
 }
 
-void ary_lines_close(struct ary_lines *lines)
+void ary_line_reader_close(struct ary_line_reader *reader)
 {
-	free(lines->data);
+	free(reader->data);
 }
 
 /* Moves the rest of the window to its front, and doubles the window if the rest fills more than
  * half of it. Long lines are not kept, so it never has more than twice the bytes of the longest. */
-static enum ary_status make_room(struct ary_lines *lines, struct ary_error *err)
+static enum ary_status make_room(struct ary_line_reader *reader, struct ary_error *err)
 {
-	size_t rest = lines->size - lines->start;
+	size_t rest = reader->size - reader->start;
 
-	memmove(lines->data, lines->data + lines->start, rest);
-	lines->data_offset += lines->start;
-	lines->searched -= lines->start;
-	lines->start = 0;
-	lines->size = rest;
-	if (rest <= lines->capacity / 2)
+	memmove(reader->data, reader->data + reader->start, rest);
+	reader->data_offset += reader->start;
+	reader->searched -= reader->start;
+	reader->start = 0;
+	reader->size = rest;
+	if (rest <= reader->capacity / 2)
 		return ARY_OK;
-	uint8_t *data = ary_try_realloc(lines->data, lines->capacity * 2);
+	uint8_t *data = ary_try_realloc(reader->data, reader->capacity * 2);
 	if (data == NULL)
 		return ary_fail(err, ARY_NO_MEMORY,
-				"%s: no memory to read a line at offset %" PRIu64, lines->name,
-				lines->data_offset);
-	lines->data = data;
-	lines->capacity *= 2;
+				"%s: no memory to read a line at offset %" PRIu64, reader->name,
+				reader->data_offset);
+	reader->data = data;
+	reader->capacity *= 2;
 	return ARY_OK;
 }
 
 /* Reads more of the file into the window. */
-static enum ary_status fill(struct ary_lines *lines, struct ary_error *err)
+static enum ary_status fill(struct ary_line_reader *reader, struct ary_error *err)
 {
-	enum ary_status status = make_room(lines, err);
+	enum ary_status status = make_room(reader, err);
 	if (status != ARY_OK)
 		return status;
-	uint64_t offset = lines->data_offset + lines->size;
-	uint64_t left = lines->file_bytes - offset;
-	size_t room = lines->capacity - lines->size;
+	uint64_t offset = reader->data_offset + reader->size;
+	uint64_t left = reader->file_bytes - offset;
+	size_t room = reader->capacity - reader->size;
 	size_t size = left < room ? (size_t)left : room;
-	status = read_on(lines, offset, lines->size, size, err);
+	status = read_into_window(reader, offset, reader->size, size, err);
 	if (status == ARY_OK)
-		lines->size += size;
+		reader->size += size;
 	return status;
 }
 
-enum ary_status ary_lines_next(struct ary_lines *lines, struct ary_line *out, struct ary_error *err)
+enum ary_status ary_line_reader_next(struct ary_line_reader *reader, struct ary_line *out,
+				     struct ary_error *err)
 {
-	uint64_t offset = lines->data_offset + lines->start;
+	uint64_t offset = reader->data_offset + reader->start;
 	bool is_long = false;
 
 	for (;;) {
-		const uint8_t *newline =
-			memchr(lines->data + lines->searched, '\n', lines->size - lines->searched);
-		lines->searched = newline != NULL ? (size_t)(newline - lines->data) + 1
-						  : lines->size;
-		size_t size = lines->searched - lines->start;
+		const uint8_t *newline = memchr(reader->data + reader->searched, '\n',
+						reader->size - reader->searched);
+		reader->searched = newline != NULL ? (size_t)(newline - reader->data) + 1
+						   : reader->size;
+		size_t size = reader->searched - reader->start;
 		is_long = is_long || size > ARY_RECORD_LINE_BYTES_MAX;
-		if (newline != NULL || lines->data_offset + lines->size == lines->file_bytes) {
+		if (newline != NULL || reader->data_offset + reader->size == reader->file_bytes) {
 			enum ary_line_kind rest = size > 0 ? ARY_LINE_CUT : ARY_LINE_NONE;
 			enum ary_line_kind kind = newline != NULL ? ARY_LINE_WHOLE : rest;
 			*out = (struct ary_line){
 				.kind = is_long ? ARY_LINE_LONG : kind,
 				.offset = offset,
-				.bytes = {lines->data + lines->start, size},
+				.bytes = {reader->data + reader->start, size},
 			};
-			lines->start = lines->searched;
+			reader->start = reader->searched;
 			return ARY_OK;
 		}
 		/* The bytes of a long line are not kept. */
 		if (is_long)
-			lines->start = lines->searched;
-		enum ary_status status = fill(lines, err);
+			reader->start = reader->searched;
+		enum ary_status status = fill(reader, err);
 		if (status != ARY_OK)
 			return status;
 	}
 }
 
-void ary_lines_go_back(struct ary_lines *lines, uint64_t offset)
+void ary_line_reader_seek_back(struct ary_line_reader *reader, uint64_t offset)
 {
 	/* What the window has lost is read again. It holds most batches whole. */
-	if (offset < lines->data_offset) {
-		lines->data_offset = offset;
-		lines->size = 0;
+	if (offset < reader->data_offset) {
+		reader->data_offset = offset;
+		reader->size = 0;
 	}
-	lines->start = (size_t)(offset - lines->data_offset);
-	lines->searched = lines->start;
+	reader->start = (size_t)(offset - reader->data_offset);
+	reader->searched = reader->start;
 }

@@ -30,7 +30,7 @@ struct ary_line {
 
 /* A window of the file. [start, size) of DATA has not been returned yet, and [start, searched) of
  * it has no newline. */
-struct ary_lines {
+struct ary_line_reader {
 	struct ary_file *file;
 	const char *name;
 	uint64_t file_bytes; /* where reading ends; set at open, so later appends are not seen */
@@ -47,24 +47,26 @@ struct ary_lines {
  * newlines that were preallocated after that line are ignored. Borrows FILE and NAME (for messages)
  * until close. IO: also if the file ends before OFFSET or END. NO_MEMORY. After a failure there is
  * nothing to close. */
-ARY_MUST_CHECK enum ary_status ary_lines_open(struct ary_lines *lines, struct ary_file *file,
-					      const char *name, uint64_t offset, uint64_t end,
-					      struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_line_reader_open(struct ary_line_reader *reader,
+						    struct ary_file *file, const char *name,
+						    uint64_t offset, uint64_t end,
+						    struct ary_error *err);
 
-/* As ary_lines_open, for event loops: sets `is_cached_only`, and does not ask the file system
+/* As ary_line_reader_open, for event loops: sets `is_cached_only`, and does not ask the file system
  * for the size of FILE. END must not be 0, or less than OFFSET. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_lines_open_cached(struct ary_lines *lines, struct ary_file *file,
-						     const char *name, uint64_t offset,
-						     uint64_t end, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_line_reader_open_cached(struct ary_line_reader *reader,
+							   struct ary_file *file, const char *name,
+							   uint64_t offset, uint64_t end,
+							   struct ary_error *err);
 
 /* Reads the next line. IO: reading failed, or the file has become shorter. NO_MEMORY.
  * WOULD_BLOCK: only with `is_cached_only`. */
-ARY_MUST_CHECK enum ary_status ary_lines_next(struct ary_lines *lines, struct ary_line *out,
-					      struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_line_reader_next(struct ary_line_reader *reader,
+						    struct ary_line *out, struct ary_error *err);
 
 /* Lets the next call return the line at OFFSET, which an earlier call has returned. */
-void ary_lines_go_back(struct ary_lines *lines, uint64_t offset);
+void ary_line_reader_seek_back(struct ary_line_reader *reader, uint64_t offset);
 
-void ary_lines_close(struct ary_lines *lines);
+void ary_line_reader_close(struct ary_line_reader *reader);
 
 #endif

@@ -7,11 +7,12 @@
 enum { NEAR_BYTES = 64 * 1024 };
 
 enum ary_status ary_line_file_open(const struct ary_line_file *file, uint64_t offset,
-				   struct ary_lines *out, struct ary_error *err)
+				   struct ary_line_reader *out, struct ary_error *err)
 {
 	return file->is_cached_only && offset <= file->end
-		       ? ary_lines_open_cached(out, file->file, file->name, offset, file->end, err)
-		       : ary_lines_open(out, file->file, file->name, offset, file->end, err);
+		       ? ary_line_reader_open_cached(out, file->file, file->name, offset, file->end,
+						     err)
+		       : ary_line_reader_open(out, file->file, file->name, offset, file->end, err);
 }
 
 /* Reads the first intact line that begins after OFFSET. *SEQ_OUT 0: there is none. */
@@ -19,7 +20,7 @@ static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
 			     struct ary_buf *scratch, uint64_t *offset_out, uint64_t *seq_out,
 			     struct ary_error *err)
 {
-	struct ary_lines lines;
+	struct ary_line_reader lines;
 	struct ary_line line;
 	struct ary_record record;
 	struct ary_error why;
@@ -28,9 +29,9 @@ static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
 	if (status != ARY_OK)
 		return status;
 	/* Most likely OFFSET is in the middle of a line. */
-	status = ary_lines_next(&lines, &line, err);
+	status = ary_line_reader_next(&lines, &line, err);
 	while (status == ARY_OK && line.kind != ARY_LINE_NONE && *seq_out == 0) {
-		status = ary_lines_next(&lines, &line, err);
+		status = ary_line_reader_next(&lines, &line, err);
 		if (status != ARY_OK || line.kind != ARY_LINE_WHOLE)
 			continue;
 		enum ary_status decoded =
@@ -42,7 +43,7 @@ static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
 		*seq_out = record.seq;
 		*offset_out = line.offset;
 	}
-	ary_lines_close(&lines);
+	ary_line_reader_close(&lines);
 	return status;
 }
 

@@ -17,12 +17,13 @@ struct ary_line_file {
 	struct ary_file *file;
 	const char *name; /* for messages */
 	uint64_t end;
-	bool is_cached_only; /* as in struct ary_lines */
+	bool is_cached_only; /* as in struct ary_line_reader */
 };
 
-/* As ary_lines_open, for the lines of FILE from OFFSET on. */
+/* As ary_line_reader_open, for the lines of FILE from OFFSET on. */
 ARY_MUST_CHECK enum ary_status ary_line_file_open(const struct ary_line_file *file, uint64_t offset,
-						  struct ary_lines *out, struct ary_error *err);
+						  struct ary_line_reader *out,
+						  struct ary_error *err);
 
 /* Finds the beginning of a line in FILE, shortly before the first line with a seq above SEQ, which
  * there may not be. Damaged lines are passed over; whoever reads on from there finds them.

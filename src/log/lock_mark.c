@@ -27,7 +27,7 @@ static bool has_mark(struct ary_bytes meta)
 	return false;
 }
 
-bool ary_lock_mark_is_on(struct ary_bytes key, struct ary_bytes meta)
+bool ary_lock_mark_is_set(struct ary_bytes key, struct ary_bytes meta)
 {
 	return ary_lock_mark_fits(key) && has_mark(meta);
 }

@@ -19,7 +19,7 @@
 bool ary_lock_mark_fits(struct ary_bytes key);
 
 /* Whether the value of KEY with the metadata META (log/meta.h) is marked as a lock. */
-bool ary_lock_mark_is_on(struct ary_bytes key, struct ary_bytes meta);
+bool ary_lock_mark_is_set(struct ary_bytes key, struct ary_bytes meta);
 
 /* Makes OUT a copy of META that has the mark. TOO_LARGE: META has no room for it. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_lock_mark_add(struct ary_bytes meta, struct ary_buf *out,

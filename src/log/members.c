@@ -14,7 +14,7 @@ static const char *const role_names[] = {
 	[ARY_MEMBER_VOTER] = "voter",
 	[ARY_MEMBER_STANDBY] = "standby",
 	[ARY_MEMBER_SPARE] = "spare",
-	[ARY_MEMBER_COPY] = "standby",
+	[ARY_MEMBER_LEARNER] = "standby",
 };
 
 enum { ROLE_COUNT = sizeof(role_names) / sizeof(role_names[0]) };
@@ -28,9 +28,10 @@ bool ary_members_write(const struct ary_members *members, struct ary_buf *out)
 
 		done = ary_buf_printf(out, "%s{\"id\":%" PRIu64 ",", i > 0 ? "," : "",
 				      member->id) &&
-		       ary_text_append_member(out, "address", ary_bytes_of(member->address)) &&
+		       ary_json_string_append_member(out, "address",
+						     ary_bytes_of(member->address)) &&
 		       ary_buf_printf(out, ",\"role\":\"%s\"%s", role_names[member->role],
-				      member->role == ARY_MEMBER_COPY ? ",\"copy\":1" : "") &&
+				      member->role == ARY_MEMBER_LEARNER ? ",\"copy\":1" : "") &&
 		       (member->replaces == 0 ||
 			ary_buf_printf(out, ",\"replaces\":%" PRIu64, member->replaces)) &&
 		       ary_buf_append(out, ary_bytes_of("}"));
@@ -48,7 +49,7 @@ static enum ary_status read_role(const struct ary_fields *fields, enum ary_membe
 	for (int i = 0; i < ROLE_COUNT; i++) {
 		if (ary_bytes_equal(name, ary_bytes_of(role_names[i]))) {
 			*out = i == ARY_MEMBER_STANDBY && ary_fields_has(fields, "copy")
-				       ? ARY_MEMBER_COPY
+				       ? ARY_MEMBER_LEARNER
 				       : (enum ary_member_role)i;
 			return ARY_OK;
 		}

@@ -22,7 +22,7 @@ enum ary_member_role {
 	ARY_MEMBER_VOTER,   /* counts for the majority */
 	ARY_MEMBER_STANDBY, /* gets all records, and does not count */
 	ARY_MEMBER_SPARE,   /* gets no records yet */
-	ARY_MEMBER_COPY,    /* a standby for good; earlier versions take it for another one */
+	ARY_MEMBER_LEARNER, /* a standby for good; earlier versions take it for another one */
 };
 
 struct ary_member {

@@ -191,7 +191,7 @@ static int compare_name(struct ary_bytes present, struct ary_bytes name)
 
 /* Finds where the member NAME belongs in OBJECT: the offset of the comma or brace that will follow
  * it. False: OBJECT has NAME already. */
-static bool find_place(struct ary_bytes object, struct ary_bytes name, size_t *out)
+static bool find_position(struct ary_bytes object, struct ary_bytes name, size_t *out)
 {
 	struct ary_meta_cursor cursor;
 	struct member member;
@@ -260,7 +260,7 @@ enum ary_status ary_meta_add(struct ary_buf *buf, size_t start, struct ary_bytes
 	if (object.size + more > ARY_META_BYTES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the metadata has more than %d bytes as JSON",
 				ARY_META_BYTES_MAX);
-	if (object.size > 0 && !find_place(object, name, &offset))
+	if (object.size > 0 && !find_position(object, name, &offset))
 		return ary_fail(err, ARY_INVALID, "metadata \"%.*s\" stands twice", (int)name.size,
 				(const char *)name.data);
 	if (object.size > 0 && count_members(object) == ARY_META_NAMES_MAX)

@@ -14,12 +14,13 @@
 #include "base/status.h"
 
 enum {
-	ARY_FORMAT_VERSION = 1,		      /* of a store on one machine */
-	ARY_FORMAT_VERSION_SHARED = 2,	      /* of a store on several */
-	ARY_FORMAT_VERSION_PLACES = 3,	      /* of a store on one machine, some keys of which live
+	ARY_FORMAT_VERSION = 1,		   /* of a store on one machine */
+	ARY_FORMAT_VERSION_REPLICATED = 2, /* of a store on several */
+	ARY_FORMAT_VERSION_SHARDED = 3,	   /* of a store on one machine, some keys of which live
 					* elsewhere */
-	ARY_FORMAT_VERSION_SHARED_PLACES = 4, /* the same on several */
-	ARY_FORMAT_VERSION_MAX = ARY_FORMAT_VERSION_SHARED_PLACES, /* the highest that is read */
+	ARY_FORMAT_VERSION_REPLICATED_SHARDED = 4, /* the same on several */
+	/* the highest that is read */
+	ARY_FORMAT_VERSION_MAX = ARY_FORMAT_VERSION_REPLICATED_SHARDED,
 	ARY_RECORD_TRAILER_BYTES = 19,
 	/* Longer lines are neither written nor read: the search for a newline needs a limit. */
 	ARY_RECORD_LINE_BYTES_MAX = 8 * 1024 * 1024,
@@ -33,14 +34,16 @@ enum {
 	ARY_RECORD_SHA256_BYTES = 32,
 };
 
-static inline bool ary_record_version_is_shared(uint64_t version)
+static inline bool ary_record_version_is_replicated(uint64_t version)
 {
-	return version == ARY_FORMAT_VERSION_SHARED || version == ARY_FORMAT_VERSION_SHARED_PLACES;
+	return version == ARY_FORMAT_VERSION_REPLICATED ||
+	       version == ARY_FORMAT_VERSION_REPLICATED_SHARDED;
 }
 
-static inline bool ary_record_version_has_places(uint64_t version)
+static inline bool ary_record_version_is_sharded(uint64_t version)
 {
-	return version == ARY_FORMAT_VERSION_PLACES || version == ARY_FORMAT_VERSION_SHARED_PLACES;
+	return version == ARY_FORMAT_VERSION_SHARDED ||
+	       version == ARY_FORMAT_VERSION_REPLICATED_SHARDED;
 }
 
 enum ary_op {
@@ -54,11 +57,11 @@ enum ary_op {
 	ARY_OP_MERGE, /* as Base, but logs lower than `base` are still needed */
 	ARY_OP_PART,  /* a piece of a large value; stale unless a Set names it */
 	/* Only in a store on several machines: */
-	ARY_OP_TERM,	/* another machine leads from here on; unfinished uploads have ended */
-	ARY_OP_MEMBERS, /* the machines that have the store from here on */
-	ARY_OP_DROP,	/* an upload will never be named */
-	ARY_OP_PLACES,	/* keys may live in other stores from here on; see log/placement_map.h */
-	ARY_OP_UNKNOWN, /* a valid line of a later version that this one does not understand */
+	ARY_OP_TERM,	  /* another machine leads from here on; unfinished uploads have ended */
+	ARY_OP_MEMBERS,	  /* the machines that have the store from here on */
+	ARY_OP_DROP,	  /* an upload will never be named */
+	ARY_OP_PLACEMENT, /* keys may live in other stores from here on; see log/placement_map.h */
+	ARY_OP_UNKNOWN,	  /* a valid line of a later version that this one does not understand */
 };
 
 /* The largest seq, 2^53 - 1: every JSON reader can hold it exactly. */
@@ -78,17 +81,17 @@ struct ary_record_large {
 /* The words that a Set may say about its value: the Content-Type and the Content-Encoding. WORD
  * gets the name of the field and how many bytes of printable ASCII it may have. Lines have the
  * words in this order. Everything that stores, reads or checks a word is made from this list. */
-#define ARY_ABOUT_WORDS(WORD) \
+#define ARY_ATTRIBUTE_WORDS(WORD) \
 	WORD(type, ARY_RECORD_TYPE_BYTES_MAX) \
 	WORD(encoding, ARY_RECORD_TYPE_BYTES_MAX)
 
-#define ARY_ABOUT_MEMBER(name, bytes_max) struct ary_bytes name;
-#define ARY_ABOUT_NUMBER(name, bytes_max) ARY_ABOUT_TEXT_##name,
+#define ARY_ATTRIBUTE_MEMBER(name, bytes_max) struct ary_bytes name;
+#define ARY_ATTRIBUTE_NUMBER(name, bytes_max) ARY_ATTRIBUTE_TEXT_##name,
 
 /* What a Set says about its value, besides where it is. All of it may be missing. Every form of a
  * change has this struct: a record, a write, a line of an import, a value that was read. */
-struct ary_about {
-	ARY_ABOUT_WORDS(ARY_ABOUT_MEMBER)
+struct ary_attributes {
+	ARY_ATTRIBUTE_WORDS(ARY_ATTRIBUTE_MEMBER)
 	uint64_t expires_ms;	 /* from this time on the value has expired; 0: never */
 	struct ary_bytes meta;	 /* an object of meta.h */
 	struct ary_bytes sha256; /* 32 bytes */
@@ -96,34 +99,35 @@ struct ary_about {
 
 /* The numbers of its texts, and how many there are. */
 enum {
-	ARY_ABOUT_WORDS(ARY_ABOUT_NUMBER) ARY_ABOUT_TEXT_meta,
-	ARY_ABOUT_TEXT_sha256,
-	ARY_ABOUT_TEXTS,
+	ARY_ATTRIBUTE_WORDS(ARY_ATTRIBUTE_NUMBER) ARY_ATTRIBUTE_TEXT_meta,
+	ARY_ATTRIBUTE_TEXT_sha256,
+	ARY_ATTRIBUTE_TEXTS,
 };
 
-/* Fills TEXTS with the texts in ABOUT, borrowed, for those who copy or send all of them. */
-void ary_about_texts(struct ary_about *about, struct ary_bytes *texts[ARY_ABOUT_TEXTS]);
+/* Fills TEXTS with the texts in ATTRIBUTES, borrowed, for those who copy or send all of them. */
+void ary_attributes_texts(struct ary_attributes *attributes,
+			  struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS]);
 
 /* How many bytes these texts have together. */
-size_t ary_about_size(const struct ary_about *about);
+size_t ary_attributes_size(const struct ary_attributes *attributes);
 
-/* Whether a line can have ABOUT. INVALID, TOO_LARGE. */
-ARY_MUST_CHECK enum ary_status ary_about_check(const struct ary_about *about,
-					       struct ary_error *err);
+/* Whether a line can have ATTRIBUTES. INVALID, TOO_LARGE. */
+ARY_MUST_CHECK enum ary_status ary_attributes_check(const struct ary_attributes *attributes,
+						    struct ary_error *err);
 
 /* A file in the folder `history` (store/archive/table.h). All zero: none. */
-struct ary_history_ref {
+struct ary_archive_ref {
 	uint64_t seq; /* the two numbers in its name */
 	uint32_t id;
 	uint64_t time_ms; /* of the record with `seq` */
 };
 
 /* What a Seal says about that folder. */
-struct ary_record_past {
+struct ary_record_archive {
 	bool has_since; /* Seal of a merge: whether it states the next two fields */
 	uint64_t since;
 	uint64_t since_ms;
-	struct ary_history_ref newest; /* Seal of a merge: the newest file; of such a file: the one
+	struct ary_archive_ref newest; /* Seal of a merge: the newest file; of such a file: the one
 				      * before it */
 	uint64_t log_bytes; /* Seal of such a file: the size of all logs before the merge; 0: it is
 			      * not stated */
@@ -138,13 +142,13 @@ struct ary_record {
 	struct ary_bytes key;	       /* Set, Rm, Expire: at least 1 byte, any bytes */
 	struct ary_bytes value;	       /* Set, Part */
 	struct ary_record_large large; /* Set: instead of a value */
-	uint64_t upload;	/* Part, Drop: the seq of the first part; in that part, its own */
-	uint64_t part;		/* Part: its number, from 0 on */
-	struct ary_about about; /* Set */
-	uint64_t prev;		/* Set, Rm: seq of what it replaced; 0: nothing, or not stated.
+	uint64_t upload; /* Part, Drop: the seq of the first part; in that part, its own */
+	uint64_t part;	 /* Part: its number, from 0 on */
+	struct ary_attributes attributes; /* Set */
+	uint64_t prev;	     /* Set, Rm: seq of what it replaced; 0: nothing, or not stated.
 				 * Expire: seq of the Set whose value expired */
-	struct ary_bytes by;	/* Set, Rm: the name of the token that wrote it, or empty */
-	uint64_t batch;		/* Set, Rm: the seq of the last line of its batch, which may be its
+	struct ary_bytes by; /* Set, Rm: the name of the token that wrote it, or empty */
+	uint64_t batch;	     /* Set, Rm: the seq of the last line of its batch, which may be its
 				 * own; 0: it belongs to none */
 	bool has_durable;
 	uint64_t durable_bytes; /* bytes of this file known to be durable when the line was made */
@@ -157,15 +161,17 @@ struct ary_record {
 				 * seq replaced or removed; 0: not stated */
 	uint64_t merges;	  /* Base, Merge: how many merges the store had made with this one;
 				 * 0: not stated, and neither is the next field */
-	uint64_t others;	  /* Base, Merge: the CRC-32C of the ary_record_digits of all other
-				 * merges that were in use, the lowest log first */
-	uint64_t lines;		  /* Seal: how many lines come before it in this file */
-	bool has_forgotten;	  /* Seal: whether it states the next field */
-	uint64_t forgotten;	  /* Seal: the highest seq of any Rm or Expire that a compaction has
+	/* Base, Merge: the CRC-32C of the ary_record_crc_digits of all other merges that were in
+	 * use, the lowest log first */
+	uint64_t others;
+	uint64_t lines;	     /* Seal: how many lines come before it in this file */
+	bool has_purged_seq; /* Seal: whether it states the next field */
+	uint64_t purged_seq; /* Seal: the highest seq of any Rm or Expire that a compaction has
 				 * dropped although a follower may need it; 0: none */
-	uint64_t needs;		  /* Seal of a merge: it may lack lines because of later ones up to
+	uint64_t needs;	     /* Seal of a merge: it may lack lines because of later ones up to
 				 * this seq; 0: not stated */
-	const struct ary_record_past *past; /* Seal: borrowed; NULL: it says nothing of that */
+	/* Seal: borrowed; NULL: it says nothing of that */
+	const struct ary_record_archive *archive;
 	bool clean;	    /* Mark: everything before it was synced and the store was closed */
 	bool has_committed; /* Mark: whether it states the next field */
 	uint64_t committed; /* Mark, on several machines: all records up to this seq are on
@@ -175,8 +181,8 @@ struct ary_record {
 };
 
 /* Appends the line of RECORD to OUT. Keys and values may be any bytes. The caller has checked the
- * sizes, ary_about_check, that numbers are at most ARY_SEQ_MAX, and ary_record_large_valid. Only
- * `time_ms` may be larger; it is then written as ARY_SEQ_MAX.
+ * sizes, ary_attributes_check, that numbers are at most ARY_SEQ_MAX, and ary_record_large_valid.
+ * Only `time_ms` may be larger; it is then written as ARY_SEQ_MAX.
  * TOO_LARGE: longer than ARY_RECORD_LINE_BYTES_MAX. NO_MEMORY. On failure OUT is unchanged. */
 ARY_MUST_CHECK enum ary_status ary_record_encode(const struct ary_record *record,
 						 struct ary_buf *out);
@@ -196,11 +202,11 @@ bool ary_record_type_valid(struct ary_bytes type);
 bool ary_record_large_valid(const struct ary_record_large *large, uint64_t seq);
 
 /* Whether records of OP have no data. If several machines share a store, each writes its own. */
-bool ary_record_is_own(enum ary_op op);
+bool ary_record_is_local(enum ary_op op);
 
 /* Returns the eight digits of the checksum of LINE, which is intact, as they are in memory. Those
  * of its first line stand for a merge. */
-uint64_t ary_record_digits(struct ary_bytes line);
+uint64_t ary_record_crc_digits(struct ary_bytes line);
 
 /* The number of bytes in part NUMBER of LARGE. */
 uint64_t ary_record_part_bytes(const struct ary_record_large *large, uint64_t number);

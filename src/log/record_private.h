@@ -18,7 +18,7 @@ enum ary_op ary_record_op_of(struct ary_bytes cmd);
 
 /* Decodes DIGITS, 64 lower-case hexadecimal digits, to the 32 bytes at OUT. False: DIGITS has
  * another form. */
-bool ary_record_take_sha256(struct ary_bytes digits, uint8_t *out);
+bool ary_record_parse_sha256(struct ary_bytes digits, uint8_t *out);
 
 /* Whether `upload` and `part` of RECORD, a Part, are valid and fit its seq. Does not check its
  * value. */
@@ -31,9 +31,9 @@ ARY_MUST_CHECK enum ary_status ary_record_decode_json(struct ary_bytes line, boo
 						      struct ary_record *out,
 						      struct ary_error *err);
 
-/* Writes the fields of a Set that ABOUT has, each after a comma, and returns their end. They take
- * at most ary_about_bytes_max. */
-uint8_t *ary_about_put(uint8_t *out, const struct ary_about *about);
-uint64_t ary_about_bytes_max(const struct ary_about *about);
+/* Writes the fields of a Set that ATTRIBUTES has, each after a comma, and returns their end. They
+ * take at most ary_attributes_bytes_max. */
+uint8_t *ary_attributes_put(uint8_t *out, const struct ary_attributes *attributes);
+uint64_t ary_attributes_bytes_max(const struct ary_attributes *attributes);
 
 #endif

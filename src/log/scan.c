@@ -12,7 +12,7 @@
  * durable. */
 
 struct scan {
-	struct ary_lines lines;
+	struct ary_line_reader lines;
 	struct ary_buf scratch;
 	const char *name;
 	ary_scan_visit visit;
@@ -110,7 +110,7 @@ static enum ary_status continue_batch(struct scan *scan, uint64_t seq, uint64_t 
 	struct ary_record record;
 
 	*continues_out = false;
-	enum ary_status status = ary_lines_next(&scan->lines, &line, scan->err);
+	enum ary_status status = ary_line_reader_next(&scan->lines, &line, scan->err);
 	if (status != ARY_OK || line.kind != ARY_LINE_WHOLE)
 		return status;
 	status = ary_record_decode_head(line.bytes, &scan->scratch, &record, NULL);
@@ -123,8 +123,8 @@ static enum ary_status continue_batch(struct scan *scan, uint64_t seq, uint64_t 
 
 /* LINE with RECORD is the first one of a batch. Reads ahead to the last one, and goes back. If the
  * batch is complete, the next line is LINE again. Otherwise LINE is `bad`. */
-static enum ary_status look_at_batch(struct scan *scan, const struct ary_line *line,
-				     const struct ary_record *record)
+static enum ary_status check_batch(struct scan *scan, const struct ary_line *line,
+				   const struct ary_record *record)
 {
 	const uint64_t offset = line->offset;
 	const uint64_t after = offset + line->bytes.size;
@@ -138,7 +138,7 @@ static enum ary_status look_at_batch(struct scan *scan, const struct ary_line *l
 		if (status != ARY_OK)
 			return status;
 	}
-	ary_lines_go_back(&scan->lines, continues ? offset : after);
+	ary_line_reader_seek_back(&scan->lines, continues ? offset : after);
 	scan->batch_seq = batch;
 	if (continues)
 		return ARY_OK;
@@ -148,7 +148,7 @@ static enum ary_status look_at_batch(struct scan *scan, const struct ary_line *l
 }
 
 /* Takes one line of the first pass. */
-static enum ary_status take_line(struct scan *scan, const struct ary_line *line)
+static enum ary_status visit_line(struct scan *scan, const struct ary_line *line)
 {
 	struct ary_record record;
 
@@ -161,7 +161,7 @@ static enum ary_status take_line(struct scan *scan, const struct ary_line *line)
 		return examine_end(scan, line->bytes);
 	}
 	/* Only records without data may repeat a seq. */
-	if (record.seq < scan->seq_floor + (ary_record_is_own(record.op) ? 0 : 1)) {
+	if (record.seq < scan->seq_floor + (ary_record_is_local(record.op) ? 0 : 1)) {
 		ary_fail(&scan->why, ARY_CORRUPT, "seq %" PRIu64 " does not rise", record.seq);
 		note_bad(scan, line->offset);
 		note_line(scan, &record);
@@ -170,7 +170,7 @@ static enum ary_status take_line(struct scan *scan, const struct ary_line *line)
 	if (record.op == ARY_OP_BASE || record.op == ARY_OP_MERGE)
 		scan->batch_seq = UINT64_MAX;
 	if (record.batch > scan->batch_seq)
-		return look_at_batch(scan, line, &record);
+		return check_batch(scan, line, &record);
 	struct ary_scan_line visited = {line->offset, line->bytes, &record};
 	status = scan->visit(scan->context, &visited, scan->err);
 	if (status != ARY_OK)
@@ -184,16 +184,16 @@ static enum ary_status take_line(struct scan *scan, const struct ary_line *line)
 }
 
 /* The first pass: to the end, or to `bad`. */
-static enum ary_status walk(struct scan *scan)
+static enum ary_status first_pass(struct scan *scan)
 {
 	struct ary_line line;
 
 	while (!scan->bad) {
-		enum ary_status status = ary_lines_next(&scan->lines, &line, scan->err);
+		enum ary_status status = ary_line_reader_next(&scan->lines, &line, scan->err);
 		if (status != ARY_OK || line.kind == ARY_LINE_NONE)
 			return status;
 		if (line.kind == ARY_LINE_WHOLE) {
-			status = take_line(scan, &line);
+			status = visit_line(scan, &line);
 			if (status != ARY_OK)
 				return status;
 			continue;
@@ -207,13 +207,13 @@ static enum ary_status walk(struct scan *scan)
 }
 
 /* The second pass: all lines after `bad`. */
-static enum ary_status look_ahead(struct scan *scan)
+static enum ary_status second_pass(struct scan *scan)
 {
 	struct ary_line line;
 
 	for (;;) {
 		bool intact = false;
-		enum ary_status status = ary_lines_next(&scan->lines, &line, scan->err);
+		enum ary_status status = ary_line_reader_next(&scan->lines, &line, scan->err);
 		if (status != ARY_OK || line.kind == ARY_LINE_NONE)
 			return status;
 		if (line.kind != ARY_LINE_WHOLE)
@@ -257,14 +257,14 @@ enum ary_status ary_scan(struct ary_file *file, const char *name, struct ary_sca
 	};
 
 	enum ary_status status =
-		ary_lines_open(&scan.lines, file, name, start.offset, start.end, scan.err);
+		ary_line_reader_open(&scan.lines, file, name, start.offset, start.end, scan.err);
 	if (status != ARY_OK)
 		return status;
-	status = walk(&scan);
+	status = first_pass(&scan);
 	if (status == ARY_OK && scan.bad)
-		status = look_ahead(&scan);
+		status = second_pass(&scan);
 	finish_report(&scan, out);
-	ary_lines_close(&scan.lines);
+	ary_line_reader_close(&scan.lines);
 	ary_buf_release(&scan.scratch);
 	return status;
 }

@@ -16,7 +16,7 @@ enum { REPAIR_CHUNK_BYTES = 1024 * 1024 };
 struct ary_segment {
 	/* Constant after construction. */
 	struct ary_file *file;
-	uint64_t log;
+	uint64_t number;
 	uint32_t slot;
 
 	atomic_uint refs;
@@ -28,12 +28,12 @@ struct ary_segment {
 	bool uncertain;	     /* what is on disk is unknown */
 };
 
-static void create(struct ary_file *file, uint64_t log, uint32_t slot, struct ary_segment **out)
+static void create(struct ary_file *file, uint64_t number, uint32_t slot, struct ary_segment **out)
 {
 	struct ary_segment *segment = ARY_NEW(struct ary_segment);
 
 	segment->file = file;
-	segment->log = log;
+	segment->number = number;
 	segment->slot = slot;
 	atomic_init(&segment->refs, 1);
 	atomic_init(&segment->bytes, 0);
@@ -41,31 +41,31 @@ static void create(struct ary_file *file, uint64_t log, uint32_t slot, struct ar
 	*out = segment;
 }
 
-enum ary_status ary_segment_create(struct ary_dir *dir, uint64_t log, bool temporary, uint32_t slot,
-				   struct ary_segment **out, struct ary_error *err)
+enum ary_status ary_segment_create(struct ary_dir *dir, uint64_t number, bool temporary,
+				   uint32_t slot, struct ary_segment **out, struct ary_error *err)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	struct ary_file *file;
 
 	if (temporary)
-		ary_name_temporary(log, name);
+		ary_filename_temporary(number, name);
 	else
-		ary_name_log(log, name);
+		ary_filename_segment(number, name);
 	enum ary_status status = ary_file_open(dir, name, ARY_OPEN_CREATE_NEW, &file, err);
 	if (status != ARY_OK)
 		return status;
-	create(file, log, slot, out);
+	create(file, number, slot, out);
 	return ARY_OK;
 }
 
-enum ary_status ary_segment_open(struct ary_dir *dir, uint64_t log, uint32_t slot,
+enum ary_status ary_segment_open(struct ary_dir *dir, uint64_t number, uint32_t slot,
 				 struct ary_segment **out, struct ary_error *err)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	struct ary_file *file;
 	uint64_t bytes;
 
-	ary_name_log(log, name);
+	ary_filename_segment(number, name);
 	enum ary_status status = ary_file_open(dir, name, ARY_OPEN_READ, &file, err);
 	if (status != ARY_OK)
 		return status;
@@ -74,7 +74,7 @@ enum ary_status ary_segment_open(struct ary_dir *dir, uint64_t log, uint32_t slo
 		(void)ary_file_close(file, NULL);
 		return status;
 	}
-	create(file, log, slot, out);
+	create(file, number, slot, out);
 	atomic_store(&(*out)->bytes, bytes);
 	(*out)->file_bytes = bytes;
 	return ARY_OK;
@@ -83,10 +83,10 @@ enum ary_status ary_segment_open(struct ary_dir *dir, uint64_t log, uint32_t slo
 enum ary_status ary_segment_make_writable(struct ary_segment *segment, struct ary_dir *dir,
 					  struct ary_error *err)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	struct ary_file *file;
 
-	ary_name_log(segment->log, name);
+	ary_filename_segment(segment->number, name);
 	enum ary_status status = ary_file_open(dir, name, ARY_OPEN_WRITE, &file, err);
 	if (status != ARY_OK)
 		return status;
@@ -119,9 +119,9 @@ void ary_segment_unref(struct ary_segment *segment)
 	free(segment);
 }
 
-uint64_t ary_segment_log(const struct ary_segment *segment)
+uint64_t ary_segment_number(const struct ary_segment *segment)
 {
-	return segment->log;
+	return segment->number;
 }
 
 uint32_t ary_segment_slot(const struct ary_segment *segment)
@@ -140,11 +140,11 @@ uint64_t ary_segment_durable_bytes(const struct ary_segment *segment)
 }
 
 struct ary_record ary_segment_seal(const struct ary_segment *merge, uint64_t lines,
-				   uint64_t forgotten)
+				   uint64_t purged_seq)
 {
-	struct ary_record seal = {.op = ARY_OP_SEAL, .lines = lines, .forgotten = forgotten};
+	struct ary_record seal = {.op = ARY_OP_SEAL, .lines = lines, .purged_seq = purged_seq};
 
-	seal.has_durable = seal.has_forgotten = merge != NULL;
+	seal.has_durable = seal.has_purged_seq = merge != NULL;
 	if (seal.has_durable)
 		seal.durable_bytes = ary_segment_durable_bytes(merge);
 	return seal;
@@ -161,12 +161,12 @@ static enum ary_status check_certain(const struct ary_segment *segment, struct a
 		return ARY_OK;
 	return ary_fail(err, ARY_UNCERTAIN,
 			"log %" PRIu64 " takes no more writes: the outcome of one is unknown",
-			segment->log);
+			segment->number);
 }
 
 /* Marks SEGMENT as uncertain, and returns UNCERTAIN with the text of CAUSE. */
-static enum ary_status lose(struct ary_segment *segment, const struct ary_error *cause,
-			    struct ary_error *err)
+static enum ary_status mark_uncertain(struct ary_segment *segment, const struct ary_error *cause,
+				      struct ary_error *err)
 {
 	segment->uncertain = true;
 	ary_fail(err, ARY_UNCERTAIN, "%s", cause->text);
@@ -176,13 +176,14 @@ static enum ary_status lose(struct ary_segment *segment, const struct ary_error 
 }
 
 /* Cuts the file at END and syncs it. OK: exactly [0, END) is on disk. */
-static enum ary_status cut(struct ary_segment *segment, uint64_t end, struct ary_error *err)
+static enum ary_status truncate_and_sync(struct ary_segment *segment, uint64_t end,
+					 struct ary_error *err)
 {
 	struct ary_error cause;
 
 	if (ary_file_truncate(segment->file, end, &cause) != ARY_OK ||
 	    ary_file_sync(segment->file, &cause) != ARY_OK)
-		return lose(segment, &cause, err);
+		return mark_uncertain(segment, &cause, err);
 	atomic_store(&segment->bytes, end);
 	atomic_store(&segment->durable_bytes, end);
 	segment->file_bytes = end;
@@ -206,7 +207,7 @@ enum ary_status ary_segment_append(struct ary_segment *segment, struct ary_bytes
 		return ARY_OK;
 	}
 	/* If the cut succeeds, the caller gets the failure of the write. */
-	enum ary_status cut_status = cut(segment, end, err);
+	enum ary_status cut_status = truncate_and_sync(segment, end, err);
 	return cut_status == ARY_OK ? status : cut_status;
 }
 
@@ -246,7 +247,7 @@ enum ary_status ary_segment_sync(struct ary_segment *segment, struct ary_error *
 	if (status != ARY_OK)
 		return status;
 	if (ary_file_sync(segment->file, &cause) != ARY_OK)
-		return lose(segment, &cause, err);
+		return mark_uncertain(segment, &cause, err);
 	atomic_store(&segment->durable_bytes, ary_segment_bytes(segment));
 	return ARY_OK;
 }
@@ -264,7 +265,7 @@ static enum ary_status read_exactly(struct ary_segment *segment, bool may_block,
 		return status;
 	return ary_fail(err, ARY_CORRUPT,
 			"log %" PRIu64 " ends at %" PRIu64 ", inside a line at %" PRIu64,
-			segment->log, offset + got, offset);
+			segment->number, offset + got, offset);
 }
 
 /* Reads [FROM, END) into CHUNK, piece by piece, and writes it back. */
@@ -300,7 +301,7 @@ enum ary_status ary_segment_repair(struct ary_segment *segment, uint64_t from, u
 		status = write_back(segment, from, end, chunk, err);
 		free(chunk);
 	}
-	return status == ARY_OK ? cut(segment, end, err) : status;
+	return status == ARY_OK ? truncate_and_sync(segment, end, err) : status;
 }
 
 static enum ary_status read_line(struct ary_segment *segment, bool may_block, uint64_t offset,
@@ -314,7 +315,7 @@ static enum ary_status read_line(struct ary_segment *segment, bool may_block, ui
 	/* A disk that reports no space for a read is broken, not full. */
 	if (status == ARY_NO_SPACE)
 		return ary_fail(err, ARY_IO, "cannot read log %" PRIu64 ", offset %" PRIu64,
-				segment->log, offset);
+				segment->number, offset);
 	if (status == ARY_OK)
 		out->size = size;
 	return status;

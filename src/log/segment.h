@@ -17,15 +17,15 @@
 struct ary_record;
 struct ary_segment;
 
-/* Creates the file of log LOG, under its temporary name if TEMPORARY. Does not make the name
+/* Creates the file of log NUMBER, under its temporary name if TEMPORARY. Does not make the name
  * durable. EXISTS: there is such a file. Returns owned: one reference. SLOT is a number by which
  * the caller identifies this object as long as it lives. */
-ARY_MUST_CHECK enum ary_status ary_segment_create(struct ary_dir *dir, uint64_t log, bool temporary,
-						  uint32_t slot, struct ary_segment **out,
-						  struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_segment_create(struct ary_dir *dir, uint64_t number,
+						  bool temporary, uint32_t slot,
+						  struct ary_segment **out, struct ary_error *err);
 
-/* Opens the file of log LOG for reading. Returns owned: one reference. */
-ARY_MUST_CHECK enum ary_status ary_segment_open(struct ary_dir *dir, uint64_t log, uint32_t slot,
+/* Opens the file of log NUMBER for reading. Returns owned: one reference. */
+ARY_MUST_CHECK enum ary_status ary_segment_open(struct ary_dir *dir, uint64_t number, uint32_t slot,
 						struct ary_segment **out, struct ary_error *err);
 
 /* Opens the file of SEGMENT again, now for reading and writing. ary_segment_open has opened it in
@@ -45,7 +45,7 @@ struct ary_segment *ary_segment_ref(struct ary_segment *segment);
 /* Takes one reference (NULL is fine); the last one closes the file. */
 void ary_segment_unref(struct ary_segment *segment);
 
-uint64_t ary_segment_log(const struct ary_segment *segment);
+uint64_t ary_segment_number(const struct ary_segment *segment);
 uint32_t ary_segment_slot(const struct ary_segment *segment);
 
 /* The bytes of the log so far (an opened one begins with the size of its file), and how many of
@@ -58,7 +58,7 @@ uint64_t ary_segment_durable_bytes(const struct ary_segment *segment);
  * no damage can look like a torn tail, and that removals up to FORGOTTEN are forgotten. NULL: the
  * log has all lines. */
 struct ary_record ary_segment_seal(const struct ary_segment *merge, uint64_t lines,
-				   uint64_t forgotten);
+				   uint64_t purged_seq);
 
 /* Returns borrowed until the last unref, or until ary_segment_make_writable. */
 struct ary_file *ary_segment_file(struct ary_segment *segment);

@@ -23,16 +23,16 @@ union name {
 };
 
 /* Writes V6 to OUT. A socket that listens for IPv4, too, has such addresses in the form of IPv6. */
-static void write_v6(const struct in6_addr *v6, char out[ARY_CLIENT_BYTES])
+static void write_v6(const struct in6_addr *v6, char out[ARY_PEER_ADDRESS_BYTES])
 {
 	if (IN6_IS_ADDR_V4MAPPED(v6))
-		(void)inet_ntop(AF_INET, v6->s6_addr + 12, out, ARY_CLIENT_BYTES);
+		(void)inet_ntop(AF_INET, v6->s6_addr + 12, out, ARY_PEER_ADDRESS_BYTES);
 	else
-		(void)inet_ntop(AF_INET6, v6, out, ARY_CLIENT_BYTES);
+		(void)inet_ntop(AF_INET6, v6, out, ARY_PEER_ADDRESS_BYTES);
 }
 
-/* As ary_client_find, without proxies. */
-static void find_peer(int fd, char out[ARY_CLIENT_BYTES])
+/* As ary_peer_address_get, without proxies. */
+static void find_peer(int fd, char out[ARY_PEER_ADDRESS_BYTES])
 {
 	union name name = {.any = {.sa_family = AF_UNSPEC}};
 	socklen_t size = sizeof(name);
@@ -41,27 +41,27 @@ static void find_peer(int fd, char out[ARY_CLIENT_BYTES])
 	if (getpeername(fd, &name.any, &size) != 0)
 		return;
 	if (name.any.sa_family == AF_INET) {
-		(void)inet_ntop(AF_INET, &name.v4.sin_addr, out, ARY_CLIENT_BYTES);
+		(void)inet_ntop(AF_INET, &name.v4.sin_addr, out, ARY_PEER_ADDRESS_BYTES);
 	} else if (name.any.sa_family == AF_INET6) {
 		write_v6(&name.v6.sin6_addr, out);
 	} else if (name.any.sa_family == AF_UNIX && size > offsetof(struct sockaddr_un, sun_path)) {
 		const char *text = name.pair.sun_path + 1;
-		const char *end = memchr(text, mark, ARY_CLIENT_BYTES);
+		const char *end = memchr(text, mark, ARY_PEER_ADDRESS_BYTES);
 
 		if (end != NULL)
-			snprintf(out, ARY_CLIENT_BYTES, "%.*s", (int)(end - text), text);
+			snprintf(out, ARY_PEER_ADDRESS_BYTES, "%.*s", (int)(end - text), text);
 	}
 }
 
-static bool is_on_this_machine(const char *address)
+static bool is_loopback(const char *address)
 {
 	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0;
 }
 
 /* Replaces OUT by the last address in FIELD, if there is one. */
-static void take_last(struct ary_bytes field, char out[ARY_CLIENT_BYTES])
+static void read_forwarded(struct ary_bytes field, char out[ARY_PEER_ADDRESS_BYTES])
 {
-	char text[ARY_CLIENT_BYTES];
+	char text[ARY_PEER_ADDRESS_BYTES];
 	struct in6_addr v6;
 	struct in_addr v4;
 
@@ -74,30 +74,30 @@ static void take_last(struct ary_bytes field, char out[ARY_CLIENT_BYTES])
 	memcpy(text, field.data + start, field.size - start);
 	text[field.size - start] = '\0';
 	if (inet_pton(AF_INET, text, &v4) == 1)
-		(void)inet_ntop(AF_INET, &v4, out, ARY_CLIENT_BYTES);
+		(void)inet_ntop(AF_INET, &v4, out, ARY_PEER_ADDRESS_BYTES);
 	else if (inet_pton(AF_INET6, text, &v6) == 1)
 		write_v6(&v6, out);
 }
 
-void ary_client_find(int fd, struct ary_bytes forwarded, char out[ARY_CLIENT_BYTES])
+void ary_peer_address_get(int fd, struct ary_bytes forwarded, char out[ARY_PEER_ADDRESS_BYTES])
 {
 	find_peer(fd, out);
-	if (forwarded.size > 0 && is_on_this_machine(out))
-		take_last(forwarded, out);
+	if (forwarded.size > 0 && is_loopback(out))
+		read_forwarded(forwarded, out);
 }
 
 /* A socket of a pair has no name, so it can get one that begins with the address. The system wants
  * each name to be different, so the time follows. Without a name the client is unknown. */
-void ary_client_introduce(int end, int client_fd)
+void ary_peer_address_attach(int pair_fd, int client_fd)
 {
 	union name name = {.pair = {.sun_family = AF_UNIX}};
 	size_t room = sizeof(name.pair.sun_path) - 1;
-	char client[ARY_CLIENT_BYTES];
+	char client[ARY_PEER_ADDRESS_BYTES];
 	int size;
 
 	find_peer(client_fd, client);
 	size = snprintf(name.pair.sun_path + 1, room, "%s%c%" PRIx64, client, mark,
 			ary_monotonic_ns(ary_env_posix()));
-	(void)bind(end, &name.any,
+	(void)bind(pair_fd, &name.any,
 		   (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)size));
 }

@@ -7,15 +7,16 @@
 
 #include "base/bytes.h"
 
-enum { ARY_CLIENT_BYTES = 46 }; /* of the longest numeric address, with its terminator */
+enum { ARY_PEER_ADDRESS_BYTES = 46 }; /* of the longest numeric address, with its terminator */
 
 /* Writes to OUT the numeric address of the client of socket FD; an empty text: it is unknown.
  * FORWARDED is the client's last X-Forwarded-For field, or empty. Only a proxy on this machine is
  * believed: the last address in the field is that of the proxy's own client. */
-void ary_client_find(int fd, struct ary_bytes forwarded, char out[ARY_CLIENT_BYTES]);
+void ary_peer_address_get(int fd, struct ary_bytes forwarded, char out[ARY_PEER_ADDRESS_BYTES]);
 
-/* END is one of a pair of sockets, through which this program passes on what the client of socket
- * CLIENT_FD sends. ary_client_find gives the other one of the pair the address of that client. */
-void ary_client_introduce(int end, int client_fd);
+/* PAIR_FD is one of a pair of sockets, through which this program passes on what the client of
+ * socket CLIENT_FD sends. ary_peer_address_get gives the other one of the pair the address of that
+ * client. */
+void ary_peer_address_attach(int pair_fd, int client_fd);
 
 #endif

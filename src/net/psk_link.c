@@ -24,10 +24,10 @@ enum { SEND_TIMEOUT_MS = 5000 };
 
 /* So does one that confirms nothing for so long. Otherwise the system would wait ever longer
  * between its attempts, and notice late that the network works again. */
-enum { CONFIRM_TIMEOUT_MS = 3000 };
+enum { ACK_TIMEOUT_MS = 3000 };
 
 /* After so many seconds without a sign, the system asks whether the other machine is there, and
- * then as often again. It gives up after CONFIRM_TIMEOUT_MS, so one lost question does no harm. */
+ * then as often again. It gives up after ACK_TIMEOUT_MS, so one lost question does no harm. */
 enum { KEEPALIVE_S = 1 };
 
 /* The other side may need so long for its disk. */
@@ -62,7 +62,7 @@ static void set_options(int fd)
 		int value;
 	} rows[] = {
 		{IPPROTO_TCP, TCP_NODELAY, 1},
-		{IPPROTO_TCP, TCP_USER_TIMEOUT, CONFIRM_TIMEOUT_MS},
+		{IPPROTO_TCP, TCP_USER_TIMEOUT, ACK_TIMEOUT_MS},
 		{SOL_SOCKET, SO_KEEPALIVE, 1},
 		{IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_S},
 		{IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_S},
@@ -183,7 +183,7 @@ static enum ary_status begin_encryption(struct ary_link *link, const struct ary_
 	if (code == 0)
 		return ARY_OK;
 	/* This says nothing about the key. GnuTLS has many codes for half a message. */
-	if (code == GNUTLS_E_TIMEDOUT || ary_link_has_ended(link))
+	if (code == GNUTLS_E_TIMEDOUT || ary_link_is_closed(link))
 		return ary_fail(err, ARY_IO, "the connection broke off before it was encrypted: %s",
 				gnutls_strerror(code));
 	if (code == GNUTLS_E_MEMORY_ERROR)
@@ -302,7 +302,7 @@ enum ary_status ary_link_connect(const struct ary_address *address, const struct
 enum ary_status ary_link_accept(int fd, const struct ary_link_key *key, uint64_t timeout_ms,
 				struct ary_link **out, struct ary_error *err)
 {
-	ary_net_block(fd);
+	ary_net_set_blocking(fd);
 	set_timeout(fd, SO_RCVTIMEO, timeout_ms);
 	return make_link(fd, key, false, timeout_ms, out, err);
 }
@@ -351,19 +351,19 @@ void ary_link_allow_pauses(struct ary_link *link)
 	(void)setsockopt(link->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &pause_ms, sizeof(pause_ms));
 }
 
-void ary_link_be_patient(struct ary_link *link)
+void ary_link_clear_timeout(struct ary_link *link)
 {
 	set_timeout(link->fd, SO_RCVTIMEO, 0);
 }
 
-bool ary_link_has_ended(const struct ary_link *link)
+bool ary_link_is_closed(const struct ary_link *link)
 {
 	struct pollfd state = {.fd = link->fd, .events = POLLRDHUP};
 
 	return poll(&state, 1, 0) > 0;
 }
 
-void ary_link_break(struct ary_link *link)
+void ary_link_shutdown(struct ary_link *link)
 {
 	ary_net_shutdown(link->fd);
 }

@@ -29,7 +29,7 @@ ARY_MUST_CHECK enum ary_status ary_link_connect(const struct ary_address *addres
 						struct ary_link **out, struct ary_error *err);
 
 /* Makes a link of FD (taken, also after a failure), which ary_net_accept returned. Receiving takes
- * TIMEOUT_MS at most, until ary_link_be_patient. */
+ * TIMEOUT_MS at most, until ary_link_clear_timeout. */
 ARY_MUST_CHECK enum ary_status ary_link_accept(int fd, const struct ary_link_key *key,
 					       uint64_t timeout_ms, struct ary_link **out,
 					       struct ary_error *err);
@@ -43,17 +43,17 @@ ARY_MUST_CHECK enum ary_status ary_link_receive(struct ary_link *link, void *dat
 						struct ary_error *err);
 
 /* Lets ary_link_receive wait as long as it takes. */
-void ary_link_be_patient(struct ary_link *link);
+void ary_link_clear_timeout(struct ary_link *link);
 
 /* The other side may take nothing, and the network may fail, for half a minute. Both sides must
  * allow it. */
 void ary_link_allow_pauses(struct ary_link *link);
 
 /* Whether the other side has ended LINK, as far as the system knows. */
-bool ary_link_has_ended(const struct ary_link *link);
+bool ary_link_is_closed(const struct ary_link *link);
 
 /* Ends all calls that wait for LINK, now and later, with IO. */
-void ary_link_break(struct ary_link *link);
+void ary_link_shutdown(struct ary_link *link);
 
 /* Takes LINK (NULL is fine). No thread may use it any more. */
 void ary_link_close(struct ary_link *link);

@@ -236,7 +236,7 @@ enum ary_status ary_net_listen(const struct ary_address *address, int *fd_out,
 	return ARY_OK;
 }
 
-enum ary_status ary_net_listen_to_all(uint16_t port, int *fd_out, struct ary_error *err)
+enum ary_status ary_net_listen_wildcard(uint16_t port, int *fd_out, struct ary_error *err)
 {
 	struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
 	struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
@@ -257,7 +257,7 @@ enum ary_status ary_net_listen_to_all(uint16_t port, int *fd_out, struct ary_err
 }
 
 /* Whether accept(2) failed only because this connection has ended. The next one may be good. */
-static bool is_of_connection(int os_errno)
+static bool is_transient(int os_errno)
 {
 	switch (os_errno) {
 	case EINTR:
@@ -282,7 +282,7 @@ enum ary_status ary_net_accept(int listen_fd, int *fd_out)
 
 	do
 		fd = accept4(listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-	while (fd < 0 && is_of_connection(errno));
+	while (fd < 0 && is_transient(errno));
 	if (fd < 0)
 		return errno == EAGAIN || errno == EWOULDBLOCK ? ARY_NOT_FOUND : ARY_BUSY;
 	*fd_out = fd;
@@ -295,7 +295,7 @@ void ary_net_close(int fd)
 		(void)close(fd);
 }
 
-void ary_net_block(int fd)
+void ary_net_set_blocking(int fd)
 {
 	int flags = fcntl(fd, F_GETFL);
 
@@ -309,17 +309,17 @@ void ary_net_shutdown(int fd)
 	(void)shutdown(fd, SHUT_RDWR);
 }
 
-void ary_net_stop_reading(int fd)
+void ary_net_shutdown_read(int fd)
 {
 	(void)shutdown(fd, SHUT_RD);
 }
 
-void ary_net_end(int fd)
+void ary_net_shutdown_write(int fd)
 {
 	(void)shutdown(fd, SHUT_WR);
 }
 
-bool ary_net_is_at_end(int fd)
+bool ary_net_is_at_eof(int fd)
 {
 	char next;
 	ssize_t got = recv(fd, &next, 1, MSG_PEEK | MSG_DONTWAIT);

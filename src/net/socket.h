@@ -33,8 +33,8 @@ ARY_MUST_CHECK enum ary_status ary_net_listen(const struct ary_address *address,
 					      struct ary_address *bound_out, struct ary_error *err);
 
 /* As ary_net_listen, on PORT of all addresses that this machine has, of IPv4 and IPv6. */
-ARY_MUST_CHECK enum ary_status ary_net_listen_to_all(uint16_t port, int *fd_out,
-						     struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_net_listen_wildcard(uint16_t port, int *fd_out,
+						       struct ary_error *err);
 
 /* Accepts the next waiting connection of LISTEN_FD, as a non-blocking, close-on-exec socket.
  * Returns owned. NOT_FOUND: no connection is waiting. BUSY: the system cannot accept one now, for
@@ -44,17 +44,17 @@ ARY_MUST_CHECK enum ary_status ary_net_accept(int listen_fd, int *fd_out);
 void ary_net_close(int fd);
 
 /* Makes the calls for socket FD, which was accepted, wait from now on. */
-void ary_net_block(int fd);
+void ary_net_set_blocking(int fd);
 
 /* Ends both directions of socket FD without closing it. Whoever reads from it gets the end of the
  * data. */
 void ary_net_shutdown(int fd);
 
 /* As ary_net_shutdown, for the direction from the peer only. */
-void ary_net_stop_reading(int fd);
+void ary_net_shutdown_read(int fd);
 
 /* Ends the sending direction of socket FD. Its peer sees the end, and may go on sending. */
-void ary_net_end(int fd);
+void ary_net_shutdown_write(int fd);
 
 /* Sends as many of the SIZE bytes at DATA as socket FD takes without waiting. *SENT_OUT is their
  * number, which may be 0. False: the connection is broken. */
@@ -86,7 +86,7 @@ ARY_MUST_CHECK enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *
 
 /* Whether nothing more will come from socket FD: its peer has ended its sending direction and all
  * that it sent was read, or the connection is broken. Does not block. */
-bool ary_net_is_at_end(int fd);
+bool ary_net_is_at_eof(int fd);
 
 /* Raises the limit of file descriptors of this process to the hard limit, and returns the limit
  * that it then has. */

@@ -39,25 +39,25 @@ struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_
 		return NULL;
 	}
 	connection->key_bytes_max = key_bytes_max;
-	connection->client = (struct ary_tls_end){.connection = connection, .fd = fd};
-	connection->server = (struct ary_tls_end){.connection = connection, .fd = -1};
-	ary_client_find(fd, (struct ary_bytes){NULL, 0}, connection->address);
+	connection->client = (struct ary_tls_side){.connection = connection, .fd = fd};
+	connection->server = (struct ary_tls_side){.connection = connection, .fd = -1};
+	ary_peer_address_get(fd, (struct ary_bytes){NULL, 0}, connection->address);
 	return connection;
 }
 
 /* The thread no longer waits for a socket that is closed. */
-static void close_end(struct ary_tls_end *end)
+static void close_side(struct ary_tls_side *side)
 {
-	ary_net_close(end->fd);
-	end->fd = -1;
-	end->is_watched = false;
+	ary_net_close(side->fd);
+	side->fd = -1;
+	side->is_watched = false;
 }
 
 static void drop_packet(struct ary_tls_connection *connection)
 {
 	gnutls_packet_deinit(connection->packet);
 	connection->packet = NULL;
-	connection->taken = 0;
+	connection->packet_offset = 0;
 }
 
 void ary_tls_connection_destroy(struct ary_tls_connection *connection)
@@ -66,10 +66,10 @@ void ary_tls_connection_destroy(struct ary_tls_connection *connection)
 		drop_packet(connection);
 	if (connection->session != NULL)
 		gnutls_deinit(connection->session);
-	ary_tls_identity_unref(connection->identity);
+	ary_tls_credentials_unref(connection->credentials);
 	ary_buf_release(&connection->unsent);
-	close_end(&connection->client);
-	close_end(&connection->server);
+	close_side(&connection->client);
+	close_side(&connection->server);
 	free(connection);
 }
 
@@ -77,10 +77,10 @@ void ary_tls_connection_destroy(struct ary_tls_connection *connection)
 
 /* Ends the direction to the client, who then closes the connection. If the server closed it first,
  * what the client is still sending could cost it the last bytes of the reply. */
-static enum ary_tls_state end_client(struct ary_tls_connection *connection)
+static enum ary_tls_state shut_client(struct ary_tls_connection *connection)
 {
-	ary_net_end(connection->client.fd);
-	connection->is_told = true;
+	ary_net_shutdown_write(connection->client.fd);
+	connection->is_write_shut = true;
 	return ARY_TLS_CLOSING;
 }
 
@@ -99,7 +99,7 @@ static ssize_t pull(gnutls_transport_ptr_t context, void *out, size_t size)
 	return -1;
 }
 
-static bool is_owed(const struct ary_tls_connection *connection)
+static bool has_unsent(const struct ary_tls_connection *connection)
 {
 	return connection->unsent.size > 0;
 }
@@ -111,7 +111,7 @@ static ssize_t push(gnutls_transport_ptr_t context, const void *data, size_t siz
 	struct ary_tls_connection *connection = context;
 	size_t sent = 0;
 
-	if (!is_owed(connection) && !connection->is_corked &&
+	if (!has_unsent(connection) && !connection->is_corked &&
 	    !ary_net_send_some(connection->client.fd, data, size, &sent)) {
 		errno = EPIPE;
 		return -1;
@@ -130,7 +130,7 @@ static bool flush(struct ary_tls_connection *connection)
 	struct ary_buf *unsent = &connection->unsent;
 	size_t sent = 0;
 
-	if (!is_owed(connection))
+	if (!has_unsent(connection))
 		return true;
 	if (!ary_net_send_some(connection->client.fd, unsent->data + connection->unsent_from,
 			       unsent->size - connection->unsent_from, &sent))
@@ -143,11 +143,12 @@ static bool flush(struct ary_tls_connection *connection)
 	return true;
 }
 
-static bool begin_session(struct ary_tls_connection *connection, struct ary_tls_identity *identity)
+static bool begin_session(struct ary_tls_connection *connection,
+			  struct ary_tls_credentials *credentials)
 {
-	if (ary_tls_identity_begin(identity, &connection->session) != 0)
+	if (ary_tls_credentials_new_session(credentials, &connection->session) != 0)
 		return false;
-	connection->identity = ary_tls_identity_ref(identity);
+	connection->credentials = ary_tls_credentials_ref(credentials);
 	gnutls_transport_set_ptr(connection->session, connection);
 	gnutls_transport_set_pull_function(connection->session, pull);
 	gnutls_transport_set_push_function(connection->session, push);
@@ -156,7 +157,8 @@ static bool begin_session(struct ary_tls_connection *connection, struct ary_tls_
 
 /* Every method of HTTP begins with a capital letter, and no record of TLS does. */
 static enum ary_tls_state begin(struct ary_tls_connection *connection,
-				struct ary_tls_identity *identity, struct ary_bytes plain_reply)
+				struct ary_tls_credentials *credentials,
+				struct ary_bytes plain_reply)
 {
 	int fd = connection->client.fd;
 	unsigned char first;
@@ -164,34 +166,34 @@ static enum ary_tls_state begin(struct ary_tls_connection *connection,
 	size_t sent;
 
 	if (got < 0 && (errno == EAGAIN || errno == EINTR))
-		return ARY_TLS_GREETING;
+		return ARY_TLS_HANDSHAKE;
 	if (got <= 0)
 		return ARY_TLS_GONE;
 	if (isupper(first))
 		return ary_net_send_some(fd, plain_reply.data, plain_reply.size, &sent)
-			       ? end_client(connection)
+			       ? shut_client(connection)
 			       : ARY_TLS_GONE;
-	return begin_session(connection, identity) ? ARY_TLS_GREETING : ARY_TLS_GONE;
+	return begin_session(connection, credentials) ? ARY_TLS_HANDSHAKE : ARY_TLS_GONE;
 }
 
 /* Lets the client know at once that its part of the handshake has come. Otherwise the system would
  * wait 40 ms for something to send with that, and the system of some clients keeps the request for
  * as long. */
-static void confirm(int fd)
+static void ack_now(int fd)
 {
 	const int on = 1;
 
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof(on));
 }
 
-enum ary_tls_state ary_tls_connection_greet(struct ary_tls_connection *connection,
-					    struct ary_tls_identity *identity,
-					    struct ary_bytes plain_reply)
+enum ary_tls_state ary_tls_connection_handshake(struct ary_tls_connection *connection,
+						struct ary_tls_credentials *credentials,
+						struct ary_bytes plain_reply)
 {
 	int code;
 
 	if (connection->session == NULL) {
-		enum ary_tls_state state = begin(connection, identity, plain_reply);
+		enum ary_tls_state state = begin(connection, credentials, plain_reply);
 
 		if (connection->session == NULL)
 			return state;
@@ -202,15 +204,15 @@ enum ary_tls_state ary_tls_connection_greet(struct ary_tls_connection *connectio
 		code = gnutls_handshake(connection->session);
 	while (code < 0 && code != GNUTLS_E_AGAIN && !gnutls_error_is_fatal(code));
 	if (code == GNUTLS_E_AGAIN)
-		return connection->has_client_ended ? ARY_TLS_GONE : ARY_TLS_GREETING;
+		return connection->has_client_ended ? ARY_TLS_GONE : ARY_TLS_HANDSHAKE;
 	if (code == 0) {
-		confirm(connection->client.fd);
+		ack_now(connection->client.fd);
 		return ARY_TLS_READY;
 	}
 	connection->refusal = code;
 	/* The client may show its user why. */
 	(void)gnutls_alert_send_appropriate(connection->session, code);
-	return end_client(connection);
+	return shut_client(connection);
 }
 
 void ary_tls_connection_reason(const struct ary_tls_connection *connection,
@@ -259,16 +261,16 @@ static bool receive(struct ary_tls_connection *connection, bool *is_broken)
 
 /* Gives the server the rest of the record. Returns its size, or 0 if the server cannot take all of
  * it now. If the server takes nothing more, what the client sends is dropped. */
-static size_t hand_in(struct ary_tls_connection *connection)
+static size_t send_to_server(struct ary_tls_connection *connection)
 {
 	gnutls_datum_t record;
 	size_t sent;
 
 	gnutls_packet_get(connection->packet, &record, NULL);
-	if (ary_net_send_some(connection->server.fd, record.data + connection->taken,
-			      record.size - connection->taken, &sent)) {
-		connection->taken += sent;
-		if (connection->taken < record.size)
+	if (ary_net_send_some(connection->server.fd, record.data + connection->packet_offset,
+			      record.size - connection->packet_offset, &sent)) {
+		connection->packet_offset += sent;
+		if (connection->packet_offset < record.size)
 			return 0;
 	}
 	drop_packet(connection);
@@ -276,20 +278,20 @@ static size_t hand_in(struct ary_tls_connection *connection)
 }
 
 /* False: the connection is broken. */
-static bool take_from_client(struct ary_tls_connection *connection)
+static bool relay_from_client(struct ary_tls_connection *connection)
 {
 	bool is_broken = false;
 
 	for (int i = 0; i < RECORDS_MAX || gnutls_record_check_pending(connection->session); i++) {
 		if (connection->packet == NULL && !receive(connection, &is_broken))
 			break;
-		size_t size = hand_in(connection);
+		size_t size = send_to_server(connection);
 		if (size == 0 ||
 		    (size < LONG_RECORD_BYTES && !gnutls_record_check_pending(connection->session)))
 			break;
 	}
 	if (connection->has_client_ended)
-		ary_net_end(connection->server.fd);
+		ary_net_shutdown_write(connection->server.fd);
 	return !is_broken;
 }
 
@@ -337,11 +339,11 @@ static bool send_burst(struct ary_tls_connection *connection, struct ary_bytes b
 }
 
 /* False: the connection is broken. */
-static bool take_from_server(struct ary_tls_connection *connection)
+static bool relay_from_server(struct ary_tls_connection *connection)
 {
 	uint8_t burst[BURST_BYTES];
 
-	for (int i = 0; i < BURSTS_MAX && !is_owed(connection); i++) {
+	for (int i = 0; i < BURSTS_MAX && !has_unsent(connection); i++) {
 		ssize_t got = recv(connection->server.fd, burst, sizeof(burst), 0);
 
 		if (got < 0 && (errno == EAGAIN || errno == EINTR))
@@ -361,14 +363,14 @@ static bool take_from_server(struct ary_tls_connection *connection)
 }
 
 /* Tells the client that the server has ended. False: it cannot be told now. */
-static bool tell_client(struct ary_tls_connection *connection)
+static bool send_close_notify(struct ary_tls_connection *connection)
 {
-	if (!connection->has_said_bye)
+	if (!connection->has_close_notify)
 		(void)gnutls_bye(connection->session, GNUTLS_SHUT_WR);
-	connection->has_said_bye = true;
-	if (is_owed(connection))
+	connection->has_close_notify = true;
+	if (has_unsent(connection))
 		return false;
-	(void)end_client(connection);
+	(void)shut_client(connection);
 	return true;
 }
 
@@ -385,49 +387,52 @@ static enum ary_tls_state wait_for_close(struct ary_tls_connection *connection)
 }
 
 /* False: the connection is broken. */
-static bool pass(struct ary_tls_connection *connection, bool is_client,
-		 const struct ary_socket_event *event)
+static bool relay(struct ary_tls_connection *connection, bool is_client,
+		  const struct ary_poller_event *event)
 {
 	/* The server may report its end together with its last bytes, or with room for more. */
-	bool has_client_sent = is_client ? event->has_bytes : connection->packet != NULL;
-	bool has_server_sent = is_client ? event->has_room : event->has_bytes || event->is_gone;
+	bool has_client_sent = is_client ? event->is_readable : connection->packet != NULL;
+	bool has_server_sent = is_client ? event->is_writable
+					 : event->is_readable || event->is_gone;
 
-	if (has_client_sent && !take_from_client(connection))
+	if (has_client_sent && !relay_from_client(connection))
 		return false;
 	if (!has_server_sent)
 		return true;
 	if (!flush(connection))
 		return false;
-	return is_owed(connection) || connection->has_server_ended || take_from_server(connection);
+	return has_unsent(connection) || connection->has_server_ended ||
+	       relay_from_server(connection);
 }
 
-enum ary_tls_state ary_tls_connection_pass(struct ary_tls_connection *connection,
-					   const struct ary_socket_event *event)
+enum ary_tls_state ary_tls_connection_relay(struct ary_tls_connection *connection,
+					    const struct ary_poller_event *event)
 {
 	bool is_client = event->context == &connection->client;
 
 	if (connection->state == ARY_TLS_CLOSING)
 		return wait_for_close(connection);
-	if ((is_client && event->is_gone) || !pass(connection, is_client, event))
+	if ((is_client && event->is_gone) || !relay(connection, is_client, event))
 		return ARY_TLS_GONE;
 	if (!is_client && event->is_gone && connection->has_server_ended)
-		close_end(&connection->server);
-	if (is_owed(connection))
+		close_side(&connection->server);
+	if (has_unsent(connection))
 		return ARY_TLS_BLOCKED;
-	if (connection->has_server_ended && !connection->is_told && !tell_client(connection))
+	if (connection->has_server_ended && !connection->is_write_shut &&
+	    !send_close_notify(connection))
 		return ARY_TLS_BLOCKED;
 	return connection->server.fd < 0 ? ARY_TLS_CLOSING : ARY_TLS_OPEN;
 }
 
 unsigned ary_tls_connection_client_wants(const struct ary_tls_connection *connection)
 {
-	unsigned wants = is_owed(connection) ? ARY_WANT_ROOM : 0;
+	unsigned wants = has_unsent(connection) ? ARY_WANT_WRITE : 0;
 
 	switch (connection->state) {
-	case ARY_TLS_GREETING:
-		return wants | ARY_WANT_BYTES;
+	case ARY_TLS_HANDSHAKE:
+		return wants | ARY_WANT_READ;
 	case ARY_TLS_CLOSING:
-		return ARY_WANT_BYTES;
+		return ARY_WANT_READ;
 	case ARY_TLS_BLOCKED:
 	case ARY_TLS_OPEN:
 		break;
@@ -436,15 +441,15 @@ unsigned ary_tls_connection_client_wants(const struct ary_tls_connection *connec
 	}
 	if (connection->server.fd >= 0 && connection->packet == NULL &&
 	    !connection->has_client_ended)
-		wants |= ARY_WANT_BYTES;
+		wants |= ARY_WANT_READ;
 	return wants;
 }
 
 unsigned ary_tls_connection_server_wants(const struct ary_tls_connection *connection)
 {
-	unsigned wants = connection->packet != NULL ? ARY_WANT_ROOM : 0;
+	unsigned wants = connection->packet != NULL ? ARY_WANT_WRITE : 0;
 
-	if (!is_owed(connection) && !connection->has_server_ended)
-		wants |= ARY_WANT_BYTES;
+	if (!has_unsent(connection) && !connection->has_server_ended)
+		wants |= ARY_WANT_READ;
 	return wants;
 }

@@ -16,12 +16,12 @@ static const char priority[] =
 	"-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:"
 	"-SIGN-RSA-SHA1:-SIGN-ECDSA-SHA1";
 
-struct ary_tls_identity {
-	atomic_uint owners;
+struct ary_tls_credentials {
+	atomic_uint refs;
 	gnutls_priority_t priorities;
-	gnutls_certificate_credentials_t credentials;
+	gnutls_certificate_credentials_t x509;
 	gnutls_datum_t ticket_key;     /* lets clients that come back skip most of the handshake */
-	bool asks_clients;	       /* for a certificate */
+	bool verifies_clients;	       /* for a certificate */
 	gnutls_typed_vdata_st purpose; /* what the certificate of a client must be for */
 	uint64_t expires_ms;
 };
@@ -59,7 +59,7 @@ static enum ary_status read_key(const struct ary_tls_file *file, gnutls_x509_pri
 }
 
 /* Sets the certificates in LIST, of which the first is the server's own. */
-static enum ary_status set_certificates(struct ary_tls_identity *identity,
+static enum ary_status set_certificates(struct ary_tls_credentials *credentials,
 					const struct ary_tls_files *files, gnutls_x509_crt_t *list,
 					unsigned count, struct ary_error *err)
 {
@@ -69,11 +69,10 @@ static enum ary_status set_certificates(struct ary_tls_identity *identity,
 
 	if (code < 0)
 		return refuse(&files->key, "cannot read a private key", code, err);
-	identity->expires_ms = expires > 0 ? (uint64_t)expires * 1000 : 0;
+	credentials->expires_ms = expires > 0 ? (uint64_t)expires * 1000 : 0;
 	enum ary_status status = read_key(&files->key, key, err);
 	if (status == ARY_OK) {
-		code = gnutls_certificate_set_x509_key(identity->credentials, list, (int)count,
-						       key);
+		code = gnutls_certificate_set_x509_key(credentials->x509, list, (int)count, key);
 		if (code == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
 			status = ary_fail(err, ARY_INVALID,
 					  "%s is not the key of the certificate in %s",
@@ -86,7 +85,7 @@ static enum ary_status set_certificates(struct ary_tls_identity *identity,
 	return status;
 }
 
-static enum ary_status read_certificates(struct ary_tls_identity *identity,
+static enum ary_status read_certificates(struct ary_tls_credentials *credentials,
 					 const struct ary_tls_files *files, struct ary_error *err)
 {
 	const gnutls_datum_t text = datum_of(files->certificate.text);
@@ -97,14 +96,14 @@ static enum ary_status read_certificates(struct ary_tls_identity *identity,
 
 	if (code < 0)
 		return refuse(&files->certificate, "cannot read a certificate", code, err);
-	enum ary_status status = set_certificates(identity, files, list, count, err);
+	enum ary_status status = set_certificates(credentials, files, list, count, err);
 	for (unsigned i = 0; i < count; i++)
 		gnutls_x509_crt_deinit(list[i]);
 	gnutls_free(list);
 	return status;
 }
 
-static enum ary_status read_client_ca(struct ary_tls_identity *identity,
+static enum ary_status read_client_ca(struct ary_tls_credentials *credentials,
 				      const struct ary_tls_file *file, struct ary_error *err)
 {
 	const gnutls_datum_t text = datum_of(file->text);
@@ -112,9 +111,8 @@ static enum ary_status read_client_ca(struct ary_tls_identity *identity,
 
 	if (file->name == NULL)
 		return ARY_OK;
-	identity->asks_clients = true;
-	code = gnutls_certificate_set_x509_trust_mem(identity->credentials, &text,
-						     GNUTLS_X509_FMT_PEM);
+	credentials->verifies_clients = true;
+	code = gnutls_certificate_set_x509_trust_mem(credentials->x509, &text, GNUTLS_X509_FMT_PEM);
 	if (code == 0)
 		code = GNUTLS_E_NO_CERTIFICATE_FOUND;
 	return code < 0 ? refuse(file, "cannot read a certificate", code, err) : ARY_OK;
@@ -122,102 +120,101 @@ static enum ary_status read_client_ca(struct ary_tls_identity *identity,
 
 /* ---- Identities ---- */
 
-enum ary_status ary_tls_identity_create(const struct ary_tls_files *files,
-					struct ary_tls_identity **out, struct ary_error *err)
+enum ary_status ary_tls_credentials_create(const struct ary_tls_files *files,
+					   struct ary_tls_credentials **out, struct ary_error *err)
 {
-	struct ary_tls_identity *identity = ARY_NEW(struct ary_tls_identity);
+	struct ary_tls_credentials *credentials = ARY_NEW(struct ary_tls_credentials);
 	enum ary_status status;
 	int code;
 
-	atomic_init(&identity->owners, 1);
-	identity->purpose = (gnutls_typed_vdata_st){
+	atomic_init(&credentials->refs, 1);
+	credentials->purpose = (gnutls_typed_vdata_st){
 		.type = GNUTLS_DT_KEY_PURPOSE_OID,
 		.data = datum_of(ary_bytes_of(GNUTLS_KP_TLS_WWW_CLIENT)).data,
 	};
-	code = gnutls_priority_init(&identity->priorities, priority, NULL);
+	code = gnutls_priority_init(&credentials->priorities, priority, NULL);
 	if (code == 0)
-		code = gnutls_certificate_allocate_credentials(&identity->credentials);
+		code = gnutls_certificate_allocate_credentials(&credentials->x509);
 	if (code == 0)
-		code = gnutls_session_ticket_key_generate(&identity->ticket_key);
-	status = code == 0 ? read_certificates(identity, files, err)
+		code = gnutls_session_ticket_key_generate(&credentials->ticket_key);
+	status = code == 0 ? read_certificates(credentials, files, err)
 			   : ary_fail(err, ARY_NO_MEMORY, "cannot use TLS: %s",
 				      gnutls_strerror(code));
 	if (status == ARY_OK)
-		status = read_client_ca(identity, &files->client_ca, err);
+		status = read_client_ca(credentials, &files->client_ca, err);
 	if (status != ARY_OK) {
-		ary_tls_identity_unref(identity);
+		ary_tls_credentials_unref(credentials);
 		return status;
 	}
-	*out = identity;
+	*out = credentials;
 	return ARY_OK;
 }
 
-struct ary_tls_identity *ary_tls_identity_ref(struct ary_tls_identity *identity)
+struct ary_tls_credentials *ary_tls_credentials_ref(struct ary_tls_credentials *credentials)
 {
-	atomic_fetch_add(&identity->owners, 1);
-	return identity;
+	atomic_fetch_add(&credentials->refs, 1);
+	return credentials;
 }
 
-void ary_tls_identity_unref(struct ary_tls_identity *identity)
+void ary_tls_credentials_unref(struct ary_tls_credentials *credentials)
 {
-	if (identity == NULL || atomic_fetch_sub(&identity->owners, 1) > 1)
+	if (credentials == NULL || atomic_fetch_sub(&credentials->refs, 1) > 1)
 		return;
-	if (identity->priorities != NULL)
-		gnutls_priority_deinit(identity->priorities);
-	if (identity->credentials != NULL)
-		gnutls_certificate_free_credentials(identity->credentials);
-	if (identity->ticket_key.data != NULL)
-		gnutls_memset(identity->ticket_key.data, 0, identity->ticket_key.size);
-	gnutls_free(identity->ticket_key.data);
-	free(identity);
+	if (credentials->priorities != NULL)
+		gnutls_priority_deinit(credentials->priorities);
+	if (credentials->x509 != NULL)
+		gnutls_certificate_free_credentials(credentials->x509);
+	if (credentials->ticket_key.data != NULL)
+		gnutls_memset(credentials->ticket_key.data, 0, credentials->ticket_key.size);
+	gnutls_free(credentials->ticket_key.data);
+	free(credentials);
 }
 
-uint64_t ary_tls_identity_expires_ms(const struct ary_tls_identity *identity)
+uint64_t ary_tls_credentials_expires_ms(const struct ary_tls_credentials *credentials)
 {
-	return identity->expires_ms;
+	return credentials->expires_ms;
 }
 
 /* ---- Sessions ---- */
 
-static int set_up(struct ary_tls_identity *identity, gnutls_session_t session)
+static int set_up(struct ary_tls_credentials *credentials, gnutls_session_t session)
 {
 	const gnutls_datum_t protocols[] = {
 		datum_of(ary_bytes_of("http/1.1")),
 		datum_of(ary_bytes_of("http/1.0")),
 	};
-	int code = gnutls_priority_set(session, identity->priorities);
+	int code = gnutls_priority_set(session, credentials->priorities);
 
 	if (code == 0)
-		code = gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE,
-					      identity->credentials);
+		code = gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials->x509);
 	/* Only matters to clients that name the protocols they speak. */
 	if (code == 0)
 		code = gnutls_alpn_set_protocols(session, protocols,
 						 sizeof(protocols) / sizeof(*protocols),
 						 GNUTLS_ALPN_MANDATORY);
-	if (code < 0 || identity->asks_clients)
+	if (code < 0 || credentials->verifies_clients)
 		return code;
-	return gnutls_session_ticket_enable_server(session, &identity->ticket_key);
+	return gnutls_session_ticket_enable_server(session, &credentials->ticket_key);
 }
 
-int ary_tls_identity_begin(struct ary_tls_identity *identity, gnutls_session_t *out)
+int ary_tls_credentials_new_session(struct ary_tls_credentials *credentials, gnutls_session_t *out)
 {
 	/* With a ticket, a certificate that has expired could be used again. */
-	unsigned tickets = identity->asks_clients ? GNUTLS_NO_TICKETS : 0;
+	unsigned tickets = credentials->verifies_clients ? GNUTLS_NO_TICKETS : 0;
 	gnutls_session_t session;
 	int code =
 		gnutls_init(&session, GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | tickets);
 
 	if (code < 0)
 		return code;
-	code = set_up(identity, session);
+	code = set_up(credentials, session);
 	if (code < 0) {
 		gnutls_deinit(session);
 		return code;
 	}
-	if (identity->asks_clients) {
+	if (credentials->verifies_clients) {
 		gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUIRE);
-		gnutls_session_set_verify_cert2(session, &identity->purpose, 1, 0);
+		gnutls_session_set_verify_cert2(session, &credentials->purpose, 1, 0);
 	}
 	*out = session;
 	return 0;

@@ -25,21 +25,21 @@ struct ary_tls_files {
 					  * need one that one of these has signed. */
 };
 
-struct ary_tls_identity;
+struct ary_tls_credentials;
 
 /* Borrows FILES until it returns. Returns owned. INVALID: the text names the file and the reason.
  * NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_tls_identity_create(const struct ary_tls_files *files,
-						       struct ary_tls_identity **out,
-						       struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_tls_credentials_create(const struct ary_tls_files *files,
+							  struct ary_tls_credentials **out,
+							  struct ary_error *err);
 
-/* Another owner for IDENTITY, which is returned. */
-struct ary_tls_identity *ary_tls_identity_ref(struct ary_tls_identity *identity);
+/* Another owner for CREDENTIALS, which is returned. */
+struct ary_tls_credentials *ary_tls_credentials_ref(struct ary_tls_credentials *credentials);
 
-/* Takes IDENTITY (NULL is fine). */
-void ary_tls_identity_unref(struct ary_tls_identity *identity);
+/* Takes CREDENTIALS (NULL is fine). */
+void ary_tls_credentials_unref(struct ary_tls_credentials *credentials);
 
 /* When the certificate expires, in milliseconds since 1970. */
-uint64_t ary_tls_identity_expires_ms(const struct ary_tls_identity *identity);
+uint64_t ary_tls_credentials_expires_ms(const struct ary_tls_credentials *credentials);
 
 #endif

@@ -33,12 +33,12 @@ struct list {
 /* A client should never need to ask for a new key. */
 static const uint64_t KEY_BYTES_MAX = UINT64_C(1) << 36;
 
-struct ary_tls_front {
-	struct ary_tls_front_options options;
-	struct ary_sockets sockets;
+struct ary_tls_terminator {
+	struct ary_tls_terminator_options options;
+	struct ary_poller poller;
 	struct ary_thread thread;
 	struct list lists[ARY_TLS_STATES];
-	struct ary_tls_identity *identity; /* for new handshakes */
+	struct ary_tls_credentials *credentials; /* for new handshakes */
 	bool is_listening;
 	uint64_t listens_from_ms;
 	uint64_t now_ms;
@@ -46,7 +46,7 @@ struct ary_tls_front {
 
 	struct ary_mutex mutex; /* protects what follows */
 	struct ary_cond changed;
-	struct ary_tls_identity *next_identity; /* NULL: `identity` is the latest */
+	struct ary_tls_credentials *next_credentials; /* NULL: `credentials` is the latest */
 	bool wants_quiesce;
 	bool is_quiesced;
 	bool wants_stop;
@@ -72,60 +72,60 @@ static void append_to(struct list *list, struct ary_tls_connection *connection)
 	list->count++;
 }
 
-/* Waits for WANTS of END, and always for its end, unless IS_WATCHED is false. False: there is no
+/* Waits for WANTS of SIDE, and always for its end, unless IS_WATCHED is false. False: there is no
  * memory for it. */
-static bool watch(struct ary_tls_front *front, struct ary_tls_end *end, unsigned wants,
+static bool watch(struct ary_tls_terminator *tls, struct ary_tls_side *side, unsigned wants,
 		  bool is_watched)
 {
-	bool was_watched = end->is_watched;
+	bool was_watched = side->is_watched;
 
-	if (end->fd < 0 || (was_watched == is_watched && end->wants == wants))
+	if (side->fd < 0 || (was_watched == is_watched && side->wants == wants))
 		return true;
-	end->is_watched = is_watched;
-	end->wants = wants;
+	side->is_watched = is_watched;
+	side->wants = wants;
 	if (is_watched)
-		return ary_sockets_want(&front->sockets, end->fd, end, wants, was_watched);
-	ary_sockets_remove(&front->sockets, end->fd);
+		return ary_poller_want(&tls->poller, side->fd, side, wants, was_watched);
+	ary_poller_remove(&tls->poller, side->fd);
 	return true;
 }
 
 /* Moves CONNECTION to the list of STATE, and begins the time for it. */
-static void move(struct ary_tls_front *front, struct ary_tls_connection *connection,
+static void move(struct ary_tls_terminator *tls, struct ary_tls_connection *connection,
 		 enum ary_tls_state state)
 {
-	struct list *list = &front->lists[state];
+	struct list *list = &tls->lists[state];
 
-	unlink_from(&front->lists[connection->state], connection);
+	unlink_from(&tls->lists[connection->state], connection);
 	connection->state = state;
-	connection->deadline_ms = front->now_ms + list->timeout_ms;
+	connection->deadline_ms = tls->now_ms + list->timeout_ms;
 	append_to(list, connection);
 }
 
 /* Goes on with CONNECTION in STATE. IS_FRESH: its time begins anew. */
-static void go_on(struct ary_tls_front *front, struct ary_tls_connection *connection,
-		  enum ary_tls_state state, bool is_fresh)
+static void set_state(struct ary_tls_terminator *tls, struct ary_tls_connection *connection,
+		      enum ary_tls_state state, bool is_fresh)
 {
 	if (state != connection->state || is_fresh)
-		move(front, connection, state);
+		move(tls, connection, state);
 	if (state == ARY_TLS_GONE)
 		return;
 	unsigned wants = ary_tls_connection_server_wants(connection);
-	if (!watch(front, &connection->client, ary_tls_connection_client_wants(connection), true) ||
-	    !watch(front, &connection->server, wants, wants != 0 || connection->has_server_ended))
-		move(front, connection, ARY_TLS_GONE);
+	if (!watch(tls, &connection->client, ary_tls_connection_client_wants(connection), true) ||
+	    !watch(tls, &connection->server, wants, wants != 0 || connection->has_server_ended))
+		move(tls, connection, ARY_TLS_GONE);
 }
 
-static void drop_all(struct ary_tls_front *front, enum ary_tls_state state)
+static void drop_all(struct ary_tls_terminator *tls, enum ary_tls_state state)
 {
-	while (front->lists[state].count > 0)
-		move(front, first_of(&front->lists[state]), ARY_TLS_GONE);
+	while (tls->lists[state].count > 0)
+		move(tls, first_of(&tls->lists[state]), ARY_TLS_GONE);
 }
 
 /* Events that were reported together may still point to these connections, until the thread has
  * looked at all of them. */
-static void free_gone(struct ary_tls_front *front)
+static void free_gone(struct ary_tls_terminator *tls)
 {
-	struct list *gone = &front->lists[ARY_TLS_GONE];
+	struct list *gone = &tls->lists[ARY_TLS_GONE];
 
 	while (gone->count > 0) {
 		struct ary_tls_connection *connection = first_of(gone);
@@ -137,297 +137,296 @@ static void free_gone(struct ary_tls_front *front)
 
 /* ---- Arrivals ---- */
 
-static void welcome(struct ary_tls_front *front, int fd)
+static void add_connection(struct ary_tls_terminator *tls, int fd)
 {
-	struct list *greeting = &front->lists[ARY_TLS_GREETING];
+	struct list *handshakes = &tls->lists[ARY_TLS_HANDSHAKE];
 	struct ary_tls_connection *connection =
-		ary_tls_connection_create(fd, front->options.key_bytes_max);
+		ary_tls_connection_create(fd, tls->options.key_bytes_max);
 
 	if (connection == NULL)
 		return;
-	if (greeting->count >= front->options.handshakes_max)
-		move(front, first_of(greeting), ARY_TLS_GONE);
-	ary_net_prepare_stream(fd, front->options.reply_timeout_ms);
-	append_to(greeting, connection);
-	go_on(front, connection, ARY_TLS_GREETING, true);
+	if (handshakes->count >= tls->options.handshakes_max)
+		move(tls, first_of(handshakes), ARY_TLS_GONE);
+	ary_net_prepare_stream(fd, tls->options.reply_timeout_ms);
+	append_to(handshakes, connection);
+	set_state(tls, connection, ARY_TLS_HANDSHAKE, true);
 }
 
-static void accept_some(struct ary_tls_front *front)
+static void accept_some(struct ary_tls_terminator *tls)
 {
 	for (int i = 0; i < ACCEPTS_MAX; i++) {
 		int fd;
-		enum ary_status status = ary_net_accept(front->options.listen_fd, &fd);
+		enum ary_status status = ary_net_accept(tls->options.listen_fd, &fd);
 
 		if (status == ARY_BUSY)
-			front->listens_from_ms = front->now_ms + PAUSE_MS;
+			tls->listens_from_ms = tls->now_ms + PAUSE_MS;
 		if (status != ARY_OK)
 			return;
-		welcome(front, fd);
+		add_connection(tls, fd);
 	}
 }
 
 /* While there is no room, clients wait in the system's queue, as they do for a server without
  * TLS. */
-static bool has_room(const struct ary_tls_front *front)
+static bool has_room(const struct ary_tls_terminator *tls)
 {
 	unsigned count = 0;
 
 	for (int state = ARY_TLS_READY; state < ARY_TLS_GONE; state++)
-		count += front->lists[state].count;
-	return front->now_ms >= front->listens_from_ms && front->lists[ARY_TLS_READY].count == 0 &&
-	       count < front->options.connections_max;
+		count += tls->lists[state].count;
+	return tls->now_ms >= tls->listens_from_ms && tls->lists[ARY_TLS_READY].count == 0 &&
+	       count < tls->options.connections_max;
 }
 
-static void listen_or_not(struct ary_tls_front *front)
+static void update_listening(struct ary_tls_terminator *tls)
 {
-	int fd = front->options.listen_fd;
-	bool listens = fd >= 0 && has_room(front);
+	int fd = tls->options.listen_fd;
+	bool listens = fd >= 0 && has_room(tls);
 
-	if (listens == front->is_listening)
+	if (listens == tls->is_listening)
 		return;
-	front->is_listening = listens && ary_sockets_want(&front->sockets, fd, &front->options,
-							  ARY_WANT_BYTES, false);
+	tls->is_listening = listens &&
+			    ary_poller_want(&tls->poller, fd, &tls->options, ARY_WANT_READ, false);
 	if (!listens)
-		ary_sockets_remove(&front->sockets, fd);
-	else if (!front->is_listening)
-		front->listens_from_ms = front->now_ms + PAUSE_MS;
+		ary_poller_remove(&tls->poller, fd);
+	else if (!tls->is_listening)
+		tls->listens_from_ms = tls->now_ms + PAUSE_MS;
 }
 
 /* Gives the server a socket for CONNECTION. False: there is no room. */
-static bool open_connection(struct ary_tls_front *front, struct ary_tls_connection *connection)
+static bool open_connection(struct ary_tls_terminator *tls, struct ary_tls_connection *connection)
 {
 	int ends[2];
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0)
 		return false;
-	if (!front->options.take(front->options.context, ends[1])) {
+	if (!tls->options.take(tls->options.context, ends[1])) {
 		ary_net_close(ends[0]);
 		ary_net_close(ends[1]);
 		return false;
 	}
-	ary_client_introduce(ends[0], connection->client.fd);
+	ary_peer_address_attach(ends[0], connection->client.fd);
 	connection->server.fd = ends[0];
-	go_on(front, connection, ARY_TLS_OPEN, false);
+	set_state(tls, connection, ARY_TLS_OPEN, false);
 	return true;
 }
 
-static void open_ready(struct ary_tls_front *front)
+static void open_ready(struct ary_tls_terminator *tls)
 {
-	struct list *ready = &front->lists[ARY_TLS_READY];
+	struct list *ready = &tls->lists[ARY_TLS_READY];
 
-	while (ready->count > 0 && open_connection(front, first_of(ready)))
+	while (ready->count > 0 && open_connection(tls, first_of(ready)))
 		continue;
 }
 
 /* ---- The thread ---- */
 
-static void tell_refused(const struct ary_tls_front *front,
-			 const struct ary_tls_connection *connection)
+static void report_refusal(const struct ary_tls_terminator *tls,
+			   const struct ary_tls_connection *connection)
 {
 	char reason[ARY_TLS_REASON_BYTES];
 
 	ary_tls_connection_reason(connection, reason);
-	front->options.refused(connection->address, reason);
+	tls->options.refused(connection->address, reason);
 }
 
-static void take_event(struct ary_tls_front *front, const struct ary_socket_event *event)
+static void handle_event(struct ary_tls_terminator *tls, const struct ary_poller_event *event)
 {
 	struct ary_tls_connection *connection;
 	enum ary_tls_state state;
 
-	if (event->context == &front->options) {
-		if (front->is_listening)
-			accept_some(front);
+	if (event->context == &tls->options) {
+		if (tls->is_listening)
+			accept_some(tls);
 		return;
 	}
-	connection = ((struct ary_tls_end *)event->context)->connection;
+	connection = ((struct ary_tls_side *)event->context)->connection;
 	switch (connection->state) {
 	case ARY_TLS_GONE:
 		return;
-	case ARY_TLS_GREETING:
-		state = ary_tls_connection_greet(connection, front->identity,
-						 front->options.plain_reply);
-		if (state == ARY_TLS_READY && open_connection(front, connection))
+	case ARY_TLS_HANDSHAKE:
+		state = ary_tls_connection_handshake(connection, tls->credentials,
+						     tls->options.plain_reply);
+		if (state == ARY_TLS_READY && open_connection(tls, connection))
 			return;
-		if (state == ARY_TLS_CLOSING && front->options.refused != NULL)
-			tell_refused(front, connection);
+		if (state == ARY_TLS_CLOSING && tls->options.refused != NULL)
+			report_refusal(tls, connection);
 		break;
 	case ARY_TLS_READY:
 		state = ARY_TLS_GONE;
 		break;
 	default:
-		state = ary_tls_connection_pass(connection, event);
+		state = ary_tls_connection_relay(connection, event);
 	}
 	/* The client has taken something. */
-	go_on(front, connection, state, state == ARY_TLS_BLOCKED && event->has_room);
+	set_state(tls, connection, state, state == ARY_TLS_BLOCKED && event->is_writable);
 }
 
-static void expire(struct ary_tls_front *front)
+static void expire(struct ary_tls_terminator *tls)
 {
 	for (int state = 0; state < ARY_TLS_GONE; state++) {
-		struct list *list = &front->lists[state];
+		struct list *list = &tls->lists[state];
 
 		while (list->timeout_ms > 0 && list->count > 0 &&
-		       first_of(list)->deadline_ms <= front->now_ms)
-			move(front, first_of(list), ARY_TLS_GONE);
+		       first_of(list)->deadline_ms <= tls->now_ms)
+			move(tls, first_of(list), ARY_TLS_GONE);
 	}
 }
 
-static void quiesce(struct ary_tls_front *front)
+static void quiesce(struct ary_tls_terminator *tls)
 {
-	if (front->is_listening)
-		ary_sockets_remove(&front->sockets, front->options.listen_fd);
-	front->is_listening = false;
-	front->options.listen_fd = -1;
-	drop_all(front, ARY_TLS_GREETING);
-	drop_all(front, ARY_TLS_READY);
+	if (tls->is_listening)
+		ary_poller_remove(&tls->poller, tls->options.listen_fd);
+	tls->is_listening = false;
+	tls->options.listen_fd = -1;
+	drop_all(tls, ARY_TLS_HANDSHAKE);
+	drop_all(tls, ARY_TLS_READY);
 }
 
 /* Does what other threads have requested. False: the thread must end. */
-static bool heed(struct ary_tls_front *front)
+static bool handle_commands(struct ary_tls_terminator *tls)
 {
-	struct ary_tls_identity *before = NULL;
+	struct ary_tls_credentials *before = NULL;
 	bool goes_on = true;
 
-	ary_mutex_lock(&front->mutex);
-	if (front->next_identity != NULL) {
-		before = front->identity;
-		front->identity = front->next_identity;
-		front->next_identity = NULL;
+	ary_mutex_lock(&tls->mutex);
+	if (tls->next_credentials != NULL) {
+		before = tls->credentials;
+		tls->credentials = tls->next_credentials;
+		tls->next_credentials = NULL;
 	}
-	if (front->wants_quiesce && !front->is_quiesced) {
-		quiesce(front);
-		front->is_quiesced = true;
-		ary_cond_broadcast(&front->changed);
+	if (tls->wants_quiesce && !tls->is_quiesced) {
+		quiesce(tls);
+		tls->is_quiesced = true;
+		ary_cond_broadcast(&tls->changed);
 	}
-	if (front->wants_stop) {
-		drop_all(front, ARY_TLS_CLOSING);
-		front->ends_ms = front->stop_ms;
-		goes_on = front->now_ms < front->ends_ms &&
-			  (front->lists[ARY_TLS_OPEN].count > 0 ||
-			   front->lists[ARY_TLS_BLOCKED].count > 0);
+	if (tls->wants_stop) {
+		drop_all(tls, ARY_TLS_CLOSING);
+		tls->ends_ms = tls->stop_ms;
+		goes_on = tls->now_ms < tls->ends_ms && (tls->lists[ARY_TLS_OPEN].count > 0 ||
+							 tls->lists[ARY_TLS_BLOCKED].count > 0);
 	}
-	ary_mutex_unlock(&front->mutex);
-	ary_tls_identity_unref(before);
+	ary_mutex_unlock(&tls->mutex);
+	ary_tls_credentials_unref(before);
 	return goes_on;
 }
 
-static int wait_ms(const struct ary_tls_front *front)
+static int wait_ms(const struct ary_tls_terminator *tls)
 {
 	uint64_t until_ms = UINT64_MAX;
 
 	for (int state = 0; state < ARY_TLS_GONE; state++) {
-		const struct list *list = &front->lists[state];
+		const struct list *list = &tls->lists[state];
 
 		if (list->timeout_ms > 0 && list->count > 0 &&
 		    first_of(list)->deadline_ms < until_ms)
 			until_ms = first_of(list)->deadline_ms;
 	}
-	if (front->lists[ARY_TLS_READY].count > 0 || front->now_ms < front->listens_from_ms)
-		until_ms = ary_min_u64(until_ms, front->now_ms + PAUSE_MS);
-	if (front->ends_ms > 0)
-		until_ms = ary_min_u64(until_ms, front->ends_ms);
+	if (tls->lists[ARY_TLS_READY].count > 0 || tls->now_ms < tls->listens_from_ms)
+		until_ms = ary_min_u64(until_ms, tls->now_ms + PAUSE_MS);
+	if (tls->ends_ms > 0)
+		until_ms = ary_min_u64(until_ms, tls->ends_ms);
 	if (until_ms == UINT64_MAX)
 		return -1;
-	until_ms = until_ms > front->now_ms ? until_ms - front->now_ms : 0;
+	until_ms = until_ms > tls->now_ms ? until_ms - tls->now_ms : 0;
 	return until_ms < INT_MAX ? (int)until_ms : INT_MAX;
 }
 
 static void run(void *context)
 {
-	struct ary_tls_front *front = context;
-	struct ary_socket_event events[EVENTS_MAX];
+	struct ary_tls_terminator *tls = context;
+	struct ary_poller_event events[EVENTS_MAX];
 
 	while (true) {
-		free_gone(front);
-		listen_or_not(front);
-		size_t count =
-			ary_sockets_wait(&front->sockets, wait_ms(front), events, EVENTS_MAX);
-		front->now_ms = ary_monotonic_ms(ary_env_posix());
-		if (!heed(front))
+		free_gone(tls);
+		update_listening(tls);
+		size_t count = ary_poller_wait(&tls->poller, wait_ms(tls), events, EVENTS_MAX);
+		tls->now_ms = ary_monotonic_ms(ary_env_posix());
+		if (!handle_commands(tls))
 			return;
 		for (size_t i = 0; i < count; i++)
-			take_event(front, &events[i]);
-		open_ready(front);
-		expire(front);
+			handle_event(tls, &events[i]);
+		open_ready(tls);
+		expire(tls);
 	}
 }
 
 /* ---- From outside ---- */
 
-static void release(struct ary_tls_front *front)
+static void release(struct ary_tls_terminator *tls)
 {
-	for (enum ary_tls_state state = ARY_TLS_GREETING; state < ARY_TLS_GONE; state++)
-		drop_all(front, state);
-	free_gone(front);
-	ary_tls_identity_unref(front->identity);
-	ary_tls_identity_unref(front->next_identity);
-	ary_cond_release(&front->changed);
-	ary_mutex_release(&front->mutex);
-	ary_sockets_release(&front->sockets);
-	free(front);
+	for (enum ary_tls_state state = ARY_TLS_HANDSHAKE; state < ARY_TLS_GONE; state++)
+		drop_all(tls, state);
+	free_gone(tls);
+	ary_tls_credentials_unref(tls->credentials);
+	ary_tls_credentials_unref(tls->next_credentials);
+	ary_cond_release(&tls->changed);
+	ary_mutex_release(&tls->mutex);
+	ary_poller_release(&tls->poller);
+	free(tls);
 }
 
-enum ary_status ary_tls_front_start(const struct ary_tls_front_options *options,
-				    struct ary_tls_front **out, struct ary_error *err)
+enum ary_status ary_tls_terminator_start(const struct ary_tls_terminator_options *options,
+					 struct ary_tls_terminator **out, struct ary_error *err)
 {
-	struct ary_tls_front *front = ARY_NEW(struct ary_tls_front);
-	enum ary_status status = ary_sockets_init(&front->sockets, err);
+	struct ary_tls_terminator *tls = ARY_NEW(struct ary_tls_terminator);
+	enum ary_status status = ary_poller_init(&tls->poller, err);
 
 	if (status != ARY_OK) {
-		free(front);
+		free(tls);
 		return status;
 	}
-	front->options = *options;
-	front->identity = ary_tls_identity_ref(options->identity);
+	tls->options = *options;
+	tls->credentials = ary_tls_credentials_ref(options->credentials);
 	for (int state = 0; state < ARY_TLS_STATES; state++)
-		TAILQ_INIT(&front->lists[state].connections);
-	front->lists[ARY_TLS_GREETING].timeout_ms = options->handshake_timeout_ms;
-	front->lists[ARY_TLS_READY].timeout_ms = options->handshake_timeout_ms;
-	front->lists[ARY_TLS_BLOCKED].timeout_ms = options->reply_timeout_ms;
+		TAILQ_INIT(&tls->lists[state].connections);
+	tls->lists[ARY_TLS_HANDSHAKE].timeout_ms = options->handshake_timeout_ms;
+	tls->lists[ARY_TLS_READY].timeout_ms = options->handshake_timeout_ms;
+	tls->lists[ARY_TLS_BLOCKED].timeout_ms = options->reply_timeout_ms;
 	if (options->key_bytes_max == 0)
-		front->options.key_bytes_max = KEY_BYTES_MAX;
-	front->lists[ARY_TLS_CLOSING].timeout_ms = CLOSE_MS;
-	front->now_ms = ary_monotonic_ms(ary_env_posix());
-	ary_mutex_init(&front->mutex);
-	ary_cond_init(&front->changed);
-	status = ary_thread_start(&front->thread, "tls", run, front, err);
+		tls->options.key_bytes_max = KEY_BYTES_MAX;
+	tls->lists[ARY_TLS_CLOSING].timeout_ms = CLOSE_MS;
+	tls->now_ms = ary_monotonic_ms(ary_env_posix());
+	ary_mutex_init(&tls->mutex);
+	ary_cond_init(&tls->changed);
+	status = ary_thread_start(&tls->thread, "tls", run, tls, err);
 	if (status != ARY_OK) {
-		release(front);
+		release(tls);
 		return status;
 	}
-	*out = front;
+	*out = tls;
 	return ARY_OK;
 }
 
-void ary_tls_front_set_identity(struct ary_tls_front *front, struct ary_tls_identity *identity)
+void ary_tls_terminator_set_credentials(struct ary_tls_terminator *tls,
+					struct ary_tls_credentials *credentials)
 {
-	ary_mutex_lock(&front->mutex);
-	ary_tls_identity_unref(front->next_identity);
-	front->next_identity = identity;
-	ary_mutex_unlock(&front->mutex);
-	ary_wake_give(&front->sockets.wake);
+	ary_mutex_lock(&tls->mutex);
+	ary_tls_credentials_unref(tls->next_credentials);
+	tls->next_credentials = credentials;
+	ary_mutex_unlock(&tls->mutex);
+	ary_wake_signal(&tls->poller.wake);
 }
 
-void ary_tls_front_quiesce(struct ary_tls_front *front)
+void ary_tls_terminator_quiesce(struct ary_tls_terminator *tls)
 {
-	ary_mutex_lock(&front->mutex);
-	front->wants_quiesce = true;
-	ary_wake_give(&front->sockets.wake);
-	while (!front->is_quiesced)
-		ary_cond_wait(&front->changed, &front->mutex);
-	ary_mutex_unlock(&front->mutex);
+	ary_mutex_lock(&tls->mutex);
+	tls->wants_quiesce = true;
+	ary_wake_signal(&tls->poller.wake);
+	while (!tls->is_quiesced)
+		ary_cond_wait(&tls->changed, &tls->mutex);
+	ary_mutex_unlock(&tls->mutex);
 }
 
-void ary_tls_front_stop(struct ary_tls_front *front, uint64_t timeout_ms)
+void ary_tls_terminator_stop(struct ary_tls_terminator *tls, uint64_t timeout_ms)
 {
-	if (front == NULL)
+	if (tls == NULL)
 		return;
-	ary_mutex_lock(&front->mutex);
-	front->wants_stop = true;
-	front->stop_ms = ary_monotonic_ms(ary_env_posix()) + timeout_ms;
-	ary_mutex_unlock(&front->mutex);
-	ary_wake_give(&front->sockets.wake);
-	ary_thread_join(&front->thread);
-	release(front);
+	ary_mutex_lock(&tls->mutex);
+	tls->wants_stop = true;
+	tls->stop_ms = ary_monotonic_ms(ary_env_posix()) + timeout_ms;
+	ary_mutex_unlock(&tls->mutex);
+	ary_wake_signal(&tls->poller.wake);
+	ary_thread_join(&tls->thread);
+	release(tls);
 }

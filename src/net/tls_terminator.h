@@ -17,13 +17,13 @@
 #include "base/status.h"
 #include "net/tls_credentials.h"
 
-struct ary_tls_front;
+struct ary_tls_terminator;
 
-struct ary_tls_front_options {
-	int listen_fd;			   /* borrowed until ary_tls_front_quiesce */
-	struct ary_tls_identity *identity; /* borrowed until start returns */
+struct ary_tls_terminator_options {
+	int listen_fd;				 /* borrowed until ary_tls_terminator_quiesce */
+	struct ary_tls_credentials *credentials; /* borrowed until start returns */
 	/* Gives the server a non-blocking socket. False: there is no room now, and FD stays the
-	 * caller's. Called on the thread, until ary_tls_front_quiesce. */
+	 * caller's. Called on the thread, until ary_tls_terminator_quiesce. */
 	bool (*take)(void *context, int fd);
 	/* Tells why the client with the numeric address CLIENT (empty: unknown) was refused; NULL:
 	 * nobody wants to know. Called on the thread. */
@@ -39,18 +39,19 @@ struct ary_tls_front_options {
 };
 
 /* Starts the thread. Returns owned. BUSY, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_tls_front_start(const struct ary_tls_front_options *options,
-						   struct ary_tls_front **out,
-						   struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_tls_terminator_start(
+	const struct ary_tls_terminator_options *options, struct ary_tls_terminator **out,
+	struct ary_error *err);
 
-/* New handshakes use IDENTITY (taken). Threads: any. */
-void ary_tls_front_set_identity(struct ary_tls_front *front, struct ary_tls_identity *identity);
+/* New handshakes use CREDENTIALS (taken). Threads: any. */
+void ary_tls_terminator_set_credentials(struct ary_tls_terminator *tls,
+					struct ary_tls_credentials *credentials);
 
 /* Accepts no more clients, and drops those that the server has not taken. */
-void ary_tls_front_quiesce(struct ary_tls_front *front);
+void ary_tls_terminator_quiesce(struct ary_tls_terminator *tls);
 
-/* Takes FRONT (NULL is fine), which must have been quiesced. The server must have closed all its
+/* Takes TLS (NULL is fine), which must have been quiesced. The server must have closed all its
  * sockets. Waits until the clients have taken what it sent, for at most TIMEOUT_MS. */
-void ary_tls_front_stop(struct ary_tls_front *front, uint64_t timeout_ms);
+void ary_tls_terminator_stop(struct ary_tls_terminator *tls, uint64_t timeout_ms);
 
 #endif

@@ -29,7 +29,7 @@ void ary_store_options_default(struct ary_store_options *out)
 	*out = (struct ary_store_options){
 		.env = ary_env_posix(),
 		.durability = ARY_DURABILITY_ALWAYS,
-		.prove_logs = true,
+		.scrub = true,
 		.sync_interval_ms = 100,
 		.key_bytes_max = 1024,
 		.value_bytes_max = UINT64_C(64) << 20,
@@ -43,7 +43,7 @@ void ary_store_options_default(struct ary_store_options *out)
 		.merge_bytes_max = UINT64_C(1) << 30,
 		.history_ms = UINT64_C(7) * 86400000,
 		.history_bytes_min = UINT64_C(256) << 20,
-		.past_block_bytes = UINT64_C(16) << 20,
+		.key_index_block_bytes = UINT64_C(16) << 20,
 		.batch_bytes_max = UINT64_C(4) << 20,
 		.gather_us_max = 1000,
 		.preallocate_bytes = UINT64_C(256) << 10,
@@ -73,23 +73,23 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	struct ary_store *store = ARY_NEW(struct ary_store);
 	store->options = *options;
 	store->callbacks = (struct ary_store_callbacks){
-		.consider_compaction = ary_compact_consider,
-		.wake_compactor = ary_compact_wake,
-		.give_up_snapshot = ary_snapshot_give_up,
+		.consider_compaction = ary_compactor_consider,
+		.wake_compactor = ary_compactor_wake,
+		.give_up_snapshot = ary_snapshot_disable,
 	};
 	ary_rwlock_init(&store->batch_lock);
-	ary_logs_init(&store->logs);
+	ary_segment_table_init(&store->segments);
 	ary_parts_init(&store->parts);
 	ary_mutex_init(&store->queue.lock);
 	ary_cond_init(&store->queue.work);
 	ary_cond_init(&store->queue.job_done);
 	ary_read_pool_init(&store->read_pool);
 	ary_mutex_init(&store->fault_lock);
-	ary_mutex_init(&store->news.lock);
-	store->committer.tail = ary_tail_create();
-	store->places = ary_places_state_create();
-	store->history = ary_history_table_create();
-	store->past = ary_past_thread_create();
+	ary_mutex_init(&store->visibility.lock);
+	store->committer.raft_log = ary_raft_log_create();
+	store->placements = ary_placements_state_create();
+	store->archive = ary_archive_table_create();
+	store->history = ary_history_worker_create();
 	store->scrubber = ary_scrubber_create();
 	store->compactor = ary_compactor_create();
 	return store;
@@ -98,16 +98,16 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 /* Frees everything that open created. The threads must have ended. */
 static void free_store(struct ary_store *store)
 {
-	ary_past_thread_destroy(store->past);
+	ary_history_worker_destroy(store->history);
 	ary_read_pool_release(&store->read_pool);
-	ary_places_state_destroy(store->places);
+	ary_placements_state_destroy(store->placements);
 	ary_index_destroy(store->index);
 	ary_rwlock_release(&store->batch_lock);
 	ary_group_destroy(store->committer.group);
 	ary_segment_unref(store->committer.next);
 	ary_buf_release(&store->committer.lines);
-	ary_tail_destroy(store->committer.tail);
-	ary_logs_release(&store->logs);
+	ary_raft_log_destroy(store->committer.raft_log);
+	ary_segment_table_release(&store->segments);
 	ary_parts_release(&store->parts);
 	ary_file_close(store->committer.watermark.file, NULL);
 	ary_dir_close(store->dir);
@@ -117,46 +117,46 @@ static void free_store(struct ary_store *store)
 	ary_cond_release(&store->queue.work);
 	ary_cond_release(&store->queue.job_done);
 	ary_compactor_destroy(store->compactor);
-	ary_history_table_destroy(store->history);
+	ary_archive_table_destroy(store->archive);
 	ary_scrubber_destroy(store->scrubber);
 	ary_mutex_release(&store->fault_lock);
-	ary_mutex_release(&store->news.lock);
+	ary_mutex_release(&store->visibility.lock);
 	free(store);
 }
 
 /* From now on the store takes no writes, and changes no file. */
-static void set_only_reads(struct ary_store *store)
+static void set_opened_read_only(struct ary_store *store)
 {
-	store->only_reads = true;
+	store->opened_read_only = true;
 	store->read_only = true;
 	(void)ary_fail(&store->fault, ARY_READ_ONLY, "nothing can be written in its directory");
 }
 
-/* As ary_store_open. ONLY_READS: see set_only_reads. */
-static enum ary_status open_store(const struct ary_store_options *options, bool only_reads,
+/* As ary_store_open. OPENED_READ_ONLY: see set_opened_read_only. */
+static enum ary_status open_store(const struct ary_store_options *options, bool opened_read_only,
 				  struct ary_store **out, struct ary_error *err)
 {
 	struct ary_store *store = new_store(options);
 	struct ary_node node;
-	if (only_reads)
-		set_only_reads(store);
+	if (opened_read_only)
+		set_opened_read_only(store);
 	uint64_t start_ns = ary_monotonic_ns(options->env);
 	enum ary_status status = ary_store_open_dirs(store, err);
 	if (status == ARY_OK)
-		status = ary_identity_read(store, &node, err);
+		status = ary_store_id_read(store, &node, err);
 	if (status == ARY_OK)
 		status = init_index(store, err);
 	if (status == ARY_OK)
 		status = ary_recover(store, err);
 	if (status == ARY_OK)
-		status = ary_places_open(store, err);
+		status = ary_placements_open(store, err);
 	if (status == ARY_OK)
-		ary_identity_settle(store, &node);
-	if (status == ARY_OK && options->order != NULL)
-		status = ary_tail_join(store, err);
+		ary_store_id_ensure(store, &node);
+	if (status == ARY_OK && options->replicator != NULL)
+		status = ary_raft_log_join(store, err);
 	if (status == ARY_OK) {
 		ary_scrub_start(store);
-		status = ary_compact_start(store, err);
+		status = ary_compactor_start(store, err);
 	}
 	/* As soon as this thread runs, other machines may use the store. So it must be the last
 	 * that can fail. */
@@ -164,7 +164,7 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 		status = ary_commit_start(store, err);
 	if (status != ARY_OK) {
 		ary_scrub_stop(store);
-		ary_compact_stop(store);
+		ary_compactor_stop(store);
 		free_store(store);
 		return status;
 	}
@@ -185,7 +185,7 @@ enum ary_status ary_store_open(const struct ary_store_options *options, struct a
 	struct ary_error own = {.os_errno = 0};
 	enum ary_status status = open_store(options, false, out, err != NULL ? err : &own);
 	/* The files cannot be written, or several machines share the store. */
-	if (options->leave_ended &&
+	if (options->no_expiry_writes &&
 	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
 		return open_store(options, true, out, err);
 	return status;
@@ -196,31 +196,32 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 	if (store == NULL)
 		return ARY_OK;
 	struct ary_error own;
-	ary_past_refuse(store);
+	ary_history_worker_stop(store);
 	ary_scrub_stop(store);
-	ary_compact_stop(store);
+	ary_compactor_stop(store);
 	ary_commit_stop(store);
-	if (store->only_reads) {
+	if (store->opened_read_only) {
 		free_store(store);
 		return ARY_OK;
 	}
-	ary_snapshot_seal(store);
+	ary_snapshot_seal_active(store);
 	/* If this run has written nothing, the log still ends as the last run left it. */
 	bool marked = !store->committer.wrote && store->recovered_clean;
 	/* A failure also becomes the store's fault, so there must be a text. */
 	enum ary_status status = ary_append_close(store, &marked, err != NULL ? err : &own);
 	if (status == ARY_OK)
-		ary_watermark_file_settle(store);
+		ary_watermark_file_flush(store);
 	if (status == ARY_OK && marked)
-		ary_snapshot_leave(store);
+		ary_snapshot_write_at_close(store);
 	free_store(store);
 	return status;
 }
 
 void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 {
-	struct ary_logs_sum sum;
-	ary_logs_sum(&store->logs, ary_compact_kept_ms(store, ARY_EFFORT_AUTOMATIC), &sum);
+	struct ary_segment_table_sum sum;
+	ary_segment_table_sum(&store->segments,
+			      ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC), &sum);
 	uint64_t free_bytes = 0;
 	uint64_t total_bytes;
 	/* If the free space is unknown, the figure is 0. */
@@ -234,7 +235,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 				       ary_expiry_queue_count_expired(queue, ary_clock_now(store)));
 	*out = (struct ary_stats){
 		.keys = keys - ary_min_u64(expired, keys),
-		.logs = sum.logs,
+		.logs = sum.segments,
 		.log_bytes = sum.bytes,
 		.live_bytes = sum.live_bytes,
 		.stale_bytes = sum.stale_bytes,
@@ -263,7 +264,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.read_only = atomic_load(&store->read_only),
 		.disk_full = atomic_load(&store->disk_full),
 	};
-	ary_history_stats(store, out);
+	ary_archive_stats(store, out);
 	ary_mutex_lock(&store->fault_lock);
 	out->fault = store->fault;
 	ary_mutex_unlock(&store->fault_lock);

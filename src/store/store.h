@@ -26,11 +26,11 @@
 #include "log/durability.h"
 #include "log/record.h"
 
-struct ary_member_wish;
+struct ary_membership_request;
 struct ary_members;
-struct ary_order;
+struct ary_replicator;
 struct ary_part_source;
-struct ary_place_step;
+struct ary_placement_step;
 struct ary_store;
 struct ary_upload;
 
@@ -41,19 +41,19 @@ typedef void (*ary_store_progress)(void *context, uint64_t done_bytes, uint64_t 
 struct ary_store_options {
 	/* Affects what is kept. */
 	struct ary_env *env;
-	const char *path;	       /* the store's directory */
-	bool create;		       /* create the directory if it is missing */
-	bool prove_logs;	       /* verify in the background the logs that the open did not
+	const char *path;      /* the store's directory */
+	bool create;	       /* create the directory if it is missing */
+	bool scrub;	       /* verify in the background the logs that the open did not
 					 * read, thanks to SNAPSHOT; set by long-running
 					 * processes */
-	bool leave_ended;	       /* write no Expire records; set by read-only commands.
+	bool no_expiry_writes; /* write no Expire records; set by read-only commands.
 					 * Expired values are hidden all the same. With this, a
 					 * store opens even if its files cannot be written */
-	const struct ary_order *order; /* this machine shares the store with others, and this
-					 * decides with them what is committed; borrowed until the
-					 * close. NULL: the store is on this machine only. See
-					 * store/core/replicator.h */
-	const struct ary_members *members; /* with `order`, if no other machine has the store
+	/* this machine shares the store with others, and this decides with them what is committed;
+	 * borrowed until the close. NULL: the store is on this machine only. See
+	 * store/core/replicator.h */
+	const struct ary_replicator *replicator;
+	const struct ary_members *members; /* with `replicator`, if no other machine has the store
 					 * yet: these will share it; borrowed during the open */
 	enum ary_durability durability;
 	uint64_t sync_interval_ms; /* for ARY_DURABILITY_INTERVAL, also if only a write asks
@@ -77,23 +77,24 @@ struct ary_store_options {
 					 * 0: never */
 	uint64_t compact_percent;     /* of a log must be stale for such a compaction to rewrite
 					 * it */
-	uint64_t purge_wait_ms; /* a full compaction waits so long for deleted values that it cannot
-				 * drop yet, and then is BUSY (store/compaction/purge.h); 0: it skips them */
+	/* a full compaction waits so long for deleted values that it cannot drop yet, and then is
+	 * BUSY (store/compaction/purge.h); 0: it skips them */
+	uint64_t purge_wait_ms;
 	uint64_t compact_bytes_per_second; /* read and written by a compaction, and read by the
 					    * background verification; 0: no limit */
-	uint64_t tombstone_ms;		/* a compaction keeps the records of removals for this long,
-					 * so that followers can read them (store/feed/feed.h); 0: it
-					 * keeps none for them. On a full disk, and for a full
-					 * request, it drops them at once */
-	uint64_t merge_bytes_max;	/* of the log that results if several are merged */
-	uint64_t history_ms;		/* the folder `history` keeps lines for this long after a
-					 * compaction has dropped them (store/archive/archive.h); 0: it
-					 * keeps none */
+	/* a compaction keeps the records of removals for this long, so that followers can read them
+	 * (store/feed/feed.h); 0: it keeps none for them. On a full disk, and for a full request,
+	 * it drops them at once */
+	uint64_t tombstone_ms;
+	uint64_t merge_bytes_max; /* of the log that results if several are merged */
+	/* the folder `history` keeps lines for this long after a compaction has dropped them
+	 * (store/archive/archive.h); 0: it keeps none */
+	uint64_t history_ms;
 	uint64_t history_bytes_max;	/* of that folder, which also never takes more than half of
 					 * the free disk space. 0: as many as the logs had when they
 					 * were largest in this time, plus a margin */
 	uint64_t history_bytes_min;	/* that margin is a tenth of the disk, and at least this */
-	uint64_t past_block_bytes;	/* of a log, or of a file in that folder, share a table of
+	uint64_t key_index_block_bytes; /* of a log, or of a file in that folder, share a table of
 					 * their keys (store/history/key_index.h); at most 16 MiB */
 	uint64_t batch_bytes_max;	/* of one group; parts of large values and other writes are
 					 * counted separately */
@@ -126,7 +127,8 @@ void ary_store_options_default(struct ary_store_options *out);
  * LOCKED: another process has the store open; the text names its pid.
  * CORRUPT: confirmed data is damaged; the text names file, offset and seq. The logs are unchanged.
  * UNSUPPORTED: a later format version. IO, NO_SPACE, NO_MEMORY.
- * READ_ONLY: several machines share the store, and neither `order` nor `leave_ended` is given. */
+ * READ_ONLY: several machines share the store, and neither `replicator` nor `no_expiry_writes` is
+ * given. */
 ARY_MUST_CHECK enum ary_status ary_store_open(const struct ary_store_options *options,
 					      struct ary_store **out, struct ary_error *err);
 
@@ -142,15 +144,16 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err);
 struct ary_value {
 	struct ary_bytes value; /* empty if the value is large: store/core/upload.h reads it then */
 	uint64_t size;		/* of the value, large or not */
-	struct ary_about about; /* as given by the write */
+	struct ary_attributes attributes; /* as given by the write */
 	uint64_t seq;
 	uint64_t time_ms;
 	struct ary_buf line;	       /* private: the line as read */
 	struct ary_buf scratch;	       /* private: unescaped fields */
 	struct ary_record_large large; /* private: of a large value */
 	struct ary_upload *upload;     /* private: of a large value that is its key's */
-	struct ary_part_source *past;  /* private: of a large value that its key had earlier */
-	struct ary_buf part_line;      /* private: as `line` and `scratch`, of the part read last */
+	/* private: of a large value that its key had earlier */
+	struct ary_part_source *part_source;
+	struct ary_buf part_line; /* private: as `line` and `scratch`, of the part read last */
 	struct ary_buf part_scratch;
 };
 
@@ -251,7 +254,7 @@ enum ary_write_op {
 	ARY_WRITE_REMOVE,
 	ARY_WRITE_PART,	   /* `value` is the next part of `upload`; no key and no conditions */
 	ARY_WRITE_CHECK,   /* in a batch only: changes nothing, but its conditions must hold */
-	ARY_WRITE_MEMBERS, /* has only a `wish`; never reaches the store */
+	ARY_WRITE_MEMBERS, /* has only a `membership`; never reaches the store */
 };
 
 /* The highest seq that a store jumps past. Only a move takes it so far, and then it still has seqs
@@ -275,20 +278,20 @@ struct ary_write {
 	enum ary_write_op op;
 	struct ary_bytes key;
 	struct ary_bytes value;
-	struct ary_about about; /* stored without a check; `sha256` need not be that of the
-				    * value */
-	struct ary_bytes by;	/* Set, removal: the name of the token that its client has, or
+	/* stored without a check; `sha256` need not be that of the value */
+	struct ary_attributes attributes;
+	struct ary_bytes by; /* Set, removal: the name of the token that its client has, or
 				    * empty */
-	uint64_t ttl_ms;	/* not 0: the value expires so long after the commit, and
+	uint64_t ttl_ms;     /* not 0: the value expires so long after the commit, and
 				    * `about.expires_ms` must be 0 */
 	/* Part: the upload that it belongs to. Set: NULL, or the upload whose parts become the
 	 * value; `value` is empty then. See store/core/upload.h. */
 	struct ary_upload *upload;
-	uint64_t part;			    /* Part: its number, from 0 on */
-	const struct ary_member_wish *wish; /* see cluster/membership.h */
-	/* Set of ARY_PLACES_KEY: the step of a move that the write is, and the store makes its
+	uint64_t part;					 /* Part: its number, from 0 on */
+	const struct ary_membership_request *membership; /* see cluster/membership.h */
+	/* Set of ARY_PLACEMENT_KEY: the step of a move that the write is, and the store makes its
 	 * `value`. Otherwise NULL. */
-	const struct ary_place_step *step;
+	const struct ary_placement_step *step;
 	uint64_t move; /* the write belongs to this move of a prefix; 0: to none */
 	/* Preconditions, decided at the commit (RFC 9110 section 13.1): the key's present seq must
 	 * be in `if_match` (NONE: no condition) and must not be in `if_none_match`. */
@@ -302,12 +305,12 @@ struct ary_write {
 	/* The caller limits how many bytes it has in the queue. So the write never gets BUSY
 	 * because the queue is full. */
 	bool is_bounded;
-	/* Writes that share this number must happen in the order of their `place`, from 1 on. It is
-	 * the lowest place of a write that has failed, or 0. All behind that one get CANCELLED. A
-	 * removal of a missing key and a condition that does not hold are no failures. Borrowed
+	/* Writes that share this number must happen in the order of their `position`, from 1 on. It
+	 * is the lowest place of a write that has failed, or 0. All behind that one get CANCELLED.
+	 * A removal of a missing key and a condition that does not hold are no failures. Borrowed
 	 * until `done`. NULL: the write depends on no other one. */
-	_Atomic uint64_t *failed_place;
-	uint64_t place;
+	_Atomic uint64_t *failed_position;
+	uint64_t position;
 	/* The least durability that the write needs. The store's own applies if it is stronger. */
 	enum ary_durability durability;
 	/* Borrowed until `done`, and filled before it. NULL: nothing is measured. */
@@ -334,9 +337,10 @@ struct ary_write {
 	 * NO_SPACE, NO_MEMORY, IO, EXISTS (the file of a new log): the write was not stored.
 	 * READ_ONLY: the store accepts no writes, for example because a sync failed earlier.
 	 * UNCERTAIN: the write may or may not have been stored.
-	 * SHUTDOWN. CANCELLED: see `failed_place`.
-	 * MOVING, UNPLACED, DENIED: because of where the key lives; see store/placement/placement.h.
-	 * The first write of a batch has the status of the whole batch; others have none. */
+	 * SHUTDOWN. CANCELLED: see `failed_position`.
+	 * MOVING, UNPLACED, DENIED: because of where the key lives; see
+	 * store/placement/placement.h. The first write of a batch has the status of the whole
+	 * batch; others have none. */
 	enum ary_status status;
 	struct ary_error error;
 	struct ary_write *batch_failed; /* first of a batch, not OK: the write that is the reason;
@@ -444,7 +448,7 @@ void ary_store_compact_refuse(struct ary_store *store);
 void ary_store_compaction_report(struct ary_store *store, struct ary_compaction_report *out);
 
 /* How many compactions before the latest one ary_store_compaction_find remembers. */
-enum { ARY_COMPACTIONS_PAST_MAX = 256 };
+enum { ARY_COMPACTION_REPORTS_MAX = 256 };
 
 /* As ary_store_compaction_report, for the compaction with number RUN. One that is to follow the
  * running one is reported as if it had just begun. Returns false if RUN is unknown: it was

@@ -27,7 +27,7 @@ enum {
 	WRITERS = 2,
 	CHANGES_MAX = 6,
 	LINES_MAX = 400,
-	PATIENCE_MS = 20000,
+	TIMEOUT_MS = 20000,
 };
 
 static struct history history;
@@ -206,7 +206,7 @@ static void read_all_the_time(void *context)
 	while (!atomic_load(&is_over)) {
 		int server = atomic_load(&port);
 		if (server == 0)
-			node_sleep_ms(1);
+			test_sleep_ms(1);
 		else
 			read_some(reader, server);
 	}
@@ -239,7 +239,7 @@ static void end_readers(struct reader readers[READERS], int server)
 			 (unsigned long long)follower->seq, follower->prefix);
 		stream_open(&stream, server, target, "");
 		follower_resume(follower);
-		while ((line = stream_next(&stream, PATIENCE_MS)) != NULL)
+		while ((line = stream_next(&stream, TIMEOUT_MS)) != NULL)
 			(void)take_line(follower, line);
 		assert_true(stream.is_complete);
 		stream_close(&stream);
@@ -252,9 +252,9 @@ static void end_readers(struct reader readers[READERS], int server)
 }
 
 /* Writes until readers have gone on WANTED times in all. */
-static void write_until(struct node *node, struct sim_random *random, unsigned long wanted)
+static void write_until(struct server *server, struct sim_random *random, unsigned long wanted)
 {
-	struct client *client = client_create(node->port);
+	struct client *client = client_create(server->port);
 
 	assert_non_null(client);
 	while (atomic_load(&resumptions) < wanted) {
@@ -277,7 +277,7 @@ TEST(readers_survive_kills)
 	static struct reader readers[READERS];
 	unsigned kills = (unsigned)number_from("ARYAVARTH_KILLS", 8);
 	unsigned long wanted = number_from("ARYAVARTH_RESUMPTIONS", 400);
-	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)node_now_ms());
+	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)test_now_ms());
 	struct load *load = load_create(WRITERS, 1000, (unsigned)seed);
 	struct sim_random random = {seed};
 
@@ -285,23 +285,23 @@ TEST(readers_survive_kills)
 	history_init(&history);
 	ary_mutex_init(&requests.lock);
 	ary_cond_init(&requests.finished);
-	struct node *node = node_start(options);
+	struct server *server = server_start(options);
 	start_readers(readers, seed);
 	for (unsigned i = 0; i < kills; i++) {
-		load_go_on(load, node->port);
-		atomic_store(&port, node->port);
-		write_until(node, &random, wanted * (i + 1) / kills);
+		load_go_on(load, server->port);
+		atomic_store(&port, server->port);
+		write_until(server, &random, wanted * (i + 1) / kills);
 		atomic_store(&port, 0);
-		node_kill(node);
+		server_kill(server);
 		load_stop(load);
-		node_restart(node);
-		load_check(load, node->port);
+		server_restart(server);
+		load_check(load, server->port);
 	}
-	end_readers(readers, node->port);
+	end_readers(readers, server->port);
 	print_message("%lu resumptions, %u kills, %zu changes, 0 wrong\n",
 		      atomic_load(&resumptions), kills, history.count);
-	assert_int_equal(node_stop(node), 0);
-	node_destroy(node);
+	assert_int_equal(server_stop(server), 0);
+	server_destroy(server);
 	load_destroy(load);
 	history_release(&history);
 	ary_cond_release(&requests.finished);

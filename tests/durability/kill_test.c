@@ -22,12 +22,12 @@ enum {
 };
 
 /* The lowest and highest number of a log. */
-static void log_range(const struct node *node, unsigned long *low, unsigned long *high)
+static void log_range(const struct server *server, unsigned long *low, unsigned long *high)
 {
-	char path[NODE_PATH_BYTES + 8];
+	char path[SERVER_PATH_BYTES + 8];
 	struct dirent *entry;
 
-	snprintf(path, sizeof(path), "%s/logs", node->store);
+	snprintf(path, sizeof(path), "%s/logs", server->store);
 	DIR *dir = opendir(path);
 	assert_non_null(dir);
 	*low = ULONG_MAX;
@@ -47,25 +47,25 @@ TEST(kill_9_loses_no_acknowledged_write)
 	static const char *const options[] = {"--rotate-bytes", "50000", "--compact-stale-bytes",
 					      "100000", NULL};
 	unsigned kills = (unsigned)number_from("ARYAVARTH_KILLS", KILLS_DEFAULT);
-	unsigned seed = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)node_now_ms());
+	unsigned seed = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)test_now_ms());
 	struct load *load = load_create(WRITERS, VALUE_BYTES_MAX, seed);
 	struct sim_random random = {seed};
 	unsigned long low = 0;
 	unsigned long high = 0;
 
 	print_message("ARYAVARTH_SEED=%u ARYAVARTH_KILLS=%u\n", seed, kills);
-	struct node *node = node_start(options);
+	struct server *server = server_start(options);
 	/* On a slow machine it takes more rounds until a compaction has ended. */
 	for (unsigned i = 0; i < kills || (low == 0 && i < kills + ROUNDS_MORE_MAX); i++) {
 		size_t before = load_acknowledged(load);
-		load_go_on(load, node->port);
-		node_sleep_ms(50 + (long)sim_draw(&random, 350));
+		load_go_on(load, server->port);
+		test_sleep_ms(50 + (long)sim_draw(&random, 350));
 		load_await(load, before + WRITES_MIN);
-		node_kill(node);
+		server_kill(server);
 		load_stop(load);
-		node_restart(node);
-		load_check(load, node->port);
-		log_range(node, &low, &high);
+		server_restart(server);
+		load_check(load, server->port);
+		log_range(server, &low, &high);
 	}
 	assert_int_equal(load_refused(load), 0);
 	print_message("%u kills, %zu writes acknowledged, 0 lost; logs up to %lu, merged up to "
@@ -74,7 +74,7 @@ TEST(kill_9_loses_no_acknowledged_write)
 	assert_true(load_acknowledged(load) > (size_t)kills * WRITERS);
 	assert_true(high > 2);
 	assert_true(low > 0);
-	assert_int_equal(node_stop(node), 0);
-	node_destroy(node);
+	assert_int_equal(server_stop(server), 0);
+	server_destroy(server);
 	load_destroy(load);
 }

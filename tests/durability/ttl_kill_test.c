@@ -31,8 +31,8 @@ enum {
 };
 
 struct memory {
-	struct life known;
-	struct life pending;	   /* sent, and not answered */
+	struct ttl_value known;
+	struct ttl_value pending;  /* sent, and not answered */
 	unsigned long long ttl_ms; /* of that; its end was not told */
 	unsigned long long sent_ms;
 	bool is_pending;
@@ -45,9 +45,9 @@ struct worker {
 	unsigned random;
 	unsigned version; /* the last one sent */
 	unsigned long answered;
-	unsigned long seen;  /* values that end, before that */
-	unsigned long ended; /* gone by their end */
-	unsigned wrong;	     /* answers that no right server gives */
+	unsigned long seen;    /* values that end, before that */
+	unsigned long expired; /* gone by their end */
+	unsigned wrong;	       /* answers that no right server gives */
 	char first_wrong[160];
 	struct memory keys[KEYS_PER_WORKER];
 };
@@ -74,7 +74,7 @@ static size_t make_value(const struct worker *worker, unsigned version, char out
 }
 
 static void note_wrong(struct worker *worker, const char *what, size_t key, long status,
-		       struct life_span span)
+		       struct ttl_span span)
 {
 	const struct memory *memory = &worker->keys[key];
 
@@ -87,7 +87,7 @@ static void note_wrong(struct worker *worker, const char *what, size_t key, long
 }
 
 /* Sends a PUT of the pending version of KEY. */
-static long put(struct worker *worker, struct client *client, size_t key, struct life_span *span)
+static long put(struct worker *worker, struct client *client, size_t key, struct ttl_span *span)
 {
 	struct memory *memory = &worker->keys[key];
 	char value[VALUE_BYTES_MAX];
@@ -102,8 +102,8 @@ static long put(struct worker *worker, struct client *client, size_t key, struct
 				 make_value(worker, memory->pending.version, value),
 				 memory->ttl_ms > 0 ? header : NULL, &reply);
 
-	span->answered_ms = life_now_ms();
-	memory->pending.expires_ms = life_expires_ms(&reply, &wrong);
+	span->answered_ms = ttl_now_ms();
+	memory->pending.expires_ms = ttl_expires_ms(&reply, &wrong);
 	if (status != 0 && (wrong || (memory->pending.expires_ms != 0) != (memory->ttl_ms != 0)))
 		note_wrong(worker, "end of a PUT", key, status, *span);
 	client_reply_release(&reply);
@@ -115,26 +115,26 @@ static bool change(struct worker *worker, struct client *client, size_t key)
 {
 	static const unsigned long long lives_ms[] = {1000, 1000, 2000, LONG_SECONDS * 1000, 0};
 	struct memory *memory = &worker->keys[key];
-	struct life_span span = {.sent_ms = life_now_ms()};
+	struct ttl_span span = {.sent_ms = ttl_now_ms()};
 	bool removes = next_random(&worker->random) % 5 == 0;
 	char target[TEXT_BYTES];
 	long status;
 
-	memory->pending = (struct life){.version = removes ? 0 : ++worker->version};
+	memory->pending = (struct ttl_value){.version = removes ? 0 : ++worker->version};
 	memory->ttl_ms = removes ? 0 : lives_ms[next_random(&worker->random) % 5];
 	memory->sent_ms = span.sent_ms;
 	memory->is_pending = true;
 	if (removes) {
 		make_target(worker, key, target);
 		status = client_status(client, "DELETE", target);
-		span.answered_ms = life_now_ms();
+		span.answered_ms = ttl_now_ms();
 	} else {
 		status = put(worker, client, key, &span);
 	}
 	if (status == 0)
 		return false;
-	if (status == 204		      ? !life_may_be(&memory->known, span)
-	    : status == (removes ? 404 : 201) ? !life_may_be_over(&memory->known, span)
+	if (status == 204		      ? !ttl_may_be_present(&memory->known, span)
+	    : status == (removes ? 404 : 201) ? !ttl_may_be_gone(&memory->known, span)
 					      : true)
 		note_wrong(worker, removes ? "DELETE" : "PUT", key, status, span);
 	memory->known = memory->pending;
@@ -153,45 +153,45 @@ static bool has_version(const struct worker *worker, const struct client_reply *
 }
 
 /* Whether what is pending on MEMORY may be over, or end at EXPIRES_MS. */
-static bool pending_may_be_over(const struct memory *memory, struct life_span span)
+static bool pending_may_be_over(const struct memory *memory, struct ttl_span span)
 {
-	const struct life first = {memory->pending.version,
-				   memory->ttl_ms > 0 ? memory->sent_ms + memory->ttl_ms : 0};
+	const struct ttl_value first = {memory->pending.version,
+					memory->ttl_ms > 0 ? memory->sent_ms + memory->ttl_ms : 0};
 
-	return memory->is_pending && life_may_be_over(&first, span);
+	return memory->is_pending && ttl_may_be_gone(&first, span);
 }
 
-static bool pending_may_end_at(const struct memory *memory, unsigned long long expires_ms)
+static bool pending_may_expire_at(const struct memory *memory, unsigned long long expires_ms)
 {
 	if (memory->ttl_ms == 0)
 		return expires_ms == 0;
 	return expires_ms + TOLERANCE_MS >= memory->sent_ms + memory->ttl_ms &&
-	       expires_ms <= life_now_ms() + memory->ttl_ms + TOLERANCE_MS;
+	       expires_ms <= ttl_now_ms() + memory->ttl_ms + TOLERANCE_MS;
 }
 
 /* Holds the answer to a GET of KEY against what is known of it, and takes it for what is. */
 static void check(struct worker *worker, size_t key, const struct client_reply *reply,
-		  struct life_span span)
+		  struct ttl_span span)
 {
 	struct memory *memory = &worker->keys[key];
 	bool wrong = false;
-	struct life found = {.expires_ms = life_expires_ms(reply, &wrong)};
+	struct ttl_value found = {.expires_ms = ttl_expires_ms(reply, &wrong)};
 
 	if (reply->status == 404) {
-		wrong = !life_may_be_over(&memory->known, span) &&
+		wrong = !ttl_may_be_gone(&memory->known, span) &&
 			!pending_may_be_over(memory, span);
-		worker->ended += memory->known.expires_ms != 0;
+		worker->expired += memory->known.expires_ms != 0;
 	} else if (reply->status == 200 && memory->is_pending &&
 		   has_version(worker, reply, memory->pending.version)) {
 		found.version = memory->pending.version;
-		wrong = wrong || !pending_may_end_at(memory, found.expires_ms) ||
-			!life_may_be(&found, span);
+		wrong = wrong || !pending_may_expire_at(memory, found.expires_ms) ||
+			!ttl_may_be_present(&found, span);
 	} else {
 		found.version = memory->known.version;
 		wrong = wrong || reply->status != 200 ||
 			!has_version(worker, reply, memory->known.version) ||
 			found.expires_ms != memory->known.expires_ms ||
-			!life_may_be(&memory->known, span);
+			!ttl_may_be_present(&memory->known, span);
 	}
 	if (wrong)
 		note_wrong(worker, "GET", key, reply->status, span);
@@ -203,14 +203,14 @@ static void check(struct worker *worker, size_t key, const struct client_reply *
 /* Reads KEY. False: no answer. */
 static bool look(struct worker *worker, struct client *client, size_t key)
 {
-	struct life_span span = {.sent_ms = life_now_ms()};
+	struct ttl_span span = {.sent_ms = ttl_now_ms()};
 	struct client_reply reply;
 	char target[TEXT_BYTES];
 	bool answered;
 
 	make_target(worker, key, target);
 	answered = client_ask(client, "GET", target, NULL, &reply) != 0;
-	span.answered_ms = life_now_ms();
+	span.answered_ms = ttl_now_ms();
 	if (answered)
 		check(worker, key, &reply, span);
 	client_reply_release(&reply);
@@ -235,9 +235,9 @@ static void *work(void *context)
 }
 
 /* Looks at all keys, which must be as known. */
-static void look_at_all(struct node *node, struct worker *workers)
+static void look_at_all(struct server *server, struct worker *workers)
 {
-	struct client *client = client_create(node->port);
+	struct client *client = client_create(server->port);
 
 	for (unsigned i = 0; i < WORKERS; i++) {
 		for (size_t key = 0; key < KEYS_PER_WORKER; key++)
@@ -249,24 +249,24 @@ static void look_at_all(struct node *node, struct worker *workers)
 	client_destroy(client);
 }
 
-static void run_round(struct node *node, struct worker *workers, unsigned *random)
+static void run_round(struct server *server, struct worker *workers, unsigned *random)
 {
 	for (unsigned i = 0; i < WORKERS; i++) {
-		workers[i].port = node->port;
+		workers[i].port = server->port;
 		assert_int_equal(pthread_create(&workers[i].thread, NULL, work, &workers[i]), 0);
 	}
-	node_sleep_ms(300 + (long)(next_random(random) % 900));
-	node_kill(node);
+	test_sleep_ms(300 + (long)(next_random(random) % 900));
+	server_kill(server);
 	for (unsigned i = 0; i < WORKERS; i++)
 		pthread_join(workers[i].thread, NULL);
-	node_restart(node);
-	look_at_all(node, workers);
+	server_restart(server);
+	look_at_all(server, workers);
 }
 
 /* Waits until all that ends soon is over; what is left ends in an hour or never. */
 static void await_ends(const struct worker *workers)
 {
-	unsigned long long now_ms = life_now_ms();
+	unsigned long long now_ms = ttl_now_ms();
 	unsigned long long last_ms = now_ms;
 
 	for (unsigned i = 0; i < WORKERS; i++) {
@@ -277,34 +277,34 @@ static void await_ends(const struct worker *workers)
 				last_ms = expires_ms;
 		}
 	}
-	node_sleep_ms((long)(last_ms - now_ms) + 1);
+	test_sleep_ms((long)(last_ms - now_ms) + 1);
 }
 
-static void compact(struct node *node)
+static void compact(struct server *server)
 {
-	struct client *client = client_create(node->port);
+	struct client *client = client_create(server->port);
 
 	assert_int_equal(client_status(client, "POST", "/compact?full"), 200);
 	client_destroy(client);
 }
 
 /* What is over stays over, and what is not stays, whatever happens to the log. */
-static void check_to_the_end(struct node *node, struct worker *workers)
+static void check_to_the_end(struct server *server, struct worker *workers)
 {
 	await_ends(workers);
-	look_at_all(node, workers);
+	look_at_all(server, workers);
 	for (unsigned i = 0; i < WORKERS; i++)
 		for (size_t key = 0; key < KEYS_PER_WORKER; key++)
 			assert_true(workers[i].keys[key].known.expires_ms == 0 ||
-				    workers[i].keys[key].known.expires_ms > life_now_ms());
-	node_kill(node);
-	node_restart(node);
-	look_at_all(node, workers);
-	compact(node);
-	look_at_all(node, workers);
-	assert_int_equal(node_stop(node), 0);
-	node_restart(node);
-	look_at_all(node, workers);
+				    workers[i].keys[key].known.expires_ms > ttl_now_ms());
+	server_kill(server);
+	server_restart(server);
+	look_at_all(server, workers);
+	compact(server);
+	look_at_all(server, workers);
+	assert_int_equal(server_stop(server), 0);
+	server_restart(server);
+	look_at_all(server, workers);
 }
 
 TEST(kill_9_neither_prolongs_nor_shortens_a_value)
@@ -313,29 +313,29 @@ TEST(kill_9_neither_prolongs_nor_shortens_a_value)
 					      "40000", NULL};
 	static struct worker workers[WORKERS];
 	unsigned kills = (unsigned)number_from("ARYAVARTH_KILLS", KILLS_DEFAULT);
-	unsigned random = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)node_now_ms());
+	unsigned random = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)test_now_ms());
 	unsigned long answered = 0;
 	unsigned long seen = 0;
-	unsigned long ended = 0;
+	unsigned long expired = 0;
 
 	print_message("ARYAVARTH_SEED=%u ARYAVARTH_KILLS=%u\n", random, kills);
 	for (unsigned i = 0; i < WORKERS; i++) {
 		workers[i].number = i;
 		workers[i].random = random + i;
 	}
-	struct node *node = node_start(options);
+	struct server *server = server_start(options);
 	for (unsigned i = 0; i < kills; i++)
-		run_round(node, workers, &random);
-	check_to_the_end(node, workers);
+		run_round(server, workers, &random);
+	check_to_the_end(server, workers);
 	for (unsigned i = 0; i < WORKERS; i++) {
 		answered += workers[i].answered;
 		seen += workers[i].seen;
-		ended += workers[i].ended;
+		expired += workers[i].expired;
 	}
 	print_message("%u kills, %lu answers; %lu reads of values that end, %lu found them ended\n",
-		      kills, answered, seen, ended);
+		      kills, answered, seen, expired);
 	assert_true(answered > kills * WORKERS);
-	assert_true(seen > 0 && ended > 0);
-	assert_int_equal(node_stop(node), 0);
-	node_destroy(node);
+	assert_true(seen > 0 && expired > 0);
+	assert_int_equal(server_stop(server), 0);
+	server_destroy(server);
 }

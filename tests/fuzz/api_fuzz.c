@@ -41,12 +41,12 @@ enum {
 	FIELDS_MAX = 24,
 	REQUESTS_MAX = 24,
 	SMALL_LOG_BYTES = 300,
-	PATIENCE_MS = 20000,
+	TIMEOUT_MS = 20000,
 	SEPARATOR = 0x1e,
 };
 
 struct service {
-	struct sim_env machine;
+	struct sim_env sim;
 	struct ary_store *store;
 	struct ary_replica *replica;
 	struct ary_api *api;
@@ -71,7 +71,7 @@ static void open_store(struct service *service)
 	struct ary_error err = {0};
 
 	ary_store_options_default(&options);
-	options.env = &service->machine.env;
+	options.env = &service->sim.env;
 	options.path = "store";
 	options.create = true;
 	options.key_bytes_max = KEY_BYTES_MAX;
@@ -99,8 +99,8 @@ static void start(struct service *service, unsigned chosen)
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	memset(service, 0, sizeof(*service));
 	service->options = chosen;
-	sim_env_init_durable(&service->machine);
-	options.env = &service->machine.env;
+	sim_env_init_durable(&service->sim);
+	options.env = &service->sim.env;
 	if (chosen & OPTION_ORIGINS)
 		options.cors_origin = "http://a.example, https://b.example";
 	if (chosen & OPTION_ANY_ORIGIN)
@@ -154,13 +154,13 @@ static void fold_value(struct digest *digest, struct ary_store *store, const str
 	if (status == ARY_NOT_FOUND)
 		return;
 	ARY_CHECK(status == ARY_OK && value.seq == next->seq);
-	if (value.about.expires_ms == 0) {
+	if (value.attributes.expires_ms == 0) {
 		fold(digest, ary_buf_view(&next->key));
 		fold(digest, value.value);
-		fold(digest, value.about.type);
-		fold(digest, value.about.encoding);
-		fold(digest, value.about.meta);
-		fold(digest, value.about.sha256);
+		fold(digest, value.attributes.type);
+		fold(digest, value.attributes.encoding);
+		fold(digest, value.attributes.meta);
+		fold(digest, value.attributes.sha256);
 		digest->number += next->seq;
 	}
 	ary_value_release(&value);
@@ -202,13 +202,13 @@ static void stop(struct service *service)
 	ary_api_destroy(service->api);
 	if (service->replica != NULL) {
 		ary_replica_close_gate(service->replica);
-		ARY_CHECK(ary_replica_drain(service->replica, PATIENCE_MS) == ARY_OK);
+		ARY_CHECK(ary_replica_drain(service->replica, TIMEOUT_MS) == ARY_OK);
 	}
 	if (service->store != NULL && (service->options & OPTION_REOPEN))
 		reopen(service);
 	ARY_CHECK(ary_store_close(service->store, NULL) == ARY_OK);
 	ary_replica_destroy(service->replica);
-	sim_env_release(&service->machine);
+	sim_env_release(&service->sim);
 }
 
 /* ---- One call ---- */
@@ -224,14 +224,14 @@ static void exchange_init(struct exchange *exchange)
 
 static void exchange_release(struct exchange *exchange)
 {
-	ary_call_release(&exchange->call);
+	ary_api_release_call(&exchange->call);
 	ary_cond_release(&exchange->cond);
 	ary_mutex_release(&exchange->mutex);
 }
 
 static void wake(struct ary_call *call)
 {
-	struct exchange *exchange = call->host;
+	struct exchange *exchange = call->http_context;
 
 	ary_mutex_lock(&exchange->mutex);
 	ARY_CHECK(!exchange->awake);
@@ -244,7 +244,7 @@ static void wait_for_wake(struct exchange *exchange)
 {
 	ary_mutex_lock(&exchange->mutex);
 	while (!exchange->awake)
-		ARY_CHECK(ary_cond_wait_ms(&exchange->cond, &exchange->mutex, PATIENCE_MS));
+		ARY_CHECK(ary_cond_wait_ms(&exchange->cond, &exchange->mutex, TIMEOUT_MS));
 	ary_mutex_unlock(&exchange->mutex);
 }
 
@@ -262,12 +262,12 @@ static void carry_out(struct ary_api *api, struct exchange *exchange)
 	}
 	ARY_CHECK(ary_buf_append(&call->body, exchange->body));
 	step = ary_api_begin(api, call);
-	if (step == ARY_STEP_HAND_OVER)
+	if (step == ARY_STEP_HIJACK)
 		ary_budget_give(ary_api_watchers(api), 1);
 	if (step != ARY_STEP_PARK)
 		return;
 	call->wake = wake;
-	call->host = exchange;
+	call->http_context = exchange;
 	do {
 		exchange->awake = false;
 		ary_api_launch(api, call);
@@ -553,7 +553,7 @@ static bool is_page(const struct ary_call *call)
 
 	return call->response.status == 200 && call->method == ARY_GET && call->route != NULL &&
 	       ary_bytes_start_with(ary_bytes_of(call->route->path), ary_bytes_of("/keys")) &&
-	       !call->route->has_tail && strcmp(type, "application/json") == 0;
+	       !call->route->has_suffix && strcmp(type, "application/json") == 0;
 }
 
 static void try_request(struct service *service, struct ary_bytes text)

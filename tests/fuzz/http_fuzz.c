@@ -20,14 +20,14 @@ const char fuzz_name[] = "http";
 const unsigned long fuzz_runs = 2000;
 
 enum option {
-	PIECES_MASK = 7,
+	FRAGMENTS_MASK = 7,
 	OPTION_CROWDED = 8,   /* no place is free: only probes are answered */
 	OPTION_UNKNOWN = 64,  /* the HTTP library is taken for one that was never tested */
 	OPTION_NO_ROOM = 128, /* hardly any byte may be in flight */
 };
 
 enum {
-	PLACES = 4,
+	SLOTS = 4,
 	ROOM_BYTES = 1024 * 1024,
 	NO_ROOM_BYTES = 20,
 	HOT_BYTES = 16 * 1024,
@@ -47,7 +47,7 @@ struct client {
 static void start(struct service *service, unsigned options)
 {
 	const struct service_options chosen = {
-		.places = options & OPTION_CROWDED ? 0 : PLACES,
+		.slots = options & OPTION_CROWDED ? 0 : SLOTS,
 		.flight_bytes_max = options & OPTION_NO_ROOM ? NO_ROOM_BYTES : ROOM_BYTES,
 		.hot_bytes_max = options & OPTION_NO_ROOM ? 0 : HOT_BYTES,
 		.is_library_unknown = (options & OPTION_UNKNOWN) != 0,
@@ -92,9 +92,9 @@ static void receive(struct client *client)
 }
 
 /* Turns the loop until no request is under way: each is answered. */
-static void settle(struct client *client)
+static void run_until_idle(struct client *client)
 {
-	long long end_ms = now_ms() + SERVICE_PATIENCE_MS;
+	long long end_ms = now_ms() + SERVICE_TIMEOUT_MS;
 
 	ary_loop_turn(client->service->loop, 0);
 	ary_loop_turn(client->service->loop, 0);
@@ -107,17 +107,17 @@ static void settle(struct client *client)
 }
 
 /* Sends BYTES, which fit into the socket's buffer; the server may have closed by now. */
-static void send_piece(struct client *client, struct ary_bytes bytes)
+static void send_fragment(struct client *client, struct ary_bytes bytes)
 {
 	if (bytes.size > 0 && !client->is_closed)
 		(void)send(client->fd, bytes.data, bytes.size, MSG_NOSIGNAL);
-	settle(client);
+	run_until_idle(client);
 }
 
 /* Ends the client's side, and waits for the server's end. */
 static void finish(struct client *client)
 {
-	long long end_ms = now_ms() + SERVICE_PATIENCE_MS;
+	long long end_ms = now_ms() + SERVICE_TIMEOUT_MS;
 
 	(void)shutdown(client->fd, SHUT_WR);
 	for (;;) {
@@ -235,13 +235,13 @@ static unsigned check_received(struct client *client)
 
 static void try_bytes(struct service *service, unsigned options, struct ary_bytes input)
 {
-	struct ary_bytes sizes = fuzz_take(&input, options & PIECES_MASK);
+	struct ary_bytes sizes = fuzz_take(&input, options & FRAGMENTS_MASK);
 	struct client client;
 
 	connect_client(&client, service, options);
 	for (size_t i = 0; i < sizes.size; i++)
-		send_piece(&client, fuzz_take(&input, sizes.data[i]));
-	send_piece(&client, input);
+		send_fragment(&client, fuzz_take(&input, sizes.data[i]));
+	send_fragment(&client, input);
 	finish(&client);
 	(void)check_received(&client);
 }
@@ -251,7 +251,7 @@ static void expect_served(struct service *service, unsigned options)
 	struct client client;
 
 	connect_client(&client, service, options);
-	send_piece(&client, ary_bytes_of("GET /livez HTTP/1.1\r\nHost: h\r\n\r\n"));
+	send_fragment(&client, ary_bytes_of("GET /livez HTTP/1.1\r\nHost: h\r\n\r\n"));
 	finish(&client);
 	ARY_CHECK(check_received(&client) == 200);
 }

@@ -28,11 +28,11 @@ static bool same_bytes(struct ary_bytes a, struct ary_bytes b)
 static void check_same_head(const struct ary_record *a, const struct ary_record *b)
 {
 	ARY_CHECK(a->seq == b->seq && a->time_ms == b->time_ms && a->op == b->op);
-	ARY_CHECK(same_bytes(a->key, b->key) && same_bytes(a->about.type, b->about.type));
-	ARY_CHECK(same_bytes(a->about.encoding, b->about.encoding));
-	ARY_CHECK(same_bytes(a->about.meta, b->about.meta));
-	ARY_CHECK(same_bytes(a->about.sha256, b->about.sha256));
-	ARY_CHECK(a->about.expires_ms == b->about.expires_ms);
+	ARY_CHECK(same_bytes(a->key, b->key) && same_bytes(a->attributes.type, b->attributes.type));
+	ARY_CHECK(same_bytes(a->attributes.encoding, b->attributes.encoding));
+	ARY_CHECK(same_bytes(a->attributes.meta, b->attributes.meta));
+	ARY_CHECK(same_bytes(a->attributes.sha256, b->attributes.sha256));
+	ARY_CHECK(a->attributes.expires_ms == b->attributes.expires_ms);
 	ARY_CHECK(a->prev == b->prev && a->has_durable == b->has_durable);
 	ARY_CHECK(a->durable_bytes == b->durable_bytes && a->log == b->log);
 	ARY_CHECK(a->version == b->version && a->base == b->base && a->lines == b->lines);
@@ -78,8 +78,9 @@ static void check_limits(const struct ary_record *record)
 	ARY_CHECK(record->durable_bytes <= ARY_SEQ_MAX && record->lines <= ARY_SEQ_MAX);
 	ARY_CHECK(has_key == (record->key.size > 0));
 	ARY_CHECK(record->op == ARY_OP_SET ||
-		  record->about.type.size + record->about.encoding.size + record->about.meta.size +
-				  record->about.sha256.size + record->about.expires_ms ==
+		  record->attributes.type.size + record->attributes.encoding.size +
+				  record->attributes.meta.size + record->attributes.sha256.size +
+				  record->attributes.expires_ms ==
 			  0);
 	ARY_CHECK(record->op == ARY_OP_SET || record->op == ARY_OP_PART || record->value.size == 0);
 	ARY_CHECK(record->op == ARY_OP_SET || record->large.count == 0);
@@ -90,11 +91,12 @@ static void check_limits(const struct ary_record *record)
 	ARY_CHECK(record->op != ARY_OP_TERM || record->term > 0);
 	ARY_CHECK((record->op == ARY_OP_MEMBERS) == (record->members.size > 0));
 	ARY_CHECK(record->term <= ARY_SEQ_MAX && record->committed <= ARY_SEQ_MAX);
-	ARY_CHECK(record->about.type.size <= ARY_RECORD_TYPE_BYTES_MAX);
-	ARY_CHECK(record->about.encoding.size <= ARY_RECORD_TYPE_BYTES_MAX);
-	ARY_CHECK(record->about.expires_ms <= ARY_SEQ_MAX && ary_meta_valid(record->about.meta));
-	ARY_CHECK(record->about.sha256.size == 0 ||
-		  record->about.sha256.size == ARY_RECORD_SHA256_BYTES);
+	ARY_CHECK(record->attributes.type.size <= ARY_RECORD_TYPE_BYTES_MAX);
+	ARY_CHECK(record->attributes.encoding.size <= ARY_RECORD_TYPE_BYTES_MAX);
+	ARY_CHECK(record->attributes.expires_ms <= ARY_SEQ_MAX &&
+		  ary_meta_valid(record->attributes.meta));
+	ARY_CHECK(record->attributes.sha256.size == 0 ||
+		  record->attributes.sha256.size == ARY_RECORD_SHA256_BYTES);
 	ARY_CHECK(record->op != ARY_OP_EXPIRE || record->prev > 0);
 }
 
@@ -211,15 +213,15 @@ static void take_meta(struct ary_bytes *input, struct ary_buf *buf)
 
 static void fill_set(struct ary_bytes *input, struct ary_record *record, struct room *room)
 {
-	record->about.type = take_word(input, room->word);
-	record->about.encoding = take_word(input, room->other_word);
-	record->about.expires_ms = take_number(input);
+	record->attributes.type = take_word(input, room->word);
+	record->attributes.encoding = take_word(input, room->other_word);
+	record->attributes.expires_ms = take_number(input);
 	take_meta(input, &room->meta);
-	record->about.meta = ary_buf_view(&room->meta);
-	record->about.sha256 = fuzz_take(input, ARY_RECORD_SHA256_BYTES);
-	if (record->about.sha256.size != ARY_RECORD_SHA256_BYTES ||
-	    record->about.sha256.data[0] % 2 == 0)
-		record->about.sha256.size = 0;
+	record->attributes.meta = ary_buf_view(&room->meta);
+	record->attributes.sha256 = fuzz_take(input, ARY_RECORD_SHA256_BYTES);
+	if (record->attributes.sha256.size != ARY_RECORD_SHA256_BYTES ||
+	    record->attributes.sha256.data[0] % 2 == 0)
+		record->attributes.sha256.size = 0;
 	record->large = take_large(input, record->seq);
 	if (record->large.count == 0)
 		record->value = *input;
@@ -253,9 +255,9 @@ static void take_members(struct ary_bytes *input, struct ary_buf *buf)
 }
 
 /* Fills the fields of records that only a store on several machines has. */
-static void fill_shared(struct ary_bytes *input, struct ary_record *record, struct room *room)
+static void fill_replicated(struct ary_bytes *input, struct ary_record *record, struct room *room)
 {
-	bool is_log = record->op == ARY_OP_LOG && ary_record_version_is_shared(record->version);
+	bool is_log = record->op == ARY_OP_LOG && ary_record_version_is_replicated(record->version);
 
 	if (record->op == ARY_OP_TERM || is_log)
 		record->term = 1 + take_number(input) % ARY_SEQ_MAX;
@@ -297,7 +299,7 @@ static void fill_own(struct ary_bytes *input, struct ary_record *record, struct 
 		record->clean = fuzz_take_byte(input) % 2 == 1;
 	if (record->op == ARY_OP_LOG || record->op == ARY_OP_MARK)
 		record->durability = take_word(input, room->word);
-	fill_shared(input, record, room);
+	fill_replicated(input, record, room);
 	if (record->op == ARY_OP_SET)
 		fill_set(input, record, room);
 	if (record->op == ARY_OP_PART) {

@@ -125,7 +125,7 @@ static struct verdict judge(struct ary_bytes bytes, uint64_t seq_after)
 		if (bad && proves(line, verdict.end, &scratch))
 			verdict.damaged = true;
 		bool good = ary_record_decode_head(line, &scratch, &record, NULL) == ARY_OK &&
-			    record.seq >= seq_after + !ary_record_is_own(record.op);
+			    record.seq >= seq_after + !ary_record_is_local(record.op);
 		if (good && (record.op == ARY_OP_BASE || record.op == ARY_OP_MERGE))
 			batch = UINT64_MAX;
 		if (good && !bad && record.batch > batch) {
@@ -153,7 +153,7 @@ static enum ary_status visit(void *context, const struct ary_scan_line *line, st
 	ARY_CHECK(err != NULL);
 	ARY_CHECK(line->offset == visits->end);
 	ARY_CHECK(ary_record_intact(line->line));
-	ARY_CHECK(record->seq >= visits->seq + !ary_record_is_own(record->op));
+	ARY_CHECK(record->seq >= visits->seq + !ary_record_is_local(record->op));
 	if (record->has_durable && record->durable_bytes > visits->durable_bytes)
 		visits->durable_bytes = record->durable_bytes;
 	visits->seq = record->seq;
@@ -219,7 +219,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct ary_bytes input = {data, size};
 	uint64_t seq_after = fuzz_take_byte(&input);
 	uint8_t kept = fuzz_take_byte(&input);
-	struct sim_env machine;
+	struct sim_env sim;
 	struct ary_buf bytes = {0};
 	struct ary_file *file;
 	struct ary_dir *dir;
@@ -227,14 +227,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	ARY_CHECK(ary_buf_append(&bytes, input));
 	repair(&bytes, kept);
-	sim_env_init_durable(&machine);
-	ARY_CHECK(ary_dir_open(&machine.env, "logs", true, &dir, NULL) == ARY_OK);
+	sim_env_init_durable(&sim);
+	ARY_CHECK(ary_dir_open(&sim.env, "logs", true, &dir, NULL) == ARY_OK);
 	ARY_CHECK(ary_file_open(dir, file_name, ARY_OPEN_CREATE_NEW, &file, NULL) == ARY_OK);
 	ARY_CHECK(ary_file_write_at(file, 0, bytes.data, bytes.size, &written, NULL) == ARY_OK);
 	check_file(file, ary_buf_view(&bytes), seq_after);
 	ARY_CHECK(ary_file_close(file, NULL) == ARY_OK);
 	ary_dir_close(dir);
-	sim_env_release(&machine);
+	sim_env_release(&sim);
 	ary_buf_release(&bytes);
 	return 0;
 }

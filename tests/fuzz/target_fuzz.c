@@ -86,7 +86,7 @@ static void check_route(struct ary_bytes path)
 
 	if (route == NULL)
 		return;
-	ARY_CHECK(lies_in(tail, path) && route->has_tail == (tail.size > 0));
+	ARY_CHECK(lies_in(tail, path) && route->has_suffix == (tail.size > 0));
 	ARY_CHECK(path.size == strlen(route->path) + tail.size);
 	ARY_CHECK(ary_bytes_start_with(path, ary_bytes_of(route->path)));
 	ary_route_allow(&ary_routes, route, allow);
@@ -207,12 +207,12 @@ static void check_same_conditions(const struct ary_call *call)
 		fields[again.request.field_count++] =
 			ary_field_of(ary_bytes_of("IF-NONE-MATCH"), ary_buf_view(&none));
 	}
-	ARY_CHECK(ary_conditions_parse(&again) == ARY_OK);
+	ARY_CHECK(ary_conditional_parse(&again) == ARY_OK);
 	ARY_CHECK(same_set(&call->if_match, &again.if_match));
 	ARY_CHECK(same_set(&call->if_none_match, &again.if_none_match));
 	for (size_t i = 0; i < call->if_match.count; i++)
 		ARY_CHECK(ary_match_set_has(&again.if_match, call->if_match.seqs[i]));
-	ary_call_release(&again);
+	ary_api_release_call(&again);
 	ary_buf_release(&match);
 	ary_buf_release(&none);
 }
@@ -237,11 +237,11 @@ static void check_conditions(struct ary_bytes input)
 		fields[call.request.field_count++] =
 			ary_field_of(ary_bytes_of(none ? "If-None-Match" : "If-Match"), line);
 	}
-	enum ary_status status = ary_conditions_parse(&call);
+	enum ary_status status = ary_conditional_parse(&call);
 	ARY_CHECK(status == ARY_OK || status == ARY_INVALID);
 	if (status == ARY_OK)
 		check_same_conditions(&call);
-	ary_call_release(&call);
+	ary_api_release_call(&call);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -13,31 +13,31 @@
 const char fuzz_name[] = "text";
 const unsigned long fuzz_runs = 20000;
 
-/* Recodes INPUT, PIECE bytes at a time, and appends the text to OUT. */
-static enum ary_status recode(struct ary_bytes input, size_t piece, struct ary_buf *out)
+/* Recodes INPUT, CHUNK bytes at a time, and appends the text to OUT. */
+static enum ary_status recode(struct ary_bytes input, size_t chunk, struct ary_buf *out)
 {
-	struct ary_recode recode = {.form = ARY_RECODE_UNKNOWN};
+	struct ary_transcoder recode = {.form = ARY_TRANSCODE_UNKNOWN};
 	enum ary_status status = ARY_OK;
 
 	while (input.size > 0 && status == ARY_OK) {
-		struct ary_bytes part = fuzz_take(&input, piece);
+		struct ary_bytes part = fuzz_take(&input, chunk);
 		struct ary_bytes text = part;
 
 		while (status == ARY_OK && (part.size > 0 || text.size > 0)) {
-			status = ary_recode_take(&recode, &part, &text, NULL);
+			status = ary_transcode_next(&recode, &part, &text, NULL);
 			if (status == ARY_OK)
 				ARY_CHECK(ary_buf_append(out, text));
 		}
 	}
 	if (status == ARY_OK)
-		status = ary_recode_end(&recode, NULL);
-	ary_recode_release(&recode);
+		status = ary_transcode_finish(&recode, NULL);
+	ary_transcode_release(&recode);
 	ARY_CHECK(status == ARY_OK || status == ARY_CORRUPT);
 	return status;
 }
 
-/* Returns the size of the object at the front of TEXT, which comes PIECE bytes at a time. */
-static size_t scan(struct ary_bytes text, size_t piece, struct ary_object_scan *out)
+/* Returns the size of the object at the front of TEXT, which comes CHUNK bytes at a time. */
+static size_t scan(struct ary_bytes text, size_t chunk, struct ary_object_scan *out)
 {
 	struct ary_object_scan scan = {.has_ended = false};
 	size_t size = 0;
@@ -45,7 +45,7 @@ static size_t scan(struct ary_bytes text, size_t piece, struct ary_object_scan *
 	while (!scan.has_ended && size < text.size) {
 		size_t left = text.size - size;
 		size_t taken = ary_object_scan(
-			&scan, (struct ary_bytes){text.data + size, piece < left ? piece : left});
+			&scan, (struct ary_bytes){text.data + size, chunk < left ? chunk : left});
 
 		ARY_CHECK(taken > 0 || scan.has_ended);
 		size += taken;
@@ -69,18 +69,18 @@ static void decode(struct ary_bytes text, struct ary_buf *line, struct ary_buf *
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct ary_bytes input = {data, size};
-	size_t piece = 1 + fuzz_take_byte(&input) % 16u;
+	size_t chunk = 1 + fuzz_take_byte(&input) % 16u;
 	struct ary_buf text = {0}, other = {0}, line = {0}, scratch = {0};
 
 	enum ary_status status = recode(input, SIZE_MAX, &text);
-	ARY_CHECK(recode(input, piece, &other) == status);
+	ARY_CHECK(recode(input, chunk, &other) == status);
 	ARY_CHECK(status != ARY_OK || ary_bytes_equal(ary_buf_view(&text), ary_buf_view(&other)));
 	struct ary_bytes rest = ary_buf_view(&text);
 	while (rest.size > 0) {
 		struct ary_object_scan whole, cut;
 		size_t taken = scan(rest, SIZE_MAX, &whole);
 
-		ARY_CHECK(taken > 0 && scan(rest, piece, &cut) == taken);
+		ARY_CHECK(taken > 0 && scan(rest, chunk, &cut) == taken);
 		ARY_CHECK(whole.has_ended == cut.has_ended && whole.newlines == cut.newlines);
 		decode(fuzz_take(&rest, taken), &line, &scratch);
 	}

@@ -10,49 +10,49 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-enum { NODE_PATH_BYTES = 256, NODE_OPTIONS_MAX = 32 };
+enum { SERVER_PATH_BYTES = 256, SERVER_OPTIONS_MAX = 32 };
 
-struct node {
+struct server {
 	pid_t pid; /* 0: not running */
 	int port;
-	char home[NODE_PATH_BYTES];	/* temporary: holds the store and what the server said */
-	char store[NODE_PATH_BYTES];	/* --dir */
-	char messages[NODE_PATH_BYTES]; /* standard error of all runs */
-	const char *options[NODE_OPTIONS_MAX];
+	char home[SERVER_PATH_BYTES];	  /* temporary: holds the store and what the server said */
+	char store[SERVER_PATH_BYTES];	  /* --dir */
+	char messages[SERVER_PATH_BYTES]; /* standard error of all runs */
+	const char *options[SERVER_OPTIONS_MAX];
 	size_t option_count;
 };
 
 /* Starts a server on a new directory, with further OPTIONS (NULL-terminated, borrowed until
- * node_destroy; may be NULL), and waits until it is ready. Returns owned. */
-struct node *node_start(const char *const *options);
+ * server_destroy; may be NULL), and waits until it is ready. Returns owned. */
+struct server *server_start(const char *const *options);
 
 /* Starts NODE, which was stopped or killed, on its directory again and waits until it is ready. */
-void node_restart(struct node *node);
+void server_restart(struct server *server);
 
-/* As node_restart, but does not wait for readiness: only for the port. */
-void node_relaunch(struct node *node);
+/* As server_restart, but does not wait for readiness: only for the port. */
+void server_relaunch(struct server *server);
 
 /* What the server has said so far, in all its runs. Returns owned. */
-char *node_read_messages(const struct node *node);
+char *server_read_messages(const struct server *server);
 
 /* Sends SIGTERM and waits. Answers the exit code, or 128 and the signal that ended it. */
-int node_stop(struct node *node);
+int server_stop(struct server *server);
 
-/* Sends SIGTERM and waits for nothing; node_wait answers as node_stop. */
-void node_terminate(struct node *node);
-int node_wait(struct node *node);
+/* Sends SIGTERM and waits for nothing; server_wait answers as server_stop. */
+void server_terminate(struct server *server);
+int server_wait(struct server *server);
 
 /* kill -9. */
-void node_kill(struct node *node);
+void server_kill(struct server *server);
 
 /* Whether NODE still runs. */
-bool node_is_alive(struct node *node);
+bool server_is_alive(struct server *server);
 
 /* Takes NODE (NULL is fine): kills it when it runs, and removes its directory. */
-void node_destroy(struct node *node);
+void server_destroy(struct server *server);
 
 /* Milliseconds of the monotonic clock. */
-long long node_now_ms(void);
-void node_sleep_ms(long milliseconds);
+long long test_now_ms(void);
+void test_sleep_ms(long milliseconds);
 
 #endif

@@ -24,15 +24,15 @@ static size_t count;
 void test_add(int line, const char *name, CMUnitTestFunction run, CMFixtureFunction setup,
 	      CMFixtureFunction teardown)
 {
-	size_t place = count++;
+	size_t position = count++;
 
 	ARY_CHECK(count <= TESTS_MAX);
-	for (; place > 0 && lines[place - 1] > line; place--) {
-		tests[place] = tests[place - 1];
-		lines[place] = lines[place - 1];
+	for (; position > 0 && lines[position - 1] > line; position--) {
+		tests[position] = tests[position - 1];
+		lines[position] = lines[position - 1];
 	}
-	tests[place] = (struct CMUnitTest){name, run, setup, teardown, NULL};
-	lines[place] = line;
+	tests[position] = (struct CMUnitTest){name, run, setup, teardown, NULL};
+	lines[position] = line;
 }
 
 void test_skip(const char *reason)

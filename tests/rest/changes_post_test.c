@@ -38,7 +38,7 @@ static int setup_brief(void **state)
 /* Begins a request. */
 static int begin(struct rest *rest)
 {
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	assert_true(wire_send(fd, HEAD, strlen(HEAD)));
@@ -78,9 +78,9 @@ static void expect_answer(int fd, int status, const char *word)
 
 static void expect_soon(struct rest *rest, const char *target, long status)
 {
-	long long end = node_now_ms() + REPLY_MS;
+	long long end = test_now_ms() + REPLY_MS;
 
-	while (client_status(rest->client, "GET", target) != status && node_now_ms() < end)
+	while (client_status(rest->client, "GET", target) != status && test_now_ms() < end)
 		usleep(10000);
 	rest_expect(rest, "GET", target, status);
 }
@@ -215,7 +215,7 @@ TEST_WITH(a_client_that_takes_no_replies_is_cut_off, NULL, NULL)
 	struct rest *rest = rest_start(options);
 	size_t size = (size_t)CHANGES * CHANGE_BYTES + 1;
 	char *request = malloc(size + HEAD_BYTES_MAX);
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 	int count = 0;
 
 	assert_true(fd >= 0 && request != NULL);
@@ -246,10 +246,10 @@ TEST(a_stop_is_told_and_keeps_what_came)
 	}
 	expect_soon(rest, "/keys/first", 200);
 	expect_soon(rest, "/keys/second", 200);
-	assert_int_equal(node_stop(rest->node), 0);
+	assert_int_equal(server_stop(rest->server), 0);
 	expect_answer(fds[0], 503, "/problems/shutting-down");
 	expect_answer(fds[1], 503, "/problems/shutting-down");
-	node_restart(rest->node);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	rest_expect(rest, "GET", "/keys/first", 200);
 	rest_expect(rest, "GET", "/keys/second", 200);

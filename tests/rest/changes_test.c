@@ -58,7 +58,7 @@ TEST(client_goes_on_from_where_it_was)
 }
 
 /* Such a place is from another store, or was lost with the power. */
-TEST(unknown_place_begins_anew)
+TEST(unknown_position_begins_anew)
 {
 	struct rest *rest = *state;
 	struct stream stream;
@@ -78,7 +78,7 @@ TEST(http_1_0_gets_no_chunks)
 	struct stream stream;
 
 	changes_put(rest, "old/a", "1");
-	stream_open_with(&stream, rest->node->port,
+	stream_open_with(&stream, rest->server->port,
 			 "GET /changes?prefix=old/ HTTP/1.0\r\nHost: localhost\r\n\r\n");
 	assert_int_equal(stream.status, 200);
 	assert_false(stream.is_chunked);
@@ -95,7 +95,7 @@ TEST(second_request_does_not_break_the_reply)
 	struct stream stream;
 
 	changes_put(rest, "two/a", "1");
-	stream_open_with(&stream, rest->node->port,
+	stream_open_with(&stream, rest->server->port,
 			 "GET /changes?prefix=two/ HTTP/1.1\r\nHost: localhost\r\n\r\n"
 			 "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n");
 	changes_expect(&stream, "Set", "two/a");
@@ -112,7 +112,7 @@ TEST(client_that_sends_no_more_still_gets_its_reply)
 	struct stream stream;
 
 	changes_put(rest, "half/a", "1");
-	stream_open_half(&stream, rest->node->port,
+	stream_open_half(&stream, rest->server->port,
 			 "GET /changes?prefix=half/ HTTP/1.1\r\nHost: localhost\r\n\r\n");
 	changes_expect(&stream, "Set", "half/a");
 	changes_expect(&stream, "Mark", NULL);

@@ -30,13 +30,13 @@ enum {
 	TEXT_BYTES = 96,
 };
 
-static char offset_path[NODE_PATH_BYTES];
+static char offset_path[SERVER_PATH_BYTES];
 static long offset_s; /* of the server's clock */
 
 /* Sets the server's clock ahead of the machine's, by what may be negative. */
 static void set_clock(long offset)
 {
-	char path[NODE_PATH_BYTES + 4];
+	char path[SERVER_PATH_BYTES + 4];
 	FILE *file;
 
 	/* It is read at each look at the clock, and must be whole then. */
@@ -51,7 +51,7 @@ static void set_clock(long offset)
 
 static unsigned long long server_now_ms(void)
 {
-	return life_now_ms() + (unsigned long long)(long long)offset_s * 1000;
+	return ttl_now_ms() + (unsigned long long)(long long)offset_s * 1000;
 }
 
 /* PUT of VALUE, that lives for so many SECONDS (0: it does not end). Answers the end told. */
@@ -67,7 +67,7 @@ static unsigned long long put(struct rest *rest, const char *target, const char 
 				 seconds > 0 ? header : NULL, &reply);
 
 	assert_true(status == 201 || status == 204);
-	unsigned long long expires_ms = life_expires_ms(&reply, &wrong);
+	unsigned long long expires_ms = ttl_expires_ms(&reply, &wrong);
 
 	assert_false(wrong);
 	assert_int_equal(expires_ms != 0, seconds != 0);
@@ -95,17 +95,17 @@ static long long expired(struct rest *rest)
 static void await_expired(struct rest *rest, long long count)
 {
 	for (int i = 0; i < TRIES && expired(rest) < count; i++)
-		node_sleep_ms(10);
+		test_sleep_ms(10);
 	assert_int_equal(expired(rest), count);
 }
 
 static void restart(struct rest *rest, bool kill)
 {
 	if (kill)
-		node_kill(rest->node);
+		server_kill(rest->server);
 	else
-		assert_int_equal(node_stop(rest->node), 0);
-	node_restart(rest->node);
+		assert_int_equal(server_stop(rest->server), 0);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 }
 
@@ -158,7 +158,7 @@ TEST(what_was_gone_once_stays_gone)
 }
 
 /* PUT of b, which lives for half an hour by the clock as it is now, and no longer. */
-static void expect_life(struct rest *rest, long clock_s)
+static void expect_ttl(struct rest *rest, long clock_s)
 {
 	set_clock(clock_s);
 	unsigned long long before_ms = server_now_ms();
@@ -184,9 +184,9 @@ TEST(a_clock_that_was_ahead_does_not_stop_time)
 	(void)put(rest, "/keys/long", "v", 100 * HOUR);
 	set_clock(50 * HOUR);
 	(void)put(rest, "/keys/ahead", "v", 0);
-	expect_life(rest, 0);
-	expect_life(rest, -10 * HOUR + 1);
-	expect_life(rest, HOUR);
+	expect_ttl(rest, 0);
+	expect_ttl(rest, -10 * HOUR + 1);
+	expect_ttl(rest, HOUR);
 	rest_expect(rest, "GET", "/keys/short", 404);
 	rest_expect(rest, "GET", "/keys/long", 200);
 	rest_expect(rest, "GET", "/keys/ahead", 200);
@@ -201,7 +201,7 @@ TEST(connections_outlive_a_clock_that_is_set)
 	rest_expect(rest, "GET", "/livez", 200);
 	for (int i = 0; i < 6; i++) {
 		set_clock((i % 2 == 0 ? 1 : -1) * (i + 1) * 5 * HOUR);
-		node_sleep_ms(50);
+		test_sleep_ms(50);
 		assert_int_equal(client_put(rest->client, "/keys/k", "v", 1, NULL, &reply),
 				 i == 0 ? 201 : 204);
 		assert_int_equal(reply.connections_opened, 0);
@@ -250,7 +250,7 @@ TEST(new_keys_are_behind_the_old_ones_after_a_restart)
 /* ---- Chance: a model that knows the store's time ---- */
 
 struct model {
-	struct life keys[KEYS];
+	struct ttl_value keys[KEYS];
 	unsigned random;
 	unsigned version;
 	unsigned long long noted_ms; /* the time of the last line */
@@ -272,19 +272,19 @@ static unsigned long long store_now_ms(const struct model *model)
 
 static void step_put(struct rest *rest, struct model *model)
 {
-	struct life *life = &model->keys[draw(model, KEYS)];
+	struct ttl_value *expected = &model->keys[draw(model, KEYS)];
 	unsigned hours = draw(model, 8);
 	unsigned seconds = hours == 0 ? 0 : hours * HOUR - HALF_HOUR;
 	char target[TEXT_BYTES];
 	char value[TEXT_BYTES];
 	unsigned long long before_ms = server_now_ms();
 
-	life->version = ++model->version;
-	(void)snprintf(target, sizeof(target), "/keys/k%d", (int)(life - model->keys));
-	(void)snprintf(value, sizeof(value), "%u", life->version);
-	life->expires_ms = put(rest, target, value, seconds);
+	expected->version = ++model->version;
+	(void)snprintf(target, sizeof(target), "/keys/k%d", (int)(expected - model->keys));
+	(void)snprintf(value, sizeof(value), "%u", expected->version);
+	expected->expires_ms = put(rest, target, value, seconds);
 	if (seconds > 0)
-		assert_in_range(life->expires_ms, before_ms + seconds * 1000ull,
+		assert_in_range(expected->expires_ms, before_ms + seconds * 1000ull,
 				server_now_ms() + seconds * 1000ull);
 	model->noted_ms = server_now_ms();
 }
@@ -292,16 +292,16 @@ static void step_put(struct rest *rest, struct model *model)
 static void check_all(struct rest *rest, struct model *model)
 {
 	for (int i = 0; i < KEYS; i++) {
-		struct life *life = &model->keys[i];
-		struct life_span span = {store_now_ms(model), store_now_ms(model)};
+		struct ttl_value *expected = &model->keys[i];
+		struct ttl_span span = {store_now_ms(model), store_now_ms(model)};
 		char target[TEXT_BYTES];
 		char value[TEXT_BYTES];
 
-		if (life_may_be_over(life, span))
-			life->version = 0;
+		if (ttl_may_be_gone(expected, span))
+			expected->version = 0;
 		(void)snprintf(target, sizeof(target), "/keys/k%d", i);
-		(void)snprintf(value, sizeof(value), "%u", life->version);
-		if (life->version == 0)
+		(void)snprintf(value, sizeof(value), "%u", expected->version);
+		if (expected->version == 0)
 			rest_expect(rest, "GET", target, 404);
 		else
 			rest_expect_value(rest, target, value, strlen(value));
@@ -352,7 +352,7 @@ TEST(any_settings_of_the_clock)
 	struct rest *rest = *state;
 	struct model model = {.noted_ms = 0};
 
-	model.random = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)node_now_ms());
+	model.random = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)test_now_ms());
 	print_message("ARYAVARTH_SEED=%u\n", model.random);
 	for (int i = 0; i < STEPS; i++)
 		step(rest, &model);

@@ -65,14 +65,14 @@ static void expect(struct rest *rest, const char *name, size_t number, size_t ve
 }
 
 /* The most memory that the server has had so far, mapped pages included. */
-static long peak_kib(const struct node *node)
+static long peak_kib(const struct server *server)
 {
 	static const char what[] = "VmHWM:";
 	char path[64];
 	char line[256];
 	long kib = -1;
 
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)node->pid);
+	snprintf(path, sizeof(path), "/proc/%d/status", (int)server->pid);
 	FILE *file = fopen(path, "r");
 	assert_non_null(file);
 	while (kib < 0 && fgets(line, sizeof(line), file) != NULL)
@@ -103,7 +103,7 @@ static void *compact(void *context)
  * the report. */
 static json_t *compact_reading(struct rest *rest, size_t keys, size_t *reads_out)
 {
-	struct compaction compaction = {.client = client_create(rest->node->port)};
+	struct compaction compaction = {.client = client_create(rest->server->port)};
 	size_t reads = 0;
 
 	assert_true(keys > 0);
@@ -111,7 +111,7 @@ static json_t *compact_reading(struct rest *rest, size_t keys, size_t *reads_out
 	assert_int_equal(pthread_create(&compaction.thread, NULL, compact, &compaction), 0);
 	do {
 		expect(rest, "kept", reads++ % keys, 1);
-		node_sleep_ms(SAMPLE_MS);
+		test_sleep_ms(SAMPLE_MS);
 	} while (!atomic_load(&compaction.done));
 	pthread_join(compaction.thread, NULL);
 	assert_int_equal(compaction.reply.status, 200);
@@ -146,15 +146,15 @@ TEST(half_garbage_under_load)
 		put(rest, "kept", i, 1);
 		put(rest, "hot", i % HOT_KEYS, i);
 	}
-	struct load *load = load_start(rest->node->port, WRITERS);
+	struct load *load = load_start(rest->server->port, WRITERS);
 	load_await(load, WRITES_BEFORE);
-	long kib_before = peak_kib(rest->node);
+	long kib_before = peak_kib(rest->server);
 	size_t writes_before = load_acknowledged(load);
 	size_t reads;
 	/* What is read takes memory, too, which must not grow with the time that this needs. */
 	json_t *report = compact_reading(rest, keys / 20, &reads);
 	size_t writes = load_acknowledged(load) - writes_before;
-	long growth = peak_kib(rest->node) - kib_before;
+	long growth = peak_kib(rest->server) - kib_before;
 	assert_int_equal(load_failed(load), 0);
 	/* Both went on beside the compaction. */
 	assert_true(reads > 0 && writes > 0);
@@ -169,10 +169,10 @@ TEST(half_garbage_under_load)
 				growth_max < GROWTH_KIB_MAX ? growth_max : GROWTH_KIB_MAX);
 	json_decref(report);
 	load_stop(load);
-	node_kill(rest->node);
-	node_restart(rest->node);
+	server_kill(rest->server);
+	server_restart(rest->server);
 	rest_reconnect(rest);
-	load_check(load, rest->node->port);
+	load_check(load, rest->server->port);
 	load_destroy(load);
 	for (size_t i = 0; i < keys; i++)
 		expect(rest, "kept", i, 1);

@@ -80,8 +80,8 @@ TEST(compaction_reports_what_it_gave_back)
 	json_decref(report);
 	client_reply_release(&reply);
 	expect_last_round(rest);
-	node_kill(rest->node);
-	node_restart(rest->node);
+	server_kill(rest->server);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	expect_last_round(rest);
 }
@@ -127,7 +127,7 @@ TEST(compaction_can_be_cancelled)
 
 	rest_expect(rest, "DELETE", "/compact", 200);
 	overwrite(rest);
-	joiner.client = client_create(rest->node->port);
+	joiner.client = client_create(rest->server->port);
 	assert_non_null(joiner.client);
 	assert_int_equal(pthread_create(&joiner.thread, NULL, compact, &joiner), 0);
 	do {
@@ -148,7 +148,7 @@ TEST(those_who_come_together_join)
 
 	overwrite(rest);
 	for (int i = 0; i < JOINERS; i++) {
-		joiners[i].client = client_create(rest->node->port);
+		joiners[i].client = client_create(rest->server->port);
 		assert_non_null(joiners[i].client);
 		assert_int_equal(pthread_create(&joiners[i].thread, NULL, compact, &joiners[i]), 0);
 	}
@@ -163,11 +163,11 @@ TEST(those_who_come_together_join)
 TEST(traffic_goes_on_beside_compaction)
 {
 	struct rest *rest = *state;
-	struct load *load = load_start(rest->node->port, 4);
+	struct load *load = load_start(rest->server->port, 4);
 
 	while (load_acknowledged(load) < ENOUGH_WRITES)
 		rest_expect(rest, "POST", "/compact", 200);
 	load_stop(load);
-	load_check(load, rest->node->port);
+	load_check(load, rest->server->port);
 	load_destroy(load);
 }

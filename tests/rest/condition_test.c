@@ -39,7 +39,7 @@ TEST(one_of_many_creators_wins)
 	pthread_barrier_init(&start, NULL, CLIENTS);
 	for (int i = 0; i < CLIENTS; i++) {
 		creators[i].start = &start;
-		creators[i].client = client_create(rest->node->port);
+		creators[i].client = client_create(rest->server->port);
 		assert_non_null(creators[i].client);
 		assert_int_equal(pthread_create(&creators[i].thread, NULL, create, &creators[i]),
 				 0);

@@ -68,7 +68,7 @@ static void exchange(struct rest *rest, const char *line, const char *rest_of_it
 	char bytes[1024], found[256];
 
 	snprintf(bytes, sizeof(bytes), "%s\r\nOrigin: %s\r\n%s", line, origin, rest_of_it);
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 	assert_true(fd >= 0);
 	assert_true(wire_send(fd, bytes, strlen(bytes)));
 	assert_int_equal(wire_receive(fd, status != 304, WIRE_TIMEOUT_MS, &reply), status);

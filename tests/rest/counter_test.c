@@ -93,11 +93,11 @@ static bool increment(struct counter_client *own)
 			return false;
 		}
 		if (status != 412) {
-			bool is_right = status == (value == 0 ? 201 : 204);
+			bool is_correct = status == (value == 0 ? 201 : 204);
 
-			atomic_fetch_add(is_right ? &own->work->acknowledged : &own->work->wrong,
+			atomic_fetch_add(is_correct ? &own->work->acknowledged : &own->work->wrong,
 					 1);
-			return is_right;
+			return is_correct;
 		}
 		atomic_fetch_add(&own->work->conflicts, 1);
 	}
@@ -156,7 +156,7 @@ static void count(struct rest *rest, long increments)
 	struct counter_client clients[CONNECTIONS];
 	struct work work = {.wanted = increments};
 
-	start(clients, &work, rest->node->port);
+	start(clients, &work, rest->server->port);
 	join(clients, &work);
 	assert_int_equal(work.acknowledged, increments);
 	assert_int_equal(work.unanswered, 0);
@@ -165,8 +165,8 @@ static void count(struct rest *rest, long increments)
 
 static void kill_and_restart(struct rest *rest)
 {
-	node_kill(rest->node);
-	node_restart(rest->node);
+	server_kill(rest->server);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 }
 
@@ -175,17 +175,17 @@ static long count_and_kill(struct rest *rest, long before)
 {
 	struct counter_client clients[CONNECTIONS];
 	struct work work = {.wanted = INCREMENTS};
-	long long end = node_now_ms() + GIVE_UP_MS;
+	long long end = test_now_ms() + GIVE_UP_MS;
 	long after;
 
-	start(clients, &work, rest->node->port);
+	start(clients, &work, rest->server->port);
 	while (work.acknowledged < MIDDLE_INCREMENTS) {
-		assert_true(node_now_ms() < end);
-		node_sleep_ms(1);
+		assert_true(test_now_ms() < end);
+		test_sleep_ms(1);
 	}
-	node_kill(rest->node);
+	server_kill(rest->server);
 	join(clients, &work);
-	node_restart(rest->node);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	after = sum(rest);
 	assert_in_range(after, before + work.acknowledged,

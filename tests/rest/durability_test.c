@@ -22,9 +22,9 @@ static unsigned long long syncs(struct rest *rest)
 	struct client_reply reply;
 
 	assert_int_equal(client_ask(rest->client, "GET", "/stats", NULL, &reply), 200);
-	const char *figure = strstr((const char *)reply.body, "\"syncs\":");
-	assert_non_null(figure);
-	unsigned long long count = strtoull(figure + strlen("\"syncs\":"), NULL, 10);
+	const char *stat_text = strstr((const char *)reply.body, "\"syncs\":");
+	assert_non_null(stat_text);
+	unsigned long long count = strtoull(stat_text + strlen("\"syncs\":"), NULL, 10);
 	client_reply_release(&reply);
 	return count;
 }

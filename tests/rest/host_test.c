@@ -18,13 +18,13 @@ static void expect(struct rest *rest, const char *host, const char *method, cons
 	bool is_put = strcmp(method, "PUT") == 0;
 	struct wire_reply reply;
 	char bytes[512];
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	snprintf(bytes, sizeof(bytes),
 		 "%s %s HTTP/1.1\r\nHost: %s:%d\r\nOrigin: http://%s:%d\r\n"
 		 "Sec-Fetch-Site: same-origin\r\nContent-Length: %d\r\n\r\n%s",
-		 method, target, host, rest->node->port, host, rest->node->port, is_put ? 4 : 0,
+		 method, target, host, rest->server->port, host, rest->server->port, is_put ? 4 : 0,
 		 is_put ? "evil" : "");
 	assert_true(wire_send(fd, bytes, strlen(bytes)));
 	if (wire_receive(fd, strcmp(method, "HEAD") != 0, WIRE_TIMEOUT_MS, &reply) != status)
@@ -106,7 +106,7 @@ TEST(beyond_loopback_names_count_once_there_are_some)
 }
 
 /* RFC 9112 section 3.2.2. */
-TEST(a_host_in_the_target_takes_the_place_of_the_field)
+TEST(a_host_in_the_target_overrides_the_field)
 {
 	struct rest *rest = start("*.example, .corp", "127.0.0.1:0");
 

@@ -77,15 +77,15 @@ static size_t check_file(int directory, const char *name, bool is_running)
 	return lines;
 }
 
-static size_t check_logs(const struct node *node)
+static size_t check_logs(const struct server *server)
 {
-	char path[NODE_PATH_BYTES + 8];
+	char path[SERVER_PATH_BYTES + 8];
 	struct dirent *entry;
 	size_t lines = 0;
 	DIR *directory;
 	int fd;
 
-	snprintf(path, sizeof(path), "%s/logs", node->store);
+	snprintf(path, sizeof(path), "%s/logs", server->store);
 	directory = opendir(path);
 	assert_non_null(directory);
 	fd = dirfd(directory);
@@ -94,7 +94,7 @@ static size_t check_logs(const struct node *node)
 		size_t size = strlen(entry->d_name);
 
 		if (size > 4 && strcmp(entry->d_name + size - 4, ".log") == 0)
-			lines += check_file(fd, entry->d_name, node->pid != 0);
+			lines += check_file(fd, entry->d_name, server->pid != 0);
 	}
 	closedir(directory);
 	return lines;
@@ -103,24 +103,24 @@ static size_t check_logs(const struct node *node)
 TEST(every_complete_line_is_json)
 {
 	struct rest *rest = *state;
-	struct load *load = load_start(rest->node->port, WRITERS);
-	long long end = node_now_ms() + GIVE_UP_MS;
+	struct load *load = load_start(rest->server->port, WRITERS);
+	long long end = test_now_ms() + GIVE_UP_MS;
 	size_t most = 0;
 
 	rest_expect_put(rest, "/keys/odd%00%FF%0A%22", "\"\\\n\0\xff", 5, 201);
 	while (load_acknowledged(load) < ENOUGH_WRITES) {
-		size_t lines = check_logs(rest->node);
+		size_t lines = check_logs(rest->server);
 
 		most = lines > most ? lines : most;
-		assert_true(node_now_ms() < end);
+		assert_true(test_now_ms() < end);
 	}
 	load_stop(load);
 	assert_true(most > 0);
-	assert_true(check_logs(rest->node) > 0);
-	load_check(load, rest->node->port);
+	assert_true(check_logs(rest->server) > 0);
+	load_check(load, rest->server->port);
 	load_destroy(load);
-	assert_int_equal(node_stop(rest->node), 0);
-	assert_true(check_logs(rest->node) > 0);
+	assert_int_equal(server_stop(rest->server), 0);
+	assert_true(check_logs(rest->server) > 0);
 }
 
 static int setup(void **state)

@@ -15,7 +15,7 @@
 #include "lib/settings.h"
 #include "lib/test.h"
 
-enum { MIB = 1024 * 1024, PIECE = MIB, PATIENCE_MS = 60000 };
+enum { MIB = 1024 * 1024, CHUNK = MIB, TIMEOUT_MS = 60000 };
 
 static int setup(void **state)
 {
@@ -64,7 +64,7 @@ static unsigned char *make_value(size_t size, bool is_text)
 static int begin_put(struct rest *rest, const char *key, const char *fields)
 {
 	char head[512];
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	snprintf(head, sizeof(head), "PUT /keys/%s HTTP/1.1\r\nHost: h\r\n%s\r\n", key, fields);
@@ -100,7 +100,7 @@ static void expect_answer(int fd, int status)
 {
 	struct wire_reply reply;
 
-	assert_int_equal(wire_receive(fd, true, PATIENCE_MS, &reply), status);
+	assert_int_equal(wire_receive(fd, true, TIMEOUT_MS, &reply), status);
 	wire_reply_release(&reply);
 }
 
@@ -132,7 +132,7 @@ static void expect_bytes(int fd, size_t size, bool is_text)
 static void get_all(struct rest *rest, const char *key, size_t size, bool is_text)
 {
 	char head[256];
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	snprintf(head, sizeof(head), "GET /keys/%s HTTP/1.1\r\nHost: h\r\n\r\n", key);
@@ -141,13 +141,13 @@ static void get_all(struct rest *rest, const char *key, size_t size, bool is_tex
 	wire_close(fd);
 }
 
-static long memory_kib(const struct node *node)
+static long memory_kib(const struct server *server)
 {
 	char path[64], line[256];
 	long kib = 0;
 	FILE *file;
 
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)node->pid);
+	snprintf(path, sizeof(path), "/proc/%d/status", (int)server->pid);
 	file = fopen(path, "r");
 	assert_non_null(file);
 	while (fgets(line, sizeof(line), file) != NULL)
@@ -159,14 +159,14 @@ static long memory_kib(const struct node *node)
 }
 
 /* Mapped pages count; a sanitizer's own memory is not ours to bound. */
-TEST(largest_value_takes_the_memory_of_a_few_pieces)
+TEST(largest_value_takes_the_memory_of_a_few_chunks)
 {
 	struct rest *rest = *state;
 	size_t size = largest_bytes();
 	long before;
 
 	rest_expect_put(rest, "/keys/warm", "up", 2, 201);
-	before = memory_kib(rest->node);
+	before = memory_kib(rest->server);
 	for (int is_text = 0; is_text < 2; is_text++) {
 		const char *key = is_text ? "text" : "binary";
 		int fd = begin_sized(rest, key, size);
@@ -177,7 +177,7 @@ TEST(largest_value_takes_the_memory_of_a_few_pieces)
 		get_all(rest, key, size, is_text);
 	}
 	if (!SANITIZED)
-		assert_true(memory_kib(rest->node) - before < 64 * 1024);
+		assert_true(memory_kib(rest->server) - before < 64 * 1024);
 	rest_expect_flight(rest, 0);
 }
 
@@ -203,8 +203,8 @@ static long put(struct rest *rest, const char *target, size_t size, bool is_chun
 
 TEST(every_size_comes_back)
 {
-	static const size_t sizes[] = {PIECE - 1, PIECE,	 PIECE + 1,	 2 * PIECE - 1,
-				       2 * PIECE, 2 * PIECE + 1, 5 * PIECE + 100};
+	static const size_t sizes[] = {CHUNK - 1, CHUNK,	 CHUNK + 1,	 2 * CHUNK - 1,
+				       2 * CHUNK, 2 * CHUNK + 1, 5 * CHUNK + 100};
 	struct rest *rest = *state;
 
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
@@ -217,8 +217,8 @@ TEST(every_size_comes_back)
 		}
 		free(value);
 	}
-	node_kill(rest->node);
-	node_restart(rest->node);
+	server_kill(rest->server);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	get_all(rest, "sized", sizes[6], false);
 }
@@ -226,7 +226,7 @@ TEST(every_size_comes_back)
 /* A large value is a resource as others are. */
 TEST(large_value_is_a_resource)
 {
-	enum { SIZE = 3 * PIECE + 5 };
+	enum { SIZE = 3 * CHUNK + 5 };
 	struct rest *rest = *state;
 	struct client_reply reply;
 	char text[CLIENT_HEADER_BYTES], condition[CLIENT_HEADER_BYTES + 16];
@@ -247,7 +247,7 @@ TEST(large_value_is_a_resource)
 	assert_int_equal(put(rest, "/keys/is", SIZE, false, "If-None-Match: *"), 412);
 	assert_int_equal(put(rest, "/keys/is", SIZE, true, "If-Match: \"1\""), 412);
 	snprintf(condition, sizeof(condition), "If-Match: %s", text);
-	assert_int_equal(put(rest, "/keys/is", SIZE + PIECE, false, condition), 204);
+	assert_int_equal(put(rest, "/keys/is", SIZE + CHUNK, false, condition), 204);
 	assert_int_equal(put(rest, "/keys/is", SIZE, false, condition), 412);
 	assert_int_equal(put(rest, "/keys/is", SIZE, false, "Prefer: return=representation"), 200);
 	rest_expect(rest, "DELETE", "/keys/is", 204);
@@ -257,11 +257,11 @@ TEST(large_value_is_a_resource)
 TEST(large_value_gets_a_key_of_the_servers)
 {
 	struct rest *rest = *state;
-	unsigned char *body = make_value(2 * PIECE + 3, false);
+	unsigned char *body = make_value(2 * CHUNK + 3, false);
 	struct client_request request = {.method = "POST",
 					 .target = "/keys?prefix=large/",
 					 .body = body,
-					 .body_size = 2 * PIECE + 3,
+					 .body_size = 2 * CHUNK + 3,
 					 .has_body = true};
 	struct client_reply reply;
 	char location[CLIENT_HEADER_BYTES];
@@ -269,7 +269,7 @@ TEST(large_value_gets_a_key_of_the_servers)
 	assert_int_equal(client_send(rest->client, &request, &reply), 201);
 	assert_non_null(client_header(&reply, "Location", location));
 	client_reply_release(&reply);
-	rest_expect_value(rest, location, body, 2 * PIECE + 3);
+	rest_expect_value(rest, location, body, 2 * CHUNK + 3);
 	free(body);
 }
 
@@ -295,13 +295,13 @@ TEST(limit_holds_at_its_edge)
 	rest_end(rest);
 }
 
-TEST(announced_length_past_the_limit_ends_before_the_body)
+TEST(announced_length_beyond_the_limit_ends_before_the_body)
 {
 	struct rest *rest = start_with_limit();
 	int fd = begin_sized(rest, "over", 1000 * (size_t)MIB);
 
 	expect_answer(fd, 413);
-	assert_true(wire_is_closed_within(fd, PATIENCE_MS));
+	assert_true(wire_is_closed_within(fd, TIMEOUT_MS));
 	wire_close(fd);
 	rest_expect_flight(rest, 0);
 	rest_end(rest);
@@ -337,7 +337,7 @@ TEST(refused_body_may_be_sent_slowly)
 
 	for (size_t i = 0; i < 30; i++) {
 		assert_true(send_bytes(fd, i * MIB, (i + 1) * MIB, false));
-		node_sleep_ms(150);
+		test_sleep_ms(150);
 	}
 	expect_answer(fd, 400);
 	wire_close(fd);
@@ -360,7 +360,7 @@ static bool send_chunks(int fd, size_t count, bool (*send)(int fd, const void *d
 
 /* The client waits for nothing: it is told although it goes on sending, and is cut off in the
  * end. */
-TEST(chunked_body_past_the_limit_is_told_at_once)
+TEST(chunked_body_beyond_the_limit_is_told_at_once)
 {
 	struct rest *rest = start_with_limit();
 	struct wire_reply reply;
@@ -368,7 +368,7 @@ TEST(chunked_body_past_the_limit_is_told_at_once)
 	int fd = begin_put(rest, "over", "Transfer-Encoding: chunked\r\n");
 
 	assert_true(send_chunks(fd, 3 * 16 + 1, wire_send));
-	assert_int_equal(wire_receive(fd, true, PATIENCE_MS, &reply), 413);
+	assert_int_equal(wire_receive(fd, true, TIMEOUT_MS, &reply), 413);
 	assert_string_equal(wire_header(&reply, "Connection", text, sizeof(text)), "close");
 	assert_non_null(wire_header(&reply, "Date", text, sizeof(text)));
 	assert_non_null(strstr(reply.data + reply.head_size, "\"/problems/value-too-large\""));
@@ -388,7 +388,7 @@ TEST(chunked_body_that_is_refused_by_its_head_is_answered)
 	int fd = begin_put(rest, "over?colour=red", "Transfer-Encoding: chunked\r\n");
 
 	assert_true(send_chunks(fd, 2, wire_send));
-	assert_int_equal(wire_receive(fd, true, PATIENCE_MS, &reply), 400);
+	assert_int_equal(wire_receive(fd, true, TIMEOUT_MS, &reply), 400);
 	assert_non_null(strstr(reply.data + reply.head_size, "\"/problems/unknown-parameter\""));
 	wire_reply_release(&reply);
 	assert_false(send_chunks(fd, 100000, wire_send_on));
@@ -406,7 +406,7 @@ static void reset(int fd)
 	wire_close(fd);
 }
 
-static unsigned long long figure(struct rest *rest, const char *name)
+static unsigned long long read_stat(struct rest *rest, const char *name)
 {
 	struct client_reply reply;
 	char member[64];
@@ -427,16 +427,16 @@ static unsigned long long figure(struct rest *rest, const char *name)
  * This needs a server without other values. */
 TEST_WITH(client_that_leaves_leaves_nothing, setup, rest_teardown)
 {
-	static const size_t places[] = {0,	   1,	      PIECE - 1,     PIECE,
-					PIECE + 1, 2 * PIECE, 3 * PIECE + 9, 5 * PIECE - 1};
+	static const size_t offsets[] = {0,	    1,	       CHUNK - 1,     CHUNK,
+					 CHUNK + 1, 2 * CHUNK, 3 * CHUNK + 9, 5 * CHUNK - 1};
 	struct rest *rest = *state;
-	long long end = node_now_ms() + PATIENCE_MS;
+	long long end = test_now_ms() + TIMEOUT_MS;
 
 	for (int round = 0; round < 2; round++) {
-		for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-			int fd = begin_sized(rest, "left", 5 * PIECE);
+		for (size_t i = 0; i < sizeof(offsets) / sizeof(offsets[0]); i++) {
+			int fd = begin_sized(rest, "left", 5 * CHUNK);
 
-			assert_true(send_bytes(fd, 0, places[i], false));
+			assert_true(send_bytes(fd, 0, offsets[i], false));
 			if (round)
 				reset(fd);
 			else
@@ -447,19 +447,19 @@ TEST_WITH(client_that_leaves_leaves_nothing, setup, rest_teardown)
 	rest_expect(rest, "GET", "/keys/left", 404);
 	do {
 		rest_expect(rest, "POST", "/compact?full", 200);
-		assert_true(node_now_ms() < end);
-	} while (figure(rest, "live_bytes") > 0 || figure(rest, "stale_bytes") > 0);
-	assert_int_equal(put(rest, "/keys/left", 5 * PIECE, false, NULL), 201);
+		assert_true(test_now_ms() < end);
+	} while (read_stat(rest, "live_bytes") > 0 || read_stat(rest, "stale_bytes") > 0);
+	assert_int_equal(put(rest, "/keys/left", 5 * CHUNK, false, NULL), 201);
 }
 
 TEST(upload_that_trickles_is_cut_off)
 {
 	static const char *const options[] = {"--body-timeout-ms", "2000", NULL};
 	struct rest *rest = rest_start(options);
-	int fd = begin_sized(rest, "slow", 5 * PIECE);
+	int fd = begin_sized(rest, "slow", 5 * CHUNK);
 	bool is_closed = false;
 
-	assert_true(send_bytes(fd, 0, 2 * PIECE + 10, false));
+	assert_true(send_bytes(fd, 0, 2 * CHUNK + 10, false));
 	for (int i = 0; i < 1000 && !is_closed; i++) {
 		(void)wire_send(fd, "x", 1);
 		is_closed = wire_is_closed_within(fd, 50);
@@ -475,11 +475,11 @@ TEST(upload_that_gets_on_is_not_cut_off)
 {
 	static const char *const options[] = {"--body-timeout-ms", "6000", NULL};
 	struct rest *rest = rest_start(options);
-	int fd = begin_sized(rest, "steady", 6 * PIECE);
+	int fd = begin_sized(rest, "steady", 6 * CHUNK);
 
 	for (size_t i = 0; i < 6; i++) {
-		assert_true(send_bytes(fd, i * PIECE, (i + 1) * PIECE, false));
-		node_sleep_ms(1400);
+		assert_true(send_bytes(fd, i * CHUNK, (i + 1) * CHUNK, false));
+		test_sleep_ms(1400);
 	}
 	expect_answer(fd, 201);
 	wire_close(fd);
@@ -494,15 +494,15 @@ TEST(server_ends_in_the_middle_of_uploads)
 
 	for (size_t i = 0; i < 8; i++) {
 		fds[i] = begin_sized(rest, "cut", 100 * (size_t)MIB);
-		assert_true(send_bytes(fds[i], 0, i * PIECE / 2, false));
+		assert_true(send_bytes(fds[i], 0, i * CHUNK / 2, false));
 	}
-	node_terminate(rest->node);
+	server_terminate(rest->server);
 	for (size_t i = 0; i < 8; i++)
-		(void)send_bytes(fds[i], i * PIECE / 2, 2 * (size_t)PIECE + i * PIECE / 2, false);
-	assert_int_equal(node_wait(rest->node), 0);
+		(void)send_bytes(fds[i], i * CHUNK / 2, 2 * (size_t)CHUNK + i * CHUNK / 2, false);
+	assert_int_equal(server_wait(rest->server), 0);
 	for (size_t i = 0; i < 8; i++)
 		wire_close(fds[i]);
-	node_restart(rest->node);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	rest_expect(rest, "GET", "/keys/cut", 404);
 	rest_end(rest);
@@ -510,7 +510,7 @@ TEST(server_ends_in_the_middle_of_uploads)
 
 /* ---- Many at once ---- */
 
-enum { UPLOADS = 64, UPLOAD_BYTES = 3 * PIECE + 1 };
+enum { UPLOADS = 64, UPLOAD_BYTES = 3 * CHUNK + 1 };
 
 /* More than there is room for: those let in go on to their end, the others are told to come later
  * before they send a thing, and small writes go on beside them. */
@@ -532,9 +532,9 @@ TEST(many_uploads_stay_within_the_room)
 			 "PUT /keys/many-%d HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n"
 			 "Expect: 100-continue\r\n\r\n",
 			 i, UPLOAD_BYTES);
-		fds[i] = wire_open(rest->node->port);
+		fds[i] = wire_open(rest->server->port);
 		assert_true(fds[i] >= 0 && wire_send(fds[i], head, strlen(head)));
-		status = wire_receive(fds[i], true, PATIENCE_MS, &reply);
+		status = wire_receive(fds[i], true, TIMEOUT_MS, &reply);
 		assert_true(status == 100 || status == 503);
 		if (status == 503) {
 			assert_non_null(wire_header(&reply, "Retry-After", key, sizeof(key)));
@@ -545,8 +545,8 @@ TEST(many_uploads_stay_within_the_room)
 		}
 		wire_reply_release(&reply);
 	}
-	for (size_t at = 0; at < UPLOAD_BYTES; at += PIECE / 2) {
-		size_t to = at + PIECE / 2 < UPLOAD_BYTES ? at + PIECE / 2 : UPLOAD_BYTES;
+	for (size_t at = 0; at < UPLOAD_BYTES; at += CHUNK / 2) {
+		size_t to = at + CHUNK / 2 < UPLOAD_BYTES ? at + CHUNK / 2 : UPLOAD_BYTES;
 
 		for (int i = 0; i < UPLOADS; i++)
 			assert_true(fds[i] < 0 || send_bytes(fds[i], at, to, false));

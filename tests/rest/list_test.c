@@ -13,7 +13,7 @@
 
 EACH(rest_setup, rest_teardown);
 
-enum { KEY_BYTES_MAX = 1024, PATIENCE_MS = 20000 };
+enum { KEY_BYTES_MAX = 1024, TIMEOUT_MS = 20000 };
 
 /* In byte order, percent-encoded as the list does it. */
 static const char *const odd_keys[] = {
@@ -94,8 +94,8 @@ TEST_WITH(odd_keys_are_listed_as_they_were_put, NULL, NULL)
 	expect_odd_keys(rest, longest);
 	rest_expect(rest, "POST", "/compact?full", 200);
 	expect_odd_keys(rest, longest);
-	assert_int_equal(node_stop(rest->node), 0);
-	node_restart(rest->node);
+	assert_int_equal(server_stop(rest->server), 0);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	expect_odd_keys(rest, longest);
 	for (size_t i = 0; i < ODD_KEYS; i++) {
@@ -129,7 +129,7 @@ TEST(head_tells_the_length_of_the_page)
 static int hold(struct rest *rest, size_t sent)
 {
 	char *bytes = calloc(1, sent + 256);
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 	int head;
 
 	assert_non_null(bytes);
@@ -145,12 +145,12 @@ static int hold(struct rest *rest, size_t sent)
 
 static void expect_soon(struct rest *rest, const char *target, long status)
 {
-	long long end = node_now_ms() + PATIENCE_MS;
+	long long end = test_now_ms() + TIMEOUT_MS;
 
 	while (client_status(rest->client, "GET", target) != status) {
-		if (node_now_ms() > end)
+		if (test_now_ms() > end)
 			fail_msg("GET %s never answered %ld", target, status);
-		node_sleep_ms(5);
+		test_sleep_ms(5);
 	}
 }
 
@@ -215,8 +215,8 @@ TEST(many_keys_are_removed_for_good)
 	assert_int_equal(client_ask(rest->client, "DELETE", "/keys?prefix=go/", NULL, &reply), 200);
 	assert_string_equal((const char *)reply.body, "{\"deleted\":750}\n");
 	client_reply_release(&reply);
-	node_kill(rest->node);
-	node_restart(rest->node);
+	server_kill(rest->server);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	assert_int_equal(client_ask(rest->client, "GET", "/keys?count", NULL, &reply), 200);
 	assert_string_equal((const char *)reply.body, "{\"count\":251}\n");
@@ -244,8 +244,8 @@ TEST(a_value_that_takes_long_to_come_gets_a_later_key)
 	struct rest *rest = *state;
 	char slow_location[CLIENT_HEADER_BYTES], fast_location[CLIENT_HEADER_BYTES];
 	struct wire_reply reply;
-	int slow_fd = wire_open(rest->node->port);
-	int fast_fd = wire_open(rest->node->port);
+	int slow_fd = wire_open(rest->server->port);
+	int fast_fd = wire_open(rest->server->port);
 
 	assert_true(wire_send(slow_fd, slow_head, strlen(slow_head)));
 	assert_int_equal(wire_receive(slow_fd, false, WIRE_TIMEOUT_MS, &reply), 100);

@@ -35,7 +35,7 @@ TEST(lost_pages_cost_their_values_only)
 	}
 	/* The last one is read before, so that its page is there when it goes. */
 	rest_expect_value(rest, target, value, sizeof(value));
-	file_truncate(rest->node->store, "0.log", KEPT_BYTES);
+	file_truncate(rest->server->store, "0.log", KEPT_BYTES);
 	/* HEAD reads the log each time, where GET may have the answer that it has sent before. */
 	for (int round = 0; round < 2; round++) {
 		rest_expect(rest, "HEAD", "/keys/k00", 200);

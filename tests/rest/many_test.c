@@ -109,10 +109,10 @@ static void talk(struct talker *talkers, struct pollfd *waits, int count)
 		assert_true(send_next(&talkers[i], waits[i].fd));
 	while (rest > 0) {
 		int before = rest;
-		long long end = node_now_ms() + STALLED_AFTER_MS;
+		long long end = test_now_ms() + STALLED_AFTER_MS;
 
 		while (rest == before) {
-			if (node_now_ms() > end)
+			if (test_now_ms() > end)
 				fail_msg("%d connections: no answer, %d still due", count, rest);
 			poll(waits, (nfds_t)count, 1000);
 			for (int i = 0; i < count; i++) {
@@ -132,7 +132,7 @@ static void serve_all(struct rest *rest, int count)
 	for (int i = 0; i < count; i++) {
 		talkers[i].number = i;
 		waits[i].events = POLLIN;
-		waits[i].fd = wire_open(rest->node->port);
+		waits[i].fd = wire_open(rest->server->port);
 		assert_true(waits[i].fd >= 0);
 	}
 	talk(talkers, waits, count);
@@ -172,7 +172,7 @@ TEST(clients_that_leave_do_no_harm)
 	struct linger reset = {.l_onoff = 1, .l_linger = 0};
 
 	for (int i = 0; i < 300; i++) {
-		int fd = wire_open(rest->node->port);
+		int fd = wire_open(rest->server->port);
 
 		assert_true(fd >= 0);
 		assert_true(wire_send(fd, head, sizeof(head) - 1));

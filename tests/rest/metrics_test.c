@@ -29,7 +29,7 @@ static unsigned count_lines(const struct rest *rest, const char *text, unsigned 
 	unsigned count = 0;
 
 	for (int tries = 0; tries < 1000; tries++) {
-		char *messages = node_read_messages(rest->node);
+		char *messages = server_read_messages(rest->server);
 
 		count = 0;
 		for (const char *at = messages; (at = strstr(at, text)) != NULL; at++)
@@ -37,7 +37,7 @@ static unsigned count_lines(const struct rest *rest, const char *text, unsigned 
 		free(messages);
 		if (count >= times)
 			break;
-		node_sleep_ms(10);
+		test_sleep_ms(10);
 	}
 	return count;
 }
@@ -86,7 +86,7 @@ TEST(each_request_is_counted_and_written_once)
 	assert_int_equal(count_lines(rest, "method=PUT target=\"/keys/a\" status=201 ", 1), 1);
 	/* Errors have an id, which the client got. */
 	assert_int_equal(count_lines(rest, "id=- who=- method=GET target=\"/keys/none\"", 0), 0);
-	messages = node_read_messages(rest->node);
+	messages = server_read_messages(rest->server);
 	for (const char *line = messages; *line; line = strchr(line, '\n') + 1)
 		assert_int_equal(strncmp(line, "time=20", 7), 0);
 	free(messages);
@@ -96,7 +96,7 @@ TEST(each_request_is_counted_and_written_once)
 static int ask(const struct rest *rest, const char *text)
 {
 	struct wire_reply reply;
-	int status = wire_ask(rest->node->port, text, strlen(text), &reply);
+	int status = wire_ask(rest->server->port, text, strlen(text), &reply);
 
 	wire_reply_release(&reply);
 	return status;
@@ -128,10 +128,10 @@ TEST(client_that_goes_early_is_499)
 	static const char text[] = "GET /keys/none HTTP/1.1\r\nHost: h\r\nPrefer: wait=1\r\n"
 				   "X-Request-Id: early\r\n\r\n";
 	struct rest *rest = *state;
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0 && wire_send_on(fd, text, sizeof(text) - 1));
-	node_sleep_ms(100);
+	test_sleep_ms(100);
 	wire_close(fd);
 	assert_int_equal(count_lines(rest, "target=\"/keys/none\" status=", 1), 1);
 	assert_int_equal(metric(rest, KEY_REQUESTS("GET", "499")) +
@@ -147,7 +147,7 @@ TEST(body_that_stops_counts_with_its_answer)
 	struct rest *rest = *state;
 	struct wire_reply reply;
 	unsigned long long measured = metric(rest, MEASURED);
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0 && wire_send(fd, text, sizeof(text) - 1));
 	assert_int_equal(wire_receive(fd, true, WIRE_TIMEOUT_MS, &reply), 400);

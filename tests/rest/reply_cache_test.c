@@ -227,13 +227,13 @@ TEST(last_modified_is_never_later_than_date)
 /* Writes over VALUE wherever it stands in the first log. */
 static void damage_log(const struct rest *rest, const char *value)
 {
-	char path[NODE_PATH_BYTES + 16];
+	char path[SERVER_PATH_BYTES + 16];
 	static char bytes[65536];
 	size_t size;
 	FILE *file;
 	char *at;
 
-	snprintf(path, sizeof(path), "%s/logs/0.log", rest->node->store);
+	snprintf(path, sizeof(path), "%s/logs/0.log", rest->server->store);
 	file = fopen(path, "r+e");
 	assert_non_null(file);
 	size = fread(bytes, 1, sizeof(bytes) - 1, file);
@@ -310,7 +310,7 @@ TEST_WITH(requests_in_a_row_each_get_their_own, rest_setup, rest_teardown)
 	rest_expect_put(rest, "/keys/one", "1", 1, 201);
 	rest_expect_put(rest, "/keys/two", "22", 2, 201);
 	for (int round = 0; round < 3; round++) {
-		int fd = wire_open(rest->node->port);
+		int fd = wire_open(rest->server->port);
 
 		assert_true(wire_send(fd, both, sizeof(both) - 1));
 		for (size_t i = 0; i < 3; i++) {

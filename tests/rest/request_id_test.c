@@ -66,7 +66,7 @@ TEST(what_is_refused_early_has_an_id)
 		struct wire_reply reply;
 		char id[256];
 
-		assert_int_equal(wire_ask(rest->node->port, rows[i].bytes, strlen(rows[i].bytes),
+		assert_int_equal(wire_ask(rest->server->port, rows[i].bytes, strlen(rows[i].bytes),
 					  &reply),
 				 rows[i].status);
 		assert_non_null(wire_header(&reply, "X-Request-Id", id, sizeof(id)));

@@ -65,7 +65,7 @@ static void run(const struct scene *scene, const char *command, const char *file
 	if (file != NULL)
 		words[count++] = file;
 	words[count++] = "--dir";
-	words[count++] = scene->rest->node->store;
+	words[count++] = scene->rest->server->store;
 	words[count++] = "--checkpoint-bytes-min";
 	words[count++] = all_logs ? "0" : "1";
 	words[count++] = "--rotate-bytes";
@@ -77,10 +77,10 @@ static void run(const struct scene *scene, const char *command, const char *file
 
 static void fill(struct scene *scene)
 {
-	char path[NODE_PATH_BYTES + 8];
+	char path[SERVER_PATH_BYTES + 8];
 	struct program program;
 
-	snprintf(path, sizeof(path), "%s/lines", scene->rest->node->home);
+	snprintf(path, sizeof(path), "%s/lines", scene->rest->server->home);
 	write_lines(scene, path);
 	run(scene, "import", path, false, &program);
 	program_release(&program);
@@ -156,10 +156,10 @@ static void check_export(struct scene *scene, bool all_logs)
 
 static void flip(struct scene *scene)
 {
-	const char *path = scene->rest->node->store;
+	const char *path = scene->rest->server->store;
 
-	file_flip(path, ARY_NAME_SNAPSHOT,
-		  sim_draw(&scene->random, file_bytes(path, ARY_NAME_SNAPSHOT)),
+	file_flip(path, ARY_FILENAME_SNAPSHOT,
+		  sim_draw(&scene->random, file_bytes(path, ARY_FILENAME_SNAPSHOT)),
 		  (uint8_t)(1 + sim_draw(&scene->random, 255)));
 }
 
@@ -169,12 +169,12 @@ static void check_maps(const struct scene *scene)
 	char path[TEXT_BYTES];
 	char line[4096];
 
-	snprintf(path, sizeof(path), "/proc/%d/maps", (int)scene->rest->node->pid);
+	snprintf(path, sizeof(path), "/proc/%d/maps", (int)scene->rest->server->pid);
 	FILE *file = fopen(path, "r");
 
 	assert_non_null(file);
 	while (fgets(line, sizeof(line), file) != NULL) {
-		if (strstr(line, ARY_NAME_SNAPSHOT) != NULL)
+		if (strstr(line, ARY_FILENAME_SNAPSHOT) != NULL)
 			fail_msg("the server maps %s", line);
 	}
 	fclose(file);
@@ -185,7 +185,7 @@ static unsigned count_messages(const struct scene *scene, const char *words)
 {
 	char line[4096];
 	unsigned count = 0;
-	FILE *file = fopen(scene->rest->node->messages, "r");
+	FILE *file = fopen(scene->rest->server->messages, "r");
 
 	assert_non_null(file);
 	while (fgets(line, sizeof(line), file) != NULL)
@@ -196,21 +196,21 @@ static unsigned count_messages(const struct scene *scene, const char *words)
 
 static void cut(struct scene *scene)
 {
-	const char *path = scene->rest->node->store;
+	const char *path = scene->rest->server->store;
 
-	file_truncate(path, ARY_NAME_SNAPSHOT,
-		      sim_draw(&scene->random, file_bytes(path, ARY_NAME_SNAPSHOT)));
+	file_truncate(path, ARY_FILENAME_SNAPSHOT,
+		      sim_draw(&scene->random, file_bytes(path, ARY_FILENAME_SNAPSHOT)));
 }
 
 /* As a tool does that writes a file in its place: the name stays that of the same file. */
 static void overwrite(struct scene *scene)
 {
-	const char *path = scene->rest->node->store;
-	struct ary_buf bytes = file_read(path, ARY_NAME_SNAPSHOT);
+	const char *path = scene->rest->server->store;
+	struct ary_buf bytes = file_read(path, ARY_FILENAME_SNAPSHOT);
 
 	for (size_t i = 0; i < bytes.size; i++)
 		bytes.data[i] = (uint8_t)sim_draw(&scene->random, 256);
-	file_write(path, ARY_NAME_SNAPSHOT, ary_buf_view(&bytes));
+	file_write(path, ARY_FILENAME_SNAPSHOT, ary_buf_view(&bytes));
 	ary_buf_release(&bytes);
 }
 
@@ -219,7 +219,7 @@ static void damage_one(struct scene *scene, void (*damage)(struct scene *scene),
 {
 	if (!serves)
 		damage(scene);
-	node_restart(scene->rest->node);
+	server_restart(scene->rest->server);
 	rest_reconnect(scene->rest);
 	check_maps(scene);
 	if (serves)
@@ -229,8 +229,8 @@ static void damage_one(struct scene *scene, void (*damage)(struct scene *scene),
 	if (sim_draw(&scene->random, 3) == 0)
 		rest_expect(scene->rest, "POST", "/compact?full=true", 200);
 	check_some(scene);
-	assert_true(node_is_alive(scene->rest->node));
-	assert_int_equal(node_stop(scene->rest->node), 0);
+	assert_true(server_is_alive(scene->rest->server));
+	assert_int_equal(server_stop(scene->rest->server), 0);
 	check_export(scene, true);
 	check_export(scene, false);
 }
@@ -249,7 +249,7 @@ static struct scene *start(void)
 	scene->versions = calloc(scene->keys, sizeof(*scene->versions));
 	assert_non_null(scene->versions);
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
-	assert_int_equal(node_stop(scene->rest->node), 0);
+	assert_int_equal(server_stop(scene->rest->server), 0);
 	fill(scene);
 	return scene;
 }
@@ -290,22 +290,22 @@ TEST(lost_contents_change_nothing)
 /* ---- Damage to a listed log ---- */
 
 /* A byte of a log. */
-struct place {
+struct location {
 	unsigned log;
 	uint64_t offset;
 };
 
-static const char *name_log(unsigned log, char out[ARY_NAME_BYTES])
+static const char *name_log(unsigned log, char out[ARY_FILENAME_BYTES])
 {
-	ary_name_log(log, out);
+	ary_filename_segment(log, out);
 	return out;
 }
 
 /* Chooses a byte of any log but the last one, which has only the lines of the close. */
-static struct place draw_place(struct scene *scene)
+static struct location draw_location(struct scene *scene)
 {
-	const char *path = scene->rest->node->store;
-	char name[ARY_NAME_BYTES];
+	const char *path = scene->rest->server->store;
+	char name[ARY_FILENAME_BYTES];
 	unsigned last = 0;
 
 	while (file_exists(path, name_log(last + 1, name)))
@@ -313,19 +313,20 @@ static struct place draw_place(struct scene *scene)
 	assert_true(last > 2);
 	unsigned log = (unsigned)sim_draw(&scene->random, last);
 
-	return (struct place){log, sim_draw(&scene->random, file_bytes(path, name_log(log, name)))};
+	return (struct location){log,
+				 sim_draw(&scene->random, file_bytes(path, name_log(log, name)))};
 }
 
-static void flip_log(struct scene *scene, struct place place)
+static void flip_log(struct scene *scene, struct location location)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 
-	file_flip(scene->rest->node->store, name_log(place.log, name), place.offset,
+	file_flip(scene->rest->server->store, name_log(location.log, name), location.offset,
 		  (uint8_t)(1 + sim_draw(&scene->random, 255)));
 }
 
-/* Whether TEXT says that the line with PLACE is damaged. */
-static bool names_place(const char *text, struct place place)
+/* Whether TEXT says that the line with LOCATION is damaged. */
+static bool names_location(const char *text, struct location location)
 {
 	static const char words[] = ".log: damaged at offset ";
 	const char *at = text;
@@ -338,17 +339,17 @@ static bool names_place(const char *text, struct place place)
 		at += sizeof(words) - 1;
 		uint64_t offset = strtoull(at, NULL, 10);
 
-		if (strtoul(digits, NULL, 10) == place.log && offset <= place.offset &&
-		    place.offset - offset < LINE_BYTES_MAX)
+		if (strtoul(digits, NULL, 10) == location.log && offset <= location.offset &&
+		    location.offset - offset < LINE_BYTES_MAX)
 			return true;
 	}
 	return false;
 }
 
-static bool has_reported(const struct scene *scene, struct place place)
+static bool has_reported(const struct scene *scene, struct location location)
 {
-	char *messages = node_read_messages(scene->rest->node);
-	bool is_found = names_place(messages, place);
+	char *messages = server_read_messages(scene->rest->server);
+	bool is_found = names_location(messages, location);
 
 	free(messages);
 	return is_found;
@@ -370,12 +371,12 @@ static unsigned count_refused(struct scene *scene)
 		long status = client_ask(scene->rest->client, "GET", target, NULL, &reply);
 		bool is_refused = status == 500 &&
 				  strstr((const char *)reply.body, "record-corrupt") != NULL;
-		bool is_right = scene->versions[key] == 0
-					? status == 404
-					: status == 200 &&
-						  strcmp((const char *)reply.body, value) == 0;
+		bool is_correct = scene->versions[key] == 0
+					  ? status == 404
+					  : status == 200 &&
+						    strcmp((const char *)reply.body, value) == 0;
 
-		if (!is_right && !is_refused)
+		if (!is_correct && !is_refused)
 			fail_msg("%s: %ld %s", target, status, (const char *)reply.body);
 		refused += is_refused;
 		client_reply_release(&reply);
@@ -387,34 +388,34 @@ static unsigned count_refused(struct scene *scene)
  * server has refused it, and ended. */
 static bool starts(struct scene *scene)
 {
-	node_relaunch(scene->rest->node);
+	server_relaunch(scene->rest->server);
 	rest_reconnect(scene->rest);
-	while (node_is_alive(scene->rest->node)) {
+	while (server_is_alive(scene->rest->server)) {
 		if (client_status(scene->rest->client, "GET", "/keys/none") == 404)
 			return true;
-		node_sleep_ms(5);
+		test_sleep_ms(5);
 	}
 	return false;
 }
 
 /* The server finds the damage by itself, and SNAPSHOT does not hide it from the next start. */
-static void expect_found(struct scene *scene, struct place place)
+static void expect_found(struct scene *scene, struct location location)
 {
-	const struct node *node = scene->rest->node;
-	const char *const words[] = {"export", "--dir", node->store, NULL};
+	const struct server *server = scene->rest->server;
+	const char *const words[] = {"export", "--dir", server->store, NULL};
 	struct program program;
 
 	if (starts(scene)) {
-		while (!has_reported(scene, place))
-			node_sleep_ms(5);
+		while (!has_reported(scene, location))
+			test_sleep_ms(5);
 		assert_true(count_refused(scene) <= 1);
 		assert_int_not_equal(client_put_status(scene->rest->client, "/keys/new", "1"), 201);
-		(void)node_stop(scene->rest->node);
+		(void)server_stop(scene->rest->server);
 	}
-	assert_true(has_reported(scene, place));
+	assert_true(has_reported(scene, location));
 	program_run(&program, NULL, words);
 	assert_int_not_equal(program.status, 0);
-	assert_true(names_place(program.err, place));
+	assert_true(names_location(program.err, location));
 	program_release(&program);
 }
 
@@ -422,27 +423,27 @@ TEST(flipped_byte_of_a_log_is_found)
 {
 	uint64_t flips = number_from("ARYAVARTH_FLIPS", LOG_FLIPS);
 	struct scene *scene = start();
-	struct node *node = scene->rest->node;
-	char whole[NODE_PATH_BYTES + 8];
+	struct server *server = scene->rest->server;
+	char whole[SERVER_PATH_BYTES + 8];
 
 	check_export(scene, false);
-	snprintf(whole, sizeof(whole), "%s/whole", node->home);
-	store_copy(node->store, whole);
+	snprintf(whole, sizeof(whole), "%s/whole", server->home);
+	store_copy(server->store, whole);
 	for (uint64_t i = 0; i < flips; i++) {
-		struct place place = draw_place(scene);
+		struct location location = draw_location(scene);
 
-		assert_int_equal(truncate(node->messages, 0), 0);
+		assert_int_equal(truncate(server->messages, 0), 0);
 		if (i % 2 == 1) {
 			assert_true(starts(scene));
-			flip_log(scene, place);
+			flip_log(scene, location);
 			assert_true(count_refused(scene) <= 1);
-			node_kill(node);
+			server_kill(server);
 		} else {
-			flip_log(scene, place);
+			flip_log(scene, location);
 		}
-		expect_found(scene, place);
-		store_erase(node->store);
-		store_copy(whole, node->store);
+		expect_found(scene, location);
+		store_erase(server->store);
+		store_copy(whole, server->store);
 	}
 	rest_end(scene->rest);
 	free(scene->versions);

@@ -29,15 +29,15 @@ static void expect(struct rest *rest, const char *method, const char *header, lo
 
 TEST(times_are_of_one_request)
 {
-	static const char wish[] = "Prefer: server-timing";
+	static const char prefer[] = "Prefer: server-timing";
 	struct rest *rest = *state;
 
-	expect(rest, "PUT", wish, 201, "queue;dur=");
+	expect(rest, "PUT", prefer, 201, "queue;dur=");
 	for (int i = 0; i < 3; i++) {
-		expect(rest, "GET", wish, 200, "total;dur=");
+		expect(rest, "GET", prefer, 200, "total;dur=");
 		expect(rest, "GET", NULL, 200, NULL);
-		expect(rest, "HEAD", wish, 200, "total;dur=");
+		expect(rest, "HEAD", prefer, 200, "total;dur=");
 		expect(rest, "PUT", NULL, 204, NULL);
-		expect(rest, "PUT", wish, 204, "queue;dur=");
+		expect(rest, "PUT", prefer, 204, "queue;dur=");
 	}
 }

@@ -18,8 +18,8 @@ enum { TEXT_BYTES = 512, REMOVAL_MS = 10000 };
 /* The callers, and the letters that stand for them in the table. */
 static const struct caller {
 	char letter;
-	const char *token; /* NULL: none */
-	const char *right; /* NULL: the token is not in the file */
+	const char *token;	/* NULL: none */
+	const char *permission; /* NULL: the token is not in the file */
 	const char *prefix;
 } callers[] = {
 	{'-', NULL, NULL, ""},
@@ -102,13 +102,13 @@ static void write_file(const struct guarded *guarded, char letter)
 	assert_non_null(file);
 	for (size_t i = 0; i < CALLERS; i++) {
 		uint8_t digest[ARY_SHA256_BYTES];
-		enum ary_right right;
+		enum ary_permission permission;
 
-		if (callers[i].right == NULL || callers[i].letter == letter)
+		if (callers[i].permission == NULL || callers[i].letter == letter)
 			continue;
-		assert_true(ary_right_find(ary_bytes_of(callers[i].right), &right));
+		assert_true(ary_permission_find(ary_bytes_of(callers[i].permission), &permission));
 		ary_sha256(ary_bytes_of(callers[i].token), digest);
-		assert_true(ary_tokens_append_line(&text, ary_bytes_of("name"), right, digest,
+		assert_true(ary_tokens_append_line(&text, ary_bytes_of("name"), permission, digest,
 						   ary_bytes_of(callers[i].prefix)));
 	}
 	assert_int_equal(fwrite(text.data, 1, text.size, file), text.size);
@@ -200,7 +200,7 @@ static int setup(void **state)
 /* The messages of the server include a line for each request. */
 static void expect_no_token_in_messages(const struct guarded *guarded)
 {
-	FILE *file = fopen(guarded->rest->node->messages, "r");
+	FILE *file = fopen(guarded->rest->server->messages, "r");
 	char line[4096];
 	size_t count = 0;
 
@@ -217,7 +217,7 @@ static int teardown(void **state)
 {
 	struct guarded *guarded = *state;
 
-	assert_int_equal(node_stop(guarded->rest->node), 0);
+	assert_int_equal(server_stop(guarded->rest->server), 0);
 	expect_no_token_in_messages(guarded);
 	rest_end(guarded->rest);
 	tmpdir_remove(&guarded->dir);
@@ -267,7 +267,7 @@ static void try_operation(const struct guarded *guarded, const char *method, con
 	for (size_t i = 0; i < CALLERS; i++) {
 		const struct caller *caller = &callers[i];
 		long status = ask(guarded, caller, upper, row->target, body_of(method, path));
-		long refusal = caller->right != NULL ? 403 : 401;
+		long refusal = caller->permission != NULL ? 403 : 401;
 		bool is_open = strchr(row->who, caller->letter) != NULL;
 
 		printf(" %c:%ld", caller->letter, status);
@@ -380,7 +380,7 @@ TEST(reset_is_for_own_keys)
 	struct stream stream;
 	const char *line;
 
-	stream_open(&stream, guarded->rest->node->port, "/changes?after=99999999",
+	stream_open(&stream, guarded->rest->server->port, "/changes?after=99999999",
 		    "Authorization: Bearer token-to-read-in\r\n");
 	assert_int_equal(stream.status, 200);
 	line = stream_next(&stream, WIRE_TIMEOUT_MS);
@@ -394,12 +394,12 @@ TEST(reset_is_for_own_keys)
 
 static void expect_cut_off(struct stream *stream)
 {
-	long long start_ms = node_now_ms();
+	long long start_ms = test_now_ms();
 	const char *line;
 
 	while ((line = stream_next(stream, REMOVAL_MS)) != NULL)
 		assert_null(strstr(line, "unseen"));
-	assert_true(node_now_ms() - start_ms < REMOVAL_MS);
+	assert_true(test_now_ms() - start_ms < REMOVAL_MS);
 	assert_false(stream->is_complete);
 	stream_close(stream);
 }
@@ -410,7 +410,7 @@ TEST(streams_of_a_removed_token_end)
 	static const char event_field[] = "Authorization: Basic eDp0b2tlbi10by1yZWFkLWlu\r\n"
 					  "Accept: text/event-stream\r\n";
 	const struct guarded *guarded = *state;
-	int port = guarded->rest->node->port;
+	int port = guarded->rest->server->port;
 	struct stream lines, events, other;
 
 	stream_open(&lines, port, "/changes?follow&after=now", field);
@@ -439,21 +439,21 @@ TEST(streams_of_a_removed_token_end)
 TEST(bad_file_is_reported_and_ignored)
 {
 	const struct guarded *guarded = *state;
-	char *text = node_read_messages(guarded->rest->node);
+	char *text = server_read_messages(guarded->rest->server);
 	FILE *file = fopen(guarded->path, "w");
 
 	assert_non_null(file);
 	fputs("name read token-to-read-in\n", file);
 	assert_int_equal(fclose(file), 0);
 	for (int i = 0; i < 200 && strstr(text, "event=tokens_refused") == NULL; i++) {
-		node_sleep_ms(50);
+		test_sleep_ms(50);
 		free(text);
-		text = node_read_messages(guarded->rest->node);
+		text = server_read_messages(guarded->rest->server);
 	}
 	assert_non_null(strstr(text, "event=tokens_refused error=\"line 1: "));
 	free(text);
 	assert_int_equal(remove(guarded->path), 0);
-	node_sleep_ms(1500);
+	test_sleep_ms(1500);
 	expect(guarded, 'r', "GET", "/keys/in/key", NULL, 200);
 	expect(guarded, '-', "GET", "/keys/in/key", NULL, 401);
 }

@@ -157,11 +157,11 @@ static void *audit(void *context)
 
 	do {
 		struct client_reply reply;
-		bool is_right = client_ask(own->client, "GET", "/changes?prefix=account/", NULL,
-					   &reply) == 200 &&
-				sum_of(&reply) == SUM;
+		bool is_correct = client_ask(own->client, "GET", "/changes?prefix=account/", NULL,
+					     &reply) == 200 &&
+				  sum_of(&reply) == SUM;
 
-		atomic_fetch_add(is_right ? &work->marks : &work->wrong, 1);
+		atomic_fetch_add(is_correct ? &work->marks : &work->wrong, 1);
 		client_reply_release(&reply);
 	} while (!atomic_load(&work->is_done));
 	return NULL;
@@ -200,7 +200,7 @@ TEST(transfers_keep_the_sum)
 
 	open_accounts(rest->client);
 	for (unsigned i = 0; i <= CLIENTS; i++) {
-		clients[i] = (struct transfer_client){.client = client_create(rest->node->port),
+		clients[i] = (struct transfer_client){.client = client_create(rest->server->port),
 						      .work = &work,
 						      .random = i};
 		assert_non_null(clients[i].client);
@@ -220,8 +220,8 @@ TEST(transfers_keep_the_sum)
 	assert_int_equal(work.made, TRANSFERS);
 	assert_true(work.marks > 0);
 	expect_sum(rest->client);
-	node_kill(rest->node);
-	node_restart(rest->node);
+	server_kill(rest->server);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	expect_sum(rest->client);
 }

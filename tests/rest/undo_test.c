@@ -101,7 +101,7 @@ TEST_WITH(acknowledged_writes_stay, rest_setup, rest_teardown)
 	char target[64];
 
 	assert_non_null(crowd);
-	crowd->port = rest->node->port;
+	crowd->port = rest->server->port;
 	fill(rest);
 	snprintf(target, sizeof(target), "/changes?undo=%llu", last_change(rest));
 	rest_expect(rest, "DELETE", "/keys?prefix=notes/", 200);
@@ -143,11 +143,11 @@ TEST(long_reply_breaks_off)
 	snprintf(text, sizeof(text), "GET /changes?undo=%llu HTTP/1.1\r\nHost: h\r\n\r\n",
 		 last_change(rest));
 	rest_expect(rest, "DELETE", "/keys?prefix=large/", 200);
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 	assert_true(fd >= 0 && wire_send(fd, text, strlen(text)));
 	assert_int_equal(read(fd, text, 15), 15);
 	assert_memory_equal(text, "HTTP/1.1 200 OK", 15);
-	assert_int_equal(node_stop(rest->node), 0);
+	assert_int_equal(server_stop(rest->server), 0);
 	while ((size = read(fd, bytes, LARGE_BYTES)) > 0) {
 		total += (size_t)size;
 		bytes[size] = '\0';

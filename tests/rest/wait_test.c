@@ -14,7 +14,7 @@ GROUP(rest_setup, rest_teardown);
 /* Sends a GET of TARGET that wants to wait for SECONDS. */
 static int ask(struct rest *rest, const char *target, int seconds, const char *headers)
 {
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 	char request[300];
 
 	assert_true(fd >= 0);
@@ -145,7 +145,7 @@ TEST(changes_are_waited_for)
 	struct rest *rest = *state;
 	struct stream stream;
 
-	stream_open(&stream, rest->node->port, "/changes?after=now&prefix=job/",
+	stream_open(&stream, rest->server->port, "/changes?after=now&prefix=job/",
 		    "Prefer: wait=50\r\n");
 	assert_int_equal(stream.status, 200);
 	changes_put(rest, "other", "1");
@@ -154,10 +154,10 @@ TEST(changes_are_waited_for)
 	changes_expect(&stream, "Set", "job/1");
 	changes_expect(&stream, "Mark", NULL);
 	changes_expect_end(&stream);
-	stream_open(&stream, rest->node->port, "/changes?after=now", "Prefer: wait=1\r\n");
+	stream_open(&stream, rest->server->port, "/changes?after=now", "Prefer: wait=1\r\n");
 	changes_expect(&stream, "Mark", NULL);
 	changes_expect_end(&stream);
-	stream_open(&stream, rest->node->port, "/changes?prefix=job/", "Prefer: wait=50\r\n");
+	stream_open(&stream, rest->server->port, "/changes?prefix=job/", "Prefer: wait=50\r\n");
 	changes_expect(&stream, "Set", "job/1");
 	changes_expect(&stream, "Mark", NULL);
 	changes_expect_end(&stream);
@@ -191,13 +191,13 @@ static void write_on(void *context)
 TEST(other_keys_do_not_end_the_wait)
 {
 	struct rest *rest = *state;
-	struct writer writer = {.port = rest->node->port};
+	struct writer writer = {.port = rest->server->port};
 	struct stream stream;
 
 	assert_int_equal(ary_thread_start(&writer.thread, "writer", write_on, &writer, NULL),
 			 ARY_OK);
 	for (int i = 0; i < 8; i++) {
-		stream_open(&stream, rest->node->port, "/changes?after=now&prefix=quiet/",
+		stream_open(&stream, rest->server->port, "/changes?after=now&prefix=quiet/",
 			    "Prefer: wait=50\r\n");
 		assert_null(stream_next(&stream, CHANGES_SILENCE_MS));
 		changes_put(rest, "quiet/1", "1");

@@ -17,7 +17,7 @@ GROUP(rest_setup, rest_teardown);
 static void open_events(struct rest *rest, const char *target, const char *headers,
 			struct stream *stream)
 {
-	stream_open(stream, rest->node->port, target, headers);
+	stream_open(stream, rest->server->port, target, headers);
 	assert_int_equal(stream->status, 200);
 	assert_non_null(strstr(stream->head, "Content-Type: text/event-stream\r"));
 	assert_non_null(strstr(stream->head, "X-Accel-Buffering: no\r"));
@@ -132,7 +132,7 @@ TEST(long_value_is_left_out_of_events_only)
 }
 
 /* Waits until the server has noticed that a watcher has gone, and nobody is left. */
-static void wait_for_place(struct rest *rest)
+static void wait_for_slot(struct rest *rest)
 {
 	long status;
 
@@ -151,16 +151,16 @@ TEST(full_table_sends_clients_away)
 
 	changes_open(rest, "/changes?follow", &first);
 	changes_expect(&first, "Mark", NULL);
-	stream_open(&second, rest->node->port, "/changes", "");
+	stream_open(&second, rest->server->port, "/changes", "");
 	assert_int_equal(second.status, 503);
 	assert_non_null(strstr(second.head, "\nRetry-After: "));
 	stream_close(&second);
-	stream_open(&second, rest->node->port, "/changes", AS_BROWSER);
+	stream_open(&second, rest->server->port, "/changes", AS_BROWSER);
 	assert_int_equal(second.status, 200);
 	assert_memory_equal(second.head + strlen("HTTP/1.1 200 OK\r"), "\n", 1);
 	stream_close(&second);
 	stream_close(&first);
-	wait_for_place(rest);
+	wait_for_slot(rest);
 	rest_end(rest);
 }
 
@@ -210,7 +210,7 @@ TEST(client_that_reads_nothing_is_cut_off)
 		assert_true(rest_flight_bytes(rest) < 4 * SIZE);
 	}
 	rest_expect_flight(rest, 0);
-	wait_for_place(rest);
+	wait_for_slot(rest);
 	while (stream_next(&stream, WIRE_TIMEOUT_MS) != NULL)
 		continue;
 	assert_false(stream.is_complete);

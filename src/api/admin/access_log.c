@@ -89,7 +89,7 @@ void ary_access_log_add(struct ary_access_log *log, const struct ary_call *call,
 	PUT(log, "level=info event=request id=");
 	put_word(log, call->request_id);
 	PUT(log, " who=");
-	put_word(log, ary_permit_who(call->permit));
+	put_word(log, ary_grant_name(call->grant));
 	PUT(log, " method=");
 	put(log, ary_bytes_of(ary_method_name(call->method)));
 	PUT(log, " target=\"");
@@ -107,7 +107,7 @@ void ary_access_log_add(struct ary_access_log *log, const struct ary_call *call,
 	PUT(log, "\n");
 }
 
-void ary_access_log_refuse(const char *client, const char *reason)
+void ary_access_log_refusal(const char *client, const char *reason)
 {
 	char line[LINE_BYTES_MAX];
 	char quoted[ARY_DIAG_QUOTED_BYTES];

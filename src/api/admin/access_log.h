@@ -28,7 +28,7 @@ void ary_access_log_add(struct ary_access_log *log, const struct ary_call *call,
 
 /* Writes a line for the client with the numeric address CLIENT (empty: unknown), who was refused
  * before there was a request. */
-void ary_access_log_refuse(const char *client, const char *reason);
+void ary_access_log_refusal(const char *client, const char *reason);
 
 /* Writes the lines that were added. */
 void ary_access_log_flush(struct ary_access_log *log);

@@ -30,7 +30,7 @@ enum ary_step ary_admin_compact_progress(struct ary_api *api, struct ary_call *c
 					   "compaction %llu was cancelled before it began, or was "
 					   "long ago, or the server has restarted since",
 					   (unsigned long long)run);
-	ary_answer_with_compaction(&call->response, 200, &report);
+	ary_report_write_compaction(&call->response, 200, &report);
 	return ARY_STEP_RESPOND;
 }
 
@@ -59,7 +59,7 @@ static enum ary_step compact_async(struct ary_api *api, struct ary_call *call)
 	/* Another client may have cancelled it already. */
 	if (!ary_store_compaction_find(store, run, &report))
 		ary_store_compaction_report(store, &report);
-	ary_answer_with_compaction(&call->response, 202, &report);
+	ary_report_write_compaction(&call->response, 202, &report);
 	ary_response_field(&call->response, "Location", "%.*s/compact?run=%llu", (int)prefix.size,
 			   (const char *)prefix.data, (unsigned long long)run);
 	ary_response_constant(&call->response, "Preference-Applied", "respond-async");
@@ -92,7 +92,7 @@ void ary_admin_compact_finish(struct ary_api *api, struct ary_call *call)
 
 	(void)api;
 	if (report->status == ARY_OK)
-		ary_answer_with_compaction(&call->response, 200, report);
+		ary_report_write_compaction(&call->response, 200, report);
 	else
 		(void)ary_problem_respond_status(call, report->status, &report->error);
 }
@@ -101,11 +101,11 @@ void ary_admin_compact_finish(struct ary_api *api, struct ary_call *call)
 enum ary_step ary_admin_compact_cancel(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_store *store = ary_api_store(api);
-	bool runs = ary_store_compact_cancel(store);
+	bool is_running = ary_store_compact_cancel(store);
 	struct ary_compaction_report report;
 
 	ary_store_compaction_report(store, &report);
-	ary_answer_with_compaction(&call->response, runs ? 202 : 200, &report);
+	ary_report_write_compaction(&call->response, is_running ? 202 : 200, &report);
 	return ARY_STEP_RESPOND;
 }
 
@@ -115,7 +115,7 @@ enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call)
 	struct ary_stats stats;
 
 	ary_store_stats(ary_api_store(api), &stats);
-	ary_answer_with_stats(&call->response, api->options.version, &stats, &flight_bytes);
+	ary_report_write_stats(&call->response, api->options.version, &stats, &flight_bytes);
 	return ARY_STEP_RESPOND;
 }
 
@@ -170,7 +170,7 @@ static enum ary_step respond(struct ary_call *call, struct report *report)
 	return ARY_STEP_RESPOND;
 }
 
-enum ary_step ary_health_live(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_admin_livez(struct ary_api *api, struct ary_call *call)
 {
 	struct report report = begin_report(call);
 
@@ -206,9 +206,9 @@ static void check_store(struct ary_api *api, struct report *report)
 	add_check(report, "replay", NULL);
 	add_check(report, "log", status == ARY_OK || status == ARY_NO_SPACE ? NULL : err.text);
 	add_check(report, "disk", status == ARY_NO_SPACE ? err.text : NULL);
-	if (ary_places_exist(ary_api_store(api)))
+	if (ary_placements_exist(ary_api_store(api)))
 		add_check(report, "places",
-			  ary_places_are_known(ary_api_store(api)) ? NULL : ARY_PLACES_HINT);
+			  ary_placements_are_known(ary_api_store(api)) ? NULL : ARY_PLACEMENT_HINT);
 }
 
 /* Reports the check of the other machines, if there are any. False: until they are there, this one
@@ -216,7 +216,7 @@ static void check_store(struct ary_api *api, struct report *report)
 static bool check_cluster(struct ary_api *api, struct report *report)
 {
 	struct ary_error err;
-	bool is_ready = ary_cluster_ready(api, &err) == ARY_OK;
+	bool is_ready = ary_admin_cluster_ready(api, &err) == ARY_OK;
 
 	if (api->cluster != NULL)
 		add_check(report, "cluster", is_ready ? NULL : err.text);
@@ -224,17 +224,17 @@ static bool check_cluster(struct ary_api *api, struct report *report)
 }
 
 /* Names the machines whose clocks differ. This one is ready all the same. */
-static void add_clocks(struct ary_api *api, struct report *report)
+static void add_clock_skew(struct ary_api *api, struct report *report)
 {
 	struct ary_cluster_state state;
 
 	if (api->cluster == NULL)
 		return;
 	ary_cluster_describe(api->cluster, &state);
-	for (size_t place = 0; place < state.count; place++) {
-		const struct ary_cluster_member *member = &state.members[place];
+	for (size_t peer = 0; peer < state.count; peer++) {
+		const struct ary_cluster_member *member = &state.members[peer];
 
-		if (!ary_answer_clock_is_off(member))
+		if (!ary_report_has_clock_skew(member))
 			continue;
 		if (!ary_buf_printf(&report->text,
 				    "[!]clock of %s is %.3f s %s that of this machine\n",
@@ -244,7 +244,7 @@ static void add_clocks(struct ary_api *api, struct report *report)
 	}
 }
 
-enum ary_step ary_health_ready(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_admin_readyz(struct ary_api *api, struct ary_call *call)
 {
 	bool draining = ary_api_phase(api) == ARY_PHASE_DRAINING;
 	struct report report = begin_report(call);
@@ -253,7 +253,7 @@ enum ary_step ary_health_ready(struct ary_api *api, struct ary_call *call)
 		check_store(api, &report);
 	if (check_cluster(api, &report) && !has_store)
 		check_replay(api, &report);
-	add_clocks(api, &report);
+	add_clock_skew(api, &report);
 	add_check(&report, "drain", draining ? "the server is stopping" : NULL);
 	return respond(call, &report);
 }

@@ -13,7 +13,7 @@ void ary_admin_compact_finish(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_admin_compact_cancel(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_admin_compact_progress(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call);
-enum ary_step ary_health_live(struct ary_api *api, struct ary_call *call);
-enum ary_step ary_health_ready(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_admin_livez(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_admin_readyz(struct ary_api *api, struct ary_call *call);
 
 #endif

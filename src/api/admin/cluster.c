@@ -18,46 +18,46 @@ void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster)
 
 /* ---- Writing ---- */
 
-static json_t *address_of(const struct ary_cluster_state *state, size_t place)
+static json_t *address_of(const struct ary_cluster_state *state, size_t peer)
 {
-	return place < state->count ? json_string(state->members[place].address) : json_null();
+	return peer < state->count ? json_string(state->members[peer].address) : json_null();
 }
 
-int64_t ary_answer_lag(const struct ary_cluster_state *state, size_t place)
+int64_t ary_report_lag(const struct ary_cluster_state *state, size_t peer)
 {
-	uint64_t most = state->leader < state->count ? state->members[state->leader].seq : 0;
-	uint64_t seq = state->members[place].seq;
+	uint64_t leader_seq = state->leader < state->count ? state->members[state->leader].seq : 0;
+	uint64_t seq = state->members[peer].seq;
 
-	if (most == 0 || seq == 0)
+	if (leader_seq == 0 || seq == 0)
 		return -1;
-	return most > seq ? (int64_t)(most - seq) : 0;
+	return leader_seq > seq ? (int64_t)(leader_seq - seq) : 0;
 }
 
-bool ary_answer_clock_is_off(const struct ary_cluster_member *member)
+bool ary_report_has_clock_skew(const struct ary_cluster_member *member)
 {
 	return member->is_connected && member->has_clock &&
 	       llabs(member->ahead_ms) >= ARY_CLOCK_OFF_MS;
 }
 
-const char *ary_answer_role(const struct ary_cluster_state *state, size_t place)
+const char *ary_report_role(const struct ary_cluster_state *state, size_t peer)
 {
-	if (place == state->self && state->is_removed)
+	if (peer == state->self && state->is_removed)
 		return "removed";
-	if (place == state->leader)
+	if (peer == state->leader)
 		return "leader";
-	if (state->members[place].is_copy)
+	if (state->members[peer].is_learner)
 		return "copy";
-	return state->members[place].is_voter || state->is_forming ? "follower" : "joining";
+	return state->members[peer].is_voter || state->is_forming ? "follower" : "joining";
 }
 
-static json_t *describe(const struct ary_cluster_state *state, size_t place)
+static json_t *describe(const struct ary_cluster_state *state, size_t peer)
 {
-	const struct ary_cluster_member *member = &state->members[place];
-	int64_t lag = ary_answer_lag(state, place);
+	const struct ary_cluster_member *member = &state->members[peer];
+	int64_t lag = ary_report_lag(state, peer);
 	json_t *root = json_object();
 
 	ary_json_set(&root, "address", json_string(member->address));
-	ary_json_set(&root, "role", json_string(ary_answer_role(state, place)));
+	ary_json_set(&root, "role", json_string(ary_report_role(state, peer)));
 	ary_json_set(&root, "connected", json_boolean(member->is_connected));
 	ary_json_set(&root, "seq",
 		     member->seq > 0 ? json_integer((json_int_t)member->seq) : json_null());
@@ -72,13 +72,13 @@ static json_t *describe(const struct ary_cluster_state *state, size_t place)
 	return root;
 }
 
-void ary_answer_with_cluster(struct ary_response *response, const struct ary_cluster_state *state)
+void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state)
 {
 	json_t *root = json_object();
 	json_t *members = json_array();
 
-	for (size_t place = 0; place < state->count; place++) {
-		if (json_array_append_new(members, describe(state, place)) == 0)
+	for (size_t peer = 0; peer < state->count; peer++) {
+		if (json_array_append_new(members, describe(state, peer)) == 0)
 			continue;
 		json_decref(members);
 		members = NULL;
@@ -91,7 +91,7 @@ void ary_answer_with_cluster(struct ary_response *response, const struct ary_clu
 	ary_response_constant(response, "Cache-Control", "no-store");
 }
 
-enum ary_step ary_cluster_get(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_cluster_state state;
 
@@ -100,7 +100,7 @@ enum ary_step ary_cluster_get(struct ary_api *api, struct ary_call *call)
 			call, ARY_PROBLEM_NO_SUCH_RESOURCE,
 			"the store is on this machine only; with --peers, several share it");
 	ary_cluster_describe(api->cluster, &state);
-	ary_answer_with_cluster(&call->response, &state);
+	ary_report_write_cluster(&call->response, &state);
 	return ARY_STEP_RESPOND;
 }
 
@@ -108,18 +108,18 @@ enum ary_step ary_cluster_get(struct ary_api *api, struct ary_call *call)
 
 /* A machine that has missed writes for longer is not ready. Reads wait as long for them by default,
  * and then fail. */
-enum { LATE_MS_MAX = 2000 };
+enum { LAG_MS_MAX = 2000 };
 
 /* Fails with TEXT, and names the machines that are not there. FULL: those whose disks are full. */
-static enum ary_status fail_naming(const struct ary_cluster_state *state, const char *text,
-				   bool full, struct ary_error *err)
+static enum ary_status fail_with_nodes(const struct ary_cluster_state *state, const char *text,
+				       bool full, struct ary_error *err)
 {
 	const char *label = full ? "; full disks:" : "; missing:";
 	char names[ARY_ERROR_TEXT_BYTES / 2] = "";
 	size_t size = 0;
 
-	for (size_t place = 0; place < state->count && size < sizeof(names); place++) {
-		const struct ary_cluster_member *member = &state->members[place];
+	for (size_t peer = 0; peer < state->count && size < sizeof(names); peer++) {
+		const struct ary_cluster_member *member = &state->members[peer];
 
 		if (full ? member->is_full : !member->is_connected)
 			size += (size_t)snprintf(names + size, sizeof(names) - size, " %s",
@@ -134,10 +134,10 @@ static bool has_full_disk(const struct ary_cluster_state *state)
 }
 
 /* Says why this machine cannot take a write now, or answer a read in time. */
-static enum ary_status check_work(const struct ary_cluster_state *state, struct ary_error *err)
+static enum ary_status check_can_serve(const struct ary_cluster_state *state, struct ary_error *err)
 {
 	/* The leader itself reports a full disk as its own. */
-	if (state->obstacle == ARY_OBSTACLE_LEADER_FULL && state->leader != state->self)
+	if (state->stall == ARY_STALL_LEADER_FULL && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
 				"the disk of the leader, %s, is full; deletes are still taken",
 				state->members[state->leader].address);
@@ -145,15 +145,15 @@ static enum ary_status check_work(const struct ary_cluster_state *state, struct 
 	if (has_full_disk(state) && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
 				"the disk of this machine is full, so it gets no more writes");
-	if (state->late_ms > LATE_MS_MAX)
+	if (state->lag_ms > LAG_MS_MAX)
 		return ary_fail(err, ARY_BUSY, "this machine lacks writes of %llu seconds ago",
-				(unsigned long long)state->late_ms / 1000);
-	return state->obstacle == ARY_OBSTACLE_UNCONFIRMED
-		       ? fail_naming(state, "most machines do not confirm writes", true, err)
+				(unsigned long long)state->lag_ms / 1000);
+	return state->stall == ARY_STALL_NO_QUORUM
+		       ? fail_with_nodes(state, "most machines do not confirm writes", true, err)
 		       : ARY_OK;
 }
 
-enum ary_status ary_cluster_ready(struct ary_api *api, struct ary_error *err)
+enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *err)
 {
 	struct ary_cluster_state state;
 
@@ -161,8 +161,8 @@ enum ary_status ary_cluster_ready(struct ary_api *api, struct ary_error *err)
 		return ARY_OK;
 	ary_cluster_describe(api->cluster, &state);
 	if (state.is_forming)
-		return fail_naming(&state, "a new cluster begins when all machines are there",
-				   false, err);
+		return fail_with_nodes(&state, "a new cluster begins when all machines are there",
+				       false, err);
 	if (state.is_copying)
 		return ary_fail(err, ARY_BUSY, "the store is being copied from another machine");
 	if (state.is_removed)
@@ -171,12 +171,13 @@ enum ary_status ary_cluster_ready(struct ary_api *api, struct ary_error *err)
 	if (atomic_load(&api->replica) == NULL)
 		return ARY_OK;
 	if (state.leader == SIZE_MAX)
-		return fail_naming(&state,
-				   has_full_disk(&state) ? "no machine leads, and this one cannot "
-							   "vote, because its disk is full"
-							 : "no machine leads",
-				   false, err);
-	return check_work(&state, err);
+		return fail_with_nodes(&state,
+				       has_full_disk(&state)
+					       ? "no machine leads, and this one cannot "
+						 "vote, because its disk is full"
+					       : "no machine leads",
+				       false, err);
+	return check_can_serve(&state, err);
 }
 
 /* ---- Reading ---- */
@@ -214,37 +215,37 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 	const char *version = json_string_value(json_object_get(object, "version"));
 	if (version != NULL && strlen(version) < sizeof(member->version))
 		memcpy(member->version, version, strlen(version) + 1);
-	member->is_copy = strcmp(role_of(object), "copy") == 0;
-	member->is_voter = !member->is_copy && strcmp(role_of(object), "joining") != 0;
+	member->is_learner = strcmp(role_of(object), "copy") == 0;
+	member->is_voter = !member->is_learner && strcmp(role_of(object), "joining") != 0;
 	memcpy(member->address, address, strlen(address) + 1);
 	return true;
 }
 
 /* Returns the place of the member whose address ROOT has under NAME; SIZE_MAX: none. */
-static size_t place_of(const json_t *root, const char *name, const struct ary_cluster_state *state)
+static size_t peer_of(const json_t *root, const char *name, const struct ary_cluster_state *state)
 {
 	const char *address = json_string_value(json_object_get(root, name));
 
-	for (size_t place = 0; address != NULL && place < state->count; place++) {
-		if (strcmp(state->members[place].address, address) == 0)
-			return place;
+	for (size_t peer = 0; address != NULL && peer < state->count; peer++) {
+		if (strcmp(state->members[peer].address, address) == 0)
+			return peer;
 	}
 	return SIZE_MAX;
 }
 
-enum ary_status ary_answer_cluster(struct ary_bytes body, struct ary_cluster_state *out,
-				   struct ary_error *err)
+enum ary_status ary_report_read_cluster(struct ary_bytes body, struct ary_cluster_state *out,
+					struct ary_error *err)
 {
 	json_t *root = ary_fields_load(body, JSON_REJECT_DUPLICATES, NULL);
 	const json_t *members = json_object_get(root, "members");
 	struct ary_cluster_state state = {.count = json_array_size(members)};
 	bool is_good = state.count > 0 && state.count <= ARY_MEMBERS_MAX;
 
-	for (size_t place = 0; is_good && place < state.count; place++)
-		is_good = read_member(json_array_get(members, place), &state.members[place]);
+	for (size_t peer = 0; is_good && peer < state.count; peer++)
+		is_good = read_member(json_array_get(members, peer), &state.members[peer]);
 	if (is_good) {
-		state.leader = place_of(root, "leader", &state);
-		state.self = place_of(root, "self", &state);
+		state.leader = peer_of(root, "leader", &state);
+		state.self = peer_of(root, "self", &state);
 		state.is_removed =
 			state.self != SIZE_MAX &&
 			strcmp(role_of(json_array_get(members, state.self)), "removed") == 0;

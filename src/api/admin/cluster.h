@@ -7,10 +7,10 @@
 #include "api/api.h"
 
 /* The handler; see struct ary_action. */
-enum ary_step ary_cluster_get(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call);
 
 /* Whether this machine can serve requests now, as far as other machines matter. BUSY: ERR says what
  * is in the way. On one machine always OK. */
-enum ary_status ary_cluster_ready(struct ary_api *api, struct ary_error *err);
+enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *err);
 
 #endif

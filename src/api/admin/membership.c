@@ -14,19 +14,19 @@
 
 /* The parameters of the request. */
 struct change {
-	struct ary_member_wish wish;
+	struct ary_membership_request request;
 	struct ary_buf address;
 	struct ary_buf successor;
 };
 
-static const char *const names[ARY_MEMBER_ADD_COPY] = {
+static const char *const names[ARY_MEMBER_ADD_LEARNER] = {
 	[ARY_MEMBER_ADD] = "add",
 	[ARY_MEMBER_REMOVE] = "remove",
 	[ARY_MEMBER_REPLACE] = "replace",
-	[ARY_MEMBER_LEAD] = "lead",
+	[ARY_MEMBER_TRANSFER_LEADER] = "lead",
 };
 
-static void end_change(void *work)
+static void free_change(void *work)
 {
 	struct change *change = work;
 
@@ -35,36 +35,36 @@ static void end_change(void *work)
 	free(change);
 }
 
-/* What is to be changed. ARY_MEMBER_CHANGES: the parameters do not say exactly one thing. */
-static enum ary_member_change find_kind(struct ary_call *call)
+/* What is to be changed. ARY_MEMBER_OPS: the parameters do not say exactly one thing. */
+static enum ary_member_op find_kind(struct ary_call *call)
 {
-	enum ary_member_change found = ARY_MEMBER_CHANGES;
+	enum ary_member_op found = ARY_MEMBER_OPS;
 	unsigned count = 0;
 
-	for (unsigned kind = 0; kind < ARY_MEMBER_ADD_COPY; kind++) {
+	for (unsigned kind = 0; kind < ARY_MEMBER_ADD_LEARNER; kind++) {
 		if (!ary_query_has(call, names[kind]))
 			continue;
-		found = (enum ary_member_change)kind;
+		found = (enum ary_member_op)kind;
 		count++;
 	}
 	return count == 1 && ary_query_has(call, "by") == (found == ARY_MEMBER_REPLACE) &&
 			       (found == ARY_MEMBER_ADD || !ary_query_has(call, "copy"))
 		       ? found
-		       : ARY_MEMBER_CHANGES;
+		       : ARY_MEMBER_OPS;
 }
 
-enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_admin_membership(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_member_change kind = find_kind(call);
+	enum ary_member_op kind = find_kind(call);
 	struct ary_write *write = &call->write;
 	bool is_copy;
 
 	if (api->cluster == NULL)
-		return ary_cluster_get(api, call);
+		return ary_admin_cluster(api, call);
 	if (atomic_load(&api->replica) == NULL)
 		return ary_problem_respond(call, ARY_PROBLEM_NO_LEADER,
 					   "this machine does not belong to a cluster yet");
-	if (kind == ARY_MEMBER_CHANGES)
+	if (kind == ARY_MEMBER_OPS)
 		return ary_problem_respond(
 			call, ARY_PROBLEM_INVALID_PARAMETER,
 			"the request needs one of ?add=HOST:PORT[&copy], ?remove=HOST:PORT, "
@@ -76,26 +76,26 @@ enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call)
 	if (change == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = change;
-	call->end_work = end_change;
-	change->wish.change = is_copy ? ARY_MEMBER_ADD_COPY : kind;
+	call->free_work = free_change;
+	change->request.op = is_copy ? ARY_MEMBER_ADD_LEARNER : kind;
 	*write = (struct ary_write){
 		.op = ARY_WRITE_MEMBERS,
-		.wish = &change->wish,
+		.membership = &change->request,
 		.done = ary_call_wake_on_write,
 		.context = call,
 	};
-	step = ary_query_text(call, names[kind], &change->address, &change->wish.address);
+	step = ary_query_text(call, names[kind], &change->address, &change->request.address);
 	if (step == ARY_STEP_GO_ON && kind == ARY_MEMBER_REPLACE)
-		step = ary_query_text(call, "by", &change->successor, &change->wish.successor);
+		step = ary_query_text(call, "by", &change->successor, &change->request.successor);
 	return step == ARY_STEP_GO_ON ? ARY_STEP_PARK : step;
 }
 
-void ary_cluster_launch_change(struct ary_api *api, struct ary_call *call)
+void ary_admin_membership_launch(struct ary_api *api, struct ary_call *call)
 {
 	ary_replica_propose(atomic_load(&api->replica), &call->write);
 }
 
-void ary_cluster_finish_change(struct ary_api *api, struct ary_call *call)
+void ary_admin_membership_finish(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_write *write = &call->write;
 	struct ary_cluster_state state;
@@ -103,7 +103,7 @@ void ary_cluster_finish_change(struct ary_api *api, struct ary_call *call)
 	switch (write->status) {
 	case ARY_OK:
 		ary_cluster_describe(api->cluster, &state);
-		ary_answer_with_cluster(&call->response, &state);
+		ary_report_write_cluster(&call->response, &state);
 		call->response.status = 202;
 		return;
 	case ARY_CONFLICT:

@@ -7,8 +7,8 @@
 #include "api/api.h"
 
 /* Handlers; see struct ary_action. */
-enum ary_step ary_cluster_change(struct ary_api *api, struct ary_call *call);
-void ary_cluster_launch_change(struct ary_api *api, struct ary_call *call);
-void ary_cluster_finish_change(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_admin_membership(struct ary_api *api, struct ary_call *call);
+void ary_admin_membership_launch(struct ary_api *api, struct ary_call *call);
+void ary_admin_membership_finish(struct ary_api *api, struct ary_call *call);
 
 #endif

@@ -63,7 +63,7 @@ static const struct {
 	const char *type;
 	const char *help;
 	size_t offset;
-} figures[] = {
+} store_metrics[] = {
 	{"aryavarth_keys", "gauge", "Keys that have a value.", offsetof(struct ary_stats, keys)},
 	{"aryavarth_seq", "gauge", "Number of the last write.", offsetof(struct ary_stats, seq)},
 	{"aryavarth_log_bytes", "gauge", "Size of all logs.",
@@ -88,11 +88,12 @@ static void add_store(struct report *report, struct ary_store *store)
 	struct ary_stats stats;
 
 	ary_store_stats(store, &stats);
-	for (size_t i = 0; i < sizeof(figures) / sizeof(figures[0]); i++) {
+	for (size_t i = 0; i < sizeof(store_metrics) / sizeof(store_metrics[0]); i++) {
 		uint64_t number;
 
-		memcpy(&number, (const char *)&stats + figures[i].offset, sizeof(number));
-		add(report, figures[i].name, figures[i].type, figures[i].help, number);
+		memcpy(&number, (const char *)&stats + store_metrics[i].offset, sizeof(number));
+		add(report, store_metrics[i].name, store_metrics[i].type, store_metrics[i].help,
+		    number);
 	}
 	add(report, "aryavarth_read_only", "gauge",
 	    "1: the store takes no more writes until it is started again.", stats.read_only);
@@ -121,12 +122,12 @@ static void add_lags(struct report *report, const struct ary_cluster_state *stat
 {
 	begin(report, "aryavarth_cluster_lag_records", "gauge",
 	      "Records that a member lacks. Only the leader has this figure.");
-	for (size_t place = 0; place < state->count; place++) {
-		int64_t lag = ary_answer_lag(state, place);
+	for (size_t peer = 0; peer < state->count; peer++) {
+		int64_t lag = ary_report_lag(state, peer);
 
-		if (lag >= 0 && place != state->self)
+		if (lag >= 0 && peer != state->self)
 			PUT(report, "aryavarth_cluster_lag_records{member=\"%s\"} %" PRId64 "\n",
-			    state->members[place].address, lag);
+			    state->members[peer].address, lag);
 	}
 }
 
@@ -134,10 +135,10 @@ static void add_clocks(struct report *report, const struct ary_cluster_state *st
 {
 	begin(report, "aryavarth_cluster_clock_ahead_seconds", "gauge",
 	      "By how much the clock of a member is ahead of this machine's.");
-	for (size_t place = 0; place < state->count; place++) {
-		const struct ary_cluster_member *member = &state->members[place];
+	for (size_t peer = 0; peer < state->count; peer++) {
+		const struct ary_cluster_member *member = &state->members[peer];
 
-		if (member->has_clock && member->is_connected && place != state->self)
+		if (member->has_clock && member->is_connected && peer != state->self)
 			PUT(report, "aryavarth_cluster_clock_ahead_seconds{member=\"%s\"} %.3f\n",
 			    member->address, (double)member->ahead_ms / 1000);
 	}
@@ -150,10 +151,10 @@ static void add_cluster(struct report *report, struct ary_cluster *cluster)
 	uint64_t failing = 0;
 
 	ary_cluster_describe(cluster, &state);
-	for (size_t place = 0; place < state.count; place++) {
-		const struct ary_cluster_member *member = &state.members[place];
+	for (size_t peer = 0; peer < state.count; peer++) {
+		const struct ary_cluster_member *member = &state.members[peer];
 
-		connected += place != state.self && member->is_connected;
+		connected += peer != state.self && member->is_connected;
 		failing += !member->is_connected || member->has_lost_data || member->is_lagging;
 	}
 	add(report, "aryavarth_cluster_has_leader", "gauge", "1: a machine leads.",
@@ -173,7 +174,7 @@ static void add_cluster(struct report *report, struct ary_cluster *cluster)
 	begin(report, "aryavarth_cluster_lag_seconds", "gauge",
 	      "How long this machine has been behind the leader.");
 	PUT(report, "aryavarth_cluster_lag_seconds %" PRIu64 ".%03" PRIu64 "\n",
-	    state.late_ms / 1000, state.late_ms % 1000);
+	    state.lag_ms / 1000, state.lag_ms % 1000);
 	add_clocks(report, &state);
 	if (state.leader == state.self)
 		add_lags(report, &state);
@@ -185,30 +186,31 @@ static void add_requests(void *context, const struct ary_route *route, enum ary_
 			 unsigned status, uint64_t count)
 {
 	struct report *report = context;
-	const char *tail = "";
+	const char *placeholder = "";
 
 	if (route != NULL && route->has_key)
-		tail = route->is_base64 ? "{key64}" : "{key}";
-	else if (route != NULL && route->has_tail)
-		tail = "{slug}";
+		placeholder = route->is_base64 ? "{key64}" : "{key}";
+	else if (route != NULL && route->has_suffix)
+		placeholder = "{slug}";
 	PUT(report,
 	    "aryavarth_http_requests_total{method=\"%s\",route=\"%s%s\",code=\"%u\"} %" PRIu64 "\n",
-	    ary_method_name(method), route != NULL ? route->path : "other", tail, status, count);
+	    ary_method_name(method), route != NULL ? route->path : "other", placeholder, status,
+	    count);
 }
 
-static void add_traffic(struct report *report, struct ary_api *api)
+static void add_request_stats(struct report *report, struct ary_api *api)
 {
-	const struct ary_traffic *first = atomic_load(&api->traffic);
+	const struct ary_request_stats *first = atomic_load(&api->traffic);
 	struct ary_histogram durations = {0};
 
 	begin(report, "aryavarth_http_requests_total", "counter",
 	      "Requests that were answered. 499: the client went before that.");
-	ary_traffic_each(first, add_requests, report);
-	ary_traffic_durations(first, &durations);
+	ary_request_stats_each(first, add_requests, report);
+	ary_request_stats_durations(first, &durations);
 	add_histogram(report, "aryavarth_http_request_duration_seconds",
 		      "From the end of a request to the beginning of its reply.", &durations);
 	add(report, "aryavarth_connections", "gauge", "Open connections, without watchers.",
-	    ary_traffic_connections(first));
+	    ary_request_stats_connections(first));
 	add(report, "aryavarth_watchers", "gauge", "Clients that read changes.",
 	    ary_budget_used(&api->watchers));
 }
@@ -217,9 +219,9 @@ static void add_traffic(struct report *report, struct ary_api *api)
 
 static void add_process(struct report *report, const struct ary_api *api)
 {
-	struct ary_usage usage;
+	struct ary_rusage usage;
 
-	ary_usage_read(&usage);
+	ary_rusage_read(&usage);
 	begin(report, "process_cpu_seconds_total", "counter", "Processor time used.");
 	PUT(report, "process_cpu_seconds_total %" PRIu64 ".%06" PRIu64 "\n", usage.cpu_us / 1000000,
 	    usage.cpu_us % 1000000);
@@ -238,7 +240,8 @@ static bool is_ready(struct ary_api *api)
 {
 	return ary_api_phase(api) == ARY_PHASE_SERVING &&
 	       ary_store_ready(ary_api_store(api), NULL) == ARY_OK &&
-	       ary_places_are_known(ary_api_store(api)) && ary_cluster_ready(api, NULL) == ARY_OK;
+	       ary_placements_are_known(ary_api_store(api)) &&
+	       ary_admin_cluster_ready(api, NULL) == ARY_OK;
 }
 
 enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)
@@ -253,7 +256,7 @@ enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)
 		add_store(&report, ary_api_store(api));
 	if (api->cluster != NULL)
 		add_cluster(&report, api->cluster);
-	add_traffic(&report, api);
+	add_request_stats(&report, api);
 	add_process(&report, api);
 	ary_respond_owned(response, 200, TYPE_METRICS, &report.text);
 	response->incomplete = response->incomplete || report.incomplete;

@@ -14,7 +14,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 
-void ary_page_fields(struct ary_response *response, const char *caching, bool is_html)
+void ary_pages_add_headers(struct ary_response *response, const char *caching, bool is_html)
 {
 	ary_response_constant(response, "Cache-Control", caching);
 	if (is_html)
@@ -72,39 +72,42 @@ static void add_script_policy(struct ary_response *response, const struct ary_em
 struct page {
 	const struct ary_embedded *file;
 	const char *type;
-	const char *caching; /* its Cache-Control; NULL: clients ask each time */
-	const char *mark;    /* a text in the file */
-	struct ary_buf own;  /* replaces the mark for this client; empty: the file is sent as it
-			     * is */
+	const char *caching;	 /* its Cache-Control; NULL: clients ask each time */
+	const char *placeholder; /* a text in the file */
+	/* replaces the mark for this client; empty: the file is sent as it is */
+	struct ary_buf replacement;
 };
 
 /* The checksum of the file, combined with that of the client's own text. */
-static uint64_t tag_of(const struct page *page)
+static uint64_t etag_of(const struct page *page)
 {
-	return page->file->sum ^ (uint64_t)ary_crc32c(page->own.data, page->own.size) << 32;
+	return page->file->sum ^
+	       (uint64_t)ary_crc32c(page->replacement.data, page->replacement.size) << 32;
 }
 
 /* Appends the page. False: out of memory. */
 static bool write_page(const struct page *page, struct ary_buf *out)
 {
-	const struct ary_bytes mark = ary_bytes_of(page->mark);
+	const struct ary_bytes placeholder = ary_bytes_of(page->placeholder);
 	struct ary_bytes rest = {page->file->data, page->file->size};
 	const uint8_t *at;
 	bool written = true;
 
-	while (written && (at = memmem(rest.data, rest.size, mark.data, mark.size)) != NULL) {
+	while (written &&
+	       (at = memmem(rest.data, rest.size, placeholder.data, placeholder.size)) != NULL) {
 		size_t before = (size_t)(at - rest.data);
 
 		written = ary_buf_append(out, (struct ary_bytes){rest.data, before}) &&
-			  ary_buf_append(out, ary_buf_view(&page->own));
-		rest = (struct ary_bytes){at + mark.size, rest.size - before - mark.size};
+			  ary_buf_append(out, ary_buf_view(&page->replacement));
+		rest = (struct ary_bytes){at + placeholder.size,
+					  rest.size - before - placeholder.size};
 	}
 	return written && ary_buf_append(out, rest);
 }
 
 static const char *caching_of(const struct page *page)
 {
-	return page->caching != NULL ? page->caching : ARY_ASK_EACH_TIME;
+	return page->caching != NULL ? page->caching : ARY_PAGE_CACHING;
 }
 
 static void respond(struct ary_response *response, const struct page *page)
@@ -113,22 +116,22 @@ static void respond(struct ary_response *response, const struct page *page)
 	struct ary_buf written = {0};
 	bool fits;
 
-	if (page->own.size == 0) {
+	if (page->replacement.size == 0) {
 		ary_respond_literal(response, 200, page->type, body);
 	} else {
 		fits = write_page(page, &written);
 		ary_respond_owned(response, 200, page->type, &written);
 		response->incomplete = response->incomplete || !fits;
 	}
-	ary_page_fields(response, caching_of(page),
-			strcmp(page->type, ARY_TYPE_HTML) == 0 && !has_script(page->file));
+	ary_pages_add_headers(response, caching_of(page),
+			      strcmp(page->type, ARY_TYPE_HTML) == 0 && !has_script(page->file));
 	if (has_script(page->file))
 		add_script_policy(response, page->file);
 }
 
 /* The response keeps the page although it is not sent: the Content-Length of a 304 must be that of
  * the 200 (RFC 9110 section 8.6), and the HTTP library always sends one. */
-static void make_unchanged(struct ary_response *response, const struct page *page)
+static void make_not_modified(struct ary_response *response, const struct page *page)
 {
 	response->status = 304;
 	response->field_count = 0;
@@ -136,61 +139,62 @@ static void make_unchanged(struct ary_response *response, const struct page *pag
 }
 
 /* Responds with PAGE if the conditions of CALL hold. False: it responded with a problem. */
-static bool respond_if(struct ary_call *call, const struct page *page)
+static bool respond_conditional(struct ary_call *call, const struct page *page)
 {
 	enum ary_verdict verdict;
 
-	if (ary_conditions_check(call) != ARY_STEP_GO_ON)
+	if (ary_conditional_check(call) != ARY_STEP_GO_ON)
 		return false;
-	verdict = ary_conditions_judge(call, tag_of(page), 0, 0);
+	verdict = ary_conditional_evaluate(call, etag_of(page), 0, 0);
 	if (verdict == ARY_VERDICT_FAILED) {
 		(void)ary_problem_respond(call, ARY_PROBLEM_PRECONDITION_FAILED, "%s", "");
 		return false;
 	}
 	respond(&call->response, page);
-	if (verdict == ARY_VERDICT_UNCHANGED)
-		make_unchanged(&call->response, page);
-	ary_response_add_etag(&call->response, tag_of(page));
+	if (verdict == ARY_VERDICT_NOT_MODIFIED)
+		make_not_modified(&call->response, page);
+	ary_response_add_etag(&call->response, etag_of(page));
 	return true;
 }
 
-/* As respond_if, and frees the memory of PAGE. FITS: there was memory for its own text. */
-static bool respond_own(struct ary_call *call, struct page *page, bool fits)
+/* As respond_conditional, and frees the memory of PAGE. FITS: there was memory for its own text. */
+static bool respond_and_release(struct ary_call *call, struct page *page, bool fits)
 {
 	bool served = false;
 
 	if (fits)
-		served = respond_if(call, page);
+		served = respond_conditional(call, page);
 	else
 		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	ary_buf_release(&page->own);
+	ary_buf_release(&page->replacement);
 	return served;
 }
 
-/* As respond_if, for FILE of TYPE. In the examples, the server has the URL that the client
+/* As respond_conditional, for FILE of TYPE. In the examples, the server has the URL that the client
  * knows. */
 static bool serve_with_url(const struct ary_api *api, struct ary_call *call,
 			   const struct ary_embedded *file, const char *type)
 {
-	struct page page = {.file = file, .type = type, .mark = "http://HOST"};
+	struct page page = {.file = file, .type = type, .placeholder = "http://HOST"};
 
-	return respond_own(call, &page,
-			   ary_forwarded_append_url(call, api->options.is_encrypted, &page.own));
+	return respond_and_release(call, &page,
+				   ary_forwarded_append_url(call, api->options.is_encrypted,
+							    &page.replacement));
 }
 
-/* Responds with FILE, an API description of TYPE. MARK is the text that says where the server is.
- * Its last byte is the path of the server. Behind a proxy that path is replaced. */
+/* Responds with FILE, an API description of TYPE. PLACEHOLDER is the text that says where the
+ * server is. Its last byte is the path of the server. Behind a proxy that path is replaced. */
 static enum ary_step serve_description(struct ary_call *call, const struct ary_embedded *file,
-				       const char *type, const char *mark)
+				       const char *type, const char *placeholder)
 {
 	struct ary_bytes prefix = ary_forwarded_prefix(call);
-	struct page page = {.file = file, .type = type, .mark = mark};
-	struct ary_bytes start = ary_bytes_of(mark);
+	struct page page = {.file = file, .type = type, .placeholder = placeholder};
+	struct ary_bytes start = ary_bytes_of(placeholder);
 
 	start.size--;
-	(void)respond_own(call, &page,
-			  prefix.size == 0 || (ary_buf_append(&page.own, start) &&
-					       ary_buf_append(&page.own, prefix)));
+	(void)respond_and_release(call, &page,
+				  prefix.size == 0 || (ary_buf_append(&page.replacement, start) &&
+						       ary_buf_append(&page.replacement, prefix)));
 	return ARY_STEP_RESPOND;
 }
 
@@ -235,7 +239,7 @@ enum ary_step ary_pages_browse(struct ary_api *api, struct ary_call *call)
 	const struct page page = {.file = &ary_browse_html, .type = ARY_TYPE_HTML};
 
 	(void)api;
-	(void)respond_if(call, &page);
+	(void)respond_conditional(call, &page);
 	return ARY_STEP_RESPOND;
 }
 
@@ -244,7 +248,7 @@ enum ary_step ary_pages_style(struct ary_api *api, struct ary_call *call)
 	const struct page page = {.file = &ary_style_css, .type = "text/css; charset=utf-8"};
 
 	(void)api;
-	(void)respond_if(call, &page);
+	(void)respond_conditional(call, &page);
 	return ARY_STEP_RESPOND;
 }
 
@@ -257,6 +261,6 @@ enum ary_step ary_pages_module(struct ary_api *api, struct ary_call *call)
 				  .caching = "max-age=60, stale-while-revalidate=31536000"};
 
 	(void)api;
-	(void)respond_if(call, &page);
+	(void)respond_conditional(call, &page);
 	return ARY_STEP_RESPOND;
 }

@@ -17,10 +17,10 @@
 	"form-action 'none'; frame-ancestors 'none'"
 
 /* The Cache-Control of pages. */
-#define ARY_ASK_EACH_TIME "no-cache"
+#define ARY_PAGE_CACHING "no-cache"
 
 /* Adds the header fields that all pages have to RESPONSE. CACHING is its Cache-Control. */
-void ary_page_fields(struct ary_response *response, const char *caching, bool is_html);
+void ary_pages_add_headers(struct ary_response *response, const char *caching, bool is_html);
 
 /* A file of openapi/. build-aux/embed generates it. */
 struct ary_embedded {

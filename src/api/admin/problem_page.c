@@ -7,7 +7,7 @@
 #include "api/message/problem.h"
 
 /* The formats of a problem. The first is the default. */
-enum form { TEXT, HTML, JSON };
+enum format { TEXT, HTML, JSON };
 
 static const char *const types[] = {
 	[TEXT] = "text/plain",
@@ -140,14 +140,14 @@ static json_t *list_as_json(void)
 static void respond(struct ary_call *call, const struct ary_problem *problem)
 {
 	struct ary_response *response = &call->response;
-	size_t form = ary_accept_best(call, types);
+	size_t format = ary_accept_best(call, types);
 	struct ary_buf body = {0};
 	bool written;
 
-	if (form == JSON) {
+	if (format == JSON) {
 		ary_respond_json(response, 200, ARY_TYPE_JSON,
 				 problem != NULL ? as_json(problem) : list_as_json());
-	} else if (form == HTML) {
+	} else if (format == HTML) {
 		written = problem != NULL ? write_html(&body, problem) : write_list_html(&body);
 		ary_respond_owned(response, 200, ARY_TYPE_HTML, &body);
 		response->incomplete = response->incomplete || !written;
@@ -156,7 +156,7 @@ static void respond(struct ary_call *call, const struct ary_problem *problem)
 		ary_respond_owned(response, 200, ARY_TYPE_TEXT, &body);
 		response->incomplete = response->incomplete || !written;
 	}
-	ary_page_fields(response, ARY_ASK_EACH_TIME, form == HTML);
+	ary_pages_add_headers(response, ARY_PAGE_CACHING, format == HTML);
 	ary_response_constant(response, "Vary", "Accept");
 }
 
@@ -165,7 +165,7 @@ enum ary_step ary_pages_problem(struct ary_api *api, struct ary_call *call)
 	enum ary_problem_kind kind;
 
 	(void)api;
-	if (!ary_problem_find(call->tail, &kind))
+	if (!ary_problem_find(call->key, &kind))
 		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE, "%s",
 					   "there is no error with this name");
 	respond(call, ary_problem(kind));

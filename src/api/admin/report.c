@@ -16,60 +16,60 @@
 static const double MS_MAX = 1e15;
 
 /* A member of a report that is a number: its name in JSON, and its place in the struct. */
-struct figure {
+struct stat_field {
 	const char *name;
 	size_t offset;
 };
 
-#define FIGURE(type, field) { #field, offsetof(struct type, field) }
+#define STAT_FIELD(type, field) { #field, offsetof(struct type, field) }
 
-static const struct figure stats_figures[] = {
-	FIGURE(ary_stats, keys),
-	FIGURE(ary_stats, keys_with_expiry),
-	FIGURE(ary_stats, logs),
-	FIGURE(ary_stats, log_bytes),
-	FIGURE(ary_stats, live_bytes),
-	FIGURE(ary_stats, stale_bytes),
-	FIGURE(ary_stats, seq),
-	FIGURE(ary_stats, index_bytes),
-	FIGURE(ary_stats, disk_free_bytes),
-	FIGURE(ary_stats, history_bytes),
-	FIGURE(ary_stats, reads),
-	FIGURE(ary_stats, sets),
-	FIGURE(ary_stats, removes),
-	FIGURE(ary_stats, expired),
-	FIGURE(ary_stats, groups),
-	FIGURE(ary_stats, syncs),
-	FIGURE(ary_stats, appended_bytes),
-	FIGURE(ary_stats, queue_bytes),
-	FIGURE(ary_stats, recovered_records),
-	FIGURE(ary_stats, recovered_torn_bytes),
+static const struct stat_field stats_fields[] = {
+	STAT_FIELD(ary_stats, keys),
+	STAT_FIELD(ary_stats, keys_with_expiry),
+	STAT_FIELD(ary_stats, logs),
+	STAT_FIELD(ary_stats, log_bytes),
+	STAT_FIELD(ary_stats, live_bytes),
+	STAT_FIELD(ary_stats, stale_bytes),
+	STAT_FIELD(ary_stats, seq),
+	STAT_FIELD(ary_stats, index_bytes),
+	STAT_FIELD(ary_stats, disk_free_bytes),
+	STAT_FIELD(ary_stats, history_bytes),
+	STAT_FIELD(ary_stats, reads),
+	STAT_FIELD(ary_stats, sets),
+	STAT_FIELD(ary_stats, removes),
+	STAT_FIELD(ary_stats, expired),
+	STAT_FIELD(ary_stats, groups),
+	STAT_FIELD(ary_stats, syncs),
+	STAT_FIELD(ary_stats, appended_bytes),
+	STAT_FIELD(ary_stats, queue_bytes),
+	STAT_FIELD(ary_stats, recovered_records),
+	STAT_FIELD(ary_stats, recovered_torn_bytes),
 	{NULL, 0},
 };
 
-static const struct figure compaction_figures[] = {
-	FIGURE(ary_compaction_report, logs_before),
-	FIGURE(ary_compaction_report, logs_after),
-	FIGURE(ary_compaction_report, bytes_before),
-	FIGURE(ary_compaction_report, bytes_after),
-	FIGURE(ary_compaction_report, selected_logs),
-	FIGURE(ary_compaction_report, selected_bytes),
-	FIGURE(ary_compaction_report, scanned_bytes),
-	FIGURE(ary_compaction_report, written_bytes),
-	FIGURE(ary_compaction_report, records_kept),
-	FIGURE(ary_compaction_report, records_dropped),
+static const struct stat_field compaction_fields[] = {
+	STAT_FIELD(ary_compaction_report, logs_before),
+	STAT_FIELD(ary_compaction_report, logs_after),
+	STAT_FIELD(ary_compaction_report, bytes_before),
+	STAT_FIELD(ary_compaction_report, bytes_after),
+	STAT_FIELD(ary_compaction_report, selected_logs),
+	STAT_FIELD(ary_compaction_report, selected_bytes),
+	STAT_FIELD(ary_compaction_report, scanned_bytes),
+	STAT_FIELD(ary_compaction_report, written_bytes),
+	STAT_FIELD(ary_compaction_report, records_kept),
+	STAT_FIELD(ary_compaction_report, records_dropped),
 	{NULL, 0},
 };
 
 /* ---- Writing ---- */
 
-static void add_figures(json_t **root, const struct figure *figure, const void *report)
+static void add_fields(json_t **root, const struct stat_field *field, const void *report)
 {
-	for (; figure->name != NULL; figure++) {
+	for (; field->name != NULL; field++) {
 		uint64_t number;
 
-		memcpy(&number, (const char *)report + figure->offset, sizeof(number));
-		ary_json_number(root, figure->name, number);
+		memcpy(&number, (const char *)report + field->offset, sizeof(number));
+		ary_json_number(root, field->name, number);
 	}
 }
 
@@ -81,21 +81,21 @@ static void add_seconds(json_t **root, const char *name, uint64_t ms)
 /* Adds the time since which all changes are known. Null: since the store began. */
 static void add_history_since(json_t **root, const struct ary_stats *stats)
 {
-	char text[ARY_DATE_INTERNET_BYTES];
+	char text[ARY_DATE_RFC3339_BYTES];
 
-	ary_date_format_internet(ary_min_u64(stats->history_since_ms, ARY_DATE_MS_MAX), text);
+	ary_date_format_rfc3339(ary_min_u64(stats->history_since_ms, ARY_DATE_MS_MAX), text);
 	ary_json_set(root, "history_since",
 		     stats->history_since > 0 ? json_string(text) : json_null());
 }
 
-void ary_answer_with_stats(struct ary_response *response, const char *version,
-			   const struct ary_stats *stats, const uint64_t *flight_bytes)
+void ary_report_write_stats(struct ary_response *response, const char *version,
+			    const struct ary_stats *stats, const uint64_t *flight_bytes)
 {
 	json_t *root = json_object();
 
 	ary_json_set(&root, "version", json_string(version));
 	ary_json_set(&root, "durability", json_string(ary_durability_name(stats->durability)));
-	add_figures(&root, stats_figures, stats);
+	add_fields(&root, stats_fields, stats);
 	add_history_since(&root, stats);
 	add_seconds(&root, "recovery_seconds", stats->recovery_ms);
 	if (flight_bytes != NULL)
@@ -124,8 +124,8 @@ static void add_outcome(json_t **root, const struct ary_compaction_report *repor
 	ary_json_set(root, "result", json_string(result));
 }
 
-void ary_answer_with_compaction(struct ary_response *response, unsigned status,
-				const struct ary_compaction_report *report)
+void ary_report_write_compaction(struct ary_response *response, unsigned status,
+				 const struct ary_compaction_report *report)
 {
 	bool running = report->state == ARY_COMPACTION_RUNNING;
 	json_t *root = json_object();
@@ -134,7 +134,7 @@ void ary_answer_with_compaction(struct ary_response *response, unsigned status,
 	ary_json_number(&root, "run", report->run);
 	ary_json_number(&root, "runs", report->runs);
 	ary_json_set(&root, "full", json_boolean(report->full));
-	add_figures(&root, compaction_figures, report);
+	add_fields(&root, compaction_fields, report);
 	add_seconds(&root, "duration_seconds", report->duration_ms);
 	if (!running && report->runs > 0)
 		add_outcome(&root, report);
@@ -171,12 +171,12 @@ static uint64_t number_of(const json_t *root, const char *name)
 	return number > 0 ? (uint64_t)number : 0;
 }
 
-static void read_figures(const json_t *root, const struct figure *figure, void *report)
+static void read_fields(const json_t *root, const struct stat_field *field, void *report)
 {
-	for (; figure->name != NULL; figure++) {
-		uint64_t number = number_of(root, figure->name);
+	for (; field->name != NULL; field++) {
+		uint64_t number = number_of(root, field->name);
 
-		memcpy((char *)report + figure->offset, &number, sizeof(number));
+		memcpy((char *)report + field->offset, &number, sizeof(number));
 	}
 }
 
@@ -211,8 +211,8 @@ static enum ary_status status_of_number(unsigned http_status, bool is_write)
 	return is_write && http_status >= 500 ? ARY_UNCERTAIN : ARY_IO;
 }
 
-enum ary_status ary_answer_failure(unsigned http_status, struct ary_bytes body, bool is_write,
-				   struct ary_error *err)
+enum ary_status ary_report_read_failure(unsigned http_status, struct ary_bytes body, bool is_write,
+					struct ary_error *err)
 {
 	json_t *root = load(body);
 	const char *title = text_of(root, "title");
@@ -230,7 +230,7 @@ enum ary_status ary_answer_failure(unsigned http_status, struct ary_bytes body, 
 	return status;
 }
 
-uint64_t ary_answer_line(struct ary_bytes body)
+uint64_t ary_report_failed_line(struct ary_bytes body)
 {
 	json_t *root = load(body);
 	uint64_t line = number_of(root, "line");
@@ -239,7 +239,7 @@ uint64_t ary_answer_line(struct ary_bytes body)
 	return line;
 }
 
-bool ary_answer_is_import(struct ary_bytes body, uint64_t *conflicts_out)
+bool ary_report_is_import(struct ary_bytes body, uint64_t *conflicts_out)
 {
 	json_t *root = load(body);
 	bool is_import = json_is_integer(json_object_get(root, "sets")) &&
@@ -265,8 +265,8 @@ static void read_outcome(const json_t *root, struct ary_compaction_report *repor
 	(void)ary_fail(&report->error, report->status, "%s", *text ? text : result);
 }
 
-enum ary_status ary_answer_compaction(struct ary_bytes body, struct ary_compaction_report *out,
-				      struct ary_error *err)
+enum ary_status ary_report_read_compaction(struct ary_bytes body, struct ary_compaction_report *out,
+					   struct ary_error *err)
 {
 	json_t *root = NULL;
 	enum ary_status status = load_report(body, &root, err);
@@ -285,14 +285,14 @@ enum ary_status ary_answer_compaction(struct ary_bytes body, struct ary_compacti
 		.full = json_is_true(json_object_get(root, "full")),
 		.duration_ms = ms_of(root, "duration_seconds"),
 	};
-	read_figures(root, compaction_figures, out);
+	read_fields(root, compaction_fields, out);
 	read_outcome(root, out);
 	json_decref(root);
 	return ARY_OK;
 }
 
-enum ary_status ary_answer_stats(struct ary_bytes body, struct ary_stats *out,
-				 struct ary_error *err)
+enum ary_status ary_report_read_stats(struct ary_bytes body, struct ary_stats *out,
+				      struct ary_error *err)
 {
 	json_t *root = NULL;
 	enum ary_status status = load_report(body, &root, err);
@@ -308,7 +308,7 @@ enum ary_status ary_answer_stats(struct ary_bytes body, struct ary_stats *out,
 		.read_only = json_is_true(json_object_get(root, "read_only")),
 		.disk_full = json_is_true(json_object_get(root, "disk_full")),
 	};
-	read_figures(root, stats_figures, out);
+	read_fields(root, stats_fields, out);
 	json_decref(root);
 	return ARY_OK;
 }
@@ -355,8 +355,8 @@ static enum ary_status read_line(const json_t *line, ary_store_visit visit, void
 	return status;
 }
 
-enum ary_status ary_answer_page(struct ary_bytes body, ary_store_visit visit, void *context,
-				struct ary_buf *next_out, struct ary_error *err)
+enum ary_status ary_report_read_page(struct ary_bytes body, ary_store_visit visit, void *context,
+				     struct ary_buf *next_out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 	bool ended = false;
@@ -389,8 +389,8 @@ static bool append_json(struct ary_buf *out, const json_t *value)
 	return fits;
 }
 
-enum ary_status ary_answer_versions(struct ary_bytes body, struct ary_buf *out,
-				    struct ary_buf *next_out, struct ary_error *err)
+enum ary_status ary_report_read_versions(struct ary_bytes body, struct ary_buf *out,
+					 struct ary_buf *next_out, struct ary_error *err)
 {
 	json_t *page = load(body);
 	const json_t *versions = json_object_get(page, "versions");

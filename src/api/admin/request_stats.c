@@ -17,23 +17,24 @@ struct tally {
 
 typedef _Atomic(struct tally *) tallies[ARY_METHOD_COUNT + 1];
 
-struct ary_traffic {
-	struct ary_traffic *next;
+struct ary_request_stats {
+	struct ary_request_stats *next;
 	const struct ary_route_table *table;
 	_Atomic uint64_t connections;
 	struct ary_histogram durations;
 	tallies routes[]; /* by ary_route_number */
 };
 
-struct ary_traffic *ary_api_add_traffic(struct ary_api *api)
+struct ary_request_stats *ary_request_stats_add_thread(struct ary_api *api)
 {
-	size_t size = sizeof(struct ary_traffic) + ary_route_count(api->routes) * sizeof(tallies);
-	struct ary_traffic *traffic = ary_alloc(size);
+	size_t size = sizeof(struct ary_request_stats) +
+		      ary_route_count(api->routes) * sizeof(tallies);
+	struct ary_request_stats *stats = ary_alloc(size);
 
-	traffic->table = api->routes;
-	traffic->next = atomic_load(&api->traffic);
-	atomic_store(&api->traffic, traffic);
-	return traffic;
+	stats->table = api->routes;
+	stats->next = atomic_load(&api->traffic);
+	atomic_store(&api->traffic, stats);
+	return stats;
 }
 
 /* The tally of STATUS in the list that begins at AT, or NULL. */
@@ -65,14 +66,14 @@ static struct tally *append(_Atomic(struct tally *) *at, unsigned status)
 /* A client that waits for news decides itself how long that takes. */
 static bool is_measured(const struct ary_call *call)
 {
-	return call->patience.until_ms == 0;
+	return call->long_poll.until_ms == 0;
 }
 
-void ary_traffic_count(struct ary_traffic *traffic, const struct ary_call *call,
-		       const struct ary_outcome *outcome)
+void ary_request_stats_count(struct ary_request_stats *stats, const struct ary_call *call,
+			     const struct ary_outcome *outcome)
 {
-	size_t route = ary_route_number(traffic->table, call->route);
-	_Atomic(struct tally *) *at = &traffic->routes[route][call->method];
+	size_t route = ary_route_number(stats->table, call->route);
+	_Atomic(struct tally *) *at = &stats->routes[route][call->method];
 	struct tally *tally = find(at, outcome->status);
 
 	if (tally == NULL)
@@ -81,15 +82,15 @@ void ary_traffic_count(struct ary_traffic *traffic, const struct ary_call *call,
 	if (tally != NULL)
 		ary_count_own(&tally->count, 1);
 	if (!outcome->is_partial && is_measured(call))
-		ary_histogram_add(&traffic->durations, outcome->duration_ns);
+		ary_histogram_add(&stats->durations, outcome->duration_ns);
 }
 
-void ary_traffic_set_connections(struct ary_traffic *traffic, uint64_t connections)
+void ary_request_stats_set_connections(struct ary_request_stats *stats, uint64_t connections)
 {
-	atomic_store_explicit(&traffic->connections, connections, memory_order_relaxed);
+	atomic_store_explicit(&stats->connections, connections, memory_order_relaxed);
 }
 
-uint64_t ary_traffic_connections(const struct ary_traffic *first)
+uint64_t ary_request_stats_connections(const struct ary_request_stats *first)
 {
 	uint64_t connections = 0;
 
@@ -98,7 +99,7 @@ uint64_t ary_traffic_connections(const struct ary_traffic *first)
 	return connections;
 }
 
-void ary_traffic_durations(const struct ary_traffic *first, struct ary_histogram *out)
+void ary_request_stats_durations(const struct ary_request_stats *first, struct ary_histogram *out)
 {
 	for (; first != NULL; first = first->next) {
 		for (size_t i = 0; i <= ARY_HISTOGRAM_BOUNDS; i++)
@@ -109,10 +110,10 @@ void ary_traffic_durations(const struct ary_traffic *first, struct ary_histogram
 
 /* Sums up what the threads from FIRST to before END have counted for STATUS of METHOD and ROUTE.
  * False: they have no such requests. */
-static bool sum(const struct ary_traffic *first, const struct ary_traffic *end, size_t route,
-		enum ary_method method, unsigned status, uint64_t *out)
+static bool sum(const struct ary_request_stats *first, const struct ary_request_stats *end,
+		size_t route, enum ary_method method, unsigned status, uint64_t *out)
 {
-	bool is_there = false;
+	bool is_found = false;
 
 	*out = 0;
 	for (; first != end; first = first->next) {
@@ -120,17 +121,17 @@ static bool sum(const struct ary_traffic *first, const struct ary_traffic *end, 
 
 		if (tally == NULL)
 			continue;
-		is_there = true;
+		is_found = true;
 		*out += atomic_load(&tally->count);
 	}
-	return is_there;
+	return is_found;
 }
 
 /* Visits all statuses of METHOD and ROUTE. A status belongs to the first thread that has it. */
-static void visit_all(const struct ary_traffic *first, size_t route, enum ary_method method,
-		      ary_traffic_visit visit, void *context)
+static void visit_all(const struct ary_request_stats *first, size_t route, enum ary_method method,
+		      ary_request_stats_visit visit, void *context)
 {
-	for (const struct ary_traffic *own = first; own != NULL; own = own->next) {
+	for (const struct ary_request_stats *own = first; own != NULL; own = own->next) {
 		const struct tally *tally = atomic_load(&own->routes[route][method]);
 
 		for (; tally != NULL; tally = atomic_load(&tally->next)) {
@@ -144,7 +145,8 @@ static void visit_all(const struct ary_traffic *first, size_t route, enum ary_me
 	}
 }
 
-void ary_traffic_each(const struct ary_traffic *first, ary_traffic_visit visit, void *context)
+void ary_request_stats_each(const struct ary_request_stats *first, ary_request_stats_visit visit,
+			    void *context)
 {
 	for (size_t route = 0; first != NULL && route < ary_route_count(first->table); route++)
 		for (unsigned method = 0; method <= ARY_METHOD_COUNT; method++)
@@ -165,14 +167,14 @@ static void free_tallies(tallies *route)
 	}
 }
 
-void ary_traffic_destroy(struct ary_traffic *first)
+void ary_request_stats_destroy(struct ary_request_stats *first)
 {
 	while (first != NULL) {
-		struct ary_traffic *traffic = first;
+		struct ary_request_stats *stats = first;
 
-		first = traffic->next;
-		for (size_t i = 0; i < ary_route_count(traffic->table); i++)
-			free_tallies(&traffic->routes[i]);
-		free(traffic);
+		first = stats->next;
+		for (size_t i = 0; i < ary_route_count(stats->table); i++)
+			free_tallies(&stats->routes[i]);
+		free(stats);
 	}
 }

@@ -14,7 +14,7 @@
 #include "api/api.h"
 #include "base/histogram.h"
 
-struct ary_traffic;
+struct ary_request_stats;
 
 /* How a request ended. */
 struct ary_outcome {
@@ -29,30 +29,31 @@ struct ary_outcome {
 enum { ARY_STATUS_CLIENT_GONE = 499 };
 
 /* Adds an object for another thread. Returns borrowed until API is destroyed. */
-struct ary_traffic *ary_api_add_traffic(struct ary_api *api);
+struct ary_request_stats *ary_request_stats_add_thread(struct ary_api *api);
 
 /* Counts CALL, which has ended with OUTCOME. */
-void ary_traffic_count(struct ary_traffic *traffic, const struct ary_call *call,
-		       const struct ary_outcome *outcome);
+void ary_request_stats_count(struct ary_request_stats *stats, const struct ary_call *call,
+			     const struct ary_outcome *outcome);
 
 /* Notes how many connections the thread has now. */
-void ary_traffic_set_connections(struct ary_traffic *traffic, uint64_t connections);
+void ary_request_stats_set_connections(struct ary_request_stats *stats, uint64_t connections);
 
 /* ---- For api/admin/metrics.c ---- */
 
 /* The sum over all threads, beginning with FIRST. */
-uint64_t ary_traffic_connections(const struct ary_traffic *first);
+uint64_t ary_request_stats_connections(const struct ary_request_stats *first);
 
 /* Adds what all threads, beginning with FIRST, have counted to OUT, which only the caller uses. */
-void ary_traffic_durations(const struct ary_traffic *first, struct ary_histogram *out);
+void ary_request_stats_durations(const struct ary_request_stats *first, struct ary_histogram *out);
 
 /* Called for each combination of a route (NULL: none was found), a method and a status. */
-typedef void (*ary_traffic_visit)(void *context, const struct ary_route *route,
-				  enum ary_method method, unsigned status, uint64_t count);
+typedef void (*ary_request_stats_visit)(void *context, const struct ary_route *route,
+					enum ary_method method, unsigned status, uint64_t count);
 
-void ary_traffic_each(const struct ary_traffic *first, ary_traffic_visit visit, void *context);
+void ary_request_stats_each(const struct ary_request_stats *first, ary_request_stats_visit visit,
+			    void *context);
 
 /* Frees all objects from FIRST on. */
-void ary_traffic_destroy(struct ary_traffic *first);
+void ary_request_stats_destroy(struct ary_request_stats *first);
 
 #endif

@@ -13,39 +13,40 @@
 
 /* ---- The decision ---- */
 
-enum ary_access ary_access_decide(const struct ary_permit *permit, const struct ary_need *need)
+enum ary_access ary_access_decide(const struct ary_grant *grant, const struct ary_need *need)
 {
 	const struct ary_prefixes *keys;
-	bool is_within = false;
+	bool is_in_scope = false;
 
-	if (need->right == ARY_RIGHT_NONE)
+	if (need->permission == ARY_PERMISSION_NONE)
 		return ARY_ACCESS_GRANTED;
-	keys = &permit->keys[need->right];
+	keys = &grant->keys[need->permission];
 	if (keys->count == 0)
-		return ARY_ACCESS_TOO_WEAK;
-	switch (need->reach) {
-	case ARY_REACH_ALL:
-		is_within = ary_prefixes_contain(keys, (struct ary_bytes){NULL, 0});
+		return ARY_ACCESS_NO_PERMISSION;
+	switch (need->scope) {
+	case ARY_SCOPE_ALL:
+		is_in_scope = ary_prefixes_contain(keys, (struct ary_bytes){NULL, 0});
 		break;
-	case ARY_REACH_KEY:
-		is_within = ary_store_key_within(keys, need->name);
+	case ARY_SCOPE_KEY:
+		is_in_scope = ary_store_key_in_prefixes(keys, need->name);
 		break;
-	case ARY_REACH_BELOW:
-		is_within = ary_prefixes_contain(keys, need->name);
+	case ARY_SCOPE_PREFIX:
+		is_in_scope = ary_prefixes_contain(keys, need->name);
 		break;
-	case ARY_REACH_SHOWN:
-		is_within = ary_prefixes_overlap(keys, need->name);
+	case ARY_SCOPE_FILTERED:
+		is_in_scope = ary_prefixes_overlap(keys, need->name);
 		break;
-	case ARY_REACH_BODY:
-		is_within = true;
+	case ARY_SCOPE_BODY:
+		is_in_scope = true;
 		break;
 	}
-	return is_within ? ARY_ACCESS_GRANTED : ARY_ACCESS_OUTSIDE;
+	return is_in_scope ? ARY_ACCESS_GRANTED : ARY_ACCESS_OUT_OF_SCOPE;
 }
 
-bool ary_access_has(const struct ary_call *call, enum ary_right right, struct ary_bytes key)
+bool ary_access_has(const struct ary_call *call, enum ary_permission permission,
+		    struct ary_bytes key)
 {
-	return ary_store_key_within(ary_access_keys(call, right), key);
+	return ary_store_key_in_prefixes(ary_access_keys(call, permission), key);
 }
 
 /* ---- Who sends a request ---- */
@@ -82,19 +83,19 @@ static enum ary_status read_token(struct ary_bytes field, bool *is_password,
 }
 
 /* Finds the permit for DIGEST (NULL: the caller has no token), and holds it for CALL. */
-static bool take_permit(struct ary_api *api, struct ary_call *call, const uint8_t *digest)
+static bool attach_grant(struct ary_api *api, struct ary_call *call, const uint8_t *digest)
 {
-	struct ary_permit *permit;
+	struct ary_grant *grant;
 
 	ary_mutex_lock(&api->tokens_lock);
-	permit = ary_tokens_find(api->tokens, digest);
-	if (permit != NULL)
-		(void)ary_permit_hold(permit);
+	grant = ary_tokens_find(api->tokens, digest);
+	if (grant != NULL)
+		(void)ary_grant_ref(grant);
 	ary_mutex_unlock(&api->tokens_lock);
-	if (permit == NULL)
+	if (grant == NULL)
 		return false;
-	ary_permit_leave(call->permit);
-	call->permit = permit;
+	ary_grant_unref(call->grant);
+	call->grant = grant;
 	return true;
 }
 
@@ -106,7 +107,7 @@ static enum ary_step find_caller(struct ary_api *api, struct ary_call *call)
 	if (!atomic_load_explicit(&api->has_tokens, memory_order_acquire))
 		return ARY_STEP_GO_ON;
 	if (!ary_call_has(call, ARY_FIELD_AUTHORIZATION)) {
-		(void)take_permit(api, call, NULL);
+		(void)attach_grant(api, call, NULL);
 		return ARY_STEP_GO_ON;
 	}
 	if (ary_call_field_count(call, ARY_FIELD_AUTHORIZATION) > 1)
@@ -118,12 +119,12 @@ static enum ary_step find_caller(struct ary_api *api, struct ary_call *call)
 	if (status != ARY_OK)
 		return refuse_caller(call, "Authorization has no token, neither as Bearer nor as "
 					   "the password of Basic");
-	if (!take_permit(api, call, digest))
+	if (!attach_grant(api, call, digest))
 		return refuse_caller(call, "the server does not know the token");
 	return ARY_STEP_GO_ON;
 }
 
-enum ary_step ary_access_identify(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = find_caller(api, call);
 
@@ -157,44 +158,44 @@ const char *ary_access_challenge(const struct ary_call *call)
 static enum ary_step refuse(struct ary_call *call, const struct ary_need *need,
 			    enum ary_access access)
 {
-	const char *right = ary_right_name(need->right);
+	const char *permission = ary_permission_name(need->permission);
 
-	if (call->permit->who.size == 0)
+	if (call->grant->name.size == 0)
 		return refuse_caller(call, "this needs a token");
-	if (access == ARY_ACCESS_TOO_WEAK)
+	if (access == ARY_ACCESS_NO_PERMISSION)
 		return ary_problem_respond(call, ARY_PROBLEM_NOT_ALLOWED,
 					   "this needs the right %s, which the token does not have",
-					   right);
+					   permission);
 	return ary_problem_respond(call, ARY_PROBLEM_NOT_ALLOWED,
-				   need->reach == ARY_REACH_ALL
+				   need->scope == ARY_SCOPE_ALL
 					   ? "this is about all keys, and the token has the right "
 					     "%s only below a prefix"
 					   : "the token has the right %s only below other prefixes",
-				   right);
+				   permission);
 }
 
 enum ary_problem_kind ary_access_problem(const struct ary_call *call)
 {
-	return call->permit != NULL && call->permit->who.size == 0 ? ARY_PROBLEM_TOKEN_REQUIRED
-								   : ARY_PROBLEM_NOT_ALLOWED;
+	return call->grant != NULL && call->grant->name.size == 0 ? ARY_PROBLEM_TOKEN_REQUIRED
+								  : ARY_PROBLEM_NOT_ALLOWED;
 }
 
 enum ary_step ary_access_check(struct ary_call *call)
 {
 	const struct ary_action *action = ary_access_action(call);
-	struct ary_need need = {.right = action->right, .reach = action->reach};
+	struct ary_need need = {.permission = action->permission, .scope = action->scope};
 	struct ary_buf storage = {0};
 	enum ary_step step = ARY_STEP_GO_ON;
 	enum ary_access access;
 
-	if (call->permit == NULL || need.right == ARY_RIGHT_NONE)
+	if (call->grant == NULL || need.permission == ARY_PERMISSION_NONE)
 		return ARY_STEP_GO_ON;
-	if (need.reach == ARY_REACH_KEY)
-		need.name = call->tail;
-	else if (need.reach == ARY_REACH_BELOW || need.reach == ARY_REACH_SHOWN)
+	if (need.scope == ARY_SCOPE_KEY)
+		need.name = call->key;
+	else if (need.scope == ARY_SCOPE_PREFIX || need.scope == ARY_SCOPE_FILTERED)
 		step = ary_query_text(call, "prefix", &storage, &need.name);
 	if (step == ARY_STEP_GO_ON) {
-		access = ary_access_decide(call->permit, &need);
+		access = ary_access_decide(call->grant, &need);
 		if (access != ARY_ACCESS_GRANTED)
 			step = refuse(call, &need, access);
 	}
@@ -202,22 +203,22 @@ enum ary_step ary_access_check(struct ary_call *call)
 	return step;
 }
 
-enum ary_step ary_access_renew(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_access_recheck(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step;
 
-	if (!ary_permit_is_over(call->permit))
+	if (!ary_grant_is_revoked(call->grant))
 		return ARY_STEP_GO_ON;
-	step = ary_access_identify(api, call);
+	step = ary_access_authenticate(api, call);
 	return step == ARY_STEP_GO_ON ? ary_access_check(call) : step;
 }
 
 void ary_access_propose(struct ary_api *api, const struct ary_call *call, struct ary_write *write)
 {
-	struct ary_bytes who = ary_permit_who(call->permit);
+	struct ary_bytes name = ary_grant_name(call->grant);
 
 	for (struct ary_write *each = write; each != NULL; each = each->batch_next)
-		each->by = who;
+		each->by = name;
 	ary_replica_propose(atomic_load(&api->replica), write);
 }
 

@@ -13,22 +13,22 @@
 #include "api/message/problem.h"
 
 struct ary_need {
-	enum ary_right right;
-	enum ary_reach reach;
+	enum ary_permission permission;
+	enum ary_scope scope;
 	struct ary_bytes name; /* the key or the prefix */
 };
 
 enum ary_access {
 	ARY_ACCESS_GRANTED,
-	ARY_ACCESS_OUTSIDE, /* the caller has the right, but for other keys */
-	ARY_ACCESS_TOO_WEAK,
+	ARY_ACCESS_OUT_OF_SCOPE, /* the caller has the right, but for other keys */
+	ARY_ACCESS_NO_PERMISSION,
 };
 
-/* Whether PERMIT is enough for NEED. */
-enum ary_access ary_access_decide(const struct ary_permit *permit, const struct ary_need *need);
+/* Whether GRANT is enough for NEED. */
+enum ary_access ary_access_decide(const struct ary_grant *grant, const struct ary_need *need);
 
 /* Finds out who sends CALL. RESPOND: the token is unknown (401). */
-enum ary_step ary_access_identify(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call);
 
 /* The WWW-Authenticate of a 401 to CALL. It asks for a password only if a person has typed the
  * address, or if the client is a program. The browser would open its box over a page. */
@@ -45,31 +45,32 @@ enum ary_step ary_access_check(struct ary_call *call);
 
 /* Decides CALL once more if the file of tokens has changed for its caller since. The head of the
  * request must still be there. RESPOND: as for the functions above. */
-enum ary_step ary_access_renew(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_access_recheck(struct ary_api *api, struct ary_call *call);
 
 /* The problem of a caller who has no right to a key in the body of CALL. */
 enum ary_problem_kind ary_access_problem(const struct ary_call *call);
 
-/* The keys for which the caller has RIGHT. NULL: all of them, because there are no tokens. Returns
- * borrowed until the call ends or is renewed. */
+/* The keys for which the caller has PERMISSION. NULL: all of them, because there are no tokens.
+ * Returns borrowed until the call ends or is renewed. */
 static inline const struct ary_prefixes *ary_access_keys(const struct ary_call *call,
-							 enum ary_right right)
+							 enum ary_permission permission)
 {
-	return call->permit != NULL ? &call->permit->keys[right] : NULL;
+	return call->grant != NULL ? &call->grant->keys[permission] : NULL;
 }
 
 /* Proposes WRITE, and all of its batch, as ary_replica_propose does. Their records get the name of
  * the caller's token, which is borrowed until the write is done. */
 void ary_access_propose(struct ary_api *api, const struct ary_call *call, struct ary_write *write);
 
-/* Whether the caller has RIGHT for KEY, and so also for all keys that begin with KEY. A request for
- * a prefix for which this is false may leave out keys. */
-bool ary_access_has(const struct ary_call *call, enum ary_right right, struct ary_bytes key);
+/* Whether the caller has PERMISSION for KEY, and so also for all keys that begin with KEY. A
+ * request for a prefix for which this is false may leave out keys. */
+bool ary_access_has(const struct ary_call *call, enum ary_permission permission,
+		    struct ary_bytes key);
 
-/* Whether the caller has RIGHT without a prefix. */
-static inline bool ary_access_has_all(const struct ary_call *call, enum ary_right right)
+/* Whether the caller has PERMISSION without a prefix. */
+static inline bool ary_access_has_all(const struct ary_call *call, enum ary_permission permission)
 {
-	return ary_access_has(call, right, (struct ary_bytes){NULL, 0});
+	return ary_access_has(call, permission, (struct ary_bytes){NULL, 0});
 }
 
 #endif

@@ -18,7 +18,7 @@
 /* All other headers that a page asks for are allowed, too: metadata can have any name, and
  * libraries and proxies need headers of their own. The head of a reply has room for this many bytes
  * of them. */
-enum { ASKED_BYTES_MAX = 512 };
+enum { REQUESTED_BYTES_MAX = 512 };
 
 /* All response headers. `*` covers them if a request has no credentials, and this server allows
  * none. The names are for browsers that do not know `*`, and for proxies that allow credentials. */
@@ -152,7 +152,7 @@ static bool is_always_allowed(struct ary_bytes name)
 }
 
 /* Appends the names in LIST after those that are there, as long as they fit in *LEFT bytes. */
-static bool allow_asked(struct ary_bytes list, size_t *left, struct ary_buf *text)
+static bool allow_requested(struct ary_bytes list, size_t *left, struct ary_buf *text)
 {
 	while (list.size > 0) {
 		struct ary_bytes name = ary_bytes_trim(ary_bytes_cut(list, ',', &list));
@@ -169,7 +169,7 @@ static bool allow_asked(struct ary_bytes list, size_t *left, struct ary_buf *tex
 static void allow_headers(struct ary_call *call)
 {
 	struct ary_response *response = &call->response;
-	size_t left = ASKED_BYTES_MAX;
+	size_t left = REQUESTED_BYTES_MAX;
 	bool written;
 
 	ary_response_begin_field(response, "Access-Control-Allow-Headers");
@@ -178,7 +178,7 @@ static void allow_headers(struct ary_call *call)
 		const struct ary_field *field = &call->request.fields[i];
 
 		if (field->id == ARY_FIELD_ACCESS_CONTROL_REQUEST_HEADERS)
-			written = allow_asked(field->value, &left, &response->text);
+			written = allow_requested(field->value, &left, &response->text);
 	}
 	ary_response_end_field(response, written);
 }
@@ -220,7 +220,7 @@ void ary_cors_apply(struct ary_api *api, const char *origins, struct ary_call *c
 		ary_response_constant(response, "Access-Control-Expose-Headers", RESPONSE_HEADERS);
 }
 
-enum ary_step ary_options_answer(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_cors_options(struct ary_api *api, struct ary_call *call)
 {
 	char allow[ARY_ALLOW_BYTES];
 

@@ -21,6 +21,6 @@ void ary_cors_apply(struct ary_api *api, const char *origins, struct ary_call *c
 bool ary_cors_is_foreign(const char *origins, const struct ary_call *call);
 
 /* The handler of OPTIONS, for every target; see struct ary_action. */
-enum ary_step ary_options_answer(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_cors_options(struct ary_api *api, struct ary_call *call);
 
 #endif

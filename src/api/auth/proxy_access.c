@@ -15,9 +15,9 @@ static bool is_filtered(const struct ary_call *call)
 	const struct ary_action *action = ary_access_action(call);
 
 	/* Only writers of a key learn from its changes who made them. */
-	return action->reach == ARY_REACH_SHOWN &&
-	       !ary_access_has_all(call,
-				   ary_changes_are_meant(call) ? ARY_RIGHT_WRITE : action->right);
+	return action->scope == ARY_SCOPE_FILTERED &&
+	       !ary_access_has_all(call, ary_route_is_changes(call) ? ARY_PERMISSION_WRITE
+								    : action->permission);
 }
 
 /* The prefix that CALL asks for, which may borrow from STORAGE. If it cannot be decoded, the empty
@@ -35,30 +35,32 @@ static struct ary_bytes prefix_of(const struct ary_call *call, struct ary_buf *s
 bool ary_proxy_access_is_limited(const struct ary_call *call)
 {
 	struct ary_buf storage = {0};
-	bool is_limited = is_filtered(call) && !ary_access_has(call, ary_access_action(call)->right,
-							       prefix_of(call, &storage));
+	bool is_limited = is_filtered(call) &&
+			  !ary_access_has(call, ary_access_action(call)->permission,
+					  prefix_of(call, &storage));
 
 	ary_buf_release(&storage);
 	return is_limited;
 }
 
-/* Appends an item for each prefix that the caller has RIGHT for, and that overlaps with ASKED. */
-static bool append_items(const struct ary_call *call, enum ary_right right, struct ary_bytes asked,
-			 struct ary_buf *out)
+/* Appends an item for each prefix that the caller has PERMISSION for, and that overlaps with
+ * ASKED. */
+static bool append_items(const struct ary_call *call, enum ary_permission permission,
+			 struct ary_bytes asked, struct ary_buf *out)
 {
-	const struct ary_prefixes *keys = ary_access_keys(call, right);
+	const struct ary_prefixes *keys = ary_access_keys(call, permission);
 	bool fits = true;
 
 	for (size_t i = 0; fits && i < keys->count; i++) {
 		struct ary_bytes own = ary_buf_view(&keys->items[i].text);
-		bool is_implied = right != ARY_RIGHT_WRITE &&
-				  ary_access_has(call, ARY_RIGHT_WRITE, own);
+		bool is_implied = permission != ARY_PERMISSION_WRITE &&
+				  ary_access_has(call, ARY_PERMISSION_WRITE, own);
 
 		/* NOLINTNEXTLINE(readability-suspicious-call-argument): both ways are meant */
 		if (!is_implied &&
 		    (ary_bytes_start_with(own, asked) || ary_bytes_start_with(asked, own)))
 			fits = ary_buf_printf(out, "%s%s=", out->size > 0 ? "," : "",
-					      ary_right_name(right)) &&
+					      ary_permission_name(permission)) &&
 			       ary_percent_encode(own, out);
 	}
 	return fits;
@@ -74,8 +76,8 @@ bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out)
 		return true;
 	prefix = prefix_of(call, &storage);
 	/* There is at least one item, because the caller was admitted. */
-	fits = append_items(call, ARY_RIGHT_WRITE, prefix, &items) &&
-	       append_items(call, ARY_RIGHT_READ, prefix, &items) &&
+	fits = append_items(call, ARY_PERMISSION_WRITE, prefix, &items) &&
+	       append_items(call, ARY_PERMISSION_READ, prefix, &items) &&
 	       ary_buf_append(out, ary_bytes_of("Aryavarth-Permissions: ")) &&
 	       ary_buf_append(out, ary_buf_view(&items)) && ary_buf_append_nul(out);
 	ary_buf_release(&items);
@@ -85,27 +87,28 @@ bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out)
 
 /* ---- The owner ---- */
 
-/* Gives PERMIT the right FIRST and all weaker ones below PREFIX, as far as its parent has them. */
-static bool grant(struct ary_permit *permit, enum ary_right first, struct ary_bytes prefix)
+/* Gives GRANT the right FIRST and all weaker ones below PREFIX, as far as its parent has them. */
+static bool add_permission(struct ary_grant *grant, enum ary_permission first,
+			   struct ary_bytes prefix)
 {
-	const struct ary_permit *parent = permit->parent;
+	const struct ary_grant *parent = grant->parent;
 	bool fits = true;
 
-	for (unsigned right = first; fits && right < ARY_RIGHT_COUNT; right++) {
+	for (unsigned permission = first; fits && permission < ARY_PERMISSION_COUNT; permission++) {
 		struct ary_bytes part;
 		size_t at = 0;
 
 		if (parent == NULL)
-			fits = ary_prefixes_add(&permit->keys[right], prefix);
+			fits = ary_prefixes_add(&grant->keys[permission], prefix);
 		while (parent != NULL && fits &&
-		       ary_prefixes_next_below(&parent->keys[right], prefix, &at, &part))
-			fits = ary_prefixes_add(&permit->keys[right], part);
+		       ary_prefixes_next_below(&parent->keys[permission], prefix, &at, &part))
+			fits = ary_prefixes_add(&grant->keys[permission], part);
 	}
 	return fits;
 }
 
 /* Grants what the ITEMS of the header name. INVALID, NO_MEMORY. */
-static enum ary_status grant_all(struct ary_permit *permit, struct ary_bytes items)
+static enum ary_status add_permissions(struct ary_grant *grant, struct ary_bytes items)
 {
 	struct ary_buf storage = {0};
 	enum ary_status status = ARY_OK;
@@ -113,14 +116,14 @@ static enum ary_status grant_all(struct ary_permit *permit, struct ary_bytes ite
 	while (status == ARY_OK && items.size > 0) {
 		struct ary_bytes item = ary_bytes_trim(ary_bytes_cut(items, ',', &items)), prefix;
 		struct ary_bytes name = ary_bytes_cut(item, '=', &prefix);
-		enum ary_right right;
+		enum ary_permission permission;
 
-		if (name.size == item.size || !ary_right_find(name, &right)) {
+		if (name.size == item.size || !ary_permission_find(name, &permission)) {
 			status = ARY_INVALID;
 			break;
 		}
 		status = ary_percent_decode(prefix, &storage, &prefix);
-		if (status == ARY_OK && !grant(permit, right, prefix))
+		if (status == ARY_OK && !add_permission(grant, permission, prefix))
 			status = ARY_NO_MEMORY;
 	}
 	ary_buf_release(&storage);
@@ -131,18 +134,18 @@ enum ary_step ary_proxy_access_narrow(struct ary_call *call)
 {
 	const enum ary_field_id id = ARY_FIELD_ARYAVARTH_PERMISSIONS;
 	const struct ary_bytes limited = ary_bytes_of(ARY_PROXY_LIMITED);
-	struct ary_permit *permit = ary_try_alloc_zeroed(sizeof(*permit));
+	struct ary_grant *grant = ary_try_alloc_zeroed(sizeof(*grant));
 	enum ary_status status = ARY_NO_MEMORY;
 
-	if (permit == NULL)
+	if (grant == NULL)
 		return ary_problem_respond_status(call, status, NULL);
-	atomic_init(&permit->users, 1);
-	permit->parent = call->permit;
-	call->permit = permit;
+	atomic_init(&grant->refs, 1);
+	grant->parent = call->grant;
+	call->grant = grant;
 	if (ary_call_field_count(call, id) > 1)
 		status = ARY_INVALID;
-	else if (ary_buf_append(&permit->who, ary_permit_who(permit->parent)))
-		status = grant_all(permit, *ary_call_field(call, id));
+	else if (ary_buf_append(&grant->name, ary_grant_name(grant->parent)))
+		status = add_permissions(grant, *ary_call_field(call, id));
 	if (status == ARY_INVALID)
 		return ary_problem_respond(
 			call, ARY_PROBLEM_BAD_REQUEST,

@@ -12,21 +12,22 @@
 
 /* ---- Rights ---- */
 
-static const char *const right_names[ARY_RIGHT_COUNT] = {
-	[ARY_RIGHT_ADMIN] = "admin", [ARY_RIGHT_WRITE] = "write", [ARY_RIGHT_READ] = "read",
-	[ARY_RIGHT_GET] = "get",     [ARY_RIGHT_STATS] = "stats",
+static const char *const permission_names[ARY_PERMISSION_COUNT] = {
+	[ARY_PERMISSION_ADMIN] = "admin", [ARY_PERMISSION_WRITE] = "write",
+	[ARY_PERMISSION_READ] = "read",	  [ARY_PERMISSION_GET] = "get",
+	[ARY_PERMISSION_STATS] = "stats",
 };
 
-const char *ary_right_name(enum ary_right right)
+const char *ary_permission_name(enum ary_permission permission)
 {
-	return right < ARY_RIGHT_COUNT ? right_names[right] : "none";
+	return permission < ARY_PERMISSION_COUNT ? permission_names[permission] : "none";
 }
 
-bool ary_right_find(struct ary_bytes name, enum ary_right *out)
+bool ary_permission_find(struct ary_bytes name, enum ary_permission *out)
 {
-	for (unsigned i = 0; i < ARY_RIGHT_COUNT; i++) {
-		if (ary_bytes_equal(name, ary_bytes_of(right_names[i]))) {
-			*out = (enum ary_right)i;
+	for (unsigned i = 0; i < ARY_PERMISSION_COUNT; i++) {
+		if (ary_bytes_equal(name, ary_bytes_of(permission_names[i]))) {
+			*out = (enum ary_permission)i;
 			return true;
 		}
 	}
@@ -35,31 +36,31 @@ bool ary_right_find(struct ary_bytes name, enum ary_right *out)
 
 /* ---- Permits ---- */
 
-struct ary_permit *ary_permit_hold(struct ary_permit *permit)
+struct ary_grant *ary_grant_ref(struct ary_grant *grant)
 {
-	atomic_fetch_add_explicit(&permit->users, 1, memory_order_relaxed);
-	return permit;
+	atomic_fetch_add_explicit(&grant->refs, 1, memory_order_relaxed);
+	return grant;
 }
 
-void ary_permit_leave(struct ary_permit *permit)
+void ary_grant_unref(struct ary_grant *grant)
 {
-	while (permit != NULL && atomic_fetch_sub(&permit->users, 1) == 1) {
-		struct ary_permit *parent = permit->parent;
+	while (grant != NULL && atomic_fetch_sub(&grant->refs, 1) == 1) {
+		struct ary_grant *parent = grant->parent;
 
-		for (unsigned i = 0; i < ARY_RIGHT_COUNT; i++)
-			ary_prefixes_release(&permit->keys[i]);
-		ary_buf_release(&permit->who);
-		free(permit);
-		permit = parent;
+		for (unsigned i = 0; i < ARY_PERMISSION_COUNT; i++)
+			ary_prefixes_release(&grant->keys[i]);
+		ary_buf_release(&grant->name);
+		free(grant);
+		grant = parent;
 	}
 }
 
 /* Whether A and B have the same name and may do the same. */
-static bool are_alike(const struct ary_permit *a, const struct ary_permit *b)
+static bool are_equal(const struct ary_grant *a, const struct ary_grant *b)
 {
-	bool alike = ary_bytes_equal(ary_buf_view(&a->who), ary_buf_view(&b->who));
+	bool alike = ary_bytes_equal(ary_buf_view(&a->name), ary_buf_view(&b->name));
 
-	for (unsigned i = 0; i < ARY_RIGHT_COUNT; i++)
+	for (unsigned i = 0; i < ARY_PERMISSION_COUNT; i++)
 		alike = alike && ary_prefixes_equal(&a->keys[i], &b->keys[i]);
 	return alike;
 }
@@ -72,8 +73,8 @@ struct line {
 	uint64_t number;
 	bool is_for_anyone;
 	uint8_t digest[ARY_SHA256_BYTES];
-	struct ary_bytes who; /* borrows from the text */
-	enum ary_right right;
+	struct ary_bytes name; /* borrows from the text */
+	enum ary_permission permission;
 	struct ary_buf prefix; /* decoded */
 };
 
@@ -123,7 +124,7 @@ static bool read_digest(struct ary_bytes text, uint8_t out[ARY_SHA256_BYTES])
 }
 
 /* Scripts that lose the token on the way write the digest of nothing. */
-static bool is_of_nothing(const uint8_t digest[ARY_SHA256_BYTES])
+static bool is_empty_digest(const uint8_t digest[ARY_SHA256_BYTES])
 {
 	uint8_t nothing[ARY_SHA256_BYTES];
 
@@ -137,17 +138,17 @@ bool ary_tokens_is_name(struct ary_bytes name)
 }
 
 /* Returns what is wrong with the digest TEXT of LINE, or NULL. */
-static const char *read_who(struct line *line, struct ary_bytes text)
+static const char *read_token_digest(struct line *line, struct ary_bytes text)
 {
-	line->is_for_anyone = ary_bytes_equal(line->who, ary_bytes_of(ARY_TOKENS_ANYONE));
+	line->is_for_anyone = ary_bytes_equal(line->name, ary_bytes_of(ARY_TOKENS_ANYONE));
 	if (line->is_for_anyone)
 		return ary_bytes_equal(text, ary_bytes_of("-"))
 			       ? NULL
 			       : "the third word must be - for anyone";
 	if (!read_digest(text, line->digest))
 		return "the third word must be the SHA-256 of the token, in 64 hexadecimal digits";
-	return is_of_nothing(line->digest) ? "the third word is the SHA-256 of an empty token"
-					   : NULL;
+	return is_empty_digest(line->digest) ? "the third word is the SHA-256 of an empty token"
+					     : NULL;
 }
 
 /* Returns what is wrong with the prefix TEXT, or NULL. */
@@ -177,13 +178,13 @@ static enum ary_status read_line(struct line *line, struct ary_bytes text, struc
 
 	for (size_t i = 0; i < WORDS_MAX; i++)
 		words[i] = take_word(&text);
-	line->who = words[0];
+	line->name = words[0];
 	if (!ary_tokens_is_name(words[0]))
 		fault = "the name has a character that is not allowed";
-	else if (!ary_right_find(words[1], &line->right))
+	else if (!ary_permission_find(words[1], &line->permission))
 		fault = "the second word must be stats, get, read, write or admin";
 	else
-		fault = read_who(line, words[2]);
+		fault = read_token_digest(line, words[2]);
 	if (fault == NULL)
 		fault = read_prefix(line, words[3], &has_memory);
 	if (fault == NULL && take_word(&text).size > 0)
@@ -227,7 +228,7 @@ static enum ary_status read_lines(struct ary_bytes text, struct lines *lines, st
 {
 	enum ary_status status = ARY_OK;
 
-	text = ary_bytes_skip_mark(text);
+	text = ary_bytes_skip_bom(text);
 	for (uint64_t number = 1; text.size > 0 && status == ARY_OK; number++) {
 		size_t size = text.size;
 		struct ary_bytes rest = take_line(&text);
@@ -266,8 +267,8 @@ static int compare_lines(const void *left, const void *right)
 /* ---- The table ---- */
 
 struct ary_tokens {
-	struct ary_permit *anyone;
-	struct ary_permit **permits; /* in the order of their digests */
+	struct ary_grant *anyone;
+	struct ary_grant **grants; /* in the order of their digests */
 	size_t count;
 	uint8_t fingerprint[ARY_SHA256_BYTES];
 };
@@ -277,9 +278,9 @@ void ary_tokens_destroy(struct ary_tokens *tokens)
 	if (tokens == NULL)
 		return;
 	for (size_t i = 0; i < tokens->count; i++)
-		ary_permit_leave(tokens->permits[i]);
-	ary_permit_leave(tokens->anyone);
-	free(tokens->permits);
+		ary_grant_unref(tokens->grants[i]);
+	ary_grant_unref(tokens->anyone);
+	free(tokens->grants);
 	free(tokens);
 }
 
@@ -302,11 +303,11 @@ static void hash_number(struct ary_sha2 *hash, size_t number)
 	ary_sha2_add(hash, (struct ary_bytes){digits, sizeof(digits)});
 }
 
-static void hash_permit(struct ary_sha2 *hash, const struct ary_permit *permit)
+static void hash_grant(struct ary_sha2 *hash, const struct ary_grant *grant)
 {
-	ary_sha2_add(hash, (struct ary_bytes){permit->digest, sizeof(permit->digest)});
-	for (unsigned right = 0; right < ARY_RIGHT_COUNT; right++) {
-		const struct ary_prefixes *keys = &permit->keys[right];
+	ary_sha2_add(hash, (struct ary_bytes){grant->digest, sizeof(grant->digest)});
+	for (unsigned permission = 0; permission < ARY_PERMISSION_COUNT; permission++) {
+		const struct ary_prefixes *keys = &grant->keys[permission];
 
 		hash_number(hash, keys->count);
 		for (size_t i = 0; i < keys->count; i++) {
@@ -323,22 +324,23 @@ static bool make_fingerprint(struct ary_tokens *tokens)
 
 	if (hash == NULL)
 		return false;
-	hash_permit(hash, tokens->anyone);
+	hash_grant(hash, tokens->anyone);
 	for (size_t i = 0; i < tokens->count; i++)
-		hash_permit(hash, tokens->permits[i]);
+		hash_grant(hash, tokens->grants[i]);
 	ary_sha2_digest(hash, tokens->fingerprint);
 	ary_sha2_destroy(hash);
 	return true;
 }
 
 /* Adds what COUNT LINES allow. */
-static bool add_rights(struct ary_permit *permit, const struct line *lines, size_t count)
+static bool add_permissions(struct ary_grant *grant, const struct line *lines, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
 		struct ary_bytes prefix = ary_buf_view(&lines[i].prefix);
 
-		for (unsigned right = lines[i].right; right < ARY_RIGHT_COUNT; right++) {
-			if (!ary_prefixes_add(&permit->keys[right], prefix))
+		for (unsigned permission = lines[i].permission; permission < ARY_PERMISSION_COUNT;
+		     permission++) {
+			if (!ary_prefixes_add(&grant->keys[permission], prefix))
 				return false;
 		}
 	}
@@ -347,25 +349,26 @@ static bool add_rights(struct ary_permit *permit, const struct line *lines, size
 
 /* Makes the permit of the token that COUNT LINES are about (0: of callers without one), with what
  * anyone may do. Returns owned. NULL: no memory. */
-static struct ary_permit *make_permit(const struct line *lines, size_t count,
-				      const struct lines *all, size_t anyone_count)
+static struct ary_grant *make_grant(const struct line *lines, size_t count, const struct lines *all,
+				    size_t anyone_count)
 {
-	struct ary_permit *permit = ary_try_alloc_zeroed(sizeof(*permit));
+	struct ary_grant *grant = ary_try_alloc_zeroed(sizeof(*grant));
 	bool fits;
 
-	if (permit == NULL)
+	if (grant == NULL)
 		return NULL;
-	atomic_init(&permit->users, 1);
-	atomic_init(&permit->intake_bytes, 0);
-	atomic_init(&permit->is_over, false);
-	fits = add_rights(permit, all->items, anyone_count) && add_rights(permit, lines, count);
+	atomic_init(&grant->refs, 1);
+	atomic_init(&grant->import_bytes, 0);
+	atomic_init(&grant->is_revoked, false);
+	fits = add_permissions(grant, all->items, anyone_count) &&
+	       add_permissions(grant, lines, count);
 	if (fits && count > 0) {
-		memcpy(permit->digest, lines->digest, sizeof(permit->digest));
-		fits = ary_buf_append(&permit->who, lines->who);
+		memcpy(grant->digest, lines->digest, sizeof(grant->digest));
+		fits = ary_buf_append(&grant->name, lines->name);
 	}
 	if (fits)
-		return permit;
-	ary_permit_leave(permit);
+		return grant;
+	ary_grant_unref(grant);
 	return NULL;
 }
 
@@ -387,18 +390,17 @@ static bool fill_table(struct ary_tokens *tokens, const struct lines *lines)
 	bool has_anyone = lines->count > 0 && lines->items[0].is_for_anyone;
 	size_t anyone_count = has_anyone ? count_same(lines, 0) : 0;
 
-	tokens->anyone = make_permit(NULL, 0, lines, anyone_count);
-	tokens->permits = ary_try_alloc((lines->count + 1) * sizeof(struct ary_permit *));
-	if (tokens->anyone == NULL || tokens->permits == NULL)
+	tokens->anyone = make_grant(NULL, 0, lines, anyone_count);
+	tokens->grants = ary_try_alloc((lines->count + 1) * sizeof(struct ary_grant *));
+	if (tokens->anyone == NULL || tokens->grants == NULL)
 		return false;
 	for (size_t at = anyone_count; at < lines->count;) {
 		size_t count = count_same(lines, at);
-		struct ary_permit *permit =
-			make_permit(&lines->items[at], count, lines, anyone_count);
+		struct ary_grant *grant = make_grant(&lines->items[at], count, lines, anyone_count);
 
-		if (permit == NULL)
+		if (grant == NULL)
 			return false;
-		tokens->permits[tokens->count++] = permit;
+		tokens->grants[tokens->count++] = grant;
 		at += count;
 	}
 	return true;
@@ -427,19 +429,19 @@ enum ary_status ary_tokens_parse(struct ary_bytes text, struct ary_tokens **out,
 }
 
 /* Compares all bytes, however many are equal. */
-static bool is_digest(const struct ary_permit *permit, const uint8_t digest[ARY_SHA256_BYTES])
+static bool is_digest(const struct ary_grant *grant, const uint8_t digest[ARY_SHA256_BYTES])
 {
 	unsigned differing = 0;
 
 	for (size_t i = 0; i < ARY_SHA256_BYTES; i++)
-		differing |= (unsigned)(permit->digest[i] ^ digest[i]);
+		differing |= (unsigned)(grant->digest[i] ^ digest[i]);
 	return differing == 0;
 }
 
 /* The place of the token with DIGEST, or `count`. The search looks at the first bytes only. Whoever
  * learns them from the time that it takes is no closer to the token, nor to the rest of the
  * digest. */
-static size_t find_place(const struct ary_tokens *tokens, const uint8_t digest[ARY_SHA256_BYTES])
+static size_t find_index(const struct ary_tokens *tokens, const uint8_t digest[ARY_SHA256_BYTES])
 {
 	size_t low = 0;
 	size_t high = tokens->count;
@@ -447,55 +449,57 @@ static size_t find_place(const struct ary_tokens *tokens, const uint8_t digest[A
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (memcmp(tokens->permits[middle]->digest, digest, sizeof(uint64_t)) < 0)
+		if (memcmp(tokens->grants[middle]->digest, digest, sizeof(uint64_t)) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	while (low < tokens->count && !is_digest(tokens->permits[low], digest) &&
-	       memcmp(tokens->permits[low]->digest, digest, sizeof(uint64_t)) == 0)
+	while (low < tokens->count && !is_digest(tokens->grants[low], digest) &&
+	       memcmp(tokens->grants[low]->digest, digest, sizeof(uint64_t)) == 0)
 		low++;
-	return low < tokens->count && is_digest(tokens->permits[low], digest) ? low : tokens->count;
+	return low < tokens->count && is_digest(tokens->grants[low], digest) ? low : tokens->count;
 }
 
-struct ary_permit *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t *digest)
+struct ary_grant *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t *digest)
 {
-	size_t place;
+	size_t position;
 
 	if (digest == NULL)
 		return tokens->anyone;
-	place = find_place(tokens, digest);
-	return place < tokens->count ? tokens->permits[place] : NULL;
+	position = find_index(tokens, digest);
+	return position < tokens->count ? tokens->grants[position] : NULL;
 }
 
 /* Puts OLD into *PLACE if it allows the same as the permit that is there. Otherwise ends OLD. */
-static void take_over(struct ary_permit *old, struct ary_permit **place)
+static void reuse_or_revoke(struct ary_grant *old, struct ary_grant **slot)
 {
-	if (place == NULL || !are_alike(old, *place)) {
-		atomic_store(&old->is_over, true);
+	if (slot == NULL || !are_equal(old, *slot)) {
+		atomic_store(&old->is_revoked, true);
 		return;
 	}
-	ary_permit_leave(*place);
-	*place = ary_permit_hold(old);
+	ary_grant_unref(*slot);
+	*slot = ary_grant_ref(old);
 }
 
 void ary_tokens_replace(const struct ary_tokens *before, struct ary_tokens *next)
 {
-	take_over(before->anyone, &next->anyone);
+	reuse_or_revoke(before->anyone, &next->anyone);
 	for (size_t i = 0; i < before->count; i++) {
-		size_t place = find_place(next, before->permits[i]->digest);
+		size_t position = find_index(next, before->grants[i]->digest);
 
-		take_over(before->permits[i], place < next->count ? &next->permits[place] : NULL);
+		reuse_or_revoke(before->grants[i],
+				position < next->count ? &next->grants[position] : NULL);
 	}
 }
 
 /* ---- Writing ---- */
 
-bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name, enum ary_right right,
-			    const uint8_t *digest, struct ary_bytes prefix)
+bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name,
+			    enum ary_permission permission, const uint8_t *digest,
+			    struct ary_bytes prefix)
 {
 	bool fits = ary_buf_printf(out, "%-8.*s %-5s ", (int)name.size, (const char *)name.data,
-				   ary_right_name(right));
+				   ary_permission_name(permission));
 
 	for (size_t i = 0; digest != NULL && i < ARY_SHA256_BYTES; i++)
 		fits = fits && ary_buf_printf(out, "%02x", digest[i]);

@@ -21,42 +21,43 @@
 #include "base/prefix_set.h"
 #include "base/status.h"
 
-/* The word for RIGHT in the file, such as "write". Returns borrowed for ever. */
-const char *ary_right_name(enum ary_right right);
+/* The word for PERMISSION in the file, such as "write". Returns borrowed for ever. */
+const char *ary_permission_name(enum ary_permission permission);
 
 /* Finds the right called NAME. False: there is none. */
-ARY_MUST_CHECK bool ary_right_find(struct ary_bytes name, enum ary_right *out);
+ARY_MUST_CHECK bool ary_permission_find(struct ary_bytes name, enum ary_permission *out);
 
-/* What one caller may do. It never changes, except for `is_over`. */
-struct ary_permit {
-	_Atomic size_t users;
-	_Atomic uint64_t intake_bytes;	  /* that the caller's intakes hold, if it has a prefix */
-	atomic_bool is_over;		  /* the file now says something else about this caller */
+/* What one caller may do. It never changes, except for `is_revoked`. */
+struct ary_grant {
+	_Atomic size_t refs;
+	_Atomic uint64_t import_bytes;	  /* that the caller's intakes hold, if it has a prefix */
+	atomic_bool is_revoked;		  /* the file now says something else about this caller */
 	uint8_t digest[ARY_SHA256_BYTES]; /* of the token */
-	struct ary_buf who;		  /* the name; empty: the caller has no token */
-	struct ary_prefixes keys[ARY_RIGHT_COUNT]; /* for each right, the keys that it is for */
-	struct ary_permit *parent; /* held, or NULL: the permit of which this one is a part */
+	struct ary_buf name;		  /* the name; empty: the caller has no token */
+	/* for each right, the keys that it is for */
+	struct ary_prefixes keys[ARY_PERMISSION_COUNT];
+	struct ary_grant *parent; /* held, or NULL: the permit of which this one is a part */
 };
 
-/* Counts one more user of PERMIT, and returns it. */
-struct ary_permit *ary_permit_hold(struct ary_permit *permit);
+/* Counts one more user of GRANT, and returns it. */
+struct ary_grant *ary_grant_ref(struct ary_grant *grant);
 
-/* Ends one use of PERMIT (NULL is fine). The last one frees it. */
-void ary_permit_leave(struct ary_permit *permit);
+/* Ends one use of GRANT (NULL is fine). The last one frees it. */
+void ary_grant_unref(struct ary_grant *grant);
 
-/* Whether PERMIT (NULL is fine) does not say any more what its caller may do. */
-static inline bool ary_permit_is_over(const struct ary_permit *permit)
+/* Whether GRANT (NULL is fine) does not say any more what its caller may do. */
+static inline bool ary_grant_is_revoked(const struct ary_grant *grant)
 {
-	if (permit != NULL && permit->parent != NULL)
-		permit = permit->parent;
-	return permit != NULL && atomic_load(&permit->is_over);
+	if (grant != NULL && grant->parent != NULL)
+		grant = grant->parent;
+	return grant != NULL && atomic_load(&grant->is_revoked);
 }
 
-/* The name of the caller with PERMIT. Empty: it has no token, or PERMIT is NULL. Returns
+/* The name of the caller with GRANT. Empty: it has no token, or GRANT is NULL. Returns
  * borrowed. */
-static inline struct ary_bytes ary_permit_who(const struct ary_permit *permit)
+static inline struct ary_bytes ary_grant_name(const struct ary_grant *grant)
 {
-	return permit != NULL ? ary_buf_view(&permit->who) : (struct ary_bytes){NULL, 0};
+	return grant != NULL ? ary_buf_view(&grant->name) : (struct ary_bytes){NULL, 0};
 }
 
 struct ary_tokens;
@@ -81,7 +82,7 @@ const uint8_t *ary_tokens_fingerprint(const struct ary_tokens *tokens);
 
 /* The permit of the token with DIGEST. NULL: there is no such token. If DIGEST is NULL: the permit
  * of callers without a token. Returns borrowed. */
-struct ary_permit *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t *digest);
+struct ary_grant *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t *digest);
 
 /* NEXT replaces BEFORE. It takes over the permits that are the same in both. The others of BEFORE
  * are marked as over. No other thread may use NEXT yet. */
@@ -92,7 +93,7 @@ bool ary_tokens_is_name(struct ary_bytes name);
 
 /* Appends a line to OUT. DIGEST is NULL for ARY_TOKENS_ANYONE. False: out of memory. */
 ARY_MUST_CHECK bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name,
-					   enum ary_right right, const uint8_t *digest,
+					   enum ary_permission permission, const uint8_t *digest,
 					   struct ary_bytes prefix);
 
 #endif

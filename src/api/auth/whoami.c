@@ -42,15 +42,16 @@ static json_t *describe(const struct ary_prefixes *keys)
 	return array;
 }
 
-static void respond(struct ary_call *call, struct ary_bytes who)
+static void respond(struct ary_call *call, struct ary_bytes name)
 {
 	json_t *root = json_object();
 
 	ary_json_set(&root, "name",
-		     who.size > 0 ? json_stringn((const char *)who.data, who.size) : json_null());
-	for (unsigned right = ARY_RIGHT_COUNT; right-- > 0;)
-		ary_json_set(&root, ary_right_name((enum ary_right)right),
-			     describe(ary_access_keys(call, (enum ary_right)right)));
+		     name.size > 0 ? json_stringn((const char *)name.data, name.size)
+				   : json_null());
+	for (unsigned permission = ARY_PERMISSION_COUNT; permission-- > 0;)
+		ary_json_set(&root, ary_permission_name((enum ary_permission)permission),
+			     describe(ary_access_keys(call, (enum ary_permission)permission)));
 	ary_respond_json(&call->response, 200, ARY_TYPE_JSON, root);
 	ary_response_constant(&call->response, "Cache-Control", "no-store");
 }
@@ -63,15 +64,15 @@ bool ary_whoami_signs_in(const struct ary_call *call)
 
 enum ary_step ary_whoami_get(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_bytes who = ary_permit_who(call->permit);
+	struct ary_bytes name = ary_grant_name(call->grant);
 	bool is_required = false;
 
 	(void)api;
 	if (ary_query_flag(call, "required", &is_required) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
-	if (is_required && call->permit != NULL && who.size == 0)
+	if (is_required && call->grant != NULL && name.size == 0)
 		return ary_problem_respond(call, ARY_PROBLEM_TOKEN_REQUIRED, "%s",
 					   "the request has no token");
-	respond(call, who);
+	respond(call, name);
 	return ARY_STEP_RESPOND;
 }

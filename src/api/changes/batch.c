@@ -24,7 +24,7 @@ enum {
 	/* So much of the array is read at a time. Then the loop serves other requests. */
 	STEP_BYTES = 128 * 1024,
 	/* The writes are allocated in pieces of this size. */
-	PIECE_WRITES = 16,
+	BLOCK_WRITES = 16,
 	/* A seq and its comma, or null. */
 	SEQ_BYTES = 17,
 	FRAME_BYTES = 16,
@@ -35,9 +35,9 @@ struct member {
 	uint64_t if_seq; /* `write` borrows it */
 };
 
-struct piece {
-	struct piece *next;
-	struct member members[PIECE_WRITES];
+struct block {
+	struct block *next;
+	struct member members[BLOCK_WRITES];
 };
 
 /* What the call keeps from step to step. */
@@ -48,23 +48,23 @@ struct batch {
 	uint64_t taken_bytes;	   /* from it */
 	struct ary_change_array text;
 	struct ary_buf scratch; /* has the decoded texts of all changes */
-	struct piece *pieces;	/* owned, the latest one first */
+	struct block *blocks;	/* owned, the latest one first */
 	struct ary_write *first;
 	struct ary_write *last;
 	size_t count;
-	bool is_read;	      /* the whole array */
+	bool is_parsed;	      /* the whole array */
 	struct ary_buf reply; /* has room for the body of the response */
 };
 
-static void end_batch(void *work)
+static void free_batch(void *work)
 {
 	struct batch *batch = work;
 
-	while (batch->pieces != NULL) {
-		struct piece *piece = batch->pieces;
+	while (batch->blocks != NULL) {
+		struct block *block = batch->blocks;
 
-		batch->pieces = piece->next;
-		free(piece);
+		batch->blocks = block->next;
+		free(block);
 	}
 	ary_budget_give(batch->budget, batch->taken_bytes);
 	ary_buf_release(&batch->scratch);
@@ -76,7 +76,7 @@ static void end_batch(void *work)
 
 bool ary_batch_is_array(struct ary_bytes data)
 {
-	data = ary_bytes_skip_space(ary_bytes_skip_mark(data));
+	data = ary_bytes_skip_space(ary_bytes_skip_bom(data));
 	return data.size > 0 && data.data[0] == '[';
 }
 
@@ -123,37 +123,37 @@ static enum ary_step take_bytes(struct ary_call *call, uint64_t bytes)
 static enum ary_step add_member(struct ary_call *call, struct member **out)
 {
 	struct batch *batch = call->work;
-	size_t i = batch->count % PIECE_WRITES;
+	size_t i = batch->count % BLOCK_WRITES;
 	enum ary_step step;
-	struct piece *piece;
+	struct block *block;
 
 	if (batch->count == ARY_BATCH_WRITES_MAX)
 		return ary_problem_respond(call, ARY_PROBLEM_BATCH_TOO_LARGE,
 					   "there are more than %d changes", ARY_BATCH_WRITES_MAX);
 	if (i == 0) {
-		step = take_bytes(call, sizeof(*piece));
+		step = take_bytes(call, sizeof(*block));
 		if (step != ARY_STEP_GO_ON)
 			return step;
-		piece = ary_try_alloc_zeroed(sizeof(*piece));
-		if (piece == NULL)
+		block = ary_try_alloc_zeroed(sizeof(*block));
+		if (block == NULL)
 			return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-		piece->next = batch->pieces;
-		batch->pieces = piece;
+		block->next = batch->blocks;
+		batch->blocks = block;
 	}
-	*out = &batch->pieces->members[i];
+	*out = &batch->blocks->members[i];
 	batch->count++;
 	return ARY_STEP_GO_ON;
 }
 
 /* What the store does not check, because only this way of writing has it. NULL: it is fine. */
-static const char *find_fault(const struct ary_change *change)
+static const char *check_digest(const struct ary_change *change)
 {
 	uint8_t sha256[ARY_SHA256_BYTES];
 
-	if (change->about.sha256.size == 0)
+	if (change->attributes.sha256.size == 0)
 		return NULL;
 	ary_sha256(change->value, sha256);
-	return memcmp(sha256, change->about.sha256.data, sizeof(sha256)) == 0
+	return memcmp(sha256, change->attributes.sha256.data, sizeof(sha256)) == 0
 		       ? NULL
 		       : "the value does not match its sha256";
 }
@@ -161,9 +161,10 @@ static const char *find_fault(const struct ary_change *change)
 /* Whether the caller may do CHANGE. A Check tells whether the key has a certain value. */
 static bool is_allowed(const struct ary_call *call, const struct ary_change *change)
 {
-	enum ary_right right = change->op == ARY_CHANGE_CHECK ? ARY_RIGHT_READ : ARY_RIGHT_WRITE;
+	enum ary_permission permission = change->op == ARY_CHANGE_CHECK ? ARY_PERMISSION_READ
+									: ARY_PERMISSION_WRITE;
 
-	return ary_access_has(call, right, change->key);
+	return ary_access_has(call, permission, change->key);
 }
 
 /* Fills MEMBER from CHANGE, and adds it to the chain. */
@@ -183,7 +184,7 @@ static void add_write(struct batch *batch, struct member *member, const struct a
 }
 
 /* Reads the next change, or finds the end of the array. GO_ON or RESPOND. */
-static enum ary_step read_change(struct ary_call *call)
+static enum ary_step parse_change(struct ary_call *call)
 {
 	struct batch *batch = call->work;
 	size_t index = batch->count;
@@ -191,7 +192,7 @@ static enum ary_step read_change(struct ary_call *call)
 	struct member *member = NULL;
 	struct ary_error err = {0};
 	enum ary_status status =
-		ary_change_array_next(&batch->text, &change, &batch->is_read, &err);
+		ary_change_array_next(&batch->text, &change, &batch->is_parsed, &err);
 	const char *fault;
 	enum ary_step step;
 
@@ -200,16 +201,16 @@ static enum ary_step read_change(struct ary_call *call)
 			      err.text);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	if (batch->is_read)
+	if (batch->is_parsed)
 		return ARY_STEP_GO_ON;
-	fault = find_fault(&change);
+	fault = check_digest(&change);
 	if (fault != NULL)
 		return refuse(call, ARY_PROBLEM_BAD_CHANGE, index, change.key, fault);
 	if (!is_allowed(call, &change))
 		return refuse(call, ary_access_problem(call), index, change.key,
 			      "the caller has no right to this key");
-	if (!ary_pass_on_is_own(batch->api, call, change.key, &err))
-		return refuse(call, ARY_PROBLEM_LIVES_ELSEWHERE, index, change.key, err.text);
+	if (!ary_proxy_is_local(batch->api, call, change.key, &err))
+		return refuse(call, ARY_PROBLEM_CROSS_SHARD, index, change.key, err.text);
 	step = add_member(call, &member);
 	if (member != NULL)
 		add_write(batch, member, &change);
@@ -269,16 +270,16 @@ static void respond_done(struct ary_call *call)
 
 /* Reads the next step of the array. Sets no status if there is more to read, or something to
  * commit. */
-static void read_on(struct ary_call *call)
+static void parse_step(struct ary_call *call)
 {
 	struct batch *batch = call->work;
 	size_t rest = batch->text.rest.size;
 	enum ary_step step = ARY_STEP_GO_ON;
 
-	while (step == ARY_STEP_GO_ON && !batch->is_read &&
+	while (step == ARY_STEP_GO_ON && !batch->is_parsed &&
 	       rest - batch->text.rest.size < STEP_BYTES)
-		step = read_change(call);
-	if (step != ARY_STEP_GO_ON || !batch->is_read)
+		step = parse_change(call);
+	if (step != ARY_STEP_GO_ON || !batch->is_parsed)
 		return;
 	if (batch->count > 0)
 		(void)prepare(call);
@@ -298,16 +299,16 @@ enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call)
 	batch->api = api;
 	batch->key_bytes_max = api->options.key_bytes_max;
 	batch->budget = ary_api_flight_bytes(api);
-	batch->text.rest = ary_bytes_skip_mark(ary_buf_view(&call->body));
+	batch->text.rest = ary_bytes_skip_bom(ary_buf_view(&call->body));
 	batch->text.scratch = &batch->scratch;
 	call->work = batch;
-	call->end_work = end_batch;
+	call->free_work = free_batch;
 	step = take_bytes(call, call->body.size);
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	if (!ary_buf_reserve(&batch->scratch, call->body.size))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	read_on(call);
+	parse_step(call);
 	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
 }
 
@@ -316,7 +317,7 @@ void ary_batch_launch(struct ary_api *api, struct ary_call *call)
 {
 	struct batch *batch = call->work;
 
-	if (batch->is_read)
+	if (batch->is_parsed)
 		ary_access_propose(api, call, batch->first);
 	else
 		call->wake(call);
@@ -343,7 +344,7 @@ static void respond_conflict(struct ary_call *call, const struct ary_write *fail
 	};
 	char detail[ARY_CONDITION_TEXT_BYTES];
 
-	ary_conditions_explain(failed->seq, detail);
+	ary_conditional_explain(failed->seq, detail);
 	(void)ary_problem_respond_change(call, ARY_PROBLEM_PRECONDITION_FAILED, &change, detail);
 }
 
@@ -378,8 +379,8 @@ void ary_batch_finish(struct ary_api *api, struct ary_call *call)
 	struct batch *batch = call->work;
 
 	(void)api;
-	if (!batch->is_read) {
-		read_on(call);
+	if (!batch->is_parsed) {
+		parse_step(call);
 		return;
 	}
 	if (batch->first->status != ARY_OK) {
@@ -390,5 +391,5 @@ void ary_batch_finish(struct ary_api *api, struct ary_call *call)
 	for (const struct ary_write *write = batch->first; write != NULL; write = write->batch_next)
 		call->write.seq = ary_max_u64(call->write.seq, write->seq);
 	call->write.durability = batch->first->durability;
-	ary_durability_tell(call);
+	ary_kv_add_durability(call);
 }

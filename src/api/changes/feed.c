@@ -15,7 +15,7 @@
 #define TYPE_LINES "application/x-ndjson"
 #define TYPE_EVENTS "text/event-stream"
 
-static bool asks_events(const struct ary_call *call)
+static bool wants_events(const struct ary_call *call)
 {
 	static const char *const types[] = {TYPE_LINES, TYPE_EVENTS, NULL};
 
@@ -78,7 +78,7 @@ enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call)
 	if (ary_query_has(call, "after"))
 		step = read_after(call);
 	if (step == ARY_STEP_GO_ON)
-		step = ary_query_text(call, "prefix", &call->key, &changes->prefix);
+		step = ary_query_text(call, "prefix", &call->key_storage, &changes->prefix);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_query_flag(call, "follow", &changes->follows);
 	if (step != ARY_STEP_GO_ON)
@@ -97,8 +97,8 @@ enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call)
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	changes->wants_all = changes->after == 0 || changes->after == ARY_SEQ_MAX;
-	changes->are_events = asks_events(call);
-	changes->follows = changes->follows || changes->are_events;
+	changes->is_sse = wants_events(call);
+	changes->follows = changes->follows || changes->is_sse;
 	return ARY_STEP_GO_ON;
 }
 
@@ -106,7 +106,7 @@ static void compose_head(struct ary_call *call)
 {
 	struct ary_response *response = &call->response;
 
-	ary_respond_literal(response, 200, call->changes.are_events ? TYPE_EVENTS : TYPE_LINES,
+	ary_respond_literal(response, 200, call->changes.is_sse ? TYPE_EVENTS : TYPE_LINES,
 			    (struct ary_bytes){NULL, ARY_BODY_SIZE_UNKNOWN});
 	ary_response_constant(response, "Cache-Control", "no-store");
 	/* Without this, nginx collects a stream before it passes it on. */
@@ -127,7 +127,7 @@ static enum ary_step check_store(struct ary_call *call)
 		return ARY_STEP_GO_ON;
 	return ary_problem_respond(call,
 				   status == ARY_CONFLICT ? ARY_PROBLEM_OTHER_STORE
-							  : ARY_PROBLEM_CHANGES_FORGOTTEN,
+							  : ARY_PROBLEM_CHANGES_PURGED,
 				   "%s", err.text);
 }
 
@@ -135,13 +135,13 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_changes *changes = &call->changes;
 	/* Not on arrival: a machine of a cluster may only just have heard of a move. */
-	enum ary_step step = ary_places_follow_prefix(api, call, changes->prefix);
+	enum ary_step step = ary_placement_route_prefix(api, call, changes->prefix);
 
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	changes->store = ary_api_store(api);
 	if (changes->begins_now)
-		changes->after = ary_feed_last_seq(changes->store);
+		changes->after = ary_visibility_seq(changes->store);
 	if (check_store(call) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
 	if (call->method == ARY_HEAD) {
@@ -157,15 +157,15 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_WATCHERS,
 					   "%llu clients read changes, which is the limit",
 					   (unsigned long long)api->watchers.max);
-	changes->permit = call->permit;
+	changes->grant = call->grant;
 	changes->wait_ms = changes->follows ? 0 : ary_prefer_wait_ms(call);
 	compose_head(call);
-	return ARY_STEP_HAND_OVER;
+	return ARY_STEP_HIJACK;
 }
 
-void ary_changes_soften(struct ary_call *call)
+void ary_changes_replace_503(struct ary_call *call)
 {
-	if (call->method != ARY_GET || !ary_changes_are_meant(call) || !asks_events(call))
+	if (call->method != ARY_GET || !ary_route_is_changes(call) || !wants_events(call))
 		return;
 	ary_respond_literal(&call->response, 200, TYPE_EVENTS, ary_bytes_of(ARY_CHANGES_RETRY));
 	ary_response_constant(&call->response, "Cache-Control", "no-store");

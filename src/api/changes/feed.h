@@ -19,7 +19,7 @@
 #define ARY_CHANGES_RETRY "retry: 2000\n"
 
 /* CALL has got a 503. If it asks for an event stream, replaces that by an empty stream. */
-void ary_changes_soften(struct ary_call *call);
+void ary_changes_replace_503(struct ary_call *call);
 
 /* Handlers; see struct ary_action. */
 enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call);

@@ -19,7 +19,7 @@ static bool put_event(struct ary_buf *out, uint64_t seq, struct ary_bytes line)
 
 /* Whether the value of the Set in LINE is too long for an event. *OUT: it is; the line may only
  * look long because its value has many escapes. False: out of memory. */
-static bool measure(struct ary_bytes line, const struct ary_record *record, bool *out)
+static bool check_too_long(struct ary_bytes line, const struct ary_record *record, bool *out)
 {
 	struct ary_buf scratch = {0};
 	struct ary_record whole;
@@ -69,7 +69,7 @@ static bool put_line(bool as_event, struct ary_bytes line, const struct ary_reco
 		return ary_buf_append(out, line);
 	if (record->op == ARY_OP_PART)
 		return true;
-	if (record->op == ARY_OP_SET && !measure(line, record, &is_long))
+	if (record->op == ARY_OP_SET && !check_too_long(line, record, &is_long))
 		return false;
 	return is_long ? put_short_event(id, record, out) : put_event(out, id, line);
 }
@@ -91,17 +91,17 @@ static bool put_anonymous(bool as_event, struct ary_bytes line, struct ary_buf *
 	return fits;
 }
 
-bool ary_change_text_line(bool as_event, bool shows_by, struct ary_bytes line,
-			  const struct ary_record *record, struct ary_buf *out)
+bool ary_changes_format_line(bool as_event, bool shows_author, struct ary_bytes line,
+			     const struct ary_record *record, struct ary_buf *out)
 {
-	if (!shows_by && record->by.size > 0)
+	if (!shows_author && record->by.size > 0)
 		return put_anonymous(as_event, line, out);
 	return put_line(as_event, line, record, out);
 }
 
 /* ---- Lines of the stream ---- */
 
-bool ary_change_text_mark(bool as_event, const struct ary_feed_mark *mark, struct ary_buf *out)
+bool ary_changes_format_mark(bool as_event, const struct ary_feed_mark *mark, struct ary_buf *out)
 {
 	if (!as_event)
 		return ary_feed_line_mark(mark, out);
@@ -109,8 +109,8 @@ bool ary_change_text_mark(bool as_event, const struct ary_feed_mark *mark, struc
 	       ary_feed_line_mark(mark, out) && put(out, "\n");
 }
 
-bool ary_change_text_reset(bool as_event, struct ary_bytes prefix, uint64_t time_ms,
-			   struct ary_buf *out)
+bool ary_changes_format_reset(bool as_event, struct ary_bytes prefix, uint64_t time_ms,
+			      struct ary_buf *out)
 {
 	if (!as_event)
 		return ary_feed_line_reset(prefix, time_ms, out);
@@ -119,7 +119,7 @@ bool ary_change_text_reset(bool as_event, struct ary_bytes prefix, uint64_t time
 
 /* Readers of JSON lines skip an empty one, and those of events skip comments. An empty line after
  * the comment would be an event without data. */
-bool ary_change_text_blank(bool as_event, struct ary_buf *out)
+bool ary_changes_format_heartbeat(bool as_event, struct ary_buf *out)
 {
 	return put(out, as_event ? ":\n" : "\n");
 }

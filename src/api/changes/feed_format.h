@@ -19,21 +19,21 @@
 enum { ARY_CHANGE_EVENT_VALUE_BYTES_MAX = 64 * 1024 };
 
 /* Appends LINE of the log, which says what RECORD does (without its value). Events leave out Parts.
- * SHOWS_BY: the client may learn who wrote it. */
-ARY_MUST_CHECK bool ary_change_text_line(bool as_event, bool shows_by, struct ary_bytes line,
-					 const struct ary_record *record, struct ary_buf *out);
+ * SHOWS_AUTHOR: the client may learn who wrote it. */
+ARY_MUST_CHECK bool ary_changes_format_line(bool as_event, bool shows_author, struct ary_bytes line,
+					    const struct ary_record *record, struct ary_buf *out);
 
 /* Appends MARK. */
-ARY_MUST_CHECK bool ary_change_text_mark(bool as_event, const struct ary_feed_mark *mark,
-					 struct ary_buf *out);
+ARY_MUST_CHECK bool ary_changes_format_mark(bool as_event, const struct ary_feed_mark *mark,
+					    struct ary_buf *out);
 
 /* Appends a Reset: the client must forget all keys below PREFIX. */
-ARY_MUST_CHECK bool ary_change_text_reset(bool as_event, struct ary_bytes prefix, uint64_t time_ms,
-					  struct ary_buf *out);
+ARY_MUST_CHECK bool ary_changes_format_reset(bool as_event, struct ary_bytes prefix,
+					     uint64_t time_ms, struct ary_buf *out);
 
 /* Appends what keeps a silent connection open, for a client that is still catching up: says
  * nothing. One that has caught up gets another Mark. So the place from which it goes on later moves
  * on, even if no change concerns it. */
-ARY_MUST_CHECK bool ary_change_text_blank(bool as_event, struct ary_buf *out);
+ARY_MUST_CHECK bool ary_changes_format_heartbeat(bool as_event, struct ary_buf *out);
 
 #endif

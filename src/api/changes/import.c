@@ -20,38 +20,39 @@
 #include "store/feed/feed.h"
 #include "store/import/importer.h"
 
-struct changes {
+struct import_job {
 	struct ary_api *api;
 	const struct ary_call *call;	/* whose work this is */
-	struct ary_error elsewhere;	/* OK: no change was for a key of another store */
-	struct ary_intake *intake;	/* owned */
-	struct ary_permit *charged;	/* held; counts the intake's memory. NULL: none does */
+	struct ary_error shard_error;	/* OK: no change was for a key of another store */
+	struct ary_importer *importer;	/* owned */
+	struct ary_grant *charged;	/* held; counts the intake's memory. NULL: none does */
 	bool has_begun;			/* a byte has come that is no blank */
 	struct ary_budget *long_bodies; /* has reserved the intake's own bytes; NULL: it has not */
 };
 
-static void end_changes(void *work)
+static void free_job(void *work)
 {
-	struct changes *changes = work;
+	struct import_job *job = work;
 
-	ary_intake_close(changes->intake);
-	ary_permit_leave(changes->charged);
-	if (changes->long_bodies != NULL)
-		ary_budget_give(changes->long_bodies, ARY_INTAKE_OWN_BYTES);
-	free(changes);
+	ary_importer_close(job->importer);
+	ary_grant_unref(job->charged);
+	if (job->long_bodies != NULL)
+		ary_budget_give(job->long_bodies, ARY_IMPORTER_BASE_BYTES);
+	free(job);
 }
 
 enum ary_step ary_changes_check_post(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step =
-		ary_conditions_refuse(call, "only a change in a batch has a condition: its if_seq");
+		ary_conditional_refuse(call,
+				       "only a change in a batch has a condition: its if_seq");
 
 	call->is_streamed = true;
 	if (step == ARY_STEP_GO_ON)
 		step = ary_form_refuse(api, call);
 	if (step == ARY_STEP_GO_ON)
-		step = ary_places_check_move(call);
-	return step == ARY_STEP_GO_ON ? ary_durability_check(call) : step;
+		step = ary_placement_check_move(call);
+	return step == ARY_STEP_GO_ON ? ary_kv_check_durability(call) : step;
 }
 
 /* Queues a write of the intake. */
@@ -64,37 +65,37 @@ static void propose(void *context, struct ary_write *write)
 
 static bool allows(void *context, struct ary_bytes key)
 {
-	struct changes *changes = context;
+	struct import_job *job = context;
 
-	return ary_access_has(changes->call, ARY_RIGHT_WRITE, key) &&
-	       ary_pass_on_is_own(changes->api, changes->call, key, &changes->elsewhere);
+	return ary_access_has(job->call, ARY_PERMISSION_WRITE, key) &&
+	       ary_proxy_is_local(job->api, job->call, key, &job->shard_error);
 }
 
 static bool allows_all(void *context)
 {
-	const struct changes *changes = context;
+	const struct import_job *job = context;
 
-	return ary_access_has_all(changes->call, ARY_RIGHT_WRITE);
+	return ary_access_has_all(job->call, ARY_PERMISSION_WRITE);
 }
 
 /* An intake may stay open for days. So the intakes of a token for a prefix get only a part of the
  * budget. The part is below the half for long bodies, and by default has room for the longest
  * line. */
-static void limit_memory(struct changes *changes, struct ary_intake_options *options)
+static void limit_memory(struct import_job *job, struct ary_importer_options *options)
 {
-	if (options->budget == NULL || allows_all(changes))
+	if (options->budget == NULL || allows_all(job))
 		return;
-	changes->charged = ary_permit_hold(changes->call->permit);
-	options->caller_bytes = &changes->charged->intake_bytes;
+	job->charged = ary_grant_ref(job->call->grant);
+	options->caller_bytes = &job->charged->import_bytes;
 	options->caller_bytes_max =
-		ary_max_u64(options->budget->max / 16 * 7, UINT64_C(2) * ARY_INTAKE_OWN_BYTES);
+		ary_max_u64(options->budget->max / 16 * 7, UINT64_C(2) * ARY_IMPORTER_BASE_BYTES);
 }
 
 /* Opens an intake as the work of CALL. BUDGET: where its memory counts; NULL: nowhere. */
 static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ary_budget *budget,
 			   uint64_t key_bytes_max)
 {
-	struct ary_intake_options options = {
+	struct ary_importer_options options = {
 		.store = ary_api_store(api),
 		.submit = propose,
 		.submit_context = api,
@@ -102,29 +103,29 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 		.key_bytes_max = key_bytes_max,
 		.value_bytes_max = api->options.value_bytes_max,
 		.durability = call->write.durability,
-		.by = ary_permit_who(call->permit),
+		.by = ary_grant_name(call->grant),
 	};
-	struct changes *changes = ary_try_alloc_zeroed(sizeof(*changes));
+	struct import_job *job = ary_try_alloc_zeroed(sizeof(*job));
 	struct ary_error err;
 	enum ary_status status;
 	enum ary_step step;
 
-	if (changes == NULL)
+	if (job == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	step = ary_places_read_move(api, call, &options.move);
+	step = ary_placement_read_move(api, call, &options.move);
 	if (step != ARY_STEP_GO_ON) {
-		free(changes);
+		free(job);
 		return step;
 	}
-	changes->api = api;
-	changes->call = call;
+	job->api = api;
+	job->call = call;
 	options.allows = allows;
 	options.allows_all = allows_all;
-	options.allows_context = changes;
-	limit_memory(changes, &options);
-	call->work = changes;
-	call->end_work = end_changes;
-	status = ary_intake_open(&options, &changes->intake, &err);
+	options.allows_context = job;
+	limit_memory(job, &options);
+	call->work = job;
+	call->free_work = free_job;
+	status = ary_importer_open(&options, &job->importer, &err);
 	if (status == ARY_BUSY)
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES, "%s", err.text);
 	return status == ARY_OK ? ARY_STEP_GO_ON : ary_problem_respond_status(call, status, &err);
@@ -135,14 +136,14 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step =
 		begin(api, call, ary_api_flight_bytes(api), api->options.key_bytes_max);
-	struct changes *changes = call->work;
+	struct import_job *job = call->work;
 
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	if (!ary_budget_take(ary_api_piece_bytes(api), ARY_INTAKE_OWN_BYTES))
+	if (!ary_budget_take(ary_api_chunk_bytes(api), ARY_IMPORTER_BASE_BYTES))
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
 					   "long bodies already use their half of the bytes");
-	changes->long_bodies = ary_api_piece_bytes(api);
+	job->long_bodies = ary_api_chunk_bytes(api);
 	return ARY_STEP_GO_ON;
 }
 
@@ -169,21 +170,21 @@ static enum ary_problem_kind kind_of(const struct ary_call *call, const struct a
 	}
 }
 
-static enum ary_step respond_failed(struct ary_call *call, const struct ary_intake_report *report)
+static enum ary_step respond_failed(struct ary_call *call, const struct ary_importer_report *report)
 {
 	const struct ary_problem_change change = {.line = report->line};
-	const struct changes *changes = call->work;
+	const struct import_job *job = call->work;
 
-	if (changes->elsewhere.status != ARY_OK)
-		return ary_problem_respond_change(call, ARY_PROBLEM_LIVES_ELSEWHERE, &change,
-						  changes->elsewhere.text);
+	if (job->shard_error.status != ARY_OK)
+		return ary_problem_respond_change(call, ARY_PROBLEM_CROSS_SHARD, &change,
+						  job->shard_error.text);
 	return ary_problem_respond_change(call, kind_of(call, &report->error), &change,
 					  report->error.text);
 }
 
 /* Responds with ROOT (taken), which says what was done, and with what REPORT says besides. */
 static enum ary_step respond_with(struct ary_call *call, json_t *root,
-				  const struct ary_intake_report *report)
+				  const struct ary_importer_report *report)
 {
 	if (report->is_partial)
 		ary_json_set(&root, "partial", json_true());
@@ -192,16 +193,16 @@ static enum ary_step respond_with(struct ary_call *call, json_t *root,
 	if (report->seq > 0) {
 		call->write.seq = report->seq;
 		call->write.durability = report->durability;
-		ary_durability_tell(call);
+		ary_kv_add_durability(call);
 	}
 	return ARY_STEP_RESPOND;
 }
 
 static enum ary_step respond_done(struct ary_api *api, struct ary_call *call,
-				  const struct ary_intake_report *report)
+				  const struct ary_importer_report *report)
 {
 	json_t *root = json_object();
-	uint64_t seq = report->seq > 0 ? report->seq : ary_feed_last_seq(ary_api_store(api));
+	uint64_t seq = report->seq > 0 ? report->seq : ary_visibility_seq(ary_api_store(api));
 
 	ary_json_number(&root, "sets", report->sets);
 	ary_json_number(&root, "removes", report->removes + report->swept);
@@ -212,14 +213,14 @@ static enum ary_step respond_done(struct ary_api *api, struct ary_call *call,
 }
 
 /* What follows from STATE, in which the intake is. GO_ON: it has taken everything. */
-static enum ary_step step_of(struct ary_call *call, enum ary_intake_state state)
+static enum ary_step step_of(struct ary_call *call, enum ary_importer_state state)
 {
-	const struct changes *changes = call->work;
-	struct ary_intake_report report;
+	const struct import_job *job = call->work;
+	struct ary_importer_report report;
 
-	if (state != ARY_INTAKE_FAILED)
-		return state == ARY_INTAKE_FULL ? ARY_STEP_PARK : ARY_STEP_GO_ON;
-	ary_intake_report(changes->intake, &report);
+	if (state != ARY_IMPORTER_FAILED)
+		return state == ARY_IMPORTER_FULL ? ARY_STEP_PARK : ARY_STEP_GO_ON;
+	ary_importer_report(job->importer, &report);
 	return respond_failed(call, &report);
 }
 
@@ -234,12 +235,12 @@ static bool is_batch(const struct ary_call *call)
 /* Whether DATA begins an array. Blanks may have come before it. */
 static bool begins_array(struct ary_call *call, struct ary_bytes data)
 {
-	const struct changes *changes = call->work;
+	const struct import_job *job = call->work;
 
-	if ((changes != NULL && changes->has_begun) || !ary_batch_is_array(data))
+	if ((job != NULL && job->has_begun) || !ary_batch_is_array(data))
 		return false;
-	if (changes != NULL)
-		end_changes(call->work);
+	if (job != NULL)
+		free_job(call->work);
 	call->work = NULL;
 	return true;
 }
@@ -247,29 +248,29 @@ static bool begins_array(struct ary_call *call, struct ary_bytes data)
 enum ary_step ary_changes_take(struct ary_api *api, struct ary_call *call, struct ary_bytes *data)
 {
 	enum ary_step step = ARY_STEP_GO_ON;
-	struct changes *changes;
+	struct import_job *job;
 
 	if (begins_array(call, *data))
 		return ary_batch_collect(api, call);
 	if (call->work == NULL)
 		step = begin_body(api, call);
-	changes = call->work;
+	job = call->work;
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	changes->has_begun = changes->has_begun || ary_bytes_skip_space(*data).size > 0;
-	return step_of(call, ary_intake_take(changes->intake, data));
+	job->has_begun = job->has_begun || ary_bytes_skip_space(*data).size > 0;
+	return step_of(call, ary_importer_push(job->importer, data));
 }
 
 /* Ends the intake. PARK: it has writes in progress. */
-static enum ary_step end(struct ary_api *api, struct ary_call *call)
+static enum ary_step finish_import(struct ary_api *api, struct ary_call *call)
 {
-	const struct changes *changes = call->work;
-	enum ary_step step = step_of(call, ary_intake_end(changes->intake));
-	struct ary_intake_report report;
+	const struct import_job *job = call->work;
+	enum ary_step step = step_of(call, ary_importer_finish(job->importer));
+	struct ary_importer_report report;
 
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	ary_intake_report(changes->intake, &report);
+	ary_importer_report(job->importer, &report);
 	return respond_done(api, call, &report);
 }
 
@@ -280,17 +281,17 @@ enum ary_step ary_changes_post(struct ary_api *api, struct ary_call *call)
 	if (is_batch(call))
 		return ary_batch_begin(api, call);
 	step = call->work == NULL ? begin_body(api, call) : ARY_STEP_GO_ON;
-	return step == ARY_STEP_GO_ON ? end(api, call) : step;
+	return step == ARY_STEP_GO_ON ? finish_import(api, call) : step;
 }
 
 void ary_changes_launch_post(struct ary_api *api, struct ary_call *call)
 {
-	const struct changes *changes = call->work;
+	const struct import_job *job = call->work;
 
 	if (is_batch(call))
 		ary_batch_launch(api, call);
 	else
-		ary_intake_await(changes->intake, ary_call_wake, call);
+		ary_importer_await(job->importer, ary_call_wake, call);
 }
 
 /* If writes are still in progress, there is no response yet, and the call parks again. */
@@ -298,8 +299,8 @@ void ary_changes_finish_post(struct ary_api *api, struct ary_call *call)
 {
 	if (is_batch(call))
 		ary_batch_finish(api, call);
-	else if (ary_access_renew(api, call) == ARY_STEP_GO_ON)
-		(void)end(api, call);
+	else if (ary_access_recheck(api, call) == ARY_STEP_GO_ON)
+		(void)finish_import(api, call);
 }
 
 /* ---- The steps of DELETE ----
@@ -314,11 +315,11 @@ enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *cal
 
 	(void)api;
 	if (step == ARY_STEP_GO_ON)
-		step = ary_durability_check(call);
+		step = ary_kv_check_durability(call);
 	if (step == ARY_STEP_GO_ON)
-		step = ary_conditions_refuse(call, "a removal of many keys takes no condition");
+		step = ary_conditional_refuse(call, "a removal of many keys takes no condition");
 	if (step == ARY_STEP_GO_ON)
-		step = ary_places_check_move(call);
+		step = ary_placement_check_move(call);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_query_text(call, "prefix", &storage, &prefix);
 	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "prefix"))
@@ -334,38 +335,38 @@ enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *cal
 
 /* Gives the intake of CALL a Reset of each part of PREFIX that the caller may change, and a Mark
  * that ends the content. */
-static enum ary_intake_state reset(const struct ary_call *call, struct ary_bytes prefix)
+static enum ary_importer_state add_resets(const struct ary_call *call, struct ary_bytes prefix)
 {
-	const struct changes *changes = call->work;
-	const struct ary_prefixes *allowed = ary_access_keys(call, ARY_RIGHT_WRITE);
+	const struct import_job *job = call->work;
+	const struct ary_prefixes *allowed = ary_access_keys(call, ARY_PERMISSION_WRITE);
 	const struct ary_change mark = {
 		.op = ARY_CHANGE_MARK,
-		.partial = !ary_access_has(call, ARY_RIGHT_WRITE, prefix),
+		.partial = !ary_access_has(call, ARY_PERMISSION_WRITE, prefix),
 	};
 	struct ary_change part = {.op = ARY_CHANGE_RESET, .key = prefix};
-	enum ary_intake_state state = ARY_INTAKE_TAKEN;
+	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
 	size_t at = 0;
 
 	if (allowed == NULL)
-		state = ary_intake_add(changes->intake, &part);
-	while (allowed != NULL && state == ARY_INTAKE_TAKEN &&
+		state = ary_importer_push_change(job->importer, &part);
+	while (allowed != NULL && state == ARY_IMPORTER_TAKEN &&
 	       ary_prefixes_next_below(allowed, prefix, &at, &part.key))
-		state = ary_intake_add(changes->intake, &part);
-	return state == ARY_INTAKE_TAKEN ? ary_intake_add(changes->intake, &mark) : state;
+		state = ary_importer_push_change(job->importer, &part);
+	return state == ARY_IMPORTER_TAKEN ? ary_importer_push_change(job->importer, &mark) : state;
 }
 
 /* Removes the next keys. PARK: these removals are in progress. */
-static enum ary_step go_on_removing(struct ary_call *call)
+static enum ary_step remove_next(struct ary_call *call)
 {
-	const struct changes *changes = call->work;
-	enum ary_intake_state state = ary_intake_end(changes->intake);
-	struct ary_intake_report report;
+	const struct import_job *job = call->work;
+	enum ary_importer_state state = ary_importer_finish(job->importer);
+	struct ary_importer_report report;
 	json_t *root;
 
-	if (state == ARY_INTAKE_FULL)
+	if (state == ARY_IMPORTER_FULL)
 		return ARY_STEP_PARK;
-	ary_intake_report(changes->intake, &report);
-	if (state == ARY_INTAKE_FAILED)
+	ary_importer_report(job->importer, &report);
+	if (state == ARY_IMPORTER_FAILED)
 		return ary_problem_respond_deleted(call, report.error.status, report.swept,
 						   &report.error);
 	root = json_object();
@@ -382,29 +383,29 @@ enum ary_step ary_changes_remove(struct ary_api *api, struct ary_call *call)
 	/* This comes after a cluster has confirmed the read, because the sweep finds no key that
 	 * has moved. A move removes its old copy, whose keys live elsewhere. */
 	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "move"))
-		step = ary_places_follow_prefix(api, call, prefix);
+		step = ary_placement_route_prefix(api, call, prefix);
 	/* An earlier run of the server may have allowed longer keys. */
 	if (step == ARY_STEP_GO_ON)
 		step = begin(api, call, NULL, UINT64_MAX);
 	/* If it has failed, the next step finds out. */
 	if (step == ARY_STEP_GO_ON)
-		step = reset(call, prefix) == ARY_INTAKE_FAILED ? go_on_removing(call)
-								: ARY_STEP_PARK;
+		step = add_resets(call, prefix) == ARY_IMPORTER_FAILED ? remove_next(call)
+								       : ARY_STEP_PARK;
 	ary_buf_release(&storage);
 	return step;
 }
 
 void ary_changes_launch_remove(struct ary_api *api, struct ary_call *call)
 {
-	const struct changes *changes = call->work;
+	const struct import_job *job = call->work;
 
 	(void)api;
-	ary_intake_await(changes->intake, ary_call_wake, call);
+	ary_importer_await(job->importer, ary_call_wake, call);
 }
 
 /* If there are keys left, there is no response yet, and the call parks again. */
 void ary_changes_finish_remove(struct ary_api *api, struct ary_call *call)
 {
-	if (ary_access_renew(api, call) == ARY_STEP_GO_ON)
-		(void)go_on_removing(call);
+	if (ary_access_recheck(api, call) == ARY_STEP_GO_ON)
+		(void)remove_next(call);
 }

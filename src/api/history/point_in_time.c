@@ -51,24 +51,24 @@ static bool parse_span(struct ary_bytes text, uint64_t *ms_out)
 	return true;
 }
 
-enum ary_status ary_when_parse(struct ary_bytes text, uint64_t now_ms, struct ary_when *out,
-			       struct ary_error *err)
+enum ary_status ary_point_in_time_parse(struct ary_bytes text, uint64_t now_ms,
+					struct ary_point_in_time *out, struct ary_error *err)
 {
 	uint64_t number;
 
 	if (parse_revision(text, &number)) {
-		*out = (struct ary_when){.is_seq = true, .number = number};
+		*out = (struct ary_point_in_time){.is_seq = true, .number = number};
 		return ARY_OK;
 	}
 	if (parse_span(text, &number) && number <= now_ms)
 		number = now_ms - number;
-	else if (!ary_date_parse_internet(text, &number))
+	else if (!ary_date_parse_rfc3339(text, &number))
 		return ary_fail(
 			err, ARY_INVALID,
 			"must be a time ago, such as 1h30m or 7d, a date, a time with Z or its "
 			"offset, such as 2026-12-15T14:30+01:00, or a revision");
 	if (number > now_ms)
 		return ary_fail(err, ARY_INVALID, "is in the future");
-	*out = (struct ary_when){.number = number};
+	*out = (struct ary_point_in_time){.number = number};
 	return ARY_OK;
 }

@@ -12,7 +12,8 @@
 
 /* Reads TEXT, at NOW_MS. INVALID: it is no moment, or one in the future. The text of ERR can follow
  * the name of the parameter. */
-ARY_MUST_CHECK enum ary_status ary_when_parse(struct ary_bytes text, uint64_t now_ms,
-					      struct ary_when *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_point_in_time_parse(struct ary_bytes text, uint64_t now_ms,
+						       struct ary_point_in_time *out,
+						       struct ary_error *err);
 
 #endif

@@ -9,59 +9,59 @@
 
 static bool is_abandoned(void *context)
 {
-	const struct ary_past_request *request = context;
+	const struct ary_history_request *request = context;
 
 	return ary_call_is_abandoned(request->call,
 				     ary_monotonic_ms(request->env) - request->launched_ms);
 }
 
 /* Called on the thread of the past, unless that cannot answer. */
-static void answer(struct ary_past_question *question, const atomic_bool *stopped,
-		   const struct ary_error *err)
+static void run_query(struct ary_history_query *query, const atomic_bool *stopped,
+		      const struct ary_error *err)
 {
-	struct ary_past_request *request = (struct ary_past_request *)(void *)question;
-	struct ary_past *past = NULL;
+	struct ary_history_request *request = (struct ary_history_request *)(void *)query;
+	struct ary_history *history = NULL;
 	enum ary_status status = err->status;
 
 	request->err = *err;
 	if (status == ARY_OK && is_abandoned(request))
 		status = ary_fail(&request->err, ARY_BUSY, "the client has left");
 	if (status == ARY_OK)
-		status = ary_past_open(request->store, stopped, &past, &request->err);
+		status = ary_history_open(request->store, stopped, &history, &request->err);
 	if (status == ARY_OK) {
-		ary_past_watch(past, is_abandoned, request);
-		status = request->find(request, past, &request->err);
-		ary_past_watch(past, NULL, NULL);
-		request->since = ary_past_since(past);
+		ary_history_set_abandon_check(history, is_abandoned, request);
+		status = request->find(request, history, &request->err);
+		ary_history_set_abandon_check(history, NULL, NULL);
+		request->since = ary_history_since(history);
 	}
 	request->err.status = status;
-	ary_past_close(past);
+	ary_history_close(history);
 	request->call->wake(request->call);
 }
 
-void ary_past_launch(struct ary_api *api, struct ary_call *call)
+void ary_history_request_launch(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_past_request *request = call->work;
+	struct ary_history_request *request = call->work;
 
-	request->question.answer = answer;
+	request->query.answer = run_query;
 	request->call = call;
 	request->env = api->options.env;
 	request->launched_ms = ary_monotonic_ms(request->env);
 	request->store = ary_api_store(api);
-	ary_past_ask(request->store, &request->question);
+	ary_history_worker_submit(request->store, &request->query);
 }
 
-bool ary_past_has_found(struct ary_api *api, struct ary_call *call)
+bool ary_history_request_succeeded(struct ary_api *api, struct ary_call *call)
 {
-	const struct ary_past_request *request = call->work;
+	const struct ary_history_request *request = call->work;
 
 	/* The token may have been removed meanwhile. */
-	if (ary_access_renew(api, call) != ARY_STEP_GO_ON)
+	if (ary_access_recheck(api, call) != ARY_STEP_GO_ON)
 		return false;
 	if (request->err.status == ARY_OK)
 		return true;
 	if (request->err.status == ARY_FORGOTTEN)
-		(void)ary_problem_respond_past(call, request->since.time_ms, request->err.text);
+		(void)ary_problem_respond_history(call, request->since.time_ms, request->err.text);
 	else if (request->err.status == ARY_INVALID)
 		(void)ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s",
 					  request->err.text);
@@ -70,8 +70,8 @@ bool ary_past_has_found(struct ary_api *api, struct ary_call *call)
 	return false;
 }
 
-enum ary_step ary_past_read_when(struct ary_api *api, struct ary_call *call, const char *name,
-				 struct ary_when *out)
+enum ary_step ary_history_request_read_time(struct ary_api *api, struct ary_call *call,
+					    const char *name, struct ary_point_in_time *out)
 {
 	struct ary_buf storage = {0};
 	struct ary_bytes text = {NULL, 0};
@@ -79,7 +79,7 @@ enum ary_step ary_past_read_when(struct ary_api *api, struct ary_call *call, con
 	enum ary_step step = ary_query_text(call, name, &storage, &text);
 
 	if (step == ARY_STEP_GO_ON &&
-	    ary_when_parse(text, ary_wall_ms(api->options.env), out, &err) != ARY_OK)
+	    ary_point_in_time_parse(text, ary_wall_ms(api->options.env), out, &err) != ARY_OK)
 		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s %s", name,
 					   err.text);
 	ary_buf_release(&storage);

@@ -20,44 +20,44 @@ enum { PAGE_KEYS_MAX = 1000000 };
 /* A reply whose body is made in pieces. It belongs to the call until the reply begins, and then to
  * the reply. */
 struct stream {
-	struct ary_past_request request; /* must be first */
-	struct ary_past_changes_options options;
+	struct ary_history_request request; /* must be first */
+	struct ary_history_changes_options options;
 	struct ary_buf prefix;
 	struct ary_buf next;
-	struct ary_permit *permit; /* held; NULL: the client may write all keys */
-	struct ary_past_changes *changes;
-	struct ary_buf piece;
+	struct ary_grant *grant; /* held; NULL: the client may write all keys */
+	struct ary_history_changes *changes;
+	struct ary_buf chunk;
 	bool is_end;			  /* it is the last one */
 	void (*wake)(void *wake_context); /* whoever waits for the piece */
 	void *wake_context;
 };
 
-static void end_stream(void *context)
+static void free_stream(void *context)
 {
 	struct stream *stream = context;
 
-	ary_past_changes_close(stream->changes);
-	ary_permit_leave(stream->permit);
+	ary_history_changes_close(stream->changes);
+	ary_grant_unref(stream->grant);
 	ary_buf_release(&stream->prefix);
 	ary_buf_release(&stream->next);
-	ary_buf_release(&stream->piece);
+	ary_buf_release(&stream->chunk);
 	free(stream);
 }
 
 /* ---- The body ---- */
 
 /* Makes the next piece, on the thread of the past. */
-static void make_piece(struct ary_past_question *question, const atomic_bool *stopped,
+static void make_chunk(struct ary_history_query *query, const atomic_bool *stopped,
 		       const struct ary_error *err)
 {
-	struct stream *stream = (struct stream *)(void *)question;
+	struct stream *stream = (struct stream *)(void *)query;
 
 	(void)stopped;
 	stream->request.err = *err;
 	if (err->status == ARY_OK)
-		stream->request.err.status = ary_past_changes_next(stream->changes, &stream->piece,
-								   &stream->is_end,
-								   &stream->request.err);
+		stream->request.err.status =
+			ary_history_changes_next(stream->changes, &stream->chunk, &stream->is_end,
+						 &stream->request.err);
 	stream->wake(stream->wake_context);
 }
 
@@ -65,33 +65,33 @@ static void prepare(void *context, void (*wake)(void *wake_context), void *wake_
 {
 	struct stream *stream = context;
 
-	stream->piece.size = 0;
+	stream->chunk.size = 0;
 	if (stream->is_end) {
 		wake(wake_context);
 		return;
 	}
 	stream->wake = wake;
 	stream->wake_context = wake_context;
-	stream->request.question.answer = make_piece;
-	stream->request.question.goes_on = true;
-	ary_past_ask(stream->request.store, &stream->request.question);
+	stream->request.query.answer = make_chunk;
+	stream->request.query.is_continuation = true;
+	ary_history_worker_submit(stream->request.store, &stream->request.query);
 }
 
 /* Hands over the piece that was made last. Breaks off if the client may not write the same keys any
  * more. */
-static bool take_piece(void *context, struct ary_buf *out, bool *is_end_out)
+static bool take_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 {
 	struct stream *stream = context;
 	struct ary_buf before = *out;
 
-	if (ary_permit_is_over(stream->permit))
+	if (ary_grant_is_revoked(stream->grant))
 		return false;
 	if (stream->request.err.status != ARY_OK) {
 		ary_diag_failure(ARY_DIAG_ERROR, "past_cut_off", &stream->request.err);
 		return false;
 	}
-	*out = stream->piece;
-	stream->piece = before;
+	*out = stream->chunk;
+	stream->chunk = before;
 	*is_end_out = stream->is_end;
 	return true;
 }
@@ -108,25 +108,26 @@ enum ary_step ary_undo_check_selectors(struct ary_call *call)
 }
 
 /* Opens the files, and makes the first piece. */
-static enum ary_status begin_changes(struct ary_past_request *request, struct ary_past *past,
-				     struct ary_error *err)
+static enum ary_status begin_changes(struct ary_history_request *request,
+				     struct ary_history *history, struct ary_error *err)
 {
 	struct stream *stream = (struct stream *)(void *)request;
 	enum ary_status status =
-		ary_past_changes_open(past, &stream->options, &stream->changes, err);
+		ary_history_changes_open(history, &stream->options, &stream->changes, err);
 
 	if (status != ARY_OK)
 		return status;
-	return ary_past_changes_next(stream->changes, &stream->piece, &stream->is_end, err);
+	return ary_history_changes_next(stream->changes, &stream->chunk, &stream->is_end, err);
 }
 
 static enum ary_step read_options(struct ary_api *api, struct ary_call *call, struct stream *stream)
 {
-	struct ary_past_changes_options *options = &stream->options;
+	struct ary_history_changes_options *options = &stream->options;
 	enum ary_step step;
 
 	options->is_undo = ary_query_has(call, "undo");
-	step = ary_past_read_when(api, call, options->is_undo ? "undo" : "at", &options->when);
+	step = ary_history_request_read_time(api, call, options->is_undo ? "undo" : "at",
+					     &options->when);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_query_text(call, "prefix", &stream->prefix, &options->prefix);
 	if (step == ARY_STEP_GO_ON)
@@ -151,7 +152,7 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 	enum ary_step step = ary_query_text(call, "prefix", &storage, &prefix);
 
 	if (step == ARY_STEP_GO_ON)
-		step = ary_places_follow_prefix(api, call, prefix);
+		step = ary_placement_route_prefix(api, call, prefix);
 	ary_buf_release(&storage);
 	if (step != ARY_STEP_GO_ON)
 		return step;
@@ -159,12 +160,12 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 	if (stream == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = stream;
-	call->end_work = end_stream;
+	call->free_work = free_stream;
 	stream->request.find = begin_changes;
 	stream->options.budget = ary_api_flight_bytes(api);
-	if (call->permit != NULL) {
-		stream->permit = ary_permit_hold(call->permit);
-		stream->options.only = &stream->permit->keys[ARY_RIGHT_WRITE];
+	if (call->grant != NULL) {
+		stream->grant = ary_grant_ref(call->grant);
+		stream->options.only = &stream->grant->keys[ARY_PERMISSION_WRITE];
 	}
 	step = read_options(api, call, stream);
 	return step == ARY_STEP_GO_ON ? ARY_STEP_PARK : step;
@@ -176,20 +177,20 @@ void ary_undo_finish(struct ary_api *api, struct ary_call *call)
 	struct ary_response *response = &call->response;
 	struct ary_error err;
 
-	if (!ary_past_has_found(api, call))
+	if (!ary_history_request_succeeded(api, call))
 		return;
-	if (ary_permit_is_over(stream->permit)) {
+	if (ary_grant_is_revoked(stream->grant)) {
 		(void)ary_fail(&err, ARY_BUSY, "the rights of the caller have just changed");
 		(void)ary_problem_respond_status(call, ARY_BUSY, &err);
 		return;
 	}
-	ary_respond_owned(response, 200, "application/x-ndjson", &stream->piece);
+	ary_respond_owned(response, 200, "application/x-ndjson", &stream->chunk);
 	ary_response_constant(response, "Cache-Control", "no-store");
 	ary_response_constant(response, "X-Accel-Buffering", "no");
 	if (stream->is_end)
 		return;
 	call->work = NULL;
-	response->source = (struct ary_body_source){take_piece, end_stream, stream, prepare};
+	response->source = (struct ary_body_source){take_chunk, free_stream, stream, prepare};
 	response->body.size = ARY_BODY_SIZE_UNKNOWN;
 	/* The HTTP library sends the last chunk of a body that HEAD has not. */
 	response->close = call->method == ARY_HEAD;

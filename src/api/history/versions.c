@@ -19,19 +19,19 @@
 
 /* ---- The versions of a key ---- */
 
-struct history {
-	struct ary_past_request request; /* must be first */
-	struct ary_past_page page;
+struct version_list {
+	struct ary_history_request request; /* must be first */
+	struct ary_history_page page;
 	struct ary_buf text; /* the versions, as elements of an array */
 	uint64_t last;	     /* the seq of the last one */
 };
 
-static void end_history(void *work)
+static void free_version_list(void *work)
 {
-	struct history *history = work;
+	struct version_list *list = work;
 
-	ary_buf_release(&history->text);
-	free(history);
+	ary_buf_release(&list->text);
+	free(list);
 }
 
 static const char *name_of(enum ary_op op)
@@ -41,9 +41,10 @@ static const char *name_of(enum ary_op op)
 	return op == ARY_OP_RM ? "Rm" : "Expire";
 }
 
-bool ary_past_version_append(struct ary_buf *out, const struct ary_record *record)
+bool ary_versions_append(struct ary_buf *out, const struct ary_record *record)
 {
-	const struct ary_value value = {.time_ms = record->time_ms, .about = record->about};
+	const struct ary_value value = {.time_ms = record->time_ms,
+					.attributes = record->attributes};
 	uint64_t size = record->large.count > 0 ? record->large.size : record->value.size;
 
 	return ary_buf_printf(out, "{\"seq\":%" PRIu64 ",\"cmd\":\"%s\"", record->seq,
@@ -51,27 +52,27 @@ bool ary_past_version_append(struct ary_buf *out, const struct ary_record *recor
 	       (record->op != ARY_OP_SET || ary_buf_printf(out, ",\"size\":%" PRIu64, size)) &&
 	       ary_value_headers_append(out, &value) &&
 	       (record->by.size == 0 || (ary_buf_append(out, ary_bytes_of(",")) &&
-					 ary_text_append_member(out, "by", record->by))) &&
+					 ary_json_string_append_member(out, "by", record->by))) &&
 	       ary_buf_append(out, ary_bytes_of("}"));
 }
 
 static bool add_version(void *context, const struct ary_record *record)
 {
-	struct history *history = context;
-	struct ary_buf *text = &history->text;
+	struct version_list *list = context;
+	struct ary_buf *text = &list->text;
 
-	history->last = record->seq;
+	list->last = record->seq;
 	return (text->size == 0 || ary_buf_append(text, ary_bytes_of(","))) &&
-	       ary_past_version_append(text, record);
+	       ary_versions_append(text, record);
 }
 
-static enum ary_status find_versions(struct ary_past_request *request, struct ary_past *past,
-				     struct ary_error *err)
+static enum ary_status find_versions(struct ary_history_request *request,
+				     struct ary_history *history, struct ary_error *err)
 {
-	struct history *history = (struct history *)(void *)request;
+	struct version_list *list = (struct version_list *)(void *)request;
 
-	return ary_past_versions(past, request->call->tail, &history->page, add_version, history,
-				 err);
+	return ary_history_versions(history, request->call->key, &list->page, add_version, list,
+				    err);
 }
 
 /* Reads the parameter next, which an earlier page gave. */
@@ -90,7 +91,7 @@ static enum ary_step read_next(struct ary_call *call, uint64_t *out)
 
 enum ary_step ary_versions_list(struct ary_api *api, struct ary_call *call)
 {
-	struct history *history;
+	struct version_list *list;
 	uint64_t limit = ARY_LIST_LIMIT_DEFAULT;
 	uint64_t before = UINT64_MAX;
 	enum ary_step step =
@@ -103,44 +104,44 @@ enum ary_step ary_versions_list(struct ary_api *api, struct ary_call *call)
 		step = read_next(call, &before);
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	history = ary_try_alloc_zeroed(sizeof(*history));
-	if (history == NULL)
+	list = ary_try_alloc_zeroed(sizeof(*list));
+	if (list == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	history->request.find = find_versions;
-	history->page = (struct ary_past_page){.before = before, .limit = (size_t)limit};
-	call->work = history;
-	call->end_work = end_history;
+	list->request.find = find_versions;
+	list->page = (struct ary_history_page){.before = before, .limit = (size_t)limit};
+	call->work = list;
+	call->free_work = free_version_list;
 	return ARY_STEP_PARK;
 }
 
 /* Writes the time since which all changes are known, or null if these are all that there ever
  * were. */
-static bool append_since(struct ary_buf *out, const struct ary_past_moment *since)
+static bool append_since(struct ary_buf *out, const struct ary_history_point *since)
 {
-	char date[ARY_DATE_INTERNET_BYTES];
+	char date[ARY_DATE_RFC3339_BYTES];
 
 	if (since->seq == 0)
 		return ary_buf_append(out, ary_bytes_of(",\"since\":null"));
-	ary_date_format_internet(ary_min_u64(since->time_ms, ARY_DATE_MS_MAX), date);
+	ary_date_format_rfc3339(ary_min_u64(since->time_ms, ARY_DATE_MS_MAX), date);
 	return ary_buf_printf(out, ",\"since\":\"%s\"", date);
 }
 
 void ary_versions_finish_list(struct ary_api *api, struct ary_call *call)
 {
-	const struct history *history = call->work;
+	const struct version_list *list = call->work;
 	struct ary_buf text = {0};
 	bool fits;
 
-	if (!ary_past_has_found(api, call))
+	if (!ary_history_request_succeeded(api, call))
 		return;
 	fits = ary_buf_append(&text, ary_bytes_of("{")) &&
-	       ary_text_append_member(&text, "key", call->tail) &&
-	       append_since(&text, &history->request.since) &&
+	       ary_json_string_append_member(&text, "key", call->key) &&
+	       append_since(&text, &list->request.since) &&
 	       ary_buf_append(&text, ary_bytes_of(",\"versions\":[")) &&
-	       ary_buf_append(&text, ary_buf_view(&history->text)) &&
+	       ary_buf_append(&text, ary_buf_view(&list->text)) &&
 	       ary_buf_append(&text, ary_bytes_of("],\"next\":"));
-	if (history->page.has_more)
-		fits = fits && ary_buf_printf(&text, "\"%" PRIu64 "\"}\n", history->last);
+	if (list->page.has_more)
+		fits = fits && ary_buf_printf(&text, "\"%" PRIu64 "\"}\n", list->last);
 	else
 		fits = fits && ary_buf_append(&text, ary_bytes_of("null}\n"));
 	ary_respond_owned(&call->response, 200, ARY_TYPE_JSON, &text);
@@ -150,62 +151,62 @@ void ary_versions_finish_list(struct ary_api *api, struct ary_call *call)
 
 /* ---- An earlier value ---- */
 
-struct earlier {
-	struct ary_past_request request; /* must be first */
-	struct ary_when when;
+struct version_lookup {
+	struct ary_history_request request; /* must be first */
+	struct ary_point_in_time when;
 	struct ary_value value;
 	bool has_value;
 };
 
-static void end_earlier(void *work)
+static void free_version_lookup(void *work)
 {
-	struct earlier *earlier = work;
+	struct version_lookup *lookup = work;
 
-	if (earlier->has_value)
-		ary_value_release(&earlier->value);
-	free(earlier);
+	if (lookup->has_value)
+		ary_value_release(&lookup->value);
+	free(lookup);
 }
 
-static enum ary_status find_value(struct ary_past_request *request, struct ary_past *past,
+static enum ary_status find_value(struct ary_history_request *request, struct ary_history *history,
 				  struct ary_error *err)
 {
-	struct earlier *earlier = (struct earlier *)(void *)request;
-	struct ary_past_moment at;
-	enum ary_status status = ary_past_find(past, &earlier->when, &at, err);
+	struct version_lookup *lookup = (struct version_lookup *)(void *)request;
+	struct ary_history_point at;
+	enum ary_status status = ary_history_resolve(history, &lookup->when, &at, err);
 
 	if (status == ARY_OK)
-		status = ary_past_get(past, request->call->tail, &at, &earlier->value, err);
-	earlier->has_value = status == ARY_OK;
+		status = ary_history_get(history, request->call->key, &at, &lookup->value, err);
+	lookup->has_value = status == ARY_OK;
 	return status;
 }
 
 enum ary_step ary_versions_get(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_when when;
-	struct earlier *earlier;
+	struct ary_point_in_time when;
+	struct version_lookup *lookup;
 
-	if (ary_past_read_when(api, call, "at", &when) != ARY_STEP_GO_ON)
+	if (ary_history_request_read_time(api, call, "at", &when) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
-	earlier = ary_try_alloc_zeroed(sizeof(*earlier));
-	if (earlier == NULL)
+	lookup = ary_try_alloc_zeroed(sizeof(*lookup));
+	if (lookup == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	earlier->request.find = find_value;
-	earlier->when = when;
-	call->work = earlier;
-	call->end_work = end_earlier;
+	lookup->request.find = find_value;
+	lookup->when = when;
+	call->work = lookup;
+	call->free_work = free_version_lookup;
 	return ARY_STEP_PARK;
 }
 
 void ary_versions_finish_get(struct ary_api *api, struct ary_call *call)
 {
-	struct earlier *earlier = call->work;
+	struct version_lookup *lookup = call->work;
 
-	if (!ary_past_has_found(api, call))
+	if (!ary_history_request_succeeded(api, call))
 		return;
-	earlier->has_value = false;
+	lookup->has_value = false;
 	/* The reply is not what the plain path has now, so it must not name that. */
 	call->is_canonical = true;
-	ary_kv_respond(api, call, &earlier->value);
+	ary_kv_respond(api, call, &lookup->value);
 }
 
 /* ---- The query ---- */

@@ -16,4 +16,8 @@ void ary_versions_finish_list(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_versions_get(struct ary_api *api, struct ary_call *call);
 void ary_versions_finish_get(struct ary_api *api, struct ary_call *call);
 
+/* Appends what RECORD, a version of a key, did, as a JSON object. False: out of memory; a part may
+ * have been appended. */
+ARY_MUST_CHECK bool ary_versions_append(struct ary_buf *out, const struct ary_record *record);
+
 #endif

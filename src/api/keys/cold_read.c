@@ -6,17 +6,19 @@
 #include "api/message/context.h"
 #include "api/message/problem.h"
 
-enum ary_status ary_cold_get(struct ary_store *store, const struct ary_call *call,
-			     struct ary_bytes key, struct ary_value *out, struct ary_error *err)
+enum ary_status ary_cold_read_get(struct ary_store *store, const struct ary_call *call,
+				  struct ary_bytes key, struct ary_value *out,
+				  struct ary_error *err)
 {
 	return call->cold.has_slot ? ary_store_get(store, key, out, err)
 				   : ary_store_get_cached(store, key, NULL, NULL, out, err);
 }
 
-enum ary_step ary_cold_defer(struct ary_call *call, enum ary_read_class class,
-			     enum ary_step (*resume)(struct ary_api *api, struct ary_call *call))
+enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class class,
+				  enum ary_step (*resume)(struct ary_api *api,
+							  struct ary_call *call))
 {
-	if (!ary_cold_is_deferred(call))
+	if (!ary_cold_read_is_deferred(call))
 		call->cold.was_brief = call->is_brief;
 	/* RESUME reads the request, so the connection must stay. */
 	call->is_brief = false;
@@ -56,7 +58,7 @@ static void run(void *context)
 	call->wake(call);
 }
 
-void ary_cold_launch(struct ary_api *api, struct ary_call *call)
+void ary_cold_read_launch(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_cold *cold = &call->cold;
 
@@ -67,13 +69,13 @@ void ary_cold_launch(struct ary_api *api, struct ary_call *call)
 	ary_read_job_submit(ary_api_store(api), &cold->job);
 }
 
-void ary_cold_finish(struct ary_api *api, struct ary_call *call)
+void ary_cold_read_finish(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_cold cold = call->cold;
 
 	ary_read_job_finish(&call->cold.job);
 	call->cold = (struct ary_cold){.resume = NULL};
-	if (!ary_permit_is_over(call->permit) || ary_access_renew(api, call) != ARY_STEP_GO_ON ||
+	if (!ary_grant_is_revoked(call->grant) || ary_access_recheck(api, call) != ARY_STEP_GO_ON ||
 	    call->response.status == 0)
 		return;
 	/* The response may show keys that the client may not read any more. */

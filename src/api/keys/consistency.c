@@ -14,7 +14,7 @@
 #include "cluster/replica.h"
 #include "store/feed/feed.h"
 
-static bool is_shared(struct ary_api *api)
+static bool is_replicated(struct ary_api *api)
 {
 	struct ary_replica *replica = atomic_load(&api->replica);
 
@@ -51,7 +51,7 @@ static enum ary_step read_parameter(struct ary_call *call, bool *is_stale)
  * this one is as far as the others. */
 static bool is_ahead(struct ary_api *api, const struct ary_call *call)
 {
-	return call->changes.after > ary_feed_last_seq(ary_api_store(api));
+	return call->changes.after > ary_visibility_seq(ary_api_store(api));
 }
 
 enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
@@ -66,45 +66,45 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 		if (step != ARY_STEP_GO_ON)
 			return step;
 	}
-	if (!is_shared(api))
+	if (!is_replicated(api))
 		return ARY_STEP_GO_ON;
 	/* A kept reply has the Aryavarth-Seq of an earlier moment. */
-	call->find_kept = NULL;
-	call->is_confirming = reads_first ? !is_stale || is_ahead(api, call)
-					  : ary_pin_is_needed(api, call);
+	call->find_cached = NULL;
+	call->awaits_read_index = reads_first ? !is_stale || is_ahead(api, call)
+					      : ary_pin_is_needed(api, call);
 	/* The answer mostly comes sooner than a commit. */
-	call->is_brief = call->is_confirming;
-	return call->is_confirming ? ARY_STEP_PARK : ARY_STEP_GO_ON;
+	call->is_brief = call->awaits_read_index;
+	return call->awaits_read_index ? ARY_STEP_PARK : ARY_STEP_GO_ON;
 }
 
-static void wake_reader(struct ary_read *read)
+static void wake_call(struct ary_read *read)
 {
 	struct ary_call *call = read->context;
 
 	call->wake(call);
 }
 
-void ary_consistency_confirm(struct ary_api *api, struct ary_call *call)
+void ary_consistency_launch(struct ary_api *api, struct ary_call *call)
 {
-	call->read.done = wake_reader;
+	call->read.done = wake_call;
 	call->read.context = call;
 	ary_replica_read(atomic_load(&api->replica), &call->read);
 }
 
-bool ary_consistency_renew(struct ary_api *api, struct ary_call *call)
+bool ary_consistency_wait_again(struct ary_api *api, struct ary_call *call)
 {
-	call->is_renewed = is_shared(api) && !call->is_renewed;
-	call->is_confirming = call->is_renewed;
-	return call->is_renewed;
+	call->is_second_read_index = is_replicated(api) && !call->is_second_read_index;
+	call->awaits_read_index = call->is_second_read_index;
+	return call->is_second_read_index;
 }
 
-enum ary_step ary_consistency_end(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step = ary_access_renew(api, call);
+	enum ary_step step = ary_access_recheck(api, call);
 	struct ary_error err;
 
-	call->is_confirming = false;
-	call->is_brief = call->is_renewed;
+	call->awaits_read_index = false;
+	call->is_brief = call->is_second_read_index;
 	if (step != ARY_STEP_GO_ON || call->read.status == ARY_OK)
 		return step;
 	(void)ary_fail(&err, call->read.status,
@@ -114,10 +114,10 @@ enum ary_step ary_consistency_end(struct ary_api *api, struct ary_call *call)
 	return ary_problem_respond_status(call, call->read.status, &err);
 }
 
-void ary_consistency_note(struct ary_api *api, struct ary_call *call)
+void ary_consistency_note_seq(struct ary_api *api, struct ary_call *call)
 {
-	if (is_shared(api))
-		call->noted_seq = ary_feed_last_seq(ary_api_store(api));
+	if (is_replicated(api))
+		call->visible_seq = ary_visibility_seq(ary_api_store(api));
 }
 
 /* Whether the response is proxied from another cluster, whose revision is the one that counts. */
@@ -125,7 +125,7 @@ static bool has_owner_seq(const struct ary_call *call)
 {
 	const struct ary_response *response = &call->response;
 
-	for (size_t i = 0; call->is_passed_on && i < response->field_count; i++) {
+	for (size_t i = 0; call->is_proxied && i < response->field_count; i++) {
 		const char *name = ary_response_name(response, ary_response_at(response, i));
 
 		if (ary_bytes_are_caseless(ary_bytes_of(name), "Aryavarth-Seq"))
@@ -134,14 +134,14 @@ static bool has_owner_seq(const struct ary_call *call)
 	return false;
 }
 
-void ary_consistency_tell(struct ary_api *api, struct ary_call *call)
+void ary_consistency_add_seq(struct ary_api *api, struct ary_call *call)
 {
-	if (!is_shared(api) || has_owner_seq(call))
+	if (!is_replicated(api) || has_owner_seq(call))
 		return;
-	if (call->noted_seq == 0)
-		ary_consistency_note(api, call);
+	if (call->visible_seq == 0)
+		ary_consistency_note_seq(api, call);
 	/* Another machine may have made the write, and this one may not have it yet. */
 	ary_response_field(&call->response, "Aryavarth-Seq", "%llu",
-			   (unsigned long long)ary_max_u64(call->noted_seq, call->write.seq));
+			   (unsigned long long)ary_max_u64(call->visible_seq, call->write.seq));
 	call->response.value_seq = 0;
 }

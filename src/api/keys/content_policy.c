@@ -5,7 +5,7 @@
 
 /* Whether browsers play TYPE and never take it for a page. They take each `+xml` for one, and the
  * last of several types. */
-static bool is_played(struct ary_bytes type)
+static bool is_playable(struct ary_bytes type)
 {
 	struct ary_bytes parameters, subtype;
 	struct ary_bytes essence = ary_bytes_trim(ary_bytes_cut(type, ';', &parameters));
@@ -19,7 +19,7 @@ static bool is_played(struct ary_bytes type)
 	       memchr(essence.data, '+', essence.size) == NULL;
 }
 
-const char *ary_media_policy(struct ary_bytes type)
+const char *ary_content_policy_of(struct ary_bytes type)
 {
-	return is_played(type) ? "sandbox allow-same-origin" : "sandbox";
+	return is_playable(type) ? "sandbox allow-same-origin" : "sandbox";
 }

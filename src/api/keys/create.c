@@ -10,8 +10,8 @@
 
 enum {
 	UUID_BYTES = 36,
-	NUMBER_BITS = 12, /* of the number within a millisecond */
-	CHANCE_BYTES = 8,
+	COUNTER_BITS = 12, /* of the number within a millisecond */
+	RANDOM_BYTES = 8,
 	TRIES_MAX = 4,
 };
 
@@ -23,8 +23,8 @@ static uint64_t next_stamp(struct ary_api *api, uint64_t last)
 	uint64_t now_ms = ary_wall_ms(api->options.env);
 
 	if (line_ms > now_ms)
-		last = (line_ms + 1) << NUMBER_BITS;
-	return now_ms << NUMBER_BITS > last ? now_ms << NUMBER_BITS : last + 1;
+		last = (line_ms + 1) << COUNTER_BITS;
+	return now_ms << COUNTER_BITS > last ? now_ms << COUNTER_BITS : last + 1;
 }
 
 /* Takes the time and the number for a new key, in one integer. It is higher than that of any
@@ -38,25 +38,25 @@ static uint64_t take_stamp(struct ary_api *api)
 	do
 		stamp = next_stamp(api, last);
 	while (!atomic_compare_exchange_weak(&api->last_stamp, &last, stamp));
-	(void)ary_store_latest_ms(ary_api_store(api), stamp >> NUMBER_BITS);
+	(void)ary_store_latest_ms(ary_api_store(api), stamp >> COUNTER_BITS);
 	return stamp;
 }
 
 static enum ary_status append_uuid(struct ary_api *api, struct ary_buf *out, struct ary_error *err)
 {
 	uint64_t stamp = take_stamp(api);
-	uint64_t time_ms = stamp >> NUMBER_BITS;
-	uint64_t chance;
-	enum ary_status status = ary_random(api->options.env, &chance, CHANCE_BYTES, err);
+	uint64_t time_ms = stamp >> COUNTER_BITS;
+	uint64_t entropy;
+	enum ary_status status = ary_random(api->options.env, &entropy, RANDOM_BYTES, err);
 
 	if (status != ARY_OK)
 		return status;
 	if (!ary_buf_printf(out, "%08llx-%04llx-7%03llx-%04llx-%012llx",
 			    (unsigned long long)(time_ms >> 16 & 0xffffffff),
 			    (unsigned long long)(time_ms & 0xffff),
-			    (unsigned long long)(stamp & ((1 << NUMBER_BITS) - 1)),
-			    (unsigned long long)(0x8000 | (chance >> 48 & 0x3fff)),
-			    (unsigned long long)(chance & UINT64_C(0xffffffffffff))))
+			    (unsigned long long)(stamp & ((1 << COUNTER_BITS) - 1)),
+			    (unsigned long long)(0x8000 | (entropy >> 48 & 0x3fff)),
+			    (unsigned long long)(entropy & UINT64_C(0xffffffffffff))))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a key");
 	return ARY_OK;
 }
@@ -70,28 +70,28 @@ static enum ary_step choose_key(struct ary_api *api, struct ary_call *call)
 	enum ary_status status = ARY_OK;
 	struct ary_error err;
 
-	call->key.size = 0;
-	if (step == ARY_STEP_GO_ON && !ary_buf_append(&call->key, prefix))
+	call->key_storage.size = 0;
+	if (step == ARY_STEP_GO_ON && !ary_buf_append(&call->key_storage, prefix))
 		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for a key");
 	if (step == ARY_STEP_GO_ON && status == ARY_OK)
-		status = append_uuid(api, &call->key, &err);
+		status = append_uuid(api, &call->key_storage, &err);
 	ary_buf_release(&storage);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	call->tail = ary_buf_view(&call->key);
+	call->key = ary_buf_view(&call->key_storage);
 	return step;
 }
 
 /* Checks that the key will be valid, and everything that is checked for a PUT. */
-enum ary_step ary_list_check_add(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_keys_create_check(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step = ary_conditions_refuse(call, "a new key has no value for a condition");
+	enum ary_step step = ary_conditional_refuse(call, "a new key has no value for a condition");
 
 	if (step == ARY_STEP_GO_ON)
 		step = choose_key(api, call);
 	if (step == ARY_STEP_GO_ON)
-		step = ary_pass_on_key(api, call);
-	if (step == ARY_STEP_GO_ON && !ary_pass_on_has(call))
+		step = ary_proxy_key(api, call);
+	if (step == ARY_STEP_GO_ON && !ary_proxy_is_active(call))
 		step = ary_kv_check_put(api, call);
 	return step;
 }
@@ -99,7 +99,7 @@ enum ary_step ary_list_check_add(struct ary_api *api, struct ary_call *call)
 /* Chooses the key anew. The check of the head only had to find out whether there can be one, and
  * the body may have taken long to arrive. A client that reads keys as a queue continues after the
  * last key, so it would miss a key from the time of the head. */
-enum ary_step ary_list_add(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_keys_create(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = choose_key(api, call);
 
@@ -109,13 +109,13 @@ enum ary_step ary_list_add(struct ary_api *api, struct ary_call *call)
 	return ary_kv_put(api, call);
 }
 
-void ary_list_finish_add(struct ary_api *api, struct ary_call *call)
+void ary_keys_create_finish(struct ary_api *api, struct ary_call *call)
 {
 	/* The key exists already. This hardly happens by chance, but it may if the clock was set
 	 * back. */
 	if (call->write.status == ARY_CONFLICT && call->tries++ < TRIES_MAX) {
 		if (choose_key(api, call) == ARY_STEP_GO_ON)
-			call->write.key = call->tail;
+			call->write.key = call->key;
 		return;
 	}
 	ary_kv_finish_put(api, call);

@@ -9,8 +9,8 @@
 #include "api/api.h"
 
 /* Handlers; see struct ary_action. */
-enum ary_step ary_list_check_add(struct ary_api *api, struct ary_call *call);
-enum ary_step ary_list_add(struct ary_api *api, struct ary_call *call);
-void ary_list_finish_add(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_keys_create_check(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_keys_create(struct ary_api *api, struct ary_call *call);
+void ary_keys_create_finish(struct ary_api *api, struct ary_call *call);
 
 #endif

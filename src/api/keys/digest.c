@@ -62,12 +62,12 @@ static bool is_key(struct ary_bytes name)
  * not checked, except by those who use them. */
 static bool take_member(struct ary_bytes *text, struct member *out)
 {
-	bool has_no_end = text->data[text->size - 1] == ',';
+	bool has_trailing_comma = text->data[text->size - 1] == ',';
 	struct ary_bytes member = ary_parameter_take(text, ',');
 
 	member = ary_parameter_take(&member, ';');
 	out->name = ary_bytes_cut(member, '=', &out->value);
-	return !has_no_end && is_key(out->name);
+	return !has_trailing_comma && is_key(out->name);
 }
 
 /* ---- What a PUT says ---- */
@@ -159,8 +159,8 @@ static enum ary_step visit_digests(struct visit *visit)
 	return step;
 }
 
-static enum ary_step pass(struct visit *visit, const struct algorithm *algorithm,
-			  const uint8_t *digest)
+static enum ary_step accept_digest(struct visit *visit, const struct algorithm *algorithm,
+				   const uint8_t *digest)
 {
 	(void)visit;
 	(void)algorithm;
@@ -170,12 +170,12 @@ static enum ary_step pass(struct visit *visit, const struct algorithm *algorithm
 
 enum ary_step ary_digest_check(struct ary_call *call)
 {
-	return visit_digests(&(struct visit){.visit = pass, .call = call});
+	return visit_digests(&(struct visit){.visit = accept_digest, .call = call});
 }
 
 /* The place of ALGORITHM's digest in DIGESTS. */
-static struct ary_sha2 *const *find_made(const struct ary_digests *digests,
-					 const struct algorithm *algorithm)
+static struct ary_sha2 *const *find_hasher(const struct ary_digests *digests,
+					   const struct algorithm *algorithm)
 {
 	return algorithm->bytes == ARY_SHA256_BYTES ? &digests->sha256 : &digests->sha512;
 }
@@ -184,14 +184,14 @@ static enum ary_step begin(struct visit *visit, const struct algorithm *algorith
 			   const uint8_t *digest)
 {
 	struct ary_digests *made = visit->made;
-	struct ary_sha2 **place = algorithm->bytes == ARY_SHA256_BYTES ? &made->sha256
-								       : &made->sha512;
+	struct ary_sha2 **slot = algorithm->bytes == ARY_SHA256_BYTES ? &made->sha256
+								      : &made->sha512;
 
 	(void)digest;
-	if (*place == NULL)
-		*place = ary_sha2_create(algorithm->bytes);
-	return *place != NULL ? ARY_STEP_GO_ON
-			      : ary_problem_respond_status(visit->call, ARY_NO_MEMORY, NULL);
+	if (*slot == NULL)
+		*slot = ary_sha2_create(algorithm->bytes);
+	return *slot != NULL ? ARY_STEP_GO_ON
+			     : ary_problem_respond_status(visit->call, ARY_NO_MEMORY, NULL);
 }
 
 enum ary_step ary_digests_begin(struct ary_call *call, struct ary_digests *digests)
@@ -218,7 +218,7 @@ void ary_digests_add(struct ary_digests *digests, struct ary_bytes bytes)
 static void store(struct ary_call *call, const uint8_t sha256[ARY_SHA256_BYTES])
 {
 	memcpy(call->sha256, sha256, ARY_SHA256_BYTES);
-	call->write.about.sha256 = (struct ary_bytes){call->sha256, ARY_SHA256_BYTES};
+	call->write.attributes.sha256 = (struct ary_bytes){call->sha256, ARY_SHA256_BYTES};
 }
 
 static enum ary_step compare(struct visit *visit, const struct algorithm *algorithm,
@@ -228,7 +228,7 @@ static enum ary_step compare(struct visit *visit, const struct algorithm *algori
 	uint8_t own[DIGEST_BYTES_MAX];
 
 	if (visit->digests != NULL)
-		ary_sha2_digest(*find_made(visit->digests, algorithm), own);
+		ary_sha2_digest(*find_hasher(visit->digests, algorithm), own);
 	else
 		algorithm->digest(ary_buf_view(&call->body), own);
 	if (memcmp(own, digest, algorithm->bytes) == 0) {
@@ -238,7 +238,7 @@ static enum ary_step compare(struct visit *visit, const struct algorithm *algori
 	}
 	return ary_problem_respond(call, ARY_PROBLEM_DIGEST_MISMATCH,
 				   "the %llu bytes received do not have the %s in %s",
-				   (unsigned long long)ary_kv_body_bytes(call), algorithm->name,
+				   (unsigned long long)ary_keys_body_bytes(call), algorithm->name,
 				   visit->field);
 }
 
@@ -257,7 +257,8 @@ static bool parse_weight(struct ary_bytes value, uint64_t *out)
 
 /* Sets *BEST to the algorithm in TEXT with the highest weight, if that is above *BEST_WEIGHT.
  * False: TEXT is not valid. */
-static bool read_wish(struct ary_bytes text, const struct algorithm **best, uint64_t *best_weight)
+static bool read_preference(struct ary_bytes text, const struct algorithm **best,
+			    uint64_t *best_weight)
 {
 	struct member member;
 
@@ -286,7 +287,7 @@ static const struct algorithm *wanted(const struct ary_call *call, enum ary_fiel
 	for (size_t i = 0; i < call->request.field_count; i++) {
 		const struct ary_field *field = &call->request.fields[i];
 
-		if (field->id == id && !read_wish(field->value, &best, &best_weight))
+		if (field->id == id && !read_preference(field->value, &best, &best_weight))
 			return NULL;
 	}
 	return best;
@@ -322,8 +323,8 @@ void ary_digest_add(struct ary_call *call, const struct ary_value *value)
 		of_whole = wanted(call, ARY_FIELD_WANT_REPR_DIGEST);
 		of_content = wanted(call, ARY_FIELD_WANT_CONTENT_DIGEST);
 	}
-	if (value->about.sha256.size > 0 && (of_whole == NULL || of_whole == &algorithms[0]))
-		add(response, "Repr-Digest", &algorithms[0], value->about.sha256.data);
+	if (value->attributes.sha256.size > 0 && (of_whole == NULL || of_whole == &algorithms[0]))
+		add(response, "Repr-Digest", &algorithms[0], value->attributes.sha256.data);
 	else if (of_whole != NULL)
 		add_of(response, "Repr-Digest", of_whole, value->value);
 	if (of_content != NULL)

@@ -29,9 +29,10 @@ static enum ary_step refuse(struct ary_api *api, struct ary_call *call, enum ary
 {
 	if (status == ARY_NO_MEMORY)
 		return ary_problem_respond_status(call, status, NULL);
-	return ary_advise(api, call,
-			  status == ARY_INVALID ? ARY_PROBLEM_BAD_FORM : ARY_PROBLEM_UNUSABLE_FORM,
-			  err->text, "curl -T FILE");
+	return ary_problem_hint(api, call,
+				status == ARY_INVALID ? ARY_PROBLEM_BAD_FORM
+						      : ARY_PROBLEM_UNUSABLE_FORM,
+				err->text, "curl -T FILE");
 }
 
 enum ary_step ary_form_check(struct ary_api *api, struct ary_call *call)
@@ -55,7 +56,7 @@ enum ary_step ary_form_check(struct ary_api *api, struct ary_call *call)
 static enum ary_status take_type(struct ary_call *call, struct ary_error *err)
 {
 	call->type = ary_buf_view(&call->form->multipart.type);
-	call->is_typed_by_bytes = call->type.size == 0;
+	call->sniffs_type = call->type.size == 0;
 	if (!ary_record_type_valid(call->type))
 		return ary_fail(err, ARY_INVALID, "the Content-Type of the file is not valid");
 	return ARY_OK;
@@ -80,7 +81,7 @@ enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t
 	if (part_bytes > 0)
 		ready -= ready % part_bytes;
 	/* The next piece needs room. */
-	if (status == ARY_OK && part_bytes > 0 && body->size - ready >= call->piece_bytes)
+	if (status == ARY_OK && part_bytes > 0 && body->size - ready >= call->chunk_bytes)
 		status = ary_fail(&err, ARY_INVALID, "a part of the form has a very long head");
 	if (status != ARY_OK)
 		return refuse(api, call, status, &err);
@@ -89,7 +90,7 @@ enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t
 	return ARY_STEP_GO_ON;
 }
 
-void ary_form_go_on(struct ary_call *call)
+void ary_form_next_chunk(struct ary_call *call)
 {
 	struct ary_form *form = call->form;
 	struct ary_buf *body = &call->body;
@@ -110,6 +111,6 @@ enum ary_step ary_form_refuse(struct ary_api *api, struct ary_call *call)
 
 	if (type == NULL || !ary_multipart_is_form(*type))
 		return ARY_STEP_GO_ON;
-	return ary_advise(api, call, ARY_PROBLEM_UNUSABLE_FORM, "changes cannot come in a form",
-			  "curl -X POST -T FILE");
+	return ary_problem_hint(api, call, ARY_PROBLEM_UNUSABLE_FORM,
+				"changes cannot come in a form", "curl -X POST -T FILE");
 }

@@ -26,7 +26,7 @@ static bool has_text(const struct ary_value *value, struct ary_bytes text)
 
 bool ary_holder_exists(struct ary_bytes key, const struct ary_value *value)
 {
-	if (ary_lock_mark_is_on(key, value->about.meta) || value->about.expires_ms != 0)
+	if (ary_lock_mark_is_set(key, value->attributes.meta) || value->attributes.expires_ms != 0)
 		return true;
 	json_t *id = id_of(value->value);
 	bool has_id = id != NULL;

@@ -29,17 +29,17 @@ enum ary_step ary_kv_check(struct ary_api *api, struct ary_call *call)
 {
 	uint64_t key_bytes_max = api->options.key_bytes_max;
 
-	if (call->tail.size > key_bytes_max)
+	if (call->key.size > key_bytes_max)
 		return ary_problem_respond(call, ARY_PROBLEM_KEY_TOO_LONG,
 					   "the key has %zu bytes; the limit is %llu",
-					   call->tail.size, (unsigned long long)key_bytes_max);
+					   call->key.size, (unsigned long long)key_bytes_max);
 	/* Nobody removes a part of a key in base64url. */
-	if (!call->route->is_base64 && ary_path_has_dot_segment(call->tail))
+	if (!call->route->is_base64 && ary_path_has_dot_segment(call->key))
 		return ary_problem_respond(call, ARY_PROBLEM_DOT_SEGMENT,
 					   "the key has a part that is '.' or '..'");
 	if (!ary_call_has_any(call, ARY_CONDITION_BITS))
 		return ARY_STEP_GO_ON;
-	return ary_conditions_check(call);
+	return ary_conditional_check(call);
 }
 
 /* ---- Durability ---- */
@@ -50,7 +50,7 @@ static enum ary_step refuse(struct ary_call *call, const char *detail)
 }
 
 /* Notes the durability NAME. If it is given twice, both must be the same. */
-static enum ary_step take(struct ary_call *call, struct ary_bytes name)
+static enum ary_step set_durability(struct ary_call *call, struct ary_bytes name)
 {
 	for (int i = ARY_DURABILITY_NEVER; i <= ARY_DURABILITY_ALWAYS; i++) {
 		enum ary_durability durability = (enum ary_durability)i;
@@ -66,7 +66,7 @@ static enum ary_step take(struct ary_call *call, struct ary_bytes name)
 	return refuse(call, "durability must be always, interval or never");
 }
 
-static enum ary_step take_parameter(struct ary_call *call)
+static enum ary_step read_durability_parameter(struct ary_call *call)
 {
 	struct ary_buf storage = {0};
 	struct ary_bytes value;
@@ -76,14 +76,14 @@ static enum ary_step take_parameter(struct ary_call *call)
 		return ARY_STEP_GO_ON;
 	step = ary_query_text(call, "durability", &storage, &value);
 	if (step == ARY_STEP_GO_ON)
-		step = take(call, value);
+		step = set_durability(call, value);
 	ary_buf_release(&storage);
 	return step;
 }
 
-enum ary_step ary_durability_check(struct ary_call *call)
+enum ary_step ary_kv_check_durability(struct ary_call *call)
 {
-	enum ary_step step = take_parameter(call);
+	enum ary_step step = read_durability_parameter(call);
 
 	if (!ary_call_has(call, ARY_FIELD_ARYAVARTH_DURABILITY))
 		return step;
@@ -91,12 +91,12 @@ enum ary_step ary_durability_check(struct ary_call *call)
 		const struct ary_field *field = &call->request.fields[i];
 
 		if (field->id == ARY_FIELD_ARYAVARTH_DURABILITY)
-			step = take(call, field->value);
+			step = set_durability(call, field->value);
 	}
 	return step;
 }
 
-void ary_durability_tell(struct ary_call *call)
+void ary_kv_add_durability(struct ary_call *call)
 {
 	if (call->asks_durability)
 		ary_response_constant(&call->response, "Aryavarth-Durability",
@@ -117,21 +117,21 @@ static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 				  ARY_DIGEST_WANT_BITS;
 
 	return call->method == ARY_GET && call->is_canonical && !has_id &&
-	       !ary_call_has_any(call, variants) && !call->is_surplus &&
+	       !ary_call_has_any(call, variants) && !call->is_over_limit &&
 	       ary_api_phase(api) == ARY_PHASE_SERVING;
 }
 
 /* Whether http may keep the response with VALUE. It may not if the value expires, because it would
  * go on sending it. */
-static bool is_to_keep(struct ary_api *api, const struct ary_call *call,
-		       const struct ary_value *value)
+static bool is_cacheable(struct ary_api *api, const struct ary_call *call,
+			 const struct ary_value *value)
 {
-	return is_plain_get(api, call) && value->about.expires_ms == 0;
+	return is_plain_get(api, call) && value->attributes.expires_ms == 0;
 }
 
 /* Names the canonical path if the client used another one (RFC 9110 section 8.7), so that caches
  * find the same response under both. */
-static void add_own_path(struct ary_call *call)
+static void add_canonical_path(struct ary_call *call)
 {
 	if (!call->is_canonical)
 		ary_response_add_path(call, "Content-Location", false);
@@ -149,13 +149,13 @@ static void hold_value(struct ary_response *response, const struct ary_value *va
  * origin. */
 void ary_kv_set_body(struct ary_response *response, const struct ary_value *value)
 {
-	struct ary_bytes type = value->about.type;
+	struct ary_bytes type = value->attributes.type;
 
 	if (type.size == 0 || !ary_bytes_printable(type))
 		type = ary_bytes_of(ARY_TYPE_BYTES);
 	ary_response_plain(response, "Content-Type", type);
 	ary_response_constant(response, "X-Content-Type-Options", "nosniff");
-	ary_response_constant(response, "Content-Security-Policy", ary_media_policy(type));
+	ary_response_constant(response, "Content-Security-Policy", ary_content_policy_of(type));
 	ary_value_headers_add(response, value);
 	hold_value(response, value);
 }
@@ -166,19 +166,19 @@ static void respond_value(struct ary_api *api, struct ary_call *call, struct ary
 
 	ary_response_release(response);
 	response->status = 200;
-	response->value_seq = is_to_keep(api, call, value) ? value->seq : 0;
+	response->value_seq = is_cacheable(api, call, value) ? value->seq : 0;
 	ary_response_add_etag(response, value->seq);
 	ary_response_add_last_modified(api, response, value->time_ms);
 	ary_response_constant(response, "Cache-Control", "no-cache");
 	ary_response_constant(response, "Accept-Ranges", "bytes");
-	add_own_path(call);
+	add_canonical_path(call);
 	ary_kv_set_body(response, value);
 }
 
 /* Sends a part of VALUE. The whole line was read, so its checksum is verified. Of a large value,
  * http reads only the parts that it needs. */
-static void respond_part(struct ary_api *api, struct ary_call *call, struct ary_value *value,
-			 const struct ary_range *range)
+static void respond_range(struct ary_api *api, struct ary_call *call, struct ary_value *value,
+			  const struct ary_range *range)
 {
 	struct ary_response *response = &call->response;
 	uint64_t value_bytes = value->size;
@@ -217,7 +217,7 @@ static void respond_found(struct ary_api *api, struct ary_call *call, struct ary
 		respond_value(api, call, value);
 		break;
 	case ARY_RANGE_PART:
-		respond_part(api, call, value, &range);
+		respond_range(api, call, value, &range);
 		break;
 	case ARY_RANGE_UNSATISFIABLE:
 		refuse_range(call, value);
@@ -238,30 +238,30 @@ static void respond_not_modified(struct ary_api *api, struct ary_call *call,
 	ary_response_add_etag(response, value->seq);
 	ary_response_add_last_modified(api, response, value->time_ms);
 	ary_response_constant(response, "Cache-Control", "no-cache");
-	add_own_path(call);
-	ary_value_headers_add_expires(response, value->about.expires_ms);
+	add_canonical_path(call);
+	ary_value_headers_add_expires(response, value->attributes.expires_ms);
 	hold_value(response, value);
 }
 
-static enum ary_verdict judge(struct ary_api *api, const struct ary_call *call,
-			      const struct ary_value *value)
+static enum ary_verdict evaluate_preconditions(struct ary_api *api, const struct ary_call *call,
+					       const struct ary_value *value)
 {
 	if (!ary_call_has_any(call, ARY_CONDITION_BITS))
 		return ARY_VERDICT_GO_ON;
-	return ary_conditions_judge(call, value->seq, value->time_ms,
-				    ary_wall_ms(api->options.env));
+	return ary_conditional_evaluate(call, value->seq, value->time_ms,
+					ary_wall_ms(api->options.env));
 }
 
-struct asker {
+struct lookup {
 	struct ary_call *call;
 	uint64_t now_ms;
 };
 
-static bool find_kept(void *context, uint64_t seq)
+static bool find_cached(void *context, uint64_t seq)
 {
-	struct asker *asker = context;
+	struct lookup *lookup = context;
 
-	return asker->call->find_kept(asker->call, seq, asker->now_ms);
+	return lookup->call->find_cached(lookup->call, seq, lookup->now_ms);
 }
 
 /* Reads the value for CALL. If http has kept a response with it, does not read it, and notes in the
@@ -270,29 +270,30 @@ static enum ary_status read_value(struct ary_api *api, struct ary_call *call,
 				  struct ary_value *value, struct ary_error *err)
 {
 	struct ary_store *store = ary_api_store(api);
-	struct asker asker = {.call = call};
+	struct lookup lookup = {.call = call};
 	enum ary_status status;
 
-	if (call->find_kept == NULL || ary_cold_is_deferred(call) || !is_plain_get(api, call))
-		return ary_cold_get(store, call, call->tail, value, err);
-	asker.now_ms = ary_wall_ms(api->options.env);
-	status = ary_store_get_cached(store, call->tail, find_kept, &asker, value, err);
+	if (call->find_cached == NULL || ary_cold_read_is_deferred(call) ||
+	    !is_plain_get(api, call))
+		return ary_cold_read_get(store, call, call->key, value, err);
+	lookup.now_ms = ary_wall_ms(api->options.env);
+	status = ary_store_get_cached(store, call->key, find_cached, &lookup, value, err);
 	if (status == ARY_OK && value->line.data == NULL) {
 		call->response.status = 200;
 		call->response.value_seq = value->seq;
-		call->response.is_kept = true;
+		call->response.is_cached = true;
 	}
 	return status;
 }
 
 void ary_kv_respond(struct ary_api *api, struct ary_call *call, struct ary_value *value)
 {
-	switch (judge(api, call, value)) {
+	switch (evaluate_preconditions(api, call, value)) {
 	case ARY_VERDICT_FAILED:
-		(void)ary_conditions_fail(call, value->seq);
+		(void)ary_conditional_fail(call, value->seq);
 		ary_value_release(value);
 		break;
-	case ARY_VERDICT_UNCHANGED:
+	case ARY_VERDICT_NOT_MODIFIED:
 		respond_not_modified(api, call, value);
 		break;
 	case ARY_VERDICT_GO_ON:
@@ -310,15 +311,16 @@ enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
 
 	status = read_value(api, call, &value, &err);
 	if (status == ARY_WOULD_BLOCK)
-		return ary_cold_defer(call, ARY_READ_RECORD, ary_kv_read);
-	enum ary_step step = ary_places_exist(ary_api_store(api)) ? ary_places_follow_key(api, call)
-								  : ARY_STEP_GO_ON;
+		return ary_cold_read_defer(call, ARY_READ_RECORD, ary_long_poll_get);
+	enum ary_step step = ary_placements_exist(ary_api_store(api))
+				     ? ary_placement_route_key(api, call)
+				     : ARY_STEP_GO_ON;
 	if (step != ARY_STEP_GO_ON) {
 		if (status == ARY_OK)
 			ary_value_release(&value);
 		return step;
 	}
-	if (status == ARY_OK && call->response.is_kept)
+	if (status == ARY_OK && call->response.is_cached)
 		return ARY_STEP_RESPOND;
 	if (status == ARY_NOT_FOUND)
 		return ary_problem_respond_status(call, status, NULL);
@@ -336,14 +338,14 @@ enum { FIXED_HEADER_BYTES = 512 };
 
 /* Notes that the body may come in pieces. If it is announced as longer than one piece, the store
  * must accept writes already. */
-static enum ary_step check_pieces(struct ary_api *api, struct ary_call *call)
+static enum ary_step check_chunks(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_store *store = ary_api_store(api);
 	struct ary_error err;
 	enum ary_status status;
 
-	call->piece_bytes = ARY_PIECE_PARTS * ary_upload_part_bytes(store);
-	if (!call->request.has_length || call->request.length <= call->piece_bytes)
+	call->chunk_bytes = ARY_CHUNK_PARTS * ary_upload_part_bytes(store);
+	if (!call->request.has_length || call->request.length <= call->chunk_bytes)
 		return ARY_STEP_GO_ON;
 	status = ary_store_ready(store, &err);
 	return status == ARY_OK ? ARY_STEP_GO_ON : ary_problem_respond_status(call, status, &err);
@@ -363,11 +365,11 @@ enum ary_step ary_kv_check_put(struct ary_api *api, struct ary_call *call)
 	if (step == ARY_STEP_GO_ON && ary_call_has_any(call, ARY_DIGEST_BITS))
 		step = ary_digest_check(call);
 	if (step == ARY_STEP_GO_ON)
-		step = ary_durability_check(call);
+		step = ary_kv_check_durability(call);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_pin_check(call);
 	if (step == ARY_STEP_GO_ON)
-		step = check_pieces(api, call);
+		step = check_chunks(api, call);
 	return step;
 }
 
@@ -375,14 +377,14 @@ enum ary_step ary_kv_check_delete(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_kv_check(api, call);
 
-	return step == ARY_STEP_GO_ON ? ary_durability_check(call) : step;
+	return step == ARY_STEP_GO_ON ? ary_kv_check_durability(call) : step;
 }
 
 bool ary_kv_reserve_headers(struct ary_call *call)
 {
 	const struct ary_bytes *origin = ary_call_field(call, ARY_FIELD_ORIGIN);
 	size_t location_bytes = ary_forwarded_prefix(call).size + sizeof(ARY_KEYS_BASE64_PATH) +
-				3 * call->tail.size;
+				3 * call->key.size;
 	size_t origin_bytes = origin != NULL ? 2 * origin->size : 0;
 
 	return ary_buf_reserve(&call->response.text,
@@ -395,7 +397,7 @@ static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ar
 	if (!ary_kv_reserve_headers(call))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->write.op = op;
-	call->write.key = call->tail;
+	call->write.key = call->key;
 	call->write.if_match = call->if_match;
 	call->write.if_none_match = call->if_none_match;
 	call->write.timing = call->begun_ns > 0 ? &call->write_timing : NULL;
@@ -420,9 +422,9 @@ enum ary_step ary_kv_put(struct ary_api *api, struct ary_call *call)
 
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	ary_value_headers_see(call);
+	ary_value_headers_sniff(call);
 	if (call->work != NULL)
-		return ary_kv_pass_last(call);
+		return ary_keys_begin_last_chunk(call);
 	if (ary_call_has_any(call, ARY_DIGEST_BITS))
 		step = ary_digest_compare(call, NULL);
 	if (step != ARY_STEP_GO_ON)
@@ -438,8 +440,8 @@ enum ary_step ary_kv_delete(struct ary_api *api, struct ary_call *call)
 
 void ary_kv_launch(struct ary_api *api, struct ary_call *call)
 {
-	if (call->work != NULL && ary_kv_is_passing(call))
-		ary_kv_propose_parts(atomic_load(&api->replica), call);
+	if (call->work != NULL && ary_keys_has_pending_chunk(call))
+		ary_keys_launch_chunk(atomic_load(&api->replica), call);
 	else
 		ary_access_propose(api, call, &call->write);
 }
@@ -452,7 +454,7 @@ static bool respond_failed(struct ary_call *call)
 	if (write->status == ARY_OK)
 		return false;
 	if (write->status == ARY_CONFLICT)
-		(void)ary_conditions_fail(call, write->seq);
+		(void)ary_conditional_fail(call, write->seq);
 	else
 		(void)ary_problem_respond_status(call, write->status,
 						 write->status == ARY_NOT_FOUND ? NULL
@@ -465,13 +467,13 @@ static bool describe(const struct ary_call *call, struct ary_buf *out)
 {
 	const struct ary_write *write = &call->write;
 	struct ary_value value = {
-		.about = write->about,
+		.attributes = write->attributes,
 		.time_ms = write->time_ms,
 	};
-	uint64_t size = write->upload != NULL ? ary_kv_body_bytes(call) : write->value.size;
+	uint64_t size = write->upload != NULL ? ary_keys_body_bytes(call) : write->value.size;
 
 	return ary_buf_append(out, ary_bytes_of("{")) &&
-	       ary_text_append_member(out, "key", write->key) &&
+	       ary_json_string_append_member(out, "key", write->key) &&
 	       ary_buf_printf(out, ",\"seq\":%llu,\"size\":%llu", (unsigned long long)write->seq,
 			      (unsigned long long)size) &&
 	       ary_value_headers_append(out, &value) && ary_buf_append(out, ary_bytes_of("}\n"));
@@ -504,34 +506,34 @@ static void add_description(struct ary_call *call)
 
 /* All pieces are stored, unless the last one has failed. Prepares the write that names their
  * parts. */
-static void finish_last_piece(struct ary_api *api, struct ary_call *call)
+static void finish_last_chunk(struct ary_api *api, struct ary_call *call)
 {
-	if (ary_kv_passed(call) != ARY_STEP_GO_ON)
+	if (ary_keys_finish_chunk(call) != ARY_STEP_GO_ON)
 		return;
 	(void)put(api, call);
 }
 
 void ary_kv_finish_put(struct ary_api *api, struct ary_call *call)
 {
-	if (call->work != NULL && ary_kv_is_passing(call)) {
-		finish_last_piece(api, call);
+	if (call->work != NULL && ary_keys_has_pending_chunk(call)) {
+		finish_last_chunk(api, call);
 		return;
 	}
-	if (ary_pin_again(api, call) || respond_failed(call))
+	if (ary_pin_retry(api, call) || respond_failed(call))
 		return;
 	call->response.status = call->is_lock ? 200 : call->write.replaced ? 204 : 201;
 	ary_response_add_etag(&call->response, call->write.seq);
 	if (call->response.status == 201)
 		ary_response_add_path(call, "Location", true);
-	ary_value_headers_add_expires(&call->response, call->write.about.expires_ms);
+	ary_value_headers_add_expires(&call->response, call->write.attributes.expires_ms);
 	add_description(call);
-	ary_durability_tell(call);
+	ary_kv_add_durability(call);
 }
 
 void ary_kv_finish_delete(struct ary_api *api, struct ary_call *call)
 {
-	if (ary_pin_again(api, call) || respond_failed(call))
+	if (ary_pin_retry(api, call) || respond_failed(call))
 		return;
 	call->response.status = 204;
-	ary_durability_tell(call);
+	ary_kv_add_durability(call);
 }

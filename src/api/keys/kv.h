@@ -29,10 +29,10 @@ ARY_MUST_CHECK bool ary_kv_reserve_headers(struct ary_call *call);
 
 /* Reads the durability that CALL asks for (`?durability=` or Aryavarth-Durability) into its write.
  * GO_ON. RESPOND: it is not one of the three, or it is given twice with different values. */
-enum ary_step ary_durability_check(struct ary_call *call);
+enum ary_step ary_kv_check_durability(struct ary_call *call);
 
 /* Adds the durability of CALL's write to the response, if CALL asked for one. The write must have
  * succeeded. Allocates no memory. */
-void ary_durability_tell(struct ary_call *call);
+void ary_kv_add_durability(struct ary_call *call);
 
 #endif

@@ -6,7 +6,7 @@
 #include "api/message/context.h"
 #include "api/message/negotiate.h"
 
-static bool says_nothing_new(const struct ary_call *call)
+static bool is_unchanged(const struct ary_call *call)
 {
 	unsigned status = call->response.status;
 
@@ -14,10 +14,10 @@ static bool says_nothing_new(const struct ary_call *call)
 }
 
 /* Whether CALL may wait at all, and its time is not over. */
-static bool is_patient(struct ary_api *api, struct ary_call *call)
+static bool may_wait(struct ary_api *api, struct ary_call *call)
 {
 	uint64_t now_ms = ary_monotonic_ms(api->options.env);
-	uint64_t *until_ms = &call->patience.until_ms;
+	uint64_t *until_ms = &call->long_poll.until_ms;
 
 	if (!ary_call_has(call, ARY_FIELD_PREFER) || call->await_key == NULL)
 		return false;
@@ -32,31 +32,31 @@ static bool is_patient(struct ary_api *api, struct ary_call *call)
 }
 
 /* The seq comes before the value. So a change in between is noticed as soon as the call waits. */
-enum ary_step ary_kv_read(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_long_poll_get(struct ary_api *api, struct ary_call *call)
 {
-	bool waits = is_patient(api, call);
+	bool waits = may_wait(api, call);
 
 	if (waits) {
-		call->patience.store = ary_api_store(api);
-		call->patience.seq = ary_store_seq_of(call->patience.store, call->tail);
+		call->long_poll.store = ary_api_store(api);
+		call->long_poll.seq = ary_store_seq_of(call->long_poll.store, call->key);
 	}
 	if (ary_kv_get(api, call) == ARY_STEP_PARK)
 		return ARY_STEP_PARK;
-	if (!waits || !says_nothing_new(call))
+	if (!waits || !is_unchanged(call))
 		return ARY_STEP_RESPOND;
 	ary_response_release(&call->response);
 	return ARY_STEP_PARK;
 }
 
-void ary_kv_launch_wait(struct ary_api *api, struct ary_call *call)
+void ary_long_poll_launch(struct ary_api *api, struct ary_call *call)
 {
 	(void)api;
 	call->await_key(call);
 }
 
 /* The token may have been removed meanwhile. */
-void ary_kv_finish_wait(struct ary_api *api, struct ary_call *call)
+void ary_long_poll_finish(struct ary_api *api, struct ary_call *call)
 {
-	if (ary_access_renew(api, call) == ARY_STEP_GO_ON)
-		(void)ary_kv_read(api, call);
+	if (ary_access_recheck(api, call) == ARY_STEP_GO_ON)
+		(void)ary_long_poll_get(api, call);
 }

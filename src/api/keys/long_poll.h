@@ -7,9 +7,10 @@
 
 #include "api/api.h"
 
-/* Handlers; see struct ary_action. ary_kv_read is ary_kv_get for clients that may want to wait. */
-enum ary_step ary_kv_read(struct ary_api *api, struct ary_call *call);
-void ary_kv_launch_wait(struct ary_api *api, struct ary_call *call);
-void ary_kv_finish_wait(struct ary_api *api, struct ary_call *call);
+/* Handlers; see struct ary_action. ary_long_poll_get is ary_kv_get for clients that may want to
+ * wait. */
+enum ary_step ary_long_poll_get(struct ary_api *api, struct ary_call *call);
+void ary_long_poll_launch(struct ary_api *api, struct ary_call *call);
+void ary_long_poll_finish(struct ary_api *api, struct ary_call *call);
 
 #endif

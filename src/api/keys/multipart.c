@@ -131,10 +131,10 @@ static struct taken take_start(struct ary_multipart *form, struct ary_bytes byte
 	if (bytes.size < first.size)
 		return (struct taken){.needs_more = true};
 	if (!ary_bytes_start_with(bytes, first)) {
-		form->place = ARY_MULTIPART_CONTENT;
+		form->state = ARY_MULTIPART_CONTENT;
 		return (struct taken){0};
 	}
-	form->place = ARY_MULTIPART_HEAD;
+	form->state = ARY_MULTIPART_HEAD;
 	return (struct taken){.bytes = first.size};
 }
 
@@ -144,7 +144,7 @@ static struct taken take_content(struct ary_multipart *form, struct ary_bytes by
 	size_t at;
 
 	if (find(bytes, ary_buf_view(&form->delimiter), &at)) {
-		form->place = ARY_MULTIPART_HEAD;
+		form->state = ARY_MULTIPART_HEAD;
 		return (struct taken){.bytes = at + form->delimiter.size, .content = at};
 	}
 	at = bytes.size < form->delimiter.size ? 0 : bytes.size - (form->delimiter.size - 1);
@@ -164,7 +164,7 @@ static enum ary_status take_head(struct ary_multipart *form, struct ary_bytes by
 	if (bytes.size < 2)
 		return ARY_OK;
 	if (ary_bytes_start_with(bytes, ary_bytes_of("--"))) {
-		form->place = ARY_MULTIPART_END;
+		form->state = ARY_MULTIPART_END;
 		*taken = (struct taken){0};
 		return ARY_OK;
 	}
@@ -175,14 +175,14 @@ static enum ary_status take_head(struct ary_multipart *form, struct ary_bytes by
 		return ary_fail(err, ARY_INVALID,
 				"a boundary in the form is not alone in its line");
 	*taken = (struct taken){.bytes = at + sizeof(blank_line) - 1};
-	form->place = ARY_MULTIPART_CONTENT;
+	form->state = ARY_MULTIPART_CONTENT;
 	return enter(form, head, err);
 }
 
 static enum ary_status take_step(struct ary_multipart *form, struct ary_bytes bytes,
 				 struct taken *taken, struct ary_error *err)
 {
-	switch (form->place) {
+	switch (form->state) {
 	case ARY_MULTIPART_START:
 		*taken = take_start(form, bytes);
 		break;
@@ -205,7 +205,7 @@ enum ary_status ary_multipart_take(struct ary_multipart *form, struct ary_buf *b
 	struct taken taken = {.needs_more = body->size == at};
 
 	while (!taken.needs_more) {
-		bool is_file = form->is_in_file && form->place == ARY_MULTIPART_CONTENT;
+		bool is_file = form->is_in_file && form->state == ARY_MULTIPART_CONTENT;
 		struct ary_bytes bytes = {body->data + at, body->size - at};
 		enum ary_status status = take_step(form, bytes, &taken, err);
 
@@ -225,7 +225,7 @@ enum ary_status ary_multipart_take(struct ary_multipart *form, struct ary_buf *b
 
 enum ary_status ary_multipart_end(const struct ary_multipart *form, struct ary_error *err)
 {
-	if (form->place != ARY_MULTIPART_END)
+	if (form->state != ARY_MULTIPART_END)
 		return ary_fail(err, ARY_INVALID, "the form ends before its last boundary");
 	if (!form->has_file)
 		return ary_fail(err, ARY_UNSUPPORTED, "the form has no file");

@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "base/status.h"
 
-enum ary_multipart_place {
+enum ary_multipart_state {
 	ARY_MULTIPART_START,
 	ARY_MULTIPART_CONTENT, /* of a part, or what comes before the first one */
 	ARY_MULTIPART_HEAD,    /* of a part, or what follows the last one */
@@ -25,7 +25,7 @@ enum ary_multipart_place {
 struct ary_multipart {
 	struct ary_buf delimiter; /* private: a line end, two hyphens and the boundary */
 	struct ary_buf type;	  /* Content-Type of the file; empty: it has none */
-	enum ary_multipart_place place;
+	enum ary_multipart_state state;
 	bool has_file;	 /* its head has been read */
 	bool is_in_file; /* private */
 };

@@ -32,8 +32,8 @@ enum ary_status ary_pin_read(struct ary_api *api, const struct ary_call *call, s
 			     struct ary_value *out, struct ary_error *err)
 {
 	struct ary_store *store = ary_api_store(api);
-	enum ary_status status = ary_cold_get(store, call, key, out, err);
-	enum ary_status owned = ary_places_check(store, key);
+	enum ary_status status = ary_cold_read_get(store, call, key, out, err);
+	enum ary_status owned = ary_placements_check(store, key);
 
 	if (owned == ARY_OK)
 		return status;
@@ -57,14 +57,14 @@ void ary_pin_to(struct ary_write *write, const uint64_t *seq)
 enum ary_step ary_pin_mark(struct ary_call *call, struct ary_bytes meta)
 {
 	struct ary_error err;
-	enum ary_status status = ary_lock_mark_add(meta, &call->marked, &err);
+	enum ary_status status = ary_lock_mark_add(meta, &call->marked_meta, &err);
 
 	if (status == ARY_TOO_LARGE)
 		return ary_problem_respond(call, ARY_PROBLEM_METADATA_TOO_LARGE,
 					   "with the mark of a lock, %s", err.text);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	call->write.about.meta = ary_buf_view(&call->marked);
+	call->write.attributes.meta = ary_buf_view(&call->marked_meta);
 	return ARY_STEP_PARK;
 }
 
@@ -98,7 +98,7 @@ enum ary_step ary_pin_check(struct ary_call *call)
 		return ARY_STEP_GO_ON;
 	enum ary_step step = ary_query_text(call, "ID", &storage, &id);
 	if (step == ARY_STEP_GO_ON)
-		call->fence = make_fence(call->tail, id);
+		call->fence = make_fence(call->key, id);
 	ary_buf_release(&storage);
 	if (step != ARY_STEP_GO_ON)
 		return step;
@@ -108,7 +108,7 @@ enum ary_step ary_pin_check(struct ary_call *call)
 }
 
 /* Judges the write of CALL by LOCK, the present value of the lock's key (NULL: none). */
-static enum ary_step judge_fence(struct ary_call *call, const struct ary_value *lock)
+static enum ary_step evaluate_fence(struct ary_call *call, const struct ary_value *lock)
 {
 	const struct ary_fence *fence = call->fence;
 
@@ -131,23 +131,23 @@ static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
 
 	/* A lock with so long a key cannot be taken. */
 	if (fence->check.key.size > api->options.key_bytes_max)
-		return judge_fence(call, NULL);
+		return evaluate_fence(call, NULL);
 	if (fence->pins == PINS_MAX) {
 		(void)ary_fail(&err, ARY_BUSY, "the lock changes all the time");
 		return ary_problem_respond_status(call, ARY_BUSY, &err);
 	}
 	enum ary_status status = ary_pin_read(api, call, fence->check.key, &lock, &err);
 	if (status == ARY_WOULD_BLOCK)
-		return ary_cold_defer(call, ARY_READ_RECORD, pin_lock);
+		return ary_cold_read_defer(call, ARY_READ_RECORD, pin_lock);
 	fence->pins++;
-	if (status == ARY_MOVING && ary_places_check(ary_api_store(api), call->tail) == ARY_OK)
+	if (status == ARY_MOVING && ary_placements_check(ary_api_store(api), call->key) == ARY_OK)
 		return ary_problem_respond(
-			call, ARY_PROBLEM_LIVES_ELSEWHERE,
+			call, ARY_PROBLEM_CROSS_SHARD,
 			"another shard owns the lock of the key, so ID cannot be "
 			"checked; move both to one shard");
 	if (status != ARY_OK && status != ARY_NOT_FOUND)
 		return ary_problem_respond_status(call, status, &err);
-	enum ary_step step = judge_fence(call, status == ARY_OK ? &lock : NULL);
+	enum ary_step step = evaluate_fence(call, status == ARY_OK ? &lock : NULL);
 	fence->seq = status == ARY_OK ? lock.seq : 0;
 	if (status == ARY_OK)
 		ary_value_release(&lock);
@@ -162,36 +162,36 @@ static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
 static bool compares_date(struct ary_api *api, const struct ary_call *call)
 {
 	return ary_call_has(call, ARY_FIELD_IF_UNMODIFIED_SINCE) &&
-	       ary_conditions_need_time(call, ary_wall_ms(api->options.env));
+	       ary_conditional_needs_time(call, ary_wall_ms(api->options.env));
 }
 
 static bool may_replace_lock(const struct ary_call *call)
 {
 	return call->method == ARY_PUT && !call->is_lock && call->route->has_key &&
-	       ary_lock_mark_fits(call->tail);
+	       ary_lock_mark_fits(call->key);
 }
 
 /* A key that ends with `.lock` is its own lock, and a batch cannot have a key twice. */
 static bool fences_itself(const struct ary_call *call)
 {
-	return call->fence != NULL && ary_lock_mark_fits(call->tail);
+	return call->fence != NULL && ary_lock_mark_fits(call->key);
 }
 
 /* Judges the write of CALL by VALUE, the present one of its key (NULL: none). A date does not count
  * if there is no value. */
-static enum ary_step judge_key(struct ary_api *api, struct ary_call *call,
-			       const struct ary_value *value)
+static enum ary_step evaluate_key(struct ary_api *api, struct ary_call *call,
+				  const struct ary_value *value)
 {
 	uint64_t now_ms = ary_wall_ms(api->options.env);
 
-	if (fences_itself(call) && judge_fence(call, value) != ARY_STEP_PARK)
+	if (fences_itself(call) && evaluate_fence(call, value) != ARY_STEP_PARK)
 		return ARY_STEP_RESPOND;
 	if (value == NULL)
 		return call->if_match.kind == ARY_MATCH_NONE ? ARY_STEP_PARK
-							     : ary_conditions_fail(call, 0);
-	if (ary_conditions_judge(call, value->seq, value->time_ms, now_ms) != ARY_VERDICT_GO_ON)
-		return ary_conditions_fail(call, value->seq);
-	if (may_replace_lock(call) && ary_lock_mark_is_on(call->tail, value->about.meta))
+							     : ary_conditional_fail(call, 0);
+	if (ary_conditional_evaluate(call, value->seq, value->time_ms, now_ms) != ARY_VERDICT_GO_ON)
+		return ary_conditional_fail(call, value->seq);
+	if (may_replace_lock(call) && ary_lock_mark_is_set(call->key, value->attributes.meta))
 		return ary_pin_mark(call, ary_buf_view(&call->meta));
 	return ARY_STEP_PARK;
 }
@@ -211,19 +211,19 @@ static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 	bool is_for_mark = !compares_date(api, call) && !fences_itself(call);
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call, call->key, &value, &err);
 	enum ary_step step;
 
 	if (status == ARY_WOULD_BLOCK)
-		return ary_cold_defer(call, ARY_READ_RECORD, pin_key);
-	call->write.about.meta = ary_buf_view(&call->meta);
+		return ary_cold_read_defer(call, ARY_READ_RECORD, pin_key);
+	call->write.attributes.meta = ary_buf_view(&call->meta);
 	if (status == ARY_CORRUPT && is_for_mark) {
 		unpin_key(call);
 		return ARY_STEP_PARK;
 	}
 	if (status != ARY_OK && status != ARY_NOT_FOUND)
 		return ary_problem_respond_status(call, status, &err);
-	step = judge_key(api, call, status == ARY_OK ? &value : NULL);
+	step = evaluate_key(api, call, status == ARY_OK ? &value : NULL);
 	call->pinned_seq = status == ARY_OK ? value.seq : 0;
 	if (status == ARY_OK)
 		ary_value_release(&value);
@@ -242,7 +242,7 @@ static bool depends_on_key(struct ary_api *api, const struct ary_call *call)
 
 bool ary_pin_is_needed(struct ary_api *api, const struct ary_call *call)
 {
-	return (call->fence != NULL || depends_on_key(api, call)) && !ary_pass_on_has(call);
+	return (call->fence != NULL || depends_on_key(api, call)) && !ary_proxy_is_active(call);
 }
 
 enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call)
@@ -253,18 +253,18 @@ enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call)
 		step = pin_lock(api, call);
 	/* The event loop could not read the lock, and the key is still to be pinned after it. */
 	if (call->cold.resume == pin_lock)
-		return ary_cold_defer(call, ARY_READ_RECORD, ary_pin_begin);
+		return ary_cold_read_defer(call, ARY_READ_RECORD, ary_pin_begin);
 	return step == ARY_STEP_PARK && depends_on_key(api, call) ? pin_key(api, call) : step;
 }
 
-bool ary_pin_again(struct ary_api *api, struct ary_call *call)
+bool ary_pin_retry(struct ary_api *api, struct ary_call *call)
 {
 	if (call->write.status != ARY_CONFLICT)
 		return false;
 	bool is_of_lock = call->fence != NULL && call->write.batch_failed == &call->fence->check;
 	if (!is_of_lock && (call->pins == 0 || call->pins >= PINS_MAX))
 		return false;
-	if (!ary_consistency_renew(api, call))
+	if (!ary_consistency_wait_again(api, call))
 		(void)(is_of_lock ? pin_lock(api, call) : pin_key(api, call));
 	return true;
 }

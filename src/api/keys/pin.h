@@ -28,9 +28,9 @@ enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call);
 
 /* Whether the write of CALL was refused only because a pinned value had changed. Then `finish`
  * must return: the write is pinned anew, or CALL has a response. */
-bool ary_pin_again(struct ary_api *api, struct ary_call *call);
+bool ary_pin_retry(struct ary_api *api, struct ary_call *call);
 
-/* As ary_cold_get. MOVING, UNPLACED: another shard owns KEY by now, so what this store has or
+/* As ary_cold_read_get. MOVING, UNPLACED: another shard owns KEY by now, so what this store has or
  * lacks says nothing. */
 ARY_MUST_CHECK enum ary_status ary_pin_read(struct ary_api *api, const struct ary_call *call,
 					    struct ary_bytes key, struct ary_value *out,

@@ -14,45 +14,45 @@
 #include "base/check.h"
 #include "store/core/upload.h"
 
-struct pieces {
+struct chunks {
 	struct ary_upload *upload;		 /* owned */
 	struct ary_digests digests;		 /* of the pieces that were passed on */
-	uint64_t passed_bytes;			 /* in the pieces before this one */
-	struct ary_write parts[ARY_PIECE_PARTS]; /* of this piece */
+	uint64_t stored_bytes;			 /* in the pieces before this one */
+	struct ary_write parts[ARY_CHUNK_PARTS]; /* of this piece */
 	unsigned part_count; /* 0: this piece of a form has nothing to store yet */
-	bool is_passing;     /* the result of the piece was not read yet */
+	bool is_in_flight;   /* the result of the piece was not read yet */
 	atomic_uint pending; /* parts that have no result yet */
 };
 
-static struct pieces *pieces_of(const struct ary_call *call)
+static struct chunks *chunks_of(const struct ary_call *call)
 {
 	return call->work;
 }
 
-static void end_pieces(void *work)
+static void free_chunks(void *work)
 {
-	struct pieces *pieces = work;
+	struct chunks *chunks = work;
 
-	ary_upload_close(pieces->upload);
-	ary_digests_release(&pieces->digests);
-	free(pieces);
+	ary_upload_close(chunks->upload);
+	ary_digests_release(&chunks->digests);
+	free(chunks);
 }
 
 static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 {
-	struct pieces *pieces = ary_try_alloc(sizeof(*pieces));
+	struct chunks *chunks = ary_try_alloc(sizeof(*chunks));
 	struct ary_error err;
 	enum ary_status status;
 
-	if (pieces == NULL)
+	if (chunks == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	memset(pieces, 0, sizeof(*pieces));
-	call->work = pieces;
-	call->end_work = end_pieces;
-	status = ary_upload_begin(ary_api_store(api), &pieces->upload, &err);
+	memset(chunks, 0, sizeof(*chunks));
+	call->work = chunks;
+	call->free_work = free_chunks;
+	status = ary_upload_begin(ary_api_store(api), &chunks->upload, &err);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
-	return ary_digests_begin(call, &pieces->digests);
+	return ary_digests_begin(call, &chunks->digests);
 }
 
 /* After the last part, the pieces may be gone. */
@@ -60,32 +60,32 @@ static void part_done(struct ary_write *write)
 {
 	struct ary_call *call = write->context;
 
-	if (atomic_fetch_sub(&pieces_of(call)->pending, 1) == 1)
+	if (atomic_fetch_sub(&chunks_of(call)->pending, 1) == 1)
 		call->wake(call);
 }
 
 /* Makes the parts of the piece. They are as durable as the store's mode says. The write that names
  * them has the durability that the client asks for, and it makes everything before it in the log
  * equally durable. */
-static enum ary_step pass(struct ary_call *call)
+static enum ary_step make_parts(struct ary_call *call)
 {
-	struct pieces *pieces = call->work;
+	struct chunks *chunks = call->work;
 	struct ary_bytes rest = ary_buf_view(&call->body);
 
 	while (rest.size > 0) {
-		struct ary_write *part = &pieces->parts[pieces->part_count++];
+		struct ary_write *part = &chunks->parts[chunks->part_count++];
 
-		ARY_CHECK(pieces->part_count <= ARY_PIECE_PARTS);
-		*part = ary_upload_next(pieces->upload, &rest);
+		ARY_CHECK(chunks->part_count <= ARY_CHUNK_PARTS);
+		*part = ary_upload_next(chunks->upload, &rest);
 		part->done = part_done;
 		part->context = call;
 	}
-	pieces->is_passing = true;
-	atomic_store(&pieces->pending, pieces->part_count);
+	chunks->is_in_flight = true;
+	atomic_store(&chunks->pending, chunks->part_count);
 	return ARY_STEP_PARK;
 }
 
-enum ary_step ary_kv_pass(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_keys_begin_chunk(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_form_take(api, call, ary_upload_part_bytes(ary_api_store(api)));
 
@@ -93,18 +93,18 @@ enum ary_step ary_kv_pass(struct ary_api *api, struct ary_call *call)
 		step = begin(api, call);
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	ary_digests_add(&pieces_of(call)->digests, ary_buf_view(&call->body));
-	ary_value_headers_see(call);
-	return pass(call);
+	ary_digests_add(&chunks_of(call)->digests, ary_buf_view(&call->body));
+	ary_value_headers_sniff(call);
+	return make_parts(call);
 }
 
-enum ary_step ary_kv_pass_last(struct ary_call *call)
+enum ary_step ary_keys_begin_last_chunk(struct ary_call *call)
 {
 	enum ary_step step;
 
-	ary_digests_add(&pieces_of(call)->digests, ary_buf_view(&call->body));
-	step = ary_digest_compare(call, &pieces_of(call)->digests);
-	return step == ARY_STEP_GO_ON ? pass(call) : step;
+	ary_digests_add(&chunks_of(call)->digests, ary_buf_view(&call->body));
+	step = ary_digest_compare(call, &chunks_of(call)->digests);
+	return step == ARY_STEP_GO_ON ? make_parts(call) : step;
 }
 
 /* If a part has failed, it may be unknown whether it is on disk. But the value was certainly not
@@ -116,34 +116,34 @@ static enum ary_step refuse(struct ary_call *call, const struct ary_write *part)
 	return ary_problem_respond_status(call, status, &part->error);
 }
 
-enum ary_step ary_kv_passed(struct ary_call *call)
+enum ary_step ary_keys_finish_chunk(struct ary_call *call)
 {
-	struct pieces *pieces = call->work;
-	unsigned count = pieces->part_count;
+	struct chunks *chunks = call->work;
+	unsigned count = chunks->part_count;
 
-	pieces->part_count = 0;
-	pieces->is_passing = false;
+	chunks->part_count = 0;
+	chunks->is_in_flight = false;
 	/* The first failure has the reason. The parts after it only report that it is missing. */
 	for (unsigned i = 0; i < count; i++) {
-		if (pieces->parts[i].status != ARY_OK)
-			return refuse(call, &pieces->parts[i]);
+		if (chunks->parts[i].status != ARY_OK)
+			return refuse(call, &chunks->parts[i]);
 	}
-	pieces->passed_bytes += call->body.size;
-	if (pieces->passed_bytes > 0)
-		call->write.upload = pieces->upload;
-	ary_form_go_on(call);
+	chunks->stored_bytes += call->body.size;
+	if (chunks->stored_bytes > 0)
+		call->write.upload = chunks->upload;
+	ary_form_next_chunk(call);
 	return ARY_STEP_GO_ON;
 }
 
-bool ary_kv_is_passing(const struct ary_call *call)
+bool ary_keys_has_pending_chunk(const struct ary_call *call)
 {
-	return pieces_of(call)->is_passing;
+	return chunks_of(call)->is_in_flight;
 }
 
-void ary_kv_propose_parts(struct ary_replica *replica, struct ary_call *call)
+void ary_keys_launch_chunk(struct ary_replica *replica, struct ary_call *call)
 {
-	struct ary_write *parts = pieces_of(call)->parts;
-	unsigned count = pieces_of(call)->part_count;
+	struct ary_write *parts = chunks_of(call)->parts;
+	unsigned count = chunks_of(call)->part_count;
 
 	/* Does not touch a part after it was proposed: after the last one, the call may have gone
 	 * on already. */
@@ -153,7 +153,7 @@ void ary_kv_propose_parts(struct ary_replica *replica, struct ary_call *call)
 		call->wake(call);
 }
 
-uint64_t ary_kv_body_bytes(const struct ary_call *call)
+uint64_t ary_keys_body_bytes(const struct ary_call *call)
 {
-	return call->body.size + (call->work != NULL ? pieces_of(call)->passed_bytes : 0);
+	return call->body.size + (call->work != NULL ? chunks_of(call)->stored_bytes : 0);
 }

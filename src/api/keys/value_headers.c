@@ -42,7 +42,7 @@ static enum ary_step check_type(struct ary_call *call)
 	enum ary_step step = read_text(call, ARY_FIELD_CONTENT_TYPE, "Content-Type",
 				       ARY_PROBLEM_BAD_CONTENT_TYPE, &call->type);
 
-	call->is_typed_by_bytes = is_form(call->type);
+	call->sniffs_type = is_form(call->type);
 	return step;
 }
 
@@ -179,10 +179,10 @@ enum ary_step ary_value_headers_check(struct ary_call *call)
 	return step;
 }
 
-static void look_at(struct ary_sniff *sniff, struct ary_bytes bytes)
+static void sniff_bytes(struct ary_sniff *sniff, struct ary_bytes bytes)
 {
 	if (!sniff->is_binary)
-		sniff->is_binary = !ary_utf8_take(&sniff->utf8, bytes, ARY_STOPS_BINARY);
+		sniff->is_binary = !ary_utf8_update(&sniff->utf8, bytes, ARY_STOPS_BINARY);
 }
 
 /* Whether all bytes so far are text: UTF-8 without the control characters that browsers take for a
@@ -192,10 +192,10 @@ static bool is_text_so_far(const struct ary_sniff *sniff)
 	return !sniff->is_binary && sniff->utf8.more == 0;
 }
 
-void ary_value_headers_see(struct ary_call *call)
+void ary_value_headers_sniff(struct ary_call *call)
 {
-	if (call->is_typed_by_bytes)
-		look_at(&call->sniff, ary_buf_view(&call->body));
+	if (call->sniffs_type)
+		sniff_bytes(&call->sniff, ary_buf_view(&call->body));
 }
 
 /* The type of a value for which the client gave none. Compressed bytes are never text. */
@@ -209,19 +209,19 @@ static struct ary_bytes type_of_bytes(const struct ary_call *call)
 bool ary_value_headers_fill(struct ary_call *call)
 {
 	struct ary_write *write = &call->write;
-	struct ary_buf *kept = &call->kept;
+	struct ary_buf *copies = &call->copies;
 
-	if (call->is_typed_by_bytes)
+	if (call->sniffs_type)
 		call->type = type_of_bytes(call);
-	kept->size = 0;
-	if (!ary_buf_append(kept, call->type) || !ary_buf_append(kept, call->encoding))
+	copies->size = 0;
+	if (!ary_buf_append(copies, call->type) || !ary_buf_append(copies, call->encoding))
 		return false;
-	write->about.type = (struct ary_bytes){kept->data, call->type.size};
-	write->about.encoding = (struct ary_bytes){NULL, 0};
+	write->attributes.type = (struct ary_bytes){copies->data, call->type.size};
+	write->attributes.encoding = (struct ary_bytes){NULL, 0};
 	if (call->encoding.size > 0)
-		write->about.encoding =
-			(struct ary_bytes){kept->data + call->type.size, call->encoding.size};
-	write->about.meta = ary_buf_view(&call->meta);
+		write->attributes.encoding =
+			(struct ary_bytes){copies->data + call->type.size, call->encoding.size};
+	write->attributes.meta = ary_buf_view(&call->meta);
 	return true;
 }
 
@@ -239,20 +239,20 @@ static void add_metadata_of(struct ary_response *response, struct ary_bytes meta
 
 void ary_value_headers_add(struct ary_response *response, const struct ary_value *value)
 {
-	if (value->about.encoding.size > 0)
-		ary_response_plain(response, "Content-Encoding", value->about.encoding);
-	ary_value_headers_add_expires(response, value->about.expires_ms);
-	if (value->about.meta.size > 0)
-		add_metadata_of(response, value->about.meta);
+	if (value->attributes.encoding.size > 0)
+		ary_response_plain(response, "Content-Encoding", value->attributes.encoding);
+	ary_value_headers_add_expires(response, value->attributes.expires_ms);
+	if (value->attributes.meta.size > 0)
+		add_metadata_of(response, value->attributes.meta);
 }
 
 void ary_value_headers_add_expires(struct ary_response *response, uint64_t expires_ms)
 {
-	char date[ARY_DATE_INTERNET_BYTES];
+	char date[ARY_DATE_RFC3339_BYTES];
 
 	if (expires_ms == 0 || expires_ms > ARY_DATE_MS_MAX)
 		return;
-	ary_date_format_internet(expires_ms, date);
+	ary_date_format_rfc3339(expires_ms, date);
 	ary_response_plain(response, "Aryavarth-Expires", ary_bytes_of(date));
 }
 
@@ -260,28 +260,30 @@ static bool append_text(struct ary_buf *out, const char *name, struct ary_bytes 
 {
 	if (text.size == 0 || !ary_bytes_printable(text))
 		return true;
-	return ary_buf_append(out, ary_bytes_of(",")) && ary_text_append_member(out, name, text);
+	return ary_buf_append(out, ary_bytes_of(",")) &&
+	       ary_json_string_append_member(out, name, text);
 }
 
 /* 0 means that the time is not known. A time after the year 9999 has no date. */
 static bool append_date(struct ary_buf *out, const char *name, uint64_t time_ms)
 {
-	char date[ARY_DATE_INTERNET_BYTES];
+	char date[ARY_DATE_RFC3339_BYTES];
 
 	if (time_ms == 0 || time_ms > ARY_DATE_MS_MAX)
 		return true;
-	ary_date_format_internet(time_ms, date);
+	ary_date_format_rfc3339(time_ms, date);
 	return append_text(out, name, ary_bytes_of(date));
 }
 
 bool ary_value_headers_append(struct ary_buf *out, const struct ary_value *value)
 {
-	if (!append_text(out, "type", value->about.type) ||
+	if (!append_text(out, "type", value->attributes.type) ||
 	    !append_date(out, "modified", value->time_ms) ||
-	    !append_text(out, "encoding", value->about.encoding) ||
-	    !append_date(out, "expires", value->about.expires_ms))
+	    !append_text(out, "encoding", value->attributes.encoding) ||
+	    !append_date(out, "expires", value->attributes.expires_ms))
 		return false;
 	/* Metadata is stored as JSON. */
-	return value->about.meta.size == 0 || (ary_buf_append(out, ary_bytes_of(",\"meta\":")) &&
-					       ary_buf_append(out, value->about.meta));
+	return value->attributes.meta.size == 0 ||
+	       (ary_buf_append(out, ary_bytes_of(",\"meta\":")) &&
+		ary_buf_append(out, value->attributes.meta));
 }

@@ -19,7 +19,7 @@ enum ary_step ary_value_headers_check(struct ary_call *call);
 
 /* Looks at the bytes in CALL's body, if the type depends on them. Call this once for each piece of
  * the value, in their order. */
-void ary_value_headers_see(struct ary_call *call);
+void ary_value_headers_sniff(struct ary_call *call);
 
 /* Puts the noted type, encoding and metadata into the write of CALL. The write borrows from CALL,
  * but not from the head of the request. False: out of memory. */

@@ -14,10 +14,10 @@
 /* A count that is in progress. */
 struct counting {
 	struct ary_list_query query;
-	struct ary_counted_within counted;
+	struct ary_counted_prefixes counted;
 };
 
-static void end_counting(void *work)
+static void free_counting(void *work)
 {
 	struct counting *counting = work;
 
@@ -29,7 +29,7 @@ static void end_counting(void *work)
 static void respond_counted(struct ary_call *call)
 {
 	const struct counting *counting = call->work;
-	struct ary_list_writer writer = {.form = ary_list_form_of(call)};
+	struct ary_list_writer writer = {.format = ary_list_format_of(call)};
 
 	ary_list_writer_count(&writer, counting->counted.keys);
 	ary_list_writer_respond(call, &writer);
@@ -40,9 +40,10 @@ static void respond_counted(struct ary_call *call)
 void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
 {
 	struct counting *counting = call->work;
-	enum ary_status status = ary_store_count_within(ary_api_store(api),
-							ary_access_keys(call, ARY_RIGHT_READ),
-							&counting->query.range, &counting->counted);
+	enum ary_status status =
+		ary_store_count_prefixes(ary_api_store(api),
+					 ary_access_keys(call, ARY_PERMISSION_READ),
+					 &counting->query.range, &counting->counted);
 
 	if (status == ARY_OK && !counting->counted.is_done)
 		return;
@@ -72,7 +73,7 @@ enum ary_step ary_list_count(struct ary_api *api, struct ary_call *call,
 	}
 	*counting = (struct counting){.query = *query};
 	call->work = counting;
-	call->end_work = end_counting;
+	call->free_work = free_counting;
 	ary_list_finish_count(api, call);
 	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
 }

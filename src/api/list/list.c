@@ -53,8 +53,8 @@ struct item {
 
 struct page {
 	struct ary_store *store;
-	const struct ary_call *call;	 /* used only to read values, which a text never does */
-	const struct ary_prefixes *only; /* the keys that the client may read; NULL: all */
+	const struct ary_call *call;	     /* used only to read values, which a text never does */
+	const struct ary_prefixes *readable; /* the keys that the client may read; NULL: all */
 	struct ary_list_query *query;
 	struct ary_list_writer writer;
 	uint64_t items_left;
@@ -94,7 +94,7 @@ static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
 	struct item *item = &page->items[page->count];
 
 	(void)seq;
-	if (!ary_store_key_within(page->only, key))
+	if (!ary_store_key_in_prefixes(page->readable, key))
 		return true;
 	*item = (struct item){folded > 0 ? folded : key.size, folded > 0, *page->scanned.entry};
 	page->failed = !ary_buf_append(&page->keys, (struct ary_bytes){key.data, item->size});
@@ -114,8 +114,8 @@ static enum ary_status take_step(struct page *page, size_t wanted)
 	page->scanned.keys = 0;
 	page->scanned.is_cut = false;
 	if (!page->query->is_at_end)
-		status = ary_store_scan_within(page->store, page->only, &page->query->range,
-					       take_item, page, &page->scanned);
+		status = ary_store_scan_prefixes(page->store, page->readable, &page->query->range,
+						 take_item, page, &page->scanned);
 	page->keys_seen += page->scanned.keys;
 	return page->failed ? ARY_NO_MEMORY : status;
 }
@@ -140,7 +140,7 @@ static enum ary_status add_key(struct page *page, struct ary_bytes key,
 	struct ary_value value;
 	enum ary_status status;
 
-	if (page->writer.form == ARY_LIST_PLAIN) {
+	if (page->writer.format == ARY_LIST_PLAIN) {
 		page->items_left--;
 		ary_list_writer_add_key(&page->writer, key, NULL);
 		return ARY_OK;
@@ -159,11 +159,12 @@ static enum ary_status add_key(struct page *page, struct ary_bytes key,
 }
 
 /* Passes KEY: the next step or page begins after it. */
-static enum ary_status pass(struct page *page, struct ary_bytes key, bool is_prefix)
+static enum ary_status advance(struct page *page, struct ary_bytes key, bool is_prefix)
 {
 	page->last.size = 0;
 	page->last_is_prefix = is_prefix;
-	return ary_list_query_pass(page->query, key, is_prefix) && ary_buf_append(&page->last, key)
+	return ary_list_query_advance(page->query, key, is_prefix) &&
+			       ary_buf_append(&page->last, key)
 		       ? ARY_OK
 		       : ARY_NO_MEMORY;
 }
@@ -179,7 +180,7 @@ static enum ary_status write_item(struct page *page, struct ary_bytes key, const
 	} else {
 		status = add_key(page, key, &item->entry, err);
 	}
-	return status == ARY_OK ? pass(page, key, item->is_prefix) : status;
+	return status == ARY_OK ? advance(page, key, item->is_prefix) : status;
 }
 
 /* Writes the items of the step. If that fails, *KEY_OUT (borrowed from the step) is the key that
@@ -199,7 +200,7 @@ static enum ary_status write_step(struct page *page, struct ary_bytes *key_out,
 	}
 	/* The step looked at keys up to here, although it did not take all of them. */
 	if (status == ARY_OK && page->scanned.is_cut && !is_full(page))
-		status = pass(page, ary_buf_view(&page->scanned.last), false);
+		status = advance(page, ary_buf_view(&page->scanned.last), false);
 	return status;
 }
 
@@ -223,7 +224,7 @@ static enum ary_status end_page(struct page *page, struct ary_buf *next_out)
 		return status;
 	fits = has_more(page) ? ary_list_query_token(page->query, ary_buf_view(&page->last),
 						     page->last_is_prefix, next_out)
-			      : ary_list_query_edge_token(page->query, next_out);
+			      : ary_list_query_boundary_token(page->query, next_out);
 	if (!fits)
 		return ARY_NO_MEMORY;
 	ary_list_writer_end(&page->writer, ary_buf_view(next_out));
@@ -270,7 +271,7 @@ static bool append_parameters(const struct ary_call *call, struct ary_bytes next
 /* Adds a link to the next page. The head of a response only has room for a Location, so a longer
  * link is left out, because the body has the token too. Plain text has no token, so there a longer
  * link is an error: the page must not seem to be the last one. */
-static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_form form,
+static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_format format,
 		     struct ary_bytes next)
 {
 	struct ary_response *response = &call->response;
@@ -289,7 +290,7 @@ static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_f
 		response->incomplete = true;
 	else if (link.size - prefix.size <= 3 * api->options.key_bytes_max + LINK_BYTES)
 		ary_response_plain(response, "Link", ary_buf_view(&link));
-	else if (form == ARY_LIST_PLAIN)
+	else if (format == ARY_LIST_PLAIN)
 		(void)ary_problem_respond(call, ARY_PROBLEM_TARGET_TOO_LONG,
 					  "the link to the next page would be too long");
 	ary_buf_release(&link);
@@ -309,9 +310,9 @@ static struct page make_page(struct ary_api *api, struct ary_call *call,
 	return (struct page){
 		.store = ary_api_store(api),
 		.call = call,
-		.only = ary_access_keys(call, ARY_RIGHT_READ),
+		.readable = ary_access_keys(call, ARY_PERMISSION_READ),
 		.query = query,
-		.writer = {.form = ary_list_form_of(call),
+		.writer = {.format = ary_list_format_of(call),
 			   .with_meta = query->with_meta,
 			   .with_value = query->with_value},
 		.items_left = query->limit,
@@ -331,90 +332,92 @@ static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 		status = end_page(&page, &next);
 	if (status == ARY_OK) {
 		ary_list_writer_respond(call, &page.writer);
-		add_link(api, call, page.writer.form, ary_buf_view(&next));
+		add_link(api, call, page.writer.format, ary_buf_view(&next));
 	} else if (status == ARY_NO_MEMORY) {
 		(void)ary_problem_respond_status(call, status, NULL);
 	} else if (status != ARY_WOULD_BLOCK) {
-		(void)ary_problem_respond_about(call, status, key, &err);
+		(void)ary_problem_respond_key(call, status, key, &err);
 	}
 	ary_buf_release(&next);
 	release_page(&page);
-	return status == ARY_WOULD_BLOCK ? ary_cold_defer(call, ARY_READ_PAGE, ary_list_get)
+	return status == ARY_WOULD_BLOCK ? ary_cold_read_defer(call, ARY_READ_PAGE, ary_list_get)
 					 : ARY_STEP_RESPOND;
 }
 
 /* ---- All keys ---- */
 
 /* A text with all keys, of which http has a part. */
-struct whole {
+struct stream {
 	struct ary_list_query query;
-	struct ary_permit *permit; /* held; NULL: the client may read all keys */
+	struct ary_grant *grant; /* held; NULL: the client may read all keys */
 	struct page page;
 	/* The rest is for a store with places. */
-	struct ary_courier *courier;   /* NULL: it had none */
+	struct ary_upstream *upstream; /* NULL: it had none */
 	struct ary_buf target;	       /* of the requests to other stores, up to the token */
 	struct ary_buf fields;	       /* of these requests */
 	struct ary_buf token;	       /* of the page that comes next */
-	struct ary_outgoing *outgoing; /* brings that page; NULL: this store has it */
+	struct ary_upstream_request *outgoing; /* brings that page; NULL: this store has it */
 	bool is_end;
 };
 
-static void end_whole(void *context)
+static void free_stream(void *context)
 {
-	struct whole *whole = context;
+	struct stream *stream = context;
 
-	if (whole->outgoing != NULL)
-		whole->courier->destroy(whole->outgoing);
-	ary_buf_release(&whole->target);
-	ary_buf_release(&whole->fields);
-	ary_buf_release(&whole->token);
-	release_page(&whole->page);
-	ary_list_query_release(&whole->query);
-	ary_permit_leave(whole->permit);
-	free(whole);
+	if (stream->outgoing != NULL)
+		stream->upstream->destroy(stream->outgoing);
+	ary_buf_release(&stream->target);
+	ary_buf_release(&stream->fields);
+	ary_buf_release(&stream->token);
+	release_page(&stream->page);
+	ary_list_query_release(&stream->query);
+	ary_grant_unref(stream->grant);
+	free(stream);
 }
 
 /* Goes on with the page that begins at the token, in the store that has it. */
-static enum ary_status turn_page(struct whole *whole, struct ary_error *err)
+static enum ary_status turn_page(struct stream *stream, struct ary_error *err)
 {
-	enum ary_status status = ary_list_query_resume(&whole->query, ary_buf_view(&whole->token));
-	const struct ary_place *place;
-	size_t size = whole->target.size;
-	struct ary_outgoing *outgoing;
+	enum ary_status status =
+		ary_list_query_resume(&stream->query, ary_buf_view(&stream->token));
+	const struct ary_placement *placement;
+	size_t size = stream->target.size;
+	struct ary_upstream_request *outgoing;
 	bool fits;
 
 	if (status != ARY_OK)
 		return ary_fail(err, status, "the next page cannot be found");
-	place = ary_list_query_enter(&whole->query, whole->page.store);
-	if (place->state == ARY_PLACE_HERE)
+	placement = ary_list_query_enter_shard(&stream->query, stream->page.store);
+	if (placement->state == ARY_PLACEMENT_HERE)
 		return ARY_OK;
-	outgoing = whole->outgoing = whole->courier->create(whole->courier);
-	fits = outgoing != NULL && ary_buf_append(&whole->target, ary_buf_view(&whole->token)) &&
-	       ary_pass_on_address(outgoing, place, ary_buf_view(&whole->target)) &&
-	       ary_buf_append(&outgoing->fields, ary_buf_view(&whole->fields));
-	whole->target.size = size;
+	outgoing = stream->outgoing = stream->upstream->create(stream->upstream);
+	fits = outgoing != NULL && ary_buf_append(&stream->target, ary_buf_view(&stream->token)) &&
+	       ary_proxy_address(outgoing, placement, ary_buf_view(&stream->target)) &&
+	       ary_buf_append(&outgoing->fields, ary_buf_view(&stream->fields));
+	stream->target.size = size;
 	return fits ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for a listing");
 }
 
 /* Lets the courier bring more of the page of another store. */
 static void prepare_page(void *context, void (*wake)(void *wake_context), void *wake_context)
 {
-	struct whole *whole = context;
+	struct stream *stream = context;
 
-	if (whole->outgoing == NULL) {
+	if (stream->outgoing == NULL) {
 		wake(wake_context);
 		return;
 	}
-	whole->outgoing->body.size = 0;
-	whole->outgoing->wake = wake;
-	whole->outgoing->wake_context = wake_context;
-	whole->courier->carry(whole->outgoing);
+	stream->outgoing->body.size = 0;
+	stream->outgoing->wake = wake;
+	stream->outgoing->wake_context = wake_context;
+	stream->upstream->submit(stream->outgoing);
 }
 
 /* Takes what the courier has brought. The last part of a page says where the next one begins. */
-static enum ary_status take_page(struct whole *whole, struct ary_buf *out, struct ary_error *err)
+static enum ary_status take_remote_page(struct stream *stream, struct ary_buf *out,
+					struct ary_error *err)
 {
-	struct ary_outgoing *outgoing = whole->outgoing;
+	struct ary_upstream_request *outgoing = stream->outgoing;
 	struct ary_buf before = *out;
 	struct ary_bytes link, rest;
 
@@ -425,25 +428,26 @@ static enum ary_status take_page(struct whole *whole, struct ary_buf *out, struc
 		return err->status;
 	*out = outgoing->body;
 	outgoing->body = before;
-	if (!outgoing->is_over)
+	if (!outgoing->is_done)
 		return ARY_OK;
-	whole->token.size = 0;
-	link = ary_pass_on_field(outgoing, "Link");
+	stream->token.size = 0;
+	link = ary_proxy_reply_field(outgoing, "Link");
 	while (link.size > 0 && !ary_bytes_start_with(link, ary_bytes_of("next=")))
 		link = ary_bytes_skip(link, 1);
 	(void)ary_bytes_cut(link, '=', &link);
-	if (!ary_buf_append(&whole->token, ary_bytes_cut(link, '>', &rest)))
+	if (!ary_buf_append(&stream->token, ary_bytes_cut(link, '>', &rest)))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a listing");
-	whole->courier->destroy(outgoing);
-	whole->outgoing = NULL;
+	stream->upstream->destroy(outgoing);
+	stream->outgoing = NULL;
 	return ARY_OK;
 }
 
 /* Writes a page of this store to OUT. If some of its keys have moved away meanwhile, forgets the
  * page, so that it is made again. */
-static enum ary_status make_text(struct whole *whole, struct ary_buf *out, struct ary_error *err)
+static enum ary_status make_local_page(struct stream *stream, struct ary_buf *out,
+				       struct ary_error *err)
 {
-	struct page *page = &whole->page;
+	struct page *page = &stream->page;
 	struct ary_buf next = {0};
 	struct ary_bytes key;
 	enum ary_status status;
@@ -456,82 +460,84 @@ static enum ary_status make_text(struct whole *whole, struct ary_buf *out, struc
 		status = end_page(page, &next);
 	*out = page->writer.text;
 	page->writer.text = (struct ary_buf){0};
-	if (status == ARY_MOVING && whole->token.size > 0) {
+	if (status == ARY_MOVING && stream->token.size > 0) {
 		out->size = 0;
 		return ARY_OK;
 	}
-	ary_buf_release(&whole->token);
-	whole->token = next;
+	ary_buf_release(&stream->token);
+	stream->token = next;
 	return status;
 }
 
 /* Writes the next part of the text to OUT. Breaks off if the client may not read the same keys any
  * more. */
-static bool next_part(void *context, struct ary_buf *out, bool *is_end_out)
+static bool next_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 {
-	struct whole *whole = context;
+	struct stream *stream = context;
 	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a listing"};
 	enum ary_status status;
 
-	if (ary_permit_is_over(whole->permit))
+	if (ary_grant_is_revoked(stream->grant))
 		return false;
-	*is_end_out = whole->is_end;
-	if (whole->is_end) {
+	*is_end_out = stream->is_end;
+	if (stream->is_end) {
 		out->size = 0;
 		return true;
 	}
-	status = whole->outgoing != NULL ? take_page(whole, out, &err)
-					 : make_text(whole, out, &err);
-	whole->is_end = whole->outgoing == NULL && whole->token.size == 0;
-	*is_end_out = whole->is_end;
-	if (status == ARY_OK && whole->courier != NULL && whole->outgoing == NULL && !whole->is_end)
-		status = turn_page(whole, &err);
+	status = stream->outgoing != NULL ? take_remote_page(stream, out, &err)
+					  : make_local_page(stream, out, &err);
+	stream->is_end = stream->outgoing == NULL && stream->token.size == 0;
+	*is_end_out = stream->is_end;
+	if (status == ARY_OK && stream->upstream != NULL && stream->outgoing == NULL &&
+	    !stream->is_end)
+		status = turn_page(stream, &err);
 	if (status != ARY_OK)
 		ary_diag_failure(ARY_DIAG_ERROR, "list_cut_off", &err);
 	return status == ARY_OK;
 }
 
-/* Prepares WHOLE, the response to CALL, for the pages of other stores. False: out of memory. */
-static bool prepare_requests(struct ary_api *api, struct ary_call *call, struct whole *whole)
+/* Prepares STREAM, the response to CALL, for the pages of other stores. False: out of memory. */
+static bool prepare_requests(struct ary_api *api, struct ary_call *call, struct stream *stream)
 {
-	if (whole->query.places == NULL)
+	if (stream->query.placements == NULL)
 		return true;
-	whole->courier = api->courier;
-	return ary_buf_printf(&whole->target, "/keys?%slimit=1000&",
+	stream->upstream = api->upstream;
+	return ary_buf_printf(&stream->target, "/keys?%slimit=1000&",
 			      ary_proxy_access_is_limited(call) ? ARY_PROXY_LIMITED : "") &&
-	       append_parameters(call, (struct ary_bytes){NULL, 0}, &whole->target) &&
-	       ary_pass_on_fields(call, ARY_FIELD_BIT(ARY_FIELD_ACCEPT_ENCODING), &whole->fields);
+	       append_parameters(call, (struct ary_bytes){NULL, 0}, &stream->target) &&
+	       ary_proxy_request_fields(call, ARY_FIELD_BIT(ARY_FIELD_ACCEPT_ENCODING),
+					&stream->fields);
 }
 
 /* Responds with all keys that QUERY (taken) selects, as text. */
-static enum ary_step respond_whole(struct ary_api *api, struct ary_call *call,
-				   struct ary_list_query *query)
+static enum ary_step respond_stream(struct ary_api *api, struct ary_call *call,
+				    struct ary_list_query *query)
 {
-	struct whole *whole = ary_try_alloc_zeroed(sizeof(*whole));
-	struct ary_list_writer writer = {.form = ARY_LIST_PLAIN};
+	struct stream *stream = ary_try_alloc_zeroed(sizeof(*stream));
+	struct ary_list_writer writer = {.format = ARY_LIST_PLAIN};
 	bool is_end = false;
 
-	if (whole == NULL) {
+	if (stream == NULL) {
 		ary_list_query_release(query);
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	}
-	whole->query = *query;
-	whole->page = make_page(api, call, &whole->query);
-	whole->page.items_left = UINT64_MAX;
-	if (call->permit != NULL)
-		whole->permit = ary_permit_hold(call->permit);
-	writer.failed = !prepare_requests(api, call, whole) ||
-			!next_part(whole, &writer.text, &is_end);
+	stream->query = *query;
+	stream->page = make_page(api, call, &stream->query);
+	stream->page.items_left = UINT64_MAX;
+	if (call->grant != NULL)
+		stream->grant = ary_grant_ref(call->grant);
+	writer.failed = !prepare_requests(api, call, stream) ||
+			!next_chunk(stream, &writer.text, &is_end);
 	ary_list_writer_respond(call, &writer);
 	if (is_end || writer.failed) {
-		end_whole(whole);
+		free_stream(stream);
 		return ARY_STEP_RESPOND;
 	}
 	call->response.source =
-		(struct ary_body_source){.next = next_part,
-					 .end = end_whole,
-					 .context = whole,
-					 .prepare = whole->courier != NULL ? prepare_page : NULL};
+		(struct ary_body_source){.next = next_chunk,
+					 .destroy = free_stream,
+					 .context = stream,
+					 .prepare = stream->upstream != NULL ? prepare_page : NULL};
 	call->response.body.size = ARY_BODY_SIZE_UNKNOWN;
 	/* The HTTP library sends the last chunk of a body that HEAD has not. */
 	call->response.close = call->method == ARY_HEAD;
@@ -539,18 +545,20 @@ static enum ary_step respond_whole(struct ary_api *api, struct ary_call *call,
 }
 
 /* Begins with the keys of one store. PARK: that is another one, and CALL is passed on. */
-static enum ary_step enter(struct ary_api *api, struct ary_call *call, struct ary_list_query *query)
+static enum ary_step enter_shard(struct ary_api *api, struct ary_call *call,
+				 struct ary_list_query *query)
 {
-	const struct ary_place *place;
+	const struct ary_placement *placement;
 	enum ary_step step;
 
-	if (!ary_places_exist(ary_api_store(api)))
+	if (!ary_placements_exist(ary_api_store(api)))
 		return ARY_STEP_GO_ON;
-	place = ary_list_query_enter(query, ary_api_store(api));
-	if (query->count && query->edge.size > 0)
-		return ary_pass_on_refuse(call, query->places, query->texts[ARY_LIST_PREFIX]);
-	step = ary_pass_on_to(api, call, place);
-	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+	placement = ary_list_query_enter_shard(query, ary_api_store(api));
+	if (query->count && query->boundary.size > 0)
+		return ary_proxy_refuse_cross_shard(call, query->placements,
+						    query->texts[ARY_LIST_PREFIX]);
+	step = ary_proxy_to(api, call, placement);
+	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
 }
 
 enum ary_step ary_list_get(struct ary_api *api, struct ary_call *call)
@@ -559,12 +567,12 @@ enum ary_step ary_list_get(struct ary_api *api, struct ary_call *call)
 	enum ary_step step = ary_list_query_parse(call, api->options.key_bytes_max, &query);
 
 	if (step == ARY_STEP_GO_ON)
-		step = enter(api, call, &query);
+		step = enter_shard(api, call, &query);
 	if (step == ARY_STEP_GO_ON && query.count)
 		return ary_list_count(api, call, &query);
-	if (step == ARY_STEP_GO_ON && ary_list_form_of(call) == ARY_LIST_PLAIN &&
+	if (step == ARY_STEP_GO_ON && ary_list_format_of(call) == ARY_LIST_PLAIN &&
 	    !ary_query_has(call, "limit"))
-		return respond_whole(api, call, &query);
+		return respond_stream(api, call, &query);
 	if (step == ARY_STEP_GO_ON)
 		step = respond_page(api, call, &query);
 	ary_list_query_release(&query);

@@ -96,7 +96,7 @@ static bool is_page_only(const struct ary_call *call, const struct ary_list_quer
 	       query->texts[ARY_LIST_INCLUDE].size > 0;
 }
 
-static enum ary_step check_together(struct ary_call *call, const struct ary_list_query *query)
+static enum ary_step check_combination(struct ary_call *call, const struct ary_list_query *query)
 {
 	struct ary_bytes start = query->texts[ARY_LIST_START];
 	struct ary_bytes after = query->texts[ARY_LIST_AFTER];
@@ -123,7 +123,7 @@ static bool make_range(struct ary_list_query *query)
 	struct ary_key_range *range = &query->range;
 	struct ary_bytes behind;
 
-	if (!ary_bytes_behind_prefix(prefix, &query->behind_prefix))
+	if (!ary_bytes_prefix_end(prefix, &query->prefix_end))
 		return false;
 	*range = (struct ary_key_range){.from = query->texts[ARY_LIST_START],
 					.to = query->texts[ARY_LIST_END],
@@ -136,36 +136,37 @@ static bool make_range(struct ary_list_query *query)
 		range->from = prefix;
 		range->after = false;
 	}
-	behind = ary_buf_view(&query->behind_prefix);
+	behind = ary_buf_view(&query->prefix_end);
 	if (range->to.size == 0 || (behind.size > 0 && ary_bytes_compare(behind, range->to) < 0))
 		range->to = behind;
-	query->whole = *range;
+	query->full_range = *range;
 	return true;
 }
 
-const struct ary_place *ary_list_query_enter(struct ary_list_query *query, struct ary_store *store)
+const struct ary_placement *ary_list_query_enter_shard(struct ary_list_query *query,
+						       struct ary_store *store)
 {
 	struct ary_key_range *range = &query->range;
-	struct ary_place_range reach;
+	struct ary_placement_range shard;
 
-	ary_places_release(query->places);
-	query->places = ary_places_hold(store);
-	query->edge = (struct ary_bytes){NULL, 0};
-	ary_places_range(query->places, query->reverse ? range->to : range->from, query->reverse,
-			 &reach);
+	ary_placements_release(query->placements);
+	query->placements = ary_placements_hold(store);
+	query->boundary = (struct ary_bytes){NULL, 0};
+	ary_placements_range(query->placements, query->reverse ? range->to : range->from,
+			     query->reverse, &shard);
 	if (query->is_at_end) {
-		return reach.place;
-	} else if (query->reverse && ary_bytes_compare(reach.first, range->from) > 0) {
-		query->edge = range->from = reach.first;
+		return shard.placement;
+	} else if (query->reverse && ary_bytes_compare(shard.first, range->from) > 0) {
+		query->boundary = range->from = shard.first;
 		range->after = false;
-	} else if (!query->reverse && reach.end.size > 0 &&
-		   (range->to.size == 0 || ary_bytes_compare(reach.end, range->to) < 0)) {
-		query->edge = range->to = reach.end;
+	} else if (!query->reverse && shard.end.size > 0 &&
+		   (range->to.size == 0 || ary_bytes_compare(shard.end, range->to) < 0)) {
+		query->boundary = range->to = shard.end;
 	}
-	return reach.place;
+	return shard.placement;
 }
 
-bool ary_list_query_pass(struct ary_list_query *query, struct ary_bytes key, bool is_prefix)
+bool ary_list_query_advance(struct ary_list_query *query, struct ary_bytes key, bool is_prefix)
 {
 	struct ary_key_range *range = &query->range;
 	struct ary_buf *position = &query->position;
@@ -173,7 +174,7 @@ bool ary_list_query_pass(struct ary_list_query *query, struct ary_bytes key, boo
 
 	position->size = 0;
 	if (is_prefix && !query->reverse)
-		fits = ary_bytes_behind_prefix(key, position);
+		fits = ary_bytes_prefix_end(key, position);
 	else
 		fits = ary_buf_append(position, key);
 	if (!fits)
@@ -217,10 +218,10 @@ static void put_head(const struct ary_list_query *query, char kind, struct ary_b
 
 bool ary_list_query_is_current(const struct ary_list_query *query, struct ary_store *store)
 {
-	struct ary_places *places = ary_places_hold(store);
-	bool is_current = places == query->places;
+	struct ary_placements *placements = ary_placements_hold(store);
+	bool is_current = placements == query->placements;
 
-	ary_places_release(places);
+	ary_placements_release(placements);
 	return is_current;
 }
 
@@ -245,24 +246,25 @@ bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes k
 }
 
 /* A prefix that was listed last may have more keys behind the edge. */
-bool ary_list_query_edge_token(const struct ary_list_query *query, struct ary_buf *out)
+bool ary_list_query_boundary_token(const struct ary_list_query *query, struct ary_buf *out)
 {
 	struct ary_bytes from = query->range.from, to = query->range.to;
 
-	if (query->edge.size == 0 || query->is_at_end)
+	if (query->boundary.size == 0 || query->is_at_end)
 		return true;
 	if (query->reverse)
 		return append_token(query,
-				    to.size > 0 && ary_bytes_compare(to, query->edge) < 0
+				    to.size > 0 && ary_bytes_compare(to, query->boundary) < 0
 					    ? to
-					    : query->edge,
+					    : query->boundary,
 				    'k', out);
-	return append_token(query, ary_bytes_compare(from, query->edge) > 0 ? from : query->edge,
+	return append_token(query,
+			    ary_bytes_compare(from, query->boundary) > 0 ? from : query->boundary,
 			    's', out);
 }
 
 /* Whether ary_list_query_token has made PLAIN for a listing like QUERY. */
-static bool is_own(const struct ary_list_query *query, struct ary_bytes plain)
+static bool is_valid_token(const struct ary_list_query *query, struct ary_bytes plain)
 {
 	uint8_t head[TOKEN_HEAD_BYTES];
 	struct ary_bytes key;
@@ -279,7 +281,7 @@ static bool is_own(const struct ary_list_query *query, struct ary_bytes plain)
 
 /* Whether the last key of an earlier page is within the bounds. Only a forged token can have
  * another key, and it must not list keys outside of the bounds. */
-static bool is_between(const struct ary_key_range *before, const struct ary_key_range *range)
+static bool is_in_bounds(const struct ary_key_range *before, const struct ary_key_range *range)
 {
 	if (range->reverse)
 		return before->to.size == 0 || ary_bytes_compare(range->to, before->to) <= 0;
@@ -291,15 +293,15 @@ enum ary_status ary_list_query_resume(struct ary_list_query *query, struct ary_b
 	struct ary_buf plain = {0};
 	enum ary_status status = ary_base64url_decode(token, &plain);
 
-	query->range = query->whole;
+	query->range = query->full_range;
 	query->is_at_end = false;
-	if (status == ARY_OK && is_own(query, ary_buf_view(&plain))) {
+	if (status == ARY_OK && is_valid_token(query, ary_buf_view(&plain))) {
 		struct ary_bytes key = {plain.data + TOKEN_HEAD_BYTES,
 					plain.size - TOKEN_HEAD_BYTES};
 
-		if (!ary_list_query_pass(query, key, plain.data[CHECKSUM_BYTES] == 'p'))
+		if (!ary_list_query_advance(query, key, plain.data[CHECKSUM_BYTES] == 'p'))
 			status = ARY_NO_MEMORY;
-		else if (!is_between(&query->whole, &query->range))
+		else if (!is_in_bounds(&query->full_range, &query->range))
 			status = ARY_INVALID;
 		if (plain.data[CHECKSUM_BYTES] == 's')
 			query->range.after = false;
@@ -310,7 +312,7 @@ enum ary_status ary_list_query_resume(struct ary_list_query *query, struct ary_b
 	return status;
 }
 
-static enum ary_step go_on(struct ary_call *call, struct ary_list_query *query)
+static enum ary_step apply_token(struct ary_call *call, struct ary_list_query *query)
 {
 	struct ary_bytes token = query->texts[ARY_LIST_NEXT];
 	enum ary_status status = token.size > 0 ? ary_list_query_resume(query, token) : ARY_OK;
@@ -332,11 +334,11 @@ enum ary_step ary_list_query_parse(struct ary_call *call, uint64_t key_bytes_max
 	if (step == ARY_STEP_GO_ON)
 		step = read_flags(call, out);
 	if (step == ARY_STEP_GO_ON)
-		step = check_together(call, out);
+		step = check_combination(call, out);
 	if (step == ARY_STEP_GO_ON && !make_range(out))
 		step = out_of_memory(call);
 	if (step == ARY_STEP_GO_ON)
-		step = go_on(call, out);
+		step = apply_token(call, out);
 	return step;
 }
 
@@ -344,7 +346,7 @@ void ary_list_query_release(struct ary_list_query *query)
 {
 	for (unsigned i = 0; i < ARY_LIST_TEXT_COUNT; i++)
 		ary_buf_release(&query->storage[i]);
-	ary_buf_release(&query->behind_prefix);
+	ary_buf_release(&query->prefix_end);
 	ary_buf_release(&query->position);
-	ary_places_release(query->places);
+	ary_placements_release(query->placements);
 }

@@ -31,15 +31,15 @@ struct ary_list_query {
 	 * that were passed. */
 	struct ary_key_range range;
 	bool is_at_end; /* no keys follow those that were passed */
-	/* Set by ary_list_query_enter: the range ends here, and the listing goes on in another
-	 * store. Empty: it does not. */
-	struct ary_bytes edge;
-	struct ary_places *places; /* held */
+	/* Set by ary_list_query_enter_shard: the range ends here, and the listing goes on in
+	 * another store. Empty: it does not. */
+	struct ary_bytes boundary;
+	struct ary_placements *placements; /* held */
 	/* Private: the memory from which the views borrow. */
-	struct ary_key_range whole; /* what the parameters select */
+	struct ary_key_range full_range; /* what the parameters select */
 	struct ary_buf storage[ARY_LIST_TEXT_COUNT];
-	struct ary_buf behind_prefix;
-	struct ary_buf position; /* the bound that ary_list_query_pass set */
+	struct ary_buf prefix_end;
+	struct ary_buf position; /* the bound that ary_list_query_advance set */
 };
 
 /* Reads the parameters of CALL into OUT. Release OUT whatever this returns. RESPOND: a parameter is
@@ -50,19 +50,20 @@ void ary_list_query_release(struct ary_list_query *query);
 
 /* Passes KEY and all that comes before it in the listing. IS_PREFIX: also passes all keys that
  * begin with KEY. False: out of memory. */
-ARY_MUST_CHECK bool ary_list_query_pass(struct ary_list_query *query, struct ary_bytes key,
-					bool is_prefix);
+ARY_MUST_CHECK bool ary_list_query_advance(struct ary_list_query *query, struct ary_bytes key,
+					   bool is_prefix);
 
 /* Ends the range of QUERY where the keys of another store begin. Returns the place of the keys up
  * to there, borrowed until the next call or the release. */
-const struct ary_place *ary_list_query_enter(struct ary_list_query *query, struct ary_store *store);
+const struct ary_placement *ary_list_query_enter_shard(struct ary_list_query *query,
+						       struct ary_store *store);
 
 /* Whether the places of STORE are still those that QUERY has. Otherwise some of its keys may have
  * moved away. */
 bool ary_list_query_is_current(const struct ary_list_query *query, struct ary_store *store);
 
 /* Appends a token to OUT. If another request with the same parameters has it as `next`, its listing
- * begins after KEY, as after ary_list_query_pass. False: out of memory. */
+ * begins after KEY, as after ary_list_query_advance. False: out of memory. */
 ARY_MUST_CHECK bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes key,
 					 bool is_prefix, struct ary_buf *out);
 
@@ -73,7 +74,7 @@ ARY_MUST_CHECK enum ary_status ary_list_query_resume(struct ary_list_query *quer
 
 /* As ary_list_query_token, after the whole range was listed. Appends nothing if the listing has no
  * edge. */
-ARY_MUST_CHECK bool ary_list_query_edge_token(const struct ary_list_query *query,
-					      struct ary_buf *out);
+ARY_MUST_CHECK bool ary_list_query_boundary_token(const struct ary_list_query *query,
+						  struct ary_buf *out);
 
 #endif

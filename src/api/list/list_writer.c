@@ -20,15 +20,15 @@ static const char *const types[] = {
 	NULL,
 };
 
-static const char *type_of(enum ary_list_form form)
+static const char *type_of(enum ary_list_format format)
 {
 	/* The text is ASCII, but a browser needs to be told the character set. */
-	return form == ARY_LIST_PLAIN ? ARY_TYPE_TEXT : types[form];
+	return format == ARY_LIST_PLAIN ? ARY_TYPE_TEXT : types[format];
 }
 
-enum ary_list_form ary_list_form_of(const struct ary_call *call)
+enum ary_list_format ary_list_format_of(const struct ary_call *call)
 {
-	return (enum ary_list_form)ary_accept_best(call, types);
+	return (enum ary_list_format)ary_accept_best(call, types);
 }
 
 static void note(struct ary_list_writer *writer, bool fits)
@@ -51,14 +51,14 @@ static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 			  const struct ary_value *value)
 {
 	append(writer, "{");
-	note(writer, ary_text_append_member(&writer->text, "key", key));
+	note(writer, ary_json_string_append_member(&writer->text, "key", key));
 	note(writer, ary_buf_printf(&writer->text, ",\"seq\":%" PRIu64 ",\"size\":%" PRIu64,
 				    value->seq, value->size));
 	if (writer->with_meta)
 		note(writer, ary_value_headers_append(&writer->text, value));
 	if (writer->with_value && !ary_value_is_large(value) && value->size <= VALUE_BYTES_MAX) {
 		append(writer, ",");
-		note(writer, ary_text_append_member(&writer->text, "value", value->value));
+		note(writer, ary_json_string_append_member(&writer->text, "value", value->value));
 	}
 	append(writer, "}");
 }
@@ -66,7 +66,7 @@ static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,
 			     const struct ary_value *value)
 {
-	switch (writer->form) {
+	switch (writer->format) {
 	case ARY_LIST_JSON:
 		append(writer, writer->text.size == 0 ? "{\"keys\":[" : ",");
 		append_object(writer, key, value);
@@ -84,33 +84,33 @@ void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes ke
 static void append_to_prefixes(struct ary_list_writer *writer, struct ary_bytes prefix)
 {
 	struct ary_buf *out = &writer->prefixes;
-	bool is_text = ary_text_valid(prefix);
+	bool is_text = ary_json_string_valid(prefix);
 
 	note(writer, ary_buf_append(out, ary_bytes_of(out->size == 0 ? "" : ",")));
 	if (!is_text) {
 		note(writer, ary_buf_append(out, ary_bytes_of("{")) &&
-				     ary_text_append_member(out, "key", prefix) &&
+				     ary_json_string_append_member(out, "key", prefix) &&
 				     ary_buf_append(out, ary_bytes_of("}")));
 		return;
 	}
-	if (!ary_buf_reserve(out, ARY_TEXT_ESCAPE_BYTES_MAX * prefix.size + 2)) {
+	if (!ary_buf_reserve(out, ARY_JSON_ESCAPE_BYTES_MAX * prefix.size + 2)) {
 		writer->failed = true;
 		return;
 	}
 	out->data[out->size++] = '"';
-	out->size = (size_t)(ary_text_escape(prefix, out->data + out->size) - out->data);
+	out->size = (size_t)(ary_json_string_escape(prefix, out->data + out->size) - out->data);
 	out->data[out->size++] = '"';
 }
 
 void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes prefix)
 {
-	switch (writer->form) {
+	switch (writer->format) {
 	case ARY_LIST_JSON:
 		append_to_prefixes(writer, prefix);
 		break;
 	case ARY_LIST_NDJSON:
 		append(writer, "{");
-		note(writer, ary_text_append_member(&writer->text, "prefix", prefix));
+		note(writer, ary_json_string_append_member(&writer->text, "prefix", prefix));
 		append(writer, "}\n");
 		break;
 	case ARY_LIST_PLAIN:
@@ -128,7 +128,7 @@ static void append_next(struct ary_list_writer *writer, struct ary_bytes next)
 
 void ary_list_writer_end(struct ary_list_writer *writer, struct ary_bytes next)
 {
-	switch (writer->form) {
+	switch (writer->format) {
 	case ARY_LIST_JSON:
 		append(writer, writer->text.size == 0 ? "{\"keys\":[" : "");
 		append(writer, "],\"prefixes\":[");
@@ -147,7 +147,7 @@ void ary_list_writer_end(struct ary_list_writer *writer, struct ary_bytes next)
 
 void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count)
 {
-	bool is_json = writer->form != ARY_LIST_PLAIN;
+	bool is_json = writer->format != ARY_LIST_PLAIN;
 
 	note(writer,
 	     ary_buf_printf(&writer->text, is_json ? "{\"count\":%" PRIu64 "}\n" : "%" PRIu64 "\n",
@@ -158,7 +158,7 @@ void ary_list_writer_respond(struct ary_call *call, struct ary_list_writer *writ
 {
 	struct ary_response *response = &call->response;
 
-	ary_respond_owned(response, 200, type_of(writer->form), &writer->text);
+	ary_respond_owned(response, 200, type_of(writer->format), &writer->text);
 	ary_response_constant(response, "Cache-Control", "no-store");
 	ary_response_constant(response, "Vary", "Accept");
 	response->incomplete = response->incomplete || writer->failed;

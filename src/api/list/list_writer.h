@@ -5,12 +5,12 @@
 
 #include "api/api.h"
 
-enum ary_list_form { ARY_LIST_JSON, ARY_LIST_NDJSON, ARY_LIST_PLAIN };
+enum ary_list_format { ARY_LIST_JSON, ARY_LIST_NDJSON, ARY_LIST_PLAIN };
 
 /* A page or a count. All zero at the beginning, except the first three members. If memory runs out,
  * the functions below set `failed`. */
 struct ary_list_writer {
-	enum ary_list_form form;
+	enum ary_list_format format;
 	bool with_meta;
 	bool with_value;
 	struct ary_buf text;
@@ -19,7 +19,7 @@ struct ary_list_writer {
 };
 
 /* The form that the client of CALL prefers. */
-enum ary_list_form ary_list_form_of(const struct ary_call *call);
+enum ary_list_format ary_list_format_of(const struct ary_call *call);
 
 /* Adds KEY with its VALUE, of which plain text has nothing (NULL is fine there). */
 void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,

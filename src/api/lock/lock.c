@@ -20,7 +20,7 @@ enum { TRIES_MAX = 16 };
 
 static enum ary_step refuse_conditions(struct ary_call *call)
 {
-	return ary_conditions_refuse(call, "a lock has no other condition than who has it");
+	return ary_conditional_refuse(call, "a lock has no other condition than who has it");
 }
 
 /* Responds with 423 and VALUE (taken), the text of the one who has the lock. */
@@ -76,14 +76,14 @@ static bool is_repeated(const struct ary_call *call, const struct ary_value *val
 
 /* Somebody had the lock at the commit. CALL tries again if the lock was given back since, or is its
  * own. Writing it anew gives the holder the whole TTL and the durability that it asks for. */
-static enum ary_step tell_holder(struct ary_api *api, struct ary_call *call)
+static enum ary_step retry_or_refuse(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call, call->key, &value, &err);
 
 	if (status == ARY_WOULD_BLOCK)
-		return ary_cold_defer(call, ARY_READ_RECORD, tell_holder);
+		return ary_cold_read_defer(call, ARY_READ_RECORD, retry_or_refuse);
 	if (status != ARY_OK && status != ARY_NOT_FOUND)
 		return ary_problem_respond_status(call, status, &err);
 	if (status == ARY_OK && !is_repeated(call, &value))
@@ -98,8 +98,8 @@ void ary_lock_finish_acquire(struct ary_api *api, struct ary_call *call)
 {
 	if (call->write.status != ARY_CONFLICT)
 		ary_kv_finish_put(api, call);
-	else if (!ary_consistency_renew(api, call))
-		(void)tell_holder(api, call);
+	else if (!ary_consistency_wait_again(api, call))
+		(void)retry_or_refuse(api, call);
 }
 
 /* ---- Renewing a lock ---- */
@@ -109,7 +109,7 @@ enum ary_step ary_lock_check_renew(struct ary_api *api, struct ary_call *call)
 	enum ary_step step = ary_lock_check_acquire(api, call);
 
 	/* The text is compared as a whole. */
-	call->piece_bytes = 0;
+	call->chunk_bytes = 0;
 	if (step == ARY_STEP_GO_ON && call->write.ttl_ms == 0)
 		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
 					   "renew needs ttl, the new TTL of the lock");
@@ -117,40 +117,42 @@ enum ary_step ary_lock_check_renew(struct ary_api *api, struct ary_call *call)
 }
 
 /* Appends TEXT to KEPT, which has room for it. Returns the copy. */
-static struct ary_bytes keep(struct ary_buf *kept, struct ary_bytes text)
+static struct ary_bytes append_copy(struct ary_buf *copies, struct ary_bytes text)
 {
-	struct ary_bytes copy = {kept->data + kept->size, text.size};
+	struct ary_bytes copy = {copies->data + copies->size, text.size};
 
-	ARY_CHECK(ary_buf_append(kept, text));
+	ARY_CHECK(ary_buf_append(copies, text));
 	return copy;
 }
 
 /* Lets CALL write VALUE again, so that only its expiry changes. PARK or RESPOND. */
 static enum ary_step rewrite(struct ary_call *call, const struct ary_value *value)
 {
-	const struct ary_about *about = &value->about;
+	const struct ary_attributes *attributes = &value->attributes;
 	struct ary_write *write = &call->write;
 
-	call->kept.size = 0;
-	if (!ary_buf_reserve(&call->kept, value->value.size + ary_about_size(about) + 1))
+	call->copies.size = 0;
+	if (!ary_buf_reserve(&call->copies,
+			     value->value.size + ary_attributes_size(attributes) + 1))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	write->value = keep(&call->kept, value->value);
-	write->about = (struct ary_about){.type = keep(&call->kept, about->type)};
-	write->about.encoding = keep(&call->kept, about->encoding);
-	write->about.sha256 = keep(&call->kept, about->sha256);
+	write->value = append_copy(&call->copies, value->value);
+	write->attributes =
+		(struct ary_attributes){.type = append_copy(&call->copies, attributes->type)};
+	write->attributes.encoding = append_copy(&call->copies, attributes->encoding);
+	write->attributes.sha256 = append_copy(&call->copies, attributes->sha256);
 	pin(call, value->seq);
-	return ary_pin_mark(call, about->meta);
+	return ary_pin_mark(call, attributes->meta);
 }
 
 /* Ties the renewal to the present value, if that is the lock of CALL. PARK or RESPOND. */
-static enum ary_step tie_renewal(struct ary_api *api, struct ary_call *call)
+static enum ary_step pin_renewal(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call, call->key, &value, &err);
 
 	if (status == ARY_WOULD_BLOCK)
-		return ary_cold_defer(call, ARY_READ_RECORD, tie_renewal);
+		return ary_cold_read_defer(call, ARY_READ_RECORD, pin_renewal);
 	if (status == ARY_NOT_FOUND)
 		return ary_problem_respond(call, ARY_PROBLEM_LOCK_LOST,
 					   "the lock has expired, or was released");
@@ -167,15 +169,15 @@ enum ary_step ary_lock_renew(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_kv_put(api, call);
 
-	return step == ARY_STEP_PARK ? tie_renewal(api, call) : step;
+	return step == ARY_STEP_PARK ? pin_renewal(api, call) : step;
 }
 
 void ary_lock_finish_renew(struct ary_api *api, struct ary_call *call)
 {
 	if (call->write.status != ARY_CONFLICT)
 		ary_kv_finish_put(api, call);
-	else if (!ary_consistency_renew(api, call) && count_try(call) == ARY_STEP_GO_ON)
-		(void)tie_renewal(api, call);
+	else if (!ary_consistency_wait_again(api, call) && count_try(call) == ARY_STEP_GO_ON)
+		(void)pin_renewal(api, call);
 }
 
 /* ---- Giving a lock back ---- */
@@ -203,21 +205,21 @@ static enum ary_step respond_released(struct ary_call *call, const char *body)
 /* Ties the removal to the present value, if that is the lock of CALL. A lock that has expired, or
  * that an earlier try has given back, is no error. `terraform force-unlock` sends no text, and
  * means whoever has the lock. PARK or RESPOND. */
-static enum ary_step tie(struct ary_api *api, struct ary_call *call)
+static enum ary_step pin_release(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_bytes text = ary_buf_view(&call->body);
 	struct ary_value value;
 	struct ary_error err;
-	enum ary_status status = ary_pin_read(api, call, call->tail, &value, &err);
+	enum ary_status status = ary_pin_read(api, call, call->key, &value, &err);
 
 	if (status == ARY_WOULD_BLOCK)
-		return ary_cold_defer(call, ARY_READ_RECORD, tie);
+		return ary_cold_read_defer(call, ARY_READ_RECORD, pin_release);
 	if (status == ARY_NOT_FOUND)
 		return respond_released(call, "{\"deleted\":0}\n");
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
 	bool is_holder = ary_holder_is(&value, text);
-	if (!is_holder && !ary_holder_exists(call->tail, &value)) {
+	if (!is_holder && !ary_holder_exists(call->key, &value)) {
 		ary_value_release(&value);
 		return ary_problem_respond(call, ARY_PROBLEM_NOT_A_LOCK,
 					   "this is an ordinary value; to remove it, send a plain "
@@ -234,14 +236,14 @@ enum ary_step ary_lock_release(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_kv_delete(api, call);
 
-	return step == ARY_STEP_PARK ? tie(api, call) : step;
+	return step == ARY_STEP_PARK ? pin_release(api, call) : step;
 }
 
 void ary_lock_finish_release(struct ary_api *api, struct ary_call *call)
 {
 	if (call->write.status == ARY_CONFLICT) {
-		if (!ary_consistency_renew(api, call) && count_try(call) == ARY_STEP_GO_ON)
-			(void)tie(api, call);
+		if (!ary_consistency_wait_again(api, call) && count_try(call) == ARY_STEP_GO_ON)
+			(void)pin_release(api, call);
 		return;
 	}
 	ary_kv_finish_delete(api, call);
@@ -252,18 +254,18 @@ void ary_lock_finish_release(struct ary_api *api, struct ary_call *call)
 /* ---- The query ---- */
 
 /* Makes KEY.lock the key of CALL, unless its key is a lock already. False: no memory. */
-static bool take_key(struct ary_call *call)
+static bool use_lock_key(struct ary_call *call)
 {
 	const struct ary_bytes suffix = ary_bytes_of(ARY_LOCK_SUFFIX);
-	struct ary_bytes key = call->tail;
+	struct ary_bytes key = call->key;
 
 	if (ary_lock_mark_fits(key))
 		return true;
 	/* A key that came in base64 is there already. */
-	if ((call->key.size == 0 && !ary_buf_append(&call->key, key)) ||
-	    !ary_buf_append(&call->key, suffix))
+	if ((call->key_storage.size == 0 && !ary_buf_append(&call->key_storage, key)) ||
+	    !ary_buf_append(&call->key_storage, suffix))
 		return false;
-	call->tail = ary_buf_view(&call->key);
+	call->key = ary_buf_view(&call->key_storage);
 	call->is_canonical = false;
 	return true;
 }
@@ -288,5 +290,5 @@ enum ary_step ary_lock_check_selectors(struct ary_call *call)
 					   "renew is only for a lock; add the parameter lock");
 	if (step != ARY_STEP_GO_ON || !call->is_lock)
 		return step;
-	return take_key(call) ? step : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+	return use_lock_key(call) ? step : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 }

@@ -4,7 +4,7 @@
  * http takes these steps (see api/api.h):
  * - It fills `request` and calls ary_api_admit.
  * - It appends the body to `body`. Whenever that holds a full piece and more has come, it calls
- *   ary_api_pass.
+ *   ary_api_begin_chunk.
  * - It calls ary_api_begin when the body is complete.
  * - If that parks the call, http calls ary_api_launch and, after `wake`, ary_api_finish. That may
  *   park the call again.
@@ -110,7 +110,7 @@ struct ary_request {
 /* How many headers a response may have, and how many more if the value has metadata. */
 enum { ARY_RESPONSE_FIELDS_MAX = 24, ARY_RESPONSE_MORE_MAX = 64 };
 
-enum { ARY_MADE_ID_BYTES_MAX = 37 }; /* of a request id that this server generated */
+enum { ARY_GENERATED_ID_BYTES_MAX = 37 }; /* of a request id that this server generated */
 
 /* A response header. Its name and value are literals, or are in the response's `text`. */
 struct ary_response_field {
@@ -134,7 +134,7 @@ struct ary_body_source {
 	/* Replaces the bytes in OUT by the next ones. There may be none yet; *IS_END_OUT says
 	 * whether any follow. False: the body cannot be completed, and must break off. */
 	bool (*next)(void *context, struct ary_buf *out, bool *is_end_out);
-	void (*end)(void *context); /* frees CONTEXT */
+	void (*destroy)(void *context); /* frees CONTEXT */
 	void *context;
 	/* NULL, or prepares the next bytes on another thread. http calls it before `next`, and
 	 * waits until WAKE is called, once, on any thread. */
@@ -156,8 +156,8 @@ struct ary_response {
 	uint64_t value_seq;	/* not 0: every plain GET of the value with this seq gets this
 				      * response, so http may keep it */
 	uint64_t modified_ms;	/* the Last-Modified of the value, and whether it could be */
-	bool may_tell_modified; /* told yet; a kept response is sent only while this is so */
-	bool is_kept;		/* http has kept this response, and sends its own copy */
+	bool has_last_modified; /* told yet; a kept response is sent only while this is so */
+	bool is_cached;		/* http has kept this response, and sends its own copy */
 	bool close;		/* the connection must be closed after this response */
 	bool incomplete;	/* private: memory ran out while the response was composed */
 	struct ary_response_field fields[ARY_RESPONSE_FIELDS_MAX]; /* last: release skips them */
@@ -187,13 +187,13 @@ struct ary_changes {
 				  * no Reset; 0: it does not say it */
 	struct ary_bytes prefix; /* of the keys; borrows from the call */
 	bool follows;		 /* the stream goes on when it is up to date */
-	bool are_events;	 /* the client is a browser that wants server-sent events */
+	bool is_sse;		 /* the client is a browser that wants server-sent events */
 	uint64_t wait_ms;	 /* if there is nothing after `after`: how long to wait for it */
-	struct ary_permit *permit; /* says which keys the client may read; NULL: all */
+	struct ary_grant *grant; /* says which keys the client may read; NULL: all */
 };
 
 /* How a request waits until a key changes. */
-struct ary_key_patience {
+struct ary_long_poll {
 	struct ary_store *store; /* borrowed until the store is closed */
 	uint64_t seq;		 /* as ary_store_seq_of said before the value was read */
 	uint64_t until_ms;	 /* by the monotonic clock; 0: it has not waited yet */
@@ -210,10 +210,11 @@ enum ary_step {
 	 * the client has what it wants. Then give back the place in ary_api_watchers. Only
 	 * ary_api_begin and ary_api_finish return this. If it cannot be done, give back the place
 	 * at once, and call ary_api_refuse_watcher. */
-	ARY_STEP_HAND_OVER,
+	ARY_STEP_HIJACK,
 };
 
-/* The part of a call that runs on a reader thread; see api/keys/cold_read.h. All zero: there is none. */
+/* The part of a call that runs on a reader thread; see api/keys/cold_read.h. All zero: there is
+ * none. */
 struct ary_cold {
 	enum ary_step (*resume)(struct ary_api *api, struct ary_call *call);
 	struct ary_api *api;
@@ -227,66 +228,66 @@ struct ary_route;
 struct ary_action;
 struct ary_fence;
 struct ary_form;
-struct ary_permit;
+struct ary_grant;
 
 struct ary_call {
 	struct ary_request request;
-	bool is_surplus;	 /* one connection too many: only probes are answered */
+	bool is_over_limit;	 /* one connection too many: only probes are answered */
 	bool is_for_probes;	 /* it came to the port where only probes are answered */
 	struct ary_buf body;	 /* http appends to it */
 	uint64_t body_bytes_max; /* set by admit, for all pieces together; 0: no body */
 	/* Set by admit: the size of the pieces in which a longer body is passed on, see
-	 * ary_api_pass. 0: no body is passed on in pieces. */
-	uint64_t piece_bytes;
+	 * ary_api_begin_chunk. 0: no body is passed on in pieces. */
+	uint64_t chunk_bytes;
 	/* Set by api: the body may have any length, and http passes it on as it arrives, see
 	 * ary_api_take. `body` stays empty. */
 	bool is_streamed;
 
-	void *host;    /* set by http, for its own use */
-	int client_fd; /* set by http: the socket of the client; 0: there is none */
+	void *http_context; /* set by http, for its own use */
+	int client_fd;	    /* set by http: the socket of the client; 0: there is none */
 	/* Set by api with PARK: the call waits only for a commit, and api does not read `request`
 	 * before the wake. So the connection may end in the meantime. */
 	bool is_brief;
 	/* Set by http, or NULL. Looks for a kept response to a plain GET of the value with SEQ.
 	 * Returns whether there is one that may be sent at NOW_MS. Only ary_api_begin calls it. */
-	bool (*find_kept)(struct ary_call *call, uint64_t seq, uint64_t now_ms);
+	bool (*find_cached)(struct ary_call *call, uint64_t seq, uint64_t now_ms);
 	/* Set by http before launch. Called exactly once for each launch, on any thread. */
 	void (*wake)(struct ary_call *call);
-	/* Set by http, or NULL: requests do not wait for keys. Calls `wake` when the key `tail` may
-	 * have changed since `patience` was filled, or when its time is over. */
+	/* Set by http, or NULL: requests do not wait for keys. Calls `wake` when the key `key` may
+	 * have changed since `long_poll` was filled, or when its time is over. */
 	void (*await_key)(struct ary_call *call);
-	struct ary_key_patience patience; /* set by api before it calls await_key */
+	struct ary_long_poll long_poll; /* set by api before it calls await_key */
 
-	/* Private to api, except that http reads `method` and `tail` after admission. */
-	struct ary_permit *permit; /* held: what the caller may do; NULL: everything */
-	bool has_password;	   /* the token came as one, which browsers send by themselves */
+	/* Private to api, except that http reads `method` and `key` after admission. */
+	struct ary_grant *grant; /* held: what the caller may do; NULL: everything */
+	bool has_password;	 /* the token came as one, which browsers send by themselves */
 	struct ary_request_ids *request_ids; /* borrowed */
 	uint64_t begun_ns;		     /* when the call was admitted; 0: it is not measured */
 	struct ary_write_timing write_timing; /* of `write`, if the call is measured */
 	struct ary_bytes request_id; /* empty: the client sent none, and none was needed yet */
-	uint8_t made_id[ARY_MADE_ID_BYTES_MAX];
+	uint8_t generated_id[ARY_GENERATED_ID_BYTES_MAX];
 	const struct ary_route *route; /* NULL: none was found, or the target is `*` */
 	const struct ary_action *action;
 	const struct ary_action *proxied_action; /* what `action` was before the call was proxied */
 	enum ary_method method;
-	uint64_t fields_seen;  /* a bit for each enum ary_field_id; set before any check */
-	struct ary_buf path;   /* the decoded path, if it had to be decoded */
-	struct ary_buf key;    /* the key, if it was sent in base64 or chosen by the server */
-	struct ary_bytes tail; /* the key of /keys/{key}; borrows from key, path or target */
-	bool is_canonical;     /* of /keys/{key}: the path is as this server writes it */
-	bool is_lock;	       /* `tail` is the lock of that key, see api/lock/lock.h */
-	bool is_passed_on;     /* the response is that of another store, see api/proxy/proxy.h */
+	uint64_t fields_seen;	    /* a bit for each enum ary_field_id; set before any check */
+	struct ary_buf path;	    /* the decoded path, if it had to be decoded */
+	struct ary_buf key_storage; /* the key, if it was sent in base64 or chosen by the server */
+	struct ary_bytes key;	    /* the key of /keys/{key}; borrows from key, path or target */
+	bool is_canonical;	    /* of /keys/{key}: the path is as this server writes it */
+	bool is_lock;		    /* `key` is the lock of that key, see api/lock/lock.h */
+	bool is_proxied; /* the response is that of another store, see api/proxy/proxy.h */
 	struct ary_bytes authority; /* host and port in the request; empty: there are none */
-	bool has_prefix;	    /* the response depends on a prefix, see host.h */
+	bool has_forwarded_prefix;  /* the response depends on a prefix, see host.h */
 	struct ary_bytes query;	    /* raw, without the question mark */
 	struct ary_bytes type;	    /* of a PUT: its Content-Type */
-	bool is_typed_by_bytes;	    /* the bytes decide the type, see api/keys/value_headers.h */
+	bool sniffs_type;	    /* the bytes decide the type, see api/keys/value_headers.h */
 	struct ary_sniff sniff;	    /* checks these bytes */
 	struct ary_form *form;	    /* owned: of a PUT whose body is a form, see api/keys/form.h */
 	struct ary_bytes encoding;  /* of a PUT: its Content-Encoding */
 	struct ary_buf meta;	    /* of a PUT: its metadata, see log/meta.h */
-	struct ary_buf marked;	    /* of a PUT of a lock: its metadata with the mark */
-	struct ary_buf kept;	    /* copies of `type` and `encoding`, which `write` borrows */
+	struct ary_buf marked_meta; /* of a PUT of a lock: its metadata with the mark */
+	struct ary_buf copies;	    /* copies of `type` and `encoding`, which `write` borrows */
 	uint8_t sha256[ARY_SHA256_BYTES]; /* of a PUT: its verified digest, if `write` has one */
 	struct ary_match_set if_match;
 	struct ary_match_set if_none_match;
@@ -297,14 +298,15 @@ struct ary_call {
 	unsigned tries; /* how often others were faster: api/keys/create.c, api/lock/lock.c */
 	/* What an action keeps from step to step, and what frees it; NULL: nothing. */
 	void *work;
-	void (*end_work)(void *work);
+	void (*free_work)(void *work);
 	bool asks_durability; /* the client asked for the durability in `write` */
 	struct ary_write write;
 	struct ary_compaction_request compaction;
-	struct ary_read read; /* waits until the store can be read; see api/dispatch.c */
-	bool is_confirming;   /* `read` is in progress */
-	bool is_renewed;      /* it is the second one, for `finish`; see api/keys/consistency.h */
-	uint64_t noted_seq;   /* in a cluster: how far this machine was before it read */
+	struct ary_read read;	/* waits until the store can be read; see api/dispatch.c */
+	bool awaits_read_index; /* `read` is in progress */
+	/* it is the second one, for `finish`; see api/keys/consistency.h */
+	bool is_second_read_index;
+	uint64_t visible_seq; /* in a cluster: how far this machine was before it read */
 	struct ary_cold cold;
 	struct ary_changes changes; /* http reads it after HAND_OVER */
 

@@ -7,40 +7,40 @@
 #include "api/message/response.h"
 #include "base/gzip.h"
 
-void ary_encoding_init(struct ary_encoding *encoding, uint64_t bytes_min)
+void ary_compressor_init(struct ary_compressor *compressor, uint64_t bytes_min)
 {
-	memset(encoding, 0, sizeof(*encoding));
-	encoding->bytes_min = bytes_min;
-	ary_mutex_init(&encoding->lock);
+	memset(compressor, 0, sizeof(*compressor));
+	compressor->bytes_min = bytes_min;
+	ary_mutex_init(&compressor->lock);
 }
 
-void ary_encoding_release(struct ary_encoding *encoding)
+void ary_compressor_release(struct ary_compressor *compressor)
 {
-	for (size_t i = 0; i < ARY_PACKED_LITERALS_MAX; i++)
-		ary_buf_release(&encoding->literals[i].packed);
-	ary_mutex_release(&encoding->lock);
+	for (size_t i = 0; i < ARY_COMPRESSED_LITERALS_MAX; i++)
+		ary_buf_release(&compressor->literals[i].compressed);
+	ary_mutex_release(&compressor->lock);
 }
 
 /* Whether the response may be compressed: it is complete and was composed by this server, or it is
  * a 304 for such a response. */
-static bool is_composed(const struct ary_encoding *encoding, const struct ary_call *call)
+static bool is_compressible(const struct ary_compressor *compressor, const struct ary_call *call)
 {
 	const struct ary_response *response = &call->response;
 
-	if (encoding->bytes_min == 0 || response->has_value || call->is_passed_on ||
+	if (compressor->bytes_min == 0 || response->has_value || call->is_proxied ||
 	    response->body.size == ARY_BODY_SIZE_UNKNOWN)
 		return false;
 	return (response->status == 200 || response->status == 304) &&
-	       response->body.size >= encoding->bytes_min && response->body.data != NULL;
+	       response->body.size >= compressor->bytes_min && response->body.data != NULL;
 }
 
 /* The entry of the literal at DATA, or else a free one, or NULL. */
-static struct ary_packed_literal *find_literal_locked(struct ary_encoding *encoding,
-						      const uint8_t *data)
-	ARY_REQUIRES(&encoding->lock)
+static struct ary_compressed_literal *find_literal_locked(struct ary_compressor *compressor,
+							  const uint8_t *data)
+	ARY_REQUIRES(&compressor->lock)
 {
-	for (size_t i = 0; i < ARY_PACKED_LITERALS_MAX; i++) {
-		struct ary_packed_literal *literal = &encoding->literals[i];
+	for (size_t i = 0; i < ARY_COMPRESSED_LITERALS_MAX; i++) {
+		struct ary_compressed_literal *literal = &compressor->literals[i];
 
 		if (literal->data == data || literal->data == NULL)
 			return literal;
@@ -48,35 +48,35 @@ static struct ary_packed_literal *find_literal_locked(struct ary_encoding *encod
 	return NULL;
 }
 
-static bool pack_literal(struct ary_encoding *encoding, struct ary_response *response)
+static bool compress_literal(struct ary_compressor *compressor, struct ary_response *response)
 {
-	struct ary_packed_literal *literal;
-	bool packed = false;
+	struct ary_compressed_literal *literal;
+	bool compressed = false;
 
-	ary_mutex_lock(&encoding->lock);
-	literal = find_literal_locked(encoding, response->body.data);
+	ary_mutex_lock(&compressor->lock);
+	literal = find_literal_locked(compressor, response->body.data);
 	if (literal != NULL && literal->data == NULL &&
-	    ary_gzip(response->body, ARY_GZIP_BEST, &literal->packed))
+	    ary_gzip(response->body, ARY_GZIP_BEST, &literal->compressed))
 		literal->data = response->body.data;
 	if (literal != NULL && literal->data != NULL) {
-		response->body = ary_buf_view(&literal->packed);
-		packed = true;
+		response->body = ary_buf_view(&literal->compressed);
+		compressed = true;
 	}
-	ary_mutex_unlock(&encoding->lock);
-	return packed;
+	ary_mutex_unlock(&compressor->lock);
+	return compressed;
 }
 
-static bool pack_owned(struct ary_response *response)
+static bool compress_owned(struct ary_response *response)
 {
-	struct ary_buf packed = {0};
+	struct ary_buf compressed = {0};
 
-	if (!ary_gzip(response->body, ARY_GZIP_FAST, &packed)) {
-		ary_buf_release(&packed);
+	if (!ary_gzip(response->body, ARY_GZIP_FAST, &compressed)) {
+		ary_buf_release(&compressed);
 		return false;
 	}
 	ary_buf_release(&response->owned);
-	response->owned = packed;
-	response->body = ary_buf_view(&packed);
+	response->owned = compressed;
+	response->body = ary_buf_view(&compressed);
 	return true;
 }
 
@@ -94,19 +94,19 @@ static void weaken_etag(struct ary_response *response)
 	}
 }
 
-void ary_encoding_apply(struct ary_encoding *encoding, struct ary_call *call)
+void ary_compressor_apply(struct ary_compressor *compressor, struct ary_call *call)
 {
 	struct ary_response *response = &call->response;
-	bool packed;
+	bool compressed;
 
-	if (!is_composed(encoding, call))
+	if (!is_compressible(compressor, call))
 		return;
 	ary_response_constant(response, "Vary", "Accept-Encoding");
 	if (!ary_call_has(call, ARY_FIELD_ACCEPT_ENCODING) || !ary_accept_gzip(call))
 		return;
-	packed = response->owned.data != NULL ? pack_owned(response)
-					      : pack_literal(encoding, response);
-	if (!packed)
+	compressed = response->owned.data != NULL ? compress_owned(response)
+						  : compress_literal(compressor, response);
+	if (!compressed)
 		return;
 	if (response->status == 200)
 		ary_response_constant(response, "Content-Encoding", "gzip");

@@ -9,26 +9,27 @@
 #include "api/message/call.h"
 #include "env/thread.h"
 
-enum { ARY_PACKED_LITERALS_MAX = 16 };
+enum { ARY_COMPRESSED_LITERALS_MAX = 16 };
 
 /* A literal body and its compressed form. */
-struct ary_packed_literal {
+struct ary_compressed_literal {
 	const uint8_t *data; /* the literal; NULL: this entry is free */
-	struct ary_buf packed;
+	struct ary_buf compressed;
 };
 
-struct ary_encoding {
+struct ary_compressor {
 	uint64_t bytes_min; /* shorter bodies are not compressed; 0: none is */
 	struct ary_mutex lock;
-	struct ary_packed_literal literals[ARY_PACKED_LITERALS_MAX]; /* under lock */
+	struct ary_compressed_literal literals[ARY_COMPRESSED_LITERALS_MAX]; /* under lock */
 };
 
-void ary_encoding_init(struct ary_encoding *encoding, uint64_t bytes_min);
-void ary_encoding_release(struct ary_encoding *encoding);
+void ary_compressor_init(struct ary_compressor *compressor, uint64_t bytes_min);
+void ary_compressor_release(struct ary_compressor *compressor);
 
 /* Compresses the body of the response to CALL, a GET or HEAD, if that is worth it and CALL accepts
  * gzip. Tells caches that the response depends on Accept-Encoding. If there is no memory for the
- * compressed body, the original is sent. The compressed form of a literal borrows from ENCODING. */
-void ary_encoding_apply(struct ary_encoding *encoding, struct ary_call *call);
+ * compressed body, the original is sent. The compressed form of a literal borrows from
+ * COMPRESSOR. */
+void ary_compressor_apply(struct ary_compressor *compressor, struct ary_call *call);
 
 #endif

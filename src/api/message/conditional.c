@@ -16,7 +16,7 @@
 /* ---- Conditions ---- */
 
 /* A header that is being read. SEQS has room for SEQS_MAX tags, which is all of them. */
-struct reader {
+struct parser {
 	struct ary_match_set *set;
 	uint64_t *seqs;
 	size_t seqs_max;
@@ -29,7 +29,7 @@ static bool is_etag_char(uint8_t byte)
 }
 
 /* Takes one `"..."` or `W/"..."` from the front of *TEXT. */
-static bool take_tag(struct ary_bytes *text, struct reader *reader)
+static bool take_tag(struct ary_bytes *text, struct parser *parser)
 {
 	size_t start = ary_bytes_start_with(*text, ary_bytes_of("W/")) ? 3 : 1;
 	size_t end = start;
@@ -41,10 +41,10 @@ static bool take_tag(struct ary_bytes *text, struct reader *reader)
 		end++;
 	if (end == text->size || text->data[end] != '"')
 		return false;
-	reader->tags++;
-	if (ary_tag_read((struct ary_bytes){text->data + start, end - start}, &seq)) {
-		ARY_CHECK(reader->set->count < reader->seqs_max);
-		reader->seqs[reader->set->count++] = seq;
+	parser->tags++;
+	if (ary_etag_read((struct ary_bytes){text->data + start, end - start}, &seq)) {
+		ARY_CHECK(parser->set->count < parser->seqs_max);
+		parser->seqs[parser->set->count++] = seq;
 	}
 	*text = (struct ary_bytes){text->data + end + 1, text->size - end - 1};
 	return true;
@@ -57,11 +57,11 @@ static void skip_spaces(struct ary_bytes *text)
 }
 
 /* Reads a list. It may have empty elements (RFC 9110 section 5.6.1). */
-static bool read_list(struct ary_bytes text, struct reader *reader)
+static bool read_list(struct ary_bytes text, struct parser *parser)
 {
 	for (;;) {
 		skip_spaces(&text);
-		if (text.size > 0 && text.data[0] != ',' && !take_tag(&text, reader))
+		if (text.size > 0 && text.data[0] != ',' && !take_tag(&text, parser))
 			return false;
 		skip_spaces(&text);
 		if (text.size == 0)
@@ -83,25 +83,25 @@ static bool is_star(struct ary_bytes text)
 
 /* Reads all fields ID of CALL as one list. `*` must be alone. */
 static enum ary_status read_header(const struct ary_call *call, enum ary_field_id id,
-				   struct reader *reader)
+				   struct parser *parser)
 {
 	size_t fields = ary_call_field_count(call, id);
 
 	if (fields == 0)
 		return ARY_OK;
 	if (fields == 1 && is_star(*ary_call_field(call, id))) {
-		reader->set->kind = ARY_MATCH_ANY;
+		parser->set->kind = ARY_MATCH_ANY;
 		return ARY_OK;
 	}
 	for (size_t i = 0; i < call->request.field_count; i++) {
 		const struct ary_field *field = &call->request.fields[i];
 
-		if (field->id == id && !read_list(field->value, reader))
+		if (field->id == id && !read_list(field->value, parser))
 			return ARY_INVALID;
 	}
-	reader->set->kind = ARY_MATCH_LIST;
-	reader->set->seqs = reader->seqs;
-	return reader->tags > 0 ? ARY_OK : ARY_INVALID;
+	parser->set->kind = ARY_MATCH_LIST;
+	parser->set->seqs = parser->seqs;
+	return parser->tags > 0 ? ARY_OK : ARY_INVALID;
 }
 
 /* An upper bound for the number of tags in all fields ID: each tag takes two quotes. */
@@ -120,12 +120,12 @@ static size_t tags_max(const struct ary_call *call, enum ary_field_id id)
 	return quotes / 2;
 }
 
-enum ary_status ary_conditions_parse(struct ary_call *call)
+enum ary_status ary_conditional_parse(struct ary_call *call)
 {
 	size_t match_max = tags_max(call, ARY_FIELD_IF_MATCH);
 	size_t none_max = tags_max(call, ARY_FIELD_IF_NONE_MATCH);
-	struct reader match = {.set = &call->if_match, .seqs_max = match_max};
-	struct reader none = {.set = &call->if_none_match, .seqs_max = none_max};
+	struct parser match = {.set = &call->if_match, .seqs_max = match_max};
+	struct parser none = {.set = &call->if_none_match, .seqs_max = none_max};
 	enum ary_status status;
 
 	if (match_max + none_max > 0) {
@@ -141,9 +141,9 @@ enum ary_status ary_conditions_parse(struct ary_call *call)
 	return status;
 }
 
-enum ary_step ary_conditions_check(struct ary_call *call)
+enum ary_step ary_conditional_check(struct ary_call *call)
 {
-	enum ary_status status = ary_conditions_parse(call);
+	enum ary_status status = ary_conditional_parse(call);
 
 	if (status == ARY_OK)
 		return ARY_STEP_GO_ON;
@@ -153,14 +153,14 @@ enum ary_step ary_conditions_check(struct ary_call *call)
 	return ary_problem_respond_status(call, status, NULL);
 }
 
-enum ary_step ary_conditions_refuse(struct ary_call *call, const char *reason)
+enum ary_step ary_conditional_refuse(struct ary_call *call, const char *reason)
 {
 	if (!ary_call_has_any(call, ARY_CONDITION_BITS))
 		return ARY_STEP_GO_ON;
 	return ary_problem_respond(call, ARY_PROBLEM_BAD_CONDITION, "%s", reason);
 }
 
-void ary_conditions_explain(uint64_t seq, char out[ARY_CONDITION_TEXT_BYTES])
+void ary_conditional_explain(uint64_t seq, char out[ARY_CONDITION_TEXT_BYTES])
 {
 	if (seq > 0)
 		(void)snprintf(out, ARY_CONDITION_TEXT_BYTES,
@@ -169,11 +169,11 @@ void ary_conditions_explain(uint64_t seq, char out[ARY_CONDITION_TEXT_BYTES])
 		(void)snprintf(out, ARY_CONDITION_TEXT_BYTES, "the key has no value");
 }
 
-enum ary_step ary_conditions_fail(struct ary_call *call, uint64_t seq)
+enum ary_step ary_conditional_fail(struct ary_call *call, uint64_t seq)
 {
 	char detail[ARY_CONDITION_TEXT_BYTES];
 
-	ary_conditions_explain(seq, detail);
+	ary_conditional_explain(seq, detail);
 	return ary_problem_respond_text(call, ARY_PROBLEM_PRECONDITION_FAILED, detail);
 }
 
@@ -187,55 +187,55 @@ static bool read_date(const struct ary_call *call, enum ary_field_id id, uint64_
 }
 
 /* The present value. `modified_ms` is its Last-Modified; 0: not known. */
-struct present {
+struct current {
 	uint64_t seq;
 	uint64_t modified_ms;
 	uint64_t now_ms;
 };
 
-/* Compares the time of PRESENT with the date in field ID: -1 is not later, 1 is later. 0: either
+/* Compares the time of CURRENT with the date in field ID: -1 is not later, 1 is later. 0: either
  * time is not known. */
 static int compare_time(const struct ary_call *call, enum ary_field_id id,
-			const struct present *present)
+			const struct current *current)
 {
 	uint64_t date_ms;
 
-	if (present->modified_ms == 0 || !read_date(call, id, present->now_ms, &date_ms))
+	if (current->modified_ms == 0 || !read_date(call, id, current->now_ms, &date_ms))
 		return 0;
-	return present->modified_ms > date_ms ? 1 : -1;
+	return current->modified_ms > date_ms ? 1 : -1;
 }
 
-static enum ary_verdict judge(const struct ary_call *call, const struct present *present)
+static enum ary_verdict evaluate(const struct ary_call *call, const struct current *current)
 {
 	bool is_read = call->method == ARY_GET || call->method == ARY_HEAD;
 
 	if (call->if_match.kind != ARY_MATCH_NONE) {
-		if (!ary_match_set_has(&call->if_match, present->seq))
+		if (!ary_match_set_has(&call->if_match, current->seq))
 			return ARY_VERDICT_FAILED;
-	} else if (compare_time(call, ARY_FIELD_IF_UNMODIFIED_SINCE, present) > 0) {
+	} else if (compare_time(call, ARY_FIELD_IF_UNMODIFIED_SINCE, current) > 0) {
 		return ARY_VERDICT_FAILED;
 	}
 	if (call->if_none_match.kind != ARY_MATCH_NONE) {
-		if (ary_match_set_has(&call->if_none_match, present->seq))
-			return is_read ? ARY_VERDICT_UNCHANGED : ARY_VERDICT_FAILED;
-	} else if (is_read && compare_time(call, ARY_FIELD_IF_MODIFIED_SINCE, present) < 0) {
-		return ARY_VERDICT_UNCHANGED;
+		if (ary_match_set_has(&call->if_none_match, current->seq))
+			return is_read ? ARY_VERDICT_NOT_MODIFIED : ARY_VERDICT_FAILED;
+	} else if (is_read && compare_time(call, ARY_FIELD_IF_MODIFIED_SINCE, current) < 0) {
+		return ARY_VERDICT_NOT_MODIFIED;
 	}
 	return ARY_VERDICT_GO_ON;
 }
 
-enum ary_verdict ary_conditions_judge(const struct ary_call *call, uint64_t seq, uint64_t time_ms,
-				      uint64_t now_ms)
+enum ary_verdict ary_conditional_evaluate(const struct ary_call *call, uint64_t seq,
+					  uint64_t time_ms, uint64_t now_ms)
 {
-	struct present present = {.seq = seq, .now_ms = now_ms};
+	struct current current = {.seq = seq, .now_ms = now_ms};
 
 	if (!ary_call_has_any(call, ARY_CONDITION_BITS))
 		return ARY_VERDICT_GO_ON;
-	present.modified_ms = ary_date_modified_ms(time_ms);
-	return judge(call, &present);
+	current.modified_ms = ary_date_modified_ms(time_ms);
+	return evaluate(call, &current);
 }
 
-bool ary_conditions_need_time(const struct ary_call *call, uint64_t now_ms)
+bool ary_conditional_needs_time(const struct ary_call *call, uint64_t now_ms)
 {
 	uint64_t date_ms;
 

@@ -21,21 +21,21 @@
 
 /* Parses If-Match and If-None-Match of CALL into its match sets. INVALID: a field is neither `*`
  * nor a list of entity tags. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_conditions_parse(struct ary_call *call);
+ARY_MUST_CHECK enum ary_status ary_conditional_parse(struct ary_call *call);
 
-/* As ary_conditions_parse. RESPOND: it failed, and the problem is composed. */
-enum ary_step ary_conditions_check(struct ary_call *call);
+/* As ary_conditional_parse. RESPOND: it failed, and the problem is composed. */
+enum ary_step ary_conditional_check(struct ary_call *call);
 
 enum { ARY_CONDITION_TEXT_BYTES = 64 };
 
 /* Says why a condition does not hold for the present value, which has SEQ; 0: the key has none. */
-void ary_conditions_explain(uint64_t seq, char out[ARY_CONDITION_TEXT_BYTES]);
+void ary_conditional_explain(uint64_t seq, char out[ARY_CONDITION_TEXT_BYTES]);
 
 /* Refuses CALL for that reason. */
-ARY_COLD enum ary_step ary_conditions_fail(struct ary_call *call, uint64_t seq);
+ARY_COLD enum ary_step ary_conditional_fail(struct ary_call *call, uint64_t seq);
 
 /* Refuses CALL for REASON if it has a condition. */
-enum ary_step ary_conditions_refuse(struct ary_call *call, const char *reason);
+enum ary_step ary_conditional_refuse(struct ary_call *call, const char *reason);
 
 /* The fields that make a request conditional. */
 #define ARY_CONDITION_BITS                                                                         \
@@ -46,19 +46,19 @@ enum ary_step ary_conditions_refuse(struct ary_call *call, const char *reason);
 /* The result of checking a request's conditions. */
 enum ary_verdict {
 	ARY_VERDICT_GO_ON,
-	ARY_VERDICT_UNCHANGED, /* 304: only for GET and HEAD */
-	ARY_VERDICT_FAILED,    /* 412 */
+	ARY_VERDICT_NOT_MODIFIED, /* 304: only for GET and HEAD */
+	ARY_VERDICT_FAILED,	  /* 412 */
 };
 
 /* Checks the conditions of CALL against the present value, in the order of RFC 9110 section 13.2.2.
  * CALL was admitted, and its match sets were parsed. The value has SEQ and was written at TIME_MS
  * (0: not known). */
-enum ary_verdict ary_conditions_judge(const struct ary_call *call, uint64_t seq, uint64_t time_ms,
-				      uint64_t now_ms);
+enum ary_verdict ary_conditional_evaluate(const struct ary_call *call, uint64_t seq,
+					  uint64_t time_ms, uint64_t now_ms);
 
 /* Whether CALL, a write, depends on a date: it has an If-Unmodified-Since with a valid date, and no
  * If-Match. */
-bool ary_conditions_need_time(const struct ary_call *call, uint64_t now_ms);
+bool ary_conditional_needs_time(const struct ary_call *call, uint64_t now_ms);
 
 enum ary_range_kind {
 	ARY_RANGE_WHOLE, /* no range applies: send the whole value */

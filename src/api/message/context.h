@@ -2,7 +2,7 @@
 /* The state of the server, which all handlers share.
  *
  * Threads: options are constant. The rest is atomic, so that requests take no lock here. Only
- * `encoding` and `tokens` have locks of their own. */
+ * `compressor` and `tokens` have locks of their own. */
 #ifndef ARY_API_MESSAGE_CONTEXT_H
 #define ARY_API_MESSAGE_CONTEXT_H
 
@@ -16,10 +16,10 @@
 
 /* The number of parts in a piece. A value that fits in one piece is stored as one line. So it takes
  * one write, listings show it, and clients can ask for its digest. */
-enum { ARY_PIECE_PARTS = 4 };
+enum { ARY_CHUNK_PARTS = 4 };
 
 struct ary_route_table;
-struct ary_traffic;
+struct ary_request_stats;
 
 struct ary_api {
 	struct ary_api_options options; /* its strings are the three below */
@@ -35,16 +35,17 @@ struct ary_api {
 	_Atomic uint64_t replay_total_bytes;
 	atomic_bool is_locked_out; /* another process has the directory open */
 	struct ary_budget flight_bytes;
-	struct ary_budget piece_bytes; /* reserved for long bodies, out of flight_bytes */
+	struct ary_budget chunk_bytes; /* reserved for long bodies, out of flight_bytes */
 	struct ary_budget watchers;    /* connections that were handed over */
-	struct ary_courier *courier;   /* to other stores; borrowed */
+	struct ary_upstream *upstream; /* to other stores; borrowed */
 	_Atomic uint64_t
 		last_stamp; /* of the last key that the server chose, see api/keys/create.c */
 	struct ary_request_ids request_ids;
-	struct ary_encoding encoding;
-	_Atomic(struct ary_traffic *) traffic; /* a list; only the start of a server adds to it */
-	uint64_t started_ms;		       /* by the wall clock */
-	atomic_bool has_tokens;		       /* else everybody may do everything */
+	struct ary_compressor compressor;
+	/* a list; only the start of a server adds to it */
+	_Atomic(struct ary_request_stats *) traffic;
+	uint64_t started_ms;	/* by the wall clock */
+	atomic_bool has_tokens; /* else everybody may do everything */
 	struct ary_mutex tokens_lock;
 	struct ary_tokens *tokens; /* owned */
 };

@@ -80,18 +80,18 @@ uint64_t ary_date_modified_ms(uint64_t time_ms)
 	return time_ms > 0 ? time_ms / 1000 * 1000 + 1000 : 0;
 }
 
-bool ary_date_may_tell(uint64_t modified_ms, uint64_t now_ms)
+bool ary_date_may_send(uint64_t modified_ms, uint64_t now_ms)
 {
 	return now_ms >= modified_ms + DATE_LAG_MS;
 }
 
-void ary_date_format_internet(uint64_t time_ms, char out[ARY_DATE_INTERNET_BYTES])
+void ary_date_format_rfc3339(uint64_t time_ms, char out[ARY_DATE_RFC3339_BYTES])
 {
 	struct date date;
 
 	ARY_CHECK(time_ms <= ARY_DATE_MS_MAX);
 	date = date_of((unsigned)(time_ms / 86400000));
-	memcpy(out, "YYYY-MM-DDThh:mm:ss.mmmZ", ARY_DATE_INTERNET_BYTES);
+	memcpy(out, "YYYY-MM-DDThh:mm:ss.mmmZ", ARY_DATE_RFC3339_BYTES);
 	put_two_digits(out, date.year / 100);
 	put_two_digits(out + 2, date.year);
 	put_two_digits(out + 5, date.month + 1);
@@ -323,7 +323,7 @@ static bool take_offset(struct ary_bytes *text, int *seconds_out)
 	return hours <= 23 && minutes <= 59;
 }
 
-bool ary_date_parse_internet(struct ary_bytes text, uint64_t *time_ms_out)
+bool ary_date_parse_rfc3339(struct ary_bytes text, uint64_t *time_ms_out)
 {
 	struct date date = {.second = 0};
 	unsigned ms = 0;

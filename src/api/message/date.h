@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 
-enum { ARY_DATE_BYTES = 30, ARY_DATE_INTERNET_BYTES = 25 };
+enum { ARY_DATE_BYTES = 30, ARY_DATE_RFC3339_BYTES = 25 };
 
 /* The last millisecond that both formats can hold: the end of the year 9999. */
 #define ARY_DATE_MS_MAX UINT64_C(253402300799999)
@@ -25,12 +25,12 @@ void ary_date_format(uint64_t time_ms, char out[ARY_DATE_BYTES]);
 ARY_MUST_CHECK bool ary_date_parse(struct ary_bytes text, uint64_t now_ms, uint64_t *time_ms_out);
 
 /* As ary_date_format, in the form "1994-11-06T08:49:37.123Z". */
-void ary_date_format_internet(uint64_t time_ms, char out[ARY_DATE_INTERNET_BYTES]);
+void ary_date_format_rfc3339(uint64_t time_ms, char out[ARY_DATE_RFC3339_BYTES]);
 
 /* Reads TEXT as a time of RFC 3339, such as "1994-11-06T08:49:37.123+01:00". The T may be a blank,
  * the seconds may be missing, and the offset may be "+0100" or "+01". A date alone is midnight in
  * UTC. False: TEXT is no such time since 1970. A time without an offset is none. */
-ARY_MUST_CHECK bool ary_date_parse_internet(struct ary_bytes text, uint64_t *time_ms_out);
+ARY_MUST_CHECK bool ary_date_parse_rfc3339(struct ary_bytes text, uint64_t *time_ms_out);
 
 /* The Last-Modified of a value that was written at TIME_MS: the end of that second. 0: the time is
  * not known. With its beginning, a client that read the key before the write, in the same second,
@@ -40,6 +40,6 @@ uint64_t ary_date_modified_ms(uint64_t time_ms);
 /* Whether a response at NOW_MS may have the Last-Modified MODIFIED_MS. Before that, another value
  * could still get the same one, and it would be later than the Date in the response (RFC 9110
  * section 8.8.2.1). */
-bool ary_date_may_tell(uint64_t modified_ms, uint64_t now_ms);
+bool ary_date_may_send(uint64_t modified_ms, uint64_t now_ms);
 
 #endif

@@ -203,7 +203,7 @@ struct ary_bytes ary_forwarded_prefix(struct ary_call *call)
 	if (!is_plain_path(prefix))
 		return none;
 	prefix.size -= prefix.data[prefix.size - 1] == '/';
-	call->has_prefix = prefix.size > 0;
+	call->has_forwarded_prefix = prefix.size > 0;
 	return prefix;
 }
 

@@ -6,24 +6,25 @@
 
 /* Each right includes those after it. The strongest comes first, so that whatever names no right
  * needs that one. */
-enum ary_right {
-	ARY_RIGHT_ADMIN,
-	ARY_RIGHT_WRITE,
-	ARY_RIGHT_READ,
-	ARY_RIGHT_GET, /* of keys whose names the client knows */
-	ARY_RIGHT_STATS,
-	ARY_RIGHT_COUNT,
-	ARY_RIGHT_NONE = ARY_RIGHT_COUNT, /* whoever may reach the server has it */
+enum ary_permission {
+	ARY_PERMISSION_ADMIN,
+	ARY_PERMISSION_WRITE,
+	ARY_PERMISSION_READ,
+	ARY_PERMISSION_GET, /* of keys whose names the client knows */
+	ARY_PERMISSION_STATS,
+	ARY_PERMISSION_COUNT,
+	ARY_PERMISSION_NONE = ARY_PERMISSION_COUNT, /* whoever may reach the server has it */
 };
 
 /* The keys for which a request needs its right. The widest comes first, so that a route that says
  * nothing needs the right for all keys. */
-enum ary_reach {
-	ARY_REACH_ALL,	 /* every key */
-	ARY_REACH_KEY,	 /* the key in the path */
-	ARY_REACH_BELOW, /* every key below `prefix` */
-	ARY_REACH_SHOWN, /* those below `prefix` for which the caller has it; there could be some */
-	ARY_REACH_BODY,	 /* those in the body, which the handler checks */
+enum ary_scope {
+	ARY_SCOPE_ALL,	  /* every key */
+	ARY_SCOPE_KEY,	  /* the key in the path */
+	ARY_SCOPE_PREFIX, /* every key below `prefix` */
+	/* those below `prefix` for which the caller has it; there could be some */
+	ARY_SCOPE_FILTERED,
+	ARY_SCOPE_BODY, /* those in the body, which the handler checks */
 };
 
 #endif

@@ -42,13 +42,13 @@ static struct ary_bytes key_of(const struct ary_call *call, const struct ary_pro
 {
 	if (call->route != NULL && call->route->has_key &&
 	    problem != ary_problem(ARY_PROBLEM_KEY_TOO_LONG))
-		return call->tail;
+		return call->key;
 	return (struct ary_bytes){NULL, 0};
 }
 
 /* Logs a failure of the server under the id of its request, so that an operator finds the request
  * that a client complains about. Errors of clients and temporary ones are not logged. */
-static void tell(const struct ary_problem *problem, struct ary_bytes id, const char *detail)
+static void log_failure(const struct ary_problem *problem, struct ary_bytes id, const char *detail)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 
@@ -64,7 +64,7 @@ static json_t *make(struct ary_call *call, const struct ary_problem *problem, co
 	json_t *root = json_pack("{s:s+, s:s, s:i}", "type", "/problems/", problem->slug, "title",
 				 problem->title, "status", (int)problem->status);
 
-	tell(problem, id, detail);
+	log_failure(problem, id, detail);
 	if (detail[0] != '\0')
 		ary_json_text(&root, "detail", detail);
 	if (id.size > 0)
@@ -83,8 +83,8 @@ static void respond(struct ary_call *call, const struct ary_problem *problem, js
 				   problem->retry_after_seconds);
 }
 
-static void respond_about(struct ary_call *call, const struct ary_problem *problem,
-			  struct ary_bytes key, const char *detail)
+static void respond_with_key(struct ary_call *call, const struct ary_problem *problem,
+			     struct ary_bytes key, const char *detail)
 {
 	json_t *root = make(call, problem, detail);
 
@@ -110,7 +110,7 @@ enum ary_step ary_problem_respond_text(struct ary_call *call, enum ary_problem_k
 {
 	const struct ary_problem *problem = ary_problem(kind);
 
-	respond_about(call, problem, key_of(call, problem), detail);
+	respond_with_key(call, problem, key_of(call, problem), detail);
 	return ARY_STEP_RESPOND;
 }
 
@@ -119,26 +119,28 @@ enum ary_step ary_problem_respond_status(struct ary_call *call, enum ary_status 
 {
 	const struct ary_problem *problem = ary_problem(ary_problem_of(status));
 
-	return ary_problem_respond_about(call, status, key_of(call, problem), err);
+	return ary_problem_respond_key(call, status, key_of(call, problem), err);
 }
 
-enum ary_step ary_problem_respond_about(struct ary_call *call, enum ary_status status,
-					struct ary_bytes key, const struct ary_error *err)
+enum ary_step ary_problem_respond_key(struct ary_call *call, enum ary_status status,
+				      struct ary_bytes key, const struct ary_error *err)
 {
-	respond_about(call, ary_problem(ary_problem_of(status)), key, err != NULL ? err->text : "");
+	respond_with_key(call, ary_problem(ary_problem_of(status)), key,
+			 err != NULL ? err->text : "");
 	return ARY_STEP_RESPOND;
 }
 
-enum ary_step ary_problem_respond_past(struct ary_call *call, uint64_t since_ms, const char *detail)
+enum ary_step ary_problem_respond_history(struct ary_call *call, uint64_t since_ms,
+					  const char *detail)
 {
-	const struct ary_problem *problem = ary_problem(ARY_PROBLEM_PAST_NOT_KEPT);
+	const struct ary_problem *problem = ary_problem(ARY_PROBLEM_HISTORY_NOT_RETAINED);
 	json_t *root = make(call, problem, detail);
 	struct ary_bytes key = key_of(call, problem);
-	char date[ARY_DATE_INTERNET_BYTES];
+	char date[ARY_DATE_RFC3339_BYTES];
 
 	if (key.size > 0)
 		add_key(&root, key);
-	ary_date_format_internet(ary_min_u64(since_ms, ARY_DATE_MS_MAX), date);
+	ary_date_format_rfc3339(ary_min_u64(since_ms, ARY_DATE_MS_MAX), date);
 	ary_json_text(&root, "since", date);
 	respond(call, problem, root);
 	return ARY_STEP_RESPOND;

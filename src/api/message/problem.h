@@ -41,14 +41,14 @@ enum ary_problem_kind {
 	ARY_PROBLEM_COMPACTION_CANCELLED,
 	ARY_PROBLEM_FOREIGN_BACKUP,
 	ARY_PROBLEM_OTHER_STORE,
-	ARY_PROBLEM_CHANGES_FORGOTTEN,
+	ARY_PROBLEM_CHANGES_PURGED,
 	ARY_PROBLEM_MEMBERS_UNCHANGED,
-	ARY_PROBLEM_PLACE_UNCHANGED,
+	ARY_PROBLEM_PLACEMENT_UNCHANGED,
 	ARY_PROBLEM_NOT_COPIED,
-	ARY_PROBLEM_LIVES_ELSEWHERE,
+	ARY_PROBLEM_CROSS_SHARD,
 	ARY_PROBLEM_NOT_A_LOCK,
 	ARY_PROBLEM_LOCK_LOST,
-	ARY_PROBLEM_PAST_NOT_KEPT,
+	ARY_PROBLEM_HISTORY_NOT_RETAINED,
 	ARY_PROBLEM_PRECONDITION_FAILED,
 	ARY_PROBLEM_VALUE_TOO_LARGE,
 	ARY_PROBLEM_BATCH_TOO_LARGE,
@@ -71,9 +71,9 @@ enum ary_problem_kind {
 	ARY_PROBLEM_STARTING,
 	ARY_PROBLEM_SHUTTING_DOWN,
 	ARY_PROBLEM_NO_LEADER,
-	ARY_PROBLEM_PLACE_MOVES,
-	ARY_PROBLEM_PLACE_UNKNOWN,
-	ARY_PROBLEM_PLACE_UNREACHABLE,
+	ARY_PROBLEM_KEY_MOVING,
+	ARY_PROBLEM_PLACEMENT_UNKNOWN,
+	ARY_PROBLEM_SHARD_UNREACHABLE,
 	ARY_PROBLEM_OVERLOADED,
 	ARY_PROBLEM_TOO_MANY_BYTES,
 	ARY_PROBLEM_TOO_MANY_CONNECTIONS,
@@ -123,12 +123,12 @@ ARY_COLD enum ary_step ary_problem_respond_status(struct ary_call *call, enum ar
 						  const struct ary_error *err);
 
 /* As ary_problem_respond_status, for a problem with KEY, which it names. */
-enum ary_step ary_problem_respond_about(struct ary_call *call, enum ary_status status,
-					struct ary_bytes key, const struct ary_error *err);
+enum ary_step ary_problem_respond_key(struct ary_call *call, enum ary_status status,
+				      struct ary_bytes key, const struct ary_error *err);
 
 /* As ary_problem_respond, for a past that is known only since SINCE_MS. */
-enum ary_step ary_problem_respond_past(struct ary_call *call, uint64_t since_ms,
-				       const char *detail);
+enum ary_step ary_problem_respond_history(struct ary_call *call, uint64_t since_ms,
+					  const char *detail);
 
 /* As ary_problem_respond_status, for a removal of many keys that had removed DELETED keys when it
  * failed. */

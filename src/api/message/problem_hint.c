@@ -10,15 +10,15 @@
 static bool append_path(const struct ary_call *call, struct ary_buf *out)
 {
 	if (call->route == NULL || call->route->has_key)
-		return ary_path_put_key(call->tail, call->route != NULL && call->route->is_base64,
+		return ary_path_put_key(call->key, call->route != NULL && call->route->is_base64,
 					out);
-	if (ary_changes_are_meant(call))
+	if (ary_route_is_changes(call))
 		return ary_buf_append(out, ary_bytes_of(ARY_CHANGES_PATH));
 	return ary_buf_append(out, ary_bytes_of(ARY_KEYS_PATH "NAME"));
 }
 
-enum ary_step ary_advise(struct ary_api *api, struct ary_call *call, enum ary_problem_kind kind,
-			 const char *cause, const char *command)
+enum ary_step ary_problem_hint(struct ary_api *api, struct ary_call *call,
+			       enum ary_problem_kind kind, const char *cause, const char *command)
 {
 	struct ary_buf text = {0};
 	size_t before;
@@ -51,22 +51,22 @@ static struct mistake find_mistake(const struct ary_call *call)
 	if (call->route->has_key)
 		return (struct mistake){"a value is stored with PUT",
 					"curl -X PUT --data-binary VALUE"};
-	if (ary_changes_are_meant(call))
+	if (ary_route_is_changes(call))
 		return (struct mistake){"changes are sent with POST", "curl -X POST -T FILE"};
 	if (call->route->actions[ARY_POST].takes_body)
 		return (struct mistake){"the name of the key is missing", "curl -T FILE"};
 	return (struct mistake){0};
 }
 
-enum ary_step ary_advise_method(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_problem_hint_method(struct ary_api *api, struct ary_call *call)
 {
 	struct mistake mistake = find_mistake(call);
 	char allow[ARY_ALLOW_BYTES];
 
 	ary_route_allow(api->routes, call->route, allow);
 	if (mistake.cause != NULL)
-		(void)ary_advise(api, call, ARY_PROBLEM_METHOD_NOT_ALLOWED, mistake.cause,
-				 mistake.command);
+		(void)ary_problem_hint(api, call, ARY_PROBLEM_METHOD_NOT_ALLOWED, mistake.cause,
+				       mistake.command);
 	else
 		(void)ary_problem_respond(call, ARY_PROBLEM_METHOD_NOT_ALLOWED, "allowed: %s",
 					  allow);
@@ -75,7 +75,8 @@ enum ary_step ary_advise_method(struct ary_api *api, struct ary_call *call)
 }
 
 /* Many people leave out /keys/. `curl -T FILE URL/` sends a PUT of /FILE, and -d sends a POST. */
-enum ary_step ary_advise_path(struct ary_api *api, struct ary_call *call, struct ary_bytes path)
+enum ary_step ary_problem_hint_path(struct ary_api *api, struct ary_call *call,
+				    struct ary_bytes path)
 {
 	static const char *const commands[ARY_METHOD_COUNT] = {
 		[ARY_GET] = "curl",
@@ -88,10 +89,10 @@ enum ary_step ary_advise_path(struct ary_api *api, struct ary_call *call, struct
 	if (ary_bytes_start_with(path, ary_bytes_of("//")))
 		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
 					   "the path begins with two slashes; leave out one");
-	call->tail = (struct ary_bytes){path.data + 1, path.size - 1};
+	call->key = (struct ary_bytes){path.data + 1, path.size - 1};
 	if (call->method < ARY_METHOD_COUNT && commands[call->method] != NULL)
-		return ary_advise(api, call, ARY_PROBLEM_NO_SUCH_RESOURCE,
-				  "GET / lists the resources, and keys are below /keys/",
-				  commands[call->method]);
+		return ary_problem_hint(api, call, ARY_PROBLEM_NO_SUCH_RESOURCE,
+					"GET / lists the resources, and keys are below /keys/",
+					commands[call->method]);
 	return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE, "GET / lists the resources");
 }

@@ -9,15 +9,15 @@
 /* Makes problem KIND the response to CALL. The detail is CAUSE, and then COMMAND with the URL that
  * it needs: that of CALL's key, or of /changes, or else one with NAME for the key that is missing.
  * Returns RESPOND. */
-ARY_COLD enum ary_step ary_advise(struct ary_api *api, struct ary_call *call,
-				  enum ary_problem_kind kind, const char *cause,
-				  const char *command);
+ARY_COLD enum ary_step ary_problem_hint(struct ary_api *api, struct ary_call *call,
+					enum ary_problem_kind kind, const char *cause,
+					const char *command);
 
 /* Refuses the method of CALL (405), which its path does not support. */
-ARY_COLD enum ary_step ary_advise_method(struct ary_api *api, struct ary_call *call);
+ARY_COLD enum ary_step ary_problem_hint_method(struct ary_api *api, struct ary_call *call);
 
 /* Refuses CALL (404), because this server does not have its decoded PATH. */
-ARY_COLD enum ary_step ary_advise_path(struct ary_api *api, struct ary_call *call,
-				       struct ary_bytes path);
+ARY_COLD enum ary_step ary_problem_hint_path(struct ary_api *api, struct ary_call *call,
+					     struct ary_bytes path);
 
 #endif

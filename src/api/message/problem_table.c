@@ -149,7 +149,7 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"one, or an older copy was put in its place.",
 		"Keep your backup. If keys are missing here, restore it. Then begin a new backup, "
 		"with the number of the present store."},
-	[ARY_PROBLEM_CHANGES_FORGOTTEN] = {
+	[ARY_PROBLEM_CHANGES_PURGED] = {
 		"changes-forgotten", 409, 0, "Changes forgotten",
 		"This is the store that the request names with store=, but it does not have all "
 		"changes after that number any more. A compaction has dropped removals that were "
@@ -159,7 +159,7 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"members-unchanged", 409, 0, "Members unchanged",
 		"The machines of the cluster stay as they are. The detail says why.",
 		"See GET /cluster for the machines that belong to it."},
-	[ARY_PROBLEM_PLACE_UNCHANGED] = {
+	[ARY_PROBLEM_PLACEMENT_UNCHANGED] = {
 		"place-unchanged", 409, 0, "Place unchanged",
 		"The prefix stays where it is, for the reason in the detail.",
 		"See GET /places. 'aryavarth move' takes all steps of a move in their order."},
@@ -168,7 +168,7 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"A key below the prefix has changed after the copy was made, so the prefix stays "
 		"here. Writes below it are refused for two seconds.",
 		"Copy the changes since then, and send the request again."},
-	[ARY_PROBLEM_LIVES_ELSEWHERE] = {
+	[ARY_PROBLEM_CROSS_SHARD] = {
 		"lives-elsewhere", 409, 0, "Lives elsewhere",
 		"The request is about keys that live in several stores, and can be carried out "
 		"in one only. In a body of lines, those before the one that it names were stored.",
@@ -184,7 +184,7 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"The lock has expired, or somebody has removed it. Nothing was stored.",
 		"Stop the work that the lock protects. Take the lock again, and read what others "
 		"have changed meanwhile."},
-	[ARY_PROBLEM_PAST_NOT_KEPT] = {
+	[ARY_PROBLEM_HISTORY_NOT_RETAINED] = {
 		"past-not-kept", 410, 0, "Past not kept",
 		"The request is about a time of which the server does not know everything any "
 		"more. `since` is the earliest time that it knows completely.",
@@ -288,17 +288,17 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"they are electing one. This request was not carried out.",
 		RETRY " If it goes on, GET /cluster shows which machines are missing. Reads with "
 		"?consistency=stale need no leader."},
-	[ARY_PROBLEM_PLACE_MOVES] = {
+	[ARY_PROBLEM_KEY_MOVING] = {
 		"place-moves", 503, 1, "Place moves",
 		"The key is moving to another store. This request was not carried out.",
 		RETRY},
-	[ARY_PROBLEM_PLACE_UNKNOWN] = {
+	[ARY_PROBLEM_PLACEMENT_UNKNOWN] = {
 		"place-unknown", 503, 60, "Place unknown",
 		"Some keys of this store live in other stores, and it does not know which. It was "
 		"restored or salvaged, and has lost this record.",
 		"The operator must find out which prefixes live where, and store that with PUT "
 		"/places."},
-	[ARY_PROBLEM_PLACE_UNREACHABLE] = {
+	[ARY_PROBLEM_SHARD_UNREACHABLE] = {
 		"place-unreachable", 503, 1, "Place unreachable",
 		"The key lives in another store, which cannot be reached or does not answer. "
 		"Nothing was stored.",
@@ -390,11 +390,11 @@ enum ary_problem_kind ary_problem_of(enum ary_status status)
 	case ARY_DENIED:
 		return ARY_PROBLEM_NOT_ALLOWED;
 	case ARY_FORGOTTEN:
-		return ARY_PROBLEM_PAST_NOT_KEPT;
+		return ARY_PROBLEM_HISTORY_NOT_RETAINED;
 	case ARY_MOVING:
-		return ARY_PROBLEM_PLACE_MOVES;
+		return ARY_PROBLEM_KEY_MOVING;
 	case ARY_UNPLACED:
-		return ARY_PROBLEM_PLACE_UNKNOWN;
+		return ARY_PROBLEM_PLACEMENT_UNKNOWN;
 	case ARY_OK:
 	case ARY_EXISTS:
 	case ARY_LOCKED:
@@ -450,14 +450,14 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 		return ARY_CANCELLED;
 	case ARY_PROBLEM_SHUTTING_DOWN:
 		return ARY_SHUTDOWN;
-	case ARY_PROBLEM_PAST_NOT_KEPT:
+	case ARY_PROBLEM_HISTORY_NOT_RETAINED:
 		return ARY_FORGOTTEN;
-	case ARY_PROBLEM_PLACE_UNREACHABLE:
+	case ARY_PROBLEM_SHARD_UNREACHABLE:
 		return ARY_BUSY;
 	case ARY_PROBLEM_NOT_COPIED:
-	case ARY_PROBLEM_PLACE_MOVES:
+	case ARY_PROBLEM_KEY_MOVING:
 		return ARY_MOVING;
-	case ARY_PROBLEM_PLACE_UNKNOWN:
+	case ARY_PROBLEM_PLACEMENT_UNKNOWN:
 		return ARY_UNPLACED;
 	case ARY_PROBLEM_READ_ONLY:
 		return ARY_READ_ONLY;

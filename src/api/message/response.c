@@ -165,8 +165,8 @@ void ary_response_release(struct ary_response *response)
 	ary_buf_release(&response->text);
 	ary_buf_release(&response->owned);
 	free(response->more);
-	if (response->source.end != NULL)
-		response->source.end(response->source.context);
+	if (response->source.destroy != NULL)
+		response->source.destroy(response->source.context);
 	if (response->has_value)
 		ary_value_release(&response->value);
 	/* The fields need not be cleared, because their count is 0. */
@@ -194,7 +194,7 @@ void ary_respond_owned(struct ary_response *response, unsigned status, const cha
 
 struct json_text {
 	struct ary_buf body;
-	bool lacks; /* memory ran out for a part of the text */
+	bool has_failed; /* memory ran out for a part of the text */
 };
 
 /* Notes a failure here, because the library ignores it for the names of members. */
@@ -203,8 +203,8 @@ static int append_json(const char *text, size_t size, void *context)
 	struct json_text *into = context;
 	struct ary_bytes bytes = {(const uint8_t *)text, size};
 
-	into->lacks = into->lacks || !ary_buf_append(&into->body, bytes);
-	return into->lacks ? -1 : 0;
+	into->has_failed = into->has_failed || !ary_buf_append(&into->body, bytes);
+	return into->has_failed ? -1 : 0;
 }
 
 void ary_respond_json(struct ary_response *response, unsigned status, const char *type,
@@ -215,7 +215,7 @@ void ary_respond_json(struct ary_response *response, unsigned status, const char
 	bool written;
 
 	written = root != NULL && json_dump_callback(root, append_json, &text, flags) == 0 &&
-		  !text.lacks && ary_buf_append(&text.body, ary_bytes_of("\n"));
+		  !text.has_failed && ary_buf_append(&text.body, ary_bytes_of("\n"));
 	json_decref(root);
 	ary_respond_owned(response, status, type, &text.body);
 	if (!written)
@@ -252,7 +252,7 @@ void ary_json_text(json_t **object, const char *name, const char *text)
 	ary_json_set(object, name, json_stringn(ascii, size));
 }
 
-void ary_response_mend(struct ary_response *response)
+void ary_response_handle_oom(struct ary_response *response)
 {
 	bool close = response->close;
 
@@ -281,8 +281,8 @@ void ary_response_add_last_modified(struct ary_api *api, struct ary_response *re
 	char date[ARY_DATE_BYTES];
 
 	response->modified_ms = modified_ms;
-	response->may_tell_modified = ary_date_may_tell(modified_ms, ary_wall_ms(api->options.env));
-	if (!response->may_tell_modified || modified_ms == 0 || modified_ms > ARY_DATE_MS_MAX)
+	response->has_last_modified = ary_date_may_send(modified_ms, ary_wall_ms(api->options.env));
+	if (!response->has_last_modified || modified_ms == 0 || modified_ms > ARY_DATE_MS_MAX)
 		return;
 	ary_date_format(modified_ms, date);
 	ary_response_plain(response, "Last-Modified", ary_bytes_of(date));
@@ -297,6 +297,6 @@ void ary_response_add_path(struct ary_call *call, const char *name, bool as_aske
 
 	ary_response_begin_field(response, name);
 	fits = ary_buf_append(text, ary_forwarded_prefix(call)) &&
-	       ary_path_put_key(call->tail, in_base64, text);
+	       ary_path_put_key(call->key, in_base64, text);
 	ary_response_end_field(response, fits);
 }

@@ -2,7 +2,7 @@
 /* How handlers compose a response: literal headers, literal bodies, JSON bodies.
  *
  * None of these functions can fail. If memory runs out, they mark the response as incomplete, and
- * ary_response_mend replaces it before http gets it. */
+ * ary_response_handle_oom replaces it before http gets it. */
 #ifndef ARY_API_MESSAGE_RESPONSE_H
 #define ARY_API_MESSAGE_RESPONSE_H
 
@@ -58,7 +58,7 @@ void ary_json_number(json_t **object, const char *name, uint64_t number);
 void ary_json_text(json_t **object, const char *name, const char *text);
 
 /* If RESPONSE is incomplete, replaces it with a 503 that needs hardly any memory. */
-void ary_response_mend(struct ary_response *response);
+void ary_response_handle_oom(struct ary_response *response);
 
 /* Adds the ETag of the value with SEQ. */
 void ary_response_add_etag(struct ary_response *response, uint64_t seq);

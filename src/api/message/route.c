@@ -42,16 +42,16 @@ const struct ary_route *ary_route_at(const struct ary_route_table *table, size_t
 }
 
 const struct ary_route *ary_route_find(const struct ary_route_table *table, struct ary_bytes path,
-				       struct ary_bytes *tail_out)
+				       struct ary_bytes *suffix_out)
 {
 	for (size_t i = 0; i < table->count; i++) {
 		const struct ary_route *route = &table->routes[i];
 		struct ary_bytes prefix = ary_bytes_of(route->path);
 
 		if (!ary_bytes_start_with(path, prefix) ||
-		    (path.size > prefix.size) != route->has_tail)
+		    (path.size > prefix.size) != route->has_suffix)
 			continue;
-		*tail_out = (struct ary_bytes){path.data + prefix.size, path.size - prefix.size};
+		*suffix_out = (struct ary_bytes){path.data + prefix.size, path.size - prefix.size};
 		return route;
 	}
 	return NULL;
@@ -142,7 +142,7 @@ void ary_route_allow(const struct ary_route_table *table, const struct ary_route
 	}
 }
 
-bool ary_changes_are_meant(const struct ary_call *call)
+bool ary_route_is_changes(const struct ary_call *call)
 {
 	return call->route != NULL &&
 	       ary_bytes_equal(ary_bytes_of(call->route->path), ary_bytes_of(ARY_CHANGES_PATH));

@@ -21,8 +21,8 @@ struct ary_action {
 	const char *selector;  /* of a variant: the query parameter that selects it */
 	bool selector_is_flag; /* `selector` must be true; otherwise any value selects */
 
-	enum ary_right right; /* what the caller needs, and for which keys */
-	enum ary_reach reach;
+	enum ary_permission permission; /* what the caller needs, and for which keys */
+	enum ary_scope scope;
 	bool takes_body;
 	uint64_t body_bytes_max; /* 0: as many as a value has */
 	bool reads_first;	 /* `begin` reads the store, and must see all earlier writes */
@@ -32,8 +32,8 @@ struct ary_action {
 	enum ary_step (*check)(struct ary_api *api, struct ary_call *call);
 	/* Takes the body of a call that `is_streamed`; see ary_api_take. */
 	enum ary_step (*take)(struct ary_api *api, struct ary_call *call, struct ary_bytes *data);
-	/* Store or proxy one chunk of a long body; see ary_api_pass and ary_api_passed. Both are
-	 * needed only if `piece_bytes` of the call may be set. */
+	/* Store or proxy one chunk of a long body; see ary_api_begin_chunk and
+	 * ary_api_finish_chunk. Both are needed only if `chunk_bytes` of the call may be set. */
 	enum ary_step (*begin_chunk)(struct ary_api *api, struct ary_call *call);
 	enum ary_step (*finish_chunk)(struct ary_call *call);
 	/* Returns RESPOND, PARK or HAND_OVER. */
@@ -46,12 +46,12 @@ struct ary_action {
 
 struct ary_route {
 	const char *path;
-	bool has_tail;	       /* the path continues after `path`, by at least one byte */
-	bool has_key;	       /* what follows `path` is a key */
-	bool is_base64;	       /* the key is in base64url */
-	bool needs_store;      /* 503 until the store is open */
-	bool is_for_all_pages; /* pages of every origin may read it */
-	bool is_probe;	       /* answered even if there are too many connections */
+	bool has_suffix;	/* the path continues after `path`, by at least one byte */
+	bool has_key;		/* what follows `path` is a key */
+	bool is_base64;		/* the key is in base64url */
+	bool needs_store;	/* 503 until the store is open */
+	bool allows_any_origin; /* pages of every origin may read it */
+	bool is_probe;		/* answered even if there are too many connections */
 	/* One for each method. GET's also serves HEAD. OPTIONS needs none: all routes have it. */
 	struct ary_action actions[ARY_METHOD_COUNT];
 };
@@ -74,10 +74,10 @@ size_t ary_route_count(const struct ary_route_table *table);
 size_t ary_route_number(const struct ary_route_table *table, const struct ary_route *route);
 const struct ary_route *ary_route_at(const struct ary_route_table *table, size_t number);
 
-/* The route of PATH, which is decoded, or NULL. *TAIL_OUT is what follows the route's own path; it
- * may be empty. */
+/* The route of PATH, which is decoded, or NULL. *SUFFIX_OUT is what follows the route's own path;
+ * it may be empty. */
 const struct ary_route *ary_route_find(const struct ary_route_table *table, struct ary_bytes path,
-				       struct ary_bytes *tail_out);
+				       struct ary_bytes *suffix_out);
 
 /* The action of METHOD on ROUTE (NULL: the target `*`), or NULL. The action of OPTIONS belongs to
  * the table, so this is NULL for OPTIONS. */
@@ -107,6 +107,6 @@ void ary_route_allow(const struct ary_route_table *table, const struct ary_route
 		     char out[ARY_ALLOW_BYTES]);
 
 /* Whether CALL is for /changes. */
-bool ary_changes_are_meant(const struct ary_call *call);
+bool ary_route_is_changes(const struct ary_call *call);
 
 #endif

@@ -62,10 +62,10 @@ struct ary_bytes ary_request_id(struct ary_call *call)
 
 	if (call->request_id.size > 0 || ids == NULL)
 		return call->request_id;
-	memcpy(call->made_id, ids->run, size);
-	call->made_id[size++] = '-';
-	size += ary_format_u64(atomic_fetch_add(&ids->count, 1) + 1, call->made_id + size);
-	call->request_id = (struct ary_bytes){call->made_id, size};
+	memcpy(call->generated_id, ids->run, size);
+	call->generated_id[size++] = '-';
+	size += ary_format_u64(atomic_fetch_add(&ids->count, 1) + 1, call->generated_id + size);
+	call->request_id = (struct ary_bytes){call->generated_id, size};
 	return call->request_id;
 }
 
@@ -87,7 +87,7 @@ static bool append(struct ary_buf *text, const char *name, uint64_t duration_ns)
 			      (unsigned)(duration_us % 1000));
 }
 
-void ary_timing_tell(struct ary_api *api, struct ary_call *call)
+void ary_timing_add_field(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_write_timing *write = &call->write_timing;
 	struct ary_response *response = &call->response;

@@ -43,6 +43,6 @@ struct ary_bytes ary_request_id(struct ary_call *call);
 void ary_timing_begin(struct ary_api *api, struct ary_call *call);
 
 /* Adds the times that were measured so far to the response of CALL, which is measured. */
-void ary_timing_tell(struct ary_api *api, struct ary_call *call);
+void ary_timing_add_field(struct ary_api *api, struct ary_call *call);
 
 #endif

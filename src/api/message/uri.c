@@ -199,7 +199,7 @@ bool ary_path_put_key(struct ary_bytes key, bool in_base64, struct ary_buf *out)
 
 /* Whether PAIR is to be ignored. jQuery and other clients add `_` with a new number to each
  * request, so that no cache answers it. */
-static bool says_nothing(struct ary_bytes pair)
+static bool is_ignored(struct ary_bytes pair)
 {
 	return pair.size == 0 || ary_bytes_equal(pair, ary_bytes_of("_")) ||
 	       ary_bytes_start_with(pair, ary_bytes_of("_="));
@@ -211,7 +211,7 @@ bool ary_query_next(struct ary_bytes *query, struct ary_bytes *name_out,
 	while (query->size > 0) {
 		struct ary_bytes pair = ary_bytes_cut(*query, '&', query);
 
-		if (says_nothing(pair))
+		if (is_ignored(pair))
 			continue;
 		*name_out = ary_bytes_cut(pair, '=', value_out);
 		return true;

@@ -19,11 +19,11 @@ static void add_tokens(struct ary_api *api, struct ary_call *call)
 {
 	uint8_t digits[2 * ARY_SHA256_BYTES];
 
-	if (call->permit == NULL) {
+	if (call->grant == NULL) {
 		ary_response_constant(&call->response, "Aryavarth-Tokens", "none");
 		return;
 	}
-	if (!ary_access_has(call, ARY_RIGHT_ADMIN, (struct ary_bytes){NULL, 0}))
+	if (!ary_access_has(call, ARY_PERMISSION_ADMIN, (struct ary_bytes){NULL, 0}))
 		return;
 	ary_mutex_lock(&api->tokens_lock);
 	const uint8_t *fingerprint = ary_tokens_fingerprint(api->tokens);
@@ -37,39 +37,40 @@ static void add_tokens(struct ary_api *api, struct ary_call *call)
 
 /* Proxies CALL to the other store in the place of the prefix `peer`. So a move finds out whether
  * proxied requests arrive there. */
-static enum ary_step ask_peer(struct ary_api *api, struct ary_call *call)
+static enum ary_step probe_peer(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_bytes prefix = {NULL, 0};
 
-	if (ary_query_text(call, "peer", &call->key, &prefix) != ARY_STEP_GO_ON)
+	if (ary_query_text(call, "peer", &call->key_storage, &prefix) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
-	struct ary_places *places = ary_places_hold(ary_api_store(api));
-	const struct ary_place *place = ary_places_find(places, prefix);
-	const struct ary_place peer = {.state = ARY_PLACE_AWAY,
-				       .at = place->to.size > 0 ? place->to : place->at};
+	struct ary_placements *placements = ary_placements_hold(ary_api_store(api));
+	const struct ary_placement *placement = ary_placements_find(placements, prefix);
+	const struct ary_placement peer = {.state = ARY_PLACEMENT_AWAY,
+					   .at = placement->to.size > 0 ? placement->to
+									: placement->at};
 	enum ary_step step =
 		peer.at.size > 0
-			? ary_pass_on_to(api, call, &peer)
+			? ary_proxy_to(api, call, &peer)
 			: ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s",
 					      "peer is a prefix whose place names no other store");
 
-	ary_places_release(places);
-	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+	ary_placements_release(placements);
+	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
 }
 
-static enum ary_step tell_places(struct ary_api *api, struct ary_call *call)
+static enum ary_step respond_placements(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_places *places = ary_places_hold(ary_api_store(api));
-	const struct ary_place *first = ary_places_at(places, 0);
+	struct ary_placements *placements = ary_placements_hold(ary_api_store(api));
+	const struct ary_placement *first = ary_placements_at(placements, 0);
 	struct ary_buf text = {0};
 	size_t count = 0;
 	bool done;
 
-	while (ary_places_at(places, count) != NULL)
+	while (ary_placements_at(placements, count) != NULL)
 		count++;
-	done = ary_place_list_write(first, count, &text) &&
+	done = ary_placement_map_write(first, count, &text) &&
 	       ary_buf_append(&text, ary_bytes_of("\n"));
-	ary_places_release(places);
+	ary_placements_release(placements);
 	if (!done) {
 		ary_buf_release(&text);
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
@@ -80,18 +81,18 @@ static enum ary_step tell_places(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_RESPOND;
 }
 
-enum ary_step ary_places_get(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_placement_get(struct ary_api *api, struct ary_call *call)
 {
 	return ary_query_has(call, "peer") && !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES)
-		       ? ask_peer(api, call)
-		       : tell_places(api, call);
+		       ? probe_peer(api, call)
+		       : respond_placements(api, call);
 }
 
 /* ---- Steps ---- */
 
-static void end_step(void *work)
+static void free_step(void *work)
 {
-	ary_place_step_release(work);
+	ary_placement_step_release(work);
 	free(work);
 }
 
@@ -101,29 +102,29 @@ static enum ary_step check_members(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_cluster_state state;
 
-	if (api->cluster == NULL || ary_places_exist(ary_api_store(api)))
+	if (api->cluster == NULL || ary_placements_exist(ary_api_store(api)))
 		return ARY_STEP_GO_ON;
 	ary_cluster_describe(api->cluster, &state);
 	for (size_t i = 0; i < state.count; i++)
-		if (!state.members[i].knows_places)
-			return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNCHANGED,
+		if (!state.members[i].knows_placement)
+			return ary_problem_respond(call, ARY_PROBLEM_PLACEMENT_UNCHANGED,
 						   "%s is missing, or its program knows no places; "
 						   "start it with this version",
 						   state.members[i].address);
 	return ARY_STEP_GO_ON;
 }
 
-enum ary_step ary_places_put(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_placement_put(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_place_step *step = ary_try_alloc_zeroed(sizeof(*step));
+	struct ary_placement_step *step = ary_try_alloc_zeroed(sizeof(*step));
 	struct ary_error err;
 	enum ary_status status;
 
 	if (step == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = step;
-	call->end_work = end_step;
-	status = ary_place_step_read(ary_buf_view(&call->body), step, &err);
+	call->free_work = free_step;
+	status = ary_placement_step_read(ary_buf_view(&call->body), step, &err);
 	if (status == ARY_CORRUPT)
 		return ary_problem_respond(call, ARY_PROBLEM_BAD_CHANGE, "%s", err.text);
 	if (status != ARY_OK)
@@ -132,8 +133,8 @@ enum ary_step ary_places_put(struct ary_api *api, struct ary_call *call)
 		return ARY_STEP_RESPOND;
 	call->write = (struct ary_write){
 		.op = ARY_WRITE_SET,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
-		.about = {.type = ary_bytes_of(ARY_TYPE_JSON)},
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
+		.attributes = {.type = ary_bytes_of(ARY_TYPE_JSON)},
 		.step = step,
 		.durability = ARY_DURABILITY_ALWAYS,
 		.done = ary_call_wake_on_write,
@@ -142,12 +143,12 @@ enum ary_step ary_places_put(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_PARK;
 }
 
-void ary_places_launch_put(struct ary_api *api, struct ary_call *call)
+void ary_placement_launch_put(struct ary_api *api, struct ary_call *call)
 {
 	ary_access_propose(api, call, &call->write);
 }
 
-void ary_places_finish_put(struct ary_api *api, struct ary_call *call)
+void ary_placement_finish_put(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_write *write = &call->write;
 
@@ -155,7 +156,7 @@ void ary_places_finish_put(struct ary_api *api, struct ary_call *call)
 	if (write->status == ARY_CONFLICT) {
 		(void)ary_problem_respond(call,
 					  write->seq > 0 ? ARY_PROBLEM_NOT_COPIED
-							 : ARY_PROBLEM_PLACE_UNCHANGED,
+							 : ARY_PROBLEM_PLACEMENT_UNCHANGED,
 					  "%s", write->error.text);
 		return;
 	}
@@ -170,60 +171,60 @@ void ary_places_finish_put(struct ary_api *api, struct ary_call *call)
 
 /* ---- Other requests ---- */
 
-enum ary_step ary_places_follow_key(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_placement_route_key(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_places *places = ary_places_hold(ary_api_store(api));
-	const struct ary_place *place = ary_places_find(places, call->tail);
+	struct ary_placements *placements = ary_placements_hold(ary_api_store(api));
+	const struct ary_placement *placement = ary_placements_find(placements, call->key);
 	enum ary_step step = ARY_STEP_GO_ON;
 
-	if (place->state != ARY_PLACE_HERE) {
+	if (placement->state != ARY_PLACEMENT_HERE) {
 		ary_response_release(&call->response);
-		step = ary_pass_on_to(api, call, place);
+		step = ary_proxy_to(api, call, placement);
 	}
-	ary_places_release(places);
-	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+	ary_placements_release(placements);
+	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
 }
 
-enum ary_step ary_places_follow_prefix(struct ary_api *api, struct ary_call *call,
-				       struct ary_bytes prefix)
+enum ary_step ary_placement_route_prefix(struct ary_api *api, struct ary_call *call,
+					 struct ary_bytes prefix)
 {
 	/* Without a prefix, a read is about this store only. */
 	if (prefix.size == 0 && call->method != ARY_DELETE)
 		return ARY_STEP_GO_ON;
-	enum ary_step step = ary_pass_on_prefix(api, call, prefix);
-	return ary_pass_on_has(call) ? call->action->begin(api, call) : step;
+	enum ary_step step = ary_proxy_prefix(api, call, prefix);
+	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
 }
 
 /* Whether STORE gets a copy for MOVE, or has given its keys away in it. */
 static bool knows_move(struct ary_store *store, uint64_t move)
 {
-	struct ary_places *places = ary_places_hold(store);
-	const struct ary_place *place;
+	struct ary_placements *placements = ary_placements_hold(store);
+	const struct ary_placement *placement;
 	bool is_known = false;
 
-	for (size_t i = 0; !is_known && (place = ary_places_at(places, i)) != NULL; i++)
-		is_known = place->move == move && place->state != ARY_PLACE_HERE;
-	ary_places_release(places);
+	for (size_t i = 0; !is_known && (placement = ary_placements_at(placements, i)) != NULL; i++)
+		is_known = placement->move == move && placement->state != ARY_PLACEMENT_HERE;
+	ary_placements_release(placements);
 	return is_known;
 }
 
-enum ary_step ary_places_check_move(struct ary_call *call)
+enum ary_step ary_placement_check_move(struct ary_call *call)
 {
 	/* The writes of a move pass the checks that keep a copy equal to its source. */
-	if (ary_query_has(call, "move") && !ary_access_has_all(call, ARY_RIGHT_WRITE))
+	if (ary_query_has(call, "move") && !ary_access_has_all(call, ARY_PERMISSION_WRITE))
 		return ary_problem_respond(call, ary_access_problem(call),
 					   "move needs the right write without a prefix");
 	return ARY_STEP_GO_ON;
 }
 
-enum ary_step ary_places_read_move(struct ary_api *api, struct ary_call *call, uint64_t *out)
+enum ary_step ary_placement_read_move(struct ary_api *api, struct ary_call *call, uint64_t *out)
 {
 	if (!ary_query_has(call, "move"))
 		return ARY_STEP_GO_ON;
 	enum ary_step step = ary_query_number(call, "move", 1, ARY_SEQ_MAX, out);
 	/* A machine that is behind the others would not find all keys that a Reset must remove. */
 	if (step == ARY_STEP_GO_ON && !knows_move(ary_api_store(api), *out))
-		return ary_problem_respond(call, ARY_PROBLEM_PLACE_MOVES,
+		return ary_problem_respond(call, ARY_PROBLEM_KEY_MOVING,
 					   "move %llu is over, or has not come so far",
 					   (unsigned long long)*out);
 	return step;

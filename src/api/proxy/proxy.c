@@ -19,10 +19,10 @@
 
 enum {
 	/* Two stores pass a request to each other while its key changes hands. */
-	PASSES_MAX = 4,
-	PATIENCE_MS = 5000,
+	HOPS_MAX = 4,
+	TIMEOUT_MS = 5000,
 	/* The store that removes many keys says nothing until it has finished. */
-	REMOVAL_MS = 60000,
+	DELETE_TIMEOUT_MS = 60000,
 	FIELDS_BYTES = 512, /* of most requests */
 };
 
@@ -37,18 +37,18 @@ static const uint64_t own_fields =
 	ARY_FIELD_BIT(ARY_FIELD_X_FORWARDED_PREFIX) |
 	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PERMISSIONS);
 
-void ary_api_set_courier(struct ary_api *api, struct ary_courier *courier)
+void ary_api_set_upstream(struct ary_api *api, struct ary_upstream *upstream)
 {
-	api->courier = courier;
+	api->upstream = upstream;
 }
 
 /* ---- The request ---- */
 
 static void destroy(void *context)
 {
-	struct ary_outgoing *outgoing = context;
+	struct ary_upstream_request *outgoing = context;
 
-	outgoing->courier->destroy(outgoing);
+	outgoing->upstream->destroy(outgoing);
 }
 
 /* Appends TEXT with a terminator. */
@@ -66,17 +66,17 @@ static bool append_field(struct ary_buf *out, struct ary_bytes name, struct ary_
 }
 
 /* How often CALL was passed on already. */
-static uint64_t passes_of(const struct ary_call *call)
+static uint64_t hops_of(const struct ary_call *call)
 {
 	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_ARYAVARTH_PASSES);
-	uint64_t passes = 0;
+	uint64_t hops = 0;
 
-	return field == NULL || ary_parse_u64(*field, &passes) ? passes : PASSES_MAX;
+	return field == NULL || ary_parse_u64(*field, &hops) ? hops : HOPS_MAX;
 }
 
-bool ary_pass_on_fields(struct ary_call *call, uint64_t skipped, struct ary_buf *out)
+bool ary_proxy_request_fields(struct ary_call *call, uint64_t skipped, struct ary_buf *out)
 {
-	uint8_t passes[ARY_U64_DIGITS_MAX];
+	uint8_t hops[ARY_U64_DIGITS_MAX];
 	size_t size;
 	bool fits = ary_buf_reserve(out, FIELDS_BYTES) &&
 		    append_field(out, ary_bytes_of("X-Request-Id"), ary_request_id(call));
@@ -89,10 +89,10 @@ bool ary_pass_on_fields(struct ary_call *call, uint64_t skipped, struct ary_buf 
 			fits = append_field(out, field->name, field->value);
 	}
 	/* Without the last line, libcurl waits for the permission to send a long body. */
-	size = ary_format_u64(passes_of(call) + 1, passes);
+	size = ary_format_u64(hops_of(call) + 1, hops);
 	return fits && ary_proxy_access_append(call, out) &&
 	       append_field(out, ary_bytes_of("Aryavarth-Passes"),
-			    (struct ary_bytes){passes, size}) &&
+			    (struct ary_bytes){hops, size}) &&
 	       append_text(out, ary_bytes_of("Expect:"));
 }
 
@@ -105,14 +105,14 @@ static struct ary_bytes path_of(struct ary_bytes url)
 	return url;
 }
 
-bool ary_pass_on_address(struct ary_outgoing *outgoing, const struct ary_place *place,
-			 struct ary_bytes target)
+bool ary_proxy_address(struct ary_upstream_request *outgoing, const struct ary_placement *placement,
+		       struct ary_bytes target)
 {
-	struct ary_bytes path = path_of(place->at);
+	struct ary_bytes path = path_of(placement->at);
 
 	outgoing->is_last = true;
-	outgoing->patience_ms = PATIENCE_MS;
-	return append_text(&outgoing->url, place->at) &&
+	outgoing->timeout_ms = TIMEOUT_MS;
+	return append_text(&outgoing->url, placement->at) &&
 	       ary_buf_reserve(&outgoing->target, path.size + target.size + 2) &&
 	       ary_buf_append(&outgoing->target, ary_bytes_of(path.size > 0 ? "/" : "")) &&
 	       ary_buf_append(&outgoing->target, path) && append_text(&outgoing->target, target);
@@ -130,20 +130,20 @@ static struct ary_bytes target_of(const struct ary_call *call)
 	return ary_bytes_skip(raw, (size_t)(target.path.data - raw.data));
 }
 
-/* As ary_pass_on_address, for the target of CALL. */
-static bool address(const struct ary_call *call, const struct ary_place *place,
-		    struct ary_outgoing *outgoing)
+/* As ary_proxy_address, for the target of CALL. */
+static bool address(const struct ary_call *call, const struct ary_placement *placement,
+		    struct ary_upstream_request *outgoing)
 {
 	struct ary_buf target = {0};
 	struct ary_bytes query;
 	bool fits;
 
 	if (!ary_proxy_access_is_limited(call))
-		return ary_pass_on_address(outgoing, place, target_of(call));
+		return ary_proxy_address(outgoing, placement, target_of(call));
 	fits = ary_buf_append(&target, ary_bytes_cut(target_of(call), '?', &query)) &&
 	       ary_buf_append(&target, ary_bytes_of("?" ARY_PROXY_LIMITED)) &&
 	       ary_buf_append(&target, call->query) &&
-	       ary_pass_on_address(outgoing, place, ary_buf_view(&target));
+	       ary_proxy_address(outgoing, placement, ary_buf_view(&target));
 	ary_buf_release(&target);
 	return fits;
 }
@@ -158,9 +158,10 @@ static bool has_dot_segment(const struct ary_call *call)
 						: ary_bytes_cut(target_of(call), '?', &query));
 }
 
-/* As ary_pass_on_fields, for OUTGOING. Also tells the owner the path of its URL, as a gateway in
- * front of it may do, so that the paths in the reply begin with it in either case. */
-static bool append_fields(struct ary_call *call, uint64_t skipped, struct ary_outgoing *outgoing)
+/* As ary_proxy_request_fields, for OUTGOING. Also tells the owner the path of its URL, as a gateway
+ * in front of it may do, so that the paths in the reply begin with it in either case. */
+static bool append_fields(struct ary_call *call, uint64_t skipped,
+			  struct ary_upstream_request *outgoing)
 {
 	struct ary_bytes path = path_of(ary_bytes_of((const char *)outgoing->url.data));
 	struct ary_buf *out = &outgoing->fields;
@@ -168,7 +169,7 @@ static bool append_fields(struct ary_call *call, uint64_t skipped, struct ary_ou
 	if (path.size > 0 &&
 	    !(ary_buf_append(out, ary_bytes_of("X-Forwarded-Prefix: /")) && append_text(out, path)))
 		return false;
-	return ary_pass_on_fields(call, skipped, out);
+	return ary_proxy_request_fields(call, skipped, out);
 }
 
 static bool is_read(const struct ary_call *call)
@@ -176,35 +177,35 @@ static bool is_read(const struct ary_call *call)
 	return call->method == ARY_GET || call->method == ARY_HEAD;
 }
 
-static void set_patience(const struct ary_call *call, struct ary_outgoing *outgoing)
+static void set_timeouts(const struct ary_call *call, struct ary_upstream_request *outgoing)
 {
 	uint64_t wait_ms = ary_call_has(call, ARY_FIELD_PREFER) ? ary_prefer_wait_ms(call) : 0;
 	bool removes_many = call->method == ARY_DELETE && !call->route->has_key;
 
-	outgoing->patience_ms = removes_many ? REMOVAL_MS : PATIENCE_MS + wait_ms;
-	outgoing->is_endless = is_read(call) && (wait_ms > 0 || ary_changes_are_meant(call));
+	outgoing->timeout_ms = removes_many ? DELETE_TIMEOUT_MS : TIMEOUT_MS + wait_ms;
+	outgoing->is_endless = is_read(call) && (wait_ms > 0 || ary_route_is_changes(call));
 	outgoing->client_fd = is_read(call) && wait_ms > 0 ? call->client_fd : 0;
 }
 
-/* Makes the request that passes CALL on to PLACE. */
+/* Makes the request that passes CALL on to PLACEMENT. */
 static enum ary_step compose(struct ary_api *api, struct ary_call *call,
-			     const struct ary_place *place)
+			     const struct ary_placement *placement)
 {
 	const struct ary_request *request = &call->request;
-	struct ary_outgoing *outgoing;
+	struct ary_upstream_request *outgoing;
 
-	if (passes_of(call) >= PASSES_MAX)
-		return ary_problem_respond(call, ARY_PROBLEM_PLACE_MOVES,
-					   "the request was passed on %d times", PASSES_MAX);
+	if (hops_of(call) >= HOPS_MAX)
+		return ary_problem_respond(call, ARY_PROBLEM_KEY_MOVING,
+					   "the request was passed on %d times", HOPS_MAX);
 	if (has_dot_segment(call))
 		return ary_problem_respond(call, ARY_PROBLEM_DOT_SEGMENT,
 					   "the key has a part that is '.' or '..'");
-	outgoing = api->courier->create(api->courier);
+	outgoing = api->upstream->create(api->upstream);
 	if (outgoing == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = outgoing;
-	call->end_work = destroy;
-	if (!address(call, place, outgoing) || !append_fields(call, 0, outgoing))
+	call->free_work = destroy;
+	if (!address(call, placement, outgoing) || !append_fields(call, 0, outgoing))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	outgoing->method = call->method;
 	/* The empty chunked body of a read stays here: libcurl cannot retry with it. */
@@ -212,124 +213,126 @@ static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 			     (request->has_body || call->method != ARY_DELETE);
 	outgoing->body_bytes = request->has_length ? request->length : ARY_LENGTH_UNKNOWN;
 	outgoing->is_last = false;
-	set_patience(call, outgoing);
+	set_timeouts(call, outgoing);
 	return ARY_STEP_GO_ON;
 }
 
 /* ---- Where the keys live ---- */
 
-static const struct ary_action pass_on_action;
+static const struct ary_action proxy_action;
 
-enum ary_step ary_pass_on_to(struct ary_api *api, struct ary_call *call,
-			     const struct ary_place *place)
+enum ary_step ary_proxy_to(struct ary_api *api, struct ary_call *call,
+			   const struct ary_placement *placement)
 {
 	enum ary_step step;
 
-	if (place->state == ARY_PLACE_HERE)
+	if (placement->state == ARY_PLACEMENT_HERE)
 		return ARY_STEP_GO_ON;
-	if (place->state == ARY_PLACE_UNKNOWN)
-		return ary_problem_respond(call, ARY_PROBLEM_PLACE_UNKNOWN, "%s", "");
-	step = compose(api, call, place);
+	if (placement->state == ARY_PLACEMENT_UNKNOWN)
+		return ary_problem_respond(call, ARY_PROBLEM_PLACEMENT_UNKNOWN, "%s", "");
+	step = compose(api, call, placement);
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	call->proxied_action = call->action;
-	call->action = &pass_on_action;
-	call->piece_bytes = ARY_PIECE_PARTS * ary_upload_part_bytes(ary_api_store(api));
+	call->action = &proxy_action;
+	call->chunk_bytes = ARY_CHUNK_PARTS * ary_upload_part_bytes(ary_api_store(api));
 	return ARY_STEP_GO_ON;
 }
 
-enum ary_step ary_pass_on_key(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_proxy_key(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_places *places;
+	struct ary_placements *placements;
 	enum ary_step step;
 
 	if (call->route == NULL || !call->route->needs_store || call->method == ARY_OPTIONS)
 		return ARY_STEP_GO_ON;
-	if (!ary_places_exist(ary_api_store(api)))
+	if (!ary_placements_exist(ary_api_store(api)))
 		return !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES)
 			       ? ARY_STEP_GO_ON
-			       : ary_problem_respond(call, ARY_PROBLEM_PLACE_UNKNOWN,
+			       : ary_problem_respond(call, ARY_PROBLEM_PLACEMENT_UNKNOWN,
 						     "another store has passed this on, but this "
 						     "one has no places; was its disk lost?");
-	if (call->tail.size == 0)
+	if (call->key.size == 0)
 		return ARY_STEP_GO_ON;
-	places = ary_places_hold(ary_api_store(api));
-	step = ary_pass_on_to(api, call, ary_places_find(places, call->tail));
-	ary_places_release(places);
+	placements = ary_placements_hold(ary_api_store(api));
+	step = ary_proxy_to(api, call, ary_placements_find(placements, call->key));
+	ary_placements_release(placements);
 	return step;
 }
 
-/* What a message calls the keys of PLACE. */
-static struct ary_bytes name_of(const struct ary_place *place)
+/* What a message calls the keys of PLACEMENT. */
+static struct ary_bytes name_of(const struct ary_placement *placement)
 {
-	return place->prefix.size > 0 ? place->prefix : ary_bytes_of("every other key");
+	return placement->prefix.size > 0 ? placement->prefix : ary_bytes_of("every other key");
 }
 
-bool ary_pass_on_is_own(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
+bool ary_proxy_is_local(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
 			struct ary_error *err)
 {
-	struct ary_places *places;
-	const struct ary_place *place;
+	struct ary_placements *placements;
+	const struct ary_placement *placement;
 
-	if (!ary_places_exist(ary_api_store(api)) || ary_query_has(call, "move"))
+	if (!ary_placements_exist(ary_api_store(api)) || ary_query_has(call, "move"))
 		return true;
-	places = ary_places_hold(ary_api_store(api));
-	place = ary_places_find(places, key);
+	placements = ary_placements_hold(ary_api_store(api));
+	placement = ary_placements_find(placements, key);
 	/* The store itself says that it does not know. */
-	bool is_own = place->at.size == 0;
-	if (!is_own)
-		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)name_of(place).size,
-			       (const char *)name_of(place).data, (int)place->at.size,
-			       (const char *)place->at.data);
-	ary_places_release(places);
-	return is_own;
+	bool is_local = placement->at.size == 0;
+	if (!is_local)
+		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)name_of(placement).size,
+			       (const char *)name_of(placement).data, (int)placement->at.size,
+			       (const char *)placement->at.data);
+	ary_placements_release(placements);
+	return is_local;
 }
 
-enum ary_step ary_pass_on_refuse(struct ary_call *call, const struct ary_places *places,
-				 struct ary_bytes prefix)
+enum ary_step ary_proxy_refuse_cross_shard(struct ary_call *call,
+					   const struct ary_placements *placements,
+					   struct ary_bytes prefix)
 {
 	struct ary_buf text = {0};
-	const struct ary_place *place;
+	const struct ary_placement *placement;
 	enum ary_step step;
 	bool fits = true;
 
-	for (size_t i = 0; fits && (place = ary_places_at(places, i)) != NULL; i++)
-		if (place->at.size > 0 && (ary_bytes_start_with(place->prefix, prefix) ||
-					   place == ary_places_find(places, prefix)))
-			fits = ary_buf_printf(&text, "%s%.*s lives at %.*s",
-					      text.size > 0 ? ", " : "", (int)name_of(place).size,
-					      (const char *)name_of(place).data,
-					      (int)place->at.size, (const char *)place->at.data);
+	for (size_t i = 0; fits && (placement = ary_placements_at(placements, i)) != NULL; i++)
+		if (placement->at.size > 0 &&
+		    (ary_bytes_start_with(placement->prefix, prefix) ||
+		     placement == ary_placements_find(placements, prefix)))
+			fits = ary_buf_printf(
+				&text, "%s%.*s lives at %.*s", text.size > 0 ? ", " : "",
+				(int)name_of(placement).size, (const char *)name_of(placement).data,
+				(int)placement->at.size, (const char *)placement->at.data);
 	fits = fits && ary_buf_append_nul(&text);
-	step = fits ? ary_problem_respond_text(call, ARY_PROBLEM_LIVES_ELSEWHERE,
+	step = fits ? ary_problem_respond_text(call, ARY_PROBLEM_CROSS_SHARD,
 					       (const char *)text.data)
 		    : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	ary_buf_release(&text);
 	return step;
 }
 
-enum ary_step ary_pass_on_prefix(struct ary_api *api, struct ary_call *call,
-				 struct ary_bytes prefix)
+enum ary_step ary_proxy_prefix(struct ary_api *api, struct ary_call *call, struct ary_bytes prefix)
 {
-	struct ary_places *places = ary_places_hold(ary_api_store(api));
+	struct ary_placements *placements = ary_placements_hold(ary_api_store(api));
 	enum ary_step step = ARY_STEP_GO_ON;
 
-	if (ary_places_are_together(places, prefix))
-		step = ary_pass_on_to(api, call, ary_places_find(places, prefix));
+	if (ary_placements_have_one_owner(placements, prefix))
+		step = ary_proxy_to(api, call, ary_placements_find(placements, prefix));
 	else if (call->method == ARY_DELETE)
-		step = ary_pass_on_refuse(call, places, prefix);
-	ary_places_release(places);
+		step = ary_proxy_refuse_cross_shard(call, placements, prefix);
+	ary_placements_release(placements);
 	return step;
 }
 
-bool ary_pass_on_has(const struct ary_call *call)
+bool ary_proxy_is_active(const struct ary_call *call)
 {
-	return call->action == &pass_on_action;
+	return call->action == &proxy_action;
 }
 
 /* ---- The reply ---- */
 
-struct ary_bytes ary_pass_on_field(const struct ary_outgoing *outgoing, const char *name)
+struct ary_bytes ary_proxy_reply_field(const struct ary_upstream_request *outgoing,
+				       const char *name)
 {
 	struct ary_bytes head = ary_buf_view(&outgoing->head), value;
 
@@ -343,23 +346,23 @@ struct ary_bytes ary_pass_on_field(const struct ary_outgoing *outgoing, const ch
 /* Lets the courier fetch the next part of the body. */
 static void prepare(void *context, void (*wake)(void *wake_context), void *wake_context)
 {
-	struct ary_outgoing *outgoing = context;
+	struct ary_upstream_request *outgoing = context;
 
 	outgoing->body.size = 0;
 	outgoing->wake = wake;
 	outgoing->wake_context = wake_context;
-	if (outgoing->is_over)
+	if (outgoing->is_done)
 		wake(wake_context);
 	else
-		outgoing->courier->carry(outgoing);
+		outgoing->upstream->submit(outgoing);
 }
 
 static bool take_part(void *context, struct ary_buf *out, bool *is_end_out)
 {
-	struct ary_outgoing *outgoing = context;
+	struct ary_upstream_request *outgoing = context;
 	struct ary_buf before = *out;
 
-	if (ary_permit_is_over(outgoing->permit))
+	if (ary_grant_is_revoked(outgoing->grant))
 		return false;
 	if (outgoing->error.status != ARY_OK) {
 		if (outgoing->error.status != ARY_CANCELLED)
@@ -368,12 +371,12 @@ static bool take_part(void *context, struct ary_buf *out, bool *is_end_out)
 	}
 	*out = outgoing->body;
 	outgoing->body = before;
-	*is_end_out = outgoing->is_over;
+	*is_end_out = outgoing->is_done;
 	return true;
 }
 
 /* Makes the body of the reply that of RESPONSE. What has not come yet follows in parts. */
-static void set_body(struct ary_call *call, struct ary_outgoing *outgoing, uint64_t length)
+static void set_body(struct ary_call *call, struct ary_upstream_request *outgoing, uint64_t length)
 {
 	struct ary_response *response = &call->response;
 	bool has_length = length != ARY_LENGTH_UNKNOWN;
@@ -381,30 +384,31 @@ static void set_body(struct ary_call *call, struct ary_outgoing *outgoing, uint6
 	response->owned = outgoing->body;
 	response->body = ary_buf_view(&response->owned);
 	outgoing->body = (struct ary_buf){0};
-	if (outgoing->is_over && call->method != ARY_HEAD && response->status != 304)
+	if (outgoing->is_done && call->method != ARY_HEAD && response->status != 304)
 		return;
 	response->body.size = has_length ? (size_t)length : ARY_BODY_SIZE_UNKNOWN;
-	if (outgoing->is_over) {
+	if (outgoing->is_done) {
 		/* The HTTP library sends the last chunk of a body that HEAD has not. */
 		response->close = !has_length;
 		return;
 	}
 	/* Other replies end by themselves, and a client that has only stopped sending reads on. */
-	if (!ary_changes_are_meant(call))
+	if (!ary_route_is_changes(call))
 		outgoing->client_fd = 0;
 	else if (call->changes.follows)
 		outgoing->client_fd = call->client_fd;
-	if (is_read(call) && call->proxied_action->reach == ARY_REACH_SHOWN)
-		outgoing->permit = call->permit;
+	if (is_read(call) && call->proxied_action->scope == ARY_SCOPE_FILTERED)
+		outgoing->grant = call->grant;
 	response->source = (struct ary_body_source){.next = take_part,
-						    .end = destroy,
+						    .destroy = destroy,
 						    .context = outgoing,
 						    .prepare = prepare};
 	call->work = NULL;
 }
 
 /* Whether the owner has refused ARY_PROXY_LIMITED. This store has checked the other parameters. */
-static bool has_refused_limit(const struct ary_call *call, const struct ary_outgoing *outgoing)
+static bool has_refused_limit(const struct ary_call *call,
+			      const struct ary_upstream_request *outgoing)
 {
 	static const char type[] = "/problems/unknown-parameter";
 
@@ -413,7 +417,7 @@ static bool has_refused_limit(const struct ary_call *call, const struct ary_outg
 	       ary_proxy_access_is_limited(call);
 }
 
-static void respond(struct ary_call *call, struct ary_outgoing *outgoing)
+static void respond(struct ary_call *call, struct ary_upstream_request *outgoing)
 {
 	struct ary_response *response = &call->response;
 	uint64_t length = ARY_LENGTH_UNKNOWN;
@@ -432,11 +436,11 @@ static void respond(struct ary_call *call, struct ary_outgoing *outgoing)
 			       "%s: the reply has status %u, but too many headers", url,
 			       outgoing->status);
 	if (err.status == ARY_IO) {
-		(void)ary_problem_respond(call, ARY_PROBLEM_PLACE_UNREACHABLE, "%s", err.text);
+		(void)ary_problem_respond(call, ARY_PROBLEM_SHARD_UNREACHABLE, "%s", err.text);
 	} else if (err.status != ARY_OK) {
 		(void)ary_problem_respond_status(call, err.status, &err);
 	} else {
-		call->is_passed_on = true;
+		call->is_proxied = true;
 		response->status = outgoing->status;
 		set_body(call, outgoing, length);
 	}
@@ -446,18 +450,18 @@ static void respond(struct ary_call *call, struct ary_outgoing *outgoing)
 
 static enum ary_step begin_chunk(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_outgoing *outgoing = call->work;
+	struct ary_upstream_request *outgoing = call->work;
 
 	(void)api;
-	outgoing->piece = ary_buf_view(&call->body);
+	outgoing->chunk = ary_buf_view(&call->body);
 	return ARY_STEP_PARK;
 }
 
 static enum ary_step finish_chunk(struct ary_call *call)
 {
-	struct ary_outgoing *outgoing = call->work;
+	struct ary_upstream_request *outgoing = call->work;
 
-	if (outgoing->is_over) {
+	if (outgoing->is_done) {
 		respond(call, outgoing);
 		return ARY_STEP_RESPOND;
 	}
@@ -467,7 +471,7 @@ static enum ary_step finish_chunk(struct ary_call *call)
 
 static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_outgoing *outgoing = call->work;
+	struct ary_upstream_request *outgoing = call->work;
 
 	outgoing->is_last = true;
 	/* If pieces came before this one, the courier does not look at the size any more. */
@@ -478,20 +482,20 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 
 static void launch(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_outgoing *outgoing = call->work;
+	struct ary_upstream_request *outgoing = call->work;
 
 	(void)api;
 	outgoing->wake = ary_call_wake;
 	outgoing->wake_context = call;
-	outgoing->courier->carry(outgoing);
+	outgoing->upstream->submit(outgoing);
 }
 
 /* The client of a long poll has stopped sending. It may still read, so as for a key of this store,
  * the wait is over and the reply says what there is now. Prepares that request. */
-static void ask_without_wait(struct ary_call *call)
+static void retry_without_wait(struct ary_call *call)
 {
-	struct ary_outgoing *before = call->work;
-	struct ary_outgoing *outgoing = before->courier->create(before->courier);
+	struct ary_upstream_request *before = call->work;
+	struct ary_upstream_request *outgoing = before->upstream->create(before->upstream);
 
 	if (outgoing == NULL) {
 		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
@@ -499,7 +503,7 @@ static void ask_without_wait(struct ary_call *call)
 	}
 	call->work = outgoing;
 	outgoing->method = call->method;
-	outgoing->patience_ms = PATIENCE_MS;
+	outgoing->timeout_ms = TIMEOUT_MS;
 	outgoing->is_endless = true;
 	outgoing->is_last = true;
 	if (!ary_buf_append(&outgoing->url, ary_buf_view(&before->url)) ||
@@ -515,11 +519,11 @@ static bool may_read(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_error err;
 
-	if (!ary_permit_is_over(call->permit))
+	if (!ary_grant_is_revoked(call->grant))
 		return true;
-	if (ary_access_renew(api, call) != ARY_STEP_GO_ON)
+	if (ary_access_recheck(api, call) != ARY_STEP_GO_ON)
 		return false;
-	if (call->proxied_action->reach != ARY_REACH_SHOWN)
+	if (call->proxied_action->scope != ARY_SCOPE_FILTERED)
 		return true;
 	(void)ary_fail(&err, ARY_BUSY, "the permissions of the caller have just changed");
 	(void)ary_problem_respond_status(call, ARY_BUSY, &err);
@@ -528,18 +532,18 @@ static bool may_read(struct ary_api *api, struct ary_call *call)
 
 static void finish(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_outgoing *outgoing = call->work;
+	struct ary_upstream_request *outgoing = call->work;
 
 	if (is_read(call) && !may_read(api, call))
 		return;
 	if (outgoing->error.status == ARY_CANCELLED)
-		ask_without_wait(call);
+		retry_without_wait(call);
 	else
 		respond(call, outgoing);
 }
 
 /* The permission is that of `proxied_action`. */
-static const struct ary_action pass_on_action = {
+static const struct ary_action proxy_action = {
 	.takes_body = true,
 	.begin_chunk = begin_chunk,
 	.finish_chunk = finish_chunk,

@@ -121,8 +121,8 @@ static void add_path(struct ary_call *call, const char *name, struct ary_bytes v
 		     struct ary_bytes owner_path)
 {
 	struct ary_response *response = &call->response;
-	struct ary_bytes lead = {value.data, ary_bytes_start_with(value, ary_bytes_of("<"))};
-	struct ary_bytes path = ary_bytes_skip(value, lead.size);
+	struct ary_bytes bracket = {value.data, ary_bytes_start_with(value, ary_bytes_of("<"))};
+	struct ary_bytes path = ary_bytes_skip(value, bracket.size);
 
 	if (!ary_bytes_start_with(path, ary_bytes_of("/"))) {
 		ary_response_plain(response, name, value);
@@ -133,13 +133,13 @@ static void add_path(struct ary_call *call, const char *name, struct ary_bytes v
 	    path.data[owner_path.size + 1] == '/')
 		path = ary_bytes_skip(path, owner_path.size + 1);
 	ary_response_begin_field(response, name);
-	ary_response_end_field(response, ary_buf_append(&response->text, lead) &&
+	ary_response_end_field(response, ary_buf_append(&response->text, bracket) &&
 						 ary_buf_append(&response->text,
 								ary_forwarded_prefix(call)) &&
 						 ary_buf_append(&response->text, path));
 }
 
-bool ary_proxy_headers_copy(struct ary_call *call, const struct ary_outgoing *outgoing,
+bool ary_proxy_headers_copy(struct ary_call *call, const struct ary_upstream_request *outgoing,
 			    struct ary_bytes owner_path, uint64_t *length)
 {
 	struct ary_response *response = &call->response;

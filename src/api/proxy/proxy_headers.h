@@ -16,7 +16,7 @@ bool ary_proxy_headers_is_hop(const struct ary_call *call, const struct ary_fiel
  * the owner's URL, without a slash at either end. *LENGTH is set to the Content-Length, if there is
  * one. False: there are too many headers, or memory ran out. */
 ARY_MUST_CHECK bool ary_proxy_headers_copy(struct ary_call *call,
-					   const struct ary_outgoing *outgoing,
+					   const struct ary_upstream_request *outgoing,
 					   struct ary_bytes owner_path, uint64_t *length);
 
 #endif

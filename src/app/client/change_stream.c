@@ -21,7 +21,7 @@ void ary_change_stream_close(struct ary_change_stream *changes)
 {
 	ary_transfer_release(&changes->transfer);
 	ary_buf_release(&changes->path);
-	ary_buf_release(&changes->rest);
+	ary_buf_release(&changes->pending);
 	ary_endpoint_close(&changes->server);
 }
 
@@ -30,8 +30,8 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 	bool made;
 
 	out->size = 0;
-	if (query->past != NULL)
-		made = ary_buf_printf(out, "/changes?%s=", query->past) &&
+	if (query->history_param != NULL)
+		made = ary_buf_printf(out, "/changes?%s=", query->history_param) &&
 		       ary_percent_encode(query->when, out);
 	else if (query->after == ARY_CHANGE_NOW)
 		made = ary_buf_append(out, ary_bytes_of("/changes?after=now"));
@@ -40,7 +40,7 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 	return made &&
 	       (query->prefix.size == 0 || (ary_buf_append(out, ary_bytes_of("&prefix=")) &&
 					    ary_percent_encode(query->prefix, out))) &&
-	       (query->store == 0 || ary_buf_printf(out, "&store=%" PRIu64, query->store)) &&
+	       (query->store_id == 0 || ary_buf_printf(out, "&store=%" PRIu64, query->store_id)) &&
 	       (!query->follow || ary_buf_append(out, ary_bytes_of("&follow"))) &&
 	       ary_buf_append_nul(out);
 }
@@ -53,7 +53,7 @@ static bool is_mark(struct ary_bytes line)
 	return line.size < 200 && memmem(line.data, line.size, text, strlen(text)) != NULL;
 }
 
-static bool take_line(struct ary_change_stream *changes, struct ary_bytes line)
+static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line)
 {
 	static const char partial[] = ",\"partial\":true";
 	static const char elsewhere[] = ",\"elsewhere\":true";
@@ -64,7 +64,7 @@ static bool take_line(struct ary_change_stream *changes, struct ary_bytes line)
 	/* Every line of a log has a checksum at its end. So has every one of this reply, and hardly
 	 * any of other servers. Of a reply about the past, only the Mark has one. */
 	if (changes->lines == 0 && !ary_record_intact(line) &&
-	    !(changes->is_past && ary_bytes_start_with(line, ary_bytes_of("{\"cmd\":")))) {
+	    !(changes->is_history && ary_bytes_start_with(line, ary_bytes_of("{\"cmd\":")))) {
 		changes->stopped = ARY_CORRUPT;
 		return false;
 	}
@@ -80,17 +80,17 @@ static bool take_line(struct ary_change_stream *changes, struct ary_bytes line)
 }
 
 /* Keeps the beginning of a line. */
-static bool keep(struct ary_change_stream *changes, struct ary_bytes bytes)
+static bool add_pending(struct ary_change_stream *changes, struct ary_bytes bytes)
 {
-	if (bytes.size > ARY_RECORD_LINE_BYTES_MAX - changes->rest.size)
+	if (bytes.size > ARY_RECORD_LINE_BYTES_MAX - changes->pending.size)
 		changes->stopped = ARY_CORRUPT;
-	else if (!ary_buf_append(&changes->rest, bytes))
+	else if (!ary_buf_append(&changes->pending, bytes))
 		changes->stopped = ARY_NO_MEMORY;
 	return changes->stopped == ARY_OK;
 }
 
 /* Cuts the reply into lines. */
-static bool take_piece(void *context, struct ary_bytes bytes)
+static bool handle_chunk(void *context, struct ary_bytes bytes)
 {
 	struct ary_change_stream *changes = context;
 	bool wanted = true;
@@ -101,13 +101,13 @@ static bool take_piece(void *context, struct ary_bytes bytes)
 
 		if (end != NULL)
 			line.size = (size_t)(end - bytes.data) + 1;
-		if (end == NULL || changes->rest.size > 0)
-			wanted = keep(changes, line);
-		if (wanted && end != NULL && changes->rest.size > 0) {
-			wanted = take_line(changes, ary_buf_view(&changes->rest));
-			changes->rest.size = 0;
+		if (end == NULL || changes->pending.size > 0)
+			wanted = add_pending(changes, line);
+		if (wanted && end != NULL && changes->pending.size > 0) {
+			wanted = handle_line(changes, ary_buf_view(&changes->pending));
+			changes->pending.size = 0;
 		} else if (wanted && end != NULL) {
-			wanted = take_line(changes, line);
+			wanted = handle_line(changes, line);
 		}
 		bytes.data += line.size;
 		bytes.size -= line.size;
@@ -115,18 +115,18 @@ static bool take_piece(void *context, struct ary_bytes bytes)
 	return wanted;
 }
 
-static bool is_over(void *context)
+static bool should_stop(void *context)
 {
 	struct ary_change_stream *changes = context;
 
-	if (changes->is_over == NULL || !changes->is_over())
+	if (changes->should_stop == NULL || !changes->should_stop())
 		return false;
 	changes->stopped = ARY_CANCELLED;
 	return true;
 }
 
 /* Why this side has ended the reply. */
-static enum ary_status explain(const struct ary_change_stream *changes, struct ary_error *err)
+static enum ary_status stop_error(const struct ary_change_stream *changes, struct ary_error *err)
 {
 	switch (changes->stopped) {
 	case ARY_CORRUPT:
@@ -146,34 +146,34 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
 		.fields = {"Accept: application/x-ndjson"},
-		.sink = take_piece,
+		.sink = handle_chunk,
 		.sink_context = changes,
-		.is_over = is_over,
+		.should_stop = should_stop,
 	};
 	enum ary_status status;
 
 	if (!make_path(query, &changes->path))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for an HTTP request");
 	request.path = (const char *)changes->path.data;
-	changes->rest.size = 0;
+	changes->pending.size = 0;
 	changes->lines = 0;
 	changes->complete = false;
 	changes->stopped = ARY_OK;
 	changes->visit = visit;
 	changes->context = context;
-	changes->is_over = query->is_over;
-	changes->is_past = query->past != NULL;
+	changes->should_stop = query->should_stop;
+	changes->is_history = query->history_param != NULL;
 	status = ary_transfer_run(&changes->transfer, &changes->server, &request, err);
 	if (changes->stopped != ARY_OK)
-		return explain(changes, err);
+		return stop_error(changes, err);
 	if (status != ARY_OK)
-		ary_transfer_blame(&changes->transfer, err);
+		ary_transfer_note_foreign(&changes->transfer, err);
 	/* Version 0.1.0 has no changes. */
 	if (status == ARY_UNSUPPORTED)
 		return ary_fail(err, status, "%s; the server is older than this command",
 				err->text);
 	/* A proxy may hide that the server has broken off its reply. */
-	if (status == ARY_OK && (!changes->complete || changes->rest.size > 0))
+	if (status == ARY_OK && (!changes->complete || changes->pending.size > 0))
 		return ary_fail(err, changes->lines > 0 ? ARY_IO : ARY_CORRUPT,
 				"%.100s: the reply broke off", changes->server.url.base);
 	return status;

@@ -23,13 +23,14 @@ typedef bool (*ary_change_visit)(void *context, struct ary_bytes line);
 struct ary_change_query {
 	struct ary_bytes prefix; /* borrowed */
 	uint64_t after;		 /* number of the last change that is known; 0: all; or NOW */
-	uint64_t store;		 /* number of the store that it is from; 0: any */
+	uint64_t store_id;	 /* number of the store that it is from; 0: any */
 	bool follow;		 /* the reply has no end */
-	bool (*is_over)(void);	 /* called about once a second: whether no more are wanted; may be
-				  * NULL */
-	const char *past;	 /* `undo` or `at`: asks for lines about the moment `when` instead;
-				  * only `prefix` counts then. NULL: for changes */
-	struct ary_bytes when;	 /* borrowed */
+	/* called about once a second: whether no more are wanted; may be NULL */
+	bool (*should_stop)(void);
+	/* `undo` or `at`: asks for lines about the moment `when` instead; only `prefix` counts
+	 * then. NULL: for changes */
+	const char *history_param;
+	struct ary_bytes when; /* borrowed */
 };
 
 /* A server and a connection to it. The caller allocates this and does not move it. */
@@ -38,11 +39,11 @@ struct ary_change_stream {
 	struct ary_transfer transfer;
 	/* Private. */
 	struct ary_buf path;
-	struct ary_buf rest; /* the beginning of a line whose end has not arrived */
+	struct ary_buf pending; /* the beginning of a line whose end has not arrived */
 	ary_change_visit visit;
 	void *context;
-	bool (*is_over)(void);
-	bool is_past;		 /* the query is about the past */
+	bool (*should_stop)(void);
+	bool is_history;	 /* the query is about the past */
 	uint64_t lines;		 /* of this reply */
 	bool complete;		 /* the last line was a Mark */
 	bool is_partial;	 /* it said that some keys are missing */

@@ -12,26 +12,26 @@ enum {
 	/* More lines wait in memory than one piece of a reply has. */
 	BUFFER_BYTES_MAX = 4 * 1024 * 1024,
 	/* A server takes a client for dead that sends nothing for much longer. */
-	PAUSE_MS = 5000,
+	KEEP_ALIVE_MS = 5000,
 };
 
 /* What the two threads share. `lock` guards the fields after it. */
-struct conduit {
+struct pipeline {
 	struct ary_copy *copy;
 	struct ary_change_stream changes; /* the reader's own */
 	struct ary_mutex lock;
-	struct ary_cond moved;
+	struct ary_cond changed;
 	struct ary_buf lines;
-	size_t given;	      /* so many bytes of `lines` were sent */
-	bool is_read;	      /* no more lines come */
-	bool is_over;	      /* no more lines are wanted */
+	size_t sent_bytes;    /* so many bytes of `lines` were sent */
+	bool is_eof;	      /* no more lines come */
+	bool is_cancelled;    /* no more lines are wanted */
 	struct ary_error err; /* of the reader; OK: all lines are there */
 };
 
 /* ---- The thread that reads ---- */
 
 /* Notes what LINE says. The last line is a Mark, and has the seq up to which the copy goes. */
-static void note_line(struct ary_copy *copy, struct ary_bytes line)
+static void track_line(struct ary_copy *copy, struct ary_bytes line)
 {
 	static const char start[] = "{\"seq\":";
 	static const char set[] = ",\"cmd\":\"Set\",";
@@ -45,124 +45,124 @@ static void note_line(struct ary_copy *copy, struct ary_bytes line)
 	copy->sets += memmem(line.data, head, set, strlen(set)) != NULL;
 }
 
-static bool take_line(void *context, struct ary_bytes line)
+static bool enqueue_line(void *context, struct ary_bytes line)
 {
-	struct conduit *conduit = context;
-	bool is_kept;
+	struct pipeline *pipeline = context;
+	bool is_queued;
 
-	note_line(conduit->copy, line);
-	ary_mutex_lock(&conduit->lock);
-	while (conduit->lines.size >= BUFFER_BYTES_MAX && !conduit->is_over)
-		ary_cond_wait(&conduit->moved, &conduit->lock);
-	is_kept = !conduit->is_over && ary_buf_append(&conduit->lines, line);
-	ary_cond_signal(&conduit->moved);
-	ary_mutex_unlock(&conduit->lock);
-	return is_kept;
+	track_line(pipeline->copy, line);
+	ary_mutex_lock(&pipeline->lock);
+	while (pipeline->lines.size >= BUFFER_BYTES_MAX && !pipeline->is_cancelled)
+		ary_cond_wait(&pipeline->changed, &pipeline->lock);
+	is_queued = !pipeline->is_cancelled && ary_buf_append(&pipeline->lines, line);
+	ary_cond_signal(&pipeline->changed);
+	ary_mutex_unlock(&pipeline->lock);
+	return is_queued;
 }
 
 static void read_changes(void *context)
 {
-	struct conduit *conduit = context;
+	struct pipeline *pipeline = context;
 	const struct ary_change_query query = {
-		.prefix = conduit->copy->prefix,
-		.after = conduit->copy->after,
+		.prefix = pipeline->copy->prefix,
+		.after = pipeline->copy->after,
 	};
 	struct ary_error err = {.status = ARY_OK};
 	enum ary_status status =
-		ary_change_stream_get(&conduit->changes, &query, take_line, conduit, &err);
+		ary_change_stream_get(&pipeline->changes, &query, enqueue_line, pipeline, &err);
 
-	if (status == ARY_OK && conduit->changes.is_partial)
+	if (status == ARY_OK && pipeline->changes.is_partial)
 		status = ary_fail(&err, ARY_DENIED,
 				  "%.100s: the token may not read all of these keys",
-				  conduit->copy->from->url.base);
+				  pipeline->copy->from->url.base);
 	err.status = status;
-	ary_mutex_lock(&conduit->lock);
-	conduit->err = err;
-	conduit->is_read = true;
-	ary_cond_signal(&conduit->moved);
-	ary_mutex_unlock(&conduit->lock);
+	ary_mutex_lock(&pipeline->lock);
+	pipeline->err = err;
+	pipeline->is_eof = true;
+	ary_cond_signal(&pipeline->changed);
+	ary_mutex_unlock(&pipeline->lock);
 }
 
 /* ---- The thread that sends ---- */
 
-static bool give_lines(void *context, void *out, size_t size, size_t *size_out)
+static bool dequeue_lines(void *context, void *out, size_t size, size_t *size_out)
 {
-	struct conduit *conduit = context;
-	struct ary_buf *lines = &conduit->lines;
+	struct pipeline *pipeline = context;
+	struct ary_buf *lines = &pipeline->lines;
 	bool is_good = true;
 
-	ary_mutex_lock(&conduit->lock);
-	while (lines->size == 0 && !conduit->is_read &&
-	       ary_cond_wait_ms(&conduit->moved, &conduit->lock, PAUSE_MS))
+	ary_mutex_lock(&pipeline->lock);
+	while (lines->size == 0 && !pipeline->is_eof &&
+	       ary_cond_wait_ms(&pipeline->changed, &pipeline->lock, KEEP_ALIVE_MS))
 		continue;
-	*size_out = ary_min_u64(lines->size - conduit->given, size);
+	*size_out = ary_min_u64(lines->size - pipeline->sent_bytes, size);
 	if (*size_out > 0) {
-		memcpy(out, lines->data + conduit->given, *size_out);
-		conduit->given += *size_out;
-	} else if (!conduit->is_read) {
+		memcpy(out, lines->data + pipeline->sent_bytes, *size_out);
+		pipeline->sent_bytes += *size_out;
+	} else if (!pipeline->is_eof) {
 		/* An empty line says that this client is there. */
 		*(char *)out = '\n';
 		*size_out = 1;
 	} else {
-		is_good = conduit->err.status == ARY_OK;
+		is_good = pipeline->err.status == ARY_OK;
 	}
-	if (conduit->given == lines->size)
-		conduit->given = lines->size = 0;
-	ary_cond_signal(&conduit->moved);
-	ary_mutex_unlock(&conduit->lock);
+	if (pipeline->sent_bytes == lines->size)
+		pipeline->sent_bytes = lines->size = 0;
+	ary_cond_signal(&pipeline->changed);
+	ary_mutex_unlock(&pipeline->lock);
 	return is_good;
 }
 
-static enum ary_status send_changes(struct conduit *conduit, struct ary_error *err)
+static enum ary_status send_changes(struct pipeline *pipeline, struct ary_error *err)
 {
 	const struct ary_transfer_request request = {
 		.method = ARY_POST,
-		.path = conduit->copy->path,
-		.source = give_lines,
-		.source_context = conduit,
+		.path = pipeline->copy->path,
+		.source = dequeue_lines,
+		.source_context = pipeline,
 		.type = ary_bytes_of("application/x-ndjson"),
 	};
-	const struct ary_endpoint *to = conduit->copy->to;
+	const struct ary_endpoint *to = pipeline->copy->to;
 	struct ary_transfer transfer = {.curl = NULL};
 	enum ary_status status = ary_transfer_run(&transfer, to, &request, err);
 	uint64_t conflicts;
 
-	if (status == ARY_OK && !ary_answer_is_import(ary_buf_view(&transfer.body), &conflicts))
+	if (status == ARY_OK && !ary_report_is_import(ary_buf_view(&transfer.body), &conflicts))
 		status = ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER, to->url.base);
 	ary_transfer_release(&transfer);
-	ary_mutex_lock(&conduit->lock);
-	conduit->is_over = true;
-	ary_cond_signal(&conduit->moved);
-	ary_mutex_unlock(&conduit->lock);
+	ary_mutex_lock(&pipeline->lock);
+	pipeline->is_cancelled = true;
+	ary_cond_signal(&pipeline->changed);
+	ary_mutex_unlock(&pipeline->lock);
 	return status;
 }
 
 enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err)
 {
-	struct conduit conduit = {.copy = copy};
+	struct pipeline pipeline = {.copy = copy};
 	struct ary_thread reader = {.running = false};
 	enum ary_status status = ary_change_stream_open(copy->config, copy->from->url.base,
-							copy->to->timeout_ms, &conduit.changes,
+							copy->to->timeout_ms, &pipeline.changes,
 							err);
 
 	if (status != ARY_OK)
 		return status;
-	ary_server_url_lend(&copy->from->url, &conduit.changes.server.url);
-	ary_mutex_init(&conduit.lock);
-	ary_cond_init(&conduit.moved);
-	status = ary_thread_start(&reader, "reader", read_changes, &conduit, err);
+	ary_server_url_copy_credentials(&copy->from->url, &pipeline.changes.server.url);
+	ary_mutex_init(&pipeline.lock);
+	ary_cond_init(&pipeline.changed);
+	status = ary_thread_start(&reader, "reader", read_changes, &pipeline, err);
 	if (status == ARY_OK)
-		status = send_changes(&conduit, err);
+		status = send_changes(&pipeline, err);
 	ary_thread_join(&reader);
 	/* If nothing could be read, that is the reason for the rest. If nothing could be sent, the
 	 * reader was told to stop. */
-	if (conduit.err.status != ARY_OK && conduit.err.status != ARY_CANCELLED) {
-		*err = conduit.err;
+	if (pipeline.err.status != ARY_OK && pipeline.err.status != ARY_CANCELLED) {
+		*err = pipeline.err;
 		status = err->status;
 	}
-	ary_change_stream_close(&conduit.changes);
-	ary_buf_release(&conduit.lines);
-	ary_cond_release(&conduit.moved);
-	ary_mutex_release(&conduit.lock);
+	ary_change_stream_close(&pipeline.changes);
+	ary_buf_release(&pipeline.lines);
+	ary_cond_release(&pipeline.changed);
+	ary_mutex_release(&pipeline.lock);
 	return status;
 }

@@ -6,24 +6,25 @@
 #include "app/options/console.h"
 #include "store/history/undo.h"
 
-enum ary_exit ary_past_read_at(const struct ary_config *config, struct ary_when *out)
+enum ary_exit ary_history_lines_parse_at(const struct ary_config *config,
+					 struct ary_point_in_time *out)
 {
 	struct ary_error err;
 
-	if (ary_when_parse(ary_bytes_of(config->at), ary_wall_ms(ary_env_posix()), out, &err) ==
-	    ARY_OK)
+	if (ary_point_in_time_parse(ary_bytes_of(config->at), ary_wall_ms(ary_env_posix()), out,
+				    &err) == ARY_OK)
 		return ARY_EXIT_OK;
 	return ary_complain(ARY_EXIT_USAGE, "--at %s", err.text);
 }
 
 /* ---- From a server ---- */
 
-static enum ary_exit ask_server(const struct ary_config *config, bool is_undo,
-				ary_change_visit visit, void *context)
+static enum ary_exit read_server(const struct ary_config *config, bool is_undo,
+				 ary_change_visit visit, void *context)
 {
 	const struct ary_change_query query = {
 		.prefix = ary_bytes_of(config->prefix),
-		.past = is_undo ? "undo" : "at",
+		.history_param = is_undo ? "undo" : "at",
 		.when = ary_bytes_of(config->at),
 	};
 
@@ -46,7 +47,7 @@ static bool visit_lines(struct ary_bytes text, ary_change_visit visit, void *con
 	return true;
 }
 
-static enum ary_status read_changes(struct ary_past_changes *changes, ary_change_visit visit,
+static enum ary_status read_changes(struct ary_history_changes *changes, ary_change_visit visit,
 				    void *context, struct ary_error *err)
 {
 	struct ary_buf text = {.size = 0};
@@ -55,7 +56,7 @@ static enum ary_status read_changes(struct ary_past_changes *changes, ary_change
 
 	while (status == ARY_OK && !is_end) {
 		text.size = 0;
-		status = ary_past_changes_next(changes, &text, &is_end, err);
+		status = ary_history_changes_next(changes, &text, &is_end, err);
 		if (status == ARY_OK && !visit_lines(ary_buf_view(&text), visit, context))
 			status = ARY_CANCELLED;
 	}
@@ -64,38 +65,38 @@ static enum ary_status read_changes(struct ary_past_changes *changes, ary_change
 }
 
 static enum ary_exit read_store(struct ary_store *store,
-				const struct ary_past_changes_options *options,
+				const struct ary_history_changes_options *options,
 				ary_change_visit visit, void *context)
 {
-	struct ary_past_changes *changes = NULL;
-	struct ary_past *past = NULL;
+	struct ary_history_changes *changes = NULL;
+	struct ary_history *history = NULL;
 	struct ary_error err;
-	enum ary_status status = ary_past_open(store, NULL, &past, &err);
+	enum ary_status status = ary_history_open(store, NULL, &history, &err);
 
 	if (status == ARY_OK)
-		status = ary_past_changes_open(past, options, &changes, &err);
+		status = ary_history_changes_open(history, options, &changes, &err);
 	if (status == ARY_OK)
 		status = read_changes(changes, visit, context, &err);
 	if (status == ARY_OK)
 		(void)ary_local_check_owner(store, options->prefix);
-	ary_past_changes_close(changes);
-	ary_past_close(past);
+	ary_history_changes_close(changes);
+	ary_history_close(history);
 	if (status == ARY_CANCELLED)
 		return ARY_EXIT_STORE;
 	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err);
 }
 
-enum ary_exit ary_past_lines(const struct ary_config *config, struct ary_store *store, bool is_undo,
-			     ary_change_visit visit, void *context)
+enum ary_exit ary_history_lines_read(const struct ary_config *config, struct ary_store *store,
+				     bool is_undo, ary_change_visit visit, void *context)
 {
-	struct ary_past_changes_options options = {
+	struct ary_history_changes_options options = {
 		.is_undo = is_undo,
 		.prefix = ary_bytes_of(config->prefix),
 	};
-	enum ary_exit code = ary_past_read_at(config, &options.when);
+	enum ary_exit code = ary_history_lines_parse_at(config, &options.when);
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	return store == NULL ? ask_server(config, is_undo, visit, context)
+	return store == NULL ? read_server(config, is_undo, visit, context)
 			     : read_store(store, &options, visit, context);
 }

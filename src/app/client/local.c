@@ -46,7 +46,7 @@ static void show_replay(void *context, uint64_t done_bytes, uint64_t total_bytes
 }
 
 /* The last writes in the directory of a cluster's machine may be on that machine only. */
-static void tell_uncommitted(const struct ary_config *config, struct ary_store *store)
+static void warn_uncommitted(const struct ary_config *config, struct ary_store *store)
 {
 	struct ary_stats stats;
 
@@ -71,15 +71,15 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 	ary_local_options(config, &options);
 	options.create = use == ARY_LOCAL_CREATE;
 	options.progress = show_replay;
-	options.leave_ended = use == ARY_LOCAL_READ;
+	options.no_expiry_writes = use == ARY_LOCAL_READ;
 	/* The command reads few values before it ends. */
 	options.map_bytes_max = 0;
-	options.prove_logs = false;
+	options.scrub = false;
 	if (use == ARY_LOCAL_READ || use == ARY_LOCAL_COMPACT)
 		options.compact_stale_bytes = 0;
 	switch (ary_store_open(&options, out, &err)) {
 	case ARY_OK:
-		tell_uncommitted(config, *out);
+		warn_uncommitted(config, *out);
 		return ARY_EXIT_OK;
 	case ARY_NOT_FOUND:
 		/* If the command may create the store, the folder around it is missing. */
@@ -111,10 +111,10 @@ enum ary_exit ary_local_close(struct ary_store *store, enum ary_exit code)
 
 bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix)
 {
-	struct ary_places *places = ary_places_hold(store);
-	bool is_owner = ary_places_are_here(places, prefix);
+	struct ary_placements *placements = ary_placements_hold(store);
+	bool is_owner = ary_placements_are_local(placements, prefix);
 
-	ary_places_release(places);
+	ary_placements_release(placements);
 	if (!is_owner)
 		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING);
 	return is_owner;
@@ -122,9 +122,9 @@ bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix)
 
 enum ary_exit ary_local_refused(const struct ary_error *err)
 {
-	bool asked_wrongly = err->status == ARY_INVALID || err->status == ARY_TOO_LARGE;
+	bool is_usage_error = err->status == ARY_INVALID || err->status == ARY_TOO_LARGE;
 
-	return ary_complain(asked_wrongly ? ARY_EXIT_USAGE : ARY_EXIT_STORE, "%s", err->text);
+	return ary_complain(is_usage_error ? ARY_EXIT_USAGE : ARY_EXIT_STORE, "%s", err->text);
 }
 
 static void compaction_done(struct ary_compaction_request *request)
@@ -153,14 +153,14 @@ enum ary_status ary_local_compact(struct ary_store *store, bool full,
 	ary_store_compact(store, &request);
 	while (!ary_latch_wait_ms(&latch, PROGRESS_MS))
 		show_compaction(store);
-	ary_latch_pass(&latch);
+	ary_latch_wait_and_release(&latch);
 	ary_console_progress("compacting", request.report.selected_bytes,
 			     request.report.selected_bytes);
 	*out = request.report;
 	return out->status;
 }
 
-void ary_local_settle(struct ary_store *store, const struct ary_config *config)
+void ary_local_compact_if_due(struct ary_store *store, const struct ary_config *config)
 {
 	struct ary_compaction_report report;
 	struct ary_stats stats;

@@ -54,6 +54,6 @@ enum ary_status ary_local_compact(struct ary_store *store, bool full,
 /* Compacts STORE if that is due according to CONFIG, or joins the compaction that is running, and
  * waits until it ends. Commands that write and then end call this. Otherwise each of them would
  * stop the compaction before it is done. */
-void ary_local_settle(struct ary_store *store, const struct ary_config *config);
+void ary_local_compact_if_due(struct ary_store *store, const struct ary_config *config);
 
 #endif

@@ -49,7 +49,7 @@ static void disconnect(struct remote *remote)
 	ary_endpoint_close(&remote->server);
 }
 
-static enum ary_status ask_for_key(struct remote *remote, struct ary_bytes key,
+static enum ary_status request_key(struct remote *remote, struct ary_bytes key,
 				   struct ary_transfer_request *request, struct ary_error *err)
 {
 	enum ary_status status;
@@ -69,14 +69,14 @@ static enum ary_status ask_for_key(struct remote *remote, struct ary_bytes key,
 }
 
 /* Prints why REMOTE has not carried out the request; the reason is ERR. */
-static enum ary_exit refuse(const struct remote *remote, struct ary_error *err)
+static enum ary_exit report_error(const struct remote *remote, struct ary_error *err)
 {
-	ary_transfer_blame(&remote->transfer, err);
+	ary_transfer_note_foreign(&remote->transfer, err);
 	return ary_local_refused(err);
 }
 
-static enum ary_exit tell(const struct remote *remote, struct ary_bytes key, enum ary_status status,
-			  struct ary_error *err)
+static enum ary_exit report_status(const struct remote *remote, struct ary_bytes key,
+				   enum ary_status status, struct ary_error *err)
 {
 	switch (status) {
 	case ARY_OK:
@@ -86,12 +86,12 @@ static enum ary_exit tell(const struct remote *remote, struct ary_bytes key, enu
 	case ARY_CONFLICT:
 		return ary_console_miss("Key exists", key);
 	default:
-		return refuse(remote, err);
+		return report_error(remote, err);
 	}
 }
 
 /* Prints BYTES if the transfer, CONTEXT, receives them from Aryavarth. */
-static bool print_piece(void *context, struct ary_bytes bytes)
+static bool print_chunk(void *context, struct ary_bytes bytes)
 {
 	if (!ary_transfer_is_ours(context))
 		return false;
@@ -99,19 +99,19 @@ static bool print_piece(void *context, struct ary_bytes bytes)
 	return ary_console_good();
 }
 
-static enum ary_exit refuse_other(const struct remote *remote)
+static enum ary_exit report_foreign(const struct remote *remote)
 {
 	return ary_complain(ARY_EXIT_STORE, "%.100s: " ARY_OTHER_SERVER, remote->server.url.base);
 }
 
 enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes key)
 {
-	struct ary_transfer_request request = {.method = ARY_GET, .sink = print_piece};
+	struct ary_transfer_request request = {.method = ARY_GET, .sink = print_chunk};
 	struct ary_error err = {.status = ARY_OK};
 	struct remote remote;
 	enum ary_exit code = connect_to(config, &remote);
 	enum ary_status status;
-	bool is_other;
+	bool is_foreign;
 
 	if (code != ARY_EXIT_OK)
 		return code;
@@ -121,20 +121,20 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 		disconnect(&remote);
 		return ary_complain(ARY_EXIT_STORE, "out of memory");
 	}
-	status = ask_for_key(&remote, key, &request, &err);
-	is_other = remote.transfer.status == 200 && !ary_transfer_is_ours(&remote.transfer);
-	if (status == ARY_OK && !is_other)
+	status = request_key(&remote, key, &request, &err);
+	is_foreign = remote.transfer.status == 200 && !ary_transfer_is_ours(&remote.transfer);
+	if (status == ARY_OK && !is_foreign)
 		ary_console_end_line();
-	if (is_other)
-		code = refuse_other(&remote);
+	if (is_foreign)
+		code = report_foreign(&remote);
 	else if (!ary_console_good())
 		code = ARY_EXIT_STORE; /* ary_console_finish prints the reason */
-	else if (remote.transfer.sunk_bytes > 0 && status != ARY_OK)
+	else if (remote.transfer.sink_bytes > 0 && status != ARY_OK)
 		code = ary_complain(ARY_EXIT_STORE,
 				    "the value broke off after byte %" PRIu64 ": %s",
-				    remote.transfer.sunk_bytes, err.text);
+				    remote.transfer.sink_bytes, err.text);
 	else
-		code = tell(&remote, key, status, &err);
+		code = report_status(&remote, key, status, &err);
 	disconnect(&remote);
 	return code;
 }
@@ -154,7 +154,7 @@ static bool read_input(void *context, void *out, size_t size, size_t *size_out)
 	return read;
 }
 
-static bool take_nothing(void *context, struct ary_bytes bytes)
+static bool discard_body(void *context, struct ary_bytes bytes)
 {
 	(void)context;
 	(void)bytes;
@@ -163,25 +163,25 @@ static bool take_nothing(void *context, struct ary_bytes bytes)
 
 /* Whether the server that has accepted the value of KEY is Aryavarth. If the reply does not show
  * that, because a proxy has removed the entity tag, asks with a GET. */
-static bool is_taken_by_ours(struct remote *remote, struct ary_bytes key)
+static bool was_stored_by_ours(struct remote *remote, struct ary_bytes key)
 {
-	struct ary_transfer_request request = {.method = ARY_GET, .sink = take_nothing};
+	struct ary_transfer_request request = {.method = ARY_GET, .sink = discard_body};
 
 	if (ary_transfer_is_ours(&remote->transfer))
 		return true;
-	(void)ask_for_key(remote, key, &request, NULL);
+	(void)request_key(remote, key, &request, NULL);
 	return ary_transfer_is_ours(&remote->transfer);
 }
 
 enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_write *write,
-			       bool is_longer)
+			       bool is_streamed)
 {
 	struct ary_error input_err = {.status = ARY_OK};
 
 	struct ary_transfer_request request = {
 		.method = write->op == ARY_WRITE_SET ? ARY_PUT : ARY_DELETE,
 		.body = write->value,
-		.type = write->about.type,
+		.type = write->attributes.type,
 	};
 	struct ary_error err = {.status = ARY_OK};
 	char field[TTL_FIELD_BYTES];
@@ -191,7 +191,7 @@ enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	if (is_longer) {
+	if (is_streamed) {
 		request.source = read_input;
 		request.source_context = &input_err;
 	}
@@ -202,32 +202,33 @@ enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary
 	}
 	if (write->if_none_match.kind == ARY_MATCH_ANY)
 		request.fields[1] = "If-None-Match: *";
-	status = ask_for_key(&remote, write->key, &request, &err);
-	if (status == ARY_OK && request.method == ARY_PUT && !is_taken_by_ours(&remote, write->key))
-		code = refuse_other(&remote);
+	status = request_key(&remote, write->key, &request, &err);
+	if (status == ARY_OK && request.method == ARY_PUT &&
+	    !was_stored_by_ours(&remote, write->key))
+		code = report_foreign(&remote);
 	else
-		code = tell(&remote, write->key, status,
-			    remote.transfer.source_failed ? &input_err : &err);
+		code = report_status(&remote, write->key, status,
+				     remote.transfer.source_failed ? &input_err : &err);
 	disconnect(&remote);
 	return code;
 }
 
-static enum ary_status ask_for_report(struct remote *remote,
-				      const struct ary_transfer_request *request,
-				      struct ary_compaction_report *out, struct ary_error *err)
+static enum ary_status fetch_report(struct remote *remote,
+				    const struct ary_transfer_request *request,
+				    struct ary_compaction_report *out, struct ary_error *err)
 {
 	struct ary_transfer *transfer = &remote->transfer;
 	enum ary_status status = ary_transfer_run(transfer, &remote->server, request, err);
 
 	if (status != ARY_OK)
 		return status;
-	return ary_answer_compaction(ary_buf_view(&transfer->body), out, err);
+	return ary_report_read_compaction(ary_buf_view(&transfer->body), out, err);
 }
 
 /* Asks for the compaction in REPORT until it has ended, and updates REPORT. Another compaction may
  * follow at once. */
-static enum ary_status wait_for_end(struct remote *remote, bool full,
-				    struct ary_compaction_report *report, struct ary_error *err)
+static enum ary_status poll_compaction(struct remote *remote, bool full,
+				       struct ary_compaction_report *report, struct ary_error *err)
 {
 	char path[RUN_PATH_BYTES];
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = path};
@@ -238,9 +239,9 @@ static enum ary_status wait_for_end(struct remote *remote, bool full,
 		enum ary_status status;
 
 		ary_console_progress("compacting", report->scanned_bytes, report->selected_bytes);
-		ary_thread_pause(pause_ms);
+		ary_thread_sleep(pause_ms);
 		pause_ms = pause_ms < POLL_MS_MAX / 2 ? 2 * pause_ms : POLL_MS_MAX;
-		status = ask_for_report(remote, &request, report, err);
+		status = fetch_report(remote, &request, report, err);
 		if (status != ARY_OK)
 			return status;
 	}
@@ -262,11 +263,11 @@ static enum ary_status compact(struct remote *remote, bool full, struct ary_comp
 		.path = full ? "/compact?full" : "/compact",
 		.fields = {"Prefer: respond-async"},
 	};
-	enum ary_status status = ask_for_report(remote, &request, out, err);
+	enum ary_status status = fetch_report(remote, &request, out, err);
 
 	if (status != ARY_OK)
 		return status;
-	status = wait_for_end(remote, full, out, err);
+	status = poll_compaction(remote, full, out, err);
 	if (status != ARY_OK) {
 		ary_error_wrap(err, status, "the compaction was started, its end was not seen");
 		return status;
@@ -285,7 +286,7 @@ enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_com
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (compact(&remote, config->full, out, &err) != ARY_OK)
-		code = refuse(&remote, &err);
+		code = report_error(&remote, &err);
 	disconnect(&remote);
 	return code;
 }
@@ -300,7 +301,7 @@ struct listing {
 	void *context;
 };
 
-static bool keep_piece(void *context, struct ary_bytes bytes)
+static bool buffer_chunk(void *context, struct ary_bytes bytes)
 {
 	struct listing *listing = context;
 
@@ -333,7 +334,7 @@ static enum ary_status list_page(const struct ary_config *config, struct listing
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
 		.fields = {"Accept: application/x-ndjson"},
-		.sink = keep_piece,
+		.sink = buffer_chunk,
 		.sink_context = listing,
 	};
 	enum ary_status status;
@@ -346,8 +347,8 @@ static enum ary_status list_page(const struct ary_config *config, struct listing
 	status = ary_transfer_run(&remote->transfer, &remote->server, &request, err);
 	if (status != ARY_OK)
 		return status;
-	return ary_answer_page(ary_buf_view(&listing->body), count_key, listing, &listing->next,
-			       err);
+	return ary_report_read_page(ary_buf_view(&listing->body), count_key, listing,
+				    &listing->next, err);
 }
 
 enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit visit,
@@ -367,7 +368,7 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 		left -= listing.keys < left ? listing.keys : left;
 	} while (status == ARY_OK && end_page(context) && listing.next.size > 0 && left > 0);
 	if (status != ARY_OK && status != ARY_CANCELLED)
-		code = refuse(&remote, &err);
+		code = report_error(&remote, &err);
 	ary_buf_release(&listing.body);
 	ary_buf_release(&listing.next);
 	disconnect(&remote);
@@ -380,7 +381,7 @@ static enum ary_status print_versions(struct listing *listing, struct ary_bytes 
 {
 	struct remote *remote = listing->remote;
 	struct ary_transfer_request request = {.method = ARY_GET,
-					       .sink = keep_piece,
+					       .sink = buffer_chunk,
 					       .sink_context = listing};
 	struct ary_buf lines = {.size = 0};
 	enum ary_status status;
@@ -390,10 +391,10 @@ static enum ary_status print_versions(struct listing *listing, struct ary_bytes 
 	if (!ary_buf_printf(&remote->query, "?history&limit=%d&next=", PAGE_KEYS) ||
 	    !ary_buf_append(&remote->query, ary_buf_view(&listing->next)))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for an HTTP request");
-	status = ask_for_key(remote, key, &request, err);
+	status = request_key(remote, key, &request, err);
 	if (status == ARY_OK)
-		status = ary_answer_versions(ary_buf_view(&listing->body), &lines, &listing->next,
-					     err);
+		status = ary_report_read_versions(ary_buf_view(&listing->body), &lines,
+						  &listing->next, err);
 	if (status == ARY_OK)
 		ary_console_write(ary_buf_view(&lines));
 	ary_buf_release(&lines);
@@ -413,7 +414,7 @@ enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_by
 	do
 		status = print_versions(&listing, key, &err);
 	while (status == ARY_OK && listing.next.size > 0 && ary_console_good());
-	code = tell(&remote, key, status, &err);
+	code = report_status(&remote, key, status, &err);
 	ary_buf_release(&listing.body);
 	ary_buf_release(&listing.next);
 	disconnect(&remote);
@@ -433,11 +434,11 @@ enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats
 		return code;
 	status = ary_transfer_run(&remote.transfer, &remote.server, &request, &err);
 	if (status == ARY_OK)
-		status = ary_answer_stats(ary_buf_view(&remote.transfer.body), out, &err);
+		status = ary_report_read_stats(ary_buf_view(&remote.transfer.body), out, &err);
 	if (status == ARY_OK && !ary_buf_append(text_out, ary_buf_view(&remote.transfer.body)))
 		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for the answer");
 	if (status != ARY_OK)
-		code = refuse(&remote, &err);
+		code = report_error(&remote, &err);
 	disconnect(&remote);
 	return code;
 }

@@ -18,10 +18,10 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_bytes key);
 
 /* Carries out WRITE on the server. Uses its op, key, value, type, `ttl_ms`, and `if_none_match`
- * if that is ARY_MATCH_ANY. IS_LONGER: standard input has the rest of the value, which is sent
+ * if that is ARY_MATCH_ANY. IS_STREAMED: standard input has the rest of the value, which is sent
  * as it is read. */
 enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_write *write,
-			       bool is_longer);
+			       bool is_streamed);
 
 /* Compacts, or joins the compaction that is running, and waits until it ends, however long that
  * takes. *OUT is set to what the compaction did. */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { REST_BYTES_MAX = 256 * 1024, NAME_BYTES = 40 };
+enum { PENDING_BYTES_MAX = 256 * 1024, NAME_BYTES = 40 };
 
 /* The directory for temporary files. It may be a symbolic link, which ary_dir_open refuses without
  * the dot. */
@@ -35,7 +35,7 @@ static enum ary_status create(struct ary_dir *dir, struct ary_file **out, struct
 	return status;
 }
 
-enum ary_status ary_scratch_open(struct ary_scratch *out, struct ary_error *err)
+enum ary_status ary_temp_file_open(struct ary_temp_file *out, struct ary_error *err)
 {
 	struct ary_buf path = {.size = 0};
 	struct ary_file *file = NULL;
@@ -48,7 +48,7 @@ enum ary_status ary_scratch_open(struct ary_scratch *out, struct ary_error *err)
 	if (status == ARY_OK)
 		status = create(dir, &file, err);
 	if (status == ARY_OK)
-		*out = (struct ary_scratch){.file = file};
+		*out = (struct ary_temp_file){.file = file};
 	else
 		ary_error_wrap(err, status, "a temporary file is needed (TMPDIR)");
 	ary_dir_close(dir);
@@ -57,40 +57,40 @@ enum ary_status ary_scratch_open(struct ary_scratch *out, struct ary_error *err)
 }
 
 /* Moves `rest` to the file. */
-static enum ary_status flush(struct ary_scratch *scratch, struct ary_error *err)
+static enum ary_status flush(struct ary_temp_file *temp, struct ary_error *err)
 {
 	size_t written;
-	enum ary_status status =
-		ary_file_write_at(scratch->file, scratch->size - scratch->rest.size,
-				  scratch->rest.data, scratch->rest.size, &written, err);
+	enum ary_status status = ary_file_write_at(temp->file, temp->size - temp->pending.size,
+						   temp->pending.data, temp->pending.size, &written,
+						   err);
 
 	if (status == ARY_OK)
-		scratch->rest.size = 0;
+		temp->pending.size = 0;
 	else
 		ary_error_wrap(err, status, "a temporary file is too small (TMPDIR)");
 	return status;
 }
 
-enum ary_status ary_scratch_add(struct ary_scratch *scratch, struct ary_bytes bytes,
-				struct ary_error *err)
+enum ary_status ary_temp_file_append(struct ary_temp_file *temp, struct ary_bytes bytes,
+				     struct ary_error *err)
 {
-	if (!ary_buf_append(&scratch->rest, bytes))
+	if (!ary_buf_append(&temp->pending, bytes))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a temporary file");
-	scratch->size += bytes.size;
-	return scratch->rest.size < REST_BYTES_MAX ? ARY_OK : flush(scratch, err);
+	temp->size += bytes.size;
+	return temp->pending.size < PENDING_BYTES_MAX ? ARY_OK : flush(temp, err);
 }
 
-enum ary_status ary_scratch_read(struct ary_scratch *scratch, uint64_t offset, size_t size,
-				 struct ary_buf *out, struct ary_error *err)
+enum ary_status ary_temp_file_read(struct ary_temp_file *temp, uint64_t offset, size_t size,
+				   struct ary_buf *out, struct ary_error *err)
 {
 	size_t got = 0;
-	enum ary_status status = scratch->rest.size > 0 ? flush(scratch, err) : ARY_OK;
+	enum ary_status status = temp->pending.size > 0 ? flush(temp, err) : ARY_OK;
 
 	if (status != ARY_OK)
 		return status;
 	if (!ary_buf_reserve(out, size))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a temporary file");
-	status = ary_file_read_at(scratch->file, offset, out->data + out->size, size, &got, err);
+	status = ary_file_read_at(temp->file, offset, out->data + out->size, size, &got, err);
 	if (status == ARY_OK && got < size)
 		status = ary_fail(err, ARY_IO, "a temporary file was cut off");
 	if (status == ARY_OK)
@@ -98,16 +98,16 @@ enum ary_status ary_scratch_read(struct ary_scratch *scratch, uint64_t offset, s
 	return status;
 }
 
-enum ary_status ary_scratch_empty(struct ary_scratch *scratch, struct ary_error *err)
+enum ary_status ary_temp_file_clear(struct ary_temp_file *temp, struct ary_error *err)
 {
-	scratch->rest.size = 0;
-	scratch->size = 0;
-	return ary_file_truncate(scratch->file, 0, err);
+	temp->pending.size = 0;
+	temp->size = 0;
+	return ary_file_truncate(temp->file, 0, err);
 }
 
-void ary_scratch_close(struct ary_scratch *scratch)
+void ary_temp_file_close(struct ary_temp_file *temp)
 {
-	(void)ary_file_close(scratch->file, NULL);
-	scratch->file = NULL;
-	ary_buf_release(&scratch->rest);
+	(void)ary_file_close(temp->file, NULL);
+	temp->file = NULL;
+	ary_buf_release(&temp->pending);
 }

@@ -12,29 +12,29 @@
 #include "base/status.h"
 #include "env/env.h"
 
-struct ary_scratch {
+struct ary_temp_file {
 	uint64_t size; /* of all bytes that were added */
 	/* Private. */
 	struct ary_file *file;
-	struct ary_buf rest; /* the last bytes, which are not in the file yet */
+	struct ary_buf pending; /* the last bytes, which are not in the file yet */
 };
 
 /* Opens an empty file. Close it after OK only. Errors as those of ary_file_open. */
-ARY_MUST_CHECK enum ary_status ary_scratch_open(struct ary_scratch *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_temp_file_open(struct ary_temp_file *out, struct ary_error *err);
 
 /* Adds BYTES at the end. NO_SPACE, NO_MEMORY, IO. */
-ARY_MUST_CHECK enum ary_status ary_scratch_add(struct ary_scratch *scratch, struct ary_bytes bytes,
-					       struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_temp_file_append(struct ary_temp_file *temp,
+						    struct ary_bytes bytes, struct ary_error *err);
 
 /* Appends the SIZE bytes at OFFSET, which were added before, to OUT. NO_SPACE, NO_MEMORY, IO. */
-ARY_MUST_CHECK enum ary_status ary_scratch_read(struct ary_scratch *scratch, uint64_t offset,
-						size_t size, struct ary_buf *out,
-						struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_temp_file_read(struct ary_temp_file *temp, uint64_t offset,
+						  size_t size, struct ary_buf *out,
+						  struct ary_error *err);
 
 /* Removes all bytes. IO. */
-ARY_MUST_CHECK enum ary_status ary_scratch_empty(struct ary_scratch *scratch,
-						 struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_temp_file_clear(struct ary_temp_file *temp,
+						   struct ary_error *err);
 
-void ary_scratch_close(struct ary_scratch *scratch);
+void ary_temp_file_close(struct ary_temp_file *temp);
 
 #endif

@@ -55,16 +55,16 @@ static size_t sink(struct ary_transfer *transfer, struct ary_bytes bytes)
 {
 	bool is_wanted = transfer->request.sink(transfer->request.sink_context, bytes);
 
-	transfer->moved_ms = ary_monotonic_ms(ary_env_posix());
+	transfer->progress_ms = ary_monotonic_ms(ary_env_posix());
 	if (!is_wanted)
 		return 0;
-	transfer->sunk_bytes += bytes.size;
+	transfer->sink_bytes += bytes.size;
 	return bytes.size;
 }
 
 /* Takes the body of a reply. A body that is too long ends the transfer, because another server
  * might send without end. */
-static size_t take_body(char *data, size_t size, size_t count, void *context)
+static size_t receive_body(char *data, size_t size, size_t count, void *context)
 {
 	struct ary_transfer *transfer = context;
 	struct ary_bytes bytes = {(const uint8_t *)data, size * count};
@@ -72,16 +72,16 @@ static size_t take_body(char *data, size_t size, size_t count, void *context)
 
 	if (transfer->request.sink != NULL && status_so_far(transfer) == 200)
 		return sink(transfer, bytes);
-	transfer->cut = bytes.size > room;
-	if (transfer->cut)
+	transfer->is_truncated = bytes.size > room;
+	if (transfer->is_truncated)
 		bytes.size = room;
 	if (!ary_buf_append(&transfer->body, bytes))
-		transfer->cut = true;
-	return transfer->cut ? 0 : bytes.size;
+		transfer->is_truncated = true;
+	return transfer->is_truncated ? 0 : bytes.size;
 }
 
 /* Gives libcurl the request's `body` first, and then the bytes of its source. */
-static size_t give_body(char *out, size_t size, size_t count, void *context)
+static size_t supply_body(char *out, size_t size, size_t count, void *context)
 {
 	struct ary_transfer *transfer = context;
 	const struct ary_transfer_request *request = &transfer->request;
@@ -94,7 +94,7 @@ static size_t give_body(char *out, size_t size, size_t count, void *context)
 		return given;
 	}
 	bool is_given = request->source(request->source_context, out, size * count, &given);
-	transfer->moved_ms = ary_monotonic_ms(ary_env_posix());
+	transfer->progress_ms = ary_monotonic_ms(ary_env_posix());
 	if (is_given)
 		return given;
 	transfer->source_failed = true;
@@ -114,12 +114,12 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 
 	(void)get_total;
 	(void)put_total;
-	if (bytes != transfer->moved_bytes || transfer->moved_ms == 0)
-		transfer->moved_ms = now_ms;
-	transfer->moved_bytes = bytes;
-	transfer->has_stalled = now_ms - transfer->moved_ms > transfer->server->timeout_ms;
+	if (bytes != transfer->progress_bytes || transfer->progress_ms == 0)
+		transfer->progress_ms = now_ms;
+	transfer->progress_bytes = bytes;
+	transfer->has_stalled = now_ms - transfer->progress_ms > transfer->server->timeout_ms;
 	return transfer->has_stalled ||
-	       (request->is_over != NULL && request->is_over(request->sink_context));
+	       (request->should_stop != NULL && request->should_stop(request->sink_context));
 }
 
 static bool is_write(const struct ary_transfer *transfer)
@@ -128,7 +128,7 @@ static bool is_write(const struct ary_transfer *transfer)
 }
 
 /* libcurl calls this each time it is about to send the request on a connection. */
-static int count_sending(void *context, char *their_address, char *our_address, int their_port,
+static int count_attempt(void *context, char *their_address, char *our_address, int their_port,
 			 int our_port)
 {
 	struct ary_transfer *transfer = context;
@@ -207,7 +207,7 @@ static void set_method(struct ary_transfer *transfer)
 	}
 	if (request->source != NULL) {
 		curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
-		curl_easy_setopt(curl, CURLOPT_READFUNCTION, give_body);
+		curl_easy_setopt(curl, CURLOPT_READFUNCTION, supply_body);
 		curl_easy_setopt(curl, CURLOPT_READDATA, transfer);
 		if (request->method == ARY_POST)
 			curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "POST");
@@ -259,7 +259,7 @@ static void set_tls(const struct ary_transfer *transfer)
 		curl_easy_setopt(curl, CURLOPT_SSLKEY, config->client_key);
 }
 
-static void set_manners(struct ary_transfer *transfer)
+static void set_common_options(struct ary_transfer *transfer)
 {
 	const struct ary_endpoint *server = transfer->server;
 	CURL *curl = transfer->curl;
@@ -278,14 +278,14 @@ static void set_manners(struct ary_transfer *transfer)
 		curl_easy_setopt(curl, CURLOPT_PASSWORD, server->url.password);
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->reason);
 	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, transfer->fields);
-	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
+	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
-	curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_sending);
+	curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_attempt);
 	curl_easy_setopt(curl, CURLOPT_PREREQDATA, transfer);
 }
 
 /* Forgets the last request. The handle keeps its connection. */
-static void forget(struct ary_transfer *transfer)
+static void reset(struct ary_transfer *transfer)
 {
 	if (transfer->curl != NULL)
 		curl_easy_reset(transfer->curl);
@@ -294,13 +294,13 @@ static void forget(struct ary_transfer *transfer)
 	transfer->status = 0;
 	transfer->retry_after_seconds = 0;
 	transfer->body.size = 0;
-	transfer->sunk_bytes = 0;
+	transfer->sink_bytes = 0;
 	transfer->times_sent = 0;
 	transfer->body_sent = 0;
 	transfer->source_failed = false;
-	transfer->cut = false;
-	transfer->moved_bytes = 0;
-	transfer->moved_ms = 0;
+	transfer->is_truncated = false;
+	transfer->progress_bytes = 0;
+	transfer->progress_ms = 0;
 	transfer->has_stalled = false;
 	transfer->reason[0] = '\0';
 }
@@ -308,7 +308,7 @@ static void forget(struct ary_transfer *transfer)
 static enum ary_status begin(struct ary_transfer *transfer, const struct ary_endpoint *server,
 			     const struct ary_transfer_request *request, struct ary_error *err)
 {
-	forget(transfer);
+	reset(transfer);
 	if (transfer->curl == NULL)
 		transfer->curl = curl_easy_init();
 	transfer->server = server;
@@ -318,7 +318,7 @@ static enum ary_status begin(struct ary_transfer *transfer, const struct ary_end
 		    CURLE_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for an HTTP request");
 	set_method(transfer);
-	set_manners(transfer);
+	set_common_options(transfer);
 	set_tls(transfer);
 	return ARY_OK;
 }
@@ -339,15 +339,15 @@ static bool is_success(const struct ary_transfer *transfer)
 	}
 }
 
-static enum ary_status judge(const struct ary_transfer *transfer, struct ary_error *err)
+static enum ary_status check_status(const struct ary_transfer *transfer, struct ary_error *err)
 {
 	unsigned status = transfer->status;
 
 	if (is_success(transfer))
 		return ARY_OK;
 	if (status >= 400)
-		return ary_answer_failure(status, ary_buf_view(&transfer->body), is_write(transfer),
-					  err);
+		return ary_report_read_failure(status, ary_buf_view(&transfer->body),
+					       is_write(transfer), err);
 	if (status >= 300)
 		return ary_fail(err, ARY_IO, "the answer is %u: the server is somewhere else",
 				status);
@@ -355,8 +355,8 @@ static enum ary_status judge(const struct ary_transfer *transfer, struct ary_err
 			"the answer is %u, which Aryavarth never sends", status);
 }
 
-static enum ary_status explain(const struct ary_transfer *transfer, CURLcode code,
-			       struct ary_error *err)
+static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLcode code,
+				      struct ary_error *err)
 {
 	const char *reason = transfer->reason[0] ? transfer->reason : curl_easy_strerror(code);
 	bool may_be_done = is_write(transfer) && transfer->times_sent > 0 &&
@@ -374,7 +374,7 @@ static enum ary_status explain(const struct ary_transfer *transfer, CURLcode cod
 }
 
 /* Evaluates the result, which libcurl returned as CODE. */
-static enum ary_status end(struct ary_transfer *transfer, CURLcode code, struct ary_error *err)
+static enum ary_status finish(struct ary_transfer *transfer, CURLcode code, struct ary_error *err)
 {
 	enum ary_status status;
 	curl_off_t retry_after = 0;
@@ -384,10 +384,10 @@ static enum ary_status end(struct ary_transfer *transfer, CURLcode code, struct 
 	curl_easy_getinfo(transfer->curl, CURLINFO_RETRY_AFTER, &retry_after);
 	transfer->retry_after_seconds = retry_after > 0 ? (uint64_t)retry_after : 0;
 	/* An error status counts even if its body did not arrive completely. */
-	if (code == CURLE_OK || transfer->cut || transfer->status >= 400)
-		status = judge(transfer, err);
+	if (code == CURLE_OK || transfer->is_truncated || transfer->status >= 400)
+		status = check_status(transfer, err);
 	else
-		status = explain(transfer, code, err);
+		status = map_curl_error(transfer, code, err);
 	if (code == CURLE_COULDNT_CONNECT && err != NULL &&
 	    curl_easy_getinfo(transfer->curl, CURLINFO_OS_ERRNO, &os_errno) == CURLE_OK)
 		err->os_errno = (int)os_errno;
@@ -405,7 +405,7 @@ enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary
 
 	if (status != ARY_OK)
 		return status;
-	return end(transfer, curl_easy_perform(transfer->curl), err);
+	return finish(transfer, curl_easy_perform(transfer->curl), err);
 }
 
 const char *ary_transfer_header(const struct ary_transfer *transfer, const char *name)
@@ -418,7 +418,7 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
 }
 
 /* Whether the entity tag of the reply is one of ours. *NUMBER_OUT is the number in it, or 0. */
-static bool read_tag(const struct ary_transfer *transfer, uint64_t *number_out)
+static bool read_etag(const struct ary_transfer *transfer, uint64_t *number_out)
 {
 	const char *tag = ary_transfer_header(transfer, "ETag");
 	size_t digits;
@@ -436,7 +436,7 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 	static const char problem[] = "\"/problems/";
 	uint64_t number;
 
-	if (read_tag(transfer, &number))
+	if (read_etag(transfer, &number))
 		return true;
 	/* A proxy that removes the tag keeps this header. */
 	if (strcmp(ary_transfer_header(transfer, "Content-Security-Policy"), "sandbox") == 0)
@@ -445,20 +445,20 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 	       memmem(transfer->body.data, transfer->body.size, problem, strlen(problem)) != NULL;
 }
 
-uint64_t ary_transfer_tag(const struct ary_transfer *transfer)
+uint64_t ary_transfer_etag(const struct ary_transfer *transfer)
 {
 	uint64_t number;
 
-	(void)read_tag(transfer, &number);
+	(void)read_etag(transfer, &number);
 	return number;
 }
 
-bool ary_transfer_is_of_cluster(const struct ary_transfer *transfer)
+bool ary_transfer_is_from_cluster(const struct ary_transfer *transfer)
 {
 	return *ary_transfer_header(transfer, "Aryavarth-Seq") != '\0';
 }
 
-bool ary_transfer_blame(const struct ary_transfer *transfer, struct ary_error *err)
+bool ary_transfer_note_foreign(const struct ary_transfer *transfer, struct ary_error *err)
 {
 	unsigned status = transfer->status;
 	bool is_odd = (status == 200 && err->status == ARY_CORRUPT) || status == 404 ||

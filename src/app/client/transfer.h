@@ -59,8 +59,9 @@ struct ary_transfer_request {
 	const char *fields[2];	/* more header lines; may be NULL */
 	ary_transfer_sink sink; /* may be NULL */
 	void *sink_context;
-	bool (*is_over)(void *context); /* called about once a second, only with a sink: whether to
-					 * end the transfer; gets `sink_context`; may be NULL */
+	/* called about once a second, only with a sink: whether to end the transfer; gets
+	 * `sink_context`; may be NULL */
+	bool (*should_stop)(void *context);
 };
 
 /* The caller allocates this, all zero at the start, and does not move it during a transfer. */
@@ -72,24 +73,24 @@ struct ary_transfer {
 	unsigned status;	      /* 0: there is none */
 	uint64_t retry_after_seconds; /* from Retry-After; 0: none */
 	struct ary_buf body;	      /* its beginning, without what went to a sink */
-	uint64_t sunk_bytes;
+	uint64_t sink_bytes;
 	bool source_failed; /* so the server has done nothing */
 	/* Private. */
-	uint64_t moved_bytes; /* sent and received at the last look */
-	uint64_t moved_ms;    /* when bytes moved last, or source or sink returned */
+	uint64_t progress_bytes; /* sent and received at the last look */
+	uint64_t progress_ms;	 /* when bytes moved last, or source or sink returned */
 	bool has_stalled;
 	struct curl_slist *fields;
 	unsigned times_sent;
-	size_t body_sent; /* how much of the request's `body`, if it has a source */
-	bool cut;	  /* the reply is longer than `body` */
+	size_t body_sent;  /* how much of the request's `body`, if it has a source */
+	bool is_truncated; /* the reply is longer than `body` */
 	char reason[CURL_ERROR_SIZE];
 };
 
 /* Sends REQUEST to SERVER (borrowed until release) and waits for the reply. OK: the reply is a
- * success. For an error reply, the status is that of ary_answer_failure. If there is no reply, or
- * one that Aryavarth does not send: UNCERTAIN if a write may have been carried out, else IO.
- * NO_MEMORY: nothing was sent. The text names the server's address. If no connection could be
- * made, `os_errno` says why. */
+ * success. For an error reply, the status is that of ary_report_read_failure. If there is no reply,
+ * or one that Aryavarth does not send: UNCERTAIN if a write may have been carried out, else IO.
+ * NO_MEMORY: nothing was sent. The text names the server's address. If no connection could be made,
+ * `os_errno` says why. */
 ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 						const struct ary_endpoint *server,
 						const struct ary_transfer_request *request,
@@ -101,10 +102,10 @@ ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 bool ary_transfer_is_ours(const struct ary_transfer *transfer);
 
 /* Returns the number in the entity tag of the reply; 0: it has none. */
-uint64_t ary_transfer_tag(const struct ary_transfer *transfer);
+uint64_t ary_transfer_etag(const struct ary_transfer *transfer);
 
 /* Whether the reply is from a machine of a cluster. */
-bool ary_transfer_is_of_cluster(const struct ary_transfer *transfer);
+bool ary_transfer_is_from_cluster(const struct ary_transfer *transfer);
 
 /* The header NAME of the reply, or "". Returns borrowed until the next request. */
 const char *ary_transfer_header(const struct ary_transfer *transfer, const char *name);
@@ -113,7 +114,7 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
 
 /* Adds to ERR, the reason why a request failed, that it was answered by another web server, if that
  * is so. Returns whether it is. */
-bool ary_transfer_blame(const struct ary_transfer *transfer, struct ary_error *err);
+bool ary_transfer_note_foreign(const struct ary_transfer *transfer, struct ary_error *err);
 
 void ary_transfer_release(struct ary_transfer *transfer);
 

@@ -42,7 +42,7 @@ static enum ary_exit print_json(const struct ary_stats *stats)
 	struct ary_response response = {.status = 0};
 	bool lacks_memory;
 
-	ary_answer_with_stats(&response, PACKAGE_VERSION, stats, NULL);
+	ary_report_write_stats(&response, PACKAGE_VERSION, stats, NULL);
 	lacks_memory = response.incomplete;
 	if (!lacks_memory)
 		ary_console_write(response.body);
@@ -130,37 +130,37 @@ enum ary_exit ary_cmd_compact(const struct ary_config *config)
 /* ---- verify ---- */
 
 /* The text of the log's error, without the name of the file at its beginning. */
-static const char *reason(const struct ary_log_report *log)
+static const char *reason(const struct ary_segment_report *segment)
 {
-	const char *text = log->error.text;
-	size_t size = strlen(log->name);
+	const char *text = segment->error.text;
+	size_t size = strlen(segment->name);
 
-	if (strncmp(text, log->name, size) != 0)
+	if (strncmp(text, segment->name, size) != 0)
 		return text;
 	text += size;
 	return strncmp(text, ": ", 2) == 0 ? text + 2 : text + strspn(text, " ");
 }
 
-static void print_log(void *context, const struct ary_log_report *log)
+static void print_segment(void *context, const struct ary_segment_report *segment)
 {
 	(void)context;
 	ary_console_clear_progress();
 	printf("%s bytes %" PRIu64 " lines %" PRIu64 " sets %" PRIu64 " removes %" PRIu64 " ",
-	       log->name, log->bytes, log->lines, log->sets, log->removes);
-	if (log->status != ARY_OK)
-		printf("%s\n", reason(log));
-	else if (log->unused)
+	       segment->name, segment->bytes, segment->lines, segment->sets, segment->removes);
+	if (segment->status != ARY_OK)
+		printf("%s\n", reason(segment));
+	else if (segment->unused)
 		puts("unused (would be removed)");
-	else if (log->torn_bytes > 0)
+	else if (segment->torn_bytes > 0)
 		printf("torn tail of %" PRIu64 " bytes at %" PRIu64 " (would be cut)\n",
-		       log->torn_bytes, log->end);
+		       segment->torn_bytes, segment->end);
 	else
 		puts("ok");
 }
 
 static void print_totals(const struct ary_verify_report *report)
 {
-	print_number("logs", report->logs);
+	print_number("logs", report->segments);
 	print_number("bytes", report->bytes);
 	print_number("lines", report->lines);
 	print_number("sets", report->sets);
@@ -168,10 +168,10 @@ static void print_totals(const struct ary_verify_report *report)
 	print_number("torn_bytes", report->torn_bytes);
 	print_number("leftover_files", report->leftover_files);
 	print_number("foreign_files", report->foreign_files);
-	print_number("history_files", report->history_files);
-	print_number("bad_history_files", report->bad_history_files);
-	print_number("bad_logs", report->bad_logs);
-	printf("verdict %s\n", report->bad_logs == 0 ? "ok" : "damaged");
+	print_number("history_files", report->archive_files);
+	print_number("bad_history_files", report->bad_archive_files);
+	print_number("bad_logs", report->bad_segments);
+	printf("verdict %s\n", report->bad_segments == 0 ? "ok" : "damaged");
 }
 
 static void show_progress(void *context, uint64_t done_bytes, uint64_t total_bytes)
@@ -185,13 +185,13 @@ enum ary_exit ary_cmd_verify(const struct ary_config *config)
 	struct ary_verify_options options = {
 		.env = ary_env_posix(),
 		.path = config->dir,
-		.found = print_log,
+		.found = print_segment,
 		.progress = show_progress,
 	};
 	struct ary_verify_report report;
 	struct ary_error err;
 
-	switch (ary_store_verify(&options, &report, &err)) {
+	switch (ary_verify_store(&options, &report, &err)) {
 	case ARY_OK:
 		break;
 	case ARY_NOT_FOUND:
@@ -202,14 +202,14 @@ enum ary_exit ary_cmd_verify(const struct ary_config *config)
 	}
 	ary_console_progress("verifying", report.bytes, report.bytes);
 	print_totals(&report);
-	if (report.bad_logs == 0)
+	if (report.bad_segments == 0)
 		return ARY_EXIT_OK;
 	return ary_complain(ARY_EXIT_STORE, "%s; " ARY_SALVAGE_HINT, report.first.text);
 }
 
 /* ---- health, for the health checks of containers ---- */
 
-static enum ary_exit ask(const struct ary_endpoint *server)
+static enum ary_exit probe_ready(const struct ary_endpoint *server)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
 	struct ary_transfer transfer = {.curl = NULL};
@@ -239,7 +239,7 @@ enum ary_exit ary_cmd_health(const struct ary_config *config)
 		return ary_complain(ARY_EXIT_MISS, "not ready: %s", err.text);
 	/* The question is whether this server replies, not whether a proxy does. */
 	server.direct = true;
-	code = ask(&server);
+	code = probe_ready(&server);
 	ary_endpoint_close(&server);
 	return code;
 }

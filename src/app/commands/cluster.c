@@ -24,20 +24,20 @@ static void print_number(int width, int64_t number)
 		printf("  %*" PRId64, width, number);
 }
 
-static const char *connection_of(const struct ary_cluster_state *state, size_t place)
+static const char *connection_of(const struct ary_cluster_state *state, size_t peer)
 {
-	if (place == state->self)
+	if (peer == state->self)
 		return "self";
-	return state->members[place].is_connected ? "yes" : "no";
+	return state->members[peer].is_connected ? "yes" : "no";
 }
 
 /* Whether the machines that are there have different versions, as during an upgrade. */
-static bool has_versions(const struct ary_cluster_state *state)
+static bool has_version_skew(const struct ary_cluster_state *state)
 {
 	const char *first = NULL;
 
-	for (size_t place = 0; place < state->count; place++) {
-		const struct ary_cluster_member *member = &state->members[place];
+	for (size_t peer = 0; peer < state->count; peer++) {
+		const struct ary_cluster_member *member = &state->members[peer];
 
 		if (!member->is_connected)
 			continue;
@@ -48,22 +48,22 @@ static bool has_versions(const struct ary_cluster_state *state)
 	return false;
 }
 
-static bool has_clocks_off(const struct ary_cluster_state *state)
+static bool has_clock_skew(const struct ary_cluster_state *state)
 {
-	size_t place = 0;
+	size_t peer = 0;
 
-	while (place < state->count && !ary_answer_clock_is_off(&state->members[place]))
-		place++;
-	return place < state->count;
+	while (peer < state->count && !ary_report_has_clock_skew(&state->members[peer]))
+		peer++;
+	return peer < state->count;
 }
 
 /* Writes the last columns, which are there only if they say something. */
-static void print_rest(const struct ary_cluster_state *state, size_t place, bool has_clocks,
-		       bool has_mixed_versions)
+static void print_last_columns(const struct ary_cluster_state *state, size_t peer, bool has_clocks,
+			       bool has_mixed_versions)
 {
-	const struct ary_cluster_member *member = &state->members[place];
+	const struct ary_cluster_member *member = &state->members[peer];
 
-	printf("  %-*s", has_clocks || has_mixed_versions ? 9 : 0, connection_of(state, place));
+	printf("  %-*s", has_clocks || has_mixed_versions ? 9 : 0, connection_of(state, peer));
 	if (has_clocks && member->has_clock)
 		printf("  %+12.3f", (double)member->ahead_ms / 1000);
 	else if (has_clocks)
@@ -76,42 +76,42 @@ static void print_rest(const struct ary_cluster_state *state, size_t place, bool
 static void print_table(const struct ary_cluster_state *state)
 {
 	int width = (int)strlen("address");
-	bool is_mixed = has_versions(state);
-	bool has_clocks = has_clocks_off(state);
+	bool is_mixed = has_version_skew(state);
+	bool has_clocks = has_clock_skew(state);
 
-	for (size_t place = 0; place < state->count; place++) {
-		int size = (int)strlen(state->members[place].address);
+	for (size_t peer = 0; peer < state->count; peer++) {
+		int size = (int)strlen(state->members[peer].address);
 
 		width = size > width ? size : width;
 	}
 	printf("%-*s  %-8s  %12s  %8s  connected%s%s\n", width, "address", "role", "seq", "lag",
 	       has_clocks ? "   clock ahead" : "", is_mixed ? "  version" : "");
-	for (size_t place = 0; place < state->count; place++) {
-		const struct ary_cluster_member *member = &state->members[place];
+	for (size_t peer = 0; peer < state->count; peer++) {
+		const struct ary_cluster_member *member = &state->members[peer];
 
-		printf("%-*s  %-8s", width, member->address, ary_answer_role(state, place));
+		printf("%-*s  %-8s", width, member->address, ary_report_role(state, peer));
 		print_number(12, member->seq > 0 ? (int64_t)member->seq : -1);
-		print_number(8, ary_answer_lag(state, place));
-		print_rest(state, place, has_clocks, is_mixed);
+		print_number(8, ary_report_lag(state, peer));
+		print_last_columns(state, peer, has_clocks, is_mixed);
 	}
 }
 
 /* Says whose disks are full, and what follows from that. Returns whether any is. */
-static bool tell_full_disks(const struct ary_cluster_state *state)
+static bool report_full_disks(const struct ary_cluster_state *state)
 {
 	size_t voters = 0;
 	size_t full = 0;
 	bool is_any = false;
 
-	for (size_t place = 0; place < state->count; place++) {
-		const struct ary_cluster_member *member = &state->members[place];
+	for (size_t peer = 0; peer < state->count; peer++) {
+		const struct ary_cluster_member *member = &state->members[peer];
 
 		voters += member->is_voter;
 		full += member->is_voter && member->is_full;
 		is_any = is_any || member->is_full;
 		if (member->is_full)
 			ary_complain(ARY_EXIT_OK, "the disk of %s is full%s", member->address,
-				     place != state->leader
+				     peer != state->leader
 					     ? ""
 					     : "; it leads, so only deletes are taken");
 	}
@@ -120,13 +120,13 @@ static bool tell_full_disks(const struct ary_cluster_state *state)
 	return is_any;
 }
 
-/* Says what is wrong with the member at PLACE, apart from a full disk, and returns whether anything
+/* Says what is wrong with the member at PEER, apart from a full disk, and returns whether anything
  * is. Without IS_CHECK it leaves out what the table shows. */
-static bool tell_member(const struct ary_cluster_state *state, size_t place, bool is_check)
+static bool report_member(const struct ary_cluster_state *state, size_t peer, bool is_check)
 {
-	const struct ary_cluster_member *member = &state->members[place];
+	const struct ary_cluster_member *member = &state->members[peer];
 	const char *address = member->address;
-	const char *trouble = NULL;
+	const char *problem = NULL;
 
 	if (member->has_lost_data) {
 		ary_complain(ARY_EXIT_OK,
@@ -136,32 +136,32 @@ static bool tell_member(const struct ary_cluster_state *state, size_t place, boo
 		return true;
 	}
 	if (!member->is_connected)
-		trouble = is_check ? "is not connected" : NULL;
+		problem = is_check ? "is not connected" : NULL;
 	else if (member->is_lagging)
-		trouble = "does not keep up with the leader; see its log messages";
-	else if (is_check && !member->is_voter && !member->is_copy)
-		trouble = "is still joining";
-	else if (is_check && ary_answer_clock_is_off(member))
-		trouble = "has a clock that differs from that of the node that has answered";
-	if (trouble != NULL)
-		ary_complain(ARY_EXIT_OK, "%s %s", address, trouble);
-	return trouble != NULL;
+		problem = "does not keep up with the leader; see its log messages";
+	else if (is_check && !member->is_voter && !member->is_learner)
+		problem = "is still joining";
+	else if (is_check && ary_report_has_clock_skew(member))
+		problem = "has a clock that differs from that of the node that has answered";
+	if (problem != NULL)
+		ary_complain(ARY_EXIT_OK, "%s %s", address, problem);
+	return problem != NULL;
 }
 
 /* Says what is wrong with the cluster, and returns whether anything is. */
-static bool tell_troubles(const struct ary_cluster_state *state, bool is_check)
+static bool report_problems(const struct ary_cluster_state *state, bool is_check)
 {
-	bool has_trouble = false;
+	bool has_problem = false;
 
 	if (state->is_removed) {
 		ary_complain(ARY_EXIT_OK, "%s was removed from the cluster; ask another machine",
 			     state->members[state->self].address);
 		return true;
 	}
-	for (size_t place = 0; place < state->count; place++)
-		has_trouble = tell_member(state, place, is_check) || has_trouble;
+	for (size_t peer = 0; peer < state->count; peer++)
+		has_problem = report_member(state, peer, is_check) || has_problem;
 	if (state->leader != SIZE_MAX)
-		return tell_full_disks(state) || has_trouble;
+		return report_full_disks(state) || has_problem;
 	ary_complain(ARY_EXIT_OK, "no machine leads, so nothing can be written");
 	return true;
 }
@@ -171,16 +171,16 @@ static enum ary_exit show(const struct ary_config *config, struct ary_bytes body
 	struct ary_cluster_state state;
 	struct ary_error err;
 
-	if (ary_answer_cluster(body, &state, &err) != ARY_OK)
+	if (ary_report_read_cluster(body, &state, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	if (config->cluster_json)
 		ary_console_write(body);
 	else
 		print_table(&state);
 	if (config->cluster_check)
-		return tell_troubles(&state, true) ? ARY_EXIT_MISS : ARY_EXIT_OK;
+		return report_problems(&state, true) ? ARY_EXIT_MISS : ARY_EXIT_OK;
 	if (!config->cluster_json)
-		(void)tell_troubles(&state, false);
+		(void)report_problems(&state, false);
 	return ARY_EXIT_OK;
 }
 
@@ -202,7 +202,8 @@ static enum ary_exit check_ready(const struct ary_endpoint *server, struct ary_t
 }
 
 /* Sends a request to the server, and prints the machines that its reply names. */
-static enum ary_exit ask(const struct ary_config *config, enum ary_method method, const char *path)
+static enum ary_exit send_request(const struct ary_config *config, enum ary_method method,
+				  const char *path)
 {
 	const struct ary_transfer_request request = {.method = method, .path = path};
 	struct ary_transfer transfer = {.curl = NULL};
@@ -218,7 +219,7 @@ static enum ary_exit ask(const struct ary_config *config, enum ary_method method
 		if (code == ARY_EXIT_OK && config->cluster_check)
 			code = check_ready(&server, &transfer);
 	} else {
-		ary_transfer_blame(&transfer, &err);
+		ary_transfer_note_foreign(&transfer, &err);
 		code = ary_local_refused(&err);
 	}
 	ary_transfer_release(&transfer);
@@ -234,7 +235,7 @@ static bool add_parameter(struct ary_buf *path, const char *name, const char *ad
 	return ary_buf_printf(path, "%s=", name) && ary_percent_encode(ary_bytes_of(address), path);
 }
 
-static enum ary_exit change(const struct ary_config *config)
+static enum ary_exit change_membership(const struct ary_config *config)
 {
 	const char *const *words = config->arguments;
 	bool replaces = strcmp(words[0], "replace") == 0;
@@ -250,7 +251,7 @@ static enum ary_exit change(const struct ary_config *config)
 	if (ary_buf_printf(&path, "/cluster?") && add_parameter(&path, words[0], words[1]) &&
 	    (!replaces || (ary_buf_printf(&path, "&") && add_parameter(&path, "by", words[2]))) &&
 	    (!config->cluster_copy || ary_buf_printf(&path, "&copy")) && ary_buf_append_nul(&path))
-		code = ask(config, ARY_POST, (const char *)path.data);
+		code = send_request(config, ARY_POST, (const char *)path.data);
 	else
 		ary_complain(code, "no memory for an address");
 	ary_buf_release(&path);
@@ -261,7 +262,7 @@ static enum ary_exit change(const struct ary_config *config)
 static enum ary_exit recover(const struct ary_config *config)
 {
 	struct ary_store_options options;
-	struct ary_reset_report report;
+	struct ary_force_new_report report;
 	struct ary_error err;
 
 	if (config->argument_count != 2)
@@ -269,7 +270,7 @@ static enum ary_exit recover(const struct ary_config *config)
 	ary_local_options(config, &options);
 	options.path = config->arguments[1];
 	options.compact_stale_bytes = 0;
-	if (ary_cluster_reset(&options, &report, &err) != ARY_OK)
+	if (ary_cluster_force_new(&options, &report, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	printf("%s can begin a new cluster now. It has all writes up to seq %" PRIu64 ".\n",
 	       options.path, report.last);
@@ -293,7 +294,7 @@ enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 	if (config->cluster_check && word != NULL)
 		return ary_complain(ARY_EXIT_USAGE, "--check takes no change; run it afterwards");
 	if (word == NULL) {
-		enum ary_exit code = ask(config, ARY_GET, "/cluster");
+		enum ary_exit code = send_request(config, ARY_GET, "/cluster");
 
 		/* A node that does not answer is not healthy. */
 		return config->cluster_check && code == ARY_EXIT_STORE ? ARY_EXIT_MISS : code;
@@ -302,7 +303,7 @@ enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 		return recover(config);
 	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
 		if (strcmp(word, changes[i]) == 0)
-			return change(config);
+			return change_membership(config);
 	}
 	return ary_complain(ARY_EXIT_USAGE,
 			    "cluster knows add, remove, replace, lead and recover, not '%s'", word);

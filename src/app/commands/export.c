@@ -33,10 +33,10 @@ struct export
 	struct ary_buf line;
 	uint64_t done_bytes;
 	uint64_t total_bytes;
-	bool needs_places; /* see export.h */
+	bool needs_placement; /* see export.h */
 };
 
-static bool take_key(void *context, struct ary_bytes key, uint64_t seq)
+static bool collect_key(void *context, struct ary_bytes key, uint64_t seq)
 {
 	struct page *page = context;
 	const struct ary_bytes size = {(const uint8_t *)&key.size, sizeof(key.size)};
@@ -58,7 +58,7 @@ static enum ary_status next_page(struct export *export, struct ary_error *err)
 	page->sizes.size = 0;
 	page->count = 0;
 	ary_store_list(export->store, ary_bytes_of(export->config->prefix),
-		       ary_buf_view(&page->last), PAGE_KEYS, take_key, page);
+		       ary_buf_view(&page->last), PAGE_KEYS, collect_key, page);
 	if (page->failed)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to list the keys");
 	return ARY_OK;
@@ -105,13 +105,14 @@ static enum ary_status print_key(struct export *export, struct ary_bytes key, st
 		.op = ARY_CHANGE_SET,
 		.key = key,
 		.value = value.value,
-		.about = value.about,
+		.attributes = value.attributes,
 		.large = value.large,
 	};
 	export->done_bytes += value.line.size;
 	if (ary_value_is_large(&value))
 		status = print_parts(export, &value, err);
-	if (status == ARY_OK && (export->needs_places || !ary_place_is_record(key, value.value)))
+	if (status == ARY_OK &&
+	    (export->needs_placement || !ary_placement_is_map(key, value.value)))
 		status = print_line(export, &change, err);
 	ary_value_release(&value);
 	return status;
@@ -126,7 +127,7 @@ static enum ary_status print_page(struct export *export, struct ary_error *err)
 	for (uint64_t i = 0; i < page->count && ary_console_good(); i++) {
 		memcpy(&size, page->sizes.data + i * sizeof(size), sizeof(size));
 		const struct ary_bytes name = {key, size};
-		enum ary_status status = ary_places_hide(export->store, name)
+		enum ary_status status = ary_placements_is_hidden(export->store, name)
 						 ? ARY_OK
 						 : print_key(export, name, err);
 		if (status != ARY_OK)
@@ -164,8 +165,9 @@ static enum ary_exit export_directory(const struct ary_config *config)
 		return code;
 	ary_store_stats(export.store, &stats);
 	export.total_bytes = stats.live_bytes;
-	export.needs_places = !ary_local_check_owner(export.store, ary_bytes_of(config->prefix)) &&
-			      *config->prefix == '\0';
+	export.needs_placement =
+		!ary_local_check_owner(export.store, ary_bytes_of(config->prefix)) &&
+		*config->prefix == '\0';
 	code = print_all(&export);
 	ary_buf_release(&export.page.keys);
 	ary_buf_release(&export.page.sizes);

@@ -22,7 +22,7 @@ static enum ary_exit print_server(const struct ary_config *config)
 	const struct ary_change_query query = {
 		.prefix = ary_bytes_of(config->prefix),
 		.after = config->after,
-		.store = config->store_id,
+		.store_id = config->store_id,
 	};
 
 	/* If the output fails, ary_console_finish prints the reason. */
@@ -42,12 +42,12 @@ static bool write_item(const struct ary_config *config, struct ary_store *store,
 
 	switch (item->kind) {
 	case ARY_FEED_LINE:
-		return ary_change_text_line(false, true, item->line, item->record, out);
+		return ary_changes_format_line(false, true, item->line, item->record, out);
 	case ARY_FEED_RESET:
-		return ary_change_text_reset(false, ary_bytes_of(config->prefix), time_ms, out);
+		return ary_changes_format_reset(false, ary_bytes_of(config->prefix), time_ms, out);
 	case ARY_FEED_MARK:
 		mark.has_elsewhere = !ary_local_check_owner(store, ary_bytes_of(config->prefix));
-		return ary_change_text_mark(false, &mark, out);
+		return ary_changes_format_mark(false, &mark, out);
 	default:
 		return true;
 	}
@@ -83,7 +83,7 @@ static enum ary_exit print_directory(const struct ary_config *config)
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (after == ARY_CHANGE_NOW)
-		after = ary_feed_last_seq(store);
+		after = ary_visibility_seq(store);
 	if (config->store_id > 0 &&
 	    ary_store_continues(store, config->store_id, after, ary_bytes_of(config->prefix),
 				&err) != ARY_OK)

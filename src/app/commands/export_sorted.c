@@ -14,30 +14,30 @@
 #include "env/input.h"
 #include "log/placement_map.h"
 
-enum { PIECE_BYTES = 1024 * 1024 };
+enum { CHUNK_BYTES = 1024 * 1024 };
 
 /* What is known about a key: its lines in the temporary file. A later place replaces an earlier one
  * of the same key. */
-struct place {
-	uint64_t at;	     /* in the temporary file */
+struct location {
+	uint64_t offset;     /* in the temporary file */
 	uint64_t size;	     /* 0: the key was removed */
 	uint64_t expires_ms; /* 0: never */
-	size_t key_at;	     /* in `keys` */
+	size_t key_offset;   /* in `keys` */
 	size_t key_size;
 };
 
-struct gathering {
+struct sorter {
 	const struct ary_config *config;
-	struct ary_scratch lines;
-	struct ary_buf places; /* of struct place */
+	struct ary_temp_file lines;
+	struct ary_buf locations; /* of struct place */
 	struct ary_buf keys;
 	struct ary_buf scratch;
 	struct ary_buf line;
-	uint64_t parts_at; /* where the parts of the next value begin */
+	uint64_t parts_offset; /* where the parts of the next value begin */
 	bool has_parts;
-	struct ary_buf record; /* the value of the last record of places; empty: none came */
-	bool needs_record;     /* see export.h */
-	uint64_t mark_ms;      /* the server's time at the last Mark */
+	struct ary_buf placement; /* the value of the last record of places; empty: none came */
+	bool needs_placement;	  /* see export.h */
+	uint64_t mark_ms;	  /* the server's time at the last Mark */
 	enum ary_status status;
 	struct ary_error err;
 };
@@ -45,179 +45,179 @@ struct gathering {
 /* ---- What the server sends ---- */
 
 /* Forgets everything that came so far. */
-static enum ary_status reset(struct gathering *gathering)
+static enum ary_status reset(struct sorter *sorter)
 {
-	gathering->places.size = 0;
-	gathering->keys.size = 0;
-	gathering->has_parts = false;
-	return ary_scratch_empty(&gathering->lines, &gathering->err);
+	sorter->locations.size = 0;
+	sorter->keys.size = 0;
+	sorter->has_parts = false;
+	return ary_temp_file_clear(&sorter->lines, &sorter->err);
 }
 
-static enum ary_status add_line(struct gathering *gathering, const struct ary_change *change)
+static enum ary_status add_line(struct sorter *sorter, const struct ary_change *change)
 {
-	gathering->line.size = 0;
-	if (!ary_change_encode(change, &gathering->line))
-		return ary_fail(&gathering->err, ARY_NO_MEMORY, "no memory for a line");
-	return ary_scratch_add(&gathering->lines, ary_buf_view(&gathering->line), &gathering->err);
+	sorter->line.size = 0;
+	if (!ary_change_encode(change, &sorter->line))
+		return ary_fail(&sorter->err, ARY_NO_MEMORY, "no memory for a line");
+	return ary_temp_file_append(&sorter->lines, ary_buf_view(&sorter->line), &sorter->err);
 }
 
 /* The parts of a value come directly before the Set that names them. */
-static enum ary_status add_part(struct gathering *gathering, const struct ary_change *part)
+static enum ary_status add_part(struct sorter *sorter, const struct ary_change *part)
 {
-	if (!gathering->has_parts)
-		gathering->parts_at = gathering->lines.size;
-	gathering->has_parts = true;
-	return add_line(gathering, part);
+	if (!sorter->has_parts)
+		sorter->parts_offset = sorter->lines.size;
+	sorter->has_parts = true;
+	return add_line(sorter, part);
 }
 
-static enum ary_status add_place(struct gathering *gathering, const struct ary_change *change)
+static enum ary_status add_location(struct sorter *sorter, const struct ary_change *change)
 {
-	struct place place = {
-		.at = gathering->has_parts ? gathering->parts_at : gathering->lines.size,
-		.key_at = gathering->keys.size,
+	struct location location = {
+		.offset = sorter->has_parts ? sorter->parts_offset : sorter->lines.size,
+		.key_offset = sorter->keys.size,
 		.key_size = change->key.size,
-		.expires_ms = change->about.expires_ms,
+		.expires_ms = change->attributes.expires_ms,
 	};
-	const struct ary_bytes bytes = {(const uint8_t *)&place, sizeof(place)};
+	const struct ary_bytes bytes = {(const uint8_t *)&location, sizeof(location)};
 	enum ary_status status = ARY_OK;
 
 	if (change->op == ARY_CHANGE_SET)
-		status = add_line(gathering, change);
+		status = add_line(sorter, change);
 	if (status != ARY_OK)
 		return status;
 	if (change->op == ARY_CHANGE_SET)
-		place.size = gathering->lines.size - place.at;
-	gathering->has_parts = false;
-	if (!ary_buf_append(&gathering->places, bytes) ||
-	    !ary_buf_append(&gathering->keys, change->key))
-		return ary_fail(&gathering->err, ARY_NO_MEMORY, "no memory for the keys");
+		location.size = sorter->lines.size - location.offset;
+	sorter->has_parts = false;
+	if (!ary_buf_append(&sorter->locations, bytes) ||
+	    !ary_buf_append(&sorter->keys, change->key))
+		return ary_fail(&sorter->err, ARY_NO_MEMORY, "no memory for the keys");
 	return ARY_OK;
 }
 
 /* Keeps SET, the record of places, until the last Mark says whether the export needs it. */
-static enum ary_status keep_record(struct gathering *gathering, const struct ary_change *set)
+static enum ary_status save_placement(struct sorter *sorter, const struct ary_change *set)
 {
 	const struct ary_change removal = {.op = ARY_CHANGE_RM, .key = set->key};
 
-	gathering->record.size = 0;
-	if (!ary_buf_append(&gathering->record, set->value))
-		return ary_fail(&gathering->err, ARY_NO_MEMORY, "no memory for a line");
-	return add_place(gathering, &removal);
+	sorter->placement.size = 0;
+	if (!ary_buf_append(&sorter->placement, set->value))
+		return ary_fail(&sorter->err, ARY_NO_MEMORY, "no memory for a line");
+	return add_location(sorter, &removal);
 }
 
 /* A point-in-time read of an earlier version has no record of places. */
-static enum ary_status add_record(struct gathering *gathering)
+static enum ary_status add_placement(struct sorter *sorter)
 {
 	const struct ary_change set = {
 		.op = ARY_CHANGE_SET,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
-		.value = gathering->record.size > 0 ? ary_buf_view(&gathering->record)
-						    : ary_bytes_of(ARY_PLACES_UNKNOWN),
-		.about = {.type = ary_bytes_of("application/json")},
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
+		.value = sorter->placement.size > 0 ? ary_buf_view(&sorter->placement)
+						    : ary_bytes_of(ARY_PLACEMENT_MAP_UNKNOWN),
+		.attributes = {.type = ary_bytes_of("application/json")},
 	};
 
-	return add_place(gathering, &set);
+	return add_location(sorter, &set);
 }
 
-static enum ary_status take(struct gathering *gathering, const struct ary_change *change)
+static enum ary_status handle_change(struct sorter *sorter, const struct ary_change *change)
 {
 	switch (change->op) {
 	case ARY_CHANGE_RESET:
-		return reset(gathering);
+		return reset(sorter);
 	case ARY_CHANGE_PART:
-		return add_part(gathering, change);
+		return add_part(sorter, change);
 	case ARY_CHANGE_SET:
-		return ary_place_is_record(change->key, change->value)
-			       ? keep_record(gathering, change)
-			       : add_place(gathering, change);
+		return ary_placement_is_map(change->key, change->value)
+			       ? save_placement(sorter, change)
+			       : add_location(sorter, change);
 	case ARY_CHANGE_RM:
-		return add_place(gathering, change);
+		return add_location(sorter, change);
 	case ARY_CHANGE_MARK:
-		gathering->mark_ms = change->time_ms;
-		gathering->needs_record = change->elsewhere && !change->partial &&
-					  *gathering->config->prefix == '\0';
+		sorter->mark_ms = change->time_ms;
+		sorter->needs_placement = change->elsewhere && !change->partial &&
+					  *sorter->config->prefix == '\0';
 		return ARY_OK;
 	default:
 		return ARY_OK;
 	}
 }
 
-static bool take_line(void *context, struct ary_bytes line)
+static bool handle_line(void *context, struct ary_bytes line)
 {
-	struct gathering *gathering = context;
+	struct sorter *sorter = context;
 	struct ary_change change;
 
-	gathering->status = ary_change_decode(line, &gathering->scratch, &change, &gathering->err);
-	if (gathering->status == ARY_OK)
-		gathering->status = take(gathering, &change);
-	return gathering->status == ARY_OK;
+	sorter->status = ary_change_decode(line, &sorter->scratch, &change, &sorter->err);
+	if (sorter->status == ARY_OK)
+		sorter->status = handle_change(sorter, &change);
+	return sorter->status == ARY_OK;
 }
 
 /* ---- What is printed ---- */
 
-static struct ary_bytes key_of(const struct gathering *gathering, const struct place *place)
+static struct ary_bytes key_of(const struct sorter *sorter, const struct location *location)
 {
-	return (struct ary_bytes){gathering->keys.data + place->key_at, place->key_size};
+	return (struct ary_bytes){sorter->keys.data + location->key_offset, location->key_size};
 }
 
 /* By keys, and for one key by the order of its changes. */
 static int compare(const void *a, const void *b, void *context)
 {
-	const struct gathering *gathering = context;
-	const struct place *one = a;
-	const struct place *other = b;
-	int order = ary_bytes_compare(key_of(gathering, one), key_of(gathering, other));
+	const struct sorter *sorter = context;
+	const struct location *one = a;
+	const struct location *other = b;
+	int order = ary_bytes_compare(key_of(sorter, one), key_of(sorter, other));
 
 	if (order != 0)
 		return order;
-	return one->key_at < other->key_at ? -1 : one->key_at > other->key_at;
+	return one->key_offset < other->key_offset ? -1 : one->key_offset > other->key_offset;
 }
 
-/* Whether the value at PLACE existed at the Mark. If it has expired, the line that says so may come
- * up to a second later. */
-static bool existed(const struct gathering *gathering, const struct place *place)
+/* Whether the value at LOCATION existed at the Mark. If it has expired, the line that says so may
+ * come up to a second later. */
+static bool existed(const struct sorter *sorter, const struct location *location)
 {
-	return place->size > 0 &&
-	       (place->expires_ms == 0 || place->expires_ms > gathering->mark_ms);
+	return location->size > 0 &&
+	       (location->expires_ms == 0 || location->expires_ms > sorter->mark_ms);
 }
 
-static enum ary_status print_lines(struct gathering *gathering, const struct place *place)
+static enum ary_status print_lines(struct sorter *sorter, const struct location *location)
 {
 	enum ary_status status = ARY_OK;
 
-	for (uint64_t done = 0; done < place->size && status == ARY_OK && ary_console_good();
-	     done += gathering->line.size) {
-		uint64_t left = place->size - done;
+	for (uint64_t done = 0; done < location->size && status == ARY_OK && ary_console_good();
+	     done += sorter->line.size) {
+		uint64_t left = location->size - done;
 
-		gathering->line.size = 0;
-		status = ary_scratch_read(&gathering->lines, place->at + done,
-					  left < PIECE_BYTES ? (size_t)left : PIECE_BYTES,
-					  &gathering->line, &gathering->err);
+		sorter->line.size = 0;
+		status = ary_temp_file_read(&sorter->lines, location->offset + done,
+					    left < CHUNK_BYTES ? (size_t)left : CHUNK_BYTES,
+					    &sorter->line, &sorter->err);
 		if (status == ARY_OK)
-			ary_console_write(ary_buf_view(&gathering->line));
+			ary_console_write(ary_buf_view(&sorter->line));
 	}
 	return status;
 }
 
-static enum ary_status print_all(struct gathering *gathering)
+static enum ary_status print_all(struct sorter *sorter)
 {
-	struct place *places = (struct place *)(void *)gathering->places.data;
-	size_t count = gathering->places.size / sizeof(*places);
+	struct location *locations = (struct location *)(void *)sorter->locations.data;
+	size_t count = sorter->locations.size / sizeof(*locations);
 	enum ary_status status = ARY_OK;
 	uint64_t printed_bytes = 0;
 
 	if (count > 0)
-		qsort_r(places, count, sizeof(*places), compare, gathering);
+		qsort_r(locations, count, sizeof(*locations), compare, sorter);
 	for (size_t i = 0; i < count && status == ARY_OK && ary_console_good(); i++) {
-		if (i + 1 < count && ary_bytes_equal(key_of(gathering, &places[i]),
-						     key_of(gathering, &places[i + 1])))
+		if (i + 1 < count && ary_bytes_equal(key_of(sorter, &locations[i]),
+						     key_of(sorter, &locations[i + 1])))
 			continue;
-		if (existed(gathering, &places[i]))
-			status = print_lines(gathering, &places[i]);
-		printed_bytes += places[i].size;
+		if (existed(sorter, &locations[i]))
+			status = print_lines(sorter, &locations[i]);
+		printed_bytes += locations[i].size;
 		/* If the lines go to a terminal, they show the progress themselves. */
 		if (i % 1024 == 0 && !ary_is_terminal(1))
-			ary_console_progress("exporting", printed_bytes, gathering->lines.size);
+			ary_console_progress("exporting", printed_bytes, sorter->lines.size);
 	}
 	ary_console_clear_progress();
 	return status;
@@ -226,44 +226,44 @@ static enum ary_status print_all(struct gathering *gathering)
 /* ---- All of it ---- */
 
 /* Gets the lines of all keys that are wanted. */
-static enum ary_exit gather(struct gathering *gathering, struct ary_store *store)
+static enum ary_exit gather(struct sorter *sorter, struct ary_store *store)
 {
-	const struct ary_config *config = gathering->config;
+	const struct ary_config *config = sorter->config;
 	const struct ary_change_query query = {.prefix = ary_bytes_of(config->prefix)};
 
 	if (*config->at != '\0')
-		return ary_past_lines(config, store, false, take_line, gathering);
-	return ary_change_stream_read(config, &query, take_line, gathering);
+		return ary_history_lines_read(config, store, false, handle_line, sorter);
+	return ary_change_stream_read(config, &query, handle_line, sorter);
 }
 
-static void release(struct gathering *gathering)
+static void release(struct sorter *sorter)
 {
-	ary_scratch_close(&gathering->lines);
-	ary_buf_release(&gathering->places);
-	ary_buf_release(&gathering->keys);
-	ary_buf_release(&gathering->scratch);
-	ary_buf_release(&gathering->line);
-	ary_buf_release(&gathering->record);
+	ary_temp_file_close(&sorter->lines);
+	ary_buf_release(&sorter->locations);
+	ary_buf_release(&sorter->keys);
+	ary_buf_release(&sorter->scratch);
+	ary_buf_release(&sorter->line);
+	ary_buf_release(&sorter->placement);
 }
 
 enum ary_exit ary_export_sorted(const struct ary_config *config)
 {
-	struct gathering gathering = {.config = config};
+	struct sorter sorter = {.config = config};
 	struct ary_store *store;
 	struct ary_error err;
 	enum ary_exit code;
 
-	if (ary_scratch_open(&gathering.lines, &err) != ARY_OK)
+	if (ary_temp_file_open(&sorter.lines, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	code = ary_local_open(config, ARY_LOCAL_READ, &store);
 	if (code == ARY_EXIT_OK)
-		code = gather(&gathering, store);
-	if (code == ARY_EXIT_OK && gathering.needs_record)
-		gathering.status = add_record(&gathering);
-	if (code == ARY_EXIT_OK && gathering.status == ARY_OK)
-		gathering.status = print_all(&gathering);
-	if (gathering.status != ARY_OK)
-		code = ary_local_refused(&gathering.err);
-	release(&gathering);
+		code = gather(&sorter, store);
+	if (code == ARY_EXIT_OK && sorter.needs_placement)
+		sorter.status = add_placement(&sorter);
+	if (code == ARY_EXIT_OK && sorter.status == ARY_OK)
+		sorter.status = print_all(&sorter);
+	if (sorter.status != ARY_OK)
+		code = ary_local_refused(&sorter.err);
+	release(&sorter);
 	return ary_local_close(store, code);
 }

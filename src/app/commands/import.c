@@ -26,9 +26,9 @@ static const char *name_of(const char *path)
 }
 
 /* Whether PATH is a log. If so, *OUT is its number. */
-static bool is_log(const char *path, uint64_t *out)
+static bool is_segment(const char *path, uint64_t *out)
 {
-	return ary_name_parse(name_of(path), out) == ARY_NAME_LOG;
+	return ary_filename_parse(name_of(path), out) == ARY_FILENAME_SEGMENT;
 }
 
 static const char *without_dot(const char *path)
@@ -39,7 +39,7 @@ static const char *without_dot(const char *path)
 }
 
 /* Whether both paths seem to be in the same folder. */
-static bool are_neighbours(const char *path, const char *other)
+static bool are_in_same_folder(const char *path, const char *other)
 {
 	path = without_dot(path);
 	other = without_dot(other);
@@ -54,29 +54,29 @@ static bool are_neighbours(const char *path, const char *other)
 static enum ary_exit check_order(const struct ary_config *config)
 {
 	const char *last = NULL;
-	uint64_t last_log = 0;
-	uint64_t log;
+	uint64_t last_segment = 0;
+	uint64_t segment;
 
 	for (size_t i = 0; i < config->argument_count; i++) {
 		const char *path = config->arguments[i];
 
-		if (!is_log(path, &log))
+		if (!is_segment(path, &segment))
 			continue;
-		if (last != NULL && log < last_log && are_neighbours(path, last))
+		if (last != NULL && segment < last_segment && are_in_same_folder(path, last))
 			return ary_complain(ARY_EXIT_USAGE,
 					    "%s is older than %s, and must come before it: give "
 					    "logs in the order of their numbers, as ls -v does",
 					    path, last);
 		last = path;
-		last_log = log;
+		last_segment = segment;
 	}
 	return ARY_EXIT_OK;
 }
 
 /* The options of an intake that only checks lines. The server has limits of its own. */
-static struct ary_intake_options options_of(const struct ary_config *config)
+static struct ary_importer_options options_of(const struct ary_config *config)
 {
-	return (struct ary_intake_options){
+	return (struct ary_importer_options){
 		.key_bytes_max = config->on_server ? ARY_INDEX_KEY_BYTES_MAX
 						   : config->max_key_bytes,
 		.value_bytes_max = config->on_server ? UINT64_MAX : config->max_value_bytes,
@@ -96,26 +96,27 @@ static uint64_t total_bytes(const struct ary_config *config)
 	return total;
 }
 
-/* Gives INTAKE all that SOURCE has. FAILED: a line is wrong, or was not applied. If SOURCE cannot
+/* Gives IMPORTER all that SOURCE has. FAILED: a line is wrong, or was not applied. If SOURCE cannot
  * be read, ERR has the reason. */
-static enum ary_intake_state feed(struct ary_import_source *source, struct ary_intake *intake,
-				  const char *what, struct ary_error *err)
+static enum ary_importer_state feed(struct ary_import_source *source, struct ary_importer *importer,
+				    const char *what, struct ary_error *err)
 {
 	static uint8_t buffer[READ_BYTES];
 	uint64_t total = total_bytes(source->config);
-	enum ary_intake_state state = ARY_INTAKE_TAKEN;
+	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
 	size_t got = 1;
 
-	while (got > 0 && state == ARY_INTAKE_TAKEN &&
+	while (got > 0 && state == ARY_IMPORTER_TAKEN &&
 	       ary_import_source_read(source, buffer, sizeof(buffer), &got, err) == ARY_OK) {
 		struct ary_bytes bytes = {buffer, got};
 
-		while ((state = ary_intake_take(intake, &bytes)) == ARY_INTAKE_FULL)
-			ary_intake_wait(intake);
+		while ((state = ary_importer_push(importer, &bytes)) == ARY_IMPORTER_FULL)
+			ary_importer_wait(importer);
 		ary_console_progress(what, source->bytes, total);
 	}
-	while (state != ARY_INTAKE_FAILED && (state = ary_intake_end(intake)) == ARY_INTAKE_FULL)
-		ary_intake_wait(intake);
+	while (state != ARY_IMPORTER_FAILED &&
+	       (state = ary_importer_finish(importer)) == ARY_IMPORTER_FULL)
+		ary_importer_wait(importer);
 	ary_console_progress(what, total, total);
 	return state;
 }
@@ -123,20 +124,21 @@ static enum ary_intake_state feed(struct ary_import_source *source, struct ary_i
 /* The first of the two readings. */
 static enum ary_exit check_files(const struct ary_config *config)
 {
-	const struct ary_intake_options options = options_of(config);
+	const struct ary_importer_options options = options_of(config);
 	struct ary_import_source source = {.config = config, .is_for_check = true};
 	struct ary_error err = {.status = ARY_OK};
-	struct ary_intake_report report;
-	struct ary_intake *intake;
+	struct ary_importer_report report;
+	struct ary_importer *importer;
 
-	if (ary_intake_open(&options, &intake, &err) != ARY_OK)
+	if (ary_importer_open(&options, &importer, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	if (feed(&source, intake, "checking", &err) == ARY_INTAKE_FAILED && err.status == ARY_OK) {
-		ary_intake_report(intake, &report);
+	if (feed(&source, importer, "checking", &err) == ARY_IMPORTER_FAILED &&
+	    err.status == ARY_OK) {
+		ary_importer_report(importer, &report);
 		err = report.error;
 		ary_import_source_locate(&source, report.line, &err);
 	}
-	ary_intake_close(intake);
+	ary_importer_close(importer);
 	ary_import_source_close(&source);
 	if (err.status == ARY_OK)
 		return ARY_EXIT_OK;
@@ -144,47 +146,47 @@ static enum ary_exit check_files(const struct ary_config *config)
 }
 
 enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store *store,
-			       struct ary_scratch *lines, struct ary_intake_report *report)
+			       struct ary_temp_file *lines, struct ary_importer_report *report)
 {
-	struct ary_intake_options options = options_of(config);
+	struct ary_importer_options options = options_of(config);
 	struct ary_import_source source = {.config = config, .lines = lines};
 	struct ary_error err = {.status = ARY_OK};
-	struct ary_intake *intake;
+	struct ary_importer *importer;
 
 	if (store == NULL)
 		return ary_import_remote(config, lines, report);
 	options.store = store;
-	if (ary_intake_open(&options, &intake, &err) != ARY_OK)
+	if (ary_importer_open(&options, &importer, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	enum ary_intake_state state = feed(&source, intake, "importing", &err);
-	ary_intake_report(intake, report);
+	enum ary_importer_state state = feed(&source, importer, "importing", &err);
+	ary_importer_report(importer, report);
 	/* If the reading stopped in the middle of a line, that line fails only because of it. */
 	bool is_cut = err.status != ARY_OK && report->line == report->lines;
-	if (state == ARY_INTAKE_FAILED && !is_cut) {
+	if (state == ARY_IMPORTER_FAILED && !is_cut) {
 		err = report->error;
 		ary_import_source_locate(&source, report->line, &err);
 	}
-	ary_intake_close(intake);
+	ary_importer_close(importer);
 	ary_import_source_close(&source);
 	if (err.status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; %" PRIu64 " lines were applied", err.text,
 				    report->applied);
-	ary_local_settle(store, config);
+	ary_local_compact_if_due(store, config);
 	return ARY_EXIT_OK;
 }
 
 /* Says what the input of a shard has made of STORE (NULL: the server). */
-static void tell_shard(const struct ary_config *config, struct ary_store *store)
+static void warn_shard_import(const struct ary_config *config, struct ary_store *store)
 {
-	bool has_places = store == NULL || ary_places_exist(store);
-	bool is_unknown = has_places;
-	struct ary_site site;
+	bool has_placements = store == NULL || ary_placements_exist(store);
+	bool is_unknown = has_placements;
+	struct ary_shard_client shard;
 	struct ary_error err;
 
-	if (store == NULL && ary_site_open(config, config->server, NULL, &site, &err) == ARY_OK) {
-		has_places = site.places.count > 0;
-		is_unknown = has_places && site.places.all->state == ARY_PLACE_UNKNOWN;
-		ary_site_close(&site);
+	if (store == NULL && ary_shard_open(config, config->server, NULL, &shard, &err) == ARY_OK) {
+		has_placements = shard.map.count > 0;
+		is_unknown = has_placements && shard.map.all->state == ARY_PLACEMENT_UNKNOWN;
+		ary_shard_close(&shard);
 	}
 	if (is_unknown)
 		ary_complain(
@@ -192,14 +194,14 @@ static void tell_shard(const struct ary_config *config, struct ary_store *store)
 			"a shard was restored, and answers 503 until PUT /places tells it which "
 			"keys it owns; to make it serve all keys, send "
 			"{\"\":{\"state\":\"here\"}}");
-	else if (!has_places)
+	else if (!has_placements)
 		ary_complain(
 			ARY_EXIT_OK,
 			"the export of a shard was merged into this store, which owns all keys; "
 			"to restore the shard instead, import into an empty store");
 }
 
-static enum ary_exit import(const struct ary_config *config, struct ary_intake_report *report)
+static enum ary_exit import(const struct ary_config *config, struct ary_importer_report *report)
 {
 	struct ary_store *store;
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_CREATE, &store);
@@ -208,13 +210,13 @@ static enum ary_exit import(const struct ary_config *config, struct ary_intake_r
 		return code;
 	code = ary_import_lines(config, store, NULL, report);
 	if (code == ARY_EXIT_OK && report->is_of_shard)
-		tell_shard(config, store);
+		warn_shard_import(config, store);
 	return ary_local_close(store, code);
 }
 
 enum ary_exit ary_cmd_import(const struct ary_config *config)
 {
-	struct ary_intake_report report = {.lines = 0};
+	struct ary_importer_report report = {.lines = 0};
 	enum ary_exit code = check_order(config);
 
 	if (code == ARY_EXIT_OK)

@@ -13,10 +13,10 @@
 /* Applies LINES, or the inputs of CONFIG if that is NULL. STORE is that of CONFIG's directory;
  * NULL: sends them to its server. *REPORT is set to what they have. */
 enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store *store,
-			       struct ary_scratch *lines, struct ary_intake_report *report);
+			       struct ary_temp_file *lines, struct ary_importer_report *report);
 
 /* The same for a server. All lines are the body of one request. */
-enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_scratch *lines,
-				struct ary_intake_report *report);
+enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_temp_file *lines,
+				struct ary_importer_report *report);
 
 #endif

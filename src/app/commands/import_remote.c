@@ -15,39 +15,40 @@
 enum {
 	/* If an input pauses, the server gets a blank line after this time, or after a third of the
 	 * time limit of the command. Otherwise it would take the client for dead. */
-	PAUSE_MS_MAX = 10000,
+	KEEP_ALIVE_MS_MAX = 10000,
 	/* How long a server that is too busy, or restarts, is asked again; but no longer than the
 	 * time limit of the command. */
 	RETRY_MS_MAX = 30000,
 };
 
-struct sending {
+struct sender {
 	struct ary_import_source source;
-	struct ary_intake *tally; /* checks the lines that are sent, only to count them */
-	struct ary_error error;	  /* of the source */
-	uint64_t begun_ms;	  /* when the present attempt began */
-	uint64_t waited_ms;	  /* between the attempts, and for connections */
-	bool was_busy;		  /* the server wanted to be asked again */
-	bool was_taken;		  /* an earlier attempt may have applied lines */
+	struct ary_importer *tally; /* checks the lines that are sent, only to count them */
+	struct ary_error error;	    /* of the source */
+	uint64_t begun_ms;	    /* when the present attempt began */
+	uint64_t waited_ms;	    /* between the attempts, and for connections */
+	bool was_busy;		    /* the server wanted to be asked again */
+	bool may_have_applied;	    /* an earlier attempt may have applied lines */
 };
 
 /* Gives the next lines to libcurl. What is wrong in them is told by the server, because it knows
  * which lines were applied before. */
-static bool give(void *context, void *out, size_t size, size_t *size_out)
+static bool supply_lines(void *context, void *out, size_t size, size_t *size_out)
 {
-	struct sending *sending = context;
-	uint64_t bytes = sending->source.bytes;
-	uint64_t pause_ms = 1 + sending->source.config->timeout_ms / 3;
+	struct sender *sender = context;
+	uint64_t bytes = sender->source.bytes;
+	uint64_t pause_ms = 1 + sender->source.config->timeout_ms / 3;
 
-	if (ary_import_source_read_live(&sending->source, out, size,
-					pause_ms < PAUSE_MS_MAX ? (int)pause_ms : PAUSE_MS_MAX,
-					size_out, &sending->error) != ARY_OK)
+	if (ary_import_source_read_live(&sender->source, out, size,
+					pause_ms < KEEP_ALIVE_MS_MAX ? (int)pause_ms
+								     : KEEP_ALIVE_MS_MAX,
+					size_out, &sender->error) != ARY_OK)
 		return false;
 	struct ary_bytes given = {out, *size_out};
 	/* A blank line that fills a pause belongs to no input. */
-	enum ary_intake_state state = ARY_INTAKE_TAKEN;
-	if (sending->source.bytes > bytes)
-		state = ary_intake_take(sending->tally, &given);
+	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
+	if (sender->source.bytes > bytes)
+		state = ary_importer_push(sender->tally, &given);
 	(void)state;
 	return true;
 }
@@ -68,33 +69,33 @@ static bool can_repeat(const struct ary_import_source *source)
 	return true;
 }
 
-static enum ary_status begin(struct sending *sending, struct ary_error *err)
+static enum ary_status begin(struct sender *sender, struct ary_error *err)
 {
-	const struct ary_intake_options options = {
+	const struct ary_importer_options options = {
 		.key_bytes_max = ARY_INDEX_KEY_BYTES_MAX,
 		.value_bytes_max = UINT64_MAX,
 	};
 
-	ary_import_source_close(&sending->source);
-	ary_intake_close(sending->tally);
-	sending->tally = NULL;
-	sending->error.status = ARY_OK;
-	sending->begun_ms = ary_monotonic_ms(ary_env_posix());
-	return ary_intake_open(&options, &sending->tally, err);
+	ary_import_source_close(&sender->source);
+	ary_importer_close(sender->tally);
+	sender->tally = NULL;
+	sender->error.status = ARY_OK;
+	sender->begun_ms = ary_monotonic_ms(ary_env_posix());
+	return ary_importer_open(&options, &sender->tally, err);
 }
 
 /* Sends everything once. */
-static enum ary_status send_all(struct sending *sending, const struct ary_endpoint *server,
+static enum ary_status send_all(struct sender *sender, const struct ary_endpoint *server,
 				struct ary_transfer *transfer, struct ary_error *err)
 {
 	const struct ary_transfer_request request = {
 		.method = ARY_POST,
 		.path = "/changes",
-		.source = give,
-		.source_context = sending,
+		.source = supply_lines,
+		.source_context = sender,
 		.type = ary_bytes_of("application/x-ndjson"),
 	};
-	enum ary_status status = begin(sending, err);
+	enum ary_status status = begin(sender, err);
 
 	return status == ARY_OK ? ary_transfer_run(transfer, server, &request, err) : status;
 }
@@ -102,39 +103,39 @@ static enum ary_status send_all(struct sending *sending, const struct ary_endpoi
 /* Waits if the server wants to be asked again. A server that was too busy has applied the lines
  * before some place, and applying them again does no harm. A server that restarts replies like one
  * that is too busy, and then takes no connections for a while. */
-static bool goes_again(struct sending *sending, const struct ary_transfer *transfer)
+static bool wait_to_retry(struct sender *sender, const struct ary_transfer *transfer)
 {
 	uint64_t pause_ms = 1000;
-	uint64_t limit_ms = sending->source.config->timeout_ms;
-	bool is_away = sending->was_busy && transfer->times_sent == 0;
+	uint64_t limit_ms = sender->source.config->timeout_ms;
+	bool is_down = sender->was_busy && transfer->times_sent == 0;
 
 	if (transfer->retry_after_seconds > 0)
 		pause_ms *= transfer->retry_after_seconds;
-	if (is_away)
-		sending->waited_ms += ary_monotonic_ms(ary_env_posix()) - sending->begun_ms;
-	if ((transfer->status != 503 && !is_away) ||
-	    (sending->source.bytes > 0 && !can_repeat(&sending->source)) ||
-	    sending->waited_ms + pause_ms > (limit_ms < RETRY_MS_MAX ? limit_ms : RETRY_MS_MAX))
+	if (is_down)
+		sender->waited_ms += ary_monotonic_ms(ary_env_posix()) - sender->begun_ms;
+	if ((transfer->status != 503 && !is_down) ||
+	    (sender->source.bytes > 0 && !can_repeat(&sender->source)) ||
+	    sender->waited_ms + pause_ms > (limit_ms < RETRY_MS_MAX ? limit_ms : RETRY_MS_MAX))
 		return false;
-	sending->was_busy = true;
-	sending->was_taken = sending->was_taken || sending->source.bytes > 0;
-	sending->waited_ms += pause_ms;
-	ary_thread_pause(pause_ms);
+	sender->was_busy = true;
+	sender->may_have_applied = sender->may_have_applied || sender->source.bytes > 0;
+	sender->waited_ms += pause_ms;
+	ary_thread_sleep(pause_ms);
 	return true;
 }
 
 /* Says which lines were applied if the server has refused LINE. */
-static const char *tell_applied(const struct sending *sending, const struct ary_transfer *transfer,
-				uint64_t line)
+static const char *describe_applied(const struct sender *sender,
+				    const struct ary_transfer *transfer, uint64_t line)
 {
 	static const char slug[] = "\"/problems/lives-elsewhere\"";
 	bool is_elsewhere =
 		transfer->status == 409 &&
 		memmem(transfer->body.data, transfer->body.size, slug, sizeof(slug) - 1) != NULL;
 
-	if (is_elsewhere && line == 1 && !sending->was_taken)
+	if (is_elsewhere && line == 1 && !sender->may_have_applied)
 		return "nothing was applied; use --server with the shard that owns the keys";
-	if (transfer->status == 400 && line == 1 && !sending->was_taken)
+	if (transfer->status == 400 && line == 1 && !sender->may_have_applied)
 		return "nothing was applied";
 	/* If a write fails, later ones may be in progress. */
 	if (transfer->status == 400)
@@ -144,26 +145,26 @@ static const char *tell_applied(const struct sending *sending, const struct ary_
 }
 
 /* Prints why the import has failed, and how much of it was applied. */
-static enum ary_exit complain(const struct sending *sending, const struct ary_transfer *transfer,
-			      struct ary_error *err)
+static enum ary_exit report_failure(const struct sender *sender,
+				    const struct ary_transfer *transfer, struct ary_error *err)
 {
-	uint64_t line = ary_answer_line(ary_buf_view(&transfer->body));
+	uint64_t line = ary_report_failed_line(ary_buf_view(&transfer->body));
 
-	if (sending->error.status != ARY_OK)
+	if (sender->error.status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; the lines before it were applied",
-				    sending->error.text);
+				    sender->error.text);
 	if (line > 0) {
-		ary_import_source_locate(&sending->source, line, err);
+		ary_import_source_locate(&sender->source, line, err);
 		return ary_complain(ARY_EXIT_STORE, "%s; %s", err->text,
-				    tell_applied(sending, transfer, line));
+				    describe_applied(sender, transfer, line));
 	}
-	if (ary_transfer_blame(transfer, err))
+	if (ary_transfer_note_foreign(transfer, err))
 		return ary_complain(ARY_EXIT_STORE, "%s", err->text);
 	/* Version 0.1.0 cannot take changes. */
 	if (err->status == ARY_UNSUPPORTED)
 		return ary_complain(ARY_EXIT_STORE, "%s; the server is older than this command",
 				    err->text);
-	if (sending->source.bytes == 0 && !sending->was_taken)
+	if (sender->source.bytes == 0 && !sender->may_have_applied)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err->text);
 	return ary_complain(ARY_EXIT_STORE,
 			    "%s; some lines may have been applied, and it does no harm to run the "
@@ -171,10 +172,10 @@ static enum ary_exit complain(const struct sending *sending, const struct ary_tr
 			    err->text);
 }
 
-enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_scratch *lines,
-				struct ary_intake_report *report)
+enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_temp_file *lines,
+				struct ary_importer_report *report)
 {
-	struct sending sending = {.source = {.config = config, .lines = lines}};
+	struct sender sender = {.source = {.config = config, .lines = lines}};
 	struct ary_transfer transfer = {.curl = NULL};
 	struct ary_endpoint server;
 	struct ary_error err;
@@ -185,18 +186,18 @@ enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_scra
 	if (ary_endpoint_open(config, config->server, config->timeout_ms, &server, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	do
-		status = send_all(&sending, &server, &transfer, &err);
-	while (status != ARY_OK && goes_again(&sending, &transfer));
+		status = send_all(&sender, &server, &transfer, &err);
+	while (status != ARY_OK && wait_to_retry(&sender, &transfer));
 	if (status != ARY_OK) {
-		code = complain(&sending, &transfer, &err);
-	} else if (!ary_answer_is_import(ary_buf_view(&transfer.body), &conflicts)) {
+		code = report_failure(&sender, &transfer, &err);
+	} else if (!ary_report_is_import(ary_buf_view(&transfer.body), &conflicts)) {
 		code = ary_complain(ARY_EXIT_STORE, "%.100s: " ARY_OTHER_SERVER, server.url.base);
 	} else {
-		ary_intake_report(sending.tally, report);
+		ary_importer_report(sender.tally, report);
 		report->conflicts = conflicts;
 	}
-	ary_intake_close(sending.tally);
-	ary_import_source_close(&sending.source);
+	ary_importer_close(sender.tally);
+	ary_import_source_close(&sender.source);
 	ary_transfer_release(&transfer);
 	ary_endpoint_close(&server);
 	return code;

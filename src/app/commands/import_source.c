@@ -8,22 +8,22 @@
 #include "base/alloc.h"
 #include "base/number.h"
 
-enum { PIECES_KEPT = 1000 };
+enum { SPANS_RETAINED = 1000 };
 
 /* Notes where the next line comes from. */
-static enum ary_status begin_piece(struct ary_import_source *source, struct ary_error *err)
+static enum ary_status begin_span(struct ary_import_source *source, struct ary_error *err)
 {
-	if (source->piece_count == source->piece_capacity) {
-		size_t capacity = 2 * source->piece_capacity + 16;
-		struct ary_import_piece *pieces =
-			ary_try_realloc(source->pieces, capacity * sizeof(*pieces));
+	if (source->span_count == source->span_capacity) {
+		size_t capacity = 2 * source->span_capacity + 16;
+		struct ary_import_span *spans =
+			ary_try_realloc(source->spans, capacity * sizeof(*spans));
 
-		if (pieces == NULL)
+		if (spans == NULL)
 			return ary_fail(err, ARY_NO_MEMORY, "no memory for the inputs");
-		source->pieces = pieces;
-		source->piece_capacity = capacity;
+		source->spans = spans;
+		source->span_capacity = capacity;
 	}
-	source->pieces[source->piece_count++] = (struct ary_import_piece){
+	source->spans[source->span_count++] = (struct ary_import_span){
 		.path = source->path,
 		.stream_line = source->stream_line + 1,
 		.line = source->line + 1,
@@ -45,7 +45,7 @@ static enum ary_status open_next(struct ary_import_source *source, struct ary_er
 		return ARY_OK;
 	source->path = config->arguments[source->next++];
 	source->line = 0;
-	status = begin_piece(source, err);
+	status = begin_span(source, err);
 	return status == ARY_OK ? ary_input_open(source->path, &source->input, err) : status;
 }
 
@@ -95,16 +95,16 @@ static enum ary_status read_next(struct ary_import_source *source, void *out, si
 static enum ary_status read_lines(struct ary_import_source *source, void *out, size_t size,
 				  size_t *got_out, struct ary_error *err)
 {
-	struct ary_buf piece = {.size = 0};
+	struct ary_buf chunk = {.size = 0};
 	enum ary_status status = ARY_OK;
 
 	size = (size_t)ary_min_u64(source->lines->size - source->bytes, size);
 	if (size > 0)
-		status = ary_scratch_read(source->lines, source->bytes, size, &piece, err);
-	if (piece.size > 0)
-		memcpy(out, piece.data, piece.size);
-	*got_out = piece.size;
-	ary_buf_release(&piece);
+		status = ary_temp_file_read(source->lines, source->bytes, size, &chunk, err);
+	if (chunk.size > 0)
+		memcpy(out, chunk.data, chunk.size);
+	*got_out = chunk.size;
+	ary_buf_release(&chunk);
 	return status;
 }
 
@@ -125,13 +125,13 @@ enum ary_status ary_import_source_read(struct ary_import_source *source, void *o
 }
 
 /* A pipe may pause for years. Lines before so many pauses are not refused any more. */
-static void forget_old_pieces(struct ary_import_source *source)
+static void drop_old_spans(struct ary_import_source *source)
 {
-	if (source->piece_count / 2 < PIECES_KEPT)
+	if (source->span_count / 2 < SPANS_RETAINED)
 		return;
-	memmove(source->pieces, source->pieces + source->piece_count - PIECES_KEPT,
-		PIECES_KEPT * sizeof(*source->pieces));
-	source->piece_count = PIECES_KEPT;
+	memmove(source->spans, source->spans + source->span_count - SPANS_RETAINED,
+		SPANS_RETAINED * sizeof(*source->spans));
+	source->span_count = SPANS_RETAINED;
 }
 
 enum ary_status ary_import_source_read_live(struct ary_import_source *source, void *out,
@@ -154,28 +154,28 @@ enum ary_status ary_import_source_read_live(struct ary_import_source *source, vo
 	*(uint8_t *)out = '\n';
 	*got_out = 1;
 	source->stream_line++;
-	forget_old_pieces(source);
-	return begin_piece(source, err);
+	drop_old_spans(source);
+	return begin_span(source, err);
 }
 
 void ary_import_source_locate(const struct ary_import_source *source, uint64_t stream_line,
 			      struct ary_error *err)
 {
-	size_t i = source->piece_count;
+	size_t i = source->span_count;
 
-	while (i > 0 && source->pieces[i - 1].stream_line > stream_line)
+	while (i > 0 && source->spans[i - 1].stream_line > stream_line)
 		i--;
 	if (i == 0)
 		return;
-	const struct ary_import_piece *piece = &source->pieces[i - 1];
-	ary_error_wrap(err, err->status, "%s, line %" PRIu64, piece->path,
-		       piece->line + stream_line - piece->stream_line);
+	const struct ary_import_span *span = &source->spans[i - 1];
+	ary_error_wrap(err, err->status, "%s, line %" PRIu64, span->path,
+		       span->line + stream_line - span->stream_line);
 }
 
 void ary_import_source_close(struct ary_import_source *source)
 {
 	close_input(source);
-	free(source->pieces);
+	free(source->spans);
 	*source = (struct ary_import_source){
 		.config = source->config,
 		.lines = source->lines,

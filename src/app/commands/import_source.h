@@ -19,7 +19,7 @@
 #include "env/input.h"
 
 /* Where some lines of the stream come from. */
-struct ary_import_piece {
+struct ary_import_span {
 	const char *path;     /* borrowed from the config */
 	uint64_t stream_line; /* number of the first line in the stream, from 1 on */
 	uint64_t line;	      /* its number in the input */
@@ -28,9 +28,9 @@ struct ary_import_piece {
 /* All zero at the start, except the first three. */
 struct ary_import_source {
 	const struct ary_config *config;
-	struct ary_scratch *lines; /* read instead of the inputs that CONFIG names; may be NULL */
-	bool is_for_check;	   /* leave out inputs that can be read only once */
-	uint64_t bytes;		   /* read so far */
+	struct ary_temp_file *lines; /* read instead of the inputs that CONFIG names; may be NULL */
+	bool is_for_check;	     /* leave out inputs that can be read only once */
+	uint64_t bytes;		     /* read so far */
 	/* Private. */
 	size_t next; /* argument that follows the present one */
 	const char *path;
@@ -39,9 +39,9 @@ struct ary_import_source {
 	bool is_in_line;      /* the last byte given was no newline */
 	uint64_t stream_line; /* number of the line that the next byte belongs to, minus 1 */
 	uint64_t line;	      /* the same, in the input */
-	struct ary_import_piece *pieces;
-	size_t piece_count;
-	size_t piece_capacity;
+	struct ary_import_span *spans;
+	size_t span_count;
+	size_t span_capacity;
 };
 
 /* Reads up to SIZE bytes (at least 2) to OUT; *GOT_OUT of 0 is the end of all inputs. The text of

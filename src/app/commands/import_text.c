@@ -7,7 +7,7 @@
 #include "base/alloc.h"
 #include "base/number.h"
 
-enum { BUFFER_BYTES = 64 * 1024, MARK_BYTES = 3, MARK_FIRST = 0xef };
+enum { BUFFER_BYTES = 64 * 1024, BOM_BYTES = 3, BOM_FIRST = 0xef };
 
 /* Reads more of INPUT to the buffer; all of a byte order mark, if there is one. */
 static enum ary_status fill(struct ary_import_text *text, struct ary_input *input,
@@ -25,8 +25,8 @@ static enum ary_status fill(struct ary_import_text *text, struct ary_input *inpu
 		got = 0;
 		status = ary_input_read(input, text->buffer + size, BUFFER_BYTES - size, &got, err);
 		size += got;
-	} while (status == ARY_OK && got > 0 && size < MARK_BYTES && text->buffer[0] == MARK_FIRST);
-	text->packed = (struct ary_bytes){text->buffer, size};
+	} while (status == ARY_OK && got > 0 && size < BOM_BYTES && text->buffer[0] == BOM_FIRST);
+	text->raw = (struct ary_bytes){text->buffer, size};
 	return status;
 }
 
@@ -37,16 +37,16 @@ static enum ary_status recode(struct ary_import_text *text, struct ary_input *in
 	enum ary_status status = ARY_OK;
 
 	while (status == ARY_OK && text->text.size == 0) {
-		if (text->packed.size == 0 && !text->has_more) {
+		if (text->raw.size == 0 && !text->has_more) {
 			status = fill(text, input, err);
-			if (status == ARY_OK && text->packed.size == 0)
-				return ary_recode_end(&text->recode, err);
+			if (status == ARY_OK && text->raw.size == 0)
+				return ary_transcode_finish(&text->recode, err);
 		}
 		if (status == ARY_OK)
-			status = ary_recode_take(&text->recode, &text->packed, &text->text, err);
+			status = ary_transcode_next(&text->recode, &text->raw, &text->text, err);
 		text->has_more = text->text.size > 0;
 		if (text->has_more && !text->has_begun)
-			text->text = ary_bytes_skip_mark(text->text);
+			text->text = ary_bytes_skip_bom(text->text);
 		text->has_begun = text->has_begun || text->has_more;
 	}
 	return status;
@@ -93,7 +93,7 @@ enum ary_status ary_import_text_read(struct ary_import_text *text, struct ary_in
 {
 	enum ary_status status;
 
-	if (ary_recode_is_plain(&text->recode) && !ary_import_text_has_more(text)) {
+	if (ary_transcode_is_plain(&text->recode) && !ary_import_text_has_more(text)) {
 		status = ary_input_read(input, out, size, got_out, err);
 	} else {
 		status = recode(text, input, err);
@@ -113,13 +113,13 @@ enum ary_status ary_import_text_read(struct ary_import_text *text, struct ary_in
 
 bool ary_import_text_has_more(const struct ary_import_text *text)
 {
-	return text->text.size > 0 || text->packed.size > 0 ||
-	       (text->has_more && !ary_recode_is_plain(&text->recode));
+	return text->text.size > 0 || text->raw.size > 0 ||
+	       (text->has_more && !ary_transcode_is_plain(&text->recode));
 }
 
 void ary_import_text_release(struct ary_import_text *text)
 {
-	ary_recode_release(&text->recode);
+	ary_transcode_release(&text->recode);
 	free(text->buffer);
 	*text = (struct ary_import_text){.has_begun = false};
 }

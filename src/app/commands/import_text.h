@@ -19,13 +19,13 @@
 
 /* All zero at the start, and all private. */
 struct ary_import_text {
-	struct ary_recode recode;
-	uint8_t *buffer;	 /* owned; has bytes as they were read */
-	struct ary_bytes packed; /* of these: not recoded yet */
-	struct ary_bytes text;	 /* recoded, and not given yet */
-	bool has_more;		 /* `recode` may have more */
-	bool has_begun;		 /* some of the text was recoded */
-	bool is_known;		 /* something has come that is no space */
+	struct ary_transcoder recode;
+	uint8_t *buffer;       /* owned; has bytes as they were read */
+	struct ary_bytes raw;  /* of these: not recoded yet */
+	struct ary_bytes text; /* recoded, and not given yet */
+	bool has_more;	       /* `recode` may have more */
+	bool has_begun;	       /* some of the text was recoded */
+	bool is_known;	       /* something has come that is no space */
 	bool is_array;
 	uint64_t depth; /* how many arrays are open */
 	bool is_in_object;

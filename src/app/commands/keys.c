@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "api/history/point_in_time.h"
-#include "api/history/query.h"
+#include "api/history/versions.h"
 #include "app/client/history_lines.h"
 #include "app/client/local.h"
 #include "app/client/remote.h"
@@ -40,17 +40,17 @@ static enum ary_status fail_size(const struct ary_config *config, struct ary_err
 			config->max_value_bytes);
 }
 
-/* Gives INTAKE the value of SET, whose beginning BUF has, as parts of the same size. The rest comes
- * from standard input. */
-static enum ary_status add_input(const struct ary_config *config, struct ary_intake *intake,
+/* Gives IMPORTER the value of SET, whose beginning BUF has, as parts of the same size. The rest
+ * comes from standard input. */
+static enum ary_status add_input(const struct ary_config *config, struct ary_importer *importer,
 				 struct ary_buf *buf, struct ary_change *set, struct ary_error *err)
 {
-	enum ary_intake_state state = ARY_INTAKE_TAKEN;
+	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
 	enum ary_status status = ARY_OK;
 	size_t part_bytes = buf->size;
 
 	set->large.upload = 1;
-	while (status == ARY_OK && state == ARY_INTAKE_TAKEN && buf->size > 0) {
+	while (status == ARY_OK && state == ARY_IMPORTER_TAKEN && buf->size > 0) {
 		const struct ary_change part = {
 			.op = ARY_CHANGE_PART,
 			.upload = set->large.upload,
@@ -61,8 +61,8 @@ static enum ary_status add_input(const struct ary_config *config, struct ary_int
 		set->large.size += buf->size;
 		if (set->large.size > config->max_value_bytes)
 			return fail_size(config, err);
-		while ((state = ary_intake_add(intake, &part)) == ARY_INTAKE_FULL)
-			ary_intake_wait(intake);
+		while ((state = ary_importer_push_change(importer, &part)) == ARY_IMPORTER_FULL)
+			ary_importer_wait(importer);
 		status = ary_console_read_some(part_bytes, buf, err);
 	}
 	return status;
@@ -72,7 +72,7 @@ static enum ary_status add_input(const struct ary_config *config, struct ary_int
 static enum ary_status write_input(const struct ary_config *config, struct ary_store *store,
 				   struct ary_write *write, struct ary_buf *buf)
 {
-	const struct ary_intake_options options = {
+	const struct ary_importer_options options = {
 		.store = store,
 		.key_bytes_max = config->max_key_bytes,
 		.value_bytes_max = config->max_value_bytes,
@@ -80,34 +80,36 @@ static enum ary_status write_input(const struct ary_config *config, struct ary_s
 	struct ary_change set = {
 		.op = ARY_CHANGE_SET,
 		.key = write->key,
-		.about = write->about,
+		.attributes = write->attributes,
 		.ttl_s = write->ttl_ms / 1000,
 		.has_if_seq = write->if_none_match.kind == ARY_MATCH_ANY,
 	};
-	struct ary_intake_report report;
-	struct ary_intake *intake;
-	enum ary_intake_state state = ARY_INTAKE_TAKEN;
-	enum ary_status status = ary_intake_open(&options, &intake, &write->error);
+	struct ary_importer_report report;
+	struct ary_importer *importer;
+	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
+	enum ary_status status = ary_importer_open(&options, &importer, &write->error);
 
 	if (status != ARY_OK)
 		return status;
-	status = add_input(config, intake, buf, &set, &write->error);
-	while (status == ARY_OK && (state = ary_intake_add(intake, &set)) == ARY_INTAKE_FULL)
-		ary_intake_wait(intake);
-	while (state != ARY_INTAKE_FAILED && (state = ary_intake_end(intake)) == ARY_INTAKE_FULL)
-		ary_intake_wait(intake);
-	ary_intake_report(intake, &report);
-	ary_intake_close(intake);
-	if (status == ARY_OK && state == ARY_INTAKE_FAILED) {
+	status = add_input(config, importer, buf, &set, &write->error);
+	while (status == ARY_OK &&
+	       (state = ary_importer_push_change(importer, &set)) == ARY_IMPORTER_FULL)
+		ary_importer_wait(importer);
+	while (state != ARY_IMPORTER_FAILED &&
+	       (state = ary_importer_finish(importer)) == ARY_IMPORTER_FULL)
+		ary_importer_wait(importer);
+	ary_importer_report(importer, &report);
+	ary_importer_close(importer);
+	if (status == ARY_OK && state == ARY_IMPORTER_FAILED) {
 		write->error = report.error;
 		status = report.error.status;
 	}
 	return status == ARY_OK && report.conflicts > 0 ? ARY_CONFLICT : status;
 }
 
-/* LONGER: has the beginning of the value, and standard input the rest; or NULL. */
+/* HEAD: has the beginning of the value, and standard input the rest; or NULL. */
 static enum ary_exit write_locally(const struct ary_config *config, struct ary_write *write,
-				   struct ary_buf *longer)
+				   struct ary_buf *head)
 {
 	enum ary_local_use use = write->op == ARY_WRITE_SET ? ARY_LOCAL_CREATE : ARY_LOCAL_WRITE;
 	struct ary_store *store;
@@ -115,10 +117,10 @@ static enum ary_exit write_locally(const struct ary_config *config, struct ary_w
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	switch (longer != NULL ? write_input(config, store, write, longer)
-			       : ary_store_write(store, write)) {
+	switch (head != NULL ? write_input(config, store, write, head)
+			     : ary_store_write(store, write)) {
 	case ARY_OK:
-		ary_local_settle(store, config);
+		ary_local_compact_if_due(store, config);
 		break;
 	case ARY_NOT_FOUND:
 		code = ary_console_miss("Key not found", write->key);
@@ -133,10 +135,10 @@ static enum ary_exit write_locally(const struct ary_config *config, struct ary_w
 }
 
 static enum ary_exit write_one(const struct ary_config *config, struct ary_write *write,
-			       struct ary_buf *longer)
+			       struct ary_buf *head)
 {
-	return config->on_server ? ary_remote_write(config, write, longer != NULL)
-				 : write_locally(config, write, longer);
+	return config->on_server ? ary_remote_write(config, write, head != NULL)
+				 : write_locally(config, write, head);
 }
 
 /* Reads from standard input into BUF: as much as is written in one piece, and one byte more. */
@@ -154,22 +156,22 @@ static enum ary_status read_input(const struct ary_config *config, struct ary_bu
 	return status;
 }
 
-/* Gets the value of `set`: the argument, or standard input, which BUF holds. *LONGER_OUT: standard
- * input has more. */
-static enum ary_exit take_value(const struct ary_config *config, struct ary_buf *buf,
-				struct ary_bytes *out, bool *longer_out)
+/* Gets the value of `set`: the argument, or standard input, which BUF holds. *IS_STREAMED_OUT:
+ * standard input has more. */
+static enum ary_exit get_value(const struct ary_config *config, struct ary_buf *buf,
+			       struct ary_bytes *out, bool *is_streamed_out)
 {
 	const char *word = config->arguments[1];
 	struct ary_error err;
 
-	*longer_out = false;
+	*is_streamed_out = false;
 	if (strcmp(word, "-") != 0) {
 		*out = ary_bytes_of(word);
 	} else {
 		if (read_input(config, buf, &err) != ARY_OK)
 			return ary_local_refused(&err);
 		*out = ary_buf_view(buf);
-		*longer_out = buf->size > LARGE_BYTES_MIN;
+		*is_streamed_out = buf->size > LARGE_BYTES_MIN;
 	}
 	if (!config->on_server && out->size > config->max_value_bytes)
 		return ary_complain(ARY_EXIT_USAGE,
@@ -183,21 +185,21 @@ enum ary_exit ary_cmd_set(const struct ary_config *config)
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of(config->arguments[0]),
-		.about.type = ary_bytes_trim(ary_bytes_of(config->type)),
+		.attributes.type = ary_bytes_trim(ary_bytes_of(config->type)),
 		.ttl_ms = config->ttl_seconds * 1000,
 		.if_none_match.kind = config->if_absent ? ARY_MATCH_ANY : ARY_MATCH_NONE,
 	};
 	struct ary_buf buf = {.size = 0};
 	enum ary_exit code = check_key(config, write.key);
-	bool is_longer = false;
+	bool is_streamed = false;
 
-	if (code == ARY_EXIT_OK && write.about.type.size > ARY_RECORD_TYPE_BYTES_MAX)
+	if (code == ARY_EXIT_OK && write.attributes.type.size > ARY_RECORD_TYPE_BYTES_MAX)
 		code = ary_complain(ARY_EXIT_USAGE, "--type takes at most %d bytes",
 				    ARY_RECORD_TYPE_BYTES_MAX);
 	if (code == ARY_EXIT_OK)
-		code = take_value(config, &buf, &write.value, &is_longer);
+		code = get_value(config, &buf, &write.value, &is_streamed);
 	if (code == ARY_EXIT_OK)
-		code = write_one(config, &write, is_longer ? &buf : NULL);
+		code = write_one(config, &write, is_streamed ? &buf : NULL);
 	ary_buf_release(&buf);
 	return code;
 }
@@ -232,35 +234,36 @@ static enum ary_status read_value(const struct ary_config *config, struct ary_st
 				  struct ary_bytes key, struct ary_value *out,
 				  struct ary_error *err)
 {
-	struct ary_past_moment at;
-	struct ary_past *past = NULL;
-	struct ary_when when;
+	struct ary_history_point at;
+	struct ary_history *history = NULL;
+	struct ary_point_in_time when;
 	enum ary_status status;
 
 	if (*config->at == '\0')
 		return ary_store_get(store, key, out, err);
-	status = ary_when_parse(ary_bytes_of(config->at), ary_wall_ms(ary_env_posix()), &when, err);
+	status = ary_point_in_time_parse(ary_bytes_of(config->at), ary_wall_ms(ary_env_posix()),
+					 &when, err);
 	if (status == ARY_OK)
-		status = ary_past_open(store, NULL, &past, err);
+		status = ary_history_open(store, NULL, &history, err);
 	if (status == ARY_OK)
-		status = ary_past_find(past, &when, &at, err);
+		status = ary_history_resolve(history, &when, &at, err);
 	if (status == ARY_OK)
-		status = ary_past_get(past, key, &at, out, err);
-	ary_past_close(past);
+		status = ary_history_get(history, key, &at, out, err);
+	ary_history_close(history);
 	return status;
 }
 
 /* Says that KEY lives in another store, if so. What is left of it here may be old. */
 static enum ary_exit refuse_moved(struct ary_store *store, struct ary_bytes key)
 {
-	struct ary_places *places = ary_places_hold(store);
-	const struct ary_place *place = ary_places_find(places, key);
+	struct ary_placements *placements = ary_placements_hold(store);
+	const struct ary_placement *placement = ary_placements_find(placements, key);
 	enum ary_exit code = ARY_EXIT_OK;
 
-	if (place->at.size > 0)
+	if (placement->at.size > 0)
 		code = ary_complain(ARY_EXIT_STORE, "the key lives at %s; use --server",
-				    (const char *)place->at.data);
-	ary_places_release(places);
+				    (const char *)placement->at.data);
+	ary_placements_release(placements);
 	return code;
 }
 
@@ -304,7 +307,7 @@ static bool print_version(void *context, const struct ary_record *record)
 
 	printed->last = record->seq;
 	printed->line.size = 0;
-	if (!ary_past_version_append(&printed->line, record) ||
+	if (!ary_versions_append(&printed->line, record) ||
 	    !ary_buf_append(&printed->line, ary_bytes_of("\n")))
 		return false;
 	ary_console_write(ary_buf_view(&printed->line));
@@ -313,9 +316,9 @@ static bool print_version(void *context, const struct ary_record *record)
 
 static enum ary_exit local_versions(const struct ary_config *config, struct ary_bytes key)
 {
-	struct ary_past_page page = {.before = UINT64_MAX, .limit = LIST_PAGE_KEYS};
+	struct ary_history_page page = {.before = UINT64_MAX, .limit = LIST_PAGE_KEYS};
 	struct printed printed = {.last = UINT64_MAX};
-	struct ary_past *past = NULL;
+	struct ary_history *history = NULL;
 	struct ary_store *store;
 	struct ary_error err;
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
@@ -325,13 +328,14 @@ static enum ary_exit local_versions(const struct ary_config *config, struct ary_
 	code = refuse_moved(store, key);
 	if (code != ARY_EXIT_OK)
 		return ary_local_close(store, code);
-	enum ary_status status = ary_past_open(store, NULL, &past, &err);
+	enum ary_status status = ary_history_open(store, NULL, &history, &err);
 	do {
 		page.before = printed.last;
 		if (status == ARY_OK)
-			status = ary_past_versions(past, key, &page, print_version, &printed, &err);
+			status = ary_history_versions(history, key, &page, print_version, &printed,
+						      &err);
 	} while (status == ARY_OK && page.has_more && ary_console_good());
-	ary_past_close(past);
+	ary_history_close(history);
 	ary_buf_release(&printed.line);
 	return ary_local_close(store, status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err));
 }
@@ -339,11 +343,11 @@ static enum ary_exit local_versions(const struct ary_config *config, struct ary_
 enum ary_exit ary_cmd_get(const struct ary_config *config)
 {
 	struct ary_bytes key = ary_bytes_of(config->arguments[0]);
-	struct ary_when when;
+	struct ary_point_in_time when;
 
 	if (*config->at != '\0' && config->versions)
 		return ary_complain(ARY_EXIT_USAGE, "--at and --versions exclude each other");
-	if (*config->at != '\0' && ary_past_read_at(config, &when) != ARY_EXIT_OK)
+	if (*config->at != '\0' && ary_history_lines_parse_at(config, &when) != ARY_EXIT_OK)
 		return ARY_EXIT_USAGE;
 	if (config->versions)
 		return config->on_server ? ary_remote_versions(config, key)
@@ -363,7 +367,8 @@ struct page {
 
 static bool append_key_json(struct ary_buf *out, struct ary_bytes key, uint64_t seq)
 {
-	return ary_buf_append(out, ary_bytes_of("{")) && ary_text_append_member(out, "key", key) &&
+	return ary_buf_append(out, ary_bytes_of("{")) &&
+	       ary_json_string_append_member(out, "key", key) &&
 	       ary_buf_printf(out, ",\"seq\":%" PRIu64 "}\n", seq);
 }
 
@@ -406,7 +411,7 @@ static bool append_local_key(void *context, struct ary_bytes key, uint64_t seq)
 	struct page *page = local->page;
 
 	local->visited++;
-	if (!ary_places_hide(local->store, key))
+	if (!ary_placements_is_hidden(local->store, key))
 		return append_key(page, key, seq);
 	page->last.size = 0;
 	page->failed = !ary_buf_append(&page->last, key);

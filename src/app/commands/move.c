@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The command move. It takes one step after the other, and each server refuses a step that is not
- * its turn (store/placement/migration.c). So the command can end anywhere, and the next one goes on. */
+ * its turn (store/placement/migration.c). So the command can end anywhere, and the next one goes
+ * on. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,7 +16,7 @@
 #include "log/json_string.h"
 
 enum {
-	SITES_MAX = 8, /* on the way from --server to the owner */
+	SHARDS_MAX = 8, /* on the way from --server to the owner */
 	/* Each attempt copies what has changed during the one before, so a few are enough. */
 	COPIES_MAX = 100,
 };
@@ -23,9 +24,9 @@ enum {
 struct move {
 	const struct ary_config *config;
 	struct ary_bytes prefix;
-	struct ary_site sites[SITES_MAX]; /* the last one is the owner, or was it */
+	struct ary_shard_client shards[SHARDS_MAX]; /* the last one is the owner, or was it */
 	size_t count;
-	struct ary_site target;
+	struct ary_shard_client target;
 	uint64_t number;
 	uint64_t copied; /* the target has all changes up to here */
 	uint64_t sets;
@@ -33,66 +34,68 @@ struct move {
 	struct ary_error err;
 };
 
-static struct ary_site *owner_of(struct move *move)
+static struct ary_shard_client *owner_of(struct move *move)
 {
-	return &move->sites[move->count - 1];
+	return &move->shards[move->count - 1];
 }
 
-static bool is_at(const struct ary_place *place, const struct ary_site *site)
+static bool is_at(const struct ary_placement *placement, const struct ary_shard_client *shard)
 {
-	return ary_bytes_equal(place->at, ary_bytes_of(site->server.url.base));
+	return ary_bytes_equal(placement->at, ary_bytes_of(shard->server.url.base));
 }
 
 /* ---- The steps ---- */
 
-static enum ary_status take(struct move *move, struct ary_site *site, struct ary_place place,
-			    uint64_t *seq_out)
+static enum ary_status send_step(struct move *move, struct ary_shard_client *shard,
+				 struct ary_placement step, uint64_t *seq_out)
 {
-	place.prefix = move->prefix;
-	return ary_site_step(site, &place, seq_out, &move->err);
+	step.prefix = move->prefix;
+	return ary_shard_step(shard, &step, seq_out, &move->err);
 }
 
 /* As take, for a step that lines follow. A machine of a cluster takes them only if it has the step
  * itself, and it has everything once it has answered a read. */
-static enum ary_status take_before_lines(struct move *move, struct ary_site *site,
-					 struct ary_place place)
+static enum ary_status send_and_sync(struct move *move, struct ary_shard_client *shard,
+				     struct ary_placement step)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/places"};
 	uint64_t seq;
-	enum ary_status status = take(move, site, place, &seq);
+	enum ary_status status = send_step(move, shard, step, &seq);
 
-	return status == ARY_OK && site->is_cluster
-		       ? ary_transfer_run(&site->transfer, &site->server, &request, &move->err)
+	return status == ARY_OK && shard->is_cluster
+		       ? ary_transfer_run(&shard->transfer, &shard->server, &request, &move->err)
 		       : status;
 }
 
 static enum ary_status begin(struct move *move)
 {
-	const struct ary_place *known = ary_site_place(&move->target, move->prefix);
+	const struct ary_placement *known = ary_shard_lookup(&move->target, move->prefix);
 	struct ary_bytes from = ary_bytes_of(owner_of(move)->server.url.base);
-	const struct ary_place first = {
-		.state = ARY_PLACE_HERE,
+	const struct ary_placement first = {
+		.state = ARY_PLACEMENT_HERE,
 		.to = ary_bytes_of(move->target.server.url.base),
 		/* The number must be above the one that the target knows. */
 		.move = known != NULL ? known->move : 0,
 	};
-	enum ary_status status = take(move, owner_of(move), first, &move->number);
+	enum ary_status status = send_step(move, owner_of(move), first, &move->number);
 
 	if (status != ARY_OK)
 		return status;
-	return take_before_lines(
-		move, &move->target,
-		(struct ary_place){.state = ARY_PLACE_COPYING, .at = from, .move = move->number});
+	return send_and_sync(move, &move->target,
+			     (struct ary_placement){.state = ARY_PLACEMENT_COPYING,
+						    .at = from,
+						    .move = move->number});
 }
 
-/* As ary_move_check_route, for a peer of SITE that has the prefix in STATE. A peer that refuses the
- * token was reached, and --force accepts other tokens. */
-static enum ary_status probe(struct move *move, struct ary_site *site, enum ary_place_state state)
+/* As ary_move_check_route, for a peer of SHARD that has the prefix in STATE. A peer that refuses
+ * the token was reached, and --force accepts other tokens. */
+static enum ary_status probe(struct move *move, struct ary_shard_client *shard,
+			     enum ary_placement_state state)
 {
-	const struct ary_place expected = {.prefix = move->prefix,
-					   .state = state,
-					   .move = move->number};
-	enum ary_status status = ary_move_check_route(site, &expected, &move->err);
+	const struct ary_placement expected = {.prefix = move->prefix,
+					       .state = state,
+					       .move = move->number};
+	enum ary_status status = ary_move_check_route(shard, &expected, &move->err);
 
 	return status == ARY_DENIED && move->config->force ? ARY_OK : status;
 }
@@ -101,13 +104,13 @@ static enum ary_status probe(struct move *move, struct ary_site *site, enum ary_
  * matters only to clients of the target. */
 static enum ary_status probe_both(struct move *move)
 {
-	enum ary_status status = probe(move, owner_of(move), ARY_PLACE_COPYING);
+	enum ary_status status = probe(move, owner_of(move), ARY_PLACEMENT_COPYING);
 
 	if (status == ARY_UNSUPPORTED)
 		ary_complain(ARY_EXIT_OK, "%s; check that it reaches the target", move->err.text);
 	else if (status != ARY_OK)
 		return ary_error_wrap(&move->err, status, "the source cannot reach the target");
-	status = probe(move, &move->target, ARY_PLACE_HERE);
+	status = probe(move, &move->target, ARY_PLACEMENT_HERE);
 	if (status != ARY_OK && status != ARY_UNSUPPORTED)
 		ary_complain(ARY_EXIT_OK,
 			     "the target cannot reach the source, so it will serve only its own "
@@ -137,25 +140,25 @@ static enum ary_status copy(struct move *move)
 		return status;
 	move->copied = copy.upto;
 	move->sets += copy.sets;
-	return take(move, &move->target,
-		    (struct ary_place){.state = ARY_PLACE_COPYING,
-				       .at = ary_bytes_of(from->url.base),
-				       .move = move->number,
-				       .copied = move->copied},
-		    &seq);
+	return send_step(move, &move->target,
+			 (struct ary_placement){.state = ARY_PLACEMENT_COPYING,
+						.at = ary_bytes_of(from->url.base),
+						.move = move->number,
+						.copied = move->copied},
+			 &seq);
 }
 
-static enum ary_status give(struct move *move)
+static enum ary_status give_away(struct move *move)
 {
-	const struct ary_place place = {
-		.state = ARY_PLACE_AWAY,
+	const struct ary_placement step = {
+		.state = ARY_PLACEMENT_AWAY,
 		.at = ary_bytes_of(move->target.server.url.base),
 		.move = move->number,
 		.copied = move->copied,
 	};
 	uint64_t before_ms = ary_monotonic_ms(ary_env_posix());
 	uint64_t seq;
-	enum ary_status status = take(move, owner_of(move), place, &seq);
+	enum ary_status status = send_step(move, owner_of(move), step, &seq);
 
 	if (move->held_ms == 0)
 		move->held_ms = before_ms;
@@ -166,16 +169,16 @@ static enum ary_status take_over(struct move *move)
 {
 	uint64_t seq;
 
-	return take(move, &move->target,
-		    (struct ary_place){.state = ARY_PLACE_HERE,
-				       .move = move->number,
-				       .copied = move->copied},
-		    &seq);
+	return send_step(move, &move->target,
+			 (struct ary_placement){.state = ARY_PLACEMENT_HERE,
+						.move = move->number,
+						.copied = move->copied},
+			 &seq);
 }
 
-/* Removes the copy that SITE has, and does not own. For a store, a Reset without any content is the
- * removal of a prefix. */
-static enum ary_status remove_copy(struct move *move, struct ary_site *site)
+/* Removes the copy that SHARD has, and does not own. For a store, a Reset without any content is
+ * the removal of a prefix. */
+static enum ary_status remove_copy(struct move *move, struct ary_shard_client *shard)
 {
 	struct ary_buf lines = {.size = 0};
 	char path[60];
@@ -188,64 +191,65 @@ static enum ary_status remove_copy(struct move *move, struct ary_site *site)
 
 	snprintf(path, sizeof(path), "/changes?move=%" PRIu64, move->number);
 	if (ary_buf_printf(&lines, "{\"cmd\":\"Reset\",") &&
-	    ary_text_append_member(&lines, "prefix", move->prefix) &&
+	    ary_json_string_append_member(&lines, "prefix", move->prefix) &&
 	    ary_buf_printf(&lines, "}\n{\"cmd\":\"Mark\"}\n")) {
 		request.body = ary_buf_view(&lines);
-		status = ary_transfer_run(&site->transfer, &site->server, &request, &move->err);
+		status = ary_transfer_run(&shard->transfer, &shard->server, &request, &move->err);
 	}
 	ary_buf_release(&lines);
 	return status;
 }
 
 /* Removes the old copy. From then on, the prefix cannot be taken back. */
-static enum ary_status clean(struct move *move)
+static enum ary_status drop_old_copy(struct move *move)
 {
-	const struct ary_place place = {
-		.state = ARY_PLACE_AWAY,
+	const struct ary_placement step = {
+		.state = ARY_PLACEMENT_AWAY,
 		.at = ary_bytes_of(move->target.server.url.base),
 		.move = move->number,
 	};
-	enum ary_status status = take_before_lines(move, owner_of(move), place);
+	enum ary_status status = send_and_sync(move, owner_of(move), step);
 
 	return status == ARY_OK ? remove_copy(move, owner_of(move)) : status;
 }
 
-/* Tells SITE, the owner, that the move will not be completed. */
-static enum ary_status cancel(struct move *move, struct ary_site *site)
+/* Tells SHARD, the owner, that the move will not be completed. */
+static enum ary_status cancel(struct move *move, struct ary_shard_client *shard)
 {
-	const struct ary_place place = {.state = ARY_PLACE_HERE, .move = move->number};
+	const struct ary_placement step = {.state = ARY_PLACEMENT_HERE, .move = move->number};
 	uint64_t seq;
 
-	return take(move, site, place, &seq);
+	return send_step(move, shard, step, &seq);
 }
 
-/* Points the route of SITE at the target. If SITE cannot reach that, it gets its old route back. */
-static enum ary_status shorten(struct move *move, struct ary_site *site)
+/* Points the route of SHARD at the target. If SHARD cannot reach that, it gets its old route
+ * back. */
+static enum ary_status reroute(struct move *move, struct ary_shard_client *shard)
 {
-	struct ary_place route = {.state = ARY_PLACE_AWAY,
-				  .at = ary_bytes_of(move->target.server.url.base)};
+	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY,
+				      .at = ary_bytes_of(move->target.server.url.base)};
 	uint64_t seq;
-	enum ary_status status = take(move, site, route, &seq);
+	enum ary_status status = send_step(move, shard, route, &seq);
 
 	if (status != ARY_OK)
 		return status;
-	status = probe(move, site, ARY_PLACE_HERE);
+	status = probe(move, shard, ARY_PLACEMENT_HERE);
 	if (status == ARY_OK || status == ARY_UNSUPPORTED)
 		return ARY_OK;
 	struct ary_error why = move->err;
-	route.at = ary_site_place(site, move->prefix)->at;
-	if (take(move, site, route, &seq) == ARY_OK)
+	route.at = ary_shard_lookup(shard, move->prefix)->at;
+	if (send_step(move, shard, route, &seq) == ARY_OK)
 		move->err = why;
 	return status;
 }
 
 /* Tells the servers on the way where the prefix lives now, so that requests take no longer way than
  * they must. */
-static void correct(struct move *move)
+static void reroute_all(struct move *move)
 {
 	for (size_t i = 0; i + 1 < move->count; i++)
-		if (strcmp(move->sites[i].server.url.base, move->target.server.url.base) != 0 &&
-		    shorten(move, &move->sites[i]) != ARY_OK)
+		if (strcmp(move->shards[i].server.url.base, move->target.server.url.base) != 0 &&
+		    reroute(move, &move->shards[i]) != ARY_OK)
 			ary_complain(ARY_EXIT_OK, "%s; requests to it take a longer way",
 				     move->err.text);
 }
@@ -270,12 +274,12 @@ static enum ary_exit finish(struct move *move)
 	printf("; removing the old copy\n");
 	(void)ary_console_flush();
 	/* After a correction, the same command would not find the old owner any more. */
-	if (clean(move) != ARY_OK)
+	if (drop_old_copy(move) != ARY_OK)
 		return ary_complain(
 			ARY_EXIT_STORE,
 			"%s; to remove the old copy, run the command again with --server %s",
 			move->err.text, owner_of(move)->server.url.base);
-	correct(move);
+	reroute_all(move);
 	return ARY_EXIT_OK;
 }
 
@@ -296,7 +300,7 @@ static enum ary_exit run(struct move *move)
 	}
 	for (int i = 0; is_late && i < COPIES_MAX; i++) {
 		status = copy(move);
-		is_late = status == ARY_OK && (status = give(move)) == ARY_MOVING;
+		is_late = status == ARY_OK && (status = give_away(move)) == ARY_MOVING;
 	}
 	if (status != ARY_OK)
 		return fail(move, "; run the command again, or give the move up with --cancel");
@@ -307,27 +311,27 @@ static enum ary_exit run(struct move *move)
 }
 
 /* The old owner has given the prefix to the target already, as PLACE says. */
-static enum ary_exit go_on(struct move *move, const struct ary_place *place)
+static enum ary_exit resume(struct move *move, const struct ary_placement *placement)
 {
-	const struct ary_place *there = ary_site_place(&move->target, move->prefix);
+	const struct ary_placement *there = ary_shard_lookup(&move->target, move->prefix);
 	bool is_same = there != NULL && ary_bytes_equal(there->prefix, move->prefix) &&
-		       there->move == place->move && place->move > 0 &&
-		       place->state == ARY_PLACE_AWAY;
+		       there->move == placement->move && placement->move > 0 &&
+		       placement->state == ARY_PLACEMENT_AWAY;
 
-	move->number = place->move;
-	move->copied = place->copied;
-	if (is_same && there->state == ARY_PLACE_COPYING && there->copied == place->copied &&
-	    take_over(move) != ARY_OK)
+	move->number = placement->move;
+	move->copied = placement->copied;
+	if (is_same && there->state == ARY_PLACEMENT_COPYING &&
+	    there->copied == placement->copied && take_over(move) != ARY_OK)
 		return fail(move, "; nobody owns the prefix until you run the command again");
-	if (is_same && (there->state == ARY_PLACE_HERE || there->copied == place->copied))
+	if (is_same && (there->state == ARY_PLACEMENT_HERE || there->copied == placement->copied))
 		return finish(move);
-	bool is_owner = move->target.places.count > 0 && ary_site_owns(&move->target, move->prefix);
-	if (!is_owner && place->state == ARY_PLACE_COPYING)
+	bool is_owner = move->target.map.count > 0 && ary_shard_owns(&move->target, move->prefix);
+	if (!is_owner && placement->state == ARY_PLACEMENT_COPYING)
 		return ary_complain(
 			ARY_EXIT_STORE,
 			"a move in the other direction was interrupted; complete it with --to %s",
 			owner_of(move)->server.url.base);
-	if (!is_owner && place->copied == 0)
+	if (!is_owner && placement->copied == 0)
 		return ary_complain(
 			ARY_EXIT_STORE,
 			"%s should have these keys, but does not, and %s has no copy; mount its "
@@ -353,31 +357,32 @@ static enum ary_exit go_on(struct move *move, const struct ary_place *place)
 static enum ary_status find_owner(struct move *move)
 {
 	const char *url = move->config->running_server;
-	const struct ary_place *place = NULL;
+	const struct ary_placement *placement = NULL;
 
 	do {
-		struct ary_site *site = &move->sites[move->count];
-		enum ary_status status = ary_site_open(move->config, url,
-						       move->count > 0 ? move->sites : NULL, site,
-						       &move->err);
+		struct ary_shard_client *shard = &move->shards[move->count];
+		enum ary_status status = ary_shard_open(move->config, url,
+							move->count > 0 ? move->shards : NULL,
+							shard, &move->err);
 
 		if (status != ARY_OK)
 			return status;
 		/* A store has places before any route names it. */
-		if (++move->count > 1 && site->places.count == 0)
+		if (++move->count > 1 && shard->map.count == 0)
 			return ary_fail(&move->err, ARY_UNPLACED,
 					"%s should have these keys, but has no places; was "
 					"its disk lost, or is it not mounted? Restore it first",
-					site->server.url.base);
-		place = ary_site_place(site, move->prefix);
-		if (place == NULL || place->state == ARY_PLACE_HERE || is_at(place, &move->target))
+					shard->server.url.base);
+		placement = ary_shard_lookup(shard, move->prefix);
+		if (placement == NULL || placement->state == ARY_PLACEMENT_HERE ||
+		    is_at(placement, &move->target))
 			return ARY_OK;
-		if (place->state == ARY_PLACE_UNKNOWN)
+		if (placement->state == ARY_PLACEMENT_UNKNOWN)
 			return ary_fail(&move->err, ARY_UNPLACED,
 					"%s does not know where its keys live",
-					site->server.url.base);
-		url = (const char *)place->at.data;
-	} while (move->count < SITES_MAX);
+					shard->server.url.base);
+		url = (const char *)placement->at.data;
+	} while (move->count < SHARDS_MAX);
 	return ary_fail(&move->err, ARY_CONFLICT,
 			"the servers name each other, and none owns the prefix; run the command "
 			"with the --to of the last move");
@@ -387,21 +392,21 @@ static enum ary_status find_owner(struct move *move)
  * that is the last one, and a move would replace it. */
 static enum ary_status check_last_copy(struct move *move)
 {
-	const struct ary_site *source = owner_of(move);
-	const struct ary_place_list *places = &move->target.places;
-	const struct ary_place *route = ary_site_place(&move->target, move->prefix);
+	const struct ary_shard_client *source = owner_of(move);
+	const struct ary_placement_map *map = &move->target.map;
+	const struct ary_placement *route = ary_shard_lookup(&move->target, move->prefix);
 
-	for (size_t i = 0; source->places.count == 0 && i < places->count; i++) {
-		const struct ary_place *place = &places->all[i];
+	for (size_t i = 0; source->map.count == 0 && i < map->count; i++) {
+		const struct ary_placement *placement = &map->all[i];
 
-		if (place->state == ARY_PLACE_AWAY && place->copied > 0 &&
-		    (place == route || is_at(place, source)))
+		if (placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0 &&
+		    (placement == route || is_at(placement, source)))
 			return ary_fail(
 				&move->err, ARY_CONFLICT,
 				"the source has no places, and the target has the last copy "
 				"of '%s'; if the source's disk is lost, use --take-back "
 				"--server %s",
-				(const char *)place->prefix.data, move->target.server.url.base);
+				(const char *)placement->prefix.data, move->target.server.url.base);
 	}
 	return ARY_OK;
 }
@@ -409,7 +414,7 @@ static enum ary_status check_last_copy(struct move *move)
 /* Whether the move can begin. */
 static enum ary_status check(struct move *move)
 {
-	struct ary_site *owner = owner_of(move);
+	struct ary_shard_client *owner = owner_of(move);
 	enum ary_status status = ary_move_check_target(&move->target, move->prefix, &move->err);
 
 	if (status == ARY_OK)
@@ -422,13 +427,13 @@ static enum ary_status check(struct move *move)
 
 static enum ary_exit move_prefix(struct move *move)
 {
-	const struct ary_place *place;
+	const struct ary_placement *placement;
 
 	if (find_owner(move) != ARY_OK)
 		return fail(move, "");
-	place = ary_site_place(owner_of(move), move->prefix);
-	if (place != NULL && place->state != ARY_PLACE_HERE)
-		return go_on(move, place);
+	placement = ary_shard_lookup(owner_of(move), move->prefix);
+	if (placement != NULL && placement->state != ARY_PLACEMENT_HERE)
+		return resume(move, placement);
 	if (strcmp(owner_of(move)->server.url.base, move->target.server.url.base) == 0) {
 		ary_console_show(move->prefix);
 		printf(" lives at %s already\n", move->target.server.url.base);
@@ -441,32 +446,32 @@ static enum ary_exit move_prefix(struct move *move)
 
 /* Gives up a move while --server still owns the prefix. PLACE (may be NULL) is that of the
  * prefix. */
-static enum ary_exit give_up(struct move *move, const struct ary_place *place)
+static enum ary_exit cancel_move(struct move *move, const struct ary_placement *placement)
 {
-	struct ary_site *site = move->sites;
+	struct ary_shard_client *shard = move->shards;
 
-	if (place != NULL && place->state == ARY_PLACE_AWAY && place->copied > 0)
+	if (placement != NULL && placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0)
 		return ary_complain(ARY_EXIT_STORE,
 				    "it is too late to give the move up; complete it with --to %s",
-				    (const char *)place->at.data);
-	if (place == NULL || place->to.size == 0)
+				    (const char *)placement->at.data);
+	if (placement == NULL || placement->to.size == 0)
 		return ary_complain(ARY_EXIT_STORE, "no move of this prefix has begun at %s",
-				    site->server.url.base);
-	move->number = place->move;
-	if (cancel(move, site) != ARY_OK)
+				    shard->server.url.base);
+	move->number = placement->move;
+	if (cancel(move, shard) != ARY_OK)
 		return fail(move, "");
 	ary_console_show(move->prefix);
-	printf(" stays at %s\n", site->server.url.base);
+	printf(" stays at %s\n", shard->server.url.base);
 	(void)ary_console_flush();
-	enum ary_status status = ary_site_open(move->config, (const char *)place->to.data, site,
-					       &move->target, &move->err);
+	enum ary_status status = ary_shard_open(move->config, (const char *)placement->to.data,
+						shard, &move->target, &move->err);
 	if (status == ARY_OK) {
-		const struct ary_place *there = ary_site_place(&move->target, move->prefix);
+		const struct ary_placement *there = ary_shard_lookup(&move->target, move->prefix);
 
-		if (there != NULL && there->state == ARY_PLACE_COPYING &&
-		    there->move == place->move)
+		if (there != NULL && there->state == ARY_PLACEMENT_COPYING &&
+		    there->move == placement->move)
 			status = remove_copy(move, &move->target);
-		ary_site_close(&move->target);
+		ary_shard_close(&move->target);
 	}
 	if (status != ARY_OK)
 		ary_complain(ARY_EXIT_OK, "%s; its copy stays, and is never shown", move->err.text);
@@ -475,36 +480,38 @@ static enum ary_exit give_up(struct move *move, const struct ary_place *place)
 
 /* Makes sure that the target, to which --server has given the prefix as PLACE says, has not taken
  * it over, and will not. */
-static enum ary_status shut_out(struct move *move, const struct ary_place *place)
+static enum ary_status fence(struct move *move, const struct ary_placement *placement)
 {
-	struct ary_site *target = &move->target;
-	const struct ary_place *there = ary_site_place(target, move->prefix);
-	const struct ary_place later = {
-		.state = ARY_PLACE_COPYING,
-		.at = ary_bytes_of(move->sites->server.url.base),
-		.move = place->move + 1,
+	struct ary_shard_client *target = &move->target;
+	const struct ary_placement *there = ary_shard_lookup(target, move->prefix);
+	const struct ary_placement later = {
+		.state = ARY_PLACEMENT_COPYING,
+		.at = ary_bytes_of(move->shards->server.url.base),
+		.move = placement->move + 1,
 	};
 	uint64_t seq;
 
-	if (target->places.count > 0 && ary_site_owns(target, move->prefix))
+	if (target->map.count > 0 && ary_shard_owns(target, move->prefix))
 		return ary_fail(&move->err, ARY_CONFLICT,
 				"%s has these keys; to move them back, use --to %s",
-				target->server.url.base, move->sites->server.url.base);
+				target->server.url.base, move->shards->server.url.base);
 	/* The target's seqs go on above `move`, so a higher `since` is not from an earlier move. */
-	if (there != NULL && (there->since > place->move ||
-			      (there->state == ARY_PLACE_AWAY && there->move >= place->move)))
+	if (there != NULL &&
+	    (there->since > placement->move ||
+	     (there->state == ARY_PLACEMENT_AWAY && there->move >= placement->move)))
 		return ary_fail(&move->err, ARY_CONFLICT,
 				"%s had these keys, and has given them to %s",
 				target->server.url.base, (const char *)there->at.data);
-	if (there != NULL && there->state == ARY_PLACE_UNKNOWN && !move->config->force)
+	if (there != NULL && there->state == ARY_PLACEMENT_UNKNOWN && !move->config->force)
 		return ary_fail(
 			&move->err, ARY_UNPLACED,
 			"%s was restored, and may have later writes; tell it its places, or use "
 			"--force",
 			target->server.url.base);
 	/* The step with which it takes them over may still be on its way. */
-	return there != NULL && there->state == ARY_PLACE_COPYING && there->move == place->move
-		       ? take(move, target, later, &seq)
+	return there != NULL && there->state == ARY_PLACEMENT_COPYING &&
+			       there->move == placement->move
+		       ? send_step(move, target, later, &seq)
 		       : ARY_OK;
 }
 
@@ -512,30 +519,30 @@ static enum ary_status shut_out(struct move *move, const struct ary_place *place
  * listens, and --server cannot reach it either. After any other failure it may be serving. */
 static bool is_down(struct move *move)
 {
-	const struct ary_place expected = {.prefix = move->prefix};
+	const struct ary_placement expected = {.prefix = move->prefix};
 	struct ary_error err;
 
 	if (move->err.os_errno != ECONNREFUSED)
 		return false;
-	enum ary_status status = ary_move_check_route(move->sites, &expected, &err);
+	enum ary_status status = ary_move_check_route(move->shards, &expected, &err);
 	return status == ARY_BUSY || status == ARY_UNSUPPORTED;
 }
 
 /* Lets --server own the prefix again. PLACE (may be NULL) is that of the prefix. If the other store
  * does not reply, only an operator can know that it has lost the keys. */
-static enum ary_exit take_back(struct move *move, const struct ary_place *place)
+static enum ary_exit take_back(struct move *move, const struct ary_placement *placement)
 {
-	struct ary_site *site = move->sites;
-	const char *base = site->server.url.base;
+	struct ary_shard_client *shard = move->shards;
+	const char *base = shard->server.url.base;
 	uint64_t seq;
 
-	if (place == NULL || place->state != ARY_PLACE_AWAY || place->copied == 0)
+	if (placement == NULL || placement->state != ARY_PLACEMENT_AWAY || placement->copied == 0)
 		return ary_complain(ARY_EXIT_STORE, "%s has no copy of these keys", base);
-	if (ary_site_open(move->config, (const char *)place->at.data, site, &move->target,
-			  &move->err) == ARY_OK) {
-		enum ary_status status = shut_out(move, place);
+	if (ary_shard_open(move->config, (const char *)placement->at.data, shard, &move->target,
+			   &move->err) == ARY_OK) {
+		enum ary_status status = fence(move, placement);
 
-		ary_site_close(&move->target);
+		ary_shard_close(&move->target);
 		if (status != ARY_OK)
 			return fail(move, "");
 	} else if (!move->config->force && !is_down(move)) {
@@ -548,11 +555,11 @@ static enum ary_exit take_back(struct move *move, const struct ary_place *place)
 			     "the keys",
 			     move->err.text);
 	}
-	if (take(move, site,
-		 (struct ary_place){.state = ARY_PLACE_HERE,
-				    .move = place->move,
-				    .copied = place->copied},
-		 &seq) != ARY_OK)
+	if (send_step(move, shard,
+		      (struct ary_placement){.state = ARY_PLACEMENT_HERE,
+					     .move = placement->move,
+					     .copied = placement->copied},
+		      &seq) != ARY_OK)
 		return fail(move, "");
 	ary_console_show(move->prefix);
 	printf(" lives at %s again\n", base);
@@ -567,25 +574,25 @@ enum ary_exit ary_cmd_move(const struct ary_config *config)
 	if (config->take_back && config->cancel)
 		return ary_complain(ARY_EXIT_USAGE, "--cancel and --take-back exclude each other");
 	if (config->take_back || config->cancel) {
-		if (ary_site_open(config, config->running_server, NULL, move.sites, &move.err) !=
+		if (ary_shard_open(config, config->running_server, NULL, move.shards, &move.err) !=
 		    ARY_OK)
 			return fail(&move, "");
-		const struct ary_place *place = ary_site_place(move.sites, move.prefix);
+		const struct ary_placement *placement = ary_shard_lookup(move.shards, move.prefix);
 
-		if (place != NULL && !ary_bytes_equal(place->prefix, move.prefix))
-			place = NULL;
-		code = config->cancel ? give_up(&move, place) : take_back(&move, place);
-		ary_site_close(move.sites);
+		if (placement != NULL && !ary_bytes_equal(placement->prefix, move.prefix))
+			placement = NULL;
+		code = config->cancel ? cancel_move(&move, placement) : take_back(&move, placement);
+		ary_shard_close(move.shards);
 		return code;
 	}
 	if (config->to == NULL)
 		return ary_complain(ARY_EXIT_USAGE,
 				    "move needs --to, such as --to http://b.example:8080");
-	if (ary_site_open(config, config->to, NULL, &move.target, &move.err) != ARY_OK)
+	if (ary_shard_open(config, config->to, NULL, &move.target, &move.err) != ARY_OK)
 		return fail(&move, "");
 	code = move_prefix(&move);
 	while (move.count > 0)
-		ary_site_close(&move.sites[--move.count]);
-	ary_site_close(&move.target);
+		ary_shard_close(&move.shards[--move.count]);
+	ary_shard_close(&move.target);
 	return code;
 }

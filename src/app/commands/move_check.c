@@ -9,27 +9,28 @@
 
 /* ---- The target ---- */
 
-/* Whether SITE was interrupted while it got its first place. Then it has a key that is no
+/* Whether SHARD was interrupted while it got its first place. Then it has a key that is no
  * client's. */
-static bool has_attempt(struct ary_site *site)
+static bool has_empty_map(struct ary_shard_client *shard)
 {
 	const struct ary_transfer_request request = {
 		.method = ARY_GET,
-		.path = "/keys/" ARY_PLACES_KEY,
+		.path = "/keys/" ARY_PLACEMENT_KEY,
 	};
 	struct ary_error err;
 
-	return ary_transfer_run(&site->transfer, &site->server, &request, &err) == ARY_OK &&
-	       ary_bytes_equal(ary_buf_view(&site->transfer.body), ary_bytes_of(ARY_PLACES_NONE));
+	return ary_transfer_run(&shard->transfer, &shard->server, &request, &err) == ARY_OK &&
+	       ary_bytes_equal(ary_buf_view(&shard->transfer.body),
+			       ary_bytes_of(ARY_PLACEMENT_MAP_EMPTY));
 }
 
 /* Whether the target is one machine without keys. Only such a store can get its first prefix. */
-static enum ary_status check_empty(struct ary_site *target, struct ary_error *err)
+static enum ary_status check_empty(struct ary_shard_client *target, struct ary_error *err)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
 	struct ary_stats stats;
 
-	if (target->places.count > 0)
+	if (target->map.count > 0)
 		return ARY_OK;
 	if (target->is_cluster)
 		return ary_fail(err, ARY_CONFLICT,
@@ -39,8 +40,8 @@ static enum ary_status check_empty(struct ary_site *target, struct ary_error *er
 	enum ary_status status =
 		ary_transfer_run(&target->transfer, &target->server, &request, err);
 	if (status == ARY_OK)
-		status = ary_answer_stats(ary_buf_view(&target->transfer.body), &stats, err);
-	if (status == ARY_OK && stats.keys > (has_attempt(target) ? 1 : 0))
+		status = ary_report_read_stats(ary_buf_view(&target->transfer.body), &stats, err);
+	if (status == ARY_OK && stats.keys > (has_empty_map(target) ? 1 : 0))
 		status = ary_fail(err, ARY_CONFLICT,
 				  "%s has keys of its own; a store must be empty when it gets its "
 				  "first prefix",
@@ -48,18 +49,18 @@ static enum ary_status check_empty(struct ary_site *target, struct ary_error *er
 	return status;
 }
 
-enum ary_status ary_move_check_target(struct ary_site *target, struct ary_bytes prefix,
+enum ary_status ary_move_check_target(struct ary_shard_client *target, struct ary_bytes prefix,
 				      struct ary_error *err)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
 	const char *base = target->server.url.base;
 	const struct ary_buf *body = &target->transfer.body;
 
-	for (size_t i = 0; i < target->places.count; i++)
-		if (ary_place_is_inside(&target->places.all[i], prefix))
+	for (size_t i = 0; i < target->map.count; i++)
+		if (ary_placement_is_inside(&target->map.all[i], prefix))
 			return ary_fail(err, ARY_CONFLICT,
 					"at %s, the prefix has another place inside", base);
-	if (target->places.count > 0 && ary_site_owns(target, prefix))
+	if (target->map.count > 0 && ary_shard_owns(target, prefix))
 		return ary_fail(err, ARY_CONFLICT, "%s owns these keys, too", base);
 	enum ary_status status =
 		ary_transfer_run(&target->transfer, &target->server, &request, err);
@@ -72,12 +73,13 @@ enum ary_status ary_move_check_target(struct ary_site *target, struct ary_bytes 
 
 /* ---- The source ---- */
 
-enum ary_status ary_move_check_source(const struct ary_site *source, const struct ary_site *target,
+enum ary_status ary_move_check_source(const struct ary_shard_client *source,
+				      const struct ary_shard_client *target,
 				      struct ary_bytes prefix, struct ary_error *err)
 {
-	const struct ary_place *route = ary_site_place(target, prefix);
+	const struct ary_placement *route = ary_shard_lookup(target, prefix);
 
-	if (source->places.count > 0 || route == NULL || route->at.size == 0)
+	if (source->map.count > 0 || route == NULL || route->at.size == 0)
 		return ARY_OK;
 	return ary_fail(err, ARY_CONFLICT,
 			"%s has no places, and the target says that %s owns these keys; was a disk "
@@ -88,8 +90,9 @@ enum ary_status ary_move_check_source(const struct ary_site *source, const struc
 /* ---- Tokens ---- */
 
 /* Finds out whether the credentials of SOURCE mean the same at TARGET. */
-static enum ary_status compare_caller(struct ary_site *source, const struct ary_site *target,
-				      bool *is_same_out, struct ary_error *err)
+static enum ary_status compare_caller(struct ary_shard_client *source,
+				      const struct ary_shard_client *target, bool *is_same_out,
+				      struct ary_error *err)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/whoami"};
 	struct ary_transfer transfer = {.curl = NULL};
@@ -102,7 +105,7 @@ static enum ary_status compare_caller(struct ary_site *source, const struct ary_
 					   target->server.timeout_ms, &server, err);
 	if (status != ARY_OK)
 		return status;
-	ary_server_url_lend(&source->server.url, &server.url);
+	ary_server_url_copy_credentials(&source->server.url, &server.url);
 	status = ary_transfer_run(&transfer, &server, &request, err);
 	*is_same_out = status == ARY_OK && ary_bytes_equal(ary_buf_view(&transfer.body),
 							   ary_buf_view(&source->transfer.body));
@@ -113,8 +116,8 @@ static enum ary_status compare_caller(struct ary_site *source, const struct ary_
 	return status;
 }
 
-enum ary_status ary_move_check_tokens(struct ary_site *source, struct ary_site *target,
-				      struct ary_error *err)
+enum ary_status ary_move_check_tokens(struct ary_shard_client *source,
+				      struct ary_shard_client *target, struct ary_error *err)
 {
 	bool are_known = *source->tokens != '\0' && *target->tokens != '\0';
 	bool is_same = strcmp(source->tokens, target->tokens) == 0;
@@ -140,17 +143,17 @@ enum ary_status ary_move_check_tokens(struct ary_site *source, struct ary_site *
 /* ---- Routes ---- */
 
 /* Whether TEXT, the places of a store, has EXPECTED. */
-static bool has_place(struct ary_bytes text, const struct ary_place *expected)
+static bool has_placement(struct ary_bytes text, const struct ary_placement *expected)
 {
-	struct ary_place_list list = {.count = 0};
+	struct ary_placement_map map = {.count = 0};
 
-	if (ary_place_list_read(text, &list, NULL) != ARY_OK)
+	if (ary_placement_map_read(text, &map, NULL) != ARY_OK)
 		return false;
-	const struct ary_place *place = ary_place_list_find(&list, expected->prefix);
-	bool has = place != NULL && place->state == expected->state &&
-		   place->move == expected->move;
+	const struct ary_placement *placement = ary_placement_map_find(&map, expected->prefix);
+	bool has = placement != NULL && placement->state == expected->state &&
+		   placement->move == expected->move;
 
-	ary_place_list_free(&list);
+	ary_placement_map_free(&map);
 	return has;
 }
 
@@ -161,27 +164,28 @@ static bool is_unreachable(const struct ary_transfer *transfer)
 	return memmem(transfer->body.data, transfer->body.size, type, strlen(type)) != NULL;
 }
 
-enum ary_status ary_move_check_route(struct ary_site *site, const struct ary_place *expected,
-				     struct ary_error *err)
+enum ary_status ary_move_check_route(struct ary_shard_client *shard,
+				     const struct ary_placement *expected, struct ary_error *err)
 {
 	struct ary_transfer_request request = {.method = ARY_GET};
 	struct ary_buf path = {.size = 0};
 	enum ary_status status = ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
 
-	if (*site->tokens == '\0')
+	if (*shard->tokens == '\0')
 		return ary_fail(err, ARY_UNSUPPORTED, "%s is older than this command",
-				site->server.url.base);
+				shard->server.url.base);
 	if (ary_buf_printf(&path, "/places?peer=") && ary_percent_encode(expected->prefix, &path) &&
 	    ary_buf_append_nul(&path)) {
 		request.path = (const char *)path.data;
-		status = ary_transfer_run(&site->transfer, &site->server, &request, err);
+		status = ary_transfer_run(&shard->transfer, &shard->server, &request, err);
 	}
 	ary_buf_release(&path);
-	if (status == ARY_OK && !has_place(ary_buf_view(&site->transfer.body), expected))
+	if (status == ARY_OK && !has_placement(ary_buf_view(&shard->transfer.body), expected))
 		return ary_fail(err, ARY_CONFLICT, "for %s, another store has that address",
-				site->server.url.base);
-	/* The peer's own 404 does not mean that SITE is old, nor its 503 that it is unreachable. */
-	if (status == ARY_UNSUPPORTED || (status == ARY_BUSY && !is_unreachable(&site->transfer)))
+				shard->server.url.base);
+	/* The peer's own 404 does not mean that SHARD is old, nor its 503 that it is
+	 * unreachable. */
+	if (status == ARY_UNSUPPORTED || (status == ARY_BUSY && !is_unreachable(&shard->transfer)))
 		return ARY_IO;
 	return status;
 }

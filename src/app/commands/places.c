@@ -13,18 +13,18 @@
 #include "base/number.h"
 #include "change/change.h"
 
-enum { SITES_MAX = 100 };
+enum { SHARDS_MAX = 100 };
 
 struct survey {
 	const struct ary_config *config;
-	struct ary_site *sites[SITES_MAX]; /* owned */
-	uint64_t ids[SITES_MAX];	   /* of their stores; 0: not known */
+	struct ary_shard_client *shards[SHARDS_MAX]; /* owned */
+	uint64_t ids[SHARDS_MAX];		     /* of their stores; 0: not known */
 	size_t count;
 	bool is_bad; /* a store does not reply, or they contradict each other */
 };
 
-/* Returns the number of the store at SITE; 0: it does not say it. */
-static uint64_t ask_id(struct ary_site *site)
+/* Returns the number of the store at SHARD; 0: it does not say it. */
+static uint64_t fetch_id(struct ary_shard_client *shard)
 {
 	const struct ary_transfer_request request = {
 		.method = ARY_GET,
@@ -34,10 +34,10 @@ static uint64_t ask_id(struct ary_site *site)
 	struct ary_buf scratch = {.size = 0};
 	struct ary_error err;
 
-	if (ary_transfer_run(&site->transfer, &site->server, &request, &err) != ARY_OK)
+	if (ary_transfer_run(&shard->transfer, &shard->server, &request, &err) != ARY_OK)
 		return 0;
 	/* Changes may come before the Mark. */
-	struct ary_bytes rest = ary_buf_view(&site->transfer.body);
+	struct ary_bytes rest = ary_buf_view(&shard->transfer.body);
 	while (rest.size > 0 && line.store == 0) {
 		struct ary_bytes text = ary_bytes_cut(rest, '\n', &rest);
 
@@ -50,11 +50,11 @@ static uint64_t ask_id(struct ary_site *site)
 
 /* A machine may have several names, and a cluster has several machines. An older copy of a
  * directory has the number of its store, too, but other places. */
-static bool is_known(const struct survey *survey, const struct ary_site *site, uint64_t id)
+static bool is_known(const struct survey *survey, const struct ary_shard_client *shard, uint64_t id)
 {
 	for (size_t i = 0; id != 0 && i < survey->count; i++)
-		if (survey->ids[i] == id && ary_bytes_equal(ary_buf_view(&survey->sites[i]->text),
-							    ary_buf_view(&site->text)))
+		if (survey->ids[i] == id && ary_bytes_equal(ary_buf_view(&survey->shards[i]->text),
+							    ary_buf_view(&shard->text)))
 			return true;
 	return false;
 }
@@ -62,55 +62,55 @@ static bool is_known(const struct survey *survey, const struct ary_site *site, u
 /* Asks the store URL, unless that was done before. */
 static void visit(struct survey *survey, const char *url)
 {
-	struct ary_site *site;
+	struct ary_shard_client *shard;
 	struct ary_error err;
 
 	for (size_t i = 0; i < survey->count; i++)
-		if (strcmp(survey->sites[i]->server.url.base, url) == 0)
+		if (strcmp(survey->shards[i]->server.url.base, url) == 0)
 			return;
-	site = ary_alloc(sizeof(*site));
-	if (survey->count < SITES_MAX &&
-	    ary_site_open(survey->config, url, survey->count > 0 ? survey->sites[0] : NULL, site,
-			  &err) == ARY_OK) {
-		uint64_t id = ask_id(site);
+	shard = ary_alloc(sizeof(*shard));
+	if (survey->count < SHARDS_MAX &&
+	    ary_shard_open(survey->config, url, survey->count > 0 ? survey->shards[0] : NULL, shard,
+			   &err) == ARY_OK) {
+		uint64_t id = fetch_id(shard);
 
-		if (is_known(survey, site, id)) {
-			ary_site_close(site);
-			free(site);
+		if (is_known(survey, shard, id)) {
+			ary_shard_close(shard);
+			free(shard);
 			return;
 		}
 		survey->ids[survey->count] = id;
-		survey->sites[survey->count++] = site;
+		survey->shards[survey->count++] = shard;
 		return;
 	}
-	free(site);
+	free(shard);
 	survey->is_bad = true;
 	ary_complain(ARY_EXIT_MISS, "%s",
-		     survey->count < SITES_MAX ? err.text : "there are too many stores");
+		     survey->count < SHARDS_MAX ? err.text : "there are too many stores");
 }
 
-/* Asks the stores that SITE names. */
-static void visit_named(struct survey *survey, const struct ary_site *site)
+/* Asks the stores that SHARD names. */
+static void visit_named(struct survey *survey, const struct ary_shard_client *shard)
 {
-	for (size_t i = 0; i < site->places.count; i++) {
-		const struct ary_place *place = &site->places.all[i];
+	for (size_t i = 0; i < shard->map.count; i++) {
+		const struct ary_placement *placement = &shard->map.all[i];
 
-		if (place->at.size > 0)
-			visit(survey, (const char *)place->at.data);
-		if (place->to.size > 0)
-			visit(survey, (const char *)place->to.data);
-		if (place->state == ARY_PLACE_AWAY && place->copied > 0)
+		if (placement->at.size > 0)
+			visit(survey, (const char *)placement->at.data);
+		if (placement->to.size > 0)
+			visit(survey, (const char *)placement->to.data);
+		if (placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0)
 			ary_complain(ARY_EXIT_OK,
 				     "%s still has its old copy of '%s'; if no move is running, "
 				     "run it again with this --server",
-				     site->server.url.base, (const char *)place->prefix.data);
-		if (place->state != ARY_PLACE_UNKNOWN)
+				     shard->server.url.base, (const char *)placement->prefix.data);
+		if (placement->state != ARY_PLACEMENT_UNKNOWN)
 			continue;
 		survey->is_bad = true;
 		ary_complain(ARY_EXIT_MISS,
 			     "%s was restored, and does not know where its keys live; tell it with "
 			     "PUT /places",
-			     site->server.url.base);
+			     shard->server.url.base);
 	}
 }
 
@@ -122,10 +122,10 @@ static bool add_text(struct ary_buf *path, const char *name, struct ary_bytes te
 	       (ary_buf_printf(path, "&%s=", name) && ary_percent_encode(text, path));
 }
 
-/* Adds the number of keys of SITE with PREFIX, from START to before END, to *KEYS. An empty text is
- * no limit. */
-static bool count_part(struct ary_site *site, struct ary_bytes prefix, struct ary_bytes start,
-		       struct ary_bytes end, uint64_t *keys)
+/* Adds the number of keys of SHARD with PREFIX, from START to before END, to *KEYS. An empty text
+ * is no limit. */
+static bool count_range(struct ary_shard_client *shard, struct ary_bytes prefix,
+			struct ary_bytes start, struct ary_bytes end, uint64_t *keys)
 {
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
@@ -140,73 +140,75 @@ static bool count_part(struct ary_site *site, struct ary_bytes prefix, struct ar
 		    ary_buf_append_nul(&path);
 
 	request.path = (const char *)path.data;
-	done = done && ary_transfer_run(&site->transfer, &site->server, &request, &err) == ARY_OK &&
-	       ary_parse_u64(ary_bytes_cut(ary_buf_view(&site->transfer.body), '\n', &rest), &part);
+	done = done &&
+	       ary_transfer_run(&shard->transfer, &shard->server, &request, &err) == ARY_OK &&
+	       ary_parse_u64(ary_bytes_cut(ary_buf_view(&shard->transfer.body), '\n', &rest),
+			     &part);
 	ary_buf_release(&path);
 	*keys += part;
 	return done;
 }
 
-/* Counts the keys of SITE with PREFIX, without those that have a longer prefix with a place. */
-static bool count_keys(struct ary_site *site, struct ary_bytes prefix, uint64_t *keys)
+/* Counts the keys of SHARD with PREFIX, without those that have a longer prefix with a place. */
+static bool count_keys(struct ary_shard_client *shard, struct ary_bytes prefix, uint64_t *keys)
 {
-	struct ary_buf behind = {.size = 0};
+	struct ary_buf cursor = {.size = 0};
 	bool done = true;
 
 	*keys = 0;
-	for (size_t i = 0; done && i < site->places.count; i++) {
-		struct ary_bytes inner = site->places.all[i].prefix;
+	for (size_t i = 0; done && i < shard->map.count; i++) {
+		struct ary_bytes inner = shard->map.all[i].prefix;
 
-		if (!ary_place_is_inside(&site->places.all[i], prefix) ||
-		    ary_bytes_compare(inner, ary_buf_view(&behind)) < 0)
+		if (!ary_placement_is_inside(&shard->map.all[i], prefix) ||
+		    ary_bytes_compare(inner, ary_buf_view(&cursor)) < 0)
 			continue;
-		done = count_part(site, prefix, ary_buf_view(&behind), inner, keys);
-		ary_buf_release(&behind);
-		done = done && ary_bytes_behind_prefix(inner, &behind);
+		done = count_range(shard, prefix, ary_buf_view(&cursor), inner, keys);
+		ary_buf_release(&cursor);
+		done = done && ary_bytes_prefix_end(inner, &cursor);
 	}
 	done = done &&
-	       count_part(site, prefix, ary_buf_view(&behind), (struct ary_bytes){NULL, 0}, keys);
-	ary_buf_release(&behind);
+	       count_range(shard, prefix, ary_buf_view(&cursor), (struct ary_bytes){NULL, 0}, keys);
+	ary_buf_release(&cursor);
 	return done;
 }
 
 /* ---- What they say ---- */
 
 /* Prints a line of the table. */
-static void print_owner(struct ary_site *site, struct ary_bytes prefix)
+static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix)
 {
-	const struct ary_place *place = ary_site_place(site, prefix);
+	const struct ary_placement *placement = ary_shard_lookup(shard, prefix);
 	uint64_t keys;
 
-	if (count_keys(site, prefix, &keys))
+	if (count_keys(shard, prefix, &keys))
 		printf("%12" PRIu64, keys);
 	else
 		printf("%12s", "-");
-	printf("  %-32s  ", site->server.url.base);
+	printf("  %-32s  ", shard->server.url.base);
 	if (prefix.size == 0)
 		printf("(others)");
 	else
 		ary_console_show(prefix);
-	if (place != NULL && place->to.size > 0)
-		printf("  moves to %s", (const char *)place->to.data);
+	if (placement != NULL && placement->to.size > 0)
+		printf("  moves to %s", (const char *)placement->to.data);
 	putchar('\n');
 }
 
 /* Whether a store that another one names has no places. Then it does not have what it had. */
 static bool is_empty(const struct survey *survey, size_t i)
 {
-	return survey->count > 1 && survey->sites[i]->places.count == 0;
+	return survey->count > 1 && survey->shards[i]->map.count == 0;
 }
 
 /* Prints who owns PREFIX. */
-static void tell(struct survey *survey, struct ary_bytes prefix)
+static void print_owners(struct survey *survey, struct ary_bytes prefix)
 {
 	size_t owners = 0;
 
 	for (size_t i = 0; i < survey->count; i++) {
-		if (!ary_site_owns(survey->sites[i], prefix) || is_empty(survey, i))
+		if (!ary_shard_owns(survey->shards[i], prefix) || is_empty(survey, i))
 			continue;
-		print_owner(survey->sites[i], prefix);
+		print_owner(survey->shards[i], prefix);
 		owners++;
 	}
 	if (owners == 1)
@@ -222,46 +224,46 @@ static void tell(struct survey *survey, struct ary_bytes prefix)
 }
 
 /* Whether PREFIX has a place in one of the first COUNT stores. */
-static bool was_told(const struct survey *survey, size_t count, struct ary_bytes prefix)
+static bool was_printed(const struct survey *survey, size_t count, struct ary_bytes prefix)
 {
 	for (size_t i = 0; i < count; i++) {
-		const struct ary_place *place = ary_site_place(survey->sites[i], prefix);
+		const struct ary_placement *placement = ary_shard_lookup(survey->shards[i], prefix);
 
-		if (place != NULL && ary_bytes_equal(place->prefix, prefix))
+		if (placement != NULL && ary_bytes_equal(placement->prefix, prefix))
 			return true;
 	}
 	return prefix.size == 0;
 }
 
-enum ary_exit ary_cmd_places(const struct ary_config *config)
+enum ary_exit ary_cmd_placement(const struct ary_config *config)
 {
 	struct survey survey = {.config = config};
 
 	visit(&survey, config->running_server);
 	for (size_t i = 0; i < survey.count; i++)
-		visit_named(&survey, survey.sites[i]);
+		visit_named(&survey, survey.shards[i]);
 	for (size_t i = 0; i < survey.count; i++) {
 		if (!is_empty(&survey, i))
 			continue;
 		survey.is_bad = true;
 		ary_complain(ARY_EXIT_MISS,
 			     "%s has no places, though another store names it; was its disk lost?",
-			     survey.sites[i]->server.url.base);
+			     survey.shards[i]->server.url.base);
 	}
 	if (survey.count > 0) {
 		printf("%12s  %-32s  prefix\n", "keys", "live at");
-		tell(&survey, (struct ary_bytes){NULL, 0});
+		print_owners(&survey, (struct ary_bytes){NULL, 0});
 	}
 	for (size_t i = 0; i < survey.count; i++) {
-		const struct ary_place_list *places = &survey.sites[i]->places;
+		const struct ary_placement_map *map = &survey.shards[i]->map;
 
-		for (size_t j = 0; j < places->count; j++)
-			if (!was_told(&survey, i, places->all[j].prefix))
-				tell(&survey, places->all[j].prefix);
+		for (size_t j = 0; j < map->count; j++)
+			if (!was_printed(&survey, i, map->all[j].prefix))
+				print_owners(&survey, map->all[j].prefix);
 	}
 	while (survey.count > 0) {
-		ary_site_close(survey.sites[--survey.count]);
-		free(survey.sites[survey.count]);
+		ary_shard_close(survey.shards[--survey.count]);
+		free(survey.shards[survey.count]);
 	}
 	return survey.is_bad ? ARY_EXIT_MISS : ARY_EXIT_OK;
 }

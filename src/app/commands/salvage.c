@@ -24,28 +24,29 @@ static void print_missing(const struct ary_loss *loss)
 		puts("it is unknown which lines were there");
 }
 
-static void print_place(const struct ary_loss *loss)
+static void print_damage(const struct ary_loss *loss)
 {
 	if (loss->size > 0)
-		printf("%" PRIu64 ".log: damaged from byte %" PRIu64 " to %" PRIu64 ": ", loss->log,
-		       loss->offset, loss->offset + loss->size - 1);
+		printf("%" PRIu64 ".log: damaged from byte %" PRIu64 " to %" PRIu64 ": ",
+		       loss->segment, loss->offset, loss->offset + loss->size - 1);
 	else if (loss->is_gap)
-		printf("%" PRIu64 ".log: lines are missing before byte %" PRIu64 ": ", loss->log,
-		       loss->offset);
+		printf("%" PRIu64 ".log: lines are missing before byte %" PRIu64 ": ",
+		       loss->segment, loss->offset);
 	else
-		printf("%" PRIu64 ".log: cut off at byte %" PRIu64 ": ", loss->log, loss->offset);
+		printf("%" PRIu64 ".log: cut off at byte %" PRIu64 ": ", loss->segment,
+		       loss->offset);
 	print_missing(loss);
 }
 
-static void print_logs(const struct ary_loss *loss)
+static void print_segments(const struct ary_loss *loss)
 {
-	printf("%" PRIu64 ".log", loss->log);
-	if (loss->log_last > loss->log)
-		printf(" to %" PRIu64 ".log", loss->log_last);
-	printf(" %s missing", loss->log_last > loss->log ? "are" : "is");
+	printf("%" PRIu64 ".log", loss->segment);
+	if (loss->segment_last > loss->segment)
+		printf(" to %" PRIu64 ".log", loss->segment_last);
+	printf(" %s missing", loss->segment_last > loss->segment ? "are" : "is");
 	if (loss->is_unsure)
-		printf(", unless %" PRIu64 ".log has replaced %s", loss->log_last + 1,
-		       loss->log_last > loss->log ? "them" : "it");
+		printf(", unless %" PRIu64 ".log has replaced %s", loss->segment_last + 1,
+		       loss->segment_last > loss->segment ? "them" : "it");
 	printf(": ");
 	print_missing(loss);
 }
@@ -82,7 +83,7 @@ static void print_value(const struct ary_loss *loss)
 {
 	printf("%" PRIu64 ".log: part %" PRIu64 " of the large value with seq %" PRIu64
 	       " is lost, and so is the value of key ",
-	       loss->log, loss->part, loss->seq);
+	       loss->segment, loss->part, loss->seq);
 	ary_console_show(loss->key);
 	print_key_now(loss);
 }
@@ -93,10 +94,10 @@ static void print_loss(void *context, const struct ary_loss *loss)
 	ary_console_clear_progress();
 	switch (loss->kind) {
 	case ARY_LOSS_BYTES:
-		print_place(loss);
+		print_damage(loss);
 		break;
-	case ARY_LOSS_LOGS:
-		print_logs(loss);
+	case ARY_LOSS_SEGMENTS:
+		print_segments(loss);
 		break;
 	case ARY_LOSS_LINE:
 		print_line(loss);
@@ -109,15 +110,15 @@ static void print_loss(void *context, const struct ary_loss *loss)
 	case ARY_LOSS_VALUE:
 		print_value(loss);
 		break;
-	case ARY_LOSS_STRANGE:
+	case ARY_LOSS_MISPLACED:
 		printf("%" PRIu64 ".log: the lines from byte %" PRIu64 " to %" PRIu64
 		       " do not belong there, and were not copied\n",
-		       loss->log, loss->offset, loss->offset + loss->size - 1);
+		       loss->segment, loss->offset, loss->offset + loss->size - 1);
 		break;
 	case ARY_LOSS_MIXED:
 		printf("%" PRIu64 ".log and the other logs are of different times: keys that were "
 		       "removed may be back\n",
-		       loss->log);
+		       loss->segment);
 		break;
 	}
 }
@@ -154,7 +155,7 @@ enum ary_exit ary_cmd_salvage(const struct ary_config *config)
 	if (is_below(options.new_path, options.path))
 		return ary_complain(ARY_EXIT_USAGE,
 				    "NEW-DIR must not be in DIR, which is never changed");
-	switch (ary_store_salvage(&options, &report, &err)) {
+	switch (ary_salvage_store(&options, &report, &err)) {
 	case ARY_OK:
 		break;
 	case ARY_NOT_FOUND:

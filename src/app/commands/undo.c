@@ -13,7 +13,7 @@
 #include "env/input.h"
 
 struct undo {
-	struct ary_scratch lines;
+	struct ary_temp_file lines;
 	struct ary_error err; /* why the lines could not be kept */
 	uint64_t seq;	      /* the store's revision before the undo */
 };
@@ -34,7 +34,7 @@ static bool print_line(void *context, struct ary_bytes line)
 	return ary_console_good();
 }
 
-static bool keep_line(void *context, struct ary_bytes line)
+static bool save_line(void *context, struct ary_bytes line)
 {
 	struct undo *undo = context;
 	struct ary_bytes rest;
@@ -43,11 +43,11 @@ static bool keep_line(void *context, struct ary_bytes line)
 	    !ary_parse_u64(ary_cut_digits(ary_bytes_skip(line, sizeof(MARK_START) - 1), &rest),
 			   &undo->seq))
 		undo->seq = 0;
-	return ary_scratch_add(&undo->lines, line, &undo->err) == ARY_OK;
+	return ary_temp_file_append(&undo->lines, line, &undo->err) == ARY_OK;
 }
 
 /* Tells a person how to revert UNDO. Scripts get no more output. */
-static void tell_way_back(const struct undo *undo)
+static void print_revert_hint(const struct undo *undo)
 {
 	if (undo->seq == 0 || !ary_is_terminal(2))
 		return;
@@ -56,11 +56,11 @@ static void tell_way_back(const struct undo *undo)
 			   undo->seq);
 }
 
-static enum ary_exit go_back(const struct ary_config *config, struct ary_store *store,
-			     struct undo *undo)
+static enum ary_exit apply_undo(const struct ary_config *config, struct ary_store *store,
+				struct undo *undo)
 {
-	struct ary_intake_report report;
-	enum ary_exit code = ary_past_lines(config, store, true, keep_line, undo);
+	struct ary_importer_report report;
+	enum ary_exit code = ary_history_lines_read(config, store, true, save_line, undo);
 
 	if (undo->err.status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
@@ -69,14 +69,14 @@ static enum ary_exit go_back(const struct ary_config *config, struct ary_store *
 	code = ary_import_lines(config, store, &undo->lines, &report);
 	if (code != ARY_EXIT_OK) {
 		/* Some lines may have been applied. */
-		tell_way_back(undo);
+		print_revert_hint(undo);
 		return code;
 	}
 	printf("sets %" PRIu64 "\n", report.sets);
 	printf("removes %" PRIu64 "\n", report.removes);
 	printf("conflicts %" PRIu64 "\n", report.conflicts);
 	if (report.sets + report.removes > report.conflicts)
-		tell_way_back(undo);
+		print_revert_hint(undo);
 	return ARY_EXIT_OK;
 }
 
@@ -86,12 +86,12 @@ static enum ary_exit run(const struct ary_config *config, struct ary_store *stor
 	enum ary_exit code;
 
 	if (config->dry_run)
-		return ary_past_lines(config, store, true, print_line, NULL);
-	if (ary_scratch_open(&undo.lines, &undo.err) != ARY_OK)
+		return ary_history_lines_read(config, store, true, print_line, NULL);
+	if (ary_temp_file_open(&undo.lines, &undo.err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", undo.err.text);
 	undo.err.status = ARY_OK;
-	code = go_back(config, store, &undo);
-	ary_scratch_close(&undo.lines);
+	code = apply_undo(config, store, &undo);
+	ary_temp_file_close(&undo.lines);
 	return code;
 }
 

@@ -15,21 +15,21 @@
 enum {
 	/* The server sends something every 15 seconds. */
 	SILENCE_MS_MAX = 45000,
-	PAUSE_MS_MIN = 100,
-	PAUSE_MS_MAX = 5000,
+	BACKOFF_MS_MIN = 100,
+	BACKOFF_MS_MAX = 5000,
 };
 
 struct watch {
 	const struct ary_config *config;
 	struct ary_change_stream changes;
-	struct ary_on_change on_change;
+	struct ary_watch_exec runner;
 	struct ary_buf scratch; /* what a line says */
 	struct ary_buf text;
 	uint64_t after;		/* number of the last change that was handled */
 	uint64_t left;		/* how many more to handle */
 	bool has_mark;		/* it had the state of the store once */
 	bool connected;		/* the present connection has brought a line */
-	bool found;		/* some connection has */
+	bool ever_connected;	/* some connection has */
 	enum ary_status status; /* why a change could not be handled */
 	struct ary_error err;
 };
@@ -49,7 +49,7 @@ static enum ary_status print(struct watch *watch, const struct ary_change *chang
 	if (watch->config->watch_json) {
 		ary_console_write(line);
 	} else if (is_change(change)) {
-		if (!ary_buf_printf(text, "%s ", ary_change_name(change)) ||
+		if (!ary_buf_printf(text, "%s ", ary_watch_exec_change_name(change)) ||
 		    !ary_buf_append(text, change->key) || !ary_buf_append(text, ary_bytes_of("\n")))
 			return ary_fail(&watch->err, ARY_NO_MEMORY, "no memory for a change");
 		ary_console_write(ary_buf_view(text));
@@ -63,9 +63,9 @@ static enum ary_status run_command(struct watch *watch, const struct ary_change 
 	enum ary_status status = ARY_OK;
 
 	if (change->op == ARY_CHANGE_PART)
-		return ary_on_change_keep(&watch->on_change, change, &watch->err);
+		return ary_watch_exec_add_part(&watch->runner, change, &watch->err);
 	if (is_change(change))
-		status = ary_on_change_run(&watch->on_change, change, &watch->err);
+		status = ary_watch_exec_run(&watch->runner, change, &watch->err);
 	if (status == ARY_CANCELLED && watch->after != ARY_CHANGE_NOW)
 		return ary_fail(&watch->err, status,
 				"%s; to go on with the same change: --after %" PRIu64,
@@ -74,7 +74,7 @@ static enum ary_status run_command(struct watch *watch, const struct ary_change 
 }
 
 /* Whether the next request can go on after CHANGE. */
-static bool is_place(const struct watch *watch, const struct ary_change *change)
+static bool is_resume_point(const struct watch *watch, const struct ary_change *change)
 {
 	/* A Part has a lower number than the changes that came before it. The number is 0 in the
 	 * Mark of an empty store, and in a Reset, behind which everything follows. */
@@ -86,13 +86,13 @@ static bool is_place(const struct watch *watch, const struct ary_change *change)
 	       watch->config->watch_after != ARY_SEQ_MAX;
 }
 
-static bool take_line(void *context, struct ary_bytes line)
+static bool handle_line(void *context, struct ary_bytes line)
 {
 	struct watch *watch = context;
 	struct ary_change change;
 
 	watch->connected = true;
-	watch->found = true;
+	watch->ever_connected = true;
 	watch->status = ary_change_decode(line, &watch->scratch, &change, &watch->err);
 	if (watch->status == ARY_OK)
 		watch->status = *watch->config->exec ? run_command(watch, &change)
@@ -100,7 +100,7 @@ static bool take_line(void *context, struct ary_bytes line)
 	if (watch->status != ARY_OK)
 		return false;
 	watch->has_mark = watch->has_mark || change.op == ARY_CHANGE_MARK;
-	if (is_place(watch, &change))
+	if (is_resume_point(watch, &change))
 		watch->after = change.seq;
 	if (is_change(&change))
 		watch->left--;
@@ -114,22 +114,22 @@ static bool is_temporary(const struct watch *watch, enum ary_status status)
 	    status == ARY_NOT_LEADER)
 		return true;
 	/* If there never was a connection, the address is probably wrong. */
-	return status == ARY_IO && watch->found;
+	return status == ARY_IO && watch->ever_connected;
 }
 
 /* Nobody reads the output any more, as after `watch | head`. */
-static bool is_unread(void)
+static bool is_output_closed(void)
 {
 	return ary_is_broken_pipe(1);
 }
 
 /* Waits before the next request. *PAUSE_MS doubles from one failure to the next. */
-static void pause_after(const struct ary_change_stream *changes, uint64_t *pause_ms)
+static void back_off(const struct ary_change_stream *changes, uint64_t *pause_ms)
 {
 	uint64_t asked_ms = changes->transfer.retry_after_seconds * 1000;
 
-	ary_thread_pause(asked_ms > *pause_ms && asked_ms <= PAUSE_MS_MAX ? asked_ms : *pause_ms);
-	*pause_ms = *pause_ms < PAUSE_MS_MAX / 2 ? 2 * *pause_ms : PAUSE_MS_MAX;
+	ary_thread_sleep(asked_ms > *pause_ms && asked_ms <= BACKOFF_MS_MAX ? asked_ms : *pause_ms);
+	*pause_ms = *pause_ms < BACKOFF_MS_MAX / 2 ? 2 * *pause_ms : BACKOFF_MS_MAX;
 }
 
 /* Follows the changes until as many have come as are wanted, or something fails for good. */
@@ -137,37 +137,38 @@ static enum ary_status follow(struct watch *watch, struct ary_error *err)
 {
 	struct ary_change_query query = {
 		.follow = true,
-		.store = watch->config->store_id,
-		.is_over = *watch->config->exec ? NULL : is_unread,
+		.store_id = watch->config->store_id,
+		.should_stop = *watch->config->exec ? NULL : is_output_closed,
 	};
-	uint64_t pause_ms = PAUSE_MS_MIN;
+	uint64_t pause_ms = BACKOFF_MS_MIN;
 	enum ary_status status;
-	bool told = false;
+	bool reported = false;
 
 	if (watch->config->argument_count > 0)
 		query.prefix = ary_bytes_of(watch->config->arguments[0]);
 	for (;;) {
 		query.after = watch->after;
 		watch->connected = false;
-		status = ary_change_stream_get(&watch->changes, &query, take_line, watch, err);
+		status = ary_change_stream_get(&watch->changes, &query, handle_line, watch, err);
 		if (status == ARY_CANCELLED)
 			return status;
 		if (watch->connected) {
-			pause_ms = PAUSE_MS_MIN;
-			told = false;
+			pause_ms = BACKOFF_MS_MIN;
+			reported = false;
 		}
 		if (status != ARY_OK && !is_temporary(watch, status))
 			return status;
-		if (status != ARY_OK && !told)
+		if (status != ARY_OK && !reported)
 			(void)ary_complain(ARY_EXIT_STORE, "%s; trying again", err->text);
-		told = told || status != ARY_OK;
-		pause_after(&watch->changes, &pause_ms);
-		if (query.is_over != NULL && query.is_over())
+		reported = reported || status != ARY_OK;
+		back_off(&watch->changes, &pause_ms);
+		if (query.should_stop != NULL && query.should_stop())
 			return ARY_CANCELLED;
 	}
 }
 
-static enum ary_exit end(struct watch *watch, enum ary_status status, const struct ary_error *err)
+static enum ary_exit exit_code(struct watch *watch, enum ary_status status,
+			       const struct ary_error *err)
 {
 	if (status != ARY_CANCELLED)
 		return ary_local_refused(err);
@@ -183,7 +184,7 @@ enum ary_exit ary_cmd_watch(const struct ary_config *config)
 {
 	struct watch watch = {
 		.config = config,
-		.on_change = {.config = config},
+		.runner = {.config = config},
 		.after = config->watch_after,
 		.left = config->watch_limit > 0 ? config->watch_limit : UINT64_MAX,
 	};
@@ -195,9 +196,9 @@ enum ary_exit ary_cmd_watch(const struct ary_config *config)
 	if (ary_change_stream_open(config, config->running_server, SILENCE_MS_MAX, &watch.changes,
 				   &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	code = end(&watch, follow(&watch, &err), &err);
+	code = exit_code(&watch, follow(&watch, &err), &err);
 	ary_change_stream_close(&watch.changes);
-	ary_on_change_release(&watch.on_change);
+	ary_watch_exec_release(&watch.runner);
 	ary_buf_release(&watch.scratch);
 	ary_buf_release(&watch.text);
 	return code;

@@ -8,9 +8,9 @@
 #include "base/base64.h"
 #include "env/process.h"
 
-enum { VARIABLES = 12, PIECE_BYTES = 256 * 1024 };
+enum { VARIABLES = 12, CHUNK_BYTES = 256 * 1024 };
 
-const char *ary_change_name(const struct ary_change *change)
+const char *ary_watch_exec_change_name(const struct ary_change *change)
 {
 	if (change->op == ARY_CHANGE_RESET)
 		return "reset";
@@ -53,12 +53,12 @@ static bool describe(const struct ary_config *config, const struct ary_change *c
 		     struct ary_buf *text)
 {
 	text->size = 0;
-	return put(text, "CHANGE", ary_bytes_of(ary_change_name(change))) &&
+	return put(text, "CHANGE", ary_bytes_of(ary_watch_exec_change_name(change))) &&
 	       put_key(text, change->key) && put_number(text, "SEQ", change->seq) &&
-	       put(text, "TYPE", change->about.type) &&
-	       put(text, "ENCODING", change->about.encoding) &&
-	       put_number(text, "EXPIRES", change->about.expires_ms) &&
-	       put(text, "META", change->about.meta) &&
+	       put(text, "TYPE", change->attributes.type) &&
+	       put(text, "ENCODING", change->attributes.encoding) &&
+	       put_number(text, "EXPIRES", change->attributes.expires_ms) &&
+	       put(text, "META", change->attributes.meta) &&
 	       put(text, "SERVER", ary_bytes_of(config->running_server)) &&
 	       put(text, "TLS_CA", ary_bytes_of(config->tls_ca)) &&
 	       put(text, "CLIENT_CERT", ary_bytes_of(config->client_cert)) &&
@@ -67,45 +67,45 @@ static bool describe(const struct ary_config *config, const struct ary_change *c
 
 /* ---- The value ---- */
 
-enum ary_status ary_on_change_keep(struct ary_on_change *on_change, const struct ary_change *part,
-				   struct ary_error *err)
+enum ary_status ary_watch_exec_add_part(struct ary_watch_exec *runner,
+					const struct ary_change *part, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
-	if (!on_change->has_parts) {
-		status = ary_scratch_open(&on_change->parts, err);
-		on_change->has_parts = status == ARY_OK;
+	if (!runner->has_parts) {
+		status = ary_temp_file_open(&runner->parts, err);
+		runner->has_parts = status == ARY_OK;
 	} else if (part->part == 0) {
-		status = ary_scratch_empty(&on_change->parts, err);
+		status = ary_temp_file_clear(&runner->parts, err);
 	}
-	return status == ARY_OK ? ary_scratch_add(&on_change->parts, part->value, err) : status;
+	return status == ARY_OK ? ary_temp_file_append(&runner->parts, part->value, err) : status;
 }
 
 /* Gives the value of CHANGE, whose parts were kept, to PROCESS. */
-static enum ary_status give_parts(struct ary_on_change *on_change, struct ary_process *process,
-				  const struct ary_change *change, struct ary_error *err)
+static enum ary_status write_parts(struct ary_watch_exec *runner, struct ary_process *process,
+				   const struct ary_change *change, struct ary_error *err)
 {
-	struct ary_buf piece = {.size = 0};
+	struct ary_buf chunk = {.size = 0};
 	enum ary_status status = ARY_OK;
 
-	if (!on_change->has_parts || on_change->parts.size != change->large.size)
+	if (!runner->has_parts || runner->parts.size != change->large.size)
 		return ary_fail(err, ARY_CORRUPT, "a part of a value is missing");
-	for (uint64_t at = 0; status == ARY_OK && at < change->large.size; at += piece.size) {
+	for (uint64_t at = 0; status == ARY_OK && at < change->large.size; at += chunk.size) {
 		uint64_t left = change->large.size - at;
 
-		piece.size = 0;
-		status = ary_scratch_read(&on_change->parts, at,
-					  left < PIECE_BYTES ? (size_t)left : PIECE_BYTES, &piece,
-					  err);
+		chunk.size = 0;
+		status = ary_temp_file_read(&runner->parts, at,
+					    left < CHUNK_BYTES ? (size_t)left : CHUNK_BYTES, &chunk,
+					    err);
 		if (status == ARY_OK)
-			status = ary_process_write(process, ary_buf_view(&piece), err);
+			status = ary_process_write(process, ary_buf_view(&chunk), err);
 	}
-	ary_buf_release(&piece);
+	ary_buf_release(&chunk);
 	return status;
 }
 
-enum ary_status ary_on_change_run(struct ary_on_change *on_change, const struct ary_change *change,
-				  struct ary_error *err)
+enum ary_status ary_watch_exec_run(struct ary_watch_exec *runner, const struct ary_change *change,
+				   struct ary_error *err)
 {
 	const char *variables[VARIABLES];
 	struct ary_process *process;
@@ -113,27 +113,27 @@ enum ary_status ary_on_change_run(struct ary_on_change *on_change, const struct 
 	size_t at = 0;
 	int code;
 
-	if (!describe(on_change->config, change, &on_change->text))
+	if (!describe(runner->config, change, &runner->text))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
 	for (size_t i = 0; i < VARIABLES; i++) {
-		variables[i] = (const char *)on_change->text.data + at;
+		variables[i] = (const char *)runner->text.data + at;
 		at += strlen(variables[i]) + 1;
 	}
-	status = ary_process_start(on_change->config->exec, variables, VARIABLES, &process, err);
+	status = ary_process_start(runner->config->exec, variables, VARIABLES, &process, err);
 	if (status != ARY_OK)
 		return status;
-	status = change->large.count > 0 ? give_parts(on_change, process, change, err)
+	status = change->large.count > 0 ? write_parts(runner, process, change, err)
 					 : ary_process_write(process, change->value, err);
-	code = ary_process_end(process);
+	code = ary_process_wait(process);
 	if (status == ARY_OK && code != 0)
 		return ary_fail(err, ARY_CANCELLED, "the command ended with status %d", code);
 	return status;
 }
 
-void ary_on_change_release(struct ary_on_change *on_change)
+void ary_watch_exec_release(struct ary_watch_exec *runner)
 {
-	ary_buf_release(&on_change->text);
-	if (on_change->has_parts)
-		ary_scratch_close(&on_change->parts);
-	on_change->has_parts = false;
+	ary_buf_release(&runner->text);
+	if (runner->has_parts)
+		ary_temp_file_close(&runner->parts);
+	runner->has_parts = false;
 }

@@ -23,28 +23,28 @@
 #include "base/status.h"
 #include "change/change.h"
 
-struct ary_on_change {
+struct ary_watch_exec {
 	const struct ary_config *config; /* borrowed; has the command, and what it needs */
 	/* Private. */
 	struct ary_buf text; /* the variables, each with a terminator */
-	struct ary_scratch parts;
+	struct ary_temp_file parts;
 	bool has_parts; /* `parts` is open */
 };
 
 /* The word for CHANGE, a Set, Rm or Reset: set, rm, expire or reset. */
-const char *ary_change_name(const struct ary_change *change);
+const char *ary_watch_exec_change_name(const struct ary_change *change);
 
-/* Keeps PART, a piece of the next value. Errors as ary_scratch_open and ary_scratch_add. */
-ARY_MUST_CHECK enum ary_status ary_on_change_keep(struct ary_on_change *on_change,
-						  const struct ary_change *part,
-						  struct ary_error *err);
+/* Keeps PART, a piece of the next value. Errors as ary_temp_file_open and ary_temp_file_append. */
+ARY_MUST_CHECK enum ary_status ary_watch_exec_add_part(struct ary_watch_exec *runner,
+						       const struct ary_change *part,
+						       struct ary_error *err);
 
 /* Runs the command for CHANGE and waits for its end. CANCELLED: it failed; the text has its exit
  * status. NO_MEMORY, IO. */
-ARY_MUST_CHECK enum ary_status ary_on_change_run(struct ary_on_change *on_change,
-						 const struct ary_change *change,
-						 struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_watch_exec_run(struct ary_watch_exec *runner,
+						  const struct ary_change *change,
+						  struct ary_error *err);
 
-void ary_on_change_release(struct ary_on_change *on_change);
+void ary_watch_exec_release(struct ary_watch_exec *runner);
 
 #endif

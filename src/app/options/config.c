@@ -35,7 +35,7 @@ static const struct ary_option options[] = {
 };
 
 /* The words of one command line, and what they have set so far. */
-struct reader {
+struct parser {
 	unsigned command;
 	int count;
 	char *const *words;
@@ -127,39 +127,39 @@ static enum ary_status find_option(unsigned commands, const char *name, size_t s
 }
 
 /* Reads the option at WORD (`--flag` or `--flag=value`). Its value may be the next word. */
-static enum ary_status read_option(struct reader *reader, const char *word, struct ary_error *err)
+static enum ary_status read_option(struct parser *parser, const char *word, struct ary_error *err)
 {
 	const char *name = word + 2;
 	size_t size = strcspn(name, "=");
 	const char *value = name[size] == '=' ? name + size + 1 : NULL;
 	char flag[ARY_OPTION_TEXT_BYTES];
 	size_t at = 0;
-	enum ary_status status = find_option(reader->command, name, size, &at, err);
+	enum ary_status status = find_option(parser->command, name, size, &at, err);
 
 	if (status != ARY_OK)
 		return status;
 	snprintf(flag, sizeof(flag), "--%s", options[at].flag);
 	if (value == NULL && options[at].kind == ARY_KIND_BOOLEAN)
 		value = "true";
-	else if (value == NULL && reader->next < reader->count)
-		value = reader->words[reader->next++];
+	else if (value == NULL && parser->next < parser->count)
+		value = parser->words[parser->next++];
 	/* `--tokens "$FILE"` must not do without tokens if FILE is not set. */
 	if (value == NULL ||
 	    (options[at].kind == ARY_KIND_STRING && strlen(value) < options[at].min))
 		return ary_fail(err, ARY_INVALID, "%s needs a value", flag);
-	reader->given[at] = true;
-	return assign(&options[at], flag, value, reader->config, err);
+	parser->given[at] = true;
+	return assign(&options[at], flag, value, parser->config, err);
 }
 
 /* Reads all words. `-` alone is an argument, and so is every word after `--`. */
-static enum ary_status read_words(struct reader *reader, struct ary_error *err)
+static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 {
-	struct ary_config *config = reader->config;
+	struct ary_config *config = parser->config;
 	bool only_arguments = false;
 	enum ary_status status;
 
-	while (reader->next < reader->count) {
-		const char *word = reader->words[reader->next++];
+	while (parser->next < parser->count) {
+		const char *word = parser->words[parser->next++];
 
 		if (only_arguments || word[0] != '-' || word[1] == '\0') {
 			config->arguments[config->argument_count++] = word;
@@ -174,9 +174,9 @@ static enum ary_status read_words(struct reader *reader, struct ary_error *err)
 			return ARY_OK;
 		}
 		if (word[1] != '-')
-			return refuse_option(reader->command, word, word + 1,
+			return refuse_option(parser->command, word, word + 1,
 					     strcspn(word + 1, "="), err);
-		status = read_option(reader, word, err);
+		status = read_option(parser, word, err);
 		if (status != ARY_OK)
 			return status;
 	}
@@ -196,30 +196,30 @@ static const char *variable_of(const struct ary_option *option, char name[ARY_OP
 }
 
 /* The index of option --FLAG of the reader's command. ARY_OPTION_COUNT: it has none. */
-static size_t option_of(const struct reader *reader, const char *flag)
+static size_t option_of(const struct parser *parser, const char *flag)
 {
 	for (size_t i = 0; i < ARY_OPTION_COUNT; i++)
-		if (options[i].commands & reader->command && strcmp(options[i].flag, flag) == 0)
+		if (options[i].commands & parser->command && strcmp(options[i].flag, flag) == 0)
 			return i;
 	return ARY_OPTION_COUNT;
 }
 
 /* The bit of the options that have no effect, because the command works on a server or on a
  * directory. 0: it always works on the same. */
-static unsigned beside_the_point(const struct reader *reader)
+static unsigned inapplicable_bit(const struct parser *parser)
 {
-	if (!(reader->command & ARY_FOR_DATA))
+	if (!(parser->command & ARY_FOR_DATA))
 		return 0;
-	return reader->config->on_server ? ARY_FOR_DIRECTORY : ARY_FOR_SERVER;
+	return parser->config->on_server ? ARY_FOR_DIRECTORY : ARY_FOR_SERVER;
 }
 
 /* Refuses flags that have no effect, because the user expects one. */
-static enum ary_status check_flags(const struct reader *reader, struct ary_error *err)
+static enum ary_status check_flags(const struct parser *parser, struct ary_error *err)
 {
-	const char *what = reader->config->on_server ? "server" : "directory";
+	const char *what = parser->config->on_server ? "server" : "directory";
 
 	for (size_t i = 0; i < ARY_OPTION_COUNT; i++) {
-		if (reader->given[i] && options[i].commands & beside_the_point(reader))
+		if (parser->given[i] && options[i].commands & inapplicable_bit(parser))
 			return ary_fail(err, ARY_INVALID, "--%s means nothing to a %s",
 					options[i].flag, what);
 	}
@@ -229,24 +229,24 @@ static enum ary_status check_flags(const struct reader *reader, struct ary_error
 /* Decides between directory and server. If the environment names both, the command works on the
  * server: ARYAVARTH_DIR is also meant for serve and verify, and while a server has a directory
  * open, no command can work on that directory. */
-static enum ary_status choose_store(struct reader *reader, struct ary_error *err)
+static enum ary_status choose_store(struct parser *parser, struct ary_error *err)
 {
 	char name[ARY_OPTION_TEXT_BYTES];
-	size_t server = option_of(reader, "server");
-	size_t dir = option_of(reader, "dir");
+	size_t server = option_of(parser, "server");
+	size_t dir = option_of(parser, "dir");
 
 	if (server == ARY_OPTION_COUNT || dir == ARY_OPTION_COUNT)
 		return ARY_OK;
-	if (reader->given[server] && reader->given[dir])
+	if (parser->given[server] && parser->given[dir])
 		return ary_fail(err, ARY_INVALID, "--dir and --server exclude each other");
-	reader->config->on_server =
-		reader->given[server] ||
-		(!reader->given[dir] && variable_of(&options[server], name) != NULL);
-	return check_flags(reader, err);
+	parser->config->on_server =
+		parser->given[server] ||
+		(!parser->given[dir] && variable_of(&options[server], name) != NULL);
+	return check_flags(parser, err);
 }
 
 /* Sets each option that no flag has set from the environment, or to its default, if it has one. */
-static enum ary_status fill_rest(struct reader *reader, struct ary_error *err)
+static enum ary_status fill_defaults(struct parser *parser, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
@@ -255,17 +255,17 @@ static enum ary_status fill_rest(struct reader *reader, struct ary_error *err)
 		char name[ARY_OPTION_TEXT_BYTES] = "";
 		const char *text = NULL;
 
-		reader->config->is_set[i] = reader->given[i];
-		if (reader->given[i])
+		parser->config->is_set[i] = parser->given[i];
+		if (parser->given[i])
 			continue;
-		if (option->commands & reader->command &&
-		    !(option->commands & beside_the_point(reader)))
+		if (option->commands & parser->command &&
+		    !(option->commands & inapplicable_bit(parser)))
 			text = variable_of(option, name);
-		reader->config->is_set[i] = text != NULL;
+		parser->config->is_set[i] = text != NULL;
 		if (text == NULL)
 			text = option->fallback;
 		if (*text || (option->kind != ARY_KIND_URL && option->kind != ARY_KIND_ADDRESS))
-			status = assign(option, name, text, reader->config, err);
+			status = assign(option, name, text, parser->config, err);
 	}
 	return status;
 }
@@ -292,7 +292,7 @@ enum ary_status ary_config_load(unsigned command, int count, char *const *words,
 				struct ary_config *out, struct ary_error *err)
 {
 	struct ary_config config = {.help = false};
-	struct reader reader = {
+	struct parser parser = {
 		.command = command,
 		.count = count,
 		.words = words,
@@ -301,11 +301,11 @@ enum ary_status ary_config_load(unsigned command, int count, char *const *words,
 	enum ary_status status;
 
 	config.arguments = ary_alloc(((size_t)count + 1) * sizeof(*config.arguments));
-	status = read_words(&reader, err);
+	status = read_words(&parser, err);
 	if (status == ARY_OK && !config.help)
-		status = choose_store(&reader, err);
+		status = choose_store(&parser, err);
 	if (status == ARY_OK && !config.help)
-		status = fill_rest(&reader, err);
+		status = fill_defaults(&parser, err);
 	if (status != ARY_OK) {
 		ary_config_release(&config);
 		return status;

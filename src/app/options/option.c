@@ -149,7 +149,7 @@ static bool read_number(const struct ary_option *option, const char *text, uint6
 }
 
 /* The number of the last change, or "now". */
-static bool read_change(const char *text, uint64_t *out)
+static bool read_revision(const char *text, uint64_t *out)
 {
 	if (strcmp(text, "now") != 0)
 		return ary_parse_u64(ary_bytes_of(text), out);
@@ -210,7 +210,7 @@ bool ary_option_parse(const struct ary_option *option, const char *text, struct 
 	case ARY_KIND_ADDRESS:
 		return ary_address_parse(text, field, NULL) == ARY_OK;
 	case ARY_KIND_CHANGE:
-		return read_change(text, field);
+		return read_revision(text, field);
 	}
 	return false;
 }

@@ -65,12 +65,12 @@ static enum ary_status write_options(struct ary_dir *root, const struct ary_conf
 	int size = print_options(config, line);
 	size_t file_size = size > 0 ? (size_t)size + ARY_RECORD_TRAILER_BYTES : 0;
 
-	if (ary_small_file_read(root, ARY_NAME_OPTIONS, old, &old_size, err) == ARY_OK &&
+	if (ary_small_file_read(root, ARY_FILENAME_OPTIONS, old, &old_size, err) == ARY_OK &&
 	    old_size == file_size && memcmp(old, line, (size_t)size) == 0)
 		return ARY_OK;
 	if (size > 0)
-		return ary_small_file_replace(root, ARY_NAME_OPTIONS, line, size, err);
-	enum ary_status status = ary_dir_unlink_if_there(root, ARY_NAME_OPTIONS, err);
+		return ary_small_file_replace(root, ARY_FILENAME_OPTIONS, line, size, err);
+	enum ary_status status = ary_dir_unlink_if_there(root, ARY_FILENAME_OPTIONS, err);
 	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
 }
 
@@ -95,8 +95,8 @@ void ary_served_options_record(const struct ary_config *config)
 
 /* ---- Other commands ---- */
 
-static enum ary_status take_options(struct ary_bytes line, struct ary_config *config,
-				    struct ary_error *err)
+static enum ary_status apply_options(struct ary_bytes line, struct ary_config *config,
+				     struct ary_error *err)
 {
 	for (size_t i = 0; i < INHERITED_COUNT; i++) {
 		const struct ary_option *option = option_at(i);
@@ -119,17 +119,17 @@ static enum ary_status read_options(struct ary_dir *root, struct ary_config *con
 {
 	uint8_t line[ARY_SMALL_FILE_BYTES_MAX];
 	size_t size;
-	enum ary_status status = ary_small_file_read(root, ARY_NAME_OPTIONS, line, &size, err);
+	enum ary_status status = ary_small_file_read(root, ARY_FILENAME_OPTIONS, line, &size, err);
 
 	if (status == ARY_OK && size > 0)
-		status = take_options((struct ary_bytes){line, size}, config, err);
+		status = apply_options((struct ary_bytes){line, size}, config, err);
 	if (status != ARY_CORRUPT)
 		return status;
 	return ary_error_wrap(
 		err, status,
 		"%s is damaged, so the server's --history is unknown; start the server "
 		"once, or remove this file",
-		ARY_NAME_OPTIONS);
+		ARY_FILENAME_OPTIONS);
 }
 
 enum ary_exit ary_served_options_inherit(unsigned command, struct ary_config *config)

@@ -34,7 +34,7 @@ static bool is_http(CURLU *url)
 }
 
 /* Moves the credentials from FROM to URL. False: they cannot be decoded. */
-static bool take_credentials(CURLU *from, struct ary_server_url *url)
+static bool extract_credentials(CURLU *from, struct ary_server_url *url)
 {
 	CURLUcode code;
 	char *raw = NULL;
@@ -89,8 +89,8 @@ static bool set_url(CURLU *from, const char *text)
 	       is_http(from);
 }
 
-static enum ary_status take_parts(CURLU *from, const char *text, struct ary_server_url *url,
-				  struct ary_error *err)
+static enum ary_status parse_parts(CURLU *from, const char *text, struct ary_server_url *url,
+				   struct ary_error *err)
 {
 	/* The paths of requests are appended to the base, and a question mark would make them part
 	 * of its query. */
@@ -98,7 +98,7 @@ static enum ary_status take_parts(CURLU *from, const char *text, struct ary_serv
 		return ary_fail(err, ARY_INVALID, "it has a '?' or a '#'");
 	if (!set_url(from, text))
 		return ary_fail(err, ARY_INVALID, "%s", FORM);
-	if (!take_credentials(from, url))
+	if (!extract_credentials(from, url))
 		return ary_fail(err, ARY_INVALID, "its user or password cannot be decoded");
 	url->base = part_of(from, CURLUPART_URL, 0);
 	if (url->base == NULL)
@@ -116,7 +116,7 @@ enum ary_status ary_server_url_parse(const char *text, struct ary_server_url *ou
 
 	if (parser == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for an address");
-	status = take_parts(parser, text, &url, err);
+	status = parse_parts(parser, text, &url, err);
 	curl_url_cleanup(parser);
 	if (status == ARY_OK)
 		*out = url;
@@ -133,7 +133,7 @@ void ary_server_url_release(struct ary_server_url *url)
 	*url = (struct ary_server_url){.base = NULL};
 }
 
-void ary_server_url_lend(const struct ary_server_url *from, struct ary_server_url *to)
+void ary_server_url_copy_credentials(const struct ary_server_url *from, struct ary_server_url *to)
 {
 	if (to->user != NULL || to->password != NULL)
 		return;

@@ -25,7 +25,7 @@ ARY_MUST_CHECK enum ary_status ary_server_url_parse(const char *text, struct ary
 void ary_server_url_release(struct ary_server_url *url);
 
 /* Copies the credentials of FROM to TO, if that has none. */
-void ary_server_url_lend(const struct ary_server_url *from, struct ary_server_url *to);
+void ary_server_url_copy_credentials(const struct ary_server_url *from, struct ary_server_url *to);
 
 /* Sets OUT to the path of KEY relative to the base, encoded and with a terminator. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_server_url_key_path(struct ary_bytes key, struct ary_buf *out,

@@ -71,7 +71,7 @@ static bool is_swapped(struct ary_bytes a, const char *b, size_t i, size_t j)
 
 /* How many letters must be added, removed, changed, or swapped with the next one, to turn A into B.
  * Both have at most WORD_BYTES_MAX. */
-static size_t distance_of(struct ary_bytes a, const char *b)
+static size_t edit_distance(struct ary_bytes a, const char *b)
 {
 	size_t steps[WORD_BYTES_MAX + 1][WORD_BYTES_MAX + 1];
 	size_t size = strlen(b);
@@ -99,7 +99,7 @@ static void consider(struct search *search, const char *word, const char *name)
 
 	if (search->word.size > WORD_BYTES_MAX || strlen(word) > WORD_BYTES_MAX)
 		return;
-	distance = distance_of(search->word, word);
+	distance = edit_distance(search->word, word);
 	/* The beginning of a name: --max-value for --max-value-bytes. */
 	if (distance > 1 && search->word.size > 2 &&
 	    ary_bytes_start_with(ary_bytes_of(word), search->word))
@@ -121,7 +121,7 @@ const char *ary_suggest_command(const char *word, const struct ary_command *comm
 	return search.found;
 }
 
-static bool is_taken(unsigned commands, const char *flag)
+static bool has_option(unsigned commands, const char *flag)
 {
 	size_t count;
 	const struct ary_option *options = ary_options(&count);
@@ -142,7 +142,7 @@ const char *ary_suggest_option(unsigned commands, struct ary_bytes name)
 		if (options[i].commands & commands)
 			consider(&search, options[i].flag, options[i].flag);
 	for (const struct synonym *synonym = option_synonyms; synonym->word != NULL; synonym++)
-		if (is_taken(commands, synonym->name))
+		if (has_option(commands, synonym->name))
 			consider(&search, synonym->word, synonym->name);
 	return search.found;
 }

@@ -12,7 +12,8 @@ static const char *host_names(const struct ary_config *config)
 	return config->host_names;
 }
 
-struct ary_api *ary_serve_api(const struct ary_config *config, const struct ary_limits *limits)
+struct ary_api *ary_serve_create_api(const struct ary_config *config,
+				     const struct ary_fd_limits *limits)
 {
 	struct ary_api_options options = {
 		.env = ary_env_posix(),

@@ -8,6 +8,7 @@
 #include "app/serve/fd_limits.h"
 
 /* Returns owned. */
-struct ary_api *ary_serve_api(const struct ary_config *config, const struct ary_limits *limits);
+struct ary_api *ary_serve_create_api(const struct ary_config *config,
+				     const struct ary_fd_limits *limits);
 
 #endif

@@ -13,8 +13,8 @@
 
 /* All fields are private, except `identity`. */
 struct ary_certificate {
-	struct ary_watched_files files;
-	struct ary_tls_identity *identity; /* owned; of the first reading */
+	struct ary_file_watcher watcher;
+	struct ary_tls_credentials *identity; /* owned; of the first reading */
 	struct ary_server *server;
 };
 

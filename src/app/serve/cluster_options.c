@@ -135,8 +135,8 @@ static const bool HAS_CLUSTER = true;
 static const bool HAS_CLUSTER = false;
 #endif
 
-enum ary_status ary_peer_list_read(const struct ary_config *config, struct ary_cluster_options *out,
-				   struct ary_error *err)
+enum ary_status ary_cluster_options_read(const struct ary_config *config,
+					 struct ary_cluster_options *out, struct ary_error *err)
 {
 	struct ary_cluster_options options = {
 		.path = config->dir,

@@ -10,8 +10,8 @@
 
 /* Fills OUT from --peers, --peer-address, --peer-key and what belongs to them. It has no `env`
  * and no `must_copy` then. INVALID: the text names the option and says what is wrong. */
-ARY_MUST_CHECK enum ary_status ary_peer_list_read(const struct ary_config *config,
-						  struct ary_cluster_options *out,
-						  struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_cluster_options_read(const struct ary_config *config,
+							struct ary_cluster_options *out,
+							struct ary_error *err);
 
 #endif

@@ -21,25 +21,25 @@ enum {
 /* Allows fewer clients if the process may not open enough files. A server without free descriptors
  * could not even rotate its log. Clients that read changes get what the others leave, but at least
  * a quarter. */
-struct ary_limits ary_limits_find(const struct ary_config *config)
+struct ary_fd_limits ary_fd_limits_compute(const struct ary_config *config)
 {
 	bool has_tls = *config->tls_cert != '\0';
 	uint64_t files = ary_net_raise_fd_limit();
 	uint64_t handshakes = has_tls ? ary_min_u64(HANDSHAKES_MAX, files / 8) : 0;
 	uint64_t probes = *config->probe_listen.host != '\0' ? ARY_PROBE_CONNECTIONS_MAX : 0;
 	uint64_t others = FILES_RESERVED + handshakes + probes;
-	uint64_t places = (files - ary_min_u64(files, others)) /
-			  (has_tls ? FILES_PER_TLS_CONNECTION : 1);
-	bool has_surplus = places >= SURPLUS_MAX + CONNECTIONS_MIN;
-	uint64_t most = ary_max_u64(places - (has_surplus ? SURPLUS_MAX : 0), CONNECTIONS_MIN);
-	uint64_t left = most - ary_min_u64(most, config->connections_max);
-	struct ary_limits limits = {
+	uint64_t slots = (files - ary_min_u64(files, others)) /
+			 (has_tls ? FILES_PER_TLS_CONNECTION : 1);
+	bool has_surplus = slots >= SURPLUS_MAX + CONNECTIONS_MIN;
+	uint64_t usable = ary_max_u64(slots - (has_surplus ? SURPLUS_MAX : 0), CONNECTIONS_MIN);
+	uint64_t left = usable - ary_min_u64(usable, config->connections_max);
+	struct ary_fd_limits limits = {
 		.surplus = has_surplus ? SURPLUS_MAX : 0,
 		.handshakes = (unsigned)handshakes,
 	};
 
-	limits.watchers = ary_min_u64(config->watchers_max, ary_max_u64(left, most / 4));
-	limits.connections = ary_min_u64(config->connections_max, most - limits.watchers);
+	limits.watchers = ary_min_u64(config->watchers_max, ary_max_u64(left, usable / 4));
+	limits.connections = ary_min_u64(config->connections_max, usable - limits.watchers);
 	if (limits.connections < config->connections_max)
 		ary_diag(ARY_DIAG_WARN, "connections_limited",
 			 "wanted=%" PRIu64 " connections=%" PRIu64 " files=%" PRIu64,

@@ -7,7 +7,7 @@
 
 #include "app/options/config.h"
 
-struct ary_limits {
+struct ary_fd_limits {
 	unsigned surplus;    /* connections beyond `connections`, on which only probes are
 			      * answered */
 	unsigned handshakes; /* clients that do not speak HTTP yet; 0 without TLS */
@@ -17,6 +17,6 @@ struct ary_limits {
 
 /* Raises the limit of open files as far as the system allows, and shares them out. Reports what is
  * less than CONFIG wants. */
-struct ary_limits ary_limits_find(const struct ary_config *config);
+struct ary_fd_limits ary_fd_limits_compute(const struct ary_config *config);
 
 #endif

@@ -5,12 +5,12 @@
 #include "env/input.h"
 
 enum {
-	LOOK_MS = 1000,
+	POLL_MS = 1000,
 	/* After a change. The docs promise that it counts within three seconds. */
-	SETTLE_LOOK_MS = 250,
-	QUIET_LOOKS = 4,
-	SETTLE_LOOKS_MAX = 5,
-	LAST_LOOKS = 2,
+	DEBOUNCE_POLL_MS = 250,
+	QUIET_POLLS = 4,
+	DEBOUNCE_POLLS_MAX = 5,
+	LAST_POLLS = 2,
 	BLOCK_BYTES = 16 * 1024,
 	/* Room for some ten thousand tokens. */
 	FILE_BYTES_MAX = 4 * 1024 * 1024,
@@ -39,27 +39,27 @@ static enum ary_status read_all(struct ary_input *input, const char *path, struc
 	return ARY_OK;
 }
 
-static void release(struct ary_file_texts *texts)
+static void release(struct ary_file_contents *contents)
 {
 	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX; i++)
-		ary_buf_release(&texts->bytes[i]);
+		ary_buf_release(&contents->bytes[i]);
 }
 
 /* Reads all files. The caller releases *OUT also after a failure. */
-static enum ary_status read_files(const struct ary_watched_files *files, struct ary_file_texts *out,
-				  struct ary_error *err)
+static enum ary_status read_files(const struct ary_file_watcher *watcher,
+				  struct ary_file_contents *out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
-	*out = (struct ary_file_texts){{{.size = 0}}};
+	*out = (struct ary_file_contents){{{.size = 0}}};
 	for (unsigned i = 0;
-	     i < ARY_WATCHED_FILES_MAX && files->paths[i] != NULL && status == ARY_OK; i++) {
+	     i < ARY_WATCHED_FILES_MAX && watcher->paths[i] != NULL && status == ARY_OK; i++) {
 		struct ary_input *input;
 
-		status = ary_input_open(files->paths[i], &input, err);
+		status = ary_input_open(watcher->paths[i], &input, err);
 		if (status != ARY_OK)
 			break;
-		status = read_all(input, files->paths[i], &out->bytes[i], err);
+		status = read_all(input, watcher->paths[i], &out->bytes[i], err);
 		ary_input_close(input);
 	}
 	return status;
@@ -67,7 +67,7 @@ static enum ary_status read_files(const struct ary_watched_files *files, struct 
 
 /* ---- Changes ---- */
 
-static bool are_equal(const struct ary_file_texts *a, const struct ary_file_texts *b)
+static bool are_equal(const struct ary_file_contents *a, const struct ary_file_contents *b)
 {
 	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX; i++)
 		if (!ary_bytes_equal(ary_buf_view(&a->bytes[i]), ary_buf_view(&b->bytes[i])))
@@ -75,83 +75,85 @@ static bool are_equal(const struct ary_file_texts *a, const struct ary_file_text
 	return true;
 }
 
-static size_t size_of(const struct ary_file_texts *texts)
+static size_t size_of(const struct ary_file_contents *contents)
 {
 	size_t size = 0;
 
 	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX; i++)
-		size += texts->bytes[i].size;
+		size += contents->bytes[i].size;
 	return size;
 }
 
 /* Waits WAIT_MS, and reads the files into *OUT (owned). False: the watch ends, or a file cannot be
  * read; *OUT is not set. */
-static bool look(struct ary_watched_files *files, uint64_t wait_ms, struct ary_file_texts *out)
+static bool poll_files(struct ary_file_watcher *watcher, uint64_t wait_ms,
+		       struct ary_file_contents *out)
 {
 	struct ary_error err;
 
-	ary_mutex_lock(&files->lock);
-	while (!files->wants_end && ary_cond_wait_ms(&files->ending, &files->lock, wait_ms))
+	ary_mutex_lock(&watcher->lock);
+	while (!watcher->is_stopping &&
+	       ary_cond_wait_ms(&watcher->stop_cond, &watcher->lock, wait_ms))
 		continue;
-	bool wants_end = files->wants_end;
-	ary_mutex_unlock(&files->lock);
-	if (wants_end)
+	bool is_stopping = watcher->is_stopping;
+	ary_mutex_unlock(&watcher->lock);
+	if (is_stopping)
 		return false;
-	bool was_lost = files->is_lost;
-	files->is_lost = read_files(files, out, &err) != ARY_OK;
-	if (!files->is_lost)
+	bool was_unreadable = watcher->is_unreadable;
+	watcher->is_unreadable = read_files(watcher, out, &err) != ARY_OK;
+	if (!watcher->is_unreadable)
 		return true;
-	if (!was_lost)
-		ary_diag_failure(ARY_DIAG_ERROR, files->user.lost_event, &err);
+	if (!was_unreadable)
+		ary_diag_failure(ARY_DIAG_ERROR, watcher->listener.error_event, &err);
 	release(out);
 	return false;
 }
 
-/* Debounce: follows a change until the files stay as they are, for at most SETTLE_LOOKS_MAX looks.
- * Replaces *TEXTS by the result. A file that is being rewritten in place is too short, so of the
- * last looks the longest counts. False: as for `look`. */
-static bool settle(struct ary_watched_files *files, struct ary_file_texts *texts)
+/* Debounce: follows a change until the files stay as they are, for at most DEBOUNCE_POLLS_MAX
+ * looks. Replaces *CONTENTS by the result. A file that is being rewritten in place is too short, so
+ * of the last looks the longest counts. False: as for `poll_files`. */
+static bool debounce(struct ary_file_watcher *watcher, struct ary_file_contents *contents)
 {
 	unsigned quiet = 0;
 
-	for (unsigned left = SETTLE_LOOKS_MAX; left > 0 && quiet < QUIET_LOOKS; left--) {
-		struct ary_file_texts next;
+	for (unsigned left = DEBOUNCE_POLLS_MAX; left > 0 && quiet < QUIET_POLLS; left--) {
+		struct ary_file_contents next;
 
-		if (!look(files, SETTLE_LOOK_MS, &next))
+		if (!poll_files(watcher, DEBOUNCE_POLL_MS, &next))
 			return false;
-		quiet = are_equal(&next, texts) ? quiet + 1 : 0;
-		if (left < LAST_LOOKS && size_of(&next) < size_of(texts)) {
+		quiet = are_equal(&next, contents) ? quiet + 1 : 0;
+		if (left < LAST_POLLS && size_of(&next) < size_of(contents)) {
 			release(&next);
 			continue;
 		}
-		release(texts);
-		*texts = next;
+		release(contents);
+		*contents = next;
 	}
 	return true;
 }
 
-static bool has_ended(struct ary_watched_files *files)
+static bool should_stop(struct ary_file_watcher *watcher)
 {
-	ary_mutex_lock(&files->lock);
-	bool wants_end = files->wants_end;
-	ary_mutex_unlock(&files->lock);
-	return wants_end;
+	ary_mutex_lock(&watcher->lock);
+	bool is_stopping = watcher->is_stopping;
+	ary_mutex_unlock(&watcher->lock);
+	return is_stopping;
 }
 
 static void run(void *context)
 {
-	struct ary_watched_files *files = context;
+	struct ary_file_watcher *watcher = context;
 
-	while (!has_ended(files)) {
-		struct ary_file_texts now;
+	while (!should_stop(watcher)) {
+		struct ary_file_contents now;
 
-		if (!look(files, LOOK_MS, &now))
+		if (!poll_files(watcher, POLL_MS, &now))
 			continue;
-		if (!are_equal(&now, &files->known) && settle(files, &now) &&
-		    !are_equal(&now, &files->known) &&
-		    files->user.take(files->user.context, &now)) {
-			release(&files->known);
-			files->known = now;
+		if (!are_equal(&now, &watcher->known) && debounce(watcher, &now) &&
+		    !are_equal(&now, &watcher->known) &&
+		    watcher->listener.reload(watcher->listener.context, &now)) {
+			release(&watcher->known);
+			watcher->known = now;
 		} else {
 			release(&now);
 		}
@@ -160,59 +162,60 @@ static void run(void *context)
 
 /* ---- The whole ---- */
 
-enum ary_status ary_watched_files_open(struct ary_watched_files *files,
-				       const char *const paths[ARY_WATCHED_FILES_MAX],
-				       struct ary_error *err)
+enum ary_status ary_file_watcher_open(struct ary_file_watcher *watcher,
+				      const char *const paths[ARY_WATCHED_FILES_MAX],
+				      struct ary_error *err)
 {
-	*files = (struct ary_watched_files){.is_lost = false};
+	*watcher = (struct ary_file_watcher){.is_unreadable = false};
 	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX; i++)
-		files->paths[i] = paths[i];
-	enum ary_status status = read_files(files, &files->known, err);
+		watcher->paths[i] = paths[i];
+	enum ary_status status = read_files(watcher, &watcher->known, err);
 	if (status != ARY_OK)
-		ary_watched_files_close(files);
+		ary_file_watcher_close(watcher);
 	return status;
 }
 
-static bool are_repeatable(const struct ary_watched_files *files)
+static bool are_repeatable(const struct ary_file_watcher *watcher)
 {
 	uint64_t bytes;
 
-	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX && files->paths[i] != NULL; i++)
-		if (!ary_input_repeatable(files->paths[i], &bytes))
+	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX && watcher->paths[i] != NULL; i++)
+		if (!ary_input_repeatable(watcher->paths[i], &bytes))
 			return false;
 	return true;
 }
 
-enum ary_status ary_watched_files_watch(struct ary_watched_files *files,
-					const struct ary_files_user *user, struct ary_error *err)
+enum ary_status ary_file_watcher_start(struct ary_file_watcher *watcher,
+				       const struct ary_file_listener *listener,
+				       struct ary_error *err)
 {
 	enum ary_status status;
 
-	if (!are_repeatable(files))
+	if (!are_repeatable(watcher))
 		return ARY_OK;
-	files->user = *user;
-	ary_mutex_init(&files->lock);
-	ary_cond_init(&files->ending);
-	status = ary_thread_start(&files->thread, user->thread, run, files, err);
-	files->is_watched = status == ARY_OK;
+	watcher->listener = *listener;
+	ary_mutex_init(&watcher->lock);
+	ary_cond_init(&watcher->stop_cond);
+	status = ary_thread_start(&watcher->thread, listener->thread, run, watcher, err);
+	watcher->is_running = status == ARY_OK;
 	if (status != ARY_OK) {
-		ary_cond_release(&files->ending);
-		ary_mutex_release(&files->lock);
+		ary_cond_release(&watcher->stop_cond);
+		ary_mutex_release(&watcher->lock);
 	}
 	return status;
 }
 
-void ary_watched_files_close(struct ary_watched_files *files)
+void ary_file_watcher_close(struct ary_file_watcher *watcher)
 {
-	if (files->is_watched) {
-		ary_mutex_lock(&files->lock);
-		files->wants_end = true;
-		ary_cond_signal(&files->ending);
-		ary_mutex_unlock(&files->lock);
-		ary_thread_join(&files->thread);
-		ary_cond_release(&files->ending);
-		ary_mutex_release(&files->lock);
-		files->is_watched = false;
+	if (watcher->is_running) {
+		ary_mutex_lock(&watcher->lock);
+		watcher->is_stopping = true;
+		ary_cond_signal(&watcher->stop_cond);
+		ary_mutex_unlock(&watcher->lock);
+		ary_thread_join(&watcher->thread);
+		ary_cond_release(&watcher->stop_cond);
+		ary_mutex_release(&watcher->lock);
+		watcher->is_running = false;
 	}
-	release(&files->known);
+	release(&watcher->known);
 }

@@ -19,47 +19,47 @@
 enum { ARY_WATCHED_FILES_MAX = 3 };
 
 /* The bytes of all files, in their order. */
-struct ary_file_texts {
+struct ary_file_contents {
 	struct ary_buf bytes[ARY_WATCHED_FILES_MAX];
 };
 
 /* What to do with a change. */
-struct ary_files_user {
-	const char *thread;	/* its name */
-	const char *lost_event; /* for the report that a file cannot be read */
-	/* Takes or refuses TEXTS (borrowed), which are not those of the last call. False: it could
-	 * do neither for lack of memory, and is called again after the next look. Called on the
-	 * thread. */
-	bool (*take)(void *context, const struct ary_file_texts *texts);
+struct ary_file_listener {
+	const char *thread;	 /* its name */
+	const char *error_event; /* for the report that a file cannot be read */
+	/* Takes or refuses CONTENTS (borrowed), which are not those of the last call. False: it
+	 * could do neither for lack of memory, and is called again after the next look. Called on
+	 * the thread. */
+	bool (*reload)(void *context, const struct ary_file_contents *contents);
 	void *context;
 };
 
 /* All fields are private, except that `known` can be read until the watch begins. */
-struct ary_watched_files {
+struct ary_file_watcher {
 	const char *paths[ARY_WATCHED_FILES_MAX]; /* NULL behind the last one */
-	struct ary_files_user user;
-	struct ary_file_texts known; /* taken or refused last */
-	bool is_lost;		     /* the last look failed */
-	bool is_watched;
+	struct ary_file_listener listener;
+	struct ary_file_contents known; /* taken or refused last */
+	bool is_unreadable;		/* the last look failed */
+	bool is_running;
 	struct ary_thread thread;
 	struct ary_mutex lock;
-	struct ary_cond ending;
-	bool wants_end; /* protected by `lock` */
+	struct ary_cond stop_cond;
+	bool is_stopping; /* protected by `lock` */
 };
 
 /* Reads the files at PATHS (NULL behind the last one; the texts are borrowed until close). The
- * error names the file. Close FILES after OK only. */
-ARY_MUST_CHECK enum ary_status ary_watched_files_open(
-	struct ary_watched_files *files, const char *const paths[ARY_WATCHED_FILES_MAX],
-	struct ary_error *err);
+ * error names the file. Close WATCHER after OK only. */
+ARY_MUST_CHECK enum ary_status ary_file_watcher_open(struct ary_file_watcher *watcher,
+						     const char *const paths[ARY_WATCHED_FILES_MAX],
+						     struct ary_error *err);
 
-/* Begins to look for changes, and to tell USER of them. If one of the files can be read only once,
- * such as a pipe, none is looked at again. BUSY: there is no thread. */
-ARY_MUST_CHECK enum ary_status ary_watched_files_watch(struct ary_watched_files *files,
-						       const struct ary_files_user *user,
-						       struct ary_error *err);
+/* Begins to look for changes, and to tell LISTENER of them. If one of the files can be read only
+ * once, such as a pipe, none is looked at again. BUSY: there is no thread. */
+ARY_MUST_CHECK enum ary_status ary_file_watcher_start(struct ary_file_watcher *watcher,
+						      const struct ary_file_listener *listener,
+						      struct ary_error *err);
 
-/* Ends the thread, and frees what FILES holds. It can be called again, and for zeroed FILES. */
-void ary_watched_files_close(struct ary_watched_files *files);
+/* Ends the thread, and frees what WATCHER holds. It can be called again, and for zeroed WATCHER. */
+void ary_file_watcher_close(struct ary_file_watcher *watcher);
 
 #endif

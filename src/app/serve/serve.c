@@ -37,12 +37,12 @@ enum {
 	/* How often to check whether another process has released the port or the directory. */
 	POLL_MS = 50,
 	/* How long to wait until another machine leads. */
-	HAND_OVER_MS = 2000,
+	LEADER_TRANSFER_MS = 2000,
 	/* How long clients have at least to take the last replies. */
 	LAST_REPLIES_MS = 1000,
 	/* How long to wait until there is disk space, memory or a descriptor again. */
-	REST_MS = 1000,
-	REST_MS_MAX = 10000,
+	BACKOFF_MS = 1000,
+	BACKOFF_MS_MAX = 10000,
 };
 
 struct serve {
@@ -62,19 +62,19 @@ struct serve {
 	struct ary_replica *replica;
 	struct ary_cluster_options cluster_options; /* no machines: the store is on this one only */
 	struct ary_cluster *cluster;
-	enum ary_exit close_code;  /* how the store was closed */
-	bool has_joined;	   /* the store is there, and can be opened */
-	bool was_open;		   /* this process has served the store before */
-	_Atomic bool starts_again; /* this process is to open the store anew, or copy it from
+	enum ary_exit close_code;   /* how the store was closed */
+	bool has_joined;	    /* the store is there, and can be opened */
+	bool was_open;		    /* this process has served the store before */
+	_Atomic bool must_restart;  /* this process is to open the store anew, or copy it from
 				        * another machine */
-	_Atomic bool must_rest;	   /* before that, because something is used up */
-	_Atomic bool has_failed;   /* this machine cannot go on as a part of the cluster */
+	_Atomic bool must_back_off; /* before that, because something is used up */
+	_Atomic bool has_failed;    /* this machine cannot go on as a part of the cluster */
 };
 
-static void tell_time(char out[ARY_DIAG_TIME_BYTES])
+static void format_time(char out[ARY_DIAG_TIME_BYTES])
 {
-	_Static_assert((int)ARY_DIAG_TIME_BYTES == (int)ARY_DATE_INTERNET_BYTES, "the same form");
-	ary_date_format_internet(ary_min_u64(ary_wall_ms(ary_env_posix()), ARY_DATE_MS_MAX), out);
+	_Static_assert((int)ARY_DIAG_TIME_BYTES == (int)ARY_DATE_RFC3339_BYTES, "the same form");
+	ary_date_format_rfc3339(ary_min_u64(ary_wall_ms(ary_env_posix()), ARY_DATE_MS_MAX), out);
 }
 
 static enum ary_exit fail(const char *event, const struct ary_error *err)
@@ -100,27 +100,27 @@ static unsigned thread_count(const struct ary_config *config)
 	return others < THREADS_MAX ? others : THREADS_MAX;
 }
 
-/* Waits for PAUSE_MS because of ERR. False: a signal has come. *TOLD: the log has the reason
+/* Waits for PAUSE_MS because of ERR. False: a signal has come. *LOGGED: the log has the reason
  * already. */
-static bool rest_for(struct serve *serve, enum ary_diag_level level, const struct ary_error *err,
-		     uint64_t pause_ms, bool *told)
+static bool pause_for(struct serve *serve, enum ary_diag_level level, const struct ary_error *err,
+		      uint64_t pause_ms, bool *logged)
 {
-	if (!*told)
+	if (!*logged)
 		ary_diag_failure(level, "waiting", err);
-	*told = true;
-	return !ary_signals_wait_taken(&serve->signals, pause_ms);
+	*logged = true;
+	return !ary_signals_wait_signal(&serve->signals, pause_ms);
 }
 
 /* Waits a moment for another process that uses what this one needs; ERR has the reason. False: the
- * time of --wait-lock is over, or a signal has come. *TOLD: see rest_for. */
-static bool wait_for_other(struct serve *serve, const struct ary_error *err, bool *told)
+ * time of --wait-lock is over, or a signal has come. *LOGGED: see pause_for. */
+static bool wait_for_release(struct serve *serve, const struct ary_error *err, bool *logged)
 {
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
 
 	if (now_ms >= serve->deadline_ms)
 		return false;
-	return rest_for(serve, ARY_DIAG_INFO, err,
-			ary_min_u64(POLL_MS, serve->deadline_ms - now_ms), told);
+	return pause_for(serve, ARY_DIAG_INFO, err,
+			 ary_min_u64(POLL_MS, serve->deadline_ms - now_ms), logged);
 }
 
 /* Starts the server, or the port for probes. During a rolling update, the old server may still have
@@ -132,7 +132,7 @@ static enum ary_status start_when_free(struct serve *serve, bool is_for_probes,
 	const char *flag = is_for_probes ? "--probe-listen" : "--listen";
 	struct ary_address bound;
 	enum ary_status status;
-	bool told = false;
+	bool logged = false;
 
 	do
 		status = is_for_probes ? ary_probe_port_start(options, serve->api, &bound,
@@ -140,7 +140,7 @@ static enum ary_status start_when_free(struct serve *serve, bool is_for_probes,
 				       : ary_server_start(options, serve->api, &bound,
 							  &serve->server, err);
 	while (status != ARY_OK && err->os_errno == EADDRINUSE &&
-	       wait_for_other(serve, err, &told));
+	       wait_for_release(serve, err, &logged));
 	if (status != ARY_OK && err->os_errno == EADDRINUSE)
 		return ary_fail(err, status, "%s; choose another port with %s, such as %s %u",
 				err->text, flag, flag, options->listen.port % 65535 + 1U);
@@ -150,11 +150,11 @@ static enum ary_status start_when_free(struct serve *serve, bool is_for_probes,
 	ary_diag(ARY_DIAG_INFO, is_for_probes ? "listening_for_probes" : "listening",
 		 "address=%s%s%s:%u threads=%u connections_max=%u tls=%s", is_v6 ? "[" : "",
 		 bound.host, is_v6 ? "]" : "", (unsigned)bound.port, options->loops,
-		 options->connections_max, options->identity != NULL ? "true" : "false");
+		 options->connections_max, options->credentials != NULL ? "true" : "false");
 	return ARY_OK;
 }
 
-static enum ary_status start_server(struct serve *serve, const struct ary_limits *limits,
+static enum ary_status start_server(struct serve *serve, const struct ary_fd_limits *limits,
 				    struct ary_error *err)
 {
 	const struct ary_config *config = serve->config;
@@ -163,7 +163,7 @@ static enum ary_status start_server(struct serve *serve, const struct ary_limits
 		.loops = thread_count(config),
 		.connections_max = (unsigned)limits->connections,
 		.surplus_max = limits->surplus,
-		.hot_bytes_max = config->hot_bytes,
+		.cache_bytes_max = config->hot_bytes,
 		.header_timeout_ms = config->header_timeout_ms,
 		.body_timeout_ms = config->body_timeout_ms,
 		.reply_timeout_ms = config->reply_timeout_ms,
@@ -173,7 +173,7 @@ static enum ary_status start_server(struct serve *serve, const struct ary_limits
 		.key_bytes_max = config->max_key_bytes,
 		.header_fields_max = config->max_header_fields,
 		.has_access_log = config->access_log,
-		.identity = serve->certificate.identity,
+		.credentials = serve->certificate.identity,
 		.tls_ca = *config->tls_ca != '\0' ? config->tls_ca : NULL,
 		.handshakes_max = limits->handshakes,
 		.tls_connections_max = (unsigned)(limits->connections + limits->watchers) +
@@ -184,7 +184,7 @@ static enum ary_status start_server(struct serve *serve, const struct ary_limits
 	if (status != ARY_OK || *config->probe_listen.host == '\0')
 		return status;
 	options.listen = config->probe_listen;
-	options.identity = NULL;
+	options.credentials = NULL;
 	options.loops = 1;
 	options.connections_max = ARY_PROBE_CONNECTIONS_MAX;
 	return start_when_free(serve, true, &options, err);
@@ -197,17 +197,17 @@ static void show_replay(void *context, uint64_t done_bytes, uint64_t total_bytes
 	ary_api_set_progress(serve->api, done_bytes, total_bytes);
 }
 
-static void start_again(void *context)
+static void request_restart(void *context)
 {
 	struct serve *serve = context;
 
-	atomic_store(&serve->starts_again, true);
+	atomic_store(&serve->must_restart, true);
 	ary_signals_post(&serve->signals);
 }
 
 /* A cluster's store heals when it is opened anew. If that finds no damage, the memory may be bad,
  * and a start for each read would make it worse. */
-static void note_damage(void *context, const struct ary_error *err)
+static void on_damage(void *context, const struct ary_error *err)
 {
 	static const uint64_t INTERVAL_MS = 600000;
 	static _Atomic uint64_t next_ms;
@@ -219,16 +219,17 @@ static void note_damage(void *context, const struct ary_error *err)
 	    !atomic_compare_exchange_strong(&next_ms, &due_ms, now_ms + INTERVAL_MS))
 		return;
 	ary_diag_failure(ARY_DIAG_WARN, "damage_found", err);
-	start_again(serve);
+	request_restart(serve);
 }
 
-static void note_failure(void *context, const struct ary_error *err)
+static void on_failure(void *context, const struct ary_error *err)
 {
 	struct serve *serve = context;
 
 	ary_diag_failure(ARY_DIAG_ERROR, "cluster_failed", err);
-	atomic_store(ary_error_may_pass(err) ? &serve->must_rest : &serve->has_failed, true);
-	start_again(serve);
+	atomic_store(ary_error_is_transient(err) ? &serve->must_back_off : &serve->has_failed,
+		     true);
+	request_restart(serve);
 }
 
 /* Waits until this machine belongs to a cluster, if it is to, and has a store. */
@@ -246,19 +247,20 @@ static enum ary_status join_cluster(struct serve *serve, struct ary_store_option
 
 /* Waits a while before the next attempt, if this process has served the store before: what it
  * lacks may come back. Longer attempts have longer pauses. False: a signal has come, or a person
- * is needed. *TOLD: see rest_for. */
-static bool rest(struct serve *serve, const struct ary_error *err, uint64_t begun_ms, bool *told)
+ * is needed. *LOGGED: see pause_for. */
+static bool back_off(struct serve *serve, const struct ary_error *err, uint64_t begun_ms,
+		     bool *logged)
 {
 	uint64_t took_ms = ary_monotonic_ms(ary_env_posix()) - begun_ms;
 
-	if (!serve->was_open || (err->status != ARY_LOCKED && !ary_error_may_pass(err)))
+	if (!serve->was_open || (err->status != ARY_LOCKED && !ary_error_is_transient(err)))
 		return false;
-	return rest_for(serve, ARY_DIAG_WARN, err,
-			ary_min_u64(ary_max_u64(took_ms, REST_MS), REST_MS_MAX), told);
+	return pause_for(serve, ARY_DIAG_WARN, err,
+			 ary_min_u64(ary_max_u64(took_ms, BACKOFF_MS), BACKOFF_MS_MAX), logged);
 }
 
-/* Whether what was in the way of the store may be gone now. *TOLD: see rest_for. */
-static bool can_open_again(struct serve *serve, uint64_t begun_ms, bool *told)
+/* Whether what was in the way of the store may be gone now. *LOGGED: see pause_for. */
+static bool can_open_again(struct serve *serve, uint64_t begun_ms, bool *logged)
 {
 	/* If this machine could not join, a person must look at it. */
 	if (serve->has_joined && serve->opened == ARY_CORRUPT && serve->cluster != NULL) {
@@ -269,9 +271,9 @@ static bool can_open_again(struct serve *serve, uint64_t begun_ms, bool *told)
 	}
 	if (serve->opened == ARY_OK || serve->opened == ARY_CANCELLED)
 		return false;
-	if (rest(serve, &serve->open_error, begun_ms, told))
+	if (back_off(serve, &serve->open_error, begun_ms, logged))
 		return true;
-	return serve->opened == ARY_LOCKED && wait_for_other(serve, &serve->open_error, told);
+	return serve->opened == ARY_LOCKED && wait_for_release(serve, &serve->open_error, logged);
 }
 
 /* Opens the store on a thread of its own, so that a signal can end the program while a long log is
@@ -281,7 +283,7 @@ static void open_store(void *context)
 	struct serve *serve = context;
 	struct ary_store_options options;
 	uint64_t begun_ms;
-	bool told = false;
+	bool logged = false;
 
 	ary_local_options(serve->config, &options);
 	options.create = true;
@@ -294,22 +296,22 @@ static void open_store(void *context)
 		if (serve->has_joined)
 			serve->opened = ary_store_open(&options, &serve->store, &serve->open_error);
 		ary_api_set_locked_out(serve->api, serve->opened == ARY_LOCKED);
-	} while (can_open_again(serve, begun_ms, &told));
+	} while (can_open_again(serve, begun_ms, &logged));
 	if (serve->opened == ARY_OK)
 		ary_served_options_record(serve->config);
 	ary_signals_post(&serve->signals);
 }
 
 /* Lets systemd start the services that need this one. */
-static void tell_manager(void)
+static void notify_systemd(void)
 {
 	struct ary_error err;
 
-	if (ary_notify("READY=1", &err) != ARY_OK)
+	if (ary_sd_notify("READY=1", &err) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "not_notified", &err);
 }
 
-static void tell_serving(const struct serve *serve)
+static void log_serving(const struct serve *serve)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 	struct ary_stats stats;
@@ -321,10 +323,10 @@ static void tell_serving(const struct serve *serve)
 		 ary_diag_quote(serve->config->dir, quoted), stats.keys, stats.logs,
 		 stats.recovered_records, stats.recovered_torn_bytes, stats.recovery_ms,
 		 ary_durability_name(stats.durability));
-	tell_manager();
+	notify_systemd();
 }
 
-static enum ary_exit tell_stopped(const struct serve *serve, bool closed)
+static enum ary_exit log_stopped(const struct serve *serve, bool closed)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 
@@ -347,7 +349,7 @@ static void stop_server(struct serve *serve, uint64_t timeout_ms)
 }
 
 /* Lets clients do only what --tokens says. Tokens that cross a network can be read on the way. */
-static void obey_tokens(struct serve *serve)
+static void enable_tokens(struct serve *serve)
 {
 	ary_token_file_apply(&serve->token_file, serve->api);
 	if (!ary_address_is_loopback(&serve->config->listen) && serve->certificate.identity == NULL)
@@ -368,25 +370,26 @@ static enum ary_exit stop_opening(struct serve *serve)
 	ary_server_quiesce(serve->server);
 	stop_server(serve, serve->config->shutdown_timeout_ms);
 	if (!ary_signals_wait_post(&serve->signals, serve->config->shutdown_timeout_ms)) {
-		_Exit((int)tell_stopped(serve, false));
+		_Exit((int)log_stopped(serve, false));
 	}
 	ary_thread_join(&serve->opener);
 	/* The opener was waiting for another process, or for what it lacks, so there is nothing to
 	 * close. */
 	if (serve->opened == ARY_LOCKED || serve->opened == ARY_CANCELLED ||
-	    (serve->opened != ARY_OK && serve->was_open && ary_error_may_pass(&serve->open_error)))
-		return tell_stopped(serve, true);
+	    (serve->opened != ARY_OK && serve->was_open &&
+	     ary_error_is_transient(&serve->open_error)))
+		return log_stopped(serve, true);
 	if (serve->opened != ARY_OK)
 		return fail("open_failed", &serve->open_error);
 	/* Other machines may use the store already. */
 	if (serve->cluster != NULL) {
-		serve->replica = ary_replica_shared(serve->store, serve->cluster);
+		serve->replica = ary_replica_clustered(serve->store, serve->cluster);
 		ary_replica_close_gate(serve->replica);
 		ary_replica_leave_cluster(serve->replica);
 	}
 	enum ary_status status = ary_store_close(serve->store, &err);
 	ary_replica_destroy(serve->replica);
-	return status == ARY_OK ? tell_stopped(serve, true) : fail("close_failed", &err);
+	return status == ARY_OK ? log_stopped(serve, true) : fail("close_failed", &err);
 }
 
 static enum ary_exit refuse_to_serve(struct serve *serve)
@@ -414,7 +417,7 @@ static enum ary_exit stop_serving(struct serve *serve)
 	ary_server_quiesce(serve->server);
 	ary_server_await_bodies(serve->server, timeout_ms);
 	if (serve->cluster != NULL)
-		ary_cluster_hand_over(serve->cluster, HAND_OVER_MS);
+		ary_cluster_transfer_leadership(serve->cluster, LEADER_TRANSFER_MS);
 	ary_replica_close_gate(serve->replica);
 	/* Every write gets its result in the end. Until then its connection is parked. */
 	while (ary_replica_drain(serve->replica, timeout_ms) != ARY_OK)
@@ -428,7 +431,7 @@ static enum ary_exit stop_serving(struct serve *serve)
 	ary_replica_destroy(serve->replica);
 	if (status != ARY_OK)
 		return fail("close_failed", &err);
-	return tell_stopped(serve, true);
+	return log_stopped(serve, true);
 }
 
 static enum ary_exit run_store(struct serve *serve)
@@ -449,23 +452,24 @@ static enum ary_exit run_store(struct serve *serve)
 	}
 	/* A new cluster waits for the other machines, and the start of this one must not. */
 	if (serve->cluster != NULL)
-		tell_manager();
+		notify_systemd();
 	if (ary_signals_wait(&serve->signals))
 		return stop_opening(serve);
 	ary_thread_join(&serve->opener);
 	if (serve->opened != ARY_OK)
 		return refuse_to_serve(serve);
-	serve->replica = serve->cluster != NULL ? ary_replica_shared(serve->store, serve->cluster)
-						: ary_replica_solo(serve->store);
+	serve->replica = serve->cluster != NULL
+				 ? ary_replica_clustered(serve->store, serve->cluster)
+				 : ary_replica_solo(serve->store);
 	ary_api_set_serving(serve->api, serve->replica);
-	tell_serving(serve);
+	log_serving(serve);
 	bool is_signalled = false;
-	while (!is_signalled && !atomic_load(&serve->starts_again))
+	while (!is_signalled && !atomic_load(&serve->must_restart))
 		is_signalled = ary_signals_wait(&serve->signals);
-	if (!is_signalled && atomic_load(&serve->must_rest))
-		is_signalled = ary_signals_wait_taken(&serve->signals, REST_MS);
+	if (!is_signalled && atomic_load(&serve->must_back_off))
+		is_signalled = ary_signals_wait_signal(&serve->signals, BACKOFF_MS);
 	if (is_signalled || atomic_load(&serve->has_failed))
-		atomic_store(&serve->starts_again, false);
+		atomic_store(&serve->must_restart, false);
 	serve->close_code = stop_serving(serve);
 	return atomic_load(&serve->has_failed) ? ARY_EXIT_STORE : ARY_EXIT_OK;
 }
@@ -479,20 +483,20 @@ static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 		return ARY_OK;
 	options->env = ary_env_posix();
 	options->version = PACKAGE_VERSION;
-	options->must_copy = start_again;
-	options->damaged = note_damage;
-	options->failed = note_failure;
+	options->must_copy = request_restart;
+	options->damaged = on_damage;
+	options->failed = on_failure;
 	options->context = serve;
 	enum ary_status status;
 	uint64_t begun_ms;
-	bool told = false;
+	bool logged = false;
 	/* Another process may still have this machine's port. */
 	do {
 		begun_ms = ary_monotonic_ms(ary_env_posix());
 		status = ary_cluster_start(options, &serve->cluster, err);
 	} while (status != ARY_OK &&
-		 (rest(serve, err, begun_ms, &told) ||
-		  (err->os_errno == EADDRINUSE && wait_for_other(serve, err, &told))));
+		 (back_off(serve, err, begun_ms, &logged) ||
+		  (err->os_errno == EADDRINUSE && wait_for_release(serve, err, &logged))));
 	if (status == ARY_OK)
 		ary_api_set_cluster(serve->api, serve->cluster);
 	return status;
@@ -500,18 +504,18 @@ static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 
 static enum ary_exit run_server(struct serve *serve)
 {
-	struct ary_limits limits = ary_limits_find(serve->config);
+	struct ary_fd_limits limits = ary_fd_limits_compute(serve->config);
 	struct ary_error err;
 	enum ary_exit code;
 
-	serve->api = ary_serve_api(serve->config, &limits);
+	serve->api = ary_serve_create_api(serve->config, &limits);
 	if (*serve->config->tokens != '\0')
-		obey_tokens(serve);
+		enable_tokens(serve);
 	bool is_connected = start_cluster(serve, &err) == ARY_OK;
 	if (is_connected && start_server(serve, &limits, &err) == ARY_OK)
 		code = run_store(serve);
-	else if (ary_signals_wait_taken(&serve->signals, 0))
-		code = tell_stopped(serve, true);
+	else if (ary_signals_wait_signal(&serve->signals, 0))
+		code = log_stopped(serve, true);
 	else
 		code = fail(is_connected ? "listen_failed" : "cluster_failed", &err);
 	ary_server_stop(serve->server);
@@ -523,10 +527,10 @@ static enum ary_exit run_server(struct serve *serve)
 	ary_api_destroy(serve->api);
 	ary_signals_stop(&serve->signals);
 	/* It may have come only while this server stopped to begin anew. */
-	if (serve->signals.taken)
-		atomic_store(&serve->starts_again, false);
+	if (serve->signals.received)
+		atomic_store(&serve->must_restart, false);
 	/* What could not be stored at the end does not matter to the next start. */
-	return code == ARY_EXIT_OK && !atomic_load(&serve->starts_again) ? serve->close_code : code;
+	return code == ARY_EXIT_OK && !atomic_load(&serve->must_restart) ? serve->close_code : code;
 }
 
 /* Reads what --tls-cert, --tokens and --peer-key name. */
@@ -541,7 +545,7 @@ static enum ary_status open_files(struct serve *serve, struct ary_error *err)
 	    ary_token_file_open(&serve->token_file, config->tokens, err) != ARY_OK)
 		status = ary_error_wrap(err, ARY_INVALID, "--tokens %s", config->tokens);
 	if (status == ARY_OK && *config->peers != '\0')
-		status = ary_peer_list_read(config, &serve->cluster_options, err);
+		status = ary_cluster_options_read(config, &serve->cluster_options, err);
 	if (status == ARY_OK)
 		return ARY_OK;
 	ary_token_file_close(&serve->token_file);
@@ -550,7 +554,7 @@ static enum ary_status open_files(struct serve *serve, struct ary_error *err)
 }
 
 /* Serves until a signal comes. *AGAIN: before: this was called already; after: it must be called
- * again, see `starts_again`. */
+ * again, see `must_restart`. */
 static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 {
 	struct serve serve = {
@@ -559,21 +563,21 @@ static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 		.deadline_ms = ary_monotonic_ms(ary_env_posix()) + config->wait_lock_seconds * 1000,
 	};
 	struct ary_error err;
-	bool told = false;
+	bool logged = false;
 
 	*again = false;
 	if (ary_signals_start(&serve.signals, &err) != ARY_OK)
 		return fail("start_failed", &err);
 	while (open_files(&serve, &err) != ARY_OK) {
 		/* It has served with these files before. Somebody may be replacing them. */
-		if (serve.was_open && rest_for(&serve, ARY_DIAG_WARN, &err, REST_MS, &told))
+		if (serve.was_open && pause_for(&serve, ARY_DIAG_WARN, &err, BACKOFF_MS, &logged))
 			continue;
 		ary_signals_stop(&serve.signals);
-		return serve.was_open ? tell_stopped(&serve, true)
+		return serve.was_open ? log_stopped(&serve, true)
 				      : ary_complain(ARY_EXIT_USAGE, "%s", err.text);
 	}
 	enum ary_exit code = run_server(&serve);
-	*again = code == ARY_EXIT_OK && atomic_load(&serve.starts_again);
+	*again = code == ARY_EXIT_OK && atomic_load(&serve.must_restart);
 	return code;
 }
 
@@ -588,7 +592,7 @@ enum ary_exit ary_cmd_serve(const struct ary_config *config)
 				    "change everything; add --tokens FILE, --tls-client-ca FILE, "
 				    "or --insecure if you want that",
 				    config->listen.host);
-	ary_diag_set_clock(tell_time);
+	ary_diag_set_clock(format_time);
 	enum ary_exit code = serve_once(config, &again);
 	while (again)
 		code = serve_once(config, &again);

@@ -11,11 +11,11 @@
 #include "env/input.h"
 
 /* Sent only to the thread, to end it. */
-#define SIGNAL_END SIGUSR1
+#define SIGNAL_QUIT_THREAD SIGUSR1
 
 /* `timeout` and others signal a process and its group, so the process gets the same signal twice at
  * once. */
-enum { ECHO_MS = 200 };
+enum { DUPLICATE_MS = 200 };
 
 static void fill_set(sigset_t *set)
 {
@@ -27,7 +27,7 @@ static void fill_set(sigset_t *set)
 	sigemptyset(set);
 	sigaddset(set, SIGTERM);
 	sigaddset(set, SIGINT);
-	sigaddset(set, SIGNAL_END);
+	sigaddset(set, SIGNAL_QUIT_THREAD);
 	/* nohup ignores SIGHUP, so that the server survives the end of its terminal. */
 	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
 		sigaddset(set, SIGHUP);
@@ -35,43 +35,44 @@ static void fill_set(sigset_t *set)
 
 /* Whether NUMBER, which is not the first signal, asks to stop at once. SIGHUP never does: when a
  * terminal is closed, it sends one, and its shell sends another one later. */
-static bool insists_locked(const struct ary_signals *signals, int number, uint64_t now_ms)
+static bool forces_exit_locked(const struct ary_signals *signals, int number, uint64_t now_ms)
 	ARY_REQUIRES(&signals->mutex)
 {
-	return number != SIGHUP && now_ms - signals->taken_ms >= ECHO_MS;
+	return number != SIGHUP && now_ms - signals->received_ms >= DUPLICATE_MS;
 }
 
 /* Notes signal NUMBER. Returns whether the thread goes on. It writes no messages: if nobody reads
  * them, that would wait for ever, and so would the second signal. */
-static bool take(struct ary_signals *signals, int number)
+static bool handle_signal(struct ary_signals *signals, int number)
 {
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
-	bool ending, first, insists;
+	bool is_stopping, first, forces_exit;
 
 	ary_mutex_lock(&signals->mutex);
-	ending = signals->ending;
-	first = number != SIGNAL_END && !signals->taken;
-	insists = number != SIGNAL_END && !first && insists_locked(signals, number, now_ms);
+	is_stopping = signals->is_stopping;
+	first = number != SIGNAL_QUIT_THREAD && !signals->received;
+	forces_exit = number != SIGNAL_QUIT_THREAD && !first &&
+		      forces_exit_locked(signals, number, now_ms);
 	if (first) {
-		signals->taken = true;
-		signals->taken_ms = now_ms;
-		signals->untold = number;
+		signals->received = true;
+		signals->received_ms = now_ms;
+		signals->unlogged = number;
 		ary_cond_broadcast(&signals->cond);
 	}
 	ary_mutex_unlock(&signals->mutex);
-	if (insists)
+	if (forces_exit)
 		_Exit(ARY_EXIT_MISS);
-	return !ending;
+	return !is_stopping;
 }
 
-static void take_signals(void *context)
+static void receive_signals(void *context)
 {
 	struct ary_signals *signals = context;
 	int number = 0;
 
 	do
 		ARY_CHECK(sigwait(&signals->set, &number) == 0);
-	while (take(signals, number));
+	while (handle_signal(signals, number));
 }
 
 enum ary_status ary_signals_start(struct ary_signals *signals, struct ary_error *err)
@@ -84,21 +85,21 @@ enum ary_status ary_signals_start(struct ary_signals *signals, struct ary_error 
 	signal(SIGTERM, SIG_DFL);
 	ary_mutex_init(&signals->mutex);
 	ary_cond_init(&signals->cond);
-	signals->taken = false;
-	signals->untold = 0;
+	signals->received = false;
+	signals->unlogged = 0;
 	signals->posted = false;
-	signals->ending = false;
-	return ary_thread_start(&signals->thread, "signals", take_signals, signals, err);
+	signals->is_stopping = false;
+	return ary_thread_start(&signals->thread, "signals", receive_signals, signals, err);
 }
 
 /* Reports the signal that has come, once. */
-static void tell(struct ary_signals *signals)
+static void log_signal(struct ary_signals *signals)
 {
 	int number;
 
 	ary_mutex_lock(&signals->mutex);
-	number = signals->untold;
-	signals->untold = 0;
+	number = signals->unlogged;
+	signals->unlogged = 0;
 	ary_mutex_unlock(&signals->mutex);
 	if (number != 0)
 		ary_diag(ARY_DIAG_INFO, "stopping",
@@ -117,18 +118,18 @@ void ary_signals_post(struct ary_signals *signals)
 
 bool ary_signals_wait(struct ary_signals *signals)
 {
-	bool taken;
+	bool received;
 
 	ary_mutex_lock(&signals->mutex);
-	while (!signals->taken && !signals->posted)
+	while (!signals->received && !signals->posted)
 		ary_cond_wait(&signals->cond, &signals->mutex);
-	taken = signals->taken;
-	if (!taken)
+	received = signals->received;
+	if (!received)
 		signals->posted = false;
 	ary_mutex_unlock(&signals->mutex);
-	if (taken)
-		tell(signals);
-	return taken;
+	if (received)
+		log_signal(signals);
+	return received;
 }
 
 /* Waits until *FLAG is set; NULL: nothing ends it. Other news do not make it longer. */
@@ -156,17 +157,17 @@ bool ary_signals_wait_post(struct ary_signals *signals, uint64_t timeout_ms)
 	return posted;
 }
 
-bool ary_signals_wait_taken(struct ary_signals *signals, uint64_t timeout_ms)
+bool ary_signals_wait_signal(struct ary_signals *signals, uint64_t timeout_ms)
 {
-	bool taken;
+	bool received;
 
 	ary_mutex_lock(&signals->mutex);
-	wait_locked(signals, &signals->taken, timeout_ms);
-	taken = signals->taken;
+	wait_locked(signals, &signals->received, timeout_ms);
+	received = signals->received;
 	ary_mutex_unlock(&signals->mutex);
-	if (taken)
-		tell(signals);
-	return taken;
+	if (received)
+		log_signal(signals);
+	return received;
 }
 
 void ary_signals_pause(struct ary_signals *signals, uint64_t timeout_ms)
@@ -179,9 +180,9 @@ void ary_signals_pause(struct ary_signals *signals, uint64_t timeout_ms)
 void ary_signals_stop(struct ary_signals *signals)
 {
 	ary_mutex_lock(&signals->mutex);
-	signals->ending = true;
+	signals->is_stopping = true;
 	ary_mutex_unlock(&signals->mutex);
-	ARY_CHECK(pthread_kill(signals->thread.thread, SIGNAL_END) == 0);
+	ARY_CHECK(pthread_kill(signals->thread.thread, SIGNAL_QUIT_THREAD) == 0);
 	ary_thread_join(&signals->thread);
 	ary_cond_release(&signals->cond);
 	ary_mutex_release(&signals->mutex);

@@ -14,7 +14,7 @@ struct ary_tokens;
 
 /* All fields are private. */
 struct ary_token_file {
-	struct ary_watched_files files;
+	struct ary_file_watcher watcher;
 	struct ary_tokens *tokens; /* owned; NULL: the API has them */
 	struct ary_api *api;
 	struct ary_server *server;

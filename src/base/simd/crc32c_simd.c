@@ -87,7 +87,7 @@ WITH_CRC static inline uint64_t add_word(uint64_t state, const uint8_t *bytes)
 	return add_8(state, word);
 }
 
-WITH_CRC static uint32_t in_one_piece(uint32_t state, const uint8_t *bytes, size_t size)
+WITH_CRC static uint32_t in_one_stream(uint32_t state, const uint8_t *bytes, size_t size)
 {
 	uint64_t wide = state;
 	uint32_t word;
@@ -107,7 +107,7 @@ WITH_CRC static uint32_t in_one_piece(uint32_t state, const uint8_t *bytes, size
 }
 
 /* Three pieces of `bytes` each. */
-struct pieces {
+struct streams {
 	size_t bytes;
 	uint32_t shift;	    /* for one piece */
 	uint32_t shift_two; /* for two */
@@ -120,44 +120,44 @@ struct sums {
 };
 
 /* Adds the word at AT of the first piece, and the same word of the two others. */
-WITH_CRC static inline void add_words(struct sums *sums, const uint8_t *at, struct pieces pieces)
+WITH_CRC static inline void add_words(struct sums *sums, const uint8_t *at, struct streams streams)
 {
 	sums->first = add_word(sums->first, at);
-	sums->second = add_word(sums->second, at + pieces.bytes);
-	sums->third = add_word(sums->third, at + 2 * pieces.bytes);
+	sums->second = add_word(sums->second, at + streams.bytes);
+	sums->third = add_word(sums->third, at + 2 * streams.bytes);
 }
 
-WITH_CLMUL static inline uint32_t join(struct sums sums, struct pieces pieces)
+WITH_CLMUL static inline uint32_t join(struct sums sums, struct streams streams)
 {
-	uint64_t both = multiply(sums.first, pieces.shift_two) ^
-			multiply(sums.second, pieces.shift);
+	uint64_t both = multiply(sums.first, streams.shift_two) ^
+			multiply(sums.second, streams.shift);
 
 	return (uint32_t)(add_8(0, both) ^ sums.third);
 }
 
-WITH_CLMUL static inline uint32_t add_pieces(uint32_t state, const uint8_t *bytes,
-					     struct pieces pieces)
+WITH_CLMUL static inline uint32_t add_streams(uint32_t state, const uint8_t *bytes,
+					      struct streams streams)
 {
 	struct sums sums = {state, 0, 0};
 
-	for (size_t at = 0; at < pieces.bytes; at += 8)
-		add_words(&sums, bytes + at, pieces);
-	return join(sums, pieces);
+	for (size_t at = 0; at < streams.bytes; at += 8)
+		add_words(&sums, bytes + at, streams);
+	return join(sums, streams);
 }
 
 /* Short pieces are for lines with a small value. They pay only with an instruction to multiply. */
-WITH_CLMUL static inline uint32_t in_three_pieces(uint32_t state, const uint8_t *bytes, size_t size,
-						  bool also_short)
+WITH_CLMUL static inline uint32_t in_three_streams(uint32_t state, const uint8_t *bytes,
+						   size_t size, bool also_short)
 {
-	const struct pieces longs = {1024, 0x170076fa, 0xa51b6135};
-	const struct pieces shorts = {56, 0x1c291d04, 0x47db8317};
+	const struct streams longs = {1024, 0x170076fa, 0xa51b6135};
+	const struct streams shorts = {56, 0x1c291d04, 0x47db8317};
 
 	for (; size >= 3 * longs.bytes; size -= 3 * longs.bytes, bytes += 3 * longs.bytes)
-		state = add_pieces(state, bytes, longs);
+		state = add_streams(state, bytes, longs);
 	for (; also_short && size >= 3 * shorts.bytes;
 	     size -= 3 * shorts.bytes, bytes += 3 * shorts.bytes)
-		state = add_pieces(state, bytes, shorts);
-	return in_one_piece(state, bytes, size);
+		state = add_streams(state, bytes, shorts);
+	return in_one_stream(state, bytes, size);
 }
 
 #endif
@@ -169,10 +169,10 @@ WITH_CLMUL static inline uint32_t in_three_pieces(uint32_t state, const uint8_t 
 enum {
 	ROUNDS = 7,
 	ROUND_FOLDED_BYTES = 4 * 32,
-	ROUND_PIECE_BYTES = 5 * 8,
+	ROUND_STREAM_BYTES = 5 * 8,
 	FOLDED_BYTES = (1 + ROUNDS) * ROUND_FOLDED_BYTES,
-	PIECE_BYTES = ROUNDS * ROUND_PIECE_BYTES,
-	STRETCH_BYTES = FOLDED_BYTES + 3 * PIECE_BYTES,
+	STREAM_BYTES = ROUNDS * ROUND_STREAM_BYTES,
+	STRETCH_BYTES = FOLDED_BYTES + 3 * STREAM_BYTES,
 };
 
 /* Moves each 16 bytes of SUM forward by n bytes, and adds NEXT. SHIFT_LOW is the shift for n + 8
@@ -202,29 +202,29 @@ WITH_VCLMUL static inline uint64_t reduce(const __m256i folded[4])
 /* STATE joins last, so that a stretch can begin before the one before it has ended. */
 WITH_VCLMUL static inline uint32_t add_stretch(uint32_t state, const uint8_t *bytes)
 {
-	const struct pieces pieces = {PIECE_BYTES, 0xf37c5aee, 0xc7a68855};
-	const uint32_t shift_pieces = 0xd8d26619, shift_stretch = 0x38edfaf3;
+	const struct streams streams = {STREAM_BYTES, 0xf37c5aee, 0xc7a68855};
+	const uint32_t shift_streams = 0xd8d26619, shift_stretch = 0x38edfaf3;
 	const __m256i_u *next = (const void *)bytes;
 	__m256i folded[4] = {next[0], next[1], next[2], next[3]};
 	struct sums sums = {0, 0, 0};
 
-	for (size_t at = FOLDED_BYTES; at < FOLDED_BYTES + PIECE_BYTES; at += ROUND_PIECE_BYTES) {
+	for (size_t at = FOLDED_BYTES; at < FOLDED_BYTES + STREAM_BYTES; at += ROUND_STREAM_BYTES) {
 		next += 4;
 #pragma GCC unroll 4
 		for (size_t i = 0; i < 4; i++)
 			folded[i] = fold(folded[i], 0x6992cea2, 0x0d3b6092, next[i]);
 #pragma GCC unroll 8
-		for (size_t i = 0; i < ROUND_PIECE_BYTES; i += 8)
-			add_words(&sums, bytes + at + i, pieces);
+		for (size_t i = 0; i < ROUND_STREAM_BYTES; i += 8)
+			add_words(&sums, bytes + at + i, streams);
 	}
-	uint64_t before = multiply(state, shift_stretch) ^ multiply(reduce(folded), shift_pieces);
+	uint64_t before = multiply(state, shift_stretch) ^ multiply(reduce(folded), shift_streams);
 
-	return (uint32_t)add_8(0, before) ^ join(sums, pieces);
+	return (uint32_t)add_8(0, before) ^ join(sums, streams);
 }
 
 WITH_CLMUL static uint32_t with_clmul(uint32_t state, const uint8_t *bytes, size_t size)
 {
-	return in_three_pieces(state, bytes, size, true);
+	return in_three_streams(state, bytes, size, true);
 }
 
 WITH_VCLMUL static uint32_t with_vclmul(uint32_t state, const uint8_t *bytes, size_t size)
@@ -242,14 +242,14 @@ uint32_t ary_simd_crc32c(uint32_t state, const uint8_t *bytes, size_t size)
 		return with_vclmul(state, bytes, size);
 	if (ARY_CPU_HAS(ARY_CPU_CLMUL))
 		return with_clmul(state, bytes, size);
-	return in_one_piece(state, bytes, size);
+	return in_one_stream(state, bytes, size);
 }
 
 #elif ARY_SIMD
 
 uint32_t ary_simd_crc32c(uint32_t state, const uint8_t *bytes, size_t size)
 {
-	return in_three_pieces(state, bytes, size, false);
+	return in_three_streams(state, bytes, size, false);
 }
 
 #endif

@@ -207,8 +207,8 @@ ARY_INLINE uint8_t *unescape_block(const uint8_t *block, uint64_t *carry, uint8_
 	if (openers == 0)
 		return copy_block(block, out);
 	ARY_UNROLLED(i, GROUPS / 2) {
-		uint64_t kept = ~openers >> i * 2 * GROUP_BYTES;
-		uint64_t low = kept & 0xff, high = kept >> GROUP_BYTES & 0xff;
+		uint64_t keep = ~openers >> i * 2 * GROUP_BYTES;
+		uint64_t low = keep & 0xff, high = keep >> GROUP_BYTES & 0xff;
 		size_t gap = (size_t)__builtin_popcountll(low);
 
 		lanes_select(block + i * 2 * GROUP_BYTES, selections[0][low], selections[1][high],

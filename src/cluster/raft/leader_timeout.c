@@ -23,30 +23,32 @@ static bool is_voter(const struct raft *raft)
 }
 
 /* Returns when the leader is to be forgotten. UINT64_MAX: there is none, or libraft does it. */
-static uint64_t forget_ms(const struct raft *raft, const struct ary_raft_watch *watch)
+static uint64_t forget_ms(const struct raft *raft, const struct ary_leader_timeout *timeout)
 {
 	if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0)
 		return UINT64_MAX;
 	if (!is_voter(raft))
-		return watch->heard_ms + (uint64_t)SILENT_ELECTIONS_MAX * raft->election_timeout;
+		return timeout->heard_ms + (uint64_t)SILENT_ELECTIONS_MAX * raft->election_timeout;
 	/* No other node asks for its vote earlier. */
-	return watch->defers ? watch->heard_ms + raft->election_timeout : UINT64_MAX;
+	return timeout->defers ? timeout->heard_ms + raft->election_timeout : UINT64_MAX;
 }
 
-uint64_t ary_raft_due_ms(const struct raft *raft, const struct ary_raft_watch *watch)
+uint64_t ary_leader_timeout_due_ms(const struct raft *raft,
+				   const struct ary_leader_timeout *timeout)
 {
 	uint64_t due_ms = raft_timeout(raft);
 
-	if (watch->defers && raft->state != RAFT_LEADER)
+	if (timeout->defers && raft->state != RAFT_LEADER)
 		due_ms += (uint64_t)DEFERRED_ELECTIONS * raft->election_timeout;
-	return ary_min_u64(due_ms, forget_ms(raft, watch));
+	return ary_min_u64(due_ms, forget_ms(raft, timeout));
 }
 
-void ary_raft_forget_leader(struct raft *raft, const struct ary_raft_watch *watch, uint64_t now_ms)
+void ary_leader_timeout_check(struct raft *raft, const struct ary_leader_timeout *timeout,
+			      uint64_t now_ms)
 {
 	/* libraft has no call for this. It still owns the address, and the leader's next message
 	 * sets the id again. */
-	if (now_ms >= forget_ms(raft, watch))
+	if (now_ms >= forget_ms(raft, timeout))
 		raft->follower_state.current_leader.id = 0;
 }
 

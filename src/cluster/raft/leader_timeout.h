@@ -11,16 +11,18 @@
 
 struct raft;
 
-struct ary_raft_watch {
+struct ary_leader_timeout {
 	uint64_t heard_ms; /* when the leader's last message came */
 	bool defers;	   /* the other nodes are to stand for election first */
 };
 
-/* Returns when the next timeout is due: that of libraft, or that of ary_raft_forget_leader. */
-uint64_t ary_raft_due_ms(const struct raft *raft, const struct ary_raft_watch *watch);
+/* Returns when the next timeout is due: that of libraft, or that of ary_leader_timeout_check. */
+uint64_t ary_leader_timeout_due_ms(const struct raft *raft,
+				   const struct ary_leader_timeout *timeout);
 
 /* Forgets a leader that has been silent for too long at NOW_MS, if this node does not become a
  * candidate in time: it defers, or it is no voter. */
-void ary_raft_forget_leader(struct raft *raft, const struct ary_raft_watch *watch, uint64_t now_ms);
+void ary_leader_timeout_check(struct raft *raft, const struct ary_leader_timeout *timeout,
+			      uint64_t now_ms);
 
 #endif

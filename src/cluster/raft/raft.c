@@ -25,25 +25,25 @@
 #endif
 
 /* So many records may be on their way to a member. A batch is never divided, and has fewer. */
-enum { FLIGHT_RECORDS_MAX = 1 << 15 };
+enum { INFLIGHT_ENTRIES_MAX = 1 << 15 };
 
-struct ary_consensus {
-	struct raft raft;
-	const struct ary_consensus_owner *owner; /* a copy, owned */
-	struct ary_consensus_owner owner_copy;
+struct ary_raft {
+	struct raft lib;
+	const struct ary_raft_driver *driver; /* a copy, owned */
+	struct ary_raft_driver driver_copy;
 	struct ary_members members; /* that count now */
 	struct ary_members committed_members;
 	uint64_t change_seq; /* of the record that names `members`; 0: it is committed */
 	uint64_t id;
 	uint64_t now_ms;
-	uint64_t last;	     /* of the last record in the log */
-	uint64_t committed;  /* the highest ever; libraft's own can fall after a restart */
-	uint64_t told;	     /* the owner knows that records up to here are committed */
-	uint64_t begun_term; /* this member leads this term ... */
-	uint64_t begun_seq;  /* ... and its first record has this seq */
-	bool has_group;	     /* the owner has added records, and waits for them */
+	uint64_t last;	      /* of the last record in the log */
+	uint64_t committed;   /* the highest ever; libraft's own can fall after a restart */
+	uint64_t applied;     /* the owner knows that records up to here are committed */
+	uint64_t leader_term; /* this member leads this term ... */
+	uint64_t barrier_seq; /* ... and its first record has this seq */
+	bool has_group;	      /* the owner has added records, and waits for them */
 	uint64_t group_term;
-	struct ary_raft_watch watch;
+	struct ary_leader_timeout timeout;
 };
 
 /* What a call of raft_step is about. */
@@ -57,159 +57,157 @@ struct step {
 /* ---- Members ---- */
 
 /* The record SEQ names MEMBERS. They count from now on, as the record may be committed already. */
-static void note_change(struct ary_consensus *consensus, uint64_t seq,
-			const struct ary_members *members)
+static void note_change(struct ary_raft *raft, uint64_t seq, const struct ary_members *members)
 {
-	consensus->members = *members;
-	consensus->change_seq = seq;
+	raft->members = *members;
+	raft->change_seq = seq;
 }
 
-static bool is_only_voter(const struct ary_consensus *consensus)
+static bool is_only_voter(const struct ary_raft *raft)
 {
-	const struct ary_member *self = ary_members_find(&consensus->members, consensus->id);
+	const struct ary_member *self = ary_members_find(&raft->members, raft->id);
 	size_t voters = 0;
 
-	for (size_t i = 0; i < consensus->members.count; i++)
-		voters += consensus->members.all[i].role == ARY_MEMBER_VOTER;
+	for (size_t i = 0; i < raft->members.count; i++)
+		voters += raft->members.all[i].role == ARY_MEMBER_VOTER;
 	return voters == 1 && self != NULL && self->role == ARY_MEMBER_VOTER;
 }
 
 /* ---- One step ---- */
 
 /* Sends the messages of UPDATE, which RECEIVED led to; NULL: something else did. */
-static void send_all(struct ary_consensus *consensus, const struct raft_update *update,
+static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		     const struct ary_raft_message *received)
 {
 	for (unsigned i = 0; i < update->messages.n; i++) {
 		struct ary_raft_message message;
 
-		ary_raft_take_message(&update->messages.batch[i], &message);
+		ary_raft_message_from_lib(&update->messages.batch[i], &message);
 		/* libraft does not set the end of the log in its reply to an earlier leader. */
-		if (message.kind == ARY_RAFT_APPEND_RESULT && received != NULL &&
+		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL &&
 		    received->term < message.term)
-			message.seq = consensus->last;
+			message.seq = raft->last;
 		/* After a restart libraft knows less, but a change of members needs to know that
 		 * the one before is committed. What this machine does not have in its index yet,
 		 * nobody may have there, or a client reads a new value and then the old one. */
-		message.committed = ary_max_u64(message.committed, consensus->committed);
-		if (consensus->has_group)
-			message.committed = consensus->told;
-		consensus->owner->send(consensus->owner->context, &message);
+		message.committed = ary_max_u64(message.committed, raft->committed);
+		if (raft->has_group)
+			message.committed = raft->applied;
+		raft->driver->send(raft->driver->context, &message);
 	}
 }
 
-static bool is_leader(const struct ary_consensus *consensus)
+static bool is_leader(const struct ary_raft *raft)
 {
 	/* libraft does not change its argument. */
-	return raft_state((struct raft *)&consensus->raft) == RAFT_LEADER;
+	return raft_state((struct raft *)&raft->lib) == RAFT_LEADER;
 }
 
 /* Another member leads, and does not have the records from SEQ on. */
-static enum ary_status cut_records(struct ary_consensus *consensus, uint64_t seq,
-				   struct ary_error *err)
+static enum ary_status truncate_log(struct ary_raft *raft, uint64_t seq, struct ary_error *err)
 {
-	const struct ary_consensus_owner *owner = consensus->owner;
+	const struct ary_raft_driver *driver = raft->driver;
 
-	if (consensus->change_seq >= seq) {
-		consensus->members = consensus->committed_members;
-		consensus->change_seq = 0;
+	if (raft->change_seq >= seq) {
+		raft->members = raft->committed_members;
+		raft->change_seq = 0;
 	}
-	return owner->cut(owner->context, seq, err);
+	return driver->truncate(driver->context, seq, err);
 }
 
 /* Stores the entries of UPDATE. *SYNC_OUT: they are still to be synced. */
-static enum ary_status store_entries(struct ary_consensus *consensus, const struct step *step,
+static enum ary_status store_entries(struct ary_raft *raft, const struct step *step,
 				     const struct raft_update *update, bool *sync_out,
 				     struct ary_error *err)
 {
-	const struct ary_consensus_owner *owner = consensus->owner;
+	const struct ary_raft_driver *driver = raft->driver;
 	uint64_t first = update->entries.index;
 	uint64_t last = first + update->entries.n - 1;
 	enum ary_status status = ARY_OK;
 
 	*sync_out = !step->is_group;
-	if (step->received != NULL && step->received->kind == ARY_RAFT_APPEND) {
-		if (first <= consensus->last)
-			status = cut_records(consensus, first, err);
+	if (step->received != NULL && step->received->kind == ARY_RAFT_APPEND_ENTRIES) {
+		if (first <= raft->last)
+			status = truncate_log(raft, first, err);
 		if (status == ARY_OK)
-			status = owner->take(owner->context, step->received, first, err);
+			status = driver->append(driver->context, step->received, first, err);
 		if (step->received->members != NULL)
-			note_change(consensus, first, step->received->members);
+			note_change(raft, first, step->received->members);
 	} else if (step->change != NULL) {
-		status = owner->put_members(owner->context, step->change, first, err);
-		note_change(consensus, first, step->change);
+		status = driver->put_members(driver->context, step->change, first, err);
+		note_change(raft, first, step->change);
 	} else if (!step->is_group) {
 		/* The leader begins its term with a record of its own. */
-		consensus->begun_term = raft_current_term(&consensus->raft);
-		consensus->begun_seq = first;
-		status = owner->begin_term(owner->context, consensus->begun_term, first, err);
+		raft->leader_term = raft_current_term(&raft->lib);
+		raft->barrier_seq = first;
+		status = driver->begin_term(driver->context, raft->leader_term, first, err);
 	}
-	consensus->last = last;
+	raft->last = last;
 	raft_free(update->entries.batch[0].batch);
 	return status;
 }
 
 /* Gives libraft the event of STEP, and does what it asks for. *SYNCED_OUT: records were made
  * durable, and it must be told. */
-static enum ary_status do_step(struct ary_consensus *consensus, struct step *step, bool *synced_out,
+static enum ary_status do_step(struct ary_raft *raft, struct step *step, bool *synced_out,
 			       struct ary_error *err)
 {
-	const struct ary_consensus_owner *owner = consensus->owner;
+	const struct ary_raft_driver *driver = raft->driver;
 	struct raft_update update = {.flags = 0};
 	enum ary_status status = ARY_OK;
 
-	step->event.time = consensus->now_ms;
-	int code = raft_step(&consensus->raft, &step->event, &update);
+	step->event.time = raft->now_ms;
+	int code = raft_step(&raft->lib, &step->event, &update);
 	if (code != 0)
 		return ary_fail(err, code == RAFT_NOMEM ? ARY_NO_MEMORY : ARY_CORRUPT,
 				"libraft cannot go on: %s", raft_strerror(code));
 	/* No message of a term leaves before the term and the vote in it are stored. */
 	if ((update.flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) != 0)
-		status = owner->store_vote(owner->context, raft_current_term(&consensus->raft),
-					   raft_voted_for(&consensus->raft), err);
+		status = driver->store_vote(driver->context, raft_current_term(&raft->lib),
+					    raft_voted_for(&raft->lib), err);
 	if (status == ARY_OK && (update.flags & (RAFT_UPDATE_ENTRIES)) != 0)
-		status = store_entries(consensus, step, &update, synced_out, err);
+		status = store_entries(raft, step, &update, synced_out, err);
 	/* A leader sends records before it syncs them, so that all machines sync at the same time.
 	 * A follower confirms them only after its own sync. */
 	if (status == ARY_OK && (update.flags & (RAFT_UPDATE_MESSAGES)) != 0)
-		send_all(consensus, &update, step->received);
-	return status == ARY_OK && *synced_out ? owner->sync(owner->context, err) : status;
+		send_all(raft, &update, step->received);
+	return status == ARY_OK && *synced_out ? driver->sync(driver->context, err) : status;
 }
 
 /* The members that count now are committed. libraft wants to be told. */
-static enum ary_status settle_members(struct ary_consensus *consensus, struct ary_error *err)
+static enum ary_status commit_members(struct ary_raft *raft, struct ary_error *err)
 {
 	struct step step = {.event = {.type = RAFT_CONFIGURATION}};
 
-	step.event.configuration.index = consensus->change_seq;
-	if (!ary_raft_fill_members(&consensus->members, &step.event.configuration.conf))
+	step.event.configuration.index = raft->change_seq;
+	if (!ary_raft_fill_members(&raft->members, &step.event.configuration.conf))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
-	consensus->committed_members = consensus->members;
-	consensus->change_seq = 0;
+	raft->committed_members = raft->members;
+	raft->change_seq = 0;
 	bool is_synced = false;
-	return do_step(consensus, &step, &is_synced, err);
+	return do_step(raft, &step, &is_synced, err);
 }
 
 /* Tells the owner what is committed, unless it waits for a group of its own. */
-static enum ary_status tell_committed(struct ary_consensus *consensus, struct ary_error *err)
+static enum ary_status apply_committed(struct ary_raft *raft, struct ary_error *err)
 {
-	const struct ary_consensus_owner *owner = consensus->owner;
-	uint64_t seq = ary_min_u64(raft_commit_index(&consensus->raft), consensus->last);
+	const struct ary_raft_driver *driver = raft->driver;
+	uint64_t seq = ary_min_u64(raft_commit_index(&raft->lib), raft->last);
 
-	consensus->committed = ary_max_u64(consensus->committed, seq);
-	if (consensus->change_seq != 0 && consensus->committed >= consensus->change_seq) {
-		enum ary_status status = settle_members(consensus, err);
+	raft->committed = ary_max_u64(raft->committed, seq);
+	if (raft->change_seq != 0 && raft->committed >= raft->change_seq) {
+		enum ary_status status = commit_members(raft, err);
 		if (status != ARY_OK)
 			return status;
 	}
-	if (consensus->has_group || consensus->committed <= consensus->told)
+	if (raft->has_group || raft->committed <= raft->applied)
 		return ARY_OK;
-	consensus->told = consensus->committed;
-	return owner->commit(owner->context, consensus->committed, err);
+	raft->applied = raft->committed;
+	return driver->apply(driver->context, raft->committed, err);
 }
 
 /* Gives libraft the event of FIRST, and then those that follow from it. */
-static enum ary_status take_step(struct ary_consensus *consensus, const struct step *first,
+static enum ary_status run_steps(struct ary_raft *raft, const struct step *first,
 				 struct ary_error *err)
 {
 	struct raft_entry barrier = {.type = RAFT_BARRIER, .batch = &ary_raft_batch};
@@ -220,27 +218,26 @@ static enum ary_status take_step(struct ary_consensus *consensus, const struct s
 	while (status == ARY_OK && goes_on) {
 		bool is_synced = false;
 
-		status = do_step(consensus, &step, &is_synced, err);
+		status = do_step(raft, &step, &is_synced, err);
 		/* libraft does not ask a leader that is the only voter to begin its term with a
 		 * record. */
-		barrier.term = raft_current_term(&consensus->raft);
-		goes_on = is_synced ||
-			  (is_leader(consensus) && consensus->begun_term != barrier.term);
+		barrier.term = raft_current_term(&raft->lib);
+		goes_on = is_synced || (is_leader(raft) && raft->leader_term != barrier.term);
 		step = (struct step){.event = {.type = RAFT_PERSISTED_ENTRIES}};
-		step.event.persisted_entries.index = consensus->last;
+		step.event.persisted_entries.index = raft->last;
 		if (is_synced)
 			continue;
 		step.event.type = RAFT_SUBMIT;
 		step.event.submit.entries = &barrier;
 		step.event.submit.n = 1;
 	}
-	return status == ARY_OK ? tell_committed(consensus, err) : status;
+	return status == ARY_OK ? apply_committed(raft, err) : status;
 }
 
 /* ---- Start and stop ---- */
 
 /* Fills the event that starts libraft with the records of LOG after its base. */
-static enum ary_status fill_start(const struct ary_ordered_log *log,
+static enum ary_status fill_start(const struct ary_replicated_log *log,
 				  struct raft_snapshot_metadata *metadata, struct raft_event *event,
 				  struct ary_error *err)
 {
@@ -252,7 +249,7 @@ static enum ary_status fill_start(const struct ary_ordered_log *log,
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to start");
 	}
 	metadata->index = log->base;
-	metadata->term = ary_order_term_of(log->terms, log->term_count, log->base);
+	metadata->term = ary_replicator_term_of(log->terms, log->term_count, log->base);
 	metadata->configuration_index = log->base;
 	size_t run = 0;
 	for (size_t i = 0; i < count; i++) {
@@ -275,20 +272,20 @@ static enum ary_status fill_start(const struct ary_ordered_log *log,
 	return ARY_OK;
 }
 
-static enum ary_status start(struct ary_consensus *consensus, uint64_t term, uint64_t vote,
-			     const struct ary_ordered_log *log, struct ary_error *err)
+static enum ary_status start(struct ary_raft *raft, uint64_t term, uint64_t vote,
+			     const struct ary_replicated_log *log, struct ary_error *err)
 {
-	const struct ary_consensus_owner *owner = consensus->owner;
+	const struct ary_raft_driver *driver = raft->driver;
 	struct raft_snapshot_metadata metadata = {.index = 0};
 	struct step step = {.event = {.type = RAFT_START}};
 	enum ary_status status = ARY_OK;
 
 	/* The only voter leads at once. If it began again in a term in which it led before, records
 	 * that a power failure took from it could get other contents than a follower has. */
-	if (is_only_voter(consensus)) {
+	if (is_only_voter(raft)) {
 		term++;
-		vote = consensus->id;
-		status = owner->store_vote(owner->context, term, vote, err);
+		vote = raft->id;
+		status = driver->store_vote(driver->context, term, vote, err);
 	}
 	if (status == ARY_OK)
 		status = fill_start(log, &metadata, &step.event, err);
@@ -296,19 +293,19 @@ static enum ary_status start(struct ary_consensus *consensus, uint64_t term, uin
 		return status;
 	step.event.start.term = term;
 	step.event.start.voted_for = vote;
-	status = take_step(consensus, &step, err);
+	status = run_steps(raft, &step, err);
 	if (log->next_seq > 0)
 		raft_free(step.event.start.entries[log->next_seq - log->base - 1].buf.base);
 	free(step.event.start.entries);
 	return status;
 }
 
-enum ary_status ary_consensus_start(const struct ary_consensus_options *options, uint64_t term,
-				    uint64_t vote, const struct ary_ordered_log *log,
-				    const struct ary_consensus_owner *owner,
-				    struct ary_consensus **out, struct ary_error *err)
+enum ary_status ary_raft_start(const struct ary_raft_options *options, uint64_t term, uint64_t vote,
+			       const struct ary_replicated_log *log,
+			       const struct ary_raft_driver *driver, struct ary_raft **out,
+			       struct ary_error *err)
 {
-	struct ary_consensus *consensus = ARY_NEW(struct ary_consensus);
+	struct ary_raft *raft = ARY_NEW(struct ary_raft);
 	const struct ary_members *members = log->next_seq > 0 ? log->next : log->members;
 	const struct ary_member *self = ary_members_find(members, options->id);
 
@@ -316,82 +313,82 @@ enum ary_status ary_consensus_start(const struct ary_consensus_options *options,
 	ARY_CHECK(log->term_count > 0 && log->terms[0].first <= log->base);
 	ARY_CHECK(log->next_seq == 0 || log->next_seq > log->committed);
 	*out = NULL;
-	ary_raft_prepare_memory();
-	consensus->owner_copy = *owner;
-	consensus->owner = &consensus->owner_copy;
-	consensus->committed_members = *log->members;
-	consensus->members = *members;
-	consensus->change_seq = log->next_seq;
-	consensus->id = options->id;
-	consensus->now_ms = options->now_ms;
-	consensus->last = log->last;
-	consensus->committed = log->committed;
-	consensus->told = log->committed;
-	if (raft_init(&consensus->raft, NULL, NULL, options->id,
-		      self != NULL ? self->address : "") != 0) {
-		free(consensus);
+	ary_raft_memory_init();
+	raft->driver_copy = *driver;
+	raft->driver = &raft->driver_copy;
+	raft->committed_members = *log->members;
+	raft->members = *members;
+	raft->change_seq = log->next_seq;
+	raft->id = options->id;
+	raft->now_ms = options->now_ms;
+	raft->last = log->last;
+	raft->committed = log->committed;
+	raft->applied = log->committed;
+	if (raft_init(&raft->lib, NULL, NULL, options->id, self != NULL ? self->address : "") !=
+	    0) {
+		free(raft);
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to start");
 	}
-	consensus->raft.tracer = NULL;
-	raft_seed(&consensus->raft, options->seed);
-	raft_set_pre_vote(&consensus->raft, true);
-	raft_set_max_inflight_entries(&consensus->raft, FLIGHT_RECORDS_MAX);
-	raft_set_election_timeout(&consensus->raft, (unsigned)options->election_ms);
-	raft_set_heartbeat_timeout(&consensus->raft, (unsigned)options->heartbeat_ms);
-	enum ary_status status = start(consensus, term, vote, log, err);
+	raft->lib.tracer = NULL;
+	raft_seed(&raft->lib, options->seed);
+	raft_set_pre_vote(&raft->lib, true);
+	raft_set_max_inflight_entries(&raft->lib, INFLIGHT_ENTRIES_MAX);
+	raft_set_election_timeout(&raft->lib, (unsigned)options->election_ms);
+	raft_set_heartbeat_timeout(&raft->lib, (unsigned)options->heartbeat_ms);
+	enum ary_status status = start(raft, term, vote, log, err);
 	if (status == ARY_OK)
-		*out = consensus;
+		*out = raft;
 	else
-		ary_consensus_stop(consensus);
+		ary_raft_stop(raft);
 	return status;
 }
 
-void ary_consensus_stop(struct ary_consensus *consensus)
+void ary_raft_stop(struct ary_raft *raft)
 {
-	if (consensus == NULL)
+	if (raft == NULL)
 		return;
-	raft_close(&consensus->raft, NULL);
-	free(consensus);
+	raft_close(&raft->lib, NULL);
+	free(raft);
 }
 
 /* ---- Events ---- */
 
-uint64_t ary_consensus_due_ms(const struct ary_consensus *consensus)
+uint64_t ary_raft_due_ms(const struct ary_raft *raft)
 {
-	return ary_raft_due_ms(&consensus->raft, &consensus->watch);
+	return ary_leader_timeout_due_ms(&raft->lib, &raft->timeout);
 }
 
-enum ary_status ary_consensus_tick(struct ary_consensus *consensus, uint64_t now_ms,
-				   struct ary_error *err)
+enum ary_status ary_raft_tick(struct ary_raft *raft, uint64_t now_ms, struct ary_error *err)
 {
 	struct step step = {.event = {.type = RAFT_TIMEOUT}};
 
-	consensus->now_ms = ary_max_u64(consensus->now_ms, now_ms);
-	ary_raft_forget_leader(&consensus->raft, &consensus->watch, consensus->now_ms);
-	if (consensus->now_ms < ary_consensus_due_ms(consensus))
-		return tell_committed(consensus, err);
-	return take_step(consensus, &step, err);
+	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
+	ary_leader_timeout_check(&raft->lib, &raft->timeout, raft->now_ms);
+	if (raft->now_ms < ary_raft_due_ms(raft))
+		return apply_committed(raft, err);
+	return run_steps(raft, &step, err);
 }
 
-static enum ary_status receive(struct ary_consensus *consensus,
-			       const struct ary_raft_message *message, struct ary_error *err)
+static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_message *message,
+			       struct ary_error *err)
 {
-	const struct ary_member *sender = ary_members_find(&consensus->members, message->peer);
+	const struct ary_member *sender = ary_members_find(&raft->members, message->peer_id);
 	struct raft_message given = {.type = (enum raft_message_type)message->kind,
-				     .server_id = message->peer};
+				     .server_id = message->peer_id};
 	struct step step = {.event = {.type = RAFT_RECEIVE}, .received = message};
 
-	if (message->peer == consensus->id || message->kind == ARY_RAFT_TOO_FAR)
+	if (message->peer_id == raft->id || message->kind == ARY_RAFT_INSTALL_SNAPSHOT)
 		return ARY_OK;
 	/* libraft looks at what only a candidate has, whatever the state is. So late answers could
 	 * raise the term of a follower, and end the lead of a healthy leader. */
-	if (message->kind == ARY_RAFT_VOTE_RESULT && raft_state(&consensus->raft) != RAFT_CANDIDATE)
+	if (message->kind == ARY_RAFT_REQUEST_VOTE_RESULT &&
+	    raft_state(&raft->lib) != RAFT_CANDIDATE)
 		return ARY_OK;
 	/* A member that has come since may lead. This one learns of it from its records. */
 	given.server_address = sender != NULL ? sender->address : "?";
-	if (message->kind != ARY_RAFT_APPEND)
-		ary_raft_give_message(message, &given);
-	else if (!ary_raft_give_entries(message, &ary_raft_batch, &given.append_entries))
+	if (message->kind != ARY_RAFT_APPEND_ENTRIES)
+		ary_raft_message_to_lib(message, &given);
+	else if (!ary_raft_entries_to_lib(message, &ary_raft_batch, &given.append_entries))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a message");
 	struct raft_entry *change = message->members != NULL ? given.append_entries.entries : NULL;
 	if (change != NULL && !ary_raft_fill_change(message->members, change)) {
@@ -399,193 +396,189 @@ static enum ary_status receive(struct ary_consensus *consensus,
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	}
 	step.event.receive.message = &given;
-	enum ary_status status = take_step(consensus, &step, err);
-	if (message->kind == ARY_RAFT_APPEND &&
-	    message->term == raft_current_term(&consensus->raft))
-		consensus->watch.heard_ms = consensus->now_ms;
+	enum ary_status status = run_steps(raft, &step, err);
+	if (message->kind == ARY_RAFT_APPEND_ENTRIES &&
+	    message->term == raft_current_term(&raft->lib))
+		raft->timeout.heard_ms = raft->now_ms;
 	if (change != NULL)
 		raft_free(change->buf.base);
-	if (message->kind == ARY_RAFT_APPEND)
+	if (message->kind == ARY_RAFT_APPEND_ENTRIES)
 		free(given.append_entries.entries);
 	return status;
 }
 
-enum ary_status ary_consensus_receive(struct ary_consensus *consensus, uint64_t now_ms,
-				      const struct ary_raft_message *message, struct ary_error *err)
+enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t now_ms,
+				 const struct ary_raft_message *message, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
-	consensus->now_ms = ary_max_u64(consensus->now_ms, now_ms);
+	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
 	/* The leader has committed the change before. This member must know that first, because it
 	 * goes back to the last committed members if the new change is cut off. */
 	if (message->members != NULL) {
 		struct ary_raft_message empty = *message;
 		empty.members = NULL;
 		empty.count = 0;
-		status = receive(consensus, &empty, err);
+		status = receive(raft, &empty, err);
 	}
-	return status == ARY_OK ? receive(consensus, message, err) : status;
+	return status == ARY_OK ? receive(raft, message, err) : status;
 }
 
 /* ---- Groups ---- */
 
-bool ary_consensus_may_write(const struct ary_consensus *consensus)
+bool ary_raft_may_write(const struct ary_raft *raft)
 {
-	return is_leader(consensus) && !consensus->has_group &&
-	       consensus->begun_term == raft_current_term(&consensus->raft) &&
-	       consensus->told == consensus->last && consensus->told >= consensus->begun_seq &&
-	       raft_transferee(&consensus->raft) == 0;
+	return is_leader(raft) && !raft->has_group &&
+	       raft->leader_term == raft_current_term(&raft->lib) && raft->applied == raft->last &&
+	       raft->applied >= raft->barrier_seq && raft_transferee(&raft->lib) == 0;
 }
 
-enum ary_status ary_consensus_open_group(struct ary_consensus *consensus, uint64_t now_ms,
-					 uint64_t last, struct ary_error *err)
+enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms, uint64_t last,
+				    struct ary_error *err)
 {
-	size_t count = (size_t)(last - consensus->last);
+	size_t count = (size_t)(last - raft->last);
 	struct step step = {.event = {.type = RAFT_SUBMIT}, .is_group = true};
 
-	ARY_CHECK(last > consensus->last);
-	if (!ary_consensus_may_write(consensus))
+	ARY_CHECK(last > raft->last);
+	if (!ary_raft_may_write(raft))
 		return ary_fail(err, ARY_CANCELLED, "this machine does not lead any more");
-	consensus->now_ms = ary_max_u64(consensus->now_ms, now_ms);
+	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
 	struct raft_entry *entries = ary_try_alloc_zeroed(count * sizeof(*entries));
 	if (entries == NULL)
 		return ary_fail(err, ARY_CANCELLED, "no memory to send a group");
-	consensus->has_group = true;
-	consensus->group_term = raft_current_term(&consensus->raft);
+	raft->has_group = true;
+	raft->group_term = raft_current_term(&raft->lib);
 	for (size_t i = 0; i < count; i++)
-		entries[i] = (struct raft_entry){.term = consensus->group_term,
+		entries[i] = (struct raft_entry){.term = raft->group_term,
 						 .type = RAFT_COMMAND,
 						 .batch = &ary_raft_batch};
 	step.event.submit.entries = entries;
 	step.event.submit.n = (unsigned)count;
-	enum ary_status status = take_step(consensus, &step, err);
+	enum ary_status status = run_steps(raft, &step, err);
 	free(entries);
 	return status;
 }
 
-enum ary_status ary_consensus_group_synced(struct ary_consensus *consensus, uint64_t now_ms,
-					   struct ary_error *err)
+enum ary_status ary_raft_group_synced(struct ary_raft *raft, uint64_t now_ms, struct ary_error *err)
 {
-	consensus->now_ms = ary_max_u64(consensus->now_ms, now_ms);
+	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
 	struct step step = {.event = {.type = RAFT_PERSISTED_ENTRIES}};
 
-	step.event.persisted_entries.index = consensus->last;
-	return take_step(consensus, &step, err);
+	step.event.persisted_entries.index = raft->last;
+	return run_steps(raft, &step, err);
 }
 
-enum ary_group_state ary_consensus_group(const struct ary_consensus *consensus)
+enum ary_group_state ary_raft_group_state(const struct ary_raft *raft)
 {
-	ARY_CHECK(consensus->has_group);
-	if (consensus->committed >= consensus->last)
+	ARY_CHECK(raft->has_group);
+	if (raft->committed >= raft->last)
 		return ARY_GROUP_COMMITTED;
-	return is_leader(consensus) && raft_current_term(&consensus->raft) == consensus->group_term
+	return is_leader(raft) && raft_current_term(&raft->lib) == raft->group_term
 		       ? ARY_GROUP_OPEN
 		       : ARY_GROUP_LOST;
 }
 
-void ary_consensus_close_group(struct ary_consensus *consensus)
+void ary_raft_close_group(struct ary_raft *raft)
 {
 	/* The owner puts a group that is committed into its index by itself. */
-	if (ary_consensus_group(consensus) == ARY_GROUP_COMMITTED)
-		consensus->told = consensus->committed;
-	consensus->has_group = false;
+	if (ary_raft_group_state(raft) == ARY_GROUP_COMMITTED)
+		raft->applied = raft->committed;
+	raft->has_group = false;
 }
 
 /* ---- Changes of members ---- */
 
-const struct ary_members *ary_consensus_members(const struct ary_consensus *consensus)
+const struct ary_members *ary_raft_members(const struct ary_raft *raft)
 {
-	return &consensus->members;
+	return &raft->members;
 }
 
-enum ary_status ary_consensus_change(struct ary_consensus *consensus, uint64_t now_ms,
-				     const struct ary_members *members, struct ary_error *err)
+enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
+					const struct ary_members *members, struct ary_error *err)
 {
-	struct raft_entry entry = {.term = raft_current_term(&consensus->raft),
-				   .batch = &ary_raft_batch};
+	struct raft_entry entry = {.term = raft_current_term(&raft->lib), .batch = &ary_raft_batch};
 	struct step step = {.event = {.type = RAFT_SUBMIT}, .change = members};
 
 	/* A leader that changed the members before its term's first record is committed could lose
 	 * a write that an earlier leader has acknowledged. */
-	ARY_CHECK(ary_consensus_may_write(consensus) && consensus->change_seq == 0);
-	consensus->now_ms = ary_max_u64(consensus->now_ms, now_ms);
+	ARY_CHECK(ary_raft_may_write(raft) && raft->change_seq == 0);
+	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
 	if (!ary_raft_fill_change(members, &entry))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	step.event.submit.entries = &entry;
 	step.event.submit.n = 1;
-	enum ary_status status = take_step(consensus, &step, err);
+	enum ary_status status = run_steps(raft, &step, err);
 	raft_free(entry.buf.base);
 	return status;
 }
 
 /* ---- Who leads ---- */
 
-enum ary_status ary_consensus_hand_over(struct ary_consensus *consensus, uint64_t now_ms,
-					uint64_t to, struct ary_error *err)
+enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now_ms, uint64_t to,
+					     struct ary_error *err)
 {
 	struct step step = {.event = {.type = RAFT_TRANSFER}};
-	const struct ary_member *member = ary_members_find(&consensus->members, to);
+	const struct ary_member *member = ary_members_find(&raft->members, to);
 
-	consensus->now_ms = ary_max_u64(consensus->now_ms, now_ms);
-	if (!is_leader(consensus) || consensus->has_group || to == consensus->id ||
-	    member == NULL || member->role != ARY_MEMBER_VOTER ||
-	    raft_transferee(&consensus->raft) != 0)
+	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
+	if (!is_leader(raft) || raft->has_group || to == raft->id || member == NULL ||
+	    member->role != ARY_MEMBER_VOTER || raft_transferee(&raft->lib) != 0)
 		return ARY_OK;
 	/* A member that lacks records refuses, and this one would write nothing in the meantime. */
-	if (ary_consensus_progress(consensus, to) < consensus->last)
+	if (ary_raft_match_seq(raft, to) < raft->last)
 		return ARY_OK;
 	step.event.transfer.server_id = to;
-	return take_step(consensus, &step, err);
+	return run_steps(raft, &step, err);
 }
 
-void ary_consensus_defer(struct ary_consensus *consensus, bool defers)
+void ary_raft_defer_election(struct ary_raft *raft, bool defers)
 {
-	consensus->watch.defers = defers;
+	raft->timeout.defers = defers;
 }
 
-enum ary_status ary_consensus_forget(struct ary_consensus *consensus, uint64_t now_ms, uint64_t seq,
-				     struct ary_error *err)
+enum ary_status ary_raft_trim(struct ary_raft *raft, uint64_t now_ms, uint64_t seq,
+			      struct ary_error *err)
 {
 	struct step step = {.event = {.type = RAFT_SNAPSHOT}};
 	struct raft_snapshot_metadata *metadata = &step.event.snapshot.metadata;
-	uint64_t committed = raft_commit_index(&consensus->raft);
+	uint64_t committed = raft_commit_index(&raft->lib);
 
-	consensus->now_ms = ary_max_u64(consensus->now_ms, now_ms);
-	if (!is_leader(consensus) || seq > committed)
+	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
+	if (!is_leader(raft) || seq > committed)
 		return ARY_OK;
-	if (!ary_raft_fill_members(&consensus->committed_members, &metadata->configuration))
+	if (!ary_raft_fill_members(&raft->committed_members, &metadata->configuration))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	metadata->index = committed;
-	metadata->term = consensus->begun_term;
-	metadata->configuration_index = raft_commit_index(&consensus->raft);
+	metadata->term = raft->leader_term;
+	metadata->configuration_index = raft_commit_index(&raft->lib);
 	step.event.snapshot.trailing = (unsigned)ary_min_u64(committed - seq, UINT32_MAX);
-	return take_step(consensus, &step, err);
+	return run_steps(raft, &step, err);
 }
 
-void ary_consensus_view(const struct ary_consensus *consensus, struct ary_consensus_view *out)
+void ary_raft_view(const struct ary_raft *raft, struct ary_raft_view *out)
 {
 	raft_id leader = 0;
 	const char *address;
 
-	raft_leader((struct raft *)&consensus->raft, &leader, &address);
-	*out = (struct ary_consensus_view){
-		.term = raft_current_term(&consensus->raft),
+	raft_leader((struct raft *)&raft->lib, &leader, &address);
+	*out = (struct ary_raft_view){
+		.term = raft_current_term(&raft->lib),
 		.leader = leader,
-		.committed = consensus->committed,
-		.last = consensus->last,
-		.is_settled = is_leader(consensus) &&
-			      consensus->begun_term == raft_current_term(&consensus->raft) &&
-			      consensus->committed >= consensus->begun_seq,
+		.committed = raft->committed,
+		.last = raft->last,
+		.is_ready_leader = is_leader(raft) &&
+				   raft->leader_term == raft_current_term(&raft->lib) &&
+				   raft->committed >= raft->barrier_seq,
 	};
 }
 
-uint64_t ary_consensus_progress(const struct ary_consensus *consensus, uint64_t id)
+uint64_t ary_raft_match_seq(const struct ary_raft *raft, uint64_t id)
 {
 	raft_index index = 0;
 
-	if (id == consensus->id)
-		return consensus->last;
-	if (!is_leader(consensus) || raft_match_index(&consensus->raft, id, &index) != 0)
+	if (id == raft->id)
+		return raft->last;
+	if (!is_leader(raft) || raft_match_index(&raft->lib, id, &index) != 0)
 		return 0;
 	return index;
 }

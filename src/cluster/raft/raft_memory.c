@@ -12,20 +12,20 @@
 
 char ary_raft_batch;
 
-static void *get(void *data, size_t size)
+static void *heap_malloc(void *data, size_t size)
 {
 	(void)data;
 	return ary_alloc(size);
 }
 
-static void *get_many(void *data, size_t count, size_t size)
+static void *heap_calloc(void *data, size_t count, size_t size)
 {
 	(void)data;
 	ARY_CHECK(size == 0 || count <= SIZE_MAX / size);
 	return ary_alloc(count * size);
 }
 
-static void *resize(void *data, void *block, size_t size)
+static void *heap_realloc(void *data, void *block, size_t size)
 {
 	void *resized = ary_try_realloc(block, size);
 
@@ -34,20 +34,20 @@ static void *resize(void *data, void *block, size_t size)
 	return resized;
 }
 
-static void give_back(void *data, void *block)
+static void heap_free(void *data, void *block)
 {
 	(void)data;
 	if (block != &ary_raft_batch)
 		free(block);
 }
 
-void ary_raft_prepare_memory(void)
+void ary_raft_memory_init(void)
 {
 	/* The core of libraft aligns nothing. */
-	static struct raft_heap heap = {.malloc = get,
-					.calloc = get_many,
-					.realloc = resize,
-					.free = give_back};
+	static struct raft_heap heap = {.malloc = heap_malloc,
+					.calloc = heap_calloc,
+					.realloc = heap_realloc,
+					.free = heap_free};
 
 	raft_heap_set(&heap);
 }

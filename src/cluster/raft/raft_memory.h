@@ -17,7 +17,7 @@
 extern char ary_raft_batch;
 
 /* Call this before libraft is used. */
-void ary_raft_prepare_memory(void);
+void ary_raft_memory_init(void);
 
 #endif
 

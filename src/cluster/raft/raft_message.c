@@ -11,7 +11,7 @@ static int role_of(enum ary_member_role role)
 	case ARY_MEMBER_VOTER:
 		return RAFT_VOTER;
 	case ARY_MEMBER_STANDBY:
-	case ARY_MEMBER_COPY:
+	case ARY_MEMBER_LEARNER:
 		return RAFT_STANDBY;
 	case ARY_MEMBER_SPARE:
 		break;
@@ -46,10 +46,10 @@ bool ary_raft_fill_change(const struct ary_members *members, struct raft_entry *
 	return code == 0;
 }
 
-void ary_raft_take_message(const struct raft_message *from, struct ary_raft_message *out)
+void ary_raft_message_from_lib(const struct raft_message *from, struct ary_raft_message *out)
 {
 	*out = (struct ary_raft_message){.kind = (enum ary_raft_message_kind)from->type,
-					 .peer = from->server_id};
+					 .peer_id = from->server_id};
 	switch (from->type) {
 	case RAFT_APPEND_ENTRIES:
 		out->version = from->append_entries.version;
@@ -72,14 +72,14 @@ void ary_raft_take_message(const struct raft_message *from, struct ary_raft_mess
 		out->term = from->request_vote.term;
 		out->seq = from->request_vote.last_log_index;
 		out->seq_term = from->request_vote.last_log_term;
-		out->is_planned = from->request_vote.disrupt_leader;
-		out->is_trial = from->request_vote.pre_vote;
+		out->is_transfer = from->request_vote.disrupt_leader;
+		out->is_pre_vote = from->request_vote.pre_vote;
 		break;
 	case RAFT_REQUEST_VOTE_RESULT:
 		out->version = from->request_vote_result.version;
 		out->term = from->request_vote_result.term;
 		out->is_granted = from->request_vote_result.vote_granted;
-		out->is_trial = from->request_vote_result.pre_vote;
+		out->is_pre_vote = from->request_vote_result.pre_vote;
 		out->features = from->request_vote_result.features;
 		out->capacity = from->request_vote_result.capacity;
 		break;
@@ -98,8 +98,8 @@ void ary_raft_take_message(const struct raft_message *from, struct ary_raft_mess
 	}
 }
 
-bool ary_raft_give_entries(const struct ary_raft_message *message, void *batch,
-			   struct raft_append_entries *out)
+bool ary_raft_entries_to_lib(const struct ary_raft_message *message, void *batch,
+			     struct raft_append_entries *out)
 {
 	*out = (struct raft_append_entries){
 		.version = (unsigned char)message->version,
@@ -119,10 +119,10 @@ bool ary_raft_give_entries(const struct ary_raft_message *message, void *batch,
 	return out->entries != NULL;
 }
 
-void ary_raft_give_message(const struct ary_raft_message *message, struct raft_message *out)
+void ary_raft_message_to_lib(const struct ary_raft_message *message, struct raft_message *out)
 {
 	switch (message->kind) {
-	case ARY_RAFT_APPEND_RESULT:
+	case ARY_RAFT_APPEND_ENTRIES_RESULT:
 		out->append_entries_result = (struct raft_append_entries_result){
 			.version = (unsigned char)message->version,
 			.term = message->term,
@@ -132,28 +132,28 @@ void ary_raft_give_message(const struct ary_raft_message *message, struct raft_m
 			.capacity = (unsigned short)message->capacity,
 		};
 		break;
-	case ARY_RAFT_VOTE:
+	case ARY_RAFT_REQUEST_VOTE:
 		out->request_vote = (struct raft_request_vote){
 			.version = (unsigned char)message->version,
 			.term = message->term,
-			.candidate_id = message->peer,
+			.candidate_id = message->peer_id,
 			.last_log_index = message->seq,
 			.last_log_term = message->seq_term,
-			.disrupt_leader = message->is_planned,
-			.pre_vote = message->is_trial,
+			.disrupt_leader = message->is_transfer,
+			.pre_vote = message->is_pre_vote,
 		};
 		break;
-	case ARY_RAFT_VOTE_RESULT:
+	case ARY_RAFT_REQUEST_VOTE_RESULT:
 		out->request_vote_result = (struct raft_request_vote_result){
 			.version = (unsigned char)message->version,
 			.term = message->term,
 			.vote_granted = message->is_granted,
-			.pre_vote = message->is_trial,
+			.pre_vote = message->is_pre_vote,
 			.features = (unsigned short)message->features,
 			.capacity = (unsigned short)message->capacity,
 		};
 		break;
-	case ARY_RAFT_TAKE_OVER:
+	case ARY_RAFT_TIMEOUT_NOW:
 		out->timeout_now = (struct raft_timeout_now){
 			.version = (unsigned char)message->version,
 			.term = message->term,
@@ -161,8 +161,8 @@ void ary_raft_give_message(const struct ary_raft_message *message, struct raft_m
 			.last_log_term = message->seq_term,
 		};
 		break;
-	case ARY_RAFT_APPEND:
-	case ARY_RAFT_TOO_FAR:
+	case ARY_RAFT_APPEND_ENTRIES:
+	case ARY_RAFT_INSTALL_SNAPSHOT:
 	case ARY_RAFT_MESSAGE_KINDS:
 		break;
 	}

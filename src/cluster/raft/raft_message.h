@@ -17,15 +17,15 @@ bool ary_raft_fill_members(const struct ary_members *members, struct raft_config
 bool ary_raft_fill_change(const struct ary_members *members, struct raft_entry *entry);
 
 /* Writes a message that libraft wants to send to OUT. */
-void ary_raft_take_message(const struct raft_message *from, struct ary_raft_message *out);
+void ary_raft_message_from_lib(const struct raft_message *from, struct ary_raft_message *out);
 
 /* Gives libraft MESSAGE, an APPEND. Each entry gets BATCH. The caller frees OUT->entries.
  * False: no memory. */
-bool ary_raft_give_entries(const struct ary_raft_message *message, void *batch,
-			   struct raft_append_entries *out);
+bool ary_raft_entries_to_lib(const struct ary_raft_message *message, void *batch,
+			     struct raft_append_entries *out);
 
 /* Gives libraft MESSAGE, of any other kind. */
-void ary_raft_give_message(const struct ary_raft_message *message, struct raft_message *out);
+void ary_raft_message_to_lib(const struct ary_raft_message *message, struct raft_message *out);
 
 #endif
 

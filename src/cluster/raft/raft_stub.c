@@ -7,23 +7,23 @@
 
 #include "base/check.h"
 
-enum ary_status ary_consensus_start(const struct ary_consensus_options *options, uint64_t term,
-				    uint64_t vote, const struct ary_ordered_log *log,
-				    const struct ary_consensus_owner *owner,
-				    struct ary_consensus **out, struct ary_error *err)
+enum ary_status ary_raft_start(const struct ary_raft_options *options, uint64_t term, uint64_t vote,
+			       const struct ary_replicated_log *log,
+			       const struct ary_raft_driver *driver, struct ary_raft **out,
+			       struct ary_error *err)
 {
 	(void)options;
 	(void)term;
 	(void)vote;
 	(void)log;
-	(void)owner;
+	(void)driver;
 	*out = NULL;
 	return ary_fail(err, ARY_UNSUPPORTED, "this program was built without libraft");
 }
 
-void ary_consensus_stop(struct ary_consensus *consensus)
+void ary_raft_stop(struct ary_raft *raft)
 {
-	ARY_CHECK(consensus == NULL);
+	ARY_CHECK(raft == NULL);
 }
 
 static _Noreturn void refuse(void)
@@ -31,121 +31,119 @@ static _Noreturn void refuse(void)
 	ary_check_failed("a program with libraft", __FILE__, __LINE__);
 }
 
-uint64_t ary_consensus_due_ms(const struct ary_consensus *consensus)
+uint64_t ary_raft_due_ms(const struct ary_raft *raft)
 {
-	(void)consensus;
+	(void)raft;
 	refuse();
 }
 
-enum ary_status ary_consensus_tick(struct ary_consensus *consensus, uint64_t now_ms,
-				   struct ary_error *err)
+enum ary_status ary_raft_tick(struct ary_raft *raft, uint64_t now_ms, struct ary_error *err)
 {
-	(void)consensus;
+	(void)raft;
 	(void)now_ms;
 	(void)err;
 	refuse();
 }
 
-enum ary_status ary_consensus_receive(struct ary_consensus *consensus, uint64_t now_ms,
-				      const struct ary_raft_message *message, struct ary_error *err)
+enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t now_ms,
+				 const struct ary_raft_message *message, struct ary_error *err)
 {
-	(void)consensus;
+	(void)raft;
 	(void)now_ms;
 	(void)message;
 	(void)err;
 	refuse();
 }
 
-bool ary_consensus_may_write(const struct ary_consensus *consensus)
+bool ary_raft_may_write(const struct ary_raft *raft)
 {
-	(void)consensus;
+	(void)raft;
 	refuse();
 }
 
-enum ary_status ary_consensus_open_group(struct ary_consensus *consensus, uint64_t now_ms,
-					 uint64_t last, struct ary_error *err)
+enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms, uint64_t last,
+				    struct ary_error *err)
 {
-	(void)consensus;
+	(void)raft;
 	(void)now_ms;
 	(void)last;
 	(void)err;
 	refuse();
 }
 
-enum ary_status ary_consensus_group_synced(struct ary_consensus *consensus, uint64_t now_ms,
-					   struct ary_error *err)
+enum ary_status ary_raft_group_synced(struct ary_raft *raft, uint64_t now_ms, struct ary_error *err)
 {
-	(void)consensus;
+	(void)raft;
 	(void)now_ms;
 	(void)err;
 	refuse();
 }
 
-enum ary_group_state ary_consensus_group(const struct ary_consensus *consensus)
+enum ary_group_state ary_raft_group_state(const struct ary_raft *raft)
 {
-	(void)consensus;
+	(void)raft;
 	refuse();
 }
 
-void ary_consensus_close_group(struct ary_consensus *consensus)
+void ary_raft_close_group(struct ary_raft *raft)
 {
-	(void)consensus;
+	(void)raft;
 	refuse();
 }
 
-const struct ary_members *ary_consensus_members(const struct ary_consensus *consensus)
+const struct ary_members *ary_raft_members(const struct ary_raft *raft)
 {
-	(void)consensus;
+	(void)raft;
 	refuse();
 }
 
-enum ary_status ary_consensus_change(struct ary_consensus *consensus, uint64_t now_ms,
-				     const struct ary_members *members, struct ary_error *err)
+enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
+					const struct ary_members *members, struct ary_error *err)
 {
-	(void)consensus;
+	(void)raft;
 	(void)now_ms;
 	(void)members;
 	(void)err;
 	refuse();
 }
 
-enum ary_status ary_consensus_hand_over(struct ary_consensus *consensus, uint64_t now_ms,
-					uint64_t to, struct ary_error *err)
+enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now_ms, uint64_t to,
+					     struct ary_error *err)
 {
-	(void)consensus;
+	(void)raft;
 	(void)now_ms;
 	(void)to;
 	(void)err;
 	refuse();
 }
 
-void ary_consensus_defer(struct ary_consensus *consensus, bool defers)
+void ary_raft_defer_election(struct ary_raft *raft, bool defers)
 {
-	(void)consensus;
+	(void)raft;
 	(void)defers;
 	refuse();
 }
 
-enum ary_status ary_consensus_forget(struct ary_consensus *consensus, uint64_t now_ms, uint64_t seq,
-				     struct ary_error *err)
+enum ary_status ary_raft_trim(struct ary_raft *raft, uint64_t now_ms, uint64_t seq,
+			      struct ary_error *err)
 {
-	(void)consensus;
+	(void)raft;
 	(void)now_ms;
 	(void)seq;
 	(void)err;
 	refuse();
 }
 
-void ary_consensus_view(const struct ary_consensus *consensus, struct ary_consensus_view *out)
+void ary_raft_view(const struct ary_raft *raft, struct ary_raft_view *out)
 {
-	(void)consensus;
+	(void)raft;
 	(void)out;
 	refuse();
 }
 
-uint64_t ary_consensus_progress(const struct ary_consensus *consensus, uint64_t id)
+uint64_t ary_raft_match_seq(const struct ary_raft *raft, uint64_t id)
 {
-	(void)consensus;
+	(void)raft;
 	(void)id;
 	refuse();
 }

@@ -19,26 +19,26 @@ static enum ary_status forget_cluster(struct ary_env *env, const char *path, str
 	status = ary_node_read(root, &node, err);
 	node = (struct ary_node){.id = 0};
 	if (status == ARY_OK)
-		status = ary_node_draw_id(env, &node.id, err);
+		status = ary_node_random_id(env, &node.id, err);
 	if (status == ARY_OK)
 		status = ary_node_write(root, &node, err);
 	ary_dir_close(root);
 	return status;
 }
 
-enum ary_status ary_cluster_reset(const struct ary_store_options *options,
-				  struct ary_reset_report *out, struct ary_error *err)
+enum ary_status ary_cluster_force_new(const struct ary_store_options *options,
+				      struct ary_force_new_report *out, struct ary_error *err)
 {
 	struct ary_store_options reading = *options;
-	struct ary_ordered_log log;
+	struct ary_replicated_log log;
 	struct ary_store *store;
 
-	reading.leave_ended = true;
+	reading.no_expiry_writes = true;
 	enum ary_status status = ary_store_open(&reading, &store, err);
 	if (status != ARY_OK)
 		return status;
-	ary_tail_describe(store, &log);
-	*out = (struct ary_reset_report){.committed = log.committed, .last = log.last};
+	ary_raft_log_describe(store, &log);
+	*out = (struct ary_force_new_report){.committed = log.committed, .last = log.last};
 	/* The open store keeps other processes away. */
 	status = log.members->count == 0
 			 ? ary_fail(err, ARY_INVALID, "%s belongs to no cluster", options->path)

@@ -7,7 +7,7 @@
 #include "env/env.h"
 #include "store/store.h"
 
-struct ary_reset_report {
+struct ary_force_new_report {
 	uint64_t committed; /* records up to this seq are known to be committed */
 	uint64_t last;	    /* those up to this one are there. A later one may have been
 			     * acknowledged, and is lost then */
@@ -15,8 +15,8 @@ struct ary_reset_report {
 
 /* The directory is that of OPTIONS, and no process may have it open. INVALID: it belongs to no
  * cluster. LOCKED, CORRUPT, IO: nothing has changed. */
-ARY_MUST_CHECK enum ary_status ary_cluster_reset(const struct ary_store_options *options,
-						 struct ary_reset_report *out,
-						 struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_cluster_force_new(const struct ary_store_options *options,
+						     struct ary_force_new_report *out,
+						     struct ary_error *err);
 
 #endif

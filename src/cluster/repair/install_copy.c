@@ -11,11 +11,11 @@ struct sweep {
 	struct ary_error *err;
 };
 
-static bool remove_log(void *context, const char *name)
+static bool remove_segment(void *context, const char *name)
 {
 	struct sweep *sweep = context;
 	uint64_t number;
-	if (ary_name_parse(name, &number) != ARY_NAME_FOREIGN)
+	if (ary_filename_parse(name, &number) != ARY_FILENAME_FOREIGN)
 		sweep->status = ary_dir_unlink(sweep->dir, name, sweep->err);
 	return sweep->status == ARY_OK;
 }
@@ -23,9 +23,9 @@ static bool remove_log(void *context, const char *name)
 /* Removes the logs, and what says something about them. */
 static enum ary_status clear(struct ary_dir *root, struct ary_dir *logs, struct ary_error *err)
 {
-	static const char *const names[] = {ARY_NAME_WATERMARK, ARY_NAME_CHECKPOINT};
+	static const char *const names[] = {ARY_FILENAME_WATERMARK, ARY_FILENAME_CHECKPOINT};
 	struct sweep sweep = {.dir = logs, .err = err};
-	enum ary_status status = ary_dir_list(logs, remove_log, &sweep, err);
+	enum ary_status status = ary_dir_list(logs, remove_segment, &sweep, err);
 	if (status == ARY_OK)
 		status = sweep.status;
 	for (size_t i = 0; status == ARY_OK && i < sizeof(names) / sizeof(*names); i++)
@@ -34,42 +34,43 @@ static enum ary_status clear(struct ary_dir *root, struct ary_dir *logs, struct 
 	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
 }
 
-enum ary_status ary_replace_begin(struct ary_dir *root, struct ary_dir *logs, uint64_t head,
-				  struct ary_node *node, struct ary_remains *remains,
-				  struct ary_error *err)
+enum ary_status ary_install_copy_begin(struct ary_dir *root, struct ary_dir *logs, uint64_t head,
+				       struct ary_node *node, struct ary_surviving_tail *tail,
+				       struct ary_error *err)
 {
 	struct ary_node next = *node;
-	uint64_t first = remains->first;
+	uint64_t first = tail->first;
 	enum ary_status status = ARY_OK;
 	if (!node->is_copying)
-		status = first > 0 ? ary_remains_keep(root, logs, remains, head, &first, err)
-				   : ary_kept_remove(root, err);
+		status = first > 0 ? ary_surviving_tail_keep(root, logs, tail, head, &first, err)
+				   : ary_kept_file_remove(root, err);
 	/* From here on, only a complete copy can be opened. NODE is written each time, because an
 	 * earlier attempt may have failed after it had said there that its copy was complete. */
 	next.is_copying = true;
-	next.has_own = false;
+	next.has_own_log = false;
 	if (status == ARY_OK)
 		status = ary_node_write(root, &next, err);
 	if (status != ARY_OK)
 		return status;
 	*node = next;
-	remains->first = first;
+	tail->first = first;
 	return clear(root, logs, err);
 }
 
-enum ary_status ary_replace_end(struct ary_dir *root, struct ary_dir *logs, uint64_t cluster,
-				struct ary_node *node, struct ary_error *err)
+enum ary_status ary_install_copy_finish(struct ary_dir *root, struct ary_dir *logs,
+					uint64_t cluster, struct ary_node *node,
+					struct ary_error *err)
 {
 	const struct ary_node next = {.id = node->id, .cluster = cluster};
 	struct ary_error own;
-	enum ary_status status = ary_kept_add(root, logs, err);
+	enum ary_status status = ary_kept_file_restore(root, logs, err);
 	if (status == ARY_OK)
 		status = ary_node_write(root, &next, err);
 	if (status != ARY_OK)
 		return status;
 	*node = next;
 	/* The store is whole, and the next start removes it, too. */
-	if (ary_kept_remove(root, &own) != ARY_OK)
+	if (ary_kept_file_remove(root, &own) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "kept_not_removed", &own);
 	return ARY_OK;
 }

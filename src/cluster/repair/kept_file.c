@@ -19,7 +19,7 @@ enum { BUFFER_BYTES = 1 << 20 };
 
 struct reader {
 	struct ary_file *file; /* NULL: there is no KEPT */
-	struct ary_lines lines;
+	struct ary_line_reader lines;
 	struct ary_buf scratch;
 	struct ary_record record;
 	struct ary_bytes line; /* empty at the end */
@@ -31,12 +31,12 @@ static enum ary_status open_kept(struct ary_dir *root, struct reader *reader, st
 {
 	*reader = (struct reader){.seq = 0};
 	enum ary_status status =
-		ary_file_open(root, ARY_NAME_KEPT, ARY_OPEN_READ, &reader->file, err);
+		ary_file_open(root, ARY_FILENAME_KEPT, ARY_OPEN_READ, &reader->file, err);
 	if (status == ARY_NOT_FOUND)
 		return ARY_OK;
 	if (status != ARY_OK)
 		return status;
-	status = ary_lines_open(&reader->lines, reader->file, ARY_NAME_KEPT, 0, 0, err);
+	status = ary_line_reader_open(&reader->lines, reader->file, ARY_FILENAME_KEPT, 0, 0, err);
 	if (status == ARY_OK)
 		return ARY_OK;
 	ary_file_close(reader->file, NULL);
@@ -48,7 +48,7 @@ static void close_kept(struct reader *reader)
 {
 	if (reader->file == NULL)
 		return;
-	ary_lines_close(&reader->lines);
+	ary_line_reader_close(&reader->lines);
 	ary_file_close(reader->file, NULL);
 	ary_buf_release(&reader->scratch);
 }
@@ -60,7 +60,7 @@ static bool is_next(const struct reader *reader)
 	if (record->op == ARY_OP_SEAL)
 		return record->lines == reader->count &&
 		       (reader->count == 0 || record->seq == reader->seq);
-	return !ary_record_is_own(record->op) &&
+	return !ary_record_is_local(record->op) &&
 	       (reader->count == 0 || record->seq == reader->seq + 1);
 }
 
@@ -68,7 +68,7 @@ static bool is_next(const struct reader *reader)
 static enum ary_status next_kept(struct reader *reader, struct ary_error *err)
 {
 	struct ary_line line;
-	enum ary_status status = ary_lines_next(&reader->lines, &line, err);
+	enum ary_status status = ary_line_reader_next(&reader->lines, &line, err);
 	reader->line = (struct ary_bytes){NULL, 0};
 	if (status != ARY_OK)
 		return status;
@@ -79,7 +79,7 @@ static enum ary_status next_kept(struct reader *reader, struct ary_error *err)
 		return status;
 	if (status != ARY_OK || !is_next(reader))
 		return ary_fail(err, ARY_CORRUPT,
-				ARY_NAME_KEPT
+				ARY_FILENAME_KEPT
 				" is damaged, so this machine cannot know what it has promised to "
 				"the others; empty its directory, so that it joins as a new one");
 	if (reader->record.op == ARY_OP_SEAL)
@@ -90,10 +90,11 @@ static enum ary_status next_kept(struct reader *reader, struct ary_error *err)
 	return ARY_OK;
 }
 
-enum ary_status ary_kept_find(struct ary_dir *root, struct ary_remains *out, struct ary_error *err)
+enum ary_status ary_kept_file_find(struct ary_dir *root, struct ary_surviving_tail *out,
+				   struct ary_error *err)
 {
 	struct reader reader;
-	struct ary_remains found = {.has_end = true};
+	struct ary_surviving_tail found = {.is_complete = true};
 	enum ary_status status = open_kept(root, &reader, err);
 	if (status != ARY_OK)
 		return status;
@@ -113,58 +114,58 @@ enum ary_status ary_kept_find(struct ary_dir *root, struct ary_remains *out, str
 
 /* ---- The end of the copied logs ---- */
 
-struct end {
+struct copy_end {
 	uint64_t kept_first; /* the first record in KEPT; 0: there is none */
 	uint64_t seq;	     /* of the last record, also if a merge has dropped it */
 	uint64_t time_ms;    /* of the last line */
-	uint64_t log;	     /* the last one */
+	uint64_t segment;    /* the last one */
 	bool is_sealed;
 	uint64_t term;		   /* of the last record, if the last log is sealed */
 	struct ary_term_run begun; /* the last term that begins at `kept_first` or later */
 	/* Of the log that is being read: */
-	bool is_last;	    /* it is `log` */
-	uint64_t log_first; /* the seq of its first line */
-	uint64_t log_term;  /* the last one that it states */
+	bool is_last;		/* it is `log` */
+	uint64_t segment_first; /* the seq of its first line */
+	uint64_t segment_term;	/* the last one that it states */
 };
 
-static enum ary_status look_at_end(void *context, const struct ary_scan_line *line,
-				   struct ary_error *err)
+static enum ary_status visit_line(void *context, const struct ary_scan_line *line,
+				  struct ary_error *err)
 {
-	struct end *end = context;
+	struct copy_end *end = context;
 	const struct ary_record *record = line->record;
 	(void)err;
 	if (line->offset == 0)
-		end->log_first = record->seq;
+		end->segment_first = record->seq;
 	if (end->is_last) {
 		end->seq = record->seq;
 		end->time_ms = record->time_ms;
 		end->is_sealed = record->op == ARY_OP_SEAL;
 	}
 	if (record->term > 0)
-		end->log_term = record->term;
+		end->segment_term = record->term;
 	if (record->op == ARY_OP_TERM && record->seq >= end->kept_first &&
 	    record->seq > end->begun.first)
 		end->begun = (struct ary_term_run){.first = record->seq, .term = record->term};
 	return ARY_OK;
 }
 
-static enum ary_status read_end(struct ary_dir *logs, uint64_t log, struct end *end,
+static enum ary_status read_end(struct ary_dir *logs, uint64_t number, struct copy_end *end,
 				struct ary_error *err)
 {
 	struct ary_segment *segment;
 	struct ary_scan_report report;
-	char name[ARY_NAME_BYTES];
-	ary_name_log(log, name);
-	end->log_term = 0;
-	end->is_last = log == end->log;
-	enum ary_status status = ary_segment_open(logs, log, 0, &segment, err);
+	char name[ARY_FILENAME_BYTES];
+	ary_filename_segment(number, name);
+	end->segment_term = 0;
+	end->is_last = number == end->segment;
+	enum ary_status status = ary_segment_open(logs, number, 0, &segment, err);
 	if (status != ARY_OK)
 		return status;
-	status = ary_scan(ary_segment_file(segment), name, (struct ary_scan_start){0}, look_at_end,
+	status = ary_scan(ary_segment_file(segment), name, (struct ary_scan_start){0}, visit_line,
 			  end, &report, err);
 	ary_segment_unref(segment);
 	if (end->term == 0)
-		end->term = end->log_term;
+		end->term = end->segment_term;
 	return status == ARY_OK && report.torn
 		       ? ary_fail(err, ARY_CORRUPT,
 				  "the copied store is damaged: %s, offset %" PRIu64, name,
@@ -173,19 +174,20 @@ static enum ary_status read_end(struct ary_dir *logs, uint64_t log, struct end *
 }
 
 /* Reads the last log, and those before it if they may say what is still missing. */
-static enum ary_status find_end(struct ary_dir *logs, struct end *end, struct ary_error *err)
+static enum ary_status find_end(struct ary_dir *logs, struct copy_end *end, struct ary_error *err)
 {
 	struct ary_inventory inventory;
-	enum ary_status status = ary_inventory_take(logs, &inventory, err);
+	enum ary_status status = ary_inventory_load(logs, &inventory, err);
 	if (status != ARY_OK)
 		return status;
-	size_t i = inventory.log_count;
-	end->log = i > 0 ? inventory.logs[i - 1] : 0;
+	size_t i = inventory.segment_count;
+	end->segment = i > 0 ? inventory.segments[i - 1] : 0;
 	bool goes_on = i > 0;
 	while (status == ARY_OK && goes_on) {
-		status = read_end(logs, inventory.logs[--i], end, err);
+		status = read_end(logs, inventory.segments[--i], end, err);
 		goes_on = i > 0 && end->kept_first > 0 &&
-			  ((end->is_sealed && end->term == 0) || end->log_first >= end->kept_first);
+			  ((end->is_sealed && end->term == 0) ||
+			   end->segment_first >= end->kept_first);
 	}
 	ary_inventory_release(&inventory);
 	return status;
@@ -194,14 +196,14 @@ static enum ary_status find_end(struct ary_dir *logs, struct end *end, struct ar
 /* ---- Adding ---- */
 
 /* Appends LINE to LOG. */
-static enum ary_status append(struct ary_segment *log, struct ary_buf *buffer,
+static enum ary_status append(struct ary_segment *segment, struct ary_buf *buffer,
 			      struct ary_bytes line, struct ary_error *err)
 {
 	if (!ary_buf_append(buffer, line))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the records that were kept");
 	if (buffer->size < BUFFER_BYTES)
 		return ARY_OK;
-	enum ary_status status = ary_segment_append(log, ary_buf_view(buffer), err);
+	enum ary_status status = ary_segment_append(segment, ary_buf_view(buffer), err);
 	buffer->size = 0;
 	return status;
 }
@@ -209,13 +211,14 @@ static enum ary_status append(struct ary_segment *log, struct ary_buf *buffer,
 /* Puts into BUFFER what comes before the next records: the first line of a new log, or a Mark. All
  * records of the copy are committed. The machine must know that, because a merge lacks what later
  * records have replaced. */
-static enum ary_status put_own(const struct end *end, struct ary_buf *buffer, struct ary_error *err)
+static enum ary_status put_local_line(const struct copy_end *end, struct ary_buf *buffer,
+				      struct ary_error *err)
 {
 	struct ary_record record = {.seq = end->seq, .time_ms = end->time_ms, .op = ARY_OP_MARK};
 	if (end->is_sealed) {
 		record.op = ARY_OP_LOG;
-		record.version = ARY_FORMAT_VERSION_SHARED;
-		record.log = end->log + 1;
+		record.version = ARY_FORMAT_VERSION_REPLICATED;
+		record.log = end->segment + 1;
 		record.durability = ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS));
 		/* If nobody has led yet, no line says that this is the first term. */
 		record.term = ary_max_u64(end->term, 1);
@@ -229,12 +232,12 @@ static enum ary_status put_own(const struct end *end, struct ary_buf *buffer, st
 }
 
 /* Opens the log that goes on after END. */
-static enum ary_status open_last(struct ary_dir *logs, const struct end *end,
+static enum ary_status open_last(struct ary_dir *logs, const struct copy_end *end,
 				 struct ary_segment **out, struct ary_error *err)
 {
 	if (end->is_sealed)
-		return ary_segment_create(logs, end->log + 1, false, 0, out, err);
-	enum ary_status status = ary_segment_open(logs, end->log, 0, out, err);
+		return ary_segment_create(logs, end->segment + 1, false, 0, out, err);
+	enum ary_status status = ary_segment_open(logs, end->segment, 0, out, err);
 	if (status != ARY_OK)
 		return status;
 	status = ary_segment_make_writable(*out, logs, err);
@@ -245,8 +248,8 @@ static enum ary_status open_last(struct ary_dir *logs, const struct end *end,
 
 /* Reads KEPT, from its first record on, up to the first one that the copy lacks. *BEGUN_OUT is the
  * last term that begins before that. */
-static enum ary_status find_joint(struct reader *reader, const struct end *end,
-				  struct ary_term_run *begun_out, struct ary_error *err)
+static enum ary_status skip_copied(struct reader *reader, const struct copy_end *end,
+				   struct ary_term_run *begun_out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 	while (status == ARY_OK && reader->line.size > 0 && reader->seq <= end->seq) {
@@ -269,11 +272,11 @@ static enum ary_status find_joint(struct reader *reader, const struct end *end,
  * the same, too. Otherwise another machine has led, and the cluster has committed other records in
  * the place of those in KEPT. Behind the copy, these would seem to belong to a later term than
  * theirs, and a leader could take them for its own. */
-static enum ary_status find_rest(struct reader *reader, const struct end *end,
-				 struct ary_error *err)
+static enum ary_status find_missing(struct reader *reader, const struct copy_end *end,
+				    struct ary_error *err)
 {
 	struct ary_term_run begun = {0};
-	enum ary_status status = find_joint(reader, end, &begun, err);
+	enum ary_status status = skip_copied(reader, end, &begun, err);
 	if (status != ARY_OK || reader->line.size == 0 ||
 	    (begun.first == end->begun.first && begun.term == end->begun.term))
 		return status;
@@ -286,49 +289,50 @@ static enum ary_status find_rest(struct reader *reader, const struct end *end,
 }
 
 /* Appends them to LOG. BUFFER has what comes before them. */
-static enum ary_status add_rest(struct ary_segment *log, struct ary_buf *buffer,
-				struct reader *reader, struct ary_error *err)
+static enum ary_status append_missing(struct ary_segment *segment, struct ary_buf *buffer,
+				      struct reader *reader, struct ary_error *err)
 {
 	uint64_t first = reader->seq;
 	bool has_some = reader->line.size > 0;
 	enum ary_status status = ARY_OK;
 	while (status == ARY_OK && reader->line.size > 0) {
-		status = append(log, buffer, reader->line, err);
+		status = append(segment, buffer, reader->line, err);
 		if (status == ARY_OK)
 			status = next_kept(reader, err);
 	}
 	if (status == ARY_OK)
-		status = ary_segment_append(log, ary_buf_view(buffer), err);
+		status = ary_segment_append(segment, ary_buf_view(buffer), err);
 	if (status == ARY_OK)
-		status = ary_segment_sync(log, err);
+		status = ary_segment_sync(segment, err);
 	if (status == ARY_OK && has_some)
 		ary_diag(ARY_DIAG_INFO, "records_kept", "seq_first=%" PRIu64 " seq_last=%" PRIu64,
 			 first, reader->seq);
 	return status;
 }
 
-static enum ary_status complete(struct ary_dir *logs, struct reader *reader, const struct end *end,
-				struct ary_error *err)
+static enum ary_status complete(struct ary_dir *logs, struct reader *reader,
+				const struct copy_end *end, struct ary_error *err)
 {
-	struct ary_segment *log;
+	struct ary_segment *segment;
 	struct ary_buf buffer = {0};
 	if (end->is_sealed && reader->line.size == 0)
 		return ARY_OK;
-	enum ary_status status = put_own(end, &buffer, err);
+	enum ary_status status = put_local_line(end, &buffer, err);
 	if (status == ARY_OK)
-		status = open_last(logs, end, &log, err);
+		status = open_last(logs, end, &segment, err);
 	if (status == ARY_OK) {
-		status = add_rest(log, &buffer, reader, err);
-		ary_segment_unref(log);
+		status = append_missing(segment, &buffer, reader, err);
+		ary_segment_unref(segment);
 	}
 	ary_buf_release(&buffer);
 	return status == ARY_OK && end->is_sealed ? ary_dir_sync_if_able(logs, err) : status;
 }
 
-enum ary_status ary_kept_add(struct ary_dir *root, struct ary_dir *logs, struct ary_error *err)
+enum ary_status ary_kept_file_restore(struct ary_dir *root, struct ary_dir *logs,
+				      struct ary_error *err)
 {
 	struct reader reader;
-	struct end end = {.seq = 0};
+	struct copy_end end = {.seq = 0};
 	enum ary_status status = open_kept(root, &reader, err);
 	if (status != ARY_OK)
 		return status;
@@ -338,18 +342,18 @@ enum ary_status ary_kept_add(struct ary_dir *root, struct ary_dir *logs, struct 
 	if (status == ARY_OK)
 		status = find_end(logs, &end, err);
 	if (status == ARY_OK)
-		status = find_rest(&reader, &end, err);
+		status = find_missing(&reader, &end, err);
 	if (status == ARY_OK)
 		status = complete(logs, &reader, &end, err);
 	close_kept(&reader);
 	return status;
 }
 
-enum ary_status ary_kept_remove(struct ary_dir *root, struct ary_error *err)
+enum ary_status ary_kept_file_remove(struct ary_dir *root, struct ary_error *err)
 {
-	enum ary_status status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT_TEMPORARY, err);
+	enum ary_status status = ary_dir_unlink_if_there(root, ARY_FILENAME_KEPT_TEMPORARY, err);
 	if (status == ARY_OK)
-		status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT, err);
+		status = ary_dir_unlink_if_there(root, ARY_FILENAME_KEPT, err);
 	/* A process that was killed may have removed it, but not durably. */
 	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
 }

@@ -9,18 +9,19 @@
 
 /* Describes KEPT: only `first`, which is after `last` if no record is there, and `last`. They are 0
  * if there is no such file. CORRUPT: it is damaged. IO, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_kept_find(struct ary_dir *root, struct ary_remains *out,
-					     struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_kept_file_find(struct ary_dir *root,
+						  struct ary_surviving_tail *out,
+						  struct ary_error *err);
 
 /* Completes LOGS, a copy of another machine's logs, durably: says in them that all of their records
  * are committed, and adds those of KEPT that they lack. These are not known as committed. If the
  * others have agreed on other records, the leader lets this machine cut them off. If the copy shows
  * that they already have, nothing is added.
  * CONFLICT: the copy ends too early. CORRUPT, IO, NO_SPACE, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_kept_add(struct ary_dir *root, struct ary_dir *logs,
-					    struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_kept_file_restore(struct ary_dir *root, struct ary_dir *logs,
+						     struct ary_error *err);
 
 /* Removes KEPT, if there is one, durably. */
-ARY_MUST_CHECK enum ary_status ary_kept_remove(struct ary_dir *root, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_kept_file_remove(struct ary_dir *root, struct ary_error *err);
 
 #endif

@@ -15,41 +15,41 @@ enum { BUFFER_BYTES = 1 << 20 };
 
 /* ---- Reading damaged logs ---- */
 
-/* Takes one intact line of log LOG. */
-typedef enum ary_status (*line_visit)(void *context, uint64_t log,
-				      const struct ary_salvage_line *line, struct ary_error *err);
+/* Takes one intact line of log SEGMENT. */
+typedef enum ary_status (*line_visit)(void *context, uint64_t segment,
+				      const struct ary_lenient_line *line, struct ary_error *err);
 
-static enum ary_status read_log(struct ary_dir *logs, uint64_t log, line_visit visit, void *context,
-				struct ary_error *err)
+static enum ary_status read_segment(struct ary_dir *logs, uint64_t segment, line_visit visit,
+				    void *context, struct ary_error *err)
 {
 	/* What was lost shows in the seqs around it. */
-	struct ary_salvage_scan scan = {.piece = NULL};
-	enum ary_status status = ary_segment_open(logs, log, 0, &scan.segment, err);
+	struct ary_lenient_scan scan = {.on_damage = NULL};
+	enum ary_status status = ary_segment_open(logs, segment, 0, &scan.segment, err);
 	bool found = true;
 	if (status != ARY_OK)
 		return status;
 	while (status == ARY_OK && found) {
-		struct ary_salvage_line line;
-		status = ary_salvage_next(&scan, &found, &line, err);
+		struct ary_lenient_line line;
+		status = ary_lenient_scan_next(&scan, &found, &line, err);
 		if (status == ARY_OK && found)
-			status = visit(context, log, &line, err);
+			status = visit(context, segment, &line, err);
 	}
-	ary_salvage_scan_release(&scan);
+	ary_lenient_scan_release(&scan);
 	ary_segment_unref(scan.segment);
 	return status;
 }
 
 /* Reads the logs from number FIRST on. */
-static enum ary_status read_logs(struct ary_dir *logs, uint64_t first, line_visit visit,
-				 void *context, struct ary_error *err)
+static enum ary_status read_segments(struct ary_dir *logs, uint64_t first, line_visit visit,
+				     void *context, struct ary_error *err)
 {
 	struct ary_inventory inventory;
-	enum ary_status status = ary_inventory_salvage(logs, &inventory, err);
+	enum ary_status status = ary_inventory_load_lenient(logs, &inventory, err);
 	if (status != ARY_OK)
 		return status;
-	for (size_t i = 0; status == ARY_OK && i < inventory.log_count; i++) {
-		if (inventory.logs[i] >= first)
-			status = read_log(logs, inventory.logs[i], visit, context, err);
+	for (size_t i = 0; status == ARY_OK && i < inventory.segment_count; i++) {
+		if (inventory.segments[i] >= first)
+			status = read_segment(logs, inventory.segments[i], visit, context, err);
 	}
 	ary_inventory_release(&inventory);
 	return status;
@@ -58,49 +58,49 @@ static enum ary_status read_logs(struct ary_dir *logs, uint64_t first, line_visi
 /* ---- What is there ---- */
 
 struct survey {
-	struct ary_remains remains;
-	uint64_t seq;	 /* of the last record of data */
-	uint64_t stated; /* the highest seq that any other line knows */
-	uint64_t log;	 /* the last one, and where its last intact line ends */
+	struct ary_surviving_tail tail;
+	uint64_t seq;	  /* of the last record of data */
+	uint64_t stated;  /* the highest seq that any other line knows */
+	uint64_t segment; /* the last one, and where its last intact line ends */
 	uint64_t end;
-	bool is_sealed; /* that line is a Seal */
-	bool is_odd;	/* seqs do not rise */
+	bool is_sealed;	      /* that line is a Seal */
+	bool is_out_of_order; /* seqs do not rise */
 };
 
 /* Looks at a line without data. */
-static void look_at_own(struct survey *survey, const struct ary_record *record)
+static void survey_local_line(struct survey *survey, const struct ary_record *record)
 {
 	/* A log is sealed only while all of its records are committed. So only a Mark can come
 	 * after others. */
 	uint64_t relied = ary_max_u64(record->cleaned, record->needs);
 	uint64_t committed = record->op == ARY_OP_MARK ? record->committed
 						       : ary_max_u64(record->seq, relied);
-	survey->remains.committed = ary_max_u64(survey->remains.committed, committed);
+	survey->tail.committed = ary_max_u64(survey->tail.committed, committed);
 	survey->stated = ary_max_u64(survey->stated, ary_max_u64(record->seq, committed));
 }
 
-static enum ary_status look_at_line(void *context, uint64_t log,
-				    const struct ary_salvage_line *line, struct ary_error *err)
+static enum ary_status survey_line(void *context, uint64_t segment,
+				   const struct ary_lenient_line *line, struct ary_error *err)
 {
 	struct survey *survey = context;
 	const struct ary_record *record = &line->record;
 	(void)err;
-	survey->log = log;
+	survey->segment = segment;
 	survey->end = line->offset + line->size;
 	survey->is_sealed = record->op == ARY_OP_SEAL;
-	if (ary_record_is_own(record->op)) {
-		look_at_own(survey, record);
+	if (ary_record_is_local(record->op)) {
+		survey_local_line(survey, record);
 		return ARY_OK;
 	}
-	survey->is_odd = survey->is_odd || record->seq <= survey->seq;
+	survey->is_out_of_order = survey->is_out_of_order || record->seq <= survey->seq;
 	if (record->seq != survey->seq + 1) {
-		survey->remains.first = record->seq;
-		survey->remains.first_log = log;
+		survey->tail.first = record->seq;
+		survey->tail.first_segment = segment;
 	}
 	survey->seq = record->seq;
 	/* A crash may have left a batch without its end. Nobody has confirmed it. */
 	if (record->batch <= record->seq)
-		survey->remains.last = record->seq;
+		survey->tail.last = record->seq;
 	return ARY_OK;
 }
 
@@ -108,29 +108,29 @@ static enum ary_status look_at_line(void *context, uint64_t log,
 static bool ends_early(const struct survey *survey, const struct ary_watermark *mark)
 {
 	/* A compaction makes a sealed log shorter. */
-	return mark->log > survey->log || (mark->log == survey->log && !survey->is_sealed &&
-					   mark->durable_bytes > survey->end);
+	return mark->log > survey->segment || (mark->log == survey->segment && !survey->is_sealed &&
+					       mark->durable_bytes > survey->end);
 }
 
-enum ary_status ary_remains_find(struct ary_dir *root, struct ary_dir *logs,
-				 struct ary_remains *out, struct ary_error *err)
+enum ary_status ary_surviving_tail_find(struct ary_dir *root, struct ary_dir *logs,
+					struct ary_surviving_tail *out, struct ary_error *err)
 {
 	struct survey survey = {.seq = 0};
 	struct ary_watermark mark;
-	struct ary_remains *remains = &survey.remains;
-	enum ary_status status = ary_watermark_file_read(root, &mark, err);
+	struct ary_surviving_tail *tail = &survey.tail;
+	enum ary_status status = ary_watermark_check_read(root, &mark, err);
 	if (status == ARY_OK)
-		status = read_logs(logs, 0, look_at_line, &survey, err);
+		status = read_segments(logs, 0, survey_line, &survey, err);
 	if (status != ARY_OK)
 		return status;
-	remains->committed = ary_max_u64(remains->committed, mark.seq);
+	tail->committed = ary_max_u64(tail->committed, mark.seq);
 	/* Other machines may have replaced records that are not committed. Only if all of them are
 	 * there, kept_file.c can find that out. */
-	remains->has_end = remains->last >= remains->first && remains->last > 0 &&
-			   remains->last >= survey.stated && remains->last >= mark.seq &&
-			   remains->first <= remains->committed + 1 &&
-			   !ends_early(&survey, &mark) && !survey.is_odd;
-	*out = *remains;
+	tail->is_complete = tail->last >= tail->first && tail->last > 0 &&
+			    tail->last >= survey.stated && tail->last >= mark.seq &&
+			    tail->first <= tail->committed + 1 && !ends_early(&survey, &mark) &&
+			    !survey.is_out_of_order;
+	*out = *tail;
 	return ARY_OK;
 }
 
@@ -162,13 +162,13 @@ static enum ary_status add_line(struct keeper *keeper, struct ary_bytes line, st
 	return keeper->buffer.size < BUFFER_BYTES ? ARY_OK : flush(keeper, err);
 }
 
-static enum ary_status keep_line(void *context, uint64_t log, const struct ary_salvage_line *line,
-				 struct ary_error *err)
+static enum ary_status keep_line(void *context, uint64_t segment,
+				 const struct ary_lenient_line *line, struct ary_error *err)
 {
 	struct keeper *keeper = context;
 	const struct ary_record *record = &line->record;
-	(void)log;
-	if (ary_record_is_own(record->op) || record->seq != keeper->next ||
+	(void)segment;
+	if (ary_record_is_local(record->op) || record->seq != keeper->next ||
 	    record->seq > keeper->last)
 		return ARY_OK;
 	keeper->next++;
@@ -190,23 +190,23 @@ static enum ary_status add_seal(struct keeper *keeper, struct ary_error *err)
 	return flush(keeper, err);
 }
 
-enum ary_status ary_remains_keep(struct ary_dir *root, struct ary_dir *logs,
-				 const struct ary_remains *remains, uint64_t head,
-				 uint64_t *first_out, struct ary_error *err)
+enum ary_status ary_surviving_tail_keep(struct ary_dir *root, struct ary_dir *logs,
+					const struct ary_surviving_tail *tail, uint64_t head,
+					uint64_t *first_out, struct ary_error *err)
 {
-	uint64_t first = ary_min_u64(ary_min_u64(head, remains->committed) + 1, remains->last);
-	struct keeper keeper = {.first = ary_max_u64(first, remains->first), .last = remains->last};
+	uint64_t first = ary_min_u64(ary_min_u64(head, tail->committed) + 1, tail->last);
+	struct keeper keeper = {.first = ary_max_u64(first, tail->first), .last = tail->last};
 	keeper.next = keeper.first;
-	enum ary_status status = ary_dir_unlink_if_there(root, ARY_NAME_KEPT_TEMPORARY, err);
+	enum ary_status status = ary_dir_unlink_if_there(root, ARY_FILENAME_KEPT_TEMPORARY, err);
 	if (status == ARY_OK)
-		status = ary_file_open(root, ARY_NAME_KEPT_TEMPORARY, ARY_OPEN_CREATE_NEW,
+		status = ary_file_open(root, ARY_FILENAME_KEPT_TEMPORARY, ARY_OPEN_CREATE_NEW,
 				       &keeper.file, err);
 	if (status != ARY_OK)
 		return status;
-	status = read_logs(logs, remains->first_log, keep_line, &keeper, err);
+	status = read_segments(logs, tail->first_segment, keep_line, &keeper, err);
 	/* A compaction has dropped the last record. */
 	if (keeper.first == keeper.last && keeper.next == keeper.last &&
-	    keeper.last <= ary_min_u64(head, remains->committed))
+	    keeper.last <= ary_min_u64(head, tail->committed))
 		keeper.first = ++keeper.next;
 	if (status == ARY_OK)
 		status = add_seal(&keeper, err);
@@ -217,7 +217,7 @@ enum ary_status ary_remains_keep(struct ary_dir *root, struct ary_dir *logs,
 	if (status == ARY_OK)
 		status = closed;
 	if (status == ARY_OK)
-		status = ary_dir_rename(root, ARY_NAME_KEPT_TEMPORARY, ARY_NAME_KEPT, err);
+		status = ary_dir_rename(root, ARY_FILENAME_KEPT_TEMPORARY, ARY_FILENAME_KEPT, err);
 	if (status == ARY_OK)
 		status = ary_dir_sync_if_able(root, err);
 	if (status == ARY_OK)

@@ -30,19 +30,20 @@
 #include "base/status.h"
 #include "env/env.h"
 
-struct ary_remains {
-	uint64_t first;	    /* all records of data from this seq on are there; 0: none are */
-	uint64_t last;	    /* the last one */
-	uint64_t first_log; /* the log that has `first` */
-	uint64_t committed; /* all records up to this seq are known to be committed */
+struct ary_surviving_tail {
+	uint64_t first;		/* all records of data from this seq on are there; 0: none are */
+	uint64_t last;		/* the last one */
+	uint64_t first_segment; /* the log that has `first` */
+	uint64_t committed;	/* all records up to this seq are known to be committed */
 	/* With a copy of all records before `first`, this machine has all that it has confirmed. So
 	 * nothing came after `last`, and no record after `committed` is missing. */
-	bool has_end;
+	bool is_complete;
 };
 
 /* Reads all of LOGS, the folder beside the files of ROOT. IO, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_remains_find(struct ary_dir *root, struct ary_dir *logs,
-						struct ary_remains *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_surviving_tail_find(struct ary_dir *root, struct ary_dir *logs,
+						       struct ary_surviving_tail *out,
+						       struct ary_error *err);
 
 /* Stores in KEPT, durably, what is to be added to a copy that has all records up to seq HEAD. The
  * file has all records that are not known to be committed, and at least the last one, as another
@@ -50,8 +51,9 @@ ARY_MUST_CHECK enum ary_status ary_remains_find(struct ary_dir *root, struct ary
  * one. If a compaction has dropped the last one, it is the seq after that, and the file only says
  * how much must be in any copy. IO: also if a record cannot be read any more. NO_SPACE,
  * NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_remains_keep(struct ary_dir *root, struct ary_dir *logs,
-						const struct ary_remains *remains, uint64_t head,
-						uint64_t *first_out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_surviving_tail_keep(struct ary_dir *root, struct ary_dir *logs,
+						       const struct ary_surviving_tail *tail,
+						       uint64_t head, uint64_t *first_out,
+						       struct ary_error *err);
 
 #endif

@@ -9,7 +9,7 @@ static const uint64_t INBOX_BYTES_MAX = 64 << 20;
 
 /* So many bytes of records are handled together. With more, the leader would wait too long for an
  * answer. */
-static const uint64_t JOINED_BYTES_MAX = 8 << 20;
+static const uint64_t COALESCED_BYTES_MAX = 8 << 20;
 
 void ary_inbox_init(struct ary_inbox *inbox)
 {
@@ -50,13 +50,13 @@ bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 }
 
 /* Both are from one leader in one term, so what MESSAGE says still holds when NEXT comes. */
-bool ary_inbox_join(struct ary_raft_message *message, const struct ary_raft_message *next)
+bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_message *next)
 {
 	uint64_t last = message->seq + message->count;
 	uint64_t committed = ary_max_u64(message->committed, next->committed);
 
-	if (message->kind != ARY_RAFT_APPEND || next->kind != ARY_RAFT_APPEND ||
-	    message->peer != next->peer || message->term != next->term ||
+	if (message->kind != ARY_RAFT_APPEND_ENTRIES || next->kind != ARY_RAFT_APPEND_ENTRIES ||
+	    message->peer_id != next->peer_id || message->term != next->term ||
 	    message->members != NULL || next->members != NULL)
 		return false;
 	if (next->count > 0 && next->seq == last)
@@ -71,21 +71,21 @@ bool ary_inbox_join(struct ary_raft_message *message, const struct ary_raft_mess
 }
 
 /* Adds NEXT to INBOUND. False: both are as they were. */
-static bool join(struct ary_inbound_message *inbound, struct ary_inbound_message *next)
+static bool coalesce(struct ary_inbound_message *inbound, struct ary_inbound_message *next)
 {
 	struct ary_raft_message message = inbound->message;
 	struct ary_raft_message last = next->message;
 
 	/* The records up to there may still be on their way. */
-	if (next->is_hint)
+	if (next->is_commit_hint)
 		last.seq = ary_min_u64(last.seq, message.seq + message.count);
-	if (inbound->lines.size + next->lines.size > JOINED_BYTES_MAX ||
-	    !ary_inbox_join(&message, &last) ||
+	if (inbound->lines.size + next->lines.size > COALESCED_BYTES_MAX ||
+	    !ary_inbox_coalesce(&message, &last) ||
 	    !ary_buf_reserve(&inbound->lines, next->lines.size) ||
 	    !ary_buf_reserve(&inbound->terms, next->terms.size))
 		return false;
 	inbound->message = message;
-	inbound->is_hint = inbound->is_hint && next->is_hint;
+	inbound->is_commit_hint = inbound->is_commit_hint && next->is_commit_hint;
 	return ary_buf_append(&inbound->lines, ary_buf_view(&next->lines)) &&
 	       ary_buf_append(&inbound->terms, ary_buf_view(&next->terms));
 }
@@ -107,7 +107,7 @@ struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox)
 	struct ary_inbound_message *inbound =
 		STAILQ_EMPTY(&inbox->messages) ? NULL : take_first_locked(inbox);
 	while (inbound != NULL && !STAILQ_EMPTY(&inbox->messages) &&
-	       join(inbound, STAILQ_FIRST(&inbox->messages)))
+	       coalesce(inbound, STAILQ_FIRST(&inbox->messages)))
 		ary_inbound_message_free(take_first_locked(inbox));
 	ary_mutex_unlock(&inbox->lock);
 	return inbound;

@@ -19,7 +19,7 @@ struct ary_inbound_message {
 	struct ary_buf lines;	     /* the records that it brings */
 	struct ary_buf terms;	     /* of each record, 8 bytes */
 	struct ary_members *members; /* that its only record names; owned; NULL: none */
-	bool is_hint;		     /* this machine made it: see ary_reads_take_answer */
+	bool is_commit_hint;	     /* this machine made it: see ary_read_index_handle_reply */
 };
 
 struct ary_inbox {
@@ -45,6 +45,6 @@ void ary_inbound_message_free(struct ary_inbound_message *inbound);
 
 /* NEXT has come after MESSAGE. If both can be handled as one APPEND, makes MESSAGE that one. The
  * records of NEXT then follow those of MESSAGE. */
-bool ary_inbox_join(struct ary_raft_message *message, const struct ary_raft_message *next);
+bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_message *next);
 
 #endif

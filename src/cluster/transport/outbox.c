@@ -7,27 +7,27 @@
 
 enum {
 	/* It costs less to copy smaller parcels than to send them alone. */
-	PARCEL_BYTES_MIN = 16 * 1024,
+	SHARED_BYTES_MIN = 16 * 1024,
 	/* Larger buffers are not kept after they were sent. */
-	BUFFER_KEPT_BYTES = 1 << 20,
+	BUFFER_RETAINED_BYTES = 1 << 20,
 };
 
-struct ary_parcel *ary_parcel_create(struct ary_buf *frames)
+struct ary_shared_frames *ary_shared_frames_create(struct ary_buf *frames)
 {
-	struct ary_parcel *parcel = ARY_NEW(struct ary_parcel);
+	struct ary_shared_frames *shared = ARY_NEW(struct ary_shared_frames);
 
-	atomic_init(&parcel->refs, 1);
-	parcel->frames = *frames;
+	atomic_init(&shared->refs, 1);
+	shared->frames = *frames;
 	*frames = (struct ary_buf){0};
-	return parcel;
+	return shared;
 }
 
-void ary_parcel_unref(struct ary_parcel *parcel)
+void ary_shared_frames_unref(struct ary_shared_frames *shared)
 {
-	if (parcel == NULL || atomic_fetch_sub(&parcel->refs, 1) > 1)
+	if (shared == NULL || atomic_fetch_sub(&shared->refs, 1) > 1)
 		return;
-	ary_buf_release(&parcel->frames);
-	free(parcel);
+	ary_buf_release(&shared->frames);
+	free(shared);
 }
 
 bool ary_outbox_put(struct ary_outbox *outbox, struct ary_bytes frames)
@@ -38,16 +38,15 @@ bool ary_outbox_put(struct ary_outbox *outbox, struct ary_bytes frames)
 	return true;
 }
 
-bool ary_outbox_put_parcel(struct ary_outbox *outbox, struct ary_parcel *parcel)
+bool ary_outbox_put_shared(struct ary_outbox *outbox, struct ary_shared_frames *shared)
 {
-	if (parcel->frames.size < PARCEL_BYTES_MIN ||
-	    outbox->parcel_count == ARY_OUTBOX_PARCELS_MAX)
-		return ary_outbox_put(outbox, ary_buf_view(&parcel->frames));
-	atomic_fetch_add(&parcel->refs, 1);
-	outbox->parcels[outbox->parcel_count].parcel = parcel;
-	outbox->parcels[outbox->parcel_count].at = outbox->bytes.size;
-	outbox->parcel_count++;
-	outbox->size += parcel->frames.size;
+	if (shared->frames.size < SHARED_BYTES_MIN || outbox->shared_count == ARY_OUTBOX_SHARED_MAX)
+		return ary_outbox_put(outbox, ary_buf_view(&shared->frames));
+	atomic_fetch_add(&shared->refs, 1);
+	outbox->shared[outbox->shared_count].ref = shared;
+	outbox->shared[outbox->shared_count].at = outbox->bytes.size;
+	outbox->shared_count++;
+	outbox->size += shared->frames.size;
 	return true;
 }
 
@@ -58,9 +57,9 @@ enum ary_status ary_outbox_send(const struct ary_outbox *outbox, struct ary_link
 	enum ary_status status = ARY_OK;
 	size_t sent = 0;
 
-	for (size_t i = 0; status == ARY_OK && i < outbox->parcel_count; i++) {
-		const struct ary_buf *frames = &outbox->parcels[i].parcel->frames;
-		size_t at = outbox->parcels[i].at;
+	for (size_t i = 0; status == ARY_OK && i < outbox->shared_count; i++) {
+		const struct ary_buf *frames = &outbox->shared[i].ref->frames;
+		size_t at = outbox->shared[i].at;
 
 		if (at > sent)
 			status = ary_link_send(link, bytes + sent, at - sent, err);
@@ -75,9 +74,9 @@ enum ary_status ary_outbox_send(const struct ary_outbox *outbox, struct ary_link
 
 void ary_outbox_clear(struct ary_outbox *outbox)
 {
-	while (outbox->parcel_count > 0)
-		ary_parcel_unref(outbox->parcels[--outbox->parcel_count].parcel);
-	if (outbox->bytes.capacity > BUFFER_KEPT_BYTES)
+	while (outbox->shared_count > 0)
+		ary_shared_frames_unref(outbox->shared[--outbox->shared_count].ref);
+	if (outbox->bytes.capacity > BUFFER_RETAINED_BYTES)
 		ary_buf_release(&outbox->bytes);
 	outbox->bytes.size = 0;
 	outbox->size = 0;

@@ -14,32 +14,33 @@
 #include "net/psk_link.h"
 
 /* Whole frames, which do not change any more. */
-struct ary_parcel {
+struct ary_shared_frames {
 	_Atomic unsigned refs;
 	struct ary_buf frames;
 };
 
 /* Returns owned: a parcel with FRAMES (taken), which are empty then. */
-struct ary_parcel *ary_parcel_create(struct ary_buf *frames);
+struct ary_shared_frames *ary_shared_frames_create(struct ary_buf *frames);
 /* Takes PARCEL (NULL is fine). */
-void ary_parcel_unref(struct ary_parcel *parcel);
+void ary_shared_frames_unref(struct ary_shared_frames *shared);
 
-enum { ARY_OUTBOX_PARCELS_MAX = 64 };
+enum { ARY_OUTBOX_SHARED_MAX = 64 };
 
 /* All zero: empty. */
 struct ary_outbox {
 	size_t size;	      /* of all that waits */
 	struct ary_buf bytes; /* all but the parcels */
 	struct {
-		struct ary_parcel *parcel; /* owned */
-		size_t at;		   /* so many of `bytes` come before it */
-	} parcels[ARY_OUTBOX_PARCELS_MAX];
-	size_t parcel_count;
+		struct ary_shared_frames *ref; /* owned */
+		size_t at;		       /* so many of `bytes` come before it */
+	} shared[ARY_OUTBOX_SHARED_MAX];
+	size_t shared_count;
 };
 
 /* Add frames at the end. False: no memory; nothing has changed. */
 ARY_MUST_CHECK bool ary_outbox_put(struct ary_outbox *outbox, struct ary_bytes frames);
-ARY_MUST_CHECK bool ary_outbox_put_parcel(struct ary_outbox *outbox, struct ary_parcel *parcel);
+ARY_MUST_CHECK bool ary_outbox_put_shared(struct ary_outbox *outbox,
+					  struct ary_shared_frames *shared);
 
 /* Sends all that waits. */
 ARY_MUST_CHECK enum ary_status ary_outbox_send(const struct ary_outbox *outbox,

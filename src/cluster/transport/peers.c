@@ -19,7 +19,7 @@ enum {
 	/* Connections of strangers can take so many threads. */
 	INCOMING_MAX = 64,
 	/* Larger buffers are not kept. Most messages with records are smaller. */
-	BUFFER_KEPT_BYTES = 2 << 20,
+	BUFFER_RETAINED_BYTES = 2 << 20,
 };
 
 /* A connection from another machine. */
@@ -31,18 +31,18 @@ struct incoming {
 	uint64_t number; /* later ones have higher numbers */
 	/* Guarded by the lock of the peers: */
 	struct ary_link *link;
-	size_t from;	  /* SIZE_MAX: not known yet */
-	bool has_greeted; /* and the handler knows it */
-	bool is_old;	  /* the same machine has a newer one */
+	size_t from;	    /* SIZE_MAX: not known yet */
+	bool has_hello;	    /* and the handler knows it */
+	bool is_superseded; /* the same machine has a newer one */
 	bool has_ended;
 };
 
 struct ary_peers {
 	struct ary_peers_options options;
-	struct ary_peer_out outgoing[ARY_PLACES_MAX];
+	struct ary_peer_sender outgoing[ARY_PEERS_MAX];
 	_Atomic size_t count; /* of places; what belongs to one does not change any more */
 	int listen_fd;
-	struct ary_sockets sockets;
+	struct ary_poller sockets;
 	struct ary_thread acceptor;
 	struct ary_mutex hello_lock; /* a HELLO is being handled; so the last one counts */
 	struct ary_mutex lock;	     /* guards the rest */
@@ -79,15 +79,15 @@ static bool read_frame(struct ary_link *link, uint32_t bytes_max, struct ary_fra
 }
 
 /* Says that a machine was refused, but not again and again. */
-static void tell_stranger(struct ary_peers *peers, const char *name)
+static void report_stranger(struct ary_peers *peers, const char *name)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 
 	ary_mutex_lock(&peers->lock);
-	bool is_told = strcmp(peers->stranger, name) == 0;
+	bool is_reported = strcmp(peers->stranger, name) == 0;
 	snprintf(peers->stranger, sizeof(peers->stranger), "%s", name);
 	ary_mutex_unlock(&peers->lock);
-	if (!is_told)
+	if (!is_reported)
 		ary_diag(ARY_DIAG_WARN, "stranger",
 			 "name=%s hint=\"it is no member; see 'aryavarth help cluster'\"",
 			 ary_diag_quote(name, quoted));
@@ -109,25 +109,25 @@ static size_t find_sender(struct ary_peers *peers, struct ary_wire *wire)
 	while (from < count && strcmp(text, peers->outgoing[from].name) != 0)
 		from++;
 	if (from == count)
-		from = handler->welcome(handler->context, wire->rest) ? ary_peers_add(peers, text)
-								      : SIZE_MAX;
+		from = handler->admit(handler->context, wire->rest) ? ary_peers_add(peers, text)
+								    : SIZE_MAX;
 	if (from != SIZE_MAX && from != peers->options.self)
 		return from;
-	tell_stranger(peers, text);
+	report_stranger(peers, text);
 	return SIZE_MAX;
 }
 
 static bool is_current(struct incoming *incoming)
 {
 	ary_mutex_lock(&incoming->peers->lock);
-	bool is_current = !incoming->is_old && !incoming->peers->stopping;
+	bool is_current = !incoming->is_superseded && !incoming->peers->stopping;
 	ary_mutex_unlock(&incoming->peers->lock);
 	return is_current;
 }
 
 /* Finds out which machine BODY, a HELLO, is from. It has ended its older connections, but the last
  * replies on them may still be on their way. */
-static bool take_hello(struct incoming *incoming, struct ary_bytes body)
+static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
 {
 	struct ary_peers *peers = incoming->peers;
 	const struct ary_peers_handler *handler = &peers->options.handler;
@@ -142,18 +142,19 @@ static bool take_hello(struct incoming *incoming, struct ary_bytes body)
 			continue;
 		/* The thread of a later one may have been faster. */
 		if (other->number < incoming->number)
-			other->is_old = true;
+			other->is_superseded = true;
 		else
-			incoming->is_old = true;
+			incoming->is_superseded = true;
 	}
 	incoming->from = from;
 	ary_mutex_unlock(&peers->lock);
-	ary_peer_out_check(&peers->outgoing[from]);
+	ary_peer_sender_check(&peers->outgoing[from]);
 	ary_mutex_lock(&peers->hello_lock);
-	bool greets = is_current(incoming);
-	bool goes_on = !greets || handler->take(handler->context, from, ARY_FRAME_HELLO, wire.rest);
+	bool is_newest = is_current(incoming);
+	bool goes_on = !is_newest ||
+		       handler->on_frame(handler->context, from, ARY_FRAME_HELLO, wire.rest);
 	ary_mutex_lock(&peers->lock);
-	incoming->has_greeted = greets && goes_on;
+	incoming->has_hello = is_newest && goes_on;
 	ary_mutex_unlock(&peers->lock);
 	ary_mutex_unlock(&peers->hello_lock);
 	return goes_on;
@@ -166,27 +167,27 @@ static void serve_link(struct incoming *incoming, struct ary_link *link)
 	struct ary_buf body = {0};
 	bool goes_on = read_frame(link, HELLO_BYTES_MAX, &head, &body);
 
-	ary_link_be_patient(link);
+	ary_link_clear_timeout(link);
 	if (goes_on && head.kind == ARY_FRAME_COPY)
-		handler->copy(handler->context, link, ary_buf_view(&body));
+		handler->serve_copy(handler->context, link, ary_buf_view(&body));
 	goes_on = goes_on && head.kind == ARY_FRAME_HELLO &&
-		  take_hello(incoming, ary_buf_view(&body));
+		  handle_hello(incoming, ary_buf_view(&body));
 	while (goes_on && read_frame(link, ARY_FRAME_BYTES_MAX, &head, &body)) {
 		/* After a failure of the network, the other machine waits for answers. */
 		if (!ary_peers_is_connected(incoming->peers, incoming->from))
-			ary_peer_out_check(&incoming->peers->outgoing[incoming->from]);
+			ary_peer_sender_check(&incoming->peers->outgoing[incoming->from]);
 		/* The other machine may have renewed the connection right after a reply. What has
 		 * come on the old one ends soon. */
 		goes_on = (head.kind != ARY_FRAME_WRITE_DONE && !is_current(incoming)) ||
-			  handler->take(handler->context, incoming->from,
-					(enum ary_frame_kind)head.kind, ary_buf_view(&body));
-		if (body.capacity > BUFFER_KEPT_BYTES)
+			  handler->on_frame(handler->context, incoming->from,
+					    (enum ary_frame_kind)head.kind, ary_buf_view(&body));
+		if (body.capacity > BUFFER_RETAINED_BYTES)
 			ary_buf_release(&body);
 	}
 	ary_buf_release(&body);
 	/* Mostly the other machine has ended, and will not answer what it was asked. */
 	if (incoming->from != SIZE_MAX && is_current(incoming))
-		handler->lost(handler->context, incoming->from);
+		handler->on_lost(handler->context, incoming->from);
 }
 
 static void run_receiver(void *context)
@@ -276,18 +277,18 @@ static void run_acceptor(void *context)
 		enum ary_status status;
 		int fd;
 
-		(void)ary_sockets_wait_for(&peers->sockets, -1, peers);
+		(void)ary_poller_wait_for(&peers->sockets, -1, peers);
 		while ((status = ary_net_accept(peers->listen_fd, &fd)) == ARY_OK)
 			start_receiver(peers, fd);
 		reap(peers, false);
 		/* Descriptors are used up. The connection that waits would wake this thread again
 		 * at once. */
 		if (status == ARY_BUSY) {
-			ary_sockets_remove(&peers->sockets, peers->listen_fd);
+			ary_poller_remove(&peers->sockets, peers->listen_fd);
 			do
-				(void)ary_sockets_wait_for(&peers->sockets, BUSY_PAUSE_MS, peers);
-			while (!ary_sockets_want(&peers->sockets, peers->listen_fd, peers,
-						 ARY_WANT_BYTES, false));
+				(void)ary_poller_wait_for(&peers->sockets, BUSY_PAUSE_MS, peers);
+			while (!ary_poller_want(&peers->sockets, peers->listen_fd, peers,
+						ARY_WANT_READ, false));
 		}
 		ary_mutex_lock(&peers->lock);
 		goes_on = !peers->stopping;
@@ -304,22 +305,22 @@ size_t ary_peers_count(const struct ary_peers *peers)
 
 bool ary_peers_send(struct ary_peers *peers, size_t to, struct ary_bytes frames)
 {
-	return ary_peer_out_send(&peers->outgoing[to], frames, NULL);
+	return ary_peer_sender_send(&peers->outgoing[to], frames, NULL);
 }
 
-bool ary_peers_send_parcel(struct ary_peers *peers, size_t to, struct ary_parcel *parcel)
+bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared)
 {
-	return ary_peer_out_send(&peers->outgoing[to], (struct ary_bytes){NULL, 0}, parcel);
+	return ary_peer_sender_send(&peers->outgoing[to], (struct ary_bytes){NULL, 0}, shared);
 }
 
 void ary_peers_note_loss(struct ary_peers *peers, size_t to)
 {
-	ary_peer_out_note_loss(&peers->outgoing[to]);
+	ary_peer_sender_note_loss(&peers->outgoing[to]);
 }
 
 uint64_t ary_peers_connection(struct ary_peers *peers, size_t to)
 {
-	return ary_peer_out_connection(&peers->outgoing[to]);
+	return ary_peer_sender_connection(&peers->outgoing[to]);
 }
 
 bool ary_peers_is_connected(struct ary_peers *peers, size_t to)
@@ -327,36 +328,36 @@ bool ary_peers_is_connected(struct ary_peers *peers, size_t to)
 	return ary_peers_connection(peers, to) != 0;
 }
 
-void ary_peers_greet_again(struct ary_peers *peers, size_t to)
+void ary_peers_resend_hello(struct ary_peers *peers, size_t to)
 {
-	ary_peer_out_greet_again(&peers->outgoing[to]);
+	ary_peer_sender_resend_hello(&peers->outgoing[to]);
 }
 
-void ary_peers_rest(struct ary_peers *peers, size_t place, bool rests)
+void ary_peers_pause(struct ary_peers *peers, size_t peer, bool is_paused)
 {
-	ary_peer_out_rest(&peers->outgoing[place], rests);
+	ary_peer_sender_pause(&peers->outgoing[peer], is_paused);
 }
 
-const struct ary_address *ary_peers_address(const struct ary_peers *peers, size_t place)
+const struct ary_address *ary_peers_address(const struct ary_peers *peers, size_t peer)
 {
-	return &peers->outgoing[place].address;
+	return &peers->outgoing[peer].address;
 }
 
-const char *ary_peers_name(const struct ary_peers *peers, size_t place)
+const char *ary_peers_name(const struct ary_peers *peers, size_t peer)
 {
-	return peers->outgoing[place].name;
+	return peers->outgoing[peer].name;
 }
 
 /* Gives a machine the next place. */
-static enum ary_status take_place(struct ary_peers *peers, const char *name,
-				  const struct ary_address *address, struct ary_error *err)
+static enum ary_status add_peer(struct ary_peers *peers, const char *name,
+				const struct ary_address *address, struct ary_error *err)
 {
-	size_t place = ary_peers_count(peers);
-	enum ary_status status = ary_peer_out_start(&peers->outgoing[place], &peers->options, place,
-						    name, address, err);
+	size_t peer = ary_peers_count(peers);
+	enum ary_status status = ary_peer_sender_start(&peers->outgoing[peer], &peers->options,
+						       peer, name, address, err);
 
 	if (status == ARY_OK)
-		atomic_store(&peers->count, place + 1);
+		atomic_store(&peers->count, peer + 1);
 	return status;
 }
 
@@ -365,13 +366,13 @@ static size_t add_locked(struct ary_peers *peers, const char *name) ARY_REQUIRES
 	size_t count = ary_peers_count(peers);
 	struct ary_address address;
 
-	for (size_t place = 0; place < count; place++) {
-		if (strcmp(peers->outgoing[place].name, name) == 0)
-			return place;
+	for (size_t peer = 0; peer < count; peer++) {
+		if (strcmp(peers->outgoing[peer].name, name) == 0)
+			return peer;
 	}
-	if (count == ARY_PLACES_MAX || strlen(name) >= ARY_MEMBER_ADDRESS_BYTES ||
+	if (count == ARY_PEERS_MAX || strlen(name) >= ARY_MEMBER_ADDRESS_BYTES ||
 	    ary_address_parse(name, &address, NULL) != ARY_OK || address.port == 0 ||
-	    take_place(peers, name, &address, NULL) != ARY_OK)
+	    add_peer(peers, name, &address, NULL) != ARY_OK)
 		return SIZE_MAX;
 	return count;
 }
@@ -379,9 +380,9 @@ static size_t add_locked(struct ary_peers *peers, const char *name) ARY_REQUIRES
 size_t ary_peers_add(struct ary_peers *peers, const char *name)
 {
 	ary_mutex_lock(&peers->lock);
-	size_t place = add_locked(peers, name);
+	size_t peer = add_locked(peers, name);
 	ary_mutex_unlock(&peers->lock);
-	return place;
+	return peer;
 }
 
 /* ---- Start and stop ---- */
@@ -395,7 +396,7 @@ static enum ary_status listen_to_all(struct ary_peers *peers, struct ary_error *
 
 	return ary_address_is_loopback(self)
 		       ? ary_net_listen(self, &peers->listen_fd, &bound, err)
-		       : ary_net_listen_to_all(self->port, &peers->listen_fd, err);
+		       : ary_net_listen_wildcard(self->port, &peers->listen_fd, err);
 }
 
 static enum ary_status start_threads(struct ary_peers *peers, struct ary_error *err)
@@ -404,7 +405,7 @@ static enum ary_status start_threads(struct ary_peers *peers, struct ary_error *
 	enum ary_status status = ARY_OK;
 
 	for (size_t i = 0; status == ARY_OK && i < options->count; i++)
-		status = take_place(peers, options->names[i], &options->addresses[i], err);
+		status = add_peer(peers, options->names[i], &options->addresses[i], err);
 	return status == ARY_OK
 		       ? ary_thread_start(&peers->acceptor, "peers", run_acceptor, peers, err)
 		       : status;
@@ -423,10 +424,10 @@ enum ary_status ary_peers_start(const struct ary_peers_options *options, struct 
 		peers->listen_fd = -1;
 		peers->sockets.fd = -1;
 	} else {
-		status = ary_sockets_init(&peers->sockets, err);
+		status = ary_poller_init(&peers->sockets, err);
 	}
 	if (status == ARY_OK &&
-	    !ary_sockets_want(&peers->sockets, peers->listen_fd, peers, ARY_WANT_BYTES, false))
+	    !ary_poller_want(&peers->sockets, peers->listen_fd, peers, ARY_WANT_READ, false))
 		status = ary_fail(err, ARY_BUSY, "no room to wait for other machines");
 	/* The threads may need it at once. */
 	*out = peers;
@@ -439,27 +440,27 @@ enum ary_status ary_peers_start(const struct ary_peers_options *options, struct 
 	return status;
 }
 
-bool ary_peers_hears(struct ary_peers *peers, size_t place)
+bool ary_peers_has_incoming(struct ary_peers *peers, size_t peer)
 {
-	bool hears = false;
+	bool has_incoming = false;
 
 	ary_mutex_lock(&peers->lock);
-	for (const struct incoming *incoming = peers->incoming; incoming != NULL && !hears;
+	for (const struct incoming *incoming = peers->incoming; incoming != NULL && !has_incoming;
 	     incoming = incoming->next)
-		hears = incoming->from == place && incoming->link != NULL &&
-			incoming->has_greeted && !incoming->is_old;
+		has_incoming = incoming->from == peer && incoming->link != NULL &&
+			       incoming->has_hello && !incoming->is_superseded;
 	ary_mutex_unlock(&peers->lock);
-	return hears;
+	return has_incoming;
 }
 
-void ary_peers_end_copies(struct ary_peers *peers)
+void ary_peers_abort_copies(struct ary_peers *peers)
 {
 	ary_mutex_lock(&peers->lock);
 	/* On these no machine has greeted. One that is about to will come again. */
 	for (struct incoming *incoming = peers->incoming; incoming != NULL;
 	     incoming = incoming->next) {
 		if (incoming->link != NULL && incoming->from == SIZE_MAX)
-			ary_link_break(incoming->link);
+			ary_link_shutdown(incoming->link);
 	}
 	ary_mutex_unlock(&peers->lock);
 }
@@ -473,18 +474,18 @@ void ary_peers_stop(struct ary_peers *peers)
 	for (struct incoming *incoming = peers->incoming; incoming != NULL;
 	     incoming = incoming->next) {
 		if (incoming->link != NULL)
-			ary_link_break(incoming->link);
+			ary_link_shutdown(incoming->link);
 	}
 	ary_mutex_unlock(&peers->lock);
 	if (peers->acceptor.running)
-		ary_wake_give(&peers->sockets.wake);
+		ary_wake_signal(&peers->sockets.wake);
 	ary_thread_join(&peers->acceptor);
 	/* These threads send replies, so the others end after them. */
 	reap(peers, true);
 	for (size_t i = 0; i < ary_peers_count(peers); i++)
-		ary_peer_out_stop(&peers->outgoing[i]);
+		ary_peer_sender_stop(&peers->outgoing[i]);
 	if (peers->sockets.fd >= 0)
-		ary_sockets_release(&peers->sockets);
+		ary_poller_release(&peers->sockets);
 	ary_net_close(peers->listen_fd);
 	ary_mutex_release(&peers->hello_lock);
 	ary_mutex_release(&peers->lock);

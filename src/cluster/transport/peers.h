@@ -7,7 +7,7 @@
  * it has left the cluster.
  *
  * Threads: any may send. The functions of the handler are called on the threads of connections.
- * Limits: ARY_PLACES_MAX. 96 MiB wait for each machine. */
+ * Limits: ARY_PEERS_MAX. 96 MiB wait for each machine. */
 #ifndef ARY_CLUSTER_TRANSPORT_PEERS_H
 #define ARY_CLUSTER_TRANSPORT_PEERS_H
 
@@ -22,23 +22,24 @@
 
 struct ary_peers;
 
-enum { ARY_PLACES_MAX = 32 };
+enum { ARY_PEERS_MAX = 32 };
 
 struct ary_peers_handler {
 	void *context;
 	/* Appends the body of the frame HELLO, with which each connection to machine TO begins.
 	 * False: no memory. */
-	bool (*greet)(void *context, size_t to, struct ary_buf *out);
+	bool (*put_hello)(void *context, size_t to, struct ary_buf *out);
 	/* A machine that has no place has sent the HELLO with BODY. True: it gets one. */
-	bool (*welcome)(void *context, struct ary_bytes body);
+	bool (*admit)(void *context, struct ary_bytes body);
 	/* A frame has come from machine FROM. BODY borrows until the return. False: it is not
 	 * valid, and the connection ends. */
-	bool (*take)(void *context, size_t from, enum ary_frame_kind kind, struct ary_bytes body);
-	/* A connection has begun with the frame COPY, whose body is BODY: sends the files, and
-	 * returns. */
-	void (*copy)(void *context, struct ary_link *link, struct ary_bytes body);
+	bool (*on_frame)(void *context, size_t from, enum ary_frame_kind kind,
+			 struct ary_bytes body);
+	/* A connection has begun with the frame SERVE_COPY, whose body is BODY: sends the files,
+	 * and returns. */
+	void (*serve_copy)(void *context, struct ary_link *link, struct ary_bytes body);
 	/* The connection to machine TO has broken, or what was to be sent is lost. */
-	void (*lost)(void *context, size_t to);
+	void (*on_lost)(void *context, size_t to);
 };
 
 struct ary_peers_options {
@@ -56,12 +57,12 @@ struct ary_peers_options {
 ARY_MUST_CHECK enum ary_status ary_peers_start(const struct ary_peers_options *options,
 					       struct ary_peers **out, struct ary_error *err);
 
-/* Whether the machine at PLACE has a connection to this one, and has greeted on it. The other
+/* Whether the machine at PEER has a connection to this one, and has greeted on it. The other
  * direction is that of ary_peers_is_connected. */
-bool ary_peers_hears(struct ary_peers *peers, size_t place);
+bool ary_peers_has_incoming(struct ary_peers *peers, size_t peer);
 
 /* Ends the connections over which this machine sends its store. */
-void ary_peers_end_copies(struct ary_peers *peers);
+void ary_peers_abort_copies(struct ary_peers *peers);
 
 /* Takes PEERS (NULL is fine). Ends all connections. */
 void ary_peers_stop(struct ary_peers *peers);
@@ -71,21 +72,21 @@ void ary_peers_stop(struct ary_peers *peers);
 bool ary_peers_send(struct ary_peers *peers, size_t to, struct ary_bytes frames);
 
 /* As ary_peers_send, with a copy of the frames that all machines share. */
-bool ary_peers_send_parcel(struct ary_peers *peers, size_t to, struct ary_parcel *parcel);
+bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared);
 
 /* How many places are taken. */
 size_t ary_peers_count(const struct ary_peers *peers);
 
-/* The address of the machine at PLACE, and the same as HOST:PORT. Borrowed as long as PEERS. */
-const struct ary_address *ary_peers_address(const struct ary_peers *peers, size_t place);
-const char *ary_peers_name(const struct ary_peers *peers, size_t place);
+/* The address of the machine at PEER, and the same as HOST:PORT. Borrowed as long as PEERS. */
+const struct ary_address *ary_peers_address(const struct ary_peers *peers, size_t peer);
+const char *ary_peers_name(const struct ary_peers *peers, size_t peer);
 
 /* Returns the place of the machine NAME, which gets one if it has none yet. SIZE_MAX: NAME is not
  * HOST:PORT, or there are too many. */
 size_t ary_peers_add(struct ary_peers *peers, const char *name);
 
-/* Stops to connect to the machine at PLACE, or begins again. It can still connect to this one. */
-void ary_peers_rest(struct ary_peers *peers, size_t place, bool rests);
+/* Stops to connect to the machine at PEER, or begins again. It can still connect to this one. */
+void ary_peers_pause(struct ary_peers *peers, size_t peer, bool is_paused);
 
 /* A reply to machine TO could not be sent. Lets it know that, so that nobody waits for it. */
 void ary_peers_note_loss(struct ary_peers *peers, size_t to);
@@ -98,6 +99,6 @@ bool ary_peers_is_connected(struct ary_peers *peers, size_t to);
 uint64_t ary_peers_connection(struct ary_peers *peers, size_t to);
 
 /* Opens the connection to machine TO anew, so that it gets a new HELLO. */
-void ary_peers_greet_again(struct ary_peers *peers, size_t to);
+void ary_peers_resend_hello(struct ary_peers *peers, size_t to);
 
 #endif

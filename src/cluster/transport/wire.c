@@ -95,7 +95,7 @@ struct ary_bytes ary_wire_text(struct ary_wire *wire)
 
 /* ---- Messages ---- */
 
-enum { FLAG_GRANTED = 1, FLAG_TRIAL = 2, FLAG_PLANNED = 4, FLAG_FULL = 8 };
+enum { FLAG_GRANTED = 1, FLAG_PRE_VOTE = 2, FLAG_TRANSFER = 4, FLAG_FULL = 8 };
 
 /* The numbers of a message, in their order on the wire. */
 enum { NUMBERS = 12 };
@@ -103,8 +103,8 @@ enum { NUMBERS = 12 };
 static void list_numbers(const struct ary_raft_message *message, uint64_t out[NUMBERS])
 {
 	const uint64_t flags = (message->is_granted ? FLAG_GRANTED : 0) |
-			       (message->is_trial ? FLAG_TRIAL : 0) |
-			       (message->is_planned ? FLAG_PLANNED : 0) |
+			       (message->is_pre_vote ? FLAG_PRE_VOTE : 0) |
+			       (message->is_transfer ? FLAG_TRANSFER : 0) |
 			       (message->is_full ? FLAG_FULL : 0);
 	const uint64_t numbers[NUMBERS] = {
 		(uint64_t)message->kind,
@@ -129,7 +129,7 @@ bool ary_wire_put_message(struct ary_buf *out, const struct ary_raft_message *me
 {
 	uint64_t numbers[NUMBERS];
 	size_t start;
-	bool done = ary_frame_begin(out, ARY_FRAME_MESSAGE, &start);
+	bool done = ary_frame_begin(out, ARY_FRAME_RAFT, &start);
 
 	list_numbers(message, numbers);
 	for (size_t i = 0; done && i < NUMBERS; i++)
@@ -164,8 +164,8 @@ bool ary_wire_read_message(struct ary_bytes body, struct ary_raft_message *out,
 		.capacity = numbers[8],
 		.version = numbers[9],
 		.is_granted = (numbers[10] & FLAG_GRANTED) != 0,
-		.is_trial = (numbers[10] & FLAG_TRIAL) != 0,
-		.is_planned = (numbers[10] & FLAG_PLANNED) != 0,
+		.is_pre_vote = (numbers[10] & FLAG_PRE_VOTE) != 0,
+		.is_transfer = (numbers[10] & FLAG_TRANSFER) != 0,
 		.is_full = (numbers[10] & FLAG_FULL) != 0,
 		.time_ms = numbers[11],
 	};

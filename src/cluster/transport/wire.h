@@ -21,11 +21,11 @@
 
 enum ary_frame_kind {
 	ARY_FRAME_HELLO = 1, /* the first one of a connection: who its sender is */
-	ARY_FRAME_MESSAGE,   /* a message of cluster/raft/raft.h, and the records that it brings */
-	ARY_FRAME_CONFIRM,   /* is this term still yours? */
-	ARY_FRAME_CONFIRMED,
-	ARY_FRAME_READ, /* what must a read have seen? */
-	ARY_FRAME_READ_DONE,
+	ARY_FRAME_RAFT,	     /* a message of cluster/raft/raft.h, and the records that it brings */
+	ARY_FRAME_CONFIRM_TERM, /* is this term still yours? */
+	ARY_FRAME_TERM_CONFIRMED,
+	ARY_FRAME_READ_INDEX, /* what must a read have seen? */
+	ARY_FRAME_READ_INDEX_DONE,
 	ARY_FRAME_WRITE, /* a write for the leader */
 	ARY_FRAME_WRITE_DONE,
 	ARY_FRAME_COPY, /* the first one of a connection: send me your files */

@@ -13,9 +13,9 @@
 enum {
 	/* A reply that has begun may rest for longer. Streams send a sign of life every 15
 	 * seconds. */
-	SILENCE_MS = 60000,
-	/* How often to look for errands that take too long. */
-	REVIEW_MS = 1000,
+	IDLE_MS = 60000,
+	/* How often to look for transfers that take too long. */
+	CHECK_MS = 1000,
 	EVENTS_MAX = 64,
 };
 
@@ -23,222 +23,222 @@ enum {
 
 /* The HTTP library does not look at a connection that waits for the courier. If the system has no
  * room for the socket, the errand lasts as long as the other store lets it. */
-static void watch_client(struct ary_errand *errand)
+static void watch_client(struct ary_upstream_transfer *transfer)
 {
-	int fd = errand->outgoing.client_fd;
+	int fd = transfer->request.client_fd;
 
-	if (fd > 0 && ary_sockets_add(&errand->loop->sockets, fd, &errand->client))
-		errand->client = (struct ary_courier_socket){.fd = fd, .errand = errand};
+	if (fd > 0 && ary_poller_add(&transfer->loop->poller, fd, &transfer->client))
+		transfer->client = (struct ary_upstream_socket){.fd = fd, .transfer = transfer};
 }
 
-static void begin_turn(struct ary_errand *errand)
+static void begin_turn(struct ary_upstream_transfer *transfer)
 {
-	struct ary_courier_loop *loop = errand->loop;
+	struct ary_upstream_loop *loop = transfer->loop;
 
-	errand->turn = ARY_TURN_COURIER;
-	errand->piece = errand->outgoing.piece;
-	errand->is_last = errand->outgoing.is_last;
-	watch_client(errand);
+	transfer->turn = ARY_TURN_UPSTREAM;
+	transfer->chunk = transfer->request.chunk;
+	transfer->is_last = transfer->request.is_last;
+	watch_client(transfer);
 	/* There may be news already. */
-	ary_errand_touch(errand);
-	if (errand->is_paused && errand->curl != NULL) {
-		errand->is_paused = false;
-		curl_easy_pause(errand->curl, CURLPAUSE_CONT);
+	ary_upstream_transfer_touch(transfer);
+	if (transfer->is_paused && transfer->curl != NULL) {
+		transfer->is_paused = false;
+		curl_easy_pause(transfer->curl, CURLPAUSE_CONT);
 	}
-	if (errand->lines != NULL)
+	if (transfer->headers != NULL)
 		return;
-	LIST_INSERT_HEAD(&loop->errands, errand, link);
-	errand->is_listed = true;
-	if (!ary_errand_launch(errand))
-		ary_errand_end(errand, ARY_NO_MEMORY, "no memory for a request");
+	LIST_INSERT_HEAD(&loop->transfers, transfer, link);
+	transfer->is_listed = true;
+	if (!ary_upstream_transfer_start(transfer))
+		ary_upstream_transfer_end(transfer, ARY_NO_MEMORY, "no memory for a request");
 }
 
 /* Whether the courier has done what api waits for. */
-static bool is_done(const struct ary_errand *errand)
+static bool is_done(const struct ary_upstream_transfer *transfer)
 {
-	const struct ary_outgoing *outgoing = &errand->outgoing;
+	const struct ary_upstream_request *request = &transfer->request;
 
-	if (errand->has_ended)
+	if (transfer->has_ended)
 		return true;
-	if (!errand->is_last)
-		return errand->is_paused && errand->piece.size == 0;
-	return outgoing->status != 0 && !errand->is_short &&
-	       (!errand->has_begun || outgoing->body.size > 0);
+	if (!transfer->is_last)
+		return transfer->is_paused && transfer->chunk.size == 0;
+	return request->status != 0 && !transfer->is_short &&
+	       (!transfer->has_begun || request->body.size > 0);
 }
 
-static void end_turn(struct ary_errand *errand)
+static void end_turn(struct ary_upstream_transfer *transfer)
 {
-	struct ary_outgoing *outgoing = &errand->outgoing;
+	struct ary_upstream_request *request = &transfer->request;
 
-	if (errand->client.errand != NULL)
-		ary_sockets_remove(&errand->loop->sockets, errand->client.fd);
-	errand->client.errand = NULL;
-	errand->turn = ARY_TURN_API;
-	errand->has_begun = errand->is_last;
-	outgoing->is_over = errand->has_ended;
-	outgoing->error = errand->error;
-	outgoing->wake(outgoing->wake_context);
+	if (transfer->client.transfer != NULL)
+		ary_poller_remove(&transfer->loop->poller, transfer->client.fd);
+	transfer->client.transfer = NULL;
+	transfer->turn = ARY_TURN_API;
+	transfer->has_begun = transfer->is_last;
+	request->is_done = transfer->has_ended;
+	request->error = transfer->error;
+	request->wake(request->wake_context);
 }
 
-static void free_errand(struct ary_errand *errand)
+static void free_transfer(struct ary_upstream_transfer *transfer)
 {
-	free(errand->lines);
-	ary_buf_release(&errand->outgoing.url);
-	ary_buf_release(&errand->outgoing.target);
-	ary_buf_release(&errand->outgoing.fields);
-	ary_buf_release(&errand->outgoing.head);
-	ary_buf_release(&errand->outgoing.body);
-	free(errand);
+	free(transfer->headers);
+	ary_buf_release(&transfer->request.url);
+	ary_buf_release(&transfer->request.target);
+	ary_buf_release(&transfer->request.fields);
+	ary_buf_release(&transfer->request.head);
+	ary_buf_release(&transfer->request.body);
+	free(transfer);
 }
 
-static void see_touched(struct ary_courier_loop *loop)
+static void handle_touched(struct ary_upstream_loop *loop)
 {
 	while (loop->touched != NULL) {
-		struct ary_errand *errand = loop->touched;
+		struct ary_upstream_transfer *transfer = loop->touched;
 
-		loop->touched = errand->next_touched;
-		errand->is_touched = false;
-		if (errand->turn == ARY_TURN_NOBODY)
-			free_errand(errand);
-		else if (errand->turn == ARY_TURN_COURIER && is_done(errand))
-			end_turn(errand);
+		loop->touched = transfer->next_touched;
+		transfer->is_touched = false;
+		if (transfer->turn == ARY_TURN_NOBODY)
+			free_transfer(transfer);
+		else if (transfer->turn == ARY_TURN_UPSTREAM && is_done(transfer))
+			end_turn(transfer);
 	}
 }
 
 /* ---- The thread ---- */
 
-static void take_event(struct ary_courier_loop *loop, const struct ary_socket_event *event)
+static void handle_event(struct ary_upstream_loop *loop, const struct ary_poller_event *event)
 {
-	const struct ary_courier_socket *socket = event->context;
+	const struct ary_upstream_socket *socket = event->context;
 
-	if (socket->errand == NULL)
-		ary_courier_take_event(loop, event);
-	else if ((event->is_ended || event->is_gone) && !socket->errand->has_ended)
-		ary_errand_end(socket->errand, ARY_CANCELLED, "the client has left");
+	if (socket->transfer == NULL)
+		ary_upstream_handle_event(loop, event);
+	else if ((event->is_half_closed || event->is_gone) && !socket->transfer->has_ended)
+		ary_upstream_transfer_end(socket->transfer, ARY_CANCELLED, "the client has left");
 }
 
-static void take_given(struct ary_errand *errand)
+static void handle_queued(struct ary_upstream_transfer *transfer)
 {
-	while (errand != NULL) {
-		struct ary_errand *next = errand->next_given;
+	while (transfer != NULL) {
+		struct ary_upstream_transfer *next = transfer->next_queued;
 
-		if (errand->is_destroyed) {
-			ary_errand_let_go(errand);
-			errand->turn = ARY_TURN_NOBODY;
-			ary_errand_touch(errand);
+		if (transfer->is_destroyed) {
+			ary_upstream_transfer_detach(transfer);
+			transfer->turn = ARY_TURN_NOBODY;
+			ary_upstream_transfer_touch(transfer);
 		} else {
-			begin_turn(errand);
+			begin_turn(transfer);
 		}
-		errand = next;
+		transfer = next;
 	}
 }
 
-static uint64_t patience_ms(const struct ary_errand *errand)
+static uint64_t timeout_ms(const struct ary_upstream_transfer *transfer)
 {
-	uint64_t patience_ms = errand->outgoing.patience_ms;
+	uint64_t limit_ms = transfer->request.timeout_ms;
 
-	return errand->has_begun ? ary_max_u64(patience_ms, SILENCE_MS) : patience_ms;
+	return transfer->has_begun ? ary_max_u64(limit_ms, IDLE_MS) : limit_ms;
 }
 
-/* Ends the errands that have taken too long or lost their permit, and those that must not go on
+/* Ends the transfers that have taken too long or lost their permit, and those that must not go on
  * while the server stops. */
-static void review(struct ary_courier_loop *loop, bool wants_end, bool wants_cut)
+static void expire(struct ary_upstream_loop *loop, bool wants_drain, bool wants_abort)
 {
-	struct ary_errand *next;
+	struct ary_upstream_transfer *next;
 
-	for (struct ary_errand *errand = LIST_FIRST(&loop->errands); errand != NULL;
-	     errand = next) {
-		next = LIST_NEXT(errand, link);
-		if (wants_cut || (wants_end && errand->outgoing.is_endless))
-			ary_errand_end(errand, ARY_SHUTDOWN, "this server stops");
-		else if (errand->turn == ARY_TURN_COURIER &&
-			 ary_permit_is_over(errand->outgoing.permit))
-			ary_errand_end(errand, ARY_CANCELLED,
-				       "the client's permissions have changed");
-		else if (errand->turn == ARY_TURN_COURIER &&
-			 errand->moved_ms + patience_ms(errand) <= loop->now_ms)
-			ary_errand_end(errand, ARY_IO, "the store does not answer");
+	for (struct ary_upstream_transfer *transfer = LIST_FIRST(&loop->transfers);
+	     transfer != NULL; transfer = next) {
+		next = LIST_NEXT(transfer, link);
+		if (wants_abort || (wants_drain && transfer->request.is_endless))
+			ary_upstream_transfer_end(transfer, ARY_SHUTDOWN, "this server stops");
+		else if (transfer->turn == ARY_TURN_UPSTREAM &&
+			 ary_grant_is_revoked(transfer->request.grant))
+			ary_upstream_transfer_end(transfer, ARY_CANCELLED,
+						  "the client's permissions have changed");
+		else if (transfer->turn == ARY_TURN_UPSTREAM &&
+			 transfer->active_ms + timeout_ms(transfer) <= loop->now_ms)
+			ary_upstream_transfer_end(transfer, ARY_IO, "the store does not answer");
 	}
-	loop->review_ms = loop->now_ms + REVIEW_MS;
+	loop->check_ms = loop->now_ms + CHECK_MS;
 }
 
-static int wait_ms(struct ary_courier_loop *loop)
+static int wait_ms(struct ary_upstream_loop *loop)
 {
-	uint64_t until_ms = ary_min_u64(loop->library_ms,
-					LIST_EMPTY(&loop->errands) ? UINT64_MAX : loop->review_ms);
+	uint64_t until_ms = ary_min_u64(loop->curl_ms,
+					LIST_EMPTY(&loop->transfers) ? UINT64_MAX : loop->check_ms);
 	bool may_wait;
 
 	ary_mutex_lock(&loop->lock);
-	may_wait = loop->given == NULL;
+	may_wait = loop->queued == NULL;
 	loop->is_waiting = may_wait;
 	ary_mutex_unlock(&loop->lock);
 	if (!may_wait || until_ms <= loop->now_ms)
 		return 0;
-	return (int)ary_min_u64(until_ms - loop->now_ms, SILENCE_MS);
+	return (int)ary_min_u64(until_ms - loop->now_ms, IDLE_MS);
 }
 
 /* False: the thread must end. */
-static bool turn(struct ary_courier_loop *loop)
+static bool turn(struct ary_upstream_loop *loop)
 {
-	struct ary_socket_event events[EVENTS_MAX];
-	size_t count = ary_sockets_wait(&loop->sockets, wait_ms(loop), events, EVENTS_MAX);
+	struct ary_poller_event events[EVENTS_MAX];
+	size_t count = ary_poller_wait(&loop->poller, wait_ms(loop), events, EVENTS_MAX);
 
 	ary_mutex_lock(&loop->lock);
-	struct ary_errand *given = loop->given;
-	bool wants_end = loop->wants_end, wants_cut = loop->wants_cut;
+	struct ary_upstream_transfer *queued = loop->queued;
+	bool wants_drain = loop->wants_drain, wants_abort = loop->wants_abort;
 	bool wants_stop = loop->wants_stop;
-	loop->given = NULL;
+	loop->queued = NULL;
 	loop->is_waiting = false;
 	ary_mutex_unlock(&loop->lock);
 
 	loop->now_ms = ary_monotonic_ms(ary_env_posix());
 	for (size_t i = 0; i < count; i++)
-		take_event(loop, &events[i]);
-	take_given(given);
-	ary_courier_run_library(loop);
-	if (wants_end || loop->review_ms <= loop->now_ms)
-		review(loop, wants_end, wants_cut);
-	see_touched(loop);
+		handle_event(loop, &events[i]);
+	handle_queued(queued);
+	ary_upstream_run_curl(loop);
+	if (wants_drain || loop->check_ms <= loop->now_ms)
+		expire(loop, wants_drain, wants_abort);
+	handle_touched(loop);
 	return !wants_stop;
 }
 
 static void run(void *context)
 {
-	struct ary_courier_loop *loop = context;
+	struct ary_upstream_loop *loop = context;
 
-	ary_courier_open_library(loop);
+	ary_upstream_open_curl(loop);
 	while (turn(loop))
 		continue;
-	ary_courier_close_library(loop);
+	ary_upstream_close_curl(loop);
 }
 
 /* ---- Other threads ---- */
 
-static struct ary_courier_loop *loop_of(struct ary_courier *calls)
+static struct ary_upstream_loop *loop_of(struct ary_upstream *ops)
 {
-	return (struct ary_courier_loop *)(void *)calls;
+	return (struct ary_upstream_loop *)(void *)ops;
 }
 
-static struct ary_errand *errand_of(struct ary_outgoing *outgoing)
+static struct ary_upstream_transfer *transfer_of(struct ary_upstream_request *request)
 {
-	return (struct ary_errand *)(void *)outgoing;
+	return (struct ary_upstream_transfer *)(void *)request;
 }
 
-static struct ary_outgoing *create(struct ary_courier *calls)
+static struct ary_upstream_request *create(struct ary_upstream *ops)
 {
-	struct ary_errand *errand = ary_try_alloc_zeroed(sizeof(*errand));
+	struct ary_upstream_transfer *transfer = ary_try_alloc_zeroed(sizeof(*transfer));
 
-	if (errand == NULL)
+	if (transfer == NULL)
 		return NULL;
-	errand->loop = loop_of(calls);
-	errand->outgoing.courier = calls;
-	return &errand->outgoing;
+	transfer->loop = loop_of(ops);
+	transfer->request.upstream = ops;
+	return &transfer->request;
 }
 
-/* Gives ERRAND to the thread, which begins with the first one. */
-static enum ary_status hand(struct ary_errand *errand, struct ary_error *err)
+/* Gives TRANSFER to the thread, which begins with the first one. */
+static enum ary_status enqueue(struct ary_upstream_transfer *transfer, struct ary_error *err)
 {
-	struct ary_courier_loop *loop = errand->loop;
+	struct ary_upstream_loop *loop = transfer->loop;
 	enum ary_status status = ARY_OK;
 	bool must_wake;
 
@@ -247,79 +247,79 @@ static enum ary_status hand(struct ary_errand *errand, struct ary_error *err)
 		status = ary_thread_start(&loop->thread, "courier", run, loop, err);
 	loop->has_thread = status == ARY_OK;
 	if (status == ARY_OK) {
-		errand->next_given = loop->given;
-		loop->given = errand;
+		transfer->next_queued = loop->queued;
+		loop->queued = transfer;
 	}
 	must_wake = loop->is_waiting;
 	loop->is_waiting = false;
 	ary_mutex_unlock(&loop->lock);
 	if (must_wake)
-		ary_wake_give(&loop->sockets.wake);
+		ary_wake_signal(&loop->poller.wake);
 	return status;
 }
 
-static void carry(struct ary_outgoing *outgoing)
+static void submit(struct ary_upstream_request *request)
 {
-	struct ary_errand *errand = errand_of(outgoing);
+	struct ary_upstream_transfer *transfer = transfer_of(request);
 
-	errand->is_known = true;
-	if (hand(errand, &outgoing->error) == ARY_OK)
+	transfer->is_submitted = true;
+	if (enqueue(transfer, &request->error) == ARY_OK)
 		return;
-	outgoing->is_over = true;
-	outgoing->wake(outgoing->wake_context);
+	request->is_done = true;
+	request->wake(request->wake_context);
 }
 
-static void destroy(struct ary_outgoing *outgoing)
+static void destroy(struct ary_upstream_request *request)
 {
-	struct ary_errand *errand = errand_of(outgoing);
+	struct ary_upstream_transfer *transfer = transfer_of(request);
 
-	errand->is_destroyed = true;
-	if (!errand->is_known || outgoing->is_over || hand(errand, NULL) != ARY_OK)
-		free_errand(errand);
+	transfer->is_destroyed = true;
+	if (!transfer->is_submitted || request->is_done || enqueue(transfer, NULL) != ARY_OK)
+		free_transfer(transfer);
 }
 
-enum ary_status ary_courier_start(const char *tls_ca, struct ary_courier **out,
-				  struct ary_error *err)
+enum ary_status ary_upstream_start(const char *tls_ca, struct ary_upstream **out,
+				   struct ary_error *err)
 {
-	struct ary_courier_loop *loop = ARY_NEW(struct ary_courier_loop);
-	enum ary_status status = ary_sockets_init(&loop->sockets, err);
+	struct ary_upstream_loop *loop = ARY_NEW(struct ary_upstream_loop);
+	enum ary_status status = ary_poller_init(&loop->poller, err);
 
 	if (status != ARY_OK) {
 		free(loop);
 		return status;
 	}
-	loop->calls = (struct ary_courier){create, carry, destroy};
+	loop->ops = (struct ary_upstream){create, submit, destroy};
 	loop->tls_ca = tls_ca;
-	loop->library_ms = UINT64_MAX;
+	loop->curl_ms = UINT64_MAX;
 	ary_mutex_init(&loop->lock);
-	*out = &loop->calls;
+	*out = &loop->ops;
 	return ARY_OK;
 }
 
-void ary_courier_end(struct ary_courier *courier, bool everything)
+void ary_upstream_cancel(struct ary_upstream *upstream, bool everything)
 {
-	struct ary_courier_loop *loop = loop_of(courier);
+	struct ary_upstream_loop *loop = loop_of(upstream);
 
 	ary_mutex_lock(&loop->lock);
-	loop->wants_end = true;
-	loop->wants_cut = loop->wants_cut || everything;
+	loop->wants_drain = true;
+	loop->wants_abort = loop->wants_abort || everything;
 	ary_mutex_unlock(&loop->lock);
-	ary_wake_give(&loop->sockets.wake);
+	ary_wake_signal(&loop->poller.wake);
 }
 
-void ary_courier_stop(struct ary_courier *courier)
+void ary_upstream_stop(struct ary_upstream *upstream)
 {
-	struct ary_courier_loop *loop = loop_of(courier);
+	struct ary_upstream_loop *loop = loop_of(upstream);
 
 	if (loop == NULL)
 		return;
 	ary_mutex_lock(&loop->lock);
 	loop->wants_stop = true;
 	ary_mutex_unlock(&loop->lock);
-	ary_wake_give(&loop->sockets.wake);
+	ary_wake_signal(&loop->poller.wake);
 	if (loop->has_thread)
 		ary_thread_join(&loop->thread);
 	ary_mutex_release(&loop->lock);
-	ary_sockets_release(&loop->sockets);
+	ary_poller_release(&loop->poller);
 	free(loop);
 }

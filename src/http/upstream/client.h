@@ -15,13 +15,13 @@
 
 /* Returns owned. TLS_CA: a file with the certificates that other stores may have (borrowed until
  * the stop); NULL: those of the system. BUSY: no more descriptors. */
-ARY_MUST_CHECK enum ary_status ary_courier_start(const char *tls_ca, struct ary_courier **out,
-						 struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_upstream_start(const char *tls_ca, struct ary_upstream **out,
+						  struct ary_error *err);
 
 /* Breaks off what may last for ever, now and later. With EVERYTHING, all that is under way. */
-void ary_courier_end(struct ary_courier *courier, bool everything);
+void ary_upstream_cancel(struct ary_upstream *upstream, bool everything);
 
-/* Takes COURIER (NULL is fine). All requests must be over or broken off. */
-void ary_courier_stop(struct ary_courier *courier);
+/* Takes UPSTREAM (NULL is fine). All requests must be over or broken off. */
+void ary_upstream_stop(struct ary_upstream *upstream);
 
 #endif

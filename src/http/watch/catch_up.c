@@ -12,12 +12,12 @@
 
 enum {
 	/* A piece ends after the line with which it reaches this size. */
-	PIECE_BYTES = 64 * 1024,
+	CHUNK_BYTES = 64 * 1024,
 	/* And after this time, so that the others do not wait long. */
-	PIECE_MS = 2,
-	LINES_PER_LOOK = 16, /* at the clock */
+	CHUNK_MS = 2,
+	LINES_PER_CLOCK_CHECK = 16, /* at the clock */
 	/* Memory for longer lines is freed after use. */
-	KEPT_BYTES_MAX = 512 * 1024,
+	RETAINED_BYTES_MAX = 512 * 1024,
 	/* So many feeds keep their memory while others have their turn, or their client takes what
 	 * it got. */
 	WARM_MAX = 32,
@@ -26,9 +26,9 @@ enum {
 	PAUSE_MS = 50,
 	/* A silent connection gets a sign of life after this time: some proxies cut it after 30
 	 * seconds. */
-	BEAT_MS = 15000,
+	HEARTBEAT_MS = 15000,
 	/* Signs of life are sent together, so that the thread wakes once a second at most. */
-	BEAT_GROUP_MS = 1024,
+	HEARTBEAT_GROUP_MS = 1024,
 };
 
 static bool are_events(const struct ary_watcher *watcher)
@@ -52,13 +52,13 @@ void ary_watcher_close_feed(struct ary_watchers *watchers, struct ary_watcher *w
 
 /* ---- Signs of life ---- */
 
-static void expect_beat(struct ary_watchers *watchers, struct ary_watcher *watcher,
-			uint64_t from_ms)
+static void expect_heartbeat(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			     uint64_t from_ms)
 {
-	uint64_t at_ms = from_ms + BEAT_MS;
+	uint64_t at_ms = from_ms + HEARTBEAT_MS;
 
 	ary_timer_set(&watchers->timers, &watcher->timer,
-		      (at_ms + BEAT_GROUP_MS - 1) / BEAT_GROUP_MS * BEAT_GROUP_MS);
+		      (at_ms + HEARTBEAT_GROUP_MS - 1) / HEARTBEAT_GROUP_MS * HEARTBEAT_GROUP_MS);
 }
 
 enum importance {
@@ -91,10 +91,10 @@ struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 				       const struct ary_topic *topic, uint64_t seq)
 {
 	const struct ary_prefixes *keys = ary_topic_keys(topic);
-	struct ary_places *places = ary_places_hold(watchers->store);
-	bool are_here = ary_places_are_here(places, ary_topic_name(topic));
+	struct ary_placements *placements = ary_placements_hold(watchers->store);
+	bool are_here = ary_placements_are_local(placements, ary_topic_name(topic));
 
-	ary_places_release(places);
+	ary_placements_release(placements);
 	return (struct ary_feed_mark){
 		.seq = seq,
 		.time_ms = wall_ms(),
@@ -104,22 +104,22 @@ struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 	};
 }
 
-static void beat(struct ary_watchers *watchers, struct ary_watcher *watcher)
+static void heartbeat(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	struct ary_buf *text = &watchers->text;
 	bool is_written = ary_watch_frame_begin(text);
 
-	if (watcher->sent_ms + BEAT_MS > watchers->now_ms) {
-		expect_beat(watchers, watcher, watcher->sent_ms);
+	if (watcher->sent_ms + HEARTBEAT_MS > watchers->now_ms) {
+		expect_heartbeat(watchers, watcher, watcher->sent_ms);
 		return;
 	}
 	struct ary_feed_mark mark = ary_watchers_mark(watchers, watcher->topic, watchers->live_seq);
-	if (is_written && watcher->state == ARY_WATCHER_JOINED && !watcher->topic->has_changed)
-		is_written = ary_change_text_mark(are_events(watcher), &mark, text);
+	if (is_written && watcher->state == ARY_WATCHER_SYNCED && !watcher->topic->has_changed)
+		is_written = ary_changes_format_mark(are_events(watcher), &mark, text);
 	else if (is_written)
-		is_written = ary_change_text_blank(are_events(watcher), text);
+		is_written = ary_changes_format_heartbeat(are_events(watcher), text);
 	if (send_text(watchers, watcher, is_written, OPTIONAL) == ARY_SENT_ALL)
-		expect_beat(watchers, watcher, watchers->now_ms);
+		expect_heartbeat(watchers, watcher, watchers->now_ms);
 }
 
 /* No news came in time. If the client must not get a Mark at this moment, it soon will. */
@@ -136,23 +136,23 @@ static void give_up_waiting(struct ary_watchers *watchers, struct ary_watcher *w
 void ary_watcher_expire(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	switch (watcher->state) {
-	case ARY_WATCHER_JOINED:
+	case ARY_WATCHER_SYNCED:
 		if (watcher->until_ms > 0)
 			give_up_waiting(watchers, watcher);
 		else
-			beat(watchers, watcher);
+			heartbeat(watchers, watcher);
 		break;
-	case ARY_WATCHER_READING:
+	case ARY_WATCHER_UNSYNCED:
 	case ARY_WATCHER_FETCHING:
-		beat(watchers, watcher);
+		heartbeat(watchers, watcher);
 		break;
 	case ARY_WATCHER_BLOCKED:
 		ary_watcher_destroy(watchers, watcher, true);
 		break;
 	case ARY_WATCHER_PAUSED:
-		ary_watcher_go_on(watchers, watcher);
+		ary_watcher_resume(watchers, watcher);
 		break;
-	case ARY_WATCHER_ENDING:
+	case ARY_WATCHER_CLOSING:
 		ary_watcher_destroy(watchers, watcher, false);
 		break;
 	}
@@ -167,7 +167,7 @@ static bool put_mark(struct ary_watchers *watchers, struct ary_watcher *watcher)
 
 	watcher->owes_mark = false;
 	watcher->may_reset = false;
-	return ary_change_text_mark(are_events(watcher), &mark, &watchers->text);
+	return ary_changes_format_mark(are_events(watcher), &mark, &watchers->text);
 }
 
 void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool has_mark)
@@ -182,7 +182,7 @@ void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher,
 static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	if (watcher->is_inexact) {
-		ary_live_note(watchers, watcher->topic);
+		ary_live_touch(watchers, watcher->topic);
 		watcher->is_inexact = false;
 		watcher->owes_mark = false;
 	}
@@ -199,35 +199,35 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 	/* A Mark that it has not had yet comes with the next changes. */
 	watcher->may_reset = false;
 	ary_live_admit(watchers, watcher->topic);
-	ary_watcher_move(watchers, watcher, ARY_WATCHER_JOINED);
+	ary_watcher_move(watchers, watcher, ARY_WATCHER_SYNCED);
 	if (watcher->until_ms > 0)
 		ary_timer_set(&watchers->timers, &watcher->timer, watcher->until_ms);
 	else
-		expect_beat(watchers, watcher, watchers->now_ms);
+		expect_heartbeat(watchers, watcher, watchers->now_ms);
 }
 
-void ary_watcher_go_on(struct ary_watchers *watchers, struct ary_watcher *watcher)
+void ary_watcher_resume(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
-	if (watcher->feed == NULL && watcher->seq == watchers->live_seq && !watchers->is_ending &&
-	    ary_watcher_is_live(watcher) && !ary_topic_has_left(watchers, watcher->topic)) {
+	if (watcher->feed == NULL && watcher->seq == watchers->live_seq && !watchers->is_draining &&
+	    ary_watcher_is_live(watcher) && !ary_topic_has_moved(watchers, watcher->topic)) {
 		join(watchers, watcher);
 		return;
 	}
-	ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
-	expect_beat(watchers, watcher, watcher->sent_ms);
+	ary_watcher_move(watchers, watcher, ARY_WATCHER_UNSYNCED);
+	expect_heartbeat(watchers, watcher, watcher->sent_ms);
 }
 
 /* ---- Reading ---- */
 
 /* What became of a piece. */
-enum piece {
-	PIECE_FULL,  /* there is more to read */
-	PIECE_MARK,  /* with this piece, the client has exactly the state at `seq` */
-	PIECE_LIMIT, /* with this piece, it can join the live feed, and gets a Mark there */
-	PIECE_RESET, /* the client must not get what comes next */
-	PIECE_LEFT,  /* the keys live in another store now, so the piece is not sent */
-	PIECE_COLD,  /* the next line is not in the page cache */
-	PIECE_FAILED,
+enum fill_result {
+	CHUNK_FULL,  /* there is more to read */
+	CHUNK_MARK,  /* with this piece, the client has exactly the state at `seq` */
+	CHUNK_LIMIT, /* with this piece, it can join the live feed, and gets a Mark there */
+	CHUNK_RESET, /* the client must not get what comes next */
+	CHUNK_MOVED, /* the keys live in another store now, so the piece is not sent */
+	CHUNK_COLD,  /* the next line is not in the page cache */
+	CHUNK_FAILED,
 };
 
 /* Whether there is room for a long line in case that the client does not take it. */
@@ -244,7 +244,7 @@ static bool has_room(const struct ary_watchers *watchers)
  * because its seq is from another store. */
 static uint64_t limit_of(const struct ary_watchers *watchers, const struct ary_watcher *watcher)
 {
-	if (watchers->is_ending || !ary_watcher_is_live(watcher) ||
+	if (watchers->is_draining || !ary_watcher_is_live(watcher) ||
 	    watcher->seq > watchers->live_seq)
 		return UINT64_MAX;
 	return watchers->live_seq;
@@ -260,11 +260,11 @@ static bool put_resets(struct ary_watchers *watchers, const struct ary_watcher *
 	size_t at = 0;
 
 	if (keys == NULL)
-		return ary_change_text_reset(are_events(watcher), prefix, wall_ms(),
-					     &watchers->text);
+		return ary_changes_format_reset(are_events(watcher), prefix, wall_ms(),
+						&watchers->text);
 	while (is_written && ary_prefixes_next_below(keys, prefix, &at, &part))
-		is_written = ary_change_text_reset(are_events(watcher), part, wall_ms(),
-						   &watchers->text);
+		is_written = ary_changes_format_reset(are_events(watcher), part, wall_ms(),
+						      &watchers->text);
 	return is_written;
 }
 
@@ -274,7 +274,7 @@ static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
 {
 	bool as_event = are_events(watcher);
 
-	watcher->has_news = true;
+	watcher->has_sent_change = true;
 	watcher->owes_mark = true;
 	if (item->kind == ARY_FEED_RESET) {
 		watcher->seq = 0;
@@ -282,45 +282,47 @@ static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
 	}
 	if (item->record->op != ARY_OP_PART)
 		watcher->seq = item->seq;
-	return ary_change_text_line(as_event, ary_topic_shows_by(watcher->topic, item->record->key),
-				    item->line, item->record, &watchers->text);
+	return ary_changes_format_line(as_event,
+				       ary_topic_shows_author(watcher->topic, item->record->key),
+				       item->line, item->record, &watchers->text);
 }
 
-static enum piece fill_piece(struct ary_watchers *watchers, struct ary_watcher *watcher,
-			     struct ary_error *err)
+static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_watcher *watcher,
+				   struct ary_error *err)
 {
-	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + PIECE_MS;
+	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + CHUNK_MS;
 	uint64_t limit = limit_of(watchers, watcher);
 	struct ary_feed_item item;
 
 	ary_feed_set_limit(watcher->feed, limit);
-	for (unsigned lines = 1; watchers->text.size < PIECE_BYTES; lines++) {
-		if (lines % LINES_PER_LOOK == 0 && ary_monotonic_ms(ary_env_posix()) >= end_ms)
+	for (unsigned lines = 1; watchers->text.size < CHUNK_BYTES; lines++) {
+		if (lines % LINES_PER_CLOCK_CHECK == 0 &&
+		    ary_monotonic_ms(ary_env_posix()) >= end_ms)
 			break;
 		enum ary_status status = ary_feed_next_cached(watcher->feed, &item, err);
 		if (status != ARY_OK)
-			return status == ARY_WOULD_BLOCK ? PIECE_COLD : PIECE_FAILED;
+			return status == ARY_WOULD_BLOCK ? CHUNK_COLD : CHUNK_FAILED;
 		if (item.kind == ARY_FEED_RESET && watcher->keeps_store && !watcher->may_reset)
-			return PIECE_RESET;
+			return CHUNK_RESET;
 		switch (item.kind) {
 		case ARY_FEED_LINE:
 		case ARY_FEED_RESET:
 			if (!put_item(watchers, watcher, &item)) {
 				(void)ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
-				return PIECE_FAILED;
+				return CHUNK_FAILED;
 			}
 			break;
 		case ARY_FEED_MARK:
 			watcher->seq = item.seq;
-			return PIECE_MARK;
+			return CHUNK_MARK;
 		case ARY_FEED_END:
 			watcher->seq = item.seq;
-			return limit == UINT64_MAX ? PIECE_MARK : PIECE_LIMIT;
+			return limit == UINT64_MAX ? CHUNK_MARK : CHUNK_LIMIT;
 		case ARY_FEED_PAUSE:
-			return PIECE_FULL;
+			return CHUNK_FULL;
 		}
 	}
-	return PIECE_FULL;
+	return CHUNK_FULL;
 }
 
 /* Lets the feed of WATCHER keep its memory if few others do. */
@@ -329,7 +331,7 @@ static void cool_down(struct ary_watchers *watchers, struct ary_watcher *watcher
 	if (watcher->is_warm)
 		return;
 	if (watchers->warm_count == WARM_MAX) {
-		ary_feed_rest(watcher->feed);
+		ary_feed_suspend(watcher->feed);
 		return;
 	}
 	watcher->is_warm = true;
@@ -344,9 +346,10 @@ static void read_later(struct ary_watchers *watchers, struct ary_watcher *watche
 
 /* WATCHER has caught up, or has reached its limit, where it is INEXACT. Its reply ends, unless it
  * goes on to follow. */
-static void catch_up(struct ary_watchers *watchers, struct ary_watcher *watcher, bool inexact)
+static void finish_catch_up(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			    bool inexact)
 {
-	bool goes_on = inexact || (!watchers->is_ending && ary_watcher_is_live(watcher));
+	bool goes_on = inexact || (!watchers->is_draining && ary_watcher_is_live(watcher));
 	bool is_written = true;
 
 	if (!goes_on || (!inexact && watcher->follows && watcher->owes_mark))
@@ -363,7 +366,7 @@ static void catch_up(struct ary_watchers *watchers, struct ary_watcher *watcher,
 	else if (watcher->seq > watchers->live_seq)
 		read_later(watchers, watcher);
 	else
-		ary_watcher_go_on(watchers, watcher);
+		ary_watcher_resume(watchers, watcher);
 }
 
 static void cut_off(struct ary_watchers *watchers, struct ary_watcher *watcher,
@@ -388,9 +391,9 @@ static void fetch_next(struct ary_watchers *watchers, struct ary_watcher *watche
 static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a reader"};
-	enum piece piece = PIECE_FAILED;
+	enum fill_result result = CHUNK_FAILED;
 
-	if (ary_permit_is_over(watcher->topic->kind.permit)) {
+	if (ary_grant_is_revoked(watcher->topic->kind.grant)) {
 		ary_watcher_destroy(watchers, watcher, true);
 		return;
 	}
@@ -406,55 +409,55 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 		watcher->feed = ary_feed_open(watchers->store, watcher->seq,
 					      ary_topic_name(watcher->topic), !are_events(watcher));
 	if (watcher->feed != NULL)
-		ary_feed_keep_within(watcher->feed, ary_topic_keys(watcher->topic));
+		ary_feed_set_filter(watcher->feed, ary_topic_keys(watcher->topic));
 	if (watcher->feed != NULL && ary_watch_frame_begin(&watchers->text))
-		piece = fill_piece(watchers, watcher, &err);
-	if (ary_topic_has_left(watchers, watcher->topic))
-		piece = PIECE_LEFT;
-	switch (piece) {
-	case PIECE_LEFT:
+		result = fill_chunk(watchers, watcher, &err);
+	if (ary_topic_has_moved(watchers, watcher->topic))
+		result = CHUNK_MOVED;
+	switch (result) {
+	case CHUNK_MOVED:
 		/* A reply that must end with a Mark cannot be completed. */
 		if (watcher->follows)
 			ary_watcher_end(watchers, watcher, true);
 		else
 			ary_watcher_destroy(watchers, watcher, true);
 		break;
-	case PIECE_COLD:
+	case CHUNK_COLD:
 		fetch_next(watchers, watcher);
 		break;
-	case PIECE_FAILED:
+	case CHUNK_FAILED:
 		cut_off(watchers, watcher, &err);
 		break;
-	case PIECE_RESET: /* when it asks again, it learns why */
+	case CHUNK_RESET: /* when it asks again, it learns why */
 		ary_watcher_destroy(watchers, watcher, true);
 		break;
-	case PIECE_MARK:
-	case PIECE_LIMIT:
-		catch_up(watchers, watcher, piece == PIECE_LIMIT);
+	case CHUNK_MARK:
+	case CHUNK_LIMIT:
+		finish_catch_up(watchers, watcher, result == CHUNK_LIMIT);
 		break;
-	case PIECE_FULL:
+	case CHUNK_FULL:
 		cool_down(watchers, watcher);
 		if (send_text(watchers, watcher, true, NEEDED) == ARY_SENT_ALL)
-			ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+			ary_watcher_move(watchers, watcher, ARY_WATCHER_UNSYNCED);
 		break;
 	}
 }
 
 static void trim_text(struct ary_watchers *watchers)
 {
-	if (watchers->text.capacity > KEPT_BYTES_MAX)
+	if (watchers->text.capacity > RETAINED_BYTES_MAX)
 		ary_buf_release(&watchers->text);
 }
 
-void ary_watchers_read(struct ary_watchers *watchers)
+void ary_watchers_catch_up(struct ary_watchers *watchers)
 {
-	read_next(watchers, TAILQ_FIRST(&watchers->readers));
+	read_next(watchers, TAILQ_FIRST(&watchers->unsynced));
 	trim_text(watchers);
 }
 
 /* The line is used at once, so that few feeds hold one. */
-void ary_watcher_take_fetched(struct ary_watchers *watchers, struct ary_watcher *watcher,
-			      const struct ary_error *result)
+void ary_watcher_on_fetched(struct ary_watchers *watchers, struct ary_watcher *watcher,
+			    const struct ary_error *result)
 {
 	bool is_waiting = watcher->state == ARY_WATCHER_FETCHING;
 
@@ -464,7 +467,7 @@ void ary_watcher_take_fetched(struct ary_watchers *watchers, struct ary_watcher 
 		return;
 	}
 	if (is_waiting)
-		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_UNSYNCED);
 	if (is_waiting && has_room(watchers))
 		read_next(watchers, watcher);
 	else

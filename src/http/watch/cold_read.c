@@ -29,7 +29,7 @@ static void run(void *context)
 	ary_mutex_lock(&watchers->lock);
 	fetch->next = watchers->fetched;
 	watchers->fetched = fetch;
-	ary_wake_give(&watchers->sockets.wake);
+	ary_wake_signal(&watchers->poller.wake);
 	ary_mutex_unlock(&watchers->lock);
 }
 
@@ -72,9 +72,9 @@ void ary_fetch_end_all(struct ary_watchers *watchers, struct ary_fetch *first)
 		if (atomic_load(&fetch->is_abandoned))
 			ary_feed_close(fetch->feed);
 		else if (fetch->watcher != NULL)
-			ary_watcher_take_fetched(watchers, fetch->watcher, &fetch->result);
+			ary_watcher_on_fetched(watchers, fetch->watcher, &fetch->result);
 		else
-			ary_live_take_fetched(watchers, &fetch->result);
+			ary_live_on_fetched(watchers, &fetch->result);
 		free(fetch);
 	}
 }

@@ -50,41 +50,41 @@ bool ary_watch_frame_end(struct ary_buf *text, bool is_chunked, bool is_last,
 	return true;
 }
 
-static void leave_piece(struct ary_piece *piece)
+static void unref_chunk(struct ary_watch_chunk *chunk)
 {
-	if (piece == NULL || --piece->users > 0)
+	if (chunk == NULL || --chunk->refs > 0)
 		return;
-	ary_budget_give(piece->flight_bytes, piece->charged_bytes);
-	ary_buf_release(&piece->text);
-	free(piece);
+	ary_budget_give(chunk->flight_bytes, chunk->charged_bytes);
+	ary_buf_release(&chunk->text);
+	free(chunk);
 }
 
 void ary_watch_frame_release(struct ary_watch_frame *frame)
 {
-	leave_piece(frame->piece);
-	frame->piece = NULL;
+	unref_chunk(frame->chunk);
+	frame->chunk = NULL;
 }
 
 /* Moves the text of FRAME into a piece, which is counted among the bytes in flight. False: there
  * is no memory for it. */
-static bool make_piece(struct ary_watchers *watchers, struct ary_watch_frame *frame)
+static bool make_chunk(struct ary_watchers *watchers, struct ary_watch_frame *frame)
 {
 	struct ary_budget *flight_bytes = watchers->options.flight_bytes;
 	uint64_t bytes = frame->text->capacity;
-	struct ary_piece *piece;
+	struct ary_watch_chunk *chunk;
 
-	if (frame->piece != NULL)
+	if (frame->chunk != NULL)
 		return true;
 	if (!ary_budget_take(flight_bytes, bytes) && !ary_budget_take_alone(flight_bytes, bytes))
 		return false;
-	piece = ary_try_alloc(sizeof(*piece));
-	if (piece == NULL) {
+	chunk = ary_try_alloc(sizeof(*chunk));
+	if (chunk == NULL) {
 		ary_budget_give(flight_bytes, bytes);
 		return false;
 	}
-	*piece = (struct ary_piece){1, *frame->text, flight_bytes, bytes};
+	*chunk = (struct ary_watch_chunk){1, *frame->text, flight_bytes, bytes};
 	*frame->text = (struct ary_buf){0};
-	frame->piece = piece;
+	frame->chunk = chunk;
 	return true;
 }
 
@@ -103,7 +103,7 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 	struct ary_bytes bytes = frame->bytes;
 	size_t sent = 0;
 
-	ARY_CHECK(!watcher->piece);
+	ARY_CHECK(!watcher->chunk);
 	if (bytes.size > 0 && !ary_net_send_some(watcher->fd, bytes.data, bytes.size, &sent)) {
 		ary_watcher_destroy(watchers, watcher, false);
 		return ARY_SENT_GONE;
@@ -116,12 +116,12 @@ enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher
 		block(watchers, watcher);
 		return ARY_SENT_NONE;
 	}
-	if (!make_piece(watchers, frame)) {
+	if (!make_chunk(watchers, frame)) {
 		ary_watcher_destroy(watchers, watcher, true);
 		return ARY_SENT_GONE;
 	}
-	frame->piece->users++;
-	watcher->piece = frame->piece;
+	frame->chunk->refs++;
+	watcher->chunk = frame->chunk;
 	watcher->rest = (struct ary_bytes){bytes.data + sent, bytes.size - sent};
 	block(watchers, watcher);
 	return ARY_SENT_LATER;
@@ -132,7 +132,7 @@ bool ary_watcher_send_rest(struct ary_watchers *watchers, struct ary_watcher *wa
 	struct ary_bytes *rest = &watcher->rest;
 	size_t sent;
 
-	if (watcher->piece == NULL)
+	if (watcher->chunk == NULL)
 		return true;
 	if (!ary_net_send_some(watcher->fd, rest->data, rest->size, &sent)) {
 		ary_watcher_destroy(watchers, watcher, false);
@@ -145,17 +145,17 @@ bool ary_watcher_send_rest(struct ary_watchers *watchers, struct ary_watcher *wa
 	*rest = (struct ary_bytes){rest->data + sent, rest->size - sent};
 	if (rest->size > 0)
 		return false;
-	leave_piece(watcher->piece);
-	watcher->piece = NULL;
+	unref_chunk(watcher->chunk);
+	watcher->chunk = NULL;
 	return true;
 }
 
 static struct ary_watcher_list *list_of(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	switch (watcher->state) {
-	case ARY_WATCHER_READING:
-		return &watchers->readers;
-	case ARY_WATCHER_JOINED:
+	case ARY_WATCHER_UNSYNCED:
+		return &watchers->unsynced;
+	case ARY_WATCHER_SYNCED:
 		return &watcher->topic->members;
 	default:
 		return &watchers->others;
@@ -172,7 +172,7 @@ void ary_watcher_add(struct ary_watchers *watchers, struct ary_watcher *watcher)
 void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		      enum ary_watcher_state state)
 {
-	if (watcher->state == ARY_WATCHER_JOINED)
+	if (watcher->state == ARY_WATCHER_SYNCED)
 		watcher->seq = watchers->live_seq;
 	TAILQ_REMOVE(list_of(watchers, watcher), watcher, link);
 	watcher->state = state;
@@ -181,12 +181,12 @@ void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher
 
 void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
-	ary_net_end(watcher->fd);
-	if (watcher->is_half_closed || watchers->is_ending) {
+	ary_net_shutdown_write(watcher->fd);
+	if (watcher->is_half_closed || watchers->is_draining) {
 		ary_watcher_destroy(watchers, watcher, false);
 		return;
 	}
-	ary_watcher_move(watchers, watcher, ARY_WATCHER_ENDING);
+	ary_watcher_move(watchers, watcher, ARY_WATCHER_CLOSING);
 	ary_watcher_close_feed(watchers, watcher);
 	ary_timer_set(&watchers->timers, &watcher->timer, watchers->now_ms + CLOSE_MS);
 }
@@ -194,7 +194,7 @@ void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watch
 static void close_socket(struct ary_watchers *watchers, const struct ary_watcher *watcher,
 			 bool is_broken)
 {
-	ary_sockets_remove(&watchers->sockets, watcher->fd);
+	ary_poller_remove(&watchers->poller, watcher->fd);
 	if (is_broken) {
 		ary_net_reset(watcher->fd);
 		return;
@@ -208,13 +208,13 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 	TAILQ_REMOVE(list_of(watchers, watcher), watcher, link);
 	ary_timer_clear(&watchers->timers, &watcher->timer);
 	ary_watcher_close_feed(watchers, watcher);
-	leave_piece(watcher->piece);
+	unref_chunk(watcher->chunk);
 	if (watcher->follows || watcher->until_ms > 0)
-		ary_live_leave(watchers);
-	ary_topics_leave(&watchers->topics, watcher->topic);
+		ary_live_unref(watchers);
+	ary_topics_unref(&watchers->topics, watcher->topic);
 	close_socket(watchers, watcher, is_broken);
 	if (watcher->on_end != NULL)
 		watcher->on_end(watcher->end_context);
 	free(watcher);
-	ary_watchers_forget(watchers);
+	ary_watchers_free_slot(watchers);
 }

@@ -20,8 +20,8 @@
 #include "store/placement/placement.h"
 
 enum {
-	LOOK_MS_MIN = 2,
-	LOOK_MS_MAX = 20,
+	POLL_MS_MIN = 2,
+	POLL_MS_MAX = 20,
 	/* After a failure to read the log. */
 	RETRY_MS = 1000,
 	/* If it fails for so long, all members read the log themselves. So those who need the place
@@ -36,15 +36,15 @@ enum {
 
 bool ary_watcher_is_live(const struct ary_watcher *watcher)
 {
-	return watcher->follows || (watcher->until_ms > 0 && !watcher->has_news);
+	return watcher->follows || (watcher->until_ms > 0 && !watcher->has_sent_change);
 }
 
-void ary_live_use(struct ary_watchers *watchers)
+void ary_live_ref(struct ary_watchers *watchers)
 {
-	if (watchers->live_users++ > 0)
+	if (watchers->live_refs++ > 0)
 		return;
-	watchers->live_seq = ary_feed_last_seq(watchers->store);
-	watchers->look_ms = 0;
+	watchers->live_seq = ary_visibility_seq(watchers->store);
+	watchers->poll_ms = 0;
 	watchers->is_awaiting = false;
 }
 
@@ -56,9 +56,9 @@ static void close_live(struct ary_watchers *watchers)
 	watchers->text_bytes = 0;
 }
 
-void ary_live_leave(struct ary_watchers *watchers)
+void ary_live_unref(struct ary_watchers *watchers)
 {
-	if (--watchers->live_users > 0)
+	if (--watchers->live_refs > 0)
 		return;
 	close_live(watchers);
 	while (watchers->changed != NULL) {
@@ -68,23 +68,23 @@ void ary_live_leave(struct ary_watchers *watchers)
 		topic->has_changed = false;
 		topic->has_line = false;
 		ary_buf_release(&topic->text);
-		ary_topics_leave(&watchers->topics, topic);
+		ary_topics_unref(&watchers->topics, topic);
 	}
 }
 
 /* A request that waits for a key is passed on. That waits until the old copy is about to go,
  * because until then the other store may not have taken the key over. */
-bool ary_topic_has_left(const struct ary_watchers *watchers, const struct ary_topic *topic)
+bool ary_topic_has_moved(const struct ary_watchers *watchers, const struct ary_topic *topic)
 {
-	struct ary_places *places = ary_places_hold(watchers->store);
+	struct ary_placements *placements = ary_placements_hold(watchers->store);
 	struct ary_bytes name = ary_topic_name(topic);
-	const struct ary_place *place = ary_places_find(places, name);
-	bool has_left =
-		place->state != ARY_PLACE_HERE && name.size > 0 &&
-		(topic->kind.is_key ? place->copied == 0 : ary_places_are_together(places, name));
+	const struct ary_placement *placement = ary_placements_find(placements, name);
+	bool has_moved = placement->state != ARY_PLACEMENT_HERE && name.size > 0 &&
+			 (topic->kind.is_key ? placement->copied == 0
+					     : ary_placements_have_one_owner(placements, name));
 
-	ary_places_release(places);
-	return has_left;
+	ary_placements_release(placements);
+	return has_moved;
 }
 
 /* ---- Requests that wait for a key ---- */
@@ -93,18 +93,18 @@ void ary_key_wait_end(struct ary_watchers *watchers, struct ary_key_wait *wait)
 {
 	ary_timer_clear(&watchers->key_timers, &wait->timer);
 	if (wait->has_events)
-		ary_sockets_remove(&watchers->sockets, wait->fd);
+		ary_poller_remove(&watchers->poller, wait->fd);
 	if (wait->topic != NULL) {
 		LIST_REMOVE(wait, link);
-		ary_topics_leave(&watchers->topics, wait->topic);
-		ary_live_leave(watchers);
+		ary_topics_unref(&watchers->topics, wait->topic);
+		ary_live_unref(watchers);
 	}
 	wait->call->wake(wait->call);
 }
 
 void ary_key_wait_abandon(struct ary_watchers *watchers, struct ary_key_wait *wait)
 {
-	wait->call->patience.until_ms = 1; /* 0 would begin the wait anew */
+	wait->call->long_poll.until_ms = 1; /* 0 would begin the wait anew */
 	ary_key_wait_end(watchers, wait);
 }
 
@@ -112,22 +112,22 @@ void ary_key_wait_abandon(struct ary_watchers *watchers, struct ary_key_wait *wa
  * the look-up does not. */
 void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait)
 {
-	const struct ary_key_patience *patience = &wait->call->patience;
-	struct ary_bytes key = wait->call->tail;
+	const struct ary_long_poll *condition = &wait->call->long_poll;
+	struct ary_bytes key = wait->call->key;
 
-	if (!watchers->is_ending)
-		wait->topic = ary_topics_use(&watchers->topics,
-					     (struct ary_topic_kind){.is_key = true}, key);
+	if (!watchers->is_draining)
+		wait->topic = ary_topics_acquire(&watchers->topics,
+						 (struct ary_topic_kind){.is_key = true}, key);
 	if (wait->topic == NULL) {
 		ary_key_wait_abandon(watchers, wait);
 		return;
 	}
-	ary_live_use(watchers);
+	ary_live_ref(watchers);
 	LIST_INSERT_HEAD(&wait->topic->waits, wait, link);
-	wait->has_events = ary_sockets_add(&watchers->sockets, wait->fd, wait);
-	ary_timer_set(&watchers->key_timers, &wait->timer, patience->until_ms);
-	if (ary_store_seq_of(patience->store, key) != patience->seq ||
-	    ary_topic_has_left(watchers, wait->topic))
+	wait->has_events = ary_poller_add(&watchers->poller, wait->fd, wait);
+	ary_timer_set(&watchers->key_timers, &wait->timer, condition->until_ms);
+	if (ary_store_seq_of(condition->store, key) != condition->seq ||
+	    ary_topic_has_moved(watchers, wait->topic))
 		ary_key_wait_end(watchers, wait);
 }
 
@@ -139,11 +139,11 @@ static void drop_text(struct ary_topic *topic)
 	ary_buf_release(&topic->text);
 }
 
-void ary_live_note(struct ary_watchers *watchers, struct ary_topic *topic)
+void ary_live_touch(struct ary_watchers *watchers, struct ary_topic *topic)
 {
 	if (topic->has_changed)
 		return;
-	ary_topic_hold(topic);
+	ary_topic_ref(topic);
 	topic->has_changed = true;
 	topic->is_too_long = false;
 	topic->next_changed = watchers->changed;
@@ -159,7 +159,7 @@ void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic)
 {
 	if (watchers->live_fetch == NULL)
 		return;
-	ary_live_note(watchers, topic);
+	ary_live_touch(watchers, topic);
 	drop_text(topic);
 }
 
@@ -179,18 +179,18 @@ static void add_change(void *context, struct ary_topic *topic)
 
 	if (TAILQ_EMPTY(&topic->members) && LIST_EMPTY(&topic->waits))
 		return;
-	if (!ary_store_key_within(keys, item->record->key))
+	if (!ary_store_key_in_prefixes(keys, item->record->key))
 		return;
-	ary_live_note(watchers, topic);
+	ary_live_touch(watchers, topic);
 	topic->has_line = true;
 	if (topic->kind.is_key || topic->is_too_long)
 		return;
 	before = topic->text.size;
 	if ((item->record->large.count > 0 && !topic->kind.are_events) || before > TEXT_BYTES_MAX ||
 	    watchers->text_bytes + item->line.size > TEXTS_BYTES_MAX ||
-	    !ary_change_text_line(topic->kind.are_events,
-				  ary_topic_shows_by(topic, item->record->key), item->line,
-				  item->record, &topic->text))
+	    !ary_changes_format_line(topic->kind.are_events,
+				     ary_topic_shows_author(topic, item->record->key), item->line,
+				     item->record, &topic->text))
 		drop_text(topic);
 	else
 		watchers->text_bytes += topic->text.size - before;
@@ -199,20 +199,20 @@ static void add_change(void *context, struct ary_topic *topic)
 /* ---- Handing out ---- */
 
 /* Sends FRAME to WATCHER, a member of a topic, which had the state at FROM. */
-static void hand_out(struct ary_watchers *watchers, struct ary_watcher *watcher,
-		     struct ary_watch_frame *frame, uint64_t from)
+static void deliver(struct ary_watchers *watchers, struct ary_watcher *watcher,
+		    struct ary_watch_frame *frame, uint64_t from)
 {
-	watcher->is_last = watchers->is_ending;
+	watcher->is_last = watchers->is_draining;
 	switch (ary_watcher_send(watchers, watcher, frame)) {
 	case ARY_SENT_ALL:
-		watcher->has_news = true;
+		watcher->has_sent_change = true;
 		if (watcher->is_last)
 			ary_watcher_finish(watchers, watcher);
 		else if (watcher->until_ms > 0)
 			ary_watcher_end(watchers, watcher, true);
 		break;
 	case ARY_SENT_LATER:
-		watcher->has_news = true;
+		watcher->has_sent_change = true;
 		break;
 	case ARY_SENT_NONE:
 		watcher->is_last = false;
@@ -224,12 +224,12 @@ static void hand_out(struct ary_watchers *watchers, struct ary_watcher *watcher,
 	}
 }
 
-void ary_live_scatter(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
+void ary_live_unsync(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
 	while (!TAILQ_EMPTY(&topic->members)) {
 		struct ary_watcher *watcher = TAILQ_FIRST(&topic->members);
 
-		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_UNSYNCED);
 		watcher->seq = from;
 	}
 }
@@ -240,24 +240,25 @@ static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
 	struct ary_feed_mark mark = ary_watchers_mark(watchers, topic, watchers->live_seq);
 
 	return !topic->is_too_long &&
-	       ary_change_text_mark(topic->kind.are_events, &mark, &topic->text) &&
-	       ary_watch_frame_end(&topic->text, topic->kind.is_chunked, watchers->is_ending, out);
+	       ary_changes_format_mark(topic->kind.are_events, &mark, &topic->text) &&
+	       ary_watch_frame_end(&topic->text, topic->kind.is_chunked, watchers->is_draining,
+				   out);
 }
 
 /* Ends the replies to the members of TOPIC, who have the changes up to FROM. When they ask again,
  * the store that has the keys now answers. */
-static void dismiss(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
+static void end_replies(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
 	while (!TAILQ_EMPTY(&topic->members)) {
 		struct ary_watcher *watcher = TAILQ_FIRST(&topic->members);
 
-		ary_watcher_move(watchers, watcher, ARY_WATCHER_READING);
+		ary_watcher_move(watchers, watcher, ARY_WATCHER_UNSYNCED);
 		watcher->seq = from;
 		ary_watcher_end(watchers, watcher, watcher->follows);
 	}
 }
 
-static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
+static void deliver_topic(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
 	struct ary_watch_frame frame = {0};
 	struct ary_watcher *next;
@@ -266,12 +267,12 @@ static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topi
 		ary_key_wait_end(watchers, LIST_FIRST(&topic->waits));
 	if (TAILQ_EMPTY(&topic->members))
 		return;
-	if (ary_topic_has_left(watchers, topic)) {
-		dismiss(watchers, topic, from);
+	if (ary_topic_has_moved(watchers, topic)) {
+		end_replies(watchers, topic, from);
 		return;
 	}
-	if (ary_permit_is_over(topic->kind.permit) || !finish_text(watchers, topic, &frame)) {
-		ary_live_scatter(watchers, topic, from);
+	if (ary_grant_is_revoked(topic->kind.grant) || !finish_text(watchers, topic, &frame)) {
+		ary_live_unsync(watchers, topic, from);
 		return;
 	}
 	frame.is_optional = true;
@@ -279,16 +280,16 @@ static void hand_out_topic(struct ary_watchers *watchers, struct ary_topic *topi
 	     watcher = next) {
 		next = TAILQ_NEXT(watcher, link);
 		/* This one waits for a change, and a Mark alone is none. */
-		if (watcher->until_ms > 0 && !topic->has_line && !watchers->is_ending)
+		if (watcher->until_ms > 0 && !topic->has_line && !watchers->is_draining)
 			continue;
-		hand_out(watchers, watcher, &frame, from);
+		deliver(watchers, watcher, &frame, from);
 	}
 	ary_watch_frame_release(&frame);
 }
 
 /* The state of the store at TO is complete: sends what was collected since the last such
  * moment. */
-static void pass_mark(struct ary_watchers *watchers, uint64_t to)
+static void publish(struct ary_watchers *watchers, uint64_t to)
 {
 	uint64_t from = watchers->live_seq;
 	struct ary_topic *topic = watchers->changed;
@@ -301,61 +302,61 @@ static void pass_mark(struct ary_watchers *watchers, uint64_t to)
 		struct ary_topic *next = topic->next_changed;
 
 		topic->has_changed = false;
-		hand_out_topic(watchers, topic, from);
+		deliver_topic(watchers, topic, from);
 		topic->has_line = false;
 		ary_buf_release(&topic->text);
-		ary_topics_leave(&watchers->topics, topic);
+		ary_topics_unref(&watchers->topics, topic);
 		topic = next;
 	}
 }
 
 /* ---- Reading ---- */
 
-static void note_lost(void *context, struct ary_topic *topic)
+static void unsync_topic(void *context, struct ary_topic *topic)
 {
-	ary_live_note(context, topic);
+	ary_live_touch(context, topic);
 	drop_text(topic);
 }
 
 /* The places have changed. The next Mark tells a client if some of its keys live elsewhere. */
-static void note_places(void *context, struct ary_topic *topic)
+static void touch_for_placement(void *context, struct ary_topic *topic)
 {
-	if (!topic->kind.is_key || ary_topic_has_left(context, topic))
-		ary_live_note(context, topic);
+	if (!topic->kind.is_key || ary_topic_has_moved(context, topic))
+		ary_live_touch(context, topic);
 }
 
 /* The live feed cannot go on from `live_seq`. Lets everybody find out alone what to do, and begins
  * anew at the present end. */
-static void begin_anew(struct ary_watchers *watchers)
+static void restart(struct ary_watchers *watchers)
 {
 	close_live(watchers);
-	ary_topics_each(&watchers->topics, note_lost, watchers);
-	pass_mark(watchers, ary_feed_last_seq(watchers->store));
+	ary_topics_each(&watchers->topics, unsync_topic, watchers);
+	publish(watchers, ary_visibility_seq(watchers->store));
 }
 
 /* Drops what was collected since the last Mark. Its topics stay among the changed ones. Later the
  * feed goes on from the last Mark, and then their members read the log themselves. If it has failed
  * for too long, begins anew. */
-static void postpone(struct ary_watchers *watchers, const struct ary_error *err)
+static void retry_later(struct ary_watchers *watchers, const struct ary_error *err)
 {
 	ary_diag_failure(ARY_DIAG_WARN, "changes_delayed", err);
 	if (watchers->stuck_ms == 0)
 		watchers->stuck_ms = watchers->now_ms;
 	if (watchers->now_ms - watchers->stuck_ms >= STUCK_MS_MAX) {
-		begin_anew(watchers);
+		restart(watchers);
 		return;
 	}
 	close_live(watchers);
-	watchers->look_ms = watchers->now_ms + RETRY_MS;
+	watchers->poll_ms = watchers->now_ms + RETRY_MS;
 	for (struct ary_topic *topic = watchers->changed; topic != NULL;
 	     topic = topic->next_changed)
 		drop_text(topic);
 }
 
 /* Takes the next item of the live feed. False: there is nothing more to take now. */
-static bool take_item(struct ary_watchers *watchers)
+static bool handle_item(struct ary_watchers *watchers)
 {
-	uint64_t last_seq = ary_feed_last_seq(watchers->store);
+	uint64_t last_seq = ary_visibility_seq(watchers->store);
 	struct ary_error err = {.status = ARY_NO_MEMORY, .text = "no memory for a reader"};
 	struct ary_feed_item item;
 	struct found found = {watchers, &item};
@@ -370,98 +371,98 @@ static bool take_item(struct ary_watchers *watchers)
 		watchers->live_fetch = ary_fetch_start(watchers, NULL, &err);
 	if (status != ARY_OK) {
 		if (watchers->live_fetch == NULL)
-			postpone(watchers, &err);
+			retry_later(watchers, &err);
 		return false;
 	}
 	switch (item.kind) {
 	case ARY_FEED_LINE:
 		watchers->found++;
 		ary_topics_visit(&watchers->topics, item.record->key, add_change, &found);
-		if (ary_bytes_equal(item.record->key, ary_bytes_of(ARY_PLACES_KEY)))
-			ary_topics_each(&watchers->topics, note_places, watchers);
+		if (ary_bytes_equal(item.record->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
+			ary_topics_each(&watchers->topics, touch_for_placement, watchers);
 		return true;
 	case ARY_FEED_PAUSE:
 		return true;
 	case ARY_FEED_MARK:
-		pass_mark(watchers, item.seq);
+		publish(watchers, item.seq);
 		return false;
 	case ARY_FEED_RESET:
-		begin_anew(watchers);
+		restart(watchers);
 		return false;
 	case ARY_FEED_END: /* what was appended since the last Mark is no change */
-		pass_mark(watchers, last_seq);
+		publish(watchers, last_seq);
 		return false;
 	}
 	return false;
 }
 
 /* Takes the items up to the next Mark, or until the disk is needed. */
-static void take_items(struct ary_watchers *watchers)
+static void handle_items(struct ary_watchers *watchers)
 {
-	watchers->look_ms = 0;
-	while (take_item(watchers))
+	watchers->poll_ms = 0;
+	while (handle_item(watchers))
 		continue;
-	if (watchers->look_ms == 0)
-		watchers->look_ms = watchers->now_ms +
-				    ary_min_u64(LOOK_MS_MIN + watchers->found, LOOK_MS_MAX);
+	if (watchers->poll_ms == 0)
+		watchers->poll_ms = watchers->now_ms +
+				    ary_min_u64(POLL_MS_MIN + watchers->found, POLL_MS_MAX);
 }
 
-void ary_live_take_fetched(struct ary_watchers *watchers, const struct ary_error *result)
+void ary_live_on_fetched(struct ary_watchers *watchers, const struct ary_error *result)
 {
 	watchers->live_fetch = NULL;
 	if (result->status == ARY_OK)
-		take_items(watchers);
+		handle_items(watchers);
 	else
-		postpone(watchers, result);
+		retry_later(watchers, result);
 }
 
-void ary_live_follow(struct ary_watchers *watchers, bool is_urgent)
+void ary_live_poll(struct ary_watchers *watchers, bool is_urgent)
 {
-	if (watchers->live_users == 0 || watchers->live_fetch != NULL)
+	if (watchers->live_refs == 0 || watchers->live_fetch != NULL)
 		return;
-	if (atomic_exchange(&watchers->is_told, false)) {
+	if (atomic_exchange(&watchers->is_notified, false)) {
 		watchers->is_awaiting = false;
-		watchers->look_ms = 0;
+		watchers->poll_ms = 0;
 	}
-	if (!is_urgent && (watchers->is_awaiting || watchers->now_ms < watchers->look_ms))
+	if (!is_urgent && (watchers->is_awaiting || watchers->now_ms < watchers->poll_ms))
 		return;
-	if (ary_feed_last_seq(watchers->store) == watchers->live_seq && !watchers->is_awaiting) {
+	if (ary_visibility_seq(watchers->store) == watchers->live_seq && !watchers->is_awaiting) {
 		if (watchers->live != NULL)
-			ary_feed_rest(watchers->live);
-		watchers->is_awaiting = ary_feed_await(watchers->store, watchers->live_seq);
+			ary_feed_suspend(watchers->live);
+		watchers->is_awaiting = ary_visibility_await(watchers->store, watchers->live_seq);
 	}
-	if (ary_feed_last_seq(watchers->store) == watchers->live_seq)
+	if (ary_visibility_seq(watchers->store) == watchers->live_seq)
 		return;
 	watchers->is_awaiting = false;
 	watchers->found = 0;
-	take_items(watchers);
+	handle_items(watchers);
 }
 
 int64_t ary_live_wait_ms(const struct ary_watchers *watchers)
 {
-	if (watchers->live_users == 0 || watchers->is_awaiting || watchers->live_fetch != NULL)
+	if (watchers->live_refs == 0 || watchers->is_awaiting || watchers->live_fetch != NULL)
 		return -1;
-	return watchers->look_ms > watchers->now_ms
-		       ? (int64_t)(watchers->look_ms - watchers->now_ms)
+	return watchers->poll_ms > watchers->now_ms
+		       ? (int64_t)(watchers->poll_ms - watchers->now_ms)
 		       : 0;
 }
 
-static void note_ending(void *context, struct ary_topic *topic)
+static void touch_topic(void *context, struct ary_topic *topic)
 {
-	ary_live_note(context, topic);
+	ary_live_touch(context, topic);
 }
 
-void ary_live_end(struct ary_watchers *watchers)
+void ary_live_drain(struct ary_watchers *watchers)
 {
-	if (watchers->live_users == 0)
+	if (watchers->live_refs == 0)
 		return;
 	/* The texts are not complete while the feed waits for the disk. Then each client reads the
 	 * rest by itself. */
 	if (watchers->live_fetch != NULL) {
 		close_live(watchers);
-		ary_topics_each(&watchers->topics, note_lost, watchers);
+		ary_topics_each(&watchers->topics, unsync_topic, watchers);
 	} else {
-		ary_topics_each(&watchers->topics, note_ending, watchers);
+		ary_topics_each(&watchers->topics, touch_topic, watchers);
 	}
-	pass_mark(watchers, watchers->live_seq);
+	publish(watchers, watchers->live_seq);
 }

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-void ary_timers_init(struct ary_timers *timers, uint64_t now_ms)
+void ary_timer_wheel_init(struct ary_timer_wheel *timers, uint64_t now_ms)
 {
 	memset(timers, 0, sizeof(*timers));
 	timers->slot = now_ms / ARY_TIMER_SLOT_MS;
@@ -15,7 +15,7 @@ static uint64_t slot_of(uint64_t at_ms)
 	return (at_ms + ARY_TIMER_SLOT_MS - 1) / ARY_TIMER_SLOT_MS;
 }
 
-void ary_timer_clear(struct ary_timers *timers, struct ary_timer *timer)
+void ary_timer_clear(struct ary_timer_wheel *timers, struct ary_timer *timer)
 {
 	if (!timer->is_set)
 		return;
@@ -24,7 +24,7 @@ void ary_timer_clear(struct ary_timers *timers, struct ary_timer *timer)
 	timers->count--;
 }
 
-void ary_timer_set(struct ary_timers *timers, struct ary_timer *timer, uint64_t at_ms)
+void ary_timer_set(struct ary_timer_wheel *timers, struct ary_timer *timer, uint64_t at_ms)
 {
 	uint64_t slot = slot_of(at_ms);
 
@@ -37,7 +37,7 @@ void ary_timer_set(struct ary_timers *timers, struct ary_timer *timer, uint64_t 
 	timers->count++;
 }
 
-int64_t ary_timers_wait_ms(const struct ary_timers *timers, uint64_t now_ms)
+int64_t ary_timer_wheel_wait_ms(const struct ary_timer_wheel *timers, uint64_t now_ms)
 {
 	uint64_t slot = timers->slot;
 
@@ -48,7 +48,7 @@ int64_t ary_timers_wait_ms(const struct ary_timers *timers, uint64_t now_ms)
 	return slot * ARY_TIMER_SLOT_MS > now_ms ? (int64_t)(slot * ARY_TIMER_SLOT_MS - now_ms) : 0;
 }
 
-struct ary_timer *ary_timers_next(struct ary_timers *timers, uint64_t now_ms)
+struct ary_timer *ary_timer_wheel_pop_due(struct ary_timer_wheel *timers, uint64_t now_ms)
 {
 	/* After a long pause, one round is enough. */
 	if (timers->slot + ARY_TIMER_SLOTS < now_ms / ARY_TIMER_SLOT_MS)

@@ -23,24 +23,24 @@ struct ary_timer {
 	bool is_set;
 };
 
-struct ary_timers {
+struct ary_timer_wheel {
 	LIST_HEAD(ary_timer_list, ary_timer) slots[ARY_TIMER_SLOTS];
 	size_t count;
 	uint64_t slot; /* the next one to look at, counted from the beginning of time */
 };
 
-void ary_timers_init(struct ary_timers *timers, uint64_t now_ms);
+void ary_timer_wheel_init(struct ary_timer_wheel *timers, uint64_t now_ms);
 
 /* Makes TIMER (borrowed until it fires or is cleared) fire at AT_MS, in place of an earlier
  * time. */
-void ary_timer_set(struct ary_timers *timers, struct ary_timer *timer, uint64_t at_ms);
+void ary_timer_set(struct ary_timer_wheel *timers, struct ary_timer *timer, uint64_t at_ms);
 
-void ary_timer_clear(struct ary_timers *timers, struct ary_timer *timer);
+void ary_timer_clear(struct ary_timer_wheel *timers, struct ary_timer *timer);
 
 /* Milliseconds from NOW_MS until a timer may be due; -1: none is set. */
-int64_t ary_timers_wait_ms(const struct ary_timers *timers, uint64_t now_ms);
+int64_t ary_timer_wheel_wait_ms(const struct ary_timer_wheel *timers, uint64_t now_ms);
 
 /* A timer that is due at NOW_MS, which is cleared; NULL: there is none. */
-struct ary_timer *ary_timers_next(struct ary_timers *timers, uint64_t now_ms);
+struct ary_timer *ary_timer_wheel_pop_due(struct ary_timer_wheel *timers, uint64_t now_ms);
 
 #endif

@@ -32,18 +32,18 @@ struct ary_bytes ary_topic_name(const struct ary_topic *topic)
 /* ---- Lengths ---- */
 
 /* The place of SIZE among the lengths, or the place where it belongs. */
-static size_t place_of(const struct ary_topics *topics, size_t size)
+static size_t position_of(const struct ary_topics *topics, size_t size)
 {
-	size_t place = 0;
+	size_t position = 0;
 
-	while (place < topics->length_count && topics->lengths[place].size < size)
-		place++;
-	return place;
+	while (position < topics->length_count && topics->lengths[position].size < size)
+		position++;
+	return position;
 }
 
-static bool has_length(const struct ary_topics *topics, size_t place, size_t size)
+static bool has_length(const struct ary_topics *topics, size_t position, size_t size)
 {
-	return place < topics->length_count && topics->lengths[place].size == size;
+	return position < topics->length_count && topics->lengths[position].size == size;
 }
 
 static bool reserve_length(struct ary_topics *topics)
@@ -64,11 +64,11 @@ static bool reserve_length(struct ary_topics *topics)
 /* There must be room for one more length. */
 static void count_length(struct ary_topics *topics, size_t size)
 {
-	size_t place = place_of(topics, size);
-	struct ary_topic_length *length = &topics->lengths[place];
+	size_t position = position_of(topics, size);
+	struct ary_topic_length *length = &topics->lengths[position];
 
-	if (!has_length(topics, place, size)) {
-		memmove(length + 1, length, (topics->length_count - place) * sizeof(*length));
+	if (!has_length(topics, position, size)) {
+		memmove(length + 1, length, (topics->length_count - position) * sizeof(*length));
 		*length = (struct ary_topic_length){.size = size};
 		topics->length_count++;
 	}
@@ -77,14 +77,14 @@ static void count_length(struct ary_topics *topics, size_t size)
 
 static void uncount_length(struct ary_topics *topics, size_t size)
 {
-	size_t place = place_of(topics, size);
-	struct ary_topic_length *length = &topics->lengths[place];
+	size_t position = position_of(topics, size);
+	struct ary_topic_length *length = &topics->lengths[position];
 
-	ARY_CHECK(has_length(topics, place, size));
+	ARY_CHECK(has_length(topics, position, size));
 	if (--length->topics > 0)
 		return;
 	topics->length_count--;
-	memmove(length, length + 1, (topics->length_count - place) * sizeof(*length));
+	memmove(length, length + 1, (topics->length_count - position) * sizeof(*length));
 }
 
 /* ---- The table ---- */
@@ -125,7 +125,7 @@ static bool grow(struct ary_topics *topics)
 static bool is_kind(const struct ary_topic *topic, struct ary_topic_kind kind)
 {
 	return topic->kind.is_key == kind.is_key && topic->kind.are_events == kind.are_events &&
-	       topic->kind.is_chunked == kind.is_chunked && topic->kind.permit == kind.permit;
+	       topic->kind.is_chunked == kind.is_chunked && topic->kind.grant == kind.grant;
 }
 
 static struct ary_topic *find(const struct ary_topics *topics, uint64_t hash,
@@ -162,8 +162,8 @@ static struct ary_topic *create(struct ary_topics *topics, uint64_t hash, struct
 	return topic;
 }
 
-struct ary_topic *ary_topics_use(struct ary_topics *topics, struct ary_topic_kind kind,
-				 struct ary_bytes name)
+struct ary_topic *ary_topics_acquire(struct ary_topics *topics, struct ary_topic_kind kind,
+				     struct ary_bytes name)
 {
 	uint64_t hash = ary_hash(&topics->secret, name);
 	struct ary_topic *topic = find(topics, hash, kind, name);
@@ -173,23 +173,23 @@ struct ary_topic *ary_topics_use(struct ary_topics *topics, struct ary_topic_kin
 		if (topic == NULL)
 			return NULL;
 		topic->kind = kind;
-		if (kind.permit != NULL)
-			(void)ary_permit_hold(kind.permit);
+		if (kind.grant != NULL)
+			(void)ary_grant_ref(kind.grant);
 	}
-	topic->users++;
+	topic->refs++;
 	return topic;
 }
 
-void ary_topic_hold(struct ary_topic *topic)
+void ary_topic_ref(struct ary_topic *topic)
 {
-	topic->users++;
+	topic->refs++;
 }
 
-void ary_topics_leave(struct ary_topics *topics, struct ary_topic *topic)
+void ary_topics_unref(struct ary_topics *topics, struct ary_topic *topic)
 {
 	struct ary_topic **link = slot_of(topics, topic->hash);
 
-	if (--topic->users > 0)
+	if (--topic->refs > 0)
 		return;
 	ARY_CHECK(TAILQ_EMPTY(&topic->members) && LIST_EMPTY(&topic->waits) && !topic->has_changed);
 	while (*link != topic)
@@ -198,7 +198,7 @@ void ary_topics_leave(struct ary_topics *topics, struct ary_topic *topic)
 	topics->count--;
 	uncount_length(topics, topic->size);
 	ary_buf_release(&topic->text);
-	ary_permit_leave(topic->kind.permit);
+	ary_grant_unref(topic->kind.grant);
 	free(topic);
 }
 

@@ -18,7 +18,7 @@
 #include "base/hash.h"
 #include "base/status.h"
 
-struct ary_permit;
+struct ary_grant;
 struct ary_watcher;
 struct ary_key_wait;
 
@@ -29,14 +29,14 @@ struct ary_topic_kind {
 	bool is_key;	 /* the name is a whole key, for requests that wait for its change */
 	bool are_events; /* the form of the text; see api/changes/feed_format.h */
 	bool is_chunked;
-	struct ary_permit
-		*permit; /* only for clients with this one, see api/auth/tokens.h; or NULL */
+	struct ary_grant
+		*grant; /* only for clients with this one, see api/auth/tokens.h; or NULL */
 };
 
 struct ary_topic {
 	struct ary_topic *next; /* private: with the same hash */
 	uint64_t hash;		/* private */
-	size_t users;		/* private */
+	size_t refs;		/* private */
 	struct ary_topic_kind kind;
 	struct ary_watcher_list members; /* those that are up to date */
 	struct ary_key_wait_list waits;	 /* of a key: the requests */
@@ -74,15 +74,16 @@ void ary_topics_release(struct ary_topics *topics);
 
 /* Finds or makes the topic of KIND and NAME, and counts one more user. The topic holds the permit
  * of its kind. NULL: out of memory. */
-ARY_MUST_CHECK struct ary_topic *ary_topics_use(struct ary_topics *topics,
-						struct ary_topic_kind kind, struct ary_bytes name);
+ARY_MUST_CHECK struct ary_topic *ary_topics_acquire(struct ary_topics *topics,
+						    struct ary_topic_kind kind,
+						    struct ary_bytes name);
 
 /* Counts one more user of TOPIC. */
-void ary_topic_hold(struct ary_topic *topic);
+void ary_topic_ref(struct ary_topic *topic);
 
 /* Ends one use. The last one frees TOPIC, which must have neither members nor waits nor be in the
  * list of changed topics. */
-void ary_topics_leave(struct ary_topics *topics, struct ary_topic *topic);
+void ary_topics_unref(struct ary_topics *topics, struct ary_topic *topic);
 
 struct ary_bytes ary_topic_name(const struct ary_topic *topic);
 

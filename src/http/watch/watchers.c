@@ -32,8 +32,8 @@ struct ary_subscription *ary_subscription_create(const struct ary_changes *chang
 		return NULL;
 	subscription->fd = -1;
 	subscription->changes = *changes;
-	if (changes->permit != NULL)
-		(void)ary_permit_hold(changes->permit);
+	if (changes->grant != NULL)
+		(void)ary_grant_ref(changes->grant);
 	subscription->changes.prefix.data = subscription->prefix;
 	if (changes->prefix.size > 0)
 		memcpy(subscription->prefix, changes->prefix.data, changes->prefix.size);
@@ -45,28 +45,28 @@ void ary_subscription_destroy(struct ary_subscription *subscription)
 	if (subscription == NULL)
 		return;
 	ary_buf_release(&subscription->head);
-	ary_permit_leave(subscription->changes.permit);
+	ary_grant_unref(subscription->changes.grant);
 	free(subscription);
 }
 
-void ary_watchers_take(struct ary_watchers *watchers, struct ary_subscription *subscription)
+void ary_watchers_subscribe(struct ary_watchers *watchers, struct ary_subscription *subscription)
 {
 	ary_mutex_lock(&watchers->lock);
 	subscription->next = watchers->subscriptions;
 	watchers->subscriptions = subscription;
 	watchers->count++;
 	ary_mutex_unlock(&watchers->lock);
-	ary_wake_give(&watchers->sockets.wake);
+	ary_wake_signal(&watchers->poller.wake);
 }
 
-void ary_watchers_await(struct ary_watchers *watchers, struct ary_key_wait *wait,
-			struct ary_call *call, int fd)
+void ary_watchers_await_key(struct ary_watchers *watchers, struct ary_key_wait *wait,
+			    struct ary_call *call, int fd)
 {
 	*wait = (struct ary_key_wait){.is_key_wait = true, .fd = fd, .call = call};
 	ary_mutex_lock(&watchers->lock);
 	LIST_INSERT_HEAD(&watchers->waits, wait, link);
 	ary_mutex_unlock(&watchers->lock);
-	ary_wake_give(&watchers->sockets.wake);
+	ary_wake_signal(&watchers->poller.wake);
 }
 
 /* Waits until no watcher is left. False: TIMEOUT_MS have passed first. */
@@ -83,34 +83,34 @@ static bool wait_for_last_locked(struct ary_watchers *watchers, uint64_t timeout
 	return watchers->count == 0;
 }
 
-void ary_watchers_review(struct ary_watchers *watchers)
+void ary_watchers_check_grants(struct ary_watchers *watchers)
 {
 	ary_mutex_lock(&watchers->lock);
-	watchers->wants_review = true;
+	watchers->wants_grant_check = true;
 	ary_mutex_unlock(&watchers->lock);
-	ary_wake_give(&watchers->sockets.wake);
+	ary_wake_signal(&watchers->poller.wake);
 }
 
-bool ary_watchers_end(struct ary_watchers *watchers, uint64_t timeout_ms)
+bool ary_watchers_drain(struct ary_watchers *watchers, uint64_t timeout_ms)
 {
 	bool is_orderly;
 
 	ary_mutex_lock(&watchers->lock);
-	watchers->wants_end = true;
-	ary_wake_give(&watchers->sockets.wake);
+	watchers->wants_drain = true;
+	ary_wake_signal(&watchers->poller.wake);
 	is_orderly = wait_for_last_locked(watchers, timeout_ms);
-	watchers->wants_cut = true;
-	ary_wake_give(&watchers->sockets.wake);
+	watchers->wants_abort = true;
+	ary_wake_signal(&watchers->poller.wake);
 	ary_mutex_unlock(&watchers->lock);
 	return is_orderly;
 }
 
-void ary_watchers_forget(struct ary_watchers *watchers)
+void ary_watchers_free_slot(struct ary_watchers *watchers)
 {
-	ary_budget_give(watchers->options.places, 1);
+	ary_budget_give(watchers->options.slots, 1);
 	ary_mutex_lock(&watchers->lock);
 	watchers->count--;
-	if (watchers->count == 0 && watchers->wants_end)
+	if (watchers->count == 0 && watchers->wants_drain)
 		ary_cond_broadcast(&watchers->left);
 	ary_mutex_unlock(&watchers->lock);
 }
@@ -118,20 +118,20 @@ void ary_watchers_forget(struct ary_watchers *watchers)
 /* ---- Subscriptions ---- */
 
 /* Called on the commit thread. */
-static void tell(void *context)
+static void notify(void *context)
 {
 	struct ary_watchers *watchers = context;
 
-	atomic_store(&watchers->is_told, true);
-	ary_wake_give(&watchers->sockets.wake);
+	atomic_store(&watchers->is_notified, true);
+	ary_wake_signal(&watchers->poller.wake);
 }
 
-static void know_store(struct ary_watchers *watchers, struct ary_store *store)
+static void attach_store(struct ary_watchers *watchers, struct ary_store *store)
 {
 	if (watchers->store != NULL)
 		return;
 	watchers->store = store;
-	ary_feed_set_listener(store, (struct ary_feed_listener){tell, watchers});
+	ary_visibility_set_listener(store, (struct ary_visibility_listener){notify, watchers});
 }
 
 /* Makes a watcher of SUBSCRIPTION. NULL: there is no memory for it. */
@@ -139,18 +139,18 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 					  const struct ary_subscription *subscription)
 {
 	const struct ary_changes *changes = &subscription->changes;
-	const struct ary_topic_kind kind = {.are_events = changes->are_events,
+	const struct ary_topic_kind kind = {.are_events = changes->is_sse,
 					    .is_chunked = subscription->is_chunked,
-					    .permit = changes->permit};
+					    .grant = changes->grant};
 	struct ary_watcher *watcher = ary_try_alloc_zeroed(sizeof(*watcher));
 
 	if (watcher == NULL)
 		return NULL;
-	watcher->topic = ary_topics_use(&watchers->topics, kind, changes->prefix);
+	watcher->topic = ary_topics_acquire(&watchers->topics, kind, changes->prefix);
 	if (watcher->topic == NULL ||
-	    !ary_sockets_add(&watchers->sockets, subscription->fd, watcher)) {
+	    !ary_poller_add(&watchers->poller, subscription->fd, watcher)) {
 		if (watcher->topic != NULL)
-			ary_topics_leave(&watchers->topics, watcher->topic);
+			ary_topics_unref(&watchers->topics, watcher->topic);
 		free(watcher);
 		return NULL;
 	}
@@ -167,7 +167,7 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	watcher->on_end = subscription->on_end;
 	watcher->end_context = subscription->end_context;
 	if (watcher->follows || watcher->until_ms > 0)
-		ary_live_use(watchers);
+		ary_live_ref(watchers);
 	return watcher;
 }
 
@@ -177,13 +177,13 @@ static void refuse(struct ary_watchers *watchers, struct ary_subscription *subsc
 	if (subscription->on_end != NULL)
 		subscription->on_end(subscription->end_context);
 	ary_subscription_destroy(subscription);
-	ary_watchers_forget(watchers);
+	ary_watchers_free_slot(watchers);
 }
 
 /* The head of the reply, and what an event stream begins with. */
 static bool write_beginning(struct ary_subscription *subscription)
 {
-	if (!subscription->changes.are_events)
+	if (!subscription->changes.is_sse)
 		return true;
 	if (!subscription->is_chunked)
 		return ary_buf_append(&subscription->head, ary_bytes_of(ARY_CHANGES_RETRY));
@@ -192,13 +192,13 @@ static bool write_beginning(struct ary_subscription *subscription)
 }
 
 /* Takes SUBSCRIPTION. */
-static void welcome(struct ary_watchers *watchers, struct ary_subscription *subscription)
+static void subscribe(struct ary_watchers *watchers, struct ary_subscription *subscription)
 {
 	struct ary_watch_frame frame = {.text = &subscription->head};
 	struct ary_watcher *watcher = NULL;
 
-	know_store(watchers, subscription->changes.store);
-	if (!watchers->is_cutting && !ary_permit_is_over(subscription->changes.permit) &&
+	attach_store(watchers, subscription->changes.store);
+	if (!watchers->is_aborting && !ary_grant_is_revoked(subscription->changes.grant) &&
 	    write_beginning(subscription))
 		watcher = create_watcher(watchers, subscription);
 	if (watcher == NULL) {
@@ -207,63 +207,63 @@ static void welcome(struct ary_watchers *watchers, struct ary_subscription *subs
 	}
 	ary_net_prepare_stream(watcher->fd, watchers->options.reply_timeout_ms);
 	frame.bytes = ary_buf_view(&subscription->head);
-	watcher->state = ARY_WATCHER_READING;
+	watcher->state = ARY_WATCHER_UNSYNCED;
 	ary_watcher_add(watchers, watcher);
 	if (ary_watcher_send(watchers, watcher, &frame) == ARY_SENT_ALL)
-		ary_watcher_go_on(watchers, watcher);
+		ary_watcher_resume(watchers, watcher);
 	ary_watch_frame_release(&frame);
 	ary_subscription_destroy(subscription);
 }
 
 /* What other threads want, as of the beginning of a turn. */
-struct wishes {
+struct inbox {
 	struct ary_subscription *subscriptions;
 	struct ary_key_wait *waits;
 	struct ary_fetch *fetched;
-	bool wants_end;
-	bool wants_cut;
+	bool wants_drain;
+	bool wants_abort;
 	bool wants_stop;
-	bool wants_review;
+	bool wants_grant_check;
 };
 
-static struct wishes take_wishes(struct ary_watchers *watchers)
+static struct inbox take_inbox(struct ary_watchers *watchers)
 {
-	struct wishes wishes;
+	struct inbox inbox;
 
 	ary_mutex_lock(&watchers->lock);
-	wishes = (struct wishes){.subscriptions = watchers->subscriptions,
-				 .waits = LIST_FIRST(&watchers->waits),
-				 .fetched = watchers->fetched,
-				 .wants_end = watchers->wants_end,
-				 .wants_cut = watchers->wants_cut,
-				 .wants_stop = watchers->wants_stop,
-				 .wants_review = watchers->wants_review};
-	watchers->wants_review = false;
+	inbox = (struct inbox){.subscriptions = watchers->subscriptions,
+			       .waits = LIST_FIRST(&watchers->waits),
+			       .fetched = watchers->fetched,
+			       .wants_drain = watchers->wants_drain,
+			       .wants_abort = watchers->wants_abort,
+			       .wants_stop = watchers->wants_stop,
+			       .wants_grant_check = watchers->wants_grant_check};
+	watchers->wants_grant_check = false;
 	watchers->subscriptions = NULL;
 	LIST_INIT(&watchers->waits);
 	watchers->fetched = NULL;
 	ary_mutex_unlock(&watchers->lock);
-	return wishes;
+	return inbox;
 }
 
 /* A client that begins "now" has the seq of the store's last change. The live feed was brought up
  * to date after the client arrived. So it is at that seq or beyond, unless it waits for the
  * disk. */
-static void receive(struct ary_watchers *watchers, const struct wishes *wishes)
+static void receive(struct ary_watchers *watchers, const struct inbox *inbox)
 {
-	struct ary_subscription *subscription = wishes->subscriptions;
-	struct ary_key_wait *wait = wishes->waits;
+	struct ary_subscription *subscription = inbox->subscriptions;
+	struct ary_key_wait *wait = inbox->waits;
 
 	while (subscription != NULL) {
 		struct ary_subscription *next = subscription->next;
 
-		welcome(watchers, subscription);
+		subscribe(watchers, subscription);
 		subscription = next;
 	}
 	while (wait != NULL) {
 		struct ary_key_wait *next = LIST_NEXT(wait, link);
 
-		know_store(watchers, wait->call->patience.store);
+		attach_store(watchers, wait->call->long_poll.store);
 		ary_key_wait_begin(watchers, wait);
 		wait = next;
 	}
@@ -271,25 +271,25 @@ static void receive(struct ary_watchers *watchers, const struct wishes *wishes)
 
 /* ---- Permits that are over ---- */
 
-static void scatter_over(void *context, struct ary_topic *topic)
+static void unsync_revoked(void *context, struct ary_topic *topic)
 {
 	struct ary_watchers *watchers = context;
 
-	if (ary_permit_is_over(topic->kind.permit))
-		ary_live_scatter(watchers, topic, watchers->live_seq);
+	if (ary_grant_is_revoked(topic->kind.grant))
+		ary_live_unsync(watchers, topic, watchers->live_seq);
 }
 
 /* Cuts off the clients whose permits are over: some now, and those that would read on when it is
  * their turn. A client that comes later is refused. */
-static void review(struct ary_watchers *watchers)
+static void check_grants(struct ary_watchers *watchers)
 {
 	struct ary_watcher *next;
 
-	ary_topics_each(&watchers->topics, scatter_over, watchers);
+	ary_topics_each(&watchers->topics, unsync_revoked, watchers);
 	for (struct ary_watcher *watcher = TAILQ_FIRST(&watchers->others); watcher != NULL;
 	     watcher = next) {
 		next = TAILQ_NEXT(watcher, link);
-		if (ary_permit_is_over(watcher->topic->kind.permit))
+		if (ary_grant_is_revoked(watcher->topic->kind.grant))
 			ary_watcher_destroy(watchers, watcher, true);
 	}
 }
@@ -297,67 +297,67 @@ static void review(struct ary_watchers *watchers)
 /* ---- The end ---- */
 
 /* Closes the connections in LIST. */
-static void empty(struct ary_watchers *watchers, struct ary_watcher_list *list)
+static void close_all(struct ary_watchers *watchers, struct ary_watcher_list *list)
 {
 	struct ary_watcher *watcher;
 
 	while ((watcher = TAILQ_FIRST(list)) != NULL)
-		ary_watcher_destroy(watchers, watcher, watcher->state != ARY_WATCHER_ENDING);
+		ary_watcher_destroy(watchers, watcher, watcher->state != ARY_WATCHER_CLOSING);
 }
 
-static void drop_ended(struct ary_watchers *watchers)
+static void drop_closing(struct ary_watchers *watchers)
 {
 	struct ary_watcher *next;
 
 	for (struct ary_watcher *watcher = TAILQ_FIRST(&watchers->others); watcher != NULL;
 	     watcher = next) {
 		next = TAILQ_NEXT(watcher, link);
-		if (watcher->state == ARY_WATCHER_ENDING)
+		if (watcher->state == ARY_WATCHER_CLOSING)
 			ary_watcher_destroy(watchers, watcher, false);
 	}
 }
 
-static void heed(struct ary_watchers *watchers, const struct wishes *wishes)
+static void handle_shutdown(struct ary_watchers *watchers, const struct inbox *inbox)
 {
-	if (wishes->wants_end && !watchers->is_ending) {
-		ary_live_follow(watchers, true);
-		watchers->is_ending = true;
-		ary_live_end(watchers);
-		drop_ended(watchers);
+	if (inbox->wants_drain && !watchers->is_draining) {
+		ary_live_poll(watchers, true);
+		watchers->is_draining = true;
+		ary_live_drain(watchers);
+		drop_closing(watchers);
 	}
-	if (wishes->wants_cut) {
-		watchers->is_cutting = true;
-		empty(watchers, &watchers->readers);
-		empty(watchers, &watchers->others);
+	if (inbox->wants_abort) {
+		watchers->is_aborting = true;
+		close_all(watchers, &watchers->unsynced);
+		close_all(watchers, &watchers->others);
 	}
 }
 
 /* ---- The thread ---- */
 
-static void take_event(struct ary_watchers *watchers, const struct ary_socket_event *event)
+static void handle_event(struct ary_watchers *watchers, const struct ary_poller_event *event)
 {
 	struct ary_watcher *watcher = event->context;
 
 	if (*(const bool *)event->context) {
-		if (event->is_gone || event->is_ended)
+		if (event->is_gone || event->is_half_closed)
 			ary_key_wait_abandon(watchers, event->context);
 		return;
 	}
 	/* A client that waits for changes has gone if it sends no more. Another one may have sent
 	 * its request and closed that side, and still read. */
-	if (event->is_gone || (event->is_ended && (watcher->state == ARY_WATCHER_ENDING ||
-						   ary_watcher_is_live(watcher)))) {
+	if (event->is_gone || (event->is_half_closed && (watcher->state == ARY_WATCHER_CLOSING ||
+							 ary_watcher_is_live(watcher)))) {
 		ary_watcher_destroy(watchers, watcher, false);
 		return;
 	}
-	watcher->is_half_closed = watcher->is_half_closed || event->is_ended;
-	if (!event->has_room || watcher->state != ARY_WATCHER_BLOCKED ||
+	watcher->is_half_closed = watcher->is_half_closed || event->is_half_closed;
+	if (!event->is_writable || watcher->state != ARY_WATCHER_BLOCKED ||
 	    !ary_watcher_send_rest(watchers, watcher))
 		return;
 	if (watcher->is_last)
 		ary_watcher_finish(watchers, watcher);
 	else
-		ary_watcher_go_on(watchers, watcher);
+		ary_watcher_resume(watchers, watcher);
 }
 
 static void fire_timers(struct ary_watchers *watchers)
@@ -365,7 +365,7 @@ static void fire_timers(struct ary_watchers *watchers)
 	struct ary_timer *timer;
 
 	for (int i = 0; i < TIMERS_MAX; i++) {
-		timer = ary_timers_next(&watchers->timers, watchers->now_ms);
+		timer = ary_timer_wheel_pop_due(&watchers->timers, watchers->now_ms);
 		if (timer == NULL)
 			break;
 		ary_watcher_expire(watchers,
@@ -373,7 +373,7 @@ static void fire_timers(struct ary_watchers *watchers)
 								  offsetof(struct ary_watcher,
 									   timer)));
 	}
-	while ((timer = ary_timers_next(&watchers->key_timers, watchers->now_ms)) != NULL)
+	while ((timer = ary_timer_wheel_pop_due(&watchers->key_timers, watchers->now_ms)) != NULL)
 		ary_key_wait_end(watchers,
 				 (struct ary_key_wait *)(void *)((char *)timer -
 								 offsetof(struct ary_key_wait,
@@ -389,34 +389,35 @@ static int wait_ms(const struct ary_watchers *watchers)
 {
 	int64_t least_ms = ary_live_wait_ms(watchers);
 
-	if (!TAILQ_EMPTY(&watchers->readers))
+	if (!TAILQ_EMPTY(&watchers->unsynced))
 		return 0;
-	least_ms = sooner(least_ms, ary_timers_wait_ms(&watchers->timers, watchers->now_ms));
-	least_ms = sooner(least_ms, ary_timers_wait_ms(&watchers->key_timers, watchers->now_ms));
+	least_ms = sooner(least_ms, ary_timer_wheel_wait_ms(&watchers->timers, watchers->now_ms));
+	least_ms =
+		sooner(least_ms, ary_timer_wheel_wait_ms(&watchers->key_timers, watchers->now_ms));
 	return least_ms < INT_MAX ? (int)least_ms : INT_MAX;
 }
 
 /* False: the thread must end. */
 static bool turn(struct ary_watchers *watchers)
 {
-	struct ary_socket_event events[EVENTS_MAX];
-	size_t count = ary_sockets_wait(&watchers->sockets, wait_ms(watchers), events, EVENTS_MAX);
-	struct wishes wishes;
+	struct ary_poller_event events[EVENTS_MAX];
+	size_t count = ary_poller_wait(&watchers->poller, wait_ms(watchers), events, EVENTS_MAX);
+	struct inbox inbox;
 
 	watchers->now_ms = ary_monotonic_ms(ary_env_posix());
 	for (size_t i = 0; i < count; i++)
-		take_event(watchers, &events[i]);
-	wishes = take_wishes(watchers);
-	if (wishes.wants_review)
-		review(watchers);
-	ary_fetch_end_all(watchers, wishes.fetched);
-	ary_live_follow(watchers, wishes.subscriptions != NULL);
-	receive(watchers, &wishes);
-	heed(watchers, &wishes);
-	for (int i = 0; i < READS_MAX && !TAILQ_EMPTY(&watchers->readers); i++)
-		ary_watchers_read(watchers);
+		handle_event(watchers, &events[i]);
+	inbox = take_inbox(watchers);
+	if (inbox.wants_grant_check)
+		check_grants(watchers);
+	ary_fetch_end_all(watchers, inbox.fetched);
+	ary_live_poll(watchers, inbox.subscriptions != NULL);
+	receive(watchers, &inbox);
+	handle_shutdown(watchers, &inbox);
+	for (int i = 0; i < READS_MAX && !TAILQ_EMPTY(&watchers->unsynced); i++)
+		ary_watchers_catch_up(watchers);
 	fire_timers(watchers);
-	return !wishes.wants_stop || watchers->fetch_count > 0;
+	return !inbox.wants_stop || watchers->fetch_count > 0;
 }
 
 static void run(void *context)
@@ -431,7 +432,7 @@ static void release(struct ary_watchers *watchers)
 {
 	ary_topics_release(&watchers->topics);
 	ary_buf_release(&watchers->text);
-	ary_sockets_release(&watchers->sockets);
+	ary_poller_release(&watchers->poller);
 	ary_cond_release(&watchers->left);
 	ary_mutex_release(&watchers->lock);
 	free(watchers);
@@ -441,20 +442,20 @@ enum ary_status ary_watchers_start(const struct ary_watchers_options *options,
 				   struct ary_watchers **out, struct ary_error *err)
 {
 	struct ary_watchers *watchers = ARY_NEW(struct ary_watchers);
-	enum ary_status status = ary_sockets_init(&watchers->sockets, err);
+	enum ary_status status = ary_poller_init(&watchers->poller, err);
 
 	if (status != ARY_OK) {
 		free(watchers);
 		return status;
 	}
 	watchers->options = *options;
-	TAILQ_INIT(&watchers->readers);
+	TAILQ_INIT(&watchers->unsynced);
 	TAILQ_INIT(&watchers->others);
 	ary_mutex_init(&watchers->lock);
 	ary_cond_init(&watchers->left);
 	watchers->now_ms = ary_monotonic_ms(ary_env_posix());
-	ary_timers_init(&watchers->timers, watchers->now_ms);
-	ary_timers_init(&watchers->key_timers, watchers->now_ms);
+	ary_timer_wheel_init(&watchers->timers, watchers->now_ms);
+	ary_timer_wheel_init(&watchers->key_timers, watchers->now_ms);
 	status = ary_topics_init(&watchers->topics, err);
 	if (status == ARY_OK)
 		status = ary_thread_start(&watchers->thread, "watchers", run, watchers, err);
@@ -473,9 +474,9 @@ void ary_watchers_stop(struct ary_watchers *watchers)
 	ary_mutex_lock(&watchers->lock);
 	watchers->wants_stop = true;
 	ary_mutex_unlock(&watchers->lock);
-	ary_wake_give(&watchers->sockets.wake);
+	ary_wake_signal(&watchers->poller.wake);
 	ary_thread_join(&watchers->thread);
 	if (watchers->store != NULL)
-		ary_feed_set_listener(watchers->store, (struct ary_feed_listener){0});
+		ary_visibility_set_listener(watchers->store, (struct ary_visibility_listener){0});
 	release(watchers);
 }

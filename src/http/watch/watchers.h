@@ -27,7 +27,7 @@ struct ary_watchers;
 struct ary_topic;
 
 struct ary_watchers_options {
-	struct ary_budget *places;	 /* borrowed until stop; each client gives one back */
+	struct ary_budget *slots;	 /* borrowed until stop; each client gives one back */
 	struct ary_budget *flight_bytes; /* borrowed until stop: counts what is kept for clients */
 	uint64_t reply_timeout_ms;
 };
@@ -56,7 +56,7 @@ ARY_MUST_CHECK struct ary_subscription *ary_subscription_create(const struct ary
 void ary_subscription_destroy(struct ary_subscription *subscription);
 
 /* Takes SUBSCRIPTION, and sends what it wants. */
-void ary_watchers_take(struct ary_watchers *watchers, struct ary_subscription *subscription);
+void ary_watchers_subscribe(struct ary_watchers *watchers, struct ary_subscription *subscription);
 
 /* A request that waits until a key changes. Its memory belongs to the caller; all fields are
  * private. */
@@ -74,17 +74,17 @@ struct ary_key_wait {
  * when the time that it names has come. If the client at socket FD leaves, or if there is no memory
  * to wait, the time is over.
  * Borrows all three until then. */
-void ary_watchers_await(struct ary_watchers *watchers, struct ary_key_wait *wait,
-			struct ary_call *call, int fd);
+void ary_watchers_await_key(struct ary_watchers *watchers, struct ary_key_wait *wait,
+			    struct ary_call *call, int fd);
 
 /* Cuts off the clients whose permits are over. Returns at once. */
-void ary_watchers_review(struct ary_watchers *watchers);
+void ary_watchers_check_grants(struct ary_watchers *watchers);
 
 /* Ends all streams in order: each client gets everything up to the last write, and then the end of
  * the reply. Waits for that, for at most TIMEOUT_MS, and cuts off the clients that are left.
  * Clients that come later are treated the same way. Requests that wait for a key are woken, now and
  * later. False: some clients were cut off. */
-bool ary_watchers_end(struct ary_watchers *watchers, uint64_t timeout_ms);
+bool ary_watchers_drain(struct ary_watchers *watchers, uint64_t timeout_ms);
 
 /* Takes WATCHERS (NULL is fine), which must have ended. No call may come any more. */
 void ary_watchers_stop(struct ary_watchers *watchers);

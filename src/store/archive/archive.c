@@ -8,54 +8,54 @@
 #include "store/archive/table_private.h"
 
 /* Lists the entries with a seq above AFTER in OUT. */
-static void list_files(struct ary_store *store, uint64_t after, struct ary_history *out)
+static void list_files(struct ary_store *store, uint64_t after, struct ary_archive *out)
 {
-	const struct ary_history_table *table = store->history;
-	ary_history_table_lock(store);
+	const struct ary_archive_table *table = store->archive;
+	ary_archive_table_lock(store);
 	out->files = ary_alloc((table->count + 1) * sizeof(*out->files));
 	for (size_t i = 0; i < table->count; i++) {
-		const struct ary_history_entry *entry = &table->entries[i];
-		if (entry->past.seq <= after)
+		const struct ary_archive_entry *entry = &table->entries[i];
+		if (entry->ref.seq <= after)
 			continue;
-		struct ary_history_file *file = &out->files[out->count++];
-		file->seq = entry->past.seq;
-		file->time_ms = entry->past.time_ms;
+		struct ary_archive_file *file = &out->files[out->count++];
+		file->seq = entry->ref.seq;
+		file->time_ms = entry->ref.time_ms;
 		file->end = entry->end;
 		file->bytes = entry->bytes;
-		file->id = entry->past.id;
+		file->id = entry->ref.id;
 		file->has_all_lines = entry->has_all_lines;
-		ary_name_history(entry->past.seq, entry->past.id, file->name);
+		ary_filename_archive(entry->ref.seq, entry->ref.id, file->name);
 	}
-	ary_mutex_unlock(&store->history->lock);
+	ary_mutex_unlock(&store->archive->lock);
 }
 
 /* A compaction raises `since` before it removes a file, so that is not reported. */
-void ary_history_lose_file(struct ary_store *store, struct ary_history *history, size_t number,
-			   enum ary_early_reason reason)
+void ary_archive_mark_missing(struct ary_store *store, struct ary_archive *archive, size_t index,
+			      enum ary_early_drop_reason reason)
 {
-	const struct ary_history_file *file = &history->files[number];
-	const struct ary_history_ref last = {.seq = file->seq, .time_ms = file->time_ms};
-	ary_history_early_drop(store, last, reason);
-	if (file->seq > history->since) {
-		history->since = file->seq;
-		history->since_ms = file->time_ms;
+	const struct ary_archive_file *file = &archive->files[index];
+	const struct ary_archive_ref last = {.seq = file->seq, .time_ms = file->time_ms};
+	ary_archive_early_drop(store, last, reason);
+	if (file->seq > archive->since) {
+		archive->since = file->seq;
+		archive->since_ms = file->time_ms;
 	}
 }
 
-struct roll_call {
-	const struct ary_history *history;
-	bool *is_there; /* for each of its files */
+struct listing {
+	const struct ary_archive *archive;
+	bool *is_present; /* for each of its files */
 };
 
-static bool note_file(void *context, const char *name)
+static bool mark_present(void *context, const char *name)
 {
-	const struct roll_call *call = context;
-	const struct ary_history_file *files = call->history->files;
-	size_t count = call->history->count;
+	const struct listing *listing = context;
+	const struct ary_archive_file *files = listing->archive->files;
+	size_t count = listing->archive->count;
 	size_t low = 0;
 	uint64_t seq;
 	uint32_t id;
-	if (!ary_name_parse_history(name, &seq, &id))
+	if (!ary_filename_parse_archive(name, &seq, &id))
 		return true;
 	for (size_t high = count; low < high;) {
 		size_t middle = low + (high - low) / 2;
@@ -65,87 +65,89 @@ static bool note_file(void *context, const char *name)
 			high = middle;
 	}
 	for (; low < count && files[low].seq == seq; low++)
-		call->is_there[low] = call->is_there[low] || strcmp(files[low].name, name) == 0;
+		listing->is_present[low] = listing->is_present[low] ||
+					   strcmp(files[low].name, name) == 0;
 	return true;
 }
 
-/* Finds the files of HISTORY that are gone, by one listing of the folder. */
-static enum ary_status find_missing(struct ary_store *store, struct ary_history *history,
+/* Finds the files of ARCHIVE that are gone, by one listing of the folder. */
+static enum ary_status find_missing(struct ary_store *store, struct ary_archive *archive,
 				    struct ary_error *err)
 {
-	if (history->count == 0)
+	if (archive->count == 0)
 		return ARY_OK;
-	struct roll_call call = {history, ary_try_alloc_zeroed(history->count * sizeof(bool))};
-	if (call.is_there == NULL)
+	struct listing listing = {archive, ary_try_alloc_zeroed(archive->count * sizeof(bool))};
+	if (listing.is_present == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to list the history");
-	enum ary_status status = ary_dir_list(store->history->dir, note_file, &call, err);
+	enum ary_status status = ary_dir_list(store->archive->dir, mark_present, &listing, err);
 	if (status == ARY_NOT_FOUND)
 		status = ARY_OK;
 	/* The newest first, so that one warning covers all. */
-	for (size_t i = history->count; status == ARY_OK && i > 0; i--) {
-		if (!call.is_there[i - 1])
-			ary_history_lose_file(store, history, i - 1, ARY_EARLY_FILE_MISSING);
+	for (size_t i = archive->count; status == ARY_OK && i > 0; i--) {
+		if (!listing.is_present[i - 1])
+			ary_archive_mark_missing(store, archive, i - 1,
+						 ARY_EARLY_DROP_FILE_MISSING);
 	}
-	free(call.is_there);
+	free(listing.is_present);
 	return status;
 }
 
-/* Leaves out the files of HISTORY that have no line after `since`. */
-static void drop_old(struct ary_history *history)
+/* Leaves out the files of ARCHIVE that have no line after `since`. */
+static void drop_old(struct ary_archive *archive)
 {
 	size_t count = 0;
-	for (size_t i = 0; i < history->count; i++) {
-		if (history->files[i].seq > history->since)
-			history->files[count++] = history->files[i];
+	for (size_t i = 0; i < archive->count; i++) {
+		if (archive->files[i].seq > archive->since)
+			archive->files[count++] = archive->files[i];
 	}
-	history->count = count;
+	archive->count = count;
 }
 
-enum ary_status ary_history_open(struct ary_store *store, uint64_t after, struct ary_history *out,
+enum ary_status ary_archive_open(struct ary_store *store, uint64_t after, struct ary_archive *out,
 				 struct ary_error *err)
 {
-	struct ary_history history = {.count = 0};
-	list_files(store, after, &history);
-	enum ary_status status = find_missing(store, &history, err);
+	struct ary_archive archive = {.count = 0};
+	list_files(store, after, &archive);
+	enum ary_status status = find_missing(store, &archive, err);
 	if (status != ARY_OK) {
-		ary_history_close(&history);
+		ary_archive_close(&archive);
 		return status;
 	}
 	/* Files that were removed meanwhile count as missing. */
-	ary_history_table_lock(store);
-	history.since = store->history->since;
-	history.since_ms = store->history->since_ms;
-	ary_mutex_unlock(&store->history->lock);
-	drop_old(&history);
-	*out = history;
+	ary_archive_table_lock(store);
+	archive.since = store->archive->since;
+	archive.since_ms = store->archive->since_ms;
+	ary_mutex_unlock(&store->archive->lock);
+	drop_old(&archive);
+	*out = archive;
 	return ARY_OK;
 }
 
-enum ary_status ary_history_open_file(struct ary_store *store, struct ary_history *history,
-				      size_t number, struct ary_file **out, struct ary_error *err)
+enum ary_status ary_archive_open_file(struct ary_store *store, struct ary_archive *archive,
+				      size_t index, struct ary_file **out, struct ary_error *err)
 {
-	const struct ary_history_file *file = &history->files[number];
+	const struct ary_archive_file *file = &archive->files[index];
 	enum ary_status status =
-		ary_file_open(store->history->dir, file->name, ARY_OPEN_READ, out, err);
+		ary_file_open(store->archive->dir, file->name, ARY_OPEN_READ, out, err);
 	if (status == ARY_NOT_FOUND)
-		ary_history_lose_file(store, history, number, ARY_EARLY_FILE_MISSING);
+		ary_archive_mark_missing(store, archive, index, ARY_EARLY_DROP_FILE_MISSING);
 	return status;
 }
 
-void ary_history_close(struct ary_history *history)
+void ary_archive_close(struct ary_archive *archive)
 {
-	free(history->files);
-	*history = (struct ary_history){.count = 0};
+	free(archive->files);
+	*archive = (struct ary_archive){.count = 0};
 }
 
-void ary_history_stats(struct ary_store *store, struct ary_stats *out)
+void ary_archive_stats(struct ary_store *store, struct ary_stats *out)
 {
-	const struct ary_history_table *table = store->history;
-	ary_history_table_lock(store);
+	const struct ary_archive_table *table = store->archive;
+	ary_archive_table_lock(store);
 	for (size_t i = 0; i < table->count; i++)
 		out->history_bytes += table->entries[i].bytes;
 	out->history_early_drops = atomic_load(&table->early_drops);
 	out->history_since = table->since;
 	out->history_since_ms = table->since_ms;
-	ary_mutex_unlock(&store->history->lock);
+	ary_mutex_unlock(&store->archive->lock);
 }

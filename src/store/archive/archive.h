@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* For readers of the past: the folder `history` has the lines that compactions have dropped. With
+/* For readers of the past: the folder `archive` has the lines that compactions have dropped. With
  * the logs it has every change after the seq `since`, and so the state at that seq and at each
  * later one.
  *
@@ -21,21 +21,21 @@
 
 /* A complete file. It has Set, Part, Rm and Expire lines with rising seqs from
  * offset 0 to `end`. After that comes its Seal. */
-struct ary_history_file {
-	char name[ARY_NAME_BYTES]; /* a file that is made from this one may have the same name, with
-				    * something else than `log` after the dot. Both are removed
-				    * together */
-	uint64_t seq;		   /* a state at this seq or later needs none of its lines */
-	uint64_t time_ms;	   /* of the record with that seq */
+struct ary_archive_file {
+	/* a file that is made from this one may have the same name, with something else than `log`
+	 * after the dot. Both are removed together */
+	char name[ARY_FILENAME_BYTES];
+	uint64_t seq;	  /* a state at this seq or later needs none of its lines */
+	uint64_t time_ms; /* of the record with that seq */
 	uint64_t end;
 	uint64_t bytes;
 	uint32_t id;
-	bool has_all_lines; /* as in struct ary_history_entry */
+	bool has_all_lines; /* as in struct ary_archive_entry */
 };
 
 /* What is known of the past. */
-struct ary_history {
-	struct ary_history_file *files; /* the oldest first; their lines overlap in seq; owned */
+struct ary_archive {
+	struct ary_archive_file *files; /* the oldest first; their lines overlap in seq; owned */
 	size_t count;
 	uint64_t since;	   /* 0: everything since the store began is known */
 	uint64_t since_ms; /* the time of that record, or a later one; 0 if `since` is 0 */
@@ -44,22 +44,22 @@ struct ary_history {
 /* Lists the files with lines that were replaced after seq AFTER, and opens none. Take references to
  * the logs before this call, or lines may be missed that move meanwhile.
  * IO, BUSY, NO_MEMORY: *OUT is untouched. */
-ARY_MUST_CHECK enum ary_status ary_history_open(struct ary_store *store, uint64_t after,
-						struct ary_history *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_archive_open(struct ary_store *store, uint64_t after,
+						struct ary_archive *out, struct ary_error *err);
 
-/* Opens file NUMBER of HISTORY for reading. Returns owned. NOT_FOUND: it was removed after it was
- * listed, and `since` of HISTORY has risen. IO, BUSY, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_history_open_file(struct ary_store *store,
-						     struct ary_history *history, size_t number,
+/* Opens file INDEX of ARCHIVE for reading. Returns owned. NOT_FOUND: it was removed after it was
+ * listed, and `since` of ARCHIVE has risen. IO, BUSY, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_archive_open_file(struct ary_store *store,
+						     struct ary_archive *archive, size_t index,
 						     struct ary_file **out, struct ary_error *err);
 
-/* From now on, file NUMBER of HISTORY and the files before it count as missing. */
-void ary_history_lose_file(struct ary_store *store, struct ary_history *history, size_t number,
-			   enum ary_early_reason reason);
+/* From now on, file INDEX of ARCHIVE and the files before it count as missing. */
+void ary_archive_mark_missing(struct ary_store *store, struct ary_archive *archive, size_t index,
+			      enum ary_early_drop_reason reason);
 
-void ary_history_close(struct ary_history *history);
+void ary_archive_close(struct ary_archive *archive);
 
 /* Fills in the figures about the folder. */
-void ary_history_stats(struct ary_store *store, struct ary_stats *out);
+void ary_archive_stats(struct ary_store *store, struct ary_stats *out);
 
 #endif

@@ -7,98 +7,98 @@
 #include "log/line_reader.h"
 #include "store/archive/table_private.h"
 
-enum ary_status ary_history_check_lines(struct ary_file *file, const atomic_bool *stopped,
-					struct ary_log_report *log, struct ary_error *err)
+enum ary_status ary_archive_check_lines(struct ary_file *file, const atomic_bool *stopped,
+					struct ary_segment_report *report, struct ary_error *err)
 {
-	struct ary_lines lines;
+	struct ary_line_reader lines;
 	struct ary_line line = {.kind = ARY_LINE_WHOLE};
 	struct ary_record record = {.op = ARY_OP_UNKNOWN};
 	struct ary_buf scratch = {0};
-	enum ary_status status = ary_lines_open(&lines, file, log->name, 0, 0, err);
+	enum ary_status status = ary_line_reader_open(&lines, file, report->name, 0, 0, err);
 	if (status != ARY_OK)
 		return status;
 	while (status == ARY_OK) {
 		status = stopped != NULL && atomic_load(stopped)
 				 ? ary_fail(err, ARY_SHUTDOWN, "the server is shutting down")
-				 : ary_lines_next(&lines, &line, err);
+				 : ary_line_reader_next(&lines, &line, err);
 		if (status != ARY_OK || line.kind != ARY_LINE_WHOLE)
 			break;
 		status = ary_record_decode(line.bytes, &scratch, &record, err);
-		if (status == ARY_OK && record.seq <= log->seq_last && record.op != ARY_OP_SEAL)
+		if (status == ARY_OK && record.seq <= report->seq_last && record.op != ARY_OP_SEAL)
 			status = ary_fail(err, ARY_CORRUPT, "the seqs do not rise");
 		if (status != ARY_OK)
 			break;
-		log->seq_last = record.seq;
-		log->end = line.offset + line.bytes.size;
-		log->lines++;
-		log->sets += record.op == ARY_OP_SET;
-		log->removes += record.op == ARY_OP_RM || record.op == ARY_OP_EXPIRE;
+		report->seq_last = record.seq;
+		report->end = line.offset + line.bytes.size;
+		report->lines++;
+		report->sets += record.op == ARY_OP_SET;
+		report->removes += record.op == ARY_OP_RM || record.op == ARY_OP_EXPIRE;
 	}
 	if (status == ARY_OK && (line.kind != ARY_LINE_NONE || record.op != ARY_OP_SEAL ||
-				 record.lines + 1 != log->lines))
+				 record.lines + 1 != report->lines))
 		status = ary_fail(err, ARY_CORRUPT, "lines are missing");
 	if (status == ARY_CORRUPT)
-		status = ary_fail(err, status, "%s: damaged at offset %" PRIu64, log->name,
-				  log->end);
-	ary_lines_close(&lines);
+		status = ary_fail(err, status, "%s: damaged at offset %" PRIu64, report->name,
+				  report->end);
+	ary_line_reader_close(&lines);
 	ary_buf_release(&scratch);
 	return status;
 }
 
 /* CORRUPT also if FILE is intact, but not as it was when it was LISTED. */
-static enum ary_status read_whole(const struct ary_history_file *listed, struct ary_file *file,
-				  const atomic_bool *stopped, struct ary_error *err)
+static enum ary_status verify_file(const struct ary_archive_file *listed, struct ary_file *file,
+				   const atomic_bool *stopped, struct ary_error *err)
 {
-	struct ary_log_report log = {.status = ARY_OK};
-	ary_block_copy(log.name, listed->name, sizeof(log.name));
-	enum ary_status status = ary_history_check_lines(file, stopped, &log, err);
-	if (status == ARY_OK && log.end != listed->bytes)
-		return ary_fail(err, ARY_CORRUPT, "%s has changed", log.name);
+	struct ary_segment_report report = {.status = ARY_OK};
+	ary_block_copy(report.name, listed->name, sizeof(report.name));
+	enum ary_status status = ary_archive_check_lines(file, stopped, &report, err);
+	if (status == ARY_OK && report.end != listed->bytes)
+		return ary_fail(err, ARY_CORRUPT, "%s has changed", report.name);
 	return status;
 }
 
-/* Spares later readers the check of the file PAST. */
-static void note_whole(struct ary_store *store, struct ary_history_ref past)
+/* Spares later readers the check of the file REF. */
+static void mark_verified(struct ary_store *store, struct ary_archive_ref ref)
 {
-	struct ary_history_table *table = store->history;
-	ary_history_table_lock(store);
+	struct ary_archive_table *table = store->archive;
+	ary_archive_table_lock(store);
 	for (size_t i = 0; i < table->count; i++) {
-		struct ary_history_entry *entry = &table->entries[i];
-		if (entry->past.seq == past.seq && entry->past.id == past.id)
+		struct ary_archive_entry *entry = &table->entries[i];
+		if (entry->ref.seq == ref.seq && entry->ref.id == ref.id)
 			entry->has_all_lines = true;
 	}
-	ary_mutex_unlock(&store->history->lock);
+	ary_mutex_unlock(&store->archive->lock);
 }
 
-enum ary_status ary_history_check(struct ary_store *store, struct ary_history *history,
-				  size_t number, struct ary_file *file, const atomic_bool *stopped,
+enum ary_status ary_archive_check(struct ary_store *store, struct ary_archive *archive,
+				  size_t index, struct ary_file *file, const atomic_bool *stopped,
 				  struct ary_error *err)
 {
-	struct ary_history_file *listed = &history->files[number];
+	struct ary_archive_file *listed = &archive->files[index];
 	struct ary_error why;
-	enum ary_status status = read_whole(listed, file, stopped, &why);
+	enum ary_status status = verify_file(listed, file, stopped, &why);
 	/* One failed read must not cost the history. A bad sector fails again. */
 	if (status == ARY_IO)
-		status = read_whole(listed, file, stopped, &why);
+		status = verify_file(listed, file, stopped, &why);
 	if (status == ARY_CORRUPT || status == ARY_IO) {
-		ary_history_lose_file(store, history, number, ARY_EARLY_DAMAGED);
+		ary_archive_mark_missing(store, archive, index, ARY_EARLY_DROP_DAMAGED);
 		return ary_fail(err, ARY_NOT_FOUND, "%s", why.text);
 	}
 	if (status != ARY_OK)
 		return ary_fail(err, status, "%s", why.text);
 	listed->has_all_lines = true;
-	note_whole(store, (struct ary_history_ref){.seq = listed->seq, .id = listed->id});
+	mark_verified(store, (struct ary_archive_ref){.seq = listed->seq, .id = listed->id});
 	return ARY_OK;
 }
 
-enum ary_status ary_history_check_size(struct ary_store *store, struct ary_history *history,
-				       size_t number, struct ary_file *file,
+enum ary_status ary_archive_check_size(struct ary_store *store, struct ary_archive *archive,
+				       size_t index, struct ary_file *file,
 				       const atomic_bool *stopped, struct ary_error *err)
 {
-	const struct ary_history_file *listed = &history->files[number];
+	const struct ary_archive_file *listed = &archive->files[index];
 	uint64_t bytes;
 	enum ary_status status = ary_file_size(file, &bytes, err);
 	if (status != ARY_OK || (listed->has_all_lines && bytes == listed->bytes))
 		return status;
-	return ary_history_check(store, history, number, file, stopped, err);
+	return ary_archive_check(store, archive, index, file, stopped, err);
 }

@@ -8,27 +8,30 @@
 
 static const struct {
 	const char *name;
-	const char *advice;
+	const char *hint;
 } reasons[] = {
-	[ARY_EARLY_SIZE_LIMIT] = {"size_limit", "raise --history-bytes-max, or lower --history"},
-	[ARY_EARLY_FREE_SPACE] = {"free_space", "free some disk space, or lower --history"},
-	[ARY_EARLY_WRITE_FAILED] = {"write_failed", "check the disk and DIR/history"},
-	[ARY_EARLY_FILE_MISSING] = {"file_missing", "find out who removes files in DIR/history"},
-	[ARY_EARLY_DAMAGED] = {"file_damaged", "check the disk; the file will be removed"},
+	[ARY_EARLY_DROP_SIZE_LIMIT] = {"size_limit",
+				       "raise --history-bytes-max, or lower --history"},
+	[ARY_EARLY_DROP_FREE_SPACE] = {"free_space", "free some disk space, or lower --history"},
+	[ARY_EARLY_DROP_WRITE_FAILED] = {"write_failed", "check the disk and DIR/history"},
+	[ARY_EARLY_DROP_FILE_MISSING] = {"file_missing",
+					 "find out who removes files in DIR/history"},
+	[ARY_EARLY_DROP_DAMAGED] = {"file_damaged", "check the disk; the file will be removed"},
 };
 
-void ary_history_early_report(struct ary_store *store, uint64_t seq, enum ary_early_reason reason)
+void ary_archive_report_early_drop(struct ary_store *store, uint64_t seq,
+				   enum ary_early_drop_reason reason)
 {
-	atomic_fetch_add(&store->history->early_drops, 1);
+	atomic_fetch_add(&store->archive->early_drops, 1);
 	ary_diag(ARY_DIAG_WARN, "history_dropped_early",
 		 "reason=%s since_seq=%" PRIu64
 		 " hint=\"changes up to this revision can no longer be undone; %s\"",
-		 reasons[reason].name, seq, reasons[reason].advice);
+		 reasons[reason].name, seq, reasons[reason].hint);
 }
 
-void ary_history_early_drop(struct ary_store *store, struct ary_history_ref last,
-			    enum ary_early_reason reason)
+void ary_archive_early_drop(struct ary_store *store, struct ary_archive_ref last,
+			    enum ary_early_drop_reason reason)
 {
-	if (ary_history_table_lose(store, last.seq, last.time_ms))
-		ary_history_early_report(store, last.seq, reason);
+	if (ary_archive_table_raise_since(store, last.seq, last.time_ms))
+		ary_archive_report_early_drop(store, last.seq, reason);
 }

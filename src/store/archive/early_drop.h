@@ -10,20 +10,21 @@
 
 struct ary_store;
 
-enum ary_early_reason {
-	ARY_EARLY_SIZE_LIMIT, /* `history_bytes_max`, or its default */
-	ARY_EARLY_FREE_SPACE,
-	ARY_EARLY_WRITE_FAILED,
-	ARY_EARLY_FILE_MISSING,
-	ARY_EARLY_DAMAGED,
+enum ary_early_drop_reason {
+	ARY_EARLY_DROP_SIZE_LIMIT, /* `history_bytes_max`, or its default */
+	ARY_EARLY_DROP_FREE_SPACE,
+	ARY_EARLY_DROP_WRITE_FAILED,
+	ARY_EARLY_DROP_FILE_MISSING,
+	ARY_EARLY_DROP_DAMAGED,
 };
 
 /* Logs and counts that the history up to SEQ is gone. */
-void ary_history_early_report(struct ary_store *store, uint64_t seq, enum ary_early_reason reason);
+void ary_archive_report_early_drop(struct ary_store *store, uint64_t seq,
+				   enum ary_early_drop_reason reason);
 
 /* Gives up the history up to LAST, of which only the seq and the time count. Reports nothing if
  * that history is gone already. */
-void ary_history_early_drop(struct ary_store *store, struct ary_history_ref last,
-			    enum ary_early_reason reason);
+void ary_archive_early_drop(struct ary_store *store, struct ary_archive_ref last,
+			    enum ary_early_drop_reason reason);
 
 #endif

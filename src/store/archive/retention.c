@@ -9,10 +9,10 @@
 #include "store/archive/table_private.h"
 
 /* The folder may take this part of the free space. */
-enum { FREE_PART = 2 };
+enum { FREE_DIVISOR = 2 };
 
 /* By default the folder may exceed the logs by this part of the file system. */
-enum { MARGIN_PART = 10 };
+enum { MARGIN_DIVISOR = 10 };
 
 /* ---- Removing ---- */
 
@@ -26,12 +26,12 @@ struct sweep {
 /* Whether NAME is of a file in the table, or of one that belongs to it. */
 static bool is_listed(struct ary_store *store, uint64_t seq, uint32_t id)
 {
-	const struct ary_history_table *table = store->history;
+	const struct ary_archive_table *table = store->archive;
 	bool is_found = false;
-	ary_history_table_lock(store);
+	ary_archive_table_lock(store);
 	for (size_t i = 0; i < table->count && !is_found; i++)
-		is_found = table->entries[i].past.seq == seq && table->entries[i].past.id == id;
-	ary_mutex_unlock(&store->history->lock);
+		is_found = table->entries[i].ref.seq == seq && table->entries[i].ref.id == id;
+	ary_mutex_unlock(&store->archive->lock);
 	return is_found;
 }
 
@@ -40,10 +40,10 @@ static bool sweep_file(void *context, const char *name)
 	struct sweep *sweep = context;
 	uint64_t seq;
 	uint32_t id;
-	bool is_ours = ary_name_parse_history(name, &seq, &id);
+	bool is_ours = ary_filename_parse_archive(name, &seq, &id);
 	if (is_ours && sweep->store != NULL && is_listed(sweep->store, seq, id))
 		return true;
-	if (!is_ours && strcmp(name, ARY_NAME_HISTORY_TEMPORARY) != 0)
+	if (!is_ours && strcmp(name, ARY_FILENAME_ARCHIVE_TEMPORARY) != 0)
 		return true;
 	enum ary_status status = ary_dir_unlink_if_there(sweep->dir, name, sweep->err);
 	if (status != ARY_OK)
@@ -60,10 +60,10 @@ static enum ary_status sweep_dir(struct ary_dir *dir, struct ary_store *store,
 	return status == ARY_OK ? sweep.status : status;
 }
 
-enum ary_status ary_history_remove(struct ary_env *env, const char *path, struct ary_error *err)
+enum ary_status ary_archive_remove(struct ary_env *env, const char *path, struct ary_error *err)
 {
 	struct ary_dir *dir;
-	enum ary_status status = ary_history_dir_open(env, path, false, &dir, err);
+	enum ary_status status = ary_archive_dir_open(env, path, false, &dir, err);
 	if (status != ARY_OK)
 		return status == ARY_NOT_FOUND ? ARY_OK : status;
 	status = sweep_dir(dir, NULL, err);
@@ -75,13 +75,13 @@ enum ary_status ary_history_remove(struct ary_env *env, const char *path, struct
 static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_dir *dir;
-	ary_history_table_lock(store);
-	bool is_due = store->history->has_leftovers;
-	store->history->has_leftovers = false;
-	ary_mutex_unlock(&store->history->lock);
+	ary_archive_table_lock(store);
+	bool is_due = store->archive->has_leftovers;
+	store->archive->has_leftovers = false;
+	ary_mutex_unlock(&store->archive->lock);
 	if (!is_due)
 		return ARY_OK;
-	enum ary_status status = ary_history_dir(store, false, &dir, err);
+	enum ary_status status = ary_archive_dir(store, false, &dir, err);
 	if (status == ARY_OK)
 		status = sweep_dir(dir, store, err);
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
@@ -93,7 +93,7 @@ static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error
 struct room {
 	uint64_t bytes_max; /* of the folder */
 	uint64_t free_bytes;
-	uint64_t kept_bytes; /* of these: for others */
+	uint64_t reserve_bytes; /* of these: for others */
 };
 
 /* Returns how many bytes the folder may have without `history_bytes_max`. All values may just have
@@ -102,15 +102,15 @@ struct room {
  * TOTAL_BYTES is the size of the file system. */
 static uint64_t default_bytes_max(struct ary_store *store, uint64_t total_bytes)
 {
-	const struct ary_history_table *table = store->history;
-	struct ary_logs_sum sum;
-	ary_logs_sum(&store->logs, UINT64_MAX, &sum);
+	const struct ary_archive_table *table = store->archive;
+	struct ary_segment_table_sum sum;
+	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
 	uint64_t bytes = sum.bytes;
-	ary_history_table_lock(store);
+	ary_archive_table_lock(store);
 	for (size_t i = 0; i < table->count; i++)
 		bytes = ary_max_u64(bytes, table->entries[i].log_bytes);
-	ary_mutex_unlock(&store->history->lock);
-	return bytes + ary_max_u64(total_bytes / MARGIN_PART, store->options.history_bytes_min);
+	ary_mutex_unlock(&store->archive->lock);
+	return bytes + ary_max_u64(total_bytes / MARGIN_DIVISOR, store->options.history_bytes_min);
 }
 
 static struct room find_room(struct ary_store *store)
@@ -118,7 +118,7 @@ static struct room find_room(struct ary_store *store)
 	struct room room = {
 		.bytes_max = store->options.history_bytes_max,
 		.free_bytes = UINT64_MAX,
-		.kept_bytes = store->options.disk_reserve_bytes,
+		.reserve_bytes = store->options.disk_reserve_bytes,
 	};
 	uint64_t total_bytes = 0;
 	/* If the system cannot tell the free space, a merge finds out. */
@@ -131,98 +131,98 @@ static struct room find_room(struct ary_store *store)
 	return room;
 }
 
-/* Whether the folder may have BYTES, while COMING bytes are written. */
-static bool has_room(const struct room *room, uint64_t bytes, uint64_t coming)
+/* Whether the folder may have BYTES, while PENDING_BYTES bytes are written. */
+static bool has_room(const struct room *room, uint64_t bytes, uint64_t pending_bytes)
 {
-	uint64_t usable = room->free_bytes - ary_min_u64(room->free_bytes, room->kept_bytes);
-	return bytes <= ary_min_u64(room->bytes_max, room->free_bytes / FREE_PART) &&
-	       (coming == 0 || coming <= usable);
+	uint64_t usable = room->free_bytes - ary_min_u64(room->free_bytes, room->reserve_bytes);
+	return bytes <= ary_min_u64(room->bytes_max, room->free_bytes / FREE_DIVISOR) &&
+	       (pending_bytes == 0 || pending_bytes <= usable);
 }
 
 /* Returns why ROOM is too small for BYTES. */
-static enum ary_early_reason find_reason(const struct room *room, uint64_t bytes)
+static enum ary_early_drop_reason find_reason(const struct room *room, uint64_t bytes)
 {
-	return room->bytes_max > 0 && bytes > room->bytes_max ? ARY_EARLY_SIZE_LIMIT
-							      : ARY_EARLY_FREE_SPACE;
+	return room->bytes_max > 0 && bytes > room->bytes_max ? ARY_EARLY_DROP_SIZE_LIMIT
+							      : ARY_EARLY_DROP_FREE_SPACE;
 }
 
 /* Whether ENTRY is older than the options allow. */
-static bool is_old(const struct ary_store *store, const struct ary_history_entry *entry)
+static bool is_expired(const struct ary_store *store, const struct ary_archive_entry *entry)
 {
 	uint64_t now_ms = ary_wall_ms(store->options.env);
-	return now_ms - ary_min_u64(now_ms, entry->made_ms) >= store->options.history_ms;
+	return now_ms - ary_min_u64(now_ms, entry->created_ms) >= store->options.history_ms;
 }
 
-bool ary_history_trim_for_merge(struct ary_store *store, uint64_t more, uint64_t beside,
-				enum ary_early_reason *reason_out)
+bool ary_archive_trim_for_merge(struct ary_store *store, uint64_t archive_bytes,
+				uint64_t segment_bytes, enum ary_early_drop_reason *reason_out)
 {
-	const struct ary_history_table *table = store->history;
+	const struct ary_archive_table *table = store->archive;
 	struct room room = find_room(store);
-	struct ary_history_ref last = {.seq = 0};
+	struct ary_archive_ref last = {.seq = 0};
 	struct ary_error err;
-	uint64_t bytes = more;
+	uint64_t bytes = archive_bytes;
 	size_t gone = 0;
 	bool is_early = false;
-	*reason_out = ARY_EARLY_FREE_SPACE;
-	ary_history_table_lock(store);
+	*reason_out = ARY_EARLY_DROP_FREE_SPACE;
+	ary_archive_table_lock(store);
 	for (size_t i = 0; i < table->count; i++)
 		bytes += table->entries[i].bytes;
 	for (; gone < table->count; gone++) {
-		const struct ary_history_entry *entry = &table->entries[gone];
-		bool is_due = is_old(store, entry);
-		if (has_room(&room, bytes, more + beside) && !is_due)
+		const struct ary_archive_entry *entry = &table->entries[gone];
+		bool is_due = is_expired(store, entry);
+		if (has_room(&room, bytes, archive_bytes + segment_bytes) && !is_due)
 			break;
 		is_early = is_early || !is_due;
 		*reason_out = find_reason(&room, bytes);
 		bytes -= entry->bytes;
 		room.free_bytes += ary_min_u64(entry->bytes, UINT64_MAX - room.free_bytes);
 	}
-	bool fits = has_room(&room, bytes, more + beside);
+	bool fits = has_room(&room, bytes, archive_bytes + segment_bytes);
 	if (fits && gone > 0)
-		last = table->entries[gone - 1].past;
-	ary_mutex_unlock(&store->history->lock);
+		last = table->entries[gone - 1].ref;
+	ary_mutex_unlock(&store->archive->lock);
 	if (!fits)
 		*reason_out = find_reason(&room, bytes);
 	if (is_early)
-		ary_history_early_drop(store, last, *reason_out);
+		ary_archive_early_drop(store, last, *reason_out);
 	else
-		ary_history_table_lose(store, last.seq, last.time_ms);
+		ary_archive_table_raise_since(store, last.seq, last.time_ms);
 	if (remove_unlisted(store, &err) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 	return fits;
 }
 
-void ary_history_trim(struct ary_store *store)
+void ary_archive_trim(struct ary_store *store)
 {
-	enum ary_early_reason reason;
-	(void)ary_history_trim_for_merge(store, 0, 0, &reason);
+	enum ary_early_drop_reason reason;
+	(void)ary_archive_trim_for_merge(store, 0, 0, &reason);
 }
 
-enum ary_status ary_history_clear(struct ary_store *store, struct ary_error *err)
+enum ary_status ary_archive_clear(struct ary_store *store, struct ary_error *err)
 {
-	struct ary_history_table *table = store->history;
-	struct ary_history_ref last = ary_history_table_newest(store);
-	ary_history_table_lock(store);
+	struct ary_archive_table *table = store->archive;
+	struct ary_archive_ref last = ary_archive_table_newest(store);
+	ary_archive_table_lock(store);
 	table->has_leftovers = true;
-	ary_mutex_unlock(&store->history->lock);
-	ary_history_table_lose(store, last.seq, last.time_ms);
+	ary_mutex_unlock(&store->archive->lock);
+	ary_archive_table_raise_since(store, last.seq, last.time_ms);
 	enum ary_status status = remove_unlisted(store, err);
 	/* After a power failure they would be back. */
 	if (status == ARY_OK && table->dir != NULL)
-		status = ary_store_sync_names(store, table->dir, err);
+		status = ary_store_sync_dir(store, table->dir, err);
 	return status;
 }
 
-uint64_t ary_history_wait_ms(struct ary_store *store)
+uint64_t ary_archive_next_expiry_ms(struct ary_store *store)
 {
-	const struct ary_history_table *table = store->history;
+	const struct ary_archive_table *table = store->archive;
 	uint64_t wait_ms = UINT64_MAX;
-	ary_history_table_lock(store);
+	ary_archive_table_lock(store);
 	if (table->count > 0) {
 		uint64_t now_ms = ary_wall_ms(store->options.env);
-		uint64_t end_ms = table->entries[0].made_ms + store->options.history_ms;
-		wait_ms = end_ms - ary_min_u64(end_ms, now_ms);
+		uint64_t expires_ms = table->entries[0].created_ms + store->options.history_ms;
+		wait_ms = expires_ms - ary_min_u64(expires_ms, now_ms);
 	}
-	ary_mutex_unlock(&store->history->lock);
+	ary_mutex_unlock(&store->archive->lock);
 	return wait_ms;
 }

@@ -14,11 +14,11 @@
 /* A Seal is not longer. */
 enum { SEAL_BYTES_MAX = 1024 };
 
-enum ary_status ary_history_dir_open(struct ary_env *env, const char *path, bool create,
+enum ary_status ary_archive_dir_open(struct ary_env *env, const char *path, bool create,
 				     struct ary_dir **out, struct ary_error *err)
 {
 	struct ary_buf folder = {0};
-	if (!ary_buf_printf(&folder, "%s/%s%c", path, ARY_NAME_HISTORY, '\0'))
+	if (!ary_buf_printf(&folder, "%s/%s%c", path, ARY_FILENAME_HISTORY, '\0'))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to open %s", path);
 	enum ary_status status = ary_dir_open(env, (const char *)folder.data, create, out, err);
 	ary_buf_release(&folder);
@@ -26,22 +26,22 @@ enum ary_status ary_history_dir_open(struct ary_env *env, const char *path, bool
 }
 
 static enum ary_status open_dir_locked(struct ary_store *store, bool create, struct ary_error *err)
-	ARY_REQUIRES(&store->history->lock)
+	ARY_REQUIRES(&store->archive->lock)
 {
-	struct ary_dir **dir = &store->history->dir;
+	struct ary_dir **dir = &store->archive->dir;
 	if (*dir != NULL)
 		return ARY_OK;
-	return ary_history_dir_open(store->options.env, store->options.path, create, dir, err);
+	return ary_archive_dir_open(store->options.env, store->options.path, create, dir, err);
 }
 
 /* ---- Entries ---- */
 
-static void add_locked(struct ary_store *store, const struct ary_history_entry *entry)
-	ARY_REQUIRES(&store->history->lock)
+static void add_locked(struct ary_store *store, const struct ary_archive_entry *entry)
+	ARY_REQUIRES(&store->archive->lock)
 {
-	struct ary_history_table *table = store->history;
+	struct ary_archive_table *table = store->archive;
 	if (table->count == table->capacity) {
-		struct ary_history_entry *entries = table->entries;
+		struct ary_archive_entry *entries = table->entries;
 		table->capacity = table->capacity * 2 + 8;
 		table->entries = ary_alloc(table->capacity * sizeof(*entries));
 		if (table->count > 0)
@@ -52,10 +52,10 @@ static void add_locked(struct ary_store *store, const struct ary_history_entry *
 }
 
 /* Entries with a seq that is not above `since` are of no use any more. */
-static void lose_locked(struct ary_store *store, uint64_t seq, uint64_t time_ms)
-	ARY_REQUIRES(&store->history->lock)
+static void raise_since_locked(struct ary_store *store, uint64_t seq, uint64_t time_ms)
+	ARY_REQUIRES(&store->archive->lock)
 {
-	struct ary_history_table *table = store->history;
+	struct ary_archive_table *table = store->archive;
 	size_t gone = 0;
 	if (seq > table->since) {
 		table->since = seq;
@@ -63,7 +63,7 @@ static void lose_locked(struct ary_store *store, uint64_t seq, uint64_t time_ms)
 	}
 	/* Two merges without a write in between have the same seq, so an entry may come too
 	 * late. */
-	while (gone < table->count && table->entries[gone].past.seq <= table->since)
+	while (gone < table->count && table->entries[gone].ref.seq <= table->since)
 		gone++;
 	table->has_leftovers = table->has_leftovers || gone > 0;
 	table->count -= gone;
@@ -71,10 +71,10 @@ static void lose_locked(struct ary_store *store, uint64_t seq, uint64_t time_ms)
 		table->entries[i] = table->entries[i + gone];
 }
 
-static void reverse(struct ary_history_entry *entries, size_t count)
+static void reverse(struct ary_archive_entry *entries, size_t count)
 {
 	for (size_t i = 0; i < count / 2; i++) {
-		struct ary_history_entry entry = entries[i];
+		struct ary_archive_entry entry = entries[i];
 		entries[i] = entries[count - 1 - i];
 		entries[count - 1 - i] = entry;
 	}
@@ -87,8 +87,8 @@ struct seal {
 	uint64_t start;
 	uint64_t time_ms;
 	uint64_t needs;
-	bool is_in_place;	     /* it states its offset, and is there */
-	struct ary_record_past past; /* all zero: it says nothing of that */
+	bool is_at_stated_offset;	   /* it states its offset, and is there */
+	struct ary_record_archive archive; /* all zero: it says nothing of that */
 };
 
 /* Reads the last line of FILE, which must be a Seal. */
@@ -118,49 +118,50 @@ static enum ary_status read_seal(struct ary_file *file, struct seal *out)
 			.start = offset + start,
 			.time_ms = record.time_ms,
 			.needs = record.needs,
-			.is_in_place = record.has_durable && record.durable_bytes == offset + start,
+			.is_at_stated_offset = record.has_durable &&
+					       record.durable_bytes == offset + start,
 		};
-		if (record.past != NULL)
-			out->past = *record.past;
+		if (record.archive != NULL)
+			out->archive = *record.archive;
 	}
 	ary_buf_release(&scratch);
 	return status;
 }
 
 /* Finds out what the last merge has stated: sets `since`, and returns the newest file. */
-static struct ary_history_ref read_last_merge(struct ary_store *store)
-	ARY_REQUIRES(&store->history->lock)
+static struct ary_archive_ref read_last_merge(struct ary_store *store)
+	ARY_REQUIRES(&store->archive->lock)
 {
-	static const struct ary_history_ref none = {.seq = 0};
-	struct ary_history_table *table = store->history;
+	static const struct ary_archive_ref none = {.seq = 0};
+	struct ary_archive_table *table = store->archive;
 	struct seal seal = {.start = 0};
-	if (table->is_whole)
+	if (table->is_never_merged)
 		return none;
-	struct ary_segment *segment = table->has_seal ? ary_logs_ref(&store->logs, table->seal_slot)
-						      : NULL;
+	struct ary_segment *segment =
+		table->has_seal ? ary_segment_table_ref(&store->segments, table->seal_slot) : NULL;
 	bool is_known = segment != NULL && read_seal(ary_segment_file(segment), &seal) == ARY_OK &&
-			(seal.past.has_since || seal.needs > 0);
+			(seal.archive.has_since || seal.needs > 0);
 	ary_segment_unref(segment);
 	if (!is_known) {
-		lose_locked(store, table->opened_seq, table->opened_ms);
+		raise_since_locked(store, table->opened_seq, table->opened_ms);
 		return none;
 	}
-	if (seal.past.has_since)
-		lose_locked(store, seal.past.since, seal.past.since_ms);
+	if (seal.archive.has_since)
+		raise_since_locked(store, seal.archive.since, seal.archive.since_ms);
 	else
-		lose_locked(store, seal.needs, seal.time_ms);
-	return seal.past.newest;
+		raise_since_locked(store, seal.needs, seal.time_ms);
+	return seal.archive.newest;
 }
 
-/* Reads the Seal of ENTRY, a file of which only the name is known. *BEFORE_OUT is the file before
+/* Reads the Seal of ENTRY, a file of which only the name is known. *PREVIOUS_OUT is the file before
  * it. NOT_FOUND: the file is gone. Others: it is damaged, or cannot be read. */
-static enum ary_status read_entry(struct ary_dir *dir, struct ary_history_entry *entry,
-				  struct ary_history_ref *before_out)
+static enum ary_status read_entry(struct ary_dir *dir, struct ary_archive_entry *entry,
+				  struct ary_archive_ref *previous_out)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	struct ary_file *file;
 	struct seal seal;
-	ary_name_history(entry->past.seq, entry->past.id, name);
+	ary_filename_archive(entry->ref.seq, entry->ref.id, name);
 	enum ary_status status = ary_file_open(dir, name, ARY_OPEN_READ, &file, NULL);
 	if (status != ARY_OK)
 		return status;
@@ -173,30 +174,30 @@ static enum ary_status read_entry(struct ary_dir *dir, struct ary_history_entry 
 	/* No file is made without lines, and no reader would open it and notice. */
 	if (seal.start == 0)
 		return ARY_CORRUPT;
-	entry->has_all_lines = seal.is_in_place;
+	entry->has_all_lines = seal.is_at_stated_offset;
 	entry->end = seal.start;
-	entry->made_ms = seal.time_ms;
-	entry->log_bytes = seal.past.log_bytes;
-	*before_out = seal.past.newest;
+	entry->created_ms = seal.time_ms;
+	entry->log_bytes = seal.archive.log_bytes;
+	*previous_out = seal.archive.newest;
 	return ARY_OK;
 }
 
 /* Follows the Seals from the newest file to the oldest one. */
-static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->history->lock)
+static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->lock)
 {
-	struct ary_history_table *table = store->history;
-	struct ary_history_ref next = read_last_merge(store);
-	struct ary_history_ref missing = {.seq = 0};
+	struct ary_archive_table *table = store->archive;
+	struct ary_archive_ref next = read_last_merge(store);
+	struct ary_archive_ref missing = {.seq = 0};
 	while (next.seq > table->since) {
-		struct ary_history_entry entry = {.past = next};
+		struct ary_archive_entry entry = {.ref = next};
 		enum ary_status status = open_dir_locked(store, false, NULL);
 		if (status == ARY_OK)
 			status = read_entry(table->dir, &entry, &next);
 		/* A file that is gone is no news: an earlier run may have removed it in time. */
 		if (status != ARY_OK && status != ARY_NOT_FOUND)
-			ary_history_early_report(store, entry.past.seq, ARY_EARLY_DAMAGED);
+			ary_archive_report_early_drop(store, entry.ref.seq, ARY_EARLY_DROP_DAMAGED);
 		if (status != ARY_OK) {
-			missing = entry.past;
+			missing = entry.ref;
 			break;
 		}
 		add_locked(store, &entry);
@@ -204,35 +205,36 @@ static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->history->l
 	/* A compaction that a crash interrupted may have left one. */
 	table->has_leftovers = true;
 	reverse(table->entries, table->count);
-	lose_locked(store, missing.seq, missing.time_ms);
+	raise_since_locked(store, missing.seq, missing.time_ms);
 }
 
 /* ---- For others ---- */
 
-void ary_history_table_note(struct ary_store *store, const struct ary_inventory *inventory)
+void ary_archive_table_find_root(struct ary_store *store, const struct ary_inventory *inventory)
 {
-	struct ary_history_table *table = store->history;
+	struct ary_archive_table *table = store->archive;
 	size_t last = ary_inventory_last_merge(inventory);
-	table->is_whole = true;
-	for (size_t i = 0; i < inventory->log_count; i++)
-		table->is_whole = table->is_whole && inventory->merges[i].digits == 0;
-	table->has_seal = last < inventory->log_count &&
-			  ary_inventory_sum_others(inventory, last) ==
+	table->is_never_merged = true;
+	for (size_t i = 0; i < inventory->segment_count; i++)
+		table->is_never_merged = table->is_never_merged &&
+					 inventory->merges[i].crc_digits == 0;
+	table->has_seal = last < inventory->segment_count &&
+			  ary_inventory_crc_others(inventory, last) ==
 				  inventory->merges[last].others;
 	if (table->has_seal)
-		table->seal_slot = ary_segment_slot(store->logs.ordered[last]->segment);
+		table->seal_slot = ary_segment_slot(store->segments.ordered[last]->segment);
 	table->opened_seq = atomic_load(&store->counters.seq);
 	table->opened_ms = atomic_load(&store->last_ms);
 }
 
-struct ary_history_table *ary_history_table_create(void)
+struct ary_archive_table *ary_archive_table_create(void)
 {
-	struct ary_history_table *table = ARY_NEW(struct ary_history_table);
+	struct ary_archive_table *table = ARY_NEW(struct ary_archive_table);
 	ary_mutex_init(&table->lock);
 	return table;
 }
 
-void ary_history_table_destroy(struct ary_history_table *table)
+void ary_archive_table_destroy(struct ary_archive_table *table)
 {
 	ary_dir_close(table->dir);
 	free(table->entries);
@@ -240,47 +242,47 @@ void ary_history_table_destroy(struct ary_history_table *table)
 	free(table);
 }
 
-void ary_history_table_lock(struct ary_store *store)
+void ary_archive_table_lock(struct ary_store *store)
 {
-	ary_mutex_lock(&store->history->lock);
-	if (!store->history->is_loaded)
+	ary_mutex_lock(&store->archive->lock);
+	if (!store->archive->is_loaded)
 		load_locked(store);
-	store->history->is_loaded = true;
+	store->archive->is_loaded = true;
 }
 
-struct ary_history_ref ary_history_table_newest(struct ary_store *store)
+struct ary_archive_ref ary_archive_table_newest(struct ary_store *store)
 {
-	const struct ary_history_table *table = store->history;
-	struct ary_history_ref newest = {.seq = 0};
-	ary_history_table_lock(store);
+	const struct ary_archive_table *table = store->archive;
+	struct ary_archive_ref newest = {.seq = 0};
+	ary_archive_table_lock(store);
 	if (table->count > 0)
-		newest = table->entries[table->count - 1].past;
-	ary_mutex_unlock(&store->history->lock);
+		newest = table->entries[table->count - 1].ref;
+	ary_mutex_unlock(&store->archive->lock);
 	return newest;
 }
 
-void ary_history_table_add(struct ary_store *store, const struct ary_history_entry *entry)
+void ary_archive_table_add(struct ary_store *store, const struct ary_archive_entry *entry)
 {
-	ary_history_table_lock(store);
+	ary_archive_table_lock(store);
 	add_locked(store, entry);
-	ary_mutex_unlock(&store->history->lock);
+	ary_mutex_unlock(&store->archive->lock);
 }
 
-bool ary_history_table_lose(struct ary_store *store, uint64_t seq, uint64_t time_ms)
+bool ary_archive_table_raise_since(struct ary_store *store, uint64_t seq, uint64_t time_ms)
 {
-	ary_history_table_lock(store);
-	bool has_risen = seq > store->history->since;
-	lose_locked(store, seq, time_ms);
-	ary_mutex_unlock(&store->history->lock);
+	ary_archive_table_lock(store);
+	bool has_risen = seq > store->archive->since;
+	raise_since_locked(store, seq, time_ms);
+	ary_mutex_unlock(&store->archive->lock);
 	return has_risen;
 }
 
-enum ary_status ary_history_dir(struct ary_store *store, bool create, struct ary_dir **out,
+enum ary_status ary_archive_dir(struct ary_store *store, bool create, struct ary_dir **out,
 				struct ary_error *err)
 {
-	ary_history_table_lock(store);
+	ary_archive_table_lock(store);
 	enum ary_status status = open_dir_locked(store, create, err);
-	*out = store->history->dir;
-	ary_mutex_unlock(&store->history->lock);
+	*out = store->archive->dir;
+	ary_mutex_unlock(&store->archive->lock);
 	return status;
 }

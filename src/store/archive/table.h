@@ -23,30 +23,30 @@
 struct ary_inventory;
 
 /* A file in the folder `history` to which a Seal leads. */
-struct ary_history_entry {
-	struct ary_history_ref past;
-	uint64_t made_ms; /* when it was made, by the machine's clock */
-	uint64_t end;	  /* of its lines; its Seal follows */
+struct ary_archive_entry {
+	struct ary_archive_ref ref;
+	uint64_t created_ms; /* when it was made, by the machine's clock */
+	uint64_t end;	     /* of its lines; its Seal follows */
 	uint64_t bytes;
 	uint64_t log_bytes; /* the size of all logs before that merge */
 	bool has_all_lines; /* proved, as long as the file has `bytes`; see check.h */
 };
 
 /* Makes a table that is not loaded yet. Returns owned. */
-struct ary_history_table *ary_history_table_create(void);
-void ary_history_table_destroy(struct ary_history_table *table);
+struct ary_archive_table *ary_archive_table_create(void);
+void ary_archive_table_destroy(struct ary_archive_table *table);
 
 /* Notes which Seal says what is known. For the open, after the logs were read. */
-void ary_history_table_note(struct ary_store *store, const struct ary_inventory *inventory);
+void ary_archive_table_find_root(struct ary_store *store, const struct ary_inventory *inventory);
 
 /* Opens the folder of the store in PATH. NOT_FOUND: it is missing, and CREATE is false. IO,
  * NO_SPACE, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_history_dir_open(struct ary_env *env, const char *path,
+ARY_MUST_CHECK enum ary_status ary_archive_dir_open(struct ary_env *env, const char *path,
 						    bool create, struct ary_dir **out,
 						    struct ary_error *err);
 
 /* As above, for a store that is open. *OUT is borrowed until its close. */
-ARY_MUST_CHECK enum ary_status ary_history_dir(struct ary_store *store, bool create,
+ARY_MUST_CHECK enum ary_status ary_archive_dir(struct ary_store *store, bool create,
 					       struct ary_dir **out, struct ary_error *err);
 
 #endif

@@ -11,205 +11,209 @@
 enum { BUFFER_BYTES = 1 << 20 };
 
 /* Closes the file and removes it, if there is one. */
-static void drop_file(struct ary_history_keep *keep)
+static void drop_file(struct ary_archive_writer *writer)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	struct ary_error err;
-	(void)ary_file_close(keep->file, NULL);
-	keep->file = NULL;
-	if (keep->dir == NULL)
+	(void)ary_file_close(writer->file, NULL);
+	writer->file = NULL;
+	if (writer->dir == NULL)
 		return;
-	const struct ary_history_ref *past = &keep->entry.past;
-	ary_name_history(past->seq, past->id, name);
-	if (ary_dir_unlink_if_there(keep->dir, past->seq > 0 ? name : ARY_NAME_HISTORY_TEMPORARY,
+	const struct ary_archive_ref *ref = &writer->entry.ref;
+	ary_filename_archive(ref->seq, ref->id, name);
+	if (ary_dir_unlink_if_there(writer->dir,
+				    ref->seq > 0 ? name : ARY_FILENAME_ARCHIVE_TEMPORARY,
 				    &err) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 }
 
 /* STATUS is a failure, and ERR its cause. The merge keeps nothing and goes on, unless a later one
  * may work. */
-static enum ary_status give_up(struct ary_history_keep *keep, enum ary_status status,
-			       const struct ary_error *err)
+static enum ary_status abandon_file(struct ary_archive_writer *writer, enum ary_status status,
+				    const struct ary_error *err)
 {
 	if (status == ARY_NO_MEMORY || status == ARY_BUSY)
 		return status;
 	ary_diag_failure(ARY_DIAG_WARN, "history_not_kept", err);
-	drop_file(keep);
-	ary_buf_release(&keep->buffer);
-	keep->keeps = false;
-	keep->has_lost = true;
-	keep->reason = status == ARY_NO_SPACE ? ARY_EARLY_FREE_SPACE : ARY_EARLY_WRITE_FAILED;
+	drop_file(writer);
+	ary_buf_release(&writer->buffer);
+	writer->is_archiving = false;
+	writer->has_lost = true;
+	writer->reason = status == ARY_NO_SPACE ? ARY_EARLY_DROP_FREE_SPACE
+						: ARY_EARLY_DROP_WRITE_FAILED;
 	if (status != ARY_NO_SPACE)
 		return ARY_OK;
 	/* The files before it are of no use any more, and the merge needs the space. */
-	ary_history_early_drop(keep->store, ary_history_table_newest(keep->store), keep->reason);
-	(void)ary_history_clear(keep->store, NULL);
+	ary_archive_early_drop(writer->store, ary_archive_table_newest(writer->store),
+			       writer->reason);
+	(void)ary_archive_clear(writer->store, NULL);
 	return ARY_OK;
 }
 
-static enum ary_status create_file(struct ary_history_keep *keep, struct ary_error *err)
+static enum ary_status create_file(struct ary_archive_writer *writer, struct ary_error *err)
 {
-	const char *name = ARY_NAME_HISTORY_TEMPORARY;
-	enum ary_status status = ary_history_dir(keep->store, true, &keep->dir, err);
+	const char *name = ARY_FILENAME_ARCHIVE_TEMPORARY;
+	enum ary_status status = ary_archive_dir(writer->store, true, &writer->dir, err);
 	/* A compaction that failed may have left one. */
 	if (status == ARY_OK)
-		status = ary_dir_unlink_if_there(keep->dir, name, err);
+		status = ary_dir_unlink_if_there(writer->dir, name, err);
 	return status == ARY_OK
-		       ? ary_file_open(keep->dir, name, ARY_OPEN_CREATE_NEW, &keep->file, err)
+		       ? ary_file_open(writer->dir, name, ARY_OPEN_CREATE_NEW, &writer->file, err)
 		       : status;
 }
 
 /* Appends BYTES to the file. */
-static enum ary_status append(struct ary_history_keep *keep, struct ary_bytes bytes,
+static enum ary_status append(struct ary_archive_writer *writer, struct ary_bytes bytes,
 			      struct ary_error *err)
 {
-	enum ary_status status = keep->file == NULL ? create_file(keep, err) : ARY_OK;
+	enum ary_status status = writer->file == NULL ? create_file(writer, err) : ARY_OK;
 	size_t written;
 	if (status == ARY_OK)
-		status = ary_file_write_at(keep->file, keep->entry.bytes, bytes.data, bytes.size,
-					   &written, err);
+		status = ary_file_write_at(writer->file, writer->entry.bytes, bytes.data,
+					   bytes.size, &written, err);
 	if (status != ARY_OK)
 		return status;
-	keep->entry.bytes += bytes.size;
-	ary_pace(keep->store, keep->pacer, bytes.size);
+	writer->entry.bytes += bytes.size;
+	ary_pacer_throttle(writer->store, writer->pacer, bytes.size);
 	return ARY_OK;
 }
 
-static enum ary_status flush(struct ary_history_keep *keep, struct ary_error *err)
+static enum ary_status flush(struct ary_archive_writer *writer, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
-	if (keep->buffer.size > 0)
-		status = append(keep, ary_buf_view(&keep->buffer), err);
-	keep->buffer.size = 0;
+	if (writer->buffer.size > 0)
+		status = append(writer, ary_buf_view(&writer->buffer), err);
+	writer->buffer.size = 0;
 	return status;
 }
 
-void ary_history_keep_begin(struct ary_history_keep *keep, struct ary_store *store,
-			    struct ary_pacer *pacer, bool is_wanted,
-			    struct ary_history_estimate estimate)
+void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_store *store,
+			      struct ary_pacer *pacer, bool is_wanted,
+			      struct ary_archive_estimate estimate)
 {
-	struct ary_logs_sum sum;
-	ary_logs_sum(&store->logs, UINT64_MAX, &sum);
-	*keep = (struct ary_history_keep){.store = store,
-					  .pacer = pacer,
-					  .is_wanted = is_wanted,
-					  .reason = ARY_EARLY_FREE_SPACE,
-					  .entry.log_bytes = sum.bytes};
-	if (!keep->is_wanted || atomic_load(&store->disk_full))
+	struct ary_segment_table_sum sum;
+	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
+	*writer = (struct ary_archive_writer){.store = store,
+					      .pacer = pacer,
+					      .is_wanted = is_wanted,
+					      .reason = ARY_EARLY_DROP_FREE_SPACE,
+					      .entry.log_bytes = sum.bytes};
+	if (!writer->is_wanted || atomic_load(&store->disk_full))
 		return;
-	keep->keeps = ary_history_trim_for_merge(store, estimate.dropped_bytes, estimate.kept_bytes,
-						 &keep->reason);
+	writer->is_archiving = ary_archive_trim_for_merge(store, estimate.dropped_bytes,
+							  estimate.kept_bytes, &writer->reason);
 }
 
-enum ary_status ary_history_keep_add(struct ary_history_keep *keep,
-				     const struct ary_scan_line *line, struct ary_error *err)
+enum ary_status ary_archive_writer_add(struct ary_archive_writer *writer,
+				       const struct ary_scan_line *line, struct ary_error *err)
 {
 	enum ary_op op = line->record->op;
 	enum ary_status status = ARY_OK;
 	if (op != ARY_OP_SET && op != ARY_OP_PART && op != ARY_OP_RM && op != ARY_OP_EXPIRE)
 		return ARY_OK;
-	if (!keep->keeps) {
-		keep->has_lost = true;
+	if (!writer->is_archiving) {
+		writer->has_lost = true;
 		return ARY_OK;
 	}
 	bool is_long = line->line.size >= ARY_MERGE_UNBUFFERED_BYTES_MIN;
-	if (is_long || keep->buffer.size + line->line.size > BUFFER_BYTES)
-		status = flush(keep, err);
+	if (is_long || writer->buffer.size + line->line.size > BUFFER_BYTES)
+		status = flush(writer, err);
 	if (is_long && status == ARY_OK)
-		status = append(keep, line->line, err);
+		status = append(writer, line->line, err);
 	if (status != ARY_OK)
-		return give_up(keep, status, err);
-	keep->lines++;
+		return abandon_file(writer, status, err);
+	writer->lines++;
 	if (is_long)
 		return ARY_OK;
-	return ary_buf_reserve(&keep->buffer, BUFFER_BYTES - keep->buffer.size) &&
-			       ary_buf_append(&keep->buffer, line->line)
+	return ary_buf_reserve(&writer->buffer, BUFFER_BYTES - writer->buffer.size) &&
+			       ary_buf_append(&writer->buffer, line->line)
 		       ? ARY_OK
 		       : ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
 }
 
 /* Gives the file its name, and makes all of it durable. */
-static enum ary_status finish_file(struct ary_history_keep *keep, struct ary_history_ref before,
-				   struct ary_error *err)
+static enum ary_status finish_file(struct ary_archive_writer *writer,
+				   struct ary_archive_ref previous, struct ary_error *err)
 {
-	struct ary_store *store = keep->store;
-	struct ary_history_entry *entry = &keep->entry;
-	const struct ary_record_past said = {.newest = before, .log_bytes = entry->log_bytes};
-	char name[ARY_NAME_BYTES];
-	struct ary_record seal = ary_segment_seal(NULL, keep->lines, 0);
-	struct ary_history_ref past = {.seq = keep->seq, .time_ms = keep->time_ms};
-	enum ary_status status = flush(keep, err);
-	seal.seq = keep->seq;
+	struct ary_store *store = writer->store;
+	struct ary_archive_entry *entry = &writer->entry;
+	const struct ary_record_archive links = {.newest = previous, .log_bytes = entry->log_bytes};
+	char name[ARY_FILENAME_BYTES];
+	struct ary_record seal = ary_segment_seal(NULL, writer->lines, 0);
+	struct ary_archive_ref ref = {.seq = writer->seq, .time_ms = writer->time_ms};
+	enum ary_status status = flush(writer, err);
+	seal.seq = writer->seq;
 	seal.time_ms = ary_wall_ms(store->options.env);
-	seal.past = &said;
+	seal.archive = &links;
 	/* The file is durable as a whole before it gets its name. */
 	seal.has_durable = true;
 	seal.durable_bytes = entry->bytes;
 	entry->has_all_lines = true;
 	entry->end = entry->bytes;
-	entry->made_ms = seal.time_ms;
-	if (status == ARY_OK && ary_record_encode(&seal, &keep->buffer) != ARY_OK)
+	entry->created_ms = seal.time_ms;
+	if (status == ARY_OK && ary_record_encode(&seal, &writer->buffer) != ARY_OK)
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
 	if (status == ARY_OK)
-		status = flush(keep, err);
+		status = flush(writer, err);
 	if (status == ARY_OK)
-		status = ary_file_sync(keep->file, err);
+		status = ary_file_sync(writer->file, err);
 	if (status == ARY_OK)
-		status = ary_random(store->options.env, &past.id, sizeof(past.id), err);
+		status = ary_random(store->options.env, &ref.id, sizeof(ref.id), err);
 	if (status != ARY_OK)
 		return status;
-	ary_name_history(past.seq, past.id, name);
-	status = ary_dir_rename(keep->dir, ARY_NAME_HISTORY_TEMPORARY, name, err);
+	ary_filename_archive(ref.seq, ref.id, name);
+	status = ary_dir_rename(writer->dir, ARY_FILENAME_ARCHIVE_TEMPORARY, name, err);
 	if (status != ARY_OK)
 		return status;
-	entry->past = past;
-	return ary_store_sync_names(store, keep->dir, err);
+	entry->ref = ref;
+	return ary_store_sync_dir(store, writer->dir, err);
 }
 
-enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t seq, uint64_t time_ms,
-				      struct ary_record_past *out, struct ary_error *err)
+enum ary_status ary_archive_writer_seal(struct ary_archive_writer *writer, uint64_t seq,
+					uint64_t time_ms, struct ary_record_archive *out,
+					struct ary_error *err)
 {
-	struct ary_store *store = keep->store;
-	const struct ary_history_table *table = store->history;
+	struct ary_store *store = writer->store;
+	const struct ary_archive_table *table = store->archive;
 	enum ary_status status = ARY_OK;
-	keep->seq = seq;
-	keep->time_ms = time_ms;
-	ary_history_table_lock(store);
-	*out = (struct ary_record_past){.has_since = true,
-					.since = table->since,
-					.since_ms = table->since_ms};
+	writer->seq = seq;
+	writer->time_ms = time_ms;
+	ary_archive_table_lock(store);
+	*out = (struct ary_record_archive){.has_since = true,
+					   .since = table->since,
+					   .since_ms = table->since_ms};
 	if (table->count > 0)
-		out->newest = table->entries[table->count - 1].past;
-	ary_mutex_unlock(&store->history->lock);
-	if (keep->keeps && keep->lines > 0)
-		status = finish_file(keep, out->newest, err);
+		out->newest = table->entries[table->count - 1].ref;
+	ary_mutex_unlock(&store->archive->lock);
+	if (writer->is_archiving && writer->lines > 0)
+		status = finish_file(writer, out->newest, err);
 	if (status != ARY_OK)
-		status = give_up(keep, status, err);
-	if (keep->has_lost)
-		*out = (struct ary_record_past){.has_since = true,
-						.since = seq,
-						.since_ms = time_ms};
-	else if (keep->entry.past.seq > 0)
-		out->newest = keep->entry.past;
+		status = abandon_file(writer, status, err);
+	if (writer->has_lost)
+		*out = (struct ary_record_archive){.has_since = true,
+						   .since = seq,
+						   .since_ms = time_ms};
+	else if (writer->entry.ref.seq > 0)
+		out->newest = writer->entry.ref;
 	return status;
 }
 
-void ary_history_keep_commit(struct ary_history_keep *keep)
+void ary_archive_writer_commit(struct ary_archive_writer *writer)
 {
-	const struct ary_history_ref last = {.seq = keep->seq, .time_ms = keep->time_ms};
-	keep->is_committed = true;
-	if (keep->has_lost && keep->is_wanted)
-		ary_history_early_drop(keep->store, last, keep->reason);
-	else if (keep->has_lost)
-		ary_history_table_lose(keep->store, keep->seq, keep->time_ms);
-	else if (keep->entry.past.seq > 0)
-		ary_history_table_add(keep->store, &keep->entry);
+	const struct ary_archive_ref last = {.seq = writer->seq, .time_ms = writer->time_ms};
+	writer->is_committed = true;
+	if (writer->has_lost && writer->is_wanted)
+		ary_archive_early_drop(writer->store, last, writer->reason);
+	else if (writer->has_lost)
+		ary_archive_table_raise_since(writer->store, writer->seq, writer->time_ms);
+	else if (writer->entry.ref.seq > 0)
+		ary_archive_table_add(writer->store, &writer->entry);
 }
 
-void ary_history_keep_release(struct ary_history_keep *keep)
+void ary_archive_writer_release(struct ary_archive_writer *writer)
 {
-	if (!keep->is_committed)
-		drop_file(keep);
-	(void)ary_file_close(keep->file, NULL);
-	ary_buf_release(&keep->buffer);
+	if (!writer->is_committed)
+		drop_file(writer);
+	(void)ary_file_close(writer->file, NULL);
+	ary_buf_release(&writer->buffer);
 }

@@ -18,50 +18,51 @@
 enum { ARY_MERGE_UNBUFFERED_BYTES_MIN = 128 * 1024 };
 
 /* What a merge expects to write. */
-struct ary_history_estimate {
+struct ary_archive_estimate {
 	uint64_t dropped_bytes; /* to the archive */
 	uint64_t kept_bytes;	/* to its new log */
 };
 
-struct ary_history_keep {
+struct ary_archive_writer {
 	struct ary_store *store;
 	struct ary_pacer *pacer; /* borrowed */
 	bool is_wanted;		 /* if the merge keeps nothing all the same, `reason` says why */
-	enum ary_early_reason reason;
-	bool keeps;    /* otherwise what the merge drops is lost */
-	bool has_lost; /* something was dropped that is not kept */
+	enum ary_early_drop_reason reason;
+	bool is_archiving; /* otherwise what the merge drops is lost */
+	bool has_lost;	   /* something was dropped that is not kept */
 	bool is_committed;
 	struct ary_dir *dir; /* NULL until there is a file; borrowed */
 	struct ary_file *file;
 	struct ary_buf buffer; /* lines that are not yet in the file */
 	uint64_t lines;
-	struct ary_history_entry entry; /* `past.seq` 0: the file has no name yet */
+	struct ary_archive_entry entry; /* `past.seq` 0: the file has no name yet */
 	uint64_t seq;			/* the last one that the merge has taken into account */
 	uint64_t time_ms;		/* of that record */
 };
 
 /* Begins. If the dropped lines are wanted, makes room for them. PACER limits the speed of writing.
- * The caller releases KEEP in any case. */
-void ary_history_keep_begin(struct ary_history_keep *keep, struct ary_store *store,
-			    struct ary_pacer *pacer, bool is_wanted,
-			    struct ary_history_estimate estimate);
+ * The caller releases WRITER in any case. */
+void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_store *store,
+			      struct ary_pacer *pacer, bool is_wanted,
+			      struct ary_archive_estimate estimate);
 
 /* Takes LINE, which the merge drops. NO_MEMORY, BUSY: the merge must fail, and can be tried
  * again. */
-ARY_MUST_CHECK enum ary_status ary_history_keep_add(struct ary_history_keep *keep,
-						    const struct ary_scan_line *line,
-						    struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_archive_writer_add(struct ary_archive_writer *writer,
+						      const struct ary_scan_line *line,
+						      struct ary_error *err);
 
 /* All lines are decided, because of writes up to SEQ, which has TIME_MS. Makes the file durable
  * under its name, and fills in what the Seal of the merge must say. Errors as above. */
-ARY_MUST_CHECK enum ary_status ary_history_keep_seal(struct ary_history_keep *keep, uint64_t seq,
-						     uint64_t time_ms, struct ary_record_past *out,
-						     struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_archive_writer_seal(struct ary_archive_writer *writer,
+						       uint64_t seq, uint64_t time_ms,
+						       struct ary_record_archive *out,
+						       struct ary_error *err);
 
 /* The merge is about to replace its logs: from now on readers find the file. */
-void ary_history_keep_commit(struct ary_history_keep *keep);
+void ary_archive_writer_commit(struct ary_archive_writer *writer);
 
 /* Removes the file, unless the merge was committed. */
-void ary_history_keep_release(struct ary_history_keep *keep);
+void ary_archive_writer_release(struct ary_archive_writer *writer);
 
 #endif

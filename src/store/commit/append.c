@@ -15,9 +15,9 @@
  * cannot be created, writing continues in the active one. */
 
 /* A log takes at most this part of the free space of the disk, because a compaction needs room for
- * a copy of it, on a full disk too. But no log is sealed for that below LOG_BYTES_MIN. */
-enum { LOG_PART_MAX = 4 };
-static const uint64_t LOG_BYTES_MIN = 1 << 20;
+ * a copy of it, on a full disk too. But no log is sealed for that below SEGMENT_BYTES_MIN. */
+enum { SEGMENT_SPACE_DIVISOR = 4 };
+static const uint64_t SEGMENT_BYTES_MIN = 1 << 20;
 
 /* Returns the slot for the next log. Slots are few, and never used again. So if the log cannot be
  * created, its slot is kept for the next attempt. */
@@ -25,17 +25,17 @@ static uint32_t next_slot(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
 	if (!committer->has_slot)
-		committer->slot = ary_logs_slot(&store->logs);
+		committer->slot = ary_segment_table_new_slot(&store->segments);
 	committer->has_slot = true;
 	return committer->slot;
 }
 
 /* Creates the file that follows the last log, durably. */
-static enum ary_status create_log(struct ary_store *store, struct ary_segment **out,
-				  struct ary_error *err)
+static enum ary_status create_segment(struct ary_store *store, struct ary_segment **out,
+				      struct ary_error *err)
 {
-	const struct ary_log *last = ary_logs_last(&store->logs);
-	uint64_t number = last == NULL ? 0 : ary_segment_log(last->segment) + 1;
+	const struct ary_segment_entry *last = ary_segment_table_last(&store->segments);
+	uint64_t number = last == NULL ? 0 : ary_segment_number(last->segment) + 1;
 	struct ary_segment *segment;
 	enum ary_status status =
 		ary_segment_create(store->dir, number, false, next_slot(store), &segment, err);
@@ -43,10 +43,10 @@ static enum ary_status create_log(struct ary_store *store, struct ary_segment **
 		return status;
 	store->committer.has_slot = false;
 	ary_store_map(store, segment);
-	status = ary_store_sync_names(store, store->dir, err);
+	status = ary_store_sync_dir(store, store->dir, err);
 	if (status != ARY_OK) {
 		ary_segment_unref(segment);
-		ary_store_latch(store, err);
+		ary_store_set_read_only(store, err);
 		(void)ary_store_ready(store, err);
 		return ARY_READ_ONLY;
 	}
@@ -60,20 +60,20 @@ static enum ary_status prepare_next(struct ary_store *store, struct ary_error *e
 	if (store->committer.next != NULL)
 		return ARY_OK;
 	bool was_postponed = store->committer.rotation_postponed;
-	enum ary_status status = create_log(store, &store->committer.next, err);
+	enum ary_status status = create_segment(store, &store->committer.next, err);
 	store->committer.rotation_postponed = status != ARY_OK;
 	if (status == ARY_OK || was_postponed)
 		return status;
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 	ary_diag(ARY_DIAG_WARN, "rotation_postponed", "log=%" PRIu64 " error=%s",
-		 ary_segment_log(store->committer.active->segment),
+		 ary_segment_number(store->committer.active->segment),
 		 ary_diag_quote(err->text, quoted));
 	return status;
 }
 
 static enum ary_status put_seal(struct ary_store *store, struct ary_append *append)
 {
-	struct ary_record record = ary_segment_seal(NULL, append->log->lines + append->lines, 0);
+	struct ary_record record = ary_segment_seal(NULL, append->active->lines + append->lines, 0);
 	enum ary_status status = ary_append_line(store, append, &record);
 	if (status == ARY_OK)
 		append->sync = append->is_last = append->has_seal = true;
@@ -86,17 +86,17 @@ static bool is_full(const struct ary_store *store, uint64_t bytes)
 	const struct ary_committer *committer = &store->committer;
 	uint64_t bytes_max = store->options.rotate_bytes;
 	if (committer->space_checked_ns != 0)
-		bytes_max = ary_min_u64(bytes_max,
-					ary_max_u64(committer->space_free_bytes / LOG_PART_MAX,
-						    LOG_BYTES_MIN));
+		bytes_max = ary_min_u64(bytes_max, ary_max_u64(committer->space_free_bytes /
+								       SEGMENT_SPACE_DIVISOR,
+							       SEGMENT_BYTES_MIN));
 	return bytes >= bytes_max;
 }
 
-void ary_append_begin_next(struct ary_store *store)
+void ary_append_rotate(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
 	committer->active->sealed = true;
-	committer->active = ary_logs_append(&store->logs, committer->next);
+	committer->active = ary_segment_table_append(&store->segments, committer->next);
 	committer->next = NULL;
 	committer->wants_seal = false;
 }
@@ -115,19 +115,19 @@ enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
 		return status;
 	status = put_seal(store, &append);
 	if (status != ARY_OK) {
-		ary_append_forget(store, &append);
+		ary_append_discard(store, &append);
 		return ary_fail(err, status, "cannot seal the log");
 	}
 	status = ary_append_commit(store, &append, err);
 	/* A merge of this log states a jump that was in the group, so the store must know it. */
 	if (status == ARY_OK)
-		ary_feed_publish(store);
+		ary_visibility_publish(store);
 	return status;
 }
 
-bool ary_append_is_full(const struct ary_store *store)
+bool ary_append_needs_rotation(const struct ary_store *store)
 {
-	const struct ary_log *active = store->committer.active;
+	const struct ary_segment_entry *active = store->committer.active;
 	return active != NULL &&
 	       (store->committer.wants_seal || is_full(store, ary_segment_bytes(active->segment)));
 }
@@ -135,7 +135,7 @@ bool ary_append_is_full(const struct ary_store *store)
 void ary_append_seal_if_full(struct ary_store *store)
 {
 	struct ary_error err;
-	if (!ary_append_is_full(store) || !ary_tail_is_empty(store))
+	if (!ary_append_needs_rotation(store) || !ary_raft_log_is_committed(store))
 		return;
 	if (ary_append_seal(store, &err) != ARY_OK && !store->committer.rotation_postponed)
 		ary_diag_failure(ARY_DIAG_WARN, "rotation_failed", &err);
@@ -143,8 +143,8 @@ void ary_append_seal_if_full(struct ary_store *store)
 
 /* ---- The group ---- */
 
-/* Adds a record that states the durability mode of this run: the first one of a log (OP is LOG), or
- * the first one of the run (MARK). Both are synced in any mode. */
+/* Adds a record that states the durability mode of this run: the first one of a log (OP is ACTIVE),
+ * or the first one of the run (MARK). Both are synced in any mode. */
 static enum ary_status put_mode(struct ary_store *store, struct ary_append *append, enum ary_op op)
 {
 	struct ary_record record = {
@@ -155,30 +155,30 @@ static enum ary_status put_mode(struct ary_store *store, struct ary_append *appe
 	if (op != ARY_OP_LOG)
 		return ary_append_line(store, append, &record);
 	record.version = ary_store_version(store);
-	record.log = ary_segment_log(append->log->segment);
-	return store->is_shared ? ary_tail_put_first_line(store, append, &record)
-				: ary_append_line(store, append, &record);
+	record.log = ary_segment_number(append->active->segment);
+	return store->is_replicated ? ary_raft_log_put_first_line(store, append, &record)
+				    : ary_append_line(store, append, &record);
 }
 
-enum ary_status ary_append_jump_past(struct ary_store *store, struct ary_append *append,
-				     uint64_t source_seq)
+enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_append *append,
+				       uint64_t source_seq)
 {
 	struct ary_committer *committer = &store->committer;
 	uint64_t before = committer->seq;
-	uint32_t more;
+	uint32_t jitter;
 	/* On several machines there are no gaps. */
-	if (store->is_shared || before > source_seq + ARY_SEQ_JUMP_MIN)
+	if (store->is_replicated || before > source_seq + ARY_SEQ_JUMP_MIN)
 		return ARY_OK;
 	/* Two stores that are restored from the same backup must not use the same seqs: a client or
 	 * a follower of the first one may come to the second one. */
-	enum ary_status status = ary_random(store->options.env, &more, sizeof(more), NULL);
+	enum ary_status status = ary_random(store->options.env, &jitter, sizeof(jitter), NULL);
 	if (status != ARY_OK)
 		return status;
 	/* The gap must not look like that of a crash. */
-	if ((source_seq + more - before + ARY_SEQ_JUMP_SLACK) % ARY_SEQ_JUMP <
+	if ((source_seq + jitter - before + ARY_SEQ_JUMP_SLACK) % ARY_SEQ_JUMP <
 	    2 * ARY_SEQ_JUMP_SLACK)
-		more ^= (uint32_t)ARY_SEQ_JUMP_MIN;
-	committer->seq = source_seq + ARY_SEQ_JUMP + more - 1;
+		jitter ^= (uint32_t)ARY_SEQ_JUMP_MIN;
+	committer->seq = source_seq + ARY_SEQ_JUMP + jitter - 1;
 	status = put_mode(store, append, ARY_OP_MARK);
 	if (status != ARY_OK)
 		committer->seq = before;
@@ -187,7 +187,7 @@ enum ary_status ary_append_jump_past(struct ary_store *store, struct ary_append 
 
 /* The server has made a key for a later time than any record has, because the clock was set back
  * before. The next run must know that time. */
-static enum ary_status put_latest(struct ary_store *store, struct ary_append *append)
+static enum ary_status put_latest_time(struct ary_store *store, struct ary_append *append)
 {
 	struct ary_record record = {
 		.op = ARY_OP_MARK,
@@ -204,19 +204,19 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 	enum ary_status status = ARY_OK;
 	struct ary_segment *segment;
 	if (committer->active == NULL) {
-		status = create_log(store, &segment, err);
+		status = create_segment(store, &segment, err);
 		if (status != ARY_OK)
 			return status;
-		committer->active = ary_logs_append(&store->logs, segment);
+		committer->active = ary_segment_table_append(&store->segments, segment);
 	}
 	*append = (struct ary_append){
-		.log = committer->active,
+		.active = committer->active,
 		.offset = ary_segment_bytes(committer->active->segment),
-		.time_ms = ary_clock_take_ms(store),
+		.time_ms = ary_clock_next_record_ms(store),
 		.seq_before = committer->seq,
 		/* Lines that a start has cut off have raised `seq`. Followers have not heard of
 		 * those, so the next line may be far above what they know. */
-		.seq_last = ary_max_u64(committer->seq_stored, atomic_load(&store->news.seq)),
+		.seq_last = ary_max_u64(committer->seq_stored, atomic_load(&store->visibility.seq)),
 		.durability = store->options.durability,
 	};
 	committer->lines.size = 0;
@@ -225,13 +225,13 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 	if (status == ARY_OK && committer->mark_due)
 		status = put_mode(store, append, ARY_OP_MARK);
 	if (status == ARY_OK &&
-	    atomic_load(&store->latest_ms) > ary_max_u64(committer->stated_ms, append->time_ms))
-		status = put_latest(store, append);
-	if (status == ARY_OK && store->is_shared && append->lines == 0)
-		status = ary_tail_put_mark(store, append);
+	    atomic_load(&store->latest_ms) > ary_max_u64(committer->max_record_ms, append->time_ms))
+		status = put_latest_time(store, append);
+	if (status == ARY_OK && store->is_replicated && append->lines == 0)
+		status = ary_raft_log_put_mark(store, append);
 	if (status == ARY_OK)
 		return ARY_OK;
-	ary_append_forget(store, append);
+	ary_append_discard(store, append);
 	return ary_fail(err, status, "no memory for a group of writes");
 }
 
@@ -250,25 +250,25 @@ enum ary_status ary_append_line(struct ary_store *store, struct ary_append *appe
 				struct ary_record *record)
 {
 	struct ary_committer *committer = &store->committer;
-	bool is_own = ary_record_is_own(record->op);
+	bool is_local = ary_record_is_local(record->op);
 	/* On several machines, records without data repeat the seq before them. */
-	bool repeats = store->is_shared && is_own && committer->seq > 0;
-	record->seq = committer->seq + (repeats ? 0 : 1);
+	bool repeats_seq = store->is_replicated && is_local && committer->seq > 0;
+	record->seq = committer->seq + (repeats_seq ? 0 : 1);
 	if (record->time_ms == 0)
 		record->time_ms = append->time_ms;
 	if (append->lines == 0) {
-		record->durable_bytes = ary_segment_durable_bytes(append->log->segment);
+		record->durable_bytes = ary_segment_durable_bytes(append->active->segment);
 		record->has_durable = record->durable_bytes > 0;
 	}
 	/* A Mark also says which records no other machine can cut off. */
-	record->has_committed = store->is_shared && record->op == ARY_OP_MARK;
+	record->has_committed = store->is_replicated && record->op == ARY_OP_MARK;
 	record->committed = record->has_committed ? committer->seq_stored : 0;
 	size_t before = committer->lines.size;
 	enum ary_status status = ary_record_encode(record, &committer->lines);
 	if (status != ARY_OK)
 		return status;
 	count_line(append, record->op, committer->lines.size - before);
-	append->data_bytes += is_own ? 0 : committer->lines.size - before;
+	append->data_bytes += is_local ? 0 : committer->lines.size - before;
 	committer->seq = record->seq;
 	if (record->seq - append->seq_last >= ARY_SEQ_JUMP_MIN)
 		append->seq_jumped = record->seq;
@@ -277,7 +277,7 @@ enum ary_status ary_append_line(struct ary_store *store, struct ary_append *appe
 	return ARY_OK;
 }
 
-void ary_append_forget(struct ary_store *store, const struct ary_append *append)
+void ary_append_discard(struct ary_store *store, const struct ary_append *append)
 {
 	store->committer.seq = append->seq_before;
 	store->committer.lines.size = 0;
@@ -286,27 +286,27 @@ void ary_append_forget(struct ary_store *store, const struct ary_append *append)
 void ary_append_account(struct ary_store *store, const struct ary_append *append)
 {
 	struct ary_committer *committer = &store->committer;
-	struct ary_log *log = append->log;
+	struct ary_segment_entry *active = append->active;
 	uint64_t size = committer->lines.size;
-	if (log->lines == 0) {
-		log->seq_first = append->seq_before + 1;
+	if (active->lines == 0) {
+		active->seq_first = append->seq_before + 1;
 		/* The log before it is sealed. */
 		store->callbacks.wake_compactor(store);
 	}
-	log->is_shared = store->is_shared;
-	log->lines += append->lines;
+	active->is_replicated = store->is_replicated;
+	active->lines += append->lines;
 	/* This comes first, so that no other thread takes dead bytes for something else. */
-	atomic_fetch_add(&log->bytes, size);
-	atomic_fetch_add(&log->tombstone_bytes, append->tombstone_bytes);
+	atomic_fetch_add(&active->bytes, size);
+	atomic_fetch_add(&active->tombstone_bytes, append->tombstone_bytes);
 	if (append->tombstone_bytes > 0)
-		atomic_store(&log->removed_ms,
-			     ary_max_u64(atomic_load(&log->removed_ms), append->time_ms));
-	atomic_fetch_add(&log->mark_bytes, append->mark_bytes);
-	atomic_fetch_add(&log->overhead_bytes, append->overhead_bytes);
+		atomic_store(&active->removed_ms,
+			     ary_max_u64(atomic_load(&active->removed_ms), append->time_ms));
+	atomic_fetch_add(&active->mark_bytes, append->mark_bytes);
+	atomic_fetch_add(&active->overhead_bytes, append->overhead_bytes);
 	atomic_fetch_add(&store->counters.appended_bytes, size);
 	committer->seq_stored = committer->seq;
 	committer->seq_jumped = ary_max_u64(committer->seq_jumped, append->seq_jumped);
-	ary_clock_note_stated(store, append->latest_ms);
+	ary_clock_note_record(store, append->latest_ms);
 	ary_clock_note_last(store, append->time_ms);
 	atomic_store(&store->counters.seq, committer->seq);
 	committer->space_free_bytes -= ary_min_u64(size, committer->space_free_bytes);
@@ -336,11 +336,12 @@ enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err)
 	store->committer.dirty = false;
 	store->committer.sync_promised = false;
 	if (status != ARY_OK) {
-		ary_feed_retract(store);
-		ary_store_latch(store, err);
+		ary_visibility_retract(store);
+		ary_store_set_read_only(store, err);
 		return status;
 	}
-	ary_watermark_file_note(store, ary_segment_log(segment), ary_segment_durable_bytes(segment),
+	ary_watermark_file_note(store, ary_segment_number(segment),
+				ary_segment_durable_bytes(segment),
 				atomic_load(&store->counters.seq));
 	atomic_fetch_add(&store->counters.syncs, 1);
 	ary_histogram_add(&store->counters.sync_durations,
@@ -348,18 +349,18 @@ enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err)
 	return ARY_OK;
 }
 
-enum ary_status ary_append_secure(struct ary_store *store, struct ary_error *err)
+enum ary_status ary_append_make_durable(struct ary_store *store, struct ary_error *err)
 {
 	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, err)
 								: ARY_OK;
 	if (status == ARY_OK && store->committer.dirty)
 		status = ary_append_sync(store, err);
-	if (status == ARY_OK && store->is_shared)
-		status = ary_tail_state_committed(store, err);
+	if (status == ARY_OK && store->is_replicated)
+		status = ary_raft_log_persist_commit(store, err);
 	/* WATERMARK states these records then, so that damage to them cannot look like a torn
 	 * tail. */
 	if (status == ARY_OK)
-		ary_watermark_file_settle(store);
+		ary_watermark_file_flush(store);
 	return status;
 }
 
@@ -368,7 +369,7 @@ enum ary_status ary_append_secure(struct ary_store *store, struct ary_error *err
 enum { PREALLOCATE_GROUP_BYTES_MAX = 64 * 1024 };
 
 /* Preallocation takes at most this part of the free space. */
-enum { PREALLOCATE_FREE_PARTS = 16 };
+enum { PREALLOCATE_SPACE_DIVISOR = 16 };
 
 /* Returns how many bytes the file may have beyond its records: none beyond the size of a full
  * log. */
@@ -378,7 +379,7 @@ static uint64_t bytes_to_preallocate(const struct ary_store *store)
 	const struct ary_store_options *options = &store->options;
 	uint64_t bytes = ary_segment_bytes(committer->active->segment);
 	if (committer->lines.size > PREALLOCATE_GROUP_BYTES_MAX || bytes >= options->rotate_bytes ||
-	    ary_append_usable_bytes(store) / PREALLOCATE_FREE_PARTS < options->preallocate_bytes)
+	    ary_append_usable_bytes(store) / PREALLOCATE_SPACE_DIVISOR < options->preallocate_bytes)
 		return 0;
 	return ary_min_u64(options->rotate_bytes - bytes, options->preallocate_bytes);
 }
@@ -388,7 +389,7 @@ static uint64_t bytes_to_preallocate(const struct ary_store *store)
  * the first group of a run, which may stay the only one. */
 static void set_file_end(struct ary_store *store, const struct ary_append *append)
 {
-	struct ary_segment *segment = append->log->segment;
+	struct ary_segment *segment = append->active->segment;
 	if (append->is_last)
 		ary_segment_trim(segment);
 	else if (store->committer.wrote && append->durability == ARY_DURABILITY_ALWAYS)
@@ -400,12 +401,12 @@ enum ary_status ary_append_write(struct ary_store *store, const struct ary_appen
 {
 	struct ary_committer *committer = &store->committer;
 	enum ary_status status =
-		ary_segment_append(append->log->segment, ary_buf_view(&committer->lines), err);
+		ary_segment_append(append->active->segment, ary_buf_view(&committer->lines), err);
 	if (status != ARY_OK) {
 		/* A full disk may have room again later. Any other error may mean a failing
 		 * disk. */
 		if (status != ARY_NO_SPACE)
-			ary_store_latch(store, err);
+			ary_store_set_read_only(store, err);
 		return status;
 	}
 	set_file_end(store, append);
@@ -417,17 +418,17 @@ enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *ap
 				  struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
-	struct ary_error own;
-	if (store->is_shared)
-		return ary_tail_commit_group(store, append, err);
+	struct ary_error ignored;
+	if (store->is_replicated)
+		return ary_raft_log_commit_group(store, append, err);
 	/* If the next log cannot be created, or if there is no memory, the log grows further. */
 	if (!append->is_last && is_full(store, append->offset + committer->lines.size) &&
-	    prepare_next(store, &own) == ARY_OK)
+	    prepare_next(store, &ignored) == ARY_OK)
 		(void)put_seal(store, append);
 	enum ary_status status = ary_append_write(store, append, err);
 	/* Nothing of the group is in the log. A jump in it must be made again. */
 	if (status == ARY_NO_SPACE)
-		ary_append_forget(store, append);
+		ary_append_discard(store, append);
 	if (status != ARY_OK)
 		return status;
 	ary_append_account(store, append);
@@ -439,7 +440,7 @@ enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *ap
 		committer->times.synced_ns = ary_monotonic_ns(store->options.env);
 	}
 	if (append->has_seal)
-		ary_append_begin_next(store);
+		ary_append_rotate(store);
 	return ARY_OK;
 }
 
@@ -465,7 +466,7 @@ enum ary_status ary_append_close(struct ary_store *store, bool *marked_out, stru
 	status = ary_append_commit(store, &append, err);
 	if (status == ARY_OK) {
 		/* SNAPSHOT states a jump that was in the group. */
-		ary_feed_publish(store);
+		ary_visibility_publish(store);
 		*marked_out = true;
 	}
 	/* On a full disk the store stays without its mark. Nothing else is wrong with it. */

@@ -34,14 +34,15 @@
 #define ARY_SEQ_JUMP_MIN (ARY_SEQ_JUMP / 2)
 
 /* Between two changes, crashes leave a gap that is less than this above a multiple of ARY_SEQ_JUMP.
- * A restore never does, so that readers of the past can tell the two apart (store/history/jumps.h). */
+ * A restore never does, so that readers of the past can tell the two apart
+ * (store/history/jumps.h). */
 #define ARY_SEQ_JUMP_SLACK (UINT64_C(1) << 20)
 
 /* The group that is being prepared. */
 struct ary_append {
-	struct ary_log *log; /* the one that it goes to; borrowed */
-	uint64_t offset;     /* of the group in the log's file */
-	uint64_t time_ms;    /* for every record that has no time of its own */
+	struct ary_segment_entry *active; /* the one that it goes to; borrowed */
+	uint64_t offset;		  /* of the group in the log's file */
+	uint64_t time_ms;		  /* for every record that has no time of its own */
 	uint64_t latest_ms;  /* the time of a Mark in the group that has its own; or 0 */
 	uint64_t seq_before; /* the store's seq, restored if nothing is stored */
 	uint64_t seq_last;   /* of the last record, in the group or before it */
@@ -73,8 +74,9 @@ ARY_MUST_CHECK enum ary_status ary_append_line(struct ary_store *store, struct a
 /* The next record restores one that had SOURCE_SEQ in another store, at most ARY_SOURCE_SEQ_MAX. If
  * the store's seq is not far beyond that, it jumps, and a Mark with the new seq joins the group.
  * NO_MEMORY: nothing has changed. */
-ARY_MUST_CHECK enum ary_status ary_append_jump_past(struct ary_store *store,
-						    struct ary_append *append, uint64_t source_seq);
+ARY_MUST_CHECK enum ary_status ary_append_jump_beyond(struct ary_store *store,
+						      struct ary_append *append,
+						      uint64_t source_seq);
 
 /* Writes the group to the log, and makes it as durable as APPEND asks. If the log is full then, it
  * is sealed, and the next log becomes the active one.
@@ -94,24 +96,25 @@ void ary_append_account(struct ary_store *store, const struct ary_append *append
 
 /* The next log becomes the active one. The last record of the present one is its Seal, and is
  * durable. */
-void ary_append_begin_next(struct ary_store *store);
+void ary_append_rotate(struct ary_store *store);
 
 /* Whether the active log has as many bytes as one may have. */
-bool ary_append_is_full(const struct ary_store *store);
+bool ary_append_needs_rotation(const struct ary_store *store);
 
 /* Seals the active log if it is full, and all its records are committed. For a store that several
  * machines share. A failure makes the log grow further, or the store read-only. */
 void ary_append_seal_if_full(struct ary_store *store);
 
 /* Discards a group that was begun and not committed. Its seqs are free again. */
-void ary_append_forget(struct ary_store *store, const struct ary_append *append);
+void ary_append_discard(struct ary_store *store, const struct ary_append *append);
 
 /* Makes everything appended so far durable. UNCERTAIN: it failed, and the store is read-only. */
 ARY_MUST_CHECK enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err);
 
 /* Makes everything durable that is in the index, so that the next start finds it: before a file is
  * committed that lacks older records because of it. Fails as ary_append_sync; READ_ONLY. */
-ARY_MUST_CHECK enum ary_status ary_append_secure(struct ary_store *store, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_append_make_durable(struct ary_store *store,
+						       struct ary_error *err);
 
 /* Seals the active log now, for a compaction. OK also if there is nothing to seal.
  * Fails as ary_append_begin and ary_append_commit. ERR must not be NULL. */
@@ -131,7 +134,7 @@ ARY_MUST_CHECK enum ary_status ary_append_close(struct ary_store *store, bool *m
 enum { ARY_SPACE_PROBE_MS = 1000 };
 
 /* Looks at the free space at NOW_NS, unless that was done a moment before. */
-void ary_append_look_at_space(struct ary_store *store, uint64_t now_ns);
+void ary_append_refresh_space(struct ary_store *store, uint64_t now_ns);
 
 /* Returns how many bytes writes may still take, as of the last look. */
 uint64_t ary_append_usable_bytes(const struct ary_store *store);
@@ -146,7 +149,7 @@ bool ary_append_has_room(struct ary_store *store);
 
 /* The disk counts as full from now on, because a write was refused for lack of space, or would
  * be. */
-void ary_append_note_full(struct ary_store *store);
+void ary_append_set_disk_full(struct ary_store *store);
 
 /* After a full disk: checks whether there is space again. */
 void ary_append_probe_space(struct ary_store *store);

@@ -129,7 +129,7 @@ void ary_store_submit(struct ary_store *store, struct ary_write *write)
 	write->error.status = ARY_OK;
 	write->error.os_errno = 0;
 	write->error.text[0] = '\0';
-	enum ary_status status = ary_decide_form(store, write);
+	enum ary_status status = ary_commit_validate(store, write);
 	if (status == ARY_OK) {
 		if (write->timing != NULL)
 			*write->timing = (struct ary_write_timing){
@@ -163,7 +163,7 @@ enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write
 	/* cppcheck-suppress autoVariables ; nobody looks at it after open_latch, awaited below */
 	write->context = &latch;
 	ary_store_submit(store, write);
-	ary_latch_pass(&latch);
+	ary_latch_wait_and_release(&latch);
 	return write->status;
 }
 
@@ -222,11 +222,11 @@ static bool is_quiet_locked(const struct ary_store *store) ARY_REQUIRES(&store->
 static uint64_t part_bytes_max_locked(const struct ary_store *store)
 	ARY_REQUIRES(&store->queue.lock)
 {
-	static const uint64_t NS_A_BYTE = 10;
+	static const uint64_t NS_PER_BYTE = 10;
 	uint64_t bytes_max = store->options.batch_bytes_max;
 	if (is_quiet_locked(store))
 		return bytes_max;
-	return ary_min_u64(store->committer.plain_sync_ns / NS_A_BYTE, bytes_max);
+	return ary_min_u64(store->committer.plain_sync_ns / NS_PER_BYTE, bytes_max);
 }
 
 /* Takes the writes of the next group off the queue. While other writes are waiting, at most every
@@ -248,9 +248,9 @@ static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->qu
 }
 
 /* Learns from a group that is finished, for the choice of the next ones. */
-static void note_times(struct ary_committer *committer)
+static void update_estimates(struct ary_committer *committer)
 {
-	enum { SLOWNESS = 16 };
+	enum { SMOOTHING = 16 };
 	const struct ary_group_times *times = &committer->times;
 	uint64_t before_ns = committer->plain_sync_ns;
 	uint64_t sync_ns = between_ns(times->written_ns, times->synced_ns);
@@ -262,12 +262,12 @@ static void note_times(struct ary_committer *committer)
 	/* A shorter time counts at once, and a longer one only slowly: the sync after a group with
 	 * parts takes longer because of them. */
 	if (sync_ns > before_ns)
-		sync_ns = before_ns + (sync_ns - before_ns) / SLOWNESS;
+		sync_ns = before_ns + (sync_ns - before_ns) / SMOOTHING;
 	committer->plain_sync_ns = sync_ns;
 }
 
 /* A group of this many writes is a crowd, and the next group waits for it for this many syncs. */
-enum { CROWD_WRITES = 16, CROWD_SYNCS = 5 };
+enum { LARGE_GROUP_WRITES = 16, LARGE_GROUP_SYNCS = 5 };
 
 /* Waits for more writes. The clients that were just answered may send their next writes soon. If
  * the group began with the first few of them, all others would wait for its sync and for another
@@ -283,7 +283,8 @@ static void gather_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lo
 	struct ary_queue *queue = &store->queue;
 	uint64_t sync_ns = between_ns(times->written_ns, times->synced_ns);
 	uint64_t due_ns = times->synced_ns +
-			  (committer->group_writes >= CROWD_WRITES ? CROWD_SYNCS : 1) * sync_ns;
+			  (committer->group_writes >= LARGE_GROUP_WRITES ? LARGE_GROUP_SYNCS : 1) *
+				  sync_ns;
 	uint64_t now_ns = ary_monotonic_ns(store->options.env);
 	uint64_t wait_us =
 		ary_min_u64(between_ns(now_ns, due_ns) / 1000, store->options.gather_us_max);
@@ -293,7 +294,7 @@ static void gather_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lo
 	queue->wanted = queue->wants_parts ? committer->group_parts : committer->group_writes;
 	bool in_time = true;
 	while (in_time && !is_enough_locked(store) && queue->jobs == NULL && !queue->parts_due &&
-	       !queue->order_due && !queue->stopping)
+	       !queue->replicator_due && !queue->stopping)
 		in_time = ary_cond_wait_us(&queue->work, &store->queue.lock, wait_us);
 	queue->wanted = 0;
 }
@@ -307,11 +308,11 @@ static uint64_t wait_ms(struct ary_store *store)
 	uint64_t due_ns = committer->sync_promised ? committer->sync_due_ns : UINT64_MAX;
 	if (ary_watermark_file_pending(store))
 		due_ns = ary_min_u64(due_ns, committer->watermark.due_ns);
-	uint64_t ms = ary_expiry_wait_ms(store);
-	if (committer->full_told)
+	uint64_t ms = ary_expire_wait_ms(store);
+	if (committer->full_logged)
 		ms = ary_min_u64(ms, ARY_SPACE_PROBE_MS);
-	if (store->options.order != NULL)
-		due_ns = ary_min_u64(due_ns, committer->order_due_ns);
+	if (store->options.replicator != NULL)
+		due_ns = ary_min_u64(due_ns, committer->replicator_due_ns);
 	if (due_ns == UINT64_MAX)
 		return ms;
 	uint64_t now = ary_monotonic_ns(store->options.env);
@@ -322,7 +323,7 @@ static void wait_for_work_locked(struct ary_store *store) ARY_REQUIRES(&store->q
 {
 	struct ary_queue *queue = &store->queue;
 	while (is_empty_locked(store) && queue->jobs == NULL && !queue->parts_due &&
-	       !queue->order_due && !queue->stopping) {
+	       !queue->replicator_due && !queue->stopping) {
 		uint64_t timeout_ms = wait_ms(store);
 		if (timeout_ms == UINT64_MAX)
 			ary_cond_wait(&queue->work, &store->queue.lock);
@@ -370,7 +371,7 @@ static void commit_group(struct ary_store *store, const struct taken *taken)
 		(struct ary_group_times){.begun_ns = ary_monotonic_ns(store->options.env)};
 	ary_group_commit(store, taken->writes.first);
 	if (taken->writes.count > 0)
-		note_times(committer);
+		update_estimates(committer);
 	ary_mutex_lock(&store->queue.lock);
 	store->queue.bytes -= taken->bytes;
 	store->queue.part_bytes -= taken->part_bytes;
@@ -388,20 +389,20 @@ static void sync_if_due(struct ary_store *store)
 		return;
 	struct ary_error err;
 	/* A failure makes the store read-only, which is logged. If it already was, this logs it. */
-	bool was_latched = atomic_load(&store->read_only);
+	bool was_read_only = atomic_load(&store->read_only);
 	if (ary_append_sync(store, &err) == ARY_OK)
-		ary_feed_publish(store);
-	else if (was_latched)
+		ary_visibility_publish(store);
+	else if (was_read_only)
 		ary_diag_failure(ARY_DIAG_ERROR, "sync_failed", &err);
 }
 
 /* Readers were told that some values have expired. The next run knows that only by their Expire
  * records. */
-static void end_told(struct ary_store *store)
+static void flush_expired(struct ary_store *store)
 {
 	static const struct taken none;
 	store->committer.expire_due_ns = 1;
-	while (ary_expiry_next(store).ms[ARY_CLOCK_STORE] == 0 && ary_expiry_wait_ms(store) == 0)
+	while (ary_expiry_next(store).ms[ARY_CLOCK_STORE] == 0 && ary_expire_wait_ms(store) == 0)
 		commit_group(store, &none);
 }
 
@@ -409,25 +410,25 @@ static void end_told(struct ary_store *store)
 
 /* Calls the owner of the order if it was woken, or if its time has come. So it also learns that the
  * store is read-only, whatever the reason is. */
-static void run_order(struct ary_store *store, bool is_woken)
+static void run_replicator(struct ary_store *store, bool is_woken)
 {
-	const struct ary_order *order = store->options.order;
+	const struct ary_replicator *replicator = store->options.replicator;
 	struct ary_committer *committer = &store->committer;
 	uint64_t now_ns = ary_monotonic_ns(store->options.env);
-	if (order == NULL || (!is_woken && now_ns < committer->order_due_ns))
+	if (replicator == NULL || (!is_woken && now_ns < committer->replicator_due_ns))
 		return;
-	uint64_t rest_ms = order->run(order->context);
-	committer->order_due_ns = now_ns + rest_ms * UINT64_C(1000000);
+	uint64_t rest_ms = replicator->run(replicator->context);
+	committer->replicator_due_ns = now_ns + rest_ms * UINT64_C(1000000);
 }
 
 static void run(void *context)
 {
 	struct ary_store *store = context;
 	struct ary_queue *queue = &store->queue;
-	const struct ary_order *order = store->options.order;
+	const struct ary_replicator *replicator = store->options.replicator;
 	bool more = true;
-	if (order != NULL)
-		order->start(order->context, store);
+	if (replicator != NULL)
+		replicator->start(replicator->context, store);
 	while (more) {
 		ary_mutex_lock(&store->queue.lock);
 		wait_for_work_locked(store);
@@ -435,31 +436,31 @@ static void run(void *context)
 		struct ary_job *jobs = queue->jobs;
 		queue->jobs = NULL;
 		bool parts_due = queue->parts_due;
-		bool order_due = queue->order_due;
+		bool replicator_due = queue->replicator_due;
 		queue->parts_due = false;
-		queue->order_due = false;
+		queue->replicator_due = false;
 		struct taken taken = take_locked(store);
 		more = !queue->stopping || jobs != NULL || taken.writes.count > 0;
 		ary_mutex_unlock(&store->queue.lock);
 		if (parts_due && ary_parts_drop_due(store))
 			store->callbacks.consider_compaction(store);
 		run_jobs(store, jobs);
-		run_order(store, order_due);
-		if (taken.writes.count > 0 || ary_expiry_wait_ms(store) == 0)
+		run_replicator(store, replicator_due);
+		if (taken.writes.count > 0 || ary_expire_wait_ms(store) == 0)
 			commit_group(store, &taken);
-		if (store->is_shared)
+		if (store->is_replicated)
 			ary_append_seal_if_full(store);
 		sync_if_due(store);
 		ary_watermark_file_write_if_due(store);
-		if (store->committer.full_told) {
+		if (store->committer.full_logged) {
 			ary_append_probe_space(store);
 			/* If nothing can be stored, nothing else starts one. */
 			store->callbacks.consider_compaction(store);
 		}
 	}
-	end_told(store);
-	if (order != NULL)
-		order->stop(order->context);
+	flush_expired(store);
+	if (replicator != NULL)
+		replicator->stop(replicator->context);
 }
 
 enum ary_status ary_commit_start(struct ary_store *store, struct ary_error *err)

@@ -13,7 +13,7 @@ static const uint64_t RETRY_NS = 1000000000;
 static const uint64_t GATHER_NS = 100000000;
 
 /* The commit thread looks at the clock at least this often, because somebody may set it. */
-static const uint64_t LOOK_MS = 1000;
+static const uint64_t POLL_MS = 1000;
 
 /* Adds the Expire record of EXPIRED. False: out of memory. */
 static bool append_record(struct ary_store *store, struct ary_append *append,
@@ -27,12 +27,12 @@ static bool append_record(struct ary_store *store, struct ary_append *append,
 	return ary_append_line(store, append, &record) == ARY_OK;
 }
 
-void ary_expiry_append(struct ary_store *store, struct ary_append *append)
+void ary_expire_append(struct ary_store *store, struct ary_append *append)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_expiry_queue *queue = ary_index_expiry_queue(store->index);
-	committer->ended_count = 0;
-	if (store->options.leave_ended)
+	committer->expired_count = 0;
+	if (store->options.no_expiry_writes)
 		return;
 	/* This comes first: if no value expires, the clock need not be read. */
 	if (ary_expiry_queue_count(queue) == 0) {
@@ -40,10 +40,10 @@ void ary_expiry_append(struct ary_store *store, struct ary_append *append)
 		return;
 	}
 	uint64_t steady_ns = ary_monotonic_ns(store->options.env);
-	const struct ary_moment now = {{append->time_ms, steady_ns / 1000000}};
+	const struct ary_instant now = {{append->time_ms, steady_ns / 1000000}};
 	if (steady_ns < committer->expire_retry_ns && ary_expiry_queue_has_expired(queue, now))
 		return;
-	while (committer->ended_count < ARY_GROUP_ENDED_MAX) {
+	while (committer->expired_count < ARY_GROUP_EXPIRED_MAX) {
 		struct ary_expired expired;
 		if (!ary_index_take_expired(store->index, now, &expired)) {
 			/* None is left. The next value to expire waits for others again. */
@@ -54,17 +54,17 @@ void ary_expiry_append(struct ary_store *store, struct ary_append *append)
 			ary_expiry_queue_put_back(queue, expired.timer);
 			return;
 		}
-		committer->ended[committer->ended_count++] = expired;
+		committer->expired[committer->expired_count++] = expired;
 	}
 }
 
-void ary_expiry_stored(struct ary_store *store)
+void ary_expire_apply(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
-	for (size_t i = 0; i < committer->ended_count; i++)
-		ary_group_remove_key(store, committer->ended[i].key);
-	atomic_fetch_add(&store->counters.expired, committer->ended_count);
-	committer->ended_count = 0;
+	for (size_t i = 0; i < committer->expired_count; i++)
+		ary_apply_remove_key(store, committer->expired[i].key);
+	atomic_fetch_add(&store->counters.expired, committer->expired_count);
+	committer->expired_count = 0;
 }
 
 static void set_retry(struct ary_store *store)
@@ -72,20 +72,20 @@ static void set_retry(struct ary_store *store)
 	store->committer.expire_retry_ns = ary_monotonic_ns(store->options.env) + RETRY_NS;
 }
 
-bool ary_expiry_failed(struct ary_store *store)
+bool ary_expire_roll_back(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
-	size_t count = committer->ended_count;
+	size_t count = committer->expired_count;
 	for (size_t i = 0; i < count; i++)
 		ary_expiry_queue_put_back(ary_index_expiry_queue(store->index),
-					  committer->ended[i].timer);
-	committer->ended_count = 0;
+					  committer->expired[i].timer);
+	committer->expired_count = 0;
 	if (count > 0)
 		set_retry(store);
 	return count > 0;
 }
 
-void ary_expiry_rest(struct ary_store *store)
+void ary_expire_back_off(struct ary_store *store)
 {
 	if (ary_expiry_has_expired(store))
 		set_retry(store);
@@ -103,25 +103,25 @@ static uint64_t gather_ms(struct ary_store *store)
 	return now_ns < due_ns ? 1 + (due_ns - now_ns) / 1000000 : 0;
 }
 
-uint64_t ary_expiry_wait_ms(struct ary_store *store)
+uint64_t ary_expire_wait_ms(struct ary_store *store)
 {
-	struct ary_moment next = ary_expiry_next(store);
-	if (store->options.leave_ended || atomic_load(&store->read_only) ||
-	    !ary_order_may_write(store))
+	struct ary_instant next = ary_expiry_next(store);
+	if (store->options.no_expiry_writes || atomic_load(&store->read_only) ||
+	    !ary_replicator_may_write(store))
 		return UINT64_MAX;
 	if (next.ms[ARY_CLOCK_STORE] == UINT64_MAX) {
 		store->committer.expire_due_ns = 0;
 		return UINT64_MAX;
 	}
-	struct ary_moment now = ary_clock_now(store);
-	if (ary_moment_has_come(next, now))
+	struct ary_instant now = ary_clock_now(store);
+	if (ary_instant_is_reached(next, now))
 		return gather_ms(store);
 	store->committer.expire_due_ns = 0;
 	/* The machine's clock may be far behind the store's time, or may have just passed the
 	 * end. */
-	uint64_t own_ms = ary_clock_own_ms(store);
+	uint64_t own_ms = ary_clock_local_ms(store);
 	uint64_t wait_ms = next.ms[ARY_CLOCK_STEADY] - now.ms[ARY_CLOCK_STEADY];
 	if (next.ms[ARY_CLOCK_STORE] <= own_ms)
 		return 0;
-	return ary_min_u64(ary_min_u64(next.ms[ARY_CLOCK_STORE] - own_ms, wait_ms), LOOK_MS);
+	return ary_min_u64(ary_min_u64(next.ms[ARY_CLOCK_STORE] - own_ms, wait_ms), POLL_MS);
 }

@@ -10,7 +10,7 @@
 static const uint64_t SPACE_AGE_NS_MAX = 50000000;
 
 /* The file system may not have counted this many bytes yet when the store first looks. */
-static const uint64_t SPACE_LATE_BYTES = UINT64_C(1) << 30;
+static const uint64_t UNCOUNTED_BYTES_MAX = UINT64_C(1) << 30;
 
 /* Returns how much of FREE_BYTES writes may take. The rest is kept for deletes and compaction. */
 static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
@@ -31,7 +31,7 @@ static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
 	uint64_t total_bytes;
 	if (committer->space_checked_ns == 0)
 		committer->space_exact_bytes = free_bytes -
-					       ary_min_u64(free_bytes, SPACE_LATE_BYTES);
+					       ary_min_u64(free_bytes, UNCOUNTED_BYTES_MAX);
 	uint64_t left = committer->space_exact_bytes;
 	left -= ary_min_u64(left, appended - committer->space_exact_at);
 	uint64_t usable_bytes = usable(store, free_bytes);
@@ -45,7 +45,7 @@ static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
 	return free_bytes;
 }
 
-void ary_append_look_at_space(struct ary_store *store, uint64_t now_ns)
+void ary_append_refresh_space(struct ary_store *store, uint64_t now_ns)
 {
 	struct ary_committer *committer = &store->committer;
 	if (committer->space_checked_ns != 0 &&
@@ -77,13 +77,13 @@ enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
 {
 	if (!is_space_low(store, store->committer.lines.size + more))
 		return ARY_OK;
-	ary_append_note_full(store);
+	ary_append_set_disk_full(store);
 	return ary_fail(err, ARY_NO_SPACE,
 			"less than %" PRIu64 " bytes are free, which are kept for deletes",
 			store->options.disk_reserve_bytes + more);
 }
 
-void ary_append_note_full(struct ary_store *store)
+void ary_append_set_disk_full(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
 	/* If a quota is full, the free space of the disk does not show it. So the next check waits
@@ -94,9 +94,9 @@ void ary_append_note_full(struct ary_store *store)
 	 * room. */
 	if (!atomic_exchange(&store->disk_full, true))
 		store->callbacks.wake_compactor(store);
-	if (committer->full_told)
+	if (committer->full_logged)
 		return;
-	committer->full_told = true;
+	committer->full_logged = true;
 	/* Logs that were left alone are worth a compaction now. */
 	store->committer.quiet_stale_bytes = 0;
 	ary_diag(ARY_DIAG_ERROR, "disk_full",
@@ -109,9 +109,9 @@ void ary_append_note_full(struct ary_store *store)
 bool ary_append_has_room(struct ary_store *store)
 {
 	static const uint64_t SHORT_BYTES = 4096;
-	ary_append_look_at_space(store, ary_monotonic_ns(store->options.env));
+	ary_append_refresh_space(store, ary_monotonic_ns(store->options.env));
 	if (is_space_low(store, SHORT_BYTES))
-		ary_append_note_full(store);
+		ary_append_set_disk_full(store);
 	return !atomic_load(&store->disk_full);
 }
 
@@ -123,12 +123,12 @@ void ary_append_probe_space(struct ary_store *store)
 	uint64_t now_ns = ary_monotonic_ns(store->options.env);
 	if (now_ns < committer->space_probe_ns)
 		return;
-	ary_append_look_at_space(store, now_ns);
+	ary_append_refresh_space(store, now_ns);
 	if (!is_space_low(store, store->options.batch_bytes_max))
 		atomic_store(&store->disk_full, false);
 	if (atomic_load(&store->disk_full))
 		return;
-	committer->full_told = false;
+	committer->full_logged = false;
 	ary_diag(ARY_DIAG_INFO, "disk_has_room",
 		 "free_bytes=%" PRIu64 " hint=\"writes are accepted again\"",
 		 committer->space_free_bytes);

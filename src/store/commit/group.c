@@ -18,16 +18,16 @@ struct sets {
 	size_t count;
 };
 
-static void flush(struct ary_store *store, struct ary_log *log, struct sets *sets)
+static void flush(struct ary_store *store, struct ary_segment_entry *active, struct sets *sets)
 {
 	uint64_t bytes = 0;
 	for (size_t i = 0; i < sets->count; i++)
 		bytes += sets->puts[i].entry.location.size;
 	/* All of them count as live first, because one of them may replace another one. */
-	atomic_fetch_add(&log->live_bytes, bytes);
+	atomic_fetch_add(&active->live_bytes, bytes);
 	atomic_fetch_add(&store->counters.sets, sets->count);
 	/* This cannot fail: the decision has reserved the memory. */
-	ARY_CHECK(ary_group_put_keys(store, sets->puts, sets->count) == ARY_OK);
+	ARY_CHECK(ary_apply_put_keys(store, sets->puts, sets->count) == ARY_OK);
 	sets->count = 0;
 }
 
@@ -38,24 +38,24 @@ static void add_set(struct sets *sets, const struct ary_pending *pending)
 		.hash = pending->write->key_hash,
 		.entry = {.seq = pending->seq,
 			  .location = pending->location,
-			  .ends = pending->expiry.ms[ARY_CLOCK_STORE] != 0,
+			  .has_ttl = pending->expiry.ms[ARY_CLOCK_STORE] != 0,
 			  .expiry = pending->expiry},
 	};
 }
 
-/* Applies PENDING, which is stored in LOG. A Set goes to SETS first. */
-static void apply_write(struct ary_store *store, struct ary_log *log, struct sets *sets,
-			const struct ary_pending *pending)
+/* Applies PENDING, which is stored in ACTIVE. A Set goes to SETS first. */
+static void apply_write(struct ary_store *store, struct ary_segment_entry *active,
+			struct sets *sets, const struct ary_pending *pending)
 {
 	struct ary_write *write = pending->write;
 	bool is_set = write->op == ARY_WRITE_SET;
 	write->seq = pending->seq;
 	write->replaced = pending->replaced;
-	write->about.expires_ms = pending->expiry.ms[ARY_CLOCK_STORE];
+	write->attributes.expires_ms = pending->expiry.ms[ARY_CLOCK_STORE];
 	if (!is_set || sets->count == ARY_INDEX_PUTS_MAX)
-		flush(store, log, sets);
+		flush(store, active, sets);
 	if (write->op == ARY_WRITE_PART)
-		atomic_fetch_add(&log->live_bytes, pending->location.size);
+		atomic_fetch_add(&active->live_bytes, pending->location.size);
 	/* This comes before a reader can find the Set that names the upload. */
 	if (write->upload != NULL)
 		ary_upload_stored(store, write, pending->seq, &pending->location);
@@ -63,36 +63,36 @@ static void apply_write(struct ary_store *store, struct ary_log *log, struct set
 		add_set(sets, pending);
 	} else if (write->op == ARY_WRITE_REMOVE) {
 		atomic_fetch_add(&store->counters.removes, 1);
-		ary_group_remove_key(store, write->key);
+		ary_apply_remove_key(store, write->key);
 	}
 }
 
-/* Puts the writes of the group, which is stored in LOG, into the index. Returns whether one of them
- * is no removal. */
-static bool apply_writes(struct ary_store *store, struct ary_log *log)
+/* Puts the writes of the group, which is stored in ACTIVE, into the index. Returns whether one of
+ * them is no removal. */
+static bool apply_writes(struct ary_store *store, struct ary_segment_entry *active)
 {
 	const struct ary_group *group = store->committer.group;
 	bool has_value = false;
 	struct sets sets;
 	sets.count = 0;
 	for (size_t i = 0; i < group->count; i++) {
-		apply_write(store, log, &sets, &group->pending[i]);
+		apply_write(store, active, &sets, &group->pending[i]);
 		has_value = has_value || group->pending[i].write->op != ARY_WRITE_REMOVE;
 	}
-	flush(store, log, &sets);
+	flush(store, active, &sets);
 	return has_value;
 }
 
 /* The group of APPEND is stored: makes it visible to readers, and fills in the results. */
 static void apply(struct ary_store *store, const struct ary_append *append)
 {
-	ary_expiry_stored(store);
-	ary_places_apply(store);
+	ary_expire_apply(store);
+	ary_placements_apply(store);
 	if (append->has_batch)
-		ary_group_begin_batch(store);
-	bool has_value = apply_writes(store, append->log);
+		ary_apply_begin_batch(store);
+	bool has_value = apply_writes(store, append->active);
 	if (append->has_batch)
-		ary_group_end_batch(store);
+		ary_apply_end_batch(store);
 	if (has_value)
 		atomic_store(&store->disk_full, false);
 	atomic_fetch_add(&store->counters.groups, 1);
@@ -101,7 +101,7 @@ static void apply(struct ary_store *store, const struct ary_append *append)
 /* ---- The group ---- */
 
 /* The group is not stored, says STATUS, or nobody knows. Returns whether it had Expire records. */
-static bool abandon(struct ary_store *store, enum ary_status status)
+static bool roll_back(struct ary_store *store, enum ary_status status)
 {
 	const struct ary_group *group = store->committer.group;
 	for (size_t i = 0; i < group->count; i++) {
@@ -109,10 +109,10 @@ static bool abandon(struct ary_store *store, enum ary_status status)
 		if (write->upload == NULL)
 			continue;
 		ary_upload_undecided(write);
-		if (store->is_shared && status == ARY_UNCERTAIN)
-			ary_tail_keep_upload(store, write->upload);
+		if (store->is_replicated && status == ARY_UNCERTAIN)
+			ary_raft_log_keep_upload(store, write->upload);
 	}
-	return ary_expiry_failed(store);
+	return ary_expire_roll_back(store);
 }
 
 /* Lets followers see the group, which is in the index. In mode `always` no seq may leave the
@@ -122,19 +122,19 @@ static void publish(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
 	if (store->options.durability != ARY_DURABILITY_ALWAYS || !committer->dirty) {
-		ary_feed_publish(store);
+		ary_visibility_publish(store);
 		return;
 	}
 	committer->sync_promised = true;
 	committer->sync_due_ns = committer->times.written_ns;
 }
 
-enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes, bool *ended_out,
-			      struct ary_error *err)
+enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
+			      bool *had_expires_out, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_append append;
-	*ended_out = false;
+	*had_expires_out = false;
 	enum ary_status status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
@@ -144,32 +144,32 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	if (writes == NULL && ary_clock_is_held(store))
 		append.durability = ARY_DURABILITY_NEVER;
 	ary_group_clear(committer->group);
-	ary_places_begin_group(store);
-	if (store->is_shared)
-		ary_tail_put_drops(store, &append);
-	ary_expiry_append(store, &append);
-	ary_append_look_at_space(store, committer->times.begun_ns);
-	ary_decide_writes(store, &append, writes);
+	ary_placements_begin_group(store);
+	if (store->is_replicated)
+		ary_raft_log_put_drops(store, &append);
+	ary_expire_append(store, &append);
+	ary_append_refresh_space(store, committer->times.begun_ns);
+	ary_commit_accept_writes(store, &append, writes);
 	if (append.data_bytes == 0) {
-		ary_append_forget(store, &append);
+		ary_append_discard(store, &append);
 		/* A batch that changes nothing is a promise, too: what it found stays so. That may
 		 * be the work of an earlier write, which did not ask for a sync. */
 		if (append.durability == ARY_DURABILITY_ALWAYS && committer->dirty &&
-		    !store->is_shared) {
+		    !store->is_replicated) {
 			status = ary_append_sync(store, err);
 			if (status == ARY_OK)
-				ary_feed_publish(store);
+				ary_visibility_publish(store);
 		}
 	} else {
 		status = ary_append_commit(store, &append, err);
 		if (status == ARY_OK) {
-			if (store->is_shared)
-				ary_tail_end_drops(store);
-			ary_feed_announce(store);
+			if (store->is_replicated)
+				ary_raft_log_clear_drops(store);
+			ary_visibility_announce(store);
 			apply(store, &append);
 			publish(store);
 		} else {
-			*ended_out = abandon(store, status);
+			*had_expires_out = roll_back(store, status);
 		}
 	}
 	ary_index_unreserve(store->index);
@@ -185,9 +185,9 @@ static enum ary_status release_clock(struct ary_store *store, struct ary_error *
 	uint64_t expired = UINT64_MAX;
 	while (status == ARY_OK && ary_clock_is_held(store) &&
 	       atomic_load(&store->counters.expired) != expired) {
-		bool ended;
+		bool had_expires;
 		expired = atomic_load(&store->counters.expired);
-		status = ary_group_try(store, NULL, &ended, err);
+		status = ary_group_try(store, NULL, &had_expires, err);
 	}
 	return status == ARY_NO_SPACE ? ARY_OK : status;
 }
@@ -206,27 +206,27 @@ static void fail_all(struct ary_write *writes, const struct ary_error *err)
 static void commit(struct ary_store *store, struct ary_write *writes)
 {
 	struct ary_error err = {.status = ARY_OK};
-	bool ended = false;
+	bool had_expires = false;
 	uint64_t expired = atomic_load(&store->counters.expired);
 	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, &err)
 								: ARY_OK;
 	if (status == ARY_OK)
-		status = ary_order_check_leader(store, &err);
+		status = ary_replicator_check_leader(store, &err);
 	if (status == ARY_OK && writes != NULL)
 		status = release_clock(store, &err);
-	if (status == ARY_OK && atomic_load(&store->wants_places))
-		status = ary_places_found_for(store, writes, &err);
+	if (status == ARY_OK && atomic_load(&store->wants_sharding))
+		status = ary_placements_bootstrap_for(store, writes, &err);
 	if (status == ARY_OK)
-		status = ary_group_try(store, writes, &ended, &err);
+		status = ary_group_try(store, writes, &had_expires, &err);
 	/* On a full disk the writes may fit without the Expire records. */
-	if (status == ARY_NO_SPACE && ended && writes != NULL)
-		status = ary_group_try(store, writes, &ended, &err);
+	if (status == ARY_NO_SPACE && had_expires && writes != NULL)
+		status = ary_group_try(store, writes, &had_expires, &err);
 	if (writes == NULL && atomic_load(&store->counters.expired) == expired)
-		ary_expiry_rest(store);
+		ary_expire_back_off(store);
 	if (status == ARY_OK)
 		return;
 	if (status == ARY_NO_SPACE)
-		ary_append_note_full(store);
+		ary_append_set_disk_full(store);
 	/* What went wrong may have another status than the group: one that was sent to other
 	 * machines can be committed although this one has no space to go on. */
 	err.status = status;

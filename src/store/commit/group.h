@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Commits one group of writes: decides each write (precondition.h), appends the records of those that may
- * happen, makes them durable, and updates the index, in this order. So whatever a reader can see is
- * already as durable as promised.
+/* Commits one group of writes: decides each write (precondition.h), appends the records of those
+ * that may happen, makes them durable, and updates the index, in this order. So whatever a reader
+ * can see is already as durable as promised.
  *
  * Limits: ARY_GROUP_WRITES_MAX writes, or one batch of up to ARY_BATCH_WRITES_MAX. Threads: the
  * commit thread's. */
@@ -21,8 +21,8 @@ enum { ARY_GROUP_WRITES_MAX = 1024 };
 void ary_group_commit(struct ary_store *store, struct ary_write *writes);
 
 /* One attempt of ary_group_commit: decides WRITES and stores the group. If the group fails, the
- * results in WRITES mean nothing. *ENDED_OUT: the group failed, and had Expire records. */
+ * results in WRITES mean nothing. *HAD_EXPIRES_OUT: the group failed, and had Expire records. */
 ARY_MUST_CHECK enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
-					     bool *ended_out, struct ary_error *err);
+					     bool *had_expires_out, struct ary_error *err);
 
 #endif

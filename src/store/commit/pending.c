@@ -100,7 +100,7 @@ void ary_group_add(struct ary_group *group, const struct ary_pending *pending)
 	fill_slot(group, group->count++);
 }
 
-void ary_group_cut(struct ary_group *group, size_t count)
+void ary_group_truncate(struct ary_group *group, size_t count)
 {
 	clear_slots(group);
 	group->count = count;

@@ -17,9 +17,9 @@ struct ary_pending {
 	struct ary_write *write;
 	uint64_t seq;
 	struct ary_location location;
-	struct ary_moment expiry; /* of the value that it sets. By the store's time, 0: it never
+	struct ary_instant expiry; /* of the value that it sets. By the store's time, 0: it never
 				   * expires, or none is set */
-	bool replaced;		  /* the key had a value before */
+	bool replaced;		   /* the key had a value before */
 };
 
 struct ary_group;
@@ -44,6 +44,6 @@ const struct ary_pending *ary_group_find(const struct ary_group *group, struct a
 void ary_group_add(struct ary_group *group, const struct ary_pending *pending);
 
 /* Removes all writes but the first COUNT. */
-void ary_group_cut(struct ary_group *group, size_t count);
+void ary_group_truncate(struct ary_group *group, size_t count);
 
 #endif

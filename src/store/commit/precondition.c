@@ -22,21 +22,21 @@ uint64_t ary_store_batch_bytes_max(const struct ary_store *store)
 }
 
 /* Checks what WRITE says about its value. */
-static enum ary_status check_about(const struct ary_write *write, struct ary_error *err)
+static enum ary_status validate_attributes(const struct ary_write *write, struct ary_error *err)
 {
-	enum ary_status status = ary_about_check(&write->about, err);
+	enum ary_status status = ary_attributes_check(&write->attributes, err);
 	if (status != ARY_OK)
 		return status;
-	if (write->about.expires_ms > 0 && write->ttl_ms > 0)
+	if (write->attributes.expires_ms > 0 && write->ttl_ms > 0)
 		return ary_fail(err, ARY_INVALID, "a value has an end or a lifetime, not both");
-	if (write->about.expires_ms > ARY_SEQ_MAX || write->ttl_ms > ARY_SEQ_MAX)
+	if (write->attributes.expires_ms > ARY_SEQ_MAX || write->ttl_ms > ARY_SEQ_MAX)
 		return ary_fail(err, ARY_INVALID, "the end of a value is out of range");
 	return ARY_OK;
 }
 
 /* Checks WRITE without the others of its batch. */
-static enum ary_status check_form(const struct ary_store_options *options,
-				  const struct ary_write *write, struct ary_error *err)
+static enum ary_status validate_write(const struct ary_store_options *options,
+				      const struct ary_write *write, struct ary_error *err)
 {
 	uint64_t value_max = ary_min_u64(options->value_bytes_max, ARY_VALUE_INLINE_BYTES_MAX);
 	if (write->op == ARY_WRITE_PART) {
@@ -53,18 +53,18 @@ static enum ary_status check_form(const struct ary_store_options *options,
 	if (write->value.size > value_max)
 		return ary_fail(err, ARY_TOO_LARGE, "the value has %zu bytes, more than %" PRIu64,
 				write->value.size, value_max);
-	return check_about(write, err);
+	return validate_attributes(write, err);
 }
 
 static uint64_t bytes_of(const struct ary_write *write)
 {
-	return write->key.size + write->value.size + ary_about_size(&write->about);
+	return write->key.size + write->value.size + ary_attributes_size(&write->attributes);
 }
 
 /* Returns the first write of the batch FIRST that has the key of an earlier one, or NULL. HEADS has
  * one list for each of COUNT hashes (a power of two), linked by `next`. */
-static struct ary_write *find_double(struct ary_write *first, struct ary_write **heads,
-				     size_t count)
+static struct ary_write *find_duplicate(struct ary_write *first, struct ary_write **heads,
+					size_t count)
 {
 	for (struct ary_write *write = first; write != NULL; write = write->batch_next) {
 		struct ary_write **head = &heads[write->key_hash & (count - 1)];
@@ -79,7 +79,7 @@ static struct ary_write *find_double(struct ary_write *first, struct ary_write *
 	return NULL;
 }
 
-static enum ary_status check_doubles(struct ary_write *first)
+static enum ary_status check_duplicates(struct ary_write *first)
 {
 	size_t count = 1;
 	while (count < first->batch_count)
@@ -87,7 +87,7 @@ static enum ary_status check_doubles(struct ary_write *first)
 	struct ary_write **heads = ary_try_alloc_zeroed(count * sizeof(struct ary_write *));
 	if (heads == NULL)
 		return ary_fail(&first->error, ARY_NO_MEMORY, "no memory for a batch");
-	first->batch_failed = find_double(first, heads, count);
+	first->batch_failed = find_duplicate(first, heads, count);
 	free(heads);
 	return first->batch_failed == NULL
 		       ? ARY_OK
@@ -103,7 +103,7 @@ static bool is_fenced_set(const struct ary_write *first)
 	       second->upload == NULL && second->batch_next == NULL;
 }
 
-static enum ary_status check_batch_form(struct ary_store *store, struct ary_write *first)
+static enum ary_status validate_batch(struct ary_store *store, struct ary_write *first)
 {
 	const struct ary_store_options *options = &store->options;
 	struct ary_error *err = &first->error;
@@ -112,7 +112,7 @@ static enum ary_status check_batch_form(struct ary_store *store, struct ary_writ
 	struct ary_write *write = first;
 	bool is_fenced = is_fenced_set(first);
 	do {
-		enum ary_status status = check_form(options, write, err);
+		enum ary_status status = validate_write(options, write, err);
 		bytes += bytes_of(write);
 		if (status == ARY_OK && (write->op == ARY_WRITE_PART || write->source_seq != 0 ||
 					 (write->upload != NULL && !is_fenced)))
@@ -134,21 +134,21 @@ static enum ary_status check_batch_form(struct ary_store *store, struct ary_writ
 	} while (write != NULL);
 	first->batch_count = count;
 	first->queue_bytes = bytes + count * (uint64_t)ARY_QUEUE_OVERHEAD_BYTES;
-	return check_doubles(first);
+	return check_duplicates(first);
 }
 
-enum ary_status ary_decide_form(struct ary_store *store, struct ary_write *write)
+enum ary_status ary_commit_validate(struct ary_store *store, struct ary_write *write)
 {
 	write->batch_failed = NULL;
 	if (write->is_batch)
-		return check_batch_form(store, write);
-	enum ary_status status = check_form(&store->options, write, &write->error);
+		return validate_batch(store, write);
+	enum ary_status status = validate_write(&store->options, write, &write->error);
 	if (status == ARY_OK && (write->op == ARY_WRITE_CHECK || write->batch_next != NULL))
 		status = ary_fail(&write->error, ARY_INVALID, "only a batch has such a write");
 	if (status != ARY_OK)
 		return status;
-	if (write->step != NULL && !atomic_load(&store->has_places))
-		atomic_store(&store->wants_places, true);
+	if (write->step != NULL && !atomic_load(&store->is_sharded))
+		atomic_store(&store->wants_sharding, true);
 	write->batch_count = 1;
 	write->queue_bytes = bytes_of(write) + ARY_QUEUE_OVERHEAD_BYTES;
 	if (write->op != ARY_WRITE_PART)
@@ -159,15 +159,15 @@ enum ary_status ary_decide_form(struct ary_store *store, struct ary_write *write
 /* ---- The state of a key ---- */
 
 /* Whether WRITE must be decided by places. */
-static bool places_matter(const struct ary_store *store, const struct ary_write *write)
+static bool sharding_applies(const struct ary_store *store, const struct ary_write *write)
 {
-	return (atomic_load_explicit(&store->has_places, memory_order_relaxed) ||
+	return (atomic_load_explicit(&store->is_sharded, memory_order_relaxed) ||
 		write->step != NULL || write->move != 0) &&
 	       write->op != ARY_WRITE_PART;
 }
 
-struct ary_present ary_decide_present(struct ary_store *store, const struct ary_write *write,
-				      uint64_t now_ms)
+struct ary_key_state ary_precondition_key_state(struct ary_store *store,
+						const struct ary_write *write, uint64_t now_ms)
 {
 	const struct ary_pending *pending =
 		ary_group_find(store->committer.group, write->key, write->key_hash);
@@ -175,17 +175,17 @@ struct ary_present ary_decide_present(struct ary_store *store, const struct ary_
 		uint64_t expiry_ms = pending->expiry.ms[ARY_CLOCK_STORE];
 		bool exists = pending->write->op == ARY_WRITE_SET &&
 			      (expiry_ms == 0 || expiry_ms > now_ms);
-		return (struct ary_present){.exists = exists, .seq = exists ? pending->seq : 0};
+		return (struct ary_key_state){.exists = exists, .seq = exists ? pending->seq : 0};
 	}
 	struct ary_entry entry;
-	if (!ary_index_get_own(store->index, write->key, write->key_hash, &entry))
-		return (struct ary_present){.exists = false};
-	const struct ary_moment now = {
-		{now_ms, entry.ends ? ary_monotonic_ms(store->options.env) : 0}};
-	if (entry.ends && ary_moment_has_come(entry.expiry, now) &&
-	    ary_index_expire(store->index, write->key, entry.seq, now) == ARY_END_EXPIRED)
-		return (struct ary_present){.exists = false};
-	return (struct ary_present){.exists = true, .seq = entry.seq};
+	if (!ary_index_get_unlocked(store->index, write->key, write->key_hash, &entry))
+		return (struct ary_key_state){.exists = false};
+	const struct ary_instant now = {
+		{now_ms, entry.has_ttl ? ary_monotonic_ms(store->options.env) : 0}};
+	if (entry.has_ttl && ary_instant_is_reached(entry.expiry, now) &&
+	    ary_index_expire(store->index, write->key, entry.seq, now) == ARY_TTL_EXPIRED)
+		return (struct ary_key_state){.exists = false};
+	return (struct ary_key_state){.exists = true, .seq = entry.seq};
 }
 
 bool ary_match_set_has(const struct ary_match_set *set, uint64_t seq)
@@ -199,18 +199,18 @@ bool ary_match_set_has(const struct ary_match_set *set, uint64_t seq)
 	return false;
 }
 
-static bool is_in(const struct ary_match_set *set, struct ary_present present)
+static bool is_in(const struct ary_match_set *set, struct ary_key_state state)
 {
-	return present.exists && ary_match_set_has(set, present.seq);
+	return state.exists && ary_match_set_has(set, state.seq);
 }
 
-enum ary_status ary_decide_check(const struct ary_write *write, struct ary_present present)
+enum ary_status ary_precondition_check(const struct ary_write *write, struct ary_key_state state)
 {
-	if (write->if_match.kind != ARY_MATCH_NONE && !is_in(&write->if_match, present))
+	if (write->if_match.kind != ARY_MATCH_NONE && !is_in(&write->if_match, state))
 		return ARY_CONFLICT;
-	if (write->if_none_match.kind != ARY_MATCH_NONE && is_in(&write->if_none_match, present))
+	if (write->if_none_match.kind != ARY_MATCH_NONE && is_in(&write->if_none_match, state))
 		return ARY_CONFLICT;
-	if (write->op == ARY_WRITE_REMOVE && !present.exists)
+	if (write->op == ARY_WRITE_REMOVE && !state.exists)
 		return ARY_NOT_FOUND;
 	return ARY_OK;
 }
@@ -221,7 +221,7 @@ enum ary_status ary_decide_check(const struct ary_write *write, struct ary_prese
 static uint64_t expires_ms(const struct ary_write *write, uint64_t time_ms)
 {
 	if (write->ttl_ms == 0)
-		return write->about.expires_ms;
+		return write->attributes.expires_ms;
 	return time_ms < ARY_SEQ_MAX - write->ttl_ms ? time_ms + write->ttl_ms : ARY_SEQ_MAX;
 }
 
@@ -236,10 +236,10 @@ static struct ary_record record_of(const struct ary_append *append, const struct
 		.op = ARY_OP_SET,
 		.key = write->key,
 		.value = write->value,
-		.about = write->about,
+		.attributes = write->attributes,
 		.by = write->by,
 	};
-	record.about.expires_ms = expires_ms(write, append->time_ms);
+	record.attributes.expires_ms = expires_ms(write, append->time_ms);
 	return record;
 }
 
@@ -265,15 +265,15 @@ static enum ary_status reserve_and_append(struct ary_store *store, struct ary_ap
 	if (record->op == ARY_OP_SET &&
 	    ary_index_reserve(store->index, write->key, write->key_hash) != ARY_OK)
 		return ARY_NO_MEMORY;
-	if (record->about.expires_ms != 0 && ary_index_reserve_timer(store->index) != ARY_OK)
+	if (record->attributes.expires_ms != 0 && ary_index_reserve_timer(store->index) != ARY_OK)
 		return ARY_NO_MEMORY;
 	return append_record(store, append, write, record);
 }
 
 /* A write gets the durability that it asks for, or the store's if that is stronger. The whole group
  * gets the strongest of its writes. */
-static void promise(const struct ary_store *store, struct ary_append *append,
-		    struct ary_write *write)
+static void raise_durability(const struct ary_store *store, struct ary_append *append,
+			     struct ary_write *write)
 {
 	if (write->durability < store->options.durability)
 		write->durability = store->options.durability;
@@ -304,15 +304,15 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 				.offset = append->offset + before,
 				/* cppcheck-suppress duplicateExpression ; `lines` has grown */
 				.size = (uint32_t)(committer->lines.size - before),
-				.slot = ary_segment_slot(append->log->segment),
+				.slot = ary_segment_slot(append->active->segment),
 			},
-		.expiry = ary_clock_end(store, record.about.expires_ms, append->time_ms),
+		.expiry = ary_clock_expiry(store, record.attributes.expires_ms, append->time_ms),
 		.replaced = write->replaced,
 	};
 	ary_group_add(committer->group, &pending);
 	write->time_ms = append->time_ms;
-	if (places_matter(store, write))
-		ary_places_note(store, write);
+	if (sharding_applies(store, write))
+		ary_placements_note_write(store, write);
 	return ARY_OK;
 }
 
@@ -321,10 +321,10 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 static enum ary_status check_key(struct ary_store *store, const struct ary_append *append,
 				 struct ary_write *write, struct ary_error *err)
 {
-	struct ary_present present = ary_decide_present(store, write, append->time_ms);
-	write->replaced = present.exists;
-	write->seq = present.seq;
-	enum ary_status status = ary_decide_check(write, present);
+	struct ary_key_state state = ary_precondition_key_state(store, write, append->time_ms);
+	write->replaced = state.exists;
+	write->seq = state.seq;
+	enum ary_status status = ary_precondition_check(write, state);
 	return status == ARY_CONFLICT ? ary_fail(err, status, "%s", ary_status_text(status))
 				      : status;
 }
@@ -346,8 +346,9 @@ static uint64_t space_of(const struct ary_append *append, const struct ary_write
 static uint64_t jump_base(const struct ary_write *write)
 {
 	static const uint64_t RESTORED_MAX = ARY_SEQ_MAX / 4;
-	bool is_move = write->step != NULL && write->step->place.state != ARY_PLACE_UNKNOWN;
-	if (write->source_seq <= (is_move ? ARY_SOURCE_SEQ_MAX : RESTORED_MAX))
+	bool is_migration = write->step != NULL &&
+			    write->step->placement.state != ARY_PLACEMENT_UNKNOWN;
+	if (write->source_seq <= (is_migration ? ARY_SOURCE_SEQ_MAX : RESTORED_MAX))
 		return write->source_seq;
 	return RESTORED_MAX / 2;
 }
@@ -355,37 +356,37 @@ static uint64_t jump_base(const struct ary_write *write)
 /* Makes sure that a WRITE which is restored from another store gets a seq that the other one has
  * not used. In a log that several machines share, seqs have no gaps, so that is only so if it has
  * come as far already. */
-static enum ary_status pass_source(struct ary_store *store, struct ary_append *append,
-				   const struct ary_write *write, struct ary_error *err)
+static enum ary_status skip_source_seqs(struct ary_store *store, struct ary_append *append,
+					const struct ary_write *write, struct ary_error *err)
 {
 	uint64_t seq = store->committer.seq;
 	if (write->source_seq == 0)
 		return ARY_OK;
-	if (store->is_shared && write->source_seq > seq)
+	if (store->is_replicated && write->source_seq > seq)
 		return ary_fail(err, ARY_CONFLICT,
 				"the line has the number %" PRIu64
 				", and the cluster has come to %" PRIu64
 				", so this is the backup of another store",
 				write->source_seq, seq);
-	if (ary_append_jump_past(store, append, jump_base(write)) != ARY_OK)
+	if (ary_append_jump_beyond(store, append, jump_base(write)) != ARY_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a jump of the seq");
 	return ARY_OK;
 }
 
 /* Decides WRITE and, if it may happen, adds it to the group. */
-static enum ary_status take_write(struct ary_store *store, struct ary_append *append,
-				  struct ary_write *write)
+static enum ary_status try_write(struct ary_store *store, struct ary_append *append,
+				 struct ary_write *write)
 {
 	struct ary_error *err = &write->error;
 	enum ary_status status = ARY_OK;
 	write->replaced = false;
-	if (places_matter(store, write))
-		status = ary_places_allow(store, write, err);
+	if (sharding_applies(store, write))
+		status = ary_placements_check_write(store, write, err);
 	if (status != ARY_OK)
 		return status;
 	if (write->op != ARY_WRITE_PART)
 		status = check_key(store, append, write, err);
-	if (status == ARY_NOT_FOUND && ary_decide_is_restore_end(write))
+	if (status == ARY_NOT_FOUND && ary_commit_is_restore_marker(write))
 		status = ARY_OK;
 	if (status == ARY_NOT_FOUND) {
 		write->seq = store->committer.seq;
@@ -396,21 +397,21 @@ static enum ary_status take_write(struct ary_store *store, struct ary_append *ap
 	if (status == ARY_OK && write->op != ARY_WRITE_REMOVE)
 		status = ary_append_check_space(store, space_of(append, write), err);
 	if (status == ARY_OK)
-		status = pass_source(store, append, write, err);
+		status = skip_source_seqs(store, append, write, err);
 	if (status == ARY_OK && write->step != NULL)
-		status = ary_places_fill(store, write, err);
+		status = ary_placements_fill_step(store, write, err);
 	if (status == ARY_OK)
 		status = put_write(store, append, write, 0, err);
 	if (status == ARY_OK)
-		promise(store, append, write);
+		raise_durability(store, append, write);
 	return status;
 }
 
-void ary_decide_note_failure(_Atomic uint64_t *failed_place, uint64_t place)
+void ary_commit_note_failure(_Atomic uint64_t *failed_position, uint64_t position)
 {
-	uint64_t lowest = atomic_load(failed_place);
-	while ((lowest == 0 || place < lowest) &&
-	       !atomic_compare_exchange_weak(failed_place, &lowest, place))
+	uint64_t lowest = atomic_load(failed_position);
+	while ((lowest == 0 || position < lowest) &&
+	       !atomic_compare_exchange_weak(failed_position, &lowest, position))
 		continue;
 }
 
@@ -425,11 +426,11 @@ struct ary_write ary_write_of(const struct ary_change *change)
 		.op = ops[change->op],
 		.key = change->key,
 		.value = change->value,
-		.about = change->about,
+		.attributes = change->attributes,
 		.ttl_ms = change->ttl_s * 1000,
 		.source_seq = change->seq,
 	};
-	write.about.type = ary_bytes_trim(write.about.type);
+	write.attributes.type = ary_bytes_trim(write.attributes.type);
 	if (change->has_if_seq && change->if_seq == 0)
 		write.if_none_match.kind = ARY_MATCH_ANY;
 	else if (change->has_if_seq)
@@ -437,45 +438,46 @@ struct ary_write ary_write_of(const struct ary_change *change)
 	return write;
 }
 
-struct ary_write ary_decide_restore_end(uint64_t source_seq)
+struct ary_write ary_commit_restore_marker(uint64_t source_seq)
 {
 	return (struct ary_write){
 		.op = ARY_WRITE_REMOVE,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
 		.if_none_match = {.kind = ARY_MATCH_ANY},
 		.source_seq = source_seq,
 	};
 }
 
-bool ary_decide_is_restore_end(const struct ary_write *write)
+bool ary_commit_is_restore_marker(const struct ary_write *write)
 {
 	return write->op == ARY_WRITE_REMOVE && write->source_seq > 0 &&
 	       write->if_none_match.kind == ARY_MATCH_ANY &&
-	       ary_bytes_equal(write->key, ary_bytes_of(ARY_PLACES_KEY));
+	       ary_bytes_equal(write->key, ary_bytes_of(ARY_PLACEMENT_KEY));
 }
 
-bool ary_decide_is_skip(const struct ary_write *write, enum ary_status status)
+bool ary_precondition_has_failed(const struct ary_write *write, enum ary_status status)
 {
 	bool has_condition = write->if_match.kind != ARY_MATCH_NONE ||
 			     write->if_none_match.kind != ARY_MATCH_NONE;
 	return status == ARY_CONFLICT && has_condition;
 }
 
-/* As take_write, unless a write before WRITE has failed on which it depends. */
-static enum ary_status take_next(struct ary_store *store, struct ary_append *append,
-				 struct ary_write *write)
+/* As try_write, unless a write before WRITE has failed on which it depends. */
+static enum ary_status try_in_order(struct ary_store *store, struct ary_append *append,
+				    struct ary_write *write)
 {
-	if (write->failed_place == NULL)
-		return take_write(store, append, write);
-	uint64_t failed = atomic_load(write->failed_place);
-	if (failed > 0 && failed < write->place)
+	if (write->failed_position == NULL)
+		return try_write(store, append, write);
+	uint64_t failed = atomic_load(write->failed_position);
+	if (failed > 0 && failed < write->position)
 		return ary_fail(&write->error, ARY_CANCELLED, "a change before it has failed");
-	enum ary_status status = take_write(store, append, write);
-	if (status != ARY_OK && status != ARY_NOT_FOUND && !ary_decide_is_skip(write, status))
-		ary_decide_note_failure(write->failed_place, write->place);
-	else if (failed == write->place)
+	enum ary_status status = try_write(store, append, write);
+	if (status != ARY_OK && status != ARY_NOT_FOUND &&
+	    !ary_precondition_has_failed(write, status))
+		ary_commit_note_failure(write->failed_position, write->position);
+	else if (failed == write->position)
 		/* On a full disk, a group is decided twice. */
-		(void)atomic_compare_exchange_strong(write->failed_place, &failed, 0);
+		(void)atomic_compare_exchange_strong(write->failed_position, &failed, 0);
 	return status;
 }
 
@@ -509,8 +511,8 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 		prefetch(store, ahead);
 		ahead = ahead != NULL ? ahead->batch_next : NULL;
 		enum ary_status status = ARY_OK;
-		if (places_matter(store, write))
-			status = ary_places_allow(store, write, &first->error);
+		if (sharding_applies(store, write))
+			status = ary_placements_check_write(store, write, &first->error);
 		if (status == ARY_OK)
 			status = check_key(store, append, write, &first->error);
 		if (status == ARY_OK && write->upload != NULL)
@@ -528,19 +530,19 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 
 /* Takes back the records of a batch that cannot be stored as a whole. BEFORE, BYTES and COUNT say
  * how the group was without it. */
-static void undo(struct ary_store *store, struct ary_append *append,
-		 const struct ary_append *before, size_t bytes, size_t count)
+static void roll_back_batch(struct ary_store *store, struct ary_append *append,
+			    const struct ary_append *before, size_t bytes, size_t count)
 {
 	struct ary_committer *committer = &store->committer;
-	ary_group_cut(committer->group, count);
+	ary_group_truncate(committer->group, count);
 	committer->seq -= append->lines - before->lines;
 	committer->lines.size = bytes;
 	*append = *before;
 }
 
 /* Decides the batch FIRST and, if all of it may happen, adds it to the group. */
-static enum ary_status take_batch(struct ary_store *store, struct ary_append *append,
-				  struct ary_write *first)
+static enum ary_status try_batch(struct ary_store *store, struct ary_append *append,
+				 struct ary_write *first)
 {
 	struct ary_committer *committer = &store->committer;
 	const struct ary_append before = *append;
@@ -556,16 +558,17 @@ static enum ary_status take_batch(struct ary_store *store, struct ary_append *ap
 			continue;
 		status = put_write(store, append, write, last, &first->error);
 		if (status != ARY_OK) {
-			undo(store, append, &before, bytes, count);
+			roll_back_batch(store, append, &before, bytes, count);
 			return status;
 		}
 	}
-	promise(store, append, first);
+	raise_durability(store, append, first);
 	append->has_batch = append->has_batch || records > 1;
 	return ARY_OK;
 }
 
-void ary_decide_writes(struct ary_store *store, struct ary_append *append, struct ary_write *writes)
+void ary_commit_accept_writes(struct ary_store *store, struct ary_append *append,
+			      struct ary_write *writes)
 {
 	const struct ary_write *ahead = writes;
 	for (unsigned i = 0; ahead != NULL && i < PREFETCH_WRITES; i++, ahead = ahead->next)
@@ -574,7 +577,7 @@ void ary_decide_writes(struct ary_store *store, struct ary_append *append, struc
 		prefetch(store, ahead);
 		ahead = ahead != NULL ? ahead->next : NULL;
 		write->batch_failed = NULL;
-		write->status = write->is_batch ? take_batch(store, append, write)
-						: take_next(store, append, write);
+		write->status = write->is_batch ? try_batch(store, append, write)
+						: try_in_order(store, append, write);
 	}
 }

@@ -17,13 +17,13 @@ void ary_watermark_file_start(struct ary_store *store, const struct ary_watermar
 	set_due(store);
 }
 
-void ary_watermark_file_note(struct ary_store *store, uint64_t log, uint64_t bytes, uint64_t seq)
+void ary_watermark_file_note(struct ary_store *store, uint64_t number, uint64_t bytes, uint64_t seq)
 {
 	/* An empty log needs no watermark, and the one before it does. */
 	if (bytes == 0)
 		return;
 	store->committer.watermark.known =
-		(struct ary_watermark){.seq = seq, .log = log, .durable_bytes = bytes};
+		(struct ary_watermark){.seq = seq, .log = number, .durable_bytes = bytes};
 }
 
 /* On one machine the file never states less than before, because what it stated stays true:
@@ -45,13 +45,13 @@ static enum ary_status open_file(struct ary_store *store, struct ary_error *err)
 
 	if (watermark->file != NULL)
 		return ARY_OK;
-	enum ary_status status = ary_file_open(store->root, ARY_NAME_WATERMARK, ARY_OPEN_WRITE,
+	enum ary_status status = ary_file_open(store->root, ARY_FILENAME_WATERMARK, ARY_OPEN_WRITE,
 					       &watermark->file, err);
 	if (status != ARY_NOT_FOUND)
 		return status;
 	watermark->created = true;
-	return ary_file_open(store->root, ARY_NAME_WATERMARK, ARY_OPEN_CREATE_NEW, &watermark->file,
-			     err);
+	return ary_file_open(store->root, ARY_FILENAME_WATERMARK, ARY_OPEN_CREATE_NEW,
+			     &watermark->file, err);
 }
 
 static enum ary_status write_known(struct ary_store *store, struct ary_error *err)
@@ -71,19 +71,19 @@ static enum ary_status write_known(struct ary_store *store, struct ary_error *er
 	return ary_file_write_at(watermark->file, 0, bytes, sizeof(bytes), &written, err);
 }
 
-enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t log, uint64_t bytes,
+enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t number, uint64_t bytes,
 					 struct ary_error *err)
 {
 	struct ary_watermark_file *watermark = &store->committer.watermark;
 
 	watermark->known = (struct ary_watermark){.seq = store->committer.seq_stored,
-						  .log = log,
+						  .log = number,
 						  .durable_bytes = bytes};
 	enum ary_status status = write_known(store, err);
 	if (status == ARY_OK)
 		status = ary_file_sync(watermark->file, err);
 	if (status == ARY_OK && watermark->created)
-		status = ary_store_sync_names(store, store->root, err);
+		status = ary_store_sync_dir(store, store->root, err);
 	watermark->created = false;
 	watermark->dirty = false;
 	return status;
@@ -92,7 +92,7 @@ enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t log, 
 /* Logs the first failure. The store goes on, also after a failed sync, because no reply depends on
  * this file. On disk is an older statement, which is still true, or none, or a torn one, which
  * counts as none. */
-static void tell_failure(struct ary_watermark_file *watermark, const struct ary_error *err)
+static void report_failure(struct ary_watermark_file *watermark, const struct ary_error *err)
 {
 	if (!watermark->failed)
 		ary_diag_failure(ARY_DIAG_WARN, "watermark_not_written", err);
@@ -107,11 +107,11 @@ void ary_watermark_file_write_if_due(struct ary_store *store)
 	    ary_monotonic_ns(store->options.env) < store->committer.watermark.due_ns)
 		return;
 	if (write_known(store, &err) != ARY_OK)
-		tell_failure(&store->committer.watermark, &err);
+		report_failure(&store->committer.watermark, &err);
 	set_due(store);
 }
 
-void ary_watermark_file_settle(struct ary_store *store)
+void ary_watermark_file_flush(struct ary_store *store)
 {
 	struct ary_watermark_file *watermark = &store->committer.watermark;
 	enum ary_status status = ARY_OK;
@@ -128,8 +128,8 @@ void ary_watermark_file_settle(struct ary_store *store)
 	}
 	if (status == ARY_OK && watermark->created) {
 		watermark->created = false;
-		status = ary_store_sync_names(store, store->root, &err);
+		status = ary_store_sync_dir(store, store->root, &err);
 	}
 	if (status != ARY_OK)
-		tell_failure(watermark, &err);
+		report_failure(watermark, &err);
 }

@@ -29,13 +29,14 @@
 /* Notes that the file states MARK. */
 void ary_watermark_file_start(struct ary_store *store, const struct ary_watermark *mark);
 
-/* Notes that the first BYTES of LOG are now durable; the last record in them has SEQ. If several
+/* Notes that the first BYTES of NUMBER are now durable; the last record in them has SEQ. If several
  * machines share the store, SEQ is that of the last record that is committed. Cheap. */
-void ary_watermark_file_note(struct ary_store *store, uint64_t log, uint64_t bytes, uint64_t seq);
+void ary_watermark_file_note(struct ary_store *store, uint64_t number, uint64_t bytes,
+			     uint64_t seq);
 
-/* Makes the file state no more than the first BYTES of LOG, which are durable, also after a power
- * failure. Records after them are about to be cut off, although they were durable. */
-ARY_MUST_CHECK enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t log,
+/* Makes the file state no more than the first BYTES of NUMBER, which are durable, also after a
+ * power failure. Records after them are about to be cut off, although they were durable. */
+ARY_MUST_CHECK enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t number,
 							uint64_t bytes, struct ary_error *err);
 
 /* Whether there is something to write, at `due_ns` or later. */
@@ -47,6 +48,6 @@ void ary_watermark_file_write_if_due(struct ary_store *store);
 /* Writes the file if that is pending, and makes it durable. This is done at a close, and before a
  * merged log replaces others, because the merge depends on what the file states. Failures are
  * logged and otherwise ignored. */
-void ary_watermark_file_settle(struct ary_store *store);
+void ary_watermark_file_flush(struct ary_store *store);
 
 #endif

@@ -23,36 +23,37 @@ static const uint64_t FULL_STALE_BYTES_MIN = 1 << 20;
 static const uint64_t RETRY_NS = UINT64_C(30000000000);
 /* If no log was worth a compaction, the next check waits until the stale bytes have grown by this
  * part. */
-enum { QUIET_PART = 8 };
+enum { QUIET_DIVISOR = 8 };
 /* The machine's clock may be set, so the folder `history` is looked at after this time at the
  * latest. */
-static const uint64_t HISTORY_LOOK_MS = 3600000;
+static const uint64_t ARCHIVE_CHECK_MS = 3600000;
 /* This many requests may wait for a compaction at the same time. */
 enum { WAITING_MAX = 64 };
 
 /* A full disk needs the space more than followers need the removals: these can begin anew. */
-uint64_t ary_compact_kept_ms(struct ary_store *store, enum ary_compaction_effort effort)
+uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort)
 {
-	uint64_t kept_for_ms = store->options.tombstone_ms;
-	if (kept_for_ms == 0 || effort == ARY_EFFORT_FULL || atomic_load(&store->disk_full))
+	uint64_t retention_ms = store->options.tombstone_ms;
+	if (retention_ms == 0 || effort == ARY_EFFORT_FULL || atomic_load(&store->disk_full))
 		return UINT64_MAX;
 	uint64_t now_ms = ary_wall_ms(store->options.env);
-	return now_ms - ary_min_u64(now_ms, kept_for_ms);
+	return now_ms - ary_min_u64(now_ms, retention_ms);
 }
 
-static void sum_logs(struct ary_store *store, struct ary_logs_sum *out)
+static void sum_segments(struct ary_store *store, struct ary_segment_table_sum *out)
 {
-	ary_logs_sum(&store->logs, ary_compact_kept_ms(store, ARY_EFFORT_AUTOMATIC), out);
+	ary_segment_table_sum(&store->segments,
+			      ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC), out);
 }
 
 /* Whether there are enough stale bytes for a compaction. */
 static bool is_due(struct ary_store *store, uint64_t *stale_bytes_out)
 {
 	uint64_t threshold = store->options.compact_stale_bytes;
-	struct ary_logs_sum sum;
+	struct ary_segment_table_sum sum;
 	if (threshold == 0)
 		return false;
-	sum_logs(store, &sum);
+	sum_segments(store, &sum);
 	*stale_bytes_out = sum.stale_bytes;
 	if (sum.stale_bytes >= threshold)
 		return true;
@@ -64,22 +65,23 @@ static bool is_due(struct ary_store *store, uint64_t *stale_bytes_out)
 /* Returns the effort of a compaction on request. */
 static enum ary_compaction_effort effort_of(bool full)
 {
-	return full ? ARY_EFFORT_FULL : ARY_EFFORT_ASKED;
+	return full ? ARY_EFFORT_FULL : ARY_EFFORT_REQUESTED;
 }
 
 /* Begins a run: from now on the report says RUNNING, and the thread has work. */
-static void begin_report_locked(struct ary_store *store, enum ary_compaction_effort effort,
-				const struct ary_logs_sum *sum)
+static void begin_run_locked(struct ary_store *store, enum ary_compaction_effort effort,
+			     const struct ary_segment_table_sum *sum)
 	ARY_REQUIRES(&store->compactor->lock)
 {
 	struct ary_compactor *compactor = store->compactor;
 	const struct ary_compaction_report *last = &compactor->report;
-	if (compactor->past == NULL && last->run > 0)
-		compactor->past = ary_try_alloc_zeroed(ARY_COMPACTIONS_PAST_MAX * sizeof(*last));
-	if (compactor->past != NULL)
-		compactor->past[last->run % ARY_COMPACTIONS_PAST_MAX] = *last;
+	if (compactor->old_reports == NULL && last->run > 0)
+		compactor->old_reports =
+			ary_try_alloc_zeroed(ARY_COMPACTION_REPORTS_MAX * sizeof(*last));
+	if (compactor->old_reports != NULL)
+		compactor->old_reports[last->run % ARY_COMPACTION_REPORTS_MAX] = *last;
 	compactor->effort = effort;
-	compactor->wanted = ARY_EFFORT_NONE;
+	compactor->next_effort = ARY_EFFORT_NONE;
 	compactor->cancelled = false;
 	if (!compactor->stopping)
 		ary_pacer_start(&compactor->pacer);
@@ -93,7 +95,7 @@ static void begin_report_locked(struct ary_store *store, enum ary_compaction_eff
 		.runs = last->runs,
 		.full = effort == ARY_EFFORT_FULL,
 		.status = last->status,
-		.logs_before = sum->logs,
+		.logs_before = sum->segments,
 		.bytes_before = sum->bytes,
 	};
 	compactor->started_seq = atomic_load(&store->counters.seq);
@@ -103,28 +105,29 @@ static void begin_report_locked(struct ary_store *store, enum ary_compaction_eff
 
 /* Begins a run. If one is running, it may be enough; otherwise another one follows it. Returns the
  * number of the run that satisfies EFFORT. */
-static uint64_t want_locked(struct ary_store *store, enum ary_compaction_effort effort,
-			    const struct ary_logs_sum *sum) ARY_REQUIRES(&store->compactor->lock)
+static uint64_t request_run_locked(struct ary_store *store, enum ary_compaction_effort effort,
+				   const struct ary_segment_table_sum *sum)
+	ARY_REQUIRES(&store->compactor->lock)
 {
 	struct ary_compactor *compactor = store->compactor;
 	uint64_t seq = atomic_load(&store->counters.seq);
 	if (compactor->report.state != ARY_COMPACTION_RUNNING)
-		begin_report_locked(store, effort, sum);
+		begin_run_locked(store, effort, sum);
 	/* The running one may have copied a value that was deleted since. */
 	bool is_outdated = effort == ARY_EFFORT_FULL && compactor->started_seq < seq;
 	if (!compactor->cancelled && compactor->effort >= effort && !is_outdated)
 		return compactor->report.run;
-	if (compactor->wanted < effort)
-		compactor->wanted = effort;
+	if (compactor->next_effort < effort)
+		compactor->next_effort = effort;
 	return compactor->report.run + 1;
 }
 
-static uint64_t want(struct ary_store *store, enum ary_compaction_effort effort)
+static uint64_t request_run(struct ary_store *store, enum ary_compaction_effort effort)
 {
-	struct ary_logs_sum sum;
-	sum_logs(store, &sum);
+	struct ary_segment_table_sum sum;
+	sum_segments(store, &sum);
 	ary_mutex_lock(&store->compactor->lock);
-	uint64_t number = want_locked(store, effort, &sum);
+	uint64_t number = request_run_locked(store, effort, &sum);
 	ary_mutex_unlock(&store->compactor->lock);
 	return number;
 }
@@ -134,7 +137,7 @@ static uint64_t want(struct ary_store *store, enum ary_compaction_effort effort)
 static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
 {
 	uint64_t quiet_bytes = store->committer.quiet_stale_bytes;
-	uint64_t more = quiet_bytes / QUIET_PART;
+	uint64_t more = quiet_bytes / QUIET_DIVISOR;
 	if (atomic_load(&store->disk_full) && more > FULL_STALE_BYTES_MIN)
 		more = FULL_STALE_BYTES_MIN;
 	return quiet_bytes > 0 && stale_bytes <= quiet_bytes + more;
@@ -143,17 +146,17 @@ static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
 /* Lets the compaction thread make a table for each block of the active log that is complete. */
 static void note_blocks(struct ary_store *store)
 {
-	const struct ary_log *active = store->committer.active;
+	const struct ary_segment_entry *active = store->committer.active;
 	if (active == NULL)
 		return;
-	uint64_t block = ary_segment_log(active->segment) << 32 |
-			 atomic_load(&active->bytes) / store->options.past_block_bytes;
-	if (block != store->compactor->active_block && ary_past_make_pays(store))
-		ary_compact_wake(store);
+	uint64_t block = ary_segment_number(active->segment) << 32 |
+			 atomic_load(&active->bytes) / store->options.key_index_block_bytes;
+	if (block != store->compactor->active_block && ary_key_index_builder_is_needed(store))
+		ary_compactor_wake(store);
 	store->compactor->active_block = block;
 }
 
-void ary_compact_consider(struct ary_store *store)
+void ary_compactor_consider(struct ary_store *store)
 {
 	struct ary_compactor *compactor = store->compactor;
 	uint64_t stale_bytes;
@@ -169,8 +172,8 @@ void ary_compact_consider(struct ary_store *store)
 	ary_mutex_unlock(&compactor->lock);
 	if (!may_start)
 		return;
-	if (ary_round_pays(store))
-		(void)want(store, ARY_EFFORT_AUTOMATIC);
+	if (ary_compaction_run_is_worthwhile(store))
+		(void)request_run(store, ARY_EFFORT_AUTOMATIC);
 	else
 		store->committer.quiet_stale_bytes = stale_bytes;
 }
@@ -194,27 +197,27 @@ static void answer_shutdown(struct ary_compaction_request *requests)
 void ary_store_compact(struct ary_store *store, struct ary_compaction_request *request)
 {
 	struct ary_compactor *compactor = store->compactor;
-	struct ary_logs_sum sum;
-	sum_logs(store, &sum);
+	struct ary_segment_table_sum sum;
+	sum_segments(store, &sum);
 	ary_mutex_lock(&store->compactor->lock);
 	bool stopping = compactor->stopping;
-	bool crowded = compactor->waiting_count >= WAITING_MAX;
-	if (!stopping && !crowded) {
+	bool has_too_many = compactor->waiting_count >= WAITING_MAX;
+	if (!stopping && !has_too_many) {
 		request->next = compactor->waiting;
 		compactor->waiting = request;
 		compactor->waiting_count++;
-		request->run = want_locked(store, effort_of(request->full), &sum);
+		request->run = request_run_locked(store, effort_of(request->full), &sum);
 	}
 	ary_mutex_unlock(&store->compactor->lock);
 	if (stopping)
 		answer(request, ARY_SHUTDOWN, "the store is closing");
-	else if (crowded)
+	else if (has_too_many)
 		answer(request, ARY_BUSY, "too many wait for a compaction");
 }
 
 uint64_t ary_store_compact_start(struct ary_store *store, bool full)
 {
-	return want(store, effort_of(full));
+	return request_run(store, effort_of(full));
 }
 
 /* Moves all requests of LIST to the front of *TO. */
@@ -234,7 +237,7 @@ void ary_store_compact_refuse(struct ary_store *store)
 	struct ary_compaction_request *requests = NULL;
 	ary_mutex_lock(&compactor->lock);
 	move(&compactor->waiting, &requests);
-	move(&compactor->leaving, &requests);
+	move(&compactor->cancelled_waiting, &requests);
 	compactor->waiting_count = 0;
 	ary_mutex_unlock(&compactor->lock);
 	answer_shutdown(requests);
@@ -248,9 +251,9 @@ bool ary_store_compact_cancel(struct ary_store *store)
 	bool running = compactor->report.state == ARY_COMPACTION_RUNNING;
 	if (running) {
 		compactor->cancelled = true;
-		compactor->wanted = ARY_EFFORT_NONE;
+		compactor->next_effort = ARY_EFFORT_NONE;
 		ary_pacer_stop(&compactor->pacer);
-		move(&compactor->waiting, &compactor->leaving);
+		move(&compactor->waiting, &compactor->cancelled_waiting);
 	}
 	ary_mutex_unlock(&compactor->lock);
 	return running;
@@ -284,22 +287,22 @@ bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 	const struct ary_compactor *compactor = store->compactor;
 	ary_mutex_lock(&store->compactor->lock);
 	uint64_t last = compactor->report.run;
-	bool is_past = compactor->past != NULL && run > 0 && run < last &&
-		       compactor->past[run % ARY_COMPACTIONS_PAST_MAX].run == run;
-	bool is_to_come = run == last + 1 && compactor->wanted != ARY_EFFORT_NONE;
-	if (is_past)
-		*out = compactor->past[run % ARY_COMPACTIONS_PAST_MAX];
-	else if (is_to_come)
+	bool is_old = compactor->old_reports != NULL && run > 0 && run < last &&
+		      compactor->old_reports[run % ARY_COMPACTION_REPORTS_MAX].run == run;
+	bool is_next = run == last + 1 && compactor->next_effort != ARY_EFFORT_NONE;
+	if (is_old)
+		*out = compactor->old_reports[run % ARY_COMPACTION_REPORTS_MAX];
+	else if (is_next)
 		*out = (struct ary_compaction_report){
 			.state = ARY_COMPACTION_RUNNING,
 			.run = run,
 			.runs = compactor->report.runs,
-			.full = compactor->wanted == ARY_EFFORT_FULL,
+			.full = compactor->next_effort == ARY_EFFORT_FULL,
 		};
 	else if (run == last)
 		copy_report_locked(store, out);
 	ary_mutex_unlock(&store->compactor->lock);
-	return is_past || is_to_come || run == last;
+	return is_old || is_next || run == last;
 }
 
 static void count_result(struct ary_store *store, enum ary_status status)
@@ -314,7 +317,7 @@ static void count_result(struct ary_store *store, enum ary_status status)
 		atomic_fetch_add(&counters->compactions_failed, 1);
 }
 
-static void say_how_it_went(const struct ary_compaction_report *report)
+static void log_result(const struct ary_compaction_report *report)
 {
 	if (report->status == ARY_OK)
 		ary_diag(ARY_DIAG_INFO, "compacted",
@@ -326,7 +329,7 @@ static void say_how_it_went(const struct ary_compaction_report *report)
 		ary_diag_failure(ARY_DIAG_ERROR, "compaction_failed", &report->error);
 }
 
-static void finish_report_locked(struct ary_store *store, const struct ary_logs_sum *sum,
+static void finish_report_locked(struct ary_store *store, const struct ary_segment_table_sum *sum,
 				 const struct ary_error *err) ARY_REQUIRES(&store->compactor->lock)
 {
 	struct ary_compactor *compactor = store->compactor;
@@ -336,7 +339,7 @@ static void finish_report_locked(struct ary_store *store, const struct ary_logs_
 	report->runs++;
 	report->status = err->status;
 	report->error = *err;
-	report->logs_after = sum->logs;
+	report->logs_after = sum->segments;
 	report->bytes_after = sum->bytes;
 	report->scanned_bytes = atomic_load(&compactor->scanned_bytes);
 	report->written_bytes = atomic_load(&compactor->written_bytes);
@@ -364,7 +367,7 @@ static struct ary_compaction_request *take_answered_locked(struct ary_store *sto
 		request->next = answered;
 		answered = request;
 	}
-	move(&compactor->leaving, &answered);
+	move(&compactor->cancelled_waiting, &answered);
 	for (const struct ary_compaction_request *request = answered; request != NULL;
 	     request = request->next)
 		compactor->waiting_count--;
@@ -372,8 +375,8 @@ static struct ary_compaction_request *take_answered_locked(struct ary_store *sto
 }
 
 /* Gives REPORT to the requests in the list ANSWERED. */
-static void tell_answered(struct ary_compaction_request *answered,
-			  const struct ary_compaction_report *report)
+static void answer_all(struct ary_compaction_request *answered,
+		       const struct ary_compaction_report *report)
 {
 	while (answered != NULL) {
 		struct ary_compaction_request *request = answered;
@@ -388,33 +391,33 @@ static void tell_answered(struct ary_compaction_request *answered,
 }
 
 /* Ends the run, answers its requests, and begins the next run if one is wanted. */
-static void end_report(struct ary_store *store, const struct ary_error *err)
+static void finish_run(struct ary_store *store, const struct ary_error *err)
 {
 	struct ary_compactor *compactor = store->compactor;
-	struct ary_logs_sum sum;
-	sum_logs(store, &sum);
+	struct ary_segment_table_sum sum;
+	sum_segments(store, &sum);
 	ary_mutex_lock(&store->compactor->lock);
 	finish_report_locked(store, &sum, err);
 	struct ary_compaction_report copy = compactor->report;
 	struct ary_compaction_request *answered = take_answered_locked(store);
 	bool stopping = compactor->stopping;
-	if (compactor->wanted != ARY_EFFORT_NONE && !stopping)
-		begin_report_locked(store, compactor->wanted, &sum);
+	if (compactor->next_effort != ARY_EFFORT_NONE && !stopping)
+		begin_run_locked(store, compactor->next_effort, &sum);
 	ary_mutex_unlock(&store->compactor->lock);
 	count_result(store, copy.status);
-	say_how_it_went(&copy);
+	log_result(&copy);
 	if (copy.status == ARY_CANCELLED && stopping)
 		copy.status = ary_fail(&copy.error, ARY_SHUTDOWN, "the store is closing");
-	tell_answered(answered, &copy);
+	answer_all(answered, &copy);
 }
 
 /* A long-running process removes files of the folder `history` in time, also if nobody writes. */
-static uint64_t history_wait_ms(struct ary_store *store)
+static uint64_t archive_wait_ms(struct ary_store *store)
 {
-	if (!store->options.prove_logs || atomic_load(&store->read_only))
+	if (!store->options.scrub || atomic_load(&store->read_only))
 		return UINT64_MAX;
-	uint64_t wait_ms = ary_history_wait_ms(store);
-	return wait_ms == UINT64_MAX ? wait_ms : ary_min_u64(wait_ms + 1, HISTORY_LOOK_MS);
+	uint64_t wait_ms = ary_archive_next_expiry_ms(store);
+	return wait_ms == UINT64_MAX ? wait_ms : ary_min_u64(wait_ms + 1, ARCHIVE_CHECK_MS);
 }
 
 /* Waits until a run begins, a log is sealed, or a file of the folder `history` is too old. False:
@@ -422,26 +425,27 @@ static uint64_t history_wait_ms(struct ary_store *store)
 static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 {
 	struct ary_compactor *compactor = store->compactor;
-	uint64_t wait_ms = history_wait_ms(store);
-	bool is_late = false;
+	uint64_t wait_ms = archive_wait_ms(store);
+	bool has_timed_out = false;
 	ary_mutex_lock(&compactor->lock);
 	while (compactor->report.state != ARY_COMPACTION_RUNNING && !compactor->stopping &&
-	       !atomic_load(&store->snapshot_due) && !is_late) {
+	       !atomic_load(&store->snapshot_due) && !has_timed_out) {
 		if (wait_ms == UINT64_MAX)
 			ary_cond_wait(&compactor->work, &compactor->lock);
 		else
-			is_late = !ary_cond_wait_ms(&compactor->work, &compactor->lock, wait_ms);
+			has_timed_out =
+				!ary_cond_wait_ms(&compactor->work, &compactor->lock, wait_ms);
 	}
-	bool goes_on = !compactor->stopping;
+	bool should_continue = !compactor->stopping;
 	*is_run_out = compactor->report.state == ARY_COMPACTION_RUNNING;
 	/* A run begins with a pacer that is not stopped, and SNAPSHOT needs one, too. */
-	if (goes_on && !*is_run_out)
+	if (should_continue && !*is_run_out)
 		ary_pacer_start(&compactor->pacer);
 	ary_mutex_unlock(&compactor->lock);
-	return goes_on;
+	return should_continue;
 }
 
-void ary_compact_wake(struct ary_store *store)
+void ary_compactor_wake(struct ary_store *store)
 {
 	ary_mutex_lock(&store->compactor->lock);
 	atomic_store(&store->snapshot_due, true);
@@ -454,25 +458,25 @@ void ary_compact_wake(struct ary_store *store)
  * checked. */
 static void consider_again(struct ary_store *store, struct ary_job *job)
 {
-	struct ary_logs_sum sum;
+	struct ary_segment_table_sum sum;
 	const bool *selected = job->context;
 	store->committer.quiet_stale_bytes = 0;
 	if (!*selected) {
-		sum_logs(store, &sum);
+		sum_segments(store, &sum);
 		store->committer.quiet_stale_bytes = sum.stale_bytes;
 	}
-	ary_compact_consider(store);
+	ary_compactor_consider(store);
 }
 
 /* Before a run: a full one gets rid of all that is not present. Others need the space of files that
  * are too old, and on a full disk that of all. */
-static enum ary_status free_history(struct ary_store *store, struct ary_error *err)
+static enum ary_status trim_archive(struct ary_store *store, struct ary_error *err)
 {
 	if (atomic_load(&store->read_only))
 		return ARY_OK;
 	if (store->compactor->effort == ARY_EFFORT_FULL)
-		return ary_history_clear(store, err);
-	ary_history_trim(store);
+		return ary_archive_clear(store, err);
+	ary_archive_trim(store);
 	return ARY_OK;
 }
 
@@ -480,28 +484,28 @@ static void run_compaction(struct ary_store *store)
 {
 	struct ary_error err = {.status = ARY_OK};
 	bool selected = false;
-	err.status = free_history(store, &err);
+	err.status = trim_archive(store, &err);
 	if (err.status == ARY_OK)
-		err.status = ary_round_run(store, store->compactor->effort, &selected, &err);
+		err.status = ary_compaction_run(store, store->compactor->effort, &selected, &err);
 	if (!atomic_load(&store->read_only))
-		ary_history_trim(store);
+		ary_archive_trim(store);
 	/* SNAPSHOT has the names of keys that were removed since. */
 	if (err.status == ARY_OK && store->compactor->effort == ARY_EFFORT_FULL)
-		err.status = ary_snapshot_drop(store, &err);
-	end_report(store, &err);
+		err.status = ary_snapshot_remove(store, &err);
+	finish_run(store, &err);
 	struct ary_job job = {.run = consider_again, .context = &selected};
 	ary_commit_run_job(store, &job);
 }
 
 /* Makes tables for readers of the past, until there is something else to do. */
-static void make_tables(struct ary_store *store)
+static void build_key_indexes(struct ary_store *store)
 {
 	struct ary_compactor *compactor = store->compactor;
-	bool goes_on = true;
-	while (goes_on && ary_past_make_table(store, &compactor->pacer)) {
+	bool should_continue = true;
+	while (should_continue && ary_key_index_builder_step(store, &compactor->pacer)) {
 		ary_mutex_lock(&compactor->lock);
-		goes_on = compactor->report.state != ARY_COMPACTION_RUNNING &&
-			  !compactor->stopping && !atomic_load(&store->snapshot_due);
+		should_continue = compactor->report.state != ARY_COMPACTION_RUNNING &&
+				  !compactor->stopping && !atomic_load(&store->snapshot_due);
 		ary_mutex_unlock(&compactor->lock);
 	}
 }
@@ -511,17 +515,17 @@ static void run(void *context)
 	struct ary_store *store = context;
 	struct ary_compactor *compactor = store->compactor;
 	bool is_run;
-	make_tables(store);
+	build_key_indexes(store);
 	while (wait_for_work(store, &is_run)) {
 		if (is_run)
 			run_compaction(store);
 		atomic_store(&store->snapshot_due, false);
 		/* Also after a run, because the disk may have become full at its end. */
-		if (history_wait_ms(store) != UINT64_MAX)
-			ary_history_trim(store);
+		if (archive_wait_ms(store) != UINT64_MAX)
+			ary_archive_trim(store);
 		if (!atomic_load(&store->disk_full))
-			ary_snapshot_consider(store, &compactor->pacer, &compactor->stopping);
-		make_tables(store);
+			ary_snapshot_write_if_due(store, &compactor->pacer, &compactor->stopping);
+		build_key_indexes(store);
 	}
 	ary_store_compact_refuse(store);
 }
@@ -539,20 +543,20 @@ struct ary_compactor *ary_compactor_create(void)
 
 void ary_compactor_destroy(struct ary_compactor *compactor)
 {
-	free(compactor->past);
+	free(compactor->old_reports);
 	ary_mutex_release(&compactor->lock);
 	ary_cond_release(&compactor->work);
 	ary_pacer_release(&compactor->pacer);
 	free(compactor);
 }
 
-enum ary_status ary_compact_start(struct ary_store *store, struct ary_error *err)
+enum ary_status ary_compactor_start(struct ary_store *store, struct ary_error *err)
 {
 	store->compactor->stopping = false;
 	return ary_thread_start(&store->compactor->thread, "compaction", run, store, err);
 }
 
-void ary_compact_stop(struct ary_store *store)
+void ary_compactor_stop(struct ary_store *store)
 {
 	struct ary_compactor *compactor = store->compactor;
 	ary_mutex_lock(&compactor->lock);

@@ -21,18 +21,19 @@ struct ary_compactor {
 	struct ary_mutex lock; /* guards all that follows, except the atomic counters */
 	struct ary_cond work;  /* signalled when a run begins, and to end the thread */
 	struct ary_compaction_request *waiting; /* for the current run, or for the next one */
-	struct ary_compaction_request *leaving; /* were waiting when the current run was
+	struct ary_compaction_request *cancelled_waiting; /* were waiting when the current run was
 						 * cancelled */
-	size_t waiting_count;			/* of both lists */
+	size_t waiting_count;				  /* of both lists */
 	enum ary_compaction_effort effort;	/* of the current run, if the report is RUNNING */
-	enum ary_compaction_effort wanted;	/* of the run that follows it, or NONE */
+	enum ary_compaction_effort next_effort; /* of the run that follows it, or NONE */
 	bool cancelled;				/* the current run was cancelled by a request */
 	_Atomic bool stopping; /* the writer of SNAPSHOT reads it without the lock */
 	struct ary_compaction_report report;
-	struct ary_compaction_report *past; /* a ring, by run number; NULL: none, or no memory */
-	uint64_t started_seq;		    /* of the last record when the current run began */
-	uint64_t started_ns;		    /* when the current run began */
-	uint64_t retry_ns;		    /* after a failure, no compaction starts by itself
+	/* a ring, by run number; NULL: none, or no memory */
+	struct ary_compaction_report *old_reports;
+	uint64_t started_seq; /* of the last record when the current run began */
+	uint64_t started_ns;  /* when the current run began */
+	uint64_t retry_ns;    /* after a failure, no compaction starts by itself
 						 * before this */
 	_Atomic uint64_t scanned_bytes;
 	_Atomic uint64_t written_bytes;

@@ -29,27 +29,27 @@ struct work {
 	struct ary_store *store;
 	const struct ary_merge *merge;
 	struct ary_segment *output;
-	struct ary_buf buffer;		 /* lines that are not yet in the output */
-	uint64_t lines;			 /* in the output and the buffer */
-	uint64_t tombstone_bytes;	 /* of them */
-	uint64_t removed_ms;		 /* the latest time of these tombstones */
-	uint64_t forgotten;		 /* the seq of the last removal that was dropped although a
+	struct ary_buf buffer;	  /* lines that are not yet in the output */
+	uint64_t lines;		  /* in the output and the buffer */
+	uint64_t tombstone_bytes; /* of them */
+	uint64_t removed_ms;	  /* the latest time of these tombstones */
+	uint64_t purged_seq;	  /* the seq of the last removal that was dropped although a
 					* follower may need it; 0: there is none */
-	uint64_t overhead_bytes;	 /* of the first line and the Seal */
-	uint64_t seal_seq;		 /* of the last line read; at the end, the last Seal */
-	uint64_t needed_seq;		 /* lines may have been dropped because of those up to it */
-	uint64_t needed_ms;		 /* the time of that line */
-	struct ary_history_keep history; /* the lines that are dropped */
-	uint64_t digits;		 /* of the first line */
-	bool write_failed;		 /* of the output */
-	struct ary_log *unreadable;	 /* the log that made the merge fail */
-	enum ary_status status;		 /* of the job */
+	uint64_t overhead_bytes;  /* of the first line and the Seal */
+	uint64_t seal_seq;	  /* of the last line read; at the end, the last Seal */
+	uint64_t needed_seq;	  /* lines may have been dropped because of those up to it */
+	uint64_t needed_ms;	  /* the time of that line */
+	struct ary_archive_writer archive;    /* the lines that are dropped */
+	uint64_t digits;		      /* of the first line */
+	bool write_failed;		      /* of the output */
+	struct ary_segment_entry *unreadable; /* the log that made the merge fail */
+	enum ary_status status;		      /* of the job */
 	struct ary_error *err;
 };
 
 static uint64_t newest_number(const struct work *work)
 {
-	return ary_segment_log(work->merge->logs[work->merge->count - 1]->segment);
+	return ary_segment_number(work->merge->inputs[work->merge->count - 1]->segment);
 }
 
 /* After a failed write it is unknown what is in the output, but the store does not depend on it. */
@@ -67,7 +67,7 @@ static enum ary_status append(struct work *work, struct ary_bytes lines, struct 
 		return output_failure(status);
 	atomic_fetch_add_explicit(&work->store->compactor->written_bytes, bytes,
 				  memory_order_relaxed);
-	ary_pace(work->store, &work->store->compactor->pacer, bytes);
+	ary_pacer_throttle(work->store, &work->store->compactor->pacer, bytes);
 	return ARY_OK;
 }
 
@@ -105,40 +105,40 @@ static enum ary_status put_control_line(struct work *work, const struct ary_reco
  * makes them, so it holds until the next merge. */
 static uint32_t sum_others(struct work *work)
 {
-	struct ary_logs *logs = &work->store->logs;
+	struct ary_segment_table *table = &work->store->segments;
 	const struct ary_merge *merge = work->merge;
 	uint64_t last = newest_number(work);
 	uint32_t sum = 0;
-	ary_rwlock_read(&logs->lock);
-	for (size_t i = 0; i < logs->count; i++) {
-		const struct ary_log *log = logs->ordered[i];
-		uint64_t number = ary_segment_log(log->segment);
-		if (log->digits != 0 && (number < merge->logs[0]->base || number > last))
-			sum = ary_crc32c_more(sum, &log->digits, sizeof(log->digits));
+	ary_rwlock_read(&table->lock);
+	for (size_t i = 0; i < table->count; i++) {
+		const struct ary_segment_entry *entry = table->ordered[i];
+		uint64_t number = ary_segment_number(entry->segment);
+		if (entry->crc_digits != 0 && (number < merge->inputs[0]->base || number > last))
+			sum = ary_crc32c_more(sum, &entry->crc_digits, sizeof(entry->crc_digits));
 	}
-	ary_rwlock_unlock(&logs->lock);
+	ary_rwlock_unlock(&table->lock);
 	return sum;
 }
 
 /* The first line states the latest time of all, because the line that had it may be dropped. */
 static enum ary_status put_first_line(struct work *work, struct ary_error *err)
 {
-	bool is_shared = work->store->is_shared;
-	uint64_t first = work->merge->logs[0]->seq_first;
+	bool is_replicated = work->store->is_replicated;
+	uint64_t first = work->merge->inputs[0]->seq_first;
 	const struct ary_record record = {
-		.seq = is_shared ? ary_max_u64(first - 1, 1) : first,
+		.seq = is_replicated ? ary_max_u64(first - 1, 1) : first,
 		.time_ms = atomic_load(&work->store->latest_ms),
-		.op = work->merge->lowest ? ARY_OP_BASE : ARY_OP_MERGE,
+		.op = work->merge->is_lowest ? ARY_OP_BASE : ARY_OP_MERGE,
 		.version = ary_store_version(work->store),
 		.log = newest_number(work),
-		.base = work->merge->logs[0]->base,
+		.base = work->merge->inputs[0]->base,
 		.cleaned = work->merge->seq,
-		.merges = work->store->logs.merges + 1,
+		.merges = work->store->segments.merges + 1,
 		.others = sum_others(work),
 	};
 	enum ary_status status = put_control_line(work, &record, err);
 	if (status == ARY_OK)
-		work->digits = ary_record_digits(ary_buf_view(&work->buffer));
+		work->digits = ary_record_crc_digits(ary_buf_view(&work->buffer));
 	return status;
 }
 
@@ -147,17 +147,17 @@ static enum ary_status put_first_line(struct work *work, struct ary_error *err)
  * those that this merge drops. */
 static enum ary_status put_seal_line(struct work *work, struct ary_error *err)
 {
-	struct ary_record_past past;
-	enum ary_status status = ary_history_keep_seal(&work->history, work->needed_seq,
-						       work->needed_ms, &past, err);
+	struct ary_record_archive archive;
+	enum ary_status status = ary_archive_writer_seal(&work->archive, work->needed_seq,
+							 work->needed_ms, &archive, err);
 	if (status != ARY_OK)
 		return status;
-	uint64_t forgotten = ary_max_u64(work->forgotten, atomic_load(&work->store->forgotten));
-	struct ary_record seal = ary_segment_seal(work->output, work->lines, forgotten);
+	uint64_t purged_seq = ary_max_u64(work->purged_seq, atomic_load(&work->store->purged_seq));
+	struct ary_record seal = ary_segment_seal(work->output, work->lines, purged_seq);
 	seal.seq = work->seal_seq;
 	seal.time_ms = atomic_load(&work->store->last_ms);
 	seal.needs = work->needed_seq;
-	seal.past = &past;
+	seal.archive = &archive;
 	return put_control_line(work, &seal, err);
 }
 
@@ -175,10 +175,10 @@ static bool is_tombstone_needed(struct work *work, const struct ary_record *reco
 	/* If its key has a later value, that hides the older ones, and followers get it. */
 	if (ary_index_get(work->store->index, record->key, &entry) && entry.seq > record->seq)
 		return false;
-	bool may_hide = !merge->lowest && record->seq > merge->clean_seq;
-	if (may_hide || record->time_ms >= merge->kept_ms)
+	bool may_hide = !merge->is_lowest && record->seq > merge->clean_seq;
+	if (may_hide || record->time_ms >= merge->retain_ms)
 		return true;
-	work->forgotten = record->seq;
+	work->purged_seq = record->seq;
 	return false;
 }
 
@@ -189,7 +189,7 @@ static bool is_needed(struct work *work, const struct ary_record *record)
 	if (is_tombstone(record))
 		return is_tombstone_needed(work, record);
 	if (record->op == ARY_OP_PART)
-		return ary_parts_counts(&work->store->parts, record->upload, record->part);
+		return ary_parts_is_live(&work->store->parts, record->upload, record->part);
 	if (record->op == ARY_OP_TERM)
 		return record->seq >= atomic_load(&work->store->term_seq);
 	if (record->op == ARY_OP_MEMBERS)
@@ -206,11 +206,11 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 	if (ary_pacer_is_stopped(&compactor->pacer))
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
 	atomic_fetch_add_explicit(&compactor->scanned_bytes, line->line.size, memory_order_relaxed);
-	ary_pace(work->store, &compactor->pacer, line->line.size);
+	ary_pacer_throttle(work->store, &compactor->pacer, line->line.size);
 	work->seal_seq = line->record->seq;
 	if (!is_needed(work, line->record)) {
 		atomic_fetch_add_explicit(&compactor->records_dropped, 1, memory_order_relaxed);
-		return ary_history_keep_add(&work->history, line, err);
+		return ary_archive_writer_add(&work->archive, line, err);
 	}
 	atomic_fetch_add_explicit(&compactor->records_kept, 1, memory_order_relaxed);
 	work->lines++;
@@ -224,16 +224,17 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 	return put_line(work, line->line, err);
 }
 
-/* Copies the records of LOG that are needed. Verifies all of them by that. */
-static enum ary_status copy_log(struct work *work, struct ary_log *log, struct ary_error *err)
+/* Copies the records of ENTRY that are needed. Verifies all of them by that. */
+static enum ary_status copy_segment(struct work *work, struct ary_segment_entry *entry,
+				    struct ary_error *err)
 {
-	const struct ary_scan_start all = {.seq = log->seq_first - 1};
-	enum ary_status status =
-		ary_log_reader_read_log(log->segment, all, log->lines, copy_line, work, err);
+	const struct ary_scan_start all = {.seq = entry->seq_first - 1};
+	enum ary_status status = ary_log_reader_read_segment(entry->segment, all, entry->lines,
+							     copy_line, work, err);
 	if (status == ARY_CORRUPT || (status == ARY_IO && !work->write_failed))
-		work->unreadable = log;
+		work->unreadable = entry;
 	if (status == ARY_CORRUPT)
-		ary_order_tell_damage(work->store, err);
+		ary_replicator_report_damage(work->store, err);
 	return status;
 }
 
@@ -248,7 +249,7 @@ static enum ary_status write_lines(struct work *work, struct ary_error *err)
 {
 	enum ary_status status = put_first_line(work, err);
 	for (size_t i = 0; status == ARY_OK && i < work->merge->count; i++)
-		status = copy_log(work, work->merge->logs[i], err);
+		status = copy_segment(work, work->merge->inputs[i], err);
 	return status == ARY_OK ? flush_and_sync(work, err) : status;
 }
 
@@ -262,18 +263,18 @@ static enum ary_status write_seal(struct work *work, struct ary_error *err)
 
 /* Job: makes the writes durable because of which the merge dropped lines. If a power failure took
  * them back, their keys would have neither value. */
-static void secure(struct ary_store *store, struct ary_job *job)
+static void sync_active(struct ary_store *store, struct ary_job *job)
 {
 	struct work *work = job->context;
 	work->needed_seq = store->committer.seq_stored;
 	work->needed_ms = atomic_load(&store->last_ms);
-	work->status = ary_append_secure(store, work->err);
+	work->status = ary_append_make_durable(store, work->err);
 }
 
 static void drop_output(struct work *work)
 {
-	char name[ARY_NAME_BYTES];
-	ary_name_temporary(newest_number(work), name);
+	char name[ARY_FILENAME_BYTES];
+	ary_filename_temporary(newest_number(work), name);
 	struct ary_error err;
 	enum ary_status status = ary_dir_unlink(work->store->dir, name, &err);
 	if (status != ARY_OK && status != ARY_NOT_FOUND)
@@ -283,10 +284,10 @@ static void drop_output(struct work *work)
 /* Gives the output the name of the newest log that it replaces. This commits the merge. */
 static enum ary_status commit_output(struct work *work, struct ary_error *err)
 {
-	char from[ARY_NAME_BYTES];
-	char to[ARY_NAME_BYTES];
-	ary_name_temporary(newest_number(work), from);
-	ary_name_log(newest_number(work), to);
+	char from[ARY_FILENAME_BYTES];
+	char to[ARY_FILENAME_BYTES];
+	ary_filename_temporary(newest_number(work), from);
+	ary_filename_segment(newest_number(work), to);
 	struct ary_dir *dir = work->store->dir;
 	enum ary_status status = ary_dir_rename(dir, from, to, err);
 	/* For these reasons a system refuses before it changes anything. A full disk needs deletes
@@ -296,12 +297,12 @@ static enum ary_status commit_output(struct work *work, struct ary_error *err)
 		return status;
 	}
 	if (status == ARY_OK)
-		status = ary_store_sync_names(work->store, dir, err);
+		status = ary_store_sync_dir(work->store, dir, err);
 	if (status == ARY_OK)
 		return ARY_OK;
 	/* Now it is unknown which name is durable. The store is whole with either, but further
 	 * writes would depend on one of them. */
-	ary_store_latch(work->store, err);
+	ary_store_set_read_only(work->store, err);
 	return ARY_READ_ONLY;
 }
 
@@ -311,13 +312,13 @@ static void remove_files(struct ary_store *store, struct ary_segment *const *mer
 {
 	struct ary_error err;
 	for (size_t i = 0; i < count; i++) {
-		char name[ARY_NAME_BYTES];
-		ary_name_log(ary_segment_log(merged[i]), name);
+		char name[ARY_FILENAME_BYTES];
+		ary_filename_segment(ary_segment_number(merged[i]), name);
 		if (ary_dir_unlink(store->dir, name, &err) != ARY_OK)
 			ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 	}
-	if (ary_store_sync_names(store, store->dir, &err) != ARY_OK)
-		ary_store_latch(store, &err);
+	if (ary_store_sync_dir(store, store->dir, &err) != ARY_OK)
+		ary_store_set_read_only(store, &err);
 }
 
 /* ---- Moving the index to the new log ---- */
@@ -335,39 +336,39 @@ struct moved {
 /* The records that one job moves. */
 struct move {
 	struct work *work;
-	struct ary_log *log; /* the new one */
+	struct ary_segment_entry *entry; /* the new one */
 	struct moved moved[MOVE_LINES];
 	size_t count;
 	struct ary_buf keys;
 };
 
 /* Returns the output as a log for the table. */
-static struct ary_log *make_log(const struct work *work)
+static struct ary_segment_entry *make_entry(const struct work *work)
 {
-	struct ary_log *log = ARY_NEW(struct ary_log);
-	log->segment = ary_segment_ref(work->output);
-	log->sealed = true;
-	log->merged = true;
-	log->is_shared = work->store->is_shared;
-	log->base = work->merge->logs[0]->base;
-	log->seq_first = work->merge->logs[0]->seq_first;
-	log->cleaned = work->merge->seq;
-	log->digits = work->digits;
-	log->lines = work->lines;
-	atomic_store(&log->tombstone_bytes, work->tombstone_bytes);
-	atomic_store(&log->removed_ms, work->removed_ms);
-	atomic_store(&log->overhead_bytes, work->overhead_bytes);
-	atomic_store(&log->bytes, ary_segment_bytes(work->output));
-	return log;
+	struct ary_segment_entry *entry = ARY_NEW(struct ary_segment_entry);
+	entry->segment = ary_segment_ref(work->output);
+	entry->sealed = true;
+	entry->merged = true;
+	entry->is_replicated = work->store->is_replicated;
+	entry->base = work->merge->inputs[0]->base;
+	entry->seq_first = work->merge->inputs[0]->seq_first;
+	entry->cleaned = work->merge->seq;
+	entry->crc_digits = work->digits;
+	entry->lines = work->lines;
+	atomic_store(&entry->tombstone_bytes, work->tombstone_bytes);
+	atomic_store(&entry->removed_ms, work->removed_ms);
+	atomic_store(&entry->overhead_bytes, work->overhead_bytes);
+	atomic_store(&entry->bytes, ary_segment_bytes(work->output));
+	return entry;
 }
 
 /* Job: makes the new log available by its slot. Followers hear before that which removals it
  * lacks. */
-static void announce(struct ary_store *store, struct ary_job *job)
+static void publish_slot(struct ary_store *store, struct ary_job *job)
 {
 	const struct move *move = job->context;
-	ary_feed_forget(store, move->work->forgotten);
-	ary_logs_announce(&store->logs, move->log);
+	ary_visibility_raise_purged(store, move->work->purged_seq);
+	ary_segment_table_announce(&store->segments, move->entry);
 }
 
 /* Job: moves the records that were collected, except those that were replaced or dropped
@@ -383,7 +384,7 @@ static void relocate(struct ary_store *store, struct ary_job *job)
 						 : ary_index_relocate(store->index, key, moved->seq,
 								      &moved->location);
 		if (is_live)
-			atomic_fetch_add(&move->log->live_bytes, moved->location.size);
+			atomic_fetch_add(&move->entry->live_bytes, moved->location.size);
 	}
 	move->count = 0;
 	move->keys.size = 0;
@@ -394,7 +395,7 @@ static void replace(struct ary_store *store, struct ary_job *job)
 {
 	const struct move *move = job->context;
 	const struct ary_merge *merge = move->work->merge;
-	ary_logs_replace(&store->logs, merge->logs[0], merge->count, move->log);
+	ary_segment_table_replace(&store->segments, merge->inputs[0], merge->count, move->entry);
 }
 
 static void run_job(struct move *move, void (*run)(struct ary_store *, struct ary_job *))
@@ -409,7 +410,7 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
 	struct move *move = context;
 	struct ary_store *store = move->work->store;
 	const struct ary_record *record = line->record;
-	ary_pace(store, &store->compactor->pacer, line->line.size);
+	ary_pacer_throttle(store, &store->compactor->pacer, line->line.size);
 	if (record->op != ARY_OP_SET && record->op != ARY_OP_PART)
 		return ARY_OK;
 	move->moved[move->count] = (struct moved){
@@ -420,7 +421,7 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
 		.key_size = record->key.size,
 		.location = {.offset = line->offset,
 			     .size = (uint32_t)line->line.size,
-			     .slot = ary_segment_slot(move->log->segment)},
+			     .slot = ary_segment_slot(move->entry->segment)},
 	};
 	if (!ary_buf_append(&move->keys, record->key))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to take a compaction over");
@@ -434,11 +435,11 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
  * both have the right records. */
 static enum ary_status move_index(struct work *work, struct ary_error *err)
 {
-	struct move move = {.work = work, .log = make_log(work)};
-	const struct ary_scan_start all = {.seq = move.log->seq_first - 1};
-	run_job(&move, announce);
+	struct move move = {.work = work, .entry = make_entry(work)};
+	const struct ary_scan_start all = {.seq = move.entry->seq_first - 1};
+	run_job(&move, publish_slot);
 	enum ary_status status =
-		ary_log_reader_read_log(work->output, all, work->lines, move_line, &move, err);
+		ary_log_reader_read_segment(work->output, all, work->lines, move_line, &move, err);
 	if (status == ARY_OK) {
 		run_job(&move, relocate);
 		run_job(&move, replace);
@@ -448,20 +449,20 @@ static enum ary_status move_index(struct work *work, struct ary_error *err)
 }
 
 /* Makes the committed output part of the store, and removes the merged logs. */
-static enum ary_status take_over(struct work *work, struct ary_error *err)
+static enum ary_status install_output(struct work *work, struct ary_error *err)
 {
 	size_t count = work->merge->count;
 	struct ary_segment **merged = ary_alloc(count * sizeof(*merged));
 	/* Closing a log frees its disk space and its addresses, which may take long. With these
 	 * references that is not done on the commit thread. */
 	for (size_t i = 0; i < count; i++)
-		merged[i] = ary_segment_ref(work->merge->logs[i]->segment);
+		merged[i] = ary_segment_ref(work->merge->inputs[i]->segment);
 	enum ary_status status = move_index(work, err);
 	/* The name of the newest one is the output's by now. */
 	if (status == ARY_OK)
 		remove_files(work->store, merged, count - 1);
 	else
-		work->store->logs.broken = true;
+		work->store->segments.broken = true;
 	for (size_t i = 0; i < count; i++)
 		ary_segment_unref(merged[i]);
 	free(merged);
@@ -473,7 +474,7 @@ static enum ary_status take_over(struct work *work, struct ary_error *err)
 static enum ary_status create_output(struct work *work, struct ary_error *err)
 {
 	struct ary_store *store = work->store;
-	uint32_t slot = ary_logs_slot(&store->logs);
+	uint32_t slot = ary_segment_table_new_slot(&store->segments);
 	enum ary_status status =
 		ary_segment_create(store->dir, newest_number(work), true, slot, &work->output, err);
 	if (status == ARY_EXISTS) {
@@ -487,14 +488,14 @@ static enum ary_status create_output(struct work *work, struct ary_error *err)
 	return status;
 }
 
-static enum ary_status merge_logs(struct work *work, struct ary_error *err)
+static enum ary_status merge_segments(struct work *work, struct ary_error *err)
 {
 	enum ary_status status = create_output(work, err);
 	if (status != ARY_OK)
 		return status;
 	status = write_lines(work, err);
 	if (status == ARY_OK) {
-		struct ary_job job = {.run = secure, .context = work};
+		struct ary_job job = {.run = sync_active, .context = work};
 		ary_commit_run_job(work->store, &job);
 		status = work->status;
 	}
@@ -507,34 +508,34 @@ static enum ary_status merge_logs(struct work *work, struct ary_error *err)
 	status = commit_output(work, err);
 	/* Whoever finds the new log must also find what it lacks. READ_ONLY: it may be durable. */
 	if (status == ARY_OK || status == ARY_READ_ONLY)
-		ary_history_keep_commit(&work->history);
+		ary_archive_writer_commit(&work->archive);
 	if (status != ARY_OK)
 		return status;
-	work->store->logs.merges++;
-	return take_over(work, err);
+	work->store->segments.merges++;
+	return install_output(work, err);
 }
 
-static struct ary_history_estimate estimate(const struct ary_merge *merge)
+static struct ary_archive_estimate estimate(const struct ary_merge *merge)
 {
 	uint64_t bytes = 0;
 	for (size_t i = 0; i < merge->count; i++)
-		bytes += atomic_load(&merge->logs[i]->bytes);
-	return (struct ary_history_estimate){
+		bytes += atomic_load(&merge->inputs[i]->bytes);
+	return (struct ary_archive_estimate){
 		.dropped_bytes = bytes - ary_min_u64(bytes, merge->kept_bytes),
 		.kept_bytes = merge->kept_bytes,
 	};
 }
 
-enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *wanted,
-			      struct ary_log **unreadable_out, struct ary_error *err)
+enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *merge,
+			      struct ary_segment_entry **unreadable_out, struct ary_error *err)
 {
-	struct work work = {.store = store, .merge = wanted, .err = err};
-	ary_history_keep_begin(&work.history, store, &store->compactor->pacer,
-			       wanted->wants_history, estimate(wanted));
-	enum ary_status status = merge_logs(&work, err);
+	struct work work = {.store = store, .merge = merge, .err = err};
+	ary_archive_writer_begin(&work.archive, store, &store->compactor->pacer,
+				 merge->wants_archive, estimate(merge));
+	enum ary_status status = merge_segments(&work, err);
 	if (work.unreadable != NULL)
 		*unreadable_out = work.unreadable;
-	ary_history_keep_release(&work.history);
+	ary_archive_writer_release(&work.archive);
 	ary_segment_unref(work.output);
 	ary_buf_release(&work.buffer);
 	return status;

@@ -33,26 +33,25 @@
 
 /* The logs to merge. */
 struct ary_merge {
-	struct ary_log *const *logs; /* sealed neighbours in the table; oldest first */
+	struct ary_segment_entry *const *inputs; /* sealed neighbours in the table; oldest first */
 	size_t count;
-	bool lowest;	     /* there is no lower log */
+	bool is_lowest;	     /* there is no lower log */
 	uint64_t clean_seq;  /* every lower log is clean up to this seq */
 	uint64_t seq;	     /* the index has all writes up to this seq */
-	uint64_t kept_ms;    /* removals since this time are kept for followers; UINT64_MAX:
+	uint64_t retain_ms;  /* removals since this time are kept for followers; UINT64_MAX:
 				      * none are */
 	uint64_t kept_bytes; /* the expected size of the new log */
-	bool wants_history;  /* dropped lines go to the folder `history`, if it has room */
+	bool wants_archive;  /* dropped lines go to the folder `history`, if it has room */
 };
 
-/* Merges the logs of WANTED. Afterwards one log is in their place.
+/* Merges the logs of MERGE. Afterwards one log is in their place.
  * NO_SPACE, IO, NO_MEMORY, BUSY, CORRUPT, CANCELLED: the store's contents and files are unchanged.
  * There is one exception: the new log was committed, but reading it back failed. Then the old logs
  * and the new one stay open, the segment table is `broken`, and no further merge may run.
  * READ_ONLY, UNCERTAIN: the store is read-only, or has become so.
  * If the merge failed because a log cannot be read, *UNREADABLE_OUT is set to that log. */
-ARY_MUST_CHECK enum ary_status ary_merge_run(struct ary_store *store,
-					     const struct ary_merge *wanted,
-					     struct ary_log **unreadable_out,
+ARY_MUST_CHECK enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *merge,
+					     struct ary_segment_entry **unreadable_out,
 					     struct ary_error *err);
 
 #endif

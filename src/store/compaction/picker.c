@@ -8,15 +8,15 @@
 
 enum {
 	/* If all logs together are at most this part of bytes_max, any gain is worth a merge. */
-	SMALL_PART = 256,
+	SMALL_DIVISOR = 256,
 	/* Logs that are not worth a merge are included up to this part of the gain. */
-	ALONG_PART = 4,
+	EXTRA_DIVISOR = 4,
 };
 
-struct figure {
+struct score {
 	uint64_t gain; /* bytes that a merge drops */
 	uint64_t kept; /* bytes that it copies */
-	bool pays;
+	bool is_worthwhile;
 	bool blocks; /* keeps more bytes of tombstones than it has, so any gain pays */
 };
 
@@ -26,144 +26,146 @@ struct group {
 	size_t end;
 	uint64_t gain;
 	uint64_t kept;
-	uint64_t along; /* part of `kept`: from logs that do not pay */
+	uint64_t extra; /* part of `kept`: from logs that do not pay */
 };
 
-struct planner {
-	const struct ary_plan_log *logs;
+struct picker {
+	const struct ary_picker_segment *segments;
 	size_t count;
-	const struct ary_plan_rules *rules;
-	struct figure *figures;
+	const struct ary_picker_limits *limits;
+	struct score *scores;
 	uint64_t small_bytes;
-	struct ary_plan *plan;
+	struct ary_pick *pick;
 };
 
-struct ary_plan_log ary_plan_log_of(const struct ary_log *log, uint64_t kept_ms)
+struct ary_picker_segment ary_picker_segment_of(const struct ary_segment_entry *entry,
+						uint64_t retain_ms)
 {
-	uint64_t followed = ary_log_kept_bytes(log, kept_ms);
-	return (struct ary_plan_log){
-		.bytes = atomic_load(&log->bytes),
-		.live = atomic_load(&log->live_bytes),
-		.tombstones = atomic_load(&log->tombstone_bytes) - followed,
-		.followed = followed,
-		.dead = ary_log_dead_bytes(log),
-		.marks = atomic_load(&log->mark_bytes),
-		.active = !log->sealed,
-		.merged = log->merged,
+	uint64_t retained = ary_segment_entry_retained_bytes(entry, retain_ms);
+	return (struct ary_picker_segment){
+		.bytes = atomic_load(&entry->bytes),
+		.live = atomic_load(&entry->live_bytes),
+		.tombstones = atomic_load(&entry->tombstone_bytes) - retained,
+		.retained = retained,
+		.dead = ary_segment_entry_dead_bytes(entry),
+		.marks = atomic_load(&entry->mark_bytes),
+		.active = !entry->sealed,
+		.merged = entry->merged,
 	};
 }
 
-size_t ary_plan_spare(const struct ary_plan_log *logs, size_t count, uint64_t free_bytes,
-		      uint64_t bytes_min)
+size_t ary_picker_skip_recent(const struct ary_picker_segment *segments, size_t count,
+			      uint64_t free_bytes, uint64_t bytes_min)
 {
-	uint64_t spared_max = 0;
-	uint64_t spared = 0;
+	uint64_t skipped_max = 0;
+	uint64_t skipped = 0;
 	for (size_t i = 0; i < count; i++)
-		spared_max += logs[i].live;
-	spared_max = ary_max_u64(ary_min_u64(spared_max, free_bytes), bytes_min);
-	while (count > 0 && spared < spared_max && !logs[count - 1].merged)
-		spared += logs[--count].bytes;
+		skipped_max += segments[i].live;
+	skipped_max = ary_max_u64(ary_min_u64(skipped_max, free_bytes), bytes_min);
+	while (count > 0 && skipped < skipped_max && !segments[count - 1].merged)
+		skipped += segments[--count].bytes;
 	return count;
 }
 
 /* Whether dropping BYTES of LOG is worth a merge. */
-static bool is_enough(const struct planner *planner, const struct ary_plan_log *log, uint64_t bytes)
+static bool is_enough(const struct picker *picker, const struct ary_picker_segment *segment,
+		      uint64_t bytes)
 {
-	return bytes > 0 && bytes >= log->bytes / 100 * planner->rules->percent;
+	return bytes > 0 && bytes >= segment->bytes / 100 * picker->limits->percent;
 }
 
 /* Whether LOG can be merged, if the new log has KEPT_BYTES of it. */
-static bool can_go(const struct planner *planner, const struct ary_plan_log *log,
-		   uint64_t kept_bytes)
+static bool can_merge(const struct picker *picker, const struct ary_picker_segment *segment,
+		      uint64_t kept_bytes)
 {
-	return !log->unreadable && kept_bytes <= planner->rules->room_bytes;
+	return !segment->unreadable && kept_bytes <= picker->limits->room_bytes;
 }
 
 /* Estimates the gain of each log. It includes the tombstones if all lower logs are clean, or will
  * be after their own merges. */
-static void estimate(struct planner *planner)
+static void estimate(struct picker *picker)
 {
 	bool clean = true;
-	for (size_t i = 0; i < planner->count; i++) {
-		const struct ary_plan_log *log = &planner->logs[i];
-		struct figure *figure = &planner->figures[i];
-		figure->gain = log->dead + log->marks + (clean ? log->tombstones : 0);
-		figure->kept = log->live + log->followed + (clean ? 0 : log->tombstones);
-		figure->pays = !log->unreadable &&
-			       (figure->blocks || is_enough(planner, log, figure->gain));
-		bool goes = figure->pays && can_go(planner, log, figure->kept);
-		clean = clean && (goes || log->dead == 0);
+	for (size_t i = 0; i < picker->count; i++) {
+		const struct ary_picker_segment *segment = &picker->segments[i];
+		struct score *score = &picker->scores[i];
+		score->gain = segment->dead + segment->marks + (clean ? segment->tombstones : 0);
+		score->kept = segment->live + segment->retained + (clean ? 0 : segment->tombstones);
+		score->is_worthwhile = !segment->unreadable &&
+				       (score->blocks || is_enough(picker, segment, score->gain));
+		bool is_merged = score->is_worthwhile && can_merge(picker, segment, score->kept);
+		clean = clean && (is_merged || segment->dead == 0);
 	}
 }
 
 /* Returns the bytes of tombstones in LOG, if it were worth a merge without them. Otherwise 0. */
-static uint64_t waiting_bytes(const struct planner *planner, const struct ary_plan_log *log)
+static uint64_t blocked_bytes(const struct picker *picker, const struct ary_picker_segment *segment)
 {
-	uint64_t gain = log->dead + log->marks + log->tombstones;
-	bool goes = is_enough(planner, log, gain) &&
-		    can_go(planner, log, log->live + log->followed);
-	return goes ? log->tombstones : 0;
+	uint64_t gain = segment->dead + segment->marks + segment->tombstones;
+	bool is_merged = is_enough(picker, segment, gain) &&
+			 can_merge(picker, segment, segment->live + segment->retained);
+	return is_merged ? segment->tombstones : 0;
 }
 
 /* Finds logs that are worth a merge only because of tombstones in higher logs. Those must stay as
  * long as a lower log is not clean. Without this, a key that comes and goes would take more and
  * more space. */
-static void find_blocking(struct planner *planner)
+static void find_blocking(struct picker *picker)
 {
-	uint64_t waiting = 0;
+	uint64_t blocked = 0;
 	uint64_t blocking = 0; /* bytes of the logs because of which they must stay */
-	for (size_t i = 0; i < planner->count; i++) {
-		const struct ary_plan_log *log = &planner->logs[i];
-		const struct figure *figure = &planner->figures[i];
-		waiting += blocking > 0 ? waiting_bytes(planner, log) : 0;
-		for (size_t below = 0; waiting > blocking && below < i; below++)
-			planner->figures[below].blocks = planner->logs[below].dead > 0;
-		if (waiting > blocking)
-			waiting = blocking = 0;
+	for (size_t i = 0; i < picker->count; i++) {
+		const struct ary_picker_segment *segment = &picker->segments[i];
+		const struct score *score = &picker->scores[i];
+		blocked += blocking > 0 ? blocked_bytes(picker, segment) : 0;
+		for (size_t below = 0; blocked > blocking && below < i; below++)
+			picker->scores[below].blocks = picker->segments[below].dead > 0;
+		if (blocked > blocking)
+			blocked = blocking = 0;
 		/* If this log cannot be merged, the tombstones above it must stay in any case. */
-		if (log->dead > 0 && !can_go(planner, log, figure->kept))
+		if (segment->dead > 0 && !can_merge(picker, segment, score->kept))
 			return;
-		blocking += log->dead > 0 && !figure->pays ? log->bytes : 0;
+		blocking += segment->dead > 0 && !score->is_worthwhile ? segment->bytes : 0;
 	}
 }
 
 /* Merges all logs into one if they are small, because copying them costs next to nothing. */
-static bool take_all(struct planner *planner)
+static bool pick_all(struct picker *picker)
 {
 	uint64_t bytes = 0;
-	struct group all = {.end = planner->count};
-	for (size_t i = 0; i < planner->count; i++) {
-		const struct ary_plan_log *log = &planner->logs[i];
-		if (log->unreadable)
+	struct group all = {.end = picker->count};
+	for (size_t i = 0; i < picker->count; i++) {
+		const struct ary_picker_segment *segment = &picker->segments[i];
+		if (segment->unreadable)
 			return false;
-		bytes += log->bytes;
-		all.gain += log->dead + log->marks + log->tombstones;
-		all.kept += log->live + log->followed;
+		bytes += segment->bytes;
+		all.gain += segment->dead + segment->marks + segment->tombstones;
+		all.kept += segment->live + segment->retained;
 	}
-	if (bytes > planner->small_bytes || all.gain == 0)
+	if (bytes > picker->small_bytes || all.gain == 0)
 		return false;
-	planner->plan->steps[planner->plan->count++] =
-		(struct ary_plan_step){.first = 0, .count = all.end, .kept_bytes = all.kept};
+	picker->pick->steps[picker->pick->count++] =
+		(struct ary_pick_step){.first = 0, .count = all.end, .kept_bytes = all.kept};
 	return true;
 }
 
-static uint64_t group_bytes_max(const struct planner *planner)
+static uint64_t group_bytes_max(const struct picker *picker)
 {
-	const struct ary_plan_rules *rules = planner->rules;
-	return rules->bytes_max < rules->room_bytes ? rules->bytes_max : rules->room_bytes;
+	const struct ary_picker_limits *limits = picker->limits;
+	return limits->bytes_max < limits->room_bytes ? limits->bytes_max : limits->room_bytes;
 }
 
 /* Adds log I, a neighbour of GROUP, if that is worth it. */
-static bool extend(const struct planner *planner, struct group *group, size_t i)
+static bool extend(const struct picker *picker, struct group *group, size_t i)
 {
-	const struct figure *figure = &planner->figures[i];
+	const struct score *score = &picker->scores[i];
 	struct group wider = *group;
-	wider.gain += figure->gain;
-	wider.kept += figure->kept;
-	wider.along += figure->pays ? 0 : figure->kept;
-	if (planner->logs[i].unreadable || wider.kept > group_bytes_max(planner) ||
-	    wider.along > wider.gain / ALONG_PART + planner->small_bytes ||
-	    (planner->logs[i].active && !figure->pays))
+	wider.gain += score->gain;
+	wider.kept += score->kept;
+	wider.extra += score->is_worthwhile ? 0 : score->kept;
+	if (picker->segments[i].unreadable || wider.kept > group_bytes_max(picker) ||
+	    wider.extra > wider.gain / EXTRA_DIVISOR + picker->small_bytes ||
+	    (picker->segments[i].active && !score->is_worthwhile))
 		return false;
 	wider.first = i < group->first ? i : group->first;
 	wider.end = i < group->first ? group->end : i + 1;
@@ -172,36 +174,36 @@ static bool extend(const struct planner *planner, struct group *group, size_t i)
 }
 
 /* Returns the group around log I, which pays, without logs below LOW. */
-static struct group gather(const struct planner *planner, size_t i, size_t low)
+static struct group gather(const struct picker *picker, size_t i, size_t low)
 {
 	struct group group = {
 		.first = i,
 		.end = i + 1,
-		.gain = planner->figures[i].gain,
-		.kept = planner->figures[i].kept,
+		.gain = picker->scores[i].gain,
+		.kept = picker->scores[i].kept,
 	};
-	while (group.end < planner->count && extend(planner, &group, group.end))
+	while (group.end < picker->count && extend(picker, &group, group.end))
 		continue;
-	while (group.first > low && extend(planner, &group, group.first - 1))
+	while (group.first > low && extend(picker, &group, group.first - 1))
 		continue;
 	return group;
 }
 
-static void take_groups(struct planner *planner)
+static void pick_groups(struct picker *picker)
 {
-	struct ary_plan *plan = planner->plan;
+	struct ary_pick *pick = picker->pick;
 	size_t low = 0;
 	size_t i = 0;
-	while (i < planner->count) {
-		const struct figure *figure = &planner->figures[i];
-		bool fits = figure->kept <= planner->rules->room_bytes;
-		if (!figure->pays || !fits) {
-			plan->too_large += figure->pays;
+	while (i < picker->count) {
+		const struct score *score = &picker->scores[i];
+		bool fits = score->kept <= picker->limits->room_bytes;
+		if (!score->is_worthwhile || !fits) {
+			pick->too_large += score->is_worthwhile;
 			i++;
 			continue;
 		}
-		struct group group = gather(planner, i, low);
-		plan->steps[plan->count++] = (struct ary_plan_step){
+		struct group group = gather(picker, i, low);
+		pick->steps[pick->count++] = (struct ary_pick_step){
 			.first = group.first,
 			.count = group.end - group.first,
 			.kept_bytes = group.kept,
@@ -211,30 +213,30 @@ static void take_groups(struct planner *planner)
 	}
 }
 
-void ary_plan_make(const struct ary_plan_log *logs, size_t count,
-		   const struct ary_plan_rules *rules, struct ary_plan *out)
+void ary_picker_pick(const struct ary_picker_segment *segments, size_t count,
+		     const struct ary_picker_limits *limits, struct ary_pick *out)
 {
-	struct planner planner = {
-		.logs = logs,
+	struct picker picker = {
+		.segments = segments,
 		.count = count,
-		.rules = rules,
-		.figures = ary_alloc((count + 1) * sizeof(*planner.figures)),
-		.small_bytes = rules->bytes_max / SMALL_PART,
-		.plan = out,
+		.limits = limits,
+		.scores = ary_alloc((count + 1) * sizeof(*picker.scores)),
+		.small_bytes = limits->bytes_max / SMALL_DIVISOR,
+		.pick = out,
 	};
-	*out = (struct ary_plan){.steps = ary_alloc((count + 1) * sizeof(*out->steps))};
-	if (planner.small_bytes > rules->room_bytes)
-		planner.small_bytes = rules->room_bytes;
-	estimate(&planner);
-	find_blocking(&planner);
-	estimate(&planner);
-	if (!take_all(&planner))
-		take_groups(&planner);
-	free(planner.figures);
+	*out = (struct ary_pick){.steps = ary_alloc((count + 1) * sizeof(*out->steps))};
+	if (picker.small_bytes > limits->room_bytes)
+		picker.small_bytes = limits->room_bytes;
+	estimate(&picker);
+	find_blocking(&picker);
+	estimate(&picker);
+	if (!pick_all(&picker))
+		pick_groups(&picker);
+	free(picker.scores);
 }
 
-void ary_plan_release(struct ary_plan *plan)
+void ary_pick_release(struct ary_pick *pick)
 {
-	free(plan->steps);
-	*plan = (struct ary_plan){0};
+	free(pick->steps);
+	*pick = (struct ary_pick){0};
 }

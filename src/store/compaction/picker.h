@@ -27,11 +27,11 @@
 #include "store/core/segment_table.h"
 
 /* What a log holds, in bytes. */
-struct ary_plan_log {
+struct ary_picker_segment {
 	uint64_t bytes;	     /* in all */
 	uint64_t live;	     /* of present values */
 	uint64_t tombstones; /* of removals, if no lower log needs them any more */
-	uint64_t followed;   /* of removals that are kept for followers in any case */
+	uint64_t retained;   /* of removals that are kept for followers in any case */
 	uint64_t dead;	     /* of values that were replaced or removed */
 	uint64_t marks;
 	bool active;	 /* it must be sealed first, so it is merged only if it is worth it */
@@ -39,39 +39,41 @@ struct ary_plan_log {
 	bool merged;	 /* some of its records are gone */
 };
 
-struct ary_plan_rules {
+struct ary_picker_limits {
 	uint64_t percent;    /* of a log must be won for it to be worth a merge; 0: anything */
 	uint64_t bytes_max;  /* of the result of merging several logs */
 	uint64_t room_bytes; /* on the disk: a merge that needs more must wait */
 };
 
 /* Logs FIRST to FIRST + COUNT - 1 become one. */
-struct ary_plan_step {
+struct ary_pick_step {
 	size_t first;
 	size_t count;
 	uint64_t kept_bytes; /* the approximate size of the new log */
 };
 
-struct ary_plan {
-	struct ary_plan_step *steps; /* rising; owned */
+struct ary_pick {
+	struct ary_pick_step *steps; /* rising; owned */
 	size_t count;
 	size_t too_large; /* logs that are worth a merge, but do not fit on the disk */
 };
 
-/* Returns what LOG holds. Removals since KEPT_MS are kept for followers (store/core/segment_table.h). */
-struct ary_plan_log ary_plan_log_of(const struct ary_log *log, uint64_t kept_ms);
+/* Returns what ENTRY holds. Removals since RETAIN_MS are kept for followers
+ * (store/core/segment_table.h). */
+struct ary_picker_segment ary_picker_segment_of(const struct ary_segment_entry *entry,
+						uint64_t retain_ms);
 
 /* Machines that share the store may need recent records one by one. So this leaves out the newest
- * of COUNT LOGS, oldest first, until they have as many bytes as all live values, but not more than
- * FREE_BYTES, and at least BYTES_MIN. A machine that copies the store can then follow, unless the
- * others write half as fast as it copies, or faster. Returns how many logs are left. */
-size_t ary_plan_spare(const struct ary_plan_log *logs, size_t count, uint64_t free_bytes,
-		      uint64_t bytes_min);
+ * of COUNT SEGMENTS, oldest first, until they have as many bytes as all live values, but not more
+ * than FREE_BYTES, and at least BYTES_MIN. A machine that copies the store can then follow, unless
+ * the others write half as fast as it copies, or faster. Returns how many logs are left. */
+size_t ary_picker_skip_recent(const struct ary_picker_segment *segments, size_t count,
+			      uint64_t free_bytes, uint64_t bytes_min);
 
-/* Makes a plan for COUNT LOGS, oldest first. The caller releases OUT. */
-void ary_plan_make(const struct ary_plan_log *logs, size_t count,
-		   const struct ary_plan_rules *rules, struct ary_plan *out);
+/* Makes a plan for COUNT SEGMENTS, oldest first. The caller releases OUT. */
+void ary_picker_pick(const struct ary_picker_segment *segments, size_t count,
+		     const struct ary_picker_limits *limits, struct ary_pick *out);
 
-void ary_plan_release(struct ary_plan *plan);
+void ary_pick_release(struct ary_pick *pick);
 
 #endif

@@ -11,9 +11,10 @@ enum { POLL_MS = 10 };
 
 struct purge {
 	uint64_t seq;
-	uint64_t end_ms;
-	const struct ary_log *log; /* the active log of the first poll; NULL: none yet */
-	bool is_over;
+	uint64_t deadline_ms;
+	/* the active log of the first poll; NULL: none yet */
+	const struct ary_segment_entry *active;
+	bool is_done;
 	enum ary_status status;
 	struct ary_error *err;
 };
@@ -23,12 +24,12 @@ struct purge {
 static enum ary_status seal(struct ary_store *store, struct purge *purge)
 {
 	struct ary_committer *committer = &store->committer;
-	if (purge->log == NULL)
-		purge->log = committer->active;
-	if (!store->is_shared || purge->log == NULL || purge->log->sealed ||
-	    ary_log_stale_bytes(purge->log, UINT64_MAX) == 0)
+	if (purge->active == NULL)
+		purge->active = committer->active;
+	if (!store->is_replicated || purge->active == NULL || purge->active->sealed ||
+	    ary_segment_entry_stale_bytes(purge->active, UINT64_MAX) == 0)
 		return ARY_OK;
-	if (ary_tail_is_empty(store))
+	if (ary_raft_log_is_committed(store))
 		return ary_append_seal(store, purge->err);
 	committer->wants_seal = true;
 	return ary_fail(purge->err, ARY_BUSY,
@@ -37,7 +38,7 @@ static enum ary_status seal(struct ary_store *store, struct purge *purge)
 }
 
 /* Job: polls for obstacles. */
-static void check_obstacles(struct ary_store *store, struct ary_job *job)
+static void check_blockers(struct ary_store *store, struct ary_job *job)
 {
 	struct purge *purge = job->context;
 	if (atomic_load(&store->read_only))
@@ -52,9 +53,9 @@ static void check_obstacles(struct ary_store *store, struct ary_job *job)
 				 "later");
 	else
 		purge->status = seal(store, purge);
-	purge->is_over = purge->status != ARY_BUSY ||
-			 ary_monotonic_ms(store->options.env) >= purge->end_ms;
-	if (purge->is_over)
+	purge->is_done = purge->status != ARY_BUSY ||
+			 ary_monotonic_ms(store->options.env) >= purge->deadline_ms;
+	if (purge->is_done)
 		store->committer.wants_seal = false;
 }
 
@@ -64,13 +65,13 @@ enum ary_status ary_purge_prepare(struct ary_store *store, uint64_t seq, struct 
 		return ARY_OK;
 	struct purge purge = {
 		.seq = seq,
-		.end_ms = ary_monotonic_ms(store->options.env) + store->options.purge_wait_ms,
+		.deadline_ms = ary_monotonic_ms(store->options.env) + store->options.purge_wait_ms,
 		.err = err,
 	};
-	struct ary_job job = {.run = check_obstacles, .context = &purge};
+	struct ary_job job = {.run = check_blockers, .context = &purge};
 	ary_commit_run_job(store, &job);
-	while (!purge.is_over) {
-		ary_thread_pause(POLL_MS);
+	while (!purge.is_done) {
+		ary_thread_sleep(POLL_MS);
 		ary_commit_run_job(store, &job);
 	}
 	return purge.status;

@@ -10,7 +10,7 @@
 
 /* Whether a compaction that starts by itself would find logs that are worth it. Does not access the
  * disk. Threads: the commit thread's. */
-bool ary_round_pays(struct ary_store *store);
+bool ary_compaction_run_is_worthwhile(struct ary_store *store);
 
 /* Runs a compaction that rewrites as much as EFFORT says. It seals the active log first if that log
  * is worth it. OK also if no log is worth it. *SELECTED_OUT is set to true if one is.
@@ -18,8 +18,8 @@ bool ary_round_pays(struct ary_store *store);
  * others are merged, now or by the next compaction, unless the segment table is `broken`.
  * NO_MEMORY, BUSY, CANCELLED: finished merges stay, and the store's contents are unchanged.
  * READ_ONLY, UNCERTAIN: the store is read-only, or has become so. */
-ARY_MUST_CHECK enum ary_status ary_round_run(struct ary_store *store,
-					     enum ary_compaction_effort effort, bool *selected_out,
-					     struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_compaction_run(struct ary_store *store,
+						  enum ary_compaction_effort effort,
+						  bool *selected_out, struct ary_error *err);
 
 #endif

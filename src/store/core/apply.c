@@ -4,33 +4,33 @@
 #include "store/core/state.h"
 
 /* OLD is no longer its key's value. If it has parts, they go too. */
-static void drop(struct ary_store *store, const struct ary_entry *old)
+static void retire(struct ary_store *store, const struct ary_entry *old)
 {
-	ary_logs_count_stale(&store->logs, old->location.slot, old->location.size);
+	ary_segment_table_count_stale(&store->segments, old->location.slot, old->location.size);
 	/* Stores without large values are spared the search for parts. */
 	if (atomic_load_explicit(&store->parts.link_count, memory_order_relaxed) > 0)
 		ary_parts_retire(store, old->seq);
 }
 
-enum ary_status ary_group_put_keys(struct ary_store *store, struct ary_index_put *puts,
+enum ary_status ary_apply_put_keys(struct ary_store *store, struct ary_index_put *puts,
 				   size_t count)
 {
 	enum ary_status status = ary_index_put_many(store->index, puts, count);
 	for (size_t i = 0; status == ARY_OK && i < count; i++) {
 		if (puts[i].had)
-			drop(store, &puts[i].old);
+			retire(store, &puts[i].old);
 	}
 	return status;
 }
 
-void ary_group_remove_key(struct ary_store *store, struct ary_bytes key)
+void ary_apply_remove_key(struct ary_store *store, struct ary_bytes key)
 {
 	struct ary_entry old;
 	if (ary_index_remove(store->index, key, &old))
-		drop(store, &old);
+		retire(store, &old);
 }
 
-void ary_group_await_batch(struct ary_store *store)
+void ary_apply_await_batch(struct ary_store *store)
 {
 	if (!atomic_load_explicit(&store->batch_applying, memory_order_acquire))
 		return;
@@ -38,13 +38,13 @@ void ary_group_await_batch(struct ary_store *store)
 	ary_rwlock_unlock(&store->batch_lock);
 }
 
-void ary_group_begin_batch(struct ary_store *store)
+void ary_apply_begin_batch(struct ary_store *store)
 {
 	ary_rwlock_write(&store->batch_lock);
 	atomic_store(&store->batch_applying, true);
 }
 
-void ary_group_end_batch(struct ary_store *store)
+void ary_apply_end_batch(struct ary_store *store)
 {
 	atomic_store(&store->batch_applying, false);
 	ary_rwlock_unlock(&store->batch_lock);

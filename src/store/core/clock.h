@@ -21,8 +21,8 @@
 struct ary_store;
 
 /* Returns the time of this machine's clock. If several machines share the store, see
- * ary_tail_set_clock. Threads: any. */
-uint64_t ary_clock_own_ms(struct ary_store *store);
+ * ary_raft_log_set_clock. Threads: any. */
+uint64_t ary_clock_local_ms(struct ary_store *store);
 
 /* Returns the store's time. Threads: any. */
 uint64_t ary_clock_now_ms(struct ary_store *store);
@@ -34,12 +34,12 @@ bool ary_clock_is_guessed(struct ary_store *store);
 
 /* Returns by what values expire now. If another machine leads, only its time counts, so that all
  * machines give the same answer. Threads: any. */
-struct ary_moment ary_clock_now(struct ary_store *store);
+struct ary_instant ary_clock_now(struct ary_store *store);
 
 /* Returns the end of a value that expires at EXPIRES_MS. Its lifetime counts from now on, which is
  * NOW_MS by the clock that EXPIRES_MS is meant by. All zero if EXPIRES_MS is 0, which stands for
  * no TTL. Threads: any. */
-struct ary_moment ary_clock_end(struct ary_store *store, uint64_t expires_ms, uint64_t now_ms);
+struct ary_instant ary_clock_expiry(struct ary_store *store, uint64_t expires_ms, uint64_t now_ms);
 
 /* Whether the clock was set back, and values that had expired before have no Expire records yet.
  * Threads: the commit thread's, like all functions below. */
@@ -47,12 +47,12 @@ bool ary_clock_is_held(struct ary_store *store);
 
 /* Returns the time for the next records: the clock's, or the last record's while
  * ary_clock_is_held. */
-uint64_t ary_clock_take_ms(struct ary_store *store);
+uint64_t ary_clock_next_record_ms(struct ary_store *store);
 
 /* Notes that the last records in the log have TIME_MS. */
 void ary_clock_note_last(struct ary_store *store, uint64_t time_ms);
 
 /* Notes that a record in the log has TIME_MS. Records after it may have earlier times. */
-void ary_clock_note_stated(struct ary_store *store, uint64_t time_ms);
+void ary_clock_note_record(struct ary_store *store, uint64_t time_ms);
 
 #endif

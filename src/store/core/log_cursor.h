@@ -20,7 +20,7 @@
 struct ary_segment;
 struct ary_store;
 
-struct ary_feed_log {
+struct ary_pinned_segment {
 	struct ary_segment *segment; /* one reference */
 	uint64_t bytes;		     /* of its lines when it was taken */
 	uint64_t seq_first;	     /* of its first line */
@@ -29,64 +29,66 @@ struct ary_feed_log {
 };
 
 /* All zero holds nothing. */
-struct ary_feed_logs {
-	struct ary_feed_log *logs; /* owned */
+struct ary_log_cursor {
+	struct ary_pinned_segment *segments; /* owned */
 	size_t count;
 	size_t capacity;
 	size_t current;	     /* the log that is being read */
 	uint64_t seq_end;    /* that of the last of them */
 	bool is_reading;     /* `lines` is open */
-	bool is_cached_only; /* set by the owner: as in struct ary_lines */
-	struct ary_lines lines;
-	char name[ARY_NAME_BYTES]; /* of that log */
+	bool is_cached_only; /* set by the owner: as in struct ary_line_reader */
+	struct ary_line_reader lines;
+	char name[ARY_FILENAME_BYTES]; /* of that log */
 	struct ary_buf scratch;
 	struct ary_record record; /* of the line that was read last */
 	uint64_t line_offset;	  /* of that line */
 	/* Where the last reading ended, so that the next one need not search. */
-	bool has_place;
-	uint32_t place_slot;   /* of the log */
-	uint64_t place_offset; /* of the first line that was not read */
+	bool has_position;
+	uint32_t position_slot;	  /* of the log */
+	uint64_t position_offset; /* of the first line that was not read */
 };
 
-enum ary_feed_extent {
-	ARY_FEED_FIRST_LOG, /* only the first log that may have a line after the seq */
-	ARY_FEED_ALL_LOGS,
-	ARY_FEED_WITH_TAIL, /* all logs, and records that are not committed (store/raftlog/raft_log.h) */
+enum ary_log_cursor_extent {
+	ARY_CURSOR_FIRST_SEGMENT, /* only the first log that may have a line after the seq */
+	ARY_CURSOR_ALL_SEGMENTS,
+	/* all logs, and records that are not committed (store/raftlog/raft_log.h) */
+	ARY_CURSOR_WITH_UNCOMMITTED,
 };
 
-/* Takes logs that have the lines after SEQ. LOGS must hold none. *COMING_OUT is a seq up to which
- * these logs, if they are all, have every line that is still needed: no later line was the reason
- * for a compaction to leave one out. Readers may see that seq only a moment later. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_feed_logs_take(struct ary_store *store, uint64_t seq,
-						  enum ary_feed_extent extent,
-						  struct ary_feed_logs *logs, uint64_t *coming_out,
-						  struct ary_error *err);
+/* Takes logs that have the lines after SEQ. LOGS must hold none. *ANNOUNCED_OUT is a seq up to
+ * which these logs, if they are all, have every line that is still needed: no later line was the
+ * reason for a compaction to leave one out. Readers may see that seq only a moment later.
+ * NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
+						  enum ary_log_cursor_extent extent,
+						  struct ary_log_cursor *cursor,
+						  uint64_t *announced_out, struct ary_error *err);
 
-/* Reads all lines of LOG, which VISIT gets with CONTEXT. CORRUPT: it is damaged. IO, NO_MEMORY, or
- * what VISIT returned. */
-ARY_MUST_CHECK enum ary_status ary_feed_log_verify(const struct ary_feed_log *log,
-						   ary_scan_visit visit, void *context,
-						   struct ary_error *err);
+/* Reads all lines of PINNED, which VISIT gets with CONTEXT. CORRUPT: it is damaged. IO, NO_MEMORY,
+ * or what VISIT returned. */
+ARY_MUST_CHECK enum ary_status ary_pinned_segment_verify(const struct ary_pinned_segment *pinned,
+							 ary_scan_visit visit, void *context,
+							 struct ary_error *err);
 
 /* Reads the next line with a seq above SEQ, the one that was read last or at which reading begins.
  * Its contents are in `record`. *OUT borrows until the next call. An empty one: there is no such
  * line in the logs that are held. CORRUPT, IO, NO_MEMORY.
  * WOULD_BLOCK: only with `is_cached_only`. The call can be repeated. */
-ARY_MUST_CHECK enum ary_status ary_feed_logs_next(struct ary_feed_logs *logs, uint64_t seq,
-						  struct ary_bytes *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_log_cursor_next(struct ary_log_cursor *cursor, uint64_t seq,
+						   struct ary_bytes *out, struct ary_error *err);
 
-/* Reads what the next ary_feed_logs_next with SEQ returns, which then needs no I/O. CORRUPT, IO,
+/* Reads what the next ary_log_cursor_next with SEQ returns, which then needs no I/O. CORRUPT, IO,
  * NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_feed_logs_peek(struct ary_feed_logs *logs, uint64_t seq,
-						  struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_log_cursor_peek(struct ary_log_cursor *cursor, uint64_t seq,
+						   struct ary_error *err);
 
 /* Makes the line that was read last the first one of the next reading. */
-void ary_feed_logs_put_back(struct ary_feed_logs *logs);
+void ary_log_cursor_put_back(struct ary_log_cursor *cursor);
 
 /* Frees the memory for reading. Keeps the logs, and the place in them. */
-void ary_feed_logs_free_buffers(struct ary_feed_logs *logs);
+void ary_log_cursor_free_buffers(struct ary_log_cursor *cursor);
 
 /* Lets go of the logs, and frees all memory. LOGS can be used again. */
-void ary_feed_logs_release(struct ary_feed_logs *logs);
+void ary_log_cursor_release(struct ary_log_cursor *cursor);
 
 #endif

@@ -10,7 +10,7 @@
 #include "store/core/hooks.h"
 #include "store/core/state.h"
 
-enum { BUCKETS_MIN = 16, PLACES_MIN = 4 };
+enum { BUCKETS_MIN = 16, LOCATIONS_MIN = 4 };
 
 void ary_parts_init(struct ary_parts *parts)
 {
@@ -21,7 +21,7 @@ void ary_parts_init(struct ary_parts *parts)
 
 static void free_upload(struct ary_upload *upload)
 {
-	free(upload->places);
+	free(upload->locations);
 	free(upload);
 }
 
@@ -53,13 +53,13 @@ static struct ary_upload *find_locked(const struct ary_parts *parts, uint64_t se
 }
 
 /* Returns the upload that the Set with SEQ names, or NULL if that Set is not present any more. */
-static struct ary_upload *find_named_locked(const struct ary_parts *parts, uint64_t seq)
+static struct ary_upload *find_by_set_locked(const struct ary_parts *parts, uint64_t seq)
 	ARY_REQUIRES(&parts->lock)
 {
 	struct ary_parts_link *link = *bucket_locked(parts, seq);
 	while (link != NULL && (link->number != seq || link != &link->upload->by_set))
 		link = link->next;
-	return link != NULL && link->upload->present ? link->upload : NULL;
+	return link != NULL && link->upload->is_current ? link->upload : NULL;
 }
 
 static void push_locked(struct ary_parts *parts, struct ary_parts_link *link)
@@ -116,7 +116,7 @@ static void remove_locked(struct ary_parts *parts, struct ary_parts_link *link)
 	link->number = 0;
 }
 
-static void forget_locked(struct ary_parts *parts, struct ary_upload *upload)
+static void unlink_locked(struct ary_parts *parts, struct ary_upload *upload)
 	ARY_REQUIRES(&parts->lock)
 {
 	remove_locked(parts, &upload->by_upload);
@@ -130,11 +130,11 @@ void ary_parts_release(struct ary_parts *parts)
 	/* Uploads without parts are not in the table. */
 	while ((upload = parts->due) != NULL) {
 		parts->due = upload->due_next;
-		forget_locked(parts, upload);
+		unlink_locked(parts, upload);
 		free_upload(upload);
 	}
 	while ((upload = any_locked(parts)) != NULL) {
-		forget_locked(parts, upload);
+		unlink_locked(parts, upload);
 		free_upload(upload);
 	}
 	ary_mutex_unlock(&parts->lock);
@@ -147,7 +147,7 @@ struct ary_upload *ary_parts_new(struct ary_store *store, uint64_t seq)
 	struct ary_upload *upload = ary_try_alloc(sizeof(*upload));
 	if (upload == NULL)
 		return NULL;
-	*upload = (struct ary_upload){.store = store, .holders = 1};
+	*upload = (struct ary_upload){.store = store, .refs = 1};
 	if (seq == 0)
 		return upload;
 	ary_mutex_lock(&store->parts.lock);
@@ -159,86 +159,88 @@ struct ary_upload *ary_parts_new(struct ary_store *store, uint64_t seq)
 enum ary_status ary_parts_reserve(struct ary_upload *upload, uint64_t number)
 {
 	struct ary_parts *parts = &upload->store->parts;
-	if (number < upload->place_capacity)
+	if (number < upload->location_capacity)
 		return ARY_OK;
-	uint64_t capacity = upload->place_capacity == 0 ? PLACES_MIN : upload->place_capacity * 2;
+	uint64_t capacity = upload->location_capacity == 0 ? LOCATIONS_MIN
+							   : upload->location_capacity * 2;
 	if (capacity <= number)
 		capacity = number + 1;
 	ary_mutex_lock(&parts->lock);
-	struct ary_location *places =
-		ary_try_realloc(upload->places, (size_t)capacity * sizeof(*places));
-	if (places != NULL) {
-		upload->places = places;
-		upload->place_capacity = capacity;
+	struct ary_location *locations =
+		ary_try_realloc(upload->locations, (size_t)capacity * sizeof(*locations));
+	if (locations != NULL) {
+		upload->locations = locations;
+		upload->location_capacity = capacity;
 	}
 	ary_mutex_unlock(&parts->lock);
-	return places != NULL ? ARY_OK : ARY_NO_MEMORY;
+	return locations != NULL ? ARY_OK : ARY_NO_MEMORY;
 }
 
 bool ary_parts_put(struct ary_upload *upload, uint64_t seq, uint64_t number,
 		   const struct ary_location *location)
 {
 	struct ary_parts *parts = &upload->store->parts;
-	ARY_CHECK(number < upload->place_capacity);
+	ARY_CHECK(number < upload->location_capacity);
 	ary_mutex_lock(&parts->lock);
 	if (upload->by_upload.number == 0)
 		add_locked(parts, upload, &upload->by_upload, seq);
-	while (upload->place_count <= number)
-		upload->places[upload->place_count++] = (struct ary_location){.size = 0};
-	bool is_new = upload->places[number].size == 0;
+	while (upload->location_count <= number)
+		upload->locations[upload->location_count++] = (struct ary_location){.size = 0};
+	bool is_new = upload->locations[number].size == 0;
 	if (is_new)
-		upload->places[number] = *location;
+		upload->locations[number] = *location;
 	ary_mutex_unlock(&parts->lock);
 	return is_new;
 }
 
-void ary_parts_name(struct ary_upload *upload, uint64_t seq, const struct ary_record_large *large)
+void ary_parts_attach(struct ary_upload *upload, uint64_t seq, const struct ary_record_large *large)
 {
 	struct ary_parts *parts = &upload->store->parts;
 	ary_mutex_lock(&parts->lock);
 	add_locked(parts, upload, &upload->by_set, seq);
 	upload->large = *large;
-	upload->present = true;
-	upload->holders++;
+	upload->is_current = true;
+	upload->refs++;
 	ary_mutex_unlock(&parts->lock);
 }
 
 /* Frees UPLOAD, which has no holder and is not in the table, and counts its parts as stale. */
 static void drop(struct ary_upload *upload)
 {
-	for (uint64_t i = 0; i < upload->place_count; i++) {
-		const struct ary_location *place = &upload->places[i];
-		if (place->size > 0)
-			ary_logs_count_stale(&upload->store->logs, place->slot, place->size);
+	for (uint64_t i = 0; i < upload->location_count; i++) {
+		const struct ary_location *location = &upload->locations[i];
+		if (location->size > 0)
+			ary_segment_table_count_stale(&upload->store->segments, location->slot,
+						      location->size);
 	}
 	free_upload(upload);
 }
 
 /* Releases UPLOAD once. Returns whether that was the last holder. The caller then drops it. */
-static bool let_go_locked(struct ary_parts *parts, struct ary_upload *upload)
+static bool unref_locked(struct ary_parts *parts, struct ary_upload *upload)
 	ARY_REQUIRES(&parts->lock)
 {
-	ARY_CHECK(upload->holders > 0);
-	if (--upload->holders > 0)
+	ARY_CHECK(upload->refs > 0);
+	if (--upload->refs > 0)
 		return false;
-	forget_locked(parts, upload);
+	unlink_locked(parts, upload);
 	return true;
 }
 
-void ary_parts_hold_again(struct ary_upload *upload)
+void ary_parts_ref(struct ary_upload *upload)
 {
 	struct ary_parts *parts = &upload->store->parts;
 	ary_mutex_lock(&parts->lock);
-	ARY_CHECK(upload->holders > 0);
-	upload->holders++;
+	ARY_CHECK(upload->refs > 0);
+	upload->refs++;
 	ary_mutex_unlock(&parts->lock);
 }
 
-void ary_parts_let_go(struct ary_upload *upload)
+void ary_parts_unref_now(struct ary_upload *upload)
 {
 	struct ary_parts *parts = &upload->store->parts;
 	ary_mutex_lock(&parts->lock);
-	bool last = let_go_locked(parts, upload);
+	bool last = unref_locked(parts, upload);
 	ary_mutex_unlock(&parts->lock);
 	if (last)
 		drop(upload);
@@ -248,12 +250,12 @@ void ary_parts_retire(struct ary_store *store, uint64_t seq)
 {
 	struct ary_parts *parts = &store->parts;
 	ary_mutex_lock(&parts->lock);
-	struct ary_upload *upload = find_named_locked(parts, seq);
+	struct ary_upload *upload = find_by_set_locked(parts, seq);
 	bool last = false;
 	if (upload != NULL) {
-		upload->present = false;
+		upload->is_current = false;
 		upload->retired_seq = atomic_load(&store->counters.seq);
-		last = let_go_locked(parts, upload);
+		last = unref_locked(parts, upload);
 	}
 	ary_mutex_unlock(&parts->lock);
 	if (last)
@@ -282,17 +284,17 @@ bool ary_parts_drop_due(struct ary_store *store)
 	parts->due = NULL;
 	/* Until now a compaction would have copied its parts. */
 	for (struct ary_upload *each = upload; each != NULL; each = each->due_next) {
-		if (store->is_shared && each->large.count == 0 && each->by_upload.number > 0)
-			ary_tail_note_drop(store, each->by_upload.number);
-		forget_locked(parts, each);
+		if (store->is_replicated && each->large.count == 0 && each->by_upload.number > 0)
+			ary_raft_log_queue_drop(store, each->by_upload.number);
+		unlink_locked(parts, each);
 	}
 	ary_mutex_unlock(&parts->lock);
 	bool any = upload != NULL;
-	const struct ary_order *order = store->options.order;
+	const struct ary_replicator *replicator = store->options.replicator;
 	while (upload != NULL) {
 		struct ary_upload *next = upload->due_next;
-		if (upload->tag != 0 && order != NULL && order->end_upload != NULL)
-			order->end_upload(order->context, upload);
+		if (upload->tag != 0 && replicator != NULL && replicator->upload_closed != NULL)
+			replicator->upload_closed(replicator->context, upload);
 		drop(upload);
 		upload = next;
 	}
@@ -309,13 +311,13 @@ static void wake_committer(struct ary_store *store)
 	ary_mutex_unlock(&queue->lock);
 }
 
-void ary_parts_unhold(struct ary_upload *upload)
+void ary_parts_unref(struct ary_upload *upload)
 {
 	struct ary_store *store = upload->store;
 	struct ary_parts *parts = &store->parts;
 	ary_mutex_lock(&parts->lock);
-	ARY_CHECK(upload->holders > 0);
-	bool last = --upload->holders == 0;
+	ARY_CHECK(upload->refs > 0);
+	bool last = --upload->refs == 0;
 	if (last) {
 		/* Only the commit thread may change the counters of the logs. */
 		upload->due_next = parts->due;
@@ -326,11 +328,12 @@ void ary_parts_unhold(struct ary_upload *upload)
 		wake_committer(store);
 }
 
-static const struct ary_location *place_locked(const struct ary_upload *upload, uint64_t number)
+static const struct ary_location *location_locked(const struct ary_upload *upload, uint64_t number)
 {
-	if (upload == NULL || number >= upload->place_count || upload->places[number].size == 0)
+	if (upload == NULL || number >= upload->location_count ||
+	    upload->locations[number].size == 0)
 		return NULL;
-	return &upload->places[number];
+	return &upload->locations[number];
 }
 
 bool ary_parts_relocate(struct ary_parts *parts, uint64_t seq, uint64_t number,
@@ -338,19 +341,19 @@ bool ary_parts_relocate(struct ary_parts *parts, uint64_t seq, uint64_t number,
 {
 	ary_mutex_lock(&parts->lock);
 	struct ary_upload *upload = find_locked(parts, seq);
-	bool counts = place_locked(upload, number) != NULL;
-	if (counts)
-		upload->places[number] = *location;
+	bool is_live = location_locked(upload, number) != NULL;
+	if (is_live)
+		upload->locations[number] = *location;
 	ary_mutex_unlock(&parts->lock);
-	return counts;
+	return is_live;
 }
 
-bool ary_parts_counts(struct ary_parts *parts, uint64_t seq, uint64_t number)
+bool ary_parts_is_live(struct ary_parts *parts, uint64_t seq, uint64_t number)
 {
 	ary_mutex_lock(&parts->lock);
-	bool counts = place_locked(find_locked(parts, seq), number) != NULL;
+	bool is_live = location_locked(find_locked(parts, seq), number) != NULL;
 	ary_mutex_unlock(&parts->lock);
-	return counts;
+	return is_live;
 }
 
 struct ary_upload *ary_parts_find(struct ary_parts *parts, uint64_t seq)
@@ -363,49 +366,49 @@ struct ary_upload *ary_parts_find(struct ary_parts *parts, uint64_t seq)
 
 bool ary_parts_visit(struct ary_parts *parts, ary_parts_visitor visit, void *context)
 {
-	bool going_on = true;
+	bool more = true;
 	ary_mutex_lock(&parts->lock);
-	for (uint64_t i = 0; going_on && i < parts->bucket_count; i++) {
-		for (struct ary_parts_link *link = parts->buckets[i]; going_on && link != NULL;
+	for (uint64_t i = 0; more && i < parts->bucket_count; i++) {
+		for (struct ary_parts_link *link = parts->buckets[i]; more && link != NULL;
 		     link = link->next)
-			going_on = link != &link->upload->by_upload || visit(context, link->upload);
+			more = link != &link->upload->by_upload || visit(context, link->upload);
 	}
 	ary_mutex_unlock(&parts->lock);
-	return going_on;
+	return more;
 }
 
-struct ary_upload *ary_parts_hold(struct ary_parts *parts, uint64_t seq)
+struct ary_upload *ary_parts_acquire(struct ary_parts *parts, uint64_t seq)
 {
 	ary_mutex_lock(&parts->lock);
-	struct ary_upload *upload = find_named_locked(parts, seq);
+	struct ary_upload *upload = find_by_set_locked(parts, seq);
 	if (upload != NULL)
-		upload->holders++;
+		upload->refs++;
 	ary_mutex_unlock(&parts->lock);
 	return upload;
 }
 
 /* Copies the location of part NUMBER of UPLOAD. False: no such part. */
-static bool find_place(struct ary_upload *upload, uint64_t number, struct ary_location *out)
+static bool find_location(struct ary_upload *upload, uint64_t number, struct ary_location *out)
 {
 	struct ary_parts *parts = &upload->store->parts;
 	ary_mutex_lock(&parts->lock);
-	const struct ary_location *place = place_locked(upload, number);
-	if (place != NULL)
-		*out = *place;
+	const struct ary_location *location = location_locked(upload, number);
+	if (location != NULL)
+		*out = *location;
 	ary_mutex_unlock(&parts->lock);
-	return place != NULL;
+	return location != NULL;
 }
 
-bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_location *place_out,
+bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_location *location_out,
 		    struct ary_segment **segment_out)
 {
 	struct ary_segment *segment;
 	/* If the segment is gone, a compaction has merged it. The part got its new place before
 	 * that, so looking again finds it. */
 	do {
-		if (!find_place(upload, number, place_out))
+		if (!find_location(upload, number, location_out))
 			return false;
-		segment = ary_logs_ref(&upload->store->logs, place_out->slot);
+		segment = ary_segment_table_ref(&upload->store->segments, location_out->slot);
 	} while (segment == NULL);
 	*segment_out = segment;
 	return true;
@@ -427,7 +430,7 @@ struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload
 	return upload;
 }
 
-void ary_parts_end_held(struct ary_upload **held, uint64_t first, uint64_t last)
+void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t last)
 {
 	struct ary_upload **at = held;
 	while (*at != NULL) {
@@ -439,39 +442,39 @@ void ary_parts_end_held(struct ary_upload **held, uint64_t first, uint64_t last)
 		}
 		*at = upload->due_next;
 		upload->due_next = NULL;
-		ary_parts_let_go(upload);
+		ary_parts_unref_now(upload);
 	}
 }
 
 /* Checks a value that SNAPSHOT may have named before all its parts were found. */
-static enum ary_status check_whole(const struct ary_upload *upload, struct ary_error *err)
+static enum ary_status check_complete(const struct ary_upload *upload, struct ary_error *err)
 {
 	uint64_t part = 0;
-	while (part < upload->large.count && part < upload->place_count &&
-	       upload->places[part].size > 0)
+	while (part < upload->large.count && part < upload->location_count &&
+	       upload->locations[part].size > 0)
 		part++;
-	if (!upload->present || part == upload->large.count)
+	if (!upload->is_current || part == upload->large.count)
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT, "the value with seq %" PRIu64 " lacks part %" PRIu64,
 			upload->by_set.number, part);
 }
 
-enum ary_status ary_parts_settle_held(struct ary_store *store, struct ary_upload **held,
-				      struct ary_error *err)
+enum ary_status ary_parts_finalize_held(struct ary_store *store, struct ary_upload **held,
+					struct ary_error *err)
 {
 	struct ary_upload *unfinished = NULL;
 	while (*held != NULL) {
 		struct ary_upload *upload = *held;
-		enum ary_status status = check_whole(upload, err);
+		enum ary_status status = check_complete(upload, err);
 		if (status != ARY_OK)
 			return status;
 		*held = upload->due_next;
 		upload->due_next = NULL;
-		if (store->is_shared && upload->large.count == 0) {
+		if (store->is_replicated && upload->large.count == 0) {
 			upload->due_next = unfinished;
 			unfinished = upload;
 		} else {
-			ary_parts_let_go(upload);
+			ary_parts_unref_now(upload);
 		}
 	}
 	*held = unfinished;

@@ -35,11 +35,11 @@ struct ary_parts_link {
 
 /* How far an upload is. */
 struct ary_upload_state {
-	uint64_t upload; /* the seq of its first part; 0: it has none */
-	uint64_t count;	 /* of parts */
-	uint64_t size;	 /* of all parts, in bytes */
-	bool ended;	 /* a Set names it, or its last part was shorter than the others */
-	bool named;	 /* a Set names it */
+	uint64_t upload;  /* the seq of its first part; 0: it has none */
+	uint64_t count;	  /* of parts */
+	uint64_t size;	  /* of all parts, in bytes */
+	bool is_complete; /* a Set names it, or its last part was shorter than the others */
+	bool has_set;	  /* a Set names it */
 };
 
 struct ary_upload {
@@ -47,11 +47,11 @@ struct ary_upload {
 	/* Under the lock of the parts. */
 	struct ary_parts_link by_upload;
 	struct ary_parts_link by_set;
-	struct ary_location *places; /* of the parts, by number; size 0: no such part. Owned */
-	uint64_t place_count;
-	uint64_t place_capacity;
-	uint64_t holders;
-	bool present;	      /* the Set that names it is its key's value */
+	struct ary_location *locations; /* of the parts, by number; size 0: no such part. Owned */
+	uint64_t location_count;
+	uint64_t location_capacity;
+	uint64_t refs;
+	bool is_current;      /* the Set that names it is its key's value */
 	uint64_t retired_seq; /* of the last record when it ceased to be that; 0: it has not */
 	struct ary_upload *due_next; /* in the list `due`, or in a replay's list */
 	/* Only for the thread that changes the parts. */
@@ -60,7 +60,7 @@ struct ary_upload {
 	struct ary_upload_state decided; /* including the current group */
 	/* Only for the caller who uploads it. */
 	uint64_t tag;
-	uint64_t cut_count; /* how many parts ary_upload_next has made */
+	uint64_t next_part; /* how many parts ary_upload_next has made */
 };
 
 struct ary_parts {
@@ -92,7 +92,8 @@ bool ary_parts_put(struct ary_upload *upload, uint64_t seq, uint64_t number,
 		   const struct ary_location *location);
 
 /* The Set with SEQ names UPLOAD. It is a holder from now on, until ary_parts_retire. */
-void ary_parts_name(struct ary_upload *upload, uint64_t seq, const struct ary_record_large *large);
+void ary_parts_attach(struct ary_upload *upload, uint64_t seq,
+		      const struct ary_record_large *large);
 
 /* The Set with SEQ is no longer its key's value. If it names an upload, this releases it. */
 void ary_parts_retire(struct ary_store *store, uint64_t seq);
@@ -105,10 +106,10 @@ bool ary_parts_relocate(struct ary_parts *parts, uint64_t seq, uint64_t number,
 			const struct ary_location *location);
 
 /* Makes the caller one more holder of UPLOAD, which has one. */
-void ary_parts_hold_again(struct ary_upload *upload);
+void ary_parts_ref(struct ary_upload *upload);
 
 /* Releases UPLOAD, and drops it if that was the last holder. */
-void ary_parts_let_go(struct ary_upload *upload);
+void ary_parts_unref_now(struct ary_upload *upload);
 
 /* Drops the uploads whose last holder was another thread. Returns whether there were any. */
 bool ary_parts_drop_due(struct ary_store *store);
@@ -126,19 +127,19 @@ bool ary_parts_visit(struct ary_parts *parts, ary_parts_visitor visit, void *con
 /* ---- For any thread ---- */
 
 /* Whether part NUMBER of the upload with SEQ is live. */
-bool ary_parts_counts(struct ary_parts *parts, uint64_t seq, uint64_t number);
+bool ary_parts_is_live(struct ary_parts *parts, uint64_t seq, uint64_t number);
 
 /* Returns the upload that the Set with SEQ names, and makes the caller a holder. NULL: that Set is
  * no longer its key's value. */
-struct ary_upload *ary_parts_hold(struct ary_parts *parts, uint64_t seq);
+struct ary_upload *ary_parts_acquire(struct ary_parts *parts, uint64_t seq);
 
 /* Finds part NUMBER of UPLOAD, which the caller holds: its place, and the segment (owned) that has
  * it. False: no such part. */
-bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_location *place_out,
+bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_location *location_out,
 		    struct ary_segment **segment_out);
 
 /* Releases UPLOAD. If that was the last holder, the commit thread drops it. */
-void ary_parts_unhold(struct ary_upload *upload);
+void ary_parts_unref(struct ary_upload *upload);
 
 /* ---- For opening a store ----
  * The open holds all uploads that it finds until it has read all logs. They are a list, linked by
@@ -149,14 +150,14 @@ struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload
 				      uint64_t seq);
 
 /* Lets go of the uploads with seqs from FIRST to LAST, which will never be named. */
-void ary_parts_end_held(struct ary_upload **held, uint64_t first, uint64_t last);
+void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t last);
 
 /* Lets go of all, so that the parts that a present value names are left. In a replicated store,
  * uploads without a value stay in HELD, because the leader may go on with them. CORRUPT: a present
  * value lacks a part. */
-ARY_MUST_CHECK enum ary_status ary_parts_settle_held(struct ary_store *store,
-						     struct ary_upload **held,
-						     struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_parts_finalize_held(struct ary_store *store,
+						       struct ary_upload **held,
+						       struct ary_error *err);
 
 /* ---- The writes of an upload in a group; see upload.c ----
  * Threads: the commit thread's. */

@@ -45,7 +45,7 @@ static void wait_until_due(struct ary_store *store, struct ary_pacer *pacer)
 	ary_mutex_unlock(&pacer->lock);
 }
 
-void ary_pace(struct ary_store *store, struct ary_pacer *pacer, uint64_t bytes)
+void ary_pacer_throttle(struct ary_store *store, struct ary_pacer *pacer, uint64_t bytes)
 {
 	uint64_t rate = store->options.compact_bytes_per_second;
 

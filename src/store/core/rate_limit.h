@@ -27,7 +27,7 @@ void ary_pacer_release(struct ary_pacer *pacer);
 /* Begins new work, for which nothing was read or written yet. */
 void ary_pacer_start(struct ary_pacer *pacer);
 
-/* Tells the thread to stop its work. It no longer waits in ary_pace. */
+/* Tells the thread to stop its work. It no longer waits in ary_pacer_throttle. */
 void ary_pacer_stop(struct ary_pacer *pacer);
 
 /* Whether the thread was told to stop. */
@@ -38,6 +38,6 @@ static inline bool ary_pacer_is_stopped(const struct ary_pacer *pacer)
 
 /* Call this after BYTES were read or written. Waits as long as the limit requires, or until the
  * thread is told to stop. */
-void ary_pace(struct ary_store *store, struct ary_pacer *pacer, uint64_t bytes);
+void ary_pacer_throttle(struct ary_store *store, struct ary_pacer *pacer, uint64_t bytes);
 
 #endif

@@ -14,13 +14,13 @@
 
 /* Finds the segment (owned) of ENTRY, which the index has for KEY. If KEY has a newer entry by now,
  * ENTRY becomes that one. False: KEY is gone. */
-static bool take_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
-			 struct ary_segment **segment)
+static bool ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
+			struct ary_segment **segment)
 {
 	/* If the segment is gone, a compaction has merged it. The index got the new place before
 	 * that, so looking again finds it. */
 	for (;;) {
-		*segment = ary_logs_ref(&store->logs, entry->location.slot);
+		*segment = ary_segment_table_ref(&store->segments, entry->location.slot);
 		if (*segment != NULL)
 			return true;
 		if (!ary_index_get(store->index, key, entry))
@@ -28,22 +28,24 @@ static bool take_segment(struct ary_store *store, struct ary_bytes key, struct a
 	}
 }
 
-void ary_value_take_record(struct ary_value *value, const struct ary_record *record)
+void ary_value_from_record(struct ary_value *value, const struct ary_record *record)
 {
 	value->value = record->value;
 	value->large = record->large;
 	value->size = record->large.count > 0 ? record->large.size : record->value.size;
-	value->about = record->about;
+	value->attributes = record->attributes;
 	value->seq = record->seq;
 	value->time_ms = record->time_ms;
 }
 
-enum ary_status ary_store_read_line(struct ary_segment *segment, const struct ary_location *place,
-				    bool may_block, struct ary_buf *out, struct ary_error *err)
+enum ary_status ary_store_read_line(struct ary_segment *segment,
+				    const struct ary_location *location, bool may_block,
+				    struct ary_buf *out, struct ary_error *err)
 {
-	return may_block ? ary_segment_read_line(segment, place->offset, place->size, out, err)
-			 : ary_segment_read_cached_line(segment, place->offset, place->size, out,
-							err);
+	return may_block
+		       ? ary_segment_read_line(segment, location->offset, location->size, out, err)
+		       : ary_segment_read_cached_line(segment, location->offset, location->size,
+						      out, err);
 }
 
 /* Reads the record of ENTRY into VALUE, and verifies that it is the one that the index means. */
@@ -63,8 +65,9 @@ static enum ary_status read_value(struct ary_segment *segment, struct ary_bytes 
 	if (status != ARY_OK)
 		return ary_error_wrap(err, status,
 				      "%" PRIu64 ".log, offset %" PRIu64 ", seq %" PRIu64,
-				      ary_segment_log(segment), entry->location.offset, entry->seq);
-	ary_value_take_record(value, &record);
+				      ary_segment_number(segment), entry->location.offset,
+				      entry->seq);
+	ary_value_from_record(value, &record);
 	return ARY_OK;
 }
 
@@ -76,7 +79,7 @@ uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 }
 
 /* How to read, and which value the caller already has; see ary_store_get_cached. */
-struct asking {
+struct read_options {
 	bool may_block;
 	const struct ary_entry *listed; /* for the first try; NULL: the index is asked */
 	ary_store_holds holds;
@@ -86,36 +89,37 @@ struct asking {
 /* Reads the value of KEY. *GONE_OUT: it expires or is large, and KEY got another value meanwhile,
  * or none. Then the caller tries again. */
 static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
-			       const struct asking *asking, struct ary_value *out, bool *gone_out,
-			       struct ary_error *err)
+			       const struct read_options *options, struct ary_value *out,
+			       bool *gone_out, struct ary_error *err)
 {
 	struct ary_entry entry;
 	struct ary_segment *segment;
 	*gone_out = false;
-	if (asking->listed != NULL)
-		entry = *asking->listed;
+	if (options->listed != NULL)
+		entry = *options->listed;
 	else if (!ary_index_get(store->index, key, &entry))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	/* A value that expires must be read, because it may have expired. */
-	if (!entry.ends && asking->holds != NULL && asking->holds(asking->context, entry.seq)) {
+	if (!entry.has_ttl && options->holds != NULL &&
+	    options->holds(options->context, entry.seq)) {
 		ary_block_clear(out, sizeof(*out));
 		out->seq = entry.seq;
 		return ARY_OK;
 	}
-	if (!take_segment(store, key, &entry, &segment))
+	if (!ref_segment(store, key, &entry, &segment))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	struct ary_value value;
 	ary_block_clear(&value, sizeof(value));
-	enum ary_status status = read_value(segment, key, &entry, asking->may_block, &value, err);
+	enum ary_status status = read_value(segment, key, &entry, options->may_block, &value, err);
 	ary_segment_unref(segment);
-	enum ary_end end = status == ARY_OK ? ary_expiry_judge_entry(store, key, &entry)
-					    : ARY_END_AHEAD;
-	if (end == ARY_END_EXPIRED)
+	enum ary_ttl_state ttl_state = status == ARY_OK ? ary_expiry_check_entry(store, key, &entry)
+							: ARY_TTL_LIVE;
+	if (ttl_state == ARY_TTL_EXPIRED)
 		status = ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	if (status == ARY_OK && value.large.count > 0)
-		value.upload = ary_parts_hold(&store->parts, value.seq);
-	bool gone = status == ARY_OK &&
-		    (end == ARY_END_GONE || (value.large.count > 0 && value.upload == NULL));
+		value.upload = ary_parts_acquire(&store->parts, value.seq);
+	bool gone = status == ARY_OK && (ttl_state == ARY_TTL_SUPERSEDED ||
+					 (value.large.count > 0 && value.upload == NULL));
 	if (status != ARY_OK || gone)
 		ary_value_release(&value);
 	else
@@ -124,19 +128,20 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 	return status;
 }
 
-static enum ary_status get(struct ary_store *store, struct ary_bytes key, struct asking *asking,
-			   struct ary_value *out, struct ary_error *err)
+static enum ary_status get(struct ary_store *store, struct ary_bytes key,
+			   struct read_options *options, struct ary_value *out,
+			   struct ary_error *err)
 {
 	enum ary_status status;
 	bool gone;
-	ary_group_await_batch(store);
+	ary_apply_await_batch(store);
 	/* This ends: a value goes only after the index has the next state of the key. */
 	do {
-		status = try_get(store, key, asking, out, &gone, err);
-		asking->listed = NULL;
+		status = try_get(store, key, options, out, &gone, err);
+		options->listed = NULL;
 	} while (status == ARY_OK && gone);
 	if (status == ARY_CORRUPT)
-		ary_order_tell_damage(store, err);
+		ary_replicator_report_damage(store, err);
 	if (status != ARY_WOULD_BLOCK)
 		atomic_fetch_add_explicit(&store->counters.reads, 1, memory_order_relaxed);
 	return status;
@@ -145,26 +150,28 @@ static enum ary_status get(struct ary_store *store, struct ary_bytes key, struct
 enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key, struct ary_value *out,
 			      struct ary_error *err)
 {
-	return get(store, key, &(struct asking){.may_block = true}, out, err);
+	return get(store, key, &(struct read_options){.may_block = true}, out, err);
 }
 
 enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes key,
 				     ary_store_holds holds, void *context, struct ary_value *out,
 				     struct ary_error *err)
 {
-	return get(store, key, &(struct asking){.holds = holds, .context = context}, out, err);
+	return get(store, key, &(struct read_options){.holds = holds, .context = context}, out,
+		   err);
 }
 
 enum ary_status ary_store_get_listed(struct ary_store *store, struct ary_bytes key,
 				     const struct ary_entry *entry, bool may_block,
 				     struct ary_value *out, struct ary_error *err)
 {
-	return get(store, key, &(struct asking){.may_block = may_block, .listed = entry}, out, err);
+	return get(store, key, &(struct read_options){.may_block = may_block, .listed = entry}, out,
+		   err);
 }
 
 bool ary_value_is_large(const struct ary_value *value)
 {
-	return value->upload != NULL || value->past != NULL;
+	return value->upload != NULL || value->part_source != NULL;
 }
 
 uint64_t ary_value_memory_bytes(const struct ary_value *value)
@@ -188,22 +195,22 @@ static bool is_part(const struct ary_value *value, const struct ary_record *reco
 }
 
 /* Reads part NUMBER of VALUE, which its key still has. */
-static enum ary_status read_present_part(struct ary_value *value, uint64_t number, bool may_block,
+static enum ary_status read_current_part(struct ary_value *value, uint64_t number, bool may_block,
 					 struct ary_span target, struct ary_record *out,
 					 struct ary_error *err)
 {
-	struct ary_location place;
+	struct ary_location location;
 	struct ary_segment *segment;
 	/* The open has checked that all parts exist, and they stay as long as VALUE is held. */
-	ARY_CHECK(ary_parts_open(value->upload, number, &place, &segment));
+	ARY_CHECK(ary_parts_open(value->upload, number, &location, &segment));
 	enum ary_status status =
-		ary_store_read_line(segment, &place, may_block, &value->part_line, err);
+		ary_store_read_line(segment, &location, may_block, &value->part_line, err);
 	if (status == ARY_OK)
 		status = ary_record_decode_into(ary_buf_view(&value->part_line), target,
 						&value->part_scratch, out, err);
 	if (status != ARY_OK)
 		status = ary_error_wrap(err, status, "%" PRIu64 ".log, offset %" PRIu64,
-					ary_segment_log(segment), place.offset);
+					ary_segment_number(segment), location.offset);
 	ary_segment_unref(segment);
 	return status;
 }
@@ -215,12 +222,12 @@ static enum ary_status read_part(struct ary_value *value, uint64_t number, bool 
 {
 	struct ary_record record;
 	/* A history file is opened for each part, and that may read the disk, too. */
-	if (value->past != NULL && !may_block)
+	if (value->part_source != NULL && !may_block)
 		return ary_fail(err, ARY_WOULD_BLOCK, "the part may be in a history file");
 	enum ary_status status =
-		value->past != NULL
-			? value->past->read_part(value, number, &record, err)
-			: read_present_part(value, number, may_block, target, &record, err);
+		value->part_source != NULL
+			? value->part_source->read_part(value, number, &record, err)
+			: read_current_part(value, number, may_block, target, &record, err);
 	if (status == ARY_OK && !is_part(value, &record, number))
 		status = ary_fail(err, ARY_CORRUPT, "the line is not the part that it should be");
 	if (status != ARY_OK)
@@ -245,7 +252,7 @@ static enum ary_status read_bytes(struct ary_value *value, uint64_t offset, bool
 	enum ary_status status =
 		read_part(value, offset / value->large.part_bytes, may_block, target, &part, err);
 	if (status == ARY_CORRUPT && value->upload != NULL)
-		ary_order_tell_damage(value->upload->store, err);
+		ary_replicator_report_damage(value->upload->store, err);
 	if (status == ARY_OK)
 		*out = ary_bytes_skip(part, offset % value->large.part_bytes);
 	return status;
@@ -266,7 +273,7 @@ enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
 
 struct ary_store *ary_value_store(const struct ary_value *value)
 {
-	return value->past != NULL ? value->past->store : value->upload->store;
+	return value->part_source != NULL ? value->part_source->store : value->upload->store;
 }
 
 void ary_value_release_part(struct ary_value *value)
@@ -278,9 +285,9 @@ void ary_value_release_part(struct ary_value *value)
 void ary_value_release(struct ary_value *value)
 {
 	if (value->upload != NULL)
-		ary_parts_unhold(value->upload);
-	if (value->past != NULL)
-		value->past->release(value->past);
+		ary_parts_unref(value->upload);
+	if (value->part_source != NULL)
+		value->part_source->release(value->part_source);
 	ary_buf_release(&value->line);
 	ary_buf_release(&value->scratch);
 	ary_value_release_part(value);

@@ -3,7 +3,7 @@
 
 #include "store/core/state.h"
 
-uint64_t ary_order_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq)
+uint64_t ary_replicator_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq)
 {
 	size_t low = 0;
 	while (count > 0) {
@@ -18,48 +18,48 @@ uint64_t ary_order_term_of(const struct ary_term_run *terms, size_t count, uint6
 	return low == 0 ? 0 : terms[low - 1].term;
 }
 
-bool ary_order_may_write(const struct ary_store *store)
+bool ary_replicator_may_write(const struct ary_store *store)
 {
-	const struct ary_order *order = store->options.order;
-	return order == NULL || order->may_write(order->context);
+	const struct ary_replicator *replicator = store->options.replicator;
+	return replicator == NULL || replicator->may_write(replicator->context);
 }
 
-enum ary_status ary_order_check_leader(const struct ary_store *store, struct ary_error *err)
+enum ary_status ary_replicator_check_leader(const struct ary_store *store, struct ary_error *err)
 {
-	return ary_order_may_write(store)
+	return ary_replicator_may_write(store)
 		       ? ARY_OK
 		       : ary_fail(err, ARY_NOT_LEADER, "%s", ary_status_text(ARY_NOT_LEADER));
 }
 
-void ary_order_wake(struct ary_store *store)
+void ary_replicator_wake(struct ary_store *store)
 {
 	ary_mutex_lock(&store->queue.lock);
-	store->queue.order_due = true;
+	store->queue.replicator_due = true;
 	ary_cond_signal(&store->queue.work);
 	ary_mutex_unlock(&store->queue.lock);
 }
 
-void ary_order_tell_damage(struct ary_store *store, const struct ary_error *err)
+void ary_replicator_report_damage(struct ary_store *store, const struct ary_error *err)
 {
 	static const struct ary_error unknown = {.status = ARY_CORRUPT,
 						 .text = "a line that was read is damaged"};
-	const struct ary_order *order = store->options.order;
+	const struct ary_replicator *replicator = store->options.replicator;
 	store->callbacks.give_up_snapshot(store);
-	if (order != NULL && order->damaged != NULL)
-		order->damaged(order->context, err != NULL ? err : &unknown);
+	if (replicator != NULL && replicator->damaged != NULL)
+		replicator->damaged(replicator->context, err != NULL ? err : &unknown);
 }
 
-void ary_order_fail(struct ary_store *store, const struct ary_error *err)
+void ary_replicator_fail(struct ary_store *store, const struct ary_error *err)
 {
-	ary_store_latch(store, err);
+	ary_store_set_read_only(store, err);
 }
 
-void ary_order_wait(struct ary_store *store, uint64_t timeout_ms)
+void ary_replicator_wait(struct ary_store *store, uint64_t timeout_ms)
 {
 	struct ary_queue *queue = &store->queue;
 	ary_mutex_lock(&queue->lock);
-	if (!queue->order_due && timeout_ms > 0)
+	if (!queue->replicator_due && timeout_ms > 0)
 		(void)ary_cond_wait_ms(&queue->work, &queue->lock, timeout_ms);
-	queue->order_due = false;
+	queue->replicator_due = false;
 	ary_mutex_unlock(&queue->lock);
 }

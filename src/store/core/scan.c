@@ -17,7 +17,7 @@ static bool visit_entry(void *context, struct ary_bytes key, const struct ary_en
 {
 	struct scan *scan = context;
 	/* What is gone here has another value by now. */
-	if (ary_expiry_judge_entry(scan->store, key, entry) == ARY_END_EXPIRED)
+	if (ary_expiry_check_entry(scan->store, key, entry) == ARY_TTL_EXPIRED)
 		return true;
 	return scan->visit(scan->context, key, entry->seq);
 }
@@ -38,7 +38,7 @@ struct listing {
 	void *context;
 };
 
-static bool visit_within(void *context, struct ary_bytes key, uint64_t seq)
+static bool visit_prefix(void *context, struct ary_bytes key, uint64_t seq)
 {
 	struct listing *listing = context;
 	if (listing->left == 0 || !ary_bytes_start_with(key, listing->prefix))
@@ -58,7 +58,7 @@ void ary_store_list(struct ary_store *store, struct ary_bytes prefix, struct ary
 	};
 	bool from_prefix = ary_bytes_compare(after, prefix) < 0;
 	struct ary_key_range range = {.from = from_prefix ? prefix : after, .after = !from_prefix};
-	struct scan scan = {.store = store, .visit = visit_within, .context = &listing};
+	struct scan scan = {.store = store, .visit = visit_prefix, .context = &listing};
 	read_page(store, &range, visit_entry, &scan);
 }
 
@@ -105,8 +105,8 @@ static bool count_key(void *context, struct ary_bytes key, uint64_t seq)
 }
 
 /* Counts the next keys of RANGE one by one, because some may have expired. */
-static enum ary_status count_present(struct ary_store *store, const struct ary_key_range *range,
-				     struct ary_counted *counted)
+static enum ary_status count_unexpired(struct ary_store *store, const struct ary_key_range *range,
+				       struct ary_counted *counted)
 {
 	struct ary_scanned scanned = {.keys = 0};
 	uint64_t keys = 0;
@@ -136,7 +136,7 @@ enum ary_status ary_store_count(struct ary_store *store, const struct ary_key_ra
 			rest.after = false;
 		}
 		status = ary_expiry_has_expired(store)
-				 ? count_present(store, &rest, counted)
+				 ? count_unexpired(store, &rest, counted)
 				 : ary_index_count_some(store->index, &rest, &counted->from,
 							&counted->keys);
 		counted->is_done = status == ARY_OK && counted->from.size == 0;

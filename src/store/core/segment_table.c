@@ -7,44 +7,44 @@
 #include "base/alloc.h"
 #include "base/check.h"
 
-void ary_logs_init(struct ary_logs *logs)
+void ary_segment_table_init(struct ary_segment_table *table)
 {
-	memset(logs, 0, sizeof(*logs));
-	ary_rwlock_init(&logs->lock);
+	memset(table, 0, sizeof(*table));
+	ary_rwlock_init(&table->lock);
 }
 
-static void release_log(struct ary_log *log)
+static void release_entry(struct ary_segment_entry *entry)
 {
-	ary_segment_unref(log->segment);
-	free(log);
+	ary_segment_unref(entry->segment);
+	free(entry);
 }
 
-void ary_logs_release(struct ary_logs *logs)
+void ary_segment_table_release(struct ary_segment_table *table)
 {
-	for (size_t i = 0; i < logs->slot_count; i++) {
-		if (logs->by_slot[i] != NULL)
-			release_log(logs->by_slot[i]);
+	for (size_t i = 0; i < table->slot_count; i++) {
+		if (table->by_slot[i] != NULL)
+			release_entry(table->by_slot[i]);
 	}
-	free(logs->ordered);
-	free(logs->by_slot);
-	ary_rwlock_release(&logs->lock);
+	free(table->ordered);
+	free(table->by_slot);
+	ary_rwlock_release(&table->lock);
 }
 
-uint32_t ary_logs_slot(struct ary_logs *logs)
+uint32_t ary_segment_table_new_slot(struct ary_segment_table *table)
 {
-	return atomic_fetch_add(&logs->slot_next, 1);
+	return atomic_fetch_add(&table->slot_next, 1);
 }
 
 /* Makes room for COUNT pointers in *ARRAY. The program itself decides how many logs there are, so
  * this aborts if memory is out. */
-static void grow(struct ary_log ***array, size_t *capacity, size_t count)
+static void grow(struct ary_segment_entry ***array, size_t *capacity, size_t count)
 {
 	if (count <= *capacity)
 		return;
 	size_t wanted = *capacity == 0 ? 16 : *capacity * 2;
 	while (wanted < count)
 		wanted *= 2;
-	struct ary_log **bigger = ary_alloc(wanted * sizeof(*bigger));
+	struct ary_segment_entry **bigger = ary_alloc(wanted * sizeof(*bigger));
 	if (*capacity > 0)
 		memcpy(bigger, *array, *capacity * sizeof(*bigger));
 	free(*array);
@@ -52,135 +52,140 @@ static void grow(struct ary_log ***array, size_t *capacity, size_t count)
 	*capacity = wanted;
 }
 
-static void set_slot_locked(struct ary_logs *logs, struct ary_log *log)
+static void set_slot_locked(struct ary_segment_table *table, struct ary_segment_entry *entry)
 {
-	size_t slot = ary_segment_slot(log->segment);
-	grow(&logs->by_slot, &logs->slot_capacity, slot + 1);
-	if (logs->slot_count < slot + 1)
-		logs->slot_count = slot + 1;
-	logs->by_slot[slot] = log;
+	size_t slot = ary_segment_slot(entry->segment);
+	grow(&table->by_slot, &table->slot_capacity, slot + 1);
+	if (table->slot_count < slot + 1)
+		table->slot_count = slot + 1;
+	table->by_slot[slot] = entry;
 }
 
-struct ary_log *ary_logs_append(struct ary_logs *logs, struct ary_segment *segment)
+struct ary_segment_entry *ary_segment_table_append(struct ary_segment_table *table,
+						   struct ary_segment *segment)
 {
-	struct ary_log *log = ARY_NEW(struct ary_log);
-	log->segment = segment;
-	log->base = ary_segment_log(segment);
-	ary_rwlock_write(&logs->lock);
-	grow(&logs->ordered, &logs->ordered_capacity, logs->count + 1);
-	logs->ordered[logs->count++] = log;
-	set_slot_locked(logs, log);
-	ary_rwlock_unlock(&logs->lock);
-	return log;
+	struct ary_segment_entry *entry = ARY_NEW(struct ary_segment_entry);
+	entry->segment = segment;
+	entry->base = ary_segment_number(segment);
+	ary_rwlock_write(&table->lock);
+	grow(&table->ordered, &table->ordered_capacity, table->count + 1);
+	table->ordered[table->count++] = entry;
+	set_slot_locked(table, entry);
+	ary_rwlock_unlock(&table->lock);
+	return entry;
 }
 
-struct ary_log *ary_logs_find(struct ary_logs *logs, uint32_t slot)
+struct ary_segment_entry *ary_segment_table_find(struct ary_segment_table *table, uint32_t slot)
 {
-	return slot < logs->slot_count ? logs->by_slot[slot] : NULL;
+	return slot < table->slot_count ? table->by_slot[slot] : NULL;
 }
 
-void ary_logs_count_stale(struct ary_logs *logs, uint32_t slot, uint32_t size)
+void ary_segment_table_count_stale(struct ary_segment_table *table, uint32_t slot, uint32_t size)
 {
-	struct ary_log *log = ary_logs_find(logs, slot);
-	ARY_CHECK(log != NULL);
-	atomic_fetch_sub(&log->live_bytes, size);
+	struct ary_segment_entry *entry = ary_segment_table_find(table, slot);
+	ARY_CHECK(entry != NULL);
+	atomic_fetch_sub(&entry->live_bytes, size);
 }
 
-struct ary_log *ary_logs_last(struct ary_logs *logs)
+struct ary_segment_entry *ary_segment_table_last(struct ary_segment_table *table)
 {
-	return logs->count == 0 ? NULL : logs->ordered[logs->count - 1];
+	return table->count == 0 ? NULL : table->ordered[table->count - 1];
 }
 
-struct ary_segment *ary_logs_ref(struct ary_logs *logs, uint32_t slot)
+struct ary_segment *ary_segment_table_ref(struct ary_segment_table *table, uint32_t slot)
 {
 	struct ary_segment *segment = NULL;
-	ary_rwlock_read(&logs->lock);
-	if (slot < logs->slot_count && logs->by_slot[slot] != NULL)
-		segment = ary_segment_ref(logs->by_slot[slot]->segment);
-	ary_rwlock_unlock(&logs->lock);
+	ary_rwlock_read(&table->lock);
+	if (slot < table->slot_count && table->by_slot[slot] != NULL)
+		segment = ary_segment_ref(table->by_slot[slot]->segment);
+	ary_rwlock_unlock(&table->lock);
 	return segment;
 }
 
-void ary_logs_announce(struct ary_logs *logs, struct ary_log *log)
+void ary_segment_table_announce(struct ary_segment_table *table, struct ary_segment_entry *entry)
 {
-	ary_rwlock_write(&logs->lock);
-	set_slot_locked(logs, log);
-	logs->announced = log;
-	ary_rwlock_unlock(&logs->lock);
+	ary_rwlock_write(&table->lock);
+	set_slot_locked(table, entry);
+	table->announced = entry;
+	ary_rwlock_unlock(&table->lock);
 }
 
-static void forget_locked(struct ary_logs *logs, struct ary_log *log)
+static void clear_slot_locked(struct ary_segment_table *table, struct ary_segment_entry *entry)
 {
-	logs->by_slot[ary_segment_slot(log->segment)] = NULL;
+	table->by_slot[ary_segment_slot(entry->segment)] = NULL;
 }
 
-/* Returns the place of LOG in the order. */
-static size_t position(const struct ary_logs *logs, const struct ary_log *log)
+/* Returns the place of ENTRY in the order. */
+static size_t position(const struct ary_segment_table *table, const struct ary_segment_entry *entry)
 {
 	size_t i = 0;
-	while (i < logs->count && logs->ordered[i] != log)
+	while (i < table->count && table->ordered[i] != entry)
 		i++;
 	return i;
 }
 
-void ary_logs_replace(struct ary_logs *logs, const struct ary_log *first, size_t count,
-		      struct ary_log *log)
+void ary_segment_table_replace(struct ary_segment_table *table,
+			       const struct ary_segment_entry *first, size_t count,
+			       struct ary_segment_entry *entry)
 {
-	size_t at = position(logs, first);
-	ARY_CHECK(count >= 1 && at + count <= logs->count);
-	struct ary_log **gone = ary_alloc(count * sizeof(*gone));
-	ary_rwlock_write(&logs->lock);
-	memcpy(gone, logs->ordered + at, count * sizeof(*gone));
+	size_t at = position(table, first);
+	ARY_CHECK(count >= 1 && at + count <= table->count);
+	struct ary_segment_entry **gone = ary_alloc(count * sizeof(*gone));
+	ary_rwlock_write(&table->lock);
+	memcpy(gone, table->ordered + at, count * sizeof(*gone));
 	for (size_t i = 0; i < count; i++)
-		forget_locked(logs, gone[i]);
-	logs->ordered[at] = log;
-	logs->announced = NULL;
-	memmove(logs->ordered + at + 1, logs->ordered + at + count,
-		(logs->count - at - count) * sizeof(*logs->ordered));
-	logs->count -= count - 1;
-	ary_rwlock_unlock(&logs->lock);
+		clear_slot_locked(table, gone[i]);
+	table->ordered[at] = entry;
+	table->announced = NULL;
+	memmove(table->ordered + at + 1, table->ordered + at + count,
+		(table->count - at - count) * sizeof(*table->ordered));
+	table->count -= count - 1;
+	ary_rwlock_unlock(&table->lock);
 	for (size_t i = 0; i < count; i++)
-		release_log(gone[i]);
+		release_entry(gone[i]);
 	free(gone);
 }
 
-/* Returns the bytes of LOG without PART. Another thread may change the counters one by one while
+/* Returns the bytes of ENTRY without PART. Another thread may change the counters one by one while
  * this thread reads them, so PART may seem to be the larger one. Then this returns 0. */
-static uint64_t rest_of(const struct ary_log *log, uint64_t part)
+static uint64_t bytes_without(const struct ary_segment_entry *entry, uint64_t part)
 {
-	uint64_t bytes = atomic_load(&log->bytes);
+	uint64_t bytes = atomic_load(&entry->bytes);
 	return bytes > part ? bytes - part : 0;
 }
 
-uint64_t ary_log_kept_bytes(const struct ary_log *log, uint64_t kept_ms)
+uint64_t ary_segment_entry_retained_bytes(const struct ary_segment_entry *entry, uint64_t retain_ms)
 {
-	bool is_kept = atomic_load(&log->removed_ms) >= kept_ms;
-	return is_kept ? atomic_load(&log->tombstone_bytes) : 0;
+	bool is_retained = atomic_load(&entry->removed_ms) >= retain_ms;
+	return is_retained ? atomic_load(&entry->tombstone_bytes) : 0;
 }
 
-uint64_t ary_log_stale_bytes(const struct ary_log *log, uint64_t kept_ms)
+uint64_t ary_segment_entry_stale_bytes(const struct ary_segment_entry *entry, uint64_t retain_ms)
 {
-	return rest_of(log, atomic_load(&log->live_bytes) + atomic_load(&log->overhead_bytes) +
-				    ary_log_kept_bytes(log, kept_ms));
+	return bytes_without(entry, atomic_load(&entry->live_bytes) +
+					    atomic_load(&entry->overhead_bytes) +
+					    ary_segment_entry_retained_bytes(entry, retain_ms));
 }
 
-uint64_t ary_log_dead_bytes(const struct ary_log *log)
+uint64_t ary_segment_entry_dead_bytes(const struct ary_segment_entry *entry)
 {
-	return rest_of(log, atomic_load(&log->live_bytes) + atomic_load(&log->overhead_bytes) +
-				    atomic_load(&log->tombstone_bytes) +
-				    atomic_load(&log->mark_bytes));
+	return bytes_without(entry, atomic_load(&entry->live_bytes) +
+					    atomic_load(&entry->overhead_bytes) +
+					    atomic_load(&entry->tombstone_bytes) +
+					    atomic_load(&entry->mark_bytes));
 }
 
-void ary_logs_sum(struct ary_logs *logs, uint64_t kept_ms, struct ary_logs_sum *out)
+void ary_segment_table_sum(struct ary_segment_table *table, uint64_t retain_ms,
+			   struct ary_segment_table_sum *out)
 {
-	*out = (struct ary_logs_sum){0};
-	ary_rwlock_read(&logs->lock);
-	out->logs = logs->count;
-	for (size_t i = 0; i < logs->count; i++) {
-		const struct ary_log *log = logs->ordered[i];
-		out->bytes += atomic_load(&log->bytes);
-		out->live_bytes += atomic_load(&log->live_bytes);
-		out->stale_bytes += ary_log_stale_bytes(log, kept_ms);
+	*out = (struct ary_segment_table_sum){0};
+	ary_rwlock_read(&table->lock);
+	out->segments = table->count;
+	for (size_t i = 0; i < table->count; i++) {
+		const struct ary_segment_entry *entry = table->ordered[i];
+		out->bytes += atomic_load(&entry->bytes);
+		out->live_bytes += atomic_load(&entry->live_bytes);
+		out->stale_bytes += ary_segment_entry_stale_bytes(entry, retain_ms);
 	}
-	ary_rwlock_unlock(&logs->lock);
+	ary_rwlock_unlock(&table->lock);
 }

@@ -7,10 +7,10 @@
 
 uint64_t ary_store_version(const struct ary_store *store)
 {
-	if (store->is_shared)
-		return store->has_places ? ARY_FORMAT_VERSION_SHARED_PLACES
-					 : ARY_FORMAT_VERSION_SHARED;
-	return store->has_places ? ARY_FORMAT_VERSION_PLACES : ARY_FORMAT_VERSION;
+	if (store->is_replicated)
+		return store->is_sharded ? ARY_FORMAT_VERSION_REPLICATED_SHARDED
+					 : ARY_FORMAT_VERSION_REPLICATED;
+	return store->is_sharded ? ARY_FORMAT_VERSION_SHARDED : ARY_FORMAT_VERSION;
 }
 
 /* Maps as much as a log may grow to. Only a log with a single long value may grow beyond that, so
@@ -28,10 +28,10 @@ void ary_store_map(struct ary_store *store, struct ary_segment *segment)
  * is damaged. */
 static bool cannot_start(const struct ary_store *store, const struct ary_error *fault)
 {
-	return fault->status == ARY_CORRUPT && store->options.order == NULL;
+	return fault->status == ARY_CORRUPT && store->options.replicator == NULL;
 }
 
-void ary_store_latch(struct ary_store *store, const struct ary_error *err)
+void ary_store_set_read_only(struct ary_store *store, const struct ary_error *err)
 {
 	ary_mutex_lock(&store->fault_lock);
 	bool first = !atomic_load(&store->read_only);
@@ -50,14 +50,14 @@ void ary_store_latch(struct ary_store *store, const struct ary_error *err)
 				 : "check the disk, then restart");
 }
 
-enum ary_status ary_store_sync_names(struct ary_store *store, struct ary_dir *dir,
-				     struct ary_error *err)
+enum ary_status ary_store_sync_dir(struct ary_store *store, struct ary_dir *dir,
+				   struct ary_error *err)
 {
 	struct ary_error own;
 	enum ary_status status = ary_dir_sync(dir, err != NULL ? err : &own);
 	if (status != ARY_UNSUPPORTED)
 		return status;
-	if (!atomic_exchange(&store->names_unsynced, true)) {
+	if (!atomic_exchange(&store->dir_sync_unsupported, true)) {
 		char quoted[ARY_DIAG_QUOTED_BYTES];
 		ary_diag(ARY_DIAG_WARN, "directory_not_synced",
 			 "error=%s hint=\"a power failure may remove a new log file; for data that "
@@ -80,7 +80,7 @@ enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
 		return ARY_READ_ONLY;
 	}
 	/* If another machine leads, writes go there. */
-	if (atomic_load(&store->disk_full) && !atomic_load(&store->follows))
+	if (atomic_load(&store->disk_full) && !atomic_load(&store->is_follower))
 		return ary_fail(err, ARY_NO_SPACE, "the disk is full; deletes are still taken");
 	return ARY_OK;
 }
@@ -88,10 +88,11 @@ enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
 /* This locks the inner folder, because scripts may lock the outer one themselves, with flock(1). */
 static enum ary_status lock_dirs(struct ary_store *store, struct ary_error *err)
 {
-	if (!store->only_reads)
-		return ary_dir_lock(store->root, ARY_NAME_LOCK, store->dir, &store->lock_file, err);
-	enum ary_status status =
-		ary_dir_lock_shared(store->root, ARY_NAME_LOCK, store->dir, &store->lock_file, err);
+	if (!store->opened_read_only)
+		return ary_dir_lock(store->root, ARY_FILENAME_LOCK, store->dir, &store->lock_file,
+				    err);
+	enum ary_status status = ary_dir_lock_shared(store->root, ARY_FILENAME_LOCK, store->dir,
+						     &store->lock_file, err);
 	/* A copy of a store may lack the lock file. */
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }
@@ -100,7 +101,7 @@ enum ary_status ary_store_open_dirs(struct ary_store *store, struct ary_error *e
 {
 	const struct ary_store_options *options = &store->options;
 	struct ary_buf path = {0};
-	if (!ary_buf_printf(&path, "%s/%s%c", options->path, ARY_NAME_LOGS, '\0'))
+	if (!ary_buf_printf(&path, "%s/%s%c", options->path, ARY_FILENAME_LOGS, '\0'))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to open %s", options->path);
 	const char *logs_path = (const char *)path.data;
 	enum ary_status status =

@@ -39,7 +39,7 @@ struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *by
 		.op = ARY_WRITE_PART,
 		.value = {bytes->data, (size_t)ary_min_u64(part_bytes, bytes->size)},
 		.upload = upload,
-		.part = upload->cut_count++,
+		.part = upload->next_part++,
 	};
 	*bytes = ary_bytes_skip(*bytes, part.value.size);
 	return part;
@@ -48,7 +48,7 @@ struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *by
 void ary_upload_close(struct ary_upload *upload)
 {
 	if (upload != NULL)
-		ary_parts_unhold(upload);
+		ary_parts_unref(upload);
 }
 
 /* ---- The writes of an upload in a group ---- */
@@ -58,7 +58,7 @@ static enum ary_status check_part(const struct ary_store *store, const struct ar
 {
 	const struct ary_upload_state *state = &write->upload->decided;
 	uint64_t size = state->size + write->value.size;
-	if (state->ended)
+	if (state->is_complete)
 		return ary_fail(err, ARY_INVALID, "nothing can follow the last part");
 	if (write->part != state->count)
 		return ary_fail(err, ARY_INVALID,
@@ -83,7 +83,7 @@ enum ary_status ary_upload_check(const struct ary_store *store, const struct ary
 		return ary_fail(err, ARY_BUSY, "another machine leads now; send the value again");
 	if (write->op == ARY_WRITE_PART)
 		return check_part(store, write, err);
-	if (state->named)
+	if (state->has_set)
 		return ary_fail(err, ARY_INVALID, "what was uploaded is a value already");
 	if (state->count == 0)
 		return ary_fail(err, ARY_INVALID, "nothing was uploaded");
@@ -121,15 +121,15 @@ static void advance(const struct ary_store *store, const struct ary_write *write
 		    struct ary_upload_state *state)
 {
 	if (write->op == ARY_WRITE_SET) {
-		state->named = true;
-		state->ended = true;
+		state->has_set = true;
+		state->is_complete = true;
 		return;
 	}
 	if (state->count == 0)
 		state->upload = seq;
 	state->count++;
 	state->size += write->value.size;
-	state->ended = write->value.size < store->options.part_bytes;
+	state->is_complete = write->value.size < store->options.part_bytes;
 }
 
 void ary_upload_decided(const struct ary_store *store, const struct ary_write *write, uint64_t seq)
@@ -150,7 +150,7 @@ void ary_upload_stored(const struct ary_store *store, const struct ary_write *wr
 	advance(store, write, seq, &upload->stored);
 	if (write->op == ARY_WRITE_SET) {
 		const struct ary_record_large large = large_of(store, state);
-		ary_parts_name(upload, seq, &large);
+		ary_parts_attach(upload, seq, &large);
 	} else {
 		ARY_CHECK(ary_parts_put(upload, state->upload, state->count - 1, location));
 	}

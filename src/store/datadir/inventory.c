@@ -15,24 +15,25 @@ enum { FIRST_LINE_BYTES_MAX = 4096 };
 
 /* The files of a folder. The two lists hold numbers of 8 bytes each. */
 struct listing {
-	struct ary_buf logs;
+	struct ary_buf segments;
 	struct ary_buf temporary;
 	size_t foreign_count;
 	bool out_of_memory;
-	bool skip_unreadable; /* see ary_inventory_salvage */
+	bool skip_unreadable; /* see ary_inventory_load_lenient */
 };
 
 static bool note_name(void *context, const char *name)
 {
 	struct listing *listing = context;
 	uint64_t number;
-	enum ary_name_kind kind = ary_name_parse(name, &number);
+	enum ary_filename_kind kind = ary_filename_parse(name, &number);
 	const struct ary_bytes bytes = {(const uint8_t *)&number, sizeof(number)};
-	if (kind == ARY_NAME_CACHE)
+	if (kind == ARY_FILENAME_CACHE)
 		return true;
-	if (kind == ARY_NAME_FOREIGN)
+	if (kind == ARY_FILENAME_FOREIGN)
 		listing->foreign_count++;
-	else if (!ary_buf_append(kind == ARY_NAME_LOG ? &listing->logs : &listing->temporary,
+	else if (!ary_buf_append(kind == ARY_FILENAME_SEGMENT ? &listing->segments
+							      : &listing->temporary,
 				 bytes))
 		listing->out_of_memory = true;
 	return !listing->out_of_memory;
@@ -56,8 +57,8 @@ struct first_line {
 
 /* Decodes LINE, the first of log NUMBER. A damaged one is taken as that of a log that is not
  * merged, because the reader of logs will report the damage. */
-static enum ary_status read_first_line(uint64_t number, struct ary_bytes line,
-				       struct first_line *out, struct ary_error *err)
+static enum ary_status decode_first_line(uint64_t number, struct ary_bytes line,
+					 struct first_line *out, struct ary_error *err)
 {
 	struct ary_buf scratch = {0};
 	struct ary_record record;
@@ -70,7 +71,7 @@ static enum ary_status read_first_line(uint64_t number, struct ary_bytes line,
 		if (out->is_base || record.op == ARY_OP_MERGE) {
 			out->base = record.base;
 			out->merge = (struct ary_inventory_merge){
-				.digits = ary_record_digits(line),
+				.crc_digits = ary_record_crc_digits(line),
 				.cleaned = record.cleaned,
 				.merges = record.merges,
 				.others = record.others,
@@ -82,11 +83,11 @@ static enum ary_status read_first_line(uint64_t number, struct ary_bytes line,
 }
 
 /* Reads the first line of log NUMBER, and sets *BYTES_OUT to the size of its file. */
-static enum ary_status look_at_log(struct ary_dir *dir, uint64_t number, struct first_line *out,
-				   uint64_t *bytes_out, struct ary_error *err)
+static enum ary_status inspect_segment(struct ary_dir *dir, uint64_t number, struct first_line *out,
+				       uint64_t *bytes_out, struct ary_error *err)
 {
-	char name[ARY_NAME_BYTES];
-	ary_name_log(number, name);
+	char name[ARY_FILENAME_BYTES];
+	ary_filename_segment(number, name);
 	struct ary_file *file;
 	enum ary_status status = ary_file_open(dir, name, ARY_OPEN_READ, &file, err);
 	if (status != ARY_OK)
@@ -104,7 +105,7 @@ static enum ary_status look_at_log(struct ary_dir *dir, uint64_t number, struct 
 		return status;
 	const uint8_t *newline = memchr(bytes, '\n', size);
 	size_t line_bytes = newline == NULL ? 0 : (size_t)(newline - bytes) + 1;
-	return read_first_line(number, (struct ary_bytes){bytes, line_bytes}, out, err);
+	return decode_first_line(number, (struct ary_bytes){bytes, line_bytes}, out, err);
 }
 
 /* Goes through the logs of LISTING, which rise, from the highest downwards. Puts those in use and
@@ -112,46 +113,47 @@ static enum ary_status look_at_log(struct ary_dir *dir, uint64_t number, struct 
 static enum ary_status walk_down(struct ary_dir *dir, const struct listing *listing,
 				 struct ary_inventory *out, struct ary_error *err)
 {
-	const uint64_t *all = (const void *)listing->logs.data;
-	size_t count = listing->logs.size / sizeof(*all);
+	const uint64_t *all = (const void *)listing->segments.data;
+	size_t count = listing->segments.size / sizeof(*all);
 	uint64_t bound = UINT64_MAX; /* only lower logs are in use */
 	for (size_t i = count; i > 0; i--) {
 		uint64_t number = all[i - 1];
 		struct first_line first = {.base = number, .is_damaged = true};
 		uint64_t bytes = 0;
-		if (out->based || number >= bound) {
+		if (out->has_base || number >= bound) {
 			out->obsolete[out->obsolete_count++] = number;
 			continue;
 		}
-		enum ary_status status = look_at_log(dir, number, &first, &bytes, err);
+		enum ary_status status = inspect_segment(dir, number, &first, &bytes, err);
 		if (status != ARY_OK && !(status == ARY_IO && listing->skip_unreadable))
 			return status;
-		out->logs[out->log_count] = number;
-		out->merges[out->log_count] = first.merge;
-		out->bases[out->log_count++] = first.base;
+		out->segments[out->segment_count] = number;
+		out->merges[out->segment_count] = first.merge;
+		out->bases[out->segment_count++] = first.base;
 		out->has_damaged = out->has_damaged || (first.is_damaged && i < count);
 		out->bytes += bytes;
 		out->last_empty = out->last_empty || (i == count && i > 1 && bytes == 0);
-		out->based = first.is_base;
-		out->is_shared = out->is_shared || ary_record_version_is_shared(first.version);
-		out->has_places = out->has_places || ary_record_version_has_places(first.version);
+		out->has_base = first.is_base;
+		out->is_replicated = out->is_replicated ||
+				     ary_record_version_is_replicated(first.version);
+		out->is_sharded = out->is_sharded || ary_record_version_is_sharded(first.version);
 		bound = first.base;
 	}
 	return ARY_OK;
 }
 
 /* Puts what walk_down found into the order of the logs. */
-static void turn_round(struct ary_inventory *inventory)
+static void reverse(struct ary_inventory *inventory)
 {
-	for (size_t i = 0; i < inventory->log_count / 2; i++) {
-		size_t j = inventory->log_count - 1 - i;
-		uint64_t log = inventory->logs[i];
+	for (size_t i = 0; i < inventory->segment_count / 2; i++) {
+		size_t j = inventory->segment_count - 1 - i;
+		uint64_t number = inventory->segments[i];
 		uint64_t base = inventory->bases[i];
 		struct ary_inventory_merge merge = inventory->merges[i];
-		inventory->logs[i] = inventory->logs[j];
+		inventory->segments[i] = inventory->segments[j];
 		inventory->bases[i] = inventory->bases[j];
 		inventory->merges[i] = inventory->merges[j];
-		inventory->logs[j] = log;
+		inventory->segments[j] = number;
 		inventory->bases[j] = base;
 		inventory->merges[j] = merge;
 	}
@@ -164,13 +166,13 @@ static void sort(uint64_t *numbers, size_t count)
 }
 
 /* Finds out which of the listed logs are in use. */
-static enum ary_status sort_out(struct ary_dir *dir, struct listing *listing,
+static enum ary_status classify(struct ary_dir *dir, struct listing *listing,
 				struct ary_inventory *out, struct ary_error *err)
 {
-	uint64_t *all = (void *)listing->logs.data;
-	size_t count = listing->logs.size / sizeof(*all);
+	uint64_t *all = (void *)listing->segments.data;
+	size_t count = listing->segments.size / sizeof(*all);
 	struct ary_inventory inventory = {
-		.logs = ary_try_alloc(count * sizeof(*all)),
+		.segments = ary_try_alloc(count * sizeof(*all)),
 		.bases = ary_try_alloc(count * sizeof(*all)),
 		.merges = ary_try_alloc(count * sizeof(*inventory.merges)),
 		.obsolete = ary_try_alloc(count * sizeof(*all)),
@@ -178,7 +180,7 @@ static enum ary_status sort_out(struct ary_dir *dir, struct listing *listing,
 	};
 	enum ary_status status;
 	sort(all, count);
-	if (inventory.logs == NULL || inventory.bases == NULL || inventory.merges == NULL ||
+	if (inventory.segments == NULL || inventory.bases == NULL || inventory.merges == NULL ||
 	    inventory.obsolete == NULL)
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory to list the logs");
 	else
@@ -187,7 +189,7 @@ static enum ary_status sort_out(struct ary_dir *dir, struct listing *listing,
 		ary_inventory_release(&inventory);
 		return status;
 	}
-	turn_round(&inventory);
+	reverse(&inventory);
 	sort(inventory.obsolete, inventory.obsolete_count);
 	inventory.temporary = (void *)listing->temporary.data;
 	inventory.temporary_count = listing->temporary.size / sizeof(*all);
@@ -196,69 +198,69 @@ static enum ary_status sort_out(struct ary_dir *dir, struct listing *listing,
 	return ARY_OK;
 }
 
-static enum ary_status survey(struct ary_dir *dir, bool skip_unreadable, struct ary_inventory *out,
-			      struct ary_error *err)
+static enum ary_status load(struct ary_dir *dir, bool skip_unreadable, struct ary_inventory *out,
+			    struct ary_error *err)
 {
 	struct listing listing = {.skip_unreadable = skip_unreadable};
 	enum ary_status status = ary_dir_list(dir, note_name, &listing, err);
 	if (status == ARY_OK && listing.out_of_memory)
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory to list the logs");
 	if (status == ARY_OK)
-		status = sort_out(dir, &listing, out, err);
-	ary_buf_release(&listing.logs);
+		status = classify(dir, &listing, out, err);
+	ary_buf_release(&listing.segments);
 	ary_buf_release(&listing.temporary);
 	return status;
 }
 
-enum ary_status ary_inventory_survey(struct ary_dir *dir, struct ary_inventory *out,
-				     struct ary_error *err)
+enum ary_status ary_inventory_load_unchecked(struct ary_dir *dir, struct ary_inventory *out,
+					     struct ary_error *err)
 {
-	return survey(dir, false, out, err);
+	return load(dir, false, out, err);
 }
 
-enum ary_status ary_inventory_salvage(struct ary_dir *dir, struct ary_inventory *out,
-				      struct ary_error *err)
+enum ary_status ary_inventory_load_lenient(struct ary_dir *dir, struct ary_inventory *out,
+					   struct ary_error *err)
 {
-	return survey(dir, true, out, err);
+	return load(dir, true, out, err);
 }
 
-enum ary_status ary_inventory_check(const struct ary_inventory *inventory, size_t i,
-				    struct ary_error *err)
+enum ary_status ary_inventory_check_gap(const struct ary_inventory *inventory, size_t i,
+					struct ary_error *err)
 {
-	const uint64_t *logs = inventory->logs;
+	const uint64_t *segments = inventory->segments;
 	uint64_t base = inventory->bases[i];
-	if (i == 0 && !inventory->based && base != 0)
+	if (i == 0 && !inventory->has_base && base != 0)
 		return ary_fail(err, ARY_CORRUPT,
 				"0.log is missing: the logs begin with %" PRIu64
 				".log, which is not a merge of all those before it",
-				logs[0]);
-	if (i > 0 && base != logs[i - 1] + 1)
+				segments[0]);
+	if (i > 0 && base != segments[i - 1] + 1)
 		return ary_fail(err, ARY_CORRUPT,
 				"%" PRIu64 ".log is missing: %" PRIu64
 				".log does not say that it stands for it",
-				logs[i - 1] + 1, logs[i]);
+				segments[i - 1] + 1, segments[i]);
 	return ARY_OK;
 }
 
 size_t ary_inventory_last_merge(const struct ary_inventory *inventory)
 {
-	size_t last = inventory->log_count;
-	for (size_t i = 0; i < inventory->log_count; i++) {
+	size_t last = inventory->segment_count;
+	for (size_t i = 0; i < inventory->segment_count; i++) {
 		uint64_t merges = inventory->merges[i].merges;
 		if (merges > 0 &&
-		    (last == inventory->log_count || merges > inventory->merges[last].merges))
+		    (last == inventory->segment_count || merges > inventory->merges[last].merges))
 			last = i;
 	}
 	return last;
 }
 
-uint32_t ary_inventory_sum_others(const struct ary_inventory *inventory, size_t i)
+uint32_t ary_inventory_crc_others(const struct ary_inventory *inventory, size_t i)
 {
 	uint32_t sum = 0;
-	for (size_t j = 0; j < inventory->log_count; j++) {
-		uint64_t digits = inventory->merges[j].digits;
-		if (digits != 0 && j != i)
-			sum = ary_crc32c_more(sum, &digits, sizeof(digits));
+	for (size_t j = 0; j < inventory->segment_count; j++) {
+		uint64_t crc_digits = inventory->merges[j].crc_digits;
+		if (crc_digits != 0 && j != i)
+			sum = ary_crc32c_more(sum, &crc_digits, sizeof(crc_digits));
 	}
 	return sum;
 }
@@ -268,35 +270,35 @@ enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory
 {
 	const struct ary_inventory_merge *last = &inventory->merges[i];
 	bool is_known = !inventory->has_damaged;
-	for (size_t j = 0; j < inventory->log_count; j++) {
+	for (size_t j = 0; j < inventory->segment_count; j++) {
 		const struct ary_inventory_merge *merge = &inventory->merges[j];
 		/* The log that is missing before this one may be a merge. */
-		is_known = is_known && ary_inventory_check(inventory, j, NULL) == ARY_OK;
-		if (merge->digits == 0 || j == i)
+		is_known = is_known && ary_inventory_check_gap(inventory, j, NULL) == ARY_OK;
+		if (merge->crc_digits == 0 || j == i)
 			continue;
 		/* An earlier version of the program may have made this one later. */
 		if (merge->merges == 0 && (merge->cleaned == 0 || merge->cleaned >= last->cleaned))
 			is_known = false;
 	}
-	if (!is_known || ary_inventory_sum_others(inventory, i) == last->others)
+	if (!is_known || ary_inventory_crc_others(inventory, i) == last->others)
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT,
 			"%" PRIu64
 			".log: the other logs are older or newer, as if a server had compacted "
 			"them during a copy, so removed keys could be back; copy them again from a "
 			"stopped server or a file system snapshot, or save /changes",
-			inventory->logs[i]);
+			inventory->segments[i]);
 }
 
-enum ary_status ary_inventory_take(struct ary_dir *dir, struct ary_inventory *out,
+enum ary_status ary_inventory_load(struct ary_dir *dir, struct ary_inventory *out,
 				   struct ary_error *err)
 {
 	struct ary_inventory inventory;
-	enum ary_status status = survey(dir, false, &inventory, err);
+	enum ary_status status = load(dir, false, &inventory, err);
 	if (status != ARY_OK)
 		return status;
-	for (size_t i = 0; status == ARY_OK && i < inventory.log_count; i++)
-		status = ary_inventory_check(&inventory, i, err);
+	for (size_t i = 0; status == ARY_OK && i < inventory.segment_count; i++)
+		status = ary_inventory_check_gap(&inventory, i, err);
 	if (status == ARY_OK)
 		*out = inventory;
 	else
@@ -306,25 +308,26 @@ enum ary_status ary_inventory_take(struct ary_dir *dir, struct ary_inventory *ou
 
 void ary_inventory_release(struct ary_inventory *inventory)
 {
-	free(inventory->logs);
+	free(inventory->segments);
 	free(inventory->bases);
 	free(inventory->merges);
 	free(inventory->obsolete);
 	free(inventory->temporary);
 }
 
-enum ary_status ary_inventory_clean(struct ary_dir *dir, const struct ary_inventory *inventory,
-				    struct ary_error *err)
+enum ary_status ary_inventory_remove_unused(struct ary_dir *dir,
+					    const struct ary_inventory *inventory,
+					    struct ary_error *err)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	enum ary_status status = ARY_OK;
 	for (size_t i = 0; status == ARY_OK && i < inventory->temporary_count; i++) {
-		ary_name_temporary(inventory->temporary[i], name);
+		ary_filename_temporary(inventory->temporary[i], name);
 		status = ary_dir_unlink(dir, name, err);
 	}
 	/* The lowest comes first, so that a crash in between leaves no gap. */
 	for (size_t i = 0; status == ARY_OK && i < inventory->obsolete_count; i++) {
-		ary_name_log(inventory->obsolete[i], name);
+		ary_filename_segment(inventory->obsolete[i], name);
 		status = ary_dir_unlink(dir, name, err);
 	}
 	return status;

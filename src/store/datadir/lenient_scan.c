@@ -24,13 +24,13 @@ enum {
 	TRAILERS_MAX = 4,
 };
 
-static uint64_t end_of(const struct ary_salvage_scan *scan)
+static uint64_t end_of(const struct ary_lenient_scan *scan)
 {
 	return scan->end > 0 ? scan->end : ary_segment_bytes(scan->segment);
 }
 
 /* What is left of the window, from `at` on. */
-static struct ary_bytes rest_of(const struct ary_salvage_scan *scan)
+static struct ary_bytes rest_of(const struct ary_lenient_scan *scan)
 {
 	size_t used = (size_t)(scan->at - scan->data_offset);
 	return (struct ary_bytes){scan->data + used, scan->size - used};
@@ -60,7 +60,7 @@ static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_
 }
 
 /* Makes sure that the window holds the longest line from `at` on, or all of the file. */
-static enum ary_status fill(struct ary_salvage_scan *scan, struct ary_error *err)
+static enum ary_status fill(struct ary_lenient_scan *scan, struct ary_error *err)
 {
 	uint64_t file_bytes = end_of(scan);
 	if (scan->data == NULL)
@@ -83,20 +83,20 @@ static enum ary_status fill(struct ary_salvage_scan *scan, struct ary_error *err
 }
 
 /* Reads LINE, which has its newline. CORRUPT: it is not intact. */
-static enum ary_status decode(struct ary_salvage_scan *scan, struct ary_bytes line,
-			      struct ary_salvage_line *out)
+static enum ary_status decode(struct ary_lenient_scan *scan, struct ary_bytes line,
+			      struct ary_lenient_line *out)
 {
 	struct ary_record record;
 	enum ary_status status = ary_record_decode(line, &scan->scratch, &record, NULL);
 	if (status != ARY_OK)
 		return status;
-	*out = (struct ary_salvage_line){scan->at, (uint32_t)line.size, line, record};
+	*out = (struct ary_lenient_line){scan->at, (uint32_t)line.size, line, record};
 	return ARY_OK;
 }
 
 /* Looks for a line at the start of BYTES that is intact except for its newline. */
-static enum ary_status decode_unended(struct ary_salvage_scan *scan, struct ary_bytes bytes,
-				      struct ary_salvage_line *out)
+static enum ary_status decode_unterminated(struct ary_lenient_scan *scan, struct ary_bytes bytes,
+					   struct ary_lenient_line *out)
 {
 	size_t from = 0;
 	for (int i = 0; i < TRAILERS_MAX; i++) {
@@ -121,8 +121,8 @@ static enum ary_status decode_unended(struct ary_salvage_scan *scan, struct ary_
 }
 
 /* Reads the line at the start of REST, and moves on behind it. CORRUPT: there is none. */
-static enum ary_status take_line(struct ary_salvage_scan *scan, struct ary_bytes rest,
-				 struct ary_salvage_line *out)
+static enum ary_status next_line(struct ary_lenient_scan *scan, struct ary_bytes rest,
+				 struct ary_lenient_line *out)
 {
 	if (rest.data[0] != '{')
 		return ARY_CORRUPT;
@@ -138,7 +138,7 @@ static enum ary_status take_line(struct ary_salvage_scan *scan, struct ary_bytes
 	}
 	if (status != ARY_CORRUPT)
 		return status;
-	status = decode_unended(scan, rest, out);
+	status = decode_unterminated(scan, rest, out);
 	if (status != ARY_OK)
 		return status;
 	size_t size = out->size - 1;
@@ -148,8 +148,8 @@ static enum ary_status take_line(struct ary_salvage_scan *scan, struct ary_bytes
 }
 
 /* Returns how many bytes of REST, which is not empty, come before the next place where a line may
- * begin. IS_ALL: the file ends after REST. */
-static size_t piece_size(struct ary_bytes rest, bool is_all)
+ * begin. IS_AT_EOF: the file ends after REST. */
+static size_t damage_size(struct ary_bytes rest, bool is_at_eof)
 {
 	size_t size = 0;
 	while (size < rest.size && rest.data[size] == '\n')
@@ -164,11 +164,11 @@ static size_t piece_size(struct ary_bytes rest, bool is_all)
 	if (start != NULL)
 		return (size_t)(start - rest.data);
 	/* A line may begin with the last bytes of the window. */
-	return newline != NULL || is_all ? end : end - START_BYTES;
+	return newline != NULL || is_at_eof ? end : end - START_BYTES;
 }
 
-enum ary_status ary_salvage_next(struct ary_salvage_scan *scan, bool *found_out,
-				 struct ary_salvage_line *out, struct ary_error *err)
+enum ary_status ary_lenient_scan_next(struct ary_lenient_scan *scan, bool *found_out,
+				      struct ary_lenient_line *out, struct ary_error *err)
 {
 	uint64_t file_bytes = end_of(scan);
 	*found_out = false;
@@ -178,23 +178,24 @@ enum ary_status ary_salvage_next(struct ary_salvage_scan *scan, bool *found_out,
 			return status;
 		struct ary_bytes rest = rest_of(scan);
 		ARY_CHECK(rest.data != NULL && rest.size > 0);
-		status = take_line(scan, rest, out);
+		status = next_line(scan, rest, out);
 		*found_out = status == ARY_OK;
 		if (status == ARY_OK)
 			return ARY_OK;
-		rest.size = piece_size(rest, scan->at + rest.size == file_bytes);
-		bool goes_on = status == ARY_CORRUPT &&
-			       (scan->piece == NULL || scan->piece(scan->context, scan->at, rest));
-		if (!goes_on)
+		rest.size = damage_size(rest, scan->at + rest.size == file_bytes);
+		bool continues =
+			status == ARY_CORRUPT &&
+			(scan->on_damage == NULL || scan->on_damage(scan->context, scan->at, rest));
+		if (!continues)
 			return ary_fail(err, ARY_NO_MEMORY, "no memory to read a log");
 		scan->at += rest.size;
 	}
 	return ARY_OK;
 }
 
-void ary_salvage_scan_ahead(const struct ary_salvage_scan *scan, struct ary_salvage_scan *out)
+void ary_lenient_scan_ahead(const struct ary_lenient_scan *scan, struct ary_lenient_scan *out)
 {
-	*out = (struct ary_salvage_scan){
+	*out = (struct ary_lenient_scan){
 		.segment = scan->segment,
 		.at = scan->at,
 		.end = scan->data_offset + scan->size,
@@ -204,7 +205,7 @@ void ary_salvage_scan_ahead(const struct ary_salvage_scan *scan, struct ary_salv
 	};
 }
 
-void ary_salvage_scan_release(struct ary_salvage_scan *scan)
+void ary_lenient_scan_release(struct ary_lenient_scan *scan)
 {
 	/* Only a scan of the memory of another one has an end. */
 	if (scan->end == 0)

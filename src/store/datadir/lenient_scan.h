@@ -17,19 +17,19 @@
 
 /* Called with bytes that are no intact line: at most one line of them, or a part of one. They begin
  * at OFFSET, and borrow until it returns. False: no memory. */
-typedef bool (*ary_salvage_piece)(void *context, uint64_t offset, struct ary_bytes bytes);
+typedef bool (*ary_lenient_scan_on_damage)(void *context, uint64_t offset, struct ary_bytes bytes);
 
-struct ary_salvage_line {
+struct ary_lenient_line {
 	uint64_t offset;
 	uint32_t size;		  /* newline included, even if the file has none there */
 	struct ary_bytes line;	  /* all of it, with a newline; borrows until the next call */
 	struct ary_record record; /* with its value; borrows until the next call */
 };
 
-struct ary_salvage_scan {
+struct ary_lenient_scan {
 	/* Set by the caller; all else is zero. */
 	struct ary_segment *segment;
-	ary_salvage_piece piece; /* may be NULL */
+	ary_lenient_scan_on_damage on_damage; /* may be NULL */
 	void *context;
 	/* The state. */
 	uint64_t at;	      /* of the file: everything before it has been returned */
@@ -43,14 +43,14 @@ struct ary_salvage_scan {
 
 /* Finds the next intact line. *FOUND_OUT is false at the end of the file. Call release afterwards
  * in any case. IO, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_salvage_next(struct ary_salvage_scan *scan, bool *found_out,
-						struct ary_salvage_line *out,
-						struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_lenient_scan_next(struct ary_lenient_scan *scan, bool *found_out,
+						     struct ary_lenient_line *out,
+						     struct ary_error *err);
 
 /* Begins OUT, a scan of the bytes after the last line of SCAN that are in memory: nearly as many as
  * the longest line may have, or more. SCAN must not go on before OUT is released. */
-void ary_salvage_scan_ahead(const struct ary_salvage_scan *scan, struct ary_salvage_scan *out);
+void ary_lenient_scan_ahead(const struct ary_lenient_scan *scan, struct ary_lenient_scan *out);
 
-void ary_salvage_scan_release(struct ary_salvage_scan *scan);
+void ary_lenient_scan_release(struct ary_lenient_scan *scan);
 
 #endif

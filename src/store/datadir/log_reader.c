@@ -9,12 +9,13 @@
 /* Progress is reported once per this many bytes. */
 enum { PROGRESS_BYTES = 1 << 20 };
 
-void ary_log_reader_tell_progress(struct ary_log_reader *reader, size_t bytes)
+void ary_log_reader_add_progress(struct ary_log_reader *reader, size_t bytes)
 {
 	reader->done_bytes += bytes;
-	if (reader->progress == NULL || reader->done_bytes - reader->told_bytes < PROGRESS_BYTES)
+	if (reader->progress == NULL ||
+	    reader->done_bytes - reader->reported_bytes < PROGRESS_BYTES)
 		return;
-	reader->told_bytes = reader->done_bytes;
+	reader->reported_bytes = reader->done_bytes;
 	reader->progress(reader->progress_context, reader->done_bytes, reader->total_bytes);
 }
 
@@ -22,34 +23,34 @@ void ary_log_reader_tell_progress(struct ary_log_reader *reader, size_t bytes)
 static enum ary_status read_value(struct ary_log_reader *reader, const struct ary_scan_line *line,
 				  struct ary_error *err)
 {
-	reader->whole = (struct ary_scan_line){line->offset, line->line, &reader->record};
+	reader->full_line = (struct ary_scan_line){line->offset, line->line, &reader->record};
 	enum ary_status status =
 		ary_record_decode(line->line, &reader->scratch, &reader->record, err);
 	if (status == ARY_OK || status == ARY_NO_MEMORY)
 		return status;
 	return ary_error_wrap(err, status, "%s: damaged at offset %" PRIu64 ", seq %" PRIu64,
-			      reader->log.name, line->offset, line->record->seq);
+			      reader->report.name, line->offset, line->record->seq);
 }
 
-static enum ary_status take_line(void *context, const struct ary_scan_line *line,
-				 struct ary_error *err)
+static enum ary_status visit_line(void *context, const struct ary_scan_line *line,
+				  struct ary_error *err)
 {
 	struct ary_log_reader *reader = context;
 	enum ary_op op = line->record->op;
-	enum ary_status status = ary_rules_line(&reader->rules, line, err);
+	enum ary_status status = ary_validator_check_line(&reader->validator, line, err);
 	if (status == ARY_OK && reader->with_values && (op == ARY_OP_SET || op == ARY_OP_PART)) {
 		status = read_value(reader, line, err);
-		line = &reader->whole;
+		line = &reader->full_line;
 	}
 	if (status == ARY_OK)
-		status = ary_rules_parts_line(&reader->parts, &reader->rules, line, err);
-	if (status == ARY_OK && reader->take != NULL)
-		status = reader->take(reader->context, line, err);
+		status = ary_validator_parts_check(&reader->parts, &reader->validator, line, err);
+	if (status == ARY_OK && reader->on_record != NULL)
+		status = reader->on_record(reader->context, line, err);
 	if (status != ARY_OK)
 		return status;
-	reader->log.sets += op == ARY_OP_SET;
-	reader->log.removes += op == ARY_OP_RM || op == ARY_OP_EXPIRE;
-	ary_log_reader_tell_progress(reader, line->line.size);
+	reader->report.sets += op == ARY_OP_SET;
+	reader->report.removes += op == ARY_OP_RM || op == ARY_OP_EXPIRE;
+	ary_log_reader_add_progress(reader, line->line.size);
 	return ARY_OK;
 }
 
@@ -59,105 +60,105 @@ static enum ary_status check_end(const struct ary_log_reader *reader,
 				 const struct ary_scan_report *scan, bool may_tear,
 				 struct ary_error *err)
 {
-	enum ary_status status = ary_rules_end(&reader->rules, scan, may_tear, err);
-	if (status != ARY_OK || reader->rules.sealed)
+	enum ary_status status = ary_validator_check_end(&reader->validator, scan, may_tear, err);
+	if (status != ARY_OK || reader->validator.sealed)
 		return status;
-	return ary_watermark_file_check_end(&reader->watermark, reader->rules.number, scan->end,
-					    scan->seq_last, err);
+	return ary_watermark_check_end(&reader->watermark, reader->validator.number, scan->end,
+				       scan->seq_last, err);
 }
 
-static enum ary_status read_log(struct ary_log_reader *reader, uint64_t number, bool may_tear,
-				struct ary_error *err)
+static enum ary_status read_segment(struct ary_log_reader *reader, uint64_t number, bool may_tear,
+				    struct ary_error *err)
 {
-	struct ary_log_report *log = &reader->log;
+	struct ary_segment_report *report = &reader->report;
 	struct ary_segment *segment;
 	struct ary_scan_report scan = {.lines = 0};
 	const struct ary_scan_start start = {.seq = reader->seq};
 	enum ary_status status = reader->open(reader->context, number, &segment, err);
 	if (status != ARY_OK)
 		return status;
-	log->bytes = ary_segment_bytes(segment);
-	status = ary_scan(ary_segment_file(segment), log->name, start, take_line, reader, &scan,
+	report->bytes = ary_segment_bytes(segment);
+	status = ary_scan(ary_segment_file(segment), report->name, start, visit_line, reader, &scan,
 			  err);
 	ary_segment_unref(segment);
-	log->lines = scan.lines;
-	log->end = scan.end;
-	log->seq_last = scan.seq_last;
-	log->durable_bytes = scan.durable_bytes;
+	report->lines = scan.lines;
+	report->end = scan.end;
+	report->seq_last = scan.seq_last;
+	report->durable_bytes = scan.durable_bytes;
 	/* Records after the damage have used their seqs, too. */
 	if (scan.seq_seen > reader->seq)
 		reader->seq = scan.seq_seen;
 	if (status != ARY_OK)
 		return status;
-	log->bytes = scan.bytes;
+	report->bytes = scan.bytes;
 	status = check_end(reader, &scan, may_tear, err);
 	if (status == ARY_OK)
-		log->torn_bytes = scan.bytes - scan.end;
+		report->torn_bytes = scan.bytes - scan.end;
 	return status;
 }
 
 /* Hands the report about one log to the caller. */
-static enum ary_status tell(struct ary_log_reader *reader, struct ary_error *err)
+static enum ary_status emit_report(struct ary_log_reader *reader, struct ary_error *err)
 {
-	reader->damaged = reader->damaged || reader->log.status != ARY_OK;
-	return reader->found(reader->context, &reader->log, err);
+	reader->damaged = reader->damaged || reader->report.status != ARY_OK;
+	return reader->on_report(reader->context, &reader->report, err);
 }
 
 /* If STATUS is not OK, reports the damage in log->error, which concerns log NUMBER. */
-static enum ary_status tell_damage(struct ary_log_reader *reader, enum ary_status status,
+static enum ary_status emit_damage(struct ary_log_reader *reader, enum ary_status status,
 				   uint64_t number, struct ary_error *err)
 {
-	struct ary_log_report *log = &reader->log;
+	struct ary_segment_report *report = &reader->report;
 	if (status == ARY_OK)
 		return ARY_OK;
-	log->status = status;
-	ary_name_log(number, log->name);
-	return tell(reader, err);
+	report->status = status;
+	ary_filename_segment(number, report->name);
+	return emit_report(reader, err);
 }
 
 /* Forgets the log before, and returns where the next error belongs. */
 static struct ary_error *begin_report(struct ary_log_reader *reader)
 {
-	reader->log = (struct ary_log_report){.status = ARY_OK};
-	return &reader->log.error;
+	reader->report = (struct ary_segment_report){.status = ARY_OK};
+	return &reader->report.error;
 }
 
 /* Reports a log that is missing before the I-th in use. */
 static enum ary_status check_gap(struct ary_log_reader *reader, size_t i, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
-	enum ary_status status = ary_inventory_check(inventory, i, begin_report(reader));
-	return tell_damage(reader, status, i == 0 ? 0 : inventory->logs[i - 1] + 1, err);
+	enum ary_status status = ary_inventory_check_gap(inventory, i, begin_report(reader));
+	return emit_damage(reader, status, i == 0 ? 0 : inventory->segments[i - 1] + 1, err);
 }
 
 /* Reads the I-th log in use, and reports it. */
-static enum ary_status check_log(struct ary_log_reader *reader, size_t i, struct ary_error *err)
+static enum ary_status check_segment(struct ary_log_reader *reader, size_t i, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
-	struct ary_log_report *log = &reader->log;
+	struct ary_segment_report *report = &reader->report;
 	struct ary_error *why = begin_report(reader);
-	uint64_t number = inventory->logs[i];
-	size_t after = inventory->log_count - i - 1;
-	ary_name_log(number, log->name);
-	if (after == 0 && inventory->last_empty && !reader->rules.sealed) {
-		log->unused = true;
-		log->status = ary_watermark_file_check_end(&reader->watermark, number, 0,
-							   reader->seq, why);
-		return tell(reader, err);
+	uint64_t number = inventory->segments[i];
+	size_t after = inventory->segment_count - i - 1;
+	ary_filename_segment(number, report->name);
+	if (after == 0 && inventory->last_empty && !reader->validator.sealed) {
+		report->unused = true;
+		report->status =
+			ary_watermark_check_end(&reader->watermark, number, 0, reader->seq, why);
+		return emit_report(reader, err);
 	}
-	ary_rules_begin(&reader->rules, number);
-	log->status =
-		read_log(reader, number, after == 0 || (after == 1 && inventory->last_empty), why);
-	return tell(reader, err);
+	ary_validator_begin(&reader->validator, number);
+	report->status = read_segment(reader, number,
+				      after == 0 || (after == 1 && inventory->last_empty), why);
+	return emit_report(reader, err);
 }
 
 /* Goes on after the I-th log without reading it. */
-static void pass_log(struct ary_log_reader *reader, size_t i)
+static void skip_segment(struct ary_log_reader *reader, size_t i)
 {
-	ary_rules_begin(&reader->rules, reader->inventory->logs[i]);
-	reader->rules.sealed = true;
-	reader->rules.clean = false;
-	reader->rules.seq_last = reader->known_seqs[i];
+	ary_validator_begin(&reader->validator, reader->inventory->segments[i]);
+	reader->validator.sealed = true;
+	reader->validator.clean = false;
+	reader->validator.seq_last = reader->known_seqs[i];
 	reader->seq = reader->known_seqs[i];
 }
 
@@ -165,11 +166,11 @@ static void pass_log(struct ary_log_reader *reader, size_t i)
 static enum ary_status check_highest(struct ary_log_reader *reader, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
-	size_t count = inventory->log_count;
-	const uint64_t *highest = count > 0 ? &inventory->logs[count - 1] : NULL;
+	size_t count = inventory->segment_count;
+	const uint64_t *highest = count > 0 ? &inventory->segments[count - 1] : NULL;
 	enum ary_status status =
-		ary_watermark_file_check_log(&reader->watermark, highest, begin_report(reader));
-	return tell_damage(reader, status, reader->watermark.log, err);
+		ary_watermark_check_highest(&reader->watermark, highest, begin_report(reader));
+	return emit_damage(reader, status, reader->watermark.log, err);
 }
 
 /* Reports present values that lack parts. */
@@ -178,8 +179,8 @@ static enum ary_status check_parts(struct ary_log_reader *reader, struct ary_err
 	enum ary_status status = ARY_OK;
 	for (size_t i = 0; status == ARY_OK && i < reader->parts.suspect_count; i++) {
 		enum ary_status found =
-			ary_rules_parts_end(&reader->parts, i, begin_report(reader));
-		status = tell_damage(reader, found, reader->parts.suspects[i].log, err);
+			ary_validator_check_suspect(&reader->parts, i, begin_report(reader));
+		status = emit_damage(reader, found, reader->parts.suspects[i].segment, err);
 	}
 	return status;
 }
@@ -189,10 +190,10 @@ static enum ary_status check_merges(struct ary_log_reader *reader, struct ary_er
 {
 	const struct ary_inventory *inventory = reader->inventory;
 	size_t last = ary_inventory_last_merge(inventory);
-	if (last == inventory->log_count)
+	if (last == inventory->segment_count)
 		return ARY_OK;
 	enum ary_status status = ary_inventory_check_merges(inventory, last, begin_report(reader));
-	return tell_damage(reader, status, inventory->logs[last], err);
+	return emit_damage(reader, status, inventory->segments[last], err);
 }
 
 /* Reports what only all logs together show. Records that a damaged log hides may explain it, so
@@ -205,25 +206,25 @@ static enum ary_status check_all(struct ary_log_reader *reader, struct ary_error
 	enum ary_status status = check_merges(reader, err);
 	if (status != ARY_OK || reader->damaged)
 		return status;
-	status = ary_rules_end_all(&reader->rules, begin_report(reader));
-	status = tell_damage(reader, status, reader->rules.heeded_by, err);
+	status = ary_validator_finish(&reader->validator, begin_report(reader));
+	status = emit_damage(reader, status, reader->validator.required_by, err);
 	return status == ARY_OK && !reader->damaged ? check_parts(reader, err) : status;
 }
 
 enum ary_status ary_log_reader_read_all(struct ary_log_reader *reader, struct ary_error *err)
 {
-	reader->rules = (struct ary_rules){.strict = true};
+	reader->validator = (struct ary_validator){.strict = true};
 	reader->parts.with_values = reader->with_values;
 	enum ary_status status = ary_random(reader->env, reader->parts.secret.bytes,
 					    sizeof(reader->parts.secret.bytes), err);
 	if (status == ARY_OK)
-		status = ary_watermark_file_read(reader->root, &reader->watermark, err);
-	for (size_t i = 0; status == ARY_OK && i < reader->inventory->log_count; i++) {
+		status = ary_watermark_check_read(reader->root, &reader->watermark, err);
+	for (size_t i = 0; status == ARY_OK && i < reader->inventory->segment_count; i++) {
 		status = check_gap(reader, i, err);
 		if (status == ARY_OK && reader->known_seqs != NULL && reader->known_seqs[i] > 0)
-			pass_log(reader, i);
+			skip_segment(reader, i);
 		else if (status == ARY_OK)
-			status = check_log(reader, i, err);
+			status = check_segment(reader, i, err);
 	}
 	if (status == ARY_OK)
 		status = check_highest(reader, err);
@@ -233,18 +234,19 @@ enum ary_status ary_log_reader_read_all(struct ary_log_reader *reader, struct ar
 void ary_log_reader_release(struct ary_log_reader *reader)
 {
 	ary_buf_release(&reader->scratch);
-	ary_rules_parts_release(&reader->parts);
+	ary_validator_parts_release(&reader->parts);
 }
 
-enum ary_status ary_log_reader_read_log(struct ary_segment *segment, struct ary_scan_start range,
-					uint64_t lines, ary_scan_visit take, void *context,
-					struct ary_error *err)
+enum ary_status ary_log_reader_read_segment(struct ary_segment *segment,
+					    struct ary_scan_start range, uint64_t lines,
+					    ary_scan_visit on_record, void *context,
+					    struct ary_error *err)
 {
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	struct ary_scan_report scan;
-	ary_name_log(ary_segment_log(segment), name);
+	ary_filename_segment(ary_segment_number(segment), name);
 	enum ary_status status =
-		ary_scan(ary_segment_file(segment), name, range, take, context, &scan, err);
+		ary_scan(ary_segment_file(segment), name, range, on_record, context, &scan, err);
 	if (status != ARY_OK || (!scan.torn && scan.lines == lines))
 		return status;
 	/* A file that has become shorter since is damaged, too. */

@@ -8,12 +8,13 @@
  * - no log is missing, and what WATERMARK and the merged logs confirm is still there;
  * - each large value has all its parts.
  *
- * Damage of any kind comes in one form, struct ary_log_report: which log, how far it is good, and
- * a text with offset and seq. The caller decides whether to read on after it.
+ * Damage of any kind comes in one form, struct ary_segment_report: which log, how far it is good,
+ * and a text with offset and seq. The caller decides whether to read on after it.
  *
- * An open reads all logs, or those that SNAPSHOT does not list (store/recovery/recover.c). `aryavarth verify`
- * reads all of them, with their values (store/salvage/verify.c). The background verification, a merge and its
- * read-back read one log at a time (store/recovery/scrub.c, store/compaction/merge.c).
+ * An open reads all logs, or those that SNAPSHOT does not list (store/recovery/recover.c).
+ * `aryavarth verify` reads all of them, with their values (store/salvage/verify.c). The background
+ * verification, a merge and its read-back read one log at a time (store/recovery/scrub.c,
+ * store/compaction/merge.c).
  *
  * Threads: each reader belongs to one thread.
  * Memory: that of one scan, of one record if values are read, and for the parts (validate.h). */
@@ -29,8 +30,8 @@
 #include "store/store.h"
 
 /* What one log holds. If it is damaged: what it holds before the damage. */
-struct ary_log_report {
-	char name[ARY_NAME_BYTES];
+struct ary_segment_report {
+	char name[ARY_FILENAME_BYTES];
 	uint64_t bytes; /* of the file */
 	uint64_t lines;
 	uint64_t sets;
@@ -41,7 +42,7 @@ struct ary_log_report {
 	uint64_t torn_bytes;	/* after `end`; an open cuts them off */
 	bool unused;		/* made for a rotation that did not happen; an open removes it */
 	enum ary_status status; /* OK; CORRUPT: damaged or missing; UNSUPPORTED, IO, NO_MEMORY,
-				 * or what `take` returned */
+				 * or what `on_record` returned */
 	struct ary_error error; /* why it is not OK */
 };
 
@@ -56,46 +57,46 @@ struct ary_log_reader {
 	/* Opens log NUMBER. Returns owned. */
 	enum ary_status (*open)(void *context, uint64_t number, struct ary_segment **out,
 				struct ary_error *err);
-	ary_scan_visit take; /* gets each record */
+	ary_scan_visit on_record; /* gets each record */
 	/* Called after each log, for each missing one in its place, and again for damage that shows
 	 * only after all logs are read. If it does not return OK, reading ends with its status. */
-	enum ary_status (*found)(void *context, const struct ary_log_report *log,
-				 struct ary_error *err);
+	enum ary_status (*on_report)(void *context, const struct ary_segment_report *report,
+				     struct ary_error *err);
 	void *context;		     /* for these functions */
 	ary_store_progress progress; /* may be NULL */
 	void *progress_context;
 	uint64_t total_bytes; /* to read, for `progress` */
 	/* The state. */
-	struct ary_rules rules; /* after the records read so far */
-	struct ary_rules_parts parts;
+	struct ary_validator validator; /* after the records read so far */
+	struct ary_validator_parts parts;
 	struct ary_watermark watermark;
-	uint64_t seq;		    /* the highest of any intact record, including those
+	uint64_t seq;			  /* the highest of any intact record, including those
 						 * after damage or in a torn tail */
-	struct ary_log_report log;  /* the one being read */
-	bool damaged;		    /* one of the logs was not OK */
-	struct ary_scan_line whole; /* the line being read, with its value */
-	struct ary_record record;   /* of `whole` */
-	struct ary_buf scratch;	    /* of `record` */
+	struct ary_segment_report report; /* the one being read */
+	bool damaged;			  /* one of the logs was not OK */
+	struct ary_scan_line full_line;	  /* the line being read, with its value */
+	struct ary_record record;	  /* of `full_line` */
+	struct ary_buf scratch;		  /* of `record` */
 	uint64_t done_bytes;
-	uint64_t told_bytes; /* `done_bytes` when progress was last reported */
+	uint64_t reported_bytes; /* `done_bytes` when progress was last reported */
 };
 
-/* Reads all logs. Its status is that of the first `found` that was not OK, or
+/* Reads all logs. Its status is that of the first `on_report` that was not OK, or
  * IO, NO_MEMORY: WATERMARK cannot be read. Call release afterwards in any case. */
 ARY_MUST_CHECK enum ary_status ary_log_reader_read_all(struct ary_log_reader *reader,
 						       struct ary_error *err);
 
 /* Reports progress by BYTES that the caller has read itself. */
-void ary_log_reader_tell_progress(struct ary_log_reader *reader, size_t bytes);
+void ary_log_reader_add_progress(struct ary_log_reader *reader, size_t bytes);
 
 void ary_log_reader_release(struct ary_log_reader *reader);
 
 /* Reads the part RANGE of SEGMENT, a log that was verified before or has just been written, and
- * hands its records to TAKE. CORRUPT: it is damaged, or does not have LINES records any more.
- * IO, NO_MEMORY, or what TAKE returned. */
-ARY_MUST_CHECK enum ary_status ary_log_reader_read_log(struct ary_segment *segment,
-						       struct ary_scan_start range, uint64_t lines,
-						       ary_scan_visit take, void *context,
-						       struct ary_error *err);
+ * hands its records to ON_RECORD. CORRUPT: it is damaged, or does not have LINES records any more.
+ * IO, NO_MEMORY, or what ON_RECORD returned. */
+ARY_MUST_CHECK enum ary_status ary_log_reader_read_segment(struct ary_segment *segment,
+							   struct ary_scan_start range,
+							   uint64_t lines, ary_scan_visit on_record,
+							   void *context, struct ary_error *err);
 
 #endif

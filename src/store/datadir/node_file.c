@@ -10,7 +10,7 @@
 #include "store/datadir/small_file.h"
 
 /* Says what a person can do if file NAME cannot be used. */
-static enum ary_status explain(enum ary_status status, const char *name, struct ary_error *err)
+static enum ary_status add_hint(enum ary_status status, const char *name, struct ary_error *err)
 {
 	if (status != ARY_CORRUPT)
 		return status;
@@ -51,9 +51,9 @@ enum ary_status ary_node_write(struct ary_dir *root, const struct ary_node *node
 			       "{\"node\":%" PRIu64 ",\"cluster\":%" PRIu64
 			       ",\"copying\":%s,\"own\":%s,\"lost\":%" PRIu64 ",\"store\":%" PRIu64,
 			       node->id, node->cluster, node->is_copying ? "true" : "false",
-			       node->has_own ? "true" : "false", node->lost, node->store);
+			       node->has_own_log ? "true" : "false", node->lost_id, node->store_id);
 
-	return ary_small_file_replace(root, ARY_NAME_NODE, line, printed, err);
+	return ary_small_file_replace(root, ARY_FILENAME_NODE, line, printed, err);
 }
 
 static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, struct ary_error *err)
@@ -61,7 +61,7 @@ static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, st
 	struct ary_bytes value;
 	struct ary_node node = {
 		.is_copying = is_true(line, "copying"),
-		.has_own = is_true(line, "own"),
+		.has_own_log = is_true(line, "own"),
 	};
 
 	enum ary_status status = read_number(line, "node", 1, &node.id, err);
@@ -69,9 +69,9 @@ static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, st
 		status = read_number(line, "cluster", 0, &node.cluster, err);
 	/* Earlier versions write none of `own`, `lost` and `store`. */
 	if (status == ARY_OK && ary_small_file_find(line, "lost", &value))
-		status = read_number(line, "lost", 0, &node.lost, err);
+		status = read_number(line, "lost", 0, &node.lost_id, err);
 	if (status == ARY_OK && ary_small_file_find(line, "store", &value))
-		status = read_number(line, "store", 0, &node.store, err);
+		status = read_number(line, "store", 0, &node.store_id, err);
 	if (status == ARY_OK)
 		*out = node;
 	return status;
@@ -83,13 +83,13 @@ enum ary_status ary_node_read(struct ary_dir *root, struct ary_node *out, struct
 	size_t size;
 
 	*out = (struct ary_node){0};
-	enum ary_status status = ary_small_file_read(root, ARY_NAME_NODE, bytes, &size, err);
+	enum ary_status status = ary_small_file_read(root, ARY_FILENAME_NODE, bytes, &size, err);
 	if (status == ARY_OK && size > 0)
 		status = read_node((struct ary_bytes){bytes, size}, out, err);
-	return explain(status, ARY_NAME_NODE, err);
+	return add_hint(status, ARY_FILENAME_NODE, err);
 }
 
-enum ary_status ary_node_draw_id(struct ary_env *env, uint64_t *out, struct ary_error *err)
+enum ary_status ary_node_random_id(struct ary_env *env, uint64_t *out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
@@ -108,9 +108,9 @@ enum ary_status ary_vote_write(struct ary_dir *root, const struct ary_vote *vote
 {
 	char line[ARY_SMALL_FILE_BYTES_MAX];
 	int printed = snprintf(line, sizeof(line), "{\"term\":%" PRIu64 ",\"vote\":%" PRIu64,
-			       vote->term, vote->member);
+			       vote->term, vote->voted_for);
 
-	return ary_small_file_replace(root, ARY_NAME_TERM, line, printed, err);
+	return ary_small_file_replace(root, ARY_FILENAME_TERM, line, printed, err);
 }
 
 static enum ary_status read_vote(struct ary_bytes line, struct ary_vote *out, struct ary_error *err)
@@ -119,7 +119,7 @@ static enum ary_status read_vote(struct ary_bytes line, struct ary_vote *out, st
 
 	enum ary_status status = read_number(line, "term", 1, &vote.term, err);
 	if (status == ARY_OK)
-		status = read_number(line, "vote", 0, &vote.member, err);
+		status = read_number(line, "vote", 0, &vote.voted_for, err);
 	if (status == ARY_OK)
 		*out = vote;
 	return status;
@@ -135,8 +135,8 @@ enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vote *out, struct
 	 * This one tells the others what it reads, so no power failure may take it back. */
 	enum ary_status status = ary_dir_sync_if_able(root, err);
 	if (status == ARY_OK)
-		status = ary_small_file_read(root, ARY_NAME_TERM, bytes, &size, err);
+		status = ary_small_file_read(root, ARY_FILENAME_TERM, bytes, &size, err);
 	if (status == ARY_OK && size > 0)
 		status = read_vote((struct ary_bytes){bytes, size}, out, err);
-	return explain(status, ARY_NAME_TERM, err);
+	return add_hint(status, ARY_FILENAME_TERM, err);
 }

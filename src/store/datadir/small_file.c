@@ -14,7 +14,7 @@ enum ary_status ary_small_file_replace(struct ary_dir *root, const char *name,
 {
 	uint8_t *end = (uint8_t *)line + printed;
 	size_t size = (size_t)printed + ARY_RECORD_TRAILER_BYTES;
-	char temporary[ARY_NAME_BYTES];
+	char temporary[ARY_FILENAME_BYTES];
 	struct ary_file *file;
 	size_t written;
 

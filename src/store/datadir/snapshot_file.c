@@ -17,13 +17,13 @@ static uint64_t head_hash(const struct ary_snapshot_head *head)
 	return ary_hash(&head->secret, bytes);
 }
 
-void ary_snapshot_sign(struct ary_snapshot_head *head)
+void ary_snapshot_head_finish(struct ary_snapshot_head *head)
 {
 	memcpy(head->magic, magic, sizeof(magic));
 	head->hash = head_hash(head);
 }
 
-bool ary_snapshot_is_signed(const struct ary_snapshot_head *head)
+bool ary_snapshot_head_is_valid(const struct ary_snapshot_head *head)
 {
 	return memcmp(head->magic, magic, sizeof(magic)) == 0 && head->hash == head_hash(head);
 }

@@ -31,31 +31,31 @@ enum { ARY_SNAPSHOT_MAGIC_BYTES = 32 };
 struct ary_snapshot_head {
 	char magic[ARY_SNAPSHOT_MAGIC_BYTES];
 	struct ary_hash_secret secret;
-	uint64_t keys;	      /* how many there are */
-	uint64_t keys_bytes;  /* of their blocks, which follow this head */
-	uint64_t facts_bytes; /* after the blocks; the file ends with them */
-	uint64_t facts_hash;
-	uint64_t log_count;    /* the facts begin with them */
-	uint64_t listed_count; /* the first of them: their keys are in the blocks */
-	uint64_t term_count;   /* struct ary_term_run; they follow the logs. The uploads are last */
-	uint64_t seq;	       /* of the last record when the file was complete */
-	uint64_t forgotten;    /* as in ary_store, and so are the others */
+	uint64_t keys;	       /* how many there are */
+	uint64_t keys_bytes;   /* of their blocks, which follow this head */
+	uint64_t footer_bytes; /* after the blocks; the file ends with them */
+	uint64_t footer_hash;
+	uint64_t segment_count; /* the facts begin with them */
+	uint64_t listed_count;	/* the first of them: their keys are in the blocks */
+	uint64_t term_count; /* struct ary_term_run; they follow the logs. The uploads are last */
+	uint64_t seq;	     /* of the last record when the file was complete */
+	uint64_t purged_seq; /* as in ary_store, and so are the others */
 	uint64_t last_ms;
 	uint64_t latest_ms;
-	uint64_t has_places;
+	uint64_t is_sharded;
 	uint64_t term_seq;
 	uint64_t members_seq;
 	struct ary_members members;
 	uint64_t hash; /* of the fields above */
 };
 
-void ary_snapshot_sign(struct ary_snapshot_head *head);
+void ary_snapshot_head_finish(struct ary_snapshot_head *head);
 
 /* Whether this version of the program wrote HEAD, and it is intact. */
-bool ary_snapshot_is_signed(const struct ary_snapshot_head *head);
+bool ary_snapshot_head_is_valid(const struct ary_snapshot_head *head);
 
-/* A log when the file was complete: the fields of ary_log, and what identifies it. */
-struct ary_snapshot_log {
+/* A log when the file was complete: the fields of ary_segment_entry, and what identifies it. */
+struct ary_snapshot_segment {
 	uint64_t number;
 	uint64_t base;
 	uint64_t bytes;
@@ -70,7 +70,7 @@ struct ary_snapshot_log {
 	uint64_t mark_bytes;
 	uint64_t overhead_bytes;
 	uint32_t is_merged;
-	uint32_t is_shared;
+	uint32_t is_replicated;
 };
 
 /* Hashes the end of the first BYTES of SEGMENT. The hash distinguishes this log from others. IO. */
@@ -86,10 +86,10 @@ struct ary_snapshot_block {
 
 /* Where the value of a key is. If it expires, the time follows, 8 bytes; then the key. */
 struct ary_snapshot_key {
-	uint64_t seq_ends;	   /* twice the seq, and 1 more if the value expires */
+	uint64_t seq_and_flag;	   /* twice the seq, and 1 more if the value expires */
 	uint64_t offset_key_bytes; /* the offset times 2^16, and the size of the key */
 	uint32_t size;
-	uint32_t log; /* its place in the list */
+	uint32_t segment_index; /* its place in the list */
 };
 
 /* An upload with parts in listed logs. The parts follow. */
@@ -104,7 +104,7 @@ struct ary_snapshot_part {
 	uint64_t number;
 	uint64_t offset;
 	uint32_t size;
-	uint32_t log;
+	uint32_t segment_index;
 };
 
 #endif

@@ -10,202 +10,207 @@
 #include "log/durability.h"
 #include "log/members.h"
 
-uint64_t ary_rules_seq_first(const struct ary_record *record)
+uint64_t ary_validator_seq_first(const struct ary_record *record)
 {
-	return ary_record_version_is_shared(record->version) ? record->seq + 1 : record->seq;
+	return ary_record_version_is_replicated(record->version) ? record->seq + 1 : record->seq;
 }
 
-void ary_rules_begin(struct ary_rules *rules, uint64_t number)
+void ary_validator_begin(struct ary_validator *validator, uint64_t number)
 {
-	*rules = (struct ary_rules){
+	*validator = (struct ary_validator){
 		.number = number,
 		.base = number,
-		.clean = rules->clean,
-		.strict = rules->strict,
-		.seq_last = rules->seq_last,
-		.heeded = rules->heeded,
-		.heeded_by = rules->heeded_by,
+		.clean = validator->clean,
+		.strict = validator->strict,
+		.seq_last = validator->seq_last,
+		.required_seq = validator->required_seq,
+		.required_by = validator->required_by,
 	};
 }
 
-enum ary_status ary_rules_fail(const struct ary_rules *rules, const struct ary_scan_line *line,
-			       const char *what, struct ary_error *err)
+enum ary_status ary_validator_fail(const struct ary_validator *validator,
+				   const struct ary_scan_line *line, const char *what,
+				   struct ary_error *err)
 {
 	return ary_fail(err, ARY_CORRUPT,
 			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", seq %" PRIu64 ": %s",
-			rules->number, line->offset, line->record->seq, what);
+			validator->number, line->offset, line->record->seq, what);
 }
 
-static enum ary_status fail_unknown(const struct ary_rules *rules, const struct ary_scan_line *line,
-				    struct ary_error *err)
+static enum ary_status fail_unknown(const struct ary_validator *validator,
+				    const struct ary_scan_line *line, struct ary_error *err)
 {
 	return ary_fail(err, ARY_UNSUPPORTED,
 			"%" PRIu64 ".log: offset %" PRIu64 ", seq %" PRIu64
 			": a command that only a later version understands",
-			rules->number, line->offset, line->record->seq);
+			validator->number, line->offset, line->record->seq);
 }
 
-static void note_mode(struct ary_rules *rules, struct ary_bytes durability)
+static void note_mode(struct ary_validator *validator, struct ary_bytes durability)
 {
-	rules->strict = ary_bytes_equal(durability,
-					ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS)));
+	validator->strict =
+		ary_bytes_equal(durability,
+				ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS)));
 }
 
 /* The merge in this log relies on all lines up to SEQ. */
-static void heed(struct ary_rules *rules, uint64_t seq)
+static void require_seq(struct ary_validator *validator, uint64_t seq)
 {
-	if (seq <= rules->heeded)
+	if (seq <= validator->required_seq)
 		return;
-	rules->heeded = seq;
-	rules->heeded_by = rules->number;
+	validator->required_seq = seq;
+	validator->required_by = validator->number;
 }
 
 /* The first line of a log says which it is. */
-static enum ary_status begin_log(struct ary_rules *rules, const struct ary_scan_line *line,
-				 struct ary_error *err)
+static enum ary_status check_first_line(struct ary_validator *validator,
+					const struct ary_scan_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = line->record;
 
 	if (record->op == ARY_OP_UNKNOWN)
-		return fail_unknown(rules, line, err);
+		return fail_unknown(validator, line, err);
 	bool merged = record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE;
 	if (record->op != ARY_OP_LOG && !merged)
-		return ary_rules_fail(rules, line, "not the first line of a log", err);
+		return ary_validator_fail(validator, line, "not the first line of a log", err);
 	if (record->version > ARY_FORMAT_VERSION_MAX)
 		return ary_fail(err, ARY_UNSUPPORTED,
 				"%" PRIu64 ".log: format version %" PRIu64
 				" is later than this program's, %d",
-				rules->number, record->version, ARY_FORMAT_VERSION_MAX);
-	if (record->log != rules->number)
-		return ary_rules_fail(rules, line, "this is another log's first line", err);
+				validator->number, record->version, ARY_FORMAT_VERSION_MAX);
+	if (record->log != validator->number)
+		return ary_validator_fail(validator, line, "this is another log's first line", err);
 	if (record->op == ARY_OP_LOG)
-		note_mode(rules, record->durability);
+		note_mode(validator, record->durability);
 	else
 		/* All lines were on disk before the merge got its name, whatever the mode. */
-		rules->strict = true;
+		validator->strict = true;
 	if (merged && record->base > record->log)
-		return ary_rules_fail(rules, line, "a merge of logs that come after it", err);
-	rules->merged = merged;
-	rules->base = merged ? record->base : record->log;
-	rules->cleaned = record->cleaned;
-	heed(rules, record->cleaned);
-	rules->version = record->version;
-	rules->seq_first = ary_rules_seq_first(record);
+		return ary_validator_fail(validator, line, "a merge of logs that come after it",
+					  err);
+	validator->merged = merged;
+	validator->base = merged ? record->base : record->log;
+	validator->cleaned = record->cleaned;
+	require_seq(validator, record->cleaned);
+	validator->version = record->version;
+	validator->seq_first = ary_validator_seq_first(record);
 	return ARY_OK;
 }
 
 /* Whether whole lines are gone before LINE. A merge leaves out lines, and only its Seal can tell.
  * A cluster skips no seq. A single node may, but no line confirms bytes that come after it. */
-static bool has_gap(const struct ary_rules *rules, const struct ary_scan_line *line)
+static bool has_gap(const struct ary_validator *validator, const struct ary_scan_line *line)
 {
 	const struct ary_record *record = line->record;
-	if (rules->merged || record->op == ARY_OP_UNKNOWN)
+	if (validator->merged || record->op == ARY_OP_UNKNOWN)
 		return false;
-	if (!ary_record_version_is_shared(rules->version))
+	if (!ary_record_version_is_replicated(validator->version))
 		return record->has_durable && record->durable_bytes > line->offset;
-	return record->seq > rules->seq_last + !ary_record_is_own(record->op);
+	return record->seq > validator->seq_last + !ary_record_is_local(record->op);
 }
 
 /* Checks a line that only a store on several machines has. */
-static enum ary_status check_shared(const struct ary_rules *rules, const struct ary_scan_line *line,
-				    struct ary_error *err)
+static enum ary_status check_raft_line(const struct ary_validator *validator,
+				       const struct ary_scan_line *line, struct ary_error *err)
 {
 	struct ary_members members;
 
-	if (!ary_record_version_is_shared(rules->version))
-		return ary_rules_fail(rules, line, "only a cluster has such a line", err);
+	if (!ary_record_version_is_replicated(validator->version))
+		return ary_validator_fail(validator, line, "only a cluster has such a line", err);
 	if (line->record->op != ARY_OP_MEMBERS)
 		return ARY_OK;
 	enum ary_status status = ary_members_read(line->record->members, &members, err);
-	return status == ARY_CORRUPT ? ary_rules_fail(rules, line, "it names no members", err)
-				     : status;
+	return status == ARY_CORRUPT
+		       ? ary_validator_fail(validator, line, "it names no members", err)
+		       : status;
 }
 
 /* Any line but the first. */
-static enum ary_status go_on(struct ary_rules *rules, const struct ary_scan_line *line,
-			     struct ary_error *err)
+static enum ary_status check_later_line(struct ary_validator *validator,
+					const struct ary_scan_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = line->record;
 
-	if (has_gap(rules, line))
-		return ary_rules_fail(rules, line, "lines are missing before it", err);
+	if (has_gap(validator, line))
+		return ary_validator_fail(validator, line, "lines are missing before it", err);
 	switch (record->op) {
 	case ARY_OP_PART:
 		break;
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:
 	case ARY_OP_DROP:
-	case ARY_OP_PLACES:
-		return check_shared(rules, line, err);
+	case ARY_OP_PLACEMENT:
+		return check_raft_line(validator, line, err);
 	case ARY_OP_SET:
 	case ARY_OP_RM:
 	case ARY_OP_EXPIRE:
 		if (record->key.size > ARY_INDEX_KEY_BYTES_MAX)
-			return ary_rules_fail(rules, line, "the key is too long", err);
+			return ary_validator_fail(validator, line, "the key is too long", err);
 		break;
 	case ARY_OP_SEAL:
-		if (record->lines != rules->lines)
-			return ary_rules_fail(rules, line, "lines are missing before this Seal",
-					      err);
-		rules->sealed = true;
-		heed(rules, record->needs);
+		if (record->lines != validator->lines)
+			return ary_validator_fail(validator, line,
+						  "lines are missing before this Seal", err);
+		validator->sealed = true;
+		require_seq(validator, record->needs);
 		break;
 	case ARY_OP_MARK:
-		rules->clean = record->clean;
+		validator->clean = record->clean;
 		if (record->durability.size > 0)
-			note_mode(rules, record->durability);
+			note_mode(validator, record->durability);
 		break;
 	case ARY_OP_LOG:
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
-		return ary_rules_fail(rules, line, "a first line in the middle", err);
+		return ary_validator_fail(validator, line, "a first line in the middle", err);
 	case ARY_OP_UNKNOWN:
-		return fail_unknown(rules, line, err);
+		return fail_unknown(validator, line, err);
 	}
 	return ARY_OK;
 }
 
-enum ary_status ary_rules_line(struct ary_rules *rules, const struct ary_scan_line *line,
-			       struct ary_error *err)
+enum ary_status ary_validator_check_line(struct ary_validator *validator,
+					 const struct ary_scan_line *line, struct ary_error *err)
 {
-	if (rules->sealed)
-		return ary_rules_fail(rules, line, "a line follows the Seal", err);
-	rules->clean = false;
-	enum ary_status status = rules->lines == 0 ? begin_log(rules, line, err)
-						   : go_on(rules, line, err);
-	rules->lines++;
-	rules->seq_last = line->record->seq;
+	if (validator->sealed)
+		return ary_validator_fail(validator, line, "a line follows the Seal", err);
+	validator->clean = false;
+	enum ary_status status = validator->lines == 0 ? check_first_line(validator, line, err)
+						       : check_later_line(validator, line, err);
+	validator->lines++;
+	validator->seq_last = line->record->seq;
 	return status;
 }
 
-enum ary_status ary_rules_end(const struct ary_rules *rules, const struct ary_scan_report *scan,
-			      bool may_tear, struct ary_error *err)
+enum ary_status ary_validator_check_end(const struct ary_validator *validator,
+					const struct ary_scan_report *scan, bool may_tear,
+					struct ary_error *err)
 {
 	const char *what;
 
 	/* A merge was whole and durable before it got its name. */
-	if (may_tear && !rules->merged)
+	if (may_tear && !validator->merged)
 		return ARY_OK;
 	if (scan->torn)
 		what = "a sealed log may not end here";
-	else if (!rules->sealed)
+	else if (!validator->sealed)
 		what = "the Seal line is missing";
 	else
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT,
 			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", after seq %" PRIu64 ": %s",
-			rules->number, scan->end, scan->seq_last, what);
+			validator->number, scan->end, scan->seq_last, what);
 }
 
-enum ary_status ary_rules_end_all(const struct ary_rules *rules, struct ary_error *err)
+enum ary_status ary_validator_finish(const struct ary_validator *validator, struct ary_error *err)
 {
-	if (rules->heeded <= rules->seq_last)
+	if (validator->required_seq <= validator->seq_last)
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT,
 			"the last line of the logs is seq %" PRIu64
 			", and lines after it are gone: %" PRIu64
 			".log took those up to seq %" PRIu64 " into account",
-			rules->seq_last, rules->heeded_by, rules->heeded);
+			validator->seq_last, validator->required_by, validator->required_seq);
 }
 
 /* ---- Large values ---- */
@@ -229,7 +234,7 @@ static void *grow(void *array, size_t *capacity, size_t count, size_t size)
 }
 
 /* Returns where upload SEQ is in the array, or belongs. */
-static size_t place_of(const struct ary_rules_parts *parts, uint64_t seq)
+static size_t find_position(const struct ary_validator_parts *parts, uint64_t seq)
 {
 	size_t low = 0;
 	size_t high = parts->upload_count;
@@ -244,24 +249,25 @@ static size_t place_of(const struct ary_rules_parts *parts, uint64_t seq)
 }
 
 /* Returns the upload with SEQ, a new one if there is none. NULL: no memory. */
-static struct ary_read_upload *upload_of(struct ary_rules_parts *parts, uint64_t seq)
+static struct ary_validator_upload *upload_of(struct ary_validator_parts *parts, uint64_t seq)
 {
-	size_t place = place_of(parts, seq);
-	if (place < parts->upload_count && parts->uploads[place].upload == seq)
-		return &parts->uploads[place];
-	struct ary_read_upload *grown =
+	size_t position = find_position(parts, seq);
+	if (position < parts->upload_count && parts->uploads[position].upload == seq)
+		return &parts->uploads[position];
+	struct ary_validator_upload *grown =
 		grow(parts->uploads, &parts->upload_capacity, parts->upload_count, sizeof(*grown));
 	if (grown == NULL)
 		return NULL;
 	parts->uploads = grown;
-	memmove(grown + place + 1, grown + place, (parts->upload_count - place) * sizeof(*grown));
+	memmove(grown + position + 1, grown + position,
+		(parts->upload_count - position) * sizeof(*grown));
 	parts->upload_count++;
-	grown[place] = (struct ary_read_upload){.upload = seq};
-	return &grown[place];
+	grown[position] = (struct ary_validator_upload){.upload = seq};
+	return &grown[position];
 }
 
 /* Makes room in UPLOAD for part NUMBER; false: no memory. */
-static bool reserve(struct ary_read_upload *upload, uint64_t number)
+static bool reserve(struct ary_validator_upload *upload, uint64_t number)
 {
 	if (number < upload->capacity)
 		return true;
@@ -275,20 +281,22 @@ static bool reserve(struct ary_read_upload *upload, uint64_t number)
 	return true;
 }
 
-static enum ary_status note_part(struct ary_rules_parts *parts, const struct ary_rules *log,
+static enum ary_status note_part(struct ary_validator_parts *parts,
+				 const struct ary_validator *validator,
 				 const struct ary_scan_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = line->record;
 	size_t size = parts->with_values ? record->value.size : 1;
-	struct ary_read_upload *upload = upload_of(parts, record->upload);
+	struct ary_validator_upload *upload = upload_of(parts, record->upload);
 	if (upload == NULL || !reserve(upload, record->part))
 		return fail_memory(err);
-	if (upload->named)
-		return ary_rules_fail(log, line, "a part behind the Set that names it", err);
+	if (upload->is_complete)
+		return ary_validator_fail(validator, line, "a part behind the Set that names it",
+					  err);
 	if (upload->sizes[record->part] > 0)
-		return ary_rules_fail(log, line, "the same part twice", err);
+		return ary_validator_fail(validator, line, "the same part twice", err);
 	if (size == 0)
-		return ary_rules_fail(log, line, "a part without bytes", err);
+		return ary_validator_fail(validator, line, "a part without bytes", err);
 	upload->sizes[record->part] = (uint32_t)size;
 	if (upload->count <= record->part)
 		upload->count = record->part + 1;
@@ -297,8 +305,9 @@ static enum ary_status note_part(struct ary_rules_parts *parts, const struct ary
 
 /* Returns the first part of LARGE that UPLOAD lacks or has in another size. `count`: it has them
  * all. */
-static uint64_t missing(const struct ary_rules_parts *parts, const struct ary_read_upload *upload,
-			const struct ary_record_large *large)
+static uint64_t first_missing(const struct ary_validator_parts *parts,
+			      const struct ary_validator_upload *upload,
+			      const struct ary_record_large *large)
 {
 	uint64_t part = 0;
 	while (part < large->count && part < upload->count &&
@@ -307,18 +316,19 @@ static uint64_t missing(const struct ary_rules_parts *parts, const struct ary_re
 	return part;
 }
 
-static enum ary_status suspect(struct ary_rules_parts *parts, const struct ary_rules *log,
-			       const struct ary_scan_line *line, uint64_t part,
-			       struct ary_error *err)
+static enum ary_status add_suspect(struct ary_validator_parts *parts,
+				   const struct ary_validator *validator,
+				   const struct ary_scan_line *line, uint64_t part,
+				   struct ary_error *err)
 {
 	struct ary_suspect *grown = grow(parts->suspects, &parts->suspect_capacity,
 					 parts->suspect_count, sizeof(*grown));
 	if (grown == NULL)
 		return fail_memory(err);
 	parts->suspects = grown;
-	struct ary_suspect *own = &grown[parts->suspect_count];
-	*own = (struct ary_suspect){
-		.log = log->number,
+	struct ary_suspect *suspect = &grown[parts->suspect_count];
+	*suspect = (struct ary_suspect){
+		.segment = validator->number,
 		.offset = line->offset,
 		.seq = line->record->seq,
 		.part = part,
@@ -335,32 +345,34 @@ static enum ary_status suspect(struct ary_rules_parts *parts, const struct ary_r
 }
 
 /* A Set names UPLOAD, so it gets no more parts. */
-static void end_upload(struct ary_read_upload *upload)
+static void complete_upload(struct ary_validator_upload *upload)
 {
-	upload->named = true;
+	upload->is_complete = true;
 	free(upload->sizes);
 	upload->sizes = NULL;
 	upload->capacity = 0;
 }
 
-static enum ary_status note_large(struct ary_rules_parts *parts, const struct ary_rules *log,
+static enum ary_status note_large(struct ary_validator_parts *parts,
+				  const struct ary_validator *validator,
 				  const struct ary_scan_line *line, struct ary_error *err)
 {
 	const struct ary_record_large *large = &line->record->large;
-	struct ary_read_upload *upload = upload_of(parts, large->upload);
+	struct ary_validator_upload *upload = upload_of(parts, large->upload);
 	if (upload == NULL)
 		return fail_memory(err);
-	if (upload->named)
-		return ary_rules_fail(log, line, "its parts are another value's", err);
+	if (upload->is_complete)
+		return ary_validator_fail(validator, line, "its parts are another value's", err);
 	if (upload->count > large->count)
-		return ary_rules_fail(log, line, "there are more parts than it names", err);
-	uint64_t part = missing(parts, upload, large);
-	end_upload(upload);
-	return part == large->count ? ARY_OK : suspect(parts, log, line, part, err);
+		return ary_validator_fail(validator, line, "there are more parts than it names",
+					  err);
+	uint64_t part = first_missing(parts, upload, large);
+	complete_upload(upload);
+	return part == large->count ? ARY_OK : add_suspect(parts, validator, line, part, err);
 }
 
 /* KEY has another value now, or none, so the parts of its old value need not be there. */
-static void clear(struct ary_rules_parts *parts, struct ary_bytes key)
+static void clear_suspect(struct ary_validator_parts *parts, struct ary_bytes key)
 {
 	struct ary_entry entry;
 	if (!ary_index_remove(parts->keys, key, &entry))
@@ -369,51 +381,52 @@ static void clear(struct ary_rules_parts *parts, struct ary_bytes key)
 	parts->cleared_count++;
 }
 
-enum ary_status ary_rules_parts_line(struct ary_rules_parts *parts, const struct ary_rules *log,
-				     const struct ary_scan_line *line, struct ary_error *err)
+enum ary_status ary_validator_parts_check(struct ary_validator_parts *parts,
+					  const struct ary_validator *validator,
+					  const struct ary_scan_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = line->record;
 	if (record->op == ARY_OP_PART)
-		return note_part(parts, log, line, err);
+		return note_part(parts, validator, line, err);
 	if (record->key.size > 0 && parts->cleared_count < parts->suspect_count)
-		clear(parts, record->key);
-	return record->large.count > 0 ? note_large(parts, log, line, err) : ARY_OK;
+		clear_suspect(parts, record->key);
+	return record->large.count > 0 ? note_large(parts, validator, line, err) : ARY_OK;
 }
 
-enum ary_status ary_rules_parts_know(struct ary_rules_parts *parts, uint64_t upload,
-				     uint64_t number, struct ary_error *err)
+enum ary_status ary_validator_parts_add(struct ary_validator_parts *parts, uint64_t upload,
+					uint64_t number, struct ary_error *err)
 {
-	struct ary_read_upload *own = upload_of(parts, upload);
-	if (own == NULL || !reserve(own, number))
+	struct ary_validator_upload *known = upload_of(parts, upload);
+	if (known == NULL || !reserve(known, number))
 		return fail_memory(err);
-	own->sizes[number] = 1;
-	own->count = ary_max_u64(own->count, number + 1);
+	known->sizes[number] = 1;
+	known->count = ary_max_u64(known->count, number + 1);
 	return ARY_OK;
 }
 
-void ary_rules_parts_end_upload(struct ary_rules_parts *parts, uint64_t upload)
+void ary_validator_parts_complete(struct ary_validator_parts *parts, uint64_t upload)
 {
-	end_upload(&parts->uploads[place_of(parts, upload)]);
+	complete_upload(&parts->uploads[find_position(parts, upload)]);
 }
 
-enum ary_status ary_rules_parts_end(const struct ary_rules_parts *parts, size_t number,
-				    struct ary_error *err)
+enum ary_status ary_validator_check_suspect(const struct ary_validator_parts *parts, size_t number,
+					    struct ary_error *err)
 {
-	const struct ary_suspect *own = &parts->suspects[number];
-	if (own->cleared)
+	const struct ary_suspect *suspect = &parts->suspects[number];
+	if (suspect->cleared)
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT,
 			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", seq %" PRIu64
 			": the value lacks part %" PRIu64,
-			own->log, own->offset, own->seq, own->part);
+			suspect->segment, suspect->offset, suspect->seq, suspect->part);
 }
 
-void ary_rules_parts_release(struct ary_rules_parts *parts)
+void ary_validator_parts_release(struct ary_validator_parts *parts)
 {
 	for (size_t i = 0; i < parts->upload_count; i++)
 		free(parts->uploads[i].sizes);
 	ary_index_destroy(parts->keys);
 	free(parts->uploads);
 	free(parts->suspects);
-	*parts = (struct ary_rules_parts){.upload_count = 0};
+	*parts = (struct ary_validator_parts){.upload_count = 0};
 }

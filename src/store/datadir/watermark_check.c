@@ -7,7 +7,7 @@
 #include "log/filename.h"
 
 /* The way out for a person who changed the logs on purpose. */
-#define REMEDY " (if logs were cut or replaced on purpose, remove " ARY_NAME_WATERMARK ")"
+#define REMEDY " (if logs were cut or replaced on purpose, remove " ARY_FILENAME_WATERMARK ")"
 
 /* Decodes the contents of the file. If they are not intact, they count as missing: a crash may have
  * torn them, and the records have watermarks of their own. */
@@ -19,22 +19,23 @@ static enum ary_status decode(struct ary_bytes bytes, struct ary_watermark *out,
 	enum ary_status status = ary_watermark_decode(bytes, out, &why);
 
 	if (status == ARY_NO_MEMORY)
-		return ary_fail(err, status, "%s: %s", ARY_NAME_WATERMARK, why.text);
+		return ary_fail(err, status, "%s: %s", ARY_FILENAME_WATERMARK, why.text);
 	if (status != ARY_OK)
 		ary_diag(ARY_DIAG_INFO, "watermark_ignored", "reason=%s",
 			 ary_diag_quote(why.text, quoted));
 	return ARY_OK;
 }
 
-enum ary_status ary_watermark_file_read(struct ary_dir *root, struct ary_watermark *out,
-					struct ary_error *err)
+enum ary_status ary_watermark_check_read(struct ary_dir *root, struct ary_watermark *out,
+					 struct ary_error *err)
 {
 	uint8_t bytes[ARY_WATERMARK_BYTES];
 	struct ary_file *file;
 	size_t size = 0;
 
 	*out = (struct ary_watermark){.durable_bytes = 0};
-	enum ary_status status = ary_file_open(root, ARY_NAME_WATERMARK, ARY_OPEN_READ, &file, err);
+	enum ary_status status =
+		ary_file_open(root, ARY_FILENAME_WATERMARK, ARY_OPEN_READ, &file, err);
 	if (status == ARY_NOT_FOUND)
 		return ARY_OK;
 	if (status != ARY_OK)
@@ -44,25 +45,25 @@ enum ary_status ary_watermark_file_read(struct ary_dir *root, struct ary_waterma
 	return status == ARY_OK ? decode((struct ary_bytes){bytes, size}, out, err) : status;
 }
 
-enum ary_status ary_watermark_file_check_log(const struct ary_watermark *mark,
-					     const uint64_t *highest, struct ary_error *err)
+enum ary_status ary_watermark_check_highest(const struct ary_watermark *mark,
+					    const uint64_t *highest, struct ary_error *err)
 {
 	if (mark->durable_bytes == 0 || (highest != NULL && mark->log <= *highest))
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT,
 			"%" PRIu64 ".log is missing: %" PRIu64 " bytes of it, up to seq %" PRIu64
-			", are confirmed by " ARY_NAME_WATERMARK REMEDY,
+			", are confirmed by " ARY_FILENAME_WATERMARK REMEDY,
 			mark->log, mark->durable_bytes, mark->seq);
 }
 
-enum ary_status ary_watermark_file_check_end(const struct ary_watermark *mark, uint64_t log,
-					     uint64_t end, uint64_t seq_last, struct ary_error *err)
+enum ary_status ary_watermark_check_end(const struct ary_watermark *mark, uint64_t number,
+					uint64_t end, uint64_t seq_last, struct ary_error *err)
 {
-	if (mark->log != log || mark->durable_bytes <= end)
+	if (mark->log != number || mark->durable_bytes <= end)
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT,
 			"%" PRIu64 ".log: damaged at offset %" PRIu64 ", after seq %" PRIu64
 			": %" PRIu64 " bytes, up to seq %" PRIu64
-			", are confirmed by " ARY_NAME_WATERMARK REMEDY,
-			log, end, seq_last, mark->durable_bytes, mark->seq);
+			", are confirmed by " ARY_FILENAME_WATERMARK REMEDY,
+			number, end, seq_last, mark->durable_bytes, mark->seq);
 }

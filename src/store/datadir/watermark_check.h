@@ -12,22 +12,21 @@
 
 /* Reads the file in ROOT. *OUT is all zero if there is none, or if it is not intact.
  * IO, NO_MEMORY: the file could not be read, so what it states is unknown. */
-ARY_MUST_CHECK enum ary_status ary_watermark_file_read(struct ary_dir *root,
-						       struct ary_watermark *out,
-						       struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_watermark_check_read(struct ary_dir *root,
+							struct ary_watermark *out,
+							struct ary_error *err);
 
 /* Checks MARK against HIGHEST, the number of the last log; NULL: there is no log. CORRUPT: MARK
  * names a higher log, which is missing. The text begins with the name of that log. */
-ARY_MUST_CHECK enum ary_status ary_watermark_file_check_log(const struct ary_watermark *mark,
-							    const uint64_t *highest,
-							    struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_watermark_check_highest(const struct ary_watermark *mark,
+							   const uint64_t *highest,
+							   struct ary_error *err);
 
-/* Checks MARK against log LOG, which does not end in a Seal record. The log ends at END, and its
- * last record has SEQ_LAST. CORRUPT: MARK says that LOG had more than END bytes. If MARK is about
- * another log, the result is OK. */
-ARY_MUST_CHECK enum ary_status ary_watermark_file_check_end(const struct ary_watermark *mark,
-							    uint64_t log, uint64_t end,
-							    uint64_t seq_last,
-							    struct ary_error *err);
+/* Checks MARK against log NUMBER, which does not end in a Seal record. The log ends at END, and its
+ * last record has SEQ_LAST. CORRUPT: MARK says that NUMBER had more than END bytes. If MARK is
+ * about another log, the result is OK. */
+ARY_MUST_CHECK enum ary_status ary_watermark_check_end(const struct ary_watermark *mark,
+						       uint64_t number, uint64_t end,
+						       uint64_t seq_last, struct ary_error *err);
 
 #endif

@@ -19,11 +19,11 @@
  * 2. Then the logs up to the present last seq are held, so that no compaction can remove them, and
  *    all their changes are handed out. MARK follows.
  * 3. RESET comes as soon as a removal that is still needed is gone.
- * 4. Sets of hidden keys (ary_places_hide) are left out. When the store takes such keys over, RESET
- *    comes for each reader that has passed some of them.
+ * 4. Sets of hidden keys (ary_placements_is_hidden) are left out. When the store takes such keys
+ *    over, RESET comes for each reader that has passed some of them.
  *
  * Threads: one at a time for each feed; any number of feeds. They take no lock during I/O.
- * Memory: while a feed reads, its buffers; after ary_feed_rest only the feed itself. */
+ * Memory: while a feed reads, its buffers; after ary_feed_suspend only the feed itself. */
 #ifndef ARY_STORE_FEED_FEED_H
 #define ARY_STORE_FEED_FEED_H
 
@@ -65,9 +65,9 @@ struct ary_feed_item {
 ARY_MUST_CHECK struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t after,
 					      struct ary_bytes prefix, bool with_parts);
 
-/* Makes FEED give only changes of keys that are within ONLY (borrowed until close). NULL: of all
+/* Makes FEED give only changes of keys that are within FILTER (borrowed until close). NULL: of all
  * that begin with its prefix. */
-void ary_feed_keep_within(struct ary_feed *feed, const struct ary_prefixes *only);
+void ary_feed_set_filter(struct ary_feed *feed, const struct ary_prefixes *filter);
 
 /* Whether the changes of PREFIX after seq AFTER can be had without a RESET, as far as is known now.
  * Threads: any. */
@@ -88,7 +88,8 @@ ARY_MUST_CHECK enum ary_status ary_feed_next_cached(struct ary_feed *feed,
 						    struct ary_error *err);
 
 /* Reads the line that ary_feed_next_cached has missed into the buffers of FEED, where it stays
- * until ary_feed_rest. Does not use the prefixes that FEED borrows. Fails as ary_feed_next does. */
+ * until ary_feed_suspend. Does not use the prefixes that FEED borrows. Fails as ary_feed_next
+ * does. */
 ARY_MUST_CHECK enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_error *err);
 
 /* Lets FEED read no further than SEQ, which the store has reached. Then END comes once the feed is
@@ -98,6 +99,6 @@ ARY_MUST_CHECK enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_
 void ary_feed_set_limit(struct ary_feed *feed, uint64_t seq);
 
 /* Frees what FEED holds except its place. Call this if the next call may be long in coming. */
-void ary_feed_rest(struct ary_feed *feed);
+void ary_feed_suspend(struct ary_feed *feed);
 
 #endif

@@ -32,13 +32,13 @@ enum ary_status ary_store_continues(struct ary_store *store, uint64_t id, uint64
 				own, id);
 	if (after == ARY_SEQ_MAX || ary_feed_has_all_after(store, after, prefix))
 		return ARY_OK;
-	uint64_t last = ary_feed_last_seq(store);
+	uint64_t last = ary_visibility_seq(store);
 	if (after > last)
 		return ary_fail(err, ARY_NOT_FOUND,
 				"the last change of the store is %" PRIu64
 				", so it has lost change %" PRIu64,
 				last, after);
-	if (ary_places_were_missed(store, prefix, after, after, last))
+	if (ary_placements_were_missed(store, prefix, after, after, last))
 		return ary_fail(err, ARY_NOT_FOUND,
 				"change %" PRIu64 " is from before the end of a move to this store",
 				after);
@@ -46,7 +46,7 @@ enum ary_status ary_store_continues(struct ary_store *store, uint64_t id, uint64
 			"the store has forgotten removals that came after change %" PRIu64, after);
 }
 
-enum ary_status ary_identity_read(struct ary_store *store, struct ary_node *out,
+enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 				  struct ary_error *err)
 {
 	struct ary_error *why = &store->id_error;
@@ -55,7 +55,7 @@ enum ary_status ary_identity_read(struct ary_store *store, struct ary_node *out,
 		return ARY_OK;
 	/* A process that was killed may have left the name of NODE in the system's memory only.
 	 * This one tells followers the number, so no power failure may take it back. */
-	if (status == ARY_OK && out->id != 0 && !store->only_reads)
+	if (status == ARY_OK && out->id != 0 && !store->opened_read_only)
 		status = ary_dir_sync_if_able(store->root, why);
 	if (status != ARY_OK && err != NULL)
 		*err = *why;
@@ -64,7 +64,7 @@ enum ary_status ary_identity_read(struct ary_store *store, struct ary_node *out,
 	*why = (struct ary_error){.status = ARY_OK};
 	/* A copy from another machine that was interrupted has only some of the logs, and they may
 	 * look whole. */
-	if (out->is_copying && !out->has_own)
+	if (out->is_copying && !out->has_own_log)
 		return ary_fail(err, ARY_INVALID,
 				"%s has only a part of a store, because a copy from another "
 				"machine was not finished; start it with --peers, so that it is "
@@ -74,12 +74,13 @@ enum ary_status ary_identity_read(struct ary_store *store, struct ary_node *out,
 }
 
 /* Draws the number of a store that was never in a cluster. */
-static enum ary_status draw(struct ary_store *store, struct ary_node *node, struct ary_error *err)
+static enum ary_status generate_id(struct ary_store *store, struct ary_node *node,
+				   struct ary_error *err)
 {
-	enum ary_status status = ary_node_draw_id(store->options.env, &node->store, err);
+	enum ary_status status = ary_node_random_id(store->options.env, &node->store_id, err);
 	/* Earlier versions do not accept a NODE without the number of a machine. */
 	if (node->id == 0)
-		node->id = node->store;
+		node->id = node->store_id;
 	if (status == ARY_OK)
 		status = ary_node_write(store->root, node, err);
 	/* What was tried on the way may have left a text. */
@@ -87,25 +88,26 @@ static enum ary_status draw(struct ary_store *store, struct ary_node *node, stru
 	return status;
 }
 
-void ary_identity_settle(struct ary_store *store, struct ary_node *node)
+void ary_store_id_ensure(struct ary_store *store, struct ary_node *node)
 {
 	struct ary_error *why = &store->id_error;
-	bool is_alone = !store->is_shared && store->options.order == NULL;
+	bool is_standalone = !store->is_replicated && store->options.replicator == NULL;
 	/* On one machine, a damaged NODE says nothing that cannot be said anew. */
-	if (why->status == ARY_CORRUPT && is_alone)
+	if (why->status == ARY_CORRUPT && is_standalone)
 		why->status = ARY_OK;
-	bool is_missing = why->status == ARY_OK && ary_node_store(node) == 0;
+	bool is_missing = why->status == ARY_OK && ary_node_store_id(node) == 0;
 	/* Commands that only read change no file that they need not change. */
-	if (is_missing && (!is_alone || store->only_reads || store->options.leave_ended))
+	if (is_missing &&
+	    (!is_standalone || store->opened_read_only || store->options.no_expiry_writes))
 		(void)ary_fail(why, ARY_READ_ONLY,
 			       "no process that writes has opened the store yet");
-	else if (is_missing && draw(store, node, why) != ARY_OK)
+	else if (is_missing && generate_id(store, node, why) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "store_without_number", why);
 	if (why->status == ARY_OK)
-		store->id = ary_node_store(node);
+		store->id = ary_node_store_id(node);
 }
 
-void ary_identity_take(struct ary_store *store, uint64_t id)
+void ary_store_id_set(struct ary_store *store, uint64_t id)
 {
 	store->id = id;
 }

@@ -27,14 +27,14 @@ ARY_MUST_CHECK enum ary_status ary_store_continues(struct ary_store *store, uint
 
 /* Reads NODE into OUT. INVALID: the directory has only a part of a store. IO, NO_MEMORY. Damage to
  * NODE is no error of the open: it concerns only clusters, and those who need the number. */
-ARY_MUST_CHECK enum ary_status ary_identity_read(struct ary_store *store, struct ary_node *out,
+ARY_MUST_CHECK enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 						 struct ary_error *err);
 
-/* STORE can be opened, and NODE is what ary_identity_read has read. Draws a number if the store has
+/* STORE can be opened, and NODE is what ary_store_id_read has read. Draws a number if the store has
  * none, and makes it durable. If that fails, the store is opened without one. */
-void ary_identity_settle(struct ary_store *store, struct ary_node *node);
+void ary_store_id_ensure(struct ary_store *store, struct ary_node *node);
 
 /* STORE is now that of a cluster with the number ID, and NODE says so. */
-void ary_identity_take(struct ary_store *store, uint64_t id);
+void ary_store_id_set(struct ary_store *store, uint64_t id);
 
 #endif

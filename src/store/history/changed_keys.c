@@ -4,7 +4,7 @@
 #include "store/core/scan_prefixes.h"
 #include "store/history/search.h"
 
-static void empty(struct ary_past_keys *keys)
+static void empty(struct ary_changed_keys *keys)
 {
 	ary_index_destroy(keys->now);
 	ary_index_destroy(keys->then);
@@ -12,8 +12,8 @@ static void empty(struct ary_past_keys *keys)
 	keys->then = NULL;
 }
 
-enum ary_status ary_past_keys_begin(struct ary_past_keys *keys, struct ary_env *env,
-				    struct ary_error *err)
+enum ary_status ary_changed_keys_begin(struct ary_changed_keys *keys, struct ary_env *env,
+				       struct ary_error *err)
 {
 	struct ary_hash_secret secret;
 	enum ary_status status = ary_random(env, secret.bytes, sizeof(secret.bytes), err);
@@ -29,7 +29,7 @@ enum ary_status ary_past_keys_begin(struct ary_past_keys *keys, struct ary_env *
 	return ARY_OK;
 }
 
-void ary_past_keys_release(struct ary_past_keys *keys)
+void ary_changed_keys_release(struct ary_changed_keys *keys)
 {
 	empty(keys);
 	ary_buf_release(&keys->from);
@@ -40,9 +40,10 @@ void ary_past_keys_release(struct ary_past_keys *keys)
 
 /* ---- Collecting ---- */
 
-static bool is_wanted(const struct ary_past_keys *keys, struct ary_bytes key)
+static bool is_wanted(const struct ary_changed_keys *keys, struct ary_bytes key)
 {
-	return ary_bytes_start_with(key, keys->prefix) && ary_store_key_within(keys->only, key) &&
+	return ary_bytes_start_with(key, keys->prefix) &&
+	       ary_store_key_in_prefixes(keys->only, key) &&
 	       ary_bytes_compare(key, ary_buf_view(&keys->from)) >= 0 &&
 	       (keys->to.size == 0 || ary_bytes_compare(key, ary_buf_view(&keys->to)) < 0);
 }
@@ -55,7 +56,7 @@ struct first {
 	bool has_failed;
 };
 
-static bool take_first(void *context, struct ary_bytes key, const struct ary_entry *entry)
+static bool copy_first(void *context, struct ary_bytes key, const struct ary_entry *entry)
 {
 	struct first *first = context;
 	first->key->size = 0;
@@ -69,7 +70,7 @@ static bool take_first(void *context, struct ary_bytes key, const struct ary_ent
 enum { KEY_BYTES = 85, STEP_BYTES = 256 * 1024 };
 
 /* Whether the budget covers the keys. Half of it stays for other requests. */
-static bool is_covered(struct ary_past_keys *keys)
+static bool reserve_budget(struct ary_changed_keys *keys)
 {
 	struct ary_budget *budget = keys->budget;
 	while (budget != NULL && keys->taken_bytes < keys->bytes) {
@@ -82,24 +83,24 @@ static bool is_covered(struct ary_past_keys *keys)
 }
 
 /* Leaves out the last key, because there are too many. */
-static bool drop_last(struct ary_past_keys *keys)
+static bool drop_last(struct ary_changed_keys *keys)
 {
 	const struct ary_key_range all = {.reverse = true};
 	struct first last = {.key = &keys->to};
 	struct ary_entry old;
-	ary_index_page(keys->now, &all, take_first, &last);
+	ary_index_page(keys->now, &all, copy_first, &last);
 	keys->bytes -= KEY_BYTES + 2 * keys->to.size;
 	return !last.has_failed && ary_index_remove(keys->now, ary_buf_view(&keys->to), &old);
 }
 
 /* Puts the change of LINE into INDEX, unless that has a later one of the same key. */
-static enum ary_status put(struct ary_index *index, const struct ary_past_line *line,
+static enum ary_status put(struct ary_index *index, const struct ary_history_line *line,
 			   struct ary_error *err)
 {
 	const struct ary_record *record = line->record;
 	const struct ary_entry entry = {
 		.seq = record->seq,
-		.location = record->op == ARY_OP_SET ? line->place
+		.location = record->op == ARY_OP_SET ? line->location
 						     : (struct ary_location){.size = 0},
 	};
 	struct ary_entry old;
@@ -111,10 +112,10 @@ static enum ary_status put(struct ary_index *index, const struct ary_past_line *
 	return ARY_OK;
 }
 
-static enum ary_status take_now(void *context, const struct ary_past_line *line,
-				struct ary_error *err)
+static enum ary_status visit_now(void *context, const struct ary_history_line *line,
+				 struct ary_error *err)
 {
-	struct ary_past_keys *keys = context;
+	struct ary_changed_keys *keys = context;
 	if (line->record->op == ARY_OP_PART || !is_wanted(keys, line->record->key))
 		return ARY_OK;
 	uint64_t count = ary_index_count(keys->now);
@@ -122,7 +123,7 @@ static enum ary_status take_now(void *context, const struct ary_past_line *line,
 	if (status != ARY_OK || ary_index_count(keys->now) == count)
 		return status;
 	keys->bytes += KEY_BYTES + 2 * line->record->key.size;
-	while (ary_index_count(keys->now) > keys->max || !is_covered(keys)) {
+	while (ary_index_count(keys->now) > keys->max || !reserve_budget(keys)) {
 		/* With a small share, all changes would be read too many times. */
 		if (ary_index_count(keys->now) <= keys->max &&
 		    keys->taken_bytes < keys->budget->max / 8)
@@ -134,35 +135,36 @@ static enum ary_status take_now(void *context, const struct ary_past_line *line,
 	return ARY_OK;
 }
 
-enum ary_status ary_past_keys_add(struct ary_past_keys *keys, struct ary_past_files *files,
-				  uint64_t first, uint64_t last, struct ary_error *err)
+enum ary_status ary_changed_keys_add(struct ary_changed_keys *keys, struct ary_history_files *files,
+				     uint64_t first, uint64_t last, struct ary_error *err)
 {
-	return ary_past_files_scan_seqs(files, first, last, take_now, keys, err);
+	return ary_history_files_scan_seqs(files, first, last, visit_now, keys, err);
 }
 
-static enum ary_status take_then(void *context, const struct ary_past_line *line,
-				 struct ary_error *err)
+static enum ary_status visit_then(void *context, const struct ary_history_line *line,
+				  struct ary_error *err)
 {
-	struct ary_past_keys *keys = context;
+	struct ary_changed_keys *keys = context;
 	return put(keys->then, line, err);
 }
 
-enum ary_status ary_past_keys_look_back(struct ary_past_keys *keys, struct ary_past_files *files,
-					uint64_t seq, struct ary_error *err)
+enum ary_status ary_changed_keys_find_old(struct ary_changed_keys *keys,
+					  struct ary_history_files *files, uint64_t seq,
+					  struct ary_error *err)
 {
 	if (ary_index_count(keys->now) == 0)
 		return ARY_OK;
-	return ary_past_search(files, keys->now, seq, 1, take_then, keys, err);
+	return ary_history_search(files, keys->now, seq, 1, visit_then, keys, err);
 }
 
-enum ary_status ary_past_keys_next(struct ary_past_keys *keys, struct ary_buf *key,
-				   struct ary_entry *now_out, struct ary_error *err)
+enum ary_status ary_changed_keys_next(struct ary_changed_keys *keys, struct ary_buf *key,
+				      struct ary_entry *now_out, struct ary_error *err)
 {
 	struct ary_buf before = *key;
 	const struct ary_key_range rest = {.from = ary_buf_view(&before), .after = before.size > 0};
 	struct first next = {.key = key};
 	*key = (struct ary_buf){0};
-	ary_index_page(keys->now, &rest, take_first, &next);
+	ary_index_page(keys->now, &rest, copy_first, &next);
 	ary_buf_release(&before);
 	if (next.has_failed)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a key");

@@ -12,7 +12,7 @@
 #include "index/index.h"
 #include "store/history/sources.h"
 
-struct ary_past_keys {
+struct ary_changed_keys {
 	/* Set by the caller. */
 	struct ary_bytes prefix;	 /* borrowed */
 	const struct ary_prefixes *only; /* borrowed; NULL: all keys */
@@ -31,24 +31,25 @@ struct ary_past_keys {
 };
 
 /* Empties KEYS, and lets the next collection begin at `to`. Fails as ary_random. */
-ARY_MUST_CHECK enum ary_status ary_past_keys_begin(struct ary_past_keys *keys, struct ary_env *env,
-						   struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_changed_keys_begin(struct ary_changed_keys *keys,
+						      struct ary_env *env, struct ary_error *err);
 
 /* Adds the keys of changes in FILES from seq FIRST to LAST. BUSY: others use the budget.
  * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
-ARY_MUST_CHECK enum ary_status ary_past_keys_add(struct ary_past_keys *keys,
-						 struct ary_past_files *files, uint64_t first,
-						 uint64_t last, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_changed_keys_add(struct ary_changed_keys *keys,
+						    struct ary_history_files *files, uint64_t first,
+						    uint64_t last, struct ary_error *err);
 
 /* Finds what the keys had after the change SEQ. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
-ARY_MUST_CHECK enum ary_status ary_past_keys_look_back(struct ary_past_keys *keys,
-						       struct ary_past_files *files, uint64_t seq,
-						       struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_changed_keys_find_old(struct ary_changed_keys *keys,
+							 struct ary_history_files *files,
+							 uint64_t seq, struct ary_error *err);
 
 /* Replaces KEY (empty: before the first) by the next one. NOT_FOUND: there is none. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_past_keys_next(struct ary_past_keys *keys, struct ary_buf *key,
-						  struct ary_entry *now_out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_changed_keys_next(struct ary_changed_keys *keys,
+						     struct ary_buf *key, struct ary_entry *now_out,
+						     struct ary_error *err);
 
-void ary_past_keys_release(struct ary_past_keys *keys);
+void ary_changed_keys_release(struct ary_changed_keys *keys);
 
 #endif

@@ -14,13 +14,14 @@
 
 /* Finds the first change of the last restore after the `since` of FILES. All zero: there is none.
  * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
-ARY_MUST_CHECK enum ary_status ary_past_jumps_find_restore(struct ary_past_files *files,
-							   struct ary_past_change *out,
-							   struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_history_jumps_find_restore(struct ary_history_files *files,
+							      struct ary_history_stamp *out,
+							      struct ary_error *err);
 
 /* Checks that the store may have had the revision SEQ. BEFORE is the last change up to SEQ, or 0.
  * INVALID: SEQ is inside a jump. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
-ARY_MUST_CHECK enum ary_status ary_past_jumps_check(struct ary_past_files *files, uint64_t seq,
-						    uint64_t before, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_history_jumps_check(struct ary_history_files *files,
+						       uint64_t seq, uint64_t before,
+						       struct ary_error *err);
 
 #endif

@@ -12,10 +12,10 @@ struct ary_pacer;
 struct ary_store;
 
 /* Whether the store has enough bytes for a table. Threads: any. */
-bool ary_past_make_pays(struct ary_store *store);
+bool ary_key_index_builder_is_needed(struct ary_store *store);
 
 /* Makes one table, as fast as PACER allows. False: no complete block lacks one, or it cannot be
  * made now, or PACER was stopped. Failures are logged. */
-bool ary_past_make_table(struct ary_store *store, struct ary_pacer *pacer);
+bool ary_key_index_builder_step(struct ary_store *store, struct ary_pacer *pacer);
 
 #endif

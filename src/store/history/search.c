@@ -9,43 +9,43 @@
 #include "store/history/key_index.h"
 
 /* Enters file NUMBER, and opens its tables. */
-static enum ary_status enter(struct ary_past_files *files, size_t number,
-			     struct ary_past_table *table, struct ary_error *err)
+static enum ary_status pin(struct ary_history_files *files, size_t number,
+			   struct ary_key_index *key_index, struct ary_error *err)
 {
-	enum ary_status status = ary_past_files_enter(files, number, err);
+	enum ary_status status = ary_history_files_pin(files, number, err);
 	if (status == ARY_OK)
-		ary_past_table_open(files->store, &files->files[number].lines, table);
+		ary_key_index_open(files->store, &files->files[number].lines, key_index);
 	return status;
 }
 
-static void leave(struct ary_past_files *files, size_t number, struct ary_past_table *table)
+static void unpin(struct ary_history_files *files, size_t number, struct ary_key_index *key_index)
 {
-	ary_past_table_close(table);
-	ary_past_files_leave(files, number);
+	ary_key_index_close(key_index);
+	ary_history_files_unpin(files, number);
 }
 
 /* ---- Keys ---- */
 
 struct search {
-	struct ary_past_files *files;
+	struct ary_history_files *files;
 	struct ary_index *keys;
 	uint64_t last;
 	size_t wanted;
-	ary_past_visit visit;
+	ary_history_visit visit;
 	void *context;
 	uint64_t *hashes; /* of the keys, sorted; owned */
 	size_t count;
-	struct ary_past_table table; /* of the file that is being searched */
+	struct ary_key_index key_index; /* of the file that is being searched */
 	/* What was read last: */
-	struct ary_past_part part;
+	struct ary_key_index_bucket bucket;
 	struct ary_buf text;
 	struct ary_buf scratch;
 	struct ary_record record;
-	struct ary_past_line line;
+	struct ary_history_line line;
 };
 
-static enum ary_status take_line(void *context, const struct ary_past_line *line,
-				 struct ary_error *err)
+static enum ary_status visit_line(void *context, const struct ary_history_line *line,
+				  struct ary_error *err)
 {
 	const struct search *search = context;
 	struct ary_entry entry;
@@ -56,28 +56,28 @@ static enum ary_status take_line(void *context, const struct ary_past_line *line
 }
 
 /* Reads the line of entry NUMBER, which the table of BLOCK has for file FILE. */
-static enum ary_status read_entry(struct search *search, const struct ary_past_extent *block,
+static enum ary_status read_entry(struct search *search, const struct ary_history_extent *block,
 				  size_t number, struct ary_error *err)
 {
-	struct ary_location *place = &search->line.place;
-	*place = (struct ary_location){
-		.offset = block->from + ary_past_part_place(&search->part, number),
+	struct ary_location *location = &search->line.location;
+	*location = (struct ary_location){
+		.offset = block->from + ary_key_index_bucket_offset(&search->bucket, number),
 		.slot = (uint32_t)block->file,
 	};
 	search->line.record = &search->record;
-	enum ary_status status = ary_past_files_read(search->files, place, &search->text,
-						     &search->scratch, &search->record, err);
-	place->size = (uint32_t)search->text.size;
+	enum ary_status status = ary_history_files_read(search->files, location, &search->text,
+							&search->scratch, &search->record, err);
+	location->size = (uint32_t)search->text.size;
 	return status;
 }
 
 /* Visits the newest lines of the entries that were found, at least WANTED of each key. */
-static enum ary_status visit_entries(struct search *search, const struct ary_past_extent *block,
+static enum ary_status visit_entries(struct search *search, const struct ary_history_extent *block,
 				     size_t wanted, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
-	size_t low = search->part.first;
-	size_t high = search->part.end;
+	size_t low = search->bucket.first;
+	size_t high = search->bucket.end;
 	/* Seqs rise with the places. */
 	while (status == ARY_OK && low < high) {
 		size_t middle = low + (high - low) / 2;
@@ -87,7 +87,7 @@ static enum ary_status visit_entries(struct search *search, const struct ary_pas
 		else
 			high = middle;
 	}
-	for (; status == ARY_OK && low > search->part.first && wanted > 0; low--) {
+	for (; status == ARY_OK && low > search->bucket.first && wanted > 0; low--) {
 		struct ary_entry entry;
 		status = read_entry(search, block, low - 1, err);
 		if (status != ARY_OK || !ary_index_get(search->keys, search->record.key, &entry))
@@ -99,10 +99,10 @@ static enum ary_status visit_entries(struct search *search, const struct ary_pas
 }
 
 /* Searches BLOCK, which has number NUMBER in its file, with its table. */
-static enum ary_status search_table(struct search *search, const struct ary_past_extent *block,
+static enum ary_status search_table(struct search *search, const struct ary_history_extent *block,
 				    size_t number, struct ary_error *err)
 {
-	const struct ary_past_table *table = &search->table;
+	const struct ary_key_index *key_index = &search->key_index;
 	const atomic_bool *stopped = search->files->stopped;
 	enum ary_status status = ARY_OK;
 	size_t next;
@@ -110,11 +110,11 @@ static enum ary_status search_table(struct search *search, const struct ary_past
 		uint64_t hash = search->hashes[i];
 		next = i + 1;
 		while (next < search->count &&
-		       ary_past_entry(search->hashes[next], 0) == ary_past_entry(hash, 0))
+		       ary_key_index_entry(search->hashes[next], 0) == ary_key_index_entry(hash, 0))
 			next++;
 		if (stopped != NULL && atomic_load(stopped))
 			return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
-		status = ary_past_table_find(table, number, hash, &search->part, err);
+		status = ary_key_index_find(key_index, number, hash, &search->bucket, err);
 		/* If keys have the same hash, it is not known whose lines come first. */
 		if (status == ARY_OK)
 			status = visit_entries(search, block,
@@ -129,42 +129,43 @@ enum { SHORT_BYTES = 128 };
 /* Searches file FILE. If a table is of no use, the lines of the block are read. */
 static enum ary_status search_file(struct search *search, size_t file, struct ary_error *err)
 {
-	const struct ary_past_source *source = &search->files->files[file];
-	struct ary_past_extent block = {.file = file, .last = search->last};
-	enum ary_status status = enter(search->files, file, &search->table, err);
+	const struct ary_history_source *source = &search->files->files[file];
+	struct ary_history_extent block = {.file = file, .last = search->last};
+	enum ary_status status = pin(search->files, file, &search->key_index, err);
 	if (status != ARY_OK)
 		return status;
-	search->part.block = NULL;
+	search->bucket.block = NULL;
 	for (size_t i = 0; status == ARY_OK && block.to < source->lines.end; i++) {
 		block.from = block.to;
-		block.to = ary_past_block_end(search->files->store, &source->lines, i);
-		bool is_found = i < search->table.count &&
-				search->count < (block.to - block.from) / SHORT_BYTES;
-		if (is_found)
+		block.to = ary_key_index_block_end(search->files->store, &source->lines, i);
+		bool uses_table = i < search->key_index.count &&
+				  search->count < (block.to - block.from) / SHORT_BYTES;
+		if (uses_table)
 			status = search_table(search, &block, i, err);
 		if (status == ARY_CORRUPT || status == ARY_IO) {
-			ary_past_table_drop(search->files->store, &source->lines);
-			is_found = false;
+			ary_key_index_drop(search->files->store, &source->lines);
+			uses_table = false;
 		}
-		if (!is_found)
-			status = ary_past_files_scan(search->files, &block, take_line, search, err);
+		if (!uses_table)
+			status = ary_history_files_scan(search->files, &block, visit_line, search,
+							err);
 	}
-	leave(search->files, file, &search->table);
+	unpin(search->files, file, &search->key_index);
 	/* The file is damaged, and `since` says so. */
 	return status == ARY_FORGOTTEN ? ARY_OK : status;
 }
 
-static bool take_hash(void *context, struct ary_bytes key, const struct ary_entry *entry)
+static bool add_hash(void *context, struct ary_bytes key, const struct ary_entry *entry)
 {
 	struct search *search = context;
 	(void)entry;
-	search->hashes[search->count++] = ary_past_hash(key);
+	search->hashes[search->count++] = ary_key_index_hash(key);
 	return true;
 }
 
-enum ary_status ary_past_search(struct ary_past_files *files, struct ary_index *keys, uint64_t last,
-				size_t wanted, ary_past_visit visit, void *context,
-				struct ary_error *err)
+enum ary_status ary_history_search(struct ary_history_files *files, struct ary_index *keys,
+				   uint64_t last, size_t wanted, ary_history_visit visit,
+				   void *context, struct ary_error *err)
 {
 	static const struct ary_key_range all;
 	struct search search = {
@@ -179,18 +180,18 @@ enum ary_status ary_past_search(struct ary_past_files *files, struct ary_index *
 	enum ary_status status = ARY_OK;
 	if (search.hashes == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to search for keys");
-	ary_index_page(keys, &all, take_hash, &search);
-	ary_past_sort(search.hashes, search.count);
+	ary_index_page(keys, &all, add_hash, &search);
+	ary_key_index_sort(search.hashes, search.count);
 	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
 		/* All lines of such a history file were replaced by LAST. If it is damaged, half
 		 * of it could bring back a value without its removal. */
-		bool is_replaced = wanted == 1 && i <= files->history.count &&
+		bool is_replaced = wanted == 1 && i <= files->archive.count &&
 				   files->files[i - 1].seq_end <= last;
 		if (files->files[i - 1].seq_first <= last && !is_replaced)
 			status = search_file(&search, i - 1, err);
 	}
 	free(search.hashes);
-	ary_buf_release(&search.part.entries);
+	ary_buf_release(&search.bucket.entries);
 	ary_buf_release(&search.text);
 	ary_buf_release(&search.scratch);
 	return status;
@@ -201,12 +202,12 @@ enum ary_status ary_past_search(struct ary_past_files *files, struct ary_index *
 struct latest {
 	uint64_t time_max;
 	bool is_ordered; /* after a line with a later time, there is none with an earlier one */
-	struct ary_past_change change;
+	struct ary_history_stamp change;
 };
 
 /* NOT_FOUND: no later line of the block can count. */
-static enum ary_status take_latest(void *context, const struct ary_past_line *line,
-				   struct ary_error *err)
+static enum ary_status visit_latest(void *context, const struct ary_history_line *line,
+				    struct ary_error *err)
 {
 	struct latest *latest = context;
 	const struct ary_record *record = line->record;
@@ -214,27 +215,28 @@ static enum ary_status take_latest(void *context, const struct ary_past_line *li
 		return latest->is_ordered ? ary_fail(err, ARY_NOT_FOUND, "later lines") : ARY_OK;
 	if (record->seq > latest->change.seq)
 		latest->change =
-			(struct ary_past_change){record->seq, record->time_ms, record->batch};
+			(struct ary_history_stamp){record->seq, record->time_ms, record->batch};
 	return ARY_OK;
 }
 
 /* Looks for a better change in file NUMBER, beginning with its last block. */
-static enum ary_status search_latest(struct ary_past_files *files, size_t number,
+static enum ary_status search_latest(struct ary_history_files *files, size_t number,
 				     struct latest *latest, struct ary_error *err)
 {
-	const struct ary_past_source *file = &files->files[number];
-	uint64_t bytes = files->store->options.past_block_bytes;
+	const struct ary_history_source *file = &files->files[number];
+	uint64_t bytes = files->store->options.key_index_block_bytes;
 	uint64_t before = latest->change.seq;
 	uint64_t start = 0;
-	struct ary_past_table table;
-	enum ary_status status = enter(files, number, &table, err);
+	struct ary_key_index key_index;
+	enum ary_status status = pin(files, number, &key_index, err);
 	if (status != ARY_OK)
 		return status;
-	status = ary_past_files_seek(files, number, before, &start, err);
+	status = ary_history_files_seek(files, number, before, &start, err);
 	for (size_t i = (size_t)(file->lines.end / bytes + 1);
 	     status == ARY_OK && i > start / bytes && latest->change.seq == before; i--) {
-		const struct ary_past_block *block = i <= table.count ? &table.blocks[i - 1] : NULL;
-		const struct ary_past_extent lines = {
+		const struct ary_key_index_block *block =
+			i <= key_index.count ? &key_index.blocks[i - 1] : NULL;
+		const struct ary_history_extent lines = {
 			.file = number,
 			.from = ary_max_u64(start, (i - 1) * bytes),
 			.to = i * bytes,
@@ -243,17 +245,17 @@ static enum ary_status search_latest(struct ary_past_files *files, size_t number
 		};
 		latest->is_ordered = block != NULL && block->is_ordered;
 		if (block == NULL || block->time_min <= latest->time_max)
-			status = ary_past_files_scan(files, &lines, take_latest, latest, err);
+			status = ary_history_files_scan(files, &lines, visit_latest, latest, err);
 		if (status == ARY_NOT_FOUND)
 			status = ARY_OK;
 	}
-	leave(files, number, &table);
+	unpin(files, number, &key_index);
 	return status;
 }
 
 /* Begins with the newest file. Of the others, only lines after what was found can be better. */
-enum ary_status ary_past_search_time(struct ary_past_files *files, uint64_t time_ms,
-				     struct ary_past_change *out, struct ary_error *err)
+enum ary_status ary_history_search_time(struct ary_history_files *files, uint64_t time_ms,
+					struct ary_history_stamp *out, struct ary_error *err)
 {
 	struct latest latest = {.time_max = time_ms};
 	enum ary_status status = ARY_OK;
@@ -267,7 +269,7 @@ enum ary_status ary_past_search_time(struct ary_past_files *files, uint64_t time
 
 /* The search for disorder in one file. */
 struct disorder_scan {
-	struct ary_past_disorder *disorder;
+	struct ary_history_disorder *disorder;
 	uint64_t block_ms; /* the last time of the block, if it is in order; otherwise 0 */
 	bool is_over;	   /* the other lines of the file are after `last` */
 	struct ary_buf text;
@@ -275,11 +277,11 @@ struct disorder_scan {
 };
 
 /* NOT_FOUND: no later line of the block can change the result. */
-static enum ary_status take_disorder(void *context, const struct ary_past_line *line,
-				     struct ary_error *err)
+static enum ary_status visit_disorder(void *context, const struct ary_history_line *line,
+				      struct ary_error *err)
 {
 	struct disorder_scan *scan = context;
-	struct ary_past_disorder *disorder = scan->disorder;
+	struct ary_history_disorder *disorder = scan->disorder;
 	const struct ary_record *record = line->record;
 	scan->is_over = record->seq > disorder->last;
 	if (scan->is_over)
@@ -295,9 +297,9 @@ static enum ary_status take_disorder(void *context, const struct ary_past_line *
 }
 
 /* Searches LINES, which are those of BLOCK. NULL: they have no table. */
-static enum ary_status search_block_disorder(struct ary_past_files *files,
-					     const struct ary_past_extent *lines,
-					     const struct ary_past_block *block,
+static enum ary_status search_block_disorder(struct ary_history_files *files,
+					     const struct ary_history_extent *lines,
+					     const struct ary_key_index_block *block,
 					     struct disorder_scan *scan, struct ary_error *err)
 {
 	enum ary_status status;
@@ -305,42 +307,43 @@ static enum ary_status search_block_disorder(struct ary_past_files *files,
 	if (block != NULL && block->time_min > scan->disorder->until_ms)
 		return ARY_OK;
 	if (block != NULL && block->is_ordered) {
-		const struct ary_location place = {.offset = block->last,
-						   .slot = (uint32_t)lines->file};
+		const struct ary_location location = {.offset = block->last,
+						      .slot = (uint32_t)lines->file};
 		struct ary_record last;
-		status =
-			ary_past_files_read(files, &place, &scan->text, &scan->scratch, &last, err);
+		status = ary_history_files_read(files, &location, &scan->text, &scan->scratch,
+						&last, err);
 		if (status != ARY_OK || last.time_ms <= scan->disorder->after_ms)
 			return status;
 		scan->block_ms = last.time_ms;
 	}
-	status = ary_past_files_scan(files, lines, take_disorder, scan, err);
+	status = ary_history_files_scan(files, lines, visit_disorder, scan, err);
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }
 
-static enum ary_status search_file_disorder(struct ary_past_files *files, size_t number,
+static enum ary_status search_file_disorder(struct ary_history_files *files, size_t number,
 					    struct disorder_scan *scan, struct ary_error *err)
 {
 	const struct ary_line_file *file = &files->files[number].lines;
-	struct ary_past_extent lines = {.file = number, .last = UINT64_MAX};
-	struct ary_past_table table;
-	enum ary_status status = enter(files, number, &table, err);
+	struct ary_history_extent lines = {.file = number, .last = UINT64_MAX};
+	struct ary_key_index key_index;
+	enum ary_status status = pin(files, number, &key_index, err);
 	if (status != ARY_OK)
 		return status;
 	scan->is_over = false;
 	for (size_t i = 0; status == ARY_OK && !scan->is_over && lines.to < file->end; i++) {
 		lines.from = lines.to;
-		lines.to = ary_past_block_end(files->store, file, i);
+		lines.to = ary_key_index_block_end(files->store, file, i);
 		status = search_block_disorder(files, &lines,
-					       i < table.count ? &table.blocks[i] : NULL, scan,
-					       err);
+					       i < key_index.count ? &key_index.blocks[i] : NULL,
+					       scan, err);
 	}
-	leave(files, number, &table);
+	unpin(files, number, &key_index);
 	return status;
 }
 
-enum ary_status ary_past_search_disorder(struct ary_past_files *files,
-					 struct ary_past_disorder *disorder, struct ary_error *err)
+enum ary_status ary_history_search_disorder(struct ary_history_files *files,
+					    struct ary_history_disorder *disorder,
+					    struct ary_error *err)
 {
 	struct disorder_scan scan = {.disorder = disorder};
 	enum ary_status status = ARY_OK;
@@ -354,16 +357,16 @@ enum ary_status ary_past_search_disorder(struct ary_past_files *files,
 }
 
 /* Finds the last change up to SEQ in file NUMBER. */
-static enum ary_status search_near(struct ary_past_files *files, size_t number, uint64_t seq,
-				   struct ary_past_change *out, struct ary_error *err)
+static enum ary_status search_near(struct ary_history_files *files, size_t number, uint64_t seq,
+				   struct ary_history_stamp *out, struct ary_error *err)
 {
 	struct latest latest = {.time_max = UINT64_MAX};
-	struct ary_past_extent near = {.file = number, .to = UINT64_MAX, .last = seq};
-	enum ary_status status = ary_past_files_seek(files, number, seq, &near.from, err);
+	struct ary_history_extent near = {.file = number, .to = UINT64_MAX, .last = seq};
+	enum ary_status status = ary_history_files_seek(files, number, seq, &near.from, err);
 	/* The lines from there on may all be without data. Then the change comes before them. */
 	for (uint64_t back = 4096; status == ARY_OK && latest.change.seq == 0 && near.to > 0;
 	     back *= 2) {
-		status = ary_past_files_scan(files, &near, take_latest, &latest, err);
+		status = ary_history_files_scan(files, &near, visit_latest, &latest, err);
 		near.to = near.from;
 		near.from -= ary_min_u64(near.from, back);
 	}
@@ -371,14 +374,14 @@ static enum ary_status search_near(struct ary_past_files *files, size_t number, 
 	return status;
 }
 
-enum ary_status ary_past_search_seq(struct ary_past_files *files, uint64_t seq,
-				    struct ary_past_change *out, struct ary_error *err)
+enum ary_status ary_history_search_seq(struct ary_history_files *files, uint64_t seq,
+				       struct ary_history_stamp *out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
-	*out = (struct ary_past_change){.seq = 0};
+	*out = (struct ary_history_stamp){.seq = 0};
 	for (size_t i = files->count; status == ARY_OK && i > 0 && out->seq < seq; i--) {
-		const struct ary_past_source *file = &files->files[i - 1];
-		struct ary_past_change found;
+		const struct ary_history_source *file = &files->files[i - 1];
+		struct ary_history_stamp found;
 		if (file->seq_first > seq || file->seq_end <= out->seq)
 			continue;
 		status = search_near(files, i - 1, seq, &found, err);
@@ -389,31 +392,31 @@ enum ary_status ary_past_search_seq(struct ary_past_files *files, uint64_t seq,
 }
 
 /* NOT_FOUND: the other lines of the file come later. */
-static enum ary_status take_first(void *context, const struct ary_past_line *line,
-				  struct ary_error *err)
+static enum ary_status visit_first(void *context, const struct ary_history_line *line,
+				   struct ary_error *err)
 {
-	struct ary_past_change *first = context;
+	struct ary_history_stamp *first = context;
 	const struct ary_record *record = line->record;
-	*first = (struct ary_past_change){record->seq, record->time_ms, record->batch};
+	*first = (struct ary_history_stamp){record->seq, record->time_ms, record->batch};
 	return ary_fail(err, ARY_NOT_FOUND, "later lines");
 }
 
-enum ary_status ary_past_search_after(struct ary_past_files *files, uint64_t seq,
-				      struct ary_past_change *out, struct ary_error *err)
+enum ary_status ary_history_search_after(struct ary_history_files *files, uint64_t seq,
+					 struct ary_history_stamp *out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
-	*out = (struct ary_past_change){.seq = 0};
+	*out = (struct ary_history_stamp){.seq = 0};
 	for (size_t i = 0; status == ARY_OK && i < files->count; i++) {
-		const struct ary_past_source *file = &files->files[i];
-		struct ary_past_extent rest = {.file = i,
-					       .to = UINT64_MAX,
-					       .first = seq + 1,
-					       .last = out->seq > 0 ? out->seq : UINT64_MAX};
+		const struct ary_history_source *file = &files->files[i];
+		struct ary_history_extent rest = {.file = i,
+						  .to = UINT64_MAX,
+						  .first = seq + 1,
+						  .last = out->seq > 0 ? out->seq : UINT64_MAX};
 		if (file->seq_end <= seq || file->seq_first > rest.last)
 			continue;
-		status = ary_past_files_seek(files, i, seq, &rest.from, err);
+		status = ary_history_files_seek(files, i, seq, &rest.from, err);
 		if (status == ARY_OK)
-			status = ary_past_files_scan(files, &rest, take_first, out, err);
+			status = ary_history_files_scan(files, &rest, visit_first, out, err);
 		if (status == ARY_NOT_FOUND)
 			status = ARY_OK;
 	}

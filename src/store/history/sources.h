@@ -6,7 +6,7 @@
  * then, it counts as empty, and `history.since` rises. So compare a moment with `since` after the
  * search, not only before.
  *
- * Threads: one at a time, except for ary_past_files_ref and ary_past_files_unref.
+ * Threads: one at a time, except for ary_history_files_ref and ary_history_files_unref.
  * Limits: two descriptors during a call, and none between calls. */
 #ifndef ARY_STORE_HISTORY_SOURCES_H
 #define ARY_STORE_HISTORY_SOURCES_H
@@ -26,25 +26,25 @@
 
 struct ary_store;
 
-struct ary_past_source {
+struct ary_history_source {
 	struct ary_line_file lines; /* `file` is valid only between enter and leave */
-	char name[ARY_NAME_BYTES];
-	unsigned entered;   /* how many leaves are due */
+	char name[ARY_FILENAME_BYTES];
+	unsigned pins;	    /* how many leaves are due */
 	uint64_t seq_first; /* no line has a lower one */
 	uint64_t seq_end;   /* no line has a higher one; UINT64_MAX: not known */
 };
 
-struct ary_past_files {
+struct ary_history_files {
 	struct ary_store *store; /* borrowed */
-	atomic_uint users;
-	struct ary_feed_logs logs;
-	struct ary_history history;    /* also says since when all changes are known */
-	struct ary_past_source *files; /* owned; those of `history` and then the logs, each from
+	atomic_uint refs;
+	struct ary_log_cursor cursor;
+	struct ary_archive archive;	  /* also says since when all changes are known */
+	struct ary_history_source *files; /* owned; those of `archive` and then the logs, each from
 					* the oldest to the newest */
 	size_t count;
 	uint64_t last; /* the files have every line up to this seq; later ones do not count */
 	const atomic_bool *stopped; /* borrowed; once it is true, reading ends with SHUTDOWN */
-	/* As in ary_past_watch; may be NULL. */
+	/* As in ary_history_set_abandon_check; may be NULL. */
 	bool (*is_abandoned)(void *context);
 	void *abandoned_context;
 	unsigned lines_read;
@@ -52,39 +52,39 @@ struct ary_past_files {
 
 /* Holds the files of STORE (borrowed until the last unref). STOPPED may be NULL. Returns owned: one
  * user. IO, CORRUPT, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_past_files_open(struct ary_store *store,
-						   const atomic_bool *stopped,
-						   struct ary_past_files **out,
-						   struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_history_files_open(struct ary_store *store,
+						      const atomic_bool *stopped,
+						      struct ary_history_files **out,
+						      struct ary_error *err);
 
-struct ary_past_files *ary_past_files_ref(struct ary_past_files *files);
-void ary_past_files_unref(struct ary_past_files *files);
+struct ary_history_files *ary_history_files_ref(struct ary_history_files *files);
+void ary_history_files_unref(struct ary_history_files *files);
 
 /* Makes `lines` of file NUMBER readable until the matching leave. Calls may nest. The functions
  * below do this by themselves. IO, BUSY, NO_MEMORY: no leave is due. */
-ARY_MUST_CHECK enum ary_status ary_past_files_enter(struct ary_past_files *files, size_t number,
-						    struct ary_error *err);
-void ary_past_files_leave(struct ary_past_files *files, size_t number);
+ARY_MUST_CHECK enum ary_status ary_history_files_pin(struct ary_history_files *files, size_t number,
+						     struct ary_error *err);
+void ary_history_files_unpin(struct ary_history_files *files, size_t number);
 
 /* Finds an offset in file NUMBER as ary_line_search does. */
-ARY_MUST_CHECK enum ary_status ary_past_files_seek(struct ary_past_files *files, size_t number,
-						   uint64_t seq, uint64_t *out,
-						   struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_history_files_seek(struct ary_history_files *files,
+						      size_t number, uint64_t seq, uint64_t *out,
+						      struct ary_error *err);
 
 /* A line that changes a key, or a Part. Its place has the number of the file as its `slot`. Borrows
  * until the visitor returns. */
-struct ary_past_line {
+struct ary_history_line {
 	const struct ary_record *record; /* without its value */
-	struct ary_location place;
+	struct ary_location location;
 };
 
 /* If this returns anything but OK, the reading ends with that status. */
-typedef enum ary_status (*ary_past_visit)(void *context, const struct ary_past_line *line,
-					  struct ary_error *err);
+typedef enum ary_status (*ary_history_visit)(void *context, const struct ary_history_line *line,
+					     struct ary_error *err);
 
 /* Some lines of one file: those that begin at offsets from FROM on and below TO, and whose seqs are
  * from FIRST to LAST. FROM may be in the middle of a line, which is then left out. */
-struct ary_past_extent {
+struct ary_history_extent {
 	size_t file;
 	uint64_t from;
 	uint64_t to;
@@ -95,24 +95,25 @@ struct ary_past_extent {
 /* Visits the lines of EXTENT in their order. Damage in a history file ends the visit with OK,
  * and raises `history.since`. CORRUPT: a log is damaged. IO, NO_MEMORY, SHUTDOWN, or what VISIT
  * returned. */
-ARY_MUST_CHECK enum ary_status ary_past_files_scan(struct ary_past_files *files,
-						   const struct ary_past_extent *extent,
-						   ary_past_visit visit, void *context,
-						   struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_history_files_scan(struct ary_history_files *files,
+						      const struct ary_history_extent *extent,
+						      ary_history_visit visit, void *context,
+						      struct ary_error *err);
 
-/* As ary_past_files_scan, for the lines of all files with seqs from FIRST to LAST. The files come
- * one by one, and the newest first. A line may come twice, because a crash can leave it in two
+/* As ary_history_files_scan, for the lines of all files with seqs from FIRST to LAST. The files
+ * come one by one, and the newest first. A line may come twice, because a crash can leave it in two
  * files. */
-ARY_MUST_CHECK enum ary_status ary_past_files_scan_seqs(struct ary_past_files *files,
-							uint64_t first, uint64_t last,
-							ary_past_visit visit, void *context,
-							struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_history_files_scan_seqs(struct ary_history_files *files,
+							   uint64_t first, uint64_t last,
+							   ary_history_visit visit, void *context,
+							   struct ary_error *err);
 
-/* Reads the line at PLACE (if its size is not known, that is 0) into LINE, and decodes it. OUT
+/* Reads the line at LOCATION (if its size is not known, that is 0) into LINE, and decodes it. OUT
  * borrows from LINE and SCRATCH. FORGOTTEN: its file is gone. CORRUPT, IO, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_past_files_read(struct ary_past_files *files,
-						   const struct ary_location *place,
-						   struct ary_buf *line, struct ary_buf *scratch,
-						   struct ary_record *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_history_files_read(struct ary_history_files *files,
+						      const struct ary_location *location,
+						      struct ary_buf *line, struct ary_buf *scratch,
+						      struct ary_record *out,
+						      struct ary_error *err);
 
 #endif

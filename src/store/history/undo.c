@@ -28,18 +28,18 @@ enum {
 	STEPS_MAX = 4096,
 };
 
-struct ary_past_changes {
+struct ary_history_changes {
 	struct ary_store *store;
-	struct ary_past_files *files; /* as they were when the reading began; one use */
-	struct ary_places *places;    /* as they were then; held, or NULL */
-	struct ary_past_changes_options options;
-	struct ary_past_moment at;
-	struct ary_feed *feed;	      /* gives the values that have not changed; NULL: they are
+	struct ary_history_files *files;   /* as they were when the reading began; one use */
+	struct ary_placements *placements; /* as they were then; held, or NULL */
+	struct ary_history_changes_options options;
+	struct ary_history_point at;
+	struct ary_feed *feed;		 /* gives the values that have not changed; NULL: they are
 				       * through, or not wanted */
-	struct ary_past_files *later; /* for changes after those in `files`; one use, or NULL */
-	struct ary_past_keys keys;    /* that have changed */
-	bool has_keys;		      /* `keys` has been collected */
-	struct ary_buf key;	      /* the last one that was written */
+	struct ary_history_files *later; /* for changes after those in `files`; one use, or NULL */
+	struct ary_changed_keys keys;	 /* that have changed */
+	bool has_keys;			 /* `keys` has been collected */
+	struct ary_buf key;		 /* the last one that was written */
 	/* A large value whose parts are being written. */
 	struct ary_value value;
 	bool has_value;
@@ -53,7 +53,7 @@ struct ary_past_changes {
 
 /* A page has the moment, because `2h` means another one each time, and the first key that was left
  * out. */
-static bool put_next(const struct ary_past_changes *changes, struct ary_buf *out)
+static bool encode_cursor(const struct ary_history_changes *changes, struct ary_buf *out)
 {
 	const struct ary_buf *key = &changes->keys.to;
 	return !changes->options.is_page || key->size == 0 ||
@@ -62,12 +62,12 @@ static bool put_next(const struct ary_past_changes *changes, struct ary_buf *out
 		ary_base64url_encode(ary_buf_view(key), out));
 }
 
-static enum ary_status take_next(struct ary_bytes next, struct ary_past_moment *at_out,
-				 struct ary_buf *key_out, struct ary_error *err)
+static enum ary_status parse_cursor(struct ary_bytes next, struct ary_history_point *at_out,
+				    struct ary_buf *key_out, struct ary_error *err)
 {
 	struct ary_bytes rest;
 	struct ary_bytes key;
-	struct ary_past_moment at = {.seq = 0};
+	struct ary_history_point at = {.seq = 0};
 	if (ary_parse_u64(ary_bytes_cut(next, '.', &rest), &at.seq) &&
 	    ary_parse_u64(ary_bytes_cut(rest, '.', &key), &at.time_ms) && key.size > 0 &&
 	    ary_base64url_decode(key, key_out) == ARY_OK) {
@@ -80,61 +80,65 @@ static enum ary_status take_next(struct ary_bytes next, struct ary_past_moment *
 /* ---- Both kinds of replies ---- */
 
 /* CONFLICT: LINE changes a key that the options ask for. */
-static enum ary_status take_doubtful(void *context, const struct ary_past_line *line,
-				     struct ary_error *err)
+static enum ary_status visit_ambiguous(void *context, const struct ary_history_line *line,
+				       struct ary_error *err)
 {
-	const struct ary_past_changes_options *options = context;
+	const struct ary_history_changes_options *options = context;
 	const struct ary_record *record = line->record;
 	if (record->op == ARY_OP_PART || !ary_bytes_start_with(record->key, options->prefix) ||
-	    !ary_store_key_within(options->only, record->key))
+	    !ary_store_key_in_prefixes(options->only, record->key))
 		return ARY_OK;
 	return ary_fail(err, ARY_CONFLICT, "a change is in doubt");
 }
 
 /* FORGOTTEN: a key that OPTIONS ask for may have a change that is in doubt AT a moment. */
-static enum ary_status check_doubt(struct ary_past *past, struct ary_past_changes_options options,
-				   const struct ary_past_moment *at, struct ary_error *err)
+static enum ary_status check_ambiguity(struct ary_history *history,
+				       struct ary_history_changes_options options,
+				       const struct ary_history_point *at, struct ary_error *err)
 {
-	if (at->doubtful == 0)
+	if (at->ambiguous_seq == 0)
 		return ARY_OK;
-	enum ary_status status = ary_past_files_scan_seqs(past->files, at->doubtful, at->seq,
-							  take_doubtful, &options, err);
+	enum ary_status status = ary_history_files_scan_seqs(history->files, at->ambiguous_seq,
+							     at->seq, visit_ambiguous, &options,
+							     err);
 	if (status == ARY_CONFLICT ||
-	    (status == ARY_OK && at->doubtful <= ary_past_since(past).seq))
-		return ary_past_refuse_doubtful(past, at, err);
+	    (status == ARY_OK && at->ambiguous_seq <= ary_history_since(history).seq))
+		return ary_history_refuse_ambiguous(history, at, err);
 	return status;
 }
 
-enum ary_status ary_past_changes_open(struct ary_past *past,
-				      const struct ary_past_changes_options *options,
-				      struct ary_past_changes **out, struct ary_error *err)
+enum ary_status ary_history_changes_open(struct ary_history *history,
+					 const struct ary_history_changes_options *options,
+					 struct ary_history_changes **out, struct ary_error *err)
 {
-	struct ary_past_moment at = {.seq = 0};
+	struct ary_history_point at = {.seq = 0};
 	struct ary_buf first = {0};
 	enum ary_status status = options->next.size > 0
-					 ? take_next(options->next, &at, &first, err)
-					 : ary_past_find(past, &options->when, &at, err);
+					 ? parse_cursor(options->next, &at, &first, err)
+					 : ary_history_resolve(history, &options->when, &at, err);
 	/* The files were opened first: if they have the removal of an old copy, these places have
 	 * its move. */
-	struct ary_places *places = ary_places_hold(past->store);
+	struct ary_placements *placements = ary_placements_hold(history->store);
 	if (status == ARY_OK)
-		status = ary_past_begin_at(past, ary_places_since(places, options->prefix), err);
-	if (status == ARY_OK && at.seq < ary_past_since(past).seq)
+		status = ary_history_begin_at(history,
+					      ary_placements_since(placements, options->prefix),
+					      err);
+	if (status == ARY_OK && at.seq < ary_history_since(history).seq)
 		status = ary_fail(err, ARY_FORGOTTEN, "not everything is known about that time");
 	if (status == ARY_OK)
-		status = check_doubt(past, *options, &at, err);
-	struct ary_past_changes *changes = NULL;
+		status = check_ambiguity(history, *options, &at, err);
+	struct ary_history_changes *changes = NULL;
 	if (status == ARY_OK)
 		changes = ary_try_alloc_zeroed(sizeof(*changes));
 	if (changes == NULL) {
-		ary_places_release(places);
+		ary_placements_release(placements);
 		ary_buf_release(&first);
 		return status != ARY_OK ? status
 					: ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
 	}
-	changes->store = past->store;
-	changes->files = ary_past_files_ref(past->files);
-	changes->places = places;
+	changes->store = history->store;
+	changes->files = ary_history_files_ref(history->files);
+	changes->placements = placements;
 	changes->options = *options;
 	changes->at = at;
 	changes->keys.prefix = options->prefix;
@@ -143,29 +147,29 @@ enum ary_status ary_past_changes_open(struct ary_past *past,
 	changes->keys.budget = options->budget;
 	changes->keys.to = first;
 	if (!options->is_undo) {
-		changes->feed = ary_feed_open(past->store, 0, options->prefix, true);
+		changes->feed = ary_feed_open(history->store, 0, options->prefix, true);
 		if (changes->feed == NULL) {
-			ary_past_changes_close(changes);
+			ary_history_changes_close(changes);
 			return ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
 		}
-		ary_feed_keep_within(changes->feed, options->only);
+		ary_feed_set_filter(changes->feed, options->only);
 		ary_feed_set_limit(changes->feed, at.seq);
 	}
 	*out = changes;
 	return ARY_OK;
 }
 
-void ary_past_changes_close(struct ary_past_changes *changes)
+void ary_history_changes_close(struct ary_history_changes *changes)
 {
 	if (changes == NULL)
 		return;
 	if (changes->has_value)
 		ary_value_release(&changes->value);
 	ary_feed_close(changes->feed);
-	ary_past_keys_release(&changes->keys);
-	ary_past_files_unref(changes->later);
-	ary_past_files_unref(changes->files);
-	ary_places_release(changes->places);
+	ary_changed_keys_release(&changes->keys);
+	ary_history_files_unref(changes->later);
+	ary_history_files_unref(changes->files);
+	ary_placements_release(changes->placements);
 	ary_buf_release(&changes->key);
 	ary_buf_release(&changes->scratch);
 	free(changes);
@@ -186,30 +190,30 @@ static bool exists(uint64_t expires_ms, uint64_t time_ms)
 }
 
 /* Whether KEY is left out. A move is not undone, and neither is what it did to the copies. */
-static bool is_foreign(const struct ary_past_changes *changes, struct ary_bytes key)
+static bool is_foreign(const struct ary_history_changes *changes, struct ary_bytes key)
 {
-	return changes->places != NULL &&
-	       (ary_places_find(changes->places, key)->state != ARY_PLACE_HERE ||
-		ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY)));
+	return changes->placements != NULL &&
+	       (ary_placements_find(changes->placements, key)->state != ARY_PLACEMENT_HERE ||
+		ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)));
 }
 
 /* ---- Values that have not changed ---- */
 
 /* Writes LINE of the log without its number and time. */
-static enum ary_status put_unchanged(struct ary_past_changes *changes, struct ary_bytes line,
+static enum ary_status put_unchanged(struct ary_history_changes *changes, struct ary_bytes line,
 				     struct ary_buf *out, struct ary_error *err)
 {
 	struct ary_change change;
 	enum ary_status status = ary_change_decode(line, &changes->scratch, &change, err);
 	if (status != ARY_OK || (change.op != ARY_CHANGE_PART && change.op != ARY_CHANGE_SET) ||
 	    (change.op == ARY_CHANGE_SET && is_foreign(changes, change.key)) ||
-	    !exists(change.about.expires_ms, changes->at.time_ms))
+	    !exists(change.attributes.expires_ms, changes->at.time_ms))
 		return status;
 	return put_line(&change, out, err);
 }
 
 /* Takes the next step of the feed. It may begin anew, and repeat values then. */
-static enum ary_status step_feed(struct ary_past_changes *changes, struct ary_buf *out,
+static enum ary_status step_feed(struct ary_history_changes *changes, struct ary_buf *out,
 				 struct ary_error *err)
 {
 	struct ary_feed_item item;
@@ -226,34 +230,35 @@ static enum ary_status step_feed(struct ary_past_changes *changes, struct ary_bu
 /* ---- Keys that have changed ---- */
 
 /* Opens the files that have the changes since the reading began. */
-static enum ary_status open_later(struct ary_past_changes *changes, struct ary_error *err)
+static enum ary_status open_later(struct ary_history_changes *changes, struct ary_error *err)
 {
 	if (changes->options.is_undo || changes->later != NULL)
 		return ARY_OK;
-	return ary_past_files_open(changes->store, changes->files->stopped, &changes->later, err);
+	return ary_history_files_open(changes->store, changes->files->stopped, &changes->later,
+				      err);
 }
 
 /* Whether all files that were searched were still there. */
-static bool is_all_known(const struct ary_past_changes *changes)
+static bool is_all_known(const struct ary_history_changes *changes)
 {
-	return changes->files->history.since <= changes->at.seq &&
-	       (changes->later == NULL || changes->later->history.since <= changes->files->last);
+	return changes->files->archive.since <= changes->at.seq &&
+	       (changes->later == NULL || changes->later->archive.since <= changes->files->last);
 }
 
-static enum ary_status collect(struct ary_past_changes *changes, struct ary_error *err)
+static enum ary_status collect(struct ary_history_changes *changes, struct ary_error *err)
 {
-	struct ary_past_keys *keys = &changes->keys;
+	struct ary_changed_keys *keys = &changes->keys;
 	uint64_t seq = changes->at.seq;
 	uint64_t last = changes->files->last;
 	enum ary_status status = open_later(changes, err);
 	if (status == ARY_OK)
-		status = ary_past_keys_begin(keys, changes->store->options.env, err);
+		status = ary_changed_keys_begin(keys, changes->store->options.env, err);
 	if (status == ARY_OK)
-		status = ary_past_keys_add(keys, changes->files, seq + 1, last, err);
+		status = ary_changed_keys_add(keys, changes->files, seq + 1, last, err);
 	if (status == ARY_OK && changes->later != NULL)
-		status = ary_past_keys_add(keys, changes->later, last + 1, UINT64_MAX, err);
+		status = ary_changed_keys_add(keys, changes->later, last + 1, UINT64_MAX, err);
 	if (status == ARY_OK)
-		status = ary_past_keys_look_back(keys, changes->files, seq, err);
+		status = ary_changed_keys_find_old(keys, changes->files, seq, err);
 	if (status == ARY_OK && !is_all_known(changes))
 		status = ary_fail(err, ARY_FORGOTTEN, "a compaction has dropped changes meanwhile");
 	changes->has_keys = status == ARY_OK;
@@ -261,7 +266,7 @@ static enum ary_status collect(struct ary_past_changes *changes, struct ary_erro
 	return status;
 }
 
-static bool is_same_about(const struct ary_about *a, const struct ary_about *b)
+static bool has_same_attributes(const struct ary_attributes *a, const struct ary_attributes *b)
 {
 	return ary_bytes_equal(a->type, b->type) && ary_bytes_equal(a->encoding, b->encoding) &&
 	       ary_bytes_equal(a->meta, b->meta) && a->expires_ms == b->expires_ms;
@@ -291,13 +296,13 @@ static enum ary_status compare_bytes(struct ary_value *a, struct ary_value *b, b
 
 /* Reads the value that ENTRY has set in FILES. NOT_FOUND: it has set none, or that does not exist
  * at TIME_MS. */
-static enum ary_status read_value(struct ary_past_files *files, const struct ary_entry *entry,
+static enum ary_status read_value(struct ary_history_files *files, const struct ary_entry *entry,
 				  uint64_t time_ms, struct ary_value *out, struct ary_error *err)
 {
 	if (entry->location.size == 0)
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
-	enum ary_status status = ary_past_value_read(files, &entry->location, out, err);
-	if (status != ARY_OK || exists(out->about.expires_ms, time_ms))
+	enum ary_status status = ary_history_value_read(files, &entry->location, out, err);
+	if (status != ARY_OK || exists(out->attributes.expires_ms, time_ms))
 		return status;
 	ary_value_release(out);
 	return ary_fail(err, ARY_NOT_FOUND, "the value had expired");
@@ -305,7 +310,7 @@ static enum ary_status read_value(struct ary_past_files *files, const struct ary
 
 /* Reads what `key` had at the moment, into `value`. A value that would have expired by now does not
  * come back. */
-static enum ary_status read_then(struct ary_past_changes *changes, struct ary_error *err)
+static enum ary_status read_then(struct ary_history_changes *changes, struct ary_error *err)
 {
 	struct ary_entry then;
 	uint64_t time_ms = changes->at.time_ms;
@@ -319,16 +324,16 @@ static enum ary_status read_then(struct ary_past_changes *changes, struct ary_er
 }
 
 /* Whether `key` is a lock, or was one at the moment. NOW is its present value, or NULL. */
-static bool is_lock(const struct ary_past_changes *changes, const struct ary_value *now)
+static bool is_lock(const struct ary_history_changes *changes, const struct ary_value *now)
 {
 	struct ary_bytes key = ary_buf_view(&changes->key);
-	return (now != NULL && ary_lock_mark_is_on(key, now->about.meta)) ||
-	       (changes->has_value && ary_lock_mark_is_on(key, changes->value.about.meta));
+	return (now != NULL && ary_lock_mark_is_set(key, now->attributes.meta)) ||
+	       (changes->has_value && ary_lock_mark_is_set(key, changes->value.attributes.meta));
 }
 
 /* Finds out what `key` has now, and whether that is what it had then. *SEQ_OUT 0: it has
  * nothing. A lock counts as unchanged, because it says who is at work now. */
-static enum ary_status compare_now(struct ary_past_changes *changes, const struct ary_entry *now,
+static enum ary_status compare_now(struct ary_history_changes *changes, const struct ary_entry *now,
 				   uint64_t *seq_out, bool *same_out, struct ary_error *err)
 {
 	/* clang-tidy does not know that ary_fail returns its status. */
@@ -340,7 +345,8 @@ static enum ary_status compare_now(struct ary_past_changes *changes, const struc
 	if (status != ARY_OK)
 		return status == ARY_NOT_FOUND ? ARY_OK : status;
 	*seq_out = value.seq;
-	*same_out = changes->has_value && is_same_about(&value.about, &changes->value.about);
+	*same_out = changes->has_value &&
+		    has_same_attributes(&value.attributes, &changes->value.attributes);
 	if (*same_out)
 		status = compare_bytes(&value, &changes->value, same_out, err);
 	*same_out = *same_out || is_lock(changes, &value);
@@ -349,7 +355,7 @@ static enum ary_status compare_now(struct ary_past_changes *changes, const struc
 }
 
 /* Begins to write the next key. Nothing is written if it is as it was. */
-static enum ary_status begin_key(struct ary_past_changes *changes, const struct ary_entry *now,
+static enum ary_status begin_key(struct ary_history_changes *changes, const struct ary_entry *now,
 				 struct ary_buf *out, struct ary_error *err)
 {
 	uint64_t seq = 0;
@@ -375,7 +381,7 @@ static enum ary_status begin_key(struct ary_past_changes *changes, const struct 
 	} else if (changes->has_value) {
 		changes->set.op = ARY_CHANGE_SET;
 		changes->set.value = changes->value.value;
-		changes->set.about = changes->value.about;
+		changes->set.attributes = changes->value.attributes;
 		changes->set.large = changes->value.large;
 		changes->value_at = 0;
 		changes->part = 0;
@@ -386,7 +392,7 @@ static enum ary_status begin_key(struct ary_past_changes *changes, const struct 
 }
 
 /* Writes the next line of `value`: a part, or after them the Set. */
-static enum ary_status put_value(struct ary_past_changes *changes, struct ary_buf *out,
+static enum ary_status put_value(struct ary_history_changes *changes, struct ary_buf *out,
 				 struct ary_error *err)
 {
 	struct ary_value *value = &changes->value;
@@ -405,7 +411,7 @@ static enum ary_status put_value(struct ary_past_changes *changes, struct ary_bu
 	return status;
 }
 
-static enum ary_status step_keys(struct ary_past_changes *changes, struct ary_buf *out,
+static enum ary_status step_keys(struct ary_history_changes *changes, struct ary_buf *out,
 				 bool *is_end_out, struct ary_error *err)
 {
 	struct ary_entry now;
@@ -413,7 +419,7 @@ static enum ary_status step_keys(struct ary_past_changes *changes, struct ary_bu
 		return collect(changes, err);
 	if (changes->has_value)
 		return put_value(changes, out, err);
-	enum ary_status status = ary_past_keys_next(&changes->keys, &changes->key, &now, err);
+	enum ary_status status = ary_changed_keys_next(&changes->keys, &changes->key, &now, err);
 	if (status == ARY_OK)
 		return begin_key(changes, &now, out, err);
 	if (status != ARY_NOT_FOUND)
@@ -426,25 +432,25 @@ static enum ary_status step_keys(struct ary_past_changes *changes, struct ary_bu
 /* ---- Both ---- */
 
 /* Ends the whole state of a shard. A store that is restored from it must not claim all keys. */
-static bool put_places(struct ary_buf *out)
+static bool put_unknown_placement(struct ary_buf *out)
 {
 	const struct ary_change set = {
 		.op = ARY_CHANGE_SET,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
-		.value = ary_bytes_of(ARY_PLACES_UNKNOWN),
-		.about = {.type = ary_bytes_of("application/json")},
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
+		.value = ary_bytes_of(ARY_PLACEMENT_MAP_UNKNOWN),
+		.attributes = {.type = ary_bytes_of("application/json")},
 	};
 
 	return ary_change_encode(&set, out);
 }
 
 /* The reader of a whole state can go on with the changes after the Mark. */
-static enum ary_status put_mark(const struct ary_past_changes *changes, struct ary_buf *out,
+static enum ary_status put_mark(const struct ary_history_changes *changes, struct ary_buf *out,
 				struct ary_error *err)
 {
-	const struct ary_past_changes_options *options = &changes->options;
+	const struct ary_history_changes_options *options = &changes->options;
 	struct ary_buf next = {0};
-	bool fits = put_next(changes, &next);
+	bool fits = encode_cursor(changes, &next);
 	const struct ary_feed_mark mark = {
 		.seq = options->is_undo ? changes->files->last : changes->at.seq,
 		.time_ms = options->is_undo ? ary_clock_now_ms(changes->store)
@@ -452,19 +458,19 @@ static enum ary_status put_mark(const struct ary_past_changes *changes, struct a
 		.store = ary_store_id(changes->store, NULL),
 		.is_partial = options->only != NULL &&
 			      !ary_prefixes_contain(options->only, options->prefix),
-		.has_elsewhere = !ary_places_are_here(changes->places, options->prefix),
+		.has_elsewhere = !ary_placements_are_local(changes->placements, options->prefix),
 		.next = ary_buf_view(&next),
 	};
 	if (!options->is_undo && options->prefix.size == 0 && mark.has_elsewhere &&
 	    !mark.is_partial)
-		fits = fits && put_places(out);
+		fits = fits && put_unknown_placement(out);
 	fits = fits && ary_feed_line_mark(&mark, out);
 	ary_buf_release(&next);
 	return fits ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
 }
 
-enum ary_status ary_past_changes_next(struct ary_past_changes *changes, struct ary_buf *out,
-				      bool *is_end_out, struct ary_error *err)
+enum ary_status ary_history_changes_next(struct ary_history_changes *changes, struct ary_buf *out,
+					 bool *is_end_out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 	bool is_end = false;

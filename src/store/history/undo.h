@@ -13,8 +13,8 @@
  *
  * Keys that live in another store are left out, and so is the value that says where they live.
  *
- * Threads: one at a time. Memory: a line, and that of changed_keys.h. If more keys have changed than
- * that can hold, their changes are read once more for each such part. */
+ * Threads: one at a time. Memory: a line, and that of changed_keys.h. If more keys have changed
+ * than that can hold, their changes are read once more for each such part. */
 #ifndef ARY_STORE_HISTORY_UNDO_H
 #define ARY_STORE_HISTORY_UNDO_H
 
@@ -24,10 +24,10 @@
 #include "base/status.h"
 #include "store/history/history.h"
 
-struct ary_past_changes;
+struct ary_history_changes;
 
-struct ary_past_changes_options {
-	struct ary_when when;
+struct ary_history_changes_options {
+	struct ary_point_in_time when;
 	bool is_undo;			 /* only the way back */
 	struct ary_bytes prefix;	 /* of the keys; borrowed until the close */
 	const struct ary_prefixes *only; /* the keys that the reader may know; borrowed until the
@@ -41,22 +41,22 @@ struct ary_past_changes_options {
 					  * the open returns. Empty: there is none */
 };
 
-/* Begins to write what OPTIONS ask for. Returns owned. It may outlive PAST. FORGOTTEN: not
- * everything is known about that time. Others as ary_past_find; INVALID also for a wrong `next`. */
-ARY_MUST_CHECK enum ary_status ary_past_changes_open(struct ary_past *past,
-						     const struct ary_past_changes_options *options,
-						     struct ary_past_changes **out,
-						     struct ary_error *err);
+/* Begins to write what OPTIONS ask for. Returns owned. It may outlive HISTORY. FORGOTTEN: not
+ * everything is known about that time. Others as ary_history_resolve; INVALID also for a wrong
+ * `next`. */
+ARY_MUST_CHECK enum ary_status ary_history_changes_open(
+	struct ary_history *history, const struct ary_history_changes_options *options,
+	struct ary_history_changes **out, struct ary_error *err);
 
 /* Takes CHANGES (NULL is fine). */
-void ary_past_changes_close(struct ary_past_changes *changes);
+void ary_history_changes_close(struct ary_history_changes *changes);
 
 /* Appends the next lines to OUT, some ten thousand bytes or one long line. There may be none yet.
  * *IS_END_OUT: these are the last ones, and end with a Mark. CORRUPT, IO, NO_MEMORY, SHUTDOWN.
  * FORGOTTEN: a compaction has dropped too much meanwhile. After a failure, CHANGES can only be
  * closed. */
-ARY_MUST_CHECK enum ary_status ary_past_changes_next(struct ary_past_changes *changes,
-						     struct ary_buf *out, bool *is_end_out,
-						     struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_history_changes_next(struct ary_history_changes *changes,
+							struct ary_buf *out, bool *is_end_out,
+							struct ary_error *err);
 
 #endif

@@ -8,51 +8,51 @@
 #include "store/core/state.h"
 #include "store/core/upload.h"
 
-struct ary_past_parts {
-	struct ary_part_source source; /* first, so that a pointer to it converts back */
-	struct ary_past_files *files;  /* one use */
+struct ary_history_parts {
+	struct ary_part_source source;	 /* first, so that a pointer to it converts back */
+	struct ary_history_files *files; /* one use */
 	uint64_t upload;
 	uint64_t count;
 	uint64_t found;
-	struct ary_location places[];
+	struct ary_location locations[];
 };
 
 static enum ary_status read_part(struct ary_value *value, uint64_t number, struct ary_record *out,
 				 struct ary_error *err)
 {
-	struct ary_past_parts *parts = (struct ary_past_parts *)value->past;
-	return ary_past_files_read(parts->files, &parts->places[number], &value->part_line,
-				   &value->part_scratch, out, err);
+	struct ary_history_parts *parts = (struct ary_history_parts *)value->part_source;
+	return ary_history_files_read(parts->files, &parts->locations[number], &value->part_line,
+				      &value->part_scratch, out, err);
 }
 
 static void release_parts(struct ary_part_source *source)
 {
-	struct ary_past_parts *parts = (struct ary_past_parts *)source;
-	ary_past_files_unref(parts->files);
+	struct ary_history_parts *parts = (struct ary_history_parts *)source;
+	ary_history_files_unref(parts->files);
 	free(parts);
 }
 
-static enum ary_status take_part(void *context, const struct ary_past_line *line,
-				 struct ary_error *err)
+static enum ary_status visit_part(void *context, const struct ary_history_line *line,
+				  struct ary_error *err)
 {
-	struct ary_past_parts *parts = context;
+	struct ary_history_parts *parts = context;
 	const struct ary_record *record = line->record;
 	(void)err;
 	if (record->op != ARY_OP_PART || record->upload != parts->upload ||
 	    record->part >= parts->count)
 		return ARY_OK;
-	parts->found += parts->places[record->part].size == 0;
-	parts->places[record->part] = line->place;
+	parts->found += parts->locations[record->part].size == 0;
+	parts->locations[record->part] = line->location;
 	return ARY_OK;
 }
 
 /* Finds the parts that SET names. CORRUPT: one is missing. */
-static enum ary_status find_parts(struct ary_past_files *files, const struct ary_record *set,
+static enum ary_status find_parts(struct ary_history_files *files, const struct ary_record *set,
 				  struct ary_part_source **out, struct ary_error *err)
 {
 	const struct ary_record_large *large = &set->large;
-	struct ary_past_parts *parts =
-		ary_try_alloc_zeroed(sizeof(*parts) + large->count * sizeof(parts->places[0]));
+	struct ary_history_parts *parts =
+		ary_try_alloc_zeroed(sizeof(*parts) + large->count * sizeof(parts->locations[0]));
 	if (parts == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of a value");
 	parts->source = (struct ary_part_source){
@@ -60,12 +60,12 @@ static enum ary_status find_parts(struct ary_past_files *files, const struct ary
 		.read_part = read_part,
 		.release = release_parts,
 	};
-	parts->files = ary_past_files_ref(files);
+	parts->files = ary_history_files_ref(files);
 	parts->upload = large->upload;
 	parts->count = large->count;
 	enum ary_status status =
-		ary_past_files_scan_seqs(files, large->upload, set->seq, take_part, parts, err);
-	if (status == ARY_OK && parts->found < parts->count && set->seq <= files->history.since)
+		ary_history_files_scan_seqs(files, large->upload, set->seq, visit_part, parts, err);
+	if (status == ARY_OK && parts->found < parts->count && set->seq <= files->archive.since)
 		status = ary_fail(err, ARY_FORGOTTEN, "the parts of the value are no longer kept");
 	if (status == ARY_OK && parts->found < parts->count)
 		status = ary_fail(err, ARY_CORRUPT,
@@ -78,20 +78,21 @@ static enum ary_status find_parts(struct ary_past_files *files, const struct ary
 	return status;
 }
 
-enum ary_status ary_past_value_read(struct ary_past_files *files, const struct ary_location *place,
-				    struct ary_value *out, struct ary_error *err)
+enum ary_status ary_history_value_read(struct ary_history_files *files,
+				       const struct ary_location *location, struct ary_value *out,
+				       struct ary_error *err)
 {
 	struct ary_record record;
 	struct ary_value value;
 	ary_block_clear(&value, sizeof(value));
 	enum ary_status status =
-		ary_past_files_read(files, place, &value.line, &value.scratch, &record, err);
+		ary_history_files_read(files, location, &value.line, &value.scratch, &record, err);
 	if (status == ARY_OK && record.op != ARY_OP_SET)
 		status = ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	if (status == ARY_OK)
-		ary_value_take_record(&value, &record);
+		ary_value_from_record(&value, &record);
 	if (status == ARY_OK && record.large.count > 0)
-		status = find_parts(files, &record, &value.past, err);
+		status = find_parts(files, &record, &value.part_source, err);
 	if (status == ARY_OK)
 		ary_block_copy(out, &value, sizeof(value));
 	else

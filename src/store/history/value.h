@@ -11,11 +11,11 @@
 #include "store/history/sources.h"
 #include "store/store.h"
 
-/* Reads the value that the line at PLACE has set, as ary_store_get reads a present one. It holds
+/* Reads the value that the line at LOCATION has set, as ary_store_get reads a present one. It holds
  * FILES until its release. NOT_FOUND: the line sets no value. FORGOTTEN: its file is gone.
  * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
-ARY_MUST_CHECK enum ary_status ary_past_value_read(struct ary_past_files *files,
-						   const struct ary_location *place,
-						   struct ary_value *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_history_value_read(struct ary_history_files *files,
+						      const struct ary_location *location,
+						      struct ary_value *out, struct ary_error *err);
 
 #endif

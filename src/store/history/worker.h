@@ -14,29 +14,29 @@
 #include "store/store.h"
 
 /* So many questions may wait at once. */
-enum { ARY_PAST_QUESTIONS_MAX = 64 };
+enum { ARY_HISTORY_QUERIES_MAX = 64 };
 
 /* One question, allocated by the caller, borrowed until `answer` is called. */
-struct ary_past_question {
+struct ary_history_query {
 	/* Called once. STATUS is OK on the thread of the past, which does nothing else until this
 	 * returns. It should return soon when *STOPPED is true. Otherwise there will be no answer,
 	 * for the reason in ERR: BUSY (too many questions wait, or there are no more threads) or
-	 * SHUTDOWN. Then this may be called before ary_past_ask returns. */
-	void (*answer)(struct ary_past_question *question, const atomic_bool *stopped,
+	 * SHUTDOWN. Then this may be called before ary_history_worker_submit returns. */
+	void (*answer)(struct ary_history_query *query, const atomic_bool *stopped,
 		       const struct ary_error *err);
-	bool goes_on; /* it continues one that was answered, so it is never too many */
-	STAILQ_ENTRY(ary_past_question) link; /* private */
+	bool is_continuation; /* it continues one that was answered, so it is never too many */
+	STAILQ_ENTRY(ary_history_query) link; /* private */
 };
 
 /* Makes a worker whose thread does not run yet. Returns owned. */
-struct ary_past_thread *ary_past_thread_create(void);
+struct ary_history_worker *ary_history_worker_create(void);
 
-void ary_past_ask(struct ary_store *store, struct ary_past_question *question);
+void ary_history_worker_submit(struct ary_store *store, struct ary_history_query *query);
 
 /* Ends the present question soon, and gives SHUTDOWN to those that wait and to all later ones. */
-void ary_past_refuse(struct ary_store *store);
+void ary_history_worker_stop(struct ary_store *store);
 
-/* Takes THREAD, after ary_past_refuse, and waits for its end. Nobody may ask any more. */
-void ary_past_thread_destroy(struct ary_past_thread *thread);
+/* Takes WORKER, after ary_history_worker_stop, and waits for its end. Nobody may ask any more. */
+void ary_history_worker_destroy(struct ary_history_worker *worker);
 
 #endif

@@ -24,7 +24,7 @@
  * replaced. Its Set then changes nothing, and a later line must set or remove the key. If the Set
  * has an `if_seq`, it counts as a conflict instead.
  *
- * Threads: one at a time for each intake. It never waits, except in ary_intake_wait.
+ * Threads: one at a time for each intake. It never waits, except in ary_importer_wait.
  * Limits: an intake has up to 2048 writes and 2 MiB in progress, or one line that is longer. */
 #ifndef ARY_STORE_IMPORT_IMPORTER_H
 #define ARY_STORE_IMPORT_IMPORTER_H
@@ -38,11 +38,11 @@
 #include "store/store.h"
 
 /* What an intake always takes of its budget: for its writes in progress, and for short lines. */
-enum { ARY_INTAKE_OWN_BYTES = 4 * 1024 * 1024 };
+enum { ARY_IMPORTER_BASE_BYTES = 4 * 1024 * 1024 };
 
-struct ary_intake;
+struct ary_importer;
 
-struct ary_intake_options {
+struct ary_importer_options {
 	struct ary_store *store; /* borrowed; NULL: the lines are only checked */
 	/* Queues a write, as ary_store_submit does. NULL: that function itself. */
 	void (*submit)(void *context, struct ary_write *write);
@@ -51,7 +51,7 @@ struct ary_intake_options {
 	 * the intake with DENIED. NULL: they may change every key. The answer may change. */
 	bool (*allows)(void *context, struct ary_bytes key);
 	/* Whether the caller may write all keys. Otherwise its lines restore nothing that belongs
-	 * to the whole store: their seqs cause no jump, their Resets leave ARY_PLACES_KEY, and
+	 * to the whole store: their seqs cause no jump, their Resets leave ARY_PLACEMENT_KEY, and
 	 * they get UNPLACED like other writes. NULL: it may. The answer may change. */
 	bool (*allows_all)(void *context);
 	void *allows_context;
@@ -69,14 +69,14 @@ struct ary_intake_options {
 	uint64_t move;			/* the same */
 };
 
-enum ary_intake_state {
-	ARY_INTAKE_TAKEN,  /* all bytes were taken */
-	ARY_INTAKE_FULL,   /* writes are in progress. Wait with ary_intake_await, then go on */
-	ARY_INTAKE_FAILED, /* ary_intake_report says why. No write is in progress any more */
+enum ary_importer_state {
+	ARY_IMPORTER_TAKEN,  /* all bytes were taken */
+	ARY_IMPORTER_FULL,   /* writes are in progress. Wait with ary_importer_await, then go on */
+	ARY_IMPORTER_FAILED, /* ary_importer_report says why. No write is in progress any more */
 };
 
 /* What was taken so far. */
-struct ary_intake_report {
+struct ary_importer_report {
 	uint64_t lines;
 	uint64_t sets; /* of these lines */
 	uint64_t removes;
@@ -97,34 +97,34 @@ struct ary_intake_report {
 };
 
 /* Copies OPTIONS. Returns owned. BUSY: the budget is used up. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_intake_open(const struct ary_intake_options *options,
-					       struct ary_intake **out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_importer_open(const struct ary_importer_options *options,
+						 struct ary_importer **out, struct ary_error *err);
 
-/* Takes INTAKE (NULL is fine). Writes in progress still happen, and the last one frees it. */
-void ary_intake_close(struct ary_intake *intake);
+/* Takes IMPORTER (NULL is fine). Writes in progress still happen, and the last one frees it. */
+void ary_importer_close(struct ary_importer *importer);
 
 /* Takes bytes from the front of DATA. FULL: at least one byte is left in DATA, and the next call
  * must begin with it. */
-ARY_MUST_CHECK enum ary_intake_state ary_intake_take(struct ary_intake *intake,
-						     struct ary_bytes *data);
+ARY_MUST_CHECK enum ary_importer_state ary_importer_push(struct ary_importer *importer,
+							 struct ary_bytes *data);
 
-/* Takes CHANGE as if it were a line. Use it instead of ary_intake_take, not beside it. FULL: CHANGE
- * was not taken. TAKEN: if CHANGE is wrong, the next call says so. */
-ARY_MUST_CHECK enum ary_intake_state ary_intake_add(struct ary_intake *intake,
-						    const struct ary_change *change);
+/* Takes CHANGE as if it were a line. Use it instead of ary_importer_push, not beside it. FULL:
+ * CHANGE was not taken. TAKEN: if CHANGE is wrong, the next call says so. */
+ARY_MUST_CHECK enum ary_importer_state ary_importer_push_change(struct ary_importer *importer,
+								const struct ary_change *change);
 
 /* Says that no more bytes follow; the last line may lack its newline. TAKEN: all changes are done.
  * FULL: wait and call this again. FAILED also if a Reset has no Mark behind it, or if parts of a
  * value are missing. */
-ARY_MUST_CHECK enum ary_intake_state ary_intake_end(struct ary_intake *intake);
+ARY_MUST_CHECK enum ary_importer_state ary_importer_finish(struct ary_importer *importer);
 
-/* Calls WAKE once, as soon as INTAKE can go on after FULL: on another thread, or before this
- * returns. INTAKE must not be used until then. */
-void ary_intake_await(struct ary_intake *intake, void (*wake)(void *context), void *context);
+/* Calls WAKE once, as soon as IMPORTER can go on after FULL: on another thread, or before this
+ * returns. IMPORTER must not be used until then. */
+void ary_importer_await(struct ary_importer *importer, void (*wake)(void *context), void *context);
 
-/* As ary_intake_await, and waits for that. */
-void ary_intake_wait(struct ary_intake *intake);
+/* As ary_importer_await, and waits for that. */
+void ary_importer_wait(struct ary_importer *importer);
 
-void ary_intake_report(struct ary_intake *intake, struct ary_intake_report *out);
+void ary_importer_report(struct ary_importer *importer, struct ary_importer_report *out);
 
 #endif

@@ -17,15 +17,16 @@ enum {
 };
 
 /* The number of the line in which the next object begins. */
-static uint64_t next_line(const struct ary_intake *intake)
+static uint64_t next_line(const struct ary_importer *importer)
 {
-	return intake->report.lines + !intake->is_in_line;
+	return importer->report.lines + !importer->is_in_line;
 }
 
 /* Makes room for MORE bytes of a line. Only long lines are charged: all their copies at once. */
-static enum ary_status reserve_line(struct ary_intake *intake, size_t more, struct ary_error *err)
+static enum ary_status reserve_line(struct ary_importer *importer, size_t more,
+				    struct ary_error *err)
 {
-	struct ary_buf *line = &intake->line;
+	struct ary_buf *line = &importer->line;
 	size_t needed = line->size + more;
 	if (needed > ARY_CHANGE_LINE_BYTES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the line is longer than %d bytes",
@@ -36,11 +37,12 @@ static enum ary_status reserve_line(struct ary_intake *intake, size_t more, stru
 	if (capacity > ARY_CHANGE_LINE_BYTES_MAX)
 		capacity = ARY_CHANGE_LINE_BYTES_MAX;
 	uint64_t bytes = capacity > SHORT_LINE_BYTES ? (uint64_t)capacity * LINE_COPIES : 0;
-	if (bytes > intake->line_bytes) {
-		enum ary_status status = ary_intake_charge(intake, bytes - intake->line_bytes, err);
+	if (bytes > importer->line_bytes) {
+		enum ary_status status =
+			ary_importer_charge(importer, bytes - importer->line_bytes, err);
 		if (status != ARY_OK)
 			return status;
-		intake->line_bytes = bytes;
+		importer->line_bytes = bytes;
 	}
 	if (!ary_buf_reserve(line, capacity - line->size))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
@@ -48,179 +50,181 @@ static enum ary_status reserve_line(struct ary_intake *intake, size_t more, stru
 }
 
 /* Adds BYTES to the object that has not come completely. False: the intake has failed. */
-static bool keep(struct ary_intake *intake, struct ary_bytes bytes)
+static bool buffer(struct ary_importer *importer, struct ary_bytes bytes)
 {
 	struct ary_error err;
-	enum ary_status status = reserve_line(intake, bytes.size, &err);
-	if (status == ARY_OK && !ary_buf_append(&intake->line, bytes))
+	enum ary_status status = reserve_line(importer, bytes.size, &err);
+	if (status == ARY_OK && !ary_buf_append(&importer->line, bytes))
 		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for a line");
 	if (status != ARY_OK)
-		ary_intake_fail(intake, next_line(intake), status, &err);
+		ary_importer_fail(importer, next_line(importer), status, &err);
 	return status == ARY_OK;
 }
 
 /* Frees the memory of a long line. */
-static void forget_line(struct ary_intake *intake)
+static void clear_line(struct ary_importer *importer)
 {
-	intake->line.size = 0;
-	if (intake->line.capacity > SHORT_LINE_BYTES)
-		ary_buf_release(&intake->line);
-	if (intake->scratch.capacity > SHORT_LINE_BYTES)
-		ary_buf_release(&intake->scratch);
-	if (intake->line_bytes > 0)
-		ary_intake_give_back(intake, intake->line_bytes);
-	intake->line_bytes = 0;
+	importer->line.size = 0;
+	if (importer->line.capacity > SHORT_LINE_BYTES)
+		ary_buf_release(&importer->line);
+	if (importer->scratch.capacity > SHORT_LINE_BYTES)
+		ary_buf_release(&importer->scratch);
+	if (importer->line_bytes > 0)
+		ary_importer_refund(importer, importer->line_bytes);
+	importer->line_bytes = 0;
 }
 
 /* Returns the kept object as a log would have it: between spaces, marks and the end of its line,
  * and with a newline. Its checksum can only be found then. */
-static struct ary_bytes tidy_line(struct ary_intake *intake)
+static struct ary_bytes normalize_line(struct ary_importer *importer)
 {
-	struct ary_buf *line = &intake->line;
+	struct ary_buf *line = &importer->line;
 	while (line->size > 0 && memchr(" \t\r\n", line->data[line->size - 1], 4) != NULL)
 		line->size--;
 	/* Outside strings, a newline is a space. No string has one. */
-	for (size_t i = 0; i < line->size && intake->scan.newlines > 0; i++)
+	for (size_t i = 0; i < line->size && importer->scan.newlines > 0; i++)
 		if (line->data[i] == '\n')
 			line->data[i] = ' ';
 	line->data[line->size++] = '\n';
-	struct ary_bytes text = ary_bytes_skip_space(ary_bytes_skip_mark(ary_buf_view(line)));
+	struct ary_bytes text = ary_bytes_skip_space(ary_bytes_skip_bom(ary_buf_view(line)));
 	return text.size > 0 ? text : ary_bytes_of("\n");
 }
 
 /* The object in `line` has come completely. */
-static void take_object(struct ary_intake *intake)
+static void parse_object(struct ary_importer *importer)
 {
-	const uint64_t number = next_line(intake);
-	const bool is_line_end = intake->line.data[intake->line.size - 1] == '\n';
+	const uint64_t number = next_line(importer);
+	const bool is_line_end = importer->line.data[importer->line.size - 1] == '\n';
 	struct ary_change change;
 	struct ary_error err;
-	if (!is_line_end && !keep(intake, ary_bytes_of("\n")))
+	if (!is_line_end && !buffer(importer, ary_bytes_of("\n")))
 		return;
 	enum ary_status status =
-		ary_change_decode(tidy_line(intake), &intake->scratch, &change, &err);
+		ary_change_decode(normalize_line(importer), &importer->scratch, &change, &err);
 	if (status == ARY_OK)
-		ary_intake_carry_out(intake, &change, number);
+		ary_importer_apply(importer, &change, number);
 	else
-		ary_intake_fail(intake, number, status, &err);
-	if (intake->pending != ARY_INTAKE_FAIL)
-		intake->report.lines = number + intake->scan.newlines;
-	intake->is_in_line = !is_line_end;
-	intake->scan = (struct ary_object_scan){.has_ended = false};
-	forget_line(intake);
+		ary_importer_fail(importer, number, status, &err);
+	if (importer->pending != ARY_IMPORTER_FAIL)
+		importer->report.lines = number + importer->scan.newlines;
+	importer->is_in_line = !is_line_end;
+	importer->scan = (struct ary_object_scan){.has_ended = false};
+	clear_line(importer);
 }
 
 /* Takes the line at the front of TEXT, if all of it is there and has one object. */
-static bool take_whole_line(struct ary_intake *intake, struct ary_bytes *text)
+static bool parse_whole_line(struct ary_importer *importer, struct ary_bytes *text)
 {
 	const uint8_t *newline = memchr(text->data, '\n', text->size);
 	struct ary_change change;
 	if (newline == NULL || (newline > text->data && newline[-1] != '}'))
 		return false;
 	const struct ary_bytes line = {text->data, (size_t)(newline - text->data) + 1};
-	if (ary_change_decode(line, &intake->scratch, &change, NULL) != ARY_OK)
+	if (ary_change_decode(line, &importer->scratch, &change, NULL) != ARY_OK)
 		return false;
-	ary_intake_carry_out(intake, &change, intake->report.lines + 1);
-	forget_line(intake);
+	ary_importer_apply(importer, &change, importer->report.lines + 1);
+	clear_line(importer);
 	*text = ary_bytes_skip(*text, line.size);
 	return true;
 }
 
 /* Takes the front of TEXT, up to the end of an object. */
-static void take_front(struct ary_intake *intake, struct ary_bytes *text)
+static void parse_front(struct ary_importer *importer, struct ary_bytes *text)
 {
-	if (!intake->is_in_line && intake->line.size == 0 && take_whole_line(intake, text))
+	if (!importer->is_in_line && importer->line.size == 0 && parse_whole_line(importer, text))
 		return;
-	size_t size = ary_object_scan(&intake->scan, *text);
-	if (!keep(intake, (struct ary_bytes){text->data, size}))
+	size_t size = ary_object_scan(&importer->scan, *text);
+	if (!buffer(importer, (struct ary_bytes){text->data, size}))
 		return;
 	*text = ary_bytes_skip(*text, size);
-	if (intake->scan.has_ended)
-		take_object(intake);
+	if (importer->scan.has_ended)
+		parse_object(importer);
 }
 
 /* Decodes more text from the front of DATA. If it is plain, all of it stays in DATA. */
-static void take_text(struct ary_intake *intake, struct ary_bytes *data)
+static void transcode(struct ary_importer *importer, struct ary_bytes *data)
 {
 	struct ary_error err;
-	enum ary_status status = ary_recode_take(&intake->recode, data, &intake->text, &err);
+	enum ary_status status =
+		ary_transcode_next(&importer->transcoder, data, &importer->text, &err);
 	if (status != ARY_OK) {
-		ary_intake_fail(intake, next_line(intake), status, &err);
-	} else if (ary_recode_is_plain(&intake->recode)) {
-		*data = intake->text;
-		intake->text.size = 0;
+		ary_importer_fail(importer, next_line(importer), status, &err);
+	} else if (ary_transcode_is_plain(&importer->transcoder)) {
+		*data = importer->text;
+		importer->text.size = 0;
 	}
-	intake->has_text = intake->text.size > 0;
+	importer->has_text = importer->text.size > 0;
 }
 
-/* Returns STATE. The caller of ary_intake_take comes again only if a byte is left. */
-static enum ary_intake_state leave(struct ary_intake *intake, struct ary_bytes *data,
-				   enum ary_intake_state state)
+/* Returns STATE. The caller of ary_importer_push comes again only if a byte is left. */
+static enum ary_importer_state rewind_if_full(struct ary_importer *importer, struct ary_bytes *data,
+					      enum ary_importer_state state)
 {
-	if (state == ARY_INTAKE_FULL && data->size == 0) {
+	if (state == ARY_IMPORTER_FULL && data->size == 0) {
 		*data = (struct ary_bytes){data->data - 1, 1};
-		intake->is_ahead = true;
+		importer->is_rewound = true;
 	}
 	return state;
 }
 
-enum ary_intake_state ary_intake_take(struct ary_intake *intake, struct ary_bytes *data)
+enum ary_importer_state ary_importer_push(struct ary_importer *importer, struct ary_bytes *data)
 {
 	size_t decoded = 0;
-	while (data->size > 0 || intake->has_text || intake->pending != ARY_INTAKE_NOTHING) {
-		enum ary_intake_state state = ary_intake_go_on(intake);
-		if (state == ARY_INTAKE_TAKEN && decoded >= STEP_BYTES)
-			state = ARY_INTAKE_FULL;
-		if (state != ARY_INTAKE_TAKEN)
-			return leave(intake, data, state);
-		if (intake->is_ahead) {
+	while (data->size > 0 || importer->has_text || importer->pending != ARY_IMPORTER_NOTHING) {
+		enum ary_importer_state state = ary_importer_advance(importer);
+		if (state == ARY_IMPORTER_TAKEN && decoded >= STEP_BYTES)
+			state = ARY_IMPORTER_FULL;
+		if (state != ARY_IMPORTER_TAKEN)
+			return rewind_if_full(importer, data, state);
+		if (importer->is_rewound) {
 			*data = ary_bytes_skip(*data, 1);
-			intake->is_ahead = false;
-		} else if (intake->text.size > 0) {
-			take_front(intake, &intake->text);
-		} else if (ary_recode_is_plain(&intake->recode)) {
-			take_front(intake, data);
+			importer->is_rewound = false;
+		} else if (importer->text.size > 0) {
+			parse_front(importer, &importer->text);
+		} else if (ary_transcode_is_plain(&importer->transcoder)) {
+			parse_front(importer, data);
 		} else {
-			take_text(intake, data);
-			decoded += intake->text.size;
+			transcode(importer, data);
+			decoded += importer->text.size;
 		}
 	}
-	return ARY_INTAKE_TAKEN;
+	return ARY_IMPORTER_TAKEN;
 }
 
-enum ary_intake_state ary_intake_add(struct ary_intake *intake, const struct ary_change *change)
+enum ary_importer_state ary_importer_push_change(struct ary_importer *importer,
+						 const struct ary_change *change)
 {
-	enum ary_intake_state state = ary_intake_go_on(intake);
-	if (state == ARY_INTAKE_TAKEN)
-		ary_intake_carry_out(intake, change, intake->report.lines + 1);
+	enum ary_importer_state state = ary_importer_advance(importer);
+	if (state == ARY_IMPORTER_TAKEN)
+		ary_importer_apply(importer, change, importer->report.lines + 1);
 	return state;
 }
 
 /* The bytes have ended. Takes the last object, which may have no newline behind it. */
-static void take_last(struct ary_intake *intake)
+static void parse_last(struct ary_importer *importer)
 {
 	struct ary_error err;
-	enum ary_status status = ary_recode_end(&intake->recode, &err);
+	enum ary_status status = ary_transcode_finish(&importer->transcoder, &err);
 	if (status != ARY_OK)
-		ary_intake_fail(intake, next_line(intake), status, &err);
-	else if (intake->line.size > 0)
-		take_object(intake);
+		ary_importer_fail(importer, next_line(importer), status, &err);
+	else if (importer->line.size > 0)
+		parse_object(importer);
 }
 
-enum ary_intake_state ary_intake_end(struct ary_intake *intake)
+enum ary_importer_state ary_importer_finish(struct ary_importer *importer)
 {
-	enum ary_intake_state state = ary_intake_go_on(intake);
-	if (state != ARY_INTAKE_TAKEN)
+	enum ary_importer_state state = ary_importer_advance(importer);
+	if (state != ARY_IMPORTER_TAKEN)
 		return state;
-	if (!intake->has_ended) {
-		intake->has_ended = true;
-		take_last(intake);
-		state = ary_intake_go_on(intake);
-		if (state != ARY_INTAKE_TAKEN)
+	if (!importer->has_ended) {
+		importer->has_ended = true;
+		parse_last(importer);
+		state = ary_importer_advance(importer);
+		if (state != ARY_IMPORTER_TAKEN)
 			return state;
 	}
-	if (!ary_intake_is_idle(intake))
-		return ARY_INTAKE_FULL;
-	ary_intake_check_end(intake);
-	return ary_intake_go_on(intake);
+	if (!ary_importer_is_idle(importer))
+		return ARY_IMPORTER_FULL;
+	ary_importer_check_end(importer);
+	return ary_importer_advance(importer);
 }

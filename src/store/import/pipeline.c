@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The writes of an intake that are in progress. The intake's own thread and the commit thread meet
- * only in `answers`: the first counts what it has sent, the second what is done. */
+ * only in `results`: the first counts what it has sent, the second what is done. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -11,52 +11,52 @@
 #include "store/import/importer_private.h"
 
 /* A slot frees a larger buffer after use. All slots together then keep 1 MiB. */
-enum { KEPT_BYTES_MAX = 512 };
+enum { RETAINED_BYTES_MAX = 512 };
 
 /* Learns what is done by now. */
-static void look(struct ary_intake *intake)
+static void poll_results(struct ary_importer *importer)
 {
-	struct ary_intake_answers *answers = &intake->answers;
-	ary_mutex_lock(&answers->lock);
-	intake->seen_count = answers->count;
-	intake->seen_bytes = answers->bytes;
-	if (intake->free == NULL) {
-		intake->free = answers->free;
-		answers->free = NULL;
+	struct ary_importer_results *results = &importer->results;
+	ary_mutex_lock(&results->lock);
+	importer->seen_count = results->count;
+	importer->seen_bytes = results->bytes;
+	if (importer->free == NULL) {
+		importer->free = results->free;
+		results->free = NULL;
 	}
-	ary_mutex_unlock(&answers->lock);
+	ary_mutex_unlock(&results->lock);
 }
 
-static bool has_room(const struct ary_intake *intake)
+static bool has_room(const struct ary_importer *importer)
 {
-	return intake->sent_count - intake->seen_count < ARY_INTAKE_WRITES_MAX &&
-	       intake->sent_bytes - intake->seen_bytes < ARY_INTAKE_BYTES_MAX;
+	return importer->sent_count - importer->seen_count < ARY_IMPORTER_WRITES_MAX &&
+	       importer->sent_bytes - importer->seen_bytes < ARY_IMPORTER_BYTES_MAX;
 }
 
-bool ary_intake_has_room(struct ary_intake *intake)
+bool ary_importer_has_room(struct ary_importer *importer)
 {
-	if (!has_room(intake))
-		look(intake);
-	return has_room(intake);
+	if (!has_room(importer))
+		poll_results(importer);
+	return has_room(importer);
 }
 
-bool ary_intake_is_idle(struct ary_intake *intake)
+bool ary_importer_is_idle(struct ary_importer *importer)
 {
-	if (intake->sent_count != intake->seen_count)
-		look(intake);
-	return intake->sent_count == intake->seen_count;
+	if (importer->sent_count != importer->seen_count)
+		poll_results(importer);
+	return importer->sent_count == importer->seen_count;
 }
 
 /* ---- Slots ---- */
 
-static struct ary_intake_slot *take_slot(struct ary_intake *intake)
+static struct ary_importer_slot *get_slot(struct ary_importer *importer)
 {
-	if (intake->free == NULL)
-		look(intake);
-	struct ary_intake_slot *slot = intake->free;
+	if (importer->free == NULL)
+		poll_results(importer);
+	struct ary_importer_slot *slot = importer->free;
 	if (slot == NULL)
 		return ary_try_alloc_zeroed(sizeof(*slot));
-	intake->free = slot->next;
+	importer->free = slot->next;
 	return slot;
 }
 
@@ -71,20 +71,20 @@ static void copy_view(struct ary_buf *buf, struct ary_bytes *view)
 	view->data = copy;
 }
 
-static struct ary_intake_slot *hold(struct ary_intake *intake, const struct ary_write *write,
-				    size_t bytes)
+static struct ary_importer_slot *new_slot(struct ary_importer *importer,
+					  const struct ary_write *write, size_t bytes)
 {
-	struct ary_intake_slot *slot = take_slot(intake);
+	struct ary_importer_slot *slot = get_slot(importer);
 	if (slot == NULL)
 		return NULL;
 	slot->bytes.size = 0;
 	if (!ary_buf_reserve(&slot->bytes, bytes)) {
-		ary_intake_drop(slot);
+		ary_importer_slot_free(slot);
 		return NULL;
 	}
-	slot->intake = intake;
+	slot->importer = importer;
 	slot->upload = NULL;
-	slot->line = intake->report.lines;
+	slot->line = importer->report.lines;
 	slot->is_swept = false;
 	slot->write = *write;
 	if (write->if_match.kind == ARY_MATCH_LIST) {
@@ -94,25 +94,28 @@ static struct ary_intake_slot *hold(struct ary_intake *intake, const struct ary_
 	return slot;
 }
 
-struct ary_intake_slot *ary_intake_hold(struct ary_intake *intake, const struct ary_write *write)
+struct ary_importer_slot *ary_importer_slot_new(struct ary_importer *importer,
+						const struct ary_write *write)
 {
-	struct ary_bytes *texts[ARY_ABOUT_TEXTS];
-	size_t bytes = write->key.size + write->value.size + ary_about_size(&write->about);
-	struct ary_intake_slot *slot = hold(intake, write, bytes);
+	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS];
+	size_t bytes = write->key.size + write->value.size +
+		       ary_attributes_size(&write->attributes);
+	struct ary_importer_slot *slot = new_slot(importer, write, bytes);
 	if (slot == NULL)
 		return NULL;
 	copy_view(&slot->bytes, &slot->write.key);
 	copy_view(&slot->bytes, &slot->write.value);
-	ary_about_texts(&slot->write.about, texts);
-	for (size_t i = 0; i < ARY_ABOUT_TEXTS; i++)
+	ary_attributes_texts(&slot->write.attributes, texts);
+	for (size_t i = 0; i < ARY_ATTRIBUTE_TEXTS; i++)
 		copy_view(&slot->bytes, texts[i]);
 	return slot;
 }
 
-struct ary_intake_slot *ary_intake_hold_value(struct ary_intake *intake,
-					      const struct ary_write *write, struct ary_buf *bytes)
+struct ary_importer_slot *ary_importer_slot_new_value(struct ary_importer *importer,
+						      const struct ary_write *write,
+						      struct ary_buf *bytes)
 {
-	struct ary_intake_slot *slot = hold(intake, write, 0);
+	struct ary_importer_slot *slot = new_slot(importer, write, 0);
 	if (slot == NULL)
 		return NULL;
 	ary_buf_release(&slot->bytes);
@@ -122,7 +125,7 @@ struct ary_intake_slot *ary_intake_hold_value(struct ary_intake *intake,
 	return slot;
 }
 
-void ary_intake_drop(struct ary_intake_slot *slot)
+void ary_importer_slot_free(struct ary_importer_slot *slot)
 {
 	if (slot == NULL)
 		return;
@@ -134,113 +137,113 @@ void ary_intake_drop(struct ary_intake_slot *slot)
 /* ---- Answers ---- */
 
 /* Whether WRITE has done what its line asks for. */
-static bool is_done(const struct ary_intake_slot *slot)
+static bool has_succeeded(const struct ary_importer_slot *slot)
 {
 	enum ary_status status = slot->write.status;
-	if (status == ARY_OK || ary_decide_is_skip(&slot->write, status))
+	if (status == ARY_OK || ary_precondition_has_failed(&slot->write, status))
 		return true;
 	return status == ARY_NOT_FOUND && slot->write.op == ARY_WRITE_REMOVE;
 }
 
-static void note_answer_locked(struct ary_intake_answers *answers,
-			       const struct ary_intake_slot *slot) ARY_REQUIRES(&answers->lock)
+static void note_result_locked(struct ary_importer_results *results,
+			       const struct ary_importer_slot *slot) ARY_REQUIRES(&results->lock)
 {
 	const struct ary_write *write = &slot->write;
-	if (!is_done(slot)) {
-		if (answers->error.status != ARY_OK && answers->error_line <= slot->line)
+	if (!has_succeeded(slot)) {
+		if (results->error.status != ARY_OK && results->error_line <= slot->line)
 			return;
-		answers->error = write->error;
-		answers->error.status = write->status;
-		answers->error_line = slot->line;
+		results->error = write->error;
+		results->error.status = write->status;
+		results->error_line = slot->line;
 		return;
 	}
 	if (write->status == ARY_OK) {
-		answers->seq = ary_max_u64(answers->seq, write->seq);
-		ary_intake_own_add(&answers->own, write->seq);
-		answers->durability = write->durability;
+		results->seq = ary_max_u64(results->seq, write->seq);
+		ary_importer_own_seqs_add(&results->own, write->seq);
+		results->durability = write->durability;
 	}
 	if (slot->is_swept)
-		answers->swept += write->status == ARY_OK;
-	else if (ary_decide_is_restore_end(write))
+		results->swept += write->status == ARY_OK;
+	else if (ary_commit_is_restore_marker(write))
 		return;
 	else if (write->status == ARY_CONFLICT)
-		answers->conflicts++;
+		results->conflicts++;
 	else
-		answers->applied += write->op != ARY_WRITE_PART;
+		results->applied += write->op != ARY_WRITE_PART;
 }
 
 /* Receives a result, on the store's commit thread. */
-static void take_answer(struct ary_write *write)
+static void on_write_done(struct ary_write *write)
 {
-	struct ary_intake_slot *slot = write->context;
-	struct ary_intake *intake = slot->intake;
-	struct ary_intake_answers *answers = &intake->answers;
+	struct ary_importer_slot *slot = write->context;
+	struct ary_importer *importer = slot->importer;
+	struct ary_importer_results *results = &importer->results;
 	size_t bytes = slot->bytes.size;
 	void (*wake)(void *context) = NULL;
 	bool is_last = false;
 
 	ary_upload_close(slot->upload);
 	slot->upload = NULL;
-	if (slot->bytes.capacity > KEPT_BYTES_MAX)
+	if (slot->bytes.capacity > RETAINED_BYTES_MAX)
 		ary_buf_release(&slot->bytes);
-	ary_mutex_lock(&answers->lock);
-	note_answer_locked(answers, slot);
-	if (!is_done(slot))
-		ary_decide_note_failure(&intake->failed_place, slot->write.place);
-	answers->count++;
-	answers->bytes += bytes;
-	slot->next = answers->free;
-	answers->free = slot;
-	if (answers->count >= answers->wake_count && answers->bytes >= answers->wake_bytes) {
-		wake = answers->wake;
-		answers->wake = NULL;
-		is_last = answers->is_closed;
+	ary_mutex_lock(&results->lock);
+	note_result_locked(results, slot);
+	if (!has_succeeded(slot))
+		ary_commit_note_failure(&importer->failed_position, slot->write.position);
+	results->count++;
+	results->bytes += bytes;
+	slot->next = results->free;
+	results->free = slot;
+	if (results->count >= results->wake_count && results->bytes >= results->wake_bytes) {
+		wake = results->wake;
+		results->wake = NULL;
+		is_last = results->is_closed;
 	}
-	void *context = answers->wake_context;
-	ary_mutex_unlock(&answers->lock);
+	void *context = results->wake_context;
+	ary_mutex_unlock(&results->lock);
 	if (wake != NULL)
 		wake(context);
 	else if (is_last)
-		ary_intake_free(intake);
+		ary_importer_free(importer);
 }
 
-void ary_intake_submit(struct ary_intake *intake, struct ary_intake_slot *slot)
+void ary_importer_submit(struct ary_importer *importer, struct ary_importer_slot *slot)
 {
-	slot->write.place = ++intake->sent_count;
-	intake->sent_bytes += slot->bytes.size;
-	if (slot->write.source_seq > 0 && !ary_intake_allows_all(intake))
+	slot->write.position = ++importer->sent_count;
+	importer->sent_bytes += slot->bytes.size;
+	if (slot->write.source_seq > 0 && !ary_importer_allows_all(importer))
 		slot->write.source_seq = 0;
 	slot->write.is_bounded = true;
-	slot->write.durability = intake->options.durability;
-	slot->write.by = intake->options.by;
-	slot->write.move = intake->options.move;
-	slot->write.done = take_answer;
+	slot->write.durability = importer->options.durability;
+	slot->write.by = importer->options.by;
+	slot->write.move = importer->options.move;
+	slot->write.done = on_write_done;
 	slot->write.context = slot;
-	slot->write.failed_place = &intake->failed_place;
-	if (intake->options.submit != NULL)
-		intake->options.submit(intake->options.submit_context, &slot->write);
+	slot->write.failed_position = &importer->failed_position;
+	if (importer->options.submit != NULL)
+		importer->options.submit(importer->options.submit_context, &slot->write);
 	else
-		ary_store_submit(intake->options.store, &slot->write);
+		ary_store_submit(importer->options.store, &slot->write);
 }
 
 /* ---- Waiting ---- */
 
-void ary_intake_await(struct ary_intake *intake, void (*wake)(void *context), void *context)
+void ary_importer_await(struct ary_importer *importer, void (*wake)(void *context), void *context)
 {
-	struct ary_intake_answers *answers = &intake->answers;
-	bool drains = intake->pending != ARY_INTAKE_NOTHING || intake->has_ended;
+	struct ary_importer_results *results = &importer->results;
+	bool drains = importer->pending != ARY_IMPORTER_NOTHING || importer->has_ended;
 	/* The commit thread has something left to do while this one is woken. */
-	uint64_t left_count = drains ? 0 : ARY_INTAKE_WRITES_MAX / 2;
-	uint64_t left_bytes = drains ? 0 : ARY_INTAKE_BYTES_MAX / 2;
+	uint64_t left_count = drains ? 0 : ARY_IMPORTER_WRITES_MAX / 2;
+	uint64_t left_bytes = drains ? 0 : ARY_IMPORTER_BYTES_MAX / 2;
 
-	ary_mutex_lock(&answers->lock);
-	answers->wake_count = intake->sent_count - ary_min_u64(intake->sent_count, left_count);
-	answers->wake_bytes = intake->sent_bytes - ary_min_u64(intake->sent_bytes, left_bytes);
-	bool is_ready = answers->count >= answers->wake_count &&
-			answers->bytes >= answers->wake_bytes;
-	answers->wake = is_ready ? NULL : wake;
-	answers->wake_context = context;
-	ary_mutex_unlock(&answers->lock);
+	ary_mutex_lock(&results->lock);
+	results->wake_count = importer->sent_count - ary_min_u64(importer->sent_count, left_count);
+	results->wake_bytes = importer->sent_bytes - ary_min_u64(importer->sent_bytes, left_bytes);
+	bool is_ready = results->count >= results->wake_count &&
+			results->bytes >= results->wake_bytes;
+	results->wake = is_ready ? NULL : wake;
+	results->wake_context = context;
+	ary_mutex_unlock(&results->lock);
 	if (is_ready)
 		wake(context);
 }
@@ -250,29 +253,29 @@ static void open_latch(void *latch)
 	ary_latch_open(latch);
 }
 
-void ary_intake_wait(struct ary_intake *intake)
+void ary_importer_wait(struct ary_importer *importer)
 {
 	struct ary_latch latch;
 	ary_latch_init(&latch);
-	ary_intake_await(intake, open_latch, &latch);
-	ary_latch_pass(&latch);
+	ary_importer_await(importer, open_latch, &latch);
+	ary_latch_wait_and_release(&latch);
 }
 
-void ary_intake_close(struct ary_intake *intake)
+void ary_importer_close(struct ary_importer *importer)
 {
-	if (intake == NULL)
+	if (importer == NULL)
 		return;
-	struct ary_intake_answers *answers = &intake->answers;
-	if (intake->options.caller_bytes != NULL)
-		atomic_fetch_sub(intake->options.caller_bytes, intake->charged_bytes);
-	intake->options.caller_bytes = NULL;
-	ary_mutex_lock(&answers->lock);
-	bool is_idle = answers->count == intake->sent_count;
-	answers->wake = NULL;
-	answers->wake_count = intake->sent_count;
-	answers->wake_bytes = 0;
-	answers->is_closed = !is_idle;
-	ary_mutex_unlock(&answers->lock);
+	struct ary_importer_results *results = &importer->results;
+	if (importer->options.caller_bytes != NULL)
+		atomic_fetch_sub(importer->options.caller_bytes, importer->charged_bytes);
+	importer->options.caller_bytes = NULL;
+	ary_mutex_lock(&results->lock);
+	bool is_idle = results->count == importer->sent_count;
+	results->wake = NULL;
+	results->wake_count = importer->sent_count;
+	results->wake_bytes = 0;
+	results->is_closed = !is_idle;
+	ary_mutex_unlock(&results->lock);
 	if (is_idle)
-		ary_intake_free(intake);
+		ary_importer_free(importer);
 }

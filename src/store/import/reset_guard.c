@@ -6,49 +6,50 @@
 #include "log/placement_map.h"
 #include "store/import/importer_private.h"
 
-void ary_intake_own_add(struct ary_intake_own *own, uint64_t seq)
+void ary_importer_own_seqs_add(struct ary_importer_own_seqs *own, uint64_t seq)
 {
-	if (own->count > 0 && own->runs[own->count - 1].last + 1 == seq) {
-		own->runs[own->count - 1].last = seq;
+	if (own->count > 0 && own->ranges[own->count - 1].last + 1 == seq) {
+		own->ranges[own->count - 1].last = seq;
 		return;
 	}
-	if (own->count == ARY_INTAKE_RUNS_MAX) {
+	if (own->count == ARY_IMPORTER_RANGES_MAX) {
 		own->count /= 2;
-		memmove(own->runs, own->runs + own->count, own->count * sizeof(*own->runs));
+		memmove(own->ranges, own->ranges + own->count, own->count * sizeof(*own->ranges));
 	}
-	own->runs[own->count++] = (struct ary_intake_run){.first = seq, .last = seq};
+	own->ranges[own->count++] = (struct ary_importer_range){.first = seq, .last = seq};
 }
 
 static int compare(const void *key, const void *element)
 {
 	const uint64_t *seq = key;
-	const struct ary_intake_run *run = element;
-	return *seq < run->first ? -1 : *seq > run->last;
+	const struct ary_importer_range *range = element;
+	return *seq < range->first ? -1 : *seq > range->last;
 }
 
 struct search {
-	const struct ary_intake *intake;
-	const struct ary_intake_own *own;
+	const struct ary_importer *importer;
+	const struct ary_importer_own_seqs *own;
 	bool has_found;
 };
 
-static bool look_at(void *context, struct ary_bytes key, uint64_t seq)
+static bool check_key(void *context, struct ary_bytes key, uint64_t seq)
 {
 	struct search *search = context;
-	const struct ary_intake_own *own = search->own;
-	const struct ary_intake *intake = search->intake;
+	const struct ary_importer_own_seqs *own = search->own;
+	const struct ary_importer *importer = search->importer;
 	/* What is written from now on stays. */
-	search->has_found = seq <= intake->reset_seq && !ary_intake_keeps(intake, key) &&
-			    !ary_prefixes_contain(&intake->copied, key) &&
-			    bsearch(&seq, own->runs, own->count, sizeof(*own->runs), compare) ==
-				    NULL;
+	search->has_found =
+		seq <= importer->reset_seq && !ary_importer_is_protected(importer, key) &&
+		!ary_prefixes_contain(&importer->mirrored, key) &&
+		bsearch(&seq, own->ranges, own->count, sizeof(*own->ranges), compare) == NULL;
 	return !search->has_found;
 }
 
-enum ary_status ary_intake_check_reset(struct ary_intake *intake, struct ary_error *err)
+enum ary_status ary_importer_check_reset(struct ary_importer *importer, struct ary_error *err)
 {
-	struct search search = {.intake = intake, .own = &intake->answers.own};
-	enum ary_status status = ary_intake_scan(intake, &intake->doubtful, look_at, &search);
+	struct search search = {.importer = importer, .own = &importer->results.own};
+	enum ary_status status =
+		ary_importer_scan(importer, &importer->unchecked, check_key, &search);
 	if (status != ARY_OK)
 		return ary_fail(err, status, "no memory to look for the keys of a Reset");
 	if (!search.has_found)
@@ -63,11 +64,11 @@ static bool note_key(void *context, struct ary_bytes key, uint64_t seq)
 {
 	bool *is_found = context;
 	(void)seq;
-	*is_found = !ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY));
+	*is_found = !ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY));
 	return !*is_found;
 }
 
-bool ary_intake_has_keys(struct ary_store *store)
+bool ary_importer_has_keys(struct ary_store *store)
 {
 	const struct ary_key_range range = {.reverse = false};
 	struct ary_scanned scanned = {.is_cut = false};

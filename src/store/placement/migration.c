@@ -11,7 +11,7 @@
 #include "store/placement/placement_private.h"
 
 /* How long writes below a prefix are refused after a change has come too late for the copy. */
-static const uint64_t HOLD_NS = 2000000000;
+static const uint64_t WRITE_BLOCK_NS = 2000000000;
 
 #define NOT_EMPTY "cannot come here: a store must be empty when it gets its first prefix"
 #define NO_JUMP "cannot come here: a cluster cannot jump to higher numbers; move it to one machine"
@@ -20,26 +20,27 @@ static const uint64_t HOLD_NS = 2000000000;
 #define SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
 
 /* Returns the table that counts after the steps of the group so far. */
-static struct ary_places *decided(const struct ary_store *store)
+static struct ary_placements *latest_table(const struct ary_store *store)
 {
-	return store->places->next != NULL ? store->places->next : store->places->table;
+	return store->placements->next != NULL ? store->placements->next : store->placements->table;
 }
 
 /* Returns the place with exactly PREFIX, or NULL. */
-static const struct ary_place *find_exact(const struct ary_places *places, struct ary_bytes prefix)
+static const struct ary_placement *find_exact(const struct ary_placements *table,
+					      struct ary_bytes prefix)
 {
-	const struct ary_place *place;
+	const struct ary_placement *placement;
 
-	for (size_t i = 0; (place = ary_places_at(places, i)) != NULL; i++)
-		if (ary_bytes_equal(place->prefix, prefix))
-			return place;
+	for (size_t i = 0; (placement = ary_placements_at(table, i)) != NULL; i++)
+		if (ary_bytes_equal(placement->prefix, prefix))
+			return placement;
 	return NULL;
 }
 
-static struct ary_place_note *note_of(const struct ary_places *places,
-				      const struct ary_place *place)
+static struct ary_placement_note *note_of(const struct ary_placements *table,
+					  const struct ary_placement *placement)
 {
-	return &places->notes[place - places->list.all];
+	return &table->notes[placement - table->map.all];
 }
 
 /* ---- Steps ---- */
@@ -48,9 +49,9 @@ static struct ary_place_note *note_of(const struct ary_places *places,
 struct step {
 	struct ary_store *store;
 	struct ary_write *write;
-	const struct ary_place *wanted;
-	const struct ary_place *around; /* the place that counts for the prefix now */
-	const struct ary_place *exact;	/* that of this very prefix, or NULL */
+	const struct ary_placement *wanted;
+	const struct ary_placement *match; /* the place that counts for the prefix now */
+	const struct ary_placement *exact; /* that of this very prefix, or NULL */
 	struct ary_error *err;
 };
 
@@ -60,27 +61,27 @@ static enum ary_status refuse(const struct step *step, const char *why)
 }
 
 /* Whether the prefix has the state and the move that the step is about. */
-static bool is_at(const struct step *step, enum ary_place_state state)
+static bool is_at(const struct step *step, enum ary_placement_state state)
 {
 	return step->exact != NULL && step->exact->state == state &&
 	       step->exact->move == step->wanted->move;
 }
 
 /* The owner says that a move to `to` begins. The number of the move must be above `move`. */
-static enum ary_status begin(const struct step *step)
+static enum ary_status step_begin(const struct step *step)
 {
-	if (step->around->state != ARY_PLACE_HERE)
+	if (step->match->state != ARY_PLACEMENT_HERE)
 		return ary_fail(step->err, ARY_CONFLICT, "'%.*s' lives at %.*s",
-				SHOW(step->wanted->prefix), SHOW(step->around->at));
+				SHOW(step->wanted->prefix), SHOW(step->match->at));
 	if (step->store->committer.seq < step->wanted->move)
 		step->write->source_seq = step->wanted->move;
 	return ARY_OK;
 }
 
 /* The owner gives the move up. So the prefix can no longer be given away in it. */
-static enum ary_status cancel(const struct step *step)
+static enum ary_status step_cancel(const struct step *step)
 {
-	return is_at(step, ARY_PLACE_HERE) ? ARY_OK : refuse(step, "has another move");
+	return is_at(step, ARY_PLACEMENT_HERE) ? ARY_OK : refuse(step, "has another move");
 }
 
 #define OLD_COPY "is a part of a prefix whose old copy is still here; complete that move first"
@@ -88,238 +89,241 @@ static enum ary_status cancel(const struct step *step)
 /* Whether a new place would be inside an old copy. It would keep that from being removed. */
 static bool is_in_old_copy(const struct step *step)
 {
-	return step->exact == NULL && step->around->state == ARY_PLACE_AWAY &&
-	       step->around->copied > 0;
+	return step->exact == NULL && step->match->state == ARY_PLACEMENT_AWAY &&
+	       step->match->copied > 0;
 }
 
 /* The new store gets ready for a copy. */
-static enum ary_status claim(const struct step *step)
+static enum ary_status step_claim(const struct step *step)
 {
 	const struct ary_store *store = step->store;
-	bool is_new = ary_places_at(decided(store), 0) == NULL;
+	bool is_new = ary_placements_at(latest_table(store), 0) == NULL;
 
-	/* The value of ARY_PLACES_KEY is there already. */
+	/* The value of ARY_PLACEMENT_KEY is there already. */
 	if (is_new &&
 	    (!ary_group_is_empty(store->committer.group) || ary_index_count(store->index) > 1))
 		return refuse(step, NOT_EMPTY);
-	if (!is_new && step->around->state == ARY_PLACE_HERE)
+	if (!is_new && step->match->state == ARY_PLACEMENT_HERE)
 		return refuse(step, "lives here already");
 	if (is_in_old_copy(step))
 		return refuse(step, OLD_COPY);
-	if (step->wanted->move <= step->around->move)
+	if (step->wanted->move <= step->match->move)
 		return refuse(step, "has a later move");
 	/* A single machine would jump now. Without that, the old owner's numbers would count. */
-	if (store->is_shared && store->committer.seq <= step->wanted->move + ARY_SEQ_JUMP_MIN)
+	if (store->is_replicated && store->committer.seq <= step->wanted->move + ARY_SEQ_JUMP_MIN)
 		return refuse(step, NO_JUMP);
 	return ARY_OK;
 }
 
 /* The copy has all changes up to `copied`. As after a restore, the numbers of this store go on
  * above that, so that no entity tag of the old owner gets another meaning. */
-static enum ary_status mark(const struct step *step)
+static enum ary_status step_copied(const struct step *step)
 {
-	if (!is_at(step, ARY_PLACE_COPYING) || step->wanted->copied < step->exact->copied)
+	if (!is_at(step, ARY_PLACEMENT_COPYING) || step->wanted->copied < step->exact->copied)
 		return refuse(step, "has another move");
 	step->write->source_seq = step->wanted->copied;
 	return ARY_OK;
 }
 
 /* The old owner gives the prefix away. */
-static enum ary_status give(const struct step *step)
+static enum ary_status step_give_away(const struct step *step)
 {
-	if (!is_at(step, ARY_PLACE_HERE) || !ary_bytes_equal(step->exact->to, step->wanted->at))
+	if (!is_at(step, ARY_PLACEMENT_HERE) || !ary_bytes_equal(step->exact->to, step->wanted->at))
 		return refuse(step, "has another move");
 	if (step->wanted->copied > step->store->committer.seq)
 		return refuse(step, "has a copy of changes that this store has lost");
-	struct ary_place_note *note = note_of(decided(step->store), step->exact);
-	if (note->changed <= step->wanted->copied)
+	struct ary_placement_note *note = note_of(latest_table(step->store), step->exact);
+	if (note->changed_seq <= step->wanted->copied)
 		return ARY_OK;
-	note->held_ns = ary_monotonic_ns(step->store->options.env) + HOLD_NS;
-	step->write->seq = note->changed;
+	note->blocked_ns = ary_monotonic_ns(step->store->options.env) + WRITE_BLOCK_NS;
+	step->write->seq = note->changed_seq;
 	return ary_fail(step->err, ARY_CONFLICT,
 			"'%.*s' has changed up to %" PRIu64
 			", and the copy has changes up to %" PRIu64,
-			SHOW(step->wanted->prefix), note->changed, step->wanted->copied);
+			SHOW(step->wanted->prefix), note->changed_seq, step->wanted->copied);
 }
 
 /* The new owner takes the prefix over. Or the old one takes it back, because an operator knows that
  * the new one has lost it. */
-static enum ary_status take_over(const struct step *step)
+static enum ary_status step_take_over(const struct step *step)
 {
-	if ((!is_at(step, ARY_PLACE_COPYING) && !is_at(step, ARY_PLACE_AWAY)) ||
+	if ((!is_at(step, ARY_PLACEMENT_COPYING) && !is_at(step, ARY_PLACEMENT_AWAY)) ||
 	    step->exact->copied != step->wanted->copied)
 		return refuse(step, "has another move, or the copy is another one");
 	return ARY_OK;
 }
 
 /* The old owner is about to remove its copy, so `copied` goes. */
-static enum ary_status drop(const struct step *step)
+static enum ary_status step_drop_copy(const struct step *step)
 {
-	return is_at(step, ARY_PLACE_AWAY) ? ARY_OK : refuse(step, "has another move");
+	return is_at(step, ARY_PLACEMENT_AWAY) ? ARY_OK : refuse(step, "has another move");
 }
 
 /* A store that is not the owner hears where the prefix lives. */
-static enum ary_status correct(const struct step *step)
+static enum ary_status step_set_route(const struct step *step)
 {
 	if (is_in_old_copy(step))
 		return refuse(step, OLD_COPY);
-	return step->around->state == ARY_PLACE_HERE ? refuse(step, "lives here") : ARY_OK;
+	return step->match->state == ARY_PLACEMENT_HERE ? refuse(step, "lives here") : ARY_OK;
 }
 
 /* The store was restored from a backup of one that had places. */
-static enum ary_status forget(const struct step *step)
+static enum ary_status step_forget_map(const struct step *step)
 {
-	return ary_places_at(decided(step->store), 0) != NULL ? refuse(step, "has a place")
-							      : ARY_OK;
+	return ary_placements_at(latest_table(step->store), 0) != NULL ? refuse(step, "has a place")
+								       : ARY_OK;
 }
 
 /* A restored store is told all of its places. They may name revisions of the lost store that this
  * one has not reached. It jumps past those, or its next changes would count as part of a copy. */
-static enum ary_status learn(const struct step *step)
+static enum ary_status step_load_map(const struct step *step)
 {
-	const struct ary_place_step *told = step->write->step;
+	const struct ary_placement_step *request = step->write->step;
 	uint64_t since = 0;
 
-	if (told->all.size == 0)
+	if (request->all.size == 0)
 		return ary_fail(step->err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
-	for (size_t i = 0; i < told->list.count; i++)
-		since = ary_max_u64(since, told->list.all[i].since);
+	for (size_t i = 0; i < request->map.count; i++)
+		since = ary_max_u64(since, request->map.all[i].since);
 	if (since > ARY_SOURCE_SEQ_MAX)
 		return ary_fail(step->err, ARY_INVALID, "the number of a change is out of range");
-	if (!step->store->is_shared && since > step->store->committer.seq)
+	if (!step->store->is_replicated && since > step->store->committer.seq)
 		step->write->source_seq = since;
 	return ARY_OK;
 }
 
 /* Whether another place is inside the prefix of WANTED. A move would not take that along. If its
  * keys live here and do not move, it goes when the move begins. */
-static bool has_inside(const struct ary_places *places, const struct ary_place *wanted)
+static bool has_nested(const struct ary_placements *table, const struct ary_placement *wanted)
 {
-	const struct ary_place *place;
+	const struct ary_placement *placement;
 
-	for (size_t i = 0; (place = ary_places_at(places, i)) != NULL; i++)
-		if (ary_place_is_inside(place, wanted->prefix) &&
-		    (wanted->to.size == 0 || place->state != ARY_PLACE_HERE || place->to.size > 0))
+	for (size_t i = 0; (placement = ary_placements_at(table, i)) != NULL; i++)
+		if (ary_placement_is_inside(placement, wanted->prefix) &&
+		    (wanted->to.size == 0 || placement->state != ARY_PLACEMENT_HERE ||
+		     placement->to.size > 0))
 			return true;
 	return false;
 }
 
-static enum ary_status allow_place(const struct step *step)
+static enum ary_status dispatch_step(const struct step *step)
 {
-	const struct ary_place *wanted = step->wanted;
+	const struct ary_placement *wanted = step->wanted;
 	bool has_copy = wanted->copied > 0;
 
-	if (wanted->state == ARY_PLACE_UNKNOWN)
-		return forget(step);
-	if (wanted->state == ARY_PLACE_AWAY && wanted->move == 0 && !has_copy)
-		return correct(step);
+	if (wanted->state == ARY_PLACEMENT_UNKNOWN)
+		return step_forget_map(step);
+	if (wanted->state == ARY_PLACEMENT_AWAY && wanted->move == 0 && !has_copy)
+		return step_set_route(step);
 	/* These two give nobody any keys, so a place inside does not matter. */
-	if (wanted->state == ARY_PLACE_HERE && wanted->to.size == 0 && wanted->move > 0 &&
+	if (wanted->state == ARY_PLACEMENT_HERE && wanted->to.size == 0 && wanted->move > 0 &&
 	    !has_copy)
-		return cancel(step);
-	if (wanted->state == ARY_PLACE_AWAY && wanted->move > 0 && !has_copy)
-		return drop(step);
-	if (has_inside(decided(step->store), wanted))
+		return step_cancel(step);
+	if (wanted->state == ARY_PLACEMENT_AWAY && wanted->move > 0 && !has_copy)
+		return step_drop_copy(step);
+	if (has_nested(latest_table(step->store), wanted))
 		return refuse(step, "has another place inside");
-	if (wanted->state == ARY_PLACE_HERE && wanted->to.size > 0)
-		return begin(step);
-	if (wanted->state == ARY_PLACE_HERE && wanted->move > 0)
-		return take_over(step);
-	if (wanted->state == ARY_PLACE_COPYING && wanted->move > 0)
-		return has_copy ? mark(step) : claim(step);
-	if (wanted->state == ARY_PLACE_AWAY && wanted->move > 0)
-		return give(step);
+	if (wanted->state == ARY_PLACEMENT_HERE && wanted->to.size > 0)
+		return step_begin(step);
+	if (wanted->state == ARY_PLACEMENT_HERE && wanted->move > 0)
+		return step_take_over(step);
+	if (wanted->state == ARY_PLACEMENT_COPYING && wanted->move > 0)
+		return has_copy ? step_copied(step) : step_claim(step);
+	if (wanted->state == ARY_PLACEMENT_AWAY && wanted->move > 0)
+		return step_give_away(step);
 	return ary_fail(step->err, ARY_INVALID, "this is no step of a move");
 }
 
 static enum ary_status allow_step(struct ary_store *store, struct ary_write *write,
 				  struct ary_error *err)
 {
-	const struct ary_places *places = decided(store);
-	const struct ary_place *wanted = &write->step->place;
+	const struct ary_placements *table = latest_table(store);
+	const struct ary_placement *wanted = &write->step->placement;
 	const struct step step = {
 		.store = store,
 		.write = write,
 		.wanted = wanted,
-		.around = ary_places_find(places, wanted->prefix),
-		.exact = find_exact(places, wanted->prefix),
+		.match = ary_placements_find(table, wanted->prefix),
+		.exact = find_exact(table, wanted->prefix),
 		.err = err,
 	};
 
 	write->seq = 0;
 	if (wanted->move > ARY_SOURCE_SEQ_MAX || wanted->copied > ARY_SOURCE_SEQ_MAX)
 		return ary_fail(err, ARY_INVALID, "the number of a change is out of range");
-	if (places == NULL)
-		return ary_fail(err, store->places->error.status, "%s", store->places->error.text);
-	if (step.around->state == ARY_PLACE_UNKNOWN)
-		return learn(&step);
+	if (table == NULL)
+		return ary_fail(err, store->placements->error.status, "%s",
+				store->placements->error.text);
+	if (step.match->state == ARY_PLACEMENT_UNKNOWN)
+		return step_load_map(&step);
 	if (write->step->count != 1)
 		return ary_fail(err, ARY_CONFLICT,
 				"the places are known, so one at a time can change");
-	return allow_place(&step);
+	return dispatch_step(&step);
 }
 
 /* ---- Every write ---- */
 
-enum ary_status ary_places_allow(struct ary_store *store, struct ary_write *write,
-				 struct ary_error *err)
+enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_write *write,
+					   struct ary_error *err)
 {
-	const struct ary_places *places = decided(store);
+	const struct ary_placements *table = latest_table(store);
 
 	if (write->step != NULL)
 		return allow_step(store, write, err);
-	if (ary_bytes_equal(write->key, ary_bytes_of(ARY_PLACES_KEY)))
+	if (ary_bytes_equal(write->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
 		return ary_fail(err, ARY_DENIED, "only moves change this value");
-	const struct ary_place *place = ary_places_find(places, write->key);
-	switch (place->state) {
-	case ARY_PLACE_HERE:
+	const struct ary_placement *placement = ary_placements_find(table, write->key);
+	switch (placement->state) {
+	case ARY_PLACEMENT_HERE:
 		if (write->move != 0)
 			break;
-		if (place->move == 0 || note_of(places, place)->held_ns == 0 ||
-		    note_of(places, place)->held_ns <= ary_monotonic_ns(store->options.env))
+		if (placement->move == 0 || note_of(table, placement)->blocked_ns == 0 ||
+		    note_of(table, placement)->blocked_ns <= ary_monotonic_ns(store->options.env))
 			return ARY_OK;
-		return ary_fail(err, ARY_MOVING, "'%.*s' is about to move", SHOW(place->prefix));
-	case ARY_PLACE_COPYING:
-	case ARY_PLACE_AWAY:
+		return ary_fail(err, ARY_MOVING, "'%.*s' is about to move",
+				SHOW(placement->prefix));
+	case ARY_PLACEMENT_COPYING:
+	case ARY_PLACEMENT_AWAY:
 		if (write->move == 0)
 			return ary_fail(err, ARY_MOVING, "'%.*s' lives at %.*s",
-					SHOW(place->prefix), SHOW(place->at));
+					SHOW(placement->prefix), SHOW(placement->at));
 		/* What was given away can only be removed, once nobody needs the copy. */
-		if (write->move == place->move &&
-		    (place->state == ARY_PLACE_COPYING ||
-		     (write->op == ARY_WRITE_REMOVE && place->copied == 0)))
+		if (write->move == placement->move &&
+		    (placement->state == ARY_PLACEMENT_COPYING ||
+		     (write->op == ARY_WRITE_REMOVE && placement->copied == 0)))
 			return ARY_OK;
 		break;
-	case ARY_PLACE_UNKNOWN:
+	case ARY_PLACEMENT_UNKNOWN:
 		/* The lines of a restore go on. */
-		if (write->failed_place != NULL)
+		if (write->failed_position != NULL)
 			return ARY_OK;
 		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
 	}
 	return ary_fail(err, ARY_MOVING, "move %" PRIu64 " of '%.*s' is over", write->move,
-			SHOW(place->prefix));
+			SHOW(placement->prefix));
 }
 
 /* ---- The new value ---- */
 
-/* Returns what WANTED, which is allowed, makes of its place among PLACES. SEQ is that of the
+/* Returns what WANTED, which is allowed, makes of its place among TABLE. SEQ is that of the
  * step. */
-static struct ary_place place_after(const struct ary_places *places, const struct ary_place *wanted,
-				    uint64_t seq)
+static struct ary_placement placement_after(const struct ary_placements *table,
+					    const struct ary_placement *wanted, uint64_t seq)
 {
-	const struct ary_place *exact = find_exact(places, wanted->prefix);
-	const struct ary_place *around = ary_places_find(places, wanted->prefix);
-	struct ary_place after = *wanted;
+	const struct ary_placement *exact = find_exact(table, wanted->prefix);
+	const struct ary_placement *match = ary_placements_find(table, wanted->prefix);
+	struct ary_placement after = *wanted;
 
-	after.since = wanted->to.size > 0 ? ary_places_since(places, wanted->prefix)
-					  : around->since;
+	after.since = wanted->to.size > 0 ? ary_placements_since(table, wanted->prefix)
+					  : match->since;
 	/* A later `since` is that of a place inside, whose copy may have begun at any time. */
-	after.claimed = after.since == around->since ? around->claimed : 0;
-	if (wanted->state == ARY_PLACE_COPYING && around->state != ARY_PLACE_COPYING)
+	after.claimed = after.since == match->since ? match->claimed : 0;
+	if (wanted->state == ARY_PLACEMENT_COPYING && match->state != ARY_PLACEMENT_COPYING)
 		after.claimed = seq;
-	if (wanted->state == ARY_PLACE_HERE) {
+	if (wanted->state == ARY_PLACEMENT_HERE) {
 		after.copied = 0;
-		if (around->state == ARY_PLACE_COPYING)
+		if (match->state == ARY_PLACEMENT_COPYING)
 			after.since = seq;
 		if (wanted->to.size > 0)
 			after.move = seq;
@@ -332,101 +336,102 @@ static struct ary_place place_after(const struct ary_places *places, const struc
 }
 
 /* Writes the value with all places after the step of WRITE. */
-static bool write_places(const struct ary_store *store, const struct ary_place *wanted,
-			 struct ary_buf *out)
+static bool encode_map(const struct ary_store *store, const struct ary_placement *wanted,
+		       struct ary_buf *out)
 {
-	const struct ary_places *places = decided(store);
-	const struct ary_place *exact = find_exact(places, wanted->prefix);
-	size_t count = places->list.count;
-	struct ary_place *all = ary_try_alloc((count + 2) * sizeof(*all));
+	const struct ary_placements *table = latest_table(store);
+	const struct ary_placement *exact = find_exact(table, wanted->prefix);
+	size_t count = table->map.count;
+	struct ary_placement *all = ary_try_alloc((count + 2) * sizeof(*all));
 	size_t i = 0;
 
 	if (all == NULL)
 		return false;
 	/* The rest of a new store lives where its first prefix comes from. */
-	if (count == 0 && wanted->state == ARY_PLACE_COPYING && wanted->prefix.size > 0)
-		all[i++] = (struct ary_place){.state = ARY_PLACE_AWAY, .at = wanted->at};
+	if (count == 0 && wanted->state == ARY_PLACEMENT_COPYING && wanted->prefix.size > 0)
+		all[i++] = (struct ary_placement){.state = ARY_PLACEMENT_AWAY, .at = wanted->at};
 	for (size_t j = 0; j < count; j++)
-		if (&places->list.all[j] != exact &&
+		if (&table->map.all[j] != exact &&
 		    (wanted->to.size == 0 ||
-		     !ary_place_is_inside(&places->list.all[j], wanted->prefix)))
-			all[i++] = places->list.all[j];
-	all[i++] = place_after(places, wanted, store->committer.seq + 1);
-	bool done = ary_place_list_write(all, i, out);
+		     !ary_placement_is_inside(&table->map.all[j], wanted->prefix)))
+			all[i++] = table->map.all[j];
+	all[i++] = placement_after(table, wanted, store->committer.seq + 1);
+	bool done = ary_placement_map_write(all, i, out);
 	free(all);
 	return done;
 }
 
-enum ary_status ary_places_fill(struct ary_store *store, struct ary_write *write,
-				struct ary_error *err)
+enum ary_status ary_placements_fill_step(struct ary_store *store, struct ary_write *write,
+					 struct ary_error *err)
 {
-	struct ary_places_state *state = store->places;
-	const struct ary_place *first = ary_places_at(decided(store), 0);
-	bool are_unknown = first != NULL && first->state == ARY_PLACE_UNKNOWN;
+	struct ary_placements_state *state = store->placements;
+	const struct ary_placement *first = ary_placements_at(latest_table(store), 0);
+	bool are_unknown = first != NULL && first->state == ARY_PLACEMENT_UNKNOWN;
 
 	state->text.size = 0;
 	if (are_unknown ? !ary_buf_append(&state->text, write->step->all)
-			: !write_places(store, &write->step->place, &state->text))
+			: !encode_map(store, &write->step->placement, &state->text))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for places");
-	ary_places_release(state->made);
-	state->made = NULL;
+	ary_placements_release(state->candidate);
+	state->candidate = NULL;
 	write->value = ary_buf_view(&state->text);
-	return ary_places_make(write->value, &state->made, err);
+	return ary_placements_parse(write->value, &state->candidate, err);
 }
 
-/* Copies what is known of the places of OLD that are in PLACES, too. Of others, nobody knows what
+/* Copies what is known of the places of OLD that are in TABLE, too. Of others, nobody knows what
  * changed last; it was not after SEQ. */
-static void copy_notes(const struct ary_places *old, struct ary_places *places, uint64_t seq)
+static void copy_notes(const struct ary_placements *old, struct ary_placements *table, uint64_t seq)
 {
-	for (size_t i = 0; i < places->list.count; i++) {
-		const struct ary_place *before = find_exact(old, places->list.all[i].prefix);
+	for (size_t i = 0; i < table->map.count; i++) {
+		const struct ary_placement *before = find_exact(old, table->map.all[i].prefix);
 
-		places->notes[i].changed = before != NULL ? note_of(old, before)->changed : seq;
-		places->notes[i].held_ns = before != NULL ? note_of(old, before)->held_ns : 0;
+		table->notes[i].changed_seq = before != NULL ? note_of(old, before)->changed_seq
+							     : seq;
+		table->notes[i].blocked_ns = before != NULL ? note_of(old, before)->blocked_ns : 0;
 	}
 }
 
-void ary_places_note(struct ary_store *store, const struct ary_write *write)
+void ary_placements_note_write(struct ary_store *store, const struct ary_write *write)
 {
-	struct ary_places_state *state = store->places;
+	struct ary_placements_state *state = store->placements;
 	uint64_t seq = store->committer.seq;
-	const struct ary_place *place;
+	const struct ary_placement *placement;
 
 	if (write->step == NULL) {
-		place = ary_places_find(decided(store), write->key);
+		placement = ary_placements_find(latest_table(store), write->key);
 		/* Before a prefix can be given away, a move must have begun. */
-		if (place->move > 0)
-			note_of(decided(store), place)->changed = seq;
+		if (placement->move > 0)
+			note_of(latest_table(store), placement)->changed_seq = seq;
 		return;
 	}
-	copy_notes(decided(store), state->made, seq);
-	ary_places_release(state->next);
-	state->next = state->made;
-	state->made = NULL;
+	copy_notes(latest_table(store), state->candidate, seq);
+	ary_placements_release(state->next);
+	state->next = state->candidate;
+	state->candidate = NULL;
 	/* All changes before a move begins are in its copy. */
-	place = find_exact(state->next, write->step->place.prefix);
-	if (place != NULL) {
-		note_of(state->next, place)->changed = seq;
-		note_of(state->next, place)->held_ns = 0;
+	placement = find_exact(state->next, write->step->placement.prefix);
+	if (placement != NULL) {
+		note_of(state->next, placement)->changed_seq = seq;
+		note_of(state->next, placement)->blocked_ns = 0;
 	}
 }
 
-void ary_places_begin_group(struct ary_store *store)
+void ary_placements_begin_group(struct ary_store *store)
 {
-	struct ary_places_state *state = store->places;
+	struct ary_placements_state *state = store->placements;
 
-	ary_places_release(state->made);
-	ary_places_release(state->next);
-	state->made = state->next = NULL;
+	ary_placements_release(state->candidate);
+	ary_placements_release(state->next);
+	state->candidate = state->next = NULL;
 }
 
-void ary_places_apply(struct ary_store *store)
+void ary_placements_apply(struct ary_store *store)
 {
-	struct ary_places *next = store->places->next;
+	struct ary_placements *next = store->placements->next;
 
-	store->places->next = NULL;
+	store->placements->next = NULL;
 	if (next != NULL)
-		ary_places_set(store, next);
+		ary_placements_install(store, next);
 }
 
 /* ---- The first place ---- */
@@ -437,32 +442,32 @@ static enum ary_status find_attempt(struct ary_store *store, bool *is_there_out,
 				    struct ary_error *err)
 {
 	struct ary_value value;
-	enum ary_status status = ary_store_get(store, ary_bytes_of(ARY_PLACES_KEY), &value, err);
+	enum ary_status status = ary_store_get(store, ary_bytes_of(ARY_PLACEMENT_KEY), &value, err);
 
 	if (status != ARY_OK)
 		return status == ARY_NOT_FOUND ? ARY_OK : status;
-	*is_there_out = ary_bytes_equal(value.value, ary_bytes_of(ARY_PLACES_NONE));
+	*is_there_out = ary_bytes_equal(value.value, ary_bytes_of(ARY_PLACEMENT_MAP_EMPTY));
 	ary_value_release(&value);
 	return *is_there_out ? ARY_OK
 			     : ary_fail(err, ARY_CONFLICT,
-					"places need the key " ARY_PLACES_KEY
+					"places need the key " ARY_PLACEMENT_KEY
 					", which has another value; remove that first");
 }
 
-bool ary_places_may_found(struct ary_store *store, const struct ary_place *first,
-			  struct ary_error *err)
+bool ary_placements_may_enable(struct ary_store *store, const struct ary_placement *first,
+			       struct ary_error *err)
 {
-	bool is_claim = first->state == ARY_PLACE_COPYING;
+	bool is_claim = first->state == ARY_PLACEMENT_COPYING;
 	bool has_attempt = false;
 	enum ary_status status = find_attempt(store, &has_attempt, err);
 
 	if (status != ARY_OK)
 		return false;
-	if (is_claim && store->is_shared)
+	if (is_claim && store->is_replicated)
 		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NO_JUMP, SHOW(first->prefix));
 	else if (is_claim && ary_index_count(store->index) > (has_attempt ? 1 : 0))
 		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NOT_EMPTY, SHOW(first->prefix));
-	else if (!is_claim && first->to.size == 0 && first->state != ARY_PLACE_UNKNOWN)
+	else if (!is_claim && first->to.size == 0 && first->state != ARY_PLACEMENT_UNKNOWN)
 		status = ary_fail(err, ARY_CONFLICT, "the store has no places");
 	return status == ARY_OK;
 }

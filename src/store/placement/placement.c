@@ -7,241 +7,245 @@
 #include "base/diag.h"
 #include "store/placement/placement_private.h"
 
-static const struct ary_place all_here = {.state = ARY_PLACE_HERE};
+static const struct ary_placement all_local = {.state = ARY_PLACEMENT_HERE};
 
 /* ---- Tables ---- */
 
-static void free_places(struct ary_places *places)
+static void free_table(struct ary_placements *table)
 {
-	for (size_t i = 0; places->notes != NULL && i < places->list.count; i++)
-		ary_buf_release(&places->notes[i].behind);
-	free(places->notes);
-	ary_place_list_free(&places->list);
-	free(places);
+	for (size_t i = 0; table->notes != NULL && i < table->map.count; i++)
+		ary_buf_release(&table->notes[i].range_end);
+	free(table->notes);
+	ary_placement_map_free(&table->map);
+	free(table);
 }
 
-enum ary_status ary_places_make(struct ary_bytes text, struct ary_places **out,
-				struct ary_error *err)
+enum ary_status ary_placements_parse(struct ary_bytes text, struct ary_placements **out,
+				     struct ary_error *err)
 {
-	struct ary_places *places = ary_try_alloc_zeroed(sizeof(*places));
+	struct ary_placements *table = ary_try_alloc_zeroed(sizeof(*table));
 
-	if (places == NULL)
+	if (table == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for places");
-	enum ary_status status = ary_place_list_read(text, &places->list, err);
-	size_t count = places->list.count;
+	enum ary_status status = ary_placement_map_read(text, &table->map, err);
+	size_t count = table->map.count;
 	if (status == ARY_OK)
-		places->notes = ary_try_alloc_zeroed((count + 1) * sizeof(*places->notes));
-	bool done = places->notes != NULL;
+		table->notes = ary_try_alloc_zeroed((count + 1) * sizeof(*table->notes));
+	bool done = table->notes != NULL;
 	for (size_t i = 0; done && i < count; i++)
-		done = ary_bytes_behind_prefix(places->list.all[i].prefix,
-					       &places->notes[i].behind);
+		done = ary_bytes_prefix_end(table->map.all[i].prefix, &table->notes[i].range_end);
 	if (status == ARY_OK && !done)
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for places");
 	if (status != ARY_OK) {
-		free_places(places);
+		free_table(table);
 		return status;
 	}
-	atomic_init(&places->holds, 1);
-	*out = places;
+	atomic_init(&table->refs, 1);
+	*out = table;
 	return ARY_OK;
 }
 
-void ary_places_release(struct ary_places *places)
+void ary_placements_release(struct ary_placements *table)
 {
-	if (places != NULL && atomic_fetch_sub(&places->holds, 1) == 1)
-		free_places(places);
+	if (table != NULL && atomic_fetch_sub(&table->refs, 1) == 1)
+		free_table(table);
 }
 
-struct ary_places_state *ary_places_state_create(void)
+struct ary_placements_state *ary_placements_state_create(void)
 {
-	struct ary_places_state *state = ARY_NEW(struct ary_places_state);
+	struct ary_placements_state *state = ARY_NEW(struct ary_placements_state);
 
 	ary_mutex_init(&state->lock);
 	return state;
 }
 
-void ary_places_state_destroy(struct ary_places_state *state)
+void ary_placements_state_destroy(struct ary_placements_state *state)
 {
-	ary_places_release(state->made);
-	ary_places_release(state->next);
-	ary_places_release(state->table);
+	ary_placements_release(state->candidate);
+	ary_placements_release(state->next);
+	ary_placements_release(state->table);
 	ary_buf_release(&state->text);
 	ary_mutex_release(&state->lock);
 	free(state);
 }
 
-bool ary_places_exist(const struct ary_store *store)
+bool ary_placements_exist(const struct ary_store *store)
 {
-	return store->places->exist;
+	return store->placements->exist;
 }
 
-struct ary_places *ary_places_hold(struct ary_store *store)
+struct ary_placements *ary_placements_hold(struct ary_store *store)
 {
-	struct ary_places *places = NULL;
+	struct ary_placements *table = NULL;
 
-	if (!ary_places_exist(store))
+	if (!ary_placements_exist(store))
 		return NULL;
-	ary_mutex_lock(&store->places->lock);
-	places = store->places->table;
-	atomic_fetch_add(&places->holds, 1);
-	ary_mutex_unlock(&store->places->lock);
-	return places;
+	ary_mutex_lock(&store->placements->lock);
+	table = store->placements->table;
+	atomic_fetch_add(&table->refs, 1);
+	ary_mutex_unlock(&store->placements->lock);
+	return table;
 }
 
-static bool has_unknown(const struct ary_places *places)
+static bool has_unknown(const struct ary_placements *table)
 {
-	for (size_t i = 0; places != NULL && i < places->list.count; i++)
-		if (places->list.all[i].state == ARY_PLACE_UNKNOWN)
+	for (size_t i = 0; table != NULL && i < table->map.count; i++)
+		if (table->map.all[i].state == ARY_PLACEMENT_UNKNOWN)
 			return true;
 	return false;
 }
 
-bool ary_places_are_known(struct ary_store *store)
+bool ary_placements_are_known(struct ary_store *store)
 {
-	struct ary_places *places = ary_places_hold(store);
-	bool are_known = !has_unknown(places);
+	struct ary_placements *table = ary_placements_hold(store);
+	bool are_known = !has_unknown(table);
 
-	ary_places_release(places);
+	ary_placements_release(table);
 	return are_known;
 }
 
-void ary_places_set(struct ary_store *store, struct ary_places *places)
+void ary_placements_install(struct ary_store *store, struct ary_placements *table)
 {
-	struct ary_places_state *state = store->places;
+	struct ary_placements_state *state = store->placements;
 
 	ary_mutex_lock(&state->lock);
-	struct ary_places *before = state->table;
-	state->table = places;
+	struct ary_placements *before = state->table;
+	state->table = table;
 	/* A table never gets empty again. */
-	atomic_store(&state->exist, places->list.count > 0);
+	atomic_store(&state->exist, table->map.count > 0);
 	ary_mutex_unlock(&state->lock);
-	if (has_unknown(places) && !has_unknown(before))
-		ary_diag(ARY_DIAG_WARN, "places_needed", "hint=\"" ARY_PLACES_HINT "\"");
-	if (!has_unknown(places) && has_unknown(before))
+	if (has_unknown(table) && !has_unknown(before))
+		ary_diag(ARY_DIAG_WARN, "places_needed", "hint=\"" ARY_PLACEMENT_HINT "\"");
+	if (!has_unknown(table) && has_unknown(before))
 		ary_diag(ARY_DIAG_INFO, "places_known", "hint=\"keys are served again\"");
-	ary_places_release(before);
+	ary_placements_release(before);
 }
 
 /* ---- Looking up ---- */
 
-static const struct ary_place *find(const struct ary_places *places, struct ary_bytes key)
+static const struct ary_placement *find(const struct ary_placements *table, struct ary_bytes key)
 {
-	const struct ary_place *place = places != NULL ? ary_place_list_find(&places->list, key)
-						       : NULL;
+	const struct ary_placement *placement =
+		table != NULL ? ary_placement_map_find(&table->map, key) : NULL;
 
-	return place != NULL ? place : &all_here;
+	return placement != NULL ? placement : &all_local;
 }
 
-const struct ary_place *ary_places_find(const struct ary_places *places, struct ary_bytes key)
+const struct ary_placement *ary_placements_find(const struct ary_placements *table,
+						struct ary_bytes key)
 {
-	return ary_bytes_equal(key, ary_bytes_of(ARY_PLACES_KEY)) ? &all_here : find(places, key);
+	return ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) ? &all_local
+								     : find(table, key);
 }
 
-enum ary_status ary_places_check(struct ary_store *store, struct ary_bytes key)
+enum ary_status ary_placements_check(struct ary_store *store, struct ary_bytes key)
 {
-	struct ary_places *places = ary_places_hold(store);
-	enum ary_place_state state = ary_places_find(places, key)->state;
+	struct ary_placements *table = ary_placements_hold(store);
+	enum ary_placement_state state = ary_placements_find(table, key)->state;
 
-	ary_places_release(places);
-	if (state == ARY_PLACE_HERE)
+	ary_placements_release(table);
+	if (state == ARY_PLACEMENT_HERE)
 		return ARY_OK;
-	return state == ARY_PLACE_UNKNOWN ? ARY_UNPLACED : ARY_MOVING;
+	return state == ARY_PLACEMENT_UNKNOWN ? ARY_UNPLACED : ARY_MOVING;
 }
 
 /* Whether the keys of two places live in the same store. */
-static bool are_neighbours(const struct ary_place *a, const struct ary_place *b)
+static bool have_same_owner(const struct ary_placement *a, const struct ary_placement *b)
 {
-	return (a->state == ARY_PLACE_HERE) == (b->state == ARY_PLACE_HERE) &&
+	return (a->state == ARY_PLACEMENT_HERE) == (b->state == ARY_PLACEMENT_HERE) &&
 	       ary_bytes_equal(a->at, b->at);
 }
 
-bool ary_places_are_together(const struct ary_places *places, struct ary_bytes prefix)
+bool ary_placements_have_one_owner(const struct ary_placements *table, struct ary_bytes prefix)
 {
-	const struct ary_place *around = find(places, prefix);
+	const struct ary_placement *match = find(table, prefix);
 
-	for (size_t i = 0; places != NULL && i < places->list.count; i++)
-		if (ary_bytes_start_with(places->list.all[i].prefix, prefix) &&
-		    !are_neighbours(around, &places->list.all[i]))
+	for (size_t i = 0; table != NULL && i < table->map.count; i++)
+		if (ary_bytes_start_with(table->map.all[i].prefix, prefix) &&
+		    !have_same_owner(match, &table->map.all[i]))
 			return false;
 	return true;
 }
 
-bool ary_places_are_here(const struct ary_places *places, struct ary_bytes prefix)
+bool ary_placements_are_local(const struct ary_placements *table, struct ary_bytes prefix)
 {
-	return find(places, prefix)->state == ARY_PLACE_HERE &&
-	       ary_places_are_together(places, prefix);
+	return find(table, prefix)->state == ARY_PLACEMENT_HERE &&
+	       ary_placements_have_one_owner(table, prefix);
 }
 
-uint64_t ary_places_since(const struct ary_places *places, struct ary_bytes prefix)
+uint64_t ary_placements_since(const struct ary_placements *table, struct ary_bytes prefix)
 {
-	const struct ary_place *around = find(places, prefix);
-	const struct ary_place *place;
+	const struct ary_placement *match = find(table, prefix);
+	const struct ary_placement *placement;
 	uint64_t since = 0;
 
-	for (size_t i = 0; (place = ary_places_at(places, i)) != NULL; i++)
-		if (place->state == ARY_PLACE_HERE && place->since > since &&
-		    (place == around || ary_bytes_start_with(place->prefix, prefix)))
-			since = place->since;
+	for (size_t i = 0; (placement = ary_placements_at(table, i)) != NULL; i++)
+		if (placement->state == ARY_PLACEMENT_HERE && placement->since > since &&
+		    (placement == match || ary_bytes_start_with(placement->prefix, prefix)))
+			since = placement->since;
 	return since;
 }
 
-bool ary_places_hide(struct ary_store *store, struct ary_bytes key)
+bool ary_placements_is_hidden(struct ary_store *store, struct ary_bytes key)
 {
-	struct ary_places *places = ary_places_hold(store);
-	const struct ary_place *place = ary_places_find(places, key);
+	struct ary_placements *table = ary_placements_hold(store);
+	const struct ary_placement *placement = ary_placements_find(table, key);
 	/* A route that an operator has typed has none of these numbers. If it is wrong, a backup is
 	 * the only way to the keys. */
-	bool is_left_over = place->state == ARY_PLACE_AWAY && place->copied == 0 &&
-			    (place->move > 0 || place->claimed > place->since);
-	bool is_hidden = place->state == ARY_PLACE_COPYING || is_left_over;
+	bool is_left_over = placement->state == ARY_PLACEMENT_AWAY && placement->copied == 0 &&
+			    (placement->move > 0 || placement->claimed > placement->since);
+	bool is_hidden = placement->state == ARY_PLACEMENT_COPYING || is_left_over;
 
-	ary_places_release(places);
+	ary_placements_release(table);
 	return is_hidden;
 }
 
-bool ary_places_were_missed(struct ary_store *store, struct ary_bytes prefix, uint64_t read,
-			    uint64_t after, uint64_t upto)
+bool ary_placements_were_missed(struct ary_store *store, struct ary_bytes prefix, uint64_t read,
+				uint64_t after, uint64_t upto)
 {
-	struct ary_places *places = ary_places_hold(store);
-	const struct ary_place *around = find(places, prefix);
-	const struct ary_place *place;
+	struct ary_placements *table = ary_placements_hold(store);
+	const struct ary_placement *match = find(table, prefix);
+	const struct ary_placement *placement;
 	bool is_missed = false;
 
-	for (size_t i = 0; !is_missed && (place = ary_places_at(places, i)) != NULL; i++)
-		is_missed = place->since > after && place->since <= upto && place->claimed < read &&
-			    (place == around || ary_bytes_start_with(place->prefix, prefix));
-	ary_places_release(places);
+	for (size_t i = 0; !is_missed && (placement = ary_placements_at(table, i)) != NULL; i++)
+		is_missed = placement->since > after && placement->since <= upto &&
+			    placement->claimed < read &&
+			    (placement == match || ary_bytes_start_with(placement->prefix, prefix));
+	ary_placements_release(table);
 	return is_missed;
 }
 
 /* Returns the first place after FROM where a prefix begins or ends; empty: there is none. */
-static struct ary_bytes next_edge(const struct ary_places *places, struct ary_bytes from)
+static struct ary_bytes next_boundary(const struct ary_placements *table, struct ary_bytes from)
 {
 	struct ary_bytes next = {NULL, 0};
 
-	for (size_t i = 0; places != NULL && i < 2 * places->list.count; i++) {
-		struct ary_bytes edge = i % 2 == 0 ? places->list.all[i / 2].prefix
-						   : ary_buf_view(&places->notes[i / 2].behind);
+	for (size_t i = 0; table != NULL && i < 2 * table->map.count; i++) {
+		struct ary_bytes boundary = i % 2 == 0
+						    ? table->map.all[i / 2].prefix
+						    : ary_buf_view(&table->notes[i / 2].range_end);
 
-		if (ary_bytes_compare(edge, from) > 0 &&
-		    (next.size == 0 || ary_bytes_compare(edge, next) < 0))
-			next = edge;
+		if (ary_bytes_compare(boundary, from) > 0 &&
+		    (next.size == 0 || ary_bytes_compare(boundary, next) < 0))
+			next = boundary;
 	}
 	return next;
 }
 
-void ary_places_range(const struct ary_places *places, struct ary_bytes key, bool is_before,
-		      struct ary_place_range *out)
+void ary_placements_range(const struct ary_placements *table, struct ary_bytes key, bool is_before,
+			  struct ary_placement_range *out)
 {
-	struct ary_place_range range = {.end = {NULL, 0}};
+	struct ary_placement_range range = {.end = {NULL, 0}};
 	bool is_found;
 
 	do {
 		range.first = range.end;
-		range.place = find(places, range.first);
+		range.placement = find(table, range.first);
 		do
-			range.end = next_edge(places, range.end);
-		while (range.end.size > 0 && are_neighbours(range.place, find(places, range.end)));
+			range.end = next_boundary(table, range.end);
+		while (range.end.size > 0 &&
+		       have_same_owner(range.placement, find(table, range.end)));
 		int order = ary_bytes_compare(key, range.end);
 		is_found = range.end.size == 0 || order < 0 || (is_before && order == 0);
 		/* The end of all keys is behind every edge. */
@@ -251,78 +255,80 @@ void ary_places_range(const struct ary_places *places, struct ary_bytes key, boo
 	*out = range;
 }
 
-const struct ary_place *ary_places_at(const struct ary_places *places, size_t i)
+const struct ary_placement *ary_placements_at(const struct ary_placements *table, size_t i)
 {
-	return places != NULL && i < places->list.count ? &places->list.all[i] : NULL;
+	return table != NULL && i < table->map.count ? &table->map.all[i] : NULL;
 }
 
 /* ---- Tables from the log ---- */
 
-enum ary_status ary_places_open(struct ary_store *store, struct ary_error *err)
+enum ary_status ary_placements_open(struct ary_store *store, struct ary_error *err)
 {
-	struct ary_places *places = NULL;
+	struct ary_placements *table = NULL;
 	struct ary_value value;
 	struct ary_error own;
 
-	if (!atomic_load(&store->has_places))
+	if (!atomic_load(&store->is_sharded))
 		return ARY_OK;
-	enum ary_status status = ary_store_get(store, ary_bytes_of(ARY_PLACES_KEY), &value, &own);
+	enum ary_status status =
+		ary_store_get(store, ary_bytes_of(ARY_PLACEMENT_KEY), &value, &own);
 	if (status == ARY_OK) {
-		status = ary_places_make(value.value, &places, &own);
+		status = ary_placements_parse(value.value, &table, &own);
 		ary_value_release(&value);
 	}
 	if (status != ARY_OK && status != ARY_NO_MEMORY) {
 		ary_diag_failure(ARY_DIAG_ERROR, "places_unknown", &own);
-		status = ary_places_make(ary_bytes_of(ARY_PLACES_UNKNOWN), &places, &own);
+		status =
+			ary_placements_parse(ary_bytes_of(ARY_PLACEMENT_MAP_UNKNOWN), &table, &own);
 	}
 	if (status != ARY_OK)
 		return ary_fail(err, status, "%s", own.text);
-	ary_places_set(store, places);
-	ary_places_forget_changes(store);
+	ary_placements_install(store, table);
+	ary_placements_mark_changed(store);
 	return ARY_OK;
 }
 
-void ary_places_forget_changes(struct ary_store *store)
+void ary_placements_mark_changed(struct ary_store *store)
 {
-	struct ary_places *places = store->places->table;
+	struct ary_placements *table = store->placements->table;
 
-	for (size_t i = 0; places != NULL && i < places->list.count; i++)
-		places->notes[i].changed = store->committer.seq;
+	for (size_t i = 0; table != NULL && i < table->map.count; i++)
+		table->notes[i].changed_seq = store->committer.seq;
 }
 
 /* Gives STORE the table for the value TEXT. */
-static enum ary_status set_text(struct ary_store *store, struct ary_bytes text,
-				struct ary_error *err)
+static enum ary_status install_map(struct ary_store *store, struct ary_bytes text,
+				   struct ary_error *err)
 {
-	struct ary_places *places;
-	enum ary_status status = ary_places_make(text, &places, err);
+	struct ary_placements *table;
+	enum ary_status status = ary_placements_parse(text, &table, err);
 
 	if (status == ARY_OK)
-		ary_places_set(store, places);
+		ary_placements_install(store, table);
 	return status;
 }
 
-enum ary_status ary_places_found(struct ary_store *store, struct ary_error *err)
+enum ary_status ary_placements_enable(struct ary_store *store, struct ary_error *err)
 {
-	enum ary_status status = set_text(store, ary_bytes_of(ARY_PLACES_NONE), err);
+	enum ary_status status = install_map(store, ary_bytes_of(ARY_PLACEMENT_MAP_EMPTY), err);
 
 	if (status == ARY_OK)
-		atomic_store(&store->has_places, true);
+		atomic_store(&store->is_sharded, true);
 	return status;
 }
 
-enum ary_status ary_places_take_line(struct ary_store *store, const struct ary_scan_line *line,
-				     struct ary_error *err)
+enum ary_status ary_placements_apply_line(struct ary_store *store, const struct ary_scan_line *line,
+					  struct ary_error *err)
 {
 	struct ary_buf scratch = {0};
 	struct ary_record record;
 
-	if (store->places->table == NULL || line->record->op != ARY_OP_SET ||
-	    !ary_bytes_equal(line->record->key, ary_bytes_of(ARY_PLACES_KEY)))
+	if (store->placements->table == NULL || line->record->op != ARY_OP_SET ||
+	    !ary_bytes_equal(line->record->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
 		return ARY_OK;
 	enum ary_status status = ary_record_decode(line->line, &scratch, &record, err);
 	if (status == ARY_OK)
-		status = set_text(store, record.value, err);
+		status = install_map(store, record.value, err);
 	ary_buf_release(&scratch);
 	return status;
 }

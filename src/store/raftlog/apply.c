@@ -40,10 +40,10 @@ static enum ary_status measure_line(void *context, const struct ary_scan_line *l
 	if (record->seq > extent->seq || record->batch > extent->seq)
 		return ary_fail(err, ARY_CANCELLED, "not committed yet");
 	if (record->op == ARY_OP_LOG)
-		extent->seq_first = ary_rules_seq_first(record);
+		extent->seq_first = ary_validator_seq_first(record);
 	if (record->op == ARY_OP_MARK)
 		extent->mark_bytes += size;
-	else if (ary_record_is_own(record->op))
+	else if (ary_record_is_local(record->op))
 		extent->overhead_bytes += size;
 	else
 		extent->last_ms = record->time_ms;
@@ -59,16 +59,16 @@ static enum ary_status measure_line(void *context, const struct ary_scan_line *l
 }
 
 /* Reads the tail, which follows seq BEFORE, up to the offset END. */
-static enum ary_status read_tail(struct ary_store *store, uint64_t before, uint64_t end,
-				 ary_scan_visit visit, void *context, struct ary_error *err)
+static enum ary_status scan_unapplied(struct ary_store *store, uint64_t before, uint64_t end,
+				      ary_scan_visit visit, void *context, struct ary_error *err)
 {
 	struct ary_segment *segment = store->committer.active->segment;
-	const struct ary_scan_start range = {.offset = store->committer.tail->offset,
+	const struct ary_scan_start range = {.offset = store->committer.raft_log->offset,
 					     .seq = before,
 					     .end = end};
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	struct ary_scan_report report;
-	ary_name_log(ary_segment_log(segment), name);
+	ary_filename_segment(ary_segment_number(segment), name);
 	enum ary_status status =
 		ary_scan(ary_segment_file(segment), name, range, visit, context, &report, err);
 	if (status == ARY_OK && report.torn)
@@ -82,20 +82,20 @@ static enum ary_status read_tail(struct ary_store *store, uint64_t before, uint6
 static void account(struct ary_store *store, const struct extent *extent)
 {
 	struct ary_committer *committer = &store->committer;
-	struct ary_log *log = committer->active;
+	struct ary_segment_entry *active = committer->active;
 	if (extent->seq_first > 0) {
-		log->seq_first = extent->seq_first;
+		active->seq_first = extent->seq_first;
 		/* The log before it is sealed. */
 		store->callbacks.wake_compactor(store);
 	}
-	log->is_shared = true;
-	log->lines += extent->lines;
-	atomic_fetch_add(&log->bytes, extent->end - committer->tail->offset);
-	atomic_fetch_add(&log->tombstone_bytes, extent->tombstone_bytes);
-	atomic_store(&log->removed_ms,
-		     ary_max_u64(atomic_load(&log->removed_ms), extent->removed_ms));
-	atomic_fetch_add(&log->mark_bytes, extent->mark_bytes);
-	atomic_fetch_add(&log->overhead_bytes, extent->overhead_bytes);
+	active->is_replicated = true;
+	active->lines += extent->lines;
+	atomic_fetch_add(&active->bytes, extent->end - committer->raft_log->offset);
+	atomic_fetch_add(&active->tombstone_bytes, extent->tombstone_bytes);
+	atomic_store(&active->removed_ms,
+		     ary_max_u64(atomic_load(&active->removed_ms), extent->removed_ms));
+	atomic_fetch_add(&active->mark_bytes, extent->mark_bytes);
+	atomic_fetch_add(&active->overhead_bytes, extent->overhead_bytes);
 	if (extent->last_ms > 0)
 		ary_clock_note_last(store, extent->last_ms);
 	committer->seq_stored = extent->seq_last;
@@ -105,9 +105,9 @@ static void account(struct ary_store *store, const struct extent *extent)
 /* ---- Uploads ---- */
 
 /* Takes UPLOAD off the list of those that are not finished. False: it is not there. */
-static bool unlink_upload(struct ary_tail *tail, const struct ary_upload *upload)
+static bool unlink_upload(struct ary_raft_log *raft_log, const struct ary_upload *upload)
 {
-	struct ary_upload **at = &tail->uploads;
+	struct ary_upload **at = &raft_log->uploads;
 	while (*at != NULL && *at != upload)
 		at = &(*at)->due_next;
 	if (*at == NULL)
@@ -116,119 +116,119 @@ static bool unlink_upload(struct ary_tail *tail, const struct ary_upload *upload
 	return true;
 }
 
-static void end_upload(struct ary_store *store, struct ary_upload *upload)
+static void release_upload(struct ary_store *store, struct ary_upload *upload)
 {
-	if (upload != NULL && unlink_upload(store->committer.tail, upload))
-		ary_parts_let_go(upload);
+	if (upload != NULL && unlink_upload(store->committer.raft_log, upload))
+		ary_parts_unref_now(upload);
 }
 
-void ary_tail_keep_upload(struct ary_store *store, struct ary_upload *upload)
+void ary_raft_log_keep_upload(struct ary_store *store, struct ary_upload *upload)
 {
-	struct ary_tail *tail = store->committer.tail;
-	const struct ary_upload *kept = tail->uploads;
-	while (kept != NULL && kept != upload)
-		kept = kept->due_next;
+	struct ary_raft_log *raft_log = store->committer.raft_log;
+	const struct ary_upload *held = raft_log->uploads;
+	while (held != NULL && held != upload)
+		held = held->due_next;
 	/* Without a stored part, the records are those of an upload that nobody has yet. */
-	if (kept != NULL || upload->by_upload.number == 0)
+	if (held != NULL || upload->by_upload.number == 0)
 		return;
-	ary_parts_hold_again(upload);
-	upload->due_next = tail->uploads;
-	tail->uploads = upload;
+	ary_parts_ref(upload);
+	upload->due_next = raft_log->uploads;
+	raft_log->uploads = upload;
 }
 
-static void end_all_uploads(struct ary_store *store)
+static void release_all_uploads(struct ary_store *store)
 {
-	while (store->committer.tail->uploads != NULL)
-		end_upload(store, store->committer.tail->uploads);
+	while (store->committer.raft_log->uploads != NULL)
+		release_upload(store, store->committer.raft_log->uploads);
 }
 
 /* A leader has a tail only after a group that took too long. The clients of the uploads in it were
  * told so, and will not name them. The next group tells the other machines. */
-static void give_up_uploads(struct ary_store *store)
+static void abandon_uploads(struct ary_store *store)
 {
-	struct ary_tail *tail = store->committer.tail;
+	struct ary_raft_log *raft_log = store->committer.raft_log;
 	struct ary_upload *upload;
-	while ((upload = tail->uploads) != NULL) {
-		tail->uploads = upload->due_next;
-		ary_parts_unhold(upload);
+	while ((upload = raft_log->uploads) != NULL) {
+		raft_log->uploads = upload->due_next;
+		ary_parts_unref(upload);
 	}
 }
 
 static enum ary_status apply_part(struct ary_store *store, const struct ary_record *record,
-				  const struct ary_location *place)
+				  const struct ary_location *location)
 {
-	struct ary_tail *tail = store->committer.tail;
+	struct ary_raft_log *raft_log = store->committer.raft_log;
 	struct ary_upload *upload = ary_parts_find(&store->parts, record->upload);
 	if (upload == NULL) {
 		upload = ary_parts_new(store, record->upload);
 		if (upload == NULL)
 			return ARY_NO_MEMORY;
-		upload->due_next = tail->uploads;
-		tail->uploads = upload;
+		upload->due_next = raft_log->uploads;
+		raft_log->uploads = upload;
 	}
 	if (ary_parts_reserve(upload, record->part) != ARY_OK)
 		return ARY_NO_MEMORY;
-	atomic_fetch_add(&store->committer.active->live_bytes, place->size);
-	return ary_parts_put(upload, record->upload, record->part, place) ? ARY_OK : ARY_CORRUPT;
+	atomic_fetch_add(&store->committer.active->live_bytes, location->size);
+	return ary_parts_put(upload, record->upload, record->part, location) ? ARY_OK : ARY_CORRUPT;
 }
 
 /* ---- Records ---- */
 
 static enum ary_status apply_set(struct ary_store *store, const struct ary_record *record,
-				 const struct ary_location *place)
+				 const struct ary_location *location)
 {
 	struct ary_upload *upload = NULL;
 	struct ary_index_put put = {
 		.key = record->key,
 		.hash = ary_index_hash(store->index, record->key),
 		.entry = {.seq = record->seq,
-			  .location = *place,
-			  .ends = record->about.expires_ms != 0,
-			  .expiry =
-				  ary_clock_end(store, record->about.expires_ms, record->time_ms)},
+			  .location = *location,
+			  .has_ttl = record->attributes.expires_ms != 0,
+			  .expiry = ary_clock_expiry(store, record->attributes.expires_ms,
+						     record->time_ms)},
 	};
 	if (record->large.count > 0) {
 		upload = ary_parts_find(&store->parts, record->large.upload);
 		if (upload == NULL)
 			return ARY_CORRUPT;
-		ary_parts_name(upload, record->seq, &record->large);
+		ary_parts_attach(upload, record->seq, &record->large);
 	}
-	atomic_fetch_add(&store->committer.active->live_bytes, place->size);
+	atomic_fetch_add(&store->committer.active->live_bytes, location->size);
 	atomic_fetch_add(&store->counters.sets, 1);
-	enum ary_status status = ary_group_put_keys(store, &put, 1);
-	end_upload(store, upload);
+	enum ary_status status = ary_apply_put_keys(store, &put, 1);
+	release_upload(store, upload);
 	return status;
 }
 
 static enum ary_status apply_record(struct ary_store *store, const struct ary_record *record,
-				    const struct ary_location *place, struct ary_error *err)
+				    const struct ary_location *location, struct ary_error *err)
 {
-	struct ary_tail *tail = store->committer.tail;
+	struct ary_raft_log *raft_log = store->committer.raft_log;
 	switch (record->op) {
 	case ARY_OP_SET:
-		return apply_set(store, record, place);
+		return apply_set(store, record, location);
 	case ARY_OP_RM:
 		atomic_fetch_add(&store->counters.removes, 1);
-		ary_group_remove_key(store, record->key);
+		ary_apply_remove_key(store, record->key);
 		return ARY_OK;
 	case ARY_OP_EXPIRE:
 		atomic_fetch_add(&store->counters.expired, 1);
-		ary_group_remove_key(store, record->key);
+		ary_apply_remove_key(store, record->key);
 		return ARY_OK;
 	case ARY_OP_PART:
-		return apply_part(store, record, place);
+		return apply_part(store, record, location);
 	case ARY_OP_TERM:
 		atomic_store(&store->term_seq, record->seq);
-		end_all_uploads(store);
+		release_all_uploads(store);
 		return ARY_OK;
 	case ARY_OP_MEMBERS:
 		atomic_store(&store->members_seq, record->seq);
-		return ary_members_read(record->members, &tail->members, err);
+		return ary_members_read(record->members, &raft_log->members, err);
 	case ARY_OP_DROP:
-		end_upload(store, ary_parts_find(&store->parts, record->upload));
+		release_upload(store, ary_parts_find(&store->parts, record->upload));
 		return ARY_OK;
-	case ARY_OP_PLACES:
-		return ary_places_found(store, err);
+	case ARY_OP_PLACEMENT:
+		return ary_placements_enable(store, err);
 	case ARY_OP_LOG:
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
@@ -245,14 +245,14 @@ static enum ary_status apply_line(void *context, const struct ary_scan_line *lin
 				  struct ary_error *err)
 {
 	struct ary_store *store = context;
-	const struct ary_location place = {
+	const struct ary_location location = {
 		.offset = line->offset,
 		.size = (uint32_t)line->line.size,
 		.slot = ary_segment_slot(store->committer.active->segment),
 	};
-	enum ary_status status = ary_places_take_line(store, line, err);
+	enum ary_status status = ary_placements_apply_line(store, line, err);
 	if (status == ARY_OK)
-		status = apply_record(store, line->record, &place, err);
+		status = apply_record(store, line->record, &location, err);
 	if (status == ARY_OK)
 		return ARY_OK;
 	return ary_fail(err, status, "seq %" PRIu64 " cannot be applied: %s", line->record->seq,
@@ -265,37 +265,37 @@ static enum ary_status apply(struct ary_store *store, const struct extent *exten
 {
 	uint64_t before = store->committer.seq_stored;
 	account(store, extent);
-	ary_feed_announce(store);
+	ary_visibility_announce(store);
 	if (extent->has_batch)
-		ary_group_begin_batch(store);
-	enum ary_status status = read_tail(store, before, extent->end, apply_line, store, err);
+		ary_apply_begin_batch(store);
+	enum ary_status status = scan_unapplied(store, before, extent->end, apply_line, store, err);
 	if (extent->has_batch)
-		ary_group_end_batch(store);
-	store->committer.tail->offset = extent->end;
-	ary_places_forget_changes(store);
-	ary_feed_publish(store);
+		ary_apply_end_batch(store);
+	store->committer.raft_log->offset = extent->end;
+	ary_placements_mark_changed(store);
+	ary_visibility_publish(store);
 	return status;
 }
 
-enum ary_status ary_tail_commit(struct ary_store *store, uint64_t seq, struct ary_error *err)
+enum ary_status ary_raft_log_commit(struct ary_store *store, uint64_t seq, struct ary_error *err)
 {
 	const struct ary_committer *committer = &store->committer;
 	struct extent extent = {.seq = seq};
-	if (ary_tail_is_empty(store))
+	if (ary_raft_log_is_committed(store))
 		return ARY_OK;
 	uint64_t bytes = ary_segment_bytes(committer->active->segment);
 	enum ary_status status =
-		read_tail(store, committer->seq_stored, bytes, measure_line, &extent, err);
+		scan_unapplied(store, committer->seq_stored, bytes, measure_line, &extent, err);
 	if (status == ARY_CANCELLED)
 		status = ARY_OK;
 	if (status == ARY_OK && extent.lines > 0)
 		status = apply(store, &extent, err);
 	if (status != ARY_OK) {
-		ary_store_latch(store, err);
+		ary_store_set_read_only(store, err);
 		return status;
 	}
-	if (!atomic_load(&store->follows) && ary_tail_is_empty(store))
-		give_up_uploads(store);
+	if (!atomic_load(&store->is_follower) && ary_raft_log_is_committed(store))
+		abandon_uploads(store);
 	store->callbacks.consider_compaction(store);
 	return ARY_OK;
 }

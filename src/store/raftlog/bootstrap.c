@@ -12,16 +12,16 @@
 /* ---- What is committed ---- */
 
 /* So much of the end of a log is read first. Mostly it has the last Mark. */
-static const uint64_t END_BYTES = UINT64_C(256) << 10;
+static const uint64_t WINDOW_BYTES = UINT64_C(256) << 10;
 
 /* What the end of a log says. */
-struct end {
+struct segment_end {
 	bool is_known; /* a Mark was found, or all of the log was read */
 	bool is_sealed;
 	uint64_t committed;
 };
 
-static void note_line(struct end *end, const struct ary_record *record)
+static void note_line(struct segment_end *end, const struct ary_record *record)
 {
 	end->is_sealed = record->op == ARY_OP_SEAL;
 	if (record->op == ARY_OP_MARK && record->has_committed) {
@@ -31,24 +31,24 @@ static void note_line(struct end *end, const struct ary_record *record)
 	/* Nothing before the first line of a log is part of a tail. Logs from the time before the
 	 * machines shared the store have none at all. */
 	if (record->op == ARY_OP_LOG)
-		end->committed = ary_record_version_is_shared(record->version) ? record->seq
-									       : UINT64_MAX;
+		end->committed = ary_record_version_is_replicated(record->version) ? record->seq
+										   : UINT64_MAX;
 }
 
 /* Reads the log from OFFSET on. Lines that are not intact are passed over: the scan judges them. */
-static enum ary_status read_end(struct ary_segment *segment, uint64_t offset, struct end *out,
-				struct ary_error *err)
+static enum ary_status read_end(struct ary_segment *segment, uint64_t offset,
+				struct segment_end *out, struct ary_error *err)
 {
-	char name[ARY_NAME_BYTES];
-	struct ary_lines lines;
+	char name[ARY_FILENAME_BYTES];
+	struct ary_line_reader lines;
 	struct ary_line line;
 	struct ary_buf scratch = {0};
-	ary_name_log(ary_segment_log(segment), name);
+	ary_filename_segment(ary_segment_number(segment), name);
 	enum ary_status status =
-		ary_lines_open(&lines, ary_segment_file(segment), name, offset, 0, err);
+		ary_line_reader_open(&lines, ary_segment_file(segment), name, offset, 0, err);
 	if (status != ARY_OK)
 		return status;
-	while ((status = ary_lines_next(&lines, &line, err)) == ARY_OK &&
+	while ((status = ary_line_reader_next(&lines, &line, err)) == ARY_OK &&
 	       line.kind != ARY_LINE_NONE) {
 		struct ary_record record;
 		enum ary_status decoded = ARY_CORRUPT;
@@ -61,21 +61,21 @@ static enum ary_status read_end(struct ary_segment *segment, uint64_t offset, st
 		status = decoded;
 		break;
 	}
-	ary_lines_close(&lines);
+	ary_line_reader_close(&lines);
 	ary_buf_release(&scratch);
 	return status;
 }
 
-enum ary_status ary_tail_find_committed(struct ary_segment *segment, uint64_t *out,
-					struct ary_error *err)
+enum ary_status ary_raft_log_find_committed(struct ary_segment *segment, uint64_t *out,
+					    struct ary_error *err)
 {
 	uint64_t bytes = ary_segment_bytes(segment);
-	uint64_t window = END_BYTES;
-	struct end end = {.is_known = false};
+	uint64_t window = WINDOW_BYTES;
+	struct segment_end end = {.is_known = false};
 	enum ary_status status = ARY_OK;
 	while (status == ARY_OK && !end.is_known && !end.is_sealed) {
 		uint64_t offset = bytes - ary_min_u64(bytes, window);
-		end = (struct end){.is_known = offset == 0};
+		end = (struct segment_end){.is_known = offset == 0};
 		status = read_end(segment, offset, &end, err);
 		window *= 16;
 	}
@@ -86,38 +86,38 @@ enum ary_status ary_tail_find_committed(struct ary_segment *segment, uint64_t *o
 
 /* ---- Replay ---- */
 
-enum ary_status ary_tail_load_members(struct ary_store *store, const struct ary_record *record,
-				      bool is_committed, struct ary_error *err)
+enum ary_status ary_raft_log_load_members(struct ary_store *store, const struct ary_record *record,
+					  bool is_committed, struct ary_error *err)
 {
-	struct ary_tail *tail = store->committer.tail;
+	struct ary_raft_log *raft_log = store->committer.raft_log;
 	/* The first machine may merge its logs before anybody has led. */
-	if (tail->terms.size == 0)
-		ary_tail_note_term(store, record->seq, 1);
+	if (raft_log->terms.size == 0)
+		ary_raft_log_note_term(store, record->seq, 1);
 	if (!is_committed) {
-		tail->next_seq = record->seq;
-		return ary_members_read(record->members, &tail->next, err);
+		raft_log->next_seq = record->seq;
+		return ary_members_read(record->members, &raft_log->next, err);
 	}
 	atomic_store(&store->members_seq, record->seq);
-	return ary_members_read(record->members, &tail->members, err);
+	return ary_members_read(record->members, &raft_log->members, err);
 }
 
-void ary_tail_set_members(struct ary_store *store, const struct ary_members *members)
+void ary_raft_log_set_members(struct ary_store *store, const struct ary_members *members)
 {
-	store->committer.tail->members = *members;
+	store->committer.raft_log->members = *members;
 }
 
-void ary_tail_resume(struct ary_store *store, struct ary_upload *uploads)
+void ary_raft_log_resume(struct ary_store *store, struct ary_upload *uploads)
 {
-	const struct ary_log *active = store->committer.active;
-	store->committer.tail->offset = active == NULL ? 0 : atomic_load(&active->bytes);
-	store->committer.tail->uploads = uploads;
+	const struct ary_segment_entry *active = store->committer.active;
+	store->committer.raft_log->offset = active == NULL ? 0 : atomic_load(&active->bytes);
+	store->committer.raft_log->uploads = uploads;
 }
 
 /* ---- The first machine ---- */
 
 /* Stores the group in APPEND. No other machine has the store yet, so it is committed. */
-static enum ary_status store_alone(struct ary_store *store, struct ary_append *append,
-				   struct ary_error *err)
+static enum ary_status commit_locally(struct ary_store *store, struct ary_append *append,
+				      struct ary_error *err)
 {
 	enum ary_status status = ary_append_write(store, append, err);
 	if (status == ARY_OK)
@@ -125,49 +125,49 @@ static enum ary_status store_alone(struct ary_store *store, struct ary_append *a
 	if (status != ARY_OK)
 		return status;
 	ary_append_account(store, append);
-	store->committer.tail->offset = ary_segment_bytes(append->log->segment);
+	store->committer.raft_log->offset = ary_segment_bytes(append->active->segment);
 	return ARY_OK;
 }
 
 /* Makes the store a shared one, all of whose records are committed. */
-static enum ary_status begin_founding(struct ary_store *store, struct ary_error *err)
+static enum ary_status begin_bootstrap(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	enum ary_status status = ARY_OK;
 	/* A crash has ended an earlier attempt. No other machine knows what that has written. */
-	if (store->is_shared && committer->tail->members.count == 0)
+	if (store->is_replicated && committer->raft_log->members.count == 0)
 		return committer->seq > committer->seq_stored
-			       ? ary_tail_cut(store, committer->seq_stored + 1, err)
+			       ? ary_raft_log_truncate(store, committer->seq_stored + 1, err)
 			       : ARY_OK;
 	/* A store that belonged to another cluster can have records whose fate was open. They are
 	 * kept: one of them may have been acknowledged. */
-	if (store->is_shared)
-		status = ary_tail_commit(store, UINT64_MAX, err);
+	if (store->is_replicated)
+		status = ary_raft_log_commit(store, UINT64_MAX, err);
 	if (status == ARY_OK)
 		status = ary_append_seal(store, err);
 	if (status != ARY_OK)
 		return status;
-	store->is_shared = true;
-	committer->tail->offset = 0;
+	store->is_replicated = true;
+	committer->raft_log->offset = 0;
 	return ARY_OK;
 }
 
 /* Makes the store one that MEMBERS share, of which this machine is the first: seals the active log,
  * and begins one of format version 2. All records are committed. If a crash has interrupted that,
  * this completes it. */
-static enum ary_status found_cluster(struct ary_store *store, const struct ary_members *members,
-				     struct ary_error *err)
+static enum ary_status bootstrap_cluster(struct ary_store *store, const struct ary_members *members,
+					 struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_buf text = {0};
 	struct ary_append append;
-	enum ary_status status = begin_founding(store, err);
+	enum ary_status status = begin_bootstrap(store, err);
 	if (status != ARY_OK)
 		return status;
-	committer->tail->members = *members;
-	committer->tail->next_seq = 0;
-	if (committer->tail->terms.size == 0)
-		ary_tail_note_term(store, ary_max_u64(committer->seq, 1), 1);
+	committer->raft_log->members = *members;
+	committer->raft_log->next_seq = 0;
+	if (committer->raft_log->terms.size == 0)
+		ary_raft_log_note_term(store, ary_max_u64(committer->seq, 1), 1);
 	if (!ary_members_write(members, &text)) {
 		ary_buf_release(&text);
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
@@ -178,14 +178,14 @@ static enum ary_status found_cluster(struct ary_store *store, const struct ary_m
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	ary_buf_release(&text);
 	if (status == ARY_OK)
-		status = store_alone(store, &append, err);
+		status = commit_locally(store, &append, err);
 	atomic_store(&store->members_seq, record.seq);
 	/* The Mark of an empty group says that the Members record is committed. */
 	if (status == ARY_OK)
 		status = ary_append_begin(store, &append, err);
 	if (status == ARY_OK)
-		status = store_alone(store, &append, err);
-	ary_feed_publish(store);
+		status = commit_locally(store, &append, err);
+	ary_visibility_publish(store);
 	return status;
 }
 
@@ -197,17 +197,17 @@ static bool is_same(const struct ary_members *a, const struct ary_members *b)
 	return i == a->count && i == b->count;
 }
 
-enum ary_status ary_tail_join(struct ary_store *store, struct ary_error *err)
+enum ary_status ary_raft_log_join(struct ary_store *store, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
-	const struct ary_members *members = &store->committer.tail->members;
+	const struct ary_members *members = &store->committer.raft_log->members;
 	if (members->count == 0 && store->options.members == NULL)
 		return ary_fail(err, ARY_INVALID, "%s belongs to no cluster", store->options.path);
 	if (store->options.members != NULL && !is_same(store->options.members, members))
-		status = found_cluster(store, store->options.members, err);
+		status = bootstrap_cluster(store, store->options.members, err);
 	store->opened_offset_ms = ary_wall_ms(store->options.env) -
 				  ary_monotonic_ms(store->options.env);
-	store->committer.tail->loaded_seq = store->committer.seq_stored;
-	ary_tail_follow(store, 0);
+	store->committer.raft_log->loaded_seq = store->committer.seq_stored;
+	ary_raft_log_become_follower(store, 0);
 	return status;
 }

@@ -18,12 +18,12 @@
 
 static struct ary_term_run *terms_of(const struct ary_store *store)
 {
-	return (void *)store->committer.tail->terms.data;
+	return (void *)store->committer.raft_log->terms.data;
 }
 
 static size_t term_count(const struct ary_store *store)
 {
-	return store->committer.tail->terms.size / sizeof(struct ary_term_run);
+	return store->committer.raft_log->terms.size / sizeof(struct ary_term_run);
 }
 
 /* Makes room for another run in TERMS. A run has 16 bytes, and terms are few, so this aborts if
@@ -41,80 +41,80 @@ static void make_room(struct ary_buf *terms)
 	terms->capacity = capacity;
 }
 
-void ary_tail_note_term(struct ary_store *store, uint64_t seq, uint64_t term)
+void ary_raft_log_note_term(struct ary_store *store, uint64_t seq, uint64_t term)
 {
 	const struct ary_term_run run = {.first = seq, .term = term};
 	size_t count = term_count(store);
 	if (count > 0 && terms_of(store)[count - 1].term == term)
 		return;
-	make_room(&store->committer.tail->terms);
+	make_room(&store->committer.raft_log->terms);
 	terms_of(store)[count] = run;
-	store->committer.tail->terms.size += sizeof(run);
+	store->committer.raft_log->terms.size += sizeof(run);
 }
 
-static void forget_terms(struct ary_store *store, uint64_t seq)
+static void truncate_terms(struct ary_store *store, uint64_t seq)
 {
 	size_t count = term_count(store);
 	while (count > 0 && terms_of(store)[count - 1].first >= seq)
 		count--;
-	store->committer.tail->terms.size = count * sizeof(struct ary_term_run);
+	store->committer.raft_log->terms.size = count * sizeof(struct ary_term_run);
 }
 
 /* ---- What the log has ---- */
 
-bool ary_tail_is_empty(const struct ary_store *store)
+bool ary_raft_log_is_committed(const struct ary_store *store)
 {
 	const struct ary_committer *committer = &store->committer;
 	return committer->active == NULL ||
-	       committer->tail->offset == ary_segment_bytes(committer->active->segment);
+	       committer->raft_log->offset == ary_segment_bytes(committer->active->segment);
 }
 
-void ary_tail_describe(const struct ary_store *store, struct ary_ordered_log *out)
+void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_log *out)
 {
 	const struct ary_committer *committer = &store->committer;
-	const struct ary_logs *logs = &store->logs;
-	*out = (struct ary_ordered_log){
+	const struct ary_segment_table *table = &store->segments;
+	*out = (struct ary_replicated_log){
 		.committed = committer->seq_stored,
 		.last = committer->seq,
-		.members = &committer->tail->members,
-		.next = &committer->tail->next,
-		.next_seq = committer->tail->next_seq,
+		.members = &committer->raft_log->members,
+		.next = &committer->raft_log->next,
+		.next_seq = committer->raft_log->next_seq,
 		.terms = terms_of(store),
 		.term_count = term_count(store),
 	};
 	/* A merge lacks records, and so does a log from the time before the machines shared the
 	 * store. */
-	size_t i = logs->count;
-	while (i > 0 && !logs->ordered[i - 1]->merged && logs->ordered[i - 1]->is_shared)
+	size_t i = table->count;
+	while (i > 0 && !table->ordered[i - 1]->merged && table->ordered[i - 1]->is_replicated)
 		i--;
-	out->base = i == logs->count ? out->committed : logs->ordered[i]->seq_first - 1;
+	out->base = i == table->count ? out->committed : table->ordered[i]->seq_first - 1;
 	if (out->term_count > 0)
 		out->base = ary_max_u64(out->base, out->terms[0].first);
 }
 
 /* ---- Appending ---- */
 
-enum ary_status ary_tail_put_first_line(struct ary_store *store, struct ary_append *append,
-					struct ary_record *record)
+enum ary_status ary_raft_log_put_first_line(struct ary_store *store, struct ary_append *append,
+					    struct ary_record *record)
 {
-	record->term = ary_order_term_of(terms_of(store), term_count(store),
-					 ary_max_u64(store->committer.seq, 1));
+	record->term = ary_replicator_term_of(terms_of(store), term_count(store),
+					      ary_max_u64(store->committer.seq, 1));
 	return ary_append_line(store, append, record);
 }
 
-enum ary_status ary_tail_put_mark(struct ary_store *store, struct ary_append *append)
+enum ary_status ary_raft_log_put_mark(struct ary_store *store, struct ary_append *append)
 {
 	struct ary_record record = {.op = ARY_OP_MARK};
 	return ary_append_line(store, append, &record);
 }
 
 /* Writes the group in APPEND, which becomes a part of the tail. */
-static enum ary_status write_tail(struct ary_store *store, const struct ary_append *append,
-				  struct ary_error *err)
+static enum ary_status write_uncommitted(struct ary_store *store, const struct ary_append *append,
+					 struct ary_error *err)
 {
 	enum ary_status status = ary_append_write(store, append, err);
 	if (status != ARY_OK) {
-		ary_append_forget(store, append);
+		ary_append_discard(store, append);
 		return status;
 	}
 	store->committer.dirty = true;
@@ -122,15 +122,15 @@ static enum ary_status write_tail(struct ary_store *store, const struct ary_appe
 	return ARY_OK;
 }
 
-enum ary_status ary_tail_take(struct ary_store *store, struct ary_bytes lines, uint64_t last,
-			      uint64_t committed, struct ary_error *err)
+enum ary_status ary_raft_log_append(struct ary_store *store, struct ary_bytes lines, uint64_t last,
+				    uint64_t committed, struct ary_error *err)
 {
 	struct ary_append append;
 	enum ary_status status = ARY_OK;
 	/* While records arrive all the time, the log has no tail only here, and only a log without
 	 * one can be sealed. */
-	if (ary_append_is_full(store))
-		status = ary_tail_commit(store, committed, err);
+	if (ary_append_needs_rotation(store))
+		status = ary_raft_log_commit(store, committed, err);
 	if (status != ARY_OK)
 		return status;
 	ary_append_seal_if_full(store);
@@ -138,18 +138,18 @@ enum ary_status ary_tail_take(struct ary_store *store, struct ary_bytes lines, u
 	if (status != ARY_OK)
 		return status;
 	if (!ary_buf_append(&store->committer.lines, lines)) {
-		ary_append_forget(store, &append);
+		ary_append_discard(store, &append);
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the records of another machine");
 	}
-	status = write_tail(store, &append, err);
+	status = write_uncommitted(store, &append, err);
 	if (status == ARY_OK)
 		store->committer.seq = last;
 	return status;
 }
 
 /* Appends RECORD, which this machine adds by itself as the leader. */
-static enum ary_status append_alone(struct ary_store *store, struct ary_record *record,
-				    struct ary_error *err)
+static enum ary_status append_raft_record(struct ary_store *store, struct ary_record *record,
+					  struct ary_error *err)
 {
 	struct ary_append append;
 	ary_append_seal_if_full(store);
@@ -157,23 +157,24 @@ static enum ary_status append_alone(struct ary_store *store, struct ary_record *
 	if (status != ARY_OK)
 		return status;
 	if (ary_append_line(store, &append, record) != ARY_OK) {
-		ary_append_forget(store, &append);
+		ary_append_discard(store, &append);
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to lead");
 	}
-	return write_tail(store, &append, err);
+	return write_uncommitted(store, &append, err);
 }
 
-enum ary_status ary_tail_begin_term(struct ary_store *store, uint64_t term, struct ary_error *err)
+enum ary_status ary_raft_log_begin_term(struct ary_store *store, uint64_t term,
+					struct ary_error *err)
 {
 	struct ary_record record = {.op = ARY_OP_TERM, .term = term};
-	enum ary_status status = append_alone(store, &record, err);
+	enum ary_status status = append_raft_record(store, &record, err);
 	if (status == ARY_OK)
-		ary_tail_note_term(store, record.seq, term);
+		ary_raft_log_note_term(store, record.seq, term);
 	return status;
 }
 
-enum ary_status ary_tail_put_members(struct ary_store *store, const struct ary_members *members,
-				     struct ary_error *err)
+enum ary_status ary_raft_log_put_members(struct ary_store *store, const struct ary_members *members,
+					 struct ary_error *err)
 {
 	struct ary_buf text = {0};
 	if (!ary_members_write(members, &text)) {
@@ -181,58 +182,61 @@ enum ary_status ary_tail_put_members(struct ary_store *store, const struct ary_m
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	}
 	struct ary_record record = {.op = ARY_OP_MEMBERS, .members = ary_buf_view(&text)};
-	enum ary_status status = append_alone(store, &record, err);
+	enum ary_status status = append_raft_record(store, &record, err);
 	ary_buf_release(&text);
 	return status;
 }
 
-enum ary_status ary_tail_sync(struct ary_store *store, struct ary_error *err)
+enum ary_status ary_raft_log_sync(struct ary_store *store, struct ary_error *err)
 {
 	return store->committer.dirty ? ary_append_sync(store, err) : ARY_OK;
 }
 
 /* Waits until the group in APPEND, which is written, is committed. */
-static enum ary_status settle(struct ary_store *store, const struct ary_append *append,
-			      struct ary_error *err)
+static enum ary_status replicate(struct ary_store *store, const struct ary_append *append,
+				 struct ary_error *err)
 {
-	const struct ary_order *order = store->options.order;
+	const struct ary_replicator *replicator = store->options.replicator;
 	const struct ary_buf *lines = &store->committer.lines;
-	const struct ary_order_group group = {
+	const struct ary_replicator_group group = {
 		.last = store->committer.seq,
 		.lines = {lines->data + lines->size - append->data_bytes, append->data_bytes},
 		.has_batch = append->has_batch,
 	};
 	struct ary_error own;
-	enum ary_status status = order->submit(order->context, &group, err);
+	enum ary_status status = replicator->submit(replicator->context, &group, err);
 	/* If the group stays in the log, it may still be committed after the next start. */
-	if (status == ARY_CANCELLED && ary_tail_cut(store, append->seq_before + 1, &own) != ARY_OK)
+	if (status == ARY_CANCELLED &&
+	    ary_raft_log_truncate(store, append->seq_before + 1, &own) != ARY_OK)
 		return ary_fail(err, ARY_UNCERTAIN, "%s", own.text);
 	if (status == ARY_OK)
 		status = ary_append_sync(store, err);
-	return status == ARY_OK ? order->settle(order->context, err) : status;
+	return status == ARY_OK ? replicator->wait_for_quorum(replicator->context, err) : status;
 }
 
-enum ary_status ary_tail_commit_group(struct ary_store *store, struct ary_append *append,
-				      struct ary_error *err)
+enum ary_status ary_raft_log_commit_group(struct ary_store *store, struct ary_append *append,
+					  struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	/* Only the Mark of a close can come after a tail. */
-	bool had_tail = !ary_tail_is_empty(store);
-	enum ary_status status = write_tail(store, append, err);
+	bool had_uncommitted = !ary_raft_log_is_committed(store);
+	enum ary_status status = write_uncommitted(store, append, err);
 	if (status != ARY_OK)
 		return status;
-	status = append->data_bytes > 0 ? settle(store, append, err) : ary_append_sync(store, err);
-	if (status != ARY_OK || had_tail)
+	status = append->data_bytes > 0 ? replicate(store, append, err)
+					: ary_append_sync(store, err);
+	if (status != ARY_OK || had_uncommitted)
 		return status;
 	committer->times.synced_ns = ary_monotonic_ns(store->options.env);
 	ary_append_account(store, append);
-	committer->tail->offset = append->has_seal ? 0 : ary_segment_bytes(append->log->segment);
+	committer->raft_log->offset = append->has_seal ? 0
+						       : ary_segment_bytes(append->active->segment);
 	if (append->has_seal)
-		ary_append_begin_next(store);
+		ary_append_rotate(store);
 	return ARY_OK;
 }
 
-enum ary_status ary_tail_state_committed(struct ary_store *store, struct ary_error *err)
+enum ary_status ary_raft_log_persist_commit(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_append append;
 	enum ary_status status = ary_append_begin(store, &append, err);
@@ -243,9 +247,9 @@ enum ary_status ary_tail_state_committed(struct ary_store *store, struct ary_err
 
 /* ---- Abandoned uploads ---- */
 
-void ary_tail_put_drops(struct ary_store *store, struct ary_append *append)
+void ary_raft_log_put_drops(struct ary_store *store, struct ary_append *append)
 {
-	struct ary_buf *dropped = &store->committer.tail->dropped;
+	struct ary_buf *dropped = &store->committer.raft_log->dropped;
 	const uint64_t *seqs = (const void *)dropped->data;
 	size_t count = dropped->size / sizeof(*seqs);
 	enum ary_status status = ARY_OK;
@@ -253,17 +257,17 @@ void ary_tail_put_drops(struct ary_store *store, struct ary_append *append)
 		struct ary_record record = {.op = ARY_OP_DROP, .upload = seqs[i]};
 		status = ary_append_line(store, append, &record);
 	}
-	store->committer.tail->dropped_in_group = dropped->size;
+	store->committer.raft_log->dropped_in_group = dropped->size;
 }
 
-void ary_tail_end_drops(struct ary_store *store)
+void ary_raft_log_clear_drops(struct ary_store *store)
 {
-	struct ary_tail *tail = store->committer.tail;
-	tail->dropped.size -= tail->dropped_in_group;
-	if (tail->dropped.size > 0)
-		memmove(tail->dropped.data, tail->dropped.data + tail->dropped_in_group,
-			tail->dropped.size);
-	tail->dropped_in_group = 0;
+	struct ary_raft_log *raft_log = store->committer.raft_log;
+	raft_log->dropped.size -= raft_log->dropped_in_group;
+	if (raft_log->dropped.size > 0)
+		memmove(raft_log->dropped.data, raft_log->dropped.data + raft_log->dropped_in_group,
+			raft_log->dropped.size);
+	raft_log->dropped_in_group = 0;
 }
 
 /* ---- Cutting ---- */
@@ -272,19 +276,19 @@ void ary_tail_end_drops(struct ary_store *store)
 struct search {
 	uint64_t seq;
 	uint64_t offset;
-	uint64_t claim; /* the offset of the last line behind it that says what is durable; 0: there
-			 * is none */
+	/* the offset of the last line behind it that says what is durable; 0: there is none */
+	uint64_t watermark_line;
 	bool is_found;
 };
 
-static enum ary_status look_at_line(void *context, const struct ary_scan_line *line,
-				    struct ary_error *err)
+static enum ary_status search_line(void *context, const struct ary_scan_line *line,
+				   struct ary_error *err)
 {
 	struct search *search = context;
 	(void)err;
 	if (search->is_found && line->record->has_durable)
-		search->claim = line->offset;
-	if (search->is_found || ary_record_is_own(line->record->op) ||
+		search->watermark_line = line->offset;
+	if (search->is_found || ary_record_is_local(line->record->op) ||
 	    line->record->seq < search->seq)
 		return ARY_OK;
 	search->offset = line->offset;
@@ -293,21 +297,21 @@ static enum ary_status look_at_line(void *context, const struct ary_scan_line *l
 }
 
 /* Finds where the tail is to be cut. */
-static enum ary_status find_cut(struct ary_store *store, struct search *search,
-				struct ary_error *err)
+static enum ary_status find_truncation_point(struct ary_store *store, struct search *search,
+					     struct ary_error *err)
 {
 	const struct ary_committer *committer = &store->committer;
 	struct ary_segment *segment = committer->active->segment;
 	const struct ary_scan_start range = {
-		.offset = committer->tail->offset,
+		.offset = committer->raft_log->offset,
 		.seq = committer->seq_stored,
 		.end = ary_segment_bytes(segment),
 	};
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	struct ary_scan_report report;
-	ary_name_log(ary_segment_log(segment), name);
-	enum ary_status status = ary_scan(ary_segment_file(segment), name, range, look_at_line,
-					  search, &report, err);
+	ary_filename_segment(ary_segment_number(segment), name);
+	enum ary_status status =
+		ary_scan(ary_segment_file(segment), name, range, search_line, search, &report, err);
 	return status != ARY_OK || search->is_found
 		       ? status
 		       : ary_fail(err, ARY_CORRUPT, "%s: seq %" PRIu64 " is missing", name,
@@ -318,23 +322,24 @@ static enum ary_status find_cut(struct ary_store *store, struct search *search,
  * hole where the cut was to be. A line behind the hole that says that these bytes were durable
  * would turn it into damage. So such lines are cut off first, the last one first, each durably.
  * There are few: a leader sends no more before a group is committed. */
-static enum ary_status cut_file(struct ary_store *store, uint64_t seq, struct ary_error *err)
+static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, struct ary_error *err)
 {
 	struct ary_segment *segment = store->committer.active->segment;
 	struct search search = {.seq = seq};
-	enum ary_status status = ary_tail_sync(store, err);
+	enum ary_status status = ary_raft_log_sync(store, err);
 	if (status == ARY_OK)
-		status = find_cut(store, &search, err);
+		status = find_truncation_point(store, &search, err);
 	/* WATERMARK must not state what is cut off, not even after a power failure. And it says
 	 * what is committed, because a Mark that does may be cut off, too. */
 	if (status == ARY_OK)
-		status = ary_watermark_file_lower(store, ary_segment_log(segment), search.offset,
+		status = ary_watermark_file_lower(store, ary_segment_number(segment), search.offset,
 						  err);
-	while (status == ARY_OK && search.claim > 0) {
-		status = ary_segment_repair(segment, search.claim, search.claim, err);
+	while (status == ARY_OK && search.watermark_line > 0) {
+		status = ary_segment_repair(segment, search.watermark_line, search.watermark_line,
+					    err);
 		search = (struct search){.seq = seq};
 		if (status == ARY_OK)
-			status = find_cut(store, &search, err);
+			status = find_truncation_point(store, &search, err);
 	}
 	return status == ARY_OK ? ary_segment_repair(segment, search.offset, search.offset, err)
 				: status;
@@ -342,13 +347,13 @@ static enum ary_status cut_file(struct ary_store *store, uint64_t seq, struct ar
 
 /* The cut is durable before anything is written in the place of these records. Otherwise a power
  * failure could leave some of the old records behind the new ones. */
-enum ary_status ary_tail_cut(struct ary_store *store, uint64_t seq, struct ary_error *err)
+enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	ARY_CHECK(seq > committer->seq_stored && seq <= committer->seq && committer->active);
-	enum ary_status status = cut_file(store, seq, err);
+	enum ary_status status = truncate_file(store, seq, err);
 	if (status != ARY_OK) {
-		ary_store_latch(store, err);
+		ary_store_set_read_only(store, err);
 		return status;
 	}
 	ary_diag(ARY_DIAG_INFO, "records_cut",
@@ -357,80 +362,80 @@ enum ary_status ary_tail_cut(struct ary_store *store, uint64_t seq, struct ary_e
 		 seq, committer->seq);
 	committer->dirty = false;
 	committer->seq = seq - 1;
-	forget_terms(store, seq);
+	truncate_terms(store, seq);
 	/* Lines without data may be left. They must not count as a tail: a leader has none. */
-	return ary_tail_commit(store, committer->seq_stored, err);
+	return ary_raft_log_commit(store, committer->seq_stored, err);
 }
 
 /* ---- Time ---- */
 
-void ary_tail_note_time(struct ary_store *store, uint64_t time_ms)
+void ary_raft_log_note_time(struct ary_store *store, uint64_t time_ms)
 {
-	uint64_t told_ms = atomic_load(&store->told_ms);
+	uint64_t told_ms = atomic_load(&store->leader_ms);
 	/* Both clocks leave out parts of a millisecond, which must not put this one ahead. */
 	uint64_t offset_ms = time_ms - ary_monotonic_ms(store->options.env) - 1;
 	/* The latest message counts, not the highest offset, so that no drift adds up. */
-	atomic_store(&store->told_offset_ms, offset_ms != 0 ? offset_ms : UINT64_MAX);
+	atomic_store(&store->leader_offset_ms, offset_ms != 0 ? offset_ms : UINT64_MAX);
 	while (time_ms > told_ms &&
-	       !atomic_compare_exchange_weak(&store->told_ms, &told_ms, time_ms))
+	       !atomic_compare_exchange_weak(&store->leader_ms, &told_ms, time_ms))
 		;
 }
 
-void ary_tail_follow(struct ary_store *store, uint64_t time_ms)
+void ary_raft_log_become_follower(struct ary_store *store, uint64_t time_ms)
 {
 	/* Messages can be late, but not by so much. So the leader's clock was ahead before, and is
 	 * right now. If this machine stayed ahead, later values would expire too early. */
 	static const uint64_t LATE_MS_MAX = 10000;
-	if (time_ms != 0 && time_ms + LATE_MS_MAX < atomic_load(&store->told_ms))
-		atomic_store(&store->told_ms, time_ms);
+	if (time_ms != 0 && time_ms + LATE_MS_MAX < atomic_load(&store->leader_ms))
+		atomic_store(&store->leader_ms, time_ms);
 	if (time_ms != 0)
-		ary_tail_note_time(store, time_ms);
-	atomic_store(&store->follows, true);
+		ary_raft_log_note_time(store, time_ms);
+	atomic_store(&store->is_follower, true);
 }
 
-uint64_t ary_tail_now_ms(struct ary_store *store)
+uint64_t ary_raft_log_now_ms(struct ary_store *store)
 {
 	return ary_clock_is_guessed(store) ? atomic_load(&store->last_ms) : ary_clock_now_ms(store);
 }
 
-void ary_tail_set_clock(struct ary_store *store, uint64_t offset_ms)
+void ary_raft_log_set_clock(struct ary_store *store, uint64_t offset_ms)
 {
 	atomic_store(&store->offset_ms, offset_ms);
 }
 
-bool ary_tail_has_room(struct ary_store *store, uint64_t bytes)
+bool ary_raft_log_has_room(struct ary_store *store, uint64_t bytes)
 {
 	/* A log needs a little more than the records, and a new one may have to be begun. */
-	static const uint64_t MORE_BYTES = 1 << 20;
+	static const uint64_t MARGIN_BYTES = 1 << 20;
 	const struct ary_committer *committer = &store->committer;
-	ary_append_look_at_space(store, ary_monotonic_ns(store->options.env));
-	if (committer->space_free_bytes >= bytes + MORE_BYTES)
+	ary_append_refresh_space(store, ary_monotonic_ns(store->options.env));
+	if (committer->space_free_bytes >= bytes + MARGIN_BYTES)
 		return true;
-	ary_append_note_full(store);
+	ary_append_set_disk_full(store);
 	return false;
 }
 
-bool ary_tail_can_write(struct ary_store *store)
+bool ary_raft_log_can_write(struct ary_store *store)
 {
-	return atomic_load(&store->follows) ? ary_tail_has_room(store, 0)
-					    : ary_append_has_room(store);
+	return atomic_load(&store->is_follower) ? ary_raft_log_has_room(store, 0)
+						: ary_append_has_room(store);
 }
 
-void ary_tail_lead(struct ary_store *store)
+void ary_raft_log_become_leader(struct ary_store *store)
 {
-	struct ary_tail *tail = store->committer.tail;
-	if (!atomic_load(&store->follows))
+	struct ary_raft_log *raft_log = store->committer.raft_log;
+	if (!atomic_load(&store->is_follower))
 		return;
 	/* From here on this goes as after a clock that was set back. */
 	ary_clock_note_last(store, ary_max_u64(atomic_load(&store->last_ms),
-					       atomic_load(&store->told_ms)));
+					       atomic_load(&store->leader_ms)));
 	/* The open has derived these ends from a wall clock that may have been wrong. */
-	uint64_t now_ms = ary_clock_is_guessed(store) ? ary_clock_own_ms(store)
+	uint64_t now_ms = ary_clock_is_guessed(store) ? ary_clock_local_ms(store)
 						      : ary_clock_now_ms(store);
-	if (tail->loaded_seq > 0)
-		ary_index_rebase(store->index, tail->loaded_seq,
-				 (struct ary_moment){
+	if (raft_log->loaded_seq > 0)
+		ary_index_rebase(store->index, raft_log->loaded_seq,
+				 (struct ary_instant){
 					 {now_ms, ary_monotonic_ms(store->options.env) + 1}});
-	tail->loaded_seq = 0;
-	atomic_store(&store->follows, false);
+	raft_log->loaded_seq = 0;
+	atomic_store(&store->is_follower, false);
 }

@@ -7,11 +7,11 @@
 #include "store/raftlog/raft_log.h"
 
 /* The end of the log of a store that several machines share; see raft_log.h. */
-struct ary_tail {
+struct ary_raft_log {
 	uint64_t offset;      /* in the active log: records from here on are not in the index */
 	struct ary_buf terms; /* of struct ary_term_run, in order */
 	struct ary_members members;
-	struct ary_members next; /* uncommitted, found by the open; see struct ary_ordered_log */
+	struct ary_members next; /* uncommitted, found by the open; see struct ary_replicated_log */
 	uint64_t next_seq;
 	struct ary_upload *uploads; /* that records to come may name; held, and linked by
 				     * due_next */

@@ -6,37 +6,37 @@
 #include "store/core/state.h"
 
 /* Whether CHUNK, which ends with a whole batch, may get more records. */
-static bool has_room(const struct ary_tail_chunk *chunk)
+static bool has_room(const struct ary_raft_log_chunk *chunk)
 {
 	return chunk->count < chunk->count_max && chunk->lines.size < chunk->bytes_max;
 }
 
 /* Reads the next record of data after SEQ. The others are this machine's own. *OUT is empty: there
  * is none. */
-static enum ary_status next_record(struct ary_feed_logs *logs, uint64_t seq, struct ary_bytes *out,
-				   struct ary_error *err)
+static enum ary_status next_record(struct ary_log_cursor *cursor, uint64_t seq,
+				   struct ary_bytes *out, struct ary_error *err)
 {
 	enum ary_status status;
 	do
-		status = ary_feed_logs_next(logs, seq, out, err);
-	while (status == ARY_OK && out->size > 0 && ary_record_is_own(logs->record.op));
+		status = ary_log_cursor_next(cursor, seq, out, err);
+	while (status == ARY_OK && out->size > 0 && ary_record_is_local(cursor->record.op));
 	return status;
 }
 
 /* After a compaction, a record may be gone. Then CHUNK ends before it, with a whole batch. */
-static enum ary_status read_records(struct ary_tail_reader *reader, uint64_t seq,
-				    struct ary_tail_chunk *chunk, struct ary_error *err)
+static enum ary_status read_records(struct ary_raft_log_reader *reader, uint64_t seq,
+				    struct ary_raft_log_chunk *chunk, struct ary_error *err)
 {
-	struct ary_feed_logs *logs = &reader->logs;
+	struct ary_log_cursor *cursor = &reader->cursor;
 	uint64_t batch = 0; /* the last seq of the batch that is being read */
 	uint64_t whole_count = 0;
 	size_t whole_bytes = 0;
 	while (seq < batch || has_room(chunk)) {
 		struct ary_bytes line;
-		enum ary_status status = next_record(logs, seq, &line, err);
+		enum ary_status status = next_record(cursor, seq, &line, err);
 		if (status != ARY_OK || (line.size == 0 && chunk->count == whole_count))
 			return status;
-		if (line.size == 0 || logs->record.seq != seq + 1) {
+		if (line.size == 0 || cursor->record.seq != seq + 1) {
 			chunk->count = whole_count;
 			chunk->lines.size = whole_bytes;
 			/* The place in the log may be behind what is wanted next. */
@@ -47,16 +47,16 @@ static enum ary_status read_records(struct ary_tail_reader *reader, uint64_t seq
 						  seq + 1);
 		}
 		/* A change of the members travels alone: see cluster/raft/raft.h. */
-		bool is_alone = logs->record.op == ARY_OP_MEMBERS;
+		bool is_alone = cursor->record.op == ARY_OP_MEMBERS;
 		if (is_alone && chunk->count > 0) {
-			logs->has_place = false;
+			cursor->has_position = false;
 			return ARY_OK;
 		}
 		if (!ary_buf_append(&chunk->lines, line))
 			return ary_fail(err, ARY_NO_MEMORY, "no memory to read the log");
 		reader->seq = ++seq;
 		chunk->count++;
-		batch = logs->record.batch;
+		batch = cursor->record.batch;
 		if (is_alone)
 			return ARY_OK;
 		if (seq < batch)
@@ -67,20 +67,21 @@ static enum ary_status read_records(struct ary_tail_reader *reader, uint64_t seq
 	return ARY_OK;
 }
 
-enum ary_status ary_tail_read(struct ary_store *store, struct ary_tail_reader *reader, uint64_t seq,
-			      struct ary_tail_chunk *chunk, struct ary_error *err)
+enum ary_status ary_raft_log_read(struct ary_store *store, struct ary_raft_log_reader *reader,
+				  uint64_t seq, struct ary_raft_log_chunk *chunk,
+				  struct ary_error *err)
 {
 	uint64_t coming;
 	/* The other machine may need older records again. */
 	if (reader->seq != seq)
-		reader->logs.has_place = false;
+		reader->cursor.has_position = false;
 	reader->seq = seq;
-	enum ary_status status =
-		ary_feed_logs_take(store, seq, ARY_FEED_WITH_TAIL, &reader->logs, &coming, err);
+	enum ary_status status = ary_log_cursor_pin(store, seq, ARY_CURSOR_WITH_UNCOMMITTED,
+						    &reader->cursor, &coming, err);
 	if (status == ARY_OK)
 		status = read_records(reader, seq, chunk, err);
 	if (status != ARY_OK)
-		reader->logs.has_place = false;
-	ary_feed_logs_release(&reader->logs);
+		reader->cursor.has_position = false;
+	ary_log_cursor_release(&reader->cursor);
 	return status;
 }

@@ -7,23 +7,23 @@
 #include "base/check.h"
 #include "store/raftlog/raft_log_private.h"
 
-struct ary_tail *ary_tail_create(void)
+struct ary_raft_log *ary_raft_log_create(void)
 {
-	return ARY_NEW(struct ary_tail);
+	return ARY_NEW(struct ary_raft_log);
 }
 
-void ary_tail_destroy(struct ary_tail *tail)
+void ary_raft_log_destroy(struct ary_raft_log *raft_log)
 {
-	ary_buf_release(&tail->terms);
-	ary_buf_release(&tail->dropped);
-	free(tail);
+	ary_buf_release(&raft_log->terms);
+	ary_buf_release(&raft_log->dropped);
+	free(raft_log);
 }
 
-void ary_tail_note_drop(struct ary_store *store, uint64_t seq)
+void ary_raft_log_queue_drop(struct ary_store *store, uint64_t seq)
 {
-	struct ary_buf *dropped = &store->committer.tail->dropped;
+	struct ary_buf *dropped = &store->committer.raft_log->dropped;
 	/* A new term ends all uploads anyway. Without memory, the parts stay until then. */
-	if (!atomic_load(&store->follows) && ary_buf_reserve(dropped, sizeof(seq)))
+	if (!atomic_load(&store->is_follower) && ary_buf_reserve(dropped, sizeof(seq)))
 		ARY_CHECK(ary_buf_append(dropped,
 					 (struct ary_bytes){(const uint8_t *)&seq, sizeof(seq)}));
 }

@@ -40,8 +40,8 @@ static struct ary_bytes key_of(const struct ary_load_chunk *chunk, const struct 
 
 /* Makes the changes from FIRST on up to the first removal, but at most ARY_INDEX_PUTS_MAX. Sets
  * *DONE_OUT to their number. */
-static enum ary_status put_some(struct ary_store *store, const struct ary_load_chunk *chunk,
-				size_t first, size_t *done_out)
+static enum ary_status put_batch(struct ary_store *store, const struct ary_load_chunk *chunk,
+				 size_t first, size_t *done_out)
 {
 	struct ary_index_put puts[ARY_INDEX_PUTS_MAX];
 	size_t count = 0;
@@ -53,14 +53,14 @@ static enum ary_status put_some(struct ary_store *store, const struct ary_load_c
 		puts[count].hash = ary_index_hash(store->index, puts[count].key);
 		puts[count].entry = (struct ary_entry){.seq = change->seq,
 						       .location = change->location,
-						       .ends = change->expires_ms != 0};
+						       .has_ttl = change->expires_ms != 0};
 		if (change->expires_ms != 0)
-			puts[count].entry.expiry =
-				ary_clock_end(store, change->expires_ms, ary_clock_own_ms(store));
+			puts[count].entry.expiry = ary_clock_expiry(store, change->expires_ms,
+								    ary_clock_local_ms(store));
 		count++;
 	}
 	*done_out = count;
-	return ary_group_put_keys(store, puts, count);
+	return ary_apply_put_keys(store, puts, count);
 }
 
 /* Makes the changes of CHUNK, and empties it. */
@@ -69,10 +69,10 @@ static enum ary_status apply(struct ary_store *store, struct ary_load_chunk *chu
 	enum ary_status status = ARY_OK;
 	size_t done = 1;
 	for (size_t i = 0; status == ARY_OK && i < chunk->count; i += done) {
-		status = put_some(store, chunk, i, &done);
+		status = put_batch(store, chunk, i, &done);
 		if (done > 0)
 			continue;
-		ary_group_remove_key(store, key_of(chunk, &chunk->changes[i]));
+		ary_apply_remove_key(store, key_of(chunk, &chunk->changes[i]));
 		done = 1;
 	}
 	chunk->count = 0;
@@ -85,9 +85,9 @@ static void run(void *context)
 	struct ary_loader *loader = context;
 	ary_mutex_lock(&loader->lock);
 	for (;;) {
-		while (loader->applied == loader->given && !loader->ending)
+		while (loader->applied == loader->published && !loader->stopping)
 			ary_cond_wait(&loader->changed, &loader->lock);
-		if (loader->ending)
+		if (loader->stopping)
 			break;
 		struct ary_load_chunk *chunk = &loader->chunks[loader->applied % CHUNKS];
 		enum ary_status status = loader->status;
@@ -97,7 +97,7 @@ static void run(void *context)
 		ary_mutex_lock(&loader->lock);
 		loader->status = status;
 		loader->applied++;
-		if (loader->given - loader->applied == loader->awaited)
+		if (loader->published - loader->applied == loader->awaited)
 			ary_cond_signal(&loader->changed);
 	}
 	ary_mutex_unlock(&loader->lock);
@@ -121,14 +121,14 @@ void ary_loader_start(struct ary_loader *loader, struct ary_store *store, bool t
 
 /* Gives the filled chunks to the thread. If it has more than LEFT_MAX then, waits until only LEFT
  * of them are not applied. */
-static enum ary_status give(struct ary_loader *loader, uint64_t left_max, uint64_t left)
+static enum ary_status publish(struct ary_loader *loader, uint64_t left_max, uint64_t left)
 {
 	ary_mutex_lock(&loader->lock);
-	loader->given = loader->filled;
+	loader->published = loader->filled;
 	ary_cond_signal(&loader->changed);
 	loader->awaited = left;
-	if (loader->given - loader->applied > left_max) {
-		while (loader->given - loader->applied > left)
+	if (loader->published - loader->applied > left_max) {
+		while (loader->published - loader->applied > left)
 			ary_cond_wait(&loader->changed, &loader->lock);
 	}
 	enum ary_status status = loader->status;
@@ -137,7 +137,7 @@ static enum ary_status give(struct ary_loader *loader, uint64_t left_max, uint64
 }
 
 /* Applies CHUNK, which is full, or gives it to the thread. */
-static enum ary_status pass_on(struct ary_loader *loader, struct ary_load_chunk *chunk)
+static enum ary_status submit_chunk(struct ary_loader *loader, struct ary_load_chunk *chunk)
 {
 	if (!loader->threaded)
 		return apply(loader->store, chunk);
@@ -145,7 +145,7 @@ static enum ary_status pass_on(struct ary_loader *loader, struct ary_load_chunk 
 	if (loader->filled % WAKE_CHUNKS != 0)
 		return ARY_OK;
 	/* After this, WAKE_CHUNKS chunks can be filled without a look at how many are free. */
-	return give(loader, CHUNKS - WAKE_CHUNKS, CHUNKS / 2);
+	return publish(loader, CHUNKS - WAKE_CHUNKS, CHUNKS / 2);
 }
 
 static struct ary_load_chunk *filling(const struct ary_loader *loader)
@@ -173,7 +173,7 @@ enum ary_status ary_loader_add(struct ary_loader *loader, struct ary_bytes key,
 	chunk->count++;
 	if (chunk->count < CHANGES_MAX && chunk->keys.size < KEY_BYTES)
 		return ARY_OK;
-	return pass_on(loader, chunk);
+	return submit_chunk(loader, chunk);
 }
 
 enum ary_status ary_loader_drain(struct ary_loader *loader)
@@ -183,14 +183,14 @@ enum ary_status ary_loader_drain(struct ary_loader *loader)
 	if (!loader->threaded)
 		return apply(loader->store, filling(loader));
 	loader->filled++;
-	return give(loader, 0, 0);
+	return publish(loader, 0, 0);
 }
 
 void ary_loader_stop(struct ary_loader *loader)
 {
 	if (loader->threaded) {
 		ary_mutex_lock(&loader->lock);
-		loader->ending = true;
+		loader->stopping = true;
 		ary_cond_signal(&loader->changed);
 		ary_mutex_unlock(&loader->lock);
 		ary_thread_join(&loader->thread);

@@ -23,10 +23,10 @@ struct ary_loader {
 	/* Used only if `threaded`: */
 	struct ary_mutex lock;
 	struct ary_cond changed; /* for the fields below, which `lock` guards */
-	uint64_t given;		 /* chunks that the thread may apply */
+	uint64_t published;	 /* chunks that the thread may apply */
 	uint64_t applied;
 	uint64_t awaited; /* the caller is woken when this many are left to apply */
-	bool ending;
+	bool stopping;
 	enum ary_status status; /* of the first failure; nothing is applied after it */
 };
 

@@ -36,17 +36,17 @@ struct recovery {
 	uint64_t seq_last; /* of the last record read */
 	/* If several machines share the store: */
 	uint64_t committed; /* records of the present log after this seq are its tail */
-	bool in_tail;	    /* the tail has begun */
-	uint64_t tail_offset;
-	uint64_t tail_seq;   /* of the record before the tail */
-	uint64_t tail_lines; /* how many records come before it in its log */
+	bool uncommitted;   /* the tail has begun */
+	uint64_t commit_offset;
+	uint64_t commit_seq;   /* of the record before the tail */
+	uint64_t commit_lines; /* how many records come before it in its log */
 	/* Of the log being read, or read last. The bytes are added to its counters at its end. */
-	struct ary_log *log;
+	struct ary_segment_entry *current;
 	uint64_t live_bytes;
 	uint64_t tombstone_bytes;
-	uint64_t removed_ms;		/* the latest time of its tombstones */
-	struct ary_log_report report;	/* set when the log is read */
-	struct ary_log_report previous; /* of the log before it */
+	uint64_t removed_ms;		    /* the latest time of its tombstones */
+	struct ary_segment_report report;   /* set when the log is read */
+	struct ary_segment_report previous; /* of the log before it */
 };
 
 static enum ary_status fail_memory(struct ary_error *err)
@@ -57,13 +57,14 @@ static enum ary_status fail_memory(struct ary_error *err)
 /* ---- What the reader of logs calls ---- */
 
 /* Finds out which records of SEGMENT (taken after a failure) are committed. */
-static enum ary_status find_tail(struct recovery *recovery, struct ary_segment *segment,
-				 struct ary_error *err)
+static enum ary_status find_committed(struct recovery *recovery, struct ary_segment *segment,
+				      struct ary_error *err)
 {
-	enum ary_status status = ary_tail_find_committed(segment, &recovery->committed, err);
+	enum ary_status status = ary_raft_log_find_committed(segment, &recovery->committed, err);
 	/* What a merge or SNAPSHOT has taken into account was committed. WATERMARK knows what Marks
 	 * said that were cut off. */
-	recovery->committed = ary_max_u64(recovery->committed, recovery->reader.rules.heeded);
+	recovery->committed =
+		ary_max_u64(recovery->committed, recovery->reader.validator.required_seq);
 	recovery->committed = ary_max_u64(recovery->committed, recovery->snapshot.head.seq);
 	recovery->committed = ary_max_u64(recovery->committed, recovery->reader.watermark.seq);
 	if (status != ARY_OK)
@@ -72,45 +73,48 @@ static enum ary_status find_tail(struct recovery *recovery, struct ary_segment *
 }
 
 /* Returns log NUMBER, which is in the table already thanks to SNAPSHOT, or NULL. */
-static struct ary_log *find_log(const struct ary_logs *logs, uint64_t number)
+static struct ary_segment_entry *find_segment(const struct ary_segment_table *table,
+					      uint64_t number)
 {
-	size_t i = logs->count;
-	while (i > 0 && ary_segment_log(logs->ordered[i - 1]->segment) > number)
+	size_t i = table->count;
+	while (i > 0 && ary_segment_number(table->ordered[i - 1]->segment) > number)
 		i--;
-	bool is_there = i > 0 && ary_segment_log(logs->ordered[i - 1]->segment) == number;
-	return is_there ? logs->ordered[i - 1] : NULL;
+	bool is_there = i > 0 && ary_segment_number(table->ordered[i - 1]->segment) == number;
+	return is_there ? table->ordered[i - 1] : NULL;
 }
 
 /* Opens log NUMBER, and adds it to the table. */
-static enum ary_status open_log(void *context, uint64_t number, struct ary_segment **out,
-				struct ary_error *err)
+static enum ary_status open_segment(void *context, uint64_t number, struct ary_segment **out,
+				    struct ary_error *err)
 {
 	struct recovery *recovery = context;
 	struct ary_store *store = recovery->store;
 	/* There may have been logs before this one that are not read. */
-	recovery->seq_last = ary_max_u64(recovery->seq_last, recovery->reader.rules.seq_last);
-	recovery->log = find_log(&store->logs, number);
-	if (recovery->log == NULL) {
+	recovery->seq_last = ary_max_u64(recovery->seq_last, recovery->reader.validator.seq_last);
+	recovery->current = find_segment(&store->segments, number);
+	if (recovery->current == NULL) {
 		enum ary_status status =
-			ary_segment_open(store->dir, number, ary_logs_slot(&store->logs), out, err);
+			ary_segment_open(store->dir, number,
+					 ary_segment_table_new_slot(&store->segments), out, err);
 		if (status != ARY_OK)
 			return status;
 		ary_store_map(store, *out);
-		recovery->log = ary_logs_append(&store->logs, *out);
+		recovery->current = ary_segment_table_append(&store->segments, *out);
 	}
-	*out = ary_segment_ref(recovery->log->segment);
+	*out = ary_segment_ref(recovery->current->segment);
 	recovery->committed = UINT64_MAX;
-	return store->is_shared && ary_segment_bytes(*out) > 0 ? find_tail(recovery, *out, err)
-							       : ARY_OK;
+	return store->is_replicated && ary_segment_bytes(*out) > 0
+		       ? find_committed(recovery, *out, err)
+		       : ARY_OK;
 }
 
-static struct ary_location place_of(const struct recovery *recovery,
-				    const struct ary_scan_line *line)
+static struct ary_location location_of(const struct recovery *recovery,
+				       const struct ary_scan_line *line)
 {
 	return (struct ary_location){
 		.offset = line->offset,
 		.size = (uint32_t)line->line.size,
-		.slot = ary_segment_slot(recovery->log->segment),
+		.slot = ary_segment_slot(recovery->current->segment),
 	};
 }
 
@@ -122,9 +126,9 @@ static enum ary_status load_change(struct recovery *recovery, const struct ary_s
 	bool is_set = record->op == ARY_OP_SET;
 	const struct ary_entry entry = {
 		.seq = record->seq,
-		.location = place_of(recovery, line),
-		.ends = record->about.expires_ms != 0,
-		.expiry.ms[ARY_CLOCK_STORE] = record->about.expires_ms,
+		.location = location_of(recovery, line),
+		.has_ttl = record->attributes.expires_ms != 0,
+		.expiry.ms[ARY_CLOCK_STORE] = record->attributes.expires_ms,
 	};
 	if (is_set) {
 		recovery->live_bytes += line->line.size;
@@ -143,22 +147,22 @@ static enum ary_status load_parts(struct recovery *recovery, const struct ary_sc
 				  struct ary_error *err)
 {
 	const struct ary_record *record = line->record;
-	const struct ary_location place = place_of(recovery, line);
+	const struct ary_location location = location_of(recovery, line);
 	bool is_part = record->op == ARY_OP_PART;
 	struct ary_upload *upload =
 		ary_parts_hold_new(recovery->store, &recovery->uploads,
 				   is_part ? record->upload : record->large.upload);
 	/* One of SNAPSHOT, which the reader does not know. */
 	if (upload != NULL && !is_part && upload->large.count > 0)
-		return ary_rules_fail(&recovery->reader.rules, line,
-				      "its parts are another value's", err);
+		return ary_validator_fail(&recovery->reader.validator, line,
+					  "its parts are another value's", err);
 	if (upload == NULL || (is_part && ary_parts_reserve(upload, record->part) != ARY_OK))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of a value");
 	if (is_part) {
-		atomic_fetch_add(&recovery->log->live_bytes, line->line.size);
-		(void)ary_parts_put(upload, record->upload, record->part, &place);
+		atomic_fetch_add(&recovery->current->live_bytes, line->line.size);
+		(void)ary_parts_put(upload, record->upload, record->part, &location);
 	} else {
-		ary_parts_name(upload, record->seq, &record->large);
+		ary_parts_attach(upload, record->seq, &record->large);
 	}
 	return ARY_OK;
 }
@@ -178,56 +182,58 @@ static void note_time(struct recovery *recovery, const struct ary_record *record
  * - `forgotten` of every merge. A merge without the field is by a version that keeps no tombstones
  *   for followers, so the seq of its Seal counts.
  * - The seq of every line after a jump. Inside a merge, its Seal covers them. */
-static void note_forgotten(struct recovery *recovery, const struct ary_record *record)
+static void note_purged_seq(struct recovery *recovery, const struct ary_record *record)
 {
-	const struct ary_rules *rules = &recovery->reader.rules;
+	const struct ary_validator *validator = &recovery->reader.validator;
 	uint64_t before = recovery->seq_last;
 	recovery->seq_last = record->seq;
-	if (rules->merged && record->op == ARY_OP_SEAL)
-		ary_feed_forget(recovery->store,
-				record->has_forgotten ? record->forgotten : record->seq);
-	else if (record->seq - before >= ARY_SEQ_JUMP_MIN && (!rules->merged || rules->lines == 1))
-		ary_feed_forget(recovery->store, record->seq);
+	if (validator->merged && record->op == ARY_OP_SEAL)
+		ary_visibility_raise_purged(recovery->store, record->has_purged_seq
+								     ? record->purged_seq
+								     : record->seq);
+	else if (record->seq - before >= ARY_SEQ_JUMP_MIN &&
+		 (!validator->merged || validator->lines == 1))
+		ary_visibility_raise_purged(recovery->store, record->seq);
 }
 
-/* Ends uploads as ary_parts_end_held does. */
-static enum ary_status end_uploads(struct recovery *recovery, uint64_t first, uint64_t last,
-				   struct ary_error *err)
+/* Ends uploads as ary_parts_abort_held does. */
+static enum ary_status abort_uploads(struct recovery *recovery, uint64_t first, uint64_t last,
+				     struct ary_error *err)
 {
 	/* The loader may be counting stale bytes, too. */
 	if (ary_loader_drain(&recovery->loader) != ARY_OK)
 		return fail_memory(err);
-	ary_parts_end_held(&recovery->uploads, first, last);
+	ary_parts_abort_held(&recovery->uploads, first, last);
 	return ARY_OK;
 }
 
 /* Takes a record that only a store on several machines has. */
-static enum ary_status load_shared(struct recovery *recovery, const struct ary_record *record,
-				   struct ary_error *err)
+static enum ary_status load_raft_record(struct recovery *recovery, const struct ary_record *record,
+					struct ary_error *err)
 {
 	struct ary_store *store = recovery->store;
 	switch (record->op) {
 	case ARY_OP_LOG:
 		if (record->term > 0)
-			ary_tail_note_term(store, record->seq, record->term);
+			ary_raft_log_note_term(store, record->seq, record->term);
 		return ARY_OK;
 	case ARY_OP_TERM:
-		ary_tail_note_term(store, record->seq, record->term);
-		if (recovery->in_tail)
+		ary_raft_log_note_term(store, record->seq, record->term);
+		if (recovery->uncommitted)
 			return ARY_OK;
 		atomic_store(&store->term_seq, record->seq);
 		/* Another machine leads, or leads again. SNAPSHOT may have later uploads. */
-		return end_uploads(recovery, 0, record->seq, err);
+		return abort_uploads(recovery, 0, record->seq, err);
 	case ARY_OP_DROP:
-		if (recovery->in_tail)
+		if (recovery->uncommitted)
 			return ARY_OK;
-		return end_uploads(recovery, record->upload, record->upload, err);
-	case ARY_OP_PLACES:
-		if (!recovery->in_tail)
-			atomic_store(&store->has_places, true);
+		return abort_uploads(recovery, record->upload, record->upload, err);
+	case ARY_OP_PLACEMENT:
+		if (!recovery->uncommitted)
+			atomic_store(&store->is_sharded, true);
 		return ARY_OK;
 	case ARY_OP_MEMBERS:
-		return ary_tail_load_members(store, record, !recovery->in_tail, err);
+		return ary_raft_log_load_members(store, record, !recovery->uncommitted, err);
 	default:
 		return ARY_OK;
 	}
@@ -235,17 +241,17 @@ static enum ary_status load_shared(struct recovery *recovery, const struct ary_r
 
 /* Whether LINE belongs to the tail. The index does not get such a record before it is
  * committed. */
-static bool is_in_tail(struct recovery *recovery, const struct ary_scan_line *line)
+static bool is_uncommitted(struct recovery *recovery, const struct ary_scan_line *line)
 {
 	const struct ary_record *record = line->record;
-	if (recovery->in_tail)
+	if (recovery->uncommitted)
 		return true;
 	if (record->seq <= recovery->committed && record->batch <= recovery->committed)
 		return false;
-	recovery->in_tail = true;
-	recovery->tail_offset = line->offset;
-	recovery->tail_seq = recovery->seq_last;
-	recovery->tail_lines = recovery->reader.rules.lines - 1;
+	recovery->uncommitted = true;
+	recovery->commit_offset = line->offset;
+	recovery->commit_seq = recovery->seq_last;
+	recovery->commit_lines = recovery->reader.validator.lines - 1;
 	return true;
 }
 
@@ -254,11 +260,11 @@ static enum ary_status load_line(void *context, const struct ary_scan_line *line
 {
 	struct recovery *recovery = context;
 	enum ary_status status = ARY_OK;
-	bool is_held_back = is_in_tail(recovery, line);
+	bool is_held_back = is_uncommitted(recovery, line);
 	if (is_held_back && (line->record->op == ARY_OP_SET || line->record->op == ARY_OP_RM))
 		recovery->store->recovered_uncommitted++;
-	if (recovery->store->is_shared)
-		status = load_shared(recovery, line->record, err);
+	if (recovery->store->is_replicated)
+		status = load_raft_record(recovery, line->record, err);
 	if (status != ARY_OK || is_held_back)
 		return status;
 	switch (line->record->op) {
@@ -279,35 +285,35 @@ static enum ary_status load_line(void *context, const struct ary_scan_line *line
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
 	case ARY_OP_SEAL:
-		atomic_fetch_add(&recovery->log->overhead_bytes, line->line.size);
+		atomic_fetch_add(&recovery->current->overhead_bytes, line->line.size);
 		break;
 	case ARY_OP_MARK:
-		atomic_fetch_add(&recovery->log->mark_bytes, line->line.size);
+		atomic_fetch_add(&recovery->current->mark_bytes, line->line.size);
 		break;
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:
 		/* As the merge has counted those that it kept. */
-		if (recovery->reader.rules.merged)
-			atomic_fetch_add(&recovery->log->overhead_bytes, line->line.size);
+		if (recovery->reader.validator.merged)
+			atomic_fetch_add(&recovery->current->overhead_bytes, line->line.size);
 		break;
 	case ARY_OP_DROP:
-	case ARY_OP_PLACES:
+	case ARY_OP_PLACEMENT:
 	case ARY_OP_UNKNOWN:
 		break;
 	}
 	note_time(recovery, line->record);
-	note_forgotten(recovery, line->record);
+	note_purged_seq(recovery, line->record);
 	recovery->store->recovered_records++;
 	return status;
 }
 
 /* The log is read: takes what its records said of it as a whole. Ends the open if it is damaged. */
-static enum ary_status end_log(void *context, const struct ary_log_report *report,
-			       struct ary_error *err)
+static enum ary_status end_segment(void *context, const struct ary_segment_report *report,
+				   struct ary_error *err)
 {
 	struct recovery *recovery = context;
-	const struct ary_rules *rules = &recovery->reader.rules;
-	struct ary_log *log = recovery->log;
+	const struct ary_validator *validator = &recovery->reader.validator;
+	struct ary_segment_entry *entry = recovery->current;
 	if (report->status != ARY_OK) {
 		if (err != NULL)
 			*err = report->error;
@@ -320,23 +326,23 @@ static enum ary_status end_log(void *context, const struct ary_log_report *repor
 	if (ary_loader_drain(&recovery->loader) != ARY_OK)
 		return fail_memory(err);
 	ary_clock_note_last(recovery->store, recovery->last_ms);
-	ary_clock_note_stated(recovery->store, recovery->latest_ms);
+	ary_clock_note_record(recovery->store, recovery->latest_ms);
 	recovery->previous = recovery->report;
 	recovery->report = *report;
-	log->merged = rules->merged;
-	log->base = rules->base;
-	log->cleaned = rules->cleaned;
-	log->sealed = rules->sealed;
-	log->is_shared = ary_record_version_is_shared(rules->version);
-	log->seq_first = rules->seq_first;
-	log->lines = recovery->in_tail ? recovery->tail_lines : rules->lines;
-	atomic_store(&log->bytes, recovery->in_tail ? recovery->tail_offset : report->end);
+	entry->merged = validator->merged;
+	entry->base = validator->base;
+	entry->cleaned = validator->cleaned;
+	entry->sealed = validator->sealed;
+	entry->is_replicated = ary_record_version_is_replicated(validator->version);
+	entry->seq_first = validator->seq_first;
+	entry->lines = recovery->uncommitted ? recovery->commit_lines : validator->lines;
+	atomic_store(&entry->bytes, recovery->uncommitted ? recovery->commit_offset : report->end);
 	/* The loader may have counted records of this log as stale already. Then the counter has
 	 * wrapped around below 0, and is right again now. */
-	atomic_fetch_add(&log->live_bytes, recovery->live_bytes);
-	atomic_fetch_add(&log->tombstone_bytes, recovery->tombstone_bytes);
-	atomic_store(&log->removed_ms,
-		     ary_max_u64(atomic_load(&log->removed_ms), recovery->removed_ms));
+	atomic_fetch_add(&entry->live_bytes, recovery->live_bytes);
+	atomic_fetch_add(&entry->tombstone_bytes, recovery->tombstone_bytes);
+	atomic_store(&entry->removed_ms,
+		     ary_max_u64(atomic_load(&entry->removed_ms), recovery->removed_ms));
 	recovery->live_bytes = 0;
 	recovery->tombstone_bytes = 0;
 	recovery->removed_ms = 0;
@@ -344,7 +350,7 @@ static enum ary_status end_log(void *context, const struct ary_log_report *repor
 }
 
 /* Fills the index from SNAPSHOT, if it can be used, and from the logs that it does not list. */
-static enum ary_status read_logs(struct recovery *recovery, struct ary_error *err)
+static enum ary_status replay(struct recovery *recovery, struct ary_error *err)
 {
 	struct ary_store *store = recovery->store;
 	struct ary_log_reader *reader = &recovery->reader;
@@ -364,7 +370,7 @@ static enum ary_status read_logs(struct recovery *recovery, struct ary_error *er
 	ary_log_reader_release(reader);
 	if (status == ARY_OK && ary_index_bulk_end(store->index) != ARY_OK)
 		return fail_memory(err);
-	return status == ARY_OK ? ary_parts_settle_held(store, &recovery->uploads, err) : status;
+	return status == ARY_OK ? ary_parts_finalize_held(store, &recovery->uploads, err) : status;
 }
 
 /* ---- What follows from it ---- */
@@ -372,11 +378,12 @@ static enum ary_status read_logs(struct recovery *recovery, struct ary_error *er
 /* Cuts LOG after the records in REPORT, durably. Writes its end back over itself, except what was
  * confirmed as durable. If that leaves it unknown what is on disk, it fails like any other write:
  * nothing was served from the log, and the next open reads it again. */
-static enum ary_status repair(const struct recovery *recovery, const struct ary_log *log,
-			      const struct ary_log_report *report, struct ary_error *err)
+static enum ary_status repair(const struct recovery *recovery,
+			      const struct ary_segment_entry *entry,
+			      const struct ary_segment_report *report, struct ary_error *err)
 {
 	struct ary_store *store = recovery->store;
-	struct ary_segment *segment = log->segment;
+	struct ary_segment *segment = entry->segment;
 	enum ary_status status = ary_segment_make_writable(segment, store->dir, err);
 	if (status != ARY_OK)
 		return status;
@@ -387,32 +394,33 @@ static enum ary_status repair(const struct recovery *recovery, const struct ary_
 		return ARY_IO;
 	}
 	if (status == ARY_OK)
-		ary_watermark_file_note(store, ary_segment_log(segment), report->end,
-					recovery->in_tail ? recovery->tail_seq : report->seq_last);
+		ary_watermark_file_note(store, ary_segment_number(segment), report->end,
+					recovery->uncommitted ? recovery->commit_seq
+							      : report->seq_last);
 	return status;
 }
 
 /* Whether the log before the last one may not be on disk. It was sealed just before a crash, and
  * only the first record of its successor confirms that it was synced. A merge was synced before it
  * got its name. */
-static bool is_previous_unsure(const struct ary_logs *logs)
+static bool is_previous_unsynced(const struct ary_segment_table *table)
 {
-	return logs->count > 1 && logs->ordered[logs->count - 1]->lines == 0 &&
-	       !logs->ordered[logs->count - 2]->merged;
+	return table->count > 1 && table->ordered[table->count - 1]->lines == 0 &&
+	       !table->ordered[table->count - 2]->merged;
 }
 
 /* Makes the end of the logs what was read, before anything is served from them. This is necessary
  * after a clean close, too. A later write may have been refused and cut off, and the process killed
  * before the cut was synced. Then the write could come back. */
-static enum ary_status repair_end(struct recovery *recovery, struct ary_error *err)
+static enum ary_status repair_tail(struct recovery *recovery, struct ary_error *err)
 {
 	struct ary_store *store = recovery->store;
-	const struct ary_logs *logs = &store->logs;
-	const struct ary_log_report *report = &recovery->report;
+	const struct ary_segment_table *table = &store->segments;
+	const struct ary_segment_report *report = &recovery->report;
 	enum ary_status status = ARY_OK;
-	if (logs->count == 0)
+	if (table->count == 0)
 		return ARY_OK;
-	struct ary_log *last = logs->ordered[logs->count - 1];
+	struct ary_segment_entry *last = table->ordered[table->count - 1];
 	if (!last->sealed)
 		store->committer.active = last;
 	store->recovered_torn_bytes = report->torn_bytes;
@@ -421,55 +429,56 @@ static enum ary_status repair_end(struct recovery *recovery, struct ary_error *e
 			 "log=%s offset=%" PRIu64 " bytes=%" PRIu64 " seq_last=%" PRIu64
 			 " hint=\"an incomplete last line is normal after a crash\"",
 			 report->name, report->end, report->torn_bytes, report->seq_last);
-	if (is_previous_unsure(logs))
-		status = repair(recovery, logs->ordered[logs->count - 2], &recovery->previous, err);
+	if (is_previous_unsynced(table))
+		status = repair(recovery, table->ordered[table->count - 2], &recovery->previous,
+				err);
 	return status == ARY_OK ? repair(recovery, last, report, err) : status;
 }
 
 /* On several machines there are no gaps: the next record follows the last one that was kept. */
-static void settle_shared(struct recovery *recovery)
+static void resume_replicated(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;
 	struct ary_committer *committer = &store->committer;
-	const struct ary_rules *rules = &recovery->reader.rules;
-	committer->seq = rules->seq_last;
-	committer->seq_stored = recovery->in_tail ? recovery->tail_seq : rules->seq_last;
-	ary_tail_resume(store, recovery->uploads);
-	committer->mark_due = !rules->strict;
-	store->recovered_clean = rules->clean;
+	const struct ary_validator *validator = &recovery->reader.validator;
+	committer->seq = validator->seq_last;
+	committer->seq_stored = recovery->uncommitted ? recovery->commit_seq : validator->seq_last;
+	ary_raft_log_resume(store, recovery->uploads);
+	committer->mark_due = !validator->strict;
+	store->recovered_clean = validator->clean;
 	store->recovered_strict = true;
 	atomic_store(&store->counters.seq, committer->seq_stored);
-	ary_feed_publish(store);
+	ary_visibility_publish(store);
 }
 
 /* Decides which seq comes next, and whether this run must begin with a Mark. */
-static void settle_seq(struct recovery *recovery)
+static void resume_seq(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;
 	struct ary_committer *committer = &store->committer;
-	const struct ary_rules *rules = &recovery->reader.rules;
-	if (store->is_shared) {
-		settle_shared(recovery);
+	const struct ary_validator *validator = &recovery->reader.validator;
+	if (store->is_replicated) {
+		resume_replicated(recovery);
 		return;
 	}
-	bool fresh = store->logs.count == 0;
+	bool fresh = store->segments.count == 0;
 	bool strict = store->options.durability == ARY_DURABILITY_ALWAYS;
-	bool has_lost = !fresh && !rules->clean && !rules->strict;
+	bool has_lost = !fresh && !validator->clean && !validator->strict;
 	/* Followers are told this one. It depends only on lines that the next start finds, too, and
 	 * not on those that were cut off: if nothing is written until then, that tells it again. A
 	 * merge may have stated a jump that no line has. */
-	uint64_t told = ary_max_u64(rules->seq_last + (has_lost ? ARY_SEQ_JUMP : 0),
-				    atomic_load(&store->forgotten));
-	bool jump = told > rules->seq_last;
-	committer->seq = ary_max_u64(recovery->reader.seq, told);
-	committer->seq_stored = rules->seq_last;
-	store->recovered_clean = rules->clean;
-	store->recovered_strict = rules->strict;
-	committer->mark_due = jump || (!fresh && !(strict && rules->strict));
+	uint64_t announced = ary_max_u64(validator->seq_last + (has_lost ? ARY_SEQ_JUMP : 0),
+					 atomic_load(&store->purged_seq));
+	bool jump = announced > validator->seq_last;
+	committer->seq = ary_max_u64(recovery->reader.seq, announced);
+	committer->seq_stored = validator->seq_last;
+	store->recovered_clean = validator->clean;
+	store->recovered_strict = validator->strict;
+	committer->mark_due = jump || (!fresh && !(strict && validator->strict));
 	atomic_store(&store->counters.seq, recovery->reader.seq);
-	ary_feed_publish(store);
+	ary_visibility_publish(store);
 	if (jump)
-		ary_feed_jump(store, told);
+		ary_visibility_jump(store, announced);
 }
 
 /* The next merge must know all earlier ones. */
@@ -478,10 +487,10 @@ static void note_merges(struct recovery *recovery)
 	struct ary_store *store = recovery->store;
 	const struct ary_inventory *inventory = &recovery->inventory;
 	size_t last = ary_inventory_last_merge(inventory);
-	for (size_t i = 0; i < store->logs.count; i++)
-		store->logs.ordered[i]->digits = inventory->merges[i].digits;
-	if (last < inventory->log_count)
-		store->logs.merges = inventory->merges[last].merges;
+	for (size_t i = 0; i < store->segments.count; i++)
+		store->segments.ordered[i]->crc_digits = inventory->merges[i].crc_digits;
+	if (last < inventory->segment_count)
+		store->segments.merges = inventory->merges[last].merges;
 }
 
 /* Makes the names of the logs durable, and then removes the files that are not in use. */
@@ -492,20 +501,20 @@ static enum ary_status remove_files(struct recovery *recovery, struct ary_error 
 	enum ary_status status = ARY_OK;
 	/* If SNAPSHOT does not belong to these logs, they must not grow past its end. */
 	if (recovery->snapshot.file == NULL)
-		status = ary_snapshot_drop(store, err);
-	(void)ary_dir_unlink_if_there(store->dir, ARY_NAME_SNAPSHOT_TEMPORARY, NULL);
-	(void)ary_dir_unlink_if_there(store->root, ARY_NAME_CHECKPOINT, NULL);
+		status = ary_snapshot_remove(store, err);
+	(void)ary_dir_unlink_if_there(store->dir, ARY_FILENAME_SNAPSHOT_TEMPORARY, NULL);
+	(void)ary_dir_unlink_if_there(store->root, ARY_FILENAME_CHECKPOINT, NULL);
 	/* A process that was killed may have left a name in the system's memory only. Until it is
 	 * on disk, no new log may be written to, and no log that a merge replaced be removed. */
-	if (status == ARY_OK && inventory->log_count > 0)
-		status = ary_store_sync_names(store, store->dir, err);
+	if (status == ARY_OK && inventory->segment_count > 0)
+		status = ary_store_sync_dir(store, store->dir, err);
 	if (recovery->unused)
 		inventory->obsolete[inventory->obsolete_count++] =
-			inventory->logs[--inventory->log_count];
+			inventory->segments[--inventory->segment_count];
 	if (status == ARY_OK)
-		status = ary_inventory_clean(store->dir, inventory, err);
+		status = ary_inventory_remove_unused(store->dir, inventory, err);
 	if (status == ARY_OK && inventory->temporary_count + inventory->obsolete_count > 0)
-		status = ary_store_sync_names(store, store->dir, err);
+		status = ary_store_sync_dir(store, store->dir, err);
 	return status;
 }
 
@@ -518,24 +527,24 @@ static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
 	reader->known_seqs = recovery->snapshot.seqs;
 	reader->total_bytes = inventory->bytes - recovery->snapshot.bytes +
 			      recovery->snapshot.head.keys_bytes;
-	enum ary_status status = read_logs(recovery, err);
+	enum ary_status status = replay(recovery, err);
 	if (status != ARY_OK)
 		return status;
 	note_merges(recovery);
-	if (reader->watermark.durable_bytes == 0 && inventory->log_count > 0)
+	if (reader->watermark.durable_bytes == 0 && inventory->segment_count > 0)
 		ary_diag(ARY_DIAG_INFO, "no_watermark", "log=%" PRIu64,
-			 inventory->logs[inventory->log_count - 1]);
+			 inventory->segments[inventory->segment_count - 1]);
 	/* The tail is cut only after it was compared with WATERMARK, so that this never states
 	 * something that was cut. */
 	ary_watermark_file_start(store, &reader->watermark);
-	if (!store->only_reads)
+	if (!store->opened_read_only)
 		status = remove_files(recovery, err);
-	if (status == ARY_OK && !store->only_reads)
-		status = repair_end(recovery, err);
+	if (status == ARY_OK && !store->opened_read_only)
+		status = repair_tail(recovery, err);
 	if (status != ARY_OK)
 		return status;
-	settle_seq(recovery);
-	ary_history_table_note(store, inventory);
+	resume_seq(recovery);
+	ary_archive_table_find_root(store, inventory);
 	if (inventory->foreign_count > 0)
 		ary_diag(ARY_DIAG_WARN, "foreign_files",
 			 "count=%zu hint=\"files that do not belong to the store are ignored\"",
@@ -544,11 +553,11 @@ static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
 }
 
 /* Only the owner of the order may write to a store that several machines share. */
-static enum ary_status check_shared(struct ary_store *store, struct ary_error *err)
+static enum ary_status check_replicated(struct ary_store *store, struct ary_error *err)
 {
-	if (!store->is_shared)
+	if (!store->is_replicated)
 		return ARY_OK;
-	if (store->options.order != NULL || store->only_reads)
+	if (store->options.replicator != NULL || store->opened_read_only)
 		return ARY_OK;
 	return ary_fail(err, ARY_READ_ONLY,
 			"%s belongs to a cluster; use --server URL, or start it with serve --peers",
@@ -558,23 +567,23 @@ static enum ary_status check_shared(struct ary_store *store, struct ary_error *e
 enum ary_status ary_recover(struct ary_store *store, struct ary_error *err)
 {
 	struct recovery recovery = {.store = store};
-	enum ary_status status = ary_inventory_take(store->dir, &recovery.inventory, err);
+	enum ary_status status = ary_inventory_load(store->dir, &recovery.inventory, err);
 	if (status != ARY_OK)
 		return status;
 	recovery.reader = (struct ary_log_reader){
 		.env = store->options.env,
 		.root = store->root,
 		.inventory = &recovery.inventory,
-		.open = open_log,
-		.take = load_line,
-		.found = end_log,
+		.open = open_segment,
+		.on_record = load_line,
+		.on_report = end_segment,
 		.context = &recovery,
 		.progress = store->options.progress,
 		.progress_context = store->options.progress_context,
 	};
-	store->is_shared = recovery.inventory.is_shared;
-	store->has_places = recovery.inventory.has_places;
-	status = check_shared(store, err);
+	store->is_replicated = recovery.inventory.is_replicated;
+	store->is_sharded = recovery.inventory.is_sharded;
+	status = check_replicated(store, err);
 	if (status == ARY_OK)
 		status = recover(&recovery, err);
 	ary_snapshot_close(&recovery.snapshot);

@@ -11,7 +11,7 @@
 #include "store/recovery/snapshot.h"
 
 /* A log that the open did not read, and that is still to be verified. */
-struct ary_unread_log {
+struct ary_scrub_segment {
 	uint32_t slot;
 	uint64_t seq_first;
 	uint64_t bytes;
@@ -22,8 +22,8 @@ struct ary_unread_log {
 struct ary_scrubber {
 	struct ary_thread thread;
 	struct ary_pacer pacer;
-	struct ary_unread_log *logs; /* owned */
-	size_t log_count;
+	struct ary_scrub_segment *segments; /* owned */
+	size_t segment_count;
 	uint64_t bytes; /* the thread's own: verified so far */
 };
 
@@ -41,7 +41,7 @@ void ary_scrubber_destroy(struct ary_scrubber *scrubber)
 }
 
 /* The reader has already verified LINE. */
-static enum ary_status pass_line(void *context, const struct ary_scan_line *line,
+static enum ary_status pace_line(void *context, const struct ary_scan_line *line,
 				 struct ary_error *err)
 {
 	struct ary_store *store = context;
@@ -49,37 +49,38 @@ static enum ary_status pass_line(void *context, const struct ary_scan_line *line
 	if (ary_pacer_is_stopped(&scrubber->pacer))
 		return ary_fail(err, ARY_CANCELLED, "the store is closing");
 	scrubber->bytes += line->line.size;
-	ary_pace(store, &scrubber->pacer, line->line.size);
+	ary_pacer_throttle(store, &scrubber->pacer, line->line.size);
 	return ARY_OK;
 }
 
-static void tell_failure(struct ary_store *store, const struct ary_error *err)
+static void report_failure(struct ary_store *store, const struct ary_error *err)
 {
 	bool is_damage = err->status == ARY_CORRUPT;
 	ary_diag_failure(ARY_DIAG_ERROR, is_damage ? "damage_found" : "proof_failed", err);
 	if (!is_damage)
 		return;
-	ary_order_tell_damage(store, err);
+	ary_replicator_report_damage(store, err);
 	/* A cluster's store goes on until it is opened anew, and heals then. */
-	if (store->options.order == NULL)
-		ary_store_latch(store, err);
+	if (store->options.replicator == NULL)
+		ary_store_set_read_only(store, err);
 }
 
 /* CORRUPT: the log is damaged. CANCELLED: the thread is to end. Others: the log cannot be read. If
  * it is gone, a merge has replaced it, and has verified it by that. */
-static enum ary_status verify_log(struct ary_store *store, const struct ary_unread_log *log)
+static enum ary_status verify_segment(struct ary_store *store,
+				      const struct ary_scrub_segment *unread)
 {
 	struct ary_error err;
-	struct ary_segment *segment = ary_logs_ref(&store->logs, log->slot);
+	struct ary_segment *segment = ary_segment_table_ref(&store->segments, unread->slot);
 	if (segment == NULL)
 		return ARY_OK;
-	const struct ary_scan_start range = {.seq = log->seq_first - 1, .end = log->bytes};
+	const struct ary_scan_start range = {.seq = unread->seq_first - 1, .end = unread->bytes};
 	enum ary_status status =
-		ary_log_reader_read_log(segment, range, log->lines, pass_line, store, &err);
+		ary_log_reader_read_segment(segment, range, unread->lines, pace_line, store, &err);
 	/* A file that a merge has replaced takes room until nobody holds it. */
 	ary_segment_unref(segment);
 	if (status != ARY_OK && status != ARY_CANCELLED)
-		tell_failure(store, &err);
+		report_failure(store, &err);
 	return status;
 }
 
@@ -88,14 +89,14 @@ static void run(void *context)
 	struct ary_store *store = context;
 	struct ary_scrubber *scrubber = store->scrubber;
 	size_t verified = 0;
-	for (size_t i = 0; i < scrubber->log_count; i++) {
-		enum ary_status status = verify_log(store, &scrubber->logs[i]);
+	for (size_t i = 0; i < scrubber->segment_count; i++) {
+		enum ary_status status = verify_segment(store, &scrubber->segments[i]);
 		if (status == ARY_CANCELLED || status == ARY_CORRUPT)
 			return;
 		/* If one cannot be read, the others may still be. */
 		verified += status == ARY_OK;
 	}
-	if (verified == scrubber->log_count)
+	if (verified == scrubber->segment_count)
 		ary_diag(ARY_DIAG_INFO, "logs_proved", "logs=%zu bytes=%" PRIu64, verified,
 			 scrubber->bytes);
 }
@@ -104,21 +105,21 @@ void ary_scrub_start(struct ary_store *store)
 {
 	struct ary_scrubber *scrubber = store->scrubber;
 	struct ary_error err;
-	if (store->logs.count == 0 || !store->options.prove_logs)
+	if (store->segments.count == 0 || !store->options.scrub)
 		return;
-	scrubber->logs = ary_alloc(store->logs.count * sizeof(*scrubber->logs));
-	for (size_t i = 0; i < store->logs.count; i++) {
-		const struct ary_log *log = store->logs.ordered[i];
-		if (!log->is_listed)
+	scrubber->segments = ary_alloc(store->segments.count * sizeof(*scrubber->segments));
+	for (size_t i = 0; i < store->segments.count; i++) {
+		const struct ary_segment_entry *entry = store->segments.ordered[i];
+		if (!entry->in_snapshot)
 			continue;
-		scrubber->logs[scrubber->log_count++] = (struct ary_unread_log){
-			.slot = ary_segment_slot(log->segment),
-			.seq_first = log->seq_first,
-			.bytes = atomic_load(&log->bytes),
-			.lines = log->lines,
+		scrubber->segments[scrubber->segment_count++] = (struct ary_scrub_segment){
+			.slot = ary_segment_slot(entry->segment),
+			.seq_first = entry->seq_first,
+			.bytes = atomic_load(&entry->bytes),
+			.lines = entry->lines,
 		};
 	}
-	if (scrubber->log_count > 0 &&
+	if (scrubber->segment_count > 0 &&
 	    ary_thread_start(&scrubber->thread, "scrub", run, store, &err) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "proof_failed", &err);
 }
@@ -128,7 +129,7 @@ void ary_scrub_stop(struct ary_store *store)
 	struct ary_scrubber *scrubber = store->scrubber;
 	ary_pacer_stop(&scrubber->pacer);
 	ary_thread_join(&scrubber->thread);
-	free(scrubber->logs);
-	scrubber->logs = NULL;
-	scrubber->log_count = 0;
+	free(scrubber->segments);
+	scrubber->segments = NULL;
+	scrubber->segment_count = 0;
 }

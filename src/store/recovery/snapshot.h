@@ -42,31 +42,33 @@
 /* Writes a new one if the next start would otherwise read much more than that takes to write.
  * PACER limits the speed, and the writing ends early once *CANCELLED is true. Both are NULL only at
  * a close. Failures are logged and otherwise ignored. */
-void ary_snapshot_consider(struct ary_store *store, struct ary_pacer *pacer,
-			   const atomic_bool *cancelled);
+void ary_snapshot_write_if_due(struct ary_store *store, struct ary_pacer *pacer,
+			       const atomic_bool *cancelled);
 
-/* As ary_snapshot_consider, but for a close, when all other threads have ended. Call
- * ary_snapshot_seal before the closing Mark, so that the file can list the active log, too. */
-void ary_snapshot_seal(struct ary_store *store);
-void ary_snapshot_leave(struct ary_store *store);
+/* As ary_snapshot_write_if_due, but for a close, when all other threads have ended. Call
+ * ary_snapshot_seal_active before the closing Mark, so that the file can list the active log,
+ * too. */
+void ary_snapshot_seal_active(struct ary_store *store);
+void ary_snapshot_write_at_close(struct ary_store *store);
 
 /* Removes the file, durably. Threads: any. */
-ARY_MUST_CHECK enum ary_status ary_snapshot_drop(struct ary_store *store, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_snapshot_remove(struct ary_store *store, struct ary_error *err);
 
 /* A log is damaged. Removes the file, and lets none be written, so that the next start reads all
  * logs and finds the damage. Threads: any. */
-void ary_snapshot_give_up(struct ary_store *store);
+void ary_snapshot_disable(struct ary_store *store);
 
 /* ---- Reading it ---- */
 
 struct ary_snapshot {
 	struct ary_file *file; /* NULL: there is none that can be used */
 	struct ary_snapshot_head head;
-	uint8_t *facts;	       /* owned */
-	struct ary_log **logs; /* the listed logs; NULL: merged since, so it is read. Owned */
-	uint64_t *seqs;	       /* by place in the inventory: the last seq of a log that need not
+	uint8_t *footer; /* owned */
+	/* the listed logs; NULL: merged since, so it is read. Owned */
+	struct ary_segment_entry **entries;
+	uint64_t *seqs; /* by place in the inventory: the last seq of a log that need not
 				  * be read; 0: it is read. Owned */
-	uint64_t bytes;	       /* of the logs that are not read */
+	uint64_t bytes; /* of the logs that are not read */
 };
 
 /* If the file can be used, adds the logs up to the last one that is not read to STORE's table. */

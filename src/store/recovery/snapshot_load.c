@@ -11,21 +11,21 @@
 #include "store/recovery/snapshot.h"
 
 /* A file that is being examined. */
-struct examination {
+struct validation {
 	struct ary_store *store;
 	const struct ary_inventory *inventory;
 	struct ary_snapshot *snapshot;
 	struct ary_segment **segments; /* by place in the inventory: of logs that are not read */
-	size_t known_end;	       /* the place after the last of them */
+	size_t skipped_end;	       /* the place after the last of them */
 	struct ary_error *err;
 };
 
-static const struct ary_snapshot_log *logs_of(const struct ary_snapshot *snapshot)
+static const struct ary_snapshot_segment *segments_of(const struct ary_snapshot *snapshot)
 {
-	return (const void *)snapshot->facts;
+	return (const void *)snapshot->footer;
 }
 
-static enum ary_status fail(const struct examination *work, const char *what)
+static enum ary_status fail(const struct validation *work, const char *what)
 {
 	return ary_fail(work->err, ARY_CORRUPT, "%s", what);
 }
@@ -37,7 +37,7 @@ static enum ary_status fail_memory(struct ary_error *err)
 
 static enum ary_status fail_keys(struct ary_error *err)
 {
-	return ary_fail(err, ARY_CORRUPT, "the keys in " ARY_NAME_SNAPSHOT " are damaged");
+	return ary_fail(err, ARY_CORRUPT, "the keys in " ARY_FILENAME_SNAPSHOT " are damaged");
 }
 
 /* A disk that fails is no damage: the next start may succeed. */
@@ -91,7 +91,7 @@ static enum ary_status verify_blocks(const struct ary_snapshot *snapshot, struct
 }
 
 /* Reads and verifies the head and the facts. */
-static enum ary_status read_facts(struct examination *work)
+static enum ary_status read_footer(struct validation *work)
 {
 	struct ary_snapshot *snapshot = work->snapshot;
 	struct ary_snapshot_head *head = &snapshot->head;
@@ -101,40 +101,40 @@ static enum ary_status read_facts(struct examination *work)
 		return status;
 	if (bytes < sizeof(*head) ||
 	    read_all(snapshot->file, 0, head, sizeof(*head), work->err) != ARY_OK ||
-	    !ary_snapshot_is_signed(head))
+	    !ary_snapshot_head_is_valid(head))
 		return fail(work, "its head is damaged, or of another version of the program");
-	if (head->keys_bytes > bytes || head->facts_bytes > bytes ||
-	    bytes != sizeof(*head) + head->keys_bytes + head->facts_bytes)
+	if (head->keys_bytes > bytes || head->footer_bytes > bytes ||
+	    bytes != sizeof(*head) + head->keys_bytes + head->footer_bytes)
 		return fail(work, "its size is not what it says");
-	snapshot->facts = ary_try_alloc((size_t)head->facts_bytes);
-	if (snapshot->facts == NULL)
+	snapshot->footer = ary_try_alloc((size_t)head->footer_bytes);
+	if (snapshot->footer == NULL)
 		return ary_fail(work->err, ARY_NO_MEMORY, "no memory for it");
-	const struct ary_bytes facts = {snapshot->facts, (size_t)head->facts_bytes};
-	if (read_all(snapshot->file, sizeof(*head) + head->keys_bytes, snapshot->facts, facts.size,
-		     work->err) != ARY_OK ||
-	    ary_hash_long(&head->secret, facts) != head->facts_hash)
+	const struct ary_bytes footer = {snapshot->footer, (size_t)head->footer_bytes};
+	if (read_all(snapshot->file, sizeof(*head) + head->keys_bytes, snapshot->footer,
+		     footer.size, work->err) != ARY_OK ||
+	    ary_hash_long(&head->secret, footer) != head->footer_hash)
 		return fail(work, "its facts are damaged");
 	return ARY_OK;
 }
 
 /* Opens the log at PLACE of the inventory if it still begins with what FACTS describe. A listed log
  * must have nothing more. NULL: it is another one. */
-static struct ary_segment *open_same(const struct examination *work, size_t place,
-				     const struct ary_snapshot_log *facts, bool is_listed)
+static struct ary_segment *open_same(const struct validation *work, size_t position,
+				     const struct ary_snapshot_segment *info, bool is_listed)
 {
 	struct ary_store *store = work->store;
 	struct ary_segment *segment;
 	uint64_t hash;
-	if (work->inventory->logs[place] != facts->number ||
-	    work->inventory->bases[place] != facts->base ||
-	    ary_segment_open(store->dir, facts->number, ary_logs_slot(&store->logs), &segment,
-			     NULL) != ARY_OK)
+	if (work->inventory->segments[position] != info->number ||
+	    work->inventory->bases[position] != info->base ||
+	    ary_segment_open(store->dir, info->number, ary_segment_table_new_slot(&store->segments),
+			     &segment, NULL) != ARY_OK)
 		return NULL;
 	uint64_t bytes = ary_segment_bytes(segment);
-	if ((is_listed ? bytes == facts->bytes : bytes >= facts->bytes) &&
-	    ary_snapshot_tail_hash(segment, facts->bytes, &work->snapshot->head.secret, &hash,
+	if ((is_listed ? bytes == info->bytes : bytes >= info->bytes) &&
+	    ary_snapshot_tail_hash(segment, info->bytes, &work->snapshot->head.secret, &hash,
 				   NULL) == ARY_OK &&
-	    hash == facts->tail_hash)
+	    hash == info->tail_hash)
 		return segment;
 	ary_segment_unref(segment);
 	return NULL;
@@ -142,103 +142,106 @@ static struct ary_segment *open_same(const struct examination *work, size_t plac
 
 /* Finds out what has become of log I of the file. It may be as it was, or in a merge that knew all
  * records up to the end of the file. Anything else is another log: an older copy, for example. */
-static enum ary_status match_log(struct examination *work, size_t i)
+static enum ary_status match_segment(struct validation *work, size_t i)
 {
 	const struct ary_inventory *inventory = work->inventory;
-	const struct ary_snapshot_log *facts = &logs_of(work->snapshot)[i];
+	const struct ary_snapshot_segment *info = &segments_of(work->snapshot)[i];
 	bool is_listed = i < work->snapshot->head.listed_count;
-	size_t place = 0;
-	while (place < inventory->log_count && inventory->logs[place] < facts->number)
-		place++;
-	if (place == inventory->log_count)
+	size_t position = 0;
+	while (position < inventory->segment_count && inventory->segments[position] < info->number)
+		position++;
+	if (position == inventory->segment_count)
 		return fail(work, "one of its logs is missing");
-	struct ary_segment *segment = open_same(work, place, facts, is_listed);
+	struct ary_segment *segment = open_same(work, position, info, is_listed);
 	if (segment == NULL)
-		return inventory->merges[place].cleaned >= work->snapshot->head.seq
+		return inventory->merges[position].cleaned >= work->snapshot->head.seq
 			       ? ARY_OK
 			       : fail(work, "the logs are not those it was made of");
 	if (!is_listed) {
 		ary_segment_unref(segment);
 		return ARY_OK;
 	}
-	work->segments[place] = segment;
-	work->snapshot->seqs[place] = facts->seq_last;
-	work->snapshot->bytes += facts->bytes;
-	work->known_end = place + 1;
+	work->segments[position] = segment;
+	work->snapshot->seqs[position] = info->seq_last;
+	work->snapshot->bytes += info->bytes;
+	work->skipped_end = position + 1;
 	return ARY_OK;
 }
 
 /* Opens the logs between those that are not read, too, because the table has the logs in order. */
-static enum ary_status match_logs(struct examination *work)
+static enum ary_status match_segments(struct validation *work)
 {
 	struct ary_store *store = work->store;
 	const struct ary_inventory *inventory = work->inventory;
 	enum ary_status status = ARY_OK;
-	for (size_t i = 0; status == ARY_OK && i < work->snapshot->head.log_count; i++)
-		status = match_log(work, i);
-	for (size_t i = 0; status == ARY_OK && i < work->known_end; i++) {
+	for (size_t i = 0; status == ARY_OK && i < work->snapshot->head.segment_count; i++)
+		status = match_segment(work, i);
+	for (size_t i = 0; status == ARY_OK && i < work->skipped_end; i++) {
 		if (work->segments[i] == NULL)
-			status = ary_segment_open(store->dir, inventory->logs[i],
-						  ary_logs_slot(&store->logs), &work->segments[i],
-						  work->err);
+			status = ary_segment_open(store->dir, inventory->segments[i],
+						  ary_segment_table_new_slot(&store->segments),
+						  &work->segments[i], work->err);
 	}
 	return status;
 }
 
-static void restore_log(const struct ary_snapshot_log *facts, struct ary_log *log)
+static void restore_segment(const struct ary_snapshot_segment *info,
+			    struct ary_segment_entry *entry)
 {
-	log->sealed = true;
-	log->is_listed = true;
-	log->merged = facts->is_merged != 0;
-	log->is_shared = facts->is_shared != 0;
-	log->cleaned = facts->cleaned;
-	log->seq_first = facts->seq_first;
-	log->base = facts->base;
-	log->lines = facts->lines;
-	atomic_store(&log->tombstone_bytes, facts->tombstone_bytes);
-	atomic_store(&log->removed_ms, facts->removed_ms);
-	atomic_store(&log->mark_bytes, facts->mark_bytes);
-	atomic_store(&log->overhead_bytes, facts->overhead_bytes);
-	atomic_store(&log->bytes, facts->bytes);
+	entry->sealed = true;
+	entry->in_snapshot = true;
+	entry->merged = info->is_merged != 0;
+	entry->is_replicated = info->is_replicated != 0;
+	entry->cleaned = info->cleaned;
+	entry->seq_first = info->seq_first;
+	entry->base = info->base;
+	entry->lines = info->lines;
+	atomic_store(&entry->tombstone_bytes, info->tombstone_bytes);
+	atomic_store(&entry->removed_ms, info->removed_ms);
+	atomic_store(&entry->mark_bytes, info->mark_bytes);
+	atomic_store(&entry->overhead_bytes, info->overhead_bytes);
+	atomic_store(&entry->bytes, info->bytes);
 }
 
 /* Adds the logs to the table. */
-static void add_logs(struct examination *work)
+static void add_segments(struct validation *work)
 {
 	struct ary_snapshot *snapshot = work->snapshot;
-	const struct ary_snapshot_log *facts = logs_of(snapshot);
+	const struct ary_snapshot_segment *info = segments_of(snapshot);
 	size_t next = 0;
-	for (size_t i = 0; i < work->known_end; i++) {
-		uint64_t number = work->inventory->logs[i];
+	for (size_t i = 0; i < work->skipped_end; i++) {
+		uint64_t number = work->inventory->segments[i];
 		ary_store_map(work->store, work->segments[i]);
-		struct ary_log *log = ary_logs_append(&work->store->logs, work->segments[i]);
+		struct ary_segment_entry *entry =
+			ary_segment_table_append(&work->store->segments, work->segments[i]);
 		work->segments[i] = NULL;
 		if (snapshot->seqs[i] == 0)
 			continue;
-		while (facts[next].number < number)
+		while (info[next].number < number)
 			next++;
-		restore_log(&facts[next], log);
-		snapshot->logs[next] = log;
+		restore_segment(&info[next], entry);
+		snapshot->entries[next] = entry;
 	}
 }
 
-static enum ary_status examine(struct examination *work)
+static enum ary_status validate(struct validation *work)
 {
 	struct ary_snapshot *snapshot = work->snapshot;
-	size_t count = work->inventory->log_count;
-	enum ary_status status = read_facts(work);
+	size_t count = work->inventory->segment_count;
+	enum ary_status status = read_footer(work);
 	if (status != ARY_OK)
 		return status;
-	snapshot->logs = ary_try_alloc_zeroed(snapshot->head.log_count * sizeof(*snapshot->logs));
+	snapshot->entries =
+		ary_try_alloc_zeroed(snapshot->head.segment_count * sizeof(*snapshot->entries));
 	snapshot->seqs = ary_try_alloc_zeroed((count + 1) * sizeof(*snapshot->seqs));
 	work->segments = ary_try_alloc_zeroed((count + 1) * sizeof(*work->segments));
-	if (snapshot->logs == NULL || snapshot->seqs == NULL || work->segments == NULL)
+	if (snapshot->entries == NULL || snapshot->seqs == NULL || work->segments == NULL)
 		return ary_fail(work->err, ARY_NO_MEMORY, "no memory for it");
-	status = match_logs(work);
+	status = match_segments(work);
 	if (status == ARY_OK)
 		status = verify_blocks(snapshot, work->err);
 	if (status == ARY_OK)
-		add_logs(work);
+		add_segments(work);
 	for (size_t i = 0; i < count; i++)
 		ary_segment_unref(work->segments[i]);
 	return status;
@@ -248,14 +251,14 @@ void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inve
 		       struct ary_snapshot *out)
 {
 	struct ary_error err;
-	struct examination work = {.store = store,
-				   .inventory = inventory,
-				   .snapshot = out,
-				   .err = &err};
+	struct validation work = {.store = store,
+				  .inventory = inventory,
+				  .snapshot = out,
+				  .err = &err};
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 	*out = (struct ary_snapshot){.file = NULL};
 	enum ary_status status =
-		ary_file_open(store->dir, ARY_NAME_SNAPSHOT, ARY_OPEN_READ, &out->file, &err);
+		ary_file_open(store->dir, ARY_FILENAME_SNAPSHOT, ARY_OPEN_READ, &out->file, &err);
 	if (status != ARY_OK) {
 		/* One that cannot be opened must go, too. */
 		atomic_store(&store->has_snapshot, status != ARY_NOT_FOUND);
@@ -264,7 +267,7 @@ void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inve
 	}
 	atomic_store(&store->has_snapshot, true);
 	status = store->options.checkpoint_bytes_min == 0 ? fail(&work, "the options want none")
-							  : examine(&work);
+							  : validate(&work);
 	free(work.segments);
 	if (status == ARY_OK)
 		return;
@@ -275,7 +278,7 @@ void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inve
 /* ---- Using it ---- */
 
 /* The rest of the bytes that are being read. */
-static const void *take(struct ary_bytes *rest, size_t size)
+static const void *consume(struct ary_bytes *rest, size_t size)
 {
 	const uint8_t *data = rest->data;
 	if (rest->size < size)
@@ -290,28 +293,28 @@ static enum ary_status load_key(const struct ary_snapshot *snapshot, struct ary_
 {
 	struct ary_snapshot_key item;
 	uint64_t expires_ms = 0;
-	const void *head = take(rest, sizeof(item));
+	const void *head = consume(rest, sizeof(item));
 	if (head == NULL)
 		return fail_keys(err);
 	memcpy(&item, head, sizeof(item));
-	bool has_end = (item.seq_ends & 1) != 0;
+	bool has_ttl = (item.seq_and_flag & 1) != 0;
 	size_t key_bytes = item.offset_key_bytes & 0xffff;
-	const void *ends = has_end ? take(rest, sizeof(expires_ms)) : &expires_ms;
-	const struct ary_bytes key = {take(rest, key_bytes), key_bytes};
-	if (ends == NULL || key.data == NULL || item.log >= snapshot->head.listed_count)
+	const void *expiry = has_ttl ? consume(rest, sizeof(expires_ms)) : &expires_ms;
+	const struct ary_bytes key = {consume(rest, key_bytes), key_bytes};
+	if (expiry == NULL || key.data == NULL || item.segment_index >= snapshot->head.listed_count)
 		return fail_keys(err);
-	memcpy(&expires_ms, ends, sizeof(expires_ms));
-	struct ary_log *log = snapshot->logs[item.log];
-	if (log == NULL)
+	memcpy(&expires_ms, expiry, sizeof(expires_ms));
+	struct ary_segment_entry *segment_entry = snapshot->entries[item.segment_index];
+	if (segment_entry == NULL)
 		return ARY_OK;
 	const struct ary_entry entry = {
-		.seq = item.seq_ends >> 1,
+		.seq = item.seq_and_flag >> 1,
 		.location = {item.offset_key_bytes >> 16, item.size,
-			     ary_segment_slot(log->segment)},
-		.ends = has_end,
+			     ary_segment_slot(segment_entry->segment)},
+		.has_ttl = has_ttl,
 		.expiry.ms[ARY_CLOCK_STORE] = expires_ms,
 	};
-	atomic_fetch_add(&log->live_bytes, item.size);
+	atomic_fetch_add(&segment_entry->live_bytes, item.size);
 	return ary_loader_add(loader, key, &entry) == ARY_OK ? ARY_OK : fail_memory(err);
 }
 
@@ -326,7 +329,7 @@ static enum ary_status load_keys(const struct ary_snapshot *snapshot, struct ary
 		struct ary_bytes rest = ary_buf_view(&keys);
 		while (status == ARY_OK && rest.size > 0)
 			status = load_key(snapshot, loader, &rest, err);
-		ary_log_reader_tell_progress(reader, keys.size);
+		ary_log_reader_add_progress(reader, keys.size);
 	}
 	ary_buf_release(&keys);
 	return status;
@@ -340,21 +343,21 @@ static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 {
 	*found_out = 0;
 	for (uint64_t i = 0; i < item->part_count; i++) {
-		const struct ary_snapshot_part *part = take(rest, sizeof(*part));
-		if (part == NULL || part->log >= snapshot->head.listed_count)
+		const struct ary_snapshot_part *part = consume(rest, sizeof(*part));
+		if (part == NULL || part->segment_index >= snapshot->head.listed_count)
 			return fail_keys(err);
-		struct ary_log *log = snapshot->logs[part->log];
-		if (log == NULL)
+		struct ary_segment_entry *entry = snapshot->entries[part->segment_index];
+		if (entry == NULL)
 			continue;
-		const struct ary_location place = {part->offset, part->size,
-						   ary_segment_slot(log->segment)};
+		const struct ary_location location = {part->offset, part->size,
+						      ary_segment_slot(entry->segment)};
 		if (ary_parts_reserve(upload, part->number) != ARY_OK)
 			return fail_memory(err);
-		atomic_fetch_add(&log->live_bytes, part->size);
-		(void)ary_parts_put(upload, item->upload, part->number, &place);
+		atomic_fetch_add(&entry->live_bytes, part->size);
+		(void)ary_parts_put(upload, item->upload, part->number, &location);
 		++*found_out;
 		enum ary_status status =
-			ary_rules_parts_know(&reader->parts, item->upload, part->number, err);
+			ary_validator_parts_add(&reader->parts, item->upload, part->number, err);
 		if (status != ARY_OK)
 			return status;
 	}
@@ -362,19 +365,19 @@ static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 }
 
 /* Whether the Set with SEQ, which the file lists, is in a log that is not read. */
-static bool is_set_known(const struct ary_snapshot *snapshot, uint64_t seq)
+static bool is_set_skipped(const struct ary_snapshot *snapshot, uint64_t seq)
 {
-	const struct ary_snapshot_log *logs = logs_of(snapshot);
+	const struct ary_snapshot_segment *segments = segments_of(snapshot);
 	size_t low = 0;
 	size_t high = (size_t)snapshot->head.listed_count;
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
-		if (logs[middle].seq_last < seq)
+		if (segments[middle].seq_last < seq)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	return low < snapshot->head.listed_count && snapshot->logs[low] != NULL;
+	return low < snapshot->head.listed_count && snapshot->entries[low] != NULL;
 }
 
 static enum ary_status load_uploads(struct ary_store *store, const struct ary_snapshot *snapshot,
@@ -383,7 +386,7 @@ static enum ary_status load_uploads(struct ary_store *store, const struct ary_sn
 {
 	enum ary_status status = ARY_OK;
 	while (status == ARY_OK && rest.size > 0) {
-		const struct ary_snapshot_upload *item = take(&rest, sizeof(*item));
+		const struct ary_snapshot_upload *item = consume(&rest, sizeof(*item));
 		uint64_t found;
 		if (item == NULL)
 			return fail_keys(err);
@@ -392,11 +395,11 @@ static enum ary_status load_uploads(struct ary_store *store, const struct ary_sn
 			return fail_memory(err);
 		status = load_parts(snapshot, reader, upload, item, &rest, &found, err);
 		if (status != ARY_OK || item->set_seq == 0 ||
-		    !is_set_known(snapshot, item->set_seq))
+		    !is_set_skipped(snapshot, item->set_seq))
 			continue;
-		ary_parts_name(upload, item->set_seq, &item->large);
+		ary_parts_attach(upload, item->set_seq, &item->large);
 		if (found == item->large.count)
-			ary_rules_parts_end_upload(&reader->parts, item->upload);
+			ary_validator_parts_complete(&reader->parts, item->upload);
 	}
 	return status;
 }
@@ -406,20 +409,20 @@ enum ary_status ary_snapshot_load(struct ary_store *store, struct ary_snapshot *
 				  struct ary_upload **held, struct ary_error *err)
 {
 	const struct ary_snapshot_head *head = &snapshot->head;
-	struct ary_bytes rest = {snapshot->facts, (size_t)head->facts_bytes};
-	(void)take(&rest, head->log_count * sizeof(struct ary_snapshot_log));
-	const struct ary_term_run *terms = take(&rest, head->term_count * sizeof(*terms));
+	struct ary_bytes rest = {snapshot->footer, (size_t)head->footer_bytes};
+	(void)consume(&rest, head->segment_count * sizeof(struct ary_snapshot_segment));
+	const struct ary_term_run *terms = consume(&rest, head->term_count * sizeof(*terms));
 	ary_clock_note_last(store, head->last_ms);
-	ary_clock_note_stated(store, head->latest_ms);
-	ary_feed_forget(store, head->forgotten);
+	ary_clock_note_record(store, head->latest_ms);
+	ary_visibility_raise_purged(store, head->purged_seq);
 	for (size_t i = 0; i < head->term_count; i++)
-		ary_tail_note_term(store, terms[i].first, terms[i].term);
+		ary_raft_log_note_term(store, terms[i].first, terms[i].term);
 	/* In a cluster, only a record in a listed log may say so. */
-	if (head->has_places != 0)
-		atomic_store(&store->has_places, true);
+	if (head->is_sharded != 0)
+		atomic_store(&store->is_sharded, true);
 	atomic_store(&store->term_seq, head->term_seq);
 	atomic_store(&store->members_seq, head->members_seq);
-	ary_tail_set_members(store, &head->members);
+	ary_raft_log_set_members(store, &head->members);
 	enum ary_status status = load_uploads(store, snapshot, reader, rest, held, err);
 	if (status != ARY_OK)
 		return status;
@@ -432,8 +435,8 @@ enum ary_status ary_snapshot_load(struct ary_store *store, struct ary_snapshot *
 void ary_snapshot_close(struct ary_snapshot *snapshot)
 {
 	(void)ary_file_close(snapshot->file, NULL);
-	free(snapshot->facts);
-	free(snapshot->logs);
+	free(snapshot->footer);
+	free(snapshot->entries);
 	free(snapshot->seqs);
 	*snapshot = (struct ary_snapshot){.file = NULL};
 }

@@ -15,20 +15,20 @@ static bool has_data(const struct ary_record *record)
 }
 
 /* Looks in the next *LEFT bytes of SCAN for a line that would have to come before one with SEQ. */
-static enum ary_status look_in(struct ary_salvage_copy *copy, struct ary_salvage_scan *scan,
-			       uint64_t seq, uint64_t *left, struct ary_error *err)
+static enum ary_status find_lower_seq(struct ary_salvage_copy *copy, struct ary_lenient_scan *scan,
+				      uint64_t seq, uint64_t *left, struct ary_error *err)
 {
-	struct ary_salvage_line next;
+	struct ary_lenient_line next;
 	bool found = true;
 	while (*left > 0) {
-		enum ary_status status = ary_salvage_next(scan, &found, &next, err);
+		enum ary_status status = ary_lenient_scan_next(scan, &found, &next, err);
 		if (!found)
 			return status;
 		*left -= ary_min_u64(*left, next.size);
 		if (!has_data(&next.record) || next.record.seq <= copy->output.seq ||
 		    next.record.seq >= seq)
 			continue;
-		copy->strange_seq = seq;
+		copy->misplaced_seq = seq;
 		*left = 0;
 	}
 	return ARY_OK;
@@ -41,37 +41,36 @@ static enum ary_status look_ahead(struct ary_salvage_copy *copy, uint64_t seq,
 				  struct ary_error *err)
 {
 	uint64_t left = UINT64_C(256) << 10;
-	struct ary_salvage_scan scan;
-	copy->strange_seq = 0;
-	ary_salvage_scan_ahead(copy->scan, &scan);
-	enum ary_status status = look_in(copy, &scan, seq, &left, err);
-	ary_salvage_scan_release(&scan);
-	for (size_t i = copy->log + 1;
-	     status == ARY_OK && left > 0 && i < copy->inventory.log_count; i++) {
-		scan = (struct ary_salvage_scan){.at = 0};
-		status =
-			ary_segment_open(copy->dir, copy->inventory.logs[i], 0, &scan.segment, err);
+	struct ary_lenient_scan scan;
+	copy->misplaced_seq = 0;
+	ary_lenient_scan_ahead(copy->scan, &scan);
+	enum ary_status status = find_lower_seq(copy, &scan, seq, &left, err);
+	ary_lenient_scan_release(&scan);
+	for (size_t i = copy->position + 1;
+	     status == ARY_OK && left > 0 && i < copy->inventory.segment_count; i++) {
+		scan = (struct ary_lenient_scan){.at = 0};
+		status = ary_segment_open(copy->dir, copy->inventory.segments[i], 0, &scan.segment,
+					  err);
 		if (status == ARY_OK)
-			status = look_in(copy, &scan, seq, &left, err);
-		ary_salvage_scan_release(&scan);
+			status = find_lower_seq(copy, &scan, seq, &left, err);
+		ary_lenient_scan_release(&scan);
 		ary_segment_unref(scan.segment);
 	}
 	return status;
 }
 
 /* Finds out whether LINE, which has data, is where it belongs. */
-static enum ary_status check_place(struct ary_salvage_copy *copy,
-				   const struct ary_salvage_line *line, bool *fits_out,
-				   struct ary_error *err)
+static enum ary_status check_fit(struct ary_salvage_copy *copy, const struct ary_lenient_line *line,
+				 bool *fits_out, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 	uint64_t seq = line->record.seq;
 	if (copy->is_after_damage && seq > copy->output.seq)
 		status = look_ahead(copy, seq, err);
 	copy->is_after_damage = false;
-	if (seq < copy->strange_seq)
-		copy->strange_seq = 0;
-	*fits_out = seq > copy->output.seq && copy->strange_seq == 0;
+	if (seq < copy->misplaced_seq)
+		copy->misplaced_seq = 0;
+	*fits_out = seq > copy->output.seq && copy->misplaced_seq == 0;
 	return status;
 }
 
@@ -79,23 +78,25 @@ static enum ary_status check_place(struct ary_salvage_copy *copy,
 
 /* Copies LINE, which has data. If it is a Set that lacks parts, its key keeps the value that it had
  * before. */
-static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary_salvage_line *line,
+static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary_lenient_line *line,
 				 struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
 	const struct ary_scan_line plain = {line->offset, line->line, record};
-	const struct ary_rules rules = {.number = 0}; /* only for a text that nobody reads */
+	/* only for a text that nobody reads */
+	const struct ary_validator validator = {.number = 0};
 	size_t suspects = copy->parts.suspect_count;
 	/* The last one may be lost. Without any, the new store does not take all keys for its
 	 * own. */
-	if (copy->inventory.has_places &&
-	    ary_bytes_equal(record->key, ary_bytes_of(ARY_PLACES_KEY)))
+	if (copy->inventory.is_sharded &&
+	    ary_bytes_equal(record->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
 		return ARY_OK;
-	enum ary_status status = record->key.size > ARY_INDEX_KEY_BYTES_MAX
-					 ? ARY_CORRUPT
-					 : ary_rules_parts_line(&copy->parts, &rules, &plain, NULL);
+	enum ary_status status =
+		record->key.size > ARY_INDEX_KEY_BYTES_MAX
+			? ARY_CORRUPT
+			: ary_validator_parts_check(&copy->parts, &validator, &plain, NULL);
 	if (status == ARY_CORRUPT) {
-		ary_losses_add_strange(&copy->losses, line);
+		ary_losses_add_misplaced(&copy->losses, line);
 		return ARY_OK;
 	}
 	if (status != ARY_OK)
@@ -103,7 +104,7 @@ static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary
 	if (copy->parts.suspect_count > suspects) {
 		ary_losses_add(&copy->losses, &(struct ary_loss){
 						      .kind = ARY_LOSS_VALUE,
-						      .log = copy->losses.log,
+						      .segment = copy->losses.segment,
 						      .seq = record->seq,
 						      .part = copy->parts.suspects[suspects].part,
 						      .key = record->key,
@@ -114,41 +115,41 @@ static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary
 	return ary_salvage_output_add(&copy->output, line->line, record->seq, err);
 }
 
-static enum ary_status take_data(struct ary_salvage_copy *copy, const struct ary_salvage_line *line,
-				 struct ary_error *err)
+static enum ary_status visit_data(struct ary_salvage_copy *copy,
+				  const struct ary_lenient_line *line, struct ary_error *err)
 {
 	bool fits;
-	enum ary_status status = check_place(copy, line, &fits, err);
+	enum ary_status status = check_fit(copy, line, &fits, err);
 	if (status != ARY_OK)
 		return status;
 	if (fits)
 		return copy_line(copy, line, err);
-	ary_losses_add_strange(&copy->losses, line);
+	ary_losses_add_misplaced(&copy->losses, line);
 	return ARY_OK;
 }
 
 /* A cluster has got places with the record at SEQ, and no log says so yet. */
-static enum ary_status take_places(struct ary_salvage_copy *copy, uint64_t seq,
-				   struct ary_error *err)
+static enum ary_status note_sharded(struct ary_salvage_copy *copy, uint64_t seq,
+				    struct ary_error *err)
 {
-	if (copy->inventory.has_places)
+	if (copy->inventory.is_sharded)
 		return ARY_OK;
-	copy->inventory.has_places = true;
-	return ary_salvage_output_forget_places(&copy->output, seq, err);
+	copy->inventory.is_sharded = true;
+	return ary_salvage_output_drop_placement(&copy->output, seq, err);
 }
 
-static enum ary_status fail_later(const struct ary_salvage_copy *copy,
-				  const struct ary_salvage_line *line, struct ary_error *err)
+static enum ary_status fail_unsupported(const struct ary_salvage_copy *copy,
+					const struct ary_lenient_line *line, struct ary_error *err)
 {
 	return ary_fail(err, ARY_UNSUPPORTED,
 			"%" PRIu64
 			".log: a later version of aryavarth wrote the line at offset %" PRIu64
 			"; salvage the store with that version",
-			copy->losses.log, line->offset);
+			copy->losses.segment, line->offset);
 }
 
-static enum ary_status take_record(struct ary_salvage_copy *copy,
-				   const struct ary_salvage_line *line, struct ary_error *err)
+static enum ary_status visit_record(struct ary_salvage_copy *copy,
+				    const struct ary_lenient_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
 	switch (record->op) {
@@ -156,22 +157,22 @@ static enum ary_status take_record(struct ary_salvage_copy *copy,
 	case ARY_OP_RM:
 	case ARY_OP_EXPIRE:
 	case ARY_OP_PART:
-		return take_data(copy, line, err);
+		return visit_data(copy, line, err);
 	case ARY_OP_LOG:
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
 		copy->seq_seen = ary_max_u64(copy->seq_seen, record->cleaned);
 		/* This is another log's first line. */
-		if (record->log != copy->losses.log)
+		if (record->log != copy->losses.segment)
 			copy->is_after_damage = true;
-		return record->version > ARY_FORMAT_VERSION_MAX ? fail_later(copy, line, err)
+		return record->version > ARY_FORMAT_VERSION_MAX ? fail_unsupported(copy, line, err)
 								: ARY_OK;
 	case ARY_OP_SEAL:
 		copy->seq_seen = ary_max_u64(copy->seq_seen, record->needs);
 		copy->is_sealed = true;
 		return ARY_OK;
-	case ARY_OP_PLACES:
-		return take_places(copy, record->seq, err);
+	case ARY_OP_PLACEMENT:
+		return note_sharded(copy, record->seq, err);
 	/* The new store is on one machine only. */
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:
@@ -181,14 +182,14 @@ static enum ary_status take_record(struct ary_salvage_copy *copy,
 	case ARY_OP_UNKNOWN:
 		break;
 	}
-	return fail_later(copy, line, err);
+	return fail_unsupported(copy, line, err);
 }
 
-static enum ary_status take_line(struct ary_salvage_copy *copy, const struct ary_salvage_line *line,
-				 struct ary_error *err)
+static enum ary_status visit_line(struct ary_salvage_copy *copy,
+				  const struct ary_lenient_line *line, struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
-	copy->is_after_damage = copy->is_after_damage || copy->losses.is_growing;
+	copy->is_after_damage = copy->is_after_damage || copy->losses.is_in_damage;
 	ary_losses_note_line(&copy->losses, line);
 	copy->lines++;
 	copy->seq_seen = ary_max_u64(copy->seq_seen, record->seq);
@@ -196,26 +197,27 @@ static enum ary_status take_line(struct ary_salvage_copy *copy, const struct ary
 	/* A Mark that only states a time is not the last line. */
 	if (record->op != ARY_OP_MARK || record->clean || record->durability.size > 0)
 		copy->output.last_ms = record->time_ms;
-	return take_record(copy, line, err);
+	return visit_record(copy, line, err);
 }
 
 /* ---- All logs ---- */
 
-static void tell_progress(struct ary_salvage_copy *copy, uint64_t log_bytes)
+static void report_progress(struct ary_salvage_copy *copy, uint64_t segment_bytes)
 {
 	const struct ary_salvage_options *options = copy->options;
 	if (options->progress != NULL)
-		options->progress(options->context, copy->done_bytes + log_bytes,
+		options->progress(options->context, copy->done_bytes + segment_bytes,
 				  copy->inventory.bytes);
 }
 
 /* Copies the log that is next. IS_LAST: there is no later one, so it need not have a Seal. */
-static enum ary_status copy_log(struct ary_salvage_copy *copy, bool is_last, struct ary_error *err)
+static enum ary_status copy_segment(struct ary_salvage_copy *copy, bool is_last,
+				    struct ary_error *err)
 {
 	enum { PROGRESS_LINES = 4096 };
-	uint64_t number = copy->inventory.logs[copy->log];
-	struct ary_salvage_scan scan = {
-		.piece = ary_losses_add_piece,
+	uint64_t number = copy->inventory.segments[copy->position];
+	struct ary_lenient_scan scan = {
+		.on_damage = ary_losses_add_damage,
 		.context = &copy->losses,
 	};
 	enum ary_status status = ary_segment_open(copy->dir, number, 0, &scan.segment, err);
@@ -226,21 +228,22 @@ static enum ary_status copy_log(struct ary_salvage_copy *copy, bool is_last, str
 	/* cppcheck-suppress autoVariables ; only functions that this one calls look at it */
 	copy->scan = &scan;
 	copy->is_sealed = false;
-	ary_losses_begin_log(&copy->losses, number);
+	ary_losses_begin_segment(&copy->losses, number);
 	for (uint64_t lines = 1; status == ARY_OK && found; lines++) {
-		struct ary_salvage_line line;
-		status = ary_salvage_next(&scan, &found, &line, err);
+		struct ary_lenient_line line;
+		status = ary_lenient_scan_next(&scan, &found, &line, err);
 		if (status == ARY_OK && found)
-			status = take_line(copy, &line, err);
+			status = visit_line(copy, &line, err);
 		if (lines % PROGRESS_LINES == 0)
-			tell_progress(copy, scan.at);
+			report_progress(copy, scan.at);
 	}
 	const struct ary_watermark *mark = &copy->watermark;
-	ary_losses_end_log(&copy->losses, mark->log == number ? mark->durable_bytes : 0, mark->seq);
+	ary_losses_end_segment(&copy->losses, mark->log == number ? mark->durable_bytes : 0,
+			       mark->seq);
 	if (status == ARY_OK && !copy->is_sealed && !is_last)
-		ary_losses_add_end(&copy->losses, bytes);
+		ary_losses_add_missing_seal(&copy->losses, bytes);
 	copy->done_bytes += bytes;
-	ary_salvage_scan_release(&scan);
+	ary_lenient_scan_release(&scan);
 	ary_segment_unref(scan.segment);
 	return status;
 }
@@ -249,10 +252,10 @@ static enum ary_status copy_log(struct ary_salvage_copy *copy, bool is_last, str
 static void check_gap(struct ary_salvage_copy *copy)
 {
 	const struct ary_inventory *inventory = &copy->inventory;
-	size_t i = copy->log;
-	uint64_t wanted = i > 0 ? inventory->logs[i - 1] + 1 : 0;
-	if (inventory->bases[i] > wanted && !(i == 0 && inventory->based))
-		ary_losses_add_logs(&copy->losses, wanted, inventory->bases[i] - 1);
+	size_t i = copy->position;
+	uint64_t wanted = i > 0 ? inventory->segments[i - 1] + 1 : 0;
+	if (inventory->bases[i] > wanted && !(i == 0 && inventory->has_base))
+		ary_losses_add_segments(&copy->losses, wanted, inventory->bases[i] - 1);
 }
 
 /* Notes what only all logs together show. */
@@ -260,17 +263,17 @@ static void check_all(struct ary_salvage_copy *copy)
 {
 	const struct ary_inventory *inventory = &copy->inventory;
 	const struct ary_watermark *mark = &copy->watermark;
-	size_t count = inventory->log_count;
-	uint64_t next = count > 0 ? inventory->logs[count - 1] + 1 : 0;
+	size_t count = inventory->segment_count;
+	uint64_t next = count > 0 ? inventory->segments[count - 1] + 1 : 0;
 	if (mark->durable_bytes > 0 && mark->log >= next)
-		ary_losses_add_logs(&copy->losses, next, mark->log);
+		ary_losses_add_segments(&copy->losses, next, mark->log);
 	copy->seq_seen = ary_max_u64(copy->seq_seen, mark->seq);
 	ary_losses_finish(&copy->losses, copy->seq_seen);
 	size_t last = ary_inventory_last_merge(inventory);
 	if (last < count && ary_inventory_check_merges(inventory, last, NULL) != ARY_OK)
 		ary_losses_add(&copy->losses, &(struct ary_loss){
 						      .kind = ARY_LOSS_MIXED,
-						      .log = inventory->logs[last],
+						      .segment = inventory->segments[last],
 					      });
 }
 
@@ -285,23 +288,23 @@ static enum ary_status finish(struct ary_salvage_copy *copy, struct ary_error *e
 	return ary_salvage_output_finish(&copy->output, copy->seq_seen + ARY_SEQ_JUMP + more, err);
 }
 
-enum ary_status ary_salvage_copy_logs(struct ary_salvage_copy *copy, struct ary_error *err)
+enum ary_status ary_salvage_copy_all(struct ary_salvage_copy *copy, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = &copy->inventory;
-	size_t count = inventory->log_count;
+	size_t count = inventory->segment_count;
 	/* The last log may have been made for a rotation that did not happen. */
 	size_t last = inventory->last_empty ? count - 1 : count;
 	struct ary_hash_secret *secret = &copy->losses.secret;
 	enum ary_status status =
 		ary_random(copy->options->env, secret->bytes, sizeof(secret->bytes), err);
-	copy->parts = (struct ary_rules_parts){.secret = *secret, .with_values = true};
-	copy->output.version = inventory->has_places ? ARY_FORMAT_VERSION_PLACES
+	copy->parts = (struct ary_validator_parts){.secret = *secret, .with_values = true};
+	copy->output.version = inventory->is_sharded ? ARY_FORMAT_VERSION_SHARDED
 						     : ARY_FORMAT_VERSION;
 	if (status == ARY_OK)
 		status = ary_salvage_output_begin(&copy->output, err);
-	for (; status == ARY_OK && copy->log < count; copy->log++) {
+	for (; status == ARY_OK && copy->position < count; copy->position++) {
 		check_gap(copy);
-		status = copy_log(copy, copy->log + 1 >= last, err);
+		status = copy_segment(copy, copy->position + 1 >= last, err);
 	}
 	if (status != ARY_OK)
 		return status;
@@ -313,7 +316,7 @@ enum ary_status ary_salvage_copy_logs(struct ary_salvage_copy *copy, struct ary_
 
 void ary_salvage_copy_release(struct ary_salvage_copy *copy)
 {
-	ary_rules_parts_release(&copy->parts);
+	ary_validator_parts_release(&copy->parts);
 	ary_losses_release(&copy->losses);
 	ary_salvage_output_release(&copy->output);
 	ary_inventory_release(&copy->inventory);

@@ -5,8 +5,8 @@
  * Which value a key has is not decided here. Opening the new store finds that out, as for any other
  * store.
  *
- * Threads: one for each struct. Memory: see store/datadir/lenient_scan.h, losses.h and, for values in
- * parts, store/datadir/validate.h. */
+ * Threads: one for each struct. Memory: see store/datadir/lenient_scan.h, losses.h and, for values
+ * in parts, store/datadir/validate.h. */
 #ifndef ARY_STORE_SALVAGE_COPY_H
 #define ARY_STORE_SALVAGE_COPY_H
 
@@ -28,20 +28,20 @@ struct ary_salvage_copy {
 	struct ary_losses losses;
 	uint64_t lines; /* that are intact */
 	/* The state. */
-	struct ary_rules_parts parts;
+	struct ary_validator_parts parts;
 	uint64_t seq_seen; /* the highest of any intact line, or that one states */
-	size_t log;	   /* that is being read, by its place in the inventory */
-	const struct ary_salvage_scan *scan; /* of it */
+	size_t position;   /* that is being read, by its place in the inventory */
+	const struct ary_lenient_scan *scan; /* of it */
 	bool is_sealed;
-	bool is_after_damage; /* no line with data came after a damaged place yet */
-	uint64_t strange_seq; /* lines from this one on are at a wrong place; 0: none */
+	bool is_after_damage;	/* no line with data came after a damaged place yet */
+	uint64_t misplaced_seq; /* lines from this one on are at a wrong place; 0: none */
 	uint64_t done_bytes;
 };
 
 /* Copies all logs, and makes the new ones durable, but not their names.
- * UNSUPPORTED: see ary_store_salvage. IO, NO_SPACE, NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_salvage_copy_logs(struct ary_salvage_copy *copy,
-						     struct ary_error *err);
+ * UNSUPPORTED: see ary_salvage_store. IO, NO_SPACE, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_salvage_copy_all(struct ary_salvage_copy *copy,
+						    struct ary_error *err);
 
 void ary_salvage_copy_release(struct ary_salvage_copy *copy);
 

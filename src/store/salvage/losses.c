@@ -28,7 +28,7 @@ static size_t count_of(const struct ary_losses *losses)
 }
 
 /* Finds out from now on whether KEY is written again. False: no memory. */
-static bool watch(struct ary_losses *losses, struct ary_bytes key)
+static bool track_key(struct ary_losses *losses, struct ary_bytes key)
 {
 	const struct ary_entry entry = {.seq = 0};
 	struct ary_entry old;
@@ -45,7 +45,7 @@ static struct entry *add(struct ary_losses *losses, const struct ary_loss *loss)
 {
 	struct entry entry = {.loss = *loss, .key_offset = losses->keys.size};
 	entry.loss.key.data = NULL;
-	if (!watch(losses, loss->key) || !ary_buf_append(&losses->keys, loss->key) ||
+	if (!track_key(losses, loss->key) || !ary_buf_append(&losses->keys, loss->key) ||
 	    !ary_buf_append(&losses->entries,
 			    (struct ary_bytes){(const uint8_t *)&entry, sizeof(entry)})) {
 		losses->lacks_memory = true;
@@ -57,21 +57,21 @@ static struct entry *add(struct ary_losses *losses, const struct ary_loss *loss)
 void ary_losses_add(struct ary_losses *losses, const struct ary_loss *loss)
 {
 	(void)add(losses, loss);
-	losses->open = count_of(losses);
+	losses->first_open = count_of(losses);
 }
 
-void ary_losses_add_strange(struct ary_losses *losses, const struct ary_salvage_line *line)
+void ary_losses_add_misplaced(struct ary_losses *losses, const struct ary_lenient_line *line)
 {
 	size_t count = count_of(losses);
 	struct ary_loss *last = count > 0 ? &entries_of(losses)[count - 1].loss : NULL;
-	if (last != NULL && last->kind == ARY_LOSS_STRANGE && last->log == losses->log &&
+	if (last != NULL && last->kind == ARY_LOSS_MISPLACED && last->segment == losses->segment &&
 	    last->offset + last->size == line->offset) {
 		last->size += line->size;
 		return;
 	}
 	ary_losses_add(losses, &(struct ary_loss){
-				       .kind = ARY_LOSS_STRANGE,
-				       .log = losses->log,
+				       .kind = ARY_LOSS_MISPLACED,
+				       .segment = losses->segment,
 				       .offset = line->offset,
 				       .size = line->size,
 			       });
@@ -89,24 +89,24 @@ void ary_losses_note_copied(struct ary_losses *losses, const struct ary_record *
 		losses->lacks_memory = true;
 }
 
-void ary_losses_begin_log(struct ary_losses *losses, uint64_t log)
+void ary_losses_begin_segment(struct ary_losses *losses, uint64_t segment)
 {
-	losses->log = log;
+	losses->segment = segment;
 	losses->is_merged = false;
 	losses->is_plain = false;
-	losses->log_first = count_of(losses);
+	losses->segment_first = count_of(losses);
 	losses->lines = 0;
 	losses->proof_offset = 0;
 	losses->has_jump = false;
-	losses->is_growing = false;
+	losses->is_in_damage = false;
 }
 
-void ary_losses_add_logs(struct ary_losses *losses, uint64_t first, uint64_t last)
+void ary_losses_add_segments(struct ary_losses *losses, uint64_t first, uint64_t last)
 {
 	(void)add(losses, &(struct ary_loss){
-				  .kind = ARY_LOSS_LOGS,
-				  .log = first,
-				  .log_last = last,
+				  .kind = ARY_LOSS_SEGMENTS,
+				  .segment = first,
+				  .segment_last = last,
 				  .seq_after = losses->seq,
 			  });
 }
@@ -138,7 +138,7 @@ static bool read_key(struct ary_bytes bytes, struct ary_buf *out)
 		return base64.size == 0 || ary_base64_decode(base64, out) != ARY_NO_MEMORY;
 	if (!ary_buf_reserve(out, text.size))
 		return false;
-	if (!ary_text_unescape(text, out->data, &out->size))
+	if (!ary_json_string_unescape(text, out->data, &out->size))
 		out->size = 0;
 	return true;
 }
@@ -160,7 +160,7 @@ static void add_line(struct ary_losses *losses, uint64_t offset, struct ary_byte
 	struct ary_bytes command = text_after(bytes, ",\"cmd\":\"");
 	struct ary_loss loss = {
 		.kind = ARY_LOSS_LINE,
-		.log = losses->log,
+		.segment = losses->segment,
 		.offset = offset,
 		.size = bytes.size,
 		.seq = read_seq(bytes),
@@ -178,107 +178,108 @@ static void add_line(struct ary_losses *losses, uint64_t offset, struct ary_byte
 /* ---- Places ---- */
 
 /* The first line of the log is damaged, so it may be a merge of the logs that are missing. */
-static void doubt_missing_logs(struct ary_losses *losses)
+static void doubt_missing_segments(struct ary_losses *losses)
 {
-	for (size_t i = losses->open; i < count_of(losses); i++)
+	for (size_t i = losses->first_open; i < count_of(losses); i++)
 		entries_of(losses)[i].loss.is_unsure = true;
 }
 
 /* Returns the place that grows, or a new one at OFFSET. NULL: no memory. */
-static struct entry *place_at(struct ary_losses *losses, uint64_t offset)
+static struct entry *region_at(struct ary_losses *losses, uint64_t offset)
 {
-	struct entry *place;
-	if (losses->is_growing) {
-		place = &entries_of(losses)[count_of(losses) - 1];
-		while (place->loss.kind != ARY_LOSS_BYTES)
-			place--;
-		return place;
+	struct entry *region;
+	if (losses->is_in_damage) {
+		region = &entries_of(losses)[count_of(losses) - 1];
+		while (region->loss.kind != ARY_LOSS_BYTES)
+			region--;
+		return region;
 	}
 	if (offset == 0)
-		doubt_missing_logs(losses);
-	place = add(losses, &(struct ary_loss){
-				    .kind = ARY_LOSS_BYTES,
-				    .log = losses->log,
-				    .offset = offset,
-				    .seq_after = losses->seq,
-			    });
-	if (place == NULL)
+		doubt_missing_segments(losses);
+	region = add(losses, &(struct ary_loss){
+				     .kind = ARY_LOSS_BYTES,
+				     .segment = losses->segment,
+				     .offset = offset,
+				     .seq_after = losses->seq,
+			     });
+	if (region == NULL)
 		return NULL;
-	losses->is_growing = true;
-	place->is_blank = true;
-	return place;
+	losses->is_in_damage = true;
+	region->is_blank = true;
+	return region;
 }
 
-void ary_losses_add_end(struct ary_losses *losses, uint64_t end)
+void ary_losses_add_missing_seal(struct ary_losses *losses, uint64_t end)
 {
-	struct entry *place = place_at(losses, end);
-	if (place != NULL)
-		place->lacks_seal = true;
+	struct entry *region = region_at(losses, end);
+	if (region != NULL)
+		region->lacks_seal = true;
 }
 
-bool ary_losses_add_piece(void *context, uint64_t offset, struct ary_bytes bytes)
+bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes bytes)
 {
 	struct ary_losses *losses = context;
-	struct entry *place = place_at(losses, offset);
-	if (place == NULL)
+	struct entry *region = region_at(losses, offset);
+	if (region == NULL)
 		return false;
-	place->loss.size = offset + bytes.size - place->loss.offset;
+	region->loss.size = offset + bytes.size - region->loss.offset;
 	if (bytes.data[0] != '\n') {
-		place->is_blank = false;
+		region->is_blank = false;
 		add_line(losses, offset, bytes);
 	}
 	return !losses->lacks_memory;
 }
 
-/* How many lines without data may be missing at PLACE: the first line of a log, and its Seal. */
-static uint64_t frames_at(const struct entry *place)
+/* How many lines without data may be missing at REGION: the first line of a log, and its Seal. */
+static uint64_t frames_at(const struct entry *region)
 {
-	if (place->loss.kind != ARY_LOSS_BYTES)
+	if (region->loss.kind != ARY_LOSS_BYTES)
 		return 0;
-	return (uint64_t)(place->loss.offset == 0) + place->lacks_seal;
+	return (uint64_t)(region->loss.offset == 0) + region->lacks_seal;
 }
 
-/* Whether no data can be lost at PLACE, because the line after it has the seq BEFORE. Up to FRAMES
+/* Whether no data can be lost at REGION, because the line after it has the seq BEFORE. Up to FRAMES
  * lines without data are missing there and at its neighbours. */
-static bool is_harmless(const struct entry *place, uint64_t before, uint64_t frames)
+static bool is_harmless(const struct entry *region, uint64_t before, uint64_t frames)
 {
-	uint64_t after = place->loss.seq_after;
+	uint64_t after = region->loss.seq_after;
 	if (before <= after)
-		return place->loss.kind == ARY_LOSS_BYTES && place->is_blank;
+		return region->loss.kind == ARY_LOSS_BYTES && region->is_blank;
 	return before - after <= frames + 1;
 }
 
 /* The next intact line after all places so far has the seq BEFORE; 0: it is not known. Returns
  * whether any of them is a loss. */
-static bool close_places(struct ary_losses *losses, uint64_t before)
+static bool close_regions(struct ary_losses *losses, uint64_t before)
 {
 	struct entry *entries = entries_of(losses);
 	size_t count = count_of(losses);
 	uint64_t frames = 0;
 	bool is_loss = false;
-	for (size_t i = losses->open; i < count && !losses->is_shared; i++)
+	for (size_t i = losses->first_open; i < count && !losses->is_replicated; i++)
 		frames += frames_at(&entries[i]);
-	for (size_t i = losses->open; i < count; i++) {
-		if (entries[i].loss.kind != ARY_LOSS_BYTES && entries[i].loss.kind != ARY_LOSS_LOGS)
+	for (size_t i = losses->first_open; i < count; i++) {
+		if (entries[i].loss.kind != ARY_LOSS_BYTES &&
+		    entries[i].loss.kind != ARY_LOSS_SEGMENTS)
 			continue;
 		entries[i].loss.seq_before = before;
 		entries[i].is_harmless = is_harmless(&entries[i], before, frames);
 		is_loss = is_loss || !entries[i].is_harmless;
 	}
-	losses->open = count;
-	losses->is_growing = false;
+	losses->first_open = count;
+	losses->is_in_damage = false;
 	return is_loss;
 }
 
 /* Notes once that the batch that ends with SEQ may lack lines. */
 static void add_batch(struct ary_losses *losses, uint64_t seq)
 {
-	if (losses->batch_told == seq)
+	if (losses->batch_reported == seq)
 		return;
-	losses->batch_told = seq;
+	losses->batch_reported = seq;
 	ary_losses_add(losses, &(struct ary_loss){
 				       .kind = ARY_LOSS_BATCH,
-				       .log = losses->log,
+				       .segment = losses->segment,
 				       .seq = seq,
 			       });
 }
@@ -291,7 +292,7 @@ static bool lacks_line(uint64_t bytes, uint64_t durable_bytes)
 	return durable_bytes > bytes + ARY_RECORD_TRAILER_BYTES;
 }
 
-static void note_proof(struct ary_losses *losses, const struct ary_salvage_line *line)
+static void note_proof(struct ary_losses *losses, const struct ary_lenient_line *line)
 {
 	const struct ary_record *record = &line->record;
 	bool lacks_bytes = losses->is_plain && record->has_durable &&
@@ -303,26 +304,26 @@ static void note_proof(struct ary_losses *losses, const struct ary_salvage_line 
 
 /* Adds a place if lines may be missing right before LINE, although no byte is damaged there. The
  * missing lines have seqs below BEFORE. Returns whether that loss still needs a proof. */
-static bool note_gap(struct ary_losses *losses, const struct ary_salvage_line *line,
+static bool note_gap(struct ary_losses *losses, const struct ary_lenient_line *line,
 		     uint64_t before)
 {
 	enum ary_op op = line->record.op;
 	bool is_first = op == ARY_OP_LOG || op == ARY_OP_BASE || op == ARY_OP_MERGE;
 	bool has_gap = losses->is_plain && before > losses->seq + 1;
-	bool is_certain = line->offset == 0 || losses->is_shared || losses->batch != 0;
-	if (is_first || losses->is_growing || (!has_gap && line->offset > 0))
+	bool is_certain = line->offset == 0 || losses->is_replicated || losses->batch != 0;
+	if (is_first || losses->is_in_damage || (!has_gap && line->offset > 0))
 		return false;
 	if (!is_certain && before - losses->seq >= ARY_SEQ_JUMP_MIN) {
 		losses->has_jump = true;
 		return false;
 	}
-	struct entry *place = place_at(losses, line->offset);
-	if (place != NULL)
-		place->loss.is_gap = true;
+	struct entry *region = region_at(losses, line->offset);
+	if (region != NULL)
+		region->loss.is_gap = true;
 	return !is_certain;
 }
 
-void ary_losses_end_log(struct ary_losses *losses, uint64_t durable_bytes, uint64_t seq)
+void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, uint64_t seq)
 {
 	bool is_explained = false;
 	if (losses->proof_offset == 0 && losses->is_plain && seq <= losses->seq &&
@@ -330,7 +331,7 @@ void ary_losses_end_log(struct ary_losses *losses, uint64_t durable_bytes, uint6
 		losses->proof_offset = losses->end;
 	if (losses->proof_offset == 0)
 		return;
-	for (size_t i = losses->log_first; i < count_of(losses); i++) {
+	for (size_t i = losses->segment_first; i < count_of(losses); i++) {
 		struct entry *entry = &entries_of(losses)[i];
 		entry->is_unproved = false;
 		is_explained = is_explained || entry->loss.kind == ARY_LOSS_BYTES;
@@ -338,7 +339,7 @@ void ary_losses_end_log(struct ary_losses *losses, uint64_t durable_bytes, uint6
 	if (!is_explained && (losses->is_merged || losses->has_jump))
 		ary_losses_add(losses, &(struct ary_loss){
 					       .kind = ARY_LOSS_BYTES,
-					       .log = losses->log,
+					       .segment = losses->segment,
 					       .is_gap = true,
 					       .offset = losses->proof_offset,
 					       .seq_after = losses->seq,
@@ -348,19 +349,20 @@ void ary_losses_end_log(struct ary_losses *losses, uint64_t durable_bytes, uint6
 
 /* ---- Intact lines ---- */
 
-void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_line *line)
+void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line)
 {
 	const struct ary_record *record = &line->record;
 	/* The logs from the time before come first. */
-	losses->is_shared = losses->is_shared || record->term > 0 || record->has_committed ||
-			    ary_record_version_is_shared(record->version);
-	bool repeats_seq = losses->is_shared && ary_record_is_own(record->op);
+	losses->is_replicated = losses->is_replicated || record->term > 0 ||
+				record->has_committed ||
+				ary_record_version_is_replicated(record->version);
+	bool repeats_seq = losses->is_replicated && ary_record_is_local(record->op);
 	size_t first = count_of(losses);
 	bool is_unproved = note_gap(losses, line, record->seq + repeats_seq);
-	bool is_loss = close_places(losses, record->seq + repeats_seq);
+	bool is_loss = close_regions(losses, record->seq + repeats_seq);
 	note_proof(losses, line);
 	if (losses->lines++ == 0)
-		losses->is_plain = record->op == ARY_OP_LOG && record->log == losses->log;
+		losses->is_plain = record->op == ARY_OP_LOG && record->log == losses->segment;
 	if (record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE)
 		losses->is_merged = true;
 	uint64_t batch = losses->is_merged ? 0 : record->batch;
@@ -378,9 +380,9 @@ void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_li
 void ary_losses_finish(struct ary_losses *losses, uint64_t seq)
 {
 	bool is_short = seq > losses->seq;
-	if (is_short && losses->open == count_of(losses))
-		(void)place_at(losses, losses->end);
-	(void)close_places(losses, is_short ? seq + 1 : 0);
+	if (is_short && losses->first_open == count_of(losses))
+		(void)region_at(losses, losses->end);
+	(void)close_regions(losses, is_short ? seq + 1 : 0);
 	if (losses->batch != 0)
 		add_batch(losses, losses->batch);
 }
@@ -396,10 +398,10 @@ static void look_up(const struct ary_losses *losses, struct ary_store *store, st
 	loss->has_later = loss->seq > 0 && later.seq > loss->seq;
 }
 
-uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_store *store,
-			 ary_salvage_lost lost, void *context)
+uint64_t ary_losses_report(const struct ary_losses *losses, struct ary_store *store,
+			   ary_salvage_lost lost, void *context)
 {
-	uint64_t told = 0;
+	uint64_t reported = 0;
 	bool is_left_out = false; /* the last place */
 	for (size_t i = 0; i < count_of(losses); i++) {
 		const struct entry *entry = &entries_of(losses)[i];
@@ -412,9 +414,9 @@ uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_store *stor
 		if (is_left_out || (loss.kind == ARY_LOSS_VALUE && loss.has_later))
 			continue;
 		lost(context, &loss);
-		told += loss.kind != ARY_LOSS_LINE && loss.kind != ARY_LOSS_BATCH;
+		reported += loss.kind != ARY_LOSS_LINE && loss.kind != ARY_LOSS_BATCH;
 	}
-	return told;
+	return reported;
 }
 
 void ary_losses_release(struct ary_losses *losses)

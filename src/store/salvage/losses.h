@@ -25,41 +25,41 @@ struct ary_losses {
 	struct ary_buf keys;	 /* their keys */
 	struct ary_index *later; /* the same keys; `seq` is that of the last line which was copied
 				  * since the first loss, or 0. NULL while there are none */
-	size_t open;		 /* the number of the first place whose `seq_before` is unknown */
-	uint64_t log;		 /* the log that is being read */
+	size_t first_open;	 /* the number of the first place whose `seq_before` is unknown */
+	uint64_t segment;	 /* the log that is being read */
 	bool is_merged;		 /* it is a merge, in which batches need not be complete */
 	bool is_plain;		 /* its first line says that it is no merge */
-	size_t log_first;	 /* the number of its first entry */
+	size_t segment_first;	 /* the number of its first entry */
 	uint64_t lines;		 /* its intact lines so far */
 	uint64_t proof_offset;	 /* whole lines of it are missing before this; 0: not proved */
 	bool has_jump;		 /* its seqs jump, which may hide a gap */
-	bool is_shared;		 /* several machines have the store: lines without data repeat the
-				  * seq before them */
-	bool is_growing;	 /* the last bytes were no intact line */
+	/* several machines have the store: lines without data repeat the seq before them */
+	bool is_replicated;
+	bool is_in_damage;	 /* the last bytes were no intact line */
 	uint64_t seq;		 /* of the last intact line */
 	uint64_t end;		 /* the offset after it */
 	uint64_t batch;		 /* that this line leaves incomplete; 0: none */
-	uint64_t batch_told;	 /* the last one that was noted as incomplete */
+	uint64_t batch_reported; /* the last one that was noted as incomplete */
 	bool lacks_memory;	 /* something could not be noted */
 };
 
-/* Begins LOG. */
-void ary_losses_begin_log(struct ary_losses *losses, uint64_t log);
+/* Begins SEGMENT. */
+void ary_losses_begin_segment(struct ary_losses *losses, uint64_t segment);
 
 /* The logs FIRST to LAST are missing before the log that comes next. */
-void ary_losses_add_logs(struct ary_losses *losses, uint64_t first, uint64_t last);
+void ary_losses_add_segments(struct ary_losses *losses, uint64_t first, uint64_t last);
 
-/* An ary_salvage_piece; CONTEXT is the struct. */
-bool ary_losses_add_piece(void *context, uint64_t offset, struct ary_bytes bytes);
+/* An ary_lenient_scan_on_damage; CONTEXT is the struct. */
+bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes bytes);
 
 /* Notes the next intact line. */
-void ary_losses_note_line(struct ary_losses *losses, const struct ary_salvage_line *line);
+void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line);
 
 /* The log is read. WATERMARK confirms DURABLE_BYTES of it, up to the line with SEQ; or 0 bytes. */
-void ary_losses_end_log(struct ary_losses *losses, uint64_t durable_bytes, uint64_t seq);
+void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, uint64_t seq);
 
 /* The log ends at END without the Seal that it should have. */
-void ary_losses_add_end(struct ary_losses *losses, uint64_t end);
+void ary_losses_add_missing_seal(struct ary_losses *losses, uint64_t end);
 
 /* All logs are read. There were lines up to SEQ at least. */
 void ary_losses_finish(struct ary_losses *losses, uint64_t seq);
@@ -68,15 +68,15 @@ void ary_losses_finish(struct ary_losses *losses, uint64_t seq);
 void ary_losses_add(struct ary_losses *losses, const struct ary_loss *loss);
 
 /* Adds LINE, which is intact but cannot belong there, and so was not copied. */
-void ary_losses_add_strange(struct ary_losses *losses, const struct ary_salvage_line *line);
+void ary_losses_add_misplaced(struct ary_losses *losses, const struct ary_lenient_line *line);
 
 /* Notes that the new store has RECORD. */
 void ary_losses_note_copied(struct ary_losses *losses, const struct ary_record *record);
 
 /* Calls LOST for each loss. STORE is the new store. Returns how many there were, without those that
  * explain the one before. */
-uint64_t ary_losses_tell(const struct ary_losses *losses, struct ary_store *store,
-			 ary_salvage_lost lost, void *context);
+uint64_t ary_losses_report(const struct ary_losses *losses, struct ary_store *store,
+			   ary_salvage_lost lost, void *context);
 
 void ary_losses_release(struct ary_losses *losses);
 

@@ -9,7 +9,7 @@ enum { BUFFER_BYTES = 1 << 20 };
 static enum ary_status flush(struct ary_salvage_output *output, struct ary_error *err)
 {
 	enum ary_status status =
-		ary_segment_append(output->log, ary_buf_view(&output->buffer), err);
+		ary_segment_append(output->segment, ary_buf_view(&output->buffer), err);
 	output->buffer.size = 0;
 	return status;
 }
@@ -26,8 +26,8 @@ static enum ary_status put_record(struct ary_salvage_output *output,
 
 /* Begins log NUMBER with a line that has SEQ. It does not say that it is clean: it may have removed
  * values. */
-static enum ary_status begin_log(struct ary_salvage_output *output, uint64_t number, uint64_t seq,
-				 struct ary_error *err)
+static enum ary_status begin_segment(struct ary_salvage_output *output, uint64_t number,
+				     uint64_t seq, struct ary_error *err)
 {
 	const struct ary_record record = {
 		.seq = seq,
@@ -38,54 +38,54 @@ static enum ary_status begin_log(struct ary_salvage_output *output, uint64_t num
 		.base = number,
 	};
 	enum ary_status status =
-		ary_segment_create(output->dir, number, false, 0, &output->log, err);
+		ary_segment_create(output->dir, number, false, 0, &output->segment, err);
 	output->lines = 0;
-	output->needs_log = false;
+	output->needs_rotation = false;
 	return status == ARY_OK ? put_record(output, &record, err) : status;
 }
 
 /* Ends the log with a Seal that has SEQ, and makes it durable. Removals up to FORGOTTEN are
  * forgotten. */
-static enum ary_status seal_log(struct ary_salvage_output *output, uint64_t seq, uint64_t forgotten,
-				struct ary_error *err)
+static enum ary_status seal_segment(struct ary_salvage_output *output, uint64_t seq,
+				    uint64_t purged_seq, struct ary_error *err)
 {
 	enum ary_status status = flush(output, err);
 	if (status == ARY_OK)
-		status = ary_segment_sync(output->log, err);
+		status = ary_segment_sync(output->segment, err);
 	if (status != ARY_OK)
 		return status;
-	struct ary_record seal = ary_segment_seal(output->log, output->lines, forgotten);
+	struct ary_record seal = ary_segment_seal(output->segment, output->lines, purged_seq);
 	seal.seq = seq;
 	seal.time_ms = output->last_ms;
 	status = put_record(output, &seal, err);
 	if (status == ARY_OK)
 		status = flush(output, err);
-	return status == ARY_OK ? ary_segment_sync(output->log, err) : status;
+	return status == ARY_OK ? ary_segment_sync(output->segment, err) : status;
 }
 
 /* Ends the log, and begins the next one. The Seal gets the number after that of the last line, and
  * the first line the next one. */
 static enum ary_status rotate(struct ary_salvage_output *output, struct ary_error *err)
 {
-	uint64_t number = ary_segment_log(output->log) + 1;
+	uint64_t number = ary_segment_number(output->segment) + 1;
 	uint64_t seq = output->seq;
 	enum ary_status status;
 	if (number > 1) {
-		status = seal_log(output, seq + 1, 0, err);
-		ary_segment_unref(output->log);
+		status = seal_segment(output, seq + 1, 0, err);
+		ary_segment_unref(output->segment);
 	} else {
 		status = flush(output, err);
-		output->first = output->log;
+		output->first = output->segment;
 		output->first_lines = output->lines;
 		output->first_seq = seq;
 	}
-	output->log = NULL;
-	return status == ARY_OK ? begin_log(output, number, seq + 2, err) : status;
+	output->segment = NULL;
+	return status == ARY_OK ? begin_segment(output, number, seq + 2, err) : status;
 }
 
 enum ary_status ary_salvage_output_begin(struct ary_salvage_output *output, struct ary_error *err)
 {
-	enum ary_status status = begin_log(output, 0, 1, err);
+	enum ary_status status = begin_segment(output, 0, 1, err);
 	/* An empty file would look like a new store. */
 	return status == ARY_OK ? flush(output, err) : status;
 }
@@ -94,7 +94,7 @@ enum ary_status ary_salvage_output_add(struct ary_salvage_output *output, struct
 				       uint64_t seq, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
-	if (ary_segment_bytes(output->log) + output->buffer.size >= output->rotate_bytes &&
+	if (ary_segment_bytes(output->segment) + output->buffer.size >= output->rotate_bytes &&
 	    seq > output->seq + 2)
 		status = rotate(output, err);
 	if (status != ARY_OK)
@@ -106,17 +106,17 @@ enum ary_status ary_salvage_output_add(struct ary_salvage_output *output, struct
 	return output->buffer.size >= BUFFER_BYTES ? flush(output, err) : ARY_OK;
 }
 
-enum ary_status ary_salvage_output_forget_places(struct ary_salvage_output *output, uint64_t seq,
-						 struct ary_error *err)
+enum ary_status ary_salvage_output_drop_placement(struct ary_salvage_output *output, uint64_t seq,
+						  struct ary_error *err)
 {
 	const struct ary_record removal = {
 		.seq = seq > output->seq ? seq : output->seq + 1,
 		.time_ms = output->last_ms,
 		.op = ARY_OP_RM,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
 	};
-	output->version = ARY_FORMAT_VERSION_PLACES;
-	output->needs_log = true;
+	output->version = ARY_FORMAT_VERSION_SHARDED;
+	output->needs_rotation = true;
 	return put_record(output, &removal, err);
 }
 
@@ -129,24 +129,24 @@ enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uin
 		.time_ms = output->latest_ms,
 		.op = ARY_OP_MARK,
 	};
-	enum ary_status status = output->needs_log ? rotate(output, err) : ARY_OK;
+	enum ary_status status = output->needs_rotation ? rotate(output, err) : ARY_OK;
 	if (status == ARY_OK)
 		status = put_record(output, &mark, err);
 	/* Followers of the damaged store may have changes that are lost. */
 	if (status == ARY_OK)
-		status = seal_log(output, seq, seq, err);
+		status = seal_segment(output, seq, seq, err);
 	if (status != ARY_OK || output->first == NULL)
 		return status;
-	ary_segment_unref(output->log);
-	output->log = output->first;
+	ary_segment_unref(output->segment);
+	output->segment = output->first;
 	output->first = NULL;
 	output->lines = output->first_lines;
-	return seal_log(output, output->first_seq + 1, 0, err);
+	return seal_segment(output, output->first_seq + 1, 0, err);
 }
 
 void ary_salvage_output_release(struct ary_salvage_output *output)
 {
 	ary_segment_unref(output->first);
-	ary_segment_unref(output->log);
+	ary_segment_unref(output->segment);
 	ary_buf_release(&output->buffer);
 }

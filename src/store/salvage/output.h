@@ -4,8 +4,8 @@
  *
  * 0.log begins with Base, and each further log with a Merge of itself. They have no `cleaned`,
  * because they still have values that were replaced. Before the last Seal, a Mark states the
- * latest time that there ever was. The last Seal has a seq after a jump (store/commit/append.h), as after a
- * restore, and says that everything up to it is forgotten.
+ * latest time that there ever was. The last Seal has a seq after a jump (store/commit/append.h), as
+ * after a restore, and says that everything up to it is forgotten.
  *
  * 0.log gets its Seal last of all. So if the work is interrupted, the new store is refused as
  * damaged, and nobody takes a part for the whole.
@@ -26,12 +26,12 @@ struct ary_salvage_output {
 	/* The state. */
 	struct ary_segment *first; /* 0.log, while another log is written */
 	uint64_t first_lines;
-	uint64_t first_seq;	 /* of its last line */
-	struct ary_segment *log; /* that is being written */
-	struct ary_buf buffer;	 /* lines that are not yet in it */
-	uint64_t lines;		 /* of that log */
-	uint64_t seq;		 /* of the last line */
-	bool needs_log;		 /* no log has `version` yet */
+	uint64_t first_seq;	     /* of its last line */
+	struct ary_segment *segment; /* that is being written */
+	struct ary_buf buffer;	     /* lines that are not yet in it */
+	uint64_t lines;		     /* of that log */
+	uint64_t seq;		     /* of the last line */
+	bool needs_rotation;	     /* no log has `version` yet */
 };
 
 /* Begins 0.log. NO_SPACE, IO, NO_MEMORY. */
@@ -46,9 +46,9 @@ ARY_MUST_CHECK enum ary_status ary_salvage_output_add(struct ary_salvage_output 
 
 /* Makes the new store one that does not know where its keys live: removes the value that says so,
  * at SEQ, and raises the version. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_salvage_output_forget_places(struct ary_salvage_output *output,
-								uint64_t seq,
-								struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_salvage_output_drop_placement(struct ary_salvage_output *output,
+								 uint64_t seq,
+								 struct ary_error *err);
 
 /* Ends the last log with SEQ, which is far higher than that of any line. Makes all logs durable,
  * but not their names. */

@@ -62,15 +62,15 @@ static enum ary_status open_old(struct salvage *salvage, struct ary_error *err)
 		.env = copy->options->env,
 		.path = copy->options->path,
 	};
-	salvage->from.only_reads = true;
+	salvage->from.opened_read_only = true;
 	enum ary_status status = ary_store_open_dirs(&salvage->from, err);
 	if (status != ARY_OK)
 		return status;
 	copy->dir = salvage->from.dir;
-	status = ary_watermark_file_read(salvage->from.root, &copy->watermark, err);
+	status = ary_watermark_check_read(salvage->from.root, &copy->watermark, err);
 	/* It only helps to know what is missing. */
 	if (status == ARY_OK || status == ARY_IO)
-		status = ary_inventory_salvage(salvage->from.dir, &copy->inventory, err);
+		status = ary_inventory_load_lenient(salvage->from.dir, &copy->inventory, err);
 	return status;
 }
 
@@ -98,16 +98,16 @@ static enum ary_status copy_store(struct salvage *salvage, bool *is_begun_out,
 	output->dir = to->dir;
 	output->rotate_bytes = salvage->copy.options->rotate_bytes;
 	if (status == ARY_OK)
-		status = ary_salvage_copy_logs(&salvage->copy, err);
+		status = ary_salvage_copy_all(&salvage->copy, err);
 	if (status == ARY_OK)
-		status = ary_store_sync_names(to, to->dir, err);
-	return status == ARY_OK ? ary_store_sync_names(to, to->root, err) : status;
+		status = ary_store_sync_dir(to, to->dir, err);
+	return status == ARY_OK ? ary_store_sync_dir(to, to->root, err) : status;
 }
 
 /* Opens the new store as any other. This reads all of it, and finds out which values the keys have.
  * Then tells what was lost. */
-static enum ary_status look_at_new(const struct ary_salvage_copy *copy,
-				   struct ary_salvage_report *out, struct ary_error *err)
+static enum ary_status read_back(const struct ary_salvage_copy *copy,
+				 struct ary_salvage_report *out, struct ary_error *err)
 {
 	const struct ary_salvage_options *wanted = copy->options;
 	struct ary_store_options options;
@@ -117,8 +117,8 @@ static enum ary_status look_at_new(const struct ary_salvage_copy *copy,
 	ary_store_options_default(&options);
 	options.env = wanted->env;
 	options.path = wanted->new_path;
-	options.leave_ended = true;
-	options.prove_logs = false;
+	options.no_expiry_writes = true;
+	options.scrub = false;
 	options.compact_stale_bytes = 0;
 	options.checkpoint_bytes_min = 0;
 	enum ary_status status = ary_store_open(&options, &store, &why);
@@ -128,11 +128,11 @@ static enum ary_status look_at_new(const struct ary_salvage_copy *copy,
 	ary_store_stats(store, &stats);
 	out->lines = copy->lines;
 	out->keys = stats.keys;
-	out->losses = ary_losses_tell(&copy->losses, store, wanted->lost, wanted->context);
+	out->losses = ary_losses_report(&copy->losses, store, wanted->lost, wanted->context);
 	return ary_store_close(store, err);
 }
 
-enum ary_status ary_store_salvage(const struct ary_salvage_options *options,
+enum ary_status ary_salvage_store(const struct ary_salvage_options *options,
 				  struct ary_salvage_report *out, struct ary_error *err)
 {
 	struct salvage salvage = {.copy = {.options = options}};
@@ -141,7 +141,7 @@ enum ary_status ary_store_salvage(const struct ary_salvage_options *options,
 	close_dirs(&salvage.from);
 	close_dirs(&salvage.to);
 	if (status == ARY_OK)
-		status = look_at_new(&salvage.copy, out, err);
+		status = read_back(&salvage.copy, out, err);
 	ary_salvage_copy_release(&salvage.copy);
 	/* What is in the new store is unknown then, but the old one is as it was. */
 	if (status == ARY_UNCERTAIN)

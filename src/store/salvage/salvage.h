@@ -32,18 +32,18 @@
 #include "store/store.h"
 
 enum ary_loss_kind {
-	/* `size` bytes of log `log` from `offset` on are no intact lines. 0: lines are missing
+	/* `size` bytes of log `segment` from `offset` on are no intact lines. 0: lines are missing
 	 * there, although all bytes around are intact. */
 	ARY_LOSS_BYTES,
-	ARY_LOSS_LOGS, /* the logs `log` to `log_last` are missing */
+	ARY_LOSS_SEGMENTS, /* the logs `segment` to `segment_last` are missing */
 	/* What can still be read of a damaged line, which may be wrong. It follows its BYTES. */
 	ARY_LOSS_LINE,
 	ARY_LOSS_BATCH, /* some lines of the batch that ends with `seq` may be missing */
 	ARY_LOSS_VALUE, /* the large value that `seq` gave to `key` lacks its part `part` */
-	/* `size` bytes of log `log` from `offset` on are intact lines that cannot belong there, and
-	 * were not copied. */
-	ARY_LOSS_STRANGE,
-	/* Log `log` and the others are not of one moment, so removed keys may be back. */
+	/* `size` bytes of log `segment` from `offset` on are intact lines that cannot belong there,
+	 * and were not copied. */
+	ARY_LOSS_MISPLACED,
+	/* Log `segment` and the others are not of one moment, so removed keys may be back. */
 	ARY_LOSS_MIXED,
 };
 
@@ -51,8 +51,8 @@ enum { ARY_LOSS_COMMAND_BYTES = 16 };
 
 struct ary_loss {
 	enum ary_loss_kind kind;
-	uint64_t log;
-	uint64_t log_last;
+	uint64_t segment;
+	uint64_t segment_last;
 	bool is_unsure; /* LOGS: perhaps the next log replaced them, and nothing is lost */
 	bool is_gap;	/* BYTES: whole lines are missing before `offset`, and `size` is 0 */
 	uint64_t offset;
@@ -92,7 +92,7 @@ struct ary_salvage_report {
  * EXISTS: there is something in the new directory; nothing was changed there.
  * UNSUPPORTED: a later version wrote the store.
  * IO, NO_SPACE, NO_MEMORY: if the new directory has files then, they are refused as damaged. */
-ARY_MUST_CHECK enum ary_status ary_store_salvage(const struct ary_salvage_options *options,
+ARY_MUST_CHECK enum ary_status ary_salvage_store(const struct ary_salvage_options *options,
 						 struct ary_salvage_report *out,
 						 struct ary_error *err);
 

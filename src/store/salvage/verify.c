@@ -12,38 +12,38 @@ struct verify {
 	struct ary_verify_report report;
 };
 
-static enum ary_status open_log(void *context, uint64_t number, struct ary_segment **out,
-				struct ary_error *err)
+static enum ary_status open_segment(void *context, uint64_t number, struct ary_segment **out,
+				    struct ary_error *err)
 {
 	const struct verify *verify = context;
 	return ary_segment_open(verify->store.dir, number, 0, out, err);
 }
 
-/* Adds LOG to the report, and lets the reader go on also if LOG is damaged. */
-static enum ary_status add_log(void *context, const struct ary_log_report *log,
-			       struct ary_error *err)
+/* Adds SEGMENT to the report, and lets the reader go on also if SEGMENT is damaged. */
+static enum ary_status add_segment(void *context, const struct ary_segment_report *segment,
+				   struct ary_error *err)
 {
 	struct verify *verify = context;
 	struct ary_verify_report *report = &verify->report;
 	/* These say nothing about the log. */
-	if (log->status == ARY_NO_MEMORY || log->status == ARY_BUSY)
-		return ary_fail(err, log->status, "%s", log->error.text);
-	report->bytes += log->bytes;
-	report->lines += log->lines;
-	report->sets += log->sets;
-	report->removes += log->removes;
-	report->torn_bytes += log->torn_bytes;
-	if (log->status != ARY_OK && report->bad_logs++ == 0)
-		report->first = log->error;
+	if (segment->status == ARY_NO_MEMORY || segment->status == ARY_BUSY)
+		return ary_fail(err, segment->status, "%s", segment->error.text);
+	report->bytes += segment->bytes;
+	report->lines += segment->lines;
+	report->sets += segment->sets;
+	report->removes += segment->removes;
+	report->torn_bytes += segment->torn_bytes;
+	if (segment->status != ARY_OK && report->bad_segments++ == 0)
+		report->first = segment->error;
 	if (verify->options->found != NULL)
-		verify->options->found(verify->options->context, log);
+		verify->options->found(verify->options->context, segment);
 	return ARY_OK;
 }
 
-static enum ary_status read_logs(struct verify *verify, struct ary_error *err)
+static enum ary_status read_segments(struct verify *verify, struct ary_error *err)
 {
 	struct ary_inventory inventory;
-	enum ary_status status = ary_inventory_survey(verify->store.dir, &inventory, err);
+	enum ary_status status = ary_inventory_load_unchecked(verify->store.dir, &inventory, err);
 	if (status != ARY_OK)
 		return status;
 	struct ary_log_reader reader = {
@@ -51,8 +51,8 @@ static enum ary_status read_logs(struct verify *verify, struct ary_error *err)
 		.root = verify->store.root,
 		.inventory = &inventory,
 		.with_values = true,
-		.open = open_log,
-		.found = add_log,
+		.open = open_segment,
+		.on_report = add_segment,
 		.context = verify,
 		.progress = verify->options->progress,
 		.progress_context = verify->options->context,
@@ -60,7 +60,7 @@ static enum ary_status read_logs(struct verify *verify, struct ary_error *err)
 	};
 	status = ary_log_reader_read_all(&reader, err);
 	ary_log_reader_release(&reader);
-	verify->report.logs = inventory.log_count;
+	verify->report.segments = inventory.segment_count;
 	verify->report.leftover_files = inventory.obsolete_count + inventory.temporary_count;
 	verify->report.foreign_files = inventory.foreign_count;
 	ary_inventory_release(&inventory);
@@ -74,39 +74,39 @@ struct folder {
 	struct ary_dir *dir;
 };
 
-static bool read_history_file(void *context, const char *name)
+static bool read_archive_file(void *context, const char *name)
 {
 	const struct folder *folder = context;
 	struct verify *verify = folder->verify;
-	struct ary_log_report log = {.status = ARY_OK};
+	struct ary_segment_report segment = {.status = ARY_OK};
 	struct ary_file *file = NULL;
 	uint64_t seq;
 	uint32_t id;
-	if (!ary_name_parse_history(name, &seq, &id) || ary_name_is_keys(name))
+	if (!ary_filename_parse_archive(name, &seq, &id) || ary_filename_is_key_index(name))
 		return true;
-	ary_name_history(seq, id, log.name);
-	log.status = ary_file_open(folder->dir, name, ARY_OPEN_READ, &file, &log.error);
-	if (log.status == ARY_OK)
-		log.status = ary_file_size(file, &log.bytes, &log.error);
-	if (log.status == ARY_OK)
-		log.status = ary_history_check_lines(file, NULL, &log, &log.error);
+	ary_filename_archive(seq, id, segment.name);
+	segment.status = ary_file_open(folder->dir, name, ARY_OPEN_READ, &file, &segment.error);
+	if (segment.status == ARY_OK)
+		segment.status = ary_file_size(file, &segment.bytes, &segment.error);
+	if (segment.status == ARY_OK)
+		segment.status = ary_archive_check_lines(file, NULL, &segment, &segment.error);
 	(void)ary_file_close(file, NULL);
-	verify->report.history_files++;
-	verify->report.bad_history_files += log.status != ARY_OK;
+	verify->report.archive_files++;
+	verify->report.bad_archive_files += segment.status != ARY_OK;
 	if (verify->options->found != NULL)
-		verify->options->found(verify->options->context, &log);
+		verify->options->found(verify->options->context, &segment);
 	return true;
 }
 
 /* The store also opens if these files are damaged. */
-static enum ary_status read_history(struct verify *verify, struct ary_error *err)
+static enum ary_status read_archive(struct verify *verify, struct ary_error *err)
 {
 	struct folder folder = {.verify = verify};
-	enum ary_status status = ary_history_dir_open(verify->options->env, verify->options->path,
+	enum ary_status status = ary_archive_dir_open(verify->options->env, verify->options->path,
 						      false, &folder.dir, err);
 	if (status != ARY_OK)
 		return status == ARY_NOT_FOUND ? ARY_OK : status;
-	status = ary_dir_list(folder.dir, read_history_file, &folder, err);
+	status = ary_dir_list(folder.dir, read_archive_file, &folder, err);
 	ary_dir_close(folder.dir);
 	return status;
 }
@@ -119,7 +119,7 @@ static enum ary_status check_alone(struct verify *verify, struct ary_error *err)
 	if (store->lock_file != NULL)
 		return ARY_OK;
 	enum ary_status status =
-		ary_dir_lock_shared(store->root, ARY_NAME_LOCK, store->dir, &lock, err);
+		ary_dir_lock_shared(store->root, ARY_FILENAME_LOCK, store->dir, &lock, err);
 	if (status == ARY_NOT_FOUND)
 		return ARY_OK;
 	if (status == ARY_OK)
@@ -128,19 +128,19 @@ static enum ary_status check_alone(struct verify *verify, struct ary_error *err)
 			verify->options->path);
 }
 
-enum ary_status ary_store_verify(const struct ary_verify_options *options,
+enum ary_status ary_verify_store(const struct ary_verify_options *options,
 				 struct ary_verify_report *out, struct ary_error *err)
 {
 	struct verify verify = {
 		.options = options,
 		.store = {.options = {.env = options->env, .path = options->path},
-			  .only_reads = true},
+			  .opened_read_only = true},
 	};
 	enum ary_status status = ary_store_open_dirs(&verify.store, err);
 	if (status == ARY_OK)
-		status = read_logs(&verify, err);
+		status = read_segments(&verify, err);
 	if (status == ARY_OK)
-		status = read_history(&verify, err);
+		status = read_archive(&verify, err);
 	if (status == ARY_OK)
 		status = check_alone(&verify, err);
 	if (status == ARY_OK)

@@ -175,13 +175,13 @@ static void write_files(void)
 }
 
 /* A file that has gone meanwhile is no error. Without the permission to lock, it is only read. */
-static int hold_file(const char *path, const struct stat *status, int type, struct FTW *place)
+static int hold_file(const char *path, const struct stat *status, int type, struct FTW *walk)
 {
 	size_t size = type == FTW_F ? (size_t)status->st_size : 0;
 	int fd = size > 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 	void *bytes;
 
-	(void)place;
+	(void)walk;
 	if (fd < 0)
 		return 0;
 	bytes = mmap(NULL, size, PROT_READ, MAP_SHARED | MAP_POPULATE, fd, 0);

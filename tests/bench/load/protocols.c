@@ -45,9 +45,9 @@ static const char *value_of(uint64_t key)
 	return value;
 }
 
-static bool expect(const struct load_exchange *exchange, bool is_right)
+static bool expect(const struct load_exchange *exchange, bool is_correct)
 {
-	if (!is_right)
+	if (!is_correct)
 		load_die("wrong reply for key %" PRIu64 ": %.600s", exchange->key, exchange->reply);
 	return true;
 }

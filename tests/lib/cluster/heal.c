@@ -9,10 +9,10 @@
 
 /* ---- The other machine ---- */
 
-static void take_log(const struct ary_feed_log *log, struct sim_disk *out)
+static void take_log(const struct ary_pinned_segment *log, struct sim_disk *out)
 {
 	struct ary_buf bytes = {0};
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	size_t got;
 
 	if (log->bytes == 0)
@@ -22,23 +22,23 @@ static void take_log(const struct ary_feed_log *log, struct sim_disk *out)
 				   (size_t)log->bytes, &got, NULL) == ARY_OK);
 	ARY_CHECK(got == log->bytes);
 	bytes.size = got;
-	ary_name_log(ary_segment_log(log->segment), name);
+	ary_filename_segment(ary_segment_number(log->segment), name);
 	sim_disk_put(out, name, ary_buf_view(&bytes));
 	ary_buf_release(&bytes);
 }
 
-void heal_copy_take(struct shared_machine *machine, struct heal_copy *out)
+void heal_copy_take(struct sim_node *node, struct heal_copy *out)
 {
-	struct ary_feed_logs logs = {0};
+	struct ary_log_cursor logs = {0};
 	uint64_t coming;
 
-	out->head = ary_feed_last_seq(machine->store);
-	ARY_CHECK(ary_feed_logs_take(machine->store, 0, ARY_FEED_ALL_LOGS, &logs, &coming, NULL) ==
-		  ARY_OK);
+	out->head = ary_visibility_seq(node->store);
+	ARY_CHECK(ary_log_cursor_pin(node->store, 0, ARY_CURSOR_ALL_SEGMENTS, &logs, &coming,
+				     NULL) == ARY_OK);
 	for (size_t i = 0; i < logs.count; i++)
-		take_log(&logs.logs[i], &out->files);
-	ary_feed_logs_release(&logs);
-	model_copy(&machine->model, &out->model);
+		take_log(&logs.segments[i], &out->files);
+	ary_log_cursor_release(&logs);
+	model_copy(&node->model, &out->model);
 }
 
 void heal_copy_release(struct heal_copy *copy)
@@ -74,11 +74,11 @@ enum ary_status heal_start(struct heal *heal, struct ary_env *env, struct ary_er
 		return status;
 	status = ary_node_read(root, &heal->node, err);
 	if (status == ARY_OK && heal->node.is_copying) {
-		status = ary_kept_find(root, &heal->remains, err);
+		status = ary_kept_file_find(root, &heal->surviving_tail, err);
 	} else if (status == ARY_OK) {
-		status = ary_kept_remove(root, err);
+		status = ary_kept_file_remove(root, err);
 		if (status == ARY_OK && heal->node.cluster == HEAL_DAMAGED)
-			status = ary_remains_find(root, logs, &heal->remains, err);
+			status = ary_surviving_tail_find(root, logs, &heal->surviving_tail, err);
 	}
 	ary_dir_close(root);
 	ary_dir_close(logs);
@@ -87,7 +87,7 @@ enum ary_status heal_start(struct heal *heal, struct ary_env *env, struct ary_er
 
 bool heal_accepts(const struct heal *heal, const struct heal_copy *copy)
 {
-	return copy->head + 1 >= heal->remains.first;
+	return copy->head + 1 >= heal->surviving_tail.first;
 }
 
 static enum ary_status receive_file(struct ary_dir *logs, struct sim_entry log,
@@ -114,13 +114,14 @@ enum ary_status heal_finish(struct heal *heal, const struct heal_copy *copy, str
 
 	if (status != ARY_OK)
 		return status;
-	status = ary_replace_begin(root, logs, copy->head, &heal->node, &heal->remains, err);
+	status = ary_install_copy_begin(root, logs, copy->head, &heal->node, &heal->surviving_tail,
+					err);
 	for (size_t i = 0; status == ARY_OK && i < copy->files.cache.count; i++)
 		status = receive_file(logs, sim_disk_entry(&copy->files, i), err);
 	if (status == ARY_OK)
 		status = ary_dir_sync(logs, err);
 	if (status == ARY_OK)
-		status = ary_replace_end(root, logs, copy->cluster, &heal->node, err);
+		status = ary_install_copy_finish(root, logs, copy->cluster, &heal->node, err);
 	ary_dir_close(root);
 	ary_dir_close(logs);
 	return status;

@@ -20,15 +20,15 @@ struct heal_copy {
 	struct model model;    /* of that machine */
 };
 
-/* Takes the committed records of MACHINE, whose store is open. OUT has only its `cluster`. */
-void heal_copy_take(struct shared_machine *machine, struct heal_copy *out);
+/* Takes the committed records of NODE, whose store is open. OUT has only its `cluster`. */
+void heal_copy_take(struct sim_node *node, struct heal_copy *out);
 void heal_copy_release(struct heal_copy *copy);
 
 /* A start of the machine's program. */
 struct heal {
 	struct ary_env *env;
 	struct ary_node node;
-	struct ary_remains remains;
+	struct ary_surviving_tail surviving_tail;
 };
 
 /* Finds out what is left of the store, or of an interrupted copy. */

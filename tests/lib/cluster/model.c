@@ -73,9 +73,10 @@ struct ary_bytes model_line(const struct model *model, const struct model_record
 static void note_own(struct model *model, const struct ary_record *record)
 {
 	uint64_t stated = record->op == ARY_OP_MARK ? record->committed : record->seq;
-	bool is_shared = record->op != ARY_OP_LOG || record->version >= ARY_FORMAT_VERSION_SHARED;
+	bool is_replicated = record->op != ARY_OP_LOG ||
+			     record->version >= ARY_FORMAT_VERSION_REPLICATED;
 
-	if (model->count == 0 || !is_shared)
+	if (model->count == 0 || !is_replicated)
 		return;
 	struct model_record *last = &model->records[model->count - 1];
 	last->stated = ary_max_u64(last->stated, stated);
@@ -100,7 +101,7 @@ static void add_record(struct model *model, const struct ary_record *record, str
 		.upload = record->upload,
 		.part = record->part,
 		.large = record->large,
-		.ends = record->about.expires_ms != 0,
+		.ends = record->attributes.expires_ms != 0,
 		.offset = model->lines.size,
 		.size = line.size,
 	};
@@ -121,7 +122,7 @@ void model_add_lines(struct model *model, struct ary_bytes lines)
 		/* Newlines are preallocated. */
 		if (ary_record_decode_head(line, &scratch, &record, NULL) != ARY_OK)
 			continue;
-		if (ary_record_is_own(record.op))
+		if (ary_record_is_local(record.op))
 			note_own(model, &record);
 		else
 			add_record(model, &record, line);
@@ -134,7 +135,7 @@ void model_note_call(struct model *model, const struct sim_call *call)
 	uint64_t log;
 
 	if (call->op != SIM_OP_WRITE || call->recovering ||
-	    ary_name_parse(call->name, &log) != ARY_NAME_LOG)
+	    ary_filename_parse(call->name, &log) != ARY_FILENAME_SEGMENT)
 		return;
 	model_cut_void(model);
 	model_add_lines(model, call->data);
@@ -154,7 +155,7 @@ void model_cut_void(struct model *model)
 	model->void_from = 0;
 }
 
-void model_lose(struct model *model, const struct ary_ordered_log *log)
+void model_lose(struct model *model, const struct ary_replicated_log *log)
 {
 	model_cut(model, log->last + 1);
 	model->void_from = 0;
@@ -231,7 +232,7 @@ static bool differ(char why[MODEL_WHY_BYTES], uint64_t seq, const char *what)
 }
 
 /* Compares LINES, which follow *SEQ, and moves on to the last of them. */
-static bool check_lines(const struct model *model, const struct ary_ordered_log *log,
+static bool check_lines(const struct model *model, const struct ary_replicated_log *log,
 			struct ary_bytes lines, uint64_t *seq, char why[MODEL_WHY_BYTES])
 {
 	while (lines.size > 0) {
@@ -246,32 +247,32 @@ static bool check_lines(const struct model *model, const struct ary_ordered_log 
 			return differ(why, *seq, "is there, and was cut or never written");
 		if (!ary_bytes_equal(line, model_line(model, record)))
 			return differ(why, *seq, "has other contents");
-		if (ary_order_term_of(log->terms, log->term_count, *seq) != record->term)
+		if (ary_replicator_term_of(log->terms, log->term_count, *seq) != record->term)
 			return differ(why, *seq, "has another term");
 	}
 	return true;
 }
 
 bool model_check_log(const struct model *model, struct ary_store *store,
-		     const struct ary_ordered_log *log, char why[MODEL_WHY_BYTES])
+		     const struct ary_replicated_log *log, char why[MODEL_WHY_BYTES])
 {
-	struct ary_tail_reader reader = {.seq = 0};
+	struct ary_raft_log_reader reader = {.seq = 0};
 	uint64_t seq = log->base;
-	bool is_right = true;
+	bool is_correct = true;
 
-	while (is_right && seq < log->last) {
-		struct ary_tail_chunk chunk = {.count_max = 1000, .bytes_max = 1 << 20};
+	while (is_correct && seq < log->last) {
+		struct ary_raft_log_chunk chunk = {.count_max = 1000, .bytes_max = 1 << 20};
 		struct ary_error err;
 
-		if (ary_tail_read(store, &reader, seq, &chunk, &err) != ARY_OK)
-			is_right = differ(why, seq + 1, err.text);
+		if (ary_raft_log_read(store, &reader, seq, &chunk, &err) != ARY_OK)
+			is_correct = differ(why, seq + 1, err.text);
 		else if (chunk.count == 0)
-			is_right = differ(why, seq + 1, "is missing");
+			is_correct = differ(why, seq + 1, "is missing");
 		else
-			is_right = check_lines(model, log, ary_buf_view(&chunk.lines), &seq, why);
+			is_correct = check_lines(model, log, ary_buf_view(&chunk.lines), &seq, why);
 		ary_buf_release(&chunk.lines);
 	}
-	return is_right;
+	return is_correct;
 }
 
 /* ---- The keys ---- */
@@ -304,12 +305,12 @@ static bool put_value(const struct model *model, const struct model_record *set,
 
 static bool read_value(struct ary_value *value, struct ary_buf *out, struct ary_error *err)
 {
-	struct ary_bytes piece;
+	struct ary_bytes chunk;
 
 	while (out->size < value->size) {
-		if (ary_value_read(value, out->size, &piece, err) != ARY_OK)
+		if (ary_value_read(value, out->size, &chunk, err) != ARY_OK)
 			return false;
-		ARY_CHECK(ary_buf_append(out, piece));
+		ARY_CHECK(ary_buf_append(out, chunk));
 	}
 	return true;
 }
@@ -330,19 +331,19 @@ static bool check_key(const struct model *model, struct ary_store *store, int nu
 		return differ(why, record->seq, "is committed, and its value is missing");
 	if (status != ARY_OK)
 		return differ(why, record != NULL ? record->seq : 0, err.text);
-	bool is_right = record != NULL && value.seq == record->seq;
-	if (!is_right)
+	bool is_correct = record != NULL && value.seq == record->seq;
+	if (!is_correct)
 		differ(why, value.seq, "is a key's value, and should not be");
 	else if (!put_value(model, record, &expected))
-		is_right = differ(why, record->seq, "names parts that were not written");
+		is_correct = differ(why, record->seq, "names parts that were not written");
 	else if (!read_value(&value, &found, &err))
-		is_right = differ(why, record->seq, err.text);
+		is_correct = differ(why, record->seq, err.text);
 	else if (!ary_bytes_equal(ary_buf_view(&expected), ary_buf_view(&found)))
-		is_right = differ(why, record->seq, "has another value");
+		is_correct = differ(why, record->seq, "has another value");
 	ary_value_release(&value);
 	ary_buf_release(&expected);
 	ary_buf_release(&found);
-	return is_right;
+	return is_correct;
 }
 
 bool model_check_keys(const struct model *model, struct ary_store *store, uint64_t committed,

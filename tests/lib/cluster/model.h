@@ -82,7 +82,7 @@ void model_cut(struct model *model, uint64_t seq);
 void model_cut_void(struct model *model);
 
 /* After a crash this machine has LOG. All of it is durable now. */
-void model_lose(struct model *model, const struct ary_ordered_log *log);
+void model_lose(struct model *model, const struct ary_replicated_log *log);
 
 /* So many records must be known as committed after a crash, because a durable line says so. */
 uint64_t model_stated(const struct model *model);
@@ -101,7 +101,7 @@ bool model_splits_batch(const struct model *model, uint64_t seq);
 /* Compares the readable records of STORE, which has LOG, with the model. On the commit thread.
  * False: WHY says what differs. */
 bool model_check_log(const struct model *model, struct ary_store *store,
-		     const struct ary_ordered_log *log, char why[MODEL_WHY_BYTES]);
+		     const struct ary_replicated_log *log, char why[MODEL_WHY_BYTES]);
 
 /* Compares all keys of STORE with the result of the records up to COMMITTED. A value that expires
  * may be gone. */

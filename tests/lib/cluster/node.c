@@ -29,27 +29,27 @@ static uint64_t run(void *context)
 
 static bool may_write(void *context)
 {
-	const struct machine *machine = context;
+	const struct node *node = context;
 
-	return atomic_load(&machine->leads);
+	return atomic_load(&node->is_leader);
 }
 
-static enum ary_status submit(void *context, const struct ary_order_group *group,
+static enum ary_status submit(void *context, const struct ary_replicator_group *group,
 			      struct ary_error *err)
 {
-	struct machine *machine = context;
+	struct node *node = context;
 
-	if (!ary_buf_append(&machine->sent, group->lines))
+	if (!ary_buf_append(&node->sent, group->lines))
 		return ary_fail(err, ARY_CANCELLED, "no memory to send the group");
-	machine->sent_last = group->last;
+	node->sent_last = group->last;
 	return ARY_OK;
 }
 
-static enum ary_status settle(void *context, struct ary_error *err)
+static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 {
-	struct machine *machine = context;
+	struct node *node = context;
 
-	return machine->loses ? ary_fail(err, ARY_UNCERTAIN, "another machine leads") : ARY_OK;
+	return node->loses ? ary_fail(err, ARY_UNCERTAIN, "another machine leads") : ARY_OK;
 }
 
 static void stop(void *context)
@@ -60,81 +60,82 @@ static void stop(void *context)
 /* ---- Jobs on the commit thread ---- */
 
 struct task {
-	struct machine *machine;
+	struct node *node;
 	struct ary_bytes lines;
 	uint64_t seq;
 	uint64_t committed;
-	struct ary_ordered_log *log;
+	struct ary_replicated_log *log;
 	enum ary_status status;
 	struct ary_error err;
 };
 
-static enum ary_status do_task(struct machine *machine,
+static enum ary_status do_task(struct node *node,
 			       void (*work)(struct ary_store *, struct ary_job *),
 			       struct task *task)
 {
 	struct ary_job job = {.run = work, .context = task};
 
-	task->machine = machine;
-	ary_commit_run_job(machine->test.store, &job);
-	machine->error = task->err;
+	task->node = node;
+	ary_commit_run_job(node->test.store, &job);
+	node->error = task->err;
 	return task->status;
 }
 
-static void must_work(const struct machine *machine, enum ary_status status)
+static void must_work(const struct node *node, enum ary_status status)
 {
 	if (status != ARY_OK)
-		fail_msg("%s", machine->error.text);
+		fail_msg("%s", node->error.text);
 }
 
 static void do_lead(struct ary_store *store, struct ary_job *job)
 {
 	struct task *task = job->context;
-	struct machine *machine = task->machine;
+	struct node *node = task->node;
 
-	task->status = ary_tail_begin_term(store, task->seq, &task->err);
+	task->status = ary_raft_log_begin_term(store, task->seq, &task->err);
 	if (task->status == ARY_OK)
-		task->status = ary_tail_sync(store, &task->err);
+		task->status = ary_raft_log_sync(store, &task->err);
 	if (task->status == ARY_OK)
-		task->status = ary_tail_commit(store, UINT64_MAX, &task->err);
+		task->status = ary_raft_log_commit(store, UINT64_MAX, &task->err);
 	if (task->status != ARY_OK)
 		return;
-	ary_tail_lead(store);
-	atomic_store(&machine->leads, true);
+	ary_raft_log_become_leader(store);
+	atomic_store(&node->is_leader, true);
 }
 
 static void do_take(struct ary_store *store, struct ary_job *job)
 {
 	struct task *task = job->context;
 
-	task->status = ary_tail_take(store, task->lines, task->seq, task->committed, &task->err);
+	task->status =
+		ary_raft_log_append(store, task->lines, task->seq, task->committed, &task->err);
 	if (task->status == ARY_OK)
-		task->status = ary_tail_sync(store, &task->err);
+		task->status = ary_raft_log_sync(store, &task->err);
 }
 
 static void do_commit(struct ary_store *store, struct ary_job *job)
 {
 	struct task *task = job->context;
 
-	task->status = ary_tail_commit(store, task->seq, &task->err);
+	task->status = ary_raft_log_commit(store, task->seq, &task->err);
 }
 
 static void do_cut(struct ary_store *store, struct ary_job *job)
 {
 	struct task *task = job->context;
 
-	task->status = ary_tail_cut(store, task->seq, &task->err);
+	task->status = ary_raft_log_truncate(store, task->seq, &task->err);
 }
 
 static void do_read(struct ary_store *store, struct ary_job *job)
 {
 	struct task *task = job->context;
-	struct ary_tail_reader reader = {.seq = 0};
-	struct ary_tail_chunk chunk;
+	struct ary_raft_log_reader reader = {.seq = 0};
+	struct ary_raft_log_chunk chunk;
 
 	do {
-		chunk = (struct ary_tail_chunk){.count_max = 3, .bytes_max = 1000};
-		task->status = ary_tail_read(store, &reader, task->seq, &chunk, &task->err);
+		chunk = (struct ary_raft_log_chunk){.count_max = 3, .bytes_max = 1000};
+		task->status = ary_raft_log_read(store, &reader, task->seq, &chunk, &task->err);
 		task->seq += chunk.count;
 		ary_buf_release(&chunk.lines);
 	} while (task->status == ARY_OK && chunk.count > 0);
@@ -144,144 +145,144 @@ static void do_describe(struct ary_store *store, struct ary_job *job)
 {
 	struct task *task = job->context;
 
-	ary_tail_describe(store, task->log);
+	ary_raft_log_describe(store, task->log);
 }
 
 /* ---- For tests ---- */
 
-void machine_begin(struct machine *machine)
+void node_begin(struct node *node)
 {
-	*machine = (struct machine){
-		.order = {.context = machine,
-			  .start = start,
-			  .run = run,
-			  .may_write = may_write,
-			  .submit = submit,
-			  .settle = settle,
-			  .stop = stop},
+	*node = (struct node){
+		.replicator = {.context = node,
+			       .start = start,
+			       .run = run,
+			       .may_write = may_write,
+			       .submit = submit,
+			       .wait_for_quorum = wait_for_quorum,
+			       .stop = stop},
 		.members = {.all = {{.id = 1, .address = "a:1"}, {.id = 2, .address = "b:1"}},
 			    .count = 2},
 	};
-	store_test_begin(&machine->test);
+	store_test_begin(&node->test);
 }
 
-void machine_end(struct machine *machine)
+void node_end(struct node *node)
 {
-	atomic_store(&machine->leads, false);
-	store_test_end(&machine->test);
-	ary_buf_release(&machine->sent);
+	atomic_store(&node->is_leader, false);
+	store_test_end(&node->test);
+	ary_buf_release(&node->sent);
 }
 
-enum ary_status machine_try_open(struct machine *machine)
+enum ary_status node_try_open(struct node *node)
 {
-	machine->test.options.order = &machine->order;
-	machine->test.options.members = machine->has_joined ? NULL : &machine->members;
-	atomic_store(&machine->leads, false);
-	enum ary_status status = store_test_try_open(&machine->test, &machine->error);
-	machine->has_joined = machine->has_joined || status == ARY_OK;
+	node->test.options.replicator = &node->replicator;
+	node->test.options.members = node->has_joined ? NULL : &node->members;
+	atomic_store(&node->is_leader, false);
+	enum ary_status status = store_test_try_open(&node->test, &node->error);
+	node->has_joined = node->has_joined || status == ARY_OK;
 	return status;
 }
 
-void machine_open(struct machine *machine)
+void node_open(struct node *node)
 {
-	must_work(machine, machine_try_open(machine));
+	must_work(node, node_try_open(node));
 }
 
-void machine_reopen(struct machine *machine)
+void node_reopen(struct node *node)
 {
-	atomic_store(&machine->leads, false);
-	store_test_close(&machine->test);
-	machine_open(machine);
+	atomic_store(&node->is_leader, false);
+	store_test_close(&node->test);
+	node_open(node);
 }
 
-void machine_copy(const struct machine *machine, struct machine *other)
+void node_copy(const struct node *node, struct node *other)
 {
-	store_copy(machine->test.path, other->test.path);
+	store_copy(node->test.path, other->test.path);
 	other->has_joined = true;
 }
 
 /* The record that begins a term, as the leader has written it: the last line of data in its log. */
-static void send_term(struct machine *machine, uint64_t seq, uint64_t term)
+static void send_term(struct node *node, uint64_t seq, uint64_t term)
 {
 	struct ary_record record = {.op = ARY_OP_TERM, .seq = seq, .time_ms = 1, .term = term};
 
-	assert_int_equal(ary_record_encode(&record, &machine->sent), ARY_OK);
-	machine->sent_last = seq;
+	assert_int_equal(ary_record_encode(&record, &node->sent), ARY_OK);
+	node->sent_last = seq;
 }
 
-enum ary_status machine_try_lead(struct machine *machine, uint64_t term)
+enum ary_status node_try_become_leader(struct node *node, uint64_t term)
 {
 	struct task task = {.seq = term};
 
-	return do_task(machine, do_lead, &task);
+	return do_task(node, do_lead, &task);
 }
 
-void machine_lead(struct machine *machine, uint64_t term)
+void node_become_leader(struct node *node, uint64_t term)
 {
-	struct ary_ordered_log log;
+	struct ary_replicated_log log;
 
-	must_work(machine, machine_try_lead(machine, term));
-	machine_describe(machine, &log);
-	send_term(machine, log.last, term);
+	must_work(node, node_try_become_leader(node, term));
+	node_describe(node, &log);
+	send_term(node, log.last, term);
 }
 
-void machine_follow(struct machine *machine)
+void node_become_follower(struct node *node)
 {
-	atomic_store(&machine->leads, false);
-	ary_tail_follow(machine->test.store, 0);
+	atomic_store(&node->is_leader, false);
+	ary_raft_log_become_follower(node->test.store, 0);
 }
 
-enum ary_status machine_try_take(struct machine *machine, struct ary_bytes lines, uint64_t last)
+enum ary_status node_try_append(struct node *node, struct ary_bytes lines, uint64_t last)
 {
-	struct ary_ordered_log log;
+	struct ary_replicated_log log;
 
-	machine_describe(machine, &log);
+	node_describe(node, &log);
 	/* A leader sends a group only after all records before it are committed. */
 	struct task task = {.lines = lines, .seq = last, .committed = log.last};
 
-	return do_task(machine, do_take, &task);
+	return do_task(node, do_take, &task);
 }
 
-void machine_deliver(struct machine *machine, struct machine *other)
+void node_deliver(struct node *node, struct node *other)
 {
-	must_work(other, machine_try_take(other, ary_buf_view(&machine->sent), machine->sent_last));
-	machine->sent.size = 0;
+	must_work(other, node_try_append(other, ary_buf_view(&node->sent), node->sent_last));
+	node->sent.size = 0;
 }
 
-enum ary_status machine_try_commit(struct machine *machine, uint64_t seq)
-{
-	struct task task = {.seq = seq};
-
-	return do_task(machine, do_commit, &task);
-}
-
-void machine_commit(struct machine *machine, uint64_t seq)
-{
-	must_work(machine, machine_try_commit(machine, seq));
-}
-
-enum ary_status machine_try_cut(struct machine *machine, uint64_t seq)
+enum ary_status node_try_commit(struct node *node, uint64_t seq)
 {
 	struct task task = {.seq = seq};
 
-	return do_task(machine, do_cut, &task);
+	return do_task(node, do_commit, &task);
 }
 
-void machine_cut(struct machine *machine, uint64_t seq)
+void node_commit(struct node *node, uint64_t seq)
 {
-	must_work(machine, machine_try_cut(machine, seq));
+	must_work(node, node_try_commit(node, seq));
 }
 
-enum ary_status machine_try_read(struct machine *machine, uint64_t seq)
+enum ary_status node_try_cut(struct node *node, uint64_t seq)
 {
 	struct task task = {.seq = seq};
 
-	return do_task(machine, do_read, &task);
+	return do_task(node, do_cut, &task);
 }
 
-void machine_describe(struct machine *machine, struct ary_ordered_log *out)
+void node_cut(struct node *node, uint64_t seq)
+{
+	must_work(node, node_try_cut(node, seq));
+}
+
+enum ary_status node_try_read(struct node *node, uint64_t seq)
+{
+	struct task task = {.seq = seq};
+
+	return do_task(node, do_read, &task);
+}
+
+void node_describe(struct node *node, struct ary_replicated_log *out)
 {
 	struct task task = {.log = out};
 
-	(void)do_task(machine, do_describe, &task);
+	(void)do_task(node, do_describe, &task);
 }

@@ -9,12 +9,12 @@
 #include "lib/store/fixture.h"
 #include "store/core/replicator.h"
 
-struct machine {
+struct node {
 	struct store_test test;
-	struct ary_order order;
+	struct ary_replicator replicator;
 	struct ary_members members;
 	bool has_joined; /* its store is a shared one already */
-	_Atomic bool leads;
+	_Atomic bool is_leader;
 	bool loses;		/* the groups that it writes are not committed */
 	struct ary_buf sent;	/* what it has sent since the last machine_forget; owned */
 	uint64_t sent_last;	/* the seq of the last of them */
@@ -22,36 +22,36 @@ struct machine {
 };
 
 /* Makes a store on one machine only, as setup; machine_found makes it a shared one. */
-void machine_begin(struct machine *machine);
-void machine_end(struct machine *machine);
+void node_begin(struct node *node);
+void node_end(struct node *node);
 
 /* Opens the store; if it is not shared yet, this machine founds a cluster of two. It must work. */
-void machine_open(struct machine *machine);
-void machine_reopen(struct machine *machine);
+void node_open(struct node *node);
+void node_reopen(struct node *node);
 
-/* Makes OTHER, which has no files yet, a copy of the closed store of MACHINE, and opens neither. */
-void machine_copy(const struct machine *machine, struct machine *other);
+/* Makes OTHER, which has no files yet, a copy of the closed store of NODE, and opens neither. */
+void node_copy(const struct node *node, struct node *other);
 
-/* Lets MACHINE lead in TERM. The record that begins it is committed at once, and sent. */
-void machine_lead(struct machine *machine, uint64_t term);
-void machine_follow(struct machine *machine);
+/* Lets NODE lead in TERM. The record that begins it is committed at once, and sent. */
+void node_become_leader(struct node *node, uint64_t term);
+void node_become_follower(struct node *node);
 
-/* Gives OTHER, which follows, all records that MACHINE has sent. They are not committed there. */
-void machine_deliver(struct machine *machine, struct machine *other);
-void machine_commit(struct machine *machine, uint64_t seq);
-void machine_cut(struct machine *machine, uint64_t seq);
+/* Gives OTHER, which follows, all records that NODE has sent. They are not committed there. */
+void node_deliver(struct node *node, struct node *other);
+void node_commit(struct node *node, uint64_t seq);
+void node_cut(struct node *node, uint64_t seq);
 
 /* What the log has. */
-void machine_describe(struct machine *machine, struct ary_ordered_log *out);
+void node_describe(struct node *node, struct ary_replicated_log *out);
 
 /* As the functions above, while calls may fail: each returns how it ended. `take` is given what
  * another machine has sent, up to LAST. */
-enum ary_status machine_try_open(struct machine *machine);
-enum ary_status machine_try_lead(struct machine *machine, uint64_t term);
-enum ary_status machine_try_take(struct machine *machine, struct ary_bytes lines, uint64_t last);
-enum ary_status machine_try_commit(struct machine *machine, uint64_t seq);
-enum ary_status machine_try_cut(struct machine *machine, uint64_t seq);
+enum ary_status node_try_open(struct node *node);
+enum ary_status node_try_become_leader(struct node *node, uint64_t term);
+enum ary_status node_try_append(struct node *node, struct ary_bytes lines, uint64_t last);
+enum ary_status node_try_commit(struct node *node, uint64_t seq);
+enum ary_status node_try_cut(struct node *node, uint64_t seq);
 /* Reads all records after SEQ, a few at a time, as for a machine that lacks them. */
-enum ary_status machine_try_read(struct machine *machine, uint64_t seq);
+enum ary_status node_try_read(struct node *node, uint64_t seq);
 
 #endif

@@ -12,7 +12,7 @@
 #include "lib/crash/check.h"
 
 /* What was done, over many scripts. */
-struct shared_figures {
+struct cluster_script_stats {
 	uint64_t scripts;
 	uint64_t points;	 /* calls before which the power was cut */
 	uint64_t cuts;		 /* of them, while the end of the log was cut off */
@@ -22,15 +22,15 @@ struct shared_figures {
 };
 
 /* Runs script SEED. False: WHY says what was wrong. */
-bool shared_script_run(uint64_t seed, shared_bug bug, struct shared_figures *figures,
-		       char why[MODEL_WHY_BYTES]);
+bool cluster_script_run(uint64_t seed, sim_node_bug bug, struct cluster_script_stats *stats,
+			char why[MODEL_WHY_BYTES]);
 
-/* Called after each step. The store of MACHINE is open, and has nothing to do. LEFT: so many steps
+/* Called after each step. The store of NODE is open, and has nothing to do. LEFT: so many steps
  * will follow. False: something was wrong, and `why` of the machine says what. */
-typedef bool (*shared_script_visit)(void *context, struct shared_machine *machine, uint64_t left);
+typedef bool (*cluster_script_visit)(void *context, struct sim_node *node, uint64_t left);
 
 /* Runs script SEED, and cuts no power while a call is made. False: WHY says what was wrong. */
-bool shared_script_play(uint64_t seed, shared_script_visit visit, void *context,
-			char why[MODEL_WHY_BYTES]);
+bool cluster_script_play(uint64_t seed, cluster_script_visit visit, void *context,
+			 char why[MODEL_WHY_BYTES]);
 
 #endif

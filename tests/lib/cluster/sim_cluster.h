@@ -16,13 +16,13 @@
 /* Mistakes that the program around the agreement could make. The simulation must find each. */
 enum sim_cluster_fault {
 	SIM_NO_FAULT,
-	SIM_ANSWERS_BEFORE_MAJORITY, /* a write is acknowledged after the leader's own sync */
+	SIM_ANSWERS_BEFORE_QUORUM, /* a write is acknowledged after the leader's own sync */
 	SIM_FOLLOWER_SKIPS_SYNC,
 	SIM_VOTE_NOT_STORED,
 	SIM_READS_UNCONFIRMED,	   /* the leader answers a read without asking the others */
 	SIM_READS_TOO_EARLY,	   /* before the record that begins its term is committed */
-	SIM_TAIL_INDEXED,	   /* a start takes all records on the disk as committed */
-	SIM_TAIL_NOT_CUT,	   /* what a new leader lacks stays on the disk */
+	SIM_UNCOMMITTED_INDEXED,   /* a start takes all records on the disk as committed */
+	SIM_UNCOMMITTED_NOT_CUT,   /* what a new leader lacks stays on the disk */
 	SIM_LONE_VOTER_KEEPS_TERM, /* the only voter begins again in its old term */
 	SIM_LOST_END_IGNORED,	   /* one that has lost its last records goes on as before */
 	SIM_HEALED_UNCOMPARED,	   /* one with a damaged log keeps records that were replaced */
@@ -40,7 +40,7 @@ struct sim_cluster_options {
 	enum sim_cluster_fault fault;
 };
 
-struct sim_cluster_figures {
+struct sim_cluster_stats {
 	uint64_t crashes;
 	uint64_t elections;
 	uint64_t cuts;
@@ -51,8 +51,8 @@ struct sim_cluster_figures {
 	uint64_t healed;
 };
 
-/* Runs one history. Adds to FIGURES. Returns NULL, or what went wrong (borrowed for ever). */
+/* Runs one history. Adds to STATS. Returns NULL, or what went wrong (borrowed for ever). */
 const char *sim_cluster_run(const struct sim_cluster_options *options,
-			    struct sim_cluster_figures *figures);
+			    struct sim_cluster_stats *stats);
 
 #endif

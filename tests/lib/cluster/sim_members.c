@@ -17,7 +17,7 @@ struct ary_members sim_members(uint64_t members)
 {
 	struct ary_members out = {.count = 0};
 
-	for (unsigned id = 1; id <= SIM_MACHINES_MAX; id++) {
+	for (unsigned id = 1; id <= SIM_NODES_MAX; id++) {
 		struct ary_member *member = &out.all[out.count];
 
 		if (sim_role(members, id) == SIM_ABSENT)

@@ -7,7 +7,7 @@
 
 #include "log/members.h"
 
-enum { SIM_MACHINES_MAX = 6 };
+enum { SIM_NODES_MAX = 6 };
 
 enum { SIM_ABSENT, SIM_VOTER, SIM_STANDBY };
 

@@ -20,7 +20,7 @@ void sim_mail_put(struct sim_mail *mail, const struct ary_raft_message *head, un
 	struct sim_message *message = ary_alloc(size);
 	*message = (struct sim_message){.head = *head,
 					.from = from,
-					.to = (unsigned)head->peer,
+					.to = (unsigned)head->peer_id,
 					.size = size};
 	message->head.count = count;
 	for (uint64_t i = 0; i < message->head.count; i++) {
@@ -51,9 +51,9 @@ static bool join_heads(struct ary_raft_message *head, const struct ary_raft_mess
 		       bool compares)
 {
 	if (compares || next->count == 0)
-		return ary_inbox_join(head, next);
+		return ary_inbox_coalesce(head, next);
 	head->count += next->count;
-	return head->kind == ARY_RAFT_APPEND;
+	return head->kind == ARY_RAFT_APPEND_ENTRIES;
 }
 
 /* Returns MESSAGE (taken) with HEAD, and the records of NEXT behind its own. */

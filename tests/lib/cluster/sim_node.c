@@ -14,15 +14,15 @@
 #include "store/raftlog/raft_log.h"
 #include "store/raftlog/read.h"
 
-bool shared_machine_fail(struct shared_machine *machine, const char *format, ...)
+bool sim_node_fail(struct sim_node *node, const char *format, ...)
 {
 	va_list values;
 
-	if (machine->failed)
+	if (node->failed)
 		return false;
-	machine->failed = true;
+	node->failed = true;
 	va_start(values, format);
-	vsnprintf(machine->why, sizeof(machine->why), format, values);
+	vsnprintf(node->why, sizeof(node->why), format, values);
 	va_end(values);
 	return false;
 }
@@ -43,42 +43,42 @@ static uint64_t run(void *context)
 
 static bool may_write(void *context)
 {
-	const struct shared_machine *machine = context;
+	const struct sim_node *node = context;
 
-	return machine->leads;
+	return node->is_leader;
 }
 
-static enum ary_status submit(void *context, const struct ary_order_group *group,
+static enum ary_status submit(void *context, const struct ary_replicator_group *group,
 			      struct ary_error *err)
 {
-	struct shared_machine *machine = context;
+	struct sim_node *node = context;
 
 	/* A process that is killed may be about to write. */
-	if (machine->sim.frozen)
+	if (node->sim.frozen)
 		return ARY_OK;
-	if (group->last != model_last(&machine->model))
-		shared_machine_fail(machine, "a group ends at seq %" PRIu64 ", and not at %" PRIu64,
-				    group->last, model_last(&machine->model));
-	if (machine->fate != SHARED_CANCELLED)
+	if (group->last != model_last(&node->model))
+		sim_node_fail(node, "a group ends at seq %" PRIu64 ", and not at %" PRIu64,
+			      group->last, model_last(&node->model));
+	if (node->fate != SIM_NODE_CANCELLED)
 		return ARY_OK;
-	machine->leads = machine->stays;
-	machine->model.void_from = machine->model.committed + 1;
+	node->is_leader = node->stays;
+	node->model.void_from = node->model.committed + 1;
 	return ary_fail(err, ARY_CANCELLED, "nobody has got the group");
 }
 
-static enum ary_status settle(void *context, struct ary_error *err)
+static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 {
-	struct shared_machine *machine = context;
-	struct model *model = &machine->model;
+	struct sim_node *node = context;
+	struct model *model = &node->model;
 
-	if (machine->sim.frozen)
+	if (node->sim.frozen)
 		return ARY_OK;
 	model->synced = model_last(model);
-	if (machine->fate == SHARED_COMMITTED) {
+	if (node->fate == SIM_NODE_COMMITTED) {
 		model->committed = model->synced;
 		return ARY_OK;
 	}
-	machine->leads = false;
+	node->is_leader = false;
 	return ary_fail(err, ARY_UNCERTAIN, "another machine leads");
 }
 
@@ -90,11 +90,11 @@ static void stop(void *context)
 /* ---- Jobs on the commit thread ---- */
 
 struct task {
-	struct shared_machine *machine;
+	struct sim_node *node;
 	enum ary_status (*work)(struct task *task, struct ary_store *store);
 	struct ary_bytes lines;
 	uint64_t seq;
-	struct ary_ordered_log log; /* borrows from the store */
+	struct ary_replicated_log log; /* borrows from the store */
 	enum ary_status status;
 	struct ary_error err;
 };
@@ -106,33 +106,33 @@ static void run_task(struct ary_store *store, struct ary_job *job)
 	task->status = task->work(task, store);
 }
 
-static bool do_task(struct shared_machine *machine, struct task *task, const char *what)
+static bool do_task(struct sim_node *node, struct task *task, const char *what)
 {
 	struct ary_job job = {.run = run_task, .context = task};
 
-	task->machine = machine;
-	ary_commit_run_job(machine->store, &job);
+	task->node = node;
+	ary_commit_run_job(node->store, &job);
 	if (task->status != ARY_OK)
-		return shared_machine_fail(machine, "%s: %s", what, task->err.text);
-	return !machine->failed;
+		return sim_node_fail(node, "%s: %s", what, task->err.text);
+	return !node->failed;
 }
 
 /* ---- Opening and comparing ---- */
 
-static void prepare(struct shared_machine *machine)
+static void prepare(struct sim_node *node)
 {
-	machine->order = (struct ary_order){
-		.context = machine,
+	node->replicator = (struct ary_replicator){
+		.context = node,
 		.start = start,
 		.run = run,
 		.may_write = may_write,
 		.submit = submit,
-		.settle = settle,
+		.wait_for_quorum = wait_for_quorum,
 		.stop = stop,
 	};
-	machine->options.env = &machine->sim.env;
-	machine->options.order = &machine->order;
-	machine->options.members = &machine->members;
+	node->options.env = &node->sim.env;
+	node->options.replicator = &node->replicator;
+	node->options.members = &node->members;
 }
 
 /* With these addresses the first lines of a log take more than one sector. */
@@ -147,102 +147,102 @@ static void name_members(struct ary_members *members)
 	}
 }
 
-void shared_machine_init(struct shared_machine *machine, uint64_t seed)
+void sim_node_init(struct sim_node *node, uint64_t seed)
 {
-	struct ary_store_options *options = &machine->options;
+	struct ary_store_options *options = &node->options;
 
-	*machine = (struct shared_machine){.random = {seed}};
-	sim_env_init(&machine->sim);
-	machine->sim.random_state = seed;
+	*node = (struct sim_node){.random = {seed}};
+	sim_env_init(&node->sim);
+	node->sim.random_state = seed;
 	ary_store_options_default(options);
 	options->path = "store";
 	options->create = true;
 	options->disk_reserve_bytes = 0;
 	options->compact_stale_bytes = 0;
-	options->prove_logs = false;
-	options->checkpoint_bytes_min = sim_draw(&machine->random, 2) * 300;
+	options->scrub = false;
+	options->checkpoint_bytes_min = sim_draw(&node->random, 2) * 300;
 	options->snapshot_ratio = UINT32_MAX;
 	options->preallocate_bytes = seed % 3 * 1024;
-	options->rotate_bytes = 700 + sim_draw(&machine->random, 4000);
-	options->part_bytes = 20 + sim_draw(&machine->random, 200);
-	options->merge_bytes_max = 1000 + sim_draw(&machine->random, 10000);
+	options->rotate_bytes = 700 + sim_draw(&node->random, 4000);
+	options->part_bytes = 20 + sim_draw(&node->random, 200);
+	options->merge_bytes_max = 1000 + sim_draw(&node->random, 10000);
 	/* Where threads are real, the commit thread would write it while the model changes. */
-	bool is_written = sim_draw(&machine->random, 2) == 0 && !SANITIZED;
+	bool is_written = sim_draw(&node->random, 2) == 0 && !SANITIZED;
 	options->watermark_interval_ms = is_written ? 1000 : UINT32_MAX;
-	options->tombstone_ms = sim_draw(&machine->random, 2) * 1000;
-	name_members(&machine->members);
-	machine->model.is_founding = true;
-	prepare(machine);
+	options->tombstone_ms = sim_draw(&node->random, 2) * 1000;
+	name_members(&node->members);
+	node->model.is_founding = true;
+	prepare(node);
 }
 
-enum sim_verdict shared_machine_judge(struct shared_machine *machine, struct sim_call *call)
+enum sim_verdict sim_node_judge(struct sim_node *node, struct sim_call *call)
 {
 	bool is_log = call->op != SIM_OP_DIR_SYNC && !sim_name_outer(call->name);
-	uint64_t before = model_last(&machine->model);
+	uint64_t before = model_last(&node->model);
 
-	model_note_call(&machine->model, call);
-	if (is_log && call->op == SIM_OP_SYNC && machine->fail_sync) {
-		machine->fail_sync = false;
+	model_note_call(&node->model, call);
+	if (is_log && call->op == SIM_OP_SYNC && node->fail_sync) {
+		node->fail_sync = false;
 		return SIM_FAIL_IO;
 	}
-	if (is_log && call->op == SIM_OP_WRITE && machine->fail_write) {
-		machine->fail_write = false;
-		machine->model.void_from = before + 1;
-		call->short_bytes = machine->room % (call->data.size + 1);
+	if (is_log && call->op == SIM_OP_WRITE && node->fail_write) {
+		node->fail_write = false;
+		node->model.void_from = before + 1;
+		call->short_bytes = node->room % (call->data.size + 1);
 		return SIM_FAIL_SPACE;
 	}
-	return machine->bug != NULL ? machine->bug(machine, call) : SIM_DO;
+	return node->bug != NULL ? node->bug(node, call) : SIM_DO;
 }
 
 static enum sim_verdict hook(void *context, struct sim_call *call)
 {
-	return shared_machine_judge(context, call);
+	return sim_node_judge(context, call);
 }
 
-void shared_machine_restore(struct shared_machine *machine, const struct shared_machine *other,
-			    struct sim_disk *disk, uint64_t seed)
+void sim_node_restore(struct sim_node *node, const struct sim_node *other, struct sim_disk *disk,
+		      uint64_t seed)
 {
-	*machine = (struct shared_machine){
+	*node = (struct sim_node){
 		.options = other->options,
 		.members = other->members,
 		.random = {seed},
 		.bug = other->bug,
 	};
-	sim_env_init(&machine->sim);
-	machine->sim.random_state = seed;
-	machine->sim.disk = *disk;
-	atomic_store(&machine->sim.wall_ms, atomic_load(&other->sim.wall_ms));
+	sim_env_init(&node->sim);
+	node->sim.random_state = seed;
+	node->sim.disk = *disk;
+	atomic_store(&node->sim.wall_ms, atomic_load(&other->sim.wall_ms));
 	memset(disk, 0, sizeof(*disk));
-	machine->sim.hook = hook;
-	machine->sim.hook_context = machine;
-	model_copy(&other->model, &machine->model);
-	prepare(machine);
+	node->sim.hook = hook;
+	node->sim.hook_context = node;
+	model_copy(&other->model, &node->model);
+	prepare(node);
 }
 
-void shared_machine_release(struct shared_machine *machine)
+void sim_node_release(struct sim_node *node)
 {
-	if (machine->store != NULL)
-		shared_machine_kill(machine, false);
-	model_release(&machine->model);
-	sim_env_release(&machine->sim);
+	if (node->store != NULL)
+		sim_node_kill(node, false);
+	model_release(&node->model);
+	sim_env_release(&node->sim);
 }
 
 /* A store has become a shared one: its first record names the members. */
 static bool check_founded(struct task *task, struct ary_store *store)
 {
-	struct shared_machine *machine = task->machine;
-	struct model *model = &machine->model;
-	const struct ary_ordered_log *log = &task->log;
+	struct sim_node *node = task->node;
+	struct model *model = &node->model;
+	const struct ary_replicated_log *log = &task->log;
 
-	if (log->members->count != machine->members.count || log->committed != log->last)
-		return shared_machine_fail(machine,
-					   "a new cluster has %zu members, and seq %" PRIu64
-					   " of %" PRIu64 " is committed",
-					   log->members->count, log->committed, log->last);
-	struct ary_tail_reader reader = {.seq = 0};
-	struct ary_tail_chunk chunk = {.count_max = 1000, .bytes_max = 1 << 20};
+	if (log->members->count != node->members.count || log->committed != log->last)
+		return sim_node_fail(node,
+				     "a new cluster has %zu members, and seq %" PRIu64
+				     " of %" PRIu64 " is committed",
+				     log->members->count, log->committed, log->last);
+	struct ary_raft_log_reader reader = {.seq = 0};
+	struct ary_raft_log_chunk chunk = {.count_max = 1000, .bytes_max = 1 << 20};
 	/* If the commit thread has sealed its log already, the base is this record. */
-	if (ary_tail_read(store, &reader, log->last - 1, &chunk, &task->err) == ARY_OK)
+	if (ary_raft_log_read(store, &reader, log->last - 1, &chunk, &task->err) == ARY_OK)
 		model_add_lines(model, ary_buf_view(&chunk.lines));
 	ary_buf_release(&chunk.lines);
 	model->is_founding = false;
@@ -252,52 +252,51 @@ static bool check_founded(struct task *task, struct ary_store *store)
 }
 
 /* Whether the log has all that it must have, and nothing that it may not have. */
-static bool check_extent(struct shared_machine *machine, const struct ary_ordered_log *log)
+static bool check_extent(struct sim_node *node, const struct ary_replicated_log *log)
 {
-	const struct model *model = &machine->model;
+	const struct model *model = &node->model;
 
 	if (log->last < model->synced)
-		return shared_machine_fail(machine,
-					   "the log ends at seq %" PRIu64 ", and %" PRIu64
-					   " was confirmed",
-					   log->last, model->synced);
+		return sim_node_fail(node,
+				     "the log ends at seq %" PRIu64 ", and %" PRIu64
+				     " was confirmed",
+				     log->last, model->synced);
 	if (log->last > model_last(model))
-		return shared_machine_fail(machine,
-					   "the log ends at seq %" PRIu64 ", and %" PRIu64
-					   " was the last",
-					   log->last, model_last(model));
+		return sim_node_fail(node,
+				     "the log ends at seq %" PRIu64 ", and %" PRIu64
+				     " was the last",
+				     log->last, model_last(model));
 	if (model_splits_batch(model, log->last) || model_splits_batch(model, log->committed))
-		return shared_machine_fail(machine, "half a batch counts at seq %" PRIu64,
-					   log->last);
+		return sim_node_fail(node, "half a batch counts at seq %" PRIu64, log->last);
 	if (log->committed > model->committed || log->committed < model_stated(model))
-		return shared_machine_fail(machine,
-					   "seq %" PRIu64 " counts as committed, and not %" PRIu64
-					   " to %" PRIu64,
-					   log->committed, model_stated(model), model->committed);
-	return log->members->count == machine->members.count ||
-	       shared_machine_fail(machine, "%s", "the members are gone");
+		return sim_node_fail(node,
+				     "seq %" PRIu64 " counts as committed, and not %" PRIu64
+				     " to %" PRIu64,
+				     log->committed, model_stated(model), model->committed);
+	return log->members->count == node->members.count ||
+	       sim_node_fail(node, "%s", "the members are gone");
 }
 
 static enum ary_status compare_log(struct task *task, struct ary_store *store)
 {
-	struct shared_machine *machine = task->machine;
+	struct sim_node *node = task->node;
 	char why[MODEL_WHY_BYTES];
 
-	ary_tail_describe(store, &task->log);
-	if (machine->model.is_founding && !check_founded(task, store))
+	ary_raft_log_describe(store, &task->log);
+	if (node->model.is_founding && !check_founded(task, store))
 		return ARY_OK;
-	if (!check_extent(machine, &task->log))
+	if (!check_extent(node, &task->log))
 		return ARY_OK;
-	if (!model_check_log(&machine->model, store, &task->log, why))
-		shared_machine_fail(machine, "%s", why);
+	if (!model_check_log(&node->model, store, &task->log, why))
+		sim_node_fail(node, "%s", why);
 	/* What a crash took was not confirmed, and does not come back. */
-	model_lose(&machine->model, &task->log);
+	model_lose(&node->model, &task->log);
 	return ARY_OK;
 }
 
 static enum ary_status describe(struct task *task, struct ary_store *store)
 {
-	ary_tail_describe(store, &task->log);
+	ary_raft_log_describe(store, &task->log);
 	return ARY_OK;
 }
 
@@ -308,162 +307,163 @@ static void do_nothing(struct ary_store *store, struct ary_job *job)
 }
 
 /* Jobs come before the group of their turn, so the second one comes after it. */
-void shared_machine_rest(struct shared_machine *machine)
+void sim_node_wait_idle(struct sim_node *node)
 {
 	struct ary_job job = {.run = do_nothing};
 
-	ary_commit_run_job(machine->store, &job);
-	ary_commit_run_job(machine->store, &job);
+	ary_commit_run_job(node->store, &job);
+	ary_commit_run_job(node->store, &job);
 	/* After a failure, the records may have stayed. */
-	if (ary_store_ready(machine->store, NULL) == ARY_READ_ONLY)
-		machine->model.void_from = 0;
-	model_cut_void(&machine->model);
+	if (ary_store_ready(node->store, NULL) == ARY_READ_ONLY)
+		node->model.void_from = 0;
+	model_cut_void(&node->model);
 }
 
-bool shared_machine_check(struct shared_machine *machine)
+bool sim_node_check(struct sim_node *node)
 {
 	struct task task = {.work = describe};
 	char why[MODEL_WHY_BYTES];
 
-	shared_machine_rest(machine);
-	if (!do_task(machine, &task, "the log"))
+	sim_node_wait_idle(node);
+	if (!do_task(node, &task, "the log"))
 		return false;
-	return model_check_keys(&machine->model, machine->store, task.log.committed, why) ||
-	       shared_machine_fail(machine, "%s", why);
+	return model_check_keys(&node->model, node->store, task.log.committed, why) ||
+	       sim_node_fail(node, "%s", why);
 }
 
 /* Whether TERM and NODE say what was stored last, or what was being stored. */
-static bool check_files(struct shared_machine *machine)
+static bool check_files(struct sim_node *node)
 {
-	struct model *model = &machine->model;
+	struct model *model = &node->model;
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_vote vote;
-	struct ary_node node;
+	struct ary_node node_file;
 	struct ary_dir *root;
 
-	ARY_CHECK(ary_dir_open(&machine->sim.env, "store", false, &root, NULL) == ARY_OK);
+	ARY_CHECK(ary_dir_open(&node->sim.env, "store", false, &root, NULL) == ARY_OK);
 	enum ary_status status = ary_vote_read(root, &vote, &err);
 	if (status == ARY_OK)
-		status = ary_node_read(root, &node, &err);
+		status = ary_node_read(root, &node_file, &err);
 	ary_dir_close(root);
 	if (status != ARY_OK)
-		return shared_machine_fail(machine, "%s", err.text);
-	bool is_old = vote.term == model->vote.term && vote.member == model->vote.member;
+		return sim_node_fail(node, "%s", err.text);
+	bool is_old = vote.term == model->vote.term && vote.voted_for == model->vote.voted_for;
 	if (!is_old &&
-	    (vote.term != model->next_vote.term || vote.member != model->next_vote.member))
-		return shared_machine_fail(machine, "TERM has term %" PRIu64 " and not %" PRIu64,
-					   vote.term, model->vote.term);
-	if (node.id != model->node.id && node.id != model->next_node.id)
-		return shared_machine_fail(machine, "%s", "NODE has another id");
-	if (node.lost != model->node.lost && node.lost != model->next_node.lost)
-		return shared_machine_fail(machine, "%s", "NODE forgets the id before");
+	    (vote.term != model->next_vote.term || vote.voted_for != model->next_vote.voted_for))
+		return sim_node_fail(node, "TERM has term %" PRIu64 " and not %" PRIu64, vote.term,
+				     model->vote.term);
+	if (node_file.id != model->node.id && node_file.id != model->next_node.id)
+		return sim_node_fail(node, "%s", "NODE has another id");
+	if (node_file.lost_id != model->node.lost_id &&
+	    node_file.lost_id != model->next_node.lost_id)
+		return sim_node_fail(node, "%s", "NODE forgets the id before");
 	model->vote = model->next_vote = vote;
-	model->node = model->next_node = node;
+	model->node = model->next_node = node_file;
 	return true;
 }
 
-bool shared_machine_open(struct shared_machine *machine)
+bool sim_node_open(struct sim_node *node)
 {
 	struct task task = {.work = compare_log};
 	struct ary_error err = {.status = ARY_OK};
 
-	if (!check_files(machine))
+	if (!check_files(node))
 		return false;
-	machine->leads = false;
-	machine->sim.recovering = true;
-	enum ary_status status = ary_store_open(&machine->options, &machine->store, &err);
-	machine->sim.recovering = false;
+	node->is_leader = false;
+	node->sim.recovering = true;
+	enum ary_status status = ary_store_open(&node->options, &node->store, &err);
+	node->sim.recovering = false;
 	if (status != ARY_OK) {
-		machine->store = NULL;
-		return shared_machine_fail(machine, "the store does not open: %s", err.text);
+		node->store = NULL;
+		return sim_node_fail(node, "the store does not open: %s", err.text);
 	}
-	return do_task(machine, &task, "the log") && shared_machine_check(machine);
+	return do_task(node, &task, "the log") && sim_node_check(node);
 }
 
-static void close_upload(struct shared_machine *machine)
+static void close_upload(struct sim_node *node)
 {
-	ary_upload_close(machine->upload);
-	machine->upload = NULL;
+	ary_upload_close(node->upload);
+	node->upload = NULL;
 }
 
-bool shared_machine_close(struct shared_machine *machine)
+bool sim_node_close(struct sim_node *node)
 {
 	struct ary_error err = {.status = ARY_OK};
 
-	close_upload(machine);
-	machine->leads = false;
-	enum ary_status status = ary_store_close(machine->store, &err);
-	machine->store = NULL;
+	close_upload(node);
+	node->is_leader = false;
+	enum ary_status status = ary_store_close(node->store, &err);
+	node->store = NULL;
 	if (status != ARY_OK)
-		return shared_machine_fail(machine, "the store does not close: %s", err.text);
-	machine->model.synced = model_last(&machine->model);
-	return !machine->failed;
+		return sim_node_fail(node, "the store does not close: %s", err.text);
+	node->model.synced = model_last(&node->model);
+	return !node->failed;
 }
 
-void shared_machine_kill(struct shared_machine *machine, bool cuts)
+void sim_node_kill(struct sim_node *node, bool cuts)
 {
 	struct sim_disk left = {.inode_count = 0};
 
-	close_upload(machine);
-	machine->sim.frozen = true;
-	(void)ary_store_close(machine->store, NULL);
-	machine->store = NULL;
-	machine->sim.frozen = false;
+	close_upload(node);
+	node->sim.frozen = true;
+	(void)ary_store_close(node->store, NULL);
+	node->store = NULL;
+	node->sim.frozen = false;
 	if (!cuts)
 		return;
-	sim_crash_draw(&machine->sim.disk, &machine->random, &left);
-	sim_disk_release(&machine->sim.disk);
-	machine->sim.disk = left;
+	sim_crash_draw(&node->sim.disk, &node->random, &left);
+	sim_disk_release(&node->sim.disk);
+	node->sim.disk = left;
 }
 
 /* ---- TERM and NODE ---- */
 
-bool shared_machine_vote(struct shared_machine *machine, uint64_t term, uint64_t member)
+bool sim_node_vote(struct sim_node *node, uint64_t term, uint64_t member)
 {
-	struct model *model = &machine->model;
+	struct model *model = &node->model;
 	struct ary_error err;
 	struct ary_dir *root;
 
-	machine->work = SHARED_VOTES;
-	model->next_vote = (struct ary_vote){.term = term, .member = member};
-	ARY_CHECK(ary_dir_open(&machine->sim.env, "store", false, &root, NULL) == ARY_OK);
+	node->work = SIM_NODE_VOTES;
+	model->next_vote = (struct ary_vote){.term = term, .voted_for = member};
+	ARY_CHECK(ary_dir_open(&node->sim.env, "store", false, &root, NULL) == ARY_OK);
 	enum ary_status status = ary_vote_write(root, &model->next_vote, &err);
 	ary_dir_close(root);
-	machine->work = SHARED_OTHER_WORK;
+	node->work = SIM_NODE_OTHER_WORK;
 	if (status != ARY_OK)
-		return shared_machine_fail(machine, "no vote: %s", err.text);
+		return sim_node_fail(node, "no vote: %s", err.text);
 	model->vote = model->next_vote;
-	return !machine->failed;
+	return !node->failed;
 }
 
-bool shared_machine_read_node(struct shared_machine *machine)
+bool sim_node_read_node_file(struct sim_node *node)
 {
-	struct model *model = &machine->model;
+	struct model *model = &node->model;
 	struct ary_error err;
 	struct ary_dir *root;
 
-	ARY_CHECK(ary_dir_open(&machine->sim.env, "store", false, &root, NULL) == ARY_OK);
+	ARY_CHECK(ary_dir_open(&node->sim.env, "store", false, &root, NULL) == ARY_OK);
 	enum ary_status status = ary_node_read(root, &model->node, &err);
 	ary_dir_close(root);
 	model->next_node = model->node;
-	return status == ARY_OK || shared_machine_fail(machine, "no NODE: %s", err.text);
+	return status == ARY_OK || sim_node_fail(node, "no NODE: %s", err.text);
 }
 
-bool shared_machine_note_node(struct shared_machine *machine, uint64_t lost)
+bool sim_node_write_node_file(struct sim_node *node, uint64_t lost)
 {
-	struct model *model = &machine->model;
+	struct model *model = &node->model;
 	struct ary_error err;
 	struct ary_dir *root;
 
 	model->next_node =
-		(struct ary_node){.id = machine->members.all[0].id, .cluster = 4711, .lost = lost};
-	ARY_CHECK(ary_dir_open(&machine->sim.env, "store", false, &root, NULL) == ARY_OK);
+		(struct ary_node){.id = node->members.all[0].id, .cluster = 4711, .lost_id = lost};
+	ARY_CHECK(ary_dir_open(&node->sim.env, "store", false, &root, NULL) == ARY_OK);
 	enum ary_status status = ary_node_write(root, &model->next_node, &err);
 	ary_dir_close(root);
 	if (status != ARY_OK)
-		return shared_machine_fail(machine, "no NODE: %s", err.text);
+		return sim_node_fail(node, "no NODE: %s", err.text);
 	model->node = model->next_node;
-	return !machine->failed;
+	return !node->failed;
 }
 
 /* ---- The log ---- */
@@ -471,106 +471,105 @@ bool shared_machine_note_node(struct shared_machine *machine, uint64_t lost)
 /* Notes the terms of the records in `lines`, which were appended. */
 static void note_terms(struct task *task, struct ary_store *store, uint64_t before)
 {
-	const struct model *model = &task->machine->model;
+	const struct model *model = &task->node->model;
 
 	for (uint64_t seq = before + 1; seq <= model_last(model); seq++)
-		ary_tail_note_term(store, seq, model_find(model, seq)->term);
+		ary_raft_log_note_term(store, seq, model_find(model, seq)->term);
 }
 
 static enum ary_status take(struct task *task, struct ary_store *store)
 {
-	struct model *model = &task->machine->model;
+	struct model *model = &task->node->model;
 	uint64_t before = model_last(model);
-	bool may_fail = task->machine->fail_write || task->machine->fail_sync;
+	bool may_fail = task->node->fail_write || task->node->fail_sync;
 
-	ary_tail_follow(store, ary_tail_now_ms(store));
+	ary_raft_log_become_follower(store, ary_raft_log_now_ms(store));
 	/* A leader also says how much is committed of what was there before. */
 	if (before > model->committed)
-		model->committed += sim_draw(&task->machine->random, before - model->committed);
+		model->committed += sim_draw(&task->node->random, before - model->committed);
 	enum ary_status status =
-		ary_tail_take(store, task->lines, task->seq, model->committed, &task->err);
+		ary_raft_log_append(store, task->lines, task->seq, model->committed, &task->err);
 	if (status == ARY_NO_SPACE && may_fail) {
 		model_cut_void(model);
 		return ARY_OK;
 	}
 	if (status == ARY_OK && model_last(model) != task->seq)
-		shared_machine_fail(task->machine, "%s", "the records were not written");
-	if (status == ARY_OK && !task->machine->failed)
+		sim_node_fail(task->node, "%s", "the records were not written");
+	if (status == ARY_OK && !task->node->failed)
 		note_terms(task, store, before);
 	if (status == ARY_OK)
-		status = ary_tail_sync(store, &task->err);
+		status = ary_raft_log_sync(store, &task->err);
 	if (status == ARY_OK)
 		model->synced = model_last(model);
 	return may_fail ? ARY_OK : status;
 }
 
-bool shared_machine_take(struct shared_machine *machine, struct ary_bytes lines)
+bool sim_node_append(struct sim_node *node, struct ary_bytes lines)
 {
 	struct model given = {.count = 0};
 
 	model_add_lines(&given, lines);
 	struct task task = {.work = take, .lines = lines, .seq = model_last(&given)};
 	model_release(&given);
-	machine->work = SHARED_TAKES;
-	bool is_right = do_task(machine, &task, "records are not taken");
-	machine->work = SHARED_OTHER_WORK;
-	return is_right;
+	node->work = SIM_NODE_APPENDS;
+	bool is_correct = do_task(node, &task, "records are not taken");
+	node->work = SIM_NODE_OTHER_WORK;
+	return is_correct;
 }
 
 static enum ary_status commit(struct task *task, struct ary_store *store)
 {
-	return ary_tail_commit(store, task->seq, &task->err);
+	return ary_raft_log_commit(store, task->seq, &task->err);
 }
 
-bool shared_machine_commit(struct shared_machine *machine, uint64_t seq)
+bool sim_node_commit(struct sim_node *node, uint64_t seq)
 {
 	struct task task = {.work = commit, .seq = seq};
 	struct task found = {.work = describe};
-	struct model *model = &machine->model;
+	struct model *model = &node->model;
 
 	model->committed = ary_max_u64(model->committed, seq);
-	if (!do_task(machine, &task, "a commit") || !do_task(machine, &found, "a commit"))
+	if (!do_task(node, &task, "a commit") || !do_task(node, &found, "a commit"))
 		return false;
 	uint64_t expected = model->committed;
 	while (model_splits_batch(model, expected))
 		expected--;
 	if (found.log.committed != expected)
-		return shared_machine_fail(machine,
-					   "seq %" PRIu64 " counts as committed, and not %" PRIu64,
-					   found.log.committed, expected);
-	return shared_machine_check(machine);
+		return sim_node_fail(node, "seq %" PRIu64 " counts as committed, and not %" PRIu64,
+				     found.log.committed, expected);
+	return sim_node_check(node);
 }
 
 static enum ary_status cut(struct task *task, struct ary_store *store)
 {
-	struct model *model = &task->machine->model;
+	struct model *model = &task->node->model;
 
 	/* What was known stays so, although the lines that say it may be cut off. */
 	model->stated = model_stated(model);
 	model->synced = ary_min_u64(model->synced, task->seq - 1);
-	enum ary_status status = ary_tail_cut(store, task->seq, &task->err);
+	enum ary_status status = ary_raft_log_truncate(store, task->seq, &task->err);
 	if (status == ARY_OK)
 		model_cut(model, task->seq);
 	return status;
 }
 
-bool shared_machine_cut(struct shared_machine *machine, uint64_t seq)
+bool sim_node_cut(struct sim_node *node, uint64_t seq)
 {
 	struct task task = {.work = cut, .seq = seq};
 
-	machine->work = SHARED_CUTS;
-	bool is_right = do_task(machine, &task, "a cut");
-	machine->work = SHARED_OTHER_WORK;
-	return is_right;
+	node->work = SIM_NODE_CUTS;
+	bool is_correct = do_task(node, &task, "a cut");
+	node->work = SIM_NODE_OTHER_WORK;
+	return is_correct;
 }
 
 static enum ary_status begin_term(struct task *task, struct ary_store *store)
 {
-	struct model *model = &task->machine->model;
+	struct model *model = &task->node->model;
 
-	enum ary_status status = ary_tail_begin_term(store, task->seq, &task->err);
+	enum ary_status status = ary_raft_log_begin_term(store, task->seq, &task->err);
 	if (status == ARY_OK)
-		status = ary_tail_sync(store, &task->err);
+		status = ary_raft_log_sync(store, &task->err);
 	if (status == ARY_OK)
 		model->synced = model_last(model);
 	return status;
@@ -578,22 +577,22 @@ static enum ary_status begin_term(struct task *task, struct ary_store *store)
 
 static enum ary_status lead(struct task *task, struct ary_store *store)
 {
-	task->machine->leads = true;
-	ary_tail_lead(store);
+	task->node->is_leader = true;
+	ary_raft_log_become_leader(store);
 	return ARY_OK;
 }
 
-bool shared_machine_lead(struct shared_machine *machine)
+bool sim_node_become_leader(struct sim_node *node)
 {
-	uint64_t term = model_next_term(&machine->model);
+	uint64_t term = model_next_term(&node->model);
 	struct task begin = {.work = begin_term, .seq = term};
 	struct task task = {.work = lead};
 
 	/* It writes nothing before the first record of its term is committed. */
-	machine->leads = false;
-	machine->led_term = term;
-	return shared_machine_vote(machine, term, machine->members.all[0].id) &&
-	       do_task(machine, &begin, "a new term") &&
-	       shared_machine_commit(machine, model_last(&machine->model)) &&
-	       do_task(machine, &task, "a new lead");
+	node->is_leader = false;
+	node->led_term = term;
+	return sim_node_vote(node, term, node->members.all[0].id) &&
+	       do_task(node, &begin, "a new term") &&
+	       sim_node_commit(node, model_last(&node->model)) &&
+	       do_task(node, &task, "a new lead");
 }

@@ -13,38 +13,38 @@
 #include "store/store.h"
 
 /* What becomes of the groups of a leader. */
-enum shared_fate {
-	SHARED_COMMITTED,
-	SHARED_UNCERTAIN, /* another machine leads before they are committed */
-	SHARED_CANCELLED, /* nobody has got them */
+enum sim_node_fate {
+	SIM_NODE_COMMITTED,
+	SIM_NODE_UNCERTAIN, /* another machine leads before they are committed */
+	SIM_NODE_CANCELLED, /* nobody has got them */
 };
 
 /* What the machine is doing, for bugs that concern only that. */
-enum shared_work {
-	SHARED_OTHER_WORK,
-	SHARED_TAKES,
-	SHARED_CUTS,
-	SHARED_VOTES,
+enum sim_node_work {
+	SIM_NODE_OTHER_WORK,
+	SIM_NODE_APPENDS,
+	SIM_NODE_CUTS,
+	SIM_NODE_VOTES,
 };
 
-struct shared_machine;
+struct sim_node;
 
 /* What stands between the store and the simulated disk: a seeded bug. */
-typedef enum sim_verdict (*shared_bug)(const struct shared_machine *machine, struct sim_call *call);
+typedef enum sim_verdict (*sim_node_bug)(const struct sim_node *node, struct sim_call *call);
 
-struct shared_machine {
+struct sim_node {
 	struct sim_env sim;
 	struct ary_store_options options;
-	struct ary_order order;
+	struct ary_replicator replicator;
 	struct ary_members members;
 	struct ary_store *store; /* NULL: not open */
 	struct model model;
 	struct sim_random random;
-	shared_bug bug; /* or NULL */
-	_Atomic(enum shared_work) work;
-	_Atomic bool leads;
+	sim_node_bug bug; /* or NULL */
+	_Atomic(enum sim_node_work) work;
+	_Atomic bool is_leader;
 	uint64_t led_term; /* in which it has led last; nobody else leads in it */
-	enum shared_fate fate;
+	enum sim_node_fate fate;
 	bool stays;		   /* a cancelled group does not end the lead */
 	bool fail_write;	   /* the next records do not fit on the disk */
 	uint64_t room;		   /* how much of them does, modulo their size */
@@ -57,41 +57,41 @@ struct shared_machine {
 };
 
 /* A new machine with an empty disk, which is about to found a cluster. SEED decides its sizes. */
-void shared_machine_init(struct shared_machine *machine, uint64_t seed);
+void sim_node_init(struct sim_node *node, uint64_t seed);
 /* A machine with the same promises as OTHER on DISK (taken). */
-void shared_machine_restore(struct shared_machine *machine, const struct shared_machine *other,
-			    struct sim_disk *disk, uint64_t seed);
-void shared_machine_release(struct shared_machine *machine);
+void sim_node_restore(struct sim_node *node, const struct sim_node *other, struct sim_disk *disk,
+		      uint64_t seed);
+void sim_node_release(struct sim_node *node);
 
-bool shared_machine_fail(struct shared_machine *machine, const char *format, ...) ARY_PRINTF(2, 3);
+bool sim_node_fail(struct sim_node *node, const char *format, ...) ARY_PRINTF(2, 3);
 
 /* What becomes of CALL, which the model notes. */
-enum sim_verdict shared_machine_judge(struct shared_machine *machine, struct sim_call *call);
+enum sim_verdict sim_node_judge(struct sim_node *node, struct sim_call *call);
 
 /* Opens the store, and compares all that it holds, TERM and NODE with the model. */
-bool shared_machine_open(struct shared_machine *machine);
-bool shared_machine_close(struct shared_machine *machine);
+bool sim_node_open(struct sim_node *node);
+bool sim_node_close(struct sim_node *node);
 /* Ends the store as a killed process would. CUTS: the power fails, too. */
-void shared_machine_kill(struct shared_machine *machine, bool cuts);
+void sim_node_kill(struct sim_node *node, bool cuts);
 
 /* Waits until the commit thread has nothing to do. */
-void shared_machine_rest(struct shared_machine *machine);
+void sim_node_wait_idle(struct sim_node *node);
 
 /* Compares the keys of the open store with the model. */
-bool shared_machine_check(struct shared_machine *machine);
+bool sim_node_check(struct sim_node *node);
 
-bool shared_machine_vote(struct shared_machine *machine, uint64_t term, uint64_t member);
-bool shared_machine_note_node(struct shared_machine *machine, uint64_t lost);
+bool sim_node_vote(struct sim_node *node, uint64_t term, uint64_t member);
+bool sim_node_write_node_file(struct sim_node *node, uint64_t lost);
 /* What the store said of itself before it was shared counts as stored. */
-bool shared_machine_read_node(struct shared_machine *machine);
+bool sim_node_read_node_file(struct sim_node *node);
 
 /* Appends LINES, records of another machine, and syncs them. After a fault that was ordered, they
  * may be missing. */
-bool shared_machine_take(struct shared_machine *machine, struct ary_bytes lines);
-bool shared_machine_commit(struct shared_machine *machine, uint64_t seq);
-bool shared_machine_cut(struct shared_machine *machine, uint64_t seq);
+bool sim_node_append(struct sim_node *node, struct ary_bytes lines);
+bool sim_node_commit(struct sim_node *node, uint64_t seq);
+bool sim_node_cut(struct sim_node *node, uint64_t seq);
 
 /* Begins a new term as the leader. */
-bool shared_machine_lead(struct shared_machine *machine);
+bool sim_node_become_leader(struct sim_node *node);
 
 #endif

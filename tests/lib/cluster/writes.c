@@ -7,12 +7,12 @@
 #include "store/core/upload.h"
 
 /* Longer than any script takes, by any clock. */
-enum { LIFETIME_MS = 1000000000 };
+enum { TTL_MS = 1000000000 };
 
 /* ---- Records of another leader ---- */
 
 struct maker {
-	struct shared_machine *machine;
+	struct sim_node *node;
 	struct ary_buf *out;
 	uint64_t seq;
 	uint64_t upload; /* that is not finished; 0: there is none */
@@ -22,17 +22,17 @@ struct maker {
 	uint8_t bytes[MODEL_VALUE_BYTES_MAX];
 };
 
-static uint64_t draw(struct shared_machine *machine, uint64_t below)
+static uint64_t draw(struct sim_node *node, uint64_t below)
 {
-	return sim_draw(&machine->random, below);
+	return sim_draw(&node->random, below);
 }
 
 /* SIZE bytes of text. */
-static struct ary_bytes draw_value(struct shared_machine *machine,
-				   uint8_t out[MODEL_VALUE_BYTES_MAX], uint64_t size)
+static struct ary_bytes draw_value(struct sim_node *node, uint8_t out[MODEL_VALUE_BYTES_MAX],
+				   uint64_t size)
 {
 	for (uint64_t i = 0; i < size; i++)
-		out[i] = (uint8_t)('0' + draw(machine, 70));
+		out[i] = (uint8_t)('0' + draw(node, 70));
 	return (struct ary_bytes){out, (size_t)size};
 }
 
@@ -45,36 +45,36 @@ static void put(struct maker *maker, struct ary_record *record)
 
 /* A time at which a value expires. The clocks of this machine do not reach it, so only another
  * leader writes Expire records. */
-static uint64_t draw_end(struct shared_machine *machine)
+static uint64_t draw_end(struct sim_node *node)
 {
-	return atomic_load(&machine->sim.wall_ms) + LIFETIME_MS + draw(machine, 2000);
+	return atomic_load(&node->sim.wall_ms) + TTL_MS + draw(node, 2000);
 }
 
 /* Adds a change of key NUMBER, which is part of the batch that ends with seq BATCH, or of none. */
 static void put_change(struct maker *maker, int number, uint64_t batch)
 {
-	struct shared_machine *machine = maker->machine;
+	struct sim_node *node = maker->node;
 	struct ary_record record = {.op = ARY_OP_SET, .key = model_key(number), .batch = batch};
 
-	if (maker->ends[number] != 0 && batch == 0 && draw(machine, 2) == 0) {
+	if (maker->ends[number] != 0 && batch == 0 && draw(node, 2) == 0) {
 		record.op = ARY_OP_EXPIRE;
 		record.prev = maker->ends[number];
-	} else if (maker->has[number] != 0 && draw(machine, 3) == 0) {
+	} else if (maker->has[number] != 0 && draw(node, 3) == 0) {
 		record.op = ARY_OP_RM;
 	} else {
-		record.value = draw_value(machine, maker->bytes, draw(machine, 300));
-		record.about.expires_ms = draw(machine, 3) == 0 ? draw_end(machine) : 0;
+		record.value = draw_value(node, maker->bytes, draw(node, 300));
+		record.attributes.expires_ms = draw(node, 3) == 0 ? draw_end(node) : 0;
 	}
 	put(maker, &record);
 	maker->has[number] = record.op == ARY_OP_SET ? record.seq : 0;
-	maker->ends[number] = record.about.expires_ms != 0 ? record.seq : 0;
+	maker->ends[number] = record.attributes.expires_ms != 0 ? record.seq : 0;
 }
 
 static void put_batch(struct maker *maker)
 {
-	uint64_t count = 1 + draw(maker->machine, 3);
+	uint64_t count = 1 + draw(maker->node, 3);
 	uint64_t last = maker->seq + count;
-	int number = (int)draw(maker->machine, MODEL_KEYS);
+	int number = (int)draw(maker->node, MODEL_KEYS);
 
 	while (count-- > 0)
 		put_change(maker, number = (number + 1) % MODEL_KEYS, last);
@@ -82,12 +82,12 @@ static void put_batch(struct maker *maker)
 
 static void put_part(struct maker *maker)
 {
-	uint64_t size = maker->machine->options.part_bytes;
+	uint64_t size = maker->node->options.part_bytes;
 	struct ary_record record = {
 		.op = ARY_OP_PART,
 		.upload = maker->upload != 0 ? maker->upload : maker->seq + 1,
 		.part = maker->parts++,
-		.value = draw_value(maker->machine, maker->bytes, size),
+		.value = draw_value(maker->node, maker->bytes, size),
 	};
 
 	maker->upload = record.upload;
@@ -97,11 +97,11 @@ static void put_part(struct maker *maker)
 /* Makes the parts a value, or gives them up. */
 static void end_upload(struct maker *maker)
 {
-	uint64_t part_bytes = maker->machine->options.part_bytes;
-	int number = (int)draw(maker->machine, MODEL_KEYS);
+	uint64_t part_bytes = maker->node->options.part_bytes;
+	int number = (int)draw(maker->node, MODEL_KEYS);
 	struct ary_record record = {.op = ARY_OP_DROP, .upload = maker->upload};
 
-	if (draw(maker->machine, 3) != 0) {
+	if (draw(maker->node, 3) != 0) {
 		record = (struct ary_record){
 			.op = ARY_OP_SET,
 			.key = model_key(number),
@@ -122,7 +122,7 @@ static void end_upload(struct maker *maker)
 
 static void put_some(struct maker *maker)
 {
-	uint64_t kind = draw(maker->machine, 10);
+	uint64_t kind = draw(maker->node, 10);
 
 	if (kind < 2)
 		put_batch(maker);
@@ -131,13 +131,13 @@ static void put_some(struct maker *maker)
 	else if (kind < 6 && maker->upload != 0)
 		end_upload(maker);
 	else
-		put_change(maker, (int)draw(maker->machine, MODEL_KEYS), 0);
+		put_change(maker, (int)draw(maker->node, MODEL_KEYS), 0);
 }
 
-void shared_writes_make(struct shared_machine *machine, uint64_t term, struct ary_buf *out)
+void cluster_writes_make(struct sim_node *node, uint64_t term, struct ary_buf *out)
 {
-	const struct model *model = &machine->model;
-	struct maker maker = {.machine = machine, .out = out, .seq = model_last(model)};
+	const struct model *model = &node->model;
+	struct maker maker = {.node = node, .out = out, .seq = model_last(model)};
 
 	for (int number = 0; number < MODEL_KEYS; number++) {
 		const struct model_record *value = model_value(model, number, maker.seq);
@@ -149,10 +149,10 @@ void shared_writes_make(struct shared_machine *machine, uint64_t term, struct ar
 		struct ary_record record = {.op = ARY_OP_TERM, .term = term};
 
 		put(&maker, &record);
-	} else if (!model_upload(model, machine->options.part_bytes, &maker.upload, &maker.parts)) {
+	} else if (!model_upload(model, node->options.part_bytes, &maker.upload, &maker.parts)) {
 		maker.upload = maker.parts = 0;
 	}
-	for (uint64_t left = draw(machine, 4) + (term == 0); left > 0; left--)
+	for (uint64_t left = draw(node, 4) + (term == 0); left > 0; left--)
 		put_some(&maker);
 }
 
@@ -163,7 +163,7 @@ enum { WRITES_MAX = 4, CHANGES_MAX = 3 };
 struct client_write {
 	struct ary_write changes[CHANGES_MAX]; /* one, or those of a batch */
 	uint8_t values[CHANGES_MAX][MODEL_VALUE_BYTES_MAX];
-	struct shared_machine *machine;
+	struct sim_node *node;
 	bool is_done;
 };
 
@@ -175,45 +175,44 @@ static bool changes_nothing(const struct ary_write *write)
 }
 
 /* Whether the answer to a write fits what became of its group. */
-static void check_answer(struct shared_machine *machine, const struct ary_write *write)
+static void check_answer(struct sim_node *node, const struct ary_write *write)
 {
 	static const enum ary_status fates[] = {
-		[SHARED_COMMITTED] = ARY_OK,
-		[SHARED_UNCERTAIN] = ARY_UNCERTAIN,
-		[SHARED_CANCELLED] = ARY_CANCELLED,
+		[SIM_NODE_COMMITTED] = ARY_OK,
+		[SIM_NODE_UNCERTAIN] = ARY_UNCERTAIN,
+		[SIM_NODE_CANCELLED] = ARY_CANCELLED,
 	};
-	struct model *model = &machine->model;
+	struct model *model = &node->model;
 	const struct model_record *record = write->status == ARY_OK ? model_find(model, write->seq)
 								    : NULL;
 
 	if (write->status == ARY_CANCELLED || write->status == ARY_NO_SPACE)
 		model_cut_void(model);
 	if (write->status == ARY_NOT_LEADER || write->status == ARY_NOT_FOUND ||
-	    write->status == ARY_NO_SPACE || ary_store_ready(machine->store, NULL) != ARY_OK)
+	    write->status == ARY_NO_SPACE || ary_store_ready(node->store, NULL) != ARY_OK)
 		return;
 	/* A batch that removes only missing keys has no records that others could refuse. */
 	if (write->status == ARY_OK && changes_nothing(write))
 		return;
-	if (write->status != fates[machine->fate])
-		shared_machine_fail(machine, "a write is answered: %s", write->error.text);
+	if (write->status != fates[node->fate])
+		sim_node_fail(node, "a write is answered: %s", write->error.text);
 	else if (write->status == ARY_OK && write->seq != 0 &&
 		 (record == NULL || write->seq > model->committed))
-		shared_machine_fail(machine, "seq %" PRIu64 " is answered, and not committed",
-				    write->seq);
+		sim_node_fail(node, "seq %" PRIu64 " is answered, and not committed", write->seq);
 }
 
 static void note_done(struct ary_write *write)
 {
 	struct client_write *own = write->context;
 
-	check_answer(own->machine, write);
+	check_answer(own->node, write);
 	own->is_done = true;
 }
 
 static void draw_change(struct client_write *own, size_t i, int number)
 {
-	struct shared_machine *machine = own->machine;
-	bool removes = draw(machine, 4) == 0;
+	struct sim_node *node = own->node;
+	bool removes = draw(node, 4) == 0;
 
 	own->changes[i] = (struct ary_write){
 		.op = removes ? ARY_WRITE_REMOVE : ARY_WRITE_SET,
@@ -223,78 +222,78 @@ static void draw_change(struct client_write *own, size_t i, int number)
 	};
 	if (removes)
 		return;
-	own->changes[i].value = draw_value(machine, own->values[i], draw(machine, 300));
-	own->changes[i].ttl_ms = draw(machine, 3) == 0 ? LIFETIME_MS + draw(machine, 2000) : 0;
+	own->changes[i].value = draw_value(node, own->values[i], draw(node, 300));
+	own->changes[i].ttl_ms = draw(node, 3) == 0 ? TTL_MS + draw(node, 2000) : 0;
 }
 
 static void submit_change(struct client_write *own)
 {
-	struct shared_machine *machine = own->machine;
-	int number = (int)draw(machine, MODEL_KEYS);
-	size_t count = draw(machine, 3) == 0 ? CHANGES_MAX : 1;
+	struct sim_node *node = own->node;
+	int number = (int)draw(node, MODEL_KEYS);
+	size_t count = draw(node, 3) == 0 ? CHANGES_MAX : 1;
 
 	for (size_t i = 0; i < count; i++)
 		draw_change(own, i, (number + (int)i) % MODEL_KEYS);
 	for (size_t i = 0; i + 1 < count; i++)
 		own->changes[i].batch_next = &own->changes[i + 1];
 	own->changes[0].is_batch = count > 1;
-	ary_store_submit(machine->store, &own->changes[0]);
+	ary_store_submit(node->store, &own->changes[0]);
 }
 
 /* Sends the next part of the client's large value, or the Set that names the parts. */
-static bool go_on_with_upload(struct shared_machine *machine)
+static bool go_on_with_upload(struct sim_node *node)
 {
 	uint8_t bytes[MODEL_VALUE_BYTES_MAX];
-	uint64_t part_bytes = machine->options.part_bytes;
+	uint64_t part_bytes = node->options.part_bytes;
 	struct ary_error err;
 
-	if (machine->upload == NULL) {
-		machine->upload_parts = 0;
-		machine->upload_ended = false;
-		if (ary_upload_begin(machine->store, &machine->upload, &err) != ARY_OK)
-			return shared_machine_fail(machine, "no upload: %s", err.text);
+	if (node->upload == NULL) {
+		node->upload_parts = 0;
+		node->upload_ended = false;
+		if (ary_upload_begin(node->store, &node->upload, &err) != ARY_OK)
+			return sim_node_fail(node, "no upload: %s", err.text);
 	}
-	bool names = machine->upload_parts > 0 && (machine->upload_ended || draw(machine, 3) == 0);
+	bool names = node->upload_parts > 0 && (node->upload_ended || draw(node, 3) == 0);
 	struct ary_write write = {
 		.op = names ? ARY_WRITE_SET : ARY_WRITE_PART,
-		.upload = machine->upload,
-		.part = names ? 0 : machine->upload_parts,
+		.upload = node->upload,
+		.part = names ? 0 : node->upload_parts,
 	};
 	if (names) {
-		write.key = model_key((int)draw(machine, MODEL_KEYS));
+		write.key = model_key((int)draw(node, MODEL_KEYS));
 	} else {
-		machine->upload_ended = draw(machine, 4) == 0;
-		write.value = draw_value(machine, bytes,
-					 machine->upload_ended ? 1 + draw(machine, part_bytes - 1)
-							       : part_bytes);
+		node->upload_ended = draw(node, 4) == 0;
+		write.value = draw_value(node, bytes,
+					 node->upload_ended ? 1 + draw(node, part_bytes - 1)
+							    : part_bytes);
 	}
-	machine->upload_parts++;
-	enum ary_status status = ary_store_write(machine->store, &write);
+	node->upload_parts++;
+	enum ary_status status = ary_store_write(node->store, &write);
 	if (status == ARY_CANCELLED || status == ARY_NO_SPACE)
-		model_cut_void(&machine->model);
+		model_cut_void(&node->model);
 	/* Another machine may have led since it began. */
 	if (names || status != ARY_OK) {
-		ary_upload_close(machine->upload);
-		machine->upload = NULL;
+		ary_upload_close(node->upload);
+		node->upload = NULL;
 	}
-	shared_machine_rest(machine);
-	return !machine->failed;
+	sim_node_wait_idle(node);
+	return !node->failed;
 }
 
-bool shared_writes_send(struct shared_machine *machine)
+bool cluster_writes_send(struct sim_node *node)
 {
 	struct client_write writes[WRITES_MAX];
-	size_t count = 1 + draw(machine, WRITES_MAX);
+	size_t count = 1 + draw(node, WRITES_MAX);
 
-	if (draw(machine, 3) == 0)
-		return go_on_with_upload(machine);
+	if (draw(node, 3) == 0)
+		return go_on_with_upload(node);
 	for (size_t i = 0; i < count; i++) {
-		writes[i].machine = machine;
+		writes[i].node = node;
 		writes[i].is_done = false;
 		submit_change(&writes[i]);
 	}
-	shared_machine_rest(machine);
+	sim_node_wait_idle(node);
 	for (size_t i = 0; i < count; i++)
 		ARY_CHECK(writes[i].is_done);
-	return !machine->failed;
+	return !node->failed;
 }

@@ -8,12 +8,12 @@
 
 #include "lib/cluster/sim_node.h"
 
-/* Appends to OUT some records that may follow the log of MACHINE: values, removals, batches, and
+/* Appends to OUT some records that may follow the log of NODE: values, removals, batches, and
  * parts of large values. TERM: the first of them begins this term; 0: none does. */
-void shared_writes_make(struct shared_machine *machine, uint64_t term, struct ary_buf *out);
+void cluster_writes_make(struct sim_node *node, uint64_t term, struct ary_buf *out);
 
-/* Lets clients write something to MACHINE, which leads. What becomes of it is `fate`. False: a
+/* Lets clients write something to NODE, which leads. What becomes of it is `fate`. False: a
  * write was answered wrongly. */
-bool shared_writes_send(struct shared_machine *machine);
+bool cluster_writes_send(struct sim_node *node);
 
 #endif

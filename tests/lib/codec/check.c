@@ -88,7 +88,7 @@ static uint8_t *room_for(size_t size)
 	return memset(area + AREA_BYTES - size, 0xa5, size);
 }
 
-static void place(struct ary_bytes input, size_t offset)
+static void copy_to_offset(struct ary_bytes input, size_t offset)
 {
 	static uint8_t *area;
 
@@ -110,7 +110,7 @@ static void check_all(void (*check)(void), unsigned features, struct ary_bytes i
 			continue;
 		ary_cpu_features = version->features;
 		for (size_t offset = first; offset <= last + 1; offset++) {
-			place(input, offset <= last ? offset : AREA_BYTES - input.size);
+			copy_to_offset(input, offset <= last ? offset : AREA_BYTES - input.size);
 			check();
 		}
 		ary_cpu_features = detected;
@@ -150,30 +150,30 @@ static void check_base64(void)
 
 static void check_escapes(void)
 {
-	uint8_t *out = room_for(placed.size * ARY_TEXT_ESCAPE_BYTES_MAX);
-	size_t size = (size_t)(ary_text_escape(placed, out) - out);
+	uint8_t *out = room_for(placed.size * ARY_JSON_ESCAPE_BYTES_MAX);
+	size_t size = (size_t)(ary_json_string_escape(placed, out) - out);
 
 	EXPECT(is_output(&expected.escaped, out, size));
-	out = room_for(placed.size * ARY_TEXT_ESCAPE_BYTES_MAX);
-	const uint8_t *end = ary_text_escape_valid(placed, out);
+	out = room_for(placed.size * ARY_JSON_ESCAPE_BYTES_MAX);
+	const uint8_t *end = ary_json_string_try_escape(placed, out);
 
 	EXPECT((end != NULL) == (expected.spans[ARY_STOPS_NUL] == placed.size));
 	EXPECT(end == NULL || is_output(&expected.escaped, out, (size_t)(end - out)));
 	out = room_for(placed.size);
-	bool is_valid = ary_text_unescape(placed, out, &size);
+	bool is_valid = ary_json_string_unescape(placed, out, &size);
 
 	EXPECT(is_valid == expected.unescaped.is_valid);
 	EXPECT(!is_valid || is_output(&expected.unescaped, out, size));
-	EXPECT(ary_text_string_span(placed) == expected.string_span);
+	EXPECT(ary_json_string_span(placed) == expected.string_span);
 }
 
 /* Whether the input is valid if it comes in two pieces, the first of CUT bytes. */
-static bool is_valid_in_pieces(size_t cut, enum ary_stops stops)
+static bool is_valid_in_fragments(size_t cut, enum ary_stops stops)
 {
 	struct ary_utf8 utf8 = {0};
 
-	return ary_utf8_take(&utf8, (struct ary_bytes){placed.data, cut}, stops) &&
-	       ary_utf8_take(&utf8, ary_bytes_skip(placed, cut), stops) && utf8.more == 0;
+	return ary_utf8_update(&utf8, (struct ary_bytes){placed.data, cut}, stops) &&
+	       ary_utf8_update(&utf8, ary_bytes_skip(placed, cut), stops) && utf8.more == 0;
 }
 
 static void check_utf8(void)
@@ -190,7 +190,7 @@ static void check_text(void)
 	check_escapes();
 	for (int stops = 0; stops < STOPS_COUNT; stops++)
 		EXPECT(ary_utf8_span(placed, (enum ary_stops)stops) == expected.spans[stops]);
-	EXPECT(is_valid_in_pieces(cut, ARY_STOPS_BINARY) ==
+	EXPECT(is_valid_in_fragments(cut, ARY_STOPS_BINARY) ==
 	       (expected.spans[ARY_STOPS_BINARY] == placed.size));
 }
 

@@ -69,15 +69,15 @@ static enum sim_verdict merge_not_synced(struct sim_call *call)
 	return skip_if(call->op == SIM_OP_SYNC && is_merge(call));
 }
 
-static enum sim_verdict history_not_synced(struct sim_call *call)
+static enum sim_verdict archive_not_synced(struct sim_call *call)
 {
 	return skip_if(call->op == SIM_OP_SYNC &&
-		       ends_with(call->name, ARY_NAME_HISTORY_TEMPORARY));
+		       ends_with(call->name, ARY_FILENAME_ARCHIVE_TEMPORARY));
 }
 
-static enum sim_verdict history_not_named(struct sim_call *call)
+static enum sim_verdict archive_not_named(struct sim_call *call)
 {
-	return skip_if(call->op == SIM_OP_DIR_SYNC && strcmp(call->name, SIM_HISTORY) == 0);
+	return skip_if(call->op == SIM_OP_DIR_SYNC && strcmp(call->name, SIM_ARCHIVE) == 0);
 }
 
 static enum sim_verdict unlink_before_dir_sync(struct sim_call *call)
@@ -106,11 +106,11 @@ static enum sim_verdict merge_before_active(struct sim_call *call)
 static enum sim_verdict snapshot_before_active(struct sim_call *call)
 {
 	return skip_if(call->op == SIM_OP_SYNC && ends_with(call->name, ".log") &&
-		       sim_names_find(&call->disk->cache, ARY_NAME_SNAPSHOT_TEMPORARY) >= 0);
+		       sim_names_find(&call->disk->cache, ARY_FILENAME_SNAPSHOT_TEMPORARY) >= 0);
 }
 
 /* In the place of the rename, the old file is written over. */
-static enum sim_verdict merge_in_place(struct sim_call *call)
+static enum sim_verdict merge_overwrites(struct sim_call *call)
 {
 	if (!is_commit(call))
 		return SIM_DO;
@@ -134,7 +134,7 @@ static enum sim_verdict unlink_before_rename(struct sim_call *call)
 }
 
 /* The disk holds MADE (taken) in INODE, and not what was written. */
-static void put_in_place(struct sim_inode *inode, struct ary_buf *made)
+static void replace_contents(struct sim_inode *inode, struct ary_buf *made)
 {
 	sim_inode_truncate(inode, 0);
 	sim_inode_write(inode, 0, made->data, made->size);
@@ -163,7 +163,7 @@ static enum sim_verdict merge_without_base(struct sim_call *call)
 	record.durability = ary_bytes_of("always");
 	ARY_CHECK(ary_record_encode(&record, &made) == ARY_OK);
 	ARY_CHECK(ary_buf_append(&made, rest));
-	put_in_place(inode, &made);
+	replace_contents(inode, &made);
 	ary_buf_release(&scratch);
 	return SIM_DO;
 }
@@ -245,7 +245,7 @@ static enum sim_verdict refusal_not_synced(struct sim_call *call)
 
 static enum sim_verdict number_not_synced(struct sim_call *call)
 {
-	return skip_if(call->op == SIM_OP_SYNC && ends_with(call->name, ARY_NAME_NODE ".tmp"));
+	return skip_if(call->op == SIM_OP_SYNC && ends_with(call->name, ARY_FILENAME_NODE ".tmp"));
 }
 
 static enum sim_verdict number_not_named(struct sim_call *call)
@@ -276,10 +276,11 @@ static bool has_successor(const struct sim_call *call)
 	uint64_t own;
 	uint64_t other;
 
-	if (ary_name_parse(call->name, &own) != ARY_NAME_LOG)
+	if (ary_filename_parse(call->name, &own) != ARY_FILENAME_SEGMENT)
 		return false;
 	for (size_t i = 0; i < call->disk->cache.count; i++) {
-		if (ary_name_parse(call->disk->cache.names[i].name, &other) == ARY_NAME_LOG &&
+		if (ary_filename_parse(call->disk->cache.names[i].name, &other) ==
+			    ARY_FILENAME_SEGMENT &&
 		    other > own)
 			return true;
 	}
@@ -410,12 +411,12 @@ static enum sim_verdict watermark_ahead(struct sim_call *call)
 /* WATERMARK says that a group is on disk which is only about to be written. */
 static enum sim_verdict witness_ahead(struct sim_call *call)
 {
-	static const char name[] = SIM_OUTER ARY_NAME_WATERMARK;
+	static const char name[] = SIM_OUTER ARY_FILENAME_WATERMARK;
 	struct ary_watermark mark = {.seq = 1};
 	uint8_t file[ARY_WATERMARK_BYTES];
 
 	if (call->op != SIM_OP_WRITE || call->recovering ||
-	    ary_name_parse(call->name, &mark.log) != ARY_NAME_LOG)
+	    ary_filename_parse(call->name, &mark.log) != ARY_FILENAME_SEGMENT)
 		return SIM_DO;
 	mark.durable_bytes = call->offset + call->data.size;
 	ary_watermark_encode(&mark, file);
@@ -449,7 +450,7 @@ static enum sim_verdict no_checksum(struct sim_call *call)
 	return SIM_DO;
 }
 
-static enum sim_verdict ends_forgotten(struct sim_call *call)
+static enum sim_verdict expiries_dropped(struct sim_call *call)
 {
 	struct walk walk = {.hides = ",\"expires\":"};
 
@@ -486,17 +487,17 @@ const struct crash_bug_row *crash_bugs(size_t *count_out)
 		{"acknowledged before the sync", ack_before_sync},
 		{"a new log's name not synced", no_dir_sync_on_rotation},
 		{"a merge not synced before its rename", merge_not_synced},
-		{"dropped lines not synced before their merge counts", history_not_synced},
-		{"the file of dropped lines without a durable name", history_not_named},
+		{"dropped lines not synced before their merge counts", archive_not_synced},
+		{"the file of dropped lines without a durable name", archive_not_named},
 		{"lower logs removed before the rename is durable", unlink_before_dir_sync},
 		{"a merge that does not say it is one", merge_without_base},
 		{"a merge in the middle without its tombstones", merge_without_tombstones},
 		{"a merge without the parts of a value", merge_without_parts},
 		{"a merge in the middle without its Expire lines", merge_without_expire_lines},
-		{"a replay that forgets the ends of values", ends_forgotten},
+		{"a replay that forgets the ends of values", expiries_dropped},
 		{"a merge counts before what it rests on is durable", merge_before_active},
 		{"SNAPSHOT counts before what it rests on is durable", snapshot_before_active},
-		{"a log merged in place", merge_in_place},
+		{"a log merged in place", merge_overwrites},
 		{"a log removed before its merge has its name", unlink_before_rename},
 		{"a torn tail not cut", tail_not_cut},
 		{"a bad line skipped, later ones kept", bad_line_skipped},

@@ -109,7 +109,7 @@ bool crash_check_open(struct crash_check *check, struct sim_env *sim,
 	struct ary_error err;
 
 	own.env = &sim->env;
-	check->figures->opens++;
+	check->stats->opens++;
 	sim->recovering = true;
 	enum ary_status status = ary_store_open(&own, out, &err);
 	sim->recovering = false;
@@ -120,7 +120,7 @@ bool crash_check_open(struct crash_check *check, struct sim_env *sim,
 	struct ary_stats stats;
 
 	ary_store_stats(*out, &stats);
-	check->figures->by_snapshot += stats.keys > 0 && (*out)->has_snapshot;
+	check->stats->by_snapshot += stats.keys > 0 && (*out)->has_snapshot;
 	uint64_t id = ary_store_id(*out, &err);
 	if (id == 0 || (check->id != 0 && id != check->id))
 		crash_check_fail(check, "backups refuse the store: %s",
@@ -275,7 +275,7 @@ static bool check_opens(void *context, struct sim_disk *disk)
 	struct oracle_state state;
 	struct sim_env sim;
 
-	check->figures->recovery_cuts++;
+	check->stats->recovery_cuts++;
 	start(check, &sim, disk);
 	struct ary_store *store = open_and_read(check, &sim, check->oracle->durable, &state);
 	if (store != NULL)
@@ -334,12 +334,12 @@ static bool visit_state(void *context, struct sim_disk *disk)
 	struct crash_check *check = context;
 	uint64_t hash = sim_crash_hash(disk);
 
-	check->figures->states++;
-	(void)crash_set_add(&check->figures->images, hash);
+	check->stats->states++;
+	(void)crash_set_add(&check->stats->images, hash);
 	hash ^= (UINT64_C(0x9e3779b97f4a7c15) * (check->oracle->durable + 1)) ^
 		(UINT64_C(0xc2b2ae3d27d4eb4f) * (check->oracle->issued + 1)) ^
 		(UINT64_C(0x165667b19e3779f9) * check->oracle->now_ms);
-	if (crash_set_add(&check->figures->checks, hash))
+	if (crash_set_add(&check->stats->checks, hash))
 		look_at(check, disk, hash);
 	return !check->failed;
 }
@@ -352,16 +352,16 @@ void crash_check_power(struct crash_check *check, const struct sim_disk *disk)
 		.random = &check->random,
 	};
 
-	check->figures->points++;
+	check->stats->points++;
 	if (sim_crash_states(disk, &options, visit_state, check))
-		check->figures->exhaustive++;
+		check->stats->exhaustive++;
 }
 
 void crash_check_kill(struct crash_check *check, const struct sim_disk *disk)
 {
 	struct sim_disk copy = {.inode_count = 0};
 
-	check->figures->kills++;
+	check->stats->kills++;
 	/* The power may fail while what the system has cached is recovered, too. */
 	if (sim_draw(&check->random, KILL_CUT_EVERY) == 0)
 		cut_recovery(check, disk);

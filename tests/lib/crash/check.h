@@ -21,7 +21,7 @@ bool crash_set_add(struct crash_set *set, uint64_t hash);
 void crash_set_release(struct crash_set *set);
 
 /* What was done, over many scripts. */
-struct crash_figures {
+struct crash_stats {
 	uint64_t scripts;
 	uint64_t writes;
 	uint64_t batches;	/* of them, how many had several changes */
@@ -46,7 +46,7 @@ struct crash_check {
 	uint64_t id; /* that the store has told others, see ary_store_id; 0: none yet */
 	crash_bug bug;
 	struct sim_random random;
-	struct crash_figures *figures;
+	struct crash_stats *stats;
 	bool failed;
 	char why[ORACLE_WHY_BYTES];
 };

@@ -29,7 +29,8 @@ struct logs {
 
 static bool is_log(struct sim_entry file, uint64_t *number_out)
 {
-	return !sim_name_outer(file.name) && ary_name_parse(file.name, number_out) == ARY_NAME_LOG;
+	return !sim_name_outer(file.name) &&
+	       ary_filename_parse(file.name, number_out) == ARY_FILENAME_SEGMENT;
 }
 
 static void find_logs(const struct sim_disk *disk, struct logs *out)
@@ -165,8 +166,8 @@ static struct sim_entry draw_end(struct sim_disk *disk, struct sim_random *rando
 	return file;
 }
 
-static struct sim_entry draw_place(struct sim_disk *disk, enum damage_kind kind,
-				   struct sim_random *random, size_t *offset_out)
+static struct sim_entry draw_location(struct sim_disk *disk, enum damage_kind kind,
+				      struct sim_random *random, size_t *offset_out)
 {
 	uint64_t way = sim_draw(random, 3);
 
@@ -193,7 +194,7 @@ void damage_do(struct sim_disk *disk, enum damage_kind kind, struct sim_random *
 	       struct damage *out)
 {
 	out->kind = kind < DAMAGE_KINDS ? kind : (enum damage_kind)sim_draw(random, DAMAGE_KINDS);
-	struct sim_entry file = draw_place(disk, out->kind, random, &out->offset);
+	struct sim_entry file = draw_location(disk, out->kind, random, &out->offset);
 	snprintf(out->name, sizeof(out->name), "%s", file.name);
 	if (out->kind == DAMAGE_REMOVE)
 		out->offset = 0;
@@ -219,7 +220,7 @@ static const struct damage_forecast refusal = {.refused = true};
 /* What WATERMARK says; all zero: nothing. */
 static struct ary_watermark read_mark(const struct sim_disk *disk)
 {
-	struct sim_entry file = sim_disk_find(disk, SIM_OUTER ARY_NAME_WATERMARK);
+	struct sim_entry file = sim_disk_find(disk, SIM_OUTER ARY_FILENAME_WATERMARK);
 	struct ary_watermark mark = {.seq = 0};
 
 	if (file.bytes == NULL ||

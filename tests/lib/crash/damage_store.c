@@ -54,7 +54,7 @@ static void submit(struct damage_store *self, struct group_write *own)
 	own->number = oracle->issued;
 	own->write = (struct ary_write){
 		.op = remove && !over ? ARY_WRITE_REMOVE : ARY_WRITE_SET,
-		.about.expires_ms = over ? 1 : 0,
+		.attributes.expires_ms = over ? 1 : 0,
 		.key = oracle_key(number, own->key),
 		.done = note_done,
 		.context = own,
@@ -146,21 +146,22 @@ static void close_store(struct damage_store *self)
 	self->store = NULL;
 }
 
-void damage_store_end(struct damage_store *self, enum damage_ending ending, struct sim_disk *out)
+void damage_store_end(struct damage_store *self, enum damage_shutdown shutdown_kind,
+		      struct sim_disk *out)
 {
-	if (ending == DAMAGE_CLOSED)
+	if (shutdown_kind == DAMAGE_CLOSED)
 		close_store(self);
 	sim_env_copy_disk(&self->env, out);
-	if (ending != DAMAGE_CLOSED)
+	if (shutdown_kind != DAMAGE_CLOSED)
 		close_store(self);
 	sim_env_release(&self->env);
 }
 
-static void restart(struct damage_store *self, enum damage_ending ending)
+static void restart(struct damage_store *self, enum damage_shutdown shutdown_kind)
 {
 	struct sim_disk left = {.inode_count = 0};
 
-	damage_store_end(self, ending, &left);
+	damage_store_end(self, shutdown_kind, &left);
 	sim_env_init_durable(&self->env);
 	self->env.disk = left;
 	open_store(self);
@@ -190,18 +191,19 @@ static void run(struct damage_store *self, uint64_t steps)
 }
 
 /* Options of the last run, whose ending asks for some. */
-static void set_last(struct damage_store *self, enum damage_ending ending)
+static void set_last(struct damage_store *self, enum damage_shutdown shutdown_kind)
 {
-	bool closes = ending == DAMAGE_CLOSED;
+	bool closes = shutdown_kind == DAMAGE_CLOSED;
 	uint64_t mode = sim_draw(&self->random, 10);
 
 	self->options.durability = !closes || mode < 8 ? ARY_DURABILITY_ALWAYS
 				   : mode < 9	       ? ARY_DURABILITY_NEVER
 						       : ARY_DURABILITY_INTERVAL;
-	self->options.watermark_interval_ms = ending == DAMAGE_WITNESSED ? 0 : UINT32_MAX;
+	self->options.watermark_interval_ms = shutdown_kind == DAMAGE_WITNESSED ? 0 : UINT32_MAX;
 }
 
-void damage_store_begin(struct damage_store *self, uint64_t seed, enum damage_ending ending)
+void damage_store_begin(struct damage_store *self, uint64_t seed,
+			enum damage_shutdown shutdown_kind)
 {
 	*self = (struct damage_store){.random = {seed}};
 	self->oracle.seed = sim_draw(&self->random, UINT64_MAX);
@@ -225,10 +227,10 @@ void damage_store_begin(struct damage_store *self, uint64_t seed, enum damage_en
 		set_last(self, DAMAGE_KILLED);
 		open_store(self);
 		run(self, 1 + sim_draw(&self->random, STEPS_MAX / 2));
-		restart(self, (enum damage_ending)sim_draw(&self->random, DAMAGE_ENDINGS));
+		restart(self, (enum damage_shutdown)sim_draw(&self->random, DAMAGE_SHUTDOWNS));
 		close_store(self);
 	}
-	set_last(self, ending);
+	set_last(self, shutdown_kind);
 	open_store(self);
 	run(self, sim_draw(&self->random, STEPS_MAX));
 	/* The state at the end is that of a write, not of a restart. */

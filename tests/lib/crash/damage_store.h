@@ -12,11 +12,11 @@
 #include "store/store.h"
 
 /* How the last run ends. */
-enum damage_ending {
+enum damage_shutdown {
 	DAMAGE_CLOSED,	  /* in order */
 	DAMAGE_WITNESSED, /* killed, when WATERMARK was up to date; durability always */
 	DAMAGE_KILLED,	  /* killed, when it was not; durability always */
-	DAMAGE_ENDINGS,
+	DAMAGE_SHUTDOWNS,
 };
 
 struct damage_store {
@@ -30,10 +30,12 @@ struct damage_store {
 };
 
 /* Makes the store of SEED and leaves it open. */
-void damage_store_begin(struct damage_store *self, uint64_t seed, enum damage_ending ending);
+void damage_store_begin(struct damage_store *self, uint64_t seed,
+			enum damage_shutdown shutdown_kind);
 
 /* Ends it; OUT (all zero) is what is on disk then. */
-void damage_store_end(struct damage_store *self, enum damage_ending ending, struct sim_disk *out);
+void damage_store_end(struct damage_store *self, enum damage_shutdown shutdown_kind,
+		      struct sim_disk *out);
 
 /* How many writes have a seq of at most SEQ. */
 size_t damage_store_writes(const struct damage_store *self, uint64_t seq);

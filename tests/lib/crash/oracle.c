@@ -228,7 +228,7 @@ bool oracle_find(const struct oracle *oracle, size_t low, size_t high,
 
 /* Whether LINE does to key NUMBER what write I did. */
 static bool is_write(const struct oracle *oracle, size_t i, unsigned number,
-		     const struct known *known, const struct known_line *line)
+		     const struct store_history *known, const struct store_history_line *line)
 {
 	uint8_t expected[ORACLE_VALUE_BYTES_MAX];
 	uint32_t serial = oracle->states[i].serials[number];
@@ -240,19 +240,19 @@ static bool is_write(const struct oracle *oracle, size_t i, unsigned number,
 	if (serial == 0 || line->record.op != ARY_OP_SET)
 		return serial == 0 && line->record.op == ARY_OP_RM;
 	bool is_same =
-		known_value(known, line, &value) &&
+		store_history_value(known, line, &value) &&
 		ary_bytes_equal(ary_buf_view(&value), oracle_value(oracle, serial, expected));
 	ary_buf_release(&value);
 	return is_same;
 }
 
 /* Whether KNOWN has write I with all of its changes. */
-static bool has_write(const struct oracle *oracle, size_t i, const struct known *known)
+static bool has_write(const struct oracle *oracle, size_t i, const struct store_history *known)
 {
 	for (unsigned number = 0; number < ORACLE_KEYS; number++) {
 		uint64_t seq = oracle->seqs[i][number];
 		if (seq > known->since &&
-		    !is_write(oracle, i, number, known, known_find(known, seq)))
+		    !is_write(oracle, i, number, known, store_history_find(known, seq)))
 			return false;
 	}
 	return true;
@@ -262,9 +262,9 @@ bool oracle_knows(const struct oracle *oracle, size_t count, struct ary_store *s
 		  char why[ORACLE_WHY_BYTES])
 {
 	struct ary_error err = {.status = ARY_OK};
-	struct known known;
+	struct store_history known;
 	size_t i = 1;
-	bool knows = known_read(store, &known, &err) == ARY_OK;
+	bool knows = store_history_read(store, &known, &err) == ARY_OK;
 
 	if (!knows)
 		snprintf(why, ORACLE_WHY_BYTES, "the past cannot be read: %s", err.text);
@@ -279,6 +279,6 @@ bool oracle_knows(const struct oracle *oracle, size_t count, struct ary_store *s
 		snprintf(why, ORACLE_WHY_BYTES, "the past is known since seq %llu, and not %llu",
 			 (unsigned long long)known.since, (unsigned long long)oracle->since_max);
 	knows = knows && i > count && known.since <= oracle->since_max;
-	known_release(&known);
+	store_history_release(&known);
 	return knows;
 }

@@ -57,7 +57,7 @@ static void rest(struct script *script)
 }
 
 /* Whether all values that have expired have their Expire records. */
-static bool is_settled(struct script *script)
+static bool is_expiry_done(struct script *script)
 {
 	struct ary_store *store = script->store;
 
@@ -66,10 +66,10 @@ static bool is_settled(struct script *script)
 
 /* Lets the store end what is over. If that was refused, it tries again after a while, which must
  * not be beside another step. */
-static void settle(struct script *script)
+static void finish_expiry(struct script *script)
 {
 	rest(script);
-	if (is_settled(script) || ary_store_ready(script->store, NULL) == ARY_READ_ONLY)
+	if (is_expiry_done(script) || ary_store_ready(script->store, NULL) == ARY_READ_ONLY)
 		return;
 	atomic_fetch_add(&script->sim.monotonic_ns, UINT64_C(2000000000));
 	rest(script);
@@ -151,7 +151,7 @@ static void cut_here(struct script *script, const struct sim_call *call)
 /* Before every call that changes something. */
 static bool is_snapshot(const struct sim_call *call)
 {
-	return call->name != NULL && strcmp(call->name, ARY_NAME_SNAPSHOT_TEMPORARY) == 0;
+	return call->name != NULL && strcmp(call->name, ARY_FILENAME_SNAPSHOT_TEMPORARY) == 0;
 }
 
 static enum sim_verdict hook(void *context, struct sim_call *call)
@@ -236,8 +236,7 @@ static void draw_options(struct script *script)
 	bool witnessed = sim_draw(&script->random, 8) == 0;
 	script->options.watermark_interval_ms = witnessed ? WATERMARK_INTERVAL_MS : UINT32_MAX;
 	/* Compactions keep removals for followers, some of them, or none. */
-	script->options.tombstone_ms = sim_draw(&script->random, 3) * LIFETIMES_MAX *
-				       LIFETIME_UNIT_MS;
+	script->options.tombstone_ms = sim_draw(&script->random, 3) * TTL_UNITS_MAX * TTL_UNIT_MS;
 }
 
 /* What the power failure that happens now leaves is the disk from here on. */
@@ -353,8 +352,8 @@ static void write_snapshot(struct script *script)
 {
 	atomic_store(&script->store->snapshot_due, false);
 	script->store->options.snapshot_ratio = 0;
-	ary_snapshot_consider(script->store, &script->store->compactor->pacer,
-			      &script->store->compactor->stopping);
+	ary_snapshot_write_if_due(script->store, &script->store->compactor->pacer,
+				  &script->store->compactor->stopping);
 	script->store->options.snapshot_ratio = SNAPSHOT_NEVER;
 }
 
@@ -362,14 +361,14 @@ static void write_snapshot(struct script *script)
  * set back afterwards. */
 static void pass_time(struct script *script)
 {
-	script->oracle.now_ms += sim_draw(&script->random, LIFETIMES_MAX) * LIFETIME_UNIT_MS;
+	script->oracle.now_ms += sim_draw(&script->random, TTL_UNITS_MAX) * TTL_UNIT_MS;
 	atomic_store(&script->sim.wall_ms, script->oracle.now_ms);
-	settle(script);
+	finish_expiry(script);
 	if (sim_draw(&script->random, 4) != 0 ||
-	    script->options.durability != ARY_DURABILITY_ALWAYS || !is_settled(script))
+	    script->options.durability != ARY_DURABILITY_ALWAYS || !is_expiry_done(script))
 		return;
 	oracle_set_back(&script->oracle,
-			sim_draw(&script->random, 2 * LIFETIMES_MAX) * LIFETIME_UNIT_MS);
+			sim_draw(&script->random, 2 * TTL_UNITS_MAX) * TTL_UNIT_MS);
 	atomic_store(&script->sim.wall_ms, script->oracle.now_ms);
 }
 
@@ -397,14 +396,13 @@ static bool do_step(struct script *script)
 		write_some(script, kind >= 66 ? 2 + sim_draw(&script->random, BATCH_MAX - 1) : 1);
 	script->fail_sync = 0;
 	script->fail_write = 0;
-	settle(script);
+	finish_expiry(script);
 	if (ary_store_ready(script->store, NULL) == ARY_READ_ONLY)
 		return kill_and_open(script);
 	return !script->check.failed;
 }
 
-static void begin(struct script *script, uint64_t seed, crash_bug bug,
-		  struct crash_figures *figures)
+static void begin(struct script *script, uint64_t seed, crash_bug bug, struct crash_stats *stats)
 {
 	script->random.state = seed;
 	script->oracle.seed = sim_draw(&script->random, UINT64_MAX);
@@ -413,7 +411,7 @@ static void begin(struct script *script, uint64_t seed, crash_bug bug,
 		.oracle = &script->oracle,
 		.bug = bug,
 		.random = {sim_draw(&script->random, UINT64_MAX)},
-		.figures = figures,
+		.stats = stats,
 	};
 	sim_env_init(&script->sim);
 	script->sim.random_state = seed;
@@ -427,7 +425,7 @@ static void begin(struct script *script, uint64_t seed, crash_bug bug,
 	script->options.disk_reserve_bytes = 0;
 	script->options.sync_interval_ms = SYNC_INTERVAL_MS;
 	script->options.compact_stale_bytes = 0;
-	script->options.prove_logs = false;
+	script->options.scrub = false;
 	/* Time passes in large steps. */
 	script->options.history_ms = UINT64_MAX / 2;
 	/* SNAPSHOT is large beside the logs, and its states many: not in every script. */
@@ -438,12 +436,12 @@ static void begin(struct script *script, uint64_t seed, crash_bug bug,
 	draw_options(script);
 }
 
-bool crash_script_run(uint64_t seed, crash_bug bug, struct crash_figures *figures,
+bool crash_script_run(uint64_t seed, crash_bug bug, struct crash_stats *stats,
 		      char why[ORACLE_WHY_BYTES])
 {
 	struct script *script = ARY_NEW(struct script);
 
-	begin(script, seed, bug, figures);
+	begin(script, seed, bug, stats);
 	uint64_t steps = 15 + sim_draw(&script->random, 30);
 	bool right = open_store(script, 0);
 	while (right && steps-- > 0)
@@ -453,7 +451,7 @@ bool crash_script_run(uint64_t seed, crash_bug bug, struct crash_figures *figure
 	crash_writes_close_upload(script);
 	if (script->store != NULL)
 		crash_abandon(&script->sim, script->store);
-	figures->scripts++;
+	stats->scripts++;
 	snprintf(why, ORACLE_WHY_BYTES, "%s", script->check.why);
 	right = !script->check.failed;
 	sim_env_release(&script->sim);

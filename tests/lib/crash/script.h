@@ -11,8 +11,8 @@
 
 #include "lib/crash/check.h"
 
-/* Runs script SEED; adds to FIGURES. Answers whether all was right; WHY says what was not. */
-bool crash_script_run(uint64_t seed, crash_bug bug, struct crash_figures *figures,
+/* Runs script SEED; adds to STATS. Answers whether all was right; WHY says what was not. */
+bool crash_script_run(uint64_t seed, crash_bug bug, struct crash_stats *stats,
 		      char why[ORACLE_WHY_BYTES]);
 
 #endif

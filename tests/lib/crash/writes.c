@@ -183,15 +183,15 @@ static void go_on_with_upload(struct script *script, struct step_write *own)
 static void draw_end(struct script *script, unsigned number, struct ary_write *write)
 {
 	struct oracle *oracle = &script->oracle;
-	uint64_t lifetime_ms = (1 + sim_draw(&script->random, LIFETIMES_MAX)) * LIFETIME_UNIT_MS;
+	uint64_t ttl_ms = (1 + sim_draw(&script->random, TTL_UNITS_MAX)) * TTL_UNIT_MS;
 	uint64_t kind = sim_draw(&script->random, 6);
 
 	if (kind == 0)
-		write->ttl_ms = lifetime_ms;
+		write->ttl_ms = ttl_ms;
 	else if (kind == 1)
-		write->about.expires_ms = oracle->now_ms + lifetime_ms;
+		write->attributes.expires_ms = oracle->now_ms + ttl_ms;
 	if (kind < 2)
-		oracle_end(oracle, number, oracle->now_ms + lifetime_ms);
+		oracle_end(oracle, number, oracle->now_ms + ttl_ms);
 }
 
 /* Makes WRITE the next change of key NUMBER. Only a batch may remove a missing key. */
@@ -296,7 +296,7 @@ static void write_batch(struct script *script, struct step_write *own)
 		add_condition(script, own, (number + 1) % ORACLE_KEYS, before);
 	else
 		last->batch_next = NULL;
-	script->check.figures->batches++;
+	script->check.stats->batches++;
 }
 
 void crash_writes_submit(struct script *script)
@@ -313,6 +313,6 @@ void crash_writes_submit(struct script *script)
 		write_batch(script, own);
 	else
 		write_key(script, own, (unsigned)sim_draw(&script->random, ORACLE_KEYS));
-	script->check.figures->writes++;
+	script->check.stats->writes++;
 	ary_store_submit(script->store, &own->write);
 }

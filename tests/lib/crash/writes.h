@@ -11,9 +11,9 @@
 enum {
 	BATCH_MAX = 6,
 	CHANGES_MAX = 4,      /* of one batch, besides its first write and a condition */
-	LIFETIMES_MAX = 1000, /* of values that end, in units; nor does more time pass at once */
+	TTL_UNITS_MAX = 1000, /* of values that end, in units; nor does more time pass at once */
 	/* So long that the monotonic clock, which moves by seconds, reaches no end. */
-	LIFETIME_UNIT_MS = 1000000,
+	TTL_UNIT_MS = 1000000,
 };
 
 /* When a compaction, seen from its calls, has other writes beside it. */

@@ -18,7 +18,7 @@
 #include "lib/http/api_rules.h"
 #include "lib/http/exchange.h"
 
-enum { PATIENCE_MS = 20000 };
+enum { TIMEOUT_MS = 20000 };
 
 void api_fixture_create(struct api_fixture *fixture, const char *origins)
 {
@@ -82,7 +82,7 @@ void api_fixture_destroy(struct api_fixture *fixture)
 	ary_api_destroy(fixture->api);
 	if (fixture->replica != NULL) {
 		ary_replica_close_gate(fixture->replica);
-		assert_int_equal(ary_replica_drain(fixture->replica, PATIENCE_MS), ARY_OK);
+		assert_int_equal(ary_replica_drain(fixture->replica, TIMEOUT_MS), ARY_OK);
 	}
 	/* A store that a fault made read-only says so once more. */
 	if (ary_store_close(fixture->store, NULL) != ARY_OK)
@@ -147,7 +147,7 @@ void api_request_body(struct api_request *request, struct ary_bytes body)
 
 static void wake(struct ary_call *call)
 {
-	struct api_request *request = call->host;
+	struct api_request *request = call->http_context;
 
 	ary_mutex_lock(&request->mutex);
 	assert_false(request->awake);
@@ -160,7 +160,7 @@ static void wait_for_wake(struct api_request *request)
 {
 	ary_mutex_lock(&request->mutex);
 	while (!request->awake)
-		assert_true(ary_cond_wait_ms(&request->cond, &request->mutex, PATIENCE_MS));
+		assert_true(ary_cond_wait_ms(&request->cond, &request->mutex, TIMEOUT_MS));
 	ary_mutex_unlock(&request->mutex);
 }
 
@@ -174,23 +174,23 @@ static void launch(struct ary_api *api, struct api_request *request)
 }
 
 /* Passes the front of the body on, as long as it is longer than a piece. False: refused. */
-static bool pass_pieces(struct ary_api *api, struct api_request *request)
+static bool pass_chunks(struct ary_api *api, struct api_request *request)
 {
 	struct ary_call *call = &request->call;
 	struct ary_bytes *rest = &request->rest;
 
-	while (call->piece_bytes > 0 && rest->size > call->piece_bytes - call->body.size) {
-		struct ary_bytes piece = {rest->data, (size_t)call->piece_bytes - call->body.size};
+	while (call->chunk_bytes > 0 && rest->size > call->chunk_bytes - call->body.size) {
+		struct ary_bytes chunk = {rest->data, (size_t)call->chunk_bytes - call->body.size};
 
-		if (!ary_buf_append(&call->body, piece)) {
+		if (!ary_buf_append(&call->body, chunk)) {
 			ary_api_refuse_body(api, call, ARY_NO_MEMORY);
 			return false;
 		}
-		*rest = (struct ary_bytes){rest->data + piece.size, rest->size - piece.size};
-		if (ary_api_pass(api, call) == ARY_STEP_RESPOND)
+		*rest = (struct ary_bytes){rest->data + chunk.size, rest->size - chunk.size};
+		if (ary_api_begin_chunk(api, call) == ARY_STEP_RESPOND)
 			return false;
 		launch(api, request);
-		if (ary_api_passed(api, call) == ARY_STEP_RESPOND)
+		if (ary_api_finish_chunk(api, call) == ARY_STEP_RESPOND)
 			return false;
 		/* Some of a form may wait for more. */
 		assert_true(call->body.size == 0 || call->form != NULL);
@@ -209,7 +209,7 @@ static bool stream(struct ary_api *api, struct api_request *request)
 
 		if (step == ARY_STEP_PARK) {
 			launch(api, request);
-			step = ary_api_passed(api, call);
+			step = ary_api_finish_chunk(api, call);
 		}
 		if (step == ARY_STEP_RESPOND)
 			return false;
@@ -222,7 +222,7 @@ static void carry_out(struct ary_api *api, struct api_request *request)
 	struct ary_call *call = &request->call;
 
 	call->wake = wake;
-	call->host = request;
+	call->http_context = request;
 	request->rest = request->body;
 	if (!stream(api, request))
 		return;
@@ -230,14 +230,14 @@ static void carry_out(struct ary_api *api, struct api_request *request)
 		ary_api_refuse_body(api, call, ARY_TOO_LARGE);
 		return;
 	}
-	if (!pass_pieces(api, request))
+	if (!pass_chunks(api, request))
 		return;
 	if (!ary_buf_append(&call->body, request->rest)) {
 		ary_api_refuse_body(api, call, ARY_NO_MEMORY);
 		return;
 	}
 	switch (ary_api_begin(api, call)) {
-	case ARY_STEP_HAND_OVER: /* as if the client had left at once */
+	case ARY_STEP_HIJACK: /* as if the client had left at once */
 		ary_budget_give(ary_api_watchers(api), 1);
 		return;
 	case ARY_STEP_RESPOND:
@@ -268,7 +268,7 @@ static void check_response(const struct ary_response *response)
 	/* A 304's body is not sent; it gives the size that a 200 has. */
 	if (response->status == 204)
 		assert_int_equal(response->body.size, 0);
-	if (!bodyless && response->body.size > 0 && !response->is_kept)
+	if (!bodyless && response->body.size > 0 && !response->is_cached)
 		assert_string_equal(field_of(response, "X-Content-Type-Options"), "nosniff");
 	if (response->status >= 400)
 		assert_string_equal(field_of(response, "Cache-Control"), "no-store");
@@ -350,7 +350,7 @@ static void record(const struct api_request *request)
 	if (response->status == 304 || request->call.method == ARY_HEAD)
 		exchange.body.size = 0;
 	/* What another answer stands for, or nobody has read yet, is no answer to be recorded. */
-	if (!response->is_kept && (exchange.body.data != NULL || exchange.body.size == 0))
+	if (!response->is_cached && (exchange.body.data != NULL || exchange.body.size == 0))
 		exchange_write(&exchange);
 	free(sent);
 	free(head);
@@ -428,7 +428,7 @@ void api_request_expect_problem(const struct api_request *request, const char *s
 
 void api_request_release(struct api_request *request)
 {
-	ary_call_release(&request->call);
+	ary_api_release_call(&request->call);
 	ary_cond_release(&request->cond);
 	ary_mutex_release(&request->mutex);
 }

@@ -14,7 +14,7 @@
 
 void changes_open(struct rest *rest, const char *target, struct stream *stream)
 {
-	stream_open(stream, rest->node->port, target, "");
+	stream_open(stream, rest->server->port, target, "");
 	assert_int_equal(stream->status, 200);
 }
 

@@ -16,7 +16,7 @@ enum {
 	OTHER_BYTES_MAX = 1024,
 	/* Of what is sent, only heads are needed. Other pieces mostly belong to a body. */
 	HEAD_BYTES_MAX = 65536,
-	PIECE_BYTES_MAX = 4096,
+	FRAGMENT_BYTES_MAX = 4096,
 	PATH_BYTES = 1024,
 };
 
@@ -145,7 +145,7 @@ void exchange_sends(int fd, struct exchange_bytes data)
 		return;
 	bool has_head = memmem(data.data, data.size, " HTTP/", 6) != NULL;
 	fprintf(line, ",\"fd\":%d,\"event\":\"sends\"", fd);
-	put_cut(line, "data", data, has_head ? HEAD_BYTES_MAX : PIECE_BYTES_MAX);
+	put_cut(line, "data", data, has_head ? HEAD_BYTES_MAX : FRAGMENT_BYTES_MAX);
 	end(line, &text, &size);
 }
 

@@ -181,11 +181,11 @@ struct load *load_start(int port, int writers)
 
 void load_await(struct load *load, size_t writes)
 {
-	long long end_ms = node_now_ms() + GIVE_UP_MS;
+	long long end_ms = test_now_ms() + GIVE_UP_MS;
 
 	while (load_acknowledged(load) < writes) {
-		assert_true(node_now_ms() < end_ms);
-		node_sleep_ms(1);
+		assert_true(test_now_ms() < end_ms);
+		test_sleep_ms(1);
 	}
 }
 

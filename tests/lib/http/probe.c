@@ -37,7 +37,7 @@ static void expect_nothing_done(struct rest *rest, const struct probe *probe)
 void probe_refused(struct rest *rest, const struct probe *probe)
 {
 	struct wire_reply reply;
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	/* The server may answer and close before it took everything. */
@@ -67,7 +67,7 @@ static void expect_stored(struct rest *rest, const struct probe *probe, const ch
 static int ask(struct rest *rest, const struct probe *probe)
 {
 	struct wire_reply reply;
-	int status = wire_ask(rest->node->port, probe->bytes, probe->size, &reply);
+	int status = wire_ask(rest->server->port, probe->bytes, probe->size, &reply);
 
 	wire_reply_release(&reply);
 	return status;
@@ -83,8 +83,8 @@ void probe_taken(struct rest *rest, const struct probe *probe, const char *targe
 	expect_stored(rest, probe, target, value);
 }
 
-void probe_settled(struct rest *rest, const struct probe *probe, const char *target,
-		   const char *value)
+void probe_taken_or_refused(struct rest *rest, const struct probe *probe, const char *target,
+			    const char *value)
 {
 	int status = ask(rest, probe);
 

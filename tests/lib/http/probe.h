@@ -36,7 +36,7 @@ void probe_taken(struct rest *rest, const struct probe *probe, const char *targe
 		 const char *value);
 
 /* As probe_taken, or refused and nothing done: versions of the library differ. */
-void probe_settled(struct rest *rest, const struct probe *probe, const char *target,
-		   const char *value);
+void probe_taken_or_refused(struct rest *rest, const struct probe *probe, const char *target,
+			    const char *value);
 
 #endif

@@ -10,14 +10,14 @@
 
 #include <cmocka.h>
 
-enum { PATIENCE_MS = 60000 };
+enum { TIMEOUT_MS = 60000 };
 
 struct rest *rest_start(const char *const *options)
 {
 	struct rest *rest = calloc(1, sizeof(*rest));
 
 	assert_non_null(rest);
-	rest->node = node_start(options);
+	rest->server = server_start(options);
 	rest_reconnect(rest);
 	return rest;
 }
@@ -25,7 +25,7 @@ struct rest *rest_start(const char *const *options)
 void rest_reconnect(struct rest *rest)
 {
 	client_destroy(rest->client);
-	rest->client = client_create(rest->node->port);
+	rest->client = client_create(rest->server->port);
 	assert_non_null(rest->client);
 }
 
@@ -36,9 +36,9 @@ void rest_end(struct rest *rest)
 	if (rest == NULL)
 		return;
 	client_destroy(rest->client);
-	if (node_is_alive(rest->node))
-		code = node_stop(rest->node);
-	node_destroy(rest->node);
+	if (server_is_alive(rest->server))
+		code = server_stop(rest->server);
+	server_destroy(rest->server);
 	free(rest);
 	assert_int_equal(code, 0);
 }
@@ -89,7 +89,7 @@ void rest_expect_value(struct rest *rest, const char *target, const void *body, 
 
 void rest_await_modified(struct rest *rest, const char *target, struct client_reply *reply)
 {
-	long long end = node_now_ms() + PATIENCE_MS;
+	long long end = test_now_ms() + TIMEOUT_MS;
 	char header[CLIENT_HEADER_BYTES];
 
 	for (;;) {
@@ -97,34 +97,34 @@ void rest_await_modified(struct rest *rest, const char *target, struct client_re
 		if (client_header(reply, "Last-Modified", header) != NULL)
 			return;
 		client_reply_release(reply);
-		if (node_now_ms() > end)
+		if (test_now_ms() > end)
 			fail_msg("%s has no Last-Modified", target);
-		node_sleep_ms(1);
+		test_sleep_ms(1);
 	}
 }
 
 unsigned long long rest_flight_bytes(struct rest *rest)
 {
 	struct client_reply reply;
-	const char *figure;
+	const char *stat_text;
 	unsigned long long bytes;
 
 	assert_int_equal(client_ask(rest->client, "GET", "/stats", NULL, &reply), 200);
-	figure = strstr((const char *)reply.body, "\"flight_bytes\":");
-	assert_non_null(figure);
-	bytes = strtoull(figure + strlen("\"flight_bytes\":"), NULL, 10);
+	stat_text = strstr((const char *)reply.body, "\"flight_bytes\":");
+	assert_non_null(stat_text);
+	bytes = strtoull(stat_text + strlen("\"flight_bytes\":"), NULL, 10);
 	client_reply_release(&reply);
 	return bytes;
 }
 
 void rest_expect_flight(struct rest *rest, unsigned long long bytes)
 {
-	long long end = node_now_ms() + PATIENCE_MS;
+	long long end = test_now_ms() + TIMEOUT_MS;
 	unsigned long long now;
 
 	while ((now = rest_flight_bytes(rest)) != bytes) {
-		if (node_now_ms() > end)
+		if (test_now_ms() > end)
 			fail_msg("%llu bytes in flight, not %llu", now, bytes);
-		node_sleep_ms(5);
+		test_sleep_ms(5);
 	}
 }

@@ -8,7 +8,7 @@
 #include "lib/server_process.h"
 
 struct rest {
-	struct node *node;
+	struct server *server;
 	struct client *client;
 };
 

@@ -23,7 +23,7 @@ static void open_store(struct service *service, uint64_t part_bytes)
 	struct ary_store_options options;
 
 	ary_store_options_default(&options);
-	options.env = &service->machine.env;
+	options.env = &service->sim.env;
 	options.path = "store";
 	options.create = true;
 	options.key_bytes_max = KEY_BYTES_MAX;
@@ -37,7 +37,7 @@ static void open_store(struct service *service, uint64_t part_bytes)
 static void open_watchers(struct service *service, uint64_t watchers_max)
 {
 	const struct ary_watchers_options options = {
-		.places = ary_api_watchers(service->api),
+		.slots = ary_api_watchers(service->api),
 		.flight_bytes = ary_api_flight_bytes(service->api),
 		.reply_timeout_ms = TIMEOUT_MS,
 	};
@@ -49,7 +49,7 @@ static void open_watchers(struct service *service, uint64_t watchers_max)
 static void open_api(struct service *service, const struct service_options *chosen)
 {
 	const struct ary_api_options options = {
-		.env = &service->machine.env,
+		.env = &service->sim.env,
 		.key_bytes_max = KEY_BYTES_MAX,
 		.value_bytes_max = VALUE_BYTES_MAX,
 		.target_bytes_max = TARGET_BYTES_MAX,
@@ -70,7 +70,7 @@ static void open_loop(struct service *service, const struct service_options *cho
 		.loops = 1,
 		.connections_max = chosen->connections_max > 0 ? chosen->connections_max
 							       : CONNECTIONS_MAX,
-		.hot_bytes_max = chosen->hot_bytes_max,
+		.cache_bytes_max = chosen->hot_bytes_max,
 		.header_timeout_ms = TIMEOUT_MS,
 		.body_timeout_ms = TIMEOUT_MS,
 		.reply_timeout_ms = TIMEOUT_MS,
@@ -85,7 +85,7 @@ static void open_loop(struct service *service, const struct service_options *cho
 		.server = &server,
 		.api = service->api,
 		.flight = &service->flight,
-		.places = &service->places,
+		.slots = &service->slots,
 		.watchers = service->watchers,
 		.connections_max = server.connections_max,
 		.library_version = version,
@@ -100,31 +100,31 @@ void service_start(struct service *service, const struct service_options *option
 {
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	memset(service, 0, sizeof(*service));
-	sim_env_init_durable(&service->machine);
+	sim_env_init_durable(&service->sim);
 	open_store(service, options->part_bytes);
 	open_api(service, options);
 	open_watchers(service, options->watchers_max);
 	ary_flight_init(&service->flight);
-	ary_budget_init(&service->places, options->places);
+	ary_budget_init(&service->slots, options->slots);
 	open_loop(service, options);
 }
 
 void service_stop(struct service *service)
 {
 	if (service->watchers != NULL)
-		(void)ary_watchers_end(service->watchers, SERVICE_PATIENCE_MS);
+		(void)ary_watchers_drain(service->watchers, SERVICE_TIMEOUT_MS);
 	ary_loop_stop(service->loop);
 	ary_watchers_stop(service->watchers);
 	ARY_CHECK(ary_flight_wait(&service->flight, 0));
 	ARY_CHECK(ary_budget_used(ary_api_flight_bytes(service->api)) == 0);
-	ARY_CHECK(ary_budget_used(&service->places) == 0);
+	ARY_CHECK(ary_budget_used(&service->slots) == 0);
 	ary_flight_release(&service->flight);
 	ary_api_destroy(service->api);
 	ary_replica_close_gate(service->replica);
-	ARY_CHECK(ary_replica_drain(service->replica, SERVICE_PATIENCE_MS) == ARY_OK);
+	ARY_CHECK(ary_replica_drain(service->replica, SERVICE_TIMEOUT_MS) == ARY_OK);
 	ARY_CHECK(ary_store_close(service->store, NULL) == ARY_OK);
 	ary_replica_destroy(service->replica);
-	sim_env_release(&service->machine);
+	sim_env_release(&service->sim);
 }
 
 int service_connect(struct service *service)

@@ -13,10 +13,10 @@
 #include "http/loop.h"
 #include "lib/sim/env.h"
 
-enum { SERVICE_PATIENCE_MS = 20000 };
+enum { SERVICE_TIMEOUT_MS = 20000 };
 
 struct service_options {
-	uint64_t places;	   /* connections that are served; others are surplus */
+	uint64_t slots;		   /* connections that are served; others are surplus */
 	uint64_t flight_bytes_max; /* that may be in flight */
 	uint64_t hot_bytes_max;	   /* of kept answers; 0: none */
 	uint64_t watchers_max;	   /* clients that read changes; 0: nobody can */
@@ -26,12 +26,12 @@ struct service_options {
 };
 
 struct service {
-	struct sim_env machine;
+	struct sim_env sim;
 	struct ary_store *store;
 	struct ary_replica *replica;
 	struct ary_api *api;
 	struct ary_flight flight;
-	struct ary_budget places;
+	struct ary_budget slots;
 	struct ary_watchers *watchers; /* NULL: see above */
 	struct ary_loop *loop;
 };

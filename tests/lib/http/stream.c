@@ -14,7 +14,7 @@
 static int next_byte(struct stream *stream, long long end_ms)
 {
 	struct pollfd wait = {.fd = stream->fd, .events = POLLIN};
-	long long rest_ms = end_ms - node_now_ms();
+	long long rest_ms = end_ms - test_now_ms();
 	ssize_t got;
 
 	if (stream->from < stream->to)
@@ -96,7 +96,7 @@ static int next_of_body(struct stream *stream, long long end_ms)
 
 static void read_head(struct stream *stream)
 {
-	long long end_ms = node_now_ms() + WIRE_TIMEOUT_MS;
+	long long end_ms = test_now_ms() + WIRE_TIMEOUT_MS;
 	size_t size = 0;
 	long more;
 
@@ -154,6 +154,6 @@ void stream_close(struct stream *stream)
 
 const char *stream_next(struct stream *stream, int timeout_ms)
 {
-	return read_line(stream, node_now_ms() + timeout_ms, next_of_body) >= 0 ? stream->line
+	return read_line(stream, test_now_ms() + timeout_ms, next_of_body) >= 0 ? stream->line
 										: NULL;
 }

@@ -74,17 +74,17 @@ static bool receive_head(int fd, struct stub_request *request)
 /* Receives SIZE bytes of the body, and keeps what fits. */
 static bool receive_bytes(int fd, struct stub_request *request, size_t size)
 {
-	char piece[4096];
+	char chunk[4096];
 
 	while (size > 0) {
-		ssize_t got = recv(fd, piece, size < sizeof(piece) ? size : sizeof(piece), 0);
+		ssize_t got = recv(fd, chunk, size < sizeof(chunk) ? size : sizeof(chunk), 0);
 
 		if (got <= 0)
 			return false;
 		size -= (size_t)got;
 		if ((size_t)got >= STUB_BODY_BYTES - request->body_size)
 			continue;
-		memcpy(request->body + request->body_size, piece, (size_t)got);
+		memcpy(request->body + request->body_size, chunk, (size_t)got);
 		request->body_size += (size_t)got;
 	}
 	request->body[request->body_size] = '\0';
@@ -131,14 +131,14 @@ static bool send_filler(struct stub *stub, int fd, size_t size)
 	static const char filler[FILLER_BYTES];
 
 	while (size > 0) {
-		size_t piece = size < FILLER_BYTES ? size : FILLER_BYTES;
+		size_t chunk = size < FILLER_BYTES ? size : FILLER_BYTES;
 
-		if (!send_all(fd, filler, piece))
+		if (!send_all(fd, filler, chunk))
 			return false;
 		pthread_mutex_lock(&stub->mutex);
-		stub->filled_bytes += piece;
+		stub->filled_bytes += chunk;
 		pthread_mutex_unlock(&stub->mutex);
-		size -= piece;
+		size -= chunk;
 	}
 	return true;
 }

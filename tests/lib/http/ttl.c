@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-unsigned long long life_now_ms(void)
+unsigned long long ttl_now_ms(void)
 {
 	struct timespec now;
 
@@ -13,18 +13,18 @@ unsigned long long life_now_ms(void)
 	return (unsigned long long)now.tv_sec * 1000 + (unsigned long long)now.tv_nsec / 1000000;
 }
 
-bool life_may_be(const struct life *life, struct life_span span)
+bool ttl_may_be_present(const struct ttl_value *value, struct ttl_span span)
 {
-	return life->version != 0 && (life->expires_ms == 0 || span.sent_ms < life->expires_ms);
+	return value->version != 0 && (value->expires_ms == 0 || span.sent_ms < value->expires_ms);
 }
 
-bool life_may_be_over(const struct life *life, struct life_span span)
+bool ttl_may_be_gone(const struct ttl_value *value, struct ttl_span span)
 {
-	return life->version == 0 ||
-	       (life->expires_ms != 0 && span.answered_ms >= life->expires_ms);
+	return value->version == 0 ||
+	       (value->expires_ms != 0 && span.answered_ms >= value->expires_ms);
 }
 
-unsigned long long life_expires_ms(const struct client_reply *reply, bool *wrong_out)
+unsigned long long ttl_expires_ms(const struct client_reply *reply, bool *wrong_out)
 {
 	char text[CLIENT_HEADER_BYTES];
 	struct tm day = {.tm_isdst = 0};

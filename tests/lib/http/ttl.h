@@ -11,26 +11,26 @@
 #include "lib/http/client.h"
 
 /* What a key has. */
-struct life {
+struct ttl_value {
 	unsigned version;	       /* 0: nothing */
 	unsigned long long expires_ms; /* 0: it does not end */
 };
 
 /* When a request was sent, and answered. */
-struct life_span {
+struct ttl_span {
 	unsigned long long sent_ms;
 	unsigned long long answered_ms;
 };
 
 /* What time it is. */
-unsigned long long life_now_ms(void);
+unsigned long long ttl_now_ms(void);
 
 /* Whether somebody who asked within SPAN may have found the value there, or none. */
-bool life_may_be(const struct life *life, struct life_span span);
-bool life_may_be_over(const struct life *life, struct life_span span);
+bool ttl_may_be_present(const struct ttl_value *value, struct ttl_span span);
+bool ttl_may_be_gone(const struct ttl_value *value, struct ttl_span span);
 
 /* When REPLY says that its value ends; 0: it does not say so. *WRONG_OUT is set where it says
  * something that is no time. */
-unsigned long long life_expires_ms(const struct client_reply *reply, bool *wrong_out);
+unsigned long long ttl_expires_ms(const struct client_reply *reply, bool *wrong_out);
 
 #endif

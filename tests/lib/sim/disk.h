@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A disk in memory with the folder of a store's logs, the one around it, and `history` in that one.
- * Names in the outer folder begin with SIM_OUTER, and those in `history` with SIM_HISTORY.
+ * Names in the outer folder begin with SIM_OUTER, and those in `history` with SIM_ARCHIVE.
  *
  * The disk knows what a power failure can leave of it: it keeps what is in the cache, what is
  * durable, and every version between the two. After a power failure
@@ -28,7 +28,7 @@
 #include "base/bytes.h"
 
 #define SIM_OUTER "../"
-#define SIM_HISTORY SIM_OUTER "history/"
+#define SIM_ARCHIVE SIM_OUTER "history/"
 
 enum { SIM_SECTOR_BYTES = 512, SIM_INODES_MAX = 512, SIM_NAMES_MAX = 160, SIM_NAME_BYTES = 48 };
 
@@ -118,7 +118,7 @@ int sim_disk_create(struct sim_disk *disk, const char *name);
 void sim_disk_put(struct sim_disk *disk, const char *name, struct ary_bytes bytes);
 void sim_disk_rename(struct sim_disk *disk, const char *from, const char *to);
 void sim_disk_unlink(struct sim_disk *disk, const char *name);
-/* Makes the changes of FOLDER durable: "", SIM_OUTER or SIM_HISTORY. */
+/* Makes the changes of FOLDER durable: "", SIM_OUTER or SIM_ARCHIVE. */
 void sim_disk_sync_dir(struct sim_disk *disk, const char *folder);
 
 void sim_inode_write(struct sim_inode *inode, uint64_t offset, const void *data, size_t size);

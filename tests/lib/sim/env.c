@@ -89,7 +89,7 @@ static enum ary_status dir_open(struct ary_env *env, const char *path, bool crea
 	if (name != NULL && strcmp(name, "/logs") == 0)
 		dir->folder = "";
 	else if (name != NULL && strcmp(name, "/history") == 0)
-		dir->folder = SIM_HISTORY;
+		dir->folder = SIM_ARCHIVE;
 	*out = &dir->dir;
 	return ARY_OK;
 }

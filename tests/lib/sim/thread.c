@@ -135,12 +135,12 @@ static void run_fiber(void)
 
 void sim_thread_start(struct ary_thread *thread, void (*function)(void *context), void *context)
 {
-	size_t place = 1;
+	size_t slot = 1;
 
-	while (place < FIBERS_MAX && fibers[place].used)
-		place++;
-	ARY_CHECK(place < FIBERS_MAX);
-	struct fiber *fiber = &fibers[place];
+	while (slot < FIBERS_MAX && fibers[slot].used)
+		slot++;
+	ARY_CHECK(slot < FIBERS_MAX);
+	struct fiber *fiber = &fibers[slot];
 	if (fiber->stack == NULL)
 		fiber->stack = ary_alloc(STACK_BYTES);
 	ARY_CHECK(getcontext(&fiber->context) == 0);
@@ -153,23 +153,23 @@ void sim_thread_start(struct ary_thread *thread, void (*function)(void *context)
 	fiber->done = false;
 	fiber->waits = NULL;
 	fiber->limited = false;
-	memcpy(&thread->thread, &place, sizeof(place));
+	memcpy(&thread->thread, &slot, sizeof(slot));
 	thread->running = true;
 }
 
 void sim_thread_join(struct ary_thread *thread)
 {
-	size_t place;
+	size_t slot;
 
 	if (!thread->running)
 		return;
-	memcpy(&place, &thread->thread, sizeof(place));
+	memcpy(&slot, &thread->thread, sizeof(slot));
 	/* This thread must not count as one that can run. Otherwise time never passes, and the
 	 * others may wait for that. */
-	fibers[current].joins = &fibers[place];
-	while (!fibers[place].done)
+	fibers[current].joins = &fibers[slot];
+	while (!fibers[slot].done)
 		yield();
 	fibers[current].joins = NULL;
-	fibers[place].used = false;
+	fibers[slot].used = false;
 	thread->running = false;
 }

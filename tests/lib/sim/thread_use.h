@@ -52,7 +52,7 @@ void ary_thread_join(struct ary_thread *thread)
 	sim_thread_join(thread);
 }
 
-void ary_thread_pause(uint64_t timeout_ms)
+void ary_thread_sleep(uint64_t timeout_ms)
 {
 	struct ary_mutex mutex;
 	struct ary_cond cond;

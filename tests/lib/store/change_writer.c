@@ -23,7 +23,7 @@ static void note_change(struct ary_write *write, uint64_t batch)
 		return;
 	own->change.seq = write->seq;
 	own->change.batch = batch;
-	own->change.expires_ms = write->op == ARY_WRITE_SET ? write->about.expires_ms : 0;
+	own->change.expires_ms = write->op == ARY_WRITE_SET ? write->attributes.expires_ms : 0;
 	history_add(own->writer->history, &own->change);
 }
 

@@ -19,7 +19,7 @@
 #include "base/hash.h"
 #include "lib/tmpdir.h"
 
-#define HISTORY "../history/"
+#define ARCHIVE "../history/"
 
 static void give_up(const char *what, const char *path)
 {
@@ -129,9 +129,9 @@ void store_copy(const char *from, const char *to)
 	make_dir(to);
 	make_dir(log_path(to, "", logs));
 	visit_names(from, copy_one, target);
-	if (access(log_path(from, HISTORY, logs), F_OK) == 0) {
-		make_dir(log_path(to, HISTORY, logs));
-		visit_folder(from, HISTORY, copy_one, target);
+	if (access(log_path(from, ARCHIVE, logs), F_OK) == 0) {
+		make_dir(log_path(to, ARCHIVE, logs));
+		visit_folder(from, ARCHIVE, copy_one, target);
 	}
 	free(target);
 }
@@ -158,7 +158,7 @@ bool store_has_text(const char *path, const char *text)
 
 	visit_names(path, look_for_text, &search);
 	visit_folder(path, "../", look_for_text, &search);
-	visit_folder(path, HISTORY, look_for_text, &search);
+	visit_folder(path, ARCHIVE, look_for_text, &search);
 	return search.is_found;
 }
 

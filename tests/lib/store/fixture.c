@@ -184,7 +184,7 @@ uint64_t store_test_set_until(struct store_test *test, const char *key, uint64_t
 	struct ary_write write = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of(key),
 				  .value = ary_bytes_of(key),
-				  .about.expires_ms = expires_ms};
+				  .attributes.expires_ms = expires_ms};
 
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 	return write.seq;
@@ -248,7 +248,7 @@ enum ary_status store_test_verify(struct store_test *test, struct ary_verify_rep
 {
 	const struct ary_verify_options options = {.env = test->options.env, .path = test->path};
 
-	return ary_store_verify(&options, out, err);
+	return ary_verify_store(&options, out, err);
 }
 
 /* Verifying says what opening said. */
@@ -259,7 +259,7 @@ static void expect_same_verdict(struct store_test *test, const struct ary_error 
 
 	if (store_test_verify(test, &report, &err) != ARY_OK)
 		fail_msg("%s", err.text);
-	assert_true(report.bad_logs > 0);
+	assert_true(report.bad_segments > 0);
 	assert_int_equal(report.first.status, refusal->status);
 	assert_string_equal(report.first.text, refusal->text);
 }
@@ -308,7 +308,7 @@ static size_t draw_value(struct portrait *portrait, struct ary_buf *values, size
 			 ARY_OK);
 	assert_true(ary_buf_append(values, value.value));
 	assert_true(ary_buf_printf(values, " %llu %llu\n", (unsigned long long)value.size,
-				   (unsigned long long)value.about.expires_ms));
+				   (unsigned long long)value.attributes.expires_ms));
 	ary_value_release(&value);
 	return at + (size_t)(strchr(line, '\n') - line) + 1;
 }

@@ -104,11 +104,11 @@ static struct follower_key state_at(struct history *history, unsigned key, uint6
 	struct follower_key state = {.id = 0};
 
 	ary_mutex_lock(&history->lock);
-	size_t place = history->last[key];
-	while (place > 0 && history->changes[place - 1].seq > seq)
-		place = history->changes[place - 1].before;
-	if (place > 0) {
-		const struct change *change = &history->changes[place - 1];
+	size_t position = history->last[key];
+	while (position > 0 && history->changes[position - 1].seq > seq)
+		position = history->changes[position - 1].before;
+	if (position > 0) {
+		const struct change *change = &history->changes[position - 1];
 		/* Else other changes of its batch are missing. */
 		assert_true(change->batch <= seq);
 		state = (struct follower_key){change->id, change->expires_ms};
@@ -185,7 +185,7 @@ static void take_set(struct follower *follower, const struct ary_record *record)
 		fail_msg("nobody made change %llu", (unsigned long long)record->seq);
 	assert_int_equal(change.key, key);
 	assert_int_not_equal(change.id, 0);
-	assert_int_equal(change.expires_ms, record->about.expires_ms);
+	assert_int_equal(change.expires_ms, record->attributes.expires_ms);
 	const struct ary_bytes expected = {bytes, follower_value(change.id, is_large, bytes)};
 	assert_int_equal(follower->part_count, record->large.count);
 	assert_int_equal(follower->upload, record->large.upload);

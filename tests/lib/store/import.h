@@ -12,22 +12,23 @@
 #include "store/import/importer.h"
 
 /* Opens an intake for the store of TEST, which may be closed: then lines are only checked. */
-struct ary_intake *intake_open(const struct store_test *test);
+struct ary_importer *import_open(const struct store_test *test);
 
-/* Gives INTAKE all of BYTES, PIECE of them at a time. */
-enum ary_intake_state intake_give(struct ary_intake *intake, struct ary_bytes bytes, size_t piece);
+/* Gives IMPORTER all of BYTES, CHUNK of them at a time. */
+enum ary_importer_state import_feed(struct ary_importer *importer, struct ary_bytes bytes,
+				    size_t chunk);
 
-enum ary_intake_state intake_end(struct ary_intake *intake);
+enum ary_importer_state import_end(struct ary_importer *importer);
 
 /* Gives all of TEXT to an intake of its own, and returns what came of it. */
-struct ary_intake_report intake_run(const struct store_test *test, struct ary_bytes text,
-				    size_t piece);
+struct ary_importer_report import_run(const struct store_test *test, struct ary_bytes text,
+				      size_t chunk);
 
-/* As intake_run, for a TEXT that must be taken. */
-struct ary_intake_report intake_take(const struct store_test *test, const char *text);
+/* As import_run, for a TEXT that must be taken. */
+struct ary_importer_report import_expect_ok(const struct store_test *test, const char *text);
 
-/* As intake_run, for a TEXT that must fail with STATUS at LINE, for a reason that has WORD. */
-void intake_refuse(const struct store_test *test, const char *text, enum ary_status status,
-		   uint64_t line, const char *word);
+/* As import_run, for a TEXT that must fail with STATUS at LINE, for a reason that has WORD. */
+void import_expect_refusal(const struct store_test *test, const char *text, enum ary_status status,
+			   uint64_t line, const char *word);
 
 #endif

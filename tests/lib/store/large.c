@@ -84,7 +84,7 @@ enum ary_status large_name(struct ary_store *store, struct ary_upload *upload, c
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of(key),
-		.about.type = ary_bytes_of("large/seed"),
+		.attributes.type = ary_bytes_of("large/seed"),
 		.upload = upload,
 	};
 
@@ -97,7 +97,7 @@ uint64_t large_set(struct ary_store *store, const char *key, uint32_t seed, uint
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of(key),
-		.about.type = ary_bytes_of("large/seed"),
+		.attributes.type = ary_bytes_of("large/seed"),
 		.upload = upload,
 	};
 
@@ -140,6 +140,6 @@ void large_expect(struct ary_store *store, const char *key, uint32_t seed, uint6
 	const char *wrong = large_check(&value, seed, size, 0);
 	if (wrong != NULL)
 		fail_msg("%s: %s", key, wrong);
-	assert_true(ary_bytes_equal(value.about.type, ary_bytes_of("large/seed")));
+	assert_true(ary_bytes_equal(value.attributes.type, ary_bytes_of("large/seed")));
 	ary_value_release(&value);
 }

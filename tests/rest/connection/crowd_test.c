@@ -9,15 +9,15 @@
 #include "lib/http/wire.h"
 #include "lib/test.h"
 
-enum { PLACES = 8, WAITING = 30, SURPLUS = 64, PATIENCE_MS = 20000 };
+enum { SLOTS = 8, WAITING = 30, SURPLUS = 64, TIMEOUT_MS = 20000 };
 
 static const char live[] = "GET /livez HTTP/1.1\r\nHost: h\r\n\r\n";
 static const char get[] = "GET /keys/crowd HTTP/1.1\r\nHost: h\r\n\r\n";
 
 /* A server, and as many connections as it serves. */
 struct crowd {
-	struct node *node;
-	int fds[PLACES];
+	struct server *server;
+	int fds[SLOTS];
 };
 
 static int ask_on(int fd, const char *request, struct wire_reply *reply)
@@ -45,9 +45,9 @@ static void expect_live(int fd)
 }
 
 /* A connection that is served, as soon as there is a place for one; REPLY is its first answer. */
-static int take_place(int port, struct wire_reply *reply)
+static int take_slot(int port, struct wire_reply *reply)
 {
-	long long deadline_ms = node_now_ms() + PATIENCE_MS;
+	long long deadline_ms = test_now_ms() + TIMEOUT_MS;
 	int fd;
 
 	for (;;) {
@@ -56,9 +56,9 @@ static int take_place(int port, struct wire_reply *reply)
 			return fd;
 		wire_reply_release(reply);
 		wire_close(fd);
-		if (node_now_ms() > deadline_ms)
+		if (test_now_ms() > deadline_ms)
 			fail_msg("the free place was not taken");
-		node_sleep_ms(5);
+		test_sleep_ms(5);
 	}
 }
 
@@ -68,25 +68,25 @@ static void begin(struct crowd *crowd)
 		"--connections-max",   "8",	 "--threads", "4", "--idle-timeout-ms", "600000",
 		"--header-timeout-ms", "600000", NULL};
 
-	crowd->node = node_start(options);
-	assert_int_equal(ask(crowd->node->port, "PUT /keys/crowd HTTP/1.1\r\nHost: h\r\n"
-						"Content-Length: 3\r\n\r\nold"),
+	crowd->server = server_start(options);
+	assert_int_equal(ask(crowd->server->port, "PUT /keys/crowd HTTP/1.1\r\nHost: h\r\n"
+						  "Content-Length: 3\r\n\r\nold"),
 			 201);
-	for (int i = 0; i < PLACES; i++) {
+	for (int i = 0; i < SLOTS; i++) {
 		struct wire_reply reply;
 
 		/* The place of a connection that has just ended may not be free yet. */
-		crowd->fds[i] = take_place(crowd->node->port, &reply);
+		crowd->fds[i] = take_slot(crowd->server->port, &reply);
 		wire_reply_release(&reply);
 	}
 }
 
 static void end(struct crowd *crowd)
 {
-	for (int i = 0; i < PLACES; i++)
+	for (int i = 0; i < SLOTS; i++)
 		wire_close(crowd->fds[i]);
-	assert_int_equal(node_stop(crowd->node), 0);
-	node_destroy(crowd->node);
+	assert_int_equal(server_stop(crowd->server), 0);
+	server_destroy(crowd->server);
 }
 
 /* Fails unless REQUEST is turned away as one connection too many. */
@@ -101,19 +101,19 @@ static void expect_turned_away(int port, const char *request)
 	assert_non_null(wire_header(&reply, "Retry-After", text, sizeof(text)));
 	assert_string_equal(wire_header(&reply, "Connection", text, sizeof(text)), "close");
 	assert_non_null(strstr(reply.data + reply.head_size, "\"/problems/too-many-connections\""));
-	assert_true(wire_is_closed_within(fd, PATIENCE_MS));
+	assert_true(wire_is_closed_within(fd, TIMEOUT_MS));
 	wire_reply_release(&reply);
 	wire_close(fd);
 }
 
 static void expect_served_soon(int port)
 {
-	long long deadline_ms = node_now_ms() + PATIENCE_MS;
+	long long deadline_ms = test_now_ms() + TIMEOUT_MS;
 
 	while (ask(port, get) != 200) {
-		if (node_now_ms() > deadline_ms)
+		if (test_now_ms() > deadline_ms)
 			fail_msg("the free place was not taken");
-		node_sleep_ms(5);
+		test_sleep_ms(5);
 	}
 }
 
@@ -124,7 +124,7 @@ TEST(one_too_many_is_turned_away)
 	int port;
 
 	begin(&crowd);
-	port = crowd.node->port;
+	port = crowd.server->port;
 	for (int i = 0; i < 3; i++) {
 		expect_turned_away(port, get);
 		expect_turned_away(port, "PUT /keys/crowd HTTP/1.1\r\nHost: h\r\n"
@@ -140,7 +140,7 @@ TEST(one_too_many_is_turned_away)
 		snprintf(request, sizeof(request), "GET %s HTTP/1.1\r\nHost: h\r\n\r\n", probes[i]);
 		assert_int_equal(ask(port, request), 200);
 	}
-	for (int i = 0; i < PLACES; i++)
+	for (int i = 0; i < SLOTS; i++)
 		expect_live(crowd.fds[i]);
 	end(&crowd);
 }
@@ -158,29 +158,29 @@ TEST(uploads_that_are_too_many_leave_room_for_probes)
 
 	begin(&crowd);
 	for (int i = 0; i < UPLOADS; i++) {
-		fds[i] = wire_open(crowd.node->port);
+		fds[i] = wire_open(crowd.server->port);
 		(void)wire_send(fds[i], heads[i % 2], strlen(heads[i % 2]));
 	}
-	assert_int_equal(ask(crowd.node->port, "GET /livez HTTP/1.1\r\nHost: h\r\n\r\n"), 200);
+	assert_int_equal(ask(crowd.server->port, "GET /livez HTTP/1.1\r\nHost: h\r\n\r\n"), 200);
 	for (int i = 0; i < UPLOADS; i++) {
-		assert_true(wire_is_closed_within(fds[i], PATIENCE_MS));
+		assert_true(wire_is_closed_within(fds[i], TIMEOUT_MS));
 		wire_close(fds[i]);
 	}
 	end(&crowd);
 }
 
-TEST(free_place_is_taken)
+TEST(free_slot_is_taken)
 {
 	struct crowd crowd;
 	struct wire_reply reply;
 
 	begin(&crowd);
-	expect_turned_away(crowd.node->port, get);
+	expect_turned_away(crowd.server->port, get);
 	wire_close(crowd.fds[3]);
-	crowd.fds[3] = take_place(crowd.node->port, &reply);
+	crowd.fds[3] = take_slot(crowd.server->port, &reply);
 	assert_memory_equal(reply.data + reply.head_size, "old", 3);
 	wire_reply_release(&reply);
-	expect_turned_away(crowd.node->port, get);
+	expect_turned_away(crowd.server->port, get);
 	end(&crowd);
 }
 
@@ -194,14 +194,14 @@ TEST(surplus_connection_moves_up)
 
 	begin(&crowd);
 	for (int i = 0; i < WAITING; i++)
-		waiting[i] = wire_open(crowd.node->port);
-	expect_turned_away(crowd.node->port, get);
+		waiting[i] = wire_open(crowd.server->port);
+	expect_turned_away(crowd.server->port, get);
 	wire_close(crowd.fds[0]);
 	/* One that asks before the server has seen that there is a place is turned away. */
 	while (first < WAITING && ask_on(waiting[first], get, &reply) != 200) {
 		wire_reply_release(&reply);
 		wire_close(waiting[first++]);
-		node_sleep_ms(50 * first);
+		test_sleep_ms(50 * first);
 	}
 	assert_true(first < WAITING);
 	wire_reply_release(&reply);
@@ -210,7 +210,7 @@ TEST(surplus_connection_moves_up)
 	crowd.fds[0] = waiting[first];
 	for (int i = first + 1; i < WAITING; i++)
 		wire_close(waiting[i]);
-	expect_turned_away(crowd.node->port, get);
+	expect_turned_away(crowd.server->port, get);
 	end(&crowd);
 }
 
@@ -218,18 +218,18 @@ TEST(surplus_connection_moves_up)
 TEST(what_is_beyond_the_surplus_waits)
 {
 	struct crowd crowd;
-	int silent[SURPLUS + PLACES];
+	int silent[SURPLUS + SLOTS];
 
 	begin(&crowd);
 	for (size_t i = 0; i < sizeof(silent) / sizeof(silent[0]); i++) {
-		silent[i] = wire_open(crowd.node->port);
+		silent[i] = wire_open(crowd.server->port);
 		assert_true(silent[i] >= 0);
 	}
 	for (size_t i = 0; i < sizeof(silent) / sizeof(silent[0]); i++)
 		wire_close(silent[i]);
-	assert_int_equal(ask(crowd.node->port, live), 200);
+	assert_int_equal(ask(crowd.server->port, live), 200);
 	wire_close(crowd.fds[1]);
 	crowd.fds[1] = -1;
-	expect_served_soon(crowd.node->port);
+	expect_served_soon(crowd.server->port);
 	end(&crowd);
 }

@@ -33,19 +33,19 @@ static char byte_at(size_t offset)
 static void put_value(struct rest *rest)
 {
 	char *text = malloc(VALUE_BYTES + 1);
-	const char *const words[] = {"set", "--dir", rest->node->store, "big", "-", NULL};
+	const char *const words[] = {"set", "--dir", rest->server->store, "big", "-", NULL};
 	struct program program;
 
 	assert_non_null(text);
 	for (size_t i = 0; i < VALUE_BYTES; i++)
 		text[i] = byte_at(i);
 	text[VALUE_BYTES] = '\0';
-	assert_int_equal(node_stop(rest->node), 0);
+	assert_int_equal(server_stop(rest->server), 0);
 	program_run(&program, text, words);
 	assert_int_equal(program.status, 0);
 	program_release(&program);
 	free(text);
-	node_restart(rest->node);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 }
 
@@ -54,7 +54,7 @@ static int ask(struct rest *rest)
 {
 	static const char text[] = "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n";
 	int bytes = BUFFER_BYTES;
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes)), 0);
@@ -108,7 +108,7 @@ TEST(who_goes_on_is_served_and_who_stops_is_not)
 	static struct taken slow;
 	static struct taken stopped;
 	struct rest *rest = *state;
-	long long begun_ms = node_now_ms();
+	long long begun_ms = test_now_ms();
 	int stopped_fd, slow_fd;
 
 	put_value(rest);
@@ -117,9 +117,9 @@ TEST(who_goes_on_is_served_and_who_stops_is_not)
 	slow_fd = ask(rest);
 	for (int time = 0; time < TIMES; time++) {
 		assert_true(take(&slow, slow_fd, TAKEN_BYTES));
-		node_sleep_ms(PAUSE_MS);
+		test_sleep_ms(PAUSE_MS);
 	}
-	assert_true(node_now_ms() - begun_ms > REPLY_MS);
+	assert_true(test_now_ms() - begun_ms > REPLY_MS);
 	assert_true(take(&slow, slow_fd, TAKEN_BYTES));
 	assert_int_equal(slow.body_bytes, VALUE_BYTES);
 	assert_false(slow.wrong);

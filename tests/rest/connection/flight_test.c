@@ -11,8 +11,8 @@
 #include "lib/http/wire.h"
 #include "lib/test.h"
 
-enum { MIB = 1024 * 1024, PIECE = MIB, PIECES = 8, FLIGHT_MAX = PIECES * PIECE };
-enum { PATIENCE_MS = 20000, BODY_TIMEOUT_MS = 60000 };
+enum { MIB = 1024 * 1024, CHUNK = MIB, CHUNKS = 8, FLIGHT_MAX = CHUNKS * CHUNK };
+enum { TIMEOUT_MS = 20000, BODY_TIMEOUT_MS = 60000 };
 
 /* One loop, so that the answer that tells the figure is not itself in flight any more when the next
  * bytes come in; and no kept answers, which need no room. */
@@ -32,7 +32,7 @@ static int upload(struct rest *rest, const char *key, size_t size, size_t sent)
 {
 	char *bytes = calloc(1, sent + 256);
 	int head;
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_non_null(bytes);
 	assert_true(fd >= 0);
@@ -70,7 +70,7 @@ static void expect_later(struct rest *rest, const char *request)
 	struct wire_reply reply;
 	char text[64];
 
-	if (wire_ask(rest->node->port, request, strlen(request), &reply) != 503)
+	if (wire_ask(rest->server->port, request, strlen(request), &reply) != 503)
 		fail_msg("answered %d: %s", reply.status, request);
 	assert_non_null(wire_header(&reply, "Retry-After", text, sizeof(text)));
 	assert_non_null(strstr(reply.data + reply.head_size, "\"/problems/too-many-bytes\""));
@@ -81,7 +81,7 @@ static void expect_status(struct rest *rest, const char *request, int status)
 {
 	struct wire_reply reply;
 
-	if (wire_ask(rest->node->port, request, strlen(request), &reply) != status)
+	if (wire_ask(rest->server->port, request, strlen(request), &reply) != status)
 		fail_msg("answered %d, not %d: %s", reply.status, status, request);
 	wire_reply_release(&reply);
 }
@@ -120,28 +120,28 @@ static void expect_rest_goes_on(struct rest *rest)
 }
 
 /* As many as there is room for, of which the last lacks LESS bytes; of each all but a byte. */
-static void upload_all(struct rest *rest, int fds[PIECES], size_t less)
+static void upload_all(struct rest *rest, int fds[CHUNKS], size_t less)
 {
 	char key[32];
 
-	for (size_t i = 0; i < PIECES; i++) {
-		size_t size = i < PIECES - 1 ? PIECE : PIECE - less;
+	for (size_t i = 0; i < CHUNKS; i++) {
+		size_t size = i < CHUNKS - 1 ? CHUNK : CHUNK - less;
 
 		snprintf(key, sizeof(key), "upload-%zu", i);
 		fds[i] = upload(rest, key, size, size - 1);
 	}
 }
 
-static void finish_all(const int fds[PIECES])
+static void finish_all(const int fds[CHUNKS])
 {
-	for (size_t i = 0; i < PIECES; i++)
+	for (size_t i = 0; i < CHUNKS; i++)
 		finish(fds[i]);
 }
 
 TEST(bound_holds_to_the_byte)
 {
 	struct rest *rest = *state;
-	int fds[PIECES];
+	int fds[CHUNKS];
 
 	rest_expect_put(rest, "/keys/small", "small", 5, 201);
 	rest_expect_put(rest, "/keys/gone", "gone", 4, 201);
@@ -160,21 +160,21 @@ TEST(bound_holds_to_the_byte)
 /* A body that was let in, and finds the room taken as it grows. */
 TEST(body_is_refused_as_it_grows)
 {
-	static char more[PIECE];
+	static char more[CHUNK];
 	struct rest *rest = *state;
 	struct wire_reply reply;
-	int late = upload(rest, "late", PIECE, 1000);
-	int fds[PIECES];
+	int late = upload(rest, "late", CHUNK, 1000);
+	int fds[CHUNKS];
 
 	rest_expect_flight(rest, 1000);
 	upload_all(rest, fds, 1000);
 	rest_expect_flight(rest, FLIGHT_MAX);
-	assert_true(wire_send(late, more, PIECE - 1000));
+	assert_true(wire_send(late, more, CHUNK - 1000));
 	assert_int_equal(wire_receive(late, true, WIRE_TIMEOUT_MS, &reply), 503);
 	assert_non_null(strstr(reply.data + reply.head_size, "\"/problems/too-many-bytes\""));
 	wire_reply_release(&reply);
 	wire_close(late);
-	for (size_t i = 0; i < PIECES; i++)
+	for (size_t i = 0; i < CHUNKS; i++)
 		wire_close(fds[i]);
 	rest_expect_flight(rest, 0);
 	rest_expect(rest, "GET", "/keys/late", 404);
@@ -187,7 +187,7 @@ TEST(announcing_takes_no_room)
 	int fds[64];
 
 	for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
-		fds[i] = upload(rest, "announced", PIECE, 0);
+		fds[i] = upload(rest, "announced", CHUNK, 0);
 	rest_expect_flight(rest, 0);
 	rest_expect_put(rest, "/keys/beside", "beside", 6, 201);
 	for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
@@ -203,16 +203,16 @@ TEST(long_bodies_have_half_of_the_room)
 	static const char asks[] = "PUT /keys/two HTTP/1.1\r\nHost: h\r\n"
 				   "Content-Length: 1048577\r\nExpect: 100-continue\r\n\r\n";
 	struct rest *rest = *state;
-	int fds[PIECES / 2];
+	int fds[CHUNKS / 2];
 
-	for (size_t i = 0; i < PIECES / 2; i++)
-		fds[i] = upload(rest, "announced", PIECE + 1, 0);
+	for (size_t i = 0; i < CHUNKS / 2; i++)
+		fds[i] = upload(rest, "announced", CHUNK + 1, 0);
 	rest_expect_flight(rest, FLIGHT_MAX / 2);
 	expect_later(rest, one_more);
 	expect_later(rest, asks);
 	rest_expect_put(rest, "/keys/beside", "beside", 6, 204);
 	rest_expect_flight(rest, FLIGHT_MAX / 2);
-	for (size_t i = 0; i < PIECES / 2; i++)
+	for (size_t i = 0; i < CHUNKS / 2; i++)
 		wire_close(fds[i]);
 	rest_expect_flight(rest, 0);
 }
@@ -220,15 +220,15 @@ TEST(long_bodies_have_half_of_the_room)
 TEST(room_comes_back_when_a_client_leaves)
 {
 	struct rest *rest = *state;
-	int fds[PIECES];
+	int fds[CHUNKS];
 
 	upload_all(rest, fds, 0);
 	rest_expect_flight(rest, FLIGHT_MAX);
 	expect_bodies_later(rest);
-	for (size_t i = 0; i < PIECES / 2; i++)
+	for (size_t i = 0; i < CHUNKS / 2; i++)
 		wire_close(fds[i]);
 	rest_expect_flight(rest, FLIGHT_MAX / 2);
-	for (size_t i = PIECES / 2; i < PIECES; i++)
+	for (size_t i = CHUNKS / 2; i < CHUNKS; i++)
 		reset(fds[i]);
 	rest_expect_flight(rest, 0);
 }
@@ -237,14 +237,14 @@ TEST(room_comes_back_when_a_client_leaves)
 TEST(room_comes_back_when_bytes_and_end_come_together)
 {
 	struct rest *rest = *state;
-	long long begin = node_now_ms();
+	long long begin = test_now_ms();
 
 	for (int i = 0; i < 32; i++)
 		wire_close(upload(rest, "cut", 200000, 100000));
 	/* Accepted after those, so that they are known by now. */
 	expect_status(rest, "GET /livez HTTP/1.1\r\nHost: h\r\n\r\n", 200);
 	rest_expect_flight(rest, 0);
-	assert_true(node_now_ms() - begin < BODY_TIMEOUT_MS / 2);
+	assert_true(test_now_ms() - begin < BODY_TIMEOUT_MS / 2);
 	rest_expect(rest, "GET", "/keys/cut", 404);
 }
 
@@ -256,14 +256,14 @@ TEST(client_that_ended_its_side_is_answered)
 
 	for (int i = 0; i < 2; i++) {
 		struct wire_reply reply;
-		int fd = wire_open(rest->node->port);
+		int fd = wire_open(rest->server->port);
 
 		assert_true(fd >= 0);
 		assert_true(wire_send(fd, ask, sizeof(ask) - 1));
 		assert_int_equal(shutdown(fd, SHUT_WR), 0);
 		assert_int_equal(wire_receive(fd, true, WIRE_TIMEOUT_MS, &reply), 200);
 		wire_reply_release(&reply);
-		assert_true(wire_is_closed_within(fd, PATIENCE_MS));
+		assert_true(wire_is_closed_within(fd, TIMEOUT_MS));
 		wire_close(fd);
 	}
 }
@@ -273,11 +273,11 @@ TEST(room_comes_back_after_a_timeout)
 	static const char *const options[] = {
 		"--flight-bytes-max", "8MiB", "--body-timeout-ms", "3000", "--threads", "1", NULL};
 	struct rest *rest = rest_start(options);
-	int fds[PIECES];
+	int fds[CHUNKS];
 
 	upload_all(rest, fds, 0);
 	rest_expect_flight(rest, 0);
-	for (size_t i = 0; i < PIECES; i++) {
+	for (size_t i = 0; i < CHUNKS; i++) {
 		assert_true(wire_is_closed_within(fds[i], WIRE_TIMEOUT_MS));
 		wire_close(fds[i]);
 	}
@@ -303,7 +303,7 @@ static void read_away(int fd, size_t size)
 static int ask_and_read_nothing(struct rest *rest)
 {
 	static const char ask[] = "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n";
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	for (int i = 0; i < 24; i++)
@@ -313,13 +313,13 @@ static int ask_and_read_nothing(struct rest *rest)
 
 static void fill_with_replies(struct rest *rest, int fds[3])
 {
-	long long end = node_now_ms() + PATIENCE_MS;
+	long long end = test_now_ms() + TIMEOUT_MS;
 
 	for (unsigned i = 0; i < 3; i++) {
 		fds[i] = ask_and_read_nothing(rest);
 		while (rest_flight_bytes(rest) < (i + 1) * 2 * MIB) {
-			assert_true(node_now_ms() < end);
-			node_sleep_ms(5);
+			assert_true(test_now_ms() < end);
+			test_sleep_ms(5);
 		}
 	}
 	rest_expect(rest, "GET", "/keys/big", 503);
@@ -367,7 +367,7 @@ static void disturb(struct rest *rest, int round)
 	if (round % 5 == 0)
 		(void)wire_send(fd, ask, sizeof(ask) - 1);
 	reset(fd);
-	fd = wire_open(rest->node->port);
+	fd = wire_open(rest->server->port);
 	assert_true(fd >= 0);
 	assert_true(wire_send(fd, ask, sizeof(ask) - 1));
 	reset(fd);

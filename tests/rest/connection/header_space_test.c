@@ -161,7 +161,7 @@ static int ask(struct rest *rest, const struct shape *shape, unsigned number,
 	if (shape->next_bytes > 0)
 		add(&text, "GET /livez HTTP/1.1\r\nHost: h\r\nz: ");
 	fill(&text, 'z', shape->next_bytes);
-	return wire_ask(rest->node->port, text.data, text.size, reply);
+	return wire_ask(rest->server->port, text.data, text.size, reply);
 }
 
 /* Whether the key of the request with SHAPE and NUMBER is there. */

@@ -54,7 +54,7 @@ TEST(pipelined_requests_are_answered_in_order)
 		"GET /keys/p HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";
 	static const int statuses[] = {201, 200, 204, 404};
 	struct rest *rest = *state;
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	assert_true(wire_send(fd, bytes, sizeof(bytes) - 1));
@@ -91,7 +91,7 @@ TEST(an_empty_chunked_body_is_none)
 	};
 #undef CHUNKED
 	struct rest *rest = *state;
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++)

@@ -69,7 +69,7 @@ TEST(value_at_the_limit_is_taken)
 	rest_expect_value(rest, "/keys/sized", "", 0);
 }
 
-TEST(value_past_the_limit_is_413)
+TEST(value_beyond_the_limit_is_413)
 {
 	struct rest *rest = *state;
 
@@ -80,32 +80,32 @@ TEST(value_past_the_limit_is_413)
 	rest_expect_value(rest, "/keys/sized", "kept", 4);
 }
 
-enum { PIECE_BYTES = 65536, PIECES_MAX = 32768 };
+enum { CHUNK_BYTES = 65536, CHUNKS_MAX = 32768 };
 
 TEST(endless_chunked_body_is_cut_off)
 {
 	struct rest *rest = *state;
 	static const char head[] = "PUT /keys/endless HTTP/1.1\r\nHost: h\r\n"
 				   "Transfer-Encoding: chunked\r\n\r\n";
-	char *piece;
+	char *chunk;
 	int sent = 0;
 	int fd;
 
 	/* It takes a GiB. */
 	if (one_in() > 1)
 		skip();
-	piece = make_text(PIECE_BYTES + 9);
-	fd = wire_open(rest->node->port);
+	chunk = make_text(CHUNK_BYTES + 9);
+	fd = wire_open(rest->server->port);
 	assert_true(fd >= 0);
-	memcpy(piece, "10000\r\n", 7);
-	memcpy(piece + 7 + PIECE_BYTES, "\r\n", 2);
+	memcpy(chunk, "10000\r\n", 7);
+	memcpy(chunk + 7 + CHUNK_BYTES, "\r\n", 2);
 	assert_true(wire_send(fd, head, sizeof(head) - 1));
 	/* Well past the GiB that is read away behind the answer. */
-	while (sent < PIECES_MAX && wire_send(fd, piece, PIECE_BYTES + 9))
+	while (sent < CHUNKS_MAX && wire_send(fd, chunk, CHUNK_BYTES + 9))
 		sent++;
-	assert_true(sent < PIECES_MAX);
+	assert_true(sent < CHUNKS_MAX);
 	wire_close(fd);
-	free(piece);
+	free(chunk);
 	rest_expect(rest, "GET", "/keys/endless", 404);
 }
 
@@ -114,7 +114,7 @@ static int ask_to_continue(struct rest *rest, const char *length, struct wire_re
 {
 	char head[256];
 
-	*fd_out = wire_open(rest->node->port);
+	*fd_out = wire_open(rest->server->port);
 	assert_true(*fd_out >= 0);
 	snprintf(head, sizeof(head),
 		 "PUT /keys/asked HTTP/1.1\r\nHost: h\r\nContent-Length: %s\r\n"
@@ -168,7 +168,7 @@ static long get_target_of(struct rest *rest, size_t size)
 	return status;
 }
 
-TEST(target_past_the_limit_is_414)
+TEST(target_beyond_the_limit_is_414)
 {
 	struct rest *rest = *state;
 
@@ -191,7 +191,7 @@ static int get_with_header_bytes(struct rest *rest, size_t bytes)
 
 	assert_non_null(head);
 	snprintf(head, size, "%s%s\r\n\r\n", start, value);
-	status = wire_ask(rest->node->port, head, strlen(head), &reply);
+	status = wire_ask(rest->server->port, head, strlen(head), &reply);
 	if (status == 431)
 		assert_non_null(strstr(reply.data, "application/problem+json"));
 	wire_reply_release(&reply);
@@ -200,7 +200,7 @@ static int get_with_header_bytes(struct rest *rest, size_t bytes)
 	return status;
 }
 
-TEST(headers_past_the_limit_are_431)
+TEST(headers_beyond_the_limit_are_431)
 {
 	struct rest *rest = *state;
 
@@ -238,7 +238,7 @@ static int put_with_fields(struct rest *rest, size_t key_bytes, unsigned count, 
 		header_bytes -= bytes;
 	}
 	memcpy(head + at, "\r\n", 2);
-	status = wire_ask(rest->node->port, head, at + 2, &reply);
+	status = wire_ask(rest->server->port, head, at + 2, &reply);
 	if (status == 201)
 		assert_non_null(strstr(reply.data, "Location: /keys/%E4"));
 	if (status == 431)
@@ -295,7 +295,7 @@ TEST(heads_at_all_limits_are_answered)
 	expect_answers(few, 100, 20, 1024);
 }
 
-TEST(key_past_the_limit_is_414)
+TEST(key_beyond_the_limit_is_414)
 {
 	struct rest *rest = *state;
 	char target[6 + KEY_MAX + 2] = "/keys/";

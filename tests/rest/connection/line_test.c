@@ -256,7 +256,7 @@ TEST(what_versions_differ_in_is_taken_or_refused)
 	};
 
 	for (size_t i = 0; i < sizeof(probes) / sizeof(probes[0]); i++)
-		probe_settled(*state, &probes[i], "/keys/probe", "a");
+		probe_taken_or_refused(*state, &probes[i], "/keys/probe", "a");
 }
 
 TEST(bad_lines_are_refused)
@@ -277,8 +277,8 @@ TEST(odd_requests_are_taken_for_what_they_say)
 		probe_taken(*state, &oddities[i].probe, oddities[i].target, oddities[i].value);
 }
 
-/* START, then PIECE over and over for at least SIZE bytes, then END. */
-static void expect_refused(struct rest *rest, int status, const char *start, const char *piece,
+/* START, then FRAGMENT over and over for at least SIZE bytes, then END. */
+static void expect_refused(struct rest *rest, int status, const char *start, const char *fragment,
 			   const char *end)
 {
 	enum { SIZE = 100000 };
@@ -288,8 +288,8 @@ static void expect_refused(struct rest *rest, int status, const char *start, con
 
 	assert_non_null(bytes);
 	memcpy(bytes, start, size);
-	for (; size < SIZE; size += strlen(piece))
-		memcpy(bytes + size, piece, strlen(piece));
+	for (; size < SIZE; size += strlen(fragment))
+		memcpy(bytes + size, fragment, strlen(fragment));
 	memcpy(bytes + size, end, strlen(end));
 	probe.size = size + strlen(end);
 	probe_refused(rest, &probe);
@@ -312,13 +312,13 @@ TEST(endless_parts_are_refused)
 		       "X: 1\r\n", "");
 }
 
-/* A head of SIZE bytes, sent PIECE bytes at a time. */
-static int send_in_pieces(struct rest *rest, size_t size, size_t piece)
+/* A head of SIZE bytes, sent FRAGMENT bytes at a time. */
+static int send_in_fragments(struct rest *rest, size_t size, size_t fragment)
 {
 	char *bytes = malloc(size + 1);
 	struct wire_reply reply;
 	size_t sent = 0;
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 	int status;
 
 	assert_non_null(bytes);
@@ -328,8 +328,9 @@ static int send_in_pieces(struct rest *rest, size_t size, size_t piece)
 				"X-Empty:\r\nX-Blank: \t\r\nX-Behind: a \t\r\nX-Long: ");
 	memset(bytes + sent, 'v', size - 4 - sent);
 	memcpy(bytes + size - 4, "\r\n\r\n", 4);
-	for (sent = 0; sent < size; sent += piece)
-		assert_true(wire_send(fd, bytes + sent, sent + piece < size ? piece : size - sent));
+	for (sent = 0; sent < size; sent += fragment)
+		assert_true(wire_send(fd, bytes + sent,
+				      sent + fragment < size ? fragment : size - sent));
 	status = wire_receive(fd, true, WIRE_TIMEOUT_MS, &reply);
 	wire_reply_release(&reply);
 	wire_close(fd);
@@ -338,13 +339,13 @@ static int send_in_pieces(struct rest *rest, size_t size, size_t piece)
 }
 
 /* What lies where must not depend on how it came in. */
-TEST(head_may_come_in_pieces)
+TEST(head_may_come_in_fragments)
 {
-	static const size_t pieces[] = {1, 2, 3, 7, 100, 1000, 4096};
+	static const size_t fragments[] = {1, 2, 3, 7, 100, 1000, 4096};
 
-	for (size_t i = 0; i < sizeof(pieces) / sizeof(pieces[0]); i++) {
-		assert_int_equal(send_in_pieces(*state, 200, pieces[i]), 200);
-		assert_int_equal(send_in_pieces(*state, 9000, pieces[i]), 200);
-		assert_int_equal(send_in_pieces(*state, 28000, pieces[i] * 8), 431);
+	for (size_t i = 0; i < sizeof(fragments) / sizeof(fragments[0]); i++) {
+		assert_int_equal(send_in_fragments(*state, 200, fragments[i]), 200);
+		assert_int_equal(send_in_fragments(*state, 9000, fragments[i]), 200);
+		assert_int_equal(send_in_fragments(*state, 28000, fragments[i] * 8), 431);
 	}
 }

@@ -105,7 +105,7 @@ TEST(folded_line_changes_nothing)
 	static const char bytes[] = PROBE_PUT "X-Folded: a\r\n b\r\nContent-Length: 1\r\n\r\na";
 	struct rest *rest = *state;
 	struct wire_reply reply;
-	int status = wire_ask(rest->node->port, bytes, sizeof(bytes) - 1, &reply);
+	int status = wire_ask(rest->server->port, bytes, sizeof(bytes) - 1, &reply);
 
 	wire_reply_release(&reply);
 	if (status >= 200 && status < 300)
@@ -123,7 +123,7 @@ TEST(folded_framing_smuggles_nothing)
 	struct rest *rest = *state;
 
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
-		int fd = wire_open(rest->node->port);
+		int fd = wire_open(rest->server->port);
 		char bytes[256];
 		int size = snprintf(bytes, sizeof(bytes),
 				    "PUT /keys/outer HTTP/1.1\r\nHost: h\r\n%s\r\n\r\n"
@@ -147,7 +147,7 @@ TEST(smuggled_request_is_not_served)
 		"Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n"
 		"PUT /keys/inner HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\na";
 	struct rest *rest = *state;
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	wire_send(fd, bytes, sizeof(bytes) - 1);
@@ -165,7 +165,7 @@ TEST(empty_values_are_fine)
 	struct rest *rest = *state;
 	struct wire_reply reply;
 
-	assert_int_equal(wire_ask(rest->node->port, bytes, sizeof(bytes) - 1, &reply), 200);
+	assert_int_equal(wire_ask(rest->server->port, bytes, sizeof(bytes) - 1, &reply), 200);
 	wire_reply_release(&reply);
 }
 
@@ -175,7 +175,7 @@ TEST(old_version_needs_no_host)
 	struct rest *rest = *state;
 	struct wire_reply reply;
 
-	assert_int_equal(wire_ask(rest->node->port, bytes, sizeof(bytes) - 1, &reply), 200);
+	assert_int_equal(wire_ask(rest->server->port, bytes, sizeof(bytes) - 1, &reply), 200);
 	wire_reply_release(&reply);
 }
 

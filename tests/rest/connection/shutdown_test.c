@@ -20,15 +20,15 @@ TEST(orderly_end_under_load_loses_nothing)
 
 	for (int round = 0; round < ROUNDS; round++) {
 		struct rest *rest = rest_start(options);
-		struct load *load = load_start(rest->node->port, WRITERS);
+		struct load *load = load_start(rest->server->port, WRITERS);
 
 		load_await(load, ENOUGH_WRITES);
-		assert_int_equal(node_stop(rest->node), 0);
+		assert_int_equal(server_stop(rest->server), 0);
 		load_stop(load);
-		node_restart(rest->node);
-		load_check(load, rest->node->port);
+		server_restart(rest->server);
+		load_check(load, rest->server->port);
 		load_destroy(load);
-		assert_int_equal(node_stop(rest->node), 0);
+		assert_int_equal(server_stop(rest->server), 0);
 		rest_end(rest);
 	}
 }
@@ -38,33 +38,33 @@ TEST(readiness_fails_before_the_end)
 	static const char *const options[] = {"--shutdown-delay-ms", "1500", NULL};
 	static const char ask[] = "GET /readyz HTTP/1.1\r\nHost: h\r\n\r\n";
 	struct rest *rest = rest_start(options);
-	long long end = node_now_ms() + GIVE_UP_MS;
+	long long end = test_now_ms() + GIVE_UP_MS;
 	int status;
 
-	node_terminate(rest->node);
+	server_terminate(rest->server);
 	do {
 		struct wire_reply reply;
 
-		status = wire_ask(rest->node->port, ask, sizeof(ask) - 1, &reply);
+		status = wire_ask(rest->server->port, ask, sizeof(ask) - 1, &reply);
 		wire_reply_release(&reply);
-		assert_true(node_now_ms() < end);
+		assert_true(test_now_ms() < end);
 	} while (status == 200);
 	/* Not ready, or no longer listening when the machine was too slow to see that. */
 	assert_true(status == 503 || status == 0);
-	assert_int_equal(node_wait(rest->node), 0);
+	assert_int_equal(server_wait(rest->server), 0);
 	rest_end(rest);
 }
 
 TEST(open_connections_do_not_hold_it_up)
 {
 	struct rest *rest = rest_start(NULL);
-	int idle = wire_open(rest->node->port);
-	int half = wire_open(rest->node->port);
+	int idle = wire_open(rest->server->port);
+	int half = wire_open(rest->server->port);
 
 	assert_true(idle >= 0 && half >= 0);
 	assert_true(wire_send(half, "PUT /keys/ha", 12));
 	rest_expect(rest, "GET", "/livez", 200);
-	assert_int_equal(node_stop(rest->node), 0);
+	assert_int_equal(server_stop(rest->server), 0);
 	assert_true(wire_is_closed_within(idle, WIRE_TIMEOUT_MS));
 	assert_true(wire_is_closed_within(half, WIRE_TIMEOUT_MS));
 	wire_close(idle);
@@ -81,27 +81,27 @@ TEST(unfinished_bodies_do_not_hold_it_up)
 	struct rest *rest = rest_start(options);
 
 	for (int i = 0; i < 50; i++) {
-		int fd = wire_open(rest->node->port);
+		int fd = wire_open(rest->server->port);
 
 		assert_true(fd >= 0);
 		assert_true(wire_send(fd, head, sizeof(head) - 1));
 		wire_close(fd);
 	}
 	rest_expect(rest, "GET", "/keys/left", 404);
-	assert_int_equal(node_stop(rest->node), 0);
+	assert_int_equal(server_stop(rest->server), 0);
 	rest_end(rest);
 }
 
 /* ---- Uploads that arrive while the server stops ---- */
 
-enum { PIECES = 8, PIECE_BYTES = 300 * 1024, PIECE_MS = 100 };
+enum { CHUNKS = 8, CHUNK_BYTES = 300 * 1024, CHUNK_MS = 100 };
 
 /* Begins a request, and returns its socket when the server has admitted it. */
 static int begin_upload(struct rest *rest, const char *line, const char *framing)
 {
 	struct wire_reply reply;
 	char head[200];
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	snprintf(head, sizeof(head), "%s HTTP/1.1\r\nHost: h\r\n%s\r\nExpect: 100-continue\r\n\r\n",
@@ -117,8 +117,8 @@ static void begin_stop(struct rest *rest)
 {
 	int fd;
 
-	node_terminate(rest->node);
-	while ((fd = wire_open(rest->node->port)) >= 0) {
+	server_terminate(rest->server);
+	while ((fd = wire_open(rest->server->port)) >= 0) {
 		wire_close(fd);
 		usleep(1000);
 	}
@@ -136,39 +136,39 @@ static void expect_reply(int fd, int status)
 /* They arrive piece by piece: a short value, a long one, one of unknown length, and lines. */
 TEST(uploads_that_are_arriving_are_stored)
 {
-	static char piece[PIECE_BYTES];
+	static char chunk[CHUNK_BYTES];
 	static const char line[] = "{\"cmd\":\"Set\",\"key\":\"line\",\"value\":\"v\"}\n";
 	struct rest *rest = rest_start(NULL);
 	char text[100];
 
-	memset(piece, 'v', sizeof(piece));
+	memset(chunk, 'v', sizeof(chunk));
 	int small = begin_upload(rest, "PUT /keys/small", "Content-Length: 8");
-	snprintf(text, sizeof(text), "Content-Length: %d", PIECES * PIECE_BYTES);
+	snprintf(text, sizeof(text), "Content-Length: %d", CHUNKS * CHUNK_BYTES);
 	int large = begin_upload(rest, "PUT /keys/large", text);
 	int chunked = begin_upload(rest, "PUT /keys/chunked", "Transfer-Encoding: chunked");
-	snprintf(text, sizeof(text), "Content-Length: %zu", PIECES * (sizeof(line) - 1));
+	snprintf(text, sizeof(text), "Content-Length: %zu", CHUNKS * (sizeof(line) - 1));
 	int lines = begin_upload(rest, "POST /changes", text);
 	begin_stop(rest);
-	for (int i = 0; i < PIECES; i++) {
+	for (int i = 0; i < CHUNKS; i++) {
 		assert_true(wire_send(small, "v", 1));
-		assert_true(wire_send(large, piece, sizeof(piece)));
+		assert_true(wire_send(large, chunk, sizeof(chunk)));
 		assert_true(wire_send(chunked, "1\r\nv\r\n", 6));
 		assert_true(wire_send(lines, line, sizeof(line) - 1));
-		usleep(PIECE_MS * 1000);
+		usleep(CHUNK_MS * 1000);
 	}
 	assert_true(wire_send(chunked, "0\r\n\r\n", 5));
 	expect_reply(small, 201);
 	expect_reply(large, 201);
 	expect_reply(chunked, 201);
 	expect_reply(lines, 200);
-	assert_int_equal(node_wait(rest->node), 0);
-	node_restart(rest->node);
+	assert_int_equal(server_wait(rest->server), 0);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	rest_expect(rest, "GET", "/keys/small", 200);
 	rest_expect(rest, "GET", "/keys/large", 200);
 	rest_expect(rest, "GET", "/keys/chunked", 200);
 	rest_expect(rest, "GET", "/keys/line", 200);
-	assert_int_equal(node_stop(rest->node), 0);
+	assert_int_equal(server_stop(rest->server), 0);
 	rest_end(rest);
 }
 
@@ -180,13 +180,13 @@ TEST(upload_that_takes_too_long_is_refused)
 	int fd = begin_upload(rest, "PUT /keys/late", "Content-Length: 8");
 
 	assert_true(wire_send(fd, "v", 1));
-	node_terminate(rest->node);
+	server_terminate(rest->server);
 	expect_reply(fd, 503);
-	assert_int_equal(node_wait(rest->node), 0);
-	node_restart(rest->node);
+	assert_int_equal(server_wait(rest->server), 0);
+	server_restart(rest->server);
 	rest_reconnect(rest);
 	rest_expect(rest, "GET", "/keys/late", 404);
-	assert_int_equal(node_stop(rest->node), 0);
+	assert_int_equal(server_stop(rest->server), 0);
 	rest_end(rest);
 }
 
@@ -200,9 +200,9 @@ TEST(uploads_that_stand_still_do_not_hold_it_up)
 
 	for (size_t i = 0; i < 64; i++)
 		fds[i] = begin_upload(rest, "PUT /keys/still", "Content-Length: 8");
-	node_terminate(rest->node);
+	server_terminate(rest->server);
 	for (size_t i = 0; i < 64; i++)
 		expect_reply(fds[i], 503);
-	assert_int_equal(node_wait(rest->node), 0);
+	assert_int_equal(server_wait(rest->server), 0);
 	rest_end(rest);
 }

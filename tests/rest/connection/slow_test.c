@@ -39,7 +39,7 @@ GROUP(setup, rest_teardown);
 
 static int open_with(struct rest *rest, const char *text)
 {
-	int fd = wire_open(rest->node->port);
+	int fd = wire_open(rest->server->port);
 
 	assert_true(fd >= 0);
 	assert_true(wire_send(fd, text, strlen(text)));
@@ -58,10 +58,10 @@ static void expect_status(struct rest *rest, const char *target, long status)
 /* Sends one more byte now and then, which must not help. */
 static void expect_cut_off(int fd, const char *drip)
 {
-	long long end = node_now_ms() + CLOSED_WITHIN_MS;
+	long long end = test_now_ms() + CLOSED_WITHIN_MS;
 	bool is_closed = false;
 
-	for (size_t i = 0; !is_closed && node_now_ms() < end; i++) {
+	for (size_t i = 0; !is_closed && test_now_ms() < end; i++) {
 		if (drip != NULL)
 			wire_send(fd, drip + i % strlen(drip), 1);
 		is_closed = wire_is_closed_within(fd, DRIP_MS);
@@ -193,9 +193,9 @@ TEST(reply_that_is_not_taken_is_given_up)
 			     "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n"
 			     "GET /keys/big HTTP/1.1\r\nHost: h\r\n\r\n");
 	assert_int_equal(recv(fd, dropped, 1, 0), 1);
-	end = node_now_ms() + 1500;
-	while (node_now_ms() < end ||
-	       (rest_flight_bytes(rest) > 0 && node_now_ms() < end + WIRE_TIMEOUT_MS))
+	end = test_now_ms() + 1500;
+	while (test_now_ms() < end ||
+	       (rest_flight_bytes(rest) > 0 && test_now_ms() < end + WIRE_TIMEOUT_MS))
 		rest_expect(rest, "GET", "/livez", 200);
 	while ((got = recv(fd, dropped, size, 0)) > 0)
 		taken += (size_t)got;
@@ -215,7 +215,7 @@ TEST(full_house_is_cleared)
 	int idle[128];
 
 	for (size_t i = 0; i < sizeof(idle) / sizeof(idle[0]); i++) {
-		idle[i] = wire_open(rest->node->port);
+		idle[i] = wire_open(rest->server->port);
 		assert_true(idle[i] >= 0);
 	}
 	expect_status(rest, "/livez", 200);

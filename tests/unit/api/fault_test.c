@@ -85,7 +85,7 @@ TEST(write_that_finds_the_disk_full_is_not_stored)
 	assert_int_equal(api_put(fixture, "/keys/new", "value"), 201);
 }
 
-TEST_WITH(full_disk_shows_in_readiness_and_figures, NULL, NULL)
+TEST_WITH(full_disk_shows_in_readiness_and_stats, NULL, NULL)
 {
 	struct api_fixture fixture;
 

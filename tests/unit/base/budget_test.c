@@ -23,7 +23,7 @@ TEST(bound_holds_to_the_unit)
 	assert_true(ary_budget_take(&budget, 10));
 }
 
-TEST(what_was_charged_past_the_bound_is_waited_for)
+TEST(what_was_charged_beyond_the_bound_is_waited_for)
 {
 	struct ary_budget budget;
 

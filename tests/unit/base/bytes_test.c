@@ -215,12 +215,12 @@ TEST(behind_a_prefix_is_the_least_that_does_not_begin_so)
 	struct ary_buf out = {0};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		assert_true(ary_bytes_behind_prefix(bytes(rows[i][0]), &out));
+		assert_true(ary_bytes_prefix_end(bytes(rows[i][0]), &out));
 		assert_true(ary_bytes_equal(ary_buf_view(&out), bytes(rows[i][1])));
 	}
 	ary_buf_release(&out);
 	ary_alloc_fail_at(1, 1);
-	assert_false(ary_bytes_behind_prefix(bytes("a"), &out));
+	assert_false(ary_bytes_prefix_end(bytes("a"), &out));
 	ary_alloc_fail_at(0, 0);
 	assert_int_equal(out.size, 0);
 }

@@ -48,7 +48,7 @@ TEST(check_that_holds_does_nothing)
 	assert_string_equal(said, "");
 }
 
-TEST(broken_check_aborts_and_names_the_place)
+TEST(broken_check_aborts_and_names_the_location)
 {
 	char said[1024];
 	int status = check_in_child(3, said, sizeof(said));

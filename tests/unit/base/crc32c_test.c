@@ -83,7 +83,7 @@ TEST(every_size_and_alignment_agrees_with_the_definition)
 	}
 }
 
-TEST(pieces_give_the_checksum_of_the_whole)
+TEST(chunks_give_the_checksum_of_the_whole)
 {
 	uint8_t data[SIZE_MAX_TESTED];
 	uint32_t random = 2;

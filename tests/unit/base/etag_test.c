@@ -20,7 +20,7 @@ TEST(the_forms_of_proxies_are_read)
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		uint64_t seq = UNTOUCHED;
 
-		if (!ary_tag_read(ary_bytes_of(texts[i]), &seq) || seq != 17)
+		if (!ary_etag_read(ary_bytes_of(texts[i]), &seq) || seq != 17)
 			fail_msg("%s", texts[i]);
 	}
 }
@@ -37,7 +37,7 @@ TEST(other_tags_are_not_ours)
 	uint64_t seq = UNTOUCHED;
 
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-		if (ary_tag_read(ary_bytes_of(texts[i]), &seq))
+		if (ary_etag_read(ary_bytes_of(texts[i]), &seq))
 			fail_msg("%s", texts[i]);
 	}
 	assert_int_equal(seq, UNTOUCHED);
@@ -47,8 +47,8 @@ TEST(other_tags_are_not_ours)
  * separator may follow. */
 TEST(whatever_is_read_begins_with_its_number)
 {
-	static const char *const pieces[] = {"0", "1", "29",   "-",  "--",
-					     ";", "/", "gzip", "br", "x"};
+	static const char *const fragments[] = {"0", "1", "29",	  "-",	"--",
+						";", "/", "gzip", "br", "x"};
 	uint32_t random = 1;
 	unsigned found = 0;
 
@@ -61,9 +61,9 @@ TEST(whatever_is_read_begins_with_its_number)
 		for (unsigned j = 0; j < 1 + i % 4; j++) {
 			random = random * 1664525U + 1013904223U;
 			end += (size_t)snprintf(text + end, sizeof(text) - end, "%s",
-						pieces[(random >> 8) % 10]);
+						fragments[(random >> 8) % 10]);
 		}
-		if (!ary_tag_read(ary_bytes_of(text), &seq))
+		if (!ary_etag_read(ary_bytes_of(text), &seq))
 			continue;
 		found++;
 		(void)snprintf(begin, sizeof(begin), "%llu", (unsigned long long)seq);

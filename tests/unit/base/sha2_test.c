@@ -69,7 +69,7 @@ TEST(digests_are_those_of_the_standard)
 }
 
 /* However it is cut, and told in between. */
-TEST(pieces_make_the_digest_of_the_whole)
+TEST(chunks_make_the_digest_of_the_whole)
 {
 	static const size_t cuts[] = {1, 63, 64, 65, 4096, 999983};
 

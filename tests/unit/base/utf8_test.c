@@ -21,7 +21,7 @@ static bool is_valid(const void *data, size_t size)
 	bool taken = true;
 
 	for (size_t i = 0; i < size && taken; i++)
-		taken = ary_utf8_take(&utf8, (struct ary_bytes){bytes + i, 1}, ARY_STOPS_NONE);
+		taken = ary_utf8_update(&utf8, (struct ary_bytes){bytes + i, 1}, ARY_STOPS_NONE);
 	assert_int_equal(taken && utf8.more == 0, valid);
 	return valid;
 }

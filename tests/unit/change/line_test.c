@@ -93,7 +93,7 @@ TEST(every_form_is_read)
 		assert_int_equal(foreign.op, rows[i].op);
 		assert_bytes(foreign.key, rows[i].key);
 		assert_bytes(foreign.value, rows[i].value);
-		assert_bytes(foreign.about.type, rows[i].type);
+		assert_bytes(foreign.attributes.type, rows[i].type);
 	}
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);
@@ -121,7 +121,7 @@ TEST(lines_of_our_log_are_read)
 	assert_int_equal(foreign.op, ARY_CHANGE_SET);
 	assert_bytes(foreign.key, "k");
 	assert_bytes(foreign.value, "v");
-	assert_bytes(foreign.about.type, "t");
+	assert_bytes(foreign.attributes.type, "t");
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Rm\",\"key\":\"k\"", &line,
 				       &scratch, &foreign),
 			 ARY_OK);
@@ -138,10 +138,10 @@ TEST(lines_of_our_log_are_read)
 				       "\"meta\":{\"a\":\"b\"},\"value\":\"v\"",
 				       &line, &scratch, &foreign),
 			 ARY_OK);
-	assert_bytes(foreign.about.encoding, "br");
-	assert_int_equal(foreign.about.expires_ms, 9);
-	assert_bytes(foreign.about.meta, "{\"a\":\"b\"}");
-	assert_int_equal(foreign.about.sha256.size, 0);
+	assert_bytes(foreign.attributes.encoding, "br");
+	assert_int_equal(foreign.attributes.expires_ms, 9);
+	assert_bytes(foreign.attributes.meta, "{\"a\":\"b\"}");
+	assert_int_equal(foreign.attributes.sha256.size, 0);
 	assert_int_equal(decode_sealed("{\"seq\":1,\"time\":1,\"cmd\":\"Seal\",\"lines\":3", &line,
 				       &scratch, &foreign),
 			 ARY_OK);
@@ -280,13 +280,13 @@ static void assert_same_if_rewritten(const json_t *root, size_t flags,
 		fail_msg("%s: %s", text, err.text);
 	assert_int_equal(foreign.op, wanted->op);
 	assert_int_equal(foreign.seq, wanted->seq);
-	assert_int_equal(foreign.about.expires_ms, wanted->about.expires_ms);
+	assert_int_equal(foreign.attributes.expires_ms, wanted->attributes.expires_ms);
 	assert_int_equal(foreign.large.size, wanted->large.size);
 	assert_true(ary_bytes_equal(foreign.key, wanted->key));
 	assert_true(ary_bytes_equal(foreign.value, wanted->value));
-	assert_true(ary_bytes_equal(foreign.about.type, wanted->about.type));
-	assert_true(ary_bytes_equal(foreign.about.meta, wanted->about.meta));
-	assert_true(ary_bytes_equal(foreign.about.sha256, wanted->about.sha256));
+	assert_true(ary_bytes_equal(foreign.attributes.type, wanted->attributes.type));
+	assert_true(ary_bytes_equal(foreign.attributes.meta, wanted->attributes.meta));
+	assert_true(ary_bytes_equal(foreign.attributes.sha256, wanted->attributes.sha256));
 	free(text);
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);
@@ -376,14 +376,15 @@ static void assert_round_trip(struct ary_bytes key, struct ary_bytes value, cons
 		.op = ARY_CHANGE_SET,
 		.key = key,
 		.value = value,
-		.about.type = ary_bytes_of(type),
+		.attributes.type = ary_bytes_of(type),
 		/* With a type, all that can be said of a value; else nothing. */
-		.about.encoding = ary_bytes_of(*type != '\0' ? "a, b" : ""),
-		.about.expires_ms = *type != '\0' ? ARY_SEQ_MAX : 0,
-		.about.meta = ary_bytes_of(*type != '\0' ? "{\"a\":\"\\\"\",\"b\":\"%s\"}" : ""),
-		.about.sha256 = ary_bytes_of(*type != '\0' ? "\x80"
-							     "1234567890123456789012345678901"
-							   : ""),
+		.attributes.encoding = ary_bytes_of(*type != '\0' ? "a, b" : ""),
+		.attributes.expires_ms = *type != '\0' ? ARY_SEQ_MAX : 0,
+		.attributes.meta =
+			ary_bytes_of(*type != '\0' ? "{\"a\":\"\\\"\",\"b\":\"%s\"}" : ""),
+		.attributes.sha256 = ary_bytes_of(*type != '\0' ? "\x80"
+								  "1234567890123456789012345678901"
+								: ""),
 	};
 	struct ary_buf line = {0};
 	struct ary_buf scratch = {0};
@@ -396,11 +397,11 @@ static void assert_round_trip(struct ary_bytes key, struct ary_bytes value, cons
 	assert_int_equal(foreign.op, ARY_CHANGE_SET);
 	assert_true(ary_bytes_equal(foreign.key, key));
 	assert_true(ary_bytes_equal(foreign.value, value));
-	assert_bytes(foreign.about.type, type);
-	assert_true(ary_bytes_equal(foreign.about.encoding, set.about.encoding));
-	assert_int_equal(foreign.about.expires_ms, set.about.expires_ms);
-	assert_true(ary_bytes_equal(foreign.about.meta, set.about.meta));
-	assert_true(ary_bytes_equal(foreign.about.sha256, set.about.sha256));
+	assert_bytes(foreign.attributes.type, type);
+	assert_true(ary_bytes_equal(foreign.attributes.encoding, set.attributes.encoding));
+	assert_int_equal(foreign.attributes.expires_ms, set.attributes.expires_ms);
+	assert_true(ary_bytes_equal(foreign.attributes.meta, set.attributes.meta));
+	assert_true(ary_bytes_equal(foreign.attributes.sha256, set.attributes.sha256));
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);
 }
@@ -438,7 +439,7 @@ TEST(forms_of_what_is_written)
 		.op = ARY_CHANGE_SET,
 		.key = ary_bytes_of("k"),
 		.value = ary_bytes_of("\xff"),
-		.about.type = ary_bytes_of("a/b"),
+		.attributes.type = ary_bytes_of("a/b"),
 	};
 	struct ary_buf line = {0};
 
@@ -446,10 +447,10 @@ TEST(forms_of_what_is_written)
 	assert_bytes(ary_buf_view(&line), "{\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"a/b\","
 					  "\"value_b64\":\"/w==\"}\n");
 	line.size = 0;
-	foreign.about.encoding = ary_bytes_of("gzip");
-	foreign.about.expires_ms = 5;
-	foreign.about.meta = ary_bytes_of("{\"a\":\"b\"}");
-	foreign.about.sha256 = ary_bytes_of("0123456789abcdef0123456789abcdef");
+	foreign.attributes.encoding = ary_bytes_of("gzip");
+	foreign.attributes.expires_ms = 5;
+	foreign.attributes.meta = ary_bytes_of("{\"a\":\"b\"}");
+	foreign.attributes.sha256 = ary_bytes_of("0123456789abcdef0123456789abcdef");
 	assert_true(ary_change_encode(&foreign, &line));
 	assert_bytes(ary_buf_view(&line),
 		     "{\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"a/b\","
@@ -490,11 +491,11 @@ TEST(memory_that_ends_in_a_line_is_told)
 		.op = ARY_CHANGE_SET,
 		.key = ary_bytes_of("k"),
 		.value = ary_bytes_of("\xff"),
-		.about = {.type = ary_bytes_of("t"),
-			  .encoding = ary_bytes_of("gzip"),
-			  .expires_ms = 5,
-			  .meta = ary_bytes_of("{\"a\":\"b\"}"),
-			  .sha256 = sha256},
+		.attributes = {.type = ary_bytes_of("t"),
+			       .encoding = ary_bytes_of("gzip"),
+			       .expires_ms = 5,
+			       .meta = ary_bytes_of("{\"a\":\"b\"}"),
+			       .sha256 = sha256},
 	};
 
 	encode_without_memory(&foreign);

@@ -7,8 +7,8 @@
 #include "change/object_splitter.h"
 #include "lib/test.h"
 
-/* Puts a | after each object in TEXT, which comes PIECE bytes at a time. */
-static void mark_ends(const char *text, size_t piece, char *out)
+/* Puts a | after each object in TEXT, which comes CHUNK bytes at a time. */
+static void mark_ends(const char *text, size_t chunk, char *out)
 {
 	struct ary_object_scan scan = {.has_ended = false};
 	size_t left = strlen(text);
@@ -16,7 +16,7 @@ static void mark_ends(const char *text, size_t piece, char *out)
 	while (left > 0) {
 		size_t size =
 			ary_object_scan(&scan, (struct ary_bytes){(const uint8_t *)text,
-								  piece < left ? piece : left});
+								  chunk < left ? chunk : left});
 		assert_true(size > 0 || scan.has_ended);
 		memcpy(out, text, size);
 		out += size;
@@ -53,8 +53,8 @@ TEST(objects_end_where_they_should)
 			if (*at != '|')
 				text[size++] = *at;
 		text[size] = '\0';
-		for (size_t piece = 1; piece <= size; piece++) {
-			mark_ends(text, piece, marked);
+		for (size_t chunk = 1; chunk <= size; chunk++) {
+			mark_ends(text, chunk, marked);
 			assert_string_equal(marked, rows[i]);
 		}
 	}

@@ -12,34 +12,34 @@ enum { OTHER = 1, HOUR_MS = 3600000 };
 
 /* ---- Differences ---- */
 
-struct machine {
+struct node {
 	struct sim_env sim;
 	struct ary_cluster *cluster;
 };
 
 static int setup(void **state)
 {
-	struct machine *machine = ARY_NEW(struct machine);
+	struct node *node = ARY_NEW(struct node);
 
-	sim_env_init(&machine->sim);
-	machine->cluster = ARY_NEW(struct ary_cluster);
-	machine->cluster->options.env = &machine->sim.env;
-	ary_mutex_init(&machine->cluster->lock);
-	machine->cluster->clocks.known = 1;
-	machine->cluster->clocks.offsets_ms[0] =
-		(int64_t)(ary_wall_ms(&machine->sim.env) - ary_monotonic_ms(&machine->sim.env));
-	*state = machine;
+	sim_env_init(&node->sim);
+	node->cluster = ARY_NEW(struct ary_cluster);
+	node->cluster->options.env = &node->sim.env;
+	ary_mutex_init(&node->cluster->lock);
+	node->cluster->clocks.known = 1;
+	node->cluster->clocks.offsets_ms[0] =
+		(int64_t)(ary_wall_ms(&node->sim.env) - ary_monotonic_ms(&node->sim.env));
+	*state = node;
 	return 0;
 }
 
 static int teardown(void **state)
 {
-	struct machine *machine = *state;
+	struct node *node = *state;
 
-	ary_mutex_release(&machine->cluster->lock);
-	free(machine->cluster);
-	sim_env_release(&machine->sim);
-	free(machine);
+	ary_mutex_release(&node->cluster->lock);
+	free(node->cluster);
+	sim_env_release(&node->sim);
+	free(node);
 	return 0;
 }
 
@@ -47,24 +47,24 @@ EACH(setup, teardown);
 
 /* The clock of OTHER is ahead by AHEAD_MS. Its reply takes TRIP_MS in all, of which BACK_MS is the
  * way back. */
-static void reply(struct machine *machine, int64_t ahead_ms, uint64_t trip_ms, uint64_t back_ms)
+static void reply(struct node *node, int64_t ahead_ms, uint64_t trip_ms, uint64_t back_ms)
 {
-	uint64_t asked_ms = ary_monotonic_ms(&machine->sim.env);
+	uint64_t asked_ms = ary_monotonic_ms(&node->sim.env);
 	struct ary_buf body = {0};
 
-	atomic_fetch_add(&machine->sim.monotonic_ns, trip_ms * 1000000);
-	atomic_fetch_add(&machine->sim.wall_ms, trip_ms);
-	uint64_t told_ms = ary_wall_ms(&machine->sim.env) - back_ms + (uint64_t)ahead_ms;
+	atomic_fetch_add(&node->sim.monotonic_ns, trip_ms * 1000000);
+	atomic_fetch_add(&node->sim.wall_ms, trip_ms);
+	uint64_t told_ms = ary_wall_ms(&node->sim.env) - back_ms + (uint64_t)ahead_ms;
 	assert_true(ary_wire_put_number(&body, asked_ms) && ary_wire_put_number(&body, told_ms));
-	assert_true(ary_clocks_take_reply(machine->cluster, OTHER, ary_buf_view(&body)));
+	assert_true(ary_clock_skew_handle_reply(node->cluster, OTHER, ary_buf_view(&body)));
 	body.size--;
-	assert_false(ary_clocks_take_reply(machine->cluster, OTHER, ary_buf_view(&body)));
+	assert_false(ary_clock_skew_handle_reply(node->cluster, OTHER, ary_buf_view(&body)));
 	ary_buf_release(&body);
 }
 
-static void expect_ahead(const struct machine *machine, int64_t least_ms, int64_t most_ms)
+static void expect_ahead(const struct node *node, int64_t least_ms, int64_t most_ms)
 {
-	int64_t ahead_ms = ary_clocks_ahead_ms(machine->cluster, OTHER);
+	int64_t ahead_ms = ary_clock_skew_ahead_ms(node->cluster, OTHER);
 
 	if (ahead_ms < least_ms || ahead_ms > most_ms)
 		fail_msg("%lld is not from %lld to %lld", (long long)ahead_ms, (long long)least_ms,
@@ -73,40 +73,40 @@ static void expect_ahead(const struct machine *machine, int64_t least_ms, int64_
 
 TEST(the_way_of_a_reply_makes_no_difference)
 {
-	struct machine *machine = *state;
+	struct node *node = *state;
 
 	/* All of it on the way there, or all on the way back. */
-	reply(machine, 0, 900, 0);
-	expect_ahead(machine, 0, 0);
-	reply(machine, 0, 900, 900);
-	expect_ahead(machine, 0, 0);
-	assert_int_equal(machine->cluster->clocks.known, 1 | 1 << OTHER);
+	reply(node, 0, 900, 0);
+	expect_ahead(node, 0, 0);
+	reply(node, 0, 900, 900);
+	expect_ahead(node, 0, 0);
+	assert_int_equal(node->cluster->clocks.known, 1 | 1 << OTHER);
 }
 
 TEST(a_difference_is_as_exact_as_the_best_reply)
 {
-	struct machine *machine = *state;
+	struct node *node = *state;
 
 	for (int sign = -1; sign <= 1; sign += 2) {
 		int64_t ahead_ms = sign * 5 * HOUR_MS;
 
-		reply(machine, ahead_ms, 100, 50);
-		expect_ahead(machine, ahead_ms - 52, ahead_ms + 52);
-		reply(machine, ahead_ms, 2, 1);
-		expect_ahead(machine, ahead_ms - 3, ahead_ms + 3);
+		reply(node, ahead_ms, 100, 50);
+		expect_ahead(node, ahead_ms - 52, ahead_ms + 52);
+		reply(node, ahead_ms, 2, 1);
+		expect_ahead(node, ahead_ms - 3, ahead_ms + 3);
 		/* One that was long on its way takes nothing back. */
-		reply(machine, ahead_ms, 20 * HOUR_MS, HOUR_MS);
-		expect_ahead(machine, ahead_ms - 3, ahead_ms + 3);
+		reply(node, ahead_ms, 20 * HOUR_MS, HOUR_MS);
+		expect_ahead(node, ahead_ms - 3, ahead_ms + 3);
 	}
-	reply(machine, 0, 2, 1);
-	expect_ahead(machine, -3, 3);
+	reply(node, 0, 2, 1);
+	expect_ahead(node, -3, 3);
 }
 
 /* The machine has begun anew since it asked, or the other one says nonsense. */
 TEST(impossible_replies_change_nothing)
 {
-	struct machine *machine = *state;
-	uint64_t now_ms = ary_monotonic_ms(&machine->sim.env);
+	struct node *node = *state;
+	uint64_t now_ms = ary_monotonic_ms(&node->sim.env);
 	const uint64_t replies[][2] = {{now_ms + 1, 5}, {now_ms, UINT64_MAX}, {UINT64_MAX, 0}};
 
 	for (size_t i = 0; i < sizeof(replies) / sizeof(replies[0]); i++) {
@@ -114,10 +114,10 @@ TEST(impossible_replies_change_nothing)
 
 		assert_true(ary_wire_put_number(&body, replies[i][0]) &&
 			    ary_wire_put_number(&body, replies[i][1]));
-		assert_true(ary_clocks_take_reply(machine->cluster, OTHER, ary_buf_view(&body)));
+		assert_true(ary_clock_skew_handle_reply(node->cluster, OTHER, ary_buf_view(&body)));
 		ary_buf_release(&body);
-		expect_ahead(machine, 0, 0);
-		assert_int_equal(machine->cluster->clocks.known, 1);
+		expect_ahead(node, 0, 0);
+		assert_int_equal(node->cluster->clocks.known, 1);
 	}
 }
 
@@ -150,13 +150,13 @@ TEST_WITH(most_clocks_are_right, NULL, NULL)
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		int64_t ahead_ms[ARY_PLACES_MAX] = {0};
+		int64_t ahead_ms[ARY_PEERS_MAX] = {0};
 
-		for (int place = 0; place < 5; place++)
-			ahead_ms[place] = rows[i].hours[place] * HOUR_MS;
+		for (int peer = 0; peer < 5; peer++)
+			ahead_ms[peer] = rows[i].hours[peer] * HOUR_MS;
 		uint32_t voters = (UINT32_C(1) << rows[i].voters) - 1;
 		uint32_t wrong =
-			ary_clocks_find_wrong(ahead_ms, rows[i].known, voters, rows[i].voters);
+			ary_clock_skew_find_wrong(ahead_ms, rows[i].known, voters, rows[i].voters);
 		if (wrong != rows[i].wrong)
 			fail_msg("row %zu: %x", i, (unsigned)wrong);
 	}
@@ -164,9 +164,9 @@ TEST_WITH(most_clocks_are_right, NULL, NULL)
 
 TEST_WITH(a_minute_is_allowed, NULL, NULL)
 {
-	int64_t ahead_ms[ARY_PLACES_MAX] = {60000};
+	int64_t ahead_ms[ARY_PEERS_MAX] = {60000};
 
-	assert_int_equal(ary_clocks_find_wrong(ahead_ms, 7, 7, 3), 0);
+	assert_int_equal(ary_clock_skew_find_wrong(ahead_ms, 7, 7, 3), 0);
 	ahead_ms[0]++;
-	assert_int_equal(ary_clocks_find_wrong(ahead_ms, 7, 7, 3), 1);
+	assert_int_equal(ary_clock_skew_find_wrong(ahead_ms, 7, 7, 3), 1);
 }

@@ -76,16 +76,16 @@ static void make(struct made *out)
 	for (size_t i = 0; i < out->count; i++) {
 		out->writes[i] = (struct ary_write){
 			.op = (enum ary_write_op)draw(4),
-			.about.expires_ms = draw_number(),
+			.attributes.expires_ms = draw_number(),
 			.ttl_ms = draw_number(),
 			.part = draw_number(),
 			.source_seq = draw_number(),
 			.key = draw_text(out->texts[i][0]),
 			.value = draw_text(out->texts[i][1]),
-			.about.type = draw_text(out->texts[i][2]),
-			.about.encoding = draw_text(out->texts[i][3]),
-			.about.meta = draw_text(out->texts[i][4]),
-			.about.sha256 = draw_text(out->texts[i][5]),
+			.attributes.type = draw_text(out->texts[i][2]),
+			.attributes.encoding = draw_text(out->texts[i][3]),
+			.attributes.meta = draw_text(out->texts[i][4]),
+			.attributes.sha256 = draw_text(out->texts[i][5]),
 			.by = by,
 			.if_match = draw_set(out->seqs[i][0]),
 			.if_none_match = draw_set(out->seqs[i][1]),
@@ -113,16 +113,16 @@ static void expect_write(const struct ary_write *actual, const struct ary_write 
 	assert_int_equal(actual->op, expected->op);
 	assert_int_equal(actual->is_batch, expected->is_batch);
 	assert_int_equal(actual->batch_next != NULL, expected->batch_next != NULL);
-	assert_int_equal(actual->about.expires_ms, expected->about.expires_ms);
+	assert_int_equal(actual->attributes.expires_ms, expected->attributes.expires_ms);
 	assert_int_equal(actual->ttl_ms, expected->ttl_ms);
 	assert_int_equal(actual->part, expected->part);
 	assert_int_equal(actual->source_seq, expected->source_seq);
 	expect_text(actual->key, expected->key);
 	expect_text(actual->value, expected->value);
-	expect_text(actual->about.type, expected->about.type);
-	expect_text(actual->about.encoding, expected->about.encoding);
-	expect_text(actual->about.meta, expected->about.meta);
-	expect_text(actual->about.sha256, expected->about.sha256);
+	expect_text(actual->attributes.type, expected->attributes.type);
+	expect_text(actual->attributes.encoding, expected->attributes.encoding);
+	expect_text(actual->attributes.meta, expected->attributes.meta);
+	expect_text(actual->attributes.sha256, expected->attributes.sha256);
 	expect_text(actual->by, expected->by);
 	expect_set(&actual->if_match, &expected->if_match);
 	expect_set(&actual->if_none_match, &expected->if_none_match);
@@ -134,41 +134,41 @@ TEST(writes_come_back)
 
 	for (int run = 0; run < RUNS; run++) {
 		struct ary_buf text = {0};
-		struct ary_read_write read;
+		struct ary_decoded_write read;
 
 		make(&made);
-		assert_true(ary_write_put(&text, &made.writes[0], made.upload));
+		assert_true(ary_write_codec_put(&text, &made.writes[0], made.upload));
 		struct ary_wire wire = {.rest = ary_buf_view(&text)};
-		assert_int_equal(ary_write_read(&wire, &read), ARY_OK);
+		assert_int_equal(ary_write_codec_read(&wire, &read), ARY_OK);
 		assert_int_equal(wire.rest.size, 0);
 		assert_int_equal(read.count, made.count);
 		assert_int_equal(read.upload, made.upload);
 		for (size_t i = 0; i < made.count; i++)
 			expect_write(&read.writes[i], &made.writes[i]);
-		ary_write_release(&read);
+		ary_write_codec_release(&read);
 		ary_buf_release(&text);
 	}
 }
 
-TEST(wishes_come_back)
+TEST(membership_changes_come_back)
 {
-	const struct ary_member_wish wish = {
+	const struct ary_membership_request change = {
 		ARY_MEMBER_REPLACE,
 		ary_bytes_of("old:1"),
 		ary_bytes_of("new:1"),
 	};
-	const struct ary_write write = {.op = ARY_WRITE_MEMBERS, .wish = &wish};
+	const struct ary_write write = {.op = ARY_WRITE_MEMBERS, .membership = &change};
 	struct ary_buf text = {0};
-	struct ary_read_write read;
+	struct ary_decoded_write read;
 
-	assert_true(ary_write_put(&text, &write, 0));
+	assert_true(ary_write_codec_put(&text, &write, 0));
 	struct ary_wire wire = {.rest = ary_buf_view(&text)};
-	assert_int_equal(ary_write_read(&wire, &read), ARY_OK);
+	assert_int_equal(ary_write_codec_read(&wire, &read), ARY_OK);
 	assert_int_equal(read.writes[0].op, ARY_WRITE_MEMBERS);
-	assert_int_equal(read.writes[0].wish->change, wish.change);
-	expect_text(read.writes[0].wish->address, wish.address);
-	expect_text(read.writes[0].wish->successor, wish.successor);
-	ary_write_release(&read);
+	assert_int_equal(read.writes[0].membership->op, change.op);
+	expect_text(read.writes[0].membership->address, change.address);
+	expect_text(read.writes[0].membership->successor, change.successor);
+	ary_write_codec_release(&read);
 	ary_buf_release(&text);
 }
 
@@ -176,31 +176,31 @@ TEST(wishes_come_back)
 TEST(writes_of_a_move_come_back_and_have_another_op)
 {
 	static const char text_of_step[] = "{\"p/\":{\"state\":\"here\",\"to\":\"http://b\"}}";
-	struct ary_place_step step;
+	struct ary_placement_step step;
 
-	assert_int_equal(ary_place_step_read(ary_bytes_of(text_of_step), &step, NULL), ARY_OK);
+	assert_int_equal(ary_placement_step_read(ary_bytes_of(text_of_step), &step, NULL), ARY_OK);
 	const struct ary_write writes[] = {
 		{.op = ARY_WRITE_SET, .step = &step},
 		{.op = ARY_WRITE_REMOVE, .move = 7},
 	};
 	for (size_t i = 0; i < 2; i++) {
 		struct ary_buf text = {0};
-		struct ary_read_write read;
+		struct ary_decoded_write read;
 
-		assert_true(ary_write_put(&text, &writes[i], 0));
+		assert_true(ary_write_codec_put(&text, &writes[i], 0));
 		struct ary_wire wire = {.rest = ary_bytes_skip(ary_buf_view(&text), 32)};
 		assert_true(ary_wire_number(&wire) > ARY_WRITE_MEMBERS);
 		wire.rest = ary_buf_view(&text);
-		assert_int_equal(ary_write_read(&wire, &read), ARY_OK);
+		assert_int_equal(ary_write_codec_read(&wire, &read), ARY_OK);
 		assert_int_equal(read.writes[0].op, writes[i].op);
 		assert_int_equal(read.writes[0].move, writes[i].move);
 		assert_int_equal(read.writes[0].step != NULL, writes[i].step != NULL);
 		if (writes[i].step != NULL)
-			expect_text(read.writes[0].step->place.to, step.place.to);
-		ary_write_release(&read);
+			expect_text(read.writes[0].step->placement.to, step.placement.to);
+		ary_write_codec_release(&read);
 		ary_buf_release(&text);
 	}
-	ary_place_step_release(&step);
+	ary_placement_step_release(&step);
 }
 
 /* Machines with an earlier version do not say who wrote. */
@@ -208,20 +208,21 @@ TEST(half_a_write_is_refused)
 {
 	static struct made made;
 	struct ary_buf text = {0};
-	struct ary_read_write read;
+	struct ary_decoded_write read;
 
 	make(&made);
-	assert_true(ary_write_put(&text, &made.writes[0], made.upload));
+	assert_true(ary_write_codec_put(&text, &made.writes[0], made.upload));
 	size_t earlier_size = text.size - made.writes[0].by.size - 8;
 	while (text.size > 0) {
 		text.size--;
 		struct ary_wire wire = {.rest = ary_buf_view(&text)};
 		bool is_whole = text.size == earlier_size;
-		assert_int_equal(ary_write_read(&wire, &read), is_whole ? ARY_OK : ARY_INVALID);
+		assert_int_equal(ary_write_codec_read(&wire, &read),
+				 is_whole ? ARY_OK : ARY_INVALID);
 		if (!is_whole)
 			continue;
 		assert_int_equal(read.writes[0].by.size, 0);
-		ary_write_release(&read);
+		ary_write_codec_release(&read);
 	}
 	ary_buf_release(&text);
 }
@@ -236,21 +237,21 @@ TEST(other_bytes_do_no_harm)
 	for (int run = 0; run < RUNS; run++) {
 		struct ary_buf text = {0};
 		struct ary_buf again = {0};
-		struct ary_read_write read;
+		struct ary_decoded_write read;
 
 		make(&made);
-		assert_true(ary_write_put(&text, &made.writes[0], made.upload));
+		assert_true(ary_write_codec_put(&text, &made.writes[0], made.upload));
 		for (uint64_t changes = 1 + draw(3); changes > 0; changes--)
 			memcpy(text.data + draw(text.size - 7), &odd[draw(6)], 8);
 		struct ary_wire wire = {.rest = ary_buf_view(&text)};
-		enum ary_status status = ary_write_read(&wire, &read);
+		enum ary_status status = ary_write_codec_read(&wire, &read);
 		refused += status != ARY_OK;
 		if (status == ARY_OK) {
 			assert_in_range(read.count, 1, ARY_BATCH_WRITES_MAX);
-			assert_true(ary_write_put(&again, &read.writes[0], read.upload));
+			assert_true(ary_write_codec_put(&again, &read.writes[0], read.upload));
 			/* The name of who wrote may have been missing. */
 			assert_true(again.size <= text.size + 8);
-			ary_write_release(&read);
+			ary_write_codec_release(&read);
 		}
 		ary_buf_release(&again);
 		ary_buf_release(&text);
@@ -264,7 +265,7 @@ TEST(too_many_writes_are_refused)
 					     {0, 2},
 					     {1, ARY_BATCH_WRITES_MAX + 1},
 					     {1, UINT64_MAX}};
-	struct ary_read_write read;
+	struct ary_decoded_write read;
 
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
 		struct ary_buf text = {0};
@@ -274,7 +275,7 @@ TEST(too_many_writes_are_refused)
 		for (int number = 0; number < 1000; number++)
 			assert_true(ary_wire_put_number(&text, 0));
 		struct ary_wire wire = {.rest = ary_buf_view(&text)};
-		assert_int_equal(ary_write_read(&wire, &read), ARY_INVALID);
+		assert_int_equal(ary_write_codec_read(&wire, &read), ARY_INVALID);
 		ary_buf_release(&text);
 	}
 }
@@ -295,7 +296,7 @@ static void answer(struct made *made)
 	for (size_t i = 0; i < made->count; i++) {
 		made->writes[i].seq = draw_number();
 		made->writes[i].time_ms = draw_number();
-		made->writes[i].about.expires_ms = draw_number();
+		made->writes[i].attributes.expires_ms = draw_number();
 		made->writes[i].replaced = draw(2) == 0;
 	}
 }
@@ -316,13 +317,13 @@ static void expect_result(const struct made *actual, const struct made *expected
 		assert_int_equal(actual->writes[i].time_ms, expected->writes[i].time_ms);
 		assert_int_equal(actual->writes[i].replaced, expected->writes[i].replaced);
 		if (first->status == ARY_OK)
-			assert_int_equal(actual->writes[i].about.expires_ms,
-					 expected->writes[i].about.expires_ms);
+			assert_int_equal(actual->writes[i].attributes.expires_ms,
+					 expected->writes[i].attributes.expires_ms);
 	}
 }
 
 /* Makes ASKED the same write as MADE, without a result. */
-static void copy_question(const struct made *made, struct made *asked)
+static void copy_request(const struct made *made, struct made *asked)
 {
 	*asked = *made;
 	for (size_t i = 0; i + 1 < made->count; i++)
@@ -338,17 +339,17 @@ TEST(results_come_back)
 		struct ary_buf text = {0};
 
 		make(&answered);
-		copy_question(&answered, &asked);
+		copy_request(&answered, &asked);
 		answer(&answered);
-		assert_true(ary_result_put(&text, &answered.writes[0]));
+		assert_true(ary_write_codec_put_result(&text, &answered.writes[0]));
 		struct ary_wire wire = {.rest = ary_buf_view(&text)};
-		assert_true(ary_result_read(&wire, &asked.writes[0]));
+		assert_true(ary_write_codec_read_result(&wire, &asked.writes[0]));
 		assert_int_equal(wire.rest.size, 0);
 		expect_result(&asked, &answered);
 		/* Part of a result is none. */
 		text.size = (size_t)draw(text.size);
 		wire = (struct ary_wire){.rest = ary_buf_view(&text)};
-		assert_false(ary_result_read(&wire, &asked.writes[0]));
+		assert_false(ary_write_codec_read_result(&wire, &asked.writes[0]));
 		ary_buf_release(&text);
 	}
 }
@@ -360,11 +361,11 @@ TEST(results_of_other_writes_are_refused)
 	struct ary_write single = {.op = ARY_WRITE_SET};
 	struct ary_buf text = {0};
 
-	assert_true(ary_result_put(&text, &batch));
+	assert_true(ary_write_codec_put_result(&text, &batch));
 	struct ary_wire wire = {.rest = ary_buf_view(&text)};
-	assert_false(ary_result_read(&wire, &single));
+	assert_false(ary_write_codec_read_result(&wire, &single));
 	text.data[0] = ARY_UNPLACED + 1;
 	wire = (struct ary_wire){.rest = ary_buf_view(&text)};
-	assert_false(ary_result_read(&wire, &batch));
+	assert_false(ary_write_codec_read_result(&wire, &batch));
 	ary_buf_release(&text);
 }

@@ -6,7 +6,7 @@
 #include "env/thread.h"
 #include "lib/test.h"
 
-enum { THREADS = 4, ROUNDS = 20000, HAND_OVERS = 2000, LONG_MS = 60000 };
+enum { THREADS = 4, ROUNDS = 20000, HANDOFFS = 2000, LONG_MS = 60000 };
 
 TEST(nothing_under_way_is_no_wait)
 {
@@ -55,14 +55,14 @@ TEST(last_one_out_ends_the_wait)
 	ary_flight_release(&flight);
 }
 
-struct hand_over {
+struct handoff {
 	struct ary_flight *_Atomic flight; /* the thread is to leave it; NULL: it has taken it */
 	_Atomic bool ends;
 };
 
 static void leave_each(void *context)
 {
-	struct hand_over *given = context;
+	struct handoff *given = context;
 
 	while (!atomic_load(&given->ends)) {
 		struct ary_flight *flight = atomic_exchange(&given->flight, NULL);
@@ -75,11 +75,11 @@ static void leave_each(void *context)
 /* Whoever leaves last must not touch it any more when the wait has ended. */
 TEST(it_may_go_after_the_wait)
 {
-	struct hand_over given = {NULL, false};
+	struct handoff given = {NULL, false};
 	struct ary_thread thread;
 
 	assert_int_equal(ary_thread_start(&thread, "flight", leave_each, &given, NULL), ARY_OK);
-	for (int i = 0; i < HAND_OVERS; i++) {
+	for (int i = 0; i < HANDOFFS; i++) {
 		struct ary_flight *flight = malloc(sizeof(*flight));
 
 		assert_non_null(flight);

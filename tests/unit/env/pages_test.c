@@ -8,7 +8,7 @@
 #include "env/pages.h"
 #include "lib/test.h"
 
-enum { COUNT = 8, BYTES = 2 * ARY_PAGES_LARGE_BYTES };
+enum { COUNT = 8, BYTES = 2 * ARY_PAGES_HUGE_BYTES };
 
 static void check_filled(const uint8_t *bytes, uint8_t with)
 {
@@ -23,29 +23,29 @@ TEST(pages_are_zero_and_overlap_no_others)
 
 	for (unsigned round = 0; round < 3; round++) {
 		for (unsigned i = 0; i < COUNT; i++) {
-			pages[i] = ary_pages_try_take(BYTES);
+			pages[i] = ary_pages_try_alloc(BYTES);
 			assert_non_null(pages[i]);
-			assert_int_equal((uintptr_t)pages[i] % ARY_PAGES_LARGE_BYTES, 0);
+			assert_int_equal((uintptr_t)pages[i] % ARY_PAGES_HUGE_BYTES, 0);
 			if (i % 2 == 0)
-				ary_pages_prefer_large(pages[i], BYTES);
+				ary_pages_prefer_huge(pages[i], BYTES);
 			check_filled(pages[i], 0);
 			memset(pages[i], (int)i + 1, BYTES);
 		}
 		for (unsigned i = 0; i < COUNT; i++)
 			check_filled(pages[i], (uint8_t)(i + 1));
 		for (unsigned i = 0; i < COUNT; i++)
-			ary_pages_give(pages[(i * 3 + 1) % COUNT], BYTES);
+			ary_pages_free(pages[(i * 3 + 1) % COUNT], BYTES);
 	}
 }
 
 TEST(try_fails_when_told_to)
 {
 	ary_alloc_fail_at(2, 0);
-	void *pages = ary_pages_try_take(BYTES);
+	void *pages = ary_pages_try_alloc(BYTES);
 
 	assert_non_null(pages);
-	assert_null(ary_pages_try_take(BYTES));
+	assert_null(ary_pages_try_alloc(BYTES));
 	assert_true(ary_alloc_failed());
-	ary_pages_give(pages, BYTES);
+	ary_pages_free(pages, BYTES);
 	ary_alloc_fail_at(0, 0);
 }

@@ -81,14 +81,14 @@ int mincore(void *start, size_t bytes, unsigned char *states)
 	return result;
 }
 
-static int last_advice;
+static int last_hint;
 
-int posix_fadvise(int fd, off_t offset, off_t bytes, int advice)
+int posix_fadvise(int fd, off_t offset, off_t bytes, int hint)
 {
 	(void)fd;
 	(void)offset;
 	(void)bytes;
-	last_advice = advice;
+	last_hint = hint;
 	return 0;
 }
 
@@ -237,14 +237,14 @@ TEST(only_long_reads_have_readahead)
 	size_t size;
 
 	assert_int_equal(read_cached(), ARY_OK);
-	assert_int_equal(last_advice, POSIX_FADV_RANDOM);
+	assert_int_equal(last_hint, POSIX_FADV_RANDOM);
 	assert_int_equal(ary_file_read_at(file, 0, chunk, sizeof(chunk), &size, NULL), ARY_OK);
-	assert_int_equal(last_advice, POSIX_FADV_NORMAL);
+	assert_int_equal(last_hint, POSIX_FADV_NORMAL);
 	assert_int_equal(read_cached(), ARY_OK);
-	assert_int_equal(last_advice, POSIX_FADV_RANDOM);
+	assert_int_equal(last_hint, POSIX_FADV_RANDOM);
 	assert_int_equal(ary_file_read_cached(file, 0, chunk, sizeof(chunk), &size, NULL),
 			 ARY_WOULD_BLOCK);
-	assert_int_equal(last_advice, POSIX_FADV_NORMAL);
+	assert_int_equal(last_hint, POSIX_FADV_NORMAL);
 }
 
 TEST(short_writes_are_gone_on_with)

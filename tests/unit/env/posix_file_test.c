@@ -102,7 +102,7 @@ TEST(what_is_written_is_read)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(reading_past_the_end_gives_less)
+TEST(reading_beyond_the_end_gives_less)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	char data[16];
@@ -119,7 +119,7 @@ TEST(reading_past_the_end_gives_less)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(offsets_past_4_gib_are_kept_apart)
+TEST(offsets_beyond_4_gib_are_kept_apart)
 {
 	struct ary_file *file = open_file(*state, "f", ARY_OPEN_CREATE_NEW);
 	const uint64_t far = (UINT64_C(1) << 32) + 7;

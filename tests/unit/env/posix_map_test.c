@@ -96,7 +96,7 @@ TEST(reads_as_a_file_that_is_not_mapped)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(grows_within_its_map_and_past_it)
+TEST(grows_within_its_map_and_beyond_it)
 {
 	struct scene *scene = *state;
 	size_t page = scene->page_bytes;

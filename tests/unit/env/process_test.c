@@ -32,7 +32,7 @@ static int run(const char *command, struct ary_bytes input, const char *x)
 
 	assert_int_equal(ary_process_start(command, variables, 1, &process, &err), ARY_OK);
 	assert_int_equal(ary_process_write(process, input, &err), ARY_OK);
-	return ary_process_end(process);
+	return ary_process_wait(process);
 }
 
 TEST(exit_statuses_come_back)

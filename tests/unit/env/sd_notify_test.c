@@ -51,8 +51,8 @@ TEST(each_state_is_a_message)
 	for (int i = 0; i < 2; i++) {
 		int fd = listen_at(names[i]);
 
-		assert_int_equal(ary_notify("READY=1", NULL), ARY_OK);
-		assert_int_equal(ary_notify("STOPPING=1", NULL), ARY_OK);
+		assert_int_equal(ary_sd_notify("READY=1", NULL), ARY_OK);
+		assert_int_equal(ary_sd_notify("STOPPING=1", NULL), ARY_OK);
 		expect_message(fd, "READY=1");
 		expect_message(fd, "STOPPING=1");
 		assert_int_equal(close(fd), 0);
@@ -65,11 +65,11 @@ TEST(without_a_service_manager)
 	struct ary_error err;
 
 	assert_int_equal(unsetenv("NOTIFY_SOCKET"), 0);
-	assert_int_equal(ary_notify("READY=1", &err), ARY_OK);
+	assert_int_equal(ary_sd_notify("READY=1", &err), ARY_OK);
 	assert_int_equal(setenv("NOTIFY_SOCKET", "", 1), 0);
-	assert_int_equal(ary_notify("READY=1", &err), ARY_OK);
+	assert_int_equal(ary_sd_notify("READY=1", &err), ARY_OK);
 	assert_int_equal(setenv("NOTIFY_SOCKET", "relative", 1), 0);
-	assert_int_equal(ary_notify("READY=1", &err), ARY_INVALID);
+	assert_int_equal(ary_sd_notify("READY=1", &err), ARY_INVALID);
 	assert_int_equal(setenv("NOTIFY_SOCKET", "/nobody/is/here", 1), 0);
-	assert_int_not_equal(ary_notify("READY=1", &err), ARY_OK);
+	assert_int_not_equal(ary_sd_notify("READY=1", &err), ARY_OK);
 }

@@ -224,8 +224,8 @@ TEST(pause_is_not_shorter_than_asked_for)
 	struct ary_env *env = ary_env_posix();
 	uint64_t start = ary_monotonic_ns(env);
 
-	ary_thread_pause(0);
-	ary_thread_pause(30);
+	ary_thread_sleep(0);
+	ary_thread_sleep(30);
 	assert_true(ary_monotonic_ns(env) - start >= 30 * 1000000);
 }
 

@@ -10,7 +10,7 @@
 #include "lib/test.h"
 #include "net/socket.h"
 
-enum { LOOPS = 4, ROOM = 40, PATIENCE_MS = 20000 };
+enum { LOOPS = 4, ROOM = 40, TIMEOUT_MS = 20000 };
 
 struct fixture {
 	struct ary_acceptor *acceptor;
@@ -67,7 +67,7 @@ static void let_in(struct fixture *fixture, unsigned loop, int count)
 {
 	for (int i = 0; i < count; i++) {
 		connect_client(fixture);
-		assert_true(is_readable(fixture->listen_fd, PATIENCE_MS));
+		assert_true(is_readable(fixture->listen_fd, TIMEOUT_MS));
 		assert_int_equal(ary_acceptor_accept(fixture->acceptor, loop), ARY_OK);
 	}
 	assert_false(is_readable(fixture->listen_fd, 0));
@@ -128,7 +128,7 @@ TEST(no_more_than_there_is_room_for)
 	let_in(fixture, 0, ROOM);
 	assert_false(ary_acceptor_has_room(fixture->acceptor));
 	connect_client(fixture);
-	assert_true(is_readable(fixture->listen_fd, PATIENCE_MS));
+	assert_true(is_readable(fixture->listen_fd, TIMEOUT_MS));
 	assert_int_equal(ary_acceptor_accept(fixture->acceptor, 0), ARY_OK);
 	assert_true(is_readable(fixture->listen_fd, 0));
 	ary_acceptor_leave(fixture->acceptor, 1, 1);
@@ -141,10 +141,10 @@ TEST(no_more_than_there_is_room_for)
 TEST(loop_is_woken_for_what_another_one_accepted)
 {
 	struct fixture *fixture = *state;
-	struct ary_sockets sockets[2];
+	struct ary_poller sockets[2];
 
 	for (unsigned loop = 0; loop < 2; loop++) {
-		assert_int_equal(ary_sockets_init(&sockets[loop], NULL), ARY_OK);
+		assert_int_equal(ary_poller_init(&sockets[loop], NULL), ARY_OK);
 		ary_acceptor_set_wake(fixture->acceptor, loop, &sockets[loop].wake);
 	}
 	let_in(fixture, 0, 1);
@@ -155,7 +155,7 @@ TEST(loop_is_woken_for_what_another_one_accepted)
 	assert_true(is_readable(sockets[1].wake.fd, 0));
 	for (unsigned loop = 0; loop < 2; loop++) {
 		ary_acceptor_set_wake(fixture->acceptor, loop, NULL);
-		ary_sockets_release(&sockets[loop]);
+		ary_poller_release(&sockets[loop]);
 	}
 }
 
@@ -163,9 +163,9 @@ TEST(loop_is_woken_for_what_another_one_accepted)
 TEST(loop_is_woken_for_what_came_before_it_began)
 {
 	struct fixture *fixture = *state;
-	struct ary_sockets sockets;
+	struct ary_poller sockets;
 
-	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
+	assert_int_equal(ary_poller_init(&sockets, NULL), ARY_OK);
 	ary_acceptor_set_wake(fixture->acceptor, 1, &sockets.wake);
 	assert_false(is_readable(sockets.wake.fd, 0));
 	ary_acceptor_set_wake(fixture->acceptor, 1, NULL);
@@ -173,7 +173,7 @@ TEST(loop_is_woken_for_what_came_before_it_began)
 	ary_acceptor_set_wake(fixture->acceptor, 1, &sockets.wake);
 	assert_true(is_readable(sockets.wake.fd, 0));
 	ary_acceptor_set_wake(fixture->acceptor, 1, NULL);
-	ary_sockets_release(&sockets);
+	ary_poller_release(&sockets);
 }
 
 TEST(connection_that_no_loop_took_is_closed)
@@ -185,7 +185,7 @@ TEST(connection_that_no_loop_took_is_closed)
 	ary_acceptor_destroy(fixture->acceptor);
 	fixture->acceptor = NULL;
 	for (int i = 0; i < LOOPS; i++) {
-		assert_true(is_readable(fixture->clients[i], PATIENCE_MS));
+		assert_true(is_readable(fixture->clients[i], TIMEOUT_MS));
 		assert_int_equal(read(fixture->clients[i], &byte, 1), 0);
 	}
 }
@@ -196,7 +196,7 @@ TEST(without_memory_a_connection_takes_no_room)
 
 	for (int i = 0; i < ROOM; i++) {
 		connect_client(fixture);
-		assert_true(is_readable(fixture->listen_fd, PATIENCE_MS));
+		assert_true(is_readable(fixture->listen_fd, TIMEOUT_MS));
 		ary_alloc_fail_at(1, 1);
 		assert_int_equal(ary_acceptor_accept(fixture->acceptor, 0), ARY_BUSY);
 		ary_alloc_fail_at(0, 0);
@@ -208,11 +208,11 @@ TEST(without_memory_a_connection_takes_no_room)
 TEST_WITH(given_connections_are_spread_as_far_as_there_is_room, NULL, NULL)
 {
 	struct ary_acceptor *acceptor = ary_acceptor_create(-1, 2, 4);
-	struct ary_sockets sockets;
+	struct ary_poller sockets;
 	struct ary_listener listener;
 	int fd;
 
-	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
+	assert_int_equal(ary_poller_init(&sockets, NULL), ARY_OK);
 	ary_listener_init(&listener, acceptor, 0, &sockets);
 	for (int i = 0; i < 4; i++) {
 		assert_int_equal(ary_net_open_dead(&fd, NULL), ARY_OK);
@@ -220,7 +220,7 @@ TEST_WITH(given_connections_are_spread_as_far_as_there_is_room, NULL, NULL)
 	}
 	assert_int_equal(ary_net_open_dead(&fd, NULL), ARY_OK);
 	assert_false(ary_acceptor_give(acceptor, fd));
-	ary_listener_wait(&listener, PATIENCE_MS, 0);
+	ary_listener_wait(&listener, TIMEOUT_MS, 0);
 	for (int i = 0; i < 2; i++)
 		ary_net_close(ary_listener_take(&listener));
 	assert_int_equal(ary_listener_take(&listener), -1);
@@ -229,6 +229,6 @@ TEST_WITH(given_connections_are_spread_as_far_as_there_is_room, NULL, NULL)
 	assert_int_equal(ary_listener_take(&listener), fd);
 	ary_net_close(fd);
 	ary_listener_release(&listener);
-	ary_sockets_release(&sockets);
+	ary_poller_release(&sockets);
 	ary_acceptor_destroy(acceptor);
 }

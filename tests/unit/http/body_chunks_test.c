@@ -6,11 +6,11 @@
 #include "http/body.h"
 #include "lib/test.h"
 
-enum { PIECE = 1000, LIMIT = 4500, FLIGHT_MAX = 4000 };
+enum { CHUNK = 1000, LIMIT = 4500, FLIGHT_MAX = 4000 };
 
 static struct ary_api *api;
 static struct ary_call call;
-static struct ary_body intake;
+static struct ary_body importer;
 static uint8_t bytes[200000];
 
 static int setup(void **state)
@@ -25,22 +25,22 @@ static int setup(void **state)
 	api = ary_api_create(&options);
 	ary_call_init(&call);
 	call.body_bytes_max = LIMIT;
-	call.piece_bytes = PIECE;
+	call.chunk_bytes = CHUNK;
 	call.request.has_body = true;
 	for (size_t i = 0; i < sizeof(bytes); i++)
 		bytes[i] = (uint8_t)(i % 251);
-	ary_body_begin(&intake, api, &call);
+	ary_body_begin(&importer, api, &call);
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	ary_body_end(&intake);
-	ary_body_end(&intake);
+	ary_body_end(&importer);
+	ary_body_end(&importer);
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), 0);
-	assert_int_equal(ary_budget_used(ary_api_piece_bytes(api)), 0);
-	ary_call_release(&call);
+	assert_int_equal(ary_budget_used(ary_api_chunk_bytes(api)), 0);
+	ary_api_release_call(&call);
 	ary_api_destroy(api);
 	return 0;
 }
@@ -62,15 +62,15 @@ static enum ary_status take(size_t size, size_t step)
 		struct ary_bytes data = {bytes + at, size - at < step ? size - at : step};
 
 		while (data.size > 0) {
-			enum ary_status status = ary_body_keep(&intake, &data);
+			enum ary_status status = ary_body_buffer(&importer, &data);
 
 			if (status != ARY_OK)
 				return status;
 			assert_memory_equal(call.body.data, bytes + passed, call.body.size);
 			if (data.size == 0)
 				break;
-			assert_int_equal(call.body.size, PIECE);
-			passed += PIECE;
+			assert_int_equal(call.body.size, CHUNK);
+			passed += CHUNK;
 			call.body.size = 0;
 		}
 	}
@@ -78,81 +78,81 @@ static enum ary_status take(size_t size, size_t step)
 	return ARY_OK;
 }
 
-TEST(announced_body_comes_in_pieces)
+TEST(announced_body_comes_in_chunks)
 {
 	announce(LIMIT);
-	assert_int_equal(ary_body_make_room(&intake), ARY_OK);
-	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), PIECE);
-	assert_int_equal(ary_budget_used(ary_api_piece_bytes(api)), PIECE);
+	assert_int_equal(ary_body_make_room(&importer), ARY_OK);
+	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), CHUNK);
+	assert_int_equal(ary_budget_used(ary_api_chunk_bytes(api)), CHUNK);
 	assert_int_equal(take(LIMIT, 301), ARY_OK);
-	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), PIECE);
+	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), CHUNK);
 }
 
-TEST(body_of_unknown_length_comes_in_pieces_up_to_the_limit)
+TEST(body_of_unknown_length_comes_in_chunks_up_to_the_limit)
 {
 	struct ary_bytes one_more = {bytes, 1};
 
-	assert_int_equal(ary_body_make_room(&intake), ARY_OK);
+	assert_int_equal(ary_body_make_room(&importer), ARY_OK);
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), 0);
 	assert_int_equal(take(LIMIT, 2500), ARY_OK);
-	assert_int_equal(ary_body_keep(&intake, &one_more), ARY_TOO_LARGE);
-	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), PIECE);
+	assert_int_equal(ary_body_buffer(&importer, &one_more), ARY_TOO_LARGE);
+	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), CHUNK);
 }
 
-TEST(piece_that_ends_the_body_is_not_passed_on)
+TEST(chunk_that_ends_the_body_is_not_delivered)
 {
-	struct ary_bytes data = {bytes, PIECE};
+	struct ary_bytes data = {bytes, CHUNK};
 
-	assert_int_equal(ary_body_keep(&intake, &data), ARY_OK);
+	assert_int_equal(ary_body_buffer(&importer, &data), ARY_OK);
 	assert_int_equal(data.size, 0);
-	assert_int_equal(call.body.size, PIECE);
+	assert_int_equal(call.body.size, CHUNK);
 }
 
 /* Half of the room is for what is announced; the other half for what has come. */
 TEST(room_is_looked_for_before_the_body)
 {
-	struct ary_budget *pieces = ary_api_piece_bytes(api);
+	struct ary_budget *chunks = ary_api_chunk_bytes(api);
 	struct ary_budget *flight = ary_api_flight_bytes(api);
 
-	announce(PIECE + 1);
-	assert_true(ary_budget_take(pieces, FLIGHT_MAX / 2 - PIECE + 1));
-	assert_int_equal(ary_body_make_room(&intake), ARY_BUSY);
-	ary_budget_give(pieces, 1);
-	assert_true(ary_budget_take(flight, FLIGHT_MAX - PIECE + 1));
-	assert_int_equal(ary_body_make_room(&intake), ARY_BUSY);
-	ary_body_let_go(&intake);
+	announce(CHUNK + 1);
+	assert_true(ary_budget_take(chunks, FLIGHT_MAX / 2 - CHUNK + 1));
+	assert_int_equal(ary_body_make_room(&importer), ARY_BUSY);
+	ary_budget_give(chunks, 1);
+	assert_true(ary_budget_take(flight, FLIGHT_MAX - CHUNK + 1));
+	assert_int_equal(ary_body_make_room(&importer), ARY_BUSY);
+	ary_body_release(&importer);
 	ary_budget_give(flight, 1);
-	assert_int_equal(ary_body_make_room(&intake), ARY_OK);
-	announce(PIECE);
-	ary_body_let_go(&intake);
-	assert_int_equal(ary_body_make_room(&intake), ARY_OK);
-	announce(PIECE);
+	assert_int_equal(ary_body_make_room(&importer), ARY_OK);
+	announce(CHUNK);
+	ary_body_release(&importer);
+	assert_int_equal(ary_body_make_room(&importer), ARY_OK);
+	announce(CHUNK);
 	assert_true(ary_budget_take(flight, 1));
-	assert_int_equal(ary_body_make_room(&intake), ARY_BUSY);
-	ary_budget_give(flight, FLIGHT_MAX - PIECE + 1);
-	ary_budget_give(pieces, FLIGHT_MAX / 2 - PIECE);
+	assert_int_equal(ary_body_make_room(&importer), ARY_BUSY);
+	ary_budget_give(flight, FLIGHT_MAX - CHUNK + 1);
+	ary_budget_give(chunks, FLIGHT_MAX / 2 - CHUNK);
 }
 
 TEST(what_is_not_wanted_is_read_away_up_to_a_bound)
 {
-	assert_false(ary_body_is_short(&intake));
+	assert_false(ary_body_is_short(&importer));
 	announce(70000);
-	assert_false(ary_body_is_short(&intake));
+	assert_false(ary_body_is_short(&importer));
 	assert_int_equal(take(2500, 500), ARY_OK);
 	announce(65536 + 2500);
-	assert_true(ary_body_is_short(&intake));
+	assert_true(ary_body_is_short(&importer));
 	announce(65536 + 2501);
-	assert_false(ary_body_is_short(&intake));
-	assert_true(ary_body_drain(&intake, (struct ary_bytes){bytes, 65535}, false));
-	assert_true(ary_body_drain(&intake, (struct ary_bytes){bytes, 1}, false));
-	assert_false(ary_body_drain(&intake, (struct ary_bytes){bytes, 1}, false));
+	assert_false(ary_body_is_short(&importer));
+	assert_true(ary_body_drain(&importer, (struct ary_bytes){bytes, 65535}, false));
+	assert_true(ary_body_drain(&importer, (struct ary_bytes){bytes, 1}, false));
+	assert_false(ary_body_drain(&importer, (struct ary_bytes){bytes, 1}, false));
 }
 
 TEST(behind_the_answer_more_is_read_away)
 {
 	const size_t gib = (size_t)1 << 30;
 
-	assert_true(ary_body_drain(&intake, (struct ary_bytes){bytes, gib - 1}, true));
-	assert_true(ary_body_drain(&intake, (struct ary_bytes){bytes, 1}, true));
-	assert_false(ary_body_drain(&intake, (struct ary_bytes){bytes, 1}, true));
+	assert_true(ary_body_drain(&importer, (struct ary_bytes){bytes, gib - 1}, true));
+	assert_true(ary_body_drain(&importer, (struct ary_bytes){bytes, 1}, true));
+	assert_false(ary_body_drain(&importer, (struct ary_bytes){bytes, 1}, true));
 }

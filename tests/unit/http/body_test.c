@@ -24,10 +24,10 @@ TEST(count_is_the_memory)
 
 	ary_budget_init(&flight, UINT64_MAX);
 	while (received < 10000) {
-		size_t piece = received + 700 <= 10000 ? 700 : 10000 - received;
+		size_t chunk = received + 700 <= 10000 ? 700 : 10000 - received;
 
-		assert_int_equal(ary_body_memory_add(&body, some(piece), 10000, &flight), ARY_OK);
-		received += piece;
+		assert_int_equal(ary_body_memory_add(&body, some(chunk), 10000, &flight), ARY_OK);
+		received += chunk;
 		assert_int_equal(body.size, received);
 		assert_int_equal(ary_budget_used(&flight), body.capacity);
 		assert_true(body.capacity <= 2 * received);

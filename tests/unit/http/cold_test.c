@@ -83,7 +83,7 @@ static void evict(void)
 static int setup(void **state)
 {
 	static const struct sim_cache cache = {has, on_blocking_read, NULL};
-	const struct service_options options = {.places = CLIENTS_MAX,
+	const struct service_options options = {.slots = CLIENTS_MAX,
 						.connections_max = CLIENTS_MAX,
 						.flight_bytes_max = 64 << 20,
 						.watchers_max = CLIENTS_MAX,
@@ -96,7 +96,7 @@ static int setup(void **state)
 	ary_mutex_init(&disk.lock);
 	ary_cond_init(&disk.changed);
 	service_start(&service, &options);
-	service.machine.cache = &cache;
+	service.sim.cache = &cache;
 	return 0;
 }
 
@@ -104,7 +104,7 @@ static int setup(void **state)
 
 /* Turns the loop until CONDITION holds. */
 #define AWAIT(condition) \
-	for (time_t end = time(NULL) + SERVICE_PATIENCE_MS / 1000; !(condition); \
+	for (time_t end = time(NULL) + SERVICE_TIMEOUT_MS / 1000; !(condition); \
 	     ary_loop_turn(service.loop, TURN_MS)) \
 	assert_true(time(NULL) < end)
 
@@ -112,8 +112,8 @@ static int teardown(void **state)
 {
 	(void)state;
 	hold_disk(false);
-	AWAIT(ary_budget_used(&service.places) == 0);
-	service.machine.cache = NULL;
+	AWAIT(ary_budget_used(&service.slots) == 0);
+	service.sim.cache = NULL;
 	service_stop(&service);
 	ary_cond_release(&disk.changed);
 	ary_mutex_release(&disk.lock);
@@ -284,17 +284,17 @@ TEST(a_compaction_may_replace_the_log_meanwhile)
 /* Changes the first byte of TEXT in the log. */
 static void damage(const char *text)
 {
-	const struct sim_disk *files = &service.machine.disk;
+	const struct sim_disk *files = &service.sim.disk;
 	uint8_t *at = NULL;
 
-	ary_mutex_lock(&service.machine.lock);
+	ary_mutex_lock(&service.sim.lock);
 	for (int i = 0; i < files->inode_count && at == NULL; i++)
 		if (files->inodes[i] != NULL && files->inodes[i]->cache.size > 0)
 			at = memmem(files->inodes[i]->cache.data, files->inodes[i]->cache.size,
 				    text, strlen(text));
 	if (at != NULL)
 		*at ^= 1;
-	ary_mutex_unlock(&service.machine.lock);
+	ary_mutex_unlock(&service.sim.lock);
 	assert_non_null(at);
 }
 
@@ -320,7 +320,7 @@ TEST(a_value_may_expire_meanwhile)
 {
 	put("PUT /keys/a?ttl=1h", "value");
 	int fd = park("GET /keys/a", "");
-	service.machine.wall_ms += 2 * 3600 * 1000;
+	service.sim.wall_ms += 2 * 3600 * 1000;
 	hold_disk(false);
 	finish(fd, 404, "");
 }
@@ -344,7 +344,7 @@ static void allow(const char *prefix)
 	struct ary_tokens *tokens = NULL;
 	struct ary_buf text = {0};
 
-	assert_true(ary_tokens_append_line(&text, ary_bytes_of("anyone"), ARY_RIGHT_READ, NULL,
+	assert_true(ary_tokens_append_line(&text, ary_bytes_of("anyone"), ARY_PERMISSION_READ, NULL,
 					   ary_bytes_of(prefix)));
 	assert_int_equal(ary_tokens_parse(ary_buf_view(&text), &tokens, NULL), ARY_OK);
 	ary_buf_release(&text);
@@ -445,7 +445,7 @@ TEST(a_half_closed_client_gets_its_value_after_a_long_wait)
 	queue("GET /keys/a", fds, ARY_READ_SLOTS + 1);
 	for (size_t i = 0; i <= ARY_READ_SLOTS; i++)
 		assert_int_equal(shutdown(fds[i], SHUT_WR), 0);
-	service.machine.monotonic_ns += UINT64_C(1000000000);
+	service.sim.monotonic_ns += UINT64_C(1000000000);
 	hold_disk(false);
 	for (size_t i = 0; i <= ARY_READ_SLOTS; i++)
 		finish(fds[i], 200, "value");
@@ -461,8 +461,8 @@ TEST(results_keep_their_slots)
 	hold_disk(true);
 	queue("GET /keys/a", fds, MANY);
 	hold_disk(false);
-	for (time_t end = time(NULL) + SERVICE_PATIENCE_MS / 1000; stats().reads < ARY_READ_SLOTS;
-	     ary_thread_pause(1))
+	for (time_t end = time(NULL) + SERVICE_TIMEOUT_MS / 1000; stats().reads < ARY_READ_SLOTS;
+	     ary_thread_sleep(1))
 		assert_true(time(NULL) < end);
 	ary_api_cancel_reads(service.api);
 	int refused = 0;
@@ -576,7 +576,7 @@ TEST(no_mark_comes_before_the_change_that_replaces_a_skipped_one)
 static void end_watchers(void *context)
 {
 	(void)context;
-	(void)ary_watchers_end(service.watchers, SERVICE_PATIENCE_MS);
+	(void)ary_watchers_drain(service.watchers, SERVICE_TIMEOUT_MS);
 }
 
 TEST(a_stop_while_the_live_feed_waits_loses_no_change)

@@ -105,7 +105,7 @@ static int draw(int below)
 static int64_t expected_wait(const struct ary_deadlines *deadlines,
 			     const struct model models[COUNT], uint64_t now_ms)
 {
-	int64_t look_ms = (int64_t)(deadlines->looked_ms + LOOK_MS - now_ms);
+	int64_t look_ms = (int64_t)(deadlines->checked_ms + LOOK_MS - now_ms);
 	int64_t wait_ms = -1;
 	bool waits = false;
 

@@ -29,10 +29,10 @@ static void expect_room_for_writes(const struct ary_server_options *options)
 {
 	size_t key = (size_t)options->key_bytes_max;
 	size_t total = ary_header_space_total(options);
-	struct ary_call call = {.method = ARY_PUT, .tail = {.size = key}};
+	struct ary_call call = {.method = ARY_PUT, .key = {.size = key}};
 
 	assert_true(ary_header_space_fits_write(&call, total - taken(options, 6 + 3 * key)));
-	call.tail.size = 0;
+	call.key.size = 0;
 	assert_true(ary_header_space_fits_write(
 		&call, total - taken(options, (size_t)options->target_bytes_max)));
 	call.method = ARY_DELETE;
@@ -88,13 +88,13 @@ TEST(reads_always_pass_at_first)
 
 TEST(location_is_counted_encoded)
 {
-	struct ary_call call = {.method = ARY_PUT, .tail = {.size = 100}};
+	struct ary_call call = {.method = ARY_PUT, .key = {.size = 100}};
 	size_t bytes = 0;
 
 	while (!ary_header_space_fits_write(&call, bytes))
 		bytes++;
 	assert_true(bytes >= 300 + sizeof("Location: /keys/\r\n"));
-	call.tail.size++;
+	call.key.size++;
 	assert_false(ary_header_space_fits_write(&call, bytes + 2));
 	assert_true(ary_header_space_fits_write(&call, bytes + 3));
 }

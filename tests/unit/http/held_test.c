@@ -69,7 +69,7 @@ static int start(void **state, bool is_library_unknown)
 {
 	static struct fixture fixture;
 	const struct service_options options = {
-		.places = 4,
+		.slots = 4,
 		.flight_bytes_max = 1 << 20,
 		.is_library_unknown = is_library_unknown,
 	};
@@ -130,7 +130,7 @@ static void send_text(int fd, const char *text)
 /* What comes on FD until it has WANTED in it. */
 static void expect(struct fixture *fixture, int fd, const char *wanted, char reply[REPLY_BYTES])
 {
-	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + SERVICE_PATIENCE_MS;
+	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + SERVICE_TIMEOUT_MS;
 	size_t size = 0;
 
 	reply[0] = '\0';

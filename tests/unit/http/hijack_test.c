@@ -48,7 +48,7 @@ static void turn(struct service *service, struct client *client)
 /* Waits for TEXT; NULL: for the end of the connection. */
 static void await(struct service *service, struct client *client, const char *text)
 {
-	for (int i = 0; i < SERVICE_PATIENCE_MS / TURN_MS; i++) {
+	for (int i = 0; i < SERVICE_TIMEOUT_MS / TURN_MS; i++) {
 		if (text != NULL ? strstr(client->text, text) != NULL : client->is_closed)
 			return;
 		turn(service, client);
@@ -57,10 +57,10 @@ static void await(struct service *service, struct client *client, const char *te
 }
 
 /* Waits until the library has COUNT connections that are served. */
-static void await_places(struct service *service, uint64_t count)
+static void await_slots(struct service *service, uint64_t count)
 {
-	for (int i = 0; i < SERVICE_PATIENCE_MS / TURN_MS; i++) {
-		if (ary_budget_used(&service->places) == count)
+	for (int i = 0; i < SERVICE_TIMEOUT_MS / TURN_MS; i++) {
+		if (ary_budget_used(&service->slots) == count)
 			return;
 		ary_loop_turn(service->loop, TURN_MS);
 	}
@@ -69,7 +69,7 @@ static void await_places(struct service *service, uint64_t count)
 
 static void start(struct service *service, bool is_library_unknown)
 {
-	const struct service_options options = {.places = 4,
+	const struct service_options options = {.slots = 4,
 						.flight_bytes_max = 1 << 20,
 						.watchers_max = 2,
 						.is_library_unknown = is_library_unknown};
@@ -80,7 +80,7 @@ static void start(struct service *service, bool is_library_unknown)
 static void leave(struct service *service, struct client *client)
 {
 	assert_int_equal(close(client->fd), 0);
-	await_places(service, 0);
+	await_slots(service, 0);
 }
 
 static void check_streams(bool is_library_unknown)
@@ -97,7 +97,7 @@ static void check_streams(bool is_library_unknown)
 	leave(&service, &client);
 	ask(&service, &client, ASK_FOR_MORE);
 	await(&service, &client, "\"Mark\"");
-	await_places(&service, is_library_unknown ? 1 : 0);
+	await_slots(&service, is_library_unknown ? 1 : 0);
 	leave(&service, &client);
 	service_stop(&service);
 }

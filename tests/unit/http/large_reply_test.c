@@ -16,7 +16,7 @@ static struct service service;
 /* Sends REQUEST on a new connection, and waits for a reply that contains TEXT. */
 static void expect(const char *request, const char *text)
 {
-	time_t end = time(NULL) + SERVICE_PATIENCE_MS / 1000;
+	time_t end = time(NULL) + SERVICE_TIMEOUT_MS / 1000;
 	int fd = service_connect(&service);
 	char reply[2048] = "";
 
@@ -26,7 +26,7 @@ static void expect(const char *request, const char *text)
 		ary_loop_turn(service.loop, 2);
 	}
 	assert_int_equal(close(fd), 0);
-	while (ary_budget_used(&service.places) > 0) {
+	while (ary_budget_used(&service.slots) > 0) {
 		assert_true(time(NULL) < end);
 		ary_loop_turn(service.loop, 2);
 	}
@@ -35,7 +35,7 @@ static void expect(const char *request, const char *text)
 TEST(each_get_reads_the_parts_anew)
 {
 	enum { GETS = 4 };
-	const struct service_options options = {.places = 4,
+	const struct service_options options = {.slots = 4,
 						.flight_bytes_max = 1 << 20,
 						.hot_bytes_max = 1 << 20,
 						.part_bytes = 16};

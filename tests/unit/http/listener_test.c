@@ -9,11 +9,11 @@
 #include "lib/test.h"
 #include "net/socket.h"
 
-enum { LOOPS = 1, ROOM = 2, PATIENCE_MS = 20000, NOW_MS = 5000 };
+enum { LOOPS = 1, ROOM = 2, TIMEOUT_MS = 20000, NOW_MS = 5000 };
 
 struct fixture {
 	struct ary_acceptor *acceptor;
-	struct ary_sockets sockets;
+	struct ary_poller sockets;
 	struct ary_listener listener;
 	int listen_fd;
 	uint16_t port;
@@ -28,7 +28,7 @@ static int set_up(void **state)
 	assert_int_equal(ary_net_listen(&address, &fixture.listen_fd, &bound, NULL), ARY_OK);
 	fixture.port = bound.port;
 	fixture.acceptor = ary_acceptor_create(fixture.listen_fd, LOOPS, ROOM);
-	assert_int_equal(ary_sockets_init(&fixture.sockets, NULL), ARY_OK);
+	assert_int_equal(ary_poller_init(&fixture.sockets, NULL), ARY_OK);
 	ary_listener_init(&fixture.listener, fixture.acceptor, 0, &fixture.sockets);
 	*state = &fixture;
 	return 0;
@@ -40,7 +40,7 @@ static int tear_down(void **state)
 
 	ary_listener_close(&fixture->listener);
 	ary_listener_release(&fixture->listener);
-	ary_sockets_release(&fixture->sockets);
+	ary_poller_release(&fixture->sockets);
 	ary_acceptor_destroy(fixture->acceptor);
 	ary_net_close(fixture->listen_fd);
 	return 0;
@@ -55,7 +55,7 @@ static int come(struct fixture *fixture)
 	int fd = wire_open(fixture->port);
 
 	assert_true(fd >= 0);
-	assert_int_equal(poll(&waiting, 1, PATIENCE_MS), 1);
+	assert_int_equal(poll(&waiting, 1, TIMEOUT_MS), 1);
 	return fd;
 }
 
@@ -90,16 +90,16 @@ TEST(without_room_nobody_is_let_in_until_one_has_left)
 
 	for (int i = 0; i < ROOM; i++) {
 		clients[i] = come(fixture);
-		ary_listener_wait(&fixture->listener, PATIENCE_MS, NOW_MS);
+		ary_listener_wait(&fixture->listener, TIMEOUT_MS, NOW_MS);
 		assert_true(takes(fixture));
 	}
 	clients[ROOM] = come(fixture);
-	ary_wake_give(&fixture->sockets.wake);
-	ary_listener_wait(&fixture->listener, PATIENCE_MS, NOW_MS);
+	ary_wake_signal(&fixture->sockets.wake);
+	ary_listener_wait(&fixture->listener, TIMEOUT_MS, NOW_MS);
 	assert_false(fixture->listener.is_listening);
 	assert_false(takes(fixture));
 	ary_listener_count(&fixture->listener, ROOM - 1);
-	ary_listener_wait(&fixture->listener, PATIENCE_MS, NOW_MS);
+	ary_listener_wait(&fixture->listener, TIMEOUT_MS, NOW_MS);
 	assert_true(takes(fixture));
 	for (int i = 0; i <= ROOM; i++)
 		ary_net_close(clients[i]);
@@ -119,7 +119,7 @@ TEST(without_descriptors_it_tries_again_later)
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
 	none.rlim_max = limit.rlim_max;
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
-	ary_listener_wait(&fixture->listener, PATIENCE_MS, NOW_MS);
+	ary_listener_wait(&fixture->listener, TIMEOUT_MS, NOW_MS);
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
 	clients[1] = come(fixture);
 	assert_false(takes(fixture));

@@ -17,7 +17,7 @@ static int fds[CLIENTS];
 
 /* Turns the loop until CONDITION holds. */
 #define AWAIT(condition) \
-	for (time_t end = time(NULL) + SERVICE_PATIENCE_MS / 1000; !(condition); \
+	for (time_t end = time(NULL) + SERVICE_TIMEOUT_MS / 1000; !(condition); \
 	     ary_loop_turn(service.loop, TURN_MS)) \
 	assert_true(time(NULL) < end)
 
@@ -63,7 +63,7 @@ static int count_replies(void)
 /* All clients store their values and ask for them. Returns when the first one has a reply. */
 static int setup(void **state)
 {
-	const struct service_options options = {.places = CLIENTS,
+	const struct service_options options = {.slots = CLIENTS,
 						.connections_max = CLIENTS,
 						.flight_bytes_max = 1 << 20};
 
@@ -74,7 +74,7 @@ static int setup(void **state)
 		ask(i, "PUT");
 		AWAIT(has_received(i, " 201 "));
 	}
-	for (int i = 0; i < ARY_WAITING_RUNS; i++)
+	for (int i = 0; i < ARY_WAITERS_RUNS; i++)
 		ary_loop_turn(service.loop, 0);
 	for (int i = 0; i < CLIENTS; i++)
 		ask(i, "GET");
@@ -87,7 +87,7 @@ static int teardown(void **state)
 	(void)state;
 	for (int i = 0; i < CLIENTS; i++)
 		assert_int_equal(close(fds[i]), 0);
-	AWAIT(ary_budget_used(&service.places) == 0);
+	AWAIT(ary_budget_used(&service.slots) == 0);
 	service_stop(&service);
 	return 0;
 }

@@ -4,7 +4,7 @@
 #include "http/reply_cache.h"
 #include "lib/test.h"
 
-enum { PLACES = 8, MODIFIED_MS = 1000, NOW_MS = 2000 };
+enum { SLOTS = 8, MODIFIED_MS = 1000, NOW_MS = 2000 };
 
 static char body[] = "x";
 static unsigned freed;
@@ -26,12 +26,12 @@ static struct MHD_Response *make(void)
 
 static void keep(struct ary_reply_cache *replies, uint64_t seq, struct MHD_Response *made)
 {
-	const struct ary_reply_cache_answer kept = {.seq = seq,
-						    .modified_ms = MODIFIED_MS,
-						    .may_tell_modified = true,
-						    .made = made};
+	const struct ary_reply_cache_entry cached = {.seq = seq,
+						     .modified_ms = MODIFIED_MS,
+						     .has_last_modified = true,
+						     .made = made};
 
-	ary_reply_cache_keep(replies, &kept);
+	ary_reply_cache_put(replies, &cached);
 }
 
 TEST(an_answer_is_found_by_its_seq)
@@ -41,31 +41,31 @@ TEST(an_answer_is_found_by_its_seq)
 	struct ary_reply_cache replies;
 
 	freed = 0;
-	ary_reply_cache_init(&replies, PLACES * ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
+	ary_reply_cache_init(&replies, SLOTS * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	assert_null(ary_reply_cache_find(&replies, 0, NOW_MS));
 	assert_null(ary_reply_cache_find(&replies, 3, NOW_MS));
 	keep(&replies, 3, first);
 	keep(&replies, 4, second);
 	assert_ptr_equal(ary_reply_cache_find(&replies, 3, NOW_MS), first);
 	assert_ptr_equal(ary_reply_cache_find(&replies, 4, NOW_MS), second);
-	assert_null(ary_reply_cache_find(&replies, 3 + PLACES, NOW_MS));
+	assert_null(ary_reply_cache_find(&replies, 3 + SLOTS, NOW_MS));
 	ary_reply_cache_release(&replies);
 	assert_int_equal(freed, 2);
 	assert_null(ary_reply_cache_find(&replies, 3, NOW_MS));
 }
 
-TEST(a_later_answer_takes_the_place)
+TEST(a_later_answer_takes_the_slot)
 {
 	struct MHD_Response *later = make();
 	struct ary_reply_cache replies;
 
 	freed = 0;
-	ary_reply_cache_init(&replies, PLACES * ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
+	ary_reply_cache_init(&replies, SLOTS * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	keep(&replies, 5, make());
-	keep(&replies, 5 + PLACES, later);
+	keep(&replies, 5 + SLOTS, later);
 	assert_int_equal(freed, 1);
 	assert_null(ary_reply_cache_find(&replies, 5, NOW_MS));
-	assert_ptr_equal(ary_reply_cache_find(&replies, 5 + PLACES, NOW_MS), later);
+	assert_ptr_equal(ary_reply_cache_find(&replies, 5 + SLOTS, NOW_MS), later);
 	ary_reply_cache_release(&replies);
 }
 
@@ -74,7 +74,7 @@ TEST(a_value_is_admitted_on_its_second_read)
 	struct MHD_Response *hot = make();
 	struct ary_reply_cache replies;
 
-	ary_reply_cache_init(&replies, PLACES * ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
+	ary_reply_cache_init(&replies, SLOTS * ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	assert_false(ary_reply_cache_admit(&replies, 5));
 	assert_false(ary_reply_cache_admit(&replies, 6));
 	assert_true(ary_reply_cache_admit(&replies, 5));
@@ -87,43 +87,43 @@ TEST(a_value_is_admitted_on_its_second_read)
 }
 
 /* Whatever is put in, no more than this many stay. */
-static unsigned answers_kept(uint64_t bytes_max)
+static unsigned answers_cached(uint64_t bytes_max)
 {
 	struct ary_reply_cache replies;
-	unsigned kept;
+	unsigned cached;
 
 	freed = 0;
 	ary_reply_cache_init(&replies, bytes_max);
 	for (uint64_t seq = 1; seq <= 100 && ary_reply_cache_fits(&replies, 1, 7); seq++)
 		keep(&replies, seq, make());
-	kept = ary_reply_cache_fits(&replies, 1, 7) ? 100 - freed : 0;
+	cached = ary_reply_cache_fits(&replies, 1, 7) ? 100 - freed : 0;
 	ary_reply_cache_release(&replies);
-	assert_int_equal(freed, kept > 0 ? 100 : 0);
-	return kept;
+	assert_int_equal(freed, cached > 0 ? 100 : 0);
+	return cached;
 }
 
 TEST(no_more_are_kept_than_fit)
 {
-	assert_int_equal(answers_kept(0), 0);
-	assert_int_equal(answers_kept(ARY_REPLY_CACHE_ANSWER_BYTES_MAX - 1), 0);
-	assert_int_equal(answers_kept(ARY_REPLY_CACHE_ANSWER_BYTES_MAX), 1);
-	assert_int_equal(answers_kept(8 * ARY_REPLY_CACHE_ANSWER_BYTES_MAX - 1), 4);
-	assert_int_equal(answers_kept(8 * ARY_REPLY_CACHE_ANSWER_BYTES_MAX), 8);
+	assert_int_equal(answers_cached(0), 0);
+	assert_int_equal(answers_cached(ARY_REPLY_CACHE_ENTRY_BYTES_MAX - 1), 0);
+	assert_int_equal(answers_cached(ARY_REPLY_CACHE_ENTRY_BYTES_MAX), 1);
+	assert_int_equal(answers_cached(8 * ARY_REPLY_CACHE_ENTRY_BYTES_MAX - 1), 4);
+	assert_int_equal(answers_cached(8 * ARY_REPLY_CACHE_ENTRY_BYTES_MAX), 8);
 }
 
 /* One without a Last-Modified is of no more use when the value has one, and the other way round
  * when the clock is set back. */
 TEST(an_answer_is_found_while_its_date_is_right)
 {
-	struct ary_reply_cache_answer kept = {.seq = 1, .modified_ms = MODIFIED_MS};
+	struct ary_reply_cache_entry cached = {.seq = 1, .modified_ms = MODIFIED_MS};
 	struct ary_reply_cache replies;
 
-	ary_reply_cache_init(&replies, ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
+	ary_reply_cache_init(&replies, ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	keep(&replies, 1, make());
 	assert_null(ary_reply_cache_find(&replies, 1, MODIFIED_MS - 1));
 	assert_non_null(ary_reply_cache_find(&replies, 1, NOW_MS));
-	kept.made = make();
-	ary_reply_cache_keep(&replies, &kept);
+	cached.made = make();
+	ary_reply_cache_put(&replies, &cached);
 	assert_non_null(ary_reply_cache_find(&replies, 1, MODIFIED_MS - 1));
 	assert_null(ary_reply_cache_find(&replies, 1, NOW_MS));
 	ary_reply_cache_release(&replies);
@@ -133,9 +133,9 @@ TEST(long_answers_do_not_fit)
 {
 	struct ary_reply_cache replies;
 
-	ary_reply_cache_init(&replies, ARY_REPLY_CACHE_ANSWER_BYTES_MAX);
+	ary_reply_cache_init(&replies, ARY_REPLY_CACHE_ENTRY_BYTES_MAX);
 	assert_true(ary_reply_cache_fits(&replies, 1024, 7));
-	assert_false(ary_reply_cache_fits(&replies, ARY_REPLY_CACHE_ANSWER_BYTES_MAX, 7));
+	assert_false(ary_reply_cache_fits(&replies, ARY_REPLY_CACHE_ENTRY_BYTES_MAX, 7));
 	assert_false(ary_reply_cache_fits(&replies, UINT64_MAX, 7));
 	/* Each field costs, however short it is. */
 	assert_false(ary_reply_cache_fits(&replies, 1024, 40));

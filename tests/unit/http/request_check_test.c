@@ -17,7 +17,7 @@ struct head {
 
 static unsigned check(const struct head *head, struct ary_request_framing *framing)
 {
-	struct ary_request_finding finding = {0};
+	struct ary_request_error finding = {0};
 	struct ary_field fields[FIELDS_MAX];
 	struct ary_request request = {.method = ary_bytes_of(head->method),
 				      .target = ary_bytes_of(head->target),
@@ -165,7 +165,7 @@ TEST(nul_is_a_control_byte)
 				      .fields = fields,
 				      .field_count = 1};
 	struct ary_request_framing framing;
-	struct ary_request_finding finding;
+	struct ary_request_error finding;
 
 	assert_false(ary_request_check(&request, ary_bytes_of("HTTP/1.1"), &framing, &finding));
 	fields[0].value = ary_bytes_of("h");

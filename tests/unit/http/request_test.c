@@ -8,9 +8,9 @@ enum { MANY = 200, FREE_MAX = 128 };
 
 TEST(the_last_one_comes_first_and_empty)
 {
-	struct ary_http_requests requests = {0};
-	struct ary_http_request *first = ary_http_requests_take(&requests);
-	struct ary_http_request *second = ary_http_requests_take(&requests);
+	struct ary_request_pool requests = {0};
+	struct ary_http_request *first = ary_request_pool_get(&requests);
+	struct ary_http_request *second = ary_request_pool_get(&requests);
 
 	assert_non_null(first);
 	assert_non_null(second);
@@ -18,34 +18,34 @@ TEST(the_last_one_comes_first_and_empty)
 	assert_true(ary_buf_append(&second->target, ary_bytes_of("/keys/a")));
 	second->has_target = true;
 	second->has_call = true;
-	ary_http_requests_give(&requests, first);
-	ary_http_requests_give(&requests, second);
-	ary_http_requests_give(&requests, NULL);
+	ary_request_pool_put(&requests, first);
+	ary_request_pool_put(&requests, second);
+	ary_request_pool_put(&requests, NULL);
 	assert_int_equal(requests.count, 2);
-	assert_ptr_equal(ary_http_requests_take(&requests), second);
+	assert_ptr_equal(ary_request_pool_get(&requests), second);
 	assert_int_equal(second->target.size, 0);
 	assert_false(second->has_target);
 	assert_false(second->has_call);
-	assert_ptr_equal(ary_http_requests_take(&requests), first);
+	assert_ptr_equal(ary_request_pool_get(&requests), first);
 	assert_int_equal(requests.count, 0);
-	ary_http_requests_give(&requests, first);
-	ary_http_requests_give(&requests, second);
-	ary_http_requests_release(&requests);
+	ary_request_pool_put(&requests, first);
+	ary_request_pool_put(&requests, second);
+	ary_request_pool_release(&requests);
 	assert_null(requests.first);
 	assert_int_equal(requests.count, 0);
 }
 
 TEST(no_more_are_kept_than_are_of_use)
 {
-	struct ary_http_requests requests = {0};
+	struct ary_request_pool requests = {0};
 	struct ary_http_request *taken[MANY];
 
 	for (size_t i = 0; i < MANY; i++) {
-		taken[i] = ary_http_requests_take(&requests);
+		taken[i] = ary_request_pool_get(&requests);
 		assert_non_null(taken[i]);
 	}
 	for (size_t i = 0; i < MANY; i++)
-		ary_http_requests_give(&requests, taken[i]);
+		ary_request_pool_put(&requests, taken[i]);
 	assert_int_equal(requests.count, FREE_MAX);
-	ary_http_requests_release(&requests);
+	ary_request_pool_release(&requests);
 }

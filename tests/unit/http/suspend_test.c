@@ -18,9 +18,9 @@ enum { TURNS = 200, FEW = 20, ROOM = 4096 };
 /* A daemon of the library whose requests are all parked, and one connection to it. */
 struct fixture {
 	struct MHD_Daemon *daemon;
-	struct ary_sockets sockets;
-	struct ary_waiting waiting;
-	struct ary_spot spot;
+	struct ary_poller sockets;
+	struct ary_waiters waiting;
+	struct ary_waiter waiter;
 	bool briefly;
 	bool has_taken;
 	bool waits; /* of a request that has ended: its answer has still to come */
@@ -30,9 +30,9 @@ struct fixture {
 
 static unsigned orphans;
 
-static void on_orphan(struct ary_spot *spot)
+static void on_orphan(struct ary_waiter *waiter)
 {
-	assert_int_equal(spot->state, ARY_SPOT_FREE);
+	assert_int_equal(waiter->state, ARY_WAITER_FREE);
 	orphans++;
 }
 
@@ -56,12 +56,12 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 	}
 	if (!fixture->has_taken) {
 		fixture->has_taken = true;
-		ary_waiting_take(&fixture->waiting, &fixture->spot, connection, fixture->briefly);
+		ary_waiters_add(&fixture->waiting, &fixture->waiter, connection, fixture->briefly);
 		return MHD_YES;
 	}
-	if (!ary_waiting_leave(&fixture->waiting, &fixture->spot))
+	if (!ary_waiters_poll(&fixture->waiting, &fixture->waiter))
 		return MHD_YES;
-	ary_waiting_go_on(&fixture->waiting);
+	ary_waiters_note_work(&fixture->waiting);
 	response = MHD_create_response_from_buffer(strlen(text), text, MHD_RESPMEM_PERSISTENT);
 	result = MHD_queue_response(connection, 200, response);
 	MHD_destroy_response(response);
@@ -78,12 +78,12 @@ static void on_completed(void *context, struct MHD_Connection *connection, void 
 	*own = NULL;
 	fixture->has_taken = false;
 	fixture->completed++;
-	fixture->waits = ary_waiting_abandon(&fixture->waiting, &fixture->spot);
+	fixture->waits = ary_waiters_abandon(&fixture->waiting, &fixture->waiter);
 }
 
 static void run(struct fixture *fixture)
 {
-	ary_waiting_resume(&fixture->waiting);
+	ary_waiters_resume(&fixture->waiting);
 	assert_int_equal(MHD_run(fixture->daemon), MHD_YES);
 }
 
@@ -114,12 +114,12 @@ static void expect_answer(struct fixture *fixture)
 	assert_int_equal(fixture->completed, 1);
 	assert_int_equal(fixture->waiting.count, 0);
 	assert_int_equal(fixture->waiting.held, 0);
-	assert_int_equal(fixture->spot.state, ARY_SPOT_FREE);
+	assert_int_equal(fixture->waiter.state, ARY_WAITER_FREE);
 }
 
 static void answer(struct fixture *fixture)
 {
-	ary_waiting_wake(&fixture->waiting, &fixture->spot);
+	ary_waiters_wake(&fixture->waiting, &fixture->waiter);
 	expect_answer(fixture);
 }
 
@@ -131,8 +131,8 @@ static int setup(void **state)
 
 	memset(&fixture, 0, sizeof(fixture));
 	orphans = 0;
-	assert_int_equal(ary_sockets_init(&fixture.sockets, NULL), ARY_OK);
-	ary_waiting_init(&fixture.waiting, &fixture.sockets.wake, on_orphan);
+	assert_int_equal(ary_poller_init(&fixture.sockets, NULL), ARY_OK);
+	ary_waiters_init(&fixture.waiting, &fixture.sockets.wake, on_orphan);
 	fixture.daemon = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
 						  MHD_USE_NO_LISTEN_SOCKET,
 					  0, NULL, NULL, on_request, &fixture,
@@ -151,12 +151,12 @@ static int teardown(void **state)
 {
 	struct fixture *fixture = *state;
 
-	ary_waiting_settle(&fixture->waiting);
+	ary_waiters_quiesce(&fixture->waiting);
 	MHD_stop_daemon(fixture->daemon);
 	if (fixture->fd >= 0)
 		close(fixture->fd);
-	ary_waiting_release(&fixture->waiting);
-	ary_sockets_release(&fixture->sockets);
+	ary_waiters_release(&fixture->waiting);
+	ary_poller_release(&fixture->sockets);
 	return 0;
 }
 
@@ -167,9 +167,9 @@ TEST(a_suspended_one_is_answered)
 	struct fixture *fixture = *state;
 
 	begin(fixture, false);
-	assert_int_equal(fixture->spot.state, ARY_SPOT_SUSPENDED);
+	assert_int_equal(fixture->waiter.state, ARY_WAITER_SUSPENDED);
 	run(fixture);
-	assert_int_equal(fixture->spot.state, ARY_SPOT_SUSPENDED);
+	assert_int_equal(fixture->waiter.state, ARY_WAITER_SUSPENDED);
 	answer(fixture);
 }
 
@@ -180,7 +180,7 @@ TEST(a_held_one_is_answered)
 	begin(fixture, true);
 	for (unsigned i = 0; i < FEW; i++)
 		run(fixture);
-	assert_int_equal(fixture->spot.state, ARY_SPOT_HELD);
+	assert_int_equal(fixture->waiter.state, ARY_WAITER_HELD);
 	answer(fixture);
 }
 
@@ -191,12 +191,12 @@ TEST(one_that_is_held_for_long_is_suspended)
 
 	begin(fixture, true);
 	/* Whether or not the loop waits in between. */
-	while (fixture->spot.state == ARY_SPOT_HELD && turns < TURNS) {
+	while (fixture->waiter.state == ARY_WAITER_HELD && turns < TURNS) {
 		run(fixture);
 		turns++;
 	}
 	assert_in_range(turns, FEW, TURNS - 1);
-	assert_int_equal(fixture->spot.state, ARY_SPOT_SUSPENDED);
+	assert_int_equal(fixture->waiter.state, ARY_WAITER_SUSPENDED);
 	assert_int_equal(fixture->waiting.held, 0);
 	answer(fixture);
 }
@@ -208,10 +208,10 @@ TEST(the_answer_of_one_that_is_just_suspended_is_not_lost)
 
 	begin(fixture, true);
 	for (unsigned i = 0; i < TURNS; i++)
-		ary_waiting_resume(&fixture->waiting);
-	ary_waiting_wake(&fixture->waiting, &fixture->spot);
+		ary_waiters_resume(&fixture->waiting);
+	ary_waiters_wake(&fixture->waiting, &fixture->waiter);
 	assert_int_equal(MHD_run(fixture->daemon), MHD_YES);
-	assert_int_equal(fixture->spot.state, ARY_SPOT_SUSPENDED);
+	assert_int_equal(fixture->waiter.state, ARY_WAITER_SUSPENDED);
 	expect_answer(fixture);
 }
 
@@ -231,11 +231,11 @@ TEST(a_held_one_outlives_its_connection)
 	begin(fixture, true);
 	end_connection(fixture);
 	assert_true(fixture->waits);
-	assert_int_equal(fixture->spot.state, ARY_SPOT_LEFT);
+	assert_int_equal(fixture->waiter.state, ARY_WAITER_ORPHANED);
 	assert_int_equal(fixture->waiting.held, 0);
 	assert_int_equal(fixture->waiting.count, 1);
 	assert_int_equal(orphans, 0);
-	ary_waiting_wake(&fixture->waiting, &fixture->spot);
+	ary_waiters_wake(&fixture->waiting, &fixture->waiter);
 	run(fixture);
 	assert_int_equal(orphans, 1);
 	assert_int_equal(fixture->waiting.count, 0);
@@ -247,9 +247,9 @@ TEST(one_whose_answer_has_come_ends_with_its_connection)
 	struct fixture *fixture = *state;
 
 	begin(fixture, true);
-	ary_waiting_wake(&fixture->waiting, &fixture->spot);
-	ary_waiting_resume(&fixture->waiting);
-	assert_int_equal(fixture->spot.state, ARY_SPOT_ANSWERED);
+	ary_waiters_wake(&fixture->waiting, &fixture->waiter);
+	ary_waiters_resume(&fixture->waiting);
+	assert_int_equal(fixture->waiter.state, ARY_WAITER_READY);
 	close(fixture->fd);
 	fixture->fd = -1;
 	assert_int_equal(MHD_run(fixture->daemon), MHD_YES);
@@ -269,13 +269,13 @@ static void answer_is_sent_without_a_wait(struct fixture *fixture)
 	run(fixture);
 	fixture->waiting.held++;
 	while (fixture->completed == 0 && runs < TURNS) {
-		assert_int_equal(ary_waiting_wait_ms(&fixture->waiting, 0), 0);
+		assert_int_equal(ary_waiters_wait_ms(&fixture->waiting, 0), 0);
 		run(fixture);
 		runs++;
 	}
 	fixture->waiting.held--;
 	assert_int_equal(fixture->completed, 1);
-	assert_in_range(runs, 1, ARY_WAITING_RUNS);
+	assert_in_range(runs, 1, ARY_WAITERS_RUNS);
 }
 
 TEST(the_loop_waits_where_all_are_held)
@@ -283,21 +283,21 @@ TEST(the_loop_waits_where_all_are_held)
 	struct fixture *fixture = *state;
 	MHD_UNSIGNED_LONG_LONG library_ms = 1;
 
-	assert_int_equal(ary_waiting_wait_ms(&fixture->waiting, 0), 0);
+	assert_int_equal(ary_waiters_wait_ms(&fixture->waiting, 0), 0);
 	begin(fixture, true);
 	run(fixture);
 	/* What the library says of itself: without this, the loop would never rest. */
 	assert_int_equal(MHD_get_timeout(fixture->daemon, &library_ms), MHD_YES);
 	assert_int_equal(library_ms, 0);
-	assert_int_equal(ary_waiting_wait_ms(&fixture->waiting, library_ms), 1);
-	assert_int_equal(ary_waiting_wait_ms(&fixture->waiting, 700), 700);
-	ary_waiting_go_on(&fixture->waiting);
-	assert_int_equal(ary_waiting_wait_ms(&fixture->waiting, library_ms), 0);
-	for (unsigned i = 0; i < ARY_WAITING_RUNS; i++)
+	assert_int_equal(ary_waiters_wait_ms(&fixture->waiting, library_ms), 1);
+	assert_int_equal(ary_waiters_wait_ms(&fixture->waiting, 700), 700);
+	ary_waiters_note_work(&fixture->waiting);
+	assert_int_equal(ary_waiters_wait_ms(&fixture->waiting, library_ms), 0);
+	for (unsigned i = 0; i < ARY_WAITERS_RUNS; i++)
 		run(fixture);
-	assert_int_equal(ary_waiting_wait_ms(&fixture->waiting, library_ms), 1);
-	assert_true(ary_waiting_may_wait(&fixture->waiting));
-	ary_waiting_wake(&fixture->waiting, &fixture->spot);
-	assert_false(ary_waiting_may_wait(&fixture->waiting));
+	assert_int_equal(ary_waiters_wait_ms(&fixture->waiting, library_ms), 1);
+	assert_true(ary_waiters_may_wait(&fixture->waiting));
+	ary_waiters_wake(&fixture->waiting, &fixture->waiter);
+	assert_false(ary_waiters_may_wait(&fixture->waiting));
 	answer_is_sent_without_a_wait(fixture);
 }

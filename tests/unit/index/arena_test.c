@@ -34,7 +34,7 @@ static size_t some_size(struct random *random)
 static void take(struct ary_arena *arena, struct block *block, size_t size, uint8_t fill)
 {
 	assert_true(ary_arena_ensure(arena, ary_arena_block_units(arena, size)));
-	*block = (struct block){ary_arena_take(arena, size), size, fill};
+	*block = (struct block){ary_arena_alloc(arena, size), size, fill};
 	assert_int_not_equal(block->handle, 0);
 	assert_int_equal((uintptr_t)ary_arena_at(arena, block->handle) % 8, 0);
 	memset(ary_arena_at(arena, block->handle), fill, size);
@@ -46,7 +46,7 @@ static void check_and_give(struct ary_arena *arena, struct block *block)
 
 	for (size_t i = 0; i < block->size; i++)
 		assert_int_equal(data[i], block->fill);
-	ary_arena_give(arena, block->handle, block->size);
+	ary_arena_free(arena, block->handle, block->size);
 	block->size = 0;
 }
 
@@ -106,7 +106,7 @@ TEST(ensured_units_can_be_taken_in_any_sizes)
 			if (taken > units)
 				break;
 			units -= taken;
-			memset(ary_arena_at(&arena, ary_arena_take(&arena, size)), 1, size);
+			memset(ary_arena_at(&arena, ary_arena_alloc(&arena, size)), 1, size);
 		}
 		ary_alloc_fail_at(0, 0);
 		ary_arena_release(&arena);
@@ -143,12 +143,12 @@ TEST(larger_free_block_is_cut_before_a_chunk_is_begun)
 	uint64_t memory = ary_arena_memory_bytes(&arena);
 
 	for (unsigned i = 0; i < COUNT; i++)
-		handles[i] = ary_arena_take(&arena, LARGE);
+		handles[i] = ary_arena_alloc(&arena, LARGE);
 	for (unsigned i = 0; i < COUNT; i++)
-		ary_arena_give(&arena, handles[i], LARGE);
+		ary_arena_free(&arena, handles[i], LARGE);
 	ary_alloc_fail_at(1, 1);
 	for (unsigned i = 0; i < COUNT * (LARGE / SMALL); i++)
-		assert_int_not_equal(ary_arena_take(&arena, SMALL), 0);
+		assert_int_not_equal(ary_arena_alloc(&arena, SMALL), 0);
 	ary_alloc_fail_at(0, 0);
 	assert_int_equal(ary_arena_memory_bytes(&arena), memory);
 	ary_arena_release(&arena);

@@ -64,7 +64,7 @@ static void assert_entry(const struct ary_entry *is, const struct ary_entry *sho
 	assert_int_equal(is->location.offset, should->location.offset);
 	assert_int_equal(is->location.size, should->location.size);
 	assert_int_equal(is->location.slot, should->location.slot);
-	assert_int_equal(is->ends, should->ends);
+	assert_int_equal(is->has_ttl, should->has_ttl);
 }
 
 static void put(struct pair *pair, struct ary_bytes key)
@@ -73,7 +73,7 @@ static void put(struct pair *pair, struct ary_bytes key)
 	struct ary_location location = {number >> 8, (uint32_t)number, 7};
 	struct ary_entry entry = {.seq = number >> 1,
 				  .location = location,
-				  .ends = number % 3 == 0};
+				  .has_ttl = number % 3 == 0};
 	struct ary_entry old[2];
 	bool had[2];
 

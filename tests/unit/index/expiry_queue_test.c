@@ -25,8 +25,8 @@ struct known {
 	uint32_t timer; /* if TAKEN */
 };
 
-static const struct ary_moment BEGIN = {{0, 0}};
-static const struct ary_moment NEVER = {{UINT64_MAX, UINT64_MAX}};
+static const struct ary_instant BEGIN = {{0, 0}};
+static const struct ary_instant NEVER = {{UINT64_MAX, UINT64_MAX}};
 
 static struct known known[KEYS];
 static struct ary_index *keys;
@@ -65,11 +65,11 @@ static uint64_t draw(uint64_t below)
 }
 
 /* A moment from 1 to LAST by each clock. */
-static struct ary_moment draw_moment(uint64_t last)
+static struct ary_instant draw_instant(uint64_t last)
 {
 	uint64_t store_ms = 1 + draw(last);
 
-	return (struct ary_moment){{store_ms, 1 + draw(last)}};
+	return (struct ary_instant){{store_ms, 1 + draw(last)}};
 }
 
 /* Returns the name of key NUMBER, borrowed until the next call. Names sort in no order of their
@@ -100,19 +100,19 @@ static enum ary_status try_put(uint64_t number, const struct ary_entry *entry)
 }
 
 /* An EXPIRY of all zero stands for no TTL. */
-static void put(uint64_t number, struct ary_moment expiry)
+static void put(uint64_t number, struct ary_instant expiry)
 {
 	const struct ary_entry entry = {
 		.seq = ++last_seq,
 		.location.size = (uint32_t)random_next(&dice),
-		.ends = expiry.ms[ARY_CLOCK_STORE] != 0,
+		.has_ttl = expiry.ms[ARY_CLOCK_STORE] != 0,
 		.expiry = expiry,
 	};
 
 	assert_int_equal(try_put(number, &entry), ARY_OK);
 	if (number < KEYS)
 		known[number] =
-			(struct known){.state = entry.ends ? QUEUED : PERMANENT, .entry = entry};
+			(struct known){.state = entry.has_ttl ? QUEUED : PERMANENT, .entry = entry};
 }
 
 static void remove_key(struct ary_bytes key)
@@ -122,7 +122,7 @@ static void remove_key(struct ary_bytes key)
 	assert_true(ary_index_remove(keys, key, &old));
 }
 
-static enum ary_end expire(uint64_t number, struct ary_moment now)
+static enum ary_ttl_state expire(uint64_t number, struct ary_instant now)
 {
 	return ary_index_expire(keys, key_of(number), known[number].entry.seq, now);
 }
@@ -132,44 +132,45 @@ static enum ary_end expire(uint64_t number, struct ary_moment now)
 static void expect_key(uint64_t number)
 {
 	const struct known *should = &known[number];
-	struct ary_moment before = should->entry.expiry;
+	struct ary_instant before = should->entry.expiry;
 	struct ary_entry entry;
 
 	assert_int_equal(ary_index_get(keys, key_of(number), &entry), should->state != ABSENT);
 	if (should->state == ABSENT) {
-		assert_int_equal(expire(number, NEVER), ARY_END_GONE);
+		assert_int_equal(expire(number, NEVER), ARY_TTL_SUPERSEDED);
 		return;
 	}
-	assert_int_equal(entry.ends, should->entry.ends);
+	assert_int_equal(entry.has_ttl, should->entry.has_ttl);
 	assert_int_equal(entry.location.size, should->entry.location.size);
 	assert_memory_equal(&entry.expiry, &should->entry.expiry, sizeof(entry.expiry));
 	assert_int_equal(ary_index_expire(keys, key_of(number), entry.seq - 1, NEVER),
-			 ARY_END_GONE);
+			 ARY_TTL_SUPERSEDED);
 	if (should->state == PERMANENT) {
-		assert_int_equal(expire(number, NEVER), ARY_END_AHEAD);
+		assert_int_equal(expire(number, NEVER), ARY_TTL_LIVE);
 	} else if (before.ms[ARY_CLOCK_STORE] == 0) {
-		assert_int_equal(expire(number, BEGIN), ARY_END_EXPIRED);
+		assert_int_equal(expire(number, BEGIN), ARY_TTL_EXPIRED);
 	} else {
 		before.ms[ARY_CLOCK_STORE]--;
 		before.ms[ARY_CLOCK_STEADY]--;
-		assert_int_equal(expire(number, before), ARY_END_AHEAD);
+		assert_int_equal(expire(number, before), ARY_TTL_LIVE);
 	}
 }
 
-static void expect_figures(void)
+static void expect_stats(void)
 {
-	struct ary_moment next = NEVER;
-	struct ary_moment now = draw_moment(500);
+	struct ary_instant next = NEVER;
+	struct ary_instant now = draw_instant(500);
 	uint64_t count = 0;
 	uint64_t expired = 0;
 
 	for (uint64_t number = 0; number < KEYS; number++) {
 		enum state state = known[number].state;
-		struct ary_moment expiry = known[number].entry.expiry;
+		struct ary_instant expiry = known[number].entry.expiry;
 
 		expect_key(number);
 		count += state == QUEUED || state == TAKEN;
-		expired += state == TAKEN || (state == QUEUED && ary_moment_has_come(expiry, now));
+		expired += state == TAKEN ||
+			   (state == QUEUED && ary_instant_is_reached(expiry, now));
 		for (int clock = 0; state == QUEUED && clock < ARY_CLOCKS; clock++)
 			next.ms[clock] = ary_min_u64(next.ms[clock], expiry.ms[clock]);
 	}
@@ -177,36 +178,36 @@ static void expect_figures(void)
 	assert_int_equal(ary_expiry_queue_count_expired(queue, now), expired);
 	assert_int_equal(ary_expiry_queue_count_expired(queue, NEVER), count);
 	assert_int_equal(ary_expiry_queue_has_expired(queue, now), expired > 0);
-	struct ary_moment found = ary_expiry_queue_next(queue);
+	struct ary_instant found = ary_expiry_queue_next(queue);
 	assert_memory_equal(&found, &next, sizeof(next));
 }
 
 /* A reader finds key NUMBER expired, by one of the clocks. */
 static void find_expired(uint64_t number)
 {
-	struct ary_moment now = known[number].entry.expiry;
+	struct ary_instant now = known[number].entry.expiry;
 
 	now.ms[draw(ARY_CLOCKS)] = 0;
-	assert_int_equal(expire(number, now), ARY_END_EXPIRED);
+	assert_int_equal(expire(number, now), ARY_TTL_EXPIRED);
 	known[number].entry.expiry.ms[ARY_CLOCK_STORE] = 0;
 }
 
 /* Takes a key that has expired at NOW, if there is any. It must be the first by one clock. */
-static void take(struct ary_moment now)
+static void take(struct ary_instant now)
 {
-	struct ary_moment next = ary_expiry_queue_next(queue);
+	struct ary_instant next = ary_expiry_queue_next(queue);
 	struct ary_expired expired;
 	bool found = ary_index_take_expired(keys, now, &expired);
 
-	assert_int_equal(found, ary_moment_has_come(next, now));
+	assert_int_equal(found, ary_instant_is_reached(next, now));
 	if (!found)
 		return;
 	struct known *should = &known[number_of(expired.key)];
 
 	assert_int_equal(should->state, QUEUED);
 	assert_int_equal(expired.seq, should->entry.seq);
-	assert_true(ary_moment_has_come(should->entry.expiry, next));
-	assert_true(ary_moment_has_come(should->entry.expiry, now));
+	assert_true(ary_instant_is_reached(should->entry.expiry, next));
+	assert_true(ary_instant_is_reached(should->entry.expiry, now));
 	should->state = TAKEN;
 	should->timer = expired.timer;
 }
@@ -217,7 +218,7 @@ static void step(void)
 	struct known *key = &known[number];
 
 	if (key->state != TAKEN && draw(2) == 0) {
-		put(number, draw(4) > 0 ? draw_moment(500) : BEGIN);
+		put(number, draw(4) > 0 ? draw_instant(500) : BEGIN);
 	} else if (key->state >= QUEUED && draw(8) == 0) {
 		find_expired(number);
 	} else if (key->state != ABSENT && draw(8) == 0) {
@@ -231,20 +232,20 @@ static void step(void)
 		remove_key(key_of(number));
 		key->state = ABSENT;
 	} else {
-		take(draw_moment(100));
+		take(draw_instant(100));
 	}
 	expect_key(number);
 }
 
 TEST(random_operations_match_an_array)
 {
-	expect_figures();
+	expect_stats();
 	for (int i = 0; i < STEPS; i++) {
 		step();
 		if (i % 1000 == 0)
-			expect_figures();
+			expect_stats();
 	}
-	expect_figures();
+	expect_stats();
 }
 
 TEST(keys_are_taken_in_the_order_of_their_expiry)
@@ -252,11 +253,11 @@ TEST(keys_are_taken_in_the_order_of_their_expiry)
 	struct ary_expired expired;
 
 	for (int clock = 0; clock < ARY_CLOCKS; clock++) {
-		struct ary_moment now = BEGIN;
+		struct ary_instant now = BEGIN;
 		uint64_t last_ms = 0;
 
 		for (uint64_t number = 0; number < KEYS; number++)
-			put(number, draw_moment(1000));
+			put(number, draw_instant(1000));
 		assert_false(ary_index_take_expired(keys, now, &expired));
 		now.ms[clock] = UINT64_MAX;
 		for (uint64_t i = 0; i < KEYS; i++) {
@@ -274,10 +275,10 @@ TEST(keys_are_taken_in_the_order_of_their_expiry)
 
 TEST(rebase_changes_the_monotonic_expiry_up_to_a_revision)
 {
-	const struct ary_moment now = {{250, 100}};
+	const struct ary_instant now = {{250, 100}};
 
 	for (uint64_t number = 0; number < KEYS; number++)
-		put(number, draw_moment(500));
+		put(number, draw_instant(500));
 	for (uint64_t number = 0; number < KEYS; number += 7) {
 		remove_key(key_of(number));
 		known[number].state = ABSENT;
@@ -288,16 +289,16 @@ TEST(rebase_changes_the_monotonic_expiry_up_to_a_revision)
 
 		ms[ARY_CLOCK_STEADY] = 100 + ary_max_u64(ms[ARY_CLOCK_STORE], 250) - 250;
 	}
-	expect_figures();
+	expect_stats();
 }
 
 TEST(largest_expiry_and_size_leave_each_other_whole)
 {
-	const struct ary_moment latest = {{(UINT64_C(1) << 53) - 1, (UINT64_C(1) << 43) - 1}};
+	const struct ary_instant latest = {{(UINT64_C(1) << 53) - 1, (UINT64_C(1) << 43) - 1}};
 	const struct ary_entry entries[] = {
-		{.seq = 1, .ends = true, .expiry = latest},
-		{.seq = 1, .ends = true, .expiry = {{1, 1}}, .location.size = UINT32_MAX},
-		{.seq = 1, .ends = true, .expiry = {{UINT64_C(1) << 53, UINT64_C(1) << 43}}},
+		{.seq = 1, .has_ttl = true, .expiry = latest},
+		{.seq = 1, .has_ttl = true, .expiry = {{1, 1}}, .location.size = UINT32_MAX},
+		{.seq = 1, .has_ttl = true, .expiry = {{UINT64_C(1) << 53, UINT64_C(1) << 43}}},
 	};
 
 	for (size_t i = 0; i < 3; i++) {
@@ -305,7 +306,7 @@ TEST(largest_expiry_and_size_leave_each_other_whole)
 		known[i] = (struct known){.state = QUEUED, .entry = entries[i]};
 	}
 	known[2].entry.expiry = latest;
-	expect_figures();
+	expect_stats();
 }
 
 /* ---- Memory ---- */
@@ -318,9 +319,9 @@ TEST(reserved_timers_need_no_more_memory)
 	}
 	ary_alloc_fail_at(1, 1);
 	for (uint64_t number = 0; number < KEYS; number++)
-		put(number, draw_moment(500));
+		put(number, draw_instant(500));
 	ary_index_unreserve(keys);
-	expect_figures();
+	expect_stats();
 }
 
 /* The keys exist, so only their timers need memory. Each allocation fails once. */
@@ -329,12 +330,14 @@ TEST(put_without_memory_for_a_timer_changes_nothing)
 	unsigned refused = 0;
 
 	for (uint64_t number = 0; number < KEYS; number++) {
-		const struct ary_entry entry = {.seq = 1, .ends = true, .expiry = draw_moment(500)};
+		const struct ary_entry entry = {.seq = 1,
+						.has_ttl = true,
+						.expiry = draw_instant(500)};
 
 		put(number, BEGIN);
 		ary_alloc_fail_at(1, 0);
 		for (int tries = 0; try_put(number, &entry) == ARY_NO_MEMORY; tries++) {
-			expect_figures();
+			expect_stats();
 			refused++;
 			/* The allocation that failed succeeds, and the next one fails. */
 			ary_alloc_fail_at(2, 0);
@@ -344,7 +347,7 @@ TEST(put_without_memory_for_a_timer_changes_nothing)
 		known[number] = (struct known){.state = QUEUED, .entry = entry};
 	}
 	assert_true(refused > 8);
-	expect_figures();
+	expect_stats();
 }
 
 static uint64_t memory_bytes(void)
@@ -366,7 +369,7 @@ TEST(key_with_a_ttl_takes_at_most_80_bytes)
 	const uint64_t all = (UINT64_C(1) << 20) / one_in() + 1;
 
 	for (uint64_t number = 0; number < all; number++) {
-		put(number, draw_moment(1000000));
+		put(number, draw_instant(1000000));
 		if (number % 1024 == 0)
 			expect_small(number + 1);
 	}
@@ -385,7 +388,7 @@ TEST(overwrites_and_new_keys_after_expiry_take_no_more_memory)
 	for (uint64_t round = 0; round < 3; round++) {
 		for (uint64_t i = 0; i < 3 * all; i++)
 			put(round * all + i % all,
-			    i / all == 1 && i % 2 == 0 ? BEGIN : draw_moment(1000));
+			    i / all == 1 && i % 2 == 0 ? BEGIN : draw_instant(1000));
 		expect_small(all);
 		if (round == 0)
 			first_bytes = memory_bytes();

@@ -79,9 +79,9 @@ static inline struct ary_entry some_entry(struct random *random)
 {
 	struct ary_entry entry = {.seq = random_next(random) >> 1,
 				  .location = some_location(random),
-				  .ends = random_below(random, 2) == 0};
+				  .has_ttl = random_below(random, 2) == 0};
 
-	for (int clock = 0; entry.ends && clock < ARY_CLOCKS; clock++)
+	for (int clock = 0; entry.has_ttl && clock < ARY_CLOCKS; clock++)
 		entry.expiry.ms[clock] = random_next(random) >> 5;
 	return entry;
 }
@@ -92,7 +92,7 @@ static inline void assert_entry(const struct ary_entry *is, const struct ary_ent
 	assert_int_equal(is->location.offset, should->location.offset);
 	assert_int_equal(is->location.size, should->location.size);
 	assert_int_equal(is->location.slot, should->location.slot);
-	assert_int_equal(is->ends, should->ends);
+	assert_int_equal(is->has_ttl, should->has_ttl);
 	assert_memory_equal(&is->expiry, &should->expiry, sizeof(is->expiry));
 }
 

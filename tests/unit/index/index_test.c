@@ -60,8 +60,8 @@ static void look_up(struct model *model, const struct known *known)
 	struct ary_entry entry = {0};
 
 	model_look_up(model->index, known);
-	assert_int_equal(ary_index_get_own(model->index, known->key,
-					   ary_index_hash(model->index, known->key), &entry),
+	assert_int_equal(ary_index_get_unlocked(model->index, known->key,
+						ary_index_hash(model->index, known->key), &entry),
 			 known->present);
 	if (known->present)
 		assert_entry(&entry, &known->entry);

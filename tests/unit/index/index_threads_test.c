@@ -60,8 +60,8 @@ static bool is_expiry_whole(const struct ary_entry *entry)
 	const uint64_t *ms = entry->expiry.ms;
 
 	if (!has_ttl(entry->seq))
-		return !entry->ends;
-	return entry->ends && ms[ARY_CLOCK_STEADY] == entry->seq &&
+		return !entry->has_ttl;
+	return entry->has_ttl && ms[ARY_CLOCK_STEADY] == entry->seq &&
 	       (ms[ARY_CLOCK_STORE] == entry->seq || ms[ARY_CLOCK_STORE] == 0);
 }
 
@@ -180,12 +180,12 @@ static void expire_key(struct reader *reader)
 	char text[32];
 	struct ary_bytes key = key_of(text, random_below(&reader->random, KEYS));
 
-	if (!ary_index_get(index, key, &entry) || !entry.ends)
+	if (!ary_index_get(index, key, &entry) || !entry.has_ttl)
 		return;
-	enum ary_end end = ary_index_expire(index, key, entry.seq, entry.expiry);
+	enum ary_ttl_state end = ary_index_expire(index, key, entry.seq, entry.expiry);
 	bool is_same = ary_index_get(index, key, &later) && later.seq == entry.seq;
 
-	expect(reader->shared, end == ARY_END_EXPIRED || (end == ARY_END_GONE && !is_same));
+	expect(reader->shared, end == ARY_TTL_EXPIRED || (end == ARY_TTL_SUPERSEDED && !is_same));
 	expect(reader->shared, !is_same || later.expiry.ms[ARY_CLOCK_STORE] == 0);
 	expect(reader->shared,
 	       ary_expiry_queue_count_expired(ary_index_expiry_queue(index), entry.expiry) <= KEYS);
@@ -211,7 +211,7 @@ static void put(struct ary_index *index, size_t number, uint32_t version)
 	uint64_t seq = (uint64_t)version * KEYS + number;
 	struct ary_entry entry = {.seq = seq,
 				  .location = location_of(number, version),
-				  .ends = has_ttl(seq),
+				  .has_ttl = has_ttl(seq),
 				  .expiry = {{seq, seq}}};
 	struct ary_entry old;
 	char text[32];
@@ -237,7 +237,7 @@ static void take_expired(struct ary_index *index)
 	struct ary_expired expired;
 	struct ary_entry old;
 
-	if (!ary_index_take_expired(index, (struct ary_moment){{0, 0}}, &expired))
+	if (!ary_index_take_expired(index, (struct ary_instant){{0, 0}}, &expired))
 		return;
 	if (stays(expired.seq % KEYS))
 		ary_expiry_queue_put_back(ary_index_expiry_queue(index), expired.timer);

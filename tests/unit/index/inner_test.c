@@ -128,7 +128,7 @@ static void check_ways(struct grove *grove)
 {
 	for (unsigned i = 0; i < 2000; i++) {
 		struct ary_bytes key = make_key(&grove->random, i);
-		struct ary_tree_near near = {0};
+		struct ary_tree_hint near = {0};
 		struct steps steps = {0};
 
 		ary_tree_find_leaves(&grove->tree, &key, 1, &near);
@@ -252,7 +252,7 @@ TEST(words_nearly_always_do_without_the_keys)
 /* One node of KEYS, told by hand. */
 static struct ary_inner *node_of(struct grove *grove, const char *const *keys)
 {
-	struct ary_inner *node = ary_arena_at(&grove->arena, ary_inner_take(&grove->tree));
+	struct ary_inner *node = ary_arena_at(&grove->arena, ary_inner_new(&grove->tree));
 
 	for (unsigned i = 0; keys[i] != NULL; i++)
 		ary_inner_insert_key(&grove->tree, node, i,

@@ -28,16 +28,16 @@ static void assert_same(const struct ary_record *a, const struct ary_record *b)
 	assert_int_equal(a->op, b->op);
 	assert_bytes(a->key, b->key);
 	assert_bytes(a->value, b->value);
-	assert_bytes(a->about.type, b->about.type);
-	assert_bytes(a->about.encoding, b->about.encoding);
-	assert_bytes(a->about.meta, b->about.meta);
-	assert_bytes(a->about.sha256, b->about.sha256);
-	assert_int_equal(a->about.expires_ms, b->about.expires_ms);
+	assert_bytes(a->attributes.type, b->attributes.type);
+	assert_bytes(a->attributes.encoding, b->attributes.encoding);
+	assert_bytes(a->attributes.meta, b->attributes.meta);
+	assert_bytes(a->attributes.sha256, b->attributes.sha256);
+	assert_int_equal(a->attributes.expires_ms, b->attributes.expires_ms);
 	assert_bytes(a->durability, b->durability);
 	assert_true(a->prev == b->prev && a->batch == b->batch);
 	assert_bytes(a->by, b->by);
-	assert_int_equal(a->has_forgotten, b->has_forgotten);
-	assert_int_equal(a->forgotten, b->forgotten);
+	assert_int_equal(a->has_purged_seq, b->has_purged_seq);
+	assert_int_equal(a->purged_seq, b->purged_seq);
 	assert_int_equal(a->has_durable, b->has_durable);
 	assert_int_equal(a->durable_bytes, b->durable_bytes);
 	assert_int_equal(a->log, b->log);
@@ -170,25 +170,25 @@ TEST(what_a_set_says_of_its_value_is_read)
 
 	for (size_t i = 0; i < COUNT(bodies); i++) {
 		read_ok(&r, bodies[i]);
-		assert_bytes(r.record.about.type, BYTES("t/t"));
-		assert_bytes(r.record.about.encoding, BYTES("gzip"));
-		assert_int_equal(r.record.about.expires_ms, 77);
-		assert_bytes(r.record.about.meta, BYTES("{\"a\":\"\\\\\",\"b\":\"\"}"));
-		assert_bytes(r.record.about.sha256, BYTES("\x01\x23\x45\x67\x89\xab\xcd\xef"
-							  "\x01\x23\x45\x67\x89\xab\xcd\xef"
-							  "\x01\x23\x45\x67\x89\xab\xcd\xef"
-							  "\x01\x23\x45\x67\x89\xab\xcd\xef"));
+		assert_bytes(r.record.attributes.type, BYTES("t/t"));
+		assert_bytes(r.record.attributes.encoding, BYTES("gzip"));
+		assert_int_equal(r.record.attributes.expires_ms, 77);
+		assert_bytes(r.record.attributes.meta, BYTES("{\"a\":\"\\\\\",\"b\":\"\"}"));
+		assert_bytes(r.record.attributes.sha256, BYTES("\x01\x23\x45\x67\x89\xab\xcd\xef"
+							       "\x01\x23\x45\x67\x89\xab\xcd\xef"
+							       "\x01\x23\x45\x67\x89\xab\xcd\xef"
+							       "\x01\x23\x45\x67\x89\xab\xcd\xef"));
 		assert_int_equal(r.record.prev, 3);
 		assert_bytes(r.record.value, BYTES("v"));
 	}
 	/* No metadata is the same as none at all. */
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"meta\":{},"
 		    "\"value\":\"v\"");
-	assert_int_equal(r.record.about.meta.size, 0);
+	assert_int_equal(r.record.attributes.meta.size, 0);
 	/* An Rm has none of these, as other commands have not. */
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Rm\",\"key\":\"k\",\"expires\":\"x\","
 		    "\"meta\":7,\"sha256\":[]");
-	assert_int_equal(r.record.about.expires_ms, 0);
+	assert_int_equal(r.record.attributes.expires_ms, 0);
 	read_ok(&r, "{\"seq\":2,\"time\":1,\"cmd\":\"Expire\",\"key\":\"k\",\"prev\":1");
 	assert_int_equal(r.record.op, ARY_OP_EXPIRE);
 	assert_int_equal(r.record.prev, 1);
@@ -203,7 +203,7 @@ TEST(views_in_scratch_stand_together)
 		    "\"type\":\"a\\/\\\"b\\\"\","
 		    "\"value_b64\":\"AAECAwQFBgcICQ==\"");
 	assert_bytes(r.record.key, BYTES("\xff\x00\xff"));
-	assert_bytes(r.record.about.type, BYTES("a/\"b\""));
+	assert_bytes(r.record.attributes.type, BYTES("a/\"b\""));
 	assert_bytes(r.record.value, BYTES("\0\1\2\3\4\5\6\7\x8\x9"));
 	/* An empty value in base64 has nothing to decode, and a place all the same. */
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"value_b64\":\"\"");
@@ -390,11 +390,11 @@ TEST(fields_behind_a_value_of_any_length_are_read)
 				 "\"%s%0*d\",\"type\":\"tt\"",
 				 beginnings[i], digits, 0);
 			read_ok(&reading, body);
-			assert_bytes(reading.record.about.type, BYTES("tt"));
+			assert_bytes(reading.record.attributes.type, BYTES("tt"));
 			assert_int_equal(ary_record_decode_head(ary_buf_view(&reading.line),
 								&reading.scratch, &head, NULL),
 					 ARY_OK);
-			assert_bytes(head.about.type, BYTES("tt"));
+			assert_bytes(head.attributes.type, BYTES("tt"));
 		}
 	}
 	release(&reading);
@@ -417,7 +417,7 @@ TEST(head_sees_fields_behind_the_value)
 		assert_int_equal(ary_record_decode_head(ary_buf_view(&line), &scratch, &record,
 							NULL),
 				 ARY_OK);
-		assert_bytes(record.about.type, BYTES("t"));
+		assert_bytes(record.attributes.type, BYTES("t"));
 		line.size = 0;
 		lines_sealf(&line,
 			    "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\","
@@ -426,7 +426,7 @@ TEST(head_sees_fields_behind_the_value)
 		assert_int_equal(ary_record_decode_head(ary_buf_view(&line), &scratch, &record,
 							NULL),
 				 ARY_OK);
-		assert_int_equal(record.about.type.size, 0);
+		assert_int_equal(record.attributes.type.size, 0);
 	}
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);

@@ -26,7 +26,8 @@ static const struct golden goldens[] = {
 	 "\"value\":\"john\","
 	 "\"crc\":\"698a9262\"}\n"},
 	{{.seq = 1, .time_ms = 2, .op = ARY_OP_SET, .has_durable = true, .durable_bytes = 345,
-	  .key = BYTES("\x00\xff"), .about.type = BYTES("text/plain; charset=\"utf-8\""), .prev = 9,
+	  .key = BYTES("\x00\xff"), .attributes.type = BYTES("text/plain; charset=\"utf-8\""),
+	  .prev = 9,
 	  .value = BYTES("\x80\x81")},
 	 "{\"seq\":1,\"time\":2,\"cmd\":\"Set\",\"durable\":345,\"key_b64\":\"AP8=\","
 	 "\"type\":\"text/plain; charset=\\\"utf-8\\\"\",\"prev\":9,\"value_b64\":\"gIE=\","
@@ -49,10 +50,12 @@ static const struct golden goldens[] = {
 	{{.seq = 20, .time_ms = 3, .op = ARY_OP_EXPIRE, .key = BYTES("username"), .prev = 17},
 	 "{\"seq\":20,\"time\":3,\"cmd\":\"Expire\",\"key\":\"username\",\"prev\":17,"
 	 "\"crc\":\"436c5195\"}\n"},
-	{{.seq = 21, .time_ms = 3, .op = ARY_OP_SET, .key = BYTES("k"), .about.type = BYTES("a/b"),
-	  .about.encoding = BYTES("gzip, \"br\""), .about.expires_ms = 1763796000999,
-	  .about.meta = BYTES("{\"a\":\"x \\\"y\\\\\",\"b\":\"\"}"),
-	  .about.sha256 = BYTES("\x00\x01\x02\x03\x04\x05\x06\x07\x08\x09\x0a\x0b\x0c\x0d\x0e\x0f"
+	{{.seq = 21, .time_ms = 3, .op = ARY_OP_SET, .key = BYTES("k"),
+	  .attributes.type = BYTES("a/b"),
+	  .attributes.encoding = BYTES("gzip, \"br\""), .attributes.expires_ms = 1763796000999,
+	  .attributes.meta = BYTES("{\"a\":\"x \\\"y\\\\\",\"b\":\"\"}"),
+	  .attributes.sha256 = BYTES(
+			  "\x00\x01\x02\x03\x04\x05\x06\x07\x08\x09\x0a\x0b\x0c\x0d\x0e\x0f"
 			  "\xf0\xf1\xf2\xf3\xf4\xf5\xf6\xf7\xf8\xf9\xfa\xfb\xfc\xfd\xfe\xff"),
 	  .prev = 20, .value = BYTES("v")},
 	 "{\"seq\":21,\"time\":3,\"cmd\":\"Set\",\"key\":\"k\",\"type\":\"a/b\","
@@ -83,7 +86,7 @@ static const struct golden goldens[] = {
 	  .cleaned = 40, .merges = 7, .others = UINT32_MAX},
 	 "{\"seq\":2,\"time\":5,\"cmd\":\"Merge\",\"version\":1,\"log\":12,\"base\":3,"
 	 "\"cleaned\":40,\"merges\":7,\"others\":4294967295,\"crc\":\"240ae0de\"}\n"},
-	{{.seq = 41, .time_ms = 5, .op = ARY_OP_SEAL, .lines = 9, .has_forgotten = true,
+	{{.seq = 41, .time_ms = 5, .op = ARY_OP_SEAL, .lines = 9, .has_purged_seq = true,
 	  .needs = 44},
 	 "{\"seq\":41,\"time\":5,\"cmd\":\"Seal\",\"lines\":9,\"forgotten\":0,\"needs\":44,"
 	 "\"crc\":\"94f89a8f\"}\n"},
@@ -98,11 +101,11 @@ static const struct golden goldens[] = {
 	{{.seq = 22, .time_ms = 8, .op = ARY_OP_RM, .key = BYTES("k"), .batch = 22},
 	 "{\"seq\":22,\"time\":8,\"cmd\":\"Rm\",\"key\":\"k\",\"batch\":22,"
 	 "\"crc\":\"2a649799\"}\n"},
-	{{.seq = 23, .time_ms = 8, .op = ARY_OP_SEAL, .lines = 5, .has_forgotten = true},
+	{{.seq = 23, .time_ms = 8, .op = ARY_OP_SEAL, .lines = 5, .has_purged_seq = true},
 	 "{\"seq\":23,\"time\":8,\"cmd\":\"Seal\",\"lines\":5,\"forgotten\":0,"
 	 "\"crc\":\"9ee674df\"}\n"},
-	{{.seq = 23, .time_ms = 8, .op = ARY_OP_SEAL, .lines = 5, .has_forgotten = true,
-	  .forgotten = 17},
+	{{.seq = 23, .time_ms = 8, .op = ARY_OP_SEAL, .lines = 5, .has_purged_seq = true,
+	  .purged_seq = 17},
 	 "{\"seq\":23,\"time\":8,\"cmd\":\"Seal\",\"lines\":5,\"forgotten\":17,"
 	 "\"crc\":\"28a8dd87\"}\n"},
 	{{.seq = 3, .time_ms = 6, .op = ARY_OP_MARK},
@@ -131,7 +134,7 @@ static const struct golden goldens[] = {
 	 "{\"seq\":21,\"time\":8,\"cmd\":\"Part\",\"upload\":20,\"part\":1,"
 	 "\"value_b64\":\"am8=\",\"crc\":\"53188ab3\"}\n"},
 	{{.seq = 22, .time_ms = 8, .op = ARY_OP_SET, .key = BYTES("username"),
-	  .about.type = BYTES("t/t"), .prev = 17,
+	  .attributes.type = BYTES("t/t"), .prev = 17,
 	  .large = {.upload = 20, .count = 2, .part_bytes = 4, .size = 6}},
 	 "{\"seq\":22,\"time\":8,\"cmd\":\"Set\",\"key\":\"username\",\"type\":\"t/t\",\"prev\":17,"
 	 "\"parts\":{\"upload\":20,\"count\":2,\"part_bytes\":4,\"size\":6},"
@@ -180,16 +183,16 @@ static void assert_record(const struct ary_record *actual, const struct ary_reco
 	assert_int_equal(actual->op, expected->op);
 	assert_bytes(actual->key, expected->key);
 	assert_bytes(actual->value, expected->value);
-	assert_bytes(actual->about.type, expected->about.type);
-	assert_bytes(actual->about.encoding, expected->about.encoding);
-	assert_bytes(actual->about.meta, expected->about.meta);
-	assert_bytes(actual->about.sha256, expected->about.sha256);
-	assert_int_equal(actual->about.expires_ms, expected->about.expires_ms);
+	assert_bytes(actual->attributes.type, expected->attributes.type);
+	assert_bytes(actual->attributes.encoding, expected->attributes.encoding);
+	assert_bytes(actual->attributes.meta, expected->attributes.meta);
+	assert_bytes(actual->attributes.sha256, expected->attributes.sha256);
+	assert_int_equal(actual->attributes.expires_ms, expected->attributes.expires_ms);
 	assert_bytes(actual->durability, expected->durability);
 	assert_int_equal(actual->prev, expected->prev);
 	assert_int_equal(actual->batch, expected->batch);
-	assert_int_equal(actual->has_forgotten, expected->has_forgotten);
-	assert_int_equal(actual->forgotten, expected->forgotten);
+	assert_int_equal(actual->has_purged_seq, expected->has_purged_seq);
+	assert_int_equal(actual->purged_seq, expected->purged_seq);
 	assert_int_equal(actual->has_durable, expected->has_durable);
 	assert_int_equal(actual->durable_bytes, expected->durable_bytes);
 	assert_int_equal(actual->log, expected->log);
@@ -382,11 +385,11 @@ TEST(what_is_said_of_a_value_comes_back)
 			.seq = 7,
 			.op = ARY_OP_SET,
 			.key = BYTES("k\n"),
-			.about.type = {words, random % 256},
-			.about.encoding = {words + (random >> 8) % 128, 127},
-			.about.expires_ms = (random >> 16) % 3 == 0 ? ARY_SEQ_MAX : random,
-			.about.meta = random % 2 == 0 ? ary_buf_view(&meta) : BYTES(""),
-			.about.sha256 = {sha256, random % 5 == 0 ? 0 : sizeof(sha256)},
+			.attributes.type = {words, random % 256},
+			.attributes.encoding = {words + (random >> 8) % 128, 127},
+			.attributes.expires_ms = (random >> 16) % 3 == 0 ? ARY_SEQ_MAX : random,
+			.attributes.meta = random % 2 == 0 ? ary_buf_view(&meta) : BYTES(""),
+			.attributes.sha256 = {sha256, random % 5 == 0 ? 0 : sizeof(sha256)},
 			.prev = random % 7,
 		};
 		assert_round_trip(&record);

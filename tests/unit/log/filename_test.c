@@ -7,24 +7,24 @@
 
 struct row {
 	const char *name;
-	enum ary_name_kind kind;
+	enum ary_filename_kind kind;
 	uint64_t log;
 };
 
 TEST(parse_knows_own_names)
 {
 	static const struct row rows[] = {
-		{"0.log", ARY_NAME_LOG, 0},
-		{"7.log", ARY_NAME_LOG, 7},
-		{"10.log", ARY_NAME_LOG, 10},
-		{"1.log.tmp", ARY_NAME_TEMPORARY, 1},
-		{"0.log.tmp", ARY_NAME_TEMPORARY, 0},
-		{"9007199254740991.log", ARY_NAME_LOG, ARY_SEQ_MAX},
+		{"0.log", ARY_FILENAME_SEGMENT, 0},
+		{"7.log", ARY_FILENAME_SEGMENT, 7},
+		{"10.log", ARY_FILENAME_SEGMENT, 10},
+		{"1.log.tmp", ARY_FILENAME_TEMPORARY, 1},
+		{"0.log.tmp", ARY_FILENAME_TEMPORARY, 0},
+		{"9007199254740991.log", ARY_FILENAME_SEGMENT, ARY_SEQ_MAX},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		uint64_t log = 12345;
-		assert_int_equal(ary_name_parse(rows[i].name, &log), rows[i].kind);
+		assert_int_equal(ary_filename_parse(rows[i].name, &log), rows[i].kind);
 		assert_int_equal(log, rows[i].log);
 	}
 }
@@ -68,7 +68,7 @@ TEST(parse_leaves_other_names_alone)
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		uint64_t log = 12345;
-		assert_int_equal(ary_name_parse(names[i], &log), ARY_NAME_FOREIGN);
+		assert_int_equal(ary_filename_parse(names[i], &log), ARY_FILENAME_FOREIGN);
 		assert_int_equal(log, 12345);
 	}
 }
@@ -76,20 +76,20 @@ TEST(parse_leaves_other_names_alone)
 TEST(write_and_parse_agree)
 {
 	static const uint64_t logs[] = {0, 1, 9, 10, 4294967296, ARY_SEQ_MAX};
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 
 	for (size_t i = 0; i < sizeof(logs) / sizeof(logs[0]); i++) {
 		uint64_t log = 12345;
-		ary_name_log(logs[i], name);
-		assert_int_equal(ary_name_parse(name, &log), ARY_NAME_LOG);
+		ary_filename_segment(logs[i], name);
+		assert_int_equal(ary_filename_parse(name, &log), ARY_FILENAME_SEGMENT);
 		assert_int_equal(log, logs[i]);
-		ary_name_temporary(logs[i], name);
+		ary_filename_temporary(logs[i], name);
 		log = 12345;
-		assert_int_equal(ary_name_parse(name, &log), ARY_NAME_TEMPORARY);
+		assert_int_equal(ary_filename_parse(name, &log), ARY_FILENAME_TEMPORARY);
 		assert_int_equal(log, logs[i]);
 	}
-	ary_name_log(3, name);
+	ary_filename_segment(3, name);
 	assert_string_equal(name, "3.log");
-	ary_name_temporary(3, name);
+	ary_filename_temporary(3, name);
 	assert_string_equal(name, "3.log.tmp");
 }

@@ -10,7 +10,7 @@
 enum { FILE_BYTES_MAX = 20000 };
 
 struct fixture {
-	struct sim_env machine;
+	struct sim_env sim;
 	struct ary_dir *dir;
 	struct ary_file *file;
 };
@@ -20,9 +20,8 @@ static struct fixture fixture;
 static int setup(void **state)
 {
 	(void)state;
-	sim_env_init_durable(&fixture.machine);
-	assert_int_equal(ary_dir_open(&fixture.machine.env, "logs", true, &fixture.dir, NULL),
-			 ARY_OK);
+	sim_env_init_durable(&fixture.sim);
+	assert_int_equal(ary_dir_open(&fixture.sim.env, "logs", true, &fixture.dir, NULL), ARY_OK);
 	assert_int_equal(ary_file_open(fixture.dir, "0.log", ARY_OPEN_CREATE_NEW, &fixture.file,
 				       NULL),
 			 ARY_OK);
@@ -34,7 +33,7 @@ static int teardown(void **state)
 	(void)state;
 	assert_int_equal(ary_file_close(fixture.file, NULL), ARY_OK);
 	ary_dir_close(fixture.dir);
-	sim_env_release(&fixture.machine);
+	sim_env_release(&fixture.sim);
 	return 0;
 }
 
@@ -61,15 +60,16 @@ static void make_file(const char *text, size_t newlines)
 static void expect_lines(uint64_t offset, uint64_t end, unsigned count,
 			 enum ary_line_kind last_kind)
 {
-	struct ary_lines lines;
+	struct ary_line_reader lines;
 	struct ary_line line;
 
-	assert_int_equal(ary_lines_open(&lines, fixture.file, "0.log", offset, end, NULL), ARY_OK);
+	assert_int_equal(ary_line_reader_open(&lines, fixture.file, "0.log", offset, end, NULL),
+			 ARY_OK);
 	for (unsigned i = 0; i <= count; i++) {
-		assert_int_equal(ary_lines_next(&lines, &line, NULL), ARY_OK);
+		assert_int_equal(ary_line_reader_next(&lines, &line, NULL), ARY_OK);
 		assert_int_equal(line.kind, i < count ? ARY_LINE_WHOLE : last_kind);
 	}
-	ary_lines_close(&lines);
+	ary_line_reader_close(&lines);
 }
 
 TEST(newlines_at_the_end_are_nothing)

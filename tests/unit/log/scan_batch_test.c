@@ -34,14 +34,14 @@ static enum ary_status visit(void *context, const struct ary_scan_line *line, st
 
 static enum ary_status scan(void)
 {
-	struct sim_env machine;
+	struct sim_env sim;
 	struct ary_file *file;
 	struct ary_dir *dir;
 	size_t written;
 
 	seq_visited = 0;
-	sim_env_init_durable(&machine);
-	assert_int_equal(ary_dir_open(&machine.env, "logs", true, &dir, NULL), ARY_OK);
+	sim_env_init_durable(&sim);
+	assert_int_equal(ary_dir_open(&sim.env, "logs", true, &dir, NULL), ARY_OK);
 	assert_int_equal(ary_file_open(dir, "1.log", ARY_OPEN_CREATE_NEW, &file, NULL), ARY_OK);
 	assert_int_equal(ary_file_write_at(file, 0, bytes.data, bytes.size, &written, NULL),
 			 ARY_OK);
@@ -49,7 +49,7 @@ static enum ary_status scan(void)
 					  NULL, &report, &error);
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 	ary_dir_close(dir);
-	sim_env_release(&machine);
+	sim_env_release(&sim);
 	return status;
 }
 

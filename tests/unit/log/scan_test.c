@@ -182,7 +182,7 @@ TEST(empty_file_has_no_lines)
 	assert_int_equal(fixture->report.durable_bytes, 0);
 }
 
-TEST(watermark_is_never_past_the_end)
+TEST(watermark_is_never_beyond_the_end)
 {
 	struct fixture *fixture = *state;
 

@@ -100,7 +100,7 @@ TEST(appended_lines_are_read_back)
 	ary_buf_release(&line);
 }
 
-TEST(read_past_the_end_is_corrupt)
+TEST(read_beyond_the_end_is_corrupt)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf line = {0};
@@ -125,7 +125,7 @@ TEST(names_and_numbers_are_kept)
 	struct fixture *fixture = *state;
 	struct ary_segment *other;
 
-	assert_int_equal(ary_segment_log(fixture->segment), 3);
+	assert_int_equal(ary_segment_number(fixture->segment), 3);
 	assert_int_equal(ary_segment_slot(fixture->segment), 9);
 	assert_int_equal(ary_segment_create(fixture->dir, 3, false, 1, &other, NULL), ARY_EXISTS);
 	assert_int_equal(ary_segment_create(fixture->dir, 3, true, 1, &other, NULL), ARY_OK);
@@ -173,7 +173,7 @@ TEST(last_reference_closes_the_file)
 	ary_buf_release(&line);
 }
 
-TEST(appends_take_the_place_of_newlines)
+TEST(appends_overwrite_newlines)
 {
 	struct fixture *fixture = *state;
 
@@ -247,7 +247,7 @@ TEST(refused_append_leaves_nothing)
 }
 
 /* That SEGMENT answers UNCERTAIN from now on, and touches the file no more. */
-static void assert_latched(struct fixture *fixture)
+static void assert_read_only(struct fixture *fixture)
 {
 	struct ary_error error;
 
@@ -275,7 +275,7 @@ TEST(append_that_cannot_be_undone_is_uncertain)
 			 ARY_UNCERTAIN);
 	assert_int_equal(error.status, ARY_UNCERTAIN);
 	assert_int_equal(error.os_errno, EIO);
-	assert_latched(fixture);
+	assert_read_only(fixture);
 }
 
 TEST(undo_that_cannot_be_synced_is_uncertain)
@@ -290,7 +290,7 @@ TEST(undo_that_cannot_be_synced_is_uncertain)
 	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1});
 	assert_int_equal(ary_segment_append(fixture->segment, BYTES("second\n"), NULL),
 			 ARY_UNCERTAIN);
-	assert_latched(fixture);
+	assert_read_only(fixture);
 }
 
 TEST(failed_sync_is_uncertain_for_ever)
@@ -307,7 +307,7 @@ TEST(failed_sync_is_uncertain_for_ever)
 	assert_int_equal(ary_segment_sync(fixture->segment, &error), ARY_UNCERTAIN);
 	assert_int_equal(error.os_errno, ENOSPC);
 	assert_int_equal(ary_segment_durable_bytes(fixture->segment), 6);
-	assert_latched(fixture);
+	assert_read_only(fixture);
 	/* What was there before can be read all the same. */
 	assert_int_equal(ary_segment_read_line(fixture->segment, 0, 6, &line, NULL), ARY_OK);
 	ary_buf_release(&line);
@@ -377,7 +377,7 @@ TEST(repair_writes_back_and_cuts)
 	assert_contents(fixture, "3.log", BYTES("first\nsecond\nthird\n"));
 }
 
-TEST(repair_works_in_pieces)
+TEST(repair_works_in_chunks)
 {
 	struct fixture *fixture = *state;
 	struct ary_buf bytes = {0};
@@ -420,5 +420,5 @@ TEST(failed_repair_is_told)
 	assert_int_equal(status, ARY_NO_MEMORY);
 	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1});
 	assert_int_equal(ary_segment_repair(fixture->segment, 0, 6, NULL), ARY_UNCERTAIN);
-	assert_latched(fixture);
+	assert_read_only(fixture);
 }

@@ -48,9 +48,9 @@ static void hang_up(const struct line *line)
 /* The client of FD, which sends FORWARDED, must be WANTED. */
 static void expect(int fd, const char *forwarded, const char *wanted)
 {
-	char client[ARY_CLIENT_BYTES];
+	char client[ARY_PEER_ADDRESS_BYTES];
 
-	ary_client_find(fd, ary_bytes_of(forwarded), client);
+	ary_peer_address_get(fd, ary_bytes_of(forwarded), client);
 	assert_string_equal(client, wanted);
 }
 
@@ -63,7 +63,7 @@ TEST(address_is_that_of_the_socket)
 	expect(-1, "", "");
 }
 
-TEST(proxy_on_this_machine_names_its_client)
+TEST(proxy_on_this_host_names_its_client)
 {
 	struct line line = connect_from("127.0.0.1", "127.0.0.1");
 
@@ -88,8 +88,8 @@ TEST(other_end_of_a_pair_stands_for_the_client)
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, first), 0);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, second), 0);
 	expect(first[1], "192.0.2.7", "");
-	ary_client_introduce(first[0], line.server);
-	ary_client_introduce(second[0], line.server);
+	ary_peer_address_attach(first[0], line.server);
+	ary_peer_address_attach(second[0], line.server);
 	expect(first[1], "", "127.0.0.9");
 	expect(second[1], "", "127.0.0.9");
 	expect(second[1], "192.0.2.7", "192.0.2.7");

@@ -10,26 +10,26 @@
 #include "net/poller.h"
 #include "net/socket.h"
 
-enum { PATIENCE_MS = 20000 };
+enum { TIMEOUT_MS = 20000 };
 
 static void connect_pair(int ends[2])
 {
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
 }
 
-static struct ary_socket_event next(struct ary_sockets *sockets)
+static struct ary_poller_event next(struct ary_poller *sockets)
 {
-	struct ary_socket_event event;
+	struct ary_poller_event event;
 
-	assert_int_equal(ary_sockets_wait(sockets, PATIENCE_MS, &event, 1), 1);
+	assert_int_equal(ary_poller_wait(sockets, TIMEOUT_MS, &event, 1), 1);
 	return event;
 }
 
-static void expect_nothing(struct ary_sockets *sockets)
+static void expect_nothing(struct ary_poller *sockets)
 {
-	struct ary_socket_event event;
+	struct ary_poller_event event;
 
-	assert_int_equal(ary_sockets_wait(sockets, 0, &event, 1), 0);
+	assert_int_equal(ary_poller_wait(sockets, 0, &event, 1), 0);
 }
 
 static void fill(int fd)
@@ -44,62 +44,62 @@ static void fill(int fd)
 
 TEST(each_event_is_reported_once)
 {
-	struct ary_sockets sockets;
-	struct ary_socket_event event;
+	struct ary_poller sockets;
+	struct ary_poller_event event;
 	int ends[2];
 
 	connect_pair(ends);
-	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
+	assert_int_equal(ary_poller_init(&sockets, NULL), ARY_OK);
 	expect_nothing(&sockets);
-	assert_true(ary_sockets_add(&sockets, ends[0], ends));
+	assert_true(ary_poller_add(&sockets, ends[0], ends));
 	event = next(&sockets);
 	assert_ptr_equal(event.context, ends);
-	assert_true(event.has_room && !event.is_ended && !event.is_gone);
+	assert_true(event.is_writable && !event.is_half_closed && !event.is_gone);
 	expect_nothing(&sockets);
 	fill(ends[0]);
 	expect_nothing(&sockets);
 	ary_net_discard(ends[1]);
-	assert_true(next(&sockets).has_room);
+	assert_true(next(&sockets).is_writable);
 	expect_nothing(&sockets);
-	ary_net_end(ends[1]);
+	ary_net_shutdown_write(ends[1]);
 	event = next(&sockets);
-	assert_true(event.is_ended && !event.is_gone);
-	ary_wake_give(&sockets.wake);
-	assert_int_equal(ary_sockets_wait(&sockets, PATIENCE_MS, &event, 1), 0);
+	assert_true(event.is_half_closed && !event.is_gone);
+	ary_wake_signal(&sockets.wake);
+	assert_int_equal(ary_poller_wait(&sockets, TIMEOUT_MS, &event, 1), 0);
 	ary_net_close(ends[1]);
 	assert_true(next(&sockets).is_gone);
-	ary_sockets_remove(&sockets, ends[0]);
+	ary_poller_remove(&sockets, ends[0]);
 	ary_net_close(ends[0]);
-	ary_sockets_release(&sockets);
+	ary_poller_release(&sockets);
 }
 
 TEST(what_is_wanted_is_reported_while_it_lasts)
 {
-	struct ary_sockets sockets;
-	struct ary_socket_event event;
+	struct ary_poller sockets;
+	struct ary_poller_event event;
 	int ends[2];
 
 	connect_pair(ends);
-	assert_int_equal(ary_sockets_init(&sockets, NULL), ARY_OK);
-	assert_true(ary_sockets_want(&sockets, ends[0], ends, ARY_WANT_BYTES, false));
+	assert_int_equal(ary_poller_init(&sockets, NULL), ARY_OK);
+	assert_true(ary_poller_want(&sockets, ends[0], ends, ARY_WANT_READ, false));
 	expect_nothing(&sockets);
 	assert_int_equal(write(ends[1], "x", 1), 1);
 	for (int i = 0; i < 2; i++) {
 		event = next(&sockets);
 		assert_ptr_equal(event.context, ends);
-		assert_true(event.has_bytes && !event.has_room && !event.is_gone);
+		assert_true(event.is_readable && !event.is_writable && !event.is_gone);
 	}
-	assert_true(ary_sockets_want(&sockets, ends[0], ends, ARY_WANT_ROOM, true));
+	assert_true(ary_poller_want(&sockets, ends[0], ends, ARY_WANT_WRITE, true));
 	event = next(&sockets);
-	assert_true(event.has_room && !event.has_bytes);
-	assert_true(ary_sockets_want(&sockets, ends[0], ends, 0, true));
+	assert_true(event.is_writable && !event.is_readable);
+	assert_true(ary_poller_want(&sockets, ends[0], ends, 0, true));
 	expect_nothing(&sockets);
 	ary_net_close(ends[1]);
 	assert_true(next(&sockets).is_gone);
-	ary_sockets_remove(&sockets, ends[0]);
+	ary_poller_remove(&sockets, ends[0]);
 	expect_nothing(&sockets);
 	ary_net_close(ends[0]);
-	ary_sockets_release(&sockets);
+	ary_poller_release(&sockets);
 }
 
 /* As http/hijack.c does it. */
@@ -115,10 +115,10 @@ TEST(socket_changes_hands)
 	own = ary_net_duplicate(ends[0]);
 	assert_true(own >= 0);
 	assert_true(ary_net_replace(ends[0], dead));
-	assert_true(ary_net_is_at_end(ends[0]));
+	assert_true(ary_net_is_at_eof(ends[0]));
 	ary_net_shutdown(ends[0]);
 	ary_net_close(ends[0]);
-	assert_false(ary_net_is_at_end(ends[1]));
+	assert_false(ary_net_is_at_eof(ends[1]));
 	assert_true(ary_net_send_some(own, "x", 1, &sent));
 	assert_int_equal(recv(ends[1], &byte, 1, 0), 1);
 	ary_net_close(ends[1]);

@@ -142,7 +142,7 @@ static int option_of(int fd, int option)
 
 /* While nothing is sent, the system asks whether the other side is there. If one question was
  * answered too late, or got lost, there must be time for another one. */
-static void expect_second_question(int fd)
+static void expect_second_keepalive(int fd)
 {
 	int until_second_s = option_of(fd, TCP_KEEPIDLE) + option_of(fd, TCP_KEEPINTVL);
 
@@ -156,9 +156,9 @@ TEST(an_idle_link_survives_a_lost_packet)
 	struct ary_link *link;
 
 	assert_int_equal(ary_link_accept(fd, NULL, TIMEOUT_MS, &link, NULL), ARY_OK);
-	expect_second_question(same_fd);
+	expect_second_keepalive(same_fd);
 	ary_link_allow_pauses(link);
-	expect_second_question(same_fd);
+	expect_second_keepalive(same_fd);
 	ary_link_close(link);
 	ary_net_close(same_fd);
 }

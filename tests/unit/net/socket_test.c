@@ -229,7 +229,7 @@ TEST(all_addresses_are_those_of_ipv4_and_ipv6)
 	int client;
 
 	ary_net_close(fd);
-	assert_int_equal(ary_net_listen_to_all(bound.port, &fd, &err), ARY_OK);
+	assert_int_equal(ary_net_listen_wildcard(bound.port, &fd, &err), ARY_OK);
 	client = connect_to(bound.port);
 	ary_net_close(accept_from(fd));
 	ary_net_close(client);
@@ -319,7 +319,7 @@ TEST(end_of_sending_leaves_the_other_direction)
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
 	assert_true(ary_net_send_some(ends[0], "abc", 3, &sent));
 	assert_int_equal(sent, 3);
-	ary_net_end(ends[0]);
+	ary_net_shutdown_write(ends[0]);
 	assert_int_equal(read(ends[1], got, 3), 3);
 	assert_memory_equal(got, "abc", 3);
 	assert_int_equal(read(ends[1], got, 3), 0);
@@ -337,15 +337,15 @@ TEST(end_of_a_peer_is_seen)
 	char byte;
 
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
-	assert_false(ary_net_is_at_end(ends[0]));
+	assert_false(ary_net_is_at_eof(ends[0]));
 	assert_int_equal(write(ends[1], "x", 1), 1);
 	assert_int_equal(shutdown(ends[1], SHUT_WR), 0);
-	assert_false(ary_net_is_at_end(ends[0]));
+	assert_false(ary_net_is_at_eof(ends[0]));
 	assert_int_equal(read(ends[0], &byte, 1), 1);
-	assert_true(ary_net_is_at_end(ends[0]));
-	assert_false(ary_net_is_at_end(ends[1]));
+	assert_true(ary_net_is_at_eof(ends[0]));
+	assert_false(ary_net_is_at_eof(ends[1]));
 	ary_net_close(ends[0]);
-	assert_true(ary_net_is_at_end(ends[1]));
+	assert_true(ary_net_is_at_eof(ends[1]));
 	ary_net_close(ends[1]);
 }
 

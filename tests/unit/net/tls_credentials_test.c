@@ -52,25 +52,25 @@ TEST(right_files_are_taken)
 {
 	struct fixture *fixture = *state;
 	struct ary_tls_files files = files_of(&fixture->own);
-	struct ary_tls_identity *identity;
+	struct ary_tls_credentials *identity;
 	uint64_t now_ms = (uint64_t)time(NULL) * 1000;
 
-	assert_int_equal(ary_tls_identity_create(&files, &identity, NULL), ARY_OK);
-	assert_true(ary_tls_identity_expires_ms(identity) > now_ms);
-	assert_true(ary_tls_identity_expires_ms(identity) <= now_ms + 3600 * 1000);
-	ary_tls_identity_unref(ary_tls_identity_ref(identity));
-	ary_tls_identity_unref(identity);
+	assert_int_equal(ary_tls_credentials_create(&files, &identity, NULL), ARY_OK);
+	assert_true(ary_tls_credentials_expires_ms(identity) > now_ms);
+	assert_true(ary_tls_credentials_expires_ms(identity) <= now_ms + 3600 * 1000);
+	ary_tls_credentials_unref(ary_tls_credentials_ref(identity));
+	ary_tls_credentials_unref(identity);
 	files.client_ca = (struct ary_tls_file){"ca.crt", bytes_of(fixture->other.crt_text)};
-	assert_int_equal(ary_tls_identity_create(&files, &identity, NULL), ARY_OK);
-	ary_tls_identity_unref(identity);
+	assert_int_equal(ary_tls_credentials_create(&files, &identity, NULL), ARY_OK);
+	ary_tls_credentials_unref(identity);
 }
 
 static void expect_refused(const struct ary_tls_files *files, const char *file, const char *reason)
 {
-	struct ary_tls_identity *identity = NULL;
+	struct ary_tls_credentials *identity = NULL;
 	struct ary_error err;
 
-	assert_int_equal(ary_tls_identity_create(files, &identity, &err), ARY_INVALID);
+	assert_int_equal(ary_tls_credentials_create(files, &identity, &err), ARY_INVALID);
 	assert_null(identity);
 	if (strstr(err.text, file) == NULL || strstr(err.text, reason) == NULL)
 		fail_msg("'%s' has no '%s' or no '%s'", err.text, file, reason);

@@ -31,7 +31,7 @@ struct fixture {
 	struct certificate ca;
 	struct certificate own;
 	struct certificate next;
-	struct ary_tls_front *front;
+	struct ary_tls_terminator *front;
 	int listen_fd;
 	uint16_t port;
 	int taken_fds[2]; /* a socket pair: those that the server gets */
@@ -46,7 +46,7 @@ static bool take(void *context, int fd)
 
 	if (atomic_load(&fixture->is_full))
 		return false;
-	ary_net_block(fd);
+	ary_net_set_blocking(fd);
 	return write(fixture->taken_fds[1], &fd, sizeof(fd)) == (ssize_t)sizeof(fd);
 }
 
@@ -59,20 +59,20 @@ static int next_taken(struct fixture *fixture)
 	return fd;
 }
 
-static struct ary_tls_identity *identity_of(const struct certificate *certificate,
-					    const struct certificate *client_ca)
+static struct ary_tls_credentials *identity_of(const struct certificate *certificate,
+					       const struct certificate *client_ca)
 {
 	struct ary_tls_files files = {
 		.certificate = {"crt", {certificate->crt_text.data, certificate->crt_text.size}},
 		.key = {"key", {certificate->key_text.data, certificate->key_text.size}},
 	};
-	struct ary_tls_identity *identity;
+	struct ary_tls_credentials *identity;
 
 	if (client_ca != NULL)
 		files.client_ca =
 			(struct ary_tls_file){"ca",
 					      {client_ca->crt_text.data, client_ca->crt_text.size}};
-	assert_int_equal(ary_tls_identity_create(&files, &identity, NULL), ARY_OK);
+	assert_int_equal(ary_tls_credentials_create(&files, &identity, NULL), ARY_OK);
 	return identity;
 }
 
@@ -89,10 +89,10 @@ static int set_up(void **state)
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fixture.taken_fds), 0);
 	assert_int_equal(ary_net_listen(&address, &fixture.listen_fd, &bound, NULL), ARY_OK);
 	fixture.port = bound.port;
-	struct ary_tls_identity *identity = identity_of(&fixture.own, NULL);
-	const struct ary_tls_front_options options = {
+	struct ary_tls_credentials *identity = identity_of(&fixture.own, NULL);
+	const struct ary_tls_terminator_options options = {
 		.listen_fd = fixture.listen_fd,
-		.identity = identity,
+		.credentials = identity,
 		.take = take,
 		.context = &fixture,
 		.plain_reply = ary_bytes_of(plain_reply),
@@ -102,8 +102,8 @@ static int set_up(void **state)
 		.reply_timeout_ms = TIMEOUT_MS,
 		.key_bytes_max = KEY_BYTES_MAX,
 	};
-	assert_int_equal(ary_tls_front_start(&options, &fixture.front, NULL), ARY_OK);
-	ary_tls_identity_unref(identity);
+	assert_int_equal(ary_tls_terminator_start(&options, &fixture.front, NULL), ARY_OK);
+	ary_tls_credentials_unref(identity);
 	*state = &fixture;
 	return 0;
 }
@@ -112,8 +112,8 @@ static void stop(struct fixture *fixture)
 {
 	if (fixture->front == NULL)
 		return;
-	ary_tls_front_quiesce(fixture->front);
-	ary_tls_front_stop(fixture->front, TIMEOUT_MS);
+	ary_tls_terminator_quiesce(fixture->front);
+	ary_tls_terminator_stop(fixture->front, TIMEOUT_MS);
 	fixture->front = NULL;
 }
 
@@ -141,7 +141,7 @@ struct client {
 	int fd;
 };
 
-struct wish {
+struct client_options {
 	const char *name;		       /* of the server */
 	const struct certificate *certificate; /* to show if asked; NULL: none */
 	const char *priority;		       /* what the client speaks; NULL: the usual */
@@ -164,9 +164,9 @@ static int count_key(gnutls_session_t session, unsigned type, unsigned when, uns
 }
 
 /* Connects, and returns the result of the handshake. */
-static int try_client(struct fixture *fixture, struct wish wish, struct client *out)
+static int try_client(struct fixture *fixture, struct client_options wanted, struct client *out)
 {
-	const struct certificate *certificate = wish.certificate;
+	const struct certificate *certificate = wanted.certificate;
 	int code;
 
 	out->fd = wire_open(fixture->port);
@@ -182,16 +182,17 @@ static int try_client(struct fixture *fixture, struct wish wish, struct client *
 				 0);
 	}
 	assert_int_equal(gnutls_init(&out->session, GNUTLS_CLIENT | GNUTLS_NO_SIGNAL), 0);
-	assert_int_equal(gnutls_priority_set_direct(out->session,
-						    wish.priority ? wish.priority : "NORMAL", NULL),
+	assert_int_equal(gnutls_priority_set_direct(
+				 out->session, wanted.priority ? wanted.priority : "NORMAL", NULL),
 			 0);
 	assert_int_equal(
 		gnutls_credentials_set(out->session, GNUTLS_CRD_CERTIFICATE, out->credentials), 0);
-	if (wish.record_max > 0)
-		assert_int_equal(gnutls_record_set_max_recv_size(out->session, wish.record_max), 0);
+	if (wanted.record_max > 0)
+		assert_int_equal(gnutls_record_set_max_recv_size(out->session, wanted.record_max),
+				 0);
 	gnutls_handshake_set_hook_function(out->session, GNUTLS_HANDSHAKE_KEY_UPDATE,
 					   GNUTLS_HOOK_PRE, count_key);
-	gnutls_session_set_verify_cert(out->session, wish.name, 0);
+	gnutls_session_set_verify_cert(out->session, wanted.name, 0);
 	gnutls_transport_set_int(out->session, out->fd);
 	do
 		code = gnutls_handshake(out->session);
@@ -201,7 +202,7 @@ static int try_client(struct fixture *fixture, struct wish wish, struct client *
 
 static void open_client(struct fixture *fixture, struct client *out)
 {
-	static const struct wish usual = {.name = "localhost"};
+	static const struct client_options usual = {.name = "localhost"};
 
 	assert_int_equal(try_client(fixture, usual, out), 0);
 }
@@ -251,7 +252,7 @@ static void expect_open(struct client *client, int fd)
 
 /* ---- The tests ---- */
 
-TEST(ends_are_passed_on_both_ways)
+TEST(ends_are_relayed_both_ways)
 {
 	struct fixture *fixture = *state;
 	struct client client;
@@ -319,7 +320,7 @@ static void expect_all(struct sender *sender, struct client *client, int fd, boo
 	assert_non_null(got);
 	assert_int_equal(ary_thread_start(&sender->thread, "sender", send_all, sender, NULL),
 			 ARY_OK);
-	ary_thread_pause(100);
+	ary_thread_sleep(100);
 	if (wants_key)
 		assert_int_equal(gnutls_session_key_update(client->session, GNUTLS_KU_PEER), 0);
 	while (size < LARGE_BYTES) {
@@ -335,7 +336,7 @@ static void expect_all(struct sender *sender, struct client *client, int fd, boo
 }
 
 /* Sends much both ways. */
-static void exchange_all(struct fixture *fixture, struct wish wish)
+static void exchange_all(struct fixture *fixture, struct client_options wanted)
 {
 	unsigned char *bytes = malloc(LARGE_BYTES);
 	struct client client;
@@ -345,11 +346,11 @@ static void exchange_all(struct fixture *fixture, struct wish wish)
 	assert_non_null(bytes);
 	for (size_t i = 0; i < LARGE_BYTES; i++)
 		bytes[i] = (unsigned char)(i * 31 + (i >> 12));
-	assert_int_equal(try_client(fixture, wish, &client), 0);
+	assert_int_equal(try_client(fixture, wanted, &client), 0);
 	fd = next_taken(fixture);
 	expect_all(&(struct sender){.client = &client, .bytes = bytes}, NULL, fd, false);
 	/* The server closes its socket when it has sent the last byte. */
-	expect_all(&(struct sender){.fd = fd, .bytes = bytes}, &client, -1, wish.wants_key);
+	expect_all(&(struct sender){.fd = fd, .bytes = bytes}, &client, -1, wanted.wants_key);
 	assert_int_equal(receive(&client, &byte, 1), 0);
 	close_client(&client);
 	free(bytes);
@@ -357,30 +358,31 @@ static void exchange_all(struct fixture *fixture, struct wish wish)
 
 TEST(slow_readers_get_everything)
 {
-	exchange_all(*state, (struct wish){.name = "localhost"});
+	exchange_all(*state, (struct client_options){.name = "localhost"});
 }
 
 TEST(readers_of_short_records_get_everything)
 {
-	exchange_all(*state, (struct wish){.name = "localhost", .record_max = 700});
+	exchange_all(*state, (struct client_options){.name = "localhost", .record_max = 700});
 }
 
 TEST(readers_may_ask_for_a_new_key)
 {
-	exchange_all(*state, (struct wish){.name = "localhost", .wants_key = true});
-	exchange_all(*state,
-		     (struct wish){.name = "localhost", .wants_key = true, .record_max = 700});
+	exchange_all(*state, (struct client_options){.name = "localhost", .wants_key = true});
+	exchange_all(*state, (struct client_options){.name = "localhost",
+						     .wants_key = true,
+						     .record_max = 700});
 }
 
 TEST(keys_are_renewed_in_time)
 {
 	new_keys = 0;
-	exchange_all(*state, (struct wish){.name = "localhost"});
+	exchange_all(*state, (struct client_options){.name = "localhost"});
 	/* After each third, but for the last. */
 	assert_int_equal(new_keys, 2);
 	/* Earlier versions of TLS cannot do that. */
-	exchange_all(*state, (struct wish){.name = "localhost",
-					   .priority = "NORMAL:-VERS-ALL:+VERS-TLS1.2"});
+	exchange_all(*state, (struct client_options){.name = "localhost",
+						     .priority = "NORMAL:-VERS-ALL:+VERS-TLS1.2"});
 }
 
 static uint64_t processor_ms(void)
@@ -405,7 +407,7 @@ TEST(half_a_handshake_costs_nothing)
 	for (int i = 0; i < HANDSHAKES_MAX; i++)
 		assert_true(wire_is_closed_within(fds[i], TIMEOUT_MS));
 	uint64_t before_ms = processor_ms();
-	ary_thread_pause(300);
+	ary_thread_sleep(300);
 	assert_true(processor_ms() - before_ms < 100);
 	open_client(fixture, &client);
 	int fd = next_taken(fixture);
@@ -432,7 +434,7 @@ TEST(http_without_tls_gets_an_answer)
 
 TEST(new_identity_is_for_new_connections)
 {
-	static const struct wish wish = {.name = "next"};
+	static const struct client_options wanted = {.name = "next"};
 	struct fixture *fixture = *state;
 	struct client before;
 	struct client after;
@@ -440,8 +442,8 @@ TEST(new_identity_is_for_new_connections)
 
 	open_client(fixture, &before);
 	fd = next_taken(fixture);
-	ary_tls_front_set_identity(fixture->front, identity_of(&fixture->next, NULL));
-	assert_int_equal(try_client(fixture, wish, &after), 0);
+	ary_tls_terminator_set_credentials(fixture->front, identity_of(&fixture->next, NULL));
+	assert_int_equal(try_client(fixture, wanted, &after), 0);
 	ary_net_close(next_taken(fixture));
 	expect_open(&before, fd);
 	ary_net_close(fd);
@@ -452,11 +454,11 @@ TEST(new_identity_is_for_new_connections)
 /* In TLS 1.3, a client learns only after the handshake that it was refused. */
 static void expect_refused(struct fixture *fixture, const struct certificate *certificate)
 {
-	const struct wish wish = {.name = "localhost", .certificate = certificate};
+	const struct client_options wanted = {.name = "localhost", .certificate = certificate};
 	struct client client;
 	char byte;
 
-	if (try_client(fixture, wish, &client) == 0)
+	if (try_client(fixture, wanted, &client) == 0)
 		assert_int_equal(receive(&client, &byte, 1), GNUTLS_E_FATAL_ALERT_RECEIVED);
 	close_client(&client);
 }
@@ -466,17 +468,18 @@ TEST(clients_need_a_certificate_if_asked)
 	struct fixture *fixture = *state;
 	struct certificate stranger;
 	struct certificate known;
-	const struct wish wish = {.name = "localhost", .certificate = &known};
+	const struct client_options wanted = {.name = "localhost", .certificate = &known};
 	struct client client;
 
 	certificate_make("me", CERTIFICATE_OF_CLIENT, NULL, &stranger);
 	certificate_make("me", CERTIFICATE_OF_CLIENT, &fixture->ca, &known);
-	ary_tls_front_set_identity(fixture->front, identity_of(&fixture->own, &fixture->ca));
+	ary_tls_terminator_set_credentials(fixture->front,
+					   identity_of(&fixture->own, &fixture->ca));
 	expect_refused(fixture, NULL);
 	expect_refused(fixture, &stranger);
 	/* That of a server is not for this. */
 	expect_refused(fixture, &fixture->next);
-	assert_int_equal(try_client(fixture, wish, &client), 0);
+	assert_int_equal(try_client(fixture, wanted, &client), 0);
 	int fd = next_taken(fixture);
 	expect_open(&client, fd);
 	ary_net_close(fd);
@@ -501,10 +504,11 @@ TEST(old_versions_and_ciphers_are_refused)
 	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		const struct wish wish = {.name = "localhost", .priority = rows[i].priority};
+		const struct client_options wanted = {.name = "localhost",
+						      .priority = rows[i].priority};
 		struct client client;
 
-		assert_int_equal(try_client(fixture, wish, &client) == 0, rows[i].is_accepted);
+		assert_int_equal(try_client(fixture, wanted, &client) == 0, rows[i].is_accepted);
 		if (rows[i].is_accepted)
 			ary_net_close(next_taken(fixture));
 		close_client(&client);
@@ -519,7 +523,7 @@ TEST(client_waits_until_the_server_has_room)
 	atomic_store(&fixture->is_full, true);
 	open_client(fixture, &client);
 	assert_int_equal(gnutls_record_send(client.session, "early", 5), 5);
-	ary_thread_pause(50);
+	ary_thread_sleep(50);
 	atomic_store(&fixture->is_full, false);
 	int fd = next_taken(fixture);
 	expect_from_client(fd, "early");
@@ -536,10 +540,10 @@ TEST(stop_waits_for_what_was_sent)
 
 	open_client(fixture, &client);
 	int fd = next_taken(fixture);
-	ary_tls_front_quiesce(fixture->front);
+	ary_tls_terminator_quiesce(fixture->front);
 	assert_int_equal(write(fd, "last", 4), 4);
 	ary_net_close(fd);
-	ary_tls_front_stop(fixture->front, TIMEOUT_MS);
+	ary_tls_terminator_stop(fixture->front, TIMEOUT_MS);
 	fixture->front = NULL;
 	expect_from_server(&client, "last");
 	assert_int_equal(receive(&client, &byte, 1), 0);

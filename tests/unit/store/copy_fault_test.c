@@ -53,7 +53,7 @@ static enum ary_status salvage(struct store_test *test, struct ary_salvage_repor
 		.rotate_bytes = 1000,
 		.lost = ignore_loss,
 	};
-	enum ary_status status = ary_store_salvage(&options, out, &err);
+	enum ary_status status = ary_salvage_store(&options, out, &err);
 	assert_true(status == ARY_OK || err.text[0] != '\0');
 	return status;
 }
@@ -129,26 +129,27 @@ static const char lines[] = "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"
 /* Takes in all lines. Returns why it could not. */
 static enum ary_status take(struct store_test *test)
 {
-	const struct ary_intake_options options = {
+	const struct ary_importer_options options = {
 		.store = test->store,
 		.key_bytes_max = 100,
 		.value_bytes_max = 1000,
 	};
 	struct ary_bytes rest = ary_bytes_of(lines);
-	struct ary_intake *intake;
-	struct ary_intake_report report;
+	struct ary_importer *importer;
+	struct ary_importer_report report;
 
-	enum ary_status status = ary_intake_open(&options, &intake, NULL);
+	enum ary_status status = ary_importer_open(&options, &importer, NULL);
 	if (status != ARY_OK)
 		return status;
-	enum ary_intake_state state;
-	while ((state = ary_intake_take(intake, &rest)) == ARY_INTAKE_FULL)
-		ary_intake_wait(intake);
-	while (state != ARY_INTAKE_FAILED && (state = ary_intake_end(intake)) == ARY_INTAKE_FULL)
-		ary_intake_wait(intake);
-	ary_intake_report(intake, &report);
-	ary_intake_close(intake);
-	return state == ARY_INTAKE_FAILED ? report.error.status : ARY_OK;
+	enum ary_importer_state state;
+	while ((state = ary_importer_push(importer, &rest)) == ARY_IMPORTER_FULL)
+		ary_importer_wait(importer);
+	while (state != ARY_IMPORTER_FAILED &&
+	       (state = ary_importer_finish(importer)) == ARY_IMPORTER_FULL)
+		ary_importer_wait(importer);
+	ary_importer_report(importer, &report);
+	ary_importer_close(importer);
+	return state == ARY_IMPORTER_FAILED ? report.error.status : ARY_OK;
 }
 
 static void expect_lines(struct store_test *test)

@@ -18,12 +18,12 @@ GROUP(test_print_errors_only, NULL);
 enum { SCRIPTS_MAX = 1000 };
 
 /* How many scripts it took to find BUG; 0: it was not found. */
-static uint64_t find(crash_bug bug, uint64_t seed, struct crash_figures *figures,
+static uint64_t find(crash_bug bug, uint64_t seed, struct crash_stats *stats,
 		     char why[ORACLE_WHY_BYTES])
 {
-	while (figures->scripts < SCRIPTS_MAX) {
-		if (!crash_script_run(seed + figures->scripts, bug, figures, why))
-			return figures->scripts;
+	while (stats->scripts < SCRIPTS_MAX) {
+		if (!crash_script_run(seed + stats->scripts, bug, stats, why))
+			return stats->scripts;
 	}
 	return 0;
 }
@@ -40,16 +40,16 @@ TEST(each_bug_is_found)
 		skip();
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (size_t i = 0; i < count; i++) {
-		struct crash_figures figures = {.scripts = 0};
+		struct crash_stats stats = {.scripts = 0};
 		char why[ORACLE_WHY_BYTES];
-		uint64_t scripts = find(rows[i].bug, seed, &figures, why);
+		uint64_t scripts = find(rows[i].bug, seed, &stats, why);
 
 		missed += scripts == 0;
 		print_message("%-50s %s after %llu scripts, %zu states: %s\n", rows[i].name,
-			      scripts > 0 ? "found" : "MISSED", (unsigned long long)figures.scripts,
-			      figures.images.count, why);
-		crash_set_release(&figures.images);
-		crash_set_release(&figures.checks);
+			      scripts > 0 ? "found" : "MISSED", (unsigned long long)stats.scripts,
+			      stats.images.count, why);
+		crash_set_release(&stats.images);
+		crash_set_release(&stats.checks);
 	}
 	assert_int_equal(missed, 0);
 }

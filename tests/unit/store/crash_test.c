@@ -19,38 +19,37 @@ GROUP(test_print_errors_only, NULL);
 /* Under a sanitizer everything takes a hundred times as long. */
 enum { STATES = SANITIZED ? 1000 : 100000 };
 
-static void print_figures(const struct crash_figures *figures)
+static void print_stats(const struct crash_stats *stats)
 {
 	print_message("%zu distinct states of %llu, at %llu points (%llu with all their states), "
 		      "in %llu scripts with %llu writes, %llu of them batches; "
 		      "%llu cuts during a recovery; "
 		      "%llu kills; %llu opens, %llu of them by a snapshot\n",
-		      figures->images.count, (unsigned long long)figures->states,
-		      (unsigned long long)figures->points, (unsigned long long)figures->exhaustive,
-		      (unsigned long long)figures->scripts, (unsigned long long)figures->writes,
-		      (unsigned long long)figures->batches,
-		      (unsigned long long)figures->recovery_cuts,
-		      (unsigned long long)figures->kills, (unsigned long long)figures->opens,
-		      (unsigned long long)figures->by_snapshot);
+		      stats->images.count, (unsigned long long)stats->states,
+		      (unsigned long long)stats->points, (unsigned long long)stats->exhaustive,
+		      (unsigned long long)stats->scripts, (unsigned long long)stats->writes,
+		      (unsigned long long)stats->batches, (unsigned long long)stats->recovery_cuts,
+		      (unsigned long long)stats->kills, (unsigned long long)stats->opens,
+		      (unsigned long long)stats->by_snapshot);
 }
 
 TEST(power_failure_at_any_call_loses_nothing_acknowledged)
 {
 	uint64_t states = number_from("ARYAVARTH_CRASH_STATES", STATES / one_in());
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
-	struct crash_figures figures = {.scripts = 0};
+	struct crash_stats stats = {.scripts = 0};
 	char why[ORACLE_WHY_BYTES];
 
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
-	while (figures.images.count < states) {
-		if (!crash_script_run(seed, NULL, &figures, why))
+	while (stats.images.count < states) {
+		if (!crash_script_run(seed, NULL, &stats, why))
 			fail_msg("ARYAVARTH_SEED=%llu: %s", (unsigned long long)seed, why);
 		seed++;
 	}
-	print_figures(&figures);
+	print_stats(&stats);
 	/* So few scripts may have none that is closed. */
-	if (figures.scripts >= 40)
-		assert_true(figures.by_snapshot > 0);
-	crash_set_release(&figures.images);
-	crash_set_release(&figures.checks);
+	if (stats.scripts >= 40)
+		assert_true(stats.by_snapshot > 0);
+	crash_set_release(&stats.images);
+	crash_set_release(&stats.checks);
 }

@@ -124,7 +124,7 @@ struct found {
 static enum ary_status read_key(int key, struct found *out)
 {
 	struct ary_value value;
-	struct ary_bytes piece = {0};
+	struct ary_bytes chunk = {0};
 	enum ary_status status =
 		ary_store_get(store.store, ary_bytes_of(key_name(key)), &value, NULL);
 
@@ -132,10 +132,10 @@ static enum ary_status read_key(int key, struct found *out)
 	if (status != ARY_OK)
 		return status;
 	assert_in_range(value.size, 1, TEXT_BYTES - 1);
-	for (uint64_t at = 0; at < value.size && status == ARY_OK; at += piece.size) {
-		status = ary_value_read(&value, at, &piece, NULL);
+	for (uint64_t at = 0; at < value.size && status == ARY_OK; at += chunk.size) {
+		status = ary_value_read(&value, at, &chunk, NULL);
 		if (status == ARY_OK)
-			memcpy(out->text + at, piece.data, piece.size);
+			memcpy(out->text + at, chunk.data, chunk.size);
 	}
 	ary_value_release(&value);
 	return status;
@@ -165,7 +165,7 @@ static void compact(void)
 		EXPECT(compact, store_test_compact(&store).status);
 }
 
-static void verify_log(void *context, const struct ary_log_report *log)
+static void verify_log(void *context, const struct ary_segment_report *log)
 {
 	(void)context;
 	EXPECT(verify, log->status);
@@ -180,7 +180,7 @@ static void verify(void)
 	};
 	struct ary_verify_report report;
 
-	EXPECT(verify, ary_store_verify(&options, &report, NULL));
+	EXPECT(verify, ary_verify_store(&options, &report, NULL));
 }
 
 static void forgive_faults(void)
@@ -203,7 +203,7 @@ static void find_key(int key, struct found *out)
 }
 
 /* After an open the store has decided: each key holds one of what it may. */
-static void settle_keys(void)
+static void resolve_uncertain_keys(void)
 {
 	for (int key = 0; key < KEYS; key++) {
 		struct expected *expected = &keys[key];
@@ -242,7 +242,7 @@ static void close_store(void)
 static void run_script(void)
 {
 	open_store();
-	settle_keys();
+	resolve_uncertain_keys();
 	write_key(0, "a1");
 	write_key(1, "b1");
 	write_key(0, "a2");
@@ -259,7 +259,7 @@ static void run_script(void)
 	close_store();
 	verify();
 	open_store();
-	settle_keys();
+	resolve_uncertain_keys();
 	write_key(1, "b2, long");
 	write_key(2, NULL);
 	compact();
@@ -277,7 +277,7 @@ static void begin_run(void)
 	store.options.part_bytes = PART_BYTES;
 	/* It is used, but the thread that writes another one would do so at any time. */
 	store.options.checkpoint_bytes_min = UINT64_MAX;
-	store.options.prove_logs = false;
+	store.options.scrub = false;
 	if (start == EMPTY)
 		return;
 	store_copy(crashed_path, store.path);
@@ -294,16 +294,16 @@ static void end_run(bool kill)
 	else
 		close_store();
 	store_test_open(&store);
-	settle_keys();
+	resolve_uncertain_keys();
 	store_test_reopen(&store);
-	settle_keys();
+	resolve_uncertain_keys();
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	store_test_reopen(&store);
-	settle_keys();
+	resolve_uncertain_keys();
 	store_test_set(&store, "after", "all");
 	store_test_reopen(&store);
 	store_test_expect(&store, "after", "all");
-	settle_keys();
+	resolve_uncertain_keys();
 	store_test_end(&store);
 }
 
@@ -516,7 +516,7 @@ static int setup_all(void **state)
 	store_test_set(&store, "b", "b0");
 	store_test_remove(&store, "b");
 	store_test_set(&store, "d", "d0");
-	store_test_write_until(&store, ARY_NAME_SNAPSHOT, "d", "d0");
+	store_test_write_until(&store, ARY_FILENAME_SNAPSHOT, "d", "d0");
 	store_test_kill(&store);
 	file_write(store.path, "0.log", ary_buf_view(&old));
 	file_write(store.path, "9.log.tmp", ary_bytes_of("a merge that never counted\n"));

@@ -97,7 +97,7 @@ static bool works(const char *what, enum ary_status status)
 	return status == ARY_OK;
 }
 
-static void found(void *context, const struct ary_log_report *log)
+static void found(void *context, const struct ary_segment_report *log)
 {
 	(void)context;
 	(void)works("verify of a log", log->status);
@@ -110,7 +110,7 @@ static void try_verify(const struct store_test *test)
 						   .found = found};
 	struct ary_verify_report report;
 
-	(void)works("verify", ary_store_verify(&options, &report, NULL));
+	(void)works("verify", ary_verify_store(&options, &report, NULL));
 }
 
 static void try_read(struct store_test *test, const char *key, const char *value)

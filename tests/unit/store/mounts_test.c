@@ -66,11 +66,11 @@ static void read_where_denied(struct store_test *test, enum fault_kind kind, uns
 
 	fault_env_reset(test->faults);
 	fail_for_ever(test, kind, nth, os_errno);
-	test->options.leave_ended = false;
+	test->options.no_expiry_writes = false;
 	assert_int_equal(store_test_try_open(test, &err), ARY_IO);
 	fault_env_reset(test->faults);
 	fail_for_ever(test, kind, nth, os_errno);
-	test->options.leave_ended = true;
+	test->options.no_expiry_writes = true;
 	store_test_open(test);
 	store_test_expect_filled(test, KEYS);
 	assert_int_equal(store_test_write(test, "k", "v"), ARY_READ_ONLY);
@@ -120,7 +120,7 @@ TEST(reader_that_may_not_write_is_kept_out_by_who_may)
 
 	store_test_open(test);
 	struct ary_store_options options = test->options;
-	options.leave_ended = true;
+	options.no_expiry_writes = true;
 	fail_for_ever(test, FAULT_DIR_LOCK, 1, EROFS);
 	assert_int_equal(ary_store_open(&options, &second, &err), ARY_LOCKED);
 	assert_non_null(strstr(err.text, "locked by process"));
@@ -165,7 +165,7 @@ TEST(space_that_is_counted_late_is_not_relied_on)
 	fault_env_set_exact_space(test->faults, 1 << 20);
 	while (stored < 100 && store_test_write(test, "k", value) == ARY_OK) {
 		stored++;
-		ary_thread_pause(60);
+		ary_thread_sleep(60);
 	}
 	assert_in_range(stored, 30, 70);
 	assert_int_equal(ary_store_ready(test->store, NULL), ARY_NO_SPACE);

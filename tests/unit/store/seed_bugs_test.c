@@ -372,12 +372,12 @@ TEST(a17_damaged_line_is_not_copied)
 {
 	store_test_open(&store);
 	store_test_set(&store, "a", "1111");
-	uint64_t place = file_bytes(store.path, "0.log") - 25;
+	uint64_t offset = file_bytes(store.path, "0.log") - 25;
 	store_test_write_until(&store, "2.log", "b", "2222");
-	file_flip(store.path, "0.log", place, 0x01);
+	file_flip(store.path, "0.log", offset, 0x01);
 	assert_int_equal(store_test_compact(&store).status, ARY_CORRUPT);
 	store_test_expect(&store, "b", "2222");
-	file_flip(store.path, "0.log", place, 0x01);
+	file_flip(store.path, "0.log", offset, 0x01);
 	store_test_expect(&store, "a", "1111");
 }
 

@@ -73,19 +73,19 @@ TEST(line_names_the_caller)
 {
 	const struct ary_outcome outcome = {.status = 200, .bytes = ARY_BODY_SIZE_UNKNOWN};
 	struct ary_access_log log = {0};
-	struct ary_permit permit = {.users = 2};
+	struct ary_grant grant = {.refs = 2};
 	struct api_request request;
 
 	api_request_init(&request, "GET", "/stats");
 	assert_int_equal(api_request_send(*state, &request), 200);
-	assert_true(ary_buf_append(&permit.who, ary_bytes_of("web")));
-	request.call.permit = &permit;
+	assert_true(ary_buf_append(&grant.name, ary_bytes_of("web")));
+	request.call.grant = &grant;
 	ary_access_log_add(&log, &request.call, &outcome);
 	log.text[log.size] = '\0';
 	assert_string_equal(log.text, "level=info event=request id=- who=web method=GET "
 				      "target=\"/stats\" status=200 ms=0.000 client=-\n");
 	api_request_release(&request);
-	ary_buf_release(&permit.who);
+	ary_buf_release(&grant.name);
 }
 
 /* However long the targets are, the lines fit, and a full log is written before the next line. */

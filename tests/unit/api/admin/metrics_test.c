@@ -45,7 +45,7 @@ static void expect_line(struct api_fixture *fixture, const char *line)
 	free(text);
 }
 
-TEST(figures_follow_the_writes)
+TEST(stats_follow_the_writes)
 {
 	struct api_fixture *fixture = *state;
 
@@ -87,23 +87,23 @@ TEST(each_sync_is_measured)
 }
 
 /* Counts a request as a thread of http does. */
-static void answer(struct api_fixture *fixture, struct ary_traffic *traffic, const char *method,
-		   const char *target, uint64_t duration_ns)
+static void answer(struct api_fixture *fixture, struct ary_request_stats *traffic,
+		   const char *method, const char *target, uint64_t duration_ns)
 {
 	struct api_request request;
 	struct ary_outcome outcome = {.duration_ns = duration_ns};
 
 	api_request_init(&request, method, target);
 	outcome.status = api_request_send(fixture, &request);
-	ary_traffic_count(traffic, &request.call, &outcome);
+	ary_request_stats_count(traffic, &request.call, &outcome);
 	api_request_release(&request);
 }
 
 TEST(requests_of_all_threads_are_summed)
 {
 	struct api_fixture *fixture = *state;
-	struct ary_traffic *one = ary_api_add_traffic(fixture->api);
-	struct ary_traffic *other = ary_api_add_traffic(fixture->api);
+	struct ary_request_stats *one = ary_request_stats_add_thread(fixture->api);
+	struct ary_request_stats *other = ary_request_stats_add_thread(fixture->api);
 
 	assert_int_equal(api_put(fixture, "/keys/a", "1"), 201);
 	answer(fixture, one, "GET", "/keys/a", 1000000);
@@ -113,8 +113,8 @@ TEST(requests_of_all_threads_are_summed)
 	answer(fixture, one, "BREW", "/keys/a", 0);
 	answer(fixture, one, "GET", "/problems/no-space", 0);
 	answer(fixture, other, "GET", "/no\"thing", 0);
-	ary_traffic_set_connections(one, 3);
-	ary_traffic_set_connections(other, 4);
+	ary_request_stats_set_connections(one, 3);
+	ary_request_stats_set_connections(other, 4);
 #define REQUESTS(labels, count) "aryavarth_http_requests_total{" labels "} " count
 	expect_line(fixture, REQUESTS("method=\"GET\",route=\"/keys/{key}\",code=\"200\"", "2"));
 	expect_line(fixture, REQUESTS("method=\"GET\",route=\"/keys/{key}\",code=\"404\"", "1"));
@@ -147,7 +147,7 @@ TEST(refused_request_has_its_method)
 	call.request.target = ary_bytes_of("/keys");
 	ary_api_refuse(fixture->api, &call, 431, "headers-too-large", "");
 	assert_int_equal(call.method, ARY_POST);
-	ary_call_release(&call);
+	ary_api_release_call(&call);
 }
 
 TEST_WITH(it_answers_before_and_after_the_store_serves, NULL, NULL)

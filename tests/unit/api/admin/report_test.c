@@ -11,7 +11,8 @@
 static enum ary_status failure(unsigned http_status, const char *body, bool is_write,
 			       struct ary_error *err)
 {
-	enum ary_status status = ary_answer_failure(http_status, ary_bytes_of(body), is_write, err);
+	enum ary_status status =
+		ary_report_read_failure(http_status, ary_bytes_of(body), is_write, err);
 
 	assert_int_equal(err->status, status);
 	return status;
@@ -131,8 +132,8 @@ TEST(a_report_is_read_as_it_was_written)
 	api_fixture_serve(&fixture);
 	assert_int_equal(api_put(&fixture, "/keys/a", "1"), 201);
 	assert_int_equal(api_put(&fixture, "/keys/a", "2"), 204);
-	assert_int_equal(ary_answer_compaction(body_of(&fixture, &request, "POST", "/compact?full"),
-					       &read, NULL),
+	assert_int_equal(ary_report_read_compaction(
+				 body_of(&fixture, &request, "POST", "/compact?full"), &read, NULL),
 			 ARY_OK);
 	api_request_release(&request);
 	ary_store_compaction_report(fixture.store, &written);
@@ -147,7 +148,7 @@ TEST(a_report_tells_of_running_and_of_failing)
 {
 	struct ary_compaction_report report;
 
-	assert_int_equal(ary_answer_compaction(
+	assert_int_equal(ary_report_read_compaction(
 				 ary_bytes_of("{\"state\":\"running\",\"runs\":3,"
 					      "\"duration_seconds\":1.0005,\"scanned_bytes\":7}"),
 				 &report, NULL),
@@ -157,18 +158,18 @@ TEST(a_report_tells_of_running_and_of_failing)
 	assert_int_equal(report.scanned_bytes, 7);
 	assert_int_equal(report.duration_ms, 1001);
 	assert_int_equal(report.status, ARY_OK);
-	assert_int_equal(ary_answer_compaction(ary_bytes_of(
-						       "{\"state\":\"idle\",\"runs\":4,\"result\":"
-						       "\"no-space\",\"error\":\"0.log: full\"}"),
-					       &report, NULL),
-			 ARY_OK);
+	assert_int_equal(
+		ary_report_read_compaction(ary_bytes_of("{\"state\":\"idle\",\"runs\":4,\"result\":"
+							"\"no-space\",\"error\":\"0.log: full\"}"),
+					   &report, NULL),
+		ARY_OK);
 	assert_int_equal(report.state, ARY_COMPACTION_IDLE);
 	assert_int_equal(report.status, ARY_NO_SPACE);
 	assert_string_equal(report.error.text, "0.log: full");
-	assert_int_equal(ary_answer_compaction(ary_bytes_of(
-						       "{\"state\":\"idle\",\"result\":\"odd\"}"),
-					       &report, NULL),
-			 ARY_OK);
+	assert_int_equal(
+		ary_report_read_compaction(ary_bytes_of("{\"state\":\"idle\",\"result\":\"odd\"}"),
+					   &report, NULL),
+		ARY_OK);
 	assert_int_equal(report.status, ARY_IO);
 	assert_string_equal(report.error.text, "odd");
 }
@@ -199,11 +200,11 @@ static void expect_same_stats(const struct ary_stats *a, const struct ary_stats 
 	assert_int_equal(a->disk_full, b->disk_full);
 }
 
-TEST(figures_are_read_as_they_were_written)
+TEST(stats_are_read_as_they_were_written)
 {
 	struct ary_write over = {.op = ARY_WRITE_SET,
 				 .key = ary_bytes_of("over"),
-				 .about.expires_ms = 1};
+				 .attributes.expires_ms = 1};
 	struct ary_write ends = {.op = ARY_WRITE_SET,
 				 .key = ary_bytes_of("ends"),
 				 .ttl_ms = 86400000};
@@ -220,8 +221,8 @@ TEST(figures_are_read_as_they_were_written)
 	/* Its time was over before it began: it is ended by the next write. */
 	assert_int_equal(ary_store_write(fixture.store, &over), ARY_OK);
 	assert_int_equal(ary_store_write(fixture.store, &ends), ARY_OK);
-	assert_int_equal(ary_answer_stats(body_of(&fixture, &request, "GET", "/stats"), &read,
-					  NULL),
+	assert_int_equal(ary_report_read_stats(body_of(&fixture, &request, "GET", "/stats"), &read,
+					       NULL),
 			 ARY_OK);
 	api_request_release(&request);
 	ary_store_stats(fixture.store, &written);
@@ -235,7 +236,7 @@ TEST(figures_are_read_as_they_were_written)
 	api_fixture_destroy(&fixture);
 }
 
-TEST(odd_figures_count_as_nothing)
+TEST(odd_stats_count_as_nothing)
 {
 	static const char *const bodies[] = {"", "x", "[]", "17", "{", "{\"a\":1}{", "null"};
 	struct ary_stats stats;
@@ -244,14 +245,14 @@ TEST(odd_figures_count_as_nothing)
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		struct ary_bytes body = ary_bytes_of(bodies[i]);
 
-		assert_int_equal(ary_answer_stats(body, &stats, NULL), ARY_CORRUPT);
-		assert_int_equal(ary_answer_compaction(body, &report, NULL), ARY_CORRUPT);
+		assert_int_equal(ary_report_read_stats(body, &stats, NULL), ARY_CORRUPT);
+		assert_int_equal(ary_report_read_compaction(body, &report, NULL), ARY_CORRUPT);
 	}
-	assert_int_equal(ary_answer_stats(ary_bytes_of(
-						  "{\"keys\":-1,\"logs\":\"2\",\"seq\":1.5,"
-						  "\"recovery_seconds\":1e300,\"read_only\":1}"),
-					  &stats, NULL),
-			 ARY_OK);
+	assert_int_equal(
+		ary_report_read_stats(ary_bytes_of("{\"keys\":-1,\"logs\":\"2\",\"seq\":1.5,"
+						   "\"recovery_seconds\":1e300,\"read_only\":1}"),
+				      &stats, NULL),
+		ARY_OK);
 	assert_int_equal(stats.keys, 0);
 	assert_int_equal(stats.logs, 0);
 	assert_int_equal(stats.seq, 0);
@@ -282,7 +283,7 @@ static void expect_page(struct ary_bytes body, unsigned wanted, enum ary_status 
 	struct visited visited = {.left = wanted};
 	struct ary_buf token = {0};
 
-	assert_int_equal(ary_answer_page(body, note_key, &visited, &token, NULL), status);
+	assert_int_equal(ary_report_read_page(body, note_key, &visited, &token, NULL), status);
 	assert_true(ary_bytes_equal(ary_buf_view(&visited.text), keys));
 	if (status == ARY_OK)
 		assert_true(ary_bytes_equal(ary_buf_view(&token), ary_bytes_of(next)));
@@ -359,24 +360,24 @@ TEST(a_cluster_is_read_as_it_was_written)
 	struct ary_response response = {.status = 0};
 	struct ary_cluster_state read;
 
-	ary_answer_with_cluster(&response, &written);
+	ary_report_write_cluster(&response, &written);
 	assert_int_equal(response.status, 200);
-	assert_int_equal(ary_answer_cluster(response.body, &read, NULL), ARY_OK);
+	assert_int_equal(ary_report_read_cluster(response.body, &read, NULL), ARY_OK);
 	assert_int_equal(read.self, 1);
 	assert_int_equal(read.leader, 2);
 	assert_int_equal(read.term, 7);
 	assert_int_equal(read.count, 3);
-	for (size_t place = 0; place < 3; place++) {
-		const struct ary_cluster_member *member = &read.members[place];
+	for (size_t peer = 0; peer < 3; peer++) {
+		const struct ary_cluster_member *member = &read.members[peer];
 
-		assert_string_equal(member->address, written.members[place].address);
-		assert_int_equal(member->seq, written.members[place].seq);
-		assert_int_equal(member->is_connected, written.members[place].is_connected);
-		assert_int_equal(member->is_full, written.members[place].is_full);
+		assert_string_equal(member->address, written.members[peer].address);
+		assert_int_equal(member->seq, written.members[peer].seq);
+		assert_int_equal(member->is_connected, written.members[peer].is_connected);
+		assert_int_equal(member->is_full, written.members[peer].is_full);
 	}
-	assert_int_equal(ary_answer_lag(&read, 0), -1);
-	assert_int_equal(ary_answer_lag(&read, 1), 10);
-	assert_int_equal(ary_answer_lag(&read, 2), 0);
+	assert_int_equal(ary_report_lag(&read, 0), -1);
+	assert_int_equal(ary_report_lag(&read, 1), 10);
+	assert_int_equal(ary_report_lag(&read, 2), 0);
 	ary_response_release(&response);
 }
 
@@ -399,16 +400,18 @@ TEST(what_is_no_cluster_is_refused)
 	struct ary_error err;
 
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++)
-		assert_int_equal(ary_answer_cluster(ary_bytes_of(bodies[i]), &read, &err),
+		assert_int_equal(ary_report_read_cluster(ary_bytes_of(bodies[i]), &read, &err),
 				 ARY_CORRUPT);
 	assert_true(ary_buf_printf(&long_one, "{\"members\":[{\"address\":\"%0*d:1\"}]}",
 				   (int)ARY_MEMBER_ADDRESS_BYTES, 1));
-	assert_int_equal(ary_answer_cluster(ary_buf_view(&long_one), &read, &err), ARY_CORRUPT);
+	assert_int_equal(ary_report_read_cluster(ary_buf_view(&long_one), &read, &err),
+			 ARY_CORRUPT);
 	ary_buf_release(&long_one);
 	/* Nobody leads, and it does not say who has answered. */
-	assert_int_equal(ary_answer_cluster(ary_bytes_of("{\"leader\":null,\"members\":"
+	assert_int_equal(ary_report_read_cluster(ary_bytes_of(
+							 "{\"leader\":null,\"members\":"
 							 "[{\"address\":\"a:1\",\"seq\":-1}]}"),
-					    &read, &err),
+						 &read, &err),
 			 ARY_OK);
 	assert_int_equal(read.leader, SIZE_MAX);
 	assert_int_equal(read.self, SIZE_MAX);

@@ -19,7 +19,7 @@ enum { TEXT_BYTES = 2048 };
 /* A line of the file. */
 struct line {
 	const char *token; /* NULL: anyone */
-	enum ary_right right;
+	enum ary_permission permission;
 	const char *prefix;
 };
 
@@ -35,7 +35,7 @@ static struct ary_tokens *tokens_of(const struct line *lines, size_t count)
 			ary_sha256(ary_bytes_of(lines[i].token), digest);
 		assert_true(ary_tokens_append_line(
 			&text, ary_bytes_of(lines[i].token != NULL ? "t" : "anyone"),
-			lines[i].right, lines[i].token != NULL ? digest : NULL,
+			lines[i].permission, lines[i].token != NULL ? digest : NULL,
 			ary_bytes_of(lines[i].prefix)));
 	}
 	assert_int_equal(ary_tokens_parse(ary_buf_view(&text), &tokens, NULL), ARY_OK);
@@ -48,46 +48,47 @@ static struct ary_tokens *tokens_of(const struct line *lines, size_t count)
 TEST_WITH(decision, NULL, NULL)
 {
 	static const struct line lines[] = {
-		{"t", ARY_RIGHT_WRITE, "in/"},
-		{"t", ARY_RIGHT_READ, "in/a"},
-		{"t", ARY_RIGHT_READ, "seen/"},
-		{NULL, ARY_RIGHT_READ, "all/"},
+		{"t", ARY_PERMISSION_WRITE, "in/"},
+		{"t", ARY_PERMISSION_READ, "in/a"},
+		{"t", ARY_PERMISSION_READ, "seen/"},
+		{NULL, ARY_PERMISSION_READ, "all/"},
 	};
 	static const struct {
-		enum ary_right right;
-		enum ary_reach reach;
+		enum ary_permission permission;
+		enum ary_scope scope;
 		const char *name;
 		enum ary_access access;
 	} rows[] = {
-		{ARY_RIGHT_NONE, ARY_REACH_ALL, "", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_ADMIN, ARY_REACH_ALL, "", ARY_ACCESS_TOO_WEAK},
-		{ARY_RIGHT_STATS, ARY_REACH_ALL, "", ARY_ACCESS_OUTSIDE},
-		{ARY_RIGHT_READ, ARY_REACH_KEY, "in/1", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_READ, ARY_REACH_KEY, "in", ARY_ACCESS_OUTSIDE},
-		{ARY_RIGHT_READ, ARY_REACH_KEY, "seen/1", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_READ, ARY_REACH_KEY, "all/1", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_GET, ARY_REACH_KEY, "in/1", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_WRITE, ARY_REACH_KEY, "in/1", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_WRITE, ARY_REACH_KEY, "seen/1", ARY_ACCESS_OUTSIDE},
-		{ARY_RIGHT_WRITE, ARY_REACH_BELOW, "in/", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_WRITE, ARY_REACH_BELOW, "i", ARY_ACCESS_OUTSIDE},
-		{ARY_RIGHT_READ, ARY_REACH_SHOWN, "", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_READ, ARY_REACH_SHOWN, "s", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_READ, ARY_REACH_SHOWN, "seen/x", ARY_ACCESS_GRANTED},
-		{ARY_RIGHT_READ, ARY_REACH_SHOWN, "x", ARY_ACCESS_OUTSIDE},
-		{ARY_RIGHT_WRITE, ARY_REACH_SHOWN, "s", ARY_ACCESS_OUTSIDE},
-		{ARY_RIGHT_WRITE, ARY_REACH_BODY, "", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_NONE, ARY_SCOPE_ALL, "", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_ADMIN, ARY_SCOPE_ALL, "", ARY_ACCESS_NO_PERMISSION},
+		{ARY_PERMISSION_STATS, ARY_SCOPE_ALL, "", ARY_ACCESS_OUT_OF_SCOPE},
+		{ARY_PERMISSION_READ, ARY_SCOPE_KEY, "in/1", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_READ, ARY_SCOPE_KEY, "in", ARY_ACCESS_OUT_OF_SCOPE},
+		{ARY_PERMISSION_READ, ARY_SCOPE_KEY, "seen/1", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_READ, ARY_SCOPE_KEY, "all/1", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_GET, ARY_SCOPE_KEY, "in/1", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_WRITE, ARY_SCOPE_KEY, "in/1", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_WRITE, ARY_SCOPE_KEY, "seen/1", ARY_ACCESS_OUT_OF_SCOPE},
+		{ARY_PERMISSION_WRITE, ARY_SCOPE_PREFIX, "in/", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_WRITE, ARY_SCOPE_PREFIX, "i", ARY_ACCESS_OUT_OF_SCOPE},
+		{ARY_PERMISSION_READ, ARY_SCOPE_FILTERED, "", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_READ, ARY_SCOPE_FILTERED, "s", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_READ, ARY_SCOPE_FILTERED, "seen/x", ARY_ACCESS_GRANTED},
+		{ARY_PERMISSION_READ, ARY_SCOPE_FILTERED, "x", ARY_ACCESS_OUT_OF_SCOPE},
+		{ARY_PERMISSION_WRITE, ARY_SCOPE_FILTERED, "s", ARY_ACCESS_OUT_OF_SCOPE},
+		{ARY_PERMISSION_WRITE, ARY_SCOPE_BODY, "", ARY_ACCESS_GRANTED},
 	};
 	struct ary_tokens *tokens = tokens_of(lines, sizeof(lines) / sizeof(lines[0]));
 	uint8_t digest[ARY_SHA256_BYTES];
 
 	ary_sha256(ary_bytes_of("t"), digest);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		const struct ary_need need = {rows[i].right, rows[i].reach,
+		const struct ary_need need = {rows[i].permission, rows[i].scope,
 					      ary_bytes_of(rows[i].name)};
 
 		if (ary_access_decide(ary_tokens_find(tokens, digest), &need) != rows[i].access)
-			fail_msg("row %zu: %s %s", i, ary_right_name(rows[i].right), rows[i].name);
+			fail_msg("row %zu: %s %s", i, ary_permission_name(rows[i].permission),
+				 rows[i].name);
 	}
 	ary_tokens_destroy(tokens);
 }
@@ -97,8 +98,8 @@ TEST_WITH(nothing_is_open_by_mistake, NULL, NULL)
 {
 	const struct ary_action action = {.takes_body = false};
 
-	assert_int_equal(action.right, ARY_RIGHT_ADMIN);
-	assert_int_equal(action.reach, ARY_REACH_ALL);
+	assert_int_equal(action.permission, ARY_PERMISSION_ADMIN);
+	assert_int_equal(action.scope, ARY_SCOPE_ALL);
 }
 
 /* ---- Lists ---- */
@@ -254,18 +255,18 @@ static void put_keys(struct api_fixture *fixture)
 TEST(lists_show_only_what_is_allowed)
 {
 	static const struct line sets[][3] = {
-		{{"t", ARY_RIGHT_READ, "a/"},
-		 {"t", ARY_RIGHT_READ, "c/2"},
-		 {NULL, ARY_RIGHT_READ, "b"}},
-		{{"t", ARY_RIGHT_READ, "a/b/1"},
-		 {"t", ARY_RIGHT_WRITE, "a/2"},
-		 {"t", ARY_RIGHT_READ, "d"}},
-		{{"t", ARY_RIGHT_READ, ""},
-		 {"t", ARY_RIGHT_READ, "a"},
-		 {NULL, ARY_RIGHT_READ, "x"}},
-		{{"t", ARY_RIGHT_ADMIN, "c/"},
-		 {"t", ARY_RIGHT_READ, "none/"},
-		 {NULL, ARY_RIGHT_READ, "a"}},
+		{{"t", ARY_PERMISSION_READ, "a/"},
+		 {"t", ARY_PERMISSION_READ, "c/2"},
+		 {NULL, ARY_PERMISSION_READ, "b"}},
+		{{"t", ARY_PERMISSION_READ, "a/b/1"},
+		 {"t", ARY_PERMISSION_WRITE, "a/2"},
+		 {"t", ARY_PERMISSION_READ, "d"}},
+		{{"t", ARY_PERMISSION_READ, ""},
+		 {"t", ARY_PERMISSION_READ, "a"},
+		 {NULL, ARY_PERMISSION_READ, "x"}},
+		{{"t", ARY_PERMISSION_ADMIN, "c/"},
+		 {"t", ARY_PERMISSION_READ, "none/"},
+		 {NULL, ARY_PERMISSION_READ, "a"}},
 	};
 
 	put_keys(*state);
@@ -276,10 +277,10 @@ TEST(lists_show_only_what_is_allowed)
 TEST(removal_takes_only_what_is_allowed)
 {
 	static const struct line lines[] = {
-		{"t", ARY_RIGHT_WRITE, "a/b/"},
-		{"t", ARY_RIGHT_WRITE, "c/"},
-		{"t", ARY_RIGHT_READ, ""},
-		{"boss", ARY_RIGHT_ADMIN, ""},
+		{"t", ARY_PERMISSION_WRITE, "a/b/"},
+		{"t", ARY_PERMISSION_WRITE, "c/"},
+		{"t", ARY_PERMISSION_READ, ""},
+		{"boss", ARY_PERMISSION_ADMIN, ""},
 	};
 	struct api_request request;
 	char left[TEXT_BYTES];
@@ -322,8 +323,8 @@ static unsigned ask_with(struct api_fixture *fixture, const char *authorization,
 TEST(forms_of_a_token)
 {
 	static const struct line lines[] = {
-		{"t:k", ARY_RIGHT_READ, ""},
-		{NULL, ARY_RIGHT_READ, ""},
+		{"t:k", ARY_PERMISSION_READ, ""},
+		{NULL, ARY_PERMISSION_READ, ""},
 	};
 	struct api_fixture *fixture = *state;
 
@@ -349,9 +350,9 @@ TEST(forms_of_a_token)
 TEST(whoami_tells_what_a_token_allows)
 {
 	static const struct line lines[] = {
-		{"t", ARY_RIGHT_WRITE, "a b/"},
-		{NULL, ARY_RIGHT_READ, "open/"},
-		{"all", ARY_RIGHT_ADMIN, ""},
+		{"t", ARY_PERMISSION_WRITE, "a b/"},
+		{NULL, ARY_PERMISSION_READ, "open/"},
+		{"all", ARY_PERMISSION_ADMIN, ""},
 	};
 	static const struct {
 		const char *token, *target, *body;
@@ -384,7 +385,7 @@ TEST(whoami_tells_what_a_token_allows)
 /* The browser would open its box for a password over a page whose scripts or images get Basic. */
 TEST(only_typed_addresses_and_programs_are_asked_for_a_password)
 {
-	static const struct line lines[] = {{"t", ARY_RIGHT_READ, ""}};
+	static const struct line lines[] = {{"t", ARY_PERMISSION_READ, ""}};
 	static const struct {
 		const char *authorization, *mode, *target, *challenge;
 	} rows[] = {
@@ -423,7 +424,7 @@ TEST(only_typed_addresses_and_programs_are_asked_for_a_password)
 /* A browser adds the password of its user to a POST of any page. It never adds a Bearer token. */
 TEST_WITH(other_pages_cannot_use_the_password, NULL, NULL)
 {
-	static const struct line lines[] = {{"t", ARY_RIGHT_WRITE, ""}};
+	static const struct line lines[] = {{"t", ARY_PERMISSION_WRITE, ""}};
 	static const struct {
 		const char *authorization;
 		const char *origin;
@@ -457,8 +458,8 @@ TEST_WITH(other_pages_cannot_use_the_password, NULL, NULL)
 TEST(changes_without_a_token_ask_for_one)
 {
 	static const struct line lines[] = {
-		{NULL, ARY_RIGHT_WRITE, "public/"},
-		{"t", ARY_RIGHT_READ, ""},
+		{NULL, ARY_PERMISSION_WRITE, "public/"},
+		{"t", ARY_PERMISSION_READ, ""},
 	};
 	static const char *const bodies[] = {
 		"[{\"cmd\":\"Rm\",\"key\":\"other\"}]",
@@ -485,7 +486,7 @@ TEST(changes_without_a_token_ask_for_one)
 
 /* ---- Changes of the file ---- */
 
-static void take_rights_away(void *context)
+static void take_permissions_away(void *context)
 {
 	struct api_fixture *fixture = context;
 
@@ -494,7 +495,7 @@ static void take_rights_away(void *context)
 
 TEST(change_counts_for_what_is_in_progress)
 {
-	static const struct line lines[] = {{"t", ARY_RIGHT_WRITE, ""}};
+	static const struct line lines[] = {{"t", ARY_PERMISSION_WRITE, ""}};
 	struct api_fixture *fixture = *state;
 	struct ary_call call;
 	const struct ary_field field =
@@ -511,15 +512,15 @@ TEST(change_counts_for_what_is_in_progress)
 			.has_body = true,
 		};
 		assert_int_equal(ary_api_admit(fixture->api, &call), ARY_STEP_GO_ON);
-		assert_true(ary_bytes_equal(ary_permit_who(call.permit), ary_bytes_of("t")));
+		assert_true(ary_bytes_equal(ary_grant_name(call.grant), ary_bytes_of("t")));
 		if (goes == 0)
-			take_rights_away(fixture);
+			take_permissions_away(fixture);
 		else /* the same rights in a new file change nothing */
 			ary_api_set_tokens(fixture->api, tokens_of(lines, 1));
 		assert_int_equal(ary_api_begin(fixture->api, &call),
 				 goes == 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK);
 		assert_int_equal(call.response.status, goes == 0 ? 401 : 0);
-		ary_call_release(&call);
+		ary_api_release_call(&call);
 	}
 }
 
@@ -536,19 +537,19 @@ struct loss {
 	unsigned steps; /* before it */
 };
 
-static void lose_rights_later(void *context)
+static void lose_permissions_later(void *context)
 {
 	struct loss *loss = context;
 
 	if (loss->steps-- == 0)
-		take_rights_away(loss->fixture);
+		take_permissions_away(loss->fixture);
 }
 
 /* Removals of many keys take several steps. */
 TEST(removals_end_with_the_right)
 {
 	enum { MANY = ARY_SCAN_KEYS_MAX + 300 };
-	static const struct line lines[] = {{"t", ARY_RIGHT_WRITE, ""}};
+	static const struct line lines[] = {{"t", ARY_PERMISSION_WRITE, ""}};
 	static const struct {
 		const char *method;
 		const char *target;
@@ -575,7 +576,7 @@ TEST(removals_end_with_the_right)
 		api_request_header(&request, "Authorization", "Bearer t");
 		if (rows[i].body != NULL)
 			api_request_body(&request, ary_bytes_of(rows[i].body));
-		request.before_launch = lose_rights_later;
+		request.before_launch = lose_permissions_later;
 		request.before_launch_context = &loss;
 		assert_int_equal(api_request_send(fixture, &request), 401);
 		api_request_release(&request);

@@ -92,7 +92,7 @@ TEST(origins_are_allowed_as_configured)
 }
 
 /* POST /compact, of what a browser says about the page that sends it; the store is not open. */
-static void expect_post(const char *configured, const char *origin, const char *site,
+static void expect_post(const char *configured, const char *origin, const char *fetch_relation,
 			unsigned status)
 {
 	struct api_fixture fixture;
@@ -103,8 +103,8 @@ static void expect_post(const char *configured, const char *origin, const char *
 	api_request_header(&request, "Host", "kv.example:8080");
 	if (origin != NULL)
 		api_request_header(&request, "Origin", origin);
-	if (site != NULL)
-		api_request_header(&request, "Sec-Fetch-Site", site);
+	if (fetch_relation != NULL)
+		api_request_header(&request, "Sec-Fetch-Site", fetch_relation);
 	assert_int_equal(api_request_send(&fixture, &request), status);
 	api_request_release(&request);
 	api_fixture_destroy(&fixture);
@@ -224,7 +224,7 @@ TEST(preflight_of_a_stranger_learns_nothing)
 	api_request_release(&request);
 }
 
-TEST(refused_preflight_permits_nothing)
+TEST(refused_preflight_allows_nothing)
 {
 	struct api_fixture fixture;
 	struct api_request request;

@@ -13,14 +13,14 @@
 #define EMPTY "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
 /* Appends a line for the token TOKEN. */
-static void add_line(struct ary_buf *text, const char *name, enum ary_right right,
+static void add_line(struct ary_buf *text, const char *name, enum ary_permission permission,
 		     const char *token, const char *prefix)
 {
 	uint8_t digest[ARY_SHA256_BYTES];
 
 	if (token != NULL)
 		ary_sha256(ary_bytes_of(token), digest);
-	assert_true(ary_tokens_append_line(text, ary_bytes_of(name), right,
+	assert_true(ary_tokens_append_line(text, ary_bytes_of(name), permission,
 					   token != NULL ? digest : NULL, ary_bytes_of(prefix)));
 }
 
@@ -34,7 +34,7 @@ static struct ary_tokens *parse(const struct ary_buf *text)
 	return tokens;
 }
 
-static struct ary_permit *find(const struct ary_tokens *tokens, const char *token)
+static struct ary_grant *find(const struct ary_tokens *tokens, const char *token)
 {
 	uint8_t digest[ARY_SHA256_BYTES];
 
@@ -42,40 +42,40 @@ static struct ary_permit *find(const struct ary_tokens *tokens, const char *toke
 	return ary_tokens_find(tokens, digest);
 }
 
-static bool may(const struct ary_permit *permit, enum ary_right right, const char *key)
+static bool may(const struct ary_grant *grant, enum ary_permission permission, const char *key)
 {
-	return ary_prefixes_contain(&permit->keys[right], ary_bytes_of(key));
+	return ary_prefixes_contain(&grant->keys[permission], ary_bytes_of(key));
 }
 
 TEST(lines_add_up)
 {
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;
-	const struct ary_permit *web;
+	const struct ary_grant *web;
 
 	assert_true(ary_buf_append(&text, ary_bytes_of("\xef\xbb\xbf# who\r\n\n \t\n")));
-	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "shop/");
-	add_line(&text, "anyone", ARY_RIGHT_READ, NULL, "public/");
-	add_line(&text, "prom", ARY_RIGHT_STATS, "p", "");
-	add_line(&text, "again", ARY_RIGHT_READ, "w", "two words/#");
-	add_line(&text, "again", ARY_RIGHT_READ, "w", "-");
+	add_line(&text, "web", ARY_PERMISSION_WRITE, "w", "shop/");
+	add_line(&text, "anyone", ARY_PERMISSION_READ, NULL, "public/");
+	add_line(&text, "prom", ARY_PERMISSION_STATS, "p", "");
+	add_line(&text, "again", ARY_PERMISSION_READ, "w", "two words/#");
+	add_line(&text, "again", ARY_PERMISSION_READ, "w", "-");
 	tokens = parse(&text);
 	web = find(tokens, "w");
 	assert_int_equal(ary_tokens_count(tokens), 2);
-	assert_true(ary_bytes_equal(ary_buf_view(&web->who), ary_bytes_of("web")));
-	assert_true(may(web, ARY_RIGHT_WRITE, "shop/1"));
-	assert_true(may(web, ARY_RIGHT_READ, "shop/1"));
-	assert_true(may(web, ARY_RIGHT_STATS, "shop/1"));
-	assert_false(may(web, ARY_RIGHT_ADMIN, "shop/1"));
-	assert_true(may(web, ARY_RIGHT_READ, "two words/#1"));
-	assert_false(may(web, ARY_RIGHT_WRITE, "two words/#1"));
-	assert_true(may(web, ARY_RIGHT_READ, "-1"));
-	assert_true(may(web, ARY_RIGHT_READ, "public/a"));
-	assert_false(may(web, ARY_RIGHT_READ, "sho"));
-	assert_true(may(find(tokens, "p"), ARY_RIGHT_STATS, ""));
-	assert_false(may(find(tokens, "p"), ARY_RIGHT_READ, "shop/1"));
-	assert_true(may(ary_tokens_find(tokens, NULL), ARY_RIGHT_READ, "public/a"));
-	assert_int_equal(ary_permit_who(ary_tokens_find(tokens, NULL)).size, 0);
+	assert_true(ary_bytes_equal(ary_buf_view(&web->name), ary_bytes_of("web")));
+	assert_true(may(web, ARY_PERMISSION_WRITE, "shop/1"));
+	assert_true(may(web, ARY_PERMISSION_READ, "shop/1"));
+	assert_true(may(web, ARY_PERMISSION_STATS, "shop/1"));
+	assert_false(may(web, ARY_PERMISSION_ADMIN, "shop/1"));
+	assert_true(may(web, ARY_PERMISSION_READ, "two words/#1"));
+	assert_false(may(web, ARY_PERMISSION_WRITE, "two words/#1"));
+	assert_true(may(web, ARY_PERMISSION_READ, "-1"));
+	assert_true(may(web, ARY_PERMISSION_READ, "public/a"));
+	assert_false(may(web, ARY_PERMISSION_READ, "sho"));
+	assert_true(may(find(tokens, "p"), ARY_PERMISSION_STATS, ""));
+	assert_false(may(find(tokens, "p"), ARY_PERMISSION_READ, "shop/1"));
+	assert_true(may(ary_tokens_find(tokens, NULL), ARY_PERMISSION_READ, "public/a"));
+	assert_int_equal(ary_grant_name(ary_tokens_find(tokens, NULL)).size, 0);
 	assert_null(find(tokens, "x"));
 	assert_null(find(tokens, ""));
 	ary_tokens_destroy(tokens);
@@ -95,7 +95,7 @@ TEST(lines_end_with_lf_cr_or_both)
 					   ends[i], ends[i], ends[i]));
 		tokens = parse(&text);
 		assert_int_equal(ary_tokens_count(tokens), 1);
-		assert_true(may(ary_tokens_find(tokens, NULL), ARY_RIGHT_GET, "a/1"));
+		assert_true(may(ary_tokens_find(tokens, NULL), ARY_PERMISSION_GET, "a/1"));
 		ary_tokens_destroy(tokens);
 		assert_true(ary_buf_printf(&text, "wrong%s", ends[i]));
 		assert_int_equal(ary_tokens_parse(ary_buf_view(&text), &tokens, &err), ARY_INVALID);
@@ -148,7 +148,7 @@ TEST(unfinished_line_is_refused)
 	struct ary_buf text = {0};
 	struct ary_tokens *tokens;
 
-	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "shop/");
+	add_line(&text, "web", ARY_PERMISSION_WRITE, "w", "shop/");
 	for (size_t size = 1; size < text.size; size++)
 		assert_int_equal(ary_tokens_parse((struct ary_bytes){text.data, size}, &tokens,
 						  NULL),
@@ -166,47 +166,47 @@ TEST(many_tokens_are_found)
 
 	for (int i = 0; i < 1000; i++) {
 		(void)snprintf(name, sizeof(name), "t%d", i);
-		add_line(&text, name, ARY_RIGHT_READ, name, name);
+		add_line(&text, name, ARY_PERMISSION_READ, name, name);
 	}
 	tokens = parse(&text);
 	assert_int_equal(ary_tokens_count(tokens), 1000);
 	for (int i = 0; i < 1000; i++) {
 		(void)snprintf(name, sizeof(name), "t%d", i);
-		assert_true(may(find(tokens, name), ARY_RIGHT_READ, name));
+		assert_true(may(find(tokens, name), ARY_PERMISSION_READ, name));
 	}
 	assert_null(find(tokens, "t1000"));
 	ary_tokens_destroy(tokens);
 	ary_buf_release(&text);
 }
 
-TEST(only_changed_permits_end)
+TEST(only_changed_grants_are_revoked)
 {
 	struct ary_buf first = {0}, second = {0};
 	struct ary_tokens *before, *next;
-	struct ary_permit *same, *weaker, *gone;
+	struct ary_grant *same, *weaker, *gone;
 
-	add_line(&first, "same", ARY_RIGHT_READ, "same", "a/");
-	add_line(&first, "weaker", ARY_RIGHT_WRITE, "weaker", "a/");
-	add_line(&first, "gone", ARY_RIGHT_READ, "gone", "a/");
-	add_line(&second, "new", ARY_RIGHT_READ, "new", "a/");
-	add_line(&second, "weaker", ARY_RIGHT_READ, "weaker", "a/");
-	add_line(&second, "same", ARY_RIGHT_READ, "same", "a/");
+	add_line(&first, "same", ARY_PERMISSION_READ, "same", "a/");
+	add_line(&first, "weaker", ARY_PERMISSION_WRITE, "weaker", "a/");
+	add_line(&first, "gone", ARY_PERMISSION_READ, "gone", "a/");
+	add_line(&second, "new", ARY_PERMISSION_READ, "new", "a/");
+	add_line(&second, "weaker", ARY_PERMISSION_READ, "weaker", "a/");
+	add_line(&second, "same", ARY_PERMISSION_READ, "same", "a/");
 	before = parse(&first);
 	next = parse(&second);
-	same = ary_permit_hold(find(before, "same"));
-	weaker = ary_permit_hold(find(before, "weaker"));
-	gone = ary_permit_hold(find(before, "gone"));
+	same = ary_grant_ref(find(before, "same"));
+	weaker = ary_grant_ref(find(before, "weaker"));
+	gone = ary_grant_ref(find(before, "gone"));
 	ary_tokens_replace(before, next);
 	ary_tokens_destroy(before);
 	assert_ptr_equal(find(next, "same"), same);
-	assert_false(ary_permit_is_over(same));
-	assert_true(ary_permit_is_over(weaker));
-	assert_true(ary_permit_is_over(gone));
-	assert_false(ary_permit_is_over(find(next, "weaker")));
+	assert_false(ary_grant_is_revoked(same));
+	assert_true(ary_grant_is_revoked(weaker));
+	assert_true(ary_grant_is_revoked(gone));
+	assert_false(ary_grant_is_revoked(find(next, "weaker")));
 	assert_null(find(next, "gone"));
-	ary_permit_leave(same);
-	ary_permit_leave(weaker);
-	ary_permit_leave(gone);
+	ary_grant_unref(same);
+	ary_grant_unref(weaker);
+	ary_grant_unref(gone);
 	ary_tokens_destroy(next);
 	ary_buf_release(&first);
 	ary_buf_release(&second);
@@ -218,8 +218,8 @@ TEST(memory_that_runs_out)
 	struct ary_tokens *tokens;
 	enum ary_status status = ARY_NO_MEMORY;
 
-	add_line(&text, "web", ARY_RIGHT_WRITE, "w", "two words/");
-	add_line(&text, "anyone", ARY_RIGHT_READ, NULL, "public/");
+	add_line(&text, "web", ARY_PERMISSION_WRITE, "w", "two words/");
+	add_line(&text, "anyone", ARY_PERMISSION_READ, NULL, "public/");
 	for (unsigned long n = 1; status != ARY_OK; n++) {
 		ary_alloc_fail_at(n, 0);
 		status = ary_tokens_parse(ary_buf_view(&text), &tokens, NULL);

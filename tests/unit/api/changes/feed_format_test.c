@@ -23,7 +23,7 @@ static void write_event(const struct ary_record *record, struct ary_buf *line,
 {
 	line->size = 0;
 	assert_int_equal(ary_record_encode(record, line), ARY_OK);
-	assert_true(ary_change_text_line(true, true, ary_buf_view(line), record, event));
+	assert_true(ary_changes_format_line(true, true, ary_buf_view(line), record, event));
 }
 
 static struct ary_record set_of(const char *value)
@@ -44,7 +44,7 @@ TEST(marks_are_lines_of_the_log)
 		text.size = 0;
 		mark.store = mark.seq;
 		mark.is_partial = mark.seq == 2;
-		assert_true(ary_change_text_mark(false, &mark, &text));
+		assert_true(ary_changes_format_mark(false, &mark, &text));
 		assert_true(ary_record_intact(ary_buf_view(&text)));
 	}
 	ary_buf_release(&text);
@@ -68,12 +68,12 @@ TEST(events_have_an_id_and_the_line)
 	write_event(&record, &line, &event);
 	assert_memory_equal(event.data, "id: 7\n", 6);
 	event.size = 0;
-	assert_true(ary_change_text_mark(true, &mark, &event));
+	assert_true(ary_changes_format_mark(true, &mark, &event));
 	expect(&event, "id: 9\ndata: {\"seq\":9,\"time\":1234,"
 		       "\"cmd\":\"Mark\",\"crc\":\"3535851d\"}\n\n");
 	/* Some clients fail at an event without data, and an empty line ends one. */
 	event.size = 0;
-	assert_true(ary_change_text_blank(true, &event));
+	assert_true(ary_changes_format_heartbeat(true, &event));
 	expect(&event, ":\n");
 	ary_buf_release(&line);
 	ary_buf_release(&event);
@@ -86,13 +86,13 @@ TEST(who_wrote_is_only_for_those_who_may_know)
 
 	record.by = ary_bytes_of("alice");
 	assert_int_equal(ary_record_encode(&record, &line), ARY_OK);
-	assert_true(ary_change_text_line(false, true, ary_buf_view(&line), &record, &text));
+	assert_true(ary_changes_format_line(false, true, ary_buf_view(&line), &record, &text));
 	assert_true(ary_bytes_equal(ary_buf_view(&text), ary_buf_view(&line)));
 	text.size = 0;
-	assert_true(ary_change_text_line(false, false, ary_buf_view(&line), &record, &text));
+	assert_true(ary_changes_format_line(false, false, ary_buf_view(&line), &record, &text));
 	expect(&text, "{\"seq\":7,\"time\":1234,\"cmd\":\"Set\",\"key\":\"k\","
 		      "\"value\":\"v\",\"crc\":\"53a26408\"}\n");
-	assert_true(ary_change_text_line(true, false, ary_buf_view(&line), &record, &text));
+	assert_true(ary_changes_format_line(true, false, ary_buf_view(&line), &record, &text));
 	expect(&text, "id: 7\ndata: {\"seq\":7,\"time\":1234,\"cmd\":\"Set\",\"key\":\"k\","
 		      "\"value\":\"v\",\"crc\":\"53a26408\"}\n\n");
 	ary_buf_release(&line);

@@ -37,10 +37,10 @@ TEST(parameters_say_what_is_wanted)
 
 	assert_int_equal(changes.after, 0);
 	assert_int_equal(changes.prefix.size, 0);
-	assert_false(changes.follows || changes.are_events);
+	assert_false(changes.follows || changes.is_sse);
 	assert_int_equal(api_put(fixture, "/keys/a", "1"), 201);
 	assert_int_equal(ask(fixture, "/changes?after=now", NULL, NULL).after,
-			 ary_feed_last_seq(fixture->store));
+			 ary_visibility_seq(fixture->store));
 	changes = ask(fixture, "/changes?after=12&prefix=a%2Fb&follow", "Prefer", "wait=3");
 	assert_int_equal(changes.after, 12);
 	assert_int_equal(changes.prefix.size, 3);
@@ -56,8 +56,8 @@ TEST(browser_is_understood)
 	struct api_fixture *fixture = *state;
 	struct ary_changes changes = ask(fixture, "/changes", "Accept", EVENTS);
 
-	assert_true(changes.follows && changes.are_events);
-	assert_false(ask(fixture, "/changes", "Accept", "*/*").are_events);
+	assert_true(changes.follows && changes.is_sse);
+	assert_false(ask(fixture, "/changes", "Accept", "*/*").is_sse);
 	assert_int_equal(ask(fixture, "/changes?after=5", "Last-Event-ID", "7").after, 7);
 	assert_int_equal(ask(fixture, "/changes?after=5", "Last-Event-ID", "").after, 5);
 	assert_int_equal(ask(fixture, "/changes?after=5&lastEventId=7", "Accept", EVENTS).after, 7);
@@ -68,7 +68,7 @@ TEST(browser_is_understood)
 }
 
 /* Sends a GET that a browser would send, and one of another client, which gets SLUG. */
-static void expect_patience(struct api_fixture *fixture, const char *slug)
+static void expect_browser_retries(struct api_fixture *fixture, const char *slug)
 {
 	struct api_request request;
 
@@ -89,12 +89,12 @@ TEST(browser_is_told_to_come_back)
 	struct api_fixture fixture;
 
 	api_fixture_create(&fixture, NULL);
-	expect_patience(&fixture, "starting");
+	expect_browser_retries(&fixture, "starting");
 	api_fixture_serve(&fixture);
 	assert_true(ary_budget_take(ary_api_watchers(fixture.api), 1));
-	expect_patience(&fixture, "too-many-watchers");
+	expect_browser_retries(&fixture, "too-many-watchers");
 	ary_budget_give(ary_api_watchers(fixture.api), 1);
 	ary_api_set_draining(fixture.api);
-	expect_patience(&fixture, "shutting-down");
+	expect_browser_retries(&fixture, "shutting-down");
 	api_fixture_destroy(&fixture);
 }

@@ -14,11 +14,11 @@
 #define NOW_MS UINT64_C(1797345000000)
 #define DAY_MS UINT64_C(86400000)
 
-TEST(moments_are_understood)
+TEST(points_in_time_are_parsed)
 {
 	static const struct {
 		const char *text;
-		struct ary_when when;
+		struct ary_point_in_time when;
 	} rows[] = {
 		{"0", {true, 0}},
 		{"17", {true, 17}},
@@ -47,11 +47,12 @@ TEST(moments_are_understood)
 		{"2026-12-15T14:29:59.999Z", {false, NOW_MS - 1}},
 		{"2024-02-29", {false, NOW_MS - NOW_MS % DAY_MS - 1020 * DAY_MS}},
 	};
-	struct ary_when when;
+	struct ary_point_in_time when;
 	struct ary_error err;
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		if (ary_when_parse(ary_bytes_of(rows[i].text), NOW_MS, &when, &err) != ARY_OK)
+		if (ary_point_in_time_parse(ary_bytes_of(rows[i].text), NOW_MS, &when, &err) !=
+		    ARY_OK)
 			fail_msg("%s %s", rows[i].text, err.text);
 		if (when.is_seq != rows[i].when.is_seq || when.number != rows[i].when.number)
 			fail_msg("%s: %llu", rows[i].text, (unsigned long long)when.number);
@@ -101,10 +102,11 @@ TEST(others_are_refused)
 		"99999999999999999999",
 		"2999999999w",
 	};
-	struct ary_when when;
+	struct ary_point_in_time when;
 
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
-		if (ary_when_parse(ary_bytes_of(texts[i]), NOW_MS, &when, NULL) != ARY_INVALID)
+		if (ary_point_in_time_parse(ary_bytes_of(texts[i]), NOW_MS, &when, NULL) !=
+		    ARY_INVALID)
 			fail_msg("%s is understood", texts[i]);
 }
 
@@ -178,14 +180,14 @@ TEST(random_times_are_read_exactly)
 		char text[TEXT_BYTES];
 		uint64_t time_ms = i % 4 == 0 ? write_span(text) : write_time(text);
 		struct ary_bytes bytes = ary_bytes_of(text);
-		struct ary_when when;
+		struct ary_point_in_time when;
 
-		if (ary_when_parse(bytes, NOW_MS, &when, NULL) != ARY_OK || when.is_seq ||
+		if (ary_point_in_time_parse(bytes, NOW_MS, &when, NULL) != ARY_OK || when.is_seq ||
 		    when.number != time_ms)
 			fail_msg("%s is not %llu", text, (unsigned long long)time_ms);
 		/* No form has these bytes, in any place. */
 		text[pick((unsigned)bytes.size)] = "\0\nx_\xff"[pick(5)];
-		if (ary_when_parse(bytes, NOW_MS, &when, NULL) != ARY_INVALID)
+		if (ary_point_in_time_parse(bytes, NOW_MS, &when, NULL) != ARY_INVALID)
 			fail_msg("%s is understood", text);
 	}
 }

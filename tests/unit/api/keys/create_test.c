@@ -172,8 +172,8 @@ static void take_first_key(void *context)
 
 	if (thief->launches++ > 0)
 		return;
-	assert_int_equal(thief->request.call.tail.size, UUID_BYTES);
-	memcpy(thief->key, thief->request.call.tail.data, UUID_BYTES);
+	assert_int_equal(thief->request.call.key.size, UUID_BYTES);
+	memcpy(thief->key, thief->request.call.key.data, UUID_BYTES);
 	assert_int_equal(ary_store_write(thief->fixture->store, &write), ARY_OK);
 }
 
@@ -191,7 +191,7 @@ TEST(a_key_that_somebody_has_is_not_taken)
 	request->before_launch_context = &thief;
 	assert_int_equal(api_request_send(fixture, request), 201);
 	assert_int_equal(thief.launches, 2);
-	assert_true(memcmp(thief.key, request->call.tail.data, UUID_BYTES) < 0);
+	assert_true(memcmp(thief.key, request->call.key.data, UUID_BYTES) < 0);
 	api_request_release(request);
 	assert_int_equal(ary_store_get(fixture->store, (struct ary_bytes){thief.key, UUID_BYTES},
 				       &value, NULL),

@@ -17,7 +17,7 @@
 #define FILE_HEAD "--b\r\nContent-Disposition: form-data; name=\"f\"; filename=\"a\"\r\n"
 #define PNG "Content-Type: image/png\r\n\r\n"
 
-enum { PART = 60, PIECE = 4 * PART };
+enum { PART = 60, CHUNK = 4 * PART };
 
 static uint8_t bytes[API_VALUE_BYTES_MAX];
 

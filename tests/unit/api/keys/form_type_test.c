@@ -12,7 +12,7 @@
 #define BYTES "application/octet-stream"
 #define VALUE(literal) { (const uint8_t *)(literal), sizeof(literal) - 1 }
 
-enum { PART = 30, PIECE = 4 * PART };
+enum { PART = 30, CHUNK = 4 * PART };
 
 static int setup(void **state)
 {
@@ -126,12 +126,12 @@ TEST(all_answers_say_the_same)
 }
 
 /* With a letter more or less in front, each character is cut where a piece ends. */
-TEST(all_pieces_are_looked_at)
+TEST(all_chunks_are_looked_at)
 {
-	uint8_t bytes[3 * PIECE + 2];
+	uint8_t bytes[3 * CHUNK + 2];
 
 	for (size_t first = 0; first < 3; first++) {
-		struct ary_bytes value = {bytes, first + 3 * PIECE - 3};
+		struct ary_bytes value = {bytes, first + 3 * CHUNK - 3};
 		struct api_request put;
 
 		memset(bytes, 'a', first);
@@ -140,7 +140,7 @@ TEST(all_pieces_are_looked_at)
 		send(*state, &put, "PUT", "/keys/k", FORM, NULL, value);
 		api_request_release(&put);
 		expect_type(*state, "/keys/k", TEXT);
-		for (size_t at = first; at < value.size; at += PIECE - 3) {
+		for (size_t at = first; at < value.size; at += CHUNK - 3) {
 			bytes[at] = 0;
 			send(*state, &put, "PUT", "/keys/k", FORM, NULL, value);
 			api_request_release(&put);

@@ -120,7 +120,7 @@ TEST(keys_of_all_bytes_come_back)
 			api_request_init(&request, "GET", (const char *)target.data);
 			assert_int_equal(api_request_send(fixture, &request), 200);
 			assert_true(
-				ary_bytes_equal(request.call.tail, (struct ary_bytes){key, size}));
+				ary_bytes_equal(request.call.key, (struct ary_bytes){key, size}));
 			api_request_release(&request);
 		}
 		ary_buf_release(&target);
@@ -136,7 +136,7 @@ TEST(a_key_that_is_too_long_is_refused)
 	expect(*state, "GET", target, 414, "Allow", NULL);
 }
 
-static bool find_kept(struct ary_call *call, uint64_t seq, uint64_t now_ms)
+static bool find_cached(struct ary_call *call, uint64_t seq, uint64_t now_ms)
 {
 	(void)call;
 	(void)seq;
@@ -155,9 +155,9 @@ TEST(kept_answers_are_for_the_own_path)
 		struct api_request request;
 
 		api_request_init(&request, "GET", targets[i]);
-		request.call.find_kept = find_kept;
+		request.call.find_cached = find_cached;
 		assert_int_equal(api_request_send(fixture, &request), 200);
-		assert_int_equal(request.call.response.is_kept, i == 0);
+		assert_int_equal(request.call.response.is_cached, i == 0);
 		assert_int_equal(request.call.response.value_seq != 0, i == 0);
 		api_request_release(&request);
 	}

@@ -11,7 +11,7 @@
 
 /* Sun, 06 Nov 1994 08:49:37.500 */
 #define NOW_MS UINT64_C(784111777500)
-#define LIFE_MAX "3155760000"
+#define TTL_MAX "3155760000"
 
 static int setup(void **state)
 {
@@ -67,8 +67,8 @@ static const struct {
 	{"/keys/k", {{"Aryavarth-TTL", "60"}}, "1994-11-06T08:50:37.500Z"},
 	{"/keys/k", {{"Aryavarth-TTL", " 60 "}}, "1994-11-06T08:50:37.500Z"},
 	{"/keys/k?ttl=60", {{"Aryavarth-TTL", "60"}}, "1994-11-06T08:50:37.500Z"},
-	{"/keys/k?ttl=" LIFE_MAX, {{NULL, NULL}}, "2094-11-06T08:49:37.500Z"},
-	{"/keys/k", {{"Aryavarth-TTL", LIFE_MAX}}, "2094-11-06T08:49:37.500Z"},
+	{"/keys/k?ttl=" TTL_MAX, {{NULL, NULL}}, "2094-11-06T08:49:37.500Z"},
+	{"/keys/k", {{"Aryavarth-TTL", TTL_MAX}}, "2094-11-06T08:49:37.500Z"},
 	{"/keys/k", {{NULL, NULL}}, NULL},
 };
 

@@ -24,7 +24,7 @@ static uint64_t asked_seq;
 static uint64_t asked_ms;
 static bool answer;
 
-static bool find_kept(struct ary_call *call, uint64_t seq, uint64_t now_ms)
+static bool find_cached(struct ary_call *call, uint64_t seq, uint64_t now_ms)
 {
 	(void)call;
 	asked_seq = seq;
@@ -40,7 +40,7 @@ static unsigned ask(struct api_fixture *fixture, struct api_request *request, co
 	api_request_init(request, method, "/keys/a");
 	if (header != NULL)
 		api_request_header(request, header, value);
-	request->call.find_kept = find_kept;
+	request->call.find_cached = find_cached;
 	return api_request_send(fixture, request);
 }
 
@@ -53,7 +53,7 @@ TEST(a_kept_value_is_not_read)
 	fault_env_fail(fixture->faults,
 		       (struct fault){.kind = FAULT_FILE_READ, .nth = 1, .forever = true});
 	assert_int_equal(ask(fixture, &request, "GET", NULL, NULL), 200);
-	assert_true(request.call.response.is_kept);
+	assert_true(request.call.response.is_cached);
 	assert_true(asked_seq != 0);
 	assert_true(request.call.response.value_seq == asked_seq);
 	assert_null(request.call.response.body.data);
@@ -69,7 +69,7 @@ TEST(a_value_that_is_not_kept_may_be)
 
 	answer = false;
 	assert_int_equal(ask(*state, &request, "GET", NULL, NULL), 200);
-	assert_false(request.call.response.is_kept);
+	assert_false(request.call.response.is_cached);
 	assert_true(request.call.response.value_seq == asked_seq);
 	assert_true(request.call.response.modified_ms > 0);
 	assert_true(request.call.response.modified_ms <= asked_ms + 1000);
@@ -103,7 +103,7 @@ TEST(other_answers_are_made_anew)
 				     rows[i].value),
 				 rows[i].status);
 		assert_int_equal(asked_seq, 0);
-		assert_false(request.call.response.is_kept);
+		assert_false(request.call.response.is_cached);
 		assert_int_equal(request.call.response.value_seq, 0);
 		api_request_release(&request);
 	}
@@ -118,7 +118,7 @@ TEST(a_value_that_ends_is_not_kept)
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of("a"),
-		.about.expires_ms = ary_wall_ms(ary_env_posix()) + 86400000,
+		.attributes.expires_ms = ary_wall_ms(ary_env_posix()) + 86400000,
 	};
 
 	/* Nor is it asked for: it would be said to be there. */
@@ -126,7 +126,7 @@ TEST(a_value_that_ends_is_not_kept)
 	assert_int_equal(ary_store_write(fixture->store, &write), ARY_OK);
 	assert_int_equal(ask(fixture, &request, "GET", NULL, NULL), 200);
 	assert_true(asked_seq == 0);
-	assert_false(request.call.response.is_kept);
+	assert_false(request.call.response.is_cached);
 	assert_true(request.call.response.value_seq == 0);
 	api_request_release(&request);
 }
@@ -143,13 +143,13 @@ TEST(an_answer_says_whether_it_has_a_date)
 	assert_int_equal(api_put(fixture, "/keys/a", "later"), 204);
 	assert_int_equal(ask(fixture, &request, "GET", NULL, NULL), 200);
 	assert_true(request.call.response.value_seq == asked_seq);
-	assert_false(request.call.response.may_tell_modified);
+	assert_false(request.call.response.has_last_modified);
 	assert_null(api_request_field(&request, "Last-Modified"));
 	api_request_release(&request);
 	fault_env_set_wall_ms(fixture->faults, written_ms + 2000);
 	assert_int_equal(ask(fixture, &request, "GET", NULL, NULL), 200);
 	assert_true(request.call.response.value_seq == asked_seq);
-	assert_true(request.call.response.may_tell_modified);
+	assert_true(request.call.response.has_last_modified);
 	assert_true(request.call.response.modified_ms == written_ms + 1000);
 	assert_non_null(api_request_field(&request, "Last-Modified"));
 	api_request_release(&request);

@@ -14,7 +14,7 @@
 #include "lib/test.h"
 #include "store/core/upload.h"
 
-enum { PART = 30, PIECE = 4 * PART, SIZE_MAX_BYTES = API_VALUE_BYTES_MAX };
+enum { PART = 30, CHUNK = 4 * PART, SIZE_MAX_BYTES = API_VALUE_BYTES_MAX };
 
 static uint8_t bytes[SIZE_MAX_BYTES + 1];
 
@@ -48,7 +48,7 @@ static void expect_bytes(struct api_fixture *fixture, const char *target, size_t
 	api_request_init(&get, "GET", target);
 	assert_int_equal(api_request_send(fixture, &get), 200);
 	assert_int_equal(get.call.response.body.size, size);
-	assert_int_equal(ary_value_is_large(value), size > PIECE);
+	assert_int_equal(ary_value_is_large(value), size > CHUNK);
 	for (uint64_t at = 0; at < size; at += read.size) {
 		assert_int_equal(ary_value_read(value, at, &read, NULL), ARY_OK);
 		assert_memory_equal(read.data, bytes + at, read.size);
@@ -61,13 +61,13 @@ TEST(every_size_is_the_value_that_was_sent)
 	static const size_t sizes[] = {0,
 				       1,
 				       PART,
-				       PIECE - 1,
-				       PIECE,
-				       PIECE + 1,
-				       PIECE + PART,
-				       PIECE + PART + 1,
-				       2 * PIECE,
-				       2 * PIECE + 1,
+				       CHUNK - 1,
+				       CHUNK,
+				       CHUNK + 1,
+				       CHUNK + PART,
+				       CHUNK + PART + 1,
+				       2 * CHUNK,
+				       2 * CHUNK + 1,
 				       SIZE_MAX_BYTES - 1,
 				       SIZE_MAX_BYTES};
 
@@ -229,7 +229,7 @@ TEST(full_disk_is_told_in_the_middle)
 }
 
 /* A sync that fails leaves it unknown what is on the disk, but not that there is no such value. */
-TEST(failed_sync_of_a_piece_changes_nothing)
+TEST(failed_sync_of_a_chunk_changes_nothing)
 {
 	struct api_fixture *fixture = *state;
 	struct api_request put;

@@ -154,7 +154,7 @@ TEST(an_empty_text_is_left_out)
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of("k"),
 		.value = ary_bytes_of("v"),
-		.about.meta = ary_bytes_of("{\"a\":\"\",\"b\":\"1\"}"),
+		.attributes.meta = ary_bytes_of("{\"a\":\"\",\"b\":\"1\"}"),
 	};
 	struct api_request request;
 
@@ -282,7 +282,7 @@ static void store_names(struct api_fixture *fixture, struct ary_bytes value)
 	for (size_t i = 0; i < ARY_META_NAMES_MAX; i++)
 		append_name(&meta, i, value, ARY_OK);
 	append_name(&meta, ARY_META_NAMES_MAX, value, ARY_TOO_LARGE);
-	write.about.meta = ary_buf_view(&meta);
+	write.attributes.meta = ary_buf_view(&meta);
 	assert_int_equal(ary_store_write(fixture->store, &write), ARY_OK);
 	ary_buf_release(&meta);
 }

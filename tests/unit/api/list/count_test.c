@@ -88,7 +88,7 @@ TEST(many_keys_are_counted_in_steps)
 }
 
 /* What was counted stays so, and what was not yet is not when it is gone by then. */
-TEST(a_count_is_not_one_moment_s_state)
+TEST(a_count_is_not_atomic)
 {
 	struct api_fixture *fixture = *state;
 

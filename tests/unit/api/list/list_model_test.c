@@ -464,7 +464,7 @@ static void put_what_is_over(struct api_fixture *fixture)
 		uint8_t bytes[KEY_BYTES_MAX + 8];
 		struct ary_write write = {.op = ARY_WRITE_SET,
 					  .key = {bytes, key->size + 8},
-					  .about.expires_ms = NOW_MS + 10};
+					  .attributes.expires_ms = NOW_MS + 10};
 
 		memcpy(bytes, key->data, key->size);
 		(void)snprintf((char *)bytes + key->size, 8, "%c%06u", draw(2) == 0 ? '/' : '!', i);

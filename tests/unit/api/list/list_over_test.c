@@ -25,13 +25,13 @@ static void put_until(struct api_fixture *fixture, const char *key, uint64_t exp
 	struct ary_write write = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of(key),
 				  .value = ary_bytes_of("v"),
-				  .about.expires_ms = expires_ms};
+				  .attributes.expires_ms = expires_ms};
 
 	assert_int_equal(ary_store_write(fixture->store, &write), ARY_OK);
 }
 
 /* MANY keys, o/00000 and so on. */
-static void put_many_ending(struct api_fixture *fixture)
+static void put_many_expiring(struct api_fixture *fixture)
 {
 	for (unsigned i = 0; i < MANY; i++) {
 		char key[16];
@@ -126,7 +126,7 @@ TEST(a_page_looks_at_a_bounded_number_of_keys)
 	char *next;
 
 	put_until(fixture, "b", 0);
-	put_many_ending(fixture);
+	put_many_expiring(fixture);
 	put_until(fixture, "z", 0);
 	end_without_lines(fixture);
 	next = ask(fixture, "/keys?limit=10", NULL, keys);
@@ -152,7 +152,7 @@ TEST(a_full_page_does_not_look_for_the_next_key)
 	char *next;
 
 	put_until(fixture, "b", 0);
-	put_many_ending(fixture);
+	put_many_expiring(fixture);
 	end_without_lines(fixture);
 	unsigned long looks = fault_env_calls(fixture->faults, FAULT_WALL_MS);
 
@@ -188,7 +188,7 @@ TEST(listings_of_all_kinds_go_on)
 	struct api_fixture *fixture = *state;
 
 	put_until(fixture, "b", 0);
-	put_many_ending(fixture);
+	put_many_expiring(fixture);
 	put_until(fixture, "o/10000x", 0);
 	put_until(fixture, "z", 0);
 	end_without_lines(fixture);
@@ -219,7 +219,7 @@ TEST(a_count_leaves_out_what_is_over)
 	struct ary_stats stats;
 
 	put_until(fixture, "b", 0);
-	put_many_ending(fixture);
+	put_many_expiring(fixture);
 	put_until(fixture, "o/10000x", 0);
 	put_until(fixture, "y", NOW_MS + 11);
 	expect_count(fixture, "/keys?count", "20003\n");
@@ -243,7 +243,7 @@ TEST(a_removal_goes_in_bounded_steps)
 	struct api_request request;
 	unsigned launches = 0;
 
-	put_many_ending(fixture);
+	put_many_expiring(fixture);
 	put_until(fixture, "o/10000x", 0);
 	end_without_lines(fixture);
 	api_request_init(&request, "DELETE", "/keys?prefix=o/0");
@@ -271,7 +271,7 @@ TEST(a_removal_finds_all_that_is_there)
 	struct api_request request;
 	struct ary_bytes body;
 
-	put_many_ending(fixture);
+	put_many_expiring(fixture);
 	for (unsigned i = 0; i < 200; i++) {
 		char key[16];
 

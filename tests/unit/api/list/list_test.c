@@ -116,10 +116,10 @@ TEST(all_that_is_stored_with_a_value_is_told)
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of("k"),
 		.value = ary_bytes_of("v"),
-		.about.type = ary_bytes_of("text/plain"),
-		.about.encoding = ary_bytes_of("gzip"),
-		.about.meta = ary_bytes_of("{\"a\":\"b\"}"),
-		.about.expires_ms = 253402300799999,
+		.attributes.type = ary_bytes_of("text/plain"),
+		.attributes.encoding = ary_bytes_of("gzip"),
+		.attributes.meta = ary_bytes_of("{\"a\":\"b\"}"),
+		.attributes.expires_ms = 253402300799999,
 	};
 
 	if (ary_store_write(fixture->store, &write) != ARY_OK)
@@ -146,7 +146,7 @@ TEST(what_has_expired_is_left_out)
 	assert_int_equal(ary_store_write(fixture->store, &write), ARY_OK);
 	assert_int_equal(api_put(fixture, "/keys/c", "v"), 201);
 	while (api_send(fixture, "GET", "/keys/b") != 404)
-		ary_thread_pause(1);
+		ary_thread_sleep(1);
 	expect_lines(fixture, "/keys", "a\nc\n");
 	expect_lines(fixture, "/keys?reverse&limit=2", "c\na\n");
 }

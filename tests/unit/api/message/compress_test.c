@@ -135,27 +135,27 @@ TEST(values_go_out_as_they_were_stored)
 static void expect_etag(unsigned status, const char *accepted, const char *wanted)
 {
 	static const char body[] = "............................................................";
-	struct ary_encoding encoding;
+	struct ary_compressor encoding;
 	struct ary_field field = ary_field_of(ary_bytes_of("Accept-Encoding"),
 					      ary_bytes_of(accepted != NULL ? accepted : ""));
 	struct ary_call call;
 
-	ary_encoding_init(&encoding, 10);
+	ary_compressor_init(&encoding, 10);
 	ary_call_init(&call);
 	call.request.fields = &field;
 	call.request.field_count = accepted != NULL;
 	ary_call_note_fields(&call);
 	ary_respond_literal(&call.response, status, "text/plain", ary_bytes_of(body));
 	ary_response_constant(&call.response, "ETag", "\"17\"");
-	ary_encoding_apply(&encoding, &call);
+	ary_compressor_apply(&encoding, &call);
 	assert_string_equal(ary_response_value(&call.response, &call.response.fields[2]), wanted);
 	/* Of a 304 it is only the size. */
 	assert_true((call.response.body.size < strlen(body)) == (wanted[0] == 'W'));
 	assert_int_equal(response_has(&call.response, "Content-Encoding", NULL),
 			 status == 200 && wanted[0] == 'W');
 	assert_false(call.response.incomplete);
-	ary_call_release(&call);
-	ary_encoding_release(&encoding);
+	ary_api_release_call(&call);
+	ary_compressor_release(&encoding);
 }
 
 TEST_WITH(the_tag_of_two_codings_is_weak, NULL, NULL)
@@ -189,35 +189,35 @@ TEST(the_description_of_a_put_is_not_packed)
 
 TEST_WITH(nothing_is_packed_when_it_is_switched_off, NULL, NULL)
 {
-	struct ary_encoding encoding;
+	struct ary_compressor encoding;
 	struct ary_field field =
 		ary_field_of(ary_bytes_of("Accept-Encoding"), ary_bytes_of("gzip"));
 	struct ary_call call;
 
-	ary_encoding_init(&encoding, 0);
+	ary_compressor_init(&encoding, 0);
 	ary_call_init(&call);
 	call.request.fields = &field;
 	call.request.field_count = 1;
 	ary_call_note_fields(&call);
 	ary_respond_literal(&call.response, 200, "text/plain", ary_bytes_of("some text"));
-	ary_encoding_apply(&encoding, &call);
+	ary_compressor_apply(&encoding, &call);
 	assert_null(call.response.text.data);
 	assert_int_equal(call.response.body.size, strlen("some text"));
-	ary_call_release(&call);
-	ary_encoding_release(&encoding);
+	ary_api_release_call(&call);
+	ary_compressor_release(&encoding);
 }
 
 /* More literals than there are places for: those go out as they are. */
-TEST_WITH(more_literals_than_places, NULL, NULL)
+TEST_WITH(more_literals_than_slots, NULL, NULL)
 {
-	static char bodies[ARY_PACKED_LITERALS_MAX + 2][100];
-	struct ary_encoding encoding;
+	static char bodies[ARY_COMPRESSED_LITERALS_MAX + 2][100];
+	struct ary_compressor encoding;
 	struct ary_field field =
 		ary_field_of(ary_bytes_of("Accept-Encoding"), ary_bytes_of("gzip"));
 	unsigned packed = 0;
 
-	ary_encoding_init(&encoding, 10);
-	for (size_t i = 0; i < ARY_PACKED_LITERALS_MAX + 2; i++) {
+	ary_compressor_init(&encoding, 10);
+	for (size_t i = 0; i < ARY_COMPRESSED_LITERALS_MAX + 2; i++) {
 		struct ary_call call;
 
 		memset(bodies[i], 'a' + (int)i, sizeof(bodies[i]));
@@ -227,10 +227,10 @@ TEST_WITH(more_literals_than_places, NULL, NULL)
 		ary_call_note_fields(&call);
 		ary_respond_literal(&call.response, 200, "text/plain",
 				    (struct ary_bytes){(uint8_t *)bodies[i], sizeof(bodies[i])});
-		ary_encoding_apply(&encoding, &call);
+		ary_compressor_apply(&encoding, &call);
 		packed += call.response.body.data != (uint8_t *)bodies[i];
-		ary_call_release(&call);
+		ary_api_release_call(&call);
 	}
-	assert_int_equal(packed, ARY_PACKED_LITERALS_MAX);
-	ary_encoding_release(&encoding);
+	assert_int_equal(packed, ARY_COMPRESSED_LITERALS_MAX);
+	ary_compressor_release(&encoding);
 }

@@ -96,7 +96,7 @@ static enum ary_status parse(struct ary_call *call, const char *name, const stru
 	ary_call_init(call);
 	call->request.fields = fields;
 	call->request.field_count = count;
-	status = ary_conditions_parse(call);
+	status = ary_conditional_parse(call);
 	call->request.field_count = 0;
 	return status;
 }
@@ -115,7 +115,7 @@ static void expect_rows(const char *name)
 			assert_int_equal((is_match ? &call.if_none_match : &call.if_match)->kind,
 					 ARY_MATCH_NONE);
 		}
-		ary_call_release(&call);
+		ary_api_release_call(&call);
 	}
 }
 
@@ -136,14 +136,14 @@ TEST(both_headers_keep_apart)
 	ary_call_init(&call);
 	call.request.fields = fields;
 	call.request.field_count = 2;
-	assert_int_equal(ary_conditions_parse(&call), ARY_OK);
+	assert_int_equal(ary_conditional_parse(&call), ARY_OK);
 	assert_int_equal(call.if_match.count, 2);
 	assert_int_equal(call.if_none_match.count, 2);
 	assert_true(ary_match_set_has(&call.if_match, 2));
 	assert_false(ary_match_set_has(&call.if_match, 3));
 	assert_true(ary_match_set_has(&call.if_none_match, 4));
 	assert_false(ary_match_set_has(&call.if_none_match, 1));
-	ary_call_release(&call);
+	ary_api_release_call(&call);
 }
 
 TEST(star_has_every_seq_and_no_condition_none)
@@ -164,5 +164,5 @@ TEST(memory_running_out_is_answered)
 	status = parse(&call, "If-Match", &rows[3]);
 	ary_alloc_fail_at(0, 0);
 	assert_int_equal(status, ARY_NO_MEMORY);
-	ary_call_release(&call);
+	ary_api_release_call(&call);
 }

@@ -54,10 +54,10 @@ TEST(every_day_is_the_systems)
 		ary_date_format((uint64_t)second * 1000, text);
 		assert_string_equal(text, expected);
 		assert_int_equal(strftime(expected, sizeof(expected), "%Y-%m-%dT%H:%M:%S.", &parts),
-				 ARY_DATE_INTERNET_BYTES - 5);
-		(void)snprintf(expected + ARY_DATE_INTERNET_BYTES - 5, 5, "%03uZ",
+				 ARY_DATE_RFC3339_BYTES - 5);
+		(void)snprintf(expected + ARY_DATE_RFC3339_BYTES - 5, 5, "%03uZ",
 			       (unsigned)(day % 1000));
-		ary_date_format_internet((uint64_t)second * 1000 + (uint64_t)(day % 1000), text);
+		ary_date_format_rfc3339((uint64_t)second * 1000 + (uint64_t)(day % 1000), text);
 		assert_string_equal(text, expected);
 	}
 }
@@ -173,9 +173,9 @@ TEST(last_modified_is_the_end_of_the_second)
 /* Date may still be of the second before when one has just begun. */
 TEST(last_modified_is_not_told_before_its_time)
 {
-	assert_false(ary_date_may_tell(NOW_MS, NOW_MS - 60000));
-	assert_false(ary_date_may_tell(NOW_MS, NOW_MS + 19));
-	assert_true(ary_date_may_tell(NOW_MS, NOW_MS + 20));
+	assert_false(ary_date_may_send(NOW_MS, NOW_MS - 60000));
+	assert_false(ary_date_may_send(NOW_MS, NOW_MS + 19));
+	assert_true(ary_date_may_send(NOW_MS, NOW_MS + 20));
 }
 
 TEST(what_is_no_date_is_not_read)

@@ -71,7 +71,7 @@ static void expect_step(struct ary_call *call, enum ary_step step, const char *d
 		if (memmem(body.data, body.size, detail, strlen(detail)) == NULL)
 			fail_msg("%.*s", (int)body.size, (const char *)body.data);
 	}
-	ary_call_release(call);
+	ary_api_release_call(call);
 }
 
 static const struct {

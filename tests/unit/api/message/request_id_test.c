@@ -123,7 +123,7 @@ TEST(without_random_bytes_there_are_ids)
 	assert_int_equal(call.request_id.size, 0);
 	assert_int_equal(ary_request_id(&call).size, ARY_RUN_ID_BYTES + 2);
 	assert_int_equal(call.request_id.data[ARY_RUN_ID_BYTES + 1], '1');
-	ary_call_release(&call);
+	ary_api_release_call(&call);
 }
 
 TEST(ids_that_could_do_harm_are_replaced)

@@ -95,7 +95,7 @@ TEST(escapes_are_decoded_once)
 }
 
 /* A text that ends where its allocation ends, so that a sanitizer sees a read past it. */
-TEST(truncated_escape_is_not_read_past)
+TEST(truncated_escape_is_not_read_beyond_its_end)
 {
 	char *text = malloc(2);
 	struct ary_buf storage = {0};

@@ -26,7 +26,7 @@ enum { MANY_FIELDS = 200 };
 
 /* Stands in for the network: takes the whole request, and has one reply. */
 struct network {
-	struct ary_courier courier;
+	struct ary_upstream upstream;
 	unsigned status;
 	const char *head; /* lines, each ended by a newline */
 	const char *body;
@@ -44,16 +44,16 @@ struct network {
 
 static struct network network;
 
-static struct ary_outgoing *create(struct ary_courier *courier)
+static struct ary_upstream_request *create(struct ary_upstream *upstream)
 {
-	struct ary_outgoing *outgoing = calloc(1, sizeof(*outgoing));
+	struct ary_upstream_request *outgoing = calloc(1, sizeof(*outgoing));
 
 	assert_non_null(outgoing);
-	outgoing->courier = courier;
+	outgoing->upstream = upstream;
 	return outgoing;
 }
 
-static void destroy(struct ary_outgoing *outgoing)
+static void destroy(struct ary_upstream_request *outgoing)
 {
 	network.destroyed++;
 	ary_buf_release(&outgoing->url);
@@ -72,9 +72,9 @@ static void put_lines(const char *lines, struct ary_buf *out)
 			out->data[i] = '\0';
 }
 
-static void reply(struct ary_outgoing *outgoing)
+static void reply(struct ary_upstream_request *outgoing)
 {
-	outgoing->is_over = true;
+	outgoing->is_done = true;
 	if (network.failure != ARY_OK) {
 		(void)ary_fail(&outgoing->error, network.failure, "%s: it broke",
 			       (const char *)outgoing->url.data);
@@ -93,7 +93,7 @@ static void set_tokens(const char *text)
 	ary_api_set_tokens(network.api, tokens);
 }
 
-static void carry(struct ary_outgoing *outgoing)
+static void carry(struct ary_upstream_request *outgoing)
 {
 	size_t sent = strlen(network.sent);
 
@@ -109,7 +109,7 @@ static void carry(struct ary_outgoing *outgoing)
 		network.fields[i] =
 			(char)(outgoing->fields.data[i] != 0 ? outgoing->fields.data[i] : '\n');
 	snprintf(network.sent + sent, sizeof(network.sent) - sent, "%.*s",
-		 (int)outgoing->piece.size, (const char *)outgoing->piece.data);
+		 (int)outgoing->chunk.size, (const char *)outgoing->chunk.data);
 	network.requests += outgoing->is_last;
 	if (outgoing->is_last)
 		reply(outgoing);
@@ -143,16 +143,16 @@ static void begin(struct api_fixture *fixture)
 		 move, move);
 	(void)step(fixture, body);
 	network = (struct network){
-		.courier = {create, carry, destroy},
+		.upstream = {create, carry, destroy},
 		.api = fixture->api,
 		.status = 200,
 		.head = "Content-Length: 3\nX-Content-Type-Options: nosniff\n",
 		.body = "abc",
 	};
-	ary_api_set_courier(fixture->api, &network.courier);
+	ary_api_set_upstream(fixture->api, &network.upstream);
 }
 
-TEST(a_request_is_passed_on)
+TEST(a_request_is_proxied)
 {
 	struct api_request request;
 
@@ -268,7 +268,7 @@ TEST(paths_in_a_reply_are_those_of_this_store)
 	api_request_release(&request);
 }
 
-TEST(a_size_alone_is_passed_on)
+TEST(a_size_alone_is_proxied)
 {
 	struct api_request request;
 

@@ -36,7 +36,7 @@ static bool can_get(size_t size)
 static int prepare(void **state)
 {
 	(void)state;
-	ary_raft_prepare_memory();
+	ary_raft_memory_init();
 	return 0;
 }
 

@@ -17,14 +17,14 @@ static struct ary_raft_message carry(const struct raft_message *from, uint64_t p
 	struct ary_buf frame = {0};
 	struct ary_bytes lines;
 
-	ary_raft_take_message(from, &message);
-	assert_int_equal(message.peer, from->server_id);
+	ary_raft_message_from_lib(from, &message);
+	assert_int_equal(message.peer_id, from->server_id);
 	assert_true(ary_wire_put_message(&frame, &message, (struct ary_bytes){NULL, 0}));
 	const struct ary_bytes body = {frame.data + ARY_FRAME_HEAD_BYTES,
 				       frame.size - ARY_FRAME_HEAD_BYTES};
 	assert_true(ary_wire_read_message(body, &arrived, &lines));
 	ary_buf_release(&frame);
-	arrived.peer = peer;
+	arrived.peer_id = peer;
 	return arrived;
 }
 
@@ -42,7 +42,7 @@ TEST(votes_arrive)
 	struct raft_message got = {.type = RAFT_REQUEST_VOTE};
 
 	const struct ary_raft_message message = carry(&sent, 4);
-	ary_raft_give_message(&message, &got);
+	ary_raft_message_to_lib(&message, &got);
 	assert_int_equal(got.request_vote.version, 2);
 	assert_int_equal(got.request_vote.term, 3);
 	assert_int_equal(got.request_vote.candidate_id, 4);
@@ -72,14 +72,14 @@ TEST(results_arrive)
 	struct raft_message got = {.type = RAFT_REQUEST_VOTE_RESULT};
 
 	struct ary_raft_message message = carry(&vote, 4);
-	ary_raft_give_message(&message, &got);
+	ary_raft_message_to_lib(&message, &got);
 	assert_int_equal(got.request_vote_result.term, 3);
 	assert_true(got.request_vote_result.vote_granted && got.request_vote_result.pre_vote);
 	assert_int_equal(got.request_vote_result.features, 4);
 	assert_int_equal(got.request_vote_result.capacity, 6);
 	message = carry(&append, 4);
 	got = (struct raft_message){.type = RAFT_APPEND_ENTRIES_RESULT};
-	ary_raft_give_message(&message, &got);
+	ary_raft_message_to_lib(&message, &got);
 	assert_int_equal(got.append_entries_result.version, 2);
 	assert_int_equal(got.append_entries_result.term, 3);
 	assert_int_equal(got.append_entries_result.rejected, 7);
@@ -88,7 +88,7 @@ TEST(results_arrive)
 	assert_int_equal(got.append_entries_result.capacity, 6);
 }
 
-TEST(a_hand_over_arrives)
+TEST(a_leadership_transfer_arrives)
 {
 	const struct raft_message sent = {
 		.type = RAFT_TIMEOUT_NOW,
@@ -97,7 +97,7 @@ TEST(a_hand_over_arrives)
 	struct raft_message got = {.type = RAFT_TIMEOUT_NOW};
 
 	const struct ary_raft_message message = carry(&sent, 4);
-	ary_raft_give_message(&message, &got);
+	ary_raft_message_to_lib(&message, &got);
 	assert_int_equal(got.timeout_now.version, 1);
 	assert_int_equal(got.timeout_now.term, 3);
 	assert_int_equal(got.timeout_now.last_log_index, 6);
@@ -120,7 +120,7 @@ TEST(records_arrive_with_their_terms)
 
 	struct ary_raft_message message = carry(&sent, 4);
 	message.terms = terms;
-	assert_true(ary_raft_give_entries(&message, &batch, &got));
+	assert_true(ary_raft_entries_to_lib(&message, &batch, &got));
 	assert_int_equal(got.version, 1);
 	assert_int_equal(got.term, 9);
 	assert_int_equal(got.prev_log_index, 6);
@@ -133,7 +133,7 @@ TEST(records_arrive_with_their_terms)
 	}
 	free(got.entries);
 	message.count = 0;
-	assert_true(ary_raft_give_entries(&message, &batch, &got));
+	assert_true(ary_raft_entries_to_lib(&message, &batch, &got));
 	assert_null(got.entries);
 }
 

@@ -19,7 +19,7 @@ enum { HISTORIES = 2000, STEPS = 3000, FAULT_HISTORIES_MAX = 20000 };
 
 static void run(unsigned voters, unsigned standbys, uint64_t histories, bool changes)
 {
-	struct sim_cluster_figures figures = {0};
+	struct sim_cluster_stats stats = {0};
 	uint64_t first = number_from("ARYAVARTH_SEED", 1);
 
 	for (uint64_t seed = first; seed < first + histories; seed++) {
@@ -29,7 +29,7 @@ static void run(unsigned voters, unsigned standbys, uint64_t histories, bool cha
 							    .steps = STEPS,
 							    .changes = changes,
 							    .heals = seed % 2 == 0};
-		const char *wrong = sim_cluster_run(&options, &figures);
+		const char *wrong = sim_cluster_run(&options, &stats);
 
 		if (wrong != NULL)
 			fail_msg("seed %" PRIu64 ", %u voters: %s", seed, voters, wrong);
@@ -38,15 +38,15 @@ static void run(unsigned voters, unsigned standbys, uint64_t histories, bool cha
 		      " elections, %" PRIu64 " cuts, %" PRIu64 " records committed, %" PRIu64
 		      " groups acknowledged, %" PRIu64 " reads, %" PRIu64
 		      " changes of members, %" PRIu64 " healed\n",
-		      histories, voters, figures.crashes, figures.elections, figures.cuts,
-		      figures.committed, figures.acknowledged, figures.reads, figures.changes,
-		      figures.healed);
-	assert_true(figures.committed > histories * 10);
-	assert_true(figures.acknowledged > histories);
-	assert_true(figures.reads > histories);
+		      histories, voters, stats.crashes, stats.elections, stats.cuts,
+		      stats.committed, stats.acknowledged, stats.reads, stats.changes,
+		      stats.healed);
+	assert_true(stats.committed > histories * 10);
+	assert_true(stats.acknowledged > histories);
+	assert_true(stats.reads > histories);
 }
 
-TEST(machines_agree)
+TEST(nodes_agree)
 {
 	uint64_t histories = number_from("ARYAVARTH_HISTORIES", HISTORIES);
 
@@ -67,7 +67,7 @@ TEST(members_come_and_go)
 
 TEST(each_mistake_is_found)
 {
-	struct sim_cluster_figures figures = {0};
+	struct sim_cluster_stats stats = {0};
 
 	for (int fault = SIM_NO_FAULT + 1; fault < SIM_FAULTS; fault++) {
 		struct sim_cluster_options options = {
@@ -81,7 +81,7 @@ TEST(each_mistake_is_found)
 
 		while (wrong == NULL && options.seed < FAULT_HISTORIES_MAX) {
 			options.seed++;
-			wrong = sim_cluster_run(&options, &figures);
+			wrong = sim_cluster_run(&options, &stats);
 		}
 		print_message("mistake %d: found after %" PRIu64 " histories: %s\n", fault,
 			      options.seed, wrong != NULL ? wrong : "never");

@@ -14,7 +14,7 @@ SKIP_FILE("built without libraft");
 enum { SELF = 1, OTHER = 2, ELECTION_MS = 1000 };
 
 /* What the agreement has asked for last. */
-struct machine {
+struct node {
 	uint64_t term;
 	uint64_t last;
 	uint64_t committed;
@@ -26,11 +26,11 @@ struct machine {
 static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
 				  struct ary_error *err)
 {
-	struct machine *machine = context;
+	struct node *node = context;
 
 	(void)vote;
 	(void)err;
-	machine->term = term;
+	node->term = term;
 	return ARY_OK;
 }
 
@@ -54,22 +54,22 @@ static enum ary_status take(void *context, const struct ary_raft_message *messag
 
 static enum ary_status begin_term(void *context, uint64_t term, uint64_t seq, struct ary_error *err)
 {
-	struct machine *machine = context;
+	struct node *node = context;
 
 	(void)err;
-	assert_int_equal(term, machine->term);
-	machine->last = seq;
+	assert_int_equal(term, node->term);
+	node->last = seq;
 	return ARY_OK;
 }
 
 static enum ary_status put_members(void *context, const struct ary_members *members, uint64_t seq,
 				   struct ary_error *err)
 {
-	struct machine *machine = context;
+	struct node *node = context;
 
 	(void)members;
 	(void)err;
-	machine->last = seq;
+	node->last = seq;
 	return ARY_OK;
 }
 
@@ -82,23 +82,23 @@ static enum ary_status sync_log(void *context, struct ary_error *err)
 
 static enum ary_status commit(void *context, uint64_t seq, struct ary_error *err)
 {
-	struct machine *machine = context;
+	struct node *node = context;
 
 	(void)err;
-	machine->committed = seq;
+	node->committed = seq;
 	return ARY_OK;
 }
 
 static void send_message(void *context, const struct ary_raft_message *message)
 {
-	struct machine *machine = context;
+	struct node *node = context;
 
-	if (message->kind == ARY_RAFT_VOTE && message->peer == OTHER)
-		machine->vote = *message;
-	if (message->kind == ARY_RAFT_APPEND_RESULT && message->peer == OTHER)
-		machine->result = *message;
-	if (message->kind == ARY_RAFT_VOTE_RESULT && message->peer == OTHER)
-		machine->ballot = *message;
+	if (message->kind == ARY_RAFT_REQUEST_VOTE && message->peer_id == OTHER)
+		node->vote = *message;
+	if (message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT && message->peer_id == OTHER)
+		node->result = *message;
+	if (message->kind == ARY_RAFT_REQUEST_VOTE_RESULT && message->peer_id == OTHER)
+		node->ballot = *message;
 }
 
 static struct ary_members three_voters(void)
@@ -112,67 +112,66 @@ static struct ary_members three_voters(void)
 		}};
 }
 
-static struct ary_consensus *start_as(struct machine *machine, enum ary_member_role role)
+static struct ary_raft *start_as(struct node *node, enum ary_member_role role)
 {
 	static const struct ary_term_run run = {.first = 1, .term = 1};
 	struct ary_members members = three_voters();
-	const struct ary_consensus_owner owner = {
-		.context = machine,
+	const struct ary_raft_driver owner = {
+		.context = node,
 		.store_vote = store_vote,
-		.cut = cut,
-		.take = take,
+		.truncate = cut,
+		.append = take,
 		.begin_term = begin_term,
 		.put_members = put_members,
 		.sync = sync_log,
-		.commit = commit,
+		.apply = commit,
 		.send = send_message,
 	};
-	const struct ary_consensus_options options = {.id = SELF,
-						      .election_ms = ELECTION_MS,
-						      .heartbeat_ms = 100,
-						      .seed = 1};
-	const struct ary_ordered_log log = {.base = 1,
-					    .committed = 1,
-					    .last = 1,
-					    .members = &members,
-					    .terms = &run,
-					    .term_count = 1};
-	struct ary_consensus *consensus;
+	const struct ary_raft_options options = {.id = SELF,
+						 .election_ms = ELECTION_MS,
+						 .heartbeat_ms = 100,
+						 .seed = 1};
+	const struct ary_replicated_log log = {.base = 1,
+					       .committed = 1,
+					       .last = 1,
+					       .members = &members,
+					       .terms = &run,
+					       .term_count = 1};
+	struct ary_raft *consensus;
 
 	members.all[0].role = role;
-	assert_int_equal(ary_consensus_start(&options, 1, 0, &log, &owner, &consensus, NULL),
-			 ARY_OK);
+	assert_int_equal(ary_raft_start(&options, 1, 0, &log, &owner, &consensus, NULL), ARY_OK);
 	return consensus;
 }
 
-static struct ary_consensus *start(struct machine *machine)
+static struct ary_raft *start(struct node *node)
 {
-	return start_as(machine, ARY_MEMBER_VOTER);
+	return start_as(node, ARY_MEMBER_VOTER);
 }
 
 /* Lets OTHER vote for this machine until it leads. Returns the time. */
-static uint64_t elect(struct machine *machine, struct ary_consensus *consensus)
+static uint64_t elect(struct node *node, struct ary_raft *consensus)
 {
-	struct ary_consensus_view view = {.leader = 0};
+	struct ary_raft_view view = {.leader = 0};
 	uint64_t now_ms = 0;
 
 	while (view.leader != SELF && now_ms < 20 * ELECTION_MS) {
 		now_ms += 50;
-		assert_int_equal(ary_consensus_tick(consensus, now_ms, NULL), ARY_OK);
-		if (machine->vote.kind == ARY_RAFT_VOTE) {
+		assert_int_equal(ary_raft_tick(consensus, now_ms, NULL), ARY_OK);
+		if (node->vote.kind == ARY_RAFT_REQUEST_VOTE) {
 			const struct ary_raft_message result = {
-				.kind = ARY_RAFT_VOTE_RESULT,
-				.peer = OTHER,
-				.term = machine->vote.term,
+				.kind = ARY_RAFT_REQUEST_VOTE_RESULT,
+				.peer_id = OTHER,
+				.term = node->vote.term,
 				.is_granted = true,
-				.is_trial = machine->vote.is_trial,
-				.version = machine->vote.version,
+				.is_pre_vote = node->vote.is_pre_vote,
+				.version = node->vote.version,
 			};
-			machine->vote.kind = 0;
-			assert_int_equal(ary_consensus_receive(consensus, now_ms, &result, NULL),
+			node->vote.kind = 0;
+			assert_int_equal(ary_raft_receive(consensus, now_ms, &result, NULL),
 					 ARY_OK);
 		}
-		ary_consensus_view(consensus, &view);
+		ary_raft_view(consensus, &view);
 	}
 	assert_int_equal(view.leader, SELF);
 	return now_ms;
@@ -180,156 +179,156 @@ static uint64_t elect(struct machine *machine, struct ary_consensus *consensus)
 
 TEST(new_leader_waits_until_its_term_has_begun)
 {
-	struct machine machine = {.term = 1, .last = 1, .committed = 1};
-	struct ary_consensus *consensus = start(&machine);
-	uint64_t now_ms = elect(&machine, consensus);
+	struct node node = {.term = 1, .last = 1, .committed = 1};
+	struct ary_raft *consensus = start(&node);
+	uint64_t now_ms = elect(&node, consensus);
 	struct ary_members members = three_voters();
 
-	assert_int_equal(machine.last, 2);
-	assert_int_equal(machine.committed, 1);
-	assert_false(ary_consensus_may_write(consensus));
+	assert_int_equal(node.last, 2);
+	assert_int_equal(node.committed, 1);
+	assert_false(ary_raft_may_write(consensus));
 
-	const struct ary_raft_message result = {.kind = ARY_RAFT_APPEND_RESULT,
-						.peer = OTHER,
-						.term = machine.term,
+	const struct ary_raft_message result = {.kind = ARY_RAFT_APPEND_ENTRIES_RESULT,
+						.peer_id = OTHER,
+						.term = node.term,
 						.seq = 2};
-	assert_int_equal(ary_consensus_receive(consensus, now_ms, &result, NULL), ARY_OK);
-	assert_int_equal(machine.committed, 2);
-	assert_true(ary_consensus_may_write(consensus));
+	assert_int_equal(ary_raft_receive(consensus, now_ms, &result, NULL), ARY_OK);
+	assert_int_equal(node.committed, 2);
+	assert_true(ary_raft_may_write(consensus));
 
 	members.count = 2;
-	assert_int_equal(ary_consensus_change(consensus, now_ms, &members, NULL), ARY_OK);
-	assert_int_equal(machine.last, 3);
-	assert_false(ary_consensus_may_write(consensus));
-	ary_consensus_stop(consensus);
+	assert_int_equal(ary_raft_change_members(consensus, now_ms, &members, NULL), ARY_OK);
+	assert_int_equal(node.last, 3);
+	assert_false(ary_raft_may_write(consensus));
+	ary_raft_stop(consensus);
 }
 
 TEST(earlier_leader_learns_where_the_log_ends)
 {
-	struct machine machine = {.term = 1, .last = 1, .committed = 1};
-	struct ary_consensus *consensus = start(&machine);
-	uint64_t now_ms = elect(&machine, consensus);
-	const struct ary_raft_message old = {.kind = ARY_RAFT_APPEND,
-					     .peer = OTHER,
+	struct node node = {.term = 1, .last = 1, .committed = 1};
+	struct ary_raft *consensus = start(&node);
+	uint64_t now_ms = elect(&node, consensus);
+	const struct ary_raft_message old = {.kind = ARY_RAFT_APPEND_ENTRIES,
+					     .peer_id = OTHER,
 					     .term = 1,
 					     .seq = 9,
 					     .seq_term = 1};
 
-	assert_int_equal(ary_consensus_receive(consensus, now_ms, &old, NULL), ARY_OK);
-	assert_int_equal(machine.result.term, machine.term);
-	assert_int_equal(machine.result.rejected, 9);
-	assert_int_equal(machine.result.seq, 2);
-	ary_consensus_stop(consensus);
+	assert_int_equal(ary_raft_receive(consensus, now_ms, &old, NULL), ARY_OK);
+	assert_int_equal(node.result.term, node.term);
+	assert_int_equal(node.result.rejected, 9);
+	assert_int_equal(node.result.seq, 2);
+	ary_raft_stop(consensus);
 }
 
 /* They are for a candidate. This machine is none any more, or has started again. */
 TEST(late_votes_begin_no_term)
 {
-	struct machine machine = {.term = 1, .last = 1, .committed = 1};
-	struct ary_consensus *consensus = start(&machine);
-	const struct ary_raft_message vote = {.kind = ARY_RAFT_VOTE_RESULT,
-					      .peer = OTHER,
+	struct node node = {.term = 1, .last = 1, .committed = 1};
+	struct ary_raft *consensus = start(&node);
+	const struct ary_raft_message vote = {.kind = ARY_RAFT_REQUEST_VOTE_RESULT,
+					      .peer_id = OTHER,
 					      .term = 2,
 					      .is_granted = true,
-					      .is_trial = true,
+					      .is_pre_vote = true,
 					      .version = 2};
 
-	assert_int_equal(ary_consensus_receive(consensus, 1, &vote, NULL), ARY_OK);
-	assert_int_equal(machine.term, 1);
-	ary_consensus_stop(consensus);
+	assert_int_equal(ary_raft_receive(consensus, 1, &vote, NULL), ARY_OK);
+	assert_int_equal(node.term, 1);
+	ary_raft_stop(consensus);
 }
 
 /* The others have time for an election. If nobody leads after it, this machine does. */
-TEST(who_defers_leads_last)
+TEST(a_node_that_defers_is_elected_last)
 {
-	struct machine machine = {.term = 1, .last = 1, .committed = 1};
-	struct ary_consensus *consensus = start(&machine);
+	struct node node = {.term = 1, .last = 1, .committed = 1};
+	struct ary_raft *consensus = start(&node);
 
-	assert_true(ary_consensus_due_ms(consensus) <= 2 * ELECTION_MS);
-	ary_consensus_defer(consensus, true);
-	assert_true(ary_consensus_due_ms(consensus) >= 4 * ELECTION_MS);
-	assert_int_equal(ary_consensus_tick(consensus, 4 * ELECTION_MS, NULL), ARY_OK);
-	assert_int_equal(machine.vote.kind, 0);
-	(void)elect(&machine, consensus);
+	assert_true(ary_raft_due_ms(consensus) <= 2 * ELECTION_MS);
+	ary_raft_defer_election(consensus, true);
+	assert_true(ary_raft_due_ms(consensus) >= 4 * ELECTION_MS);
+	assert_int_equal(ary_raft_tick(consensus, 4 * ELECTION_MS, NULL), ARY_OK);
+	assert_int_equal(node.vote.kind, 0);
+	(void)elect(&node, consensus);
 	/* A leader sends its signs of life in time. */
-	uint64_t due_ms = ary_consensus_due_ms(consensus);
-	ary_consensus_defer(consensus, false);
-	assert_int_equal(ary_consensus_due_ms(consensus), due_ms);
-	ary_consensus_stop(consensus);
+	uint64_t due_ms = ary_raft_due_ms(consensus);
+	ary_raft_defer_election(consensus, false);
+	assert_int_equal(ary_raft_due_ms(consensus), due_ms);
+	ary_raft_stop(consensus);
 }
 
-static void hear_leader(struct ary_consensus *consensus, uint64_t now_ms)
+static void hear_leader(struct ary_raft *consensus, uint64_t now_ms)
 {
-	const struct ary_raft_message heartbeat = {.kind = ARY_RAFT_APPEND,
-						   .peer = 3,
+	const struct ary_raft_message heartbeat = {.kind = ARY_RAFT_APPEND_ENTRIES,
+						   .peer_id = 3,
 						   .term = 1,
 						   .seq = 1,
 						   .seq_term = 1};
 
-	assert_int_equal(ary_consensus_receive(consensus, now_ms, &heartbeat, NULL), ARY_OK);
+	assert_int_equal(ary_raft_receive(consensus, now_ms, &heartbeat, NULL), ARY_OK);
 }
 
 /* Returns the leader that the node knows at NOW_MS. */
-static uint64_t leader_at(struct ary_consensus *consensus, uint64_t now_ms)
+static uint64_t leader_at(struct ary_raft *consensus, uint64_t now_ms)
 {
-	struct ary_consensus_view view;
+	struct ary_raft_view view;
 
-	assert_int_equal(ary_consensus_tick(consensus, now_ms, NULL), ARY_OK);
-	ary_consensus_view(consensus, &view);
+	assert_int_equal(ary_raft_tick(consensus, now_ms, NULL), ARY_OK);
+	ary_raft_view(consensus, &view);
 	return view.leader;
 }
 
-static bool grants_vote(struct machine *machine, struct ary_consensus *consensus, uint64_t now_ms)
+static bool grants_vote(struct node *node, struct ary_raft *consensus, uint64_t now_ms)
 {
-	const struct ary_raft_message request = {.kind = ARY_RAFT_VOTE,
-						 .peer = OTHER,
+	const struct ary_raft_message request = {.kind = ARY_RAFT_REQUEST_VOTE,
+						 .peer_id = OTHER,
 						 .term = 2,
 						 .seq = 1,
 						 .seq_term = 1,
-						 .is_trial = true,
+						 .is_pre_vote = true,
 						 .version = 2};
 
-	machine->ballot.kind = 0;
-	assert_int_equal(ary_consensus_receive(consensus, now_ms, &request, NULL), ARY_OK);
-	assert_int_equal(machine->ballot.kind, ARY_RAFT_VOTE_RESULT);
-	return machine->ballot.is_granted;
+	node->ballot.kind = 0;
+	assert_int_equal(ary_raft_receive(consensus, now_ms, &request, NULL), ARY_OK);
+	assert_int_equal(node->ballot.kind, ARY_RAFT_REQUEST_VOTE_RESULT);
+	return node->ballot.is_granted;
 }
 
 TEST(node_that_defers_votes_once_the_leader_is_silent)
 {
-	struct machine machine = {.term = 1, .last = 1, .committed = 1};
-	struct ary_consensus *consensus = start(&machine);
+	struct node node = {.term = 1, .last = 1, .committed = 1};
+	struct ary_raft *consensus = start(&node);
 
-	ary_consensus_defer(consensus, true);
+	ary_raft_defer_election(consensus, true);
 	hear_leader(consensus, 100);
 	assert_int_equal(leader_at(consensus, 99 + ELECTION_MS), 3);
-	assert_false(grants_vote(&machine, consensus, 99 + ELECTION_MS));
-	assert_int_equal(ary_consensus_due_ms(consensus), 100 + ELECTION_MS);
+	assert_false(grants_vote(&node, consensus, 99 + ELECTION_MS));
+	assert_int_equal(ary_raft_due_ms(consensus), 100 + ELECTION_MS);
 	assert_int_equal(leader_at(consensus, 100 + ELECTION_MS), 0);
-	assert_true(grants_vote(&machine, consensus, 100 + ELECTION_MS));
-	assert_int_equal(machine.vote.kind, 0);
+	assert_true(grants_vote(&node, consensus, 100 + ELECTION_MS));
+	assert_int_equal(node.vote.kind, 0);
 	/* The leader was only slow. */
 	hear_leader(consensus, 200 + ELECTION_MS);
 	assert_int_equal(leader_at(consensus, 200 + ELECTION_MS), 3);
-	assert_false(grants_vote(&machine, consensus, 200 + ELECTION_MS));
-	ary_consensus_stop(consensus);
+	assert_false(grants_vote(&node, consensus, 200 + ELECTION_MS));
+	ary_raft_stop(consensus);
 }
 
 TEST(node_without_a_vote_forgets_a_silent_leader)
 {
-	static const enum ary_member_role roles[] = {ARY_MEMBER_COPY, ARY_MEMBER_STANDBY};
+	static const enum ary_member_role roles[] = {ARY_MEMBER_LEARNER, ARY_MEMBER_STANDBY};
 
 	for (size_t i = 0; i < sizeof(roles) / sizeof(roles[0]); i++) {
-		struct machine machine = {.term = 1, .last = 1, .committed = 1};
-		struct ary_consensus *consensus = start_as(&machine, roles[i]);
+		struct node node = {.term = 1, .last = 1, .committed = 1};
+		struct ary_raft *consensus = start_as(&node, roles[i]);
 
 		hear_leader(consensus, 100);
 		assert_int_equal(leader_at(consensus, 99 + 2 * ELECTION_MS), 3);
 		assert_int_equal(leader_at(consensus, 100 + 2 * ELECTION_MS), 0);
-		assert_true(ary_consensus_due_ms(consensus) > 100 + 2 * ELECTION_MS);
+		assert_true(ary_raft_due_ms(consensus) > 100 + 2 * ELECTION_MS);
 		hear_leader(consensus, 3 * ELECTION_MS);
 		assert_int_equal(leader_at(consensus, 3 * ELECTION_MS), 3);
-		assert_int_equal(machine.vote.kind, 0);
-		ary_consensus_stop(consensus);
+		assert_int_equal(node.vote.kind, 0);
+		ary_raft_stop(consensus);
 	}
 }

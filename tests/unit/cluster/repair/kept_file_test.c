@@ -90,31 +90,32 @@ static void assert_log(const char *name, const char *const bodies[LINES_MAX])
 /* Keeps what a copy up to seq HEAD may lack. Returns the seq of the first record in KEPT. */
 static uint64_t keep(uint64_t head)
 {
-	struct ary_remains remains;
-	struct ary_remains kept;
+	struct ary_surviving_tail surviving_tail;
+	struct ary_surviving_tail kept;
 	uint64_t first;
 
-	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
-	assert_true(remains.has_end);
-	assert_int_equal(ary_remains_keep(root, logs, &remains, head, &first, NULL), ARY_OK);
-	assert_int_equal(ary_kept_find(root, &kept, NULL), ARY_OK);
+	assert_int_equal(ary_surviving_tail_find(root, logs, &surviving_tail, NULL), ARY_OK);
+	assert_true(surviving_tail.is_complete);
+	assert_int_equal(ary_surviving_tail_keep(root, logs, &surviving_tail, head, &first, NULL),
+			 ARY_OK);
+	assert_int_equal(ary_kept_file_find(root, &kept, NULL), ARY_OK);
 	assert_int_equal(kept.first, first);
-	assert_int_equal(kept.last, remains.last);
+	assert_int_equal(kept.last, surviving_tail.last);
 	return first;
 }
 
 /* A machine that knows that seq 3 is committed, and has confirmed two records more. */
-static void put_machine(void)
+static void put_node(void)
 {
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(4), SET(5));
 }
 
 TEST(a_new_log_follows_a_sealed_one)
 {
-	put_machine();
+	put_node();
 	assert_int_equal(keep(3), 4);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SEAL(3, 3));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
 	ASSERT_LOG("1.log", LOG(3, 1, 2), SET(4), SET(5));
 }
 
@@ -124,17 +125,17 @@ TEST(the_first_term_needs_no_line)
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), SET(3));
 	assert_int_equal(keep(2), 3);
 	PUT_LOG("0.log", BASE(1, 2), SET(2), SEAL(2, 2));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
 	ASSERT_LOG("1.log", LOG(2, 1, 1), SET(3));
 }
 
 TEST(a_copy_may_have_more)
 {
-	put_machine();
+	put_node();
 	/* What is not known to be committed stays, because it shows who has led. */
 	assert_int_equal(keep(6), 4);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), SET(6));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), SET(6), MARK(6, 6));
 }
 
@@ -143,31 +144,33 @@ TEST(the_last_record_says_how_much_a_copy_needs)
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), MARK(5, 5));
 	assert_int_equal(keep(9), 5);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_CONFLICT);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_CONFLICT);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), MARK(4, 4), SET(5));
 }
 
 /* A compaction has dropped seq 5. */
 TEST(a_dropped_last_record_says_it_too)
 {
-	const struct ary_remains remains = {.first = 5, .last = 5, .committed = 5};
-	struct ary_remains kept;
+	const struct ary_surviving_tail surviving_tail = {.first = 5, .last = 5, .committed = 5};
+	struct ary_surviving_tail kept;
 	uint64_t first;
 
 	PUT_LOG("0.log", BASE(1, 5), SET(2), SEAL(5, 2));
 	/* A copy that lacks it would need it. */
-	assert_int_equal(ary_remains_keep(root, logs, &remains, 4, &first, NULL), ARY_IO);
-	assert_int_equal(ary_remains_keep(root, logs, &remains, 5, &first, NULL), ARY_OK);
+	assert_int_equal(ary_surviving_tail_keep(root, logs, &surviving_tail, 4, &first, NULL),
+			 ARY_IO);
+	assert_int_equal(ary_surviving_tail_keep(root, logs, &surviving_tail, 5, &first, NULL),
+			 ARY_OK);
 	assert_int_equal(first, 6);
-	assert_int_equal(ary_kept_find(root, &kept, NULL), ARY_OK);
+	assert_int_equal(ary_kept_file_find(root, &kept, NULL), ARY_OK);
 	assert_int_equal(kept.first, 6);
 	assert_int_equal(kept.last, 5);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_CONFLICT);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_CONFLICT);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), MARK(5, 5));
 }
 
@@ -175,24 +178,24 @@ TEST(a_dropped_last_record_says_it_too)
  * of its term. */
 TEST(replaced_records_are_not_added)
 {
-	put_machine();
+	put_node();
 	assert_int_equal(keep(4), 4);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3), MARK(4, 4));
 }
 
 TEST(an_unfinished_batch_is_not_kept)
 {
-	struct ary_remains remains;
+	struct ary_surviving_tail surviving_tail;
 
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), BATCH(3, 4), BATCH(4, 4), BATCH(5, 6));
-	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
-	assert_true(remains.has_end);
-	assert_int_equal(remains.last, 4);
+	assert_int_equal(ary_surviving_tail_find(root, logs, &surviving_tail, NULL), ARY_OK);
+	assert_true(surviving_tail.is_complete);
+	assert_int_equal(surviving_tail.last, 4);
 	assert_int_equal(keep(2), 3);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), BATCH(3, 4), BATCH(4, 4));
 }
 
@@ -206,48 +209,48 @@ TEST(a_store_from_before_the_cluster_is_no_damage)
 	PUT_LOG("1.log", LOG(3, 1, 1), SET(4), MARK(4, 4), SET(5));
 	assert_int_equal(keep(4), 5);
 	PUT_LOG("1.log", LOG(3, 1, 1), SET(4));
-	assert_int_equal(ary_kept_add(root, logs, NULL), ARY_OK);
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
 	ASSERT_LOG("1.log", LOG(3, 1, 1), SET(4), MARK(4, 4), SET(5));
 }
 
 /* Nobody can tell whether seq 5 follows what the others have now. */
 TEST(a_gap_after_what_is_committed_loses_the_end)
 {
-	struct ary_remains remains;
+	struct ary_surviving_tail surviving_tail;
 
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(5));
-	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
-	assert_false(remains.has_end);
+	assert_int_equal(ary_surviving_tail_find(root, logs, &surviving_tail, NULL), ARY_OK);
+	assert_false(surviving_tail.is_complete);
 }
 
 /* A compaction makes a log shorter than WATERMARK says. */
 TEST(a_merge_at_the_end_is_no_damage)
 {
-	struct ary_remains remains;
+	struct ary_surviving_tail surviving_tail;
 
 	PUT_LOG("0.log", BASE(1, 2), SET(2), SEAL(2, 2));
 	PUT_LOG("../WATERMARK", "{\"seq\":2,\"time\":1,\"cmd\":\"Watermark\",\"log\":0,"
 				"\"durable\":9000");
-	assert_int_equal(ary_remains_find(root, logs, &remains, NULL), ARY_OK);
-	assert_true(remains.has_end);
+	assert_int_equal(ary_surviving_tail_find(root, logs, &surviving_tail, NULL), ARY_OK);
+	assert_true(surviving_tail.is_complete);
 }
 
 /* Each bit is flipped, and the file is cut off at each byte, also between two lines. */
 TEST(damage_of_kept_is_found)
 {
-	struct ary_remains kept;
+	struct ary_surviving_tail kept;
 
-	put_machine();
+	put_node();
 	assert_int_equal(keep(3), 4);
 	uint64_t bytes = file_bytes(path, "../KEPT");
 	for (uint64_t bit = 0; bit < 8 * bytes; bit++) {
 		file_flip(path, "../KEPT", bit / 8, (uint8_t)(1 << bit % 8));
-		assert_int_equal(ary_kept_find(root, &kept, NULL), ARY_CORRUPT);
+		assert_int_equal(ary_kept_file_find(root, &kept, NULL), ARY_CORRUPT);
 		file_flip(path, "../KEPT", bit / 8, (uint8_t)(1 << bit % 8));
 	}
 	while (bytes > 0) {
 		file_truncate(path, "../KEPT", --bytes);
-		assert_int_equal(ary_kept_find(root, &kept, NULL), ARY_CORRUPT);
+		assert_int_equal(ary_kept_file_find(root, &kept, NULL), ARY_CORRUPT);
 	}
 }
 
@@ -255,20 +258,20 @@ TEST(damage_of_kept_is_found)
  * fails. */
 static enum ary_status keep_and_add(unsigned long n, bool *has_failed_out)
 {
-	struct ary_remains remains;
+	struct ary_surviving_tail surviving_tail;
 	struct ary_error err;
 	uint64_t first;
 
-	put_machine();
+	put_node();
 	ary_alloc_fail_at(n, 0);
-	enum ary_status status = ary_remains_find(root, logs, &remains, &err);
+	enum ary_status status = ary_surviving_tail_find(root, logs, &surviving_tail, &err);
 	if (status == ARY_OK)
-		status = ary_remains_keep(root, logs, &remains, 3, &first, &err);
+		status = ary_surviving_tail_keep(root, logs, &surviving_tail, 3, &first, &err);
 	if (status == ARY_OK)
-		status = ary_kept_find(root, &remains, &err);
+		status = ary_kept_file_find(root, &surviving_tail, &err);
 	/* The machine's own logs serve as a copy that has all. */
 	if (status == ARY_OK)
-		status = ary_kept_add(root, logs, &err);
+		status = ary_kept_file_restore(root, logs, &err);
 	*has_failed_out = ary_alloc_failed();
 	ary_alloc_fail_at(0, 0);
 	return status;

@@ -37,7 +37,7 @@ enum {
 	BREAKS_MAX = 3,
 };
 
-struct figures {
+struct stats {
 	uint64_t stores;
 	uint64_t healed;
 	uint64_t added;	    /* of them, with records that the copy lacked */
@@ -49,7 +49,7 @@ struct figures {
 
 /* One script. Its machine is damaged as it was at one moment, and copies what it had at others. */
 struct story {
-	struct figures *figures;
+	struct stats *stats;
 	struct sim_random random;
 	uint64_t damaged_at; /* so many steps before the end */
 	uint64_t copied_at[COPIES];
@@ -62,7 +62,7 @@ struct story {
 /* One damaged store. */
 struct patient {
 	struct story *story;
-	struct shared_machine *machine;
+	struct sim_node *node;
 	struct sim_disk damaged;
 	sim_hook hook; /* of the machine, for the time after the copy */
 	void *hook_context;
@@ -77,14 +77,15 @@ static uint64_t draw(struct story *story, uint64_t below)
 
 static bool give_up(struct patient *patient, const char *what, uint64_t seq)
 {
-	return shared_machine_fail(patient->machine, "seq %" PRIu64 " %s", seq, what);
+	return sim_node_fail(patient->node, "seq %" PRIu64 " %s", seq, what);
 }
 
 /* ---- What the damage has left ---- */
 
 static bool is_log(struct sim_entry file, uint64_t *number_out)
 {
-	return !sim_name_outer(file.name) && ary_name_parse(file.name, number_out) == ARY_NAME_LOG;
+	return !sim_name_outer(file.name) &&
+	       ary_filename_parse(file.name, number_out) == ARY_FILENAME_SEGMENT;
 }
 
 /* Finds RECORD in the logs of DISK, except for its newline. */
@@ -123,7 +124,7 @@ static uint64_t stated_in(const struct ary_buf *log)
 		at += size;
 		if (ary_record_decode_head((struct ary_bytes){start, size}, &scratch, &record,
 					   NULL) == ARY_OK &&
-		    ary_record_is_own(record.op))
+		    ary_record_is_local(record.op))
 			stated = ary_max_u64(stated, ary_max_u64(record.seq, record.committed));
 	}
 	ary_buf_release(&scratch);
@@ -135,7 +136,7 @@ static bool shows(const struct patient *patient, uint64_t seq)
 {
 	const struct story *story = patient->story;
 	const struct sim_entry file =
-		sim_disk_find(&patient->damaged, SIM_OUTER ARY_NAME_WATERMARK);
+		sim_disk_find(&patient->damaged, SIM_OUTER ARY_FILENAME_WATERMARK);
 	struct ary_watermark mark = {.seq = 0};
 	uint64_t number;
 	uint64_t end;
@@ -228,7 +229,7 @@ static void expect(struct patient *patient, uint64_t last, struct model *out)
 {
 	const struct model *own = &patient->story->model;
 	const struct heal_copy *copy = patient->copy;
-	struct figures *figures = patient->story->figures;
+	struct stats *stats = patient->story->stats;
 	bool adds = is_same(own, copy);
 
 	model_copy(&copy->model, out);
@@ -248,26 +249,25 @@ static void expect(struct patient *patient, uint64_t last, struct model *out)
 	out->void_from = 0;
 	out->vote = out->next_vote = own->vote;
 	out->node = out->next_node = (struct ary_node){.id = own->node.id};
-	figures->healed++;
-	figures->added += out->synced > copy->head;
-	figures->replaced += !adds && model_last(own) > copy->head;
+	stats->healed++;
+	stats->added += out->synced > copy->head;
+	stats->replaced += !adds && model_last(own) > copy->head;
 }
 
 /* Opens the new store, and lets it go on. */
 static bool check_store(struct patient *patient, uint64_t last)
 {
-	struct shared_machine *machine = patient->machine;
+	struct sim_node *node = patient->node;
 
-	machine->sim.hook = patient->hook;
-	machine->sim.hook_context = patient->hook_context;
-	model_release(&machine->model);
-	expect(patient, last, &machine->model);
-	if (!shared_machine_open(machine))
+	node->sim.hook = patient->hook;
+	node->sim.hook_context = patient->hook_context;
+	model_release(&node->model);
+	expect(patient, last, &node->model);
+	if (!sim_node_open(node))
 		return false;
 	if (draw(patient->story, 4) != 0)
 		return true;
-	return shared_machine_lead(machine) && shared_writes_send(machine) &&
-	       shared_machine_check(machine);
+	return sim_node_become_leader(node) && cluster_writes_send(node) && sim_node_check(node);
 }
 
 /* ---- Interruptions ---- */
@@ -279,14 +279,14 @@ static enum sim_verdict count_call(void *context, struct sim_call *call)
 
 	(void)call;
 	if (patient->calls_left > 0 && --patient->calls_left == 0)
-		patient->machine->sim.frozen = true;
+		patient->node->sim.frozen = true;
 	return SIM_DO;
 }
 
 /* The process has ended, and perhaps the power has failed. */
 static void restart(struct patient *patient)
 {
-	struct sim_env *sim = &patient->machine->sim;
+	struct sim_env *sim = &patient->node->sim;
 	struct sim_disk left = {.inode_count = 0};
 
 	patient->calls_left = 0;
@@ -344,7 +344,7 @@ static bool heal_it(struct patient *patient, struct heal *heal, uint64_t breaks)
 		/* What was enough once is enough again. */
 		if (!choose_copy(patient, heal))
 			return patient->copy != NULL &&
-			       give_up(patient, "is missing now", heal->remains.first - 1);
+			       give_up(patient, "is missing now", heal->surviving_tail.first - 1);
 		uint64_t way = breaks > 0 ? draw(story, 2) : 2;
 		if (way == 0)
 			patient->calls_left = 1 + draw(story, 20 + 4 * story->disk.cache.count);
@@ -353,17 +353,17 @@ static bool heal_it(struct patient *patient, struct heal *heal, uint64_t breaks)
 		else
 			status = heal_finish(heal, patient->copy, &err);
 		if (breaks == 0 && status != ARY_OK)
-			return shared_machine_fail(patient->machine, "no copy: %s", err.text);
+			return sim_node_fail(patient->node, "no copy: %s", err.text);
 		if (breaks == 0)
 			continue;
 		breaks--;
-		story->figures->breaks++;
+		story->stats->breaks++;
 		/* After a failure, the program tries again, or is started again. */
 		if (way == 1 && draw(story, 2) == 0)
 			continue;
 		restart(patient);
 		if (heal_start(heal, heal->env, &err) != ARY_OK)
-			return shared_machine_fail(patient->machine, "no start: %s", err.text);
+			return sim_node_fail(patient->node, "no start: %s", err.text);
 	}
 	for (size_t i = 0; i < COPIES; i++) {
 		if (story->copies[i].cluster == heal->node.cluster)
@@ -388,7 +388,7 @@ static void damage_files(struct patient *patient)
 {
 	struct story *story = patient->story;
 	const char *const spared[] = {find_last_log(&story->disk).name,
-				      SIM_OUTER ARY_NAME_WATERMARK};
+				      SIM_OUTER ARY_FILENAME_WATERMARK};
 	bool spares = draw(story, 2) == 0;
 	struct damage damage;
 
@@ -415,24 +415,24 @@ static void damage_files(struct patient *patient)
 static bool treat(struct patient *patient)
 {
 	struct story *story = patient->story;
-	struct shared_machine *machine = patient->machine;
+	struct sim_node *node = patient->node;
 	struct ary_error err = {.status = ARY_OK};
 	struct heal heal;
 	bool is_shown;
 
 	uint64_t last = find_last(patient, &is_shown);
-	if (heal_start(&heal, &machine->sim.env, &err) != ARY_OK)
-		return shared_machine_fail(machine, "no start: %s", err.text);
-	if (!heal.remains.has_end) {
-		story->figures->given_up++;
+	if (heal_start(&heal, &node->sim.env, &err) != ARY_OK)
+		return sim_node_fail(node, "no start: %s", err.text);
+	if (!heal.surviving_tail.is_complete) {
+		story->stats->given_up++;
 		return !has_whole_end(patient) ||
 		       give_up(patient, "is the last one, and counts as lost", last);
 	}
 	if (is_shown)
 		return give_up(patient, "is not the last one, and counts as it", last);
 	if (!heal_it(patient, &heal, draw(story, BREAKS_MAX + 1))) {
-		story->figures->too_early += !machine->failed;
-		return !machine->failed;
+		story->stats->too_early += !node->failed;
+		return !node->failed;
 	}
 	return check_store(patient, last);
 }
@@ -455,67 +455,68 @@ static void write_state(struct patient *patient)
 	struct ary_dir *root;
 
 	model->node = (struct ary_node){.id = 1, .cluster = HEAL_DAMAGED};
-	ARY_CHECK(ary_dir_open(&patient->machine->sim.env, "store", false, &root, NULL) == ARY_OK);
+	ARY_CHECK(ary_dir_open(&patient->node->sim.env, "store", false, &root, NULL) == ARY_OK);
 	ARY_CHECK(ary_node_write(root, &model->node, NULL) == ARY_OK);
 	if (model->vote.term > 0)
 		ARY_CHECK(ary_vote_write(root, &model->vote, NULL) == ARY_OK);
 	ary_dir_close(root);
 }
 
-static bool damage_store(struct story *story, struct shared_machine *machine)
+static bool damage_store(struct story *story, struct sim_node *node)
 {
-	struct patient patient = {.story = story, .machine = ARY_NEW(struct shared_machine)};
+	struct patient patient = {.story = story, .node = ARY_NEW(struct sim_node)};
 	struct sim_disk disk = {.inode_count = 0};
 
 	damage_files(&patient);
 	fill_disk(&patient, &disk);
-	shared_machine_restore(patient.machine, machine, &disk, draw(story, UINT64_MAX));
-	patient.hook = patient.machine->sim.hook;
-	patient.hook_context = patient.machine->sim.hook_context;
+	sim_node_restore(patient.node, node, &disk, draw(story, UINT64_MAX));
+	patient.hook = patient.node->sim.hook;
+	patient.hook_context = patient.node->sim.hook_context;
 	write_state(&patient);
-	patient.machine->sim.hook = count_call;
-	patient.machine->sim.hook_context = &patient;
-	story->figures->stores++;
-	bool is_right = treat(&patient);
-	if (!is_right)
-		shared_machine_fail(machine, "%s", patient.machine->why);
-	shared_machine_release(patient.machine);
-	free(patient.machine);
+	patient.node->sim.hook = count_call;
+	patient.node->sim.hook_context = &patient;
+	story->stats->stores++;
+	bool is_correct = treat(&patient);
+	if (!is_correct)
+		sim_node_fail(node, "%s", patient.node->why);
+	sim_node_release(patient.node);
+	free(patient.node);
 	sim_disk_release(&patient.damaged);
-	return is_right;
+	return is_correct;
 }
 
 /* ---- One script ---- */
 
 /* Takes the files that the machine has now: closed, killed, or after a power failure. */
-static bool take_disk(struct story *story, struct shared_machine *machine)
+static bool take_disk(struct story *story, struct sim_node *node)
 {
 	uint64_t way = draw(story, 3);
 	struct sim_disk now = {.inode_count = 0};
 	struct sim_disk left = {.inode_count = 0};
 	uint64_t number;
 
-	if (way == 0 && !shared_machine_close(machine))
+	if (way == 0 && !sim_node_close(node))
 		return false;
 	story->has_crashed = way == 2;
-	sim_env_copy_disk(&machine->sim, &now);
+	sim_env_copy_disk(&node->sim, &now);
 	if (story->has_crashed)
 		sim_crash_draw(&now, &story->random, &left);
 	for (size_t i = 0; i < (way == 2 ? &left : &now)->cache.count; i++) {
 		struct sim_entry file = sim_disk_entry(way == 2 ? &left : &now, i);
-		if (is_log(file, &number) || strcmp(file.name, SIM_OUTER ARY_NAME_WATERMARK) == 0)
+		if (is_log(file, &number) ||
+		    strcmp(file.name, SIM_OUTER ARY_FILENAME_WATERMARK) == 0)
 			sim_disk_put(&story->disk, file.name, ary_buf_view(file.bytes));
 	}
-	model_copy(&machine->model, &story->model);
+	model_copy(&node->model, &story->model);
 	sim_disk_release(&now);
 	sim_disk_release(&left);
-	return way != 0 || shared_machine_open(machine);
+	return way != 0 || sim_node_open(node);
 }
 
-static bool visit(void *context, struct shared_machine *machine, uint64_t left)
+static bool visit(void *context, struct sim_node *node, uint64_t left)
 {
 	struct story *story = context;
-	bool is_right = true;
+	bool is_correct = true;
 
 	if (story->damaged_at == UINT64_MAX) {
 		story->damaged_at = draw(story, left + 1);
@@ -526,21 +527,21 @@ static bool visit(void *context, struct shared_machine *machine, uint64_t left)
 		if (left != story->copied_at[i])
 			continue;
 		story->copies[i].cluster = HEAL_DAMAGED + 1 + i;
-		heal_copy_take(machine, &story->copies[i]);
+		heal_copy_take(node, &story->copies[i]);
 	}
 	if (left == story->damaged_at)
-		is_right = take_disk(story, machine);
-	for (int i = 0; is_right && left == 0 && i < HEALINGS_EACH; i++)
-		is_right = damage_store(story, machine);
-	return is_right;
+		is_correct = take_disk(story, node);
+	for (int i = 0; is_correct && left == 0 && i < HEALINGS_EACH; i++)
+		is_correct = damage_store(story, node);
+	return is_correct;
 }
 
-static void tell_story(uint64_t seed, struct figures *figures)
+static void tell_story(uint64_t seed, struct stats *stats)
 {
-	struct story story = {.figures = figures, .random = {~seed}, .damaged_at = UINT64_MAX};
+	struct story story = {.stats = stats, .random = {~seed}, .damaged_at = UINT64_MAX};
 	char why[MODEL_WHY_BYTES];
 
-	if (!shared_script_play(seed, visit, &story, why))
+	if (!cluster_script_play(seed, visit, &story, why))
 		fail_msg("ARYAVARTH_SEED=%" PRIu64 ": %s", seed, why);
 	for (size_t i = 0; i < COPIES; i++)
 		heal_copy_release(&story.copies[i]);
@@ -548,18 +549,18 @@ static void tell_story(uint64_t seed, struct figures *figures)
 	model_release(&story.model);
 }
 
-TEST(damaged_machine_keeps_what_it_has_confirmed)
+TEST(damaged_node_keeps_what_it_has_confirmed)
 {
 	uint64_t stores = number_from("ARYAVARTH_HEALINGS", HEALINGS / one_in());
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
-	struct figures figures = {.stores = 0};
+	struct stats stats = {.stores = 0};
 
 	print_message("ARYAVARTH_SEED=%" PRIu64 "\n", seed);
-	while (figures.stores < stores)
-		tell_story(seed++, &figures);
+	while (stats.stores < stores)
+		tell_story(seed++, &stats);
 	print_message("%" PRIu64 " stores: %" PRIu64 " healed (%" PRIu64 " with records of their "
 		      "own, %" PRIu64 " with replaced ones), %" PRIu64 " given up, %" PRIu64
 		      " without a copy; %" PRIu64 " interruptions\n",
-		      figures.stores, figures.healed, figures.added, figures.replaced,
-		      figures.given_up, figures.too_early, figures.breaks);
+		      stats.stores, stats.healed, stats.added, stats.replaced, stats.given_up,
+		      stats.too_early, stats.breaks);
 }

@@ -32,8 +32,8 @@ static struct ary_inbound_message *make(uint64_t seq, uint64_t count, uint64_t c
 	struct ary_inbound_message *inbound = ARY_NEW(struct ary_inbound_message);
 	const uint64_t term = TERM;
 
-	inbound->message = (struct ary_raft_message){.kind = ARY_RAFT_APPEND,
-						     .peer = LEADER,
+	inbound->message = (struct ary_raft_message){.kind = ARY_RAFT_APPEND_ENTRIES,
+						     .peer_id = LEADER,
 						     .term = TERM,
 						     .seq = seq,
 						     .seq_term = TERM,
@@ -87,13 +87,13 @@ TEST(a_gap_stays_one)
 	expect(6, "7\n", 3);
 }
 
-TEST(other_messages_keep_their_place)
+TEST(other_messages_keep_their_position)
 {
 	struct ary_inbound_message *vote = make(9, 0, 0);
 	struct ary_inbound_message *next_term = make(6, 1, 3);
 	struct ary_inbound_message *members = make(7, 1, 3);
 
-	vote->message.kind = ARY_RAFT_VOTE;
+	vote->message.kind = ARY_RAFT_REQUEST_VOTE;
 	next_term->message.term++;
 	members->message.term++;
 	members->members = ARY_NEW(struct ary_members);
@@ -115,7 +115,7 @@ TEST(a_hint_beyond_the_records_loses_none)
 {
 	struct ary_inbound_message *hint = make(20, 0, 20);
 
-	hint->is_hint = true;
+	hint->is_commit_hint = true;
 	put(make(4, 1, 3));
 	put(hint);
 	put(make(5, 1, 3));

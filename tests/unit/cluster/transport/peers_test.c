@@ -13,11 +13,11 @@
 #include "lib/test.h"
 #include "net/socket.h"
 
-enum { MACHINES = 2, TRIES_MAX = 6000, PAUSE_MS = 10, LATE_MS = 100, LARGE_BYTES = 16 << 20 };
+enum { NODES = 2, TRIES_MAX = 6000, PAUSE_MS = 10, LATE_MS = 100, LARGE_BYTES = 16 << 20 };
 
-struct machine {
+struct node {
 	struct ary_peers *peers;
-	_Atomic size_t greetings;
+	_Atomic size_t hellos;
 	_Atomic size_t bytes;  /* of the last frame that came */
 	_Atomic size_t losses; /* how often it heard that replies are lost */
 	_Atomic size_t replies;
@@ -26,7 +26,7 @@ struct machine {
 
 enum { STAGE_NONE, STAGE_ASKED, STAGE_REPLIES, STAGE_REPLIED, STAGE_PAUSES };
 
-static bool greet(void *context, size_t to, struct ary_buf *out)
+static bool make_hello(void *context, size_t to, struct ary_buf *out)
 {
 	(void)context;
 	return ary_wire_put_number(out, to);
@@ -40,36 +40,36 @@ static bool welcome(void *context, struct ary_bytes body)
 }
 
 /* Replies when the machine has had the time to stop. */
-static void reply_late(struct machine *machine, size_t to)
+static void reply_late(struct node *node, size_t to)
 {
 	struct ary_buf frame = {0};
 	size_t begin;
 
-	atomic_store(&machine->stage, STAGE_REPLIES);
-	ary_thread_pause(LATE_MS);
-	assert_true(ary_frame_begin(&frame, ARY_FRAME_MESSAGE, &begin));
+	atomic_store(&node->stage, STAGE_REPLIES);
+	ary_thread_sleep(LATE_MS);
+	assert_true(ary_frame_begin(&frame, ARY_FRAME_RAFT, &begin));
 	ary_frame_end(&frame, begin);
-	(void)ary_peers_send(machine->peers, to, ary_buf_view(&frame));
+	(void)ary_peers_send(node->peers, to, ary_buf_view(&frame));
 	ary_buf_release(&frame);
-	atomic_store(&machine->stage, STAGE_REPLIED);
+	atomic_store(&node->stage, STAGE_REPLIED);
 }
 
 static bool take(void *context, size_t from, enum ary_frame_kind kind, struct ary_bytes body)
 {
-	struct machine *machine = context;
+	struct node *node = context;
 
 	if (kind == ARY_FRAME_HELLO)
-		atomic_fetch_add(&machine->greetings, 1);
+		atomic_fetch_add(&node->hellos, 1);
 	else
-		atomic_store(&machine->bytes, body.size);
+		atomic_store(&node->bytes, body.size);
 	if (kind == ARY_FRAME_LOST)
-		atomic_fetch_add(&machine->losses, 1);
+		atomic_fetch_add(&node->losses, 1);
 	if (kind == ARY_FRAME_WRITE_DONE)
-		atomic_fetch_add(&machine->replies, 1);
-	while (kind != ARY_FRAME_HELLO && atomic_load(&machine->stage) == STAGE_PAUSES)
-		ary_thread_pause(PAUSE_MS);
-	if (kind != ARY_FRAME_HELLO && atomic_load(&machine->stage) == STAGE_ASKED)
-		reply_late(machine, from);
+		atomic_fetch_add(&node->replies, 1);
+	while (kind != ARY_FRAME_HELLO && atomic_load(&node->stage) == STAGE_PAUSES)
+		ary_thread_sleep(PAUSE_MS);
+	if (kind != ARY_FRAME_HELLO && atomic_load(&node->stage) == STAGE_ASKED)
+		reply_late(node, from);
 	return true;
 }
 
@@ -87,16 +87,16 @@ static void lost(void *context, size_t to)
 }
 
 /* The options of machine SELF. Each process has addresses of its own. */
-static struct ary_peers_options options_of(struct machine *machine, size_t self)
+static struct ary_peers_options options_of(struct node *node, size_t self)
 {
 	struct ary_peers_options options = {
-		.count = MACHINES,
+		.count = NODES,
 		.self = self,
-		.handler = {machine, greet, welcome, take, copy, lost},
+		.handler = {node, make_hello, welcome, take, copy, lost},
 	};
 	unsigned id = (unsigned)getpid();
 
-	for (size_t i = 0; i < MACHINES; i++) {
+	for (size_t i = 0; i < NODES; i++) {
 		snprintf(options.names[i], sizeof(options.names[i]), "127.%u.%u.%u:%zu",
 			 id / 62500 % 250 + 1, id / 250 % 250 + 1, id % 250 + 1, 7061 + i);
 		assert_int_equal(ary_address_parse(options.names[i], &options.addresses[i], NULL),
@@ -105,11 +105,11 @@ static struct ary_peers_options options_of(struct machine *machine, size_t self)
 	return options;
 }
 
-static void start(struct machine *machine, size_t self)
+static void start(struct node *node, size_t self)
 {
-	const struct ary_peers_options options = options_of(machine, self);
+	const struct ary_peers_options options = options_of(node, self);
 
-	assert_int_equal(ary_peers_start(&options, &machine->peers, NULL), ARY_OK);
+	assert_int_equal(ary_peers_start(&options, &node->peers, NULL), ARY_OK);
 }
 
 static struct ary_buf make_frame(size_t size)
@@ -117,7 +117,7 @@ static struct ary_buf make_frame(size_t size)
 	struct ary_buf frame = {0};
 	size_t begin;
 
-	assert_true(ary_frame_begin(&frame, ARY_FRAME_MESSAGE, &begin));
+	assert_true(ary_frame_begin(&frame, ARY_FRAME_RAFT, &begin));
 	assert_true(ary_buf_reserve(&frame, size));
 	memset(frame.data + frame.size, 'x', size);
 	frame.size += size;
@@ -126,107 +126,107 @@ static struct ary_buf make_frame(size_t size)
 }
 
 /* Sends a frame whose body has SIZE bytes to the other machine, and waits for it. */
-static void send_frame(struct machine *machines, size_t size)
+static void send_frame(struct node *nodes, size_t size)
 {
 	struct ary_buf frame = make_frame(size);
 
-	assert_true(ary_peers_send(machines[0].peers, 1, ary_buf_view(&frame)));
-	for (int i = 0; i < TRIES_MAX && atomic_load(&machines[1].bytes) != size; i++)
-		ary_thread_pause(PAUSE_MS);
-	assert_int_equal(atomic_load(&machines[1].bytes), size);
+	assert_true(ary_peers_send(nodes[0].peers, 1, ary_buf_view(&frame)));
+	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].bytes) != size; i++)
+		ary_thread_sleep(PAUSE_MS);
+	assert_int_equal(atomic_load(&nodes[1].bytes), size);
 	ary_buf_release(&frame);
 }
 
-static void start_both(struct machine *machines)
+static void start_both(struct node *nodes)
 {
-	for (size_t i = 0; i < MACHINES; i++)
-		start(&machines[i], i);
-	for (int i = 0; i < TRIES_MAX && (atomic_load(&machines[1].greetings) == 0 ||
-					  !ary_peers_is_connected(machines[0].peers, 1));
+	for (size_t i = 0; i < NODES; i++)
+		start(&nodes[i], i);
+	for (int i = 0; i < TRIES_MAX && (atomic_load(&nodes[1].hellos) == 0 ||
+					  !ary_peers_is_connected(nodes[0].peers, 1));
 	     i++)
-		ary_thread_pause(PAUSE_MS);
-	assert_true(ary_peers_is_connected(machines[0].peers, 1));
+		ary_thread_sleep(PAUSE_MS);
+	assert_true(ary_peers_is_connected(nodes[0].peers, 1));
 }
 
 TEST(frames_of_any_size_arrive)
 {
-	struct machine machines[MACHINES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
+	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
 
-	start_both(machines);
-	send_frame(machines, 100);
-	send_frame(machines, ARY_FRAME_BYTES_MAX);
-	send_frame(machines, 200);
-	for (size_t i = 0; i < MACHINES; i++)
-		ary_peers_stop(machines[i].peers);
+	start_both(nodes);
+	send_frame(nodes, 100);
+	send_frame(nodes, ARY_FRAME_BYTES_MAX);
+	send_frame(nodes, 200);
+	for (size_t i = 0; i < NODES; i++)
+		ary_peers_stop(nodes[i].peers);
 }
 
 /* A machine that stops while another one's message is being handled still has the connections for
  * the reply. */
 TEST(replies_end_before_the_connections)
 {
-	struct machine machines[MACHINES] = {{.stage = STAGE_NONE}, {.stage = STAGE_ASKED}};
+	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_ASKED}};
 
-	start_both(machines);
+	start_both(nodes);
 	struct ary_buf frame = {0};
 	size_t begin;
-	assert_true(ary_frame_begin(&frame, ARY_FRAME_MESSAGE, &begin));
+	assert_true(ary_frame_begin(&frame, ARY_FRAME_RAFT, &begin));
 	ary_frame_end(&frame, begin);
-	assert_true(ary_peers_send(machines[0].peers, 1, ary_buf_view(&frame)));
+	assert_true(ary_peers_send(nodes[0].peers, 1, ary_buf_view(&frame)));
 	ary_buf_release(&frame);
-	for (int i = 0; i < TRIES_MAX && atomic_load(&machines[1].stage) != STAGE_REPLIES; i++)
-		ary_thread_pause(PAUSE_MS);
-	ary_peers_stop(machines[1].peers);
-	assert_int_equal(atomic_load(&machines[1].stage), STAGE_REPLIED);
-	ary_peers_stop(machines[0].peers);
+	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].stage) != STAGE_REPLIES; i++)
+		ary_thread_sleep(PAUSE_MS);
+	ary_peers_stop(nodes[1].peers);
+	assert_int_equal(atomic_load(&nodes[1].stage), STAGE_REPLIED);
+	ary_peers_stop(nodes[0].peers);
 }
 
 /* The other machine takes nothing, so that a reply has no room. */
-TEST(a_machine_hears_of_lost_replies)
+TEST(a_node_hears_of_lost_replies)
 {
-	struct machine machines[MACHINES] = {{.stage = STAGE_NONE}, {.stage = STAGE_PAUSES}};
+	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_PAUSES}};
 	struct ary_buf frame = make_frame(LARGE_BYTES);
 
-	start_both(machines);
-	struct ary_parcel *parcel = ary_parcel_create(&frame);
+	start_both(nodes);
+	struct ary_shared_frames *frames = ary_shared_frames_create(&frame);
 	size_t count = 0;
-	while (ary_peers_send_parcel(machines[0].peers, 1, parcel))
+	while (ary_peers_send_shared(nodes[0].peers, 1, frames))
 		count++;
 	assert_in_range(count, 4, 10);
-	ary_parcel_unref(parcel);
-	ary_peers_note_loss(machines[0].peers, 1);
-	atomic_store(&machines[1].stage, STAGE_NONE);
-	for (int i = 0; i < TRIES_MAX && atomic_load(&machines[1].losses) == 0; i++)
-		ary_thread_pause(PAUSE_MS);
-	assert_int_equal(atomic_load(&machines[1].losses), 1);
-	assert_true(ary_peers_connection(machines[0].peers, 1) > 0);
-	send_frame(machines, 100);
-	for (size_t i = 0; i < MACHINES; i++)
-		ary_peers_stop(machines[i].peers);
+	ary_shared_frames_unref(frames);
+	ary_peers_note_loss(nodes[0].peers, 1);
+	atomic_store(&nodes[1].stage, STAGE_NONE);
+	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].losses) == 0; i++)
+		ary_thread_sleep(PAUSE_MS);
+	assert_int_equal(atomic_load(&nodes[1].losses), 1);
+	assert_true(ary_peers_connection(nodes[0].peers, 1) > 0);
+	send_frame(nodes, 100);
+	for (size_t i = 0; i < NODES; i++)
+		ary_peers_stop(nodes[i].peers);
 }
 
 TEST(replies_survive_a_new_connection)
 {
 	enum { REPLIES = 2000, RENEWALS = 20 };
-	struct machine machines[MACHINES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
+	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
 	struct ary_buf frame = {0};
 
-	start_both(machines);
+	start_both(nodes);
 	assert_true(ary_wire_put_numbers(&frame, ARY_FRAME_WRITE_DONE, NULL, 0));
 	for (int i = 0; i < REPLIES; i++) {
 		if (i % (REPLIES / RENEWALS) == 0)
-			ary_peers_greet_again(machines[0].peers, 1);
-		assert_true(ary_peers_send(machines[0].peers, 1, ary_buf_view(&frame)));
+			ary_peers_resend_hello(nodes[0].peers, 1);
+		assert_true(ary_peers_send(nodes[0].peers, 1, ary_buf_view(&frame)));
 		if (i % 10 == 0)
-			ary_thread_pause(1);
+			ary_thread_sleep(1);
 	}
 	ary_buf_release(&frame);
-	for (int i = 0; i < TRIES_MAX && atomic_load(&machines[1].replies) < REPLIES; i++)
-		ary_thread_pause(PAUSE_MS);
-	assert_int_equal(atomic_load(&machines[1].replies), REPLIES);
-	assert_int_equal(atomic_load(&machines[1].losses), 0);
-	assert_true(atomic_load(&machines[1].greetings) > 2);
-	for (size_t i = 0; i < MACHINES; i++)
-		ary_peers_stop(machines[i].peers);
+	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].replies) < REPLIES; i++)
+		ary_thread_sleep(PAUSE_MS);
+	assert_int_equal(atomic_load(&nodes[1].replies), REPLIES);
+	assert_int_equal(atomic_load(&nodes[1].losses), 0);
+	assert_true(atomic_load(&nodes[1].hellos) > 2);
+	for (size_t i = 0; i < NODES; i++)
+		ary_peers_stop(nodes[i].peers);
 }
 
 /* Connects as machine 0, which does not run. */
@@ -254,40 +254,40 @@ static void send_by_hand(struct ary_link *link, enum ary_frame_kind kind, const 
 static void wait_for(const _Atomic size_t *count, size_t wanted)
 {
 	for (int i = 0; i < TRIES_MAX && atomic_load(count) != wanted; i++)
-		ary_thread_pause(PAUSE_MS);
+		ary_thread_sleep(PAUSE_MS);
 	assert_int_equal(atomic_load(count), wanted);
 }
 
 /* The thread of the earlier one may be slower. It still brings the last replies. */
 TEST(the_last_connection_counts)
 {
-	struct machine machine = {.stage = STAGE_NONE};
-	const struct ary_peers_options options = options_of(&machine, 1);
+	struct node node = {.stage = STAGE_NONE};
+	const struct ary_peers_options options = options_of(&node, 1);
 	struct ary_link *links[2];
 
-	start(&machine, 1);
+	start(&node, 1);
 	for (int i = 0; i < 2; i++)
 		links[i] = connect_by_hand(&options);
 	send_by_hand(links[1], ARY_FRAME_HELLO, options.names[0]);
-	wait_for(&machine.greetings, 1);
+	wait_for(&node.hellos, 1);
 	send_by_hand(links[0], ARY_FRAME_HELLO, options.names[0]);
 	send_by_hand(links[0], ARY_FRAME_WRITE_DONE, "");
-	wait_for(&machine.replies, 1);
-	send_by_hand(links[1], ARY_FRAME_MESSAGE, "text");
-	wait_for(&machine.bytes, 8 + 4);
-	assert_int_equal(atomic_load(&machine.greetings), 1);
-	assert_true(ary_peers_hears(machine.peers, 0));
+	wait_for(&node.replies, 1);
+	send_by_hand(links[1], ARY_FRAME_RAFT, "text");
+	wait_for(&node.bytes, 8 + 4);
+	assert_int_equal(atomic_load(&node.hellos), 1);
+	assert_true(ary_peers_has_incoming(node.peers, 0));
 	for (int i = 0; i < 2; i++)
 		ary_link_close(links[i]);
-	ary_peers_stop(machine.peers);
+	ary_peers_stop(node.peers);
 }
 
 /* Each attempt may cost a name look-up. */
-TEST(a_machine_that_fails_is_tried_ever_less_often)
+TEST(a_peer_that_fails_is_retried_with_backoff)
 {
 	enum { ATTEMPTS = 6, PAUSES_MS = 50 + 100 + 200 + 400 + 800 };
-	struct machine machine = {.stage = STAGE_NONE};
-	struct ary_peers_options options = options_of(&machine, 0);
+	struct node node = {.stage = STAGE_NONE};
+	struct ary_peers_options options = options_of(&node, 0);
 	struct ary_address bound;
 	uint64_t begun_ms = 0;
 	int listen_fd;
@@ -296,14 +296,14 @@ TEST(a_machine_that_fails_is_tried_ever_less_often)
 	/* A machine without the key. */
 	options.has_key = true;
 	assert_int_equal(ary_net_listen(&options.addresses[1], &listen_fd, &bound, NULL), ARY_OK);
-	ary_net_block(listen_fd);
-	assert_int_equal(ary_peers_start(&options, &machine.peers, NULL), ARY_OK);
+	ary_net_set_blocking(listen_fd);
+	assert_int_equal(ary_peers_start(&options, &node.peers, NULL), ARY_OK);
 	for (int i = 0; i < ATTEMPTS; i++) {
 		assert_int_equal(ary_net_accept(listen_fd, &fd), ARY_OK);
 		begun_ms = i == 0 ? ary_monotonic_ms(ary_env_posix()) : begun_ms;
 		ary_net_close(fd);
 	}
 	assert_true(ary_monotonic_ms(ary_env_posix()) - begun_ms >= PAUSES_MS);
-	ary_peers_stop(machine.peers);
+	ary_peers_stop(node.peers);
 	ary_net_close(listen_fd);
 }

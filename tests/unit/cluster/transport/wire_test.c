@@ -14,7 +14,7 @@ static struct ary_bytes body_of(const struct ary_buf *frame)
 }
 
 static const struct ary_raft_message full_message = {
-	.kind = ARY_RAFT_APPEND,
+	.kind = ARY_RAFT_APPEND_ENTRIES,
 	.term = 1,
 	.seq = UINT64_MAX,
 	.seq_term = 3,
@@ -26,7 +26,7 @@ static const struct ary_raft_message full_message = {
 	.version = 9,
 	.time_ms = UINT64_C(0x0102030405060708),
 	.is_granted = true,
-	.is_planned = true,
+	.is_transfer = true,
 	.is_full = true,
 };
 
@@ -56,7 +56,7 @@ TEST(frames_have_the_documented_bytes)
 static void assert_same(const struct ary_raft_message *a, const struct ary_raft_message *b)
 {
 	assert_int_equal(a->kind, b->kind);
-	assert_int_equal(a->peer, b->peer);
+	assert_int_equal(a->peer_id, b->peer_id);
 	assert_int_equal(a->term, b->term);
 	assert_int_equal(a->seq, b->seq);
 	assert_int_equal(a->seq_term, b->seq_term);
@@ -68,8 +68,8 @@ static void assert_same(const struct ary_raft_message *a, const struct ary_raft_
 	assert_int_equal(a->version, b->version);
 	assert_int_equal(a->time_ms, b->time_ms);
 	assert_int_equal(a->is_granted, b->is_granted);
-	assert_int_equal(a->is_trial, b->is_trial);
-	assert_int_equal(a->is_planned, b->is_planned);
+	assert_int_equal(a->is_pre_vote, b->is_pre_vote);
+	assert_int_equal(a->is_transfer, b->is_transfer);
 	assert_int_equal(a->is_full, b->is_full);
 	assert_int_equal(a->terms, b->terms);
 	assert_int_equal(a->members, b->members);
@@ -85,7 +85,7 @@ TEST(messages_come_back)
 		struct ary_raft_message sent = full_message;
 
 		sent.kind = (enum ary_raft_message_kind)kind;
-		sent.is_trial = kind % 2 == 0;
+		sent.is_pre_vote = kind % 2 == 0;
 		frame.size = 0;
 		assert_true(ary_wire_put_message(&frame, &sent, ary_bytes_of("a line\n")));
 		assert_true(ary_wire_read_message(body_of(&frame), &message, &lines));

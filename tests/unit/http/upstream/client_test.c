@@ -14,11 +14,11 @@
 #include "lib/http/stub.h"
 #include "lib/test.h"
 
-enum { PATIENCE_MS = 20000, LONG_BYTES = 3000000 };
+enum { TIMEOUT_MS = 20000, LONG_BYTES = 3000000 };
 
 /* What the test says about the other store, and what that has got. */
 struct scene {
-	struct ary_courier *courier;
+	struct ary_upstream *upstream;
 	struct stub *stub;
 	struct ary_mutex lock;
 	struct ary_cond woken;
@@ -48,12 +48,12 @@ static void begin(struct scene *scene)
 	ary_mutex_init(&scene->lock);
 	ary_cond_init(&scene->woken);
 	scene->stub = stub_start(answer, scene);
-	assert_int_equal(ary_courier_start(NULL, &scene->courier, NULL), ARY_OK);
+	assert_int_equal(ary_upstream_start(NULL, &scene->upstream, NULL), ARY_OK);
 }
 
 static void end(struct scene *scene)
 {
-	ary_courier_stop(scene->courier);
+	ary_upstream_stop(scene->upstream);
 	stub_end(scene->stub);
 	ary_cond_release(&scene->woken);
 	ary_mutex_release(&scene->lock);
@@ -76,9 +76,9 @@ static void put(struct ary_buf *out, const char *text)
 		ary_buf_append(out, (struct ary_bytes){(const uint8_t *)text, strlen(text) + 1}));
 }
 
-static struct ary_outgoing *compose(struct scene *scene, enum ary_method method)
+static struct ary_upstream_request *compose(struct scene *scene, enum ary_method method)
 {
-	struct ary_outgoing *outgoing = scene->courier->create(scene->courier);
+	struct ary_upstream_request *outgoing = scene->upstream->create(scene->upstream);
 	char url[64];
 
 	assert_non_null(outgoing);
@@ -89,21 +89,21 @@ static struct ary_outgoing *compose(struct scene *scene, enum ary_method method)
 	put(&outgoing->fields, "X-Empty;");
 	put(&outgoing->fields, "Expect:");
 	outgoing->method = method;
-	outgoing->patience_ms = PATIENCE_MS;
+	outgoing->timeout_ms = TIMEOUT_MS;
 	outgoing->wake = wake;
 	outgoing->wake_context = scene;
 	outgoing->is_last = true;
 	return outgoing;
 }
 
-static void carry(struct scene *scene, struct ary_outgoing *outgoing)
+static void carry(struct scene *scene, struct ary_upstream_request *outgoing)
 {
 	scene->is_awake = false;
 	stub_sync(scene->stub);
-	scene->courier->carry(outgoing);
+	scene->upstream->submit(outgoing);
 	ary_mutex_lock(&scene->lock);
 	while (!scene->is_awake)
-		assert_true(ary_cond_wait_ms(&scene->woken, &scene->lock, PATIENCE_MS));
+		assert_true(ary_cond_wait_ms(&scene->woken, &scene->lock, TIMEOUT_MS));
 	ary_mutex_unlock(&scene->lock);
 	stub_sync(scene->stub);
 }
@@ -112,33 +112,33 @@ static void carry(struct scene *scene, struct ary_outgoing *outgoing)
 static void ask(struct scene *scene, enum ary_method method, const char *body,
 		enum ary_status status)
 {
-	struct ary_outgoing *outgoing = compose(scene, method);
+	struct ary_upstream_request *outgoing = compose(scene, method);
 
 	outgoing->has_body = body != NULL;
 	if (body != NULL)
-		outgoing->piece = ary_bytes_of(body);
-	outgoing->body_bytes = outgoing->piece.size;
+		outgoing->chunk = ary_bytes_of(body);
+	outgoing->body_bytes = outgoing->chunk.size;
 	carry(scene, outgoing);
-	assert_true(outgoing->is_over);
+	assert_true(outgoing->is_done);
 	assert_int_equal(outgoing->error.status, status);
-	scene->courier->destroy(outgoing);
+	scene->upstream->destroy(outgoing);
 }
 
 TEST(a_request_arrives_as_it_is)
 {
 	struct scene scene;
-	struct ary_outgoing *outgoing;
+	struct ary_upstream_request *outgoing;
 
 	begin(&scene);
 	stub_respond(&scene.reply, "404 Not Found", "X-Two:  2 \r\n", "gone");
 	outgoing = compose(&scene, ARY_GET);
 	carry(&scene, outgoing);
-	assert_true(outgoing->is_over);
+	assert_true(outgoing->is_done);
 	assert_int_equal(outgoing->status, 404);
 	assert_int_equal(outgoing->body.size, 4);
 	assert_memory_equal(outgoing->body.data, "gone", 4);
 	assert_non_null(memmem(outgoing->head.data, outgoing->head.size, "X-Two: ", 7));
-	scene.courier->destroy(outgoing);
+	scene.upstream->destroy(outgoing);
 	assert_ptr_equal(strstr(scene.head, "GET /keys/a%2fb?x=%20 HTTP/1.1\r\n"), scene.head);
 	assert_non_null(strstr(scene.head, "\r\nX-One: 1\r\n"));
 	assert_non_null(strstr(scene.head, "\r\nX-Empty:\r\n"));
@@ -171,10 +171,10 @@ TEST(a_body_does_not_change_the_method)
 	end(&scene);
 }
 
-TEST(bodies_go_in_pieces)
+TEST(bodies_go_in_chunks)
 {
 	struct scene scene;
-	struct ary_outgoing *outgoing;
+	struct ary_upstream_request *outgoing;
 
 	begin(&scene);
 	stub_respond(&scene.reply, "201 Created", "", "");
@@ -182,24 +182,24 @@ TEST(bodies_go_in_pieces)
 	outgoing->has_body = true;
 	outgoing->body_bytes = ARY_LENGTH_UNKNOWN;
 	outgoing->is_last = false;
-	for (const char *piece = "abc"; *piece != '\0'; piece++) {
-		outgoing->piece = (struct ary_bytes){(const uint8_t *)piece, 1};
-		outgoing->is_last = piece[1] == '\0';
+	for (const char *chunk = "abc"; *chunk != '\0'; chunk++) {
+		outgoing->chunk = (struct ary_bytes){(const uint8_t *)chunk, 1};
+		outgoing->is_last = chunk[1] == '\0';
 		carry(&scene, outgoing);
-		assert_int_equal(outgoing->is_over, outgoing->is_last);
+		assert_int_equal(outgoing->is_done, outgoing->is_last);
 	}
 	assert_int_equal(outgoing->status, 201);
 	assert_string_equal(scene.body, "abc");
-	scene.courier->destroy(outgoing);
+	scene.upstream->destroy(outgoing);
 
 	/* The other store gets no end of a body that is broken off. */
 	outgoing = compose(&scene, ARY_PUT);
 	outgoing->has_body = true;
 	outgoing->body_bytes = ARY_LENGTH_UNKNOWN;
 	outgoing->is_last = false;
-	outgoing->piece = ary_bytes_of("half");
+	outgoing->chunk = ary_bytes_of("half");
 	carry(&scene, outgoing);
-	scene.courier->destroy(outgoing);
+	scene.upstream->destroy(outgoing);
 	ask(&scene, ARY_PUT, "whole", ARY_OK);
 	assert_int_equal(stub_requests(scene.stub), 2);
 	end(&scene);
@@ -208,7 +208,7 @@ TEST(bodies_go_in_pieces)
 TEST(long_replies_come_in_parts)
 {
 	struct scene scene;
-	struct ary_outgoing *outgoing;
+	struct ary_upstream_request *outgoing;
 	size_t size = 0;
 
 	begin(&scene);
@@ -222,10 +222,10 @@ TEST(long_replies_come_in_parts)
 		assert_int_equal(outgoing->status, 200);
 		assert_true(outgoing->body.size < LONG_BYTES / 2);
 		size += outgoing->body.size;
-	} while (!outgoing->is_over);
+	} while (!outgoing->is_done);
 	assert_int_equal(outgoing->error.status, ARY_OK);
 	assert_int_equal(size, LONG_BYTES);
-	scene.courier->destroy(outgoing);
+	scene.upstream->destroy(outgoing);
 	end(&scene);
 }
 
@@ -277,7 +277,7 @@ TEST(each_read_is_retried_on_a_dead_connection)
 TEST(nobody_listens)
 {
 	struct scene scene;
-	struct ary_outgoing *outgoing;
+	struct ary_upstream_request *outgoing;
 
 	begin(&scene);
 	outgoing = compose(&scene, ARY_PUT);
@@ -286,33 +286,33 @@ TEST(nobody_listens)
 	put(&outgoing->url, "http://127.0.0.1:0");
 	outgoing->has_body = true;
 	carry(&scene, outgoing);
-	assert_true(outgoing->is_over);
+	assert_true(outgoing->is_done);
 	assert_int_equal(outgoing->error.status, ARY_IO);
 	assert_non_null(strstr(outgoing->error.text, "http://127.0.0.1:0: "));
-	scene.courier->destroy(outgoing);
+	scene.upstream->destroy(outgoing);
 	end(&scene);
 }
 
 TEST(silence_ends)
 {
 	struct scene scene;
-	struct ary_outgoing *outgoing;
+	struct ary_upstream_request *outgoing;
 
 	begin(&scene);
 	scene.reply.hangs = true;
 	outgoing = compose(&scene, ARY_GET);
-	outgoing->patience_ms = 1;
+	outgoing->timeout_ms = 1;
 	carry(&scene, outgoing);
 	assert_int_equal(outgoing->error.status, ARY_IO);
-	scene.courier->destroy(outgoing);
+	scene.upstream->destroy(outgoing);
 	/* When the server stops, what may last for ever ends first. */
 	outgoing = compose(&scene, ARY_GET);
 	outgoing->is_endless = true;
-	ary_courier_end(scene.courier, false);
+	ary_upstream_cancel(scene.upstream, false);
 	carry(&scene, outgoing);
 	assert_int_equal(outgoing->error.status, ARY_SHUTDOWN);
-	scene.courier->destroy(outgoing);
-	ary_courier_end(scene.courier, true);
+	scene.upstream->destroy(outgoing);
+	ary_upstream_cancel(scene.upstream, true);
 	ask(&scene, ARY_GET, NULL, ARY_SHUTDOWN);
 	end(&scene);
 }
@@ -341,7 +341,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 TEST(a_slow_host_name_holds_up_no_other_request)
 {
 	struct scene scene;
-	struct ary_outgoing *outgoing;
+	struct ary_upstream_request *outgoing;
 
 	sem_init(&lookup_begun, 0, 0);
 	sem_init(&lookup_released, 0, 0);
@@ -350,10 +350,10 @@ TEST(a_slow_host_name_holds_up_no_other_request)
 	outgoing = compose(&scene, ARY_GET);
 	outgoing->url.size = 0;
 	put(&outgoing->url, "http://" SLOW_NAME);
-	outgoing->patience_ms = 1;
+	outgoing->timeout_ms = 1;
 	carry(&scene, outgoing);
 	assert_int_equal(outgoing->error.status, ARY_IO);
-	scene.courier->destroy(outgoing);
+	scene.upstream->destroy(outgoing);
 	sem_wait(&lookup_begun);
 	ask(&scene, ARY_GET, NULL, ARY_OK);
 	/* The stop does not wait for the lookup either. */

@@ -23,17 +23,17 @@ static uint64_t draw_length(void)
 	return (uint64_t)rand_r(&random_state) % longest_ms[rand_r(&random_state) % 5];
 }
 
-static void set(struct ary_timers *timers, struct model *model, uint64_t now_ms)
+static void set(struct ary_timer_wheel *timers, struct model *model, uint64_t now_ms)
 {
 	model->due_ms = now_ms + draw_length();
 	ary_timer_set(timers, &model->timer, model->due_ms);
 }
 
-static void fire(struct ary_timers *timers, struct model *models, uint64_t now_ms)
+static void fire(struct ary_timer_wheel *timers, struct model *models, uint64_t now_ms)
 {
 	struct ary_timer *timer;
 
-	while ((timer = ary_timers_next(timers, now_ms)) != NULL) {
+	while ((timer = ary_timer_wheel_pop_due(timers, now_ms)) != NULL) {
 		struct model *model = (struct model *)(void *)timer; /* its first member */
 
 		assert_true(model->due_ms > 0 && model->due_ms <= now_ms);
@@ -44,9 +44,10 @@ static void fire(struct ary_timers *timers, struct model *models, uint64_t now_m
 }
 
 /* If the thread waits as long as it may, it must not miss a timer. */
-static uint64_t wait(const struct ary_timers *timers, const struct model *models, uint64_t now_ms)
+static uint64_t wait(const struct ary_timer_wheel *timers, const struct model *models,
+		     uint64_t now_ms)
 {
-	int64_t wait_ms = ary_timers_wait_ms(timers, now_ms);
+	int64_t wait_ms = ary_timer_wheel_wait_ms(timers, now_ms);
 	bool is_any = false;
 
 	for (int i = 0; i < COUNT; i++) {
@@ -63,14 +64,14 @@ static uint64_t wait(const struct ary_timers *timers, const struct model *models
 TEST(timers_fire_in_time)
 {
 	struct model *models = calloc(COUNT, sizeof(*models));
-	struct ary_timers *timers = malloc(sizeof(*timers));
+	struct ary_timer_wheel *timers = malloc(sizeof(*timers));
 	uint64_t now_ms = BEGIN_MS;
 
 	assert_non_null(models);
 	assert_non_null(timers);
 	random_state = 1;
-	ary_timers_init(timers, now_ms);
-	assert_int_equal(ary_timers_wait_ms(timers, now_ms), -1);
+	ary_timer_wheel_init(timers, now_ms);
+	assert_int_equal(ary_timer_wheel_wait_ms(timers, now_ms), -1);
 	for (int i = 0; i < STEPS; i++) {
 		struct model *model = &models[rand_r(&random_state) % COUNT];
 
@@ -91,15 +92,15 @@ TEST(timers_fire_in_time)
 TEST(long_pause_fires_all)
 {
 	struct ary_timer timer = {0};
-	struct ary_timers *timers = malloc(sizeof(*timers));
+	struct ary_timer_wheel *timers = malloc(sizeof(*timers));
 
 	assert_non_null(timers);
-	ary_timers_init(timers, BEGIN_MS);
+	ary_timer_wheel_init(timers, BEGIN_MS);
 	for (uint64_t length_ms = 0; length_ms < 200000; length_ms += 997) {
 		ary_timer_set(timers, &timer, BEGIN_MS + length_ms);
-		assert_ptr_equal(ary_timers_next(timers, UINT64_C(1) << 40), &timer);
-		assert_null(ary_timers_next(timers, UINT64_C(1) << 40));
-		ary_timers_init(timers, BEGIN_MS);
+		assert_ptr_equal(ary_timer_wheel_pop_due(timers, UINT64_C(1) << 40), &timer);
+		assert_null(ary_timer_wheel_pop_due(timers, UINT64_C(1) << 40));
+		ary_timer_wheel_init(timers, BEGIN_MS);
 	}
 	free(timers);
 }

@@ -83,7 +83,7 @@ static void use(struct fixture *fixture, struct model *model)
 		.is_chunked = rand_r(&random_state) % 2,
 	};
 	ary_alloc_fail_at(fails ? 1 : 0, false);
-	model->topic = ary_topics_use(&fixture->topics, model->kind, ary_bytes_of(model->name));
+	model->topic = ary_topics_acquire(&fixture->topics, model->kind, ary_bytes_of(model->name));
 	assert_true(model->topic || fails);
 	ary_alloc_fail_at(0, false);
 	for (int i = 0; i < COUNT && model->topic != NULL; i++) {
@@ -98,7 +98,7 @@ static void use(struct fixture *fixture, struct model *model)
 
 static void leave(struct fixture *fixture, struct model *model)
 {
-	ary_topics_leave(&fixture->topics, model->topic);
+	ary_topics_unref(&fixture->topics, model->topic);
 	model->topic = NULL;
 }
 

@@ -29,7 +29,7 @@ enum {
 	SOCKET_BYTES = 4096, /* so little that clients often block */
 	LINE_BYTES = 16 * 1024,
 	VALUE_BYTES = 3000,
-	PATIENCE_MS = 20000,
+	TIMEOUT_MS = 20000,
 };
 
 static const char *const prefixes[] = {"", "a/", "b/", "a/1"};
@@ -52,7 +52,7 @@ struct client {
 
 struct fixture {
 	struct store_test store;
-	struct ary_budget places;
+	struct ary_budget slots;
 	struct ary_budget flight_bytes;
 	struct ary_watchers *watchers;
 	struct write writes[WRITES_MAX];
@@ -100,11 +100,11 @@ static void enter(struct fixture *fixture, struct client *client)
 	assert_non_null(subscription);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
 	assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes)), 0);
-	assert_true(ary_budget_take(&fixture->places, 1));
+	assert_true(ary_budget_take(&fixture->slots, 1));
 	subscription->fd = ends[0];
 	client->fd = ends[1];
 	client->size = 0;
-	ary_watchers_take(fixture->watchers, subscription);
+	ary_watchers_subscribe(fixture->watchers, subscription);
 }
 
 /* What KEY had at SEQ. */
@@ -258,7 +258,7 @@ static void catch_up(struct fixture *fixture)
 {
 	for (int i = 0; i < CLIENTS; i++) {
 		struct client *client = &fixture->clients[i];
-		time_t end = time(NULL) + PATIENCE_MS / 1000;
+		time_t end = time(NULL) + TIMEOUT_MS / 1000;
 		uint64_t last = 0;
 
 		for (size_t j = 0; j < fixture->write_count; j++) {
@@ -280,16 +280,16 @@ static void catch_up(struct fixture *fixture)
 
 static void start(struct fixture *fixture)
 {
-	const struct ary_watchers_options options = {.places = &fixture->places,
+	const struct ary_watchers_options options = {.slots = &fixture->slots,
 						     .flight_bytes = &fixture->flight_bytes,
-						     .reply_timeout_ms = PATIENCE_MS};
+						     .reply_timeout_ms = TIMEOUT_MS};
 
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	store_test_begin(&fixture->store);
 	fixture->store.options.durability = ARY_DURABILITY_NEVER;
 	fixture->store.options.rotate_bytes = 64 * 1024;
 	store_test_open(&fixture->store);
-	ary_budget_init(&fixture->places, CLIENTS * 16);
+	ary_budget_init(&fixture->slots, CLIENTS * 16);
 	ary_budget_init(&fixture->flight_bytes, UINT64_C(1) << 30);
 	assert_int_equal(ary_watchers_start(&options, &fixture->watchers, NULL), ARY_OK);
 }
@@ -297,9 +297,9 @@ static void start(struct fixture *fixture)
 /* No place and no memory may be in use afterwards. */
 static void stop(struct fixture *fixture)
 {
-	(void)ary_watchers_end(fixture->watchers, PATIENCE_MS);
+	(void)ary_watchers_drain(fixture->watchers, TIMEOUT_MS);
 	ary_watchers_stop(fixture->watchers);
-	assert_int_equal(ary_budget_used(&fixture->places), 0);
+	assert_int_equal(ary_budget_used(&fixture->slots), 0);
 	assert_int_equal(ary_budget_used(&fixture->flight_bytes), 0);
 	store_test_end(&fixture->store);
 }
@@ -342,7 +342,7 @@ TEST(change_that_cannot_be_read_cuts_off)
 	struct fixture *fixture = ary_alloc(sizeof(*fixture));
 	struct client *behind = &fixture->clients[0];
 	struct client *ahead = &fixture->clients[1];
-	time_t end = time(NULL) + PATIENCE_MS / 1000;
+	time_t end = time(NULL) + TIMEOUT_MS / 1000;
 	uint64_t before_ms;
 
 	start(fixture);
@@ -359,7 +359,7 @@ TEST(change_that_cannot_be_read_cuts_off)
 	apply_write(ahead, &fixture->writes[1]);
 	enter(fixture, ahead);
 	while (take(fixture, behind, LINE_BYTES) && time(NULL) < end)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_true(time(NULL) < end);
 	assert_true(cpu_ms() - before_ms < CPU_MS_MAX);
 	fault_env_reset(fixture->store.faults);
@@ -400,7 +400,7 @@ TEST(long_value_reaches_many_prefixes)
 	struct client *clients = ary_alloc(PREFIXES * sizeof(*clients));
 	char(*prefixes_of)[PREFIXES + 1] = ary_alloc(PREFIXES * sizeof(*prefixes_of));
 	char *value = ary_alloc(BYTES + 1);
-	time_t end = time(NULL) + PATIENCE_MS / 1000;
+	time_t end = time(NULL) + TIMEOUT_MS / 1000;
 
 	start(fixture);
 	ary_budget_init(&fixture->flight_bytes, FLIGHT_BYTES);
@@ -420,7 +420,7 @@ TEST(long_value_reaches_many_prefixes)
 
 		left -= lines;
 		if (lines > 0)
-			end = time(NULL) + PATIENCE_MS / 1000;
+			end = time(NULL) + TIMEOUT_MS / 1000;
 		assert_true(time(NULL) < end);
 	}
 	for (int i = 0; i < PREFIXES; i++)
@@ -444,10 +444,10 @@ static void wake(struct ary_call *call)
 
 static void expect_wakes(unsigned count)
 {
-	time_t end = time(NULL) + PATIENCE_MS / 1000;
+	time_t end = time(NULL) + TIMEOUT_MS / 1000;
 
 	while (atomic_load(&wakes) < count && time(NULL) < end)
-		ary_thread_pause(1);
+		ary_thread_sleep(1);
 	assert_int_equal(atomic_load(&wakes), count);
 }
 
@@ -466,17 +466,17 @@ TEST(each_change_of_a_key_wakes_its_requests)
 
 		name_key((int)draw(KEYS), name);
 		for (int j = 0; j < 2; j++) {
-			calls[j].tail = ary_bytes_of(name);
+			calls[j].key = ary_bytes_of(name);
 			calls[j].wake = wake;
-			calls[j].patience.store = fixture->store.store;
-			calls[j].patience.seq =
-				ary_store_seq_of(fixture->store.store, calls[j].tail);
-			calls[j].patience.until_ms = UINT64_MAX / 2;
+			calls[j].long_poll.store = fixture->store.store;
+			calls[j].long_poll.seq =
+				ary_store_seq_of(fixture->store.store, calls[j].key);
+			calls[j].long_poll.until_ms = UINT64_MAX / 2;
 		}
 		if (is_early)
 			store_test_set(&fixture->store, name, "1");
 		for (int j = 0; j < 2; j++)
-			ary_watchers_await(fixture->watchers, &waits[j], &calls[j], -1);
+			ary_watchers_await_key(fixture->watchers, &waits[j], &calls[j], -1);
 		if (!is_early)
 			store_test_set(&fixture->store, name, "2");
 		expect_wakes(2 * i + 2);
@@ -495,15 +495,15 @@ TEST(request_does_not_wait_without_memory)
 
 	start(fixture);
 	atomic_store(&wakes, 0);
-	call->tail = ary_bytes_of("key");
+	call->key = ary_bytes_of("key");
 	call->wake = wake;
-	call->patience.store = fixture->store.store;
-	call->patience.until_ms = UINT64_MAX / 2;
+	call->long_poll.store = fixture->store.store;
+	call->long_poll.until_ms = UINT64_MAX / 2;
 	ary_alloc_fail_at(1, true);
-	ary_watchers_await(fixture->watchers, &wait, call, -1);
+	ary_watchers_await_key(fixture->watchers, &wait, call, -1);
 	expect_wakes(1);
 	ary_alloc_fail_at(0, false);
-	assert_true(call->patience.until_ms <= ary_monotonic_ms(ary_env_posix()));
+	assert_true(call->long_poll.until_ms <= ary_monotonic_ms(ary_env_posix()));
 	free(call);
 	stop(fixture);
 	free(fixture);

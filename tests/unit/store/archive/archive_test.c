@@ -26,7 +26,7 @@ static const uint64_t DAY_MS = 86400000;
 
 enum { FILES_MAX = 4 };
 
-#define FOLDER "../" ARY_NAME_HISTORY "/"
+#define FOLDER "../" ARY_FILENAME_HISTORY "/"
 
 /* Opens a store with small logs, and with a value that stays. */
 static void begin(struct store_test *test)
@@ -38,12 +38,12 @@ static void begin(struct store_test *test)
 }
 
 /* What the open store of TEST knows. */
-static struct known read_past(struct store_test *test)
+static struct store_history read_history(struct store_test *test)
 {
-	struct known known;
+	struct store_history known;
 	struct ary_error err;
 
-	if (known_read(test->store, &known, &err) != ARY_OK)
+	if (store_history_read(test->store, &known, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	return known;
 }
@@ -59,32 +59,32 @@ static uint64_t come_and_go(struct store_test *test, const char *key)
 /* The store must know everything after SINCE, and SEQ with it if that is later. */
 static void expect_since(struct store_test *test, uint64_t since, uint64_t seq)
 {
-	struct known known = read_past(test);
+	struct store_history known = read_history(test);
 
 	assert_int_equal(known.since, since);
-	assert_int_equal(known_find(&known, seq) != NULL, seq > since);
+	assert_int_equal(store_history_find(&known, seq) != NULL, seq > since);
 	assert_int_equal(store_test_stats(test).history_since, since);
-	known_release(&known);
+	store_history_release(&known);
 }
 
 /* File number I of the folder; the oldest one is 0. */
-static struct ary_history_entry file_at(struct store_test *test, size_t i)
+static struct ary_archive_entry file_at(struct store_test *test, size_t i)
 {
-	struct ary_history_entry entries[FILES_MAX];
+	struct ary_archive_entry entries[FILES_MAX];
 
-	assert_true(i < FILES_MAX && i < known_files(test->store, entries, FILES_MAX));
+	assert_true(i < FILES_MAX && i < store_history_files(test->store, entries, FILES_MAX));
 	return entries[i];
 }
 
 /* The names of the files in the folder, the oldest first. Returns how many there are. */
-static size_t list_files(struct store_test *test, char names[][ARY_NAME_BYTES], size_t max)
+static size_t list_files(struct store_test *test, char names[][ARY_FILENAME_BYTES], size_t max)
 {
-	struct ary_history_entry entries[FILES_MAX];
-	size_t count = known_files(test->store, entries, FILES_MAX);
+	struct ary_archive_entry entries[FILES_MAX];
+	size_t count = store_history_files(test->store, entries, FILES_MAX);
 
 	assert_true(count <= max && max <= FILES_MAX);
 	for (size_t i = 0; i < count; i++)
-		ary_name_history(entries[i].past.seq, entries[i].past.id, names[i]);
+		ary_filename_archive(entries[i].ref.seq, entries[i].ref.id, names[i]);
 	return count;
 }
 
@@ -92,9 +92,9 @@ static size_t list_files(struct store_test *test, char names[][ARY_NAME_BYTES], 
  * a run, so it is stopped meanwhile. */
 static void set_option(struct store_test *test, uint64_t *option, uint64_t value)
 {
-	ary_compact_stop(test->store);
+	ary_compactor_stop(test->store);
 	*option = value;
-	assert_int_equal(ary_compact_start(test->store, NULL), ARY_OK);
+	assert_int_equal(ary_compactor_start(test->store, NULL), ARY_OK);
 }
 
 static bool has_file(struct store_test *test, const char *name)
@@ -121,24 +121,25 @@ TEST(dropped_lines_are_kept_byte_for_byte)
 
 	begin(test);
 	come_and_go(test, "k");
-	struct known before = read_past(test);
+	struct store_history before = read_history(test);
 	assert_int_equal(before.moved, 0);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	for (int opened = 0; opened < 2; opened++) {
-		struct known after = read_past(test);
+		struct store_history after = read_history(test);
 		assert_true(after.moved >= 2);
 		assert_int_equal(after.since, before.since);
 		for (size_t i = 0; i < before.count; i++) {
-			const struct known_line *line = before.lines[i];
-			const struct known_line *same = known_find(&after, line->record.seq);
+			const struct store_history_line *line = before.lines[i];
+			const struct store_history_line *same =
+				store_history_find(&after, line->record.seq);
 			assert_non_null(same);
 			assert_true(ary_bytes_equal(ary_buf_view(&same->line),
 						    ary_buf_view(&line->line)));
 		}
-		known_release(&after);
+		store_history_release(&after);
 		store_test_reopen(test);
 	}
-	known_release(&before);
+	store_history_release(&before);
 }
 
 TEST(each_removal_is_kept)
@@ -152,23 +153,23 @@ TEST(each_removal_is_kept)
 	for (size_t i = 0; i < 20; i++)
 		seqs[i] = come_and_go(test, "lock");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
-	struct known known = read_past(test);
+	struct store_history known = read_history(test);
 	assert_int_equal(known.since, 0);
 	for (size_t i = 0; i < 20; i++)
-		assert_non_null(known_find(&known, seqs[i]));
-	known_release(&known);
+		assert_non_null(store_history_find(&known, seqs[i]));
+	store_history_release(&known);
 }
 
 /* Returns the seq of the first Expire that the store knows; 0: there is none. */
 static uint64_t find_expiry(struct store_test *test)
 {
-	struct known known = read_past(test);
+	struct store_history known = read_history(test);
 	uint64_t seq = 0;
 
 	for (size_t i = 0; i < known.count && seq == 0; i++)
 		if (known.lines[i]->record.op == ARY_OP_EXPIRE)
 			seq = known.lines[i]->record.seq;
-	known_release(&known);
+	store_history_release(&known);
 	return seq;
 }
 
@@ -223,7 +224,7 @@ TEST(after_a_full_compaction_no_file_has_the_value)
 TEST(files_go_when_they_are_too_old)
 {
 	struct store_test *test = *state;
-	char names[3][ARY_NAME_BYTES];
+	char names[3][ARY_FILENAME_BYTES];
 
 	test->options.history_ms = 3 * DAY_MS;
 	begin(test);
@@ -233,7 +234,7 @@ TEST(files_go_when_they_are_too_old)
 	uint64_t second = come_and_go(test, "k");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(list_files(test, names, 3), 2);
-	uint64_t seq = file_at(test, 0).past.seq;
+	uint64_t seq = file_at(test, 0).ref.seq;
 	fault_env_set_wall_ms(test->faults, NOW_MS + 3 * DAY_MS - 1);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	expect_since(test, 0, first);
@@ -272,8 +273,8 @@ TEST(the_oldest_file_goes_when_there_are_too_many_bytes)
 		assert_int_equal(store_test_compact(test).status, ARY_OK);
 	}
 	expect_since(test, 0, seqs[0]);
-	assert_int_equal(known_files(test->store, NULL, 0), 4);
-	uint64_t seq = file_at(test, 1).past.seq;
+	assert_int_equal(store_history_files(test->store, NULL, 0), 4);
+	uint64_t seq = file_at(test, 1).ref.seq;
 	set_option(test, &test->store->options.history_bytes_max,
 		   file_at(test, 2).bytes + file_at(test, 3).bytes);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
@@ -287,7 +288,7 @@ TEST(the_oldest_file_goes_when_there_are_too_many_bytes)
 	expect_since(test, seq, seqs[3]);
 	fault_env_set_space(test->faults, 2 * bytes - 2, 1 << 30);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
-	assert_int_equal(known_files(test->store, NULL, 0), 1);
+	assert_int_equal(store_history_files(test->store, NULL, 0), 1);
 	assert_true(store_test_stats(test).history_since > seq);
 	assert_int_equal(store_test_stats(test).history_early_drops, 2);
 }
@@ -355,10 +356,10 @@ TEST(none_is_kept_if_nobody_wants_it)
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_false(store_has_text(test->path, "the first value"));
 	assert_int_equal(store_test_stats(test).history_early_drops, 0);
-	struct known known = read_past(test);
+	struct store_history known = read_history(test);
 	assert_true(known.since >= gone);
 	assert_int_equal(known.moved, 0);
-	known_release(&known);
+	store_history_release(&known);
 }
 
 /* ---- What may go wrong ---- */
@@ -374,7 +375,7 @@ TEST(a_full_disk_is_compacted_without_history)
 	expect_since(test, 0, 0);
 	uint64_t gone = come_and_go(test, "k");
 	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_WRITE,
-						    .name = ARY_NAME_HISTORY_TEMPORARY,
+						    .name = ARY_FILENAME_ARCHIVE_TEMPORARY,
 						    .nth = 1,
 						    .os_errno = ENOSPC});
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
@@ -382,9 +383,9 @@ TEST(a_full_disk_is_compacted_without_history)
 	assert_true(store_test_stats(test).history_early_drops > 0);
 	assert_false(store_has_text(test->path, "the first value"));
 	for (int opened = 0; opened < 2; opened++) {
-		struct known known = read_past(test);
+		struct store_history known = read_history(test);
 		assert_true(known.since >= gone);
-		known_release(&known);
+		store_history_release(&known);
 		store_test_expect(test, "stays", "for ever");
 		store_test_reopen(test);
 	}
@@ -406,9 +407,9 @@ TEST(a_full_disk_keeps_none)
 	assert_true(store_test_stats(test).history_bytes > 0);
 	atomic_store(&test->store->disk_full, true);
 	/* The next merge may be far away. */
-	ary_compact_wake(test->store);
+	ary_compactor_wake(test->store);
 	while (store_test_stats(test).history_bytes > 0)
-		ary_thread_pause(1);
+		ary_thread_sleep(1);
 }
 
 /* Without a write in between, a second merge may name its file after the seq up to which the first
@@ -416,16 +417,16 @@ TEST(a_full_disk_keeps_none)
 TEST(a_file_that_is_lost_already_goes)
 {
 	struct store_test *test = *state;
-	char names[1][ARY_NAME_BYTES];
+	char names[1][ARY_FILENAME_BYTES];
 
 	begin(test);
 	come_and_go(test, "goes");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(list_files(test, names, 1), 1);
 	assert_true(has_file(test, names[0]));
-	ary_compact_stop(test->store);
-	test->store->history->since = file_at(test, 0).past.seq;
-	ary_history_trim(test->store);
+	ary_compactor_stop(test->store);
+	test->store->archive->since = file_at(test, 0).ref.seq;
+	ary_archive_trim(test->store);
 	assert_int_equal(list_files(test, names, 1), 0);
 	assert_false(has_file(test, names[0]));
 }
@@ -434,7 +435,7 @@ TEST(a_file_that_is_lost_already_goes)
 TEST(files_that_are_missing_are_noticed)
 {
 	struct store_test *test = *state;
-	char names[4][ARY_NAME_BYTES];
+	char names[4][ARY_FILENAME_BYTES];
 	uint64_t seqs[4];
 
 	begin(test);
@@ -443,8 +444,8 @@ TEST(files_that_are_missing_are_noticed)
 		assert_int_equal(store_test_compact(test).status, ARY_OK);
 	}
 	assert_int_equal(list_files(test, names, 4), 4);
-	uint64_t first = file_at(test, 0).past.seq;
-	uint64_t third = file_at(test, 2).past.seq;
+	uint64_t first = file_at(test, 0).ref.seq;
+	uint64_t third = file_at(test, 2).ref.seq;
 	/* While the store is open, and before an open. */
 	remove_file(test, names[0]);
 	expect_since(test, first, seqs[1]);
@@ -466,7 +467,7 @@ TEST(files_that_are_missing_are_noticed)
 TEST(damaged_files_do_not_count)
 {
 	struct store_test *test = *state;
-	char names[2][ARY_NAME_BYTES];
+	char names[2][ARY_FILENAME_BYTES];
 	char path[TMPDIR_PATH_BYTES];
 
 	begin(test);
@@ -475,7 +476,7 @@ TEST(damaged_files_do_not_count)
 	uint64_t second = come_and_go(test, "k");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(list_files(test, names, 2), 2);
-	uint64_t first = file_at(test, 0).past.seq;
+	uint64_t first = file_at(test, 0).ref.seq;
 	store_test_close(test);
 	snprintf(path, sizeof(path), FOLDER "%s", names[0]);
 	file_truncate(test->path, path, file_bytes(test->path, path) - 1);
@@ -523,10 +524,10 @@ TEST(a_merge_by_an_earlier_version_is_noticed)
 		forget_fields(test, "0.log", is_older ? ",\"merges\":" : NULL,
 			      is_older ? ",\"needs\":" : ",\"since\":");
 		store_test_open(test);
-		struct known known = read_past(test);
+		struct store_history known = read_history(test);
 		assert_true(known.since >= gone);
 		assert_int_equal(known.moved, 0);
-		known_release(&known);
+		store_history_release(&known);
 		/* From here on this version knows again. */
 		gone = come_and_go(test, "k");
 		assert_int_equal(store_test_compact(test).status, ARY_OK);
@@ -554,13 +555,13 @@ TEST(an_earlier_version_may_have_merged_another_log)
 	uint64_t gone = come_and_go(test, "k");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_true(store_test_stats(test).history_since < gone);
-	const struct ary_log *first = test->store->logs.ordered[0];
+	const struct ary_segment_entry *first = test->store->segments.ordered[0];
 	size_t merged = 0;
-	for (size_t i = 0; i < test->store->logs.count; i++)
-		merged += test->store->logs.ordered[i]->merged;
+	for (size_t i = 0; i < test->store->segments.count; i++)
+		merged += test->store->segments.ordered[i]->merged;
 	assert_true(first->merged && merged > 1);
-	char name[ARY_NAME_BYTES];
-	ary_name_log(ary_segment_log(first->segment), name);
+	char name[ARY_FILENAME_BYTES];
+	ary_filename_segment(ary_segment_number(first->segment), name);
 	store_test_close(test);
 	forget_fields(test, name, ",\"cleaned\":", ",\"forgotten\":");
 	store_test_open(test);

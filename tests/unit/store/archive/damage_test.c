@@ -27,7 +27,7 @@ struct story {
 	uint64_t middle; /* the key `k` had the value that is in the second file */
 	uint64_t late;	 /* and the one in the third */
 	uint64_t since;	 /* without the second file */
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	char path[TMPDIR_PATH_BYTES];
 };
 
@@ -39,12 +39,12 @@ static void compact(struct store_test *test)
 /* Leaves the store open, without a thread that could find the damage first. */
 static struct story tell_story(struct store_test *test)
 {
-	struct ary_history_entry entries[FILES];
+	struct ary_archive_entry entries[FILES];
 	struct story story;
 
 	test->options.durability = ARY_DURABILITY_NEVER;
 	test->options.tombstone_ms = 0;
-	test->options.prove_logs = false;
+	test->options.scrub = false;
 	store_test_open(test);
 	store_test_set(test, "gone", "first");
 	store_test_set(test, "gone", "second");
@@ -56,11 +56,11 @@ static struct story tell_story(struct store_test *test)
 	story.late = store_test_set(test, "other", "value");
 	store_test_set(test, "k", "now");
 	compact(test);
-	ary_compact_stop(test->store);
-	assert_int_equal(known_files(test->store, entries, FILES), FILES);
-	story.since = entries[1].past.seq;
-	ary_name_history(story.since, entries[1].past.id, story.name);
-	snprintf(story.path, sizeof(story.path), "../" ARY_NAME_HISTORY "/%s", story.name);
+	ary_compactor_stop(test->store);
+	assert_int_equal(store_history_files(test->store, entries, FILES), FILES);
+	story.since = entries[1].ref.seq;
+	ary_filename_archive(story.since, entries[1].ref.id, story.name);
+	snprintf(story.path, sizeof(story.path), "../" ARY_FILENAME_HISTORY "/%s", story.name);
 	return story;
 }
 
@@ -68,18 +68,18 @@ static struct story tell_story(struct store_test *test)
 static void expect_at(struct store_test *test, const char *key, uint64_t seq, const char *value,
 		      enum ary_status status)
 {
-	const struct ary_past_moment at = {.seq = seq};
-	struct ary_past *past;
+	const struct ary_history_point at = {.seq = seq};
+	struct ary_history *history;
 	struct ary_value found;
 	struct ary_error err;
 
-	assert_int_equal(ary_past_open(test->store, NULL, &past, &err), ARY_OK);
-	assert_int_equal(ary_past_get(past, ary_bytes_of(key), &at, &found, &err), status);
+	assert_int_equal(ary_history_open(test->store, NULL, &history, &err), ARY_OK);
+	assert_int_equal(ary_history_get(history, ary_bytes_of(key), &at, &found, &err), status);
 	if (value != NULL) {
 		assert_true(ary_bytes_equal(found.value, ary_bytes_of(value)));
 		ary_value_release(&found);
 	}
-	ary_past_close(past);
+	ary_history_close(history);
 }
 
 static void expect_later_history(struct store_test *test, const struct story *story)
@@ -226,28 +226,28 @@ TEST(later_versions_are_listed)
 {
 	struct store_test *test = *state;
 
-	test->options.past_block_bytes = 2048;
+	test->options.key_index_block_bytes = 2048;
 	for (int has_table = 0; has_table < 2; has_table++) {
 		struct story story = tell_story(test);
-		struct ary_past_page page = {.before = UINT64_MAX, .limit = 10};
-		struct ary_past *past;
+		struct ary_history_page page = {.before = UINT64_MAX, .limit = 10};
+		struct ary_history *history;
 		struct ary_error err;
 		size_t count = 0;
-		test->store->options.prove_logs = true;
+		test->store->options.scrub = true;
 		ary_pacer_start(&test->store->compactor->pacer);
 		while (has_table &&
-		       ary_past_make_table(test->store, &test->store->compactor->pacer))
+		       ary_key_index_builder_step(test->store, &test->store->compactor->pacer))
 			count++;
 		assert_true(!has_table || count > 0);
 		count = 0;
 		flip_in_line(test, &story, 1);
-		assert_int_equal(ary_past_open(test->store, NULL, &past, &err), ARY_OK);
-		assert_int_equal(ary_past_versions(past, ary_bytes_of("k"), &page, count_version,
-						   &count, &err),
+		assert_int_equal(ary_history_open(test->store, NULL, &history, &err), ARY_OK);
+		assert_int_equal(ary_history_versions(history, ary_bytes_of("k"), &page,
+						      count_version, &count, &err),
 				 ARY_OK);
 		assert_int_equal(count, 2);
-		assert_int_equal(ary_past_since(past).seq, story.since);
-		ary_past_close(past);
+		assert_int_equal(ary_history_since(history).seq, story.since);
+		ary_history_close(history);
 		end_story(test);
 	}
 }
@@ -256,14 +256,15 @@ TEST(a_damaged_file_gets_no_table)
 {
 	struct store_test *test = *state;
 
-	test->options.past_block_bytes = 2048;
+	test->options.key_index_block_bytes = 2048;
 	struct story story = tell_story(test);
 	flip_in_line(test, &story, 1);
-	test->store->options.prove_logs = true;
+	test->store->options.scrub = true;
 	ary_pacer_start(&test->store->compactor->pacer);
 	while (store_test_stats(test).history_since == 0)
-		assert_true(ary_past_make_table(test->store, &test->store->compactor->pacer) ||
-			    store_test_stats(test).history_since > 0);
+		assert_true(
+			ary_key_index_builder_step(test->store, &test->store->compactor->pacer) ||
+			store_test_stats(test).history_since > 0);
 	store_test_reopen(test);
 	expect_missing(test, &story);
 }

@@ -114,22 +114,22 @@ static uint64_t last_seq(struct model *model)
 /* Somebody removes a file from the folder. */
 static void lose_file(struct model *model)
 {
-	struct ary_history_entry entries[64];
-	size_t count = known_files(model->test->store, entries, 64);
-	char name[ARY_NAME_BYTES];
+	struct ary_archive_entry entries[64];
+	size_t count = store_history_files(model->test->store, entries, 64);
+	char name[ARY_FILENAME_BYTES];
 	char path[TMPDIR_PATH_BYTES];
 
 	if (count == 0)
 		return;
-	struct ary_history_ref past = entries[draw(model, count < 64 ? count : 64)].past;
-	ary_name_history(past.seq, past.id, name);
-	snprintf(path, sizeof(path), "../" ARY_NAME_HISTORY "/%s", name);
+	struct ary_archive_ref ref = entries[draw(model, count < 64 ? count : 64)].ref;
+	ary_filename_archive(ref.seq, ref.id, name);
+	snprintf(path, sizeof(path), "../" ARY_FILENAME_HISTORY "/%s", name);
 	/* The store has not noticed yet that an earlier one is gone. */
 	if (!file_exists(model->test->path, path))
 		return;
 	file_remove(model->test->path, path);
-	if (past.seq > model->since_max)
-		model->since_max = past.seq;
+	if (ref.seq > model->since_max)
+		model->since_max = ref.seq;
 }
 
 static void do_step(struct model *model)
@@ -156,19 +156,19 @@ static void do_step(struct model *model)
 }
 
 /* Each change after `since` is there, and no line says anything else. */
-static void check_past(struct model *model)
+static void check_history(struct model *model)
 {
-	struct known known;
+	struct store_history known;
 	struct ary_buf value = {.size = 0};
 	uint8_t expected[1024];
 	struct ary_error err;
 
-	if (known_read(model->test->store, &known, &err) != ARY_OK)
+	if (store_history_read(model->test->store, &known, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	assert_true(known.since <= model->since_max);
 	for (size_t i = 0; i < model->count; i++) {
 		const struct change *change = &model->changes[i];
-		const struct known_line *line = known_find(&known, change->seq);
+		const struct store_history_line *line = store_history_find(&known, change->seq);
 		if (line == NULL && change->seq <= known.since)
 			continue;
 		if (line == NULL)
@@ -178,13 +178,13 @@ static void check_past(struct model *model)
 		assert_int_equal(line->record.op, change->size > 0 ? ARY_OP_SET : ARY_OP_RM);
 		value.size = 0;
 		if (change->size == 0 ||
-		    (!known_value(&known, line, &value) && change->seq <= known.since))
+		    (!store_history_value(&known, line, &value) && change->seq <= known.since))
 			continue;
 		assert_true(ary_bytes_equal(ary_buf_view(&value),
 					    value_of(change->seed, change->size, expected)));
 	}
 	ary_buf_release(&value);
-	known_release(&known);
+	store_history_release(&known);
 }
 
 TEST(every_change_since_then_is_known)
@@ -209,11 +209,11 @@ TEST(every_change_since_then_is_known)
 		for (int step = 0; step < STEPS * (1 + round % 4); step++) {
 			do_step(model);
 			if (step % 20 == 0)
-				check_past(model);
+				check_history(model);
 		}
-		check_past(model);
+		check_history(model);
 		store_test_reopen(test);
-		check_past(model);
+		check_history(model);
 		store_test_close(test);
 		store_erase(test->path);
 	}

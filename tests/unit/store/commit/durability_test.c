@@ -150,11 +150,11 @@ TEST(interval_syncs_in_time)
 	uint64_t before = store_test_stats(&store).syncs;
 	store_test_set(&store, "k", "v");
 	for (int i = 0; i < WAITS_MAX && store_test_stats(&store).syncs == before; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_int_equal(store_test_stats(&store).syncs, before + 1);
 	/* With nothing new there is nothing to sync. */
 	for (int i = 0; i < 10; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_int_equal(store_test_stats(&store).syncs, before + 1);
 }
 
@@ -167,7 +167,7 @@ TEST(interval_latches_when_its_sync_fails)
 	fail_calls(FAULT_FILE_SYNC, EIO, true);
 	store_test_set(&store, "k", "v");
 	for (int i = 0; i < WAITS_MAX && !store_test_stats(&store).read_only; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	expect_read_only("first", "of the run");
 }
 
@@ -316,7 +316,7 @@ TEST(reserve_is_kept_for_removals)
 	enum ary_status status = ARY_OK;
 	for (int i = 0; i < WAITS_MAX && status == ARY_OK; i++) {
 		status = store_test_write(&store, "k", "old");
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	}
 	assert_int_equal(status, ARY_NO_SPACE);
 	assert_int_equal(ary_store_ready(store.store, NULL), ARY_NO_SPACE);
@@ -325,7 +325,7 @@ TEST(reserve_is_kept_for_removals)
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	fault_env_set_space(store.faults, UINT64_C(1) << 29, UINT64_C(1) << 30);
 	for (int i = 0; i < WAITS_MAX && ary_store_ready(store.store, NULL) != ARY_OK; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_int_equal(ary_store_ready(store.store, NULL), ARY_OK);
 	store_test_set(&store, "k", "new");
 }
@@ -346,7 +346,7 @@ TEST(logs_are_smaller_where_the_disk_is_nearly_full)
 	fault_env_set_space(store.faults, UINT64_C(1) << 40, UINT64_C(1) << 41);
 	/* It is looked at again a moment later. */
 	for (int i = 0; i < 10; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	for (int i = 0; i < 30; i++)
 		store_test_set(&store, "k", value);
 	assert_in_range(store_test_stats(&store).logs, logs, logs + 1);
@@ -364,7 +364,7 @@ TEST(log_goes_on_when_the_next_one_cannot_be_created)
 	assert_int_equal(store_count(store.path), 1);
 	assert_int_equal(store_test_compact(&store).status, ARY_BUSY);
 	/* However often it was tried: what has a slot has a place in a table. */
-	assert_int_equal(atomic_load(&store.store->logs.slot_next), 2);
+	assert_int_equal(atomic_load(&store.store->segments.slot_next), 2);
 	fault_env_reset(store.faults);
 	store_test_set(&store, "k", "w");
 	assert_true(file_exists(store.path, "1.log"));
@@ -413,7 +413,7 @@ TEST(interval_syncs_in_time_what_a_store_took_before_it_was_read_only)
 {
 	set_the_last_value(ARY_DURABILITY_INTERVAL);
 	for (int i = 0; i < WAITS_MAX && store_test_stats(&store).syncs == 1; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_int_equal(store_test_stats(&store).syncs, 2);
 }
 

@@ -51,7 +51,7 @@ EACH(setup, teardown);
 static void store_behind_one(int count)
 {
 	store_test_open(&store);
-	ary_compact_stop(store.store);
+	ary_compactor_stop(store.store);
 	for (int i = 0; i < 1 + count; i++)
 		write_batch_add(batch, "k", "value");
 	recorder_submit_behind(&recorder, store.store, batch, 0);
@@ -87,7 +87,7 @@ TEST(as_many_as_before_are_waited_for)
 {
 	store_peers();
 	for (int i = 0; i < PEERS; i++) {
-		ary_thread_pause(20);
+		ary_thread_sleep(20);
 		assert_int_equal(store_test_stats(&store).groups, 2);
 		(void)submit_one();
 	}
@@ -109,7 +109,7 @@ TEST(a_crowd_is_waited_for_five_times_as_long)
 	store_behind_one(CROWD);
 	fault_env_pass_time(store.faults, 4 * SYNC_NS);
 	(void)submit_one();
-	ary_thread_pause(20);
+	ary_thread_sleep(20);
 	assert_int_equal(store_test_stats(&store).groups, 2);
 	for (int i = 1; i < CROWD; i++)
 		(void)submit_one();
@@ -156,7 +156,7 @@ TEST(a_job_ends_the_wait)
 {
 	store_peers();
 	const struct ary_write *write = submit_one();
-	assert_int_equal(ary_compact_start(store.store, NULL), ARY_OK);
+	assert_int_equal(ary_compactor_start(store.store, NULL), ARY_OK);
 	assert_int_equal(store_test_compact(&store).status, ARY_OK);
 	assert_true(write_batch_wait_ms(batch, AT_ONCE_MS));
 	assert_int_equal(write->status, ARY_OK);

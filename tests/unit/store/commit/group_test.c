@@ -52,8 +52,8 @@ static const struct row rows[] = {
 
 TEST_WITH(conditions_decide, NULL, NULL)
 {
-	static const struct ary_present missing = {.exists = false};
-	static const struct ary_present present = {.exists = true, .seq = 7};
+	static const struct ary_key_state missing = {.exists = false};
+	static const struct ary_key_state present = {.exists = true, .seq = 7};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct ary_write write = {
@@ -61,11 +61,11 @@ TEST_WITH(conditions_decide, NULL, NULL)
 			.if_match = *rows[i].if_match,
 			.if_none_match = *rows[i].if_none_match,
 		};
-		assert_int_equal(ary_decide_check(&write, missing), rows[i].set_missing);
-		assert_int_equal(ary_decide_check(&write, present), rows[i].set_present);
+		assert_int_equal(ary_precondition_check(&write, missing), rows[i].set_missing);
+		assert_int_equal(ary_precondition_check(&write, present), rows[i].set_present);
 		write.op = ARY_WRITE_REMOVE;
-		assert_int_equal(ary_decide_check(&write, missing), rows[i].remove_missing);
-		assert_int_equal(ary_decide_check(&write, present), rows[i].remove_present);
+		assert_int_equal(ary_precondition_check(&write, missing), rows[i].remove_missing);
+		assert_int_equal(ary_precondition_check(&write, present), rows[i].remove_present);
 	}
 }
 
@@ -118,7 +118,7 @@ static struct ary_write write_of(struct ary_store *store, enum ary_write_op op, 
 static void expect_present(struct ary_store *store, const char *key, uint64_t seq)
 {
 	const struct ary_write write = write_of(store, ARY_WRITE_SET, key);
-	struct ary_present present = ary_decide_present(store, &write, NOW_MS);
+	struct ary_key_state present = ary_precondition_key_state(store, &write, NOW_MS);
 
 	assert_int_equal(present.exists, seq != 0);
 	if (seq != 0)
@@ -166,7 +166,7 @@ TEST_WITH(value_that_is_over_is_none, setup, teardown)
 
 	for (uint64_t expires_ms = NOW_MS - 1; expires_ms <= NOW_MS + 1; expires_ms++) {
 		const struct ary_entry entry = {.seq = expires_ms,
-						.ends = true,
+						.has_ttl = true,
 						.expiry = {{expires_ms, UINT64_MAX}}};
 		struct ary_entry old;
 		bool had;
@@ -269,7 +269,7 @@ TEST(cut_restores_earlier_writes)
 	add(1, "b");
 	add(2, "a");
 	add(3, "c");
-	ary_group_cut(lone_group, 2);
+	ary_group_truncate(lone_group, 2);
 	assert_int_equal(lone_group->count, 2);
 	assert_int_equal(find("a"), 1000);
 	assert_int_equal(find("b"), 1001);

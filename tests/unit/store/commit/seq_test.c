@@ -111,10 +111,10 @@ TEST(each_start_jumps_as_far_until_something_is_written)
 	store_test_kill(test);
 	file_flip(test->path, "0.log", kept + 10, 1);
 	store_test_open(test);
-	uint64_t first = ary_feed_last_seq(test->store);
+	uint64_t first = ary_visibility_seq(test->store);
 	store_test_kill(test);
 	store_test_open(test);
-	assert_int_equal(ary_feed_last_seq(test->store), first);
+	assert_int_equal(ary_visibility_seq(test->store), first);
 	assert_true(store_test_set(test, "b", "2") > first);
 
 	/* A second crash leaves of the first group only what comes after its damaged Mark. */
@@ -122,7 +122,7 @@ TEST(each_start_jumps_as_far_until_something_is_written)
 	file_flip(test->path, "0.log", kept + 10, 1);
 	for (int starts = 0; starts < 2; starts++) {
 		store_test_open(test);
-		assert_int_equal(ary_feed_last_seq(test->store), first);
+		assert_int_equal(ary_visibility_seq(test->store), first);
 		store_test_kill(test);
 	}
 	store_test_open(test);
@@ -144,13 +144,13 @@ TEST(a_jump_that_only_a_merge_has_stated_is_made_again)
 	assert_int_equal(store_test_compact_full(test).status, ARY_IO);
 	store_test_kill(test);
 	store_test_open(test);
-	uint64_t forgotten = atomic_load(&test->store->forgotten);
-	assert_true(forgotten >= SEQ_JUMP);
+	uint64_t purged = atomic_load(&test->store->purged_seq);
+	assert_true(purged >= SEQ_JUMP);
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	store_test_reopen(test);
-	assert_true(atomic_load(&test->store->forgotten) >= forgotten);
-	assert_true(ary_feed_last_seq(test->store) >= atomic_load(&test->store->forgotten));
-	assert_true(store_test_set(test, "new", "1") > forgotten);
+	assert_true(atomic_load(&test->store->purged_seq) >= purged);
+	assert_true(ary_visibility_seq(test->store) >= atomic_load(&test->store->purged_seq));
+	assert_true(store_test_set(test, "new", "1") > purged);
 }
 
 TEST(mode_of_a_lost_run_is_known_even_if_only_its_first_group_stayed)
@@ -195,21 +195,21 @@ TEST(seq_jumps_far_beyond_that_of_a_restored_write)
 
 	store_test_open(test);
 	uint64_t before = store_test_set(test, "a", "1");
-	assert_int_equal(test->store->forgotten, 0);
+	assert_int_equal(test->store->purged_seq, 0);
 	uint64_t first = restore(test, "b", source);
 	/* A Mark has the number that it jumps to, and whoever read before it must begin anew. */
 	assert_in_range(first, source + SEQ_JUMP + 1, source + 2 * SEQ_JUMP);
-	assert_int_equal(test->store->forgotten, first - 1);
-	assert_true(before < test->store->forgotten);
+	assert_int_equal(test->store->purged_seq, first - 1);
+	assert_true(before < test->store->purged_seq);
 	/* It is far beyond the next ones, too. */
 	assert_int_equal(restore(test, "c", source + 5), first + 1);
 	assert_int_equal(restore(test, "d", first - SEQ_JUMP / 2), first + 2);
-	assert_int_equal(test->store->forgotten, first - 1);
+	assert_int_equal(test->store->purged_seq, first - 1);
 	/* Not beyond this one. */
 	uint64_t late = first + 2 - SEQ_JUMP / 2;
 	uint64_t second = restore(test, "e", late);
 	assert_in_range(second, late + SEQ_JUMP + 1, late + 2 * SEQ_JUMP);
-	assert_int_equal(test->store->forgotten, second - 1);
+	assert_int_equal(test->store->purged_seq, second - 1);
 	store_test_reopen(test);
 	store_test_expect(test, "a", "1");
 	store_test_expect(test, "e", "restored");
@@ -230,7 +230,7 @@ TEST(a_restore_that_had_no_space_jumps_when_it_is_repeated)
 						    .short_bytes = 50});
 	assert_int_equal(ary_store_write(test->store, &write), ARY_NO_SPACE);
 	uint64_t first = restore(test, "b", 1000);
-	assert_int_equal(test->store->forgotten, first - 1);
+	assert_int_equal(test->store->purged_seq, first - 1);
 }
 
 /* A power failure took the Mark of the jump, and left the line behind it. */
@@ -247,9 +247,9 @@ TEST(a_restore_that_was_cut_off_jumps_when_it_is_repeated)
 	file_flip(test->path, "0.log", kept + 10, 1);
 	store_test_open(test);
 	store_test_expect(test, "b", NULL);
-	assert_int_equal(test->store->forgotten, 0);
+	assert_int_equal(test->store->purged_seq, 0);
 	uint64_t first = restore(test, "b", 1000);
-	assert_int_equal(test->store->forgotten, first);
+	assert_int_equal(test->store->purged_seq, first);
 }
 
 TEST(forged_seq_is_restored_with_one_jump_that_leaves_room)
@@ -281,5 +281,5 @@ TEST(seq_stays_if_a_condition_refuses_the_restored_write)
 	uint64_t before = store_test_set(test, "a", "1");
 	assert_int_equal(ary_store_write(test->store, &write), ARY_CONFLICT);
 	assert_int_equal(store_test_set(test, "a", "2"), before + 1);
-	assert_int_equal(test->store->forgotten, 0);
+	assert_int_equal(test->store->purged_seq, 0);
 }

@@ -72,7 +72,7 @@ static int times_told(const char *event)
 static void wait_for(const char *event, int times)
 {
 	for (int i = 0; i < WAITS_MAX && times_told(event) < times; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_int_equal(times_told(event), times);
 }
 

@@ -15,7 +15,7 @@
 
 EACH(store_test_setup, store_test_teardown);
 
-#define WITNESS "../" ARY_NAME_WATERMARK
+#define WITNESS "../" ARY_FILENAME_WATERMARK
 
 static void expect_corrupt(struct store_test *test, const char *a, const char *b)
 {
@@ -123,7 +123,7 @@ TEST(sector_with_all_confirmations_in_it_is_missed)
 TEST(last_log_that_is_missing_is_refused)
 {
 	struct store_test *test = *state;
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 
 	test->options.rotate_bytes = 500;
 	store_test_open(test);
@@ -131,7 +131,7 @@ TEST(last_log_that_is_missing_is_refused)
 	store_test_close(test);
 	uint64_t last = read_mark(test).log;
 	assert_true(last > 2);
-	ary_name_log(last, name);
+	ary_filename_segment(last, name);
 	file_remove(test->path, name);
 	expect_corrupt(test, name, "is missing");
 }
@@ -352,7 +352,7 @@ struct order {
 static void note_call(void *context, enum fault_kind kind, const char *name)
 {
 	struct order *order = context;
-	bool is_witness = name != NULL && strcmp(name, ARY_NAME_WATERMARK) == 0;
+	bool is_witness = name != NULL && strcmp(name, ARY_FILENAME_WATERMARK) == 0;
 	char call = 0;
 
 	if (kind == FAULT_FILE_SYNC)
@@ -389,13 +389,13 @@ TEST(failure_to_write_it_is_nobodys_error)
 {
 	static const struct fault faults[] = {
 		{.kind = FAULT_FILE_WRITE,
-		 .name = ARY_NAME_WATERMARK,
+		 .name = ARY_FILENAME_WATERMARK,
 		 .os_errno = ENOSPC,
 		 .short_bytes = 100},
-		{.kind = FAULT_FILE_WRITE, .name = ARY_NAME_WATERMARK, .os_errno = EIO},
-		{.kind = FAULT_FILE_SYNC, .name = ARY_NAME_WATERMARK, .os_errno = EIO},
-		{.kind = FAULT_FILE_CREATE, .name = ARY_NAME_WATERMARK, .os_errno = EMFILE},
-		{.kind = FAULT_FILE_OPEN, .name = ARY_NAME_WATERMARK, .os_errno = EACCES},
+		{.kind = FAULT_FILE_WRITE, .name = ARY_FILENAME_WATERMARK, .os_errno = EIO},
+		{.kind = FAULT_FILE_SYNC, .name = ARY_FILENAME_WATERMARK, .os_errno = EIO},
+		{.kind = FAULT_FILE_CREATE, .name = ARY_FILENAME_WATERMARK, .os_errno = EMFILE},
+		{.kind = FAULT_FILE_OPEN, .name = ARY_FILENAME_WATERMARK, .os_errno = EACCES},
 	};
 	struct store_test *test = *state;
 
@@ -433,10 +433,10 @@ TEST(witness_that_cannot_be_read_stops_an_open)
 	uint64_t sum = store_sum(test->path);
 	for (int i = 0; i < 2; i++) {
 		fault_env_fail(test->faults, (struct fault){.kind = kinds[i],
-							    .name = ARY_NAME_WATERMARK,
+							    .name = ARY_FILENAME_WATERMARK,
 							    .nth = 1});
 		assert_int_equal(store_test_try_open(test, &err), ARY_IO);
-		assert_non_null(strstr(err.text, ARY_NAME_WATERMARK));
+		assert_non_null(strstr(err.text, ARY_FILENAME_WATERMARK));
 		assert_int_equal(store_sum(test->path), sum);
 		fault_env_reset(test->faults);
 	}

@@ -126,15 +126,15 @@ TEST(a_write_may_ask_to_be_synced_in_time)
 	open_in(ARY_DURABILITY_NEVER);
 	assert_int_equal(write_with(ARY_DURABILITY_NEVER), ARY_DURABILITY_NEVER);
 	for (int i = 0; i < 10; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_int_equal(recorder_count(&recorder, 's'), 0);
 	assert_int_equal(write_with(ARY_DURABILITY_INTERVAL), ARY_DURABILITY_INTERVAL);
 	for (int i = 0; i < WAITS_MAX && recorder_count(&recorder, 's') == 0; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_string_equal(recorder.events, "wws");
 	/* That was kept: nothing more is due. */
 	assert_int_equal(write_with(ARY_DURABILITY_NEVER), ARY_DURABILITY_NEVER);
 	for (int i = 0; i < 10; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_int_equal(recorder_count(&recorder, 's'), 1);
 }

@@ -113,7 +113,7 @@ TEST(merged_file_has_the_documented_form)
 	ary_buf_release(&log);
 }
 
-TEST(removed_keys_do_not_return_after_many_rounds)
+TEST(removed_keys_do_not_return_after_many_runs)
 {
 	char key[16];
 
@@ -349,7 +349,7 @@ TEST(compaction_starts_by_itself_at_the_threshold)
 		if (report.state == ARY_COMPACTION_IDLE &&
 		    store_test_stats(&store).stale_bytes < 2000)
 			break;
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	}
 	assert_true(report.runs > 0);
 	assert_int_equal(report.status, ARY_OK);
@@ -378,7 +378,7 @@ TEST(compaction_starts_by_itself_when_half_is_stale)
 		store_test_set(&store, "a", value);
 	for (int i = 0; i < WAITS_MAX && report.runs == 0; i++) {
 		ary_store_compaction_report(store.store, &report);
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	}
 	assert_int_equal(report.runs, 1);
 	assert_int_equal(report.status, ARY_OK);

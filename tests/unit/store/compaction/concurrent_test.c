@@ -169,7 +169,7 @@ static int ask_until_refused(struct ary_compaction_request *requests, int count)
 		ary_mutex_unlock(&answers.lock);
 		if (refused)
 			return asked + 1;
-		ary_thread_pause(5 * ((uint64_t)asked + 1));
+		ary_thread_sleep(5 * ((uint64_t)asked + 1));
 	}
 	fail_msg("the close did not begin");
 	return 0;

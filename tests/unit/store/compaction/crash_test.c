@@ -77,7 +77,7 @@ static bool is_log(const char *name)
 {
 	uint64_t log;
 
-	return name != NULL && ary_name_parse(name, &log) != ARY_NAME_FOREIGN;
+	return name != NULL && ary_filename_parse(name, &log) != ARY_FILENAME_FOREIGN;
 }
 
 /* What the call, which is about to be made, will have made sure of. */
@@ -193,7 +193,7 @@ static void check_history(struct store_test *test)
 	}
 	store_test_expect(test, "gone", NULL);
 	for (int i = 0; i < 2; i++)
-		assert_true(removals[i] <= test->store->forgotten ||
+		assert_true(removals[i] <= test->store->purged_seq ||
 			    store_has_seq(test->options.path, removals[i]));
 }
 
@@ -210,7 +210,7 @@ TEST(crash_before_any_call_of_a_compaction_changes_nothing)
 {
 	write_history();
 	compact_before_the_camera();
-	assert_int_equal(store.store->forgotten, 0);
+	assert_int_equal(store.store->purged_seq, 0);
 	store_test_close(&store);
 	check_snapshots(check_history);
 }
@@ -220,7 +220,7 @@ TEST(crash_in_a_compaction_that_forgets_removals_changes_nothing)
 	store.options.tombstone_ms = 0;
 	write_history();
 	compact_before_the_camera();
-	assert_int_equal(store.store->forgotten, removals[1]);
+	assert_int_equal(store.store->purged_seq, removals[1]);
 	store_test_close(&store);
 	check_snapshots(check_history);
 }

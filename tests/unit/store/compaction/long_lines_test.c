@@ -28,7 +28,7 @@ TEST(long_and_short_lines_survive_together)
 	static const char *const keys[KEYS] = {"a", "b", "c", "d", "e", "f"};
 	struct store_test *test = *state;
 	uint64_t seqs[VERSIONS][KEYS];
-	struct known known;
+	struct store_history known;
 
 	store_test_open(test);
 	for (int version = 0; version < VERSIONS; version++)
@@ -36,14 +36,14 @@ TEST(long_and_short_lines_survive_together)
 			seqs[version][i] = store_test_set(test, keys[i], value_of(i, version));
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	store_test_reopen(test);
-	assert_int_equal(known_read(test->store, &known, NULL), ARY_OK);
+	assert_int_equal(store_history_read(test->store, &known, NULL), ARY_OK);
 	assert_int_equal(known.moved, KEYS);
 	for (int i = 0; i < KEYS; i++) {
-		const struct known_line *old = known_find(&known, seqs[0][i]);
+		const struct store_history_line *old = store_history_find(&known, seqs[0][i]);
 
 		assert_non_null(old);
 		assert_true(ary_bytes_equal(old->record.value, ary_bytes_of(value_of(i, 0))));
 		store_test_expect(test, keys[i], value_of(i, VERSIONS - 1));
 	}
-	known_release(&known);
+	store_history_release(&known);
 }

@@ -317,7 +317,7 @@ TEST(logs_do_not_become_many)
 		uint64_t logs = store_test_stats(&store).logs;
 		logs_max = logs > logs_max ? logs : logs_max;
 		for (int i = 0; i < WAITS_MAX && store_test_stats(&store).stale_bytes > 6000; i++)
-			ary_thread_pause(10);
+			ary_thread_sleep(10);
 	}
 	/* Some 150 of them were written. */
 	assert_true(logs_max < 40);
@@ -343,7 +343,7 @@ TEST(tombstones_do_not_pile_up)
 		store_test_set(&store, "x", logs_value);
 		store_test_remove(&store, "x");
 		for (int i = 0; i < 20 && store_test_stats(&store).stale_bytes > 9000; i++)
-			ary_thread_pause(10);
+			ary_thread_sleep(10);
 	}
 	/* Some 45,000 bytes of tombstones were written. */
 	assert_true(store_test_stats(&store).stale_bytes < 12000);

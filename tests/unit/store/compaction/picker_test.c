@@ -13,8 +13,8 @@ enum { LOGS_MAX = 8, TEXT_BYTES = 128 };
 /* Logs of live, dead and tombstone bytes; with a merge of several below BYTES_MAX. */
 struct row {
 	const char *name;
-	struct ary_plan_rules rules;
-	struct ary_plan_log logs[LOGS_MAX];
+	struct ary_picker_limits rules;
+	struct ary_picker_segment logs[LOGS_MAX];
 	const char *steps; /* "first+count", and "too large: n" where logs do not fit */
 };
 
@@ -61,14 +61,14 @@ static const struct row rows[] = {
 	{"or it cannot be cleaned", {.percent = 25, .bytes_max = 1000, .room_bytes = 800},
 	 {LOG(900, 100), TOMBSTONES(100, 0, 1100)}, ""},
 	{"tombstones for followers stay, and are no reason for a merge", PERCENT(25),
-	 {{.bytes = 1000, .live = 100, .followed = 900}, LOG(900, 100)}, ""},
+	 {{.bytes = 1000, .live = 100, .retained = 900}, LOG(900, 100)}, ""},
 	{"not even of all logs while they are small",
 	 {.percent = 0, .bytes_max = 1000000, .room_bytes = UINT64_MAX},
-	 {{.bytes = 900, .followed = 900}, {.bytes = 900, .followed = 900}}, ""},
+	 {{.bytes = 900, .retained = 900}, {.bytes = 900, .retained = 900}}, ""},
 	{"nor do they make lower logs pay", PERCENT(25),
-	 {LOG(900, 100), {.bytes = 1100, .live = 100, .followed = 1000}}, ""},
+	 {LOG(900, 100), {.bytes = 1100, .live = 100, .retained = 1000}}, ""},
 	{"and they need room", {.percent = 25, .bytes_max = 1000, .room_bytes = 299},
-	 {{.bytes = 1000, .live = 100, .dead = 700, .followed = 200}}, " too large: 1"},
+	 {{.bytes = 1000, .live = 100, .dead = 700, .retained = 200}}, " too large: 1"},
 	{"a log with more to win than tombstones pays anyway", PERCENT(25),
 	 {LOG(900, 100), TOMBSTONES(100, 500, 400)}, "1+1"},
 	{"marks can go", PERCENT(25), {{.bytes = 100, .live = 50, .marks = 50}}, "0+1"},
@@ -94,33 +94,33 @@ static const struct row rows[] = {
 };
 /* clang-format on */
 
-static void write_steps(const struct ary_plan *plan, char out[TEXT_BYTES])
+static void write_steps(const struct ary_pick *pick, char out[TEXT_BYTES])
 {
 	size_t size = 0;
 
 	out[0] = '\0';
-	for (size_t i = 0; i < plan->count; i++)
+	for (size_t i = 0; i < pick->count; i++)
 		size += (size_t)snprintf(out + size, TEXT_BYTES - size, "%s%zu+%zu",
-					 i > 0 ? " " : "", plan->steps[i].first,
-					 plan->steps[i].count);
-	if (plan->too_large > 0)
-		snprintf(out + size, TEXT_BYTES - size, " too large: %zu", plan->too_large);
+					 i > 0 ? " " : "", pick->steps[i].first,
+					 pick->steps[i].count);
+	if (pick->too_large > 0)
+		snprintf(out + size, TEXT_BYTES - size, " too large: %zu", pick->too_large);
 }
 
 TEST(logs_that_pay_are_chosen)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		struct ary_plan plan;
+		struct ary_pick pick;
 		char steps[TEXT_BYTES];
 		size_t count = 0;
 
 		while (count < LOGS_MAX && rows[i].logs[count].bytes > 0)
 			count++;
-		ary_plan_make(rows[i].logs, count, &rows[i].rules, &plan);
-		write_steps(&plan, steps);
+		ary_picker_pick(rows[i].logs, count, &rows[i].rules, &pick);
+		write_steps(&pick, steps);
 		if (strcmp(steps, rows[i].steps) != 0)
 			fail_msg("%s: \"%s\", not \"%s\"", rows[i].name, steps, rows[i].steps);
-		ary_plan_release(&plan);
+		ary_pick_release(&pick);
 	}
 }
 
@@ -129,7 +129,7 @@ TEST(recent_logs_are_spared)
 {
 	static const struct {
 		const char *name;
-		struct ary_plan_log logs[LOGS_MAX];
+		struct ary_picker_segment logs[LOGS_MAX];
 		uint64_t free_bytes;
 		uint64_t bytes_min;
 		size_t left;
@@ -157,8 +157,8 @@ TEST(recent_logs_are_spared)
 
 		while (count < LOGS_MAX && spared[i].logs[count].bytes > 0)
 			count++;
-		size_t left = ary_plan_spare(spared[i].logs, count, spared[i].free_bytes,
-					     spared[i].bytes_min);
+		size_t left = ary_picker_skip_recent(spared[i].logs, count, spared[i].free_bytes,
+						     spared[i].bytes_min);
 		if (left != spared[i].left)
 			fail_msg("%s: %zu are left, not %zu", spared[i].name, left, spared[i].left);
 	}
@@ -166,19 +166,19 @@ TEST(recent_logs_are_spared)
 
 TEST(step_tells_what_it_keeps)
 {
-	static const struct ary_plan_log logs[] = {
+	static const struct ary_picker_segment logs[] = {
 		LOG(900, 100),
 		TOMBSTONES(100, 500, 50),
 		TOMBSTONES(10, 90, 5),
 	};
-	const struct ary_plan_rules rules = PERCENT(25);
-	struct ary_plan plan;
+	const struct ary_picker_limits rules = PERCENT(25);
+	struct ary_pick pick;
 
-	ary_plan_make(logs, 3, &rules, &plan);
-	assert_int_equal(plan.count, 1);
-	assert_int_equal(plan.steps[0].first, 1);
-	assert_int_equal(plan.steps[0].count, 2);
+	ary_picker_pick(logs, 3, &rules, &pick);
+	assert_int_equal(pick.count, 1);
+	assert_int_equal(pick.steps[0].first, 1);
+	assert_int_equal(pick.steps[0].count, 2);
 	/* The lowest log is left as it is, so that the tombstones stay. */
-	assert_int_equal(plan.steps[0].kept_bytes, 100 + 50 + 10 + 5);
-	ary_plan_release(&plan);
+	assert_int_equal(pick.steps[0].kept_bytes, 100 + 50 + 10 + 5);
+	ary_pick_release(&pick);
 }

@@ -11,22 +11,22 @@
 enum { SHORT_WAIT_MS = 1, ENDLESS_WAIT_MS = 3600000 };
 
 static const char SECRET[] = "correct-horse";
-static struct machine leader;
-static struct machine follower;
+static struct node leader;
+static struct node follower;
 
 static int setup(void **state)
 {
 	(void)state;
-	machine_begin(&leader);
-	machine_begin(&follower);
+	node_begin(&leader);
+	node_begin(&follower);
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	machine_end(&leader);
-	machine_end(&follower);
+	node_end(&leader);
+	node_end(&follower);
 	return 0;
 }
 
@@ -91,24 +91,24 @@ TEST(large_value_that_is_still_read_fails_the_compaction)
 static void delete_before_uncommitted_write(uint64_t wait_ms)
 {
 	follower.test.options.purge_wait_ms = wait_ms;
-	machine_open(&leader);
+	node_open(&leader);
 	store_test_close(&leader.test);
-	machine_copy(&leader, &follower);
-	machine_open(&leader);
-	machine_open(&follower);
-	machine_lead(&leader, 2);
+	node_copy(&leader, &follower);
+	node_open(&leader);
+	node_open(&follower);
+	node_become_leader(&leader, 2);
 	store_test_set(&leader.test, "password", SECRET);
 	uint64_t seq = store_test_remove(&leader.test, "password");
 	store_test_set(&leader.test, "other", "1");
-	machine_deliver(&leader, &follower);
-	machine_commit(&follower, seq);
+	node_deliver(&leader, &follower);
+	node_commit(&follower, seq);
 }
 
 TEST(log_that_cannot_be_sealed_fails_the_compaction)
 {
 	delete_before_uncommitted_write(SHORT_WAIT_MS);
 	assert_int_equal(store_test_compact_full(&follower.test).status, ARY_BUSY);
-	machine_commit(&follower, UINT64_MAX);
+	node_commit(&follower, UINT64_MAX);
 	assert_int_equal(store_test_compact_full(&follower.test).status, ARY_OK);
 	store_test_expect(&follower.test, "other", "1");
 	store_test_close(&follower.test);
@@ -124,13 +124,13 @@ TEST(follower_under_load_drops_the_value)
 	/* Each delivery commits the one before, so the log always ends with an uncommitted one. */
 	do {
 		store_test_set(&leader.test, "other", "2");
-		machine_deliver(&leader, &follower);
+		node_deliver(&leader, &follower);
 		ary_store_compaction_report(follower.test.store, &report);
 	} while (report.state == ARY_COMPACTION_RUNNING);
 	assert_int_equal(report.status, ARY_OK);
-	machine_commit(&follower, UINT64_MAX);
-	machine_reopen(&follower);
-	machine_commit(&follower, UINT64_MAX);
+	node_commit(&follower, UINT64_MAX);
+	node_reopen(&follower);
+	node_commit(&follower, UINT64_MAX);
 	store_test_expect(&follower.test, "other", "2");
 	store_test_close(&follower.test);
 	assert_false(store_has_text(follower.test.path, SECRET));

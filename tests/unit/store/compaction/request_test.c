@@ -199,7 +199,7 @@ TEST(compaction_can_be_asked_about_when_others_followed_it)
 	store_test_set(&store, "k", logs_value);
 	first = ary_store_compact_start(store.store, true);
 	assert_int_equal(first, 1);
-	for (uint64_t later = 1; later <= ARY_COMPACTIONS_PAST_MAX + 1; later++) {
+	for (uint64_t later = 1; later <= ARY_COMPACTION_REPORTS_MAX + 1; later++) {
 		await_end_of(first, &report);
 		assert_true(report.full);
 		await_idle(&report);
@@ -252,7 +252,7 @@ TEST(compaction_that_finds_nothing_to_do_rests)
 	for (int i = 0; i < 5; i++)
 		store_test_set(&store, "a0", logs_value);
 	for (int i = 0; i < 20; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	ary_store_compaction_report(store.store, &report);
 	assert_true(report.runs < 60);
 }
@@ -290,14 +290,14 @@ TEST(full_disk_waits_for_every_log_that_pays)
 	write_many('b', REMOVED, value);
 	/* Room for one value, as a compaction needs it, but not to take one. */
 	fault_env_set_space(store.faults, VALUE_BYTES + 10000, 1 << 30);
-	ary_thread_pause(60);
+	ary_thread_sleep(60);
 	assert_int_equal(store_test_write(&store, "refused", value), ARY_NO_SPACE);
 	ary_store_compaction_report(store.store, &report);
 	assert_int_equal(report.runs, 0);
 	uint64_t bytes = store_test_stats(&store).log_bytes;
 	write_many('b', REMOVED, NULL);
 	for (int i = 0; i < 6000 && store_test_stats(&store).log_bytes > bytes - 1000000; i++)
-		ary_thread_pause(10);
+		ary_thread_sleep(10);
 	assert_true(store_test_stats(&store).log_bytes < bytes - 1000000);
 }
 

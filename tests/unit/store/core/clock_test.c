@@ -82,12 +82,12 @@ static void make_ahead(struct store_test *test)
 	}
 	store_test_set_until(test, "later", AHEAD_MS + 1);
 	store_test_close(test);
-	test->options.leave_ended = true;
+	test->options.no_expiry_writes = true;
 	store_test_open(test);
 	fault_env_set_wall_ms(test->faults, AHEAD_MS);
 	store_test_set(test, "ahead", "x");
 	store_test_close(test);
-	test->options.leave_ended = false;
+	test->options.no_expiry_writes = false;
 	fault_env_set_wall_ms(test->faults, NOW_MS);
 }
 
@@ -103,7 +103,7 @@ TEST(time_goes_on_after_a_clock_that_was_ahead)
 	store_test_open(test);
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 	assert_int_equal(write.time_ms, NOW_MS);
-	assert_int_equal(write.about.expires_ms, NOW_MS + 500000);
+	assert_int_equal(write.attributes.expires_ms, NOW_MS + 500000);
 	assert_int_equal(store_test_stats(test).expired, MANY);
 	assert_int_equal(store_test_count(test, UINT64_MAX), 3);
 	for (int i = 0; i < 3; i++) {
@@ -126,7 +126,7 @@ TEST(followers_hear_what_had_expired)
 	store_test_open(test);
 	assert_int_equal(store_test_write(test, "missing", NULL), ARY_NOT_FOUND);
 	assert_int_equal(store_test_stats(test).expired, MANY);
-	assert_int_equal(ary_feed_last_seq(test->store), test->store->committer.seq);
+	assert_int_equal(ary_visibility_seq(test->store), test->store->committer.seq);
 }
 
 /* Whichever of those lines a crash leaves, nothing that had expired is there. Nor is it for a
@@ -145,7 +145,7 @@ TEST(a_crash_between_the_lines_brings_nothing_back)
 	bytes = file_read(test->path, "0.log");
 	uint64_t lines = line_count(ary_buf_view(&bytes));
 	assert_true(lines > lines_before + MANY);
-	test->options.leave_ended = true;
+	test->options.no_expiry_writes = true;
 	for (uint64_t left = lines_before; left <= lines; left += left + 20 < lines ? 19 : 1) {
 		file_write(test->path, "0.log",
 			   (struct ary_bytes){bytes.data, line_start(ary_buf_view(&bytes), left)});
@@ -199,7 +199,7 @@ TEST(a_clock_set_back_keeps_nothing_alive)
 	fault_env_set_wall_ms(test->faults, NOW_MS - 5 * HOUR_MS);
 	again.ttl_ms = 2 * HOUR_MS;
 	assert_int_equal(ary_store_write(test->store, &again), ARY_OK);
-	assert_int_equal(again.about.expires_ms, NOW_MS - 3 * HOUR_MS);
+	assert_int_equal(again.attributes.expires_ms, NOW_MS - 3 * HOUR_MS);
 	fault_env_pass_time(test->faults, HOUR_MS / 2 * 1000000);
 	assert_int_equal(store_test_count(test, UINT64_MAX), 5);
 	store_test_expect(test, "read", "read");
@@ -209,7 +209,7 @@ TEST(a_clock_set_back_keeps_nothing_alive)
 	assert_int_equal(store_test_stats(test).keys, 2);
 	store_test_set(test, "other", "x");
 	for (int i = 0; i < WAIT_TRIES && store_test_stats(test).expired < 3; i++)
-		ary_thread_pause(WAIT_MS);
+		ary_thread_sleep(WAIT_MS);
 	assert_int_equal(store_test_stats(test).expired, 3);
 	/* The clock is right again. Nothing ends too early because it was not. */
 	fault_env_set_wall_ms(test->faults, NOW_MS + HOUR_MS + 10);

@@ -209,7 +209,7 @@ static void list_and_write(void *context)
 	}
 }
 
-TEST(lists_figures_and_compactions_run_beside_writes)
+TEST(lists_stats_and_compactions_run_beside_writes)
 {
 	store_test_open(&store);
 	run_workers(list_and_write);

@@ -18,12 +18,12 @@ static const struct ary_write sample = {
 	.op = ARY_WRITE_SET,
 	.key = {(const uint8_t *)"k\n", 2},
 	.value = {(const uint8_t *)"\0\xff", 2},
-	.about.type = {(const uint8_t *)"text/\"x\"", 8},
-	.about.encoding = {(const uint8_t *)"gzip, br", 8},
-	.about.meta = {(const uint8_t *)"{\"a\":\"\\\"\",\"b\":\"\"}", 17},
-	.about.sha256 = {(const uint8_t *)"\x80"
-					  "1234567890123456789012345678901",
-			 32},
+	.attributes.type = {(const uint8_t *)"text/\"x\"", 8},
+	.attributes.encoding = {(const uint8_t *)"gzip, br", 8},
+	.attributes.meta = {(const uint8_t *)"{\"a\":\"\\\"\",\"b\":\"\"}", 17},
+	.attributes.sha256 = {(const uint8_t *)"\x80"
+					       "1234567890123456789012345678901",
+			      32},
 };
 
 static void assert_bytes(struct ary_bytes actual, struct ary_bytes expected)
@@ -40,11 +40,11 @@ static void expect_content(struct store_test *test, const struct ary_write *writ
 	if (ary_store_get(test->store, write->key, &value, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	assert_bytes(value.value, write->value);
-	assert_bytes(value.about.type, write->about.type);
-	assert_bytes(value.about.encoding, write->about.encoding);
-	assert_bytes(value.about.meta, write->about.meta);
-	assert_bytes(value.about.sha256, write->about.sha256);
-	assert_int_equal(value.about.expires_ms, write->about.expires_ms);
+	assert_bytes(value.attributes.type, write->attributes.type);
+	assert_bytes(value.attributes.encoding, write->attributes.encoding);
+	assert_bytes(value.attributes.meta, write->attributes.meta);
+	assert_bytes(value.attributes.sha256, write->attributes.sha256);
+	assert_int_equal(value.attributes.expires_ms, write->attributes.expires_ms);
 	assert_int_equal(value.seq, write->seq);
 	ary_value_release(&value);
 }
@@ -57,10 +57,10 @@ TEST(all_that_is_said_comes_back)
 
 	test->options.rotate_bytes = 512;
 	store_test_open(test);
-	write.about.expires_ms = ARY_SEQ_MAX;
+	write.attributes.expires_ms = ARY_SEQ_MAX;
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 	assert_int_equal(ary_store_write(test->store, &plain), ARY_OK);
-	assert_int_equal(plain.about.expires_ms, 0);
+	assert_int_equal(plain.attributes.expires_ms, 0);
 	expect_content(test, &write);
 	expect_content(test, &plain);
 	store_test_reopen(test);
@@ -91,15 +91,17 @@ TEST(what_cannot_be_said_is_refused)
 {
 	static const uint8_t text[ARY_META_BYTES_MAX + 1] = {'{'};
 	const struct refusal rows[] = {
-		{{.about.type = ary_bytes_of("a\tb")}, ARY_INVALID, "type"},
-		{{.about.encoding = ary_bytes_of("\xc3\xa9")}, ARY_INVALID, "coding"},
-		{{.about.encoding = {text, 256}}, ARY_INVALID, "coding"},
-		{{.about.meta = ary_bytes_of("{}")}, ARY_INVALID, "metadata"},
-		{{.about.meta = ary_bytes_of("{\"b\":\"\",\"a\":\"\"}")}, ARY_INVALID, "metadata"},
-		{{.about.meta = {text, sizeof(text)}}, ARY_TOO_LARGE, "4096"},
-		{{.about.sha256 = {text, 31}}, ARY_INVALID, "31"},
-		{{.about.expires_ms = 5, .ttl_ms = 5}, ARY_INVALID, "both"},
-		{{.about.expires_ms = ARY_SEQ_MAX + 1}, ARY_INVALID, "range"},
+		{{.attributes.type = ary_bytes_of("a\tb")}, ARY_INVALID, "type"},
+		{{.attributes.encoding = ary_bytes_of("\xc3\xa9")}, ARY_INVALID, "coding"},
+		{{.attributes.encoding = {text, 256}}, ARY_INVALID, "coding"},
+		{{.attributes.meta = ary_bytes_of("{}")}, ARY_INVALID, "metadata"},
+		{{.attributes.meta = ary_bytes_of("{\"b\":\"\",\"a\":\"\"}")},
+		 ARY_INVALID,
+		 "metadata"},
+		{{.attributes.meta = {text, sizeof(text)}}, ARY_TOO_LARGE, "4096"},
+		{{.attributes.sha256 = {text, 31}}, ARY_INVALID, "31"},
+		{{.attributes.expires_ms = 5, .ttl_ms = 5}, ARY_INVALID, "both"},
+		{{.attributes.expires_ms = ARY_SEQ_MAX + 1}, ARY_INVALID, "range"},
 		{{.ttl_ms = UINT64_MAX}, ARY_INVALID, "range"},
 	};
 	struct store_test *test = *state;
@@ -130,13 +132,13 @@ TEST(lifetime_begins_at_the_commit)
 	store_test_open(test);
 	set_clocks(test, NOW_MS);
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
-	assert_int_equal(write.about.expires_ms, NOW_MS + 1500);
+	assert_int_equal(write.attributes.expires_ms, NOW_MS + 1500);
 	expect_content(test, &write);
 	/* A lifetime beyond all times ends with them. */
 	write.ttl_ms = ARY_SEQ_MAX;
-	write.about.expires_ms = 0;
+	write.attributes.expires_ms = 0;
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
-	assert_int_equal(write.about.expires_ms, ARY_SEQ_MAX);
+	assert_int_equal(write.attributes.expires_ms, ARY_SEQ_MAX);
 	expect_content(test, &write);
 }
 
@@ -146,7 +148,7 @@ TEST(value_is_gone_at_its_millisecond)
 	struct ary_write write = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of("k"),
 				  .value = ary_bytes_of("v"),
-				  .about.expires_ms = NOW_MS + 1};
+				  .attributes.expires_ms = NOW_MS + 1};
 
 	store_test_open(test);
 	set_clocks(test, NOW_MS);
@@ -164,9 +166,9 @@ TEST(value_is_gone_at_its_millisecond)
 	store_test_expect(test, "k", NULL);
 	store_test_expect(test, "other", "x");
 	/* But a new lifetime begins by the clock as it is. */
-	write.about.expires_ms = 0;
+	write.attributes.expires_ms = 0;
 	write.ttl_ms = 1;
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
-	assert_int_equal(write.about.expires_ms, NOW_MS - 5000 + 1);
+	assert_int_equal(write.attributes.expires_ms, NOW_MS - 5000 + 1);
 	store_test_expect(test, "k", "v");
 }

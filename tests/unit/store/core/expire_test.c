@@ -26,7 +26,7 @@ static struct ary_write set_until(const char *key, uint64_t expires_ms)
 	return (struct ary_write){.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of(key),
 				  .value = ary_bytes_of(key),
-				  .about.expires_ms = expires_ms};
+				  .attributes.expires_ms = expires_ms};
 }
 
 /* Waits until COUNT values were ended since the store was opened. */
@@ -35,7 +35,7 @@ static void await_expired(struct store_test *test, uint64_t count)
 	for (int i = 0; i < WAIT_TRIES; i++) {
 		if (store_test_stats(test).expired >= count)
 			break;
-		ary_thread_pause(WAIT_MS);
+		ary_thread_sleep(WAIT_MS);
 	}
 	assert_int_equal(store_test_stats(test).expired, count);
 }
@@ -133,7 +133,7 @@ TEST(conditions_find_no_value)
 }
 
 /* A value that is over when it is written is as good as a removal. */
-TEST(value_of_the_past_was_never_there)
+TEST(value_written_already_expired_was_never_there)
 {
 	struct store_test *test = *state;
 	struct ary_write late = set_until("k", 1);
@@ -221,7 +221,7 @@ TEST(read_only_store_ends_nothing_and_rests)
 	assert_int_equal(store_test_count(test, UINT64_MAX), 0);
 	unsigned long writes = fault_env_calls(test->faults, FAULT_FILE_WRITE);
 	assert_int_equal(ary_store_write(test->store, &failed), ARY_READ_ONLY);
-	ary_thread_pause(20);
+	ary_thread_sleep(20);
 	assert_int_equal(fault_env_calls(test->faults, FAULT_FILE_WRITE), writes);
 	assert_int_equal(store_test_stats(test).expired, 0);
 	store_test_kill(test);
@@ -238,13 +238,13 @@ static void await_look(struct store_test *test)
 
 	for (int i = 0; i < WAIT_TRIES && fault_env_calls(test->faults, FAULT_WALL_MS) < looks + 4;
 	     i++)
-		ary_thread_pause(WAIT_MS);
+		ary_thread_sleep(WAIT_MS);
 	assert_true(fault_env_calls(test->faults, FAULT_WALL_MS) >= looks + 4);
 }
 
 /* Values that end one after the other, while the clock by which the store waits stands still: they
  * share one group, and one sync, once it goes on. */
-TEST(ends_share_a_group)
+TEST(expiries_share_a_group)
 {
 	struct store_test *test = *state;
 	char key[16];
@@ -340,7 +340,7 @@ TEST(who_reads_only_ends_nothing)
 	store_test_close(test);
 	struct ary_buf before = file_read(test->path, "0.log");
 	fault_env_set_wall_ms(test->faults, NOW_MS + 10);
-	test->options.leave_ended = true;
+	test->options.no_expiry_writes = true;
 	store_test_open(test);
 	store_test_expect(test, "k", NULL);
 	store_test_expect(test, "l", "l");
@@ -354,7 +354,7 @@ TEST(who_reads_only_ends_nothing)
 	store_test_set(test, "other", "x");
 	assert_int_equal(store_test_stats(test).expired, 0);
 	store_test_close(test);
-	test->options.leave_ended = false;
+	test->options.no_expiry_writes = false;
 	store_test_open(test);
 	await_expired(test, 1);
 	ary_buf_release(&before);

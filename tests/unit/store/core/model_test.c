@@ -48,31 +48,31 @@ static void model_release(struct model *model)
 }
 
 /* Where KEY is, or belongs. */
-static size_t place_of(const struct model *model, struct ary_bytes key)
+static size_t position_of(const struct model *model, struct ary_bytes key)
 {
-	size_t place = 0;
+	size_t position = 0;
 
-	while (place < model->count &&
-	       ary_bytes_compare(ary_buf_view(&model->entries[place].key), key) < 0)
-		place++;
-	return place;
+	while (position < model->count &&
+	       ary_bytes_compare(ary_buf_view(&model->entries[position].key), key) < 0)
+		position++;
+	return position;
 }
 
-static bool is_at(const struct model *model, size_t place, struct ary_bytes key)
+static bool is_at(const struct model *model, size_t position, struct ary_bytes key)
 {
-	return place < model->count &&
-	       ary_bytes_equal(ary_buf_view(&model->entries[place].key), key);
+	return position < model->count &&
+	       ary_bytes_equal(ary_buf_view(&model->entries[position].key), key);
 }
 
 /* The entry of KEY, or NULL; returns borrowed until the model changes. */
 static const struct model_entry *model_find(const struct model *model, struct ary_bytes key)
 {
-	size_t place = place_of(model, key);
+	size_t position = position_of(model, key);
 
-	return is_at(model, place, key) ? &model->entries[place] : NULL;
+	return is_at(model, position, key) ? &model->entries[position] : NULL;
 }
 
-static void make_room(struct model *model, size_t place)
+static void make_room(struct model *model, size_t position)
 {
 	if (model->count == model->capacity) {
 		model->capacity = model->capacity ? model->capacity * 2 : 64;
@@ -80,9 +80,9 @@ static void make_room(struct model *model, size_t place)
 			ary_try_realloc(model->entries, model->capacity * sizeof(*model->entries));
 		ARY_CHECK(model->entries);
 	}
-	memmove(model->entries + place + 1, model->entries + place,
-		(model->count - place) * sizeof(*model->entries));
-	model->entries[place] = (struct model_entry){.seq = 0};
+	memmove(model->entries + position + 1, model->entries + position,
+		(model->count - position) * sizeof(*model->entries));
+	model->entries[position] = (struct model_entry){.seq = 0};
 	model->count++;
 }
 
@@ -90,13 +90,13 @@ static void make_room(struct model *model, size_t place)
 static struct model_entry *model_set(struct model *model, struct ary_bytes key,
 				     struct ary_bytes value, uint64_t seq)
 {
-	size_t place = place_of(model, key);
+	size_t position = position_of(model, key);
 
-	if (!is_at(model, place, key)) {
-		make_room(model, place);
-		ARY_CHECK(ary_buf_append(&model->entries[place].key, key));
+	if (!is_at(model, position, key)) {
+		make_room(model, position);
+		ARY_CHECK(ary_buf_append(&model->entries[position].key, key));
 	}
-	struct model_entry *entry = &model->entries[place];
+	struct model_entry *entry = &model->entries[position];
 	entry->value.size = 0;
 	ARY_CHECK(ary_buf_append(&entry->value, value));
 	entry->seq = seq;
@@ -104,22 +104,22 @@ static struct model_entry *model_set(struct model *model, struct ary_bytes key,
 	return entry;
 }
 
-static void remove_at(struct model *model, size_t place)
+static void remove_at(struct model *model, size_t position)
 {
-	release_entry(&model->entries[place]);
+	release_entry(&model->entries[position]);
 	model->count--;
-	memmove(model->entries + place, model->entries + place + 1,
-		(model->count - place) * sizeof(*model->entries));
+	memmove(model->entries + position, model->entries + position + 1,
+		(model->count - position) * sizeof(*model->entries));
 }
 
 /* Whether KEY was there. */
 static bool model_remove(struct model *model, struct ary_bytes key)
 {
-	size_t place = place_of(model, key);
+	size_t position = position_of(model, key);
 
-	if (!is_at(model, place, key))
+	if (!is_at(model, position, key))
 		return false;
-	remove_at(model, place);
+	remove_at(model, position);
 	return true;
 }
 
@@ -249,12 +249,13 @@ static void step_write(enum ary_write_op op)
 	if (op == ARY_WRITE_SET)
 		write.value = make_value();
 	if (op == ARY_WRITE_SET && draw(3) == 0)
-		write.about.type = ary_bytes_of("text/plain; charset=utf-8");
+		write.attributes.type = ary_bytes_of("text/plain; charset=utf-8");
 	if (op == ARY_WRITE_SET && draw(3) == 0)
 		write.ttl_ms = (1 + draw(2000)) * UNIT_MS;
 	else if (op == ARY_WRITE_SET && draw(6) == 0)
-		write.about.expires_ms = wall_ms - 100 * UNIT_MS + draw(1000) * UNIT_MS;
-	uint64_t expires_ms = write.ttl_ms > 0 ? wall_ms + write.ttl_ms : write.about.expires_ms;
+		write.attributes.expires_ms = wall_ms - 100 * UNIT_MS + draw(1000) * UNIT_MS;
+	uint64_t expires_ms = write.ttl_ms > 0 ? wall_ms + write.ttl_ms
+					       : write.attributes.expires_ms;
 	const struct model_entry *there = model_find(&model, write.key);
 	bool exists = there != NULL;
 	uint64_t present = there != NULL ? there->seq : 0;
@@ -268,7 +269,7 @@ static void step_write(enum ary_write_op op)
 		return;
 	assert_true(write.seq > seq_last);
 	assert_int_equal(write.replaced, exists);
-	assert_int_equal(write.about.expires_ms, expires_ms);
+	assert_int_equal(write.attributes.expires_ms, expires_ms);
 	seq_last = write.seq;
 	noted_ms = wall_ms;
 	if (op == ARY_WRITE_SET)
@@ -388,7 +389,7 @@ static void step_clock(void)
 	write_aside();
 }
 
-static size_t count_that_end(void)
+static size_t count_expiring(void)
 {
 	size_t count = 0;
 
@@ -404,12 +405,12 @@ static void check_all(void)
 		check_key(number);
 	struct ary_stats stats = store_test_stats(&store);
 	assert_int_equal(stats.keys, model.count);
-	assert_int_equal(stats.keys_with_expiry, count_that_end());
+	assert_int_equal(stats.keys_with_expiry, count_expiring());
 	assert_true(stats.live_bytes + stats.stale_bytes <= stats.log_bytes);
 }
 
 /* Figures that no compaction is changing: the second one begins after all that was stale before. */
-static uint64_t settled_live_bytes(void)
+static uint64_t stable_live_bytes(void)
 {
 	for (int i = 0; i < 2; i++)
 		assert_int_equal(store_test_compact(&store).status, ARY_OK);
@@ -420,10 +421,10 @@ static uint64_t settled_live_bytes(void)
 static void step_reopen(bool kill)
 {
 	/* A copy of files that a compaction is changing is no state that a kill could leave. */
-	bool settled = kill || draw(2) == 0;
+	bool is_stable = kill || draw(2) == 0;
 	write_aside();
-	uint64_t live_bytes = settled ? settled_live_bytes() : 0;
-	size_t ending = count_that_end();
+	uint64_t live_bytes = is_stable ? stable_live_bytes() : 0;
+	size_t expiring = count_expiring();
 
 	if (kill)
 		store_test_kill(&store);
@@ -433,7 +434,7 @@ static void step_reopen(bool kill)
 	/* The clock may have been set meanwhile, and a kill has forgotten it. */
 	set_wall(draw(2) == 0 ? wall_ms : wall_ms + draw(3000) * UNIT_MS - 1500 * UNIT_MS);
 	store_test_open(&store);
-	if (settled && count_that_end() == ending)
+	if (is_stable && count_expiring() == expiring)
 		assert_int_equal(store_test_stats(&store).live_bytes, live_bytes);
 	check_all();
 }

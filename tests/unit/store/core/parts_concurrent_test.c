@@ -26,7 +26,7 @@ struct worker {
 
 static struct store_test store;
 static struct hold sync; /* of a log */
-static _Atomic bool ending;
+static _Atomic bool stopping;
 
 static int setup(void **state)
 {
@@ -38,7 +38,7 @@ static int setup(void **state)
 	hold_init(&sync, FAULT_FILE_SYNC, ".log");
 	fault_env_set_hook(store.faults, hold_hook, &sync);
 	store_test_open(&store);
-	atomic_store(&ending, false);
+	atomic_store(&stopping, false);
 	return 0;
 }
 
@@ -119,7 +119,7 @@ static void read_all(void *context)
 	struct worker *worker = context;
 	char key[16];
 
-	for (uint32_t round = 0; !atomic_load(&ending) && worker->failure == NULL; round++) {
+	for (uint32_t round = 0; !atomic_load(&stopping) && worker->failure == NULL; round++) {
 		struct ary_value value;
 		key_of(round, key);
 		enum ary_status status =
@@ -139,7 +139,7 @@ static void compact_all(void *context)
 {
 	struct worker *worker = context;
 
-	while (!atomic_load(&ending) && worker->failure == NULL) {
+	while (!atomic_load(&stopping) && worker->failure == NULL) {
 		if (store_test_compact_full(&store).status != ARY_OK)
 			worker->failure = "a compaction fails";
 	}
@@ -173,7 +173,7 @@ TEST(all_go_on_beside_each_other)
 		start(&writers[i], i, upload_all);
 	for (uint32_t i = 0; i < WRITERS; i++)
 		join(&writers[i]);
-	atomic_store(&ending, true);
+	atomic_store(&stopping, true);
 	for (uint32_t i = 0; i < READERS; i++)
 		join(&readers[i]);
 	join(&compactor);
@@ -251,7 +251,7 @@ TEST(parts_that_wait_leave_small_writes_alone)
 	size_t small = batch->count;
 	for (int i = 0; i < 100; i++)
 		write_batch_add(batch, "more", "value");
-	add_to(batch, named)->about.type = ary_bytes_of("large/seed");
+	add_to(batch, named)->attributes.type = ary_bytes_of("large/seed");
 	write_batch_submit(batch, store.store, small);
 	hold_set(&sync, false);
 	write_batch_wait(batch);

@@ -36,7 +36,7 @@ static uint64_t stale_bytes(struct store_test *test)
 }
 
 /* Waits until the commit thread has dropped what was let go of before. */
-static void settle(struct store_test *test)
+static void wait_for_drops(struct store_test *test)
 {
 	assert_int_equal(store_test_write(test, "no such key", NULL), ARY_NOT_FOUND);
 	assert_int_equal(store_test_write(test, "no such key", NULL), ARY_NOT_FOUND);
@@ -206,7 +206,7 @@ TEST(conditions_are_decided_at_the_set)
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of("k"),
-		.about.type = ary_bytes_of("large/seed"),
+		.attributes.type = ary_bytes_of("large/seed"),
 		.upload = upload,
 		.if_none_match = {.kind = ARY_MATCH_ANY},
 	};
@@ -248,7 +248,7 @@ TEST(what_is_not_in_order_is_refused)
 
 static void expect_all_stale(struct store_test *test, uint64_t live_bytes)
 {
-	settle(test);
+	wait_for_drops(test);
 	assert_int_equal(store_test_stats(test).live_bytes, live_bytes);
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	assert_int_equal(stale_bytes(test), 0);
@@ -271,7 +271,7 @@ static void end_upload(struct store_test *test, struct ary_upload *upload, enum 
 		store_test_remove(test, "k");
 	if (way != REMOVED_UNDER_ITS_UPLOAD)
 		return;
-	settle(test);
+	wait_for_drops(test);
 	assert_true(store_test_stats(test).live_bytes > live_bytes);
 	ary_upload_close(upload);
 }

@@ -30,7 +30,7 @@ static void make_store(struct store_test *test)
 		snprintf(key, sizeof(key), "k%05llu", (unsigned long long)i);
 		struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of(key)};
 
-		write.about.expires_ms = i % LIVE_EVERY == 0 ? 0 : NOW_MS + 10;
+		write.attributes.expires_ms = i % LIVE_EVERY == 0 ? 0 : NOW_MS + 10;
 		assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 	}
 	fault_env_fail(test->faults, (struct fault){.kind = FAULT_FILE_SYNC, .nth = 1});
@@ -156,8 +156,8 @@ TEST(many_prefixes_are_scanned_in_steps)
 
 		visited.count = 0;
 		do {
-			assert_int_equal(ary_store_scan_within(test->store, &only, &range, note,
-							       &visited, &scanned),
+			assert_int_equal(ary_store_scan_prefixes(test->store, &only, &range, note,
+								 &visited, &scanned),
 					 ARY_OK);
 			assert_true(scanned.keys <= ARY_SCAN_KEYS_MAX + 1);
 			last.size = 0;

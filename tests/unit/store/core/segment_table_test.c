@@ -10,21 +10,21 @@ enum { MANY = 40 };
 
 static struct tmpdir tmpdir;
 static struct ary_dir *dir;
-static struct ary_logs logs;
+static struct ary_segment_table logs;
 
 static int setup(void **state)
 {
 	(void)state;
 	tmpdir_create(&tmpdir);
 	assert_int_equal(ary_dir_open(ary_env_posix(), tmpdir.path, false, &dir, NULL), ARY_OK);
-	ary_logs_init(&logs);
+	ary_segment_table_init(&logs);
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	ary_logs_release(&logs);
+	ary_segment_table_release(&logs);
 	ary_dir_close(dir);
 	tmpdir_remove(&tmpdir);
 	return 0;
@@ -36,67 +36,67 @@ static struct ary_segment *make_segment(uint64_t number)
 {
 	struct ary_segment *segment;
 
-	assert_int_equal(ary_segment_create(dir, number, false, ary_logs_slot(&logs), &segment,
-					    NULL),
+	assert_int_equal(ary_segment_create(dir, number, false, ary_segment_table_new_slot(&logs),
+					    &segment, NULL),
 			 ARY_OK);
 	return segment;
 }
 
-static struct ary_log *append(uint64_t number)
+static struct ary_segment_entry *append(uint64_t number)
 {
-	return ary_logs_append(&logs, make_segment(number));
+	return ary_segment_table_append(&logs, make_segment(number));
 }
 
 TEST(empty_table_has_no_last_log)
 {
-	struct ary_logs_sum sum;
+	struct ary_segment_table_sum sum;
 
-	assert_null(ary_logs_last(&logs));
-	assert_null(ary_logs_find(&logs, 0));
-	assert_null(ary_logs_ref(&logs, 0));
-	ary_logs_sum(&logs, UINT64_MAX, &sum);
-	assert_int_equal(sum.logs, 0);
+	assert_null(ary_segment_table_last(&logs));
+	assert_null(ary_segment_table_find(&logs, 0));
+	assert_null(ary_segment_table_ref(&logs, 0));
+	ary_segment_table_sum(&logs, UINT64_MAX, &sum);
+	assert_int_equal(sum.segments, 0);
 	assert_int_equal(sum.stale_bytes, 0);
 }
 
 TEST(logs_are_found_by_slot)
 {
-	struct ary_log *made[MANY];
+	struct ary_segment_entry *made[MANY];
 
 	for (uint64_t i = 0; i < MANY; i++)
 		made[i] = append(i);
 	assert_int_equal(logs.count, MANY);
-	assert_ptr_equal(ary_logs_last(&logs), made[MANY - 1]);
+	assert_ptr_equal(ary_segment_table_last(&logs), made[MANY - 1]);
 	for (size_t i = 0; i < MANY; i++) {
 		uint32_t slot = ary_segment_slot(made[i]->segment);
 		assert_ptr_equal(logs.ordered[i], made[i]);
-		assert_ptr_equal(ary_logs_find(&logs, slot), made[i]);
-		struct ary_segment *segment = ary_logs_ref(&logs, slot);
+		assert_ptr_equal(ary_segment_table_find(&logs, slot), made[i]);
+		struct ary_segment *segment = ary_segment_table_ref(&logs, slot);
 		assert_ptr_equal(segment, made[i]->segment);
 		ary_segment_unref(segment);
 	}
-	assert_null(ary_logs_find(&logs, MANY));
+	assert_null(ary_segment_table_find(&logs, MANY));
 }
 
-TEST(merge_takes_the_place_of_a_prefix)
+TEST(merge_replaces_a_prefix)
 {
 	for (uint64_t i = 0; i < 5; i++)
 		append(i);
-	struct ary_log *fourth = logs.ordered[3];
+	struct ary_segment_entry *fourth = logs.ordered[3];
 	uint32_t old_slot = ary_segment_slot(logs.ordered[1]->segment);
-	struct ary_log *merge = ARY_NEW(struct ary_log);
+	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
 	merge->segment = make_segment(100);
 	uint32_t new_slot = ary_segment_slot(merge->segment);
-	ary_logs_announce(&logs, merge);
+	ary_segment_table_announce(&logs, merge);
 	assert_int_equal(logs.count, 5);
-	assert_ptr_equal(ary_logs_find(&logs, new_slot), merge);
-	ary_logs_replace(&logs, logs.ordered[0], 3, merge);
+	assert_ptr_equal(ary_segment_table_find(&logs, new_slot), merge);
+	ary_segment_table_replace(&logs, logs.ordered[0], 3, merge);
 	assert_int_equal(logs.count, 3);
 	assert_ptr_equal(logs.ordered[0], merge);
 	assert_ptr_equal(logs.ordered[1], fourth);
-	assert_null(ary_logs_find(&logs, old_slot));
-	assert_null(ary_logs_ref(&logs, old_slot));
-	assert_ptr_equal(ary_logs_find(&logs, new_slot), merge);
+	assert_null(ary_segment_table_find(&logs, old_slot));
+	assert_null(ary_segment_table_ref(&logs, old_slot));
+	assert_ptr_equal(ary_segment_table_find(&logs, new_slot), merge);
 }
 
 /* Who has a segment may read it after its log is gone. */
@@ -104,14 +104,14 @@ TEST(reader_keeps_its_segment)
 {
 	struct ary_buf line = {0};
 
-	struct ary_log *first = append(0);
+	struct ary_segment_entry *first = append(0);
 	append(1);
 	assert_int_equal(ary_segment_append(first->segment, ary_bytes_of("line\n"), NULL), ARY_OK);
-	struct ary_segment *mine = ary_logs_ref(&logs, ary_segment_slot(first->segment));
-	struct ary_log *merge = ARY_NEW(struct ary_log);
+	struct ary_segment *mine = ary_segment_table_ref(&logs, ary_segment_slot(first->segment));
+	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
 	merge->segment = make_segment(100);
-	ary_logs_announce(&logs, merge);
-	ary_logs_replace(&logs, first, 1, merge);
+	ary_segment_table_announce(&logs, merge);
+	ary_segment_table_replace(&logs, first, 1, merge);
 	assert_int_equal(ary_dir_unlink(dir, "0.log", NULL), ARY_OK);
 	assert_int_equal(ary_segment_read_line(mine, 0, 5, &line, NULL), ARY_OK);
 	assert_memory_equal(line.data, "line\n", 5);
@@ -121,30 +121,30 @@ TEST(reader_keeps_its_segment)
 
 TEST(stale_is_what_is_neither_live_nor_overhead)
 {
-	struct ary_logs_sum sum;
+	struct ary_segment_table_sum sum;
 
-	struct ary_log *first = append(0);
-	struct ary_log *second = append(1);
+	struct ary_segment_entry *first = append(0);
+	struct ary_segment_entry *second = append(1);
 	atomic_store(&first->bytes, 1000);
 	atomic_store(&first->live_bytes, 300);
 	atomic_store(&first->overhead_bytes, 100);
 	atomic_store(&second->bytes, 50);
 	atomic_store(&second->overhead_bytes, 50);
-	assert_int_equal(ary_log_stale_bytes(first, UINT64_MAX), 600);
-	assert_int_equal(ary_log_stale_bytes(second, UINT64_MAX), 0);
-	ary_logs_sum(&logs, UINT64_MAX, &sum);
-	assert_int_equal(sum.logs, 2);
+	assert_int_equal(ary_segment_entry_stale_bytes(first, UINT64_MAX), 600);
+	assert_int_equal(ary_segment_entry_stale_bytes(second, UINT64_MAX), 0);
+	ary_segment_table_sum(&logs, UINT64_MAX, &sum);
+	assert_int_equal(sum.segments, 2);
 	assert_int_equal(sum.bytes, 1050);
 	assert_int_equal(sum.live_bytes, 300);
 	assert_int_equal(sum.stale_bytes, 600);
 	/* Removals since a time may be kept, all of a log's or none. */
 	atomic_store(&first->tombstone_bytes, 200);
 	atomic_store(&first->removed_ms, 77);
-	assert_int_equal(ary_log_stale_bytes(first, 77), 400);
-	assert_int_equal(ary_log_stale_bytes(first, 78), 600);
-	ary_logs_sum(&logs, 77, &sum);
+	assert_int_equal(ary_segment_entry_stale_bytes(first, 77), 400);
+	assert_int_equal(ary_segment_entry_stale_bytes(first, 78), 600);
+	ary_segment_table_sum(&logs, 77, &sum);
 	assert_int_equal(sum.stale_bytes, 400);
 	/* Between two counters being changed, a reader of figures may come. */
 	atomic_store(&second->live_bytes, 20);
-	assert_int_equal(ary_log_stale_bytes(second, UINT64_MAX), 0);
+	assert_int_equal(ary_segment_entry_stale_bytes(second, UINT64_MAX), 0);
 }

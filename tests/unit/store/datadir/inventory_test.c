@@ -96,7 +96,7 @@ static uint64_t make_counted(uint64_t number, uint64_t cleaned, uint64_t merges,
 		    (unsigned long long)cleaned, rest);
 	snprintf(name, sizeof(name), "%llu.log", (unsigned long long)number);
 	file_write(tmpdir.path, name, ary_buf_view(&line));
-	uint64_t digits = ary_record_digits(ary_buf_view(&line));
+	uint64_t digits = ary_record_crc_digits(ary_buf_view(&line));
 	ary_buf_release(&line);
 	return digits;
 }
@@ -112,7 +112,7 @@ static void take(struct ary_inventory *out)
 {
 	struct ary_error err;
 
-	if (ary_inventory_take(dir, out, &err) != ARY_OK)
+	if (ary_inventory_load(dir, out, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 }
 
@@ -121,7 +121,7 @@ static void expect_corrupt(const char *word)
 	struct ary_inventory inventory;
 	struct ary_error err;
 
-	assert_int_equal(ary_inventory_take(dir, &inventory, &err), ARY_CORRUPT);
+	assert_int_equal(ary_inventory_load(dir, &inventory, &err), ARY_CORRUPT);
 	assert_non_null(strstr(err.text, word));
 }
 
@@ -130,10 +130,10 @@ TEST(empty_folder_has_no_logs)
 	struct ary_inventory inventory;
 
 	take(&inventory);
-	assert_int_equal(inventory.log_count, 0);
+	assert_int_equal(inventory.segment_count, 0);
 	assert_int_equal(inventory.obsolete_count, 0);
 	assert_int_equal(inventory.bytes, 0);
-	assert_int_equal(ary_inventory_clean(dir, &inventory, NULL), ARY_OK);
+	assert_int_equal(ary_inventory_remove_unused(dir, &inventory, NULL), ARY_OK);
 	ary_inventory_release(&inventory);
 }
 
@@ -144,11 +144,11 @@ TEST(logs_rise_by_number)
 	for (uint64_t i = 0; i < 12; i++)
 		make_log(11 - i, false);
 	take(&inventory);
-	assert_int_equal(inventory.log_count, 12);
+	assert_int_equal(inventory.segment_count, 12);
 	uint64_t bytes = 0;
 	for (uint64_t i = 0; i < 12; i++) {
 		char name[32];
-		assert_int_equal(inventory.logs[i], i);
+		assert_int_equal(inventory.segments[i], i);
 		snprintf(name, sizeof(name), "%d.log", (int)i);
 		bytes += file_bytes(tmpdir.path, name);
 	}
@@ -193,13 +193,13 @@ TEST(highest_base_counts)
 	make_log(4, true);
 	make_log(5, false);
 	take(&inventory);
-	assert_int_equal(inventory.log_count, 2);
-	assert_int_equal(inventory.logs[0], 4);
-	assert_int_equal(inventory.logs[1], 5);
+	assert_int_equal(inventory.segment_count, 2);
+	assert_int_equal(inventory.segments[0], 4);
+	assert_int_equal(inventory.segments[1], 5);
 	assert_int_equal(inventory.obsolete_count, 2);
 	assert_int_equal(inventory.bytes,
 			 file_bytes(tmpdir.path, "4.log") + file_bytes(tmpdir.path, "5.log"));
-	assert_int_equal(ary_inventory_clean(dir, &inventory, NULL), ARY_OK);
+	assert_int_equal(ary_inventory_remove_unused(dir, &inventory, NULL), ARY_OK);
 	assert_int_equal(store_count(tmpdir.path), 2);
 	assert_true(file_exists(tmpdir.path, "4.log") && file_exists(tmpdir.path, "5.log"));
 	ary_inventory_release(&inventory);
@@ -220,15 +220,15 @@ TEST(merge_stands_for_its_range)
 		make_merge(5, 5);
 		make_log(6, false);
 		take(&inventory);
-		assert_int_equal(inventory.log_count, 4);
-		assert_int_equal(inventory.logs[0], 0);
-		assert_int_equal(inventory.logs[1], 4);
+		assert_int_equal(inventory.segment_count, 4);
+		assert_int_equal(inventory.segments[0], 0);
+		assert_int_equal(inventory.segments[1], 4);
 		assert_int_equal(inventory.bases[1], 1);
-		assert_int_equal(inventory.logs[2], 5);
+		assert_int_equal(inventory.segments[2], 5);
 		assert_int_equal(inventory.bases[2], 5);
-		assert_int_equal(inventory.logs[3], 6);
-		assert_false(inventory.based);
-		assert_int_equal(ary_inventory_clean(dir, &inventory, NULL), ARY_OK);
+		assert_int_equal(inventory.segments[3], 6);
+		assert_false(inventory.has_base);
+		assert_int_equal(ary_inventory_remove_unused(dir, &inventory, NULL), ARY_OK);
 		assert_int_equal(store_count(tmpdir.path), 4);
 		ary_inventory_release(&inventory);
 	}
@@ -245,17 +245,17 @@ TEST(merge_below_a_merge_is_left_over)
 	make_log(4, false);
 	make_merge(5, 1);
 	take(&inventory);
-	assert_int_equal(inventory.log_count, 2);
-	assert_int_equal(inventory.logs[1], 5);
+	assert_int_equal(inventory.segment_count, 2);
+	assert_int_equal(inventory.segments[1], 5);
 	assert_int_equal(inventory.obsolete_count, 3);
 	for (size_t i = 0; i < 3; i++)
 		assert_int_equal(inventory.obsolete[i], i == 0 ? 1 : i + 2);
 	ary_inventory_release(&inventory);
 	make_log(6, true);
 	take(&inventory);
-	assert_int_equal(inventory.log_count, 1);
+	assert_int_equal(inventory.segment_count, 1);
 	assert_int_equal(inventory.obsolete_count, 5);
-	assert_true(inventory.based);
+	assert_true(inventory.has_base);
 	ary_inventory_release(&inventory);
 }
 
@@ -276,7 +276,7 @@ TEST(merge_of_later_logs_is_none)
 	make_log(0, false);
 	make_merge(1, 2);
 	take(&inventory);
-	assert_int_equal(inventory.log_count, 2);
+	assert_int_equal(inventory.segment_count, 2);
 	assert_int_equal(inventory.bases[1], 1);
 	ary_inventory_release(&inventory);
 }
@@ -328,10 +328,10 @@ TEST(other_names_are_told_apart)
 	uint64_t sum = store_sum(tmpdir.path);
 	take(&inventory);
 	assert_int_equal(store_sum(tmpdir.path), sum);
-	assert_int_equal(inventory.log_count, 1);
+	assert_int_equal(inventory.segment_count, 1);
 	assert_int_equal(inventory.temporary_count, 2);
 	assert_int_equal(inventory.foreign_count, 3);
-	assert_int_equal(ary_inventory_clean(dir, &inventory, NULL), ARY_OK);
+	assert_int_equal(ary_inventory_remove_unused(dir, &inventory, NULL), ARY_OK);
 	assert_int_equal(store_count(tmpdir.path), 4);
 	assert_false(file_exists(tmpdir.path, "0.log.tmp"));
 	ary_inventory_release(&inventory);
@@ -347,12 +347,12 @@ TEST(failures_are_answered)
 	make_log(1, false);
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
 		fault_env_fail(faults, (struct fault){.kind = kinds[i], .nth = 1});
-		assert_int_equal(ary_inventory_take(dir, &inventory, NULL), ARY_IO);
+		assert_int_equal(ary_inventory_load(dir, &inventory, NULL), ARY_IO);
 		fault_env_reset(faults);
 	}
 	for (unsigned long nth = 1; nth <= 4; nth++) {
 		ary_alloc_fail_at(nth, 0);
-		assert_int_equal(ary_inventory_take(dir, &inventory, NULL), ARY_NO_MEMORY);
+		assert_int_equal(ary_inventory_load(dir, &inventory, NULL), ARY_NO_MEMORY);
 		ary_alloc_fail_at(0, 0);
 	}
 }
@@ -374,12 +374,12 @@ TEST(merge_is_not_overlooked_when_memory_is_out)
 	ary_buf_release(&line);
 	while (status == ARY_NO_MEMORY) {
 		ary_alloc_fail_at(++nth, 0);
-		status = ary_inventory_take(dir, &inventory, NULL);
+		status = ary_inventory_load(dir, &inventory, NULL);
 		ary_alloc_fail_at(0, 0);
 	}
 	assert_int_equal(status, ARY_OK);
 	assert_true(nth > 4);
-	assert_int_equal(inventory.log_count, 2);
+	assert_int_equal(inventory.segment_count, 2);
 	assert_int_equal(inventory.obsolete_count, 1);
 	ary_inventory_release(&inventory);
 }
@@ -392,6 +392,6 @@ TEST(cleaning_that_fails_is_answered)
 	file_write(tmpdir.path, "0.log.tmp", ary_bytes_of("x"));
 	take(&inventory);
 	fault_env_fail(faults, (struct fault){.kind = FAULT_DIR_UNLINK, .nth = 1});
-	assert_int_equal(ary_inventory_clean(dir, &inventory, NULL), ARY_IO);
+	assert_int_equal(ary_inventory_remove_unused(dir, &inventory, NULL), ARY_IO);
 	ary_inventory_release(&inventory);
 }

@@ -58,7 +58,7 @@ TEST(missing_files_say_nothing)
 
 	assert_int_equal(ary_vote_read(root, &vote, NULL), ARY_OK);
 	assert_int_equal(ary_node_read(root, &node, NULL), ARY_OK);
-	assert_int_equal(vote.term + vote.member + node.id + node.cluster, 0);
+	assert_int_equal(vote.term + vote.voted_for + node.id + node.cluster, 0);
 }
 
 TEST(what_was_stored_last_comes_back)
@@ -74,7 +74,7 @@ TEST(what_was_stored_last_comes_back)
 		assert_int_equal(ary_vote_write(root, &votes[i], NULL), ARY_OK);
 		assert_int_equal(ary_vote_read(root, &vote, NULL), ARY_OK);
 		assert_int_equal(vote.term, votes[i].term);
-		assert_int_equal(vote.member, votes[i].member);
+		assert_int_equal(vote.voted_for, votes[i].voted_for);
 	}
 	for (size_t i = 0; i < 2; i++) {
 		struct ary_node node;
@@ -84,9 +84,9 @@ TEST(what_was_stored_last_comes_back)
 		assert_int_equal(node.id, nodes[i].id);
 		assert_int_equal(node.cluster, nodes[i].cluster);
 		assert_int_equal(node.is_copying, nodes[i].is_copying);
-		assert_int_equal(node.has_own, nodes[i].has_own);
-		assert_int_equal(node.lost, nodes[i].lost);
-		assert_int_equal(node.store, nodes[i].store);
+		assert_int_equal(node.has_own_log, nodes[i].has_own_log);
+		assert_int_equal(node.lost_id, nodes[i].lost_id);
+		assert_int_equal(node.store_id, nodes[i].store_id);
 	}
 }
 
@@ -105,7 +105,7 @@ TEST(a_left_over_file_is_no_obstacle)
 /* Each bit is flipped, and the file is cut off at each byte. */
 TEST(damage_is_told)
 {
-	const struct ary_vote vote = {.term = 5, .member = 7};
+	const struct ary_vote vote = {.term = 5, .voted_for = 7};
 	struct ary_vote read;
 	struct ary_error err;
 
@@ -130,7 +130,7 @@ TEST(a_later_version_may_say_more)
 	put_term("{\"more\":[1,{\"a\":\"b\"}],\"vote\":7,\"term\":6");
 	assert_int_equal(ary_vote_read(root, &vote, NULL), ARY_OK);
 	assert_int_equal(vote.term, 6);
-	assert_int_equal(vote.member, 7);
+	assert_int_equal(vote.voted_for, 7);
 }
 
 TEST(other_contents_are_refused)
@@ -152,7 +152,7 @@ TEST(other_contents_are_refused)
 		put_term(bodies[i]);
 		if (ary_vote_read(root, &vote, NULL) != ARY_CORRUPT)
 			fail_msg("not refused: %s", bodies[i]);
-		assert_int_equal(vote.term + vote.member, 0);
+		assert_int_equal(vote.term + vote.voted_for, 0);
 	}
 }
 
@@ -168,8 +168,8 @@ static enum sim_verdict fail_one(void *context, struct sim_call *call)
 /* Whichever call fails, the machine has the old vote, or the new one. */
 TEST(a_failure_damages_no_vote)
 {
-	const struct ary_vote old = {.term = 5, .member = 7};
-	const struct ary_vote new = {.term = 6, .member = 8};
+	const struct ary_vote old = {.term = 5, .voted_for = 7};
+	const struct ary_vote new = {.term = 6, .voted_for = 8};
 	struct ary_vote vote;
 	int calls = 0;
 	int rest = -1;
@@ -198,7 +198,7 @@ static enum sim_verdict skip_names(void *context, struct sim_call *call)
 /* A process is killed before the name of TERM is stored. The next one acts on what it reads. */
 TEST(a_vote_that_was_read_is_durable)
 {
-	const struct ary_vote vote = {.term = 5, .member = 7};
+	const struct ary_vote vote = {.term = 5, .voted_for = 7};
 	struct ary_vote read;
 
 	sim.disk.always_durable = false;

@@ -66,7 +66,7 @@ static const struct row rows[] = {
 	 "seq 2: only a cluster has such a line"},
 };
 
-#define SHARED_FIRST \
+#define REPLICATED_FIRST \
 	"{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":2,\"log\":0," \
 	"\"durability\":\"always\",\"term\":1"
 #define MEMBERS(seq) \
@@ -74,11 +74,11 @@ static const struct row rows[] = {
 	"\"address\":\"a:1\",\"role\":\"voter\"}]"
 
 /* Logs of a store on several machines. */
-static const struct row shared_rows[] = {
-	{{SHARED_FIRST, MEMBERS("3")}, "seq 3: lines are missing before it"},
-	{{SHARED_FIRST, MEMBERS("2"), "{\"seq\":4,\"time\":1,\"cmd\":\"Rm\",\"key\":\"a\""},
+static const struct row replicated_rows[] = {
+	{{REPLICATED_FIRST, MEMBERS("3")}, "seq 3: lines are missing before it"},
+	{{REPLICATED_FIRST, MEMBERS("2"), "{\"seq\":4,\"time\":1,\"cmd\":\"Rm\",\"key\":\"a\""},
 	 "seq 4: lines are missing before it"},
-	{{SHARED_FIRST, "{\"seq\":2,\"time\":1,\"cmd\":\"Members\",\"members\":[]",
+	{{REPLICATED_FIRST, "{\"seq\":2,\"time\":1,\"cmd\":\"Members\",\"members\":[]",
 	  "{\"seq\":2,\"time\":1,\"cmd\":\"Mark\",\"committed\":2"},
 	 "seq 2: it names no members"},
 };
@@ -112,7 +112,7 @@ static void expect_damage(struct store_test *test, const struct row *row)
 	store_erase(test->path);
 }
 
-TEST(lines_out_of_place_are_refused)
+TEST(misplaced_lines_are_refused)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		expect_damage(*state, &rows[i]);
@@ -123,9 +123,9 @@ TEST(lines_that_no_cluster_writes_are_refused)
 	struct store_test *test = *state;
 
 	/* Only the cluster may write to such a store. */
-	test->options.leave_ended = true;
-	for (size_t i = 0; i < sizeof(shared_rows) / sizeof(shared_rows[0]); i++)
-		expect_damage(test, &shared_rows[i]);
+	test->options.no_expiry_writes = true;
+	for (size_t i = 0; i < sizeof(replicated_rows) / sizeof(replicated_rows[0]); i++)
+		expect_damage(test, &replicated_rows[i]);
 }
 
 TEST(a_value_that_was_replaced_may_lack_parts)
@@ -140,7 +140,7 @@ TEST(a_value_that_was_replaced_may_lack_parts)
 			lines_sealf(&lines, "%s", lacking[i][line]);
 		make_log(test, &lines);
 		assert_int_equal(store_test_verify(test, &report, NULL), ARY_OK);
-		assert_int_equal(report.bad_logs, 0);
+		assert_int_equal(report.bad_segments, 0);
 		store_test_open(test);
 		store_test_expect(test, "a", i == 0 ? "b" : NULL);
 		assert_int_equal(store_test_compact_full(test).status, ARY_OK);
@@ -170,7 +170,7 @@ struct told {
 	char texts[4][ARY_ERROR_TEXT_BYTES];
 };
 
-static void note_bad_log(void *context, const struct ary_log_report *log)
+static void note_bad_log(void *context, const struct ary_segment_report *log)
 {
 	struct told *told = context;
 
@@ -195,8 +195,8 @@ TEST(each_value_that_lacks_parts_is_told)
 	for (size_t i = 0; i < sizeof(suspects) / sizeof(suspects[0]); i++)
 		lines_sealf(&lines, "%s", suspects[i]);
 	make_log(test, &lines);
-	assert_int_equal(ary_store_verify(&options, &report, NULL), ARY_OK);
-	assert_int_equal(report.bad_logs, 2);
+	assert_int_equal(ary_verify_store(&options, &report, NULL), ARY_OK);
+	assert_int_equal(report.bad_segments, 2);
 	assert_int_equal(told.count, 2);
 	assert_non_null(strstr(told.texts[0], "seq 7: the value lacks part 0"));
 	assert_non_null(strstr(told.texts[1], "seq 9: the value lacks part 0"));
@@ -219,7 +219,7 @@ TEST(a_part_of_another_size_is_told)
 		    "\"upload\":2,\"count\":1,\"part_bytes\":2,\"size\":2}");
 	make_log(test, &lines);
 	assert_int_equal(store_test_verify(test, &report, NULL), ARY_OK);
-	assert_int_equal(report.bad_logs, 1);
+	assert_int_equal(report.bad_segments, 1);
 	assert_non_null(strstr(report.first.text, "lacks part 0"));
 	store_test_open(test);
 	assert_int_equal(ary_store_get(test->store, ary_bytes_of("a"), &value, NULL), ARY_OK);
@@ -290,9 +290,11 @@ TEST(writes_beyond_the_limits_are_refused)
 		       "the key has 11 bytes, more than 10");
 	expect_refused(test, &(struct ary_write){.key = key, .value = {text, 21}}, ARY_TOO_LARGE,
 		       "the value has 21 bytes, more than 20");
-	expect_refused(test, &(struct ary_write){.key = key, .about.type = ary_bytes_of("a\nb")},
+	expect_refused(test,
+		       &(struct ary_write){.key = key, .attributes.type = ary_bytes_of("a\nb")},
 		       ARY_INVALID, "the type of a value");
-	expect_refused(test, &(struct ary_write){.key = key, .about.type = {text, sizeof(text)}},
+	expect_refused(test,
+		       &(struct ary_write){.key = key, .attributes.type = {text, sizeof(text)}},
 		       ARY_INVALID, "the type of a value");
 	store_test_expect(test, "k", "value");
 	store_test_set(test, "0123456789", "01234567890123456789");

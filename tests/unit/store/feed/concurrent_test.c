@@ -31,7 +31,7 @@ static struct {
 static void set_complete(bool is_last)
 {
 	ary_mutex_lock(&complete.lock);
-	complete.seq = ary_feed_last_seq(store.store);
+	complete.seq = ary_visibility_seq(store.store);
 	complete.is_last = is_last;
 	ary_cond_broadcast(&complete.changed);
 	ary_mutex_unlock(&complete.lock);

@@ -55,7 +55,7 @@ static void describe(const struct ary_feed_item *item, char text[TEXT_BYTES])
 	if (item->kind == ARY_FEED_RESET) {
 		snprintf(text + size, TEXT_BYTES - size, "reset ");
 	} else if (item->kind == ARY_FEED_MARK) {
-		assert_int_equal(item->seq, ary_feed_last_seq(store.store));
+		assert_int_equal(item->seq, ary_visibility_seq(store.store));
 		snprintf(text + size, TEXT_BYTES - size, "mark ");
 	} else {
 		assert_int_equal(item->kind, ARY_FEED_LINE);
@@ -125,7 +125,7 @@ TEST(reader_goes_on_where_it_was)
 	expect_all(feed, "");
 	store_test_set(&store, "c", "1");
 	store_test_remove(&store, "a");
-	ary_feed_rest(feed);
+	ary_feed_suspend(feed);
 	expect_all(feed, "+c=1 -a mark ");
 	expect_all(feed, "");
 	ary_feed_close(feed);

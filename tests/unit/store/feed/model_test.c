@@ -32,7 +32,7 @@ struct reader {
 	struct ary_feed *feed; /* NULL: it does not read now */
 };
 
-static struct sim_env machine;
+static struct sim_env sim;
 static struct sim_random generator;
 static struct ary_store_options options;
 static struct ary_store *store;
@@ -52,7 +52,7 @@ static uint64_t draw(uint64_t below)
 
 static uint64_t now_ms(void)
 {
-	return atomic_load(&machine.wall_ms);
+	return atomic_load(&sim.wall_ms);
 }
 
 /* ---- The readers ---- */
@@ -92,7 +92,7 @@ static void read_on(struct reader *reader)
 	if (choice < 25)
 		stop_reading(reader);
 	else if (choice < 30 && reader->feed != NULL)
-		ary_feed_rest(reader->feed);
+		ary_feed_suspend(reader->feed);
 	if (reader->feed == NULL) {
 		follower_resume(follower);
 		reader->feed =
@@ -106,7 +106,7 @@ static void read_on(struct reader *reader)
 
 static void let_read(void)
 {
-	if (is_reading || is_quiet || machine.frozen)
+	if (is_reading || is_quiet || sim.frozen)
 		return;
 	is_reading = true;
 	read_on(&readers[draw(READERS)]);
@@ -135,7 +135,7 @@ static void write_some(struct change_writer *writer)
 {
 	writer->history = &history;
 	writer->random = &generator;
-	writer->frozen = &machine.frozen;
+	writer->frozen = &sim.frozen;
 	writer->last_id = &last_id;
 	change_writer_run(writer, store);
 }
@@ -166,7 +166,7 @@ static enum sim_verdict hook(void *context, struct sim_call *call)
 	}
 	/* The process ends here. What it does until the test notices is not made. */
 	if (is_compaction(call) && draw(60) == 0)
-		machine.frozen = true;
+		sim.frozen = true;
 	return SIM_DO;
 }
 
@@ -190,7 +190,7 @@ static void open_store(void)
 	is_quiet = false;
 }
 
-static void note_last_seq(void *context, const struct ary_log_report *log)
+static void note_last_seq(void *context, const struct ary_segment_report *log)
 {
 	uint64_t *last_seq = context;
 
@@ -203,17 +203,17 @@ static void cut_power(void)
 {
 	struct sim_disk left = {.inode_count = 0};
 	uint64_t last_seq = 0;
-	const struct ary_verify_options verification = {.env = &machine.env,
+	const struct ary_verify_options verification = {.env = &sim.env,
 							.path = "store",
 							.found = note_last_seq,
 							.context = &last_seq};
 	struct ary_verify_report report;
 	struct ary_error err;
 
-	sim_crash_draw(&machine.disk, &generator, &left);
-	sim_disk_release(&machine.disk);
-	machine.disk = left;
-	enum ary_status status = ary_store_verify(&verification, &report, &err);
+	sim_crash_draw(&sim.disk, &generator, &left);
+	sim_disk_release(&sim.disk);
+	sim.disk = left;
+	enum ary_status status = ary_verify_store(&verification, &report, &err);
 	if (status != ARY_OK && status != ARY_NOT_FOUND)
 		fail_msg("%s", err.text);
 	history_cut(&history, last_seq);
@@ -233,13 +233,13 @@ static void reopen(bool kills)
 	for (int i = 0; i < READERS; i++)
 		stop_reading(&readers[i]);
 	is_quiet = true;
-	machine.frozen = machine.frozen || kills;
-	bool is_killed = machine.frozen;
+	sim.frozen = sim.frozen || kills;
+	bool is_killed = sim.frozen;
 	ary_commit_run_job(store, &job);
 	enum ary_status status = ary_store_close(store, &err);
 	if (status != ARY_OK && !is_killed)
 		fail_msg("%s", err.text);
-	machine.frozen = false;
+	sim.frozen = false;
 	if (is_killed && cuts_power)
 		cut_power();
 	open_store();
@@ -248,9 +248,9 @@ static void reopen(bool kills)
 /* How many files the machine has had. */
 static int count_files(void)
 {
-	ary_mutex_lock(&machine.lock);
-	int count = machine.disk.inode_count;
-	ary_mutex_unlock(&machine.lock);
+	ary_mutex_lock(&sim.lock);
+	int count = sim.disk.inode_count;
+	ary_mutex_unlock(&sim.lock);
 	return count;
 }
 
@@ -269,14 +269,14 @@ static void step(void)
 	else if (choice < 950)
 		(void)compaction_run(store, draw(4) == 0);
 	else if (choice < 990)
-		atomic_fetch_add(&machine.wall_ms, draw(1000));
+		atomic_fetch_add(&sim.wall_ms, draw(1000));
 	ary_store_stats(store, &stats);
 	/* The machine has room for 160 files. */
-	if (!machine.frozen && stats.logs > 100)
+	if (!sim.frozen && stats.logs > 100)
 		(void)compaction_run(store, true);
 	/* And for 256 in its life, unless its power fails. */
 	bool is_used_up = cuts_power && count_files() > 150;
-	if (machine.frozen || is_used_up || choice >= 990)
+	if (sim.frozen || is_used_up || choice >= 990)
 		reopen(is_used_up || draw(2) == 0);
 }
 
@@ -288,12 +288,12 @@ static void run(uint64_t wanted)
 
 	resumptions = 0;
 	ary_store_options_default(&options);
-	options.env = &machine.env;
+	options.env = &sim.env;
 	options.path = "store";
 	options.create = true;
 	options.disk_reserve_bytes = 0;
 	options.preallocate_bytes = draw(2) * 500;
-	machine.hook = SANITIZED ? NULL : hook;
+	sim.hook = SANITIZED ? NULL : hook;
 	history_init(&history);
 	for (int i = 0; i < READERS; i++) {
 		follower_begin(&readers[i].follower, &history, i == 0 ? "a/" : "");
@@ -303,7 +303,7 @@ static void run(uint64_t wanted)
 	open_store();
 	while (resumptions < wanted)
 		step();
-	if (machine.frozen)
+	if (sim.frozen)
 		reopen(true);
 	read_all();
 	for (int i = 0; i < READERS; i++) {
@@ -318,7 +318,7 @@ static void run(uint64_t wanted)
 		      (unsigned long long)resumptions, (unsigned long long)lines,
 		      (unsigned long long)marks, (unsigned long long)resets, history.count);
 	history_release(&history);
-	sim_env_release(&machine);
+	sim_env_release(&sim);
 	memset(readers, 0, sizeof(readers));
 }
 
@@ -346,7 +346,7 @@ static uint64_t wanted_resumptions(void)
 TEST(state_is_exact_at_each_mark)
 {
 	cuts_power = false;
-	sim_env_init_durable(&machine);
+	sim_env_init_durable(&sim);
 	run(wanted_resumptions());
 }
 
@@ -355,7 +355,7 @@ TEST(state_is_exact_after_power_failures)
 {
 	cuts_power = true;
 	for (int i = 0; i < 10; i++) {
-		sim_env_init(&machine);
+		sim_env_init(&sim);
 		run(wanted_resumptions() / 100);
 	}
 }

@@ -54,7 +54,7 @@ TEST(removals_stay_for_a_day_and_then_go)
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_true(store_has_seq(test->path, first));
 	assert_true(store_has_seq(test->path, second));
-	assert_int_equal(test->store->forgotten, 0);
+	assert_int_equal(test->store->purged_seq, 0);
 	/* Now there is nothing to gain, and a compaction rewrites nothing. */
 	assert_int_equal(store_test_stats(test).stale_bytes, 0);
 	assert_int_equal(store_test_compact(test).selected_logs, 0);
@@ -64,9 +64,9 @@ TEST(removals_stay_for_a_day_and_then_go)
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_false(store_has_seq(test->path, first));
 	assert_true(store_has_seq(test->path, second));
-	assert_int_equal(test->store->forgotten, first);
+	assert_int_equal(test->store->purged_seq, first);
 	store_test_reopen(test);
-	assert_int_equal(test->store->forgotten, first);
+	assert_int_equal(test->store->purged_seq, first);
 
 	/* Time alone makes them stale. */
 	uint64_t stale_bytes = store_test_stats(test).stale_bytes;
@@ -75,7 +75,7 @@ TEST(removals_stay_for_a_day_and_then_go)
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_int_equal(store_test_stats(test).stale_bytes, 0);
 	assert_false(store_has_seq(test->path, second));
-	assert_true(test->store->forgotten > second);
+	assert_true(test->store->purged_seq > second);
 	store_test_expect_filled(test, 20);
 }
 
@@ -89,7 +89,7 @@ TEST(full_compaction_drops_them_at_once)
 	assert_true(store_has_seq(test->path, removed));
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	assert_false(store_has_seq(test->path, removed));
-	assert_int_equal(test->store->forgotten, removed);
+	assert_int_equal(test->store->purged_seq, removed);
 }
 
 TEST(full_disk_drops_them_at_once)
@@ -108,10 +108,10 @@ TEST(full_disk_drops_them_at_once)
 	assert_true(store_test_stats(test).stale_bytes > 0);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_false(store_has_seq(test->path, removed));
-	assert_int_equal(test->store->forgotten, removed);
+	assert_int_equal(test->store->purged_seq, removed);
 }
 
-TEST(a_later_value_takes_the_place_of_a_removal)
+TEST(a_later_value_replaces_a_removal)
 {
 	struct store_test *test = *state;
 
@@ -120,7 +120,7 @@ TEST(a_later_value_takes_the_place_of_a_removal)
 	store_test_set(test, "a", "again");
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	assert_false(store_has_seq(test->path, removed));
-	assert_int_equal(test->store->forgotten, 0);
+	assert_int_equal(test->store->purged_seq, 0);
 }
 
 TEST(expired_values_are_removals_too)
@@ -135,7 +135,7 @@ TEST(expired_values_are_removals_too)
 	assert_false(store_has_seq(test->path, set));
 	assert_true(store_has_seq(test->path, set + 1));
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
-	assert_int_equal(test->store->forgotten, set + 1);
+	assert_int_equal(test->store->purged_seq, set + 1);
 }
 
 /* How many compactions there were when none is running. */
@@ -145,7 +145,7 @@ static uint64_t count_runs(struct store_test *test)
 
 	ary_store_compaction_report(test->store, &report);
 	while (report.state == ARY_COMPACTION_RUNNING) {
-		ary_thread_pause(5);
+		ary_thread_sleep(5);
 		ary_store_compaction_report(test->store, &report);
 	}
 	assert_int_equal(report.status, ARY_OK);
@@ -174,12 +174,12 @@ TEST(kept_removals_start_no_compactions)
 	store_test_fill(test, 500);
 	assert_in_range(count_runs(test), runs, runs + 1);
 	assert_true(store_test_stats(test).stale_bytes <= STALE_BYTES);
-	assert_int_equal(test->store->forgotten, 0);
+	assert_int_equal(test->store->purged_seq, 0);
 }
 
 /* ---- What a start finds ---- */
 
-/* Takes the field `forgotten` out of the last line of log NAME. Returns the seq of that line. */
+/* Takes the field `purged` out of the last line of log NAME. Returns the seq of that line. */
 static uint64_t make_older(struct store_test *test, const char *name)
 {
 	struct ary_buf log = file_read(test->path, name);
@@ -203,7 +203,7 @@ static uint64_t make_older(struct store_test *test, const char *name)
 	return seq;
 }
 
-TEST(merge_of_an_earlier_version_has_forgotten_all_its_removals)
+TEST(merge_of_an_earlier_version_has_purged_all_its_removals)
 {
 	struct store_test *test = *state;
 
@@ -220,14 +220,14 @@ TEST(merge_of_an_earlier_version_has_forgotten_all_its_removals)
 	} while (!file_exists(test->path, name));
 	uint64_t sealed = make_older(test, name);
 	store_test_open(test);
-	assert_int_equal(test->store->forgotten, sealed);
+	assert_int_equal(test->store->purged_seq, sealed);
 	assert_true(sealed < later);
 	store_test_expect(test, "a", "2");
 	/* From now on a Seal says it. */
 	come_and_go(test, "c");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	store_test_reopen(test);
-	assert_int_equal(test->store->forgotten, sealed);
+	assert_int_equal(test->store->purged_seq, sealed);
 }
 
 TEST(followers_from_before_a_crash_that_lost_writes_begin_anew)
@@ -242,18 +242,18 @@ TEST(followers_from_before_a_crash_that_lost_writes_begin_anew)
 	store_test_open(test);
 	/* Also before the first write: a follower may lack a change because of a later one that is
 	 * lost. */
-	assert_int_equal(test->store->forgotten, last + SEQ_JUMP);
+	assert_int_equal(test->store->purged_seq, last + SEQ_JUMP);
 	uint64_t next = store_test_set(test, "a", "2");
 	/* Whoever has read the store since it was opened need not begin anew. */
-	assert_int_equal(test->store->forgotten, last + SEQ_JUMP);
+	assert_int_equal(test->store->purged_seq, last + SEQ_JUMP);
 	store_test_reopen(test);
 	uint64_t floor = next - 1;
-	assert_int_equal(test->store->forgotten, floor);
+	assert_int_equal(test->store->purged_seq, floor);
 	/* A merge drops the Mark. */
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	assert_false(store_has_seq(test->path, next - 1));
 	store_test_reopen(test);
-	assert_int_equal(test->store->forgotten, floor);
+	assert_int_equal(test->store->purged_seq, floor);
 }
 
 TEST(snapshot_knows_it_too)
@@ -269,12 +269,12 @@ TEST(snapshot_knows_it_too)
 	uint64_t stale_bytes = store_test_stats(test).stale_bytes;
 	store_test_reopen(test);
 	assert_true(test->store->has_snapshot);
-	assert_int_equal(test->store->forgotten, removed);
+	assert_int_equal(test->store->purged_seq, removed);
 	/* The closing Mark has joined them. */
 	assert_in_range(store_test_stats(test).stale_bytes, stale_bytes + 1, stale_bytes + 100);
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_true(store_has_seq(test->path, kept));
-	assert_int_equal(test->store->forgotten, removed);
+	assert_int_equal(test->store->purged_seq, removed);
 }
 
 /* ---- Anything in any order ---- */
@@ -324,18 +324,18 @@ static void compact(struct history *history)
 /* Each removal is there, or the store says that it is forgotten. It says that of no other. */
 static void check(const struct history *history)
 {
-	uint64_t forgotten = history->test->store->forgotten;
+	uint64_t purged = history->test->store->purged_seq;
 
 	for (size_t i = 0; i < KEYS; i++) {
 		uint64_t seq = history->removed[i];
-		if (seq > forgotten && !store_has_seq(history->test->path, seq))
+		if (seq > purged && !store_has_seq(history->test->path, seq))
 			fail_msg("the removal %llu is gone, and only those up to %llu are said "
 				 "to be forgotten",
-				 (unsigned long long)seq, (unsigned long long)forgotten);
+				 (unsigned long long)seq, (unsigned long long)purged);
 	}
-	if (forgotten > history->may_forget)
+	if (purged > history->may_forget)
 		fail_msg("removals up to %llu are forgotten, and not only those up to %llu",
-			 (unsigned long long)forgotten, (unsigned long long)history->may_forget);
+			 (unsigned long long)purged, (unsigned long long)history->may_forget);
 }
 
 static void step(struct history *history)
@@ -365,7 +365,7 @@ static void step(struct history *history)
 	check(history);
 }
 
-TEST_WITH(removals_are_there_or_known_to_be_forgotten, NULL, NULL)
+TEST_WITH(removals_are_there_or_known_to_be_purged, NULL, NULL)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 

@@ -18,40 +18,40 @@ static void open_store(struct store_test *test)
 	store_test_open(test);
 }
 
-static struct ary_past *open_past(struct store_test *test)
+static struct ary_history *open_history(struct store_test *test)
 {
-	struct ary_past *past;
+	struct ary_history *history;
 	struct ary_error err;
 
-	if (ary_past_open(test->store, NULL, &past, &err) != ARY_OK)
+	if (ary_history_open(test->store, NULL, &history, &err) != ARY_OK)
 		fail_msg("%s", err.text);
-	return past;
+	return history;
 }
 
 /* Appends all lines of CHANGES to OUT, with a 0 after them, and closes it. */
-static enum ary_status drain(struct ary_past_changes *changes, struct ary_buf *out)
+static enum ary_status drain(struct ary_history_changes *changes, struct ary_buf *out)
 {
 	enum ary_status status = ARY_OK;
 	bool is_end = false;
 
 	while (status == ARY_OK && !is_end) {
-		struct ary_buf piece = {0};
+		struct ary_buf chunk = {0};
 
-		status = ary_past_changes_next(changes, &piece, &is_end, NULL);
-		assert_true(ary_buf_append(out, ary_buf_view(&piece)));
-		ary_buf_release(&piece);
+		status = ary_history_changes_next(changes, &chunk, &is_end, NULL);
+		assert_true(ary_buf_append(out, ary_buf_view(&chunk)));
+		ary_buf_release(&chunk);
 	}
 	assert_true(ary_buf_printf(out, "%c", 0));
-	ary_past_changes_close(changes);
+	ary_history_changes_close(changes);
 	return status;
 }
 
-static struct ary_past_changes *open_undo(struct ary_past *past, uint64_t seq)
+static struct ary_history_changes *open_undo(struct ary_history *history, uint64_t seq)
 {
-	const struct ary_past_changes_options options = {.when = {true, seq}, .is_undo = true};
-	struct ary_past_changes *changes;
+	const struct ary_history_changes_options options = {.when = {true, seq}, .is_undo = true};
+	struct ary_history_changes *changes;
 
-	assert_int_equal(ary_past_changes_open(past, &options, &changes, NULL), ARY_OK);
+	assert_int_equal(ary_history_changes_open(history, &options, &changes, NULL), ARY_OK);
 	return changes;
 }
 
@@ -82,12 +82,12 @@ TEST_WITH(many_files_need_few_descriptors, store_test_setup, store_test_teardown
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
 	const struct rlimit few = {count_descriptors() + 12, before.rlim_max};
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &few), 0);
-	struct ary_past *past = open_past(test);
-	enum ary_status status = drain(open_undo(past, first), &lines);
+	struct ary_history *history = open_history(test);
+	enum ary_status status = drain(open_undo(history, first), &lines);
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
 	assert_int_equal(status, ARY_OK);
 	assert_non_null(strstr((const char *)lines.data, "\"value\":\"first\""));
-	ary_past_close(past);
+	ary_history_close(history);
 	ary_buf_release(&lines);
 }
 
@@ -95,7 +95,7 @@ TEST_WITH(a_file_that_goes_meanwhile_is_not_taken_for_nothing, store_test_setup,
 	  store_test_teardown)
 {
 	struct store_test *test = *state;
-	struct ary_past_moment at = {.seq = 0};
+	struct ary_history_point at = {.seq = 0};
 	struct ary_buf lines = {0};
 	struct ary_value value;
 
@@ -105,19 +105,20 @@ TEST_WITH(a_file_that_goes_meanwhile_is_not_taken_for_nothing, store_test_setup,
 	store_test_compact(test);
 	uint64_t third = store_test_set(test, "k", "third");
 	store_test_set(test, "k", "fourth");
-	struct ary_past *pasts[] = {open_past(test), open_past(test), open_past(test)};
-	struct ary_past_changes *needs_file = open_undo(pasts[0], at.seq);
-	struct ary_past_changes *needs_log = open_undo(pasts[1], third);
+	struct ary_history *histories[] = {open_history(test), open_history(test),
+					   open_history(test)};
+	struct ary_history_changes *needs_file = open_undo(histories[0], at.seq);
+	struct ary_history_changes *needs_log = open_undo(histories[1], third);
 	store_test_compact_full(test);
 
 	assert_int_equal(drain(needs_log, &lines), ARY_OK);
 	assert_non_null(strstr((const char *)lines.data, "\"value\":\"third\""));
 	assert_int_equal(drain(needs_file, &lines), ARY_FORGOTTEN);
-	assert_int_equal(ary_past_get(pasts[2], ary_bytes_of("k"), &at, &value, NULL),
+	assert_int_equal(ary_history_get(histories[2], ary_bytes_of("k"), &at, &value, NULL),
 			 ARY_FORGOTTEN);
-	assert_true(ary_past_since(pasts[2]).seq > at.seq);
+	assert_true(ary_history_since(histories[2]).seq > at.seq);
 	for (size_t i = 0; i < 3; i++)
-		ary_past_close(pasts[i]);
+		ary_history_close(histories[i]);
 	ary_buf_release(&lines);
 }
 
@@ -131,19 +132,19 @@ TEST_WITH(an_undo_is_bounded_by_budget_and_client, store_test_setup, store_test_
 {
 	struct store_test *test = *state;
 	struct ary_budget budget;
-	const struct ary_past_changes_options options = {.when = {true, 0},
-							 .is_undo = true,
-							 .budget = &budget};
-	struct ary_past_changes *changes;
+	const struct ary_history_changes_options options = {.when = {true, 0},
+							    .is_undo = true,
+							    .budget = &budget};
+	struct ary_history_changes *changes;
 	struct ary_buf lines = {0};
 	size_t count = 0;
 
 	open_store(test);
 	store_test_fill(test, 4000);
-	struct ary_past *past = open_past(test);
+	struct ary_history *history = open_history(test);
 	/* Half of it does not cover all keys at once. */
 	ary_budget_init(&budget, 600 * 1024);
-	assert_int_equal(ary_past_changes_open(past, &options, &changes, NULL), ARY_OK);
+	assert_int_equal(ary_history_changes_open(history, &options, &changes, NULL), ARY_OK);
 	assert_int_equal(drain(changes, &lines), ARY_OK);
 	for (size_t i = 0; i < lines.size; i++)
 		count += lines.data[i] == '\n';
@@ -151,12 +152,12 @@ TEST_WITH(an_undo_is_bounded_by_budget_and_client, store_test_setup, store_test_
 	assert_int_equal(ary_budget_used(&budget), 0);
 
 	ary_budget_charge(&budget, budget.max / 2);
-	assert_int_equal(ary_past_changes_open(past, &options, &changes, NULL), ARY_OK);
+	assert_int_equal(ary_history_changes_open(history, &options, &changes, NULL), ARY_OK);
 	assert_int_equal(drain(changes, &lines), ARY_BUSY);
 
-	changes = open_undo(past, 0);
-	ary_past_watch(past, always, NULL);
+	changes = open_undo(history, 0);
+	ary_history_set_abandon_check(history, always, NULL);
 	assert_int_equal(drain(changes, &lines), ARY_BUSY);
-	ary_past_close(past);
+	ary_history_close(history);
 	ary_buf_release(&lines);
 }

@@ -29,29 +29,29 @@ static void set_at(struct store_test *test, uint64_t time_ms, const char *key, c
 /* KEY had VALUE at TIME_MS. NULL: both the read and the undo of the key are refused. */
 static void expect_at(struct store_test *test, uint64_t time_ms, const char *key, const char *value)
 {
-	const struct ary_past_changes_options options = {.when = {.number = time_ms},
-							 .is_undo = true,
-							 .prefix = ary_bytes_of(key)};
+	const struct ary_history_changes_options options = {.when = {.number = time_ms},
+							    .is_undo = true,
+							    .prefix = ary_bytes_of(key)};
 	enum ary_status expected = value != NULL ? ARY_OK : ARY_FORGOTTEN;
-	struct ary_past_changes *changes = NULL;
-	struct ary_past_moment at;
-	struct ary_past *past;
+	struct ary_history_changes *changes = NULL;
+	struct ary_history_point at;
+	struct ary_history *history;
 	struct ary_value found = {.seq = 0};
 
-	assert_int_equal(ary_past_open(test->store, NULL, &past, NULL), ARY_OK);
-	enum ary_status status = ary_past_find(past, &options.when, &at, NULL);
+	assert_int_equal(ary_history_open(test->store, NULL, &history, NULL), ARY_OK);
+	enum ary_status status = ary_history_resolve(history, &options.when, &at, NULL);
 	if (status == ARY_OK)
-		status = ary_past_get(past, options.prefix, &at, &found, NULL);
+		status = ary_history_get(history, options.prefix, &at, &found, NULL);
 	assert_int_equal(status, expected);
 	if (value != NULL) {
 		assert_true(ary_bytes_equal(found.value, ary_bytes_of(value)));
 		ary_value_release(&found);
 	} else {
-		assert_true(ary_past_since(past).time_ms > time_ms);
+		assert_true(ary_history_since(history).time_ms > time_ms);
 	}
-	assert_int_equal(ary_past_changes_open(past, &options, &changes, NULL), expected);
-	ary_past_changes_close(changes);
-	ary_past_close(past);
+	assert_int_equal(ary_history_changes_open(history, &options, &changes, NULL), expected);
+	ary_history_changes_close(changes);
+	ary_history_close(history);
 }
 
 TEST_WITH(a_write_under_a_clock_behind_moves_no_other_change, store_test_setup, store_test_teardown)

@@ -25,7 +25,7 @@
 
 enum { KEYS = 10, RUNS = 100, CHECKS = 15, OLDER_MAX = 8 };
 
-static struct sim_env machine;
+static struct sim_env sim;
 static struct sim_random choices;
 static struct ary_store_options options;
 static struct ary_store *store;
@@ -62,20 +62,20 @@ static void write_one(void)
 	};
 
 	/* Now and then the clock is set back. */
-	atomic_store(&machine.wall_ms,
-		     atomic_load(&machine.wall_ms) + draw(20) - (draw(50) == 0 ? draw(300) : 0));
+	atomic_store(&sim.wall_ms,
+		     atomic_load(&sim.wall_ms) + draw(20) - (draw(50) == 0 ? draw(300) : 0));
 	if (draw(20) == 0)
 		large_set(store, names[draw(KEYS)], 1, 1 + draw(300));
 	else
 		(void)ary_store_write(store, &write);
 }
 
-static struct ary_past_files *open_files(void)
+static struct ary_history_files *open_files(void)
 {
-	struct ary_past_files *files;
+	struct ary_history_files *files;
 	struct ary_error err;
 
-	if (ary_past_files_open(store, NULL, &files, &err) != ARY_OK)
+	if (ary_history_files_open(store, NULL, &files, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	return files;
 }
@@ -84,31 +84,31 @@ static struct ary_past_files *open_files(void)
 static size_t await_tables(void)
 {
 	for (;;) {
-		struct ary_past_files *files = open_files();
+		struct ary_history_files *files = open_files();
 		size_t count = 0;
 		size_t wanted = 0;
 		for (size_t i = 0; i < files->count; i++) {
-			const struct ary_past_source *file = &files->files[i];
-			struct ary_past_table table;
-			assert_int_equal(ary_past_files_enter(files, i, NULL), ARY_OK);
-			ary_past_table_open(store, &file->lines, &table);
-			size_t blocks = (size_t)(file->lines.end / options.past_block_bytes);
+			const struct ary_history_source *file = &files->files[i];
+			struct ary_key_index table;
+			assert_int_equal(ary_history_files_pin(files, i, NULL), ARY_OK);
+			ary_key_index_open(store, &file->lines, &table);
+			size_t blocks = (size_t)(file->lines.end / options.key_index_block_bytes);
 			count += table.count;
 			wanted += table.count > blocks ? table.count : blocks;
-			ary_past_table_close(&table);
-			ary_past_files_leave(files, i);
+			ary_key_index_close(&table);
+			ary_history_files_unpin(files, i);
 		}
-		ary_past_files_unref(files);
+		ary_history_files_unref(files);
 		if (count == wanted)
 			return count;
-		ary_thread_pause(1);
+		ary_thread_sleep(1);
 	}
 }
 
 /* ---- Comparing ---- */
 
 struct expected {
-	const struct known *known;
+	const struct store_history *known;
 	size_t next; /* the versions from here on were not seen yet */
 	const char *key;
 };
@@ -134,20 +134,20 @@ static bool take_version(void *context, const struct ary_record *record)
 	return true;
 }
 
-static void check_versions(struct ary_past *past, const struct known *known)
+static void check_versions(struct ary_history *history, const struct store_history *known)
 {
 	struct ary_error err;
 	struct expected expected = {.known = known,
 				    .next = draw(known->count + 1),
 				    .key = names[draw(KEYS)]};
-	struct ary_past_page page = {
+	struct ary_history_page page = {
 		.before = expected.next < known->count ? known->lines[expected.next]->record.seq
 						       : UINT64_MAX,
 		.limit = 1 + draw(draw(2) == 0 ? 5 : 100),
 	};
 	struct ary_bytes key = ary_bytes_of(expected.key);
 
-	if (ary_past_versions(past, key, &page, take_version, &expected, &err) != ARY_OK)
+	if (ary_history_versions(history, key, &page, take_version, &expected, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	while (expected.next > 0 &&
 	       !is_version(&known->lines[expected.next - 1]->record, expected.key))
@@ -155,11 +155,11 @@ static void check_versions(struct ary_past *past, const struct known *known)
 	assert_int_equal(page.has_more, expected.next > 0);
 }
 
-static void check_moment(struct ary_past *past, const struct known *known)
+static void check_point_in_time(struct ary_history *history, const struct store_history *known)
 {
 	const struct ary_record *near = &known->lines[draw(known->count)]->record;
-	struct ary_when when = {.number = near->time_ms + draw(20) - draw(20)};
-	struct ary_past_moment found;
+	struct ary_point_in_time when = {.number = near->time_ms + draw(20) - draw(20)};
+	struct ary_history_point found;
 	struct ary_error err;
 	uint64_t seq = when.number >= known->since_ms ? known->since : 0;
 
@@ -168,7 +168,7 @@ static void check_moment(struct ary_past *past, const struct known *known)
 		if (line->time_ms <= when.number && line->seq > seq)
 			seq = line->batch > line->seq ? line->batch : line->seq;
 	}
-	if (ary_past_find(past, &when, &found, &err) != ARY_OK)
+	if (ary_history_resolve(history, &when, &found, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	assert_int_equal(found.seq, seq);
 	uint64_t doubtful = 0;
@@ -177,27 +177,27 @@ static void check_moment(struct ary_past *past, const struct known *known)
 		if (line->time_ms <= when.number || line->seq > seq)
 			continue;
 		doubtful = doubtful > 0 ? doubtful : line->seq;
-		assert_true(line->time_ms <= found.clear_ms);
+		assert_true(line->time_ms <= found.unambiguous_ms);
 	}
-	assert_int_equal(found.doubtful, doubtful);
+	assert_int_equal(found.ambiguous_seq, doubtful);
 }
 
-static void check_past(void)
+static void check_history(void)
 {
-	struct ary_past *past;
-	struct known known;
+	struct ary_history *history;
+	struct store_history known;
 	struct ary_error err;
 
-	if (known_read(store, &known, &err) != ARY_OK)
+	if (store_history_read(store, &known, &err) != ARY_OK)
 		fail_msg("%s", err.text);
 	for (int i = 0; i < CHECKS && known.count > 0; i++) {
-		if (ary_past_open(store, NULL, &past, &err) != ARY_OK)
+		if (ary_history_open(store, NULL, &history, &err) != ARY_OK)
 			fail_msg("%s", err.text);
-		check_versions(past, &known);
-		check_moment(past, &known);
-		ary_past_close(past);
+		check_versions(history, &known);
+		check_point_in_time(history, &known);
+		ary_history_close(history);
 	}
-	known_release(&known);
+	store_history_release(&known);
 }
 
 /* ---- Between two runs ---- */
@@ -236,14 +236,14 @@ static void cut_power(struct sim_disk *out)
 {
 	size_t sectors_max = 300;
 
-	for (int i = 0; i < machine.disk.inode_count; i++) {
-		struct sim_inode *file = machine.disk.inodes[i];
+	for (int i = 0; i < sim.disk.inode_count; i++) {
+		struct sim_inode *file = sim.disk.inodes[i];
 		if (file->version_count > sectors_max || draw(3) == 0)
 			sim_inode_sync(file);
 		else
 			sectors_max -= file->version_count;
 	}
-	sim_crash_draw(&machine.disk, &choices, out);
+	sim_crash_draw(&sim.disk, &choices, out);
 }
 
 /* The run ends: in order, by a kill, or because the power fails. Its tables may be spoiled. */
@@ -251,12 +251,12 @@ static void end_run(void)
 {
 	struct sim_disk crashed = {.inode_count = 0};
 	struct sim_disk left = {.inode_count = 0};
-	const struct sim_disk *from = &machine.disk;
+	const struct sim_disk *from = &sim.disk;
 
-	machine.frozen = draw(3) > 0;
-	bool is_cut = machine.frozen && draw(2) == 0;
+	sim.frozen = draw(3) > 0;
+	bool is_cut = sim.frozen && draw(2) == 0;
 	(void)ary_store_close(store, NULL);
-	machine.frozen = false;
+	sim.frozen = false;
 	if (is_cut) {
 		cut_power(&crashed);
 		from = &crashed;
@@ -265,22 +265,22 @@ static void end_run(void)
 	bool is_new = draw(5) == 0;
 	for (size_t i = 0; i < from->cache.count && !is_new; i++) {
 		struct sim_entry file = sim_disk_entry(from, i);
-		if (!ary_name_is_keys(file.name + sim_name_folder_bytes(file.name)) ||
+		if (!ary_filename_is_key_index(file.name + sim_name_folder_bytes(file.name)) ||
 		    spoil(file.bytes))
 			sim_disk_put(&left, file.name, ary_buf_view(file.bytes));
 	}
 	sim_disk_release(&crashed);
-	sim_disk_release(&machine.disk);
-	machine.disk = left;
+	sim_disk_release(&sim.disk);
+	sim.disk = left;
 }
 
 static int setup(void **state)
 {
 	(void)state;
-	sim_env_init(&machine);
-	atomic_store(&machine.wall_ms, UINT64_C(1800000000000));
+	sim_env_init(&sim);
+	atomic_store(&sim.wall_ms, UINT64_C(1800000000000));
 	ary_store_options_default(&options);
-	options.env = &machine.env;
+	options.env = &sim.env;
 	options.path = "store";
 	options.create = true;
 	options.disk_reserve_bytes = 0;
@@ -289,14 +289,14 @@ static int setup(void **state)
 	options.history_ms = UINT64_C(1) << 50;
 	options.rotate_bytes = 6000;
 	options.part_bytes = 100;
-	options.past_block_bytes = 1000;
+	options.key_index_block_bytes = 1000;
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	sim_env_release(&machine);
+	sim_env_release(&sim);
 	for (size_t i = 0; i < OLDER_MAX; i++)
 		ary_buf_release(&older[i]);
 	return 0;
@@ -313,13 +313,13 @@ TEST(tables_change_no_answer)
 		open_store();
 		/* Also before the compaction thread has found out which tables are spoiled. */
 		if (draw(2) == 0)
-			check_past();
+			check_history();
 		for (uint64_t writes = draw(200); writes > 0; writes--)
 			write_one();
 		if (draw(3) == 0)
 			(void)compaction_run(store, draw(30) == 0);
 		tables += await_tables();
-		check_past();
+		check_history();
 		end_run();
 	}
 	print_message("%zu tables, %zu files of them spoiled\n", tables, spoiled);
@@ -329,10 +329,10 @@ TEST(tables_change_no_answer)
 /* A reader that searches all lines would find the damage. */
 TEST(only_the_lines_of_the_key_are_read)
 {
-	struct ary_past_page page = {.before = UINT64_MAX, .limit = 100};
+	struct ary_history_page page = {.before = UINT64_MAX, .limit = 100};
 	struct expected expected = {.key = "k1"};
-	struct known known;
-	struct ary_past *past;
+	struct store_history known;
+	struct ary_history *history;
 	struct ary_error err;
 
 	options.rotate_bytes = 1 << 20;
@@ -345,25 +345,25 @@ TEST(only_the_lines_of_the_key_are_read)
 	}
 	assert_true(await_tables() > 3);
 	/* The compaction thread would find the damage, and make the tables anew. */
-	ary_compact_stop(store);
-	assert_int_equal(known_read(store, &known, NULL), ARY_OK);
+	ary_compactor_stop(store);
+	assert_int_equal(store_history_read(store, &known, NULL), ARY_OK);
 	expected.known = &known;
 	expected.next = known.count;
-	struct ary_buf *log = sim_disk_find(&machine.disk, "0.log").bytes;
+	struct ary_buf *log = sim_disk_find(&sim.disk, "0.log").bytes;
 	uint8_t *line = memmem(log->data, log->size, "\"value\":\"k3\"", 12);
 	assert_non_null(line);
 	line[10] ^= 1;
-	assert_int_equal(ary_past_open(store, NULL, &past, &err), ARY_OK);
-	assert_int_equal(ary_past_versions(past, ary_bytes_of("k1"), &page, take_version, &expected,
-					   &err),
+	assert_int_equal(ary_history_open(store, NULL, &history, &err), ARY_OK);
+	assert_int_equal(ary_history_versions(history, ary_bytes_of("k1"), &page, take_version,
+					      &expected, &err),
 			 ARY_OK);
 	/* That line is one of this key. */
-	assert_int_equal(ary_past_versions(past, ary_bytes_of("k0"), &page, take_version, &expected,
-					   &err),
+	assert_int_equal(ary_history_versions(history, ary_bytes_of("k0"), &page, take_version,
+					      &expected, &err),
 			 ARY_CORRUPT);
-	ary_past_close(past);
-	known_release(&known);
+	ary_history_close(history);
+	store_history_release(&known);
 	line[10] ^= 1;
-	assert_int_equal(ary_compact_start(store, NULL), ARY_OK);
+	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
 	assert_int_equal(ary_store_close(store, &err), ARY_OK);
 }

@@ -17,7 +17,7 @@
 #include "store/feed/feed.h"
 #include "store/history/undo.h"
 
-enum { KEYS = 24, MOMENTS_MAX = 6000, ROUNDS = 200, TEXT_BYTES = 64 };
+enum { KEYS = 24, POINTS_MAX = 6000, ROUNDS = 200, TEXT_BYTES = 64 };
 
 /* What a key has. All zero: nothing. */
 struct held {
@@ -26,13 +26,13 @@ struct held {
 };
 
 /* The state after a write. */
-struct moment {
+struct point_in_time {
 	uint64_t seq;
 	uint64_t time_ms;
 	struct held keys[KEYS];
 };
 
-static struct moment moments[MOMENTS_MAX];
+static struct point_in_time points[POINTS_MAX];
 static size_t count;
 static uint64_t now_ms;
 static bool has_compacted;
@@ -76,7 +76,7 @@ static void set(struct store_test *test, unsigned key, const struct held *held,
 
 	*write = (struct ary_write){.op = ARY_WRITE_SET,
 				    .key = ary_bytes_of(name_of(key)),
-				    .about.expires_ms = held->expires_ms};
+				    .attributes.expires_ms = held->expires_ms};
 	if (held->value % 3 == 0) {
 		write->upload = large_begin(test->store);
 		assert_int_equal(large_cut(test->store, write->upload, ary_bytes_of(text)), ARY_OK);
@@ -90,27 +90,27 @@ static void set(struct store_test *test, unsigned key, const struct held *held,
 /* Changes KEY, and notes the state after that. False: it was to be removed, and had no value. */
 static bool write_key(struct store_test *test, unsigned key)
 {
-	struct moment *moment = &moments[count];
-	struct held *held = &moment->keys[key];
+	struct point_in_time *point = &points[count];
+	struct held *held = &point->keys[key];
 	struct ary_write write;
 
-	assert_true(count < MOMENTS_MAX);
+	assert_true(count < POINTS_MAX);
 	now_ms += is_reading ? 0 : pick(3);
 	fault_env_set_wall_ms(test->faults, now_ms);
 	if (count > 0)
-		memcpy(moment->keys, moments[count - 1].keys, sizeof(moment->keys));
+		memcpy(point->keys, points[count - 1].keys, sizeof(point->keys));
 	if (pick(4) == 0) {
 		if (!exists(held, now_ms))
 			return false;
-		moment->seq = store_test_remove(test, name_of(key));
+		point->seq = store_test_remove(test, name_of(key));
 		*held = (struct held){.value = 0};
 	} else {
 		*held = (struct held){.value = 1 + pick(6),
 				      .expires_ms = pick(5) == 0 ? now_ms + 1 + pick(30) : 0};
 		set(test, key, held, &write);
-		moment->seq = write.seq;
+		point->seq = write.seq;
 	}
-	moment->time_ms = now_ms;
+	point->time_ms = now_ms;
 	count++;
 	return true;
 }
@@ -124,7 +124,7 @@ static void compact(struct store_test *test)
 /* ---- Reading ---- */
 
 /* The value that KEY must have after the way back to AT, or in a copy of it. */
-static const char *expected(const struct moment *at, uint64_t time_ms, unsigned key)
+static const char *expected(const struct point_in_time *at, uint64_t time_ms, unsigned key)
 {
 	return exists(&at->keys[key], time_ms) ? text_of(at->keys[key].value) : NULL;
 }
@@ -152,18 +152,18 @@ static void must_have(struct ary_store *store, unsigned key, const char *text)
 
 /* Reads what OPTIONS ask for. Between the steps, others write the keys that *WRITTEN notes, and
  * compactions run. False: not everything is known about that time. */
-static bool read_lines(struct store_test *test, const struct ary_past_changes_options *options,
+static bool read_lines(struct store_test *test, const struct ary_history_changes_options *options,
 		       bool written[KEYS], struct ary_buf *out)
 {
-	struct ary_past_changes *changes;
-	struct ary_past *past;
+	struct ary_history_changes *changes;
+	struct ary_history *history;
 	struct ary_error err;
 	bool is_end = false;
 
-	if (ary_past_open(test->store, NULL, &past, &err) != ARY_OK)
+	if (ary_history_open(test->store, NULL, &history, &err) != ARY_OK)
 		fail_msg("%s", err.text);
-	enum ary_status status = ary_past_changes_open(past, options, &changes, &err);
-	ary_past_close(past);
+	enum ary_status status = ary_history_changes_open(history, options, &changes, &err);
+	ary_history_close(history);
 	if (status == ARY_FORGOTTEN)
 		return false;
 	if (status != ARY_OK)
@@ -176,9 +176,9 @@ static bool read_lines(struct store_test *test, const struct ary_past_changes_op
 			written[key] = true;
 		if (pick(10) == 0)
 			compact(test);
-		status = ary_past_changes_next(changes, out, &is_end, &err);
+		status = ary_history_changes_next(changes, out, &is_end, &err);
 	}
-	ary_past_changes_close(changes);
+	ary_history_changes_close(changes);
 	/* Only the whole state needs what is written while it is read. */
 	if (status == ARY_FORGOTTEN && !options->is_undo)
 		return false;
@@ -188,7 +188,7 @@ static bool read_lines(struct store_test *test, const struct ary_past_changes_op
 }
 
 /* As read_lines, for all pages. */
-static bool read_pages(struct store_test *test, struct ary_past_changes_options options,
+static bool read_pages(struct store_test *test, struct ary_history_changes_options options,
 		       bool written[KEYS], struct ary_buf *out)
 {
 	static const char name[] = ",\"next\":\"";
@@ -210,27 +210,27 @@ static bool read_pages(struct store_test *test, struct ary_past_changes_options 
 }
 
 /* Applies the way back to AT, of the keys that begin with PREFIX. */
-static void go_back(struct store_test *test, const struct moment *at, const char *prefix,
+static void go_back(struct store_test *test, const struct point_in_time *at, const char *prefix,
 		    struct ary_bytes lines, const bool written[KEYS])
 {
-	struct moment before = moments[count - 1];
-	struct ary_intake_report report = intake_run(test, lines, 1 + pick(200));
+	struct point_in_time before = points[count - 1];
+	struct ary_importer_report report = import_run(test, lines, 1 + pick(200));
 
 	if (report.error.status != ARY_OK)
 		fail_msg("%s in %.*s", report.error.text, (int)lines.size, lines.data);
 	for (unsigned key = 0; key < KEYS; key++) {
 		bool is_meant = strncmp(name_of(key), prefix, strlen(prefix)) == 0;
-		const struct moment *source = is_meant && !written[key] ? at : &before;
+		const struct point_in_time *source = is_meant && !written[key] ? at : &before;
 
 		must_have(test->store, key, expected(source, now_ms, key));
-		moments[count].keys[key] = source->keys[key];
+		points[count].keys[key] = source->keys[key];
 	}
-	moments[count].seq = ary_feed_last_seq(test->store);
-	moments[count++].time_ms = now_ms;
+	points[count].seq = ary_visibility_seq(test->store);
+	points[count++].time_ms = now_ms;
 }
 
 /* A new store gets LINES, and must then have the state of AT. */
-static void make_copy(const struct moment *at, uint64_t time_ms, const char *prefix,
+static void make_copy(const struct point_in_time *at, uint64_t time_ms, const char *prefix,
 		      struct ary_bytes lines)
 {
 	struct store_test copy;
@@ -240,7 +240,7 @@ static void make_copy(const struct moment *at, uint64_t time_ms, const char *pre
 	fault_env_hold_clock(copy.faults, true);
 	fault_env_set_wall_ms(copy.faults, time_ms);
 	store_test_open(&copy);
-	struct ary_intake_report report = intake_run(&copy, lines, 1 + pick(200));
+	struct ary_importer_report report = import_run(&copy, lines, 1 + pick(200));
 	if (report.error.status != ARY_OK)
 		fail_msg("%s in %.*s", report.error.text, (int)lines.size, lines.data);
 	for (unsigned key = 0; key < KEYS; key++)
@@ -252,14 +252,14 @@ static void make_copy(const struct moment *at, uint64_t time_ms, const char *pre
 }
 
 /* Tries one moment. False: not everything is known about it. */
-static bool try_moment(struct store_test *test)
+static bool try_point(struct store_test *test)
 {
 	static const char *const prefixes[] = {"", "a/", "b/", "c/1", "d"};
 	/* Most of the last ones are after the last compaction. */
 	unsigned range = count > 60 && pick(4) > 0 ? 60 : (unsigned)count;
-	struct moment at = moments[count - 1 - pick(range)];
+	struct point_in_time at = points[count - 1 - pick(range)];
 	const char *prefix = prefixes[pick(5)];
-	struct ary_past_changes_options options = {
+	struct ary_history_changes_options options = {
 		.when = {.is_seq = pick(2) == 0},
 		.is_undo = pick(3) > 0,
 		.prefix = ary_bytes_of(prefix),
@@ -272,8 +272,8 @@ static bool try_moment(struct store_test *test)
 	options.when.number = options.when.is_seq ? at.seq : at.time_ms;
 	/* Several changes may have this time. */
 	for (size_t i = 0; !options.when.is_seq && i < count; i++)
-		if (moments[i].time_ms <= options.when.number)
-			at = moments[i];
+		if (points[i].time_ms <= options.when.number)
+			at = points[i];
 	is_reading = true;
 	bool is_known = read_pages(test, options, written, &lines);
 	is_reading = false;
@@ -288,20 +288,20 @@ static bool try_moment(struct store_test *test)
 }
 
 /* Returns of how many moments everything was known. */
-static unsigned try_moments(struct store_test *test, uint64_t history_ms)
+static unsigned try_points(struct store_test *test, uint64_t history_ms)
 {
 	unsigned known = 0;
 
 	seed = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	print_message("ARYAVARTH_SEED=%u\n", seed);
-	memset(moments, 0, sizeof(moments));
+	memset(points, 0, sizeof(points));
 	count = 0;
 	has_compacted = false;
 	test->options.durability = ARY_DURABILITY_NEVER;
 	test->options.part_bytes = 16;
 	test->options.rotate_bytes = 1500;
 	test->options.history_ms = history_ms;
-	test->options.past_block_bytes = 2000;
+	test->options.key_index_block_bytes = 2000;
 	fault_env_hold_clock(test->faults, true);
 	now_ms = UINT64_C(1800000000000);
 	fault_env_set_wall_ms(test->faults, now_ms);
@@ -311,19 +311,19 @@ static unsigned try_moments(struct store_test *test, uint64_t history_ms)
 			(void)write_key(test, pick(KEYS));
 		if (pick(30) == 0)
 			compact(test);
-		known += try_moment(test);
+		known += try_point(test);
 	}
 	return known;
 }
 
-TEST_WITH(the_way_back_leads_to_every_state, store_test_setup, store_test_teardown)
+TEST_WITH(undo_restores_every_state, store_test_setup, store_test_teardown)
 {
-	assert_int_equal(try_moments(*state, UINT64_C(1000000000000)), ROUNDS);
+	assert_int_equal(try_points(*state, UINT64_C(1000000000000)), ROUNDS);
 }
 
-TEST_WITH(without_a_history_it_leads_as_far_as_possible, store_test_setup, store_test_teardown)
+TEST_WITH(without_an_archive_undo_goes_as_far_as_possible, store_test_setup, store_test_teardown)
 {
-	unsigned known = try_moments(*state, 0);
+	unsigned known = try_points(*state, 0);
 
 	print_message("%u of %d moments were known\n", known, ROUNDS);
 	assert_true(known > ROUNDS / 4);

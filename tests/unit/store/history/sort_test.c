@@ -25,11 +25,12 @@ static void expect_sorted(size_t count, uint64_t mask)
 	static uint64_t expected[COUNT_MAX];
 
 	for (size_t i = 0; i < count; i++)
-		numbers[i] = ary_past_hash((struct ary_bytes){(const uint8_t *)&i, sizeof(i)}) &
-			     mask;
+		numbers[i] =
+			ary_key_index_hash((struct ary_bytes){(const uint8_t *)&i, sizeof(i)}) &
+			mask;
 	memcpy(expected, numbers, sizeof(numbers));
 	qsort(expected, count, sizeof(*expected), compare);
-	ary_past_sort(numbers, count);
+	ary_key_index_sort(numbers, count);
 	assert_memory_equal(numbers, expected, sizeof(numbers));
 }
 

@@ -19,9 +19,9 @@ EACH(store_test_setup, store_test_teardown);
 static unsigned random_state;
 
 /* Takes in TEXT, which must be fine. */
-static struct ary_intake_report take(struct store_test *test, struct ary_bytes text, size_t piece)
+static struct ary_importer_report take(struct store_test *test, struct ary_bytes text, size_t chunk)
 {
-	struct ary_intake_report report = intake_run(test, text, piece);
+	struct ary_importer_report report = import_run(test, text, chunk);
 	if (report.error.status != ARY_OK)
 		fail_msg("line %llu: %s", (unsigned long long)report.line, report.error.text);
 	return report;
@@ -39,8 +39,8 @@ TEST(lines_may_be_cut_anywhere)
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	for (size_t piece = 1; piece < sizeof(text); piece += 1 + piece / 8) {
-		struct ary_intake_report report = take(test, ary_bytes_of(text), piece);
+	for (size_t chunk = 1; chunk < sizeof(text); chunk += 1 + chunk / 8) {
+		struct ary_importer_report report = take(test, ary_bytes_of(text), chunk);
 		assert_int_equal(report.lines, 7);
 		assert_int_equal(report.sets, 3);
 		assert_int_equal(report.removes, 2);
@@ -52,7 +52,7 @@ TEST(lines_may_be_cut_anywhere)
 		store_test_expect(test, "c", "3");
 		store_test_remove(test, "b");
 	}
-	struct ary_intake_report report = take(test, ary_bytes_of(""), 1);
+	struct ary_importer_report report = take(test, ary_bytes_of(""), 1);
 	assert_int_equal(report.lines, 0);
 	assert_int_equal(report.seq, 0);
 }
@@ -66,8 +66,8 @@ TEST(a_line_of_a_log_keeps_its_checksum_on_windows)
 	lines_set(&line, 5, -1, "key", "value");
 	line.data[line.size - 1] = '\r';
 	assert_true(ary_buf_append(&line, ary_bytes_of("\n")));
-	for (size_t piece = 1; piece <= line.size; piece++)
-		assert_int_equal(take(test, ary_buf_view(&line), piece).sets, 1);
+	for (size_t chunk = 1; chunk <= line.size; chunk++)
+		assert_int_equal(take(test, ary_buf_view(&line), chunk).sets, 1);
 	store_test_expect(test, "key", "value");
 	/* Entity tags of the other store do not come back. */
 	assert_true(store_test_seq(test, "key") > UINT64_C(1) << 31);
@@ -80,23 +80,24 @@ TEST(a_wrong_line_undoes_nothing)
 	struct ary_buf line = {0};
 
 	store_test_open(test);
-	intake_refuse(test,
-		      "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\n{\"cmd\":\"Set\"\n"
-		      "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"1\"}\n",
-		      ARY_CORRUPT, 2, "JSON");
+	import_expect_refusal(test,
+			      "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\n{\"cmd\":\"Set\"\n"
+			      "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"1\"}\n",
+			      ARY_CORRUPT, 2, "JSON");
 	store_test_expect(test, "a", "1");
 	store_test_expect(test, "b", NULL);
-	intake_refuse(test, "\n{\"cmd\":\"Set\",\"key\":\"a\",\"value\"", ARY_CORRUPT, 2, "JSON");
+	import_expect_refusal(test, "\n{\"cmd\":\"Set\",\"key\":\"a\",\"value\"", ARY_CORRUPT, 2,
+			      "JSON");
 	store_test_expect(test, "a", "1");
-	intake_refuse(test,
-		      "{\"cmd\":\"Set\",\"value\":\"\",\"key\":\"0123456789012345678901234"
-		      "5678901234567890123456789012345678901234567890123456789012345"
-		      "678901234567890\"}",
-		      ARY_TOO_LARGE, 1, "--max-key-bytes");
+	import_expect_refusal(test,
+			      "{\"cmd\":\"Set\",\"value\":\"\",\"key\":\"0123456789012345678901234"
+			      "5678901234567890123456789012345678901234567890123456789012345"
+			      "678901234567890\"}",
+			      ARY_TOO_LARGE, 1, "--max-key-bytes");
 	assert_true(ary_buf_append(&line, ary_bytes_of("\n")));
 	lines_fill(&line, 'x', ARY_CHANGE_LINE_BYTES_MAX + 1);
 	assert_true(ary_buf_append(&line, (struct ary_bytes){(const uint8_t *)"", 1}));
-	intake_refuse(test, (const char *)line.data, ARY_TOO_LARGE, 2, "longer than");
+	import_expect_refusal(test, (const char *)line.data, ARY_TOO_LARGE, 2, "longer than");
 	ary_buf_release(&line);
 }
 
@@ -116,7 +117,7 @@ TEST(a_line_has_conditions)
 		 "{\"cmd\":\"Rm\",\"key\":\"b\",\"if_seq\":%llu}\n"
 		 "{\"cmd\":\"Set\",\"key\":\"c\",\"value\":\"new\",\"if_seq\":0,\"ttl\":\"1h\"}\n",
 		 seq, seq);
-	struct ary_intake_report report = intake_take(test, text);
+	struct ary_importer_report report = import_expect_ok(test, text);
 
 	assert_int_equal(report.conflicts, 2);
 	assert_int_equal(report.applied, 2);
@@ -136,10 +137,10 @@ TEST(a_write_that_fails_ends_it)
 	store_test_close(test);
 	test->options.disk_reserve_bytes = UINT64_MAX / 2;
 	store_test_open(test);
-	intake_refuse(test,
-		      "{\"cmd\":\"Rm\",\"key\":\"k\"}\n{\"cmd\":\"Set\",\"key\":\"a\","
-		      "\"value\":\"1\"}\n",
-		      ARY_NO_SPACE, 2, "");
+	import_expect_refusal(test,
+			      "{\"cmd\":\"Rm\",\"key\":\"k\"}\n{\"cmd\":\"Set\",\"key\":\"a\","
+			      "\"value\":\"1\"}\n",
+			      ARY_NO_SPACE, 2, "");
 	store_test_expect(test, "k", NULL);
 }
 
@@ -152,7 +153,7 @@ TEST(a_mark_removes_what_was_not_written_since_the_reset)
 	/* More than one step of the removal. */
 	store_test_fill(test, 2500);
 	store_test_set(test, "other", "1");
-	struct ary_intake_report report =
+	struct ary_importer_report report =
 		take(test,
 		     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"k\"}\n"
 				  "{\"cmd\":\"Set\",\"key\":\"k7\",\"value\":\"again\"}\n"
@@ -180,7 +181,7 @@ TEST(resets_in_a_row_add_up)
 		const char name[] = {*key, '\0'};
 		(void)store_test_set(test, name, "old");
 	}
-	struct ary_intake_report report =
+	struct ary_importer_report report =
 		take(test,
 		     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"d\"}\n"
 				  "{\"cmd\":\"Reset\",\"prefix\":\"c\"}\n\n"
@@ -214,13 +215,14 @@ TEST(resets_in_a_row_are_limited)
 	store_test_open(test);
 	/* A key may have 100 bytes. */
 	snprintf(reset, sizeof(reset), "{\"cmd\":\"Reset\",\"prefix\":\"%0101d\"}\n", 0);
-	intake_refuse(test, reset, ARY_TOO_LARGE, 1, "max-key-bytes");
+	import_expect_refusal(test, reset, ARY_TOO_LARGE, 1, "max-key-bytes");
 	add_resets(&text, MANY, 1000);
 	take(test, ary_buf_view(&text), SIZE_MAX);
 	text.size = 0;
 	add_resets(&text, MANY, MANY + 1);
 	assert_true(ary_buf_append(&text, (struct ary_bytes){(const uint8_t *)"", 1}));
-	intake_refuse(test, (const char *)text.data, ARY_TOO_LARGE, ROW_BYTES / each + 1, "Resets");
+	import_expect_refusal(test, (const char *)text.data, ARY_TOO_LARGE, ROW_BYTES / each + 1,
+			      "Resets");
 	ary_buf_release(&text);
 }
 
@@ -242,19 +244,19 @@ TEST(other_keys_are_denied)
 
 	store_test_open(test);
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-		const struct ary_intake_options options = {
+		const struct ary_importer_options options = {
 			.store = test->store,
 			.allows = allows_below_k,
 			.key_bytes_max = 100,
 			.value_bytes_max = test->options.value_bytes_max,
 		};
-		struct ary_intake_report report;
-		struct ary_intake *intake;
-		assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
-		if (intake_give(intake, ary_bytes_of(texts[i]), SIZE_MAX) == ARY_INTAKE_TAKEN)
-			assert_int_equal(intake_end(intake), ARY_INTAKE_FAILED);
-		ary_intake_report(intake, &report);
-		ary_intake_close(intake);
+		struct ary_importer_report report;
+		struct ary_importer *importer;
+		assert_int_equal(ary_importer_open(&options, &importer, NULL), ARY_OK);
+		if (import_feed(importer, ary_bytes_of(texts[i]), SIZE_MAX) == ARY_IMPORTER_TAKEN)
+			assert_int_equal(import_end(importer), ARY_IMPORTER_FAILED);
+		ary_importer_report(importer, &report);
+		ary_importer_close(importer);
 		assert_int_equal(report.error.status, ARY_DENIED);
 		assert_int_equal(report.line, 2);
 	}
@@ -273,26 +275,26 @@ TEST(a_mark_needs_the_right_as_well)
 {
 	struct store_test *test = *state;
 	bool is_allowed = true;
-	const struct ary_intake_options options = {
+	const struct ary_importer_options options = {
 		.store = test->store,
 		.allows = allows_all,
 		.allows_context = &is_allowed,
 		.key_bytes_max = 100,
 	};
-	struct ary_intake_report report;
-	struct ary_intake *intake;
+	struct ary_importer_report report;
+	struct ary_importer *importer;
 
 	store_test_open(test);
 	store_test_set(test, "a", "1");
-	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
-	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"),
-				     100),
-			 ARY_INTAKE_TAKEN);
+	assert_int_equal(ary_importer_open(&options, &importer, NULL), ARY_OK);
+	assert_int_equal(import_feed(importer,
+				     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"), 100),
+			 ARY_IMPORTER_TAKEN);
 	is_allowed = false;
-	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Mark\"}\n"), 100),
-			 ARY_INTAKE_FAILED);
-	ary_intake_report(intake, &report);
-	ary_intake_close(intake);
+	assert_int_equal(import_feed(importer, ary_bytes_of("{\"cmd\":\"Mark\"}\n"), 100),
+			 ARY_IMPORTER_FAILED);
+	ary_importer_report(importer, &report);
+	ary_importer_close(importer);
 	assert_int_equal(report.error.status, ARY_DENIED);
 	assert_int_equal(report.line, 2);
 	store_test_expect(test, "a", "1");
@@ -305,20 +307,20 @@ TEST(what_others_write_meanwhile_stays)
 	store_test_open(test);
 	store_test_set(test, "a", "1");
 	store_test_set(test, "b", "1");
-	struct ary_intake *intake = intake_open(test);
-	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"),
-				     100),
-			 ARY_INTAKE_TAKEN);
+	struct ary_importer *importer = import_open(test);
+	assert_int_equal(import_feed(importer,
+				     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"), 100),
+			 ARY_IMPORTER_TAKEN);
 	store_test_set(test, "b", "2");
 	/* The removal happens although nothing comes after the Mark. */
-	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Mark\"}\n"), 100),
-			 ARY_INTAKE_TAKEN);
+	assert_int_equal(import_feed(importer, ary_bytes_of("{\"cmd\":\"Mark\"}\n"), 100),
+			 ARY_IMPORTER_TAKEN);
 	/* The store takes this write after those of the intake. */
 	store_test_set(test, "c", "1");
 	store_test_expect(test, "a", NULL);
 	store_test_expect(test, "b", "2");
-	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
-	ary_intake_close(intake);
+	assert_int_equal(import_end(importer), ARY_IMPORTER_TAKEN);
+	ary_importer_close(importer);
 }
 
 TEST(what_others_write_between_two_resets_stays)
@@ -327,20 +329,20 @@ TEST(what_others_write_between_two_resets_stays)
 
 	store_test_open(test);
 	store_test_set(test, "a1", "1");
-	struct ary_intake *intake = intake_open(test);
-	assert_int_equal(intake_give(intake, ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"a\"}\n"),
-				     100),
-			 ARY_INTAKE_TAKEN);
+	struct ary_importer *importer = import_open(test);
+	assert_int_equal(import_feed(importer,
+				     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"a\"}\n"), 100),
+			 ARY_IMPORTER_TAKEN);
 	/* The intake does what a line asks for when the next one begins. */
-	assert_int_equal(intake_give(intake, ary_bytes_of("{"), 1), ARY_INTAKE_TAKEN);
+	assert_int_equal(import_feed(importer, ary_bytes_of("{"), 1), ARY_IMPORTER_TAKEN);
 	store_test_set(test, "a2", "1");
-	assert_int_equal(intake_give(intake,
+	assert_int_equal(import_feed(importer,
 				     ary_bytes_of("\"cmd\":\"Reset\",\"prefix\":\"b\"}\n"
 						  "{\"cmd\":\"Mark\"}\n"),
 				     100),
-			 ARY_INTAKE_TAKEN);
-	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
-	ary_intake_close(intake);
+			 ARY_IMPORTER_TAKEN);
+	assert_int_equal(import_end(importer), ARY_IMPORTER_TAKEN);
+	ary_importer_close(importer);
 	store_test_expect(test, "a1", NULL);
 	store_test_expect(test, "a2", "1");
 }
@@ -351,10 +353,11 @@ TEST(a_reset_without_a_mark_removes_nothing)
 
 	store_test_open(test);
 	store_test_set(test, "a", "1");
-	intake_refuse(test,
-		      "\n{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Set\",\"key\":\"b\","
-		      "\"value\":\"1\"}\n",
-		      ARY_CORRUPT, 2, "Mark");
+	import_expect_refusal(
+		test,
+		"\n{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Set\",\"key\":\"b\","
+		"\"value\":\"1\"}\n",
+		ARY_CORRUPT, 2, "Mark");
 	store_test_expect(test, "a", "1");
 	store_test_expect(test, "b", "1");
 }
@@ -424,12 +427,12 @@ TEST(a_set_without_its_parts_needs_a_later_line)
 
 	store_test_open(test);
 	store_test_set(test, "k", "old");
-	intake_refuse(test, lacking, ARY_CORRUPT, 2, "parts");
+	import_expect_refusal(test, lacking, ARY_CORRUPT, 2, "parts");
 	store_test_expect(test, "k", "old");
 	/* Nor does the Mark after a Reset remove it. */
 	snprintf(text, sizeof(text), "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n%s{\"cmd\":\"Mark\"}",
 		 lacking);
-	intake_refuse(test, text, ARY_CORRUPT, 3, "parts");
+	import_expect_refusal(test, text, ARY_CORRUPT, 3, "parts");
 	store_test_expect(test, "k", "old");
 	snprintf(text, sizeof(text), "%s{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"new\"}",
 		 lacking);
@@ -477,7 +480,7 @@ TEST(a_log_makes_the_same_store)
 }
 
 /* An intake that is closed early still does what it has begun, and gives all memory back. */
-TEST(writes_in_progress_outlive_the_intake)
+TEST(writes_in_progress_outlive_the_importer)
 {
 	struct store_test *test = *state;
 	struct ary_budget budget;
@@ -485,13 +488,13 @@ TEST(writes_in_progress_outlive_the_intake)
 
 	ary_budget_init(&budget, 64 * 1024 * 1024);
 	store_test_open(test);
-	struct ary_intake_options options = {
+	struct ary_importer_options options = {
 		.store = test->store,
 		.budget = &budget,
 		.key_bytes_max = 100,
 		.value_bytes_max = test->options.value_bytes_max,
 	};
-	struct ary_intake *intake;
+	struct ary_importer *importer;
 	add_long(&text, "large", 3000000);
 	for (int i = 0; i < 1000; i++)
 		assert_true(ary_buf_printf(&text,
@@ -501,11 +504,11 @@ TEST(writes_in_progress_outlive_the_intake)
 	assert_true(ary_buf_append(&text, ary_bytes_of("{\"cmd\":\"Part\",\"upload\":1,"
 						       "\"part\":0,\"value\":\"a\"}\n{\"cmd\"")));
 	for (int i = 0; i < 5; i++) {
-		assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
+		assert_int_equal(ary_importer_open(&options, &importer, NULL), ARY_OK);
 		assert_true(ary_budget_used(&budget) > 0);
-		assert_int_equal(intake_give(intake, ary_buf_view(&text), SIZE_MAX),
-				 ARY_INTAKE_TAKEN);
-		ary_intake_close(intake);
+		assert_int_equal(import_feed(importer, ary_buf_view(&text), SIZE_MAX),
+				 ARY_IMPORTER_TAKEN);
+		ary_importer_close(importer);
 	}
 	store_test_expect(test, "k0", "k0");
 	store_test_close(test);
@@ -515,9 +518,9 @@ TEST(writes_in_progress_outlive_the_intake)
 	/* Too little memory is told before anything is taken. */
 	ary_budget_init(&budget, 1024);
 	options.store = test->store;
-	intake = NULL;
-	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_BUSY);
-	assert_null(intake);
+	importer = NULL;
+	assert_int_equal(ary_importer_open(&options, &importer, NULL), ARY_BUSY);
+	assert_null(importer);
 	ary_buf_release(&text);
 }
 
@@ -531,10 +534,10 @@ TEST(abandoned_values_do_not_pile_up_behind_a_slow_write)
 	struct store_test *test = *state;
 	struct ary_write *held = NULL;
 	struct ary_buf text = {0};
-	struct ary_intake *intake;
+	struct ary_importer *importer;
 
 	store_test_open(test);
-	const struct ary_intake_options options = {
+	const struct ary_importer_options options = {
 		.store = test->store,
 		.submit = hold_write,
 		.submit_context = &held,
@@ -546,12 +549,12 @@ TEST(abandoned_values_do_not_pile_up_behind_a_slow_write)
 		assert_true(ary_buf_printf(&text, "{\"cmd\":\"Part\",\"upload\":1,\"part\":0,"
 						  "\"value\":\"v\"}\n"));
 	struct ary_bytes rest = ary_buf_view(&text);
-	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
-	assert_int_equal(ary_intake_take(intake, &rest), ARY_INTAKE_FULL);
+	assert_int_equal(ary_importer_open(&options, &importer, NULL), ARY_OK);
+	assert_int_equal(ary_importer_push(importer, &rest), ARY_IMPORTER_FULL);
 	ary_store_submit(test->store, held);
-	assert_int_equal(intake_give(intake, rest, SIZE_MAX), ARY_INTAKE_TAKEN);
-	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
-	ary_intake_close(intake);
+	assert_int_equal(import_feed(importer, rest, SIZE_MAX), ARY_IMPORTER_TAKEN);
+	assert_int_equal(import_end(importer), ARY_IMPORTER_TAKEN);
+	ary_importer_close(importer);
 	ary_buf_release(&text);
 }
 
@@ -559,7 +562,7 @@ TEST_WITH(lines_can_be_checked_without_a_store, NULL, NULL)
 {
 	struct store_test test = {.options = {.value_bytes_max = 2}};
 
-	struct ary_intake_report report =
+	struct ary_importer_report report =
 		take(&test,
 		     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"\"}\n"
 				  "{\"cmd\":\"Part\",\"upload\":1,\"part\":0,\"value\":\"ab\"}\n"
@@ -569,7 +572,8 @@ TEST_WITH(lines_can_be_checked_without_a_store, NULL, NULL)
 		     3);
 	assert_int_equal(report.sets, 1);
 	assert_int_equal(report.applied, 0);
-	intake_refuse(&test, "{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"abc\"}\n", ARY_TOO_LARGE,
-		      1, "--max-value-bytes");
-	intake_refuse(&test, "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n", ARY_CORRUPT, 1, "Mark");
+	import_expect_refusal(&test, "{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"abc\"}\n",
+			      ARY_TOO_LARGE, 1, "--max-value-bytes");
+	import_expect_refusal(&test, "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n", ARY_CORRUPT, 1,
+			      "Mark");
 }

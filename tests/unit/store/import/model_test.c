@@ -185,7 +185,7 @@ static void apply(struct model *model, const struct line *lines, size_t at)
 
 /* Applies the lines that REPORT says were accepted. */
 static void apply_accepted(struct model *model, const struct line *lines,
-			   const struct ary_intake_report *report)
+			   const struct ary_importer_report *report)
 {
 	for (size_t i = 0; i < report->lines; i++) {
 		/* An older line may be the reason why a Mark is refused. */
@@ -209,7 +209,7 @@ static bool is_older(const struct line *lines, size_t at)
 }
 
 /* Whether there was a reason to refuse LINES, or there should have been one. */
-static void expect_reason(const struct line *lines, const struct ary_intake_report *report)
+static void expect_reason(const struct line *lines, const struct ary_importer_report *report)
 {
 	const struct line *line = &lines[report->line - (report->line > 0)];
 
@@ -256,8 +256,8 @@ TEST(the_store_has_what_the_accepted_lines_say)
 				store_test_remove(test, name_of(key));
 		}
 		write_text(&text, lines, count);
-		struct ary_intake_report report =
-			intake_run(test, ary_buf_view(&text), 1 + pick(300));
+		struct ary_importer_report report =
+			import_run(test, ary_buf_view(&text), 1 + pick(300));
 		ary_buf_release(&text);
 		expect_reason(lines, &report);
 		apply_accepted(&model, lines, &report);

@@ -21,7 +21,7 @@ TEST(a_later_reset_removes_only_what_the_lines_wrote)
 
 	store_test_open(test);
 	store_test_set(test, "other", "1");
-	assert_int_equal(intake_take(test, text).swept, 1);
+	assert_int_equal(import_expect_ok(test, text).swept, 1);
 	store_test_expect(test, "k/1", NULL);
 	store_test_expect(test, "k/2", "1");
 	/* Now there is one that is not from these lines. More than one step of the search. */
@@ -29,10 +29,10 @@ TEST(a_later_reset_removes_only_what_the_lines_wrote)
 		snprintf(key, sizeof(key), "j/%d", i);
 		store_test_set(test, key, "1");
 	}
-	intake_refuse(test, text, ARY_INVALID, 3, "new, empty server");
+	import_expect_refusal(test, text, ARY_INVALID, 3, "new, empty server");
 	store_test_expect(test, "k/1", "1");
 	store_test_expect(test, "k/2", "1");
-	intake_refuse(test, MARK RESET(""), ARY_INVALID, 2, "keys");
+	import_expect_refusal(test, MARK RESET(""), ARY_INVALID, 2, "keys");
 }
 
 TEST(another_change_ends_a_row_of_resets)
@@ -40,9 +40,9 @@ TEST(another_change_ends_a_row_of_resets)
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	struct ary_intake_report report = intake_take(test,
-						      SET("d", "1") SET("a", "1") RESET("d")
-							      RM("never there") RESET("a") MARK);
+	struct ary_importer_report report =
+		import_expect_ok(test, SET("d", "1") SET("a", "1") RESET("d") RM("never there")
+					       RESET("a") MARK);
 	assert_int_equal(report.swept, 1);
 	store_test_expect(test, "d", "1");
 }
@@ -52,12 +52,12 @@ TEST(what_others_write_before_a_later_reset_stays)
 	struct store_test *test = *state;
 
 	store_test_open(test);
-	struct ary_intake *intake = intake_open(test);
-	assert_int_equal(intake_give(intake, ary_bytes_of(RM("a")), 100), ARY_INTAKE_TAKEN);
+	struct ary_importer *importer = import_open(test);
+	assert_int_equal(import_feed(importer, ary_bytes_of(RM("a")), 100), ARY_IMPORTER_TAKEN);
 	store_test_set(test, "b", "1");
-	assert_int_equal(intake_give(intake, ary_bytes_of(SET("a", "1") RESET("")), 100),
-			 ARY_INTAKE_FAILED);
-	ary_intake_close(intake);
+	assert_int_equal(import_feed(importer, ary_bytes_of(SET("a", "1") RESET("")), 100),
+			 ARY_IMPORTER_FAILED);
+	ary_importer_close(importer);
 	store_test_expect(test, "b", "1");
 }
 
@@ -68,17 +68,17 @@ TEST(a_copy_goes_on_at_a_later_reset)
 
 	store_test_open(test);
 	store_test_set(test, "c/old", "1");
-	struct ary_intake *intake = intake_open(test);
-	assert_int_equal(intake_give(intake, ary_bytes_of("\n" RESET("c/") SET("c/1", "1") MARK),
+	struct ary_importer *importer = import_open(test);
+	assert_int_equal(import_feed(importer, ary_bytes_of("\n" RESET("c/") SET("c/1", "1") MARK),
 				     100),
-			 ARY_INTAKE_TAKEN);
+			 ARY_IMPORTER_TAKEN);
 	store_test_set(test, "c/stray", "1");
 	assert_int_equal(
-		intake_give(intake,
+		import_feed(importer,
 			    ary_bytes_of(RESET("c/") SET("c/2", "1") MARK RESET("c/3") MARK), 100),
-		ARY_INTAKE_TAKEN);
-	assert_int_equal(intake_end(intake), ARY_INTAKE_TAKEN);
-	ary_intake_close(intake);
+		ARY_IMPORTER_TAKEN);
+	assert_int_equal(import_end(importer), ARY_IMPORTER_TAKEN);
+	ary_importer_close(importer);
 	store_test_expect(test, "c/old", NULL);
 	store_test_expect(test, "c/1", NULL);
 	store_test_expect(test, "c/stray", NULL);

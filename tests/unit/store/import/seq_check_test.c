@@ -37,7 +37,7 @@ static void mark(struct ary_buf *out, uint64_t seq, unsigned store)
 /* Takes TEXT, which is then empty. LINE 0: it must be fine; otherwise that line is refused. */
 static void expect(struct store_test *test, struct ary_buf *text, uint64_t line)
 {
-	struct ary_intake_report report = intake_run(test, ary_buf_view(text), 1000);
+	struct ary_importer_report report = import_run(test, ary_buf_view(text), 1000);
 
 	if (report.line != line)
 		fail_msg("line %" PRIu64 " instead of %" PRIu64 ": %s", report.line, line,
@@ -185,17 +185,17 @@ TEST(no_change_happens_after_one_that_failed)
 	store_test_close(test);
 	test->options.disk_reserve_bytes = UINT64_MAX / 2;
 	store_test_open(test);
-	intake_refuse(test,
-		      "{\"cmd\":\"Rm\",\"key\":\"-\"}\n"
-		      "{\"cmd\":\"Set\",\"key\":\"new\",\"value\":\"v\"}\n"
-		      "{\"cmd\":\"Rm\",\"key\":\"old\"}\n",
-		      ARY_NO_SPACE, 2, "");
+	import_expect_refusal(test,
+			      "{\"cmd\":\"Rm\",\"key\":\"-\"}\n"
+			      "{\"cmd\":\"Set\",\"key\":\"new\",\"value\":\"v\"}\n"
+			      "{\"cmd\":\"Rm\",\"key\":\"old\"}\n",
+			      ARY_NO_SPACE, 2, "");
 	store_test_expect(test, "old", "v");
 }
 
 /* Lines whose writes all wait at once. */
 struct waiting {
-	struct ary_intake *intake;
+	struct ary_importer *importer;
 	const char *text;
 };
 
@@ -206,21 +206,21 @@ static void take_lines(struct ary_store *store, struct ary_job *job)
 	struct ary_bytes text = ary_bytes_of(waiting->text);
 
 	(void)store;
-	assert_int_equal(ary_intake_take(waiting->intake, &text), ARY_INTAKE_TAKEN);
+	assert_int_equal(ary_importer_push(waiting->importer, &text), ARY_IMPORTER_TAKEN);
 }
 
-/* Gives TEXT, whose line LINE must fail with STATUS, to INTAKE (taken). */
-static void refuse_waiting(const struct store_test *test, struct ary_intake *intake,
+/* Gives TEXT, whose line LINE must fail with STATUS, to IMPORTER (taken). */
+static void refuse_waiting(const struct store_test *test, struct ary_importer *importer,
 			   const char *text, enum ary_status status, uint64_t line)
 {
-	struct waiting waiting = {.intake = intake, .text = text};
+	struct waiting waiting = {.importer = importer, .text = text};
 	struct ary_job job = {.run = take_lines, .context = &waiting};
-	struct ary_intake_report report;
+	struct ary_importer_report report;
 
 	ary_commit_run_job(test->store, &job);
-	assert_int_equal(intake_end(intake), ARY_INTAKE_FAILED);
-	ary_intake_report(intake, &report);
-	ary_intake_close(intake);
+	assert_int_equal(import_end(importer), ARY_IMPORTER_FAILED);
+	ary_importer_report(importer, &report);
+	ary_importer_close(importer);
 	if (report.error.status != status || report.line != line)
 		fail_msg("line %" PRIu64 ": %s", report.line, report.error.text);
 }
@@ -241,18 +241,18 @@ static void submit(void *context, struct ary_write *write)
 TEST(changes_before_one_that_is_refused_at_once_happen)
 {
 	struct store_test *test = *state;
-	struct ary_intake *intake;
+	struct ary_importer *importer;
 
 	store_test_open(test);
-	const struct ary_intake_options options = {
+	const struct ary_importer_options options = {
 		.store = test->store,
 		.submit = submit,
 		.submit_context = test,
 		.key_bytes_max = 100,
 		.value_bytes_max = 100,
 	};
-	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
-	refuse_waiting(test, intake,
+	assert_int_equal(ary_importer_open(&options, &importer, NULL), ARY_OK);
+	refuse_waiting(test, importer,
 		       "{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"1\"}\n"
 		       "{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"2\"}\n"
 		       "{\"cmd\":\"Set\",\"key\":\"late\",\"value\":\"3\"}\n",
@@ -282,7 +282,7 @@ TEST(the_same_change_fails_when_a_group_is_tried_again)
 	fault_env_set_wall_ms(test->faults, NOW_MS + 10);
 	fault_env_fail(test->faults,
 		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 1, .os_errno = ENOSPC});
-	refuse_waiting(test, intake_open(test),
+	refuse_waiting(test, import_open(test),
 		       "{\"cmd\":\"Rm\",\"key\":\"a\"}\n"
 		       "{\"cmd\":\"Set\",\"key\":\"new\",\"value\":\"v\"}\n"
 		       "{\"cmd\":\"Rm\",\"key\":\"b\"}\n",

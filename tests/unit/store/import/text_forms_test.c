@@ -121,41 +121,43 @@ static struct ary_buf packed(struct ary_bytes text, enum packing packing)
 
 /* ---- Intakes ---- */
 
-/* Gives TEXT to an intake, up to PIECE bytes at a time. */
-static struct ary_intake_report take(struct store_test *test, struct ary_bytes text, unsigned piece)
+/* Gives TEXT to an intake, up to CHUNK bytes at a time. */
+static struct ary_importer_report take(struct store_test *test, struct ary_bytes text,
+				       unsigned chunk)
 {
-	const struct ary_intake_options options = {
+	const struct ary_importer_options options = {
 		.store = test->store,
 		.key_bytes_max = 100,
 		.value_bytes_max = 1000,
 	};
-	enum ary_intake_state state = ARY_INTAKE_TAKEN;
-	struct ary_intake_report report;
-	struct ary_intake *intake;
+	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
+	struct ary_importer_report report;
+	struct ary_importer *importer;
 
-	assert_int_equal(ary_intake_open(&options, &intake, NULL), ARY_OK);
-	while (text.size > 0 && state == ARY_INTAKE_TAKEN) {
-		size_t size = 1 + draw(piece);
+	assert_int_equal(ary_importer_open(&options, &importer, NULL), ARY_OK);
+	while (text.size > 0 && state == ARY_IMPORTER_TAKEN) {
+		size_t size = 1 + draw(chunk);
 		struct ary_bytes part = {text.data, size < text.size ? size : text.size};
 
 		text = (struct ary_bytes){text.data + part.size, text.size - part.size};
-		while ((state = ary_intake_take(intake, &part)) == ARY_INTAKE_FULL) {
+		while ((state = ary_importer_push(importer, &part)) == ARY_IMPORTER_FULL) {
 			assert_true(part.size > 0);
-			ary_intake_wait(intake);
+			ary_importer_wait(importer);
 		}
 	}
-	while (state != ARY_INTAKE_FAILED && (state = ary_intake_end(intake)) == ARY_INTAKE_FULL)
-		ary_intake_wait(intake);
-	ary_intake_report(intake, &report);
-	assert_int_equal(state == ARY_INTAKE_FAILED, report.error.status != ARY_OK);
-	ary_intake_close(intake);
+	while (state != ARY_IMPORTER_FAILED &&
+	       (state = ary_importer_finish(importer)) == ARY_IMPORTER_FULL)
+		ary_importer_wait(importer);
+	ary_importer_report(importer, &report);
+	assert_int_equal(state == ARY_IMPORTER_FAILED, report.error.status != ARY_OK);
+	ary_importer_close(importer);
 	return report;
 }
 
 /* Draws a text of characters that are escaped, or take several bytes. */
 static void draw_value(char value[VALUE_BYTES_MAX])
 {
-	static const char *const pieces[] = {
+	static const char *const chunks[] = {
 		"a",
 		"}",
 		"{",
@@ -180,10 +182,10 @@ static void draw_value(char value[VALUE_BYTES_MAX])
 	size_t size = 0;
 
 	for (unsigned count = draw(VALUE_BYTES_MAX / 5); count > 0; count--) {
-		const char *piece = pieces[draw(sizeof(pieces) / sizeof(pieces[0]))];
+		const char *chunk = chunks[draw(sizeof(chunks) / sizeof(chunks[0]))];
 
-		memcpy(value + size, piece, strlen(piece));
-		size += strlen(piece);
+		memcpy(value + size, chunk, strlen(chunk));
+		size += strlen(chunk);
 	}
 	value[size] = '\0';
 }
@@ -216,7 +218,7 @@ TEST(all_forms_make_the_same_changes)
 		enum packing packing = (enum packing)draw(PACKINGS);
 		struct ary_buf text = structured(ary_buf_view(&lines), structure);
 		struct ary_buf bytes = packed(ary_buf_view(&text), packing);
-		struct ary_intake_report report =
+		struct ary_importer_report report =
 			take(test, ary_buf_view(&bytes), draw(2) == 0 ? 3 : 5000);
 		if (report.error.status != ARY_OK)
 			fail_msg("run %u, forms %d and %d, line %u: %s", run, (int)structure,
@@ -251,7 +253,7 @@ TEST(the_line_of_an_error_is_the_one_in_the_text)
 		for (int packing = 0; packing < PACKINGS; packing++) {
 			struct ary_buf text =
 				packed(ary_bytes_of(rows[i].text), (enum packing)packing);
-			struct ary_intake_report report = take(test, ary_buf_view(&text), 9);
+			struct ary_importer_report report = take(test, ary_buf_view(&text), 9);
 
 			assert_int_equal(report.error.status, ARY_CORRUPT);
 			assert_int_equal(report.line, rows[i].line);
@@ -295,7 +297,7 @@ TEST(limits_hold_behind_gzip)
 	assert_true(ary_gzip(ary_buf_view(&mib), ARY_GZIP_FAST, &text));
 	for (int i = 0; i < BOMB_MIB; i++)
 		append(&bomb, text.data, text.size);
-	struct ary_intake_report report = take(test, ary_buf_view(&bomb), 100000);
+	struct ary_importer_report report = take(test, ary_buf_view(&bomb), 100000);
 	assert_int_equal(report.error.status, ARY_CORRUPT);
 	assert_int_equal(report.line, 1024 * 1024 + 1);
 	memset(mib.data, ' ', mib.size);

@@ -35,12 +35,12 @@ static struct ary_store *open_on(struct sim_env *sim)
 	return store;
 }
 
-static struct ary_write take(struct ary_store *store, const struct ary_place *place)
+static struct ary_write take(struct ary_store *store, const struct ary_placement *placement)
 {
-	const struct ary_place_step step = {.place = *place, .count = 1};
+	const struct ary_placement_step step = {.placement = *placement, .count = 1};
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
 		.durability = ARY_DURABILITY_ALWAYS,
 		.step = &step,
 	};
@@ -50,8 +50,8 @@ static struct ary_write take(struct ary_store *store, const struct ary_place *pl
 	return write;
 }
 
-static const struct ary_place first = {.prefix = {(const uint8_t *)"p/", 2},
-				       .to = {(const uint8_t *)B, sizeof(B) - 1}};
+static const struct ary_placement first = {.prefix = {(const uint8_t *)"p/", 2},
+					   .to = {(const uint8_t *)B, sizeof(B) - 1}};
 
 /* What the power failure has left must open, and know at least what was acknowledged. */
 static bool check_state(void *context, struct sim_disk *state)
@@ -64,15 +64,16 @@ static bool check_state(void *context, struct sim_disk *state)
 	sim_env_init(&sim);
 	sim_disk_copy(state, &sim.disk);
 	struct ary_store *store = open_on(&sim);
-	struct ary_places *places = ary_places_hold(store);
-	const struct ary_place *place = ary_places_find(places, ary_bytes_of("p/1"));
-	assert_int_not_equal(place->state, ARY_PLACE_UNKNOWN);
+	struct ary_placements *placements = ary_placements_hold(store);
+	const struct ary_placement *placement =
+		ary_placements_find(placements, ary_bytes_of("p/1"));
+	assert_int_not_equal(placement->state, ARY_PLACEMENT_UNKNOWN);
 	if (least == 1)
-		assert_true(place->move > 0);
+		assert_true(placement->move > 0);
 	if (least == 2)
-		assert_int_equal(place->state, ARY_PLACE_AWAY);
-	bool is_here = place->state == ARY_PLACE_HERE;
-	ary_places_release(places);
+		assert_int_equal(placement->state, ARY_PLACEMENT_AWAY);
+	bool is_here = placement->state == ARY_PLACEMENT_HERE;
+	ary_placements_release(placements);
 	assert_int_equal(ary_store_get(store, ary_bytes_of("x"), &value, NULL), ARY_OK);
 	ary_value_release(&value);
 	/* A store that did not get its first place can still get it. */
@@ -95,7 +96,7 @@ static enum sim_verdict cut_power(void *context, struct sim_call *call)
 	return SIM_DO;
 }
 
-TEST(power_failure_leaves_no_store_that_does_not_know_its_places)
+TEST(power_failure_leaves_no_store_that_does_not_know_its_placements)
 {
 	struct sim_env sim;
 
@@ -109,9 +110,9 @@ TEST(power_failure_leaves_no_store_that_does_not_know_its_places)
 	struct ary_write begun = take(store, &first);
 	assert_int_equal(begun.status, ARY_OK);
 	steps = 1;
-	const struct ary_place given = {
+	const struct ary_placement given = {
 		.prefix = first.prefix,
-		.state = ARY_PLACE_AWAY,
+		.state = ARY_PLACEMENT_AWAY,
 		.at = first.to,
 		.move = begun.seq,
 		.copied = begun.seq,

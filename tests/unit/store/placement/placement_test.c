@@ -40,13 +40,13 @@ EACH(begin, end);
 
 /* ---- Words for steps ---- */
 
-static struct ary_write take(struct store_test *test, const struct ary_place *place)
+static struct ary_write take(struct store_test *test, const struct ary_placement *placement)
 {
-	const struct ary_place_step wanted = {.place = *place, .count = 1};
+	const struct ary_placement_step wanted = {.placement = *placement, .count = 1};
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
-		.about = {.type = ary_bytes_of("application/json")},
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
+		.attributes = {.type = ary_bytes_of("application/json")},
 		.durability = ARY_DURABILITY_ALWAYS,
 		.step = &wanted,
 	};
@@ -56,23 +56,23 @@ static struct ary_write take(struct store_test *test, const struct ary_place *pl
 	return write;
 }
 
-static struct ary_write take_step(struct store_test *test, enum ary_place_state state,
+static struct ary_write take_step(struct store_test *test, enum ary_placement_state state,
 				  const char *prefix, const char *url, uint64_t move,
 				  uint64_t copied)
 {
-	struct ary_place place = {
+	struct ary_placement placement = {
 		.prefix = ary_bytes_of(prefix),
 		.state = state,
 		.move = move,
 		.copied = copied,
 	};
 
-	*(state == ARY_PLACE_HERE ? &place.to : &place.at) = ary_bytes_of(url);
-	return take(test, &place);
+	*(state == ARY_PLACEMENT_HERE ? &placement.to : &placement.at) = ary_bytes_of(url);
+	return take(test, &placement);
 }
 
 /* As take_step; it must be possible. Returns the seq. */
-static uint64_t step(struct store_test *test, enum ary_place_state state, const char *prefix,
+static uint64_t step(struct store_test *test, enum ary_placement_state state, const char *prefix,
 		     const char *url, uint64_t move, uint64_t copied)
 {
 	struct ary_write write = take_step(test, state, prefix, url, move, copied);
@@ -83,7 +83,7 @@ static uint64_t step(struct store_test *test, enum ary_place_state state, const 
 	return write.seq;
 }
 
-static void refuse(struct store_test *test, enum ary_place_state state, const char *prefix,
+static void refuse(struct store_test *test, enum ary_placement_state state, const char *prefix,
 		   const char *url, uint64_t move, uint64_t copied)
 {
 	assert_int_equal(take_step(test, state, prefix, url, move, copied).status, ARY_CONFLICT);
@@ -103,24 +103,24 @@ static enum ary_status write_for(struct store_test *test, const char *key, const
 	return ary_store_write(test->store, &write);
 }
 
-static enum ary_place_state state_of(struct store_test *test, const char *key)
+static enum ary_placement_state state_of(struct store_test *test, const char *key)
 {
-	struct ary_places *places = ary_places_hold(test->store);
-	enum ary_place_state state = ary_places_find(places, ary_bytes_of(key))->state;
+	struct ary_placements *placements = ary_placements_hold(test->store);
+	enum ary_placement_state state = ary_placements_find(placements, ary_bytes_of(key))->state;
 
-	ary_places_release(places);
+	ary_placements_release(placements);
 	return state;
 }
 
 /* Moves p/ from a to b up to the step before the last two, and returns its number. */
 static uint64_t copy(uint64_t *copied_out)
 {
-	uint64_t move = step(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
+	uint64_t move = step(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
 
-	step(&b, ARY_PLACE_COPYING, "p/", A, move, 0);
+	step(&b, ARY_PLACEMENT_COPYING, "p/", A, move, 0);
 	assert_int_equal(write_for(&b, "p/1", "one", move), ARY_OK);
-	*copied_out = ary_feed_last_seq(a.store);
-	step(&b, ARY_PLACE_COPYING, "p/", A, move, *copied_out);
+	*copied_out = ary_visibility_seq(a.store);
+	step(&b, ARY_PLACEMENT_COPYING, "p/", A, move, *copied_out);
 	return move;
 }
 
@@ -133,25 +133,25 @@ TEST(prefix_has_one_owner_at_each_step_of_a_move)
 	store_test_set(&a, "p/1", "one");
 	store_test_set(&a, "q", "other");
 	uint64_t move = copy(&copied);
-	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_HERE);
-	assert_int_equal(state_of(&b, "p/1"), ARY_PLACE_COPYING);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACEMENT_HERE);
+	assert_int_equal(state_of(&b, "p/1"), ARY_PLACEMENT_COPYING);
 	assert_int_equal(store_test_write(&b, "p/1", "x"), ARY_MOVING);
-	step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
-	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_AWAY);
-	assert_int_equal(state_of(&b, "p/1"), ARY_PLACE_COPYING);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, copied);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACEMENT_AWAY);
+	assert_int_equal(state_of(&b, "p/1"), ARY_PLACEMENT_COPYING);
 	assert_int_equal(store_test_write(&a, "p/1", "x"), ARY_MOVING);
 	assert_int_equal(store_test_write(&b, "p/1", "x"), ARY_MOVING);
-	struct ary_place last = {.prefix = ary_bytes_of("p/"), .move = move, .copied = copied};
+	struct ary_placement last = {.prefix = ary_bytes_of("p/"), .move = move, .copied = copied};
 	assert_int_equal(take(&b, &last).status, ARY_OK);
-	assert_int_equal(state_of(&b, "p/1"), ARY_PLACE_HERE);
+	assert_int_equal(state_of(&b, "p/1"), ARY_PLACEMENT_HERE);
 	store_test_set(&b, "p/1", "two");
 	/* The others stay, and b knows where they are. */
 	store_test_set(&a, "q", "still");
-	assert_int_equal(state_of(&b, "q"), ARY_PLACE_AWAY);
+	assert_int_equal(state_of(&b, "q"), ARY_PLACEMENT_AWAY);
 	assert_int_equal(store_test_write(&b, "q", "x"), ARY_MOVING);
 	/* What was given away can only be removed, and only for this move. */
 	assert_int_equal(write_for(&a, "p/1", NULL, move), ARY_MOVING);
-	step(&a, ARY_PLACE_AWAY, "p/", B, move, 0);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, 0);
 	assert_int_equal(write_for(&a, "p/1", NULL, move - 1), ARY_MOVING);
 	assert_int_equal(write_for(&a, "p/1", "x", move), ARY_MOVING);
 	assert_int_equal(write_for(&a, "p/1", NULL, move), ARY_OK);
@@ -159,7 +159,7 @@ TEST(prefix_has_one_owner_at_each_step_of_a_move)
 	assert_int_equal(take(&a, &last).status, ARY_CONFLICT);
 	store_test_reopen(&a);
 	store_test_reopen(&b);
-	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_AWAY);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACEMENT_AWAY);
 	store_test_expect(&b, "p/1", "two");
 	assert_int_equal(store_test_write(&b, "p/1", "three"), ARY_OK);
 }
@@ -169,7 +169,7 @@ TEST(prefix_stays_until_the_copy_has_its_last_change)
 	uint64_t copied;
 	uint64_t move = copy(&copied);
 	uint64_t late = store_test_set(&a, "p/2", "late");
-	struct ary_write write = take_step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	struct ary_write write = take_step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, copied);
 
 	assert_int_equal(write.status, ARY_CONFLICT);
 	assert_int_equal(write.seq, late);
@@ -177,7 +177,7 @@ TEST(prefix_stays_until_the_copy_has_its_last_change)
 	assert_int_equal(store_test_write(&a, "p/3", "x"), ARY_MOVING);
 	store_test_set(&a, "q", "1");
 	store_test_remove(&a, "q");
-	step(&a, ARY_PLACE_AWAY, "p/", B, move, late);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, late);
 }
 
 TEST(prefix_stays_after_a_restart_until_everything_is_copied)
@@ -188,8 +188,8 @@ TEST(prefix_stays_after_a_restart_until_everything_is_copied)
 	store_test_set(&a, "p/2", "late");
 	store_test_kill(&a);
 	store_test_open(&a);
-	refuse(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
-	step(&a, ARY_PLACE_AWAY, "p/", B, move, ary_feed_last_seq(a.store));
+	refuse(&a, ARY_PLACEMENT_AWAY, "p/", B, move, copied);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, ary_visibility_seq(a.store));
 }
 
 TEST(prefix_can_be_taken_back_while_the_old_copy_is_there)
@@ -198,8 +198,8 @@ TEST(prefix_can_be_taken_back_while_the_old_copy_is_there)
 
 	store_test_set(&a, "p/1", "one");
 	uint64_t move = copy(&copied);
-	step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
-	struct ary_place back = {.prefix = ary_bytes_of("p/"), .move = move, .copied = copied};
+	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, copied);
+	struct ary_placement back = {.prefix = ary_bytes_of("p/"), .move = move, .copied = copied};
 	assert_int_equal(take(&a, &back).status, ARY_OK);
 	store_test_expect(&a, "p/1", "one");
 	store_test_set(&a, "p/1", "two");
@@ -209,22 +209,24 @@ TEST(steps_of_an_earlier_move_are_refused)
 {
 	uint64_t copied;
 	uint64_t first = copy(&copied);
-	uint64_t second = step(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
+	uint64_t second = step(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
 
-	step(&b, ARY_PLACE_COPYING, "p/", A, second, 0);
+	step(&b, ARY_PLACEMENT_COPYING, "p/", A, second, 0);
 	assert_int_equal(write_for(&b, "p/1", "old", first), ARY_MOVING);
-	refuse(&b, ARY_PLACE_COPYING, "p/", A, first, 0);
-	refuse(&b, ARY_PLACE_COPYING, "p/", A, first, copied);
-	refuse(&a, ARY_PLACE_AWAY, "p/", B, first, ary_feed_last_seq(a.store));
-	refuse(&a, ARY_PLACE_AWAY, "p/", C, second, ary_feed_last_seq(a.store));
-	struct ary_place last = {.prefix = ary_bytes_of("p/"), .move = second, .copied = copied};
+	refuse(&b, ARY_PLACEMENT_COPYING, "p/", A, first, 0);
+	refuse(&b, ARY_PLACEMENT_COPYING, "p/", A, first, copied);
+	refuse(&a, ARY_PLACEMENT_AWAY, "p/", B, first, ary_visibility_seq(a.store));
+	refuse(&a, ARY_PLACEMENT_AWAY, "p/", C, second, ary_visibility_seq(a.store));
+	struct ary_placement last = {.prefix = ary_bytes_of("p/"),
+				     .move = second,
+				     .copied = copied};
 	/* The copy began anew, so it has nothing yet. */
 	assert_int_equal(take(&b, &last).status, ARY_CONFLICT);
 }
 
 TEST(move_number_is_above_the_one_that_the_target_has)
 {
-	uint64_t move = step(&a, ARY_PLACE_HERE, "p/", B, 1000000, 0);
+	uint64_t move = step(&a, ARY_PLACEMENT_HERE, "p/", B, 1000000, 0);
 
 	assert_true(move > 1000000);
 }
@@ -236,7 +238,7 @@ TEST(numbers_of_the_new_store_go_on_above_the_old_ones)
 	for (int i = 0; i < 20; i++)
 		store_test_set(&a, "q", "x");
 	(void)copy(&copied);
-	assert_true(ary_feed_last_seq(b.store) > copied);
+	assert_true(ary_visibility_seq(b.store) > copied);
 }
 
 /* ---- What is refused ---- */
@@ -244,25 +246,25 @@ TEST(numbers_of_the_new_store_go_on_above_the_old_ones)
 TEST(store_that_has_keys_gets_no_first_prefix_and_stays_as_it_was)
 {
 	store_test_set(&b, "mine", "1");
-	refuse(&b, ARY_PLACE_COPYING, "p/", A, 5, 0);
-	store_test_expect(&b, ARY_PLACES_KEY, NULL);
+	refuse(&b, ARY_PLACEMENT_COPYING, "p/", A, 5, 0);
+	store_test_expect(&b, ARY_PLACEMENT_KEY, NULL);
 	store_test_set(&b, "p/1", "1");
-	store_test_set(&b, ARY_PLACES_KEY, "any value, as before");
+	store_test_set(&b, ARY_PLACEMENT_KEY, "any value, as before");
 }
 
-TEST(first_place_does_not_replace_a_value_of_a_client)
+TEST(first_placement_does_not_replace_a_value_of_a_client)
 {
-	store_test_set(&a, ARY_PLACES_KEY, "mine");
-	refuse(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
-	store_test_expect(&a, ARY_PLACES_KEY, "mine");
+	store_test_set(&a, ARY_PLACEMENT_KEY, "mine");
+	refuse(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
+	store_test_expect(&a, ARY_PLACEMENT_KEY, "mine");
 }
 
-TEST(store_without_places_refuses_what_belongs_to_a_move)
+TEST(store_without_placements_refuses_what_belongs_to_a_move)
 {
 	assert_int_equal(write_for(&b, "p/1", "x", 5), ARY_MOVING);
-	refuse(&b, ARY_PLACE_AWAY, "p/", A, 0, 0);
-	refuse(&b, ARY_PLACE_AWAY, "p/", A, 5, 5);
-	store_test_expect(&b, ARY_PLACES_KEY, NULL);
+	refuse(&b, ARY_PLACEMENT_AWAY, "p/", A, 0, 0);
+	refuse(&b, ARY_PLACEMENT_AWAY, "p/", A, 5, 5);
+	store_test_expect(&b, ARY_PLACEMENT_KEY, NULL);
 }
 
 TEST(move_that_was_given_up_cannot_be_completed)
@@ -270,63 +272,63 @@ TEST(move_that_was_given_up_cannot_be_completed)
 	uint64_t copied;
 	uint64_t move = copy(&copied);
 
-	refuse(&a, ARY_PLACE_HERE, "p/", "", move + 1, 0);
-	step(&a, ARY_PLACE_HERE, "p/", "", move, 0);
-	refuse(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
+	refuse(&a, ARY_PLACEMENT_HERE, "p/", "", move + 1, 0);
+	step(&a, ARY_PLACEMENT_HERE, "p/", "", move, 0);
+	refuse(&a, ARY_PLACEMENT_AWAY, "p/", B, move, copied);
 	assert_int_equal(write_for(&b, "p/1", NULL, move), ARY_OK);
 }
 
-TEST(place_that_is_here_and_does_not_move_goes_with_a_wider_prefix)
+TEST(placement_that_is_here_and_does_not_move_goes_with_a_wider_prefix)
 {
-	uint64_t inner = step(&a, ARY_PLACE_HERE, "p/x/", B, 0, 0);
+	uint64_t inner = step(&a, ARY_PLACEMENT_HERE, "p/x/", B, 0, 0);
 
-	refuse(&a, ARY_PLACE_HERE, "p/", C, 0, 0);
-	step(&a, ARY_PLACE_HERE, "p/x/", "", inner, 0);
-	uint64_t move = step(&a, ARY_PLACE_HERE, "p/", C, 0, 0);
+	refuse(&a, ARY_PLACEMENT_HERE, "p/", C, 0, 0);
+	step(&a, ARY_PLACEMENT_HERE, "p/x/", "", inner, 0);
+	uint64_t move = step(&a, ARY_PLACEMENT_HERE, "p/", C, 0, 0);
 	uint64_t seq = store_test_set(&a, "p/x/1", "late");
-	refuse(&a, ARY_PLACE_AWAY, "p/", C, move, move);
-	step(&a, ARY_PLACE_AWAY, "p/", C, move, seq);
-	assert_int_equal(state_of(&a, "p/x/1"), ARY_PLACE_AWAY);
-	step(&a, ARY_PLACE_AWAY, "p/", C, move, 0);
+	refuse(&a, ARY_PLACEMENT_AWAY, "p/", C, move, move);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", C, move, seq);
+	assert_int_equal(state_of(&a, "p/x/1"), ARY_PLACEMENT_AWAY);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", C, move, 0);
 	/* A request of an earlier move comes late. */
-	refuse(&a, ARY_PLACE_COPYING, "p/x/", B, inner, 0);
+	refuse(&a, ARY_PLACEMENT_COPYING, "p/x/", B, inner, 0);
 }
 
-TEST(no_place_keeps_an_old_copy_from_being_removed)
+TEST(no_placement_keeps_an_old_copy_from_being_removed)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
 
-	step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
-	refuse(&a, ARY_PLACE_AWAY, "p/x/", C, 0, 0);
-	refuse(&a, ARY_PLACE_COPYING, "p/x/", B, move + 100, 0);
-	step(&a, ARY_PLACE_AWAY, "p/", B, move, 0);
-	step(&a, ARY_PLACE_AWAY, "p/x/", C, 0, 0);
-	step(&a, ARY_PLACE_AWAY, "p/", B, move, 0);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, copied);
+	refuse(&a, ARY_PLACEMENT_AWAY, "p/x/", C, 0, 0);
+	refuse(&a, ARY_PLACEMENT_COPYING, "p/x/", B, move + 100, 0);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, 0);
+	step(&a, ARY_PLACEMENT_AWAY, "p/x/", C, 0, 0);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, 0);
 }
 
-TEST(prefix_with_another_place_inside_does_not_move)
+TEST(prefix_with_another_placement_inside_does_not_move)
 {
 	uint64_t copied;
 	uint64_t move = copy(&copied);
 
-	step(&a, ARY_PLACE_AWAY, "p/", B, move, copied);
-	refuse(&a, ARY_PLACE_HERE, "p", C, 0, 0);
-	refuse(&a, ARY_PLACE_HERE, "", C, 0, 0);
-	refuse(&a, ARY_PLACE_HERE, "p/2", C, 0, 0);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", B, move, copied);
+	refuse(&a, ARY_PLACEMENT_HERE, "p", C, 0, 0);
+	refuse(&a, ARY_PLACEMENT_HERE, "", C, 0, 0);
+	refuse(&a, ARY_PLACEMENT_HERE, "p/2", C, 0, 0);
 	/* Only where it lives can be corrected. */
-	step(&a, ARY_PLACE_AWAY, "p/", C, 0, 0);
-	refuse(&a, ARY_PLACE_AWAY, "q/", C, 0, 0);
-	step(&a, ARY_PLACE_AWAY, "p/", C, move, 0);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", C, 0, 0);
+	refuse(&a, ARY_PLACEMENT_AWAY, "q/", C, 0, 0);
+	step(&a, ARY_PLACEMENT_AWAY, "p/", C, move, 0);
 	assert_int_equal(write_for(&a, "p/1", NULL, move), ARY_NOT_FOUND);
 }
 
-TEST(value_with_the_places_changes_only_with_a_move)
+TEST(placement_map_changes_only_with_a_move)
 {
-	step(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
-	assert_int_equal(store_test_write(&a, ARY_PLACES_KEY, "{}"), ARY_DENIED);
-	assert_int_equal(store_test_write(&a, ARY_PLACES_KEY, NULL), ARY_DENIED);
-	assert_int_equal(state_of(&a, ARY_PLACES_KEY), ARY_PLACE_HERE);
+	step(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
+	assert_int_equal(store_test_write(&a, ARY_PLACEMENT_KEY, "{}"), ARY_DENIED);
+	assert_int_equal(store_test_write(&a, ARY_PLACEMENT_KEY, NULL), ARY_DENIED);
+	assert_int_equal(state_of(&a, ARY_PLACEMENT_KEY), ARY_PLACEMENT_HERE);
 }
 
 /* ---- Logs ---- */
@@ -341,10 +343,10 @@ static bool has_version(const char *log, const char *version)
 	return has_it;
 }
 
-TEST(older_programs_refuse_all_logs_from_the_first_place_on)
+TEST(older_programs_refuse_all_logs_from_the_first_placement_on)
 {
 	store_test_set(&a, "x", "1");
-	step(&a, ARY_PLACE_HERE, "p/", B, 0, 0);
+	step(&a, ARY_PLACEMENT_HERE, "p/", B, 0, 0);
 	assert_true(has_version("0.log", "\"version\":1,"));
 	assert_true(has_version("1.log", "\"version\":3,"));
 	store_test_set(&a, "x", "2");
@@ -370,62 +372,62 @@ static void back_up(struct ary_buf *out)
 	assert_true(ary_buf_append(out, (struct ary_bytes){(const uint8_t *)"", 1}));
 }
 
-TEST(store_restored_from_one_with_places_owns_nothing_until_somebody_says_so)
+TEST(store_restored_from_a_shard_owns_nothing_until_somebody_says_so)
 {
 	static const char all[] = "{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
 				  "\"r/\":{\"state\":\"away\",\"at\":\"" C "\"}}";
-	const struct ary_place_step answer = {
-		.place = {.prefix = ary_bytes_of("p/"),
-			  .state = ARY_PLACE_AWAY,
-			  .at = ary_bytes_of(B)},
+	const struct ary_placement_step answer = {
+		.placement = {.prefix = ary_bytes_of("p/"),
+			      .state = ARY_PLACEMENT_AWAY,
+			      .at = ary_bytes_of(B)},
 		.all = ary_bytes_of(all),
 		.count = 2,
 	};
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
 		.step = &answer,
 	};
 	struct ary_buf lines = {0};
 
 	store_test_set(&b, "x", "1");
-	step(&b, ARY_PLACE_HERE, "p/", C, 0, 0);
+	step(&b, ARY_PLACEMENT_HERE, "p/", C, 0, 0);
 	store_test_set(&b, "y", "2");
 	back_up(&lines);
-	(void)intake_take(&a, (const char *)lines.data);
+	(void)import_expect_ok(&a, (const char *)lines.data);
 	ary_buf_release(&lines);
-	assert_int_equal(state_of(&a, "x"), ARY_PLACE_UNKNOWN);
+	assert_int_equal(state_of(&a, "x"), ARY_PLACEMENT_UNKNOWN);
 	assert_int_equal(store_test_write(&a, "x", "2"), ARY_UNPLACED);
 	store_test_reopen(&a);
-	assert_int_equal(state_of(&a, "x"), ARY_PLACE_UNKNOWN);
+	assert_int_equal(state_of(&a, "x"), ARY_PLACEMENT_UNKNOWN);
 	store_test_expect(&a, "y", "2");
 	assert_int_equal(ary_store_write(a.store, &write), ARY_OK);
-	assert_int_equal(state_of(&a, "x"), ARY_PLACE_HERE);
-	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_AWAY);
+	assert_int_equal(state_of(&a, "x"), ARY_PLACEMENT_HERE);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACEMENT_AWAY);
 	/* Once is enough. */
 	assert_int_equal(ary_store_write(a.store, &write), ARY_CONFLICT);
 	/* A Reset removes only what lives here. */
-	(void)intake_take(&a, "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Mark\"}\n");
+	(void)import_expect_ok(&a, "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Mark\"}\n");
 	store_test_expect(&a, "x", NULL);
-	assert_int_equal(state_of(&a, "p/1"), ARY_PLACE_AWAY);
+	assert_int_equal(state_of(&a, "p/1"), ARY_PLACEMENT_AWAY);
 }
 
 /* ---- Looking up ---- */
 
-static struct ary_places *make(const char *text)
+static struct ary_placements *make(const char *text)
 {
-	struct ary_places *places;
+	struct ary_placements *placements;
 
-	assert_int_equal(ary_places_make(ary_bytes_of(text), &places, NULL), ARY_OK);
-	return places;
+	assert_int_equal(ary_placements_parse(ary_bytes_of(text), &placements, NULL), ARY_OK);
+	return placements;
 }
 
-static void expect_range(const struct ary_places *places, const char *key, bool is_before,
+static void expect_range(const struct ary_placements *placements, const char *key, bool is_before,
 			 const char *first, const char *last)
 {
-	struct ary_place_range range;
+	struct ary_placement_range range;
 
-	ary_places_range(places, ary_bytes_of(key), is_before, &range);
+	ary_placements_range(placements, ary_bytes_of(key), is_before, &range);
 	assert_int_equal(range.first.size, strlen(first));
 	assert_memory_equal(range.first.data, first, strlen(first));
 	assert_int_equal(range.end.size, strlen(last));
@@ -434,46 +436,51 @@ static void expect_range(const struct ary_places *places, const char *key, bool 
 
 TEST(longest_prefix_counts)
 {
-	struct ary_places *places = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
-					 "\"p/x/\":{\"state\":\"here\"},"
-					 "\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
-					 "\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
+	struct ary_placements *placements = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
+						 "\"p/x/\":{\"state\":\"here\"},"
+						 "\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
+						 "\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
 
-	assert_int_equal(ary_places_find(places, ary_bytes_of("p"))->state, ARY_PLACE_HERE);
-	assert_int_equal(ary_places_find(places, ary_bytes_of("p/"))->state, ARY_PLACE_AWAY);
-	assert_int_equal(ary_places_find(places, ary_bytes_of("p/x"))->state, ARY_PLACE_AWAY);
-	assert_int_equal(ary_places_find(places, ary_bytes_of("p/x/1"))->state, ARY_PLACE_HERE);
-	assert_int_equal(ary_places_find(places, ary_bytes_of("p/z"))->state, ARY_PLACE_AWAY);
-	assert_string_equal(ary_places_find(places, ary_bytes_of("r1"))->at.data, C);
-	assert_int_equal(ary_places_find(NULL, ary_bytes_of("p/"))->state, ARY_PLACE_HERE);
-	assert_false(ary_places_are_together(places, ary_bytes_of("")));
-	assert_false(ary_places_are_together(places, ary_bytes_of("p/x")));
-	assert_true(ary_places_are_together(places, ary_bytes_of("p/x/")));
-	assert_true(ary_places_are_together(places, ary_bytes_of("p/y")));
-	assert_true(ary_places_are_together(places, ary_bytes_of("q")));
-	ary_places_release(places);
+	assert_int_equal(ary_placements_find(placements, ary_bytes_of("p"))->state,
+			 ARY_PLACEMENT_HERE);
+	assert_int_equal(ary_placements_find(placements, ary_bytes_of("p/"))->state,
+			 ARY_PLACEMENT_AWAY);
+	assert_int_equal(ary_placements_find(placements, ary_bytes_of("p/x"))->state,
+			 ARY_PLACEMENT_AWAY);
+	assert_int_equal(ary_placements_find(placements, ary_bytes_of("p/x/1"))->state,
+			 ARY_PLACEMENT_HERE);
+	assert_int_equal(ary_placements_find(placements, ary_bytes_of("p/z"))->state,
+			 ARY_PLACEMENT_AWAY);
+	assert_string_equal(ary_placements_find(placements, ary_bytes_of("r1"))->at.data, C);
+	assert_int_equal(ary_placements_find(NULL, ary_bytes_of("p/"))->state, ARY_PLACEMENT_HERE);
+	assert_false(ary_placements_have_one_owner(placements, ary_bytes_of("")));
+	assert_false(ary_placements_have_one_owner(placements, ary_bytes_of("p/x")));
+	assert_true(ary_placements_have_one_owner(placements, ary_bytes_of("p/x/")));
+	assert_true(ary_placements_have_one_owner(placements, ary_bytes_of("p/y")));
+	assert_true(ary_placements_have_one_owner(placements, ary_bytes_of("q")));
+	ary_placements_release(placements);
 }
 
 TEST(ranges_cover_all_keys_forwards_and_backwards)
 {
-	struct ary_places *places = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
-					 "\"p/x/\":{\"state\":\"here\"},"
-					 "\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
-					 "\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
+	struct ary_placements *placements = make("{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
+						 "\"p/x/\":{\"state\":\"here\"},"
+						 "\"p/y\":{\"state\":\"away\",\"at\":\"" B "\"},"
+						 "\"r\":{\"state\":\"away\",\"at\":\"" C "\"}}");
 	static const char *const edges[] = {"", "p/", "p/x/", "p/x0", "p0", "r", "s", ""};
 
 	for (int i = 0; i < 7; i++) {
-		expect_range(places, edges[i], false, edges[i], edges[i + 1]);
-		expect_range(places, edges[i + 1], true, edges[i], edges[i + 1]);
+		expect_range(placements, edges[i], false, edges[i], edges[i + 1]);
+		expect_range(placements, edges[i + 1], true, edges[i], edges[i + 1]);
 	}
-	expect_range(places, "p/w", true, "p/", "p/x/");
-	expect_range(places, "p/x/5", true, "p/x/", "p/x0");
+	expect_range(placements, "p/w", true, "p/", "p/x/");
+	expect_range(placements, "p/x/5", true, "p/x/", "p/x0");
 	expect_range(NULL, "x", false, "", "");
 	expect_range(NULL, "", true, "", "");
-	ary_places_release(places);
+	ary_placements_release(placements);
 }
 
-TEST(bad_places_are_refused)
+TEST(bad_placements_are_refused)
 {
 	static const char *const bad[] = {
 		"",
@@ -491,9 +498,9 @@ TEST(bad_places_are_refused)
 		"{\"p\":{\"state\":\"here\"}} {}",
 		"{\"p\":{\"state\":\"here\"},\"p\":{\"state\":\"here\"}}",
 	};
-	struct ary_place_list list;
+	struct ary_placement_map list;
 
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		if (ary_place_list_read(ary_bytes_of(bad[i]), &list, NULL) != ARY_CORRUPT)
+		if (ary_placement_map_read(ary_bytes_of(bad[i]), &list, NULL) != ARY_CORRUPT)
 			fail_msg("accepted: %s", bad[i]);
 }

@@ -37,53 +37,50 @@ static enum sim_verdict skip_if(bool skips)
 	return skips ? SIM_SKIP : SIM_DO;
 }
 
-static enum sim_verdict watermark_not_lowered(const struct shared_machine *machine,
-					      struct sim_call *call)
+static enum sim_verdict watermark_not_lowered(const struct sim_node *node, struct sim_call *call)
 {
-	return skip_if(machine->work == SHARED_CUTS && call->op == SIM_OP_WRITE &&
+	return skip_if(node->work == SIM_NODE_CUTS && call->op == SIM_OP_WRITE &&
 		       is_watermark(call));
 }
 
-static enum sim_verdict watermark_not_synced(const struct shared_machine *machine,
-					     struct sim_call *call)
+static enum sim_verdict watermark_not_synced(const struct sim_node *node, struct sim_call *call)
 {
-	return skip_if(machine->work == SHARED_CUTS && call->op == SIM_OP_SYNC &&
+	return skip_if(node->work == SIM_NODE_CUTS && call->op == SIM_OP_SYNC &&
 		       is_watermark(call));
 }
 
-static enum sim_verdict cut_not_synced(const struct shared_machine *machine, struct sim_call *call)
+static enum sim_verdict cut_not_synced(const struct sim_node *node, struct sim_call *call)
 {
-	return skip_if(machine->work == SHARED_CUTS && call->op == SIM_OP_SYNC && is_log(call));
+	return skip_if(node->work == SIM_NODE_CUTS && call->op == SIM_OP_SYNC && is_log(call));
 }
 
-static enum sim_verdict tail_not_cut(const struct shared_machine *machine, struct sim_call *call)
+static enum sim_verdict uncommitted_not_cut(const struct sim_node *node, struct sim_call *call)
 {
-	return skip_if(machine->work == SHARED_CUTS && call->op == SIM_OP_TRUNCATE);
+	return skip_if(node->work == SIM_NODE_CUTS && call->op == SIM_OP_TRUNCATE);
 }
 
-static enum sim_verdict records_not_synced(const struct shared_machine *machine,
-					   struct sim_call *call)
+static enum sim_verdict records_not_synced(const struct sim_node *node, struct sim_call *call)
 {
-	return skip_if(machine->work == SHARED_TAKES && call->op == SIM_OP_SYNC && is_log(call));
+	return skip_if(node->work == SIM_NODE_APPENDS && call->op == SIM_OP_SYNC && is_log(call));
 }
 
-static enum sim_verdict vote_not_synced(const struct shared_machine *machine, struct sim_call *call)
+static enum sim_verdict vote_not_synced(const struct sim_node *node, struct sim_call *call)
 {
-	return skip_if(machine->work == SHARED_VOTES && call->op == SIM_OP_SYNC);
+	return skip_if(node->work == SIM_NODE_VOTES && call->op == SIM_OP_SYNC);
 }
 
-static enum sim_verdict vote_not_named(const struct shared_machine *machine, struct sim_call *call)
+static enum sim_verdict vote_not_named(const struct sim_node *node, struct sim_call *call)
 {
-	return skip_if(machine->work == SHARED_VOTES && call->op == SIM_OP_DIR_SYNC);
+	return skip_if(node->work == SIM_NODE_VOTES && call->op == SIM_OP_DIR_SYNC);
 }
 
 /* The Marks say that everything is committed, so that the next start shows it. */
-static enum sim_verdict tail_shown(const struct shared_machine *machine, struct sim_call *call)
+static enum sim_verdict uncommitted_shown(const struct sim_node *node, struct sim_call *call)
 {
 	static const char field[] = "\"committed\":";
 	struct ary_buf group = {0};
 
-	(void)machine;
+	(void)node;
 	if (call->op != SIM_OP_WRITE || !is_log(call) || call->recovering)
 		return SIM_DO;
 	ARY_CHECK(ary_buf_append(&group, call->data));
@@ -110,16 +107,16 @@ static enum sim_verdict tail_shown(const struct shared_machine *machine, struct 
 
 static const struct {
 	const char *name;
-	shared_bug bug;
+	sim_node_bug bug;
 } rows[] = {
 	{"WATERMARK is not lowered before a cut", watermark_not_lowered},
 	{"the lower WATERMARK is not synced", watermark_not_synced},
 	{"a cut is not synced", cut_not_synced},
-	{"nothing is cut", tail_not_cut},
+	{"nothing is cut", uncommitted_not_cut},
 	{"a follower does not sync", records_not_synced},
 	{"TERM is not synced", vote_not_synced},
 	{"the new name of TERM is not synced", vote_not_named},
-	{"a start shows records that are not committed", tail_shown},
+	{"a start shows records that are not committed", uncommitted_shown},
 };
 
 TEST(each_bug_is_found)
@@ -132,19 +129,19 @@ TEST(each_bug_is_found)
 		skip();
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		struct shared_figures figures = {.scripts = 0};
+		struct cluster_script_stats stats = {.scripts = 0};
 		char why[MODEL_WHY_BYTES];
 		bool is_found = false;
 
-		while (!is_found && figures.scripts < SCRIPTS_MAX)
-			is_found = !shared_script_run(seed + figures.scripts, rows[i].bug, &figures,
-						      why);
+		while (!is_found && stats.scripts < SCRIPTS_MAX)
+			is_found =
+				!cluster_script_run(seed + stats.scripts, rows[i].bug, &stats, why);
 		missed += !is_found;
 		print_message("%-45s %s after %llu scripts: %s\n", rows[i].name,
-			      is_found ? "found" : "MISSED", (unsigned long long)figures.scripts,
+			      is_found ? "found" : "MISSED", (unsigned long long)stats.scripts,
 			      why);
-		crash_set_release(&figures.images);
-		crash_set_release(&figures.checks);
+		crash_set_release(&stats.images);
+		crash_set_release(&stats.checks);
 	}
 	assert_int_equal(missed, 0);
 }

@@ -19,24 +19,24 @@ GROUP(test_print_errors_only, NULL);
 /* Under a sanitizer everything takes a hundred times as long. */
 enum { STATES = SANITIZED ? 500 : 20000 };
 
-TEST(power_failure_breaks_no_promise_to_other_machines)
+TEST(power_failure_breaks_no_promise_to_other_nodes)
 {
 	uint64_t states = number_from("ARYAVARTH_CRASH_STATES", STATES / one_in());
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
-	struct shared_figures figures = {.scripts = 0};
+	struct cluster_script_stats stats = {.scripts = 0};
 	char why[MODEL_WHY_BYTES];
 
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
-	while (figures.images.count < states) {
-		if (!shared_script_run(seed, NULL, &figures, why))
+	while (stats.images.count < states) {
+		if (!cluster_script_run(seed, NULL, &stats, why))
 			fail_msg("ARYAVARTH_SEED=%llu: %s", (unsigned long long)seed, why);
 		seed++;
 	}
 	print_message("%zu distinct states, at %llu points (%llu in cuts, %llu in votes), "
 		      "in %llu scripts\n",
-		      figures.images.count, (unsigned long long)figures.points,
-		      (unsigned long long)figures.cuts, (unsigned long long)figures.votes,
-		      (unsigned long long)figures.scripts);
-	crash_set_release(&figures.images);
-	crash_set_release(&figures.checks);
+		      stats.images.count, (unsigned long long)stats.points,
+		      (unsigned long long)stats.cuts, (unsigned long long)stats.votes,
+		      (unsigned long long)stats.scripts);
+	crash_set_release(&stats.images);
+	crash_set_release(&stats.checks);
 }

@@ -7,36 +7,36 @@
 #include "store/raftlog/raft_log.h"
 
 static const uint64_t HOUR_MS = 3600000;
-static struct machine leader;
-static struct machine follower;
+static struct node leader;
+static struct node follower;
 static uint64_t start_ms;
 
 /* Both nodes have "short", which expires in an hour, and "long", which does in three. */
 static int setup(void **state)
 {
 	(void)state;
-	machine_begin(&leader);
-	machine_begin(&follower);
-	machine_open(&leader);
+	node_begin(&leader);
+	node_begin(&follower);
+	node_open(&leader);
 	store_test_close(&leader.test);
-	machine_copy(&leader, &follower);
-	machine_open(&leader);
-	machine_open(&follower);
-	machine_lead(&leader, 2);
+	node_copy(&leader, &follower);
+	node_open(&leader);
+	node_open(&follower);
+	node_become_leader(&leader, 2);
 	start_ms = ary_wall_ms(leader.test.options.env);
 	store_test_set_until(&leader.test, "short", start_ms + HOUR_MS);
 	store_test_set_until(&leader.test, "long", start_ms + 3 * HOUR_MS);
-	machine_deliver(&leader, &follower);
-	machine_commit(&follower, UINT64_MAX);
-	ary_tail_follow(follower.test.store, start_ms);
+	node_deliver(&leader, &follower);
+	node_commit(&follower, UINT64_MAX);
+	ary_raft_log_become_follower(follower.test.store, start_ms);
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	machine_end(&leader);
-	machine_end(&follower);
+	node_end(&leader);
+	node_end(&follower);
 	return 0;
 }
 
@@ -50,7 +50,7 @@ static void pass_hours(uint64_t hours)
 static void restart_at(uint64_t wall_ms)
 {
 	fault_env_set_wall_ms(follower.test.faults, wall_ms);
-	machine_reopen(&follower);
+	node_reopen(&follower);
 }
 
 /* Returns how many lines a reader of the change feed gets who has all changes up to AFTER. */
@@ -83,9 +83,9 @@ TEST(values_expire_without_a_leader_and_stay_expired)
 	pass_hours(2);
 	expect_only_long();
 	/* A message of the leader was delayed. */
-	ary_tail_follow(follower.test.store, start_ms + 1);
+	ary_raft_log_become_follower(follower.test.store, start_ms + 1);
 	expect_only_long();
-	machine_lead(&follower, 3);
+	node_become_leader(&follower, 3);
 	store_test_expect(&follower.test, "short", NULL);
 }
 
@@ -121,8 +121,8 @@ TEST(wrong_clock_at_a_restart_expires_nothing_for_good)
 	restart_at(start_ms + 5 * HOUR_MS);
 	assert_int_equal(store_test_count(&follower.test, 10), 0);
 	assert_int_equal(count_lines(0), 2);
-	assert_true(ary_tail_now_ms(follower.test.store) < start_ms + HOUR_MS);
-	ary_tail_follow(follower.test.store, start_ms);
+	assert_true(ary_raft_log_now_ms(follower.test.store) < start_ms + HOUR_MS);
+	ary_raft_log_become_follower(follower.test.store, start_ms);
 	assert_int_equal(store_test_count(&follower.test, 10), 2);
 }
 
@@ -130,8 +130,8 @@ TEST(clock_that_was_wrong_at_the_start_shortens_no_ttl_of_a_leader)
 {
 	restart_at(start_ms + 5 * HOUR_MS);
 	fault_env_set_wall_ms(follower.test.faults, start_ms);
-	ary_tail_follow(follower.test.store, start_ms);
-	machine_lead(&follower, 3);
+	ary_raft_log_become_follower(follower.test.store, start_ms);
+	node_become_leader(&follower, 3);
 	assert_int_equal(store_test_count(&follower.test, 10), 2);
 	/* The wall clock stands still, so only the monotonic one can end the value. */
 	pass_hours(2);

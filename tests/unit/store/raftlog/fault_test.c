@@ -30,25 +30,25 @@ static struct records middle; /* these fill a log */
 static struct records late;
 
 /* Takes what LEADER has sent since the last call. */
-static void collect(struct machine *leader, struct records *out)
+static void collect(struct node *leader, struct records *out)
 {
 	*out = (struct records){.lines = leader->sent, .last = leader->sent_last};
 	leader->sent = (struct ary_buf){0};
 }
 
-static void begin(struct machine *machine)
+static void begin(struct node *node)
 {
-	machine_begin(machine);
-	machine->test.options.part_bytes = PART_BYTES;
-	machine->test.options.rotate_bytes = 1000;
-	store_copy(made_path, machine->test.path);
+	node_begin(node);
+	node->test.options.part_bytes = PART_BYTES;
+	node->test.options.rotate_bytes = 1000;
+	store_copy(made_path, node->test.path);
 }
 
 static int make_records(void **state)
 {
-	struct machine leader;
+	struct node leader;
 	struct store_test alone;
-	struct ary_ordered_log log;
+	struct ary_replicated_log log;
 
 	(void)state;
 	ary_diag_set_level(ARY_DIAG_ERROR);
@@ -60,10 +60,10 @@ static int make_records(void **state)
 	store_copy(alone.path, tmpdir_join(&made_dir, "made", made_path));
 	store_test_end(&alone);
 	begin(&leader);
-	machine_open(&leader);
-	machine_describe(&leader, &log);
+	node_open(&leader);
+	node_describe(&leader, &log);
 	founded = log.last;
-	machine_lead(&leader, 2);
+	node_become_leader(&leader, 2);
 	large_set(leader.test.store, "large", 1, LARGE_BYTES);
 	store_test_set(&leader.test, "k1", "early");
 	store_test_set_until(&leader.test, "ends", UINT64_C(1) << 50);
@@ -75,7 +75,7 @@ static int make_records(void **state)
 	store_test_set(&leader.test, "k1", "late");
 	store_test_set(&leader.test, "k3", "cut off");
 	collect(&leader, &late);
-	machine_end(&leader);
+	node_end(&leader);
 	return 0;
 }
 
@@ -98,14 +98,13 @@ struct done {
 };
 
 /* Takes RECORDS. If there was no room for them, nothing has changed, so it can be tried again. */
-static enum ary_status take(struct machine *machine, const struct records *records,
-			    struct done *done)
+static enum ary_status take(struct node *node, const struct records *records, struct done *done)
 {
 	const struct ary_bytes lines = ary_buf_view(&records->lines);
-	enum ary_status status = machine_try_take(machine, lines, records->last);
+	enum ary_status status = node_try_append(node, lines, records->last);
 
 	if (status == ARY_NO_SPACE) {
-		status = machine_try_take(machine, lines, records->last);
+		status = node_try_append(node, lines, records->last);
 		assert_int_equal(status, ARY_OK);
 	}
 	if (status == ARY_OK)
@@ -113,103 +112,103 @@ static enum ary_status take(struct machine *machine, const struct records *recor
 	return status;
 }
 
-static enum ary_status restart(struct machine *machine)
+static enum ary_status restart(struct node *node)
 {
-	enum ary_status status = ary_store_close(machine->test.store, &machine->error);
+	enum ary_status status = ary_store_close(node->test.store, &node->error);
 
-	machine->test.store = NULL;
-	return status == ARY_OK ? machine_try_open(machine) : status;
+	node->test.store = NULL;
+	return status == ARY_OK ? node_try_open(node) : status;
 }
 
 /* Does one thing after the other, until one fails. */
-static enum ary_status live(struct machine *machine, struct done *done)
+static enum ary_status live(struct node *node, struct done *done)
 {
-	enum ary_status status = machine_try_open(machine);
+	enum ary_status status = node_try_open(node);
 	if (status == ARY_OK)
-		status = take(machine, &early, done);
+		status = take(node, &early, done);
 	if (status == ARY_OK)
-		status = machine_try_commit(machine, early.last);
+		status = node_try_commit(node, early.last);
 	if (status == ARY_OK)
-		status = take(machine, &middle, done);
+		status = take(node, &middle, done);
 	if (status == ARY_OK)
-		status = take(machine, &late, done);
+		status = take(node, &late, done);
 	if (status == ARY_OK)
-		status = machine_try_read(machine, founded);
+		status = node_try_read(node, founded);
 	if (status == ARY_OK)
-		status = restart(machine);
+		status = restart(node);
 	if (status != ARY_OK)
 		return status;
 	done->confirmed = late.last - 1;
-	status = machine_try_cut(machine, late.last);
+	status = node_try_cut(node, late.last);
 	if (status == ARY_OK)
-		status = machine_try_commit(machine, late.last - 1);
+		status = node_try_commit(node, late.last - 1);
 	if (status == ARY_OK)
-		status = machine_try_lead(machine, 3);
+		status = node_try_become_leader(node, 3);
 	if (status != ARY_OK)
 		return status;
-	status = store_test_write(&machine->test, "led", "1");
+	status = store_test_write(&node->test, "led", "1");
 	done->has_led = status == ARY_OK;
 	return status;
 }
 
 /* Nothing fails any more: the machine has what it has confirmed, and works. */
-static void expect_all(struct machine *machine, const struct done *done)
+static void expect_all(struct node *node, const struct done *done)
 {
-	struct ary_ordered_log log;
+	struct ary_replicated_log log;
 
-	if (machine->test.store != NULL)
-		(void)ary_store_close(machine->test.store, NULL);
-	machine->test.store = NULL;
-	machine_open(machine);
-	machine_describe(machine, &log);
+	if (node->test.store != NULL)
+		(void)ary_store_close(node->test.store, NULL);
+	node->test.store = NULL;
+	node_open(node);
+	node_describe(node, &log);
 	assert_true(log.last >= done->confirmed);
-	machine_commit(machine, done->has_led ? UINT64_MAX : done->confirmed);
-	store_test_expect(&machine->test, "k0", "k0");
+	node_commit(node, done->has_led ? UINT64_MAX : done->confirmed);
+	store_test_expect(&node->test, "k0", "k0");
 	if (done->confirmed >= early.last) {
-		store_test_expect(&machine->test, "ends", "ends");
-		store_test_expect(&machine->test, "k2", NULL);
+		store_test_expect(&node->test, "ends", "ends");
+		store_test_expect(&node->test, "k2", NULL);
 	}
 	if (done->confirmed >= middle.last)
-		large_expect(machine->test.store, "large", 2, 4 * LARGE_BYTES);
+		large_expect(node->test.store, "large", 2, 4 * LARGE_BYTES);
 	else if (done->confirmed >= early.last)
-		large_expect(machine->test.store, "large", 1, LARGE_BYTES);
+		large_expect(node->test.store, "large", 1, LARGE_BYTES);
 	if (done->confirmed > middle.last)
-		store_test_expect(&machine->test, "k1", "late");
+		store_test_expect(&node->test, "k1", "late");
 	if (done->has_led)
-		store_test_expect(&machine->test, "led", "1");
-	machine_lead(machine, 9);
-	store_test_set(&machine->test, "after", "all");
-	machine_reopen(machine);
-	machine_commit(machine, UINT64_MAX);
-	store_test_expect(&machine->test, "after", "all");
+		store_test_expect(&node->test, "led", "1");
+	node_become_leader(node, 9);
+	store_test_set(&node->test, "after", "all");
+	node_reopen(node);
+	node_commit(node, UINT64_MAX);
+	store_test_expect(&node->test, "after", "all");
 }
 
 /* Lets the NTH call of FAULT's kind fail, or the NTH try to get memory. Returns whether there was
  * one. */
 static bool fail_at(unsigned long nth, const struct fault *fault)
 {
-	struct machine machine;
+	struct node node;
 	struct done done = {.confirmed = 0};
 
-	begin(&machine);
-	fault_env_skip_syncs(machine.test.faults);
+	begin(&node);
+	fault_env_skip_syncs(node.test.faults);
 	if (fault != NULL) {
 		struct fault this_one = *fault;
 
 		this_one.nth = nth;
-		fault_env_fail(machine.test.faults, this_one);
+		fault_env_fail(node.test.faults, this_one);
 	} else {
 		ary_alloc_fail_at(nth, 0);
 	}
-	enum ary_status status = live(&machine, &done);
-	bool has_failed = fault != NULL ? fault_env_fired(machine.test.faults) > 0
+	enum ary_status status = live(&node, &done);
+	bool has_failed = fault != NULL ? fault_env_fired(node.test.faults) > 0
 					: ary_alloc_failed();
 	ary_alloc_fail_at(0, 0);
-	fault_env_reset(machine.test.faults);
+	fault_env_reset(node.test.faults);
 	if (status != ARY_OK && (!has_failed || status == ARY_CORRUPT))
-		fail_msg("number %lu: %s: %s", nth, ary_status_name(status), machine.error.text);
-	expect_all(&machine, &done);
-	machine_end(&machine);
+		fail_msg("number %lu: %s: %s", nth, ary_status_name(status), node.error.text);
+	expect_all(&node, &done);
+	node_end(&node);
 	return has_failed;
 }
 

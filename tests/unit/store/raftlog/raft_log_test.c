@@ -12,22 +12,22 @@
 #include "store/core/upload.h"
 #include "store/raftlog/raft_log.h"
 
-static struct machine leader;
-static struct machine other;
+static struct node leader;
+static struct node other;
 
 static int setup(void **state)
 {
 	(void)state;
-	machine_begin(&leader);
-	machine_begin(&other);
+	node_begin(&leader);
+	node_begin(&other);
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	machine_end(&leader);
-	machine_end(&other);
+	node_end(&leader);
+	node_end(&other);
 	return 0;
 }
 
@@ -39,12 +39,12 @@ static void found(void)
 	store_test_open(&leader.test);
 	store_test_fill(&leader.test, 10);
 	store_test_close(&leader.test);
-	machine_open(&leader);
+	node_open(&leader);
 	store_test_close(&leader.test);
-	machine_copy(&leader, &other);
-	machine_open(&leader);
-	machine_open(&other);
-	machine_lead(&leader, 2);
+	node_copy(&leader, &other);
+	node_open(&leader);
+	node_open(&other);
+	node_become_leader(&leader, 2);
 }
 
 static void expect_same(void)
@@ -61,14 +61,14 @@ static void expect_same(void)
 	ary_buf_release(&theirs);
 }
 
-TEST(a_store_is_shared_with_all_it_holds)
+TEST(a_store_is_replicated_with_all_it_holds)
 {
-	struct ary_ordered_log log;
+	struct ary_replicated_log log;
 
 	found();
 	store_test_expect_filled(&leader.test, 10);
 	store_test_expect_filled(&other.test, 10);
-	machine_describe(&other, &log);
+	node_describe(&other, &log);
 	assert_int_equal(log.members->count, 2);
 	assert_string_equal(log.members->all[1].address, "b:1");
 	assert_int_equal(log.committed, log.last);
@@ -79,67 +79,67 @@ TEST(others_see_what_is_committed)
 	found();
 	uint64_t seq = store_test_set(&leader.test, "new", "1");
 	store_test_remove(&leader.test, "k3");
-	machine_deliver(&leader, &other);
+	node_deliver(&leader, &other);
 	store_test_expect(&other.test, "new", NULL);
-	machine_commit(&other, seq);
+	node_commit(&other, seq);
 	store_test_expect(&other.test, "new", "1");
 	store_test_expect(&other.test, "k3", "k3");
-	machine_commit(&other, seq + 1);
+	node_commit(&other, seq + 1);
 	store_test_expect(&other.test, "k3", NULL);
 	expect_same();
-	machine_reopen(&other);
-	machine_commit(&other, seq + 1);
+	node_reopen(&other);
+	node_commit(&other, seq + 1);
 	expect_same();
 }
 
 TEST(a_start_shows_nothing_that_may_be_cut)
 {
-	struct ary_ordered_log log;
+	struct ary_replicated_log log;
 	struct ary_stats stats;
 
 	found();
 	uint64_t first = store_test_set(&leader.test, "a", "1");
-	machine_deliver(&leader, &other);
-	machine_commit(&other, first);
+	node_deliver(&leader, &other);
+	node_commit(&other, first);
 	uint64_t second = store_test_set(&leader.test, "a", "2");
 	store_test_set(&leader.test, "b", "2");
-	machine_deliver(&leader, &other);
-	machine_reopen(&other);
+	node_deliver(&leader, &other);
+	node_reopen(&other);
 	store_test_expect(&other.test, "a", "1");
 	store_test_expect(&other.test, "b", NULL);
 	ary_store_stats(other.test.store, &stats);
 	assert_int_equal(stats.recovered_uncommitted, 2);
-	machine_describe(&other, &log);
+	node_describe(&other, &log);
 	assert_int_equal(log.committed, first);
 	assert_int_equal(log.last, second + 1);
-	machine_cut(&other, second);
-	machine_reopen(&other);
-	machine_describe(&other, &log);
+	node_cut(&other, second);
+	node_reopen(&other);
+	node_describe(&other, &log);
 	assert_int_equal(log.last, first);
-	machine_lead(&other, 3);
+	node_become_leader(&other, 3);
 	assert_int_equal(store_test_set(&other.test, "b", "3"), second + 1);
-	machine_reopen(&other);
-	machine_commit(&other, second + 1);
+	node_reopen(&other);
+	node_commit(&other, second + 1);
 	store_test_expect(&other.test, "a", "1");
 	store_test_expect(&other.test, "b", "3");
 }
 
-TEST(a_leader_that_was_replaced_goes_on_with_its_tail)
+TEST(a_leader_that_was_replaced_goes_on_with_its_uncommitted_entries)
 {
 	found();
 	leader.loses = true;
 	assert_int_equal(store_test_write(&leader.test, "x", "1"), ARY_UNCERTAIN);
 	store_test_expect(&leader.test, "x", NULL);
-	machine_follow(&leader);
+	node_become_follower(&leader);
 	assert_int_equal(store_test_write(&leader.test, "y", "1"), ARY_NOT_LEADER);
-	machine_commit(&leader, UINT64_MAX);
+	node_commit(&leader, UINT64_MAX);
 	store_test_expect(&leader.test, "x", "1");
-	machine_deliver(&leader, &other);
-	machine_commit(&other, UINT64_MAX);
+	node_deliver(&leader, &other);
+	node_commit(&other, UINT64_MAX);
 	expect_same();
 }
 
-TEST(logs_are_sealed_and_merged_on_each_machine)
+TEST(logs_are_sealed_and_merged_on_each_node)
 {
 	char value[200];
 
@@ -153,20 +153,20 @@ TEST(logs_are_sealed_and_merged_on_each_machine)
 
 		snprintf(key, sizeof(key), "k%d", i % 20);
 		uint64_t seq = store_test_set(&leader.test, key, value);
-		machine_deliver(&leader, &other);
-		machine_commit(&other, seq);
+		node_deliver(&leader, &other);
+		node_commit(&other, seq);
 		if (i % 50 == 49)
 			assert_int_equal(store_test_compact_full(&leader.test).status, ARY_OK);
 		if (i % 70 == 69)
 			assert_int_equal(store_test_compact_full(&other.test).status, ARY_OK);
 	}
 	expect_same();
-	machine_reopen(&other);
+	node_reopen(&other);
 	expect_same();
 	store_test_compact_full(&other.test);
-	machine_reopen(&other);
+	node_reopen(&other);
 	expect_same();
-	machine_reopen(&leader);
+	node_reopen(&leader);
 	expect_same();
 	store_test_close(&leader.test);
 	struct ary_verify_report report;
@@ -174,29 +174,29 @@ TEST(logs_are_sealed_and_merged_on_each_machine)
 }
 
 /* Most machines are gone. The one that is left begins a new cluster with all that it has. */
-TEST(a_machine_that_is_left_founds_a_new_cluster)
+TEST(a_node_that_is_left_founds_a_new_cluster)
 {
-	struct ary_ordered_log log;
+	struct ary_replicated_log log;
 
 	found();
 	store_test_set(&leader.test, "committed", "1");
-	machine_deliver(&leader, &other);
-	machine_commit(&other, UINT64_MAX);
+	node_deliver(&leader, &other);
+	node_commit(&other, UINT64_MAX);
 	store_test_set(&leader.test, "open", "1");
-	machine_deliver(&leader, &other);
+	node_deliver(&leader, &other);
 	store_test_close(&other.test);
 	other.has_joined = false;
 	other.members.count = 1;
-	machine_open(&other);
+	node_open(&other);
 	store_test_expect(&other.test, "committed", "1");
 	store_test_expect(&other.test, "open", "1");
-	machine_describe(&other, &log);
+	node_describe(&other, &log);
 	assert_int_equal(log.members->count, 1);
 	assert_int_equal(log.committed, log.last);
-	machine_lead(&other, 5);
+	node_become_leader(&other, 5);
 	store_test_set(&other.test, "new", "1");
-	machine_reopen(&other);
-	machine_commit(&other, UINT64_MAX);
+	node_reopen(&other);
+	node_commit(&other, UINT64_MAX);
 	store_test_expect(&other.test, "new", "1");
 	store_test_expect(&other.test, "open", "1");
 }
@@ -209,11 +209,11 @@ TEST(logs_are_sealed_while_records_arrive_all_the_time)
 	found();
 	for (int i = 0; i < 100; i++) {
 		store_test_set(&leader.test, "key", "value");
-		machine_deliver(&leader, &other);
+		node_deliver(&leader, &other);
 	}
 	ary_store_stats(other.test.store, &stats);
 	assert_in_range(stats.logs, 3, 30);
-	machine_commit(&other, UINT64_MAX);
+	node_commit(&other, UINT64_MAX);
 	expect_same();
 }
 
@@ -232,16 +232,16 @@ TEST(a_follower_goes_back_with_the_clock_of_its_leader)
 	const uint64_t now_ms = ary_wall_ms(other.test.options.env);
 
 	found();
-	ary_tail_follow(other.test.store, now_ms + 3600000);
+	ary_raft_log_become_follower(other.test.store, now_ms + 3600000);
 	/* This message was sent before. */
-	ary_tail_follow(other.test.store, now_ms + 3599000);
-	assert_int_equal(ary_tail_now_ms(other.test.store), now_ms + 3600000);
-	ary_tail_follow(other.test.store, now_ms);
+	ary_raft_log_become_follower(other.test.store, now_ms + 3599000);
+	assert_int_equal(ary_raft_log_now_ms(other.test.store), now_ms + 3600000);
+	ary_raft_log_become_follower(other.test.store, now_ms);
 	store_test_set_until(&leader.test, "ends", now_ms + 1800000);
-	machine_deliver(&leader, &other);
-	machine_commit(&other, UINT64_MAX);
+	node_deliver(&leader, &other);
+	node_commit(&other, UINT64_MAX);
 	store_test_expect(&other.test, "ends", "ends");
-	machine_lead(&other, 3);
+	node_become_leader(&other, 3);
 	store_test_set(&other.test, "new", "1");
 	store_test_expect(&other.test, "ends", "ends");
 }
@@ -254,10 +254,10 @@ TEST(a_new_term_ends_uploads)
 				  .key = ary_bytes_of("large"),
 				  .upload = upload};
 	/* The other machines have given up the part. */
-	machine_lead(&leader, 3);
+	node_become_leader(&leader, 3);
 	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_BUSY);
 	ary_upload_close(upload);
-	machine_reopen(&leader);
+	node_reopen(&leader);
 	store_test_expect(&leader.test, "large", NULL);
 }
 
@@ -277,12 +277,12 @@ TEST(an_upload_in_a_group_that_took_too_long_is_dropped)
 	ary_upload_close(upload);
 	/* It leads all the time. */
 	leader.loses = false;
-	machine_commit(&leader, UINT64_MAX);
+	node_commit(&leader, UINT64_MAX);
 	store_test_set(&leader.test, "a", "1");
 	store_test_set(&leader.test, "b", "1");
 	assert_non_null(memmem(leader.sent.data, leader.sent.size, drop, sizeof(drop) - 1));
-	machine_deliver(&leader, &other);
-	machine_commit(&other, UINT64_MAX);
+	node_deliver(&leader, &other);
+	node_commit(&other, UINT64_MAX);
 	expect_same();
 }
 
@@ -299,12 +299,12 @@ TEST(a_drop_that_had_no_space_comes_later)
 	(void)store_test_write(&leader.test, "a", "1");
 	store_test_set(&leader.test, "b", "1");
 	assert_non_null(memmem(leader.sent.data, leader.sent.size, drop, sizeof(drop) - 1));
-	machine_deliver(&leader, &other);
-	machine_commit(&other, UINT64_MAX);
+	node_deliver(&leader, &other);
+	node_commit(&other, UINT64_MAX);
 	expect_same();
 }
 
-TEST(a_large_value_outlives_the_lead_of_its_machine)
+TEST(a_large_value_outlives_the_leadership_of_its_node)
 {
 	struct ary_value value;
 	struct ary_bytes bytes;
@@ -317,27 +317,27 @@ TEST(a_large_value_outlives_the_lead_of_its_machine)
 	leader.loses = true;
 	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_UNCERTAIN);
 	ary_upload_close(upload);
-	machine_follow(&leader);
+	node_become_follower(&leader);
 	store_test_compact_full(&leader.test);
-	machine_commit(&leader, UINT64_MAX);
+	node_commit(&leader, UINT64_MAX);
 	assert_int_equal(ary_store_get(leader.test.store, write.key, &value, NULL), ARY_OK);
 	assert_int_equal(ary_value_read(&value, 0, &bytes, NULL), ARY_OK);
 	assert_true(ary_bytes_equal(bytes, ary_bytes_of("all of it")));
 	ary_value_release(&value);
 }
 
-TEST(the_first_machine_may_compact_before_it_leads)
+TEST(the_first_node_may_compact_before_it_is_leader)
 {
 	store_test_open(&leader.test);
 	store_test_fill(&leader.test, 10);
 	store_test_close(&leader.test);
-	machine_open(&leader);
+	node_open(&leader);
 	assert_int_equal(store_test_compact_full(&leader.test).status, ARY_OK);
-	machine_reopen(&leader);
-	machine_lead(&leader, 2);
+	node_reopen(&leader);
+	node_become_leader(&leader, 2);
 	store_test_set(&leader.test, "k1", "new");
-	machine_reopen(&leader);
-	machine_commit(&leader, UINT64_MAX);
+	node_reopen(&leader);
+	node_commit(&leader, UINT64_MAX);
 	store_test_expect(&leader.test, "k1", "new");
 }
 
@@ -347,10 +347,10 @@ TEST(only_the_cluster_may_write)
 
 	found();
 	store_test_close(&leader.test);
-	leader.test.options.order = NULL;
+	leader.test.options.replicator = NULL;
 	assert_int_equal(store_test_try_open(&leader.test, &err), ARY_READ_ONLY);
 	assert_non_null(strstr(err.text, "belongs to a cluster"));
-	leader.test.options.leave_ended = true;
+	leader.test.options.no_expiry_writes = true;
 	store_test_open(&leader.test);
 	store_test_expect_filled(&leader.test, 10);
 	assert_int_equal(store_test_write(&leader.test, "x", "1"), ARY_READ_ONLY);

@@ -79,7 +79,7 @@ static void verify(const struct damage_case *c, struct sim_env *env, struct ary_
 	const struct ary_verify_options options = {.env = &env->env, .path = "store"};
 	struct ary_error err;
 
-	if (ary_store_verify(&options, out, &err) != ARY_OK)
+	if (ary_verify_store(&options, out, &err) != ARY_OK)
 		give_up(c, "it cannot be verified", err.text);
 }
 
@@ -91,11 +91,11 @@ static void check_refusal(const struct damage_case *c, const struct sim_disk *da
 
 	if (why->status != ARY_CORRUPT)
 		give_up(c, "refused, and not for damage", why->text);
-	if (report->bad_logs == 0 || strcmp(report->first.text, why->text) != 0)
+	if (report->bad_segments == 0 || strcmp(report->first.text, why->text) != 0)
 		give_up(c, "refused, and verifying does not say so", why->text);
 	/* Opening makes the lock anew if the damage removed it. */
-	if (sim_names_find(&damaged->cache, SIM_OUTER ARY_NAME_LOCK) < 0)
-		sim_disk_unlink(&env->disk, SIM_OUTER ARY_NAME_LOCK);
+	if (sim_names_find(&damaged->cache, SIM_OUTER ARY_FILENAME_LOCK) < 0)
+		sim_disk_unlink(&env->disk, SIM_OUTER ARY_FILENAME_LOCK);
 	if (sim_crash_hash(&env->disk) != sim_crash_hash(damaged))
 		give_up(c, "refused, and files were changed", why->text);
 }
@@ -112,7 +112,7 @@ static enum outcome check_state(const struct damage_case *c, struct ary_store *s
 	char why[ORACLE_WHY_BYTES];
 	size_t found;
 
-	if (report->bad_logs > 0)
+	if (report->bad_segments > 0)
 		give_up(c, "it opens, and verifying calls it damaged", report->first.text);
 	if (!oracle_read(oracle, store, &state, why))
 		give_up(c, "a value that was never written, or cannot be read", why);
@@ -170,7 +170,7 @@ static enum witness draw_witness(struct sim_random *random)
 	return way < 9 ? WITNESS_OLD : WITNESS_REMOVED;
 }
 
-static enum damage_ending ending_of(enum witness witness)
+static enum damage_shutdown shutdown_of(enum witness witness)
 {
 	if (witness == WITNESS_CURRENT)
 		return DAMAGE_WITNESSED;
@@ -187,10 +187,10 @@ static void try_store(uint64_t seed, unsigned long count, struct tally *tally)
 	struct damage_case c = {.seed = seed, .store = &store, .whole = &whole};
 
 	c.witness = draw_witness(&random);
-	damage_store_begin(&store, sim_draw(&random, UINT64_MAX), ending_of(c.witness));
-	damage_store_end(&store, ending_of(c.witness), &whole);
+	damage_store_begin(&store, sim_draw(&random, UINT64_MAX), shutdown_of(c.witness));
+	damage_store_end(&store, shutdown_of(c.witness), &whole);
 	if (c.witness == WITNESS_REMOVED)
-		sim_disk_unlink(&whole, SIM_OUTER ARY_NAME_WATERMARK);
+		sim_disk_unlink(&whole, SIM_OUTER ARY_FILENAME_WATERMARK);
 	for (c.number = 1; c.number <= count; c.number++) {
 		sim_disk_copy(&whole, &damaged);
 		damage_do(&damaged, DAMAGE_KINDS, &random, &c.damage);

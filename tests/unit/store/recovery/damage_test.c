@@ -44,11 +44,11 @@ TEST(damage_before_a_watermark_is_refused)
 		uint64_t start = line_start(ary_buf_view(&whole), i);
 		uint64_t end = line_start(ary_buf_view(&whole), i + 1);
 		/* The first group is the Log line and the first Set: it starts at 0. */
-		const uint64_t places[] = {start, (start + end) / 2, end - 1};
-		for (int place = 0; place < 3; place++) {
-			file_flip(test->path, "0.log", places[place], 0x01);
+		const uint64_t offsets[] = {start, (start + end) / 2, end - 1};
+		for (int which = 0; which < 3; which++) {
+			file_flip(test->path, "0.log", offsets[which], 0x01);
 			expect_corrupt(test, "0.log", offset_text(start));
-			file_flip(test->path, "0.log", places[place], 0x01);
+			file_flip(test->path, "0.log", offsets[which], 0x01);
 		}
 	}
 	store_test_open(test);

@@ -27,7 +27,7 @@ static void open_as_verified(struct store_test *test)
 	if (status != ARY_OK)
 		fail_msg("%s", err.text);
 	struct ary_stats stats = store_test_stats(test);
-	assert_int_equal(report.bad_logs, 0);
+	assert_int_equal(report.bad_segments, 0);
 	assert_int_equal(stats.recovered_torn_bytes, report.torn_bytes);
 	assert_int_equal(stats.recovered_records, report.lines);
 }

@@ -117,7 +117,7 @@ static void open_next(void)
 }
 
 /* Reads a piece of the open file, as large as WATERMARK at least. At its end, the copy gets it. */
-static void read_piece(void)
+static void read_chunk(void)
 {
 	size_t size = 512 + (size_t)sim_draw(&copier.random, 4000);
 
@@ -147,7 +147,7 @@ static void copy_on(void)
 	} else if (copier.file < 0) {
 		open_next();
 	} else {
-		read_piece();
+		read_chunk();
 	}
 }
 
@@ -221,7 +221,7 @@ static void read_state(struct store_test *copy, struct state *out)
 	}
 }
 
-static void expect_moment(struct store_test *copy)
+static void expect_point_in_time(struct store_test *copy)
 {
 	struct state state;
 
@@ -245,18 +245,18 @@ static bool check_copy(void)
 	snprintf(copy.path, sizeof(copy.path), "%s", copier.path);
 	assert_int_equal(store_test_verify(&copy, &report, &err), ARY_OK);
 	enum ary_status status = store_test_try_open(&copy, &err);
-	assert_int_equal(status, report.bad_logs > 0 ? ARY_CORRUPT : ARY_OK);
+	assert_int_equal(status, report.bad_segments > 0 ? ARY_CORRUPT : ARY_OK);
 	if (status != ARY_OK)
 		return false;
-	expect_moment(&copy);
+	expect_point_in_time(&copy);
 	assert_int_equal(store_test_compact_full(&copy).status, ARY_OK);
 	store_test_reopen(&copy);
-	expect_moment(&copy);
+	expect_point_in_time(&copy);
 	store_test_close(&copy);
 	return true;
 }
 
-TEST(copy_of_a_running_store_is_the_store_at_one_moment_or_refused)
+TEST(copy_of_a_running_store_is_the_store_at_one_point_in_time_or_refused)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
 	unsigned rounds = ROUNDS / one_in();
@@ -326,7 +326,7 @@ static bool salvage_finds_mixture(void)
 		.context = &is_mixed,
 	};
 
-	assert_int_equal(ary_store_salvage(&options, &report, NULL), ARY_OK);
+	assert_int_equal(ary_salvage_store(&options, &report, NULL), ARY_OK);
 	assert_int_equal(report.losses, 1);
 	return is_mixed;
 }

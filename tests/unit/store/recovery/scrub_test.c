@@ -21,7 +21,7 @@ enum { KEYS = 300, WAIT_TRIES = 12000, WAIT_MS = 5 };
 static bool await_damage(struct store_test *test)
 {
 	for (int i = 0; i < WAIT_TRIES && !store_test_stats(test).read_only; i++)
-		ary_thread_pause(WAIT_MS);
+		ary_thread_sleep(WAIT_MS);
 	return store_test_stats(test).read_only;
 }
 
@@ -49,7 +49,7 @@ static void find_damage(struct store_test *test, uint64_t rotate_bytes)
 	assert_int_equal(ary_store_close(test->store, NULL), ARY_READ_ONLY);
 	test->store = NULL;
 	/* The next open reads all, and refuses it. */
-	assert_false(file_exists(test->path, ARY_NAME_SNAPSHOT));
+	assert_false(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 	assert_int_equal(store_test_try_open(test, &err), ARY_CORRUPT);
 	assert_non_null(strstr(err.text, "0.log: damaged at offset"));
 }
@@ -85,7 +85,7 @@ static int count_nameless(void)
 }
 
 /* What a compaction has replaced takes no room for having been proved. */
-TEST(logs_that_are_replaced_are_let_go)
+TEST(logs_that_are_replaced_are_released)
 {
 	struct store_test *test = *state;
 
@@ -102,7 +102,7 @@ TEST(logs_that_are_replaced_are_let_go)
 	assert_true(store_test_stats(test).logs < logs);
 	/* The proof may hold one for as long as it takes to read that. */
 	for (int i = 0; i < WAIT_TRIES && count_nameless() > 0; i++)
-		ary_thread_pause(WAIT_MS);
+		ary_thread_sleep(WAIT_MS);
 	assert_int_equal(count_nameless(), 0);
 	assert_false(store_test_stats(test).read_only);
 }
@@ -145,7 +145,7 @@ static void open_without_proof(struct store_test *test)
 	fault_env_set_hook(test->faults, fail_proof, test->faults);
 	store_test_open(test);
 	for (int i = 0; i < WAIT_TRIES && fault_env_fired(test->faults) == 0; i++)
-		ary_thread_pause(WAIT_MS);
+		ary_thread_sleep(WAIT_MS);
 	store_test_close(test);
 }
 

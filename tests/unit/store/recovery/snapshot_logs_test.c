@@ -15,11 +15,11 @@ EACH(store_test_setup, store_test_teardown);
 /* Lists all logs but the last one. The thread that does so in a running store is stopped before. */
 static struct ary_buf write_snapshot(struct store_test *test)
 {
-	ary_compact_stop(test->store);
+	ary_compactor_stop(test->store);
 	test->store->options.checkpoint_bytes_min = 1;
-	ary_snapshot_consider(test->store, &test->store->compactor->pacer,
-			      &test->store->compactor->stopping);
-	return file_read(test->path, ARY_NAME_SNAPSHOT);
+	ary_snapshot_write_if_due(test->store, &test->store->compactor->pacer,
+				  &test->store->compactor->stopping);
+	return file_read(test->path, ARY_FILENAME_SNAPSHOT);
 }
 
 /* An older copy takes the place of the logs. It grows, and is compacted, until each log that
@@ -42,7 +42,7 @@ TEST(older_logs_do_not_grow_into_it)
 	store_test_close(test);
 	store_erase(test->path);
 	store_copy(older, test->path);
-	file_write(test->path, ARY_NAME_SNAPSHOT, ary_buf_view(&snapshot));
+	file_write(test->path, ARY_FILENAME_SNAPSHOT, ary_buf_view(&snapshot));
 	store_test_open(test);
 	for (int i = 0; i < 8; i++)
 		logs_set(test, 'b', 0, b);

@@ -146,7 +146,7 @@ static void run_process(void)
 	unsigned pause_us = (unsigned)draw(100000);
 	bool is_early = draw(5) == 0;
 
-	test.options.leave_ended = draw(3) == 0;
+	test.options.no_expiry_writes = draw(3) == 0;
 	if (is_early)
 		start_thread(run_killer, &pause_us);
 	if (ary_store_open(&test.options, &test.store, NULL) != ARY_OK)
@@ -172,26 +172,26 @@ static bool draw_key(void *context, struct ary_bytes key, const struct ary_entry
 {
 	struct portrait *portrait = context;
 	struct ary_store *store = portrait->store;
-	struct ary_segment *segment = ary_logs_ref(&store->logs, entry->location.slot);
+	struct ary_segment *segment = ary_segment_table_ref(&store->segments, entry->location.slot);
 
 	assert_non_null(segment);
 	assert_true(ary_buf_append(&portrait->text, key));
 	assert_true(ary_buf_printf(&portrait->text, " %llu: %llu.log %llu %u %d\n",
 				   (unsigned long long)entry->seq,
-				   (unsigned long long)ary_segment_log(segment),
+				   (unsigned long long)ary_segment_number(segment),
 				   (unsigned long long)entry->location.offset, entry->location.size,
-				   entry->ends));
+				   entry->has_ttl));
 	ary_segment_unref(segment);
 	return true;
 }
 
-static void draw_log(struct portrait *portrait, const struct ary_log *log)
+static void draw_log(struct portrait *portrait, const struct ary_segment_entry *log)
 {
-	const uint64_t figures[] = {
-		ary_segment_log(log->segment),
+	const uint64_t stats[] = {
+		ary_segment_number(log->segment),
 		log->base,
 		log->cleaned,
-		log->digits,
+		log->crc_digits,
 		log->seq_first,
 		log->lines,
 		log->live_bytes,
@@ -202,20 +202,19 @@ static void draw_log(struct portrait *portrait, const struct ary_log *log)
 		log->bytes,
 		log->merged,
 		log->sealed,
-		log->is_shared,
+		log->is_replicated,
 	};
 
 	assert_true(ary_buf_printf(&portrait->text, "log"));
-	for (size_t i = 0; i < sizeof(figures) / sizeof(figures[0]); i++)
-		assert_true(
-			ary_buf_printf(&portrait->text, " %llu", (unsigned long long)figures[i]));
+	for (size_t i = 0; i < sizeof(stats) / sizeof(stats[0]); i++)
+		assert_true(ary_buf_printf(&portrait->text, " %llu", (unsigned long long)stats[i]));
 	assert_true(ary_buf_printf(&portrait->text, "\n"));
 }
 
 /* What else a start has found. */
 struct found {
 	bool has_snapshot;
-	uint64_t forgotten;
+	uint64_t purged;
 };
 
 /* Opens the store at PATH, and returns what a later change depends on. */
@@ -227,16 +226,16 @@ static struct ary_buf draw_store(const char *path, struct found *out)
 	const struct ary_key_range all = {.after = false};
 
 	options.path = path;
-	options.leave_ended = true;
+	options.no_expiry_writes = true;
 	if (ary_store_open(&options, &portrait.store, &err) != ARY_OK)
 		fail_msg("round %u: %s: %s", compared, path, err.text);
 	struct ary_store *store = portrait.store;
 
-	*out = (struct found){store->has_snapshot, store->forgotten};
+	*out = (struct found){store->has_snapshot, store->purged_seq};
 	ary_index_page(store->index, &all, draw_key, &portrait);
-	for (size_t i = 0; i < store->logs.count; i++)
-		draw_log(&portrait, store->logs.ordered[i]);
-	const uint64_t figures[] = {
+	for (size_t i = 0; i < store->segments.count; i++)
+		draw_log(&portrait, store->segments.ordered[i]);
+	const uint64_t stats[] = {
 		ary_index_count(store->index),
 		ary_expiry_queue_count(ary_index_expiry_queue(store->index)),
 		store->committer.seq,
@@ -246,12 +245,11 @@ static struct ary_buf draw_store(const char *path, struct found *out)
 		store->parts.link_count,
 		store->recovered_clean,
 		store->recovered_strict,
-		store->logs.merges,
+		store->segments.merges,
 	};
 
-	for (size_t i = 0; i < sizeof(figures) / sizeof(figures[0]); i++)
-		assert_true(
-			ary_buf_printf(&portrait.text, "%llu ", (unsigned long long)figures[i]));
+	for (size_t i = 0; i < sizeof(stats) / sizeof(stats[0]); i++)
+		assert_true(ary_buf_printf(&portrait.text, "%llu ", (unsigned long long)stats[i]));
 	portrait.text.data[portrait.text.size - 1] = '\0';
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 	return portrait.text;
@@ -266,8 +264,8 @@ static void compare_starts(void)
 
 	compared++;
 	store_copy(test.path, tmpdir_join(&test.tmpdir, "copy", copy));
-	if (file_exists(copy, ARY_NAME_SNAPSHOT))
-		file_remove(copy, ARY_NAME_SNAPSHOT);
+	if (file_exists(copy, ARY_FILENAME_SNAPSHOT))
+		file_remove(copy, ARY_FILENAME_SNAPSHOT);
 	struct ary_buf with = draw_store(test.path, &found);
 	struct ary_buf without = draw_store(copy, &expected);
 
@@ -279,8 +277,7 @@ static void compare_starts(void)
 		_exit(1);
 	}
 	/* After a jump, the logs say the seq of the Mark, and a running store the one before it. */
-	assert_in_range(found.forgotten, expected.forgotten - (expected.forgotten > 0),
-			expected.forgotten);
+	assert_in_range(found.purged, expected.purged - (expected.purged > 0), expected.purged);
 	used += found.has_snapshot;
 	ary_buf_release(&with);
 	ary_buf_release(&without);
@@ -295,7 +292,7 @@ static void draw_options(void)
 	test.options.merge_bytes_max = draw(3) > 0 ? 20000 : 200000;
 	test.options.preallocate_bytes = draw(2) * 4096;
 	test.options.tombstone_ms = draw(2) * 86400000;
-	test.options.prove_logs = draw(4) == 0;
+	test.options.scrub = draw(4) == 0;
 	test.options.part_bytes = PART_BYTES;
 	test.options.durability = (enum ary_durability)draw(3);
 	test.options.sync_interval_ms = 10;
@@ -308,14 +305,14 @@ static void draw_options(void)
 static void return_to(const char *older)
 {
 	struct ary_buf snapshot = {0};
-	bool has_one = file_exists(test.path, ARY_NAME_SNAPSHOT);
+	bool has_one = file_exists(test.path, ARY_FILENAME_SNAPSHOT);
 
 	if (has_one)
-		snapshot = file_read(test.path, ARY_NAME_SNAPSHOT);
+		snapshot = file_read(test.path, ARY_FILENAME_SNAPSHOT);
 	store_erase(test.path);
 	store_copy(older, test.path);
 	if (has_one)
-		file_write(test.path, ARY_NAME_SNAPSHOT, ary_buf_view(&snapshot));
+		file_write(test.path, ARY_FILENAME_SNAPSHOT, ary_buf_view(&snapshot));
 	ary_buf_release(&snapshot);
 }
 

@@ -23,7 +23,7 @@ enum { STALE_PERCENT = 300 };
 
 enum { LARGE_BYTES = 3000, STALE = 30, WRITES_MAX = 2000 };
 
-static struct machine machine;
+static struct node node;
 static _Atomic unsigned damages; /* how often the store has told of damage */
 
 static void note_damage(void *context, const struct ary_error *err)
@@ -36,21 +36,21 @@ static void note_damage(void *context, const struct ary_error *err)
 static int setup(void **state)
 {
 	(void)state;
-	machine_begin(&machine);
-	machine.order.damaged = note_damage;
+	node_begin(&node);
+	node.replicator.damaged = note_damage;
 	atomic_store(&damages, 0);
-	machine.test.options.rotate_bytes = 2000;
-	machine.test.options.merge_bytes_max = 512;
-	machine.test.options.part_bytes = 100;
-	machine.test.options.compact_percent = STALE_PERCENT;
-	machine.test.options.checkpoint_bytes_min = UINT64_MAX;
+	node.test.options.rotate_bytes = 2000;
+	node.test.options.merge_bytes_max = 512;
+	node.test.options.part_bytes = 100;
+	node.test.options.compact_percent = STALE_PERCENT;
+	node.test.options.checkpoint_bytes_min = UINT64_MAX;
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	machine_end(&machine);
+	node_end(&node);
 	return 0;
 }
 
@@ -63,113 +63,115 @@ static void write_stale(void)
 		"a value that is longer than its key, so that a few of them fill a log";
 
 	for (int i = 0; i < STALE; i++)
-		store_test_set(&machine.test, "stale", value);
+		store_test_set(&node.test, "stale", value);
 }
 
 /* Lists all logs but the last one. The thread that does so in a running store is stopped before. */
 static void write_snapshot(void)
 {
-	struct ary_store *store = machine.test.store;
+	struct ary_store *store = node.test.store;
 
-	ary_compact_stop(store);
+	ary_compactor_stop(store);
 	store->options.checkpoint_bytes_min = 1;
-	ary_snapshot_consider(store, &store->compactor->pacer, &store->compactor->stopping);
-	assert_true(file_exists(machine.test.path, ARY_NAME_SNAPSHOT));
+	ary_snapshot_write_if_due(store, &store->compactor->pacer, &store->compactor->stopping);
+	assert_true(file_exists(node.test.path, ARY_FILENAME_SNAPSHOT));
 }
 
 /* Merges the logs that have stale values. SNAPSHOT stays as it is. */
 static void merge_stale(void)
 {
-	machine_reopen(&machine);
-	uint64_t bytes = store_test_stats(&machine.test).log_bytes;
+	node_reopen(&node);
+	uint64_t bytes = store_test_stats(&node.test).log_bytes;
 
-	assert_int_equal(store_test_compact(&machine.test).status, ARY_OK);
-	assert_true(store_test_stats(&machine.test).log_bytes < bytes);
+	assert_int_equal(store_test_compact(&node.test).status, ARY_OK);
+	assert_true(store_test_stats(&node.test).log_bytes < bytes);
 }
 
 TEST(an_older_term_ends_no_upload)
 {
-	machine_open(&machine);
-	machine_lead(&machine, 2);
+	node_open(&node);
+	node_become_leader(&node, 2);
 	write_stale();
-	struct ary_upload *upload = large_begin(machine.test.store);
+	struct ary_upload *upload = large_begin(node.test.store);
 
-	assert_int_equal(large_parts(machine.test.store, upload, 1, LARGE_BYTES), ARY_OK);
+	assert_int_equal(large_parts(node.test.store, upload, 1, LARGE_BYTES), ARY_OK);
 	write_stale();
-	assert_int_equal(large_name(machine.test.store, upload, "large"), ARY_OK);
+	assert_int_equal(large_name(node.test.store, upload, "large"), ARY_OK);
 	ary_upload_close(upload);
 	write_stale();
 	write_snapshot();
 	merge_stale();
-	store_test_kill(&machine.test);
-	machine_open(&machine);
-	assert_true(machine.test.store->has_snapshot);
-	large_expect(machine.test.store, "large", 1, LARGE_BYTES);
+	store_test_kill(&node.test);
+	node_open(&node);
+	assert_true(node.test.store->has_snapshot);
+	large_expect(node.test.store, "large", 1, LARGE_BYTES);
 }
 
 /* SNAPSHOT lacks a value because of a later one. The later one is committed, but there was no room
  * for the Mark that says so, and WATERMARK is gone. */
 TEST(a_start_knows_what_was_committed)
 {
-	char last[ARY_NAME_BYTES];
+	char last[ARY_FILENAME_BYTES];
 
-	machine_open(&machine);
-	machine_lead(&machine, 2);
-	store_test_set(&machine.test, "key", "old");
+	node_open(&node);
+	node_become_leader(&node, 2);
+	store_test_set(&node.test, "key", "old");
 	write_stale();
-	store_test_set(&machine.test, "key", "new");
-	ary_name_log(ary_segment_log(ary_logs_last(&machine.test.store->logs)->segment), last);
-	fault_env_fail(machine.test.faults, (struct fault){.kind = FAULT_FILE_WRITE,
-							   .name = last,
-							   .nth = 1,
-							   .os_errno = ENOSPC});
+	store_test_set(&node.test, "key", "new");
+	ary_filename_segment(ary_segment_number(
+				     ary_segment_table_last(&node.test.store->segments)->segment),
+			     last);
+	fault_env_fail(node.test.faults, (struct fault){.kind = FAULT_FILE_WRITE,
+							.name = last,
+							.nth = 1,
+							.os_errno = ENOSPC});
 	write_snapshot();
-	assert_int_equal(fault_env_fired(machine.test.faults), 1);
-	store_test_kill(&machine.test);
-	machine_open(&machine);
-	assert_true(machine.test.store->has_snapshot);
-	store_test_expect(&machine.test, "key", "new");
+	assert_int_equal(fault_env_fired(node.test.faults), 1);
+	store_test_kill(&node.test);
+	node_open(&node);
+	assert_true(node.test.store->has_snapshot);
+	store_test_expect(&node.test, "key", "new");
 }
 
 /* Damages the log that has KEY, which SNAPSHOT lists, and opens the store. */
 static void open_damaged(const char *key)
 {
 	/* An open verifies the last 4096 bytes. */
-	machine.test.options.rotate_bytes = 10000;
-	machine_open(&machine);
-	machine_lead(&machine, 2);
-	store_test_set(&machine.test, key, key);
-	while (store_test_stats(&machine.test).logs < 2)
+	node.test.options.rotate_bytes = 10000;
+	node_open(&node);
+	node_become_leader(&node, 2);
+	store_test_set(&node.test, key, key);
+	while (store_test_stats(&node.test).logs < 2)
 		write_stale();
 	write_snapshot();
-	store_test_close(&machine.test);
-	struct ary_buf log = file_read(machine.test.path, "0.log");
+	store_test_close(&node.test);
+	struct ary_buf log = file_read(node.test.path, "0.log");
 	const uint8_t *found = memmem(log.data, log.size, key, strlen(key));
 
 	assert_non_null(found);
-	file_flip(machine.test.path, "0.log", (uint64_t)(found - log.data), 1);
+	file_flip(node.test.path, "0.log", (uint64_t)(found - log.data), 1);
 	ary_buf_release(&log);
-	machine_open(&machine);
-	assert_int_equal(store_test_stats(&machine.test).recovered_torn_bytes, 0);
+	node_open(&node);
+	assert_int_equal(store_test_stats(&node.test).recovered_torn_bytes, 0);
 }
 
 /* A cluster's store gets from the other machines what an open finds damaged. */
 static void expect_open_finds_damage(void)
 {
-	assert_false(file_exists(machine.test.path, ARY_NAME_SNAPSHOT));
-	store_test_close(&machine.test);
-	assert_false(file_exists(machine.test.path, ARY_NAME_SNAPSHOT));
-	assert_int_equal(machine_try_open(&machine), ARY_CORRUPT);
+	assert_false(file_exists(node.test.path, ARY_FILENAME_SNAPSHOT));
+	store_test_close(&node.test);
+	assert_false(file_exists(node.test.path, ARY_FILENAME_SNAPSHOT));
+	assert_int_equal(node_try_open(&node), ARY_CORRUPT);
 }
 
 TEST(damage_found_in_the_background_heals)
 {
 	open_damaged("damaged");
 	while (atomic_load(&damages) == 0)
-		ary_thread_pause(1);
+		ary_thread_sleep(1);
 	/* It serves until then. */
-	machine_lead(&machine, 3);
-	store_test_set(&machine.test, "new", "1");
+	node_become_leader(&node, 3);
+	store_test_set(&node.test, "new", "1");
 	expect_open_finds_damage();
 }
 
@@ -177,9 +179,9 @@ TEST(damage_found_by_a_read_heals)
 {
 	struct ary_value value;
 
-	machine.test.options.prove_logs = false;
+	node.test.options.scrub = false;
 	open_damaged("damaged");
-	assert_int_equal(ary_store_get(machine.test.store, ary_bytes_of("damaged"), &value, NULL),
+	assert_int_equal(ary_store_get(node.test.store, ary_bytes_of("damaged"), &value, NULL),
 			 ARY_CORRUPT);
 	assert_int_equal(atomic_load(&damages), 1);
 	expect_open_finds_damage();
@@ -188,53 +190,53 @@ TEST(damage_found_by_a_read_heals)
 /* While the store runs, and without a compaction. */
 TEST(a_follower_writes_one_too)
 {
-	static struct machine other;
+	static struct node other;
 	int writes = 0;
 
-	machine_open(&machine);
-	store_test_close(&machine.test);
-	machine_begin(&other);
+	node_open(&node);
+	store_test_close(&node.test);
+	node_begin(&other);
 	other.test.options.rotate_bytes = 2000;
 	other.test.options.checkpoint_bytes_min = 1;
-	machine_copy(&machine, &other);
-	machine_open(&machine);
-	machine_open(&other);
-	machine_lead(&machine, 2);
-	while (!file_exists(other.test.path, ARY_NAME_SNAPSHOT) && writes++ < WRITES_MAX) {
-		store_test_set(&machine.test, "key", "value");
-		machine_deliver(&machine, &other);
-		machine_commit(&other, UINT64_MAX);
+	node_copy(&node, &other);
+	node_open(&node);
+	node_open(&other);
+	node_become_leader(&node, 2);
+	while (!file_exists(other.test.path, ARY_FILENAME_SNAPSHOT) && writes++ < WRITES_MAX) {
+		store_test_set(&node.test, "key", "value");
+		node_deliver(&node, &other);
+		node_commit(&other, UINT64_MAX);
 	}
-	assert_true(file_exists(other.test.path, ARY_NAME_SNAPSHOT));
-	machine_end(&other);
+	assert_true(file_exists(other.test.path, ARY_FILENAME_SNAPSHOT));
+	node_end(&other);
 }
 
 /* The record that says so is in a listed log. After a copy from another machine, the next log may
  * lack the version, so SNAPSHOT has it, too. */
-TEST(a_start_knows_that_the_cluster_has_places)
+TEST(a_start_knows_that_the_cluster_has_placements)
 {
-	const struct ary_place_step step = {
-		.place = {.prefix = ary_bytes_of("p/"), .to = ary_bytes_of("http://b")},
+	const struct ary_placement_step step = {
+		.placement = {.prefix = ary_bytes_of("p/"), .to = ary_bytes_of("http://b")},
 		.count = 1,
 	};
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
-		.key = ary_bytes_of(ARY_PLACES_KEY),
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
 		.step = &step,
 	};
 	struct ary_snapshot_head head;
 
-	machine_open(&machine);
-	machine_lead(&machine, 2);
-	assert_int_equal(ary_store_write(machine.test.store, &write), ARY_OK);
+	node_open(&node);
+	node_become_leader(&node, 2);
+	assert_int_equal(ary_store_write(node.test.store, &write), ARY_OK);
 	write_stale();
 	write_snapshot();
-	struct ary_buf file = file_read(machine.test.path, ARY_NAME_SNAPSHOT);
+	struct ary_buf file = file_read(node.test.path, ARY_FILENAME_SNAPSHOT);
 	memcpy(&head, file.data, sizeof(head));
 	ary_buf_release(&file);
-	assert_true(head.has_places);
-	store_test_kill(&machine.test);
-	machine_open(&machine);
-	assert_true(machine.test.store->has_snapshot);
-	assert_true(ary_places_exist(machine.test.store));
+	assert_true(head.is_sharded);
+	store_test_kill(&node.test);
+	node_open(&node);
+	assert_true(node.test.store->has_snapshot);
+	assert_true(ary_placements_exist(node.test.store));
 }

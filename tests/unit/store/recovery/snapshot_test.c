@@ -27,7 +27,7 @@ static void set_until(struct store_test *test, const char *key, uint64_t expires
 	struct ary_write write = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of(key),
 				  .value = ary_bytes_of(key),
-				  .about.expires_ms = expires_ms};
+				  .attributes.expires_ms = expires_ms};
 
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 }
@@ -84,7 +84,7 @@ static void expect_same(struct store_test *test)
 	struct ary_buf used = store_portrait(test->store);
 
 	store_test_close(test);
-	file_remove(test->path, ARY_NAME_SNAPSHOT);
+	file_remove(test->path, ARY_FILENAME_SNAPSHOT);
 	expect_portrait(test, &used);
 	assert_false(was_used(test));
 	ary_buf_release(&used);
@@ -98,7 +98,7 @@ static struct ary_buf make(struct store_test *test)
 	struct ary_buf expected = store_portrait(test->store);
 
 	store_test_close(test);
-	assert_true(file_exists(test->path, ARY_NAME_SNAPSHOT));
+	assert_true(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 	return expected;
 }
 
@@ -107,7 +107,7 @@ static void expect_ignored(struct store_test *test, const struct ary_buf *expect
 {
 	expect_portrait(test, expected);
 	assert_false(was_used(test));
-	assert_false(file_exists(test->path, ARY_NAME_SNAPSHOT));
+	assert_false(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 	store_test_kill(test);
 }
 
@@ -150,7 +150,7 @@ TEST(expired_value_waits_for_its_record)
 	struct store_test *test = *state;
 	uint64_t now_ms = ary_wall_ms(test->options.env);
 
-	test->options.leave_ended = true;
+	test->options.no_expiry_writes = true;
 	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	store_test_open(test);
 	store_test_fill(test, KEYS);
@@ -193,7 +193,7 @@ TEST(merged_logs_are_read)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
-	struct ary_buf listed = file_read(test->path, ARY_NAME_SNAPSHOT);
+	struct ary_buf listed = file_read(test->path, ARY_FILENAME_SNAPSHOT);
 
 	test->options.checkpoint_bytes_min = UINT64_MAX;
 	expect_portrait(test, &expected);
@@ -203,7 +203,7 @@ TEST(merged_logs_are_read)
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
 	assert_true(store_test_stats(test).log_bytes < bytes);
 	store_test_kill(test);
-	struct ary_buf still = file_read(test->path, ARY_NAME_SNAPSHOT);
+	struct ary_buf still = file_read(test->path, ARY_FILENAME_SNAPSHOT);
 
 	assert_true(ary_bytes_equal(ary_buf_view(&listed), ary_buf_view(&still)));
 	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
@@ -221,7 +221,7 @@ TEST(killed_store_has_one)
 	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	test->options.rotate_bytes = 4000;
 	store_test_open(test);
-	store_test_write_until(test, ARY_NAME_SNAPSHOT, "k", "v");
+	store_test_write_until(test, ARY_FILENAME_SNAPSHOT, "k", "v");
 	store_test_fill(test, KEYS);
 	store_test_kill(test);
 	store_test_open(test);
@@ -244,7 +244,7 @@ TEST(last_merge_needs_no_jump)
 	for (int i = 0; i < 10; i++)
 		store_test_set(test, "k1", "again");
 	assert_int_equal(store_test_compact(test).status, ARY_OK);
-	while (!file_exists(test->path, ARY_NAME_SNAPSHOT))
+	while (!file_exists(test->path, ARY_FILENAME_SNAPSHOT))
 		usleep(1000);
 	store_test_kill(test);
 	store_test_open(test);
@@ -252,7 +252,7 @@ TEST(last_merge_needs_no_jump)
 	uint64_t seq = test->store->committer.seq;
 
 	store_test_kill(test);
-	file_remove(test->path, ARY_NAME_SNAPSHOT);
+	file_remove(test->path, ARY_FILENAME_SNAPSHOT);
 	store_test_open(test);
 	assert_int_equal(test->store->committer.seq, seq);
 }
@@ -267,12 +267,12 @@ TEST(full_compaction_removes_it)
 	expect_portrait(test, &expected);
 	store_test_remove(test, "large");
 	fault_env_fail(test->faults, (struct fault){.kind = FAULT_DIR_UNLINK,
-						    .name = ARY_NAME_SNAPSHOT,
+						    .name = ARY_FILENAME_SNAPSHOT,
 						    .nth = 1});
 	assert_int_equal(store_test_compact_full(test).status, ARY_IO);
-	assert_true(file_exists(test->path, ARY_NAME_SNAPSHOT));
+	assert_true(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
-	assert_false(file_exists(test->path, ARY_NAME_SNAPSHOT));
+	assert_false(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 	ary_buf_release(&expected);
 }
 
@@ -290,7 +290,7 @@ static void watch_call(void *context, enum fault_kind kind, const char *name)
 
 	if (is_log && (kind == FAULT_FILE_WRITE || kind == FAULT_FILE_SYNC))
 		atomic_store(&watch->is_dirty, kind == FAULT_FILE_WRITE);
-	if (kind != FAULT_DIR_RENAME || strcmp(name, ARY_NAME_SNAPSHOT_TEMPORARY) != 0)
+	if (kind != FAULT_DIR_RENAME || strcmp(name, ARY_FILENAME_SNAPSHOT_TEMPORARY) != 0)
 		return;
 	atomic_store(&watch->was_dirty, atomic_load(&watch->is_dirty));
 	atomic_store(&watch->has_name, true);
@@ -307,13 +307,13 @@ TEST(later_log_is_synced_first)
 	test->options.checkpoint_bytes_min = UINT64_MAX;
 	store_test_open(test);
 	store_test_fill(test, KEYS);
-	ary_compact_stop(test->store);
+	ary_compactor_stop(test->store);
 	test->store->options.checkpoint_bytes_min = 1;
 	fault_env_set_hook(test->faults, watch_call, &watch);
 	store_test_set(test, "k1", "later");
 	assert_true(atomic_load(&watch.is_dirty));
-	ary_snapshot_consider(test->store, &test->store->compactor->pacer,
-			      &test->store->compactor->stopping);
+	ary_snapshot_write_if_due(test->store, &test->store->compactor->pacer,
+				  &test->store->compactor->stopping);
 	assert_true(atomic_load(&watch.has_name));
 	assert_false(atomic_load(&watch.was_dirty));
 	fault_env_set_hook(test->faults, NULL, NULL);
@@ -327,12 +327,12 @@ TEST(unsynced_name_ends_writing)
 
 	test->options.checkpoint_bytes_min = UINT64_MAX;
 	expect_portrait(test, &expected);
-	ary_compact_stop(test->store);
+	ary_compactor_stop(test->store);
 	test->store->options.checkpoint_bytes_min = 1;
 	store_test_write_until(test, "100.log", "k1", "again");
 	fault_env_fail(test->faults, (struct fault){.kind = FAULT_DIR_SYNC, .nth = 1});
-	ary_snapshot_consider(test->store, &test->store->compactor->pacer,
-			      &test->store->compactor->stopping);
+	ary_snapshot_write_if_due(test->store, &test->store->compactor->pacer,
+				  &test->store->compactor->stopping);
 	assert_int_equal(fault_env_fired(test->faults), 1);
 	assert_int_equal(store_test_write(test, "k1", "more"), ARY_READ_ONLY);
 	ary_buf_release(&expected);
@@ -342,23 +342,23 @@ TEST(damaged_one_is_ignored)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
-	struct ary_buf whole = file_read(test->path, ARY_NAME_SNAPSHOT);
+	struct ary_buf whole = file_read(test->path, ARY_FILENAME_SNAPSHOT);
 	const uint64_t sizes[] = {0, 1, sizeof(struct ary_snapshot_head), whole.size / 2,
 				  whole.size - 1};
 
 	for (uint64_t at = 0; at < whole.size; at += 1 + whole.size / 200) {
-		file_flip(test->path, ARY_NAME_SNAPSHOT, at, 0x10);
+		file_flip(test->path, ARY_FILENAME_SNAPSHOT, at, 0x10);
 		expect_ignored(test, &expected);
-		file_write(test->path, ARY_NAME_SNAPSHOT, ary_buf_view(&whole));
+		file_write(test->path, ARY_FILENAME_SNAPSHOT, ary_buf_view(&whole));
 	}
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
-		file_truncate(test->path, ARY_NAME_SNAPSHOT, sizes[i]);
+		file_truncate(test->path, ARY_FILENAME_SNAPSHOT, sizes[i]);
 		expect_ignored(test, &expected);
-		file_write(test->path, ARY_NAME_SNAPSHOT, ary_buf_view(&whole));
+		file_write(test->path, ARY_FILENAME_SNAPSHOT, ary_buf_view(&whole));
 	}
-	file_append(test->path, ARY_NAME_SNAPSHOT, ary_bytes_of("more"));
+	file_append(test->path, ARY_FILENAME_SNAPSHOT, ary_bytes_of("more"));
 	expect_ignored(test, &expected);
-	file_write(test->path, ARY_NAME_SNAPSHOT, ary_buf_view(&whole));
+	file_write(test->path, ARY_FILENAME_SNAPSHOT, ary_buf_view(&whole));
 	expect_portrait(test, &expected);
 	assert_true(was_used(test));
 	ary_buf_release(&whole);
@@ -369,11 +369,11 @@ TEST(one_of_another_version_is_ignored)
 {
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
-	struct ary_buf bytes = file_read(test->path, ARY_NAME_SNAPSHOT);
+	struct ary_buf bytes = file_read(test->path, ARY_FILENAME_SNAPSHOT);
 	struct ary_snapshot_head head;
 
 	memcpy(&head, bytes.data, sizeof(head));
-	ary_snapshot_sign(&head);
+	ary_snapshot_head_finish(&head);
 	assert_memory_equal(&head, bytes.data, sizeof(head));
 	/* Intact, but for its first words. */
 	head.magic[12]++;
@@ -381,7 +381,7 @@ TEST(one_of_another_version_is_ignored)
 					 offsetof(struct ary_snapshot_head, hash)};
 	head.hash = ary_hash(&head.secret, hashed);
 	memcpy(bytes.data, &head, sizeof(head));
-	file_write(test->path, ARY_NAME_SNAPSHOT, ary_buf_view(&bytes));
+	file_write(test->path, ARY_FILENAME_SNAPSHOT, ary_buf_view(&bytes));
 	expect_ignored(test, &expected);
 	ary_buf_release(&bytes);
 	ary_buf_release(&expected);
@@ -414,19 +414,19 @@ TEST(small_store_has_none)
 	store_test_open(test);
 	store_test_fill(test, 10);
 	store_test_close(test);
-	assert_false(file_exists(test->path, ARY_NAME_SNAPSHOT));
+	assert_false(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 	store_test_open(test);
 	store_test_fill(test, 100);
 	store_test_close(test);
-	assert_true(file_exists(test->path, ARY_NAME_SNAPSHOT));
-	struct ary_buf first = file_read(test->path, ARY_NAME_SNAPSHOT);
+	assert_true(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
+	struct ary_buf first = file_read(test->path, ARY_FILENAME_SNAPSHOT);
 
 	/* Nor is it written again for little. */
 	store_test_open(test);
 	assert_true(was_used(test));
 	store_test_fill(test, 10);
 	store_test_close(test);
-	struct ary_buf second = file_read(test->path, ARY_NAME_SNAPSHOT);
+	struct ary_buf second = file_read(test->path, ARY_FILENAME_SNAPSHOT);
 
 	assert_true(ary_bytes_equal(ary_buf_view(&first), ary_buf_view(&second)));
 	/* Without the option there is none. */
@@ -434,14 +434,15 @@ TEST(small_store_has_none)
 	store_test_open(test);
 	assert_false(was_used(test));
 	store_test_close(test);
-	assert_false(file_exists(test->path, ARY_NAME_SNAPSHOT));
+	assert_false(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 	ary_buf_release(&first);
 	ary_buf_release(&second);
 }
 
 TEST(leftovers_are_removed)
 {
-	static const char *const names[] = {ARY_NAME_SNAPSHOT_TEMPORARY, "../" ARY_NAME_CHECKPOINT};
+	static const char *const names[] = {ARY_FILENAME_SNAPSHOT_TEMPORARY,
+					    "../" ARY_FILENAME_CHECKPOINT};
 	struct store_test *test = *state;
 	struct ary_buf expected = make(test);
 
@@ -457,7 +458,7 @@ TEST(leftovers_are_removed)
 /* Whatever fails while it is written: the store is closed, and opens as it was. */
 TEST(failed_write_of_it_is_no_error)
 {
-	static const char name[] = ARY_NAME_SNAPSHOT_TEMPORARY;
+	static const char name[] = ARY_FILENAME_SNAPSHOT_TEMPORARY;
 	static const struct fault faults[] = {
 		{.kind = FAULT_FILE_CREATE, .name = name, .nth = 1},
 		{.kind = FAULT_FILE_WRITE, .name = name, .nth = 1},
@@ -476,7 +477,7 @@ TEST(failed_write_of_it_is_no_error)
 	fill(test);
 	store_test_close(test);
 	for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++) {
-		file_remove(test->path, ARY_NAME_SNAPSHOT);
+		file_remove(test->path, ARY_FILENAME_SNAPSHOT);
 		file_write(test->path, name, ary_bytes_of("of a run that was killed"));
 		store_test_open(test);
 		store_test_set(test, "k1", "more");
@@ -484,7 +485,7 @@ TEST(failed_write_of_it_is_no_error)
 		store_test_close(test);
 		assert_int_equal(fault_env_fired(test->faults), 1);
 		fault_env_reset(test->faults);
-		assert_false(file_exists(test->path, ARY_NAME_SNAPSHOT));
+		assert_false(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 		assert_false(file_exists(test->path, name));
 		store_test_open(test);
 		store_test_expect(test, "k1", "more");
@@ -501,23 +502,23 @@ TEST(it_needs_room_beside_the_reserve)
 	fill(test);
 	/* While it is open, another one may be written at any time. */
 	store_test_close(test);
-	file_remove(test->path, ARY_NAME_SNAPSHOT);
+	file_remove(test->path, ARY_FILENAME_SNAPSHOT);
 	fault_env_set_space(test->faults, 10 << 10, 1 << 30);
 	store_test_open(test);
 	store_test_set(test, "k1", "more");
 	store_test_close(test);
-	assert_false(file_exists(test->path, ARY_NAME_SNAPSHOT));
-	assert_false(file_exists(test->path, ARY_NAME_SNAPSHOT_TEMPORARY));
+	assert_false(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
+	assert_false(file_exists(test->path, ARY_FILENAME_SNAPSHOT_TEMPORARY));
 	fault_env_set_space(test->faults, 100 << 20, 1 << 30);
 	store_test_open(test);
 	store_test_set(test, "k1", "more");
 	store_test_close(test);
-	assert_true(file_exists(test->path, ARY_NAME_SNAPSHOT));
+	assert_true(file_exists(test->path, ARY_FILENAME_SNAPSHOT));
 }
 
 TEST(unreadable_one_is_ignored)
 {
-	static const char name[] = ARY_NAME_SNAPSHOT;
+	static const char name[] = ARY_FILENAME_SNAPSHOT;
 	static const struct fault faults[] = {
 		{.kind = FAULT_FILE_OPEN, .name = name, .nth = 1},
 		{.kind = FAULT_FILE_OPEN, .name = name, .nth = 1, .os_errno = EACCES},

@@ -40,7 +40,7 @@ static enum ary_status try_salvage(struct store_test *test, const char *path, ui
 	struct ary_salvage_report report;
 
 	loss_count = 0;
-	return ary_store_salvage(&options, &report, err);
+	return ary_salvage_store(&options, &report, err);
 }
 
 /* Salvages the store of TEST, which is closed, and goes on with the new one. */
@@ -210,14 +210,14 @@ TEST(a_merge_may_have_replaced_a_missing_log)
 	store_test_fill(test, 60);
 	(void)store_test_compact_full(test);
 	store_test_close(test);
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	uint64_t merged = 0;
 	do {
-		ary_name_log(merged++, name);
+		ary_filename_segment(merged++, name);
 	} while (!file_exists(test->path, name));
 	damage(test, name, "\"Base\"");
 	salvage(test);
-	const struct ary_loss *loss = find(ARY_LOSS_LOGS);
+	const struct ary_loss *loss = find(ARY_LOSS_SEGMENTS);
 	assert_non_null(loss);
 	assert_true(loss->is_unsure);
 	store_test_expect_filled(test, 60);
@@ -265,7 +265,7 @@ TEST(a_log_of_another_store_is_listed)
 	file_write(test->path, "1.log", ary_buf_view(&other));
 	ary_buf_release(&other);
 	salvage(test);
-	assert_non_null(find(ARY_LOSS_STRANGE));
+	assert_non_null(find(ARY_LOSS_MISPLACED));
 	assert_int_equal(store_test_count(test, 10), 1);
 }
 

@@ -125,7 +125,7 @@ static void find_lines(struct salvage_case *c)
 	for (size_t i = 0; i < c->whole.cache.count; i++) {
 		struct sim_entry file = sim_disk_entry(&c->whole, i);
 		if (!sim_name_outer(file.name) &&
-		    ary_name_parse(file.name, &number) == ARY_NAME_LOG)
+		    ary_filename_parse(file.name, &number) == ARY_FILENAME_SEGMENT)
 			add_lines(c, file);
 	}
 	for (size_t i = 0; i < c->line_count; i++) {
@@ -149,7 +149,8 @@ static uint64_t seq_kept(const struct salvage_case *c, struct ary_bytes key)
 			newest = record;
 	}
 	/* The oracle's values have expired at once, or never do. */
-	bool is_there = newest != NULL && newest->op == ARY_OP_SET && newest->about.expires_ms == 0;
+	bool is_there = newest != NULL && newest->op == ARY_OP_SET &&
+			newest->attributes.expires_ms == 0;
 
 	return is_there ? newest->seq : 0;
 }
@@ -160,10 +161,11 @@ static uint64_t seq_kept(const struct salvage_case *c, struct ary_bytes key)
 static struct ary_buf read_new_logs(const struct salvage_case *c, uint64_t *count_out)
 {
 	struct ary_buf all = {0};
-	char name[ARY_NAME_BYTES];
+	char name[ARY_FILENAME_BYTES];
 	uint64_t count = 0;
 
-	for (ary_name_log(0, name); file_exists(c->new_path, name); ary_name_log(count, name)) {
+	for (ary_filename_segment(0, name); file_exists(c->new_path, name);
+	     ary_filename_segment(count, name)) {
 		struct ary_buf log = file_read(c->new_path, name);
 		assert_true(ary_buf_append(&all, ary_buf_view(&log)));
 		ary_buf_release(&log);
@@ -265,7 +267,7 @@ static bool is_listed(const struct salvage_case *c, uint64_t seq)
 		bool is_unknown = loss->seq_before > 0 && loss->seq_before <= loss->seq_after;
 		bool is_around = loss->seq_after < seq &&
 				 (loss->seq_before == 0 || loss->seq_before > seq);
-		if ((loss->kind == ARY_LOSS_BYTES || loss->kind == ARY_LOSS_LOGS) &&
+		if ((loss->kind == ARY_LOSS_BYTES || loss->kind == ARY_LOSS_SEGMENTS) &&
 		    (is_unknown || is_around))
 			return true;
 	}
@@ -292,13 +294,13 @@ static void check_empty(const struct salvage_case *c)
 	}
 	if (c->loss_count > 0)
 		GIVE_UP(c, "a loss is listed, and there is none: kind %d, log %llu, byte %llu",
-			(int)c->losses[0].kind, (unsigned long long)c->losses[0].log,
+			(int)c->losses[0].kind, (unsigned long long)c->losses[0].segment,
 			(unsigned long long)c->losses[0].offset);
 }
 
 static void check_list(const struct salvage_case *c)
 {
-	bool has_watermark = is_same(c, SIM_OUTER ARY_NAME_WATERMARK);
+	bool has_watermark = is_same(c, SIM_OUTER ARY_FILENAME_WATERMARK);
 	uint64_t seq_left = 0;
 
 	check_empty(c);
@@ -350,7 +352,7 @@ static void salvage(struct salvage_case *c)
 	write_files(c);
 	uint64_t sum = store_sum(c->path);
 	c->loss_count = 0;
-	if (ary_store_salvage(&options, &report, &err) != ARY_OK)
+	if (ary_salvage_store(&options, &report, &err) != ARY_OK)
 		GIVE_UP(c, "%s", err.text);
 	assert_int_equal(store_sum(c->path), sum);
 	check_lines(c);
@@ -423,11 +425,11 @@ static bool try_store(struct salvage_case *c, uint64_t seed,
 		      void (*do_damage)(struct sim_disk *, struct sim_random *))
 {
 	struct sim_random random = {seed};
-	enum damage_ending ending = (enum damage_ending)sim_draw(&random, DAMAGE_KILLED);
+	enum damage_shutdown shutdown_kind = (enum damage_shutdown)sim_draw(&random, DAMAGE_KILLED);
 
 	c->seed = seed;
-	damage_store_begin(&c->store, sim_draw(&random, UINT64_MAX), ending);
-	damage_store_end(&c->store, ending, &c->whole);
+	damage_store_begin(&c->store, sim_draw(&random, UINT64_MAX), shutdown_kind);
+	damage_store_end(&c->store, shutdown_kind, &c->whole);
 	sim_disk_copy(&c->whole, &c->damaged);
 	do_damage(&c->damaged, &random);
 	find_lines(c);
@@ -464,7 +466,7 @@ TEST(salvage_finds_every_intact_line)
 	try_stores(number_from("ARYAVARTH_SALVAGES", SALVAGES / one_in()), damage_some);
 }
 
-TEST(a_sector_at_a_wrong_place_hides_no_line)
+TEST(a_sector_at_a_wrong_offset_hides_no_line)
 {
 	try_stores(number_from("ARYAVARTH_SALVAGES", SALVAGES / one_in()) / 4, misplace);
 }

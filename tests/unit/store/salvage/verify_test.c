@@ -17,11 +17,11 @@ enum { LOGS_MAX = 64 };
 
 /* What was told, in order. */
 struct told {
-	struct ary_log_report logs[LOGS_MAX];
+	struct ary_segment_report logs[LOGS_MAX];
 	size_t count;
 };
 
-static void take_log(void *context, const struct ary_log_report *log)
+static void take_log(void *context, const struct ary_segment_report *log)
 {
 	struct told *told = context;
 
@@ -40,7 +40,7 @@ static enum ary_status verify(struct store_test *test, struct told *told,
 	};
 
 	told->count = 0;
-	return ary_store_verify(&options, report, err);
+	return ary_verify_store(&options, report, err);
 }
 
 /* Verifies; it must be possible, and change nothing. */
@@ -84,7 +84,7 @@ TEST(value_that_cannot_be_read_is_found)
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		make_log_with(test, bodies[i]);
 		struct ary_verify_report report = verify_told(test, &told);
-		assert_int_equal(report.bad_logs, 1);
+		assert_int_equal(report.bad_segments, 1);
 		assert_int_equal(told.count, 1);
 		assert_int_equal(told.logs[0].status, ARY_CORRUPT);
 		assert_int_equal(told.logs[0].lines, 1);
@@ -95,7 +95,7 @@ TEST(value_that_cannot_be_read_is_found)
 	}
 	make_log_with(test, "{\"seq\":2,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"\"");
 	struct ary_verify_report report = verify_told(test, &told);
-	assert_int_equal(report.bad_logs, 0);
+	assert_int_equal(report.bad_segments, 0);
 	assert_int_equal(report.sets, 2);
 }
 
@@ -106,7 +106,7 @@ TEST(later_version_is_no_damage_and_not_fine)
 
 	make_log_with(test, "{\"seq\":2,\"time\":1,\"cmd\":\"Batch\",\"ops\":[]");
 	struct ary_verify_report report = verify_told(test, &told);
-	assert_int_equal(report.bad_logs, 1);
+	assert_int_equal(report.bad_segments, 1);
 	assert_int_equal(told.logs[0].status, ARY_UNSUPPORTED);
 }
 
@@ -119,7 +119,7 @@ TEST(log_that_cannot_be_read_does_not_stop_it)
 
 	store_test_make_logs(test, 30);
 	struct ary_verify_report all = verify_told(test, &whole);
-	assert_int_equal(all.bad_logs, 0);
+	assert_int_equal(all.bad_segments, 0);
 	assert_true(whole.count >= 3);
 	for (size_t i = 0; i < whole.count; i++) {
 		struct fault fault = {
@@ -134,7 +134,7 @@ TEST(log_that_cannot_be_read_does_not_stop_it)
 		fault_env_fail(test->faults, fault);
 		struct ary_verify_report report = verify_told(test, &told);
 		fault_env_reset(test->faults);
-		assert_int_equal(report.bad_logs, 1);
+		assert_int_equal(report.bad_segments, 1);
 		assert_int_equal(told.count, whole.count);
 		for (size_t j = 0; j < told.count; j++) {
 			assert_string_equal(told.logs[j].name, whole.logs[j].name);
@@ -146,7 +146,7 @@ TEST(log_that_cannot_be_read_does_not_stop_it)
 }
 
 /* Nothing is created, written, cut or removed: not one such call is made. */
-TEST(verifying_only_reads)
+TEST(verifying_writes_nothing)
 {
 	static const enum fault_kind kinds[] = {
 		FAULT_DIR_SYNC,	  FAULT_DIR_RENAME,    FAULT_DIR_UNLINK, FAULT_FILE_CREATE,
@@ -162,7 +162,7 @@ TEST(verifying_only_reads)
 	file_append(test->path, "0.log", torn);
 	fault_env_reset(test->faults);
 	struct ary_verify_report report = verify_told(test, &told);
-	assert_int_equal(report.bad_logs, 0);
+	assert_int_equal(report.bad_segments, 0);
 	assert_int_equal(report.torn_bytes, torn.size);
 	assert_int_equal(told.logs[0].end + torn.size, told.logs[0].bytes);
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
@@ -228,6 +228,6 @@ TEST(what_is_no_store_is_not_found)
 	store_test_open(test);
 	store_test_close(test);
 	assert_int_equal(verify(test, &told, &report, &err), ARY_OK);
-	assert_int_equal(report.bad_logs, 0);
+	assert_int_equal(report.bad_segments, 0);
 	assert_int_equal(told.count, 0);
 }
